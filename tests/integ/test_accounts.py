@@ -21,7 +21,8 @@ def test_refused_account_is_reported(scene, account):
         group.wait_ok("db1")
         shutil.copy(cluster.wrong_defaults_file(account), used)
     wanted = f"the {account} account is refused"
-    status = group.wait_cluster(lambda c: all(wanted in s["reason"] for s in c["servers"]), "status names it", 45)
+    status = group.wait_cluster(lambda c: c["epoch"] == 1 and all(wanted in s["reason"] for s in c["servers"]),
+                                "the cluster is enrolled, and status names the account", 45)
     assert status["state"] == "degraded" and "Access denied" in status["text"]
     shutil.copy(good, used)
     group.wait_ok("db1", 20)
