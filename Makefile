@@ -107,6 +107,7 @@ $(B)/tests/unit/%: tests/unit/%.c $(LIB) | $(GEN_H)
 
 ifeq ($(SAN),1)
 $(UNIT): private CFLAGS := -O0 -g1 # Half the time again; what they test is compiled as ever.
+$(B)/tests/unit/test_conn: private CFLAGS := -O2 -g1 # It compares gigabytes, byte by byte.
 endif
 
 # Tools stand alone: no code of Regent in them.
@@ -133,15 +134,15 @@ test: deps
 	$(test_builds)
 	@$(RUN_TESTS)
 
-# Also: release and clang builds, unit tests of both, all kept seeds and mutants of the simulator (make test: a third of
-# them, by turns), its bytes from four builds, a bench with a few runs.
+# Also: release and clang builds, unit tests of both, servers on a disk, the simulator's bytes from four builds,
+# its marks in 2,000 seeds, a bench with a few runs.
 test-full: deps
 	@$(MAKE) --no-print-directory -j2 B=build CC=gcc build tools unit_bins
 	@$(MAKE) --no-print-directory -j2 SAN=1 B=build/clang CC=clang build tools unit_bins
 	$(test_builds)
 	@STORM_ROUNDS=30 tests/run --build build unit
 	@tests/run --build build/clang unit
-	@$(RUN_TESTS) --all
+	@$(RUN_TESTS) --on-disk
 	@$(MAKE) --no-print-directory sim-compilers
 	@$(MAKE) --no-print-directory sim-marks
 	@$(TEST_ENV) REGENT_BUILD=$(abspath build) RUNS=3 ALARM_SECONDS=10 $(PYTHON) tests/bench/failover.py

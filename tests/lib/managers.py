@@ -119,6 +119,7 @@ class Group:
             tls = os.environ.get("REGENT_TEST_PLAINTEXT") != "1"
         self.pki = pki_of(scene) if tls else None
         self.client = "regent"  # In the build directory, or a path.
+        self._last_leader = None
         self.managers = []
         for i in range(managers_n):
             place = (cells or {}).get(i, (host, None))
@@ -173,7 +174,21 @@ class Group:
     def polled_status(self):
         """The same, for those who ask again and again. REGENT_POLL_CLIENT may name a `regent` without sanitizers for
         that: one with them takes seven times the processor, mostly to start and to look for leaks."""
-        return self.status(program=os.environ.get("REGENT_POLL_CLIENT") if self.client == "regent" else None)
+        program = os.environ.get("REGENT_POLL_CLIENT") if self.client == "regent" else None
+        status = self._status_at_socket(program) or self.status(program=program)
+        self._last_leader = status and next((m for m in self.running() if m.name == status["leader"]), None)
+        return status
+
+    def _status_at_socket(self, program):
+        """The last leader's own answer, or None. It saves two TLS handshakes, which cost more than the rest."""
+        if not program or not self._last_leader or not self._last_leader.is_running():
+            return None
+        try:
+            done = subprocess.run([program, "--connect", self._last_leader.socket, "--json", "status"], timeout=0.3,
+                                  capture_output=True, text=True, env={**os.environ, **self.environment()})
+        except subprocess.TimeoutExpired:
+            return None
+        return json.loads(done.stdout) if done.returncode == 0 else None
 
     def cluster_status(self, name="shop"):
         return cluster_of(self.polled_status(), name)

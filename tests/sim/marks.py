@@ -1,7 +1,9 @@
 #!/usr/bin/python3
 """Looks whether the simulator reaches every mark (lib/base/mark.h) within 2,000 seeds.
 
-    tests/sim/marks.py [--binary FILE] [--seeds N] [--begin N] [--all] [--keep]      a build with MUTANTS=1
+    tests/sim/marks.py [--binary FILE] [--seeds N] [--begin N] [--all] [--keep] [--reached MARK ...]
+
+FILE is a build with MUTANTS=1. --reached: marks that other seeds of this build have reached already.
 
 Runs first the seeds that sim/marks.txt keeps because they reach what few seeds do, then seeds 1 to N, fifty at a time,
 in a circle that begins with --begin, and ends as soon as all is reached. Another beginning for each commit spreads all
@@ -23,6 +25,7 @@ ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__)
 BINARY = os.path.join(ROOT, "build", "mutants", "regent-sim")
 EXCUSES = os.path.join(ROOT, "sim", "marks.txt")
 CHUNK = 50
+OTHER_SEED = 0  # Stands for the seeds behind --reached.
 STALE_SHARE = 0.01
 RARE_SHARE = 0.1  # What fewer seeds reach may be missing in a chunk.
 KEPT_EACH = 2  # Seeds of a rare mark: a change of the product gives a seed another world.
@@ -117,11 +120,11 @@ def chunks(seeds, begin):
 
 def run_seeds(o, excuses, kept):
     """Number of seeds, mark to the seeds that reached it, what failed."""
-    reached, failed, done = {}, [], set()
+    reached, failed, done = {name: [OTHER_SEED] for name in o.reached}, [], set()
     pieces = chunks(o.seeds, o.begin)
     with concurrent.futures.ThreadPoolExecutor(os.cpu_count()) as pool:
         for piece in pieces if o.all else [kept, *pieces]:
-            if len(done) > len(kept) and not o.all and not missing(reached, excuses):
+            if done and not o.all and not missing(reached, excuses):
                 break
             new = [seed for seed in piece if seed not in done]
             for seed, (marks, problems) in zip(new, pool.map(lambda seed: run_seed(o.binary, seed), new)):
@@ -158,6 +161,7 @@ def main():
     parser.add_argument("--begin", type=int, default=0)
     parser.add_argument("--all", action="store_true")
     parser.add_argument("--keep", action="store_true")
+    parser.add_argument("--reached", nargs="*", default=[])
     o = parser.parse_args()
     o.all |= o.keep
     selftest()

@@ -1,20 +1,18 @@
 #!/usr/bin/python3
 """The simulator's part of `make test` (suite "sim" of tests/run).
 
-    tests/sim/run.py --build DIR [--asan DIR] [--mutants DIR] [--others DIR,...] [--seeds N] [--all] [NAME ...]
+    tests/sim/run.py --build DIR [--asan DIR] [--mutants DIR] [--others DIR,...] [--seeds N] [NAME ...]
 
 objects: regent-sim links the very objects of libregent.a (all that it needs), and no file of sim/ defines a symbol of
 theirs.
-kept: the seeds of sim/seeds/. mutants: each is found by its kept seed. Of both a third a commit, so that three commits
-in a row run them all; with --all, as in make test-full, each is run.
-repeat: a seed gives the same bytes twice, and with the other build. compilers: the whole trace of seeds with several
+kept: the seeds of sim/seeds/. mutants: each is found by its kept seed.
+repeat: a seed gives the same bytes twice, and with the other builds. compilers: the whole trace of seeds with several
 clusters is the same, byte for byte, from every build of --others (make sim-compilers).
 fresh: N seeds derived from the commit, two thirds of them in worlds that heal as a whole (liveness), the others in
 worlds that heal partly (safety); the shares that the simulator promises, and its speed. minimise: what is left of a
 failing seed fails alike. exits: a test for each exit code.
-marks: each is reached by one of 2,000 seeds, or excused in sim/marks.txt. The seeds kept there go first, then those
-from a place on that the commit chooses (all 2,000, that no excuse is stale, and how often each mark is reached: make
-sim-marks, a part of test-full).
+marks: each is reached, or excused in sim/marks.txt. Those that the fresh seeds missed are sought in the seeds kept
+there, then in 2,000 others (that no excuse is stale, and how often each mark is reached: make sim-marks).
 Prints "ok NAME" or "FAILED NAME" and what was said. Exit 0 only when nothing failed.
 """
 import argparse
@@ -29,7 +27,6 @@ import sys
 ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 SECONDS = 600
 LONG_SECONDS = 2400
-TURNS = 3  # So many commits in a row run all that is kept.
 AGAIN = 2000  # Seeds that are tried for a mutant whose kept seed finds it no longer.
 # Objects that must be the production ones, as source files.
 PRODUCTION = ["fsm/*.c", "plan/*.c", "mysql/verb.c", "mysql/script.c", "mysql/probe.c", "mysql/facts.c", "gtid/*.c",
@@ -102,25 +99,13 @@ def on_all_cores(function, items):
         return "\n".join(said for said in pool.map(function, items) if said)
 
 
-def turn():
-    """Of the commit: 0 to TURNS - 1, the next commit has the next one."""
-    _, is_shallow = run(["git", "rev-parse", "--is-shallow-repository"])
-    _, commits_n = run(["git", "rev-list", "--count", "HEAD"])  # Always the same in a clone without history.
-    return (first_seed() if is_shallow.strip() == "true" else int(commits_n)) % TURNS
-
-
-def by_turns(o, items):
-    """With --all all of them, else those whose turn it is."""
-    return items if o.all else items[turn()::TURNS]
-
-
 def test_kept(o):
     def live(kept):
         name, args = kept
         code, output = run([os.path.join(o.build, "regent-sim"), "--quiet", *args])
         return f"{name} ({' '.join(args)}): exit {code}\n{output}" if code != 0 else ""
 
-    return on_all_cores(live, by_turns(o, list(kept_seeds("seeds"))))
+    return on_all_cores(live, kept_seeds("seeds"))
 
 
 def digest(output):
@@ -152,9 +137,9 @@ def test_repeat(o):
         told = difference("first", first, "second", trace_of(o.build, seed))
         if told:
             problems.append(f"seed {seed}, run twice: {told}")
-        _, other = run([os.path.join(o.asan, "regent-sim"), "--seed", str(seed)])
-        if digest(other) != digest(first):
-            problems.append(f"seed {seed}: {o.build} and {o.asan} differ")
+        for build in (o.asan, o.mutants):
+            if digest(run([os.path.join(build, "regent-sim"), "--seed", str(seed)])[1]) != digest(first):
+                problems.append(f"seed {seed}: {o.build} and {build} differ")
     return "\n".join(problems)
 
 
@@ -192,11 +177,13 @@ def test_fresh(o):
 
 
 def run_fresh(o, begin, seeds, option):
-    code, output = run([os.path.join(o.build, "regent-sim"), option, "--from", str(begin), "--seeds", str(seeds)])
+    code, output = run([os.path.join(o.mutants, "regent-sim"), option, "--marks", "--from", str(begin), "--seeds",
+                        str(seeds)], LONG_SECONDS)
+    o.reached.update(re.findall(r"^mark (\w+) [1-9]", output, re.M))
     print(f"sim: {option}, seeds from {begin} on, chosen by the commit", flush=True)
     print("\n".join(line for line in output.splitlines() if line.startswith(CLOSING)), flush=True)
     if code != 0:
-        return f"exit {code}\n" + output
+        return f"exit {code}\n" + re.sub(r"^mark .*\n", "", output, flags=re.M)
     found = shares(output)
     return "\n".join(f"{k}: {found[k]}, promised {v}" for k, v in PROMISES.items() if found[k] < v)
 
@@ -205,7 +192,7 @@ def test_mutants(o):
     binary = os.path.join(o.mutants, "regent-sim")
     _, names = run([binary, "--mutants"])
     kept = dict(kept_seeds("mutants"))
-    chosen = by_turns(o, [line.split("\t")[0] for line in names.splitlines()])
+    chosen = [line.split("\t")[0] for line in names.splitlines()]
     worlds = sorted({tuple(kept[name]) for name in chosen if name in kept})
     return "\n".join(said for said in (on_all_cores(lambda args: live_without_mutant(binary, args), worlds),
                                        on_all_cores(lambda name: find_mutant(binary, name, kept.get(name)), chosen))
@@ -292,8 +279,8 @@ def test_exits(o):
 
 def test_marks(o):
     judge = os.path.join(ROOT, "tests", "sim", "marks.py")
-    code, output = run([judge, "--binary", os.path.join(o.mutants, "regent-sim"), "--begin", str(first_seed() % 2000)],
-                       LONG_SECONDS)
+    code, output = run([judge, "--binary", os.path.join(o.mutants, "regent-sim"), "--begin", str(first_seed() % 2000),
+                        "--reached", *sorted(o.reached)], LONG_SECONDS)
     print(output if code == 0 else output.splitlines()[-1], flush=True)
     return output if code != 0 else ""
 
@@ -305,13 +292,13 @@ def main():
     parser.add_argument("--mutants", default=os.path.join(ROOT, "build", "mutants"))
     parser.add_argument("--others", type=lambda text: text.split(","))
     parser.add_argument("--seeds", type=int, default=300)
-    parser.add_argument("--all", action="store_true")
     parser.add_argument("names", nargs="*")
     o = parser.parse_args()
+    o.reached = set()  # Marks of the fresh seeds.
     failed = 0
     for name, test in (("objects", test_objects), ("kept", test_kept), ("repeat", test_repeat),
                        ("compilers", test_compilers), ("exits", test_exits), ("minimise", test_minimise),
-                       ("mutants", test_mutants), ("marks", test_marks), ("fresh", test_fresh)):
+                       ("mutants", test_mutants), ("fresh", test_fresh), ("marks", test_marks)):
         if o.names and name not in o.names:
             continue
         if name == "compilers" and not o.others:

@@ -155,7 +155,8 @@ static inline void mariadb_fixture_begin(struct mariadb_fixture *f)
     char temporary[FIXTURE_PATH_SIZE + 16]; /* Not /tmp: see mariadb_boot(). */
     char log[FIXTURE_PATH_SIZE];
     memset(f, 0, sizeof(*f));
-    snprintf(f->dir, sizeof(f->dir), "/tmp/regent-unit-XXXXXX");
+    const char *base = getenv("REGENT_TEST_DIR");
+    snprintf(f->dir, sizeof(f->dir), "%.40s/regent-unit-XXXXXX", base != NULL ? base : "/tmp");
     if (mkdtemp(f->dir) == NULL) mariadb_give_up("no temporary directory");
     mariadb_start_janitor(f);
     snprintf(data, sizeof(data), "--datadir=%s/template", f->dir);

@@ -506,7 +506,8 @@ static inline int rig_setup_template(void **state)
     char option[200], temporary[200];
 
     (void)state;
-    snprintf(rig.dir, sizeof(rig.dir), "/tmp/regent-verb-XXXXXX");
+    const char *base = getenv("REGENT_TEST_DIR");
+    snprintf(rig.dir, sizeof(rig.dir), "%.40s/regent-verb-XXXXXX", base != NULL ? base : "/tmp");
     assert_non_null(mkdtemp(rig.dir));
     snprintf(option, sizeof(option), "--datadir=%s/template", rig.dir);
     snprintf(temporary, sizeof(temporary), "--tmpdir=%s", rig.dir); /* Of its own: see rig_launch(). */
