@@ -225,7 +225,7 @@ enum fsm_code fsm_apply_cluster_remove(struct fsm_apply *a)
         return FSM_REFUSE(a, FSM_BUSY, "plan %llu runs on %s: wait until it ends", (unsigned long long)cluster->plan,
                           cluster->name);
     }
-    fsm_event_add(a, &(struct fsm_note){cluster, "cluster.remove", "the cluster is managed no longer", ""});
+    fsm_event_add(a, &(struct fsm_note){cluster, "cluster.remove", "the cluster is no longer managed", ""});
     /* Its plans name it by its place, which the next cluster gets. */
     for (size_t i = 0; i < FSM_PLANS_MAX; i++) {
         struct fsm_plan *plan = &a->state->plans[i];

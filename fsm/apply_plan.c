@@ -132,7 +132,7 @@ static enum fsm_code check_set_aside(const struct fsm_step_context *s, const str
     }
     wanted = (wanted | row->needs(s)) & s->c->set_aside;
     if (wanted == 0) return FSM_OK;
-    fsm_text_servers(&text, s->cluster, wanted);
+    fsm_text_servers(&text, s->a->state, s->cluster, wanted);
     return FSM_REFUSE(s->a, FSM_INVALID, "cannot be set aside, the plan needs it: %s", buffer);
 }
 
@@ -174,7 +174,7 @@ static void note_step(struct fsm_apply *a, const struct fsm_step_context *s, con
     if (is_over) {
         text_add(&text, "done");
     } else if (row->step == c->next) {
-        text_addf(&text, "%s goes on", fsm_step_name(row->step));
+        text_addf(&text, "%s %s", fsm_step_name(row->step), fsm_phrase(a->state, PHRASE_CONTINUES));
     } else {
         text_addf(&text, "%s is done, %s begins", fsm_step_name(row->step), fsm_step_name(c->next));
     }
@@ -238,7 +238,7 @@ static enum fsm_code check_end(struct fsm_apply *a, const struct fsm_plan *plan)
         return FSM_REFUSE(a, FSM_INVALID, "a plan ends as failed or aborted");
     }
     if (c->state == PLAN_STATE_ABORTED && kind->must_go_on != NULL && kind->must_go_on(plan)) {
-        return FSM_REFUSE(a, FSM_UNSAFE, "plan %llu is at step %s: its new master may be open, it must go on",
+        return FSM_REFUSE(a, FSM_UNSAFE, "plan %llu is at step %s: its new master may be open, it must continue",
                           (unsigned long long)plan->token, fsm_step_name(plan->step));
     }
     return FSM_OK;

@@ -20,7 +20,7 @@
     X(FULL, "a limit is reached")                                                                                     \
     X(UNSAFE, "refused by a safety rule")                                                                             \
     X(UNKNOWN, "this version does not know the command")                                                              \
-    X(EXPIRED, "the request is so old that nobody remembers whether it was applied")
+    X(EXPIRED, "the request is too old: the managers no longer know whether it was applied")
 
 enum fsm_code {
 #define X(id, text) FSM_##id,
@@ -54,7 +54,7 @@ enum fsm_command_kind {
     CMD_VERSION = 11,    /* Raises the active version: fsm/version.h. */
     CMD_DIGEST = 12,     /* The digest of a majority's states at an index: group/agreement.h. */
     CMD_RECOVERED = 13,  /* The group was recovered from one survivor: fsm/recover.c. */
-    CMD_CLUSTER_REMOVE = 14, /* The group manages a cluster no longer. Since version 2. */
+    CMD_CLUSTER_REMOVE = 14, /* The group stops managing a cluster. Since version 2. */
 };
 
 struct fsm_cluster_spec { /* The content of a cluster file. */

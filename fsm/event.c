@@ -31,10 +31,10 @@ void fsm_event_add(struct fsm_apply *a, const struct fsm_note *note)
 
 const char *fsm_server_name(const struct fsm_cluster *cluster, uint8_t server)
 {
-    return server < cluster->servers_n ? cluster->servers[server].name : "nobody";
+    return server < cluster->servers_n ? cluster->servers[server].name : "(none)";
 }
 
-void fsm_text_servers(struct text *t, const struct fsm_cluster *cluster, fsm_set servers)
+void fsm_text_servers(struct text *t, const struct fsm_state *state, const struct fsm_cluster *cluster, fsm_set servers)
 {
     const char *separator = "";
 
@@ -43,7 +43,7 @@ void fsm_text_servers(struct text *t, const struct fsm_cluster *cluster, fsm_set
         text_addf(t, "%s%s", separator, cluster->servers[i].name);
         separator = ", ";
     }
-    if (separator[0] == '\0') text_add(t, "nobody");
+    if (separator[0] == '\0') text_add(t, fsm_phrase(state, PHRASE_NONE));
 }
 
 void fsm_quarantine(struct fsm_apply *a, struct fsm_cluster *cluster, uint8_t server, const char *reason)

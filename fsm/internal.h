@@ -3,6 +3,7 @@
 #define REGENT_FSM_INTERNAL_H
 
 #include "fsm/command.h"
+#include "fsm/phrase.h"
 #include "lib/base/text.h"
 
 /* The command that is being applied. Each rule checks first, then changes: a refusal changes nothing. */
@@ -41,7 +42,7 @@ void fsm_dedup_add(struct fsm_state *state, struct fsm_request_id id, const stru
 struct fsm_cluster *fsm_apply_cluster(struct fsm_apply *a, const char *name);
 /* The plan that runs on 'cluster', or NULL. */
 struct fsm_plan *fsm_apply_running(struct fsm_state *state, const struct fsm_cluster *cluster);
-/* "db1", or "nobody" for FSM_SERVER_NONE. */
+/* "db1", or "(none)" for FSM_SERVER_NONE. An event that may name no server uses fsm_text_servers(). */
 const char *fsm_server_name(const struct fsm_cluster *cluster, uint8_t server);
 static inline bool fsm_server_is(const struct fsm_cluster *cluster, uint8_t server, enum fsm_server_state state)
 {
@@ -53,8 +54,8 @@ static inline fsm_set fsm_set_all(const struct fsm_cluster *cluster)
 {
     return (fsm_set)((1u << cluster->servers_n) - 1u);
 }
-/* Appends "db1, db2", or "nobody". */
-void fsm_text_servers(struct text *t, const struct fsm_cluster *cluster, fsm_set servers);
+/* Appends "db1, db2", or PHRASE_NONE. */
+void fsm_text_servers(struct text *t, const struct fsm_state *state, const struct fsm_cluster *cluster, fsm_set servers);
 
 /* Quarantines 'server' and records it. 'reason' says why and what to do. */
 void fsm_quarantine(struct fsm_apply *a, struct fsm_cluster *cluster, uint8_t server, const char *reason);

@@ -96,7 +96,7 @@ static const char *check_plan(const struct fsm_state *state, const struct fsm_pl
               is_server(cluster, plan->holder) && (plan->revoked & ~fsm_set_all(cluster)) == 0,
           "a plan's servers exist");
     HOLDS(plan->ended_reigns_n <= FSM_REIGNS_MAX && (plan->unproven >> plan->ended_reigns_n) == 0,
-          "unproven reigns are past ones");
+          "unproven reigns are ended reigns");
     HOLDS(plan->epoch <= cluster->epoch_used, "a plan's epoch was given to it");
     HOLDS((plan->state == PLAN_STATE_FINISHED) == (plan->step == STEP_DONE), "a finished plan is done");
     HOLDS(is_running == (cluster->plan == plan->token), "a cluster's plan is the one that runs");
@@ -164,9 +164,9 @@ static const char *check_dedup(const struct fsm_state *state)
         const struct fsm_dedup *entry = &state->dedup[i];
 
         HOLDS((entry->client != 0) == (i < kept), "the dedup window has its shape");
-        HOLDS(i >= kept || entry->index > state->dedup_floor, "what is remembered is younger than what is forgotten");
+        HOLDS(i >= kept || entry->index > state->dedup_floor, "kept request ids are newer than dropped ones");
         HOLDS(entry->index <= state->index && entry->code >= 0 && entry->code < (int32_t)FSM_CODES_N,
-              "a remembered result is one");
+              "a kept result is valid");
     }
     return NULL;
 }
@@ -177,7 +177,7 @@ const char *fsm_invariant(const struct fsm_state *state)
 
     if (broken == NULL) broken = check_dedup(state);
     if (broken == NULL) broken = fsm_members_invariant(state);
-    HOLDS(state->version >= FSM_VERSION_FIRST && state->version <= FSM_VERSION_MAX, "the active version is one");
+    HOLDS(state->version >= FSM_VERSION_FIRST && state->version <= FSM_VERSION_MAX, "the active version is valid");
     HOLDS((state->version > FSM_VERSION_FIRST) == (state->version_since > 0) && state->version_since <= state->index,
           "a command raised the active version");
     HOLDS(state->generation <= FSM_GENERATIONS_MAX && state->index < FSM_TOKEN_STEP, "tokens fit");

@@ -53,19 +53,19 @@ static void begin(struct fsm_apply *a, struct fsm_cluster *cluster, const struct
         FSM_TEXT_SET(reign->since, "");
     }
     if (!was_protected) return;
-    text_addf(&text, "epoch %llu of %s goes on with nobody to acknowledge: a write may be lost if %s fails",
+    text_addf(&text, "epoch %llu of %s continues without an acker: a write may be lost if %s fails",
               (unsigned long long)reign->epoch, cluster->name, fsm_server_name(cluster, reign->master));
     fsm_event_add(a, &(struct fsm_note){cluster, "reign.degraded", buffer, ""});
 }
 
 static void describe(const struct fsm_cluster *cluster, const struct fsm_plan *plan, struct text *text)
 {
-    text_addf(text, ": %s goes on although nobody acknowledges", fsm_server_name(cluster, plan->to));
+    text_addf(text, ": %s continues without an acker", fsm_server_name(cluster, plan->to));
 }
 
 static void describe_open(const struct fsm_step_context *s, struct text *text)
 {
-    text_addf(text, "; commits on %s wait for nobody", fsm_server_name(s->cluster, s->plan->to));
+    text_addf(text, "; commits on %s no longer wait for an acker", fsm_server_name(s->cluster, s->plan->to));
 }
 
 static const struct fsm_kind_step steps[] = {{STEP_OPEN, NULL, NULL, NULL, describe_open}};

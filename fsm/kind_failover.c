@@ -79,7 +79,7 @@ static void describe_revoke(const struct fsm_step_context *s, struct text *text)
         may_lose = may_lose || (!plan->ended_reigns[i].lossless && plan->ended_reigns[i].epoch >= s->cluster->epoch);
     }
     text_addf(text, "; fence %s, revoked ", fsm_fence_name(plan->fence));
-    fsm_text_servers(text, s->cluster, plan->revoked);
+    fsm_text_servers(text, s->a->state, s->cluster, plan->revoked);
     text_addf(text, "; candidate %s", fsm_server_name(s->cluster, plan->to));
     if (plan->holder != FSM_SERVER_NONE) {
         text_addf(text, " fetches the rest from %s", fsm_server_name(s->cluster, plan->holder));
@@ -196,7 +196,8 @@ static void enact_established(const struct fsm_step_context *s)
 
 static void describe_established(const struct fsm_step_context *s, struct text *text)
 {
-    text_addf(text, "; acker %s", fsm_server_name(s->cluster, s->plan->acker));
+    text_add(text, "; acker ");
+    fsm_text_servers(text, s->a->state, s->cluster, fsm_set_one(s->plan->acker));
     fsm_describe_proof(s, text);
 }
 
@@ -236,13 +237,13 @@ static void describe_replaced(const struct fsm_step_context *s, struct text *tex
 
     if (s->a->state->version < 2 || !plan->found[plan->from].set) {
         text_addf(text,
-                  "replaced by %s in epoch %llu; it may hold transactions that nobody acknowledged; do not open it; "
-                  "rebuild or rejoin it", to, epoch);
+                  "replaced by %s in epoch %llu; it may hold transactions that %s; do not open it; "
+                  "rebuild or rejoin it", to, epoch, fsm_phrase(s->a->state, PHRASE_NOT_ACKNOWLEDGED));
         return;
     }
     text_addf(text,
               "replaced by %s in epoch %llu; do not open it; rebuild or rejoin it; it may hold transactions that "
-              "nobody else has: it was last seen at %s, and %s opened at %s",
+              "no other server has: it was last seen at %s, and %s opened at %s",
               to, epoch, plan->found[plan->from].received, to, plan->target);
 }
 
@@ -331,7 +332,7 @@ static const char *invariant(const struct fsm_cluster *cluster, const struct fsm
 
     HOLDS(plan->from < cluster->servers_n && plan->to < cluster->servers_n, "a failover has its servers");
     HOLDS(plan->from != plan->to || plan->step == STEP_REVOKE || plan->fence == FENCE_F2_CLOSED,
-          "a master goes on only after it was closed (A4, F2)");
+          "a master resumes only after it was closed (A4, F2)");
     HOLDS(fsm_server_is(cluster, plan->to, SERVER_MEMBER), "a candidate is a member");
     if (plan->step == STEP_REVOKE) return NULL;
     HOLDS(plan->step >= STEP_REPOINT || cluster->reigns_n == (is_listed ? 1 : 0),

@@ -72,10 +72,10 @@ static const char *invariant(const struct fsm_cluster *cluster, const struct fsm
     const struct fsm_reign *current = fsm_reign_current(cluster);
 
     HOLDS(plan->to == cluster->master && plan->from != plan->to && plan->epoch == cluster->epoch,
-          "who is to follow follows the master");
+          "a replica is made to follow only the master");
     HOLDS(plan->acker == FSM_SERVER_NONE ||
               (plan->acker == plan->from && current != NULL && fsm_set_has(current->ackers, plan->from)),
-          "who is to acknowledge is a member of A (A6)");
+          "a future acker is a member of A (A6)");
     return NULL;
 }
 

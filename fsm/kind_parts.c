@@ -33,7 +33,7 @@ enum fsm_code fsm_refuse_taken(const struct fsm_step_context *s, fsm_set taken)
     char buffer[FSM_TEXT_SIZE];
     struct text text = TEXT_ON(buffer);
 
-    fsm_text_servers(&text, s->cluster, taken);
+    fsm_text_servers(&text, s->a->state, s->cluster, taken);
     return FSM_REFUSE(s->a, FSM_UNSAFE, "may still acknowledge for a reign that was given up, revoke it first: %s",
                       buffer);
 }
@@ -64,8 +64,9 @@ void fsm_note_degraded(const struct fsm_step_context *s)
     char buffer[FSM_TEXT_SIZE];
     struct text text = TEXT_ON(buffer);
 
-    text_addf(&text, "epoch %llu of %s begins with nobody to acknowledge: a write may be lost if %s fails",
-              (unsigned long long)s->plan->epoch, s->cluster->name, fsm_server_name(s->cluster, s->plan->to));
+    text_addf(&text, "epoch %llu of %s begins %s: a write may be lost if %s fails", (unsigned long long)s->plan->epoch,
+              s->cluster->name, fsm_phrase(s->a->state, PHRASE_WITHOUT_ACKER),
+              fsm_server_name(s->cluster, s->plan->to));
     fsm_event_add(s->a, &(struct fsm_note){s->cluster, "reign.degraded", buffer, ""});
 }
 
@@ -78,7 +79,7 @@ static bool is_started_known(const struct fsm_step_context *s, uint8_t server)
 static const char *find_unproven(const struct fsm_step_context *s, const struct fsm_reign *reign)
 {
     if (s->cluster->durability == DURABILITY_ASYNC) return "the cluster is async";
-    if (reign->k == 0) return "nobody acknowledges";
+    if (reign->k == 0) return fsm_phrase(s->a->state, PHRASE_NO_ACKER);
     if (s->c->target[0] == '\0') return s->c->reason[0] != '\0' ? s->c->reason : "no position was acknowledged";
     if (!is_started_known(s, reign->master)) return "it is not known when the master was started";
     if (!is_started_known(s, s->plan->acker)) return "it is not known when its acker was started";
@@ -101,8 +102,8 @@ void fsm_reign_prove(const struct fsm_step_context *s)
 
 void fsm_describe_choice(const struct fsm_step_context *s, struct text *text)
 {
-    text_addf(text, "; master %s, acker %s", fsm_server_name(s->cluster, s->plan->to),
-              fsm_server_name(s->cluster, s->plan->acker));
+    text_addf(text, "; master %s, acker ", fsm_server_name(s->cluster, s->plan->to));
+    fsm_text_servers(text, s->a->state, s->cluster, fsm_set_one(s->plan->acker));
 }
 
 void fsm_describe_proof(const struct fsm_step_context *s, struct text *text)
@@ -113,7 +114,7 @@ void fsm_describe_proof(const struct fsm_step_context *s, struct text *text)
     if (reign->lossless) {
         text_addf(text, "; lossless since %s", reign->since);
     } else if (reign->k == 0) {
-        text_add(text, "; not lossless: nobody acknowledges");
+        text_addf(text, "; not lossless: %s", fsm_phrase(s->a->state, PHRASE_NO_ACKER));
     } else {
         text_add(text, "; not lossless yet");
     }

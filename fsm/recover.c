@@ -44,8 +44,7 @@ static void end_plan(struct fsm_apply *a, struct fsm_cluster *cluster)
     if (fsm_kind_of(plan)->undo != NULL) fsm_kind_of(plan)->undo(cluster, plan);
     plan->state = PLAN_STATE_FAILED;
     plan->ended = a->command->time;
-    FSM_TEXT_SET(plan->reason, "the group of managers was made anew from one survivor: what this plan had done by then "
-                               "is not known");
+    FSM_TEXT_SET(plan->reason, fsm_phrase(a->state, PHRASE_PLAN_INTERRUPTED));
     cluster->plan = 0;
 }
 
@@ -62,8 +61,9 @@ static void doubt_cluster(struct fsm_apply *a, struct fsm_cluster *cluster)
         FSM_TEXT_SET(cluster->reigns[i].since, "");
     }
     if (cluster->epoch != 0) cluster->epoch_used = highest + EPOCHS_LEFT_BEHIND;
-    text_addf(&text, "paused: the group of managers was made anew, and may not know the last master; compare `regent "
-                     "status %s` with the servers, then resume it", cluster->name);
+    text_addf(&text, "paused: the group of managers was %s, and may not know the last master; compare `regent "
+                     "status %s` with the servers, then resume it",
+              fsm_phrase(a->state, PHRASE_RECOVERED), cluster->name);
     fsm_event_add(a, &(struct fsm_note){cluster, "cluster.paused", buffer, ""});
 }
 
@@ -90,8 +90,9 @@ enum fsm_code fsm_apply_recovered(struct fsm_apply *a)
     if (code != FSM_OK) return code;
     a->state->generation = c->generation;
     keep_survivor(a->state, c->survivor);
-    text_addf(&text, "made anew from the log of %s, as generation %llu with the group id %016llx",
-              a->state->members[0].name, (unsigned long long)c->generation, (unsigned long long)c->group_id);
+    text_addf(&text, "%s from the log of %s, as generation %llu with the group id %016llx",
+              fsm_phrase(a->state, PHRASE_RECOVERED), a->state->members[0].name, (unsigned long long)c->generation,
+              (unsigned long long)c->group_id);
     fsm_event_add(a, &(struct fsm_note){NULL, "group.recovered", buffer, ""});
     for (size_t i = 0; i < FSM_CLUSTERS_MAX; i++) {
         if (a->state->clusters[i].used) doubt_cluster(a, &a->state->clusters[i]);

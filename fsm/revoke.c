@@ -59,7 +59,7 @@ static enum fsm_code check_fences(const struct fsm_step_context *s)
         if (MUTANT(open_unfenced)) continue;
         missing = reign->ackers & ~(s->c->revoked & found_set(s->c));
         if (missing == 0 && reign->lossless) missing = reign->ackers & ~fsm_reign_intact(reign, s->c->started_s);
-        fsm_text_servers(&text, s->cluster, missing);
+        fsm_text_servers(&text, s->a->state, s->cluster, missing);
         return FSM_REFUSE(s->a, FSM_UNSAFE,
                           "epoch %llu of %s may still acknowledge%s: bring back or revoke %s, or close %s",
                           (unsigned long long)reign->epoch, fsm_server_name(s->cluster, reign->master),
@@ -123,10 +123,10 @@ static void make_room(const struct fsm_step_context *s)
     while (!fsm_reign_fits(s->cluster, s->plan, s->c->to) && fsm_reigns_forget(s->cluster, &forgotten)) {
         struct text text = TEXT_ON(buffer);
 
-        text_addf(&text, "epoch %llu of %s is watched no longer, a newer reign needs its place: close %s for good; "
-                         "ackers: ", (unsigned long long)forgotten.epoch, fsm_server_name(s->cluster, forgotten.master),
+        text_addf(&text, "epoch %llu of %s is %s close %s for good; ackers: ", (unsigned long long)forgotten.epoch,
+                  fsm_server_name(s->cluster, forgotten.master), fsm_phrase(s->a->state, PHRASE_NOT_TRACKED),
                   fsm_server_name(s->cluster, forgotten.master));
-        fsm_text_servers(&text, s->cluster, forgotten.ackers);
+        fsm_text_servers(&text, s->a->state, s->cluster, forgotten.ackers);
         fsm_event_add(s->a, &(struct fsm_note){s->cluster, "reign.forgotten", buffer, ""});
     }
 }

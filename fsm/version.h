@@ -12,6 +12,7 @@
  * - A field that is added to a known command must be a sub-message or 'optional', so that its presence can be seen, and
  *   fsm_command_needs() must return its version. New state is at its initial value until a command of the new version
  *   changes it.
+ * - Texts of events and reasons are state: a new wording needs a new version (fsm/phrase.h).
  *
  * The first release writes version 1. fsm_command_needs() lists the additions of version 2. tests/compat upgrades
  * groups of the first release. */

@@ -1,7 +1,7 @@
 """Words of the project: what its comments, messages and pages do not use.
 
-A sentence begins with its noun, and uses the words of databases and Raft. Quoted text is not judged, nor are the texts
-that fsm/ replicates: they are equal in all versions.
+A sentence begins with its noun, and uses the words of databases and Raft. Quoted text is not judged, nor is the table of
+the wordings that format version 1 replicates: they cannot change.
 """
 import glob
 import os
@@ -29,6 +29,7 @@ OPENINGS = {
 }
 WORD = re.compile(r"\b(" + "|".join(WORDS) + r")\b", re.I)
 OPENING = re.compile(r"(?:^|[.:;] )(" + "|".join(OPENINGS) + r") [a-z][^.?]*(?=\.|$)")
+RELEASED = re.compile(r"version_1\[PHRASES_N\] = \{.*?\};", re.S)  # In fsm/phrase.c.
 QUOTED = re.compile(r'"[^"]*"|`[^`]*`')
 TOKEN = re.compile(r'/\*.*?\*/|"(?:\\.|[^"\\\n])*"(?:\s*"(?:\\.|[^"\\\n])*")*|\'(?:\\.|[^\'\\\n])\'', re.S)
 
@@ -45,11 +46,13 @@ def sentences(path, text):
             if not match.group(0).startswith("    "):
                 yield match.start(), QUOTED.sub("", match.group(0))
         return
+    if path == "fsm/phrase.c":
+        text = RELEASED.sub(lambda m: " " * len(m.group(0)), text)
     for match in TOKEN.finditer(text):
         token = match.group(0)
         if token.startswith("/*"):
             yield match.start(), QUOTED.sub("", re.sub(r"\s*\n\s*\*?\s*", " ", token[2:-2])).strip()
-        elif " " in token and not path.startswith("fsm/"):
+        elif " " in token:
             yield match.start(), re.sub(r'"\s*"', "", token)[1:-1]
 
 
@@ -73,6 +76,7 @@ BROKEN = {
     "words ": {"lib/a.c": '/* Role. */\nconst char *a = "the master "\n                "goes on";\n'},
     "words  ": {"lib/a.c": "/* Who has led for long knows it. */\n"},
     "words   ": {"docs/a.md": "# Page\n\nThen nobody leads.\n"},
+    "words    ": {"fsm/phrase.c": '/* Role. */\nconst char *current[PHRASES_N] = {"goes on"};\n'},
 }
 CLEAN = {"lib/w.c": '/* A role "nobody", `go on`. Who leads? */\nconst char *a = "nobody";\n',
-         "fsm/w.c": '/* Role. */\nconst char *a = "the master goes on";\n'}
+         "fsm/phrase.c": '/* Role. */\nconst char *version_1[PHRASES_N] = {"goes on"};\n'}

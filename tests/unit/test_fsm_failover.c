@@ -130,7 +130,7 @@ static void the_choice_is_checked(void **arg)
     fixture_revoke(x, DB4, DB3); /* Quarantined. */
     fixture_refused(x, FSM_INVALID, "db4 cannot be promoted");
     fixture_revoke(x, DB2, DB3)->to = FSM_SERVER_NONE;
-    fixture_refused(x, FSM_INVALID, "nobody cannot be promoted");
+    fixture_refused(x, FSM_INVALID, "(none) cannot be promoted");
     fixture_revoke(x, DB2, DB3)->set_aside = FSM_BIT(DB2);
     fixture_refused(x, FSM_INVALID, "db2");
     fixture_revoke(x, DB3, FSM_SERVER_NONE)->found[DB3].set = false;
@@ -449,7 +449,7 @@ static void no_abort_once_the_new_reign_is_listed(void **arg)
             fixture_ok(x);
             continue;
         }
-        fixture_refused(x, FSM_UNSAFE, "must go on");
+        fixture_refused(x, FSM_UNSAFE, "must continue");
         fixture_end(x, PLAN_STATE_FAILED);
         fixture_ok(x);
     }

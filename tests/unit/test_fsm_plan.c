@@ -96,9 +96,9 @@ static void enrol_needs_a_master(void **arg)
     fixture_spec(x, true);
     fixture_ok(x);
     fixture_begin(x, PLAN_ENROL)->to = FSM_SERVER_NONE;
-    fixture_refused(x, FSM_INVALID, "nobody");
+    fixture_refused(x, FSM_INVALID, "(none)");
     fixture_begin(x, PLAN_ENROL)->to = 4;
-    fixture_refused(x, FSM_INVALID, "nobody");
+    fixture_refused(x, FSM_INVALID, "(none)");
     fixture_begin(x, PLAN_ENROL)->acker = DB1;
     fixture_refused(x, FSM_INVALID, "acker");
     fixture_server_state(x, "db1", SERVER_QUARANTINED, "x");
@@ -155,7 +155,7 @@ static void close_closes_a_server_that_is_not_master(void **arg)
     fixture_begin(x, PLAN_CLOSE);
     fixture_refused(x, FSM_INVALID, "db1");
     fixture_begin(x, PLAN_CLOSE)->from = 4;
-    fixture_refused(x, FSM_INVALID, "nobody");
+    fixture_refused(x, FSM_INVALID, "(none)");
     fixture_begin(x, PLAN_CLOSE)->from = DB4;
     fixture_ok(x);
     assert_int_equal(fixture_plan(x)->epoch, 1);

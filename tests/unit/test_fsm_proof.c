@@ -326,7 +326,7 @@ static void open_goes_back_for_another_acker(void **arg)
     assert_true(r->opened);
     assert_int_equal(fixture_shop(x)->master, DB1);
     fixture_end(x, PLAN_STATE_ABORTED);
-    fixture_refused(x, FSM_UNSAFE, "must go on");
+    fixture_refused(x, FSM_UNSAFE, "must continue");
     fixture_establish(x);
     fixture_ok(x);
     fixture_step(x, STEP_REPOINT);
@@ -625,9 +625,8 @@ static void without_acks_only_closing_ends_it(void **arg)
 }
 
 /* A list full of what was given up makes room, oldest first, and tells it. */
-static void the_oldest_makes_room(void **arg)
+static void make_room(struct fixture *x, const char *expected)
 {
-    struct fixture *x = *arg;
     struct fsm_cluster *c;
 
     give_up_db1(x, STEP_DONE);
@@ -644,12 +643,28 @@ static void the_oldest_makes_room(void **arg)
     assert_null(fsm_invariant(x->state));
     fail_over_again(x, FSM_BIT(DB4));
     assert_string_equal(fixture_event(x, "reign.forgotten")->kind, "reign.forgotten");
-    assert_non_null(strstr(fixture_event(x, "reign.forgotten")->text, "epoch 1 of db1"));
-    assert_non_null(strstr(fixture_event(x, "reign.forgotten")->text, "ackers: db2"));
+    assert_string_equal(fixture_event(x, "reign.forgotten")->text, expected);
     assert_int_equal(c->reigns_n, 3);
     assert_int_equal(c->reigns[0].epoch, 5);
     assert_int_equal(c->reigns[1].epoch, 2);
     assert_int_equal(c->reigns[2].epoch, 3);
+}
+
+/* At version 1 the event has the bytes of the first release (S4). */
+static void the_oldest_makes_room(void **arg)
+{
+    make_room(*arg, "epoch 1 of db1 is watched no longer, a newer reign needs its place: close db1 for good; "
+                    "ackers: db2");
+}
+
+static void version_2_has_its_own_wording(void **arg)
+{
+    struct fixture *x = *arg;
+
+    x->command.kind = CMD_VERSION;
+    x->command.u.version = (struct fsm_cmd_version){.from = 1, .to = 2};
+    fixture_ok(x);
+    make_room(x, "epoch 1 of db1 is no longer tracked: the reign list is full; close db1 for good; ackers: db2");
 }
 
 int main(void)
@@ -682,6 +697,7 @@ int main(void)
         FSM_TEST(what_was_given_up_leaves_when_its_acker_follows),
         FSM_TEST(without_acks_only_closing_ends_it),
         FSM_TEST(the_oldest_makes_room),
+        FSM_TEST(version_2_has_its_own_wording),
     };
 
     return cmocka_run_group_tests_name("fsm_proof", tests, NULL, NULL);
