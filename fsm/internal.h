@@ -70,7 +70,7 @@ void fsm_reign_started_set(struct fsm_reign *reign, const uint64_t *started_s, u
 /* Records "reign.unproven" with the reason. */
 void fsm_note_unproven(struct fsm_apply *a, const struct fsm_cluster *cluster, const struct fsm_reign *reign,
                        const char *reason);
-/* True when a reign of 'master' fits into the list, also after the past ones of 'plan' were put back. */
+/* True when a reign of 'master' fits into the list, also after the ended ones of 'plan' were put back. */
 bool fsm_reign_fits(const struct fsm_cluster *cluster, const struct fsm_plan *plan, uint8_t master);
 /* Lists a reign. An earlier reign of the same server is absorbed: its ackers may still acknowledge for that server. */
 void fsm_reign_list(struct fsm_cluster *cluster, const struct fsm_reign *reign);
@@ -83,15 +83,15 @@ void fsm_reign_release(struct fsm_reign *reign, fsm_set servers);
 void fsm_reigns_end(struct fsm_cluster *cluster, struct fsm_plan *plan);
 /* Puts what fsm_reigns_end() took back into the list. */
 void fsm_reigns_restore(struct fsm_cluster *cluster, struct fsm_plan *plan);
-/* OPEN is done: lists the unproven past reigns of 'plan' as unfenced, without the ackers that follow no more. */
-void fsm_reigns_keep_unfenced(struct fsm_cluster *cluster, const struct fsm_plan *plan);
-/* Takes 'confirmed' out of the ackers of every unfenced reign, and off the list those that cannot acknowledge then. */
-void fsm_reigns_shrink_unfenced(struct fsm_cluster *cluster, fsm_set confirmed);
-/* Takes the unfenced reign of 'master' off the list: it is closed (F2). */
-void fsm_reigns_drop_unfenced(struct fsm_cluster *cluster, uint8_t master);
+/* OPEN is done: lists the unproven ended reigns of 'plan' as given up, without the ackers that follow no more. */
+void fsm_reigns_keep_given_up(struct fsm_cluster *cluster, const struct fsm_plan *plan);
+/* Takes 'confirmed' out of the ackers of every given-up reign, and off the list those that cannot acknowledge then. */
+void fsm_reigns_shrink_given_up(struct fsm_cluster *cluster, fsm_set confirmed);
+/* Takes the given-up reign of 'master' off the list: it is closed (F2). */
+void fsm_reigns_drop_given_up(struct fsm_cluster *cluster, uint8_t master);
 /* 'server' was seen closed, following the current master: it takes part in no reign that was given up. */
 void fsm_reigns_clear(struct fsm_cluster *cluster, uint8_t server);
-/* Takes the oldest unfenced reign off the list. False when there is none. */
+/* Takes the oldest given-up reign off the list. False when there is none. */
 bool fsm_reigns_forget(struct fsm_cluster *cluster, struct fsm_reign *forgotten);
 /* The listed reign of 'epoch', or NULL. */
 struct fsm_reign *fsm_reign_find(struct fsm_cluster *cluster, uint64_t epoch);

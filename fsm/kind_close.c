@@ -28,7 +28,7 @@ static fsm_set shut_needs(const struct fsm_step_context *s)
 /* Closed, it acknowledges no more (F2). */
 static void enact_shut(const struct fsm_step_context *s)
 {
-    fsm_reigns_drop_unfenced(s->cluster, s->plan->from);
+    fsm_reigns_drop_given_up(s->cluster, s->plan->from);
 }
 
 static const struct fsm_kind_step steps[] = {{STEP_SHUT, shut_needs, NULL, enact_shut, NULL}};

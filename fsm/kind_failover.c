@@ -210,11 +210,11 @@ static enum fsm_code check_opened(const struct fsm_step_context *s)
 
 /* A reign whose loss an operator accepted stays listed, and its ackers are not used until an operator has checked them:
  * they may still acknowledge for the old master. */
-static void keep_unfenced(const struct fsm_step_context *s, uint64_t epoch_before)
+static void keep_given_up(const struct fsm_step_context *s, uint64_t epoch_before)
 {
     fsm_set kept = fsm_set_one(s->plan->to) | fsm_set_one(s->plan->acker) | fsm_set_one(s->plan->from);
 
-    fsm_reigns_keep_unfenced(s->cluster, s->plan);
+    fsm_reigns_keep_given_up(s->cluster, s->plan);
     for (uint8_t i = 1; i < s->cluster->reigns_n; i++) {
         const struct fsm_reign *reign = &s->cluster->reigns[i];
         char buffer[FSM_TEXT_SIZE];
@@ -256,7 +256,7 @@ static void enact_open_done(const struct fsm_step_context *s)
     s->cluster->master = s->plan->to;
     s->cluster->backup = s->plan->acker;
     s->cluster->epoch = s->plan->epoch;
-    keep_unfenced(s, epoch_before);
+    keep_given_up(s, epoch_before);
     describe_replaced(s, &text);
     if (s->plan->from != s->plan->to && !MUTANT(demote_unseen)) {
         fsm_quarantine(s->a, s->cluster, s->plan->from, buffer);
@@ -292,7 +292,7 @@ static void enact_repoint(const struct fsm_step_context *s)
 
     MUST(reign != NULL);
     fsm_reign_release(reign, s->c->revoked);
-    fsm_reigns_shrink_unfenced(s->cluster, s->c->revoked);
+    fsm_reigns_shrink_given_up(s->cluster, s->c->revoked);
 }
 
 static const struct fsm_kind_step steps[] = {

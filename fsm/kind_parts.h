@@ -21,7 +21,7 @@ bool fsm_acker_is_possible(const struct fsm_cluster *cluster, const struct fsm_c
 /* --- its steps --- */
 /* The acker that the command names may acknowledge for 'to'. */
 enum fsm_code fsm_check_acker(const struct fsm_step_context *s, uint8_t to);
-/* Refuses because the servers in 'taken' may still acknowledge for an unfenced reign. */
+/* Refuses because the servers in 'taken' may still acknowledge for a given-up reign. */
 enum fsm_code fsm_refuse_taken(const struct fsm_step_context *s, fsm_set taken);
 
 /* Commits of an async cluster wait for no server: its backup is in no A, even with its flag on. */

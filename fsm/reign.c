@@ -153,7 +153,7 @@ void fsm_reigns_restore(struct fsm_cluster *cluster, struct fsm_plan *plan)
     memset(plan->ended_reigns, 0, sizeof(plan->ended_reigns));
 }
 
-void fsm_reigns_keep_unfenced(struct fsm_cluster *cluster, const struct fsm_plan *plan)
+void fsm_reigns_keep_given_up(struct fsm_cluster *cluster, const struct fsm_plan *plan)
 {
     for (uint8_t i = 0; i < plan->ended_reigns_n; i++) {
         struct fsm_reign reign;
@@ -168,7 +168,7 @@ void fsm_reigns_keep_unfenced(struct fsm_cluster *cluster, const struct fsm_plan
         fsm_reign_list(cluster, &reign);
     }
     /* The new master no longer replicates, and its acker follows it. */
-    fsm_reigns_shrink_unfenced(cluster, plan->revoked | fsm_set_one(plan->to) | fsm_set_one(plan->acker));
+    fsm_reigns_shrink_given_up(cluster, plan->revoked | fsm_set_one(plan->to) | fsm_set_one(plan->acker));
 }
 
 static void drop(struct fsm_cluster *cluster, uint8_t i)
@@ -178,7 +178,7 @@ static void drop(struct fsm_cluster *cluster, uint8_t i)
     memset(&cluster->reigns[cluster->reigns_n], 0, sizeof(cluster->reigns[0]));
 }
 
-void fsm_reigns_shrink_unfenced(struct fsm_cluster *cluster, fsm_set confirmed)
+void fsm_reigns_shrink_given_up(struct fsm_cluster *cluster, fsm_set confirmed)
 {
     for (uint8_t i = cluster->reigns_n; i-- > 0;) {
         struct fsm_reign *reign = &cluster->reigns[i];
@@ -190,7 +190,7 @@ void fsm_reigns_shrink_unfenced(struct fsm_cluster *cluster, fsm_set confirmed)
     }
 }
 
-void fsm_reigns_drop_unfenced(struct fsm_cluster *cluster, uint8_t master)
+void fsm_reigns_drop_given_up(struct fsm_cluster *cluster, uint8_t master)
 {
     for (uint8_t i = cluster->reigns_n; i-- > 0;) {
         if (cluster->reigns[i].loss_accepted && cluster->reigns[i].master == master) drop(cluster, i);

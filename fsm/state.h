@@ -201,7 +201,7 @@ struct fsm_plan {
     fsm_set revoked;    /* Ackers whose receivers are confirmed stopped. */
     uint8_t ended_reigns_n;     /* Reigns that the end of REVOKE took off the list; put back if OPEN is never done. */
     struct fsm_reign ended_reigns[FSM_REIGNS_MAX];
-    uint8_t unproven;   /* Bit i: past[i] was not fenced, its loss is accepted: listed as unfenced when OPEN is done. */
+    uint8_t unproven;   /* Bit i: ended_reigns[i] was not fenced: listed as given up (loss_accepted) after OPEN. */
     char target[FSM_GTID_SIZE]; /* The position that the new master must have executed before it opens (A4). */
     struct fsm_finding found[FSM_SERVERS_MAX];
     struct wall started;
@@ -311,13 +311,13 @@ const struct fsm_token *fsm_token_find(const struct fsm_state *state, uint64_t i
 bool fsm_member_is_removed(const struct fsm_state *state, uint64_t id);
 /* True when F1 proves that 'reign' acknowledges no more: |A|-k+1 of its ackers are in 'revoked' (A3, not under A7). For
  * a lossless reign an acker counts only in the incarnation of the proof, 'started_s' by server, 0: not known (A4); for
- * an unfenced one in any, since the loss of its acknowledged writes was accepted. Planner and FSM must both use this
+ * a given-up one in any, since the loss of its acknowledged writes was accepted. Planner and FSM must both use this
  * function. */
 bool fsm_reign_is_revoked(const struct fsm_cluster *cluster, const struct fsm_reign *reign, fsm_set revoked,
                           const uint64_t started_s[FSM_SERVERS_MAX]);
 /* The ackers of 'reign' whose incarnation is still that of its proof. */
 fsm_set fsm_reign_intact(const struct fsm_reign *reign, const uint64_t started_s[FSM_SERVERS_MAX]);
-/* Servers that may still acknowledge for an unfenced reign of the list or, until OPEN is done, an unproven one of
+/* Servers that may still acknowledge for a given-up reign of the list or, until OPEN is done, an unproven one of
  * plan->ended_reigns ('plan' may be NULL) and are not in 'revoked': none may become candidate, holder or acker. */
 fsm_set fsm_unfenced_ackers(const struct fsm_cluster *cluster, const struct fsm_plan *plan, fsm_set revoked);
 /* True when the plan may continue without its holder, and give up transactions that only the holder has: the candidate

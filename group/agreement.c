@@ -72,7 +72,7 @@ static unsigned count_equal(struct agreement *a, const struct raft_node_status *
     return equal;
 }
 
-bool agreement_wish(struct agreement *a, const struct raft_node_status *status, struct fsm_cmd_digest *out)
+bool agreement_majority(struct agreement *a, const struct raft_node_status *status, struct fsm_cmd_digest *out)
 {
     unsigned reported = 0;
     bool seen = false;

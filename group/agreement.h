@@ -40,7 +40,7 @@ bool agreement_own(const struct agreement *a, struct agreement_digest *out);
 /* Takes the digest that another member reported. */
 void agreement_report(struct agreement *a, uint64_t id, const struct agreement_digest *digest);
 /* On the leader: true when a majority of 'voters' has the same digest of an index that is not decided: fills '*out'. */
-bool agreement_wish(struct agreement *a, const struct raft_node_status *status, struct fsm_cmd_digest *out);
+bool agreement_majority(struct agreement *a, const struct raft_node_status *status, struct fsm_cmd_digest *out);
 /* A digest came through the log. 0: equal, or nothing to compare with. -EBADMSG: this manager must stop; 'e' says so,
  * and what to do. 'data_dir' is for the text. */
 int agreement_check(struct agreement *a, const struct fsm_cmd_digest *digest, const char *data_dir,

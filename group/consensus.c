@@ -277,7 +277,7 @@ void consensus_run(struct consensus *consensus)
     if (consensus->failed || consensus->proposing || !agreement_own(&consensus->agreement, &own)) return;
     raft_node_status(consensus->node, &status);
     if (status.role != RAFT_NODE_LEADER || !status.established) return;
-    if (agreement_wish(&consensus->agreement, &status, &digest)) propose_digest(consensus, &digest);
+    if (agreement_majority(&consensus->agreement, &status, &digest)) propose_digest(consensus, &digest);
 }
 
 bool consensus_digest(const struct consensus *consensus, struct agreement_digest *out)

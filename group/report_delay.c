@@ -1,9 +1,9 @@
 /* How long a report was under way. See report_delay.h. PURE. */
 #include "group/report_delay.h"
 
-void report_delay_begin(struct report_delay *transit, struct mono begun)
+void report_delay_begin(struct report_delay *delay, struct mono begun)
 {
-    *transit = (struct report_delay){.begun = begun};
+    *delay = (struct report_delay){.begun = begun};
 }
 
 static int64_t least(int64_t a, int64_t b)
@@ -11,9 +11,9 @@ static int64_t least(int64_t a, int64_t b)
     return a < b ? a : b;
 }
 
-int64_t report_delay_late_ms(struct report_delay *transit, struct mono sent, struct mono now)
+int64_t report_delay_late_ms(struct report_delay *delay, struct mono sent, struct mono now)
 {
-    struct report_delay *t = transit;
+    struct report_delay *t = delay;
     int64_t us = now.us - sent.us;
     if (!mono_is_set(sent)) return 0;
     if (!mono_is_set(t->since)) {

@@ -24,10 +24,10 @@ struct report_delay {
 };
 
 /* The connection began at 'begun'. */
-void report_delay_begin(struct report_delay *transit, struct mono begun);
+void report_delay_begin(struct report_delay *delay, struct mono begun);
 
 /* The greatest possible delay, in ms, of a report that was sent at 'sent' by its sender's clock and arrived 'now'. 0
  * when 'sent' is not set (from a manager that does not send it). */
-int64_t report_delay_late_ms(struct report_delay *transit, struct mono sent, struct mono now);
+int64_t report_delay_late_ms(struct report_delay *delay, struct mono sent, struct mono now);
 
 #endif

@@ -140,7 +140,7 @@ void conn_refuse(struct conn *conn, enum conn_refusal kind, const char *format, 
 /* TCP_USER_TIMEOUT: sent data or a full window of the other side for that long ends the connection. */
 void conn_set_user_timeout(struct conn *conn, int ms);
 
-/* Once ready. Plaintext: role TLS_NOBODY. */
+/* Once ready. Plaintext: role TLS_NO_ROLE. */
 const struct tls_identity *conn_identity(const struct conn *conn);
 enum frame_protocol conn_protocol(const struct conn *conn);
 bool conn_is_local(const struct conn *conn);

@@ -15,12 +15,12 @@ const char *conn_name(const struct conn *conn)
 {
     static _Thread_local char name[CONN_TEXT_SIZE];
     static const char *const roles[] = {
-        [TLS_NOBODY] = "", [TLS_MANAGER] = "manager", [TLS_AGENT] = "agent", [TLS_OPERATOR] = "operator"};
+        [TLS_NO_ROLE] = "", [TLS_MANAGER] = "manager", [TLS_AGENT] = "agent", [TLS_OPERATOR] = "operator"};
     const struct tls_identity *who = &conn->identity;
     struct text text = TEXT_ON(name);
-    if (who->role != TLS_NOBODY) text_addf(&text, "%s %s", roles[who->role], who->name);
+    if (who->role != TLS_NO_ROLE) text_addf(&text, "%s %s", roles[who->role], who->name);
     if (who->id != 0) text_addf(&text, " (id %llu)", (unsigned long long)who->id);
-    text_addf(&text, "%s%s", who->role != TLS_NOBODY ? " at " : "", conn->peer);
+    text_addf(&text, "%s%s", who->role != TLS_NO_ROLE ? " at " : "", conn->peer);
     return name;
 }
 

@@ -20,8 +20,8 @@ int file_make_dirs(const char *path, mode_t mode, struct err *e) MUST_CHECK;
 /* Opens (creating) and locks 'path' for this process: returns the fd (keep it open), -EBUSY when another holds it. */
 int file_lock(const char *path, struct err *e) MUST_CHECK;
 
-/* -EPERM when 'dir' belongs to another user: what we write there would be ours, and regentd could not read it. That
- * 'dir' is not there is for others to tell. */
+/* -EPERM when 'dir' belongs to another user: what we write there would be ours, and regentd could not read it. A
+ * missing 'dir' is no error here. */
 int file_check_owner(const char *dir, struct err *e) MUST_CHECK;
 
 #endif

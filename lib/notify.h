@@ -1,4 +1,4 @@
-/* Tells systemd how this process is: sd_notify(3), without its library. Does nothing where NOTIFY_SOCKET is not set. */
+/* Reports our status to systemd: sd_notify(3), without its library. Does nothing where NOTIFY_SOCKET is not set. */
 #ifndef REGENT_NOTIFY_H
 #define REGENT_NOTIFY_H
 

@@ -207,7 +207,7 @@ const char *pki_id_was_of(const struct pki *p, uint64_t id, const char *name)
     return NULL;
 }
 
-void pki_tell(const struct pki *p, struct pki_about *about)
+void pki_describe(const struct pki *p, struct pki_about *about)
 {
     char path[PATH_SIZE], *data;
     size_t size;

@@ -59,7 +59,7 @@ const struct pki_entry *pki_current(const struct pki *p, const char *name);
 uint64_t pki_next_id(const struct pki *p);
 /* The name of another manager that had this id, or NULL: ids of a group are never used again. */
 const char *pki_id_was_of(const struct pki *p, uint64_t id, const char *name);
-void pki_tell(const struct pki *p, struct pki_about *about); /* Facts on the CA itself. */
+void pki_describe(const struct pki *p, struct pki_about *about); /* Facts on the CA itself. */
 
 /* Issues a certificate with a new key and writes NAME.key and NAME.crt. s->not_after_s is cut to the CA's end. -EEXIST
  * when the name, or the manager's id, has a current certificate. All changes also write crl.pem again. On failure the

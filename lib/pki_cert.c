@@ -68,7 +68,7 @@ static int check_subject(const struct pki_subject *s, struct err *e)
 {
     char host[PKI_HOSTS_SIZE];
 
-    if (s->role == TLS_NOBODY) return err_set(e, -EINVAL, "a certificate is for a manager, an agent or an operator");
+    if (s->role == TLS_NO_ROLE) return err_set(e, -EINVAL, "a certificate is for a manager, an agent or an operator");
     if (!tls_name_is_valid(s->name))
         return err_set(e, -EINVAL,
                        "\"%.70s\" is no name: 1 to 63 letters, digits, '.', '_' or '-', a letter or digit first",

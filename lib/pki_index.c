@@ -65,7 +65,7 @@ static bool parse_line(char *line, struct pki_entry *entry)
     }
     if (n != WORDS) return false;
     entry->role = tls_role_parse(words[1]);
-    if (entry->role == TLS_NOBODY || !tls_name_is_valid(words[2])) return false;
+    if (entry->role == TLS_NO_ROLE || !tls_name_is_valid(words[2])) return false;
     if (words[0][strspn(words[0], "0123456789abcdef")] != '\0') return false;
     return TEXT_COPY(entry->serial, words[0]) && TEXT_COPY(entry->name, words[2]) &&
            text_to_u64(words[3], &entry->id) && (entry->id != 0) == (entry->role == TLS_MANAGER) &&

@@ -4,8 +4,8 @@
  *
  * Pure: no clock, no memory of its own. At most REFUSAL_LOG_MAX pairs are known; the one logged longest ago is replaced
  * by a new one. */
-#ifndef REGENT_CONN_TOLD_H
-#define REGENT_CONN_TOLD_H
+#ifndef REGENT_REFUSAL_LOG_H
+#define REGENT_REFUSAL_LOG_H
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -23,9 +23,9 @@ struct refusal_log {
 
 /* 'what' has happened with 'who' (digests that are not both 0). True: log it; '*again_n' is how often it has happened
  * since it was last logged. */
-bool refusal_log_is_due(struct refusal_log *told, uint64_t who, uint64_t what, uint64_t now_ms, uint32_t *again_n);
+bool refusal_log_is_due(struct refusal_log *refusals, uint64_t who, uint64_t what, uint64_t now_ms, uint32_t *again_n);
 
 /* 'who' was admitted: its next refusal is logged. */
-void refusal_log_forget(struct refusal_log *told, uint64_t who);
+void refusal_log_forget(struct refusal_log *refusals, uint64_t who);
 
 #endif

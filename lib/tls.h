@@ -11,7 +11,7 @@
  * its handshake fails. Host names are not checked: membership does not depend on the address.
  *
  * Files are re-read without a restart: tls_files_changed() says when, tls_reload() does it. A connection keeps the
- * context that it began with; tls_check_again() tells whether it should end. A CRL beyond its "next update" stays in
+ * context that it began with; tls_check_again() says whether it should end. A CRL beyond its "next update" stays in
  * force, with a warning in the log: refusing every peer because of an old list would stop the group. Loop thread only.
  *
  * Call ERR_clear_error() before every SSL_* call whose result SSL_get_error() judges, and tls_why() at once after. */
@@ -29,7 +29,7 @@
 
 enum { TLS_NAME_SIZE = 64, TLS_SERIAL_SIZE = 64, TLS_PATH_SIZE = 256 };
 
-enum tls_role { TLS_NOBODY = 0, TLS_MANAGER, TLS_AGENT, TLS_OPERATOR };
+enum tls_role { TLS_NO_ROLE = 0, TLS_MANAGER, TLS_AGENT, TLS_OPERATOR };
 
 /* The owner of a certificate. */
 struct tls_identity {

@@ -40,7 +40,7 @@ enum tls_role tls_role_parse(const char *name)
 {
     for (size_t i = 1; i < ARRAY_LEN(role_names); i++)
         if (text_equal(name, role_names[i])) return (enum tls_role)i;
-    return TLS_NOBODY;
+    return TLS_NO_ROLE;
 }
 
 static const struct alpn *alpn_of(enum frame_protocol protocol)
@@ -97,8 +97,8 @@ static int take_uri(struct tls_identity *id, const char *uri, struct err *e)
     if (len >= sizeof word) return 0;
     (void)text_copy(word, len + 1, kind);
     if (text_equal(word, "id")) return take_id(id, value, e);
-    if (tls_role_parse(word) == TLS_NOBODY) return 0;
-    if (id->role != TLS_NOBODY) return err_set(e, -EACCES, "it names more than one role");
+    if (tls_role_parse(word) == TLS_NO_ROLE) return 0;
+    if (id->role != TLS_NO_ROLE) return err_set(e, -EACCES, "it names more than one role");
     if (!tls_name_is_valid(value)) return err_set(e, -EACCES, "its name \"%.40s\" is not allowed", uri);
     id->role = tls_role_parse(word);
     (void)TEXT_COPY(id->name, value);
@@ -122,7 +122,7 @@ static int take_uris(struct tls_identity *id, const GENERAL_NAMES *names, struct
         rv = take_uri(id, (const char *)ASN1_STRING_get0_data(uri), e);
         if (rv != 0) return rv;
     }
-    if (id->role == TLS_NOBODY)
+    if (id->role == TLS_NO_ROLE)
         return err_set(e, -EACCES, "it names no role (no alternative name like URI:regent:operator:NAME)");
     if (id->role == TLS_MANAGER && id->id == 0)
         return err_set(e, -EACCES, "it names a manager without its id (URI:regent:id:N)");

@@ -8,7 +8,7 @@ enum { TLS_ALPN_SIZE = 16 };
 
 /* "manager", "agent", "operator", "nobody". */
 const char *tls_role_name(enum tls_role role);
-/* The role of that name, or TLS_NOBODY. */
+/* The role of that name, or TLS_NO_ROLE. */
 enum tls_role tls_role_parse(const char *name);
 
 /* The name that ALPN has for 'protocol'. */

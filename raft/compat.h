@@ -1,7 +1,7 @@
 /* The one place that includes libraft. Refuses versions that lose data and hides what differs between the others.
  *
  * libraft below 0.17.1 commits entries of old terms by counting replicas (Raft section 5.4.2, figure 8): two managers
- * can apply different commands at the same index (reference/libraft.md §0, reproduced with its figure8.c). */
+ * can apply different commands at the same index (tests/unit/test_raft_safety.c). */
 #ifndef REGENT_RAFT_COMPAT_H
 #define REGENT_RAFT_COMPAT_H
 

@@ -1,7 +1,7 @@
 /* Fail-stop around libraft's disk back end: guard.h says which errors libraft forgets and what that costs.
  *
  * Happy path: each method passes through. Failure modes: a synchronous error of set_term, set_vote, append, truncate or
- * snapshot_put, a snapshot that was not written, or a failed log write that only the tracer tells about, set 'failed';
+ * snapshot_put, a snapshot that was not written, or a failed log write that only the tracer reports, set 'failed';
  * from then on received messages are freed, ticks do nothing, sends complete as cancelled, and appends are accepted but
  * never reported as written. The memory of such an append leaks on purpose: the process ends. */
 #include "raft/guard.h"
@@ -292,7 +292,7 @@ void guard_drop_connection(struct guard *g, raft_id id)
     if (req != NULL && g->inner.send(&g->io, req, &m, on_nowhere) != 0) free(req);
 }
 
-const struct raft_message *guard_tell_term(const struct raft *r, const struct raft_message *message,
+const struct raft_message *guard_with_term(const struct raft *r, const struct raft_message *message,
                                            struct raft_message *copy)
 {
     const struct raft_request_vote_result *vote = &message->request_vote_result;
@@ -309,7 +309,7 @@ static int io_send(struct raft_io *io, struct raft_io_send *req, const struct ra
 {
     struct guard *g = guard_of(io);
     struct raft_message copy;
-    message = guard_tell_term(g->raft, message, &copy);
+    message = guard_with_term(g->raft, message, &copy);
     req->cb = cb;
     int rv = guard_failed(g) ? RAFT_CANCELED : g->inner.send(io, req, message, cb);
     if (rv == RAFT_IOERR) guard_drop_connection(g, message->server_id); /* It would fail for ever. */

@@ -39,7 +39,7 @@
  *   timeout has run out: the longer of two timeouts. Here non-leaders check it every GUARD_TICK_MS, and a vote is not
  *   refused for a leader that was silent for the election timeout less one heartbeat (Raft thesis 9.6: the baseline
  *   timeout).
- * - Elections after a partition: guard_tell_term(). */
+ * - Elections after a partition: guard_with_term(). */
 #ifndef REGENT_RAFT_GUARD_H
 #define REGENT_RAFT_GUARD_H
 
@@ -58,7 +58,7 @@ struct guard_contact {
 };
 
 struct guard {
-    struct raft_io io;    /* What libraft uses. */
+    struct raft_io io;    /* Used by libraft. */
     struct raft_io inner; /* The methods of raft_uv. */
     struct raft *raft;
     struct seal seal;
@@ -110,7 +110,7 @@ bool guard_note_lead(struct raft *r);
  * term. libraft answers a pre-vote with the term of the request, so a member that is two or more terms behind never
  * learns of it. When it has the longest log, the others cannot win without its vote, nor it without theirs: a majority
  * runs, but never gets a leader (recv_request_vote.c; tests/unit/test_raft_safety.c plays it). Borrows all. */
-const struct raft_message *guard_tell_term(const struct raft *r, const struct raft_message *message,
+const struct raft_message *guard_with_term(const struct raft *r, const struct raft_message *message,
                                            struct raft_message *copy);
 
 /* True when the disk failed; g->text says how. Loop thread. */

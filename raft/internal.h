@@ -112,7 +112,7 @@ struct raft_node {
     bool woken, running, disk_full;
     uint64_t hand_over_at_ms; /* Not before, uv_now(). */
     char failure[400]; /* Set: can not continue. */
-    bool failure_told;
+    bool failure_reported;
     bool is_removed; /* From the group, for ever. */
     bool closing, raft_closed, stopping;
     void (*closed)(void *arg);

@@ -170,8 +170,8 @@ static void tell_failure(struct raft_node *node)
     if (node->failure[0] == '\0' && !node->closing && raft_state(&node->raft) == RAFT_UNAVAILABLE) {
         node_fail(node, "libraft has stopped: %s", raft_errmsg(&node->raft));
     }
-    if (node->failure[0] == '\0' || node->failure_told) return;
-    node->failure_told = true;
+    if (node->failure[0] == '\0' || node->failure_reported) return;
+    node->failure_reported = true;
     begin_closing(node);
     node->hooks.fatal(node->hooks.arg, node->failure);
 }

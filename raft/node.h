@@ -2,7 +2,7 @@
  *
  * Everything runs on the loop thread. 'apply', 'restore', 'fatal' and the 'done' functions are called from
  * raft_node_run() only (and, with -EIO, while raft_node_stop() closes), never from inside libraft's own callbacks, so
- * they may call anything here (libraft.md §3.3). 'snapshot' and 'wake' are called from inside libraft: 'snapshot' only
+ * they may call anything here. 'snapshot' and 'wake' are called from inside libraft: 'snapshot' only
  * reads the state, 'wake' only makes a note, and neither calls anything here. */
 #ifndef REGENT_RAFT_NODE_H
 #define REGENT_RAFT_NODE_H

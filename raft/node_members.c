@@ -125,7 +125,7 @@ int raft_node_change(struct raft_node *node, const struct raft_node_peer *what, 
     return rv == RAFT_CANTCHANGE ? -EBUSY : -EAGAIN;
 }
 
-static void tell(struct raft_node *node, int status, uint64_t index)
+static void report_change(struct raft_node *node, int status, uint64_t index)
 {
     struct change *c = &node->change;
     c->flying = c->finished = c->confirming = false;
@@ -136,7 +136,7 @@ static void on_confirmed(void *arg, int status, uint64_t index)
 {
     struct raft_node *node = arg;
     if (!node->change.confirming) return;
-    tell(node, status == 0 ? 0 : -EIO, index);
+    report_change(node, status == 0 ? 0 : -EIO, index);
 }
 
 void node_deliver_change(struct raft_node *node)
@@ -145,14 +145,14 @@ void node_deliver_change(struct raft_node *node)
     if (!c->finished) return;
     c->finished = false;
     c->confirming = true;
-    if (c->status != 0) tell(node, c->status, 0);
-    else if (raft_node_barrier(node, on_confirmed, node) != 0) tell(node, -EIO, 0);
+    if (c->status != 0) report_change(node, c->status, 0);
+    else if (raft_node_barrier(node, on_confirmed, node) != 0) report_change(node, -EIO, 0);
 }
 
 void node_drain_change(struct raft_node *node)
 {
     struct change *c = &node->change;
-    if (c->flying || c->finished || c->confirming) tell(node, -EIO, 0);
+    if (c->flying || c->finished || c->confirming) report_change(node, -EIO, 0);
 }
 
 /* From now on an empty raft/ means that the log was lost. */

@@ -59,14 +59,14 @@ struct transport_peer {
 };
 
 struct transport {
-    struct raft_uv_transport raft; /* What libraft uses; raft.impl is this struct. */
+    struct raft_uv_transport raft; /* Used by libraft; raft.impl is this struct. */
     struct conn_net *net;
     /* The other side has closed a connection that libraft has from us: its process ended, or it refused us. Must make
      * libraft drop that connection. 'old': the same, but only to renew the connection. */
     void (*on_lost)(void *arg, uint64_t id, bool old);
     /* Member 'id' says that this node is removed from the group. */
     void (*on_removed)(void *arg, uint64_t id);
-    /* True: 'id' was removed from the group, and is told so. NULL: no member was. */
+    /* True: 'id' was removed from the group, and gets TRANSPORT_REMOVED. NULL: no member was. */
     bool (*is_removed)(void *arg, uint64_t id);
     /* The current address of 'id', when it differs from libraft's. NULL, or false: use libraft's. */
     bool (*address_of)(void *arg, uint64_t id, char address[HANDSHAKE_ADDRESS_MAX + 1]);
@@ -90,7 +90,7 @@ void transport_init(struct transport *t, struct conn_net *net, uint64_t group_id
  * it. */
 void transport_accept(struct transport *t, struct conn *conn);
 
-/* Ends the connections of members that were removed since: when they connect again they are told so. */
+/* Ends the connections of members that were removed since: when they connect again they get TRANSPORT_REMOVED. */
 void transport_drop_removed(struct transport *t);
 
 /* For transport_dial.c and transport.c. */

@@ -185,7 +185,7 @@ static bool may_ask(const struct client *client, const struct client_request *re
 {
     const struct tls_identity *who = conn_identity(stream_conn(client->stream));
     switch (who->role) {
-    case TLS_NOBODY:
+    case TLS_NO_ROLE:
     case TLS_OPERATOR: return true;
     case TLS_MANAGER:
         /* The other managers would refuse a certificate without the id of the token. */

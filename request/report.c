@@ -1,4 +1,4 @@
-/* JSON for operators and programs. Shapes: issue 2 and docs/regent.md; keys are added, none is changed. */
+/* JSON for operators and programs. Shapes: docs/regent.md; keys are added, none is changed. */
 #include "request/report.h"
 
 #include <inttypes.h>

@@ -1,4 +1,4 @@
-/* What status and explain report about logins: managers that a server refuses, and servers that query a name server at
+/* Logins in status and explain: managers that a server refuses, and servers that query a name server at
  * each login. PURE but for the JSON. */
 #include "request/report.h"
 

@@ -115,7 +115,7 @@ enum client_code run_pki_issue(const struct cli *cli)
     struct pki *p;
     int rv;
 
-    if (s.role == TLS_NOBODY) {
+    if (s.role == TLS_NO_ROLE) {
         fprintf(stderr, "regent: \"%s\" is no role: manager, agent or operator\n", cli->args[0]);
         return CLIENT_USAGE;
     }

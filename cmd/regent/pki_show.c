@@ -54,7 +54,7 @@ static json_t *pki_json(const struct pki *p, const char *dir, int64_t now_s)
     json_t *json, *list = json_array(), *ca;
     unsigned n;
 
-    pki_tell(p, &about);
+    pki_describe(p, &about);
     entries = pki_entries(p, &n);
     for (unsigned i = 0; i < n; i++) MUST(json_array_append_new(list, pki_entry_json(&entries[i], now_s)) == 0);
     ca = json_pack("{s:s, s:I, s:b}", "name", about.ca_name, "days_left",
@@ -107,7 +107,7 @@ static void warn(const struct pki *p, int64_t now_s)
     const struct pki_entry *entries;
     unsigned n;
 
-    pki_tell(p, &about);
+    pki_describe(p, &about);
     entries = pki_entries(p, &n);
     for (unsigned i = 0; i < n; i++) {
         int64_t days = days_left(entries[i].not_after_s, now_s);

@@ -9,7 +9,7 @@
 #include "lib/base/text.h"
 #include "lib/clock.h"
 
-enum client_code tell(const struct client_answer *a)
+enum client_code print_failure(const struct client_answer *a)
 {
     if (a->code != CLIENT_OK && a->text[0] != '\0') fprintf(stderr, "regent: %s\n", a->text);
     return a->code == CLIENT_REDIRECT || a->code == CLIENT_MORE ? CLIENT_FAILED : a->code;
@@ -64,10 +64,10 @@ static enum client_code ask_and_show(const struct cli *cli, struct client_reques
     asker_fini(&k);
     json_t *json = code == CLIENT_OK || (code == CLIENT_NO_LEADER && a.json != NULL) ? answer_json(&a) : NULL;
     if (json == NULL) {
-        code = tell(&a);
+        code = print_failure(&a);
         if (code == CLIENT_OK) code = CLIENT_FAILED; /* answer_json() reported the error. */
     } else if (cli->json) {
-        (void)tell(&a);
+        (void)print_failure(&a);
         print_json(json);
     } else {
         struct style s = style_stdout();
@@ -199,7 +199,7 @@ enum client_code ask_change(const struct cli *cli, struct client_request *r)
         json_decref(json);
     }
     if (code == CLIENT_OK && !cli->json) printf("%s\n", a.text);
-    code = tell(&a);
+    code = print_failure(&a);
     client_answer_fini(&a);
     return code;
 }
@@ -266,7 +266,7 @@ enum client_code run_cluster_remove(const struct cli *cli)
         code = ask_change(cli, &remove);
         if (code == CLIENT_OK && !cli->json) print_leftovers(&before);
     } else {
-        code = tell(&before);
+        code = print_failure(&before);
     }
     client_answer_fini(&before);
     return code;

@@ -1,7 +1,7 @@
 /* `regent cluster check`: a cluster file as the managers would understand it, the accounts of its option file, and all
  * that hinders a failover of the servers. Changes nothing, and needs no manager.
  *
- * Happy path: the servers are read from this host (survey.h) and judged (plan/check.h). What goes to stdout is a
+ * Happy path: the servers are read from this host (survey.h) and judged (plan/check.h). The output is a
  * cluster file again: the list stands in comments. Failure modes: the file with the credentials is not on this host, or
  * no server answers: then the cluster file alone is checked, and a line says so. */
 #include <errno.h>

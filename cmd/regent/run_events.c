@@ -83,7 +83,7 @@ static enum client_code ask_page(struct stream *t)
     enum client_code code = asker_ask(&t->asker, &t->request, !t->cli->follow, &a);
     bool has_page = a.json != NULL && (code == CLIENT_OK || code == CLIENT_MORE || code == CLIENT_NO_LEADER);
     if (has_page && !take_page(t, &a, &more)) code = CLIENT_FAILED;
-    if (code == CLIENT_NO_LEADER || !has_page) code = tell(&a);
+    if (code == CLIENT_NO_LEADER || !has_page) code = print_failure(&a);
     client_answer_fini(&a);
     if (code == CLIENT_MORE) follow(t, more);
     if (code == CLIENT_OK && more) return CLIENT_MORE;

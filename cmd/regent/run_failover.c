@@ -39,7 +39,7 @@ static enum client_code dry_run(const struct cli *cli, struct asker *k, const st
     if (json != NULL && cli->json && cli->dry_run) print_json(json);
     else if (json != NULL) print_steps(out, json);
     json_decref(json);
-    enum client_code code = tell(&a);
+    enum client_code code = print_failure(&a);
     client_answer_fini(&a);
     return code;
 }
@@ -88,7 +88,7 @@ static enum client_code look(const struct cli *cli, struct asker *k, uint64_t to
     struct client_answer a;
     enum client_code code = asker_ask(k, &r, false, &a);
     json_t *plan = code == CLIENT_OK ? answer_json(&a) : NULL;
-    if (code != CLIENT_OK) (void)tell(&a);
+    if (code != CLIENT_OK) (void)print_failure(&a);
     client_answer_fini(&a);
     if (plan == NULL) return CLIENT_UNKNOWN;
     if (!cli->json) print_progress(plan, shown);
@@ -121,7 +121,7 @@ static enum client_code begin(const struct cli *cli, struct asker *k, struct cli
     *token = (uint64_t)json_integer_value(json_object_get(json, "token"));
     json_decref(json);
     if (code == CLIENT_OK && !cli->json) printf("%s\n", a.text);
-    code = tell(&a);
+    code = print_failure(&a);
     client_answer_fini(&a);
     if (code == CLIENT_OK && *token == 0) {
         fputs("regent: the manager did not name the plan; see `regent plan list`\n", stderr);

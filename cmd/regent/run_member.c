@@ -80,7 +80,7 @@ static enum client_code create_token(const struct cli *cli, struct asker *k, con
     r.member.ttl_s = cli->ttl_s > 0 ? cli->ttl_s : TTL_DEFAULT_S;
     enum client_code code = asker_ask(k, &r, false, &a);
     json_t *json = code == CLIENT_OK ? answer_json(&a) : NULL;
-    code = tell(&a);
+    code = print_failure(&a);
     if (code == CLIENT_OK && (json == NULL || !print_token(cli, json, &t, address))) {
         fputs("regent: the manager's answer does not name the token: create another\n", stderr);
         code = CLIENT_FAILED;
@@ -182,7 +182,7 @@ static enum client_code set_role(const struct cli *cli, struct asker *k, const c
     struct client_answer a;
     if (!take_name(r.server, name)) return CLIENT_USAGE;
     (void)asker_ask(k, &r, false, &a);
-    enum client_code code = tell(&a);
+    enum client_code code = print_failure(&a);
     client_answer_fini(&a);
     return code == CLIENT_OK ? follow(cli, k, name, role) : code;
 }

@@ -18,7 +18,7 @@ static json_t *ask_json(struct asker *k, struct client_request *r, enum client_c
     struct client_answer a;
     *code = asker_ask(k, r, false, &a);
     json_t *json = *code == CLIENT_OK ? answer_json(&a) : NULL;
-    if (*code != CLIENT_OK) (void)tell(&a);
+    if (*code != CLIENT_OK) (void)print_failure(&a);
     else if (json == NULL) *code = CLIENT_FAILED;
     client_answer_fini(&a);
     return json;

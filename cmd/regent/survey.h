@@ -12,7 +12,7 @@
 
 struct looked {
     struct fsm_state *state; /* clusters[0] is the cluster, as declared. */
-    struct view *view;       /* What this host read: managers[0]. */
+    struct view *view;       /* As read by this host: managers[0]. */
     struct survey surveys[FSM_SERVERS_MAX];
     unsigned read_n;         /* Servers that were read. */
 };

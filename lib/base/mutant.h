@@ -19,8 +19,8 @@
     X(keep_receiving, "S2 L1 L3", "REVOKE reads the position and leaves the receiver running (A3)")                    \
     X(keep_proof, "S2", "the proof of a reign is never withdrawn, whatever becomes of semi-sync (A7)")                 \
     X(ignore_strangers, "S2", "no check for servers that acknowledge and are no ackers (A6)")                         \
-    X(kill_query, "S2", "KILL QUERY in place of KILL CONNECTION: waiting commits are told OK")                         \
-    X(close_semi_sync_off, "S2", "CLOSE switches semi-sync off first: waiting commits are told OK")                    \
+    X(kill_query, "S2", "KILL QUERY in place of KILL CONNECTION: waiting commits get an OK")                           \
+    X(close_semi_sync_off, "S2", "CLOSE switches semi-sync off first: waiting commits get an OK")                      \
     X(close_by_word, "S1", "CLOSE does nothing and says that it did (F2)")                                             \
     X(act_uncommitted, "S1", "verbs are performed before their intent is committed")                                   \
     X(epoch_again, "S1", "the epoch of a plan that failed is given again")                                             \

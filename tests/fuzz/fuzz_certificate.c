@@ -7,7 +7,7 @@
 
 static void check_identity(const struct tls_identity *id)
 {
-    MUST(id->role != TLS_NOBODY && tls_name_is_valid(id->name));
+    MUST(id->role != TLS_NO_ROLE && tls_name_is_valid(id->name));
     MUST((id->id != 0) == (id->role == TLS_MANAGER));
     MUST(id->serial[strspn(id->serial, "-0123456789abcdef")] == '\0');
 }

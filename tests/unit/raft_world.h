@@ -153,7 +153,7 @@ static inline int world_send(struct raft_io *io, struct raft_io_send *req, const
     struct raft_message copy, whole = *message;
     unsigned i = world_member_of(io);
 
-    message = guard_tell_term(world_raft(world_current, i), message, &copy);
+    message = guard_with_term(world_raft(world_current, i), message, &copy);
     if (message->type == RAFT_APPEND_ENTRIES_RESULT && message->append_entries_result.rejected > 0) {
         raft_index last = raft_last_index(world_raft(world_current, i));
         raft_index rejected = message->append_entries_result.rejected;

@@ -47,26 +47,26 @@ static void test_majority_decides(void **state)
     (void)state;
     struct agreement a = {0};
     struct raft_node_status s = group_of(3, 1);
-    struct fsm_cmd_digest wish;
+    struct fsm_cmd_digest majority;
     struct agreement_digest d = digest_of(1024, 7), other = digest_of(1024, 8), old = digest_of(512, 7);
     struct err e = {0};
     set_own(&a, 1024, 7);
-    assert_false(agreement_wish(&a, &s, &wish)); /* One of three. */
+    assert_false(agreement_majority(&a, &s, &majority)); /* One of three. */
     agreement_report(&a, 2, &old);
-    assert_false(agreement_wish(&a, &s, &wish)); /* Another index. */
+    assert_false(agreement_majority(&a, &s, &majority)); /* Another index. */
     agreement_report(&a, 9, &d);
-    assert_false(agreement_wish(&a, &s, &wish)); /* No voter. */
+    assert_false(agreement_majority(&a, &s, &majority)); /* No voter. */
     agreement_report(&a, 2, &other);
-    assert_false(agreement_wish(&a, &s, &wish));
+    assert_false(agreement_majority(&a, &s, &majority));
     agreement_report(&a, 3, &other);
-    assert_true(agreement_wish(&a, &s, &wish)); /* The leader is the one that differs. */
-    assert_int_equal(wish.index, 1024);
-    assert_int_equal(wish.digest[0], 8);
-    assert_int_equal(agreement_check(&a, &wish, "/var/lib/regent", &e), -EBADMSG);
+    assert_true(agreement_majority(&a, &s, &majority)); /* The leader is the one that differs. */
+    assert_int_equal(majority.index, 1024);
+    assert_int_equal(majority.digest[0], 8);
+    assert_int_equal(agreement_check(&a, &majority, "/var/lib/regent", &e), -EBADMSG);
     print_message("    %s\n", e.text);
     const char *const parts[] = {"1024", "0707070707", "0808080808", "regent log check", "/var/lib/regent", "new id"};
     for (unsigned i = 0; i < ARRAY_LEN(parts); i++) assert_non_null(strstr(e.text, parts[i]));
-    assert_false(agreement_wish(&a, &s, &wish)); /* Decided. */
+    assert_false(agreement_majority(&a, &s, &majority)); /* Decided. */
 }
 
 static void test_without_majority_nobody_stops(void **state)
@@ -74,16 +74,16 @@ static void test_without_majority_nobody_stops(void **state)
     (void)state;
     struct agreement a = {0};
     struct raft_node_status s = group_of(2, 1);
-    struct fsm_cmd_digest wish;
+    struct fsm_cmd_digest majority;
     struct agreement_digest d = digest_of(2048, 8);
     struct err e = {0};
     set_own(&a, 2048, 7);
     agreement_report(&a, 2, &d);
-    assert_false(agreement_wish(&a, &s, &wish));
+    assert_false(agreement_majority(&a, &s, &majority));
     assert_int_equal(a.doubted, 2048);
     /* An index that this manager has no digest of is passed over. */
-    wish = (struct fsm_cmd_digest){.index = 1024};
-    assert_int_equal(agreement_check(&a, &wish, "x", &e), 0);
+    majority = (struct fsm_cmd_digest){.index = 1024};
+    assert_int_equal(agreement_check(&a, &majority, "x", &e), 0);
     assert_int_equal(a.decided, 1024);
 }
 

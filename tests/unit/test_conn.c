@@ -48,7 +48,7 @@ static void test_both_sides_know_each_other_and_talk(void **state)
         assert_string_equal(conn_identity(w->out.conn)->name, "m1");
         assert_non_null(strstr(conn_name(w->in.conn), "manager m2 (id 2) at 127.0.0.1:"));
     } else {
-        assert_int_equal(conn_identity(w->in.conn)->role, TLS_NOBODY);
+        assert_int_equal(conn_identity(w->in.conn)->role, TLS_NO_ROLE);
     }
     struct iovec parts[3] = {{"", 0}, {"", 0}, {"", 0}};
     assert_int_equal(conn_writev(w->out.conn, parts, 3), 0);

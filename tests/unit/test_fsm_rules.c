@@ -193,17 +193,17 @@ static void what_was_given_up_is_kept_with_who_may_acknowledge(void **arg)
     plan = (struct fsm_plan){.from = DB1, .to = DB2, .acker = DB4, .ended_reigns_n = 2, .unproven = 1};
     plan.ended_reigns[0] = two_ackers();
     plan.ended_reigns[1] = two_ackers();
-    fsm_reigns_keep_unfenced(&cluster, &plan);
+    fsm_reigns_keep_given_up(&cluster, &plan);
     assert_int_equal(cluster.reigns_n, 1);
     assert_true(cluster.reigns[0].loss_accepted);
     assert_int_equal(cluster.reigns[0].ackers, FSM_BIT(DB3)); /* The new master replicates no more. */
     cluster.reigns_n = 0;
     plan.revoked = FSM_BIT(DB3);
-    fsm_reigns_keep_unfenced(&cluster, &plan);
+    fsm_reigns_keep_given_up(&cluster, &plan);
     assert_int_equal(cluster.reigns_n, 0);
     plan.revoked = 0;
     plan.acker = DB3; /* It follows the new master. */
-    fsm_reigns_keep_unfenced(&cluster, &plan);
+    fsm_reigns_keep_given_up(&cluster, &plan);
     assert_int_equal(cluster.reigns_n, 0);
 }
 

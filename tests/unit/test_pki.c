@@ -113,7 +113,7 @@ static void a_ca_is_made_once(void **state)
     ASSERT_TELLS(e, "never overwritten");
     p = pki_open(dir, false, &e);
     assert_non_null(p);
-    pki_tell(p, &about);
+    pki_describe(p, &about);
     pki_close(p);
     assert_string_equal(about.ca_name, "Regent CA test");
     assert_true(about.has_key);
@@ -207,7 +207,7 @@ static void nonsense_is_refused(void **state)
     ASSERT_TELLS(e, "--id N");
     s = fixture_subject(TLS_AGENT, "fine", 3);
     assert_int_equal(try_issue(&s, &e), -EINVAL);
-    s = fixture_subject(TLS_NOBODY, "fine", 0);
+    s = fixture_subject(TLS_NO_ROLE, "fine", 0);
     assert_int_equal(try_issue(&s, &e), -EINVAL);
     s = fixture_subject(TLS_AGENT, "fine", 0);
     s.not_after_s = s.not_before_s;
@@ -352,7 +352,7 @@ static void the_key_may_be_elsewhere(void **state)
     ASSERT_TELLS(e, "the CA's key is needed for this");
     p = pki_open(dir, false, &e);
     assert_non_null(p);
-    pki_tell(p, &about);
+    pki_describe(p, &about);
     assert_false(about.has_key);
     pki_close(p);
     assert_int_equal(symlink(at("kept"), at("ca.key")), 0);
@@ -436,7 +436,7 @@ static void nothing_outlives_the_ca(void **state)
 
     (void)state;
     s.not_after_s += 20 * 365 * (int64_t)FIXTURE_DAY_S;
-    pki_tell(p, &about);
+    pki_describe(p, &about);
     assert_int_equal(pki_issue(p, &s, &entry, &e), 0);
     assert_int_equal(entry.not_after_s, about.not_after_s);
     pki_close(p);

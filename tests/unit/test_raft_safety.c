@@ -1,7 +1,7 @@
 /* libraft as it is installed, under our replicated state: what would lose agreement must not happen.
  *
  * test_figure_8_*: entries of old terms are not committed by counting (Raft paper, section 5.4.2, figure 8), as libraft
- * below 0.17.1 does (reference/libraft.md §0); and member 0, two terms behind, can be elected (guard_tell_term()).
+ * below 0.17.1 does; and member 0, two terms behind, can be elected (guard_with_term()).
  * test_seeds: 200 worlds with random faults; a seed that is repeated gives the same digest. REGENT_SEED=N runs one. */
 #include "tests/unit/raft_world.h"
 
