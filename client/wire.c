@@ -192,10 +192,10 @@ static int shake_hands(struct wire *w, struct mono deadline, struct err *e)
         int done = SSL_do_handshake(w->ssl);
         if (done == 1) break;
         rv = go_on(w, done, deadline, e);
-        if (rv == -ETIMEDOUT) rv = err_errno(e, rv, "handshake of TLS");
+        if (rv == -ETIMEDOUT) rv = err_errno(e, rv, "TLS handshake");
     }
     if (rv == -ECONNRESET)
-        return err_set(e, rv, "it ends the connection in the handshake of TLS: is it a manager, and does it use TLS?");
+        return err_set(e, rv, "it ends the connection in the TLS handshake: is it a manager, and does it use TLS?");
     if (rv == 0) rv = flush_tls(w, deadline);
     return rv != 0 ? rv : tls_peer(w->ssl, &peer, NULL, e) == 0 ? 0 : wire_rejected(e);
 }

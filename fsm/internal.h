@@ -55,7 +55,8 @@ static inline fsm_set fsm_set_all(const struct fsm_cluster *cluster)
     return (fsm_set)((1u << cluster->servers_n) - 1u);
 }
 /* Appends "db1, db2", or PHRASE_NONE. */
-void fsm_text_servers(struct text *t, const struct fsm_state *state, const struct fsm_cluster *cluster, fsm_set servers);
+void fsm_text_servers(struct text *t, const struct fsm_state *state, const struct fsm_cluster *cluster,
+                      fsm_set servers);
 
 /* Quarantines 'server' and records it. 'reason' says why and what to do. */
 void fsm_quarantine(struct fsm_apply *a, struct fsm_cluster *cluster, uint8_t server, const char *reason);

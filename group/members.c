@@ -210,15 +210,15 @@ static void on_changed(void *arg, int status, uint64_t index)
     struct members *m = arg;
     (void)index;
     if (status != 0)
-        log_warn("members.change_failed", "id=%" PRIu64 " change=%d errno=%d text=\"a change of the group did not go "
-                 "through; it is tried again\"", m->todo.peer.id, (int)m->todo.change, -status);
+        log_warn("members.change_failed", "id=%" PRIu64 " change=%d errno=%d text=\"a change of the group failed; "
+                 "the leader retries\"", m->todo.peer.id, (int)m->todo.change, -status);
     finished(m, status);
 }
 
 static void on_handed_over(void *arg, int status, uint64_t index)
 {
     (void)index;
-    if (status != 0) log_warn("members.hand_over_failed", "text=\"no other voter took over; it is tried again\"");
+    if (status != 0) log_warn("members.hand_over_failed", "text=\"no other voter took over; the leader retries\"");
     finished(arg, status);
 }
 

@@ -140,7 +140,7 @@ static int read_anchors(struct tls_set *set, const char *path, struct err *e)
         X509 *cert = sk_X509_value(certs, i);
 
         if (X509_check_ca(cert) == 0)
-            rv = err_set(e, -EINVAL, "%s: certificate %d in it is none of a CA, so it must not be trusted as one", path,
+            rv = err_set(e, -EINVAL, "%s: certificate %d in it is not a CA, so it must not be trusted as one", path,
                          i + 1);
         else if (X509_STORE_add_cert(set->store, cert) != 1)
             rv = err_set(e, -EINVAL, "%s: %s", path, tls__queue_text());

@@ -124,7 +124,7 @@ int proto_snapshot_check(const void *bytes, size_t size, struct err *e)
     if (size < HEADER_SIZE) return err_set(e, -EPROTO, "snapshot: shorter than its header");
     if (memcmp(data, magic, sizeof(magic)) != 0) return err_set(e, -EPROTO, "snapshot: it is not one of Regent");
     version = bytes_u32(data + 8);
-    if (version < FSM_VERSION_FIRST) return err_set(e, -EPROTO, "snapshot: version %u is none", version);
+    if (version < FSM_VERSION_FIRST) return err_set(e, -EPROTO, "snapshot: version %u is not valid", version);
     if (version > FSM_VERSION_MAX || version < FSM_VERSION_MIN) {
         return err_set(e, -ENOTSUP, "snapshot: it is of version %u, and this program (%s) speaks versions %d to %d: "
                        "start one that speaks version %u; nothing was changed here", version, REGENT_VERSION,

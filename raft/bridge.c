@@ -62,7 +62,7 @@ static void libraft_left(struct bridge *b)
     close_pipe(b);
     if (b->conn == NULL) return;
     conn_resume(b->conn); /* So that its end is seen. */
-    conn_set_deadline(b->conn, BRIDGE_FLUSH_MS, CONN_NOT_REFUSED, "what was written was not taken");
+    conn_set_deadline(b->conn, BRIDGE_FLUSH_MS, CONN_NOT_REFUSED, "the other side did not read the last bytes");
     conn_finish(b->conn, "libraft has closed its end");
 }
 

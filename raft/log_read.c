@@ -282,7 +282,7 @@ static int read_segments(struct log_image *image, const struct listing *list)
         int rc = log_segment_read(image, s, &cut);
         if (rc != 0) return rc;
         if (incomplete != NULL && image->entries_n > before) {
-            log_problem(image, "%s: it has entries, and %s before it has an end that is none", s->name,
+            log_problem(image, "%s: it has entries, and %s before it has an incomplete end", s->name,
                         incomplete->name);
             image->entries_n = before;
         }

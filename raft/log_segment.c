@@ -158,7 +158,7 @@ static int read_open(struct reader *r, bool *cut)
         if (end == BATCH_GOOD) continue;
         *cut = !is_zero(r->data + at, r->size - at);
         if (end == BATCH_FATAL) {
-            log_problem(r->image, "%s: the batch at byte %zu, entry %" PRIu64 ", is no whole one", name, at, r->index);
+            log_problem(r->image, "%s: the batch at byte %zu, entry %" PRIu64 ", is incomplete", name, at, r->index);
         }
         return 0;
     }

@@ -1,4 +1,4 @@
-/* The data directory of a node: DATA_DIR/lock (flock, held while the node lives), DATA_DIR/node (its identity, text with
+/* The data directory of a node: DATA_DIR/lock (flock, held while the node lives), DATA_DIR/node (identity, text with
  * a checksum) and DATA_DIR/raft/ (libraft's own files). */
 #ifndef REGENT_RAFT_STORAGE_H
 #define REGENT_RAFT_STORAGE_H

@@ -37,7 +37,7 @@ static int check_preamble(struct wire *w)
 
 static int check_fixed(struct wire *w, size_t size, size_t expected)
 {
-    return size == expected ? 0 : refuse(w, "the header of a Raft message has not the length of its type");
+    return size == expected ? 0 : refuse(w, "the header of a Raft message has the wrong length for its type");
 }
 
 static int check_vote(struct wire *w, const uint8_t *header, size_t size)
@@ -53,7 +53,7 @@ static int check_append(struct wire *w, const uint8_t *header, size_t size)
     if (size < APPEND_FIXED_SIZE) return refuse(w, "the header of Raft entries is too short");
     uint64_t n = bytes_u64(header + 32);
     if (n > WIRE_ENTRIES_MAX || size != APPEND_FIXED_SIZE + 16 * n)
-        return refuse(w, "the header of Raft entries has not the length of its count");
+        return refuse(w, "the header of Raft entries has the wrong length for its count");
     for (uint64_t i = 0; i < n; i++) {
         const uint8_t *entry = header + 40 + 16 * i;
         uint64_t bytes = bytes_u64(entry + 8) >> 32;
@@ -110,7 +110,7 @@ static int check_snapshot(struct wire *w, const uint8_t *header, size_t size)
     if (size < SNAPSHOT_FIXED_SIZE) return refuse(w, "the header of a Raft snapshot is too short");
     uint64_t conf = bytes_u64(header + 32);
     if (conf != size - SNAPSHOT_FIXED_SIZE)
-        return refuse(w, "the header of a Raft snapshot has not the length of its configuration");
+        return refuse(w, "the header of a Raft snapshot has the wrong length for its configuration");
     if (!configuration_is_right(header + 40, (size_t)conf))
         return refuse(w, "the configuration in a Raft snapshot is not well-formed");
     w->payload_left = bytes_u64(header + 40 + conf);

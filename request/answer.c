@@ -487,7 +487,7 @@ static void say_applied(const struct client_request *r, const struct fsm_result 
     else if (r->op == CLIENT_PLAN_ABORT)
         say(a, CLIENT_OK, "plan %" PRIu64 " is aborted", token);
     else if (r->op == CLIENT_CLUSTER_REMOVE)
-        say(a, CLIENT_OK, "%s is managed no longer: its servers stay as they are, and no failover happens", r->cluster);
+        say(a, CLIENT_OK, "%s is no longer managed: its servers stay as they are, and no failover happens", r->cluster);
     else if (r->op == CLIENT_CLUSTER_PAUSE)
         say(a, CLIENT_OK, "%s is paused: no plan begins automatically, even if its master dies", r->cluster);
     else if (r->op == CLIENT_CLUSTER_RESUME)

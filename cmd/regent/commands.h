@@ -20,7 +20,7 @@
     X(TO, "to", "SERVER", "promote this server instead of the one that the plan would choose")                        \
     X(DRY_RUN, "dry-run", NULL, "show what would be done, change nothing")                                            \
     X(ACCEPT_LOSS, "accept-loss", NULL,                                                                               \
-      "continue without a proof that no acknowledged write is lost; what may be lost is reported")                    \
+      "continue without a proof that no acknowledged write is lost; the possible loss is reported")                   \
     X(YES, "yes", NULL, "do not ask for confirmation")                                                                \
     X(DIR, "dir", "DIR", "directory of the CA, /etc/regent/pki unless given; for init the new one, regent-group") \
     X(HOST, "host", "HOST", "host name or address for the certificate; repeat it, or separate several with commas")   \
@@ -78,7 +78,7 @@ enum option {
       "")                                                                                                             \
     X(run_failover, "failover", "CLUSTER", 1, 1, OPTS_FAILOVER, "replace the master now",                             \
       "Shows the plan, asks for confirmation, begins the plan and follows it to its end. Without a terminal it needs " \
-      "--yes. What a safety rule refuses ends with exit code 5 and changes nothing.")                                 \
+      "--yes. A refusal by a safety rule ends with exit code 5 and changes nothing.")                                 \
     X(run_plan_list, "plan list", "[CLUSTER]", 0, 1, 0, "list the plans, youngest first", "")                         \
     X(run_plan_show, "plan show", "TOKEN", 1, 1, 0, "show one plan: its steps, times, findings, fence", "")           \
     X(run_plan_abort, "plan abort", "TOKEN", 1, 1, 0, "end a running plan before the new master is established",      \
@@ -110,7 +110,7 @@ enum option {
       "remove a manager that is dead, then do as member add for its successor",                                       \
       "Refused (exit code 5) while OLD answers: then add the new one first, and remove the old one after that.")      \
     X(run_member_set_address, "member set-address", "NAME ADDRESS", 2, 2, 0,                                          \
-      "tell the group where a manager listens now",                                                                   \
+      "record the new address of a manager",                                                                          \
       "Change `listen` in its configuration and restart it, too; the order does not matter.")                         \
     X(run_member_transfer, "member transfer", "[NAME]", 0, 1, 0, "hand the leadership over, to NAME or to any voter", \
       "Also during a plan: the next leader continues it.")                                                            \
@@ -135,8 +135,8 @@ enum option {
       "Certificates and a regentd.yaml for each manager, in a new directory, with the commands that bring them to "    \
       "the hosts and start the group. Without hosts it asks for them. When all are addresses of this machine "         \
       "(127.0.0.1), the managers are set up to run from that directory.")                                             \
-    X(run_cluster_remove, "cluster remove", "CLUSTER", 1, 1, 0, "manage a cluster no longer",                         \
-      "Its servers stay as they are. What Regent leaves there is printed, with the statements that remove it.")       \
+    X(run_cluster_remove, "cluster remove", "CLUSTER", 1, 1, 0, "stop managing a cluster",                            \
+      "Its servers stay as they are. Prints the statements that remove Regent's tables and settings.")                \
     X(run_pki_init, "pki init", "[NAME]", 0, 1, OPTS_RENEW, "make a CA for the certificates of a group",              \
       "The pki commands need no manager. The directory gets ca.crt, ca.key, an empty crl.pem and an index; what is "  \
       "issued lies beside them as NAME.crt and NAME.key. Moving the CA's key offline, rotation, revocation and the "  \

@@ -180,7 +180,7 @@ static enum client_code take_words(struct cli *cli, const struct words *words)
             return usage(c, "`%s` does not take --%s", c->words, option_texts[o].name);
     unsigned n = words->n - used;
     if (n < c->args_min) return usage(c, "`%s` wants %s", c->words, c->args);
-    if (n > c->args_max) return usage(c, "`%s`: \"%s\" is too much", c->words, words->list[used + c->args_max]);
+    if (n > c->args_max) return usage(c, "`%s`: \"%s\" is one too many", c->words, words->list[used + c->args_max]);
     MUST(n <= ARRAY_LEN(cli->args));
     for (unsigned i = 0; i < n; i++) cli->args[i] = words->list[used + i];
     cli->args_n = n;

@@ -40,7 +40,7 @@ static void print_plan(const struct log_dir *d)
            log_term_at(d->image, log_last_index(d->image)));
     fputs("Do this only when a majority of these members is lost for ever. With any of them that can come back, "
           "start\nthat instead. Of several survivors take the one with the highest term, then the longest log (run "
-          "this on\neach and answer nothing to see them).\n\nWhat the lost ones committed last may be missing in this "
+          "this on\neach and answer nothing to see them).\n\nThe last commits of lost members may be missing in this "
           "log. So all clusters come up paused: compare each\nwith its servers, then resume it. Other members that "
           "ever come back are refused by the new\ngroup; empty their data directories and let them join it as new "
           "members.\n\n", stdout);
@@ -71,7 +71,7 @@ static enum client_code recover(const char *dir)
         fprintf(stderr, "regent: %s\n", e.text);
         return CLIENT_FAILED;
     }
-    printf("The new group has the id %016" PRIx64 " and one member. A copy of what was is in %s\n"
+    printf("The new group has the id %016" PRIx64 " and one member. The old data is saved in %s\n"
            "Next: start regentd here; `regent status`; compare, and `regent cluster resume` each cluster; then let new "
            "managers join (`regent member add`).\n", now.group_id, backup);
     return CLIENT_OK;

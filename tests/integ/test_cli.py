@@ -153,7 +153,7 @@ STATUS_JSON = {"leader": "m1", "term": 3, "index": 9, "stale": False, "from": "m
     (["plan"], "is followed by one of: list, show, abort"),
     (["plan", "shwo"], "is followed by one of: list, show, abort"),
     (["explain"], "wants CLUSTER"),
-    (["status", "a", "b"], '"b" is too much'),
+    (["status", "a", "b"], '"b" is one too many'),
     (["status", "--follow"], "does not take --follow"),
     (["--conect", "x", "status"], "did you mean --connect?"),
     (["--conect=/run/x.sock", "status"], "did you mean --connect?"),

@@ -10,7 +10,7 @@ def test_remove_and_add_again(scene):
     stage.group.wait_cluster(lambda c: c["master"] == "db2" and not c["plan"], "the master is replaced", 30)
     new = stage.cluster.server("db2")
     _, out, _ = stage.group.regent("cluster", "remove", "shop")
-    assert "managed no longer" in out
+    assert "no longer managed" in out
     statements = [line.strip() for line in out.splitlines() if line.startswith("    ")]
     assert len(statements) == 2
     new.sql(*statements)

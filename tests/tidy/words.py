@@ -1,7 +1,7 @@
 """Words of the project: what its comments, messages and pages do not use.
 
-A sentence begins with its noun, and uses the words of databases and Raft. Quoted text is not judged, nor is the table of
-the wordings that format version 1 replicates: they cannot change.
+A sentence begins with its noun, and uses the words of databases and Raft. Quoted text is not judged, nor is the table
+of the wordings that format version 1 replicates: they cannot change.
 """
 import glob
 import os
@@ -9,7 +9,7 @@ import re
 
 FOLDERS = ("fsm", "plan", "group", "request", "config", "gtid", "raft", "lib", "proto", "client", "cmd", "sim",
            "mysql", "manager")
-PAGES = ("README.md", "docs/*.md", "sim/*.md")
+PAGES = ("README.md", "docs/*.md", "sim/*.md", "raft/*.md")
 
 # Word: what to write instead.
 WORDS = {

@@ -315,7 +315,7 @@ static void a_frozen_manager_holds_nobody(void **state)
 
     (void)state;
     start(&m, "m1", NULL, FREEZES);
-    expect_failure(&m, f.dir, "handshake of TLS: Connection timed out");
+    expect_failure(&m, f.dir, "TLS handshake: Connection timed out");
     assert_true(mono_since_ms(clock_mono(), before) < PATIENCE_MS);
     stop(&m);
 }

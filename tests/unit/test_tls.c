@@ -671,7 +671,7 @@ static void files_that_do_not_fit_are_named(void **state)
     expect_no_open(&files, "/none.pem: No such file");
     files = fixture_files(&f, "m2", NULL);
     (void)TEXT_COPY(files.ca, files.cert);
-    expect_no_open(&files, "is none of a CA");
+    expect_no_open(&files, "is not a CA");
     files = fixture_files(&f, "m2", NULL);
     (void)TEXT_COPY(files.key, fixture_path(&f, "m1", ".key"));
     expect_no_open(&files, "does not belong to the certificate");
