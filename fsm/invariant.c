@@ -166,7 +166,7 @@ static const char *check_dedup(const struct fsm_state *state)
         HOLDS((entry->client != 0) == (i < kept), "the dedup window has its shape");
         HOLDS(i >= kept || entry->index > state->dedup_floor, "kept request ids are newer than dropped ones");
         HOLDS(entry->index <= state->index && entry->code >= 0 && entry->code < (int32_t)FSM_CODES_N,
-              "a kept result is valid");
+              "a remembered result is valid");
     }
     return NULL;
 }

@@ -72,7 +72,7 @@ static const char *invariant(const struct fsm_cluster *cluster, const struct fsm
     const struct fsm_reign *current = fsm_reign_current(cluster);
 
     HOLDS(plan->to == cluster->master && plan->from != plan->to && plan->epoch == cluster->epoch,
-          "a replica is made to follow only the master");
+          "the repointed replica follows the master");
     HOLDS(plan->acker == FSM_SERVER_NONE ||
               (plan->acker == plan->from && current != NULL && fsm_set_has(current->ackers, plan->from)),
           "a future acker is a member of A (A6)");

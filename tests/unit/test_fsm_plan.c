@@ -499,7 +499,7 @@ static void broken_states_are_noticed(void **arg)
     BREAKS(x, c->reigns[0].started_s[DB2] = 0, "knows the incarnations");
     BREAKS(x, c->reigns[0].opened = false, "that was opened");
     BREAKS(x, c->reigns[0].loss_accepted = true, "given up only for a newer one");
-    BREAKS(x, x->state->plans[0].unproven = 1, "unproven reigns are past ones");
+    BREAKS(x, x->state->plans[0].unproven = 1, "unproven reigns are ended reigns");
     BREAKS(x, c->reigns_n = 2; c->reigns[1] = c->reigns[0], "an epoch has one reign");
     BREAKS(x, c->servers[DB1].state = SERVER_QUARANTINED; c->servers[DB1].reason[0] = 'x', "master is a member");
     BREAKS(x, c->servers[DB3].role = ROLE_MASTER, "role master");
