@@ -7,6 +7,7 @@
 #include "lib/base/mark.h"
 #include "lib/base/text.h"
 #include "manager/execute_party.h"
+#include "manager/observe.h"
 
 enum { EXECUTE_PAUSE_MIN_MS = 20, EXECUTE_PAUSE_MAX_MS = 500 };
 
@@ -31,16 +32,18 @@ struct cluster_slots {
 
 struct execute {
     const struct ports *ports;
+    struct observe *observe;
     execute_changed_fn *changed;
     void *changed_arg;
     struct cluster_slots *clusters[FSM_CLUSTERS_MAX];
 };
 
-struct execute *execute_new(const struct ports *ports, execute_changed_fn *changed, void *arg)
+struct execute *execute_new(const struct ports *ports, struct observe *observe, execute_changed_fn *changed, void *arg)
 {
     struct execute *x = calloc(1, sizeof *x);
     if (!x) return NULL;
     x->ports = ports;
+    x->observe = observe;
     x->changed = changed;
     x->changed_arg = arg;
     return x;
@@ -81,7 +84,7 @@ static bool slot_is_busy(const struct verb_slot *s)
 }
 
 /* Called by the party when the verb's outcome is complete. */
-static void slot_ended(void *slot, const struct verb_outcome *outcome)
+static void slot_ended(void *slot, const struct verb_outcome *outcome, const struct view_reading *reading)
 {
     struct verb_slot *s = slot;
     uint32_t attempts = s->outcome->attempts;
@@ -90,6 +93,8 @@ static void slot_ended(void *slot, const struct verb_outcome *outcome)
     s->outcome->token = s->task.verb.token;
     s->outcome->step = s->task.verb.step;
     s->outcome->attempts = attempts;
+    s->outcome->began_at = s->task.began_at;
+    observe_note_reading(s->owner->observe, s->task.cluster, s->task.server, reading);
     s->ended_at = now_of(s->owner);
     *busy_of(s) &= (fsm_set)~FSM_BIT(s->task.server);
     s->owner->changed(s->owner->changed_arg, s->task.cluster);
@@ -136,7 +141,7 @@ static void slot_begin(struct verb_slot *s, const struct verb *verb)
     if (!verb_is_same(&s->task.verb, verb)) s->outcome->attempts = 0;
     s->task.verb = *verb;
     (void)p->consensus.is_established(p->ctx, &s->task.verb.term);
-    s->task.began_at = now_of(s->owner);
+    s->outcome->began_at = s->task.began_at = now_of(s->owner);
     s->outcome->attempts++;
     s->outcome->kind = verb->kind;
     s->outcome->token = verb->token;
@@ -229,8 +234,6 @@ void execute_positions(const struct execute *execute, fsm_position_fn *each, voi
         for (uint8_t i = 0; execute->clusters[c] && i < FSM_SERVERS_MAX; i++) {
             const struct verb_slot *s = &execute->clusters[c]->slots[i];
             each(arg, s->task.verb.target);
-            each(arg, s->outcome->received);
-            each(arg, s->outcome->executed);
             for (uint8_t p = 0; p < PARTIES_N; p++) parties[p]->positions(s->selves[p], each, arg);
         }
     }

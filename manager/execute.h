@@ -2,7 +2,8 @@
  *
  * Its only interface to the outside is manager/ports.h. Each server has a slot for its verb; a party performs the verb
  * (manager/execute_party.h). Happy path: execute_verb() begins the verb, execute_run() lets the party continue until
- * the outcome is complete, and the driver reads the outcome. Failure modes:
+ * the outcome is complete, and the driver reads the outcome. The facts that the verb read go to the observer
+ * (manager/observe.h): the executor keeps none. Failure modes:
  * - The session is lost, or the verb's deadline passes, after something was sent: outcome UNKNOWN, session dropped.
  * - The server cannot be reached: FAILED, nothing was sent. If the driver asks again, the verb is retried after a short
  *   pause, which grows.
@@ -17,12 +18,13 @@
 #include "plan/verb.h"
 
 struct execute;
+struct observe;
 
 /* Called with the index of a cluster when a verb's outcome is complete. */
 typedef void execute_changed_fn(void *arg, uint8_t cluster);
 
-/* Makes an executor. Borrows 'ports' for its life. NULL when memory is out. */
-struct execute *execute_new(const struct ports *ports, execute_changed_fn *changed, void *arg);
+/* Makes an executor. Borrows 'ports' and 'observe' for its life. NULL when memory is out. */
+struct execute *execute_new(const struct ports *ports, struct observe *observe, execute_changed_fn *changed, void *arg);
 /* No verb may run any more: call execute_cancel_all() before, and wait for the answers that it causes. */
 void execute_free(struct execute *execute);
 

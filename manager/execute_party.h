@@ -17,8 +17,8 @@ struct party_task {
     struct verb verb;     /* The verb that was begun last. */
     struct mono began_at; /* The party ends the verb within verb.deadline_ms after this. */
     /* The party calls it once for each verb that was begun and not cancelled, possibly within begin(). 'outcome' is
-     * complete: DONE, FAILED or UNKNOWN. */
-    void (*ended)(void *slot, const struct verb_outcome *outcome);
+     * complete: DONE, FAILED or UNKNOWN. 'reading' has the facts that the verb read last, if any. */
+    void (*ended)(void *slot, const struct verb_outcome *outcome, const struct view_reading *reading);
     void *slot;
 };
 

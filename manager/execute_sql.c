@@ -84,9 +84,10 @@ static void forget_run(struct sql_party *s)
 static void end(struct sql_party *s)
 {
     struct verb_outcome outcome = s->run->outcome;
+    struct view_reading reading = s->run->reading;
     drop_aside(s);
     forget_run(s);
-    s->task->ended(s->task->slot, &outcome);
+    s->task->ended(s->task->slot, &outcome, &reading);
 }
 
 static void fail(struct sql_party *s, enum verb_state state, const char *error)
@@ -222,6 +223,7 @@ static void send_statement(struct sql_party *s, struct mono now)
         return;
     }
     s->waiting = true;
+    s->run->sent_at = now;
     s->sent_n++;
     s->wake_at = MONO_NEVER;
 }

@@ -356,6 +356,14 @@ void observe_note_accounts(struct observe *observe, uint8_t cluster, uint8_t ser
     mine->refuses_control = is_control;
 }
 
+void observe_note_reading(struct observe *observe, uint8_t cluster, uint8_t server, const struct view_reading *reading)
+{
+    struct observe_cluster *cl = observe->clusters[cluster];
+    if (!cl || server >= cl->servers_n || !reading->set) return;
+    struct view_reading *kept = &cl->view.readings[server];
+    if (!kept->set || !mono_before(reading->asked_at, kept->asked_at)) *kept = *reading;
+}
+
 void observe_suspect(struct observe *observe, uint8_t cluster, bool suspicious)
 {
     struct observe_cluster *cl = observe->clusters[cluster];

@@ -44,6 +44,10 @@ void observe_push_all(struct observe *observe);
 void observe_note_accounts(struct observe *observe, uint8_t cluster, uint8_t server, const char *refused,
                            bool is_control);
 
+/* Takes the facts that a verb read at its end, unless it read none or newer ones are known. They stay in the view
+ * until the next verb has read the server, or the declaration changes, which it cannot while a plan runs. */
+void observe_note_reading(struct observe *observe, uint8_t cluster, uint8_t server, const struct view_reading *reading);
+
 /* Probes fast while the leader's diagnosis finds the cluster suspicious. */
 void observe_suspect(struct observe *observe, uint8_t cluster, bool suspicious);
 

@@ -165,9 +165,12 @@ void observe_positions(const struct observe *observe, fsm_position_fn *each, voi
 {
     for (uint8_t c = 0; c < FSM_CLUSTERS_MAX; c++) {
         const struct observe_cluster *cl = observe->clusters[c];
-        for (uint8_t m = 0; cl && m < cl->view.managers_n; m++)
-            for (uint8_t i = 0; i < cl->servers_n; i++)
+        for (uint8_t i = 0; cl && i < cl->servers_n; i++) {
+            each(arg, cl->view.readings[i].received);
+            each(arg, cl->view.readings[i].executed);
+            for (uint8_t m = 0; m < cl->view.managers_n; m++)
                 facts_positions(&cl->view.managers[m].servers[i].facts, each, arg);
+        }
     }
 }
 

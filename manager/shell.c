@@ -240,7 +240,7 @@ static int start_modules(struct shell *s, struct err *e)
     s->sessions = sessions_new(&s->loop, &sessions_hooks);
     s->peers = peers_new(&s->net, s->config->node, &peers_hooks);
     s->observe = observe_new(&s->ports, shell_changed, s);
-    s->execute = execute_new(&s->ports, shell_changed, s);
+    s->execute = execute_new(&s->ports, s->observe, shell_changed, s);
     if (s->observe) s->accounts = accounts_new(&s->loop, &s->ports, s->observe);
     if (s->observe && s->execute) s->driver = driver_new(&s->ports, s->observe, s->execute);
     s->clients = clients_new(s->consensus, &clients_hooks);

@@ -46,7 +46,7 @@ void verb_positions(const struct verb_run *run, fsm_position_fn *each, void *arg
     const struct flavour *module = flavour_find(run->flavour);
 
     each(arg, run->verb.target);
-    each(arg, run->outcome.received);
-    each(arg, run->outcome.executed);
+    each(arg, run->reading.received);
+    each(arg, run->reading.executed);
     if (module != NULL) module->positions_of_verb(run, each, arg);
 }

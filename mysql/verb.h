@@ -37,6 +37,7 @@ struct verb_run {
     const char *repl_password; /* Borrowed. */
     bool locked;   /* In and out: this session holds regent.control under verb.token (the takeover was done). */
     uint32_t left_ms; /* In, before each call: time left until the verb's deadline. */
+    struct mono sent_at; /* In, with a result: when its statement was sent. */
     /* From here to 'mariadb': only for the flavour's module and mysql/script.c. */
     unsigned phase;        /* The request whose result is awaited. */
     unsigned stage;        /* Bits: actions of the script that were sent. */
@@ -53,6 +54,7 @@ struct verb_run {
     uint32_t aside_code;
     char aside_error[FSM_TEXT_SIZE];
     struct verb_outcome outcome;
+    struct view_reading reading; /* From the last complete answer. */
 };
 
 /* Prepares '*run' for 'verb'. Borrows the credentials for the life of the run. */

@@ -32,7 +32,7 @@ void enrolled_ask(struct work *w, uint8_t server, bool is_master)
 
 void enrolled_note(const struct work *w, uint8_t server, struct fsm_cmd_plan_step *step)
 {
-    const struct verb_outcome *o = work_outcome(w, server, VERB_ENROL);
-    (void)TEXT_COPY(step->identity[server], o->identity);
-    step->server_id[server] = o->server_id != 0 ? o->server_id : evidence_self(w->in->view, server)->facts.server_id;
+    const struct view_reading *r = work_reading(w, server, VERB_ENROL);
+    (void)TEXT_COPY(step->identity[server], r->identity);
+    step->server_id[server] = r->server_id != 0 ? r->server_id : evidence_self(w->in->view, server)->facts.server_id;
 }

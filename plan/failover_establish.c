@@ -143,7 +143,7 @@ static void ask_acker(struct work *w)
     const struct view_observation *seen = evidence_self(w->in->view, acker);
     bool is_done = o != NULL && o->state == VERB_STATE_DONE;
     bool is_over = is_done && evidence_ok(w->cluster, seen) && evidence_is_after(seen, o->age_ms) &&
-                   seen->facts.started_s != o->started_s;
+                   seen->facts.started_s != work_reading(w, acker, VERB_FOLLOW)->started_s;
     if (is_over) {
         MARK(acker_follows_anew);
         (void)work_ask(w, acker, VERB_REVOKE);
@@ -169,7 +169,7 @@ static void end_establish(struct work *w)
 {
     uint8_t to = w->plan->to;
     const struct fsm_reign *reign = &w->cluster->reigns[0];
-    const struct verb_outcome *row = work_outcome(w, to, VERB_REIGN_ROW);
+    const struct view_reading *row = work_reading(w, to, VERB_REIGN_ROW);
     struct fsm_cmd_plan_step *step = work_advance(w, STEP_OPEN);
     (void)TEXT_COPY(step->target, row->executed);
     step->started_s[to] = row->started_s;
@@ -177,7 +177,7 @@ static void end_establish(struct work *w)
     for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
         if (reign->epoch != w->plan->epoch || !fsm_set_has(reign->ackers, i)) continue;
         /* An acker that was replaced may still attach, in the incarnation in which it was asked to. */
-        step->started_s[i] = work_is_done(w, i, VERB_FOLLOW) ? work_outcome(w, i, VERB_FOLLOW)->started_s
+        step->started_s[i] = work_is_done(w, i, VERB_FOLLOW) ? work_reading(w, i, VERB_FOLLOW)->started_s
                                                              : evidence_self(w->in->view, i)->facts.started_s;
     }
 }

@@ -122,11 +122,11 @@ static bool is_past(const struct work *w, uint8_t server, enum verb_kind kind)
  * plan uses neither server: their positions show it (choose_is_errant). */
 static void fail_past(struct work *w)
 {
-    const struct verb_outcome *o = work_outcome(w, w->plan->to, VERB_CATCH_UP);
+    const char *fetched = work_reading(w, w->plan->to, VERB_CATCH_UP)->executed;
     const char *holder = work_name(w, w->plan->holder), *to = work_name(w, w->plan->to);
     struct text reason = work_fail(w);
     text_addf(&reason, "%s fetched %s from %s, which was written to by hand, not the acknowledged %s: bring back the "
-                       "old master %s, rebuild %s", to, o->executed, holder, w->plan->target,
+                       "old master %s, rebuild %s", to, fetched, holder, w->plan->target,
               work_name(w, w->plan->from), to);
 }
 

@@ -168,11 +168,11 @@ static fsm_set stop_others(struct work *w, fsm_set *waited)
 static void end_step(struct work *w, fsm_set stopped)
 {
     uint8_t acker = w->plan->acker, master = w->plan->to;
-    const struct verb_outcome *m = work_outcome(w, master, VERB_PROTECT);
+    const struct view_reading *m = work_reading(w, master, VERB_PROTECT);
     struct fsm_cmd_plan_step *step = work_advance(w, STEP_DONE);
     step->started_s[master] = m->started_s;
     step->no_tx = m->no_tx;
-    step->started_s[acker] = work_outcome(w, acker, VERB_FOLLOW)->started_s;
+    step->started_s[acker] = work_reading(w, acker, VERB_FOLLOW)->started_s;
     /* These acknowledge no more, and the reign is lossless only when it is proven without them (A2). */
     step->revoked = stopped;
 }

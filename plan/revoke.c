@@ -146,10 +146,10 @@ static bool is_closing_first(struct work *w)
         return can_be_closed(w);
     }
     MARK(revoke_drains);
-    const struct verb_outcome *o = work_outcome(w, from, VERB_CLOSE);
+    const char *last = work_reading(w, from, VERB_CLOSE)->executed;
     WORK_WHY(w, "%s is closed; %s receives the rest", work_name(w, from), work_name(w, w->plan->to));
-    return o->age_ms < DRAIN_MS &&
-           !position_contains(w->cluster->flavour, choose_received(w, w->plan->to), o->executed);
+    return work_outcome(w, from, VERB_CLOSE)->age_ms < DRAIN_MS &&
+           !position_contains(w->cluster->flavour, choose_received(w, w->plan->to), last);
 }
 
 /* --- what was found --- */
@@ -163,13 +163,13 @@ static void leave_out(const struct work *w, struct fsm_finding *f, uint8_t serve
     outside_leave_out(w->cluster, self, server, f->executed);
 }
 
-static void find(const struct work *w, struct revoke *r, uint8_t server, const struct verb_outcome *o)
+static void find(const struct work *w, struct revoke *r, uint8_t server, const struct view_reading *reading)
 {
     struct fsm_finding *f = &r->found[server];
-    (void)TEXT_COPY(f->received, MUTANT(choose_executed) ? o->executed : o->received);
-    (void)TEXT_COPY(f->executed, o->executed);
+    (void)TEXT_COPY(f->received, MUTANT(choose_executed) ? reading->executed : reading->received);
+    (void)TEXT_COPY(f->executed, reading->executed);
     /* What was executed was received, even if the relay log shows less. */
-    f->set = position_add(w->cluster->flavour, f->received, o->executed);
+    f->set = reading->set && position_add(w->cluster->flavour, f->received, reading->executed);
     leave_out(w, f, server);
 }
 
@@ -191,11 +191,13 @@ static bool find_own(const struct work *w, struct revoke *r, uint8_t server, con
 static void find_forgotten(const struct work *w, struct revoke *r, uint8_t server, const struct verb_outcome *o)
 {
     struct fsm_finding *f = &r->found[server];
+    const struct view_reading *reading = work_reading(w, server, o->kind);
+    if (!reading->set) return;
     r->stopped |= FSM_BIT(server);
-    r->started_s[server] = o->started_s;
+    r->started_s[server] = reading->started_s;
     if (o->stuck) r->unsaved |= FSM_BIT(server);
-    (void)TEXT_COPY(f->received, o->executed);
-    (void)TEXT_COPY(f->executed, o->executed);
+    (void)TEXT_COPY(f->received, reading->executed);
+    (void)TEXT_COPY(f->executed, reading->executed);
     leave_out(w, f, server);
     if (find_own(w, r, server, o)) r->told |= FSM_BIT(server);
 }
@@ -206,8 +208,8 @@ static bool is_quiet(const struct work *w, uint8_t server, const struct verb_out
 {
     const struct view_observation *o = evidence_self(w->in->view, server);
     if (!evidence_reached(w->cluster, w->in->view, server) || !is_ours(w, server)) return false;
-    if (!evidence_is_after(o, closed->age_ms) || o->facts.started_s != closed->started_s) return false;
-    if (o->facts.replica_enabled) return false;
+    if (!evidence_is_after(o, closed->age_ms) || o->facts.replica_enabled) return false;
+    if (o->facts.started_s != work_reading(w, server, VERB_CLOSE)->started_s) return false;
     for (uint8_t c = 0; c < o->facts.channels_n && c < VIEW_CHANNELS_MAX; c++) {
         if (o->facts.channels[c].io != VIEW_IO_NO) return false;
     }
@@ -240,11 +242,12 @@ static void find_all(const struct work *w, struct revoke *r)
         if (i == old_master(w) || o == NULL) continue;
         if (o->state == VERB_STATE_FAILED && o->forgotten) find_forgotten(w, r, i, o);
         if (o->state != VERB_STATE_DONE || o->kind != VERB_REVOKE) continue;
-        find(w, r, i, o);
+        const struct view_reading *reading = work_reading(w, i, VERB_REVOKE);
+        find(w, r, i, reading);
         if (r->found[i].set) r->found[i].set = find_own(w, r, i, o);
         if (!r->found[i].set) continue;
         r->done |= FSM_BIT(i);
-        r->started_s[i] = o->started_s;
+        r->started_s[i] = reading->started_s;
         if (o->stuck) r->stuck |= FSM_BIT(i);
         if (is_given_up(w, i)) r->given_up |= FSM_BIT(i);
         bool is_acker = fsm_set_has(r->ackers, i);
@@ -253,11 +256,12 @@ static void find_all(const struct work *w, struct revoke *r)
     }
     if (!work_is_done(w, old_master(w), VERB_CLOSE)) return;
     const struct verb_outcome *o = work_outcome(w, old_master(w), VERB_CLOSE);
-    find(w, r, old_master(w), o);
+    const struct view_reading *reading = work_reading(w, old_master(w), VERB_CLOSE);
+    find(w, r, old_master(w), reading);
     r->is_closed = r->found[old_master(w)].set;
     if (is_quiet(w, old_master(w), o)) {
         r->quiet = FSM_BIT(old_master(w));
-        r->started_s[old_master(w)] = o->started_s;
+        r->started_s[old_master(w)] = reading->started_s;
     }
     if (r->is_closed && o->age_ms < r->last_ms) r->last_ms = o->age_ms;
 }

@@ -1,7 +1,8 @@
 /* Verbs: the actions of a committed plan step on one server. PURE data.
  *
  * plan/ asks for verbs, manager/execute.c performs them statement by statement (mysql/verb.h writes the statements),
- * the result comes back to plan/ in a verb_outcome. A verb carries its plan's token and acts only under it (S3). */
+ * the result comes back to plan/ in a verb_outcome, and the facts that it read in the view (view_reading). A verb
+ * carries its plan's token and acts only under it (S3). */
 #ifndef REGENT_PLAN_VERB_H
 #define REGENT_PLAN_VERB_H
 
@@ -82,6 +83,7 @@ struct verb_outcome {
     enum fsm_step step;
     enum verb_state state;
     uint32_t attempts;
+    struct mono began_at; /* Of the last attempt. */
     int64_t age_ms; /* Since it ended; since it started while RUNNING. */
     bool diverged;  /* FAILED because the server executed other transactions than its target: waiting is useless. */
     bool refused;   /* CATCH_UP, FOLLOW, FAILED: its source never had, or has purged, what it asks for. */
@@ -89,12 +91,6 @@ struct verb_outcome {
     bool busy;      /* APPLY, FAILED: not in time, but its applier runs, so it may still reach the target. */
     bool stuck;     /* REVOKE, DONE: its applier has stopped, so the rest of what it received stays in its relay log. */
     bool stale;     /* FAILED because the server holds a greater token: this leader is the stale one (S3). */
-    char received[FSM_GTID_SIZE];
-    char executed[FSM_GTID_SIZE];
-    char identity[FSM_NAME_SIZE];
-    uint32_t server_id;
-    uint64_t started_s; /* Incarnation of the server, as view_facts.started_s; 0: not learnt. */
-    uint64_t no_tx;     /* As view_facts.no_tx. */
     char error[FSM_TEXT_SIZE];
     char ended[FSM_TEXT_SIZE]; /* Sessions that it ended since their locks held up the server; else empty. */
 };

@@ -1,7 +1,8 @@
 /* The leader's view: observations of every manager of every server of one cluster.
  *
- * PURE data. Filled by manager/observe.c from probes and from what the other managers push; read by
- * plan/diagnose.c and the kinds of plans. Observations are never replicated; decisions are (docs/design.md). */
+ * PURE data. Filled by manager/observe.c from probes, the readings of verbs and the reports of other managers. It is
+ * the only source of facts about servers for plan/diagnose.c and the kinds of plans. Observations are never
+ * replicated; decisions are (docs/design.md). */
 #ifndef REGENT_PLAN_VIEW_H
 #define REGENT_PLAN_VIEW_H
 
@@ -213,11 +214,25 @@ struct view_manager {
     struct view_observation servers[FSM_SERVERS_MAX];
 };
 
+/* The facts that a verb read from its server at its end. Probes never replace them: a server that restarts after
+ * REVOKE reports less than it had received, and the proof needs the position at which its receiver stopped (A4). */
+struct view_reading {
+    bool set;
+    struct mono asked_at;         /* When the request for these facts was sent. */
+    char received[FSM_GTID_SIZE]; /* Executed, or received by any channel from the cluster. */
+    char executed[FSM_GTID_SIZE]; /* Includes its own transactions after ATTACHED, REIGN_ROW, OPEN and CLOSE. */
+    char identity[FSM_NAME_SIZE]; /* This and the rest: as in view_facts. */
+    uint32_t server_id;
+    uint64_t started_s;
+    uint64_t no_tx;
+};
+
 /* One cluster, seen by all managers. The leader's own view is managers[self]. */
 struct view {
     uint8_t managers_n; /* Configured managers (voters), heard or not: majorities count these. */
     uint8_t self;
     struct view_manager managers[VIEW_MANAGERS_MAX];
+    struct view_reading readings[FSM_SERVERS_MAX]; /* The newest of each server, by this manager's verbs. */
 };
 
 #endif

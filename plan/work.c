@@ -50,6 +50,16 @@ bool work_is_done(const struct work *w, uint8_t server, enum verb_kind kind)
     return o != NULL && o->state == VERB_STATE_DONE;
 }
 
+const struct view_reading *work_reading(const struct work *w, uint8_t server, enum verb_kind kind)
+{
+    static const struct view_reading none;
+    const struct verb_outcome *o = work_outcome(w, server, kind);
+    if (o == NULL || o->state == VERB_STATE_RUNNING) return &none;
+    /* An earlier reading belongs to another verb or attempt: the receiver may have run since then (A4). */
+    const struct view_reading *reading = &w->in->view->readings[server];
+    return mono_before(reading->asked_at, o->began_at) ? &none : reading;
+}
+
 struct verb *work_ask(struct work *w, uint8_t server, enum verb_kind kind)
 {
     const struct verb_outcome *o = work_outcome(w, server, kind);

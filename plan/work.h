@@ -28,6 +28,8 @@ enum {
 /* The outcome of 'kind' on 'server' under the running plan's current step, or NULL: nothing is known of it. */
 const struct verb_outcome *work_outcome(const struct work *w, uint8_t server, enum verb_kind kind);
 bool work_is_done(const struct work *w, uint8_t server, enum verb_kind kind);
+/* The facts that this verb read at its end. Never NULL: empty and not 'set' while it runs, or if it read nothing. */
+const struct view_reading *work_reading(const struct work *w, uint8_t server, enum verb_kind kind);
 
 /* Asks for a verb, unless it runs or is done. Returns it for its other fields to be filled, or NULL when it is not
  * asked. Verbs of every kind carry token, step, epoch, identity and names. */

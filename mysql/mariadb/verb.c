@@ -175,6 +175,7 @@ static bool keep_term(struct verb_run *run, const struct db_result *result)
 /* Keeps what every verb reports: positions, identity, server id, incarnation, commits that did not wait. */
 static bool keep_facts(struct verb_run *run, const struct view_facts *facts)
 {
+    struct view_reading *reading = &run->reading;
     struct gtid_pos all;
 
     if (gtid_pos_parse(&all, facts->executed) != 0) return false;
@@ -183,11 +184,13 @@ static bool keep_facts(struct verb_run *run, const struct view_facts *facts)
         if (gtid_pos_parse(&received, facts->channels[c].received) != 0) return false;
         if (gtid_pos_union(&all, &received) != 0) return false;
     }
-    run->outcome.server_id = facts->server_id;
-    run->outcome.started_s = facts->started_s;
-    run->outcome.no_tx = facts->no_tx;
-    return gtid_pos_set(&all, run->outcome.received, sizeof(run->outcome.received)) &&
-           TEXT_COPY(run->outcome.executed, facts->executed) && TEXT_COPY(run->outcome.identity, facts->identity);
+    reading->server_id = facts->server_id;
+    reading->started_s = facts->started_s;
+    reading->no_tx = facts->no_tx;
+    reading->asked_at = run->sent_at;
+    reading->set = gtid_pos_set(&all, reading->received, sizeof(reading->received)) &&
+                   TEXT_COPY(reading->executed, facts->executed) && TEXT_COPY(reading->identity, facts->identity);
+    return reading->set;
 }
 
 static enum verb_next take_over(struct script *s)

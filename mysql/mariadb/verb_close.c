@@ -217,7 +217,7 @@ static bool keep_own(struct script *s)
 
     return gtid_pos_parse(&all, s->facts->executed) == 0 && gtid_pos_parse(&own, s->facts->binlog) == 0 &&
            gtid_pos_union(&all, &own) == 0 &&
-           gtid_pos_set(&all, s->run->outcome.executed, sizeof(s->run->outcome.executed));
+           gtid_pos_set(&all, s->run->reading.executed, sizeof(s->run->reading.executed));
 }
 
 enum verb_next script_close(struct script *s)

@@ -132,8 +132,8 @@ enum verb_next script_apply(struct script *s)
 
     if (MUTANT(open_unapplied) || script_has_executed(facts, target)) return script_done(s);
     if (script_is_past(facts, target)) return script_fail_past(s, "not to be promoted");
-    if (!script_contains(s->run->outcome.received, target)) {
-        return script_fail(s, "the target %s was not received: received is %s", target, s->run->outcome.received);
+    if (!script_contains(s->run->reading.received, target)) {
+        return script_fail(s, "the target %s was not received: received is %s", target, s->run->reading.received);
     }
     s->run->outcome.busy = script_is_applying(facts);
     if (s->run->outcome.busy) return await_applier(s, "the applier to execute the target");

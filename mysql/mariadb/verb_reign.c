@@ -88,7 +88,7 @@ enum verb_next script_promote(struct script *s)
     }
     if (!MUTANT(open_unapplied) && !script_has_all_received(facts)) {
         return script_fail(s, "not promoted: executed %s does not contain all that was received, %s", facts->executed,
-                           s->run->outcome.received);
+                           s->run->reading.received);
     }
     if (script_is_receiving(facts)) {
         return script_fail(s, "not promoted: its receiver runs, so it was started again after it was revoked");
@@ -144,7 +144,7 @@ enum verb_next script_attached(struct script *s)
     char awaited[80];
     struct text text = TEXT_ON(awaited);
 
-    (void)TEXT_COPY(s->run->outcome.executed, facts->binlog);
+    (void)TEXT_COPY(s->run->reading.executed, facts->binlog);
     if (s->run->verb.k == 0) return facts->source_enabled ? switch_source_off(s) : script_done(s);
     if (!waits_for_ackers(facts)) return script_fail(s, "semi-sync is not set as a master needs it: promote first");
     if (has_ackers(facts, s->run->verb.k)) return script_done(s);
@@ -181,7 +181,7 @@ enum verb_next script_reign_row(struct script *s)
     const struct view_facts *facts = s->facts;
     uint8_t k = s->run->verb.k;
 
-    (void)TEXT_COPY(s->run->outcome.executed, facts->binlog);
+    (void)TEXT_COPY(s->run->reading.executed, facts->binlog);
     if (!script_is_stored(s)) return script_fail(s, "the token of this plan is not stored on the server");
     if (script_once(s, STAGE_DID)) {
         if (k > 0 && !has_ackers(facts, k)) return fail_ackers(s, "the reign row is not written");
@@ -225,7 +225,7 @@ enum verb_next script_open(struct script *s)
     const struct view_facts *facts = s->facts;
     uint8_t k = s->run->verb.k;
 
-    (void)TEXT_COPY(s->run->outcome.executed, facts->binlog);
+    (void)TEXT_COPY(s->run->reading.executed, facts->binlog);
     if (script_is_receiving(facts) || script_is_applying(facts)) {
         return script_fail(s, "not opened: it still replicates from another server");
     }
@@ -267,7 +267,7 @@ enum verb_next script_clear(struct script *s)
     }
     if (!script_has_all_received(facts)) {
         return script_fail(s, "not cleared: executed %s does not contain all that was received, %s", facts->executed,
-                           s->run->outcome.received);
+                           s->run->reading.received);
     }
     if (!script_once(s, STAGE_DID)) return script_fail(s, "the channel is still there after its reset");
     script_block(s);

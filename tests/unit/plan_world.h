@@ -436,17 +436,19 @@ static inline void world_end(struct world *w, struct world_verb *wv, enum verb_s
     wv->running = false;
     wv->ended = w->now;
     wv->outcome.state = state;
+    struct view_reading *reading = &w->view->readings[wv->verb.server];
+    reading->set = true;
     uint64_t executed = wv->verb.kind == VERB_REIGN_ROW ? s->executed : world_executed(s);
-    world_position_of(wv->outcome.received, s->received > executed ? s->received : executed, s->came_from);
-    world_position_of(wv->outcome.executed, executed, s->came_from);
+    world_position_of(reading->received, s->received > executed ? s->received : executed, s->came_from);
+    world_position_of(reading->executed, executed, s->came_from);
     bool is_salvage = wv->verb.kind == VERB_SALVAGE && state == VERB_STATE_FAILED;
     wv->outcome.forgotten = (wv->verb.kind == VERB_REVOKE && s->has_forgotten) || is_salvage;
     wv->outcome.stuck = (wv->verb.kind == VERB_REVOKE && s->received > executed && !s->applier) || is_salvage;
     wv->outcome.refused = strstr(error, "1236") != NULL;
-    wv->outcome.started_s = s->started;
-    wv->outcome.no_tx = s->no_tx;
-    (void)TEXT_COPY(wv->outcome.identity, s->identity);
-    wv->outcome.server_id = wv->verb.server + 1u;
+    reading->started_s = s->started;
+    reading->no_tx = s->no_tx;
+    (void)TEXT_COPY(reading->identity, s->identity);
+    reading->server_id = wv->verb.server + 1u;
     (void)TEXT_COPY(wv->outcome.error, error);
     if (state == VERB_STATE_DONE) {
         wv->told[0] = '\0';

@@ -15,6 +15,7 @@
 
 #include "mysql/probe.h"
 #include "mysql/verb.h"
+#include "rig_result.h"
 #include "sim/mysqld.h"
 #include "sim/net.h"
 #include "sim/wire.h"
@@ -226,7 +227,7 @@ static void rig_send_aside(struct session *aside, struct rig_server *s, struct v
     else (void)TEXT_COPY(run->aside_error, "refused");
 }
 
-static struct verb_outcome rig_drive(struct session *c, struct rig_server *s, struct verb_run *run)
+static struct rig_result rig_drive(struct session *c, struct rig_server *s, struct verb_run *run)
 {
     int64_t began = sim_now_us(rig.sim), end = began + (int64_t)run->verb.deadline_ms * SIM_MS;
     struct db_result result, *given = NULL;
@@ -258,10 +259,10 @@ static struct verb_outcome rig_drive(struct session *c, struct rig_server *s, st
     }
     session_end(&aside);
     rig.us = sim_now_us(rig.sim) - began;
-    return run->outcome;
+    return (struct rig_result){run->outcome, run->reading};
 }
 
-static struct verb_outcome rig_perform(struct rig_server *s, const struct verb *verb)
+static struct rig_result rig_perform(struct rig_server *s, const struct verb *verb)
 {
     static struct verb_run run;
     static struct session reign;
@@ -269,7 +270,7 @@ static struct verb_outcome rig_perform(struct rig_server *s, const struct verb *
 
     verb_begin(&run, verb, FLAVOUR_MARIADB, WIRE_USER_REPLICATION, WIRE_PASSWORD);
     run.locked = !is_reign && s->locked && s->locked_token == verb->token;
-    struct verb_outcome o = rig_drive(is_reign ? &reign : &s->control, s, &run);
+    struct rig_result o = rig_drive(is_reign ? &reign : &s->control, s, &run);
     if (is_reign) session_end(&reign);
     if (!is_reign) {
         s->locked = run.locked;
@@ -278,21 +279,25 @@ static struct verb_outcome rig_perform(struct rig_server *s, const struct verb *
     return o;
 }
 
-static struct verb_outcome rig_do(struct rig_server *s, const struct verb *verb)
+static struct rig_result rig_do(struct rig_server *s, const struct verb *verb)
 {
-    struct verb_outcome o = rig_perform(s, verb);
+    struct rig_result o = rig_perform(s, verb);
 
-    if (o.state != VERB_STATE_DONE) fail_msg("verb %d on %s failed: %s", (int)verb->kind, s->name, o.error);
+    if (o.outcome.state != VERB_STATE_DONE) {
+        fail_msg("verb %d on %s failed: %s", (int)verb->kind, s->name, o.outcome.error);
+    }
     return o;
 }
 
 /* The verb must fail with a text that contains 'text'. */
-static struct verb_outcome rig_refuse(struct rig_server *s, const struct verb *verb, const char *text)
+static struct rig_result rig_refuse(struct rig_server *s, const struct verb *verb, const char *text)
 {
-    struct verb_outcome o = rig_perform(s, verb);
+    struct rig_result o = rig_perform(s, verb);
 
-    if (o.state != VERB_STATE_FAILED) fail_msg("verb %d on %s was not refused", (int)verb->kind, s->name);
-    if (strstr(o.error, text) == NULL) fail_msg("the error \"%s\" does not contain \"%s\"", o.error, text);
+    if (o.outcome.state != VERB_STATE_FAILED) fail_msg("verb %d on %s was not refused", (int)verb->kind, s->name);
+    if (strstr(o.outcome.error, text) == NULL) {
+        fail_msg("the error \"%s\" does not contain \"%s\"", o.outcome.error, text);
+    }
     return o;
 }
 

@@ -37,13 +37,13 @@ static void test_close(void **state)
     assert_string_equal(rig_sql(DB1, "SELECT @@global.read_only"), "0");
     rig_sql(DB1, "SET sql_log_bin=0; GRANT PROCESS ON *.* TO 'regent-control'@'%%'");
     session_end(&DB1->control);
-    struct verb_outcome o = rig_do(DB1, &v);
+    struct rig_result o = rig_do(DB1, &v);
     kill(storm, SIGKILL);
     waitpid(storm, NULL, 0);
     assert_string_equal(rig_sql(DB1, "SELECT @@global.read_only"), "1");
     assert_string_equal(rig_status(DB1, "RPL_SEMI_SYNC_MASTER_WAIT_SESSIONS"), "0");
     assert_int_equal(session_read(&waiter)->status, DB_LOST);
-    assert_string_equal(o.executed, rig_sql(DB1, "SELECT @@gtid_binlog_pos"));
+    assert_string_equal(o.reading.executed, rig_sql(DB1, "SELECT @@gtid_binlog_pos"));
     session_begin(&waiter, DB1, "app", "a");
     assert_int_equal(session_run(&waiter, sql)->code, 1290);
     session_end(&waiter);

@@ -26,7 +26,7 @@ static int setup(void **state)
     (void)state;
     f = fake_new();
     o = observe_new(&f->ports, changed, NULL);
-    x = execute_new(&f->ports, changed, NULL);
+    x = execute_new(&f->ports, o, changed, NULL);
     d = driver_new(&f->ports, o, x);
     f->established = true;
     return 0;

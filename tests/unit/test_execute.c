@@ -8,9 +8,11 @@
 
 #include "fake_ports.h"
 #include "manager/execute.h"
+#include "manager/observe.h"
 #include "probe_answer.h"
 
 static struct fake *f;
+static struct observe *observer;
 static struct execute *x;
 static unsigned changes_n;
 
@@ -25,7 +27,8 @@ static int setup(void **state)
 {
     (void)state;
     f = fake_new();
-    x = execute_new(&f->ports, changed, NULL);
+    observer = observe_new(&f->ports, changed, NULL);
+    x = execute_new(&f->ports, observer, changed, NULL);
     changes_n = 0;
     return x ? 0 : -1;
 }
@@ -34,6 +37,7 @@ static int teardown(void **state)
 {
     (void)state;
     execute_free(x);
+    observe_free(observer);
     fake_free(f);
     return 0;
 }
@@ -249,6 +253,31 @@ static struct verb apply_verb(uint64_t token)
     return v;
 }
 
+static void a_reading_enters_the_view_and_outlasts_its_server(void **state)
+{
+    struct answer_server restarted = answer_replica();
+    struct db_result answer;
+    (void)state;
+    observe_run(observer); /* This probe is answered after the verb. */
+    fake_pass(f, 10);
+    revoke_with_takeover();
+    const struct view_reading *kept = &observe_view(observer, 0)->readings[1], first = *kept;
+    assert_true(kept->set);
+    assert_string_equal(kept->received, "0-1-100");
+    assert_true(mono_is_set(outcome(1)->began_at) && !mono_before(kept->asked_at, outcome(1)->began_at));
+
+    restarted.channels[0].received = "";
+    answer_make(&restarted, &answer);
+    assert_true(fake_fail(f, 1, PORT_PROBE, answer));
+    observe_hangup(observer, 0, 1);
+    observe_note_reading(observer, 0, 1, &(struct view_reading){.set = true, .asked_at = {first.asked_at.us - 1}});
+    fake_pass(f, 10);
+    ask(apply_verb(20));
+    assert_true(fake_fail(f, 1, PORT_CONTROL, FAKE_REFUSED));
+    assert_memory_equal(kept, &first, sizeof first);
+    assert_true(mono_before(kept->asked_at, outcome(1)->began_at));
+}
+
 static void the_lock_of_a_plan_serves_its_next_verb(void **state)
 {
     (void)state;
@@ -451,6 +480,7 @@ int main(void)
         T(a_request_carries_no_more_time_than_the_verb_has_left),
         T(the_reign_row_has_its_own_session),
         T(cancelling_forgets_everything),
+        T(a_reading_enters_the_view_and_outlasts_its_server),
         T(the_lock_of_a_plan_serves_its_next_verb),
         T(a_verb_that_is_done_is_not_done_again),
         T(a_lock_whose_session_hung_up_is_taken_again),

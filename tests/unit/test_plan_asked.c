@@ -93,10 +93,10 @@ static struct verb_outcome *ended(uint8_t server, enum verb_kind kind, enum verb
     v->verb.token = p->token;
     v->verb.step = p->step;
     v->ended = w->now - 10;
-    v->outcome = (struct verb_outcome){.kind = kind, .token = p->token, .step = p->step, .state = state,
-                                       .server_id = server + 1u, .started_s = 1};
-    (void)TEXT_COPY(v->outcome.received, "0-1-105");
-    (void)TEXT_COPY(v->outcome.executed, "0-1-105");
+    v->outcome = (struct verb_outcome){.kind = kind, .token = p->token, .step = p->step, .state = state};
+    w->view->readings[server] = (struct view_reading){.set = true, .server_id = server + 1u, .started_s = 1};
+    (void)TEXT_COPY(w->view->readings[server].received, "0-1-105");
+    (void)TEXT_COPY(w->view->readings[server].executed, "0-1-105");
     return &v->outcome;
 }
 

@@ -58,8 +58,8 @@ static void at_step(enum fsm_step step)
 static struct verb_outcome *says(uint8_t server, enum verb_kind kind, enum verb_state state, int64_t age_ms)
 {
     struct verb_outcome *o = &h->outcomes[server];
-    *o = (struct verb_outcome){.kind = kind, .token = PLAN, .step = plan->step, .state = state, .age_ms = age_ms,
-                               .started_s = HANDMADE_STARTED_S};
+    *o = (struct verb_outcome){.kind = kind, .token = PLAN, .step = plan->step, .state = state, .age_ms = age_ms};
+    h->view.readings[server] = (struct view_reading){.set = true, .started_s = HANDMADE_STARTED_S};
     TEXT_COPY(o->error, "what it said");
     return o;
 }
@@ -381,15 +381,16 @@ static void the_row_is_written_when_the_acker_is_attached(void **state)
 static void the_proof_rests_on_who_wrote_and_who_acknowledged(void **state)
 {
     const struct fsm_cmd_plan_step *s;
-    struct verb_outcome *row;
+    struct view_reading *row = &h->view.readings[DB2];
     (void)state;
     at_step(STEP_ESTABLISH);
-    row = says(DB2, VERB_REIGN_ROW, VERB_STATE_DONE, 10);
+    (void)says(DB2, VERB_REIGN_ROW, VERB_STATE_DONE, 10);
     TEXT_COPY(row->executed, "0-12-1235");
     row->started_s = 71;
     row->no_tx = 5;
     assert_stays(); /* Its acker has not told its incarnation, and can. */
-    says(DB3, VERB_FOLLOW, VERB_STATE_DONE, 10)->started_s = 72;
+    (void)says(DB3, VERB_FOLLOW, VERB_STATE_DONE, 10);
+    h->view.readings[DB3].started_s = 72;
     cluster->reigns[0].ackers |= FSM_BIT(DB4);
     s = assert_goes_on(STEP_OPEN);
     assert_string_equal(s->target, "0-12-1235");
@@ -428,7 +429,7 @@ static void a_restarted_acker_follows_anew(void **state)
     at_step(STEP_ESTABLISH);
     o = says(DB3, VERB_FOLLOW, VERB_STATE_DONE, 100);
     assert_int_equal(kind_asked(DB3), VERB_none);
-    o->started_s = 7; /* Another incarnation is seen since. */
+    h->view.readings[DB3].started_s = 7; /* Another incarnation is seen since. */
     assert_int_equal(kind_asked(DB3), VERB_REVOKE);
     o->age_ms = SEEN_MS; /* Seen before it followed. */
     assert_int_equal(kind_asked(DB3), VERB_none);

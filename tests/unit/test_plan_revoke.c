@@ -46,24 +46,24 @@ static int teardown(void **state)
 static struct verb_outcome *says(uint8_t server, enum verb_kind kind, enum verb_state state, int64_t age_ms)
 {
     struct verb_outcome *o = &h->outcomes[server];
-    *o = (struct verb_outcome){.kind = kind, .token = 117, .step = STEP_REVOKE, .state = state, .age_ms = age_ms,
-                               .started_s = HANDMADE_STARTED_S};
+    *o = (struct verb_outcome){.kind = kind, .token = 117, .step = STEP_REVOKE, .state = state, .age_ms = age_ms};
+    h->view.readings[server] = (struct view_reading){.set = true, .started_s = HANDMADE_STARTED_S};
     return o;
 }
 
 static struct verb_outcome *is_revoked(uint8_t server, int64_t age_ms, const char *received, const char *executed)
 {
     struct verb_outcome *o = says(server, VERB_REVOKE, VERB_STATE_DONE, age_ms);
-    TEXT_COPY(o->received, received);
-    TEXT_COPY(o->executed, executed);
+    TEXT_COPY(h->view.readings[server].received, received);
+    TEXT_COPY(h->view.readings[server].executed, executed);
     return o;
 }
 
 static struct verb_outcome *is_closed(uint8_t server, int64_t age_ms, const char *executed)
 {
     struct verb_outcome *o = says(server, VERB_CLOSE, VERB_STATE_DONE, age_ms);
-    TEXT_COPY(o->received, executed);
-    TEXT_COPY(o->executed, executed);
+    TEXT_COPY(h->view.readings[server].received, executed);
+    TEXT_COPY(h->view.readings[server].executed, executed);
     return o;
 }
 
@@ -72,7 +72,7 @@ static void has_forgotten(uint8_t server, const char *executed)
 {
     struct verb_outcome *o = says(server, VERB_REVOKE, VERB_STATE_FAILED, LATE_MS);
     o->forgotten = true;
-    TEXT_COPY(o->executed, executed);
+    TEXT_COPY(h->view.readings[server].executed, executed);
 }
 
 /* The old master answers again, read-only, in the incarnation that acknowledged. */
@@ -145,7 +145,20 @@ static const struct fsm_cmd_plan_step *assert_goes_on(uint8_t to, const char *ta
     return s;
 }
 
-/* --- whom it asks what --- */
+static void only_the_reading_of_revoke_is_a_proof(void **state)
+{
+    (void)state;
+    for (uint8_t i = DB2; i <= DB4; i++) (void)is_revoked(i, LATE_MS, "0-11-1240", "0-11-1240");
+    h->outcomes[DB2].began_at.us = 2000;
+    h->view.readings[DB2].asked_at.us = 1999;
+    assert_waits();
+    h->view.readings[DB2].asked_at.us = 2001;
+    (void)assert_goes_on(DB2, "0-11-1240"); /* The probes show less. */
+    h->view.readings[DB2].set = false;
+    assert_waits();
+}
+
+/* --- requested verbs --- */
 
 static void a_promoted_one_is_closed_while_it_is_seen_open(void **state)
 {
@@ -268,7 +281,7 @@ static void who_has_forgotten_ends_no_reign_that_was_open(void **state)
     struct fsm_reign *never_open = was_promoted(DB3, FSM_BIT(DB4));
     never_open->lossless = never_open->opened = false;
     has_forgotten(DB4, "0-11-1230");
-    h->outcomes[DB4].started_s = 77;
+    h->view.readings[DB4].started_s = 77;
     const struct fsm_cmd_plan_step *s = assert_goes_on(DB2, "0-11-1234");
     assert_int_equal(s->revoked, FSM_BIT(DB2) | FSM_BIT(DB4));
     assert_true(s->started_s[DB4] == 77);
@@ -486,7 +499,7 @@ static void nothing_is_fetched_from_a_stopped_applier(void **state)
     db3_is_to_fetch();
     h->outcomes[DB2].stuck = true;
     assert_int_equal(asked(DB2), VERB_SALVAGE); /* The cause may have been corrected. */
-    TEXT_COPY(h->outcomes[DB2].executed, "0-11-1240"); /* It has executed all of it. */
+    TEXT_COPY(h->view.readings[DB2].executed, "0-11-1240"); /* It has executed all of it. */
     assert_int_equal(assert_goes_on(DB3, "0-11-1240")->holder, DB2);
 }
 
@@ -592,7 +605,7 @@ static void no_loss_is_accepted_while_a_relay_log_is_executed(void **state)
     o->forgotten = true; /* Not in time. */
     assert_waits();
     o->stuck = true;
-    TEXT_COPY(o->executed, "0-11-1230");
+    TEXT_COPY(h->view.readings[DB2].executed, "0-11-1230");
     const struct fsm_cmd_plan_step *s = assert_goes_on(DB3, "0-11-1230");
     assert_int_equal(s->set_aside, FSM_BIT(DB2)); /* Nobody starts its replication, which would drop the relay log. */
     assert_int_equal(s->acker, DB4);
@@ -641,6 +654,7 @@ int main(void)
         TEST(a_holder_gives_what_the_candidate_lacks),
         TEST(nothing_is_fetched_from_a_stopped_applier),
         TEST(nothing_is_fetched_from_who_was_written_to),
+        TEST(only_the_reading_of_revoke_is_a_proof),
         TEST(a_closed_master_is_the_last_holder),
         TEST(what_no_acker_has_and_nobody_gives_is_left_behind),
         TEST(who_has_forgotten_can_give_what_it_executed),

@@ -320,9 +320,10 @@ static void revoked(uint8_t server, const char *received)
     v->verb.step = STEP_REVOKE;
     v->ended = w->now;
     v->outcome = (struct verb_outcome){.kind = VERB_REVOKE, .token = c->plan, .step = STEP_REVOKE,
-                                       .state = VERB_STATE_DONE, .server_id = server + 1u, .started_s = 1};
-    (void)TEXT_COPY(v->outcome.received, received);
-    (void)TEXT_COPY(v->outcome.executed, "0-1-100");
+                                       .state = VERB_STATE_DONE};
+    w->view->readings[server] = (struct view_reading){.set = true, .server_id = server + 1u, .started_s = 1};
+    (void)TEXT_COPY(w->view->readings[server].received, received);
+    (void)TEXT_COPY(w->view->readings[server].executed, "0-1-100");
 }
 
 /* The master is dead, the failover at its first step, and the followers stopped at these positions. */

@@ -46,7 +46,7 @@ static void lose_master(const char *settings, unsigned cut)
     if (cut > 0) cut_relay_log(cut);
     rig_launch(DB2, all);
     struct verb v = rig_verb(VERB_REVOKE, DB2, RIG_TOKEN);
-    assert_true(rig_refuse(DB2, &v, "proves nothing").forgotten);
+    assert_true(rig_refuse(DB2, &v, "proves nothing").outcome.forgotten);
 }
 
 /* Nothing is left to be done, and db2 proves what it has. */
@@ -54,16 +54,16 @@ static void check_salvaged(const char *rows)
 {
     struct verb v = rig_verb(VERB_SALVAGE, DB2, RIG_TOKEN);
 
-    assert_false(rig_do(DB2, &v).forgotten);
+    assert_false(rig_do(DB2, &v).outcome.forgotten);
     assert_string_equal(rig_sql(DB2, "SELECT COUNT(*) FROM t.t"), rows);
     assert_string_equal(rig_channel(DB2, "Using_Gtid"), "Slave_Pos");
     assert_string_equal(rig_channel(DB2, "Slave_SQL_Running"), "No");
     rig_do(DB2, &v);
     assert_true(rig.requests <= 1);
     v = rig_verb(VERB_REVOKE, DB2, RIG_TOKEN);
-    struct verb_outcome o = rig_do(DB2, &v);
-    assert_string_equal(o.received, rig_sql(DB2, "SELECT @@gtid_slave_pos"));
-    assert_string_equal(rig_sql(DB2, "SELECT @@gtid_binlog_pos"), o.received);
+    struct rig_result o = rig_do(DB2, &v);
+    assert_string_equal(o.reading.received, rig_sql(DB2, "SELECT @@gtid_slave_pos"));
+    assert_string_equal(rig_sql(DB2, "SELECT @@gtid_binlog_pos"), o.reading.received);
 }
 
 static void test_nothing_was_left(void **state)
@@ -100,10 +100,10 @@ static void test_keeps_what_cannot_be_executed(void **state)
     lose_master("", 0);
     rig_sql(DB2, "SET sql_log_bin=0; INSERT INTO t.t VALUES (6, 'mine')");
     struct verb v = rig_verb(VERB_SALVAGE, DB2, RIG_TOKEN);
-    struct verb_outcome o = rig_refuse(DB2, &v, "error 1062");
-    assert_true(o.forgotten && o.stuck);
+    struct rig_result o = rig_refuse(DB2, &v, "error 1062");
+    assert_true(o.outcome.forgotten && o.outcome.stuck);
     v = rig_verb(VERB_REVOKE, DB2, RIG_TOKEN);
-    assert_true(rig_refuse(DB2, &v, "proves nothing").forgotten);
+    assert_true(rig_refuse(DB2, &v, "proves nothing").outcome.forgotten);
     rig_sql(DB2, "SET sql_log_bin=0; DELETE FROM t.t WHERE id = 6");
     check_salvaged("11");
 }
@@ -121,7 +121,7 @@ static void test_applier_had_stopped_before(void **state)
     }
     rig_kill(DB1);
     struct verb v = rig_verb(VERB_REVOKE, DB2, RIG_TOKEN);
-    assert_true(rig_do(DB2, &v).stuck);
+    assert_true(rig_do(DB2, &v).outcome.stuck);
     v = rig_verb(VERB_SALVAGE, DB2, RIG_TOKEN);
     rig_refuse(DB2, &v, "error 1062");
     rig_sql(DB2, "SET sql_log_bin=0; DELETE FROM t.t WHERE id = 2");
@@ -143,11 +143,11 @@ static void test_many_domains(void **state)
     session_end(&blocker);
     rig_launch(DB2, "gtid_strict_mode=1\n");
     struct verb v = rig_verb(VERB_REVOKE, DB2, RIG_TOKEN);
-    assert_true(rig_refuse(DB2, &v, "proves nothing").forgotten);
+    assert_true(rig_refuse(DB2, &v, "proves nothing").outcome.forgotten);
     v = rig_verb(VERB_SALVAGE, DB2, RIG_TOKEN);
-    struct verb_outcome o = rig_do(DB2, &v);
-    assert_false(o.forgotten);
-    assert_true(longtext_is_name(o.executed));
+    struct rig_result o = rig_do(DB2, &v);
+    assert_false(o.outcome.forgotten);
+    assert_true(longtext_is_name(o.reading.executed));
     assert_string_equal(rig_sql(DB2, "SELECT COUNT(*) FROM t.t"), "40");
 }
 
@@ -159,10 +159,10 @@ static void test_is_interrupted(void **state)
     block_applier();
     struct verb v = rig_verb(VERB_SALVAGE, DB2, RIG_TOKEN);
     v.deadline_ms = 700;
-    struct verb_outcome o = rig_refuse(DB2, &v, "not in time");
-    assert_true(o.forgotten && !o.stuck);
+    struct rig_result o = rig_refuse(DB2, &v, "not in time");
+    assert_true(o.outcome.forgotten && !o.outcome.stuck);
     v = rig_verb(VERB_REVOKE, DB2, RIG_TOKEN);
-    assert_true(rig_refuse(DB2, &v, "proves nothing").forgotten);
+    assert_true(rig_refuse(DB2, &v, "proves nothing").outcome.forgotten);
     session_end(&blocker);
     check_salvaged("11");
 }

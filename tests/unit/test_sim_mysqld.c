@@ -24,9 +24,9 @@ static void test_enrol(void **state)
     struct verb v = rig_verb(VERB_ENROL, DB1, 10);
 
     v.is_master = true;
-    struct verb_outcome o = rig_do(DB1, &v);
-    assert_string_equal(o.identity, "identity-of-1");
-    assert_int_equal(o.server_id, 1);
+    struct rig_result o = rig_do(DB1, &v);
+    assert_string_equal(o.reading.identity, "identity-of-1");
+    assert_int_equal(o.reading.server_id, 1);
     assert_int_equal(mysqld_fence(DB1->m)->token, 10);
     assert_int_equal(mysqld_fence(DB1->m)->epoch, 2);
     rig_await(DB2, "SELECT COUNT(*) FROM information_schema.TABLES WHERE TABLE_NAME='reign'", "1");
@@ -39,9 +39,9 @@ static void test_enrol(void **state)
     TEXT_COPY(v.identity, "another");
     v.token = 11;
     o = rig_do(DB2, &v);
-    assert_string_equal(o.identity, "identity-of-2");
+    assert_string_equal(o.reading.identity, "identity-of-2");
     v.token = 5;
-    assert_true(rig_refuse(DB2, &v, "newer plan").stale);
+    assert_true(rig_refuse(DB2, &v, "newer plan").outcome.stale);
     assert_int_equal(mysqld_fence(DB2->m)->token, 11);
     v = rig_verb(VERB_ENROL, DB3, 10);
     rig_do(DB3, &v);
@@ -105,8 +105,8 @@ static void test_failover(void **state)
     assert_true(mysqld_can_acknowledge(DB1->m));
     rig_kill(DB1);
     struct verb v = rig_verb(VERB_REVOKE, DB2, RIG_TOKEN);
-    struct verb_outcome o = rig_do(DB2, &v);
-    TEXT_COPY(target, o.received);
+    struct rig_result o = rig_do(DB2, &v);
+    TEXT_COPY(target, o.reading.received);
     assert_string_equal(rig_channel(DB2, "Slave_IO_Running"), "No");
     assert_string_equal(rig_channel(DB2, "Slave_SQL_Running"), "Yes");
     v = rig_verb(VERB_REVOKE, DB3, RIG_TOKEN);
@@ -138,10 +138,10 @@ static void test_stale_token_changes_nothing(void **state)
         v = rig_verb((enum verb_kind)(VERB_none + 1 + round / 2), DB2, is_old_plan ? RIG_TOKEN - 1 : RIG_TOKEN);
         if (!is_old_plan) v.term = RIG_TERM - 1;
         rig_source(&v, DB3);
-        assert_true(rig_refuse(DB2, &v, "newer plan").stale);
+        assert_true(rig_refuse(DB2, &v, "newer plan").outcome.stale);
         DB2->locked = true;
         DB2->locked_token = v.token;
-        assert_true(rig_refuse(DB2, &v, "newer plan").stale);
+        assert_true(rig_refuse(DB2, &v, "newer plan").outcome.stale);
         assert_int_equal(mysqld_fence(DB2->m)->token, RIG_TOKEN);
         assert_string_equal(rig_channel(DB2, "Slave_IO_Running"), "Yes");
     }
@@ -222,8 +222,8 @@ static void test_unapplied_relay_log(void **state)
     insert_rows(DB1, 5);
     rig_kill(DB1);
     struct verb v = rig_verb(VERB_REVOKE, DB2, RIG_TOKEN);
-    struct verb_outcome revoked = rig_do(DB2, &v);
-    assert_string_not_equal(revoked.received, revoked.executed);
+    struct rig_result revoked = rig_do(DB2, &v);
+    assert_string_not_equal(revoked.reading.received, revoked.reading.executed);
     v = rig_verb(VERB_PROMOTE, DB2, RIG_TOKEN);
     rig_refuse(DB2, &v, "all that was received");
     v = rig_verb(VERB_FOLLOW, DB2, RIG_TOKEN);
@@ -231,7 +231,7 @@ static void test_unapplied_relay_log(void **state)
     v.deadline_ms = 300;
     rig_refuse(DB2, &v, "the applier to execute");
     v = rig_verb(VERB_APPLY, DB2, RIG_TOKEN);
-    TEXT_COPY(v.target, revoked.received);
+    TEXT_COPY(v.target, revoked.reading.received);
     v.deadline_ms = 300;
     rig_refuse(DB2, &v, "not in time");
     mysqld_hold_applier(DB2->m, false);
@@ -247,9 +247,9 @@ static void test_stopped_applier_is_started_in_time(void **state)
     insert_rows(DB1, 5);
     rig_kill(DB1);
     struct verb v = rig_verb(VERB_REVOKE, DB2, RIG_TOKEN);
-    struct verb_outcome o = rig_do(DB2, &v);
+    struct rig_result o = rig_do(DB2, &v);
     v = rig_verb(VERB_APPLY, DB2, RIG_TOKEN);
-    TEXT_COPY(v.target, o.received);
+    TEXT_COPY(v.target, o.reading.received);
     rig_do(DB2, &v);
     assert_string_equal(rig_sql(DB2, rows), "5");
 }
@@ -262,19 +262,19 @@ static void test_broken_applier_keeps_relay_log(void **state)
     run_us(SIM_S);
     rig_kill(DB1);
     struct verb v = rig_verb(VERB_REVOKE, DB2, RIG_TOKEN);
-    struct verb_outcome o = rig_do(DB2, &v);
+    struct rig_result o = rig_do(DB2, &v);
     v = rig_verb(VERB_APPLY, DB2, RIG_TOKEN);
-    TEXT_COPY(v.target, o.received);
+    TEXT_COPY(v.target, o.reading.received);
     rig_refuse(DB2, &v, "error 1062");
     v = rig_verb(VERB_FOLLOW, DB2, RIG_TOKEN);
     rig_source(&v, DB3);
     rig_refuse(DB2, &v, "error 1062");
-    assert_string_equal(rig_channel(DB2, "Gtid_IO_Pos"), o.received);
+    assert_string_equal(rig_channel(DB2, "Gtid_IO_Pos"), o.reading.received);
     struct gtid_pos received;
     char text[FSM_GTID_SIZE];
     mysqld_received_pos(DB2->m, &received);
     assert_true(gtid_pos_print(&received, text, sizeof(text)));
-    assert_string_equal(text, o.received);
+    assert_string_equal(text, o.reading.received);
 }
 
 static void test_restarted_acker_proves_nothing(void **state)
@@ -293,9 +293,9 @@ static void test_restarted_acker_proves_nothing(void **state)
     insert_rows(DB1, 1);
     rig_kill(DB1);
     v = rig_verb(VERB_REVOKE, DB2, RIG_TOKEN);
-    struct verb_outcome o = rig_do(DB2, &v);
+    struct rig_result o = rig_do(DB2, &v);
     v = rig_verb(VERB_APPLY, DB2, RIG_TOKEN);
-    TEXT_COPY(v.target, o.received);
+    TEXT_COPY(v.target, o.reading.received);
     rig_do(DB2, &v);
     assert_string_equal(rig_sql(DB2, rows), "6");
 }
@@ -338,15 +338,15 @@ static void test_catch_up(void **state)
     rig_await(DB3, rows, "5");
     rig_kill(DB1);
     struct verb v = rig_verb(VERB_REVOKE, DB3, RIG_TOKEN);
-    struct verb_outcome holder = rig_do(DB3, &v);
+    struct rig_result holder = rig_do(DB3, &v);
     v = rig_verb(VERB_REVOKE, DB2, RIG_TOKEN);
     rig_do(DB2, &v);
     v = rig_verb(VERB_PROMOTE, DB2, RIG_TOKEN);
-    TEXT_COPY(v.target, holder.received);
+    TEXT_COPY(v.target, holder.reading.received);
     rig_refuse(DB2, &v, "target");
     v = rig_verb(VERB_CATCH_UP, DB2, RIG_TOKEN);
     rig_source(&v, DB3);
-    TEXT_COPY(v.target, holder.received);
+    TEXT_COPY(v.target, holder.reading.received);
     rig_do(DB2, &v);
     assert_string_equal(rig_sql(DB2, rows), "5");
     assert_string_equal(rig_channel(DB2, "Slave_IO_Running"), "No");
@@ -363,16 +363,16 @@ static void test_catch_up_from_who_wrote_himself(void **state)
     for (unsigned i = 0; i < 1000 && !text_equal(rig_channel(DB3, "Last_SQL_Errno"), "1950"); i++) run_us(5 * SIM_MS);
     rig_kill(DB1);
     struct verb v = rig_verb(VERB_REVOKE, DB3, RIG_TOKEN);
-    struct verb_outcome holder = rig_do(DB3, &v);
+    struct rig_result holder = rig_do(DB3, &v);
     v = rig_verb(VERB_REVOKE, DB2, RIG_TOKEN);
     rig_do(DB2, &v);
     v = rig_verb(VERB_CATCH_UP, DB2, RIG_TOKEN);
     rig_source(&v, DB3);
-    TEXT_COPY(v.target, holder.received);
+    TEXT_COPY(v.target, holder.reading.received);
     rig_refuse(DB2, &v, "not the target");
     assert_string_equal(rig_channel(DB2, "Slave_IO_Running"), "No");
     v = rig_verb(VERB_PROMOTE, DB2, RIG_TOKEN);
-    TEXT_COPY(v.target, holder.received);
+    TEXT_COPY(v.target, holder.reading.received);
     rig_refuse(DB2, &v, "not the target");
 }
 
@@ -447,7 +447,7 @@ static void test_reign_row_waits(void **state)
     thaw(DB2);
     v = rig_verb(VERB_REIGN_ROW, DB1, RIG_TOKEN);
     v.k = 1;
-    assert_true(rig_refuse(DB1, &v, "newer plan").stale);
+    assert_true(rig_refuse(DB1, &v, "newer plan").outcome.stale);
     v.token = RIG_TOKEN + 1;
     rig_do(DB1, &v);
     rig_sql(DB1, "SET GLOBAL rpl_semi_sync_master_enabled=0");

@@ -98,7 +98,7 @@ static void promote_and_open(void)
     expect("ATTACHED", &v, VERB_STATE_DONE);
     v = a_verb(VERB_REIGN_ROW);
     expect("REIGN_ROW", &v, VERB_STATE_DONE);
-    assert_string_equal(run.outcome.executed, "0-2-101");
+    assert_string_equal(run.reading.executed, "0-2-101");
     v = a_verb(VERB_OPEN);
     expect("OPEN", &v, VERB_STATE_DONE);
     assert_string_equal(model.s.read_only, "0");

@@ -54,9 +54,9 @@ static void test_takeover_of_a_locked_candidate(void **state)
     insert_rows(DB1, 1);
     rig_await(DB2, "SELECT COUNT(*) FROM information_schema.PROCESSLIST WHERE STATE = 'Waiting for backup lock'", "1");
     nap_ms(1000); /* The others are idle for some time, too. */
-    struct verb_outcome o = rig_do(DB2, &v);
+    struct rig_result o = rig_do(DB2, &v);
     assert_true(rig.ms > 1900);
-    check_ended(&o, ids);
+    check_ended(&o.outcome, ids);
 }
 
 /* The last statement of another one is younger than the lock, and older than what waits: it is ended first. */
@@ -70,9 +70,9 @@ static void test_the_next_is_ended_when_it_was_another(void **state)
     v.ends_locks = true;
     lock_among_others("FLUSH TABLES WITH READ LOCK", ids);
     assert_int_equal(session_run(&others[0], "SELECT 1")->status, DB_OK);
-    struct verb_outcome o = rig_do(DB2, &v);
+    struct rig_result o = rig_do(DB2, &v);
     for (unsigned i = 0; i <= OTHERS; i++) assert_int_equal(is_alive(ids[i]), i > 0 && i < OTHERS);
-    assert_non_null(strstr(o.ended, "; session "));
+    assert_non_null(strstr(o.outcome.ended, "; session "));
     end_sessions();
 }
 
@@ -108,8 +108,8 @@ static void apply_behind(const char *lock)
     v = rig_verb(VERB_APPLY, DB2, RIG_TOKEN);
     TEXT_COPY(v.target, target);
     v.ends_locks = true;
-    struct verb_outcome o = rig_do(DB2, &v);
-    check_ended(&o, ids);
+    struct rig_result o = rig_do(DB2, &v);
+    check_ended(&o.outcome, ids);
 }
 
 static void test_applier_behind_a_report(void **state)

@@ -132,9 +132,9 @@ static void test_outcome_tells_the_incarnation(void **state)
 
     model.s.no_tx = "5";
     done(&v);
-    assert_int_equal(run.outcome.started_s, 1795226000);
-    assert_int_equal(run.outcome.no_tx, 5);
-    assert_int_equal(run.outcome.server_id, 2);
+    assert_int_equal(run.reading.started_s, 1795226000);
+    assert_int_equal(run.reading.no_tx, 5);
+    assert_int_equal(run.reading.server_id, 2);
 }
 
 /* --- REVOKE --- */
@@ -186,7 +186,7 @@ static void test_revoke_of_a_server_that_has_forgotten(void **state)
     refused(&v, "proves nothing");
     model.s.channels[0].relay_space = "256";
     done(&v);
-    assert_string_equal(run.outcome.received, "0-1-100");
+    assert_string_equal(run.reading.received, "0-1-100");
     model.s.channels[0].relay_space = "512"; /* The same after one more restart. */
     done(&v);
 }
@@ -595,7 +595,7 @@ static void test_close_tells_what_it_wrote(void **state)
     model.s.binlog = "0-2-120";
     const struct verb_outcome *o = perform("", &v);
     assert_int_equal(o->state, VERB_STATE_DONE);
-    assert_string_equal(o->executed, "0-2-120");
+    assert_string_equal(run.reading.executed, "0-2-120");
 }
 
 static void test_close_makes_room_for_the_bar(void **state)

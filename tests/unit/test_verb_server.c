@@ -7,9 +7,9 @@ static void test_enrol(void **state)
     (void)state;
     struct verb v = rig_verb(VERB_ENROL, DB1, 10);
     v.is_master = true;
-    struct verb_outcome o = rig_do(DB1, &v);
-    assert_string_equal(o.identity, "identity-of-1");
-    assert_int_equal(o.server_id, 1);
+    struct rig_result o = rig_do(DB1, &v);
+    assert_string_equal(o.reading.identity, "identity-of-1");
+    assert_int_equal(o.reading.server_id, 1);
     assert_string_equal(rig_sql(DB1, "SELECT CONCAT(identity,' ',token,' ',epoch) FROM regent.fence"),
                         "identity-of-1 10 2");
     rig_await(DB2, "SELECT COUNT(*) FROM information_schema.TABLES WHERE TABLE_NAME='reign'", "1");
@@ -23,10 +23,10 @@ static void test_enrol(void **state)
     TEXT_COPY(v.identity, "another");
     v.token = 11;
     o = rig_do(DB2, &v);
-    assert_string_equal(o.identity, "identity-of-2");
+    assert_string_equal(o.reading.identity, "identity-of-2");
     assert_string_equal(rig_sql(DB2, "SELECT CONCAT(identity,' ',token) FROM regent.fence"), "identity-of-2 11");
     v.token = 5;
-    assert_true(rig_refuse(DB2, &v, "newer plan").stale);
+    assert_true(rig_refuse(DB2, &v, "newer plan").outcome.stale);
     assert_string_equal(rig_sql(DB2, "SELECT token FROM regent.fence"), "11");
     /* Replica made the schema before the master did: the logged part passes. */
     v = rig_verb(VERB_ENROL, DB3, 10);
@@ -42,9 +42,9 @@ static void test_failover(void **state)
     insert_rows(DB1, 5);
     rig_kill(DB1);
     struct verb v = rig_verb(VERB_REVOKE, DB2, RIG_TOKEN);
-    struct verb_outcome o = rig_do(DB2, &v);
+    struct rig_result o = rig_do(DB2, &v);
     char target[FSM_GTID_SIZE];
-    TEXT_COPY(target, o.received);
+    TEXT_COPY(target, o.reading.received);
     assert_string_equal(rig_channel(DB2, "Slave_IO_Running"), "No");
     assert_string_equal(rig_channel(DB2, "Slave_SQL_Running"), "Yes");
     assert_string_equal(rig_sql(DB2, "SELECT CONCAT(token,' ',epoch) FROM regent.fence"), "100 2");
@@ -74,7 +74,7 @@ static void test_failover(void **state)
     v.k = 1;
     o = rig_do(DB2, &v);
     rig_await(DB3, "SELECT CONCAT(cluster,' ',epoch,' ',master,' ',token) FROM regent.reign", "shop 2 db2 100");
-    assert_string_equal(o.executed, rig_sql(DB3, "SELECT @@gtid_slave_pos"));
+    assert_string_equal(o.reading.executed, rig_sql(DB3, "SELECT @@gtid_slave_pos"));
     v = rig_verb(VERB_OPEN, DB2, RIG_TOKEN);
     v.k = 1;
     rig_do(DB2, &v);
@@ -124,12 +124,12 @@ static void test_stale_token_changes_nothing(void **state)
         v = rig_verb((enum verb_kind)(VERB_none + 1 + round / 2), DB2, is_old_plan ? RIG_TOKEN - 1 : RIG_TOKEN);
         if (!is_old_plan) v.term = RIG_TERM - 1;
         rig_source(&v, DB3);
-        assert_true(rig_refuse(DB2, &v, "newer plan").stale);
+        assert_true(rig_refuse(DB2, &v, "newer plan").outcome.stale);
         assert_unchanged(DB2, before);
         /* And a session that believes that it holds the lock under its old token. */
         DB2->locked = true;
         DB2->locked_token = v.token;
-        assert_true(rig_refuse(DB2, &v, "newer plan").stale);
+        assert_true(rig_refuse(DB2, &v, "newer plan").outcome.stale);
         assert_unchanged(DB2, before);
     }
 }
@@ -253,8 +253,8 @@ static void test_unapplied_relay_log(void **state)
     insert_rows(DB1, 5);
     rig_kill(DB1);
     struct verb v = rig_verb(VERB_REVOKE, DB2, RIG_TOKEN);
-    struct verb_outcome revoked = rig_do(DB2, &v);
-    assert_string_not_equal(revoked.received, revoked.executed);
+    struct rig_result revoked = rig_do(DB2, &v);
+    assert_string_not_equal(revoked.reading.received, revoked.reading.executed);
     v = rig_verb(VERB_PROMOTE, DB2, RIG_TOKEN);
     rig_refuse(DB2, &v, "all that was received");
     v = rig_verb(VERB_FOLLOW, DB2, RIG_TOKEN);
@@ -263,7 +263,7 @@ static void test_unapplied_relay_log(void **state)
     rig_refuse(DB2, &v, "the applier to execute");
     assert_string_equal(rig_channel(DB2, "Slave_SQL_Running"), "Yes");
     v = rig_verb(VERB_APPLY, DB2, RIG_TOKEN);
-    TEXT_COPY(v.target, revoked.received);
+    TEXT_COPY(v.target, revoked.reading.received);
     v.deadline_ms = 300;
     rig_refuse(DB2, &v, "not in time");
     session_end(&blocker);
@@ -280,9 +280,9 @@ static void test_stopped_applier_is_started_in_time(void **state)
     insert_rows(DB1, 5);
     rig_kill(DB1);
     struct verb v = rig_verb(VERB_REVOKE, DB2, RIG_TOKEN);
-    struct verb_outcome o = rig_do(DB2, &v);
+    struct rig_result o = rig_do(DB2, &v);
     v = rig_verb(VERB_APPLY, DB2, RIG_TOKEN);
-    TEXT_COPY(v.target, o.received);
+    TEXT_COPY(v.target, o.reading.received);
     rig_do(DB2, &v);
     assert_string_equal(rig_sql(DB2, "SELECT COUNT(*) FROM t.t"), "5");
 }
@@ -295,21 +295,21 @@ static void test_broken_applier_keeps_relay_log(void **state)
     rig_await(DB2, "SELECT COUNT(*) FROM information_schema.PROCESSLIST WHERE COMMAND = 'Slave_SQL'", "0");
     rig_kill(DB1);
     struct verb v = rig_verb(VERB_REVOKE, DB2, RIG_TOKEN);
-    struct verb_outcome o = rig_do(DB2, &v);
+    struct rig_result o = rig_do(DB2, &v);
     char space[64];
     snprintf(space, sizeof(space), "%s", rig_channel(DB2, "Relay_Log_Space"));
     v = rig_verb(VERB_APPLY, DB2, RIG_TOKEN);
-    TEXT_COPY(v.target, o.received);
+    TEXT_COPY(v.target, o.reading.received);
     rig_refuse(DB2, &v, "error 1062");
     v = rig_verb(VERB_FOLLOW, DB2, RIG_TOKEN);
     rig_source(&v, DB3);
     rig_refuse(DB2, &v, "error 1062");
     v = rig_verb(VERB_CATCH_UP, DB2, RIG_TOKEN);
     rig_source(&v, DB3);
-    TEXT_COPY(v.target, o.received);
+    TEXT_COPY(v.target, o.reading.received);
     rig_refuse(DB2, &v, "error 1062");
     assert_string_equal(rig_channel(DB2, "Relay_Log_Space"), space);
-    assert_string_equal(rig_channel(DB2, "Gtid_IO_Pos"), o.received);
+    assert_string_equal(rig_channel(DB2, "Gtid_IO_Pos"), o.reading.received);
 }
 
 /* A4: after its restart an acker does not know how much it had received; it must not pass for one that has it all. */
@@ -330,9 +330,9 @@ static void test_restarted_acker_proves_nothing(void **state)
     insert_rows(DB1, 1);
     rig_kill(DB1);
     v = rig_verb(VERB_REVOKE, DB2, RIG_TOKEN);
-    struct verb_outcome o = rig_do(DB2, &v);
+    struct rig_result o = rig_do(DB2, &v);
     v = rig_verb(VERB_APPLY, DB2, RIG_TOKEN);
-    TEXT_COPY(v.target, o.received);
+    TEXT_COPY(v.target, o.reading.received);
     rig_do(DB2, &v);
     assert_string_equal(rig_sql(DB2, "SELECT COUNT(*) FROM t.t"), "6");
 }
@@ -350,12 +350,12 @@ static void test_follow_cut_off(void **state)
     rig_refuse(DB2, &v, "proves nothing");
     rig_sql(DB2, "CHANGE MASTER TO MASTER_HOST='127.0.0.1', MASTER_PORT=%u, MASTER_USE_GTID=slave_pos", DB1->port);
     assert_string_equal(rig_channel(DB2, "Gtid_IO_Pos"), "");
-    struct verb_outcome o = rig_do(DB2, &v);
-    assert_string_equal(o.received, rig_sql(DB2, "SELECT @@gtid_slave_pos"));
+    struct rig_result o = rig_do(DB2, &v);
+    assert_string_equal(o.reading.received, rig_sql(DB2, "SELECT @@gtid_slave_pos"));
     rig_kill(DB2);
     rig_launch(DB2, "gtid_strict_mode=1\n");
-    struct verb_outcome again = rig_do(DB2, &v);
-    assert_true(again.started_s >= o.started_s && o.started_s > 1700000000);
+    struct rig_result again = rig_do(DB2, &v);
+    assert_true(again.reading.started_s >= o.reading.started_s && o.reading.started_s > 1700000000);
 }
 
 /* S3, S6: who was paused in PROMOTE while another opened the server must not close it. */
@@ -513,14 +513,14 @@ static void test_candidate_is_chosen_again(void **state)
     rig_do(DB3, &v);
     v = rig_verb(VERB_REIGN_ROW, DB2, RIG_TOKEN);
     v.k = 1;
-    struct verb_outcome row = rig_do(DB2, &v);
+    struct rig_result row = rig_do(DB2, &v);
     v = rig_verb(VERB_REVOKE, DB3, RIG_TOKEN + 1);
-    struct verb_outcome acker = rig_do(DB3, &v);
-    assert_string_equal(acker.received, row.executed);
+    struct rig_result acker = rig_do(DB3, &v);
+    assert_string_equal(acker.reading.received, row.reading.executed);
     static const enum verb_kind kinds[] = {VERB_REVOKE, VERB_APPLY, VERB_CATCH_UP, VERB_PROMOTE};
     for (size_t i = 0; i < ARRAY_LEN(kinds); i++) {
         v = rig_verb(kinds[i], DB2, RIG_TOKEN + 1);
-        TEXT_COPY(v.target, acker.received);
+        TEXT_COPY(v.target, acker.reading.received);
         rig_do(DB2, &v);
     }
 }
@@ -535,19 +535,19 @@ static void test_catch_up(void **state)
     rig_await(DB3, "SELECT COUNT(*) FROM t.t", "5");
     rig_kill(DB1);
     struct verb v = rig_verb(VERB_REVOKE, DB3, RIG_TOKEN);
-    struct verb_outcome holder = rig_do(DB3, &v);
+    struct rig_result holder = rig_do(DB3, &v);
     v = rig_verb(VERB_REVOKE, DB2, RIG_TOKEN);
-    struct verb_outcome o = rig_do(DB2, &v);
-    assert_string_not_equal(o.received, holder.received);
+    struct rig_result o = rig_do(DB2, &v);
+    assert_string_not_equal(o.reading.received, holder.reading.received);
     v = rig_verb(VERB_PROMOTE, DB2, RIG_TOKEN);
-    TEXT_COPY(v.target, holder.received);
+    TEXT_COPY(v.target, holder.reading.received);
     rig_refuse(DB2, &v, "target");
     v = rig_verb(VERB_APPLY, DB2, RIG_TOKEN);
-    TEXT_COPY(v.target, holder.received);
+    TEXT_COPY(v.target, holder.reading.received);
     rig_refuse(DB2, &v, "not received");
     v = rig_verb(VERB_CATCH_UP, DB2, RIG_TOKEN);
     rig_source(&v, DB3);
-    TEXT_COPY(v.target, holder.received);
+    TEXT_COPY(v.target, holder.reading.received);
     rig_do(DB2, &v);
     assert_string_equal(rig_sql(DB2, "SELECT COUNT(*) FROM t.t"), "5");
     assert_string_equal(rig_channel(DB2, "Slave_IO_Running"), "No");
@@ -567,17 +567,17 @@ static void test_catch_up_from_who_wrote_himself(void **state)
     assert_string_equal(rig_channel(DB3, "Last_SQL_Errno"), "1950"); /* Received, and out of order. */
     rig_kill(DB1);
     struct verb v = rig_verb(VERB_REVOKE, DB3, RIG_TOKEN);
-    struct verb_outcome holder = rig_do(DB3, &v);
+    struct rig_result holder = rig_do(DB3, &v);
     v = rig_verb(VERB_REVOKE, DB2, RIG_TOKEN);
     rig_do(DB2, &v);
     v = rig_verb(VERB_CATCH_UP, DB2, RIG_TOKEN);
     rig_source(&v, DB3);
-    TEXT_COPY(v.target, holder.received);
+    TEXT_COPY(v.target, holder.reading.received);
     rig_refuse(DB2, &v, "not the target");
     assert_string_equal(rig_sql(DB2, "SELECT COUNT(*) FROM t.t WHERE v = 'written here'"), "1");
     assert_string_equal(rig_channel(DB2, "Slave_IO_Running"), "No");
     v = rig_verb(VERB_PROMOTE, DB2, RIG_TOKEN);
-    TEXT_COPY(v.target, holder.received);
+    TEXT_COPY(v.target, holder.reading.received);
     rig_refuse(DB2, &v, "not the target");
 }
 
@@ -636,7 +636,7 @@ static void test_reign_row_waits(void **state)
     /* The old token writes no row any more; the new one does, acknowledged. */
     v = rig_verb(VERB_REIGN_ROW, DB1, RIG_TOKEN);
     v.k = 1;
-    assert_true(rig_refuse(DB1, &v, "newer plan").stale);
+    assert_true(rig_refuse(DB1, &v, "newer plan").outcome.stale);
     v.token = RIG_TOKEN + 1;
     rig_do(DB1, &v);
     rig_await(DB2, "SELECT COUNT(*) FROM regent.reign WHERE token = 101", "1");
@@ -692,14 +692,14 @@ static void test_half_received_transaction(void **state)
     mysql_close(app.my);
     app.my = NULL;
     struct verb v = rig_verb(VERB_REVOKE, DB2, RIG_TOKEN);
-    struct verb_outcome o = rig_do(DB2, &v);
-    print_message("  relay log %s bytes, received %s\n", rig_channel(DB2, "Relay_Log_Space"), o.received);
-    assert_string_equal(o.received, received);
+    struct rig_result o = rig_do(DB2, &v);
+    print_message("  relay log %s bytes, received %s\n", rig_channel(DB2, "Relay_Log_Space"), o.reading.received);
+    assert_string_equal(o.reading.received, received);
     v = rig_verb(VERB_APPLY, DB2, RIG_TOKEN);
-    TEXT_COPY(v.target, o.received);
+    TEXT_COPY(v.target, o.reading.received);
     rig_do(DB2, &v);
     v = rig_verb(VERB_PROMOTE, DB2, RIG_TOKEN);
-    TEXT_COPY(v.target, o.received);
+    TEXT_COPY(v.target, o.reading.received);
     rig_do(DB2, &v);
     v = rig_verb(VERB_REVOKE, DB3, RIG_TOKEN);
     rig_do(DB3, &v);
@@ -807,15 +807,15 @@ static void test_enrol_adds_the_term(void **state)
                  " (id TINYINT UNSIGNED NOT NULL PRIMARY KEY, identity VARCHAR(63) NOT NULL, token BIGINT UNSIGNED NOT"
                  " NULL, epoch BIGINT UNSIGNED NOT NULL); INSERT INTO regent.fence VALUES (1, 'old', 12, 3)");
     snprintf(before, sizeof(before), "%s", rig_sql(DB1, "SELECT @@gtid_binlog_pos"));
-    assert_true(rig_refuse(DB1, &v, "newer plan").stale);
+    assert_true(rig_refuse(DB1, &v, "newer plan").outcome.stale);
     v.token = 12;
-    struct verb_outcome o = rig_do(DB1, &v);
-    assert_string_equal(o.identity, "old");
+    struct rig_result o = rig_do(DB1, &v);
+    assert_string_equal(o.reading.identity, "old");
     assert_string_equal(rig_sql(DB1, "SELECT CONCAT_WS(' ', identity, token, term, epoch) FROM regent.fence"),
                         "old 12 5 3");
     assert_string_equal(rig_sql(DB1, "SELECT @@gtid_binlog_pos"), before);
     v.term = RIG_TERM - 1;
-    assert_true(rig_refuse(DB1, &v, "newer plan").stale);
+    assert_true(rig_refuse(DB1, &v, "newer plan").outcome.stale);
 }
 
 static void test_enrol_refuses(void **state)
@@ -835,8 +835,8 @@ static void test_enrol_refuses(void **state)
     rig_refuse(DB1, &v, "lacks RELOAD,PROCESS");
     assert_string_equal(rig_sql(DB1, "%s", schemas), "0");
     verb_begin(&run, &v, FLAVOUR_MYSQL, "u", "p");
-    struct verb_outcome o = rig_drive(&DB1->control, DB1, &run);
-    assert_non_null(strstr(o.error, "flavour mysql is not supported"));
+    struct rig_result o = rig_drive(&DB1->control, DB1, &run);
+    assert_non_null(strstr(o.outcome.error, "flavour mysql is not supported"));
 }
 
 static void test_probe_account(void **state)

@@ -97,7 +97,7 @@ static void attached_needs_a_master_whose_commits_wait(void **state)
     as_master();
     model.s.binlog = "0-2-120"; /* What it has, told with it. */
     expect("", &v, VERB_STATE_DONE);
-    assert_string_equal(run.outcome.executed, "0-2-120");
+    assert_string_equal(run.reading.executed, "0-2-120");
     model.s.source_on = "OFF";
     v.deadline_ms = 100;
     (void)fails(&v);

@@ -351,8 +351,8 @@ static const struct verb_outcome *perform(const char *title, const struct verb *
     assert_true(o->state == VERB_STATE_DONE || o->state == VERB_STATE_FAILED || o->state == VERB_STATE_UNKNOWN);
     text_addf(&transcript, "  %s%s received=%s executed=%s identity=%s server_id=%u%s%s\n\n",
               o->state == VERB_STATE_DONE ? "DONE" : o->state == VERB_STATE_FAILED ? "FAILED" : "UNKNOWN",
-              o->stale ? " stale" : "", o->received, o->executed, o->identity, o->server_id,
-              o->error[0] != '\0' && o->state != VERB_STATE_DONE ? ": " : "",
+              o->stale ? " stale" : "", run.reading.received, run.reading.executed, run.reading.identity,
+              run.reading.server_id, o->error[0] != '\0' && o->state != VERB_STATE_DONE ? ": " : "",
               o->state != VERB_STATE_DONE ? o->error : "");
     return o;
 }

@@ -30,6 +30,7 @@
 #include "mysql/flavour.h"
 #include "mysql/probe.h"
 #include "mysql/verb.h"
+#include "rig_result.h"
 #include "tests/unit/free_port.h"
 
 #define DB1 (&rig.s[0])
@@ -424,7 +425,7 @@ static inline void rig_send_aside(struct session *aside, struct rig_server *s, s
 }
 
 /* Runs a sequence over a session as manager/execute.c does. */
-static inline struct verb_outcome rig_drive(struct session *c, struct rig_server *s, struct verb_run *run)
+static inline struct rig_result rig_drive(struct session *c, struct rig_server *s, struct verb_run *run)
 {
     int64_t began = now_us(), end = began + (int64_t)run->verb.deadline_ms * 1000;
     const struct db_result *result = NULL;
@@ -459,10 +460,10 @@ static inline struct verb_outcome rig_drive(struct session *c, struct rig_server
     }
     session_end(&aside);
     rig.ms = (double)(now_us() - began) / 1000;
-    return run->outcome;
+    return (struct rig_result){run->outcome, run->reading};
 }
 
-static inline struct verb_outcome rig_perform(struct rig_server *s, const struct verb *verb)
+static inline struct rig_result rig_perform(struct rig_server *s, const struct verb *verb)
 {
     static struct verb_run run;
     static struct session reign;
@@ -470,32 +471,37 @@ static inline struct verb_outcome rig_perform(struct rig_server *s, const struct
 
     verb_begin(&run, verb, FLAVOUR_MARIADB, "regent-replication", "replication-secret");
     run.locked = !is_reign && s->locked && s->locked_token == verb->token;
-    struct verb_outcome o = rig_drive(is_reign ? &reign : &s->control, s, &run);
+    struct rig_result o = rig_drive(is_reign ? &reign : &s->control, s, &run);
     if (is_reign) session_end(&reign);
     if (!is_reign) {
         s->locked = run.locked;
         s->locked_token = verb->token;
     }
-    print_message("  verb %2d on db%u: state %d, %.1f ms, %u requests%s%s\n", (int)verb->kind, s->id, (int)o.state,
-                  rig.ms, rig.requests, o.error[0] != '\0' ? ": " : "", o.error);
+    print_message("  verb %2d on db%u: state %d, %.1f ms, %u requests%s%s\n", (int)verb->kind, s->id,
+                  (int)o.outcome.state, rig.ms, rig.requests,
+                  o.outcome.error[0] != '\0' ? ": " : "", o.outcome.error);
     return o;
 }
 
-static inline struct verb_outcome rig_do(struct rig_server *s, const struct verb *verb)
+static inline struct rig_result rig_do(struct rig_server *s, const struct verb *verb)
 {
-    struct verb_outcome o = rig_perform(s, verb);
+    struct rig_result o = rig_perform(s, verb);
 
-    if (o.state != VERB_STATE_DONE) fail_msg("verb %d on db%u failed: %s", (int)verb->kind, s->id, o.error);
+    if (o.outcome.state != VERB_STATE_DONE) {
+        fail_msg("verb %d on db%u failed: %s", (int)verb->kind, s->id, o.outcome.error);
+    }
     return o;
 }
 
 /* The verb must fail with a text that contains 'text'. */
-static inline struct verb_outcome rig_refuse(struct rig_server *s, const struct verb *verb, const char *text)
+static inline struct rig_result rig_refuse(struct rig_server *s, const struct verb *verb, const char *text)
 {
-    struct verb_outcome o = rig_perform(s, verb);
+    struct rig_result o = rig_perform(s, verb);
 
-    if (o.state != VERB_STATE_FAILED) fail_msg("verb %d on db%u was not refused", (int)verb->kind, s->id);
-    if (strstr(o.error, text) == NULL) fail_msg("the error \"%s\" does not contain \"%s\"", o.error, text);
+    if (o.outcome.state != VERB_STATE_FAILED) fail_msg("verb %d on db%u was not refused", (int)verb->kind, s->id);
+    if (strstr(o.outcome.error, text) == NULL) {
+        fail_msg("the error \"%s\" does not contain \"%s\"", o.outcome.error, text);
+    }
     return o;
 }
 
