@@ -44,10 +44,7 @@ bool fence_begin(struct work *w)
     if (server == FSM_SERVER_NONE || w->update->diagnosis.row != DIAGNOSIS_OK) return false;
     if (work_backs_off(w, PLAN_FOLLOW)) return true;
     MARK(fence_lost);
-    struct fsm_cmd_plan_begin *b = &work_propose(w, CMD_PLAN_BEGIN)->u.plan_begin;
-    (void)TEXT_COPY(b->cluster, w->cluster->name);
-    b->kind = PLAN_FOLLOW;
-    b->epoch = w->cluster->epoch;
+    struct fsm_cmd_plan_begin *b = work_begin(w, PLAN_FOLLOW);
     b->from = server;
     b->to = w->cluster->master;
     b->acker = fsm_set_has(fsm_reign_awaited(w->cluster, reign), server) ? server : FSM_SERVER_NONE;

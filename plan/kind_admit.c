@@ -60,13 +60,9 @@ bool admit_begin(struct work *w)
     for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
         if (!is_waiting(w, i) || find_problem(w, i) != NULL || is_pausing(w, i)) continue;
         MARK(admit_begins);
-        struct fsm_cmd_plan_begin *b = &work_propose(w, CMD_PLAN_BEGIN)->u.plan_begin;
-        (void)TEXT_COPY(b->cluster, w->cluster->name);
-        b->kind = PLAN_ADMIT;
-        b->epoch = w->cluster->epoch;
+        struct fsm_cmd_plan_begin *b = work_begin(w, PLAN_ADMIT);
         b->from = i;
         b->to = w->cluster->master;
-        b->acker = FSM_SERVER_NONE;
         (void)TEXT_COPY(b->verdict, "new-server");
         WORK_WHY(w, "%s replicates from %s and is configured as required: it becomes a member", work_name(w, i),
                  work_name(w, w->cluster->master));

@@ -44,12 +44,8 @@ bool close_begin(struct work *w)
         if (!is_open && !runs_events(w, i)) continue;
         if (work_backs_off(w, PLAN_CLOSE)) return true;
         MARK(close_begins);
-        struct fsm_cmd_plan_begin *b = &work_propose(w, CMD_PLAN_BEGIN)->u.plan_begin;
-        (void)TEXT_COPY(b->cluster, w->cluster->name);
-        b->kind = PLAN_CLOSE;
-        b->epoch = w->cluster->epoch;
+        struct fsm_cmd_plan_begin *b = work_begin(w, PLAN_CLOSE);
         b->from = i;
-        b->to = b->acker = FSM_SERVER_NONE;
         (void)TEXT_COPY(b->verdict, is_open ? "open-stranger" : "events-run");
         struct text evidence = TEXT_ON(b->evidence);
         text_addf(&evidence, "%s: %s, but %s is the master of epoch %llu\n", work_name(w, i),

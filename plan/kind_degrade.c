@@ -77,11 +77,7 @@ bool degrade_begin(struct work *w)
     if (is_old || work_backs_off(w, PLAN_DEGRADE)) return false;
     MARK(degrade_begins);
     struct diagnosis *d = &w->update->diagnosis;
-    struct fsm_cmd_plan_begin *b = &work_propose(w, CMD_PLAN_BEGIN)->u.plan_begin;
-    (void)TEXT_COPY(b->cluster, w->cluster->name);
-    b->kind = PLAN_DEGRADE;
-    b->epoch = w->cluster->epoch;
-    b->from = b->acker = FSM_SERVER_NONE;
+    struct fsm_cmd_plan_begin *b = work_begin(w, PLAN_DEGRADE);
     b->to = w->cluster->master;
     (void)TEXT_COPY(b->verdict, diagnosis_name(d->row));
     diagnose_tell(w->cluster, w->in->view, d);

@@ -119,10 +119,7 @@ void enrol_begin(struct work *w)
         return;
     }
     if (is_left_to_protect(w, master)) acker = FSM_SERVER_NONE;
-    struct fsm_cmd_plan_begin *b = &work_propose(w, CMD_PLAN_BEGIN)->u.plan_begin;
-    (void)TEXT_COPY(b->cluster, w->cluster->name);
-    b->kind = PLAN_ENROL;
-    b->from = FSM_SERVER_NONE;
+    struct fsm_cmd_plan_begin *b = work_begin(w, PLAN_ENROL);
     b->to = master;
     b->acker = acker;
     (void)TEXT_COPY(b->verdict, diagnosis_name(w->update->diagnosis.row));

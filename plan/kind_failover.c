@@ -22,10 +22,7 @@ static void say_no_candidate(struct work *w)
 void failover_propose(struct work *w, uint8_t to, uint8_t acker)
 {
     struct diagnosis *d = &w->update->diagnosis;
-    struct fsm_cmd_plan_begin *b = &work_propose(w, CMD_PLAN_BEGIN)->u.plan_begin;
-    (void)TEXT_COPY(b->cluster, w->cluster->name);
-    b->kind = PLAN_FAILOVER;
-    b->epoch = w->cluster->epoch;
+    struct fsm_cmd_plan_begin *b = work_begin(w, PLAN_FAILOVER);
     b->from = w->cluster->master;
     b->to = to;
     b->acker = acker;

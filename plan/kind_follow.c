@@ -344,10 +344,7 @@ static void propose(struct work *w, uint8_t server)
     uint8_t master = w->cluster->master;
     bool is_acker = is_to_acknowledge(w, server);
     const char *cause = NULL;
-    struct fsm_cmd_plan_begin *b = &work_propose(w, CMD_PLAN_BEGIN)->u.plan_begin;
-    (void)TEXT_COPY(b->cluster, w->cluster->name);
-    b->kind = PLAN_FOLLOW;
-    b->epoch = w->cluster->epoch;
+    struct fsm_cmd_plan_begin *b = work_begin(w, PLAN_FOLLOW);
     b->from = server;
     b->to = master;
     b->acker = is_acker ? server : FSM_SERVER_NONE;

@@ -95,11 +95,7 @@ bool protect_begin(struct work *w)
     if (acker == FSM_SERVER_NONE) return false;
     MARK(protect_begins);
     if (!fsm_set_has(reign->ackers, acker)) MARK(protect_by_another);
-    struct fsm_cmd_plan_begin *b = &work_propose(w, CMD_PLAN_BEGIN)->u.plan_begin;
-    (void)TEXT_COPY(b->cluster, w->cluster->name);
-    b->kind = PLAN_PROTECT;
-    b->epoch = w->cluster->epoch;
-    b->from = FSM_SERVER_NONE;
+    struct fsm_cmd_plan_begin *b = work_begin(w, PLAN_PROTECT);
     b->to = w->cluster->master;
     b->acker = acker;
     (void)TEXT_COPY(b->verdict, "acker-ready");

@@ -123,13 +123,9 @@ static bool is_listed(const struct fsm_cluster *cluster, uint8_t server)
 
 static void propose(struct work *w, uint8_t server)
 {
-    struct fsm_cmd_plan_begin *b = &work_propose(w, CMD_PLAN_BEGIN)->u.plan_begin;
-    (void)TEXT_COPY(b->cluster, w->cluster->name);
-    b->kind = PLAN_REJOIN;
-    b->epoch = w->cluster->epoch;
+    struct fsm_cmd_plan_begin *b = work_begin(w, PLAN_REJOIN);
     b->from = server;
     b->to = w->cluster->master;
-    b->acker = FSM_SERVER_NONE;
     (void)TEXT_COPY(b->verdict, "master-returns");
     struct text evidence = TEXT_ON(b->evidence);
     text_addf(&evidence, "%s: closed, its binary log ends at %s\n", work_name(w, server), facts_of(w, server)->binlog);

@@ -93,10 +93,7 @@ static const char *find_cause(const struct work *w, const struct fsm_reign *reig
 static void propose(struct work *w, uint8_t acker, const char *cause)
 {
     const struct view_facts *m = facts_of(w, w->cluster->master), *f = facts_of(w, acker);
-    struct fsm_cmd_plan_begin *b = &work_propose(w, CMD_PLAN_BEGIN)->u.plan_begin;
-    (void)TEXT_COPY(b->cluster, w->cluster->name);
-    b->kind = PLAN_FOLLOW;
-    b->epoch = w->cluster->epoch;
+    struct fsm_cmd_plan_begin *b = work_begin(w, PLAN_FOLLOW);
     b->from = acker;
     b->to = w->cluster->master;
     b->acker = cause == surplus || cause == stranger ? FSM_SERVER_NONE : acker;

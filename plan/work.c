@@ -113,6 +113,16 @@ struct fsm_command *work_propose(struct work *w, enum fsm_command_kind kind)
     return c;
 }
 
+struct fsm_cmd_plan_begin *work_begin(struct work *w, enum fsm_plan_kind kind)
+{
+    struct fsm_cmd_plan_begin *b = &work_propose(w, CMD_PLAN_BEGIN)->u.plan_begin;
+    (void)TEXT_COPY(b->cluster, w->cluster->name);
+    b->kind = kind;
+    b->epoch = w->cluster->epoch;
+    b->from = b->to = b->acker = FSM_SERVER_NONE;
+    return b;
+}
+
 struct fsm_cmd_plan_step *work_advance(struct work *w, enum fsm_step next)
 {
     struct fsm_cmd_plan_step *step = &work_propose(w, CMD_PLAN_STEP)->u.plan_step;

@@ -23,10 +23,7 @@ static enum verb_next switch_on(struct script *s)
                      " 'RPL_SEMI_SYNC_MASTER_CLIENTS' AND VARIABLE_VALUE + 0 = %u) = 1", (unsigned)s->run->verb.k);
     script_block(s);
     script_signal_unless(&s->sql, condition, GUARD_NO_ACKER);
-    script_set_global(s, "rpl_semi_sync_master_timeout", "4294967295");
-    script_set_global(s, "rpl_semi_sync_master_wait_point", "'AFTER_SYNC'");
-    script_set_global(s, "rpl_semi_sync_master_wait_no_slave", "1");
-    script_set_global(s, "rpl_semi_sync_master_enabled", "1");
+    script_set_lossless(s);
     return script_send(s);
 }
 

@@ -13,29 +13,32 @@ enum { MARK_NO_TX = 0, MARK_STARTED = 1 };
 #define TIMEOUT_MAX_MS 4294967295u /* 49 days: the greatest value that all versions accept. */
 #define TIMEOUT_MAX "4294967295"
 
-static bool waits_for_ackers(const struct view_facts *facts)
+bool script_waits_for_ackers(const struct view_facts *facts)
 {
     return facts->source_enabled && facts->after_sync && facts->wait_no_replica &&
            facts->source_timeout_ms >= TIMEOUT_MAX_MS;
 }
 
-bool script_waits_for_ackers(const struct view_facts *facts)
+void script_set_lossless(struct script *s)
 {
-    return waits_for_ackers(facts);
+    script_set_global(s, "rpl_semi_sync_master_timeout", TIMEOUT_MAX);
+    script_set_global(s, "rpl_semi_sync_master_wait_point", "'AFTER_SYNC'");
+    script_set_global(s, "rpl_semi_sync_master_wait_no_slave", "1");
+    script_set_global(s, "rpl_semi_sync_master_enabled", "1");
 }
 
 /* True when exactly k ackers are attached. One more is a stranger, whose acknowledgement would end a commit's wait
  * (A6). With MariaDB's k of one, only the listed acker may have the semi-sync flag. */
 static bool has_ackers(const struct view_facts *facts, uint8_t k)
 {
-    return waits_for_ackers(facts) && facts->source_on && facts->source_clients == k;
+    return script_waits_for_ackers(facts) && facts->source_on && facts->source_clients == k;
 }
 
 static enum verb_next fail_ackers(struct script *s, const char *what)
 {
     const struct view_facts *facts = s->facts;
     unsigned k = s->run->verb.k, clients = facts->source_clients;
-    bool is_on = facts->source_on && waits_for_ackers(facts);
+    bool is_on = facts->source_on && script_waits_for_ackers(facts);
 
     text_addf(&s->error, "%s: %u ackers attached, expected %u, semi-sync %s", what, clients, k,
               is_on ? "on" : "off or not lossless");
@@ -51,7 +54,7 @@ static enum verb_next fail_ackers(struct script *s, const char *what)
 static bool is_source_set(const struct script *s)
 {
     if (s->facts->replica_enabled) return false;
-    return s->run->verb.is_async ? !s->facts->source_enabled : waits_for_ackers(s->facts);
+    return s->run->verb.is_async ? !s->facts->source_enabled : script_waits_for_ackers(s->facts);
 }
 
 static enum verb_next make_source(struct script *s)
@@ -65,10 +68,7 @@ static enum verb_next make_source(struct script *s)
         script_set_global(s, "rpl_semi_sync_master_enabled", "0");
         return script_send(s);
     }
-    script_set_global(s, "rpl_semi_sync_master_timeout", TIMEOUT_MAX);
-    script_set_global(s, "rpl_semi_sync_master_wait_point", "'AFTER_SYNC'");
-    script_set_global(s, "rpl_semi_sync_master_wait_no_slave", "1");
-    script_set_global(s, "rpl_semi_sync_master_enabled", "1");
+    script_set_lossless(s);
     return script_send(s);
 }
 
@@ -146,7 +146,9 @@ enum verb_next script_attached(struct script *s)
 
     (void)TEXT_COPY(s->run->reading.executed, facts->binlog);
     if (s->run->verb.k == 0) return facts->source_enabled ? switch_source_off(s) : script_done(s);
-    if (!waits_for_ackers(facts)) return script_fail(s, "semi-sync is not set as a master needs it: promote first");
+    if (!script_waits_for_ackers(facts)) {
+        return script_fail(s, "semi-sync is not set as a master needs it: promote first");
+    }
     if (has_ackers(facts, s->run->verb.k)) return script_done(s);
     if (script_must_cut_off(s) && script_once(s, STAGE_CUT_OFF)) return script_cut_off(s);
     text_addf(&text, "%u ackers to be attached and no other: %u are", (unsigned)s->run->verb.k, facts->source_clients);
@@ -231,7 +233,7 @@ enum verb_next script_open(struct script *s)
     }
     /* Already open: an acker that attached or left since then is no reason to fail. It only changes what commits wait
      * for (A6, A7). */
-    bool is_lossless = waits_for_ackers(facts) && facts->source_on;
+    bool is_lossless = script_waits_for_ackers(facts) && facts->source_on;
     if (!facts->read_only && (k > 0 ? is_lossless : !facts->source_enabled)) return script_done(s);
     if (k > 0 && !has_ackers(facts, k)) return fail_ackers(s, "not opened");
     if (!script_once(s, STAGE_DID)) return script_fail(s, "read_only stays on after it was switched off");

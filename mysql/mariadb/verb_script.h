@@ -124,5 +124,7 @@ bool script_has_forgotten(const struct script *s, unsigned c);
 bool script_has_all_received(const struct view_facts *facts);
 /* True when semi-sync has the settings of a master: commits wait for an acker without a time-out. */
 bool script_waits_for_ackers(const struct view_facts *facts);
+/* Writes the settings with which every commit waits for an acker, without a time limit. */
+void script_set_lossless(struct script *s);
 
 #endif
