@@ -391,13 +391,15 @@ static json_t *plan_steps(const struct fsm_plan *plan)
     json_t *steps = json_array();
     json_t *last = NULL;
     struct wall last_at = {0};
-    for (int s = STEP_PREPARE; s <= STEP_DONE; s++) {
+    const struct fsm_kind *kind = fsm_kind_of(plan);
+    for (unsigned i = 0; i <= kind->steps_n; i++) {
+        enum fsm_step s = i < kind->steps_n ? kind->steps[i].step : STEP_DONE;
         struct wall at = plan->step_at[s];
         if (at.us == 0) continue;
         if (last != NULL) put(last, "took_ms", json_integer((at.us - last_at.us) / 1000));
         last = json_object();
         last_at = at;
-        put_string(last, "step", fsm_step_name((enum fsm_step)s));
+        put_string(last, "step", fsm_step_name(s));
         put_time(last, "at", at);
         put(last, "took_ms", json_null());
         push(steps, last);
