@@ -235,7 +235,7 @@ static int start_modules(struct shell *s, struct err *e)
 {
     struct sessions_hooks sessions_hooks = {s, shell_state, shell_hangup};
     struct peers_hooks peers_hooks = {s, shell_observed, shell_digest, shell_leader_connected};
-    struct clients_hooks clients_hooks = {s, shell_world};
+    struct serve_hooks clients_hooks = {s, shell_world};
     shell_fill_ports(s);
     s->sessions = sessions_new(&s->loop, &sessions_hooks);
     s->peers = peers_new(&s->net, s->config->node, &peers_hooks);

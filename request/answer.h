@@ -1,6 +1,6 @@
 /* From a client's request to its answer: the logic of the client server, without its sockets.
  *
- * The shell (request/clients.c) decodes a request, asks answer_request(), and does what it says:
+ * A transport decodes a request; request/serve.c asks answer_request(), and does what it says:
  *   ANSWER_NOW      send '*answer' (encode, client_answer_fini).
  *   ANSWER_PROPOSE  propose '*command' through the leader's path (its id is the request's: a repeated request gets the
  *                   first result again); then answer_result() makes the answer from the result.

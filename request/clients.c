@@ -18,25 +18,22 @@ struct client {
     bool busy;             /* A barrier or a proposal is under way. */
     bool following;
     uint64_t frame_request; /* Request id of the frame to answer. */
-    uint64_t next_index;
-    struct client_request request;
+    struct serve_call call;
 };
 
 struct clients {
-    struct consensus *consensus;
-    struct clients_hooks hooks;
+    struct serve serve;
     struct client *all[CLIENTS_MAX];
     unsigned all_n;
     bool stopping;
-    struct fsm_command command;
 };
 
-struct clients *clients_new(struct consensus *consensus, const struct clients_hooks *hooks)
+struct clients *clients_new(struct consensus *consensus, const struct serve_hooks *hooks)
 {
     struct clients *c = calloc(1, sizeof *c);
     if (!c) return NULL;
-    c->consensus = consensus;
-    c->hooks = *hooks;
+    c->serve.consensus = consensus;
+    c->serve.hooks = *hooks;
     return c;
 }
 
@@ -62,7 +59,7 @@ static void send_answer(struct client *client, struct client_answer *answer)
     void *data = NULL;
     size_t size = 0;
     /* Everything in the answer is committed, so the client may use the index as 'since' of its next request. */
-    answer->index = consensus_state(client->owner->consensus)->index;
+    answer->index = consensus_state(client->owner->serve.consensus)->index;
     int rc = client->stream ? client_answer_encode(answer, &data, &size) : -EPIPE;
     if (rc == 0) {
         struct frame_header header = {
@@ -78,105 +75,20 @@ static void send_answer(struct client *client, struct client_answer *answer)
     set_idle(client);
 }
 
-static void world_of(struct clients *c, struct answer_world *world)
-{
-    memset(world, 0, sizeof *world);
-    c->hooks.world(c->hooks.arg, world);
-}
-
-static void on_result(void *arg, int status, const struct fsm_result *result)
+static void on_answered(void *arg, struct client_answer *answer, bool follows)
 {
     struct client *client = arg;
-    struct answer_world world;
-    struct client_answer answer;
-    world_of(client->owner, &world);
     client->busy = false;
-    answer_result(&world, &client->request, status, result, &answer);
-    send_answer(client, &answer);
+    client->following = follows;
+    send_answer(client, answer);
     client_release(client);
-}
-
-static void propose(struct client *client, struct fsm_command *command)
-{
-    client->busy = true;
-    set_idle(client);
-    int rc = consensus_propose(client->owner->consensus, command, on_result, client);
-    if (rc != 0) on_result(client, rc, &(struct fsm_result){0});
-}
-
-static void on_transferred(void *arg, int status, uint64_t index)
-{
-    struct client *client = arg;
-    struct answer_world world;
-    struct client_answer answer;
-    (void)index;
-    world_of(client->owner, &world);
-    client->busy = false;
-    answer_transferred(&world, &client->request, status, &answer);
-    send_answer(client, &answer);
-    client_release(client);
-}
-
-static void hand_over(struct client *client, uint64_t target)
-{
-    client->busy = true;
-    int rc = raft_node_transfer(consensus_node(client->owner->consensus), target, on_transferred, client);
-    if (rc != 0) on_transferred(client, rc, 0);
-}
-
-static void answer_now(struct client *client)
-{
-    struct clients *c = client->owner;
-    struct answer_world world;
-    struct client_answer answer;
-    world_of(c, &world);
-    enum answer_kind kind = answer_request(&world, &client->request, &c->command, &answer, &client->next_index);
-    if (kind == ANSWER_PROPOSE) {
-        client_answer_fini(&answer);
-        propose(client, &c->command);
-        return;
-    }
-    if (kind == ANSWER_TRANSFER) {
-        client_answer_fini(&answer);
-        hand_over(client, client->next_index);
-        return;
-    }
-    client->following = kind == ANSWER_FOLLOW;
-    send_answer(client, &answer);
-}
-
-static void on_barrier(void *arg, int status, uint64_t index)
-{
-    struct client *client = arg;
-    (void)index;
-    client->busy = false;
-    if (!client->stream) {
-        client_release(client);
-        return;
-    }
-    if (status == 0) {
-        answer_now(client);
-        return;
-    }
-    struct answer_world world;
-    struct client_answer answer;
-    world_of(client->owner, &world);
-    answer_not_leader(&world, &answer);
-    send_answer(client, &answer);
 }
 
 static void begin(struct client *client)
 {
-    uint64_t term;
-    struct consensus *consensus = client->owner->consensus;
-    if (!answer_needs_barrier(&client->request) || !consensus_is_established(consensus, &term)) {
-        answer_now(client);
-        return;
-    }
     client->busy = true;
     set_idle(client);
-    int rc = raft_node_barrier(consensus_node(consensus), on_barrier, client);
-    if (rc != 0) on_barrier(client, rc, 0);
+    serve_begin(&client->call);
 }
 
 /* Operators may request everything, and so may clients on the Unix socket, or on this host without TLS. Another manager
@@ -198,10 +110,11 @@ static bool may_ask(const struct client *client, const struct client_request *re
 static void tell_not_allowed(const struct client *client, struct text *text)
 {
     const struct tls_identity *who = conn_identity(stream_conn(client->stream));
-    if (who->role == TLS_MANAGER && client->request.op == CLIENT_MEMBER_JOIN) {
+    unsigned long long id = client->call.request.number;
+    if (who->role == TLS_MANAGER && client->call.request.op == CLIENT_MEMBER_JOIN) {
         text_addf(text, "The token is for the id %llu, and the certificate of %s has the id %llu: issue one with "
-                  "`regent pki issue manager %s --id %llu`.", (unsigned long long)client->request.number, who->name,
-                  (unsigned long long)who->id, who->name, (unsigned long long)client->request.number);
+                  "`regent pki issue manager %s --id %llu`.", id, who->name,
+                  (unsigned long long)who->id, who->name, id);
         return;
     }
     text_addf(text, "The certificate of %s does not allow this: use that of an operator.", who->name);
@@ -210,15 +123,16 @@ static void tell_not_allowed(const struct client *client, struct text *text)
 static void on_frame(void *arg, struct stream *stream, const struct frame_header *header, const uint8_t *body)
 {
     struct client *client = arg;
+    struct client_request *request = &client->call.request;
     struct err e = {0};
     if (client->busy || client->following) { /* One request at a time: our clients wait for the answer. */
         stream_close(stream);
         return;
     }
     client->frame_request = header->request;
-    int rc = header->type == CLIENT_FRAME_REQUEST ? client_request_decode(&client->request, body, header->body_size, &e)
+    int rc = header->type == CLIENT_FRAME_REQUEST ? client_request_decode(request, body, header->body_size, &e)
                                                   : err_set(&e, -EPROTO, "not a request");
-    if (rc == 0 && may_ask(client, &client->request)) {
+    if (rc == 0 && may_ask(client, request)) {
         begin(client);
         return;
     }
@@ -235,6 +149,7 @@ static void on_closed(void *arg, struct stream *stream, const char *why)
     (void)stream;
     (void)why;
     client->stream = NULL;
+    client->call.is_abandoned = true;
     client_release(client);
 }
 
@@ -248,6 +163,7 @@ void clients_accept(struct clients *clients, struct conn *conn)
         return;
     }
     client->owner = clients;
+    client->call = (struct serve_call){.serve = &clients->serve, .answered = on_answered, .arg = client};
     clients->all[i] = client;
     clients->all_n++;
     client->stream = stream_take(conn, on_frame, on_closed, client);
@@ -265,7 +181,7 @@ static void serve_follower(struct client *client, const struct answer_world *wor
         return;
     }
     while (client->stream && stream_queued(client->stream) < FRAME_BODY_MAX &&
-           answer_events_since(world, &client->request, &client->next_index, &answer))
+           answer_events_since(world, &client->call.request, &client->call.next_index, &answer))
         send_answer(client, &answer);
 }
 
@@ -276,7 +192,7 @@ void clients_run(struct clients *clients)
     for (unsigned i = 0; i < CLIENTS_MAX && clients->all_n > 0; i++) {
         struct client *client = clients->all[i];
         if (!client || !client->stream || !client->following) continue;
-        if (!filled) world_of(clients, &world);
+        if (!filled) serve_world(&clients->serve, &world);
         filled = true;
         serve_follower(client, &world);
     }

@@ -1,7 +1,7 @@
 /* The client server: connections of `regent` over TCP and the Unix socket.
  *
- * Happy path: a request frame is decoded; reads of the group's state wait for a Raft barrier; request/answer.c
- * makes the answer, or the command to propose; the answer goes back with the request's id. `events --follow` keeps its
+ * Happy path: a request frame is decoded; the certificate of the client must allow the request;
+ * request/serve.c carries it out; the answer goes back with the request's id. `events --follow` keeps its
  * connection and is served in each round. Failure modes: not the leader (redirected); the outcome of a proposal is
  * unknown (the answer says so, and the client repeats with the same request id); bytes that are no request (answered
  * with CLIENT_USAGE, closed); a certificate that does not allow it (answered with CLIENT_REFUSED); silence for
@@ -10,22 +10,15 @@
 #ifndef REGENT_REQUEST_CLIENTS_H
 #define REGENT_REQUEST_CLIENTS_H
 
-#include "group/consensus.h"
-#include "request/answer.h"
+#include "request/serve.h"
 
 struct conn;
 struct clients;
 
 enum { CLIENTS_MAX = 256, CLIENTS_IDLE_MS = 60000 };
 
-struct clients_hooks {
-    void *arg;
-    /* Fills what the answers are made from, as of now; borrowed until the next round. */
-    void (*world)(void *arg, struct answer_world *world);
-};
-
 /* Borrows 'consensus'; copies 'hooks'. NULL when memory is out. */
-struct clients *clients_new(struct consensus *consensus, const struct clients_hooks *hooks);
+struct clients *clients_new(struct consensus *consensus, const struct serve_hooks *hooks);
 /* Takes an accepted connection that speaks FRAME_CLIENT. */
 void clients_accept(struct clients *clients, struct conn *conn);
 /* Once a round: serves the clients that follow events. */

@@ -1,0 +1,80 @@
+/* Carries out a request of any transport: serve.h. */
+#include "request/serve.h"
+
+#include <string.h>
+
+void serve_world(const struct serve *serve, struct answer_world *world)
+{
+    memset(world, 0, sizeof *world);
+    serve->hooks.world(serve->hooks.arg, world);
+}
+
+static void on_result(void *arg, int status, const struct fsm_result *result)
+{
+    struct serve_call *call = arg;
+    struct answer_world world;
+    struct client_answer answer;
+    serve_world(call->serve, &world);
+    answer_result(&world, &call->request, status, result, &answer);
+    call->answered(call->arg, &answer, false);
+}
+
+static void on_transferred(void *arg, int status, uint64_t index)
+{
+    struct serve_call *call = arg;
+    struct answer_world world;
+    struct client_answer answer;
+    (void)index;
+    serve_world(call->serve, &world);
+    answer_transferred(&world, &call->request, status, &answer);
+    call->answered(call->arg, &answer, false);
+}
+
+static void carry_out(struct serve_call *call)
+{
+    struct serve *s = call->serve;
+    struct answer_world world;
+    struct client_answer answer;
+    serve_world(s, &world);
+    enum answer_kind kind = answer_request(&world, &call->request, &s->command, &answer, &call->next_index);
+    if (kind == ANSWER_PROPOSE) {
+        client_answer_fini(&answer);
+        int rc = consensus_propose(s->consensus, &s->command, on_result, call);
+        if (rc != 0) on_result(call, rc, &(struct fsm_result){0});
+    } else if (kind == ANSWER_TRANSFER) {
+        client_answer_fini(&answer);
+        int rc = raft_node_transfer(consensus_node(s->consensus), call->next_index, on_transferred, call);
+        if (rc != 0) on_transferred(call, rc, 0);
+    } else {
+        call->answered(call->arg, &answer, kind == ANSWER_FOLLOW);
+    }
+}
+
+static void on_barrier(void *arg, int status, uint64_t index)
+{
+    struct serve_call *call = arg;
+    (void)index;
+    if (status == 0 && !call->is_abandoned) {
+        carry_out(call);
+        return;
+    }
+    struct client_answer answer = {.code = CLIENT_NO_LEADER};
+    if (!call->is_abandoned) {
+        struct answer_world world;
+        serve_world(call->serve, &world);
+        answer_not_leader(&world, &answer);
+    }
+    call->answered(call->arg, &answer, false);
+}
+
+void serve_begin(struct serve_call *call)
+{
+    uint64_t term;
+    struct consensus *consensus = call->serve->consensus;
+    if (!answer_needs_barrier(&call->request) || !consensus_is_established(consensus, &term)) {
+        carry_out(call);
+        return;
+    }
+    int rc = raft_node_barrier(consensus_node(consensus), on_barrier, call);
+    if (rc != 0) on_barrier(call, rc, 0);
+}
