@@ -45,7 +45,6 @@ bool gtid_pos_set(const struct gtid_pos *pos, char *field, size_t size) MUST_CHE
 const struct gtid_domain *gtid_pos_last(const struct gtid_pos *pos, uint32_t domain);
 /* True when 'a' contains all of 'b'. */
 bool gtid_pos_contains(const struct gtid_pos *a, const struct gtid_pos *b);
-bool gtid_pos_equal(const struct gtid_pos *a, const struct gtid_pos *b);
 /* True when 'pos' ends, in some domain, with a transaction that server 'id' wrote and 'within' does not contain. */
 bool gtid_pos_has_own(const struct gtid_pos *pos, const struct gtid_pos *within, uint32_t id);
 /* a := a union b. Returns -E2BIG (a unchanged) beyond the bounds. */
@@ -77,8 +76,6 @@ bool gtid_set_print(const struct gtid_set *set, char *to, size_t size) MUST_CHEC
 bool gtid_set_set(const struct gtid_set *set, char *field, size_t size) MUST_CHECK;
 /* True when 'a' contains all of 'b'. */
 bool gtid_set_contains(const struct gtid_set *a, const struct gtid_set *b);
-/* True when both hold the same transactions. */
-bool gtid_set_equal(const struct gtid_set *a, const struct gtid_set *b);
 /* a := a union b; a := a minus b. -E2BIG (a unchanged) beyond the bounds. */
 int gtid_set_union(struct gtid_set *a, const struct gtid_set *b) MUST_CHECK;
 int gtid_set_subtract(struct gtid_set *a, const struct gtid_set *b) MUST_CHECK;

@@ -123,17 +123,6 @@ bool gtid_pos_has_own(const struct gtid_pos *pos, const struct gtid_pos *within,
     return false;
 }
 
-bool gtid_pos_equal(const struct gtid_pos *a, const struct gtid_pos *b)
-{
-    if (a->n != b->n) return false;
-    for (unsigned i = 0; i < a->n; i++) {
-        const struct gtid_domain *x = &a->d[i];
-        const struct gtid_domain *y = &b->d[i];
-        if (x->domain != y->domain || x->server != y->server || x->seq != y->seq) return false;
-    }
-    return true;
-}
-
 /* How many domains both have together. */
 static unsigned count_union(const struct gtid_pos *a, const struct gtid_pos *b)
 {

@@ -256,15 +256,6 @@ bool gtid_set_contains(const struct gtid_set *a, const struct gtid_set *b)
     return true;
 }
 
-bool gtid_set_equal(const struct gtid_set *a, const struct gtid_set *b)
-{
-    if (a->sids_n != b->sids_n || a->iv_n != b->iv_n) return false;
-    for (unsigned i = 0; i < a->sids_n; i++) {
-        if (compare_names(&a->sids[i], &b->sids[i]) != 0 || a->sids[i].n != b->sids[i].n) return false;
-    }
-    return memcmp(a->iv, b->iv, a->iv_n * sizeof(a->iv[0])) == 0;
-}
-
 int gtid_set_union(struct gtid_set *a, const struct gtid_set *b)
 {
     struct gtid_set sum = *a;

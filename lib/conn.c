@@ -473,11 +473,6 @@ enum frame_protocol conn_protocol(const struct conn *conn)
     return conn->protocol;
 }
 
-bool conn_is_local(const struct conn *conn)
-{
-    return conn->local;
-}
-
 struct mono conn_begun(const struct conn *conn)
 {
     return conn->begun;

@@ -143,7 +143,6 @@ void conn_set_user_timeout(struct conn *conn, int ms);
 /* Once ready. Plaintext: role TLS_NO_ROLE. */
 const struct tls_identity *conn_identity(const struct conn *conn);
 enum frame_protocol conn_protocol(const struct conn *conn);
-bool conn_is_local(const struct conn *conn);
 /* The time at which it was accepted, or dialled: before anything was read. */
 struct mono conn_begun(const struct conn *conn);
 struct uv_loop_s *conn_loop(const struct conn *conn);

@@ -71,12 +71,6 @@ static void unwatch(struct db_conn *conn)
     (void)close(watch->fd);
 }
 
-/* Must be called with the mutex held. True: the session is established, unused, and not about to be ended. */
-static bool is_resting(const struct db_conn *conn)
-{
-    return conn->fd >= 0 && conn->next == NULL && conn->running == NULL && !conn->must_drop && !conn->must_quit;
-}
-
 static void on_readable(uv_poll_t *poll, int status, int events)
 {
     (void)status; /* An error of the socket ends the session like a close by the server. */
@@ -84,7 +78,7 @@ static void on_readable(uv_poll_t *poll, int status, int events)
     struct db_watch *watch = poll->data;
     struct db_conn *conn = watch->conn;
     uv_mutex_lock(&conn->mutex);
-    bool is_ours = is_resting(conn) && conn->serial == watch->serial;
+    bool is_ours = db_is_resting(conn) && conn->serial == watch->serial;
     if (is_ours) {
         conn->must_drop = true;
         uv_cond_signal(&conn->wake);
@@ -121,7 +115,7 @@ static void refresh_watch(struct db_conn *conn)
 {
     uv_mutex_lock(&conn->mutex);
     bool is_stale = conn->watch != NULL && (conn->fd < 0 || conn->serial != conn->watch->serial);
-    bool must_watch = conn->done == NULL && is_resting(conn);
+    bool must_watch = conn->done == NULL && db_is_resting(conn);
     bool is_new = must_watch && (conn->watch == NULL || is_stale);
     uint64_t serial = conn->serial;
     int fd = is_new ? fcntl(conn->fd, F_DUPFD_CLOEXEC, 0) : -1;
@@ -304,15 +298,6 @@ int db_query(struct db_conn *conn, const char *sql, uint32_t deadline_ms, db_don
     uv_cond_signal(&conn->wake);
     uv_mutex_unlock(&conn->mutex);
     return 0;
-}
-
-bool db_is_idle(const struct db_conn *conn)
-{
-    struct db_conn *c = (struct db_conn *)conn; /* The mutex is not part of what is const. */
-    uv_mutex_lock(&c->mutex);
-    bool is_idle = conn->done == NULL && is_resting(conn);
-    uv_mutex_unlock(&c->mutex);
-    return is_idle;
 }
 
 /* Cancels the outstanding request, if any; 'done' is called in the next loop turn. */

@@ -64,9 +64,6 @@ struct db_conn *db_open(struct uv_loop_s *loop, const struct db_endpoint *endpoi
  * from now, connecting first if needed. At most one request is outstanding (else -EBUSY). 'done' runs once, later. */
 int db_query(struct db_conn *conn, const char *sql, uint32_t deadline_ms, db_done_fn *done, void *arg) MUST_CHECK;
 
-/* True when a session is established and no request is outstanding. */
-bool db_is_idle(const struct db_conn *conn);
-
 /* Drops the session, if any (the next request connects again). An outstanding request ends with DB_CANCELED. */
 void db_drop(struct db_conn *conn);
 

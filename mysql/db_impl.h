@@ -127,4 +127,10 @@ void db_thread_main(void *arg);
 /* Frees a job; NULL is accepted. */
 void db_job_free(struct db_job *job);
 
+/* Must be called with the mutex held. True: the session is established, unused, and not about to be ended. */
+static inline bool db_is_resting(const struct db_conn *conn)
+{
+    return conn->fd >= 0 && conn->next == NULL && conn->running == NULL && !conn->must_drop && !conn->must_quit;
+}
+
 #endif

@@ -10,11 +10,6 @@ static bool has_sets(enum fsm_flavour flavour)
     return flavour != FLAVOUR_MARIADB;
 }
 
-bool position_is_valid(enum fsm_flavour flavour, const char *text)
-{
-    return position_contains(flavour, text, "");
-}
-
 static bool set_contains(const char *a, const char *b)
 {
     struct gtid_set sa, sb;

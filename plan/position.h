@@ -4,9 +4,6 @@
 
 #include "fsm/state.h"
 
-/* True when 'text' can be read as a position of that flavour (empty: the empty position). */
-bool position_is_valid(enum fsm_flavour flavour, const char *text);
-
 /* True when 'a' contains all of 'b'. False when one of them cannot be read. */
 bool position_contains(enum fsm_flavour flavour, const char *a, const char *b);
 

@@ -209,11 +209,6 @@ int db_query(struct db_conn *conn, const char *sql, uint32_t deadline_ms, db_don
     return 0;
 }
 
-bool db_is_idle(const struct db_conn *conn)
-{
-    return conn->stage == STAGE_READY && !conn->done;
-}
-
 static void tell_canceled(void *arg)
 {
     struct db_conn *conn = arg;

@@ -9,6 +9,7 @@
 #include <uv.h>
 
 #include "mysql/db.h"
+#include "tests/unit/db_idle.h"
 #include "tests/unit/mariadb_fixture.h"
 
 enum { RUNS_MAX = 1000 };

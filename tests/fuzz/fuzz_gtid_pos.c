@@ -3,6 +3,7 @@
 
 #include "gtid/gtid.h"
 #include "tests/fuzz/fuzz.h"
+#include "tests/unit/gtid_equal.h"
 
 enum { TEXT_MAX = 4096 };
 

@@ -12,6 +12,7 @@
 #include <uv.h>
 
 #include "mysql/db.h"
+#include "tests/unit/db_idle.h"
 #include "tests/unit/mariadb_fixture.h"
 
 enum {

@@ -10,6 +10,7 @@
 #include <uv.h>
 
 #include "mysql/db.h"
+#include "tests/unit/db_idle.h"
 #include "tests/unit/mariadb_fixture.h"
 
 enum { WAIT_MS = 20000, LATE_MS = 250 };

@@ -13,6 +13,7 @@
 
 #include "gtid/gtid.h"
 #include "lib/longtext.h"
+#include "tests/unit/gtid_equal.h"
 
 #define U1 "3e11fa47-71ca-11e1-9e33-c80aa9429562"
 #define U2 "3e11fa47-71ca-11e1-9e33-c80aa9429563"

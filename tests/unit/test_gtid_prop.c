@@ -15,6 +15,7 @@
 
 #include "gtid/gtid.h"
 #include "lib/clock.h"
+#include "tests/unit/gtid_equal.h"
 
 enum {
     SET_CASES = 60000,

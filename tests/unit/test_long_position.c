@@ -9,6 +9,7 @@
 #include "gtid/gtid.h"
 #include "lib/longtext.h"
 #include "proto/convert.h"
+#include "tests/unit/gtid_equal.h"
 
 enum { DOMAINS_N = 1100 };
 
