@@ -136,7 +136,7 @@ static void report_verdict(struct driver *d, struct driver_cluster *dc, struct m
     text_addf(&text, "%s: %s", diagnosis_name(dc->row), diagnosis_text(dc->row));
     const struct view *view = observe_view(d->observe, dc->cluster);
     MUST(view); /* The verdict rests on it. */
-    diagnose_tell(cluster, view, &dc->update.diagnosis);
+    diagnose_describe(cluster, view, &dc->update.diagnosis);
     TEXT_COPY(event->evidence, dc->update.diagnosis.evidence);
     dc->reported = dc->row;
     dc->reported_at = now;

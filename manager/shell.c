@@ -43,7 +43,7 @@ void shell_arm(struct shell *s)
     uv_timer_start(&s->timer, on_timer, (uint64_t)((in_us + 999) / 1000), 0);
 }
 
-static void tell_service(const struct raft_node_status *status)
+static void notify_service(const struct raft_node_status *status)
 {
     char text[200];
     unsigned long long term = status->term;
@@ -56,18 +56,18 @@ static void tell_service(const struct raft_node_status *status)
 /* Logs each change of the leader once. */
 static void note_leader(struct shell *s, const struct raft_node_status *status)
 {
-    bool is_same = status->leader_id == s->told_leader && status->established == s->told_established;
-    if (is_same && status->term == s->told_term && s->service.is_ready) return;
-    tell_service(status);
-    bool gained = status->established && !s->told_established;
+    bool is_same = status->leader_id == s->logged_leader && status->established == s->logged_established;
+    if (is_same && status->term == s->logged_term && s->service.is_ready) return;
+    notify_service(status);
+    bool gained = status->established && !s->logged_established;
     if (gained) log_info("raft.leader", "term=%llu text=\"this manager leads\"", (unsigned long long)status->term);
-    else if (status->leader_id != s->told_leader && status->leader_id != 0 && status->leader_id != status->id)
+    else if (status->leader_id != s->logged_leader && status->leader_id != 0 && status->leader_id != status->id)
         log_info("raft.follower", "term=%llu leader=%s", (unsigned long long)status->term, status->leader_address);
-    else if (s->told_established && !status->established)
+    else if (s->logged_established && !status->established)
         log_warn("raft.deposed", "term=%llu text=\"this manager no longer leads\"", (unsigned long long)status->term);
-    s->told_term = status->term;
-    s->told_leader = status->leader_id;
-    s->told_established = status->established;
+    s->logged_term = status->term;
+    s->logged_leader = status->leader_id;
+    s->logged_established = status->established;
 }
 
 /* Checks at run time that all managers agree (S4): each sends its digest to the leader, which compares them. */
@@ -75,8 +75,8 @@ static void compare_states(struct shell *s)
 {
     struct agreement_digest digest;
     consensus_run(s->consensus);
-    if (!consensus_digest(s->consensus, &digest) || digest.index == s->told_digest) return;
-    if (peers_tell_digest(s->peers, &digest)) s->told_digest = digest.index;
+    if (!consensus_digest(s->consensus, &digest) || digest.index == s->sent_digest) return;
+    if (peers_tell_digest(s->peers, &digest)) s->sent_digest = digest.index;
 }
 
 static void shell_round(struct shell *s)

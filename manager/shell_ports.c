@@ -172,7 +172,7 @@ void shell_digest(void *arg, uint64_t id, const struct agreement_digest *digest)
 void shell_leader_connected(void *arg)
 {
     struct shell *s = arg;
-    s->told_digest = 0;
+    s->sent_digest = 0;
     observe_push_all(s->observe);
     shell_wake(s);
 }

@@ -51,9 +51,9 @@ struct shell {
     struct mono wake_at;
     bool in_round, applied, stopping, fatal, removed;
     char fatal_text[ERR_TEXT_SIZE];
-    uint64_t told_term, told_leader;
-    uint64_t told_digest; /* Index of the last digest that was sent to the current leader. */
-    bool told_established;
+    uint64_t logged_term, logged_leader;
+    uint64_t sent_digest; /* Index of the last digest that was sent to the current leader. */
+    bool logged_established;
 };
 
 /* Makes a round follow in this turn of the loop or the next. */

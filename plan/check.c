@@ -109,7 +109,7 @@ static bool has_answer(const struct checked *c)
 }
 
 /* When no server answers, this host may not be allowed to reach them, and nothing is known. */
-static void tell_unread(const struct checked *c, uint8_t server)
+static void report_unread(const struct checked *c, uint8_t server)
 {
     const struct view_observation *o = evidence_self(c->w->in->view, server);
     bool has_any = has_answer(c);
@@ -131,7 +131,7 @@ static void tell_unread(const struct checked *c, uint8_t server)
 
 /* What Regent does itself: its own tables at the enrolment (mysql/mariadb/verb_enrol.c), and a former master that is a
  * replica now stops waiting for acknowledgements (plan/kind_follow.c). */
-static void tell_regent(const struct checked *c, uint8_t server, const struct view_facts *facts)
+static void report_regent(const struct checked *c, uint8_t server, const struct view_facts *facts)
 {
     struct check_finding f = {.server = server, .level = CHECK_REGENT, .point = "schema regent", .is = "missing",
                               .should = "there", .why = "its tables keep deposed managers out"};
@@ -244,7 +244,7 @@ void check_cluster(const struct plan_input *input, const struct survey surveys[F
     c.is_free = has_free_choice(&c, has_backup);
     for (uint8_t i = 0; i < cluster->servers_n; i++) {
         const struct view_facts *f = findings_facts(&c, i);
-        if (f == NULL) tell_unread(&c, i);
+        if (f == NULL) report_unread(&c, i);
         else if (i == c.master) judge_part(&c, i, ADMIT_OF_MASTER, true);
         else judge_replica(&c, i);
         if (f != NULL) recommend_boot(&c, i);
@@ -253,7 +253,7 @@ void check_cluster(const struct plan_input *input, const struct survey surveys[F
     if (findings_facts(&c, c.master) != NULL && has_proof(&c)) judge_source(&c);
     for (uint8_t i = 0; i < cluster->servers_n; i++) {
         if (findings_facts(&c, i) == NULL) continue;
-        tell_regent(&c, i, findings_facts(&c, i));
+        report_regent(&c, i, findings_facts(&c, i));
         recommend_settings(&c, i);
     }
     recommend_tables(&c);

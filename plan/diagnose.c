@@ -178,7 +178,7 @@ static int64_t idle_when_probed_ms(const struct view_observation *o, const struc
 }
 
 /* False when heartbeats come rarely or never: then an idle connection may be healthy. */
-static bool tells_silence(const struct fsm_cluster *cluster, const struct view_channel *ch)
+static bool reports_silence(const struct fsm_cluster *cluster, const struct view_channel *ch)
 {
     return ch->heartbeat_period_ms > 0 && ch->heartbeat_period_ms <= cluster->timeout_ms / 4;
 }
@@ -188,7 +188,7 @@ static enum witness silence_by(const struct fsm_cluster *cluster, uint8_t server
     const struct view_channel *ch = evidence_channel_from(cluster, &o->facts, cluster->master);
     if (ch == NULL) return apart_witness(cluster, server, &o->facts);
     if (idle_when_probed_ms(o, ch) >= cluster->timeout_ms) {
-        return ch->io != VIEW_IO_YES || tells_silence(cluster, ch) ? WITNESS_LOST : WITNESS_STALE;
+        return ch->io != VIEW_IO_YES || reports_silence(cluster, ch) ? WITNESS_LOST : WITNESS_STALE;
     }
     if (ch->io == VIEW_IO_YES) return ch->idle_ms >= 0 ? WITNESS_HEARS : WITNESS_STALE;
     return ch->idle_ms < 0 ? WITNESS_LOST : WITNESS_STALE;
@@ -388,7 +388,7 @@ static bool has_lost_receiver(const struct fsm_cluster *cluster, const struct vi
             best != NULL ? evidence_channel_from(cluster, &best->facts, cluster->master) : NULL;
         if (ch == NULL) continue;
         if (ch->io == VIEW_IO_CONNECTING) return true;
-        bool misses_heartbeats = ch->io == VIEW_IO_YES && tells_silence(cluster, ch) &&
+        bool misses_heartbeats = ch->io == VIEW_IO_YES && reports_silence(cluster, ch) &&
                                  idle_when_probed_ms(best, ch) >= cluster->timeout_ms / 2;
         if (misses_heartbeats) return true;
     }
@@ -449,7 +449,7 @@ void diagnose_verdict(const struct fsm_cluster *cluster, const struct view *view
     out->acts = row_acts(out->row);
 }
 
-void diagnose_tell(const struct fsm_cluster *cluster, const struct view *view, struct diagnosis *out)
+void diagnose_describe(const struct fsm_cluster *cluster, const struct view *view, struct diagnosis *out)
 {
     struct text evidence = TEXT_ON(out->evidence);
     struct text change = TEXT_ON(out->change);
@@ -460,7 +460,7 @@ void diagnose_tell(const struct fsm_cluster *cluster, const struct view *view, s
 void diagnose(const struct fsm_cluster *cluster, const struct view *view, struct diagnosis *out)
 {
     diagnose_verdict(cluster, view, out);
-    diagnose_tell(cluster, view, out);
+    diagnose_describe(cluster, view, out);
 }
 
 /* The problem of a replica's channel from the master; the first one to repair, if there are several. */

@@ -48,12 +48,12 @@ void diagnose(const struct fsm_cluster *cluster, const struct view *view, struct
 /* The two halves of diagnose(), for callers that judge often and report rarely: the verdict with empty texts, then its
  * texts. */
 void diagnose_verdict(const struct fsm_cluster *cluster, const struct view *view, struct diagnosis *out);
-void diagnose_tell(const struct fsm_cluster *cluster, const struct view *view, struct diagnosis *out);
+void diagnose_describe(const struct fsm_cluster *cluster, const struct view *view, struct diagnosis *out);
 
 /* Why the master with these facts replicates from its own cluster, and what to do: a static text; NULL: it does not. */
 const char *diagnose_circle(const struct view_facts *master);
 
-/* Tells whether a server that is not the master needs attention: returns NULL, or a static text of what is wrong. */
+/* Checks whether a server that is not the master needs attention: returns NULL, or a static text of what is wrong. */
 const char *diagnose_server(const struct fsm_cluster *cluster, const struct view *view, uint8_t server);
 
 #endif

@@ -51,8 +51,8 @@ static bool fail_idle(struct work *w)
     return true;
 }
 
-/* Tells how far the candidate has applied and, when it does not progress, what the verb found out. */
-static void tell_applying(struct work *w)
+/* Reports how far the candidate has applied and, when it does not progress, what the verb found out. */
+static void describe_applying(struct work *w)
 {
     uint8_t to = w->plan->to;
     const struct view_facts *f = &evidence_self(w->in->view, to)->facts;
@@ -72,7 +72,7 @@ void failover_apply(struct work *w)
     if (work_is_done(w, to, VERB_APPLY)) {
         (void)work_advance(w, w->plan->holder != FSM_SERVER_NONE ? STEP_CATCH_UP : STEP_PROMOTE);
     } else if (!failover_fail_if_stuck(w, VERB_APPLY) && !fail_idle(w)) {
-        tell_applying(w);
+        describe_applying(w);
     }
 }
 

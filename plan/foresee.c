@@ -1,4 +1,4 @@
-/* Simulates the death of the master, to tell whether a failover is possible now: plan/foresee.h. PURE. */
+/* Simulates the death of the master, to find out whether a failover is possible now: plan/foresee.h. PURE. */
 #include "plan/foresee.h"
 
 #include <string.h>

@@ -1,4 +1,4 @@
-/* Tells what would happen if the master failed now, or will happen if it has failed. PURE.
+/* Predicts what would happen if the master failed now, or will happen if it has failed. PURE.
  *
  * It is the decision of plan_step() on a view in which the master's process is gone. */
 #ifndef REGENT_PLAN_FORESEE_H

@@ -75,7 +75,7 @@ static bool is_open_stranger(const struct fsm_cluster *cluster, const struct vie
 
 /* Servers with which a plan would begin if the leader saw them as others do: a failover, or the closing of a server
  * that is open beside the master. The master is one of them. */
-static fsm_set wished(const struct fsm_cluster *cluster, const struct view *view)
+static fsm_set wanted(const struct fsm_cluster *cluster, const struct view *view)
 {
     fsm_set servers = 0;
     struct diagnosis d;
@@ -94,7 +94,7 @@ static fsm_set wished(const struct fsm_cluster *cluster, const struct view *view
 static uint8_t better_placed(const struct fsm_cluster *cluster, const struct view *view)
 {
     if (cluster->paused || cluster->epoch == 0 || !has_lost(cluster, view, ~(fsm_set)0)) return HAND_OVER_NONE;
-    fsm_set servers = wished(cluster, view);
+    fsm_set servers = wanted(cluster, view);
     for (uint8_t m = 0; servers != 0 && m < view->managers_n; m++) {
         bool is_other = m != view->self && evidence_heard(view, m);
         if (!is_other || !reaches_more(cluster, view, m, servers)) continue;

@@ -80,7 +80,7 @@ bool degrade_begin(struct work *w)
     struct fsm_cmd_plan_begin *b = work_begin(w, PLAN_DEGRADE);
     b->to = w->cluster->master;
     (void)TEXT_COPY(b->verdict, diagnosis_name(d->row));
-    diagnose_tell(w->cluster, w->in->view, d);
+    diagnose_describe(w->cluster, w->in->view, d);
     (void)TEXT_COPY(b->evidence, d->evidence);
     WORK_WHY(w, "commits on %s wait, and no acker is there: it continues without one", work_name(w, b->to));
     return true;

@@ -27,7 +27,7 @@ void failover_propose(struct work *w, uint8_t to, uint8_t acker)
     b->to = to;
     b->acker = acker;
     (void)TEXT_COPY(b->verdict, d->acts ? diagnosis_name(d->row) : "open-successor");
-    diagnose_tell(w->cluster, w->in->view, d);
+    diagnose_describe(w->cluster, w->in->view, d);
     (void)TEXT_COPY(b->evidence, d->evidence);
     if (to == b->from) {
         WORK_WHY(w, "%s: %s continues as master", diagnosis_text(d->row), work_name(w, to));

@@ -408,7 +408,7 @@ bool plan_report_backlog(const struct fsm_cluster *c, const struct view *view, u
     return true;
 }
 
-static void tell_last(const struct work *w, uint8_t server, struct text *t)
+static void describe_last(const struct work *w, uint8_t server, struct text *t)
 {
     const struct fsm_plan *last = ended_before(w, server, UINT64_MAX);
     if (w->cluster->paused) {
@@ -426,7 +426,7 @@ static void tell_last(const struct work *w, uint8_t server, struct text *t)
 
 /* When both threads are stopped, START SLAVE discards the relay log (MariaDB, GTID mode). That is harmless only while
  * the master can send all of it again. */
-static void tell_no_master(const struct work *w, struct text *t)
+static void describe_no_master(const struct work *w, struct text *t)
 {
     const char *master = work_name(w, w->cluster->master);
     const struct view_observation *o = evidence_best(w->cluster, w->in->view, w->cluster->master);
@@ -457,7 +457,7 @@ void plan_report_stopped(const struct fsm_state *state, uint8_t cluster, const s
     }
     if (!is_stopped(&w, &o->facts) && !is_held_up(&w, &o->facts)) return;
     if (!is_ours(&w, server) || !is_ours(&w, c->master)) {
-        tell_no_master(&w, t);
+        describe_no_master(&w, t);
         return;
     }
     const char *why = refusal(&w, server);
@@ -466,7 +466,7 @@ void plan_report_stopped(const struct fsm_state *state, uint8_t cluster, const s
     } else if (has_backlog(c, &o->facts)) {
         text_addf(t, "Regent makes it follow %s when it has applied that", work_name(&w, c->master));
     } else {
-        tell_last(&w, server, t);
+        describe_last(&w, server, t);
     }
 }
 

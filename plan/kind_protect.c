@@ -38,7 +38,7 @@ static const struct view_facts *facts_of(const struct work *w, uint8_t server)
 /* --- when --------------------------------------------------------------------------------------------------------- */
 
 /* True when it receives from the master, applies, and is not far behind: commits may wait once for that lag when
- * semi-sync is switched on. Two probes cannot tell whether it has everything of a busy master; plan/proof.c proves that
+ * semi-sync is switched on. Two probes cannot show whether it has everything of a busy master; plan/proof.c proves that
  * later. */
 static bool is_ready(const struct work *w, uint8_t server)
 {

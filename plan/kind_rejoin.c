@@ -4,7 +4,7 @@
  * target): REPOINT makes it a plain replica, DONE makes it a member. It may acknowledge, and be promoted, from then on.
  *
  * Exactly, because both differences are dangerous:
- * - It has more: transactions that no other server has. No client was told OK for them in a lossless reign, but the
+ * - It has more: transactions that no other server has. No client received OK for them in a lossless reign, but the
  *   server would never equal the others again.
  * - It has less: it lost transactions in a crash, or was restored from a copy. As a replica it skips all transactions
  *   with its own server_id, so it would never get them back.

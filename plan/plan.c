@@ -24,7 +24,7 @@ static uint8_t stale_server(const struct work *w)
     return FSM_SERVER_NONE;
 }
 
-static bool is_told(const struct work *w, const char *text)
+static bool is_reported(const struct work *w, const char *text)
 {
     const struct fsm_state *state = w->in->state;
     uint64_t kept = state->events_n < FSM_EVENTS_MAX ? state->events_n : FSM_EVENTS_MAX;
@@ -36,7 +36,7 @@ static bool is_told(const struct work *w, const char *text)
 }
 
 /* Records the sessions that a verb ended because of their locks, each as an event. True when it proposed one. */
-static bool tell_ended(struct work *w)
+static bool report_ended(struct work *w)
 {
     for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
         const struct verb_outcome *o = &w->in->outcomes[i];
@@ -44,7 +44,7 @@ static bool tell_ended(struct work *w)
         struct text text = TEXT_ON(buffer);
         if (o->kind == VERB_none || o->token != w->plan->token || o->ended[0] == '\0') continue;
         text_addf(&text, "%s: %s", work_name(w, i), o->ended);
-        if (is_told(w, buffer)) continue;
+        if (is_reported(w, buffer)) continue;
         struct fsm_cmd_event *e = &work_propose(w, CMD_EVENT)->u.event;
         (void)TEXT_COPY(e->cluster, w->cluster->name);
         (void)TEXT_COPY(e->kind, "session.ended");
@@ -72,7 +72,7 @@ static void carry_on(struct work *w)
                  work_name(w, stale), (unsigned long long)w->plan->token);
         return;
     }
-    if (tell_ended(w)) return;
+    if (report_ended(w)) return;
     const struct plan_kind *kind = plan_kind_find(w->plan->kind);
     if (kind != NULL) {
         kind->step(w);

@@ -29,7 +29,7 @@ static bool is_on(const struct survey_value *v)
 
 /* --- after a start (A3) --- */
 
-static void tell_origin(const struct survey_value *v, struct check_finding *f)
+static void describe_origin(const struct survey_value *v, struct check_finding *f)
 {
     static const char *const origins[] = {
         [SURVEY_ORIGIN_DEFAULT] = "in no option file",
@@ -41,8 +41,8 @@ static void tell_origin(const struct survey_value *v, struct check_finding *f)
     text_addf(&is, "%s (%s)", v->value, v->file[0] != '\0' ? v->file : origins[v->origin]);
 }
 
-/* Only a value that was not set at run time tells what the files say. The statement sets what is in force already, and
- * so tells the enrolment that the file was corrected. */
+/* Only a value that was not set at run time shows what the files say. The statement sets what is in force already, and
+ * so shows the enrolment that the file was corrected. */
 static void judge_boot(const struct checked *c, uint8_t server, enum survey_setting setting, struct check_finding *f)
 {
     const struct survey_value *v = &c->surveys[server].settings[setting];
@@ -51,7 +51,7 @@ static void judge_boot(const struct checked *c, uint8_t server, enum survey_sett
     f->server = server;
     f->level = is_good ? CHECK_OK : CHECK_YOU;
     put(f->should, setting == SURVEY_READ_ONLY ? "ON" : "OFF");
-    tell_origin(v, f);
+    describe_origin(v, f);
     if (!is_good) {
         struct text sql = TEXT_ON(f->sql);
         findings_add_option(f, survey_setting_name(setting), setting == SURVEY_READ_ONLY ? "1" : "0");

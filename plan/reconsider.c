@@ -4,7 +4,7 @@
  * works again. So before the first verb of REVOKE the master is judged again.
  *
  * Happy path: the verdict still acts, and the plan continues at once. Failure modes: the master works again (the plan
- * ends itself); this leader cannot tell yet (it waits for the next probes, WAIT_MS at most; while no server is seen
+ * ends itself); this leader cannot know yet (it waits for the next probes, WAIT_MS at most; while no server is seen
  * that could prove anything, until the plan fails); a verb of this plan may have had an effect, under an earlier leader
  * too (the plan continues: only a new reign repairs what was revoked). */
 #include "lib/base/mark.h"

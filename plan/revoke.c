@@ -23,7 +23,7 @@
 #include "plan/position.h"
 
 enum {
-    WISHED_MS = 300,   /* For optional followers, after the required ones are done. */
+    OPTIONAL_MS = 300, /* For optional followers, after the required ones are done. */
     DRAIN_MS = 500,    /* For the candidate to receive the end of a closed master. */
     OTHERS_MS = 2000,  /* For servers that may have executed what a stopped applier has only in its relay log. */
     SALVAGE_MS = 30000, /* For relay logs to be executed, in one plan that no operator asked for. */
@@ -38,7 +38,7 @@ struct revoke {
     fsm_set given_up; /* Those of them that are quarantined, and ackers only of reigns whose loss was accepted. */
     fsm_set stuck;   /* Those of them whose applier has stopped, so that what they received is executed nowhere. */
     fsm_set quiet;   /* The old master, when it was seen to receive nothing after it was closed. */
-    fsm_set told;    /* Others, whose received position is lost, and that reported what they executed. */
+    fsm_set partial; /* Others, whose received position is lost, and that reported what they executed. */
     fsm_set stopped; /* Others that are revoked, but lost their received position: that ends a reign never opened. */
     fsm_set unsaved; /* Those of them whose relay log could not be executed: it may be the last copy. */
     uint64_t started_s[FSM_SERVERS_MAX]; /* Their incarnations. */
@@ -98,10 +98,10 @@ static enum verb_kind next_verb(const struct work *w, uint8_t server)
     const struct verb_outcome *revoked = work_outcome(w, server, VERB_REVOKE);
     const struct verb_outcome *salvaged = work_outcome(w, server, VERB_SALVAGE);
     bool has_forgotten = revoked != NULL && revoked->state == VERB_STATE_FAILED && revoked->forgotten;
-    bool goes_on = salvaged != NULL && salvaged->state != VERB_STATE_DONE &&
+    bool continues = salvaged != NULL && salvaged->state != VERB_STATE_DONE &&
                    (salvaged->state != VERB_STATE_FAILED || salvaged->forgotten);
     if (is_to_close(w, server)) return VERB_CLOSE;
-    if ((!has_forgotten && !goes_on) || !may_execute(w, server)) return VERB_REVOKE;
+    if ((!has_forgotten && !continues) || !may_execute(w, server)) return VERB_REVOKE;
     MARK(revoke_salvages);
     return VERB_SALVAGE;
 }
@@ -127,9 +127,9 @@ static void ask_followers(struct work *w, struct revoke *r)
 {
     for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
         const struct fsm_server *s = &w->cluster->servers[i];
-        bool is_wished = s->state == SERVER_MEMBER && !s->maintenance && evidence_reached(w->cluster, w->in->view, i);
+        bool is_optional = s->state == SERVER_MEMBER && !s->maintenance && evidence_reached(w->cluster, w->in->view, i);
         if (i == old_master(w) || s->identity[0] == '\0') continue;
-        if (!fsm_set_has(r->ackers, i) && !is_wished) continue;
+        if (!fsm_set_has(r->ackers, i) && !is_optional) continue;
         r->asked |= FSM_BIT(i);
         (void)work_ask(w, i, next_verb(w, i));
     }
@@ -199,7 +199,7 @@ static void find_forgotten(const struct work *w, struct revoke *r, uint8_t serve
     (void)TEXT_COPY(f->received, reading->executed);
     (void)TEXT_COPY(f->executed, reading->executed);
     leave_out(w, f, server);
-    if (find_own(w, r, server, o)) r->told |= FSM_BIT(server);
+    if (find_own(w, r, server, o)) r->partial |= FSM_BIT(server);
 }
 
 /* True when the old master stored the plan's token as it was closed, and was then seen without a receiver and with its
@@ -350,7 +350,7 @@ static uint8_t find_other_holder(const struct work *w, struct revoke *r, uint8_t
         return from;
     }
     for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
-        if (i == to || !fsm_set_has(r->told, i) || !can_hold(w, r, i)) continue;
+        if (i == to || !fsm_set_has(r->partial, i) || !can_hold(w, r, i)) continue;
         r->found[i].set = true;
         return i;
     }
@@ -581,7 +581,7 @@ static bool is_ready(const struct work *w, const struct revoke *r, uint8_t to)
     }
     fsm_set answered = r->done | (r->is_closed ? FSM_BIT(old_master(w)) : 0);
     if ((r->asked & ~answered) == 0) return true;
-    return (r->last_ms == INT64_MAX ? work_step_ms(w) : r->last_ms) >= WISHED_MS;
+    return (r->last_ms == INT64_MAX ? work_step_ms(w) : r->last_ms) >= OPTIONAL_MS;
 }
 
 /* Executing a relay log may take long. A plan that no operator asked for ends in between, and the next one continues:

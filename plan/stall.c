@@ -184,7 +184,7 @@ bool stall_step(struct work *w)
 /* --- telling ------------------------------------------------------------------------------------------------------ */
 
 /* Reports an acker whose applier is stopped: its receiver stops as soon as the relay log reaches its limit. */
-static bool tell_stopped_applier(const struct work *w, uint8_t server, struct text *t)
+static bool describe_stopped_applier(const struct work *w, uint8_t server, struct text *t)
 {
     const struct view_facts *f = facts_of(w, server);
     const struct view_channel *ch = evidence_channel_from(w->cluster, f, w->cluster->master);
@@ -199,7 +199,7 @@ static bool tell_stopped_applier(const struct work *w, uint8_t server, struct te
 
 /* Reports an acker that is attached but has not received the waiting transactions. Unless it is receiving a large one,
  * an operator has to find out what holds up its receiver. */
-static bool tell_late(const struct work *w, uint8_t server, struct text *t)
+static bool describe_late(const struct work *w, uint8_t server, struct text *t)
 {
     const struct view_facts *f = facts_of(w, server), *m = facts_of(w, w->cluster->master);
     const struct view_channel *ch = evidence_channel_from(w->cluster, f, w->cluster->master);
@@ -225,8 +225,8 @@ void plan_report_stalled(const struct fsm_state *state, uint8_t cluster, const s
         if (fsm_set_has(awaited, i) && is_receiving(&w, i)) there |= FSM_BIT(i);
     }
     for (uint8_t i = 0; !c->paused && i < c->servers_n; i++) {
-        if (fsm_set_has(there, i) && tell_late(&w, i, t)) return;
-        if (view != NULL && fsm_set_has(awaited, i) && tell_stopped_applier(&w, i, t)) return;
+        if (fsm_set_has(there, i) && describe_late(&w, i, t)) return;
+        if (view != NULL && fsm_set_has(awaited, i) && describe_stopped_applier(&w, i, t)) return;
     }
     if (c->paused) {
         text_addf(t, "Regent helps when the cluster is resumed: regent cluster resume %s", c->name);

@@ -11,7 +11,7 @@ const char reigns_probe[] =
 void reigns_read(const struct db_result *result, char epochs[VIEW_REIGNS_SIZE])
 {
     struct db_reader in = db_reader_of(result, "reign_epochs");
-    const char *told = in.set != NULL ? db_read(&in, 0, "reign_epochs") : NULL;
+    const char *listed = in.set != NULL ? db_read(&in, 0, "reign_epochs") : NULL;
 
-    if (told == NULL || !text_copy(epochs, VIEW_REIGNS_SIZE, told)) epochs[0] = '\0';
+    if (listed == NULL || !text_copy(epochs, VIEW_REIGNS_SIZE, listed)) epochs[0] = '\0';
 }
