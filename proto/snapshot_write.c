@@ -183,7 +183,7 @@ static int write_plan(const struct writer *w, uint32_t slot)
     m.ended_reigns = past_pointers;
     m.n_found = fill_found(p, found, found_pointers);
     m.found = found_pointers;
-    for (size_t i = 0; i <= STEP_DONE; i++) step_at[i] = p->step_at[i].us;
+    for (size_t i = 0; i < ARRAY_LEN(step_at); i++) step_at[i] = p->step_at[i].us;
     m.n_step_at_us = ARRAY_LEN(step_at);
     m.step_at_us = step_at;
     record.plan = &m;

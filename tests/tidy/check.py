@@ -53,6 +53,9 @@ PORTABLE_MAY_NOT = ["mysql/db", "raft/", "lib/log.h", "lib/clock.h", "lib/file.h
 # The module of a flavour is behind mysql/flavour.h. The simulated server is a MariaDB, and knows its words.
 FLAVOUR_FOLDER = re.compile(r"mysql/\w+/")
 SEES_FLAVOURS = re.compile(r"mysql/(flavour\.c|verb\.h)$|sim/mysqld")
+# A switch over kinds of plans, or a comparison that relies on the order of steps.
+KNOWS_KINDS = re.compile(r"\bcase PLAN_(?!STATE_)\w+| [<>]=? STEP_\w+|\bSTEP_\w+ [<>]=? ")
+KIND_FILES = re.compile(r"(fsm|plan)/kind_(?!parts)")
 # System headers that belong to one place.
 OWNED_HEADERS = [
     (re.compile(r"^raft(\.h|/)"), ["raft/", "sim/"], "only raft/ (and the simulator) sees libraft"),
@@ -353,6 +356,15 @@ def check_libraft(root, found):
                           + ("refused" if good else "not refused with a reason"))
 
 
+def check_kinds(path, text, found):
+    """A new kind of plan must not need a change in code that serves all kinds."""
+    if path.startswith(("tests/", "sim/")) or KIND_FILES.match(path):
+        return
+    code = code_of(text)
+    for match in KNOWS_KINDS.finditer(code):
+        found.add(path, line_of(code, match.start()), "kind", f"'{match.group(0)}' belongs in the files of a kind")
+
+
 def check_tree(root, build=None):
     found = Findings()
     for path in c_files(root):
@@ -361,6 +373,7 @@ def check_tree(root, build=None):
         check_opening(path, text, found)
         check_functions(path, text, found)
         check_includes(path, text, found)
+        check_kinds(path, text, found)
         check_pure_includes(root, path, found)
         if path.endswith(".h"):
             check_header_comments(path, text, found)
@@ -398,6 +411,9 @@ BROKEN = {
     "include     ": {"manager/execute_a.c": GOOD + '#include "raft/node.h"\n'},
     "include      ": {"manager/a.c": GOOD + '#include "mysql/mariadb/events.h"\n'},
     "include       ": {"mysql/other/a.c": GOOD + '#include "mysql/mariadb/events.h"\n'},
+    "include        ": {"plan/a.c": GOOD + '#include "mysql/verb.h"\n'},
+    "kind": {"plan/a.c": GOOD + "int a = step >= STEP_REPOINT;\n"},
+    "kind ": {"manager/a.c": GOOD + "void f(void)\n{\n    switch (k) {\n    case PLAN_CLOSE: break;\n    }\n}\n"},
     "pure": {"plan/a.c": GOOD + '#include "lib/base/a.h"\n', "lib/base/a.h": GOOD + "#include <time.h>\n"},
     "libraft": {"raft/compat.h": GOOD + "#include <raft.h>\n"},
     "symbol": {"fsm/a.c": GOOD + "void *malloc(unsigned long);\nvoid *f(void);\n"
