@@ -236,13 +236,13 @@ static void describe_replaced(const struct fsm_step_context *s, struct text *tex
     unsigned long long epoch = (unsigned long long)plan->epoch;
 
     if (s->a->state->version < 2 || !plan->found[plan->from].set) {
-        text_addf(text,
-                  "replaced by %s in epoch %llu; it may hold transactions that %s; do not open it; "
+        text_addf(text, FSM_REPLACED
+                  "%s in epoch %llu; it may hold transactions that %s; do not open it; "
                   "rebuild or rejoin it", to, epoch, fsm_phrase(s->a->state, PHRASE_NOT_ACKNOWLEDGED));
         return;
     }
-    text_addf(text,
-              "replaced by %s in epoch %llu; do not open it; rebuild or rejoin it; it may hold transactions that "
+    text_addf(text, FSM_REPLACED
+              "%s in epoch %llu; do not open it; rebuild or rejoin it; it may hold transactions that "
               "no other server has: it was last seen at %s, and %s opened at %s",
               to, epoch, plan->found[plan->from].received, to, plan->target);
 }

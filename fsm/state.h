@@ -37,6 +37,9 @@ enum {
 
 #define FSM_SERVER_NONE ((uint8_t)0xff)
 
+/* Begins the reason of a master that a failover has quarantined. */
+#define FSM_REPLACED "replaced by "
+
 /* Each enum comes from one list, so that name, text and parse agree. NONE is 0 and never valid in state. */
 #define FSM_FLAVOURS(X) X(MARIADB, mariadb) X(MYSQL, mysql) X(NDB, ndb)
 #define FSM_DURABILITIES(X) X(LOSSLESS, lossless) X(PREFER_LOSSLESS, prefer-lossless) X(ASYNC, async)

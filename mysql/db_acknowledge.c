@@ -24,13 +24,13 @@ static const char settings[] = "SET @master_binlog_checksum = 'NONE', @mariadb_s
                                " @master_heartbeat_period = 20000000, @rpl_semi_sync_slave = 1";
 
 /* Uses server id 0, for which the master ends no other replica's session. */
-static bool ask_for_log(MYSQL *mysql, const struct acknowledge *a)
+bool db_ask_for_log(MYSQL *mysql, const char *log, uint32_t pos)
 {
-    char packet[HEAD_SIZE + sizeof(a->log)] = {0};
-    size_t length = strlen(a->log);
-    for (unsigned i = 0; i < 4; i++) packet[i] = (char)(uint8_t)(a->pos >> (8 * i));
+    char packet[HEAD_SIZE + FSM_NAME_SIZE] = {0};
+    size_t length = strnlen(log, FSM_NAME_SIZE);
+    for (unsigned i = 0; i < 4; i++) packet[i] = (char)(uint8_t)(pos >> (8 * i));
     packet[4] = DUMP_NON_BLOCK;
-    memcpy(packet + HEAD_SIZE, a->log, length);
+    memcpy(packet + HEAD_SIZE, log, length);
     return mysql->methods->db_command(mysql, COM_BINLOG_DUMP, packet, HEAD_SIZE + length, 1, NULL) == 0;
 }
 
@@ -39,7 +39,7 @@ void db_session_acknowledge(struct db_session *session, const struct acknowledge
     MYSQL *mysql = session->mysql;
     struct pollfd answer = {.fd = db_session_fd(session), .events = POLLIN};
     bool is_sent = mysql_change_user(mysql, a->user, a->password, NULL) == 0 && mysql_query(mysql, settings) == 0 &&
-                   ask_for_log(mysql, a);
+                   db_ask_for_log(mysql, a->log, a->pos);
     reply->result.session_lost = true; /* The session has changed its account: it is useless for other requests. */
     if (is_sent && poll(&answer, 1, ANSWER_MS) == 1) return;
     reply->result.code = mysql_errno(mysql);

@@ -32,6 +32,7 @@ struct db_job {
 /* The client library's part: one MYSQL, used only by the thread. */
 struct db_session {
     struct st_mysql *mysql; /* NULL: no session. */
+    const struct db_endpoint *endpoint; /* Borrowed. */
     bool fresh;             /* No result of this session has been handed over yet. */
 };
 
@@ -46,6 +47,16 @@ void db_session_run(struct db_session *session, const char *sql, struct db_reply
 /* The same for an acknowledgement, which is not SQL (mysql/acknowledge.h). The session is lost afterwards. */
 struct acknowledge;
 void db_session_acknowledge(struct db_session *session, const struct acknowledge *a, struct db_reply *reply);
+/* Requests the binary log from file 'log' and position 'pos' on, up to its end. */
+bool db_ask_for_log(struct st_mysql *mysql, const char *log, uint32_t pos);
+/* Undoes the tail of the server's binary log (mysql/undo.h). */
+struct undo;
+void db_session_undo(struct db_session *session, const struct undo *u, struct db_reply *reply);
+/* Connects to the same server with another account. Never NULL: mysql_errno() of it says whether it succeeded. */
+struct st_mysql *db_session_second(const struct db_session *session, const char *user, const char *password,
+                                   unsigned timeout_s);
+/* Puts the last error of 'mysql' into the result. */
+void db_reply_error(struct db_result *result, struct st_mysql *mysql);
 /* True when the error number is the client library's own, false when a server sent it. */
 bool db_is_client_error(unsigned code);
 /* Closes the session, if any. */

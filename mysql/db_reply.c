@@ -11,6 +11,7 @@
 #include <string.h>
 
 #include "lib/base/text.h"
+#include "mysql/undo.h"
 
 enum {
     ROWS_FIRST = 16, /* Initial room of a set, in rows; doubles. */
@@ -143,7 +144,7 @@ static bool ends_session(unsigned code)
 }
 
 /* An error number of the client library means that the session broke, so the outcome of the statement is unknown. */
-static void set_error(struct db_result *result, MYSQL *mysql)
+void db_reply_error(struct db_result *result, MYSQL *mysql)
 {
     result->code = mysql_errno(mysql);
     bool is_broken = result->code == 0 || db_is_client_error(result->code);
@@ -160,8 +161,13 @@ void db_session_run(struct db_session *session, const char *sql, struct db_reply
         db_session_acknowledge(session, &acknowledge, reply);
         return;
     }
+    struct undo undo;
+    if (undo_read(sql, &undo)) {
+        db_session_undo(session, &undo, reply);
+        return;
+    }
     bool is_good = mysql_real_query(mysql, sql, strlen(sql)) == 0 && copy_set(reply, mysql);
     /* mysql_next_result() returns -1 at the end, but also after some errors: only mysql_more_results() is reliable. */
     while (is_good && mysql_more_results(mysql)) is_good = mysql_next_result(mysql) == 0 && copy_set(reply, mysql);
-    if (!is_good) set_error(&reply->result, mysql);
+    if (!is_good) db_reply_error(&reply->result, mysql);
 }

@@ -199,11 +199,22 @@ bool db_session_connect(struct db_session *session, struct db_conn *conn, struct
     if (is_broken) note_broken(conn, result);
     else conn->broken = (struct db_broken){0};
     if (mysql == NULL) return false;
-    *session = (struct db_session){.mysql = mysql, .fresh = true};
+    *session = (struct db_session){.mysql = mysql, .endpoint = &conn->endpoint, .fresh = true};
     keep_alive(db_session_fd(session));
     /* The library does not set this flag (ecosystem.md §3), and child processes must not inherit the session. */
     (void)fcntl(db_session_fd(session), F_SETFD, FD_CLOEXEC);
     return true;
+}
+
+MYSQL *db_session_second(const struct db_session *session, const char *user, const char *password, unsigned timeout_s)
+{
+    const struct db_endpoint *endpoint = session->endpoint;
+    MYSQL *mysql = mysql_init(NULL);
+    MUST(mysql != NULL);
+    set_options(mysql, endpoint, false);
+    set(mysql, MYSQL_OPT_READ_TIMEOUT, &timeout_s);
+    (void)mysql_real_connect(mysql, endpoint->host, user, password, NULL, endpoint->port, NULL, 0);
+    return mysql;
 }
 
 int db_session_fd(const struct db_session *session)

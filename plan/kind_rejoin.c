@@ -4,8 +4,8 @@
  * target): REPOINT makes it a plain replica, DONE makes it a member. It may acknowledge, and be promoted, from then on.
  *
  * Exactly, because both differences are dangerous:
- * - It has more: transactions that no other server has. No client received OK for them in a lossless reign, but the
- *   server would never equal the others again.
+ * - It has more: transactions that no other server has. When its reign was lossless and its ackers were stopped, no
+ *   client received OK for them: REJOIN undoes them first, and keeps them in a table. Otherwise it stays out.
  * - It has less: it lost transactions in a crash, or was restored from a copy. As a replica it skips all transactions
  *   with its own server_id, so it would never get them back.
  * Numbers alone do not prove that the transactions are the same. The new master does: it refuses a replica that begins
@@ -14,6 +14,8 @@
  * Failure modes: the server is not ready: nothing is changed, and `regent status` says why; the master must be replaced
  * (it ends at once); the server is lost or does not connect: the plan fails, and the next one begins after a pause that
  * doubles. After error 1236 there is no next one. */
+#include <string.h>
+
 #include "lib/base/mark.h"
 #include "plan/evidence.h"
 #include "plan/filter.h"
@@ -32,10 +34,12 @@ static const struct view_facts *facts_of(const struct work *w, uint8_t server)
     return &evidence_self(w->in->view, server)->facts;
 }
 
-/* The failover that replaced 'server' last, and opened its successor; NULL: not known (any more). */
+/* The failover that replaced 'server' last, and opened its successor; NULL: not known (any more), or the server has
+ * been a member since, so that the position of that failover says nothing about it. */
 static const struct fsm_plan *find_end(const struct work *w, uint8_t server)
 {
     const struct fsm_plan *newest = NULL;
+    if (strncmp(w->cluster->servers[server].reason, FSM_REPLACED, strlen(FSM_REPLACED)) != 0) return NULL;
     for (unsigned i = 0; i < FSM_PLANS_MAX; i++) {
         const struct fsm_plan *p = &w->in->state->plans[i];
         if (p->token == 0 || p->cluster != w->in->cluster || p->kind != PLAN_FAILOVER || p->from != server) continue;
@@ -52,20 +56,51 @@ static bool was_tried(const struct work *w, uint8_t server)
     return p != NULL && p->kind == PLAN_REJOIN && p->cluster == w->in->cluster && p->from == server;
 }
 
-static bool is_pausing(const struct work *w, uint8_t server)
+/* The newest attempt of this reign that failed, and how many did; NULL: none. */
+static const struct fsm_plan *find_failed(const struct work *w, uint8_t server, unsigned *n)
 {
     const struct fsm_plan *newest = NULL;
-    int64_t pause_ms = PAUSE_MS;
-    unsigned n = 0;
+    *n = 0;
     for (unsigned i = 0; i < FSM_PLANS_MAX; i++) {
         const struct fsm_plan *p = &w->in->state->plans[i];
         if (p->token == 0 || p->cluster != w->in->cluster || p->kind != PLAN_REJOIN || p->from != server) continue;
-        if (p->state == PLAN_STATE_FINISHED || p->epoch != w->cluster->epoch) continue;
-        n++;
+        bool has_failed = p->state == PLAN_STATE_FAILED || p->state == PLAN_STATE_ABORTED;
+        if (!has_failed || p->epoch != w->cluster->epoch) continue;
+        (*n)++;
         if (newest == NULL || p->token > newest->token) newest = p;
     }
+    return newest;
+}
+
+static bool is_pausing(const struct work *w, uint8_t server)
+{
+    unsigned n = 0;
+    int64_t pause_ms = PAUSE_MS;
+    const struct fsm_plan *newest = find_failed(w, server, &n);
     for (unsigned i = 1; i < n && i <= PAUSE_DOUBLINGS; i++) pause_ms *= 2;
     return newest != NULL && work_since_ms(w, newest) < pause_ms;
+}
+
+/* True when no client received OK for what the server has beyond the position at which its successor began: its commits
+ * waited for ackers, and those were stopped first (F1). */
+static bool may_undo(const struct fsm_plan *end)
+{
+    bool is_lossless = end->fence == FENCE_F1_ACKS_REVOKED && !end->accept_loss && end->unproven == 0;
+    bool is_listed = false;
+    for (uint8_t i = 0; i < end->ended_reigns_n; i++) {
+        if (end->ended_reigns[i].master != end->from) continue;
+        is_listed = true;
+        is_lossless = is_lossless && end->ended_reigns[i].lossless;
+    }
+    return is_lossless && is_listed;
+}
+
+/* True when its tail was undone: its binary log is empty, and it continues where its successor began. */
+static bool is_reset(const struct work *w, const struct view_facts *f, const struct fsm_plan *end)
+{
+    enum fsm_flavour flavour = w->cluster->flavour;
+    return f->binlog[0] == '\0' && position_contains(flavour, f->executed, end->target) &&
+           position_contains(flavour, end->target, f->executed);
 }
 
 /* What is wrong with its data. */
@@ -73,8 +108,9 @@ static const char *judge_data(const struct work *w, uint8_t server, const struct
 {
     const struct view_facts *f = facts_of(w, server);
     enum fsm_flavour flavour = w->cluster->flavour;
-    if (!position_contains(flavour, end->target, f->binlog)) {
-        return "it has transactions that no other server has";
+    if (is_reset(w, f, end)) return NULL;
+    if (!position_contains(flavour, end->target, f->binlog) && !may_undo(end)) {
+        return "it has transactions that no other server has, and a client may have received OK for them";
     }
     if (!position_contains(flavour, f->binlog, end->target)) {
         return "it lost transactions that it wrote as master, and a replica skips those with its own server_id";
@@ -175,6 +211,7 @@ static void step(struct work *w)
     struct verb *v = work_ask(w, server, VERB_REJOIN);
     work_source(w, v, w->plan->to);
     if (v != NULL) work_target(v, end->target);
+    if (v != NULL) v->is_to_undo = may_undo(end);
     WORK_WHY(w, "making %s a replica of %s (%s)", work_name(w, server), work_name(w, w->plan->to), error);
 }
 
@@ -197,6 +234,10 @@ void plan_report_returning(const struct fsm_state *state, uint8_t cluster, const
     } else if (end != NULL && c->paused) {
         text_add(t, "it is back, and becomes a replica when the cluster is resumed");
     } else if (end != NULL && state->version >= 2) {
-        text_addf(t, "it is back, and is about to become a replica of %s", work_name(&w, c->master));
+        unsigned n = 0;
+        const struct fsm_plan *failed = find_failed(&w, server, &n);
+        if (failed == NULL) text_addf(t, "it is back, and about to become a replica of %s", work_name(&w, c->master));
+        else text_addf(t, "it is back (its binary log ends at %s), and Regent retries: %s",
+                       facts_of(&w, server)->binlog, failed->reason);
     }
 }

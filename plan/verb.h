@@ -24,7 +24,7 @@
     X(CLEAR, clear)          /* drop the old channel of the new master (RESET SLAVE ALL), let its events run */        \
     X(CLOSE, close)          /* end all client sessions, read_only on, none left (F2); park its events */              \
     X(SALVAGE, salvage)      /* both threads stopped: execute what the relay log still holds, before it is dropped */ \
-    X(REJOIN, rejoin)        /* a former master whose binlog ends at 'target': make it a plain replica of 'source' */
+    X(REJOIN, rejoin)        /* a former master: make it a plain replica of 'source', which began at 'target' */
 
 enum verb_kind {
     VERB_none = 0,
@@ -58,6 +58,7 @@ struct verb {
     char events_off[VIEW_EVENTS_SIZE]; /* but for these (view_events.off). */
     bool is_master;                /* ENROL: this server also creates regent.reign, logged. */
     bool is_to_adjust;             /* ENROL: its channel gets GTID and heartbeats, once 'target' is executed. */
+    bool is_to_undo;               /* REJOIN: what follows 'target' was never acknowledged, and may be undone. */
     char source_log[FSM_NAME_SIZE]; /* ACKNOWLEDGE: an acker has received the master's binary log up to here. */
     uint64_t source_log_pos;
     uint8_t k;                     /* ATTACHED, OPEN, PROTECT; 0: degraded, semi-sync off. */

@@ -91,7 +91,20 @@ void check_kept_demoted(struct check_site *cs, const struct fsm_cluster *c)
     }
 }
 
+/* Only what no client received OK for may be undone. */
+static void on_undo(void *arg, struct mysqld *m, const struct mysqld_trx *trx)
+{
+    struct check_site *cs = arg;
+    unsigned server = 0;
+    while (cs->site->servers[server] != m) server++;
+    cs->lives[server] = 0; /* It has less than before, as it should. */
+    if (trx->kind != MYSQLD_TRX_WRITE || cs->loss_accepted || !check_was_answered(cs, trx->id)) return;
+    world_break(cs->site->world, WORLD_SAFETY, "S5: %u-%u-%llu was undone on %s, and a client received OK for it",
+                trx->domain, trx->server, (unsigned long long)trx->seq, name_of(cs, server));
+}
+
 void check_kept_init(struct check_site *cs)
 {
+    for (unsigned i = 0; i < cs->site->servers_n; i++) mysqld_on_undo(cs->site->servers[i], on_undo, cs);
     for (unsigned i = 0; i < cs->site->servers_n; i++) mysqld_on_drop(cs->site->servers[i], on_drop, cs);
 }

@@ -12,6 +12,7 @@ struct row {
     bool is_lossless; /* The reign of its server was proven lossless when it answered. */
     bool is_acked;    /* The client has the OK. */
     bool is_false;    /* No acker had it, and commits were to wait for one. */
+    bool is_meddled;  /* An operator had changed what commits wait for. */
 };
 
 /* An operator's change on a master, after which a commit may be answered with OK that no acker has. S2 does not cover
@@ -103,6 +104,8 @@ void check_meddle_end(struct check_site *cs);
 /* check_kept.c: S5. What the server has is not less than before; what replaced masters have, 'cluster' tells of. */
 void check_kept_init(struct check_site *cs);
 void check_kept(struct check_site *cs, unsigned server);
+/* True when a client received OK for the row, and no operator had meddled with what its commit waited for. */
+bool check_was_answered(struct check_site *cs, uint64_t id);
 void check_kept_follow(struct check_site *cs, const struct fsm_cluster *cluster);
 void check_kept_demoted(struct check_site *cs, const struct fsm_cluster *cluster);
 

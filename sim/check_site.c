@@ -57,9 +57,15 @@ static void on_ok(void *arg, struct mysqld *m, const struct mysqld_trx *trx, enu
     /* After the end of its reign a server can answer only what an acker had before that (A3): it must be there, too. */
     bool is_lossless = ok == MYSQLD_OK_OF_KILLED ? cs->has_reign[server] : cs->was_proven[server];
     if (check_is_meddled(cs, server)) is_lossless = false;
-    *row = (struct row){trx->id, is_lossless, false, ok == MYSQLD_OK_FALSE};
+    *row = (struct row){trx->id, is_lossless, false, ok == MYSQLD_OK_FALSE, check_is_meddled(cs, server)};
     cs->last_ok_us = sim_now_us(sim_of(cs));
     if (ok != MYSQLD_OK) SIM_TRACE(sim_of(cs), mysqld_node(m), "false OK for %llx", (unsigned long long)trx->id);
+}
+
+bool check_was_answered(struct check_site *cs, uint64_t id)
+{
+    const struct row *row = cs->rows_room ? row_slot(cs, id) : NULL;
+    return row && row->id == id && row->is_acked && !row->is_meddled;
 }
 
 void check_acked(struct check *check, struct site *site, unsigned server, uint64_t id)

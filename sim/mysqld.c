@@ -488,6 +488,12 @@ void mysqld_on_ok(struct mysqld *m, mysqld_ok_fn *fn, void *arg)
     m->on_ok_arg = arg;
 }
 
+void mysqld_on_undo(struct mysqld *m, mysqld_dropped_fn *fn, void *arg)
+{
+    m->on_undo = fn;
+    m->on_undo_arg = arg;
+}
+
 void mysqld_on_drop(struct mysqld *m, mysqld_dropped_fn *fn, void *arg)
 {
     m->on_drop = fn;

@@ -175,5 +175,7 @@ void mysqld_on_ok(struct mysqld *m, mysqld_ok_fn *fn, void *arg);
  * the relay log: for S5. */
 typedef void mysqld_dropped_fn(void *arg, struct mysqld *m, const struct mysqld_trx *trx);
 void mysqld_on_drop(struct mysqld *m, mysqld_dropped_fn *fn, void *arg);
+/* The same for a transaction at the end of the binary log that Regent undoes. */
+void mysqld_on_undo(struct mysqld *m, mysqld_dropped_fn *fn, void *arg);
 
 #endif

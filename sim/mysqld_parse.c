@@ -440,7 +440,7 @@ static const struct token *emit_table(struct parser *x, enum ddl ddl, const stru
 
 static void parse_create(struct parser *x)
 {
-    static const struct token *fence, *reign;
+    static const struct token *fence, *reign, *undone;
     if (!fence) {
         fence = tokens_of("(id TINYINT UNSIGNED NOT NULL PRIMARY KEY, identity VARCHAR(63) CHARACTER SET ascii COLLATE"
                           " ascii_bin NOT NULL, token BIGINT UNSIGNED NOT NULL, epoch BIGINT UNSIGNED NOT NULL, term"
@@ -448,6 +448,9 @@ static void parse_create(struct parser *x)
         reign = tokens_of("(id BIGINT UNSIGNED NOT NULL AUTO_INCREMENT PRIMARY KEY, cluster VARCHAR(63) NOT NULL, epoch"
                           " BIGINT UNSIGNED NOT NULL, master VARCHAR(63) NOT NULL, token BIGINT UNSIGNED NOT NULL, at"
                           " DATETIME(6) NOT NULL) ENGINE=InnoDB DEFAULT CHARSET=utf8mb4");
+        undone = tokens_of("(id BIGINT UNSIGNED NOT NULL AUTO_INCREMENT PRIMARY KEY, at DATETIME(6) NOT NULL,"
+                           " after_position TEXT NOT NULL, until_position TEXT NOT NULL, events LONGBLOB NOT NULL)"
+                           " ENGINE=InnoDB DEFAULT CHARSET=utf8mb4");
     }
     const struct token *rest = NULL;
     if (parse_accept_all(x, "DATABASE IF NOT EXISTS regent")) emit(x, OP_DDL, DDL_SCHEMA_IF, 0, 0);
@@ -455,6 +458,7 @@ static void parse_create(struct parser *x)
     else if (parse_accept_all(x, "TABLE IF NOT EXISTS regent . fence")) rest = emit_table(x, DDL_FENCE_IF, fence);
     else if (parse_accept_all(x, "TABLE regent . fence")) rest = emit_table(x, DDL_FENCE, fence);
     else if (parse_accept_all(x, "TABLE IF NOT EXISTS regent . reign")) rest = emit_table(x, DDL_REIGN_IF, reign);
+    else if (parse_accept_all(x, "TABLE IF NOT EXISTS regent . undone")) rest = undone; /* Nothing reads it. */
     else parse_fail(x, "CREATE");
     for (const struct token *t = rest; t && t->kind != TOKEN_END; t++, x->t++)
         if (t->kind != x->t->kind || strcasecmp(t->text, x->t->text) != 0) parse_fail(x, "the table's columns");
@@ -469,8 +473,8 @@ static bool parse_constant(struct parser *x)
         const char *asked_text, *answer_text;
         const struct token *asked, *answer;
     } parts[] = {
-        {events_probe, "SELECT 1 AS events_known, 0 AS events_on, 0 AS events_parked, 0 AS events_off,"
-                       " '' AS events_off_set, 'OFF' AS event_scheduler", NULL, NULL},
+        /* No numbers: a literal here would stand for one of the statement that runs. */
+        {events_probe, "SELECT NULL AS events_unknown", NULL, NULL},
         {reigns_probe, "SELECT '' AS reign_epochs", NULL, NULL},
     };
     for (size_t i = 0; i < ARRAY_LEN(parts); i++) {
@@ -529,6 +533,8 @@ static void parse_simple(struct parser *x)
         parse_threads(x, OP_STOP);
     } else if (parse_accept(x, "START")) {
         parse_threads(x, OP_START);
+    } else if (parse_accept_all(x, "RESET MASTER")) {
+        emit(x, OP_RESET_MASTER, 0, 0, 0);
     } else if (parse_accept_all(x, "RESET SLAVE")) {
         parse_channel(x);
         parse_expect(x, "ALL");

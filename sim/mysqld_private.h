@@ -9,6 +9,7 @@
 
 #include "lib/base/text.h"
 #include "mysql/result.h"
+#include "mysql/undo.h"
 #include "sim/mysqld.h"
 #include "sim/net.h"
 #include "sim/wire.h"
@@ -44,6 +45,7 @@ enum {
     F_ENGINE = 1,  /* Committed in the engine: visible. */
     F_APPLIED = 2, /* By the applier: counts for gtid_slave_pos. */
     F_LOST = 4,    /* In the binlog, and its data was lost with power (innodb_flush_log_at_trx_commit is not 1). */
+    F_UNDONE = 8,  /* With F_LOST: its data was put back by Regent. */
 };
 
 struct entry {
@@ -197,7 +199,14 @@ struct session {
     struct wire_reply *reply;
     struct committer *commit;
     char statement[64]; /* For the process list. */
+    bool has_undo;      /* The statement that runs is the guard of this request: */
+    struct undo undo;
 };
+
+/* mysqld_undo.c. Performs the request, whose guard has passed. */
+void undo_perform(struct session *s, const struct undo *u);
+/* RESET MASTER together with SET gtid_binlog_state: undone entries go, the others count as purged. */
+void undo_reset_log(struct mysqld *m);
 
 void sessions_listen(struct mysqld *m); /* New sessions are taken from now on. */
 void sessions_free(struct mysqld *m); /* The process died: no peer is told. */
@@ -413,6 +422,8 @@ struct mysqld {
     void *on_ok_arg;
     mysqld_dropped_fn *on_drop;
     void *on_drop_arg;
+    mysqld_dropped_fn *on_undo;
+    void *on_undo_arg;
     /* Texts of the positions, written again when they change. */
     struct { struct pos pos; char text[POS_TEXT_SIZE]; } shown[4];
 };

@@ -335,7 +335,8 @@ __attribute__((noinline)) /* Its large frame is not for every operation. */
 static void perform_privileges(struct session *s, unsigned n, uint32_t first)
 {
     static const char *const granted[] = {"RELOAD", "PROCESS", "CONNECTION ADMIN", "READ_ONLY ADMIN", "BINLOG ADMIN",
-                                          "REPLICATION MASTER ADMIN", "REPLICATION SLAVE ADMIN", "SLAVE MONITOR"};
+                                          "REPLICATION MASTER ADMIN", "REPLICATION SLAVE ADMIN", "SLAVE MONITOR",
+                                          "BINLOG REPLAY"};
     struct frame *f = &s->frame;
     char missing[SERVER_ERROR_SIZE];
     struct text t = TEXT_ON(missing);
@@ -426,6 +427,7 @@ static unsigned set_slave_pos(struct mysqld *m, const struct value *v)
         if (last && m->gtid_strict && last->seq > pos.d[i].seq) return 1947;
     }
     m->log.base = m->log.applied = pos;
+    for (size_t i = 0; i < m->log.n; i++) m->log.e[i].t.flags &= (uint8_t)~F_APPLIED; /* So it outlasts a boot. */
     return 0;
 }
 
@@ -527,6 +529,14 @@ static enum outcome perform_reset(struct session *s)
     s->frame.depth--;
     unsigned code = replica_reset_all(s);
     if (code != 0) return fail(s, code, "RESET SLAVE ALL is not possible while a thread runs");
+    mysqld_changed(s);
+    return next(s);
+}
+
+static enum outcome perform_reset_master(struct session *s)
+{
+    if (!is_due(s, 4 * fsync_us(s->m))) return WAITS;
+    undo_reset_log(s->m);
     mysqld_changed(s);
     return next(s);
 }
@@ -768,7 +778,7 @@ static bool perform_value(struct session *s, const struct code *c)
     case OP_TAKE_AGGREGATE: case OP_STATEMENT: case OP_SET_GLOBAL: case OP_SIGNAL: case OP_RESIGNAL: case OP_LOOP_BEGIN:
     case OP_LOOP_ADD: case OP_LOOP_NEXT: case OP_KILL: case OP_SET_BEGIN: case OP_ROW: case OP_SET_OK:
     case OP_SHOW_CHANNELS: case OP_SHOW_RELAY: case OP_SHOW_BINLOG:
-    case OP_STOP: case OP_START: case OP_RESET_ALL: case OP_CHANGE:
+    case OP_STOP: case OP_START: case OP_RESET_ALL: case OP_RESET_MASTER: case OP_CHANGE:
     case OP_FENCE_UPDATE: case OP_FENCE_INSERT: case OP_REIGN_INSERT: case OP_WRITE: case OP_DDL: case OP_FLUSH:
     case OP_END: break;
     }
@@ -863,6 +873,7 @@ static enum outcome perform(struct session *s)
         return next(s);
     case OP_STOP: case OP_START: return perform_threads(s, (enum op)c->op, c->a);
     case OP_RESET_ALL: return perform_reset(s);
+    case OP_RESET_MASTER: return perform_reset_master(s);
     case OP_CHANGE: return perform_change(s, c->b);
     case OP_FENCE_UPDATE: return perform_fence_update(s);
     case OP_FENCE_INSERT: return perform_fence_insert(s);

@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "mysql/acknowledge.h"
+#include "mysql/undo.h"
 #include "sim/mysqld_program.h"
 
 static void session_take(struct session *s, struct sim_blob *blob);
@@ -177,6 +178,7 @@ void session_answer(struct session *s)
     struct frame *f = &s->frame;
     struct db_result *r = &s->reply->result;
     if (s->kill != KILL_SESSION) {
+        if (s->has_undo && f->error == 0) undo_perform(s, &s->undo);
         if (f->error != 0) {
             r->status = DB_ERROR;
             r->code = f->error;
@@ -186,6 +188,7 @@ void session_answer(struct session *s)
     }
     literals_drop(f->literals);
     f->literals = NULL;
+    s->has_undo = false;
     session_idle(s);
 }
 
@@ -316,6 +319,13 @@ static void session_take(struct session *s, struct sim_blob *blob)
         return;
     }
     s->is_busy = true;
+    s->has_undo = undo_read(((const struct wire_query *)blob)->sql, &s->undo);
+    if (s->has_undo) {
+        struct wire_query *rest = wire_query_new(s->undo.sql);
+        begin_query(s, rest);
+        sim_blob_unref(&rest->head.blob);
+        return;
+    }
     begin_query(s, (const struct wire_query *)blob);
 }
 

@@ -15,6 +15,7 @@ static const struct grant {
      "*.*"},
     {SURVEY_CONTROL, "CREATE, SELECT, INSERT, UPDATE", "regent.*"},
     {SURVEY_CONTROL, "EVENT, SET USER", "*.*"},
+    {SURVEY_CONTROL, "BINLOG REPLAY", "*.*"},
     {SURVEY_CONTROL, "SELECT", "mysql.event"},
     {SURVEY_REPLICATION, "REPLICATION SLAVE", "*.*"},
 };

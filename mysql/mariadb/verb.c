@@ -146,6 +146,11 @@ static enum verb_next after_error(struct script *s)
                               "restart it, then SET GLOBAL read_only=0 on the master only (docs/servers.md)");
     case GUARD_APPLIES:
         return script_fail(s, "its applier takes long, so its channel was not changed to GTID");
+    case GUARD_WRITTEN:
+        return script_fail(s, "it was written to meanwhile");
+    case GUARD_UNDO:
+        s->run->outcome.diverged = true;
+        return script_fail(s, "the transactions that only it has cannot be undone: %s", s->result->error);
     case GUARD_GRANTS:
         return script_fail(s, "%s: grant it directly, not by a role (docs/accounts.md)", s->result->error);
     }

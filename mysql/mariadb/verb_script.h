@@ -7,6 +7,7 @@
 
 #include "gtid/gtid.h"
 #include "mysql/script.h"
+#include "mysql/undo.h"
 
 /* Error numbers that the guard signals; far above those of the servers, below 2^15. */
 enum script_guard {
@@ -23,6 +24,8 @@ enum script_guard {
     GUARD_BOOTS_OPEN = 30011,  /* ENROL: read_only is off by the option file or by default (A3). */
     GUARD_OPEN = 30012,      /* CATCH_UP, FOLLOW, SALVAGE: the server is open, so clients' commits may wait there. */
     GUARD_APPLIES = 30013,   /* ENROL: the applier did not execute all that was received, so nothing is changed. */
+    GUARD_UNDO = UNDO_IMPOSSIBLE, /* REJOIN: the tail of the binary log cannot be undone; the message says why. */
+    GUARD_WRITTEN = 30015,   /* REJOIN: the binary log has grown since it was read. */
 };
 
 script_fn script_enrol, script_revoke, script_apply, script_catch_up, script_promote, script_follow, script_attached,

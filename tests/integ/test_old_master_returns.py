@@ -1,4 +1,7 @@
 """A master that was replaced comes back: it must not accept writes, and nobody's session may stay on it."""
+import contextlib
+import threading
+
 import pymysql
 from faults import is_closed
 from scene import wait_for
@@ -33,22 +36,108 @@ def test_killed_master_becomes_a_replica(stage):
     assert not new.slave()
 
 
-def test_master_with_more_than_its_successor_stays_out(stage):
-    """A transaction that only it has: it stays closed and unchanged, and status names both positions."""
+KINDS = """CREATE TABLE shop.kinds (id INT PRIMARY KEY, parent INT, small TINYINT, mid MEDIUMINT, big BIGINT UNSIGNED,
+ f FLOAT, d DOUBLE, price DECIMAL(20,7), code CHAR(12), wide CHAR(200) CHARACTER SET utf8mb4, name VARCHAR(40),
+ note VARCHAR(900), pic BLOB, doc LONGTEXT, day DATE, at DATETIME(3), t TIME(2), stamp TIMESTAMP(6) NULL, y YEAR,
+ flags BIT(11), size ENUM('s','m','l'), tags SET('a','b','c'), place POINT, j JSON, UNIQUE (parent))"""
+ROW = """({0}, {0}, -{0}, 70000, 18446744073709551615, 1.5, 2.25, -1234567.1234567, 'c''{0}', 'wide ü', 'n{0}',
+ REPEAT('x', 500), X'00ff0a27', REPEAT('y', 3000), '2026-01-02', '2026-01-02 03:04:05.678', '-12:13:14.15',
+ '2026-01-02 03:04:05.678901', 2026, b'10110110101', 'm', 'a,c', POINT(1, 2), '{{"a": 1}}')"""
+
+
+def change_alone(server, statements):
+    """What a master wrote after a restart, when no replica followed it: its clients received OK."""
+    server.start("--skip-networking", "--rpl-semi-sync-master-enabled=0", "--read-only=0")
+    server.wait_ready()
+    for statement in statements:
+        server.sql(statement)
+    position = server.value("@@gtid_binlog_pos")
+    server.stop()
+    return position
+
+
+def commit_unanswered(stage, statements):
+    """Kills the master while a transaction waits for an acknowledgement, which no replica can give."""
+    master, name = stage.cluster.master, stage.cluster.name
+    replicas = [server for server in stage.cluster.servers if server != master]
+    stage.write(50)
+    stage.group.regent("cluster", "pause", name)
+    for replica in replicas:
+        replica.sql("STOP SLAVE IO_THREAD")
+    wait_for("the writer waits", 10, lambda: int(master.status("Rpl_semi_sync_master_wait_sessions")) > 0)
+    before = master.value("@@gtid_binlog_pos")
+    thread = threading.Thread(target=commit_in_vain, args=(master.connect(timeout=60), statements))
+    thread.start()
+    wait_for("the transaction is in the binary log", 10, lambda: master.value("@@gtid_binlog_pos") != before)
+    stage.fault("kill")
+    for replica in replicas:
+        replica.sql("START SLAVE IO_THREAD")
+    thread.join()
+    stage.group.regent("cluster", "resume", name)
+    stage.wait_replaced()
+    master.process.wait()
+
+
+def commit_in_vain(session, statements):
+    with contextlib.suppress(pymysql.err.OperationalError), session.cursor() as cursor:
+        for statement in ["BEGIN", *statements, "COMMIT"]:
+            cursor.execute(statement)
+
+
+def checksum(server):
+    return [server.sql(f"CHECKSUM TABLE shop.{table}") for table in ("kinds", "writes")]
+
+
+def test_writes_that_nobody_received_are_undone(stage):
+    """Changes of all kinds of columns: afterwards the old master equals the new one, and the changes are kept."""
+    old, new = stage.cluster.master, stage.cluster.backup
+    old.sql(KINDS)
+    old.sql("INSERT INTO shop.kinds VALUES " + ", ".join(ROW.format(i) for i in range(1, 6)))
+    old.sql("INSERT INTO shop.kinds (id) VALUES (6)")
+    commit_unanswered(stage, [
+        "INSERT INTO shop.kinds VALUES " + ROW.format(10),
+        "UPDATE shop.kinds SET parent = parent + 1 WHERE id < 6 ORDER BY id DESC",
+        "UPDATE shop.kinds SET id = 60, note = 'short', pic = NULL, doc = 'other', big = 1 WHERE id = 5",
+        "DELETE FROM shop.kinds WHERE id IN (2, 3, 6)",
+        "UPDATE shop.kinds SET price = NULL, name = NULL, size = 'l', place = POINT(3, 4), flags = b'1'",
+        "INSERT INTO shop.writes SELECT 99999999, 1, 'alone'",
+    ])
+    old.start()
+    stage.group.wait_cluster(lambda c: server_of(c, old)["state"] == "member", f"{old.name} is a member again")
+    stage.write(50)
+    _, _, lost = stage.finish()
+    assert lost == []
+    wait_for(f"{old.name} equals {new.name}", 10, lambda: checksum(old) == checksum(new))
+    assert old.value("(SELECT COUNT(*) FROM regent.undone)") == 1
+    assert not new.value("(SELECT COUNT(*) FROM information_schema.TABLES WHERE TABLE_NAME = 'undone')")
+
+
+def test_writes_after_a_restart_are_kept(stage):
+    """The old master was opened by hand: its clients received OK. It stays out, and nothing is undone."""
     fail_over(stage)
     old = stage.cluster.master
-    old.start("--skip-networking", "--rpl-semi-sync-master-enabled=0", "--read-only=0")
-    old.wait_ready()
-    old.sql("CREATE TABLE shop.only_here (id INT PRIMARY KEY)")
-    position = old.value("@@gtid_binlog_pos")
-    old.stop()
+    position = change_alone(old, ["INSERT INTO shop.writes SELECT 99999999, 1, 'alone'"])
     old.start()
     old.wait_ready()
-    status = stage.group.wait_cluster(lambda c: position in server_of(c, old)["reason"],
+    stage.group.wait_cluster(lambda c: "after a restart" in server_of(c, old)["reason"], "status says why")
+    assert old.value("@@gtid_binlog_pos") == position
+    assert old.value("(SELECT COUNT(*) FROM shop.writes WHERE seq = 99999999)") == 1
+
+
+def test_master_with_more_than_its_successor_stays_out(stage):
+    """A new table that only it has cannot be undone: it stays closed and unchanged, and status says why."""
+    old = stage.cluster.master
+    commit_unanswered(stage, ["CREATE TABLE shop.only_here (id INT PRIMARY KEY)"])
+    old.start()
+    old.wait_ready()
+    position = old.value("@@gtid_binlog_pos")
+    status = stage.group.wait_cluster(lambda c: "definition" in server_of(c, old)["reason"],
                                       f"{old.name} stays out, and status says why")
     assert server_of(status, old)["state"] == "quarantined"
+    assert position in server_of(status, old)["reason"]
     stage.write(50)
     assert not old.slave() and not old.is_writable()
+    assert old.value("@@gtid_binlog_pos") == position
     _, _, lost = stage.finish()
     assert lost == []
 

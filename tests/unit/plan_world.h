@@ -354,6 +354,7 @@ static inline const char *world_open(struct world *w, uint8_t i, const struct ve
 
 static inline const char *world_rejoin(struct world *w, struct world_server *s, const struct verb *v)
 {
+    if (v->is_to_undo && s->executed > world_target(v->target)) s->executed = world_target(v->target);
     if (s->executed != world_target(v->target)) return "!it has other transactions than its successor";
     s->applied = s->executed;
     return world_follow(w, s, v);

@@ -85,10 +85,31 @@ static void managers_of_the_first_release_do_not_know_the_plan(void **state)
     assert_int_equal(attempts(), 0);
 }
 
+/* No client received OK for it: the ackers had been stopped. */
 static void more_than_its_successor_had(void **state)
 {
     (void)state;
     begin(2);
+    w->servers[DB1].executed++;
+    world_restart(&w->servers[DB1]);
+    world_run(w, 5000);
+    assert_int_equal(db1()->state, SERVER_MEMBER);
+}
+
+static struct fsm_plan *failover(void)
+{
+    for (unsigned i = 0; i < FSM_PLANS_MAX; i++) {
+        if (w->state->plans[i].token != 0 && w->state->plans[i].kind == PLAN_FAILOVER) return &w->state->plans[i];
+    }
+    fail_msg("no failover");
+    return NULL;
+}
+
+static void more_that_may_have_been_acknowledged(void **state)
+{
+    (void)state;
+    begin(2);
+    failover()->ended_reigns[0].lossless = false;
     w->servers[DB1].executed++;
     world_restart(&w->servers[DB1]);
     assert_stays_out("transactions that no other server has");
@@ -152,6 +173,7 @@ int main(void)
         TEST(it_becomes_a_replica_and_then_the_acker),
         TEST(managers_of_the_first_release_do_not_know_the_plan),
         TEST(more_than_its_successor_had),
+        TEST(more_that_may_have_been_acknowledged),
         TEST(less_than_its_successor_had),
         TEST(settings_that_lose_transactions),
         TEST(maintenance_and_pause),

@@ -1,0 +1,200 @@
+/* Undoes the tail of a server's binary log: mysql/undo.h. In a connection's thread; blocks.
+ *
+ * Happy path: the request's SQL, its guard, passes; the tail is fetched; one transaction replays the reversed events,
+ * keeps the tail in regent.undone, passes the guard again, and commits. Failure modes:
+ * - The tail holds something else than whole rows, or a change that InnoDB passed on to other tables (a cascading
+ *   foreign key), which the binary log leaves out: nothing is changed, error UNDO_IMPOSSIBLE.
+ * - Any statement fails, or the session is lost: the transaction is rolled back.
+ * - The tail was undone before, and the manager or the server was lost then: the row in regent.undone shows it. */
+#include <mysql.h>
+#include <openssl/evp.h>
+#include <stdlib.h>
+#include <string.h>
+#include <zlib.h>
+
+#include "lib/base/bytes.h"
+#include "mysql/db_tail.h"
+#include "mysql/row_image.h"
+
+enum { STATEMENT_SIZE = 2 * FSM_GTID_SIZE + 256, CHANGES_MAX = TAIL_BYTES_MAX / TAIL_EVENT_HEAD };
+
+struct job {
+    struct db_session *session;
+    const struct undo *request;
+    struct db_reply *reply;
+    char obstacle[DB_ERROR_SIZE]; /* Why the tail cannot be undone; empty: it can. */
+    struct db_tail tail;
+    struct change {
+        struct tail_event map, rows;
+    } changes[CHANGES_MAX];
+};
+
+static bool refuse(struct job *j, const char *why)
+{
+    j->reply->result.status = DB_ERROR;
+    j->reply->result.code = UNDO_IMPOSSIBLE;
+    (void)TEXT_COPY(j->reply->result.error, why);
+    return false;
+}
+
+static bool fail(struct job *j)
+{
+    db_reply_error(&j->reply->result, j->session->mysql);
+    return false;
+}
+
+static bool run(struct job *j, const char *sql)
+{
+    return mysql_query(j->session->mysql, sql) == 0 || fail(j);
+}
+
+/* Runs "<head>'<base64 of bytes>'<end>". */
+static bool run_with(struct job *j, const char *head, const uint8_t *bytes, size_t size, const char *end)
+{
+    char *sql = malloc(strlen(head) + 4 * ((size + 2) / 3) + strlen(end) + 3);
+    MUST(sql != NULL);
+    char *at = stpcpy(stpcpy(sql, head), "'");
+    at += EVP_EncodeBlock((unsigned char *)at, bytes, (int)size);
+    (void)stpcpy(stpcpy(at, "'"), end);
+    bool is_good = run(j, sql);
+    free(sql);
+    return is_good;
+}
+
+static bool find(struct job *j, const char *sql, bool *is_there)
+{
+    MYSQL_RES *rows = run(j, sql) ? mysql_store_result(j->session->mysql) : NULL;
+    if (rows == NULL) return fail(j);
+    *is_there = mysql_num_rows(rows) > 0;
+    mysql_free_result(rows);
+    return true;
+}
+
+static bool pass_guard(struct job *j)
+{
+    j->reply->result.sets_n = 0;
+    db_session_run(j->session, j->request->sql, j->reply);
+    return j->reply->result.status == DB_OK;
+}
+
+/* --- judging --- */
+
+/* InnoDB's catalogue has names in an encoding of its own, so unusual ones count as affected by any cascading key. */
+static bool is_plain(const char *name)
+{
+    return strspn(name, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_") == strlen(name);
+}
+
+/* 'table' NULL: of any table. The four bits are CASCADE and SET NULL, on DELETE and on UPDATE. */
+static bool find_cascade(struct job *j, const struct row_table *table, bool *is_there)
+{
+    char sql[STATEMENT_SIZE];
+    struct text text = TEXT_ON(sql);
+    text_add(&text, "SELECT 1 FROM information_schema.INNODB_SYS_FOREIGN WHERE TYPE & 15");
+    if (table != NULL && is_plain(table->schema) && is_plain(table->name)) {
+        text_addf(&text, " AND LOWER(REF_NAME) = LOWER('%s/%s')", table->schema, table->name);
+    }
+    text_add(&text, " LIMIT 1");
+    return find(j, sql, is_there);
+}
+
+/* Fills j->obstacle. An insert cascades nowhere. */
+static bool judge(struct job *j)
+{
+    struct text why = TEXT_ON(j->obstacle);
+    const char *obstacle = j->tail.is_cut ? "they are longer than 1 MiB" : tail_obstacle(j->tail.file, j->tail.size);
+    struct row_table table, asked = {0};
+    struct tail_reader r;
+    bool has_any = false, is_there = false;
+    if (obstacle != NULL) text_add(&why, obstacle);
+    else if (!find_cascade(j, NULL, &has_any)) return false;
+    for (tail_begin(&r, j->tail.file, j->tail.size); has_any && !is_there && tail_next(&r);) {
+        if (r.type != TAIL_UPDATE && r.type != TAIL_DELETE) continue;
+        row_image_table(&r.map, &table);
+        if (memcmp(&table, &asked, sizeof(table)) != 0 && !find_cascade(j, &table, &is_there)) return false;
+        asked = table;
+    }
+    if (is_there) {
+        text_addf(&why, "the binary log leaves out what a cascading foreign key on %s.%s changed", asked.schema,
+                  asked.name);
+    }
+    return true;
+}
+
+/* --- undoing --- */
+
+static bool undo_change(struct job *j, const struct change *c)
+{
+    uint8_t *both = malloc(c->map.size + c->rows.size);
+    MUST(both != NULL);
+    uint8_t *rows = both + c->map.size;
+    size_t signed_n = c->rows.size - c->rows.checksum_n;
+    memcpy(both, c->map.bytes, c->map.size);
+    MUST(row_image_reverse(&c->map, &c->rows, rows) == NULL); /* judge() */
+    if (c->rows.checksum_n > 0) bytes_put_u32(rows + signed_n, (uint32_t)crc32_z(0, rows, signed_n));
+    bool is_good = run_with(j, "BINLOG ", both, c->map.size + c->rows.size, "");
+    free(both);
+    return is_good;
+}
+
+/* Leaves its transaction open. */
+static bool undo_changes(struct job *j)
+{
+    struct tail_reader r;
+    size_t n = 0;
+    tail_begin(&r, j->tail.file, j->tail.size);
+    MUST(tail_next(&r));
+    bool is_good = run_with(j, "BINLOG ", r.event.bytes, r.event.size, "") && run(j, "BEGIN");
+    while (tail_next(&r)) {
+        if (r.map.bytes != NULL) j->changes[n++] = (struct change){r.map, r.event};
+    }
+    while (is_good && n > 0) is_good = undo_change(j, &j->changes[--n]);
+    return is_good && run(j, "SET timestamp = DEFAULT, foreign_key_checks = 1"); /* The events have set them. */
+}
+
+static bool keep_tail(struct job *j)
+{
+    char head[STATEMENT_SIZE];
+    struct text text = TEXT_ON(head);
+    text_add(&text, "INSERT INTO regent.undone (at, after_position, until_position, events) VALUES (SYSDATE(6), ");
+    text_add_sql(&text, j->request->after);
+    text_add(&text, ", @@GLOBAL.gtid_binlog_pos, FROM_BASE64(");
+    return run_with(j, head, j->tail.file, j->tail.size, "))");
+}
+
+static bool find_undone(struct job *j, const char *condition, bool *is_there)
+{
+    char sql[STATEMENT_SIZE];
+    struct text text = TEXT_ON(sql);
+    text_addf(&text, "SELECT 1 FROM regent.undone WHERE %s AND after_position = ", condition);
+    text_add_sql(&text, j->request->after);
+    text_add(&text, " LIMIT 1 FOR UPDATE"); /* Waits for the commit of a session that was just ended. */
+    return find(j, sql, is_there);
+}
+
+static bool undo(struct job *j)
+{
+    bool is_done = false, was_begun = false;
+    if (!find_undone(j, "until_position = @@GLOBAL.gtid_binlog_pos", &is_done)) return false;
+    if (is_done) return true;
+    if (!find_undone(j, "TRUE", &was_begun)) return false;
+    if (was_begun) return refuse(j, "some were undone, and more were written after that");
+    if (!db_tail_fetch(j->session, j->request, &j->tail, &j->reply->result) || !judge(j)) return false;
+    if (j->obstacle[0] != '\0') return refuse(j, j->obstacle);
+    if (j->tail.doubt != NULL) return refuse(j, j->tail.doubt);
+    if (undo_changes(j) && keep_tail(j) && pass_guard(j) && run(j, "COMMIT")) return true;
+    /* The end of the session rolls back. The next one also has the privileges that were granted meanwhile. */
+    j->reply->result.session_lost = true;
+    return false;
+}
+
+void db_session_undo(struct db_session *session, const struct undo *u, struct db_reply *reply)
+{
+    struct job *j = calloc(1, sizeof(*j));
+    MUST(j != NULL);
+    j->session = session;
+    j->request = u;
+    j->reply = reply;
+    if (pass_guard(j)) (void)undo(j);
+    free(j);
+}

@@ -1,0 +1,216 @@
+/* Finds the ends of row images, and reverses updates. See row_image.h. PURE.
+ *
+ * A row event has, behind its head and table id, the number of columns, a bit for each column that the images have (of
+ * an update twice: before and after), and the images: a bit for each column that is NULL, then the values. The length
+ * of a value follows from the column's type and the metadata in the map of the table. */
+#include "mysql/row_image.h"
+
+#include <string.h>
+
+enum column_type {
+    TYPE_TINY = 1, TYPE_SHORT = 2, TYPE_LONG = 3, TYPE_FLOAT = 4, TYPE_DOUBLE = 5,
+    TYPE_LONGLONG = 8, TYPE_INT24 = 9, TYPE_DATE = 10, TYPE_YEAR = 13,
+    TYPE_NEWDATE = 14, TYPE_VARCHAR = 15, TYPE_BIT = 16, TYPE_TIMESTAMP2 = 17, TYPE_DATETIME2 = 18, TYPE_TIME2 = 19,
+    TYPE_BLOB_COMPRESSED = 140, TYPE_VARCHAR_COMPRESSED = 141, TYPE_NEWDECIMAL = 246, TYPE_ENUM = 247, TYPE_SET = 248,
+    TYPE_BLOB = 252, TYPE_VAR_STRING = 253, TYPE_STRING = 254, TYPE_GEOMETRY = 255,
+};
+
+enum { COLUMNS_MAX = 4096, ID_AND_FLAGS = 8 };
+enum { FLAG_ENDS_STATEMENT = 1, FLAG_NO_FOREIGN_KEYS = 2, FLAG_NO_UNIQUE_CHECKS = 4 };
+
+/* Reads from a place on; 'is_short' once something was beyond the end. */
+struct cursor {
+    const uint8_t *at, *end;
+    bool is_short;
+};
+
+struct layout {
+    size_t columns_n;
+    const uint8_t *types;
+    uint16_t meta[COLUMNS_MAX]; /* First byte low, second one high. */
+};
+
+const char row_image_damaged[] = "they have an event that Regent cannot read";
+
+static const uint8_t *skip(struct cursor *c, size_t n)
+{
+    const uint8_t *at = c->at;
+    if (c->is_short || (size_t)(c->end - c->at) < n) {
+        c->is_short = true;
+        return NULL;
+    }
+    c->at += n;
+    return at;
+}
+
+static size_t take(struct cursor *c, size_t bytes)
+{
+    const uint8_t *at = skip(c, bytes);
+    size_t value = 0;
+    for (size_t i = 0; at != NULL && i < bytes && i < sizeof(value); i++) value |= (size_t)at[i] << (8 * i);
+    return value;
+}
+
+static size_t take_packed(struct cursor *c)
+{
+    size_t first = take(c, 1);
+    if (first < 251) return first;
+    return take(c, first == 252 ? 2 : first == 253 ? 3 : 8);
+}
+
+static struct cursor body_of(const struct tail_event *event)
+{
+    bool is_whole = event->size >= event->checksum_n;
+    struct cursor c = {event->bytes, event->bytes + event->size - (is_whole ? event->checksum_n : 0), !is_whole};
+    (void)skip(&c, TAIL_EVENT_HEAD + ID_AND_FLAGS);
+    return c;
+}
+
+static void take_name(struct cursor *c, char *to)
+{
+    size_t length = take(c, 1);
+    const uint8_t *name = skip(c, length + 1);
+    if (name != NULL) memcpy(to, name, length);
+}
+
+void row_image_table(const struct tail_event *map, struct row_table *table)
+{
+    struct cursor c = body_of(map);
+    memset(table, 0, sizeof(*table));
+    take_name(&c, table->schema);
+    take_name(&c, table->name);
+}
+
+static unsigned meta_size(uint8_t type)
+{
+    switch (type) {
+    case TYPE_FLOAT: case TYPE_DOUBLE: case TYPE_BLOB: case TYPE_BLOB_COMPRESSED: case TYPE_GEOMETRY: case TYPE_TIME2:
+    case TYPE_DATETIME2: case TYPE_TIMESTAMP2:
+        return 1;
+    case TYPE_VARCHAR: case TYPE_VARCHAR_COMPRESSED: case TYPE_BIT: case TYPE_NEWDECIMAL: case TYPE_STRING:
+    case TYPE_VAR_STRING: case TYPE_ENUM: case TYPE_SET:
+        return 2;
+    default: return 0;
+    }
+}
+
+static bool read_layout(const struct tail_event *map, struct layout *layout)
+{
+    struct cursor c = body_of(map);
+    (void)skip(&c, take(&c, 1) + 1);
+    (void)skip(&c, take(&c, 1) + 1);
+    layout->columns_n = take_packed(&c);
+    if (c.is_short || layout->columns_n == 0 || layout->columns_n > COLUMNS_MAX) return false;
+    layout->types = skip(&c, layout->columns_n);
+    (void)take_packed(&c); /* Size of the metadata. */
+    for (size_t i = 0; i < layout->columns_n && !c.is_short; i++) {
+        layout->meta[i] = (uint16_t)take(&c, meta_size(layout->types[i]));
+    }
+    return !c.is_short;
+}
+
+/* Nine digits take four bytes; what is left of them takes fewer. */
+static size_t decimal_size(unsigned precision, unsigned scale)
+{
+    static const uint8_t rest[] = {0, 1, 1, 2, 2, 3, 3, 4, 4, 4};
+    unsigned whole = precision > scale ? precision - scale : 0;
+    return whole / 9 * 4 + rest[whole % 9] + scale / 9 * 4 + rest[scale % 9];
+}
+
+/* A CHAR, ENUM or SET: the first byte of the metadata holds the type and two bits of the length. */
+static void skip_string(struct cursor *c, uint16_t meta)
+{
+    unsigned low = meta & 0xff, high = meta >> 8;
+    if (low == TYPE_ENUM || low == TYPE_SET) {
+        (void)skip(c, high);
+        return;
+    }
+    size_t max = (low & 0x30) != 0x30 ? high | ((low & 0x30u) ^ 0x30u) << 4 : high;
+    (void)skip(c, take(c, max > 255 ? 2 : 1));
+}
+
+/* Returns false for a type that Regent does not know. Times in the format of MariaDB 5.3 are among them: the map does
+ * not state their length. */
+static bool skip_value(struct cursor *c, uint8_t type, uint16_t meta)
+{
+    unsigned low = meta & 0xff, fraction = (low + 1) / 2;
+    switch (type) {
+    case TYPE_TINY: case TYPE_YEAR: (void)skip(c, 1); break;
+    case TYPE_SHORT: (void)skip(c, 2); break;
+    case TYPE_INT24: case TYPE_DATE: case TYPE_NEWDATE: (void)skip(c, 3); break;
+    case TYPE_LONG: case TYPE_FLOAT: (void)skip(c, 4); break;
+    case TYPE_LONGLONG: case TYPE_DOUBLE: (void)skip(c, 8); break;
+    case TYPE_TIMESTAMP2: (void)skip(c, 4 + fraction); break;
+    case TYPE_DATETIME2: (void)skip(c, 5 + fraction); break;
+    case TYPE_TIME2: (void)skip(c, 3 + fraction); break;
+    case TYPE_NEWDECIMAL: (void)skip(c, decimal_size(low, meta >> 8)); break;
+    case TYPE_BIT: (void)skip(c, (meta >> 8) + (low > 0 ? 1u : 0u)); break;
+    case TYPE_VARCHAR: case TYPE_VARCHAR_COMPRESSED: case TYPE_VAR_STRING:
+        (void)skip(c, take(c, meta > 255 ? 2 : 1));
+        break;
+    case TYPE_BLOB: case TYPE_BLOB_COMPRESSED: case TYPE_GEOMETRY: (void)skip(c, take(c, low)); break;
+    case TYPE_STRING: case TYPE_ENUM: case TYPE_SET: skip_string(c, meta); break;
+    default: return false;
+    }
+    return true;
+}
+
+static bool skip_image(struct cursor *c, const struct layout *layout)
+{
+    const uint8_t *nulls = skip(c, (layout->columns_n + 7) / 8);
+    bool is_known = nulls != NULL;
+    for (size_t i = 0; is_known && i < layout->columns_n; i++) {
+        bool is_null = (nulls[i / 8] >> (i % 8) & 1) != 0;
+        if (!is_null) is_known = skip_value(c, layout->types[i], layout->meta[i]);
+    }
+    return is_known && !c->is_short;
+}
+
+static bool has_all_columns(struct cursor *c, size_t columns_n)
+{
+    const uint8_t *bits = skip(c, (columns_n + 7) / 8);
+    for (size_t i = 0; bits != NULL && i < columns_n; i++) {
+        if ((bits[i / 8] >> (i % 8) & 1) == 0) return false;
+    }
+    return true;
+}
+
+/* Fills the room before 'to_end' (may be NULL) from its end: the first row goes last, and in each row of an update the
+ * later image goes first. */
+static const char *reverse_images(struct cursor *c, const struct layout *layout, uint8_t *to_end)
+{
+    while (c->at < c->end) {
+        const uint8_t *image = c->at;
+        if (!skip_image(c, layout)) return c->is_short ? row_image_damaged : "they have a column of an unknown type";
+        if (to_end == NULL) continue;
+        to_end -= c->at - image;
+        memcpy(to_end, image, (size_t)(c->at - image));
+    }
+    return NULL;
+}
+
+/* Moves 'c' to the first image. Returns NULL, or why the images cannot be read. */
+static const char *find_images(const struct tail_event *map, uint8_t type, struct cursor *c, struct layout *layout)
+{
+    if (!read_layout(map, layout) || take_packed(c) != layout->columns_n) return row_image_damaged;
+    bool is_whole = has_all_columns(c, layout->columns_n);
+    if (type == TAIL_UPDATE && !has_all_columns(c, layout->columns_n)) is_whole = false;
+    if (c->is_short) return row_image_damaged;
+    return is_whole ? NULL : "their rows lack columns (binlog_row_image is not FULL)";
+}
+
+const char *row_image_reverse(const struct tail_event *map, const struct tail_event *rows, uint8_t *to)
+{
+    struct layout layout;
+    struct cursor c = body_of(rows);
+    uint8_t type = rows->bytes[TAIL_EVENT_TYPE];
+    const char *problem = find_images(map, type, &c, &layout);
+    if (problem != NULL) return problem;
+    if (to == NULL) return reverse_images(&c, &layout, NULL);
+    memcpy(to, rows->bytes, rows->size);
+    if (type != TAIL_UPDATE) to[TAIL_EVENT_TYPE] = type == TAIL_INSERT ? TAIL_DELETE : TAIL_INSERT;
+    /* Each event is a statement of its own, and changes exactly its rows: no foreign key may pass a delete on. */
+    uint8_t *flags = to + TAIL_EVENT_HEAD + TAIL_TABLE_ID_SIZE;
+    *flags = (uint8_t)((*flags | FLAG_ENDS_STATEMENT | FLAG_NO_FOREIGN_KEYS) & ~FLAG_NO_UNIQUE_CHECKS);
+    return reverse_images(&c, &layout, to + rows->size - rows->checksum_n);
+}

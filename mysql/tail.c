@@ -1,0 +1,90 @@
+/* Reads the events of a tail, and judges whether they can be undone. See tail.h. PURE. */
+#include "mysql/tail.h"
+
+#include <string.h>
+
+#include "lib/base/bytes.h"
+#include "mysql/row_image.h"
+
+enum { GTID_TRANSACTIONAL = 0x04, GTID_DDL = 0x20, GTID_XA = 0x40 | 0x80 };
+
+void tail_begin(struct tail_reader *r, const uint8_t *file, size_t size)
+{
+    bool is_short = size < TAIL_MAGIC_SIZE;
+    *r = (struct tail_reader){.at = is_short ? file : file + TAIL_MAGIC_SIZE, .end = file + size,
+                              .is_damaged = is_short};
+}
+
+static bool find_map(struct tail_reader *r)
+{
+    for (unsigned i = 0; i < r->maps_n; i++) {
+        const uint8_t *id = r->maps[i].bytes + TAIL_EVENT_HEAD;
+        if (memcmp(id, r->event.bytes + TAIL_EVENT_HEAD, TAIL_TABLE_ID_SIZE) == 0) r->map = r->maps[i];
+    }
+    return r->map.bytes != NULL;
+}
+
+/* Notes what later events need of this one. False: it is damaged. */
+static bool note_event(struct tail_reader *r, uint8_t type_before)
+{
+    size_t body = r->event.size - TAIL_EVENT_HEAD - r->event.checksum_n;
+    switch (r->type) {
+    case TAIL_FORMAT: /* It always has room for a checksum; the byte before names the algorithm. */
+        if (body <= TAIL_CHECKSUM_SIZE) return false;
+        r->event.checksum_n = r->event.bytes[r->event.size - TAIL_CHECKSUM_SIZE - 1] != 0 ? TAIL_CHECKSUM_SIZE : 0;
+        return true;
+    case TAIL_GTID: return r->event.size > TAIL_GTID_FLAGS;
+    case TAIL_MAP: /* A statement begins with the maps of all its tables. */
+        if (type_before != TAIL_MAP) r->maps_n = 0;
+        if (body < TAIL_TABLE_ID_SIZE || r->maps_n == TAIL_MAPS_MAX) return false;
+        r->maps[r->maps_n++] = r->event;
+        return true;
+    case TAIL_INSERT: case TAIL_UPDATE: case TAIL_DELETE: return body >= TAIL_TABLE_ID_SIZE && find_map(r);
+    default: return true;
+    }
+}
+
+bool tail_next(struct tail_reader *r)
+{
+    size_t left = (size_t)(r->end - r->at);
+    if (r->is_damaged || left == 0) return false;
+    size_t size = left >= TAIL_EVENT_HEAD ? bytes_u32(r->at + TAIL_EVENT_LENGTH) : 0;
+    r->is_damaged = size < (size_t)TAIL_EVENT_HEAD + r->event.checksum_n || size > left;
+    if (r->is_damaged) return false;
+    uint8_t type_before = r->type;
+    r->type = r->at[TAIL_EVENT_TYPE];
+    r->event.bytes = r->at;
+    r->event.size = size;
+    r->map = (struct tail_event){0};
+    r->at += size;
+    r->is_damaged = !note_event(r, type_before);
+    return !r->is_damaged;
+}
+
+static const char *judge_transaction(uint8_t flags)
+{
+    if ((flags & GTID_DDL) != 0) return "they change the definition of a table or of another object";
+    if ((flags & GTID_XA) != 0) return "they include an XA transaction";
+    return (flags & GTID_TRANSACTIONAL) != 0 ? NULL : "they change a table that is not transactional";
+}
+
+static const char *judge_event(const struct tail_reader *r)
+{
+    switch (r->type) {
+    case TAIL_GTID: return judge_transaction(r->event.bytes[TAIL_GTID_FLAGS]);
+    case TAIL_XID: case TAIL_MAP: case TAIL_ANNOTATE: return NULL;
+    case TAIL_INSERT: case TAIL_UPDATE: case TAIL_DELETE: return row_image_reverse(&r->map, &r->event, NULL);
+    case TAIL_FORMAT: return "binlog_checksum was changed between them";
+    default: return "they are not logged as plain rows (binlog_format, log_bin_compress, SAVEPOINT)";
+    }
+}
+
+const char *tail_obstacle(const uint8_t *file, size_t size)
+{
+    struct tail_reader r;
+    const char *obstacle = NULL;
+    tail_begin(&r, file, size);
+    if (!tail_next(&r) || r.type != TAIL_FORMAT) return row_image_damaged;
+    while (obstacle == NULL && tail_next(&r)) obstacle = judge_event(&r);
+    return r.is_damaged ? row_image_damaged : obstacle;
+}

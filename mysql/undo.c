@@ -1,0 +1,39 @@
+/* Writes and reads the request to undo a tail. PURE. Each field has its length before it, since a password may contain
+ * any character. */
+#include "mysql/undo.h"
+
+#include <string.h>
+
+static const char head[] = "UNDO\n";
+
+static void add_field(struct text *to, const char *field)
+{
+    text_addf(to, "%zu\n%s", strlen(field), field);
+}
+
+void undo_write(const struct undo *u, struct text *to)
+{
+    text_add(to, head);
+    add_field(to, u->after);
+    add_field(to, u->user);
+    add_field(to, u->password);
+}
+
+static bool take_field(const char **at, char *to, size_t size)
+{
+    size_t length = 0;
+    for (; **at >= '0' && **at <= '9' && length < size; (*at)++) length = length * 10 + (size_t)(**at - '0');
+    if (*(*at)++ != '\n' || length >= size || strnlen(*at, length) != length) return false;
+    memcpy(to, *at, length);
+    to[length] = '\0';
+    *at += length;
+    return true;
+}
+
+bool undo_read(const char *text, struct undo *u)
+{
+    if (strncmp(text, head, sizeof(head) - 1) != 0) return false;
+    u->sql = text + sizeof(head) - 1;
+    return take_field(&u->sql, u->after, sizeof(u->after)) && take_field(&u->sql, u->user, sizeof(u->user)) &&
+           take_field(&u->sql, u->password, sizeof(u->password));
+}

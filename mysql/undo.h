@@ -1,0 +1,26 @@
+/* A request to undo the tail of a server's binary log: what it has after a GTID position (mysql/tail.h).
+ *
+ * It is performed in the control session of that server, in one transaction that is not logged: the changed rows are
+ * put back, and the events are kept in table regent.undone, so nothing is lost. It is not SQL; like an acknowledgement
+ * it travels like a statement (mysql/acknowledge.h), and mysql/db_undo.c performs it. */
+#ifndef REGENT_MYSQL_UNDO_H
+#define REGENT_MYSQL_UNDO_H
+
+#include "fsm/state.h"
+#include "lib/base/text.h"
+
+/* Error number of a tail that cannot be undone; the error's text says why. */
+enum { UNDO_IMPOSSIBLE = 30014 };
+
+struct undo {
+    char user[128], password[256]; /* The replication account: it may read the binary log. */
+    char after[FSM_GTID_SIZE];     /* The last transaction that stays. */
+    const char *sql;               /* The guard: runs first, and again before the commit. Its result is the answer. */
+};
+
+/* Writes a request up to its SQL, which is to be appended. */
+void undo_write(const struct undo *u, struct text *to);
+/* Reads a request; u->sql points into 'text'. Returns false when 'text' is SQL. */
+bool undo_read(const char *text, struct undo *u);
+
+#endif
