@@ -67,7 +67,7 @@ TOOL_LIBS := $(shell pkg-config --libs libmariadb 2>/dev/null)
 .DELETE_ON_ERROR:
 
 all: build
-build: $(B)/regentd $(B)/regent $(B)/regent.1
+build: $(B)/regentd $(B)/regent $(B)/regent.1 $(B)/regent-demo.py $(B)/tests/tools/writer
 lib: $(LIB)
 tools: $(TOOLS)
 
@@ -97,6 +97,10 @@ $(B)/regentd: $(DAEMON_OBJS) $(LIB)
 $(B)/regent: $(CLI_OBJS) $(LIB)
 	$(call short,LINK)$(CC) $(ALL_CFLAGS) $(LDFLAGS) -o $@ $(CLI_OBJS) $(LIB) $(LDLIBS)
 
+# Where `regent demo` of a build looks for its script.
+$(B)/regent-demo.py:
+	@mkdir -p $(@D) && ln -sfr demo/demo.py $@
+
 # From the command table, as --help is.
 $(B)/regent.1: $(B)/regent
 	$(call short,MAN)$< --man >$@
@@ -117,7 +121,7 @@ $(B)/tests/tools/%: tests/tools/%.c
 
 unit_bins: $(UNIT)
 
-# ---- tests, demo, bench (tests/run, tests/demo.py, tests/bench) ----
+# ---- tests, demo, bench (tests/run, demo, tests/bench) ----
 
 PYTHON := /usr/bin/python3
 TEST_ENV = PYTHONDONTWRITEBYTECODE=1 REGENT_BUILD=$(abspath $(B))
@@ -152,11 +156,11 @@ unit golden integ compat tidy: deps
 	@$(RUN_TESTS) $@
 
 demo: deps
-	@$(MAKE) --no-print-directory -j2 build tools
-	@$(TEST_ENV) KEEP='$(KEEP)' DEMO_FAULT='$(DEMO_FAULT)' DEMO_DIR='$(DEMO_DIR)' $(PYTHON) tests/demo.py
+	@$(MAKE) --no-print-directory -j2 build
+	@$(B)/regent demo $(DEMO_FAULT) $(if $(filter 1,$(KEEP)),--keep) --dir '$(DEMO_DIR)'
 
 demo-stop:
-	@$(TEST_ENV) $(PYTHON) tests/demo.py --stop '$(DIR)'
+	@$(B)/regent demo stop '$(DIR)'
 
 bench-failover: deps
 	@$(MAKE) --no-print-directory -j2 build tools

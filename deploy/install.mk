@@ -11,10 +11,15 @@ docdir = $(datadir)/doc/regent
 bashdir = $(datadir)/bash-completion/completions
 zshdir = $(datadir)/zsh/site-functions
 systemddir = $(prefix)/lib
+# Not to be set: regent finds it from its own place.
+override demodir = $(abspath $(bindir)/../libexec/regent)
 
 PAGES := $(B)/regent.1 $(B)/regentd.8 $(B)/regentd.yaml.5 $(B)/regent-cluster.yaml.5
 COMPLETIONS := $(B)/regent.bash $(B)/regent.zsh
 EXAMPLES := $(wildcard docs/*.example)
+# The demo makes its accounts by the page. It has a copy, for documentation may be compressed or left out.
+DEMO_FILES := $(wildcard demo/*.py) $(B)/tests/tools/writer docs/accounts.md \
+    $(patsubst %,tests/lib/%.py,cluster faults managers namespaces outage pki scene servers)
 
 .PHONY: install uninstall
 
@@ -46,16 +51,19 @@ INSTALLED = $(B)/regent:$(bindir)/regent $(B)/regentd:$(sbindir)/regentd \
     $(B)/regentd.service:$(systemddir)/systemd/system/regentd.service \
     deploy/regent.sysusers:$(systemddir)/sysusers.d/regent.conf \
     deploy/regent.tmpfiles:$(systemddir)/tmpfiles.d/regent.conf \
+    $(foreach f,$(DEMO_FILES),$(f):$(demodir)/$(notdir $(f))) \
     $(foreach e,$(EXAMPLES),$(e):$(docdir)/examples/$(notdir $(e:.example=))) \
     $(foreach d,$(wildcard docs/*.md),$(d):$(docdir)/$(notdir $(d)))
-PROGRAMS := $(B)/regent $(B)/regentd
+PROGRAMS := $(B)/regent $(B)/regentd $(B)/tests/tools/writer
 
 install: build $(PAGES) $(COMPLETIONS) $(B)/regentd.service
 	@set -e; for pair in $(INSTALLED); do \
 	    from=$${pair%%:*}; mode=644; case " $(PROGRAMS) " in *" $$from "*) mode=755 ;; esac; \
 	    install -D -m $$mode "$$from" "$(DESTDIR)$${pair#*:}"; done
+	@ln -sfr "$(DESTDIR)$(bindir)/regent" "$(DESTDIR)$(sbindir)/regentd" "$(DESTDIR)$(demodir)"
 
 # Configuration, data and the user stay: they are not of `install`.
 uninstall:
 	@set -e; for pair in $(INSTALLED); do rm -f "$(DESTDIR)$${pair#*:}"; done
-	@rmdir "$(DESTDIR)$(docdir)/examples" "$(DESTDIR)$(docdir)" 2>/dev/null || true
+	@rm -f "$(DESTDIR)$(demodir)/regent" "$(DESTDIR)$(demodir)/regentd"
+	@rmdir "$(DESTDIR)$(demodir)" "$(DESTDIR)$(docdir)/examples" "$(DESTDIR)$(docdir)" 2>/dev/null || true

@@ -22,7 +22,8 @@
     X(ACCEPT_LOSS, "accept-loss", NULL,                                                                               \
       "continue without a proof that no acknowledged write is lost; the possible loss is reported")                   \
     X(YES, "yes", NULL, "do not ask for confirmation")                                                                \
-    X(DIR, "dir", "DIR", "directory of the CA, /etc/regent/pki unless given; for init the new one, regent-group") \
+    X(DIR, "dir", "DIR", "directory of the CA, /etc/regent/pki unless given; a new one for init (regent-group), demo") \
+    X(KEEP, "keep", NULL, "leave the demo running, to try commands on it")                                            \
     X(HOST, "host", "HOST", "host name or address for the certificate; repeat it, or separate several with commas")   \
     X(ID, "id", "N", "Raft id of the manager; by default the next one that this CA has not used")                     \
     X(DAYS, "days", "N", "how long it is valid; default 397 days, for a CA 3650")                                     \
@@ -171,6 +172,10 @@ enum option {
       "On the host of the one manager that is left, while it does not run: regent recover --data-dir DIR --survivor. "\
       "It asks for the id of the old group, keeps a copy of the directory, and gives the group a new id; the old "    \
       "managers and the new group refuse each other. All clusters come up paused. Read docs/recover.md first.")       \
+    X(run_demo, "demo", "[FAULT | stop DIR]", 0, 2, OPTION_BIT(KEEP) | OPTION_BIT(DIR), "show a failover, live",      \
+      "Starts three managers, four MariaDB servers and a writer in a new directory, lets the master fail, and "       \
+      "counts the lost rows. FAULT is kill (the default), freeze or leader+kill. It needs no root, touches no other " \
+      "server, and leaves nothing behind; after --keep, demo stop DIR ends it.")                                      \
     X(run_version, "version", "", 0, 0, 0, "show the version of this program and of the manager it reaches", "")
 
 struct command;
@@ -184,6 +189,7 @@ struct cli {
     const char *tls_dir; /* --tls-dir, else REGENT_TLS_DIR, else TLS_DIR_DEFAULT if it is there, else "" */
     const char *completion; /* A shell; NULL: not asked for. */
     const char *to;
+    bool keep;
     uint64_t last; /* 0: all */
     const char *dir;       /* NULL: not given, as with the next ones. */
     const char *data_dir;

@@ -73,6 +73,7 @@ static enum client_code take_option(struct cli *cli, enum option option, const c
     case OPTION_DRY_RUN: cli->dry_run = true; break;
     case OPTION_ACCEPT_LOSS: cli->accept_loss = true; break;
     case OPTION_YES: cli->yes = true; break;
+    case OPTION_KEEP: cli->keep = true; break;
     case OPTION_JSON: cli->json = true; break;
     case OPTION_TO: cli->to = value; break;
     case OPTION_CONNECT: cli->connect = value; break;

@@ -1,18 +1,16 @@
-"""The demo leaves no process and no file: at its end, after demo-stop, after Ctrl-C."""
+"""The demo leaves no process and no file: at its end, after `demo stop`, after Ctrl-C."""
 import os
 import re
 import signal
 import subprocess
-import sys
 
-from scene import ROOT, binary, wait_for
-
-DEMO = os.path.join(ROOT, "tests", "demo.py")
+import pytest
+from scene import binary, wait_for
 
 
-def start(directory, **env):
-    return subprocess.Popen(["/usr/bin/python3", DEMO], stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True,
-                            env={**os.environ, "DEMO_DIR": directory, "DEMO_ROWS": "150", **env})
+def start(directory, *words):
+    return subprocess.Popen([binary("regent"), "demo", "--dir", directory, *words], stdout=subprocess.PIPE,
+                            stderr=subprocess.STDOUT, text=True, env={**os.environ, "DEMO_ROWS": "150"})
 
 
 def processes_of(directory):
@@ -36,7 +34,7 @@ def assert_nothing_left(directory):
 
 def test_demo_kept_and_stopped(tmp_path):
     directory = str(tmp_path / "demo")
-    demo = start(directory, KEEP="1")
+    demo = start(directory, "--keep")
     output, _ = demo.communicate(timeout=120)
     try:
         assert demo.returncode == 0, output
@@ -48,10 +46,10 @@ def test_demo_kept_and_stopped(tmp_path):
         assert regent.returncode == 0, regent.stderr
         assert len(processes_of(directory)) >= 3 + 3
     finally:
-        stop = subprocess.run([sys.executable, DEMO, "--stop", directory], capture_output=True, text=True)
+        stop = subprocess.run([binary("regent"), "demo", "stop", directory], capture_output=True, text=True)
     assert stop.returncode == 0, stop.stderr
     assert_nothing_left(directory)
-    again = subprocess.run([sys.executable, DEMO, "--stop", directory], capture_output=True, text=True)
+    again = subprocess.run([binary("regent"), "demo", "stop", directory], capture_output=True, text=True)
     assert again.returncode == 1 and directory in again.stderr
 
 
@@ -67,7 +65,23 @@ def test_demo_interrupted(tmp_path):
 
 
 def test_demo_wrong_fault(tmp_path):
-    demo = start(str(tmp_path / "demo"), DEMO_FAULT="flood")
+    demo = start(str(tmp_path / "demo"), "flood")
     output, _ = demo.communicate(timeout=30)
     assert demo.returncode == 2
     assert "leader+kill" in output
+
+
+def test_demo_leaves_a_directory_that_exists(tmp_path):
+    demo = start(str(tmp_path))
+    output, _ = demo.communicate(timeout=30)
+    assert demo.returncode == 2 and "exists" in output
+    assert tmp_path.exists()
+
+
+@pytest.mark.parametrize("hidden, package", [("/usr/sbin", "mariadb-server-core"),
+                                             ("/usr/lib/python3/dist-packages", "python3-pymysql"),
+                                             ("/usr/bin", "python3 python3-pymysql")])
+def test_demo_names_the_missing_package(own_mounts, hidden, package):
+    done = subprocess.run(["unshare", "--mount", "sh", "-c", 'mount -t tmpfs none "$0" && exec "$1" demo', hidden,
+                           binary("regent")], capture_output=True, text=True, timeout=60)
+    assert done.returncode == 1 and f"apt install {package}" in done.stderr, done.stderr

@@ -40,6 +40,21 @@ def test_install_and_uninstall(tmp_path):
     assert files(tmp_path) == set()
 
 
+def test_installed_demo(scene):
+    """Outside the checkout, as a user without rights and without a home. It fails when a module is not installed."""
+    os.chmod(scene.dir, 0o755)
+    make("install", scene.dir)
+    os.mkdir(scene.path("tmp"))
+    os.chmod(scene.path("tmp"), 0o1777)
+    before = files(scene.dir)
+    nobody = {"user": 65534, "group": 65534, "extra_groups": []} if os.geteuid() == 0 else {}
+    done = subprocess.run([scene.path("usr/bin/regent"), "demo", "--dir", scene.path("tmp/demo")], cwd="/",
+                          env={"PATH": "/usr/bin:/bin", "HOME": "/nonexistent", "DEMO_ROWS": "150"},
+                          capture_output=True, text=True, timeout=180, **nobody)
+    assert done.returncode == 0 and done.stdout.endswith(" rows, lost: 0\n"), done.stdout + done.stderr
+    assert files(scene.dir) == before
+
+
 @pytest.mark.skipif(os.geteuid() != 0, reason="only root can give a directory away")
 def test_root_leaves_the_directory_of_the_service_alone(tmp_path):
     """What root writes there the service could not read."""

@@ -21,6 +21,7 @@ GRANT SELECT, INSERT ON shop.* TO {writer}@'%'
 
 
 ACCOUNTS = os.path.join(ROOT, "docs", "accounts.md")
+WRITER = "tests/tools/writer"  # In the build directory. The installed demo has both files elsewhere.
 
 
 def documented_accounts(secrets_of, manual=ACCOUNTS):
@@ -197,7 +198,7 @@ class Writer:
         self.record = self.scene.path(name + ".record")
         servers = ",".join(s.address for s in cluster.servers)
         self.process = self.scene.spawn(name, [
-            binary("tests/tools/writer"), "--servers", servers, "--defaults-file", cluster.defaults_file,
+            binary(WRITER), "--servers", servers, "--defaults-file", cluster.defaults_file,
             "--group", "writer", "--record", self.record, "--table", TABLE, "--period-ms", str(period_ms)])
 
     def acknowledged_n(self):

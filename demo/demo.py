@@ -1,27 +1,38 @@
-#!/usr/bin/python3
 """The main job of Regent, live on loopback: the master dies, the backup takes over, no acknowledged row is lost.
 
-    make demo                       SIGKILL the master's mysqld
-    make demo DEMO_FAULT=freeze     SIGSTOP it, and wake it up at the end
-    make demo DEMO_FAULT=leader+kill   SIGKILL it and the leading manager at the same instant
-    make demo KEEP=1                leave it running; DEMO_DIR (default: a new directory) gets a file 'env'
-    make demo-stop DIR=...          end a demo that was left running
+    regent demo                  SIGKILL the master's mysqld
+    regent demo freeze           SIGSTOP it, and wake it up at the end
+    regent demo leader+kill      SIGKILL it and the leading manager at the same instant
+    regent demo --keep           leave it running; its directory (--dir, or a new one) gets a file 'env'
+    regent demo stop DIR         end a demo that was left running
 
 Exit 0 only if the backup is master, the replicas follow it, exactly one server is writable (asked by SQL) and no
-acknowledged row is missing. Without KEEP, and after Ctrl-C, no process and no file is left.
+acknowledged row is missing. Without --keep, and after Ctrl-C, no process and no file is left.
+
+cmd/regent/run_demo.c starts this script from a directory that also has regent and regentd: a build, which links to
+it, or the one into which deploy/install.mk puts it with the modules that it shares with the tests.
 """
 import os
 import signal
 import sys
 import time
+from typing import Callable, NoReturn
 
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "lib"))
+HERE = os.path.dirname(os.path.realpath(__file__))
+IS_INSTALLED = os.path.exists(os.path.join(HERE, "scene.py"))
+sys.path[:0] = [HERE] if IS_INSTALLED else [HERE, os.path.join(os.path.dirname(HERE), "tests", "lib")]
 
+import needs  # noqa: E402
+
+needs.require()  # Before the modules that import what may be missing.
+
+import cluster as cluster_module  # noqa: E402
 import outage  # noqa: E402
 from faults import FAULTS, Stage  # noqa: E402
 from managers import Follow  # noqa: E402
-from scene import Failure, Interrupted, Scene, install_signal_handlers, wait_for  # noqa: E402
+from scene import Failure, Interrupted, Scene, binary, install_signal_handlers, wait_for  # noqa: E402
 
+DIRECTORY_MAX = 90  # Bytes: the path of a socket in it may have 107.
 ROWS = int(os.environ.get("DEMO_ROWS") or 500)  # Acknowledged before the fault, and again after it.
 FAULT_TEXT = {"kill": "SIGKILL to the master's mysqld ({master})",
               "freeze": "SIGSTOP to the master's mysqld ({master})",
@@ -29,33 +40,33 @@ FAULT_TEXT = {"kill": "SIGKILL to the master's mysqld ({master})",
 started = time.monotonic()
 
 
-def say(text):
+def say(text: str) -> None:
     print(f"[{time.monotonic() - started:6.2f} s] {text}", flush=True)
 
 
-def indented(text, by):
+def indented(text: str, by: int) -> str:
     return "".join(" " * by + line + "\n" for line in text.rstrip("\n").splitlines())
 
 
 class Timeline:
     """Prints what happens, in milliseconds since the fault: Regent's events and the writer's first row after it."""
 
-    def __init__(self, stage, follow):
+    def __init__(self, stage: Stage, follow: Follow) -> None:
         self.stage = stage
         self.follow = follow
         self._writer_back = False
 
-    def line(self, ms, who, text):
+    def line(self, ms: float, who: str, text: str) -> None:
         print(f"  {ms:+8.0f} ms  {who:<16} {text}", flush=True)
 
-    def poll(self):
+    def poll(self) -> None:
         for event in self.follow.take():
             self.line(self.stage.since_fault_ms(event["time"]), event["kind"], event["text"])
             if event.get("evidence"):
                 print(indented(event["evidence"], 33), end="", flush=True)
         self._look_at_writer()
 
-    def _look_at_writer(self):
+    def _look_at_writer(self) -> None:
         if self._writer_back:
             return
         rows = outage.read(self.stage.writer.record)
@@ -71,20 +82,31 @@ class Timeline:
                           f"row {first[0]} acknowledged by {name} ({first[2]})")
                 return
 
-    def until(self, what, seconds, condition):
-        def look():
+    def until(self, what: str, seconds: float, condition: Callable[[], bool]) -> None:
+        def look() -> bool:
             self.poll()
             return condition()
 
         wait_for(what, seconds, look)
 
 
-def show_topology(stage, title):
+def show_topology(stage: Stage, title: str) -> None:
     _, out, _ = stage.group.regent("topology")
     print(f"\n{title}:\n{indented(out, 2)}", flush=True)
 
 
-def run_demo(scene, kind):
+def find_files(scene: Scene) -> None:
+    """Tells the shared modules where things are."""
+    os.environ["REGENT_BUILD"] = os.path.dirname(os.path.abspath(__file__))
+    if IS_INSTALLED:
+        cluster_module.ACCOUNTS = os.path.join(HERE, "accounts.md")
+        cluster_module.WRITER = "writer"
+        os.environ["XDG_CACHE_HOME"] = scene.path("cache")  # Nothing stays in the user's home, and none is needed.
+
+
+def run_demo(scene: Scene, kind: str) -> tuple[Stage, bool]:
+    find_files(scene)
+    say(f"starting servers and managers in {scene.dir}")
     stage = Stage(scene, say=say)
     try:
         return stage, play(stage, kind)
@@ -93,7 +115,7 @@ def run_demo(scene, kind):
         raise
 
 
-def play(stage, kind):
+def play(stage: Stage, kind: str) -> bool:
     """Returns whether all went as it must."""
     cluster = stage.cluster
     stage.set_up()
@@ -127,23 +149,23 @@ def play(stage, kind):
     return report(stage)
 
 
-def replaced(stage):
+def replaced(stage: Stage) -> bool:
     status = stage.group.cluster_status(stage.cluster.name)
-    return status and status["master"] == stage.cluster.backup.name and not status["plan"]
+    return bool(status) and status["master"] == stage.cluster.backup.name and not status["plan"]
 
 
-def is_at_rest(stage):
+def is_at_rest(stage: Stage) -> bool:
     status = stage.group.cluster_status(stage.cluster.name)
     names = [stage.cluster.backup.name] + [s.name for s in stage.replicas()]
-    return status and len({s["gtid"] for s in status["servers"] if s["name"] in names}) == 1
+    return bool(status) and len({s["gtid"] for s in status["servers"] if s["name"] in names}) == 1
 
 
-def no_plan(stage):
+def no_plan(stage: Stage) -> bool:
     status = stage.group.cluster_status(stage.cluster.name)
-    return status and not status["plan"]
+    return bool(status) and not status["plan"]
 
 
-def report(stage):
+def report(stage: Stage) -> bool:
     """Checks the servers, prints the last lines, returns whether all is as it must be."""
     new = stage.cluster.backup
     outage_ms, acknowledged, lost = stage.finish()
@@ -157,7 +179,7 @@ def report(stage):
     return not lost and before >= ROWS and after >= ROWS
 
 
-def write_env(stage):
+def write_env(stage: Stage) -> None:
     live = stage.group.running()
     tls_dir = stage.group.pki.tls_dir() if stage.group.pki else ""
     lines = [f"REGENT_CONNECT={live[0].address}", f"REGENT_TLS_DIR={tls_dir}", f"DEMO_PID={os.getpid()}"]
@@ -167,16 +189,16 @@ def write_env(stage):
         lines += [f"{s.name.upper()}_PORT={s.port}", f"{s.name.upper()}_SOCKET={s.socket}",
                   f"{s.name.upper()}_PID={s.pid}"]
     path = stage.scene.write("env", "\n".join(lines) + "\n")
-    build = os.path.relpath(os.environ.get("REGENT_BUILD") or "build")
+    regent = os.path.realpath(binary("regent"))
     print(f"\nIt runs on, in {stage.scene.dir}. To talk to it:\n"
           f"  . {path}; export REGENT_CONNECT REGENT_TLS_DIR\n"
-          f"  {build}/regent status\n"
-          f"  {build}/regent explain {stage.cluster.name}\n"
+          f"  {regent} status\n"
+          f"  {regent} explain {stage.cluster.name}\n"
           f"  mariadb --no-defaults -uroot -S {stage.cluster.backup.socket}\n"
-          f"To end it: make demo-stop DIR={stage.scene.dir}", flush=True)
+          f"To end it: {regent} demo stop {stage.scene.dir}", flush=True)
 
 
-def keep_running(stage, report_ready):
+def keep_running(stage: Stage, report_ready: Callable[[], None]) -> NoReturn:
     """The demo stays: this process holds the others, in the background, until SIGTERM."""
     os.setsid()
     report_ready()
@@ -186,7 +208,7 @@ def keep_running(stage, report_ready):
         time.sleep(0.5)
 
 
-def perform(kind, directory, report_ready=None):
+def perform(kind: str, directory: str, report_ready: Callable[[], None] | None = None) -> int:
     """Returns the exit code. With 'report_ready' the scene stays open after a good end, until a signal comes."""
     install_signal_handlers()
     try:
@@ -196,24 +218,24 @@ def perform(kind, directory, report_ready=None):
                 return 0 if good else 1
             write_env(stage)
             keep_running(stage, report_ready)
-    except Failure as e:
+    except (Failure, OSError) as e:
         print(f"demo: {e}", file=sys.stderr)
         return 1
     except Interrupted as e:
         if report_ready is not None and os.getsid(0) == os.getpid():
-            return 0  # demo-stop
+            return 0  # demo stop
         print(f"demo: {e}", file=sys.stderr)
         return 128 + e.number
 
 
-def perform_and_keep(kind, directory):
+def perform_and_keep(kind: str, directory: str) -> int:
     """A child does all and stays; this process ends when the demo has come to its end."""
     read_end, write_end = os.pipe()
     child = os.fork()
     if child == 0:
         os.close(read_end)
 
-        def report_ready():
+        def report_ready() -> None:
             os.write(write_end, b"\0")
             os.close(write_end)
             null = os.open(os.devnull, os.O_RDWR)
@@ -235,12 +257,12 @@ def perform_and_keep(kind, directory):
     return os.waitstatus_to_exitcode(status)
 
 
-def stop(directory):
+def stop(directory: str) -> int:
     try:
         with open(os.path.join(directory, "env")) as f:
             pid = next(int(line.split("=")[1]) for line in f if line.startswith("DEMO_PID="))
     except (OSError, StopIteration, ValueError):
-        print(f"demo-stop: {directory} is not the directory of a demo that runs (it has no file 'env')",
+        print(f"demo stop: {directory} is not the directory of a demo that runs (it has no file 'env')",
               file=sys.stderr)
         return 1
     try:
@@ -249,32 +271,32 @@ def stop(directory):
     except OSError:
         ours = False
     if not ours:
-        print(f"demo-stop: the demo of {directory} (process {pid}) does not run any more", file=sys.stderr)
+        print(f"demo stop: the demo of {directory} (process {pid}) does not run any more", file=sys.stderr)
         return 1
     os.kill(pid, signal.SIGTERM)
     wait_for(f"{directory} is gone", 20, lambda: not os.path.exists(directory))
-    print(f"demo-stop: ended, {directory} is removed")
+    print(f"demo stop: ended, {directory} is removed")
     return 0
 
 
-def main():
-    if sys.argv[1:2] == ["--stop"]:
-        if len(sys.argv) != 3 or not sys.argv[2]:
-            print("usage: make demo-stop DIR=directory", file=sys.stderr)
-            return 2
-        return stop(sys.argv[2])
-    kind = os.environ.get("DEMO_FAULT") or "kill"
-    directory = os.environ.get("DEMO_DIR") or None
+def usage(text: str) -> int:
+    print(f"demo: {text}\nSee `regent demo --help`.", file=sys.stderr)
+    return 2
+
+
+def main(ending: str, directory: str, *words: str) -> int:
+    """'ending': keep or end. 'directory': empty for any new one. 'words': those after `regent demo`."""
+    if words[:1] == ("stop",):
+        return stop(words[1]) if len(words) == 2 and words[1] else usage("`stop` wants the directory of the demo")
+    kind = " ".join(words) or "kill"
     if kind not in FAULTS:
-        print(f"demo: DEMO_FAULT={kind}: there are {', '.join(FAULTS)}", file=sys.stderr)
-        return 2
+        return usage(f'there is no fault "{kind}"; there are {", ".join(FAULTS)}')
     if directory and os.path.exists(directory):
-        print(f"demo: {directory} exists; DEMO_DIR is made new and removed at the end", file=sys.stderr)
-        return 2
-    if os.environ.get("KEEP") == "1":
-        return perform_and_keep(kind, directory)
-    return perform(kind, directory)
+        return usage(f"{directory} exists; the directory of the demo is made new and removed at the end")
+    if directory and len(os.fsencode(os.path.abspath(directory))) > DIRECTORY_MAX:
+        return usage(f"{os.path.abspath(directory)} is too long for the sockets in it: at most {DIRECTORY_MAX} bytes")
+    return perform_and_keep(kind, directory) if ending == "keep" else perform(kind, directory)
 
 
 if __name__ == "__main__":
-    sys.exit(main())
+    sys.exit(main(*sys.argv[1:]))

@@ -1,0 +1,52 @@
+/* `regent demo`: this process becomes the script demo/demo.py.
+ *
+ * Happy path: the script is found from the place of this program, so that a build, an installation and one that was
+ * moved each run their own. Failure modes: there is no script, or no Python; the script names what else is missing. */
+#include <errno.h>
+#include <limits.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "cmd/regent/commands.h"
+#include "lib/base/text.h"
+
+#define PYTHON "/usr/bin/python3" /* Debian's, for which python3-pymysql is installed. */
+
+/* When there is none, 'path' says where an installation has it. */
+static bool find_script(char path[PATH_MAX])
+{
+    static const char *const places[] = {"/regent-demo.py", "/../libexec/regent/demo.py"};
+    ssize_t n = readlink("/proc/self/exe", path, PATH_MAX - 1);
+    path[n > 0 ? n : 0] = '\0';
+    char *slash = strrchr(path, '/');
+    if (slash == NULL) (void)text_copy(path, PATH_MAX, "/proc/self/exe");
+    for (size_t i = 0; slash != NULL && i < ARRAY_LEN(places); i++) {
+        if (text_copy(slash, (size_t)(PATH_MAX - (slash - path)), places[i]) && access(path, R_OK) == 0) return true;
+    }
+    return false;
+}
+
+enum client_code run_demo(const struct cli *cli)
+{
+    char script[PATH_MAX];
+    if (cli->json) {
+        fputs("regent: `demo` does not take --json\n", stderr);
+        return CLIENT_USAGE;
+    }
+    if (!find_script(script)) {
+        fprintf(stderr, "regent: the demo needs %s, which is missing\n", script);
+        return CLIENT_FAILED;
+    }
+    /* -I: the user's own modules do not take the place of ours. -B: no compiled ones are left in the installation. */
+    const char *argv[6 + ARRAY_LEN(cli->args)] = {PYTHON, "-IB", script, cli->keep ? "keep" : "end",
+                                                  cli->dir != NULL ? cli->dir : ""};
+    for (unsigned i = 0; i < cli->args_n; i++) argv[5 + i] = cli->args[i];
+    execv(PYTHON, (char *const *)argv);
+    if (errno != ENOENT) {
+        fprintf(stderr, "regent: cannot run " PYTHON ": %s\n", strerror(errno));
+        return CLIENT_FAILED;
+    }
+    fputs("regent: the demo needs Python, and a MariaDB server to start. As root:\n"
+          "    apt install python3 python3-pymysql mariadb-server-core mariadb-client-core\n", stderr);
+    return CLIENT_FAILED;
+}

@@ -1,0 +1,18 @@
+"""What the demo needs beside Regent, and the packages of Debian that have it. None of them starts a service."""
+import importlib.util
+import shutil
+import sys
+
+PROGRAM_PATH = "/usr/sbin:/usr/bin:/usr/local/sbin:/usr/local/bin"  # An ordinary user's PATH has no sbin.
+PROGRAMS = {"mariadbd": "mariadb-server-core", "mariadb-install-db": "mariadb-server-core",
+            "my_print_defaults": "mariadb-client-core"}
+
+
+def require() -> None:
+    """Ends the program when something is missing, with one command that installs all of it."""
+    missing = {name: package for name, package in PROGRAMS.items() if not shutil.which(name, path=PROGRAM_PATH)}
+    if importlib.util.find_spec("pymysql") is None:
+        missing["PyMySQL"] = "python3-pymysql"
+    if missing:
+        sys.exit(f"regent: the demo needs {', '.join(missing)}. As root:\n"
+                 f"    apt install {' '.join(dict.fromkeys(missing.values()))}")
