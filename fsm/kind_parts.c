@@ -8,6 +8,18 @@ enum fsm_code fsm_check_enrolled(struct fsm_apply *a, const struct fsm_cluster *
     return cluster->epoch != 0 ? FSM_OK : FSM_REFUSE(a, FSM_INVALID, "cluster %s is not enrolled yet", cluster->name);
 }
 
+enum fsm_code fsm_check_replica(struct fsm_apply *a, const struct fsm_cluster *cluster, uint8_t server)
+{
+    const char *name = fsm_server_name(cluster, server);
+
+    if (!fsm_server_is(cluster, server, SERVER_MEMBER) || server == cluster->master ||
+        cluster->servers[server].maintenance) {
+        return FSM_REFUSE(a, FSM_INVALID, "%s is not a replica of %s", name, cluster->name);
+    }
+    if (!fsm_set_has(fsm_unfenced_ackers(cluster, NULL, 0), server)) return FSM_OK;
+    return FSM_REFUSE(a, FSM_UNSAFE, "%s may still acknowledge for a reign that was given up", name);
+}
+
 bool fsm_acker_is_possible(const struct fsm_cluster *cluster, const struct fsm_cmd_plan_begin *c)
 {
     return c->acker == FSM_SERVER_NONE || (c->acker < cluster->servers_n && c->acker != c->to);
@@ -104,6 +116,15 @@ void fsm_describe_choice(const struct fsm_step_context *s, struct text *text)
 {
     text_addf(text, "; master %s, acker ", fsm_server_name(s->cluster, s->plan->to));
     fsm_text_servers(text, s->a->state, s->cluster, fsm_set_one(s->plan->acker));
+}
+
+void fsm_describe_ackers(const struct fsm_step_context *s, struct text *text)
+{
+    const struct fsm_reign *reign = fsm_reign_current(s->cluster);
+
+    if (reign == NULL || reign->ackers == 0) return;
+    text_add(text, "; ackers: ");
+    fsm_text_servers(text, s->a->state, s->cluster, reign->ackers);
 }
 
 void fsm_describe_proof(const struct fsm_step_context *s, struct text *text)

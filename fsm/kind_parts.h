@@ -15,6 +15,8 @@
 /* --- the beginning of a plan --- */
 /* The cluster has a master already, as all kinds but ENROL need it. */
 enum fsm_code fsm_check_enrolled(struct fsm_apply *a, const struct fsm_cluster *cluster);
+/* 'server' is a replica that a plan may change and rely on. */
+enum fsm_code fsm_check_replica(struct fsm_apply *a, const struct fsm_cluster *cluster, uint8_t server);
 /* The acker of the command is none, or a server other than the new master. */
 bool fsm_acker_is_possible(const struct fsm_cluster *cluster, const struct fsm_cmd_plan_begin *c);
 
@@ -35,6 +37,7 @@ void fsm_reign_prove(const struct fsm_step_context *s);
 
 /* --- texts of steps --- */
 void fsm_describe_choice(const struct fsm_step_context *s, struct text *text); /* Master and acker. */
+void fsm_describe_ackers(const struct fsm_step_context *s, struct text *text);
 void fsm_describe_proof(const struct fsm_step_context *s, struct text *text);
 void fsm_describe_master(const struct fsm_step_context *s, struct text *text); /* Its epoch and proof. */
 
@@ -44,7 +47,7 @@ void fsm_revoke_enact(const struct fsm_step_context *s);
 /* True when 'reign' is fenced by what the ended step found, without accepting loss. */
 bool fsm_revoke_is_proven(const struct fsm_step_context *s, const struct fsm_reign *reign);
 
-/* --- DEGRADE, PROTECT --- */
+/* --- DEGRADE, PROTECT, ATTACH, DETACH --- */
 /* The plan changes the protection of the current master. */
 enum fsm_code fsm_check_protection(struct fsm_apply *a, const struct fsm_cluster *cluster);
 /* While it runs no acker counts. */

@@ -13,16 +13,7 @@ static enum fsm_code check(struct fsm_apply *a, const struct fsm_cluster *cluste
     if (fsm_reign_current(cluster)->k > 0) {
         return FSM_REFUSE(a, FSM_INVALID, "commits of %s wait for an acker already", cluster->name);
     }
-    if (!fsm_server_is(cluster, c->acker, SERVER_MEMBER) || c->acker == cluster->master ||
-        cluster->servers[c->acker].maintenance) {
-        return FSM_REFUSE(a, FSM_INVALID, "protect: %s cannot acknowledge for %s", fsm_server_name(cluster, c->acker),
-                          fsm_server_name(cluster, c->to));
-    }
-    if (fsm_set_has(fsm_unfenced_ackers(cluster, NULL, 0), c->acker)) {
-        return FSM_REFUSE(a, FSM_UNSAFE, "protect: %s may still acknowledge for a reign that was given up",
-                          fsm_server_name(cluster, c->acker));
-    }
-    return FSM_OK;
+    return fsm_check_replica(a, cluster, c->acker);
 }
 
 /* A1: it is a member of A before its flag is set. */

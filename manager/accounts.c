@@ -16,7 +16,7 @@ enum {
     LOOK_MS = 200,           /* Between two searches for a check that is due. */
 };
 
-static const struct account {
+static const struct {
     const char *suffix, *name;
 } kinds[] = {{"-control", "control"}, {"-replication", "replication"}};
 

@@ -163,6 +163,7 @@ static void sql_begin(void *self)
         return;
     }
     verb_begin(s->run, verb, p->consensus.state(p->ctx)->clusters[s->task->cluster].flavour, user, password);
+    s->run->own = p->servers.own_accounts(p->ctx, s->task->cluster);
     s->run->locked = s->session == PORT_CONTROL && s->lock_token == verb->token && verb->token != 0;
     advance(s, NULL);
 }

@@ -279,6 +279,8 @@ static void probe_start(struct observe *o, struct observe_server *s, struct mono
 {
     struct observe_cluster *cl = o->clusters[s->cluster];
     const char *sql = probe_sql(o, cl->flavour);
+    const struct account *own = o->ports->servers.own_accounts(o->ports->ctx, s->cluster);
+    (void)TEXT_COPY(cl->view.own_users[s->server], own ? own[s->server].user : "");
     if (asks_binlog(cl, s, now)) {
         sql = o->binlog_sql;
         s->binlog_asked_at = now;

@@ -8,6 +8,7 @@
 
 #include "fsm/command.h"
 #include "lib/base/mtime.h"
+#include "mysql/accounts.h"
 #include "mysql/result.h"
 #include "plan/view.h"
 
@@ -52,6 +53,8 @@ struct ports_servers {
     void (*drop)(void *ctx, uint8_t cluster, uint8_t server, enum port_session session);
     /* The replication account of the cluster; borrowed until the next call. False when it cannot be read. */
     bool (*replication_account)(void *ctx, uint8_t cluster, const char **user, const char **password);
+    /* The replication accounts of single servers, by server (user "": it has none); NULL when they cannot be read. */
+    const struct account *(*own_accounts)(void *ctx, uint8_t cluster);
 };
 
 struct port_manager {

@@ -36,6 +36,8 @@ struct cluster_links {
     struct link links[FSM_SERVERS_MAX][PORT_SESSIONS_N];
     struct db_endpoint account; /* The replication account. */
     struct mono account_at;
+    struct account own[FSM_SERVERS_MAX]; /* Those of single servers. */
+    struct mono own_at;
 };
 
 struct sessions {
@@ -63,7 +65,7 @@ static void sessions_end(struct sessions *s)
 {
     if (!s->stopping || s->closing_n > 0) return;
     for (uint8_t c = 0; c < FSM_CLUSTERS_MAX; c++) {
-        if (s->clusters[c]) explicit_bzero(&s->clusters[c]->account, sizeof s->clusters[c]->account);
+        if (s->clusters[c]) explicit_bzero(s->clusters[c], sizeof *s->clusters[c]);
         free(s->clusters[c]);
     }
     s->closed(s->closed_arg);
@@ -119,7 +121,7 @@ static void follow_declaration(struct cluster_links *cl, const struct fsm_cluste
 {
     if (cl->version == declared->version) return;
     cl->version = declared->version;
-    cl->account_at = MONO_NEVER;
+    cl->account_at = cl->own_at = MONO_NEVER;
     for (uint8_t i = 0; i < FSM_SERVERS_MAX; i++)
         for (int k = 0; k < PORT_SESSIONS_N; k++) {
             link_close(&cl->links[i][k]);
@@ -271,4 +273,51 @@ bool sessions_replication_account(struct sessions *sessions, uint8_t cluster, co
     *user = cl->account.user;
     *password = cl->account.password;
     return true;
+}
+
+/* Leaves the user empty when the option file has no such group. */
+static void read_optional(struct account *to, const struct fsm_cluster *cluster, const char *server)
+{
+    char group[ACCOUNTS_GROUP_SIZE];
+    struct db_endpoint found;
+    struct err e = {0};
+    memset(&found, 0, sizeof found);
+    accounts_replication_group(group, cluster->group, server);
+    bool is_there = db_endpoint_read(&found, cluster->defaults_file, group, &e) == 0;
+    (void)TEXT_COPY(to->user, is_there ? found.user : "");
+    (void)TEXT_COPY(to->password, is_there ? found.password : "");
+    explicit_bzero(&found, sizeof found);
+}
+
+/* An account that two groups name belongs to no server alone: its lock would shut out the other one too. */
+static void read_own_accounts(struct account *own, const struct fsm_cluster *cluster)
+{
+    struct account shared;
+    fsm_set doubled = 0;
+    read_optional(&shared, cluster, NULL);
+    explicit_bzero(own, FSM_SERVERS_MAX * sizeof *own);
+    for (uint8_t i = 0; i < cluster->servers_n; i++) {
+        read_optional(&own[i], cluster, cluster->servers[i].name);
+        if (text_equal(own[i].user, shared.user)) doubled |= FSM_BIT(i);
+        for (uint8_t k = 0; k < i; k++)
+            if (text_equal(own[i].user, own[k].user)) doubled |= FSM_BIT(i) | FSM_BIT(k);
+    }
+    for (uint8_t i = 0; i < cluster->servers_n; i++)
+        if (fsm_set_has(doubled, i)) explicit_bzero(&own[i], sizeof own[i]);
+    explicit_bzero(&shared, sizeof shared);
+}
+
+const struct account *sessions_own_accounts(struct sessions *sessions, uint8_t cluster)
+{
+    MUST(cluster < FSM_CLUSTERS_MAX);
+    const struct fsm_cluster *declared = &sessions->hooks.state(sessions->hooks.arg)->clusters[cluster];
+    struct cluster_links *cl = cluster_links_of(sessions, cluster);
+    if (!cl) return NULL;
+    follow_declaration(cl, declared);
+    struct mono now = clock_mono();
+    if (!mono_is_set(cl->own_at) || mono_since_ms(now, cl->own_at) > SESSIONS_ACCOUNT_MS) {
+        read_own_accounts(cl->own, declared);
+        cl->own_at = now;
+    }
+    return cl->own;
 }

@@ -29,6 +29,7 @@ struct sessions *sessions_new(struct uv_loop_s *loop, const struct sessions_hook
 int sessions_query(struct sessions *sessions, const struct port_request *request) MUST_CHECK;
 void sessions_drop(struct sessions *sessions, uint8_t cluster, uint8_t server, enum port_session session);
 bool sessions_replication_account(struct sessions *sessions, uint8_t cluster, const char **user, const char **password);
+const struct account *sessions_own_accounts(struct sessions *sessions, uint8_t cluster);
 
 /* True when this manager can read an account from the group of this option file. Otherwise '*e' names the cause. */
 bool sessions_reads_account(const char *defaults_file, const char *group, struct err *e);

@@ -69,6 +69,12 @@ static void drop(void *ctx, uint8_t cluster, uint8_t server, enum port_session s
     if (s->sessions) sessions_drop(s->sessions, cluster, server, session);
 }
 
+static const struct account *own_accounts(void *ctx, uint8_t cluster)
+{
+    struct shell *s = ctx;
+    return s->sessions ? sessions_own_accounts(s->sessions, cluster) : NULL;
+}
+
 static bool replication_account(void *ctx, uint8_t cluster, const char **user, const char **password)
 {
     struct shell *s = ctx;
@@ -140,7 +146,7 @@ void shell_fill_ports(struct shell *s)
         .ctx = s,
         .clock = {clock_now, clock_time, clock_draw, wake_at},
         .consensus = {is_established, state_of, propose},
-        .servers = {query, drop, replication_account},
+        .servers = {query, drop, replication_account, own_accounts},
         .peers = {managers, push},
     };
 }

@@ -3,6 +3,14 @@
 
 #include "mysql/flavour.h"
 
+void accounts_replication_group(char to[ACCOUNTS_GROUP_SIZE], const char *group, const char *server)
+{
+    struct text text = text_on(to, ACCOUNTS_GROUP_SIZE);
+
+    text_addf(&text, "%s-replication", group);
+    if (server != NULL) text_addf(&text, "-%s", server);
+}
+
 void accounts_write(enum fsm_flavour flavour, const struct account *accounts, struct text *sql)
 {
     const struct flavour *module = flavour_find(flavour);

@@ -14,6 +14,11 @@ struct account {
     bool exists; /* Nothing is written for it. */
 };
 
+enum { ACCOUNTS_GROUP_SIZE = 2 * FSM_NAME_SIZE + 16 };
+
+/* The group of the credentials file that has the replication account of 'server' alone, or (NULL) the shared one. */
+void accounts_replication_group(char to[ACCOUNTS_GROUP_SIZE], const char *group, const char *server);
+
 /* Writes the statements that create the missing accounts with their least privileges, one per line. They are for the
  * master: its replicas get the accounts by replication. 'accounts': [SURVEY_ACCOUNTS_N] */
 void accounts_write(enum fsm_flavour flavour, const struct account *accounts, struct text *sql);

@@ -14,6 +14,7 @@
 
 #include "fsm/positions.h"
 #include "lib/base/text.h"
+#include "mysql/accounts.h"
 #include "mysql/mariadb/run.h"
 #include "mysql/result.h"
 #include "plan/verb.h"
@@ -35,6 +36,7 @@ struct verb_run {
     enum fsm_flavour flavour;
     const char *repl_user;     /* Borrowed: the replication account. */
     const char *repl_password; /* Borrowed. */
+    const struct account *own; /* Borrowed: [FSM_SERVERS_MAX] accounts of single servers (user "": none), or NULL. */
     bool locked;   /* In and out: this session holds regent.control under verb.token (the takeover was done). */
     uint32_t left_ms; /* In, before each call: time left until the verb's deadline. */
     struct mono sent_at; /* In, with a result: when its statement was sent. */

@@ -4,6 +4,7 @@
 #include "plan/fence.h"
 #include "plan/proof.h"
 #include "plan/protect.h"
+#include "plan/repair.h"
 
 const struct plan_kind *plan_kind_find(enum fsm_plan_kind kind)
 {
@@ -11,6 +12,7 @@ const struct plan_kind *plan_kind_find(enum fsm_plan_kind kind)
         [PLAN_ENROL] = &plan_kind_enrol,   [PLAN_FAILOVER] = &plan_kind_failover, [PLAN_CLOSE] = &plan_kind_close,
         [PLAN_FOLLOW] = &plan_kind_follow, [PLAN_DEGRADE] = &plan_kind_degrade,   [PLAN_PROTECT] = &plan_kind_protect,
         [PLAN_ADMIT] = &plan_kind_admit,   [PLAN_REJOIN] = &plan_kind_rejoin,
+        [PLAN_ATTACH] = &plan_kind_attach, [PLAN_DETACH] = &plan_kind_detach,     [PLAN_ACCOUNT] = &plan_kind_account,
     };
     return (int)kind >= 0 && (int)kind < (int)fsm_plan_kind_count ? kinds[kind] : NULL;
 }
@@ -19,8 +21,9 @@ bool plan_kind_begin(struct work *w)
 {
     /* Waiting commits come first, then a second open server, then replicas, then plans that only add protection. */
     static bool (*const beginnings[])(struct work *w) = {
-        degrade_begin, stall_begin, close_begin, fence_begin, follow_begin, rejoin_begin, admit_begin,
-        protect_begin, proof_restore,
+        attach_begin_urgent, degrade_begin, detach_begin,
+        stall_begin, close_begin, fence_begin, follow_begin, rejoin_begin, admit_begin,
+        protect_begin, proof_restore, account_begin, attach_begin_declared,
     };
     for (unsigned i = 0; i < ARRAY_LEN(beginnings); i++) {
         if (beginnings[i](w)) return true;

@@ -13,6 +13,8 @@ struct plan_kind {
     fsm_set (*servers)(const struct fsm_cluster *cluster, const struct fsm_plan *plan);
     /* Servers of which one must acknowledge before the plan continues. NULL: none. */
     fsm_set (*ackers)(const struct fsm_cluster *cluster, const struct fsm_plan *plan);
+    /* It may leave a receiver stopped when it fails: a plan FOLLOW starts that one again. */
+    bool stops_receivers;
 };
 
 /* NULL: this version does not know the kind. */
@@ -26,5 +28,6 @@ fsm_set plan_kind_from(const struct fsm_cluster *cluster, const struct fsm_plan 
 
 extern const struct plan_kind plan_kind_enrol, plan_kind_failover, plan_kind_close, plan_kind_follow,
     plan_kind_degrade, plan_kind_protect, plan_kind_admit, plan_kind_rejoin;
+extern const struct plan_kind plan_kind_attach, plan_kind_detach, plan_kind_account;
 
 #endif

@@ -55,6 +55,11 @@ static bool has_quarantined_ackers(const struct work *w, const struct fsm_reign 
     return true;
 }
 
+bool degrade_is_hopeless(const struct work *w)
+{
+    return w->update->diagnosis.row == DIAGNOSIS_BLOCKED && !has_hope(w, fsm_reign_current(w->cluster));
+}
+
 bool degrade_is_due(const struct work *w)
 {
     const struct fsm_reign *reign = fsm_reign_current(w->cluster);
@@ -64,7 +69,7 @@ bool degrade_is_due(const struct work *w)
     if (w->cluster->durability == DURABILITY_ASYNC) return w->update->diagnosis.row == DIAGNOSIS_BLOCKED;
     if (reign->k == 0) return facts_of(w, reign->master)->source_enabled;
     if (has_quarantined_ackers(w, reign)) return true;
-    return w->update->diagnosis.row == DIAGNOSIS_BLOCKED && !has_hope(w, reign);
+    return degrade_is_hopeless(w);
 }
 
 bool degrade_begin(struct work *w)

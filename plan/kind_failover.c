@@ -158,4 +158,6 @@ static fsm_set ackers(const struct fsm_cluster *cluster, const struct fsm_plan *
     return plan->from == plan->to ? servers : servers & ~fsm_set_one(plan->from);
 }
 
-const struct plan_kind plan_kind_failover = {.step = step, .servers = servers, .ackers = ackers};
+const struct plan_kind plan_kind_failover = {
+    .step = step, .servers = servers, .ackers = ackers, .stops_receivers = true,
+};

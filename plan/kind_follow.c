@@ -38,6 +38,7 @@
 #include "plan/position.h"
 #include "plan/proof.h"
 #include "plan/protect.h"
+#include "plan/repair.h"
 
 enum {
     REFUSED_MS = 2500,       /* Of attempts that fail, */
@@ -96,7 +97,7 @@ static bool is_sole_reign(const struct work *w)
 /* --- the server --- */
 
 /* The master refuses the account that the channel was set up with, and takes the one in the credentials file: the
- * password was changed. */
+ * password was changed, or Regent has locked the replica out (A2). */
 static bool is_locked_out(const struct work *w, const struct view_facts *f)
 {
     const struct view_channel *ch = only_channel(f);
@@ -147,7 +148,7 @@ static bool was_restarted(const struct view_channel *ch)
 static bool was_left(const struct work *w, uint8_t server)
 {
     const struct fsm_plan *p = fsm_plan_find(w->in->state, facts_of(w, server)->token);
-    if (p == NULL || p->cluster != w->in->cluster || (p->kind != PLAN_FAILOVER && p->kind != PLAN_FOLLOW)) return false;
+    if (p == NULL || p->cluster != w->in->cluster || !plan_kind_find(p->kind)->stops_receivers) return false;
     return p->state == PLAN_STATE_FAILED || p->state == PLAN_STATE_ABORTED;
 }
 
@@ -323,7 +324,7 @@ static const char *find_cause(const struct work *w, uint8_t server, const char *
         return "replica-is-source";
     }
     if (is_locked_out(w, facts_of(w, server))) {
-        *text = "its master refuses the password of its channel, and accepts the one in the credentials file";
+        *text = "its master refuses the account of its channel, and accepts the one in the credentials file";
         return "replica-locked-out";
     }
     if (was_restarted(ch)) {
@@ -545,10 +546,10 @@ static void follow(struct work *w)
     WORK_WHY(w, "making %s receive from %s again", work_name(w, server), work_name(w, w->plan->to));
 }
 
-/* Ends this plan when commits wait and only DEGRADE can release them: that comes before a replica that is to follow. */
+/* Ends this plan when commits wait for ATTACH or DEGRADE: that comes before a replica that is to follow. */
 static bool yield_to_degrade(struct work *w)
 {
-    if (w->plan->acker != FSM_SERVER_NONE || !degrade_is_due(w)) return false;
+    if (w->plan->acker != FSM_SERVER_NONE || (!degrade_is_due(w) && !attach_is_urgent(w))) return false;
     MARK(follow_yields);
     struct text reason = work_fail(w);
     text_addf(&reason, "commits on %s wait: releasing them comes first", work_name(w, w->cluster->master));
@@ -560,4 +561,4 @@ static void step(struct work *w)
     if (!yield_to_degrade(w) && !stall_step(w)) follow(w);
 }
 
-const struct plan_kind plan_kind_follow = {.step = step, .servers = plan_kind_from};
+const struct plan_kind plan_kind_follow = {.step = step, .servers = plan_kind_from, .stops_receivers = true};

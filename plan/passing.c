@@ -23,7 +23,7 @@ bool passing_receiver_error(uint32_t error)
 
 bool passing_is_login_refused(uint32_t error)
 {
-    return error == 1045 || error == 1698;
+    return error == 1045 || error == 1698 || error == VIEW_ACCOUNT_LOCKED;
 }
 
 /* Lock wait, deadlock, read lock, memory, killed, and statements that took too long. */

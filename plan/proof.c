@@ -81,7 +81,9 @@ static const struct view_observation *best_reading(const struct work *w, uint8_t
 bool proof_may_acknowledge(const struct work *w, const struct view_facts *f, uint8_t master)
 {
     if (MUTANT(ignore_strangers)) return false;
-    return f->replica_on || (f->replica_enabled && evidence_channel_from(w->cluster, f, master) != NULL);
+    const struct view_channel *ch = evidence_channel_from(w->cluster, f, master);
+    if (ch != NULL && ch->io != VIEW_IO_YES && ch->io_errno == VIEW_ACCOUNT_LOCKED) return false; /* A2 */
+    return f->replica_on || (f->replica_enabled && ch != NULL);
 }
 
 const char *proof_stranger(const struct work *w, uint8_t master, fsm_set ackers)

@@ -7,6 +7,8 @@
 
 /* True when commits wait on the master and only DEGRADE can release them: other plans make way for it. */
 bool degrade_is_due(const struct work *w);
+/* True when commits wait, and no acker of the reign is expected to release them soon. */
+bool degrade_is_hopeless(const struct work *w);
 bool degrade_begin(struct work *w); /* True when it proposed. */
 
 /* True when commits wait for 'acker' to receive a long transaction, or what it has missed, and it gets further. */

@@ -23,6 +23,9 @@
     X(PROTECT, protect)      /* on an open master: semi-sync on, while exactly 'k' ackers are attached */            \
     X(CLEAR, clear)          /* drop the old channel of the new master (RESET SLAVE ALL), let its events run */        \
     X(CLOSE, close)          /* end all client sessions, read_only on, none left (F2); park its events */              \
+    X(DETACH, detach)        /* semi-sync flag off, and no receiver runs that was started with it (A2) */             \
+    X(LOCK_OUT, lock_out)    /* on the master: lock 'account', end its sessions; at most 'k' ackers remain (A2) */    \
+    X(UNLOCK, unlock)        /* on the master: unlock 'account' */                                                    \
     X(SALVAGE, salvage)      /* both threads stopped: execute what the relay log still holds, before it is dropped */ \
     X(REJOIN, rejoin)        /* a former master: make it a plain replica of 'source', which began at 'target' */
 
@@ -52,6 +55,7 @@ struct verb {
     uint16_t source_port;
     char cluster_name[FSM_NAME_SIZE];
     char master_name[FSM_NAME_SIZE]; /* REIGN_ROW */
+    char account[VIEW_USER_SIZE];  /* LOCK_OUT, UNLOCK. FOLLOW: a channel with another account is set up again. */
     bool is_async;                 /* PROMOTE: no semi-sync, no acker. */
     bool is_acker;                 /* FOLLOW: replica flag on. */
     bool has_events;               /* CLEAR: scheduled events that are parked are to run, */

@@ -21,7 +21,10 @@ enum {
     VIEW_REIGNS_SIZE = 128,
     VIEW_EVENTS_SIZE = 1152, /* 127 events that are switched off. */
     VIEW_FILTERS_SIZE = 160,
+    VIEW_USER_SIZE = 128,
 };
+
+enum { VIEW_ACCOUNT_LOCKED = 4151 }; /* Error of a receiver. */
 
 /* How the last attempt of a manager to probe a server ended. */
 #define VIEW_OUTCOMES(X)                                                                                              \
@@ -62,6 +65,7 @@ struct view_channel {
     char source_host[FSM_ADDRESS_SIZE];
     uint16_t source_port;
     uint32_t source_server_id;
+    char user[VIEW_USER_SIZE]; /* Its account; in this manager's own observations only. */
     char source_log[FSM_NAME_SIZE]; /* Received position in the source's binary log; "": not known. */
     uint64_t source_log_pos;
     enum view_io io;
@@ -233,6 +237,8 @@ struct view {
     uint8_t self;
     struct view_manager managers[VIEW_MANAGERS_MAX];
     struct view_reading readings[FSM_SERVERS_MAX]; /* The newest of each server, by this manager's verbs. */
+    /* The replication account that this manager's credentials file has for each server alone; "": none. */
+    char own_users[FSM_SERVERS_MAX][VIEW_USER_SIZE];
 };
 
 #endif

@@ -15,6 +15,22 @@ bool report_refused_manager(const struct report_cluster *c, uint8_t server, stru
     return false;
 }
 
+/* With two servers no replica could take the place of a lost acker anyway. */
+static void advise_own_accounts(const struct report_cluster *c, struct text *text)
+{
+    unsigned n = 0;
+    if (c->view == NULL || c->cluster->durability == DURABILITY_ASYNC || c->cluster->servers_n < 3) return;
+    for (uint8_t i = 0; i < c->cluster->servers_n; i++) {
+        const char *user = c->view->managers[c->view->self].servers[i].facts.channels[0].user;
+        bool is_due = i == c->cluster->backup || c->view->own_users[i][0] == '\0';
+        if (user[0] == '\0' || !is_due || text_equal(user, c->view->own_users[i])) continue;
+        text_addf(text, "%s%s", n++ > 0 ? ", " : text->len > 0 ? "\n" : "", c->cluster->servers[i].name);
+    }
+    if (n == 0) return;
+    text_add(text, ": the replication account is shared, so a lost acker cannot be locked out, and no failover is "
+                   "possible until it is back. regent cluster accounts FILE --apply creates one for each server");
+}
+
 json_t *report_advice(const struct report_cluster *c)
 {
     char buffer[REPORT_TEXT_SIZE];
@@ -30,5 +46,6 @@ json_t *report_advice(const struct report_cluster *c)
                         "(root@localhost is, for logins by TCP), put skip_name_resolve=1 into the option file; it "
                         "takes effect at the next restart");
     }
+    advise_own_accounts(c, &text);
     return report_lines(buffer);
 }

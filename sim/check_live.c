@@ -403,13 +403,16 @@ static void check_master_opens(struct check_site *cs, const struct fsm_state *st
                     cs->site->name, word.why, report_state_name(word.state), word.text);
 }
 
-/* An acker of the reign runs in the core, follows, and has room: its acknowledgement can be had. */
+/* An acker of the reign, or a replica that can take its place, runs in the core and follows: an acknowledgement can be
+ * had. */
 static bool has_acker(const struct check_site *cs, const struct fsm_cluster *c)
 {
     const struct fsm_reign *r = fsm_reign_current(c);
     sim_node master = mysqld_node(cs->site->servers[c->master]);
     for (uint8_t i = 0; r && i < c->servers_n; i++) {
-        bool is_member = fsm_set_has(r->ackers, i) && c->servers[i].state == SERVER_MEMBER;
+        bool can_join = c->reigns_n == 1 && is_fit(cs, c, i) &&
+                        mysqld_can_follow(cs->site->servers[i], cs->site->servers[c->master]);
+        bool is_member = (fsm_set_has(r->ackers, i) || can_join) && c->servers[i].state == SERVER_MEMBER;
         if (is_member && is_up(cs, i) && mysqld_follows(cs->site->servers[i], master)) return true;
     }
     return false;

@@ -21,6 +21,7 @@ bool check_meddle(struct check *check, struct site *site, const struct mysqld *s
     if (check_is_meddled(cs, cs->master)) return false; /* One at a time is noted. */
     while (i < site->servers_n && site->servers[i] != stranger) i++;
     if (stranger && (i == site->servers_n || fsm_set_has(cs->ackers, (uint8_t)i))) return false; /* It is none. */
+    if (stranger) cs->flagged_by_hand |= FSM_BIT(i);
     const struct mysqld *master = site->servers[cs->master];
     cs->meddled[cs->master] = (struct meddling){true, stranger == NULL, (uint8_t)i,
                                                 sim_incarnation(sim_of(cs), mysqld_node(master)),

@@ -49,6 +49,7 @@ struct check_site {
     enum fsm_step step; /* Of the running plan. */
     uint64_t opens[CLUSTER_SERVERS_MAX]; /* Token of the plan whose committed step OPEN named it last. */
     struct meddling meddled[CLUSTER_SERVERS_MAX]; /* As masters. */
+    fsm_set flagged_by_hand; /* Replicas whose semi-sync flag an operator has switched on. */
     bool loss_accepted; /* An operator has; S2 says nothing of this site any more. */
     int64_t healthy_since_us; /* S6: the master has been able to commit since. */
     int64_t silent_until_us;  /* S6: when last no follower had heard of it for the timeout; 0: never. */

@@ -130,6 +130,18 @@ static void check_open(struct check_site *cs)
     }
 }
 
+/* A1, A2, A6: a server that acknowledges in a proven reign is in A, or a failover would not ask it. */
+static void check_ackers(struct check_site *cs)
+{
+    if (!cs->is_lossless || check_is_meddled(cs, cs->master) || !mysqld_is_open(cs->site->servers[cs->master])) return;
+    for (uint8_t i = 0; i < cs->site->servers_n; i++) {
+        if (fsm_set_has(cs->ackers | cs->flagged_by_hand, i)) continue;
+        if (!mysqld_has_acker(cs->site->servers[cs->master], cs->site->servers[i])) continue;
+        world_break(cs->site->world, WORLD_SAFETY, "S2: %s acknowledges for %s, and is not among its ackers",
+                    name_of(cs, i), name_of(cs, cs->master));
+    }
+}
+
 /* --- S6 ----------------------------------------------------------------------------------------------------------- */
 
 static bool runs(const struct check_site *cs, unsigned server)
@@ -294,6 +306,7 @@ void check_site_follow(struct check_site *cs, const struct fsm_state *state)
 void check_site_look(struct check_site *cs)
 {
     check_open(cs);
+    check_ackers(cs);
     follow_health(cs);
 }
 

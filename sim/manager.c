@@ -230,6 +230,12 @@ static void port_drop(void *ctx, uint8_t cluster, uint8_t server, enum port_sess
     if (m->sessions) sessions_drop(m->sessions, cluster, server, session);
 }
 
+static const struct account *port_own_accounts(void *ctx, uint8_t cluster)
+{
+    struct manager *m = ctx;
+    return m->sessions ? sessions_own_accounts(m->sessions, cluster) : NULL;
+}
+
 static bool port_account(void *ctx, uint8_t cluster, const char **user, const char **password)
 {
     struct manager *m = ctx;
@@ -265,7 +271,7 @@ static void fill_ports(struct manager *m)
         .ctx = m,
         .clock = {port_now, port_wall, port_random, port_wake_at},
         .consensus = {port_established, port_state, port_propose},
-        .servers = {port_query, port_drop, port_account},
+        .servers = {port_query, port_drop, port_account, port_own_accounts},
         .peers = {port_managers, port_push},
     };
 }

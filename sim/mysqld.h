@@ -123,6 +123,8 @@ unsigned mysqld_waiting_n(const struct mysqld *m);
 bool mysqld_has_source_flag(const struct mysqld *m);
 /* It lives, and what it receives from 'source' it acknowledges. */
 bool mysqld_acknowledges(const struct mysqld *m, sim_node source);
+/* True when both ends hold the connection over which 'acker' acknowledges. */
+bool mysqld_has_acker(const struct mysqld *source, const struct mysqld *acker);
 /* Life or death aside: process lives and listens. */
 bool mysqld_is_up(const struct mysqld *m);
 /* Transactions of its binlog, oldest first, in all: also purged ones. */

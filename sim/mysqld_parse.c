@@ -438,6 +438,14 @@ static const struct token *emit_table(struct parser *x, enum ddl ddl, const stru
     return columns;
 }
 
+static void parse_account(struct parser *x)
+{
+    uint32_t user = parse_literal(x, TOKEN_TEXT);
+    bool is_lock = parse_accept_all(x, "ACCOUNT LOCK");
+    if (!is_lock) parse_expect_all(x, "ACCOUNT UNLOCK");
+    emit(x, OP_ACCOUNT, is_lock, 0, user);
+}
+
 static void parse_create(struct parser *x)
 {
     static const struct token *fence, *reign, *undone;
@@ -551,6 +559,8 @@ static void parse_simple(struct parser *x)
         parse_update(x);
     } else if (parse_accept(x, "INSERT")) {
         parse_insert(x);
+    } else if (parse_accept_all(x, "ALTER USER")) {
+        parse_account(x);
     } else if (parse_accept(x, "CREATE")) {
         parse_create(x);
     } else if (parse_accept_all(x, "ALTER TABLE regent . fence ADD COLUMN IF NOT EXISTS term BIGINT UNSIGNED NOT NULL"

@@ -140,6 +140,11 @@ REGENT_NORETURN void not_understood(const char *why, const char *near, const cha
 
 enum account { ACCOUNT_PROBE, ACCOUNT_CONTROL, ACCOUNT_REPLICATION, ACCOUNT_CLIENT, ACCOUNT_ROOT };
 
+enum { LOCKED_USERS_MAX = 16 };
+
+/* The place of 'user' among the locked accounts; LOCKED_USERS_MAX: it is not there. */
+unsigned account_find_lock(const struct mysqld *m, const char *user);
+
 enum wait { WAIT_NONE, WAIT_TIME, WAIT_LOCK, WAIT_COMMIT, WAIT_READ_ONLY, WAIT_WRITE, WAIT_REPLICA };
 
 enum kill { KILL_NONE, KILL_ONE_QUERY, KILL_SESSION };
@@ -392,6 +397,7 @@ struct mysqld {
     bool has_schema, has_fence, has_term, has_fence_row, has_reign;
     struct channel channel; /* Its declaration and its relay log. */
     bool set_up_replica, set_up_acker, set_up_master, set_up_lossless;
+    char locked_users[LOCKED_USERS_MAX][64]; /* ACCOUNT LOCK; "": a free place. */
 
     /* In memory. */
     bool is_ready;

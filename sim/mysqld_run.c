@@ -336,7 +336,7 @@ static void perform_privileges(struct session *s, unsigned n, uint32_t first)
 {
     static const char *const granted[] = {"RELOAD", "PROCESS", "CONNECTION ADMIN", "READ_ONLY ADMIN", "BINLOG ADMIN",
                                           "REPLICATION MASTER ADMIN", "REPLICATION SLAVE ADMIN", "SLAVE MONITOR",
-                                          "BINLOG REPLAY"};
+                                          "BINLOG REPLAY", "CREATE USER"};
     struct frame *f = &s->frame;
     char missing[SERVER_ERROR_SIZE];
     struct text t = TEXT_ON(missing);
@@ -741,6 +741,17 @@ static enum outcome perform_flush(struct session *s)
     return next(s);
 }
 
+/* Never logged. Sessions of a locked account stay. */
+static enum outcome perform_account(struct session *s, const char *user, bool is_lock)
+{
+    if (!is_due(s, fsync_us(s->m))) return WAITS;
+    unsigned at = account_find_lock(s->m, user);
+    if (at == LOCKED_USERS_MAX) at = account_find_lock(s->m, "");
+    MUST(at < LOCKED_USERS_MAX);
+    (void)TEXT_COPY(s->m->locked_users[at], is_lock ? user : "");
+    return next(s);
+}
+
 /* --- the machine ------------------------------------------------------------------------------------------------ */
 
 static bool perform_value(struct session *s, const struct code *c)
@@ -774,6 +785,7 @@ static bool perform_value(struct session *s, const struct code *c)
     case OP_SET_LOCAL: f->locals[c->a] = pop(f); return true;
     case OP_SET_USER: *user_variable(s, f->program->names[c->c]) = pop(f); return true;
     case OP_SET_SESSION: set_session(s, (enum system)c->a); return true;
+    case OP_ACCOUNT:
     case OP_CALL: case OP_JUMP: case OP_JUMP_UNLESS: case OP_OPEN: case OP_NEXT: case OP_COUNT: case OP_MAX:
     case OP_TAKE_AGGREGATE: case OP_STATEMENT: case OP_SET_GLOBAL: case OP_SIGNAL: case OP_RESIGNAL: case OP_LOOP_BEGIN:
     case OP_LOOP_ADD: case OP_LOOP_NEXT: case OP_KILL: case OP_SET_BEGIN: case OP_ROW: case OP_SET_OK:
@@ -880,6 +892,7 @@ static enum outcome perform(struct session *s)
     case OP_REIGN_INSERT: return perform_reign(s);
     case OP_WRITE: return perform_write(s);
     case OP_DDL: return perform_ddl(s, (enum ddl)c->a);
+    case OP_ACCOUNT: return perform_account(s, f->literals->v[c->c].text, c->a != 0);
     case OP_FLUSH: return perform_flush(s);
     case OP_END: return ENDED;
     case OP_LITERAL: case OP_NULL: case OP_LOCAL: case OP_USER: case OP_SYSTEM: case OP_COLUMN: case OP_LOOP_VALUE:

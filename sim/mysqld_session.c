@@ -225,9 +225,16 @@ static enum account account_of(const char *user)
 {
     if (text_equal(user, WIRE_USER_PROBE)) return ACCOUNT_PROBE;
     if (text_equal(user, WIRE_USER_CONTROL)) return ACCOUNT_CONTROL;
-    if (text_equal(user, WIRE_USER_REPLICATION)) return ACCOUNT_REPLICATION;
+    if (text_equal(user, WIRE_USER_REPLICATION) || strstr(user, "-replication-")) return ACCOUNT_REPLICATION;
     if (text_equal(user, WIRE_USER_CLIENT)) return ACCOUNT_CLIENT;
     return ACCOUNT_ROOT;
+}
+
+unsigned account_find_lock(const struct mysqld *m, const char *user)
+{
+    unsigned i = 0;
+    while (i < LOCKED_USERS_MAX && !text_equal(m->locked_users[i], user)) i++;
+    return i;
 }
 
 static unsigned login_error(const struct session *s, const struct wire_login *login)
@@ -240,7 +247,7 @@ static unsigned login_error(const struct session *s, const struct wire_login *lo
     unsigned room = m->now.max_connections + (is_admin ? 1 : 0);
     if (m->sessions_n > room) return 1040;
     if (!text_equal(login->password, WIRE_PASSWORD)) return 1045;
-    return 0;
+    return account_find_lock(m, login->user) < LOCKED_USERS_MAX ? 4151 : 0;
 }
 
 /* What is no SQL: mysql/acknowledge.h. The session ends with it. */

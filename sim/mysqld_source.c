@@ -317,3 +317,12 @@ bool source_has_acker(const struct mysqld *m)
     }
     return false;
 }
+
+bool mysqld_has_acker(const struct mysqld *source, const struct mysqld *acker)
+{
+    for (const struct dump *d = source->dumps; d; d = d->next) {
+        if (d->peer == acker->node && d->is_semi && d->s->stream && replica_is_acking(acker, source->node, d->serial))
+            return true;
+    }
+    return false;
+}

@@ -37,6 +37,9 @@
     X(begin_anew, "L3", "a new leader gives up the failover that it finds, instead of carrying it on")                 \
     X(degrade_unsaid, "FSM S2", "a reign that continues without an acker is still called lossless (A7)")              \
     X(never_degrades, "L1", "a prefer-lossless cluster waits for an acker that is gone")                               \
+    X(never_replaces, "L1", "a lossless cluster waits for a lost acker although a replica could take its place")       \
+    X(attach_uncommitted, "S2", "a replica's flag is switched on before it is committed into A (A1)")                  \
+    X(detach_unconfirmed, "S2", "a server leaves A without a confirmation that it acknowledges no more (A2)")          \
     X(lose_vote, "S4", "a vote is not written before it is given")                                                     \
     X(dedup_lost, "S4", "the dedup window is not in the snapshot")                                                     \
     X(dedup_half, "S4", "the dedup window knows requests by their number alone, of any client")                       \

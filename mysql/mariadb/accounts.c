@@ -14,6 +14,7 @@ static const struct grant {
      "REPLICATION SLAVE ADMIN, SLAVE MONITOR",
      "*.*"},
     {SURVEY_CONTROL, "CREATE, SELECT, INSERT, UPDATE", "regent.*"},
+    {SURVEY_CONTROL, "CREATE USER", "*.*"},
     {SURVEY_CONTROL, "EVENT, SET USER", "*.*"},
     {SURVEY_CONTROL, "BINLOG REPLAY", "*.*"},
     {SURVEY_CONTROL, "SELECT", "mysql.event"},

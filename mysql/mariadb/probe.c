@@ -241,6 +241,7 @@ static bool read_channel(struct db_reader *in, uint32_t r, struct view_channel *
     bool is_whole = TEXT_COPY(channel->name, db_text(in, r, "Connection_name"));
 
     is_whole &= TEXT_COPY(channel->source_host, db_text(in, r, "Master_Host"));
+    (void)TEXT_COPY(channel->user, db_text(in, r, "Master_User"));
     channel->source_port = (uint16_t)db_read_u64(in, r, "Master_Port", 0);
     const char *log = db_text(in, r, "Master_Log_File"), *log_pos = db_text(in, r, "Read_Master_Log_Pos");
     if (!TEXT_COPY(channel->source_log, log) || !text_to_u64(log_pos, &channel->source_log_pos)) {

@@ -1,4 +1,4 @@
-/* Verbs about receiving: REVOKE, APPLY, CATCH_UP, FOLLOW. PURE.
+/* Verbs about receiving: REVOKE, APPLY, CATCH_UP, FOLLOW, DETACH. PURE.
  *
  * MariaDB discards the relay log when either thread of a channel is started while both are stopped, and on every CHANGE
  * MASTER (hazards.md A8). So only the receiver is stopped, and the applier keeps running until all that was received is
@@ -15,6 +15,7 @@ enum {
     STAGE_POINTED = 1u << 3,
     STAGE_RESTARTED = 1u << 4,
     STAGE_NO_SOURCE = 1u << 5,
+    STAGE_SHARED = 1u << 6, /* The source has refused the server's own account. */
 };
 
 /* The source has purged the binlog that the replica asks for, or never had it. */
@@ -82,6 +83,14 @@ static enum verb_next stop_receivers(struct script *s)
     return script_send(s);
 }
 
+static enum verb_next switch_flag_off(struct script *s)
+{
+    if (!script_once(s, STAGE_FLAG)) return script_fail(s, "the semi-sync replica flag stays on");
+    script_block(s);
+    script_set_global(s, "rpl_semi_sync_slave_enabled", "0");
+    return script_send(s);
+}
+
 enum verb_next script_revoke(struct script *s)
 {
     bool is_receiving = false;
@@ -92,12 +101,7 @@ enum verb_next script_revoke(struct script *s)
     }
     if (is_receiving && script_once(s, STAGE_STOPPED)) return stop_receivers(s);
     if (is_receiving) return script_poll(s, "the receiver to stop");
-    if (s->facts->replica_enabled) {
-        if (!script_once(s, STAGE_FLAG)) return script_fail(s, "the semi-sync replica flag stays on");
-        script_block(s);
-        script_set_global(s, "rpl_semi_sync_slave_enabled", "0");
-        return script_send(s);
-    }
+    if (s->facts->replica_enabled) return switch_flag_off(s);
     for (unsigned c = 0; c < script_channels(s->facts); c++) {
         s->run->outcome.forgotten |= is_to_revoke(s, &s->facts->channels[c]) && script_has_forgotten(s, c);
     }
@@ -200,9 +204,18 @@ static enum verb_next stop_being_source(struct script *s)
     return script_send(s);
 }
 
+/* The account of this server alone; NULL: its channel gets the shared one. */
+static const struct account *own_account(const struct script *s)
+{
+    const struct account *own = s->run->own != NULL ? &s->run->own[s->run->verb.server] : NULL;
+
+    return own != NULL && own->user[0] != '\0' && (s->run->stage & STAGE_SHARED) == 0 ? own : NULL;
+}
+
 static enum verb_next point_at_source(struct script *s, const char *flag)
 {
     const struct verb_run *run = s->run;
+    const struct account *own = own_account(s);
     const char *name = channel_name(s);
 
     script_block(s);
@@ -216,9 +229,9 @@ static enum verb_next point_at_source(struct script *s, const char *flag)
     text_add(&s->sql, " MASTER_HOST=");
     text_add_sql(&s->sql, run->verb.source_host);
     text_addf(&s->sql, ", MASTER_PORT=%u, MASTER_USER=", (unsigned)run->verb.source_port);
-    text_add_sql(&s->sql, run->repl_user);
+    text_add_sql(&s->sql, own != NULL ? own->user : run->repl_user);
     text_add(&s->sql, ", MASTER_PASSWORD=");
-    text_add_sql(&s->sql, run->repl_password);
+    text_add_sql(&s->sql, own != NULL ? own->password : run->repl_password);
     /* The diagnosis judges by missing heartbeats (docs/design.md), so they are frequent. */
     text_add(&s->sql, ", MASTER_USE_GTID=slave_pos, MASTER_HEARTBEAT_PERIOD=0.25, MASTER_CONNECT_RETRY=1;\n");
     script_on_channel(s, "START SLAVE", name, "");
@@ -287,6 +300,30 @@ static bool is_following(const struct script *s)
     return is_set_up(s) && the_channel(s)->io != VIEW_IO_NO;
 }
 
+/* True when the source refuses the channel's account and another one is left to try, or the verb asks for another one.
+ * A restart of the receiver would not help. */
+static bool needs_other_account(const struct script *s)
+{
+    const struct view_channel *channel = the_channel(s);
+    const char *wanted = s->run->verb.account;
+    uint32_t error = channel->io == VIEW_IO_CONNECTING ? channel->io_errno : 0;
+    bool is_refused = error == 1045 || error == 1698 || error == VIEW_ACCOUNT_LOCKED;
+
+    if ((s->run->stage & STAGE_POINTED) != 0) return is_refused && own_account(s) != NULL;
+    return is_refused || (wanted[0] != '\0' && !text_equal(channel->user, wanted));
+}
+
+/* The shared account follows the server's own one. So a lock of A2 that has stayed on the source delays no failover: it
+ * is meant for a receiver that starts by itself, and this one starts with the flag of a committed step. */
+static enum verb_next point_again(struct script *s, bool is_acker)
+{
+    if ((s->run->stage & STAGE_POINTED) != 0) {
+        s->run->stage = (s->run->stage | STAGE_SHARED) & ~(unsigned)(STAGE_POINTED | STAGE_STOPPED);
+    }
+    s->run->stage |= STAGE_RESTARTED;
+    return point(s, is_acker);
+}
+
 /* --- CATCH_UP, FOLLOW --- */
 
 enum verb_next script_catch_up(struct script *s)
@@ -302,17 +339,9 @@ enum verb_next script_catch_up(struct script *s)
         if (script_is_receiving(s->facts) && script_once(s, STAGE_FLAG)) return stop_receivers(s);
         return script_fail_past(s, "not caught up");
     }
+    if (is_following(s) && needs_other_account(s)) return point_again(s, false);
     if (is_following(s)) return await_applier(s, "the target to be received and executed");
     return point(s, false);
-}
-
-/* True when the source refuses the channel's account: a restart of the receiver would not help. */
-static bool is_locked_out(const struct script *s)
-{
-    const struct view_channel *channel = the_channel(s);
-    bool is_refused = channel->io_errno == 1045 || channel->io_errno == 1698;
-
-    return is_refused && channel->io == VIEW_IO_CONNECTING && (s->run->stage & STAGE_POINTED) == 0;
 }
 
 /* True when the receiver is as it should be and the applier is stopped: the applier is started before anything else is
@@ -351,13 +380,34 @@ enum verb_next script_follow(struct script *s)
     bool has_ended = is_set_up(s) && !is_following(s) && !has_own_transactions(s);
     if (has_ended && script_once(s, STAGE_RESTARTED)) return restart_receiver(s, is_acker ? "1" : "0");
     if (!is_following(s)) return point(s, is_acker);
-    if (is_locked_out(s)) {
-        s->run->stage |= STAGE_RESTARTED;
-        return point(s, is_acker);
-    }
+    if (needs_other_account(s)) return point_again(s, is_acker);
     if (s->facts->channels[0].io != VIEW_IO_YES) return script_poll(s, "the receiver to connect");
     if (s->facts->replica_enabled == is_acker && s->facts->replica_on == is_acker) return script_done(s);
     if (was_touched) return script_poll(s, "the semi-sync replica status to follow its flag");
     s->run->stage |= STAGE_RESTARTED;
     return restart_receiver(s, is_acker ? "1" : "0");
+}
+
+/* --- DETACH --- */
+
+/* Without a running applier the receiver stays stopped: its start would discard the relay log. */
+static enum verb_next end_receiver(struct script *s)
+{
+    if (the_channel(s)->applier) return restart_receiver(s, "0");
+    script_block(s);
+    script_on_channel(s, "STOP SLAVE", channel_name(s), "IO_THREAD");
+    script_set_global(s, "rpl_semi_sync_slave_enabled", "0");
+    return script_send(s);
+}
+
+/* Unlike FOLLOW it needs no connection to the master, and starts nothing that an operator has stopped. */
+enum verb_next script_detach(struct script *s)
+{
+    const struct view_facts *facts = s->facts;
+    bool may_acknowledge = script_is_receiving(facts) && (facts->replica_on || facts->replica_enabled);
+
+    if (facts->channels_n > 1) return script_fail(s, "the server has %u channels, expected one", facts->channels_n);
+    if (may_acknowledge && script_once(s, STAGE_RESTARTED)) return end_receiver(s);
+    if (may_acknowledge) return script_poll(s, "the semi-sync replica status to follow its flag");
+    return facts->replica_enabled ? switch_flag_off(s) : script_done(s);
 }

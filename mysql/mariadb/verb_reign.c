@@ -113,7 +113,7 @@ static enum verb_next switch_source_off(struct script *s)
  * about a quarter of an hour (Linux's defaults). It then counts one acker too many, which could also be a stranger
  * (A6). When no manager sees a stranger (verb.has_lost), the connections of the replicas are ended, once; living
  * replicas connect again at once. That is done only where no client waits for an ack: on a closed server, or without
- * semi-sync. And only connections of the replication account are ended: other programs read the binary log, too, and
+ * semi-sync. And only connections of the replication accounts are ended: other programs read the binary log, too, and
  * some of them do not reconnect. */
 bool script_must_cut_off(const struct script *s)
 {
@@ -125,11 +125,17 @@ bool script_must_cut_off(const struct script *s)
 
 enum verb_next script_cut_off(struct script *s)
 {
-    char where[FSM_TEXT_SIZE];
+    char where[(FSM_SERVERS_MAX + 2) * 2 * ACCOUNTS_USER_SIZE];
     struct text text = TEXT_ON(where);
 
-    text_add(&text, "COMMAND = 'Binlog Dump' AND USER = ");
+    text_add(&text, "COMMAND = 'Binlog Dump' AND USER IN (");
     text_add_sql(&text, s->run->repl_user);
+    for (unsigned i = 0; s->run->own != NULL && i < FSM_SERVERS_MAX; i++) {
+        if (s->run->own[i].user[0] == '\0') continue;
+        text_add(&text, ", ");
+        text_add_sql(&text, s->run->own[i].user);
+    }
+    text_add(&text, ")");
     MUST(!text.cut);
     script_block(s);
     text_add(&s->sql, "DECLARE CONTINUE HANDLER FOR 1094 BEGIN END;\n"); /* The session has ended meanwhile. */

@@ -31,6 +31,7 @@ enum script_guard {
 script_fn script_enrol, script_revoke, script_apply, script_catch_up, script_promote, script_follow, script_attached,
     script_reign_row, script_open, script_acknowledge, script_protect, script_clear, script_close, script_salvage,
     script_rejoin;
+script_fn script_detach, script_lock_out, script_unlock; /* A2 */
 /* ENROL, when the verb is to adjust the server's channel: called until that is done. */
 script_fn script_adjust;
 /* SALVAGE: true when the result is a page of the relay log that was refused or is too long. Then

@@ -9,8 +9,10 @@ BOUND_S = 15
 
 @pytest.fixture
 def lossless(scene):
-    """As 'stage', of a cluster that stalls rather than lose."""
+    """As 'stage', of a cluster that stalls rather than lose, and in which no replica is fit to replace the acker."""
     stage = Stage(scene)
+    for replica in stage.replicas():
+        replica.append_option("sync_relay_log=0")
     try:
         stage.set_up(durability="lossless")
         yield stage

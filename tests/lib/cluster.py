@@ -46,6 +46,7 @@ class Cluster:
         self.name = name
         self.accounts = ACCOUNTS  # The manual whose accounts it gets.
         self.host = host
+        self.own_accounts = {}  # User to password, of the replication accounts of single servers.
         self.secrets = {"probe": "regent", "control": "regent-control", "replication": "regent-replication",
                         "writer": "shop_writer"}
         for account in list(self.secrets):
@@ -70,7 +71,14 @@ class Cluster:
                   "writer": "writer"}
         text = "".join(f"[{group}]\nuser={s[account]}\npassword={s[account + '_password']}\n\n"
                        for group, account in groups.items())
+        text += "".join(f"[{user}]\nuser={user}\npassword={password}\n\n"
+                        for user, password in self.own_accounts.items())
         return self.scene.write(file_name, text, mode=0o600)
+
+    def give_own_accounts(self):
+        """Before start(). The channels begin with the shared account all the same: changing them is Regent's job."""
+        self.own_accounts = {f"regent-replication-{s.name}": secrets.token_hex(12) for s in self.servers}
+        self.write_defaults("my.cnf")
 
     def start(self, options=None):
         """Starts the servers, creates accounts and the table, and replicates. At its end the master is open, lossless.
@@ -82,6 +90,8 @@ class Cluster:
         passwords = {self.secrets[a]: self.secrets[a + "_password"] for a in ("probe", "control", "replication")}
         self.master.sql(*documented_accounts(passwords, self.accounts),
                         *TABLES.format(**self.secrets).splitlines())
+        for user, password in self.own_accounts.items():
+            self.master.sql(f"GRANT REPLICATION SLAVE ON *.* TO '{user}'@'%' IDENTIFIED BY '{password}'")
         for server in self.servers[1:]:
             self.attach(server, self.master, acker=server is self.backup)
         for server in self.servers[1:]:

@@ -77,6 +77,15 @@ class Stage:
                                 f"{new.name} is master and the failover is done", seconds, self.cluster.name)
         self.cluster.wait_followers(new, self.replicas())
 
+    def wait_whole(self, master, backup, seconds=30):
+        """Until all servers are in their places, the backup alone acknowledges, and the reign is proven."""
+        def is_whole(c):
+            return ((c["state"], c["master"], c["ackers"]) == ("ok", master.name, [backup.name]) and not c["plan"]
+                    and not (self.cluster.own_accounts and c["advice"]))
+
+        return self.group.wait_cluster(is_whole, f"the cluster is whole: master {master.name}, backup {backup.name}",
+                                       seconds, self.cluster.name)
+
     def describe(self):
         """What can be said of a stage on which something failed."""
         lines = []
@@ -153,8 +162,11 @@ class Stage:
 
     def finish_undisturbed(self):
         """Ends a false alarm: the first master alone is open, and all rows are there. Returns lost rows."""
+        return self.finish_under(self.cluster.master)
+
+    def finish_under(self, master):
+        """Stops the writer: 'master' alone is open, and all that run follow it. Returns lost rows."""
         self.writer.stop()
-        master = self.cluster.master
         self.cluster.check(master)
         rows = outage.read(self.writer.record)
         s = self.cluster.secrets

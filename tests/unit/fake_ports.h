@@ -82,6 +82,12 @@ static inline void fake_drop(void *ctx, uint8_t cluster, uint8_t server, enum po
     MUST(f->drops_n < FAKE_DROPS_MAX);
     f->drops[f->drops_n++] = (struct port_request){.cluster = cluster, .server = server, .session = session};
 }
+static inline const struct account *fake_own_accounts(void *ctx, uint8_t cluster)
+{
+    (void)ctx;
+    (void)cluster;
+    return NULL;
+}
 static inline bool fake_account(void *ctx, uint8_t cluster, const char **user, const char **password)
 {
     (void)ctx;
@@ -162,7 +168,7 @@ static inline struct fake *fake_new(void)
         .ctx = f,
         .clock = {fake_now, fake_wall, fake_random, fake_wake_at},
         .consensus = {fake_established, fake_state, fake_propose},
-        .servers = {fake_query, fake_drop, fake_account},
+        .servers = {fake_query, fake_drop, fake_account, fake_own_accounts},
         .peers = {fake_managers, fake_push},
     };
     return f;

@@ -360,6 +360,19 @@ static inline const char *world_rejoin(struct world *w, struct world_server *s, 
     return world_follow(w, s, v);
 }
 
+static inline const char *world_catch_up(struct world *w, uint8_t i, const struct verb *v)
+{
+    struct world_server *s = &w->servers[i];
+    const struct world_server *source = &w->servers[v->source_port - WORLD_FIRST_PORT];
+    if (!world_is_up(source)) return "!source cannot be reached";
+    if (s->executed > s->applied) return "!transactions of its own";
+    if (source->has_purged) return "!1236: purged";
+    if (source->executed < world_target(v->target)) return "the source executes";
+    s->applied = s->received = s->executed = source->wrote_by ? source->executed : world_target(v->target);
+    s->came_from = s->wrote_by = source->wrote_by;
+    return world_past(w, i, v);
+}
+
 static inline const char *world_act(struct world *w, uint8_t i, const struct verb *v)
 {
     struct world_server *s = &w->servers[i];
@@ -374,16 +387,7 @@ static inline const char *world_act(struct world *w, uint8_t i, const struct ver
         s->receiving = s->replica_flag = false;
         return NULL;
     case VERB_APPLY: return s->executed >= world_target(v->target) ? NULL : "the applier executes";
-    case VERB_CATCH_UP: {
-        const struct world_server *source = &w->servers[v->source_port - WORLD_FIRST_PORT];
-        if (!world_is_up(source)) return "!source cannot be reached";
-        if (s->executed > s->applied) return "!transactions of its own";
-        if (source->has_purged) return "!1236: purged";
-        if (source->executed < world_target(v->target)) return "the source executes";
-        s->applied = s->received = s->executed = source->wrote_by ? source->executed : world_target(v->target);
-        s->came_from = s->wrote_by = source->wrote_by;
-        return world_past(w, i, v);
-    }
+    case VERB_CATCH_UP: return world_catch_up(w, i, v);
     case VERB_PROMOTE:
         if (!s->read_only) return "!it is open already";
         if (world_past(w, i, v) != NULL) return world_past(w, i, v);
@@ -425,6 +429,9 @@ static inline const char *world_act(struct world *w, uint8_t i, const struct ver
         if (s->executed < s->received) s->executed = s->received;
         return NULL;
     case VERB_REJOIN: return world_rejoin(w, s, v);
+    case VERB_DETACH: s->replica_flag = false; return NULL;
+    case VERB_LOCK_OUT:
+    case VERB_UNLOCK: return "!the servers of this world share one account";
     case VERB_none:
     case VERB_KINDS_N: break;
     }

@@ -81,7 +81,7 @@ static void an_acker_is_listed_before_it_attaches_and_counts_after(void **arg)
     fixture_refused(x, FSM_INVALID, "wait for an acker already");
     degrade(x);
     begin(x, PLAN_PROTECT, DB1);
-    fixture_refused(x, FSM_INVALID, "cannot acknowledge");
+    fixture_refused(x, FSM_INVALID, "is not a replica");
     begin(x, PLAN_PROTECT, DB3);
     fixture_ok(x);
     assert_int_equal(reign_of(x)->ackers, FSM_BIT(DB2) | FSM_BIT(DB3));

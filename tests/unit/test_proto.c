@@ -816,9 +816,9 @@ static void observations_round_trip(void **arg)
 static void no_field_was_added_without_its_bytes(void **arg)
 {
     (void)arg;
-    assert_int_equal(sizeof(struct view_channel), 1272);
-    assert_int_equal(sizeof(struct view_facts), 8192);
-    assert_int_equal(sizeof(struct view_observation), 8968);
+    assert_int_equal(sizeof(struct view_channel), 1400);
+    assert_int_equal(sizeof(struct view_facts), 8704);
+    assert_int_equal(sizeof(struct view_observation), 9480);
     assert_int_equal(sizeof(struct fsm_server), 532);
     assert_int_equal(sizeof(struct fsm_reign), 688);
     assert_int_equal(sizeof(struct fsm_cluster), 11720);

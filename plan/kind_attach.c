@@ -1,0 +1,206 @@
+/* ATTACH: another replica becomes the backup, because the backup is lost or the declared one is back. PURE. A1, A6.
+ *
+ * Happy path: PREPARE reads master and replica once more, and commits the replica into A. ESTABLISH sets its flag and
+ * restarts its receiver. Commits that it had received before are acknowledged in its name (plan/stall.c). Semi-sync
+ * stays on throughout, so no commit is answered that no acker has. plan/kind_detach.c then removes the former backup.
+ *
+ * Failure modes: the master was lost together with the backup: PREPARE notices, and A is unchanged. The replica does
+ * not attach: the plan fails; a lossless cluster tries the next replica, a prefer-lossless one degrades. A declared
+ * backup that comes and goes waits longer each time before it gets its place back. */
+#include "lib/base/mark.h"
+#include "lib/base/mutant.h"
+#include "plan/ahead.h"
+#include "plan/choose.h"
+#include "plan/evidence.h"
+#include "plan/kind.h"
+#include "plan/protect.h"
+#include "plan/repair.h"
+
+enum {
+    PREPARE_MS = 1000,
+    ESTABLISH_MS = 3000,
+    RETRY_MS = 1000,  /* First pause for a replica that did not attach. */
+    RETURN_MS = 5000, /* First pause between two returns of a declared backup. */
+};
+
+static const struct view_facts *facts_of(const struct work *w, uint8_t server)
+{
+    return &evidence_self(w->in->view, server)->facts;
+}
+
+static bool is_async(const struct work *w)
+{
+    return w->cluster->durability == DURABILITY_ASYNC;
+}
+
+/* --- when --- */
+
+/* A reign without an acker gets one by PROTECT. */
+static bool may_change(const struct work *w)
+{
+    return w->in->state->version >= 2 && follow_has_master(w) && (is_async(w) || fsm_reign_current(w->cluster)->k > 0);
+}
+
+/* The applier may lag: a commit waits for the receiver only. */
+static bool is_fit(const struct work *w, uint8_t server)
+{
+    const struct view_facts *f = facts_of(w, server);
+    const struct view_channel *ch = repair_receiver(w, server);
+    if (ch == NULL || !ch->applier || (!f->relay_durable && !is_async(w))) return false;
+    if (choose_is_errant(w, f->executed) || choose_is_errant(w, f->binlog)) return false;
+    return !ahead_of_master(w, server) && !fsm_set_has(choose_unfenced(w), server);
+}
+
+/* The best replica of 'among' to become the backup; FSM_SERVER_NONE: none can. */
+static uint8_t choose_backup(const struct work *w, fsm_set among)
+{
+    fsm_set except = ~among | fsm_set_one(w->cluster->backup);
+    for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
+        if (fsm_set_has(except, i)) continue;
+        if (!is_fit(w, i) || repair_pauses(w, PLAN_ATTACH, i, RETRY_MS, true)) except |= FSM_BIT(i);
+    }
+    return choose_acker(w, w->cluster->master, except);
+}
+
+static bool is_backup_lost(const struct work *w)
+{
+    uint8_t backup = w->cluster->backup;
+    if (backup == FSM_SERVER_NONE || w->cluster->servers[backup].state != SERVER_MEMBER) return true;
+    if (repair_is_lost(w, backup)) return true;
+    return !is_async(w) && degrade_is_hopeless(w) && work_is_read_since(w, w->cluster->master);
+}
+
+/* A prefer-lossless cluster lets its clients wait for one attempt, not for one with each replica. */
+static bool has_had_its_attempt(const struct work *w)
+{
+    const struct fsm_plan *last = work_newest_ended(w, PLAN_ATTACH);
+    if (w->cluster->durability != DURABILITY_PREFER_LOSSLESS || last == NULL) return false;
+    int64_t stalled_ms = facts_of(w, w->cluster->master)->stalled_ms;
+    return degrade_is_due(w) && work_since_ms(w, last) < stalled_ms;
+}
+
+static uint8_t choose_replacement(const struct work *w)
+{
+    if (MUTANT(never_replaces) || !may_change(w) || !is_backup_lost(w) || has_had_its_attempt(w)) {
+        return FSM_SERVER_NONE;
+    }
+    /* A failover needs every member of A, so A grows only when it must. */
+    uint8_t listed = choose_backup(w, fsm_reign_current(w->cluster)->ackers);
+    return listed != FSM_SERVER_NONE ? listed : choose_backup(w, ~(fsm_set)0);
+}
+
+bool attach_is_urgent(const struct work *w)
+{
+    return !w->cluster->paused && choose_replacement(w) != FSM_SERVER_NONE;
+}
+
+static void propose(struct work *w, uint8_t server, const char *verdict)
+{
+    uint8_t backup = w->cluster->backup;
+    struct fsm_cmd_plan_begin *b = work_begin(w, PLAN_ATTACH);
+    b->to = w->cluster->master;
+    b->acker = server;
+    (void)TEXT_COPY(b->verdict, verdict);
+    struct text evidence = TEXT_ON(b->evidence);
+    if (backup != FSM_SERVER_NONE) {
+        text_addf(&evidence, "%s: the backup, %s\n", work_name(w, backup),
+                  view_outcome_text(evidence_self(w->in->view, backup)->outcome));
+    }
+    text_addf(&evidence, "%s: has received %s\n%s: open, at %s, %u commits wait\n", work_name(w, server),
+              choose_received(w, server), work_name(w, b->to), facts_of(w, b->to)->binlog,
+              facts_of(w, b->to)->wait_sessions);
+    WORK_WHY(w, "%s is to be the backup (%s)", work_name(w, server), verdict);
+}
+
+bool attach_begin_urgent(struct work *w)
+{
+    uint8_t server = choose_replacement(w);
+    if (server == FSM_SERVER_NONE) return false;
+    MARK(attach_replaces);
+    propose(w, server, "backup-lost");
+    return true;
+}
+
+/* After a failover the declared master stands in for the declared backup; it becomes master by a command only. */
+static int claim_of(const struct work *w, uint8_t server)
+{
+    enum fsm_role declared = w->cluster->servers[server].declared;
+    return declared == ROLE_BACKUP ? 2 : declared == ROLE_MASTER;
+}
+
+static bool may_return(const struct work *w, uint8_t server)
+{
+    if (!repair_is_current(w, server) || choose_problem(w, server) != NULL) return false;
+    return !repair_pauses(w, PLAN_ATTACH, server, RETURN_MS, false) && choose_backup(w, FSM_BIT(server)) == server;
+}
+
+bool attach_begin_declared(struct work *w)
+{
+    uint8_t backup = w->cluster->backup, best = backup;
+    if (!may_change(w) || backup == FSM_SERVER_NONE || w->update->diagnosis.row != DIAGNOSIS_OK) return false;
+    for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
+        if (i == w->cluster->master || claim_of(w, i) <= claim_of(w, best)) continue;
+        if (repair_receiver(w, i) != NULL) work_look_again(w); /* No event reports that it has caught up. */
+        if (may_return(w, i)) best = i;
+    }
+    if (best == backup) return false;
+    MARK(attach_returns);
+    propose(w, best, "backup-returns");
+    return true;
+}
+
+/* --- the steps --- */
+
+static void ask_to_acknowledge(struct work *w)
+{
+    struct verb *v = work_ask(w, w->plan->acker, VERB_FOLLOW);
+    work_source(w, v, w->plan->to);
+    if (v != NULL) v->is_acker = true;
+}
+
+static void give_up(struct work *w, const char *cause)
+{
+    struct text reason = work_fail(w);
+    text_addf(&reason, "%s does not become the backup of %s; Regent retries later: %s", work_name(w, w->plan->acker),
+              work_name(w, w->plan->to), cause);
+}
+
+static bool is_read_in_step(const struct work *w, uint8_t server)
+{
+    return evidence_is_after(evidence_self(w->in->view, server), work_step_ms(w));
+}
+
+static void prepare(struct work *w)
+{
+    uint8_t server = w->plan->acker;
+    if (MUTANT(attach_uncommitted) && !is_async(w)) ask_to_acknowledge(w);
+    if (follow_has_master(w) && is_read_in_step(w, w->plan->to) && is_read_in_step(w, server) && is_fit(w, server)) {
+        work_advance(w, STEP_ESTABLISH)->started_s[server] = facts_of(w, server)->started_s;
+    } else if (work_step_ms(w) >= PREPARE_MS) {
+        give_up(w, "it does not receive from the master, or one of the two does not answer");
+    } else {
+        WORK_WHY(w, "reading %s and %s once more", work_name(w, w->plan->to), work_name(w, server));
+    }
+}
+
+static void establish(struct work *w)
+{
+    uint8_t server = w->plan->acker;
+    if (is_async(w) || work_is_done(w, server, VERB_FOLLOW)) {
+        if (!stall_step(w)) (void)work_advance(w, STEP_DONE);
+    } else if (work_step_ms(w) >= ESTABLISH_MS || repair_is_lost(w, server)) {
+        give_up(w, repair_error(w, server, VERB_FOLLOW));
+    } else if (repair_may_act(w)) {
+        ask_to_acknowledge(w);
+        WORK_WHY(w, "%s is to acknowledge for %s", work_name(w, server), work_name(w, w->plan->to));
+    }
+}
+
+static void step(struct work *w)
+{
+    if (repair_yields(w)) return;
+    if (w->plan->step == STEP_PREPARE) prepare(w);
+    else establish(w);
+}
+
+const struct plan_kind plan_kind_attach = {.step = step, .servers = plan_kind_servers, .stops_receivers = true};

@@ -1,0 +1,37 @@
+/* Shared by the plans that bring a cluster back to its declared shape while its master works. PURE. Private. */
+#ifndef REGENT_PLAN_REPAIR_H
+#define REGENT_PLAN_REPAIR_H
+
+#include "plan/work.h"
+
+/* The only channel of 'server' when this leader reads it, and it receives from the master by GTID; else NULL. */
+const struct view_channel *repair_receiver(const struct work *w, uint8_t server);
+/* True when it also applies, and is at most about a second behind. */
+bool repair_is_current(const struct work *w, uint8_t server);
+/* True when it is a member that receives from the master, and acknowledges. */
+bool repair_is_attached(const struct work *w, uint8_t server);
+/* True when a majority of the managers finds its process gone, or has had no answer for the cluster's timeout. */
+bool repair_is_lost(const struct work *w, uint8_t server);
+
+/* True while the next plan of 'kind' for 'server' has to wait. The pause is 'first_ms', and doubles with each such plan
+ * of this reign in the last half hour, up to 64 times. 'only_failed': plans that succeeded do not count. */
+bool repair_pauses(const struct work *w, enum fsm_plan_kind kind, uint8_t server, int64_t first_ms, bool only_failed);
+
+/* Ends the running plan when a more urgent one is due: the master must be replaced, or commits wait. True when it
+ * proposed that. */
+bool repair_yields(struct work *w);
+/* True when the running plan may act now: the master is read and open, and the proof of its reign is up to date. */
+bool repair_may_act(struct work *w);
+/* The error of the last such verb of this step, for the reason of a failure. */
+const char *repair_error(const struct work *w, uint8_t server, enum verb_kind kind);
+
+/* These return true when they have proposed their plan. */
+bool attach_begin_urgent(struct work *w);   /* The backup is lost. */
+bool attach_begin_declared(struct work *w); /* The server that is declared for that role is back. */
+bool detach_begin(struct work *w);
+bool account_begin(struct work *w);
+
+/* True when the backup is lost, and another replica can take its place. */
+bool attach_is_urgent(const struct work *w);
+
+#endif

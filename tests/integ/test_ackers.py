@@ -1,0 +1,168 @@
+"""A lost acker is replaced while semi-sync stays on, and the declared backup gets its place back."""
+import contextlib
+import os
+import signal
+import threading
+
+import pymysql
+import pytest
+from cluster import TABLE
+from faults import Stage
+from managers import Follow
+from scene import wait_for
+
+WRITERS = 24
+
+
+@pytest.fixture
+def stage(scene):
+    """Not set up yet."""
+    return Stage(scene, servers_n=3)
+
+
+def set_up_with_own_accounts(stage, **file):
+    stage.cluster.give_own_accounts()
+    stage.set_up(**file)
+    stage.wait_whole(stage.cluster.master, stage.cluster.backup)
+
+
+class Crowd:
+    """Sessions that commit until their master dies; 'answered' has the rows for which they got an OK."""
+
+    def __init__(self, master):
+        self.answered = []
+        self.threads = [threading.Thread(target=self._write, args=(master, (i + 1) * 10**7), daemon=True)
+                        for i in range(WRITERS)]
+        for thread in self.threads:
+            thread.start()
+
+    def _write(self, master, first):
+        with contextlib.suppress(pymysql.MySQLError), master.connect(timeout=60).cursor() as cursor:
+            for seq in range(first, first + 10**6):
+                cursor.execute(f"INSERT INTO {TABLE} VALUES ({seq}, SLEEP(0.05), 'crowd')")
+                self.answered.append(seq)
+
+    def wait_more(self, n):
+        wanted = len(self.answered) + n
+        wait_for(f"{n} more commits are answered", 20, lambda: len(self.answered) >= wanted)
+
+
+def wait_only_acker(stage, server):
+    return stage.group.wait_cluster(lambda c: c["ackers"] == [server.name] and c["lossless"] and not c["plan"],
+                                    f"{server.name} alone acknowledges, proven", 30)
+
+
+def assert_never_unprotected(stage):
+    assert stage.cluster.master.status("Rpl_semi_sync_master_no_tx") == "0"
+    assert "reign.degraded" not in [event["kind"] for event in stage.group.events()]
+
+
+def test_new_acker_has_every_answered_commit(stage):
+    """24 writers; the backup dies, then the master. The replica that stepped in is promoted, and lacks no row."""
+    set_up_with_own_accounts(stage)
+    master, backup, replica = stage.cluster.servers
+    stage.write(20)
+    crowd = Crowd(master)
+    crowd.wait_more(100)
+    backup.kill()
+    wait_only_acker(stage, replica)
+    crowd.wait_more(100)
+    assert_never_unprotected(stage)
+    master.kill()
+    for thread in crowd.threads:
+        thread.join()
+    stage.group.wait_cluster(lambda c: c["master"] == replica.name, f"{replica.name} is promoted")
+    stage.write(20)
+    assert stage.finish_under(replica) == []
+    assert set(crowd.answered) <= {row["seq"] for row in replica.sql(f"SELECT seq FROM {TABLE}")}
+
+
+def test_frozen_acker_is_locked_out(stage):
+    """It wakes up with its flag on, and cannot acknowledge before Regent has taken it back."""
+    set_up_with_own_accounts(stage, durability="lossless")
+    master, backup, replica = stage.cluster.servers
+    stage.write(20)
+    backup.freeze()
+    wait_only_acker(stage, replica)
+    stage.write(20)
+    stage.group.regent("cluster", "pause", "shop")
+    backup.thaw()
+    wait_for("the master refuses it", 15, lambda: backup.slave()["Last_IO_Errno"] == 4151)
+    assert backup.value("@@rpl_semi_sync_slave_enabled") == 1
+    assert master.status("Rpl_semi_sync_master_clients") == "1"
+    stage.group.regent("cluster", "resume", "shop")
+    stage.wait_whole(master, backup)
+    assert backup.slave()["Master_User"] == "regent-replication-db2"
+    assert_never_unprotected(stage)
+    assert stage.finish_undisturbed() == []
+
+
+def test_shared_account(stage):
+    """Writes continue, but the lost acker stays listed until it is back. One that was stopped by hand leaves."""
+    stage.set_up(durability="lossless")
+    master, backup, replica = stage.cluster.servers
+    stage.write(20)
+    backup.kill()
+    status = stage.group.wait_cluster(lambda c: c["backup"] == replica.name and c["failover"], "db3 steps in")
+    stage.write(20)
+    assert status["ackers"] == ["db2", "db3"] and "bring back db2" in status["failover"]["reason"]
+    assert "regent cluster accounts" in status["advice"][0]
+    backup.process.wait()
+    backup.start()
+    stage.wait_whole(master, backup)
+    backup.sql("STOP SLAVE")
+    wait_only_acker(stage, replica)
+    assert backup.slave()["Slave_IO_Running"] == "No"
+    backup.sql("START SLAVE")
+    stage.write(20)
+    assert_never_unprotected(stage)
+    assert stage.finish_undisturbed() == []
+
+
+STEPS = [("attach", " begins:"), ("attach", "establish begins"), ("detach", " begins:"), ("detach", "catch_up begins")]
+
+
+@pytest.mark.parametrize("fault", [signal.SIGKILL, signal.SIGSTOP], ids=["killed", "frozen"])
+def test_leader_is_lost_at_each_step(stage, fault):
+    """The acker of the moment dies four times; each time the leader is lost at another step of its replacement."""
+    stage.cluster.give_own_accounts()
+    master, acker, spare = stage.cluster.servers
+    stage.set_up(durability="lossless")
+    # Without a declared backup the acker stays the one that stepped in.
+    roles = [(s.name, s.address, "master" if s is master else "replica") for s in stage.cluster.servers]
+    stage.wait_whole(master, acker)
+    path = stage.cluster.file(durability="lossless", servers=roles)
+    wait_for("the roles are changed", 10, lambda: stage.group.regent("cluster", "apply", path, check=False)[0] == 0)
+    for kind, words in STEPS:
+        stage.write(10)
+        stage.wait_whole(master, acker)
+        leader = stage.group.wait_leader()
+        follow = Follow(stage.group, prefer=leader)
+        stage.group.regent("note", "shop", f"next: {kind}{words}")
+        wait_event(follow, "next: ", f"{kind}{words}")
+        acker.kill()
+        wait_event(follow, kind, words)
+        os.kill(leader.process.pid, fault)
+        follow.stop()
+        wait_for("the next leader finishes", 30, lambda: ackers_without(stage, leader) == [spare.name], 0.05)
+        if fault == signal.SIGKILL:
+            leader.process.wait()
+            leader.start()
+        else:
+            os.kill(leader.process.pid, signal.SIGCONT)
+        acker.process.wait()
+        acker.start()
+        acker, spare = spare, acker
+    stage.wait_whole(master, acker)
+    assert_never_unprotected(stage)
+    assert stage.finish_undisturbed() == []
+
+
+def wait_event(follow, start, words):
+    wait_for(f"an event {start} ... {words}", 20,
+             lambda: any(e["text"].startswith(start) and words in e["text"] for e in follow.take()), 0.001)
+
+
+def ackers_without(stage, lost):
+    status = stage.group.status(next(m for m in stage.group.managers if m is not lost))
+    return status and status["clusters"][0]["ackers"]

@@ -1,0 +1,141 @@
+/* Ackers change: plan/kind_attach.c, plan/kind_detach.c, and their rules in fsm/. */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include <cmocka.h>
+
+#include "plan_world.h"
+
+enum { DB1, DB2, DB3, DB4 };
+
+static struct world *w;
+
+static void begin(enum fsm_durability durability)
+{
+    w = world_begin(4, durability);
+    w->state->version = 2;
+    w->state->version_since = w->state->index;
+}
+
+static int teardown(void **state)
+{
+    (void)state;
+    return world_end_clean(w);
+}
+
+static const struct fsm_reign *reign(void)
+{
+    return fsm_reign_current(world_cluster(w));
+}
+
+static void lose(uint8_t server)
+{
+    w->servers[server].alive = false;
+    w->servers[server].down_at = w->now;
+}
+
+static struct fsm_plan *run_until(enum fsm_plan_kind kind, enum fsm_step step)
+{
+    for (int i = 0; i < 1000; i++) {
+        const struct fsm_plan *plan = fsm_plan_find(w->state, world_cluster(w)->plan);
+        if (plan != NULL && plan->kind == kind && plan->step == step) return &w->state->plans[plan - w->state->plans];
+        world_run(w, WORLD_TICK_MS);
+    }
+    fail_msg("no plan %s reaches step %s", fsm_plan_kind_name(kind), fsm_step_name(step));
+    return NULL;
+}
+
+static void lost_acker_stays_listed_beside_its_replacement(void **state)
+{
+    (void)state;
+    begin(DURABILITY_LOSSLESS);
+    lose(DB2);
+    world_run(w, 20000);
+    assert_int_equal(world_cluster(w)->backup, DB3);
+    assert_int_equal(reign()->ackers, FSM_BIT(DB2) | FSM_BIT(DB3));
+    assert_true(reign()->lossless && w->servers[DB3].replica_flag);
+    assert_int_equal(reign()->started_s[DB3], w->servers[DB3].started);
+}
+
+static void unfit_replicas_do_not_step_in(void **state)
+{
+    (void)state;
+    begin(DURABILITY_LOSSLESS);
+    w->servers[DB3].relay_not_durable = true;
+    w->servers[DB4].delay_s = 60;
+    lose(DB2);
+    world_run(w, 5000);
+    assert_int_equal(reign()->ackers, FSM_BIT(DB2));
+}
+
+static void next_replica_is_tried_when_one_does_not_attach(void **state)
+{
+    (void)state;
+    begin(DURABILITY_LOSSLESS);
+    w->servers[DB3].never_attaches = true;
+    lose(DB2);
+    world_run(w, 10000);
+    assert_int_equal(world_cluster(w)->backup, DB4);
+    assert_int_equal(reign()->ackers, FSM_BIT(DB2) | FSM_BIT(DB4));
+}
+
+static void master_lost_with_its_backup_leaves_the_ackers_alone(void **state)
+{
+    (void)state;
+    begin(DURABILITY_LOSSLESS);
+    lose(DB2);
+    (void)run_until(PLAN_ATTACH, STEP_PREPARE);
+    lose(DB1);
+    world_run(w, 5000);
+    assert_int_equal(reign()->ackers, FSM_BIT(DB2));
+}
+
+/* A2: the former acker may be the only one that has an acknowledged write. */
+static void acker_leaves_when_the_backup_has_the_target(void **state)
+{
+    (void)state;
+    begin(DURABILITY_LOSSLESS);
+    world_cluster(w)->servers[DB2].declared = ROLE_REPLICA;
+    world_cluster(w)->servers[DB3].declared = ROLE_BACKUP;
+    struct fsm_plan *plan = run_until(PLAN_DETACH, STEP_REVOKE);
+    static struct fsm_command c = {.kind = CMD_PLAN_STEP};
+    c.u.plan_step = (struct fsm_cmd_plan_step){.token = plan->token, .done = STEP_REVOKE, .next = STEP_CATCH_UP};
+    world_position_of(c.u.plan_step.target, w->servers[DB1].executed + 1, 0);
+    assert_int_equal(world_propose(w, &c), FSM_UNSAFE); /* Not confirmed. */
+    w->refused_n = 0;
+    c.u.plan_step.revoked = FSM_BIT(DB2);
+    w->servers[DB2].replica_flag = false;
+    assert_int_equal(world_propose(w, &c), FSM_OK);
+    world_run(w, 1000);
+    assert_int_equal(reign()->ackers, FSM_BIT(DB2) | FSM_BIT(DB3));
+    world_write(&w->servers[DB1], 1);
+    world_run(w, 500);
+    assert_int_equal(reign()->ackers, FSM_BIT(DB3));
+    assert_true(reign()->lossless);
+}
+
+static void only_acker_cannot_be_detached(void **state)
+{
+    (void)state;
+    begin(DURABILITY_LOSSLESS);
+    static struct fsm_command c = {.kind = CMD_PLAN_BEGIN};
+    c.u.plan_begin = (struct fsm_cmd_plan_begin){.kind = PLAN_DETACH, .epoch = 1, .from = DB2, .to = DB1};
+    (void)TEXT_COPY(c.u.plan_begin.cluster, world_cluster(w)->name);
+    assert_int_equal(world_propose(w, &c), FSM_UNSAFE);
+    w->refused_n = 0;
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test_teardown(lost_acker_stays_listed_beside_its_replacement, teardown),
+        cmocka_unit_test_teardown(unfit_replicas_do_not_step_in, teardown),
+        cmocka_unit_test_teardown(next_replica_is_tried_when_one_does_not_attach, teardown),
+        cmocka_unit_test_teardown(master_lost_with_its_backup_leaves_the_ackers_alone, teardown),
+        cmocka_unit_test_teardown(acker_leaves_when_the_backup_has_the_target, teardown),
+        cmocka_unit_test_teardown(only_acker_cannot_be_detached, teardown),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
