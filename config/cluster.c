@@ -15,12 +15,14 @@ static const char *const flavours[] = {FSM_FLAVOURS(NAME_OF)};
 static const char *const durabilities[] = {FSM_DURABILITIES(NAME_OF)};
 static const char *const roles[] = {FSM_ROLES(NAME_OF)};
 #undef NAME_OF
+static const char *const sources[] = {"master", "backup"};
 
 static const struct schema_type type_flavour = {
     .kind = SCHEMA_ENUM, .choices = flavours, .choices_n = ARRAY_LEN(flavours)};
 static const struct schema_type type_durability = {
     .kind = SCHEMA_ENUM, .choices = durabilities, .choices_n = ARRAY_LEN(durabilities)};
 static const struct schema_type type_role = {.kind = SCHEMA_ENUM, .choices = roles, .choices_n = ARRAY_LEN(roles)};
+static const struct schema_type type_source = {.kind = SCHEMA_EITHER, .choices = sources, .choices_n = 2};
 static const struct schema_type type_probe = {.kind = SCHEMA_DURATION, .min_ms = 20, .max_ms = 60000};
 /* Not below 1 s: followers hear a heartbeat each 250 ms, and silence is judged by four of them (docs/design.md). */
 static const struct schema_type type_timeout = {.kind = SCHEMA_DURATION, .min_ms = 1000, .max_ms = 600000};
@@ -30,6 +32,7 @@ static const struct schema_type type_timeout = {.kind = SCHEMA_DURATION, .min_ms
     X("", "cluster", config_type_name, name, NULL)                                                                    \
     X("", "flavour", type_flavour, flavour, NULL)                                                                     \
     X("", "durability", type_durability, durability, "prefer-lossless")                                               \
+    X("", "replicas_from", type_source, replicas_from_backup, "master")                                               \
     X("", "allow_unfenced", config_type_bool, allow_unfenced, "false")                                                \
     X("credentials", "defaults_file", config_type_path, defaults_file, NULL)                                          \
     X("credentials", "group", config_type_name, group, "regent")                                                      \

@@ -61,6 +61,7 @@ struct fsm_cluster_spec { /* The content of a cluster file. */
     char name[FSM_NAME_SIZE];
     enum fsm_flavour flavour;
     enum fsm_durability durability;
+    bool replicas_from_backup; /* Since version 2. */
     bool allow_unfenced; /* Since version 2. */
     char defaults_file[FSM_PATH_SIZE];
     char group[FSM_NAME_SIZE];

@@ -8,6 +8,7 @@ const struct fsm_kind *fsm_kind_find(enum fsm_plan_kind kind)
         [PLAN_FOLLOW] = &fsm_kind_follow, [PLAN_DEGRADE] = &fsm_kind_degrade,   [PLAN_PROTECT] = &fsm_kind_protect,
         [PLAN_ADMIT] = &fsm_kind_admit,   [PLAN_REJOIN] = &fsm_kind_rejoin,
         [PLAN_ATTACH] = &fsm_kind_attach, [PLAN_DETACH] = &fsm_kind_detach,     [PLAN_ACCOUNT] = &fsm_kind_account,
+        [PLAN_SHAPE] = &fsm_kind_shape,
     };
 
     return (int)kind >= 0 && (int)kind < (int)fsm_plan_kind_count ? kinds[kind] : NULL;

@@ -39,6 +39,7 @@ static uint32_t content_needs(const struct fsm_command *command)
     const struct fsm_kind *plan = NULL;
     bool is_unfenced = false;
 
+    if (command->kind == CMD_CLUSTER_SET && command->u.cluster_set.spec.replicas_from_backup) return 2;
     if (command->kind == CMD_PLAN_BEGIN) plan = fsm_kind_find(command->u.plan_begin.kind);
     if (command->kind == CMD_CLUSTER_SET) is_unfenced = command->u.cluster_set.spec.allow_unfenced;
     if (command->kind == CMD_PLAN_STEP) is_unfenced = command->u.plan_step.fence == FENCE_UNFENCED;

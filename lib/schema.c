@@ -118,6 +118,10 @@ static bool parse_value(const struct schema_key *key, const char *text, void *to
     case SCHEMA_WORD:
         if (find_choice(type, text) == type->choices_n) return false;
         return text_copy(to, key->size, text);
+    case SCHEMA_EITHER:
+        choice = find_choice(type, text);
+        *(bool *)to = choice == 1;
+        return choice < type->choices_n;
     case SCHEMA_ENUM:
         choice = find_choice(type, text);
         if (choice == type->choices_n) return false;

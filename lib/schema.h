@@ -23,6 +23,7 @@ enum schema_kind {
     SCHEMA_TEXT,     /* char[]; 'check' validates it. */
     SCHEMA_WORD,     /* char[]; one of 'choices'. */
     SCHEMA_ENUM,     /* enum; 'choices' number i from 0 is the value i + 1 (0 is "none", never in a file). */
+    SCHEMA_EITHER,   /* bool: false for the first of two 'choices', true for the second. */
     SCHEMA_BOOL,     /* bool; "true" or "false". */
     SCHEMA_DURATION, /* uint32_t in ms; "500ms", "1s", "2m", between 'min_ms' and 'max_ms'. */
 };

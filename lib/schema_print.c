@@ -44,6 +44,7 @@ static void print_value(const struct schema_key *key, const char *from, FILE *ou
         MUST(choice >= 1 && choice <= type->choices_n);
         (void)fputs(type->choices[choice - 1], out);
         return;
+    case SCHEMA_EITHER: (void)fputs(type->choices[*(const bool *)from], out); return;
     case SCHEMA_BOOL: (void)fputs(*(const bool *)from ? "true" : "false", out); return;
     case SCHEMA_DURATION:
         memcpy(&ms, from, sizeof ms);

@@ -304,12 +304,28 @@ unsigned admit_parts(enum admit_point point)
     return rules[point].parts;
 }
 
+static const struct view_channel *channel_between(const struct work *w, uint8_t source, uint8_t server)
+{
+    return evidence_channel(&evidence_self(w->in->view, server)->facts, w->cluster->servers[source].address,
+                            evidence_self(w->in->view, source)->facts.server_id);
+}
+
+const struct view_channel *admit_channel(const struct work *w, uint8_t server, uint8_t master)
+{
+    const struct view_channel *ch = channel_between(w, master, server);
+    for (uint8_t i = 0; ch == NULL && w->cluster->replicas_from_backup && i < w->cluster->servers_n; i++) {
+        bool may_feed = w->cluster->servers[server].declared == ROLE_REPLICA && channel_between(w, master, i) != NULL;
+        if (may_feed) ch = channel_between(w, i, server);
+    }
+    return ch;
+}
+
 const char *admit_problem(const struct work *w, enum admit_point point, uint8_t server, uint8_t master)
 {
     struct judged j = {.w = w, .server = server};
     j.f = &evidence_self(w->in->view, server)->facts;
     j.m = &evidence_self(w->in->view, master)->facts;
-    j.ch = evidence_channel(j.f, w->cluster->servers[master].address, j.m->server_id);
+    j.ch = admit_channel(w, server, master);
     return rules[point].judge(&j);
 }
 

@@ -52,4 +52,8 @@ const char *admit_unread_advice(enum view_outcome outcome);
 /* The first server declared with that role, or FSM_SERVER_NONE. */
 uint8_t admit_with_role(const struct fsm_cluster *cluster, enum fsm_role declared);
 
+/* The channel of 'server' from 'master' or, where replicas are to follow the backup, from a replica of 'master'; NULL:
+ * it has none. */
+const struct view_channel *admit_channel(const struct work *w, uint8_t server, uint8_t master);
+
 #endif

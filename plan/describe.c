@@ -430,10 +430,8 @@ static void fill(const struct subject *t, enum admit_point point, struct check_f
 
 static struct subject subject_of(const struct checked *c, uint8_t server)
 {
-    const struct view_facts *m = findings_facts(c, c->master), *f = findings_facts(c, server);
-    const char *address = c->w->cluster->servers[c->master].address;
-    struct subject t = {.c = c, .server = server, .f = f, .survey = findings_survey(c, server)};
-    t.ch = server == c->master ? NULL : evidence_channel(f, address, m != NULL ? m->server_id : 0);
+    struct subject t = {.c = c, .server = server, .f = findings_facts(c, server), .survey = findings_survey(c, server)};
+    t.ch = admit_channel(c->w, server, c->master);
     return t;
 }
 

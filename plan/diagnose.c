@@ -518,7 +518,7 @@ const char *diagnose_server(const struct fsm_cluster *cluster, const struct view
     const struct fsm_reign *reign = fsm_reign_current(cluster);
     if (!facts->read_only) return "writable, but not the master";
     if (s->identity[0] != '\0' && !text_equal(s->identity, facts->identity)) return "not the server that was enrolled";
-    const char *trouble = channel_trouble(evidence_channel_from(cluster, facts, cluster->master));
+    const char *trouble = channel_trouble(evidence_feed(cluster, facts));
     if (trouble != NULL) return trouble;
     bool is_acker = fsm_set_has(fsm_reign_awaited(cluster, reign), server);
     if (is_acker && !facts->replica_on) return "an acker that does not acknowledge";

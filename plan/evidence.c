@@ -154,3 +154,10 @@ const struct view_channel *evidence_channel_from(const struct fsm_cluster *clust
     const struct fsm_server *s = &cluster->servers[source];
     return evidence_channel(facts, s->address, s->server_id);
 }
+
+const struct view_channel *evidence_feed(const struct fsm_cluster *cluster, const struct view_facts *facts)
+{
+    const struct view_channel *ch = evidence_channel_from(cluster, facts, cluster->master);
+    if (ch != NULL || !cluster->replicas_from_backup || cluster->backup == FSM_SERVER_NONE) return ch;
+    return evidence_channel_from(cluster, facts, cluster->backup);
+}

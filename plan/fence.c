@@ -19,7 +19,7 @@ static bool is_missing(const struct work *w, uint8_t server)
     if (!work_is_read_since(w, server)) return false; /* An enrolment has just created it. */
     if (o->facts.identity[0] != '\0' || s->server_id == 0 || o->facts.server_id != s->server_id) return false;
     if (server == w->cluster->master) return !o->facts.read_only;
-    return o->facts.read_only && evidence_channel_from(w->cluster, &o->facts, w->cluster->master) != NULL;
+    return o->facts.read_only && evidence_feed(w->cluster, &o->facts) != NULL;
 }
 
 /* Finds the replica for the plan FOLLOW: one that lacks its row or, when only the master lacks one, any replica that

@@ -94,7 +94,7 @@ static const char *distrust(const struct work *w, uint8_t server)
         return "it carries the identity of another server (a copy?): SET sql_log_bin=0, DROP TABLE regent.fence there";
     }
     if (!o->facts.read_only) return "it is writable: SET GLOBAL read_only=1 there";
-    if (evidence_channel_from(w->cluster, &o->facts, w->cluster->master) == NULL) {
+    if (evidence_feed(w->cluster, &o->facts) == NULL) {
         return "it does not replicate from the master: make it a replica first";
     }
     if (choose_is_errant(w, o->facts.executed) || choose_is_errant(w, o->facts.binlog)) {

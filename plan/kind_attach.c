@@ -41,11 +41,22 @@ static bool may_change(const struct work *w)
     return w->in->state->version >= 2 && follow_has_master(w) && (is_async(w) || fsm_reign_current(w->cluster)->k > 0);
 }
 
+/* The channel of a replica that follows the backup, as declared; it may have lost that source just now. */
+static const struct view_channel *channel_from_backup(const struct work *w, uint8_t server)
+{
+    const struct view_facts *f = facts_of(w, server);
+    const struct view_channel *ch = evidence_feed(w->cluster, f);
+    if (ch == NULL || ch == evidence_channel_from(w->cluster, f, w->cluster->master)) return NULL;
+    bool is_running = evidence_reached(w->cluster, w->in->view, server) && ch->io != VIEW_IO_NO;
+    return is_running && f->channels_n == 1 && ch->gtid ? ch : NULL;
+}
+
 /* The applier may lag: a commit waits for the receiver only. */
 static bool is_fit(const struct work *w, uint8_t server)
 {
     const struct view_facts *f = facts_of(w, server);
     const struct view_channel *ch = repair_receiver(w, server);
+    if (ch == NULL) ch = channel_from_backup(w, server);
     if (ch == NULL || !ch->applier || (!f->relay_durable && !is_async(w))) return false;
     if (choose_is_errant(w, f->executed) || choose_is_errant(w, f->binlog)) return false;
     return !ahead_of_master(w, server) && !fsm_set_has(choose_unfenced(w), server);
@@ -128,6 +139,11 @@ static int claim_of(const struct work *w, uint8_t server)
     return declared == ROLE_BACKUP ? 2 : declared == ROLE_MASTER;
 }
 
+bool attach_has_claim(const struct work *w, uint8_t server, uint8_t other)
+{
+    return claim_of(w, server) > claim_of(w, other);
+}
+
 static bool may_return(const struct work *w, uint8_t server)
 {
     if (!repair_is_current(w, server) || choose_problem(w, server) != NULL) return false;
@@ -139,7 +155,7 @@ bool attach_begin_declared(struct work *w)
     uint8_t backup = w->cluster->backup, best = backup;
     if (!may_change(w) || backup == FSM_SERVER_NONE || w->update->diagnosis.row != DIAGNOSIS_OK) return false;
     for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
-        if (i == w->cluster->master || claim_of(w, i) <= claim_of(w, best)) continue;
+        if (i == w->cluster->master || !attach_has_claim(w, i, best)) continue;
         if (repair_receiver(w, i) != NULL) work_look_again(w); /* No event reports that it has caught up. */
         if (may_return(w, i)) best = i;
     }

@@ -112,7 +112,7 @@ static bool is_stopped(const struct work *w, const struct view_facts *f)
 {
     const struct view_channel *ch = only_channel(f);
     if (ch == NULL) return false;
-    return ch->io == VIEW_IO_NO || evidence_channel_from(w->cluster, f, w->cluster->master) != ch ||
+    return ch->io == VIEW_IO_NO || evidence_feed(w->cluster, f) != ch ||
            is_locked_out(w, f);
 }
 
@@ -121,7 +121,7 @@ static bool is_stopped(const struct work *w, const struct view_facts *f)
 static bool is_halted(const struct work *w, const struct view_facts *f)
 {
     const struct view_channel *ch = only_channel(f);
-    return ch != NULL && passing_is_halted(ch) && evidence_channel_from(w->cluster, f, w->cluster->master) == ch;
+    return ch != NULL && passing_is_halted(ch) && evidence_feed(w->cluster, f) == ch;
 }
 
 /* True when a former master is still a semi-sync source: its applier waits for acknowledgements that no replica
@@ -130,7 +130,7 @@ static bool is_still_source(const struct work *w, const struct view_facts *f)
 {
     const struct view_channel *ch = only_channel(f);
     bool is_receiving = ch != NULL && ch->io != VIEW_IO_NO && ch->applier;
-    return is_receiving && f->source_enabled && evidence_channel_from(w->cluster, f, w->cluster->master) == ch;
+    return is_receiving && f->source_enabled && evidence_feed(w->cluster, f) == ch;
 }
 
 /* True when it receives, and can be repaired without restarting its receiver. */
@@ -170,7 +170,7 @@ static bool was_passed_over(const struct work *w, uint8_t server)
 {
     const struct view_facts *f = facts_of(w, server);
     const struct view_channel *ch = only_channel(f);
-    if (evidence_channel_from(w->cluster, f, w->cluster->master) == ch) return false;
+    if (evidence_feed(w->cluster, f) == ch) return false;
     for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
         bool is_source = i != server && evidence_channel_from(w->cluster, f, i) == ch;
         if (is_source) return ch->io == VIEW_IO_NO || w->cluster->servers[i].state != SERVER_MEMBER;
@@ -182,7 +182,7 @@ static bool was_passed_over(const struct work *w, uint8_t server)
 static bool has_backlog(const struct fsm_cluster *cluster, const struct view_facts *f)
 {
     const struct view_channel *ch = only_channel(f);
-    if (ch == NULL || evidence_channel_from(cluster, f, cluster->master) == ch) return false;
+    if (ch == NULL || evidence_feed(cluster, f) == ch) return false;
     return !position_contains(cluster->flavour, f->executed, ch->received);
 }
 

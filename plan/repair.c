@@ -22,11 +22,16 @@ const struct view_channel *repair_receiver(const struct work *w, uint8_t server)
     return ch != NULL && ch->io == VIEW_IO_YES && ch->gtid ? ch : NULL;
 }
 
+bool repair_has_no_lag(const struct view_facts *facts)
+{
+    const struct view_channel *ch = &facts->channels[0];
+    if (!ch->applier || ch->delay_s > 0 || ch->lag_ms < 0 || ch->lag_ms > CURRENT_MS) return false;
+    return facts->held_up_ms < CURRENT_MS;
+}
+
 bool repair_is_current(const struct work *w, uint8_t server)
 {
-    const struct view_channel *ch = repair_receiver(w, server);
-    if (ch == NULL || !ch->applier || ch->delay_s > 0 || ch->lag_ms < 0 || ch->lag_ms > CURRENT_MS) return false;
-    return evidence_self(w->in->view, server)->facts.held_up_ms < CURRENT_MS;
+    return repair_receiver(w, server) != NULL && repair_has_no_lag(&evidence_self(w->in->view, server)->facts);
 }
 
 bool repair_is_attached(const struct work *w, uint8_t server)

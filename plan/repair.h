@@ -8,6 +8,8 @@
 const struct view_channel *repair_receiver(const struct work *w, uint8_t server);
 /* True when it also applies, and is at most about a second behind. */
 bool repair_is_current(const struct work *w, uint8_t server);
+/* The second half of that, whatever the source of the server with these facts is. */
+bool repair_has_no_lag(const struct view_facts *facts);
 /* True when it is a member that receives from the master, and acknowledges. */
 bool repair_is_attached(const struct work *w, uint8_t server);
 /* True when a majority of the managers finds its process gone, or has had no answer for the cluster's timeout. */
@@ -30,8 +32,11 @@ bool attach_begin_urgent(struct work *w);   /* The backup is lost. */
 bool attach_begin_declared(struct work *w); /* The server that is declared for that role is back. */
 bool detach_begin(struct work *w);
 bool account_begin(struct work *w);
+bool shape_begin(struct work *w);
 
 /* True when the backup is lost, and another replica can take its place. */
 bool attach_is_urgent(const struct work *w);
+/* True when the declaration makes 'server' the backup rather than 'other'. */
+bool attach_has_claim(const struct work *w, uint8_t server, uint8_t other);
 
 #endif

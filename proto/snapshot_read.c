@@ -72,6 +72,7 @@ static void fill_cluster(struct fields *f, const Regent__Snapshot__Cluster *m, s
     c->plan = m->plan;
     c->version = m->version;
     c->allow_unfenced = m->allow_unfenced;
+    c->replicas_from_backup = m->replicas_from_backup;
 }
 
 static void read_cluster(struct snapshot_reader *r, const Regent__Snapshot__Cluster *m)

@@ -78,6 +78,7 @@ static void fill_cluster(Regent__Snapshot__Cluster *m, const struct fsm_cluster 
     m->plan = c->plan;
     m->version = c->version;
     m->allow_unfenced = c->allow_unfenced;
+    m->replicas_from_backup = c->replicas_from_backup;
 }
 
 /* With the texts that its fields name. */

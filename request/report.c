@@ -494,6 +494,7 @@ json_t *report_declaration(const struct fsm_cluster *c)
     put_string(out, "cluster", c->name);
     put_string(out, "flavour", fsm_flavour_name(c->flavour));
     put_string(out, "durability", fsm_durability_name(c->durability));
+    put_string(out, "replicas_from", c->replicas_from_backup ? "backup" : "master");
     put(out, "allow_unfenced", json_boolean(c->allow_unfenced));
     json_t *credentials = json_object();
     put_string(credentials, "defaults_file", c->defaults_file);

@@ -468,6 +468,14 @@ static const char *find_promise(const struct check_site *cs, uint8_t server)
     return "does not replicate from the master, is not quarantined, and nothing says what to do";
 }
 
+static bool is_below_backup(const struct check_site *cs, const struct fsm_cluster *c, uint8_t server)
+{
+    bool is_receiving = false;
+    if (!c->replicas_from_backup || c->backup >= c->servers_n) return false;
+    return mysqld_source(cs->site->servers[server], &is_receiving) == mysqld_node(cs->site->servers[c->backup]) &&
+           is_receiving;
+}
+
 /* How a server that runs is out of its place; NULL: it is not. A receiver that tries is the network's. */
 static const char *find_astray(const struct check_site *cs, const struct fsm_cluster *c, uint8_t server)
 {
@@ -478,6 +486,7 @@ static const char *find_astray(const struct check_site *cs, const struct fsm_clu
     if (mysqld_is_open(m)) return mysqld_is_full(m) ? NULL : "is writable, and not the master";
     if (c->servers[server].state != SERVER_MEMBER) return NULL;
     bool is_set = mysqld_source(m, &is_receiving) == mysqld_node(cs->site->servers[c->master]);
+    if (is_below_backup(cs, c, server) && runs(cs, c->backup)) return NULL;
     return is_set && is_receiving ? NULL : find_promise(cs, server);
 }
 
@@ -502,7 +511,8 @@ static void check_server_told(struct check_site *cs, const struct word *word, ui
     struct text text = TEXT_ON(buffer);
     bool is_ok = text_equal(report_server_health(&word->report, server, &text), "ok");
     bool is_led = has_open_master(cs, c);
-    bool follows = is_led && mysqld_follows(m, mysqld_node(cs->site->servers[c->master]));
+    bool follows = is_led && (mysqld_follows(m, mysqld_node(cs->site->servers[c->master])) ||
+                              is_below_backup(cs, c, server));
     /* A server that is outside, or follows a master outside, may lose it and find it again between two probes. */
     bool is_fleeting = !is_led || !is_up(cs, c->master) || !is_up(cs, server);
     bool is_in_place = runs(cs, server) && (server == c->master ? mysqld_is_open(m) : follows || is_fleeting);

@@ -19,6 +19,7 @@ static void fill_spec(const struct site *site, struct fsm_cluster_spec *spec)
     (void)TEXT_COPY(spec->group, "regent");
     spec->flavour = FLAVOUR_MARIADB;
     spec->durability = site->durability;
+    spec->replicas_from_backup = (site->world->seed + site->index) % 7 == 0;
     spec->probe_ms = site->probe_ms;
     spec->timeout_ms = site->timeout_ms;
     spec->servers_n = (uint8_t)site->servers_n;
