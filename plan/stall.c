@@ -16,6 +16,7 @@
  * Failure modes: the master must be replaced (it ends at once); the acker lacks some of the waiting transactions and
  * receives nothing more (its disk is full): the plan fails and says so, and the next one begins after a pause. */
 #include "lib/base/mark.h"
+#include "lib/base/mutant.h"
 #include "plan/choose.h"
 #include "plan/evidence.h"
 #include "plan/position.h"
@@ -71,6 +72,7 @@ static const char stranger[] = "acker-unlisted";
 /* True when 'server' is such a replica, and an acker is attached beside it, so that no commit waits without it. */
 static bool is_stranger(const struct work *w, const struct fsm_reign *reign, uint8_t server)
 {
+    if (MUTANT(ignore_strangers)) return false;
     if (fsm_set_has(reign->ackers, server) || !facts_of(w, server)->replica_on) return false;
     if (!is_receiving(w, server) || fsm_set_has(choose_unfenced(w), server)) return false;
     return reign->k > 0 && facts_of(w, reign->master)->source_clients > reign->k;
