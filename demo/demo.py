@@ -1,4 +1,5 @@
 """The main job of Regent, live on loopback: the master dies, the backup takes over, no acknowledged row is lost.
+Then the old master returns, and becomes the backup.
 
     regent demo                  SIGKILL the master's mysqld
     regent demo freeze           SIGSTOP it, and wake it up at the end
@@ -6,7 +7,7 @@
     regent demo --keep           leave it running; its directory (--dir, or a new one) gets a file 'env'
     regent demo stop DIR         end a demo that was left running
 
-Exit 0 only if the backup is master, the replicas follow it, exactly one server is writable (asked by SQL) and no
+Exit 0 only if the backup is master, all others follow it, exactly one server is writable (asked by SQL) and no
 acknowledged row is missing. Without --keep, and after Ctrl-C, no process and no file is left.
 
 cmd/regent/run_demo.c starts this script from a directory that also has regent and regentd: a build, which links to
@@ -118,7 +119,9 @@ def run_demo(scene: Scene, kind: str) -> tuple[Stage, bool]:
 def play(stage: Stage, kind: str) -> bool:
     """Returns whether all went as it must."""
     cluster = stage.cluster
+    cluster.give_own_accounts()
     stage.set_up()
+    stage.wait_whole(cluster.master, cluster.backup)
     show_topology(stage, "Topology before")
     stage.write(ROWS)
     say(f"the writer has {stage.writer.acknowledged_n()} rows acknowledged; now the fault")
@@ -140,7 +143,11 @@ def play(stage: Stage, kind: str) -> bool:
         print(f"\n  SIGCONT to {cluster.master.name}: it wakes up as it was, open for writes", flush=True)
         ms = stage.thaw()
         print(f"  {cluster.master.name} is read-only and has no client left {ms:.0f} ms after it woke up", flush=True)
-        timeline.until("the plan that closed it is done", 10, lambda: no_plan(stage))
+    else:
+        print(f"\n  {cluster.master.name} is started again", flush=True)
+        cluster.master.process.wait()
+        cluster.master.start()
+    timeline.until(f"{cluster.master.name} is the backup", 30, lambda: is_whole(stage))
     timeline.poll()
     follow.stop()
     stage.writer.stop()
@@ -156,13 +163,12 @@ def replaced(stage: Stage) -> bool:
 
 def is_at_rest(stage: Stage) -> bool:
     status = stage.group.cluster_status(stage.cluster.name)
-    names = [stage.cluster.backup.name] + [s.name for s in stage.replicas()]
-    return bool(status) and len({s["gtid"] for s in status["servers"] if s["name"] in names}) == 1
+    return bool(status) and len({s["gtid"] for s in status["servers"]}) == 1
 
 
-def no_plan(stage: Stage) -> bool:
+def is_whole(stage: Stage) -> bool:
     status = stage.group.cluster_status(stage.cluster.name)
-    return bool(status) and not status["plan"]
+    return bool(status) and (status["state"], status["ackers"]) == ("ok", [stage.cluster.master.name])
 
 
 def report(stage: Stage) -> bool:
@@ -170,7 +176,9 @@ def report(stage: Stage) -> bool:
     new = stage.cluster.backup
     outage_ms, acknowledged, lost = stage.finish()
     before, after = stage.counts()
-    print(f"by SQL: {new.name} alone is writable; {', '.join(s.name for s in stage.replicas())} follow it")
+    stage.cluster.check(new)
+    followers = [s.name for s in stage.cluster.servers if s is not new]
+    print(f"by SQL: {new.name} alone is writable; {', '.join(followers)} follow it")
     print(f"rows acknowledged before the fault: {before}, after it: {after}")
     if lost:
         print(f"lost rows: {lost[:20]}")

@@ -21,3 +21,8 @@ bench-stress:
 	@$(TEST_ENV) REGENT_BUILD=$(abspath build) STRESS_SECONDS='$(SECONDS)' CPUS='$(CPUS)' $(PYTHON) tests/bench/stress.py
 
 -include $(B)/tests/bench/commit.d $(B)/tests/bench/hangup.d
+
+.PHONY: bench-repair
+bench-repair: deps
+	@$(MAKE) --no-print-directory -j2 build tools
+	@$(TEST_ENV) RUNS='$(RUNS)' $(PYTHON) tests/bench/repair.py

@@ -3,6 +3,7 @@ import contextlib
 import os
 import signal
 import threading
+import time
 
 import pymysql
 import pytest
@@ -117,6 +118,27 @@ def test_shared_account(stage):
     stage.write(20)
     assert_never_unprotected(stage)
     assert stage.finish_undisturbed() == []
+
+
+def test_three_failovers_five_seconds_apart(scene):
+    """A supervisor starts each old master after a second. The sleeps are the schedule of the faults."""
+    stage = Stage(scene)
+    set_up_with_own_accounts(stage)
+    master = stage.cluster.master
+    stage.write(20)
+    for turn in range(3):
+        began, old = time.monotonic(), master
+        old.kill()
+        old.process.wait()
+        time.sleep(1)
+        old.start()
+        status = stage.group.wait_cluster(lambda c: c["master"] != old.name, f"{old.name} is replaced")
+        master = stage.cluster.server(status["master"])
+        stage.write(20)
+        if turn < 2:
+            time.sleep(max(0, began + 5 - time.monotonic()))
+    stage.wait_whole(master, stage.cluster.master if master is stage.cluster.backup else stage.cluster.backup)
+    assert stage.finish_under(master) == []
 
 
 STEPS = [("attach", " begins:"), ("attach", "establish begins"), ("detach", " begins:"), ("detach", "catch_up begins")]
