@@ -121,7 +121,9 @@ static void test_applier_had_stopped_before(void **state)
     }
     rig_kill(DB1);
     struct verb v = rig_verb(VERB_REVOKE, DB2, RIG_TOKEN);
-    assert_true(rig_do(DB2, &v).outcome.stuck);
+    while (!rig_do(DB2, &v).outcome.stuck) { /* The first one starts the applier, which takes a moment to fail again. */
+        if (now_us() > end) fail_msg("REVOKE does not report the stopped applier");
+    }
     v = rig_verb(VERB_SALVAGE, DB2, RIG_TOKEN);
     rig_refuse(DB2, &v, "error 1062");
     rig_sql(DB2, "SET sql_log_bin=0; DELETE FROM t.t WHERE id = 2");
