@@ -4,7 +4,7 @@
 
 # Of a copy, since dpkg-buildpackage writes beside the sources.
 deb:
-	@deploy/deps --also debhelper dpkg-dev fakeroot lintian
+	@deploy/deps --also build-essential debhelper dpkg-dev fakeroot lintian
 	@[ "$$(dpkg-parsechangelog -S Version)" = $(VERSION) ] || \
 	    { echo "deb: debian/changelog is not of version $(VERSION)" >&2; exit 1; }
 	@rm -rf build/deb && mkdir -p build/deb/regent
@@ -12,5 +12,5 @@ deb:
 	@cd build/deb/regent && env -u MAKEFLAGS -u MAKELEVEL CC='$(CC)' dpkg-buildpackage -b -us -uc -j2 >../log 2>&1 || \
 	    { tail -n 20 ../log >&2; exit 1; }
 	@rm -rf build/deb/regent
-	@lintian --allow-root build/deb/*.changes
+	@lintian --allow-root --fail-on error,warning build/deb/*.changes
 	@ls build/deb/regent_*.deb
