@@ -46,7 +46,9 @@ enum client_code run_demo(const struct cli *cli)
         fprintf(stderr, "regent: cannot run " PYTHON ": %s\n", strerror(errno));
         return CLIENT_FAILED;
     }
-    fputs("regent: the demo needs Python, and a MariaDB server to start. As root:\n"
-          "    apt install python3 python3-pymysql mariadb-server-core mariadb-client-core\n", stderr);
+    /* A server that is installed is not named: apt would upgrade it, and restart the one that runs on this host. */
+    bool has_server = access("/usr/sbin/mariadbd", X_OK) == 0;
+    fprintf(stderr, "regent: the demo needs Python%s. As root:\n    apt install python3 python3-pymysql%s\n",
+            has_server ? "" : " and a MariaDB server", has_server ? "" : " mariadb-server-core mariadb-client-core");
     return CLIENT_FAILED;
 }

@@ -85,4 +85,4 @@ def test_demo_leaves_a_directory_that_exists(tmp_path):
 def test_demo_names_the_missing_package(own_mounts, hidden, package):
     done = subprocess.run(["unshare", "--mount", "sh", "-c", 'mount -t tmpfs none "$0" && exec "$1" demo', hidden,
                            binary("regent")], capture_output=True, text=True, timeout=60)
-    assert done.returncode == 1 and f"apt install {package}" in done.stderr, done.stderr
+    assert done.returncode == 1 and f"apt install {package}\n" in done.stderr, done.stderr
