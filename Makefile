@@ -7,6 +7,7 @@
 #   make B=DIR      build into DIR
 #   make install    PREFIX=/usr/local DESTDIR=; make uninstall (docs/install.md)
 #   make test       unit, golden, integration on real servers, tidy; `make test-full` also release and clang builds, bench
+#   make test-hosts the package on three hosts with systemd (tests/hosts)
 #   make fuzz T=60, fuzz-selftest, fuzz-corpus     libFuzzer on every decoder (tests/fuzz)
 #   make lint, tsan                                 static analysis; data races of mysql/ (tests/lint)
 #   make bench, bench-stress, bench-repair          figures of the group, and of repairs (tests/bench/bench.mk)
@@ -139,7 +140,7 @@ test: deps
 	@$(RUN_TESTS)
 
 # Also: release and clang builds, unit tests of both, servers on a disk, the simulator's bytes from four builds,
-# its marks in 2,000 seeds, a bench with a few runs.
+# its marks in 2,000 seeds, the package on whole hosts, a bench with a few runs.
 test-full: deps
 	@$(MAKE) --no-print-directory -j2 B=build CC=gcc build tools unit_bins
 	@$(MAKE) --no-print-directory -j2 SAN=1 B=build/clang CC=clang build tools unit_bins
@@ -149,6 +150,7 @@ test-full: deps
 	@$(RUN_TESTS) --on-disk
 	@$(MAKE) --no-print-directory sim-compilers
 	@$(MAKE) --no-print-directory sim-marks
+	@$(MAKE) --no-print-directory test-hosts
 	@$(TEST_ENV) REGENT_BUILD=$(abspath build) RUNS=3 ALARM_SECONDS=10 $(PYTHON) tests/bench/failover.py
 
 unit golden integ compat tidy: deps
