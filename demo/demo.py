@@ -105,10 +105,21 @@ def find_files(scene: Scene) -> None:
         os.environ["XDG_CACHE_HOME"] = scene.path("cache")  # Nothing stays in the user's home, and none is needed.
 
 
+def keep_others_out(stage: Stage) -> None:
+    """The servers' root has no password, and can write files as we can. So it comes in by our directory alone."""
+    path = stage.scene.write("init.sql", "SET sql_log_bin = 0;\n"
+                             "DELETE FROM mysql.global_priv WHERE user = 'root' AND host <> 'localhost';\n"
+                             "FLUSH LOCAL PRIVILEGES;\n")
+    os.chmod(stage.scene.dir, 0o700)
+    for server in stage.cluster.servers:
+        server.append_option(f"init_file={path}")
+
+
 def run_demo(scene: Scene, kind: str) -> tuple[Stage, bool]:
     find_files(scene)
     say(f"starting servers and managers in {scene.dir}")
     stage = Stage(scene, say=say)
+    keep_others_out(stage)
     try:
         return stage, play(stage, kind)
     except Failure:

@@ -4,6 +4,7 @@ import re
 import signal
 import subprocess
 
+import pymysql
 import pytest
 from scene import binary, wait_for
 
@@ -46,6 +47,9 @@ def test_demo_kept_and_stopped(tmp_path):
                                 capture_output=True, text=True, env={**os.environ, **env})
         assert regent.returncode == 0, regent.stderr
         assert len(processes_of(directory)) >= 3 + 3
+        assert os.stat(directory).st_mode & 0o077 == 0
+        with pytest.raises(pymysql.OperationalError, match="Access denied"):
+            pymysql.connect(host="127.0.0.1", port=int(env["DB2_PORT"]), user="root")
     finally:
         stop = subprocess.run([binary("regent"), "demo", "stop", directory], capture_output=True, text=True)
     assert stop.returncode == 0, stop.stderr
