@@ -217,6 +217,19 @@ enum fsm_code fsm_apply_cluster_set(struct fsm_apply *a)
     return c->create ? create(a, &c->spec) : change(a, &c->spec);
 }
 
+/* Also before the enrolment has ended: a script confirms right after it has declared the cluster. */
+enum fsm_code fsm_apply_cluster_confirm(struct fsm_apply *a)
+{
+    struct fsm_cluster *cluster = fsm_apply_cluster(a, a->command->u.cluster_confirm.cluster);
+
+    if (cluster == NULL) return FSM_NOT_FOUND;
+    if (cluster->is_confirmed) return FSM_OK;
+    cluster->is_confirmed = true;
+    fsm_event_add(a, &(struct fsm_note){cluster, "cluster.confirmed",
+                                        "an operator confirms that all servers start read-only, not replicating", ""});
+    return FSM_OK;
+}
+
 enum fsm_code fsm_apply_cluster_remove(struct fsm_apply *a)
 {
     struct fsm_cluster *cluster = fsm_apply_cluster(a, a->command->u.cluster_remove.cluster);

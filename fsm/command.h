@@ -55,6 +55,7 @@ enum fsm_command_kind {
     CMD_DIGEST = 12,     /* The digest of a majority's states at an index: group/agreement.h. */
     CMD_RECOVERED = 13,  /* The group was recovered from one survivor: fsm/recover.c. */
     CMD_CLUSTER_REMOVE = 14, /* The group stops managing a cluster. Since version 2. */
+    CMD_CLUSTER_CONFIRM = 18, /* An operator vouches for the servers' option files. Since version 2. */
 };
 
 struct fsm_cluster_spec { /* The content of a cluster file. */
@@ -117,6 +118,7 @@ struct fsm_cmd_plan_step {
     struct fsm_finding found[FSM_SERVERS_MAX]; /* End of REVOKE. */
     char identity[FSM_SERVERS_MAX][FSM_NAME_SIZE]; /* End of PREPARE; empty: not enrolled. */
     uint32_t server_id[FSM_SERVERS_MAX];           /* End of PREPARE. */
+    fsm_set boots_open;                            /* End of PREPARE of an enrolment. Since version 2. */
     uint64_t started_s[FSM_SERVERS_MAX]; /* Incarnations. End of REVOKE: of those found. End of VERIFY, of ESTABLISH: of
                                             the new reign's master and ackers; without those of its master and of
                                             plan->acker it is not lossless. OPEN back to ESTABLISH: of the new
@@ -135,6 +137,10 @@ struct fsm_cmd_plan_end {
 };
 
 struct fsm_cmd_cluster_remove {
+    char cluster[FSM_NAME_SIZE];
+};
+
+struct fsm_cmd_cluster_confirm {
     char cluster[FSM_NAME_SIZE];
 };
 
@@ -232,6 +238,7 @@ struct fsm_command {
         struct fsm_cmd_plan_end plan_end;
         struct fsm_cmd_cluster_pause cluster_pause;
         struct fsm_cmd_cluster_remove cluster_remove;
+        struct fsm_cmd_cluster_confirm cluster_confirm;
         struct fsm_cmd_event event;
         struct fsm_cmd_reign_proof reign_proof;
         struct fsm_cmd_member member;

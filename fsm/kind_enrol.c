@@ -65,6 +65,7 @@ static void enact_prepare(const struct fsm_step_context *s)
         if (s->c->identity[i][0] == '\0') continue;
         FSM_TEXT_SET(server->identity, s->c->identity[i]);
         server->server_id = s->c->server_id[i];
+        s->cluster->boots_open |= s->c->boots_open & FSM_BIT(i);
         if (server->state == SERVER_NEW) server->state = SERVER_MEMBER;
     }
     if (!fsm_server_is(s->cluster, plan->acker, SERVER_MEMBER)) plan->acker = FSM_SERVER_NONE;

@@ -230,6 +230,8 @@ struct fsm_cluster {
     uint32_t probe_ms;   /* Probe period. */
     uint32_t timeout_ms; /* Silence before the verdict "silent". */
     bool paused;         /* No plan begins automatically. */
+    fsm_set boots_open;  /* Servers whose option files lacked read_only at the enrolment. Since version 2. */
+    bool is_confirmed;   /* An operator has confirmed that every server starts closed and without replication (A3). */
     uint8_t servers_n;
     struct fsm_server servers[FSM_SERVERS_MAX];
     uint8_t master; /* Index; FSM_SERVER_NONE before enrolment. */
@@ -241,6 +243,12 @@ struct fsm_cluster {
     uint64_t plan; /* Token of the running plan, or 0. */
     uint64_t version; /* Raft index of the last change of the declaration. */
 };
+
+/* True while only an operator begins a failover: the old master could come back open beside its successor (S1). */
+static inline bool fsm_awaits_confirmation(const struct fsm_cluster *cluster)
+{
+    return cluster->boots_open != 0 && !cluster->is_confirmed;
+}
 
 struct fsm_event {
     uint64_t index; /* Raft index. */

@@ -110,6 +110,8 @@ static const char *judge_writes(const struct judged *j)
 
 static const char *judge_log_updates(const struct judged *j)
 {
+    /* A master that replicates nothing has nothing to log, and the setting would cost it a restart. */
+    if (j->f == j->m && j->f->outside_n == 0 && j->w->in->state->version >= 2) return NULL;
     return j->f->log_replica_updates ? NULL : "it does not log what it replicates: log_slave_updates";
 }
 

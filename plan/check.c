@@ -82,6 +82,7 @@ static void add(const struct checked *c, struct check_finding *f, bool hinders, 
 static void judge(const struct checked *c, uint8_t server, enum admit_point point, bool hinders)
 {
     struct check_finding f;
+    if (point == ADMIT_LOG_UPDATES && admit_problem(c->w, point, server, c->master) == NULL) hinders = false;
     if (findings_describe(c, server, point, &f)) add(c, &f, hinders, is_set_by_regent(c, server, point));
 }
 

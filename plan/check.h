@@ -11,6 +11,9 @@
 
 enum { CHECK_TEXT_SIZE = 320, CHECK_SQL_SIZE = 512 };
 
+/* The point that keeps failovers from beginning by themselves, until `regent cluster confirm`. */
+#define CHECK_BOOTS_OPEN "read_only after a start"
+
 /* X(id, text) */
 #define CHECK_LEVELS(X)                                                                                               \
     X(OK, "ok")                                                                                                       \

@@ -76,6 +76,16 @@ static void describe_version(const struct subject *t, struct check_finding *f)
     put(f->is, t->f->version);
 }
 
+/* For a master it is advice (plan/admit.c). */
+static void describe_log_updates(const struct subject *t, struct check_finding *f)
+{
+    if (t->problem != NULL || t->f->log_replica_updates) return;
+    f->level = CHECK_YOU;
+    f->why = "the master needs it from its next start on, to resume or to become a replica. No restart is needed now";
+    put(f->is, "OFF");
+    findings_add_option(f, "log_slave_updates", "1");
+}
+
 static void describe_unlogged(const struct subject *t, struct check_finding *f)
 {
     if (t->problem != NULL) put(f->is, t->f->unlogged.filters);
@@ -342,7 +352,7 @@ static const struct shown {
     [ADMIT_WRITES] = {.point = "writes", .should = "its own", .describe = describe_problem, .only_problems = true,
                       .why = "a master has written something itself"},
     [ADMIT_LOG_UPDATES] = {.point = "log_slave_updates", .is_met = "ON", .is_not = "OFF", .should = "ON",
-                           .option = "log_slave_updates = 1",
+                           .option = "log_slave_updates = 1", .describe = describe_log_updates,
                            .why = "the other replicas receive from the binary log of a promoted one; restart the "
                                   "server after the change"},
     [ADMIT_SOURCE] = {.point = "source", .describe = describe_source,

@@ -19,6 +19,7 @@ void enrolled_ask(struct work *w, uint8_t server, bool is_master)
     struct verb *v = work_ask(w, server, VERB_ENROL);
     if (v == NULL) return;
     v->is_master = is_master;
+    v->takes_as_it_runs = is_master && w->in->state->version >= 2;
     v->is_to_adjust = !is_master && admit_first(w, ADMIT_OF_CHANNEL, server, w->plan->to) != NULL;
     if (v->is_to_adjust) work_target(v, evidence_self(w->in->view, w->plan->to)->facts.binlog);
     struct text identity = TEXT_ON(v->identity);
@@ -34,5 +35,6 @@ void enrolled_note(const struct work *w, uint8_t server, struct fsm_cmd_plan_ste
 {
     const struct view_reading *r = work_reading(w, server, VERB_ENROL);
     (void)TEXT_COPY(step->identity[server], r->identity);
+    if (work_outcome(w, server, VERB_ENROL)->boots_open) step->boots_open |= FSM_BIT(server);
     step->server_id[server] = r->server_id != 0 ? r->server_id : evidence_self(w->in->view, server)->facts.server_id;
 }

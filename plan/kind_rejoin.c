@@ -145,6 +145,7 @@ static bool is_back(const struct work *w, uint8_t server)
     if (server == w->cluster->master || s->state != SERVER_QUARANTINED || s->maintenance) return false;
     if (s->identity[0] == '\0' || !evidence_reached(w->cluster, w->in->view, server)) return false;
     const struct view_facts *f = facts_of(w, server);
+    if (!f->log_replica_updates) return false; /* Other replicas could not fetch from it what only it received. */
     return text_equal(f->identity, s->identity) && f->supported && f->read_only && f->wait_sessions == 0;
 }
 

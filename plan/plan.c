@@ -104,6 +104,9 @@ static void begin(struct work *w)
         WORK_WHY(w, "paused by an operator");
     } else if (w->cluster->epoch == 0) {
         if (!work_backs_off(w, PLAN_ENROL)) enrol_begin(w);
+    } else if (d->acts && fsm_awaits_confirmation(w->cluster) && choose_unfinished_successor(w) == FSM_SERVER_NONE) {
+        WORK_WHY(w, "on command only (regent failover %s), until the option files are confirmed (regent cluster "
+                    "confirm %s)", w->cluster->name, w->cluster->name);
     } else if (d->acts || choose_unfinished_successor(w) != FSM_SERVER_NONE) {
         if (!work_backs_off(w, PLAN_FAILOVER)) failover_begin(w);
     } else if (!plan_kind_begin(w)) {

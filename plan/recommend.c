@@ -46,31 +46,46 @@ static void describe_origin(const struct survey_value *v, struct check_finding *
 static void judge_boot(const struct checked *c, uint8_t server, enum survey_setting setting, struct check_finding *f)
 {
     const struct survey_value *v = &c->surveys[server].settings[setting];
-    bool is_good = is_on(v) == (setting == SURVEY_READ_ONLY);
+    bool is_good = !is_on(v);
     if (!v->known || v->origin == SURVEY_ORIGIN_RUN_TIME) return;
     f->server = server;
     f->level = is_good ? CHECK_OK : CHECK_YOU;
-    put(f->should, setting == SURVEY_READ_ONLY ? "ON" : "OFF");
+    put(f->should, "OFF");
     describe_origin(v, f);
     if (!is_good) {
         struct text sql = TEXT_ON(f->sql);
-        findings_add_option(f, survey_setting_name(setting), setting == SURVEY_READ_ONLY ? "1" : "0");
-        text_addf(&sql, "SET GLOBAL %s = %s;", survey_setting_name(setting), is_on(v) ? "1" : "0");
+        findings_add_option(f, survey_setting_name(setting), "0");
+        text_addf(&sql, "SET GLOBAL %s = 1;", survey_setting_name(setting));
     }
     c->each(c->arg, f);
+}
+
+static void judge_boots_open(const struct checked *c, uint8_t server)
+{
+    const struct survey_value *v = &c->surveys[server].settings[SURVEY_READ_ONLY];
+    struct check_finding f = {.server = server, .level = is_on(v) ? CHECK_OK : CHECK_YOU, .point = CHECK_BOOTS_OPEN,
+                              .should = "ON",
+                              .why = "a master that comes back must not accept writes beside its successor. Put these "
+                                     "lines into the option file of every server; no restart is needed, and this point "
+                                     "stays listed until one. Failovers begin on command only, until you have run "
+                                     "`regent cluster confirm CLUSTER`"};
+    if (!v->known) return;
+    if (v->origin == SURVEY_ORIGIN_RUN_TIME) {
+        f.level = CHECK_UNKNOWN;
+        f.why = "SET GLOBAL hides what the option file says: make sure that it has these lines";
+    } else if (server != c->master && !is_on(v)) {
+        return; /* A writable replica has a finding of its own. */
+    }
+    describe_origin(v, &f);
+    if (f.level != CHECK_OK) put(f.option, "read_only = 1\nskip_slave_start = 1");
+    c->each(c->arg, &f);
 }
 
 void recommend_boot(const struct checked *c, uint8_t server)
 {
     bool awaits = c->w->cluster->durability != DURABILITY_ASYNC;
     if (findings_survey(c, server) == NULL) return;
-    if (server == c->master) {
-        struct check_finding f = {.hinders = true, .point = "read_only after a start",
-                                  .why = "a master that comes back must not accept writes beside its successor. "
-                                         "Correct the option file; then the statement, which changes nothing now, "
-                                         "confirms it"};
-        judge_boot(c, server, SURVEY_READ_ONLY, &f);
-    }
+    judge_boots_open(c, server);
     if (server == c->backup || server == c->master || !awaits) { /* For the others, see check.c. */
         struct check_finding f = {.hinders = true, .point = "rpl_semi_sync_slave_enabled after a start",
                                   .why = "a server that comes back must not acknowledge for a replaced master. Correct "

@@ -61,6 +61,7 @@ struct verb {
     bool has_events;               /* CLEAR: scheduled events that are parked are to run, */
     char events_off[VIEW_EVENTS_SIZE]; /* but for these (view_events.off). */
     bool is_master;                /* ENROL: this server also creates regent.reign, logged. */
+    bool takes_as_it_runs;         /* ENROL of a master: settings that only a restart changes do not keep it out. */
     bool is_to_adjust;             /* ENROL: its channel gets GTID and heartbeats, once 'target' is executed. */
     bool is_to_undo;               /* REJOIN: what follows 'target' was never acknowledged, and may be undone. */
     char source_log[FSM_NAME_SIZE]; /* ACKNOWLEDGE: an acker has received the master's binary log up to here. */
@@ -96,6 +97,7 @@ struct verb_outcome {
     bool busy;      /* APPLY, FAILED: not in time, but its applier runs, so it may still reach the target. */
     bool stuck;     /* REVOKE, DONE: its applier has stopped, so the rest of what it received stays in its relay log. */
     bool stale;     /* FAILED because the server holds a greater token: this leader is the stale one (S3). */
+    bool boots_open; /* ENROL, DONE: its option files lack read_only. */
     char error[FSM_TEXT_SIZE];
     char ended[FSM_TEXT_SIZE]; /* Sessions that it ended since their locks held up the server; else empty. */
 };

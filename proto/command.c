@@ -128,6 +128,7 @@ static int encode_plan_step(command_message *m, const struct fsm_cmd_plan_step *
     body.n_identities = parts.identities_n;
     body.identities = parts.identity_pointers;
     body.set_aside = c->set_aside;
+    body.boots_open = c->boots_open;
     body.reason = fields_bytes(c->reason);
     body.evidence = fields_bytes(c->evidence);
     body.n_started_s = fields_started_n(c->started_s);
@@ -165,6 +166,15 @@ static int encode_cluster_remove(command_message *m, const struct fsm_cmd_cluste
 
     body.cluster = fields_bytes(c->cluster);
     m->cluster_remove = &body;
+    return fields_pack(&m->base, data, size);
+}
+
+static int encode_confirm(command_message *m, const struct fsm_cmd_cluster_confirm *c, void **data, size_t *size)
+{
+    Regent__Command__ClusterConfirm body = REGENT__COMMAND__CLUSTER_CONFIRM__INIT;
+
+    body.cluster = fields_bytes(c->cluster);
+    m->cluster_confirm = &body;
     return fields_pack(&m->base, data, size);
 }
 
@@ -298,6 +308,7 @@ int proto_command_encode(const struct fsm_command *command, void **data, size_t 
     case CMD_DIGEST: return encode_digest(&m, &command->u.digest, data, size);
     case CMD_RECOVERED: return encode_recovered(&m, &command->u.recovered, data, size);
     case CMD_CLUSTER_REMOVE: return encode_cluster_remove(&m, &command->u.cluster_remove, data, size);
+    case CMD_CLUSTER_CONFIRM: return encode_confirm(&m, &command->u.cluster_confirm, data, size);
     case CMD_NONE: break;
     }
     return fields_pack(&m.base, data, size);
@@ -401,6 +412,7 @@ static void decode_plan_step(struct fields *f, const Regent__Command__PlanStep *
     decode_found(f, m, c);
     decode_identities(f, m, c);
     c->set_aside = fields_set(f, "set_aside", m->set_aside);
+    c->boots_open = fields_set(f, "boots_open", m->boots_open);
     FIELDS_TEXT(f, m->reason, c->reason);
     FIELDS_TEXT(f, m->evidence, c->evidence);
     fields_started(f, m->started_s, m->n_started_s, c->started_s);
@@ -483,6 +495,7 @@ static const ProtobufCMessage *find_body(struct fields *f, const command_message
         [CMD_DIGEST] = (const ProtobufCMessage *)m->digest,
         [CMD_RECOVERED] = (const ProtobufCMessage *)m->recovered,
         [CMD_CLUSTER_REMOVE] = (const ProtobufCMessage *)m->cluster_remove,
+        [CMD_CLUSTER_CONFIRM] = (const ProtobufCMessage *)m->cluster_confirm,
     };
 
     for (uint32_t i = 0; i < ARRAY_LEN(parts); i++) {
@@ -514,6 +527,7 @@ static void decode_body(struct fields *f, const command_message *m, struct fsm_c
     case CMD_CLUSTER_REMOVE:
         FIELDS_TEXT(f, m->cluster_remove->cluster, command->u.cluster_remove.cluster);
         return;
+    case CMD_CLUSTER_CONFIRM: FIELDS_TEXT(f, m->cluster_confirm->cluster, command->u.cluster_confirm.cluster); return;
     case CMD_EVENT: decode_event(f, m->event, &command->u.event); return;
     case CMD_REIGN_PROOF: decode_reign_proof(f, m->reign_proof, &command->u.reign_proof); return;
     case CMD_MEMBER: decode_member(f, m->member, &command->u.member); return;

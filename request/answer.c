@@ -418,6 +418,15 @@ static enum answer_kind answer_remove(const struct answer_world *w, const struct
     return ANSWER_PROPOSE;
 }
 
+static enum answer_kind answer_confirm(const struct answer_world *w, const struct client_request *r,
+                                       struct fsm_command *command, struct client_answer *a)
+{
+    if (find_cluster(w, r, a) == NULL) return ANSWER_NOW;
+    command->kind = CMD_CLUSTER_CONFIRM;
+    TEXT_COPY(command->u.cluster_confirm.cluster, r->cluster);
+    return ANSWER_PROPOSE;
+}
+
 /* For a declared cluster the credentials must work, or it could no longer be observed. A new cluster may be declared
  * before its file exists: status names what is missing. */
 static bool would_be_blind(const struct answer_world *w, const struct fsm_cluster_spec *spec, struct err *e)
@@ -469,6 +478,8 @@ static enum answer_kind answer_change(const struct answer_world *w, const struct
         kind = answer_pause(w, r, command, a);
     } else if (r->op == CLIENT_CLUSTER_REMOVE) {
         kind = answer_remove(w, r, command, a);
+    } else if (r->op == CLIENT_CLUSTER_CONFIRM) {
+        kind = answer_confirm(w, r, command, a);
     } else if (r->op == CLIENT_NOTE) {
         kind = answer_note(w, r, command, a);
     } else {
@@ -488,6 +499,9 @@ static void say_applied(const struct client_request *r, const struct fsm_result 
         say(a, CLIENT_OK, "plan %" PRIu64 " is aborted", token);
     else if (r->op == CLIENT_CLUSTER_REMOVE)
         say(a, CLIENT_OK, "%s is no longer managed: its servers stay as they are, and no failover happens", r->cluster);
+    else if (r->op == CLIENT_CLUSTER_CONFIRM)
+        say(a, CLIENT_OK, "confirmed: every server of %s has read_only = 1 and skip_slave_start = 1 in its option "
+                          "file, so a failover needs no command", r->cluster);
     else if (r->op == CLIENT_CLUSTER_PAUSE)
         say(a, CLIENT_OK, "%s is paused: no plan begins automatically, even if its master dies", r->cluster);
     else if (r->op == CLIENT_CLUSTER_RESUME)
@@ -560,6 +574,7 @@ static enum answer_kind answer_read(const struct answer_world *w, const struct c
     case CLIENT_MEMBER_JOIN:
     case CLIENT_SERVER_TRUST:
     case CLIENT_CLUSTER_REMOVE:
+    case CLIENT_CLUSTER_CONFIRM:
     case CLIENT_none:
     case CLIENT_OPS_N: break;
     }

@@ -189,7 +189,7 @@ const char *report_server_health(const struct report_cluster *c, uint8_t server,
         size_t before = text->len;
         plan_report_waiting(c->state, fsm_cluster_index(c->state, c->cluster), c->view, server, text);
         if (text->len == before) text_add(text, "declared, not enrolled yet: nothing is written to it");
-        else text_add(text, "; it becomes a member when that is done");
+        else text_add(text, "; it is waiting, and becomes a member when that is done");
         return "new";
     }
     const char *health = "ok";
@@ -408,6 +408,19 @@ static void find_unwanted_semi_sync(const struct report_cluster *c, struct findi
           "another durability");
 }
 
+static void find_unconfirmed(const struct fsm_cluster *cluster, struct findings *f)
+{
+    char line[REPORT_TEXT_SIZE];
+    struct text t = TEXT_ON(line);
+    if (!fsm_awaits_confirmation(cluster)) return;
+    text_addf(&t, "it would accept writes after a restart, so failovers begin on command only: put read_only = 1 and "
+                  "skip_slave_start = 1 into the option file of every server (no restart is needed), then: regent "
+                  "cluster confirm %s", cluster->name);
+    for (uint8_t i = 0; i < cluster->servers_n; i++) {
+        if (fsm_set_has(cluster->boots_open, i)) found(f, cluster->servers[i].name, line);
+    }
+}
+
 static bool verdict_is_good(const struct report_cluster *c)
 {
     return c->diagnosis == NULL || c->diagnosis->row == DIAGNOSIS_OK || c->diagnosis->row == DIAGNOSIS_PAUSED;
@@ -421,6 +434,7 @@ static void find_all(const struct report_cluster *c, struct findings *f)
         text_addf(&t, "%s (verdict %s)", diagnosis_text(c->diagnosis->row), diagnosis_name(c->diagnosis->row));
         found(f, name_of(c->cluster, c->cluster->master), line);
     }
+    find_unconfirmed(c->cluster, f);
     find_servers(c, f);
     find_reign(c, f);
     find_unwanted_semi_sync(c, f);

@@ -131,6 +131,9 @@ enum option {
       "With new passwords, or those of the credentials file if it is on this host. --sql prints the statements; "     \
       "--apply runs them on the master, and writes that file. The administrator's login is kept nowhere.")            \
     X(run_cluster_apply, "cluster apply", "FILE", 1, 1, 0, "change a declared cluster to what the file says", "")     \
+    X(run_cluster_confirm, "cluster confirm", "CLUSTER", 1, 1, 0, "vouch for the option files of its servers",        \
+      "You vouch that every server has read_only = 1 and skip_slave_start = 1 in its option file. No restart is "     \
+      "needed. Until then a cluster whose master would start writable fails over on command only.")                   \
     X(run_cluster_show, "cluster show", "CLUSTER", 1, 1, 0, "print the declaration as a cluster file", "")            \
     X(run_init, "init", "[[NAME=]HOST[:PORT] ...]", 0, 7, OPTS_RENEW, "make the files of a new group of managers", \
       "Certificates and a regentd.yaml for each manager, in a new directory, with the commands that bring them to "    \

@@ -86,6 +86,17 @@ unsigned findings_count(json_t *findings, bool only_hindering)
     return n;
 }
 
+bool findings_boot_open(json_t *findings)
+{
+    size_t i;
+    json_t *f;
+    json_array_foreach(findings, i, f)
+    {
+        if (needs_you(f, false) && strcmp(field(f, "point"), CHECK_BOOTS_OPEN) == 0) return true;
+    }
+    return false;
+}
+
 /* ---- text ---- */
 
 struct page {
@@ -163,6 +174,7 @@ static void put_title(const struct page *p, json_t *findings, size_t at)
         text_add(&t, "no server answers this host, so it is not known what hinders a failover:");
     } else if (at == 0 && hindering_n == 0) {
         text_add(&t, "nothing hinders a failover");
+        if (findings_boot_open(findings)) text_add(&t, " on command; for automatic ones see \"" CHECK_BOOTS_OPEN "\"");
     } else if (at == 0) {
         text_addf(&t, "%u %s a failover:", hindering_n, hindering_n == 1 ? "point hinders" : "points hinder");
     }

@@ -10,6 +10,8 @@ json_t *findings_json(const struct looked *looked);
 
 /* How many need an operator; 'only_hindering': and hinder a failover. */
 unsigned findings_count(json_t *findings, bool only_hindering);
+/* True when the master would accept writes after a restart. */
+bool findings_boot_open(json_t *findings);
 
 /* As text, each line behind 'prefix' ("# " inside a cluster file). 'only_hindering': those that need an operator and
  * hinder a failover, no others. */

@@ -222,7 +222,7 @@ enum client_code run_note(const struct cli *cli)
     return ask_change(cli, &r);
 }
 
-static enum client_code set_paused(const struct cli *cli, enum client_op op)
+static enum client_code change_cluster(const struct cli *cli, enum client_op op)
 {
     struct client_request r = {.op = op};
     return take_name(r.cluster, cli->args[0]) ? ask_change(cli, &r) : CLIENT_USAGE;
@@ -230,12 +230,17 @@ static enum client_code set_paused(const struct cli *cli, enum client_op op)
 
 enum client_code run_cluster_pause(const struct cli *cli)
 {
-    return set_paused(cli, CLIENT_CLUSTER_PAUSE);
+    return change_cluster(cli, CLIENT_CLUSTER_PAUSE);
+}
+
+enum client_code run_cluster_confirm(const struct cli *cli)
+{
+    return change_cluster(cli, CLIENT_CLUSTER_CONFIRM);
 }
 
 enum client_code run_cluster_resume(const struct cli *cli)
 {
-    return set_paused(cli, CLIENT_CLUSTER_RESUME);
+    return change_cluster(cli, CLIENT_CLUSTER_RESUME);
 }
 
 /* The master waits for its acker without a limit, and no manager would end that any more. */

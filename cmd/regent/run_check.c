@@ -294,6 +294,10 @@ bool check_before_add(const struct cli *cli, const struct fsm_cluster_spec *spec
         fprintf(stderr, "regent: %u %s a failover of %s; `regent cluster check %s` lists all. %s, and a server becomes "
                 "a member when it is ready\n", n, n == 1 ? "point hinders" : "points hinder", spec->name, cli->args[0],
                 is_person ? "It is not declared: with --anyway it is" : "It is declared all the same");
+    } else if (findings_boot_open(r.findings)) {
+        fprintf(stderr, "regent: the master would accept writes after a restart, so failovers begin on command only. "
+                "Put read_only = 1 and skip_slave_start = 1 into the option file of every server (no restart is "
+                "needed), then: regent cluster confirm %s\n", spec->name);
     }
     json_decref(r.findings);
     return is_hindered && is_person;

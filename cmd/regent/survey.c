@@ -13,6 +13,7 @@
 
 #include "cmd/regent/declaration.h"
 #include "config/config.h"
+#include "fsm/version.h"
 #include "lib/base/text.h"
 #include "mysql/flavour.h"
 #include "mysql/probe.h"
@@ -249,6 +250,7 @@ struct looked *looked_new(const struct fsm_cluster_spec *spec)
     l->state = calloc(1, sizeof *l->state);
     l->view = calloc(1, sizeof *l->view);
     MUST(l->state != NULL && l->view != NULL);
+    l->state->version = FSM_VERSION_MAX;
     l->view->managers_n = 1;
     l->view->managers[0].heard = true;
     declaration_apply(spec, looked_cluster(l));

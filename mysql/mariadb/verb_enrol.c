@@ -22,11 +22,17 @@ static const char fence_term[] =
     " AND COLUMN_NAME = 'term') THEN ALTER TABLE regent.fence ADD COLUMN IF NOT EXISTS term BIGINT UNSIGNED NOT NULL"
     " DEFAULT 0; END IF;\n";
 
+static const char ask_boots_open[] =
+    "IF EXISTS (SELECT 1 FROM information_schema.SYSTEM_VARIABLES WHERE VARIABLE_NAME = 'read_only' AND GLOBAL_VALUE ="
+    " 'OFF' AND GLOBAL_VALUE_ORIGIN <> 'SQL') THEN SELECT 1 AS boots_open; END IF;\n";
+
 /* The requirement that this server does not meet; NULL: it meets all. */
 static const char *refusal(const struct verb *verb, const struct view_facts *facts)
 {
     if (!facts->binlog_on) return "the binary log is off: set log_bin";
-    if (!facts->log_replica_updates) return "log_slave_updates is off: set it, a promoted replica needs its binlog";
+    if (!facts->log_replica_updates && !verb->takes_as_it_runs) {
+        return "log_slave_updates is off: set it, a promoted replica needs its binlog";
+    }
     if (!facts->gtid_strict) {
         return "gtid_strict_mode is off: SET GLOBAL gtid_strict_mode = 1, and set it in its option file";
     }
@@ -91,7 +97,8 @@ static enum verb_next make_fence(struct script *s)
     add_first_guard(s);
     script_need(&s->sql, ENROL_MARIADB_PRIVILEGES);
     add_boot_check(s, "rpl_semi_sync_slave_enabled", "ON", GUARD_BOOTS_ACKER);
-    add_boot_check(s, "read_only", "OFF", GUARD_BOOTS_OPEN);
+    if (verb->takes_as_it_runs) text_add(&s->sql, ask_boots_open);
+    else add_boot_check(s, "read_only", "OFF", GUARD_BOOTS_OPEN);
     script_take_lock(s);
     add_first_guard(s);
     script_signal_unless(&s->sql, "@@sql_log_bin = 0", GUARD_NO_LOCK);
@@ -135,6 +142,7 @@ enum verb_next script_enrol(struct script *s)
                               "is one of Regent");
     }
     run->locked = true;
+    if (script_cell(s->result, 0, "boots_open") != NULL) run->outcome.boots_open = true;
     /* An identity from an earlier enrolment is kept and reported, and the next guards check it. */
     (void)TEXT_COPY(run->verb.identity, facts->identity);
     if (run->verb.is_master && script_once(s, STAGE_REIGN)) return make_reign(s);

@@ -46,6 +46,7 @@ static bool texts_end(const struct fsm_command *c)
     case CMD_PLAN_END: return FUZZ_IS_TEXT(c->u.plan_end.reason);
     case CMD_CLUSTER_PAUSE: return FUZZ_IS_TEXT(c->u.cluster_pause.cluster);
     case CMD_CLUSTER_REMOVE: return FUZZ_IS_TEXT(c->u.cluster_remove.cluster);
+    case CMD_CLUSTER_CONFIRM: return FUZZ_IS_TEXT(c->u.cluster_confirm.cluster);
     case CMD_EVENT:
         return FUZZ_IS_TEXT(c->u.event.cluster) && FUZZ_IS_TEXT(c->u.event.kind) && FUZZ_IS_TEXT(c->u.event.text) &&
                FUZZ_IS_TEXT(c->u.event.evidence);

@@ -101,7 +101,7 @@ static void test_settings(void **state)
         const char *value, *sql;
         bool hinders;
     } bad[] = {
-        {DB1, SURVEY_READ_ONLY, "OFF", "SET GLOBAL read_only = 0;", true},
+        {DB1, SURVEY_READ_ONLY, "OFF", "", false},
         {DB2, SURVEY_ACKS, "ON", "SET GLOBAL rpl_semi_sync_slave_enabled = 1;", true},
         {DB1, SURVEY_AWAITS_ACKS, "ON", "SET GLOBAL rpl_semi_sync_master_enabled = 1;", false},
         {DB3, SURVEY_SYNC_BINLOG, "0", "SET GLOBAL sync_binlog = 1;", false},

@@ -148,6 +148,7 @@ static void fill_command(struct fsm_command *c, enum fsm_command_kind kind)
         return;
     case CMD_RECOVERED: c->u.recovered = (struct fsm_cmd_recovered){UINT64_MAX, UINT64_MAX, UINT64_MAX}; return;
     case CMD_CLUSTER_REMOVE: FILL(c->u.cluster_remove.cluster); return;
+    case CMD_CLUSTER_CONFIRM: FILL(c->u.cluster_confirm.cluster); return;
     case CMD_MEMBER: fill_member(&c->u.member); return;
     case CMD_TOKEN:
         FILL(c->u.token.name);
@@ -178,7 +179,8 @@ static void commands_round_trip(void **arg)
     struct fsm_command c;
 
     (void)arg;
-    for (int kind = CMD_CLUSTER_SET; kind <= CMD_CLUSTER_REMOVE; kind++) {
+    for (int kind = CMD_CLUSTER_SET; kind <= CMD_CLUSTER_CONFIRM; kind++) {
+        if (fsm_kind_needs((uint32_t)kind) == 0) continue; /* The numbers have gaps. */
         fill_command(&c, (enum fsm_command_kind)kind);
         round_trip(&c);
         memset(&c.u, 0, sizeof(c.u)); /* All defaults: the part is there though it is empty. */
