@@ -103,6 +103,7 @@ static void set_settings(struct fsm_apply *a, struct fsm_cluster *cluster, const
     cluster->durability = spec->durability;
     cluster->allow_unfenced = spec->allow_unfenced;
     cluster->replicas_from_backup = spec->replicas_from_backup;
+    cluster->untested_version |= spec->untested_version;
     FSM_TEXT_SET(cluster->defaults_file, spec->defaults_file);
     FSM_TEXT_SET(cluster->group, spec->group);
     cluster->probe_ms = spec->probe_ms;

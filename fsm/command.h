@@ -64,6 +64,7 @@ struct fsm_cluster_spec { /* The content of a cluster file. */
     enum fsm_durability durability;
     bool replicas_from_backup; /* Since version 2. */
     bool allow_unfenced; /* Since version 2. */
+    bool untested_version; /* From the command line, so a later declaration does not take it back. Since version 2. */
     char defaults_file[FSM_PATH_SIZE];
     char group[FSM_NAME_SIZE];
     uint32_t probe_ms;

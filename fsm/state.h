@@ -232,6 +232,7 @@ struct fsm_cluster {
     bool paused;         /* No plan begins automatically. */
     fsm_set boots_open;  /* Servers whose option files lacked read_only at the enrolment. Since version 2. */
     bool is_confirmed;   /* An operator has confirmed that every server starts closed and without replication (A3). */
+    bool untested_version; /* Servers may have a version that Regent was never run with. Since version 2. */
     uint8_t servers_n;
     struct fsm_server servers[FSM_SERVERS_MAX];
     uint8_t master; /* Index; FSM_SERVER_NONE before enrolment. */

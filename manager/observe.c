@@ -211,6 +211,19 @@ static void note_attempt(struct observe *o, struct observe_server *s, enum view_
     if (changed) note_change(o, s->cluster);
 }
 
+static enum view_outcome read_answer(const struct observe_server *s, const struct db_result *result,
+                                     struct view_facts *facts, struct text *error)
+{
+    const struct observe *o = s->owner;
+    if (result->status != DB_OK) return probe_failure(result, error);
+    enum view_outcome outcome = probe_read(o->clusters[s->cluster]->flavour, result, facts, error);
+    if (outcome != VIEW_OK || !facts->untested) return outcome;
+    if (o->ports->consensus.state(o->ports->ctx)->clusters[s->cluster].untested_version) return outcome;
+    text_addf(error, "Regent was never run with %s; to take it: regent cluster apply FILE --untested-version",
+              facts->version);
+    return VIEW_UNSUPPORTED;
+}
+
 static void probe_answered(void *arg, const struct db_result *result)
 {
     struct observe_server *s = arg;
@@ -232,8 +245,7 @@ static void probe_answered(void *arg, const struct db_result *result)
     struct text error = TEXT_ON(error_base);
     struct view_facts *facts = &o->scratch;
     bool lost = result->status == DB_LOST; /* Probe again at once: a new connection shows more. */
-    enum view_outcome outcome = result->status == DB_OK ? probe_read(cl->flavour, result, facts, &error)
-                                                        : probe_failure(result, &error);
+    enum view_outcome outcome = read_answer(s, result, facts, &error);
     if (outcome == VIEW_OK) observe_set_outside(o, cl, cl->view.self, s->server, facts);
     note_attempt(o, s, outcome, error_base, outcome == VIEW_OK ? facts : NULL);
     s->due_at = mono_add_ms(s->ended_at, lost ? 0 : observe_period_ms(cl, s->ended_at));

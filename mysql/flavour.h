@@ -21,6 +21,8 @@ struct flavour {
     const char *session_settings;
     /* As flavour_supports(). */
     bool (*supports)(const char *version, struct text *error);
+    /* True for a version that is supported only where an operator asks for it. */
+    bool (*is_untested)(const char *version);
 
     /* As probe_write(); then the questions that probe_write_binlog() and probe_write_commits() append. */
     void (*write_probe)(struct text *sql);

@@ -45,6 +45,7 @@ enum view_outcome probe_read(enum fsm_flavour flavour, const struct db_result *r
         (void)TEXT_COPY(facts->version, version);
         facts->supported = flavour_supports(flavour, version, error);
         if (!facts->supported) return VIEW_UNSUPPORTED;
+        facts->untested = flavour_find(flavour)->is_untested(version);
     }
     if (result->status != DB_OK) return probe_failure(result, error);
     if (version == NULL) {

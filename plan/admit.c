@@ -47,6 +47,7 @@ const char *admit_unread_advice(enum view_outcome outcome)
 
 static const char *judge_version(const struct judged *j)
 {
+    if (j->f->untested && !j->w->cluster->untested_version) return "its version is untested: see --untested-version";
     return j->f->supported ? NULL : "its version is not supported: install a supported one";
 }
 

@@ -73,7 +73,11 @@ static void put(char to[CHECK_TEXT_SIZE], const char *text)
 
 static void describe_version(const struct subject *t, struct check_finding *f)
 {
-    put(f->is, t->f->version);
+    struct text is = TEXT_ON(f->is);
+    text_addf(&is, "%s%s", t->f->version, t->f->untested ? " (untested)" : "");
+    if (!t->f->untested) return;
+    f->why = "Regent was never run with this version, so a failover may fail or lose writes. `cluster add` takes it "
+             "with --untested-version: try a failover on a copy first";
 }
 
 /* For a master it is advice (plan/admit.c). */

@@ -118,6 +118,7 @@ struct view_facts {
     bool set;
     char version[VIEW_VERSION_SIZE];
     bool supported;
+    bool untested; /* Regent can read this version, but was never run with it. In this manager's own view only. */
     uint32_t server_id;
     char identity[FSM_NAME_SIZE]; /* regent.fence; empty when there is none. */
     uint64_t token;               /* regent.fence */

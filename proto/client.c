@@ -45,6 +45,7 @@ static void spec_to_message(const struct fsm_cluster_spec *s, Regent__Client__Sp
     m->durability = (uint32_t)s->durability;
     m->allow_unfenced = s->allow_unfenced;
     m->replicas_from_backup = s->replicas_from_backup;
+    m->untested_version = s->untested_version;
     m->defaults_file = fields_bytes(s->defaults_file);
     m->group = fields_bytes(s->group);
     m->probe_ms = s->probe_ms;
@@ -123,6 +124,7 @@ static int spec_from_message(struct fsm_cluster_spec *s, const Regent__Client__S
     s->durability = (enum fsm_durability)m->durability;
     s->allow_unfenced = m->allow_unfenced;
     s->replicas_from_backup = m->replicas_from_backup;
+    s->untested_version = m->untested_version;
     s->probe_ms = m->probe_ms;
     s->timeout_ms = m->timeout_ms;
     s->servers_n = (uint8_t)m->n_servers;

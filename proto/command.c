@@ -41,6 +41,7 @@ static int encode_cluster_set(command_message *m, const struct fsm_cmd_cluster_s
     body.create = c->create;
     body.allow_unfenced = spec->allow_unfenced;
     body.replicas_from_backup = spec->replicas_from_backup;
+    body.untested_version = spec->untested_version;
     m->cluster_set = &body;
     return fields_pack(&m->base, data, size);
 }
@@ -337,6 +338,7 @@ static void decode_cluster_set(struct fields *f, const Regent__Command__ClusterS
     c->create = m->create;
     spec->allow_unfenced = m->allow_unfenced;
     spec->replicas_from_backup = m->replicas_from_backup;
+    spec->untested_version = m->untested_version;
 }
 
 static void decode_server_state(struct fields *f, const Regent__Command__ServerState *m, struct fsm_cmd_server_state *c)

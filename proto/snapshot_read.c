@@ -73,6 +73,7 @@ static void fill_cluster(struct fields *f, const Regent__Snapshot__Cluster *m, s
     c->version = m->version;
     c->allow_unfenced = m->allow_unfenced;
     c->replicas_from_backup = m->replicas_from_backup;
+    c->untested_version = m->untested_version;
     c->boots_open = fields_set(f, "boots_open", m->boots_open);
     c->is_confirmed = m->is_confirmed;
 }

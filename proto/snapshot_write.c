@@ -79,6 +79,7 @@ static void fill_cluster(Regent__Snapshot__Cluster *m, const struct fsm_cluster 
     m->version = c->version;
     m->allow_unfenced = c->allow_unfenced;
     m->replicas_from_backup = c->replicas_from_backup;
+    m->untested_version = c->untested_version;
     m->boots_open = c->boots_open;
     m->is_confirmed = c->is_confirmed;
 }

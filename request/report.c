@@ -496,6 +496,7 @@ json_t *report_declaration(const struct fsm_cluster *c)
     put_string(out, "durability", fsm_durability_name(c->durability));
     put_string(out, "replicas_from", c->replicas_from_backup ? "backup" : "master");
     put(out, "allow_unfenced", json_boolean(c->allow_unfenced));
+    if (c->untested_version) put(out, "untested_version", json_true());
     json_t *credentials = json_object();
     put_string(credentials, "defaults_file", c->defaults_file);
     put_string(credentials, "group", c->group);

@@ -33,6 +33,7 @@
     X(CREDENTIALS, "credentials", "FILE",                                                                             \
       "option file with user and password for the servers, in [regent] or [client]")                                  \
     X(ANYWAY, "anyway", NULL, "declare the cluster although a point hinders a failover")                               \
+    X(UNTESTED, "untested-version", NULL, "take MariaDB 10.6, 11.4 or 12.x, with which Regent was never run")         \
     X(SQL, "sql", NULL, "print the statements, run nothing")                                                          \
     X(APPLY, "apply", NULL, "run the statements on the master, as an administrator whose login is asked for")         \
     X(WRITE, "write", "FILE", "write the cluster file there, unless it exists")                                        \
@@ -61,7 +62,8 @@ enum option {
 #define OPTS_ISSUE (OPTION_BIT(DIR) | OPTION_BIT(HOST) | OPTION_BIT(ID) | OPTION_BIT(DAYS))
 #define OPTS_RENEW (OPTION_BIT(DIR) | OPTION_BIT(DAYS))
 #define OPTS_RECOVER (OPTION_BIT(DATA_DIR) | OPTION_BIT(SURVIVOR))
-#define OPTS_CHECK (OPTION_BIT(CREDENTIALS) | OPTION_BIT(WRITE))
+#define OPTS_CHECK (OPTION_BIT(CREDENTIALS) | OPTION_BIT(WRITE) | OPTION_BIT(UNTESTED))
+#define OPTS_ADD (OPTION_BIT(ANYWAY) | OPTION_BIT(UNTESTED))
 #define OPTS_ACCOUNTS (OPTION_BIT(SQL) | OPTION_BIT(APPLY) | OPTION_BIT(CREDENTIALS))
 #define OPTS_FAILOVER (OPTION_BIT(TO) | OPTION_BIT(DRY_RUN) | OPTION_BIT(ACCEPT_LOSS) | OPTION_BIT(YES))
 
@@ -122,7 +124,7 @@ enum option {
       "set by Regent, or needs you: then the list has the statement for that server, or the line for its option "     \
       "file. Exit code 5 when a point hinders a failover. Where the credentials are not on this host, the file alone " \
       "is checked.")                                                                                                  \
-    X(run_cluster_add, "cluster add", "FILE", 1, 1, OPTION_BIT(ANYWAY), "declare a new cluster by its cluster file",  \
+    X(run_cluster_add, "cluster add", "FILE", 1, 1, OPTS_ADD, "declare a new cluster by its cluster file",            \
       "Does what `cluster check` does first, if this host can read the servers. While a point hinders a failover, "   \
       "nothing is declared (exit code 5). With --anyway, or without a terminal, it is, and a server that is not "      \
       "ready becomes a member once it is; nothing is written to it before.")                                          \
@@ -130,7 +132,9 @@ enum option {
       "create the accounts that Regent needs on the servers",                                                         \
       "With new passwords, or those of the credentials file if it is on this host. --sql prints the statements; "     \
       "--apply runs them on the master, and writes that file. The administrator's login is kept nowhere.")            \
-    X(run_cluster_apply, "cluster apply", "FILE", 1, 1, 0, "change a declared cluster to what the file says", "")     \
+    X(run_cluster_apply, "cluster apply", "FILE", 1, 1, OPTION_BIT(UNTESTED),                                         \
+      "change a declared cluster to what the file says",                                                              \
+      "It moves no role and removes no server: each such difference is listed, with the command that carries it out.") \
     X(run_cluster_confirm, "cluster confirm", "CLUSTER", 1, 1, 0, "vouch for the option files of its servers",        \
       "You vouch that every server has read_only = 1 and skip_slave_start = 1 in its option file. No restart is "     \
       "needed. Until then a cluster whose master would start writable fails over on command only.")                   \
@@ -201,7 +205,7 @@ struct cli {
     unsigned hosts_n;
     uint64_t id, days;
     uint64_t ttl_s; /* 0: not given. */
-    bool json, follow, dry_run, accept_loss, yes, survivor, anyway, sql, apply;
+    bool json, follow, dry_run, accept_loss, yes, survivor, anyway, sql, apply, untested;
 };
 
 typedef enum client_code command_fn(const struct cli *cli);

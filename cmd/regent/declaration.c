@@ -37,6 +37,7 @@ bool declaration_read(json_t *declaration, struct fsm_cluster_spec *spec)
     spec->durability = fsm_durability_parse(field(declaration, "durability"));
     spec->allow_unfenced = field_is_true(declaration, "allow_unfenced"); /* Older managers do not send it. */
     spec->replicas_from_backup = text_equal(field(declaration, "replicas_from"), "backup");
+    spec->untested_version = field_is_true(declaration, "untested_version");
     return spec->flavour != fsm_flavour_none && spec->durability != fsm_durability_none &&
            TEXT_COPY(spec->name, field(declaration, "cluster")) && spec->name[0] != '\0' &&
            TEXT_COPY(spec->defaults_file, field(credentials, "defaults_file")) &&
@@ -57,6 +58,7 @@ void declaration_apply(const struct fsm_cluster_spec *spec, struct fsm_cluster *
     cluster->durability = spec->durability;
     cluster->allow_unfenced = spec->allow_unfenced;
     cluster->replicas_from_backup = spec->replicas_from_backup;
+    cluster->untested_version = spec->untested_version;
     cluster->probe_ms = spec->probe_ms;
     cluster->timeout_ms = spec->timeout_ms;
     cluster->servers_n = spec->servers_n;

@@ -292,6 +292,7 @@ static enum client_code set_cluster(const struct cli *cli, bool create)
         fprintf(stderr, "regent: %s\n", e.text);
         return CLIENT_FAILED;
     }
+    r.spec.untested_version = cli->untested;
     if (create && !cli->anyway && check_before_add(cli, &r.spec)) return CLIENT_REFUSED;
     return ask_change(cli, &r);
 }

@@ -223,6 +223,7 @@ static int look(const struct cli *cli, struct report *r, struct err *e)
     r->accounts = json_array();
     if (rv == 0 && !r->is_found) rv = check_accounts(&r->spec, r->accounts, e);
     if (rv == 0) rv = r->is_found ? look_from_address(cli, &r->spec, &looked, e) : look_at_file(cli, r, &looked, e);
+    if (looked != NULL) looked_cluster(looked)->untested_version = cli->untested;
     if (looked != NULL) r->findings = findings_json(looked);
     looked_free(looked);
     return rv;

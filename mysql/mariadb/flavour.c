@@ -22,13 +22,18 @@ static bool begins(const char *version, const char *series)
     return strncmp(version, series, strlen(series)) == 0;
 }
 
+static bool is_untested(const char *version)
+{
+    return begins(version, "10.6.") || begins(version, "11.4.") || begins(version, "12.");
+}
+
 static bool supports(const char *version, struct text *error)
 {
     if (strstr(version, "MariaDB") == NULL) {
         text_addf(error, "the server says %s, which is not MariaDB: correct 'flavour' in the cluster file", version);
         return false;
     }
-    if (begins(version, "10.11.") || begins(version, "11.8.")) return true;
+    if (begins(version, "10.11.") || begins(version, "11.8.") || is_untested(version)) return true;
     text_addf(error, "version %s is not supported: use MariaDB 10.11 or 11.8", version);
     return false;
 }
@@ -36,6 +41,7 @@ static bool supports(const char *version, struct text *error)
 const struct flavour flavour_mariadb = {
     .session_settings = session_settings,
     .supports = supports,
+    .is_untested = is_untested,
     .write_probe = probe_mariadb_write,
     .binlog_question = probe_mariadb_binlog,
     .commits_question = commits_question,

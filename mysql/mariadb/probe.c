@@ -124,7 +124,7 @@ static bool is_cut_by_server(const struct db_result *result)
     struct db_reader server = db_reader_of(result, "version");
     size_t applied = strlen(db_text(&in, 0, "executed_replica"));
 
-    if (strncmp(db_text(&server, 0, "version"), "11.", 3) != 0) return false;
+    if (strncmp(db_text(&server, 0, "version"), "10.", 3) == 0) return false;
     for (uint32_t r = 0; channels.set != NULL && r < channels.set->rows_n; r++) {
         size_t received = strlen(db_text(&channels, r, "Gtid_IO_Pos"));
         if (received >= FSM_GTID_SIZE && received < applied) return true;
