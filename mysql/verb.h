@@ -19,7 +19,7 @@
 #include "mysql/result.h"
 #include "plan/verb.h"
 
-enum { VERB_SQL_SIZE = 8192 };
+enum { VERB_SQL_SIZE = 10240 };
 
 enum verb_next {
     VERB_SEND,      /* Send run->sql, then call again with its result. */

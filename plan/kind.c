@@ -11,7 +11,7 @@ const struct plan_kind *plan_kind_find(enum fsm_plan_kind kind)
     static const struct plan_kind *const kinds[fsm_plan_kind_count] = {
         [PLAN_ENROL] = &plan_kind_enrol,   [PLAN_FAILOVER] = &plan_kind_failover, [PLAN_CLOSE] = &plan_kind_close,
         [PLAN_FOLLOW] = &plan_kind_follow, [PLAN_DEGRADE] = &plan_kind_degrade,   [PLAN_PROTECT] = &plan_kind_protect,
-        [PLAN_ADMIT] = &plan_kind_admit,   [PLAN_REJOIN] = &plan_kind_rejoin,
+        [PLAN_ADMIT] = &plan_kind_admit,   [PLAN_REJOIN] = &plan_kind_rejoin,     [PLAN_TUNE] = &plan_kind_tune,
         [PLAN_ATTACH] = &plan_kind_attach, [PLAN_DETACH] = &plan_kind_detach,     [PLAN_ACCOUNT] = &plan_kind_account,
         [PLAN_SHAPE] = &plan_kind_shape,
     };
@@ -24,7 +24,7 @@ bool plan_kind_begin(struct work *w)
     static bool (*const beginnings[])(struct work *w) = {
         attach_begin_urgent, degrade_begin, detach_begin,
         stall_begin, close_begin, fence_begin, follow_begin, rejoin_begin, admit_begin,
-        protect_begin, proof_restore, account_begin, attach_begin_declared, shape_begin,
+        protect_begin, proof_restore, account_begin, attach_begin_declared, shape_begin, tune_begin,
     };
     for (unsigned i = 0; i < ARRAY_LEN(beginnings); i++) {
         if (beginnings[i](w)) return true;

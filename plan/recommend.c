@@ -188,11 +188,10 @@ static bool is_condition(const struct checked *c, uint8_t server, enum survey_se
     return server == c->master && (setting == SURVEY_SYNC_BINLOG || setting == SURVEY_FLUSH_LOG);
 }
 
-/* A receiver whose heartbeats come more rarely than this time would leave its master again and again. */
-static bool is_too_early(const struct view_facts *f, enum survey_setting setting)
+/* By plan/kind_tune.c. The heartbeats of a channel from outside are the operator's to set. */
+static bool is_tuned(const struct view_facts *f, enum survey_setting setting)
 {
-    enum { HEARTBEAT_MS = 2000 };
-    return setting == SURVEY_NET_TIMEOUT && f->channels_n > 0 && f->channels[0].heartbeat_period_ms > HEARTBEAT_MS;
+    return setting == SURVEY_NET_TIMEOUT && (f->outside_n == 0 || view_is_to_tune(f));
 }
 
 static void judge_setting(const struct checked *c, uint8_t server, const struct setting *s)
@@ -214,9 +213,10 @@ static void judge_setting(const struct checked *c, uint8_t server, const struct 
     text_addf(&should, "%s%s%s", s->rule == RULE_AT_LEAST_MASTER ? "at least " : "", is_relative ? wanted : s->should,
               is_relative ? ", as on the master" : "");
     if (s->rule == RULE_GIVEN && evidence_address(c->w->cluster->servers[server].address, host, &port)) wanted = host;
+    if (f.level == CHECK_YOU && is_tuned(findings_facts(c, server), s->setting)) f.level = CHECK_REGENT;
     if (f.level == CHECK_YOU && s->setting != SURVEY_LOWER_CASE) {
         findings_set(&f, name, wanted);
-        if (s->is_fixed || is_too_early(findings_facts(c, server), s->setting)) f.sql[0] = '\0';
+        if (s->is_fixed || s->setting == SURVEY_NET_TIMEOUT) f.sql[0] = '\0';
     }
     c->each(c->arg, &f);
 }

@@ -21,6 +21,7 @@
     X(OPEN, open)            /* semi-sync on, k ackers attached, token ours: read_only off */                        \
     X(ACKNOWLEDGE, acknowledge) /* on the master: for commits that wait although their acker has them */           \
     X(PROTECT, protect)      /* on an open master: semi-sync on, while exactly 'k' ackers are attached */            \
+    X(TUNE, tune)            /* shorten slave_net_timeout; its former value is kept on the server */                  \
     X(CLEAR, clear)          /* drop the old channel of the new master (RESET SLAVE ALL), let its events run */        \
     X(CLOSE, close)          /* end all client sessions, read_only on, none left (F2); park its events */              \
     X(DETACH, detach)        /* semi-sync flag off, and no receiver runs that was started with it (A2) */             \
@@ -62,6 +63,7 @@ struct verb {
     char events_off[VIEW_EVENTS_SIZE]; /* but for these (view_events.off). */
     bool is_master;                /* ENROL: this server also creates regent.reign, logged. */
     bool takes_as_it_runs;         /* ENROL of a master: settings that only a restart changes do not keep it out. */
+    bool keeps_former;             /* ENROL: the settings that Regent may change are saved on the server first. */
     bool is_to_adjust;             /* ENROL: its channel gets GTID and heartbeats, once 'target' is executed. */
     bool is_to_undo;               /* REJOIN: what follows 'target' was never acknowledged, and may be undone. */
     char source_log[FSM_NAME_SIZE]; /* ACKNOWLEDGE: an acker has received the master's binary log up to here. */

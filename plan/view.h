@@ -151,6 +151,7 @@ struct view_facts {
     bool after_sync;       /* wait point */
     bool wait_no_replica;
     uint32_t kill_conn_timeout_s;
+    uint32_t net_timeout_s; /* slave_net_timeout. In this manager's own view only. */
     /* Settings that the rules need (A3, A20). */
     bool durable;          /* sync_binlog=1, innodb_flush_log_at_trx_commit=1 */
     bool relay_durable;    /* sync_relay_log=1 */
@@ -184,6 +185,21 @@ static inline void view_set_outside(struct view_facts *facts, const bool is_outs
     facts->outside_n = outside_n;
     /* A server that replicates from no server of the cluster also counts what it wrote itself. */
     if (n == 0 && outside_n > 0) memcpy(facts->executed, facts->binlog, sizeof(facts->executed));
+}
+
+enum { VIEW_NET_TIMEOUT_S = 4 }; /* The longest slave_net_timeout that Regent leaves as it is. */
+
+/* True when slave_net_timeout is too long and can be shortened: a receiver with rare heartbeats would leave its healthy
+ * source again and again. */
+static inline bool view_is_to_tune(const struct view_facts *facts)
+{
+    unsigned all_n = (unsigned)facts->channels_n + facts->outside_n;
+    if (facts->net_timeout_s <= VIEW_NET_TIMEOUT_S || all_n > VIEW_CHANNELS_MAX) return false;
+    for (unsigned i = 0; i < all_n; i++) {
+        uint32_t period_ms = facts->channels[i].heartbeat_period_ms;
+        if (period_ms == 0 || period_ms > VIEW_NET_TIMEOUT_S * 1000 / 2) return false;
+    }
+    return true;
 }
 
 /* The time limit of a probe, for a cluster with this timeout. Milliseconds. */

@@ -91,6 +91,7 @@ bool close_begin(struct work *w); /* True when there is something to close. */
 bool follow_begin(struct work *w); /* True when it proposed. */
 bool admit_begin(struct work *w);  /* Likewise: a new server becomes a member. */
 bool rejoin_begin(struct work *w); /* Likewise: a former master becomes a replica. */
+bool tune_begin(struct work *w);   /* Likewise: a setting of a member is corrected. */
 /* True when the master was read, open, a moment ago. */
 bool follow_reads_master(const struct work *w);
 /* The same, and no other server may be open: replicas may be repointed to it. */

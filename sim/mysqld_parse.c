@@ -499,9 +499,17 @@ static bool parse_constant(struct parser *x)
     return false;
 }
 
+/* The table regent.former is only read when a cluster is removed, which no simulated operator does. */
+static bool skip_former(struct parser *x)
+{
+    if (!parse_accept(x, "keep_former")) return false;
+    while (x->t->kind != TOKEN_END && !parse_accept_all(x, "END keep_former")) x->t++;
+    return true;
+}
+
 static bool parse_flow(struct parser *x, bool is_top)
 {
-    if (parse_constant(x)) return true;
+    if (parse_constant(x) || skip_former(x)) return true;
     if (parse_accept(x, "IF")) {
         parse_if(x);
     } else if (parse_accept(x, "FOR")) {

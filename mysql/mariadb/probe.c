@@ -38,6 +38,7 @@ static const char ask_variables[] =
     ", @@GLOBAL.rpl_semi_sync_master_wait_point AS wait_point"
     ", @@GLOBAL.rpl_semi_sync_master_wait_no_slave AS wait_no_replica"
     ", @@GLOBAL.rpl_semi_sync_slave_kill_conn_timeout AS kill_conn_timeout"
+    ", @@GLOBAL.slave_net_timeout AS net_timeout"
     ", @@GLOBAL.skip_name_resolve AS skip_name_resolve"
     ", @@GLOBAL.slave_skip_errors AS skip_errors"
     ", @@GLOBAL.replicate_events_marked_for_skip AS skip_marked;\n";
@@ -191,6 +192,7 @@ static bool read_variables(const struct db_result *result, struct view_facts *fa
     facts->after_sync = strcasecmp(db_text(&in, 0, "wait_point"), "AFTER_SYNC") == 0;
     facts->wait_no_replica = facts_is_on(db_text(&in, 0, "wait_no_replica"));
     facts->kill_conn_timeout_s = db_read_u32(&in, 0, "kill_conn_timeout");
+    facts->net_timeout_s = db_read_u32(&in, 0, "net_timeout");
     const char *skips_names = db_text(&in, 0, "skip_name_resolve");
     facts->resolves_names = skips_names[0] != '\0' && !facts_is_on(skips_names);
     struct text filters = TEXT_ON(facts->filters);

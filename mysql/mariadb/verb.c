@@ -44,6 +44,7 @@ static const struct {
     [VERB_DETACH] = {script_detach, true},
     [VERB_LOCK_OUT] = {script_lock_out, true},
     [VERB_UNLOCK] = {script_unlock, true},
+    [VERB_TUNE] = {script_tune, true},
     [VERB_CLEAR] = {script_clear, true},
     [VERB_CLOSE] = {script_close, true},
     [VERB_SALVAGE] = {script_salvage, true},

@@ -31,6 +31,7 @@ static enum verb_next change_channel(struct script *s, const char *name)
     text_addf(&s->sql, "SIGNAL SQLSTATE '45000' SET MYSQL_ERRNO = %d;\nEND IF;\n", GUARD_APPLIES);
     script_on_channel(s, "STOP SLAVE", name, "");
     script_on_channel(s, "CHANGE MASTER", name, "TO MASTER_USE_GTID=slave_pos, MASTER_HEARTBEAT_PERIOD=0.25");
+    if (s->facts->net_timeout_s > VIEW_NET_TIMEOUT_S) script_set_net_timeout(s); /* A receiver reads it as it starts. */
     script_on_channel(s, "START SLAVE", name, "");
     return script_send(s);
 }

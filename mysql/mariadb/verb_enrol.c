@@ -22,6 +22,10 @@ static const char fence_term[] =
     " AND COLUMN_NAME = 'term') THEN ALTER TABLE regent.fence ADD COLUMN IF NOT EXISTS term BIGINT UNSIGNED NOT NULL"
     " DEFAULT 0; END IF;\n";
 
+static const char changed_settings[] =
+    "'rpl_semi_sync_master_enabled', 'rpl_semi_sync_master_timeout', 'rpl_semi_sync_master_wait_point',"
+    " 'rpl_semi_sync_master_wait_no_slave', 'rpl_semi_sync_slave_enabled', 'slave_net_timeout'";
+
 static const char ask_boots_open[] =
     "IF EXISTS (SELECT 1 FROM information_schema.SYSTEM_VARIABLES WHERE VARIABLE_NAME = 'read_only' AND GLOBAL_VALUE ="
     " 'OFF' AND GLOBAL_VALUE_ORIGIN <> 'SQL') THEN SELECT 1 AS boots_open; END IF;\n";
@@ -112,6 +116,7 @@ static enum verb_next make_fence(struct script *s)
     text_add_sql(&s->sql, verb->identity);
     text_add(&s->sql, ", 0, 0);\n");
     script_store(s);
+    if (verb->keeps_former) script_keep_former(s, add_first_guard, changed_settings);
     return script_send(s);
 }
 

@@ -34,6 +34,11 @@ script_fn script_enrol, script_revoke, script_apply, script_catch_up, script_pro
 script_fn script_detach, script_lock_out, script_unlock; /* A2 */
 /* ENROL, when the verb is to adjust the server's channel: called until that is done. */
 script_fn script_adjust;
+script_fn script_tune;
+/* Inside a block (verb_tune.c): saves the settings 'names' ("'a', 'b'") in regent.former, with 'guard' before each
+ * statement; and shortens slave_net_timeout. */
+void script_keep_former(struct script *s, void (*guard)(struct script *s), const char *names);
+void script_set_net_timeout(struct script *s);
 /* SALVAGE: true when the result is a page of the relay log that was refused or is too long. Then
  * salvage_read_less() asks for a smaller one. */
 bool salvage_is_unread(const struct script *s);

@@ -433,6 +433,7 @@ static inline const char *world_act(struct world *w, uint8_t i, const struct ver
     case VERB_LOCK_OUT:
     case VERB_UNLOCK: return "!the servers of this world share one account";
     case VERB_none:
+    case VERB_TUNE:
     case VERB_KINDS_N: break;
     }
     return "!no such verb";

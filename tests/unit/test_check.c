@@ -108,7 +108,6 @@ static void test_settings(void **state)
         {DB2, SURVEY_BINLOG_FORMAT, "MIXED", "SET GLOBAL binlog_format = ROW;", false},
         {DB1, SURVEY_BINLOG_EXPIRE, "0", "SET GLOBAL binlog_expire_logs_seconds = 604800;", false},
         {DB1, SURVEY_SKIP_NAME_RESOLVE, "OFF", "", false},
-        {DB3, SURVEY_NET_TIMEOUT, "60", "SET GLOBAL slave_net_timeout = 4;", false},
         {DB3, SURVEY_REPORT_HOST, "", "", false},
         {DB2, SURVEY_DOMAIN_ID, "7", "SET GLOBAL gtid_domain_id = 0;", false},
         {DB2, SURVEY_MAX_CONNECTIONS, "50", "SET GLOBAL max_connections = 100;", false},
