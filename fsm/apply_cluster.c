@@ -241,6 +241,7 @@ enum fsm_code fsm_apply_cluster_remove(struct fsm_apply *a)
                           cluster->name);
     }
     fsm_event_add(a, &(struct fsm_note){cluster, "cluster.remove", "the cluster is no longer managed", ""});
+    a->result->value = fsm_token_at(a->state, a->index); /* The settings of its servers are restored under it (S3). */
     /* Its plans name it by its place, which the next cluster gets. */
     for (size_t i = 0; i < FSM_PLANS_MAX; i++) {
         struct fsm_plan *plan = &a->state->plans[i];

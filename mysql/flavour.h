@@ -10,6 +10,7 @@
 #include "fsm/positions.h"
 #include "lib/base/text.h"
 #include "mysql/accounts.h"
+#include "mysql/release.h"
 #include "mysql/result.h"
 #include "mysql/verb.h"
 #include "plan/survey.h"
@@ -38,6 +39,9 @@ struct flavour {
     void (*write_login)(enum survey_account account, struct text *sql);
     /* As accounts_write(). */
     void (*write_accounts)(const struct account *accounts, struct text *sql);
+    /* Writes one part of a release; reads the answer to RELEASE_ASK (false: it does not have the expected shape). */
+    void (*write_release)(const struct release *release, enum release_part part, struct text *sql);
+    bool (*read_release)(const struct db_result *result, struct release *release);
 
     /* As verb_next(). */
     enum verb_next (*next_of_verb)(struct verb_run *run, const struct db_result *result);

@@ -498,7 +498,7 @@ static void say_applied(const struct client_request *r, const struct fsm_result 
     else if (r->op == CLIENT_PLAN_ABORT)
         say(a, CLIENT_OK, "plan %" PRIu64 " is aborted", token);
     else if (r->op == CLIENT_CLUSTER_REMOVE)
-        say(a, CLIENT_OK, "%s is no longer managed: its servers stay as they are, and no failover happens", r->cluster);
+        say(a, CLIENT_OK, "%s is no longer managed: no failover happens", r->cluster);
     else if (r->op == CLIENT_CLUSTER_CONFIRM)
         say(a, CLIENT_OK, "confirmed: every server of %s has read_only = 1 and skip_slave_start = 1 in its option "
                           "file, so a failover needs no command", r->cluster);

@@ -248,6 +248,7 @@ static json_t *status_server(const struct report_cluster *c, uint8_t i)
     put_string(out, "address", s->address);
     put_string(out, "role", fsm_role_name(s->role));
     put_string(out, "state", fsm_server_state_name(s->state));
+    put_string(out, "identity", s->identity);
     put_string(out, "health", health);
     put_string(out, "reason", buffer);
     put_facts(out, c->cluster, i, facts);

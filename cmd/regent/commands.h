@@ -34,6 +34,7 @@
       "option file with user and password for the servers, in [regent] or [client]")                                  \
     X(ANYWAY, "anyway", NULL, "declare the cluster although a point hinders a failover")                               \
     X(UNTESTED, "untested-version", NULL, "take MariaDB 10.6, 11.4 or 12.x, with which Regent was never run")         \
+    X(DROP_SCHEMA, "drop-schema", NULL, "also drop the schema regent on each server")                                 \
     X(SQL, "sql", NULL, "print the statements, run nothing")                                                          \
     X(APPLY, "apply", NULL, "run the statements on the master, as an administrator whose login is asked for")         \
     X(WRITE, "write", "FILE", "write the cluster file there, unless it exists")                                        \
@@ -64,6 +65,7 @@ enum option {
 #define OPTS_RECOVER (OPTION_BIT(DATA_DIR) | OPTION_BIT(SURVIVOR))
 #define OPTS_CHECK (OPTION_BIT(CREDENTIALS) | OPTION_BIT(WRITE) | OPTION_BIT(UNTESTED))
 #define OPTS_ADD (OPTION_BIT(ANYWAY) | OPTION_BIT(UNTESTED))
+#define OPTS_REMOVE (OPTION_BIT(DROP_SCHEMA) | OPTION_BIT(CREDENTIALS))
 #define OPTS_ACCOUNTS (OPTION_BIT(SQL) | OPTION_BIT(APPLY) | OPTION_BIT(CREDENTIALS))
 #define OPTS_FAILOVER (OPTION_BIT(TO) | OPTION_BIT(DRY_RUN) | OPTION_BIT(ACCEPT_LOSS) | OPTION_BIT(YES))
 
@@ -143,8 +145,9 @@ enum option {
       "Certificates and a regentd.yaml for each manager, in a new directory, with the commands that bring them to "    \
       "the hosts and start the group. Without hosts it asks for them. When all are addresses of this machine "         \
       "(127.0.0.1), the managers are set up to run from that directory.")                                             \
-    X(run_cluster_remove, "cluster remove", "CLUSTER", 1, 1, 0, "stop managing a cluster",                            \
-      "Its servers stay as they are. Prints the statements that remove Regent's tables and settings.")                \
+    X(run_cluster_remove, "cluster remove", "CLUSTER", 1, 1, OPTS_REMOVE, "stop managing a cluster",                  \
+      "Then restores semi-sync and slave_net_timeout on its servers, from this host, with the control account or "    \
+      "that of --credentials. A server on which that fails is named, with the statements to run there.")              \
     X(run_pki_init, "pki init", "[NAME]", 0, 1, OPTS_RENEW, "make a CA for the certificates of a group",              \
       "The pki commands need no manager. The directory gets ca.crt, ca.key, an empty crl.pem and an index; what is "  \
       "issued lies beside them as NAME.crt and NAME.key. Moving the CA's key offline, rotation, revocation and the "  \
@@ -205,7 +208,7 @@ struct cli {
     unsigned hosts_n;
     uint64_t id, days;
     uint64_t ttl_s; /* 0: not given. */
-    bool json, follow, dry_run, accept_loss, yes, survivor, anyway, sql, apply, untested;
+    bool json, follow, dry_run, accept_loss, yes, survivor, anyway, sql, apply, untested, drop_schema;
 };
 
 typedef enum client_code command_fn(const struct cli *cli);

@@ -186,6 +186,16 @@ enum client_code run_plan_show(const struct cli *cli)
     return ask_and_show(cli, &r, show_plan);
 }
 
+json_t *ask_json(struct asker *k, enum client_op op, const char *cluster, struct client_answer *a)
+{
+    struct client_request r = {.op = op};
+    (void)TEXT_COPY(r.cluster, cluster);
+    json_t *json = asker_ask(k, &r, false, a) == CLIENT_OK ? answer_json(a) : NULL;
+    if (json == NULL && a->code == CLIENT_OK) a->code = CLIENT_FAILED;
+    client_answer_fini(a);
+    return json;
+}
+
 enum client_code ask_change(const struct cli *cli, struct client_request *r)
 {
     struct asker k;
@@ -241,40 +251,6 @@ enum client_code run_cluster_confirm(const struct cli *cli)
 enum client_code run_cluster_resume(const struct cli *cli)
 {
     return change_cluster(cli, CLIENT_CLUSTER_RESUME);
-}
-
-/* The master waits for its acker without a limit, and no manager would end that any more. */
-static void print_leftovers(const struct client_answer *before)
-{
-    json_t *cluster = before->json != NULL ? json_loads(before->json, 0, NULL) : NULL;
-    const char *master = field(cluster, "master"), *durability = field(cluster, "durability");
-    if (master[0] != '\0') {
-        if (strcmp(durability, fsm_durability_name(DURABILITY_ASYNC)) != 0)
-            printf("Commits on %s would wait for ever for a lost acker. So run there:\n"
-                   "    SET GLOBAL rpl_semi_sync_master_timeout = 10000;\n", master);
-        printf("Regent's own tables can go, unless another group is to manage the cluster. On %s:\n"
-               "    DROP DATABASE regent;\n", master);
-    }
-    json_decref(cluster);
-}
-
-enum client_code run_cluster_remove(const struct cli *cli)
-{
-    struct client_request show = {.op = CLIENT_CLUSTER_SHOW}, remove = {.op = CLIENT_CLUSTER_REMOVE};
-    struct client_answer before = {0};
-    struct asker k;
-    if (!take_name(show.cluster, cli->args[0]) || !take_name(remove.cluster, cli->args[0])) return CLIENT_USAGE;
-    if (!start_asker(cli, &k)) return CLIENT_USAGE;
-    enum client_code code = asker_ask(&k, &show, false, &before);
-    asker_fini(&k);
-    if (code == CLIENT_OK) {
-        code = ask_change(cli, &remove);
-        if (code == CLIENT_OK && !cli->json) print_leftovers(&before);
-    } else {
-        code = print_failure(&before);
-    }
-    client_answer_fini(&before);
-    return code;
 }
 
 enum client_code run_server_trust(const struct cli *cli)

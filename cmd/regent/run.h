@@ -19,6 +19,10 @@ void print_json(json_t *json);
 /* Starts an asker for cli->connect. False after reporting an error (exit code 2). */
 bool start_asker(const struct cli *cli, struct asker *k);
 
+/* Sends a request that needs nothing but a cluster's name (or ""). Returns its JSON, to be released, or NULL. '*a' has
+ * code and text, and holds no memory. */
+json_t *ask_json(struct asker *k, enum client_op op, const char *cluster, struct client_answer *a);
+
 /* Requests a change and reports its result: the text (or with --json the JSON) to stdout when it is done, to stderr
  * when not. Returns the exit code. */
 enum client_code ask_change(const struct cli *cli, struct client_request *r);

@@ -11,8 +11,8 @@
 #include <sys/random.h>
 #include <termios.h>
 #include <unistd.h>
-#include <uv.h>
 
+#include "cmd/regent/query.h"
 #include "cmd/regent/run.h"
 #include "cmd/regent/survey.h"
 #include "config/config.h"
@@ -21,7 +21,7 @@
 #include "mysql/accounts.h"
 #include "mysql/flavour.h"
 
-enum { CONNECT_MS = 5000, ANSWER_MS = 30000, PASSWORD_LEN = 28, FILE_SIZE = 2048 };
+enum { PASSWORD_LEN = 28, FILE_SIZE = 2048 };
 
 static const char *const suffixes[SURVEY_ACCOUNTS_N] = {"", "-control", "-replication"};
 
@@ -155,38 +155,17 @@ static int find_master(const struct job *job, const struct db_endpoint *admin, c
     return rv;
 }
 
-struct request {
-    uv_loop_t loop;
-    struct account *accounts; /* To be read from the answer; NULL: nothing is. */
-    struct db_conn *conn;
-    struct err *error;
-};
-
-static void answered(void *arg, const struct db_result *result)
+static bool read_accounts(void *accounts, const struct db_result *result)
 {
-    struct request *r = arg;
-    bool is_good = result->status == DB_OK && (r->accounts == NULL || accounts_read(result, r->accounts));
-    if (!is_good) (void)err_set(r->error, -EIO, "%s", result->error);
-    db_close(r->conn, NULL, NULL);
+    return accounts_read(result, accounts);
 }
 
+/* 'accounts': to be read from the answer; NULL: nothing is. */
 static int ask_master(const struct job *job, const struct db_endpoint *admin, const char *sql, struct account *accounts,
                       struct err *e)
 {
-    static struct request r; /* A thread may outlive this. */
-    r = (struct request){.accounts = accounts, .error = e};
-    e->code = 0;
-    MUST(uv_loop_init(&r.loop) == 0);
-    struct db_endpoint endpoint = *admin;
-    endpoint.connect_timeout_ms = CONNECT_MS;
-    endpoint.init_sql = flavour_find(job->spec.flavour)->session_settings;
-    r.conn = db_open(&r.loop, &endpoint, NULL, NULL, e);
-    explicit_bzero(&endpoint, sizeof endpoint);
-    if (r.conn == NULL) return e->code;
-    MUST(db_query(r.conn, sql, ANSWER_MS, answered, &r) == 0);
-    (void)uv_run(&r.loop, UV_RUN_DEFAULT);
-    (void)uv_loop_close(&r.loop);
-    return e->code;
+    struct query query = {job->spec.flavour, admin, sql, accounts != NULL ? read_accounts : NULL, accounts};
+    return query_run(&query, e);
 }
 
 static int create(struct job *job, struct db_endpoint *admin, struct err *e)

@@ -51,6 +51,8 @@ const struct flavour flavour_mariadb = {
     .tables_question = survey_mariadb_tables,
     .write_login = survey_mariadb_login,
     .write_accounts = accounts_mariadb_write,
+    .write_release = release_mariadb_write,
+    .read_release = release_mariadb_read,
     .next_of_verb = verb_mariadb_next,
     .positions_of_verb = verb_mariadb_positions,
 };

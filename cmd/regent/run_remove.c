@@ -1,0 +1,223 @@
+/* `regent cluster remove`: the group forgets a cluster, then its servers get their former settings.
+ *
+ * Happy path: the removal is committed, so no manager relies on semi-sync any more (A7); this host restores the master,
+ * then the replicas (mysql/release.h). Failure modes: a server cannot be reached, or refuses: it is named, with the
+ * statements for an operator; when it is the master, the replicas stay as they are, for it may wait for one of them. */
+#include <errno.h>
+#include <string.h>
+
+#include "cmd/regent/declaration.h"
+#include "cmd/regent/query.h"
+#include "cmd/regent/render.h"
+#include "cmd/regent/run.h"
+#include "config/config.h"
+#include "mysql/flavour.h"
+
+struct job {
+    const struct cli *cli;
+    struct fsm_cluster_spec spec;
+    struct db_endpoint account;
+    struct err obstacle; /* Why no further server is tried; code 0: there is none. */
+    uint64_t token;
+    struct release_master master;
+    struct release release; /* Of the current server, */
+    json_t *report;         /* and what is reported of it. */
+    char sql[RELEASE_SQL_SIZE];
+};
+
+static int read_account(struct job *job, struct err *e)
+{
+    const char *given = job->cli->credentials, *path = given != NULL ? given : job->spec.defaults_file;
+    char control[FSM_NAME_SIZE + 32];
+    struct text name = TEXT_ON(control);
+    text_addf(&name, "%s-control", job->spec.group);
+    const char *const groups[] = {control, job->spec.group, "client"};
+    int rv = -ENOENT;
+    for (size_t i = 0; i < ARRAY_LEN(groups) && rv == -ENOENT; i++) {
+        *e = (struct err){0};
+        rv = db_endpoint_read(&job->account, path, groups[i], e);
+    }
+    return rv;
+}
+
+/* --- one server --- */
+
+static const char *write_part(struct job *job, enum release_part part)
+{
+    struct text sql = TEXT_ON(job->sql);
+    flavour_find(job->spec.flavour)->write_release(&job->release, part, &sql);
+    MUST(!sql.cut);
+    return job->sql;
+}
+
+static bool read_former(void *arg, const struct db_result *result)
+{
+    struct job *job = arg;
+    return flavour_find(job->spec.flavour)->read_release(result, &job->release);
+}
+
+static int run_part(struct job *job, enum release_part part, struct err *e)
+{
+    struct query query = {job->spec.flavour, &job->account, write_part(job, part), NULL, job};
+    if (part == RELEASE_ASK) query.read = read_former;
+    return query_run(&query, e);
+}
+
+/* 'text' is NULL when a server's error is no UTF-8. */
+static void note(const struct job *job, const char *list, json_t *text)
+{
+    if (text == NULL) text = json_string("it failed with an error that cannot be shown");
+    MUST(json_array_append_new(json_object_get(job->report, list), text) == 0);
+}
+
+static void note_statements(struct job *job, enum release_part part)
+{
+    for (const char *line = write_part(job, part); *line != '\0'; line += strcspn(line, "\n") + 1) {
+        note(job, "statements", json_stringn(line, strcspn(line, "\n")));
+    }
+}
+
+static void note_settings(struct job *job)
+{
+    const struct release *r = &job->release;
+    if (!r->is_saved) note(job, "not_done", json_string("semi-sync stays as it is: no former values are saved there"));
+    else if (r->settings_n == 0) note(job, "done", json_string("its settings are as before"));
+    for (unsigned i = 0; i < r->settings_n; i++) {
+        const struct release_setting *s = &r->settings[i];
+        if (s->kept == NULL) note(job, "done", json_sprintf("%s is %s again", s->name, s->was));
+        else note(job, "not_done", json_sprintf("%s is not set back to %s: %s", s->name, s->was, s->kept));
+    }
+    if (!r->waits_for_ever) return;
+    note(job, "not_done", json_string("its commits would wait for ever for a lost acker"));
+    note_statements(job, RELEASE_LIMIT_BY_HAND);
+}
+
+static int restore(struct job *job, const char *address, struct err *e)
+{
+    struct db_endpoint *to = &job->account;
+    *e = job->obstacle;
+    if (e->code != 0) return e->code;
+    if (config_split_address(address, to->host, sizeof to->host, &to->port) != 0) {
+        return err_set(e, -EINVAL, "%s is no address", address);
+    }
+    int rv = run_part(job, RELEASE_ASK, e);
+    return rv != 0 ? rv : run_part(job, RELEASE_RESTORE, e);
+}
+
+static json_t *release_server(struct job *job, json_t *server, bool is_master)
+{
+    struct err e;
+    job->release = (struct release){.token = job->token, .identity = field(server, "identity"), .is_master = is_master,
+                                    .master = &job->master};
+    job->report = json_pack("{s:s, s:[], s:[], s:[]}", "name", field(server, "name"), "done", "not_done", "statements");
+    if (restore(job, field(server, "address"), &e) != 0) {
+        note(job, "not_done", json_sprintf("its settings are not restored: %s", e.text));
+        note_statements(job, RELEASE_RESTORE_BY_HAND);
+        if (job->cli->drop_schema) note_statements(job, RELEASE_DROP_BY_HAND);
+        if (is_master) (void)err_set(&job->obstacle, -EAGAIN, "the master comes first, for it may wait for an acker");
+        return job->report;
+    }
+    note_settings(job);
+    if (!job->cli->drop_schema) return job->report;
+    if (run_part(job, RELEASE_DROP, &e) == 0) {
+        note(job, "done", json_string("the schema regent is dropped"));
+    } else {
+        note(job, "not_done", json_sprintf("the schema regent is not dropped: %s", e.text));
+        note_statements(job, RELEASE_DROP_BY_HAND);
+    }
+    return job->report;
+}
+
+/* --- all servers --- */
+
+/* A server without an identity was never enrolled, and may belong to another cluster. */
+static void release_those(struct job *job, json_t *cluster, bool is_master, json_t *reports)
+{
+    size_t i;
+    json_t *server;
+    json_array_foreach(json_object_get(cluster, "servers"), i, server)
+    {
+        if (text_equal(field(server, "name"), field(cluster, "master")) != is_master) continue;
+        if (field(server, "identity")[0] == '\0') continue;
+        MUST(json_array_append_new(reports, release_server(job, server, is_master)) == 0);
+    }
+}
+
+static json_t *release_all(struct job *job, json_t *cluster)
+{
+    json_t *reports = json_array();
+    db_library_init();
+    release_those(job, cluster, true, reports);
+    release_those(job, cluster, false, reports);
+    return reports;
+}
+
+static void print_lines(json_t *lines, const char *name, const char *separator)
+{
+    for (size_t i = 0; i < json_array_size(lines); i++) {
+        printf("%s%s", name, separator);
+        put_safe(stdout, json_string_value(json_array_get(lines, i)));
+        putchar('\n');
+    }
+}
+
+static void print_reports(struct job *job, json_t *reports)
+{
+    size_t i;
+    json_t *report;
+    json_array_foreach(reports, i, report)
+    {
+        json_t *statements = json_object_get(report, "statements");
+        print_lines(json_object_get(report, "done"), field(report, "name"), ": ");
+        print_lines(json_object_get(report, "not_done"), field(report, "name"), ": ");
+        if (json_array_size(statements) > 0) printf("Run on %s:\n", field(report, "name"));
+        print_lines(statements, "", "    ");
+    }
+    if (json_array_size(reports) == 0) return;
+    puts("Replication continues as it is, with GTID and heartbeats. A master with read_only = 1 in its option file\n"
+         "stays read-only after a restart, and skip_slave_start = 1 keeps a replica stopped: review these lines.");
+    if (job->cli->drop_schema) return;
+    printf("The schema regent stays. To drop it, on each server: %s", write_part(job, RELEASE_DROP_BY_HAND));
+}
+
+static enum client_code remove_cluster(struct job *job, struct asker *k)
+{
+    struct client_answer a;
+    json_t *status = ask_json(k, CLIENT_STATUS, job->spec.name, &a);
+    json_t *result = status != NULL ? ask_json(k, CLIENT_CLUSTER_REMOVE, job->spec.name, &a) : NULL;
+    if (result != NULL) {
+        if (!job->cli->json) puts(a.text);
+        job->token = (uint64_t)json_integer_value(json_object_get(result, "token"));
+        json_t *reports = release_all(job, json_array_get(json_object_get(status, "clusters"), 0));
+        MUST(json_object_set_new(result, "servers", reports) == 0);
+        if (job->cli->json) print_json(result);
+        else print_reports(job, reports);
+    }
+    json_decref(result);
+    json_decref(status);
+    return print_failure(&a);
+}
+
+enum client_code run_cluster_remove(const struct cli *cli)
+{
+    static struct job job; /* Large; holds a secret. */
+    struct client_answer a;
+    struct asker k;
+    enum client_code code = CLIENT_FAILED;
+    job.cli = cli;
+    if (!take_name(job.spec.name, cli->args[0]) || !start_asker(cli, &k)) return CLIENT_USAGE;
+    json_t *declaration = ask_json(&k, CLIENT_CLUSTER_SHOW, job.spec.name, &a);
+    if (declaration == NULL) {
+        code = print_failure(&a);
+    } else if (!declaration_read(declaration, &job.spec) || flavour_find(job.spec.flavour) == NULL) {
+        fputs("regent: this program does not understand the cluster's declaration: upgrade it\n", stderr);
+    } else if (read_account(&job, &job.obstacle) != 0 && cli->credentials != NULL) {
+        fprintf(stderr, "regent: nothing is removed: %s\n", job.obstacle.text);
+    } else {
+        code = remove_cluster(&job, &k);
+    }
+    explicit_bzero(&job.account, sizeof job.account);
+    json_decref(declaration);
+    asker_fini(&k);
+    return code;
+}
