@@ -177,6 +177,21 @@ static enum fsm_code check_change(struct fsm_apply *a, const struct fsm_cluster 
     return FSM_OK;
 }
 
+/* True when 'spec' changes nothing that Regent acts on. After the enrolment, declared roles move no server. */
+static bool is_in_force(const struct fsm_cluster *cluster, const struct fsm_cluster_spec *spec)
+{
+    for (uint8_t i = 0; i < spec->servers_n; i++) {
+        uint8_t at = fsm_server_find(cluster, spec->servers[i].name);
+
+        if (at == FSM_SERVER_NONE || !text_equal(cluster->servers[at].address, spec->servers[i].address)) return false;
+        if (cluster->epoch == 0 && cluster->servers[at].declared != spec->servers[i].role) return false;
+    }
+    return cluster->durability == spec->durability && cluster->allow_unfenced == spec->allow_unfenced &&
+           (cluster->untested_version || !spec->untested_version) && text_equal(cluster->group, spec->group) &&
+           text_equal(cluster->defaults_file, spec->defaults_file) && cluster->probe_ms == spec->probe_ms &&
+           cluster->timeout_ms == spec->timeout_ms;
+}
+
 static enum fsm_code change(struct fsm_apply *a, const struct fsm_cluster_spec *spec)
 {
     struct fsm_cluster *cluster = fsm_apply_cluster(a, spec->name);
@@ -191,6 +206,7 @@ static enum fsm_code change(struct fsm_apply *a, const struct fsm_cluster_spec *
     }
     code = check_change(a, cluster, spec);
     if (code != FSM_OK) return code;
+    bool is_same = is_in_force(cluster, spec), has_new_roles = false;
     set_settings(a, cluster, spec);
     for (uint8_t i = 0; i < spec->servers_n; i++) {
         uint8_t at = fsm_server_find(cluster, spec->servers[i].name);
@@ -200,9 +216,12 @@ static enum fsm_code change(struct fsm_apply *a, const struct fsm_cluster_spec *
             continue;
         }
         FSM_TEXT_SET(cluster->servers[at].address, spec->servers[i].address);
+        has_new_roles |= cluster->servers[at].declared != spec->servers[i].role;
         cluster->servers[at].declared = spec->servers[i].role;
         if (cluster->epoch == 0) cluster->servers[at].role = spec->servers[i].role;
     }
+    if (is_same) FSM_TEXT_SET(a->result->text, has_new_roles ? "the roles of the file are recorded" : "nothing is new");
+    if (is_same && !has_new_roles && a->state->version >= 2) return FSM_OK;
     text_addf(&text, "the declaration of %s has changed: %d servers, durability %s", cluster->name, cluster->servers_n,
               fsm_durability_name(cluster->durability));
     fsm_event_add(a, &(struct fsm_note){cluster, "cluster.apply", buffer, ""});

@@ -260,7 +260,7 @@ struct fsm_result {
     uint64_t index;           /* At which the command was (first) applied. */
     uint64_t value;           /* PLAN_BEGIN: the plan's token. TOKEN, JOIN: the member's id. */
     bool repeated;            /* The id was seen before: nothing was applied now. */
-    char text[FSM_TEXT_SIZE]; /* For an operator, when refused. Empty when repeated. */
+    char text[FSM_TEXT_SIZE]; /* For an operator, when refused or without effect. Empty when repeated. */
 };
 
 #endif

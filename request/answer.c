@@ -508,6 +508,10 @@ static void say_applied(const struct client_request *r, const struct fsm_result 
         say(a, CLIENT_OK, "%s is resumed: plans begin automatically again", r->cluster);
     else if (r->op == CLIENT_SERVER_TRUST)
         say(a, CLIENT_OK, "%s is a member of %s again: it may acknowledge, and be promoted", r->server, r->cluster);
+    else if (r->op == CLIENT_CLUSTER_SET && result->text[0] != '\0')
+        say(a, CLIENT_OK, "cluster %s stays as it is: %s", r->spec.name, result->text);
+    else if (r->op == CLIENT_CLUSTER_SET && !r->create && result->repeated)
+        say(a, CLIENT_OK, "the file of cluster %s is applied", r->spec.name);
     else if (r->op == CLIENT_NOTE)
         say(a, CLIENT_OK, "noted at index %" PRIu64 "; see `regent events`", result->index);
     else
@@ -543,6 +547,9 @@ void answer_result(const struct answer_world *w, const struct client_request *r,
     json_t *json = json_pack("{s:s, s:I, s:I, s:b}", "result", fsm_code_name(result->code), "index",
                              (json_int_t)result->index, "token", (json_int_t)result->value, "repeated",
                              (int)result->repeated);
+    const struct fsm_cluster *cluster = fsm_cluster_find(w->state, r->spec.name);
+    if (r->op == CLIENT_CLUSTER_SET && !r->create && cluster != NULL)
+        MUST(json_object_set_new(json, "not_done", not_done_list(cluster, &r->spec)) == 0);
     attach(a, json);
 }
 

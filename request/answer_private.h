@@ -29,4 +29,7 @@ static inline void attach(struct client_answer *a, json_t *json)
     MUST(a->json != NULL);
 }
 
+/* The differences between a cluster and its file that `cluster apply` does not carry out, as a new array. */
+json_t *not_done_list(const struct fsm_cluster *cluster, const struct fsm_cluster_spec *spec);
+
 #endif

@@ -270,7 +270,7 @@ static enum client_code set_cluster(const struct cli *cli, bool create)
     }
     r.spec.untested_version = cli->untested;
     if (create && !cli->anyway && check_before_add(cli, &r.spec)) return CLIENT_REFUSED;
-    return ask_change(cli, &r);
+    return create ? ask_change(cli, &r) : apply_declaration(cli, &r);
 }
 
 enum client_code run_cluster_add(const struct cli *cli)

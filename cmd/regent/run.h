@@ -34,4 +34,7 @@ bool take_name(char to[FSM_NAME_SIZE], const char *name);
  * stderr, when one hinders a failover, the cluster is not declared yet, and a person at a terminal declares it. */
 bool check_before_add(const struct cli *cli, const struct fsm_cluster_spec *spec);
 
+/* As ask_change(), for `cluster apply`: also lists the differences that were not carried out. */
+enum client_code apply_declaration(const struct cli *cli, struct client_request *r);
+
 #endif

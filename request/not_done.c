@@ -1,0 +1,54 @@
+/* The differences between a cluster and its file that `cluster apply` does not carry out, each with the command that
+ * does. A file may be older than the last failover, so applying it never moves a role. */
+#include "request/answer_private.h"
+
+/* Takes both texts. They are made of declared names, which are ASCII. */
+static void add(json_t *list, json_t *difference, json_t *command)
+{
+    MUST(json_array_append_new(list, json_pack("{s:o, s:o}", "difference", difference, "command", command)) == 0);
+}
+
+static json_t *declare_again(const struct fsm_cluster *c)
+{
+    return json_sprintf("regent cluster remove %s && regent cluster add FILE    # no failover in between", c->name);
+}
+
+static void compare_role(const struct fsm_cluster *c, uint8_t server, enum fsm_role wanted, json_t *list)
+{
+    const char *name = c->servers[server].name;
+    if (c->epoch == 0 || server == c->master) return; /* The line of the wanted master covers the present one. */
+    if (wanted == ROLE_MASTER) {
+        add(list, json_sprintf("%s is master in the file, but %s is the master", name, c->servers[c->master].name),
+            json_sprintf("regent failover %s --to %s", c->name, name));
+    } else if (wanted == ROLE_BACKUP && server != c->backup && c->backup != FSM_SERVER_NONE) {
+        add(list, json_sprintf("%s is backup in the file, but %s is the backup, and stays so while it works", name,
+                               c->servers[c->backup].name), declare_again(c));
+    }
+}
+
+static void compare_server(const struct fsm_cluster *c, uint8_t server, const struct fsm_cluster_spec *spec,
+                           json_t *list)
+{
+    const struct fsm_server *s = &c->servers[server];
+    for (uint8_t i = 0; i < spec->servers_n; i++) {
+        if (!text_equal(spec->servers[i].name, s->name)) continue;
+        if (s->state == SERVER_MEMBER && !text_equal(spec->servers[i].address, s->address)) {
+            add(list, json_sprintf("%s has another address in the file", s->name), declare_again(c));
+        }
+        compare_role(c, server, spec->servers[i].role, list);
+        return;
+    }
+    add(list, json_sprintf("%s is not in the file, but stays in the cluster", s->name), declare_again(c));
+}
+
+json_t *not_done_list(const struct fsm_cluster *cluster, const struct fsm_cluster_spec *spec)
+{
+    const struct fsm_reign *reign = fsm_reign_current(cluster);
+    json_t *list = json_array();
+    for (uint8_t i = 0; i < cluster->servers_n; i++) compare_server(cluster, i, spec, list);
+    if (cluster->durability == DURABILITY_ASYNC && reign != NULL && reign->lossless) {
+        add(list, json_string("the cluster is async, but commits still wait for an acker"),
+            json_sprintf("%s> SET GLOBAL rpl_semi_sync_master_enabled = 0;", cluster->servers[reign->master].name));
+    }
+    return list;
+}
