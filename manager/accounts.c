@@ -6,6 +6,7 @@
 
 #include "config/config.h"
 #include "lib/base/text.h"
+#include "manager/credentials.h"
 #include "mysql/db.h"
 #include "mysql/probe.h"
 
@@ -102,7 +103,7 @@ static bool try_account(struct accounts *a, uint8_t c, uint8_t server, uint8_t k
     struct err e = {0};
     memset(&endpoint, 0, sizeof endpoint);
     text_addf(&name, "%s%s", cluster->group, kinds[kind].suffix);
-    int rc = db_endpoint_read(&endpoint, cluster->defaults_file, group, &e);
+    int rc = credentials_read(&endpoint, cluster->defaults_file, group, &e);
     if (rc != 0) { /* Without a control group the probe account is the control account, and every probe checks it. */
         note(a, c, server, kind, kind == 0 ? "" : e.text);
         return false;

@@ -10,6 +10,7 @@
 #include "lib/base/text.h"
 #include "lib/clock.h"
 #include "lib/log.h"
+#include "manager/credentials.h"
 #include "mysql/db.h"
 #include "mysql/flavour.h"
 
@@ -137,10 +138,10 @@ static int read_account(struct db_endpoint *to, const struct fsm_cluster *cluste
     struct text text = TEXT_ON(group);
     *e = (struct err){0};
     text_addf(&text, "%s%s", cluster->group, suffix);
-    int rc = db_endpoint_read(to, cluster->defaults_file, group, e);
+    int rc = credentials_read(to, cluster->defaults_file, group, e);
     if (rc == -ENOENT && !required && suffix[0] != '\0') {
         *e = (struct err){0};
-        rc = db_endpoint_read(to, cluster->defaults_file, cluster->group, e);
+        rc = credentials_read(to, cluster->defaults_file, cluster->group, e);
     }
     if (rc != 0)
         log_limited(LOG_LEVEL_ERR, "credentials.unreadable", "cluster=%s text=\"%s: this manager cannot log in to the"
@@ -152,7 +153,7 @@ bool sessions_reads_account(const char *defaults_file, const char *group, struct
 {
     struct db_endpoint unwanted;
     memset(&unwanted, 0, sizeof unwanted);
-    int rc = db_endpoint_read(&unwanted, defaults_file, group, e);
+    int rc = credentials_read(&unwanted, defaults_file, group, e);
     explicit_bzero(&unwanted, sizeof unwanted);
     return rc == 0;
 }

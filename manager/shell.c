@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "lib/log.h"
+#include "manager/credentials.h"
 #include "manager/round.h"
 #include "mysql/db.h"
 
@@ -289,6 +290,7 @@ int shell_run(const struct config *config, struct err *e)
     struct shell *s = calloc(1, sizeof *s);
     if (!s) return err_set(e, -ENOMEM, "out of memory");
     s->config = config;
+    credentials_init(config->data_dir);
     signal(SIGPIPE, SIG_IGN);
     int rc = uv_loop_init(&s->loop);
     if (rc != 0) {

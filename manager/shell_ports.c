@@ -2,6 +2,7 @@
 #include <errno.h>
 
 #include "lib/log.h"
+#include "manager/credentials.h"
 #include "manager/shell_private.h"
 
 /* --- clock ------------------------------------------------------------------------------------------------------ */
@@ -240,6 +241,7 @@ void shell_world(void *arg, struct answer_world *world)
     world->ctx = s;
     world->plan_input = plan_input;
     world->reads_account = sessions_reads_account;
+    world->store_account = credentials_store;
 }
 
 void shell_applied(void *arg)

@@ -75,6 +75,16 @@ static void member_to_message(const struct client_request *r, Regent__Client__Me
     m->ttl_s = from->ttl_s;
 }
 
+static Regent__Client__Account account_to_message(const struct client_account *a)
+{
+    Regent__Client__Account m = REGENT__CLIENT__ACCOUNT__INIT;
+    m.file = fields_bytes(a->file);
+    m.group = fields_bytes(a->group);
+    m.user = fields_bytes(a->user);
+    m.password = fields_bytes(a->password);
+    return m;
+}
+
 int client_request_encode(const struct client_request *r, void **data, size_t *size)
 {
     Regent__Client__Request m = REGENT__CLIENT__REQUEST__INIT;
@@ -82,6 +92,7 @@ int client_request_encode(const struct client_request *r, void **data, size_t *s
     Regent__Client__Server servers[FSM_SERVERS_MAX];
     Regent__Client__Server *pointers[FSM_SERVERS_MAX];
     Regent__Client__Member member = REGENT__CLIENT__MEMBER__INIT;
+    Regent__Client__Account account = account_to_message(&r->account);
 
     m.op = (uint32_t)r->op;
     m.client = r->id.client;
@@ -96,6 +107,7 @@ int client_request_encode(const struct client_request *r, void **data, size_t *s
     m.stale_ok = r->stale_ok;
     m.since = r->id.since;
     m.text = fields_bytes(r->text);
+    if (r->op == CLIENT_ACCOUNT_STORE) m.account = &account;
     if (r->op == CLIENT_CLUSTER_SET) {
         spec_to_message(&r->spec, &spec, servers, pointers);
         m.spec = &spec;
@@ -167,6 +179,15 @@ static int member_from_message(struct client_request *r, const Regent__Client__M
     return 0;
 }
 
+static int account_from_message(struct client_account *a, const Regent__Client__Account *m, struct err *e)
+{
+    if (m->base.n_unknown_fields != 0) return err_set(e, -EPROTO, "account: it has fields of a newer version");
+    if (!bytes_to(a->file, sizeof(a->file), &m->file) || !bytes_to(a->group, sizeof(a->group), &m->group) ||
+        !bytes_to(a->user, sizeof(a->user), &m->user) || !bytes_to(a->password, sizeof(a->password), &m->password))
+        return err_set(e, -EPROTO, "account: malformed");
+    return 0;
+}
+
 static int request_from_message(struct client_request *r, const Regent__Client__Request *m, struct err *e)
 {
     /* Fields of a newer client must not be ignored silently. */
@@ -187,6 +208,9 @@ static int request_from_message(struct client_request *r, const Regent__Client__
         return err_set(e, -EPROTO, "request: a cluster's declaration belongs to CLUSTER_SET and to nothing else");
     if ((m->member != NULL) != has_member(r->op))
         return err_set(e, -EPROTO, "request: a member belongs to requests about members and to nothing else");
+    if ((m->account != NULL) != (r->op == CLIENT_ACCOUNT_STORE))
+        return err_set(e, -EPROTO, "request: an account belongs to ACCOUNT_STORE and to nothing else");
+    if (m->account != NULL) return account_from_message(&r->account, m->account, e);
     if (m->member != NULL) return member_from_message(r, m->member, e);
     return m->spec != NULL ? spec_from_message(&r->spec, m->spec, e) : 0;
 }

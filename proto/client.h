@@ -9,7 +9,7 @@
     X(STATUS) X(EVENTS) X(EXPLAIN) X(FAILOVER) X(PLAN_LIST) X(PLAN_SHOW) X(PLAN_ABORT) X(MEMBER_LIST)                 \
     X(CLUSTER_SET) X(CLUSTER_SHOW) X(VERSION) X(NOTE)                                                                 \
     X(TOKEN_CREATE) X(MEMBER_SET) X(MEMBER_TRANSFER) X(MEMBER_JOIN) X(CLUSTER_PAUSE) X(CLUSTER_RESUME)            \
-    X(TOKEN_REVOKE) X(SERVER_TRUST) X(CLUSTER_REMOVE) X(CLUSTER_CONFIRM)
+    X(TOKEN_REVOKE) X(SERVER_TRUST) X(CLUSTER_REMOVE) X(CLUSTER_CONFIRM) X(ACCOUNT_STORE)
 
 enum client_op {
     CLIENT_none = 0,
@@ -32,6 +32,15 @@ struct client_member {
     uint64_t ttl_s;
 };
 
+/* Of ACCOUNT_STORE: one group of a credentials file, for the manager that is asked. A secret: it is neither replicated
+ * nor logged. */
+struct client_account {
+    char file[FSM_PATH_SIZE]; /* As the cluster file names it. */
+    char group[3 * FSM_NAME_SIZE];
+    char user[128];
+    char password[256];
+};
+
 struct client_request {
     enum client_op op;
     struct fsm_request_id id; /* For operations that change something. Its 'since': the index of an earlier answer. */
@@ -43,6 +52,7 @@ struct client_request {
     struct fsm_cluster_spec spec; /* CLUSTER_SET */
     char text[FSM_TEXT_SIZE];     /* NOTE */
     struct client_member member;  /* TOKEN_CREATE, MEMBER_SET, MEMBER_JOIN */
+    struct client_account account; /* ACCOUNT_STORE */
 };
 
 /* True for a request that changes something: it needs an id, and only the leader takes it. */

@@ -17,7 +17,7 @@ enum { EVENTS_PAGE = 200, DRY_SIZE = 4096, JSON_MAX = FRAME_BODY_MAX - 8192 };
 
 bool answer_needs_barrier(const struct client_request *request)
 {
-    return request->op != CLIENT_VERSION && !request->stale_ok;
+    return request->op != CLIENT_VERSION && request->op != CLIENT_ACCOUNT_STORE && !request->stale_ok;
 }
 
 /* As attach(). Code OK, or NO_LEADER when the answer is only from this node's memory. */
@@ -275,6 +275,15 @@ static enum answer_kind answer_version(const struct answer_world *w, struct clie
     json_t *json = report_versions(w->node);
     attach(a, json);
     return ANSWER_NOW;
+}
+
+/* Each manager answers for itself, leader or not: a password must not reach the Raft log. */
+static enum answer_kind answer_account(const struct answer_world *w, const struct client_request *r,
+                                       struct client_answer *a)
+{
+    struct err e = {0};
+    int rv = w->store_account(&r->account, &e);
+    return rv == 0 ? ANSWER_NOW : say(a, rv == -EEXIST ? CLIENT_REFUSED : CLIENT_FAILED, "%s", e.text);
 }
 
 /* ---- changes ---- */
@@ -582,6 +591,7 @@ static enum answer_kind answer_read(const struct answer_world *w, const struct c
     case CLIENT_SERVER_TRUST:
     case CLIENT_CLUSTER_REMOVE:
     case CLIENT_CLUSTER_CONFIRM:
+    case CLIENT_ACCOUNT_STORE:
     case CLIENT_none:
     case CLIENT_OPS_N: break;
     }
@@ -594,6 +604,7 @@ enum answer_kind answer_request(const struct answer_world *w, const struct clien
     memset(a, 0, sizeof(*a));
     *next_index = 0;
     if (r->op == CLIENT_VERSION) return answer_version(w, a);
+    if (r->op == CLIENT_ACCOUNT_STORE) return answer_account(w, r, a);
     bool is_change = client_request_changes(r);
     bool for_leader = is_change || r->op == CLIENT_FAILOVER || r->op == CLIENT_MEMBER_TRANSFER;
     if (!w->node->established && (for_leader || !r->stale_ok)) {

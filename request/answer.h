@@ -29,6 +29,8 @@ struct answer_world {
     bool (*plan_input)(void *ctx, uint8_t cluster, struct plan_input *out, const char **next);
     /* True when this manager could log in to servers with such credentials; else '*e' names the cause. */
     bool (*reads_account)(const char *defaults_file, const char *group, struct err *e);
+    /* Keeps an account on the disk of this manager. Returns 0, or negative errno: -EEXIST when it has another one. */
+    int (*store_account)(const struct client_account *account, struct err *e);
 };
 
 enum answer_kind { ANSWER_NOW = 0, ANSWER_PROPOSE, ANSWER_FOLLOW, ANSWER_TRANSFER };

@@ -133,7 +133,8 @@ enum option {
     X(run_cluster_accounts, "cluster accounts", "FILE", 1, 1, OPTS_ACCOUNTS,                                          \
       "create the accounts that Regent needs on the servers",                                                         \
       "With new passwords, or those of the credentials file if it is on this host. --sql prints the statements; "     \
-      "--apply runs them on the master, and writes that file. The administrator's login is kept nowhere.")            \
+      "--apply runs them on the master, writes that file, and sends its accounts to each manager. The "               \
+      "administrator's login is kept nowhere.")                                                                       \
     X(run_cluster_apply, "cluster apply", "FILE", 1, 1, OPTION_BIT(UNTESTED),                                         \
       "change a declared cluster to what the file says",                                                              \
       "It moves no role and removes no server: each such difference is listed, with the command that carries it out.") \

@@ -186,7 +186,7 @@ enum client_code run_plan_show(const struct cli *cli)
     return ask_and_show(cli, &r, show_plan);
 }
 
-json_t *ask_json(struct asker *k, enum client_op op, const char *cluster, struct client_answer *a)
+json_t *ask_about(struct asker *k, enum client_op op, const char *cluster, struct client_answer *a)
 {
     struct client_request r = {.op = op};
     (void)TEXT_COPY(r.cluster, cluster);

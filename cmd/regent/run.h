@@ -21,7 +21,7 @@ bool start_asker(const struct cli *cli, struct asker *k);
 
 /* Sends a request that needs nothing but a cluster's name (or ""). Returns its JSON, to be released, or NULL. '*a' has
  * code and text, and holds no memory. */
-json_t *ask_json(struct asker *k, enum client_op op, const char *cluster, struct client_answer *a);
+json_t *ask_about(struct asker *k, enum client_op op, const char *cluster, struct client_answer *a);
 
 /* Requests a change and reports its result: the text (or with --json the JSON) to stdout when it is done, to stderr
  * when not. Returns the exit code. */

@@ -14,6 +14,7 @@
 
 #include "cmd/regent/query.h"
 #include "cmd/regent/run.h"
+#include "cmd/regent/share.h"
 #include "cmd/regent/survey.h"
 #include "config/config.h"
 #include "lib/base/text.h"
@@ -205,8 +206,7 @@ static enum client_code apply(struct job *job, const struct cli *cli, struct err
     for (unsigned i = 0; i < SURVEY_ACCOUNTS_N; i++) {
         printf("%s: %s\n", job->accounts[i].user, job->accounts[i].exists ? "exists, and is left as it is" : "created");
     }
-    printf("%s %s their passwords. Each manager's host needs this file, mode 0600, owned by the user of regentd.\n",
-           job->spec.defaults_file, job->is_new ? "was written with" : "has");
+    printf("%s %s their passwords\n", job->spec.defaults_file, job->is_new ? "was written with" : "has");
     return CLIENT_OK;
 }
 
@@ -247,6 +247,7 @@ enum client_code run_cluster_accounts(const struct cli *cli)
         code = CLIENT_OK;
     }
     if (code != CLIENT_OK) fprintf(stderr, "regent: %s\n", e.text);
+    else if (cli->apply) code = share_accounts(cli, &job.spec, suffixes, ARRAY_LEN(suffixes));
     explicit_bzero(&job, sizeof job);
     return code;
 }

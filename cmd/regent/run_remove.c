@@ -183,8 +183,8 @@ static void print_reports(struct job *job, json_t *reports)
 static enum client_code remove_cluster(struct job *job, struct asker *k)
 {
     struct client_answer a;
-    json_t *status = ask_json(k, CLIENT_STATUS, job->spec.name, &a);
-    json_t *result = status != NULL ? ask_json(k, CLIENT_CLUSTER_REMOVE, job->spec.name, &a) : NULL;
+    json_t *status = ask_about(k, CLIENT_STATUS, job->spec.name, &a);
+    json_t *result = status != NULL ? ask_about(k, CLIENT_CLUSTER_REMOVE, job->spec.name, &a) : NULL;
     if (result != NULL) {
         if (!job->cli->json) puts(a.text);
         job->token = (uint64_t)json_integer_value(json_object_get(result, "token"));
@@ -206,7 +206,7 @@ enum client_code run_cluster_remove(const struct cli *cli)
     enum client_code code = CLIENT_FAILED;
     job.cli = cli;
     if (!take_name(job.spec.name, cli->args[0]) || !start_asker(cli, &k)) return CLIENT_USAGE;
-    json_t *declaration = ask_json(&k, CLIENT_CLUSTER_SHOW, job.spec.name, &a);
+    json_t *declaration = ask_about(&k, CLIENT_CLUSTER_SHOW, job.spec.name, &a);
     if (declaration == NULL) {
         code = print_failure(&a);
     } else if (!declaration_read(declaration, &job.spec) || flavour_find(job.spec.flavour) == NULL) {

@@ -12,6 +12,13 @@ from scene import binary, wait_for
 ADMIN = ("CREATE USER admin@'%' IDENTIFIED BY 'adm1n'", "GRANT ALL ON *.* TO admin@'%' WITH GRANT OPTION")
 
 
+@pytest.fixture(autouse=True)
+def no_manager(scene, monkeypatch):
+    """The passwords of a test must not reach a manager that is installed on this machine."""
+    monkeypatch.setenv("REGENT_CONNECT", scene.path("none.sock"))
+    monkeypatch.setenv("REGENT_TLS_DIR", "")
+
+
 def accounts(*arguments):
     return subprocess.run([binary("regent"), "cluster", "accounts", *arguments], capture_output=True, text=True,
                           timeout=60, check=False, stdin=subprocess.DEVNULL)
@@ -58,6 +65,7 @@ def test_from_no_account_to_a_managed_cluster(scene, bare):
     done = accounts(bare.file(), "--apply", "--credentials", credentials)
     assert done.returncode == 0, done.stderr
     assert stat.S_IMODE(os.stat(bare.defaults_file).st_mode) == 0o600
+    assert "No manager got the passwords" in done.stdout
     wait_for("the backup has the accounts", 10,
              lambda: bare.backup.value("(SELECT COUNT(*) FROM mysql.user WHERE User LIKE 'regent%')") == 3)
     again = accounts(bare.file(), "--apply", "--credentials", credentials)

@@ -1,0 +1,22 @@
+/* The accounts of the servers on this manager: the operator's credentials file, and the copy that `regent cluster
+ * accounts --apply` sends.
+ *
+ * The service may write only to its data directory, so the copy is there, whatever path a client names. The operator's
+ * file comes first. Loop thread only. */
+#ifndef REGENT_MANAGER_CREDENTIALS_H
+#define REGENT_MANAGER_CREDENTIALS_H
+
+#include "mysql/db.h"
+#include "proto/client.h"
+
+/* Keeps the pointer. Without this call there are no copies. */
+void credentials_init(const char *data_dir);
+
+/* As db_endpoint_read(); from the copy when the file or its group is missing, or belongs to another user. */
+int credentials_read(struct db_endpoint *to, const char *path, const char *group, struct err *e) MUST_CHECK;
+
+/* Appends a group to the copy, unless it is there. Never replaces one: -EEXIST when this manager has another account
+ * under that name. Errors hold no secret. */
+int credentials_store(const struct client_account *account, struct err *e) MUST_CHECK;
+
+#endif
