@@ -108,6 +108,10 @@ static const char *judge_data(const struct work *w, uint8_t server, const struct
 {
     const struct view_facts *f = facts_of(w, server);
     enum fsm_flavour flavour = w->cluster->flavour;
+    if (!f->log_replica_updates) { /* A master is adopted without it. */
+        return "its binary log would lack what it replicates: put log_slave_updates = 1 into its option file, and "
+               "restart it";
+    }
     if (is_reset(w, f, end)) return NULL;
     if (!position_contains(flavour, end->target, f->binlog) && !may_undo(end)) {
         return "it has transactions that no other server has, and a client may have received OK for them";
@@ -145,7 +149,6 @@ static bool is_back(const struct work *w, uint8_t server)
     if (server == w->cluster->master || s->state != SERVER_QUARANTINED || s->maintenance) return false;
     if (s->identity[0] == '\0' || !evidence_reached(w->cluster, w->in->view, server)) return false;
     const struct view_facts *f = facts_of(w, server);
-    if (!f->log_replica_updates) return false; /* Other replicas could not fetch from it what only it received. */
     return text_equal(f->identity, s->identity) && f->supported && f->read_only && f->wait_sessions == 0;
 }
 

@@ -99,6 +99,7 @@ def test_ordinary_cluster(scene, ordinary, terminal, durability):
     code, out, _ = check("cluster", "check", path)
     assert code == 0, out
     group.add_cluster(path)
+    group.regent("cluster", "confirm", "shop")
     group.wait_cluster(lambda c: c["state"] == "ok" and c["lossless"] and not c["plan"], "it is lossless", 30)
     assert group.cluster_status()["ackers"] == ["db2"]  # The declared backup, though others are as ready.
     wait_for("all replicas follow by GTID", 20, lambda: all(

@@ -1,4 +1,4 @@
-"""`regent cluster remove`: the group leaves the servers as they are, and can manage them again."""
+"""`regent cluster remove`: the group restores the settings of the servers, and can manage them again."""
 from faults import Stage
 
 
@@ -9,12 +9,11 @@ def test_remove_and_add_again(scene):
     stage.fault("kill")
     stage.group.wait_cluster(lambda c: c["master"] == "db2" and not c["plan"], "the master is replaced", 30)
     new = stage.cluster.server("db2")
-    _, out, _ = stage.group.regent("cluster", "remove", "shop")
-    assert "no longer managed" in out
-    statements = [line.strip() for line in out.splitlines() if line.startswith("    ")]
-    assert len(statements) == 2
-    new.sql(*statements)
-    assert new.value("@@GLOBAL.rpl_semi_sync_master_timeout") == 10000 and not new.has_schema("regent")
+    new.sql("REVOKE DROP ON regent.* FROM `regent-control`@'%'", logged=False)  # As the first release granted it.
+    _, out, _ = stage.group.regent("cluster", "remove", "shop", "--drop-schema")
+    assert "no longer managed" in out and "db2: the schema regent is not dropped" in out
+    new.sql(*out.split("Run on db2:\n")[1].splitlines()[:1])
+    assert new.value("@@GLOBAL.rpl_semi_sync_master_enabled") == 0 and not new.has_schema("regent")
     assert new.is_writable()
     assert stage.group.status()["clusters"] == []
     code, _, err = stage.group.regent("cluster", "remove", "shop", check=False)
@@ -22,7 +21,6 @@ def test_remove_and_add_again(scene):
     kinds = [e["kind"] for e in stage.group.events()]
     assert "cluster.remove" in kinds
     assert not master.is_running()
-    new.sql("SET GLOBAL rpl_semi_sync_master_timeout = 4294967295")
     third = stage.cluster.server("db3")
     stage.group.add_cluster(stage.cluster.file(servers=[("db2", new.address, "master"),
                                                         ("db3", third.address, "backup")]))
@@ -34,7 +32,10 @@ def test_former_acker_is_no_acker_after_the_next_add(scene):
     stage = Stage(scene, servers_n=3)
     stage.set_up()
     master, former, new = stage.cluster.servers
-    stage.group.regent("cluster", "remove", "shop")
+    new.sql("UPDATE regent.fence SET identity = 'another'", "SET GLOBAL slave_net_timeout = 3", logged=False)
+    _, out, _ = stage.group.regent("cluster", "remove", "shop")
+    assert "db1: its commits would wait for ever" in out and "rpl_semi_sync_master_timeout = 10000" in out
+    assert "is another server" in out and new.value("@@GLOBAL.slave_net_timeout") == 3
     assert former.status("Rpl_semi_sync_slave_status") == "ON"
     roles = ((master, "master"), (new, "backup"), (former, "replica"))
     stage.group.add_cluster(stage.cluster.file(servers=[(s.name, s.address, role) for s, role in roles]))

@@ -1,0 +1,185 @@
+"""From a cluster with MariaDB's defaults to a protected one, and back, by the commands of docs/adopt.md."""
+import json
+import os
+import re
+import shlex
+import time
+from pathlib import Path
+
+from cluster import TABLES
+from faults import Stage
+from scene import ROOT, wait_for
+from servers import SETTINGS
+
+PAGE = Path(ROOT, "docs", "adopt.md").read_text(encoding="utf-8")
+CHANGED = "SHOW GLOBAL VARIABLES WHERE Variable_name LIKE 'rpl_semi%' OR Variable_name = 'slave_net_timeout'"
+
+
+def start_with_defaults(cluster):
+    """Writable servers, no semi-sync, replication by file and position. The master lacks log_slave_updates."""
+    master = cluster.master
+    for server in cluster.servers:
+        config = Path(server.config)
+        config.write_text(config.read_text().replace(SETTINGS, SETTINGS.split("\n\n")[-1]))
+        if server is not master:
+            server.append_option("log_slave_updates=1")
+        server.start()
+    for server in cluster.servers:
+        server.wait_ready()
+    master.sql("CREATE USER admin@'%' IDENTIFIED BY 'adm1n'", "GRANT ALL ON *.* TO admin@'%' WITH GRANT OPTION",
+               *TABLES.format(**cluster.secrets).splitlines())
+    for server in cluster.servers[1:]:
+        server.sql(f"CHANGE MASTER TO master_host='127.0.0.1', master_port={master.port}, master_user='admin',"
+                   " master_password='adm1n', master_ssl=0, master_log_file='binlog.000001', master_log_pos=4,"
+                   " master_use_gtid=no", "START SLAVE")
+    cluster.wait_caught_up(master, cluster.servers[1:])
+
+
+class Reader:
+    """Types the commands of the page, in their order."""
+
+    def __init__(self, stage):
+        self.stage = stage
+        self.commands = re.findall(r"^ {4,}regent (.*)$", PAGE, re.M)
+        self.servers = {}  # By the names that the check gave them.
+        self.credentials = Path(stage.scene.path("accounts.cnf"))
+
+    def type(self, beginning, code=0):
+        command = self.commands.pop(0).replace("10.0.0.1:3306", self.stage.cluster.master.address)
+        assert command.startswith(beginning)
+        got, out, err = self.stage.group.regent(*shlex.split(command), check=False, seconds=60)
+        print(f"$ regent {command}\n{out}{err}")
+        assert got == code
+        return out + err
+
+    def name(self, server):
+        return next(name for name, s in self.servers.items() if s is server)
+
+    def work_through_the_list(self):
+        out = self.type("cluster check 127", 5)
+        assert re.search(r"Regent sets it: \S+ slave_net_timeout: 60", out) and "skip_slave_start = 1" in out
+        file, cluster = Path("shop.yaml"), self.stage.cluster
+        file.write_text(file.read_text().replace("/etc/regent/my.cnf", str(self.credentials)))
+        for name, address, role in re.findall(r"name: (\S+), address: \W?([\d.:]+)\W?, role: (\w+)", file.read_text()):
+            self.servers[name] = next(s for s in cluster.servers if s.address == address)
+            if role == "backup" and self.servers[name] is not cluster.backup:
+                cluster.servers[1:] = cluster.servers[:0:-1]
+        for name, statements in re.findall(r"^ +(\S+)> (.*);$", out, re.M):
+            self.servers[name].sql(*statements.split(";"))
+        assert "nothing hinders a failover on command" in self.type("cluster check shop")
+
+    def create_accounts(self):
+        assert self.type("cluster accounts").count("has the passwords") == 3
+        self.stage.cluster.wait_caught_up(self.stage.cluster.master, self.stage.cluster.servers[1:])
+
+
+def assert_passwords_are_in_the_copies_only(stage, credentials):
+    passwords = re.findall(rb"password = (\S+)", credentials.read_bytes())
+    for manager in stage.group.managers:
+        files = [Path(stage.scene.log_path(manager.name)), *Path(manager.data_dir).rglob("*")]
+        [copy] = [f for f in files if f.is_file() and any(p in f.read_bytes() for p in passwords)]
+        assert copy.name.startswith("credentials%2F") and copy.stat().st_mode & 0o777 == 0o600
+
+
+def assert_net_timeout_is_kept(stage):
+    def is_short():
+        return all(s.value("@@GLOBAL.slave_net_timeout") == 4 for s in stage.cluster.servers)
+
+    wait_for("slave_net_timeout is set", 20, is_short, 0.1)
+    stage.cluster.servers[2].sql("SET GLOBAL slave_net_timeout = 77")
+    wait_for("slave_net_timeout is set again", 20, is_short, 0.1)
+    assert "slave_net_timeout is 77 and is set to 4" in stage.group.regent("events")[1]
+
+
+def leave(reader, before):
+    """The old master is away, so it gets its statements by hand."""
+    old, *others = reader.stage.cluster.servers
+    out = reader.type("cluster remove")
+    assert [s.sql(CHANGED) for s in others] == before[1:]
+    old.start("--slave-net-timeout=9")
+    old.wait_ready()
+    assert f"{reader.name(old)}: its settings are not restored" in out and not old.is_writable()
+    old.sql(*re.findall(r"^    (.*);$", out, re.M))
+    assert old.sql(CHANGED) == before[0] and not any(s.has_schema("regent") for s in (old, *others))
+    others[0].sql("CREATE DATABASE afterwards")
+    reader.stage.cluster.wait_caught_up(others[0], others[1:], 20)
+
+
+def test_the_page(scene, monkeypatch):
+    monkeypatch.chdir(scene.dir)
+    scene.write("admin.cnf", "[client]\nuser=admin\npassword=adm1n\n", 0o600)
+    stage = Stage(scene, servers_n=3)
+    cluster, group, reader = stage.cluster, stage.group, Reader(stage)
+    group.start()
+    start_with_defaults(cluster)
+    stage.write(5)
+    reader.work_through_the_list()
+    before = [s.sql(CHANGED) for s in cluster.servers]
+    reader.create_accounts()
+    assert "regent cluster confirm shop" in reader.type("cluster add")
+    os.rename(reader.credentials, "away.cnf")  # As on other hosts: the failover needs the managers' copies.
+    status = group.wait_cluster(lambda c: c["lossless"] and c["failover"], "it is lossless", 40)
+    assert status["state"] == "degraded" and "on command only" in status["text"] and not status["failover"]["possible"]
+    assert_net_timeout_is_kept(stage)
+    for server in cluster.servers:
+        server.append_option("\n".join(re.findall(r"^ {8}(\w+ = 1)$", PAGE, re.M)))
+    reader.type("cluster confirm")
+    group.wait_ok(reader.name(cluster.master))
+    out = reader.type("status")
+    assert "failover: possible now" in out and "lossless now" in out
+    stage.fault("kill")
+    group.wait_cluster(lambda c: c["master"] == reader.name(cluster.backup) and not c["plan"], "it is replaced", 30)
+    stage.write(20)
+    assert not stage.finish()[2]
+    os.rename("away.cnf", reader.credentials)
+    out = reader.type("cluster apply")
+    assert "changed" not in out and f"regent failover shop --to {reader.name(cluster.master)}" in out
+    leave(reader, before)
+    assert_passwords_are_in_the_copies_only(stage, reader.credentials)
+    assert not reader.commands
+
+
+def assert_apply_lists_differences(stage):
+    group, (db1, db2, db3) = stage.group, stage.cluster.servers
+
+    def apply(*roles):
+        path = stage.cluster.file(servers=[(s.name, s.address, role) for s, role in roles])
+        code, out, _ = group.regent("--json", "cluster", "apply", path, check=False)
+        return code, [d["difference"].split(",")[0] for d in json.loads(out)["not_done"]]
+
+    assert "stays as it is: nothing is new" in group.regent("cluster", "apply", stage.cluster.file())[1]
+    assert "cluster.apply" not in [e["kind"] for e in group.events()]
+    assert apply((db1, "master")) == (1, ["db2 is not in the file", "db3 is not in the file"])
+    assert apply((db1, "replica"), (db2, "master"), (db3, "backup")) == (
+        0, ["db2 is master in the file", "db3 is backup in the file"])
+
+
+def test_untested_versions_fail_over_on_command(scene):
+    stage = Stage(scene, servers_n=3)
+    cluster, group = stage.cluster, stage.group
+    group.start()
+    cluster.start({"db2": ["--version=11.4.5-MariaDB"], "db3": ["--version=12.1.2-MariaDB"]})
+    cluster.master.stop()
+    cluster.master.start("--version=10.6.21-MariaDB", "--read-only=0")
+    cluster.master.wait_ready()
+    cluster.wait_followers(cluster.master, cluster.servers[1:])
+    code, out, _ = group.regent("cluster", "check", cluster.file(), check=False)
+    assert code == 5 and out.count("never run with this version") == 3 and "gtid_strict_mode" in out, out
+    group.add_cluster(cluster.file(), "--anyway")
+    group.wait_cluster(lambda c: "--untested-version" in c["text"], "status names the option")
+    assert not any(s.has_schema("regent") for s in cluster.servers)
+    wait_for("the group speaks version 2", 20, lambda: "version.raised" in [e["kind"] for e in group.events()])
+    group.regent("cluster", "remove", "shop")
+    group.add_cluster(cluster.file(), "--untested-version")
+    group.wait_cluster(lambda c: c["lossless"] and not c["plan"], "it is lossless", 40)
+    assert_apply_lists_differences(stage)
+    group.wait_cluster(lambda c: c["verdict"] == "ok", "the master is read again")
+    stage.write(20)
+    stage.fault("kill")
+    group.wait_cluster(lambda c: c["verdict"] == "gone", "the master is known to be gone")
+    time.sleep(0.5)  # A failover would have begun in the round of the verdict.
+    status = group.status_now()
+    assert status["master"] == "db1" and not status["plan"] and "regent failover shop" in status["failover"]["reason"]
+    group.regent("failover", "shop", "--yes", seconds=40)
+    stage.write(20)
+    assert not stage.finish()[2]
