@@ -112,6 +112,8 @@ static json_t *release_server(struct job *job, json_t *server, bool is_master)
     job->report = json_pack("{s:s, s:[], s:[], s:[]}", "name", field(server, "name"), "done", "not_done", "statements");
     if (restore(job, field(server, "address"), &e) != 0) {
         note(job, "not_done", json_sprintf("its settings are not restored: %s", e.text));
+        if (!is_master) note(job, "not_done", json_string("make sure that it is read-only first: a replaced master "
+                                                          "would accept writes again without semi-sync"));
         note_statements(job, RELEASE_RESTORE_BY_HAND);
         if (job->cli->drop_schema) note_statements(job, RELEASE_DROP_BY_HAND);
         if (is_master) (void)err_set(&job->obstacle, -EAGAIN, "the master comes first, for it may wait for an acker");

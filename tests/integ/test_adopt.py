@@ -64,8 +64,9 @@ class Reader:
             self.servers[name] = next(s for s in cluster.servers if s.address == address)
             if role == "backup" and self.servers[name] is not cluster.backup:
                 cluster.servers[1:] = cluster.servers[:0:-1]
-        for name, statements in re.findall(r"^ +(\S+)> (.*);$", out, re.M):
-            self.servers[name].sql(*statements.split(";"))
+        for name, lines in re.findall(r"^needs you: (\w+): .*\n((?: .*\n)+)", out, re.M):
+            self.servers[name].sql(*re.findall(r"(?<=[>;] )([^;\n]+);", lines))
+            self.servers[name].append_option("\n".join(re.findall(r"option file: (.*)", lines)))
         assert "nothing hinders a failover on command" in self.type("cluster check shop")
 
     def create_accounts(self):

@@ -415,9 +415,7 @@ static inline const char *world_act(struct world *w, uint8_t i, const struct ver
         if (v->k != world_clients(w, i)) return "exactly its acker to be attached";
         s->source_enabled = true;
         return NULL;
-    case VERB_CLEAR:
-        s->source = -1;
-        return NULL;
+    case VERB_CLEAR: s->source = -1; return NULL;
     case VERB_CLOSE:
         if (s->never_closes) return "client sessions to end";
         s->read_only = true;

@@ -142,10 +142,7 @@ static void fill_command(struct fsm_command *c, enum fsm_command_kind kind)
         FILL(c->u.reign_proof.reason);
         return;
     case CMD_DIGEST: c->u.digest = (struct fsm_cmd_digest){UINT64_MAX, {0x5a, 1}}; return;
-    case CMD_VERSION:
-        c->u.version.from = 1;
-        c->u.version.to = UINT32_MAX;
-        return;
+    case CMD_VERSION: c->u.version = (struct fsm_cmd_version){1, UINT32_MAX}; return;
     case CMD_RECOVERED: c->u.recovered = (struct fsm_cmd_recovered){UINT64_MAX, UINT64_MAX, UINT64_MAX}; return;
     case CMD_CLUSTER_REMOVE: FILL(c->u.cluster_remove.cluster); return;
     case CMD_CLUSTER_CONFIRM: FILL(c->u.cluster_confirm.cluster); return;
