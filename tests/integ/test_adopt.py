@@ -65,7 +65,7 @@ class Reader:
             if role == "backup" and self.servers[name] is not cluster.backup:
                 cluster.servers[1:] = cluster.servers[:0:-1]
         for name, lines in re.findall(r"^needs you: (\w+): .*\n((?: .*\n)+)", out, re.M):
-            self.servers[name].sql(*re.findall(r"(?<=[>;] )([^;\n]+);", lines))
+            self.servers[name].sql("DO 0", *re.findall(r"(?<=[>;] )([^;\n]+);", lines))
             self.servers[name].append_option("\n".join(re.findall(r"option file: (.*)", lines)))
         assert "nothing hinders a failover on command" in self.type("cluster check shop")
 

@@ -309,6 +309,39 @@ static void pause_and_resume(void **arg)
     assert_string_equal(fixture_last_event(x)->kind, "cluster.resumed");
 }
 
+static void set_confirm(struct fixture *x)
+{
+    x->command.kind = CMD_CLUSTER_CONFIRM;
+    (void)TEXT_COPY(x->command.u.cluster_confirm.cluster, "shop");
+}
+
+static void adoption_needs_version_2(void **arg)
+{
+    struct fixture *x = *arg;
+
+    fixture_spec(x, true)->untested_version = true;
+    fixture_refused(x, FSM_UNKNOWN, "version 2");
+    fixture_spec(x, true);
+    fixture_ok(x);
+    set_confirm(x);
+    fixture_refused(x, FSM_UNKNOWN, "version 2");
+    fixture_begin(x, PLAN_ENROL);
+    fixture_ok(x);
+    fixture_prepare(x);
+    x->command.u.plan_step.boots_open = FSM_BIT(0);
+    fixture_refused(x, FSM_UNKNOWN, "version 2");
+    x->command.kind = CMD_VERSION;
+    x->command.u.version = (struct fsm_cmd_version){.from = 1, .to = 2};
+    fixture_ok(x);
+    fixture_prepare(x);
+    x->command.u.plan_step.boots_open = FSM_BIT(0);
+    fixture_ok(x);
+    assert_true(fsm_awaits_confirmation(fixture_shop(x)));
+    set_confirm(x);
+    fixture_ok(x);
+    assert_false(fsm_awaits_confirmation(fixture_shop(x)));
+}
+
 /* --- removal --- */
 
 static void set_remove(struct fixture *x)
@@ -599,6 +632,7 @@ int main(void)
         FSM_TEST(server_in_a_plan_is_busy),
         FSM_TEST(a_bystander_of_a_plan_can_be_quarantined),
         FSM_TEST(pause_and_resume),
+        FSM_TEST(adoption_needs_version_2),
         FSM_TEST(a_removed_cluster_leaves_its_place),
         FSM_TEST(events_are_recorded),
         FSM_TEST(events_are_bounded),

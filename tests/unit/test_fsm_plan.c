@@ -55,7 +55,7 @@ static void begin_needs_the_epoch(void **arg)
     c = fixture_begin(x, PLAN_FAILOVER);
     (void)TEXT_COPY(c->cluster, "barn");
     fixture_refused(x, FSM_NOT_FOUND, "barn");
-    c = fixture_begin(x, (enum fsm_plan_kind)9);
+    c = fixture_begin(x, fsm_plan_kind_count);
     fixture_refused(x, FSM_INVALID, "kind");
 }
 

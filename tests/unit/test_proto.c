@@ -29,6 +29,7 @@ static void fill_cluster_set(struct fsm_cmd_cluster_set *c)
     FILL(c->spec.group);
     c->spec.probe_ms = UINT32_MAX;
     c->spec.timeout_ms = 1;
+    c->spec.untested_version = true;
     c->spec.servers_n = FSM_SERVERS_MAX;
     for (int i = 0; i < FSM_SERVERS_MAX; i++) {
         FILL(c->spec.servers[i].name);
@@ -65,6 +66,7 @@ static void fill_step(struct fsm_cmd_plan_step *c)
     fill_started(c->started_s);
     c->no_tx = 12;
     c->set_aside = 0x8001;
+    c->boots_open = 0x4002;
     FILL(c->reason);
     FILL(c->evidence);
 }
@@ -500,6 +502,8 @@ static void busy_state(struct fixture *x)
     fixture_ok(x);
     x->state->clusters[0].servers[DB4].maintenance = true; /* No command sets it yet. */
     x->state->clusters[0].paused = true;
+    x->state->clusters[0].boots_open = FSM_BIT(DB2);
+    x->state->clusters[0].is_confirmed = x->state->clusters[0].untested_version = true;
 }
 
 static uint8_t *encode_state(const struct fixture *x, size_t *size)
@@ -820,7 +824,7 @@ static void no_field_was_added_without_its_bytes(void **arg)
     assert_int_equal(sizeof(struct view_observation), 9480);
     assert_int_equal(sizeof(struct fsm_server), 532);
     assert_int_equal(sizeof(struct fsm_reign), 688);
-    assert_int_equal(sizeof(struct fsm_cluster), 11720);
+    assert_int_equal(sizeof(struct fsm_cluster), 11728);
     assert_int_equal(sizeof(struct fsm_plan), 20160);
     assert_int_equal(sizeof(struct fsm_event), 1944);
     assert_int_equal(sizeof(struct fsm_dedup), 40);
