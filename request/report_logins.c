@@ -1,5 +1,5 @@
 /* Logins in status and explain: managers that a server refuses, and servers that query a name server at
- * each login. PURE but for the JSON. */
+ * each login; and other advice. PURE but for the JSON. */
 #include "request/report.h"
 
 bool report_refused_manager(const struct report_cluster *c, uint8_t server, struct text *text)
@@ -31,6 +31,23 @@ static void advise_own_accounts(const struct report_cluster *c, struct text *tex
                    "possible until it is back. regent cluster accounts FILE --apply creates one for each server");
 }
 
+/* The enrolment made them frequent, so a person has changed them. */
+static void advise_heartbeats(const struct report_cluster *c, json_t *lines)
+{
+    for (uint8_t i = 0; i < c->cluster->servers_n; i++) {
+        const struct fsm_server *s = &c->cluster->servers[i];
+        const struct view_facts *facts = report_facts(c->view, i);
+        if (facts == NULL || s->state != SERVER_MEMBER || facts->channels_n != 1) continue;
+        uint32_t period_ms = facts->channels[0].heartbeat_period_ms;
+        bool is_frequent = period_ms > 0 && period_ms <= c->cluster->timeout_ms / 4;
+        if (is_frequent || facts->channels[0].io != VIEW_IO_YES) continue;
+        json_t *line = json_sprintf("%s: its heartbeats are too rare to detect a silent master. While the master works "
+                                    "and it has no lag: STOP SLAVE, CHANGE MASTER TO MASTER_HEARTBEAT_PERIOD = 0.25, "
+                                    "START SLAVE there", s->name);
+        MUST(json_array_append_new(lines, line) == 0);
+    }
+}
+
 json_t *report_advice(const struct report_cluster *c)
 {
     char buffer[REPORT_TEXT_SIZE];
@@ -47,5 +64,7 @@ json_t *report_advice(const struct report_cluster *c)
                         "takes effect at the next restart");
     }
     advise_own_accounts(c, &text);
-    return report_lines(buffer);
+    json_t *lines = report_lines(buffer);
+    advise_heartbeats(c, lines);
+    return lines;
 }

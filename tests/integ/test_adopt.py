@@ -92,6 +92,11 @@ def assert_net_timeout_is_kept(stage):
     assert "slave_net_timeout is 77 and is set to 4" in stage.group.regent("events")[1]
 
 
+def assert_rare_heartbeats_are_named(stage):
+    stage.cluster.servers[2].sql("STOP SLAVE", "CHANGE MASTER TO MASTER_HEARTBEAT_PERIOD = 2", "START SLAVE")
+    stage.group.wait_cluster(lambda c: "MASTER_HEARTBEAT_PERIOD = 0.25" in "".join(c["advice"]), "status advises")
+
+
 def leave(reader, before):
     """The old master is away, so it gets its statements by hand."""
     old, *others = reader.stage.cluster.servers
@@ -122,6 +127,7 @@ def test_the_page(scene, monkeypatch):
     status = group.wait_cluster(lambda c: c["lossless"] and c["failover"], "it is lossless", 40)
     assert status["state"] == "degraded" and "on command only" in status["text"] and not status["failover"]["possible"]
     assert_net_timeout_is_kept(stage)
+    assert_rare_heartbeats_are_named(stage)
     for server in cluster.servers:
         server.append_option("\n".join(re.findall(r"^ {8}(\w+ = 1)$", PAGE, re.M)))
     reader.type("cluster confirm")
