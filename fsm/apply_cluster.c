@@ -177,7 +177,8 @@ static enum fsm_code check_change(struct fsm_apply *a, const struct fsm_cluster 
     return FSM_OK;
 }
 
-/* True when 'spec' changes nothing that Regent acts on. After the enrolment, declared roles move no server. */
+/* True when 'spec' changes nothing that Regent acts on. After the enrolment, roles only say which two
+ * servers are preferred as the backup. */
 static bool is_in_force(const struct fsm_cluster *cluster, const struct fsm_cluster_spec *spec)
 {
     for (uint8_t i = 0; i < spec->servers_n; i++) {
@@ -185,11 +186,12 @@ static bool is_in_force(const struct fsm_cluster *cluster, const struct fsm_clus
 
         if (at == FSM_SERVER_NONE || !text_equal(cluster->servers[at].address, spec->servers[i].address)) return false;
         if (cluster->epoch == 0 && cluster->servers[at].declared != spec->servers[i].role) return false;
+        if ((cluster->servers[at].declared == ROLE_REPLICA) != (spec->servers[i].role == ROLE_REPLICA)) return false;
     }
     return cluster->durability == spec->durability && cluster->allow_unfenced == spec->allow_unfenced &&
            (cluster->untested_version || !spec->untested_version) && text_equal(cluster->group, spec->group) &&
            text_equal(cluster->defaults_file, spec->defaults_file) && cluster->probe_ms == spec->probe_ms &&
-           cluster->timeout_ms == spec->timeout_ms;
+           cluster->timeout_ms == spec->timeout_ms && cluster->replicas_from_backup == spec->replicas_from_backup;
 }
 
 static enum fsm_code change(struct fsm_apply *a, const struct fsm_cluster_spec *spec)

@@ -54,10 +54,12 @@ enum {
  * replaced read-only (it came back open). FOLLOW: make a member receive from the master again. DEGRADE: let the master
  * continue without an acker. PROTECT: let commits wait for an acker again. ADMIT: make a new server a member. REJOIN:
  * make a former master a replica. ATTACH: make another replica the backup. DETACH: take a former acker out of A.
- * ACCOUNT: give a replica its own replication account. SHAPE: move a replica between master and backup. TUNE: correct a setting of a member. */
+ * ACCOUNT: give a replica its own replication account. SHAPE: move a replica between master and backup.
+ * TUNE: correct a setting of a member. */
 #define FSM_PLAN_KINDS(X)                                                                                             \
     X(ENROL, enrol) X(FAILOVER, failover) X(CLOSE, close) X(FOLLOW, follow) X(DEGRADE, degrade) X(PROTECT, protect) \
-    X(ADMIT, admit) X(REJOIN, rejoin) X(ATTACH, attach) X(DETACH, detach) X(ACCOUNT, account) X(SHAPE, shape) X(TUNE, tune)
+    X(ADMIT, admit) X(REJOIN, rejoin) X(ATTACH, attach) X(DETACH, detach) X(ACCOUNT, account) X(SHAPE, shape)         \
+    X(TUNE, tune)
 
 /* Steps of all kinds of plan, in the order in which a plan walks through those that it has.
  * ENROL: PREPARE, VERIFY, DONE.  FAILOVER: REVOKE, APPLY, [CATCH_UP], PROMOTE, ESTABLISH, OPEN, REPOINT, DONE.

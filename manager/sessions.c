@@ -284,7 +284,7 @@ static void read_optional(struct account *to, const struct fsm_cluster *cluster,
     struct err e = {0};
     memset(&found, 0, sizeof found);
     accounts_replication_group(group, cluster->group, server);
-    bool is_there = db_endpoint_read(&found, cluster->defaults_file, group, &e) == 0;
+    bool is_there = credentials_read(&found, cluster->defaults_file, group, &e) == 0;
     (void)TEXT_COPY(to->user, is_there ? found.user : "");
     (void)TEXT_COPY(to->password, is_there ? found.password : "");
     explicit_bzero(&found, sizeof found);

@@ -1,5 +1,5 @@
 /* The differences between a cluster and its file that `cluster apply` does not carry out, each with the command that
- * does. A file may be older than the last failover, so applying it never moves a role. */
+ * does. A file may be older than the last failover, so applying it never moves the master. */
 #include "request/answer_private.h"
 
 /* Takes both texts. They are made of declared names, which are ASCII. */
@@ -21,8 +21,9 @@ static void compare_role(const struct fsm_cluster *c, uint8_t server, enum fsm_r
         add(list, json_sprintf("%s is master in the file, but %s is the master", name, c->servers[c->master].name),
             json_sprintf("regent failover %s --to %s", c->name, name));
     } else if (wanted == ROLE_BACKUP && server != c->backup && c->backup != FSM_SERVER_NONE) {
-        add(list, json_sprintf("%s is backup in the file, but %s is the backup, and stays so while it works", name,
-                               c->servers[c->backup].name), declare_again(c));
+        add(list, json_sprintf("%s is backup in the file, but %s is the backup until it is ready", name,
+                               c->servers[c->backup].name),
+            json_sprintf("regent status %s    # Regent moves the backup by itself", c->name));
     }
 }
 

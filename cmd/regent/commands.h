@@ -137,7 +137,7 @@ enum option {
       "administrator's login is kept nowhere.")                                                                       \
     X(run_cluster_apply, "cluster apply", "FILE", 1, 1, OPTION_BIT(UNTESTED),                                         \
       "change a declared cluster to what the file says",                                                              \
-      "It moves no role and removes no server: each such difference is listed, with the command that carries it out.") \
+      "It moves no master and removes no server: each such difference is listed, with the command that does it.")      \
     X(run_cluster_confirm, "cluster confirm", "CLUSTER", 1, 1, 0, "vouch for the option files of its servers",        \
       "You vouch that every server has read_only = 1 and skip_slave_start = 1 in its option file. No restart is "     \
       "needed. Until then a cluster whose master would start writable fails over on command only.")                   \
