@@ -3,6 +3,7 @@ import os
 import re
 import stat
 import subprocess
+import termios
 
 import pytest
 from cluster import Cluster, documented_accounts
@@ -92,3 +93,20 @@ def test_refusals_change_nothing(scene, bare):
     assert done.returncode == 5 and "regent-control exists on" in done.stderr, done.stderr
     assert not os.path.exists(bare.defaults_file)
     assert bare.master.value("(SELECT COUNT(*) FROM mysql.user WHERE User LIKE 'regent%')") == 1
+
+
+def test_the_login_is_asked_for(bare, terminal):
+    ours, theirs = terminal
+    os.remove(bare.defaults_file)
+    child = subprocess.Popen([binary("regent"), "cluster", "accounts", bare.file(), "--apply"], stdin=theirs)
+    try:
+        os.write(ours, b"admin\n")
+        wait_for("the password is asked for, without an echo", 20,
+                 lambda: not termios.tcgetattr(theirs)[3] & termios.ECHO)
+        os.write(ours, b"adm1n\n")
+        assert child.wait(60) == 0
+    finally:
+        child.kill()
+    with open(bare.defaults_file, encoding="utf-8") as f:
+        text = f.read()
+    assert "[regent-control]" in text and "adm1n" not in text
