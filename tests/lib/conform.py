@@ -26,8 +26,8 @@ PENDING_S = 0.25
 ACCOUNTS = {"": ("app", "app"), "@": ("root", ""), "%": ("regent_control", "control")}
 SET_UP = """\
 CREATE USER IF NOT EXISTS app@'%' IDENTIFIED BY 'app'
-CREATE USER IF NOT EXISTS repl@'%' IDENTIFIED BY 'repl'
-GRANT REPLICATION SLAVE ON *.* TO repl@'%'
+CREATE USER IF NOT EXISTS regent_repl@'%' IDENTIFIED BY 'repl'
+GRANT REPLICATION SLAVE ON *.* TO regent_repl@'%'
 CREATE USER IF NOT EXISTS regent_control@'%' IDENTIFIED BY 'control'
 GRANT RELOAD, PROCESS, CONNECTION ADMIN, READ_ONLY ADMIN, BINLOG ADMIN, REPLICATION MASTER ADMIN, \
 REPLICATION SLAVE ADMIN, SLAVE MONITOR ON *.* TO regent_control@'%'
@@ -244,7 +244,7 @@ class Stand:
                    f"CHANGE MASTER '' TO {self._options('m')}", "START SLAVE")
 
     def _options(self, to):
-        return (f"MASTER_HOST='127.0.0.1', MASTER_PORT={self.servers[to].port}, MASTER_USER='repl',"
+        return (f"MASTER_HOST='127.0.0.1', MASTER_PORT={self.servers[to].port}, MASTER_USER='regent_repl',"
                 " MASTER_PASSWORD='repl', MASTER_SSL=0, MASTER_USE_GTID=slave_pos, MASTER_HEARTBEAT_PERIOD=0.25,"
                 " MASTER_CONNECT_RETRY=1")
 
@@ -422,7 +422,8 @@ class Stand:
     def acknowledge(self, name):
         """Asks m for its binlog as a semi-sync replica, from where 'name' has received it, and hangs up."""
         slave, server = self._slave(name), self.servers["m"]
-        conn = pymysql.connect(user="repl", password="repl", host=server.host, port=server.port, read_timeout=WAIT_S)
+        conn = pymysql.connect(user="regent_repl", password="repl", host=server.host, port=server.port,
+                               read_timeout=WAIT_S)
         with conn.cursor() as cursor:
             cursor.execute("SET @master_binlog_checksum = 'NONE', @mariadb_slave_capability = 4,"
                            " @master_heartbeat_period = 20000000, @rpl_semi_sync_slave = 1")
