@@ -148,4 +148,4 @@ static void step(struct work *w)
     else catch_up(w);
 }
 
-const struct plan_kind plan_kind_detach = {.step = step, .servers = plan_kind_servers, .stops_receivers = true};
+const struct plan_kind plan_kind_detach = {.step = step, .servers = plan_kind_servers};
