@@ -6,7 +6,7 @@
 #include "mysql/result.h"
 #include "plan/survey.h"
 
-enum { ACCOUNTS_SQL_SIZE = 8192, ACCOUNTS_USER_SIZE = 128, ACCOUNTS_PASSWORD_SIZE = 256 };
+enum { ACCOUNTS_SQL_SIZE = 32768, ACCOUNTS_USER_SIZE = 128, ACCOUNTS_PASSWORD_SIZE = 256 };
 
 struct account {
     char user[ACCOUNTS_USER_SIZE];
@@ -20,12 +20,13 @@ enum { ACCOUNTS_GROUP_SIZE = 2 * FSM_NAME_SIZE + 16 };
 void accounts_replication_group(char to[ACCOUNTS_GROUP_SIZE], const char *group, const char *server);
 
 /* Writes the statements that create the missing accounts with their least privileges, one per line. They are for the
- * master: its replicas get the accounts by replication. 'accounts': [SURVEY_ACCOUNTS_N] */
-void accounts_write(enum fsm_flavour flavour, const struct account *accounts, struct text *sql);
+ * master: its replicas get the accounts by replication. 'accounts': by enum survey_account, then the replication
+ * accounts of single servers. */
+void accounts_write(enum fsm_flavour flavour, const struct account *accounts, unsigned n, struct text *sql);
 
 /* Asks which accounts exist, for any host, and reads the answer into their 'exists'. Returns false when the answer does
  * not have the expected shape. */
-void accounts_write_question(const struct account *accounts, struct text *sql);
-bool accounts_read(const struct db_result *result, struct account *accounts);
+void accounts_write_question(const struct account *accounts, unsigned n, struct text *sql);
+bool accounts_read(const struct db_result *result, struct account *accounts, unsigned n);
 
 #endif

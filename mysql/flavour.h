@@ -38,7 +38,7 @@ struct flavour {
     const char *tables_question;
     void (*write_login)(enum survey_account account, struct text *sql);
     /* As accounts_write(). */
-    void (*write_accounts)(const struct account *accounts, struct text *sql);
+    void (*write_accounts)(const struct account *accounts, unsigned n, struct text *sql);
     /* Writes one part of a release; reads the answer to RELEASE_ASK (false: it does not have the expected shape). */
     void (*write_release)(const struct release *release, enum release_part part, struct text *sql);
     bool (*read_release)(const struct db_result *result, struct release *release);

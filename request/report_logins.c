@@ -28,7 +28,8 @@ static void advise_own_accounts(const struct report_cluster *c, struct text *tex
     }
     if (n == 0) return;
     text_add(text, ": the replication account is shared, so a lost acker cannot be locked out, and no failover is "
-                   "possible until it is back. regent cluster accounts FILE --apply creates one for each server");
+                   "possible until it is back. regent cluster accounts FILE --apply creates one for each server; "
+                   "the control account needs CREATE USER to lock them");
 }
 
 /* The enrolment made them frequent, so a person has changed them. */

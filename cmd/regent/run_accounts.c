@@ -5,6 +5,7 @@
  * and only accounts that are missing are created; an account exists and its password is not on this host: nothing is
  * changed, for the managers may be using it. */
 #include <errno.h>
+#include <fcntl.h>
 #include <pwd.h>
 #include <stdlib.h>
 #include <string.h>
@@ -22,14 +23,15 @@
 #include "mysql/accounts.h"
 #include "mysql/flavour.h"
 
-enum { PASSWORD_LEN = 28, FILE_SIZE = 2048 };
-
-static const char *const suffixes[SURVEY_ACCOUNTS_N] = {"", "-control", "-replication"};
+enum { PASSWORD_LEN = 28, ACCOUNTS_MAX = SURVEY_ACCOUNTS_N + FSM_SERVERS_MAX, FILE_SIZE = 512 * ACCOUNTS_MAX };
 
 struct job {
     struct fsm_cluster_spec spec;
-    struct account accounts[SURVEY_ACCOUNTS_N];
-    bool is_new; /* The passwords were drawn just now. */
+    unsigned accounts_n;
+    struct account accounts[ACCOUNTS_MAX];
+    char groups[ACCOUNTS_MAX][ACCOUNTS_GROUP_SIZE];
+    bool is_drawn[ACCOUNTS_MAX]; /* Its password is not in the option file yet. */
+    bool is_new;                 /* There is no option file yet. */
 };
 
 /* --- the option file --- */
@@ -48,37 +50,69 @@ static void draw_password(char password[ACCOUNTS_PASSWORD_SIZE])
     (void)text_copy(password + n, ACCOUNTS_PASSWORD_SIZE - n, "-aA7");
 }
 
+/* Servers get accounts of their own when a replica could replace a lost acker: in a cluster of three or more. */
+static void list_groups(struct job *job)
+{
+    static const char *const suffixes[SURVEY_ACCOUNTS_N] = {"", "-control", "-replication"};
+    for (unsigned i = 0; i < SURVEY_ACCOUNTS_N; i++) {
+        struct text name = TEXT_ON(job->groups[i]);
+        text_addf(&name, "%s%s", job->spec.group, suffixes[i]);
+    }
+    job->accounts_n = SURVEY_ACCOUNTS_N;
+    for (uint8_t i = 0; job->spec.servers_n >= 3 && i < job->spec.servers_n; i++) {
+        accounts_replication_group(job->groups[job->accounts_n++], job->spec.group, job->spec.servers[i].name);
+    }
+}
+
 /* The users and passwords that the managers will use. */
 static int take_accounts(struct job *job, struct err *e)
 {
     job->is_new = access(job->spec.defaults_file, F_OK) != 0;
-    for (unsigned i = 0; i < SURVEY_ACCOUNTS_N; i++) {
+    list_groups(job);
+    for (unsigned i = 0; i < job->accounts_n; i++) {
         struct account *a = &job->accounts[i];
         struct db_endpoint known = {0};
-        char group[FSM_NAME_SIZE + 32];
-        struct text name = TEXT_ON(group);
-        text_addf(&name, "%s%s", job->spec.group, suffixes[i]);
-        int rv = job->is_new ? 0 : db_endpoint_read(&known, job->spec.defaults_file, group, e);
-        if (job->is_new) {
-            (void)TEXT_COPY(a->user, group);
-            draw_password(a->password);
-        } else {
-            (void)TEXT_COPY(a->user, known.user);
-            (void)TEXT_COPY(a->password, known.password);
-        }
+        int rv = job->is_new ? 0 : db_endpoint_read(&known, job->spec.defaults_file, job->groups[i], e);
+        job->is_drawn[i] = job->is_new || (rv == -ENOENT && i >= SURVEY_ACCOUNTS_N);
+        if (rv != 0 && !job->is_drawn[i]) return rv;
+        *e = (struct err){0};
+        bool fits = TEXT_COPY(a->user, job->is_drawn[i] ? job->groups[i] : known.user);
+        if (job->is_drawn[i]) draw_password(a->password);
+        else (void)TEXT_COPY(a->password, known.password);
         explicit_bzero(&known, sizeof known);
-        if (rv != 0) return rv;
+        if (!fits) return err_set(e, -ENAMETOOLONG, "%s is too long for the name of an account", job->groups[i]);
     }
     return 0;
 }
 
+/* The groups that the option file lacks. */
 static void write_option_file(const struct job *job, const char *prefix, struct text *t)
 {
-    for (unsigned i = 0; i < SURVEY_ACCOUNTS_N; i++) {
+    for (unsigned i = 0; i < job->accounts_n; i++) {
         const struct account *a = &job->accounts[i];
-        text_addf(t, "%s[%s%s]\n%suser = %s\n%spassword = %s\n", prefix, job->spec.group, suffixes[i], prefix, a->user,
-                  prefix, a->password);
+        if (!job->is_drawn[i]) continue;
+        text_addf(t, "%s[%s]\n%suser = %s\n%spassword = %s\n", prefix, job->groups[i], prefix, a->user, prefix,
+                  a->password);
     }
+}
+
+/* Appends, so that the file keeps its owner and its comments. */
+static int extend_option_file(const struct job *job, struct err *e)
+{
+    const char *path = job->spec.defaults_file;
+    char text[FILE_SIZE], head[4];
+    struct text t = TEXT_ON(text);
+    write_option_file(job, "", &t);
+    if (t.len == 0) return 0;
+    int rv = 0, fd = open(path, O_RDWR | O_APPEND | O_CLOEXEC);
+    if (fd >= 0 && read(fd, head, sizeof head) == sizeof head && memchr(head, 0, sizeof head) != NULL) {
+        rv = err_set(e, -EINVAL, "%s is UTF-16, so no account can be added to it: save it as UTF-8", path);
+    } else if (fd < 0 || dprintf(fd, "\n%s", text) < 0 || fsync(fd) != 0) {
+        rv = err_errno(e, -errno, "adding accounts to %s", path);
+    }
+    if (fd >= 0) (void)close(fd);
+    explicit_bzero(text, sizeof text);
+    return rv;
 }
 
 /* For the user of the service, when root writes it and there is one. */
@@ -156,17 +190,10 @@ static int find_master(const struct job *job, const struct db_endpoint *admin, c
     return rv;
 }
 
-static bool read_accounts(void *accounts, const struct db_result *result)
+static bool read_accounts(void *arg, const struct db_result *result)
 {
-    return accounts_read(result, accounts);
-}
-
-/* 'accounts': to be read from the answer; NULL: nothing is. */
-static int ask_master(const struct job *job, const struct db_endpoint *admin, const char *sql, struct account *accounts,
-                      struct err *e)
-{
-    struct query query = {job->spec.flavour, admin, sql, accounts != NULL ? read_accounts : NULL, accounts};
-    return query_run(&query, e);
+    struct job *job = arg;
+    return accounts_read(result, job->accounts, job->accounts_n);
 }
 
 static int create(struct job *job, struct db_endpoint *admin, struct err *e)
@@ -176,20 +203,20 @@ static int create(struct job *job, struct db_endpoint *admin, struct err *e)
     const char *address = NULL;
     int rv = find_master(job, admin, &address, e);
     if (rv == 0) rv = config_split_address(address, admin->host, sizeof admin->host, &admin->port);
-    accounts_write_question(job->accounts, &t);
-    if (rv == 0) rv = ask_master(job, admin, sql, job->accounts, e);
-    for (unsigned i = 0; i < SURVEY_ACCOUNTS_N && rv == 0; i++) {
+    accounts_write_question(job->accounts, job->accounts_n, &t);
+    if (rv == 0) rv = query_run(&(struct query){job->spec.flavour, admin, sql, read_accounts, job}, e);
+    for (unsigned i = 0; i < job->accounts_n && rv == 0; i++) {
         const struct account *a = &job->accounts[i];
-        if (!a->exists || !job->is_new) continue;
+        if (!a->exists || !job->is_drawn[i]) continue;
         return err_set(e, -EEXIST, "the account %s exists on %s, and its password is not on this host: copy %s from a "
                                    "manager's host, or, when no manager uses it, DROP USER first", a->user, address,
                        job->spec.defaults_file);
     }
-    if (rv == 0 && job->is_new) rv = save_option_file(job, e);
+    if (rv == 0) rv = job->is_new ? save_option_file(job, e) : extend_option_file(job, e);
     t = TEXT_ON(sql);
-    accounts_write(job->spec.flavour, job->accounts, &t);
+    accounts_write(job->spec.flavour, job->accounts, job->accounts_n, &t);
     MUST(!t.cut);
-    if (rv == 0 && t.len > 0) rv = ask_master(job, admin, sql, NULL, e);
+    if (rv == 0 && t.len > 0) rv = query_run(&(struct query){job->spec.flavour, admin, sql, NULL, NULL}, e);
     explicit_bzero(sql, sizeof sql);
     return rv;
 }
@@ -203,11 +230,18 @@ static enum client_code apply(struct job *job, const struct cli *cli, struct err
     if (rv == 0) rv = create(job, &admin, e);
     explicit_bzero(&admin, sizeof admin);
     if (rv != 0) return rv == -EEXIST ? CLIENT_REFUSED : CLIENT_FAILED;
-    for (unsigned i = 0; i < SURVEY_ACCOUNTS_N; i++) {
+    for (unsigned i = 0; i < job->accounts_n; i++) {
         printf("%s: %s\n", job->accounts[i].user, job->accounts[i].exists ? "exists, and is left as it is" : "created");
     }
     printf("%s %s their passwords\n", job->spec.defaults_file, job->is_new ? "was written with" : "has");
     return CLIENT_OK;
+}
+
+static enum client_code share(const struct job *job, const struct cli *cli)
+{
+    const char *suffixes[ACCOUNTS_MAX];
+    for (unsigned i = 0; i < job->accounts_n; i++) suffixes[i] = job->groups[i] + strlen(job->spec.group);
+    return share_accounts(cli, &job->spec, suffixes, job->accounts_n);
 }
 
 static void print_sql(const struct job *job)
@@ -215,9 +249,9 @@ static void print_sql(const struct job *job)
     static char sql[ACCOUNTS_SQL_SIZE];
     char file[FILE_SIZE];
     struct text t = TEXT_ON(sql), f = TEXT_ON(file);
-    accounts_write(job->spec.flavour, job->accounts, &t);
+    accounts_write(job->spec.flavour, job->accounts, job->accounts_n, &t);
     write_option_file(job, "--   ", &f);
-    if (job->is_new) {
+    if (f.len > 0) {
         printf("-- Keep these passwords, in %s on each manager's host (mode 0600, owned by\n-- the user of regentd):\n"
                "%s",
                job->spec.defaults_file, file);
@@ -247,7 +281,7 @@ enum client_code run_cluster_accounts(const struct cli *cli)
         code = CLIENT_OK;
     }
     if (code != CLIENT_OK) fprintf(stderr, "regent: %s\n", e.text);
-    else if (cli->apply) code = share_accounts(cli, &job.spec, suffixes, ARRAY_LEN(suffixes));
+    else if (cli->apply) code = share(&job, cli);
     explicit_bzero(&job, sizeof job);
     return code;
 }

@@ -21,9 +21,9 @@ static const struct grant {
     {SURVEY_REPLICATION, "REPLICATION SLAVE", "*.*"},
 };
 
-void accounts_mariadb_write(const struct account *accounts, struct text *sql)
+void accounts_mariadb_write(const struct account *accounts, unsigned n, struct text *sql)
 {
-    for (unsigned i = 0; i < SURVEY_ACCOUNTS_N; i++) {
+    for (unsigned i = 0; i < n; i++) {
         if (accounts[i].exists) continue;
         text_add(sql, "CREATE USER ");
         text_add_sql(sql, accounts[i].user);
@@ -31,7 +31,7 @@ void accounts_mariadb_write(const struct account *accounts, struct text *sql)
         text_add_sql(sql, accounts[i].password);
         text_add(sql, ";\n");
         for (size_t g = 0; g < ARRAY_LEN(grants); g++) {
-            if (grants[g].account != (enum survey_account)i) continue;
+            if (grants[g].account != (i < SURVEY_ACCOUNTS_N ? (enum survey_account)i : SURVEY_REPLICATION)) continue;
             text_addf(sql, "GRANT %s ON %s TO ", grants[g].privileges, grants[g].on);
             text_add_sql(sql, accounts[i].user);
             text_add(sql, "@'%';\n");

@@ -21,7 +21,7 @@ void survey_mariadb_write(struct text *sql);
 bool survey_mariadb_read(const struct db_result *result, struct survey *survey);
 extern const char survey_mariadb_tables[];
 void survey_mariadb_login(enum survey_account account, struct text *sql);
-void accounts_mariadb_write(const struct account *accounts, struct text *sql); /* accounts.c */
+void accounts_mariadb_write(const struct account *accounts, unsigned n, struct text *sql); /* accounts.c */
 void release_mariadb_write(const struct release *release, enum release_part part, struct text *sql); /* release.c */
 bool release_mariadb_read(const struct db_result *result, struct release *release);
 

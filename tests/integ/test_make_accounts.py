@@ -55,7 +55,12 @@ def test_the_manual_has_the_same_statements(scene):
     assert done.returncode == 0, done.stderr
     printed = [line.rstrip(";") for line in done.stdout.splitlines() if not line.startswith("--")]
     passwords = dict(re.findall(r"CREATE USER '([\w-]+)'@'%' IDENTIFIED BY '([\w-]{28})'", done.stdout))
-    assert printed == documented_accounts(passwords) and len(set(passwords.values())) == 3
+    own = [f"regent-replication-{server.name}" for server in cluster.servers]
+    expected = documented_accounts({name: password for name, password in passwords.items() if name not in own})
+    for name in own:
+        expected += [f"CREATE USER '{name}'@'%' IDENTIFIED BY '{passwords[name]}'",
+                     f"GRANT REPLICATION SLAVE ON *.* TO '{name}'@'%'"]
+    assert printed == expected and len(set(passwords.values())) == 3 + len(own)
     for name, password in passwords.items():
         assert f"--   user = {name}\n--   password = {password}\n" in done.stdout
 
