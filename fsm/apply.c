@@ -148,6 +148,7 @@ static enum fsm_code dispatch(struct fsm_apply *a)
     switch (a->command->kind) {
     case CMD_CLUSTER_SET: return fsm_apply_cluster_set(a);
     case CMD_SERVER_STATE: return fsm_apply_server_state(a);
+    case CMD_SERVER_CHANGE: return fsm_apply_server_change(a);
     case CMD_PLAN_BEGIN: return fsm_apply_plan_begin(a);
     case CMD_PLAN_STEP: return fsm_apply_plan_step(a);
     case CMD_PLAN_END: return fsm_apply_plan_end(a);

@@ -153,8 +153,7 @@ static enum fsm_code create(struct fsm_apply *a, const struct fsm_cluster_spec *
     return FSM_OK;
 }
 
-/* A server keeps its place for ever: plans, reigns and history name servers by place. So a declaration must not leave
- * out any server, least of all the master or the backup. */
+/* A file may be out of date, so it neither removes a server nor moves a member: fsm/apply_server.c does. */
 static enum fsm_code check_change(struct fsm_apply *a, const struct fsm_cluster *cluster,
                                   const struct fsm_cluster_spec *spec)
 {
@@ -166,12 +165,12 @@ static enum fsm_code check_change(struct fsm_apply *a, const struct fsm_cluster 
         uint8_t at = spec_find(spec, s->name);
 
         if (at == FSM_SERVER_NONE) {
-            return FSM_REFUSE(a, FSM_INVALID, "server %s of %s is missing: servers cannot be removed", s->name,
-                              cluster->name);
+            return FSM_REFUSE(a, FSM_INVALID, "server %s of %s is missing: regent server remove takes it out",
+                              s->name, cluster->name);
         }
         if (s->state == SERVER_MEMBER && !text_equal(s->address, spec->servers[at].address)) {
-            return FSM_REFUSE(a, FSM_INVALID, "%s is a member, and keeps its address: let that lead to the new host, or"
-                              " add the server under another name", s->name);
+            return FSM_REFUSE(a, FSM_INVALID, "%s is a member, and keeps its address: regent server move changes it",
+                              s->name);
         }
     }
     return FSM_OK;

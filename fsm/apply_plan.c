@@ -19,6 +19,9 @@ static enum fsm_code check_begin(struct fsm_apply *a, const struct fsm_cluster *
         return FSM_REFUSE(a, FSM_STALE, "%s is at epoch %llu now, not %llu: look again", cluster->name,
                           (unsigned long long)cluster->epoch, (unsigned long long)c->epoch);
     }
+    if (c->removals != cluster->removals) {
+        return FSM_REFUSE(a, FSM_STALE, "a server of %s was removed just now: look again", cluster->name);
+    }
     if (cluster->paused && !c->by_operator) {
         return FSM_REFUSE(a, FSM_UNSAFE, "%s is paused: only an operator begins plans", cluster->name);
     }

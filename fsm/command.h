@@ -56,6 +56,7 @@ enum fsm_command_kind {
     CMD_RECOVERED = 13,  /* The group was recovered from one survivor: fsm/recover.c. */
     CMD_CLUSTER_REMOVE = 14, /* The group stops managing a cluster. Since version 2. */
     CMD_CLUSTER_CONFIRM = 18, /* An operator vouches for the servers' option files. Since version 2. */
+    CMD_SERVER_CHANGE = 20,  /* Adds, renames, moves or removes one server. Since version 2. */
 };
 
 struct fsm_cluster_spec { /* The content of a cluster file. */
@@ -89,10 +90,26 @@ struct fsm_cmd_server_state {
     char reason[FSM_TEXT_SIZE];
 };
 
+/* ENROL: declares a new server, examines a waiting one again, takes a rebuilt one, or cancels a removal. LEAVE begins a
+ * removal, DROP ends it. */
+#define FSM_SERVER_ACTS(X) X(ENROL, enrol) X(RENAME, rename) X(MOVE, move) X(LEAVE, leave) X(DROP, drop)
+#define FSM_ENUM_ITEM_fsm_server_act(id, text) SERVER_ACT_##id,
+FSM_ENUM(fsm_server_act, FSM_SERVER_ACTS);
+
+struct fsm_cmd_server_change {
+    char cluster[FSM_NAME_SIZE];
+    char server[FSM_NAME_SIZE];
+    enum fsm_server_act act;
+    char to[FSM_ADDRESS_SIZE]; /* RENAME: the new name. MOVE, and ENROL of a new server: the address. */
+    uint32_t server_id;        /* ENROL: of a server that the leader found rebuilt; else 0. */
+    uint32_t leaving;          /* LEAVE: FSM_LEAVE_*. */
+};
+
 struct fsm_cmd_plan_begin {
     char cluster[FSM_NAME_SIZE];
     enum fsm_plan_kind kind;
     uint64_t epoch; /* Expected current epoch: refused as STALE if it moved. */
+    uint64_t removals; /* Likewise: after a removal the places below would mean other servers. Since version 2. */
     uint8_t from;
     uint8_t to;    /* FAILOVER, ENROL: proposed master. CLOSE: unused. FOLLOW: the master. */
     uint8_t acker; /* Proposed acker of the reign to come. FOLLOW: 'from' as a member of A, or NONE. */
@@ -234,6 +251,7 @@ struct fsm_command {
     union {
         struct fsm_cmd_cluster_set cluster_set;
         struct fsm_cmd_server_state server_state;
+        struct fsm_cmd_server_change server_change;
         struct fsm_cmd_plan_begin plan_begin;
         struct fsm_cmd_plan_step plan_step;
         struct fsm_cmd_plan_end plan_end;

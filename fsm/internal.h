@@ -62,6 +62,9 @@ void fsm_text_servers(struct text *t, const struct fsm_state *state, const struc
 void fsm_quarantine(struct fsm_apply *a, struct fsm_cluster *cluster, uint8_t server, const char *reason);
 void fsm_quarantine_set(struct fsm_apply *a, struct fsm_cluster *cluster, fsm_set servers, const char *reason);
 
+/* Deletes a server that is in no listed reign, while no plan runs. */
+void fsm_server_delete(struct fsm_state *state, struct fsm_cluster *cluster, uint8_t server);
+
 /* Gives master, backup and all others their current roles. */
 void fsm_roles_set(struct fsm_cluster *cluster);
 
@@ -80,6 +83,8 @@ void fsm_reign_list(struct fsm_cluster *cluster, const struct fsm_reign *reign);
 void fsm_reign_absorb_past(struct fsm_reign *reign, const struct fsm_plan *plan);
 /* Takes 'servers' out of its ackers: they acknowledge for it no more (A2). */
 void fsm_reign_release(struct fsm_reign *reign, fsm_set servers);
+/* The same without a confirmation: the reign is no longer proven (A7). */
+void fsm_reign_lose_acker(struct fsm_reign *reign, uint8_t server);
 /* Moves the whole list into 'plan'. */
 void fsm_reigns_end(struct fsm_cluster *cluster, struct fsm_plan *plan);
 /* Puts what fsm_reigns_end() took back into the list. */
@@ -114,6 +119,7 @@ enum fsm_code fsm_apply_cluster_remove(struct fsm_apply *a);
 enum fsm_code fsm_apply_cluster_confirm(struct fsm_apply *a);
 enum fsm_code fsm_apply_version(struct fsm_apply *a);
 enum fsm_code fsm_apply_server_state(struct fsm_apply *a);
+enum fsm_code fsm_apply_server_change(struct fsm_apply *a);
 enum fsm_code fsm_apply_plan_begin(struct fsm_apply *a);
 enum fsm_code fsm_apply_plan_step(struct fsm_apply *a);
 enum fsm_code fsm_apply_plan_end(struct fsm_apply *a);

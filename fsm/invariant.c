@@ -23,6 +23,7 @@ static const char *check_server(const struct fsm_cluster *cluster, uint8_t i)
     HOLDS(IN_ENUM(s->state, fsm_server_state), "a server has a state");
     HOLDS(s->state != SERVER_MEMBER || s->identity[0] != '\0', "a member has an identity");
     HOLDS(s->state != SERVER_QUARANTINED || s->reason[0] != '\0', "a quarantine has a reason");
+    HOLDS(s->leaving <= FSM_LEAVE_ALL && (s->leaving == 0 || i != cluster->master), "only a replica is being removed");
     HOLDS(fsm_server_find(cluster, s->name) == i, "names of servers are unique");
     return NULL;
 }

@@ -144,6 +144,14 @@ static inline unsigned fsm_set_count(fsm_set s)
     return n;
 }
 
+/* An operator's request to remove a server. */
+enum {
+    FSM_LEAVE_ASKED = 1,
+    FSM_LEAVE_GONE = 2,   /* The operator states that it will never run again. */
+    FSM_LEAVE_ANYWAY = 4, /* A prefer-lossless cluster may be left without an acker. */
+    FSM_LEAVE_ALL = 7,
+};
+
 struct fsm_server {
     char name[FSM_NAME_SIZE];
     char address[FSM_ADDRESS_SIZE]; /* host:port, as declared. */
@@ -154,6 +162,8 @@ struct fsm_server {
     char identity[FSM_NAME_SIZE];   /* Random id in regent.fence of that server; empty until enrolled. */
     uint32_t server_id;             /* @@server_id; 0 until enrolled. */
     bool maintenance;               /* An operator works on it: treated as QUARANTINED. No command sets it yet. */
+    bool has_moved;                 /* Channels from it may name an earlier address. Since version 2. */
+    uint32_t leaving;               /* FSM_LEAVE_*; 0: it stays. Since version 2. */
 };
 
 /* A reign that may still acknowledge: (epoch, master, k, A), A8. It is listed by the commit of its A, before any
@@ -243,6 +253,7 @@ struct fsm_cluster {
     uint64_t epoch_used; /* Highest epoch ever given to a plan, also to a failed one; the next plan gets one more. */
     uint8_t reigns_n;
     struct fsm_reign reigns[FSM_REIGNS_MAX];
+    uint64_t removals; /* Servers ever deleted; each time the places change (fsm/renumber.c). Since version 2. */
     uint64_t plan; /* Token of the running plan, or 0. */
     uint64_t version; /* Raft index of the last change of the declaration. */
 };
@@ -342,6 +353,9 @@ fsm_set fsm_unfenced_ackers(const struct fsm_cluster *cluster, const struct fsm_
  * itself has all acknowledged writes, because it is in A and every member of A had to have them (|A| = k, A4); or loss
  * is accepted. */
 bool fsm_holder_is_dispensable(const struct fsm_plan *plan);
+/* Why its part in a reign keeps 'server' from being removed, and what to do: a static text, or NULL. Being an acker of
+ * the current reign does not count: plans end that. */
+const char *fsm_removal_problem(const struct fsm_cluster *cluster, uint8_t server, uint32_t leaving);
 /* The current reign (that of cluster->epoch) in the list of A8, or NULL. */
 const struct fsm_reign *fsm_reign_current(const struct fsm_cluster *cluster);
 /* The ackers of 'reign' (may be NULL) that commits wait for. None in a reign without acknowledgements (k is 0), and

@@ -20,6 +20,7 @@ struct driver_cluster {
     struct driver *owner;
     uint8_t cluster;
     bool proposing;
+    uint64_t removals; /* Of the cluster, as last seen. */
     struct mono due_at;
     struct mono held_until; /* A command was refused: no decision before this, even if something changes. */
     uint64_t token; /* Running plan and step, as last seen. */
@@ -192,9 +193,18 @@ static bool fill_input(struct driver *d, struct driver_cluster *dc, struct plan_
     return true;
 }
 
+/* A verb may outlive its plan. After a removal its slot belongs to another server. */
+static void follow_removals(struct driver *d, struct driver_cluster *dc)
+{
+    uint64_t removals = d->ports->consensus.state(d->ports->ctx)->clusters[dc->cluster].removals;
+    if (removals != dc->removals) execute_cancel_cluster(d->execute, dc->cluster);
+    dc->removals = removals;
+}
+
 static void cluster_round(struct driver *d, uint8_t c, bool may_act, struct mono now)
 {
     struct driver_cluster *dc = cluster_of(d, c);
+    follow_removals(d, dc);
     if (dc->proposing) return;
     bool is_held = mono_is_set(dc->held_until) && mono_before(now, dc->held_until);
     bool due = (d->poked[c] || !mono_before(now, dc->due_at)) && !is_held;

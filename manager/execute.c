@@ -208,12 +208,15 @@ static void slot_forget(struct verb_slot *s)
     memset(&s->task.verb, 0, sizeof s->task.verb);
 }
 
+void execute_cancel_cluster(struct execute *execute, uint8_t cluster)
+{
+    if (!execute->clusters[cluster]) return;
+    for (uint8_t i = 0; i < FSM_SERVERS_MAX; i++) slot_forget(&execute->clusters[cluster]->slots[i]);
+}
+
 void execute_cancel_all(struct execute *execute)
 {
-    for (uint8_t c = 0; c < FSM_CLUSTERS_MAX; c++) {
-        if (!execute->clusters[c]) continue;
-        for (uint8_t i = 0; i < FSM_SERVERS_MAX; i++) slot_forget(&execute->clusters[c]->slots[i]);
-    }
+    for (uint8_t c = 0; c < FSM_CLUSTERS_MAX; c++) execute_cancel_cluster(execute, c);
 }
 
 const struct verb_outcome *execute_outcomes(struct execute *execute, uint8_t cluster)

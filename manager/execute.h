@@ -40,6 +40,8 @@ void execute_hangup(struct execute *execute, uint8_t cluster, uint8_t server);
 /* Stops everything and forgets all outcomes: this manager no longer leads, or is stopping. A statement that was sent
  * may still act, until the next leader takes the server's control session (S3). */
 void execute_cancel_all(struct execute *execute);
+/* The same for one cluster. */
+void execute_cancel_cluster(struct execute *execute, uint8_t cluster);
 
 /* Outcomes of a cluster's servers with ages as of now: [FSM_SERVERS_MAX]; borrowed until the next call. */
 const struct verb_outcome *execute_outcomes(struct execute *execute, uint8_t cluster);

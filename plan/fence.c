@@ -41,8 +41,11 @@ bool fence_begin(struct work *w)
 {
     const struct fsm_reign *reign = fsm_reign_current(w->cluster);
     uint8_t server = find_follower(w);
-    if (server == FSM_SERVER_NONE || w->update->diagnosis.row != DIAGNOSIS_OK) return false;
-    if (work_backs_off(w, PLAN_FOLLOW)) return true;
+    if (server == FSM_SERVER_NONE) return false;
+    /* Waiting commits may need this very replica as their acker. */
+    bool is_awaited = w->update->diagnosis.row == DIAGNOSIS_BLOCKED && !is_missing(w, w->cluster->master);
+    if (w->update->diagnosis.row != DIAGNOSIS_OK && !is_awaited) return false;
+    if (work_backs_off(w, PLAN_FOLLOW)) return !is_awaited;
     MARK(fence_lost);
     struct fsm_cmd_plan_begin *b = work_begin(w, PLAN_FOLLOW);
     b->from = server;

@@ -81,11 +81,9 @@ static bool lacks_own_reign(const struct work *w, uint8_t server, const struct v
     return false;
 }
 
-/* A visible problem for which an operator cannot vouch: a static text, or NULL. */
-static const char *distrust(const struct work *w, uint8_t server)
+const char *filter_distrust(const struct work *w, uint8_t server)
 {
     const struct view_observation *o = evidence_best(w->cluster, w->in->view, server);
-    if (w->cluster->servers[server].state != SERVER_QUARANTINED) return "it is not quarantined";
     if (w->cluster->servers[server].identity[0] == '\0') { /* Then it is new, and plan/kind_admit.c judges it. */
         return w->in->state->version >= 2 ? NULL : "it was never enrolled: upgrade all managers first";
     }
@@ -120,7 +118,8 @@ static const char *distrust(const struct work *w, uint8_t server)
 bool plan_operator_trust(const struct plan_input *input, uint8_t server, struct text *t)
 {
     const struct work w = {.in = input, .cluster = &input->state->clusters[input->cluster]};
-    const char *problem = distrust(&w, server);
+    bool is_quarantined = w.cluster->servers[server].state == SERVER_QUARANTINED;
+    const char *problem = is_quarantined ? filter_distrust(&w, server) : "it is not quarantined";
     if (problem != NULL) text_addf(t, "%s: %s", work_name(&w, server), problem);
     return problem == NULL;
 }

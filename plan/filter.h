@@ -15,6 +15,9 @@ bool filter_list(const struct fsm_cluster *cluster, uint8_t server, const struct
  * read. */
 const char *filter_problem(const struct work *w, uint8_t server);
 
+/* A visible problem for which an operator cannot vouch: a static text, or NULL. */
+const char *filter_distrust(const struct work *w, uint8_t server);
+
 /* Quarantines a member that leaves data out: proposes, and returns true. */
 bool filter_set_aside(struct work *w);
 

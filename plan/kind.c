@@ -5,6 +5,7 @@
 #include "plan/proof.h"
 #include "plan/protect.h"
 #include "plan/repair.h"
+#include "plan/servers.h"
 
 const struct plan_kind *plan_kind_find(enum fsm_plan_kind kind)
 {
@@ -25,6 +26,7 @@ bool plan_kind_begin(struct work *w)
         attach_begin_urgent, degrade_begin, detach_begin,
         stall_begin, close_begin, fence_begin, follow_begin, rejoin_begin, admit_begin,
         protect_begin, proof_restore, account_begin, attach_begin_declared, shape_begin, tune_begin,
+        servers_drop, servers_release,
     };
     for (unsigned i = 0; i < ARRAY_LEN(beginnings); i++) {
         if (beginnings[i](w)) return true;

@@ -4,7 +4,7 @@
  * Happy path: PREPARE creates Regent's own table on the server, which gives it an identity; DONE. Failure modes: a
  * server that is not ready is looked at with each round and is written to by nothing, `regent status` says what is
  * missing; ENROL finds more that is missing (a privilege, a line of the option file): the plan fails with that reason
- * and is repeated after five minutes. */
+ * and is repeated after five minutes, or when an operator declares the server again. */
 #include "lib/base/mark.h"
 #include "plan/enrolled.h"
 #include "plan/evidence.h"
@@ -16,11 +16,27 @@
  * limited number of plans, failovers among them. */
 enum { REFUSED_AGAIN_MS = 300000 };
 
+/* By the state, since the other server may be down: a replacement often gets the option file of a dead one. */
+static const char *twin_problem(const struct work *w, uint8_t server, const struct view_facts *f)
+{
+    for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
+        const struct fsm_server *other = &w->cluster->servers[i];
+        if (i == server || other->identity[0] == '\0') continue;
+        if (text_equal(other->identity, f->identity)) {
+            return "it carries the identity of another server (a copy?): SET sql_log_bin = 0, DROP TABLE regent.fence "
+                   "there";
+        }
+        if (other->server_id == f->server_id) return "it has the server_id of another server: give it one of its own";
+    }
+    return NULL;
+}
+
 /* Why it is not ready; NULL: it is. */
 static const char *find_problem(const struct work *w, uint8_t server)
 {
     const struct view_facts *f = &evidence_self(w->in->view, server)->facts;
     const char *problem = enrolled_problem(w, server, w->cluster->master);
+    if (problem == NULL) problem = twin_problem(w, server, f);
     if (problem == NULL) problem = filter_problem(w, server);
     if (problem == NULL && proof_may_acknowledge(w, f, w->cluster->master)) {
         return "it would acknowledge beside the acker: SET GLOBAL rpl_semi_sync_slave_enabled = 0, STOP SLAVE, START "
@@ -32,10 +48,10 @@ static const char *find_problem(const struct work *w, uint8_t server)
 static bool is_waiting(const struct work *w, uint8_t server)
 {
     const struct fsm_server *s = &w->cluster->servers[server];
-    return s->state == SERVER_NEW && !s->maintenance && w->cluster->epoch != 0;
+    return s->state == SERVER_NEW && !s->maintenance && s->leaving == 0 && w->cluster->epoch != 0;
 }
 
-/* The newest plan for this server, when it failed under the current master; else NULL. */
+/* The newest plan for this server, when it failed under the current master and declaration; else NULL. */
 static const struct fsm_plan *find_refusal(const struct work *w, uint8_t server)
 {
     const struct fsm_plan *newest = NULL;
@@ -45,7 +61,7 @@ static const struct fsm_plan *find_refusal(const struct work *w, uint8_t server)
         if (is_one && (newest == NULL || p->token > newest->token)) newest = p;
     }
     bool is_refusal = newest != NULL && newest->state == PLAN_STATE_FAILED && newest->epoch == w->cluster->epoch;
-    return is_refusal ? newest : NULL;
+    return is_refusal && newest->token % FSM_TOKEN_STEP > w->cluster->version ? newest : NULL;
 }
 
 static bool is_pausing(const struct work *w, uint8_t server)
@@ -56,7 +72,9 @@ static bool is_pausing(const struct work *w, uint8_t server)
 
 bool admit_begin(struct work *w)
 {
-    if (w->in->state->version < 2 || w->update->diagnosis.row != DIAGNOSIS_OK) return false;
+    enum diagnosis_row row = w->update->diagnosis.row;
+    /* Also while commits wait: the new server may be the only one that can acknowledge them. */
+    if (w->in->state->version < 2 || (row != DIAGNOSIS_OK && row != DIAGNOSIS_BLOCKED)) return false;
     for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
         if (!is_waiting(w, i) || find_problem(w, i) != NULL || is_pausing(w, i)) continue;
         MARK(admit_begins);

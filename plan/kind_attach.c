@@ -57,6 +57,7 @@ static bool is_fit(const struct work *w, uint8_t server)
     const struct view_facts *f = facts_of(w, server);
     const struct view_channel *ch = repair_receiver(w, server);
     if (ch == NULL) ch = channel_from_backup(w, server);
+    if (w->cluster->servers[server].leaving != 0) return false;
     if (ch == NULL || !ch->applier || (!f->relay_durable && !is_async(w))) return false;
     if (choose_is_errant(w, f->executed) || choose_is_errant(w, f->binlog)) return false;
     return !ahead_of_master(w, server) && !fsm_set_has(choose_unfenced(w), server);
@@ -73,11 +74,20 @@ static uint8_t choose_backup(const struct work *w, fsm_set among)
     return choose_acker(w, w->cluster->master, except);
 }
 
+bool attach_has_successor(const struct work *w, uint8_t server)
+{
+    fsm_set except = FSM_BIT(server);
+    for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
+        if (!is_fit(w, i)) except |= FSM_BIT(i);
+    }
+    return choose_acker(w, w->cluster->master, except) != FSM_SERVER_NONE;
+}
+
 static bool is_backup_lost(const struct work *w)
 {
     uint8_t backup = w->cluster->backup;
     if (backup == FSM_SERVER_NONE || w->cluster->servers[backup].state != SERVER_MEMBER) return true;
-    if (repair_is_lost(w, backup)) return true;
+    if (w->cluster->servers[backup].leaving != 0 || repair_is_lost(w, backup)) return true;
     return !is_async(w) && degrade_is_hopeless(w) && work_is_read_since(w, w->cluster->master);
 }
 
@@ -128,7 +138,8 @@ bool attach_begin_urgent(struct work *w)
     uint8_t server = choose_replacement(w);
     if (server == FSM_SERVER_NONE) return false;
     MARK(attach_replaces);
-    propose(w, server, "backup-lost");
+    bool leaves = w->cluster->backup != FSM_SERVER_NONE && w->cluster->servers[w->cluster->backup].leaving != 0;
+    propose(w, server, leaves ? "backup-leaves" : "backup-lost");
     return true;
 }
 

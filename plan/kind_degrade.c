@@ -11,6 +11,7 @@
 #include "plan/evidence.h"
 #include "plan/kind.h"
 #include "plan/protect.h"
+#include "plan/repair.h"
 
 enum {
     HOPE_MS = 2000,    /* For an acker that can be reached to be attached again: one plan FOLLOW; */
@@ -55,6 +56,14 @@ static bool has_quarantined_ackers(const struct work *w, const struct fsm_reign 
     return true;
 }
 
+/* True when an operator removes the last acker, and has accepted what that means. */
+static bool is_last_acker_removed(const struct work *w)
+{
+    uint8_t backup = w->cluster->backup;
+    if (backup == FSM_SERVER_NONE || (w->cluster->servers[backup].leaving & FSM_LEAVE_ANYWAY) == 0) return false;
+    return !attach_has_successor(w, backup);
+}
+
 bool degrade_is_hopeless(const struct work *w)
 {
     return w->update->diagnosis.row == DIAGNOSIS_BLOCKED && !has_hope(w, fsm_reign_current(w->cluster));
@@ -68,7 +77,7 @@ bool degrade_is_due(const struct work *w)
     /* An operator switched semi-sync on there. It is left alone until writes wait for it. */
     if (w->cluster->durability == DURABILITY_ASYNC) return w->update->diagnosis.row == DIAGNOSIS_BLOCKED;
     if (reign->k == 0) return facts_of(w, reign->master)->source_enabled;
-    if (has_quarantined_ackers(w, reign)) return true;
+    if (has_quarantined_ackers(w, reign) || is_last_acker_removed(w)) return true;
     return degrade_is_hopeless(w);
 }
 

@@ -106,6 +106,21 @@ static bool is_locked_out(const struct work *w, const struct view_facts *f)
     return is_refused && ch->applier && master->accounts[0] == '\0';
 }
 
+/* True when its channel names an address from which the source has moved away. A receiver that still works there is
+ * left alone while the replica lags: it would stay stopped until the backlog is applied. */
+static bool has_old_address(const struct work *w, const struct view_facts *f)
+{
+    const struct view_channel *ch = only_channel(f);
+    if (ch == NULL || ch->io == VIEW_IO_NO || !ch->applier || evidence_feed(w->cluster, f) != ch) return false;
+    if (ch->io == VIEW_IO_YES && !repair_has_no_lag(f)) return false;
+    for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
+        const struct fsm_server *s = &w->cluster->servers[i];
+        if (!s->has_moved || evidence_channel_from(w->cluster, f, i) != ch) continue;
+        return evidence_channel(f, s->address, 0) == NULL;
+    }
+    return false;
+}
+
 /* True when the channel does not receive from the master. A receiver that keeps connecting does not count: mostly the
  * network is the cause. */
 static bool is_stopped(const struct work *w, const struct view_facts *f)
@@ -113,7 +128,7 @@ static bool is_stopped(const struct work *w, const struct view_facts *f)
     const struct view_channel *ch = only_channel(f);
     if (ch == NULL) return false;
     return ch->io == VIEW_IO_NO || evidence_feed(w->cluster, f) != ch ||
-           is_locked_out(w, f);
+           is_locked_out(w, f) || has_old_address(w, f);
 }
 
 /* True when it receives from the master, and its applier was stopped by an error that has passed: the applier only has
@@ -196,6 +211,7 @@ static bool is_diverged(const struct work *w, uint8_t server)
      * origin. */
     if (is_still_source(w, f)) return choose_is_errant(w, f->executed);
     /* A replica that still receives may be ahead of an older reading of the master. */
+    if (has_old_address(w, f) && only_channel(f)->io == VIEW_IO_YES) return choose_is_errant(w, f->binlog);
     if (!is_halted(w, f) && !position_contains(flavour, m->binlog, only_channel(f)->received)) return true;
     return !position_contains(flavour, m->binlog, f->executed) || !position_contains(flavour, f->executed, f->binlog) ||
            choose_is_errant(w, f->executed);
@@ -214,7 +230,7 @@ static const char *refusal(const struct work *w, uint8_t server)
                " there";
     }
     bool is_ours_to_start = was_restarted(ch) || was_left(w, server) || has_given_up(ch) || is_held_up(w, f) ||
-                            was_passed_over(w, server) || is_locked_out(w, f);
+                            was_passed_over(w, server) || is_locked_out(w, f) || has_old_address(w, f);
     if (!is_ours_to_start && ch->io != VIEW_IO_NO) {
         return "it was made to receive from another replica: STOP SLAVE, CHANGE MASTER, START SLAVE if it is to follow "
                "the master";
@@ -327,6 +343,10 @@ static const char *find_cause(const struct work *w, uint8_t server, const char *
         *text = "its master refuses the account of its channel, and accepts the one in the credentials file";
         return "replica-locked-out";
     }
+    if (has_old_address(w, facts_of(w, server))) {
+        *text = "its source has another address now";
+        return "source-moved";
+    }
     if (was_restarted(ch)) {
         *text = "restarted since it last received";
         return "replica-restarted";
@@ -351,7 +371,7 @@ static void propose(struct work *w, uint8_t server)
     b->acker = is_acker ? server : FSM_SERVER_NONE;
     (void)TEXT_COPY(b->verdict, find_cause(w, server, &cause));
     struct text evidence = TEXT_ON(b->evidence);
-    bool is_receiving = is_held_up(w, facts_of(w, server));
+    bool is_receiving = is_held_up(w, facts_of(w, server)) || has_old_address(w, facts_of(w, server));
     text_addf(&evidence, "%s: closed, %s%s; executed %s\n%s: open, %s\n", work_name(w, server),
               is_receiving ? "" : "its receiver is stopped, ", cause, facts_of(w, server)->executed,
               work_name(w, master), facts_of(w, master)->binlog);

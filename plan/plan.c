@@ -148,4 +148,5 @@ void plan_step(const struct plan_input *input, struct plan_update *update)
     } else {
         begin(&w);
     }
+    if (update->command.kind == CMD_PLAN_BEGIN) update->command.u.plan_begin.removals = cluster->removals;
 }

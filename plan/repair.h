@@ -36,6 +36,8 @@ bool shape_begin(struct work *w);
 
 /* True when the backup is lost, and another replica can take its place. */
 bool attach_is_urgent(const struct work *w);
+/* True when a replica other than 'server' is fit to be the backup. */
+bool attach_has_successor(const struct work *w, uint8_t server);
 /* True when the declaration makes 'server' the backup rather than 'other'. */
 bool attach_has_claim(const struct work *w, uint8_t server, uint8_t other);
 

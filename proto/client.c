@@ -30,6 +30,7 @@ static bool has_member(enum client_op op)
 
 bool client_request_changes(const struct client_request *r)
 {
+    if (r->op == CLIENT_SERVER_CHANGE) return true;
     if (r->op == CLIENT_FAILOVER) return !r->dry_run;
     return r->op == CLIENT_PLAN_ABORT || r->op == CLIENT_CLUSTER_SET || r->op == CLIENT_NOTE ||
            r->op == CLIENT_CLUSTER_PAUSE || r->op == CLIENT_CLUSTER_RESUME || r->op == CLIENT_TOKEN_REVOKE ||
@@ -100,6 +101,8 @@ int client_request_encode(const struct client_request *r, void **data, size_t *s
     m.cluster = fields_bytes(r->cluster);
     m.server = fields_bytes(r->server);
     m.number = r->number;
+    m.act = (uint32_t)r->act;
+    m.leaving = r->leaving;
     m.follow = r->follow;
     m.dry_run = r->dry_run;
     m.accept_loss = r->accept_loss;
@@ -198,6 +201,9 @@ static int request_from_message(struct client_request *r, const Regent__Client__
     if (!bytes_to(r->cluster, sizeof(r->cluster), &m->cluster)) return err_set(e, -EPROTO, "cluster: malformed");
     if (!bytes_to(r->server, sizeof(r->server), &m->server)) return err_set(e, -EPROTO, "server: malformed");
     r->number = m->number;
+    if (m->act >= fsm_server_act_count) return err_set(e, -EPROTO, "request: unknown change %u of a server", m->act);
+    r->act = (enum fsm_server_act)m->act;
+    r->leaving = m->leaving;
     r->follow = m->follow != 0;
     r->dry_run = m->dry_run != 0;
     r->accept_loss = m->accept_loss != 0;

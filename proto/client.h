@@ -9,7 +9,7 @@
     X(STATUS) X(EVENTS) X(EXPLAIN) X(FAILOVER) X(PLAN_LIST) X(PLAN_SHOW) X(PLAN_ABORT) X(MEMBER_LIST)                 \
     X(CLUSTER_SET) X(CLUSTER_SHOW) X(VERSION) X(NOTE)                                                                 \
     X(TOKEN_CREATE) X(MEMBER_SET) X(MEMBER_TRANSFER) X(MEMBER_JOIN) X(CLUSTER_PAUSE) X(CLUSTER_RESUME)            \
-    X(TOKEN_REVOKE) X(SERVER_TRUST) X(CLUSTER_REMOVE) X(CLUSTER_CONFIRM) X(ACCOUNT_STORE)
+    X(TOKEN_REVOKE) X(SERVER_TRUST) X(CLUSTER_REMOVE) X(CLUSTER_CONFIRM) X(ACCOUNT_STORE) X(SERVER_CHANGE)
 
 enum client_op {
     CLIENT_none = 0,
@@ -46,7 +46,10 @@ struct client_request {
     struct fsm_request_id id; /* For operations that change something. Its 'since': the index of an earlier answer. */
     char cluster[FSM_NAME_SIZE];
     char server[FSM_NAME_SIZE];
-    uint64_t number;      /* EVENTS: from this index; PLAN_*: token. */
+    uint64_t number;      /* EVENTS: from this index; PLAN_*: token. SERVER_TRUST, SERVER_CHANGE: milliseconds since the
+                             operator's command began, so that only a later reading is judged; 0: any recent one. */
+    enum fsm_server_act act; /* SERVER_CHANGE, with the new name or address in 'text'. */
+    uint32_t leaving;        /* SERVER_CHANGE: FSM_LEAVE_*. */
     bool follow;          /* EVENTS: keep sending. */
     bool dry_run, accept_loss, create, stale_ok;
     struct fsm_cluster_spec spec; /* CLUSTER_SET */

@@ -58,6 +58,20 @@ static int encode_server_state(command_message *m, const struct fsm_cmd_server_s
     return fields_pack(&m->base, data, size);
 }
 
+static int encode_server_change(command_message *m, const struct fsm_cmd_server_change *c, void **data, size_t *size)
+{
+    Regent__Command__ServerChange body = REGENT__COMMAND__SERVER_CHANGE__INIT;
+
+    body.cluster = fields_bytes(c->cluster);
+    body.server = fields_bytes(c->server);
+    body.act = (uint32_t)c->act;
+    body.to = fields_bytes(c->to);
+    body.server_id = c->server_id;
+    body.leaving = c->leaving;
+    m->server_change = &body;
+    return fields_pack(&m->base, data, size);
+}
+
 static int encode_plan_begin(command_message *m, const struct fsm_cmd_plan_begin *c, void **data, size_t *size)
 {
     Regent__Command__PlanBegin body = REGENT__COMMAND__PLAN_BEGIN__INIT;
@@ -65,6 +79,7 @@ static int encode_plan_begin(command_message *m, const struct fsm_cmd_plan_begin
     body.cluster = fields_bytes(c->cluster);
     body.kind = (uint32_t)c->kind;
     body.epoch = c->epoch;
+    body.removals = c->removals;
     body.from = c->from;
     body.to = c->to;
     body.acker = c->acker;
@@ -297,6 +312,7 @@ int proto_command_encode(const struct fsm_command *command, void **data, size_t 
     switch (command->kind) {
     case CMD_CLUSTER_SET: return encode_cluster_set(&m, &command->u.cluster_set, data, size);
     case CMD_SERVER_STATE: return encode_server_state(&m, &command->u.server_state, data, size);
+    case CMD_SERVER_CHANGE: return encode_server_change(&m, &command->u.server_change, data, size);
     case CMD_PLAN_BEGIN: return encode_plan_begin(&m, &command->u.plan_begin, data, size);
     case CMD_PLAN_STEP: return encode_plan_step(&m, &command->u.plan_step, data, size);
     case CMD_PLAN_END: return encode_plan_end(&m, &command->u.plan_end, data, size);
@@ -349,11 +365,23 @@ static void decode_server_state(struct fields *f, const Regent__Command__ServerS
     FIELDS_TEXT(f, m->reason, c->reason);
 }
 
+static void decode_server_change(struct fields *f, const Regent__Command__ServerChange *m,
+                                 struct fsm_cmd_server_change *c)
+{
+    FIELDS_TEXT(f, m->cluster, c->cluster);
+    FIELDS_TEXT(f, m->server, c->server);
+    c->act = FIELDS_ENUM(f, m->act, fsm_server_act);
+    FIELDS_TEXT(f, m->to, c->to);
+    c->server_id = m->server_id;
+    c->leaving = m->leaving;
+}
+
 static void decode_plan_begin(struct fields *f, const Regent__Command__PlanBegin *m, struct fsm_cmd_plan_begin *c)
 {
     FIELDS_TEXT(f, m->cluster, c->cluster);
     c->kind = FIELDS_ENUM(f, m->kind, fsm_plan_kind);
     c->epoch = m->epoch;
+    c->removals = m->removals;
     c->from = fields_server(f, "from", m->from);
     c->to = fields_server(f, "to", m->to);
     c->acker = fields_server(f, "acker", m->acker);
@@ -485,6 +513,7 @@ static const ProtobufCMessage *find_body(struct fields *f, const command_message
     const ProtobufCMessage *const parts[] = {
         [CMD_CLUSTER_SET] = (const ProtobufCMessage *)m->cluster_set,
         [CMD_SERVER_STATE] = (const ProtobufCMessage *)m->server_state,
+        [CMD_SERVER_CHANGE] = (const ProtobufCMessage *)m->server_change,
         [CMD_PLAN_BEGIN] = (const ProtobufCMessage *)m->plan_begin,
         [CMD_PLAN_STEP] = (const ProtobufCMessage *)m->plan_step,
         [CMD_PLAN_END] = (const ProtobufCMessage *)m->plan_end,
@@ -519,6 +548,7 @@ static void decode_body(struct fields *f, const command_message *m, struct fsm_c
     switch (command->kind) {
     case CMD_CLUSTER_SET: decode_cluster_set(f, m->cluster_set, &command->u.cluster_set); return;
     case CMD_SERVER_STATE: decode_server_state(f, m->server_state, &command->u.server_state); return;
+    case CMD_SERVER_CHANGE: decode_server_change(f, m->server_change, &command->u.server_change); return;
     case CMD_PLAN_BEGIN: decode_plan_begin(f, m->plan_begin, &command->u.plan_begin); return;
     case CMD_PLAN_STEP: decode_plan_step(f, m->plan_step, &command->u.plan_step); return;
     case CMD_PLAN_END: decode_plan_end(f, m->plan_end, &command->u.plan_end); return;

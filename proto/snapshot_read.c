@@ -52,6 +52,8 @@ static void read_server(struct fields *f, const Regent__Snapshot__Server *m, str
     FIELDS_TEXT(f, m->identity, s->identity);
     s->server_id = m->server_id;
     s->maintenance = m->maintenance;
+    s->has_moved = m->has_moved;
+    s->leaving = m->leaving;
 }
 
 static void fill_cluster(struct fields *f, const Regent__Snapshot__Cluster *m, struct fsm_cluster *c)
@@ -69,6 +71,7 @@ static void fill_cluster(struct fields *f, const Regent__Snapshot__Cluster *m, s
     c->backup = fields_server(f, "backup", m->backup);
     c->epoch = m->epoch;
     c->epoch_used = m->epoch_used;
+    c->removals = m->removals;
     c->plan = m->plan;
     c->version = m->version;
     c->allow_unfenced = m->allow_unfenced;

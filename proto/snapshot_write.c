@@ -41,6 +41,8 @@ static void fill_server(Regent__Snapshot__Server *m, const struct fsm_server *s)
     m->identity = fields_bytes(s->identity);
     m->server_id = s->server_id;
     m->maintenance = s->maintenance;
+    m->has_moved = s->has_moved;
+    m->leaving = s->leaving;
 }
 
 /* 'm' borrows the numbers of 'r', which protobuf-c does not change. */
@@ -75,6 +77,7 @@ static void fill_cluster(Regent__Snapshot__Cluster *m, const struct fsm_cluster 
     m->backup = c->backup;
     m->epoch = c->epoch;
     m->epoch_used = c->epoch_used;
+    m->removals = c->removals;
     m->plan = c->plan;
     m->version = c->version;
     m->allow_unfenced = c->allow_unfenced;

@@ -352,12 +352,9 @@ static enum answer_kind answer_trust(const struct answer_world *w, const struct 
     uint8_t server = find_server(cluster, r, a);
     if (server == FSM_SERVER_NONE) return ANSWER_NOW;
     struct plan_input input;
-    const char *next;
     char why[FSM_TEXT_SIZE];
     struct text t = TEXT_ON(why);
-    if (!input_of(w, cluster, &input, &next))
-        return say(a, CLIENT_FAILED, "%s has seen nothing of cluster %s yet; ask again in a second", w->node->name,
-                   cluster->name);
+    if (answer_awaits_reading(w, r, &input, a)) return ANSWER_NOW;
     if (!plan_operator_trust(&input, server, &t)) {
         say_refused(a, FSM_UNSAFE, why);
         return ANSWER_NOW;
@@ -481,6 +478,8 @@ static enum answer_kind answer_change(const struct answer_world *w, const struct
         kind = answer_trust(w, r, command, a);
     } else if (r->op == CLIENT_PLAN_ABORT) {
         kind = answer_abort(w, r, command, a);
+    } else if (r->op == CLIENT_SERVER_CHANGE) {
+        kind = find_cluster(w, r, a) != NULL ? answer_server(w, r, command, a) : ANSWER_NOW;
     } else if (answer_is_member(r->op)) {
         kind = answer_member(w, r, command, a);
     } else if (r->op == CLIENT_CLUSTER_PAUSE || r->op == CLIENT_CLUSTER_RESUME) {
@@ -494,6 +493,7 @@ static enum answer_kind answer_change(const struct answer_world *w, const struct
     } else {
         kind = answer_declare(w, r, command, a);
     }
+    if (command->kind == CMD_PLAN_BEGIN) command->u.plan_begin.removals = find_cluster(w, r, a)->removals;
     command->id = r->id;
     command->time = w->wall;
     return kind;
@@ -549,7 +549,9 @@ void answer_result(const struct answer_world *w, const struct client_request *r,
         answer_member_applied(w, r, result, a);
         return;
     }
-    if (result->code == FSM_OK)
+    if (result->code == FSM_OK && r->op == CLIENT_SERVER_CHANGE)
+        answer_server_applied(w, r, a);
+    else if (result->code == FSM_OK)
         say_applied(r, result, a);
     else
         say_refused(a, result->code, result->text);
@@ -584,6 +586,7 @@ static enum answer_kind answer_read(const struct answer_world *w, const struct c
     case CLIENT_NOTE:
     case CLIENT_CLUSTER_PAUSE:
     case CLIENT_CLUSTER_RESUME:
+    case CLIENT_SERVER_CHANGE:
     case CLIENT_TOKEN_CREATE:
     case CLIENT_TOKEN_REVOKE:
     case CLIENT_MEMBER_SET:

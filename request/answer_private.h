@@ -7,6 +7,15 @@
 
 #include "request/answer.h"
 
+/* answer_server.c. The cluster of the request exists. */
+enum answer_kind answer_server(const struct answer_world *w, const struct client_request *r,
+                               struct fsm_command *command, struct client_answer *a);
+void answer_server_applied(const struct answer_world *w, const struct client_request *r, struct client_answer *a);
+/* For a request about a declared server. True when its readings are older than the request: '*a' then lets the client
+ * retry. Otherwise '*input' is filled. */
+bool answer_awaits_reading(const struct answer_world *w, const struct client_request *r, struct plan_input *input,
+                           struct client_answer *a);
+
 static inline enum answer_kind say(struct client_answer *a, enum client_code code, const char *format, ...)
     REGENT_PRINTF(3, 4);
 

@@ -10,6 +10,7 @@
 #include "fsm/kind.h"
 #include "plan/foresee.h"
 #include "plan/outside.h"
+#include "plan/servers.h"
 
 enum { STANDING_MS = 10000 };
 
@@ -169,7 +170,7 @@ static void add_idle_applier(const struct report_cluster *c, uint8_t server, str
               ch->doing[0] != '\0' ? ch->doing : "no state");
 }
 
-const char *report_server_health(const struct report_cluster *c, uint8_t server, struct text *text)
+static const char *health_of_staying(const struct report_cluster *c, uint8_t server, struct text *text)
 {
     const struct fsm_server *s = &c->cluster->servers[server];
     if (s->state == SERVER_QUARANTINED) {
@@ -218,6 +219,13 @@ const char *report_server_health(const struct report_cluster *c, uint8_t server,
         text_add(text, "its binlog filters are not known: GRANT BINLOG MONITOR ON *.* TO the probe account");
     }
     return health;
+}
+
+const char *report_server_health(const struct report_cluster *c, uint8_t server, struct text *text)
+{
+    if (c->cluster->servers[server].leaving == 0) return health_of_staying(c, server, text);
+    servers_report_leaving(c->state, fsm_cluster_index(c->state, c->cluster), c->view, server, text);
+    return "leaving";
 }
 
 static const char *name_of(const struct fsm_cluster *cluster, uint8_t server)

@@ -32,9 +32,10 @@
     X(SURVIVOR, "survivor", NULL, "make a new group from this manager; the rest of the old group is lost for ever")   \
     X(CREDENTIALS, "credentials", "FILE",                                                                             \
       "option file with user and password for the servers, in [regent] or [client]")                                  \
-    X(ANYWAY, "anyway", NULL, "declare the cluster although a point hinders a failover")                               \
     X(UNTESTED, "untested-version", NULL, "take MariaDB 10.6, 11.4 or 12.x, with which Regent was never run")         \
     X(DROP_SCHEMA, "drop-schema", NULL, "also drop the schema regent on each server")                                 \
+    X(ANYWAY, "anyway", NULL, "declare a cluster although a point hinders a failover; remove its last acker")         \
+    X(GONE, "gone", NULL, "you state that the server does not run, and will never run again as it is")                \
     X(SQL, "sql", NULL, "print the statements, run nothing")                                                          \
     X(APPLY, "apply", NULL, "run the statements on the master, as an administrator whose login is asked for")         \
     X(WRITE, "write", "FILE", "write the cluster file there, unless it exists")                                        \
@@ -61,6 +62,7 @@ enum option {
 
 #define OPTS_EVENTS (OPTION_BIT(FOLLOW) | OPTION_BIT(LAST))
 #define OPTS_ISSUE (OPTION_BIT(DIR) | OPTION_BIT(HOST) | OPTION_BIT(ID) | OPTION_BIT(DAYS))
+#define OPTS_LEAVE (OPTION_BIT(GONE) | OPTION_BIT(ANYWAY))
 #define OPTS_RENEW (OPTION_BIT(DIR) | OPTION_BIT(DAYS))
 #define OPTS_RECOVER (OPTION_BIT(DATA_DIR) | OPTION_BIT(SURVIVOR))
 #define OPTS_CHECK (OPTION_BIT(CREDENTIALS) | OPTION_BIT(WRITE) | OPTION_BIT(UNTESTED))
@@ -172,6 +174,16 @@ enum option {
       "docs/log.md.")                                                                                                  \
     X(run_cluster_pause, "cluster pause", "CLUSTER", 1, 1, 0, "begin no plan automatically until it is resumed", "")  \
     X(run_cluster_resume, "cluster resume", "CLUSTER", 1, 1, 0, "begin plans automatically again", "")                \
+    X(run_server_enrol, "server enrol", "CLUSTER SERVER [ADDR]", 2, 3, 0, "take a new or a rebuilt server",           \
+      "A new server needs its address, and becomes a member as soon as it is ready; status says what is missing. "    \
+      "Without an address: examines a waiting server now, takes a rebuilt one, or cancels a removal.")                \
+    X(run_server_remove, "server remove", "CLUSTER SERVER", 2, 2, OPTS_LEAVE, "take a server out of its cluster",     \
+      "An acker is replaced and made unable to acknowledge first. Refused (exit code 5) for the master, and when no " \
+      "acker would be left. Waits for the end; after 30 s the exit code is 4, and the removal continues.")            \
+    X(run_server_rename, "server rename", "CLUSTER SERVER NAME", 3, 3, 0, "give a server another name",               \
+      "Rename the group of its own replication account in the credentials file too.")                                 \
+    X(run_server_move, "server move", "CLUSTER SERVER ADDR", 3, 3, 0, "give a server another address",                \
+      "It keeps its identity, and its replicas are repointed. For the master, pause the cluster first.")              \
     X(run_server_trust, "server trust", "CLUSTER SERVER", 2, 2, 0, "lift the quarantine of a server",                 \
       "You vouch that it has every row of its master and keeps all that comes: it may acknowledge again, and be "     \
       "promoted. Rebuild it first. Refused (exit code 5) while a problem is visible.")                                \
@@ -201,6 +213,7 @@ struct cli {
     const char *completion; /* A shell; NULL: not asked for. */
     const char *to;
     bool keep;
+    bool gone;
     uint64_t last; /* 0: all */
     const char *dir;       /* NULL: not given, as with the next ones. */
     const char *data_dir;

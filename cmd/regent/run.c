@@ -253,13 +253,6 @@ enum client_code run_cluster_resume(const struct cli *cli)
     return change_cluster(cli, CLIENT_CLUSTER_RESUME);
 }
 
-enum client_code run_server_trust(const struct cli *cli)
-{
-    struct client_request r = {.op = CLIENT_SERVER_TRUST};
-    if (!take_name(r.cluster, cli->args[0]) || !take_name(r.server, cli->args[1])) return CLIENT_USAGE;
-    return ask_change(cli, &r);
-}
-
 static enum client_code set_cluster(const struct cli *cli, bool create)
 {
     struct client_request r = {.op = CLIENT_CLUSTER_SET, .create = create};

@@ -43,6 +43,9 @@ static bool texts_end(const struct fsm_command *c)
         return FUZZ_IS_TEXT(c->u.plan_begin.cluster) && FUZZ_IS_TEXT(c->u.plan_begin.verdict) &&
                FUZZ_IS_TEXT(c->u.plan_begin.evidence);
     case CMD_PLAN_STEP: return step_texts_end(&c->u.plan_step);
+    case CMD_SERVER_CHANGE:
+        return FUZZ_IS_TEXT(c->u.server_change.cluster) && FUZZ_IS_TEXT(c->u.server_change.server) &&
+               FUZZ_IS_TEXT(c->u.server_change.to);
     case CMD_PLAN_END: return FUZZ_IS_TEXT(c->u.plan_end.reason);
     case CMD_CLUSTER_PAUSE: return FUZZ_IS_TEXT(c->u.cluster_pause.cluster);
     case CMD_CLUSTER_REMOVE: return FUZZ_IS_TEXT(c->u.cluster_remove.cluster);

@@ -399,7 +399,7 @@ static inline const char *world_act(struct world *w, uint8_t i, const struct ver
     case VERB_ATTACHED:
         if (v->k == 0) s->source_enabled = false;
         else if (!s->source_enabled) return "!semi-sync is not set: promote first";
-        return v->k == world_clients(w, i) ? NULL : "ackers to attach";
+        return v->k == 0 || v->k == world_clients(w, i) ? NULL : "ackers to attach";
     case VERB_REIGN_ROW:
         if (v->k != world_clients(w, i)) return "!not exactly its ackers are attached";
         if (v->k == 0 && s->source_enabled) return "!semi-sync is on without ackers";

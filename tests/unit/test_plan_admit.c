@@ -116,6 +116,7 @@ static void an_operator_lets_a_server_in_that_was_never_enrolled(void **state)
     struct text t = TEXT_ON(why);
     begin(2);
     world_cluster(w)->servers[DB3].state = SERVER_QUARANTINED;
+    (void)TEXT_COPY(world_cluster(w)->servers[DB3].reason, "db3: it leaves data out");
     world_run(w, 1000);
     struct plan_input in = {.state = w->state, .cluster = 0, .view = w->view};
     assert_true(plan_operator_trust(&in, DB3, &t));
@@ -129,6 +130,26 @@ static void an_operator_lets_a_server_in_that_was_never_enrolled(void **state)
     assert_int_equal(db3()->state, SERVER_MEMBER);
 }
 
+static void quarantine_of_a_server_that_was_not_ready_ends_by_itself(void **state)
+{
+    (void)state;
+    begin(2);
+    world_cluster(w)->servers[DB3].state = SERVER_QUARANTINED;
+    (void)TEXT_COPY(world_cluster(w)->servers[DB3].reason, "db3: it is writable");
+    world_run(w, 3000);
+    assert_int_equal(db3()->state, SERVER_MEMBER);
+}
+
+/* The state would refuse the end of that plan again and again, and no failover could begin meanwhile. */
+static void no_plan_begins_for_the_twin_of_an_unread_member(void **state)
+{
+    (void)state;
+    begin(2);
+    world_cluster(w)->servers[DB2].server_id = w->view->managers[0].servers[DB3].facts.server_id;
+    world_run(w, 3000);
+    assert_true(db3()->state == SERVER_NEW && world_cluster(w)->plan == 0);
+}
+
 int main(void)
 {
 #define TEST(test) cmocka_unit_test_teardown(test, teardown)
@@ -139,6 +160,8 @@ int main(void)
         TEST(it_must_not_acknowledge),
         TEST(a_refused_server_is_tried_again_later),
         TEST(an_operator_lets_a_server_in_that_was_never_enrolled),
+        TEST(quarantine_of_a_server_that_was_not_ready_ends_by_itself),
+        TEST(no_plan_begins_for_the_twin_of_an_unread_member),
     };
 
     return cmocka_run_group_tests_name("plan_admit", tests, NULL, NULL);

@@ -20,6 +20,14 @@ static void fill_text(char *to, size_t size)
 
 /* --- commands --- */
 
+static void fill_server_state(struct fsm_cmd_server_state *c)
+{
+    FILL(c->cluster);
+    FILL(c->server);
+    c->state = SERVER_QUARANTINED;
+    FILL(c->reason);
+}
+
 static void fill_cluster_set(struct fsm_cmd_cluster_set *c)
 {
     FILL(c->spec.name);
@@ -99,12 +107,8 @@ static void fill_command(struct fsm_command *c, enum fsm_command_kind kind)
     c->kind = kind;
     switch (kind) {
     case CMD_CLUSTER_SET: fill_cluster_set(&c->u.cluster_set); return;
-    case CMD_SERVER_STATE:
-        FILL(c->u.server_state.cluster);
-        FILL(c->u.server_state.server);
-        c->u.server_state.state = SERVER_QUARANTINED;
-        FILL(c->u.server_state.reason);
-        return;
+    case CMD_SERVER_CHANGE: c->u.server_change = (struct fsm_cmd_server_change){"c", "s", 2, "to", 9, 7}; return;
+    case CMD_SERVER_STATE: fill_server_state(&c->u.server_state); return;
     case CMD_PLAN_BEGIN:
         FILL(c->u.plan_begin.cluster);
         c->u.plan_begin.kind = PLAN_CLOSE;
@@ -178,7 +182,7 @@ static void commands_round_trip(void **arg)
     struct fsm_command c;
 
     (void)arg;
-    for (int kind = CMD_CLUSTER_SET; kind <= CMD_CLUSTER_CONFIRM; kind++) {
+    for (int kind = CMD_CLUSTER_SET; kind <= CMD_SERVER_CHANGE; kind++) {
         if (fsm_kind_needs((uint32_t)kind) == 0) continue; /* The numbers have gaps. */
         fill_command(&c, (enum fsm_command_kind)kind);
         round_trip(&c);
@@ -822,14 +826,14 @@ static void no_field_was_added_without_its_bytes(void **arg)
     assert_int_equal(sizeof(struct view_channel), 1400);
     assert_int_equal(sizeof(struct view_facts), 8704);
     assert_int_equal(sizeof(struct view_observation), 9480);
-    assert_int_equal(sizeof(struct fsm_server), 532);
+    assert_int_equal(sizeof(struct fsm_server), 536);
     assert_int_equal(sizeof(struct fsm_reign), 688);
-    assert_int_equal(sizeof(struct fsm_cluster), 11728);
+    assert_int_equal(sizeof(struct fsm_cluster), 11800);
     assert_int_equal(sizeof(struct fsm_plan), 20160);
     assert_int_equal(sizeof(struct fsm_event), 1944);
     assert_int_equal(sizeof(struct fsm_dedup), 40);
     assert_int_equal(sizeof(struct fsm_cmd_plan_step), 19968);
-    assert_int_equal(sizeof(struct fsm_cmd_plan_begin), 1688);
+    assert_int_equal(sizeof(struct fsm_cmd_plan_begin), 1696);
     assert_int_equal(sizeof(struct fsm_cluster_spec), 3544);
 }
 

@@ -1,0 +1,252 @@
+/* SERVER_CHANGE: one server of an enrolled cluster is added, renamed, moved or removed. PURE. A2, A7, A8.
+ *
+ * A removal is two commands. LEAVE records the operator's request; the server keeps its state, so its acknowledgements
+ * still count while plans replace it. DROP, proposed by the leader, deletes it once no listed reign needs it. */
+#include "fsm/internal.h"
+
+struct change {
+    struct fsm_apply *a;
+    const struct fsm_cmd_server_change *c;
+    struct fsm_cluster *cluster;
+    uint8_t server;
+    struct fsm_server *s; /* NULL: the name is new. */
+};
+
+/* Records an event with a printf-formatted text; its value is FSM_OK. */
+#define RECORD(x, kind, ...)                                                                                          \
+    ({                                                                                                                \
+        char buffer_[FSM_TEXT_SIZE];                                                                                  \
+        struct text text_ = TEXT_ON(buffer_);                                                                         \
+        text_addf(&text_, __VA_ARGS__);                                                                               \
+        fsm_event_add((x)->a, &(struct fsm_note){(x)->cluster, (kind), buffer_, ""});                                 \
+        FSM_OK;                                                                                                       \
+    })
+
+/* Every manager then forgets its readings and sessions of this cluster, and reads the credentials file again. */
+static void redeclare(const struct change *x)
+{
+    x->cluster->version = x->a->index;
+}
+
+static enum fsm_code check_address(const struct change *x)
+{
+    if (!fsm_address_is_valid(x->c->to)) return FSM_REFUSE(x->a, FSM_INVALID, "\"%s\" is not host:port", x->c->to);
+    for (uint8_t i = 0; i < x->cluster->servers_n; i++) {
+        if (i == x->server || !text_equal(x->cluster->servers[i].address, x->c->to)) continue;
+        return FSM_REFUSE(x->a, FSM_EXISTS, "%s is the address of %s: move or remove that server first", x->c->to,
+                          x->cluster->servers[i].name);
+    }
+    return FSM_OK;
+}
+
+static enum fsm_code check_name(const struct change *x, const char *name)
+{
+    char fitted[FSM_NAME_SIZE];
+
+    if (!fsm_name_is_valid(name) || !TEXT_COPY(fitted, name)) {
+        return FSM_REFUSE(x->a, FSM_INVALID, "\"%s\" is not a name: up to %d letters and digits, inside also . _ -",
+                          name, FSM_NAME_SIZE - 1);
+    }
+    if (fsm_server_find(x->cluster, name) == FSM_SERVER_NONE) return FSM_OK;
+    return FSM_REFUSE(x->a, FSM_EXISTS, "%s has a server %s already: choose another name", x->cluster->name, name);
+}
+
+/* --- enrol, rename, move --- */
+
+static enum fsm_code add(const struct change *x)
+{
+    enum fsm_code code = check_name(x, x->c->server);
+
+    if (code == FSM_OK) code = check_address(x);
+    if (code != FSM_OK) return code;
+    if (x->cluster->servers_n == FSM_SERVERS_MAX) {
+        return FSM_REFUSE(x->a, FSM_FULL, "%s has %d servers, which is the limit: regent server remove frees a place",
+                          x->cluster->name, FSM_SERVERS_MAX);
+    }
+    struct fsm_server *s = &x->cluster->servers[x->cluster->servers_n++];
+    FSM_TEXT_SET(s->name, x->c->server);
+    FSM_TEXT_SET(s->address, x->c->to);
+    s->role = s->declared = ROLE_REPLICA;
+    s->state = SERVER_NEW;
+    redeclare(x);
+    return RECORD(x, "server.declared", "%s at %s is to become a member", s->name, s->address);
+}
+
+/* It keeps its identity, which plan/fence.c stores on it again. If it is in A, its new incarnation proves nothing
+ * (A4). */
+static enum fsm_code take_rebuilt(const struct change *x)
+{
+    if (x->server == x->cluster->master) {
+        return FSM_REFUSE(x->a, FSM_UNSAFE, "%s is the master: fail over first", x->s->name);
+    }
+    for (uint8_t i = 0; i < x->cluster->servers_n; i++) {
+        if (i == x->server || x->cluster->servers[i].server_id != x->c->server_id) continue;
+        return FSM_REFUSE(x->a, FSM_UNSAFE, "%s has the server_id of %s, whose transactions it would skip: give it one "
+                          "of its own", x->s->name, x->cluster->servers[i].name);
+    }
+    x->s->server_id = x->c->server_id;
+    x->s->state = SERVER_MEMBER;
+    FSM_TEXT_SET(x->s->reason, "");
+    fsm_reigns_clear(x->cluster, x->server);
+    return RECORD(x, "server.cleared", "%s is a member again: an operator has rebuilt it", x->s->name);
+}
+
+static enum fsm_code enrol(const struct change *x)
+{
+    if (x->c->to[0] != '\0' && !text_equal(x->c->to, x->s->address)) {
+        return FSM_REFUSE(x->a, FSM_EXISTS, "%s is declared at %s: regent server move changes its address", x->s->name,
+                          x->s->address);
+    }
+    if (x->s->leaving != 0) {
+        x->s->leaving = 0;
+        return RECORD(x, "server.stays", "the removal of %s is cancelled", x->s->name);
+    }
+    if (x->s->identity[0] == '\0') {
+        x->s->state = SERVER_NEW;
+        FSM_TEXT_SET(x->s->reason, "");
+        redeclare(x);
+        return RECORD(x, "server.declared", "%s was never enrolled, and is examined again", x->s->name);
+    }
+    if (x->c->server_id != 0) return take_rebuilt(x);
+    if (x->s->state == SERVER_MEMBER) return FSM_OK;
+    return FSM_REFUSE(x->a, FSM_UNSAFE, "%s is quarantined, and still has its table regent.fence: rebuild it, or vouch "
+                      "for its data with regent server trust", x->s->name);
+}
+
+static enum fsm_code give_name(const struct change *x)
+{
+    enum fsm_code code = check_name(x, x->c->to);
+
+    if (code != FSM_OK) return code;
+    FSM_TEXT_SET(x->s->name, x->c->to);
+    redeclare(x);
+    return RECORD(x, "server.renamed", "%s is called %s now", x->c->server, x->s->name);
+}
+
+static enum fsm_code move(const struct change *x)
+{
+    enum fsm_code code = check_address(x);
+
+    if (code != FSM_OK) return code;
+    if (x->server == x->cluster->master && !x->cluster->paused) {
+        return FSM_REFUSE(x->a, FSM_UNSAFE, "%s is the master, and a wrong address would look like its death: regent "
+                          "cluster pause %s first", x->s->name, x->cluster->name);
+    }
+    (void)RECORD(x, "server.moved", "%s has moved from %s to %s", x->s->name, x->s->address, x->c->to);
+    FSM_TEXT_SET(x->s->address, x->c->to);
+    x->s->has_moved = true;
+    redeclare(x);
+    return FSM_OK;
+}
+
+/* --- remove --- */
+
+const char *fsm_removal_problem(const struct fsm_cluster *cluster, uint8_t server, uint32_t leaving)
+{
+    if (server == cluster->master) return "it is the master: regent failover replaces it";
+    for (uint8_t i = 0; i < cluster->reigns_n; i++) {
+        const struct fsm_reign *r = &cluster->reigns[i];
+
+        if (r->epoch == cluster->epoch || (r->master != server && !fsm_set_has(r->ackers, server))) continue;
+        if (!r->loss_accepted) return "it has a part in a failover that did not finish: regent failover ends that";
+        if ((leaving & FSM_LEAVE_GONE) != 0) continue;
+        return "it may still answer or acknowledge for a reign that was given up: stop it for good, then use --gone";
+    }
+    return NULL;
+}
+
+static enum fsm_code check_removal(const struct change *x, uint32_t leaving)
+{
+    const char *problem = fsm_removal_problem(x->cluster, x->server, leaving);
+
+    if ((leaving & FSM_LEAVE_ASKED) == 0 || leaving > FSM_LEAVE_ALL) {
+        return FSM_REFUSE(x->a, FSM_INVALID, "no operator has asked to remove %s", x->s->name);
+    }
+    return problem == NULL ? FSM_OK : FSM_REFUSE(x->a, FSM_UNSAFE, "%s: %s", x->s->name, problem);
+}
+
+static enum fsm_code leave(const struct change *x)
+{
+    enum fsm_code code = check_removal(x, x->c->leaving);
+
+    if (code != FSM_OK) return code;
+    x->s->leaving = x->c->leaving;
+    return RECORD(x, "server.leaving", "%s is to be removed%s%s", x->s->name,
+                  (x->s->leaving & FSM_LEAVE_GONE) != 0 ? "; an operator states that it is gone for good" : "",
+                  (x->s->leaving & FSM_LEAVE_ANYWAY) != 0 ? "; also if no acker is left" : "");
+}
+
+static enum fsm_code check_acker(const struct change *x, const struct fsm_reign *reign)
+{
+    uint8_t backup = x->cluster->backup;
+
+    if (!fsm_set_has(reign->ackers, x->server) || x->cluster->durability == DURABILITY_ASYNC) return FSM_OK;
+    if ((x->s->leaving & FSM_LEAVE_GONE) == 0) {
+        return FSM_REFUSE(x->a, FSM_UNSAFE, "%s may still acknowledge", x->s->name);
+    }
+    if (reign->k == 0 || (backup != x->server && fsm_set_has(reign->ackers, backup))) return FSM_OK;
+    return FSM_REFUSE(x->a, FSM_UNSAFE, "no other server acknowledges in place of %s", x->s->name);
+}
+
+/* No plan has confirmed that the other ackers have what this one acknowledged. So the proof ends with the same commit
+ * (A2, A7), and plan/proof.c makes a new one without it. */
+static void release(const struct change *x, struct fsm_reign *reign)
+{
+    if (!fsm_set_has(reign->ackers, x->server)) return;
+    if (reign->lossless) {
+        fsm_note_unproven(x->a, x->cluster, reign, "an acker was removed that may have had the only second copy of a "
+                                                   "write");
+    }
+    fsm_reign_lose_acker(reign, x->server);
+}
+
+static enum fsm_code drop(const struct change *x)
+{
+    struct fsm_reign *reign = fsm_reign_find(x->cluster, x->cluster->epoch);
+    enum fsm_code code = check_removal(x, x->s->leaving);
+
+    MUST(reign != NULL);
+    if (code == FSM_OK) code = check_acker(x, reign);
+    if (code != FSM_OK) return code;
+    release(x, reign);
+    fsm_reigns_clear(x->cluster, x->server);
+    /* The declaration must stay a valid cluster file. */
+    if (x->s->declared == ROLE_MASTER) x->cluster->servers[x->cluster->master].declared = ROLE_MASTER;
+    (void)RECORD(x, "server.removed", "%s at %s is no longer managed", x->s->name, x->s->address);
+    fsm_server_delete(x->a->state, x->cluster, x->server);
+    redeclare(x);
+    return FSM_OK;
+}
+
+enum fsm_code fsm_apply_server_change(struct fsm_apply *a)
+{
+    const struct fsm_cmd_server_change *c = &a->command->u.server_change;
+    struct change x = {.a = a, .c = c, .cluster = fsm_apply_cluster(a, c->cluster)};
+
+    if (x.cluster == NULL) return FSM_NOT_FOUND;
+    if (x.cluster->plan != 0) {
+        return FSM_REFUSE(a, FSM_BUSY, "plan %llu runs on %s: wait until it ends", (unsigned long long)x.cluster->plan,
+                          c->cluster);
+    }
+    if (x.cluster->epoch == 0) {
+        return FSM_REFUSE(a, FSM_INVALID, "%s is not enrolled yet: correct its file, then regent cluster remove and "
+                          "regent cluster add", c->cluster);
+    }
+    x.server = fsm_server_find(x.cluster, c->server);
+    if (x.server == FSM_SERVER_NONE) {
+        if (c->act == SERVER_ACT_ENROL && c->to[0] != '\0') return add(&x);
+        return FSM_REFUSE(a, FSM_NOT_FOUND, "cluster %s has no server \"%s\"%s", c->cluster, c->server,
+                          c->act == SERVER_ACT_ENROL ? ": a new one needs its address" : "");
+    }
+    x.s = &x.cluster->servers[x.server];
+    switch (c->act) {
+    case SERVER_ACT_ENROL: return enrol(&x);
+    case SERVER_ACT_RENAME: return give_name(&x);
+    case SERVER_ACT_MOVE: return move(&x);
+    case SERVER_ACT_LEAVE: return leave(&x);
+    case SERVER_ACT_DROP: return drop(&x);
+    case fsm_server_act_none:
+    case fsm_server_act_count: break;
+    }
+    return FSM_REFUSE(a, FSM_INVALID, "no such change of a server");
+}

@@ -1,0 +1,93 @@
+/* Removals that must wait, or leave no acker: plan/servers.c. */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include <cmocka.h>
+
+#include "plan/servers.h"
+#include "plan_world.h"
+
+enum { DB1, DB2, DB3 };
+
+static struct world *w;
+
+/* The world does not renumber its servers, so the last one is removed. */
+static void begin(uint8_t servers_n, enum fsm_durability durability)
+{
+    w = world_begin(servers_n, durability);
+    w->state->version = 2;
+    w->state->version_since = w->state->index;
+}
+
+static int teardown(void **state)
+{
+    (void)state;
+    return world_end_clean(w);
+}
+
+static void assert_stays(uint8_t server, uint32_t leaving, const char *words)
+{
+    char why[1024];
+    struct text t = TEXT_ON(why);
+    world_cluster(w)->servers[server].leaving = FSM_LEAVE_ASKED | leaving;
+    world_run(w, 5000);
+    assert_true(server < world_cluster(w)->servers_n && fsm_reign_current(world_cluster(w))->lossless);
+    servers_report_leaving(w->state, 0, w->view, server, &t);
+    if (strstr(why, words) == NULL) fail_msg("%s", why);
+}
+
+static void assert_removed(uint8_t server, uint32_t leaving)
+{
+    world_cluster(w)->servers[server].leaving = FSM_LEAVE_ASKED | leaving;
+    world_run(w, 5000);
+    assert_int_equal(world_cluster(w)->servers_n, server);
+}
+
+static void lossless_cluster_keeps_its_last_acker(void **state)
+{
+    (void)state;
+    begin(2, DURABILITY_LOSSLESS);
+    assert_stays(DB2, FSM_LEAVE_ANYWAY, "all commits would wait");
+    assert_true(w->servers[DB2].replica_flag);
+}
+
+static void protection_is_given_up_only_on_request(void **state)
+{
+    (void)state;
+    begin(2, DURABILITY_PREFER_LOSSLESS);
+    assert_stays(DB2, 0, "--anyway");
+    assert_removed(DB2, FSM_LEAVE_ANYWAY);
+    assert_false(w->servers[DB2].replica_flag);
+    assert_int_equal(fsm_reign_current(world_cluster(w))->k, 0);
+}
+
+static void async_cluster_needs_no_backup(void **state)
+{
+    (void)state;
+    begin(2, DURABILITY_ASYNC);
+    w->servers[DB1].source_enabled = w->servers[DB2].replica_flag = false;
+    assert_removed(DB2, 0);
+    assert_int_equal(world_cluster(w)->backup, FSM_SERVER_NONE);
+}
+
+static void server_that_answers_is_not_gone(void **state)
+{
+    (void)state;
+    begin(3, DURABILITY_LOSSLESS);
+    assert_stays(DB3, FSM_LEAVE_GONE, "it is not gone");
+    world_cluster(w)->paused = true;
+    assert_stays(DB3, 0, "cluster resume");
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test_teardown(lossless_cluster_keeps_its_last_acker, teardown),
+        cmocka_unit_test_teardown(protection_is_given_up_only_on_request, teardown),
+        cmocka_unit_test_teardown(async_cluster_needs_no_backup, teardown),
+        cmocka_unit_test_teardown(server_that_answers_is_not_gone, teardown),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
