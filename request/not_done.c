@@ -13,6 +13,19 @@ static json_t *declare_again(const struct fsm_cluster *c)
     return json_sprintf("regent cluster remove %s && regent cluster add FILE    # no failover in between", c->name);
 }
 
+/* A server of the file that is new, and has the address of a missing one, was probably renamed. */
+static json_t *command_for_missing(const struct fsm_cluster *c, const struct fsm_server *s,
+                                   const struct fsm_cluster_spec *spec)
+{
+    if (c->epoch == 0) return declare_again(c);
+    for (uint8_t i = 0; i < spec->servers_n; i++) {
+        bool is_new = fsm_server_find(c, spec->servers[i].name) == FSM_SERVER_NONE;
+        if (is_new && text_equal(spec->servers[i].address, s->address))
+            return json_sprintf("regent server rename %s %s NAME", c->name, s->name);
+    }
+    return json_sprintf("regent server remove %s %s", c->name, s->name);
+}
+
 static void compare_role(const struct fsm_cluster *c, uint8_t server, enum fsm_role wanted, json_t *list)
 {
     const char *name = c->servers[server].name;
@@ -34,12 +47,14 @@ static void compare_server(const struct fsm_cluster *c, uint8_t server, const st
     for (uint8_t i = 0; i < spec->servers_n; i++) {
         if (!text_equal(spec->servers[i].name, s->name)) continue;
         if (s->state == SERVER_MEMBER && !text_equal(spec->servers[i].address, s->address)) {
-            add(list, json_sprintf("%s has another address in the file", s->name), declare_again(c));
+            add(list, json_sprintf("%s has another address in the file", s->name),
+                c->epoch == 0 ? declare_again(c) : json_sprintf("regent server move %s %s ADDRESS", c->name, s->name));
         }
         compare_role(c, server, spec->servers[i].role, list);
         return;
     }
-    add(list, json_sprintf("%s is not in the file, but stays in the cluster", s->name), declare_again(c));
+    add(list, json_sprintf("%s is not in the file, but stays in the cluster", s->name),
+        command_for_missing(c, s, spec));
 }
 
 json_t *not_done_list(const struct fsm_cluster *cluster, const struct fsm_cluster_spec *spec)

@@ -90,6 +90,9 @@ def test_failovers_after_the_places_have_changed(stage):
 def test_moved_and_rebuilt(stage):
     """The master gets another address while it runs. A quarantined replica returns with another port and server_id."""
     db1, db2, db3 = stage.cluster.servers
+    other = [("db1", f"localhost:{db1.port}", "master"), ("two", db2.address, "backup")]
+    said = "".join(stage.group.regent("cluster", "apply", stage.cluster.file(servers=other), check=False)[1:])
+    assert all(f"regent server {c}" in said for c in ("move shop db1", "rename shop db2", "remove shop db3")), said
     assert "no address" in refusal(stage, "move", "db3", "a:b:1", code=1)
     assert "cluster pause" in refusal(stage, "move", "db1", f"localhost:{db1.port}")
     stage.group.regent("cluster", "pause", "shop")
