@@ -1,43 +1,86 @@
-/* TUNE: a member whose slave_net_timeout is too long gets a short one: after the enrolment, after a restart, or when it
- * was changed by hand. PURE.
+/* TUNE: keeps the settings that Regent has made on a member, after a restart or a change by hand. PURE.
  *
- * Happy path: PREPARE sets it; DONE. Failure modes: the server refuses, or the master needs attention: the plan ends at
- * once, because every other plan is more urgent, and is repeated after five minutes. */
+ * Happy path: PREPARE corrects one setting; DONE. Failure modes: the server refuses, or the master needs attention: the
+ * plan ends at once, because every other plan is more urgent. It is repeated after a pause that doubles. */
+#include "plan/admit.h"
 #include "plan/evidence.h"
 #include "plan/kind.h"
+#include "plan/repair.h"
 
 enum {
     GIVE_UP_MS = 3000,
-    AGAIN_MS = 300000, /* The group remembers a limited number of plans, failovers among them. */
+    RETRY_MS = 30000, /* The group remembers a limited number of plans, failovers among them. */
+    AGAIN_MS = 500,   /* Likewise, where a tool keeps changing a setting back. */
+    GRACE_MS = 10000, /* For an operator who has just switched semi-sync off, to pause the cluster. */
 };
 
-static bool is_due(const struct work *w, uint8_t server)
+static const char net_timeout[] = "long-net-timeout", semi_sync[] = "semi-sync-changed", channel[] = "channel-changed";
+
+static const struct view_facts *facts_of(const struct work *w, uint8_t server)
 {
-    const struct fsm_server *s = &w->cluster->servers[server];
-    const struct view_observation *o = evidence_self(w->in->view, server);
-    if (s->state != SERVER_MEMBER || s->maintenance || !evidence_ok(w->cluster, o)) return false;
-    return view_is_to_tune(&o->facts) && text_equal(o->facts.identity, s->identity) && work_is_read_since(w, server);
+    return &evidence_self(w->in->view, server)->facts;
 }
 
-static bool is_pausing(const struct work *w)
+/* Only while the acker is attached: an operator may have released commits that waited for a lost one. And only after
+ * the proof was withdrawn, or the commits that did not wait would never show (A7). */
+static bool lacks_semi_sync(struct work *w)
 {
-    const struct fsm_plan *last = work_newest_ended(w, PLAN_TUNE);
-    return last != NULL && last->state != PLAN_STATE_FINISHED && work_since_ms(w, last) < AGAIN_MS;
+    const struct fsm_reign *reign = fsm_reign_current(w->cluster);
+    const struct view_facts *f = facts_of(w, w->cluster->master);
+    uint8_t backup = w->cluster->backup;
+    if (!follow_has_master(w) || reign->lossless || proof_source_problem(f) == NULL) return false;
+    if (!fsm_set_has(fsm_reign_awaited(w->cluster, reign), backup) || f->source_clients != reign->k) return false;
+    int64_t unproven_ms = work_event_ms(w, "reign.unproven");
+    work_look_again(w);
+    return repair_is_attached(w, backup) && repair_is_current(w, backup) &&
+           (unproven_ms < 0 || unproven_ms >= GRACE_MS);
+}
+
+/* Its receiver is restarted for the change, so it must run, and with the flag that it would get again. */
+static const char *find_channel_problem(const struct work *w, uint8_t server)
+{
+    const struct view_facts *f = facts_of(w, server);
+    if (f->channels_n != 1 || f->outside_n > 0 || f->channels[0].io != VIEW_IO_YES) return NULL;
+    if (!repair_has_no_lag(f) || f->replica_enabled != f->replica_on || !follow_has_master(w)) return NULL;
+    return admit_first(w, ADMIT_OF_CHANNEL, server, w->cluster->master);
+}
+
+/* The verdict of the plan that 'server' needs; NULL: none. */
+static const char *find_cause(struct work *w, uint8_t server)
+{
+    const struct fsm_server *s = &w->cluster->servers[server];
+    if (s->state != SERVER_MEMBER || s->maintenance || !evidence_reached(w->cluster, w->in->view, server)) return NULL;
+    if (!text_equal(facts_of(w, server)->identity, s->identity)) return NULL;
+    if (view_is_to_tune(facts_of(w, server))) return net_timeout;
+    if (server == w->cluster->master) return lacks_semi_sync(w) ? semi_sync : NULL;
+    return find_channel_problem(w, server) != NULL ? channel : NULL;
+}
+
+static void add_evidence(const struct work *w, uint8_t server, const char *cause, struct text *t)
+{
+    const struct view_facts *f = facts_of(w, server);
+    if (cause == net_timeout) {
+        text_addf(t, "%s: slave_net_timeout is %u and is set to %d, so that a receiver leaves a silent master soon\n",
+                  work_name(w, server), f->net_timeout_s, VIEW_NET_TIMEOUT_S);
+        return;
+    }
+    text_addf(t, "%s: %s; Regent does that now\n", work_name(w, server),
+              cause == semi_sync ? proof_source_problem(f) : find_channel_problem(w, server));
 }
 
 bool tune_begin(struct work *w)
 {
     if (w->in->state->version < 2 || w->update->diagnosis.row != DIAGNOSIS_OK) return false;
     for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
-        if (!is_due(w, i) || is_pausing(w)) continue;
+        const char *cause = find_cause(w, i);
+        if (cause == NULL || !work_is_read_since(w, i)) continue;
+        if (repair_pauses(w, PLAN_TUNE, i, RETRY_MS, true) || repair_pauses(w, PLAN_TUNE, i, AGAIN_MS, false)) continue;
         struct fsm_cmd_plan_begin *b = work_begin(w, PLAN_TUNE);
         struct text evidence = TEXT_ON(b->evidence);
         b->from = i;
-        (void)TEXT_COPY(b->verdict, "long-net-timeout");
-        text_addf(&evidence, "%s: slave_net_timeout is %u and is set to %d, so that a receiver leaves a silent master "
-                             "soon\n", work_name(w, i), evidence_self(w->in->view, i)->facts.net_timeout_s,
-                  VIEW_NET_TIMEOUT_S);
-        WORK_WHY(w, "slave_net_timeout of %s is too long: it is corrected", work_name(w, i));
+        (void)TEXT_COPY(b->verdict, cause);
+        add_evidence(w, i, cause, &evidence);
+        WORK_WHY(w, "a setting of %s is corrected (%s)", work_name(w, i), cause);
         return true;
     }
     return false;
@@ -46,21 +89,26 @@ bool tune_begin(struct work *w)
 static void step(struct work *w)
 {
     uint8_t from = w->plan->from;
-    if (work_is_done(w, from, VERB_TUNE)) {
+    bool is_channel = text_equal(w->plan->verdict, channel);
+    enum verb_kind kind = text_equal(w->plan->verdict, semi_sync) ? VERB_PROTECT : VERB_TUNE;
+    if (work_is_done(w, from, kind)) {
         (void)work_advance(w, STEP_DONE);
         return;
     }
-    const struct verb_outcome *o = work_outcome(w, from, VERB_TUNE);
-    const char *error = o != NULL && o->error[0] != '\0' ? o->error : "no answer yet";
-    bool is_urgent = w->update->diagnosis.acts || w->update->diagnosis.row == DIAGNOSIS_BLOCKED;
+    bool is_awaited = is_channel && from == w->cluster->backup; /* Commits wait for this very change. */
+    bool is_urgent = w->update->diagnosis.acts || (w->update->diagnosis.row == DIAGNOSIS_BLOCKED && !is_awaited);
     if (is_urgent || work_step_ms(w) >= GIVE_UP_MS) {
         struct text reason = work_fail(w);
-        text_addf(&reason, "slave_net_timeout of %s: %s; Regent retries in 5 minutes", work_name(w, from),
-                  is_urgent ? "the master comes first" : error);
+        text_addf(&reason, "a setting of %s is not corrected; Regent retries later: %s", work_name(w, from),
+                  is_urgent ? "the master comes first" : repair_error(w, from, kind));
         return;
     }
-    (void)work_ask(w, from, VERB_TUNE);
-    WORK_WHY(w, "setting slave_net_timeout on %s (%s)", work_name(w, from), error);
+    WORK_WHY(w, "correcting a setting of %s", work_name(w, from));
+    struct verb *v = work_ask(w, from, kind);
+    if (v == NULL) return;
+    v->k = 1;
+    v->is_to_adjust = is_channel;
+    if (is_channel) work_target(v, facts_of(w, w->cluster->master)->binlog);
 }
 
 const struct plan_kind plan_kind_tune = {.step = step, .servers = plan_kind_from};

@@ -64,7 +64,7 @@ struct verb {
     bool is_master;                /* ENROL: this server also creates regent.reign, logged. */
     bool takes_as_it_runs;         /* ENROL of a master: settings that only a restart changes do not keep it out. */
     bool keeps_former;             /* ENROL: the settings that Regent may change are saved on the server first. */
-    bool is_to_adjust;             /* ENROL: its channel gets GTID and heartbeats, once 'target' is executed. */
+    bool is_to_adjust;             /* ENROL, TUNE: its channel gets GTID and heartbeats, once 'target' is executed. */
     bool is_to_undo;               /* REJOIN: what follows 'target' was never acknowledged, and may be undone. */
     char source_log[FSM_NAME_SIZE]; /* ACKNOWLEDGE: an acker has received the master's binary log up to here. */
     uint64_t source_log_pos;

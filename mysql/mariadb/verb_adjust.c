@@ -1,4 +1,4 @@
-/* ENROL, last part: the channel of a replica gets GTID and frequent heartbeats. PURE.
+/* ENROL (its last part), TUNE: the channel of a replica gets GTID and frequent heartbeats. PURE.
  *
  * A replica that was set up by file and position knows its GTID position too: the master sends it when such a receiver
  * connects (measured: an older gtid_slave_pos is corrected then), and it moves with each transaction. The replica must
@@ -9,7 +9,7 @@
  * also when the manager is lost meanwhile. Source, account and everything else of the channel stay as they are.
  *
  * Failure mode: another leader takes over in that moment, or the server was frozen: the guards refuse the rest, and the
- * receiver stays stopped. The server is no member then, and status says what to do. */
+ * receiver stays stopped. Status says what to do then. */
 #include "mysql/mariadb/verb_script.h"
 
 enum { STAGE_CHANGED = 1u << 2 };

@@ -27,6 +27,7 @@ void script_set_net_timeout(struct script *s)
 
 enum verb_next script_tune(struct script *s)
 {
+    if (s->run->verb.is_to_adjust) return script_adjust(s);
     if (!view_is_to_tune(s->facts)) return script_done(s);
     if (!script_once(s, STAGE_SET)) return script_fail(s, "slave_net_timeout does not show the value that was set");
     script_block(s);

@@ -92,9 +92,22 @@ def assert_net_timeout_is_kept(stage):
     assert "slave_net_timeout is 77 and is set to 4" in stage.group.regent("events")[1]
 
 
-def assert_rare_heartbeats_are_named(stage):
-    stage.cluster.servers[2].sql("STOP SLAVE", "CHANGE MASTER TO MASTER_HEARTBEAT_PERIOD = 2", "START SLAVE")
-    stage.group.wait_cluster(lambda c: "MASTER_HEARTBEAT_PERIOD = 0.25" in "".join(c["advice"]), "status advises")
+def assert_channels_are_kept(stage):
+    _, backup, replica = stage.cluster.servers
+    replica.sql("STOP SLAVE", "CHANGE MASTER TO MASTER_USE_GTID = no", "START SLAVE")
+    backup.sql("STOP SLAVE", "CHANGE MASTER TO MASTER_HEARTBEAT_PERIOD = 2", "START SLAVE")
+    wait_for("GTID and heartbeats are set again", 20, lambda: replica.slave()["Using_Gtid"] == "Slave_Pos"
+             and float(backup.slave()["Slave_heartbeat_period"]) == 0.25, 0.1)
+
+
+def assert_settings_are_kept(stage):
+    master = stage.cluster.master
+    master.sql("SET GLOBAL rpl_semi_sync_master_enabled = 0, GLOBAL rpl_semi_sync_master_timeout = 5")
+    stage.group.wait_cluster(lambda c: not c["lossless"], "the proof is withdrawn")
+    assert_net_timeout_is_kept(stage)
+    assert_channels_are_kept(stage)
+    wait_for("semi-sync is on again", 30, lambda: master.status("Rpl_semi_sync_master_status") == "ON", 0.2)
+    assert master.value("@@GLOBAL.rpl_semi_sync_master_timeout") == 4294967295
 
 
 def leave(reader, before):
@@ -126,8 +139,7 @@ def test_the_page(scene, monkeypatch):
     os.rename(reader.credentials, "away.cnf")  # As on other hosts: the failover needs the managers' copies.
     status = group.wait_cluster(lambda c: c["lossless"] and c["failover"], "it is lossless", 40)
     assert status["state"] == "degraded" and "on command only" in status["text"] and not status["failover"]["possible"]
-    assert_net_timeout_is_kept(stage)
-    assert_rare_heartbeats_are_named(stage)
+    assert_settings_are_kept(stage)
     for server in cluster.servers:
         server.append_option("\n".join(re.findall(r"^ {8}(\w+ = 1)$", PAGE, re.M)))
     reader.type("cluster confirm")
