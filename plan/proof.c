@@ -275,14 +275,24 @@ static struct fsm_cmd_reign_proof *propose_proof(struct work *w, bool is_lossles
     return c;
 }
 
-/* True when the last readings may be older than the last decision. */
-static bool is_settling(const struct work *w, const char *event_kind)
+/* True when the last readings may be older than the last such event, or than a plan that ended 'plan_ms' ago. */
+static bool is_settling(const struct work *w, const char *event_kind, int64_t plan_ms)
 {
-    int64_t plan_ms = work_ended_ms(w), event_ms = work_event_ms(w, event_kind);
+    int64_t event_ms = work_event_ms(w, event_kind);
     bool is_plan_newer = event_ms < 0 || (plan_ms >= 0 && plan_ms < event_ms);
     int64_t since_ms = is_plan_newer ? plan_ms : event_ms;
     if (since_ms < 0) return false;
     return since_ms <= evidence_fresh_ms(w->cluster) || evidence_has_older(w->cluster, w->in->view, since_ms);
+}
+
+/* How long ago a plan may have changed what is wrong with 'server'. Repairs of replicas, which may follow each other
+ * for a long time, leave the master's settings alone: they must not keep a false proof alive. */
+static int64_t changed_ms(const struct work *w, const struct fsm_reign *reign, uint8_t server)
+{
+    const struct view_observation *o = best_reading(w, server);
+    bool is_setting = server == reign->master && o != NULL &&
+                      (proof_source_problem(&o->facts) != NULL || o->facts.no_tx != reign->no_tx);
+    return is_setting ? work_since_ms(w, fsm_plan_find(w->in->state, reign->token)) : work_ended_ms(w);
 }
 
 bool proof_withdraw(struct work *w)
@@ -292,7 +302,7 @@ bool proof_withdraw(struct work *w)
     for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
         const char *what = agreed_trouble(w, reign, i);
         if (what == NULL) continue;
-        if (is_settling(w, "reign.proven")) {
+        if (is_settling(w, "reign.proven", changed_ms(w, reign, i))) {
             MARK(proof_settles);
             return false;
         }
@@ -317,7 +327,8 @@ bool proof_restore(struct work *w)
     const struct fsm_reign *reign = fsm_reign_current(w->cluster);
     struct proof proof;
     if (reign == NULL || reign->lossless || reign->k == 0 || w->cluster->durability == DURABILITY_ASYNC) return false;
-    if (is_settling(w, "reign.unproven") || !proof_find(w, reign->master, reign->ackers, &proof)) return false;
+    if (is_settling(w, "reign.unproven", work_ended_ms(w))) return false;
+    if (!proof_find(w, reign->master, reign->ackers, &proof)) return false;
     MARK(proof_restored);
     struct fsm_cmd_reign_proof *c = propose_proof(w, true);
     (void)TEXT_COPY(c->since, proof.since);

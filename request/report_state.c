@@ -383,7 +383,7 @@ static void find_reign(const struct report_cluster *c, struct findings *f)
     const struct fsm_reign *reign = fsm_reign_current(cluster);
     const char *problem = source_problem(c, reign);
     if (cluster->durability == DURABILITY_ASYNC) return;
-    if ((reign == NULL || !reign->lossless) && problem != NULL)
+    if (problem != NULL)
         found(f, name_of(cluster, cluster->master), problem);
     else if (reign == NULL || !reign->lossless || reign->ackers == 0)
         found(f, "", "commits are not acknowledged by a backup: a failover now may lose writes");

@@ -127,6 +127,18 @@ static void only_acker_cannot_be_detached(void **state)
     w->refused_n = 0;
 }
 
+static void repairs_do_not_delay_the_withdrawal_of_a_proof(void **state)
+{
+    (void)state;
+    begin(DURABILITY_LOSSLESS);
+    lose(DB2);
+    world_run(w, 200);
+    assert_int_equal(world_cluster(w)->backup, DB3);
+    w->servers[DB1].source_enabled = false;
+    world_run(w, 100);
+    assert_false(reign()->lossless);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -136,6 +148,7 @@ int main(void)
         cmocka_unit_test_teardown(master_lost_with_its_backup_leaves_the_ackers_alone, teardown),
         cmocka_unit_test_teardown(acker_leaves_when_the_backup_has_the_target, teardown),
         cmocka_unit_test_teardown(only_acker_cannot_be_detached, teardown),
+        cmocka_unit_test_teardown(repairs_do_not_delay_the_withdrawal_of_a_proof, teardown),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
