@@ -66,4 +66,5 @@ void survey_read_login(const struct db_result *result, struct survey_login *logi
 
     (void)TEXT_COPY(login->name, db_text(&in, 0, "login_name"));
     (void)TEXT_COPY(login->missing, db_text(&in, 0, "login_missing"));
+    login->lacks_replay = db_read_u64(&in, 0, "login_replays", 1) == 0;
 }

@@ -108,6 +108,16 @@ static const struct {
     [SURVEY_REPLICATION] = {"replication account", "replicas log in to a new master with it (docs/accounts.md)"},
 };
 
+static void recommend_replay(const struct checked *c, const struct survey_login *control)
+{
+    struct check_finding f = {.server = c->master, .level = CHECK_YOU, .point = "BINLOG REPLAY", .is = "not granted",
+                              .should = "granted to the control account",
+                              .why = "else a master that died under load does not return by itself"};
+    struct text sql = TEXT_ON(f.sql);
+    text_addf(&sql, "GRANT BINLOG REPLAY ON *.* TO %s;", control->name);
+    c->each(c->arg, &f);
+}
+
 /* Accounts replicate, so privileges are judged, and granted, on the master. */
 void recommend_accounts(const struct checked *c, uint8_t server)
 {
@@ -126,6 +136,7 @@ void recommend_accounts(const struct checked *c, uint8_t server)
         else text_add(&is, "let in");
         if (lacks && !is_refused) text_addf(&sql, "GRANT %s ON *.* TO %s;", login->missing, login->name);
         c->each(c->arg, &f);
+        if (i == SURVEY_CONTROL && server == c->master && login->lacks_replay) recommend_replay(c, login);
     }
 }
 

@@ -77,6 +77,7 @@ struct survey_login {
     char refusal[VIEW_ERROR_SIZE]; /* "": it was let in. */
     char name[FSM_NAME_SIZE * 2];  /* As SQL writes it: 'regent'@'%'. */
     char missing[VIEW_ERROR_SIZE]; /* Privileges that it lacks: "RELOAD, PROCESS". */
+    bool lacks_replay;             /* It may not replay row events, which only the undoing of a tail needs. */
 };
 
 struct survey {

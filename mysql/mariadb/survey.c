@@ -125,6 +125,7 @@ void survey_mariadb_login(enum survey_account account, struct text *sql)
 {
     text_addf(sql, "SELECT " ACCOUNT " AS login_name, (SELECT GROUP_CONCAT(p SEPARATOR ', ') FROM (%s) AS needed WHERE"
                    " p NOT IN (SELECT PRIVILEGE_TYPE FROM information_schema.USER_PRIVILEGES WHERE GRANTEE = " GRANTEE
-                   ")) AS login_missing",
+                   ")) AS login_missing, (SELECT COUNT(*) FROM information_schema.USER_PRIVILEGES WHERE PRIVILEGE_TYPE"
+                   " = 'BINLOG REPLAY' AND GRANTEE = " GRANTEE ") AS login_replays",
               needed[account]);
 }
