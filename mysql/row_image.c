@@ -7,14 +7,6 @@
 
 #include <string.h>
 
-enum column_type {
-    TYPE_TINY = 1, TYPE_SHORT = 2, TYPE_LONG = 3, TYPE_FLOAT = 4, TYPE_DOUBLE = 5,
-    TYPE_LONGLONG = 8, TYPE_INT24 = 9, TYPE_DATE = 10, TYPE_YEAR = 13,
-    TYPE_NEWDATE = 14, TYPE_VARCHAR = 15, TYPE_BIT = 16, TYPE_TIMESTAMP2 = 17, TYPE_DATETIME2 = 18, TYPE_TIME2 = 19,
-    TYPE_BLOB_COMPRESSED = 140, TYPE_VARCHAR_COMPRESSED = 141, TYPE_NEWDECIMAL = 246, TYPE_ENUM = 247, TYPE_SET = 248,
-    TYPE_BLOB = 252, TYPE_VAR_STRING = 253, TYPE_STRING = 254, TYPE_GEOMETRY = 255,
-};
-
 enum { COLUMNS_MAX = 4096, ID_AND_FLAGS = 8 };
 enum { FLAG_ENDS_STATEMENT = 1, FLAG_NO_FOREIGN_KEYS = 2, FLAG_NO_UNIQUE_CHECKS = 4 };
 
@@ -22,6 +14,7 @@ enum { FLAG_ENDS_STATEMENT = 1, FLAG_NO_FOREIGN_KEYS = 2, FLAG_NO_UNIQUE_CHECKS 
 struct cursor {
     const uint8_t *at, *end;
     bool is_short;
+    const uint8_t *last; /* The bytes that were passed last. */
 };
 
 struct layout {
@@ -39,6 +32,7 @@ static const uint8_t *skip(struct cursor *c, size_t n)
         c->is_short = true;
         return NULL;
     }
+    c->last = at;
     c->at += n;
     return at;
 }
@@ -61,7 +55,7 @@ static size_t take_packed(struct cursor *c)
 static struct cursor body_of(const struct tail_event *event)
 {
     bool is_whole = event->size >= event->checksum_n;
-    struct cursor c = {event->bytes, event->bytes + event->size - (is_whole ? event->checksum_n : 0), !is_whole};
+    struct cursor c = {event->bytes, event->bytes + event->size - (is_whole ? event->checksum_n : 0), !is_whole, NULL};
     (void)skip(&c, TAIL_EVENT_HEAD + ID_AND_FLAGS);
     return c;
 }
@@ -155,15 +149,27 @@ static bool skip_value(struct cursor *c, uint8_t type, uint16_t meta)
     return true;
 }
 
-static bool skip_image(struct cursor *c, const struct layout *layout)
+/* 'each' may be NULL. */
+static bool read_image(struct cursor *c, const struct layout *layout, row_value_fn *each, void *arg)
 {
     const uint8_t *nulls = skip(c, (layout->columns_n + 7) / 8);
-    bool is_known = nulls != NULL;
-    for (size_t i = 0; is_known && i < layout->columns_n; i++) {
-        bool is_null = (nulls[i / 8] >> (i % 8) & 1) != 0;
-        if (!is_null) is_known = skip_value(c, layout->types[i], layout->meta[i]);
+    for (size_t i = 0; nulls != NULL && i < layout->columns_n; i++) {
+        struct row_value v = {layout->types[i], layout->meta[i], NULL, 0, i == 0, i + 1 == layout->columns_n};
+        uint8_t inner = (uint8_t)v.meta;
+        if (v.type == TYPE_STRING && (inner == TYPE_ENUM || inner == TYPE_SET)) v.type = inner;
+        if ((nulls[i / 8] >> (i % 8) & 1) == 0) {
+            if (!skip_value(c, v.type, v.meta) || c->is_short) return false;
+            v.bytes = c->last;
+            v.size = (size_t)(c->at - c->last);
+        }
+        if (each != NULL) each(arg, &v);
     }
-    return is_known && !c->is_short;
+    return nulls != NULL;
+}
+
+static const char *why_unread(const struct cursor *c)
+{
+    return c->is_short ? row_image_damaged : "they have a column of an unknown type";
 }
 
 static bool has_all_columns(struct cursor *c, size_t columns_n)
@@ -181,7 +187,7 @@ static const char *reverse_images(struct cursor *c, const struct layout *layout,
 {
     while (c->at < c->end) {
         const uint8_t *image = c->at;
-        if (!skip_image(c, layout)) return c->is_short ? row_image_damaged : "they have a column of an unknown type";
+        if (!read_image(c, layout, NULL, NULL)) return why_unread(c);
         if (to_end == NULL) continue;
         to_end -= c->at - image;
         memcpy(to_end, image, (size_t)(c->at - image));
@@ -213,4 +219,15 @@ const char *row_image_reverse(const struct tail_event *map, const struct tail_ev
     uint8_t *flags = to + TAIL_EVENT_HEAD + TAIL_TABLE_ID_SIZE;
     *flags = (uint8_t)((*flags | FLAG_ENDS_STATEMENT | FLAG_NO_FOREIGN_KEYS) & ~FLAG_NO_UNIQUE_CHECKS);
     return reverse_images(&c, &layout, to + rows->size - rows->checksum_n);
+}
+
+const char *row_image_each(const struct tail_event *map, const struct tail_event *rows, row_value_fn *each, void *arg)
+{
+    struct layout layout;
+    struct cursor c = body_of(rows);
+    const char *problem = find_images(map, rows->bytes[TAIL_EVENT_TYPE], &c, &layout);
+    while (problem == NULL && c.at < c.end) {
+        if (!read_image(&c, &layout, each, arg)) problem = why_unread(&c);
+    }
+    return problem;
 }

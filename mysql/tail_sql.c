@@ -1,0 +1,186 @@
+/* Writes a tail as SQL. See tail_sql.h. PURE. */
+#include "mysql/tail_sql.h"
+
+#include <string.h>
+
+#include "lib/base/bytes.h"
+#include "mysql/row_image.h"
+
+enum {
+    GTID_STANDALONE = 1,
+    QUERY_SCHEMA_SIZE = 8, QUERY_SETTINGS_SIZE = 11, QUERY_HEAD = 13, /* Places in the body of a query. */
+    DECIMAL_GROUP = 9,                                                /* Digits in four bytes. */
+};
+
+static void add_bytes(struct text *to, const void *data, size_t size, bool is_value)
+{
+    const uint8_t *bytes = data;
+    for (size_t i = 0; i < size; i++) {
+        const char one[] = {(char)bytes[i], '\0'};
+        bool is_layout = !is_value && (bytes[i] == '\n' || bytes[i] == '\t');
+        if (is_value && (bytes[i] == '\'' || bytes[i] == '\\')) text_add(to, "\\");
+        if ((bytes[i] >= ' ' && bytes[i] <= '~') || is_layout) text_add(to, one);
+        else text_addf(to, "\\x%02x", bytes[i]);
+    }
+}
+
+static unsigned long long number_of(const uint8_t *bytes, size_t size, bool is_big_endian)
+{
+    unsigned long long n = 0;
+    for (size_t i = 0; i < size; i++) n = n << 8 | bytes[is_big_endian ? i : size - 1 - i];
+    return n;
+}
+
+/* The log does not say whether a column has a sign. */
+static void add_integer(struct text *to, const struct row_value *v)
+{
+    unsigned long long n = number_of(v->bytes, v->size, false), sign = 1ull << (8 * v->size - 1);
+    if (n < sign) text_addf(to, "%llu", n);
+    else text_addf(to, "-%llu /* or %llu */", sign - (n - sign), n);
+}
+
+static void add_real(struct text *to, const struct row_value *v)
+{
+    float small;
+    double large;
+    if (v->type == TYPE_FLOAT) {
+        memcpy(&small, v->bytes, sizeof(small));
+        text_addf(to, "%.9g", (double)small);
+    } else {
+        memcpy(&large, v->bytes, sizeof(large));
+        text_addf(to, "%.17g", large);
+    }
+}
+
+/* Groups of digits, the short ones at both ends. The first bit is inverted, and all bits of a negative number. */
+static void add_decimal(struct text *to, const struct row_value *v)
+{
+    unsigned scale = v->meta >> 8, left = v->meta & 0xff;
+    bool is_negative = v->size > 0 && v->bytes[0] < 0x80, has_begun = false;
+    if (is_negative) text_add(to, "-");
+    for (size_t at = 0, size; left > 0; at += size) {
+        unsigned digits = left < DECIMAL_GROUP ? left : DECIMAL_GROUP;
+        if (left > scale) digits = (left - scale - 1) % DECIMAL_GROUP + 1;
+        size = digits == DECIMAL_GROUP ? 4 : (digits + 1) / 2;
+        if (at + size > v->size) return;
+        unsigned long long n = number_of(v->bytes + at, size, true), sign = 1ull << (8 * size - 1);
+        n ^= (at == 0 ? sign : 0) ^ (is_negative ? 2 * sign - 1 : 0);
+        if (left == scale) text_add(to, has_begun ? "." : "0.");
+        has_begun |= left <= scale;
+        if (has_begun || n != 0) text_addf(to, "%0*llu", has_begun ? (int)digits : 1, n);
+        has_begun |= n != 0;
+        left -= digits;
+    }
+    if (!has_begun) text_add(to, "0");
+}
+
+/* Whole seconds, then up to three bytes of two digits each; the first bit of all but a timestamp is a sign. */
+static void add_time(struct text *to, const struct row_value *v)
+{
+    unsigned fraction = ((v->meta & 0xffu) + 1) / 2;
+    if (fraction > 3) return;
+    unsigned long long all = number_of(v->bytes, v->size, true);
+    unsigned long long zero = v->type == TYPE_TIMESTAMP2 ? 0 : 1ull << (8 * v->size - 1);
+    unsigned long long amount = all < zero ? zero - all : all - zero, n = amount >> (8 * fraction);
+    if (v->type == TYPE_TIMESTAMP2) text_addf(to, "FROM_UNIXTIME(%llu", n);
+    else if (v->type == TYPE_TIME2) text_addf(to, "'%s%02llu", all < zero ? "-" : "", n >> 12);
+    else text_addf(to, "'%04llu-%02llu-%02llu %02llu", (n >> 22) / 13, (n >> 22) % 13, n >> 17 & 31, n >> 12 & 31);
+    if (v->type != TYPE_TIMESTAMP2) text_addf(to, ":%02llu:%02llu", n >> 6 & 63, n & 63);
+    if (fraction > 0) text_addf(to, ".%0*llu", (int)(2 * fraction), amount - (n << (8 * fraction)));
+    text_add(to, v->type == TYPE_TIMESTAMP2 ? ")" : "'");
+}
+
+static void add_value(struct text *to, const struct row_value *v)
+{
+    unsigned long long n = v->size <= sizeof(n) ? number_of(v->bytes, v->size, v->type == TYPE_BIT) : 0;
+    switch (v->type) {
+    case TYPE_TINY: case TYPE_SHORT: case TYPE_INT24: case TYPE_LONG: case TYPE_LONGLONG: add_integer(to, v); return;
+    case TYPE_FLOAT: case TYPE_DOUBLE: add_real(to, v); return;
+    case TYPE_NEWDECIMAL: add_decimal(to, v); return;
+    case TYPE_TIMESTAMP2: case TYPE_DATETIME2: case TYPE_TIME2: add_time(to, v); return;
+    case TYPE_DATE: case TYPE_NEWDATE: text_addf(to, "'%04llu-%02llu-%02llu'", n >> 9, n >> 5 & 15, n & 31); return;
+    case TYPE_YEAR: text_addf(to, "%llu", n == 0 ? 0 : 1900 + n); return;
+    case TYPE_BIT: case TYPE_ENUM: case TYPE_SET: text_addf(to, "%llu", n); return;
+    default: break;
+    }
+    text_add(to, "'");
+    add_bytes(to, v->bytes, v->size, true);
+    text_add(to, "'");
+}
+
+struct rows {
+    struct text *to;
+    uint8_t type;
+    unsigned images_n;
+};
+
+static void add_column(void *arg, const struct row_value *v)
+{
+    struct rows *r = arg;
+    bool is_old = r->type == TAIL_DELETE || (r->type == TAIL_UPDATE && r->images_n % 2 == 0);
+    text_add(r->to, !v->is_first ? ", " : is_old ? "--   old (" : "--   new (");
+    if (v->bytes == NULL) text_add(r->to, "NULL");
+    else add_value(r->to, v);
+    if (!v->is_last) return;
+    text_add(r->to, ")\n");
+    r->images_n++;
+}
+
+static void add_rows(struct text *to, const struct tail_reader *r)
+{
+    struct row_table table;
+    row_image_table(&r->map, &table);
+    text_add(to, r->type == TAIL_INSERT ? "-- INSERT " : r->type == TAIL_UPDATE ? "-- UPDATE " : "-- DELETE ");
+    add_bytes(to, table.schema, strlen(table.schema), true);
+    text_add(to, ".");
+    add_bytes(to, table.name, strlen(table.name), true);
+    text_add(to, "\n");
+    const char *problem = row_image_each(&r->map, &r->event, add_column, &(struct rows){to, r->type, 0});
+    if (problem != NULL) text_addf(to, "--   mariadb-binlog -v shows these changes: %s\n", problem);
+}
+
+static void add_statement(struct text *to, const uint8_t *sql, size_t size)
+{
+    add_bytes(to, sql, size, false);
+    text_add(to, ";\n");
+}
+
+static void add_query(struct text *to, const uint8_t *body, size_t size)
+{
+    if (size < QUERY_HEAD) return;
+    size_t schema = QUERY_HEAD + (size_t)number_of(body + QUERY_SETTINGS_SIZE, 2, false);
+    size_t sql = schema + body[QUERY_SCHEMA_SIZE] + 1;
+    if (sql > size) return;
+    if (body[QUERY_SCHEMA_SIZE] > 0) {
+        text_add(to, "USE ");
+        add_statement(to, body + schema, body[QUERY_SCHEMA_SIZE]);
+    }
+    add_statement(to, body + sql, size - sql);
+}
+
+static void add_begin(struct text *to, const uint8_t *event)
+{
+    const uint8_t *body = event + TAIL_EVENT_HEAD;
+    text_addf(to, "\n-- GTID %u-%u-%llu, at FROM_UNIXTIME(%u)\n", bytes_u32(body + sizeof(uint64_t)),
+              bytes_u32(event + TAIL_EVENT_SERVER), (unsigned long long)bytes_u64(body), bytes_u32(event));
+    if ((event[TAIL_GTID_FLAGS] & GTID_STANDALONE) == 0) text_add(to, "BEGIN;\n");
+}
+
+void tail_sql(const uint8_t *file, size_t size, struct text *to)
+{
+    struct tail_reader r;
+    for (tail_begin(&r, file, size); tail_next(&r);) {
+        const uint8_t *body = r.event.bytes + TAIL_EVENT_HEAD;
+        size_t body_size = r.event.size - TAIL_EVENT_HEAD - r.event.checksum_n;
+        switch (r.type) {
+        case TAIL_FORMAT: case TAIL_MAP: break;
+        case TAIL_GTID: add_begin(to, r.event.bytes); break;
+        case TAIL_XID: text_add(to, "COMMIT;\n"); break;
+        case TAIL_ANNOTATE: add_statement(to, body, body_size); break;
+        case TAIL_QUERY: add_query(to, body, body_size); break;
+        case TAIL_INSERT: case TAIL_UPDATE: case TAIL_DELETE: add_rows(to, &r); break;
+        default: text_addf(to, "-- mariadb-binlog -v shows this event, of type %u\n", r.type); break;
+        }
+    }
+    if (r.is_damaged) text_add(to, "-- Regent cannot read the rest: use mariadb-binlog -v\n");
+}
