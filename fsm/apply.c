@@ -160,6 +160,7 @@ static enum fsm_code dispatch(struct fsm_apply *a)
     case CMD_VERSION: return fsm_apply_version(a);
     case CMD_DIGEST: return apply_digest(a);
     case CMD_RECOVERED: return fsm_apply_recovered(a);
+    case CMD_SALVAGE: return fsm_apply_salvage(a);
     case CMD_CLUSTER_REMOVE: return fsm_apply_cluster_remove(a);
     case CMD_CLUSTER_CONFIRM: return fsm_apply_cluster_confirm(a);
     case CMD_NONE: break;

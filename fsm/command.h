@@ -55,6 +55,7 @@ enum fsm_command_kind {
     CMD_DIGEST = 12,     /* The digest of a majority's states at an index: group/agreement.h. */
     CMD_RECOVERED = 13,  /* The group was recovered from one survivor: fsm/recover.c. */
     CMD_CLUSTER_REMOVE = 14, /* The group stops managing a cluster. Since version 2. */
+    CMD_SALVAGE = 15,        /* A piece of the transactions that only a former master has. Since version 2. */
     CMD_CLUSTER_CONFIRM = 18, /* An operator vouches for the servers' option files. Since version 2. */
     CMD_SERVER_CHANGE = 20,  /* Adds, renames, moves or removes one server. Since version 2. */
 };
@@ -243,6 +244,13 @@ struct fsm_cmd_recovered {
     uint64_t generation; /* One more than the state's, else STALE. */
 };
 
+struct fsm_cmd_salvage {
+    uint64_t token; /* Of a plan REJOIN at step PREPARE. */
+    struct fsm_tail tail;
+    uint32_t number; /* Of the piece; 0 begins a salvage. */
+    char piece[FSM_PIECE_SIZE];
+};
+
 struct fsm_command {
     struct fsm_request_id id;
     struct wall time; /* Proposer's wall clock: the FSM reads no clock. */
@@ -265,6 +273,7 @@ struct fsm_command {
         struct fsm_cmd_version version;
         struct fsm_cmd_digest digest;
         struct fsm_cmd_recovered recovered;
+        struct fsm_cmd_salvage salvage;
     } u;
 };
 

@@ -3,6 +3,7 @@
 
 #include "fsm/apply.h"
 #include "fsm/kind_parts.h"
+#include "fsm/salvage.h"
 #include "fsm/version.h"
 
 #define IS_TEXT(array) (memchr((array), '\0', sizeof(array)) != NULL)
@@ -178,6 +179,7 @@ const char *fsm_invariant(const struct fsm_state *state)
 
     if (broken == NULL) broken = check_dedup(state);
     if (broken == NULL) broken = fsm_members_invariant(state);
+    if (broken == NULL) broken = fsm_salvage_invariant(state);
     HOLDS(state->version >= FSM_VERSION_FIRST && state->version <= FSM_VERSION_MAX, "the active version is valid");
     HOLDS((state->version > FSM_VERSION_FIRST) == (state->version_since > 0) && state->version_since <= state->index,
           "a command raised the active version");

@@ -30,6 +30,11 @@ enum {
     FSM_HASH_SIZE = 32,     /* SHA-256. */
     FSM_NONCE_SIZE = 16,
     FSM_GENERATIONS_MAX = 1000, /* Times that a group can be recovered from one survivor. */
+    FSM_SALVAGES_MAX = 32,        /* Youngest salvages kept, */
+    FSM_SALVAGES_BYTES = 4 << 20, /* with so many bytes together. */
+    FSM_PIECES_MAX = 32,          /* Pieces of one salvage, */
+    FSM_PIECE_BYTES = 32 << 10,   /* each of so many bytes, but for the last. */
+    FSM_PIECE_SIZE = 128,         /* Of a field with a piece as base64, or with its name (lib/longtext.h). */
 };
 
 /* Tokens of generation g are below (g + 1) times this: fsm_token_at(). */
@@ -64,7 +69,7 @@ enum {
 /* Steps of all kinds of plan, in the order in which a plan walks through those that it has.
  * ENROL: PREPARE, VERIFY, DONE.  FAILOVER: REVOKE, APPLY, [CATCH_UP], PROMOTE, ESTABLISH, OPEN, REPOINT, DONE.
  * CLOSE: SHUT, DONE.  FOLLOW: REPOINT, DONE.  DEGRADE: OPEN, DONE.  PROTECT: ESTABLISH, DONE.  ADMIT: PREPARE, DONE.
- * REJOIN: REPOINT, DONE.
+ * REJOIN: PREPARE, [APPLY], REPOINT, DONE.
  * ATTACH: PREPARE, ESTABLISH, DONE.  DETACH: REVOKE, CATCH_UP, DONE.  ACCOUNT: PREPARE, REPOINT, DONE.
  * SHAPE: REVOKE, REPOINT, DONE.  TUNE: PREPARE, DONE. */
 #define FSM_STEPS(X)                                                                                                   \
@@ -303,6 +308,28 @@ struct fsm_token {
     struct wall expires;
 };
 
+/* The transactions that only a former master has. */
+struct fsm_tail {
+    uint32_t size; /* Bytes, as a binary log file; 0: too long to be saved. */
+    uint32_t transactions;
+    char after[FSM_GTID_SIZE];    /* The position at which its successor began. */
+    char until[FSM_GTID_SIZE];    /* The end of its binary log. */
+    char obstacle[FSM_TEXT_SIZE]; /* Why they cannot be undone; empty: they can. */
+    char doubt[FSM_TEXT_SIZE];    /* Why a client may have received OK for them; empty: none has. */
+};
+
+/* A saved tail: fsm/salvage.h. It outlives its cluster, so it has names. Since version 2. */
+struct fsm_salvage {
+    uint64_t id; /* fsm_token_at() of its first piece. */
+    struct wall time;
+    char cluster[FSM_NAME_SIZE];
+    char server[FSM_NAME_SIZE];
+    struct fsm_tail tail;
+    bool is_undone;
+    uint32_t pieces_n;
+    char pieces[FSM_PIECES_MAX][FSM_PIECE_SIZE];
+};
+
 struct fsm_state {
     uint64_t index; /* Last applied. */
     uint32_t version;       /* The active version of commands and snapshots: fsm/version.h. */
@@ -321,6 +348,8 @@ struct fsm_state {
     struct fsm_member members[FSM_MEMBERS_MAX]; /* By id. */
     uint8_t tokens_n;
     struct fsm_token tokens[FSM_TOKENS_MAX]; /* By id. */
+    uint32_t salvages_n;
+    struct fsm_salvage salvages[FSM_SALVAGES_MAX]; /* By id. */
 };
 
 /* The token of a plan that a command at 'index' begins: greater than all earlier tokens, including those of earlier

@@ -17,6 +17,9 @@ void sweep_run(const struct fsm_state *state, const struct observe *observe, con
     if (!longtext_is_due()) return;
     for (size_t i = 0; i < FSM_CLUSTERS_MAX; i++) fsm_cluster_positions(&state->clusters[i], mark, NULL);
     for (size_t i = 0; i < FSM_PLANS_MAX; i++) fsm_plan_positions(&state->plans[i], mark, NULL);
+    for (size_t i = 0; i < state->salvages_n; i++) {
+        for (size_t p = 0; p < state->salvages[i].pieces_n; p++) longtext_mark(state->salvages[i].pieces[p]);
+    }
     observe_positions(observe, mark, NULL);
     execute_positions(execute, mark, NULL);
     longtext_sweep();

@@ -23,13 +23,15 @@ enum {
 static const char settings[] = "SET @master_binlog_checksum = 'NONE', @mariadb_slave_capability = 4,"
                                " @master_heartbeat_period = 20000000, @rpl_semi_sync_slave = 1";
 
+enum { DUMP_STATEMENTS = 2 }; /* Row events come with the statement that caused them. */
+
 /* Uses server id 0, for which the master ends no other replica's session. */
 bool db_ask_for_log(MYSQL *mysql, const char *log, uint32_t pos)
 {
     char packet[HEAD_SIZE + FSM_NAME_SIZE] = {0};
     size_t length = strnlen(log, FSM_NAME_SIZE);
     for (unsigned i = 0; i < 4; i++) packet[i] = (char)(uint8_t)(pos >> (8 * i));
-    packet[4] = DUMP_NON_BLOCK;
+    packet[4] = DUMP_NON_BLOCK | DUMP_STATEMENTS;
     memcpy(packet + HEAD_SIZE, log, length);
     return mysql->methods->db_command(mysql, COM_BINLOG_DUMP, packet, HEAD_SIZE + length, 1, NULL) == 0;
 }

@@ -1,4 +1,4 @@
-/* Undoes the tail of a server's binary log: mysql/undo.h. In a connection's thread; blocks.
+/* Fetches or undoes the tail of a server's binary log: mysql/undo.h. In a connection's thread; blocks.
  *
  * Happy path: the request's SQL, its guard, passes; the tail is fetched; one transaction replays the reversed events,
  * keeps the tail in regent.undone, passes the guard again, and commits. Failure modes:
@@ -102,7 +102,8 @@ static bool find_cascade(struct job *j, const struct row_table *table, bool *is_
 static bool judge(struct job *j)
 {
     struct text why = TEXT_ON(j->obstacle);
-    const char *obstacle = j->tail.is_cut ? "they are longer than 1 MiB" : tail_obstacle(j->tail.file, j->tail.size);
+    const char *obstacle = j->tail.is_cut ? "they are longer than 1 MiB, and so they are not saved either"
+                                          : tail_obstacle(j->tail.file, j->tail.size);
     struct row_table table, asked = {0};
     struct tail_reader r;
     bool has_any = false, is_there = false;
@@ -117,6 +118,40 @@ static bool judge(struct job *j)
     if (is_there) {
         text_addf(&why, "the binary log leaves out what a cascading foreign key on %s.%s changed", asked.schema,
                   asked.name);
+    }
+    return true;
+}
+
+/* --- fetching --- */
+
+static const char *number_cell(struct arena *arena, size_t n)
+{
+    enum { NUMBER_SIZE = 24 };
+    char *cell = arena_alloc(arena, NUMBER_SIZE);
+    struct text text = text_on(cell, NUMBER_SIZE);
+    text_add_u64(&text, n, 0);
+    return cell;
+}
+
+static bool fetch(struct job *j)
+{
+    struct arena *arena = &j->reply->arena;
+    struct db_result *result = &j->reply->result;
+    if (result->sets_n == DB_SETS_MAX) return refuse(j, "the server's answer is too long");
+    if (!db_tail_fetch(j->session, j->request, &j->tail, result) || !judge(j)) return false;
+    size_t size = j->tail.is_cut ? 0 : j->tail.size, room = sizeof(char *) * FSM_PIECES_MAX * UNDO_COLUMNS_N;
+    const char **cells = memset(arena_alloc(arena, room), 0, room);
+    struct db_set *set = &result->sets[result->sets_n++];
+    *set = (struct db_set){.columns_n = UNDO_COLUMNS_N, .names = undo_columns, .cells = cells};
+    cells[UNDO_SIZE] = number_cell(arena, size);
+    cells[UNDO_TRANSACTIONS] = number_cell(arena, j->tail.is_cut ? 0 : j->tail.transactions);
+    cells[UNDO_OBSTACLE] = memcpy(arena_alloc(arena, sizeof(j->obstacle)), j->obstacle, sizeof(j->obstacle));
+    cells[UNDO_DOUBT] = j->tail.doubt;
+    for (size_t at = 0; at == 0 || at < size; at += FSM_PIECE_BYTES) {
+        size_t n = size - at < FSM_PIECE_BYTES ? size - at : FSM_PIECE_BYTES;
+        char *piece = arena_alloc(arena, (n + 2) / 3 * 4 + 1);
+        (void)EVP_EncodeBlock((unsigned char *)piece, j->tail.file + at, (int)n);
+        cells[(size_t)set->rows_n++ * UNDO_COLUMNS_N + UNDO_PIECE] = piece;
     }
     return true;
 }
@@ -181,7 +216,6 @@ static bool undo(struct job *j)
     if (was_begun) return refuse(j, "some were undone, and more were written after that");
     if (!db_tail_fetch(j->session, j->request, &j->tail, &j->reply->result) || !judge(j)) return false;
     if (j->obstacle[0] != '\0') return refuse(j, j->obstacle);
-    if (j->tail.doubt != NULL) return refuse(j, j->tail.doubt);
     if (undo_changes(j) && keep_tail(j) && pass_guard(j) && run(j, "COMMIT")) return true;
     /* The end of the session rolls back. The next one also has the privileges that were granted meanwhile. */
     j->reply->result.session_lost = true;
@@ -195,6 +229,6 @@ void db_session_undo(struct db_session *session, const struct undo *u, struct db
     j->session = session;
     j->request = u;
     j->reply = reply;
-    if (pass_guard(j)) (void)undo(j);
+    if (pass_guard(j)) (void)(u->only_fetches ? fetch(j) : undo(j));
     free(j);
 }

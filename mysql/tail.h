@@ -8,10 +8,11 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "fsm/state.h"
 #include "lib/base/text.h"
 
 enum {
-    TAIL_BYTES_MAX = 1 << 20,
+    TAIL_BYTES_MAX = FSM_PIECES_MAX * FSM_PIECE_BYTES,
     TAIL_MAGIC_SIZE = 4,
     TAIL_CHECKSUM_SIZE = 4,
     TAIL_MAPS_MAX = 128,   /* Tables of one statement, with those of its triggers. */

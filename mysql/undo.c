@@ -6,6 +6,9 @@
 
 static const char head[] = "UNDO\n";
 
+const char *const undo_columns[UNDO_COLUMNS_N] = {"tail_piece", "tail_size", "tail_transactions", "tail_obstacle",
+                                                  "tail_doubt"};
+
 static void add_field(struct text *to, const char *field)
 {
     text_addf(to, "%zu\n%s", strlen(field), field);
@@ -14,6 +17,7 @@ static void add_field(struct text *to, const char *field)
 void undo_write(const struct undo *u, struct text *to)
 {
     text_add(to, head);
+    add_field(to, u->only_fetches ? "fetch" : "");
     add_field(to, u->after);
     add_field(to, u->user);
     add_field(to, u->password);
@@ -34,6 +38,9 @@ bool undo_read(const char *text, struct undo *u)
 {
     if (strncmp(text, head, sizeof(head) - 1) != 0) return false;
     u->sql = text + sizeof(head) - 1;
+    char mode[sizeof("fetch")];
+    if (!take_field(&u->sql, mode, sizeof(mode))) return false;
+    u->only_fetches = mode[0] != '\0';
     return take_field(&u->sql, u->after, sizeof(u->after)) && take_field(&u->sql, u->user, sizeof(u->user)) &&
            take_field(&u->sql, u->password, sizeof(u->password));
 }

@@ -1,6 +1,6 @@
-/* A request to undo the tail of a server's binary log: what it has after a GTID position (mysql/tail.h).
+/* A request to fetch or to undo the tail of a server's binary log: all after a GTID position (mysql/tail.h).
  *
- * It is performed in the control session of that server, in one transaction that is not logged: the changed rows are
+ * An undo runs in the control session of that server, in one transaction that is not logged: the changed rows are
  * put back, and the events are kept in table regent.undone, so nothing is lost. It is not SQL; like an acknowledgement
  * it travels like a statement (mysql/acknowledge.h), and mysql/db_undo.c performs it. */
 #ifndef REGENT_MYSQL_UNDO_H
@@ -13,10 +13,15 @@
 enum { UNDO_IMPOSSIBLE = 30014 };
 
 struct undo {
+    bool only_fetches;             /* Nothing is changed; the answer has one more set, of undo_columns. */
     char user[128], password[256]; /* The replication account: it may read the binary log. */
     char after[FSM_GTID_SIZE];     /* The last transaction that stays. */
     const char *sql;               /* The guard: runs first, and again before the commit. Its result is the answer. */
 };
+
+/* One row for each piece of the tail, at least one. The other columns, of struct fsm_tail, count in the first row. */
+enum { UNDO_PIECE, UNDO_SIZE, UNDO_TRANSACTIONS, UNDO_OBSTACLE, UNDO_DOUBT, UNDO_COLUMNS_N };
+extern const char *const undo_columns[UNDO_COLUMNS_N];
 
 /* Writes a request up to its SQL, which is to be appended. */
 void undo_write(const struct undo *u, struct text *to);

@@ -71,6 +71,13 @@ void plan_report_unenrolled(const struct fsm_state *state, uint8_t cluster, cons
 void plan_report_waiting(const struct fsm_state *state, uint8_t cluster, const struct view *view, uint8_t server,
                          struct text *t);
 
+/* Fill the zeroed command of regent server rejoin, and of its option --rebuild. False: 't' has the refusal. */
+bool plan_operator_rejoin(const struct plan_input *input, uint8_t server, bool discards, struct fsm_command *command,
+                          struct text *t);
+bool plan_operator_rebuild(const struct plan_input *input, uint8_t server, struct fsm_command *command, struct text *t);
+/* Appends the steps by which an operator rebuilds the server of that name, one a line. */
+void plan_report_rebuild(const struct fsm_cluster *cluster, const char *server, struct text *t);
+
 /* Appends why a former master that is back does not become a replica by itself, or that it is about to; nothing for
  * other servers. By this manager's own view. */
 void plan_report_returning(const struct fsm_state *state, uint8_t cluster, const struct view *view, uint8_t server,

@@ -28,6 +28,8 @@
     X(LOCK_OUT, lock_out)    /* on the master: lock 'account', end its sessions; at most 'k' ackers remain (A2) */    \
     X(UNLOCK, unlock)        /* on the master: unlock 'account' */                                                    \
     X(SALVAGE, salvage)      /* both threads stopped: execute what the relay log still holds, before it is dropped */ \
+    X(FETCH_TAIL, fetch_tail) /* a former master: read and judge what its binary log has after 'target' */            \
+    X(UNDO, undo)            /* a former master: take back the rows of that tail, which ends at 'until' */            \
     X(REJOIN, rejoin)        /* a former master: make it a plain replica of 'source', which began at 'target' */
 
 enum verb_kind {
@@ -65,7 +67,7 @@ struct verb {
     bool takes_as_it_runs;         /* ENROL of a master: settings that only a restart changes do not keep it out. */
     bool keeps_former;             /* ENROL: the settings that Regent may change are saved on the server first. */
     bool is_to_adjust;             /* ENROL, TUNE: its channel gets GTID and heartbeats, once 'target' is executed. */
-    bool is_to_undo;               /* REJOIN: what follows 'target' was never acknowledged, and may be undone. */
+    char until[FSM_GTID_SIZE];     /* UNDO: the end of the saved tail. REJOIN: of the undone one; empty: none. */
     char source_log[FSM_NAME_SIZE]; /* ACKNOWLEDGE: an acker has received the master's binary log up to here. */
     uint64_t source_log_pos;
     uint8_t k;                     /* ATTACHED, OPEN, PROTECT; 0: degraded, semi-sync off. */
@@ -100,6 +102,8 @@ struct verb_outcome {
     bool stuck;     /* REVOKE, DONE: its applier has stopped, so the rest of what it received stays in its relay log. */
     bool stale;     /* FAILED because the server holds a greater token: this leader is the stale one (S3). */
     bool boots_open; /* ENROL, DONE: its option files lack read_only. */
+    struct fsm_tail tail; /* FETCH_TAIL, DONE: the tail, and its bytes as in struct fsm_salvage. */
+    char pieces[FSM_PIECES_MAX][FSM_PIECE_SIZE];
     char error[FSM_TEXT_SIZE];
     char ended[FSM_TEXT_SIZE]; /* Sessions that it ended since their locks held up the server; else empty. */
 };

@@ -32,6 +32,7 @@ bool client_request_changes(const struct client_request *r)
 {
     if (r->op == CLIENT_SERVER_CHANGE) return true;
     if (r->op == CLIENT_FAILOVER) return !r->dry_run;
+    if (r->op == CLIENT_SERVER_REJOIN || r->op == CLIENT_SERVER_REBUILD) return true;
     return r->op == CLIENT_PLAN_ABORT || r->op == CLIENT_CLUSTER_SET || r->op == CLIENT_NOTE ||
            r->op == CLIENT_CLUSTER_PAUSE || r->op == CLIENT_CLUSTER_RESUME || r->op == CLIENT_TOKEN_REVOKE ||
            r->op == CLIENT_SERVER_TRUST || r->op == CLIENT_CLUSTER_REMOVE || r->op == CLIENT_CLUSTER_CONFIRM ||

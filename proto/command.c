@@ -8,6 +8,7 @@
 #include "proto/convert.h"
 #include "proto/fields.h"
 #include "proto/long_texts.h"
+#include "proto/salvage.h"
 
 
 typedef Regent__Command__Command command_message;
@@ -324,6 +325,7 @@ int proto_command_encode(const struct fsm_command *command, void **data, size_t 
     case CMD_VERSION: return encode_version(&m, &command->u.version, data, size);
     case CMD_DIGEST: return encode_digest(&m, &command->u.digest, data, size);
     case CMD_RECOVERED: return encode_recovered(&m, &command->u.recovered, data, size);
+    case CMD_SALVAGE: return salvage_encode(&m, &command->u.salvage, data, size);
     case CMD_CLUSTER_REMOVE: return encode_cluster_remove(&m, &command->u.cluster_remove, data, size);
     case CMD_CLUSTER_CONFIRM: return encode_confirm(&m, &command->u.cluster_confirm, data, size);
     case CMD_NONE: break;
@@ -525,6 +527,7 @@ static const ProtobufCMessage *find_body(struct fields *f, const command_message
         [CMD_VERSION] = (const ProtobufCMessage *)m->version,
         [CMD_DIGEST] = (const ProtobufCMessage *)m->digest,
         [CMD_RECOVERED] = (const ProtobufCMessage *)m->recovered,
+        [CMD_SALVAGE] = (const ProtobufCMessage *)m->salvage,
         [CMD_CLUSTER_REMOVE] = (const ProtobufCMessage *)m->cluster_remove,
         [CMD_CLUSTER_CONFIRM] = (const ProtobufCMessage *)m->cluster_confirm,
     };
@@ -562,6 +565,7 @@ static void decode_body(struct fields *f, const command_message *m, struct fsm_c
     case CMD_CLUSTER_CONFIRM: FIELDS_TEXT(f, m->cluster_confirm->cluster, command->u.cluster_confirm.cluster); return;
     case CMD_EVENT: decode_event(f, m->event, &command->u.event); return;
     case CMD_REIGN_PROOF: decode_reign_proof(f, m->reign_proof, &command->u.reign_proof); return;
+    case CMD_SALVAGE: salvage_decode(f, m->salvage, &command->u.salvage); return;
     case CMD_MEMBER: decode_member(f, m->member, &command->u.member); return;
     case CMD_TOKEN: decode_token(f, m->token, &command->u.token); return;
     case CMD_VERSION:

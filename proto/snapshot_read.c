@@ -4,6 +4,7 @@
 #include "fsm/command.h"
 #include "fsm/version.h"
 #include "proto/long_texts.h"
+#include "proto/salvage.h"
 #include "proto/snapshot_record.h"
 
 enum { RECORD_SIZE_MAX = 4 << 20 };
@@ -230,7 +231,7 @@ static void read_dedup(struct snapshot_reader *r, const Regent__Snapshot__Dedup 
 static void read_part(struct snapshot_reader *r, const Regent__Snapshot__Record *m)
 {
     int parts = (m->head != NULL) + (m->cluster != NULL) + (m->plan != NULL) + (m->event != NULL) + (m->dedup != NULL) +
-                (m->members != NULL);
+                (m->members != NULL) + (m->salvage != NULL);
     struct long_texts texts;
 
     if (!fields_message(&r->f, "record", &m->base)) return;
@@ -245,6 +246,7 @@ static void read_part(struct snapshot_reader *r, const Regent__Snapshot__Record 
     if (m->cluster != NULL) read_cluster(r, m->cluster);
     if (m->plan != NULL) read_plan(r, m->plan);
     if (m->members != NULL) read_members(r, m->members);
+    if (m->salvage != NULL) salvage_read(r, m->salvage);
     if (m->event != NULL) read_event(r, m->event);
     if (m->dedup != NULL) read_dedup(r, m->dedup);
     r->f.texts = NULL;

@@ -5,6 +5,7 @@
 #include "fsm/positions.h"
 #include "lib/base/mutant.h"
 #include "proto/long_texts.h"
+#include "proto/salvage.h"
 #include "proto/snapshot_record.h"
 
 struct writer {
@@ -296,6 +297,7 @@ int snapshot_write_records(const struct fsm_state *state, int (*add)(void *arg, 
     for (uint32_t i = 0; i < FSM_CLUSTERS_MAX && rc == 0; i++) rc = write_cluster(&w, i);
     for (uint32_t i = 0; i < FSM_PLANS_MAX && rc == 0; i++) rc = write_plan(&w, i);
     if (rc == 0) rc = write_members(&w);
+    for (uint32_t i = 0; i < state->salvages_n && rc == 0; i++) rc = salvage_write(&state->salvages[i], add, arg);
     for (uint64_t i = state->events_n - events; i < state->events_n && rc == 0; i++) {
         rc = write_event(&w, &state->events[i % FSM_EVENTS_MAX]);
     }

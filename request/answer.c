@@ -263,6 +263,30 @@ static enum answer_kind answer_plan(const struct answer_world *w, const struct c
     return plan == NULL ? ANSWER_NOW : give(w, a, report_plan(w->state, plan, true));
 }
 
+/* Salvages outlive their cluster, so its name need not be declared when there are some. */
+static enum answer_kind answer_salvages(const struct answer_world *w, const struct client_request *r,
+                                        struct client_answer *a)
+{
+    json_t *list = json_array();
+    for (uint32_t i = w->state->salvages_n; i-- > 0;) {
+        const struct fsm_salvage *s = &w->state->salvages[i];
+        if (r->cluster[0] != '\0' && !text_equal(r->cluster, s->cluster)) continue;
+        MUST(json_array_append_new(list, report_salvage(s, false)) == 0);
+    }
+    if (json_array_size(list) > 0 || r->cluster[0] == '\0' || find_cluster(w, r, a) != NULL)
+        return give(w, a, json_pack("{s:o}", "salvages", list));
+    json_decref(list);
+    return ANSWER_NOW;
+}
+
+static enum answer_kind answer_salvage(const struct answer_world *w, const struct client_request *r,
+                                       struct client_answer *a)
+{
+    const struct fsm_salvage *s = fsm_salvage_find(w->state, r->number);
+    if (s == NULL) return say(a, CLIENT_FAILED, "no salvage %" PRIu64 ": `regent salvage list`", r->number);
+    return give(w, a, report_salvage(s, true));
+}
+
 static enum answer_kind answer_declaration(const struct answer_world *w, const struct client_request *r,
                                            struct client_answer *a)
 {
@@ -365,6 +389,27 @@ static enum answer_kind answer_trust(const struct answer_world *w, const struct 
     command->u.server_state.state = SERVER_MEMBER;
     TEXT_COPY(command->u.server_state.reason, "an operator vouches for its data");
     return ANSWER_PROPOSE;
+}
+
+static enum answer_kind answer_rejoin(const struct answer_world *w, const struct client_request *r,
+                                      struct fsm_command *command, struct client_answer *a)
+{
+    const struct fsm_cluster *cluster = find_cluster(w, r, a);
+    uint8_t server = cluster != NULL ? find_server(cluster, r, a) : FSM_SERVER_NONE;
+    if (server == FSM_SERVER_NONE) return ANSWER_NOW;
+    struct plan_input input;
+    const char *next;
+    char why[3 * FSM_TEXT_SIZE];
+    struct text t = TEXT_ON(why);
+    if (!input_of(w, cluster, &input, &next))
+        return say(a, CLIENT_FAILED, "%s has seen nothing of cluster %s yet; ask again in a second", w->node->name,
+                   cluster->name);
+    text_addf(&t, "%s: ", r->server);
+    if (r->op == CLIENT_SERVER_REBUILD ? plan_operator_rebuild(&input, server, command, &t)
+                                       : plan_operator_rejoin(&input, server, r->accept_loss, command, &t))
+        return ANSWER_PROPOSE;
+    say_refused(a, FSM_UNSAFE, why);
+    return ANSWER_NOW;
 }
 
 static enum answer_kind answer_abort(const struct answer_world *w, const struct client_request *r,
@@ -476,6 +521,8 @@ static enum answer_kind answer_change(const struct answer_world *w, const struct
         kind = answer_failover(w, r, command, a);
     } else if (r->op == CLIENT_SERVER_TRUST) {
         kind = answer_trust(w, r, command, a);
+    } else if (r->op == CLIENT_SERVER_REJOIN || r->op == CLIENT_SERVER_REBUILD) {
+        kind = answer_rejoin(w, r, command, a);
     } else if (r->op == CLIENT_PLAN_ABORT) {
         kind = answer_abort(w, r, command, a);
     } else if (r->op == CLIENT_SERVER_CHANGE) {
@@ -504,6 +551,8 @@ static void say_applied(const struct client_request *r, const struct fsm_result 
     uint64_t token = r->op == CLIENT_FAILOVER ? result->value : r->number;
     if (r->op == CLIENT_FAILOVER)
         say(a, CLIENT_OK, "failover of %s began: plan %" PRIu64, r->cluster, token);
+    else if (r->op == CLIENT_SERVER_REJOIN)
+        say(a, CLIENT_OK, "rejoin of %s began: plan %" PRIu64, r->server, result->value);
     else if (r->op == CLIENT_PLAN_ABORT)
         say(a, CLIENT_OK, "plan %" PRIu64 " is aborted", token);
     else if (r->op == CLIENT_CLUSTER_REMOVE)
@@ -528,6 +577,15 @@ static void say_applied(const struct client_request *r, const struct fsm_result 
             r->create ? "added" : "changed", r->spec.name);
 }
 
+static void say_rebuild(const struct answer_world *w, const struct client_request *r, struct client_answer *a)
+{
+    const struct fsm_cluster *cluster = find_cluster(w, r, a);
+    if (cluster == NULL) return;
+    struct text t = TEXT_ON(a->text);
+    plan_report_rebuild(cluster, r->server, &t);
+    attach(a, json_pack("{s:s, s:o}", "result", fsm_code_name(FSM_OK), "steps", report_lines(a->text)));
+}
+
 void answer_result(const struct answer_world *w, const struct client_request *r, int status,
                    const struct fsm_result *result, struct client_answer *a)
 {
@@ -543,6 +601,10 @@ void answer_result(const struct answer_world *w, const struct client_request *r,
     }
     if (status != 0) {
         say(a, CLIENT_UNKNOWN, "the leader was lost before it could say whether this was done; see `regent events`");
+        return;
+    }
+    if (result->code == FSM_OK && r->op == CLIENT_SERVER_REBUILD) {
+        say_rebuild(w, r, a);
         return;
     }
     if (result->code == FSM_OK && answer_is_member(r->op)) {
@@ -576,6 +638,8 @@ static enum answer_kind answer_read(const struct answer_world *w, const struct c
     case CLIENT_EXPLAIN: return answer_explain(w, r, a);
     case CLIENT_PLAN_LIST: return answer_plans(w, r, a);
     case CLIENT_PLAN_SHOW: return answer_plan(w, r, a);
+    case CLIENT_SALVAGE_LIST: return answer_salvages(w, r, a);
+    case CLIENT_SALVAGE_SHOW: return answer_salvage(w, r, a);
     case CLIENT_MEMBER_LIST: return give(w, a, report_members(w->node, w->state));
     case CLIENT_CLUSTER_SHOW: return answer_declaration(w, r, a);
     case CLIENT_MEMBER_TRANSFER: return answer_member_transfer(w, r, a, next_index);
@@ -591,6 +655,8 @@ static enum answer_kind answer_read(const struct answer_world *w, const struct c
     case CLIENT_TOKEN_REVOKE:
     case CLIENT_MEMBER_SET:
     case CLIENT_MEMBER_JOIN:
+    case CLIENT_SERVER_REJOIN:
+    case CLIENT_SERVER_REBUILD:
     case CLIENT_SERVER_TRUST:
     case CLIENT_CLUSTER_REMOVE:
     case CLIENT_CLUSTER_CONFIRM:

@@ -384,6 +384,39 @@ json_t *report_event(const struct fsm_event *event)
     return out;
 }
 
+/* ---- salvages ---- */
+
+static const char *salvage_state(const struct fsm_salvage *s)
+{
+    if (s->tail.size == 0) return "too_long";
+    if (!fsm_salvage_is_whole(s)) return "incomplete";
+    return s->is_undone ? "undone" : "saved";
+}
+
+json_t *report_salvage(const struct fsm_salvage *s, bool whole)
+{
+    json_t *out = json_object();
+    put_number(out, "id", s->id);
+    put_string(out, "cluster", s->cluster);
+    put_string(out, "server", s->server);
+    put_time(out, "time", s->time);
+    put_string(out, "state", salvage_state(s));
+    put_number(out, "transactions", s->tail.transactions);
+    put_number(out, "bytes", s->tail.size);
+    put_string(out, "after", s->tail.after);
+    put_string(out, "until", s->tail.until);
+    put_name(out, "obstacle", s->tail.obstacle);
+    put_name(out, "doubt", s->tail.doubt);
+    if (!whole) return out;
+    json_t *pieces = json_array();
+    for (uint32_t i = 0; i < s->pieces_n; i++) {
+        const char *piece = longtext_get(s->pieces[i]);
+        MUST(json_array_append_new(pieces, string_of(piece != NULL ? piece : "")) == 0);
+    }
+    put(out, "pieces", pieces);
+    return out;
+}
+
 /* ---- plans ---- */
 
 /* The steps that the plan went through, in their order, with how long each took (the last of a running plan: null). */

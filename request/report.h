@@ -8,6 +8,7 @@
 #include <jansson.h>
 
 #include "config/config.h"
+#include "fsm/salvage.h"
 #include "fsm/state.h"
 #include "plan/diagnose.h"
 #include "plan/view.h"
@@ -104,6 +105,8 @@ json_t *report_group_head(const struct report_node *node);
 json_t *report_lines(const char *text);
 /* One line of `events --json`: {index, time, cluster, epoch, kind, text, evidence}. */
 json_t *report_event(const struct fsm_event *event);
+/* One of `salvage list`; 'whole': with its pieces, as base64. */
+json_t *report_salvage(const struct fsm_salvage *salvage, bool whole);
 /* One entry of `plan list`, and the whole of `plan show`. */
 json_t *report_plan(const struct fsm_state *state, const struct fsm_plan *plan, bool whole);
 /* {plans:[...]}, youngest first; 'cluster' NULL: of all clusters. */

@@ -3,6 +3,7 @@
  * A server keeps its binlog and its position while it lives; a relay log that a statement discards holds no transaction
  * that no other server has; and a replaced master with transactions that the present master lacks is quarantined, so
  * that an operator is informed. */
+#include "fsm/salvage.h"
 #include "sim/check_private.h"
 
 static const char *name_of(const struct check_site *cs, unsigned server)
@@ -71,9 +72,11 @@ static void judge_demoted(struct check_site *cs, unsigned server)
                 name_of(cs, cs->master));
 }
 
-void check_kept_follow(struct check_site *cs, const struct fsm_cluster *c)
+void check_kept_follow(struct check_site *cs, const struct fsm_state *state, const struct fsm_cluster *c)
 {
     for (unsigned i = 0; i < cs->site->servers_n && c->master < cs->site->servers_n; i++) {
+        const struct fsm_salvage *s = fsm_salvage_newest(state, c, (uint8_t)i);
+        if (s && s->tail.size > 0 && fsm_salvage_is_whole(s)) (void)TEXT_COPY(cs->saved[i], s->tail.until);
         bool was_out = cs->is_out[i];
         cs->is_out[i] = i != c->master && c->servers[i].state == SERVER_QUARANTINED;
         if (!was_out || cs->is_out[i] || i == c->master || !cs->was_master[i]) continue;
@@ -91,14 +94,25 @@ void check_kept_demoted(struct check_site *cs, const struct fsm_cluster *c)
     }
 }
 
-/* Only what no client received OK for may be undone. */
+static bool is_saved(const struct check_site *cs, unsigned server, const struct mysqld_trx *trx)
+{
+    struct gtid_pos until;
+    MUST(gtid_pos_parse(&until, cs->saved[server]) == 0);
+    const struct gtid_domain *last = gtid_pos_last(&until, trx->domain);
+    return last && last->seq >= trx->seq;
+}
+
+/* A transaction may be undone when it is saved, and no client received OK for it. */
 static void on_undo(void *arg, struct mysqld *m, const struct mysqld_trx *trx)
 {
     struct check_site *cs = arg;
     unsigned server = 0;
     while (cs->site->servers[server] != m) server++;
     cs->lives[server] = 0; /* It has less than before, as it should. */
-    if (trx->kind != MYSQLD_TRX_WRITE || cs->loss_accepted || !check_was_answered(cs, trx->id)) return;
+    if (!is_saved(cs, server, trx))
+        world_break(cs->site->world, WORLD_SAFETY, "S5: %u-%u-%llu was undone on %s before it was saved", trx->domain,
+                    trx->server, (unsigned long long)trx->seq, name_of(cs, server));
+    if (trx->kind != MYSQLD_TRX_WRITE || !check_was_answered(cs, trx->id)) return;
     world_break(cs->site->world, WORLD_SAFETY, "S5: %u-%u-%llu was undone on %s, and a client received OK for it",
                 trx->domain, trx->server, (unsigned long long)trx->seq, name_of(cs, server));
 }

@@ -60,6 +60,7 @@ struct check_site {
     uint64_t logged_n[CLUSTER_SERVERS_MAX];
     struct gtid_pos applied[CLUSTER_SERVERS_MAX];
     bool was_master[CLUSTER_SERVERS_MAX]; /* By a commit, and no replica since. */
+    char saved[CLUSTER_SERVERS_MAX][FSM_GTID_SIZE]; /* The end of its newest whole salvage, by a commit. */
     bool is_out[CLUSTER_SERVERS_MAX];     /* Quarantined, by a commit. */
     int64_t step_since_us; /* L3: the running plan stands at its step since. */
     /* L1, L2: since when commits wait, there is no open master, a server is out of its place; 0: it is not so. */
@@ -107,7 +108,7 @@ void check_kept_init(struct check_site *cs);
 void check_kept(struct check_site *cs, unsigned server);
 /* True when a client received OK for the row, and no operator had meddled with what its commit waited for. */
 bool check_was_answered(struct check_site *cs, uint64_t id);
-void check_kept_follow(struct check_site *cs, const struct fsm_cluster *cluster);
+void check_kept_follow(struct check_site *cs, const struct fsm_state *state, const struct fsm_cluster *cluster);
 void check_kept_demoted(struct check_site *cs, const struct fsm_cluster *cluster);
 
 /* check_live.c: L3 after each command, before check_site_follow() takes note of its plan; L1, L2, L3 each second of the

@@ -293,7 +293,7 @@ void check_site_follow(struct check_site *cs, const struct fsm_state *state)
     cs->master = c->master;
     follow_reigns(cs, state, c);
     if (c->master < CLUSTER_SERVERS_MAX) cs->was_master[c->master] = true;
-    check_kept_follow(cs, c);
+    check_kept_follow(cs, state, c);
     check_live_follow(cs, state, c);
     if (c->plan != 0 && c->plan != cs->plan) follow_begin(cs, fsm_plan_find(state, c->plan));
     cs->plan = c->plan;

@@ -1,4 +1,6 @@
 /* The tail of a simulated server's binlog is undone (mysql/undo.h), and the binlog is reset. See mysqld_private.h. */
+#include <string.h>
+
 #include "mysql/undo.h"
 #include "sim/mysqld_private.h"
 
@@ -21,14 +23,37 @@ static bool is_doubtful(const struct log *log, size_t first)
     return first == 0 || log->e[first - 1].file_n != log->e[log->n - 1].file_n;
 }
 
+/* The bytes are not modelled. Transactions count as large, so that most tails have several pieces. */
+static void fetch(struct session *s, size_t first)
+{
+    enum { TRX_BYTES = 20000 };
+    struct answer {
+        const char *cells[FSM_PIECES_MAX * UNDO_COLUMNS_N];
+        char size[24], transactions[24];
+    } *a = arena_alloc(&s->reply->arena, sizeof(*a));
+    struct db_result *r = &s->reply->result;
+    size_t n = s->m->log.n - first;
+    bool is_cut = n * TRX_BYTES >= (size_t)FSM_PIECES_MAX * FSM_PIECE_BYTES;
+    memset(a, 0, sizeof(*a));
+    struct text size = TEXT_ON(a->size), transactions = TEXT_ON(a->transactions);
+    text_add_u64(&size, is_cut ? 0 : n * TRX_BYTES + 1, 0);
+    text_add_u64(&transactions, n, 0);
+    a->cells[UNDO_SIZE] = a->size;
+    a->cells[UNDO_TRANSACTIONS] = a->transactions;
+    if (is_cut) a->cells[UNDO_OBSTACLE] = "they are too long";
+    if (is_doubtful(&s->m->log, first)) a->cells[UNDO_DOUBT] = "they were written after a restart of the server";
+    for (size_t i = 0; i < FSM_PIECES_MAX; i++) a->cells[i * UNDO_COLUMNS_N + UNDO_PIECE] = "dGFpbA==";
+    MUST(r->sets_n < DB_SETS_MAX);
+    r->sets[r->sets_n++] = (struct db_set){FSM_PIECES_MAX, UNDO_COLUMNS_N, undo_columns, a->cells, 0};
+}
+
 void undo_perform(struct session *s, const struct undo *u)
 {
     struct mysqld *m = s->m;
     struct log *log = &m->log;
     size_t first = find_tail(log, u->after);
-    if (is_doubtful(log, first)) {
-        s->frame.error = UNDO_IMPOSSIBLE;
-        (void)TEXT_COPY(s->frame.error_text, "they were written after a restart of the server");
+    if (u->only_fetches) {
+        fetch(s, first);
         return;
     }
     for (size_t i = first; i < log->n; i++) {

@@ -21,6 +21,8 @@
     X(DRY_RUN, "dry-run", NULL, "show what would be done, change nothing")                                            \
     X(ACCEPT_LOSS, "accept-loss", NULL,                                                                               \
       "continue without a proof that no acknowledged write is lost; the possible loss is reported")                   \
+    X(DISCARD, "discard", NULL, "undo its saved transactions although a client may have received OK for them")        \
+    X(REBUILD, "rebuild", NULL, "print the steps of a rebuild, after which the server becomes a member by itself")    \
     X(YES, "yes", NULL, "do not ask for confirmation")                                                                \
     X(DIR, "dir", "DIR", "directory of the CA, /etc/regent/pki unless given; a new one for init (regent-group), demo") \
     X(KEEP, "keep", NULL, "leave the demo running, to try commands on it")                                            \
@@ -69,6 +71,7 @@ enum option {
 #define OPTS_ADD (OPTION_BIT(ANYWAY) | OPTION_BIT(UNTESTED))
 #define OPTS_REMOVE (OPTION_BIT(DROP_SCHEMA) | OPTION_BIT(CREDENTIALS))
 #define OPTS_ACCOUNTS (OPTION_BIT(SQL) | OPTION_BIT(APPLY) | OPTION_BIT(CREDENTIALS))
+#define OPTS_REJOIN (OPTION_BIT(DISCARD) | OPTION_BIT(REBUILD))
 #define OPTS_FAILOVER (OPTION_BIT(TO) | OPTION_BIT(DRY_RUN) | OPTION_BIT(ACCEPT_LOSS) | OPTION_BIT(YES))
 
 /* X(function, words, arguments, least and most of them, options, summary, more for the man page) */
@@ -187,6 +190,14 @@ enum option {
     X(run_server_trust, "server trust", "CLUSTER SERVER", 2, 2, 0, "lift the quarantine of a server",                 \
       "You vouch that it has every row of its master and keeps all that comes: it may acknowledge again, and be "     \
       "promoted. Rebuild it first. Refused (exit code 5) while a problem is visible.")                                \
+    X(run_server_rejoin, "server rejoin", "CLUSTER SERVER", 2, 2, OPTS_REJOIN, "make a former master a replica",      \
+      "For one that does not return by itself; status says which option it needs. Transactions that only it has are " \
+      "saved before they are undone. Refused (exit code 5) when they must stay.")                                     \
+    X(run_salvage_list, "salvage list", "[CLUSTER]", 0, 1, 0, "list the saved transactions of former masters",        \
+      "The managers keep the youngest 32 salvages: 1 MiB each at most, and 4 MiB together.")                          \
+    X(run_salvage_show, "salvage show", "ID", 1, 1, 0, "print saved transactions as SQL, with the changed rows", "")  \
+    X(run_salvage_export, "salvage export", "ID FILE", 2, 2, 0, "write saved transactions as a binary log file",      \
+      "FILE must not exist. mariadb-binlog reads it.")                                                                \
     X(run_state_export, "state export", "", 0, 0, 0, "print the declarations of all clusters, for a backup",          \
       "One JSON object. It holds the declarations and the list of managers, no secrets and no history.")              \
     X(run_state_import, "state import", "FILE", 1, 1, 0, "declare the clusters of an export that are not declared",   \
@@ -222,6 +233,7 @@ struct cli {
     unsigned hosts_n;
     uint64_t id, days;
     uint64_t ttl_s; /* 0: not given. */
+    bool discard, rebuild;
     bool json, follow, dry_run, accept_loss, yes, survivor, anyway, sql, apply, untested, drop_schema;
 };
 

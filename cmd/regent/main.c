@@ -71,6 +71,8 @@ static enum client_code take_option(struct cli *cli, enum option option, const c
     switch (option) {
     case OPTION_FOLLOW: cli->follow = true; break;
     case OPTION_DRY_RUN: cli->dry_run = true; break;
+    case OPTION_DISCARD: cli->discard = true; break;
+    case OPTION_REBUILD: cli->rebuild = true; break;
     case OPTION_ACCEPT_LOSS: cli->accept_loss = true; break;
     case OPTION_YES: cli->yes = true; break;
     case OPTION_KEEP: cli->keep = true; break;

@@ -1,4 +1,5 @@
 /* regent failover: shows what would be done, asks for confirmation, begins the plan and follows it to its end.
+ * regent server rejoin begins and follows its plan likewise.
  *
  * Failure modes: the answer to the request is lost -> repeated under its id (ask.c); the leader dies while the plan
  * runs -> the next leader continues it and is asked; no manager answers any more -> exit code 4, because the plan may
@@ -70,6 +71,8 @@ static enum client_code print_end(const struct cli *cli, json_t *plan)
     const char *state = field(plan, "state");
     bool finished = strcmp(state, "finished") == 0;
     if (cli->json) print_json(plan);
+    else if (finished && strcmp(field(plan, "kind"), "rejoin") == 0)
+        printf("%s is a member again, and replicates from %s\n", field(plan, "from"), field(plan, "to"));
     else if (finished)
         printf("%s is master of %s, epoch %s, after %s ms\n", field(plan, "to"), field(plan, "cluster"),
                field(plan, "epoch"), field(plan, "took_ms"));
@@ -157,6 +160,25 @@ enum client_code run_failover(const struct cli *cli)
     }
     if (!start_asker(cli, &k)) return CLIENT_USAGE;
     enum client_code code = failover(cli, &k, &r);
+    asker_fini(&k);
+    return code;
+}
+
+enum client_code run_server_rejoin(const struct cli *cli)
+{
+    struct client_request r = {.op = cli->rebuild ? CLIENT_SERVER_REBUILD : CLIENT_SERVER_REJOIN,
+                               .accept_loss = cli->discard};
+    struct asker k;
+    uint64_t token;
+    if (!take_name(r.cluster, cli->args[0]) || !take_name(r.server, cli->args[1])) return CLIENT_USAGE;
+    if (cli->discard && cli->rebuild) {
+        fputs("regent: give either --discard or --rebuild\n", stderr);
+        return CLIENT_USAGE;
+    }
+    if (cli->rebuild) return ask_change(cli, &r);
+    if (!start_asker(cli, &k)) return CLIENT_USAGE;
+    enum client_code code = begin(cli, &k, &r, &token);
+    if (code == CLIENT_OK) code = follow_plan(cli, &k, token);
     asker_fini(&k);
     return code;
 }

@@ -31,6 +31,8 @@
     X(ignore_followers, "S6", "what followers hear of the master does not count")                                      \
     X(stale_begin, "S6", "a failover acts on the evidence of its proposal, however old that is when it is committed")  \
     X(demote_unseen, "S5 L2", "a replaced master is not quarantined, whatever it alone has")                           \
+    X(rejoin_ahead, "S5", "a former master becomes a member although it is ahead of its successor")                    \
+    X(undo_acknowledged, "S5", "the tail of a reign that was not lossless is undone")                                  \
     X(never_again, "L1", "after a failover that failed none begins any more")                                          \
     X(unknown_is_done, "L1 L2 S2", "a verb without an answer counts as done")                                          \
     X(never_follows, "L2", "a server that was restarted, or left by a plan, is never made to follow again")            \

@@ -77,7 +77,8 @@ void probe_mariadb_write_for_verb(struct text *sql, enum verb_kind kind)
     text_add(sql, ask_variables);
     text_add(sql, ask_status);
     text_add(sql, "SHOW ALL SLAVES STATUS;\n");
-    if (kind == VERB_CLOSE || kind == VERB_CLEAR || kind == VERB_REJOIN) text_add(sql, events_probe);
+    bool may_park = kind == VERB_CLOSE || kind == VERB_FETCH_TAIL || kind == VERB_REJOIN;
+    if (may_park || kind == VERB_CLEAR) text_add(sql, events_probe);
     text_add(sql, ask_fence);
 }
 

@@ -48,6 +48,8 @@ static const struct {
     [VERB_CLEAR] = {script_clear, true},
     [VERB_CLOSE] = {script_close, true},
     [VERB_SALVAGE] = {script_salvage, true},
+    [VERB_FETCH_TAIL] = {script_fetch_tail, true},
+    [VERB_UNDO] = {script_undo, true},
     [VERB_REJOIN] = {script_rejoin, true},
 };
 
@@ -156,6 +158,7 @@ static enum verb_next after_error(struct script *s)
         s->run->outcome.diverged = true;
         return script_fail(s, "the transactions that only it has cannot be undone: %s", s->result->error);
     case GUARD_GRANTS:
+        if (s->run->verb.kind == VERB_UNDO) return script_fail_replay(s);
         return script_fail(s, "%s: grant it directly, not by a role (docs/accounts.md)", s->result->error);
     }
     return script_fail(s, "error %u: %s", s->result->code, s->result->error);

@@ -1,17 +1,16 @@
-/* REJOIN: makes a replaced master a replica of its successor, which began at the verb's target. PURE.
+/* Verbs for a replaced master, whose successor began at the verb's target: FETCH_TAIL, UNDO, REJOIN. PURE.
  *
- * What a master has written is in its binary log only; as a replica it continues after gtid_slave_pos. So that is set
- * first, while the server is closed and no channel exists. The rest is FOLLOW, which also ends its time as a semi-sync
- * source: it has no client that waits for an acknowledgement.
+ * FETCH_TAIL reads what its binary log has after the target, and UNDO takes those rows back (mysql/undo.h).
  *
- * When the binary log continues after the target, and the plan proved that no client received OK for that (the verb
- * says so), the tail is undone first (mysql/undo.h). Its transactions must leave the binary log, too: replicas of this
- * server would get them, and it would refuse those of its successor with the same numbers. Only RESET MASTER does that.
- * A replica that stayed connected would continue behind the undone transactions, so all are cut off before the server
- * receives anything new. When they connect again, it refuses those that have what it lacks.
+ * REJOIN removes an undone tail from the binary log: replicas of this server would get it, and the server would refuse
+ * the transactions of its successor with the same numbers. Only RESET MASTER does that. A replica that stayed connected
+ * would continue behind the tail, so all are cut off before the server receives anything new. As a replica it continues
+ * after gtid_slave_pos, which is set while no channel exists. The rest is FOLLOW.
  *
- * Failure modes: the manager is lost in between: each step shows on the server, and the next attempt continues behind
- * it; the tail cannot be undone: the verb fails with the reason, and nothing was changed. */
+ * Failure modes: the manager or the server is lost in between: each step shows on the server, and the next attempt
+ * continues behind it; the binary log has grown since it was saved: the verb fails, and changes nothing. */
+#include "fsm/salvage.h"
+#include "lib/base/mutant.h"
 #include "lib/longtext.h"
 #include "mysql/mariadb/verb_script.h"
 #include "mysql/undo.h"
@@ -19,7 +18,7 @@
 enum {
     STAGE_POSITION = 1u << 8, /* The lower ones are those of FOLLOW. */
     STAGE_TABLE = 1u << 9,
-    STAGE_UNDONE = 1u << 10,
+    STAGE_REQUESTED = 1u << 10,
     STAGE_RESET = 1u << 11,
     STAGE_CUT_OFF = 1u << 12,
     STAGE_EVENTS = 1u << 13,
@@ -79,27 +78,76 @@ static enum verb_next make_table(struct script *s)
     return script_send(s);
 }
 
-static enum verb_next undo_tail(struct script *s)
+static enum verb_next request_tail(struct script *s)
 {
-    struct undo u;
+    struct undo u = {.only_fetches = s->run->verb.kind == VERB_FETCH_TAIL};
     bool is_whole = TEXT_COPY(u.user, s->run->repl_user) && TEXT_COPY(u.password, s->run->repl_password) &&
                     TEXT_COPY(u.after, s->run->verb.target) && !longtext_is_name(s->facts->binlog) &&
                     !longtext_is_name(u.after);
     if (!is_whole) return script_fail(s, "its position is too long for a request to undo what follows it");
     undo_write(&u, &s->sql);
     s->run->secret = true;
-    (void)TEXT_COPY(s->run->mariadb.undone, s->facts->binlog);
+    (void)TEXT_COPY(s->run->mariadb.tail_end, s->facts->binlog);
     script_block(s);
     add_unchanged(s);
     script_guard(s);
     return script_send(s);
 }
 
+static enum verb_next take_tail(struct script *s)
+{
+    struct verb_outcome *o = &s->run->outcome;
+    struct db_reader in = db_reader_of(s->result, undo_columns[UNDO_PIECE]);
+
+    o->tail.size = db_read_u32(&in, 0, undo_columns[UNDO_SIZE]);
+    o->tail.transactions = db_read_u32(&in, 0, undo_columns[UNDO_TRANSACTIONS]);
+    (void)TEXT_COPY(o->tail.obstacle, db_text(&in, 0, undo_columns[UNDO_OBSTACLE]));
+    (void)TEXT_COPY(o->tail.doubt, db_text(&in, 0, undo_columns[UNDO_DOUBT]));
+    (void)TEXT_COPY(o->tail.after, s->run->verb.target);
+    (void)TEXT_COPY(o->tail.until, s->run->mariadb.tail_end);
+    bool is_whole = in.set != NULL && fsm_tail_pieces(&o->tail) <= FSM_PIECES_MAX;
+    for (uint32_t i = 0; is_whole && i < fsm_tail_pieces(&o->tail); i++) {
+        is_whole = LONGTEXT_SET(o->pieces[i], db_text(&in, i, undo_columns[UNDO_PIECE])) && o->pieces[i][0] != '\0';
+    }
+    return is_whole ? script_done(s) : script_fail(s, "the end of its binary log did not arrive");
+}
+
+/* Its scheduled events run on its successor now, and read_only does not stop all of them. */
+static bool must_park(struct script *s)
+{
+    return s->facts->events.on_n > 0 && script_once(s, STAGE_EVENTS);
+}
+
+enum verb_next script_fetch_tail(struct script *s)
+{
+    if ((s->run->stage & STAGE_REQUESTED) != 0) return take_tail(s);
+    if (must_park(s)) return script_events_park(s);
+    s->run->stage |= STAGE_REQUESTED;
+    return request_tail(s);
+}
+
+enum verb_next script_fail_replay(struct script *s)
+{
+    s->run->outcome.refused = true;
+    return script_fail(s, "%s: on that server, SET sql_log_bin = 0 and GRANT BINLOG REPLAY ON *.* to this account "
+                          "(docs/accounts.md)", s->result->error);
+}
+
+enum verb_next script_undo(struct script *s)
+{
+    if (!text_equal(s->facts->binlog, s->run->verb.until) || s->facts->channels_n > 0) {
+        s->run->outcome.diverged = true;
+        return script_fail(s, "it was changed after its transactions were saved");
+    }
+    if (script_once(s, STAGE_TABLE)) return make_table(s);
+    if (script_once(s, STAGE_REQUESTED)) return request_tail(s);
+    return script_done(s); /* A request that fails ends the verb, or begins it again. */
+}
+
 /* The position comes first, so that a server with an empty binary log shows where it is. Strict mode refuses a position
  * before the end of the binary log; an attempt that ends with the mode off has not reset the log, and is repeated. */
 static enum verb_next reset_log(struct script *s)
 {
-    if (!text_equal(s->run->mariadb.undone, s->facts->binlog)) return script_fail(s, "it was written to meanwhile");
     script_block(s);
     script_set_global(s, "gtid_strict_mode", "0");
     set_to_target(s, "gtid_slave_pos");
@@ -121,8 +169,6 @@ static enum verb_next begin_log(struct script *s)
 
 static enum verb_next remove_tail(struct script *s)
 {
-    if (script_once(s, STAGE_TABLE)) return make_table(s);
-    if (script_once(s, STAGE_UNDONE)) return undo_tail(s);
     if (script_once(s, STAGE_CUT_FIRST)) return cut_off_replicas(s); /* Newer servers reset no log that is in use. */
     if (script_once(s, STAGE_RESET)) return reset_log(s);
     return script_poll(s, "the binary log to end at the target");
@@ -141,15 +187,15 @@ enum verb_next script_rejoin(struct script *s)
     if (facts->channels_n > 0) return script_follow(s);
     if (!facts->read_only) return script_fail(s, "it is writable: it must be closed first");
     if (facts->wait_sessions > 0) return script_fail(s, "commits wait there for an acknowledgement");
-    /* Its scheduled events run on its successor now, and read_only does not stop all of them. */
-    if (facts->events.on_n > 0 && script_once(s, STAGE_EVENTS)) return script_events_park(s);
+    if (must_park(s)) return script_events_park(s);
     if (is_same(facts->binlog, target)) {
         if (script_once(s, STAGE_POSITION)) return set_position(s);
         return script_once(s, STAGE_CUT_OFF) ? cut_off_replicas(s) : script_follow(s);
     }
     bool is_reset = facts->binlog[0] == '\0' && is_same(facts->executed, target);
     if (is_reset && script_once(s, STAGE_STATE)) return begin_log(s);
-    if (script_contains(facts->binlog, target) && s->run->verb.is_to_undo) return remove_tail(s);
+    if (facts->binlog[0] != '\0' && text_equal(facts->binlog, s->run->verb.until)) return remove_tail(s);
+    if (MUTANT(rejoin_ahead)) return script_done(s);
     s->run->outcome.diverged = true;
     return script_fail(s, "its binary log ends at %s, and not at %s", facts->binlog, target);
 }

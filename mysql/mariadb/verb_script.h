@@ -30,7 +30,8 @@ enum script_guard {
 
 script_fn script_enrol, script_revoke, script_apply, script_catch_up, script_promote, script_follow, script_attached,
     script_reign_row, script_open, script_acknowledge, script_protect, script_clear, script_close, script_salvage,
-    script_rejoin;
+    script_fetch_tail, script_undo, script_rejoin;
+script_fn script_fail_replay; /* UNDO: ends the verb, since the account may not replay events. */
 script_fn script_detach, script_lock_out, script_unlock; /* A2 */
 /* ENROL, when the verb is to adjust the server's channel: called until that is done. */
 script_fn script_adjust;

@@ -48,6 +48,7 @@ static bool texts_end(const struct fsm_command *c)
                FUZZ_IS_TEXT(c->u.server_change.to);
     case CMD_PLAN_END: return FUZZ_IS_TEXT(c->u.plan_end.reason);
     case CMD_CLUSTER_PAUSE: return FUZZ_IS_TEXT(c->u.cluster_pause.cluster);
+    case CMD_SALVAGE: return FUZZ_IS_TEXT(c->u.salvage.piece) && FUZZ_IS_TEXT(c->u.salvage.tail.until);
     case CMD_CLUSTER_REMOVE: return FUZZ_IS_TEXT(c->u.cluster_remove.cluster);
     case CMD_CLUSTER_CONFIRM: return FUZZ_IS_TEXT(c->u.cluster_confirm.cluster);
     case CMD_EVENT:

@@ -60,7 +60,7 @@ def commit_unanswered(stage, statements):
     """Kills the master while a transaction waits for an acknowledgement, which no replica can give."""
     master, name = stage.cluster.master, stage.cluster.name
     replicas = [server for server in stage.cluster.servers if server != master]
-    stage.write(50)
+    stage.write(10)
     stage.group.regent("cluster", "pause", name)
     for replica in replicas:
         replica.sql("STOP SLAVE IO_THREAD")
@@ -110,6 +110,12 @@ def test_writes_that_nobody_received_are_undone(stage):
     wait_for(f"{old.name} equals {new.name}", 10, lambda: checksum(old) == checksum(new))
     assert old.value("(SELECT COUNT(*) FROM regent.undone)") == 1
     assert not new.value("(SELECT COUNT(*) FROM information_schema.TABLES WHERE TABLE_NAME = 'undone')")
+    salvage = stage.group.regent("salvage", "list")[1].splitlines()[1].split()[0]
+    sql = stage.group.regent("salvage", "show", salvage)[1]
+    assert "DELETE FROM shop.kinds WHERE id IN (2, 3, 6);" in sql
+    assert "70000, -1 /* or 18446744073709551615 */, 1.5, 2.25, -1234567.1234567, 'c\\'10'" in sql
+    assert "'2026-01-02', '2026-01-02 03:04:05.6780', '-12:13:14.15', FROM_UNIXTIME(" in sql
+    assert ".678901), 2026, 1461, 2, 5, " in sql
 
 
 def test_writes_after_a_restart_are_kept(stage):

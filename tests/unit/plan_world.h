@@ -352,9 +352,22 @@ static inline const char *world_open(struct world *w, uint8_t i, const struct ve
     return NULL;
 }
 
+/* Each transaction fills a piece. */
+static inline const char *world_fetch_tail(const struct world_server *s, const struct verb *v, struct verb_outcome *o)
+{
+    o->tail.transactions = (uint32_t)(s->executed - world_target(v->target));
+    o->tail.size = o->tail.transactions * FSM_PIECE_BYTES;
+    (void)TEXT_COPY(o->tail.after, v->target);
+    world_position_of(o->tail.until, s->executed, s->came_from);
+    for (uint32_t i = 0; i < o->tail.transactions; i++) (void)TEXT_COPY(o->pieces[i], "dGFpbA==");
+    return NULL;
+}
+
 static inline const char *world_rejoin(struct world *w, struct world_server *s, const struct verb *v)
 {
-    if (v->is_to_undo && s->executed > world_target(v->target)) s->executed = world_target(v->target);
+    if (v->kind == VERB_FETCH_TAIL) return world_fetch_tail(s, v, &w->verbs[v->server].outcome);
+    if (v->kind == VERB_UNDO) return NULL;
+    if (v->until[0] != '\0' && s->executed == world_target(v->until)) s->executed = world_target(v->target);
     if (s->executed != world_target(v->target)) return "!it has other transactions than its successor";
     s->applied = s->executed;
     return world_follow(w, s, v);
@@ -426,7 +439,7 @@ static inline const char *world_act(struct world *w, uint8_t i, const struct ver
         s->applied = s->received;
         if (s->executed < s->received) s->executed = s->received;
         return NULL;
-    case VERB_REJOIN: return world_rejoin(w, s, v);
+    case VERB_FETCH_TAIL: case VERB_UNDO: case VERB_REJOIN: return world_rejoin(w, s, v);
     case VERB_DETACH: s->replica_flag = false; return NULL;
     case VERB_LOCK_OUT:
     case VERB_UNLOCK: return "!the servers of this world share one account";

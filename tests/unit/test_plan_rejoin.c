@@ -6,7 +6,10 @@
 
 #include <cmocka.h>
 
+#include "fsm/salvage.h"
+#include "lib/longtext.h"
 #include "plan_world.h"
+#include "proto/convert.h"
 
 enum { DB1 = 0, DB2 = 1, DB3 = 2 };
 
@@ -113,7 +116,9 @@ static void more_that_may_have_been_acknowledged(void **state)
     w->servers[DB1].executed++;
     world_restart(&w->servers[DB1]);
     assert_stays_out("transactions that no other server has");
-    assert_int_equal(attempts(), 0);
+    assert_int_equal(attempts(), 1); /* It saved them. */
+    assert_int_equal(w->state->salvages_n, 1);
+    assert_false(w->state->salvages[0].is_undone);
 }
 
 /* It lost them in a crash: as a replica it would skip them, since they have its own server_id. */
@@ -166,6 +171,98 @@ static void the_master_refuses_it(void **state)
     assert_in_range(attempts(), 1, 5);
 }
 
+/* The position of its failover says nothing about a server that has been a member since. */
+static void a_later_quarantine_stays(void **state)
+{
+    (void)state;
+    begin(2);
+    (void)TEXT_COPY(db1()->reason, "leaves out data");
+    w->servers[DB1].executed++;
+    world_restart(&w->servers[DB1]);
+    world_run(w, 5000);
+    assert_int_equal(attempts(), 0);
+}
+
+/* --- salvages --- */
+
+static enum fsm_code apply(struct fsm_command *c)
+{
+    struct fsm_result result;
+    c->id = (struct fsm_request_id){99, w->state->index, w->state->index};
+    fsm_apply(w->state, w->state->index + 1, c, &result);
+    assert_null(fsm_invariant(w->state));
+    return result.code;
+}
+
+static void begin_plan(void)
+{
+    begin(2);
+    struct fsm_command c = {.kind = CMD_PLAN_BEGIN};
+    c.u.plan_begin = (struct fsm_cmd_plan_begin){
+        .kind = PLAN_REJOIN, .epoch = world_cluster(w)->epoch, .from = DB1, .to = world_cluster(w)->master};
+    (void)TEXT_COPY(c.u.plan_begin.cluster, world_cluster(w)->name);
+    assert_int_equal(apply(&c), FSM_OK);
+}
+
+static enum fsm_code save(uint32_t number, uint32_t pieces, const char *doubt)
+{
+    char piece[1000] = "";
+    struct fsm_command c = {.kind = CMD_SALVAGE};
+    c.u.salvage = (struct fsm_cmd_salvage){
+        .token = world_cluster(w)->plan, .tail = {.size = pieces * FSM_PIECE_BYTES, .until = "0-1-9"}};
+    c.u.salvage.number = number;
+    memset(piece, 'A' + (int)number, sizeof(piece) - 1);
+    assert_true(LONGTEXT_SET(c.u.salvage.piece, piece) && TEXT_COPY(c.u.salvage.tail.doubt, doubt));
+    return apply(&c);
+}
+
+static enum fsm_code begin_undo(void)
+{
+    struct fsm_command c = {.kind = CMD_PLAN_STEP};
+    c.u.plan_step = (struct fsm_cmd_plan_step){
+        .token = world_cluster(w)->plan, .done = STEP_PREPARE, .next = STEP_APPLY, .target = "0-1-9"};
+    return apply(&c);
+}
+
+static void nothing_is_undone_before_it_is_saved(void **state)
+{
+    (void)state;
+    begin_plan();
+    assert_int_equal(begin_undo(), FSM_UNSAFE);
+    assert_int_equal(save(0, 1, "it was not lossless"), FSM_OK);
+    assert_int_equal(begin_undo(), FSM_UNSAFE);
+    assert_int_equal(save(0, FSM_PIECES_MAX + 1, ""), FSM_INVALID);
+    assert_int_equal(save(0, 2, ""), FSM_OK);
+    assert_int_equal(begin_undo(), FSM_UNSAFE);
+    assert_int_equal(save(2, 2, ""), FSM_STALE);
+    assert_int_equal(save(1, 2, ""), FSM_OK);
+    assert_int_equal(begin_undo(), FSM_OK);
+    assert_int_equal(save(0, 1, ""), FSM_STALE);
+}
+
+static void salvages_are_bounded_and_in_snapshots(void **state)
+{
+    struct fsm_state *back = malloc(sizeof(*back));
+    void *data;
+    size_t size;
+    (void)state;
+    begin_plan();
+    for (uint32_t i = 0; i <= FSM_SALVAGES_MAX; i++) assert_int_equal(save(0, 1, ""), FSM_OK);
+    assert_int_equal(w->state->salvages_n, FSM_SALVAGES_MAX);
+    for (uint32_t i = 0; i < 5 * FSM_PIECES_MAX; i++) {
+        assert_int_equal(save(i % FSM_PIECES_MAX, FSM_PIECES_MAX, ""), FSM_OK);
+    }
+    assert_int_equal(w->state->salvages_n, 4);
+    assert_false(fsm_salvage_fits(w->state, FSM_SALVAGES_BYTES)); /* Its server waits: the newest one stays. */
+    assert_int_equal(proto_snapshot_encode(w->state, &data, &size), 0);
+    longtext_sweep();
+    assert_int_equal(proto_snapshot_decode(back, data, size, NULL), 0);
+    assert_memory_equal(back->salvages, w->state->salvages, sizeof(back->salvages));
+    assert_non_null(longtext_get(back->salvages[3].pieces[7]));
+    free(data);
+    free(back);
+}
+
 int main(void)
 {
 #define TEST(test) cmocka_unit_test_teardown(test, teardown)
@@ -178,6 +275,9 @@ int main(void)
         TEST(settings_that_lose_transactions),
         TEST(maintenance_and_pause),
         TEST(the_master_refuses_it),
+        TEST(a_later_quarantine_stays),
+        TEST(nothing_is_undone_before_it_is_saved),
+        TEST(salvages_are_bounded_and_in_snapshots),
     };
 
     return cmocka_run_group_tests_name("plan_rejoin", tests, NULL, NULL);

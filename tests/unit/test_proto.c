@@ -79,6 +79,14 @@ static void fill_step(struct fsm_cmd_plan_step *c)
     FILL(c->evidence);
 }
 
+static void fill_salvage(struct fsm_cmd_salvage *c)
+{
+    c->token = UINT64_MAX;
+    c->tail = (struct fsm_tail){1, 2, "after", "until", "obstacle", "doubt"};
+    c->number = UINT32_MAX;
+    FILL(c->piece);
+}
+
 static void fill_member(struct fsm_cmd_member *c)
 {
     c->act = MEMBER_ACT_JOIN;
@@ -150,6 +158,7 @@ static void fill_command(struct fsm_command *c, enum fsm_command_kind kind)
     case CMD_DIGEST: c->u.digest = (struct fsm_cmd_digest){UINT64_MAX, {0x5a, 1}}; return;
     case CMD_VERSION: c->u.version = (struct fsm_cmd_version){1, UINT32_MAX}; return;
     case CMD_RECOVERED: c->u.recovered = (struct fsm_cmd_recovered){UINT64_MAX, UINT64_MAX, UINT64_MAX}; return;
+    case CMD_SALVAGE: fill_salvage(&c->u.salvage); return;
     case CMD_CLUSTER_REMOVE: FILL(c->u.cluster_remove.cluster); return;
     case CMD_CLUSTER_CONFIRM: FILL(c->u.cluster_confirm.cluster); return;
     case CMD_MEMBER: fill_member(&c->u.member); return;

@@ -1,0 +1,305 @@
+/* Judges a former master that is back, for the plan, for status and for operators' commands. See returning.h. PURE.
+ *
+ * Its binary log must end exactly where its successor began (the failover's target):
+ * - It has more: that tail is saved. It is undone when that is possible, and no client received OK for it.
+ * - It has less: it lost transactions in a crash, or was restored from a copy. As a replica it skips all transactions
+ *   with its own server_id, so it would never get them back.
+ * Numbers alone do not prove that the transactions are the same. The new master does: it refuses a replica that begins
+ * at a GTID which is not in its binary log. */
+#include "plan/returning.h"
+
+#include "fsm/positions.h"
+#include "lib/base/mutant.h"
+#include "plan/evidence.h"
+#include "plan/filter.h"
+#include "plan/position.h"
+
+enum { SOURCE_REFUSES = 1236 }; /* The source lacks the GTID, or has purged what follows it. */
+
+/* The reason of the quarantine, which is all that the state has of that decision. */
+static const char being_rebuilt[] = "it is being rebuilt: it becomes a member when it replicates from the master, has "
+                                    "its former server_id, and no table regent.fence";
+
+bool returning_is_back(const struct work *w, uint8_t server)
+{
+    const struct fsm_server *s = &w->cluster->servers[server];
+    if (server == w->cluster->master || !fsm_server_is_replaced(s) || s->maintenance) return false;
+    if (s->identity[0] == '\0' || !evidence_reached(w->cluster, w->in->view, server)) return false;
+    const struct view_facts *f = &evidence_self(w->in->view, server)->facts;
+    return text_equal(f->identity, s->identity) && f->supported && f->read_only && f->wait_sessions == 0;
+}
+
+static void find_plans(const struct work *w, struct returning *r)
+{
+    for (unsigned i = 0; i < FSM_PLANS_MAX; i++) {
+        const struct fsm_plan *p = &w->in->state->plans[i];
+        if (p->token == 0 || p->cluster != w->in->cluster || p->from != r->server) continue;
+        bool has_opened = p->kind == PLAN_FAILOVER && (p->step == STEP_REPOINT || p->step == STEP_DONE);
+        if (has_opened && p->to != r->server && (r->end == NULL || p->token > r->end->token)) r->end = p;
+        bool has_failed = p->state == PLAN_STATE_FAILED || p->state == PLAN_STATE_ABORTED;
+        if (p->kind != PLAN_REJOIN || !has_failed || p->epoch != w->cluster->epoch) continue;
+        r->failed_n++;
+        if (r->failed == NULL || p->token > r->failed->token) r->failed = p;
+    }
+}
+
+const char *returning_doubt(const struct returning *r)
+{
+    const struct fsm_plan *end = r->end;
+    const struct fsm_reign *reign = NULL;
+    if (MUTANT(undo_acknowledged)) return NULL;
+    for (uint8_t i = 0; i < end->ended_reigns_n; i++) {
+        if (end->ended_reigns[i].master == r->server) reign = &end->ended_reigns[i];
+    }
+    if (reign == NULL || !reign->lossless) return "its reign was not proven lossless";
+    bool is_fenced = end->fence == FENCE_F1_ACKS_REVOKED || end->fence == FENCE_F2_CLOSED;
+    if (!is_fenced || end->accept_loss || end->unproven != 0) return "its failover accepted a loss";
+    bool has_run_on = r->facts->started_s == reign->started_s[r->server];
+    return has_run_on && !r->facts->source_on ? "its commits have stopped waiting for an acker" : NULL;
+}
+
+/* The gravest obstacle counts; of equal ones the first. */
+static void hinder(struct returning *r, enum returning_needs needs, const char *obstacle, const char *detail)
+{
+    if (needs <= r->needs) return;
+    r->needs = needs;
+    r->obstacle = obstacle;
+    r->detail = detail;
+}
+
+static void judge_tail(struct returning *r)
+{
+    static const char impossible[] = "it has transactions that no other server has, and they cannot be undone: ";
+    static const char answered[] = "it has transactions that no other server has, and a client may have received OK "
+                                   "for them: ";
+    const struct fsm_salvage *s = r->saved;
+    r->has_tail = true;
+    if (fsm_position_is_name(r->facts->binlog) || fsm_position_is_name(r->end->target)) {
+        hinder(r, RETURNING_REBUILD, impossible, "its GTID position is too long, also to save them");
+        return;
+    }
+    r->is_to_save = s == NULL || !fsm_salvage_is_whole(s) || !text_equal(s->tail.until, r->facts->binlog);
+    if (r->is_to_save) return;
+    if (s->tail.obstacle[0] != '\0') hinder(r, RETURNING_REBUILD, impossible, s->tail.obstacle);
+    if (s->tail.doubt[0] != '\0' && !s->is_undone) hinder(r, RETURNING_DISCARD, answered, s->tail.doubt);
+}
+
+static void judge_data(const struct work *w, struct returning *r)
+{
+    const struct view_facts *f = r->facts;
+    enum fsm_flavour flavour = w->cluster->flavour;
+    bool is_reset = f->binlog[0] == '\0' && r->saved != NULL && r->saved->is_undone; /* By an earlier attempt. */
+    const char *position = is_reset ? f->executed : f->binlog;
+    if (!position_contains(flavour, position, r->end->target)) {
+        hinder(r, RETURNING_REBUILD, "it lost transactions that it wrote as master, and a replica skips those with its "
+                                     "own server_id", "");
+    } else if (!position_contains(flavour, r->end->target, position) && !MUTANT(rejoin_ahead)) {
+        judge_tail(r);
+    }
+    if (!f->log_replica_updates) { /* A master is adopted without it. */
+        hinder(r, RETURNING_SETTING, "its binary log would lack what it replicates: put log_slave_updates = 1 into its "
+                                     "option file, and restart it", "");
+    }
+    if (f->durable) return;
+    hinder(r, RETURNING_REBUILD, "its settings let it lose transactions in a crash (sync_binlog, "
+                                 "innodb_flush_log_at_trx_commit), so its data may differ", "");
+}
+
+/* A channel is that of an earlier attempt, or an operator's. */
+static void judge_channel(const struct work *w, struct returning *r)
+{
+    const struct view_facts *f = r->facts;
+    const struct fsm_plan *p = fsm_plan_find(w->in->state, f->token);
+    bool is_tried = p != NULL && p->kind == PLAN_REJOIN && p->cluster == w->in->cluster && p->from == r->server &&
+                    p->step == STEP_REPOINT;
+    if (!is_tried || f->outside_n > 0 || f->channels_n > 1) {
+        hinder(r, RETURNING_REBUILD, "it replicates already, by the hand of an operator: regent server trust makes it "
+                                     "a member", "");
+    } else if (f->channels[0].io_errno == SOURCE_REFUSES) {
+        hinder(r, RETURNING_COMMAND, "the master refuses it as a replica: it lacks the last transaction of this "
+                                     "server, or has purged what came after it", "");
+    }
+}
+
+void returning_judge(const struct work *w, uint8_t server, struct returning *r)
+{
+    const struct fsm_salvage *saved = fsm_salvage_newest(w->in->state, w->cluster, server);
+    const char *filter = filter_problem(w, server);
+    *r = (struct returning){.server = server, .facts = &evidence_self(w->in->view, server)->facts};
+    find_plans(w, r);
+    if (r->end == NULL) {
+        hinder(r, RETURNING_REBUILD, "the failover that replaced it is no longer in the list of plans", "");
+        return;
+    }
+    if (saved != NULL && saved->id > r->end->token) r->saved = saved;
+    if (r->facts->channels_n + r->facts->outside_n > 0) judge_channel(w, r);
+    else judge_data(w, r);
+    if (filter != NULL) hinder(r, RETURNING_REBUILD, filter, "");
+    if (fsm_rejoin_is_listed(w->cluster, server, true)) {
+        hinder(r, RETURNING_COMMAND, "it belongs to a reign that was not fenced", "");
+    }
+    if (r->failed_n >= RETURNING_ATTEMPTS_MAX) hinder(r, RETURNING_COMMAND, "all attempts failed: ", r->failed->reason);
+}
+
+void returning_explain(const struct work *w, const struct returning *r, struct text *t)
+{
+    static const char *const options[] = {
+        [RETURNING_COMMAND] = ", or with --rebuild", [RETURNING_DISCARD] = " --discard, or --rebuild",
+        [RETURNING_REBUILD] = " --rebuild"};
+    text_addf(t, "%s%s", r->obstacle, r->detail);
+    if (r->needs == RETURNING_SETTING) return;
+    text_addf(t, "; decide with regent server rejoin %s %s%s", w->cluster->name, work_name(w, r->server),
+              options[r->needs]);
+}
+
+void returning_fill(const struct work *w, const struct returning *r, struct fsm_cmd_plan_begin *b)
+{
+    struct text evidence = TEXT_ON(b->evidence);
+    (void)TEXT_COPY(b->cluster, w->cluster->name);
+    b->kind = PLAN_REJOIN;
+    b->epoch = w->cluster->epoch;
+    b->from = r->server;
+    b->to = w->cluster->master;
+    b->acker = FSM_SERVER_NONE;
+    (void)TEXT_COPY(b->verdict, "master-returns");
+    text_addf(&evidence, "%s: closed, its binary log ends at %s\n", work_name(w, r->server), r->facts->binlog);
+}
+
+void plan_report_returning(const struct fsm_state *state, uint8_t cluster, const struct view *view, uint8_t server,
+                           struct text *t)
+{
+    const struct fsm_cluster *c = &state->clusters[cluster];
+    struct plan_input in = {.state = state, .cluster = cluster, .view = view};
+    struct work w = {.in = &in, .cluster = c};
+    struct returning r;
+    if (view == NULL || c->epoch == 0 || state->version < 2 || !returning_is_back(&w, server)) return;
+    returning_judge(&w, server, &r);
+    text_add(t, "it is back, and ");
+    if (r.needs != RETURNING_NOTHING) {
+        text_add(t, "does not become a replica by itself: ");
+        returning_explain(&w, &r, t);
+    } else if (c->paused) {
+        text_add(t, "becomes a replica when the cluster is resumed");
+    } else if (r.failed != NULL) {
+        text_addf(t, "Regent retries (at once with regent server rejoin %s %s): %s", c->name, work_name(&w, server),
+                  r.failed->reason);
+    } else {
+        text_addf(t, "about to become a replica of %s", work_name(&w, c->master));
+    }
+    if (r.saved != NULL && !r.is_to_save && r.saved->tail.size > 0) {
+        text_addf(t, "; its transactions are saved: regent salvage show %llu", (unsigned long long)r.saved->id);
+    }
+    if (r.end == NULL) return;
+    text_addf(t, " (its binary log ends at %s, %s began at %s)", r.facts->binlog, work_name(&w, r.end->to),
+              r.end->target);
+}
+
+/* --- operators' decisions --- */
+
+static const char *find_refusal(const struct work *w, uint8_t server)
+{
+    if (w->in->state->version < 2) return "upgrade all managers first";
+    return w->cluster->servers[server].state != SERVER_QUARANTINED ? "it is not quarantined" : NULL;
+}
+
+static const char *find_unready(const struct work *w, uint8_t server)
+{
+    if (!fsm_server_is_replaced(&w->cluster->servers[server])) {
+        return "it is not quarantined as a former master: use --rebuild, or regent server trust";
+    }
+    return returning_is_back(w, server) ? NULL : "it must run, be read-only, and be the server that was enrolled";
+}
+
+bool plan_operator_rejoin(const struct plan_input *input, uint8_t server, bool discards, struct fsm_command *command,
+                          struct text *t)
+{
+    const struct work w = {.in = input, .cluster = &input->state->clusters[input->cluster]};
+    const char *refusal = find_refusal(&w, server);
+    struct returning r;
+    if (refusal == NULL) refusal = find_unready(&w, server);
+    if (refusal != NULL) {
+        text_add(t, refusal);
+        return false;
+    }
+    returning_judge(&w, server, &r);
+    if (r.needs > (discards ? RETURNING_DISCARD : RETURNING_COMMAND) && !r.is_to_save) {
+        returning_explain(&w, &r, t);
+        return false;
+    }
+    command->kind = CMD_PLAN_BEGIN;
+    returning_fill(&w, &r, &command->u.plan_begin);
+    command->u.plan_begin.by_operator = true;
+    command->u.plan_begin.accept_loss = discards;
+    return true;
+}
+
+static void fill_state(const struct work *w, uint8_t server, enum fsm_server_state state, const char *reason,
+                       struct fsm_cmd_server_state *c)
+{
+    (void)TEXT_COPY(c->cluster, w->cluster->name);
+    (void)TEXT_COPY(c->server, work_name(w, server));
+    (void)TEXT_COPY(c->reason, reason);
+    c->state = state;
+}
+
+bool plan_operator_rebuild(const struct plan_input *input, uint8_t server, struct fsm_command *command, struct text *t)
+{
+    const struct work w = {.in = input, .cluster = &input->state->clusters[input->cluster]};
+    const char *refusal = find_refusal(&w, server);
+    struct returning r = {0};
+    if (refusal == NULL && returning_is_back(&w, server)) returning_judge(&w, server, &r);
+    if (r.is_to_save && r.failed == NULL) {
+        refusal = "the transactions that only it has are not saved yet: run this command without --rebuild first";
+    }
+    if (refusal != NULL) {
+        text_add(t, refusal);
+        return false;
+    }
+    command->kind = CMD_SERVER_STATE;
+    fill_state(&w, server, SERVER_QUARANTINED, being_rebuilt, &command->u.server_state);
+    return true;
+}
+
+void plan_report_rebuild(const struct fsm_cluster *cluster, const char *server, struct text *t)
+{
+    char host[FSM_ADDRESS_SIZE] = "";
+    uint16_t port = 0;
+    if (cluster->master >= cluster->servers_n) return;
+    const struct fsm_server *master = &cluster->servers[cluster->master];
+    (void)evidence_address(master->address, host, &port);
+    text_addf(t, "1. Stop %s. Move its data directory and binary logs aside, and keep them.\n"
+                 "2. On %s: mariadb-backup --backup --target-dir=DIR; mariadb-backup --prepare --target-dir=DIR\n"
+                 "3. Copy DIR over; mariadb-backup --copy-back --target-dir=DIR; chown the files to mysql.\n"
+                 "4. Start it with its own option file and event_scheduler=OFF. With the GTID position of "
+                 "DIR/*_binlog_info and the replication account, run there:\n"
+                 "   SET sql_log_bin=0; DROP TABLE IF EXISTS regent.fence; RESET MASTER;\n"
+                 "   SET GLOBAL gtid_binlog_state='POSITION'; SET GLOBAL gtid_slave_pos='POSITION';\n"
+                 "   CHANGE MASTER TO MASTER_HOST='%s', MASTER_PORT=%u, MASTER_USER='USER', MASTER_PASSWORD='PASSWORD',"
+                 " MASTER_USE_GTID=slave_pos, MASTER_HEARTBEAT_PERIOD=0.25, MASTER_CONNECT_RETRY=1; START SLAVE;\n"
+                 "It then becomes a member by itself.", server, master->name, host, (unsigned)port);
+}
+
+/* The missing identity shows that the old data is gone; plan/fence.c gives a member its identity back. */
+static bool is_rebuilt(const struct work *w, uint8_t server)
+{
+    const struct fsm_server *s = &w->cluster->servers[server];
+    if (s->state != SERVER_QUARANTINED || s->maintenance || !text_equal(s->reason, being_rebuilt)) return false;
+    const struct view_facts *f = &evidence_self(w->in->view, server)->facts;
+    const struct view_channel *ch = evidence_channel_from(w->cluster, f, w->cluster->master);
+    char why[FSM_TEXT_SIZE];
+    struct text t = TEXT_ON(why);
+    if (!evidence_reached(w->cluster, w->in->view, server) || f->identity[0] != '\0' || ch == NULL) return false;
+    if (s->server_id != 0 && f->server_id != s->server_id) return false;
+    return ch->io == VIEW_IO_YES && ch->applier && ch->gtid && plan_operator_trust(w->in, server, &t);
+}
+
+bool returning_admit_rebuilt(struct work *w)
+{
+    for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
+        if (!is_rebuilt(w, i)) continue;
+        fill_state(w, i, SERVER_MEMBER, "it was rebuilt", &work_propose(w, CMD_SERVER_STATE)->u.server_state);
+        WORK_WHY(w, "%s was rebuilt and replicates from the master: it is a member again", work_name(w, i));
+        return true;
+    }
+    return false;
+}

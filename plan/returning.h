@@ -1,0 +1,40 @@
+/* A former master that is back: what it has, and what keeps it from becoming a replica. PURE. Private to plan/. */
+#ifndef REGENT_PLAN_RETURNING_H
+#define REGENT_PLAN_RETURNING_H
+
+#include "fsm/salvage.h"
+#include "plan/work.h"
+
+/* The act of an operator that a server waits for. Each is graver than the one before. */
+enum returning_needs { RETURNING_NOTHING, RETURNING_COMMAND, RETURNING_DISCARD, RETURNING_SETTING, RETURNING_REBUILD };
+
+struct returning {
+    uint8_t server;
+    const struct view_facts *facts;
+    const struct fsm_plan *end;      /* The failover that replaced it; NULL: not known any more. */
+    const struct fsm_salvage *saved; /* Its newest salvage since then; NULL: none. */
+    bool has_tail;                   /* It has all that its successor began with, and more. */
+    bool is_to_save;                 /* That tail is not saved yet. */
+    enum returning_needs needs;
+    const char *obstacle, *detail;   /* Why it needs that; the detail may be empty. */
+    const struct fsm_plan *failed;   /* The newest attempt of this reign that failed; NULL: none. */
+    unsigned failed_n;
+};
+
+/* The group remembers a limited number of plans: attempts without end would displace the failover. */
+enum { RETURNING_ATTEMPTS_MAX = 8 };
+
+/* True when it is a former master that this manager reads, closed. */
+bool returning_is_back(const struct work *w, uint8_t server);
+/* Fills '*r' by the last reading of the server. */
+void returning_judge(const struct work *w, uint8_t server, struct returning *r);
+/* Why the reign does not prove that the tail was never acknowledged; NULL: it does. Needs r->end. */
+const char *returning_doubt(const struct returning *r);
+/* Appends the obstacle, and the command that decides. */
+void returning_explain(const struct work *w, const struct returning *r, struct text *t);
+/* Fills the beginning of its plan. */
+void returning_fill(const struct work *w, const struct returning *r, struct fsm_cmd_plan_begin *b);
+/* Ends the quarantine of a server that was rebuilt after regent server rejoin --rebuild. True when it proposed. */
+bool returning_admit_rebuilt(struct work *w);
+
+#endif
