@@ -1,0 +1,226 @@
+"""Transactions that only an old master has: saved first, then undone or left to an operator. Each test fails over
+several times, so servers whose binary log was reset are promoted, too."""
+import contextlib
+import json
+import os
+import shutil
+import signal
+import struct
+import subprocess
+import time
+import zlib
+
+import pytest
+from faults import Stage
+from scene import wait_for
+from test_old_master_returns import commit_unanswered, server_of
+
+TABLES = [
+    "CREATE TABLE shop.stock (id INT PRIMARY KEY, n INT, note LONGTEXT)",
+    "INSERT INTO shop.stock VALUES (1, 0, '')",
+    "CREATE TABLE shop.keyless (n INT)",  # A second undo of a delete would succeed here, and add a row.
+    "INSERT INTO shop.keyless SELECT seq FROM shop.seq_1_to_9",
+    "CREATE TABLE shop.history (id INT PRIMARY KEY, n INT) WITH SYSTEM VERSIONING",
+    "INSERT INTO shop.history VALUES (1, 0), (2, 0)",
+    "CREATE TRIGGER shop.notes AFTER UPDATE ON shop.stock FOR EACH ROW INSERT INTO shop.keyless VALUES (NEW.n)",
+    "CREATE TABLE shop.parent (id INT PRIMARY KEY)",
+    "CREATE TABLE shop.child (id INT PRIMARY KEY, FOREIGN KEY (id) REFERENCES shop.parent (id) ON DELETE CASCADE)",
+    "CREATE TABLE shop.plain (id INT PRIMARY KEY) ENGINE=MyISAM",
+    "SET gtid_domain_id = 7",  # No later write has this domain.
+    "INSERT INTO shop.parent VALUES (1)",
+    "INSERT INTO shop.child VALUES (1)",
+]
+
+
+@pytest.fixture
+def stage(scene):
+    stage = Stage(scene, servers_n=3)
+    stage.set_up(probe="100ms")
+    stage.cluster.master.sql(*TABLES)
+    return stage
+
+
+def ask(stage, *arguments):
+    return json.loads(stage.group.regent("--json", *arguments)[1])
+
+
+def rejoin(stage, server, *options):
+    """Exit code and all output; repeated while another plan runs."""
+    def attempt():
+        code, out, err = stage.group.regent("server", "rejoin", "shop", server.name, *options, check=False, seconds=40)
+        return None if "runs on shop" in err else (code, out + err)
+    return wait_for("no other plan runs", 20, attempt)
+
+
+def wait_reason(stage, server, words):
+    status = stage.group.wait_cluster(lambda c: words in server_of(c, server)["reason"] and not c["plan"],
+                                      f"status says '{words}'")
+    return server_of(status, server)["reason"]
+
+
+def wait_whole(stage):
+    """Until the cluster has its declared shape. The stage then knows the servers by their present roles."""
+    status = stage.group.wait_cluster(lambda c: c["state"] == "ok" and c["lossless"] and not c["plan"]
+                                      and {c["master"], *c["ackers"]} == {"db1", "db2"}
+                                      and all(s["state"] == "member" for s in c["servers"]), "the cluster is whole", 40)
+    stage.cluster.servers.sort(key=lambda s: (s.name != status["master"], s.name != status["backup"]))
+
+
+def finish(stage):
+    assert stage.finish_undisturbed() == []
+    tables = ("writes", "stock", "keyless", "history FOR SYSTEM_TIME ALL", "parent", "child", "plain")
+    data = [[sorted(map(str, s.sql(f"SELECT * FROM shop.{t}"))) for t in tables] for s in stage.cluster.servers]
+    assert data[0] == data[1] == data[2]
+    assert len({s.value("@@gtid_binlog_pos") for s in stage.cluster.servers}) == 1
+    assert all(s.value("@@gtid_strict_mode") for s in stage.cluster.servers)
+
+
+# A lock on the old master keeps the plan at the step. That of repoint is between the undo and RESET MASTER.
+HOLDS = {"prepare": "regent.fence", "apply": "shop.keyless", "repoint": "mysql.gtid_slave_pos"}
+
+
+@contextlib.contextmanager
+def held_at(stage, old, step):
+    stage.group.regent("cluster", "pause", "shop")
+    old.start()
+    old.wait_ready()
+    with old.connect(timeout=60) as session:
+        session.query(f"LOCK TABLES {HOLDS[step]} READ")
+        stage.group.regent("cluster", "resume", "shop")
+        stage.group.wait_cluster(lambda c: c["plan"] and (c["plan"]["kind"], c["plan"]["step"]) == ("rejoin", step),
+                                 f"the rejoin is at step {step}")
+        yield
+
+
+@pytest.mark.parametrize("fault", [signal.SIGKILL, signal.SIGSTOP], ids=["killed", "frozen"])
+def test_leader_lost_at_each_step(stage, fault):
+    managers = stage.group.managers
+    for step in HOLDS:
+        old = stage.cluster.master
+        commit_unanswered(stage, ["DELETE FROM shop.keyless WHERE n = 5"])
+        with held_at(stage, old, step):
+            leader = stage.group.wait_leader()
+            os.kill(leader.process.pid, fault)
+            if step == "repoint" and fault == signal.SIGKILL:
+                old.kill()
+                old.process.wait()
+                old.start()
+        stage.group.managers = [m for m in managers if m is not leader]
+        wait_whole(stage)
+        stage.group.managers = managers
+        if fault == signal.SIGSTOP:
+            os.kill(leader.process.pid, signal.SIGCONT)
+        else:
+            leader.process.wait()
+            leader.start()
+    assert [s["state"] for s in ask(stage, "salvage", "list")["salvages"]] == ["undone"] * 3
+    stage.write(20)
+    finish(stage)
+
+
+def test_failovers_in_a_row(stage):
+    """A supervisor restarts each master a second after its death; the next one dies as soon as the cluster is whole."""
+    for _ in range(3):
+        old, new = stage.cluster.master, stage.cluster.backup
+        commit_unanswered(stage, ["UPDATE shop.stock SET n = n + 1", "INSERT INTO shop.parent VALUES (2)",
+                                  "UPDATE shop.history SET n = 1", "DELETE FROM shop.history WHERE id = 2"])
+        time.sleep(max(0, stage.fault_wall + 1 - time.time()))
+        old.start()
+        old.wait_ready()
+        stage.cluster.wait_followers(new, [old], seconds=5)
+        wait_whole(stage)
+    finish(stage)
+
+
+def check_export(stage, salvage, value):
+    path = stage.scene.path("tail.binlog")
+    assert ask(stage, "salvage", "export", salvage, path)["bytes"] == os.path.getsize(path)
+    assert stage.group.regent("salvage", "export", salvage, path, check=False)[0] == 1
+    with open(path, "rb") as f:
+        assert f.read(4) == b"\xfebin"
+        while head := f.read(19):
+            event = head + f.read(struct.unpack_from("<I", head, 9)[0] - 19)
+            assert struct.pack("<I", zlib.crc32(event[:-4])) == event[-4:]
+    if shutil.which("mariadb-binlog"):  # Not in the packages that the tests need.
+        assert value.encode() in subprocess.check_output(["mariadb-binlog", "--no-defaults", "-vc", path])
+
+
+def restart_and_write(server, *statements):
+    server.start("--skip-networking")
+    server.wait_ready()
+    server.sql(*statements)
+    server.stop()
+    server.start()
+
+
+def test_operator_discards(stage):
+    """An answered write of many pieces, behind a restart that a new file hides; the account is of the first release."""
+    old, control = stage.cluster.master, f"'{stage.cluster.secrets['control']}'@'%'"
+    old.sql(f"REVOKE BINLOG REPLAY ON *.* FROM {control}")
+    assert "GRANT BINLOG REPLAY" in stage.group.regent("cluster", "check", stage.cluster.file(), check=False)[1]
+    stage.fault("kill")
+    stage.wait_replaced()
+    stage.write(20)
+    value = "abcdefg" * 140000
+    restart_and_write(old, "FLUSH LOCAL BINARY LOGS", "INSERT INTO shop.stock VALUES (2, 0, REPEAT('abcdefg', 140000))")
+    assert "regent server rejoin shop db1 --discard" in wait_reason(stage, old, "may have received OK")
+    assert rejoin(stage, old)[0] == 5
+    assert rejoin(stage, old, "--discard", "--rebuild")[0] == 2
+    code, said = rejoin(stage, old, "--discard")
+    assert code == 1 and "GRANT BINLOG REPLAY" in said
+    assert old.value("(SELECT COUNT(*) FROM shop.stock)") == 2
+    old.sql(f"GRANT BINLOG REPLAY ON *.* TO {control}", logged=False)
+    code, said = rejoin(stage, old, "--discard")
+    assert code == 0, said
+    stage.group.wait_leader().stop()
+    wait_whole(stage)
+    salvage, = ask(stage, "salvage", "list", "shop")["salvages"]
+    assert "undone" in stage.group.regent("salvage", "list")[1]
+    assert f"new (2, 0, '{value}')" in ask(stage, "salvage", "show", str(salvage["id"]))["sql"]
+    check_export(stage, str(salvage["id"]), value)
+    finish(stage)
+
+
+def rebuild(stage, old, steps):
+    """The printed steps, with a copy of a master that is held still instead of mariadb-backup."""
+    master = stage.cluster.backup
+    old.stop()
+    shutil.rmtree(old.data)
+    with master.connect(timeout=60) as session:
+        session.query("FLUSH TABLES WITH READ LOCK")
+        position = master.value("@@gtid_binlog_pos")
+        master.freeze()
+        shutil.copytree(master.data, old.data, ignore=shutil.ignore_patterns("binlog.*", "relay*", "*.info", "*.pid"))
+        master.thaw()
+    old.start()
+    old.wait_ready()
+    sql = "".join(line for line in steps.splitlines() if line.startswith(" "))
+    secrets = stage.cluster.secrets
+    values = {"POSITION": position, "USER": secrets["replication"], "PASSWORD": secrets["replication_password"]}
+    for name, value in values.items():
+        sql = sql.replace(f"'{name}'", f"'{value}'")
+    old.sql(*sql.rstrip(";").split(";"))
+
+
+def test_operator_rebuilds(stage):
+    """Tails that cannot be undone are saved, too; each further write gives a reason that comes before the last one."""
+    old = stage.cluster.master
+    commit_unanswered(stage, ["DELETE FROM shop.parent"])
+    old.start()
+    assert "rejoin shop db1 --rebuild" in wait_reason(stage, old, "cascading foreign key on shop.parent")
+    salvage, = ask(stage, "salvage", "list")["salvages"]
+    assert "DELETE FROM shop.parent;" in stage.group.regent("salvage", "show", str(salvage["id"]))[1]
+    assert rejoin(stage, old, "--discard")[0] == 5
+    for statement, reason in [("INSERT INTO shop.plain VALUES (1)", "not transactional"),
+                              ("UPDATE shop.stock SET note = REPEAT('x', 1100000)", "longer than 1 MiB")]:
+        old.sql(statement)
+        wait_for(f"the refusal says '{reason}'", 20, lambda r=reason: r in rejoin(stage, old, "--discard")[1])
+    assert [s["state"] for s in ask(stage, "salvage", "list")["salvages"]] == ["too_long", "saved", "saved"]
+    assert old.value("(SELECT COUNT(*) FROM shop.parent)") == 0
+    code, steps = rejoin(stage, old, "--rebuild")
+    assert code == 0 and f"MASTER_PORT={stage.cluster.backup.port}" in steps
+    stage.group.regent("cluster", "pause", "shop")  # The copy freezes the master.
+    rebuild(stage, old, steps)
+    stage.group.regent("cluster", "resume", "shop")
+    wait_whole(stage)
+    finish(stage)
