@@ -384,11 +384,6 @@ static void propose(struct work *w, uint8_t server)
              is_acker ? ", as its acker" : "");
 }
 
-bool follow_reads_master(const struct work *w)
-{
-    return is_master_open(w);
-}
-
 bool follow_has_master(const struct work *w)
 {
     return is_master_open(w) && is_sole_reign(w);

@@ -92,9 +92,7 @@ bool follow_begin(struct work *w); /* True when it proposed. */
 bool admit_begin(struct work *w);  /* Likewise: a new server becomes a member. */
 bool rejoin_begin(struct work *w); /* Likewise: a former master becomes a replica. */
 bool tune_begin(struct work *w);   /* Likewise: a setting of a member is corrected. */
-/* True when the master was read, open, a moment ago. */
-bool follow_reads_master(const struct work *w);
-/* The same, and no other server may be open: replicas may be repointed to it. */
+/* True when the master was read, open, a moment ago, and no other server may be open. */
 bool follow_has_master(const struct work *w);
 /* True when 'server' is an acker of the current reign, and without it too few are attached. */
 bool follow_is_to_acknowledge(const struct work *w, uint8_t server);
