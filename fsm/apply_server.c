@@ -118,6 +118,12 @@ static enum fsm_code give_name(const struct change *x)
     enum fsm_code code = check_name(x, x->c->to);
 
     if (code != FSM_OK) return code;
+    for (uint32_t i = 0; i < x->a->state->salvages_n; i++) {
+        struct fsm_salvage *s = &x->a->state->salvages[i];
+
+        if (!text_equal(s->cluster, x->cluster->name) || !text_equal(s->server, x->s->name)) continue;
+        FSM_TEXT_SET(s->server, x->c->to);
+    }
     FSM_TEXT_SET(x->s->name, x->c->to);
     redeclare(x);
     return RECORD(x, "server.renamed", "%s is called %s now", x->c->server, x->s->name);

@@ -263,6 +263,16 @@ static void salvages_are_bounded_and_in_snapshots(void **state)
     free(back);
 }
 
+static void a_salvage_follows_a_new_name(void **state)
+{
+    more_that_may_have_been_acknowledged(state);
+    struct fsm_command c = {.kind = CMD_SERVER_CHANGE};
+    c.u.server_change = (struct fsm_cmd_server_change){.act = SERVER_ACT_RENAME, .server = "db1", .to = "old"};
+    (void)TEXT_COPY(c.u.server_change.cluster, world_cluster(w)->name);
+    assert_int_equal(apply(&c), FSM_OK);
+    assert_non_null(fsm_salvage_newest(w->state, world_cluster(w), DB1));
+}
+
 int main(void)
 {
 #define TEST(test) cmocka_unit_test_teardown(test, teardown)
@@ -278,6 +288,7 @@ int main(void)
         TEST(a_later_quarantine_stays),
         TEST(nothing_is_undone_before_it_is_saved),
         TEST(salvages_are_bounded_and_in_snapshots),
+        TEST(a_salvage_follows_a_new_name),
     };
 
     return cmocka_run_group_tests_name("plan_rejoin", tests, NULL, NULL);
