@@ -14,6 +14,7 @@
 #include "plan/evidence.h"
 #include "plan/kind.h"
 #include "plan/position.h"
+#include "plan/protect.h"
 #include "plan/repair.h"
 
 enum { STEP_MS = 4000, RETRY_MS = 2000 };
@@ -58,6 +59,7 @@ bool detach_begin(struct work *w)
 {
     const struct fsm_reign *reign = fsm_reign_current(w->cluster);
     if (w->in->state->version < 2 || w->update->diagnosis.row != DIAGNOSIS_OK || !follow_has_master(w)) return false;
+    if (degrade_is_due(w)) return false; /* The plan would yield at once, and then pause. */
     for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
         if (!is_surplus(w, reign, i) || repair_pauses(w, PLAN_DETACH, i, RETRY_MS, true)) continue;
         bool is_reached = fsm_set_has(choose_reached(w), i);
