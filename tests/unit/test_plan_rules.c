@@ -781,6 +781,26 @@ static void test_restored_by_young_readings_only(void **state)
 
 #define T(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
 
+/* S1: the candidate may be open, and only the wait for an acker keeps the old master from answering its clients. */
+static void test_no_degrade_beside_a_candidate(void **state)
+{
+    (void)state;
+    w->state->version = 2;
+    w->state->version_since = w->state->index;
+    w->servers[DB1].frozen = true;
+    w->servers[DB1].down_at = w->now;
+    for (int i = 0; i < 5000 && (running() == NULL || running()->step != STEP_OPEN); i++) world_tick(w);
+    assert_non_null(running());
+    w->servers[DB2].frozen = true;
+    w->servers[DB2].down_at = w->now;
+    w->servers[DB1].frozen = false;
+    w->servers[DB1].is_busy = true;
+    for (int i = 0; i < 5000 && running() != NULL; i++) world_tick(w);
+    world_run(w, 3000);
+    assert_int_equal(world_cluster(w)->reigns_n, 2);
+    assert_true(w->servers[DB1].source_enabled);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -803,6 +823,7 @@ int main(void)
         T(test_one_that_has_forgotten_gives_what_is_stuck), T(test_who_wrote_before_the_proof_is_no_holder),
         T(test_old_reading_of_a_new_master), T(test_open_is_seen), T(test_open_is_not_seen_before_the_step),
         T(test_acker_is_replaced_before_opening), T(test_two_managers_withdraw),
+        T(test_no_degrade_beside_a_candidate),
         T(test_what_withdraws), T(test_what_restores), T(test_restored_by_young_readings_only),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
