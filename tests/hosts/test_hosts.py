@@ -16,7 +16,7 @@ import pytest
 HERE = os.path.dirname(os.path.abspath(__file__))
 sys.path.insert(0, os.path.join(os.path.dirname(HERE), "lib"))
 
-from scene import Scene, wait_for  # noqa: E402
+from scene import Scene, install_signal_handlers, wait_for  # noqa: E402
 
 SUITE = os.environ.get("SUITE") or platform.freedesktop_os_release()["VERSION_CODENAME"]
 ADDRESSES = {"m1": "10.77.0.1", "m2": "10.77.0.2", "m3": "10.77.0.3"}
@@ -100,7 +100,8 @@ def hosts(package):
     """Three hosts with the package, on a network of their own."""
     needed = [item.split()[0] for item in output("dpkg-deb", "-f", package, "Depends").split(",")]
     host("base", SUITE, "openssh-server", *needed, seconds=1800)
-    with Scene("hosts") as scene, pytest.MonkeyPatch.context() as patch:
+    install_signal_handlers()
+    with pytest.MonkeyPatch.context() as patch, Scene("hosts") as scene:  # The scene needs the variable to close.
         patch.setenv("REGENT_HOSTS", scene.path("hosts"))
         scene.at_close(lambda: host("down", "--all"))
         for name in ADDRESSES:
@@ -108,6 +109,7 @@ def hosts(package):
             install(name, package)
             assert service(name, "ActiveState") == "inactive"
         yield
+    assert not os.path.exists(scene.dir), "a host is still mounted"
 
 
 @pytest.fixture(scope="module")
