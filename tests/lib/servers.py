@@ -83,7 +83,7 @@ def _make_template(path):
     new = path + ".new"
     shutil.rmtree(new, ignore_errors=True)
     command = ["mariadb-install-db", "--no-defaults", "--auth-root-authentication-method=normal", "--skip-test-db",
-               "--innodb-log-file-size=8M", f"--datadir={new}"]
+               "--innodb-log-file-size=8M", f"--datadir={new}", "--force"]  # Also where no host name can be looked up.
     if os.geteuid() == 0:
         command.append("--user=root")
     with tempfile.TemporaryDirectory(dir=os.path.dirname(path)) as temporary:  # Of its own: see Server.
