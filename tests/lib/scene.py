@@ -62,15 +62,17 @@ def wait_for(what, seconds, condition, pause=0.02):
     """Polls until condition() is true and returns its value; fails with 'what' after 'seconds'.
 
     'what' may be a function: it is asked when the wait has failed, for what was seen last.
+    The pause grows to its threefold in the first two seconds: questions cost processor time, and long waits are common.
     """
-    deadline = time.monotonic() + seconds
+    began = time.monotonic()
+    deadline = began + seconds
     while True:
         value = condition()
         if value:
             return value
         if time.monotonic() >= deadline:
             raise Failure(f"not within {seconds} s: {what() if callable(what) else what}")
-        time.sleep(pause)
+        time.sleep(pause * min(3, 1 + time.monotonic() - began))
 
 
 def tail(path, lines=15):
