@@ -8,7 +8,7 @@ static enum fsm_code check_acker(struct fsm_apply *a, const struct fsm_cluster *
     const struct fsm_cmd_plan_begin *c = &a->command->u.plan_begin;
     const struct fsm_reign *reign = fsm_reign_current(cluster);
 
-    if (fsm_set_has(fsm_unfenced_ackers(cluster, NULL, 0), c->from)) {
+    if (fsm_set_has(fsm_given_up_ackers(cluster, NULL, 0), c->from)) {
         return FSM_REFUSE(a, FSM_UNSAFE, "follow: %s may still acknowledge for a reign that was given up",
                           fsm_server_name(cluster, c->from));
     }

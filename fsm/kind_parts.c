@@ -16,7 +16,7 @@ enum fsm_code fsm_check_replica(struct fsm_apply *a, const struct fsm_cluster *c
         cluster->servers[server].maintenance) {
         return FSM_REFUSE(a, FSM_INVALID, "%s is not a replica of %s", name, cluster->name);
     }
-    if (!fsm_set_has(fsm_unfenced_ackers(cluster, NULL, 0), server)) return FSM_OK;
+    if (!fsm_set_has(fsm_given_up_ackers(cluster, NULL, 0), server)) return FSM_OK;
     return FSM_REFUSE(a, FSM_UNSAFE, "%s may still acknowledge for a reign that was given up", name);
 }
 
@@ -29,7 +29,7 @@ enum fsm_code fsm_check_acker(const struct fsm_step_context *s, uint8_t to)
 {
     uint8_t acker = s->c->acker;
     fsm_set revoked = s->plan->step == STEP_REVOKE ? s->c->revoked : s->plan->revoked;
-    fsm_set taken = fsm_unfenced_ackers(s->cluster, s->plan, revoked) & fsm_set_one(acker);
+    fsm_set taken = fsm_given_up_ackers(s->cluster, s->plan, revoked) & fsm_set_one(acker);
 
     if (acker == FSM_SERVER_NONE) return FSM_OK;
     if (!fsm_server_is(s->cluster, acker, SERVER_MEMBER) || acker == to || acker == s->plan->from ||

@@ -35,7 +35,7 @@ bool fsm_reign_is_revoked(const struct fsm_cluster *cluster, const struct fsm_re
     return fsm_set_count(reign->ackers & revoked) >= ackers - reign->k + 1;
 }
 
-fsm_set fsm_unfenced_ackers(const struct fsm_cluster *cluster, const struct fsm_plan *plan, fsm_set revoked)
+fsm_set fsm_given_up_ackers(const struct fsm_cluster *cluster, const struct fsm_plan *plan, fsm_set revoked)
 {
     fsm_set ackers = 0;
 

@@ -73,7 +73,7 @@ static enum fsm_code check_choice(const struct fsm_step_context *s)
 {
     const struct fsm_cmd_plan_step *c = s->c;
     const struct fsm_cluster *cluster = s->cluster;
-    fsm_set taken = fsm_unfenced_ackers(cluster, NULL, c->revoked);
+    fsm_set taken = fsm_given_up_ackers(cluster, NULL, c->revoked);
 
     bool goes_on = s->plan->to == s->plan->from; /* A plan that began with the master itself as candidate keeps it. */
 

@@ -377,7 +377,7 @@ bool fsm_reign_is_revoked(const struct fsm_cluster *cluster, const struct fsm_re
 fsm_set fsm_reign_intact(const struct fsm_reign *reign, const uint64_t started_s[FSM_SERVERS_MAX]);
 /* Servers that may still acknowledge for a given-up reign of the list or, until OPEN is done, an unproven one of
  * plan->ended_reigns ('plan' may be NULL) and are not in 'revoked': none may become candidate, holder or acker. */
-fsm_set fsm_unfenced_ackers(const struct fsm_cluster *cluster, const struct fsm_plan *plan, fsm_set revoked);
+fsm_set fsm_given_up_ackers(const struct fsm_cluster *cluster, const struct fsm_plan *plan, fsm_set revoked);
 /* True when the plan may continue without its holder, and give up transactions that only the holder has: the candidate
  * itself has all acknowledged writes, because it is in A and every member of A had to have them (|A| = k, A4); or loss
  * is accepted. */

@@ -233,7 +233,7 @@ bool peers_digest_decode(const uint8_t *body, size_t size, uint64_t *id, struct 
     return true;
 }
 
-bool peers_tell_digest(struct peers *peers, const struct agreement_digest *digest)
+bool peers_send_digest(struct peers *peers, const struct agreement_digest *digest)
 {
     uint8_t body[DIGEST_BODY_SIZE];
     const uint64_t head[2] = {htole64(peers->id), htole64(digest->index)};

@@ -45,7 +45,7 @@ void peers_run(struct peers *peers, const struct raft_node_status *status);
 /* Sends this manager's observations of a cluster; nothing happens without a leader or when this one leads. */
 void peers_push(struct peers *peers, const struct fsm_cluster *cluster, const struct view_manager *mine);
 /* Reports the digest of this manager's state to the leader. False: nothing was sent. */
-bool peers_tell_digest(struct peers *peers, const struct agreement_digest *digest);
+bool peers_send_digest(struct peers *peers, const struct agreement_digest *digest);
 /* The body of a PEERS_FRAME_DIGEST of 'size' bytes. False: it is none, and nothing is filled in. */
 bool peers_digest_decode(const uint8_t *body, size_t size, uint64_t *id, struct agreement_digest *out);
 /* The hellos of the managers that are connected now; at most 'max'. Returns how many. Only a leader has any. */

@@ -77,7 +77,7 @@ static void compare_states(struct shell *s)
     struct agreement_digest digest;
     consensus_run(s->consensus);
     if (!consensus_digest(s->consensus, &digest) || digest.index == s->sent_digest) return;
-    if (peers_tell_digest(s->peers, &digest)) s->sent_digest = digest.index;
+    if (peers_send_digest(s->peers, &digest)) s->sent_digest = digest.index;
 }
 
 static void shell_round(struct shell *s)

@@ -62,7 +62,7 @@ bool db_is_client_error(unsigned code);
 /* Closes the session, if any. */
 void db_session_close(struct db_session *session);
 
-/* What a connect has seen of the server, before the client library. */
+/* The server as a connect has seen it, before the client library. */
 struct db_greeting {
     struct db_conn *conn;
     int error;        /* errno of the TCP connect; 0: it was established, or not begun. */

@@ -1,4 +1,4 @@
-/* What the verbs of all flavours share: script.h. PURE. */
+/* Shared by the verbs of all flavours: script.h. PURE. */
 #include "mysql/script.h"
 
 #include "lib/base/mutant.h"
@@ -25,7 +25,7 @@ bool script_may_act(struct script *s)
         script_fail(s, "another server answers at this address: its identity is %s, expected %s", facts->identity,
                     run->verb.identity);
     } else if (facts->channels_n > VIEW_CHANNELS_MAX) {
-        script_fail(s, "the server has too many channels to be led");
+        script_fail(s, "the server has too many channels to be managed");
     } else {
         return true;
     }

@@ -1,4 +1,4 @@
-/* What the verbs of all flavours share: one decision of a verb, how it ends, and questions about the server's facts.
+/* Shared by the verbs of all flavours: one decision of a verb, how it ends, and questions about the server's facts.
  * PURE. Only for the modules of flavours.
  *
  * A script is not a list of statements but a decision: it looks at the latest facts of the server and sends only what

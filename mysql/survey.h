@@ -1,6 +1,6 @@
 /* The survey of `regent cluster check`: its questions to a server beyond the probe. PURE: writes text, reads results.
  *
- * The questions change nothing. What the account may not read stays unknown in 'struct survey'; the server still
+ * The questions change nothing. Facts hidden from the account stay unknown in 'struct survey'; the server still
  * answers the rest. */
 #ifndef REGENT_MYSQL_SURVEY_H
 #define REGENT_MYSQL_SURVEY_H

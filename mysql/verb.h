@@ -48,7 +48,7 @@ struct verb_run {
     uint32_t clock_left_ms;
     uint64_t stored_term;  /* Stored with the token at the last read. */
     uint64_t mark[4];      /* Numbers that a script keeps between its steps. */
-    struct mariadb_run mariadb; /* What else a module keeps: one member for each module. */
+    struct mariadb_run mariadb; /* Further state: one member for each module. */
     uint32_t wait_ms;
     char sql[VERB_SQL_SIZE];
     bool secret; /* sql holds a password: never log it. */

@@ -1,4 +1,4 @@
-/* What a server must be like before Regent adopts it, and before a failover can rely on it: each condition once. PURE.
+/* Conditions for a server before Regent adopts it, and before a failover can rely on it: each condition once. PURE.
  * Private to plan/.
  *
  * The enrolment (plan/kind_enrol.c) asks for the first condition that is not met, `regent cluster check` (plan/check.c)
@@ -22,7 +22,7 @@ enum admit_point {
     ADMIT_POINTS_N
 };
 
-/* What a condition is about. Source and acker are those of a lossless reign (A6, A7); what is about the channel is set
+/* The topic of a condition. Source and acker are those of a lossless reign (A6, A7); what is about the channel is set
  * by the enrolment itself (mysql/mariadb/verb_adjust.c). */
 enum admit_part {
     ADMIT_OF_MASTER = 1,
@@ -46,7 +46,7 @@ const char *admit_first(const struct work *w, unsigned parts, uint8_t server, ui
  * for it already. Nor with channels from outside beside it. */
 bool admit_may_adjust(const struct work *w, uint8_t server);
 
-/* What to do about a server that could not be read. */
+/* Advice on a server that could not be read. */
 const char *admit_unread_advice(enum view_outcome outcome);
 
 /* The first server declared with that role, or FSM_SERVER_NONE. */

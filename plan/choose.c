@@ -173,9 +173,9 @@ uint8_t choose_unfinished_successor(const struct work *w)
     return FSM_SERVER_NONE;
 }
 
-fsm_set choose_unfenced(const struct work *w)
+fsm_set choose_given_up(const struct work *w)
 {
-    return fsm_unfenced_ackers(w->cluster, w->plan, w->plan != NULL ? w->plan->revoked : 0);
+    return fsm_given_up_ackers(w->cluster, w->plan, w->plan != NULL ? w->plan->revoked : 0);
 }
 
 /* True when the last failover failed with this candidate before it was asked to open: it applied nothing, or no acker

@@ -32,7 +32,7 @@ bool choose_was_promoted(const struct work *w, uint8_t server);
 
 /* Ackers of reigns that an operator gave up, also by the running plan: they may still acknowledge for these, so they
  * are used only by a plan that has revoked them. */
-fsm_set choose_unfenced(const struct work *w);
+fsm_set choose_given_up(const struct work *w);
 
 /* The best acker for a reign of 'to', not one of 'except' (nor the master that is replaced): the server that received
  * most. FSM_SERVER_NONE when there is none. */

@@ -345,7 +345,7 @@ static const struct shown {
                      .why = "two clusters that manage one server would each close what the other opens"},
     [ADMIT_UNLOGGED] = {.point = "binlog filter", .is_met = "none", .should = "none", .describe = describe_unlogged,
                         .option = "remove these settings",
-                        .why = "what the master leaves out of its binary log reaches no replica: remove the setting, "
+                        .why = "data that is left out of the binary log reaches no replica: remove the setting, "
                                "restart the server, and rebuild the replicas"},
     [ADMIT_OPEN] = {.point = "read_only", .is_met = "OFF", .is_not = "ON", .should = "OFF", .describe = describe_open,
                     .set = {"read_only", "0"},
@@ -383,7 +383,7 @@ static const struct shown {
                          .why = "servers skip transactions that carry their own server_id"},
     [ADMIT_IDENTITY] = {.point = "regent.fence", .should = "its own",
                         .describe = describe_problem, .only_problems = true,
-                        .why = "the data directory is a copy, and Regent could not tell the two servers apart"},
+                        .why = "the data directory is a copy, and Regent cannot distinguish the two servers"},
     [ADMIT_SOURCE_ON] = {.point = "rpl_semi_sync_master_enabled", .is_met = "ON", .is_not = "OFF", .should = "ON",
                          .why = "without acknowledgements nothing proves that a replica has all writes of a dead "
                                 "master. The statement switches it on when a replica is attached for it"},

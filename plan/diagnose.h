@@ -35,7 +35,7 @@ struct diagnosis {
     bool acts;
     bool suspicious; /* Something is wrong with the master: probe faster until it is clear (20 ms, bounded). */
     char evidence[FSM_EVIDENCE_SIZE]; /* One "key: value" a line, per manager and per follower. */
-    char change[FSM_TEXT_SIZE];       /* What would change the verdict. */
+    char change[FSM_TEXT_SIZE];       /* Evidence that would change the verdict. */
 };
 
 /* "gone", "minority-view", ...; "?" outside the enum. */

@@ -39,10 +39,10 @@ static uint8_t acker_now(const struct work *w)
     uint8_t acker = w->plan->acker;
     bool is_there = acker < w->cluster->servers_n && evidence_reached(w->cluster, w->in->view, acker) &&
                     w->cluster->servers[acker].state == SERVER_MEMBER && !w->cluster->servers[acker].maintenance &&
-                    !fsm_set_has(choose_unfenced(w), acker);
+                    !fsm_set_has(choose_given_up(w), acker);
     if (is_there) return acker;
     MARK(promote_other_acker);
-    return choose_acker(w, w->plan->to, choose_unfenced(w));
+    return choose_acker(w, w->plan->to, choose_given_up(w));
 }
 
 void failover_promote(struct work *w)
@@ -77,7 +77,7 @@ static uint8_t next_acker(const struct work *w)
 {
     const struct fsm_reign *reign = &w->cluster->reigns[0];
     fsm_set tried = reign->epoch == w->plan->epoch ? reign->ackers : 0;
-    fsm_set except = FSM_BIT(w->plan->acker) | choose_unfenced(w);
+    fsm_set except = FSM_BIT(w->plan->acker) | choose_given_up(w);
     uint8_t next = choose_acker(w, w->plan->to, except | tried), n = w->cluster->servers_n;
     for (uint8_t i = 1; needs_acker(w) && next == FSM_SERVER_NONE && i < n; i++) {
         uint8_t server = (uint8_t)((w->plan->acker + i) % n);

@@ -60,7 +60,7 @@ static bool is_fit(const struct work *w, uint8_t server)
     if (w->cluster->servers[server].leaving != 0) return false;
     if (ch == NULL || !ch->applier || (!f->relay_durable && !is_async(w))) return false;
     if (choose_is_errant(w, f->executed) || choose_is_errant(w, f->binlog)) return false;
-    return !ahead_of_master(w, server) && !fsm_set_has(choose_unfenced(w), server);
+    return !ahead_of_master(w, server) && !fsm_set_has(choose_given_up(w), server);
 }
 
 /* The best replica of 'among' to become the backup; FSM_SERVER_NONE: none can. */

@@ -116,7 +116,7 @@ static enum fsm_step step_to_do(const struct work *w)
 
 static void step(struct work *w)
 {
-    if (MUTANT(begin_anew) && w->plan->step > STEP_REVOKE && is_resumed(w)) {
+    if (MUTANT(begin_over) && w->plan->step > STEP_REVOKE && is_resumed(w)) {
         struct text reason = work_fail(w);
         text_add(&reason, "another leader began it");
         return;

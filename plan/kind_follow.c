@@ -236,7 +236,7 @@ static const char *refusal(const struct work *w, uint8_t server)
                "the master";
     }
     if (!is_ours_to_start) return "it was stopped by hand: START SLAVE when it may resume";
-    if (fsm_set_has(fsm_unfenced_ackers(w->cluster, NULL, 0), server)) {
+    if (fsm_set_has(fsm_given_up_ackers(w->cluster, NULL, 0), server)) {
         return "it may still acknowledge for a reign that was given up, and may have transactions that no other server "
                "has: save its data directory, then rebuild it";
     }

@@ -72,7 +72,7 @@ bool shape_begin(struct work *w)
 {
     if (w->in->state->version < 2 || !follow_has_master(w)) return false;
     for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
-        if (!is_managed(w, i) || !fsm_set_has(choose_reached(w) & ~choose_unfenced(w), i)) continue;
+        if (!is_managed(w, i) || !fsm_set_has(choose_reached(w) & ~choose_given_up(w), i)) continue;
         uint8_t source = find_source(w, i), wanted = choose_source(w, i, source);
         if (source == FSM_SERVER_NONE || source == wanted || choose_is_errant(w, facts_of(w, i)->binlog)) continue;
         work_look_again(w);

@@ -99,7 +99,7 @@ static void describe_restarted(const struct work *w, struct text *dry)
         if (is_member && fsm_set_has(choose_reached(w), i) && reopen_has_forgotten(w, i)) restarted |= FSM_BIT(i);
     }
     if (restarted == 0) return;
-    text_add(dry, "salvage: what the relay logs of restarted servers still hold is executed first, by ");
+    text_add(dry, "salvage: the relay logs of restarted servers are executed first, by ");
     work_names(dry, w->cluster, restarted);
     text_add(dry, "\n");
 }
@@ -112,7 +112,7 @@ static void describe(const struct work *w, const struct failover_request *reques
     text_addf(dry, "%s: %s replaces %s, epoch %llu becomes %llu\n", w->cluster->name, to, from,
               (unsigned long long)epoch, (unsigned long long)(used > epoch ? used : epoch) + 1);
     if (is_reached)
-        text_addf(dry, "close: end all sessions of clients on %s, make it read-only; what they have not committed is "
+        text_addf(dry, "close: end all sessions of clients on %s, make it read-only; uncommitted work is "
                        "rolled back, an ALTER TABLE that runs there, too\n", from);
     else text_addf(dry, "close: %s cannot be reached, so it is not closed\n", from);
     text_add(dry, "revoke: stop the receivers of ");
@@ -120,7 +120,7 @@ static void describe(const struct work *w, const struct failover_request *reques
     text_add(dry, " and of all other followers, read what they received\n");
     describe_restarted(w, dry);
     if (!request->is_proven) text_addf(dry, "LOSS ACCEPTED: %s\n", request->missing);
-    text_addf(dry, "apply: %s executes all that was received; what it lacks it fetches from a server that has it\n",
+    text_addf(dry, "apply: %s executes all that was received; it fetches the rest from a server that has it\n",
               to);
     text_addf(dry, "promote: %s stops replicating, still read-only\n", to);
     if (request->acker != FSM_SERVER_NONE) {

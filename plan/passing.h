@@ -14,7 +14,7 @@ bool passing_is_login_refused(uint32_t error);
  * runs, so the relay log stays when the applier is started again. */
 bool passing_is_halted(const struct view_channel *channel);
 
-/* What to do when the applier was stopped by an error of any other kind, while its receiver runs: a static text; else
+/* Advice when the applier was stopped by an error of any other kind, while its receiver runs: a static text; else
  * NULL. */
 const char *passing_applier_advice(const struct view_channel *channel);
 /* The problem and what to do before the master is back, when the applier was stopped by an error of any other kind: a

@@ -14,7 +14,7 @@ struct proof {
 /* Settings of a master that let each commit wait for an acker. */
 enum proof_setting { PROOF_ENABLED, PROOF_ON, PROOF_WAIT_POINT, PROOF_WAIT_ALONE, PROOF_TIMEOUT, PROOF_SETTINGS_N };
 
-/* What is wrong with one of them on a master with these 'facts', and what to do: a static text, or NULL.
+/* The problem of one of them on a master with these 'facts', and what to do: a static text, or NULL.
  * proof_source_problem() is the first of these. */
 const char *proof_setting_problem(const struct view_facts *facts, enum proof_setting setting);
 

@@ -82,7 +82,7 @@ bool reopen_begin(struct work *w)
     if (w->update->diagnosis.row != DIAGNOSIS_RESTARTED) return false;
     if (choose_unfinished_successor(w) != FSM_SERVER_NONE) return false;
     if (!is_fit(w, master) || !choose_is_provable(w, master, true, &t)) return false;
-    uint8_t acker = choose_acker(w, master, choose_unfenced(w));
+    uint8_t acker = choose_acker(w, master, choose_given_up(w));
     if (acker == FSM_SERVER_NONE && w->cluster->durability == DURABILITY_LOSSLESS) return false;
     MARK(reopen_begins);
     failover_propose(w, master, acker);

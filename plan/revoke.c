@@ -330,7 +330,7 @@ static bool has_executed_target(const struct work *w, const struct revoke *r, ui
  * (A8). */
 static bool is_taken(const struct work *w, const struct revoke *r, uint8_t server)
 {
-    return fsm_set_has(choose_unfenced(w) & ~(r->done | r->stopped | r->quiet), server);
+    return fsm_set_has(choose_given_up(w) & ~(r->done | r->stopped | r->quiet), server);
 }
 
 static bool can_hold(const struct work *w, const struct revoke *r, uint8_t server)
@@ -507,7 +507,7 @@ static void end_revoke(struct work *w, struct revoke *r, uint8_t to)
     step->fence = fence;
     step->revoked = (r->done | r->stopped | r->quiet) & r->ackers;
     memcpy(step->started_s, r->started_s, sizeof(step->started_s));
-    step->acker = choose_acker(w, to, r->set_aside | r->unsaved | (choose_unfenced(w) & ~r->done));
+    step->acker = choose_acker(w, to, r->set_aside | r->unsaved | (choose_given_up(w) & ~r->done));
     step->set_aside = r->set_aside | (holder == FSM_SERVER_NONE ? r->unsaved : r->unsaved & ~FSM_BIT(holder));
     memcpy(step->found, r->found, sizeof(step->found));
     (void)TEXT_COPY(step->target, r->target);
@@ -535,7 +535,7 @@ static void give_up(struct work *w, const struct revoke *r, uint8_t to)
         return;
     }
     if ((r->ackers & ~r->done) == 0) {
-        MARK(revoke_nobody);
+        MARK(revoke_no_candidate);
         text_addf(&reason, "every acker is revoked, but %s cannot be promoted: %s", work_name(w, w->plan->to),
                   to != FSM_SERVER_NONE ? "no replica can acknowledge for it: bring one back"
                                         : "bring it back, or name another one");
@@ -572,7 +572,7 @@ static bool is_ready(const struct work *w, const struct revoke *r, uint8_t to)
 {
     bool is_lossless = w->cluster->durability == DURABILITY_LOSSLESS;
     if (to == FSM_SERVER_NONE || is_taken(w, r, to)) return false;
-    if (is_lossless && choose_acker(w, to, choose_unfenced(w) & ~r->done) == FSM_SERVER_NONE) return false;
+    if (is_lossless && choose_acker(w, to, choose_given_up(w) & ~r->done) == FSM_SERVER_NONE) return false;
     if (fence_of(w, r, to) == fsm_fence_none) {
         if (!w->plan->accept_loss || !w->plan->by_operator || work_step_ms(w) < NO_PROOF_MS) return false;
         if (salvaging(w, r) != 0) return false;

@@ -74,7 +74,7 @@ static bool is_stranger(const struct work *w, const struct fsm_reign *reign, uin
 {
     if (MUTANT(ignore_strangers)) return false;
     if (fsm_set_has(reign->ackers, server) || !facts_of(w, server)->replica_on) return false;
-    if (!is_receiving(w, server) || fsm_set_has(choose_unfenced(w), server)) return false;
+    if (!is_receiving(w, server) || fsm_set_has(choose_given_up(w), server)) return false;
     return reign->k > 0 && facts_of(w, reign->master)->source_clients > reign->k;
 }
 

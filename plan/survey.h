@@ -1,4 +1,4 @@
-/* What `regent cluster check` reads of a server beyond a probe (plan/view.h): settings and where they come from, its
+/* Facts that `regent cluster check` reads beyond a probe (plan/view.h): settings and where they come from, its
  * replicas, its tables, what the accounts of Regent may do there. PURE data.
  *
  * Filled by mysql/survey.h, judged by plan/check.h. Nothing of it is replicated or sent to other managers. */

@@ -113,7 +113,7 @@ struct view_binlog {
     char filters[VIEW_FILTERS_SIZE]; /* "binlog_ignore_db=billing"; empty: nothing, or not known. */
 };
 
-/* What a server reported of itself: the result of one probe. */
+/* A server's report of itself: the result of one probe. */
 struct view_facts {
     bool set;
     char version[VIEW_VERSION_SIZE];
@@ -136,7 +136,7 @@ struct view_facts {
     uint64_t no_tx;        /* Commits that did not wait: grows only while not lossless. */
     uint32_t wait_sessions;/* Commits that wait now: on a busy master some do at nearly every moment, and yet flow. */
     uint64_t yes_tx;       /* Commits that were acknowledged. Unchanged while none is, whatever ends their waits. */
-    /* What this manager derives from successive probes; each -1 when unknown (also from a manager of an older
+    /* Derived by this manager from successive probes; each -1 when unknown (also from a manager of an older
      * version). */
     int64_t stalled_ms;    /* For how long, at the time of the probe, commits had certainly waited without one being
                             * acknowledged. 0: none waits, or the wait has just begun. Does not grow with the age of the

@@ -311,7 +311,7 @@ static bool could_go_on(const struct check_site *cs, const struct fsm_cluster *c
     for (uint8_t i = 0; i < c->servers_n; i++) {
         const struct mysqld *m = cs->site->servers[i];
         bool is_replica = i != c->master && c->servers[i].state == SERVER_MEMBER && is_up(cs, i) && !mysqld_is_open(m);
-        bool counts = is_replica && !fsm_set_has(fsm_unfenced_ackers(c, NULL, 0), i);
+        bool counts = is_replica && !fsm_set_has(fsm_given_up_ackers(c, NULL, 0), i);
         if (counts && mysqld_can_follow(m, cs->site->servers[c->master])) is_enough = true;
     }
     return is_enough;
@@ -340,7 +340,7 @@ static bool has_target(const struct check_site *cs, const struct fsm_cluster *c,
 /* Enough of them can be promoted, and acknowledge, with what 'holder' has. */
 static bool could_go_on_from(const struct check_site *cs, const struct fsm_cluster *c, uint8_t holder)
 {
-    fsm_set unfenced = fsm_unfenced_ackers(c, NULL, 0); /* They acknowledge for no other server. */
+    fsm_set unfenced = fsm_given_up_ackers(c, NULL, 0); /* They acknowledge for no other server. */
     unsigned fit_n = 0, ackers_n = 0;
     for (uint8_t i = 0; i < c->servers_n; i++) {
         if (!is_fit(cs, c, i) || !mysqld_can_follow(cs->site->servers[i], cs->site->servers[holder])) continue;

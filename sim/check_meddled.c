@@ -46,7 +46,7 @@ bool check_is_meddled(struct check_site *cs, unsigned server)
     return m->is_on;
 }
 
-void check_meddle_told(struct check_site *cs, unsigned server)
+void check_meddle_reported(struct check_site *cs, unsigned server)
 {
     cs->meddled[server].is_on = false;
 }

@@ -99,11 +99,11 @@ void check_site_calm(struct check_site *cs);
  * commit has withdrawn the proof of its reign since. */
 bool check_is_meddled(struct check_site *cs, unsigned server);
 /* The reign of 'server' is not lossless any more, as committed. */
-void check_meddle_told(struct check_site *cs, unsigned server);
+void check_meddle_reported(struct check_site *cs, unsigned server);
 /* At the end: changes of long ago must have been reported. */
 void check_meddle_end(struct check_site *cs);
 
-/* check_kept.c: S5. What the server has is not less than before; what replaced masters have, 'cluster' tells of. */
+/* check_kept.c: S5. A server loses nothing, and 'cluster' reports what only replaced masters have. */
 void check_kept_init(struct check_site *cs);
 void check_kept(struct check_site *cs, unsigned server);
 /* True when a client received OK for the row, and no operator had meddled with what its commit waited for. */

@@ -264,7 +264,7 @@ static void follow_reigns(struct check_site *cs, const struct fsm_state *state, 
     memset(cs->has_reign, 0, sizeof cs->has_reign);
     for (uint8_t i = 0; i < c->reigns_n; i++) {
         uint8_t master = c->reigns[i].master;
-        if (master < CLUSTER_SERVERS_MAX && !c->reigns[i].lossless) check_meddle_told(cs, master);
+        if (master < CLUSTER_SERVERS_MAX && !c->reigns[i].lossless) check_meddle_reported(cs, master);
         if (master < CLUSTER_SERVERS_MAX) cs->has_reign[master] = cs->was_proven[master] = c->reigns[i].lossless;
     }
     cs->written = cs->master;

@@ -1,5 +1,5 @@
 /* Clients of a cluster: each writes a row, waits for the OK, thinks, and writes the next; when its server refuses it,
- * it tries another. The checkers are told which rows were acknowledged. */
+ * it tries another. The checkers learn which rows were acknowledged. */
 #ifndef REGENT_SIM_CLIENT_H
 #define REGENT_SIM_CLIENT_H
 

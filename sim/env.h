@@ -98,7 +98,7 @@ struct sim_node_hooks {
     /* The process died (its events and streams are gone already): free what it had in memory; what it had on disk
      * stays. 'power_lost': what was not fsynced is lost as well. May be NULL. */
     void (*killed)(void *arg, bool power_lost);
-    /* One to three characters that tell its state in the trace's column ("L", "ro"), written to 'to' (8 bytes). May be
+    /* One to three characters that show its state in the trace's column ("L", "ro"), written to 'to' (8 bytes). May be
      * NULL. */
     void (*glyph)(void *arg, char *to);
 };

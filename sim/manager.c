@@ -99,14 +99,14 @@ static void arm(struct manager *m)
 static void note_leader(struct manager *m)
 {
     const struct raft_node_status *s = &m->status;
-    bool is_same = s->leader_id == m->told_leader && s->established == m->told_established;
-    if (is_same && s->term == m->told_term) return;
+    bool is_same = s->leader_id == m->logged_leader && s->established == m->logged_established;
+    if (is_same && s->term == m->logged_term) return;
     SIM_TRACE(m->sim, m->node, "raft term %llu leader %llu%s", (unsigned long long)s->term,
               (unsigned long long)s->leader_id, s->established ? ", established" : "");
-    if (s->established && !m->told_established) world_note_leader(m->world, m);
-    m->told_term = s->term;
-    m->told_leader = s->leader_id;
-    m->told_established = s->established;
+    if (s->established && !m->logged_established) world_note_leader(m->world, m);
+    m->logged_term = s->term;
+    m->logged_leader = s->leader_id;
+    m->logged_established = s->established;
 }
 
 /* Traces the planner's reason when it changes. */
@@ -115,8 +115,8 @@ static void trace_why(struct manager *m)
     const struct fsm_state *state = manager_state(m);
     for (uint8_t c = 0; c < CLUSTERS_MAX; c++) {
         const struct plan_update *update = state->clusters[c].used ? driver_update(m->driver, c) : NULL;
-        if (!update || text_equal(update->why, m->told_why[c])) continue;
-        (void)TEXT_COPY(m->told_why[c], update->why);
+        if (!update || text_equal(update->why, m->logged_why[c])) continue;
+        (void)TEXT_COPY(m->logged_why[c], update->why);
         sim_trace(m->sim, m->node, "%s: %s", state->clusters[c].name, update->why);
     }
 }
@@ -420,8 +420,8 @@ bool manager_boot(struct manager *manager)
     m->in_round = m->applied = m->is_dying = m->is_held = false;
     m->fatal[0] = '\0';
     m->peers = (struct peer_link){0};
-    m->told_term = m->told_leader = 0;
-    m->told_established = false;
+    m->logged_term = m->logged_leader = 0;
+    m->logged_established = false;
     memset(&m->status, 0, sizeof m->status);
     SIM_TRACE(m->sim, m->node, "boots");
     sim_run_as(m->sim, m->node, boot_as, m);

@@ -64,9 +64,9 @@ struct manager {
     bool is_held; /* Paused by a fault: a write that ends does not resume it. */
     char fatal[256];
     struct deferred *deferred, **deferred_tail;
-    uint64_t told_term, told_leader;
-    bool told_established;
-    char told_why[4][FSM_TEXT_SIZE]; /* By cluster. */
+    uint64_t logged_term, logged_leader;
+    bool logged_established;
+    char logged_why[4][FSM_TEXT_SIZE]; /* By cluster. */
     struct raft_node_status status; /* As of the last round. */
 };
 

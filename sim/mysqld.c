@@ -104,7 +104,7 @@ static void glyph(void *arg, char *to)
 /* --- boot ------------------------------------------------------------------------------------------------------- */
 
 /* In role SLAVE what is only prepared in the engine is cut off the binlog; so are commits that were not flushed yet,
- * also when a client has been told of them (hazards.md A14). */
+ * also when a client got an OK for them. */
 static void cut_prepared(struct mysqld *m)
 {
     struct log *log = &m->log;

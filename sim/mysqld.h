@@ -153,7 +153,7 @@ bool mysqld_knows_received(const struct mysqld *m);
 bool mysqld_can_follow(const struct mysqld *m, const struct mysqld *source);
 /* It has executed all that 'other' holds, or will: its applier continues. */
 bool mysqld_has_all(const struct mysqld *m, const struct mysqld *other);
-/* When it was started, seconds since 1970 by its own clock: its incarnation, as it tells it. */
+/* When it was started, seconds since 1970 by its own clock: its incarnation, as it reports it. */
 uint64_t mysqld_started_s(const struct mysqld *m);
 /* Its binlog or its relay log has the transaction, visible or not. */
 bool mysqld_holds(const struct mysqld *m, const struct mysqld_trx *trx);

@@ -214,7 +214,7 @@ void undo_perform(struct session *s, const struct undo *u);
 void undo_reset_log(struct mysqld *m);
 
 void sessions_listen(struct mysqld *m); /* New sessions are taken from now on. */
-void sessions_free(struct mysqld *m); /* The process died: no peer is told. */
+void sessions_free(struct mysqld *m); /* The process died: no peer notices. */
 /* The statement that waited continues, from an event of its own. */
 void session_wake(struct session *s);
 /* 'frame' came to its end, or to an error: the reply is sent. */
@@ -355,7 +355,7 @@ struct channel {
     unsigned io_errno, sql_errno;
     char io_error[SERVER_ERROR_SIZE], sql_error[SERVER_ERROR_SIZE];
     uint64_t thread_id;    /* Of the dump thread that serves us; 0: not learnt. */
-    bool was_semi;         /* The flag when the receiver was started: its end is told to the source. */
+    bool was_semi;         /* The flag when the receiver was started: its end is reported to the source. */
     sim_node source;       /* Where it is set to. */
     struct sim_stream *stream, *killer;
     int64_t heard_us;

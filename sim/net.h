@@ -1,6 +1,6 @@
 /* The simulated network: datagrams and TCP-like streams between nodes.
  *
- * Every ordered pair of nodes is a link of its own, so partitions may be one-way and partial. What crosses the network
+ * Every ordered pair of nodes is a link of its own, so partitions may be one-way and partial. Traffic on the network
  * is a blob: a struct of the sender's that begins with struct sim_blob; it is never serialised, so it must hold no
  * pointer to anything that one of the two processes may free. A function that is given a blob borrows it until it
  * returns.
@@ -80,7 +80,7 @@ typedef bool sim_accept_fn(void *arg, struct sim_stream *stream, sim_node from);
 void sim_listen(struct sim *sim, sim_node node, sim_accept_fn *accept, void *arg);
 void sim_stream_take(struct sim_stream *stream, const struct sim_stream_ops *ops, void *arg);
 
-/* Connects; never NULL; no call is made from inside. What is sent before it stands is carried when it does. 'ops' is
+/* Connects; never NULL; no call is made from inside. Data sent early is carried once it is connected. 'ops' is
  * static. There is no time-out but NET_GIVE_UP_US: the caller has its own. */
 struct sim_stream *sim_connect(struct sim *sim, sim_node from, sim_node to, const struct sim_stream_ops *ops,
                                void *arg);
@@ -98,7 +98,7 @@ sim_node sim_stream_peer(const struct sim_stream *stream);
 struct net *net_new(struct sim *sim, uint64_t seed);
 /* Drops all that is on the wire. */
 void net_free(struct net *net);
-/* The process of 'node' died; with 'silent' no peer is told. */
+/* The process of 'node' died; with 'silent' no peer notices. */
 void net_process_died(struct net *net, sim_node node, bool silent);
 
 #endif

@@ -18,7 +18,7 @@ struct receiver {
     void *arg;
 };
 
-/* What one node's kernel keeps for its process. */
+/* The kernel's state for one node's process. */
 struct port {
     struct net *net;
     sim_node node;

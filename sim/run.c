@@ -298,7 +298,7 @@ static void tell(struct run *r)
            (unsigned long long)(r->sum.events / seconds), (unsigned long long)(r->sum.writes / seconds),
            (unsigned long long)(r->sum.probes / seconds), (long long)(r->shortest_us / SIM_S),
            (unsigned long long)r->fewest_faults);
-    if (o->tells_marks) marks_print(r->marks);
+    if (o->lists_marks) marks_print(r->marks);
     /* Not to the standard output: that has the same bytes at every run. */
     fflush(stdout);
     if (r->cpu_us > 0)

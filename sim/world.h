@@ -75,7 +75,7 @@ extern struct world *the_world;
 /* Never NULL; becomes the_world. */
 struct world *world_new(const struct world_options *options);
 void world_free(struct world *world);
-/* Lives through it. What happened is in world->stats, verdict and broken. */
+/* Runs it. The results are in world->stats, verdict and broken. */
 void world_run(struct world *world);
 /* Notes a violation; the first one counts. */
 void world_break(struct world *world, enum world_verdict verdict, const char *format, ...) REGENT_PRINTF(3, 4);

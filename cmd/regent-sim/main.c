@@ -95,7 +95,7 @@ static int take_option(struct run_options *o, char **argv, int *at)
     else if (text_equal(name, "--heal-all")) o->world.heals_all = true;
     else if (text_equal(name, "--live")) o->world.checks_live = true;
     else if (text_equal(name, "--no-live")) o->world.checks_live = false;
-    else if (text_equal(name, "--marks")) o->tells_marks = true;
+    else if (text_equal(name, "--marks")) o->lists_marks = true;
     else if (text_equal(name, "--first")) o->is_first = true;
     else if (text_equal(name, "--plots")) o->world.has_plots = true;
     else if (text_equal(name, "--no-plots")) o->world.has_plots = false;

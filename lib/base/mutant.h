@@ -36,7 +36,7 @@
     X(never_again, "L1", "after a failover that failed none begins any more")                                          \
     X(unknown_is_done, "L1 L2 S2", "a verb without an answer counts as done")                                          \
     X(never_follows, "L2", "a server that was restarted, or left by a plan, is never made to follow again")            \
-    X(begin_anew, "L3", "a new leader gives up the failover that it finds, instead of carrying it on")                 \
+    X(begin_over, "L3", "a new leader gives up the failover that it finds, instead of carrying it on")                 \
     X(degrade_unsaid, "FSM S2", "a reign that continues without an acker is still called lossless (A7)")              \
     X(never_degrades, "L1", "a prefer-lossless cluster waits for an acker that is gone")                               \
     X(never_replaces, "L1", "a lossless cluster waits for a lost acker although a replica could take its place")       \

@@ -1,4 +1,4 @@
-/* What MariaDB's verbs keep between their steps: a part of struct verb_run. PURE data, only for mysql/mariadb/. */
+/* State of MariaDB's verbs between their steps: a part of struct verb_run. PURE data, only for mysql/mariadb/. */
 #ifndef REGENT_MYSQL_MARIADB_RUN_H
 #define REGENT_MYSQL_MARIADB_RUN_H
 

@@ -1,7 +1,7 @@
 /* Verbs about receiving: REVOKE, APPLY, CATCH_UP, FOLLOW, DETACH. PURE.
  *
  * MariaDB discards the relay log when either thread of a channel is started while both are stopped, and on every CHANGE
- * MASTER (hazards.md A8). So only the receiver is stopped, and the applier keeps running until all that was received is
+ * MASTER (RP-4, RP-9). So only the receiver is stopped, and the applier keeps running until all that was received is
  * executed. Only then is anything else stopped or started. A stopped applier is started only while the receiver still
  * runs. Failure mode: the applier has stopped with an error before it executed all that was received: the verb fails
  * and reports that, and the relay log stays. */

@@ -1,4 +1,4 @@
-/* What the scripts of verb_*.c share. PURE. Private to mysql/mariadb/.
+/* Shared by the scripts of verb_*.c. PURE. Private to mysql/mariadb/.
  *
  * Every request ends with the probe. So each answer has the facts for the next decision, and an effect counts only when
  * the server shows it. */

@@ -436,8 +436,8 @@ static void what_was_given_up_stays_listed(void **arg)
     give_up_db1(x, STEP_OPEN);
     c = fixture_shop(x);
     assert_int_equal(c->reigns_n, 1);
-    assert_int_equal(fsm_unfenced_ackers(c, fixture_plan(x), 0), FSM_BIT(DB2));
-    assert_int_equal(fsm_unfenced_ackers(c, fixture_plan(x), FSM_BIT(DB2)), 0);
+    assert_int_equal(fsm_given_up_ackers(c, fixture_plan(x), 0), FSM_BIT(DB2));
+    assert_int_equal(fsm_given_up_ackers(c, fixture_plan(x), FSM_BIT(DB2)), 0);
     assert_int_equal(c->servers[DB2].state, SERVER_MEMBER); /* Until the new master is open. */
     fixture_step(x, STEP_REPOINT);
     fixture_ok(x);
@@ -447,7 +447,7 @@ static void what_was_given_up_stays_listed(void **arg)
     assert_int_equal(c->reigns[1].epoch, 1);
     assert_int_equal(c->reigns[1].ackers, FSM_BIT(DB2));
     assert_true(c->reigns[1].loss_accepted);
-    assert_int_equal(fsm_unfenced_ackers(c, NULL, 0), FSM_BIT(DB2));
+    assert_int_equal(fsm_given_up_ackers(c, NULL, 0), FSM_BIT(DB2));
     assert_int_equal(c->servers[DB2].state, SERVER_QUARANTINED);
     assert_non_null(strstr(c->servers[DB2].reason, "may still acknowledge for db1 (epoch 1)"));
     assert_int_equal(c->servers[DB1].state, SERVER_QUARANTINED);
@@ -472,7 +472,7 @@ static void who_is_trusted_again_leaves_what_was_given_up(void **arg)
     fixture_server_state(x, "db1", SERVER_MEMBER, "rebuilt");
     fixture_ok(x);
     assert_int_equal(c->reigns_n, 1); /* It may be master again, without the ackers of that time. */
-    assert_int_equal(fsm_unfenced_ackers(c, NULL, 0), 0);
+    assert_int_equal(fsm_given_up_ackers(c, NULL, 0), 0);
 }
 
 static void a_failed_plan_gives_nothing_up(void **arg)
@@ -605,7 +605,7 @@ static void what_was_given_up_leaves_when_its_acker_follows(void **arg)
     fixture_step(x, STEP_REPOINT)->revoked = FSM_BIT(DB2);
     fixture_ok(x);
     assert_int_equal(fixture_shop(x)->reigns_n, 1);
-    assert_int_equal(fsm_unfenced_ackers(fixture_shop(x), fixture_plan(x), 0), 0);
+    assert_int_equal(fsm_given_up_ackers(fixture_shop(x), fixture_plan(x), 0), 0);
 }
 
 /* A degraded master needs no acks: only its closing ends what was given up. */
