@@ -8,7 +8,7 @@
 #include "plan/repair.h"
 
 enum {
-    GIVE_UP_MS = 3000,
+    GIVE_UP_MS = 5000,
     RETRY_MS = 30000, /* The group remembers a limited number of plans, failovers among them. */
     AGAIN_MS = 500,   /* Likewise, where a tool keeps changing a setting back. */
     GRACE_MS = 10000, /* For an operator who has just switched semi-sync off, to pause the cluster. */
@@ -28,12 +28,14 @@ static bool lacks_semi_sync(struct work *w)
     const struct fsm_reign *reign = fsm_reign_current(w->cluster);
     const struct view_facts *f = facts_of(w, w->cluster->master);
     uint8_t backup = w->cluster->backup;
-    if (!follow_has_master(w) || reign->lossless || proof_source_problem(f) == NULL) return false;
+    if (reign->lossless || proof_source_problem(f) == NULL) return false;
     if (!fsm_set_has(fsm_reign_awaited(w->cluster, reign), backup) || f->source_clients != reign->k) return false;
     int64_t unproven_ms = work_event_ms(w, "reign.unproven");
     work_look_again(w);
-    return repair_is_attached(w, backup) && repair_is_current(w, backup) &&
-           (unproven_ms < 0 || unproven_ms >= GRACE_MS);
+    if (!repair_is_attached(w, backup)) return false;
+    if (w->cluster->durability != DURABILITY_LOSSLESS && !repair_is_current(w, backup)) return false;
+    /* A master that starts writable loses semi-sync by a restart, not by an operator's decision. */
+    return unproven_ms < 0 || unproven_ms >= GRACE_MS || fsm_awaits_confirmation(w->cluster);
 }
 
 /* Its receiver is restarted for the change, so it must run, and with the flag that it would get again. */
@@ -41,7 +43,7 @@ static const char *find_channel_problem(const struct work *w, uint8_t server)
 {
     const struct view_facts *f = facts_of(w, server);
     if (f->channels_n != 1 || f->outside_n > 0 || f->channels[0].io != VIEW_IO_YES) return NULL;
-    if (!repair_has_no_lag(f) || f->replica_enabled != f->replica_on || !follow_has_master(w)) return NULL;
+    if (!repair_has_no_lag(f) || f->replica_enabled != f->replica_on) return NULL;
     return admit_first(w, ADMIT_OF_CHANNEL, server, w->cluster->master);
 }
 
@@ -70,7 +72,7 @@ static void add_evidence(const struct work *w, uint8_t server, const char *cause
 
 bool tune_begin(struct work *w)
 {
-    if (w->in->state->version < 2 || w->update->diagnosis.row != DIAGNOSIS_OK) return false;
+    if (w->in->state->version < 2 || w->update->diagnosis.row != DIAGNOSIS_OK || !follow_has_master(w)) return false;
     for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
         const char *cause = find_cause(w, i);
         if (cause == NULL || !work_is_read_since(w, i)) continue;
@@ -104,11 +106,11 @@ static void step(struct work *w)
         return;
     }
     WORK_WHY(w, "correcting a setting of %s", work_name(w, from));
-    struct verb *v = work_ask(w, from, kind);
+    struct verb *v = repair_may_act(w) ? work_ask(w, from, kind) : NULL;
     if (v == NULL) return;
     v->k = 1;
     v->is_to_adjust = is_channel;
     if (is_channel) work_target(v, facts_of(w, w->cluster->master)->binlog);
 }
 
-const struct plan_kind plan_kind_tune = {.step = step, .servers = plan_kind_from};
+const struct plan_kind plan_kind_tune = {.step = step, .servers = plan_kind_from, .stops_receivers = true};

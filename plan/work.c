@@ -29,7 +29,7 @@ static uint32_t deadline_ms(enum verb_kind kind)
     case VERB_DETACH: return 3000;
     case VERB_LOCK_OUT: return 3500;
     case VERB_UNLOCK: return 2500;
-    case VERB_TUNE: return 2000;
+    case VERB_TUNE: return 5000; /* It may wait 2 s for an applier, and must start the receiver after that. */
     case VERB_CLEAR: return 2000;
     case VERB_CLOSE: return 5000;
     case VERB_SALVAGE: return 60000; /* It reads and executes all that a relay log holds. */
