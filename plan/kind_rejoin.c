@@ -9,6 +9,8 @@
  * and the next one begins after a pause that doubles. */
 #include "lib/base/mark.h"
 #include "plan/kind.h"
+#include "plan/protect.h"
+#include "plan/repair.h"
 #include "plan/returning.h"
 
 enum {
@@ -25,7 +27,7 @@ static bool is_due(const struct work *w, const struct returning *r)
 
 bool rejoin_begin(struct work *w)
 {
-    if (w->in->state->version < 2 || !follow_has_master(w)) return false;
+    if (w->in->state->version < 2 || !follow_has_master(w) || degrade_is_due(w)) return false;
     for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
         struct returning r;
         if (!returning_is_back(w, i) || fsm_rejoin_is_listed(w->cluster, i, false)) continue;
@@ -62,11 +64,7 @@ static bool perform(struct work *w, const struct returning *r, enum verb_kind ki
         give_up(w, error);
         return false;
     }
-    if (!follow_has_master(w)) {
-        WORK_WHY(w, "%s must be readable and open before %s follows it", work_name(w, w->plan->to),
-                 work_name(w, r->server));
-        return false;
-    }
+    if (repair_yields(w) || !repair_may_act(w)) return false;
     struct verb *v = work_ask(w, r->server, kind);
     work_source(w, v, w->plan->to);
     work_target(v, r->end->target);

@@ -304,7 +304,7 @@ bool proof_withdraw(struct work *w)
         if (what == NULL) continue;
         if (is_settling(w, "reign.proven", changed_ms(w, reign, i))) {
             MARK(proof_settles);
-            return false;
+            continue;
         }
         MARK(proof_withdrawn);
         struct fsm_cmd_reign_proof *c = propose_proof(w, false);
