@@ -63,10 +63,16 @@ static bool is_fit(const struct work *w, uint8_t server)
     return !ahead_of_master(w, server) && !fsm_set_has(choose_given_up(w), server);
 }
 
+/* After an attach that failed late, the backup may have left A again as one acker too many. */
+static bool is_backup_unlisted(const struct work *w)
+{
+    return !is_async(w) && !fsm_set_has(fsm_reign_current(w->cluster)->ackers, w->cluster->backup);
+}
+
 /* The best replica of 'among' to become the backup; FSM_SERVER_NONE: none can. */
 static uint8_t choose_backup(const struct work *w, fsm_set among)
 {
-    fsm_set except = ~among | fsm_set_one(w->cluster->backup);
+    fsm_set except = ~among | (is_backup_unlisted(w) ? 0 : fsm_set_one(w->cluster->backup));
     for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
         if (fsm_set_has(except, i)) continue;
         if (!is_fit(w, i) || repair_pauses(w, PLAN_ATTACH, i, RETRY_MS, true)) except |= FSM_BIT(i);
@@ -87,7 +93,7 @@ static bool is_backup_lost(const struct work *w)
 {
     uint8_t backup = w->cluster->backup;
     if (backup == FSM_SERVER_NONE || w->cluster->servers[backup].state != SERVER_MEMBER) return true;
-    if (w->cluster->servers[backup].leaving != 0 || repair_is_lost(w, backup)) return true;
+    if (w->cluster->servers[backup].leaving != 0 || repair_is_lost(w, backup) || is_backup_unlisted(w)) return true;
     return !is_async(w) && degrade_is_hopeless(w) && work_is_read_since(w, w->cluster->master);
 }
 
@@ -100,11 +106,20 @@ static bool has_had_its_attempt(const struct work *w)
     return degrade_is_due(w) && work_since_ms(w, last) < stalled_ms;
 }
 
+/* With allow_unfenced the operator prefers a failover to a proof. A proof that rests on a lost acker would prevent one,
+ * so such a cluster degrades instead, and PROTECT attaches the replica. */
+static bool would_block_failover(const struct work *w)
+{
+    if (!w->cluster->allow_unfenced || is_async(w) || is_backup_unlisted(w)) return false;
+    return !detach_is_possible(w, w->cluster->backup);
+}
+
 static uint8_t choose_replacement(const struct work *w)
 {
     if (MUTANT(never_replaces) || !may_change(w) || !is_backup_lost(w) || has_had_its_attempt(w)) {
         return FSM_SERVER_NONE;
     }
+    if (would_block_failover(w)) return FSM_SERVER_NONE;
     /* A failover needs every member of A, so A grows only when it must. */
     uint8_t listed = choose_backup(w, fsm_reign_current(w->cluster)->ackers);
     return listed != FSM_SERVER_NONE ? listed : choose_backup(w, ~(fsm_set)0);

@@ -45,6 +45,11 @@ static bool can_be_locked_out(const struct work *w, uint8_t server)
     return o->facts.token >= last->token && (was_attached || o->ok_age_ms < work_since_ms(w, last));
 }
 
+bool detach_is_possible(const struct work *w, uint8_t server)
+{
+    return fsm_set_has(choose_reached(w), server) || can_be_locked_out(w, server);
+}
+
 /* Without semi-sync the backup stays in A: PROTECT prefers it. */
 static bool is_surplus(const struct work *w, const struct fsm_reign *reign, uint8_t server)
 {
@@ -62,12 +67,11 @@ bool detach_begin(struct work *w)
     if (degrade_is_due(w)) return false; /* The plan would yield at once, and then pause. */
     for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
         if (!is_surplus(w, reign, i) || repair_pauses(w, PLAN_DETACH, i, RETRY_MS, true)) continue;
-        bool is_reached = fsm_set_has(choose_reached(w), i);
-        if (!is_reached && !can_be_locked_out(w, i)) continue;
+        if (!detach_is_possible(w, i)) continue;
         struct fsm_cmd_plan_begin *b = work_begin(w, PLAN_DETACH);
         b->from = i;
         b->to = w->cluster->master;
-        (void)TEXT_COPY(b->verdict, is_reached ? "acker-surplus" : "acker-lost");
+        (void)TEXT_COPY(b->verdict, fsm_set_has(choose_reached(w), i) ? "acker-surplus" : "acker-lost");
         WORK_WHY(w, "%s is to leave the ackers", work_name(w, i));
         return true;
     }

@@ -40,5 +40,7 @@ bool attach_is_urgent(const struct work *w);
 bool attach_has_successor(const struct work *w, uint8_t server);
 /* True when the declaration makes 'server' the backup rather than 'other'. */
 bool attach_has_claim(const struct work *w, uint8_t server, uint8_t other);
+/* True when the leader can make 'server' unable to acknowledge. */
+bool detach_is_possible(const struct work *w, uint8_t server);
 
 #endif

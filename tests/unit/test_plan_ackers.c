@@ -139,6 +139,33 @@ static void repairs_do_not_delay_the_withdrawal_of_a_proof(void **state)
     assert_false(reign()->lossless);
 }
 
+static void allow_unfenced_keeps_its_failover(void **state)
+{
+    (void)state;
+    begin(DURABILITY_PREFER_LOSSLESS);
+    world_cluster(w)->allow_unfenced = true;
+    w->servers[DB1].is_busy = true;
+    lose(DB2);
+    world_run(w, 5000);
+    lose(DB1);
+    world_run(w, 10000);
+    assert_int_not_equal(world_cluster(w)->master, DB1);
+}
+
+static void backup_outside_of_the_ackers_is_attached(void **state)
+{
+    (void)state;
+    begin(DURABILITY_LOSSLESS);
+    struct fsm_cluster *c = world_cluster(w);
+    c->backup = DB3;
+    c->servers[DB2].role = c->servers[DB2].declared = ROLE_REPLICA;
+    c->servers[DB3].role = c->servers[DB3].declared = ROLE_BACKUP;
+    lose(DB2);
+    lose(DB4);
+    world_run(w, 5000);
+    assert_true(fsm_set_has(reign()->ackers, DB3) && w->servers[DB3].replica_flag);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -149,6 +176,8 @@ int main(void)
         cmocka_unit_test_teardown(acker_leaves_when_the_backup_has_the_target, teardown),
         cmocka_unit_test_teardown(only_acker_cannot_be_detached, teardown),
         cmocka_unit_test_teardown(repairs_do_not_delay_the_withdrawal_of_a_proof, teardown),
+        cmocka_unit_test_teardown(allow_unfenced_keeps_its_failover, teardown),
+        cmocka_unit_test_teardown(backup_outside_of_the_ackers_is_attached, teardown),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
