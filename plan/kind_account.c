@@ -74,7 +74,7 @@ static void repoint(struct work *w)
     if (stall_step(w)) return;
     if (is_done && evidence_is_after(seen, work_outcome(w, server, VERB_FOLLOW)->age_ms)) {
         if (text_equal(seen->facts.channels[0].user, w->in->view->own_users[server])) (void)work_advance(w, STEP_DONE);
-        else give_up(w, "the master refuses it: compare its password with the credentials file");
+        else give_up(w, "the master refuses it: compare its password with the credentials file, and check its grant");
     } else if (work_step_ms(w) >= STEP_MS || repair_is_lost(w, server)) {
         give_up(w, repair_error(w, server, VERB_FOLLOW));
     } else if (repair_may_act(w)) {

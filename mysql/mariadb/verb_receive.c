@@ -300,8 +300,19 @@ static bool is_following(const struct script *s)
     return is_set_up(s) && the_channel(s)->io != VIEW_IO_NO;
 }
 
-/* True when the source refuses the channel's account and another one is left to try, or the verb asks for another one.
- * A restart of the receiver would not help. */
+/* True when the source has answered the server's own account with an error: it is locked, expired or limited, or lacks
+ * its privilege. Errors 2000 to 2999 are those of the network. */
+static bool has_own_account_failed(const struct script *s)
+{
+    const struct view_channel *channel = the_channel(s);
+
+    if ((s->run->stage & STAGE_POINTED) == 0 || own_account(s) == NULL || channel == NULL) return false;
+    uint32_t error = channel->io != VIEW_IO_YES ? channel->io_errno : 0;
+    return error != 0 && error != SOURCE_CANNOT_SEND && error / 1000 != 2;
+}
+
+/* True when the source refuses the account that the channel had before, or the verb asks for another one. A restart of
+ * the receiver would not help. */
 static bool needs_other_account(const struct script *s)
 {
     const struct view_channel *channel = the_channel(s);
@@ -309,7 +320,7 @@ static bool needs_other_account(const struct script *s)
     uint32_t error = channel->io == VIEW_IO_CONNECTING ? channel->io_errno : 0;
     bool is_refused = error == 1045 || error == 1698 || error == VIEW_ACCOUNT_LOCKED;
 
-    if ((s->run->stage & STAGE_POINTED) != 0) return is_refused && own_account(s) != NULL;
+    if ((s->run->stage & STAGE_POINTED) != 0) return false;
     return is_refused || (wanted[0] != '\0' && !text_equal(channel->user, wanted));
 }
 
@@ -339,7 +350,7 @@ enum verb_next script_catch_up(struct script *s)
         if (script_is_receiving(s->facts) && script_once(s, STAGE_FLAG)) return stop_receivers(s);
         return script_fail_past(s, "not caught up");
     }
-    if (is_following(s) && needs_other_account(s)) return point_again(s, false);
+    if (has_own_account_failed(s) || (is_following(s) && needs_other_account(s))) return point_again(s, false);
     if (is_following(s)) return await_applier(s, "the target to be received and executed");
     return point(s, false);
 }
@@ -372,6 +383,7 @@ enum verb_next script_follow(struct script *s)
     bool was_touched = (s->run->stage & (STAGE_POINTED | STAGE_RESTARTED)) != 0;
 
     if (is_idle_source(s) && script_once(s, STAGE_NO_SOURCE)) return stop_being_source(s);
+    if (has_own_account_failed(s)) return point_again(s, is_acker);
     /* An acker that is to become a plain replica is detached even when its applier does not start: until then no other
      * server can take its place. */
     bool is_to_detach = s->facts->replica_on && !is_acker && (s->run->stage & STAGE_APPLIER) != 0;

@@ -120,21 +120,23 @@ def test_shared_account(stage):
     assert stage.finish_undisturbed() == []
 
 
-def test_running_cluster_gets_own_accounts(stage):
-    """The advice of status is followed. The master refuses the new account of db3, which continues with the old one."""
+def test_running_cluster_gets_own_accounts(scene):
+    """The advice of status is followed. The new accounts of two replicas are broken: they continue with the old one."""
+    stage = Stage(scene)
     stage.set_up()
-    master, backup, replica = stage.cluster.servers
+    master, backup, *replicas = stage.cluster.servers
     master.sql("GRANT ALL ON *.* TO admin@'%' IDENTIFIED BY 'adm1n' WITH GRANT OPTION")
     admin = stage.scene.write("admin.cnf", "[client]\nuser=admin\npassword=adm1n\n", mode=0o600)
     stage.group.regent("cluster", "pause", "shop")
     stage.group.regent("cluster", "accounts", stage.cluster.file(), "--apply", "--credentials", admin)
-    master.sql("ALTER USER 'regent-replication-db3' IDENTIFIED BY 'another'")
+    master.sql("ALTER USER 'regent-replication-db3' IDENTIFIED BY 'another'",
+               "REVOKE REPLICATION SLAVE ON *.* FROM 'regent-replication-db4'")
     stage.group.regent("cluster", "resume", "shop")
     wait_for("the acker has its own account", 30, lambda: backup.slave()["Master_User"] == "regent-replication-db2",
              0.2)
-    wait_for("the refusal is reported", 30,
-             lambda: any("compare its password" in event["text"] for event in stage.group.events()), 0.2)
-    assert replica.slave()["Master_User"] == "regent-replication"
+    wait_for("both refusals are reported", 30,
+             lambda: sum("compare its password" in event["text"] for event in stage.group.events()) >= 2, 0.2)
+    assert [replica.slave()["Master_User"] for replica in replicas] == ["regent-replication"] * 2
     stage.write(20)
     assert_never_unprotected(stage)
     assert stage.finish_undisturbed() == []
