@@ -3,6 +3,7 @@
 
 #include "fsm/internal.h"
 #include "fsm/kind.h"
+#include "fsm/salvage.h"
 #include "lib/base/mutant.h"
 
 /* --- begin --- */
@@ -30,13 +31,22 @@ static enum fsm_code check_begin(struct fsm_apply *a, const struct fsm_cluster *
     return FSM_REFUSE(a, FSM_INVALID, "no such kind of plan");
 }
 
-/* The oldest slot that holds no running plan. There always is one: each cluster runs at most one plan. */
+/* A replaced master can rejoin only by the findings of its failover, however many plans have run since. */
+static bool is_still_needed(const struct fsm_state *state, const struct fsm_plan *plan)
+{
+    if (state->version < 2 || plan->state != PLAN_STATE_FINISHED || !fsm_plan_moves_master(plan)) return false;
+    return plan->from != FSM_SERVER_NONE && fsm_server_is_replaced(&state->clusters[plan->cluster].servers[plan->from]);
+}
+
+/* The oldest slot that holds no running plan, and in the first round none that is still needed. There always is one:
+ * each cluster runs at most one plan. */
 static struct fsm_plan *take_slot(struct fsm_state *state)
 {
-    for (size_t i = 0; i < FSM_PLANS_MAX; i++) {
+    for (size_t i = 0; i < 2 * FSM_PLANS_MAX; i++) {
         struct fsm_plan *plan = &state->plans[state->plans_next];
 
         state->plans_next = (state->plans_next + 1) % FSM_PLANS_MAX;
+        if (plan->token != 0 && i < FSM_PLANS_MAX && is_still_needed(state, plan)) continue;
         if (plan->token == 0 || plan->state != PLAN_STATE_RUNNING) {
             memset(plan, 0, sizeof(*plan));
             return plan;

@@ -166,6 +166,26 @@ static void backup_outside_of_the_ackers_is_attached(void **state)
     assert_true(fsm_set_has(reign()->ackers, DB3) && w->servers[DB3].replica_flag);
 }
 
+static void old_master_returns_after_many_other_plans(void **state)
+{
+    (void)state;
+    begin(DURABILITY_LOSSLESS);
+    lose(DB1);
+    world_run(w, 5000);
+    for (unsigned i = 0; i < FSM_PLANS_MAX + 1; i++) {
+        static struct fsm_command c = {.kind = CMD_PLAN_BEGIN};
+        c.u.plan_begin = (struct fsm_cmd_plan_begin){.kind = PLAN_TUNE, .epoch = 2, .from = DB4};
+        (void)TEXT_COPY(c.u.plan_begin.cluster, world_cluster(w)->name);
+        assert_int_equal(world_propose(w, &c), FSM_OK);
+        static struct fsm_command end = {.kind = CMD_PLAN_END, .u.plan_end.state = PLAN_STATE_FAILED};
+        end.u.plan_end.token = world_cluster(w)->plan;
+        assert_int_equal(world_propose(w, &end), FSM_OK);
+    }
+    w->servers[DB1].alive = w->servers[DB1].read_only = true;
+    world_run(w, 5000);
+    assert_int_equal(world_cluster(w)->backup, DB1);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -178,6 +198,7 @@ int main(void)
         cmocka_unit_test_teardown(repairs_do_not_delay_the_withdrawal_of_a_proof, teardown),
         cmocka_unit_test_teardown(allow_unfenced_keeps_its_failover, teardown),
         cmocka_unit_test_teardown(backup_outside_of_the_ackers_is_attached, teardown),
+        cmocka_unit_test_teardown(old_master_returns_after_many_other_plans, teardown),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
