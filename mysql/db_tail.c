@@ -15,6 +15,11 @@ enum {
     PACKET_END = 0xfe,   /* First byte of the packet that ends the log. */
     FORMAT_STARTED = TAIL_EVENT_HEAD + 52, /* In a format event: not 0 in the first file after a start of the server. */
     FLAG_ARTIFICIAL = 0x20,
+    GTID_FLAGS = TAIL_EVENT_HEAD + 12, /* In a GTID event; the id of its commit group follows, */
+    GTID_HAS_GROUP = 2,                /* if this flag is set. */
+    /* Two groups of commits wait in the binary log at most (SS-5). Those queued behind them follow when the server is
+     * closed or stopped. */
+    WAITING_GROUPS_MAX = 4,
 };
 
 struct fetch {
@@ -23,6 +28,7 @@ struct fetch {
     int checksum;      /* Algorithm of the format that was kept last; -1: none yet. */
     bool has_position; /* The server has passed the transaction before the tail. */
     bool is_restarted;
+    uint32_t group, groups_n; /* Of commits: the id of the last one (0: a single commit), and their number. */
 };
 
 static void keep(struct db_tail *t, const void *bytes, size_t size)
@@ -43,12 +49,21 @@ static void take_format(struct fetch *f, const uint8_t *event, size_t size)
     f->checksum = checksum;
 }
 
+static void count_group(struct fetch *f, const uint8_t *gtid, size_t size)
+{
+    bool has_group = size > GTID_FLAGS + sizeof(uint64_t) && (gtid[GTID_FLAGS] & GTID_HAS_GROUP) != 0;
+    uint32_t group = has_group ? bytes_u32(gtid + GTID_FLAGS + 1) : 0;
+    f->groups_n += group == 0 || group != f->group;
+    f->group = group;
+}
+
 /* Semi-sync is off after a restart. The server begins at the newest file that it can: when that does not hold the
  * transaction before the tail, a restart may be hidden in the files that it left out. */
 static const char *find_doubt(const struct fetch *f, const uint8_t *gtid)
 {
     if (f->is_restarted) return "they were written after a restart of the server";
     if (!f->has_position) return "they begin a new file of the binary log, perhaps after a restart of the server";
+    if (f->groups_n > WAITING_GROUPS_MAX) return "they were committed one after the other, so they did not wait";
     return bytes_u32(gtid + TAIL_EVENT_SERVER) != f->server_id ? "they came from another server" : NULL;
 }
 
@@ -60,6 +75,7 @@ static void take_event(struct fetch *f, const uint8_t *event, size_t size)
     case TAIL_STOP: case TAIL_ROTATE: case TAIL_HEARTBEAT: case TAIL_CHECKPOINT: case TAIL_ENCRYPTION: return;
     case TAIL_GTID:
         f->tail->transactions++;
+        count_group(f, event, size);
         if (f->tail->doubt == NULL) f->tail->doubt = find_doubt(f, event);
         break;
     default: break;

@@ -1,5 +1,6 @@
 """A master that was replaced comes back: it must not accept writes, and nobody's session may stay on it."""
 import contextlib
+import signal
 import threading
 
 import pymysql
@@ -86,6 +87,27 @@ def commit_in_vain(session, statements):
 
 def checksum(server):
     return [server.sql(f"CHECKSUM TABLE shop.{table}") for table in ("kinds", "writes")]
+
+
+def test_commits_that_were_released_by_hand_are_kept(stage):
+    """Unseen by the managers, an operator switched semi-sync off: clients got OK. A restart hides that setting."""
+    old, *replicas = stage.cluster.servers
+    stage.group.regent("cluster", "pause", "shop")
+    for replica in replicas:
+        replica.sql("STOP SLAVE IO_THREAD")
+    for manager in stage.group.managers:
+        manager.process.send_signal(signal.SIGSTOP)
+    old.sql("SET GLOBAL rpl_semi_sync_master_enabled = 0",
+            *(f"INSERT INTO shop.writes VALUES ({seq}, 0, 'released')" for seq in range(1, 7)))
+    old.kill()
+    old.process.wait()
+    for manager in stage.group.managers:
+        manager.process.send_signal(signal.SIGCONT)
+    stage.group.regent("cluster", "resume", "shop")
+    stage.wait_replaced()
+    old.start()
+    stage.group.wait_cluster(lambda c: "did not wait" in server_of(c, old)["reason"], "it waits for a decision")
+    assert old.value("(SELECT COUNT(*) FROM shop.writes)") == 6
 
 
 def test_writes_that_nobody_received_are_undone(stage):
