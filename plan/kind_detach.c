@@ -89,9 +89,19 @@ static const struct verb_outcome *find_confirmation(const struct work *w)
     return work_outcome(w, w->plan->to, VERB_LOCK_OUT);
 }
 
+/* True while the server acknowledges commits for which the backup would make clients wait. */
+static bool is_still_needed(const struct work *w)
+{
+    if (fsm_reign_current(w->cluster)->k == 0 || !repair_is_attached(w, w->plan->from)) return false;
+    return work_outcome(w, w->plan->from, VERB_DETACH) == NULL &&
+           !repair_has_received(w, w->cluster->backup, work_step_ms(w));
+}
+
 static void ask_to_stop(struct work *w)
 {
     uint8_t server = w->plan->from;
+    WORK_WHY(w, "%s acknowledges until the backup has caught up", work_name(w, server));
+    if (is_still_needed(w)) return;
     WORK_WHY(w, "making %s unable to acknowledge", work_name(w, server));
     if (fsm_set_has(choose_reached(w), server)) {
         (void)work_ask(w, server, VERB_DETACH);
@@ -137,7 +147,7 @@ static const char *find_failure(const struct work *w)
     if (locked != NULL && locked->state == VERB_STATE_FAILED) return locked->error;
     if (work_step_ms(w) < STEP_MS) return NULL;
     if (w->plan->step == STEP_CATCH_UP) return "the backup has not received all that this server may have acknowledged";
-    return repair_error(w, w->plan->from, VERB_DETACH);
+    return is_still_needed(w) ? "the backup is behind the master" : repair_error(w, w->plan->from, VERB_DETACH);
 }
 
 static void step(struct work *w)

@@ -2,6 +2,7 @@
 #include "plan/repair.h"
 
 #include "plan/evidence.h"
+#include "plan/position.h"
 #include "plan/proof.h"
 #include "plan/protect.h"
 
@@ -31,7 +32,21 @@ bool repair_has_no_lag(const struct view_facts *facts)
 
 bool repair_is_current(const struct work *w, uint8_t server)
 {
-    return repair_receiver(w, server) != NULL && repair_has_no_lag(&evidence_self(w->in->view, server)->facts);
+    return repair_has_received(w, server, INT64_MAX) && repair_has_no_lag(&evidence_self(w->in->view, server)->facts);
+}
+
+bool repair_has_received(const struct work *w, uint8_t server, int64_t within_ms)
+{
+    if (repair_receiver(w, server) == NULL) return false;
+    const char *received = evidence_asked_last(w->cluster, w->in->view, server)->facts.channels[0].received;
+    for (uint8_t m = 0; m < w->in->view->managers_n; m++) {
+        const struct view_observation *o = &w->in->view->managers[m].servers[w->cluster->master];
+        if (!evidence_heard(w->in->view, m) || !evidence_ok(w->cluster, o)) continue;
+        if (evidence_is_after(o, within_ms) && position_contains(w->cluster->flavour, received, o->facts.binlog)) {
+            return true;
+        }
+    }
+    return false;
 }
 
 bool repair_is_attached(const struct work *w, uint8_t server)

@@ -10,6 +10,9 @@ const struct view_channel *repair_receiver(const struct work *w, uint8_t server)
 bool repair_is_current(const struct work *w, uint8_t server);
 /* The second half of that, whatever the source of the server with these facts is. */
 bool repair_has_no_lag(const struct view_facts *facts);
+/* True when it has received what the master had at a reading of the last 'within_ms'. The lag that a replica reports
+ * does not show a receiver that is behind. */
+bool repair_has_received(const struct work *w, uint8_t server, int64_t within_ms);
 /* True when it is a member that receives from the master, and acknowledges. */
 bool repair_is_attached(const struct work *w, uint8_t server);
 /* True when a majority of the managers finds its process gone, or has had no answer for the cluster's timeout. */

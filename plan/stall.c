@@ -87,7 +87,7 @@ static const char *find_cause(const struct work *w, const struct fsm_reign *reig
     if (!fsm_set_has(fsm_reign_awaited(w->cluster, reign), server) || !is_receiving(w, server)) return NULL;
     if (is_still_proven(w, reign, server)) return NULL;
     bool is_needed = follow_is_to_acknowledge(w, server);
-    if (!is_needed && server != w->cluster->backup) return surplus;
+    if (!is_needed && server != w->cluster->backup && w->in->state->version < 2) return surplus; /* Else: DETACH. */
     if (!facts_of(w, server)->replica_on) return is_needed ? "acker-detached" : NULL;
     return has_what_waits(w, server) ? "acknowledgement-lost" : NULL;
 }
@@ -111,7 +111,6 @@ static void propose(struct work *w, uint8_t acker, const char *cause)
         return;
     }
     if (cause == surplus) {
-        MARK(stall_surplus);
         WORK_WHY(w, "enough others acknowledge for %s: %s leaves the ackers", work_name(w, b->to), work_name(w, acker));
         return;
     }

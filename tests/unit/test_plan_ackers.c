@@ -186,6 +186,25 @@ static void old_master_returns_after_many_other_plans(void **state)
     assert_int_equal(world_cluster(w)->backup, DB1);
 }
 
+/* Its receiver is behind, and its applier has nothing to do, so it reports no lag. Commits would wait for it. */
+static void backup_returns_when_it_has_received_all(void **state)
+{
+    (void)state;
+    struct plan_input in;
+    struct verb_outcome outcomes[FSM_SERVERS_MAX];
+    begin(DURABILITY_LOSSLESS);
+    world_cluster(w)->servers[DB2].declared = ROLE_REPLICA;
+    world_cluster(w)->servers[DB3].declared = ROLE_BACKUP;
+    world_input(w, &in, outcomes);
+    plan_step(&in, w->update);
+    assert_true(w->update->propose);
+    for (unsigned m = 0; m < WORLD_MANAGERS; m++) {
+        world_position_of(w->view->managers[m].servers[DB3].facts.channels[0].received, 50, 0);
+    }
+    plan_step(&in, w->update);
+    assert_false(w->update->propose);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -199,6 +218,7 @@ int main(void)
         cmocka_unit_test_teardown(allow_unfenced_keeps_its_failover, teardown),
         cmocka_unit_test_teardown(backup_outside_of_the_ackers_is_attached, teardown),
         cmocka_unit_test_teardown(old_master_returns_after_many_other_plans, teardown),
+        cmocka_unit_test_teardown(backup_returns_when_it_has_received_all, teardown),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
