@@ -29,7 +29,6 @@ needs.require()  # Before the modules that import what may be missing.
 
 import cluster as cluster_module  # noqa: E402
 import outage  # noqa: E402
-import servers  # noqa: E402
 from faults import FAULTS, Stage  # noqa: E402
 from managers import Follow  # noqa: E402
 from scene import Failure, Interrupted, Scene, binary, install_signal_handlers, wait_for  # noqa: E402
@@ -116,20 +115,11 @@ def keep_others_out(stage: Stage) -> None:
         server.append_option(f"init_file={path}")
 
 
-def offer_tls(stage: Stage) -> None:
-    """Since MariaDB 11.4 a new channel, as that of the master that returns, demands TLS, and a server offers it with a
-    certificate of its own making. The settings of the tests switch that off."""
-    if tuple(int(number) for number in servers.version().split(".")[:2]) >= (11, 4):
-        for server in stage.cluster.servers:
-            server.append_option("ssl=1")
-
-
 def run_demo(scene: Scene, kind: str) -> tuple[Stage, bool]:
     find_files(scene)
     say(f"starting servers and managers in {scene.dir}")
     stage = Stage(scene, say=say)
     keep_others_out(stage)
-    offer_tls(stage)
     try:
         return stage, play(stage, kind)
     except Failure:

@@ -338,7 +338,7 @@ static void parse_change(struct parser *x)
         {"MASTER_HEARTBEAT_PERIOD", CHANGE_HEARTBEAT}, {"MASTER_CONNECT_RETRY", CHANGE_RETRY},
         {"RELAY_LOG_FILE", CHANGE_RELAY_FILE}, {"RELAY_LOG_POS", CHANGE_RELAY_POS},
         {"MASTER_LOG_FILE", CHANGE_IGNORED}, {"MASTER_LOG_POS", CHANGE_IGNORED},
-        {"MASTER_DELAY", CHANGE_IGNORED}};
+        {"MASTER_DELAY", CHANGE_IGNORED}, {"MASTER_SSL", CHANGE_IGNORED}};
     parse_expect(x, "MASTER");
     parse_channel(x);
     parse_expect(x, "TO");

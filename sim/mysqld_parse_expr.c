@@ -93,7 +93,7 @@ enum system parse_system(const struct parser *x, const char *name)
         "rpl_semi_sync_master_wait_point", "rpl_semi_sync_master_wait_no_slave",
         "rpl_semi_sync_slave_kill_conn_timeout", "slave_net_timeout", "sql_log_bin", "lock_wait_timeout",
         "wait_timeout", "max_connections", "skip_name_resolve", "slave_skip_errors",
-        "replicate_events_marked_for_skip"};
+        "replicate_events_marked_for_skip", "have_ssl"};
     static const char *const ignored[] = {
         "sql_mode", "time_zone", "autocommit", "innodb_lock_wait_timeout", "character_set_client",
         "character_set_results", "collation_connection", "sql_select_limit", "sql_big_selects", "sql_safe_updates",

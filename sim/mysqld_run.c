@@ -479,7 +479,7 @@ static enum outcome set_global(struct session *s, enum system name)
     case SYSTEM_SERVER_ID: case SYSTEM_READ_ONLY: case SYSTEM_CURRENT_POS: case SYSTEM_BINLOG_POS: case SYSTEM_LOG_BIN:
     case SYSTEM_LOG_UPDATES: case SYSTEM_SYNC_BINLOG: case SYSTEM_FLUSH_LOG: case SYSTEM_SYNC_RELAY:
     case SYSTEM_SQL_LOG_BIN: case SYSTEM_LOCK_WAIT: case SYSTEM_WAIT_TIMEOUT: case SYSTEM_SKIP_ERRORS:
-    case SYSTEM_SKIP_NAMES: case SYSTEM_SKIP_MARKED: case SYSTEM_IGNORED: case SYSTEMS_N:
+    case SYSTEM_SKIP_NAMES: case SYSTEM_SKIP_MARKED: case SYSTEM_HAVE_SSL: case SYSTEM_IGNORED: case SYSTEMS_N:
         not_understood("a global variable that is not set in the model", "", "");
     }
     commit_look(m);

@@ -49,6 +49,7 @@ struct value system_value(struct session *s, enum system name)
     case SYSTEM_SKIP_NAMES: return boolean(true);
     case SYSTEM_SKIP_ERRORS: return text_value("OFF");
     case SYSTEM_SKIP_MARKED: return text_value("REPLICATE");
+    case SYSTEM_HAVE_SSL: return text_value("DISABLED");
     case SYSTEM_SQL_LOG_BIN: return boolean(s->log_bin);
     case SYSTEM_LOCK_WAIT: return number(s->lock_wait_s);
     case SYSTEM_WAIT_TIMEOUT: return number(s->wait_timeout_s);

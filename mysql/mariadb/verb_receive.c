@@ -212,6 +212,17 @@ static const struct account *own_account(const struct script *s)
     return own != NULL && own->user[0] != '\0' && (s->run->stage & STAGE_SHARED) == 0 ? own : NULL;
 }
 
+/* A former master has no channel whose settings could stay, and the default differs between versions. It uses TLS if it
+ * offers TLS itself: the servers of a cluster are set up alike. */
+static void add_tls(struct script *s, const char *name)
+{
+    text_add(&s->sql, "IF @@GLOBAL.have_ssl = 'YES' THEN\n");
+    script_on_channel(s, "CHANGE MASTER", name, "TO MASTER_SSL=1");
+    text_add(&s->sql, "END IF;\nIF @@GLOBAL.have_ssl <> 'YES' THEN\n");
+    script_on_channel(s, "CHANGE MASTER", name, "TO MASTER_SSL=0");
+    text_add(&s->sql, "END IF;\n");
+}
+
 static enum verb_next point_at_source(struct script *s, const char *flag)
 {
     const struct verb_run *run = s->run;
@@ -234,6 +245,7 @@ static enum verb_next point_at_source(struct script *s, const char *flag)
     text_add_sql(&s->sql, own != NULL ? own->password : run->repl_password);
     /* The diagnosis judges by missing heartbeats (docs/design.md), so they are frequent. */
     text_add(&s->sql, ", MASTER_USE_GTID=slave_pos, MASTER_HEARTBEAT_PERIOD=0.25, MASTER_CONNECT_RETRY=1;\n");
+    if (s->facts->channels_n == 0) add_tls(s, name);
     script_on_channel(s, "START SLAVE", name, "");
     s->run->secret = true;
     return script_send(s);

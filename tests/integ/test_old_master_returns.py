@@ -4,7 +4,8 @@ import signal
 import threading
 
 import pymysql
-from faults import is_closed
+from faults import Stage, is_closed
+from managers import pki_of
 from scene import wait_for
 
 
@@ -20,15 +21,20 @@ def server_of(status, server):
     return next(s for s in status["servers"] if s["name"] == server.name)
 
 
-def test_killed_master_becomes_a_replica(stage):
-    """It has what its successor began with: it follows by itself, and has every row in the end."""
+def test_killed_master_becomes_a_replica(scene):
+    """It follows by itself, over TLS where the servers offer it, and has every row in the end."""
+    stage = Stage(scene)
+    pki = pki_of(scene).dir
+    for server in stage.cluster.servers:
+        server.append_option(f"ssl=1\nssl_cert={pki}/m1.crt\nssl_key={pki}/m1.key")
+    stage.set_up()
     fail_over(stage)
     old, new = stage.cluster.master, stage.cluster.backup
     old.start()
     stage.group.wait_cluster(lambda c: server_of(c, old)["state"] == "member", f"{old.name} is a member again")
     wait_for(f"{old.name} follows {new.name}", 5, lambda: old.slave().get("Slave_IO_Running") == "Yes"
              and old.slave()["Slave_SQL_Running"] == "Yes" and int(old.slave()["Master_Port"]) == new.port)
-    assert not old.is_writable()
+    assert not old.is_writable() and old.slave()["Master_SSL_Allowed"] == "Yes"
     stage.write(100)
     written = stage.writer.acknowledged_n()
     wait_for(f"{old.name} has the rows", 10, lambda: old.value("(SELECT COUNT(*) FROM shop.writes)") >= written)
