@@ -30,14 +30,17 @@ def insert_in_background(server, ended):
 
 def test_master_that_a_backup_locked(stage):
     master, ended = stage.cluster.master, []
-    pool = [master.connect(timeout=60) for _ in range(3)]  # Sessions that hold nothing.
+    pool = [master.connect(timeout=60) for _ in range(3)]  # Sessions that hold nothing: one idle, two at work.
     job = master.connect(timeout=60)
     job.cursor().execute("FLUSH TABLES WITH READ LOCK")
-    for session in pool:
-        session.cursor().execute("SELECT 1")
     insert_in_background(master, ended)
-    status = stage.group.wait_cluster(lambda c: c["state"] == "unusable" and "lock" in c["text"],
-                                      "the lock is told", 10)
+
+    def is_named(status):
+        for session in pool[1:]:
+            session.cursor().execute("SELECT 1")
+        return status["state"] == "unusable" and "lock" in status["text"]
+
+    status = stage.group.wait_cluster(is_named, "the lock is named", 10)
     assert status["master"] == "db1" and not status["plan"] and not ended
     advised = re.search(r"KILL (\d+) there", status["text"])
     assert advised and int(advised[1]) == job.thread_id(), status["text"]
