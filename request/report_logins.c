@@ -27,9 +27,8 @@ static void advise_own_accounts(const struct report_cluster *c, struct text *tex
         text_addf(text, "%s%s", n++ > 0 ? ", " : text->len > 0 ? "\n" : "", c->cluster->servers[i].name);
     }
     if (n == 0) return;
-    text_add(text, ": the replication account is shared, so a lost acker cannot be locked out, and no failover is "
-                   "possible until it is back. regent cluster accounts FILE --apply creates one for each server; "
-                   "the control account needs CREATE USER to lock them");
+    text_add(text, ": the replication account is shared, so a lost acker cannot be locked out, and blocks failovers. "
+                   "Run regent cluster accounts FILE --apply; the control account needs CREATE USER");
 }
 
 /* The enrolment made them frequent, so a person has changed them. */
