@@ -112,7 +112,8 @@ $(B)/tests/unit/%: tests/unit/%.c $(LIB) | $(GEN_H)
 
 ifeq ($(SAN),1)
 $(UNIT): private CFLAGS := -O0 -g1 # Half the time again; what they test is compiled as ever.
-$(B)/tests/unit/test_conn: private CFLAGS := -O2 -g1 # It compares gigabytes, byte by byte.
+# These spend more time in their own loops than in the compiler.
+$(addprefix $(B)/tests/unit/test_,conn gtid_prop plan_safety fsm_random): private CFLAGS := -O1 -g1
 endif
 
 # Tools stand alone: no code of Regent in them.

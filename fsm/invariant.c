@@ -6,7 +6,7 @@
 #include "fsm/salvage.h"
 #include "fsm/version.h"
 
-#define IS_TEXT(array) (memchr((array), '\0', sizeof(array)) != NULL)
+#define IS_TEXT(array) ((array)[sizeof(array) - 1] == '\0' || memchr((array), '\0', sizeof(array)) != NULL)
 #define IN_ENUM(value, NAME) ((int)(value) > 0 && (int)(value) < (int)NAME##_count)
 
 static bool is_server(const struct fsm_cluster *cluster, uint8_t server)
