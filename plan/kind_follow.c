@@ -476,7 +476,8 @@ void plan_report_stopped(const struct fsm_state *state, uint8_t cluster, const s
         describe_no_master(&w, t);
         return;
     }
-    const char *why = refusal(&w, server);
+    /* The leader's own reading may be from before the server got its channel. */
+    const char *why = only_channel(facts_of(&w, server)) != NULL ? refusal(&w, server) : NULL;
     if (why != NULL) {
         text_add(t, why);
     } else if (has_backlog(c, &o->facts)) {
