@@ -113,8 +113,10 @@ static void judge_channel(const struct work *w, struct returning *r)
     bool is_tried = p != NULL && p->kind == PLAN_REJOIN && p->cluster == w->in->cluster && p->from == r->server &&
                     p->step == STEP_REPOINT;
     if (!is_tried || f->outside_n > 0 || f->channels_n > 1) {
-        hinder(r, RETURNING_REBUILD, "it replicates already, by the hand of an operator: regent server trust makes it "
-                                     "a member", "");
+        hinder(r, RETURNING_REBUILD, "an operator has made it a replica already: regent server trust makes it a member",
+               "");
+    } else if (position_is_own(w->cluster->flavour, f->binlog, f->executed, f->server_id)) {
+        hinder(r, RETURNING_REBUILD, "it was written to after it became a replica", "");
     } else if (f->channels[0].io_errno == SOURCE_REFUSES) {
         hinder(r, RETURNING_COMMAND, "the master refuses it as a replica: it lacks the last transaction of this "
                                      "server, or has purged what came after it", "");

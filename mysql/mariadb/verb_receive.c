@@ -162,9 +162,7 @@ static const char *channel_name(const struct script *s)
     return s->facts->channels_n == 1 ? s->facts->channels[0].name : script_free_name(s->facts);
 }
 
-/* True when the binlog has a transaction that was written on this server, not by its applier: a client may wait for the
- * ack of such a transaction. */
-static bool has_written(const struct script *s)
+bool script_has_written(const struct script *s)
 {
     const char *applied = script_cell(s->result, 0, "executed_replica");
     struct gtid_pos pos, binlog;
@@ -182,7 +180,7 @@ static bool has_own_transactions(const struct script *s)
     const char *applied = script_cell(s->result, 0, "executed_replica");
 
     /* The applier of a channel from outside keeps running, and writes the binlog before its position. */
-    if (s->facts->outside_n > 0) return has_written(s);
+    if (s->facts->outside_n > 0) return script_has_written(s);
     return applied == NULL || !script_contains(applied, s->facts->binlog);
 }
 
@@ -193,7 +191,7 @@ static bool has_own_transactions(const struct script *s)
  * written nothing itself. */
 static bool is_idle_source(const struct script *s)
 {
-    return s->facts->source_enabled && s->facts->read_only && !has_written(s);
+    return s->facts->source_enabled && s->facts->read_only && !script_has_written(s);
 }
 
 static enum verb_next stop_being_source(struct script *s)

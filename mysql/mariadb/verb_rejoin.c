@@ -184,6 +184,10 @@ enum verb_next script_rejoin(struct script *s)
     const struct view_facts *facts = s->facts;
     const char *target = s->run->verb.target;
 
+    if (facts->channels_n > 0 && script_has_written(s)) {
+        s->run->outcome.diverged = true;
+        return script_fail(s, "it was written to after it became a replica (%s)", facts->binlog);
+    }
     if (facts->channels_n > 0) return script_follow(s);
     if (!facts->read_only) return script_fail(s, "it is writable: it must be closed first");
     if (facts->wait_sessions > 0) return script_fail(s, "commits wait there for an acknowledgement");

@@ -132,6 +132,9 @@ enum verb_next script_fail_past(struct script *s, const char *what);
  * one. */
 bool script_has_forgotten(const struct script *s, unsigned c);
 bool script_has_all_received(const struct view_facts *facts);
+/* True when the binlog has a transaction that was written on this server, not by its applier: a client may wait for the
+ * ack of such a transaction. */
+bool script_has_written(const struct script *s);
 /* True when semi-sync has the settings of a master: commits wait for an acker without a time-out. */
 bool script_waits_for_ackers(const struct view_facts *facts);
 /* Writes the settings with which every commit waits for an acker, without a time limit. */
