@@ -456,6 +456,17 @@ static void describe_no_master(const struct work *w, struct text *t)
                  "executes it first", master, master, w->cluster->name);
 }
 
+/* A plan SHAPE moves it, but only while the master can be read. */
+static void describe_without_backup(const struct work *w, const struct view_facts *f, struct text *t)
+{
+    const struct view_channel *ch = only_channel(f);
+    const char *master = work_name(w, w->cluster->master);
+    if (ch == NULL || ch->io != VIEW_IO_CONNECTING) return;
+    if (evidence_channel_from(w->cluster, f, w->cluster->master) == ch) return;
+    text_addf(t, "it follows the backup; when that one is lost, it is moved to %s", master);
+    if (!is_ours(w, w->cluster->master)) text_add(t, ", which this manager cannot read now: check the network");
+}
+
 void plan_report_stopped(const struct fsm_state *state, uint8_t cluster, const struct view *view, uint8_t server,
                          struct text *t)
 {
@@ -471,7 +482,10 @@ void plan_report_stopped(const struct fsm_state *state, uint8_t cluster, const s
         text_add(t, advice);
         return;
     }
-    if (!is_stopped(&w, &o->facts) && !is_held_up(&w, &o->facts)) return;
+    if (!is_stopped(&w, &o->facts) && !is_held_up(&w, &o->facts)) {
+        describe_without_backup(&w, &o->facts, t);
+        return;
+    }
     if (!is_ours(&w, server) || !is_ours(&w, c->master)) {
         describe_no_master(&w, t);
         return;
