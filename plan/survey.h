@@ -28,6 +28,7 @@ enum {
     X(NET_TIMEOUT, "slave_net_timeout")                                                                               \
     X(KILL_CONN_TIMEOUT, "rpl_semi_sync_slave_kill_conn_timeout")                                                     \
     X(REPORT_HOST, "report_host")                                                                                     \
+    X(HOSTNAME, "hostname")                                                                                           \
     X(DOMAIN_ID, "gtid_domain_id")                                                                                    \
     X(LOWER_CASE, "lower_case_table_names")                                                                           \
     X(MAX_CONNECTIONS, "max_connections")                                                                             \

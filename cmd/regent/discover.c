@@ -100,16 +100,31 @@ static void add_neighbours(struct looked *l, uint8_t server, fsm_set *guessed)
     }
 }
 
-/* Its report_host when that is a name, else db1, db2, ... */
+static bool is_taken(const struct looked *l, uint8_t server, enum survey_setting setting, const char *name)
+{
+    for (uint8_t i = 0; i < looked_cluster(l)->servers_n; i++) {
+        if (i < server && text_equal(looked_cluster(l)->servers[i].name, name)) return true;
+        if (i != server && text_equal(l->surveys[i].settings[setting].value, name)) return true;
+    }
+    return false;
+}
+
+/* Its report_host or its host's name, when no other server has the same. Else db1, db2, ..., but never the name of
+ * another server's host: an operator would work on the wrong machine. */
 static void name_server(struct looked *l, uint8_t server)
 {
-    struct fsm_cluster *c = looked_cluster(l);
-    const char *reported = l->surveys[server].settings[SURVEY_REPORT_HOST].value;
-    bool is_name = config_type_name.check(reported) && strspn(reported, "0123456789.") < strlen(reported);
-    struct text name = TEXT_ON(c->servers[server].name);
-    for (uint8_t i = 0; i < server; i++) is_name &= !text_equal(c->servers[i].name, reported);
-    if (is_name) text_add(&name, reported);
-    else text_addf(&name, "db%u", server + 1u);
+    static const enum survey_setting sources[] = {SURVEY_REPORT_HOST, SURVEY_HOSTNAME};
+    struct fsm_server *s = &looked_cluster(l)->servers[server];
+    for (unsigned i = 0; i < ARRAY_LEN(sources); i++) {
+        const char *name = l->surveys[server].settings[sources[i]].value;
+        bool is_name = config_type_name.check(name) && strspn(name, "0123456789.") < strlen(name);
+        if (is_name && !is_taken(l, server, sources[i], name) && TEXT_COPY(s->name, name)) return;
+    }
+    unsigned number = server;
+    do {
+        struct text name = TEXT_ON(s->name);
+        text_addf(&name, "db%u", ++number);
+    } while (is_taken(l, server, SURVEY_REPORT_HOST, s->name) || is_taken(l, server, SURVEY_HOSTNAME, s->name));
 }
 
 /* Master, backup, then the others. */
