@@ -172,7 +172,7 @@ static void finish_late(struct db_conn *conn, bool is_mute)
 {
     struct db_result result = {.status = DB_TIMED_OUT, .session_lost = true, .is_mute = is_mute};
     (void)TEXT_COPY(result.error, is_mute ? "connected, but the server does not greet: it hangs, or waits for its "
-                                            "name server (skip_name_resolve is off)"
+                                            "name server (if skip_name_resolve is off)"
                                           : "no answer within the deadline");
     finish(conn, &result);
 }

@@ -31,6 +31,8 @@ static void add_manager(struct text *t, const struct fsm_cluster *cluster, const
     }
     if (o->outcome == VIEW_REFUSED) {
         text_addf(t, "refused %ux in %lld ms", o->refused_n, (long long)o->refused_span_ms);
+    } else if (o->outcome == VIEW_NONE && o->error[0] != '\0') {
+        text_add(t, o->error);
     } else {
         text_add(t, view_outcome_text(o->outcome));
     }

@@ -150,7 +150,8 @@ static const struct setting {
     const char *value, *should, *why;
     bool is_fixed; /* Until a restart. */
 } settings[] = {
-    {SURVEY_BINLOG_FORMAT, RULE_IS, "ROW", "ROW", "statements may give other rows on another server", false},
+    {SURVEY_BINLOG_FORMAT, RULE_IS, "ROW", "ROW",
+     "statements may give other rows on another server, and cannot be undone on a replaced master", false},
     {SURVEY_SYNC_BINLOG, RULE_IS, "1", "1", "as master it would lose commits in a power failure", false},
     {SURVEY_FLUSH_LOG, RULE_IS, "1", "1", "as master it would lose commits in a power failure", false},
     {SURVEY_SYNC_RELAY_LOG, RULE_IS, "1", "1", "as backup it would lose what it acknowledged", false},

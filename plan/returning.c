@@ -174,7 +174,11 @@ void plan_report_returning(const struct fsm_state *state, uint8_t cluster, const
     struct plan_input in = {.state = state, .cluster = cluster, .view = view};
     struct work w = {.in = &in, .cluster = c};
     struct returning r;
-    if (view == NULL || c->epoch == 0 || state->version < 2 || !returning_is_back(&w, server)) return;
+    if (view == NULL || c->epoch == 0 || state->version < 2) return;
+    if (fsm_server_is_replaced(&c->servers[server]) && evidence_fails(c, evidence_self(view, server))) {
+        text_add(t, "start it, with read_only = 1 in its option file: Regent then makes it a replica, or says why not");
+    }
+    if (!returning_is_back(&w, server)) return;
     returning_judge(&w, server, &r);
     text_add(t, "it is back, and ");
     if (r.needs != RETURNING_NOTHING) {
@@ -270,10 +274,11 @@ void plan_report_rebuild(const struct fsm_cluster *cluster, const char *server, 
     const struct fsm_server *master = &cluster->servers[cluster->master];
     (void)evidence_address(master->address, host, &port);
     text_addf(t, "1. Stop %s. Move its data directory and binary logs aside, and keep them.\n"
-                 "2. On %s: mariadb-backup --backup --target-dir=DIR; mariadb-backup --prepare --target-dir=DIR\n"
+                 "2. On %s (package mariadb-backup): mariadb-backup --backup --target-dir=DIR; mariadb-backup "
+                 "--prepare --target-dir=DIR\n"
                  "3. Copy DIR over; mariadb-backup --copy-back --target-dir=DIR; chown the files to mysql.\n"
                  "4. Start it with its own option file and event_scheduler=OFF. With the GTID position of "
-                 "DIR/*_binlog_info and the replication account, run there:\n"
+                 "DIR/*_binlog_info and the replication account of the credentials file, run there:\n"
                  "   SET sql_log_bin=0; DROP TABLE IF EXISTS regent.fence; RESET MASTER;\n"
                  "   SET GLOBAL gtid_binlog_state='POSITION'; SET GLOBAL gtid_slave_pos='POSITION';\n"
                  "   CHANGE MASTER TO MASTER_HOST='%s', MASTER_PORT=%u, MASTER_USER='USER', MASTER_PASSWORD='PASSWORD',"

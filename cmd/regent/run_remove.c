@@ -177,7 +177,8 @@ static void print_reports(struct job *job, json_t *reports)
     }
     if (json_array_size(reports) == 0) return;
     puts("Replication continues as it is, with GTID and heartbeats. A master with read_only = 1 in its option file\n"
-         "stays read-only after a restart, and skip_slave_start = 1 keeps a replica stopped: review these lines.");
+         "stays read-only after a restart, and skip_slave_start = 1 keeps a replica stopped: review these lines.\n"
+         "The accounts of Regent stay, because the replicas log in with them; so does `regent salvage list`.");
     if (job->cli->drop_schema) return;
     printf("The schema regent stays. To drop it, on each server: %s", write_part(job, RELEASE_DROP_BY_HAND));
 }
