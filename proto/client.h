@@ -48,7 +48,8 @@ struct client_request {
     char cluster[FSM_NAME_SIZE];
     char server[FSM_NAME_SIZE];
     uint64_t number;      /* EVENTS: from this index; PLAN_*: token. SERVER_TRUST, SERVER_CHANGE: milliseconds since the
-                             operator's command began, so that only a later reading is judged; 0: any recent one. */
+                             operator's command began, so that only a later reading is judged; 0: any recent one.
+                             FAILOVER: the epoch that is meant; 0: the current one. */
     enum fsm_server_act act; /* SERVER_CHANGE, with the new name or address in 'text'. */
     uint32_t leaving;        /* SERVER_CHANGE: FSM_LEAVE_*. */
     bool follow;          /* EVENTS: keep sending. */

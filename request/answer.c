@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "fsm/apply.h"
+#include "fsm/kind.h"
 #include "lib/frame.h"
 #include "plan/foresee.h"
 #include "request/answer_member.h"
@@ -338,6 +339,19 @@ static void say_refused(struct client_answer *a, enum fsm_code code, const char 
     else say(a, code_of(code), "%s", text);
 }
 
+/* Regent's own repairs are short, so the client waits for them, but not for a plan that moves the master. It sends the
+ * epoch back: a command that was meant for one master must not hit its successor. */
+static void offer_retry(const struct answer_world *w, const struct client_request *r, struct client_answer *a)
+{
+    const struct fsm_cluster *c = fsm_cluster_find(w->state, r->op == CLIENT_CLUSTER_SET ? r->spec.name : r->cluster);
+    const struct fsm_plan *plan = c != NULL ? fsm_plan_find(w->state, c->plan) : NULL;
+    if (c == NULL || (plan != NULL && fsm_plan_moves_master(plan))) return;
+    json_t *json = a->json != NULL ? json_loads(a->json, 0, NULL) : json_object();
+    MUST(json_object_set_new(json, "retry_epoch", json_integer((json_int_t)c->epoch)) == 0);
+    free(a->json);
+    attach(a, json);
+}
+
 static enum answer_kind answer_dry(struct client_answer *a, enum fsm_code code, const char *dry)
 {
     json_t *json = json_pack("{s:b, s:s, s:o}", "dry_run", 1, "result", fsm_code_name(code), "steps",
@@ -351,6 +365,8 @@ static enum answer_kind answer_failover(const struct answer_world *w, const stru
 {
     const struct fsm_cluster *cluster = find_cluster(w, r, a);
     if (cluster == NULL) return ANSWER_NOW;
+    if (r->number != 0 && r->number != cluster->epoch)
+        return say(a, CLIENT_REFUSED, "the master of %s has changed meanwhile: see `regent status`", cluster->name);
     uint8_t to = FSM_SERVER_NONE;
     if (r->server[0] != '\0' && (to = find_server(cluster, r, a)) == FSM_SERVER_NONE) return ANSWER_NOW;
     struct plan_input input;
@@ -361,10 +377,14 @@ static enum answer_kind answer_failover(const struct answer_world *w, const stru
     char buffer[DRY_SIZE];
     struct text dry = TEXT_ON(buffer);
     enum fsm_code code = plan_operator_failover(&input, to, r->accept_loss, command, &dry);
-    if (r->dry_run) return answer_dry(a, code, buffer);
-    if (code == FSM_OK) return ANSWER_PROPOSE;
-    buffer[strcspn(buffer, "\n")] = '\0';
-    say_refused(a, code, buffer);
+    if (code == FSM_OK && !r->dry_run) return ANSWER_PROPOSE;
+    if (r->dry_run) {
+        answer_dry(a, code, buffer);
+    } else {
+        buffer[strcspn(buffer, "\n")] = '\0';
+        say_refused(a, code, buffer);
+    }
+    if (code == FSM_BUSY) offer_retry(w, r, a);
     return ANSWER_NOW;
 }
 
@@ -624,6 +644,7 @@ void answer_result(const struct answer_world *w, const struct client_request *r,
     if (r->op == CLIENT_CLUSTER_SET && !r->create && cluster != NULL)
         MUST(json_object_set_new(json, "not_done", not_done_list(cluster, &r->spec)) == 0);
     attach(a, json);
+    if (result->code == FSM_BUSY) offer_retry(w, r, a);
 }
 
 /* ---- entry ---- */

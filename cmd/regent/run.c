@@ -3,6 +3,7 @@
 
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "cmd/regent/render.h"
 #include "config/config.h"
@@ -186,11 +187,27 @@ enum client_code run_plan_show(const struct cli *cli)
     return ask_and_show(cli, &r, show_plan);
 }
 
+enum client_code ask_between_plans(struct asker *k, struct client_request *r, struct client_answer *a)
+{
+    enum { PATIENCE_MS = 5000, POLL_US = 100000 };
+    struct mono began = clock_mono();
+    while (asker_ask(k, r, false, a) == CLIENT_REFUSED && mono_since_ms(clock_mono(), began) < PATIENCE_MS) {
+        json_t *json = a->json != NULL ? json_loads(a->json, 0, NULL) : NULL;
+        uint64_t epoch = (uint64_t)json_integer_value(json_object_get(json, "retry_epoch"));
+        json_decref(json);
+        if (epoch == 0) break;
+        if (r->number == 0) r->number = epoch;
+        client_answer_fini(a);
+        (void)usleep(POLL_US);
+    }
+    return a->code;
+}
+
 json_t *ask_about(struct asker *k, enum client_op op, const char *cluster, struct client_answer *a)
 {
     struct client_request r = {.op = op};
     (void)TEXT_COPY(r.cluster, cluster);
-    json_t *json = asker_ask(k, &r, false, a) == CLIENT_OK ? answer_json(a) : NULL;
+    json_t *json = ask_between_plans(k, &r, a) == CLIENT_OK ? answer_json(a) : NULL;
     if (json == NULL && a->code == CLIENT_OK) a->code = CLIENT_FAILED;
     client_answer_fini(a);
     return json;
@@ -201,7 +218,7 @@ enum client_code ask_change(const struct cli *cli, struct client_request *r)
     struct asker k;
     struct client_answer a;
     if (!start_asker(cli, &k)) return CLIENT_USAGE;
-    enum client_code code = asker_ask(&k, r, false, &a);
+    enum client_code code = ask_between_plans(&k, r, &a);
     asker_fini(&k);
     if (cli->json && a.json != NULL) {
         json_t *json = answer_json(&a);

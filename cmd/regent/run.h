@@ -19,6 +19,9 @@ void print_json(json_t *json);
 /* Starts an asker for cli->connect. False after reporting an error (exit code 2). */
 bool start_asker(const struct cli *cli, struct asker *k);
 
+/* As asker_ask(), and repeats the request for some seconds while a repair by Regent is in its way. */
+enum client_code ask_between_plans(struct asker *k, struct client_request *r, struct client_answer *a);
+
 /* Sends a request that needs nothing but a cluster's name (or ""). Returns its JSON, to be released, or NULL. '*a' has
  * code and text, and holds no memory. */
 json_t *ask_about(struct asker *k, enum client_op op, const char *cluster, struct client_answer *a);

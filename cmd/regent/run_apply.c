@@ -9,7 +9,7 @@ enum client_code apply_declaration(const struct cli *cli, struct client_request 
     struct client_answer a;
     if (cli->json) return ask_change(cli, r);
     if (!start_asker(cli, &k)) return CLIENT_USAGE;
-    if (asker_ask(&k, r, false, &a) == CLIENT_OK) puts(a.text);
+    if (ask_between_plans(&k, r, &a) == CLIENT_OK) puts(a.text);
     asker_fini(&k);
     enum client_code code = print_failure(&a);
     json_t *json = a.json != NULL ? answer_json(&a) : NULL, *item;

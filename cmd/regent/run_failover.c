@@ -35,7 +35,7 @@ static enum client_code dry_run(const struct cli *cli, struct asker *k, const st
     struct client_request dry = *r;
     struct client_answer a;
     dry.dry_run = true;
-    (void)asker_ask(k, &dry, false, &a);
+    (void)ask_between_plans(k, &dry, &a);
     json_t *json = a.json != NULL ? answer_json(&a) : NULL;
     if (json != NULL && cli->json && cli->dry_run) print_json(json);
     else if (json != NULL) print_steps(out, json);
@@ -119,7 +119,7 @@ static enum client_code follow_plan(const struct cli *cli, struct asker *k, uint
 static enum client_code begin(const struct cli *cli, struct asker *k, struct client_request *r, uint64_t *token)
 {
     struct client_answer a;
-    enum client_code code = asker_ask(k, r, false, &a);
+    enum client_code code = ask_between_plans(k, r, &a);
     json_t *json = code == CLIENT_OK ? answer_json(&a) : NULL;
     *token = (uint64_t)json_integer_value(json_object_get(json, "token"));
     json_decref(json);

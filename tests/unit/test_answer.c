@@ -240,6 +240,21 @@ static void busy_cluster_refuses_a_failover(void **state)
     ask(a, CLIENT_FAILOVER, "shop");
     assert_int_equal(a->answer.code, CLIENT_REFUSED);
     assert_non_null(strstr(a->answer.text, "117"));
+    assert_null(json_object_get(a->json, "retry_epoch"));
+}
+
+static void failover_waits_for_a_repair_but_not_for_another_master(void **state)
+{
+    struct asked *a = *state;
+    struct fsm_cluster *cluster = &a->h->state.clusters[0];
+    handmade_plan(a->h, PLAN_STATE_RUNNING, STEP_REPOINT);
+    a->h->state.plans[0].kind = PLAN_FOLLOW;
+    a->request.id.client = 77;
+    ask(a, CLIENT_FAILOVER, "shop");
+    assert_int_equal(json_integer_value(json_object_get(a->json, "retry_epoch")), cluster->epoch);
+    a->request.number = cluster->epoch++;
+    ask(a, CLIENT_FAILOVER, "shop");
+    assert_non_null(strstr(a->answer.text, "has changed meanwhile"));
 }
 
 static void remember(struct handmade *h, enum fsm_code code)
@@ -473,6 +488,7 @@ int main(void)
         TEST(dry_run_proposes_nothing),
         TEST(unsafe_failover_is_refused),
         TEST(busy_cluster_refuses_a_failover),
+        TEST(failover_waits_for_a_repair_but_not_for_another_master),
         TEST(repeated_request_gets_the_first_result),
         TEST(expired_request_is_not_judged_anew),
         TEST(note_is_proposed_as_an_event),
