@@ -26,7 +26,7 @@ static void set_good(struct survey *s)
         [SURVEY_BINLOG_FORMAT] = "ROW",   [SURVEY_BINLOG_EXPIRE] = "3600", [SURVEY_SKIP_NAME_RESOLVE] = "ON",
         [SURVEY_NET_TIMEOUT] = "4",       [SURVEY_KILL_CONN_TIMEOUT] = "1", [SURVEY_REPORT_HOST] = "db1",
         [SURVEY_DOMAIN_ID] = "0",         [SURVEY_LOWER_CASE] = "0",       [SURVEY_MAX_CONNECTIONS] = "100",
-        [SURVEY_BUFFER_POOL] = "16777216",
+        [SURVEY_BUFFER_POOL] = "16777216", [SURVEY_HOSTNAME] = "db1",
     };
     *s = (struct survey){.set = true, .tables_known = true, .replicas_known = true, .reader = "'a'@'%'"};
     for (unsigned i = 0; i < SURVEY_SETTINGS_N; i++) {
