@@ -57,7 +57,8 @@ enum option {
     OPTIONS_N
 };
 
-#define OPTION_BIT(id) (1u << OPTION_##id)
+#define OPTION_SET(option) (UINT64_C(1) << (option))
+#define OPTION_BIT(id) OPTION_SET(OPTION_##id)
 #define OPTIONS_GLOBAL                                                                                                \
     (OPTION_BIT(CONNECT) | OPTION_BIT(TLS_DIR) | OPTION_BIT(JSON) | OPTION_BIT(HELP) | OPTION_BIT(MAN) |              \
      OPTION_BIT(COMPLETION))
@@ -244,7 +245,7 @@ struct command {
     const char *words; /* One or two, with one space. */
     const char *args;
     unsigned args_min, args_max;
-    unsigned options; /* OPTION_BIT, beside the global ones. */
+    uint64_t options; /* OPTION_BIT, beside the global ones. */
     const char *summary, *detail;
 };
 

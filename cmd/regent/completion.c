@@ -38,10 +38,10 @@ static void put_word(const struct script *s, const char *prefix, const char *nam
     fputc('\'', s->out);
 }
 
-static void put_options(const struct script *s, unsigned options)
+static void put_options(const struct script *s, uint64_t options)
 {
     for (unsigned o = 0; o < OPTIONS_N; o++)
-        if ((options & (1u << o)) != 0) put_word(s, "--", option_texts[o].name, option_texts[o].text);
+        if ((options & OPTION_SET(o)) != 0) put_word(s, "--", option_texts[o].name, option_texts[o].text);
 }
 
 enum valued { VALUE_PATH = 1, VALUE_OTHER = 2 };

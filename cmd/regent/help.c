@@ -44,7 +44,7 @@ static void print_synopsis(FILE *out, const struct command *c)
 {
     fprintf(out, "%s%s%s", c->words, c->args[0] != '\0' ? " " : "", c->args);
     for (unsigned o = 0; o < OPTIONS_N; o++) {
-        if ((c->options & (1u << o)) == 0) continue;
+        if ((c->options & OPTION_SET(o)) == 0) continue;
         const struct option_text *t = &option_texts[o];
         fprintf(out, " [--%s%s%s]", t->name, t->argument != NULL ? " " : "", t->argument != NULL ? t->argument : "");
     }
@@ -61,7 +61,7 @@ void print_help(FILE *out)
     }
     fputs("\noptions:\n", out);
     for (unsigned o = 0; o < OPTIONS_N; o++)
-        if ((OPTIONS_GLOBAL & (1u << o)) != 0) print_option(out, &option_texts[o]);
+        if ((OPTIONS_GLOBAL & OPTION_SET(o)) != 0) print_option(out, &option_texts[o]);
     fputs("\nenvironment:\n  REGENT_CONNECT     as --connect; else " CONNECT_DEFAULT "\n"
           "  REGENT_TLS_DIR     as --tls-dir; else " TLS_DIR_DEFAULT " if it is there\n"
           "  NO_COLOR           no colours\n\nexit codes:\n", out);
@@ -78,7 +78,7 @@ void print_command_help(FILE *out, const struct command *command)
             command->detail[0] != '\0' ? " " : "", command->detail);
     if (command->options != 0) fputs("\noptions:\n", out);
     for (unsigned o = 0; o < OPTIONS_N; o++)
-        if ((command->options & (1u << o)) != 0) print_option(out, &option_texts[o]);
+        if ((command->options & OPTION_SET(o)) != 0) print_option(out, &option_texts[o]);
 }
 
 /* ---- the man page ---- */
@@ -111,7 +111,7 @@ static void roff_command(FILE *out, const struct command *c)
     if (c->options == 0) return;
     fputs(".RS\n", out);
     for (unsigned o = 0; o < OPTIONS_N; o++)
-        if ((c->options & (1u << o)) != 0) roff_option(out, &option_texts[o]);
+        if ((c->options & OPTION_SET(o)) != 0) roff_option(out, &option_texts[o]);
     fputs(".RE\n", out);
 }
 
@@ -125,7 +125,7 @@ void print_man(FILE *out)
     for (unsigned i = 0; i < commands_n; i++) roff_command(out, &commands[i]);
     fputs(".SH OPTIONS\n", out);
     for (unsigned o = 0; o < OPTIONS_N; o++)
-        if ((OPTIONS_GLOBAL & (1u << o)) != 0) roff_option(out, &option_texts[o]);
+        if ((OPTIONS_GLOBAL & OPTION_SET(o)) != 0) roff_option(out, &option_texts[o]);
     fputs(".SH ENVIRONMENT\n.TP\n\\fBREGENT_CONNECT\\fR\nAs \\fB\\-\\-connect\\fR; without both: " CONNECT_DEFAULT
           ".\n.TP\n\\fBREGENT_TLS_DIR\\fR\nAs \\fB\\-\\-tls\\-dir\\fR; without both: " TLS_DIR_DEFAULT
           ", if it is there.\n.TP\n\\fBNO_COLOR\\fR\nNo colours, also on a terminal.\n.SH EXIT STATUS\n", out);

@@ -23,13 +23,13 @@ static enum client_code usage(const struct command *command, const char *format,
     return CLIENT_USAGE;
 }
 
-enum { DAYS_MAX = 36500, TTL_MAX_S = 30 * 86400 };
+enum { DAYS_MAX = 36500, TIME_MAX_S = 30 * 86400 };
 
 /* Words on the line that are no options, in their order. */
 struct words {
     const char *list[10];
     unsigned n;
-    unsigned options; /* Seen, as bits. */
+    uint64_t options; /* Seen, as bits. */
 };
 
 static enum client_code take_number(uint64_t *to, const char *option, const char *value, uint64_t most)
@@ -39,7 +39,7 @@ static enum client_code take_number(uint64_t *to, const char *option, const char
 }
 
 /* "90s", "30m", "1h", "30d" */
-static enum client_code take_ttl(struct cli *cli, const char *value)
+static enum client_code take_time(uint64_t *to_s, const char *option, const char *value)
 {
     static const struct {
         char unit;
@@ -51,12 +51,12 @@ static enum client_code take_ttl(struct cli *cli, const char *value)
     if (len >= 2 && len < sizeof(number)) {
         memcpy(number, value, len - 1);
         number[len - 1] = '\0';
-        for (size_t i = 0; i < ARRAY_LEN(units) && cli->ttl_s == 0; i++)
-            if (value[len - 1] == units[i].unit && text_to_u64(number, &n) && n <= TTL_MAX_S / units[i].seconds)
-                cli->ttl_s = n * units[i].seconds;
+        for (size_t i = 0; i < ARRAY_LEN(units) && *to_s == 0; i++)
+            if (value[len - 1] == units[i].unit && text_to_u64(number, &n) && n <= TIME_MAX_S / units[i].seconds)
+                *to_s = n * units[i].seconds;
     }
-    if (cli->ttl_s > 0) return CLIENT_OK;
-    return usage(NULL, "--ttl wants a time like 90s, 30m, 1h or 7d, at most 30d, not \"%s\"", value);
+    if (*to_s > 0) return CLIENT_OK;
+    return usage(NULL, "--%s wants a time like 90s, 30m, 1h or 7d, from 1s to 30d, not \"%s\"", option, value);
 }
 
 static enum client_code take_host(struct cli *cli, const char *value)
@@ -92,7 +92,7 @@ static enum client_code take_option(struct cli *cli, enum option option, const c
     case OPTION_SQL: cli->sql = true; break;
     case OPTION_APPLY: cli->apply = true; break;
     case OPTION_SURVIVOR: cli->survivor = true; break;
-    case OPTION_TTL: return take_ttl(cli, value);
+    case OPTION_TTL: return take_time(&cli->ttl_s, "ttl", value);
     case OPTION_HOST: return take_host(cli, value);
     case OPTION_ID: return take_number(&cli->id, "id", value, INT64_MAX);
     case OPTION_DAYS: return take_number(&cli->days, "days", value, DAYS_MAX);
@@ -134,7 +134,7 @@ static enum client_code parse_option(struct cli *cli, struct words *words, int a
         if (*i + 1 >= argc) return usage(NULL, "--%s wants a value: %s", t->name, t->argument);
         value = argv[++*i];
     }
-    words->options |= 1u << o;
+    words->options |= OPTION_SET(o);
     return take_option(cli, (enum option)o, value);
 }
 
@@ -182,7 +182,7 @@ static enum client_code take_words(struct cli *cli, const struct words *words)
     const struct command *c = cli->command;
     if ((words->options & OPTION_BIT(HELP)) != 0) return CLIENT_OK;
     for (unsigned o = 0; o < OPTIONS_N; o++)
-        if ((words->options & ~(OPTIONS_GLOBAL | c->options) & (1u << o)) != 0)
+        if ((words->options & ~(OPTIONS_GLOBAL | c->options) & OPTION_SET(o)) != 0)
             return usage(c, "`%s` does not take --%s", c->words, option_texts[o].name);
     unsigned n = words->n - used;
     if (n < c->args_min) return usage(c, "`%s` wants %s", c->words, c->args);
