@@ -60,18 +60,18 @@ enum {
  * continue without an acker. PROTECT: let commits wait for an acker again. ADMIT: make a new server a member. REJOIN:
  * make a former master a replica. ATTACH: make another replica the backup. DETACH: take a former acker out of A.
  * ACCOUNT: give a replica its own replication account. SHAPE: move a replica between master and backup.
- * TUNE: correct a setting of a member. */
+ * TUNE: correct a setting of a member. REOPEN: open a restarted master in its epoch. */
 #define FSM_PLAN_KINDS(X)                                                                                             \
     X(ENROL, enrol) X(FAILOVER, failover) X(CLOSE, close) X(FOLLOW, follow) X(DEGRADE, degrade) X(PROTECT, protect) \
     X(ADMIT, admit) X(REJOIN, rejoin) X(ATTACH, attach) X(DETACH, detach) X(ACCOUNT, account) X(SHAPE, shape)         \
-    X(TUNE, tune)
+    X(TUNE, tune) X(REOPEN, reopen)
 
 /* Steps of all kinds of plan, in the order in which a plan walks through those that it has.
  * ENROL: PREPARE, VERIFY, DONE.  FAILOVER: REVOKE, APPLY, [CATCH_UP], PROMOTE, ESTABLISH, OPEN, REPOINT, DONE.
  * CLOSE: SHUT, DONE.  FOLLOW: REPOINT, DONE.  DEGRADE: OPEN, DONE.  PROTECT: ESTABLISH, DONE.  ADMIT: PREPARE, DONE.
  * REJOIN: PREPARE, [APPLY], REPOINT, DONE.
  * ATTACH: PREPARE, ESTABLISH, DONE.  DETACH: REVOKE, CATCH_UP, DONE.  ACCOUNT: PREPARE, REPOINT, DONE.
- * SHAPE: REVOKE, REPOINT, DONE.  TUNE: PREPARE, DONE. */
+ * SHAPE: REVOKE, REPOINT, DONE.  TUNE: PREPARE, DONE.  REOPEN: REVOKE, PROMOTE, ESTABLISH, OPEN, DONE. */
 #define FSM_STEPS(X)                                                                                                   \
     X(PREPARE, prepare)     /* install regent's schema, give each server its identity */                             \
     X(VERIFY, verify)       /* the acker set acknowledges for the master: lossless since g (A7) */                    \
@@ -190,7 +190,7 @@ struct fsm_reign {
      * not known. */
     uint64_t started_s[FSM_SERVERS_MAX];
     uint64_t no_tx;
-    uint64_t token; /* Of the plan that began it. */
+    uint64_t token; /* Of the plan that began it, or opened it again. */
     bool opened;    /* Its master was given the step OPEN (or was adopted): clients may have written to it. */
     /* An operator accepted the loss of writes that it may still acknowledge; a newer reign is open. It no longer blocks
      * a failover, but none of its ackers is used (candidate, holder, acker) unless the plan revoked it. It is removed

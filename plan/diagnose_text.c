@@ -96,7 +96,9 @@ static const char *change_of_row(enum diagnosis_row row)
     switch (row) {
     case DIAGNOSIS_NOT_ENROLLED: return "a readable, writable declared master whose replicas follow it";
     case DIAGNOSIS_PAUSED: return "an operator resumes the cluster";
-    case DIAGNOSIS_RESTARTED: return "a majority of the managers reads it writable";
+    case DIAGNOSIS_RESTARTED:
+        return "a majority of the managers reads it writable; a replica that is ahead of it, settings that are not "
+               "durable, or the third restart in ten minutes call for a failover";
     case DIAGNOSIS_BLOCKED:
         return "an acker attaches to the master, a commit is acknowledged, or the waiting commits end";
     case DIAGNOSIS_UNUSABLE:

@@ -104,7 +104,7 @@ static uint8_t better_placed(const struct fsm_cluster *cluster, const struct vie
     return HAND_OVER_NONE;
 }
 
-/* True when the other manager, as leader, would begin a failover by what it sees. */
+/* True when the other manager, as leader, would replace or open the master by what it sees. */
 static bool would_begin(const struct plan_input *in, uint8_t manager, struct view *scratch, struct plan_update *update)
 {
     struct plan_input as = *in;
@@ -113,8 +113,8 @@ static bool would_begin(const struct plan_input *in, uint8_t manager, struct vie
     scratch->self = manager;
     as.view = scratch;
     plan_step(&as, update);
-    return update->propose && update->command.kind == CMD_PLAN_BEGIN &&
-           update->command.u.plan_begin.kind == PLAN_FAILOVER;
+    if (!update->propose || update->command.kind != CMD_PLAN_BEGIN) return false;
+    return update->command.u.plan_begin.kind == PLAN_FAILOVER || update->command.u.plan_begin.kind == PLAN_REOPEN;
 }
 
 uint8_t plan_hand_over_to_begin(const struct plan_input *in, struct view *scratch, struct plan_update *update)

@@ -13,6 +13,7 @@
 #include "plan/filter.h"
 #include "plan/kind.h"
 #include "plan/proof.h"
+#include "plan/restarted.h"
 
 /* A server that holds a greater token than the plan's: a newer leader acts. */
 static uint8_t stale_server(const struct work *w)
@@ -100,6 +101,7 @@ static void begin(struct work *w)
     if (w->cluster->epoch != 0 && filter_set_aside(w)) return;
     if (is_master_open(d->row) && ahead_set_aside(w)) return;
     if (is_master_read(d->row) && proof_withdraw(w)) return;
+    if (restarted_begin(w)) return;
     if (w->cluster->paused) {
         WORK_WHY(w, "paused by an operator");
     } else if (w->cluster->epoch == 0) {
@@ -147,6 +149,7 @@ void plan_step(const struct plan_input *input, struct plan_update *update)
         carry_on(&w);
     } else {
         begin(&w);
+        restarted_begin_anyway(&w);
     }
     if (update->command.kind == CMD_PLAN_BEGIN) update->command.u.plan_begin.removals = cluster->removals;
 }

@@ -1,4 +1,4 @@
-/* A restarted master continues as master: a failover to itself. PURE.
+/* A restarted master continues as master: a failover to itself, where plan/restarted.c does not open it. PURE.
  *
  * Its own data directory holds all that it acknowledged, so it needs no acker to prove it (A4). Another server is
  * promoted first if possible: that is faster, and the master's host has just failed. The master continues when no other

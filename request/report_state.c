@@ -10,6 +10,7 @@
 #include "fsm/kind.h"
 #include "plan/foresee.h"
 #include "plan/outside.h"
+#include "plan/restarted.h"
 #include "plan/servers.h"
 
 enum { STANDING_MS = 10000 };
@@ -334,6 +335,7 @@ static bool has_no_master(const struct report_cluster *c, struct text *text)
     if (row == DIAGNOSIS_GONE || row == DIAGNOSIS_SILENT || is_closed) {
         text_addf(text, "%s: %s", name, diagnosis_text(row));
         if (row == DIAGNOSIS_CLOSED) text_addf(text, "; it stays so until %s", c->diagnosis->change);
+        if (row == DIAGNOSIS_RESTARTED) restarted_report(c->state, fsm_cluster_index(c->state, cluster), c->view, text);
         if (row == DIAGNOSIS_SILENT) add_silent(cluster, text);
         add_last_failed(c, text);
         return true;

@@ -299,6 +299,12 @@ void mysqld_set_source_flag(struct mysqld *m, bool on)
     if (sim_process(m->sim, m->node) == SIM_RUNNING && m->is_ready) commit_enable(m, on);
 }
 
+void mysqld_lose_writes(struct mysqld *m, unsigned n)
+{
+    struct log *log = &m->log;
+    for (; n > 0 && log->n > log->purged_n && log->e[log->n - 1].t.kind == MYSQLD_TRX_WRITE; n--) log->n--;
+}
+
 void mysqld_purge(struct mysqld *m, uint64_t keep_n)
 {
     size_t n = m->log.published_n > keep_n ? m->log.published_n - (size_t)keep_n : 0;

@@ -60,6 +60,8 @@ fault_fn nemesis_transfer, nemesis_kill_server, nemesis_power_server, nemesis_pa
 void nemesis_start_server(struct sim *sim, struct mysqld *m);
 /* In a world that has healed a person may change what commits wait for, for good. */
 void nemesis_meddle_healed(struct nemesis *n, struct site *site);
+/* Or its master may be restarted (nemesis_restart.c). */
+void nemesis_restart_healed(struct nemesis *n, struct site *site);
 /* Its disk, its applier and its logins are well again. */
 void nemesis_relieve(struct mysqld *m);
 /* A master is lost. */

@@ -394,4 +394,5 @@ void nemesis_meddle_healed(struct nemesis *n, struct site *site)
     bool is_meddled = n->world->options.has_plots && rng_chance(&n->rng, 150000);
     struct victim v = nemesis_server(n, site, (unsigned)rng_below(&n->rng, site->servers_n));
     if (is_meddled) nemesis_later(&v, rng_between(&n->rng, 5, 20) * SIM_S, meddle_late);
+    else nemesis_restart_healed(n, site);
 }

@@ -1,0 +1,110 @@
+/* REOPEN: a restarted master is opened again in its epoch. PURE.
+ *
+ * Its reign never ends, so nothing is fenced and nothing has to be undone. REVOKE compares it with its followers (A4),
+ * and its end lists the acker (A1) or commits that there is none (A7); PROMOTE sets semi-sync; ESTABLISH renews the
+ * proof (A5); OPEN lets clients write (S1). */
+#include "fsm/kind_parts.h"
+
+static enum fsm_code check(struct fsm_apply *a, const struct fsm_cluster *cluster)
+{
+    const struct fsm_cmd_plan_begin *c = &a->command->u.plan_begin;
+    enum fsm_code code = fsm_check_protection(a, cluster);
+
+    if (code != FSM_OK) return code;
+    if (c->from != c->to || cluster->reigns_n != 1 || cluster->reigns[0].started_s[c->to] == 0) {
+        return FSM_REFUSE(a, FSM_UNSAFE, "reopen: only a failover can open %s", fsm_server_name(cluster, c->to));
+    }
+    if (cluster->durability == (c->acker == FSM_SERVER_NONE ? DURABILITY_LOSSLESS : DURABILITY_ASYNC)) {
+        return FSM_REFUSE(a, FSM_UNSAFE, "reopen: %s is %s, and opens %s an acker", cluster->name,
+                          fsm_durability_name(cluster->durability), c->acker == FSM_SERVER_NONE ? "with" : "without");
+    }
+    return c->acker != FSM_SERVER_NONE ? fsm_check_replica(a, cluster, c->acker) : FSM_OK;
+}
+
+static void describe(const struct fsm_cluster *cluster, const struct fsm_plan *plan, struct text *text)
+{
+    text_addf(text, ": %s is to be opened again in epoch %llu", fsm_server_name(cluster, plan->to),
+              (unsigned long long)plan->epoch);
+}
+
+static void enact_revoke(const struct fsm_step_context *s)
+{
+    struct fsm_reign *reign = &s->cluster->reigns[0];
+    uint8_t acker = s->plan->acker;
+
+    if (acker == FSM_SERVER_NONE) {
+        fsm_kind_degrade.begin(s->a, s->cluster, s->plan);
+    } else if (!fsm_set_has(reign->ackers, acker)) {
+        reign->ackers |= FSM_BIT(acker);
+        reign->started_s[acker] = s->c->started_s[acker];
+    }
+}
+
+static enum fsm_code check_establish(const struct fsm_step_context *s)
+{
+    uint8_t acker = s->plan->acker;
+
+    if (acker == FSM_SERVER_NONE || (s->c->target[0] != '\0' && s->c->started_s[acker] != 0)) return FSM_OK;
+    return FSM_REFUSE(s->a, FSM_INVALID, "the acknowledged position, or the incarnation of the acker, is missing");
+}
+
+static void enact_establish(const struct fsm_step_context *s)
+{
+    struct fsm_reign *reign = &s->cluster->reigns[0];
+    uint8_t acker = s->plan->acker;
+
+    if (acker == FSM_SERVER_NONE) return;
+    reign->k = 1;
+    reign->lossless = true;
+    FSM_TEXT_SET(reign->since, s->c->target);
+    reign->started_s[acker] = s->c->started_s[acker];
+    reign->no_tx = s->c->no_tx;
+    s->cluster->backup = acker;
+    fsm_roles_set(s->cluster);
+}
+
+/* The master's incarnation comes last: after a plan that failed it must not look like one that was closed by hand. */
+static void enact_open(const struct fsm_step_context *s)
+{
+    struct fsm_reign *reign = &s->cluster->reigns[0];
+
+    if (s->c->started_s[reign->master] != 0) reign->started_s[reign->master] = s->c->started_s[reign->master];
+    reign->token = s->plan->token;
+}
+
+static bool must_go_on(const struct fsm_plan *plan)
+{
+    return plan->step >= STEP_ESTABLISH;
+}
+
+static const char *invariant(const struct fsm_cluster *cluster, const struct fsm_plan *plan)
+{
+    const struct fsm_reign *reign = &cluster->reigns[0];
+
+    HOLDS(plan->to == cluster->master && plan->epoch == cluster->epoch && cluster->reigns_n == 1,
+          "a master is opened again only while its reign is the only one (S1, A8)");
+    if (plan->step == STEP_REVOKE) return NULL;
+    HOLDS(plan->acker == FSM_SERVER_NONE ? reign->k == 0 : fsm_set_has(reign->ackers, plan->acker),
+          "the acker, or that there is none, is committed first (A1, A7)");
+    return NULL;
+}
+
+static const struct fsm_kind_step steps[] = {
+    {STEP_REVOKE, NULL, NULL, enact_revoke, fsm_describe_choice},
+    {STEP_PROMOTE, NULL, NULL, NULL, NULL},
+    {STEP_ESTABLISH, NULL, check_establish, enact_establish, fsm_describe_proof},
+    {STEP_OPEN, NULL, NULL, enact_open, fsm_describe_master},
+};
+
+const struct fsm_kind fsm_kind_reopen = {
+    .version = 2,
+    .locks = FSM_LOCK_REIGN,
+    .servers = FSM_PLAN_FROM | FSM_PLAN_TO | FSM_PLAN_ACKER,
+    .moves_mode = true,
+    .steps = steps,
+    .steps_n = ARRAY_LEN(steps),
+    .check = check,
+    .describe = describe,
+    .must_go_on = must_go_on,
+    .invariant = invariant,
+};

@@ -1,0 +1,158 @@
+/* REOPEN: a restarted master is opened again in its epoch. plan/restarted.c decides when. PURE. A4, A5, S1.
+ *
+ * Happy path: REVOKE stops the acker's receiver, and finds no follower ahead of the master; PROMOTE gives the master
+ * its semi-sync settings; ESTABLISH attaches the acker, which acknowledges a reign row; OPEN. The other replicas
+ * connect again by themselves, or by a plan FOLLOW.
+ * Failure modes: a follower is ahead, the master is lost again, the acker does not attach: the plan fails, and a
+ * failover or the next attempt follows. An operator opens the master first: the plan ends. */
+#include "lib/base/mutant.h"
+#include "plan/evidence.h"
+#include "plan/failover.h"
+#include "plan/kind.h"
+#include "plan/proof.h"
+#include "plan/received.h"
+#include "plan/restarted.h"
+
+enum {
+    STEP_MS = 6000,  /* Of a step, beside the time for its probes. */
+    AHEAD_MS = 1000, /* A follower may only seem ahead: read_only does not stop every account from writing. */
+};
+
+static void wait_for(struct work *w, uint8_t server, const char *what)
+{
+    enum diagnosis_row row = w->update->diagnosis.row;
+    bool is_lost = row == DIAGNOSIS_GONE || row == DIAGNOSIS_SILENT;
+    WORK_WHY(w, "%s: waiting for %s (%s)", fsm_step_name(w->plan->step), work_name(w, server), what);
+    if (!is_lost && work_step_ms(w) < STEP_MS + evidence_fresh_ms(w->cluster)) return;
+    struct text reason = work_fail(w);
+    if (is_lost) text_addf(&reason, "the master %s is lost again", work_name(w, w->plan->to));
+    else text_addf(&reason, "%s was not opened; check %s: %s", work_name(w, w->plan->to), work_name(w, server), what);
+}
+
+/* True when the verb is done; else waits for it, or ends the plan. */
+static bool await(struct work *w, uint8_t server, enum verb_kind kind)
+{
+    if (work_is_done(w, server, kind)) return true;
+    wait_for(w, server, failover_error(w, server, kind));
+    return false;
+}
+
+static bool is_read(const struct work *w, uint8_t server)
+{
+    const struct view_observation *o = evidence_self(w->in->view, server);
+    return evidence_ok(w->cluster, o) && evidence_is_after(o, work_step_ms(w));
+}
+
+static bool end_if_open(struct work *w)
+{
+    if (!is_read(w, w->plan->to) || evidence_self(w->in->view, w->plan->to)->facts.read_only) return false;
+    struct text reason = work_fail(w);
+    text_addf(&reason, "%s was opened by hand meanwhile", work_name(w, w->plan->to));
+    return true;
+}
+
+/* The evidence of the proposal may be old, so nothing is stopped before all were read again (S6). */
+static bool are_all_read(struct work *w)
+{
+    fsm_set servers = restarted_followers(w) | FSM_BIT(w->plan->to);
+    for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
+        if (!fsm_set_has(servers, i) || is_read(w, i)) continue;
+        wait_for(w, i, "no answer to a probe");
+        return false;
+    }
+    return true;
+}
+
+static void fail_behind(struct work *w, fsm_set ahead)
+{
+    WORK_WHY(w, "a replica seems ahead of %s: reading both again", work_name(w, w->plan->to));
+    if (work_step_ms(w) < AHEAD_MS) return;
+    struct text reason = work_fail(w);
+    text_addf(&reason, "%s lost transactions and must be replaced; they are on ", work_name(w, w->plan->to));
+    work_names(&reason, w->cluster, ahead);
+}
+
+static void compare(struct work *w)
+{
+    uint8_t acker = w->plan->acker, master = w->plan->to;
+    if (end_if_open(w) || !are_all_read(w)) return;
+    const struct view_reading *stopped = acker != FSM_SERVER_NONE ? received_ask(w, acker) : NULL;
+    if (acker != FSM_SERVER_NONE && stopped == NULL) {
+        wait_for(w, acker, received_error(w, acker));
+        return;
+    }
+    fsm_set ahead = restarted_ahead(w);
+    if (stopped != NULL && restarted_lacks(w, acker, stopped->received)) ahead |= FSM_BIT(acker);
+    if (ahead != 0 && !MUTANT(reopen_behind)) {
+        fail_behind(w, ahead);
+        return;
+    }
+    struct fsm_cmd_plan_step *next = work_advance(w, STEP_PROMOTE);
+    struct text evidence = TEXT_ON(next->evidence);
+    text_addf(&evidence, "%s: closed, at %s\n", work_name(w, master), evidence_self(w->in->view, master)->facts.binlog);
+    if (stopped == NULL) return;
+    next->started_s[acker] = stopped->started_s;
+    text_addf(&evidence, "%s: received %s\n", work_name(w, acker), stopped->received);
+}
+
+static void promote(struct work *w)
+{
+    if (end_if_open(w)) return;
+    struct verb *v = work_ask(w, w->plan->to, VERB_PROMOTE);
+    if (v != NULL) v->is_async = w->plan->acker == FSM_SERVER_NONE;
+    if (await(w, w->plan->to, VERB_PROMOTE)) (void)work_advance(w, STEP_ESTABLISH);
+}
+
+/* Only the plan's acker may be attached (A6). Former ones leave A later, by a plan DETACH. */
+static bool attach_acker(struct work *w)
+{
+    fsm_set others = restarted_followers(w) & ~FSM_BIT(w->plan->acker);
+    for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
+        bool is_one = proof_may_acknowledge(w, &evidence_self(w->in->view, i)->facts, w->plan->to);
+        if (fsm_set_has(others, i) && is_one) (void)work_ask(w, i, VERB_DETACH);
+    }
+    struct verb *v = work_ask(w, w->plan->acker, VERB_FOLLOW);
+    work_source(w, v, w->plan->to);
+    if (v != NULL) v->is_acker = true;
+    return await(w, w->plan->acker, VERB_FOLLOW);
+}
+
+static void establish(struct work *w)
+{
+    uint8_t acker = w->plan->acker, master = w->plan->to;
+    if (acker != FSM_SERVER_NONE && !attach_acker(w)) return;
+    const struct verb_outcome *o = work_outcome(w, master, VERB_REIGN_ROW);
+    bool is_attached = work_is_done(w, master, VERB_ATTACHED) || (o != NULL && o->state != VERB_STATE_FAILED);
+    enum verb_kind kind = is_attached ? VERB_REIGN_ROW : VERB_ATTACHED;
+    struct verb *v = work_ask(w, master, kind);
+    if (v != NULL) {
+        v->k = acker != FSM_SERVER_NONE;
+        v->has_lost = !is_attached && v->k > 0 && !proof_sees_other(w, master, acker);
+        (void)TEXT_COPY(v->master_name, work_name(w, master));
+    }
+    if (!await(w, master, kind)) return;
+    const struct view_reading *row = work_reading(w, master, VERB_REIGN_ROW);
+    struct fsm_cmd_plan_step *next = work_advance(w, STEP_OPEN);
+    (void)TEXT_COPY(next->target, row->executed);
+    next->no_tx = row->no_tx;
+    if (acker != FSM_SERVER_NONE) next->started_s[acker] = work_reading(w, acker, VERB_FOLLOW)->started_s;
+}
+
+static void open_master(struct work *w)
+{
+    uint8_t master = w->plan->to;
+    struct verb *v = work_ask(w, master, VERB_OPEN);
+    if (v != NULL) v->k = w->plan->acker != FSM_SERVER_NONE;
+    if (!await(w, master, VERB_OPEN)) return;
+    work_advance(w, STEP_DONE)->started_s[master] = work_reading(w, master, VERB_OPEN)->started_s;
+}
+
+static void step(struct work *w)
+{
+    if (w->plan->step == STEP_REVOKE) compare(w);
+    else if (w->plan->step == STEP_PROMOTE) promote(w);
+    else if (w->plan->step == STEP_ESTABLISH) establish(w);
+    else open_master(w);
+}
+
+const struct plan_kind plan_kind_reopen = {.step = step, .servers = plan_kind_servers, .stops_receivers = true};

@@ -1,0 +1,196 @@
+/* Decides whether a restarted master is opened again in its epoch. See restarted.h. PURE. A4.
+ *
+ * An obstacle makes that unsafe: then only a failover helps, perhaps to the master itself (plan/reopen.c). A master
+ * that keeps restarting, or that could not be opened, is better replaced; but it is better open than closed, so it is
+ * opened when no failover begins. */
+#include "plan/restarted.h"
+
+#include "lib/base/mark.h"
+#include "lib/base/mutant.h"
+#include "plan/choose.h"
+#include "plan/evidence.h"
+#include "plan/position.h"
+#include "plan/repair.h"
+
+enum {
+    RESTARTS_N = 3,     /* So many restarts */
+    LATELY_MS = 600000, /* within this time call for a failover. */
+    RETRY_MS = 2000,    /* After the first plan that failed; then it doubles. */
+};
+
+static const char planned[] = "restarted-in-maintenance";
+
+static const struct view_facts *facts_of(const struct work *w, uint8_t server)
+{
+    return &evidence_self(w->in->view, server)->facts;
+}
+
+static bool is_planned(const struct work *w)
+{
+    return w->cluster->servers[w->cluster->master].maintenance;
+}
+
+bool restarted_lacks(const struct work *w, uint8_t server, const char *position)
+{
+    const struct view_facts *m = facts_of(w, w->cluster->master);
+    enum fsm_flavour flavour = w->cluster->flavour;
+    if (facts_of(w, server)->outside_n > 0) return position_is_own(flavour, position, m->binlog, m->server_id);
+    return !position_contains(flavour, m->binlog, position);
+}
+
+fsm_set restarted_followers(const struct work *w)
+{
+    fsm_set all = choose_ackers(w->cluster);
+    for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
+        const struct fsm_server *s = &w->cluster->servers[i];
+        if (i != w->cluster->master && s->state == SERVER_MEMBER && !s->maintenance) all |= FSM_BIT(i);
+    }
+    return all & choose_reached(w);
+}
+
+fsm_set restarted_ahead(const struct work *w)
+{
+    fsm_set followers = restarted_followers(w), ahead = 0;
+    for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
+        if (fsm_set_has(followers, i) && restarted_lacks(w, i, choose_received(w, i))) ahead |= FSM_BIT(i);
+    }
+    return ahead;
+}
+
+/* The last attempt in this epoch, if it did not succeed; else NULL. */
+static const struct fsm_plan *find_failed(const struct work *w)
+{
+    const struct fsm_plan *p = work_newest_ended(w, PLAN_REOPEN);
+    return p != NULL && p->epoch == w->cluster->epoch && p->state != PLAN_STATE_FINISHED ? p : NULL;
+}
+
+/* The backup, if possible. One that has just failed comes last, and only where the cluster cannot do without. */
+static uint8_t find_acker(const struct work *w)
+{
+    const struct fsm_cluster *c = w->cluster;
+    const struct fsm_plan *failed = find_failed(w);
+    fsm_set except = failed != NULL ? fsm_set_one(failed->acker) : 0;
+    if (c->durability == DURABILITY_ASYNC) return FSM_SERVER_NONE;
+    if (MUTANT(reopen_behind)) except |= restarted_ahead(w);
+    uint8_t acker = choose_acker(w, c->master, except | ~fsm_set_one(c->backup));
+    if (acker == FSM_SERVER_NONE) acker = choose_acker(w, c->master, except);
+    return acker == FSM_SERVER_NONE && c->durability == DURABILITY_LOSSLESS ? choose_acker(w, c->master, 0) : acker;
+}
+
+/* A maintenance begins under a working master, so a failover that failed before it has left nothing to finish. */
+static bool is_taken_over(const struct work *w)
+{
+    const struct fsm_plan *last = work_newest_ended(w, PLAN_FAILOVER);
+    return w->cluster->reigns_n != 1 || (last != NULL && last->epoch > w->cluster->epoch && !is_planned(w));
+}
+
+/* Why the master must not be opened in its epoch: a static text, or NULL. */
+static const char *find_obstacle(const struct work *w)
+{
+    const struct fsm_cluster *c = w->cluster;
+    const struct view_facts *f = facts_of(w, c->master);
+    uint64_t started_s = c->reigns[0].started_s[c->master];
+    if (is_taken_over(w)) return "a failover did not finish, or another reign is listed";
+    if (!fsm_set_has(choose_reached(w), c->master)) return "the leader cannot read it";
+    if (!f->read_only || started_s == 0 || started_s == f->started_s) return "the leader has seen no restart";
+    if (!f->supported || !f->binlog_on) return "its version is not supported, or its binary log is off";
+    if (diagnose_circle(f) != NULL) return "it replicates from another server of the cluster";
+    if (!f->durable && (c->reigns[0].lossless || !is_planned(w))) {
+        return "its settings let it lose transactions in a crash (sync_binlog, innodb_flush_log_at_trx_commit)";
+    }
+    if (restarted_ahead(w) != 0 && !MUTANT(reopen_behind)) {
+        MARK(restarted_behind);
+        return "a replica has transactions that it lacks, so do not open it by hand";
+    }
+    bool is_alone = c->durability == DURABILITY_LOSSLESS && find_acker(w) == FSM_SERVER_NONE;
+    return is_alone ? "no replica can acknowledge for it, and the cluster is lossless: bring one back" : NULL;
+}
+
+static bool keeps_restarting(const struct work *w)
+{
+    unsigned n = 1;
+    for (unsigned i = 0; i < FSM_PLANS_MAX; i++) {
+        const struct fsm_plan *p = &w->in->state->plans[i];
+        if (p->kind != PLAN_REOPEN || p->cluster != w->in->cluster || p->to != w->cluster->master) continue;
+        n += p->state == PLAN_STATE_FINISHED && !text_equal(p->verdict, planned) && work_since_ms(w, p) < LATELY_MS;
+    }
+    return n >= RESTARTS_N;
+}
+
+static bool is_restarted(const struct work *w)
+{
+    return w->in->state->version >= 2 && w->update->diagnosis.row == DIAGNOSIS_RESTARTED && !w->cluster->paused;
+}
+
+/* The same wait as that of a failover, so that the order of the two holds. */
+static bool is_early(const struct work *w)
+{
+    int64_t ms = work_decided_ms(w);
+    return ms >= 0 && (ms <= evidence_fresh_ms(w->cluster) || evidence_has_older(w->cluster, w->in->view, ms));
+}
+
+/* A manager that has just started would take a replica that it has not probed for a lost one. */
+static bool has_unprobed(const struct work *w)
+{
+    for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
+        if (evidence_self(w->in->view, i)->outcome == VIEW_NONE) return w->in->led_ms < evidence_fresh_ms(w->cluster);
+    }
+    return false;
+}
+
+/* True when all managers that read the new incarnation did so after the leader's last attempt. */
+static bool is_leader_late(const struct work *w)
+{
+    const struct view_observation *own = evidence_self(w->in->view, w->cluster->master);
+    if (own->age_ms > evidence_fresh_ms(w->cluster)) return false;
+    for (uint8_t m = 0; m < w->in->view->managers_n; m++) {
+        const struct view_observation *o = &w->in->view->managers[m].servers[w->cluster->master];
+        bool is_read = evidence_heard(w->in->view, m) && evidence_ok(w->cluster, o) && o->facts.read_only;
+        if (is_read && o->age_ms >= own->age_ms) return false;
+    }
+    return true;
+}
+
+static void propose(struct work *w)
+{
+    struct diagnosis *d = &w->update->diagnosis;
+    struct fsm_cmd_plan_begin *b = work_begin(w, PLAN_REOPEN);
+    MARK(restarted_reopens);
+    b->from = b->to = w->cluster->master;
+    b->acker = find_acker(w);
+    (void)TEXT_COPY(b->verdict, is_planned(w) ? planned : diagnosis_name(d->row));
+    diagnose_describe(w->cluster, w->in->view, d);
+    (void)TEXT_COPY(b->evidence, d->evidence);
+    WORK_WHY(w, "%s was restarted, and no other server took over: it is opened again", work_name(w, b->to));
+}
+
+bool restarted_begin(struct work *w)
+{
+    if (!is_restarted(w) || is_taken_over(w)) return false;
+    if (is_early(w) || has_unprobed(w) || is_leader_late(w)) {
+        WORK_WHY(w, "%s was restarted: waiting for the next probe", work_name(w, w->cluster->master));
+        work_look_again(w);
+        return true;
+    }
+    const struct fsm_plan *failed = find_failed(w);
+    if (find_obstacle(w) != NULL || (failed != NULL && work_since_ms(w, failed) < LATELY_MS)) return false;
+    if (keeps_restarting(w) && !is_planned(w)) return false;
+    propose(w);
+    return true;
+}
+
+void restarted_begin_anyway(struct work *w)
+{
+    if (w->update->propose || !is_restarted(w) || is_early(w) || has_unprobed(w) || find_obstacle(w) != NULL) return;
+    if (!repair_pauses(w, PLAN_REOPEN, w->cluster->master, RETRY_MS, true)) propose(w);
+}
+
+void restarted_report(const struct fsm_state *state, uint8_t cluster, const struct view *view, struct text *t)
+{
+    const struct plan_input in = {.state = state, .cluster = cluster, .view = view};
+    const struct work w = {.in = &in, .cluster = &state->clusters[cluster]};
+    if (state->version < 2 || view == NULL) return;
+    const char *obstacle = find_obstacle(&w);
+    if (obstacle != NULL) text_addf(t, "; it is not opened again in its epoch: %s", obstacle);
+    else text_add(t, "; Regent opens it again, or replaces it if that fails or it keeps restarting");
+}

@@ -1,0 +1,22 @@
+/* The verdict "restarted": whether the master is opened again in its epoch, by plan/kind_reopen.c. PURE. */
+#ifndef REGENT_PLAN_RESTARTED_H
+#define REGENT_PLAN_RESTARTED_H
+
+#include "plan/work.h"
+
+/* Before a failover is considered. True when it proposed the plan, or waits for the probes that decide. */
+bool restarted_begin(struct work *w);
+/* After that: opens the master also where a failover would be better, but none begins. */
+void restarted_begin_anyway(struct work *w);
+
+/* True when 'position', of 'server', has transactions that the master's binary log lacks. */
+bool restarted_lacks(const struct work *w, uint8_t server, const char *position);
+/* Members and ackers that the leader reads: the master is compared with them. */
+fsm_set restarted_followers(const struct work *w);
+/* Those of them that have received more than the master has. */
+fsm_set restarted_ahead(const struct work *w);
+
+/* Appends whether a restarted master is opened again, or why not. */
+void restarted_report(const struct fsm_state *state, uint8_t cluster, const struct view *view, struct text *t);
+
+#endif

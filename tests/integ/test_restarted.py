@@ -1,0 +1,55 @@
+"""A master that is back before it was replaced is opened again in its epoch, unless it has lost transactions."""
+import shutil
+
+from faults import Stage
+
+
+def restart(stage, servers, meanwhile=lambda: None):
+    """The pause keeps the failover away for as long as a start takes."""
+    stage.group.regent("cluster", "pause", "shop")
+    for server in servers:
+        server.kill()
+        server.process.wait()
+    meanwhile()
+    for server in servers:
+        server.start()
+    for server in servers:
+        server.wait_ready()
+    stage.group.wait_cluster(lambda c: all(s["read_only"] for s in c["servers"]), "all servers are read, and closed")
+    stage.group.regent("cluster", "resume", "shop")
+
+
+def test_opened_twice_then_replaced(scene):
+    stage = Stage(scene, servers_n=3)
+    stage.set_up(durability="lossless")
+    master, backup, _ = stage.cluster.servers
+    for servers in ([master], [master, backup]):
+        stage.write(30)
+        restart(stage, servers)
+        stage.write(30)
+        status = stage.wait_whole(master, backup)
+        assert status["epoch"] == 1 and status["lossless"]
+    restart(stage, [master])
+    stage.wait_replaced()
+    stage.write(30)
+    stage.cluster.wait_followers(backup, [master], 30)
+    assert stage.finish_under(backup) == []
+
+
+def test_master_on_an_old_copy_of_its_disk_is_replaced(scene):
+    stage = Stage(scene, servers_n=3)
+    stage.set_up()
+    master, backup, _ = stage.cluster.servers
+    restart(stage, [master], lambda: shutil.copytree(master.data, scene.path("copy")))
+    stage.write(50)
+
+    def restore():
+        shutil.rmtree(master.data)
+        shutil.move(scene.path("copy"), master.data)
+
+    restart(stage, [master], restore)
+    stage.wait_replaced()
+    stage.write(30)
+    assert not master.is_writable()
+    master.stop()
+    assert stage.finish_under(backup) == []
