@@ -104,6 +104,7 @@ enum fsm_code fsm_apply_plan_begin(struct fsm_apply *a)
     plan->cluster = fsm_cluster_index(a->state, cluster);
     plan->accept_loss = c->accept_loss;
     plan->by_operator = c->by_operator;
+    plan->kill_after_s = c->kill_after_s;
     FSM_TEXT_SET(plan->verdict, c->verdict);
     fill_kind(plan, cluster, c);
     plan->started = a->command->time;
@@ -188,6 +189,8 @@ static void note_step(struct fsm_apply *a, const struct fsm_step_context *s, con
         text_add(&text, "done");
     } else if (row->step == c->next) {
         text_addf(&text, "%s %s", fsm_step_name(row->step), fsm_phrase(a->state, PHRASE_CONTINUES));
+    } else if (c->next == STEP_UNDO) {
+        text_addf(&text, "%s failed, undo begins", fsm_step_name(row->step));
     } else {
         text_addf(&text, "%s is done, %s begins", fsm_step_name(row->step), fsm_step_name(c->next));
     }

@@ -149,11 +149,13 @@ static enum fsm_code move(const struct change *x)
 
 const char *fsm_removal_problem(const struct fsm_cluster *cluster, uint8_t server, uint32_t leaving)
 {
-    if (server == cluster->master) return "it is the master: regent failover replaces it";
+    if (server == cluster->master) return "it is the master: regent switchover replaces it";
     for (uint8_t i = 0; i < cluster->reigns_n; i++) {
         const struct fsm_reign *r = &cluster->reigns[i];
 
         if (r->epoch == cluster->epoch || (r->master != server && !fsm_set_has(r->ackers, server))) continue;
+        if (r->is_prepared && r->master != server && (leaving & FSM_LEAVE_GONE) != 0) continue;
+        if (r->is_prepared) return "a switchover has lost its next acker: bring that back, or remove it with --gone";
         if (!r->loss_accepted) return "it has a part in a failover that did not finish: regent failover ends that";
         if ((leaving & FSM_LEAVE_GONE) != 0) continue;
         return "it may still answer or acknowledge for a reign that was given up: stop it for good, then use --gone";
@@ -215,6 +217,7 @@ static enum fsm_code drop(const struct change *x)
     if (code == FSM_OK) code = check_acker(x, reign);
     if (code != FSM_OK) return code;
     release(x, reign);
+    fsm_reigns_drop_prepared(x->cluster, x->server);
     fsm_reigns_clear(x->cluster, x->server);
     /* The declaration must stay a valid cluster file. */
     if (x->s->declared == ROLE_MASTER) x->cluster->servers[x->cluster->master].declared = ROLE_MASTER;

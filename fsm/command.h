@@ -116,6 +116,7 @@ struct fsm_cmd_plan_begin {
     uint8_t acker; /* Proposed acker of the reign to come. FOLLOW: 'from' as a member of A, or NONE. */
     bool accept_loss;
     bool by_operator;
+    uint32_t kill_after_s; /* SWITCHOVER. Since version 2. */
     char verdict[FSM_NAME_SIZE];
     char evidence[FSM_EVIDENCE_SIZE];
 };

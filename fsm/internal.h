@@ -97,6 +97,8 @@ void fsm_reigns_shrink_given_up(struct fsm_cluster *cluster, fsm_set confirmed);
 void fsm_reigns_drop_given_up(struct fsm_cluster *cluster, uint8_t master);
 /* 'server' was seen closed, following the current master: it takes part in no reign that was given up. */
 void fsm_reigns_clear(struct fsm_cluster *cluster, uint8_t server);
+/* Takes the prepared reign off the list whose acker is confirmed detached, or gone for good. */
+void fsm_reigns_drop_prepared(struct fsm_cluster *cluster, uint8_t acker);
 /* Takes the oldest given-up reign off the list. False when there is none. */
 bool fsm_reigns_forget(struct fsm_cluster *cluster, struct fsm_reign *forgotten);
 /* The listed reign of 'epoch', or NULL. */

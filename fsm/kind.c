@@ -9,7 +9,7 @@ const struct fsm_kind *fsm_kind_find(enum fsm_plan_kind kind)
         [PLAN_ADMIT] = &fsm_kind_admit,   [PLAN_REJOIN] = &fsm_kind_rejoin,     [PLAN_TUNE] = &fsm_kind_tune,
         [PLAN_REOPEN] = &fsm_kind_reopen,
         [PLAN_ATTACH] = &fsm_kind_attach, [PLAN_DETACH] = &fsm_kind_detach,     [PLAN_ACCOUNT] = &fsm_kind_account,
-        [PLAN_SHAPE] = &fsm_kind_shape,
+        [PLAN_SHAPE] = &fsm_kind_shape,   [PLAN_SWITCHOVER] = &fsm_kind_switchover,
     };
 
     return (int)kind >= 0 && (int)kind < (int)fsm_plan_kind_count ? kinds[kind] : NULL;

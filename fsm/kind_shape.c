@@ -26,7 +26,12 @@ static void describe(const struct fsm_cluster *cluster, const struct fsm_plan *p
               plan->to == cluster->master ? "master" : "backup", fsm_server_name(cluster, plan->to));
 }
 
-static const struct fsm_kind_step steps[] = {{.step = STEP_REVOKE}, {.step = STEP_REPOINT}};
+static void enact_repoint(const struct fsm_step_context *s)
+{
+    fsm_reigns_drop_prepared(s->cluster, s->plan->from);
+}
+
+static const struct fsm_kind_step steps[] = {{.step = STEP_REVOKE}, {.step = STEP_REPOINT, .enact = enact_repoint}};
 
 const struct fsm_kind fsm_kind_shape = {
     .version = 2,

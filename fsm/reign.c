@@ -197,6 +197,23 @@ void fsm_reigns_drop_given_up(struct fsm_cluster *cluster, uint8_t master)
     }
 }
 
+fsm_set fsm_prepared_ackers(const struct fsm_cluster *cluster)
+{
+    fsm_set ackers = 0;
+
+    for (uint8_t i = 0; i < cluster->reigns_n; i++) {
+        if (cluster->reigns[i].is_prepared) ackers |= cluster->reigns[i].ackers;
+    }
+    return ackers;
+}
+
+void fsm_reigns_drop_prepared(struct fsm_cluster *cluster, uint8_t acker)
+{
+    for (uint8_t i = cluster->reigns_n; i-- > 0;) {
+        if (cluster->reigns[i].is_prepared && fsm_set_has(cluster->reigns[i].ackers, acker)) drop(cluster, i);
+    }
+}
+
 void fsm_reigns_clear(struct fsm_cluster *cluster, uint8_t server)
 {
     for (uint8_t i = cluster->reigns_n; i-- > 0;) {

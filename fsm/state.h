@@ -60,18 +60,20 @@ enum {
  * continue without an acker. PROTECT: let commits wait for an acker again. ADMIT: make a new server a member. REJOIN:
  * make a former master a replica. ATTACH: make another replica the backup. DETACH: take a former acker out of A.
  * ACCOUNT: give a replica its own replication account. SHAPE: move a replica between master and backup.
- * TUNE: correct a setting of a member. REOPEN: open a restarted master in its epoch. */
+ * TUNE: correct a setting of a member. REOPEN: open a restarted master in its epoch.
+ * SWITCHOVER: a working master hands over. */
 #define FSM_PLAN_KINDS(X)                                                                                             \
     X(ENROL, enrol) X(FAILOVER, failover) X(CLOSE, close) X(FOLLOW, follow) X(DEGRADE, degrade) X(PROTECT, protect) \
     X(ADMIT, admit) X(REJOIN, rejoin) X(ATTACH, attach) X(DETACH, detach) X(ACCOUNT, account) X(SHAPE, shape)         \
-    X(TUNE, tune) X(REOPEN, reopen)
+    X(TUNE, tune) X(REOPEN, reopen) X(SWITCHOVER, switchover)
 
 /* Steps of all kinds of plan, in the order in which a plan walks through those that it has.
  * ENROL: PREPARE, VERIFY, DONE.  FAILOVER: REVOKE, APPLY, [CATCH_UP], PROMOTE, ESTABLISH, OPEN, REPOINT, DONE.
  * CLOSE: SHUT, DONE.  FOLLOW: REPOINT, DONE.  DEGRADE: OPEN, DONE.  PROTECT: ESTABLISH, DONE.  ADMIT: PREPARE, DONE.
  * REJOIN: PREPARE, [APPLY], REPOINT, DONE.
  * ATTACH: PREPARE, ESTABLISH, DONE.  DETACH: REVOKE, CATCH_UP, DONE.  ACCOUNT: PREPARE, REPOINT, DONE.
- * SHAPE: REVOKE, REPOINT, DONE.  TUNE: PREPARE, DONE.  REOPEN: REVOKE, PROMOTE, ESTABLISH, OPEN, DONE. */
+ * SHAPE: REVOKE, REPOINT, DONE.  TUNE: PREPARE, DONE.  REOPEN: REVOKE, PROMOTE, ESTABLISH, OPEN, DONE.
+ * SWITCHOVER, in an order of its own: VERIFY, PREPARE, FREEZE, PROMOTE, then OPEN, REPOINT, DONE, or UNDO. */
 #define FSM_STEPS(X)                                                                                                   \
     X(PREPARE, prepare)     /* install regent's schema, give each server its identity */                             \
     X(VERIFY, verify)       /* the acker set acknowledges for the master: lossless since g (A7) */                    \
@@ -83,7 +85,9 @@ enum {
     X(OPEN, open)           /* candidate accepts writes (S1) */                                                      \
     X(REPOINT, repoint)     /* the other replicas follow the new master; its old channel is dropped. FOLLOW: one */  \
     X(SHUT, shut)           /* clients of a replaced master ended, read_only on (F2) */                              \
-    X(DONE, done)
+    X(DONE, done)                                                                                                     \
+    X(FREEZE, freeze)       /* no account writes on the master; the candidate executes the rest. Since version 2 */   \
+    X(UNDO, undo)           /* the master of a switchover that failed takes writes again. Since version 2 */
 
 #define FSM_PLAN_STATES(X) X(RUNNING, running) X(FINISHED, finished) X(FAILED, failed) X(ABORTED, aborted)
 
@@ -197,6 +201,9 @@ struct fsm_reign {
      * from the list when enough ackers are revoked (in any later plan), when a CLOSE of its master is done, or when the
      * list is full and a new reign has to be added. */
     bool loss_accepted;
+    /* A switchover has listed it to attach its acker in advance, and its master has written nothing. It is removed
+     * when that acker follows the current master again. Since version 2. */
+    bool is_prepared;
 };
 
 /* A step's findings on one server; filled by the command that ends the step. */
@@ -221,6 +228,8 @@ struct fsm_plan {
     enum fsm_fence fence;
     bool accept_loss;   /* By an operator's request: promotion without proof is allowed and reported. */
     bool by_operator;
+    uint32_t kill_after_s;   /* SWITCHOVER: sessions in its way are ended after so long; 0: never. Since version 2. */
+    uint64_t from_started_s; /* SWITCHOVER: the incarnation of the old master. Since version 2. */
     fsm_set revoked;    /* Ackers whose receivers are confirmed stopped. */
     uint8_t ended_reigns_n;     /* Reigns that the end of REVOKE took off the list; put back if OPEN is never done. */
     struct fsm_reign ended_reigns[FSM_REIGNS_MAX];
@@ -229,7 +238,7 @@ struct fsm_plan {
     struct fsm_finding found[FSM_SERVERS_MAX];
     struct wall started;
     struct wall ended;
-    struct wall step_at[STEP_DONE + 1]; /* When each step's intent was committed. */
+    struct wall step_at[fsm_step_count]; /* When each step's intent was committed. */
     char verdict[FSM_NAME_SIZE];        /* Row of the diagnosis that matched. */
     char reason[FSM_TEXT_SIZE];         /* Why it failed or was aborted; what to do. */
 };
@@ -256,6 +265,7 @@ struct fsm_cluster {
     uint8_t backup; /* Promoted first; FSM_SERVER_NONE if there is none. */
     uint64_t epoch; /* Of the current reign; 0 before enrolment. Never falls. */
     uint64_t epoch_used; /* Highest epoch ever given to a plan, also to a failed one; the next plan gets one more. */
+    uint64_t epoch_undone; /* Of the last switchover that ended with its old master open. Since version 2. */
     uint8_t reigns_n;
     struct fsm_reign reigns[FSM_REIGNS_MAX];
     uint64_t removals; /* Servers ever deleted; each time the places change (fsm/renumber.c). Since version 2. */
@@ -267,6 +277,12 @@ struct fsm_cluster {
 static inline bool fsm_awaits_confirmation(const struct fsm_cluster *cluster)
 {
     return cluster->boots_open != 0 && !cluster->is_confirmed;
+}
+
+/* True when a failover or a switchover began and did not finish: it may have left the master closed. */
+static inline bool fsm_has_unfinished_move(const struct fsm_cluster *cluster)
+{
+    return cluster->epoch_used > cluster->epoch && cluster->epoch_used != cluster->epoch_undone;
 }
 
 struct fsm_event {
@@ -378,6 +394,8 @@ fsm_set fsm_reign_intact(const struct fsm_reign *reign, const uint64_t started_s
 /* Servers that may still acknowledge for a given-up reign of the list or, until OPEN is done, an unproven one of
  * plan->ended_reigns ('plan' may be NULL) and are not in 'revoked': none may become candidate, holder or acker. */
 fsm_set fsm_given_up_ackers(const struct fsm_cluster *cluster, const struct fsm_plan *plan, fsm_set revoked);
+/* Replicas that a switchover may have attached to its candidate (fsm_reign.is_prepared). */
+fsm_set fsm_prepared_ackers(const struct fsm_cluster *cluster);
 /* True when the plan may continue without its holder, and give up transactions that only the holder has: the candidate
  * itself has all acknowledged writes, because it is in A and every member of A had to have them (|A| = k, A4); or loss
  * is accepted. */

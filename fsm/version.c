@@ -46,6 +46,7 @@ static uint32_t content_needs(const struct fsm_command *command)
     if (command->kind == CMD_CLUSTER_SET && command->u.cluster_set.spec.untested_version) return 2;
     if (command->kind == CMD_PLAN_STEP && command->u.plan_step.boots_open != 0) return 2;
     if (command->kind == CMD_PLAN_BEGIN && command->u.plan_begin.removals != 0) return 2;
+    if (command->kind == CMD_PLAN_BEGIN && command->u.plan_begin.kill_after_s != 0) return 2;
     if (command->kind == CMD_PLAN_BEGIN) plan = fsm_kind_find(command->u.plan_begin.kind);
     if (command->kind == CMD_CLUSTER_SET) is_unfenced = command->u.cluster_set.spec.allow_unfenced;
     if (command->kind == CMD_PLAN_STEP) is_unfenced = command->u.plan_step.fence == FENCE_UNFENCED;

@@ -85,6 +85,7 @@ static void end(struct sql_party *s)
 {
     struct verb_outcome outcome = s->run->outcome;
     struct view_reading reading = s->run->reading;
+    if (s->run->keeps_aside) s->aside_open = false;
     drop_aside(s);
     forget_run(s);
     s->task->ended(s->task->slot, &outcome, &reading);

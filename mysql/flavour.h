@@ -45,6 +45,8 @@ struct flavour {
 
     /* As verb_next(). */
     enum verb_next (*next_of_verb)(struct verb_run *run, const struct db_result *result);
+    /* As verb_outline(). */
+    void (*outline_of_verb)(const struct verb *verb, const struct view_facts *facts, struct text *sql);
     /* Calls 'each' for each position that only the module keeps in a run. */
     void (*positions_of_verb)(const struct verb_run *run, fsm_position_fn *each, void *arg);
 };

@@ -86,6 +86,12 @@ bool script_once(struct script *s, unsigned bit)
     return true;
 }
 
+uint64_t script_waited_ms(struct script *s)
+{
+    if (s->run->mark[0] == 0) s->run->mark[0] = s->run->left_ms;
+    return s->run->mark[0] - s->run->left_ms;
+}
+
 bool script_is_stored(const struct script *s)
 {
     return s->facts->token == s->run->verb.token && s->run->stored_term == s->run->verb.term;

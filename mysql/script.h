@@ -38,6 +38,9 @@ enum verb_next script_poll_applier(struct script *s, const char *awaited);
 /* True once per bit and run: while the effect of a statement does not show, the verb waits and does not repeat it. */
 bool script_once(struct script *s, unsigned bit);
 
+/* Milliseconds since the first call in this run. Uses run->mark[0]. */
+uint64_t script_waited_ms(struct script *s);
+
 /* True when token and term on the server are those of this verb. */
 bool script_is_stored(const struct script *s);
 /* The cell in row 'row' of the first set that has the column and a value there; NULL when there is none. */

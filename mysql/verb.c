@@ -2,6 +2,7 @@
 #include "mysql/verb.h"
 
 #include "mysql/flavour.h"
+#include "mysql/outline.h"
 #include "mysql/probe.h"
 
 void verb_begin(struct verb_run *run, const struct verb *verb, enum fsm_flavour flavour, const char *repl_user,
@@ -39,6 +40,13 @@ enum verb_next verb_next(struct verb_run *run, const struct db_result *result)
     const struct flavour *module = flavour_find(run->flavour);
 
     return module != NULL ? module->next_of_verb(run, result) : refuse(run, result);
+}
+
+void verb_outline(enum fsm_flavour flavour, const struct verb *verb, const struct view_facts *facts, struct text *sql)
+{
+    const struct flavour *module = flavour_find(flavour);
+
+    if (module != NULL) module->outline_of_verb(verb, facts, sql);
 }
 
 void verb_positions(const struct verb_run *run, fsm_position_fn *each, void *arg)

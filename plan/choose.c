@@ -134,10 +134,11 @@ bool choose_was_promoted(const struct work *w, uint8_t server)
     for (uint8_t i = 0; i < c->reigns_n; i++) {
         const struct fsm_reign *r = &c->reigns[i];
         bool is_own = w->plan != NULL && r->epoch == w->plan->epoch; /* The reign of the running plan itself. */
-        if (r->master == server && r->epoch > c->epoch && !is_own) return true;
+        if (r->master == server && r->epoch > c->epoch && !is_own && !r->is_prepared) return true;
     }
     for (uint8_t i = 0; w->plan != NULL && i < w->plan->ended_reigns_n; i++) {
-        if (w->plan->ended_reigns[i].master == server && w->plan->ended_reigns[i].epoch > c->epoch) return true;
+        const struct fsm_reign *r = &w->plan->ended_reigns[i];
+        if (r->master == server && r->epoch > c->epoch && !r->is_prepared) return true;
     }
     return false;
 }

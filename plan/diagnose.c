@@ -68,12 +68,6 @@ static bool is_other_incarnation(const struct fsm_cluster *cluster, const struct
     return reign == NULL || reign->started_s[cluster->master] != facts->started_s;
 }
 
-/* A failover began and did not finish: it may have closed the master (F2), and only another failover opens it again. */
-static bool has_unfinished_failover(const struct fsm_cluster *cluster)
-{
-    return cluster->epoch_used > cluster->epoch;
-}
-
 static void count(struct tally *t, const struct fsm_cluster *cluster, const struct view_observation *o)
 {
     if (evidence_fails(cluster, o)) {
@@ -347,7 +341,7 @@ static bool is_heard_by_follower(const struct fsm_cluster *cluster, const struct
 static enum diagnosis_row match_closed(const struct fsm_cluster *cluster, const struct tally *t)
 {
     if (t->restarted >= t->majority) return DIAGNOSIS_RESTARTED;
-    if (!has_unfinished_failover(cluster)) return DIAGNOSIS_CLOSED;
+    if (!fsm_has_unfinished_move(cluster)) return DIAGNOSIS_CLOSED;
     MARK(closed_by_failover);
     return DIAGNOSIS_RESTARTED;
 }

@@ -17,6 +17,9 @@ void failover_promote(struct work *w);
 void failover_establish(struct work *w);
 void failover_open(struct work *w);
 void failover_repoint(struct work *w);
+/* Its two halves, which a switchover uses too. The first is true when no replica is left to wait for. */
+bool failover_repoint_others(struct work *w);
+void failover_repoint_end(struct work *w);
 
 /* --- waiting (failover_wait.c) --- */
 /* True when the leader has had no answer from 'server' for a while. */

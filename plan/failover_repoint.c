@@ -31,19 +31,18 @@ static bool is_ahead(const struct work *w, uint8_t server)
     return f->set && !position_contains(w->cluster->flavour, w->plan->target, f->received);
 }
 
-/* Asks the other replicas to follow. Returns those that do not follow yet; '*hopeless' gets those that never will. */
-static fsm_set ask_to_follow(struct work *w, fsm_set *hopeless)
+/* Returns the replicas that do not follow yet; '*hopeless' gets those that never will instead. */
+static fsm_set find_missing(const struct work *w, fsm_set *hopeless)
 {
     fsm_set missing = 0;
     for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
         if (!is_to_follow(w, i) || work_is_done(w, i, VERB_FOLLOW)) continue;
-        missing |= FSM_BIT(i);
         if (is_ahead(w, i)) {
             MARK(repoint_hopeless);
             *hopeless |= FSM_BIT(i);
-            continue;
+        } else {
+            missing |= FSM_BIT(i);
         }
-        work_source(w, work_ask(w, i, VERB_FOLLOW), w->plan->to);
     }
     return missing;
 }
@@ -114,24 +113,31 @@ static bool is_shrinking(const struct work *w, fsm_set off)
     return (reign->ackers & ~off) != FSM_BIT(w->plan->acker);
 }
 
+bool failover_repoint_others(struct work *w)
+{
+    fsm_set hopeless = 0, awaited = find_missing(w, &hopeless);
+    events_hand_over(w, work_ask(w, w->plan->to, VERB_CLEAR));
+    for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
+        if (fsm_set_has(awaited, i)) work_source(w, work_ask(w, i, VERB_FOLLOW), w->plan->to);
+    }
+    if (work_step_ms(w) >= APPLYING_MS) awaited &= ~find_applying(w, awaited);
+    WORK_WHY(w, "%s is open; the other replicas are repointed to it", work_name(w, w->plan->to));
+    bool is_clear = work_is_done(w, w->plan->to, VERB_CLEAR) && !events_are_unread(w);
+    return !is_shrinking(w, confirmed_off(w)) && awaited == 0 && is_clear;
+}
+
 void failover_repoint(struct work *w)
 {
-    fsm_set hopeless = 0;
-    events_hand_over(w, work_ask(w, w->plan->to, VERB_CLEAR));
-    fsm_set missing = ask_to_follow(w, &hopeless);
-    fsm_set off = confirmed_off(w), awaited = missing & ~hopeless;
-    if (work_step_ms(w) >= APPLYING_MS) awaited &= ~find_applying(w, awaited);
-    bool is_clear = work_is_done(w, w->plan->to, VERB_CLEAR) && !events_are_unread(w);
-    bool is_all = awaited == 0 && is_clear && !is_shrinking(w, off);
     /* The new master is open; when it must be replaced itself, nothing else is worth waiting for. (The verdict
      * "restarted" does not count: the last probes may be from before the opening.) */
     enum diagnosis_row row = w->update->diagnosis.row;
     bool is_time = work_step_ms(w) >= REPOINT_MS || row == DIAGNOSIS_GONE || row == DIAGNOSIS_SILENT;
-    if (!is_all && !is_time) {
-        WORK_WHY(w, "%s is open; the other replicas are repointed to it", work_name(w, w->plan->to));
-        return;
-    }
-    fsm_set later = missing & ~hopeless;
+    if (failover_repoint_others(w) || is_time) failover_repoint_end(w);
+}
+
+void failover_repoint_end(struct work *w)
+{
+    fsm_set hopeless = 0, later = find_missing(w, &hopeless), off = confirmed_off(w);
     if (later != 0) MARK(repoint_leaves_behind);
     struct fsm_cmd_plan_step *step = work_advance(w, STEP_DONE);
     /* The plan's acker cannot be quarantined here: in an async cluster it is the backup, and a later plan handles

@@ -6,6 +6,7 @@
 
 #include <string.h>
 
+#include "fsm/kind.h"
 #include "lib/base/mark.h"
 #include "plan/ahead.h"
 #include "plan/choose.h"
@@ -75,7 +76,7 @@ static bool lacks_own_reign(const struct work *w, uint8_t server, const struct v
     const struct view_observation *m = evidence_best(w->cluster, w->in->view, w->cluster->master);
     for (unsigned i = 0; m != NULL && i < FSM_PLANS_MAX; i++) {
         const struct fsm_plan *p = &w->in->state->plans[i];
-        bool is_own = p->token != 0 && p->cluster == w->in->cluster && p->kind == PLAN_FAILOVER && p->to == server;
+        bool is_own = p->token != 0 && p->cluster == w->in->cluster && fsm_plan_moves_master(p) && p->to == server;
         if (is_own && has_epoch(m->facts.reigns, p->epoch) && !has_epoch(f->reigns, p->epoch)) return true;
     }
     return false;

@@ -6,6 +6,7 @@
 #include "plan/protect.h"
 #include "plan/repair.h"
 #include "plan/servers.h"
+#include "plan/switchover.h"
 
 const struct plan_kind *plan_kind_find(enum fsm_plan_kind kind)
 {
@@ -15,7 +16,7 @@ const struct plan_kind *plan_kind_find(enum fsm_plan_kind kind)
         [PLAN_ADMIT] = &plan_kind_admit,   [PLAN_REJOIN] = &plan_kind_rejoin,     [PLAN_TUNE] = &plan_kind_tune,
         [PLAN_REOPEN] = &plan_kind_reopen,
         [PLAN_ATTACH] = &plan_kind_attach, [PLAN_DETACH] = &plan_kind_detach,     [PLAN_ACCOUNT] = &plan_kind_account,
-        [PLAN_SHAPE] = &plan_kind_shape,
+        [PLAN_SHAPE] = &plan_kind_shape,   [PLAN_SWITCHOVER] = &plan_kind_switchover,
     };
     return (int)kind >= 0 && (int)kind < (int)fsm_plan_kind_count ? kinds[kind] : NULL;
 }
@@ -25,7 +26,7 @@ bool plan_kind_begin(struct work *w)
     /* Waiting commits come first, then a second open server, then replicas, then plans that only add protection. */
     static bool (*const beginnings[])(struct work *w) = {
         attach_begin_urgent, degrade_begin, detach_begin,
-        stall_begin, close_begin, fence_begin, follow_begin, rejoin_begin, admit_begin,
+        stall_begin, close_begin, fence_begin, follow_begin, switchover_set_aside, rejoin_begin, admit_begin,
         protect_begin, proof_restore, account_begin, attach_begin_declared, shape_begin, tune_begin,
         servers_drop, servers_release,
     };

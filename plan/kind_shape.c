@@ -1,6 +1,7 @@
 /* SHAPE: with "replicas_from: backup" replicas follow the backup while it works, and the master otherwise. PURE.
  *
- * All other plans point a replica at the master; this one moves it from there.
+ * All other plans point a replica at the master; this one moves it from there. It also brings the servers to the
+ * master that a switchover has left elsewhere.
  * Happy path: REVOKE stops the replica's receiver, and waits until the new source has all that the replica received: a
  * source refuses a replica that is ahead of it. REPOINT changes the channel.
  * Failure modes: the plan fails, and a plan FOLLOW starts the receiver again, from the master. A replica with a backlog
@@ -11,6 +12,7 @@
 #include "plan/kind.h"
 #include "plan/position.h"
 #include "plan/repair.h"
+#include "plan/switchover.h"
 
 enum { STEP_MS = 4000, RETRY_MS = 10000 };
 
@@ -62,7 +64,7 @@ static bool is_managed(const struct work *w, uint8_t server)
 {
     const struct fsm_server *s = &w->cluster->servers[server];
     if (server == w->cluster->master || s->state != SERVER_MEMBER || s->maintenance) return false;
-    if (w->cluster->replicas_from_backup) return true;
+    if (w->cluster->replicas_from_backup || switchover_has_left(w, server)) return true;
     if (evidence_channel_from(w->cluster, facts_of(w, server), w->cluster->master) != NULL) return false;
     const struct fsm_plan *last = fsm_plan_find(w->in->state, facts_of(w, server)->token);
     return last != NULL && last->kind == PLAN_SHAPE && last->to != w->cluster->master;
@@ -73,8 +75,10 @@ bool shape_begin(struct work *w)
     if (w->in->state->version < 2 || !follow_has_master(w)) return false;
     for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
         if (!is_managed(w, i) || !fsm_set_has(choose_reached(w) & ~choose_given_up(w), i)) continue;
-        uint8_t source = find_source(w, i), wanted = choose_source(w, i, source);
-        if (source == FSM_SERVER_NONE || source == wanted || choose_is_errant(w, facts_of(w, i)->binlog)) continue;
+        bool is_left = switchover_has_left(w, i);
+        uint8_t source = find_source(w, i), wanted = is_left ? w->cluster->master : choose_source(w, i, source);
+        if (source == FSM_SERVER_NONE && !(is_left && facts_of(w, i)->channels_n == 0)) continue;
+        if ((source == wanted && !is_left) || choose_is_errant(w, facts_of(w, i)->binlog)) continue;
         work_look_again(w);
         if (!work_is_read_since(w, i) || repair_pauses(w, PLAN_SHAPE, i, RETRY_MS, true)) continue;
         if (wanted == w->cluster->master) MARK(shape_to_master);

@@ -20,8 +20,7 @@ static enum fsm_code refuse(struct text *dry, enum fsm_code code)
     return code;
 }
 
-/* Why no plan can begin at all. */
-static enum fsm_code check_cluster(const struct work *w, struct text *dry)
+enum fsm_code operator_check_cluster(const struct work *w, struct text *dry)
 {
     const struct fsm_cluster *c = w->cluster;
     if (!c->used) {
@@ -161,7 +160,7 @@ enum fsm_code plan_operator_failover(const struct plan_input *input, uint8_t to,
     const struct work w = {.in = input, .cluster = &input->state->clusters[input->cluster]};
     struct failover_request request = {.to = to, .acker = FSM_SERVER_NONE, .accept_loss = accept_loss};
     memset(command, 0, sizeof(*command));
-    enum fsm_code code = check_cluster(&w, dry);
+    enum fsm_code code = operator_check_cluster(&w, dry);
     if (code == FSM_OK) code = check_master(&w, dry);
     if (code == FSM_OK) code = check_candidate(&w, &request, dry);
     if (code == FSM_OK) code = check_safety(&w, &request, dry);

@@ -55,6 +55,12 @@ void plan_report_silent(const struct fsm_cluster *cluster, struct text *t);
 enum fsm_code plan_operator_failover(const struct plan_input *input, uint8_t to, bool accept_loss,
                                      struct fsm_command *command, struct text *dry);
 
+/* In the reason of a switchover that has failed, and has left its master as it was. */
+#define PLAN_STAYS_MASTER "stays master"
+/* As plan_operator_failover(), for a switchover. 'kill_after_s': as in struct fsm_plan. */
+enum fsm_code plan_operator_switchover(const struct plan_input *input, uint8_t to, uint32_t kill_after_s,
+                                       struct fsm_command *command, struct text *dry);
+
 /* Appends what Regent does about commits that wait for an acknowledgement (plan/stall.c), or what an operator has to
  * do. */
 void plan_report_stalled(const struct fsm_state *state, uint8_t cluster, const struct view *view, struct text *t);

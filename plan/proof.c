@@ -241,12 +241,19 @@ static const char *acker_trouble(const struct work *w, const struct fsm_reign *r
     return "the acker was restarted: what it had acknowledged may be lost with its relay log";
 }
 
+/* True when its flag is on for the candidate of a switchover, not for the master. */
+static bool is_next_acker(const struct work *w, uint8_t server, const struct view_facts *f)
+{
+    const struct view_channel *ch = evidence_channel_from(w->cluster, f, w->cluster->master);
+    return fsm_set_has(fsm_prepared_ackers(w->cluster), server) && (ch == NULL || ch->io != VIEW_IO_YES);
+}
+
 static const char *trouble(const struct work *w, const struct fsm_reign *reign, uint8_t server,
                            const struct view_facts *f)
 {
     if (server == reign->master) return master_trouble(reign, f);
     if (fsm_set_has(reign->ackers, server)) return acker_trouble(w, reign, server, f);
-    if (!proof_may_acknowledge(w, f, reign->master)) return NULL;
+    if (!proof_may_acknowledge(w, f, reign->master) || is_next_acker(w, server, f)) return NULL;
     MARK(proof_stranger);
     return is_stranger;
 }

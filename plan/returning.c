@@ -35,6 +35,7 @@ static void find_plans(const struct work *w, struct returning *r)
         const struct fsm_plan *p = &w->in->state->plans[i];
         if (p->token == 0 || p->cluster != w->in->cluster || p->from != r->server) continue;
         bool has_opened = p->kind == PLAN_FAILOVER && (p->step == STEP_REPOINT || p->step == STEP_DONE);
+        if (p->kind == PLAN_SWITCHOVER) has_opened = p->ended_reigns_n > 0;
         if (has_opened && p->to != r->server && (r->end == NULL || p->token > r->end->token)) r->end = p;
         bool has_failed = p->state == PLAN_STATE_FAILED || p->state == PLAN_STATE_ABORTED;
         if (p->kind != PLAN_REJOIN || !has_failed || p->epoch != w->cluster->epoch) continue;
@@ -48,6 +49,7 @@ const char *returning_doubt(const struct returning *r)
     const struct fsm_plan *end = r->end;
     const struct fsm_reign *reign = NULL;
     if (MUTANT(undo_acknowledged)) return NULL;
+    if (end->kind == PLAN_SWITCHOVER) return "an account that read_only does not stop wrote them after the switchover";
     for (uint8_t i = 0; i < end->ended_reigns_n; i++) {
         if (end->ended_reigns[i].master == r->server) reign = &end->ended_reigns[i];
     }

@@ -28,6 +28,12 @@
     X(LOCK_OUT, lock_out)    /* on the master: lock 'account', end its sessions; at most 'k' ackers remain (A2) */    \
     X(UNLOCK, unlock)        /* on the master: unlock 'account' */                                                    \
     X(SALVAGE, salvage)      /* both threads stopped: execute what the relay log still holds, before it is dropped */ \
+    X(INSPECT, inspect)      /* on the master: no long transaction, statement or DDL runs */                          \
+    X(DRAIN, drain)          /* a replica has executed 'target'; with 'is_acker': has received it */                  \
+    X(FREEZE, freeze)        /* on the master: park its events; read_only, and a lock that stops all accounts */      \
+    X(THAW, thaw)            /* takes FREEZE back */                                                                  \
+    X(EVICT, evict)          /* on a frozen master: end all client sessions */                                        \
+    X(RELEASE, release)      /* end the lock of FREEZE, and the statements that wait for it; read_only stays */       \
     X(FETCH_TAIL, fetch_tail) /* a former master: read and judge what its binary log has after 'target' */            \
     X(UNDO, undo)            /* a former master: take back the rows of that tail, which ends at 'until' */            \
     X(REJOIN, rejoin)        /* a former master: make it a plain replica of 'source', which began at 'target' */
@@ -75,8 +81,13 @@ struct verb {
     uint8_t outside_n;             /* Channels of the server from outside of the cluster: */
     char outside[VIEW_CHANNELS_MAX][FSM_NAME_SIZE]; /* their names. */
     bool ends_locks;               /* It ends sessions whose locks hold up the server for some seconds. */
+    uint64_t started_s;            /* FREEZE, THAW: the expected incarnation. */
+    uint32_t patience_ms;          /* FREEZE, DRAIN: it fails when it has waited for so long. */
     uint32_t deadline_ms;          /* From its start; then it is cancelled and its outcome is unknown. */
 };
+
+/* In the error of a FREEZE that a lock has held up. */
+#define VERB_HELD_UP "the freeze"
 
 #define VERB_STATES(X) X(IDLE, idle) X(RUNNING, running) X(DONE, done) X(FAILED, failed) X(UNKNOWN, unknown)
 enum verb_state {
@@ -105,6 +116,7 @@ struct verb_outcome {
     struct fsm_tail tail; /* FETCH_TAIL, DONE: the tail, and its bytes as in struct fsm_salvage. */
     char pieces[FSM_PIECES_MAX][FSM_PIECE_SIZE];
     char error[FSM_TEXT_SIZE];
+    char sessions[FSM_EVIDENCE_SIZE]; /* INSPECT, FAILED: those that are in the way, one a line. */
     char ended[FSM_TEXT_SIZE]; /* Sessions that it ended since their locks held up the server; else empty. */
 };
 

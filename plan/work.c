@@ -36,6 +36,12 @@ static uint32_t deadline_ms(enum verb_kind kind)
     case VERB_FETCH_TAIL:
     case VERB_UNDO: return 20000; /* The server searches a whole file of its binary log. */
     case VERB_REJOIN: return 4000;
+    case VERB_INSPECT:
+    case VERB_DRAIN:
+    case VERB_THAW:
+    case VERB_EVICT:
+    case VERB_RELEASE: return 3000;
+    case VERB_FREEZE: return 5000;
     case VERB_none:
     case VERB_KINDS_N: break;
     }

@@ -77,6 +77,9 @@ void work_names(struct text *t, const struct fsm_cluster *cluster, fsm_set serve
 /* Name of a server, or "none". */
 const char *work_name(const struct work *w, uint8_t server);
 
+/* FSM_OK, or why an operator can begin no plan at all; 'dry' gets the text. */
+enum fsm_code operator_check_cluster(const struct work *w, struct text *dry);
+
 /* --- one a kind of plan --- */
 void enrol_begin(struct work *w);
 void failover_begin(struct work *w);

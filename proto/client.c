@@ -31,7 +31,7 @@ static bool has_member(enum client_op op)
 bool client_request_changes(const struct client_request *r)
 {
     if (r->op == CLIENT_SERVER_CHANGE) return true;
-    if (r->op == CLIENT_FAILOVER) return !r->dry_run;
+    if (r->op == CLIENT_FAILOVER || r->op == CLIENT_SWITCHOVER) return !r->dry_run;
     if (r->op == CLIENT_SERVER_REJOIN || r->op == CLIENT_SERVER_REBUILD) return true;
     return r->op == CLIENT_PLAN_ABORT || r->op == CLIENT_CLUSTER_SET || r->op == CLIENT_NOTE ||
            r->op == CLIENT_CLUSTER_PAUSE || r->op == CLIENT_CLUSTER_RESUME || r->op == CLIENT_TOKEN_REVOKE ||
@@ -107,6 +107,7 @@ int client_request_encode(const struct client_request *r, void **data, size_t *s
     m.follow = r->follow;
     m.dry_run = r->dry_run;
     m.accept_loss = r->accept_loss;
+    m.kill_after_s = r->kill_after_s;
     m.create = r->create;
     m.stale_ok = r->stale_ok;
     m.since = r->id.since;
@@ -208,6 +209,7 @@ static int request_from_message(struct client_request *r, const Regent__Client__
     r->follow = m->follow != 0;
     r->dry_run = m->dry_run != 0;
     r->accept_loss = m->accept_loss != 0;
+    r->kill_after_s = m->kill_after_s;
     r->create = m->create != 0;
     r->stale_ok = m->stale_ok != 0;
     if (!bytes_to(r->text, sizeof(r->text), &m->text)) return err_set(e, -EPROTO, "text: malformed");

@@ -81,6 +81,7 @@ static int encode_plan_begin(command_message *m, const struct fsm_cmd_plan_begin
     body.kind = (uint32_t)c->kind;
     body.epoch = c->epoch;
     body.removals = c->removals;
+    body.kill_after_s = c->kill_after_s;
     body.from = c->from;
     body.to = c->to;
     body.acker = c->acker;
@@ -384,6 +385,7 @@ static void decode_plan_begin(struct fields *f, const Regent__Command__PlanBegin
     c->kind = FIELDS_ENUM(f, m->kind, fsm_plan_kind);
     c->epoch = m->epoch;
     c->removals = m->removals;
+    c->kill_after_s = m->kill_after_s;
     c->from = fields_server(f, "from", m->from);
     c->to = fields_server(f, "to", m->to);
     c->acker = fields_server(f, "acker", m->acker);

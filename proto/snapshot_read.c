@@ -38,6 +38,7 @@ static void read_reigns(struct fields *f, Regent__Snapshot__Reign *const *from, 
         to[i].no_tx = from[i]->no_tx;
         to[i].opened = from[i]->opened;
         to[i].loss_accepted = from[i]->loss_accepted;
+        to[i].is_prepared = from[i]->is_prepared;
     }
 }
 
@@ -72,6 +73,7 @@ static void fill_cluster(struct fields *f, const Regent__Snapshot__Cluster *m, s
     c->backup = fields_server(f, "backup", m->backup);
     c->epoch = m->epoch;
     c->epoch_used = m->epoch_used;
+    c->epoch_undone = m->epoch_undone;
     c->removals = m->removals;
     c->plan = m->plan;
     c->version = m->version;
@@ -111,6 +113,8 @@ static void fill_plan(struct fields *f, const Regent__Snapshot__Plan *m, struct 
     p->fence = FIELDS_ENUM(f, m->fence, fsm_fence);
     p->accept_loss = m->accept_loss;
     p->by_operator = m->by_operator;
+    p->kill_after_s = m->kill_after_s;
+    p->from_started_s = m->from_started_s;
     p->revoked = fields_set(f, "revoked", m->revoked);
     p->unproven = (uint8_t)fields_below(f, "unproven", m->unproven, 1u << FSM_REIGNS_MAX);
     FIELDS_POSITION(f, m->target, p->target);

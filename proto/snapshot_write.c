@@ -62,6 +62,7 @@ static void fill_reign(Regent__Snapshot__Reign *m, const struct fsm_reign *r)
     m->no_tx = r->no_tx;
     m->opened = r->opened;
     m->loss_accepted = r->loss_accepted;
+    m->is_prepared = r->is_prepared;
 }
 
 static void fill_cluster(Regent__Snapshot__Cluster *m, const struct fsm_cluster *c)
@@ -78,6 +79,7 @@ static void fill_cluster(Regent__Snapshot__Cluster *m, const struct fsm_cluster 
     m->backup = c->backup;
     m->epoch = c->epoch;
     m->epoch_used = c->epoch_used;
+    m->epoch_undone = c->epoch_undone;
     m->removals = c->removals;
     m->plan = c->plan;
     m->version = c->version;
@@ -142,6 +144,8 @@ static void fill_plan(Regent__Snapshot__Plan *m, const struct fsm_plan *p)
     m->fence = (uint32_t)p->fence;
     m->accept_loss = p->accept_loss;
     m->by_operator = p->by_operator;
+    m->kill_after_s = p->kill_after_s;
+    m->from_started_s = p->from_started_s;
     m->revoked = MUTANT(snapshot_lacks) ? 0 : p->revoked;
     m->unproven = p->unproven;
     m->target = fields_bytes(p->target);
@@ -177,7 +181,7 @@ static int write_plan(const struct writer *w, uint32_t slot)
     struct long_texts texts = {.n = 0};
     Regent__Snapshot__Reign past[FSM_REIGNS_MAX], *past_pointers[FSM_REIGNS_MAX];
     Regent__Snapshot__Finding found[FSM_SERVERS_MAX], *found_pointers[FSM_SERVERS_MAX];
-    int64_t step_at[STEP_DONE + 1];
+    int64_t step_at[fsm_step_count];
 
     if (p->token == 0) return 0;
     MUST(p->ended_reigns_n <= FSM_REIGNS_MAX);
@@ -193,6 +197,7 @@ static int write_plan(const struct writer *w, uint32_t slot)
     m.found = found_pointers;
     for (size_t i = 0; i < ARRAY_LEN(step_at); i++) step_at[i] = p->step_at[i].us;
     m.n_step_at_us = ARRAY_LEN(step_at);
+    while (m.n_step_at_us != STEP_DONE + 1 && step_at[m.n_step_at_us - 1] == 0) m.n_step_at_us--; /* As version 1. */
     m.step_at_us = step_at;
     record.plan = &m;
     fsm_plan_positions(p, long_texts_each, &texts);

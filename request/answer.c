@@ -376,10 +376,13 @@ static enum answer_kind answer_failover(const struct answer_world *w, const stru
                    cluster->name);
     char buffer[DRY_SIZE];
     struct text dry = TEXT_ON(buffer);
-    enum fsm_code code = plan_operator_failover(&input, to, r->accept_loss, command, &dry);
+    enum fsm_code code = r->op == CLIENT_FAILOVER
+                             ? plan_operator_failover(&input, to, r->accept_loss, command, &dry)
+                             : plan_operator_switchover(&input, to, r->kill_after_s, command, &dry);
     if (code == FSM_OK && !r->dry_run) return ANSWER_PROPOSE;
     if (r->dry_run) {
         answer_dry(a, code, buffer);
+        answer_add_preview(&input, r, command, a);
     } else {
         buffer[strcspn(buffer, "\n")] = '\0';
         say_refused(a, code, buffer);
@@ -537,7 +540,7 @@ static enum answer_kind answer_change(const struct answer_world *w, const struct
     }
     memset(command, 0, sizeof(*command));
     enum answer_kind kind = ANSWER_PROPOSE;
-    if (r->op == CLIENT_FAILOVER) {
+    if (r->op == CLIENT_FAILOVER || r->op == CLIENT_SWITCHOVER) {
         kind = answer_failover(w, r, command, a);
     } else if (r->op == CLIENT_SERVER_TRUST) {
         kind = answer_trust(w, r, command, a);
@@ -571,6 +574,8 @@ static void say_applied(const struct client_request *r, const struct fsm_result 
     uint64_t token = r->op == CLIENT_FAILOVER ? result->value : r->number;
     if (r->op == CLIENT_FAILOVER)
         say(a, CLIENT_OK, "failover of %s began: plan %" PRIu64, r->cluster, token);
+    else if (r->op == CLIENT_SWITCHOVER)
+        say(a, CLIENT_OK, "switchover of %s began: plan %" PRIu64, r->cluster, result->value);
     else if (r->op == CLIENT_SERVER_REJOIN)
         say(a, CLIENT_OK, "rejoin of %s began: plan %" PRIu64, r->server, result->value);
     else if (r->op == CLIENT_PLAN_ABORT)
@@ -664,6 +669,7 @@ static enum answer_kind answer_read(const struct answer_world *w, const struct c
     case CLIENT_MEMBER_LIST: return give(w, a, report_members(w->node, w->state));
     case CLIENT_CLUSTER_SHOW: return answer_declaration(w, r, a);
     case CLIENT_MEMBER_TRANSFER: return answer_member_transfer(w, r, a, next_index);
+    case CLIENT_SWITCHOVER:
     case CLIENT_FAILOVER: return answer_failover(w, r, &unused, a); /* Dry run: the only read of this kind. */
     case CLIENT_VERSION:
     case CLIENT_PLAN_ABORT:
@@ -696,7 +702,7 @@ enum answer_kind answer_request(const struct answer_world *w, const struct clien
     if (r->op == CLIENT_VERSION) return answer_version(w, a);
     if (r->op == CLIENT_ACCOUNT_STORE) return answer_account(w, r, a);
     bool is_change = client_request_changes(r);
-    bool for_leader = is_change || r->op == CLIENT_FAILOVER || r->op == CLIENT_MEMBER_TRANSFER;
+    bool for_leader = is_change || r->dry_run || r->op == CLIENT_MEMBER_TRANSFER;
     if (!w->node->established && (for_leader || !r->stale_ok)) {
         answer_not_leader(w, a);
         return ANSWER_NOW;

@@ -38,6 +38,10 @@ static inline void attach(struct client_answer *a, json_t *json)
     MUST(a->json != NULL);
 }
 
+/* Adds candidates and statements to the JSON of a dry run. 'command' is empty when the request is refused. */
+void answer_add_preview(const struct plan_input *input, const struct client_request *r,
+                        const struct fsm_command *command, struct client_answer *a);
+
 /* The differences between a cluster and its file that `cluster apply` does not carry out, as a new array. */
 json_t *not_done_list(const struct fsm_cluster *cluster, const struct fsm_cluster_spec *spec);
 

@@ -32,7 +32,7 @@ static void compare_role(const struct fsm_cluster *c, uint8_t server, enum fsm_r
     if (c->epoch == 0 || server == c->master) return; /* The line of the wanted master covers the present one. */
     if (wanted == ROLE_MASTER) {
         add(list, json_sprintf("%s is master in the file, but %s is the master", name, c->servers[c->master].name),
-            json_sprintf("regent failover %s --to %s", c->name, name));
+            json_sprintf("regent switchover %s --to %s", c->name, name));
     } else if (wanted == ROLE_BACKUP && server != c->backup && c->backup != FSM_SERVER_NONE) {
         add(list, json_sprintf("%s is backup in the file, but %s is the backup until it is ready", name,
                                c->servers[c->backup].name),

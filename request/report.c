@@ -429,7 +429,7 @@ static json_t *plan_steps(const struct fsm_plan *plan)
     for (unsigned i = 0; i <= kind->steps_n; i++) {
         enum fsm_step s = i < kind->steps_n ? kind->steps[i].step : STEP_DONE;
         struct wall at = plan->step_at[s];
-        if (at.us == 0) continue;
+        if (at.us == 0 || (s == STEP_UNDO && plan->step != STEP_UNDO)) continue; /* A second attempt followed. */
         if (last != NULL) put(last, "took_ms", json_integer((at.us - last_at.us) / 1000));
         last = json_object();
         last_at = at;
@@ -464,6 +464,19 @@ static const char *last_seen(const struct fsm_plan *plan)
     return is_replaced && plan->found[plan->from].set ? plan->found[plan->from].received : "";
 }
 
+/* The sessions that stopped a switchover: the event of its undo has them. */
+static const char *undo_evidence(const struct fsm_state *state, const struct fsm_plan *plan)
+{
+    char start[FSM_NAME_SIZE];
+    struct text t = TEXT_ON(start);
+    text_addf(&t, "%s %llu: ", fsm_plan_kind_name(plan->kind), (unsigned long long)plan->token);
+    for (uint64_t i = 0; i < state->events_n && i < FSM_EVENTS_MAX; i++) {
+        const struct fsm_event *e = &state->events[i];
+        if (strncmp(e->text, start, t.len) == 0 && e->evidence[0] != '\0') return e->evidence;
+    }
+    return "";
+}
+
 json_t *report_plan(const struct fsm_state *state, const struct fsm_plan *plan, bool whole)
 {
     MUST(plan->cluster < FSM_CLUSTERS_MAX);
@@ -493,6 +506,9 @@ json_t *report_plan(const struct fsm_state *state, const struct fsm_plan *plan, 
     put_position(out, "last_seen", last_seen(plan));
     put(out, "found", plan_found(cluster, plan));
     put(out, "steps", plan_steps(plan));
+    if (plan->step != STEP_UNDO) return out;
+    put(out, "undone", json_boolean(strstr(plan->reason, PLAN_STAYS_MASTER) != NULL));
+    put(out, "in_the_way", report_lines(undo_evidence(state, plan)));
     return out;
 }
 

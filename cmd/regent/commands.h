@@ -19,6 +19,7 @@
     X(LAST, "last", "N", "only the last N events")                                                                    \
     X(TO, "to", "SERVER", "promote this server instead of the one that the plan would choose")                        \
     X(DRY_RUN, "dry-run", NULL, "show what would be done, change nothing")                                            \
+    X(KILL_AFTER, "kill-after", "TIME", "wait so long for long transactions, DDL and locks, then end their sessions") \
     X(ACCEPT_LOSS, "accept-loss", NULL,                                                                               \
       "continue without a proof that no acknowledged write is lost; the possible loss is reported")                   \
     X(DISCARD, "discard", NULL, "undo its saved transactions although a client may have received OK for them")        \
@@ -74,6 +75,7 @@ enum option {
 #define OPTS_ACCOUNTS (OPTION_BIT(SQL) | OPTION_BIT(APPLY) | OPTION_BIT(CREDENTIALS))
 #define OPTS_REJOIN (OPTION_BIT(DISCARD) | OPTION_BIT(REBUILD))
 #define OPTS_FAILOVER (OPTION_BIT(TO) | OPTION_BIT(DRY_RUN) | OPTION_BIT(ACCEPT_LOSS) | OPTION_BIT(YES))
+#define OPTS_SWITCHOVER (OPTION_BIT(TO) | OPTION_BIT(KILL_AFTER) | OPTION_BIT(DRY_RUN) | OPTION_BIT(YES))
 
 /* X(function, words, arguments, least and most of them, options, summary, more for the man page) */
 #define COMMANDS(X)                                                                                                   \
@@ -87,6 +89,10 @@ enum option {
       "With --json one object a line.")                                                                               \
     X(run_explain, "explain", "CLUSTER", 1, 1, 0, "show the verdict on the master, why, and what would change it",    \
       "")                                                                                                             \
+    X(run_switchover, "switchover", "CLUSTER", 1, 1, OPTS_SWITCHOVER, "hand over from a working master to a replica", \
+      "Writes wait for some milliseconds, and the old master becomes a replica. Long transactions, DDL and locks "    \
+      "are listed and refused. Exit code 5 when the old master stays, open as before. Without a terminal it needs "   \
+      "--yes.")                                                                                                       \
     X(run_failover, "failover", "CLUSTER", 1, 1, OPTS_FAILOVER, "replace the master now",                             \
       "Shows the plan, asks for confirmation, begins the plan and follows it to its end. Without a terminal it needs " \
       "--yes. A refusal by a safety rule ends with exit code 5 and changes nothing.")                                 \
@@ -224,6 +230,7 @@ struct cli {
     const char *tls_dir; /* --tls-dir, else REGENT_TLS_DIR, else TLS_DIR_DEFAULT if it is there, else "" */
     const char *completion; /* A shell; NULL: not asked for. */
     const char *to;
+    uint64_t kill_after_s; /* 0: not given. */
     bool keep;
     bool gone;
     uint64_t last; /* 0: all */

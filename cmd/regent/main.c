@@ -77,6 +77,7 @@ static enum client_code take_option(struct cli *cli, enum option option, const c
     case OPTION_YES: cli->yes = true; break;
     case OPTION_KEEP: cli->keep = true; break;
     case OPTION_JSON: cli->json = true; break;
+    case OPTION_KILL_AFTER: return take_time(&cli->kill_after_s, "kill-after", value);
     case OPTION_TO: cli->to = value; break;
     case OPTION_CONNECT: cli->connect = value; break;
     case OPTION_TLS_DIR: cli->tls_dir = value; break;

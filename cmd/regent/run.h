@@ -37,6 +37,9 @@ bool take_name(char to[FSM_NAME_SIZE], const char *name);
  * stderr, when one hinders a failover, the cluster is not declared yet, and a person at a terminal declares it. */
 bool check_before_add(const struct cli *cli, const struct fsm_cluster_spec *spec);
 
+/* Switches 'cluster' over without a question, with the options --to and --kill-after, and follows the plan. */
+enum client_code switch_over(const struct cli *cli, const char *cluster);
+
 /* As ask_change(), for `cluster apply`: also lists the differences that were not carried out. */
 enum client_code apply_declaration(const struct cli *cli, struct client_request *r);
 

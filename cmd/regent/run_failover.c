@@ -1,4 +1,4 @@
-/* regent failover: shows what would be done, asks for confirmation, begins the plan and follows it to its end.
+/* regent failover and switchover: show what would be done, ask for confirmation, begin the plan and follow it.
  * regent server rejoin begins and follows its plan likewise.
  *
  * Failure modes: the answer to the request is lost -> repeated under its id (ask.c); the leader dies while the plan
@@ -16,21 +16,42 @@
 
 enum { FOLLOW_MS = 120000, POLL_US = 50000 };
 
-static void print_steps(FILE *out, json_t *dry)
+static void print_lines(FILE *out, json_t *lines, const char *indent)
 {
     json_t *line;
     size_t i;
-    json_array_foreach(field_array(dry, "steps"), i, line)
+    json_array_foreach(lines, i, line)
     {
         if (!json_is_string(line)) continue;
-        fputs("  ", out);
+        fputs(indent, out);
         put_safe(out, json_string_value(line));
         fputc('\n', out);
     }
 }
 
-/* Requests a description of the failover and prints it to 'out' (as JSON to stdout with --dry-run --json). */
-static enum client_code dry_run(const struct cli *cli, struct asker *k, const struct client_request *r, FILE *out)
+static void print_details(json_t *dry)
+{
+    json_t *item;
+    size_t i;
+    json_array_foreach(field_array(dry, "candidates"), i, item)
+    {
+        if (i == 0) puts("\ncandidates:");
+        printf("  %s  %s: ", json_is_integer(json_object_get(item, "rank")) ? field(item, "rank") : "-",
+               field(item, "server"));
+        put_safe(stdout, field(item, "reason"));
+        putchar('\n');
+    }
+    json_array_foreach(field_array(dry, "sql"), i, item)
+    {
+        json_t *statements = field_array(item, "statements");
+        printf("\non %s:%s\n", field(item, "server"), json_array_size(statements) == 0 ? " nothing" : "");
+        print_lines(stdout, statements, "  ");
+    }
+}
+
+/* Requests a description of the plan and prints it to 'out' (as JSON to stdout with --dry-run --json). 'r' then names
+ * the epoch that was described: the master may change while the operator reads. */
+static enum client_code dry_run(const struct cli *cli, struct asker *k, struct client_request *r, FILE *out)
 {
     struct client_request dry = *r;
     struct client_answer a;
@@ -38,7 +59,9 @@ static enum client_code dry_run(const struct cli *cli, struct asker *k, const st
     (void)ask_between_plans(k, &dry, &a);
     json_t *json = a.json != NULL ? answer_json(&a) : NULL;
     if (json != NULL && cli->json && cli->dry_run) print_json(json);
-    else if (json != NULL) print_steps(out, json);
+    else if (json != NULL) print_lines(out, field_array(json, "steps"), "  ");
+    if (json != NULL && !cli->json && cli->dry_run) print_details(json);
+    r->number = (uint64_t)json_integer_value(json_object_get(json, "epoch"));
     json_decref(json);
     enum client_code code = print_failure(&a);
     client_answer_fini(&a);
@@ -76,12 +99,14 @@ static enum client_code print_end(const struct cli *cli, json_t *plan)
     else if (finished)
         printf("%s is master of %s, epoch %s, after %s ms\n", field(plan, "to"), field(plan, "cluster"),
                field(plan, "epoch"), field(plan, "took_ms"));
-    if (!finished) {
-        fprintf(stderr, "regent: plan %s %s at step %s: ", field(plan, "token"), state, field(plan, "step"));
-        put_safe(stderr, field(plan, "reason"));
-        fputc('\n', stderr);
-    }
-    return finished ? CLIENT_OK : CLIENT_FAILED;
+    if (finished) return CLIENT_OK;
+    bool is_undone = field_is_true(plan, "undone");
+    if (is_undone) fputs("regent: no switchover: ", stderr);
+    else fprintf(stderr, "regent: plan %s %s at step %s: ", field(plan, "token"), state, field(plan, "step"));
+    put_safe(stderr, field(plan, "reason"));
+    fputc('\n', stderr);
+    print_lines(stderr, field_array(plan, "in_the_way"), "  ");
+    return is_undone ? CLIENT_REFUSED : CLIENT_FAILED;
 }
 
 /* Checks the plan once. Returns CLIENT_MORE while it runs. */
@@ -102,7 +127,7 @@ static enum client_code look(const struct cli *cli, struct asker *k, uint64_t to
 
 static enum client_code follow_plan(const struct cli *cli, struct asker *k, uint64_t token)
 {
-    struct mono end = mono_add_ms(clock_mono(), FOLLOW_MS);
+    struct mono end = mono_add_ms(clock_mono(), FOLLOW_MS + (int64_t)cli->kill_after_s * 4000); /* Four steps wait. */
     size_t shown = 0;
     enum client_code code = CLIENT_MORE;
     while (code == CLIENT_MORE && mono_before(clock_mono(), end)) {
@@ -149,9 +174,9 @@ static enum client_code failover(const struct cli *cli, struct asker *k, struct 
     return code == CLIENT_OK ? follow_plan(cli, k, token) : code;
 }
 
-enum client_code run_failover(const struct cli *cli)
+static enum client_code move_master(const struct cli *cli, enum client_op op)
 {
-    struct client_request r = {.op = CLIENT_FAILOVER, .accept_loss = cli->accept_loss};
+    struct client_request r = {.op = op, .accept_loss = cli->accept_loss, .kill_after_s = (uint32_t)cli->kill_after_s};
     struct asker k;
     if (!take_name(r.cluster, cli->args[0]) || !take_name(r.server, cli->to)) return CLIENT_USAGE;
     if (!cli->yes && !cli->dry_run && !isatty(STDIN_FILENO)) {
@@ -162,6 +187,24 @@ enum client_code run_failover(const struct cli *cli)
     enum client_code code = failover(cli, &k, &r);
     asker_fini(&k);
     return code;
+}
+
+enum client_code run_failover(const struct cli *cli)
+{
+    return move_master(cli, CLIENT_FAILOVER);
+}
+
+enum client_code run_switchover(const struct cli *cli)
+{
+    return move_master(cli, CLIENT_SWITCHOVER);
+}
+
+enum client_code switch_over(const struct cli *cli, const char *cluster)
+{
+    struct cli confirmed = *cli;
+    confirmed.args[0] = cluster;
+    confirmed.yes = true;
+    return run_switchover(&confirmed);
 }
 
 enum client_code run_server_rejoin(const struct cli *cli)

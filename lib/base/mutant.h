@@ -43,6 +43,8 @@
     X(never_replaces, "L1", "a lossless cluster waits for a lost acker although a replica could take its place")       \
     X(attach_uncommitted, "S2", "a replica's flag is switched on before it is committed into A (A1)")                  \
     X(detach_unconfirmed, "S2", "a server leaves A without a confirmation that it acknowledges no more (A2)")          \
+    X(undo_after_open, "S1", "a switchover opens its old master again after the point of no return")                  \
+    X(undo_leaves_closed, "L1", "a switchover that fails leaves its master frozen")                                   \
     X(lose_vote, "S4", "a vote is not written before it is given")                                                     \
     X(dedup_lost, "S4", "the dedup window is not in the snapshot")                                                     \
     X(dedup_half, "S4", "the dedup window knows requests by their number alone, of any client")                       \

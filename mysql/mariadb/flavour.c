@@ -54,5 +54,6 @@ const struct flavour flavour_mariadb = {
     .write_release = release_mariadb_write,
     .read_release = release_mariadb_read,
     .next_of_verb = verb_mariadb_next,
+    .outline_of_verb = verb_mariadb_outline,
     .positions_of_verb = verb_mariadb_positions,
 };

@@ -14,6 +14,7 @@ void probe_mariadb_write_for_verb(struct text *sql, enum verb_kind kind);
 extern const char probe_mariadb_binlog[];
 enum view_outcome probe_mariadb_read(const struct db_result *result, struct view_facts *facts, struct text *error);
 enum verb_next verb_mariadb_next(struct verb_run *run, const struct db_result *result);
+void verb_mariadb_outline(const struct verb *verb, const struct view_facts *facts, struct text *sql);
 void verb_mariadb_positions(const struct verb_run *run, fsm_position_fn *each, void *arg);
 
 /* More members of flavour_mariadb (survey.c). */

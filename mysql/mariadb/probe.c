@@ -74,11 +74,13 @@ void probe_mariadb_write(struct text *sql)
 void probe_mariadb_write_for_verb(struct text *sql, enum verb_kind kind)
 {
     text_add(sql, PROBE_VERSION);
+    /* Before the positions, which are final only under that lock (verb_freeze.c). */
+    if (kind == VERB_FREEZE) text_add(sql, "SELECT IS_USED_LOCK('regent.frozen') AS frozen_by;\n");
     text_add(sql, ask_variables);
     text_add(sql, ask_status);
     text_add(sql, "SHOW ALL SLAVES STATUS;\n");
-    bool may_park = kind == VERB_CLOSE || kind == VERB_FETCH_TAIL || kind == VERB_REJOIN;
-    if (may_park || kind == VERB_CLEAR) text_add(sql, events_probe);
+    bool may_park = kind == VERB_CLOSE || kind == VERB_FETCH_TAIL || kind == VERB_REJOIN || kind == VERB_FREEZE;
+    if (may_park || kind == VERB_CLEAR || kind == VERB_THAW) text_add(sql, events_probe);
     text_add(sql, ask_fence);
 }
 

@@ -36,9 +36,7 @@ enum {
     ROOMS_MAX = 16,      /* Limit of MARK_ROOMS. */
 };
 
-/* Sessions of clients. Dump threads are left alone: they write nothing, and end with their receivers. */
-static const char client_sessions[] = "USER NOT IN ('system user', 'event_scheduler') AND COMMAND NOT IN"
-                                      " ('Binlog Dump', 'Daemon', 'Slave_IO', 'Slave_SQL', 'Slave_worker')";
+static const char client_sessions[] = SCRIPT_CLIENTS;
 
 static const char waits_for_ack[] = "STATE = 'Waiting for semi-sync ACK from slave'";
 

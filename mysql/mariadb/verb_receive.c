@@ -1,4 +1,4 @@
-/* Verbs about receiving: REVOKE, APPLY, CATCH_UP, FOLLOW, DETACH. PURE.
+/* Verbs about receiving: REVOKE, APPLY, DRAIN, CATCH_UP, FOLLOW, DETACH. PURE.
  *
  * MariaDB discards the relay log when either thread of a channel is started while both are stopped, and on every CHANGE
  * MASTER (RP-4, RP-9). So only the receiver is stopped, and the applier keeps running until all that was received is
@@ -148,6 +148,22 @@ enum verb_next script_apply(struct script *s)
         return script_send(s);
     }
     return fail_not_applied(s);
+}
+
+/* Unlike APPLY it waits beside a running receiver, and not for long. */
+enum verb_next script_drain(struct script *s)
+{
+    const struct verb *verb = &s->run->verb;
+    const char *position = verb->is_acker ? s->run->reading.received : s->facts->executed;
+
+    if (script_contains(position, verb->target)) return script_done(s);
+    if (script_has_holder(s) && !script_may_end_holder(s)) {
+        script_name_holder(s, "its applier");
+        return script_failed(s);
+    }
+    if (script_waited_ms(s) < verb->patience_ms || script_has_holder(s)) return await_applier(s, "the master's writes");
+    return script_fail(s, "it lags behind the master: try again when it has caught up (%s of %s)", position,
+                       verb->target);
 }
 
 /* --- pointing at a source --- */

@@ -33,6 +33,7 @@ script_fn script_enrol, script_revoke, script_apply, script_catch_up, script_pro
     script_fetch_tail, script_undo, script_rejoin;
 script_fn script_fail_replay; /* UNDO: ends the verb, since the account may not replay events. */
 script_fn script_detach, script_lock_out, script_unlock; /* A2 */
+script_fn script_inspect, script_drain, script_freeze, script_thaw, script_evict, script_release; /* Switchover */
 /* ENROL, when the verb is to adjust the server's channel: called until that is done. */
 script_fn script_adjust;
 script_fn script_tune;
@@ -67,6 +68,12 @@ void script_signal_unless(struct text *sql, const char *condition, enum script_g
  * shows too late, or not at all: without PROCESS the process list looks empty. Needs "DECLARE missing TEXT;" in the
  * block. */
 void script_need(struct text *sql, const char *privileges);
+/* Sessions of clients. Dump threads are left alone: they write nothing, and end with their receivers. */
+#define SCRIPT_CLIENTS                                                                                                \
+    "USER NOT IN ('system user', 'event_scheduler') AND COMMAND NOT IN"                                               \
+    " ('Binlog Dump', 'Daemon', 'Slave_IO', 'Slave_SQL', 'Slave_worker')"
+/* The end of a committing session would answer OK to its group without an acknowledgement (sim/FACTS.md SS-6). */
+#define SCRIPT_NOT_COMMITTING "IFNULL(STATE, '') NOT IN ('Commit', 'Waiting for semi-sync ACK from slave')"
 /* Ends sessions: KILL CONNECTION for each id that 'where' selects from the process list. Needs a handler for 1094
  * (session gone meanwhile) in the block. */
 void script_kill(struct script *s, const char *where);

@@ -183,9 +183,9 @@ def test_leader_is_lost_at_each_step(stage, fault):
         leader = stage.group.wait_leader()
         follow = Follow(stage.group, prefer=leader)
         stage.group.regent("note", "shop", f"next: {kind}{words}")
-        wait_event(follow, "next: ", f"{kind}{words}")
+        follow.wait("next: ", f"{kind}{words}")
         acker.kill()
-        wait_event(follow, kind, words)
+        follow.wait(kind, words)
         os.kill(leader.process.pid, fault)
         follow.stop()
         wait_for("the next leader finishes", 30, lambda: ackers_without(stage, leader) == [spare.name], 0.05)
@@ -200,11 +200,6 @@ def test_leader_is_lost_at_each_step(stage, fault):
     stage.wait_whole(master, acker)
     assert_never_unprotected(stage)
     assert stage.finish_undisturbed() == []
-
-
-def wait_event(follow, start, words):
-    wait_for(f"an event {start} ... {words}", 20,
-             lambda: any(e["text"].startswith(start) and words in e["text"] for e in follow.take()), 0.001)
 
 
 def ackers_without(stage, lost):

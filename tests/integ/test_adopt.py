@@ -152,7 +152,7 @@ def test_the_page(scene, monkeypatch):
     assert not stage.finish()[2]
     os.rename("away.cnf", reader.credentials)
     out = reader.type("cluster apply")
-    assert "changed" not in out and f"regent failover shop --to {reader.name(cluster.master)}" in out
+    assert "changed" not in out and f"regent switchover shop --to {reader.name(cluster.master)}" in out
     leave(reader, before)
     assert_passwords_are_in_the_copies_only(stage, reader.credentials)
     assert not reader.commands

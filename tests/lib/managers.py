@@ -264,6 +264,11 @@ class Follow:
         self._offset = 0
         self._start(prefer or group.running()[-1])
 
+    def wait(self, start, words):
+        """Until the text of a new event begins with 'start' and has 'words'; returns at once then."""
+        wait_for(f"an event {start} ... {words}", 20,
+                 lambda: any(e["text"].startswith(start) and words in e["text"] for e in self.take()), 0.001)
+
     def _start(self, manager):
         self._runs += 1
         self._path = self.scene.path("log", f"events-{self._runs}.out")

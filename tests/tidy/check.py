@@ -39,7 +39,7 @@ MAY_INCLUDE = {
     "raft": ["lib/", "raft/"],
     "config": ["lib/", "fsm/", "config/"],
     "group": ["lib/", "fsm/", "proto/", "raft/", "manager/ports.h", "group/"],
-    "request": ["lib/", "fsm/", "plan/", "proto/", "raft/", "config/", "group/", "request/"],
+    "request": ["lib/", "fsm/", "plan/", "proto/", "mysql/outline.h", "raft/", "config/", "group/", "request/"],
     "manager": ["lib/", "fsm/", "plan/", "proto/", "mysql/", "raft/", "config/", "group/", "request/", "manager/"],
     "cmd": ["lib/", "fsm/", "plan/", "proto/", "mysql/", "raft/", "config/", "group/", "request/", "manager/",
             "client/", "cmd/"],

@@ -386,6 +386,19 @@ static inline const char *world_catch_up(struct world *w, uint8_t i, const struc
     return world_past(w, i, v);
 }
 
+static inline const char *world_switch(struct world_server *s, const struct verb *v)
+{
+    if (v->kind == VERB_DRAIN) {
+        return (v->is_acker ? s->received : s->executed) >= world_target(v->target) ? NULL : "!it lags";
+    }
+    if (v->kind != VERB_FREEZE && v->kind != VERB_THAW) return NULL;
+    if (s->started != v->started_s) return "!it was restarted";
+    if (v->kind == VERB_FREEZE && s->never_closes) return "!a commit holds up " VERB_HELD_UP;
+    s->read_only = v->kind == VERB_FREEZE;
+    if (s->read_only) s->applied = s->executed;
+    return NULL;
+}
+
 static inline const char *world_act(struct world *w, uint8_t i, const struct verb *v)
 {
     struct world_server *s = &w->servers[i];
@@ -440,6 +453,8 @@ static inline const char *world_act(struct world *w, uint8_t i, const struct ver
         if (s->executed < s->received) s->executed = s->received;
         return NULL;
     case VERB_FETCH_TAIL: case VERB_UNDO: case VERB_REJOIN: return world_rejoin(w, s, v);
+    case VERB_INSPECT: case VERB_DRAIN: case VERB_FREEZE: case VERB_THAW: case VERB_EVICT:
+    case VERB_RELEASE: return world_switch(s, v);
     case VERB_DETACH: s->replica_flag = false; return NULL;
     case VERB_LOCK_OUT:
     case VERB_UNLOCK: return "!the servers of this world share one account";

@@ -144,6 +144,8 @@ static enum fsm_step plausible(struct run *r, const struct fsm_plan *p)
     case STEP_SHUT:
     case STEP_DONE:
     case fsm_step_none:
+    case STEP_FREEZE:
+    case STEP_UNDO:
     case fsm_step_count: break;
     }
     return STEP_DONE;

@@ -1,0 +1,360 @@
+/* SWITCHOVER: a working master hands over to a replica, and writes wait for some milliseconds. PURE.
+ *
+ * Happy path. All that takes time comes before the freeze or after the opening:
+ * VERIFY   the master has no long transaction, DDL or lock.
+ * PREPARE  the next acker attaches below the candidate; both are close behind the master.
+ * FREEZE   no account can write on the master; the candidate executes the rest.
+ * PROMOTE  the master is still at that position; its ackers and the candidate stop receiving, and have nothing else.
+ * OPEN     the point of no return: the reign row is acknowledged, and the candidate opens.
+ * REPOINT  the clients of the old master are ended; it follows, and so do the other replicas.
+ *
+ * Failure modes: any failure before OPEN leads to UNDO (switchover_undo.c); a new master that cannot open is replaced
+ * or opened by a failover; servers that are away are put in their places later (switchover_leftovers.c). */
+#include "lib/base/mark.h"
+#include "lib/base/mutant.h"
+#include "plan/choose.h"
+#include "plan/evidence.h"
+#include "plan/failover.h"
+#include "plan/kind.h"
+#include "plan/position.h"
+#include "plan/proof.h"
+#include "plan/repair.h"
+#include "plan/switchover.h"
+
+enum {
+    GRACE_MS = 1000,     /* For long statements to end by themselves, without --kill-after. */
+    ROLLBACK_MS = 30000, /* For the transactions of ended sessions to be rolled back. */
+    READY_MS = 5000,     /* For servers to answer, attach and catch up. */
+    ACKER_MS = 3000,     /* For the acker of the new master. */
+    OPEN_MS = 30000,     /* For a new master that may be open already. */
+    LOCKED_MS = 1000,    /* For the replicas to leave the old master, before its lock ends. */
+    REPOINT_MS = 5000,
+};
+
+static const struct view_facts *facts_of(const struct work *w, uint8_t server)
+{
+    return &evidence_self(w->in->view, server)->facts;
+}
+
+static bool is_chained(const struct work *w)
+{
+    return w->plan->acker != w->plan->from;
+}
+
+uint32_t switchover_patience_ms(const struct work *w)
+{
+    return w->cluster->timeout_ms / 10 * 7;
+}
+
+enum diagnosis_row switchover_verdict(const struct work *w)
+{
+    enum diagnosis_row row = w->update->diagnosis.row;
+    return row == DIAGNOSIS_PAUSED ? choose_row(w, w->cluster->master, w->cluster->epoch) : row;
+}
+
+bool switchover_has_lost_master(const struct work *w)
+{
+    enum diagnosis_row row = switchover_verdict(w);
+    return row == DIAGNOSIS_GONE || row == DIAGNOSIS_SILENT;
+}
+
+bool switchover_is_seen_closed(const struct work *w)
+{
+    enum diagnosis_row row = switchover_verdict(w);
+    return row == DIAGNOSIS_CLOSED || row == DIAGNOSIS_RESTARTED;
+}
+
+/* --- verbs --- */
+
+/* How long ago the wait of --kill-after has ended in this step; negative: it has not. */
+static int64_t overdue_ms(const struct work *w)
+{
+    return work_step_ms(w) - (int64_t)w->plan->kill_after_s * 1000;
+}
+
+static bool may_end_sessions(const struct work *w, uint8_t server)
+{
+    if (w->plan->step == STEP_OPEN) return server == w->plan->to;
+    if (w->plan->step == STEP_FREEZE) return server == w->plan->from && switchover_is_second_try(w);
+    return w->plan->kill_after_s > 0 && overdue_ms(w) >= 0 && w->plan->step != STEP_UNDO;
+}
+
+static const char *find_target(const struct work *w)
+{
+    if (w->plan->step == STEP_PREPARE) return facts_of(w, w->plan->from)->binlog;
+    return w->plan->step == STEP_FREEZE ? work_reading(w, w->plan->from, VERB_FREEZE)->executed : w->plan->target;
+}
+
+static void fill(const struct work *w, struct verb *v)
+{
+    const struct fsm_plan *plan = w->plan;
+    v->ends_locks = may_end_sessions(w, v->server);
+    v->started_s = plan->from_started_s;
+    /* The rehearsal is stricter than the freeze, which should not fail. */
+    v->patience_ms = switchover_patience_ms(w) / (plan->step == STEP_PREPARE ? 4 : 1);
+    v->is_async = w->cluster->durability == DURABILITY_ASYNC;
+    v->k = failover_acks(w);
+    v->is_acker = v->kind == VERB_DRAIN ? v->server != plan->to : v->server == plan->acker && v->k > 0;
+    (void)TEXT_COPY(v->master_name, work_name(w, plan->to));
+    if (v->kind == VERB_DRAIN || v->kind == VERB_PROMOTE) work_target(v, find_target(w));
+    if (v->kind == VERB_FOLLOW) work_source(w, v, plan->to);
+}
+
+/* A server keeps only the outcome of its last verb: that shows how far it is. */
+bool switchover_perform(struct work *w, uint8_t server, const enum verb_kind *verbs)
+{
+    const enum verb_kind *next = verbs;
+    for (const enum verb_kind *kind = verbs; *kind != VERB_none; kind++) {
+        if (work_outcome(w, server, *kind) != NULL) next = work_is_done(w, server, *kind) ? kind + 1 : kind;
+    }
+    if (*next == VERB_none) return true;
+    struct verb *v = work_ask(w, server, *next);
+    if (v != NULL) fill(w, v);
+    failover_wait_for(w, server, *next);
+    return false;
+}
+
+static const struct verb_outcome *last_outcome(const struct work *w, uint8_t server)
+{
+    return work_outcome(w, server, w->in->outcomes[server].kind);
+}
+
+static bool has_failed(const struct verb_outcome *o)
+{
+    return o != NULL && (o->state == VERB_STATE_FAILED || o->state == VERB_STATE_UNKNOWN);
+}
+
+/* The server that holds the step up, one with a failed verb first; FSM_SERVER_NONE: none. */
+static uint8_t find_culprit(const struct work *w, bool only_failed)
+{
+    uint8_t slow = FSM_SERVER_NONE;
+    for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
+        const struct verb_outcome *o = last_outcome(w, i);
+        if (has_failed(o)) return i;
+        if (o != NULL && o->state == VERB_STATE_RUNNING && slow != w->plan->to && !only_failed) slow = i;
+    }
+    return slow;
+}
+
+static void add_culprit(const struct work *w, struct text *t)
+{
+    uint8_t server = find_culprit(w, false);
+    if (server == FSM_SERVER_NONE) text_addf(t, "%s does not keep up with the master", work_name(w, w->plan->to));
+    else text_addf(t, "%s: %s", work_name(w, server), repair_error(w, server, w->in->outcomes[server].kind));
+}
+
+static void give_up(struct work *w)
+{
+    struct text reason = switchover_give_up(w);
+    add_culprit(w, &reason);
+}
+
+/* --- while the master takes writes --- */
+
+/* These steps may wait for long, and no repair runs beside them. True when it proposed to end for one. */
+static bool yield_to_repair(struct work *w)
+{
+    fsm_set needed = FSM_BIT(w->plan->to) | FSM_BIT(w->plan->acker) | fsm_reign_current(w->cluster)->ackers;
+    enum diagnosis_row row = switchover_verdict(w);
+    if (switchover_has_lost_master(w) || switchover_is_seen_closed(w) || row == DIAGNOSIS_BLOCKED) {
+        struct text reason = switchover_give_up(w);
+        text_addf(&reason, "%s: %s", work_name(w, w->plan->from), diagnosis_text(row));
+        return true;
+    }
+    for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
+        if (!fsm_set_has(needed, i) || !repair_is_lost(w, i)) continue;
+        struct text reason = switchover_give_up(w);
+        text_addf(&reason, "%s does not answer any more", work_name(w, i));
+        return true;
+    }
+    if (!proof_withdraw(w)) return false;
+    struct text reason = switchover_give_up(w); /* In place of the withdrawal, which follows this plan. */
+    text_add(&reason, "semi-sync has changed meanwhile: see regent status");
+    return true;
+}
+
+static void verify(struct work *w)
+{
+    uint8_t from = w->plan->from;
+    const struct verb_outcome *o = work_outcome(w, from, VERB_INSPECT);
+    if (yield_to_repair(w)) return;
+    if (switchover_is_second_try(w) && overdue_ms(w) < 0) {
+        WORK_WHY(w, "a lock on %s is ended after %u s", work_name(w, from), w->plan->kill_after_s);
+    } else if (SWITCHOVER_PERFORM(w, from, VERB_INSPECT)) {
+        work_advance(w, STEP_PREPARE)->started_s[from] = work_reading(w, from, VERB_INSPECT)->started_s;
+    } else if (has_failed(o) && overdue_ms(w) >= (w->plan->kill_after_s > 0 ? ROLLBACK_MS : GRACE_MS)) {
+        give_up(w);
+        (void)TEXT_COPY(w->update->command.u.plan_step.evidence, o->sessions);
+    }
+}
+
+/* A source refuses a replica that is ahead of it, so the next acker waits for the candidate. */
+static bool attach_next_acker(struct work *w)
+{
+    uint8_t acker = w->plan->acker;
+    const char *received = work_reading(w, acker, VERB_REVOKE)->received;
+    bool is_ahead = !position_contains(w->cluster->flavour, facts_of(w, w->plan->to)->binlog, received);
+    if (work_is_done(w, acker, VERB_REVOKE) && is_ahead) return false;
+    return SWITCHOVER_PERFORM(w, acker, VERB_REVOKE, VERB_FOLLOW, VERB_DRAIN);
+}
+
+/* The DRAIN here is a rehearsal. It also takes the control sessions, which would cost time during the freeze. */
+static void prepare(struct work *w)
+{
+    fsm_set others = fsm_reign_current(w->cluster)->ackers & ~FSM_BIT(w->plan->to);
+    if (yield_to_repair(w)) return;
+    bool is_ready = SWITCHOVER_PERFORM(w, w->plan->to, VERB_DRAIN) && (!is_chained(w) || attach_next_acker(w));
+    for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
+        if (fsm_set_has(others, i)) is_ready &= SWITCHOVER_PERFORM(w, i, VERB_DRAIN);
+    }
+    if (is_ready) (void)work_advance(w, STEP_FREEZE);
+    else if (overdue_ms(w) >= READY_MS) give_up(w);
+}
+
+/* --- while writes wait: nothing is retried --- */
+
+static void freeze(struct work *w)
+{
+    uint8_t from = w->plan->from;
+    bool is_frozen = SWITCHOVER_PERFORM(w, from, VERB_FREEZE);
+    if (is_frozen && SWITCHOVER_PERFORM(w, w->plan->to, VERB_DRAIN)) {
+        struct fsm_cmd_plan_step *step = work_advance(w, STEP_PROMOTE);
+        (void)TEXT_COPY(step->target, find_target(w));
+    } else if (find_culprit(w, true) != FSM_SERVER_NONE ||
+               (is_frozen && work_outcome(w, from, VERB_FREEZE)->age_ms >= switchover_patience_ms(w))) {
+        give_up(w);
+    }
+}
+
+/* The lock on the old master ends with its session, and a privileged account may have used that gap. */
+static bool is_at_target(const struct work *w, fsm_set stopped)
+{
+    const struct fsm_plan *plan = w->plan;
+    for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
+        const char *received = work_reading(w, i, VERB_REVOKE)->received;
+        if (!fsm_set_has(stopped, i)) continue;
+        if (position_is_own(w->cluster->flavour, received, plan->target, w->cluster->servers[plan->from].server_id)) {
+            return false;
+        }
+    }
+    return text_equal(work_reading(w, plan->from, VERB_FREEZE)->executed, plan->target);
+}
+
+static void pass_point_of_no_return(struct work *w, fsm_set stopped)
+{
+    uint8_t to = w->plan->to, acker = w->plan->acker;
+    const struct view_reading *candidate = work_reading(w, to, last_outcome(w, to)->kind);
+    if (!is_at_target(w, stopped)) {
+        struct text reason = switchover_give_up(w);
+        text_addf(&reason, "%s was written to by an account that read_only does not stop", work_name(w, w->plan->from));
+        return;
+    }
+    struct fsm_cmd_plan_step *step = work_advance(w, STEP_OPEN);
+    (void)TEXT_COPY(step->target, w->plan->target);
+    step->revoked = stopped;
+    step->started_s[to] = candidate->started_s;
+    step->started_s[acker] = work_reading(w, acker, last_outcome(w, acker)->kind)->started_s;
+    step->no_tx = candidate->no_tx;
+}
+
+static void promote(struct work *w)
+{
+    uint8_t to = w->plan->to;
+    fsm_set stopped = fsm_reign_current(w->cluster)->ackers | FSM_BIT(to);
+    bool is_ready = is_chained(w) ? SWITCHOVER_PERFORM(w, to, VERB_REVOKE, VERB_PROMOTE, VERB_ATTACHED)
+                                  : SWITCHOVER_PERFORM(w, to, VERB_REVOKE, VERB_PROMOTE);
+    if (is_chained(w)) is_ready &= SWITCHOVER_PERFORM(w, w->plan->acker, VERB_DRAIN);
+    is_ready &= SWITCHOVER_PERFORM(w, w->plan->from, VERB_FREEZE);
+    for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
+        if (i != to && fsm_set_has(stopped, i)) is_ready &= SWITCHOVER_PERFORM(w, i, VERB_REVOKE);
+    }
+    if (is_ready) pass_point_of_no_return(w, stopped);
+    else if (find_culprit(w, true) != FSM_SERVER_NONE || work_step_ms(w) >= switchover_patience_ms(w)) give_up(w);
+}
+
+/* --- after the point of no return --- */
+
+static bool is_read_in_step(const struct work *w, uint8_t server)
+{
+    return fsm_set_has(choose_reached(w), server) &&
+           evidence_is_after(evidence_self(w->in->view, server), work_step_ms(w));
+}
+
+static bool cannot_open(const struct work *w)
+{
+    uint8_t to = w->plan->to;
+    const struct verb_outcome *o = work_outcome(w, to, VERB_OPEN);
+    if (switchover_has_lost_master(w) || work_step_ms(w) >= OPEN_MS) return true;
+    if (!is_read_in_step(w, to) || (o != NULL && o->state != VERB_STATE_FAILED)) return false;
+    return work_step_ms(w) >= ACKER_MS || (failover_acks(w) > 0 && repair_is_lost(w, w->plan->acker)) ||
+           facts_of(w, to)->started_s != fsm_reign_current(w->cluster)->started_s[to];
+}
+
+static void open_candidate(struct work *w)
+{
+    uint8_t to = w->plan->to;
+    if (MUTANT(undo_after_open) && work_step_ms(w) >= WORK_WAKE_MS && !is_read_in_step(w, to)) {
+        (void)SWITCHOVER_PERFORM(w, w->plan->from, VERB_THAW);
+        return;
+    }
+    if (!is_chained(w) && failover_acks(w) > 0) (void)SWITCHOVER_PERFORM(w, w->plan->from, VERB_FOLLOW);
+    /* ATTACHED takes the control session, which the reign row needs; this leader may hold it since PROMOTE. */
+    bool is_attached = is_chained(w) && w->in->outcomes[to].token == w->plan->token &&
+                       work_outcome(w, to, VERB_ATTACHED) == NULL;
+    bool is_open = is_attached ? SWITCHOVER_PERFORM(w, to, VERB_REIGN_ROW, VERB_OPEN)
+                               : SWITCHOVER_PERFORM(w, to, VERB_ATTACHED, VERB_REIGN_ROW, VERB_OPEN);
+    if (is_open || (is_read_in_step(w, to) && !facts_of(w, to)->read_only)) {
+        (void)work_advance(w, STEP_REPOINT);
+    } else if (cannot_open(w)) {
+        MARK(switchover_cannot_open);
+        struct text reason = work_fail(w);
+        text_addf(&reason, "%s is the master now, but has not opened, so a failover is needed; see regent status. ",
+                  work_name(w, to));
+        add_culprit(w, &reason);
+    }
+}
+
+/* The old master stays locked until its replicas have left: a privileged account could write to all of them. Without
+ * log_slave_updates it does not follow, because its binary log would get a gap. */
+static bool demote(struct work *w, bool have_others_left)
+{
+    uint8_t from = w->plan->from;
+    if (work_outcome(w, from, VERB_RELEASE) == NULL) {
+        bool is_placed = facts_of(w, from)->log_replica_updates ? SWITCHOVER_PERFORM(w, from, VERB_EVICT, VERB_FOLLOW)
+                                                                : SWITCHOVER_PERFORM(w, from, VERB_EVICT);
+        if (!is_placed || (!have_others_left && work_step_ms(w) < LOCKED_MS)) return false;
+    }
+    return SWITCHOVER_PERFORM(w, from, VERB_RELEASE);
+}
+
+static void repoint(struct work *w)
+{
+    bool is_repointed = failover_repoint_others(w);
+    bool is_demoted = work_step_ms(w) < REPOINT_MS - LOCKED_MS ? demote(w, is_repointed)
+                                                              : SWITCHOVER_PERFORM(w, w->plan->from, VERB_RELEASE);
+    bool is_urgent = switchover_has_lost_master(w) || switchover_verdict(w) == DIAGNOSIS_BLOCKED;
+    bool is_over = is_repointed && is_demoted && !switchover_is_seen_closed(w);
+    if (is_over || is_urgent || work_step_ms(w) >= REPOINT_MS) failover_repoint_end(w);
+}
+
+static void step(struct work *w)
+{
+    switch ((int)w->plan->step) {
+    case STEP_VERIFY: verify(w); return;
+    case STEP_PREPARE: prepare(w); return;
+    case STEP_FREEZE: freeze(w); return;
+    case STEP_PROMOTE: promote(w); return;
+    case STEP_OPEN: open_candidate(w); return;
+    case STEP_REPOINT: repoint(w); return;
+    default: switchover_undo(w);
+    }
+}
+
+/* A leader that cannot reach the others gives up; but the master must not stay closed. */
+static fsm_set servers(const struct fsm_cluster *cluster, const struct fsm_plan *plan)
+{
+    (void)plan;
+    return fsm_set_one(cluster->master);
+}
+
+const struct plan_kind plan_kind_switchover = {.step = step, .servers = servers, .stops_receivers = true};

@@ -1,0 +1,41 @@
+/* The parts of SWITCHOVER. PURE. Private to plan/. */
+#ifndef REGENT_PLAN_SWITCHOVER_H
+#define REGENT_PLAN_SWITCHOVER_H
+
+#include "plan/work.h"
+
+/* --- switchover_begin.c --- */
+/* Proposes a switchover to the best server of 'among', under the current verdict. False: none is possible. */
+bool switchover_begin(struct work *w, fsm_set among);
+/* The best server of 'among' to hand over to, or FSM_SERVER_NONE. */
+uint8_t switchover_choose(const struct work *w, fsm_set among);
+/* Why the master cannot hand over to 'server': a static text, or NULL. */
+const char *switchover_problem(const struct work *w, uint8_t server);
+
+/* --- kind_switchover.c --- */
+/* How long one step may keep writes waiting. */
+uint32_t switchover_patience_ms(const struct work *w);
+/* The verdict on the master, also in a paused cluster. */
+enum diagnosis_row switchover_verdict(const struct work *w);
+bool switchover_has_lost_master(const struct work *w);
+/* True while a majority's last readings show the master closed: the plan does not end on such a status. */
+bool switchover_is_seen_closed(const struct work *w);
+/* Asks 'server' for these verbs, one after the other; the list ends with VERB_none. True when all are done. */
+bool switchover_perform(struct work *w, uint8_t server, const enum verb_kind *verbs);
+#define SWITCHOVER_PERFORM(w, server, ...)                                                                            \
+    switchover_perform((w), (server), (const enum verb_kind[]){__VA_ARGS__, VERB_none})
+
+/* --- switchover_undo.c --- */
+/* Proposes step UNDO. The caller writes the reason. */
+struct text switchover_give_up(struct work *w);
+void switchover_undo(struct work *w);
+/* True when the plan has been undone once, and tries again to end the lock that stopped it. */
+bool switchover_is_second_try(const struct work *w);
+
+/* --- switchover_leftovers.c --- */
+/* True when a switchover could not put this running replica, or its old master, in its place: a plan SHAPE does. */
+bool switchover_has_left(const struct work *w, uint8_t server);
+/* Quarantines an old master that cannot simply follow, so that REJOIN judges it. True when it proposed. */
+bool switchover_set_aside(struct work *w);
+
+#endif

@@ -1,0 +1,166 @@
+/* Whether a switchover can begin, with which candidate and which acker; and its description for operators. PURE. */
+#include <string.h>
+
+#include "plan/choose.h"
+#include "plan/evidence.h"
+#include "plan/position.h"
+#include "plan/repair.h"
+#include "plan/switchover.h"
+
+static const struct view_facts *facts_of(const struct work *w, uint8_t server)
+{
+    return &evidence_self(w->in->view, server)->facts;
+}
+
+/* Why 'server' would not get the master's last writes. */
+static const char *channel_problem(const struct work *w, uint8_t server)
+{
+    const struct view_facts *f = facts_of(w, server);
+    const struct view_channel *ch = evidence_feed(w->cluster, f);
+    if (w->cluster->servers[server].leaving != 0) return "it is being removed";
+    if (ch == NULL || f->channels_n != 1 || ch->io != VIEW_IO_YES) return "it does not receive from the master";
+    if (!ch->applier) return "its applier is stopped";
+    if (!ch->gtid) return "it replicates without GTID";
+    if (!position_is_own(w->cluster->flavour, f->binlog, f->executed, f->server_id)) return NULL;
+    return "it has a transaction that was written there, and that the master lacks";
+}
+
+const char *switchover_problem(const struct work *w, uint8_t server)
+{
+    const char *problem = choose_problem(w, server);
+    return problem != NULL ? problem : channel_problem(w, server);
+}
+
+uint8_t switchover_choose(const struct work *w, fsm_set among)
+{
+    for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
+        if (switchover_problem(w, i) != NULL) among &= ~FSM_BIT(i);
+    }
+    return fsm_set_has(among, w->cluster->backup) ? w->cluster->backup : choose_candidate(w, FSM_SERVER_NONE, among);
+}
+
+/* A replica that the old reign can spare attaches in advance. Without one the old master does, while writes wait. */
+static uint8_t choose_next_acker(const struct work *w, uint8_t to)
+{
+    fsm_set except = choose_ackers(w->cluster);
+    for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
+        const struct view_facts *f = facts_of(w, i);
+        if (channel_problem(w, i) != NULL || !repair_has_no_lag(f) || !f->relay_durable) except |= FSM_BIT(i);
+    }
+    uint8_t acker = w->cluster->durability == DURABILITY_ASYNC ? FSM_SERVER_NONE : choose_acker(w, to, except);
+    return acker != FSM_SERVER_NONE ? acker : w->cluster->master;
+}
+
+static const char *master_problem(const struct work *w)
+{
+    const struct view_facts *f = facts_of(w, w->cluster->master);
+    if (!fsm_set_has(choose_reached(w), w->cluster->master)) {
+        return "does not answer the leader; regent failover replaces a master that is lost";
+    }
+    if (f->read_only) return "is read-only; regent failover replaces a master that does not work";
+    if (f->outside_n > 0) {
+        return "replicates from outside of the cluster, and that channel does not move: remove it, switch over, and "
+               "set it up on the new master";
+    }
+    if (f->unlogged.filters[0] != '\0') return "does not log all data (binlog_do_db, binlog_ignore_db)";
+    return diagnose_circle(f);
+}
+
+/* False when the cluster cannot switch over to any server; 't' then says why. */
+static bool is_ready(const struct work *w, struct text *t)
+{
+    const struct fsm_cluster *c = w->cluster;
+    fsm_set away = choose_ackers(c) & ~choose_reached(w);
+    if (w->in->state->version < 2) {
+        text_add(t, "a switchover needs all managers upgraded");
+    } else if (master_problem(w) != NULL) {
+        text_addf(t, "the master %s %s", work_name(w, c->master), master_problem(w));
+    } else if (away != 0) {
+        work_names(t, c, away);
+        text_add(t, " may acknowledge writes, and does not answer: bring it back, or regent server remove it");
+    } else if (c->reigns_n != 1) {
+        text_addf(t, "an earlier change of the master has not ended: see regent status %s", c->name);
+    } else {
+        return true;
+    }
+    return false;
+}
+
+/* Completes 'b', in which 'to' is named or FSM_SERVER_NONE. False: 't' has the refusal. */
+static bool choose(const struct work *w, fsm_set among, struct fsm_cmd_plan_begin *b, struct text *t)
+{
+    if (!is_ready(w, t)) return false;
+    if (b->to != FSM_SERVER_NONE && switchover_problem(w, b->to) != NULL) {
+        text_addf(t, "%s cannot take over: %s", work_name(w, b->to), switchover_problem(w, b->to));
+        return false;
+    }
+    if (b->to == FSM_SERVER_NONE) b->to = switchover_choose(w, among);
+    if (b->to == FSM_SERVER_NONE) {
+        text_add(t, "no server can take over:");
+        for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
+            const char *problem = i != w->cluster->master ? switchover_problem(w, i) : NULL;
+            if (problem != NULL) text_addf(t, " %s: %s;", work_name(w, i), problem);
+        }
+        return false;
+    }
+    (void)TEXT_COPY(b->cluster, w->cluster->name);
+    b->kind = PLAN_SWITCHOVER;
+    b->epoch = w->cluster->epoch;
+    b->from = w->cluster->master;
+    b->acker = choose_next_acker(w, b->to);
+    bool needs_old = b->acker == b->from && w->cluster->durability != DURABILITY_ASYNC;
+    if (!needs_old || facts_of(w, b->from)->log_replica_updates) return true;
+    text_addf(t, "only %s could acknowledge for %s, and it lacks log_slave_updates: add a replica, or use regent "
+                 "failover", work_name(w, b->from), work_name(w, b->to));
+    return false;
+}
+
+bool switchover_begin(struct work *w, fsm_set among)
+{
+    struct diagnosis *d = &w->update->diagnosis;
+    struct fsm_cmd_plan_begin b = {.to = FSM_SERVER_NONE};
+    struct text why = TEXT_ON(w->update->why);
+    if (!choose(w, among, &b, &why)) return false;
+    diagnose_describe(w->cluster, w->in->view, d);
+    (void)TEXT_COPY(b.verdict, diagnosis_name(d->row));
+    (void)TEXT_COPY(b.evidence, d->evidence);
+    work_propose(w, CMD_PLAN_BEGIN)->u.plan_begin = b;
+    WORK_WHY(w, "%s: %s takes over from %s", diagnosis_text(d->row), work_name(w, b.to), work_name(w, b.from));
+    return true;
+}
+
+static void describe(const struct work *w, const struct fsm_cmd_plan_begin *b, struct text *dry)
+{
+    const char *from = work_name(w, b->from), *to = work_name(w, b->to), *acker = work_name(w, b->acker);
+    text_addf(dry, "%s: %s takes over from %s, epoch %llu becomes %llu\n", b->cluster, to, from,
+              (unsigned long long)b->epoch, (unsigned long long)w->cluster->epoch_used + 1);
+    text_addf(dry, "verify: look for long transactions, DDL and locks on %s; ", from);
+    if (b->kill_after_s > 0) text_addf(dry, "wait %u s for them, then end their sessions\n", b->kill_after_s);
+    else text_add(dry, "list them and stop if there are any\n");
+    text_addf(dry, "prepare: wait until %s is close behind", to);
+    if (b->acker != b->from) text_addf(dry, "; %s follows it, ready to acknowledge", acker);
+    text_addf(dry, "\nfreeze: %s takes no write of any account; %s executes the rest\n", from, to);
+    text_addf(dry, "promote: the positions are equal; %s stops replicating. A failure up to here is undone\n", to);
+    text_addf(dry, "open: %s accepts writes", to);
+    if (w->cluster->durability != DURABILITY_ASYNC) text_addf(dry, ", which %s acknowledges", acker);
+    text_addf(dry, "\nrepoint: all client sessions on %s are ended; scheduled events move; the replicas follow %s",
+              from, to);
+    if (facts_of(w, b->from)->log_replica_updates) text_addf(dry, ", and so does %s\n", from);
+    else text_addf(dry, "; %s does after a restart with log_slave_updates = 1\n", from);
+}
+
+enum fsm_code plan_operator_switchover(const struct plan_input *input, uint8_t to, uint32_t kill_after_s,
+                                       struct fsm_command *command, struct text *dry)
+{
+    const struct work w = {.in = input, .cluster = &input->state->clusters[input->cluster]};
+    struct fsm_cmd_plan_begin b = {.to = to, .kill_after_s = kill_after_s, .by_operator = true, .verdict = "operator"};
+    memset(command, 0, sizeof(*command));
+    enum fsm_code code = operator_check_cluster(&w, dry);
+    if (code != FSM_OK) return code;
+    if (!choose(&w, ~(fsm_set)0, &b, dry)) return FSM_UNSAFE;
+    describe(&w, &b, dry);
+    command->kind = CMD_PLAN_BEGIN;
+    command->time = input->wall;
+    command->u.plan_begin = b;
+    return FSM_OK;
+}

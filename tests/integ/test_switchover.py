@@ -1,0 +1,198 @@
+"""A working master hands over on command, or stays as it was."""
+import concurrent.futures
+import contextlib
+import json
+import os
+import re
+import signal
+import threading
+
+import pymysql
+import pytest
+from cluster import TABLE
+from faults import Stage
+from managers import Follow
+from scene import wait_for
+from test_events import EVENTS, statuses
+
+
+@pytest.fixture
+def stage(scene):
+    """Not set up yet."""
+    return Stage(scene, servers_n=3)
+
+
+@pytest.fixture
+def background():
+    pool = concurrent.futures.ThreadPoolExecutor()
+    yield pool.submit
+    pool.shutdown(wait=False)
+
+
+def set_up(stage, **file):
+    """A switchover undoes itself when a step takes most of the time-out, as it may on a loaded machine."""
+    stage.set_up(**{"durability": "lossless", "timeout": "3s", **file})
+    stage.write(10)
+    return stage.cluster.servers
+
+
+def switch(stage, *options, check=True):
+    return stage.group.regent("switchover", "shop", "--yes", *options, check=check, seconds=60)
+
+
+def assert_refused(stage, *words, options=()):
+    code, _, err = switch(stage, *options, check=False)
+    assert code == 5 and all(word in err for word in words), err
+    stage.write(5)
+
+
+def session(server, *statements):
+    cursor = server.connect(timeout=60).cursor()
+    for statement in statements:
+        cursor.execute(statement)
+    return cursor
+
+
+def assert_as_announced(stage, command):
+    """Runs the command: each server gets the statements of the dry run, in their order."""
+    dry = json.loads(stage.group.regent("--json", command, "shop", "--dry-run")[1])
+    logs = {s.name: stage.scene.path(f"{s.name}.{command}") for s in stage.cluster.servers}
+    for server in stage.cluster.servers:
+        server.sql(f"SET GLOBAL general_log_file = '{logs[server.name]}', GLOBAL general_log = 1")
+    stage.group.regent(command, "shop", "--yes")
+    assert [len(part["statements"]) >= 2 for part in dry["sql"]] == [True] * len(logs)
+    for part in dry["sql"]:
+        with open(logs[part["server"]], errors="replace") as f:
+            rest = f.read()
+        for statement in part["statements"]:
+            found = re.search(".*?".join(map(re.escape, statement.split(";")[0].split("..."))), rest)
+            assert found, (part["server"], statement)
+            rest = rest[found.end():]
+    return dry
+
+
+def test_there_and_back(stage):
+    for server in stage.cluster.servers:
+        server.append_option("event_scheduler=ON")
+    db1, db2, db3 = set_up(stage)
+    db1.sql(*EVENTS.splitlines())
+    wait_for("the event runs", 10, lambda: db1.value("(SELECT COUNT(*) FROM shop.ticks)") > 1)
+    pooled = session(db1)
+    dry = assert_as_announced(stage, "switchover")
+    assert [(c["server"], c["rank"]) for c in dry["candidates"]] == [("db2", 1), ("db3", 2)]
+    with pytest.raises(pymysql.MySQLError):
+        pooled.execute("SELECT 1")
+    assert statuses(db1)["od`d"][0] == "SLAVESIDE_DISABLED"
+    assert statuses(db2) == {"od`d": ("ENABLED", "events@%"), "off": ("DISABLED", "root@localhost")}
+    stage.wait_whole(db2, db1)
+    switch(stage, "--to", "db3")  # No replica is free to attach in advance: the old master acknowledges.
+    stage.wait_whole(db3, db2)
+    switch(stage, "--to", "db1")
+    stage.wait_whole(db1, db2)
+    assert statuses(db1)["od`d"][0] == "ENABLED"
+    kinds = {event["kind"] for event in stage.group.events()}
+    assert not kinds & {"server.quarantined", "reign.degraded", "reign.unproven"}
+    assert_as_announced(stage, "failover")
+    stage.wait_whole(db2, db1)
+    stage.write(10)
+    assert stage.finish_under(db2) == []
+
+
+def test_work_in_the_way(stage, background, monkeypatch):
+    monkeypatch.setenv("TZ", "JST-9")  # InnoDB gives the start of a transaction in the zone of its host.
+    db1, db2, db3 = set_up(stage, timeout="1500ms")
+    db1.sql("CREATE TABLE shop.t (id INT PRIMARY KEY)")
+    assert_refused(stage, "it is the master", options=["--to", "db1"])
+    held = session(db1, "BEGIN", "INSERT INTO shop.t VALUES (1)", "DO SLEEP(2)")
+    ddl = background(session, db1, "/* migration 7 */ ALTER TABLE shop.t ADD c INT")
+    wait_for("the DDL waits", 10, lambda: db1.sql("SELECT 1 FROM information_schema.PROCESSLIST WHERE INFO LIKE '/*%'"))
+    assert_refused(stage, "db1 stays master", "--kill-after", f"session {held.connection.thread_id()} of root",
+                   "changed rows: 1", "ALTER TABLE shop.t")
+    held.execute("SELECT 'it was left alone'")
+    switch(stage, "--kill-after", "1s")
+    concurrent.futures.wait([ddl])
+    assert db2.sql("SELECT id FROM shop.t") == []
+    assert "session.ended" in [event["kind"] for event in stage.group.events()]
+
+    # Only the freeze finds this lock, so it is undone.
+    stage.wait_whole(db2, db1)
+    locker = session(db2, "LOCK TABLES shop.t WRITE")
+    assert_refused(stage, "db2 stays master", f"KILL {locker.connection.thread_id()} there")
+    assert stage.cluster.follows(db3, db2)
+    stage.wait_whole(db2, db1)
+    switch(stage, "--kill-after", "1s")
+    stage.write(10)
+    assert stage.finish_under(db1) == []
+
+
+def test_privileged_account_cannot_write_in_the_window(scene):
+    """read_only does not stop root. Its session ends, and every row that it got an OK for is on the new master."""
+    stage = Stage(scene, servers_n=2)
+    old, new = set_up(stage)
+    answered = []
+
+    def write(cursor):
+        with contextlib.suppress(pymysql.MySQLError):
+            for seq in range(10**7, 10**8):
+                cursor.execute(f"INSERT INTO {TABLE} VALUES ({seq}, SLEEP(0.003), 'root')")
+                answered.append(seq)
+
+    thread = threading.Thread(target=write, args=(session(old),), daemon=True)
+    thread.start()
+    wait_for("root writes", 10, lambda: answered)
+    switch(stage)
+    thread.join(10)
+    assert not thread.is_alive()
+    assert set(answered) <= {row["seq"] for row in new.sql(f"SELECT seq FROM {TABLE}")}
+    stage.wait_whole(new, old)
+    stage.write(10)
+    assert stage.finish_under(new) == []
+
+
+def test_candidate_dies_during_the_freeze(stage, background):
+    """A lock keeps the freeze waiting until the candidate, which is also the acker, is dead."""
+    db1, db2, db3 = set_up(stage)
+    locker = session(db1, "CREATE TABLE shop.t (id INT PRIMARY KEY)", "LOCK TABLES shop.t WRITE")
+    result = background(switch, stage, check=False)
+    wait_for("the freeze waits", 20, lambda: db1.value("IS_USED_LOCK('regent.close')") and db1.sql(
+        "SELECT 1 FROM information_schema.PROCESSLIST WHERE STATE = 'Waiting for backup lock' AND INFO LIKE 'INS%'"))
+    db2.kill()
+    locker.execute("UNLOCK TABLES")
+    code, _, err = result.result()
+    assert code == 5 and "db1 stays master. db2: " in err, err
+    stage.write(10)
+    assert stage.group.status_now("shop")["epoch"] == 1
+    assert stage.finish_undisturbed() == []
+
+
+STEPS = [" begins,", "prepare begins", "freeze begins", "promote begins", "open begins", "repoint begins"]
+
+
+@pytest.mark.parametrize("fault", [signal.SIGKILL, signal.SIGSTOP], ids=["killed", "frozen"])
+def test_leader_is_lost_at_each_step(stage, background, fault):
+    old, new, _ = set_up(stage)
+    for words in STEPS:
+        leader = stage.group.wait_leader()
+        follow = Follow(stage.group, prefer=leader)
+        stage.group.regent("note", "shop", f"next:{words}")
+        follow.wait("next:", words)
+        result = background(switch, stage)
+        follow.wait("switchover", words)
+        os.kill(leader.process.pid, fault)
+        follow.stop()
+        wait_for("the old master follows", 30, lambda: has_channel(old) and not has_channel(new), 0.05)
+        if fault == signal.SIGKILL:
+            leader.process.wait()
+            leader.start()
+        else:
+            os.kill(leader.process.pid, signal.SIGCONT)
+        assert f"{new.name} is master" in result.result()[1]
+        stage.write(5)
+        stage.wait_whole(new, old)
+        old, new = new, old
+    assert stage.finish_under(old) == []
+
+
+def has_channel(server):
+    with contextlib.suppress(pymysql.MySQLError):  # Its sessions are ended at some moment.
+        return bool(server.slave())
