@@ -74,6 +74,11 @@ static void judge_demoted(struct check_site *cs, unsigned server)
 
 void check_kept_follow(struct check_site *cs, const struct fsm_state *state, const struct fsm_cluster *c)
 {
+    const struct fsm_plan *plan = fsm_plan_find(state, c->plan);
+    if (plan && plan->kind == PLAN_SWITCHOVER && plan->step == STEP_OPEN && cs->was_master[plan->from]) {
+        judge_demoted(cs, plan->from);
+        cs->was_master[plan->from] = false;
+    }
     for (unsigned i = 0; i < cs->site->servers_n && c->master < cs->site->servers_n; i++) {
         const struct fsm_salvage *s = fsm_salvage_newest(state, c, (uint8_t)i);
         if (s && s->tail.size > 0 && fsm_salvage_is_whole(s)) (void)TEXT_COPY(cs->saved[i], s->tail.until);

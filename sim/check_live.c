@@ -6,6 +6,7 @@
  * leaves to an operator (docs/limits.md) are no violation as long as they are reported. */
 #include <string.h>
 
+#include "fsm/kind.h"
 #include "request/report.h"
 #include "sim/check_private.h"
 
@@ -153,7 +154,8 @@ void check_live_follow(struct check_site *cs, const struct fsm_state *state, con
     bool is_new = c->plan != cs->plan;
     if (!plan || (!is_new && plan->step == cs->step)) return;
     bool is_again = plan->step == STEP_ESTABLISH && cs->step == STEP_OPEN; /* With another acker. */
-    if (!is_new && plan->step < cs->step && !is_again)
+    const struct fsm_kind *kind = fsm_kind_of(plan);
+    if (!is_new && fsm_kind_step(kind, plan->step) < fsm_kind_step(kind, cs->step) && !is_again)
         world_break(cs->site->world, WORLD_LIVENESS, "L3: plan %llu goes back from step %s to %s",
                     (unsigned long long)plan->token, fsm_step_name(cs->step), fsm_step_name(plan->step));
     cs->step_since_us = sim_now_us(sim_of(cs));

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "fsm/kind.h"
 #include "lib/base/text.h"
 #include "sim/check_private.h"
 
@@ -99,7 +100,7 @@ static void check_rows(struct check_site *cs, unsigned server, const char *when)
 
 /* --- S1 ----------------------------------------------------------------------------------------------------------- */
 
-/* It was opened: by a committed step OPEN that names it. */
+/* It was opened: by a committed step OPEN that names it, or the UNDO of its switchover. */
 static void check_opening(struct check_site *cs, unsigned server)
 {
     struct world *w = cs->site->world;
@@ -195,7 +196,7 @@ static void follow_health(struct check_site *cs)
 
 static void follow_begin(struct check_site *cs, const struct fsm_plan *plan)
 {
-    bool has_epoch = plan->kind == PLAN_FAILOVER || plan->kind == PLAN_ENROL;
+    bool has_epoch = fsm_kind_of(plan)->has_epoch;
     if (has_epoch && plan->epoch <= cs->epoch_given)
         world_break(cs->site->world, WORLD_SAFETY, "S1: plan %llu is given the epoch %llu, which an earlier one had",
                     (unsigned long long)plan->token, (unsigned long long)plan->epoch);
@@ -298,9 +299,10 @@ void check_site_follow(struct check_site *cs, const struct fsm_state *state)
     if (c->plan != 0 && c->plan != cs->plan) follow_begin(cs, fsm_plan_find(state, c->plan));
     cs->plan = c->plan;
     const struct fsm_plan *plan = c->plan != 0 ? fsm_plan_find(state, c->plan) : NULL;
-    if (plan && plan->kind == PLAN_FAILOVER && plan->step != cs->step) world_note_step(cs->site->world, cs->site, plan);
+    if (plan && fsm_plan_moves_master(plan) && plan->step != cs->step) world_note_step(cs->site->world, cs->site, plan);
     cs->step = plan ? plan->step : fsm_step_none;
     if (plan && plan->step == STEP_OPEN && plan->to < CLUSTER_SERVERS_MAX) cs->opens[plan->to] = plan->token;
+    if (plan && plan->step == STEP_UNDO) cs->opens[plan->from] = plan->token;
 }
 
 void check_site_look(struct check_site *cs)

@@ -291,7 +291,7 @@ void mysqld_write_errant(struct mysqld *m, uint64_t write_id)
 {
     struct mysqld_trx t = {.domain = m->now.domain_id, .server = m->now.server_id, .id = write_id,
                            .kind = MYSQLD_TRX_WRITE};
-    if (sim_process(m->sim, m->node) == SIM_RUNNING && m->is_ready) commit_begin(m, NULL, &t);
+    if (sim_process(m->sim, m->node) == SIM_RUNNING && m->is_ready && !m->read_locker) commit_begin(m, NULL, &t);
 }
 
 void mysqld_set_source_flag(struct mysqld *m, bool on)

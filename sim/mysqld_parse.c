@@ -151,11 +151,11 @@ static void parse_select(struct parser *x)
     emit_set_begin(x, names, n, begin);
 }
 
-/* The search of mysql/mariadb/verb_locks.c, up to its end. No session of the model takes a lock that outlives its
- * statement, so it finds none. */
-static void parse_holder(struct parser *x)
+/* The searches of mysql/mariadb/verb_locks.c and verb_inspect.c, up to their end. No client of the model keeps a lock
+ * or a transaction beyond its statement, so they find none. */
+static void parse_holder(struct parser *x, const char *column)
 {
-    uint32_t name = parse_name(x, "holder_id"), begin = emit(x, OP_SET_BEGIN, 0, 0, 0);
+    uint32_t name = parse_name(x, column), begin = emit(x, OP_SET_BEGIN, 0, 0, 0);
     while (x->t->kind != TOKEN_END && !parse_is(x, ";")) x->t++;
     emit_set_begin(x, &name, 1, begin);
 }
@@ -527,7 +527,11 @@ static void parse_simple(struct parser *x)
 {
     uint32_t at = emit(x, OP_STATEMENT, 0, 0, 0);
     if (parse_accept_all(x, "SELECT h . ID AS holder_id")) {
-        parse_holder(x);
+        parse_holder(x, "holder_id");
+    } else if (parse_accept_all(x, "SELECT ID AS blocker_id")) {
+        parse_holder(x, "blocker_id");
+    } else if (parse_accept_all(x, "FLUSH TABLES WITH READ LOCK")) {
+        emit(x, OP_FLUSH, 1, 0, 0);
     } else if (parse_accept(x, "SELECT")) {
         parse_select(x);
     } else if (parse_accept_all(x, "ROLLBACK AND NO CHAIN NO RELEASE") ||

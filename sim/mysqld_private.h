@@ -411,6 +411,7 @@ struct mysqld {
     unsigned sessions_n;
     struct { char name[32]; struct session *owner; } locks[USER_LOCKS_MAX];
     struct session *read_only_waiter;
+    struct session *read_locker; /* Holds FLUSH TABLES WITH READ LOCK, or waits for the last commits to get it. */
     struct commits commits;
     struct dump *dumps;
     unsigned write_waiters_n;

@@ -372,7 +372,7 @@ static void on_apply(void *arg)
         applier_failed(m, 1950, "An attempt was made to binlog a GTID which would create an out-of-order number");
     } else if (is_duplicate) {
         applier_failed(m, 1062, "Duplicate entry for key 'PRIMARY'");
-    } else if (m->read_only_waiter) { /* FTWRL is pending. */
+    } else if (m->read_only_waiter || m->read_locker) {
         c->apply = sim_after(m->sim, m->node, SIM_MS, on_apply, m);
     } else {
         c->is_applying = true;

@@ -585,7 +585,7 @@ static enum outcome before_write(struct session *s)
     struct mysqld *m = s->m;
     if (m->read_only && !may_write_read_only(s))
         return fail(s, 1290, "The MariaDB server is running with the --read-only option");
-    if (!m->read_only_waiter || m->read_only_waiter == s) return GOES_ON;
+    if (!m->read_locker && (!m->read_only_waiter || m->read_only_waiter == s)) return GOES_ON;
     if (s->timed_out) {
         s->timed_out = false;
         return fail(s, 1205, "Lock wait timeout exceeded; try restarting transaction");
@@ -741,6 +741,14 @@ static enum outcome perform_flush(struct session *s)
     return next(s);
 }
 
+/* The lock ends with its session. */
+static enum outcome perform_read_lock(struct session *s)
+{
+    if (!is_due(s, work_us(s->m, 100, 500))) return WAITS;
+    s->m->read_locker = s;
+    return s->m->commits.active_n > 0 && s->kill == KILL_NONE ? wait_for(s, WAIT_TIME, SIM_MS) : next(s);
+}
+
 /* Never logged. Sessions of a locked account stay. */
 static enum outcome perform_account(struct session *s, const char *user, bool is_lock)
 {
@@ -893,7 +901,7 @@ static enum outcome perform(struct session *s)
     case OP_WRITE: return perform_write(s);
     case OP_DDL: return perform_ddl(s, (enum ddl)c->a);
     case OP_ACCOUNT: return perform_account(s, f->literals->v[c->c].text, c->a != 0);
-    case OP_FLUSH: return perform_flush(s);
+    case OP_FLUSH: return c->a ? perform_read_lock(s) : perform_flush(s);
     case OP_END: return ENDED;
     case OP_LITERAL: case OP_NULL: case OP_LOCAL: case OP_USER: case OP_SYSTEM: case OP_COLUMN: case OP_LOOP_VALUE:
     case OP_EQUAL: case OP_SAFE_EQUAL: case OP_NOT_EQUAL: case OP_LESS: case OP_GREATER: case OP_LESS_EQUAL:

@@ -72,6 +72,10 @@ void lock_release(struct session *s, const char *name)
 static void locks_release(struct session *s)
 {
     for (unsigned i = 0; i < USER_LOCKS_MAX; i++) lock_release_at(s, i);
+    if (s->m->read_locker != s) return;
+    s->m->read_locker = NULL;
+    for (struct session *other = s->m->sessions; other; other = other->next)
+        if (other->wait == WAIT_WRITE) session_wake(other);
 }
 
 /* --- the end ----------------------------------------------------------------------------------------------------- */
@@ -88,7 +92,7 @@ void sessions_free(struct mysqld *m)
 {
     while (m->sessions) session_free(m->sessions); /* Their streams died with the process. */
     for (unsigned i = 0; i < USER_LOCKS_MAX; i++) m->locks[i].owner = NULL;
-    m->read_only_waiter = NULL;
+    m->read_only_waiter = m->read_locker = NULL;
 }
 
 struct session *session_find(struct mysqld *m, uint64_t id)

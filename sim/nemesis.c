@@ -319,6 +319,7 @@ static void begin_with_plots(struct nemesis *n)
         nemesis_plot_wait, nemesis_plot_hide, nemesis_plot_alone,
     };
     for (unsigned i = 0; i < n->world->sites_n; i++) {
+        nemesis_begin_switchovers(n, &n->world->sites[i]);
         rng_init(&n->rng, n->world->seed, "opening", i);
         bool comes = rng_chance(&n->rng, 700000);
         uint64_t kind = rng_below(&n->rng, ARRAY_LEN(openings));

@@ -66,6 +66,8 @@ void nemesis_restart_healed(struct nemesis *n, struct site *site);
 void nemesis_relieve(struct mysqld *m);
 /* A master is lost. */
 void nemesis_blow(struct nemesis *n);
+/* --- nemesis_switchover.c --- */
+void nemesis_begin_switchovers(struct nemesis *n, struct site *site);
 /* --- nemesis_plot.c --- */
 fault_fn nemesis_plot_lag, nemesis_plot_acker, nemesis_plot_deaf, nemesis_plot_hide, nemesis_plot_wake,
     nemesis_plot_split, nemesis_plot_wait, nemesis_plot_alone;

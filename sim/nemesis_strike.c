@@ -180,6 +180,8 @@ void nemesis_step(struct nemesis *n, struct site *site, const struct fsm_plan *p
         comes = true;
     }
     s->for_us = rng_log_between(rng, 200 * SIM_MS, 4 * SIM_S);
+    /* The old master of a switchover still works: it is hit as a candidate is. */
+    if (plan->kind == PLAN_SWITCHOVER && rng_chance(rng, 350000)) s->to = plan->from;
     if (comes && !n->is_over) sim_after(n->sim, SIM_WORLD, after_us, strike, s);
     else free(s);
 }
