@@ -26,3 +26,8 @@ bench-stress:
 bench-repair: deps
 	@$(MAKE) --no-print-directory -j2 build tools
 	@$(TEST_ENV) RUNS='$(RUNS)' $(PYTHON) tests/bench/repair.py
+
+.PHONY: bench-switchover
+bench-switchover: deps
+	@$(MAKE) --no-print-directory -j2 build tools
+	@$(TEST_ENV) RUNS='$(RUNS)' SERVERS='$(SERVERS)' $(PYTHON) tests/bench/switchover.py

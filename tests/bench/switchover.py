@@ -1,0 +1,95 @@
+#!/usr/bin/python3
+"""How long a switchover blocks writes.
+
+    make bench-switchover [RUNS=20] [SERVERS=4]
+
+A lossless cluster changes between its master and its backup, under four writers. Each commits a row every 5 ms, and
+tries the next server 1 ms after a refusal.
+
+    blocked_ms  the longest time between two acknowledged rows of one writer; of each run, that of the worst writer
+    lost        acknowledged rows that the last master lacks
+    errors      attempts that a client cannot simply repeat, because it got no answer and the row was written; and
+                errors of the server other than "read-only" and "connection ended"
+
+Exit 1 when one of the last two is not 0, or a figure is over its bound.
+"""
+import os
+import sys
+import time
+
+sys.path.insert(0, os.path.join(os.path.dirname(os.path.dirname(os.path.abspath(__file__))), "lib"))
+
+import outage  # noqa: E402
+from cluster import TABLE, Writer  # noqa: E402
+from failover import note, percentile  # noqa: E402
+from faults import Stage  # noqa: E402
+from scene import Failure, Interrupted, Scene, install_signal_handlers, wait_for  # noqa: E402
+
+WRITERS = 4
+P50_MS, MAX_MS = 40, 250  # With two servers no acker can attach in advance: only the second bound holds.
+RETRIABLE = {"1290", "1317", "1927", "2006", "2013"}
+
+
+def write(writer, rows):
+    wanted = writer.acknowledged_n() + rows
+    wait_for("rows are acknowledged", 20, lambda: writer.acknowledged_n() >= wanted, 0.1)
+
+
+def switch(stage, writers, old, new):
+    """Returns blocked_ms, from the command until the old master is the backup."""
+    write(writers[0], 100)
+    began_us = time.monotonic_ns() // 1000
+    stage.group.regent("switchover", "shop", "--yes")
+    write(writers[0], 50)
+    stage.wait_whole(new, old)
+    return max(outage.longest_gap_ms(outage.read(writer.record), began_us) for writer in writers)
+
+
+def judge(writer, master, table):
+    """Returns (lost, errors)."""
+    rows = outage.read(writer.record)
+    present = {row["seq"] for row in master.sql(f"SELECT seq FROM {table}")}
+    return (sum(status == "ack" and seq not in present for seq, _, _, status in rows),
+            sum(status != "ack" and (seq in present or status.split(":")[1] not in RETRIABLE)
+                for seq, _, _, status in rows))
+
+
+def measure(stage, runs):
+    stage.cluster.give_own_accounts()
+    stage.set_up(durability="lossless")
+    old, new = stage.cluster.servers[:2]
+    stage.wait_whole(old, new)
+    tables = [f"{TABLE}{i}" for i in range(WRITERS)]
+    old.sql(*(f"CREATE TABLE {table} LIKE {TABLE}" for table in tables))
+    writers = [Writer(stage.cluster, table, period_ms=5, retry_ms=1, table=table) for table in tables]
+    figures = []
+    for run in range(runs):
+        figures.append(switch(stage, writers, old, new))
+        note(f"  {run + 1}/{runs}: {figures[-1]:.0f} ms")
+        old, new = new, old
+    for writer in writers:
+        writer.stop()
+    stage.cluster.check(old)
+    return figures, *map(sum, zip(*(judge(writer, old, table) for writer, table in zip(writers, tables))))
+
+
+def main():
+    install_signal_handlers()
+    servers_n = max(2, int(os.environ.get("SERVERS") or 4))
+    with Scene("bench") as scene:
+        stage = Stage(scene, servers_n=servers_n)
+        try:
+            ms, lost, errors = measure(stage, max(1, int(os.environ.get("RUNS") or 20)))
+        except (Failure, Interrupted) as e:
+            note(f"{stage.describe()}\nbench-switchover: {e}")
+            return 1
+    print(f"switchover mariadb servers={servers_n} runs={len(ms)} blocked_ms min={min(ms):.0f} "
+          f"p50={percentile(ms, 50):.0f} max={max(ms):.0f} lost={lost} errors={errors}")
+    is_fast = max(ms) <= MAX_MS and (servers_n == 2 or percentile(ms, 50) <= P50_MS)
+    if not is_fast:
+        note(f"  over the bounds: p50 {P50_MS} ms, max {MAX_MS} ms")
+    return 0 if is_fast and lost == errors == 0 else 1
+
+
+if __name__ == "__main__":
+    sys.exit(main())
