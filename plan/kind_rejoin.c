@@ -114,6 +114,9 @@ static void prepare(struct work *w, const struct returning *r)
     if (!returning_is_back(w, r->server)) {
         WORK_WHY(w, "%s must be readable and closed", work_name(w, r->server));
         if (work_step_ms(w) >= GIVE_UP_MS) give_up(w, "it is not readable and closed");
+    } else if (r->has_old_channel) {
+        bool is_dropped = perform(w, r, VERB_CLEAR, "dropping its channel from before its reign");
+        if (is_dropped && work_step_ms(w) >= GIVE_UP_MS) give_up(w, "its channel was set up again");
     } else if (r->is_to_save) {
         if (perform(w, r, VERB_FETCH_TAIL, "fetching the transactions that only it has")) save_piece(w, r);
     } else if (r->needs > allowed) {

@@ -125,6 +125,22 @@ static void judge_channel(const struct work *w, struct returning *r)
     }
 }
 
+/* True when it was lost before its promotion had dropped the channel from its predecessor. */
+static bool has_old_channel(const struct work *w, const struct returning *r)
+{
+    const struct view_facts *f = r->facts;
+    const struct view_channel *ch = &f->channels[0];
+    const struct fsm_plan *last = fsm_plan_find(w->in->state, f->token);
+    if (f->channels_n != 1 || f->outside_n > 0 || ch->io != VIEW_IO_NO || ch->applier) return false;
+    if (last != NULL && last->kind == PLAN_REJOIN && last->step == STEP_REPOINT) return false;
+    for (uint8_t i = 0; i < r->end->ended_reigns_n; i++) {
+        const struct fsm_plan *promotion = fsm_plan_find(w->in->state, r->end->ended_reigns[i].token);
+        if (promotion == NULL || promotion->to != r->server || promotion->target[0] == '\0') continue;
+        return position_contains(w->cluster->flavour, promotion->target, f->executed);
+    }
+    return false;
+}
+
 void returning_judge(const struct work *w, uint8_t server, struct returning *r)
 {
     const struct fsm_salvage *saved = fsm_salvage_newest(w->in->state, w->cluster, server);
@@ -136,7 +152,8 @@ void returning_judge(const struct work *w, uint8_t server, struct returning *r)
         return;
     }
     if (saved != NULL && saved->id > r->end->token) r->saved = saved;
-    if (r->facts->channels_n + r->facts->outside_n > 0) judge_channel(w, r);
+    r->has_old_channel = has_old_channel(w, r);
+    if (r->facts->channels_n + r->facts->outside_n > 0 && !r->has_old_channel) judge_channel(w, r);
     else judge_data(w, r);
     if (filter != NULL) hinder(r, RETURNING_REBUILD, filter, "");
     if (fsm_rejoin_is_listed(w->cluster, server, true)) {

@@ -418,7 +418,7 @@ static inline const char *world_act(struct world *w, uint8_t i, const struct ver
         if (!s->read_only) return "!it is open already";
         if (world_past(w, i, v) != NULL) return world_past(w, i, v);
         if (s->executed < world_target(v->target) || s->executed < s->received) return "!not all is executed";
-        s->receiving = false;
+        s->receiving = s->applier = false;
         s->source_enabled = !v->is_async;
         return NULL;
     case VERB_FOLLOW: return world_follow(w, s, v);

@@ -1,0 +1,236 @@
+/* A switchover that loses a server at each of its steps, and one that is refused (plan/kind_switchover.c). */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include <cmocka.h>
+
+#include "plan_world.h"
+
+enum { OLD = 0, NEW = 1, ACKER = 2, OTHER = 3 };
+
+static const enum fsm_step undoable[] = {STEP_VERIFY, STEP_PREPARE, STEP_FREEZE, STEP_PROMOTE};
+
+static struct world *w;
+static struct fsm_command command;
+static char said[2048];
+
+static int teardown(void **state)
+{
+    (void)state;
+    if (w != NULL) (void)world_end_clean(w);
+    w = NULL;
+    return 0;
+}
+
+static void set_up(void)
+{
+    (void)teardown(NULL);
+    w = world_begin(4, DURABILITY_LOSSLESS);
+    w->state->version = 2;
+    w->state->version_since = w->state->index;
+}
+
+static enum fsm_code ask(uint8_t to)
+{
+    static struct verb_outcome outcomes[FSM_SERVERS_MAX];
+    struct plan_input in;
+    struct text t = TEXT_ON(said);
+    world_input(w, &in, outcomes);
+    return plan_operator_switchover(&in, to, 0, &command, &t);
+}
+
+static const struct fsm_plan *run_until(enum fsm_step step)
+{
+    assert_int_equal(ask(FSM_SERVER_NONE), FSM_OK);
+    assert_int_equal(world_propose(w, &command), FSM_OK);
+    const struct fsm_plan *plan = fsm_plan_find(w->state, world_cluster(w)->plan);
+    for (int i = 0; i < 200 && plan->step != step; i++) world_tick(w);
+    assert_int_equal(plan->step, step);
+    return plan;
+}
+
+static const struct fsm_plan *lose_at(uint8_t server, enum fsm_step step)
+{
+    set_up();
+    const struct fsm_plan *plan = run_until(step);
+    w->servers[server].alive = false;
+    w->servers[server].down_at = w->now;
+    return plan;
+}
+
+/* The master alone is open, one server acknowledges, and all that run follow it. */
+static void assert_works(void)
+{
+    uint8_t master = world_cluster(w)->master;
+    assert_true(w->servers[master].alive);
+    assert_int_equal(world_clients(w, master), 1);
+    for (uint8_t i = 0; i < w->servers_n; i++) {
+        if (!w->servers[i].alive) continue;
+        assert_int_equal(w->servers[i].read_only, i != master);
+        if (i != master) assert_true(w->servers[i].receiving && w->servers[i].source == master);
+    }
+}
+
+static void a_lost_replica_leaves_the_old_master_working_within_a_second(void **state)
+{
+    (void)state;
+    for (unsigned i = 0; i < 2 * ARRAY_LEN(undoable); i++) {
+        uint8_t victim = i % 2 == 0 ? NEW : ACKER;
+        const struct fsm_plan *plan = lose_at(victim, undoable[i / 2]);
+        world_run(w, 1000);
+        assert_non_null(strstr(plan->reason, "db1 stays master"));
+        assert_int_equal(world_cluster(w)->epoch, 1);
+        assert_works();
+        world_restart_and_forget(&w->servers[victim]);
+        world_run(w, 8000);
+        assert_works();
+        assert_int_equal(ask(FSM_SERVER_NONE), FSM_OK);
+    }
+}
+
+static void a_lost_old_master_is_replaced(void **state)
+{
+    (void)state;
+    for (unsigned i = 0; i < ARRAY_LEN(undoable); i++) {
+        (void)lose_at(OLD, undoable[i]);
+        world_run(w, 1500);
+        assert_int_equal(world_cluster(w)->master, NEW);
+        assert_works();
+    }
+}
+
+static void after_the_point_of_no_return_the_old_reign_stays_ended(void **state)
+{
+    (void)state;
+    for (uint8_t victim = OLD; victim <= OTHER; victim++) {
+        (void)lose_at(victim, STEP_OPEN);
+        world_run(w, 9000);
+        assert_true(world_cluster(w)->epoch >= 2);
+        assert_works();
+        world_restart(&w->servers[victim]);
+        w->servers[victim].has_forgotten = w->servers[victim].source >= 0;
+        world_run(w, 9000);
+        assert_works();
+    }
+}
+
+static void a_server_that_was_cut_off_follows_later(void **state)
+{
+    (void)state;
+    for (uint8_t server = OLD; server <= OTHER; server += OTHER) {
+        set_up();
+        (void)run_until(STEP_OPEN);
+        memset(w->servers[server].cut, true, sizeof(w->servers[server].cut));
+        world_run(w, 6000);
+        memset(w->servers[server].cut, false, sizeof(w->servers[server].cut));
+        world_run(w, 3000);
+        assert_works();
+        assert_int_equal(world_cluster(w)->backup, OLD);
+    }
+}
+
+static void only_an_operator_undoes_a_late_write_on_the_old_master(void **state)
+{
+    (void)state;
+    set_up();
+    (void)run_until(STEP_OPEN);
+    w->servers[OLD].executed++;
+    w->servers[OLD].wrote_by = w->servers[OLD].came_from = OLD + 1;
+    world_run(w, 9000);
+    assert_int_equal(world_cluster(w)->servers[OLD].state, SERVER_QUARANTINED);
+    assert_int_equal(w->state->salvages_n, 1);
+    assert_false(w->state->salvages[0].is_undone);
+}
+
+static void a_write_during_the_freeze_undoes_it(void **state)
+{
+    (void)state;
+    set_up();
+    const struct fsm_plan *plan = run_until(STEP_PROMOTE);
+    world_write(&w->servers[OLD], 1);
+    world_run(w, 1000);
+    assert_non_null(strstr(plan->reason, "read_only does not stop"));
+    assert_works();
+    w->servers[OLD].read_only = true; /* By hand: that is no unfinished switchover. */
+    world_run(w, 3000);
+    assert_int_equal(w->update->diagnosis.row, DIAGNOSIS_CLOSED);
+}
+
+static void an_abort_brings_the_next_acker_back(void **state)
+{
+    (void)state;
+    set_up();
+    const struct fsm_plan *plan = run_until(STEP_PREPARE);
+    for (int i = 0; i < 50 && w->servers[ACKER].source != NEW; i++) world_tick(w);
+    command.kind = CMD_PLAN_END;
+    command.u.plan_end = (struct fsm_cmd_plan_end){.token = plan->token, .state = PLAN_STATE_ABORTED};
+    assert_int_equal(world_propose(w, &command), FSM_OK);
+    assert_int_equal(world_cluster(w)->reigns_n, 2);
+    world_run(w, 2000);
+    assert_works();
+    assert_int_equal(world_cluster(w)->reigns_n, 1);
+}
+
+static void the_state_refuses_an_unproven_opening_and_a_late_undo(void **state)
+{
+    (void)state;
+    set_up();
+    const struct fsm_plan *plan = run_until(STEP_PROMOTE);
+    command.kind = CMD_PLAN_STEP;
+    command.u.plan_step = (struct fsm_cmd_plan_step){.token = plan->token, .done = STEP_PROMOTE, .next = STEP_OPEN};
+    (void)TEXT_COPY(command.u.plan_step.target, plan->target);
+    assert_int_equal(world_propose(w, &command), FSM_UNSAFE);
+    for (int i = 0; i < 50 && plan->step != STEP_OPEN; i++) world_tick(w);
+    command.u.plan_step = (struct fsm_cmd_plan_step){plan->token, STEP_OPEN, STEP_UNDO, .reason = "late"};
+    assert_int_equal(world_propose(w, &command), FSM_INVALID);
+    w->refused_n -= 2;
+}
+
+static void assert_refused(uint8_t to, const char *why)
+{
+    assert_int_equal(ask(to), FSM_UNSAFE);
+    if (strstr(said, why) == NULL) fail_msg("expected \"%s\" in \"%s\"", why, said);
+    world_look(w);
+}
+
+static void refusals_name_their_cause(void **state)
+{
+    (void)state;
+    set_up();
+    struct view_observation *seen = w->view->managers[w->view->self].servers;
+    seen[OLD].facts.read_only = true;
+    assert_refused(NEW, "db1 is read-only");
+    seen[OLD].outcome = VIEW_REFUSED;
+    assert_refused(NEW, "db1 does not answer");
+    seen[OLD].facts.outside_n = 1;
+    assert_refused(NEW, "from outside of the cluster");
+    seen[NEW].outcome = VIEW_REFUSED;
+    assert_refused(OTHER, "db2 may acknowledge writes, and does not answer");
+    seen[NEW].facts.channels[0].io = VIEW_IO_NO;
+    assert_refused(NEW, "db2 cannot take over: it does not receive");
+    for (uint8_t i = NEW; i <= OTHER; i++) seen[i].facts.channels[0].gtid = false;
+    assert_refused(FSM_SERVER_NONE, "no server can take over: db2: it replicates without GTID");
+    seen[OLD].facts.log_replica_updates = seen[ACKER].facts.relay_durable = seen[OTHER].facts.relay_durable = false;
+    assert_refused(NEW, "lacks log_slave_updates");
+    w->state->version = 1;
+    assert_refused(NEW, "upgraded");
+}
+
+int main(void)
+{
+#define TEST(name) cmocka_unit_test_teardown(name, teardown)
+    const struct CMUnitTest tests[] = {
+        TEST(a_lost_replica_leaves_the_old_master_working_within_a_second),
+        TEST(a_lost_old_master_is_replaced),
+        TEST(after_the_point_of_no_return_the_old_reign_stays_ended),
+        TEST(a_server_that_was_cut_off_follows_later),
+        TEST(only_an_operator_undoes_a_late_write_on_the_old_master),
+        TEST(a_write_during_the_freeze_undoes_it),
+        TEST(an_abort_brings_the_next_acker_back),
+        TEST(the_state_refuses_an_unproven_opening_and_a_late_undo),
+        TEST(refusals_name_their_cause),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
