@@ -1,5 +1,5 @@
 """The main job of Regent, live on loopback: the master dies, the backup takes over, no acknowledged row is lost.
-Then the old master returns, and becomes the backup.
+Then the old master returns and becomes the backup, and a switchover makes it master again.
 
     regent demo                  SIGKILL the master's mysqld
     regent demo freeze           SIGSTOP it, and wake it up at the end
@@ -7,7 +7,7 @@ Then the old master returns, and becomes the backup.
     regent demo --keep           leave it running; its directory (--dir, or a new one) gets a file 'env'
     regent demo stop DIR         end a demo that was left running
 
-Exit 0 only if the backup is master, all others follow it, exactly one server is writable (asked by SQL) and no
+Exit 0 only if the cluster ends as it was declared, exactly one server is writable (asked by SQL) and no
 acknowledged row is missing. Without --keep, and after Ctrl-C, no process and no file is left.
 
 cmd/regent/run_demo.c starts this script from a directory that also has regent and regentd: a build, which links to
@@ -158,13 +158,24 @@ def play(stage: Stage, kind: str) -> bool:
         print(f"\n  {cluster.master.name} is started again", flush=True)
         cluster.master.process.wait()
         cluster.master.start()
-    timeline.until(f"{cluster.master.name} is the backup", 30, lambda: is_whole(stage))
+    timeline.until(f"{cluster.master.name} is the backup", 30, lambda: is_whole(stage, cluster.master.name))
     timeline.poll()
+    outage_ms = outage.longest_gap_ms(outage.read(stage.writer.record), stage.fault_us)
+    switch_back(stage, timeline)
     follow.stop()
     stage.writer.stop()
     wait_for("the managers see the servers at rest, at one position", 10, lambda: is_at_rest(stage))
     show_topology(stage, "Topology after")
-    return report(stage)
+    return report(stage, outage_ms)
+
+
+def switch_back(stage: Stage, timeline: Timeline) -> None:
+    cluster = stage.cluster
+    print(f"\n  regent switchover {cluster.name}", flush=True)
+    stage.group.regent("switchover", cluster.name, "--yes")
+    stage.write(ROWS // 10)
+    timeline.until(f"{cluster.backup.name} is the backup", 30, lambda: is_whole(stage, cluster.backup.name))
+    timeline.poll()
 
 
 def replaced(stage: Stage) -> bool:
@@ -177,24 +188,23 @@ def is_at_rest(stage: Stage) -> bool:
     return bool(status) and len({s["gtid"] for s in status["servers"]}) == 1
 
 
-def is_whole(stage: Stage) -> bool:
+def is_whole(stage: Stage, backup: str) -> bool:
     status = stage.group.cluster_status(stage.cluster.name)
-    return bool(status) and (status["state"], status["ackers"]) == ("ok", [stage.cluster.master.name])
+    return bool(status) and (status["state"], status["ackers"]) == ("ok", [backup])
 
 
-def report(stage: Stage) -> bool:
+def report(stage: Stage, outage_ms: float) -> bool:
     """Checks the servers, prints the last lines, returns whether all is as it must be."""
-    new = stage.cluster.backup
-    outage_ms, acknowledged, lost = stage.finish()
+    master = stage.cluster.master
+    lost = stage.finish_under(master)
     before, after = stage.counts()
-    stage.cluster.check(new)
-    followers = [s.name for s in stage.cluster.servers if s is not new]
-    print(f"by SQL: {new.name} alone is writable; {', '.join(followers)} follow it")
+    followers = [s.name for s in stage.cluster.servers if s is not master]
+    print(f"by SQL: {master.name} alone is writable; {', '.join(followers)} follow it")
     print(f"rows acknowledged before the fault: {before}, after it: {after}")
     if lost:
         print(f"lost rows: {lost[:20]}")
     print(f"outage: {outage_ms:.0f} ms")
-    print(f"acknowledged: {acknowledged} rows, lost: {len(lost)}", flush=True)
+    print(f"acknowledged: {before + after} rows, lost: {len(lost)}", flush=True)
     return not lost and before >= ROWS and after >= ROWS
 
 
@@ -213,7 +223,7 @@ def write_env(stage: Stage) -> None:
           f"  . {path}; export REGENT_CONNECT REGENT_TLS_DIR\n"
           f"  {regent} status\n"
           f"  {regent} explain {stage.cluster.name}\n"
-          f"  mariadb --no-defaults -uroot -S {stage.cluster.backup.socket}\n"
+          f"  mariadb --no-defaults -uroot -S {stage.cluster.master.socket}\n"
           f"To end it: {regent} demo stop {stage.scene.dir}", flush=True)
 
 

@@ -214,9 +214,9 @@ enum option {
       "It asks for the id of the old group, keeps a copy of the directory, and gives the group a new id; the old "    \
       "managers and the new group refuse each other. All clusters come up paused. Read docs/recover.md first.")       \
     X(run_demo, "demo", "[FAULT | stop DIR]", 0, 2, OPTION_BIT(KEEP) | OPTION_BIT(DIR), "show a failover, live",      \
-      "Starts three managers, four MariaDB servers and a writer in a new directory, lets the master fail, and "       \
-      "counts the lost rows. FAULT is kill (the default), freeze or leader+kill. It needs no root, touches no other " \
-      "server, and leaves nothing behind; after --keep, demo stop DIR ends it.")                                      \
+      "Starts three managers, four MariaDB servers and a writer in a new directory, lets the master fail and "        \
+      "return, switches back to it, and counts the lost rows. FAULT is kill (the default), freeze or leader+kill. "   \
+      "It needs no root, touches no other server, and leaves nothing behind; after --keep, demo stop DIR ends it.")   \
     X(run_version, "version", "", 0, 0, 0, "show the version of this program and of the manager it reaches", "")
 
 struct command;

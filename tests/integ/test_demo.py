@@ -40,7 +40,7 @@ def test_demo_kept_and_stopped(tmp_path):
     try:
         assert demo.returncode == 0, output
         assert re.search(r"^outage: \d+ ms\nacknowledged: \d+ rows, lost: 0$", output, re.M), output
-        assert re.search(r"Topology after:.*db1 [^\n]*backup", output, re.S), output
+        assert re.search(r"Topology after:.*ok, epoch 3.*db1 +master.*db2 +backup", output, re.S), output
         with open(os.path.join(directory, "env")) as f:
             env = dict(line.strip().split("=", 1) for line in f)
         regent = subprocess.run([binary("regent"), "--json", "status"],
