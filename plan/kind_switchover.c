@@ -1,7 +1,7 @@
 /* SWITCHOVER: a working master hands over to a replica, and writes wait for some milliseconds. PURE.
  *
  * Happy path. All that takes time comes before the freeze or after the opening:
- * VERIFY   the master has no long transaction, DDL or lock.
+ * VERIFY   the candidate keeps up; the master has no long transaction, DDL or lock.
  * PREPARE  the next acker attaches below the candidate; both are close behind the master.
  * FREEZE   no account can write on the master; the candidate executes the rest.
  * PROMOTE  the master is still at that position; its ackers and the candidate stop receiving, and have nothing else.
@@ -79,9 +79,14 @@ static bool may_end_sessions(const struct work *w, uint8_t server)
     return w->plan->kill_after_s > 0 && overdue_ms(w) >= 0 && w->plan->step != STEP_UNDO;
 }
 
+static bool is_rehearsal(const struct work *w)
+{
+    return w->plan->step == STEP_VERIFY || w->plan->step == STEP_PREPARE;
+}
+
 static const char *find_target(const struct work *w)
 {
-    if (w->plan->step == STEP_PREPARE) return facts_of(w, w->plan->from)->binlog;
+    if (is_rehearsal(w)) return facts_of(w, w->plan->from)->binlog;
     return w->plan->step == STEP_FREEZE ? work_reading(w, w->plan->from, VERB_FREEZE)->executed : w->plan->target;
 }
 
@@ -91,7 +96,7 @@ static void fill(const struct work *w, struct verb *v)
     v->ends_locks = may_end_sessions(w, v->server);
     v->started_s = plan->from_started_s;
     /* The rehearsal is stricter than the freeze, which should not fail. */
-    v->patience_ms = switchover_patience_ms(w) / (plan->step == STEP_PREPARE ? 4 : 1);
+    v->patience_ms = switchover_patience_ms(w) / (is_rehearsal(w) ? 7 : 1);
     v->is_async = w->cluster->durability == DURABILITY_ASYNC;
     v->k = failover_acks(w);
     v->is_acker = v->kind == VERB_DRAIN ? v->server != plan->to : v->server == plan->acker && v->k > 0;
@@ -180,6 +185,8 @@ static void verify(struct work *w)
     if (yield_to_repair(w)) return;
     if (switchover_is_second_try(w) && overdue_ms(w) < 0) {
         WORK_WHY(w, "a lock on %s is ended after %u s", work_name(w, from), w->plan->kill_after_s);
+    } else if (!SWITCHOVER_PERFORM(w, w->plan->to, VERB_DRAIN)) {
+        if (overdue_ms(w) >= READY_MS) give_up(w);
     } else if (SWITCHOVER_PERFORM(w, from, VERB_INSPECT)) {
         work_advance(w, STEP_PREPARE)->started_s[from] = work_reading(w, from, VERB_INSPECT)->started_s;
     } else if (has_failed(o) && overdue_ms(w) >= (w->plan->kill_after_s > 0 ? ROLLBACK_MS : GRACE_MS)) {
@@ -203,7 +210,7 @@ static void prepare(struct work *w)
 {
     fsm_set others = fsm_reign_current(w->cluster)->ackers & ~FSM_BIT(w->plan->to);
     if (yield_to_repair(w)) return;
-    bool is_ready = SWITCHOVER_PERFORM(w, w->plan->to, VERB_DRAIN) && (!is_chained(w) || attach_next_acker(w));
+    bool is_ready = (!is_chained(w) || attach_next_acker(w)) && SWITCHOVER_PERFORM(w, w->plan->to, VERB_DRAIN);
     for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
         if (fsm_set_has(others, i)) is_ready &= SWITCHOVER_PERFORM(w, i, VERB_DRAIN);
     }
