@@ -103,6 +103,7 @@ static enum fsm_code apply_pause(struct fsm_apply *a)
     struct fsm_note note;
 
     if (cluster == NULL) return FSM_NOT_FOUND;
+    if (fsm_window_runs(&cluster->window)) return fsm_maintenance_pause(a, cluster);
     if (cluster->paused == c->paused) return FSM_OK;
     cluster->paused = c->paused;
     note = c->paused
@@ -149,6 +150,8 @@ static enum fsm_code dispatch(struct fsm_apply *a)
     case CMD_CLUSTER_SET: return fsm_apply_cluster_set(a);
     case CMD_SERVER_STATE: return fsm_apply_server_state(a);
     case CMD_SERVER_CHANGE: return fsm_apply_server_change(a);
+    case CMD_MAINTENANCE: return fsm_apply_maintenance(a);
+    case CMD_ACK: return fsm_apply_ack(a);
     case CMD_PLAN_BEGIN: return fsm_apply_plan_begin(a);
     case CMD_PLAN_STEP: return fsm_apply_plan_step(a);
     case CMD_PLAN_END: return fsm_apply_plan_end(a);

@@ -23,9 +23,7 @@ static enum fsm_code check_begin(struct fsm_apply *a, const struct fsm_cluster *
     if (c->removals != cluster->removals) {
         return FSM_REFUSE(a, FSM_STALE, "a server of %s was removed just now: look again", cluster->name);
     }
-    if (cluster->paused && !c->by_operator) {
-        return FSM_REFUSE(a, FSM_UNSAFE, "%s is paused: only an operator begins plans", cluster->name);
-    }
+    if (fsm_brake_check(a, cluster) != FSM_OK) return FSM_UNSAFE;
     kind = fsm_kind_find(c->kind);
     if (kind != NULL) return kind->check(a, cluster);
     return FSM_REFUSE(a, FSM_INVALID, "no such kind of plan");
@@ -234,12 +232,15 @@ enum fsm_code fsm_apply_plan_step(struct fsm_apply *a)
     MUST(row != NULL);
     code = check_step(&s, row);
     if (code != FSM_OK) return code;
+    uint8_t master = s.cluster->master;
     enact_set_aside(&s);
     if (row->enact != NULL) row->enact(&s);
     s.plan->step = c->next;
     s.plan->step_at[c->next] = a->command->time;
     if (c->next == STEP_DONE) finish(a, &s);
     note_step(a, &s, row);
+    bool has_replaced = fsm_plan_moves_master(s.plan) && s.cluster->master != master;
+    if (has_replaced && !s.plan->by_operator) fsm_brake_count(a, s.cluster);
     return FSM_OK;
 }
 

@@ -58,6 +58,8 @@ enum fsm_command_kind {
     CMD_SALVAGE = 15,        /* A piece of the transactions that only a former master has. Since version 2. */
     CMD_CLUSTER_CONFIRM = 18, /* An operator vouches for the servers' option files. Since version 2. */
     CMD_SERVER_CHANGE = 20,  /* Adds, renames, moves or removes one server. Since version 2. */
+    CMD_MAINTENANCE = 21,    /* Changes a window of maintenance. Since version 2. */
+    CMD_ACK = 22,            /* An operator releases the brake after too many failovers. Since version 2. */
 };
 
 struct fsm_cluster_spec { /* The content of a cluster file. */
@@ -104,6 +106,28 @@ struct fsm_cmd_server_change {
     char to[FSM_ADDRESS_SIZE]; /* RENAME: the new name. MOVE, and ENROL of a new server: the address. */
     uint32_t server_id;        /* ENROL: of a server that the leader found rebuilt; else 0. */
     uint32_t leaving;          /* LEAVE: FSM_LEAVE_*. */
+};
+
+/* Operators propose ON and OFF, the leader the others: fsm/maintenance.c. */
+#define FSM_MAINTENANCE_ACTS(X) X(ON, on) X(GRANT, grant) X(COUNT, count) X(OFF, off) X(BACK, back)
+#define FSM_ENUM_ITEM_fsm_maintenance_act(id, text) MAINTENANCE_##id,
+FSM_ENUM(fsm_maintenance_act, FSM_MAINTENANCE_ACTS);
+
+/* Result value: 1 when a window has ended. */
+struct fsm_cmd_maintenance {
+    char cluster[FSM_NAME_SIZE];
+    char server[FSM_NAME_SIZE]; /* Empty: the whole cluster. */
+    enum fsm_maintenance_act act;
+    uint32_t for_s;                /* ON */
+    bool is_in_place, may_degrade; /* ON: as in struct fsm_window. */
+    char reason[FSM_REASON_SIZE];  /* ON, OFF */
+    uint64_t counted;              /* ON, COUNT: cluster->counted, */
+    uint64_t passed_ms;            /* and how long the proposer has known it, by its monotonic clock. */
+};
+
+/* Result value: 1 when the brake was set. */
+struct fsm_cmd_ack {
+    char cluster[FSM_NAME_SIZE];
 };
 
 struct fsm_cmd_plan_begin {
@@ -261,6 +285,8 @@ struct fsm_command {
         struct fsm_cmd_cluster_set cluster_set;
         struct fsm_cmd_server_state server_state;
         struct fsm_cmd_server_change server_change;
+        struct fsm_cmd_maintenance maintenance;
+        struct fsm_cmd_ack ack;
         struct fsm_cmd_plan_begin plan_begin;
         struct fsm_cmd_plan_step plan_step;
         struct fsm_cmd_plan_end plan_end;

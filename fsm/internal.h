@@ -104,6 +104,14 @@ bool fsm_reigns_forget(struct fsm_cluster *cluster, struct fsm_reign *forgotten)
 /* The listed reign of 'epoch', or NULL. */
 struct fsm_reign *fsm_reign_find(struct fsm_cluster *cluster, uint64_t epoch);
 
+/* --- brakes and maintenance (S7) --- */
+/* Refuses a PLAN_BEGIN that a brake forbids. */
+enum fsm_code fsm_brake_check(struct fsm_apply *a, const struct fsm_cluster *cluster);
+/* Counts an automatic replacement of the master. */
+void fsm_brake_count(struct fsm_apply *a, struct fsm_cluster *cluster);
+/* CLUSTER_PAUSE of a cluster that is in maintenance. */
+enum fsm_code fsm_maintenance_pause(struct fsm_apply *a, struct fsm_cluster *cluster);
+
 /* --- texts of declarations and members --- */
 /* Letters, digits, and inside also '.', '_' and '-': safe in file names, metrics and SQL. */
 bool fsm_name_is_valid(const char *name);
@@ -122,6 +130,8 @@ enum fsm_code fsm_apply_cluster_confirm(struct fsm_apply *a);
 enum fsm_code fsm_apply_version(struct fsm_apply *a);
 enum fsm_code fsm_apply_server_state(struct fsm_apply *a);
 enum fsm_code fsm_apply_server_change(struct fsm_apply *a);
+enum fsm_code fsm_apply_maintenance(struct fsm_apply *a);
+enum fsm_code fsm_apply_ack(struct fsm_apply *a);
 enum fsm_code fsm_apply_plan_begin(struct fsm_apply *a);
 enum fsm_code fsm_apply_plan_step(struct fsm_apply *a);
 enum fsm_code fsm_apply_plan_end(struct fsm_apply *a);

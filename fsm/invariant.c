@@ -25,6 +25,7 @@ static const char *check_server(const struct fsm_cluster *cluster, uint8_t i)
     HOLDS(s->state != SERVER_MEMBER || s->identity[0] != '\0', "a member has an identity");
     HOLDS(s->state != SERVER_QUARANTINED || s->reason[0] != '\0', "a quarantine has a reason");
     HOLDS(s->leaving <= FSM_LEAVE_ALL && (s->leaving == 0 || i != cluster->master), "only a replica is being removed");
+    HOLDS(s->window.phase != WINDOW_ON || s->maintenance, "a server whose window is on is left alone (S7)");
     HOLDS(fsm_server_find(cluster, s->name) == i, "names of servers are unique");
     return NULL;
 }
@@ -127,6 +128,8 @@ static const char *check_cluster(const struct fsm_state *state, const struct fsm
     HOLDS(cluster->servers_n >= 1 && cluster->servers_n <= FSM_SERVERS_MAX, "a cluster has servers");
     HOLDS(cluster->version <= state->index, "a declaration is not newer than the state");
     HOLDS(cluster->epoch <= cluster->epoch_used, "epochs are given in order");
+    HOLDS(cluster->window.phase == fsm_window_phase_none || (cluster->window.phase == WINDOW_ON && cluster->paused),
+          "a cluster in maintenance is paused (S7)");
     HOLDS(is_server(cluster, cluster->master) && is_server(cluster, cluster->backup), "master and backup are servers");
     HOLDS(cluster->master == FSM_SERVER_NONE || cluster->master != cluster->backup, "the backup is another server");
     for (uint8_t i = 0; i < cluster->servers_n; i++) {

@@ -56,6 +56,7 @@ static void doubt_cluster(struct fsm_apply *a, struct fsm_cluster *cluster)
 
     end_plan(a, cluster);
     cluster->paused = true;
+    cluster->stays_paused = fsm_window_runs(&cluster->window);
     for (uint8_t i = 0; i < cluster->reigns_n; i++) {
         cluster->reigns[i].lossless = false;
         FSM_TEXT_SET(cluster->reigns[i].since, "");

@@ -161,6 +161,29 @@ enum {
     FSM_LEAVE_ALL = 7,
 };
 
+/* ASKED: plans move the server's duties to others. ON: the operator has it. RETURNING: the window is over, and Regent
+ * starts the server's replication even if it was stopped by hand. A whole cluster is only ever ON. */
+#define FSM_WINDOW_PHASES(X) X(ASKED, asked) X(ON, on) X(RETURNING, returning)
+#define FSM_ENUM_ITEM_fsm_window_phase(id, text) WINDOW_##id,
+FSM_ENUM(fsm_window_phase, FSM_WINDOW_PHASES);
+
+enum { FSM_REASON_SIZE = 128, FSM_WINDOW_MAX_S = 30 * 86400 };
+
+/* The maintenance of a server or a cluster (fsm/maintenance.c); all zero: none. Since version 2. */
+struct fsm_window {
+    enum fsm_window_phase phase;
+    bool is_in_place;  /* A master stays ASKED, and is not replaced. */
+    bool may_degrade;  /* No other replica could acknowledge when the operator asked. */
+    uint64_t left_ms;  /* At the index cluster->counted. */
+    struct wall until; /* Only shown: a wall clock that jumps must not end a window. */
+    char reason[FSM_REASON_SIZE];
+};
+
+static inline bool fsm_window_runs(const struct fsm_window *window)
+{
+    return window->phase == WINDOW_ASKED || window->phase == WINDOW_ON;
+}
+
 struct fsm_server {
     char name[FSM_NAME_SIZE];
     char address[FSM_ADDRESS_SIZE]; /* host:port, as declared. */
@@ -170,10 +193,17 @@ struct fsm_server {
     char reason[FSM_TEXT_SIZE];     /* Why quarantined and what to do; else empty. */
     char identity[FSM_NAME_SIZE];   /* Random id in regent.fence of that server; empty until enrolled. */
     uint32_t server_id;             /* @@server_id; 0 until enrolled. */
-    bool maintenance;               /* An operator works on it: treated as QUARANTINED. No command sets it yet. */
+    bool maintenance;               /* Its window is ON: no plan changes or chooses it. */
+    struct fsm_window window;
     bool has_moved;                 /* Channels from it may name an earlier address. Since version 2. */
     uint32_t leaving;               /* FSM_LEAVE_*; 0: it stays. Since version 2. */
 };
+
+/* True when it is to give up its duties, and gets no new ones. */
+static inline bool fsm_server_steps_down(const struct fsm_server *s)
+{
+    return s->leaving != 0 || s->window.phase == WINDOW_ASKED;
+}
 
 /* A reign that may still acknowledge: (epoch, master, k, A), A8. It is listed by the commit of its A, before any
  * receiver points at its master, and removed when its revocation or fencing is committed.
@@ -256,6 +286,11 @@ struct fsm_cluster {
     uint32_t probe_ms;   /* Probe period. */
     uint32_t timeout_ms; /* Silence before the verdict "silent". */
     bool paused;         /* No plan begins automatically. */
+    struct fsm_window window; /* It sets 'paused' while it runs. This and the next four: since version 2. */
+    bool stays_paused;        /* The value of 'paused' after that window. */
+    uint64_t counted;         /* Raft index at which the time of its own and its servers' windows was last counted. */
+    struct wall replaced_at[2]; /* The last automatic replacements of its master, the newest first. */
+    bool is_braked;             /* A third one came too soon (fsm/brake.c). */
     fsm_set boots_open;  /* Servers whose option files lacked read_only at the enrolment. Since version 2. */
     bool is_confirmed;   /* An operator has confirmed that every server starts closed and without replication (A3). */
     bool untested_version; /* Servers may have a version that Regent was never run with. Since version 2. */
@@ -283,6 +318,12 @@ static inline bool fsm_awaits_confirmation(const struct fsm_cluster *cluster)
 static inline bool fsm_has_unfinished_move(const struct fsm_cluster *cluster)
 {
     return cluster->epoch_used > cluster->epoch && cluster->epoch_used != cluster->epoch_undone;
+}
+
+/* True while the master is in maintenance, and stays master. */
+static inline bool fsm_is_in_place(const struct fsm_cluster *cluster)
+{
+    return cluster->master < FSM_SERVERS_MAX && cluster->servers[cluster->master].window.is_in_place;
 }
 
 struct fsm_event {
@@ -403,6 +444,8 @@ bool fsm_holder_is_dispensable(const struct fsm_plan *plan);
 /* Why its part in a reign keeps 'server' from being removed, and what to do: a static text, or NULL. Being an acker of
  * the current reign does not count: plans end that. */
 const char *fsm_removal_problem(const struct fsm_cluster *cluster, uint8_t server, uint32_t leaving);
+/* The same for its maintenance. */
+const char *fsm_maintenance_problem(const struct fsm_cluster *cluster, uint8_t server);
 /* The current reign (that of cluster->epoch) in the list of A8, or NULL. */
 const struct fsm_reign *fsm_reign_current(const struct fsm_cluster *cluster);
 /* The ackers of 'reign' (may be NULL) that commits wait for. None in a reign without acknowledgements (k is 0), and

@@ -24,6 +24,8 @@ uint32_t fsm_kind_needs(uint32_t kind)
     case CMD_RECOVERED: return 1;
     case CMD_CLUSTER_CONFIRM:
     case CMD_SERVER_CHANGE:
+    case CMD_MAINTENANCE:
+    case CMD_ACK:
     case CMD_SALVAGE:
     case CMD_CLUSTER_REMOVE: return 2;
     case CMD_NONE: break;

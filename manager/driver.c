@@ -45,6 +45,8 @@ struct driver {
     struct mono ran_at;
     struct wall ran_wall;
     bool poked[FSM_CLUSTERS_MAX];
+    uint64_t counted[FSM_CLUSTERS_MAX]; /* Of each cluster, as last seen, */
+    struct mono counted_at[FSM_CLUSTERS_MAX]; /* and since when. */
     struct driver_cluster *clusters[FSM_CLUSTERS_MAX];
 };
 
@@ -173,6 +175,14 @@ static void follow_step(struct driver_cluster *dc, const struct fsm_state *state
     dc->committed_us = committed_us;
 }
 
+/* Followers measure the time of maintenance too, so that a change of the leader does not prolong it. */
+static void follow_count(struct driver *d, const struct fsm_state *state, uint8_t c, struct mono now)
+{
+    if (state->clusters[c].counted == d->counted[c]) return;
+    d->counted[c] = state->clusters[c].counted;
+    d->counted_at[c] = now;
+}
+
 static bool fill_input(struct driver *d, struct driver_cluster *dc, struct plan_input *in, struct mono now)
 {
     memset(in, 0, sizeof *in);
@@ -183,6 +193,8 @@ static bool fill_input(struct driver *d, struct driver_cluster *dc, struct plan_
     in->step_ms = dc->token ? mono_since_ms(now, dc->step_at) : 0;
     in->try_ms = dc->token ? mono_since_ms(now, dc->try_at) : 0;
     in->led_ms = mono_is_set(d->led_at) ? mono_since_ms(now, d->led_at) : 0;
+    follow_count(d, in->state, dc->cluster, now);
+    in->uncounted_ms = d->counted[dc->cluster] != 0 ? (uint64_t)mono_since_ms(now, d->counted_at[dc->cluster]) : 0;
     in->wall = d->ports->clock.wall(d->ports->ctx);
     /* The view is read last: if the process is frozen before this line, observations look older than they are, never
      * younger than the outcomes. */
@@ -304,10 +316,12 @@ void driver_run(struct driver *driver)
     d->led = leads;
     d->term = term;
     d->ports->clock.wake_at(d->ports->ctx, mono_add_ms(now, DRIVER_ROUND_MS));
-    if (!leads) return;
     const struct fsm_state *state = d->ports->consensus.state(d->ports->ctx);
-    for (uint8_t c = 0; c < FSM_CLUSTERS_MAX; c++)
-        if (state->clusters[c].used) cluster_round(d, c, may_act, now);
+    for (uint8_t c = 0; c < FSM_CLUSTERS_MAX; c++) {
+        if (!state->clusters[c].used) continue;
+        follow_count(d, state, c, now);
+        if (leads) cluster_round(d, c, may_act, now);
+    }
 }
 
 const struct plan_update *driver_update(const struct driver *driver, uint8_t cluster)

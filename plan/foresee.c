@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "fsm/brake.h"
 #include "plan/evidence.h"
 
 enum { REFUSED_MS = 40, SPAN_MS = 20, LED_MS = 60000, ECONNREFUSED_AT_MASTER = 2003 };
@@ -47,7 +48,8 @@ static void say_why(const struct plan_input *input, const struct plan_update *up
 {
     struct text t = TEXT_ON(f->why);
     const struct diagnosis *d = &update->diagnosis;
-    if (input->state->clusters[input->cluster].paused) text_add(&t, "the cluster is paused: regent cluster resume");
+    const struct fsm_cluster *cluster = &input->state->clusters[input->cluster];
+    if (cluster->paused) fsm_brake_describe(cluster, fsm_brake_find(cluster), &t);
     else if (d->acts) text_add(&t, is_alive ? without_premise(update->why) : update->why);
     else if (d->row == DIAGNOSIS_WAITING) text_add(&t, "no replica answers that could confirm the master's death and "
                                                        "take over: bring one back");

@@ -57,7 +57,7 @@ static bool is_fit(const struct work *w, uint8_t server)
     const struct view_facts *f = facts_of(w, server);
     const struct view_channel *ch = repair_receiver(w, server);
     if (ch == NULL) ch = channel_from_backup(w, server);
-    if (w->cluster->servers[server].leaving != 0) return false;
+    if (fsm_server_steps_down(&w->cluster->servers[server])) return false;
     if (ch == NULL || !ch->applier || (!f->relay_durable && !is_async(w))) return false;
     if (choose_is_errant(w, f->executed) || choose_is_errant(w, f->binlog)) return false;
     return !ahead_of_master(w, server) && !fsm_set_has(choose_given_up(w), server);
@@ -93,7 +93,8 @@ static bool is_backup_lost(const struct work *w)
 {
     uint8_t backup = w->cluster->backup;
     if (backup == FSM_SERVER_NONE || w->cluster->servers[backup].state != SERVER_MEMBER) return true;
-    if (w->cluster->servers[backup].leaving != 0 || repair_is_lost(w, backup) || is_backup_unlisted(w)) return true;
+    if (fsm_server_steps_down(&w->cluster->servers[backup])) return true;
+    if (repair_is_lost(w, backup) || is_backup_unlisted(w)) return true;
     return !is_async(w) && degrade_is_hopeless(w) && work_is_read_since(w, w->cluster->master);
 }
 
@@ -153,7 +154,8 @@ bool attach_begin_urgent(struct work *w)
     uint8_t server = choose_replacement(w);
     if (server == FSM_SERVER_NONE) return false;
     MARK(attach_replaces);
-    bool leaves = w->cluster->backup != FSM_SERVER_NONE && w->cluster->servers[w->cluster->backup].leaving != 0;
+    uint8_t backup = w->cluster->backup;
+    bool leaves = backup != FSM_SERVER_NONE && fsm_server_steps_down(&w->cluster->servers[backup]);
     propose(w, server, leaves ? "backup-leaves" : "backup-lost");
     return true;
 }

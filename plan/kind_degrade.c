@@ -56,12 +56,13 @@ static bool has_quarantined_ackers(const struct work *w, const struct fsm_reign 
     return true;
 }
 
-/* True when an operator removes the last acker, and has accepted what that means. */
+/* True when an operator takes the last acker away, for good or for maintenance. */
 static bool is_last_acker_removed(const struct work *w)
 {
     uint8_t backup = w->cluster->backup;
-    if (backup == FSM_SERVER_NONE || (w->cluster->servers[backup].leaving & FSM_LEAVE_ANYWAY) == 0) return false;
-    return !attach_has_successor(w, backup);
+    if (backup == FSM_SERVER_NONE) return false;
+    const struct fsm_server *s = &w->cluster->servers[backup];
+    return ((s->leaving & FSM_LEAVE_ANYWAY) != 0 || s->window.may_degrade) && !attach_has_successor(w, backup);
 }
 
 bool degrade_is_hopeless(const struct work *w)

@@ -55,7 +55,7 @@ static bool is_surplus(const struct work *w, const struct fsm_reign *reign, uint
 {
     uint8_t backup = w->cluster->backup;
     if (!fsm_set_has(reign->ackers, server) || w->cluster->servers[server].maintenance) return false;
-    if (reign->k == 0 && w->cluster->servers[server].leaving != 0) return true;
+    if (reign->k == 0 && fsm_server_steps_down(&w->cluster->servers[server])) return true;
     if (reign->k == 0) return w->cluster->servers[server].state != SERVER_MEMBER;
     return server != backup && fsm_set_has(reign->ackers, backup) && repair_is_attached(w, backup);
 }

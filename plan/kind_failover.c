@@ -5,6 +5,7 @@
  * candidate is lost; the plan fails, and the next plan has to account for this server too. */
 #include "lib/base/mark.h"
 #include "lib/base/mutant.h"
+#include "plan/brake.h"
 #include "plan/choose.h"
 #include "plan/evidence.h"
 #include "plan/failover.h"
@@ -50,6 +51,7 @@ static bool may_close_master(const struct work *w)
 /* Begins the replacement of the master by another server, or says why not. True when it proposed a plan. */
 static bool replace_master(struct work *w)
 {
+    if (brake_refuses(w)) return false;
     uint8_t to = choose_candidate(w, w->cluster->backup, choose_reached(w));
     uint8_t open = choose_unfinished_successor(w);
     if (to == FSM_SERVER_NONE && open != FSM_SERVER_NONE) {

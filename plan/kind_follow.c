@@ -17,6 +17,7 @@
  *   up, since the source was away for longer than master_retry_count allows; or its source is a master that was
  *   replaced while it could not follow; or a lock or a time limit stopped its applier, which is then started while its
  *   receiver runs, and nothing else is done. Any other stopped replica was stopped by an operator, and is reported.
+ *   But a replica that returns from maintenance is started, however it was stopped.
  * - It has executed all that it received from an earlier master, because CHANGE MASTER discards the rest. That may take
  *   hours (a backlog, a report that holds a lock, MASTER_DELAY), and no plan waits for it.
  * - An acker that was restarted: the proof of the reign has been withdrawn. What it acknowledged before may be gone
@@ -34,6 +35,7 @@
 #include "plan/evidence.h"
 #include "plan/fence.h"
 #include "plan/kind.h"
+#include "plan/maintenance.h"
 #include "plan/passing.h"
 #include "plan/position.h"
 #include "plan/proof.h"
@@ -154,6 +156,18 @@ static bool is_held_up(const struct work *w, const struct view_facts *f)
     return is_halted(w, f) || is_still_source(w, f);
 }
 
+static bool is_returning(const struct work *w, uint8_t server)
+{
+    return w->cluster->servers[server].window.phase == WINDOW_RETURNING;
+}
+
+/* True when it needs a plan FOLLOW, or an operator. */
+static bool is_amiss(const struct work *w, uint8_t server, const struct view_facts *f)
+{
+    const struct view_channel *ch = only_channel(f);
+    return is_stopped(w, f) || is_held_up(w, f) || (is_returning(w, server) && ch != NULL && !ch->applier);
+}
+
 static bool was_restarted(const struct view_channel *ch)
 {
     return ch->io == VIEW_IO_NO && !ch->applier && ch->received[0] == '\0';
@@ -211,7 +225,8 @@ static bool is_diverged(const struct work *w, uint8_t server)
      * origin. */
     if (is_still_source(w, f)) return choose_is_errant(w, f->executed);
     /* A replica that still receives may be ahead of an older reading of the master. */
-    if (has_old_address(w, f) && only_channel(f)->io == VIEW_IO_YES) return choose_is_errant(w, f->binlog);
+    bool may_receive = has_old_address(w, f) || is_returning(w, server);
+    if (may_receive && only_channel(f)->io == VIEW_IO_YES) return choose_is_errant(w, f->binlog);
     if (!is_halted(w, f) && !position_contains(flavour, m->binlog, only_channel(f)->received)) return true;
     return !position_contains(flavour, m->binlog, f->executed) || !position_contains(flavour, f->executed, f->binlog) ||
            choose_is_errant(w, f->executed);
@@ -230,7 +245,8 @@ static const char *refusal(const struct work *w, uint8_t server)
                " there";
     }
     bool is_ours_to_start = was_restarted(ch) || was_left(w, server) || has_given_up(ch) || is_held_up(w, f) ||
-                            was_passed_over(w, server) || is_locked_out(w, f) || has_old_address(w, f);
+                            was_passed_over(w, server) || is_locked_out(w, f) || has_old_address(w, f) ||
+                            is_returning(w, server);
     if (!is_ours_to_start && ch->io != VIEW_IO_NO) {
         return "it was made to receive from another replica: STOP SLAVE, CHANGE MASTER, START SLAVE if it is to follow "
                "the master";
@@ -243,7 +259,7 @@ static const char *refusal(const struct work *w, uint8_t server)
     if (is_diverged(w, server)) {
         return "it has transactions that the master lacks: save its data directory, then rebuild it";
     }
-    if (has_backlog(w->cluster, f) && !ch->applier) {
+    if (has_backlog(w->cluster, f) && !ch->applier && !is_returning(w, server)) {
         return "its applier was stopped by hand: START SLAVE when it may resume; the master has all that its relay log "
                "holds";
     }
@@ -317,20 +333,32 @@ static bool backs_off(const struct work *w, uint8_t server)
     return work_since_ms(w, last) < pause_ms;
 }
 
+/* After maintenance the backlog may never end: its applier is stopped, or a former master still feeds it. */
+static bool awaits_applier(const struct work *w, uint8_t server)
+{
+    const struct view_facts *f = facts_of(w, server);
+    if (!has_backlog(w->cluster, f)) return false;
+    return !is_returning(w, server) || (f->channels[0].applier && f->channels[0].io != VIEW_IO_YES);
+}
+
 static bool is_due(const struct work *w, uint8_t server)
 {
     const struct fsm_server *s = &w->cluster->servers[server];
     if (server == w->cluster->master || s->state != SERVER_MEMBER || s->maintenance) return false;
     if (!is_ours(w, server) || !facts_of(w, server)->supported || !facts_of(w, server)->read_only) return false;
     const struct view_facts *f = facts_of(w, server);
-    return (is_stopped(w, f) || is_held_up(w, f)) && refusal(w, server) == NULL && work_is_read_since(w, server) &&
-           !has_backlog(w->cluster, facts_of(w, server)) && !is_still_proven(w, server) && !backs_off(w, server);
+    return is_amiss(w, server, f) && refusal(w, server) == NULL && work_is_read_since(w, server) &&
+           !awaits_applier(w, server) && !is_still_proven(w, server) && !backs_off(w, server);
 }
 
 /* Why the replica stopped: the plan's verdict, and its text. */
 static const char *find_cause(const struct work *w, uint8_t server, const char **text)
 {
     const struct view_channel *ch = only_channel(facts_of(w, server));
+    if (is_returning(w, server)) {
+        *text = "its maintenance is over";
+        return "maintenance-over";
+    }
     if (is_halted(w, facts_of(w, server))) {
         *text = "its applier was stopped by a temporary error";
         return "applier-halted";
@@ -482,7 +510,7 @@ void plan_report_stopped(const struct fsm_state *state, uint8_t cluster, const s
         text_add(t, advice);
         return;
     }
-    if (!is_stopped(&w, &o->facts) && !is_held_up(&w, &o->facts)) {
+    if (!is_amiss(&w, server, &o->facts)) {
         describe_without_backup(&w, &o->facts, t);
         return;
     }
@@ -570,9 +598,14 @@ static void follow(struct work *w)
                  work_name(w, server));
         return;
     }
+    if (maintenance_withdraws_proof(w)) return;
     struct verb *v = work_ask(w, server, VERB_FOLLOW);
     work_source(w, v, w->plan->to);
     if (v != NULL) v->is_acker = w->plan->acker == server;
+    if (v != NULL && maintenance_refetches(w)) {
+        v->may_refetch = true;
+        work_target(v, facts_of(w, w->plan->to)->binlog);
+    }
     WORK_WHY(w, "making %s receive from %s again", work_name(w, server), work_name(w, w->plan->to));
 }
 

@@ -54,7 +54,7 @@ static uint8_t choose_ready(const struct work *w, fsm_set among)
     fsm_set except = choose_given_up(w) | ~among;
     for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
         bool is_fit = is_ready(w, i) && !choose_is_errant(w, facts_of(w, i)->executed) && !ahead_of_master(w, i);
-        if (!is_fit || w->cluster->servers[i].leaving != 0) except |= FSM_BIT(i);
+        if (!is_fit || fsm_server_steps_down(&w->cluster->servers[i])) except |= FSM_BIT(i);
     }
     return choose_acker(w, w->cluster->master, except);
 }

@@ -43,7 +43,7 @@ static bool has_backup_failed(const struct work *w)
 {
     uint8_t backup = w->cluster->backup;
     if (backup == FSM_SERVER_NONE || w->cluster->servers[backup].state != SERVER_MEMBER) return true;
-    if (w->cluster->servers[backup].leaving != 0) return true;
+    if (fsm_server_steps_down(&w->cluster->servers[backup])) return true;
     if (!evidence_reached(w->cluster, w->in->view, backup)) return repair_is_lost(w, backup);
     const struct view_channel *ch = repair_receiver(w, backup);
     return (ch == NULL || !ch->applier) && work_is_read_since(w, backup);

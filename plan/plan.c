@@ -8,10 +8,12 @@
 
 #include "lib/base/mark.h"
 #include "plan/ahead.h"
+#include "plan/brake.h"
 #include "plan/choose.h"
 #include "plan/evidence.h"
 #include "plan/filter.h"
 #include "plan/kind.h"
+#include "plan/maintenance.h"
 #include "plan/proof.h"
 #include "plan/restarted.h"
 
@@ -103,12 +105,11 @@ static void begin(struct work *w)
     if (is_master_read(d->row) && proof_withdraw(w)) return;
     if (restarted_begin(w)) return;
     if (w->cluster->paused) {
-        WORK_WHY(w, "paused by an operator");
+        brake_name(w, fsm_brake_find(w->cluster));
     } else if (w->cluster->epoch == 0) {
         if (!work_backs_off(w, PLAN_ENROL)) enrol_begin(w);
     } else if (d->acts && fsm_awaits_confirmation(w->cluster) && choose_unfinished_successor(w) == FSM_SERVER_NONE) {
-        WORK_WHY(w, "on command only (regent failover %s), until the option files are confirmed (regent cluster "
-                    "confirm %s)", w->cluster->name, w->cluster->name);
+        brake_name(w, BRAKE_UNCONFIRMED);
     } else if (d->acts || choose_unfinished_successor(w) != FSM_SERVER_NONE) {
         if (!work_backs_off(w, PLAN_FAILOVER)) failover_begin(w);
     } else if (!plan_kind_begin(w)) {
@@ -150,6 +151,7 @@ void plan_step(const struct plan_input *input, struct plan_update *update)
     } else {
         begin(&w);
         restarted_begin_anyway(&w);
+        if (!update->propose && !brake_report(&w)) maintenance_step(&w);
     }
     if (update->command.kind == CMD_PLAN_BEGIN) update->command.u.plan_begin.removals = cluster->removals;
 }

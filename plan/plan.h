@@ -21,6 +21,7 @@ struct plan_input {
     int64_t step_ms;                     /* How long this leader has driven the current step of the running plan, */
     int64_t try_ms;                      /* and since the step last began: ESTABLISH begins again for each acker. */
     int64_t led_ms;                      /* How long it has led. */
+    uint64_t uncounted_ms;               /* How long this manager has known the present cluster->counted. */
     struct wall wall;                    /* For the commands' time. */
     bool may_act; /* False in a round of clock doubt (docs/design.md): diagnose, do not act. */
     uint64_t random[FSM_SERVERS_MAX][2]; /* Fresh random numbers, for identities. */

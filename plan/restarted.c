@@ -27,7 +27,7 @@ static const struct view_facts *facts_of(const struct work *w, uint8_t server)
 
 static bool is_planned(const struct work *w)
 {
-    return w->cluster->servers[w->cluster->master].maintenance;
+    return fsm_is_in_place(w->cluster) || w->cluster->servers[w->cluster->master].window.phase == WINDOW_RETURNING;
 }
 
 bool restarted_lacks(const struct work *w, uint8_t server, const char *position)
@@ -81,7 +81,8 @@ static uint8_t find_acker(const struct work *w)
 static bool is_taken_over(const struct work *w)
 {
     const struct fsm_plan *last = work_newest_ended(w, PLAN_FAILOVER);
-    return w->cluster->reigns_n != 1 || (last != NULL && last->epoch > w->cluster->epoch && !is_planned(w));
+    if (w->cluster->reigns_n != 1) return true;
+    return last != NULL && last->epoch > w->cluster->epoch && !fsm_is_in_place(w->cluster);
 }
 
 /* Why the master must not be opened in its epoch: a static text, or NULL. */

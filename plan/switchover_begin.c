@@ -1,6 +1,7 @@
 /* Whether a switchover can begin, with which candidate and which acker; and its description for operators. PURE. */
 #include <string.h>
 
+#include "plan/brake.h"
 #include "plan/choose.h"
 #include "plan/evidence.h"
 #include "plan/position.h"
@@ -18,6 +19,7 @@ static const char *channel_problem(const struct work *w, uint8_t server)
     const struct view_facts *f = facts_of(w, server);
     const struct view_channel *ch = evidence_feed(w->cluster, f);
     if (w->cluster->servers[server].leaving != 0) return "it is being removed";
+    if (w->cluster->servers[server].window.phase == WINDOW_ASKED) return "it is prepared for maintenance";
     if (ch == NULL || f->channels_n != 1 || ch->io != VIEW_IO_YES) return "it does not receive from the master";
     if (!ch->applier) return "its applier is stopped";
     if (!ch->gtid) return "it replicates without GTID";
@@ -120,7 +122,7 @@ bool switchover_begin(struct work *w, fsm_set among)
     struct diagnosis *d = &w->update->diagnosis;
     struct fsm_cmd_plan_begin b = {.to = FSM_SERVER_NONE};
     struct text why = TEXT_ON(w->update->why);
-    if (!choose(w, among, &b, &why)) return false;
+    if (brake_refuses(w) || !choose(w, among, &b, &why)) return false;
     diagnose_describe(w->cluster, w->in->view, d);
     (void)TEXT_COPY(b.verdict, diagnosis_name(d->row));
     (void)TEXT_COPY(b.evidence, d->evidence);

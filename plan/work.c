@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "fsm/brake.h"
 #include "fsm/kind.h"
 #include "lib/base/mark.h"
 #include "lib/base/mutant.h"
@@ -224,7 +225,8 @@ bool work_backs_off(struct work *w, enum fsm_plan_kind kind)
     if (ms < 0 || newest->state == PLAN_STATE_FINISHED) return false;
     if (ms >= WORK_BACKOFF_MS && !(MUTANT(never_again) && kind == PLAN_FAILOVER)) return false;
     MARK(work_backs_off);
-    WORK_WHY(w, "%s %llu did not succeed: the next one begins %d s after it", fsm_plan_kind_name(kind),
+    const char *brake = fsm_plan_moves_master(newest) ? FSM_BRAKE "back-off: " : "";
+    WORK_WHY(w, "%s%s %llu did not succeed: the next one begins %d s after it", brake, fsm_plan_kind_name(kind),
              (unsigned long long)newest->token, WORK_BACKOFF_MS / 1000);
     return true;
 }

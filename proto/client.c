@@ -30,8 +30,8 @@ static bool has_member(enum client_op op)
 
 bool client_request_changes(const struct client_request *r)
 {
-    if (r->op == CLIENT_SERVER_CHANGE) return true;
     if (r->op == CLIENT_FAILOVER || r->op == CLIENT_SWITCHOVER) return !r->dry_run;
+    if (r->op == CLIENT_SERVER_CHANGE || client_op_is_maintenance(r->op)) return true;
     if (r->op == CLIENT_SERVER_REJOIN || r->op == CLIENT_SERVER_REBUILD) return true;
     return r->op == CLIENT_PLAN_ABORT || r->op == CLIENT_CLUSTER_SET || r->op == CLIENT_NOTE ||
            r->op == CLIENT_CLUSTER_PAUSE || r->op == CLIENT_CLUSTER_RESUME || r->op == CLIENT_TOKEN_REVOKE ||
@@ -104,6 +104,8 @@ int client_request_encode(const struct client_request *r, void **data, size_t *s
     m.number = r->number;
     m.act = (uint32_t)r->act;
     m.leaving = r->leaving;
+    m.for_s = r->for_s;
+    m.in_place = r->in_place;
     m.follow = r->follow;
     m.dry_run = r->dry_run;
     m.accept_loss = r->accept_loss;
@@ -206,6 +208,8 @@ static int request_from_message(struct client_request *r, const Regent__Client__
     if (m->act >= fsm_server_act_count) return err_set(e, -EPROTO, "request: unknown change %u of a server", m->act);
     r->act = (enum fsm_server_act)m->act;
     r->leaving = m->leaving;
+    r->for_s = m->for_s;
+    r->in_place = m->in_place != 0;
     r->follow = m->follow != 0;
     r->dry_run = m->dry_run != 0;
     r->accept_loss = m->accept_loss != 0;

@@ -10,7 +10,8 @@
     X(CLUSTER_SET) X(CLUSTER_SHOW) X(VERSION) X(NOTE)                                                                 \
     X(TOKEN_CREATE) X(MEMBER_SET) X(MEMBER_TRANSFER) X(MEMBER_JOIN) X(CLUSTER_PAUSE) X(CLUSTER_RESUME)            \
     X(TOKEN_REVOKE) X(SERVER_TRUST) X(CLUSTER_REMOVE) X(CLUSTER_CONFIRM) X(ACCOUNT_STORE) X(SERVER_CHANGE)            \
-    X(SERVER_REJOIN) X(SERVER_REBUILD) X(SALVAGE_LIST) X(SALVAGE_SHOW) X(SWITCHOVER)
+    X(SERVER_REJOIN) X(SERVER_REBUILD) X(SALVAGE_LIST) X(SALVAGE_SHOW) X(SWITCHOVER)                                   \
+    X(MAINTENANCE_ON) X(MAINTENANCE_OFF) X(ACK)
 
 enum client_op {
     CLIENT_none = 0,
@@ -53,6 +54,9 @@ struct client_request {
     enum fsm_server_act act; /* SERVER_CHANGE, with the new name or address in 'text'. */
     uint32_t leaving;        /* SERVER_CHANGE: FSM_LEAVE_*. */
     uint32_t kill_after_s;   /* SWITCHOVER */
+    uint32_t for_s;          /* MAINTENANCE_ON, with its reason in 'text' and 'number' as for SERVER_CHANGE. Without
+                                'server', 'cluster' may name a server; also for MAINTENANCE_OFF. */
+    bool in_place;           /* MAINTENANCE_ON */
     bool follow;          /* EVENTS: keep sending. */
     bool dry_run, accept_loss, create, stale_ok;
     struct fsm_cluster_spec spec; /* CLUSTER_SET */
@@ -60,6 +64,11 @@ struct client_request {
     struct client_member member;  /* TOKEN_CREATE, MEMBER_SET, MEMBER_JOIN */
     struct client_account account; /* ACCOUNT_STORE */
 };
+
+static inline bool client_op_is_maintenance(enum client_op op)
+{
+    return op == CLIENT_MAINTENANCE_ON || op == CLIENT_MAINTENANCE_OFF || op == CLIENT_ACK;
+}
 
 /* True for a request that changes something: it needs an id, and only the leader takes it. */
 bool client_request_changes(const struct client_request *r);

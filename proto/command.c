@@ -8,6 +8,7 @@
 #include "proto/convert.h"
 #include "proto/fields.h"
 #include "proto/long_texts.h"
+#include "proto/maintenance.h"
 #include "proto/salvage.h"
 
 
@@ -315,6 +316,8 @@ int proto_command_encode(const struct fsm_command *command, void **data, size_t 
     case CMD_CLUSTER_SET: return encode_cluster_set(&m, &command->u.cluster_set, data, size);
     case CMD_SERVER_STATE: return encode_server_state(&m, &command->u.server_state, data, size);
     case CMD_SERVER_CHANGE: return encode_server_change(&m, &command->u.server_change, data, size);
+    case CMD_MAINTENANCE: return maintenance_encode(&m, &command->u.maintenance, data, size);
+    case CMD_ACK: return ack_encode(&m, &command->u.ack, data, size);
     case CMD_PLAN_BEGIN: return encode_plan_begin(&m, &command->u.plan_begin, data, size);
     case CMD_PLAN_STEP: return encode_plan_step(&m, &command->u.plan_step, data, size);
     case CMD_PLAN_END: return encode_plan_end(&m, &command->u.plan_end, data, size);
@@ -518,6 +521,8 @@ static const ProtobufCMessage *find_body(struct fields *f, const command_message
         [CMD_CLUSTER_SET] = (const ProtobufCMessage *)m->cluster_set,
         [CMD_SERVER_STATE] = (const ProtobufCMessage *)m->server_state,
         [CMD_SERVER_CHANGE] = (const ProtobufCMessage *)m->server_change,
+        [CMD_MAINTENANCE] = (const ProtobufCMessage *)m->maintenance,
+        [CMD_ACK] = (const ProtobufCMessage *)m->ack,
         [CMD_PLAN_BEGIN] = (const ProtobufCMessage *)m->plan_begin,
         [CMD_PLAN_STEP] = (const ProtobufCMessage *)m->plan_step,
         [CMD_PLAN_END] = (const ProtobufCMessage *)m->plan_end,
@@ -554,6 +559,8 @@ static void decode_body(struct fields *f, const command_message *m, struct fsm_c
     case CMD_CLUSTER_SET: decode_cluster_set(f, m->cluster_set, &command->u.cluster_set); return;
     case CMD_SERVER_STATE: decode_server_state(f, m->server_state, &command->u.server_state); return;
     case CMD_SERVER_CHANGE: decode_server_change(f, m->server_change, &command->u.server_change); return;
+    case CMD_MAINTENANCE: maintenance_decode(f, m->maintenance, &command->u.maintenance); return;
+    case CMD_ACK: FIELDS_TEXT(f, m->ack->cluster, command->u.ack.cluster); return;
     case CMD_PLAN_BEGIN: decode_plan_begin(f, m->plan_begin, &command->u.plan_begin); return;
     case CMD_PLAN_STEP: decode_plan_step(f, m->plan_step, &command->u.plan_step); return;
     case CMD_PLAN_END: decode_plan_end(f, m->plan_end, &command->u.plan_end); return;

@@ -44,6 +44,17 @@ static const char *server_act_of(uint32_t value)
     return value < ARRAY_LEN(names) ? names[value] : "?";
 }
 
+static const char *maintenance_act_of(uint32_t value)
+{
+    static const char *const names[] = {
+        "none",
+#define X(id, text) #text,
+        FSM_MAINTENANCE_ACTS(X)
+#undef X
+    };
+    return value < ARRAY_LEN(names) ? names[value] : "?";
+}
+
 /* Numbers that mean something else than their value. */
 static const struct meaning {
     const char *message, *field;
@@ -55,6 +66,7 @@ static const struct meaning {
     {"ClusterSet.Server", "role", 0, fsm_role_of},
     {"ServerState", "state", 0, fsm_server_state_of},
     {"ServerChange", "act", 0, server_act_of},
+    {"Maintenance", "act", 0, maintenance_act_of},
     {"PlanBegin", "kind", 0, fsm_plan_kind_of},
     {"PlanBegin", "from", PROTO_FIELD_SERVER, NULL},
     {"PlanBegin", "to", PROTO_FIELD_SERVER, NULL},

@@ -4,6 +4,7 @@
 #include "fsm/command.h"
 #include "fsm/version.h"
 #include "proto/long_texts.h"
+#include "proto/maintenance.h"
 #include "proto/salvage.h"
 #include "proto/snapshot_record.h"
 
@@ -54,6 +55,7 @@ static void read_server(struct fields *f, const Regent__Snapshot__Server *m, str
     FIELDS_TEXT(f, m->identity, s->identity);
     s->server_id = m->server_id;
     s->maintenance = m->maintenance;
+    window_read(f, m->window, &s->window);
     s->has_moved = m->has_moved;
     s->leaving = m->leaving;
 }
@@ -69,6 +71,12 @@ static void fill_cluster(struct fields *f, const Regent__Snapshot__Cluster *m, s
     c->probe_ms = m->probe_ms;
     c->timeout_ms = m->timeout_ms;
     c->paused = m->paused;
+    window_read(f, m->window, &c->window);
+    c->stays_paused = m->stays_paused;
+    c->counted = m->counted;
+    c->replaced_at[0].us = m->replaced_last_us;
+    c->replaced_at[1].us = m->replaced_before_us;
+    c->is_braked = m->is_braked;
     c->master = fields_server(f, "master", m->master);
     c->backup = fields_server(f, "backup", m->backup);
     c->epoch = m->epoch;

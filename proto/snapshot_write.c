@@ -5,6 +5,7 @@
 #include "fsm/positions.h"
 #include "lib/base/mutant.h"
 #include "proto/long_texts.h"
+#include "proto/maintenance.h"
 #include "proto/salvage.h"
 #include "proto/snapshot_record.h"
 
@@ -75,6 +76,11 @@ static void fill_cluster(Regent__Snapshot__Cluster *m, const struct fsm_cluster 
     m->probe_ms = c->probe_ms;
     m->timeout_ms = c->timeout_ms;
     m->paused = c->paused;
+    m->stays_paused = c->stays_paused;
+    m->counted = c->counted;
+    m->replaced_last_us = c->replaced_at[0].us;
+    m->replaced_before_us = c->replaced_at[1].us;
+    m->is_braked = c->is_braked;
     m->master = c->master;
     m->backup = c->backup;
     m->epoch = c->epoch;
@@ -106,14 +112,17 @@ static int write_cluster(const struct writer *w, uint32_t slot)
     Regent__Snapshot__Cluster m = REGENT__SNAPSHOT__CLUSTER__INIT;
     struct long_texts texts = {.n = 0};
     Regent__Snapshot__Server servers[FSM_SERVERS_MAX], *server_pointers[FSM_SERVERS_MAX];
+    Regent__Snapshot__Window windows[FSM_SERVERS_MAX], window;
     Regent__Snapshot__Reign reigns[FSM_REIGNS_MAX], *reign_pointers[FSM_REIGNS_MAX];
 
     if (!c->used) return 0;
     MUST(c->servers_n <= FSM_SERVERS_MAX && c->reigns_n <= FSM_REIGNS_MAX);
     m.slot = slot;
     fill_cluster(&m, c);
+    m.window = window_write(&window, &c->window);
     for (uint8_t i = 0; i < c->servers_n; i++) {
         fill_server(&servers[i], &c->servers[i]);
+        servers[i].window = window_write(&windows[i], &c->servers[i].window);
         server_pointers[i] = &servers[i];
     }
     m.n_servers = c->servers_n;

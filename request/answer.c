@@ -12,6 +12,7 @@
 #include "plan/foresee.h"
 #include "request/answer_member.h"
 #include "request/answer_private.h"
+#include "request/maintenance.h"
 
 /* Events of one answer: few enough that even texts full of control characters (six bytes each in JSON) fit a frame. */
 enum { EVENTS_PAGE = 200, DRY_SIZE = 4096, JSON_MAX = FRAME_BODY_MAX - 8192 };
@@ -550,6 +551,8 @@ static enum answer_kind answer_change(const struct answer_world *w, const struct
         kind = answer_abort(w, r, command, a);
     } else if (r->op == CLIENT_SERVER_CHANGE) {
         kind = find_cluster(w, r, a) != NULL ? answer_server(w, r, command, a) : ANSWER_NOW;
+    } else if (client_op_is_maintenance(r->op)) {
+        kind = answer_maintenance(w, r, command, a);
     } else if (answer_is_member(r->op)) {
         kind = answer_member(w, r, command, a);
     } else if (r->op == CLIENT_CLUSTER_PAUSE || r->op == CLIENT_CLUSTER_RESUME) {
@@ -632,6 +635,10 @@ void answer_result(const struct answer_world *w, const struct client_request *r,
         say_rebuild(w, r, a);
         return;
     }
+    if (result->code == FSM_OK && client_op_is_maintenance(r->op)) {
+        answer_maintenance_applied(w, r, result, a);
+        return;
+    }
     if (result->code == FSM_OK && answer_is_member(r->op)) {
         answer_member_applied(w, r, result, a);
         return;
@@ -678,6 +685,9 @@ static enum answer_kind answer_read(const struct answer_world *w, const struct c
     case CLIENT_CLUSTER_PAUSE:
     case CLIENT_CLUSTER_RESUME:
     case CLIENT_SERVER_CHANGE:
+    case CLIENT_MAINTENANCE_ON:
+    case CLIENT_MAINTENANCE_OFF:
+    case CLIENT_ACK:
     case CLIENT_TOKEN_CREATE:
     case CLIENT_TOKEN_REVOKE:
     case CLIENT_MEMBER_SET:

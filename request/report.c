@@ -4,10 +4,12 @@
 #include <inttypes.h>
 #include <string.h>
 
+#include "fsm/brake.h"
 #include "fsm/kind.h"
 #include "lib/clock.h"
 #include "lib/longtext.h"
 #include "plan/foresee.h"
+#include "request/maintenance.h"
 
 static void put(json_t *object, const char *key, json_t *value)
 {
@@ -234,6 +236,34 @@ static json_t *other_channels(const struct report_cluster *c, const struct view_
     return all;
 }
 
+static json_t *maintenance(const struct report_cluster *c, uint8_t server, const struct fsm_window *window)
+{
+    char buffer[REPORT_TEXT_SIZE];
+    struct text text = TEXT_ON(buffer);
+    const char *phase = report_window(c, server, &text);
+    if (phase == NULL) return json_null();
+    json_t *out = json_object();
+    put_string(out, "phase", phase);
+    put(out, "in_place", json_boolean(window->is_in_place));
+    put_time(out, "until", window->until);
+    put_name(out, "reason", window->reason);
+    put_string(out, "text", buffer);
+    return out;
+}
+
+static json_t *brakes(const struct fsm_cluster *cluster)
+{
+    json_t *all = json_array();
+    for (enum fsm_brake brake = BRAKE_MAINTENANCE; brake < BRAKES_N; brake++) {
+        char buffer[REPORT_TEXT_SIZE];
+        struct text text = TEXT_ON(buffer);
+        if (!fsm_brake_is_on(cluster, brake)) continue;
+        fsm_brake_describe(cluster, brake, &text);
+        push(all, json_pack("{s:s, s:o}", "name", fsm_brake_name(brake), "text", string_of(buffer)));
+    }
+    return all;
+}
+
 static json_t *status_server(const struct report_cluster *c, uint8_t i)
 {
     const struct fsm_server *s = &c->cluster->servers[i];
@@ -251,6 +281,7 @@ static json_t *status_server(const struct report_cluster *c, uint8_t i)
     put_string(out, "identity", s->identity);
     put_string(out, "health", health);
     put_string(out, "reason", buffer);
+    put(out, "maintenance", maintenance(c, i, &s->window));
     put_facts(out, c->cluster, i, facts);
     put(out, "other_channels", other_channels(c, facts));
     put(out, "acker", json_boolean(fsm_set_has(fsm_reign_awaited(c->cluster, reign), i)));
@@ -314,6 +345,8 @@ static json_t *status_cluster(const struct report_cluster *c)
     put_string(out, "durability", fsm_durability_name(cluster->durability));
     put(out, "lossless", json_boolean(reign != NULL && reign->lossless));
     put(out, "paused", json_boolean(cluster->paused));
+    put(out, "maintenance", maintenance(c, FSM_SERVER_NONE, &cluster->window));
+    put(out, "brakes", brakes(cluster));
     put(out, "ackers", names_of_set(cluster, fsm_reign_awaited(cluster, reign)));
     put(out, "possible_loss", possible_loss(c));
     put(out, "failover", failover_now(c));
@@ -354,6 +387,7 @@ json_t *report_explain(const struct report_cluster *c, const char *next)
     put(out, "evidence", report_lines(c->diagnosis->evidence));
     put_string(out, "change", c->diagnosis->change);
     put_string(out, "next", next);
+    put(out, "brakes", brakes(c->cluster));
     put(out, "plan", plan_brief(c->cluster->plan != 0 ? fsm_plan_find(c->state, c->cluster->plan) : NULL));
     json_t *servers = json_array();
     for (uint8_t i = 0; i < c->cluster->servers_n; i++) {

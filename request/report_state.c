@@ -12,6 +12,7 @@
 #include "plan/outside.h"
 #include "plan/restarted.h"
 #include "plan/servers.h"
+#include "request/maintenance.h"
 
 enum { STANDING_MS = 10000 };
 
@@ -181,10 +182,7 @@ static const char *health_of_staying(const struct report_cluster *c, uint8_t ser
         text_add(text, " (how it returns: docs/limits.md, \"Return a quarantined server\")");
         return "quarantined";
     }
-    if (s->maintenance) {
-        text_add(text, "in maintenance: Regent does not change it and never chooses it");
-        return "maintenance";
-    }
+    if (s->maintenance || (server == c->cluster->master && fsm_is_in_place(c->cluster))) return "maintenance";
     const struct view_facts *facts = report_facts(c->view, server);
     if (facts == NULL) return health_without_facts(c, best_observation(c->view, server), text);
     if (s->state == SERVER_NEW) {
@@ -222,9 +220,19 @@ static const char *health_of_staying(const struct report_cluster *c, uint8_t ser
     return health;
 }
 
+static const char *health_with_window(const struct report_cluster *c, uint8_t server, struct text *text)
+{
+    size_t before = text->len;
+    const char *health = health_of_staying(c, server, text);
+    if (c->cluster->servers[server].window.phase == fsm_window_phase_none) return health;
+    if (text->len > before) text_add(text, "; ");
+    (void)report_window(c, server, text);
+    return strcmp(health, "ok") == 0 ? "attention" : health;
+}
+
 const char *report_server_health(const struct report_cluster *c, uint8_t server, struct text *text)
 {
-    if (c->cluster->servers[server].leaving == 0) return health_of_staying(c, server, text);
+    if (c->cluster->servers[server].leaving == 0) return health_with_window(c, server, text);
     servers_report_leaving(c->state, fsm_cluster_index(c->state, c->cluster), c->view, server, text);
     return "leaving";
 }
@@ -538,7 +546,8 @@ enum report_state report_cluster_state(const struct report_cluster *c, struct te
         return REPORT_UNUSABLE;
     }
     if (cluster->paused) {
-        text_add(text, "paused by an operator: no failover begins automatically");
+        if (report_window(c, FSM_SERVER_NONE, text) == NULL)
+            text_add(text, "paused by an operator: no failover begins automatically");
         return REPORT_PAUSED;
     }
     return is_degraded(c, text) ? REPORT_DEGRADED : REPORT_OK;

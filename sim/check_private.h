@@ -25,6 +25,13 @@ struct meddling {
     int64_t since_us;
 };
 
+struct check_brakes {
+    unsigned replaced_n;    /* Masters that were replaced automatically since the last release. */
+    int64_t replaced_us[2]; /* Ring. */
+    bool is_set;
+    uint64_t granted[CLUSTER_SERVERS_MAX]; /* The token at which its maintenance began; 0: it has none. */
+};
+
 struct check_site {
     struct check *check;
     struct site *site;
@@ -55,6 +62,7 @@ struct check_site {
     int64_t silent_until_us;  /* S6: when last no follower had heard of it for the timeout; 0: never. */
     int64_t last_ok_us;
     uint64_t acks;
+    struct check_brakes brakes; /* S7 */
     /* S5: of each server, in its present life. */
     uint32_t lives[CLUSTER_SERVERS_MAX];
     uint64_t logged_n[CLUSTER_SERVERS_MAX];
@@ -102,6 +110,10 @@ bool check_is_meddled(struct check_site *cs, unsigned server);
 void check_meddle_reported(struct check_site *cs, unsigned server);
 /* At the end: changes of long ago must have been reported. */
 void check_meddle_end(struct check_site *cs);
+
+/* check_brakes.c: S7. After each command, before check_site_follow() takes note of it; after a change of a server. */
+void check_brakes_follow(struct check_site *cs, const struct fsm_state *state, const struct fsm_cluster *c);
+void check_brakes_change(struct check_site *cs, unsigned server, uint64_t token);
 
 /* check_kept.c: S5. A server loses nothing, and 'cluster' reports what only replaced masters have. */
 void check_kept_init(struct check_site *cs);

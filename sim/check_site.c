@@ -244,6 +244,7 @@ static void on_change(void *arg, struct mysqld *m, uint64_t token, uint64_t term
     cs->term[i] = term;
     check_kept(cs, i);
     check_first_change(cs, token);
+    check_brakes_change(cs, i, token);
 }
 
 /* --- following ---------------------------------------------------------------------------------------------------- */
@@ -284,6 +285,7 @@ void check_site_follow(struct check_site *cs, const struct fsm_state *state)
     const struct fsm_cluster *c = fsm_cluster_find(state, cs->site->name);
     if (!c) return;
     cs->cluster = fsm_cluster_index(state, c);
+    check_brakes_follow(cs, state, c);
     if (c->epoch > cs->epoch && cs->epoch != 0) cs->site->world->stats.failovers++;
     if (c->epoch != cs->epoch) {
         SIM_TRACE(sim_of(cs), SIM_WORLD, "cluster %s: epoch %llu, master %s", cs->site->name,

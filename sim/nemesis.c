@@ -333,6 +333,7 @@ static void begin_with_plots(struct nemesis *n)
 void nemesis_start(struct nemesis *nemesis)
 {
     bool has_sites = nemesis->world->sites_n > 0;
+    nemesis_operators_start(nemesis);
     if (has_sites && nemesis->world->options.has_plots) {
         begin_with_plots(nemesis);
         return;

@@ -7,6 +7,17 @@
 
 enum { NEMESIS_KINDS_MAX = 48 };
 
+/* The operator of one cluster: nemesis_operator.c. */
+struct on_call {
+    struct nemesis *n;
+    struct site *site;
+    struct rng rng;
+    bool maintains;
+    bool has_restarted; /* In the present window. */
+    unsigned kills_n;   /* Masters that are still to die. */
+    struct fsm_command command;
+};
+
 struct nemesis {
     struct world *world;
     struct sim *sim;
@@ -18,6 +29,7 @@ struct nemesis {
     uint32_t weight[NEMESIS_KINDS_MAX]; /* 0: not in this seed's mix. */
     uint32_t weights_sum;
     int64_t pause_max_us; /* Between faults. */
+    struct on_call operators[CLUSTERS_MAX];
 };
 
 typedef void fault_fn(struct nemesis *n);
@@ -31,6 +43,9 @@ void nemesis_cut(struct nemesis *n, uint64_t from, uint64_t to, int64_t for_us);
 void nemesis_cut_both(struct nemesis *n, uint64_t a, uint64_t b, int64_t for_us);
 /* Boots the manager 'arg' (a struct manager) if it is dead; resumes it. */
 sim_fn nemesis_boot_manager, nemesis_resume_manager;
+
+/* Lets an operator look after each cluster, to the end of the world. */
+void nemesis_operators_start(struct nemesis *n);
 
 /* --- nemesis_server.c --- */
 

@@ -39,6 +39,9 @@
     X(DROP_SCHEMA, "drop-schema", NULL, "also drop the schema regent on each server")                                 \
     X(ANYWAY, "anyway", NULL, "declare a cluster although a point hinders a failover; remove its last acker")         \
     X(GONE, "gone", NULL, "you state that the server does not run, and will never run again as it is")                \
+    X(FOR, "for", "TIME", "how long the maintenance lasts: 90s, 30m, 1h (the default) to 30d")                         \
+    X(REASON, "reason", "TEXT", "why; other operators see it in the status and the events")                            \
+    X(IN_PLACE, "in-place", NULL, "a master stays master, and is not replaced while it restarts")                      \
     X(SQL, "sql", NULL, "print the statements, run nothing")                                                          \
     X(APPLY, "apply", NULL, "run the statements on the master, as an administrator whose login is asked for")         \
     X(WRITE, "write", "FILE", "write the cluster file there, unless it exists")                                        \
@@ -67,6 +70,7 @@ enum option {
 #define OPTS_EVENTS (OPTION_BIT(FOLLOW) | OPTION_BIT(LAST))
 #define OPTS_ISSUE (OPTION_BIT(DIR) | OPTION_BIT(HOST) | OPTION_BIT(ID) | OPTION_BIT(DAYS))
 #define OPTS_LEAVE (OPTION_BIT(GONE) | OPTION_BIT(ANYWAY))
+#define OPTS_MAINTENANCE (OPTION_BIT(FOR) | OPTION_BIT(REASON) | OPTION_BIT(IN_PLACE))
 #define OPTS_RENEW (OPTION_BIT(DIR) | OPTION_BIT(DAYS))
 #define OPTS_RECOVER (OPTION_BIT(DATA_DIR) | OPTION_BIT(SURVIVOR))
 #define OPTS_CHECK (OPTION_BIT(CREDENTIALS) | OPTION_BIT(WRITE) | OPTION_BIT(UNTESTED))
@@ -100,6 +104,15 @@ enum option {
     X(run_plan_show, "plan show", "TOKEN", 1, 1, 0, "show one plan: its steps, times, findings, fence", "")           \
     X(run_plan_abort, "plan abort", "TOKEN", 1, 1, 0, "end a running plan before the new master is established",      \
       "Refused (exit code 5) from the step 'establish' on: then the plan continues to its end.")                      \
+    X(run_maintenance_on, "maintenance on", "[CLUSTER] NAME", 1, 2, OPTS_MAINTENANCE,                                  \
+      "take a server, or a whole cluster, to work on it",                                                              \
+      "Needs --reason. NAME is a cluster or a server. An acker is replaced first, a master is switched over. With "    \
+      "exit code 0 the server may be stopped. Repeat the command to prolong the time. See docs/maintenance.md.")       \
+    X(run_maintenance_off, "maintenance off", "[CLUSTER] NAME", 1, 2, OPTION_BIT(REASON),                              \
+      "give a server, or a whole cluster, back to Regent",                                                             \
+      "Waits until it works again; after 30 s the exit code is 4, and the command can be repeated.")                   \
+    X(run_ack, "ack", "CLUSTER", 1, 1, 0, "release the brake after three failovers in 30 minutes",                     \
+      "Until then only an operator replaces the master. If it is lost already, its failover begins at once.")          \
     X(run_note, "note", "[CLUSTER] TEXT", 1, 2, 0, "write a note into the events of a cluster or the group",           \
       "For readers of the events: what was done, and by which operator.")                                             \
     X(run_member_list, "member list", "", 0, 0, 0, "list the managers of the group",                                  \
@@ -233,6 +246,10 @@ struct cli {
     uint64_t kill_after_s; /* 0: not given. */
     bool keep;
     bool gone;
+    bool in_place;
+    bool is_nested;     /* Run as a part of another command, which prints the JSON. */
+    const char *reason; /* NULL: not given. */
+    uint64_t for_s;     /* 0: not given. */
     uint64_t last; /* 0: all */
     const char *dir;       /* NULL: not given, as with the next ones. */
     const char *data_dir;

@@ -88,6 +88,9 @@ static enum client_code take_option(struct cli *cli, enum option option, const c
     case OPTION_DROP_SCHEMA: cli->drop_schema = true; break;
     case OPTION_UNTESTED: cli->untested = true; break;
     case OPTION_GONE: cli->gone = true; break;
+    case OPTION_IN_PLACE: cli->in_place = true; break;
+    case OPTION_REASON: cli->reason = value; break;
+    case OPTION_FOR: return take_time(&cli->for_s, "for", value);
     case OPTION_WRITE: cli->write = value; break;
     case OPTION_DATA_DIR: cli->data_dir = value; break;
     case OPTION_SQL: cli->sql = true; break;

@@ -21,6 +21,8 @@ void render_status(const struct style *s, json_t *status);
 void render_topology(const struct style *s, json_t *status, const char *name);
 void render_event(const struct style *s, json_t *event);
 void render_explain(const struct style *s, json_t *explain);
+/* One line for each brake that is set, but for the one whose text is 'shown' already. */
+void render_brakes(const struct style *s, json_t *cluster, const char *indent, const char *shown);
 void render_plans(const struct style *s, json_t *plans);
 void render_plan(const struct style *s, json_t *plan);
 void render_members(const struct style *s, json_t *members);

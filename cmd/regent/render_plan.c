@@ -63,6 +63,7 @@ void render_explain(const struct style *s, json_t *e)
     fprintf(s->out, "\n%-10s %s\n", "acts:",
             field_is_true(e, "acts") ? "yes, this verdict begins a plan" : "no, this verdict begins no plan");
     put_line(s->out, "now:", field(e, "next"));
+    render_brakes(s, e, "           ", field(e, "next"));
     put_line(s->out, "changes:", field(e, "change"));
     fputs("evidence:\n", s->out);
     put_lines(s->out, field_array(e, "evidence"));

@@ -131,6 +131,19 @@ static void render_failover(const struct style *s, json_t *cluster)
     fputc('\n', s->out);
 }
 
+void render_brakes(const struct style *s, json_t *cluster, const char *indent, const char *shown)
+{
+    json_t *brake;
+    size_t i;
+    json_array_foreach(field_array(cluster, "brakes"), i, brake)
+    {
+        if (strcmp(field(brake, "text"), shown) == 0) continue;
+        fputs(indent, s->out);
+        put_safe(s->out, field(brake, "text"));
+        fputc('\n', s->out);
+    }
+}
+
 static void render_cluster_head(const struct style *s, json_t *cluster)
 {
     const char *state = field(cluster, "state");
@@ -147,6 +160,7 @@ static void render_cluster_head(const struct style *s, json_t *cluster)
             colour_of(s, is_lossless ? "lossless" : "not lossless"), is_lossless ? "lossless now" : "not lossless now",
             colour_end(s), field_names(cluster, "ackers"));
     render_failover(s, cluster);
+    render_brakes(s, cluster, "  ", field(json_object_get(cluster, "failover"), "reason"));
     render_possible_loss(s, cluster);
     json_t *plan = json_object_get(cluster, "plan");
     if (json_is_object(plan))

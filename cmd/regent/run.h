@@ -22,6 +22,9 @@ bool start_asker(const struct cli *cli, struct asker *k);
 /* As asker_ask(), and repeats the request for some seconds while a repair by Regent is in its way. */
 enum client_code ask_between_plans(struct asker *k, struct client_request *r, struct client_answer *a);
 
+/* As asker_ask(), and repeats the request until the leader has a younger reading, and no plan is in the way. */
+enum client_code ask_after_reading(struct asker *k, struct client_request *r, struct client_answer *a);
+
 /* Sends a request that needs nothing but a cluster's name (or ""). Returns its JSON, to be released, or NULL. '*a' has
  * code and text, and holds no memory. */
 json_t *ask_about(struct asker *k, enum client_op op, const char *cluster, struct client_answer *a);

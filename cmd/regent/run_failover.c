@@ -93,7 +93,8 @@ static enum client_code print_end(const struct cli *cli, json_t *plan)
 {
     const char *state = field(plan, "state");
     bool finished = strcmp(state, "finished") == 0;
-    if (cli->json) print_json(plan);
+    if (cli->json && cli->is_nested && finished) return CLIENT_OK;
+    if (cli->json && !cli->is_nested) print_json(plan);
     else if (finished && strcmp(field(plan, "kind"), "rejoin") == 0)
         printf("%s is a member again, and replicates from %s\n", field(plan, "from"), field(plan, "to"));
     else if (finished)
@@ -203,7 +204,7 @@ enum client_code switch_over(const struct cli *cli, const char *cluster)
 {
     struct cli confirmed = *cli;
     confirmed.args[0] = cluster;
-    confirmed.yes = true;
+    confirmed.yes = confirmed.is_nested = true;
     return run_switchover(&confirmed);
 }
 

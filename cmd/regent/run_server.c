@@ -20,17 +20,22 @@ static bool is_busy(const struct client_answer *a)
     return busy;
 }
 
-static enum client_code ask_patiently(const struct cli *cli, struct asker *k, struct client_request *r)
+enum client_code ask_after_reading(struct asker *k, struct client_request *r, struct client_answer *a)
 {
-    struct client_answer a;
     struct mono began = clock_mono();
     for (;;) {
         r->number = (uint64_t)mono_since_ms(clock_mono(), began) + 1;
-        (void)asker_ask(k, r, false, &a);
-        if (!is_busy(&a) || r->number > PATIENCE_MS) break;
-        client_answer_fini(&a);
+        (void)asker_ask(k, r, false, a);
+        if (!is_busy(a) || r->number > PATIENCE_MS) return a->code;
+        client_answer_fini(a);
         (void)usleep(POLL_US);
     }
+}
+
+static enum client_code ask_patiently(const struct cli *cli, struct asker *k, struct client_request *r)
+{
+    struct client_answer a;
+    (void)ask_after_reading(k, r, &a);
     json_t *json = cli->json && a.json != NULL ? answer_json(&a) : NULL;
     if (json != NULL) print_json(json);
     json_decref(json);

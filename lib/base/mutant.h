@@ -31,6 +31,9 @@
     X(one_view, "S6", "one manager that has lost the master is enough")                                                \
     X(ignore_followers, "S6", "what followers hear of the master does not count")                                      \
     X(stale_begin, "S6", "a failover acts on the evidence of its proposal, however old that is when it is committed")  \
+    X(brake_skipped, "S7", "a fourth master in 30 minutes is replaced without an operator")                            \
+    X(in_place_replaced, "S7", "a master that restarts in maintenance is replaced")                                    \
+    X(maintenance_at_once, "S7", "an acker is handed to the operator before it has left A")                            \
     X(demote_unseen, "S5 L2", "a replaced master is not quarantined, whatever it alone has")                           \
     X(rejoin_ahead, "S5", "a former master becomes a member although it is ahead of its successor")                    \
     X(undo_acknowledged, "S5", "the tail of a reign that was not lossless is undone")                                  \

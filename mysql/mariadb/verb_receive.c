@@ -302,7 +302,8 @@ static enum verb_next point(struct script *s, bool is_acker)
     if (channel != NULL && channel->io != VIEW_IO_NO) return script_poll(s, "the receiver to stop");
     if (!script_has_all_received(facts)) {
         if (script_is_applying(facts)) return script_poll(s, "the applier to execute what was received");
-        return fail_not_applied(s);
+        bool is_at_source = s->run->verb.may_refetch && script_contains(s->run->verb.target, s->run->reading.received);
+        if (!is_at_source) return fail_not_applied(s);
     }
     /* Not checked before: a working applier writes the binlog before its position. */
     if (has_own_transactions(s)) {

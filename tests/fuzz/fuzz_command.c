@@ -46,6 +46,10 @@ static bool texts_end(const struct fsm_command *c)
     case CMD_SERVER_CHANGE:
         return FUZZ_IS_TEXT(c->u.server_change.cluster) && FUZZ_IS_TEXT(c->u.server_change.server) &&
                FUZZ_IS_TEXT(c->u.server_change.to);
+    case CMD_MAINTENANCE:
+        return FUZZ_IS_TEXT(c->u.maintenance.cluster) && FUZZ_IS_TEXT(c->u.maintenance.server) &&
+               FUZZ_IS_TEXT(c->u.maintenance.reason);
+    case CMD_ACK: return FUZZ_IS_TEXT(c->u.ack.cluster);
     case CMD_PLAN_END: return FUZZ_IS_TEXT(c->u.plan_end.reason);
     case CMD_CLUSTER_PAUSE: return FUZZ_IS_TEXT(c->u.cluster_pause.cluster);
     case CMD_SALVAGE: return FUZZ_IS_TEXT(c->u.salvage.piece) && FUZZ_IS_TEXT(c->u.salvage.tail.until);

@@ -142,6 +142,24 @@ def test_running_cluster_gets_own_accounts(scene):
     assert stage.finish_undisturbed() == []
 
 
+def fail_over_after_ack(stage, master):
+    """The fourth master is replaced only when an operator has released the brake. Returns its successor."""
+    def refusals():
+        return [e for e in stage.group.events() if e["kind"] == "brake.refused" and "too-many-failovers" in e["text"]]
+
+    assert [brake["name"] for brake in stage.group.status_now()["brakes"]] == ["too-many-failovers"]
+    master.kill()
+    wait_for("the brake refuses the failover", 30, refusals)
+    for command in ("status", "explain"):
+        assert "regent ack shop" in stage.group.regent(command, "shop")[1]
+    assert not stage.cluster.writable()
+    assert "is released" in stage.group.regent("ack", "shop")[1]
+    stage.write(20)
+    assert "was not set" in stage.group.regent("ack", "shop")[1]
+    status = stage.group.wait_cluster(lambda c: c["master"] != master.name and not c["plan"], "the failover is done")
+    return stage.cluster.server(status["master"])
+
+
 def test_three_failovers_five_seconds_apart(scene):
     """A supervisor starts each old master after a second. The sleeps are the schedule of the faults."""
     stage = Stage(scene)
@@ -160,7 +178,7 @@ def test_three_failovers_five_seconds_apart(scene):
         if turn < 2:
             time.sleep(max(0, began + 5 - time.monotonic()))
     stage.wait_whole(master, stage.cluster.master if master is stage.cluster.backup else stage.cluster.backup)
-    assert stage.finish_under(master) == []
+    assert stage.finish_under(fail_over_after_ack(stage, master)) == []
 
 
 STEPS = [("attach", " begins:"), ("attach", "establish begins"), ("detach", " begins:"), ("detach", "catch_up begins")]

@@ -67,6 +67,8 @@ struct world {
     struct world_verb verbs[FSM_SERVERS_MAX];
     uint64_t seq; /* Of proposals. */
     int64_t step_at, try_at, committed_us, led_at;
+    uint64_t counted;
+    int64_t counted_at, wall_jump_ms;
     uint64_t token;
     enum fsm_step step;
     uint64_t random;
@@ -631,7 +633,10 @@ static inline void world_input(struct world *w, struct plan_input *in, struct ve
     in->step_ms = p != NULL ? w->now - w->step_at : 0;
     in->try_ms = p != NULL ? w->now - w->try_at : 0;
     in->led_ms = w->now - w->led_at;
-    in->wall.us = w->now * 1000;
+    if (c->counted != w->counted) w->counted_at = w->now;
+    w->counted = c->counted;
+    in->uncounted_ms = (uint64_t)(w->now - w->counted_at);
+    in->wall.us = (w->now + w->wall_jump_ms) * 1000;
     in->may_act = true;
 }
 

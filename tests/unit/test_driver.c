@@ -391,6 +391,21 @@ static void a_step_grows_old_and_the_next_one_begins_anew(void **state)
     assert_int_equal(input.step_ms, 0);
 }
 
+static void test_follower_measures_maintenance_too(void **state)
+{
+    (void)state;
+    struct plan_input input;
+    f->established = false;
+    round_of(500);
+    f->state->clusters[0].counted = 3;
+    round_of(500);
+    round_of(700);
+    f->established = true;
+    round_of(100);
+    assert_true(driver_input(d, 0, &input));
+    assert_int_equal(input.uncounted_ms, 800);
+}
+
 static void a_verdict_without_a_plan_is_told_once(void **state)
 {
     (void)state;
@@ -425,6 +440,7 @@ int main(void)
         T(another_term_begins_from_the_replicated_state),
         T(a_step_is_timed_from_the_beginning_of_the_lead),
         T(a_step_grows_old_and_the_next_one_begins_anew),
+        T(test_follower_measures_maintenance_too),
         T(a_verdict_without_a_plan_is_told_once),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -257,7 +257,7 @@ static void servers_in_maintenance_are_not_chosen(void **arg)
     struct fsm_cmd_plan_begin *c;
 
     fixture_enrolled(x);
-    x->state->clusters[0].servers[DB2].maintenance = true; /* No command sets it yet. */
+    x->state->clusters[0].servers[DB2].maintenance = true;
     c = fixture_begin(x, PLAN_FAILOVER);
     c->to = DB2;
     c->acker = DB3;

@@ -88,9 +88,9 @@ static void test_restarts_in_maintenance_do_not_count(void **state)
     (void)state;
     begin(3, DURABILITY_LOSSLESS);
     for (int i = 0; i < 5; i++) {
-        c->servers[DB1].maintenance = i != 2 && i != 3;
+        c->servers[DB1].window.is_in_place = i != 2 && i != 3;
         (void)restart_until(STEP_REVOKE);
-        c->servers[DB1].maintenance = false;
+        c->servers[DB1].window.is_in_place = false;
         world_run(w, 3000);
         assert_reopened(true);
     }

@@ -79,6 +79,8 @@ static void fill_step(struct fsm_cmd_plan_step *c)
     FILL(c->evidence);
 }
 
+static const struct fsm_cmd_maintenance maintenance = {"c", "s", MAINTENANCE_BACK, 9, true, true, "why", 8, 7};
+
 static void fill_salvage(struct fsm_cmd_salvage *c)
 {
     c->token = UINT64_MAX;
@@ -159,6 +161,8 @@ static void fill_command(struct fsm_command *c, enum fsm_command_kind kind)
     case CMD_VERSION: c->u.version = (struct fsm_cmd_version){1, UINT32_MAX}; return;
     case CMD_RECOVERED: c->u.recovered = (struct fsm_cmd_recovered){UINT64_MAX, UINT64_MAX, UINT64_MAX}; return;
     case CMD_SALVAGE: fill_salvage(&c->u.salvage); return;
+    case CMD_MAINTENANCE: memcpy(&c->u.maintenance, &maintenance, sizeof(maintenance)); return;
+    case CMD_ACK: FILL(c->u.ack.cluster); return;
     case CMD_CLUSTER_REMOVE: FILL(c->u.cluster_remove.cluster); return;
     case CMD_CLUSTER_CONFIRM: FILL(c->u.cluster_confirm.cluster); return;
     case CMD_MEMBER: fill_member(&c->u.member); return;
@@ -191,7 +195,7 @@ static void commands_round_trip(void **arg)
     struct fsm_command c;
 
     (void)arg;
-    for (int kind = CMD_CLUSTER_SET; kind <= CMD_SERVER_CHANGE; kind++) {
+    for (int kind = CMD_CLUSTER_SET; kind <= UINT8_MAX; kind++) {
         if (fsm_kind_needs((uint32_t)kind) == 0) continue; /* The numbers have gaps. */
         fill_command(&c, (enum fsm_command_kind)kind);
         round_trip(&c);
@@ -513,7 +517,7 @@ static void busy_state(struct fixture *x)
     fixture_found(c, DB3, "0-1-101");
     c->holder = DB3;
     fixture_ok(x);
-    x->state->clusters[0].servers[DB4].maintenance = true; /* No command sets it yet. */
+    x->state->clusters[0].servers[DB4].maintenance = true;
     x->state->clusters[0].paused = true;
     x->state->clusters[0].boots_open = FSM_BIT(DB2);
     x->state->clusters[0].is_confirmed = x->state->clusters[0].untested_version = true;
@@ -835,9 +839,9 @@ static void no_field_was_added_without_its_bytes(void **arg)
     assert_int_equal(sizeof(struct view_channel), 1400);
     assert_int_equal(sizeof(struct view_facts), 8704);
     assert_int_equal(sizeof(struct view_observation), 9480);
-    assert_int_equal(sizeof(struct fsm_server), 536);
+    assert_int_equal(sizeof(struct fsm_server), 696);
     assert_int_equal(sizeof(struct fsm_reign), 688);
-    assert_int_equal(sizeof(struct fsm_cluster), 11800);
+    assert_int_equal(sizeof(struct fsm_cluster), 14568);
     assert_int_equal(sizeof(struct fsm_plan), 20160);
     assert_int_equal(sizeof(struct fsm_event), 1944);
     assert_int_equal(sizeof(struct fsm_dedup), 40);

@@ -371,6 +371,7 @@ static void health_of_facts(void **unused)
     expect_health(h, 1, "attention", "sync_relay_log");
     h = handmade_new();
     shop(h)->servers[2].maintenance = true;
+    shop(h)->servers[2].window.phase = WINDOW_ON;
     expect_health(h, 2, "maintenance", "never chooses it");
     h = handmade_new();
     shop(h)->servers[2].state = SERVER_NEW;

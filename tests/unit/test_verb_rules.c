@@ -228,6 +228,21 @@ static void test_applier_is_not_started_without_a_receiver(void **state)
     }
 }
 
+static void test_relay_log_is_fetched_again_only_if_the_source_has_it(void **state)
+{
+    (void)state;
+    struct verb v = a_verb(VERB_FOLLOW);
+
+    as_revoked();
+    model.s.channels[0].sql = "No";
+    model.s.channels[0].received = "0-1-105";
+    v.may_refetch = true;
+    TEXT_COPY(v.target, "0-1-104");
+    refused(&v, "discard the relay log");
+    TEXT_COPY(v.target, "0-1-105");
+    done(&v);
+}
+
 static void test_stopped_applier_is_started_before_the_receiver_stops(void **state)
 {
     (void)state;
@@ -659,6 +674,7 @@ int main(void)
         T(test_revoke_of_a_server_that_has_forgotten),
         T(test_revoke_of_a_server_whose_applier_has_stopped),
         T(test_applier_is_not_started_without_a_receiver),
+        T(test_relay_log_is_fetched_again_only_if_the_source_has_it),
         T(test_stopped_applier_is_started_before_the_receiver_stops),
         T(test_server_with_own_transactions_does_not_attach),
         T(test_flag_is_set_before_the_receiver_starts),
