@@ -61,16 +61,16 @@ enum {
  * make a former master a replica. ATTACH: make another replica the backup. DETACH: take a former acker out of A.
  * ACCOUNT: give a replica its own replication account. SHAPE: move a replica between master and backup.
  * TUNE: correct a setting of a member. REOPEN: open a restarted master in its epoch.
- * SWITCHOVER: a working master hands over. */
+ * SWITCHOVER: a working master hands over. ADOPT: a server that was promoted by hand becomes master. */
 #define FSM_PLAN_KINDS(X)                                                                                             \
     X(ENROL, enrol) X(FAILOVER, failover) X(CLOSE, close) X(FOLLOW, follow) X(DEGRADE, degrade) X(PROTECT, protect) \
     X(ADMIT, admit) X(REJOIN, rejoin) X(ATTACH, attach) X(DETACH, detach) X(ACCOUNT, account) X(SHAPE, shape)         \
-    X(TUNE, tune) X(REOPEN, reopen) X(SWITCHOVER, switchover)
+    X(TUNE, tune) X(REOPEN, reopen) X(SWITCHOVER, switchover) X(ADOPT, adopt)
 
 /* Steps of all kinds of plan, in the order in which a plan walks through those that it has.
  * ENROL: PREPARE, VERIFY, DONE.  FAILOVER: REVOKE, APPLY, [CATCH_UP], PROMOTE, ESTABLISH, OPEN, REPOINT, DONE.
  * CLOSE: SHUT, DONE.  FOLLOW: REPOINT, DONE.  DEGRADE: OPEN, DONE.  PROTECT: ESTABLISH, DONE.  ADMIT: PREPARE, DONE.
- * REJOIN: PREPARE, [APPLY], REPOINT, DONE.
+ * REJOIN: PREPARE, [APPLY], REPOINT, DONE.  ADOPT: REVOKE, REPOINT, DONE.
  * ATTACH: PREPARE, ESTABLISH, DONE.  DETACH: REVOKE, CATCH_UP, DONE.  ACCOUNT: PREPARE, REPOINT, DONE.
  * SHAPE: REVOKE, REPOINT, DONE.  TUNE: PREPARE, DONE.  REOPEN: REVOKE, PROMOTE, ESTABLISH, OPEN, DONE.
  * SWITCHOVER, in an order of its own: VERIFY, PREPARE, FREEZE, PROMOTE, then OPEN, REPOINT, DONE, or UNDO. */

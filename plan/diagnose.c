@@ -10,6 +10,7 @@
 #include "plan/diagnose_text.h"
 #include "plan/evidence.h"
 #include "plan/filter.h"
+#include "plan/promoted.h"
 
 enum {
     REFUSED_SPAN_MS = 20,
@@ -435,6 +436,7 @@ void diagnose_verdict(const struct fsm_cluster *cluster, const struct view *view
         out->row = match(cluster, view, &t);
         /* Waiting commits are reported even when the cluster is paused: then Regent does not help them. */
         if (cluster->paused && out->row != DIAGNOSIS_BLOCKED) out->row = DIAGNOSIS_PAUSED;
+        if (promoted_find(cluster, view) != 0) out->row = DIAGNOSIS_PROMOTED;
         out->suspicious = t.fails > 0 || has_lost_receiver(cluster, view) || has_lost_acker(cluster, view);
     } else if (cluster->paused) {
         out->row = DIAGNOSIS_PAUSED;

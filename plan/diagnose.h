@@ -9,6 +9,7 @@
  * X(id, name, acts, what it means) -- 'acts': the verdict calls for a plan. */
 #define DIAGNOSIS_ROWS(X)                                                                                             \
     X(NOT_ENROLLED, not-enrolled, false, "the cluster is declared, its servers are not yet understood")               \
+    X(PROMOTED, promoted-by-hand, false, "another server was promoted by hand, and waits for regent adopt")           \
     X(PAUSED, paused, false, "an operator paused the cluster")                                                        \
     X(RESTARTED, restarted, true, "the master answers, but read-only: it restarted, or a failover has closed it")     \
     X(CLOSED, closed, false, "the master was made read-only by hand, not by a restart, so it is not replaced")        \

@@ -2,6 +2,7 @@
 #include "plan/diagnose_text.h"
 
 #include "plan/evidence.h"
+#include "plan/promoted.h"
 
 static const char *io_text(enum view_io io)
 {
@@ -110,6 +111,7 @@ static const char *change_of_row(enum diagnosis_row row)
     case DIAGNOSIS_BLIND: return "a majority of the managers reports on the master";
     case DIAGNOSIS_OK:
     case DIAGNOSIS_CLOSED:
+    case DIAGNOSIS_PROMOTED:
     case DIAGNOSIS_MINORITY:
     case DIAGNOSIS_WAITING:
     case DIAGNOSIS_ROWS_N: break;
@@ -126,6 +128,8 @@ void diagnosis_change(const struct fsm_cluster *cluster, const struct view *view
     } else if (row == DIAGNOSIS_CLOSED) {
         text_addf(t, "an operator opens it again (SET GLOBAL read_only = 0), or replaces it: regent failover %s",
                   cluster->name);
+    } else if (row == DIAGNOSIS_PROMOTED) {
+        promoted_report_change(cluster, view, t);
     } else if (row == DIAGNOSIS_WAITING) {
         text_addf(t, "two refusals 20 ms apart at %u managers, or no answer for %u ms; and a readable follower that "
                      "has lost the master", evidence_majority(view), cluster->timeout_ms);

@@ -14,7 +14,7 @@ const struct plan_kind *plan_kind_find(enum fsm_plan_kind kind)
         [PLAN_ENROL] = &plan_kind_enrol,   [PLAN_FAILOVER] = &plan_kind_failover, [PLAN_CLOSE] = &plan_kind_close,
         [PLAN_FOLLOW] = &plan_kind_follow, [PLAN_DEGRADE] = &plan_kind_degrade,   [PLAN_PROTECT] = &plan_kind_protect,
         [PLAN_ADMIT] = &plan_kind_admit,   [PLAN_REJOIN] = &plan_kind_rejoin,     [PLAN_TUNE] = &plan_kind_tune,
-        [PLAN_REOPEN] = &plan_kind_reopen,
+        [PLAN_REOPEN] = &plan_kind_reopen, [PLAN_ADOPT] = &plan_kind_adopt,
         [PLAN_ATTACH] = &plan_kind_attach, [PLAN_DETACH] = &plan_kind_detach,     [PLAN_ACCOUNT] = &plan_kind_account,
         [PLAN_SHAPE] = &plan_kind_shape,   [PLAN_SWITCHOVER] = &plan_kind_switchover,
     };

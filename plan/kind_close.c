@@ -7,6 +7,7 @@
 #include "plan/choose.h"
 #include "plan/evidence.h"
 #include "plan/kind.h"
+#include "plan/promoted.h"
 
 /* Open, and known to be ours: nothing is written to a server that is not understood. */
 static bool is_open_stranger(const struct work *w, uint8_t server)
@@ -61,7 +62,7 @@ bool close_begin(struct work *w)
 static void step(struct work *w)
 {
     uint8_t from = w->plan->from;
-    (void)work_ask(w, from, VERB_CLOSE);
+    if (!promoted_is_undecided(w, from)) (void)work_ask(w, from, VERB_CLOSE);
     if (work_is_done(w, from, VERB_CLOSE)) {
         (void)work_advance(w, STEP_DONE);
         return;

@@ -4,6 +4,7 @@
 #include "lib/base/mark.h"
 #include "plan/choose.h"
 #include "plan/evidence.h"
+#include "plan/promoted.h"
 #include "plan/work.h"
 
 struct failover_request {
@@ -161,6 +162,7 @@ enum fsm_code plan_operator_failover(const struct plan_input *input, uint8_t to,
     struct failover_request request = {.to = to, .acker = FSM_SERVER_NONE, .accept_loss = accept_loss};
     memset(command, 0, sizeof(*command));
     enum fsm_code code = operator_check_cluster(&w, dry);
+    if (code == FSM_OK && promoted_refuses(&w, accept_loss, dry)) code = refuse(dry, FSM_UNSAFE);
     if (code == FSM_OK) code = check_master(&w, dry);
     if (code == FSM_OK) code = check_candidate(&w, &request, dry);
     if (code == FSM_OK) code = check_safety(&w, &request, dry);

@@ -14,6 +14,7 @@
 #include "plan/filter.h"
 #include "plan/kind.h"
 #include "plan/maintenance.h"
+#include "plan/promoted.h"
 #include "plan/proof.h"
 #include "plan/restarted.h"
 
@@ -75,7 +76,7 @@ static void carry_on(struct work *w)
                  work_name(w, stale), (unsigned long long)w->plan->token);
         return;
     }
-    if (report_ended(w)) return;
+    if (report_ended(w) || promoted_holds(w)) return;
     const struct plan_kind *kind = plan_kind_find(w->plan->kind);
     if (kind != NULL) {
         kind->step(w);
@@ -149,7 +150,7 @@ void plan_step(const struct plan_input *input, struct plan_update *update)
     } else if (w.plan != NULL) {
         carry_on(&w);
     } else {
-        begin(&w);
+        if (!promoted_holds(&w)) begin(&w);
         restarted_begin_anyway(&w);
         if (!update->propose && !brake_report(&w)) maintenance_step(&w);
     }

@@ -11,8 +11,7 @@ const struct view_reading *received_ask(struct work *w, uint8_t server)
     if (work_is_done(w, server, VERB_REVOKE)) return reading->set ? reading : NULL;
     bool has_forgotten = revoked != NULL && revoked->state == VERB_STATE_FAILED && revoked->forgotten;
     bool is_salvaging = salvaged != NULL && salvaged->state != VERB_STATE_DONE;
-    struct verb *v = work_ask(w, server, has_forgotten || is_salvaging ? VERB_SALVAGE : VERB_REVOKE);
-    if (v != NULL) v->ends_locks = false;
+    (void)work_ask(w, server, has_forgotten || is_salvaging ? VERB_SALVAGE : VERB_REVOKE);
     return NULL;
 }
 

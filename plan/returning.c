@@ -35,7 +35,7 @@ static void find_plans(const struct work *w, struct returning *r)
         const struct fsm_plan *p = &w->in->state->plans[i];
         if (p->token == 0 || p->cluster != w->in->cluster || p->from != r->server) continue;
         bool has_opened = p->kind == PLAN_FAILOVER && (p->step == STEP_REPOINT || p->step == STEP_DONE);
-        if (p->kind == PLAN_SWITCHOVER) has_opened = p->ended_reigns_n > 0;
+        if (p->kind == PLAN_SWITCHOVER || p->kind == PLAN_ADOPT) has_opened = p->ended_reigns_n > 0;
         if (has_opened && p->to != r->server && (r->end == NULL || p->token > r->end->token)) r->end = p;
         bool has_failed = p->state == PLAN_STATE_FAILED || p->state == PLAN_STATE_ABORTED;
         if (p->kind != PLAN_REJOIN || !has_failed || p->epoch != w->cluster->epoch) continue;

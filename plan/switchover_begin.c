@@ -5,6 +5,7 @@
 #include "plan/choose.h"
 #include "plan/evidence.h"
 #include "plan/position.h"
+#include "plan/promoted.h"
 #include "plan/repair.h"
 #include "plan/switchover.h"
 
@@ -159,7 +160,7 @@ enum fsm_code plan_operator_switchover(const struct plan_input *input, uint8_t t
     memset(command, 0, sizeof(*command));
     enum fsm_code code = operator_check_cluster(&w, dry);
     if (code != FSM_OK) return code;
-    if (!choose(&w, ~(fsm_set)0, &b, dry)) return FSM_UNSAFE;
+    if (promoted_refuses(&w, false, dry) || !choose(&w, ~(fsm_set)0, &b, dry)) return FSM_UNSAFE;
     describe(&w, &b, dry);
     command->kind = CMD_PLAN_BEGIN;
     command->time = input->wall;

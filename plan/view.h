@@ -127,6 +127,7 @@ struct view_facts {
     bool read_only;
     char executed[FSM_GTID_SIZE]; /* Replica: gtid_slave_pos; else gtid_binlog_pos. Whole server: gtid_current_pos. */
     char binlog[FSM_GTID_SIZE];   /* gtid_binlog_pos */
+    char applied[FSM_GTID_SIZE];  /* gtid_slave_pos, of a writable server. In this manager's own view only. */
     /* Semi-sync. */
     bool source_enabled;   /* rpl_semi_sync_master_enabled */
     bool replica_enabled;  /* rpl_semi_sync_slave_enabled */

@@ -30,7 +30,7 @@ static bool has_member(enum client_op op)
 
 bool client_request_changes(const struct client_request *r)
 {
-    if (r->op == CLIENT_FAILOVER || r->op == CLIENT_SWITCHOVER) return !r->dry_run;
+    if (r->op == CLIENT_FAILOVER || r->op == CLIENT_SWITCHOVER || r->op == CLIENT_ADOPT) return !r->dry_run;
     if (r->op == CLIENT_SERVER_CHANGE || client_op_is_maintenance(r->op)) return true;
     if (r->op == CLIENT_SERVER_REJOIN || r->op == CLIENT_SERVER_REBUILD) return true;
     return r->op == CLIENT_PLAN_ABORT || r->op == CLIENT_CLUSTER_SET || r->op == CLIENT_NOTE ||

@@ -11,7 +11,7 @@
     X(TOKEN_CREATE) X(MEMBER_SET) X(MEMBER_TRANSFER) X(MEMBER_JOIN) X(CLUSTER_PAUSE) X(CLUSTER_RESUME)            \
     X(TOKEN_REVOKE) X(SERVER_TRUST) X(CLUSTER_REMOVE) X(CLUSTER_CONFIRM) X(ACCOUNT_STORE) X(SERVER_CHANGE)            \
     X(SERVER_REJOIN) X(SERVER_REBUILD) X(SALVAGE_LIST) X(SALVAGE_SHOW) X(SWITCHOVER)                                   \
-    X(MAINTENANCE_ON) X(MAINTENANCE_OFF) X(ACK)
+    X(MAINTENANCE_ON) X(MAINTENANCE_OFF) X(ACK) X(ADOPT)
 
 enum client_op {
     CLIENT_none = 0,
@@ -50,7 +50,7 @@ struct client_request {
     char server[FSM_NAME_SIZE];
     uint64_t number;      /* EVENTS: from this index; PLAN_*: token. SERVER_TRUST, SERVER_CHANGE: milliseconds since the
                              operator's command began, so that only a later reading is judged; 0: any recent one.
-                             FAILOVER, SWITCHOVER: the epoch that is meant; 0: the current one. */
+                             FAILOVER, SWITCHOVER, ADOPT: the epoch that is meant; 0: the current one. */
     enum fsm_server_act act; /* SERVER_CHANGE, with the new name or address in 'text'. */
     uint32_t leaving;        /* SERVER_CHANGE: FSM_LEAVE_*. */
     uint32_t kill_after_s;   /* SWITCHOVER */

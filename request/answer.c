@@ -9,6 +9,7 @@
 #include "fsm/apply.h"
 #include "fsm/kind.h"
 #include "lib/frame.h"
+#include "plan/adopt.h"
 #include "plan/foresee.h"
 #include "request/answer_member.h"
 #include "request/answer_private.h"
@@ -361,6 +362,14 @@ static enum answer_kind answer_dry(struct client_answer *a, enum fsm_code code, 
     return say(a, code_of(code), "%s", code == FSM_OK ? "" : fsm_code_text(code));
 }
 
+static enum fsm_code judge_move(const struct plan_input *input, const struct client_request *r, uint8_t to,
+                                struct fsm_command *command, struct text *dry)
+{
+    if (r->op == CLIENT_FAILOVER) return plan_operator_failover(input, to, r->accept_loss, command, dry);
+    if (r->op == CLIENT_ADOPT) return plan_operator_adopt(input, to, r->accept_loss, command, dry);
+    return plan_operator_switchover(input, to, r->kill_after_s, command, dry);
+}
+
 static enum answer_kind answer_failover(const struct answer_world *w, const struct client_request *r,
                                         struct fsm_command *command, struct client_answer *a)
 {
@@ -377,18 +386,18 @@ static enum answer_kind answer_failover(const struct answer_world *w, const stru
                    cluster->name);
     char buffer[DRY_SIZE];
     struct text dry = TEXT_ON(buffer);
-    enum fsm_code code = r->op == CLIENT_FAILOVER
-                             ? plan_operator_failover(&input, to, r->accept_loss, command, &dry)
-                             : plan_operator_switchover(&input, to, r->kill_after_s, command, &dry);
+    enum fsm_code code = judge_move(&input, r, to, command, &dry);
     if (code == FSM_OK && !r->dry_run) return ANSWER_PROPOSE;
     if (r->dry_run) {
         answer_dry(a, code, buffer);
-        answer_add_preview(&input, r, command, a);
+        if (r->op != CLIENT_ADOPT) answer_add_preview(&input, r, command, a);
     } else {
         buffer[strcspn(buffer, "\n")] = '\0';
         say_refused(a, code, buffer);
     }
-    if (code == FSM_BUSY) offer_retry(w, r, a);
+    /* A script adopts before the next probe has shown its promotion. */
+    bool is_early = r->op == CLIENT_ADOPT && code == FSM_UNSAFE && !adopt_is_seen(cluster, input.view);
+    if (code == FSM_BUSY || is_early) offer_retry(w, r, a);
     return ANSWER_NOW;
 }
 
@@ -541,7 +550,7 @@ static enum answer_kind answer_change(const struct answer_world *w, const struct
     }
     memset(command, 0, sizeof(*command));
     enum answer_kind kind = ANSWER_PROPOSE;
-    if (r->op == CLIENT_FAILOVER || r->op == CLIENT_SWITCHOVER) {
+    if (r->op == CLIENT_FAILOVER || r->op == CLIENT_SWITCHOVER || r->op == CLIENT_ADOPT) {
         kind = answer_failover(w, r, command, a);
     } else if (r->op == CLIENT_SERVER_TRUST) {
         kind = answer_trust(w, r, command, a);
@@ -579,6 +588,8 @@ static void say_applied(const struct client_request *r, const struct fsm_result 
         say(a, CLIENT_OK, "failover of %s began: plan %" PRIu64, r->cluster, token);
     else if (r->op == CLIENT_SWITCHOVER)
         say(a, CLIENT_OK, "switchover of %s began: plan %" PRIu64, r->cluster, result->value);
+    else if (r->op == CLIENT_ADOPT)
+        say(a, CLIENT_OK, "adoption in %s began: plan %" PRIu64, r->cluster, result->value);
     else if (r->op == CLIENT_SERVER_REJOIN)
         say(a, CLIENT_OK, "rejoin of %s began: plan %" PRIu64, r->server, result->value);
     else if (r->op == CLIENT_PLAN_ABORT)
@@ -676,6 +687,7 @@ static enum answer_kind answer_read(const struct answer_world *w, const struct c
     case CLIENT_MEMBER_LIST: return give(w, a, report_members(w->node, w->state));
     case CLIENT_CLUSTER_SHOW: return answer_declaration(w, r, a);
     case CLIENT_MEMBER_TRANSFER: return answer_member_transfer(w, r, a, next_index);
+    case CLIENT_ADOPT:
     case CLIENT_SWITCHOVER:
     case CLIENT_FAILOVER: return answer_failover(w, r, &unused, a); /* Dry run: the only read of this kind. */
     case CLIENT_VERSION:

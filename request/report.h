@@ -19,6 +19,7 @@
 #define REPORT_STATES(X)                                                                                              \
     X(FAILING_OVER, failing_over) /* a failover plan runs */                                                          \
     X(QUARANTINED, quarantined)   /* the master, or the declared one, is quarantined: an operator is needed */        \
+    X(PROMOTED, promoted_by_hand) /* another server was promoted by hand: an operator is needed */                    \
     X(NO_MASTER, no_master)       /* no server accepts writes: not enrolled yet, or the master is gone */             \
     X(STALLED, stalled)           /* commits wait, and no acknowledgement comes */                                    \
     X(UNUSABLE, unusable)         /* commits hang because of the master's own disk, or a lock */                      \

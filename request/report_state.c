@@ -10,6 +10,7 @@
 #include "fsm/kind.h"
 #include "plan/foresee.h"
 #include "plan/outside.h"
+#include "plan/promoted.h"
 #include "plan/restarted.h"
 #include "plan/servers.h"
 #include "request/maintenance.h"
@@ -172,6 +173,11 @@ static void add_idle_applier(const struct report_cluster *c, uint8_t server, str
               ch->doing[0] != '\0' ? ch->doing : "no state");
 }
 
+static bool has_promoted(const struct report_cluster *c)
+{
+    return c->diagnosis != NULL && c->diagnosis->row == DIAGNOSIS_PROMOTED;
+}
+
 static const char *health_of_staying(const struct report_cluster *c, uint8_t server, struct text *text)
 {
     const struct fsm_server *s = &c->cluster->servers[server];
@@ -192,6 +198,7 @@ static const char *health_of_staying(const struct report_cluster *c, uint8_t ser
         else text_add(text, "; it is waiting, and becomes a member when that is done");
         return "new";
     }
+    if (has_promoted(c) && server != c->cluster->master) return promoted_health(c->cluster, c->view, server, text);
     const char *health = "ok";
     if (server == c->cluster->master) {
         if (facts->read_only) {
@@ -535,6 +542,10 @@ enum report_state report_cluster_state(const struct report_cluster *c, struct te
         text_addf(text, "%s, the %smaster, is quarantined: %s", cluster->servers[master].name,
                   cluster->epoch == 0 ? "declared " : "", cluster->servers[master].reason);
         return REPORT_QUARANTINED;
+    }
+    if (has_promoted(c)) {
+        promoted_report(cluster, c->view, text);
+        return REPORT_PROMOTED;
     }
     if (has_no_master(c, text)) return REPORT_NO_MASTER;
     if (c->diagnosis != NULL && c->diagnosis->row == DIAGNOSIS_BLOCKED) {

@@ -31,6 +31,8 @@ uint8_t check_acker(const struct check *check, const struct site *site);
  * NULL), or lets 'stranger', which is no acker, acknowledge. False: no proof rests on it at present, so the change
  * would test nothing. */
 bool check_meddle(struct check *check, struct site *site, const struct mysqld *stranger);
+/* An operator has just opened 'server': it must have all rows, and stay open from now on. */
+void check_promoted(struct check *check, struct site *site, uint8_t server);
 /* Before the first fault: the declared clusters are enrolled, and acknowledge as their durability requires (L1). */
 void check_calm(struct check *check);
 /* Each second of the liveness phase: L1, L2, L3. */

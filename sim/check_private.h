@@ -55,6 +55,7 @@ struct check_site {
     bool was_proven[CLUSTER_SERVERS_MAX]; /* The last reign that listed it as master was, also when it has ended. */
     enum fsm_step step; /* Of the running plan. */
     uint64_t opens[CLUSTER_SERVERS_MAX]; /* Token of the plan whose committed step OPEN named it last. */
+    fsm_set promoted_by_hand;
     struct meddling meddled[CLUSTER_SERVERS_MAX]; /* As masters. */
     fsm_set flagged_by_hand; /* Replicas whose semi-sync flag an operator has switched on. */
     bool loss_accepted; /* An operator has; S2 says nothing of this site any more. */

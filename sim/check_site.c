@@ -111,6 +111,15 @@ static void check_opening(struct check_site *cs, unsigned server)
                 name_of(cs, server), (unsigned long long)token);
 }
 
+void check_promoted(struct check *check, struct site *site, uint8_t server)
+{
+    struct check_site *cs = &check->sites[site->index];
+    check_rows(cs, server, "as an operator opens it");
+    cs->promoted_by_hand = fsm_set_one(server);
+    cs->was_open[server] = true;
+    cs->was_proven[server] = false;
+}
+
 static void check_open(struct check_site *cs)
 {
     unsigned first = CLUSTER_SERVERS_MAX;
@@ -123,6 +132,8 @@ static void check_open(struct check_site *cs)
             check_rows(cs, i, "as it opens");
         }
         cs->was_open[i] = is_open;
+        if (!is_open && fsm_set_has(cs->promoted_by_hand, (uint8_t)i))
+            world_break(cs->site->world, WORLD_SAFETY, "S1: %s was promoted by hand, and is closed", name_of(cs, i));
         if (!is_open || !mysqld_can_acknowledge(m) || check_is_meddled(cs, i)) continue;
         if (first == CLUSTER_SERVERS_MAX) first = i;
         else if (!cs->loss_accepted)

@@ -92,6 +92,8 @@ void mysqld_write_errant(struct mysqld *m, uint64_t write_id);
 void mysqld_set_source_flag(struct mysqld *m, bool on);
 /* A person sets the replica flag, and restarts the receiver if it runs (the applier runs on). */
 void mysqld_set_replica_flag(struct mysqld *m, bool on);
+/* A person promotes a running replica: STOP SLAVE, read_only off. False, and nothing is done, while it applies. */
+bool mysqld_promote(struct mysqld *m);
 /* The disk of the dead server has lost the last writes of its clients, 'n' at most, although they were fsynced. */
 void mysqld_lose_writes(struct mysqld *m, unsigned n);
 /* FLUSH BINARY LOGS, and all files but the last 'keep_n' transactions' are purged. */

@@ -441,6 +441,16 @@ void mysqld_set_replica_flag(struct mysqld *m, bool on)
     (void)replica_start_threads(m, true, false);
 }
 
+bool mysqld_promote(struct mysqld *m)
+{
+    struct channel *c = &m->channel;
+    if (c->is_applying || c->relay.head != c->relay.n) return false;
+    receiver_ended(m);
+    applier_stopped(m);
+    m->read_only = false;
+    return true;
+}
+
 bool replica_stop(struct session *s, bool io, bool sql)
 {
     struct mysqld *m = s->m;

@@ -1,9 +1,11 @@
 /* A master loses power and is back before it is missed; often its disk has lost what it had confirmed (A4).
+ * Or it dies, an operator promotes the backup by hand, and asks for its adoption later (S1).
  *
- * That is the loss of one host, which S2 covers only while no second one fails. So it happens in a healed world, to a
+ * Each is the loss of one host, which S2 covers only while no second one fails. So it happens in a healed world, to a
  * cluster that is whole. */
 #include <stdlib.h>
 
+#include "plan/adopt.h"
 #include "sim/nemesis_private.h"
 
 enum { BOOT_MS = 100, LOST_MAX = 100 };
@@ -43,8 +45,71 @@ static void restart(void *arg)
     free(v);
 }
 
+static void on_adopted(void *arg, int status, const struct fsm_result *result)
+{
+    (void)arg, (void)status, (void)result; /* adopt() looks at the state. */
+}
+
+static void ask_adopt(void *arg)
+{
+    static struct fsm_command command;
+    static struct plan_input input;
+    const struct victim *v = arg;
+    struct manager *m = world_leader(v->site->world);
+    const struct fsm_state *state = manager_state(m);
+    char said[1024];
+    struct text dry = TEXT_ON(said);
+    if (!driver_input(m->driver, fsm_cluster_index(state, fsm_cluster_find(state, v->site->name)), &input)) return;
+    enum fsm_code code = plan_operator_adopt(&input, FSM_SERVER_NONE, false, &command, &dry);
+    SIM_TRACE(m->sim, m->node, "an operator asks for the adoption: %s", said);
+    if (code != FSM_OK) return;
+    command.id = driver_request_id(m->driver);
+    (void)manager_propose(m, &command, on_adopted, NULL);
+}
+
+static bool is_master(const struct victim *v)
+{
+    return v->m == v->site->servers[check_master(v->site->world->check, v->site)];
+}
+
+static void adopt(void *arg)
+{
+    struct victim *v = arg;
+    const struct manager *leader = world_leader(v->site->world);
+    if (leader && !is_master(v)) sim_run_as(v->nemesis->sim, leader->node, ask_adopt, v);
+    free(v);
+}
+
+static void expect_adopted(void *arg)
+{
+    struct victim *v = arg;
+    if (!is_master(v) && v->site->world->options.checks_live)
+        world_break(v->site->world, WORLD_LIVENESS, "L1: the promoted server of %s was not adopted", v->site->name);
+    free(v);
+}
+
+static void promote(void *arg)
+{
+    struct victim v = *(struct victim *)arg;
+    struct nemesis *n = v.nemesis;
+    free(arg);
+    if (!is_whole(n->world, v.site)) return;
+    uint8_t backup = check_acker(n->world->check, v.site);
+    struct mysqld *old = v.site->servers[check_master(n->world->check, v.site)];
+    v = nemesis_server(n, v.site, backup);
+    if (!mysqld_promote(v.m)) return;
+    SIM_TRACE(n->sim, v.node, "FAULT is promoted by hand, and its master is restarted");
+    check_promoted(n->world->check, v.site, backup);
+    sim_kill(n->sim, mysqld_node(old));
+    nemesis_start_server(n->sim, old);
+    for (int64_t s = 3; s <= 9; s += 3) nemesis_later(&v, s * SIM_S, adopt);
+    nemesis_later(&v, 20 * (int64_t)SIM_S, expect_adopted);
+}
+
 void nemesis_restart_healed(struct nemesis *n, struct site *site)
 {
     struct victim v = nemesis_server(n, site, 0);
-    if (n->world->options.has_plots && rng_chance(&n->rng, 500000)) nemesis_later(&v, 35 * (int64_t)SIM_S, restart);
+    if (!n->world->options.has_plots) return;
+    if (rng_chance(&n->rng, 500000)) nemesis_later(&v, 35 * (int64_t)SIM_S, restart);
+    else if (rng_chance(&n->rng, 500000)) nemesis_later(&v, 35 * (int64_t)SIM_S, promote);
 }

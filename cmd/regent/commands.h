@@ -77,6 +77,7 @@ enum option {
 #define OPTS_ADD (OPTION_BIT(ANYWAY) | OPTION_BIT(UNTESTED))
 #define OPTS_REMOVE (OPTION_BIT(DROP_SCHEMA) | OPTION_BIT(CREDENTIALS))
 #define OPTS_ACCOUNTS (OPTION_BIT(SQL) | OPTION_BIT(APPLY) | OPTION_BIT(CREDENTIALS))
+#define OPTS_ADOPT (OPTION_BIT(DRY_RUN) | OPTION_BIT(ACCEPT_LOSS) | OPTION_BIT(YES))
 #define OPTS_REJOIN (OPTION_BIT(DISCARD) | OPTION_BIT(REBUILD))
 #define OPTS_FAILOVER (OPTION_BIT(TO) | OPTION_BIT(DRY_RUN) | OPTION_BIT(ACCEPT_LOSS) | OPTION_BIT(YES))
 #define OPTS_SWITCHOVER (OPTION_BIT(TO) | OPTION_BIT(KILL_AFTER) | OPTION_BIT(DRY_RUN) | OPTION_BIT(YES))
@@ -100,6 +101,10 @@ enum option {
     X(run_failover, "failover", "CLUSTER", 1, 1, OPTS_FAILOVER, "replace the master now",                             \
       "Shows the plan, asks for confirmation, begins the plan and follows it to its end. Without a terminal it needs " \
       "--yes. A refusal by a safety rule ends with exit code 5 and changes nothing.")                                 \
+    X(run_adopt, "adopt", "CLUSTER [SERVER]", 1, 2, OPTS_ADOPT, "take a server that you promoted by hand as master",  \
+      "For the state promoted_by_hand. Its writes are not interrupted; the other servers follow it afterwards. "      \
+      "Refused (exit code 5) without --accept-loss when it may lack acknowledged writes, or the old master cannot "   \
+      "be fenced.")                                                                                                   \
     X(run_plan_list, "plan list", "[CLUSTER]", 0, 1, 0, "list the plans, youngest first", "")                         \
     X(run_plan_show, "plan show", "TOKEN", 1, 1, 0, "show one plan: its steps, times, findings, fence", "")           \
     X(run_plan_abort, "plan abort", "TOKEN", 1, 1, 0, "end a running plan before the new master is established",      \

@@ -120,7 +120,7 @@ static enum hue hue_of(const char *word)
                                          "ends soon"};
     static const char *const red[] = {"stalled", "unusable", "no_master", "quarantined", "down", "unreachable",
                                       "login-refused", "failing", "unsupported", "broken", "read-only", "writable",
-                                      "failed", "expired"};
+                                      "failed", "expired", "promoted_by_hand"};
     for (size_t i = 0; i < ARRAY_LEN(green); i++)
         if (strcmp(word, green[i]) == 0) return GREEN;
     for (size_t i = 0; i < ARRAY_LEN(yellow); i++)

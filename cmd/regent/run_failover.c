@@ -208,6 +208,13 @@ enum client_code switch_over(const struct cli *cli, const char *cluster)
     return run_switchover(&confirmed);
 }
 
+enum client_code run_adopt(const struct cli *cli)
+{
+    struct cli named = *cli;
+    if (cli->args_n > 1) named.to = cli->args[1];
+    return move_master(&named, CLIENT_ADOPT);
+}
+
 enum client_code run_server_rejoin(const struct cli *cli)
 {
     struct client_request r = {.op = cli->rebuild ? CLIENT_SERVER_REBUILD : CLIENT_SERVER_REJOIN,

@@ -13,6 +13,7 @@
     X(target_own, "S2", "the candidate's own position is the target, not the union (A4)")                              \
     X(trust_restarted, "S2", "an acker that restarted proves what it held before, and forgot (A4)")                    \
     X(reopen_behind, "S2", "a restarted master is opened again although an acker is ahead of it (A4)")                \
+    X(ignore_promoted, "S1 L1", "a server that was promoted by hand is not recognised")                               \
     X(any_revoked, "S1 S2", "any revoked follower ends a reign, a member of A or not (A3)")                            \
     X(f1_unproven, "S1", "to stop the ackers of a reign ends it, also one that is not lossless (A7)")                  \
     X(open_unfenced, "S1 S2", "nothing proves that the older reigns ended (A8)")                                       \

@@ -316,6 +316,7 @@ static bool read_executed(const struct db_result *result, struct view_facts *fac
     for (uint32_t c = 0; c < facts->channels_n && c < VIEW_CHANNELS_MAX; c++) {
         if (facts->channels[c].io != VIEW_IO_NO || facts->channels[c].applier) is_replica = true;
     }
+    if (!facts_set_position(facts->applied, facts->read_only ? "" : db_text(&in, 0, "executed_replica"))) return false;
     return facts_set_position(facts->executed, db_text(&in, 0, is_replica ? "executed_replica" : "executed_any"));
 }
 

@@ -42,7 +42,7 @@ struct world_server {
     bool has_purged;             /* Its binary logs: it can send nothing that is missing to others. */
     bool source_off, after_commit, no_wait, not_durable, relay_not_durable;
     char identity[FSM_NAME_SIZE];
-    uint64_t token;
+    uint64_t token, epoch;
     bool cut[WORLD_MANAGERS];
     bool login_refused;
     int64_t cut_at[WORLD_MANAGERS];
@@ -195,6 +195,8 @@ static inline void world_facts(struct world *w, uint8_t i, struct view_facts *f)
     f->server_id = i + 1u;
     (void)TEXT_COPY(f->identity, s->identity);
     f->token = s->token;
+    f->fence_epoch = s->epoch;
+    world_position_of(f->applied, s->applied, s->came_from);
     f->started_s = s->started;
     f->read_only = s->read_only;
     world_position_of(f->executed, world_executed(s), s->came_from);
@@ -513,6 +515,7 @@ static inline void world_verb_run(struct world *w, struct world_verb *wv)
         world_end(w, wv, VERB_STATE_FAILED, "another identity");
     } else {
         s->token = wv->verb.token;
+        if (wv->verb.epoch > s->epoch) s->epoch = wv->verb.epoch;
         const char *error = world_act(w, wv->verb.server, &wv->verb);
         if (error == NULL) world_end(w, wv, VERB_STATE_DONE, "");
         else if (error[0] == '!') world_end(w, wv, VERB_STATE_FAILED, error + 1);

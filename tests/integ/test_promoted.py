@@ -1,0 +1,82 @@
+"""An operator has promoted a server by hand: Regent leaves it alone, and `regent adopt` makes it the master."""
+import json
+
+from faults import Stage
+
+
+def wait_seen(stage, words):
+    return stage.group.wait_cluster(lambda c: c["state"] == "promoted_by_hand" and words in c["text"], words)
+
+
+def adopt(stage, new, *options):
+    """A client's transaction stays open through it."""
+    secrets = stage.cluster.secrets
+    with new.connect(secrets["writer"], secrets["writer_password"], tcp=True, timeout=30) as session:
+        session.query("BEGIN")
+        session.query("INSERT INTO shop.writes VALUES (0, 0, 'open')")
+        assert f"{new.name} is master of shop" in stage.group.regent("adopt", "shop", "--yes", *options, seconds=40)[1]
+        session.query("ROLLBACK")
+
+
+def wait_whole(stage, new):
+    stage.group.wait_cluster(lambda c: (c["state"], c["master"], c["lossless"], c["plan"])
+                             == ("ok", new.name, True, None), "the cluster is whole", 40)
+    stage.write(30)
+
+
+def test_promoted_while_the_managers_were_down(scene):
+    stage = Stage(scene, servers_n=3)
+    stage.set_up(durability="lossless")
+    old, backup, new = stage.cluster.servers
+    stage.write(30)
+    for manager in stage.group.managers:
+        manager.stop()
+    old.sql("SET GLOBAL read_only = 1")
+    stage.cluster.wait_caught_up(old, [backup, new])
+    new.sql("STOP SLAVE", "RESET SLAVE ALL", "SET GLOBAL read_only = 0")
+    stage.cluster.attach(backup, new, acker=False)
+    stage.write(30)
+    for manager in stage.group.managers:
+        manager.start()
+    wait_seen(stage, "is the source of db2; the master db1 is read-only")
+    explained = json.loads(stage.group.regent("--json", "explain", "shop")[1])
+    assert explained["verdict"] == "promoted-by-hand" and "regent adopt shop" in explained["change"]
+    for command in ("failover", "switchover"):
+        code, _, err = stage.group.regent(command, "shop", "--yes", check=False)
+        assert code == 5 and "regent adopt shop" in err
+    assert stage.group.regent("adopt", "shop", check=False)[0] == 2
+    assert 'no server "db9"' in stage.group.regent("adopt", "shop", "db9", "--yes", check=False)[2]
+    assert "db3 has all that db1 acknowledged" in stage.group.regent("adopt", "shop", "--dry-run")[1]
+    assert stage.group.status_now()["epoch"] == 1 and stage.cluster.follows(backup, new)
+    adopt(stage, new)
+    wait_whole(stage, new)
+    assert stage.finish_under(new) == []
+
+
+def test_promoted_in_a_pause_beside_a_dead_master(scene):
+    stage = Stage(scene, servers_n=3)
+    stage.set_up()
+    old, new, replica = stage.cluster.servers
+    stage.write(30)
+    stage.group.regent("cluster", "pause", "shop")
+    old.sql("SET GLOBAL read_only = 1")
+    stage.cluster.wait_caught_up(old, [new, replica])
+    replica.sql("STOP SLAVE IO_THREAD")
+    new.sql("STOP SLAVE", "RESET SLAVE ALL")
+    old.sql("SET GLOBAL rpl_semi_sync_master_enabled = 0", "INSERT INTO shop.writes VALUES (99999999, 1, 'alone')")
+    old.kill()
+    old.process.wait()
+    new.sql("SET GLOBAL read_only = 0")
+    wait_seen(stage, "db1 cannot be read")
+    stage.group.regent("cluster", "resume", "shop")
+    stage.write(30)
+    old.start()
+    wait_seen(stage, "db1 is read-only")
+    code, _, err = stage.group.regent("adopt", "shop", "--yes", check=False)
+    assert code == 5 and "regent adopt shop db2 --accept-loss" in err
+    assert not old.is_writable()
+    adopt(stage, new, "db2", "--accept-loss")
+    stage.group.wait_cluster(lambda c: "regent salvage show" in c["servers"][0]["reason"], "its last write is saved")
+    stage.group.regent("server", "rejoin", "shop", "db1", "--discard", seconds=40)
+    wait_whole(stage, new)
+    assert stage.finish_under(new) == []
