@@ -165,8 +165,26 @@ static void propose(struct work *w)
     WORK_WHY(w, "%s was restarted, and no other server took over: it is opened again", work_name(w, b->to));
 }
 
+/* Records an incarnation that is open without a plan: when an operator closes it later, that is no restart. In a proven
+ * reign the withdrawal of the proof does so. True when it proposed. */
+static bool note_open(struct work *w)
+{
+    if (w->in->state->version < 2 || w->update->diagnosis.row != DIAGNOSIS_OK) return false;
+    const struct fsm_reign *reign = fsm_reign_current(w->cluster);
+    const struct view_facts *f = facts_of(w, reign->master);
+    if (reign->lossless || f->read_only || f->started_s == 0) return false;
+    if (f->started_s == reign->started_s[reign->master] || !follow_has_master(w) || is_early(w)) return false;
+    struct fsm_cmd_reign_proof *c = &work_propose(w, CMD_REIGN_PROOF)->u.reign_proof;
+    *c = (struct fsm_cmd_reign_proof){.epoch = reign->epoch, .no_tx = f->no_tx, .reason = "the master was restarted"};
+    (void)TEXT_COPY(c->cluster, w->cluster->name);
+    c->started_s[reign->master] = f->started_s;
+    WORK_WHY(w, "%s was restarted, and is open", work_name(w, reign->master));
+    return true;
+}
+
 bool restarted_begin(struct work *w)
 {
+    if (note_open(w)) return true;
     if (!is_restarted(w) || is_taken_over(w)) return false;
     if (is_early(w) || has_unprobed(w) || is_leader_late(w)) {
         WORK_WHY(w, "%s was restarted: waiting for the next probe", work_name(w, w->cluster->master));

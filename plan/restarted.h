@@ -4,7 +4,7 @@
 
 #include "plan/work.h"
 
-/* Before a failover is considered. True when it proposed the plan, or waits for the probes that decide. */
+/* Before a failover is considered. True when it proposed, or waits for the probes that decide. */
 bool restarted_begin(struct work *w);
 /* After that: opens the master also where a failover would be better, but none begins. */
 void restarted_begin_anyway(struct work *w);

@@ -224,6 +224,17 @@ static void test_opened_by_hand_first(void **state)
     assert_true(w->servers[DB2].receiving);
 }
 
+static void test_closed_by_hand_after_it_booted_open(void **state)
+{
+    (void)state;
+    begin(3, DURABILITY_ASYNC);
+    w->servers[DB1].started++;
+    world_run(w, 1000);
+    w->servers[DB1].read_only = true;
+    world_run(w, 3000);
+    assert_int_equal(w->update->diagnosis.row, DIAGNOSIS_CLOSED);
+}
+
 static void test_refusals_of_the_state(void **state)
 {
     static struct fsm_command command = {.kind = CMD_PLAN_BEGIN};
@@ -252,7 +263,7 @@ int main(void)
         T(test_not_behind_the_relay_log_of_its_acker), T(test_all_restart), T(test_another_acker_after_one_that_failed),
         T(test_degraded_without_an_acker), T(test_leader_or_master_lost_at_each_step),
         T(test_failure_at_open_does_not_look_closed_by_hand), T(test_opened_by_hand_first),
-        T(test_refusals_of_the_state),
+        T(test_closed_by_hand_after_it_booted_open), T(test_refusals_of_the_state),
     };
     return cmocka_run_group_tests_name("plan_restarted", tests, NULL, NULL);
 }
