@@ -77,6 +77,9 @@ const struct fsm_kind *fsm_kind_of(const struct fsm_plan *plan);
 bool fsm_plan_moves_master(const struct fsm_plan *plan);
 /* True when 'plan' (may be NULL) has taken the older reigns off the cluster's list, until it opens the new one. */
 bool fsm_plan_holds_reigns(const struct fsm_plan *plan);
+/* The verdict of a switchover that leads back from a master which the switchover before it could not open. */
+#define FSM_SWITCH_BACK "switch-back"
+bool fsm_plan_switches_back(const struct fsm_plan *plan);
 /* The row of 'step', or NULL: the kind has no such step (DONE has no row). */
 const struct fsm_kind_step *fsm_kind_step(const struct fsm_kind *kind, enum fsm_step step);
 

@@ -134,10 +134,15 @@ static bool must_go_on(const struct fsm_plan *plan)
     return plan->step != STEP_VERIFY && plan->step != STEP_PREPARE;
 }
 
+bool fsm_plan_switches_back(const struct fsm_plan *plan)
+{
+    return text_equal(plan->verdict, FSM_SWITCH_BACK);
+}
+
 /* A master that this plan leaves closed must not look closed by hand: fsm_has_unfinished_move(). */
 static void undo(struct fsm_cluster *cluster, struct fsm_plan *plan)
 {
-    if (!must_go_on(plan)) cluster->epoch_undone = plan->epoch;
+    if (!must_go_on(plan) && !fsm_plan_switches_back(plan)) cluster->epoch_undone = plan->epoch;
     if (plan->step == STEP_OPEN) cluster->epoch_used++;
 }
 

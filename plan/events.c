@@ -18,13 +18,24 @@ static const struct view_events *last_read(const struct view *view, uint8_t serv
     return newest != NULL ? &newest->facts.events : NULL;
 }
 
+/* The server on which the events ran last: they never reached the master of a switchover that failed at OPEN. */
+static uint8_t find_origin(const struct work *w)
+{
+    const struct fsm_plan *last = work_newest_ended(w, PLAN_SWITCHOVER);
+    if (last == NULL || last->step != STEP_OPEN || last->from == FSM_SERVER_NONE) return w->plan->from;
+    for (uint8_t i = 0; i < w->plan->ended_reigns_n; i++) {
+        if (w->plan->ended_reigns[i].epoch == last->epoch) return last->from;
+    }
+    return w->plan->from;
+}
+
 void events_hand_over(const struct work *w, struct verb *clear)
 {
-    const struct view_events *old = last_read(w->in->view, w->plan->from);
+    const struct view_events *old = last_read(w->in->view, find_origin(w));
     if (clear == NULL || old == NULL) return;
     clear->has_events = true;
     /* A master that continues knows which of its own events are off. */
-    if (w->plan->from != w->plan->to) (void)TEXT_COPY(clear->events_off, old->off);
+    if (find_origin(w) != w->plan->to) (void)TEXT_COPY(clear->events_off, old->off);
 }
 
 bool events_are_unread(const struct work *w)

@@ -95,13 +95,14 @@ bool shape_begin(struct work *w)
 static bool has_source_all(const struct work *w)
 {
     const char *received = work_reading(w, w->plan->from, VERB_REVOKE)->received;
-    return position_contains(w->cluster->flavour, facts_of(w, w->plan->to)->binlog, received);
+    return repair_can_serve(w, w->plan->to, received);
 }
 
 static void step(struct work *w)
 {
     uint8_t server = w->plan->from, source = w->plan->to;
     enum verb_kind verb = w->plan->step == STEP_REVOKE ? VERB_REVOKE : VERB_FOLLOW;
+    if (verb == VERB_REVOKE && facts_of(w, server)->channels_n == 0) verb = VERB_EVICT; /* It was the master. */
     bool is_done = work_is_done(w, server, verb);
     WORK_WHY(w, "%s is to follow %s", work_name(w, server), work_name(w, source));
     if (is_done && (verb == VERB_FOLLOW || has_source_all(w))) {

@@ -2,7 +2,7 @@
  *
  * Happy path. All that takes time comes before the freeze or after the opening:
  * VERIFY   the candidate keeps up; the master has no long transaction, DDL or lock.
- * PREPARE  the next acker attaches below the candidate; both are close behind the master.
+ * PREPARE  new binary log files begin; the next acker attaches below the candidate; both are close behind the master.
  * FREEZE   no account can write on the master; the candidate executes the rest.
  * PROMOTE  the master is still at that position; its ackers and the candidate stop receiving, and have nothing else.
  * OPEN     the point of no return: the reign row is acknowledged, and the candidate opens.
@@ -10,6 +10,7 @@
  *
  * Failure modes: any failure before OPEN leads to UNDO (switchover_undo.c); a new master that cannot open is replaced
  * or opened by a failover; servers that are away are put in their places later (switchover_leftovers.c). */
+#include "fsm/kind.h"
 #include "lib/base/mark.h"
 #include "lib/base/mutant.h"
 #include "plan/choose.h"
@@ -29,6 +30,8 @@ enum {
     OPEN_MS = 30000,     /* For a new master that may be open already. */
     LOCKED_MS = 1000,    /* For the replicas to leave the old master, before its lock ends. */
     REPOINT_MS = 5000,
+    HURRIED_MS = 500,    /* For the old master and the events, while commits wait for another acker. */
+    PATIENCE_MAX_MS = 2500, /* Within the deadlines of the verbs. */
 };
 
 static const struct view_facts *facts_of(const struct work *w, uint8_t server)
@@ -43,7 +46,8 @@ static bool is_chained(const struct work *w)
 
 uint32_t switchover_patience_ms(const struct work *w)
 {
-    return w->cluster->timeout_ms / 10 * 7;
+    uint32_t ms = w->cluster->timeout_ms / 10 * 7;
+    return ms < PATIENCE_MAX_MS ? ms : PATIENCE_MAX_MS;
 }
 
 enum diagnosis_row switchover_verdict(const struct work *w)
@@ -150,8 +154,10 @@ static void add_culprit(const struct work *w, struct text *t)
 
 static void give_up(struct work *w)
 {
+    const struct verb_outcome *inspected = work_outcome(w, w->plan->from, VERB_INSPECT);
     struct text reason = switchover_give_up(w);
     add_culprit(w, &reason);
+    if (inspected != NULL) (void)TEXT_COPY(w->update->command.u.plan_step.evidence, inspected->sessions);
 }
 
 /* --- while the master takes writes --- */
@@ -161,7 +167,8 @@ static bool yield_to_repair(struct work *w)
 {
     fsm_set needed = FSM_BIT(w->plan->to) | FSM_BIT(w->plan->acker) | fsm_reign_current(w->cluster)->ackers;
     enum diagnosis_row row = switchover_verdict(w);
-    if (switchover_has_lost_master(w) || switchover_is_seen_closed(w) || row == DIAGNOSIS_BLOCKED) {
+    bool is_closed = switchover_is_seen_closed(w) && !fsm_plan_switches_back(w->plan);
+    if (switchover_has_lost_master(w) || is_closed || row == DIAGNOSIS_BLOCKED) {
         struct text reason = switchover_give_up(w);
         text_addf(&reason, "%s: %s", work_name(w, w->plan->from), diagnosis_text(row));
         return true;
@@ -191,7 +198,6 @@ static void verify(struct work *w)
         work_advance(w, STEP_PREPARE)->started_s[from] = work_reading(w, from, VERB_INSPECT)->started_s;
     } else if (has_failed(o) && overdue_ms(w) >= (w->plan->kill_after_s > 0 ? ROLLBACK_MS : GRACE_MS)) {
         give_up(w);
-        (void)TEXT_COPY(w->update->command.u.plan_step.evidence, o->sessions);
     }
 }
 
@@ -200,17 +206,19 @@ static bool attach_next_acker(struct work *w)
 {
     uint8_t acker = w->plan->acker;
     const char *received = work_reading(w, acker, VERB_REVOKE)->received;
-    bool is_ahead = !position_contains(w->cluster->flavour, facts_of(w, w->plan->to)->binlog, received);
-    if (work_is_done(w, acker, VERB_REVOKE) && is_ahead) return false;
+    if (work_is_done(w, acker, VERB_REVOKE) && !repair_can_serve(w, w->plan->to, received)) return false;
     return SWITCHOVER_PERFORM(w, acker, VERB_REVOKE, VERB_FOLLOW, VERB_DRAIN);
 }
 
 /* The DRAIN here is a rehearsal. It also takes the control sessions, which would cost time during the freeze. */
 static void prepare(struct work *w)
 {
-    fsm_set others = fsm_reign_current(w->cluster)->ackers & ~FSM_BIT(w->plan->to);
+    uint8_t to = w->plan->to;
+    fsm_set others = fsm_reign_current(w->cluster)->ackers & ~FSM_BIT(to);
     if (yield_to_repair(w)) return;
-    bool is_ready = (!is_chained(w) || attach_next_acker(w)) && SWITCHOVER_PERFORM(w, w->plan->to, VERB_DRAIN);
+    bool is_ready = work_outcome(w, to, VERB_DRAIN) != NULL || SWITCHOVER_PERFORM(w, to, VERB_ROTATE);
+    is_ready = is_ready && (!is_chained(w) || attach_next_acker(w)) &&
+               SWITCHOVER_PERFORM(w, w->plan->from, VERB_ROTATE, VERB_INSPECT) && SWITCHOVER_PERFORM(w, to, VERB_DRAIN);
     for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
         if (fsm_set_has(others, i)) is_ready &= SWITCHOVER_PERFORM(w, i, VERB_DRAIN);
     }
@@ -304,7 +312,7 @@ static void open_candidate(struct work *w)
         (void)SWITCHOVER_PERFORM(w, w->plan->from, VERB_THAW);
         return;
     }
-    if (!is_chained(w) && failover_acks(w) > 0) (void)SWITCHOVER_PERFORM(w, w->plan->from, VERB_FOLLOW);
+    if (!is_chained(w) && failover_acks(w) > 0) (void)SWITCHOVER_PERFORM(w, w->plan->from, VERB_EVICT, VERB_FOLLOW);
     /* ATTACHED takes the control session, which the reign row needs; this leader may hold it since PROMOTE. */
     bool is_attached = is_chained(w) && w->in->outcomes[to].token == w->plan->token &&
                        work_outcome(w, to, VERB_ATTACHED) == NULL;
@@ -315,9 +323,11 @@ static void open_candidate(struct work *w)
     } else if (cannot_open(w)) {
         MARK(switchover_cannot_open);
         struct text reason = work_fail(w);
-        text_addf(&reason, "%s is the master now, but has not opened, so a failover is needed; see regent status. ",
+        text_addf(&reason, "%s is the master now, but has not opened; regent status shows what follows. ",
                   work_name(w, to));
-        add_culprit(w, &reason);
+        const struct view_facts *acker = facts_of(w, w->plan->acker);
+        if (acker->channels_n == 0 || acker->channels[0].io_errno == 0) add_culprit(w, &reason);
+        else text_addf(&reason, "%s: %s", work_name(w, w->plan->acker), acker->channels[0].error);
     }
 }
 
@@ -334,14 +344,27 @@ static bool demote(struct work *w, bool have_others_left)
     return SWITCHOVER_PERFORM(w, from, VERB_RELEASE);
 }
 
+static void end_repoint(struct work *w, bool is_demoted)
+{
+    char others[FSM_EVIDENCE_SIZE];
+    failover_repoint_end(w);
+    if (is_demoted && facts_of(w, w->plan->from)->log_replica_updates) return;
+    (void)TEXT_COPY(others, w->update->command.u.plan_step.evidence);
+    struct text evidence = TEXT_ON(w->update->command.u.plan_step.evidence);
+    text_addf(&evidence, "%s does not follow %s yet: see regent status\n%s", work_name(w, w->plan->from),
+              work_name(w, w->plan->to), others);
+}
+
 static void repoint(struct work *w)
 {
-    bool is_repointed = failover_repoint_others(w);
-    bool is_demoted = work_step_ms(w) < REPOINT_MS - LOCKED_MS ? demote(w, is_repointed)
-                                                              : SWITCHOVER_PERFORM(w, w->plan->from, VERB_RELEASE);
-    bool is_urgent = switchover_has_lost_master(w) || switchover_verdict(w) == DIAGNOSIS_BLOCKED;
-    bool is_over = is_repointed && is_demoted && !switchover_is_seen_closed(w);
-    if (is_over || is_urgent || work_step_ms(w) >= REPOINT_MS) failover_repoint_end(w);
+    uint8_t from = w->plan->from;
+    bool is_repointed = failover_repoint_others(w), is_blocked = switchover_verdict(w) == DIAGNOSIS_BLOCKED;
+    bool is_late = work_step_ms(w) >= REPOINT_MS - LOCKED_MS;
+    bool is_released = is_late ? SWITCHOVER_PERFORM(w, from, VERB_RELEASE) : demote(w, is_repointed || is_blocked);
+    bool is_over = is_repointed && is_released && !switchover_is_seen_closed(w);
+    if (is_over || switchover_has_lost_master(w) || work_step_ms(w) >= (is_blocked ? HURRIED_MS : REPOINT_MS)) {
+        end_repoint(w, (is_released && !is_late) || repair_receiver(w, from) != NULL);
+    }
 }
 
 static void step(struct work *w)

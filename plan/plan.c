@@ -17,6 +17,7 @@
 #include "plan/promoted.h"
 #include "plan/proof.h"
 #include "plan/restarted.h"
+#include "plan/switchover.h"
 
 /* A server that holds a greater token than the plan's: a newer leader acts. */
 static uint8_t stale_server(const struct work *w)
@@ -104,7 +105,7 @@ static void begin(struct work *w)
     if (w->cluster->epoch != 0 && filter_set_aside(w)) return;
     if (is_master_open(d->row) && ahead_set_aside(w)) return;
     if (is_master_read(d->row) && proof_withdraw(w)) return;
-    if (restarted_begin(w)) return;
+    if (switchover_begin_back(w) || restarted_begin(w)) return;
     if (w->cluster->paused) {
         brake_name(w, fsm_brake_find(w->cluster));
     } else if (w->cluster->epoch == 0) {

@@ -78,6 +78,10 @@ void preview_verbs(const struct plan_input *input, const struct fsm_cmd_plan_beg
     v.k = !v.is_async && begin->acker != FSM_SERVER_NONE;
     v.is_acker = v.k > 0 && server == begin->acker;
     work_source(&w, &v, begin->to);
+    v.kind = VERB_ROTATE;
+    if (begin->kind == PLAN_SWITCHOVER && (server == begin->from || server == begin->to)) {
+        each(arg, &v, &evidence_self(input->view, server)->facts);
+    }
     for (const enum verb_kind *kind = find_verbs(&w, begin, server); *kind != VERB_none; kind++) {
         v.kind = *kind;
         each(arg, &v, &evidence_self(input->view, server)->facts);

@@ -49,6 +49,14 @@ bool repair_has_received(const struct work *w, uint8_t server, int64_t within_ms
     return false;
 }
 
+/* The binary log of a restored server lacks the domains that have been idle since. */
+bool repair_can_serve(const struct work *w, uint8_t source, const char *position)
+{
+    const struct view_facts *f = &evidence_self(w->in->view, source)->facts;
+    return position_contains(w->cluster->flavour, f->binlog, position) ||
+           position_contains(w->cluster->flavour, f->executed, position);
+}
+
 bool repair_is_attached(const struct work *w, uint8_t server)
 {
     return repair_receiver(w, server) != NULL && w->cluster->servers[server].state == SERVER_MEMBER &&

@@ -13,6 +13,8 @@ bool repair_has_no_lag(const struct view_facts *facts);
 /* True when it has received what the master had at a reading of the last 'within_ms'. The lag that a replica reports
  * does not show a receiver that is behind. */
 bool repair_has_received(const struct work *w, uint8_t server, int64_t within_ms);
+/* True when 'source' would not refuse a replica at 'position' for being ahead of it. */
+bool repair_can_serve(const struct work *w, uint8_t source, const char *position);
 /* True when it is a member that receives from the master, and acknowledges. */
 bool repair_is_attached(const struct work *w, uint8_t server);
 /* True when a majority of the managers finds its process gone, or has had no answer for the cluster's timeout. */

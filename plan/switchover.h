@@ -7,6 +7,8 @@
 /* --- switchover_begin.c --- */
 /* Proposes a switchover to the best server of 'among', under the current verdict. False: none is possible. */
 bool switchover_begin(struct work *w, fsm_set among);
+/* When the old master could not attach to its successor, which is still closed: proposes a switchover back. */
+bool switchover_begin_back(struct work *w);
 /* The best server of 'among' to hand over to, or FSM_SERVER_NONE. */
 uint8_t switchover_choose(const struct work *w, fsm_set among);
 /* Why the master cannot hand over to 'server': a static text, or NULL. */

@@ -2,6 +2,8 @@
 #include <string.h>
 
 #include "plan/brake.h"
+#include "fsm/brake.h"
+#include "fsm/kind.h"
 #include "plan/choose.h"
 #include "plan/evidence.h"
 #include "plan/position.h"
@@ -31,6 +33,9 @@ static const char *channel_problem(const struct work *w, uint8_t server)
 const char *switchover_problem(const struct work *w, uint8_t server)
 {
     const char *problem = choose_problem(w, server);
+    if (problem == NULL && evidence_self(w->in->view, server)->accounts[0] != '\0') {
+        problem = "it refuses an account of Regent: see regent status";
+    }
     return problem != NULL ? problem : channel_problem(w, server);
 }
 
@@ -66,7 +71,17 @@ static const char *master_problem(const struct work *w)
                "set it up on the new master";
     }
     if (f->unlogged.filters[0] != '\0') return "does not log all data (binlog_do_db, binlog_ignore_db)";
+    if (f->events.parked_n > 0) {
+        return "has SLAVESIDE_DISABLED events, which would begin to run: ALTER EVENT ... ENABLE or DISABLE them";
+    }
     return diagnose_circle(f);
+}
+
+static const char *acker_problem(const struct view_facts *master)
+{
+    if (!master->log_replica_updates) return "it lacks log_slave_updates: add a replica, or use regent failover";
+    if (master->filters[0] != '\0') return "it would leave data out by a skip setting";
+    return master->relay_durable ? NULL : "a power failure would take its relay log: SET GLOBAL sync_relay_log = 1";
 }
 
 /* False when the cluster cannot switch over to any server; 't' then says why. */
@@ -112,9 +127,9 @@ static bool choose(const struct work *w, fsm_set among, struct fsm_cmd_plan_begi
     b->from = w->cluster->master;
     b->acker = choose_next_acker(w, b->to);
     bool needs_old = b->acker == b->from && w->cluster->durability != DURABILITY_ASYNC;
-    if (!needs_old || facts_of(w, b->from)->log_replica_updates) return true;
-    text_addf(t, "only %s could acknowledge for %s, and it lacks log_slave_updates: add a replica, or use regent "
-                 "failover", work_name(w, b->from), work_name(w, b->to));
+    if (!needs_old || acker_problem(facts_of(w, b->from)) == NULL) return true;
+    text_addf(t, "only %s could acknowledge for %s, and %s", work_name(w, b->from), work_name(w, b->to),
+              acker_problem(facts_of(w, b->from)));
     return false;
 }
 
@@ -132,16 +147,43 @@ bool switchover_begin(struct work *w, fsm_set among)
     return true;
 }
 
+static bool is_closed_at(const struct work *w, uint8_t server, const char *target)
+{
+    const struct view_facts *f = facts_of(w, server);
+    return fsm_set_has(choose_reached(w), server) && f->read_only &&
+           position_contains(w->cluster->flavour, f->executed, target) &&
+           !position_is_own(w->cluster->flavour, f->binlog, target, f->server_id);
+}
+
+/* A failover cannot do this: its acker is never the server that it replaces. */
+bool switchover_begin_back(struct work *w)
+{
+    if (!fsm_has_unfinished_move(w->cluster) || w->cluster->reigns_n != 1) return false;
+    const struct fsm_plan *last = work_newest_ended(w, fsm_plan_kind_none);
+    if (last == NULL || last->kind != PLAN_SWITCHOVER || last->step != STEP_OPEN) return false;
+    if (last->acker != last->from || fsm_plan_switches_back(last)) return false;
+    if (choose_problem(w, last->from) != NULL) return false;
+    if (!last->by_operator && fsm_brake_find(w->cluster) != BRAKE_NONE) return false;
+    if (!is_closed_at(w, last->to, last->target) || !is_closed_at(w, last->from, last->target)) return false;
+    struct fsm_cmd_plan_begin *b = work_begin(w, PLAN_SWITCHOVER);
+    b->from = b->acker = last->to;
+    b->to = last->from;
+    b->by_operator = last->by_operator;
+    (void)TEXT_COPY(b->verdict, FSM_SWITCH_BACK);
+    WORK_WHY(w, "%s could not be opened: %s takes over again", work_name(w, b->from), work_name(w, b->to));
+    return true;
+}
+
 static void describe(const struct work *w, const struct fsm_cmd_plan_begin *b, struct text *dry)
 {
     const char *from = work_name(w, b->from), *to = work_name(w, b->to), *acker = work_name(w, b->acker);
     text_addf(dry, "%s: %s takes over from %s, epoch %llu becomes %llu\n", b->cluster, to, from,
               (unsigned long long)b->epoch, (unsigned long long)w->cluster->epoch_used + 1);
-    text_addf(dry, "verify: look for long transactions, DDL and locks on %s; ", from);
+    text_addf(dry, "verify: %s keeps up; look for long transactions, DDL and locks on %s; ", to, from);
     if (b->kill_after_s > 0) text_addf(dry, "wait %u s for them, then end their sessions\n", b->kill_after_s);
     else text_add(dry, "list them and stop if there are any\n");
-    text_addf(dry, "prepare: wait until %s is close behind", to);
-    if (b->acker != b->from) text_addf(dry, "; %s follows it, ready to acknowledge", acker);
+    text_addf(dry, "prepare: %s and %s begin new binary log files", from, to);
+    if (b->acker != b->from) text_addf(dry, "; %s follows %s, ready to acknowledge", acker, to);
     text_addf(dry, "\nfreeze: %s takes no write of any account; %s executes the rest\n", from, to);
     text_addf(dry, "promote: the positions are equal; %s stops replicating. A failure up to here is undone\n", to);
     text_addf(dry, "open: %s accepts writes", to);

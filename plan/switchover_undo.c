@@ -6,6 +6,7 @@
  * in time: later plans repoint or replace it. */
 #include <string.h>
 
+#include "fsm/kind.h"
 #include "lib/base/mark.h"
 #include "lib/base/mutant.h"
 #include "plan/choose.h"
@@ -73,6 +74,10 @@ void switchover_undo(struct work *w)
     uint8_t from = w->plan->from, acker = w->plan->acker;
     if (w->cluster->epoch_undone == w->plan->epoch) {
         fail(w, PLAN_STAYS_MASTER);
+        return;
+    }
+    if (fsm_plan_switches_back(w->plan)) {
+        fail(w, "is still closed: see regent status");
         return;
     }
     bool is_open = !has_reached(w, STEP_FREEZE) || MUTANT(undo_leaves_closed) || SWITCHOVER_PERFORM(w, from, VERB_THAW);

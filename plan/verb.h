@@ -29,6 +29,7 @@
     X(UNLOCK, unlock)        /* on the master: unlock 'account' */                                                    \
     X(SALVAGE, salvage)      /* both threads stopped: execute what the relay log still holds, before it is dropped */ \
     X(INSPECT, inspect)      /* on the master: no long transaction, statement or DDL runs */                          \
+    X(ROTATE, rotate)        /* begin a new file of the binary log */                                                 \
     X(DRAIN, drain)          /* a replica has executed 'target'; with 'is_acker': has received it */                  \
     X(FREEZE, freeze)        /* on the master: park its events; read_only, and a lock that stops all accounts */      \
     X(THAW, thaw)            /* takes FREEZE back */                                                                  \

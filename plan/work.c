@@ -38,6 +38,7 @@ static uint32_t deadline_ms(enum verb_kind kind)
     case VERB_UNDO: return 20000; /* The server searches a whole file of its binary log. */
     case VERB_REJOIN: return 4000;
     case VERB_INSPECT:
+    case VERB_ROTATE:
     case VERB_DRAIN:
     case VERB_THAW:
     case VERB_EVICT:

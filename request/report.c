@@ -498,8 +498,8 @@ static const char *last_seen(const struct fsm_plan *plan)
     return is_replaced && plan->found[plan->from].set ? plan->found[plan->from].received : "";
 }
 
-/* The sessions that stopped a switchover: the event of its undo has them. */
-static const char *undo_evidence(const struct fsm_state *state, const struct fsm_plan *plan)
+/* At most one step of a switchover has evidence: the sessions that stopped it, or the servers that it left behind. */
+static const char *step_evidence(const struct fsm_state *state, const struct fsm_plan *plan)
 {
     char start[FSM_NAME_SIZE];
     struct text t = TEXT_ON(start);
@@ -540,9 +540,9 @@ json_t *report_plan(const struct fsm_state *state, const struct fsm_plan *plan, 
     put_position(out, "last_seen", last_seen(plan));
     put(out, "found", plan_found(cluster, plan));
     put(out, "steps", plan_steps(plan));
-    if (plan->step != STEP_UNDO) return out;
+    if (plan->kind != PLAN_SWITCHOVER) return out;
     put(out, "undone", json_boolean(strstr(plan->reason, PLAN_STAYS_MASTER) != NULL));
-    put(out, "in_the_way", report_lines(undo_evidence(state, plan)));
+    put(out, "details", report_lines(step_evidence(state, plan)));
     return out;
 }
 

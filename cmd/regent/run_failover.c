@@ -100,13 +100,16 @@ static enum client_code print_end(const struct cli *cli, json_t *plan)
     else if (finished)
         printf("%s is master of %s, epoch %s, after %s ms\n", field(plan, "to"), field(plan, "cluster"),
                field(plan, "epoch"), field(plan, "took_ms"));
-    if (finished) return CLIENT_OK;
+    if (finished) {
+        print_lines(stderr, field_array(plan, "details"), "regent: ");
+        return CLIENT_OK;
+    }
     bool is_undone = field_is_true(plan, "undone");
     if (is_undone) fputs("regent: no switchover: ", stderr);
     else fprintf(stderr, "regent: plan %s %s at step %s: ", field(plan, "token"), state, field(plan, "step"));
     put_safe(stderr, field(plan, "reason"));
     fputc('\n', stderr);
-    print_lines(stderr, field_array(plan, "in_the_way"), "  ");
+    print_lines(stderr, field_array(plan, "details"), "  ");
     return is_undone ? CLIENT_REFUSED : CLIENT_FAILED;
 }
 

@@ -47,9 +47,10 @@ void verb_mariadb_outline(const struct verb *verb, const struct view_facts *fact
     switch ((int)verb->kind) {
     case VERB_CLOSE: text_addf(sql, "SET GLOBAL read_only = 1;\n%s%s", evict, park); return;
     case VERB_FREEZE:
-        text_addf(sql, "%sSET GLOBAL read_only = 1;\nSET GLOBAL gtid_slave_pos = @@GLOBAL.gtid_binlog_pos;\n"
+        text_addf(sql, "%sSET GLOBAL read_only = 1;\nSET GLOBAL gtid_slave_pos = ...; -- all that it has\n"
                        "FLUSH TABLES WITH READ LOCK; -- until it is a replica\n", park);
         return;
+    case VERB_ROTATE: text_add(sql, "FLUSH NO_WRITE_TO_BINLOG BINARY LOGS;\n"); return;
     case VERB_EVICT: text_add(sql, evict); return;
     case VERB_REVOKE: add_on_channel(sql, facts, "STOP SLAVE", "IO_THREAD"); return;
     case VERB_PROMOTE: add_promote(verb, facts, sql); return;

@@ -48,6 +48,7 @@ static const struct {
     [VERB_CLEAR] = {script_clear, true},
     [VERB_CLOSE] = {script_close, true},
     [VERB_INSPECT] = {script_inspect, true},
+    [VERB_ROTATE] = {script_rotate, true},
     [VERB_DRAIN] = {script_drain, true},
     [VERB_FREEZE] = {script_freeze, true},
     [VERB_THAW] = {script_thaw, true},

@@ -1,4 +1,4 @@
-/* The old master of a switchover: FREEZE, then THAW, or EVICT and RELEASE. PURE.
+/* The old master of a switchover: ROTATE, FREEZE, then THAW, or EVICT and RELEASE. PURE.
  *
  * read_only does not stop accounts with READ_ONLY ADMIN, so a second session also takes FLUSH TABLES WITH READ LOCK,
  * and stays when the verb has ended. It holds the user lock regent.close, so that every takeover ends it (S3), and
@@ -39,10 +39,41 @@ static enum verb_next fail_restarted(struct script *s)
     return script_fail(s, "it was restarted during the switchover");
 }
 
+/* A source searches the current file of its binary log for the position of a replica that attaches: some 3 s for 1 GB.
+ * That must not happen while writes wait. */
+enum verb_next script_rotate(struct script *s)
+{
+    if (!script_once(s, STAGE_SENT)) return script_done(s);
+    script_block(s);
+    script_guard(s);
+    text_add(&s->sql, "FLUSH NO_WRITE_TO_BINLOG BINARY LOGS;\n");
+    return script_send(s);
+}
+
 /* --- FREEZE --- */
+
+/* The binary log of a restored server lacks the domains that have been idle since. Without them in its position it
+ * would execute their transactions again. Writes ",7-1-5,..."; false when that does not fit. */
+static bool find_idle_domains(const struct script *s, struct text *idle)
+{
+    const char *position = script_cell(s->result, 0, "executed_replica");
+    struct gtid_pos applied, binlog;
+
+    if (position == NULL || gtid_pos_parse(&applied, position) != 0) return false;
+    if (gtid_pos_parse(&binlog, s->facts->binlog) != 0) return false;
+    for (const struct gtid_domain *d = applied.d; d < applied.d + applied.n; d++) {
+        if (gtid_pos_last(&binlog, d->domain) != NULL) continue;
+        text_addf(idle, ",%u-%u-%llu", d->domain, d->server, (unsigned long long)d->seq);
+    }
+    return !idle->cut;
+}
 
 static enum verb_next send_freeze(struct script *s)
 {
+    char buffer[VERB_SQL_SIZE / 2];
+    struct text idle = TEXT_ON(buffer);
+
+    if (!find_idle_domains(s, &idle)) return script_fail(s, "too many of its GTID domains are not in its binary log");
     text_add(&s->sql, script_session_settings);
     text_addf(&s->sql, "SET SESSION lock_wait_timeout = %u;\n", s->run->verb.patience_ms / 1000 + 1);
     script_block(s);
@@ -51,7 +82,7 @@ static enum verb_next send_freeze(struct script *s)
     script_guard_aside(s);
     text_add(&s->sql, "SET GLOBAL read_only = 1;\n");
     script_guard_aside(s);
-    text_add(&s->sql, "SET GLOBAL gtid_slave_pos = @@GLOBAL.gtid_binlog_pos;\n");
+    text_addf(&s->sql, "SET GLOBAL gtid_slave_pos = CONCAT(@@GLOBAL.gtid_binlog_pos, '%s');\n", buffer);
     script_guard_aside(s);
     text_add(&s->sql, "FLUSH TABLES WITH READ LOCK;\nSET @regent = GET_LOCK('regent.frozen', 1);\n");
     return script_send_aside(s);

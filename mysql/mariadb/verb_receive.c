@@ -227,13 +227,13 @@ static const struct account *own_account(const struct script *s)
 }
 
 /* A former master has no channel whose settings could stay, and the default differs between versions. It uses TLS if it
- * offers TLS itself: the servers of a cluster are set up alike. */
+ * offers TLS itself: the servers of a cluster are set up alike. Each CHANGE MASTER resets the heartbeat period. */
 static void add_tls(struct script *s, const char *name)
 {
     text_add(&s->sql, "IF @@GLOBAL.have_ssl = 'YES' THEN\n");
-    script_on_channel(s, "CHANGE MASTER", name, "TO MASTER_SSL=1");
+    script_on_channel(s, "CHANGE MASTER", name, "TO MASTER_SSL=1, MASTER_HEARTBEAT_PERIOD=0.25");
     text_add(&s->sql, "END IF;\nIF @@GLOBAL.have_ssl <> 'YES' THEN\n");
-    script_on_channel(s, "CHANGE MASTER", name, "TO MASTER_SSL=0");
+    script_on_channel(s, "CHANGE MASTER", name, "TO MASTER_SSL=0, MASTER_HEARTBEAT_PERIOD=0.25");
     text_add(&s->sql, "END IF;\n");
 }
 

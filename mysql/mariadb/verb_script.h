@@ -33,7 +33,7 @@ script_fn script_enrol, script_revoke, script_apply, script_catch_up, script_pro
     script_fetch_tail, script_undo, script_rejoin;
 script_fn script_fail_replay; /* UNDO: ends the verb, since the account may not replay events. */
 script_fn script_detach, script_lock_out, script_unlock; /* A2 */
-script_fn script_inspect, script_drain, script_freeze, script_thaw, script_evict, script_release; /* Switchover */
+script_fn script_inspect, script_rotate, script_drain, script_freeze, script_thaw, script_evict, script_release;
 /* ENROL, when the verb is to adjust the server's channel: called until that is done. */
 script_fn script_adjust;
 script_fn script_tune;

@@ -196,3 +196,36 @@ def test_leader_is_lost_at_each_step(stage, background, fault):
 def has_channel(server):
     with contextlib.suppress(pymysql.MySQLError):  # Its sessions are ended at some moment.
         return bool(server.slave())
+
+
+def test_restored_server_with_an_idle_domain(stage):
+    """The binary log of a restored server lacks the domains in which nothing was written since."""
+    db1, db2, _ = set_up(stage)
+    db1.sql("CREATE TABLE shop.u (n INT)", "SET gtid_domain_id = 7", "INSERT INTO shop.u VALUES (1)")
+    stage.cluster.wait_caught_up(db1, [db2])
+    db2.sql("RESET MASTER")
+    for old, new in (db1, db2), (db2, db1):
+        stage.write(10)
+        switch(stage)
+        assert float(old.slave()["Slave_heartbeat_period"]) == 0.25
+        stage.wait_whole(new, old)
+    assert stage.finish_undisturbed() == []
+    assert db2.sql("SELECT n FROM shop.u") == [{"n": 1}]
+
+
+def test_old_master_cannot_attach(scene):
+    """With two servers that shows only after the point of no return. A second switchover leads back."""
+    stage = Stage(scene, servers_n=2)
+    old, new = set_up(stage)
+    old.sql("CREATE EVENT shop.e ON SCHEDULE EVERY 1 DAY DISABLE ON SLAVE DO DO 1")
+    stage.group.wait_cluster(lambda c: "do not run" in c["servers"][0]["reason"], "the parked event is seen")
+    assert_refused(stage, "SLAVESIDE_DISABLED")
+    old.sql("ALTER EVENT shop.e DISABLE")
+    new.sql("REVOKE REPLICATION SLAVE ON *.* FROM 'regent-replication'", logged=False)
+    stage.group.wait_cluster(lambda c: "do not run" not in c["servers"][0]["reason"], "the event is seen off")
+    code, _, err = switch(stage, check=False)
+    assert code == 1 and "has not opened" in err, err
+    stage.group.wait_cluster(lambda c: c["epoch"] > 2 and c["master"] == "db1" and not c["plan"], "db1 is master again")
+    stage.write(10)
+    assert statuses(old)["e"][0] == "DISABLED"
+    assert stage.finish_undisturbed() == []

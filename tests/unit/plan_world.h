@@ -457,7 +457,7 @@ static inline const char *world_act(struct world *w, uint8_t i, const struct ver
         if (s->executed < s->received) s->executed = s->received;
         return NULL;
     case VERB_FETCH_TAIL: case VERB_UNDO: case VERB_REJOIN: return world_rejoin(w, s, v);
-    case VERB_INSPECT: case VERB_DRAIN: case VERB_FREEZE: case VERB_THAW: case VERB_EVICT:
+    case VERB_INSPECT: case VERB_DRAIN: case VERB_FREEZE: case VERB_THAW: case VERB_EVICT: case VERB_ROTATE:
     case VERB_RELEASE: return world_switch(s, v);
     case VERB_DETACH: s->replica_flag = false; return NULL;
     case VERB_LOCK_OUT:
