@@ -112,6 +112,13 @@ void fsm_brake_count(struct fsm_apply *a, struct fsm_cluster *cluster);
 /* CLUSTER_PAUSE of a cluster that is in maintenance. */
 enum fsm_code fsm_maintenance_pause(struct fsm_apply *a, struct fsm_cluster *cluster);
 
+/* --- ackers that outlast their reign (strays.c) --- */
+/* Remembers the ackers of the reigns that 'plan' has ended, but for those that it has stopped. */
+void fsm_strays_note(struct fsm_cluster *cluster, const struct fsm_plan *plan);
+void fsm_strays_forget(struct fsm_cluster *cluster, fsm_set stopped);
+/* Adds those of the plan's new master to its listed reign. */
+void fsm_strays_list(struct fsm_cluster *cluster, const struct fsm_plan *plan);
+
 /* --- texts of declarations and members --- */
 /* Letters, digits, and inside also '.', '_' and '-': safe in file names, metrics and SQL. */
 bool fsm_name_is_valid(const char *name);

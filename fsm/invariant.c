@@ -26,6 +26,7 @@ static const char *check_server(const struct fsm_cluster *cluster, uint8_t i)
     HOLDS(s->state != SERVER_QUARANTINED || s->reason[0] != '\0', "a quarantine has a reason");
     HOLDS(s->leaving <= FSM_LEAVE_ALL && (s->leaving == 0 || i != cluster->master), "only a replica is being removed");
     HOLDS(s->window.phase != WINDOW_ON || s->maintenance, "a server whose window is on is left alone (S7)");
+    HOLDS((s->stray_ackers & ~(fsm_set_all(cluster) & ~FSM_BIT(i))) == 0, "stray ackers are other servers");
     HOLDS(fsm_server_find(cluster, s->name) == i, "names of servers are unique");
     return NULL;
 }

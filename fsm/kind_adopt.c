@@ -69,6 +69,7 @@ static void enact_revoke(const struct fsm_step_context *s)
     cluster->backup = plan->acker;
     cluster->epoch = plan->epoch;
     fsm_reign_begin(s, FSM_SERVER_NONE);
+    fsm_strays_list(cluster, plan);
     cluster->reigns[0].opened = true;
     cluster->reigns[0].started_s[plan->to] = s->c->started_s[plan->to];
     fsm_reigns_keep_given_up(cluster, plan);

@@ -142,6 +142,7 @@ static void enact_promote(const struct fsm_step_context *s)
 {
     s->plan->acker = s->c->acker;
     fsm_reign_begin(s, s->c->acker);
+    fsm_strays_list(s->cluster, s->plan);
 }
 
 static fsm_set establish_needs(const struct fsm_step_context *s)

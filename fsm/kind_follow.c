@@ -66,6 +66,7 @@ static void enact_repoint(const struct fsm_step_context *s)
     fsm_reign_release(reign, s->c->revoked);
     fsm_reigns_shrink_given_up(s->cluster, s->c->revoked);
     fsm_reigns_drop_prepared(s->cluster, s->plan->from);
+    fsm_strays_forget(s->cluster, fsm_set_one(s->plan->from));
 }
 
 static const char *invariant(const struct fsm_cluster *cluster, const struct fsm_plan *plan)

@@ -29,6 +29,7 @@ static void describe(const struct fsm_cluster *cluster, const struct fsm_plan *p
 static void enact_repoint(const struct fsm_step_context *s)
 {
     fsm_reigns_drop_prepared(s->cluster, s->plan->from);
+    fsm_strays_forget(s->cluster, fsm_set_one(s->plan->from));
 }
 
 static const struct fsm_kind_step steps[] = {{.step = STEP_REVOKE}, {.step = STEP_REPOINT, .enact = enact_repoint}};

@@ -81,7 +81,9 @@ static void begin_open(const struct fsm_step_context *s)
     FSM_TEXT_SET(plan->reason, "");
     fsm_reigns_drop_prepared(s->cluster, plan->acker);
     fsm_reigns_end(s->cluster, plan);
+    fsm_strays_note(s->cluster, plan);
     fsm_reign_begin(s, plan->acker);
+    fsm_strays_list(s->cluster, plan);
     fsm_reign_prove(s);
     fsm_reign_find(s->cluster, plan->epoch)->opened = true;
     s->cluster->master = plan->to;
@@ -117,13 +119,19 @@ static void describe_undo(const struct fsm_step_context *s, struct text *text)
     text_addf(text, "; %s is still the master", fsm_server_name(s->cluster, s->plan->from));
 }
 
+/* A stray acker of the new master follows as a plain replica now (A2). */
+static void enact_repoint(const struct fsm_step_context *s)
+{
+    fsm_reign_release(fsm_reign_find(s->cluster, s->plan->epoch), s->c->revoked & ~fsm_set_one(s->plan->acker));
+}
+
 static const struct fsm_kind_step steps[] = {
     {STEP_VERIFY, NULL, check_forward, enact_forward, describe_forward},
     {STEP_PREPARE, NULL, check_forward, enact_forward, describe_forward},
     {STEP_FREEZE, NULL, check_forward, enact_forward, describe_forward},
     {STEP_PROMOTE, NULL, check_forward, enact_forward, describe_forward},
     {STEP_OPEN, NULL, NULL, NULL, NULL},
-    {STEP_REPOINT, NULL, NULL, NULL, NULL},
+    {STEP_REPOINT, NULL, NULL, enact_repoint, NULL},
     {STEP_UNDO, NULL, NULL, enact_undo, describe_undo},
 };
 

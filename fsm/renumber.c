@@ -84,6 +84,9 @@ void fsm_server_delete(struct fsm_state *state, struct fsm_cluster *cluster, uin
     cluster->master = place_without(cluster->master, server);
     cluster->backup = place_without(cluster->backup, server);
     cluster->boots_open = set_without(cluster->boots_open, server);
+    for (uint8_t i = 0; i < cluster->servers_n; i++) {
+        cluster->servers[i].stray_ackers = set_without(cluster->servers[i].stray_ackers, server);
+    }
     for (uint8_t i = 0; i < cluster->reigns_n; i++) renumber_reign(&cluster->reigns[i], server);
     for (size_t i = 0; i < FSM_PLANS_MAX; i++) {
         struct fsm_plan *plan = &state->plans[i];

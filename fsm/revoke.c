@@ -158,4 +158,5 @@ void fsm_revoke_enact(const struct fsm_step_context *s)
         FSM_TEXT_SET(plan->found[i].executed, s->c->found[i].executed);
     }
     fsm_reigns_end(s->cluster, plan);
+    if (s->a->state->version >= 2 && !fsm_has_no_ackers(s)) fsm_strays_note(s->cluster, plan);
 }

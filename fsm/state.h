@@ -195,6 +195,7 @@ struct fsm_server {
     uint32_t server_id;             /* @@server_id; 0 until enrolled. */
     bool maintenance;               /* Its window is ON: no plan changes or chooses it. */
     struct fsm_window window;
+    fsm_set stray_ackers;           /* Of its former reigns, never seen stopped (fsm/strays.c). Since version 2. */
     bool has_moved;                 /* Channels from it may name an earlier address. Since version 2. */
     uint32_t leaving;               /* FSM_LEAVE_*; 0: it stays. Since version 2. */
 };

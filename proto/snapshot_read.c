@@ -58,6 +58,7 @@ static void read_server(struct fields *f, const Regent__Snapshot__Server *m, str
     window_read(f, m->window, &s->window);
     s->has_moved = m->has_moved;
     s->leaving = m->leaving;
+    s->stray_ackers = m->stray_ackers;
 }
 
 static void fill_cluster(struct fields *f, const Regent__Snapshot__Cluster *m, struct fsm_cluster *c)

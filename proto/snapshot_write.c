@@ -45,6 +45,7 @@ static void fill_server(Regent__Snapshot__Server *m, const struct fsm_server *s)
     m->maintenance = s->maintenance;
     m->has_moved = s->has_moved;
     m->leaving = s->leaving;
+    m->stray_ackers = s->stray_ackers;
 }
 
 /* 'm' borrows the numbers of 'r', which protobuf-c does not change. */

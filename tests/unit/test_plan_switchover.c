@@ -188,6 +188,23 @@ static void the_state_refuses_an_unproven_opening_and_a_late_undo(void **state)
     w->refused_n -= 2;
 }
 
+static void an_acker_that_slept_through_a_failover_is_listed_when_its_master_returns(void **state)
+{
+    (void)state;
+    static struct verb_outcome outcomes[FSM_SERVERS_MAX];
+    struct plan_input in;
+    struct text t = TEXT_ON(said);
+    set_up();
+    w->servers[NEW].frozen = true;
+    w->servers[NEW].down_at = w->now;
+    world_input(w, &in, outcomes);
+    assert_int_equal(plan_operator_failover(&in, ACKER, false, &command, &t), FSM_OK);
+    assert_int_equal(world_propose(w, &command), FSM_OK);
+    world_run(w, 15000);
+    assert_int_equal(run_until(STEP_OPEN)->to, OLD);
+    assert_true(fsm_set_has(world_cluster(w)->reigns[0].ackers, NEW));
+}
+
 static void assert_refused(uint8_t to, const char *why)
 {
     assert_int_equal(ask(to), FSM_UNSAFE);
@@ -230,6 +247,7 @@ int main(void)
         TEST(a_write_during_the_freeze_undoes_it),
         TEST(an_abort_brings_the_next_acker_back),
         TEST(the_state_refuses_an_unproven_opening_and_a_late_undo),
+        TEST(an_acker_that_slept_through_a_failover_is_listed_when_its_master_returns),
         TEST(refusals_name_their_cause),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

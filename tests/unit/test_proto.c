@@ -837,16 +837,16 @@ static void no_field_was_added_without_its_bytes(void **arg)
 {
     (void)arg;
     assert_int_equal(sizeof(struct view_channel), 1400);
-    assert_int_equal(sizeof(struct view_facts), 8704);
-    assert_int_equal(sizeof(struct view_observation), 9480);
-    assert_int_equal(sizeof(struct fsm_server), 696);
+    assert_int_equal(sizeof(struct view_facts), 9216);
+    assert_int_equal(sizeof(struct view_observation), 9992);
+    assert_int_equal(sizeof(struct fsm_server), 704);
     assert_int_equal(sizeof(struct fsm_reign), 688);
-    assert_int_equal(sizeof(struct fsm_cluster), 14568);
-    assert_int_equal(sizeof(struct fsm_plan), 20160);
+    assert_int_equal(sizeof(struct fsm_cluster), 14696);
+    assert_int_equal(sizeof(struct fsm_plan), 20192);
     assert_int_equal(sizeof(struct fsm_event), 1944);
     assert_int_equal(sizeof(struct fsm_dedup), 40);
     assert_int_equal(sizeof(struct fsm_cmd_plan_step), 19968);
-    assert_int_equal(sizeof(struct fsm_cmd_plan_begin), 1696);
+    assert_int_equal(sizeof(struct fsm_cmd_plan_begin), 1704);
     assert_int_equal(sizeof(struct fsm_cluster_spec), 3544);
 }
 

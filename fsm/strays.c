@@ -1,0 +1,29 @@
+/* Ackers that were away when the reign of their master ended. PURE. A6.
+ *
+ * A closed master (F2) needs no revoked acker. But such an acker still has its flag and its channel, and acknowledges
+ * again when the same server is master once more. So it is a member of that reign's A from the start. */
+#include "fsm/internal.h"
+
+void fsm_strays_note(struct fsm_cluster *cluster, const struct fsm_plan *plan)
+{
+    fsm_set stopped = plan->revoked | fsm_set_one(plan->to);
+
+    for (uint8_t i = 0; i < plan->ended_reigns_n; i++) {
+        cluster->servers[plan->ended_reigns[i].master].stray_ackers |= plan->ended_reigns[i].ackers;
+    }
+    for (uint8_t i = 0; i < cluster->servers_n; i++) {
+        if (plan->found[i].set) stopped |= FSM_BIT(i);
+    }
+    fsm_strays_forget(cluster, stopped | fsm_set_one(plan->from));
+}
+
+void fsm_strays_forget(struct fsm_cluster *cluster, fsm_set stopped)
+{
+    for (uint8_t i = 0; i < cluster->servers_n; i++) cluster->servers[i].stray_ackers &= ~stopped;
+}
+
+void fsm_strays_list(struct fsm_cluster *cluster, const struct fsm_plan *plan)
+{
+    fsm_reign_find(cluster, plan->epoch)->ackers |= cluster->servers[plan->to].stray_ackers;
+    cluster->servers[plan->to].stray_ackers = 0;
+}
