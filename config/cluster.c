@@ -26,6 +26,8 @@ static const struct schema_type type_source = {.kind = SCHEMA_EITHER, .choices =
 static const struct schema_type type_probe = {.kind = SCHEMA_DURATION, .min_ms = 20, .max_ms = 60000};
 /* Not below 1 s: followers hear a heartbeat each 250 ms, and silence is judged by four of them (docs/design.md). */
 static const struct schema_type type_timeout = {.kind = SCHEMA_DURATION, .min_ms = 1000, .max_ms = 600000};
+static const struct schema_type type_write_timeout = {
+    .kind = SCHEMA_DURATION, .min_ms = FSM_WRITE_TIMEOUT_MIN_MS, .max_ms = FSM_WRITE_TIMEOUT_MAX_MS};
 
 /* section, key, type, destination, default (NULL: required) */
 #define SPEC_KEYS(X)                                                                                                  \
@@ -37,7 +39,8 @@ static const struct schema_type type_timeout = {.kind = SCHEMA_DURATION, .min_ms
     X("credentials", "defaults_file", config_type_path, defaults_file, NULL)                                          \
     X("credentials", "group", config_type_name, group, "regent")                                                      \
     X("detect", "probe", type_probe, probe_ms, "500ms")                                                               \
-    X("detect", "timeout", type_timeout, timeout_ms, "1s")
+    X("detect", "timeout", type_timeout, timeout_ms, "1s")                                                            \
+    X("detect", "write_timeout", type_write_timeout, write_timeout_ms, "30s")
 
 #define SERVER_KEYS(X)                                                                                                \
     X("", "name", config_type_name, name, NULL)                                                                       \
@@ -127,11 +130,15 @@ int config_read_cluster(struct fsm_cluster_spec *to, const char *path, struct er
     if (rv == 0) rv = check_single(to, &file, ROLE_BACKUP, e);
     if (rv == 0) rv = check_detect(to, &file, e);
     if (rv == 0) rv = check_unfenced(to, &file, e);
+    if (to->write_timeout_ms == FSM_WRITE_TIMEOUT_MS) to->write_timeout_ms = 0;
     yaml_file_free(&file);
     return rv;
 }
 
 void config_print_cluster(const struct fsm_cluster_spec *from, FILE *out)
 {
-    schema_print(&spec_schema, from, out);
+    struct fsm_cluster_spec shown = *from;
+
+    shown.write_timeout_ms = fsm_write_timeout_ms(from->write_timeout_ms);
+    schema_print(&spec_schema, &shown, out);
 }

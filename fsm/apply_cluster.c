@@ -95,6 +95,11 @@ static enum fsm_code check_spec(struct fsm_apply *a, const struct fsm_cluster_sp
         return FSM_REFUSE(a, FSM_INVALID, "cluster %s: probe and timeout are %d ms to %d ms", spec->name,
                           PERIOD_MIN_MS, PERIOD_MAX_MS);
     }
+    uint32_t write_ms = fsm_write_timeout_ms(spec->write_timeout_ms);
+    if (write_ms < FSM_WRITE_TIMEOUT_MIN_MS || write_ms > FSM_WRITE_TIMEOUT_MAX_MS) {
+        return FSM_REFUSE(a, FSM_INVALID, "cluster %s: write_timeout is %d ms to %d ms", spec->name,
+                          FSM_WRITE_TIMEOUT_MIN_MS, FSM_WRITE_TIMEOUT_MAX_MS);
+    }
     return check_servers(a, spec);
 }
 
@@ -108,6 +113,7 @@ static void set_settings(struct fsm_apply *a, struct fsm_cluster *cluster, const
     FSM_TEXT_SET(cluster->group, spec->group);
     cluster->probe_ms = spec->probe_ms;
     cluster->timeout_ms = spec->timeout_ms;
+    cluster->write_timeout_ms = spec->write_timeout_ms;
     cluster->version = a->index;
 }
 
@@ -188,6 +194,7 @@ static bool is_in_force(const struct fsm_cluster *cluster, const struct fsm_clus
         if ((cluster->servers[at].declared == ROLE_REPLICA) != (spec->servers[i].role == ROLE_REPLICA)) return false;
     }
     return cluster->durability == spec->durability && cluster->allow_unfenced == spec->allow_unfenced &&
+           cluster->write_timeout_ms == spec->write_timeout_ms &&
            (cluster->untested_version || !spec->untested_version) && text_equal(cluster->group, spec->group) &&
            text_equal(cluster->defaults_file, spec->defaults_file) && cluster->probe_ms == spec->probe_ms &&
            cluster->timeout_ms == spec->timeout_ms && cluster->replicas_from_backup == spec->replicas_from_backup;

@@ -73,6 +73,7 @@ struct fsm_cluster_spec { /* The content of a cluster file. */
     char group[FSM_NAME_SIZE];
     uint32_t probe_ms;
     uint32_t timeout_ms;
+    uint32_t write_timeout_ms; /* 0: the default. Since version 2. */
     uint8_t servers_n;
     struct {
         char name[FSM_NAME_SIZE];

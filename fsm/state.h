@@ -286,6 +286,7 @@ struct fsm_cluster {
     char group[FSM_NAME_SIZE];
     uint32_t probe_ms;   /* Probe period. */
     uint32_t timeout_ms; /* Silence before the verdict "silent". */
+    uint32_t write_timeout_ms; /* For fsm_write_timeout_ms(). Since version 2. */
     bool paused;         /* No plan begins automatically. */
     struct fsm_window window; /* It sets 'paused' while it runs. This and the next four: since version 2. */
     bool stays_paused;        /* The value of 'paused' after that window. */
@@ -308,6 +309,14 @@ struct fsm_cluster {
     uint64_t plan; /* Token of the running plan, or 0. */
     uint64_t version; /* Raft index of the last change of the declaration. */
 };
+
+enum { FSM_WRITE_TIMEOUT_MS = 30000, FSM_WRITE_TIMEOUT_MIN_MS = 2000, FSM_WRITE_TIMEOUT_MAX_MS = 3600000 };
+
+/* How long commits may hang before their master is replaced. The default is stored as 0, which version 1 can hold. */
+static inline uint32_t fsm_write_timeout_ms(uint32_t stored_ms)
+{
+    return stored_ms != 0 ? stored_ms : FSM_WRITE_TIMEOUT_MS;
+}
 
 /* True while only an operator begins a failover: the old master could come back open beside its successor (S1). */
 static inline bool fsm_awaits_confirmation(const struct fsm_cluster *cluster)

@@ -81,14 +81,40 @@ static int64_t note_flow(struct observe_server *s, const struct view_facts *was,
     return is_long ? mono_since_ms(s->started_at, s->waiting_since) : 0;
 }
 
-/* The same for commits that hang although no acknowledgement is awaited. Returns hung_ms. */
+static bool has_hanging(const struct view_commits *commits)
+{
+    return commits->pending_n + commits->space_n + commits->locked_n > 0;
+}
+
+/* A master is replaced for stuck_ms, so only a new process list adds to it. Readers pass through the state of a commit
+ * too, and a busy server may show one in every list: so it is never more than the age of the oldest statement. */
+static void note_stuck(struct observe_server *s, bool has_moved, struct view_facts *is, struct mono now)
+{
+    struct view_commits *c = &is->commits;
+    bool is_stuck = c->pending_n > 0 && is->wait_sessions == 0;
+    if (has_moved || !is_stuck) {
+        s->stuck_since = MONO_NEVER;
+        c->stuck_ms = 0;
+    }
+    if (!is_stuck || !c->is_asked) return;
+    if (!mono_is_set(s->stuck_since)) s->stuck_since = now;
+    int64_t seen_ms = mono_before(s->stuck_since, s->started_at) ? mono_since_ms(s->started_at, s->stuck_since) : 0;
+    int64_t oldest_ms = (int64_t)c->oldest_s * 1000;
+    c->stuck_ms = seen_ms < oldest_ms ? seen_ms : oldest_ms;
+}
+
+/* As note_flow(), for commits that hang although no acknowledgement is awaited. Returns hung_ms. */
 static int64_t note_hung(struct observe_server *s, const struct view_facts *was, struct view_facts *is,
                          struct mono now)
 {
     bool is_still = is_same_incarnation(was, is) && text_equal(was->binlog, is->binlog);
     if (!is_still || !mono_is_set(s->still_since)) s->still_since = now;
-    if (is_still && !is->commits.is_asked) is->commits = was->commits; /* Still valid. */
-    bool is_hung = is->commits.pending_n + is->commits.space_n + is->commits.locked_n > 0 && is->wait_sessions == 0;
+    if (is_still && !is->commits.is_asked) {
+        is->commits = was->commits; /* Valid until the next list. */
+        is->commits.is_asked = false;
+    }
+    note_stuck(s, !is_still || was->yes_tx != is->yes_tx, is, now);
+    bool is_hung = has_hanging(&is->commits) && is->wait_sessions == 0;
     if (!is_hung) s->hung_since = MONO_NEVER;
     else if (!is_still || !mono_is_set(s->hung_since)) s->hung_since = now;
     bool is_long = mono_is_set(s->hung_since) && mono_before(s->hung_since, s->started_at);
@@ -276,13 +302,27 @@ static bool asks_binlog(const struct observe_cluster *cl, const struct observe_s
     return !mono_is_set(s->binlog_asked_at) || mono_since_ms(now, s->binlog_asked_at) >= OBSERVE_BINLOG_MS;
 }
 
-/* True when commits may hang on the master: sessions run there, and its binary log does not grow. At most once per
- * time-out, since the answer may be long. Each replica has a running session on the master, so up to servers_n sessions
- * are normal. Replicas are not asked: their own threads always run. */
+/* The sessions that run on an idle server: the probe, and one for each of its replicas. */
+static uint32_t usual_sessions(const struct observe_cluster *cl, const struct view_facts *source)
+{
+    uint32_t n = 1;
+    for (uint8_t i = 0; i < cl->servers_n; i++) {
+        const struct view_observation *o = &cl->view.managers[cl->view.self].servers[i];
+        const struct view_channel *ch = &o->facts.channels[0];
+        n += o->outcome == VIEW_OK && o->facts.channels_n > 0 && ch->io == VIEW_IO_YES &&
+             ch->source_server_id == source->server_id;
+    }
+    return n;
+}
+
+/* True when commits may hang on an open server: sessions run there, and its binary log does not grow. At most once per
+ * time-out, since the answer may be long. Sessions that hung are asked about until they are gone: a commit takes its
+ * GTID first, so it may end with no other sign. */
 static bool asks_commits(const struct observe_cluster *cl, const struct observe_server *s, struct mono now)
 {
     const struct view_facts *f = &cl->view.managers[cl->view.self].servers[s->server].facts;
-    if (s->server != cl->master || !f->set || f->read_only || f->running_n <= cl->servers_n) return false;
+    bool is_busy = !f->read_only && f->running_n > usual_sessions(cl, f);
+    if (!f->set || (!is_busy && !has_hanging(&f->commits))) return false;
     if (!mono_is_set(s->still_since) || mono_since_ms(now, s->still_since) < cl->timeout_ms / 2) return false;
     return !mono_is_set(s->commits_asked_at) || mono_since_ms(now, s->commits_asked_at) >= cl->timeout_ms;
 }

@@ -33,6 +33,7 @@ struct observe_server {
     struct mono still_since;   /* The binary log has not grown since then, as far as probes show. */
     struct mono commits_asked_at;
     struct mono hung_since;    /* Sessions hang at their commit, and the binary log has not grown, since then. */
+    struct mono stuck_since;   /* The same without those that wait for a lock or for space: view_commits.stuck_ms. */
     struct mono acked_at;      /* A commit of this incarnation was acknowledged then, or later. */
     struct mono moved_at;      /* The executed position was seen to change, or was seen first. */
     int64_t took_ms; /* Duration of the last probe with a complete answer. */

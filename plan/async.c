@@ -5,6 +5,7 @@
 #include "plan/choose.h"
 #include "plan/evidence.h"
 #include "plan/position.h"
+#include "plan/sick.h"
 
 enum {
     FROZEN_MS = 300, /* Of no answer before the first refusal: then the process was there, and did not run. */
@@ -47,7 +48,8 @@ enum fsm_fence async_fence(const struct work *w)
     /* A paused cluster counts too: the pause keeps plans from beginning, not from continuing. */
     enum diagnosis_row row = choose_row(w, c->master, c->epoch);
     if (row == DIAGNOSIS_GONE) return may_have_sessions(w) ? fsm_fence_none : FENCE_F2_CLOSED;
-    return row == DIAGNOSIS_SILENT && c->allow_unfenced ? FENCE_UNFENCED : fsm_fence_none;
+    bool is_lost = row == DIAGNOSIS_SILENT || sick_is_due(c, w->in->view, row);
+    return is_lost && c->allow_unfenced ? FENCE_UNFENCED : fsm_fence_none;
 }
 
 void plan_report_silent(const struct fsm_cluster *cluster, struct text *t)
@@ -98,7 +100,7 @@ void async_add_last_seen(const struct work *w, struct fsm_cmd_plan_step *step, s
     uint8_t from = w->plan->from;
     const struct view_observation *seen = last_read(w->cluster, w->in->view, from);
     text_addf(evidence, "%s: %s, ", work_name(w, from),
-              step->fence == FENCE_UNFENCED ? "silent, it may still answer clients" : "its process is gone");
+              step->fence == FENCE_UNFENCED ? "not fenced, it may still answer clients" : "its process is gone");
     if (seen == NULL) {
         text_add(evidence, "no manager knows its last position\n");
         return;

@@ -8,6 +8,7 @@
 #include "plan/filter.h"
 #include "plan/passing.h"
 #include "plan/position.h"
+#include "plan/sick.h"
 
 static const struct view_facts *facts_of(const struct work *w, uint8_t server)
 {
@@ -84,6 +85,7 @@ static const char *find_problem(const struct work *w, uint8_t server, bool is_na
         return "it has a transaction that is not its master's: save its data directory, then rebuild it";
     }
     const char *problem = filter_problem(w, server);
+    if (problem == NULL) problem = sick_replica_problem(w, server);
     if (problem == NULL) problem = delay_problem(w, ch, f->executed, is_named);
     return problem != NULL ? problem : settings_problem(w, f);
 }
@@ -218,6 +220,7 @@ static bool can_acknowledge(const struct work *w, uint8_t server, uint8_t to)
     uint8_t from = w->plan != NULL ? w->plan->from : w->cluster->master;
     if (server == to || server == from || !is_member(w, server)) return false;
     if (!evidence_reached(w->cluster, w->in->view, server) || filter_problem(w, server) != NULL) return false;
+    if (sick_replica_problem(w, server) != NULL) return false;
     const struct view_facts *f = facts_of(w, server);
     const struct view_channel *ch = first_channel(f);
     /* An acker attaches only after it has executed all that it received. */
@@ -273,6 +276,7 @@ fsm_set choose_reached(const struct work *w)
 bool choose_master_proves(const struct work *w, const struct fsm_reign *reign)
 {
     if (reign->master != w->cluster->master || !evidence_reached(w->cluster, w->in->view, reign->master)) return false;
+    if (sick_cannot_close(w->cluster, w->in->view, reign->master)) return false;
     MARK(choose_master_proves);
     return !reign->lossless || facts_of(w, reign->master)->durable;
 }
@@ -281,7 +285,9 @@ static void add_unproven(const struct work *w, const struct fsm_reign *r, fsm_se
 {
     const char *master = work_name(w, r->master);
     fsm_set missing = r->ackers & ~reached;
-    if (r->master == w->cluster->master && async_is_unprotected(w->cluster)) {
+    if (r->master == w->cluster->master && !r->lossless && sick_cannot_close(w->cluster, w->in->view, r->master)) {
+        sick_add_outlook(w->cluster, w->in->view, t);
+    } else if (r->master == w->cluster->master && async_is_unprotected(w->cluster)) {
         plan_report_silent(w->cluster, t);
     } else if (!fsm_reign_is_revoked(w->cluster, r, r->ackers, r->started_s)) {
         MARK(unprovable_not_lossless);

@@ -11,6 +11,7 @@
 #include "plan/evidence.h"
 #include "plan/filter.h"
 #include "plan/promoted.h"
+#include "plan/sick.h"
 
 enum {
     REFUSED_SPAN_MS = 20,
@@ -351,7 +352,8 @@ static enum diagnosis_row match(const struct fsm_cluster *cluster, const struct 
 {
     if (t->read_only >= t->majority) return match_closed(cluster, t);
     if (is_blocked(cluster, view, t)) return DIAGNOSIS_BLOCKED;
-    if (is_unusable(cluster, t)) return DIAGNOSIS_UNUSABLE;
+    bool seems_to_write = MUTANT(heartbeats_are_writes) && is_heard_by_follower(cluster, view);
+    if (is_unusable(cluster, t) && !seems_to_write) return DIAGNOSIS_UNUSABLE;
     if (t->alive >= t->majority && t->ok < t->majority) return DIAGNOSIS_ALARM;
     if (t->ok >= t->majority && !(MUTANT(one_view) && t->fails > 0)) return DIAGNOSIS_OK;
     if (is_gone(cluster, view, t)) return DIAGNOSIS_GONE;
@@ -442,7 +444,7 @@ void diagnose_verdict(const struct fsm_cluster *cluster, const struct view *view
         out->row = DIAGNOSIS_PAUSED;
     }
     mark_row(out->row);
-    out->acts = row_acts(out->row);
+    out->acts = row_acts(out->row) || sick_is_due(cluster, view, out->row);
 }
 
 void diagnose_describe(const struct fsm_cluster *cluster, const struct view *view, struct diagnosis *out)

@@ -6,7 +6,8 @@
 #include "plan/view.h"
 
 /* Rows in the order in which they are tried; the first that matches is the verdict.
- * X(id, name, acts, what it means) -- 'acts': the verdict calls for a plan. */
+ * X(id, name, acts, what it means) -- 'acts': the verdict calls for a plan. BLOCKED and UNUSABLE do so only when
+ * they last (plan/sick.h). */
 #define DIAGNOSIS_ROWS(X)                                                                                             \
     X(NOT_ENROLLED, not-enrolled, false, "the cluster is declared, its servers are not yet understood")               \
     X(PROMOTED, promoted-by-hand, false, "another server was promoted by hand, and waits for regent adopt")           \

@@ -20,6 +20,15 @@ static void add_age(struct text *t, int64_t age_ms)
     else text_addf(t, " (age %lld ms)", (long long)age_ms);
 }
 
+static void add_commits(struct text *t, const struct view_commits *c)
+{
+    if (c->space_n > 0) text_addf(t, ", %u sessions wait for disk space", c->space_n);
+    if (c->locked_n > 0) text_addf(t, ", %u wait for a lock", c->locked_n);
+    if (c->stuck_ms <= 0) return;
+    text_addf(t, ", %u commits hang for %lld ms, %u rows are uncommitted", c->pending_n, (long long)c->stuck_ms,
+              c->open_rows);
+}
+
 static void add_manager(struct text *t, const struct fsm_cluster *cluster, const struct view *view, uint8_t m,
                         uint8_t server)
 {
@@ -46,6 +55,7 @@ static void add_manager(struct text *t, const struct fsm_cluster *cluster, const
         if (o->facts.stalled_ms > 0)
             text_addf(t, ", none acknowledged for %lld ms", (long long)o->facts.stalled_ms);
     }
+    if (o->outcome == VIEW_OK) add_commits(t, &o->facts.commits);
     if (!view_outcome_is_alive(o->outcome) && o->failing_ms > 0) {
         text_addf(t, ", no answer for %lld ms", (long long)o->failing_ms);
     }

@@ -8,6 +8,7 @@
 #include "plan/evidence.h"
 #include "plan/kind.h"
 #include "plan/promoted.h"
+#include "plan/sick.h"
 
 /* Open, and known to be ours: nothing is written to a server that is not understood. */
 static bool is_open_stranger(const struct work *w, uint8_t server)
@@ -43,6 +44,7 @@ bool close_begin(struct work *w)
     for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
         bool is_open = is_open_stranger(w, i);
         if (!is_open && !runs_events(w, i)) continue;
+        if (sick_cannot_close(w->cluster, w->in->view, i)) continue;
         if (work_backs_off(w, PLAN_CLOSE)) return true;
         MARK(close_begins);
         struct fsm_cmd_plan_begin *b = work_begin(w, PLAN_CLOSE);

@@ -45,7 +45,8 @@ void failover_propose(struct work *w, uint8_t to, uint8_t acker)
 static bool may_close_master(const struct work *w)
 {
     enum diagnosis_row row = w->update->diagnosis.row;
-    return row != DIAGNOSIS_GONE && row != DIAGNOSIS_SILENT;
+    bool is_cut_off = row == DIAGNOSIS_BLOCKED && w->update->diagnosis.acts; /* REVOKE does not close it. */
+    return row != DIAGNOSIS_GONE && row != DIAGNOSIS_SILENT && !is_cut_off;
 }
 
 /* Begins the replacement of the master by another server, or says why not. True when it proposed a plan. */

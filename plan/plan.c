@@ -17,6 +17,7 @@
 #include "plan/promoted.h"
 #include "plan/proof.h"
 #include "plan/restarted.h"
+#include "plan/sick.h"
 #include "plan/switchover.h"
 
 /* A server that holds a greater token than the plan's: a newer leader acts. */
@@ -116,6 +117,7 @@ static void begin(struct work *w)
         if (!work_backs_off(w, PLAN_FAILOVER)) failover_begin(w);
     } else if (!plan_kind_begin(w)) {
         WORK_WHY(w, "%s: %s", diagnosis_name(d->row), diagnosis_text(d->row));
+        sick_say_next(w);
     }
 }
 
@@ -142,6 +144,7 @@ void plan_step(const struct plan_input *input, struct plan_update *update)
     }
     if (cluster->plan != 0) w.plan = fsm_plan_find(input->state, cluster->plan);
     diagnose_verdict(cluster, input->view, &update->diagnosis);
+    if (input->state->version < 2 && is_master_read(update->diagnosis.row)) update->diagnosis.acts = false;
     if (w.plan != NULL) update->diagnosis.suspicious = true; /* Its steps wait for the next probes. */
     if (update->diagnosis.suspicious) update->wake_ms = WORK_WAKE_MS;
 

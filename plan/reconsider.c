@@ -12,6 +12,7 @@
 #include "plan/choose.h"
 #include "plan/evidence.h"
 #include "plan/failover.h"
+#include "plan/sick.h"
 
 enum {
     WAIT_MS = 5000, /* For evidence, of either kind. */
@@ -170,6 +171,7 @@ static bool is_wanted(const struct work *w)
     enum diagnosis_row row = verdict(w);
     if (row == DIAGNOSIS_RESTARTED || row == DIAGNOSIS_CLOSED || has_other_server(w)) return true;
     if (choose_unfinished_successor(w) != FSM_SERVER_NONE) return true;
+    if (sick_is_due(w->cluster, w->in->view, row)) return young_sight(w, w->cluster->master) != NULL;
     return (row == DIAGNOSIS_GONE || row == DIAGNOSIS_SILENT) && choose_reads_ackers(w);
 }
 

@@ -21,6 +21,7 @@
 #include "plan/filter.h"
 #include "plan/outside.h"
 #include "plan/position.h"
+#include "plan/sick.h"
 
 enum {
     OPTIONAL_MS = 300, /* For optional followers, after the required ones are done. */
@@ -63,6 +64,9 @@ static bool is_ours(const struct work *w, uint8_t server)
 
 static bool can_be_closed(const struct work *w)
 {
+    if (sick_cannot_close(w->cluster, w->in->view, old_master(w))) return false;
+    /* No replica reaches it: a proof that rested on its closing would need transactions that none can fetch. */
+    if (!w->plan->by_operator && text_equal(w->plan->verdict, diagnosis_name(DIAGNOSIS_BLOCKED))) return false;
     return evidence_reached(w->cluster, w->in->view, old_master(w)) && is_ours(w, old_master(w));
 }
 

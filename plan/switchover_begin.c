@@ -9,6 +9,7 @@
 #include "plan/position.h"
 #include "plan/promoted.h"
 #include "plan/repair.h"
+#include "plan/sick.h"
 #include "plan/switchover.h"
 
 static const struct view_facts *facts_of(const struct work *w, uint8_t server)
@@ -66,6 +67,9 @@ static const char *master_problem(const struct work *w)
         return "does not answer the leader; regent failover replaces a master that is lost";
     }
     if (f->read_only) return "is read-only; regent failover replaces a master that does not work";
+    if (sick_cannot_close(w->cluster, w->in->view, w->cluster->master)) {
+        return "cannot be closed while commits hang on its disk; regent explain says what replaces it";
+    }
     if (f->outside_n > 0) {
         return "replicates from outside of the cluster, and that channel does not move: remove it, switch over, and "
                "set it up on the new master";

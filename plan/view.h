@@ -25,6 +25,7 @@ enum {
 };
 
 enum { VIEW_ACCOUNT_LOCKED = 4151 }; /* Error of a receiver. */
+#define VIEW_WAITS_FOR_SPACE "Waiting for someone to free space" /* State of a session or an applier. */
 
 /* How the last attempt of a manager to probe a server ended. */
 #define VIEW_OUTCOMES(X)                                                                                              \
@@ -94,6 +95,9 @@ struct view_commits {
     char holder[VIEW_HOLDER_SIZE]; /* The session that most likely holds it: "17 of dump@localhost, idle for 9 s". */
     bool is_asked;      /* The last answer included it; else it is from an earlier one. */
     int64_t hung_ms;    /* How long there were such, and the binary log did not grow. -1: not known. */
+    uint32_t open_rows; /* Rows that the open transactions have changed. */
+    uint32_t oldest_s;  /* Age of the oldest statement at its commit. In this manager's own view only. */
+    int64_t stuck_ms;   /* For how long one session was seen at its commit, while none ended or waited for an acker. */
 };
 
 /* Scheduled events of a server (mysql/mariadb/events.h). */

@@ -52,6 +52,7 @@ static void spec_to_message(const struct fsm_cluster_spec *s, Regent__Client__Sp
     m->group = fields_bytes(s->group);
     m->probe_ms = s->probe_ms;
     m->timeout_ms = s->timeout_ms;
+    m->write_timeout_ms = s->write_timeout_ms;
     MUST(s->servers_n <= FSM_SERVERS_MAX);
     for (uint8_t i = 0; i < s->servers_n; i++) {
         regent__client__server__init(&servers[i]);
@@ -146,6 +147,7 @@ static int spec_from_message(struct fsm_cluster_spec *s, const Regent__Client__S
     s->untested_version = m->untested_version;
     s->probe_ms = m->probe_ms;
     s->timeout_ms = m->timeout_ms;
+    s->write_timeout_ms = m->write_timeout_ms;
     s->servers_n = (uint8_t)m->n_servers;
     for (uint8_t i = 0; i < s->servers_n; i++) {
         const Regent__Client__Server *from = m->servers[i];

@@ -38,6 +38,7 @@ static int encode_cluster_set(command_message *m, const struct fsm_cmd_cluster_s
     body.group = fields_bytes(spec->group);
     body.probe_ms = spec->probe_ms;
     body.timeout_ms = spec->timeout_ms;
+    body.write_timeout_ms = spec->write_timeout_ms;
     body.n_servers = spec->servers_n;
     body.servers = pointers;
     body.create = c->create;
@@ -350,6 +351,7 @@ static void decode_cluster_set(struct fields *f, const Regent__Command__ClusterS
     FIELDS_TEXT(f, m->group, spec->group);
     spec->probe_ms = m->probe_ms;
     spec->timeout_ms = m->timeout_ms;
+    spec->write_timeout_ms = m->write_timeout_ms;
     spec->servers_n = (uint8_t)fields_count(f, "servers", m->n_servers, FSM_SERVERS_MAX);
     for (uint8_t i = 0; i < spec->servers_n; i++) {
         if (!fields_message(f, "server", &m->servers[i]->base)) return;

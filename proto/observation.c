@@ -59,6 +59,18 @@ static void fill_channel(Regent__Observation__Channel *m, const struct view_chan
     m->filters = fields_bytes(c->filters);
 }
 
+static void fill_commits(Regent__Observation__Commits *m, const struct view_commits *c)
+{
+    regent__observation__commits__init(m);
+    m->space_n = c->space_n;
+    m->pending_n = c->pending_n;
+    m->hung_ms = c->hung_ms;
+    m->locked_n = c->locked_n;
+    m->holder = fields_bytes(c->holder);
+    m->open_rows = c->open_rows;
+    m->stuck_ms = c->stuck_ms;
+}
+
 static void fill_flow(Regent__Observation__Flow *m, const struct view_facts *f)
 {
     regent__observation__flow__init(m);
@@ -115,12 +127,7 @@ static void fill_facts(struct parts *p, const struct view_facts *f)
     m->channels_n = all_channels(f);
     fill_flow(&p->flow, f);
     m->flow = &p->flow;
-    regent__observation__commits__init(&p->commits);
-    p->commits.space_n = f->commits.space_n;
-    p->commits.pending_n = f->commits.pending_n;
-    p->commits.hung_ms = f->commits.hung_ms;
-    p->commits.locked_n = f->commits.locked_n;
-    p->commits.holder = fields_bytes(f->commits.holder);
+    fill_commits(&p->commits, &f->commits);
     m->commits = &p->commits;
     m->reigns = fields_bytes(f->reigns);
     fill_events(&p->events, &f->events);
@@ -292,7 +299,8 @@ static void read_facts(struct fields *f, const Regent__Observation__Facts *m, st
     if (m->commits != NULL) {
         const Regent__Observation__Commits *c = m->commits;
         facts->commits = (struct view_commits){.space_n = c->space_n, .pending_n = c->pending_n,
-                                               .hung_ms = read_ms(c->hung_ms), .locked_n = c->locked_n};
+                                               .hung_ms = read_ms(c->hung_ms), .locked_n = c->locked_n,
+                                               .open_rows = c->open_rows, .stuck_ms = read_ms(c->stuck_ms)};
         FIELDS_TEXT(f, c->holder, facts->commits.holder);
     }
     read_channels(f, m, facts);

@@ -71,6 +71,7 @@ static void fill_cluster(struct fields *f, const Regent__Snapshot__Cluster *m, s
     FIELDS_TEXT(f, m->group, c->group);
     c->probe_ms = m->probe_ms;
     c->timeout_ms = m->timeout_ms;
+    c->write_timeout_ms = m->write_timeout_ms;
     c->paused = m->paused;
     window_read(f, m->window, &c->window);
     c->stays_paused = m->stays_paused;

@@ -76,6 +76,7 @@ static void fill_cluster(Regent__Snapshot__Cluster *m, const struct fsm_cluster 
     m->group = fields_bytes(c->group);
     m->probe_ms = c->probe_ms;
     m->timeout_ms = c->timeout_ms;
+    m->write_timeout_ms = c->write_timeout_ms;
     m->paused = c->paused;
     m->stays_paused = c->stays_paused;
     m->counted = c->counted;

@@ -588,6 +588,7 @@ json_t *report_declaration(const struct fsm_cluster *c)
     json_t *detect = json_object();
     put_number(detect, "probe_ms", c->probe_ms);
     put_number(detect, "timeout_ms", c->timeout_ms);
+    put_number(detect, "write_timeout_ms", fsm_write_timeout_ms(c->write_timeout_ms));
     put(out, "detect", detect);
     json_t *servers = json_array();
     for (uint8_t i = 0; i < c->servers_n; i++) {

@@ -13,6 +13,7 @@
 #include "plan/promoted.h"
 #include "plan/restarted.h"
 #include "plan/servers.h"
+#include "plan/sick.h"
 #include "request/maintenance.h"
 
 enum { STANDING_MS = 10000 };
@@ -521,6 +522,13 @@ static void add_unusable(const struct report_cluster *c, struct text *text)
     text_add(text, ", though no acknowledgement is missing: check its disk and its error log");
 }
 
+static void add_outlook(const struct report_cluster *c, struct text *text)
+{
+    if (c->view == NULL || c->state->version < 2) return;
+    text_add(text, "; ");
+    sick_add_outlook(c->cluster, c->view, text);
+}
+
 enum report_state report_cluster_state(const struct report_cluster *c, struct text *text)
 {
     const struct fsm_cluster *cluster = c->cluster;
@@ -554,6 +562,7 @@ enum report_state report_cluster_state(const struct report_cluster *c, struct te
     }
     if (c->diagnosis != NULL && c->diagnosis->row == DIAGNOSIS_UNUSABLE) {
         add_unusable(c, text);
+        add_outlook(c, text);
         return REPORT_UNUSABLE;
     }
     if (cluster->paused) {

@@ -35,6 +35,8 @@ bool check_meddle(struct check *check, struct site *site, const struct mysqld *s
 void check_promoted(struct check *check, struct site *site, uint8_t server);
 /* Before the first fault: the declared clusters are enrolled, and acknowledge as their durability requires (L1). */
 void check_calm(struct check *check);
+/* At the end of a trial: clients get OK again (L1). */
+void check_writes_flow(struct check *check, const struct site *site);
 /* Each second of the liveness phase: L1, L2, L3. */
 void check_live(struct check *check);
 /* At the end of the liveness phase. */

@@ -438,6 +438,15 @@ static void check_flow(struct check_site *cs, const struct fsm_state *state, con
                     cs->site->name, word.why, report_state_name(word.state), word.text);
 }
 
+void check_writes_flow(struct check *check, const struct site *site)
+{
+    const struct check_site *cs = &check->sites[site->index];
+    struct word word;
+    if (!check->world->options.checks_live || sim_now_us(sim_of(cs)) - cs->last_ok_us <= FLOWS_US) return;
+    world_break(check->world, WORLD_LIVENESS, "L1: %s takes no writes, and could: %s", site->name,
+                ask(cs, &word) ? word.why : "no manager watches it");
+}
+
 /* --- L2: every server is in its place, or reported
  * -------------------------------------------------------------------- */
 

@@ -174,7 +174,7 @@ static bool is_healthy(const struct check_site *cs)
     unsigned master = cs->master, ackers = 0;
     if (master >= cs->site->servers_n || !runs(cs, master)) return false;
     const struct mysqld *m = cs->site->servers[master];
-    if (!mysqld_is_open(m) || !mysqld_can_acknowledge(m)) return false;
+    if (!mysqld_is_open(m) || !mysqld_can_acknowledge(m) || mysqld_hung_us(m) > 0) return false;
     for (unsigned i = 0; i < cs->site->servers_n; i++) {
         if (!fsm_set_has(cs->ackers, (uint8_t)i)) continue;
         bool is_receiving = false;
@@ -205,6 +205,16 @@ static void follow_health(struct check_site *cs)
     if (cs->master < cs->site->servers_n && is_silent(cs)) cs->silent_until_us = now_us;
 }
 
+/* A candidate whose commit has hung for longer than the master's has shown that to every manager. */
+static void check_candidate(const struct check_site *cs, const struct fsm_plan *plan)
+{
+    int64_t master_us = mysqld_hung_us(cs->site->servers[plan->from]);
+    if (!text_equal(plan->verdict, "unusable") || plan->by_operator || master_us == 0) return;
+    if (mysqld_hung_us(cs->site->servers[plan->to]) > master_us)
+        world_break(cs->site->world, WORLD_LIVENESS, "L1: %s is to replace %s, and its storage hangs too",
+                    name_of(cs, plan->to), name_of(cs, plan->from));
+}
+
 static void follow_begin(struct check_site *cs, const struct fsm_plan *plan)
 {
     bool has_epoch = fsm_kind_of(plan)->has_epoch;
@@ -217,6 +227,7 @@ static void follow_begin(struct check_site *cs, const struct fsm_plan *plan)
     SIM_TRACE(sim_of(cs), SIM_WORLD, "plan %llu begins: %s replaces %s, verdict %s", (unsigned long long)plan->token,
               name_of(cs, plan->to), name_of(cs, plan->from), plan->verdict);
     if (plan->accept_loss) cs->loss_accepted = true;
+    check_candidate(cs, plan);
     (void)TEXT_COPY(cs->verdict, plan->verdict);
     world_note_plan(cs->site->world, cs->site);
 }

@@ -85,6 +85,10 @@ void mysqld_break_applier(struct mysqld *m, unsigned code);
 void mysqld_hold_applier(struct mysqld *m, bool is_held);
 /* Storage: each fsync takes 'extra_us' longer. */
 void mysqld_slow_disk(struct mysqld *m, uint32_t extra_us);
+/* The disk of the binary log stalls, or is full, for so long: commits take their GTIDs and hang. */
+void mysqld_hang_log(struct mysqld *m, int64_t for_us, bool is_full);
+/* For how long a commit has hung there; 0: none does. */
+int64_t mysqld_hung_us(const struct mysqld *m);
 /* A person writes here as root, read-only or not: an errant transaction when it is a replica. 'write_id' as in a
  * client's INSERT. Nothing when it does not run. */
 void mysqld_write_errant(struct mysqld *m, uint64_t write_id);

@@ -55,10 +55,27 @@ uint64_t gtid_next_seq(const struct mysqld *m)
     return seq + 1;
 }
 
+void mysqld_hang_log(struct mysqld *m, int64_t for_us, bool is_full)
+{
+    if (for_us > 0) SIM_TRACE(m->sim, m->node, "FAULT disk of the binary log %s", is_full ? "is full" : "stalls");
+    m->hangs_until_us = sim_now_us(m->sim) + for_us;
+    m->is_log_full = is_full;
+}
+
+int64_t mysqld_hung_us(const struct mysqld *m)
+{
+    int64_t now_us = sim_now_us(m->sim);
+    return m->commits.is_syncing && now_us < m->hangs_until_us ? now_us - m->commits.logged.first->began_us : 0;
+}
+
 static void on_synced(void *arg)
 {
     struct mysqld *m = arg;
     struct commits *cs = &m->commits;
+    if (sim_now_us(m->sim) < m->hangs_until_us) {
+        cs->event = sim_after(m->sim, m->node, 100 * SIM_MS, on_synced, m);
+        return;
+    }
     cs->event = 0;
     cs->is_syncing = false;
     cs->is_synced = true;
@@ -207,6 +224,7 @@ void commit_enable(struct mysqld *m, bool on)
 static void begin(struct mysqld *m, struct committer *c)
 {
     m->commits.active_n++;
+    c->began_us = sim_now_us(m->sim);
     group_push(&m->commits.queue, c);
     advance(m);
 }

@@ -567,6 +567,8 @@ static void parse_simple(struct parser *x)
         parse_relay_log(x);
     } else if (parse_accept_all(x, "SHOW MASTER STATUS")) {
         emit(x, OP_SHOW_BINLOG, 0, 0, 0);
+    } else if (parse_accept_all(x, "SHOW PROCESSLIST")) {
+        emit(x, OP_SHOW_SESSIONS, 0, 0, 0);
     } else if (parse_accept(x, "UPDATE")) {
         parse_update(x);
     } else if (parse_accept(x, "INSERT")) {
@@ -592,12 +594,18 @@ static bool makes_a_set(const struct token *t)
     return t->kind == TOKEN_WORD && (strcasecmp(t->text, "SELECT") == 0 || strcasecmp(t->text, "SHOW") == 0);
 }
 
+/* Not answered: a simulated transaction has one row. */
+static bool parse_open_rows(struct parser *x)
+{
+    return parse_accept_all(x, "SELECT SUM ( trx_rows_modified ) AS open_rows FROM information_schema . INNODB_TRX");
+}
+
 /* Statements up to END (or the text's end at the top). */
 static void parse_statements(struct parser *x, bool is_top)
 {
     while (x->t->kind != TOKEN_END && !parse_is(x, "END")) {
         bool needs_ok = is_top && !makes_a_set(x->t);
-        if (!parse_flow(x, is_top)) {
+        if (!parse_open_rows(x) && !parse_flow(x, is_top)) {
             parse_simple(x);
             if (needs_ok) emit(x, OP_SET_OK, 0, 0, 0);
         }

@@ -235,6 +235,7 @@ void session_run(struct session *s);
 
 /* The origin of a commit: a session, or the applier. */
 struct committer {
+    int64_t began_us;
     struct committer *next;
     struct session *session; /* NULL: the applier, or a client whose session has ended. */
     bool is_applier;
@@ -422,6 +423,8 @@ struct mysqld {
     unsigned break_code;
     bool is_held;
     uint32_t slow_us;
+    int64_t hangs_until_us; /* mysqld_hang_log() */
+    bool is_log_full;
 
     mysqld_changed_fn *on_change;
     void *on_change_arg;

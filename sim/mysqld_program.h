@@ -24,7 +24,7 @@ enum op {
     OP_SET_LOCAL, OP_SET_USER, OP_SET_SESSION, OP_SET_GLOBAL, OP_SIGNAL, OP_RESIGNAL,
     OP_LOOP_BEGIN, OP_LOOP_ADD, OP_LOOP_NEXT, OP_KILL,
     OP_SET_BEGIN, /* a: columns, c: first name */
-    OP_ROW, OP_SET_OK, OP_SHOW_CHANNELS, OP_SHOW_RELAY, OP_SHOW_BINLOG,
+    OP_ROW, OP_SET_OK, OP_SHOW_CHANNELS, OP_SHOW_RELAY, OP_SHOW_BINLOG, OP_SHOW_SESSIONS,
     OP_ACCOUNT, /* a: 1 to lock it, c: the user's literal */
     OP_STOP, OP_START, OP_RESET_ALL, OP_RESET_MASTER, OP_CHANGE,
     OP_FENCE_UPDATE, OP_FENCE_INSERT, OP_REIGN_INSERT, OP_WRITE, OP_DDL,
@@ -99,6 +99,7 @@ unsigned table_error(const struct mysqld *m, enum table table);
 struct value system_value(struct session *s, enum system name);
 /* The answers to SHOW MASTER STATUS and SHOW ALL SLAVES STATUS, as a set of s->reply. */
 void show_binlog(struct session *s);
+void show_sessions(struct session *s);
 void show_channels(struct session *s);
 
 struct relay_page {

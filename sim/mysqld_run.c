@@ -797,7 +797,7 @@ static bool perform_value(struct session *s, const struct code *c)
     case OP_CALL: case OP_JUMP: case OP_JUMP_UNLESS: case OP_OPEN: case OP_NEXT: case OP_COUNT: case OP_MAX:
     case OP_TAKE_AGGREGATE: case OP_STATEMENT: case OP_SET_GLOBAL: case OP_SIGNAL: case OP_RESIGNAL: case OP_LOOP_BEGIN:
     case OP_LOOP_ADD: case OP_LOOP_NEXT: case OP_KILL: case OP_SET_BEGIN: case OP_ROW: case OP_SET_OK:
-    case OP_SHOW_CHANNELS: case OP_SHOW_RELAY: case OP_SHOW_BINLOG:
+    case OP_SHOW_CHANNELS: case OP_SHOW_RELAY: case OP_SHOW_BINLOG: case OP_SHOW_SESSIONS:
     case OP_STOP: case OP_START: case OP_RESET_ALL: case OP_RESET_MASTER: case OP_CHANGE:
     case OP_FENCE_UPDATE: case OP_FENCE_INSERT: case OP_REIGN_INSERT: case OP_WRITE: case OP_DDL: case OP_FLUSH:
     case OP_END: break;
@@ -884,6 +884,9 @@ static enum outcome perform(struct session *s)
         return next(s);
     case OP_SHOW_CHANNELS:
         show_channels(s);
+        return next(s);
+    case OP_SHOW_SESSIONS:
+        show_sessions(s);
         return next(s);
     case OP_SHOW_RELAY: return perform_show_relay(s);
     case OP_SHOW_BINLOG:

@@ -61,11 +61,19 @@ struct value system_value(struct session *s, enum system name)
 /* --- tables ----------------------------------------------------------------------------------------------------- */
 
 enum status { STATUS_CLIENTS, STATUS_NO_TX, STATUS_SOURCE, STATUS_WAITING, STATUS_YES_TX, STATUS_REPLICA, STATUS_UPTIME,
-              STATUS_N };
+              STATUS_RUNNING, STATUS_N };
 
 static const char *const status_names[STATUS_N] = {
     "RPL_SEMI_SYNC_MASTER_CLIENTS", "RPL_SEMI_SYNC_MASTER_NO_TX", "RPL_SEMI_SYNC_MASTER_STATUS",
-    "RPL_SEMI_SYNC_MASTER_WAIT_SESSIONS", "RPL_SEMI_SYNC_MASTER_YES_TX", "RPL_SEMI_SYNC_SLAVE_STATUS", "UPTIME"};
+    "RPL_SEMI_SYNC_MASTER_WAIT_SESSIONS", "RPL_SEMI_SYNC_MASTER_YES_TX", "RPL_SEMI_SYNC_SLAVE_STATUS", "UPTIME",
+    "THREADS_RUNNING"};
+
+static unsigned running_n(const struct mysqld *m)
+{
+    unsigned n = 0;
+    for (const struct session *s = m->sessions; s; s = s->next) n += s->is_busy || s->dump;
+    return n;
+}
 
 static struct value status_cell(const struct mysqld *m, uint32_t row, enum column column)
 {
@@ -79,6 +87,7 @@ static struct value status_cell(const struct mysqld *m, uint32_t row, enum colum
     case STATUS_REPLICA: return text_value(m->channel.io != IO_NO && m->channel.is_semi ? "ON" : "OFF");
     case STATUS_UPTIME: /* Of a clock that was set back before the start, too: it wraps. */
         return (struct value){VALUE_UNSIGNED, 0, sim_wall(m->sim, m->node).us / SIM_S - m->started_wall_s, NULL};
+    case STATUS_RUNNING: return number(running_n(m));
     case STATUS_N: break;
     }
     MUST_NOT_REACH();
@@ -106,11 +115,17 @@ static const char *command_of(const struct session *s)
     return !s->is_in ? "Connect" : s->is_busy ? "Query" : "Sleep";
 }
 
+static const char *hung_state(const struct mysqld *m)
+{
+    return m->is_log_full ? "Waiting for someone to free space" : "Commit";
+}
+
 static const char *state_of(const struct session *s)
 {
     const struct commits *c = &s->m->commits;
     if (s->wait == WAIT_READ_ONLY || s->wait == WAIT_WRITE) return "Waiting for backup lock";
     if (s->wait != WAIT_COMMIT) return "";
+    if (mysqld_hung_us(s->m) > 0 && c->logged.first->session == s) return hung_state(s->m);
     bool is_leader = c->waiting.first && c->waiting.first->session == s;
     return is_leader ? "Waiting for semi-sync ACK from slave" : "Commit";
 }
@@ -245,9 +260,11 @@ static const char *lag_text(struct session *s, const struct channel *c)
     return number_text(s, (uint64_t)((sim_now_us(s->m->sim) - r->e[r->head].at_us) / SIM_S));
 }
 
-static const char *doing_text(const struct channel *c)
+static const char *doing_text(const struct mysqld *m)
 {
+    const struct channel *c = &m->channel;
     if (!c->sql) return "";
+    if (mysqld_hung_us(m) > 0) return hung_state(m);
     return c->relay.head == c->relay.n ? "Slave has read all relay log; waiting for more updates"
                                        : "Reading event from the relay log";
 }
@@ -267,6 +284,28 @@ void show_binlog(struct session *s)
     set->cells = memcpy(reply_text(s, sizeof(cells)), cells, sizeof(cells));
 }
 
+/* Only the sessions at their commit, and the columns that say for what they wait. */
+void show_sessions(struct session *s)
+{
+    enum { ROWS_MAX = 16 }; /* The oldest. */
+    static const char *const names[] = {"Time", "State", "Progress"};
+    const struct commits *cs = &s->m->commits;
+    const struct committer *const groups[] = {cs->waiting.first, cs->logged.first, cs->queue.first};
+    const char *cells[ROWS_MAX][ARRAY_LEN(names)] = {{NULL}};
+    struct db_result *r = &s->reply->result;
+    MUST(r->sets_n < DB_SETS_MAX);
+    struct db_set *set = &r->sets[r->sets_n++];
+    *set = (struct db_set){.columns_n = ARRAY_LEN(names), .names = names};
+    for (size_t g = 0; g < ARRAY_LEN(groups); g++) {
+        for (const struct committer *c = groups[g]; c && set->rows_n < ROWS_MAX; c = c->next) {
+            if (!c->session) continue;
+            cells[set->rows_n][0] = number_text(s, (uint64_t)((sim_now_us(s->m->sim) - c->began_us) / SIM_S));
+            cells[set->rows_n++][1] = state_of(c->session);
+        }
+    }
+    set->cells = memcpy(reply_text(s, sizeof(cells)), cells, sizeof(cells));
+}
+
 void show_channels(struct session *s)
 {
     static const char *const io_texts[] = {"No", "Connecting", "Yes"};
@@ -282,7 +321,7 @@ void show_channels(struct session *s)
         io_texts[c->io], c->sql ? "Yes" : "No", number_text(s, c->relay.space), lag_text(s, c),
         number_text(s, c->io_errno), copy(s, c->io_error), number_text(s, c->sql_errno), copy(s, c->sql_error),
         number_text(s, c->source_id), c->gtid ? "Slave_Pos" : "No", copy(s, pos_text(m, 3, &c->received)),
-        number_text(s, c->heartbeats), period_text(s, c), "0", doing_text(c), "", "", "", "", "", "", "", "", "", "",
+        number_text(s, c->heartbeats), period_text(s, c), "0", doing_text(m), "", "", "", "", "", "", "", "", "", "",
         "0"};
     set->cells = memcpy(reply_text(s, sizeof(cells)), cells, sizeof(cells));
 }

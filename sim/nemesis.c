@@ -312,12 +312,15 @@ void nemesis_free(struct nemesis *nemesis)
 }
 
 /* Most seeds begin with a plot against clusters that are whole: later ones find less to break. */
-static void begin_with_plots(struct nemesis *n)
+static void begin_with_plots(void *arg)
 {
+    struct nemesis *n = arg;
     static fault_fn *const openings[] = {
         nemesis_blow, nemesis_plot_lag, nemesis_plot_acker, nemesis_plot_deaf, nemesis_plot_wake, nemesis_plot_split,
         nemesis_plot_wait, nemesis_plot_hide, nemesis_plot_alone,
     };
+    n->is_on_trial = false;
+    nemesis_operators_start(n);
     for (unsigned i = 0; i < n->world->sites_n; i++) {
         nemesis_begin_switchovers(n, &n->world->sites[i]);
         rng_init(&n->rng, n->world->seed, "opening", i);
@@ -333,11 +336,14 @@ static void begin_with_plots(struct nemesis *n)
 void nemesis_start(struct nemesis *nemesis)
 {
     bool has_sites = nemesis->world->sites_n > 0;
-    nemesis_operators_start(nemesis);
     if (has_sites && nemesis->world->options.has_plots) {
-        begin_with_plots(nemesis);
+        int64_t whole_us = NEMESIS_TRIAL_US + 10 * SIM_S; /* With the time for repairs. */
+        nemesis->is_on_trial = nemesis_trials(nemesis);
+        if (nemesis->is_on_trial) sim_after(nemesis->sim, SIM_WORLD, whole_us, begin_with_plots, nemesis);
+        else begin_with_plots(nemesis);
         return;
     }
+    nemesis_operators_start(nemesis);
     rng_init(&nemesis->rng, nemesis->world->seed, "opening", 0);
     if (has_sites && rng_chance(&nemesis->rng, 500000)) nemesis_blow(nemesis);
     next_fault(nemesis);

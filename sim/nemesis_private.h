@@ -25,6 +25,7 @@ struct nemesis {
     struct rng rng;  /* Of the present fault. */
     struct rng strikes; /* Of the blows in the middle of plans. */
     bool is_over;
+    bool is_on_trial; /* Nothing strikes meanwhile. */
     unsigned number; /* Of the next fault. */
     uint32_t weight[NEMESIS_KINDS_MAX]; /* 0: not in this seed's mix. */
     uint32_t weights_sum;
@@ -83,6 +84,13 @@ void nemesis_relieve(struct mysqld *m);
 void nemesis_blow(struct nemesis *n);
 /* --- nemesis_switchover.c --- */
 void nemesis_begin_switchovers(struct nemesis *n, struct site *site);
+/* --- nemesis_trial.c --- */
+
+enum { NEMESIS_TRIAL_US = 30 * SIM_S };
+
+/* Before the first fault. True when this seed has trials: then nothing else may fail for NEMESIS_TRIAL_US. */
+bool nemesis_trials(struct nemesis *n);
+
 /* --- nemesis_plot.c --- */
 fault_fn nemesis_plot_lag, nemesis_plot_acker, nemesis_plot_deaf, nemesis_plot_hide, nemesis_plot_wake,
     nemesis_plot_split, nemesis_plot_wait, nemesis_plot_alone;

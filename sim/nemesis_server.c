@@ -113,6 +113,7 @@ void nemesis_pause_server(struct nemesis *n)
 void nemesis_relieve(struct mysqld *m)
 {
     mysqld_slow_disk(m, 0);
+    mysqld_hang_log(m, 0, false);
     mysqld_hold_applier(m, false);
     mysqld_break_applier(m, 0);
     mysqld_refuse_logins(m, NULL, 0);
@@ -174,6 +175,7 @@ void nemesis_server_disk(struct nemesis *n)
     SIM_TRACE(n->sim, v.node, "disk is slower by %u us", extra_us);
     mysqld_slow_disk(v.m, extra_us);
     nemesis_later(&v, nemesis_time(n, 200 * SIM_MS, 20 * SIM_S), nemesis_trouble_ends);
+    if (rng_chance(&n->rng, 400000)) mysqld_hang_log(v.m, 15 * SIM_S, rng_chance(&n->rng, 500000));
 }
 
 void nemesis_server_applier(struct nemesis *n)

@@ -26,6 +26,7 @@ static void strike_leader(void *arg)
 
 void nemesis_strike(struct nemesis *n, const struct site *site)
 {
+    if (n->is_on_trial) return;
     struct rng *rng = &n->strikes;
     (void)site;
     bool comes = rng_chance(rng, 600000);
@@ -62,6 +63,7 @@ static void part(void *arg)
 
 void nemesis_propose(struct nemesis *n, struct manager *leader)
 {
+    if (n->is_on_trial) return;
     if (!n->world->options.has_plots) return;
     bool comes = rng_chance(&n->strikes, 100000);
     int64_t for_us = rng_between(&n->strikes, APART_MIN_S, APART_MAX_S) * SIM_S;
@@ -158,6 +160,7 @@ static void strike(void *arg)
 
 void nemesis_step(struct nemesis *n, struct site *site, const struct fsm_plan *plan)
 {
+    if (n->is_on_trial) return;
     if (!n->world->options.has_plots) return;
     struct rng *rng = &n->strikes;
     bool is_open = plan->step == STEP_REPOINT; /* The new master is no sooner open than it is lost. */

@@ -12,6 +12,11 @@ enum { DECLARE_RETRY_US = 100 * SIM_MS };
 
 /* --- declaring ---------------------------------------------------------------------------------------------------- */
 
+bool site_is_chained(const struct site *site)
+{
+    return (site->world->seed + site->index) % 7 == 0;
+}
+
 static void fill_spec(const struct site *site, struct fsm_cluster_spec *spec)
 {
     (void)TEXT_COPY(spec->name, site->name);
@@ -19,9 +24,10 @@ static void fill_spec(const struct site *site, struct fsm_cluster_spec *spec)
     (void)TEXT_COPY(spec->group, "regent");
     spec->flavour = FLAVOUR_MARIADB;
     spec->durability = site->durability;
-    spec->replicas_from_backup = (site->world->seed + site->index) % 7 == 0;
+    spec->replicas_from_backup = site_is_chained(site);
     spec->probe_ms = site->probe_ms;
     spec->timeout_ms = site->timeout_ms;
+    spec->write_timeout_ms = 6000;
     spec->servers_n = (uint8_t)site->servers_n;
     for (unsigned i = 0; i < site->servers_n; i++) {
         const char *name = sim_node_name(site->world->sim, mysqld_node(site->servers[i]));

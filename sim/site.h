@@ -10,6 +10,8 @@ void site_free(struct site *site);
 /* The operator declares it (regent cluster add), again and again until a leader has taken it; clients begin to
  * write. */
 void site_start(struct site *site);
+/* True when its replicas are to follow the backup. */
+bool site_is_chained(const struct site *site);
 /* Index of the server that lives on 'node', or FSM_SERVER_NONE. */
 uint8_t site_server_at(const struct site *site, sim_node node);
 

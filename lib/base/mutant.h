@@ -45,6 +45,9 @@
     X(degrade_unsaid, "FSM S2", "a reign that continues without an acker is still called lossless (A7)")              \
     X(never_degrades, "L1", "a prefer-lossless cluster waits for an acker that is gone")                               \
     X(never_replaces, "L1", "a lossless cluster waits for a lost acker although a replica could take its place")       \
+    X(heartbeats_are_writes, "L1", "a master whose heartbeats arrive counts as one that commits")                      \
+    X(promotes_sick, "L1", "a replica whose storage hangs like the master's is chosen to replace it")                  \
+    X(slow_is_stuck, "S6", "a master is replaced for a slow commit, before detect.write_timeout")                      \
     X(attach_uncommitted, "S2", "a replica's flag is switched on before it is committed into A (A1)")                  \
     X(detach_unconfirmed, "S2", "a server leaves A without a confirmation that it acknowledges no more (A2)")          \
     X(undo_after_open, "S1", "a switchover opens its old master again after the point of no return")                  \

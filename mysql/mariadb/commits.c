@@ -6,7 +6,10 @@
 
 #include "lib/base/text.h"
 
-const char commits_question[] = ";\nSHOW PROCESSLIST";
+/* The list comes last, since it may be cut. Error 1227: the account lacks PROCESS. */
+const char commits_question[] = ";\nBEGIN NOT ATOMIC DECLARE CONTINUE HANDLER FOR 1227 BEGIN END;"
+                                " SELECT SUM(trx_rows_modified) AS open_rows FROM information_schema.INNODB_TRX; END"
+                                ";\nSHOW PROCESSLIST";
 
 /* A row of the process list. */
 struct session {
@@ -67,6 +70,17 @@ static void name_holder(const struct db_result *result, uint64_t waited_s, struc
               best.info[0] != '\0' ? "busy" : "idle", best.time_s);
 }
 
+static uint32_t at_most_u32(uint64_t n)
+{
+    return n > UINT32_MAX ? UINT32_MAX : (uint32_t)n;
+}
+
+static uint32_t read_open_rows(const struct db_result *result)
+{
+    struct db_reader in = db_reader_of(result, "open_rows");
+    return in.set != NULL && in.set->rows_n == 1 ? at_most_u32(db_read_u64(&in, 0, "open_rows", 0)) : 0;
+}
+
 bool commits_read(const struct db_result *result, struct view_commits *commits)
 {
     struct db_reader in = db_reader_of(result, "Progress"); /* Only the process list has this column. */
@@ -74,10 +88,13 @@ bool commits_read(const struct db_result *result, struct view_commits *commits)
 
     *commits = (struct view_commits){.hung_ms = -1};
     if (in.set == NULL) return false;
+    commits->open_rows = read_open_rows(result);
     for (uint32_t r = 0; r < in.set->rows_n; r++) {
         struct session s = read_session(&in, r);
-        commits->pending_n += text_equal(s.state, "Commit");
-        commits->space_n += text_equal(s.state, "Waiting for someone to free space");
+        bool is_pending = text_equal(s.state, "Commit");
+        commits->pending_n += is_pending;
+        if (is_pending && s.time_s > commits->oldest_s) commits->oldest_s = at_most_u32(s.time_s);
+        commits->space_n += text_equal(s.state, VIEW_WAITS_FOR_SPACE);
         if (!waits_for_lock(&s)) continue;
         commits->locked_n++;
         if (s.time_s > waited_s) waited_s = s.time_s;

@@ -1,4 +1,4 @@
-"""The disk under the binary log of a living master is full: no commit ends, and status says so and why."""
+"""The disk under the binary log of a living master is full: no commit ends, status says why, and it is replaced."""
 import ctypes
 import os
 import subprocess
@@ -60,6 +60,28 @@ def test_full_disk_of_the_master_is_reported(scene, small_disk):
     master.kill()  # It would look again for space after a minute only.
     wait_for("the failover of a dead master is not held up by it", 20,
              lambda: stage.group.status_now()["master"] == "db2")
+
+
+def test_full_master_is_replaced_but_not_by_a_full_backup(scene, small_disk):
+    stage = Stage(scene, servers_n=4)
+    old, backup = stage.cluster.servers[:2]
+    for server in (old, backup):
+        server.append_option(f"log_bin={small_disk}/{server.name}")
+    stage.set_up(durability="lossless", write_timeout="2s")
+    backup.sql("STOP SLAVE SQL_THREAD")  # So that it has more to log than its last block holds.
+    stage.write(50)
+    fill(small_disk + "/filler")
+    backup.sql("START SLAVE SQL_THREAD")
+    status = stage.group.wait_cluster(lambda c: c["master"] != "db1", "db1 is replaced", 30)
+    assert status["master"] in ("db3", "db4") and status["epoch"] == 2
+    stage.write(20)
+    new = stage.cluster.server(status["master"])
+    os.unlink(small_disk + "/filler")
+    for server in (old, backup):  # They would look again for space after a minute only.
+        scene.end(server.process)
+        server.start()
+    stage.wait_whole(new, backup, 60)
+    assert not stage.finish_under(new)
 
 
 def test_full_disk_of_the_backup(scene, small_disk):

@@ -35,7 +35,7 @@ def test_cluster_check(scene):
     save_again(path, "utf-16", "\r\n")
     done = check("cluster", "check", path)
     assert done.returncode == 0, done.stderr
-    assert "detect: {probe: 500ms, timeout: 1s}" in done.stdout and "name: db4" in done.stdout
+    assert "detect: {probe: 500ms, timeout: 1s, write_timeout: 30s}" in done.stdout and "name: db4" in done.stdout
     assert "# probe account: group [regent], user probe, with a password" in done.stdout
     assert "s3cret" not in done.stdout + done.stderr
     assert check("cluster", "check", scene.write("again.yaml", done.stdout)).stdout == done.stdout

@@ -123,18 +123,19 @@ class Cluster:
                      lambda s=server: s.value(f"MASTER_GTID_WAIT('{position}', 1)") == 0)
 
     def file(self, durability="prefer-lossless", timeout="1s", probe="500ms", name=None, servers=None,
-             defaults_file=None, replicas_from=None):
+             defaults_file=None, replicas_from=None, write_timeout=None):
         """Writes the cluster file of Regent and returns its path. 'servers': (name, address, role) instead of ours."""
         roles = ["master", "backup"] + ["replica"] * len(self.servers)
         servers = servers or [(s.name, s.address, role) for s, role in zip(self.servers, roles)]
         lines = "".join(f"  - {{name: {n}, address: '{a}', role: {r}}}\n" for n, a, r in servers)
         lines += f"replicas_from: {replicas_from}\n" if replicas_from else ""
+        more = f", write_timeout: {write_timeout}" if write_timeout else ""
         return self.scene.write((name or self.name) + ".yaml", f"""\
 cluster: {name or self.name}
 flavour: mariadb
 durability: {durability}
 credentials: {{defaults_file: {defaults_file or self.defaults_file}, group: regent}}
-detect: {{probe: {probe}, timeout: {timeout}}}
+detect: {{probe: {probe}, timeout: {timeout}{more}}}
 servers:
 {lines}""")
 

@@ -105,6 +105,8 @@ class Server:
         self.data = scene.path(name)
         self.socket = scene.path(name + ".sock")
         self.process = None
+        self.env = None  # More variables for its process.
+        self.netns = None
         subprocess.run(["cp", "-a", "--sparse=always", template(), self.data], check=True)
         temporary = scene.path(name + ".tmp")
         os.makedirs(temporary)  # Of its own: a server that starts deletes the temporary tables of others in its tmpdir.
@@ -129,9 +131,15 @@ report_port={self.port}
         with open(self.config, "a") as f:
             f.write(line + "\n")
 
+    def move_into(self, host, netns):
+        """Before its first start: it runs in another network namespace, under that address."""
+        self.host, self.address, self.netns = host, f"{host}:{self.port}", netns
+        self.append_option(f"bind_address={host}\nreport_host={host}")
+
     def start(self, *options):
         """Starts the process; wait_ready() says when it answers. 'options' are added to its command line."""
-        self.process = self.scene.spawn(self.name, [MARIADBD, f"--defaults-file={self.config}", *options])
+        self.process = self.scene.spawn(self.name, [MARIADBD, f"--defaults-file={self.config}", *options],
+                                        env=self.env, netns=self.netns)
 
     def wait_ready(self, seconds=30):
         def ready():

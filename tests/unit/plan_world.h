@@ -39,6 +39,7 @@ struct world_server {
     unsigned strangers;          /* Undeclared semi-sync clients. */
     uint32_t heartbeat_ms;
     bool never_closes;           /* CLOSE does not end. */
+    struct view_commits commits; /* Told only. */
     bool has_purged;             /* Its binary logs: it can send nothing that is missing to others. */
     bool source_off, after_commit, no_wait, not_durable, relay_not_durable;
     char identity[FSM_NAME_SIZE];
@@ -204,6 +205,7 @@ static inline void world_facts(struct world *w, uint8_t i, struct view_facts *f)
     f->source_enabled = s->source_enabled;
     f->source_on = s->source_enabled && !s->source_off;
     f->no_tx = s->no_tx;
+    f->commits = s->commits;
     f->wait_sessions = s->is_busy && s->source_enabled ? 1 : 0;
     f->yes_tx = s->yes_tx;
     f->acked_ms = s->acked_at != 0 ? w->now - s->acked_at : -1;

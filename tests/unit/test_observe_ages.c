@@ -101,12 +101,44 @@ static void what_was_seen_here_grows_old(void **state)
     assert_int_equal(seen(0, 1)->age_ms, 3);
 }
 
+/* Answers the master's next probe, a second later. Its process list has one session; 'state' NULL: no list. */
+static int64_t stuck_ms(const char *binlog, const char *state, const char *time_s)
+{
+    static const char *const names[] = {"State", "Time", "Progress"};
+    const char *const cells[] = {state, time_s, "0"};
+    struct answer_server s = answer_replica();
+    struct db_result answer;
+    s.read_only = "0";
+    s.channels_n = 0;
+    s.binlog = binlog;
+    answer_make(&s, &answer);
+    if (state != NULL) answer_add(&answer, names, ARRAY_LEN(names), cells, 1);
+    fake_pass(f, 1000);
+    observe_run(o);
+    assert_true(fake_fail(f, 0, PORT_PROBE, answer));
+    return seen(0, 0)->facts.commits.stuck_ms;
+}
+
+static void commit_is_stuck_only_as_long_as_it_was_seen(void **state)
+{
+    (void)state;
+    assert_int_equal(stuck_ms("0-1-5", "Waiting for backup lock", "98"), 0);
+    assert_int_equal(stuck_ms("0-1-5", "Waiting for backup lock", "99"), 0);
+    assert_int_equal(stuck_ms("0-1-5", "Commit", "100"), 0);
+    assert_int_equal(stuck_ms("0-1-5", "Commit", "101"), 1000);
+    assert_int_equal(stuck_ms("0-1-5", NULL, NULL), 1000); /* It may have ended, and left an idle master. */
+    assert_int_equal(stuck_ms("0-1-5", "Commit", "103"), 3000);
+    assert_int_equal(stuck_ms("0-1-6", "Commit", "104"), 0); /* A slow disk. */
+    assert_int_equal(stuck_ms("0-1-6", "Commit", "0"), 0);   /* Another session each time. */
+}
+
 int main(void)
 {
 #define T(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
     const struct CMUnitTest tests[] = {
         T(all_that_another_told_grows_old),
         T(what_was_seen_here_grows_old),
+        T(commit_is_stuck_only_as_long_as_it_was_seen),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -37,6 +37,7 @@ static void fill_cluster_set(struct fsm_cmd_cluster_set *c)
     FILL(c->spec.group);
     c->spec.probe_ms = UINT32_MAX;
     c->spec.timeout_ms = 1;
+    c->spec.write_timeout_ms = 2;
     c->spec.untested_version = true;
     c->spec.servers_n = FSM_SERVERS_MAX;
     for (int i = 0; i < FSM_SERVERS_MAX; i++) {
@@ -748,7 +749,8 @@ static void fill_facts(struct view_facts *f)
     f->kill_conn_timeout_s = 8;
     f->durable = f->relay_durable = f->log_replica_updates = f->gtid_strict = f->binlog_on = true;
     f->resolves_names = true;
-    f->commits = (struct view_commits){.space_n = 3, .pending_n = 4, .hung_ms = 5, .locked_n = 6, .holder = "17"};
+    f->commits = (struct view_commits){.space_n = 3, .pending_n = 4, .hung_ms = 5, .locked_n = 6, .holder = "17",
+                                       .open_rows = 7, .stuck_ms = 8};
     FILL(f->reigns);
     f->events = (struct view_events){.known = true, .scheduler = true, .on_n = 1, .off_n = 2, .parked_n = 3};
     FILL(f->events.off);
@@ -837,8 +839,8 @@ static void no_field_was_added_without_its_bytes(void **arg)
 {
     (void)arg;
     assert_int_equal(sizeof(struct view_channel), 1400);
-    assert_int_equal(sizeof(struct view_facts), 9216);
-    assert_int_equal(sizeof(struct view_observation), 9992);
+    assert_int_equal(sizeof(struct view_facts), 9232);
+    assert_int_equal(sizeof(struct view_observation), 10008);
     assert_int_equal(sizeof(struct fsm_server), 704);
     assert_int_equal(sizeof(struct fsm_reign), 688);
     assert_int_equal(sizeof(struct fsm_cluster), 14696);
@@ -847,7 +849,7 @@ static void no_field_was_added_without_its_bytes(void **arg)
     assert_int_equal(sizeof(struct fsm_dedup), 40);
     assert_int_equal(sizeof(struct fsm_cmd_plan_step), 19968);
     assert_int_equal(sizeof(struct fsm_cmd_plan_begin), 1704);
-    assert_int_equal(sizeof(struct fsm_cluster_spec), 3544);
+    assert_int_equal(sizeof(struct fsm_cluster_spec), 3548);
 }
 
 static void damaged_observations_never_pass_unchecked(void **arg)

@@ -1,0 +1,123 @@
+"""Masters that answer and commit nothing: replaced when it lasts, and only then (S6). Full disks: test_disk_full.py."""
+import contextlib
+import json
+import os
+import time
+
+import pytest
+from faults import Stage, is_closed
+from namespaces import CELL_ADDRESS, WORLD_ADDRESS
+from scene import binary, wait_for
+
+WRITE_TIMEOUT_S = 2
+DUE_S = WRITE_TIMEOUT_S + 3  # With the time in which managers begin to look.
+
+
+@pytest.fixture
+def three(scene):
+    stage = Stage(scene, servers_n=3)
+    for server in stage.cluster.servers:
+        server.env = {"LD_PRELOAD": binary("tests/stall.so"), "REGENT_STALL_FILE": scene.path(server.name + ".stall")}
+    return stage
+
+
+@contextlib.contextmanager
+def stalled(server):
+    path = server.scene.write(server.name + ".stall", "")
+    yield
+    os.unlink(path)
+
+
+def explained(stage, words):
+    def ask():
+        return stage.group.regent("--json", "explain", "shop", check=False)[1]
+
+    return json.loads(wait_for(lambda: f"explain says '{words}': {ask()}", 30,
+                               lambda: next((said for said in [ask()] if words in said), None)))
+
+
+def test_stalled_master_is_replaced_and_rejoins(three):
+    old, new, _ = three.cluster.servers
+    three.set_up(durability="lossless", write_timeout=f"{WRITE_TIMEOUT_S}s")
+    three.write(20)
+
+    with old.connect() as job:
+        job.cursor().execute("BACKUP STAGE START")
+        job.cursor().execute("BACKUP STAGE BLOCK_COMMIT")
+        time.sleep(DUE_S)
+        assert not explained(three, "never for a lock")["acts"]
+    three.write(20)
+
+    with old.connect(timeout=60) as job:  # A huge commit looks like a stall.
+        job.cursor().execute("BEGIN")
+        job.cursor().execute("INSERT INTO shop.writes SELECT seq + 1e9, 0, '' FROM shop.seq_1_to_20000")
+        with stalled(old):
+            time.sleep(DUE_S)
+            assert not explained(three, f"hang for {WRITE_TIMEOUT_S + 20} s")["acts"]
+        job.cursor().execute("ROLLBACK")
+    three.write(20)
+    assert three.group.status_now()["epoch"] == 1
+
+    with stalled(old):
+        three.wait_replaced()
+        three.write(20)
+        assert "unusable" in three.group.regent("events")[1]
+    three.wait_whole(new, old)
+    assert "db1" in three.group.regent("salvage", "list")[1]
+    assert not three.finish_under(new)
+
+
+def test_stalled_master_without_a_fence_waits_for_the_operator(three):
+    old = three.cluster.master
+    three.cluster.start()
+    old.sql("SET GLOBAL rpl_semi_sync_master_enabled=0")
+    three.cluster.attach(three.cluster.backup, old, acker=False)
+    three.group.start()
+    three.group.add_cluster(three.cluster.file(durability="async", write_timeout=f"{WRITE_TIMEOUT_S}s"))
+    three.group.wait_ok("db1")
+    three.write(20)
+    with stalled(old):
+        said = explained(three, "a proof is missing")
+        assert "regent failover shop --accept-loss" in said["next"] and not said["plan"]
+        assert three.group.regent("failover", "shop", "--yes", check=False)[0] != 0
+        assert "cannot be closed" in "".join(three.group.regent("switchover", "shop", "--yes", check=False)[1:])
+        three.group.regent("failover", "shop", "--to", "db2", "--accept-loss", "--yes")
+        three.wait_replaced()
+        three.write(20)
+    wait_for("the old master is closed", 30, lambda: is_closed(old, three.cluster.secrets["writer"]))
+
+
+def test_stalled_acker_is_replaced_and_its_master_is_not(three):
+    master, backup, other = three.cluster.servers
+    three.cluster.start()
+    master.sql("REVOKE PROCESS ON *.* FROM regent@'%'")  # As in the first release.
+    three.group.start()
+    three.group.add_cluster(three.cluster.file(durability="lossless"))
+    three.group.wait_ok("db1")
+    three.write(20)
+    with stalled(master):  # Such an account sees no commit hang, and its probes must not fail for asking.
+        for _ in range(10):
+            time.sleep(0.2)
+            assert "query failed" not in str(three.verdict())
+    with stalled(backup):
+        three.write(50)
+        assert other.status("Rpl_semi_sync_slave_status") == "ON"
+    assert three.wait_whole(master, backup)["epoch"] == 1
+    assert not three.finish_undisturbed()
+
+
+def test_master_that_no_replica_reaches_is_replaced(world, scene):
+    cell = world.cell()
+    scene.at_close(cell.close)
+    stage = Stage(scene, host=WORLD_ADDRESS, servers_n=3)
+    for server in stage.cluster.servers[1:]:
+        server.move_into(CELL_ADDRESS, cell.fd)
+    stage.set_up(durability="lossless", write_timeout=f"{WRITE_TIMEOUT_S}s")
+    stage.write(20)
+    cell.cut(stage.cluster.master.port)
+    stage.wait_replaced()
+    stage.write(20)
+    assert stage.group.status_now()["epoch"] == 2  # At the first attempt.
+    cell.heal()
+    stage.wait_whole(stage.cluster.backup, stage.cluster.master)
+    assert not stage.finish_under(stage.cluster.backup)
