@@ -43,7 +43,7 @@ static enum fsm_code ask(uint8_t to)
 
 static const struct fsm_plan *run_until(enum fsm_step step)
 {
-    assert_int_equal(ask(FSM_SERVER_NONE), FSM_OK);
+    if (ask(FSM_SERVER_NONE) != FSM_OK) fail_msg("%s", said);
     assert_int_equal(world_propose(w, &command), FSM_OK);
     const struct fsm_plan *plan = fsm_plan_find(w->state, world_cluster(w)->plan);
     for (int i = 0; i < 200 && plan->step != step; i++) world_tick(w);
