@@ -5,8 +5,6 @@
 #include "plan/work.h"
 
 /* --- switchover_begin.c --- */
-/* Proposes a switchover to the best server of 'among', under the current verdict. False: none is possible. */
-bool switchover_begin(struct work *w, fsm_set among);
 /* When the old master could not attach to its successor, which is still closed: proposes a switchover back. */
 bool switchover_begin_back(struct work *w);
 /* The best server of 'among' to hand over to, or FSM_SERVER_NONE. */

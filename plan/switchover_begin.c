@@ -1,8 +1,6 @@
 /* Whether a switchover can begin, with which candidate and which acker; and its description for operators. PURE. */
 #include <string.h>
 
-#include "plan/brake.h"
-#include "fsm/brake.h"
 #include "fsm/kind.h"
 #include "plan/choose.h"
 #include "plan/evidence.h"
@@ -109,14 +107,14 @@ static bool is_ready(const struct work *w, struct text *t)
 }
 
 /* Completes 'b', in which 'to' is named or FSM_SERVER_NONE. False: 't' has the refusal. */
-static bool choose(const struct work *w, fsm_set among, struct fsm_cmd_plan_begin *b, struct text *t)
+static bool choose(const struct work *w, struct fsm_cmd_plan_begin *b, struct text *t)
 {
     if (!is_ready(w, t)) return false;
     if (b->to != FSM_SERVER_NONE && switchover_problem(w, b->to) != NULL) {
         text_addf(t, "%s cannot take over: %s", work_name(w, b->to), switchover_problem(w, b->to));
         return false;
     }
-    if (b->to == FSM_SERVER_NONE) b->to = switchover_choose(w, among);
+    if (b->to == FSM_SERVER_NONE) b->to = switchover_choose(w, ~(fsm_set)0);
     if (b->to == FSM_SERVER_NONE) {
         text_add(t, "no server can take over:");
         for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
@@ -137,20 +135,6 @@ static bool choose(const struct work *w, fsm_set among, struct fsm_cmd_plan_begi
     return false;
 }
 
-bool switchover_begin(struct work *w, fsm_set among)
-{
-    struct diagnosis *d = &w->update->diagnosis;
-    struct fsm_cmd_plan_begin b = {.to = FSM_SERVER_NONE};
-    struct text why = TEXT_ON(w->update->why);
-    if (brake_refuses(w) || !choose(w, among, &b, &why)) return false;
-    diagnose_describe(w->cluster, w->in->view, d);
-    (void)TEXT_COPY(b.verdict, diagnosis_name(d->row));
-    (void)TEXT_COPY(b.evidence, d->evidence);
-    work_propose(w, CMD_PLAN_BEGIN)->u.plan_begin = b;
-    WORK_WHY(w, "%s: %s takes over from %s", diagnosis_text(d->row), work_name(w, b.to), work_name(w, b.from));
-    return true;
-}
-
 static bool is_closed_at(const struct work *w, uint8_t server, const char *target)
 {
     const struct view_facts *f = facts_of(w, server);
@@ -167,12 +151,11 @@ bool switchover_begin_back(struct work *w)
     if (last == NULL || last->kind != PLAN_SWITCHOVER || last->step != STEP_OPEN) return false;
     if (last->acker != last->from || fsm_plan_switches_back(last)) return false;
     if (choose_problem(w, last->from) != NULL) return false;
-    if (!last->by_operator && fsm_brake_find(w->cluster) != BRAKE_NONE) return false;
     if (!is_closed_at(w, last->to, last->target) || !is_closed_at(w, last->from, last->target)) return false;
     struct fsm_cmd_plan_begin *b = work_begin(w, PLAN_SWITCHOVER);
     b->from = b->acker = last->to;
     b->to = last->from;
-    b->by_operator = last->by_operator;
+    b->by_operator = true; /* It ends what an operator began, so no brake holds it. */
     (void)TEXT_COPY(b->verdict, FSM_SWITCH_BACK);
     WORK_WHY(w, "%s could not be opened: %s takes over again", work_name(w, b->from), work_name(w, b->to));
     return true;
@@ -206,7 +189,7 @@ enum fsm_code plan_operator_switchover(const struct plan_input *input, uint8_t t
     memset(command, 0, sizeof(*command));
     enum fsm_code code = operator_check_cluster(&w, dry);
     if (code != FSM_OK) return code;
-    if (promoted_refuses(&w, false, dry) || !choose(&w, ~(fsm_set)0, &b, dry)) return FSM_UNSAFE;
+    if (promoted_refuses(&w, false, dry) || !choose(&w, &b, dry)) return FSM_UNSAFE;
     describe(&w, &b, dry);
     command->kind = CMD_PLAN_BEGIN;
     command->time = input->wall;
