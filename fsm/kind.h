@@ -80,6 +80,8 @@ bool fsm_plan_holds_reigns(const struct fsm_plan *plan);
 /* The verdict of a switchover that leads back from a master which the switchover before it could not open. */
 #define FSM_SWITCH_BACK "switch-back"
 bool fsm_plan_switches_back(const struct fsm_plan *plan);
+/* A switchover between its freeze and the opening of the new master. */
+bool fsm_plan_holds_writes(const struct fsm_plan *plan);
 /* The row of 'step', or NULL: the kind has no such step (DONE has no row). */
 const struct fsm_kind_step *fsm_kind_step(const struct fsm_kind *kind, enum fsm_step step);
 

@@ -142,6 +142,12 @@ static bool must_go_on(const struct fsm_plan *plan)
     return plan->step != STEP_VERIFY && plan->step != STEP_PREPARE;
 }
 
+bool fsm_plan_holds_writes(const struct fsm_plan *plan)
+{
+    return plan->kind == PLAN_SWITCHOVER &&
+           (plan->step == STEP_FREEZE || plan->step == STEP_PROMOTE || plan->step == STEP_OPEN);
+}
+
 bool fsm_plan_switches_back(const struct fsm_plan *plan)
 {
     return text_equal(plan->verdict, FSM_SWITCH_BACK);

@@ -237,6 +237,8 @@ static void answered_aside(void *arg, const struct db_result *result)
         s->run->aside_code = result->code;
         TEXT_COPY(s->run->aside_error, result->error);
     }
+    /* The verb polls for the effect of that statement, which shows now. */
+    if (s->aside_ours && s->run && mono_is_set(s->wake_at)) s->wake_at = now_of(s);
     s->aside_waits = s->aside_ours = false;
     wake_at(s, now_of(s));
 }

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "fsm/kind.h"
 #include "lib/base/mark.h"
 #include "mysql/probe.h"
 #include "plan/position.h"
@@ -433,11 +434,22 @@ void observe_suspect(struct observe *observe, uint8_t cluster, bool suspicious)
     }
 }
 
-static void cluster_run(struct observe *o, struct observe_cluster *cl, struct mono now)
+/* A frozen master looks suspicious, and the fast probes of all managers would compete with the statements that end the
+ * freeze. A switchover that takes longer is in trouble, and is observed again. */
+static bool hold_probes(struct observe_cluster *cl, const struct fsm_plan *plan, struct mono now)
+{
+    if (plan == NULL || !fsm_plan_holds_writes(plan)) return false;
+    if (cl->held_for != plan->token) cl->held_until = mono_add_ms(now, OBSERVE_HOLD_MS);
+    cl->held_for = plan->token;
+    return mono_before(now, cl->held_until);
+}
+
+static void cluster_run(struct observe *o, struct observe_cluster *cl, const struct fsm_plan *plan, struct mono now)
 {
     update_suspicion(cl, now);
-    struct mono next = MONO_NEVER;
-    for (uint8_t i = 0; i < cl->servers_n; i++) {
+    bool is_held = hold_probes(cl, plan, now);
+    struct mono next = is_held ? cl->held_until : MONO_NEVER;
+    for (uint8_t i = 0; i < cl->servers_n && !is_held; i++) {
         struct observe_server *s = &cl->servers[i];
         if (s->running) continue;
         if (!mono_before(now, s->due_at)) probe_start(o, s, now);
@@ -479,6 +491,8 @@ void observe_run(struct observe *observe)
         if (group.n == 0) observe_managers(observe, &group);
         follow_declaration(observe, c, &state->clusters[c], &group);
         struct observe_cluster *cl = observe->clusters[c];
-        if (cl && cl->version == state->clusters[c].version) cluster_run(observe, cl, now);
+        if (!cl || cl->version != state->clusters[c].version) continue;
+        uint64_t plan = state->clusters[c].plan;
+        cluster_run(observe, cl, plan != 0 ? fsm_plan_find(state, plan) : NULL, now);
     }
 }

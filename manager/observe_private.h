@@ -11,6 +11,7 @@
 enum {
     OBSERVE_FAST_MS = 20,        /* Probe period of a suspicious cluster: docs/design.md, "refused twice, 20 ms". */
     OBSERVE_SLOW_MS = 200,       /* The same when it stays suspicious for long. */
+    OBSERVE_HOLD_MS = 100,       /* How long probes wait for a switchover that holds the writes. */
     OBSERVE_FAST_FOR_MS = 10000, /* How long a suspicious cluster is probed at the fast rate. */
     OBSERVE_NAMES_MS = 30000,    /* A server's wait for its name servers: two tries of 5 s at each of three. */
     OBSERVE_BINLOG_MS = 60000,   /* Between two questions about the binary log, while there is no answer. */
@@ -63,6 +64,8 @@ struct observe_cluster {
     bool dirty;    /* To be pushed in this round. */
     bool pushable; /* A probe has ended since the last push. */
     struct mono fast_until, pushed_at;
+    uint64_t held_for;      /* The last plan that held the writes, */
+    struct mono held_until; /* and until when probes wait for it. */
     struct observe_server servers[FSM_SERVERS_MAX];
     struct mono arrived[VIEW_MANAGERS_MAX]; /* Last report of each other manager. */
     struct observe_ages ages[VIEW_MANAGERS_MAX][FSM_SERVERS_MAX];
