@@ -196,7 +196,8 @@ static void an_acker_that_slept_through_a_failover_is_listed_when_its_master_ret
     struct text t = TEXT_ON(said);
     set_up();
     w->servers[NEW].frozen = true;
-    w->servers[NEW].down_at = w->now;
+    w->servers[NEW].down_at = w->now - 5000;
+    world_look(w);
     world_input(w, &in, outcomes);
     assert_int_equal(plan_operator_failover(&in, ACKER, false, &command, &t), FSM_OK);
     assert_int_equal(world_propose(w, &command), FSM_OK);
