@@ -116,8 +116,11 @@ static void one_unproven_reign_makes_an_unproven_promotion(void **arg)
     static struct fsm_cmd_plan_step c;
     static struct fsm_plan plan;
     struct fsm_cluster cluster = {.epoch = 5, .servers_n = 4, .reigns_n = 2};
-    struct fsm_step_context s = {.cluster = &cluster, .plan = &plan, .c = &c};
+    static struct fsm_state state;
+    struct fsm_apply apply = {.state = &state};
+    struct fsm_step_context s = {.a = &apply, .cluster = &cluster, .plan = &plan, .c = &c};
 
+    state.version = 2;
     plan = (struct fsm_plan){.from = DB1, .to = DB4, .accept_loss = true, .by_operator = true};
     c = (struct fsm_cmd_plan_step){.to = DB4, .fence = FENCE_F1_ACKS_REVOKED, .revoked = FSM_BIT(DB2) | FSM_BIT(DB3),
                                    .started_s = {0, 1001, 1002}};
