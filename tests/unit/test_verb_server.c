@@ -457,6 +457,8 @@ static void test_lost_replica_is_counted_no_more(void **state)
     v.k = 1;
     v.deadline_ms = 2000;
     rig_refuse(DB2, &v, "no other: 2 are");
+    v = rig_verb(VERB_ATTACHED, DB2, RIG_TOKEN); /* The short deadline only ends the refusal early. */
+    v.k = 1;
     v.has_lost = true;
     rig_do(DB2, &v);
     rig_await(DB2, clients, "1");
