@@ -7,6 +7,7 @@ A lossless cluster changes between its master and its backup, under four writers
 durable replica with one applier still keeps up with. A writer tries the next server 1 ms after a refusal.
 
     blocked_ms  the longest time between two acknowledged rows of the writer that commits every 5 ms
+    usual_ms    the same for 300 rows before each switchover: what the disk and the processors cause without Regent
     lost        acknowledged rows that the last master lacks
     errors      attempts that a client cannot simply repeat, because it got no answer and the row was written; and
                 errors of the server other than "read-only" and "connection ended"
@@ -36,13 +37,15 @@ def write(writer, rows):
 
 
 def switch(stage, writers, old, new):
-    """Returns blocked_ms, from the command until the old master is the backup."""
-    write(writers[0], 100)
+    """Returns blocked_ms, from the command until the old master is the backup, and usual_ms."""
+    began_us = time.monotonic_ns() // 1000
+    write(writers[0], 300)
+    usual_ms = outage.longest_gap_ms(outage.read(writers[0].record), began_us)
     began_us = time.monotonic_ns() // 1000
     stage.group.regent("switchover", "shop", "--yes")
     write(writers[0], 50)
     stage.wait_whole(new, old)
-    return outage.longest_gap_ms(outage.read(writers[0].record), began_us)
+    return outage.longest_gap_ms(outage.read(writers[0].record), began_us), usual_ms
 
 
 def judge(writer, master, table):
@@ -65,7 +68,7 @@ def measure(stage, runs):
     figures = []
     for run in range(runs):
         figures.append(switch(stage, writers, old, new))
-        note(f"  {run + 1}/{runs}: {figures[-1]:.0f} ms")
+        note(f"  {run + 1}/{runs}: {figures[-1][0]:.0f} ms")
         old, new = new, old
     for writer in writers:
         writer.stop()
@@ -79,12 +82,14 @@ def main():
     with Scene("bench") as scene:
         stage = Stage(scene, servers_n=servers_n)
         try:
-            ms, lost, errors = measure(stage, max(1, int(os.environ.get("RUNS") or 20)))
+            figures, lost, errors = measure(stage, max(1, int(os.environ.get("RUNS") or 20)))
         except (Failure, Interrupted) as e:
             note(f"{stage.describe()}\nbench-switchover: {e}")
             return 1
+    ms, usual_ms = zip(*figures)
     print(f"switchover mariadb servers={servers_n} runs={len(ms)} blocked_ms min={min(ms):.0f} "
-          f"p50={percentile(ms, 50):.0f} max={max(ms):.0f} lost={lost} errors={errors}")
+          f"p50={percentile(ms, 50):.0f} max={max(ms):.0f} usual_ms p50={percentile(usual_ms, 50):.0f} "
+          f"lost={lost} errors={errors}")
     is_fast = max(ms) <= MAX_MS and (servers_n == 2 or percentile(ms, 50) <= P50_MS)
     if not is_fast:
         note(f"  over the bounds: p50 {P50_MS} ms, max {MAX_MS} ms")
