@@ -50,11 +50,11 @@ def stage(scene, world, lookups):
 def test_frozen_master_does_not_block_the_managers(stage):
     """What was given up while it stood still counts when it wakes: it must still let Regent in, to be closed."""
     stage.write(20)
+    stage.writer.stop()  # It has the address of two managers, and would break off dozens of connects itself.
     stage.fault("freeze")
     stage.wait_replaced()
     time.sleep(max(0, 7 - (time.monotonic_ns() // 1000 - stage.fault_us) / 1e6))
     stage.thaw()
-    stage.writer.stop()
 
 
 def test_silent_name_server_is_no_dead_master(stage, lookups):

@@ -86,9 +86,9 @@ def test_other_channel_goes_on_on_the_new_master(fed, billing):
     done = [e for e in fed.group.events() if e["kind"] == "plan.done" and "failover" in e["text"]]
     assert f"db2: its channel 'from_billing' (from {billing.address}) from outside of the cluster stays" in str(
         done[-1]["evidence"])
-    status = fed.group.status_now(fed.cluster.name)
-    assert status["servers"][1]["other_channels"] == [
-        {"name": "from_billing", "source": billing.address, "receiver": "running", "applier": "running"}]
+    shown = [{"name": "from_billing", "source": billing.address, "receiver": "running", "applier": "running"}]
+    wait_for("the status shows the channel", 10,
+             lambda: fed.group.status_now(fed.cluster.name)["servers"][1]["other_channels"] == shown)
 
 
 def test_master_that_follows_its_own_replica(scene):
