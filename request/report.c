@@ -333,6 +333,7 @@ static json_t *status_cluster(const struct report_cluster *c)
     char buffer[REPORT_TEXT_SIZE];
     struct text why = TEXT_ON(buffer);
     enum report_state state = report_cluster_state(c, &why);
+    bool is_bypassed = c->diagnosis != NULL && c->diagnosis->row == DIAGNOSIS_PROMOTED; /* Writes go elsewhere. */
 
     json_t *out = json_object();
     put_string(out, "name", cluster->name);
@@ -343,7 +344,7 @@ static json_t *status_cluster(const struct report_cluster *c)
     put_name(out, "backup", server_name(cluster, cluster->backup));
     put_string(out, "flavour", fsm_flavour_name(cluster->flavour));
     put_string(out, "durability", fsm_durability_name(cluster->durability));
-    put(out, "lossless", json_boolean(reign != NULL && reign->lossless));
+    put(out, "lossless", json_boolean(reign != NULL && reign->lossless && !is_bypassed));
     put(out, "paused", json_boolean(cluster->paused));
     put(out, "maintenance", maintenance(c, FSM_SERVER_NONE, &cluster->window));
     put(out, "brakes", brakes(cluster));

@@ -166,10 +166,10 @@ static enum client_code failover(const struct cli *cli, struct asker *k, struct 
 {
     uint64_t token;
     if (cli->dry_run) return dry_run(cli, k, r, stdout);
-    if (!cli->yes) {
+    if (!cli->yes || (r->op == CLIENT_ADOPT && r->accept_loss)) { /* The description names the loss. */
         enum client_code code = dry_run(cli, k, r, stderr);
         if (code != CLIENT_OK) return code;
-        if (!confirm(cli)) {
+        if (!cli->yes && !confirm(cli)) {
             fputs("regent: nothing was done\n", stderr);
             return CLIENT_FAILED;
         }

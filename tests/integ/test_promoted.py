@@ -5,7 +5,8 @@ from faults import Stage
 
 
 def wait_seen(stage, words):
-    return stage.group.wait_cluster(lambda c: c["state"] == "promoted_by_hand" and words in c["text"], words)
+    return stage.group.wait_cluster(
+        lambda c: c["state"] == "promoted_by_hand" and words in c["text"] and not c["lossless"], words)
 
 
 def adopt(stage, new, *options):
@@ -14,7 +15,8 @@ def adopt(stage, new, *options):
     with new.connect(secrets["writer"], secrets["writer_password"], tcp=True, timeout=30) as session:
         session.query("BEGIN")
         session.query("INSERT INTO shop.writes VALUES (0, 0, 'open')")
-        assert f"{new.name} is master of shop" in stage.group.regent("adopt", "shop", "--yes", *options, seconds=40)[1]
+        _, out, err = stage.group.regent("adopt", "shop", "--yes", *options, seconds=40)
+        assert f"{new.name} is master of shop" in out and ("LOSS ACCEPTED" in err) == ("--accept-loss" in options)
         session.query("ROLLBACK")
 
 
