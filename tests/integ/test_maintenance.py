@@ -60,7 +60,9 @@ def test_kernel_updates_as_documented(stage):
     maintenance(stage, "on", "db3")
     assert "all commits would wait" in maintenance(stage, "on", "db2", code=5)
     stage.group.regent("cluster", "apply", stage.cluster.file(probe="200ms"))
-    assert json.loads(maintenance(stage, "on", "db2", "--json"))["maintenance"]["phase"] == "on"
+    locker = db2.connect()
+    locker.query("LOCK TABLES mysql.help_topic WRITE")
+    assert json.loads(maintenance(stage, "on", "db2", "--kill-after=1s", "--json"))["maintenance"]["phase"] == "on"
     assert "writes may be lost if db1 fails" in maintenance(stage, "on", "db2")
     db2.sql("STOP SLAVE")
     stage.write(10)
