@@ -103,6 +103,7 @@ def test_work_in_the_way(stage, background, monkeypatch):
     db1, db2, db3 = set_up(stage, timeout="1500ms")
     db1.sql("CREATE TABLE shop.t (id INT PRIMARY KEY)")
     assert_refused(stage, "it is the master", options=["--to", "db1"])
+    assert stage.group.regent("switchover", "shop", "--to=", "--yes", check=False)[0] == 2
     held = session(db1, "BEGIN", "INSERT INTO shop.t VALUES (1)", "DO SLEEP(2)")
     ddl = background(session, db1, "/* migration 7 */ ALTER TABLE shop.t ADD c INT")
     wait_for("the DDL waits", 10, lambda: db1.sql("SELECT 1 FROM information_schema.PROCESSLIST WHERE INFO LIKE '/*%'"))
