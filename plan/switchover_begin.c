@@ -179,6 +179,10 @@ static void describe(const struct work *w, const struct fsm_cmd_plan_begin *b, s
               from, to);
     if (facts_of(w, b->from)->log_replica_updates) text_addf(dry, ", and so does %s\n", from);
     else text_addf(dry, "; %s does after a restart with log_slave_updates = 1\n", from);
+    const struct view_events *events = &facts_of(w, b->from)->events;
+    if (events->on_n > 0 && events->scheduler && !facts_of(w, b->to)->events.scheduler) {
+        text_addf(dry, "WARNING: the events will not run until you SET GLOBAL event_scheduler = ON on %s\n", to);
+    }
 }
 
 enum fsm_code plan_operator_switchover(const struct plan_input *input, uint8_t to, uint32_t kill_after_s,

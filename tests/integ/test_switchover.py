@@ -77,6 +77,10 @@ def test_there_and_back(stage):
     db1, db2, db3 = set_up(stage)
     db1.sql(*EVENTS.splitlines())
     wait_for("the event runs", 10, lambda: db1.value("(SELECT COUNT(*) FROM shop.ticks)") > 1)
+    db2.sql("SET GLOBAL event_scheduler = OFF")
+    wait_for("the dry run warns", 20,
+             lambda: "event_scheduler = ON on db2" in stage.group.regent("switchover", "shop", "--dry-run")[1])
+    db2.sql("SET GLOBAL event_scheduler = ON")
     pooled = session(db1)
     dry = assert_as_announced(stage, "switchover")
     assert [(c["server"], c["rank"]) for c in dry["candidates"]] == [("db2", 1), ("db3", 2)]
