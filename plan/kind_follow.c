@@ -445,7 +445,7 @@ bool plan_report_backlog(const struct fsm_cluster *c, const struct view *view, u
     if (o == NULL || c->servers[server].state != SERVER_MEMBER || !has_backlog(c, &o->facts)) return false;
     const struct view_channel *ch = only_channel(&o->facts);
     if (!ch->applier || ch->io == VIEW_IO_YES || ch->sql_errno != 0) return false;
-    text_add(t, "still applies what it received before the failover");
+    text_add(t, "still applies what it received from the old master");
     if (ch->delay_s > 0) text_addf(t, ", delayed by %u s (MASTER_DELAY)", ch->delay_s);
     text_addf(t, ", executed %s of %s", o->facts.executed, ch->received);
     if (ch->doing[0] != '\0') text_addf(t, "; its applier: %s", ch->doing);
