@@ -208,7 +208,7 @@ bool failover_reconsider(struct work *w)
     } else if (work_step_ms(w) < WAIT_MS) {
         WORK_WHY(w, "%s may work again (%s): probing it before anything is revoked",
                  work_name(w, w->cluster->master), diagnosis_name(verdict(w)));
-    } else if (fsm_set_count(untouched_ackers(w)) >= k || is_serving(w)) {
+    } else if (fsm_set_count(untouched_ackers(w) | receiving_ackers(w)) >= k || is_serving(w)) {
         end_undecided(w);
     } else if (!is_provable(w) && work_step_ms(w) < WORK_GIVE_UP_MS) {
         MARK(reconsider_sees_nobody);
