@@ -8,6 +8,7 @@ durable replica with one applier still keeps up with. A writer tries the next se
 
     blocked_ms  the longest time between two acknowledged rows of the writer that commits every 5 ms
     usual_ms    the same for 300 rows before each switchover: what the disk and the processors cause without Regent
+    undone_ms   the same around three switchovers whose freeze waits for a table lock in vain, and is undone
     lost        acknowledged rows that the last master lacks
     errors      attempts that a client cannot simply repeat, because it got no answer and the row was written; and
                 errors of the server other than "read-only" and "connection ended"
@@ -28,6 +29,7 @@ from scene import Failure, Interrupted, Scene, install_signal_handlers, wait_for
 
 PERIODS_MS = (5, 30, 30, 30)
 P50_MS, MAX_MS = 40, 250  # With two servers no acker can attach in advance: only the second bound holds.
+UNDONE_MS = 1000
 RETRIABLE = {"1290", "1317", "1927", "2006", "2013"}
 
 
@@ -48,13 +50,26 @@ def switch(stage, writers, old, new):
     return outage.longest_gap_ms(outage.read(writers[0].record), began_us), usual_ms
 
 
-def judge(writer, master, table):
-    """Returns (lost, errors)."""
+def fail_to_switch(stage, writer, master, backup):
+    """Returns undone_ms."""
+    with master.connect() as locker:
+        locker.query(f"LOCK TABLES {TABLE} WRITE")
+        began_us = time.monotonic_ns() // 1000
+        said = stage.group.regent("switchover", "shop", "--yes", check=False)[1]
+        if "freeze" not in said or "undo" not in said:
+            raise Failure(f"the switchover was not undone in its freeze: {said}")
+        write(writer, 50)
+    stage.wait_whole(master, backup)
+    return outage.longest_gap_ms(outage.read(writer.record), began_us)
+
+
+def judge(writer, master, table, until_us):
+    """Returns (lost, errors). Errors count until the undone switchovers, which outlast a writer's 300 ms timeout."""
     rows = outage.read(writer.record)
     present = {row["seq"] for row in master.sql(f"SELECT seq FROM {table}")}
     return (sum(status == "ack" and seq not in present for seq, _, _, status in rows),
             sum(status != "ack" and (seq in present or status.split(":")[1] not in RETRIABLE)
-                for seq, _, _, status in rows))
+                for seq, at_us, _, status in rows if at_us <= until_us))
 
 
 def measure(stage, runs):
@@ -70,10 +85,13 @@ def measure(stage, runs):
         figures.append(switch(stage, writers, old, new))
         note(f"  {run + 1}/{runs}: {figures[-1][0]:.0f} ms")
         old, new = new, old
+    until_us = time.monotonic_ns() // 1000
+    undone_ms = max(fail_to_switch(stage, writers[0], old, new) for _ in range(3))
     for writer in writers:
         writer.stop()
     stage.cluster.check(old)
-    return figures, *map(sum, zip(*(judge(writer, old, table) for writer, table in zip(writers, tables))))
+    verdicts = [judge(writer, old, table, until_us) for writer, table in zip(writers, tables)]
+    return figures, undone_ms, *map(sum, zip(*verdicts))
 
 
 def main():
@@ -82,17 +100,17 @@ def main():
     with Scene("bench") as scene:
         stage = Stage(scene, servers_n=servers_n)
         try:
-            figures, lost, errors = measure(stage, max(1, int(os.environ.get("RUNS") or 20)))
+            figures, undone_ms, lost, errors = measure(stage, max(1, int(os.environ.get("RUNS") or 20)))
         except (Failure, Interrupted) as e:
             note(f"{stage.describe()}\nbench-switchover: {e}")
             return 1
     ms, usual_ms = zip(*figures)
     print(f"switchover mariadb servers={servers_n} runs={len(ms)} blocked_ms min={min(ms):.0f} "
           f"p50={percentile(ms, 50):.0f} max={max(ms):.0f} usual_ms p50={percentile(usual_ms, 50):.0f} "
-          f"lost={lost} errors={errors}")
-    is_fast = max(ms) <= MAX_MS and (servers_n == 2 or percentile(ms, 50) <= P50_MS)
+          f"undone_ms max={undone_ms:.0f} lost={lost} errors={errors}")
+    is_fast = max(ms) <= MAX_MS and undone_ms <= UNDONE_MS and (servers_n == 2 or percentile(ms, 50) <= P50_MS)
     if not is_fast:
-        note(f"  over the bounds: p50 {P50_MS} ms, max {MAX_MS} ms")
+        note(f"  over the bounds: p50 {P50_MS} ms, max {MAX_MS} ms, undone {UNDONE_MS} ms")
     return 0 if is_fast and lost == errors == 0 else 1
 
 
