@@ -9,6 +9,7 @@
 #include "fsm/kind.h"
 #include "request/report.h"
 #include "sim/check_private.h"
+#include "sim/client.h"
 
 enum {
     MASTER_US = 45 * SIM_S, /* L1: one plan that gives up (30 s at OPEN), the back-off (5 s), one that succeeds. */
@@ -438,11 +439,21 @@ static void check_flow(struct check_site *cs, const struct fsm_state *state, con
                     cs->site->name, word.why, report_state_name(word.state), word.text);
 }
 
+/* A master whose storage hangs cannot be closed, so its clients stay until their own timeout, up to 10 s. */
+static bool awaits_clients(const struct check_site *cs)
+{
+    for (unsigned i = 0; i < cs->site->clients_n; i++) {
+        if (!client_waits_elsewhere(cs->site->clients[i], cs->master)) return false;
+    }
+    return cs->master < cs->site->servers_n && mysqld_can_acknowledge(cs->site->servers[cs->master]);
+}
+
 void check_writes_flow(struct check *check, const struct site *site)
 {
     const struct check_site *cs = &check->sites[site->index];
     struct word word;
     if (!check->world->options.checks_live || sim_now_us(sim_of(cs)) - cs->last_ok_us <= FLOWS_US) return;
+    if (awaits_clients(cs)) return;
     world_break(check->world, WORLD_LIVENESS, "L1: %s takes no writes, and could: %s", site->name,
                 ask(cs, &word) ? word.why : "no manager watches it");
 }

@@ -145,3 +145,8 @@ void client_start(struct client *client)
 {
     later(client, rng_between(&client->rng, 0, 200 * SIM_MS));
 }
+
+bool client_waits_elsewhere(const struct client *client, unsigned server)
+{
+    return client->stage == CLIENT_WRITING && client->server != server;
+}

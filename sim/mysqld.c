@@ -90,7 +90,7 @@ static void killed(void *arg, bool power_lost)
     if (power_lost) lose_power(m);
     replica_free(m, power_lost);
     m->died_us = sim_now_us(m->sim);
-    m->is_ready = false;
+    m->is_ready = m->is_ending = false;
 }
 
 static void glyph(void *arg, char *to)
@@ -146,6 +146,7 @@ static void on_ready(void *arg)
     struct mysqld *m = arg;
     recover(m);
     m->is_ready = true;
+    m->is_ending = false;
     set_up_once(m);
     sessions_listen(m);
 }
@@ -178,6 +179,7 @@ static void on_exit_event(void *arg)
 static void on_term(void *arg)
 {
     struct mysqld *m = arg;
+    m->is_ending = true;
     sim_listen(m->sim, m->node, NULL, NULL);
     for (struct session *s = m->sessions, *next; s; s = next) {
         next = s->next;
@@ -325,7 +327,7 @@ bool mysqld_is_open(const struct mysqld *m)
 
 bool mysqld_can_acknowledge(const struct mysqld *m)
 {
-    if (!mysqld_is_open(m)) return false;
+    if (!mysqld_is_open(m) || m->is_ending) return false;
     if (!m->source_flag || !m->commits.is_on) return true;
     if (source_clients(m) == 0 && !m->wait_no_slave) return true;
     return source_has_acker(m);

@@ -402,6 +402,7 @@ struct mysqld {
 
     /* In memory. */
     bool is_ready;
+    bool is_ending; /* After SIGTERM: its port is closed, and its clients have lost their sessions. */
     int64_t started_wall_s;
     bool read_only, replica_flag, source_flag, wait_no_slave, after_sync, gtid_strict;
     bool set_at_run_time[2]; /* read_only, replica flag: value origin SQL. */
