@@ -8,7 +8,7 @@ durable replica with one applier still keeps up with. A writer tries the next se
 
     blocked_ms  the longest time between two acknowledged rows of the writer that commits every 5 ms
     usual_ms    the same for 300 rows before each switchover: what the disk and the processors cause without Regent
-    undone_ms   the same around three switchovers whose freeze waits for a table lock in vain, and is undone
+    undone_ms   the same around three switchovers whose freeze waits for a table lock, fails and is undone
     lost        acknowledged rows that the last master lacks
     errors      attempts that a client cannot simply repeat, because it got no answer and the row was written; and
                 errors of the server other than "read-only" and "connection ended"
