@@ -126,11 +126,12 @@ static bool has_flow(const struct work *w)
 
 /* True when the master itself reports that commits succeed: enough ackers are attached, and no commit waits, or others
  * were acknowledged (on a busy master some wait at nearly every moment); or it does not wait for acknowledgements,
- * because semi-sync was switched off. */
+ * because semi-sync was switched off. When it is not seen, its ackers speak for it. */
 static bool is_serving(const struct work *w)
 {
     const struct view_observation *o = young_sight(w, w->cluster->master);
-    if (o == NULL || o->facts.read_only) return false;
+    if (o == NULL) return fsm_set_count(receiving_ackers(w)) >= ackers_needed(w);
+    if (o->facts.read_only) return false;
     if (!o->facts.source_on) return true;
     return o->facts.source_clients >= ackers_needed(w) && (o->facts.wait_sessions == 0 || has_flow(w));
 }
@@ -208,7 +209,7 @@ bool failover_reconsider(struct work *w)
     } else if (work_step_ms(w) < WAIT_MS) {
         WORK_WHY(w, "%s may work again (%s): probing it before anything is revoked",
                  work_name(w, w->cluster->master), diagnosis_name(verdict(w)));
-    } else if (fsm_set_count(untouched_ackers(w) | receiving_ackers(w)) >= k || is_serving(w)) {
+    } else if (fsm_set_count(untouched_ackers(w)) >= k || is_serving(w)) {
         end_undecided(w);
     } else if (!is_provable(w) && work_step_ms(w) < WORK_GIVE_UP_MS) {
         MARK(reconsider_sees_nobody);
