@@ -40,6 +40,10 @@ static const char client_sessions[] = SCRIPT_CLIENTS;
 
 static const char waits_for_ack[] = "STATE = 'Waiting for semi-sync ACK from slave'";
 
+static const char no_commit_on_disk[] =
+    " AND (waits > 0 OR (SELECT COUNT(*) FROM information_schema.PROCESSLIST WHERE STATE = 'Commit' OR"
+    " STATE = 'starting' AND INFO = 'COMMIT') = 0)";
+
 /* A master may replicate from outside of its cluster. The applier of that channel waits for acks and holds up read_only
  * like a client. */
 static void add_writers(const struct script *s, struct text *where)
@@ -128,7 +132,8 @@ static void give_room_back(struct script *s)
 }
 
 /* Kills only while the bar waits, which the server checks in the same request. 'is_patient': kills only when a session
- * waits for an ack, since all others end by themselves. */
+ * waits for an ack, since all others end by themselves. Later it still spares commits that wait for the disk: a killed
+ * one would outlast the bar, and release the clients that join its group then. */
 static enum verb_next kill_behind_bar(struct script *s, bool is_patient)
 {
     char where[FSM_TEXT_SIZE * 2];
@@ -138,7 +143,7 @@ static enum verb_next kill_behind_bar(struct script *s, bool is_patient)
     text_add(&s->sql, "SET bars = (SELECT COUNT(*) FROM information_schema.PROCESSLIST WHERE ID ="
                       " IS_USED_LOCK('regent.close') AND STATE = 'Waiting for backup lock');\n");
     text_addf(&s->sql, "SET waits = (SELECT COUNT(*) FROM information_schema.PROCESSLIST WHERE %s);\n", waits_for_ack);
-    text_addf(&s->sql, "IF bars = 1%s THEN\n", is_patient ? " AND waits > 0" : "");
+    text_addf(&s->sql, "IF bars = 1%s THEN\n", is_patient ? " AND waits > 0" : no_commit_on_disk);
     text_add(&text, "ID <> IFNULL(IS_USED_LOCK('regent.close'), 0) AND ");
     add_writers(s, &text);
     MUST(!text.cut);

@@ -556,7 +556,8 @@ static void test_close_ends_only_sessions_from_before(void **state)
 static void test_close_ends_writers_behind_a_bar(void **state)
 {
     (void)state;
-    static const char patient[] = "IF bars = 1 AND waits > 0 THEN\n", impatient[] = "IF bars = 1 THEN\n";
+    static const char patient[] = "IF bars = 1 AND waits > 0 THEN\n";
+    static const char impatient[] = "IF bars = 1 AND (waits > 0 OR (SELECT COUNT(*)";
     struct verb v = a_verb(VERB_CLOSE);
 
     as_promoted();
