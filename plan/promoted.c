@@ -115,12 +115,22 @@ static bool may_end(const struct fsm_cluster *cluster, const struct fsm_plan *pl
     return plan->kind == PLAN_FAILOVER && !plan->by_operator && !may_be_open;
 }
 
+/* PROMOTE has found the candidate read-only. A reading without the plan's token is older, and may show it as the master
+ * that it was before a switchover. */
+static fsm_set find_outdated(const struct work *w)
+{
+    if (w->plan->kind != PLAN_FAILOVER || w->plan->step != STEP_ESTABLISH) return 0;
+    const struct view_observation *o = evidence_asked_last(w->cluster, w->in->view, w->plan->to);
+    const struct view_facts *f = o != NULL ? &o->facts : last_facts(w->in->view, w->plan->to);
+    return f->token < w->plan->token ? FSM_BIT(w->plan->to) : 0;
+}
+
 bool promoted_holds(struct work *w)
 {
     if (w->update->diagnosis.row != DIAGNOSIS_PROMOTED) return false;
     if (w->plan != NULL && !may_end(w->cluster, w->plan)) return false;
     fsm_set promoted = promoted_find(w->cluster, w->in->view);
-    if (w->plan != NULL) promoted &= ~find_opened(w->plan->ended_reigns, w->plan->ended_reigns_n);
+    if (w->plan != NULL) promoted &= ~find_opened(w->plan->ended_reigns, w->plan->ended_reigns_n) & ~find_outdated(w);
     if (promoted == 0) return false;
     struct text t = w->plan != NULL ? work_fail(w) : TEXT_ON(w->update->why);
     work_names(&t, w->cluster, promoted);
