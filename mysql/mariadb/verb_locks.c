@@ -43,7 +43,7 @@ static void add_search(struct text *sql, bool is_own)
               is_own ? "1" : "w.id IS NOT NULL", lock_waits);
     text_addf(sql, " ORDER BY h.COMMAND = 'Killed' DESC, h.ID IN (%sblocking_trx_id) DESC, IFNULL(h.INFO, '') RLIKE"
                    " '^(FLUSH|BACKUP|LOCK|SELECT /[*]!40001 SQL_NO_CACHE)' DESC,"
-                   " IFNULL(h.QUERY_ID < w.id OR h.TIME_MS > w.waited_ms - 100, 1) DESC,"
+                   " IFNULL(h.QUERY_ID < w.id OR h.TIME_MS > w.waited_ms - 100, h.TIME_MS >= 500) DESC,"
                    " h.QUERY_ID DESC LIMIT 1;\n",
               lock_waits);
 }
