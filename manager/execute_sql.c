@@ -21,6 +21,7 @@ struct sql_party {
     bool aside_open;   /* This run has used the second session, which is dropped when the run ends. */
     bool aside_waits;  /* A statement of this or an earlier run is outstanding in the second session. */
     bool aside_ours;   /* That statement belongs to this run, which gets its error. */
+    bool aside_answered; /* It ended while a poll was outstanding: the next poll does not wait. */
     bool cancelled;    /* The answer to the outstanding statement is to be dropped. */
     unsigned sent_n;   /* Number of statements that this run has sent. */
     struct mono wake_at;
@@ -145,7 +146,7 @@ static void advance(struct sql_party *s, const struct db_result *result)
         end(s);
         return;
     }
-    if (next == VERB_WAIT) s->wake_at = mono_add_ms(now, s->run->wait_ms);
+    if (next == VERB_WAIT) s->wake_at = mono_add_ms(now, s->aside_answered ? 0 : s->run->wait_ms);
 }
 
 static void sql_begin(void *self)
@@ -227,6 +228,7 @@ static void send_statement(struct sql_party *s, struct mono now)
     s->waiting = true;
     s->run->sent_at = now;
     s->sent_n++;
+    s->aside_answered = false;
     s->wake_at = MONO_NEVER;
 }
 
@@ -238,6 +240,7 @@ static void answered_aside(void *arg, const struct db_result *result)
         TEXT_COPY(s->run->aside_error, result->error);
     }
     /* The verb polls for the effect of that statement, which shows now. */
+    s->aside_answered = s->aside_ours && s->waiting;
     if (s->aside_ours && s->run && mono_is_set(s->wake_at)) s->wake_at = now_of(s);
     s->aside_waits = s->aside_ours = false;
     wake_at(s, now_of(s));

@@ -331,17 +331,22 @@ static void open_candidate(struct work *w)
     }
 }
 
+static bool is_releasing(const struct work *w)
+{
+    return work_outcome(w, w->plan->from, VERB_RELEASE) != NULL || work_outcome(w, w->plan->from, VERB_FOLLOW) != NULL;
+}
+
 /* The old master stays locked until its replicas have left: a privileged account could write to all of them. Without
  * log_slave_updates it does not follow, because its binary log would get a gap. */
 static bool demote(struct work *w, bool have_others_left)
 {
     uint8_t from = w->plan->from;
-    if (work_outcome(w, from, VERB_RELEASE) == NULL) {
-        bool is_placed = facts_of(w, from)->log_replica_updates ? SWITCHOVER_PERFORM(w, from, VERB_EVICT, VERB_FOLLOW)
-                                                                : SWITCHOVER_PERFORM(w, from, VERB_EVICT);
-        if (!is_placed || (!have_others_left && work_step_ms(w) < LOCKED_MS)) return false;
+    if (!is_releasing(w)) {
+        if (!SWITCHOVER_PERFORM(w, from, VERB_EVICT)) return false;
+        if (!have_others_left && work_step_ms(w) < LOCKED_MS) return false;
     }
-    return SWITCHOVER_PERFORM(w, from, VERB_RELEASE);
+    return facts_of(w, from)->log_replica_updates ? SWITCHOVER_PERFORM(w, from, VERB_RELEASE, VERB_FOLLOW)
+                                                  : SWITCHOVER_PERFORM(w, from, VERB_RELEASE);
 }
 
 static void end_repoint(struct work *w, bool is_demoted)

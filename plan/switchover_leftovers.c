@@ -10,26 +10,14 @@ static const struct view_facts *facts_of(const struct work *w, uint8_t server)
     return &evidence_self(w->in->view, server)->facts;
 }
 
-/* The switchover that ended the last reign of 'server'; NULL: another plan did, or none. */
-static const struct fsm_plan *find_demotion(const struct work *w, uint8_t server)
-{
-    const struct fsm_plan *newest = NULL;
-    for (unsigned i = 0; i < FSM_PLANS_MAX; i++) {
-        const struct fsm_plan *p = &w->in->state->plans[i];
-        if (p->token == 0 || p->cluster != w->in->cluster || p->from != server || p->ended_reigns_n == 0) continue;
-        if (newest == NULL || p->token > newest->token) newest = p;
-    }
-    return newest != NULL && newest->kind == PLAN_SWITCHOVER ? newest : NULL;
-}
-
-/* The same, for a server that is read, and has no channel. */
+/* work_demotion(), for a server that is read, and has no channel. */
 static const struct fsm_plan *find_unfinished_demotion(const struct work *w, uint8_t server)
 {
     const struct fsm_server *s = &w->cluster->servers[server];
     const struct view_facts *f = facts_of(w, server);
     if (f->channels_n + f->outside_n > 0 || !f->read_only || server == w->cluster->master) return NULL;
     if (s->state != SERVER_MEMBER || s->maintenance || !fsm_set_has(choose_reached(w), server)) return NULL;
-    return work_is_read_since(w, server) ? find_demotion(w, server) : NULL;
+    return work_is_read_since(w, server) ? work_demotion(w, server) : NULL;
 }
 
 static bool cannot_follow(const struct work *w, const struct view_facts *f, const struct fsm_plan *demotion)
@@ -43,7 +31,7 @@ static bool follows_old_master(const struct work *w, const struct view_facts *f)
 {
     for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
         if (evidence_channel_from(w->cluster, f, i) == NULL || evidence_feed(w->cluster, f) != NULL) continue;
-        const struct fsm_plan *demotion = find_demotion(w, i);
+        const struct fsm_plan *demotion = work_demotion(w, i);
         return demotion != NULL && f->token < demotion->token;
     }
     return false;

@@ -67,7 +67,7 @@ struct verb {
     char master_name[FSM_NAME_SIZE]; /* REIGN_ROW */
     char account[VIEW_USER_SIZE];  /* LOCK_OUT, UNLOCK. FOLLOW: a channel with another account is set up again. */
     bool is_async;                 /* PROMOTE: no semi-sync, no acker. */
-    bool is_acker;                 /* FOLLOW: replica flag on. */
+    bool is_acker;                 /* FOLLOW: replica flag on. FREEZE: it will follow while it is locked. */
     bool may_refetch; /* FOLLOW: a stopped relay log may be discarded, if 'target', which the source has, covers it. */
     bool has_events;               /* CLEAR: scheduled events that are parked are to run, */
     char events_off[VIEW_EVENTS_SIZE]; /* but for these (view_events.off). */
@@ -75,7 +75,8 @@ struct verb {
     bool takes_as_it_runs;         /* ENROL of a master: settings that only a restart changes do not keep it out. */
     bool keeps_former;             /* ENROL: the settings that Regent may change are saved on the server first. */
     bool is_to_adjust;             /* ENROL, TUNE: its channel gets GTID and heartbeats, once 'target' is executed. */
-    char until[FSM_GTID_SIZE];     /* UNDO: the end of the saved tail. REJOIN: of the undone one; empty: none. */
+    char until[FSM_GTID_SIZE];     /* UNDO: the end of the saved tail. REJOIN: of the undone one. FOLLOW: where a
+                                      switchover has frozen this server. Empty: none. */
     char source_log[FSM_NAME_SIZE]; /* ACKNOWLEDGE: an acker has received the master's binary log up to here. */
     uint64_t source_log_pos;
     uint8_t k;                     /* ATTACHED, OPEN, PROTECT; 0: degraded, semi-sync off. */

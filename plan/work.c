@@ -99,11 +99,24 @@ struct verb *work_ask(struct work *w, uint8_t server, enum verb_kind kind)
     return v;
 }
 
+const struct fsm_plan *work_demotion(const struct work *w, uint8_t server)
+{
+    const struct fsm_plan *newest = NULL;
+    for (unsigned i = 0; i < FSM_PLANS_MAX; i++) {
+        const struct fsm_plan *p = &w->in->state->plans[i];
+        if (p->token == 0 || p->cluster != w->in->cluster || p->from != server || p->ended_reigns_n == 0) continue;
+        if (newest == NULL || p->token > newest->token) newest = p;
+    }
+    return newest != NULL && newest->kind == PLAN_SWITCHOVER ? newest : NULL;
+}
+
 void work_source(const struct work *w, struct verb *verb, uint8_t source)
 {
     if (verb == NULL) return;
     MUST(source < w->cluster->servers_n);
     (void)evidence_address(w->cluster->servers[source].address, verb->source_host, &verb->source_port);
+    const struct fsm_plan *demotion = verb->kind == VERB_FOLLOW ? work_demotion(w, verb->server) : NULL;
+    if (demotion != NULL) (void)TEXT_COPY(verb->until, demotion->target);
 }
 
 void work_target(struct verb *verb, const char *target)

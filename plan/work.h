@@ -103,4 +103,7 @@ bool stall_begin(struct work *w); /* True when an acker that is there is to be a
 /* In a plan FOLLOW, once an acker follows: true while waiting commits still have to be released. */
 bool stall_step(struct work *w);
 
+/* The switchover that ended the last reign of 'server'; NULL: another plan did, or none. */
+const struct fsm_plan *work_demotion(const struct work *w, uint8_t server);
+
 #endif

@@ -11,6 +11,8 @@ static void add_on_channel(struct text *sql, const struct view_facts *facts, con
     text_add(sql, ";\n");
 }
 
+static const char set_position[] = "SET GLOBAL gtid_slave_pos = ...; -- all that it has\n";
+
 static void add_follow(const struct verb *verb, const struct view_facts *facts, struct text *sql)
 {
     char options[2 * FSM_ADDRESS_SIZE + 128];
@@ -19,6 +21,7 @@ static void add_follow(const struct verb *verb, const struct view_facts *facts, 
     text_add(&t, "TO MASTER_HOST=");
     text_add_sql(&t, verb->source_host);
     text_addf(&t, ", MASTER_PORT=%u, ..., MASTER_USE_GTID=slave_pos, ...", (unsigned)verb->source_port);
+    if (facts->channels_n == 0 && !verb->is_acker) text_add(sql, set_position);
     if (facts->source_enabled) text_add(sql, "SET GLOBAL rpl_semi_sync_master_enabled = 0;\n");
     if (facts->channels_n > 0) add_on_channel(sql, facts, "STOP SLAVE", "IO_THREAD");
     if (facts->channels_n > 0) add_on_channel(sql, facts, "STOP SLAVE", "");
@@ -47,8 +50,8 @@ void verb_mariadb_outline(const struct verb *verb, const struct view_facts *fact
     switch ((int)verb->kind) {
     case VERB_CLOSE: text_addf(sql, "SET GLOBAL read_only = 1;\n%s%s", evict, park); return;
     case VERB_FREEZE:
-        text_addf(sql, "%sSET GLOBAL read_only = 1;\nSET GLOBAL gtid_slave_pos = ...; -- all that it has\n"
-                       "FLUSH TABLES WITH READ LOCK; -- until it is a replica\n", park);
+        text_addf(sql, "%sSET GLOBAL read_only = 1;\n%sFLUSH TABLES WITH READ LOCK; -- until its replicas leave\n",
+                  park, verb->is_acker ? set_position : "");
         return;
     case VERB_ROTATE: text_add(sql, "FLUSH NO_WRITE_TO_BINLOG BINARY LOGS;\n"); return;
     case VERB_EVICT: text_add(sql, evict); return;

@@ -2,12 +2,15 @@
  *
  * read_only does not stop accounts with READ_ONLY ADMIN, so a second session also takes FLUSH TABLES WITH READ LOCK,
  * and stays when the verb has ended. It holds the user lock regent.close, so that every takeover ends it (S3), and
- * regent.frozen as the sign that it has the read lock. Before that lock it sets gtid_slave_pos, which is a write: then
- * the server can become a replica while it is locked.
+ * regent.frozen as the sign that it has the read lock.
+ *
+ * A replica starts at gtid_slave_pos. Setting that is a write, and slow, because it truncates a table: FOLLOW does it
+ * after the lock. Only a master that is the next acker must follow while it is locked, so FREEZE sets it first.
  *
  * Failure modes: a statement or a lock holds up read_only, and all writers wait behind it: the verb fails after its
  * patience; a privileged account writes between position and lock: its session is ended, and the freeze is repeated;
  * the manager is lost: the lock ends with its session, and read_only stays. */
+#include "lib/longtext.h"
 #include "mysql/mariadb/verb_script.h"
 
 enum { STAGE_EVENTS = 1u << 0, STAGE_SENT = 1u << 1, STAGE_ENDED = 1u << 2, STAGE_HOLDER = 1u << 3 };
@@ -68,12 +71,36 @@ static bool find_idle_domains(const struct script *s, struct text *idle)
     return !idle->cut;
 }
 
+static const char too_many_domains[] = "too many of its GTID domains are not in its binary log";
+
+/* Not from the binary log: a write since the last reading must remain a transaction of its own. */
+enum verb_next script_resume_at_freeze(struct script *s)
+{
+    char buffer[VERB_SQL_SIZE / 2];
+    struct text idle = TEXT_ON(buffer);
+
+    if (!find_idle_domains(s, &idle)) return script_fail(s, too_many_domains);
+    script_block(s);
+    script_signal_unless(&s->sql, "@@GLOBAL.read_only", GUARD_OPEN);
+    script_guard(s);
+    text_add(&s->sql, "SET GLOBAL gtid_slave_pos = CONCAT(");
+    text_add_sql(&s->sql, s->facts->binlog);
+    text_addf(&s->sql, ", '%s');\n", buffer);
+    return script_send(s);
+}
+
+/* A position that is too long for a statement can only be copied on the server. */
+static bool sets_position(const struct script *s)
+{
+    return s->run->verb.is_acker || longtext_is_name(s->facts->binlog);
+}
+
 static enum verb_next send_freeze(struct script *s)
 {
     char buffer[VERB_SQL_SIZE / 2];
     struct text idle = TEXT_ON(buffer);
 
-    if (!find_idle_domains(s, &idle)) return script_fail(s, "too many of its GTID domains are not in its binary log");
+    if (!find_idle_domains(s, &idle)) return script_fail(s, too_many_domains);
     text_add(&s->sql, script_session_settings);
     text_addf(&s->sql, "SET SESSION lock_wait_timeout = %u;\n", s->run->verb.patience_ms / 1000 + 1);
     script_block(s);
@@ -81,8 +108,10 @@ static enum verb_next send_freeze(struct script *s)
     script_signal_unless(&s->sql, "GET_LOCK('regent.close', 1) <=> 1", GUARD_LOCK_BUSY);
     script_guard_aside(s);
     text_add(&s->sql, "SET GLOBAL read_only = 1;\n");
-    script_guard_aside(s);
-    text_addf(&s->sql, "SET GLOBAL gtid_slave_pos = CONCAT(@@GLOBAL.gtid_binlog_pos, '%s');\n", buffer);
+    if (sets_position(s)) {
+        script_guard_aside(s);
+        text_addf(&s->sql, "SET GLOBAL gtid_slave_pos = CONCAT(@@GLOBAL.gtid_binlog_pos, '%s');\n", buffer);
+    }
     script_guard_aside(s);
     text_add(&s->sql, "FLUSH TABLES WITH READ LOCK;\nSET @regent = GET_LOCK('regent.frozen', 1);\n");
     return script_send_aside(s);
@@ -92,7 +121,7 @@ static enum verb_next judge_frozen(struct script *s)
 {
     const char *position = script_cell(s->result, 0, "executed_replica");
 
-    if (position != NULL && script_contains(position, s->facts->binlog)) {
+    if (!sets_position(s) || (position != NULL && script_contains(position, s->facts->binlog))) {
         (void)TEXT_COPY(s->run->reading.executed, s->facts->binlog);
         s->run->keeps_aside = true;
         return script_done(s);
@@ -105,7 +134,7 @@ static enum verb_next judge_frozen(struct script *s)
     return end_lock(s);
 }
 
-/* The holder of LOCK TABLES cannot be told from other idle sessions, which a switchover ends anyway. */
+/* The holder of LOCK TABLES looks like the other idle sessions, which a switchover ends anyway. */
 static enum verb_next end_holders(struct script *s)
 {
     (void)TEXT_COPY(s->run->outcome.ended, "a lock held up the switchover: its idle and slow sessions were ended");

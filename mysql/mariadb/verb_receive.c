@@ -16,6 +16,7 @@ enum {
     STAGE_RESTARTED = 1u << 4,
     STAGE_NO_SOURCE = 1u << 5,
     STAGE_SHARED = 1u << 6, /* The source has refused the server's own account. */
+    STAGE_RESUMED = 1u << 7,
 };
 
 /* The source has purged the binlog that the replica asks for, or never had it. */
@@ -404,11 +405,22 @@ static enum verb_next start_applier(struct script *s)
     return script_send(s);
 }
 
+/* True for the old master of a switchover that has written nothing since, and lacks its position as a replica. */
+static bool is_at_freeze(const struct script *s)
+{
+    const struct verb *verb = &s->run->verb;
+
+    return verb->kind == VERB_FOLLOW && verb->until[0] != '\0' && s->facts->channels_n == 0 &&
+           script_contains(verb->until, s->facts->binlog) && script_contains(s->facts->binlog, verb->until) &&
+           has_own_transactions(s);
+}
+
 enum verb_next script_follow(struct script *s)
 {
     bool is_acker = s->run->verb.is_acker;
     bool was_touched = (s->run->stage & (STAGE_POINTED | STAGE_RESTARTED)) != 0;
 
+    if (is_at_freeze(s) && script_once(s, STAGE_RESUMED)) return script_resume_at_freeze(s);
     if (is_idle_source(s) && script_once(s, STAGE_NO_SOURCE)) return stop_being_source(s);
     if (has_own_account_failed(s)) return point_again(s, is_acker);
     /* An acker that is to become a plain replica is detached even when its applier does not start: until then no other

@@ -142,6 +142,9 @@ bool script_has_all_received(const struct view_facts *facts);
 /* True when the binlog has a transaction that was written on this server, not by its applier: a client may wait for the
  * ack of such a transaction. */
 bool script_has_written(const struct script *s);
+
+/* Sets the position at which the old master of a switchover starts as a replica. */
+enum verb_next script_resume_at_freeze(struct script *s);
 /* True when semi-sync has the settings of a master: commits wait for an acker without a time-out. */
 bool script_waits_for_ackers(const struct view_facts *facts);
 /* Writes the settings with which every commit waits for an acker, without a time limit. */

@@ -1,7 +1,7 @@
 #!/usr/bin/python3
 """How long a switchover blocks writes.
 
-    make bench-switchover [RUNS=20] [SERVERS=4]
+    make bench-switchover [RUNS=20] [SERVERS=4] [PERIODS_MS=5,30,30,30]
 
 A lossless cluster changes between its master and its backup, under four writers: some 300 commits a second, which a
 durable replica with one applier still keeps up with. A writer tries the next server 1 ms after a refusal.
@@ -27,7 +27,7 @@ from failover import note, percentile  # noqa: E402
 from faults import Stage  # noqa: E402
 from scene import Failure, Interrupted, Scene, install_signal_handlers, wait_for  # noqa: E402
 
-PERIODS_MS = (5, 30, 30, 30)
+PERIODS_MS = [int(ms) for ms in (os.environ.get("PERIODS_MS") or "5,30,30,30").split(",")]  # One for each writer.
 P50_MS, MAX_MS = 40, 250  # With two servers no acker can attach in advance: only the second bound holds.
 UNDONE_MS = 1000
 RETRIABLE = {"1290", "1317", "1927", "2006", "2013"}
