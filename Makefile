@@ -170,7 +170,7 @@ bench-failover: deps
 	@$(TEST_ENV) FLAVOUR='$(FLAVOUR)' SCENARIO='$(SCENARIO)' RUNS='$(RUNS)' $(PYTHON) tests/bench/failover.py
 
 # Targets of the larger parts lie beside them.
-include $(wildcard deploy/*.mk tests/*/*.mk sim/*.mk)
+include $(wildcard deploy/*.mk tests/*/*.mk sim/*.mk jepsen/*.mk)
 
 clean:
 	rm -rf build

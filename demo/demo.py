@@ -20,18 +20,18 @@ import time
 from typing import Callable, NoReturn
 
 HERE = os.path.dirname(os.path.realpath(__file__))
-IS_INSTALLED = os.path.exists(os.path.join(HERE, "scene.py"))
-sys.path[:0] = [HERE] if IS_INSTALLED else [HERE, os.path.join(os.path.dirname(HERE), "tests", "lib")]
+IS_INSTALLED = os.path.exists(os.path.join(HERE, "jepsen"))
+sys.path[:0] = [HERE] if IS_INSTALLED else [HERE, os.path.dirname(HERE)]
 
 import needs  # noqa: E402
 
 needs.require()  # Before the modules that import what may be missing.
 
-import cluster as cluster_module  # noqa: E402
-import outage  # noqa: E402
-from faults import FAULTS, Stage  # noqa: E402
-from managers import Follow  # noqa: E402
-from scene import Failure, Interrupted, Scene, binary, install_signal_handlers, wait_for  # noqa: E402
+from jepsen.stage import cluster as cluster_module  # noqa: E402
+from jepsen.stage import outage  # noqa: E402
+from jepsen.nemesis.faults import FAULTS, Stage  # noqa: E402
+from jepsen.stage.managers import Follow  # noqa: E402
+from jepsen.stage.scene import Failure, Interrupted, Scene, binary, install_signal_handlers, wait_for  # noqa: E402
 
 DIRECTORY_MAX = 90  # Bytes: the path of a socket in it may have 107.
 ROWS = int(os.environ.get("DEMO_ROWS") or 500)  # Acknowledged before the fault, and again after it.

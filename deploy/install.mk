@@ -18,8 +18,8 @@ PAGES := $(B)/regent.1 $(B)/regentd.8 $(B)/regentd.yaml.5 $(B)/regent-cluster.ya
 COMPLETIONS := $(B)/regent.bash $(B)/regent.zsh
 EXAMPLES := $(wildcard docs/*.example)
 # The demo makes its accounts by the page. It has a copy, for documentation may be compressed or left out.
-DEMO_FILES := $(wildcard demo/*.py) $(B)/tests/tools/writer docs/accounts.md \
-    $(patsubst %,tests/lib/%.py,cluster faults managers namespaces outage pki scene servers)
+DEMO_FILES := $(wildcard demo/*.py) $(B)/tests/tools/writer docs/accounts.md
+HARNESS_FILES := $(wildcard jepsen/*.py jepsen/*/*.py)
 
 .PHONY: install uninstall
 
@@ -52,6 +52,7 @@ INSTALLED = $(B)/regent:$(bindir)/regent $(B)/regentd:$(sbindir)/regentd \
     deploy/regent.sysusers:$(systemddir)/sysusers.d/regent.conf \
     deploy/regent.tmpfiles:$(systemddir)/tmpfiles.d/regent.conf \
     $(foreach f,$(DEMO_FILES),$(f):$(demodir)/$(notdir $(f))) \
+    $(foreach f,$(HARNESS_FILES),$(f):$(demodir)/$(f)) \
     $(foreach e,$(EXAMPLES),$(e):$(docdir)/examples/$(notdir $(e:.example=))) \
     $(foreach d,$(wildcard docs/*.md),$(d):$(docdir)/$(notdir $(d)))
 PROGRAMS := $(B)/regent $(B)/regentd $(B)/tests/tools/writer
@@ -66,4 +67,5 @@ install: build $(PAGES) $(COMPLETIONS) $(B)/regentd.service
 uninstall:
 	@set -e; for pair in $(INSTALLED); do rm -f "$(DESTDIR)$${pair#*:}"; done
 	@rm -f "$(DESTDIR)$(demodir)/regent" "$(DESTDIR)$(demodir)/regentd"
+	@find "$(DESTDIR)$(demodir)/jepsen" -type d -empty -delete 2>/dev/null || true
 	@rmdir "$(DESTDIR)$(demodir)" "$(DESTDIR)$(docdir)/examples" "$(DESTDIR)$(docdir)" 2>/dev/null || true

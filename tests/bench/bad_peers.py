@@ -22,12 +22,12 @@ import statistics
 import sys
 import time
 
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.dirname(os.path.abspath(__file__))), "lib"))
+sys.path[:0] = [os.path.abspath(os.path.join(__file__, "../../..", folder)) for folder in ("", "tests/lib")]
 
 from bad_peers import BadPeers, Load  # noqa: E402
-from managers import Group  # noqa: E402
-from pki import Pki  # noqa: E402
-from scene import Failure, Interrupted, Scene, install_signal_handlers  # noqa: E402
+from jepsen.stage.managers import Group  # noqa: E402
+from jepsen.stage.pki import Pki  # noqa: E402
+from jepsen.stage.scene import Failure, Interrupted, Scene, install_signal_handlers  # noqa: E402
 from talk import Talk, percentile  # noqa: E402
 
 ROUNDS = int(os.environ.get("ROUNDS") or 5)

@@ -16,11 +16,11 @@ import os
 import sys
 import time
 
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.dirname(os.path.abspath(__file__))), "lib"))
+sys.path[:0] = [os.path.abspath(os.path.join(__file__, "../../..", folder)) for folder in ("", "tests/lib")]
 
-import namespaces  # noqa: E402
-from faults import Stage, run_manager_cut, run_sql_stopped  # noqa: E402
-from scene import Failure, Interrupted, Scene, install_signal_handlers  # noqa: E402
+from jepsen.nemesis import namespaces  # noqa: E402
+from jepsen.nemesis.faults import Stage, run_manager_cut, run_sql_stopped  # noqa: E402
+from jepsen.stage.scene import Failure, Interrupted, Scene, install_signal_handlers  # noqa: E402
 
 FAULTS = {  # scenario: (bound of p50, bound of max) in ms; None: no bound.
     "kill": (400, 1000),

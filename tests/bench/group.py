@@ -15,12 +15,12 @@ import os
 import sys
 import time
 
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.dirname(os.path.abspath(__file__))), "lib"))
+sys.path[:0] = [os.path.abspath(os.path.join(__file__, "../../..", folder)) for folder in ("", "tests/lib")]
 
-from cluster import Cluster  # noqa: E402
-from managers import Group  # noqa: E402
+from jepsen.stage.cluster import Cluster  # noqa: E402
+from jepsen.stage.managers import Group  # noqa: E402
 from measure import commits, elections, has_tls, load, note, number, over, percentile  # noqa: E402
-from scene import Failure, Interrupted, Scene, install_signal_handlers, wait_for  # noqa: E402
+from jepsen.stage.scene import Failure, Interrupted, Scene, install_signal_handlers, wait_for  # noqa: E402
 
 COMMITS, PERIOD_MS = number("N", 2000), 5
 RUNS = number("RUNS", 20)

@@ -4,7 +4,7 @@ import os
 import re
 import sys
 
-from scene import Failure, binary, tail
+from jepsen.stage.scene import Failure, binary, tail
 
 LEADS = re.compile(r"^time=(\S+) .*event=raft\.leader term=(\d+)", re.M)
 

@@ -17,12 +17,12 @@ import os
 import sys
 import time
 
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.dirname(os.path.abspath(__file__))), "lib"))
+sys.path[:0] = [os.path.abspath(os.path.join(__file__, "../../..", folder)) for folder in ("", "tests/lib")]
 
-import outage  # noqa: E402
+from jepsen.stage import outage  # noqa: E402
 from failover import note, percentile  # noqa: E402
-from faults import Stage  # noqa: E402
-from scene import Failure, Interrupted, Scene, install_signal_handlers  # noqa: E402
+from jepsen.nemesis.faults import Stage  # noqa: E402
+from jepsen.stage.scene import Failure, Interrupted, Scene, install_signal_handlers  # noqa: E402
 
 BOUNDS = {"acker-lost": (50, 600), "master-following": (100, 5000), "master-backup": (100, 5000)}  # Percentile, ms.
 

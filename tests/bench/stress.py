@@ -11,11 +11,11 @@ import signal
 import sys
 import time
 
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.dirname(os.path.abspath(__file__))), "lib"))
+sys.path[:0] = [os.path.abspath(os.path.join(__file__, "../../..", folder)) for folder in ("", "tests/lib")]
 
-from managers import Group  # noqa: E402
+from jepsen.stage.managers import Group  # noqa: E402
 from measure import elections, has_tls, load, note, number, percentile, read_commits, start_commits  # noqa: E402
-from scene import Failure, Interrupted, Scene, install_signal_handlers, tail  # noqa: E402
+from jepsen.stage.scene import Failure, Interrupted, Scene, install_signal_handlers, tail  # noqa: E402
 
 SECONDS = number("STRESS_SECONDS", 600)
 CPUS = number("CPUS", 4)

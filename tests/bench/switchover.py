@@ -19,13 +19,13 @@ import os
 import sys
 import time
 
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.dirname(os.path.abspath(__file__))), "lib"))
+sys.path[:0] = [os.path.abspath(os.path.join(__file__, "../../..", folder)) for folder in ("", "tests/lib")]
 
-import outage  # noqa: E402
-from cluster import TABLE, Writer  # noqa: E402
+from jepsen.stage import outage  # noqa: E402
+from jepsen.stage.cluster import TABLE, Writer  # noqa: E402
 from failover import note, percentile  # noqa: E402
-from faults import Stage  # noqa: E402
-from scene import Failure, Interrupted, Scene, install_signal_handlers, wait_for  # noqa: E402
+from jepsen.nemesis.faults import Stage  # noqa: E402
+from jepsen.stage.scene import Failure, Interrupted, Scene, install_signal_handlers, wait_for  # noqa: E402
 
 PERIODS_MS = [int(ms) for ms in (os.environ.get("PERIODS_MS") or "5,30,30,30").split(",")]  # One for each writer.
 P50_MS, MAX_MS = 40, 250  # With two servers no acker can attach in advance: only the second bound holds.

@@ -5,7 +5,7 @@ import sys
 import pytest
 
 ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
-sys.path.insert(0, os.path.join(ROOT, "tests", "lib"))
+sys.path[:0] = [ROOT, os.path.join(ROOT, "tests", "lib")]
 
 import released as release  # noqa: E402
 from fixtures import pytest_configure, scene, template  # noqa: E402, F401

@@ -15,12 +15,12 @@ import sys
 import tarfile
 
 ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
-sys.path.insert(0, os.path.join(ROOT, "tests", "lib"))
+sys.path[:0] = [ROOT, os.path.join(ROOT, "tests", "lib")]
 
-import membership  # noqa: E402
+from jepsen.nemesis import membership  # noqa: E402
 import released  # noqa: E402
-from faults import Stage  # noqa: E402
-from scene import Scene, install_signal_handlers, tail, wait_for  # noqa: E402
+from jepsen.nemesis.faults import Stage  # noqa: E402
+from jepsen.stage.scene import Scene, install_signal_handlers, tail, wait_for  # noqa: E402
 
 ARCHIVE = os.path.join(ROOT, "tests", "compat", "stored.tar.xz")
 HOST = "127.77.0.1"

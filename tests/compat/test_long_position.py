@@ -1,5 +1,5 @@
 """Positions of more than 511 characters need every manager: the first release cannot read them."""
-from scene import wait_for
+from jepsen.stage.scene import wait_for
 from test_mixed_group import NEW, mixed  # noqa: F401
 from upgrade import hand_to, wait_version
 

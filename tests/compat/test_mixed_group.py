@@ -4,11 +4,11 @@ release, with accounts that have what its manual grants and no more."""
 import json
 import subprocess
 
-import outage
+from jepsen.stage import outage
 import pytest
-from cluster import TABLE
-from faults import Stage
-from scene import Failure, binary, wait_for
+from jepsen.stage.cluster import TABLE
+from jepsen.nemesis.faults import Stage
+from jepsen.stage.scene import Failure, binary, wait_for
 from shape import missing
 from upgrade import LOG, hand_to, replace, says, wait_version
 

@@ -8,8 +8,8 @@ import tarfile
 
 import offers
 import pytest
-from managers import Group
-from scene import binary, wait_for
+from jepsen.stage.managers import Group
+from jepsen.stage.scene import binary, wait_for
 from shape import differences, missing
 from upgrade import says, wait_version
 

@@ -4,7 +4,7 @@ import os
 
 import exactly_once
 from exactly_once import check, read_told
-from managers import Group
+from jepsen.stage.managers import Group
 from upgrade import LOG, hand_to, replace, says, wait_version
 
 NEW = "regentd"

@@ -9,10 +9,10 @@ import os
 import sys
 
 ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
-sys.path.insert(0, os.path.join(ROOT, "tests", "lib"))
+sys.path[:0] = [ROOT, os.path.join(ROOT, "tests", "lib")]
 
 import conform  # noqa: E402
-from scene import Scene, binary, install_signal_handlers  # noqa: E402
+from jepsen.stage.scene import Scene, binary, install_signal_handlers  # noqa: E402
 
 
 def main():

@@ -14,9 +14,9 @@ import sys
 import pytest
 
 HERE = os.path.dirname(os.path.abspath(__file__))
-sys.path.insert(0, os.path.join(os.path.dirname(HERE), "lib"))
+sys.path[:0] = [os.path.abspath(os.path.join(__file__, "../../..", folder)) for folder in ("", "tests/lib")]
 
-from scene import Scene, install_signal_handlers, wait_for  # noqa: E402
+from jepsen.stage.scene import Scene, install_signal_handlers, wait_for  # noqa: E402
 
 SUITE = os.environ.get("SUITE") or platform.freedesktop_os_release()["VERSION_CODENAME"]
 ADDRESSES = {"m1": "10.77.0.1", "m2": "10.77.0.2", "m3": "10.77.0.3"}

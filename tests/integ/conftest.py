@@ -7,12 +7,12 @@ import sys
 import pytest
 
 ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
-sys.path.insert(0, os.path.join(ROOT, "tests", "lib"))
+sys.path[:0] = [ROOT, os.path.join(ROOT, "tests", "lib")]
 
-import namespaces  # noqa: E402
-from faults import Stage  # noqa: E402
+from jepsen.nemesis import namespaces  # noqa: E402
+from jepsen.nemesis.faults import Stage  # noqa: E402
 from fixtures import pytest_configure, scene, template  # noqa: E402, F401
-from scene import Failure  # noqa: E402
+from jepsen.stage.scene import Failure  # noqa: E402
 
 
 @pytest.fixture

@@ -3,9 +3,9 @@ import secrets
 import shutil
 
 import pytest
-from cluster import Cluster
-from faults import Stage
-from managers import Group
+from jepsen.stage.cluster import Cluster
+from jepsen.nemesis.faults import Stage
+from jepsen.stage.managers import Group
 
 
 @pytest.mark.parametrize("account", ["replication", "control"])

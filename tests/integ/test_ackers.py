@@ -7,10 +7,10 @@ import time
 
 import pymysql
 import pytest
-from cluster import TABLE
-from faults import Stage
-from managers import Follow
-from scene import wait_for
+from jepsen.stage.cluster import TABLE
+from jepsen.nemesis.faults import Stage
+from jepsen.stage.managers import Follow
+from jepsen.stage.scene import wait_for
 
 WRITERS = 24
 

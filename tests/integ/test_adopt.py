@@ -6,10 +6,10 @@ import shlex
 import time
 from pathlib import Path
 
-from cluster import TABLES
-from faults import Stage
-from scene import ROOT, wait_for
-from servers import SETTINGS
+from jepsen.stage.cluster import TABLES
+from jepsen.nemesis.faults import Stage
+from jepsen.stage.scene import ROOT, wait_for
+from jepsen.stage.servers import SETTINGS
 
 PAGE = Path(ROOT, "docs", "adopt.md").read_text(encoding="utf-8")
 CHANGED = "SHOW GLOBAL VARIABLES WHERE Variable_name LIKE 'rpl_semi%' OR Variable_name = 'slave_net_timeout'"

@@ -5,11 +5,11 @@ there are typed where it says so.
 """
 import re
 
-import outage
+from jepsen.stage import outage
 import pymysql
 import pytest
-from faults import Stage
-from scene import Failure, wait_for
+from jepsen.nemesis.faults import Stage
+from jepsen.stage.scene import Failure, wait_for
 
 STATEMENT = re.compile(r"(?:STOP|START) SLAVE(?: (?:IO|SQL)_THREAD)?|SET GLOBAL \w+ = \w+"
                        r"|CHANGE MASTER TO MASTER_USE_GTID = slave_pos")

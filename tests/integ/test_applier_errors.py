@@ -3,8 +3,8 @@ works."""
 import threading
 
 import pymysql
-from faults import Stage
-from scene import wait_for
+from jepsen.nemesis.faults import Stage
+from jepsen.stage.scene import wait_for
 
 
 def applier(server):

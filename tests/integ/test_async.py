@@ -6,9 +6,9 @@ import signal
 
 import pymysql
 import pytest
-from cluster import Cluster, Writer
-from managers import Group
-from scene import wait_for
+from jepsen.stage.cluster import Cluster, Writer
+from jepsen.stage.managers import Group
+from jepsen.stage.scene import wait_for
 
 ROWS = 50
 FLAGS = ("rpl_semi_sync_master_enabled", "rpl_semi_sync_slave_enabled")

@@ -5,9 +5,9 @@ import re
 import socket
 
 import pytest
-from cluster import Cluster
-from managers import Group
-from scene import Failure, binary, wait_for
+from jepsen.stage.cluster import Cluster
+from jepsen.stage.managers import Group
+from jepsen.stage.scene import Failure, binary, wait_for
 
 OLD_VERSION = "10.3.39-MariaDB"
 

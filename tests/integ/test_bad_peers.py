@@ -7,10 +7,10 @@ import ssl
 import time
 
 import bad_peers
-import pki
+from jepsen.stage import pki
 import pytest
-from managers import Group
-from scene import Failure, binary, wait_for
+from jepsen.stage.managers import Group
+from jepsen.stage.scene import Failure, binary, wait_for
 from talk import Talk, percentile
 
 REFUSED_S = 5

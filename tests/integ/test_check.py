@@ -6,9 +6,9 @@ import re
 import subprocess
 
 import pytest
-from cluster import TABLES, Cluster, documented_accounts
-from managers import Group
-from scene import binary, wait_for
+from jepsen.stage.cluster import TABLES, Cluster, documented_accounts
+from jepsen.stage.managers import Group
+from jepsen.stage.scene import binary, wait_for
 
 ADMIN = ("CREATE USER admin@'%' IDENTIFIED BY 'adm1n'", "GRANT ALL ON *.* TO admin@'%'")
 # A point, and the statement below it.

@@ -1,5 +1,5 @@
 """`regent cluster remove`: the group restores the settings of the servers, and can manage them again."""
-from faults import Stage
+from jepsen.nemesis.faults import Stage
 
 
 def test_remove_and_add_again(scene):

@@ -9,7 +9,7 @@ import re
 import pytest
 
 import conform
-from scene import ROOT, Scene, binary
+from jepsen.stage.scene import ROOT, Scene, binary
 
 
 @pytest.fixture(scope="module")

@@ -6,7 +6,7 @@ import subprocess
 
 import pymysql
 import pytest
-from scene import binary, wait_for
+from jepsen.stage.scene import binary, wait_for
 
 
 def start(directory, *words):

@@ -6,8 +6,8 @@ import threading
 
 import pymysql
 import pytest
-from faults import Stage
-from scene import wait_for
+from jepsen.nemesis.faults import Stage
+from jepsen.stage.scene import wait_for
 
 SPACE = 8 << 20
 CLONE_NEWNS = 0x20000

@@ -2,8 +2,8 @@
 on the old one any more."""
 import pymysql
 import pytest
-from faults import Stage
-from scene import wait_for
+from jepsen.nemesis.faults import Stage
+from jepsen.stage.scene import wait_for
 
 EVENTS = """\
 CREATE USER events@'%' IDENTIFIED BY 'x'

@@ -1,11 +1,11 @@
 """The main job: the master fails, the backup takes over, every acknowledged row is there, one server is open."""
 import time
 
-import outage
+from jepsen.stage import outage
 import pytest
-from cluster import Cluster
-from managers import Group
-from scene import wait_for
+from jepsen.stage.cluster import Cluster
+from jepsen.stage.managers import Group
+from jepsen.stage.scene import wait_for
 
 ROWS = 150
 # Far above the figures of the bench: these are binaries with sanitizers, and two processors for everything. An outage

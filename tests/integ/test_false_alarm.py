@@ -1,7 +1,7 @@
 """S6: a master that commits its clients' writes is not replaced. Short versions of the bench's false alarms."""
 import pytest
-from faults import Stage, run_all_managers_cut, run_manager_cut, run_sql_stopped
-from scene import wait_for
+from jepsen.nemesis.faults import Stage, run_all_managers_cut, run_manager_cut, run_sql_stopped
+from jepsen.stage.scene import wait_for
 
 SECONDS = 8
 GAP_BOUND_MS = 800  # The bench's bound is 200; these binaries have sanitizers.

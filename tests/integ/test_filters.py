@@ -1,8 +1,8 @@
 """Servers that leave data out: neither acker nor candidate, told in `status`, and back by an operator's word only."""
 import pytest
-from cluster import Cluster
-from managers import Group
-from scene import wait_for
+from jepsen.stage.cluster import Cluster
+from jepsen.stage.managers import Group
+from jepsen.stage.scene import wait_for
 
 
 class Lab:

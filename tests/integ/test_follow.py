@@ -1,8 +1,8 @@
 """A server that was restarted comes back closed and without replication, by its files: Regent makes it follow again."""
-import outage
+from jepsen.stage import outage
 import pytest
-from faults import Stage
-from scene import Failure, wait_for
+from jepsen.nemesis.faults import Stage
+from jepsen.stage.scene import Failure, wait_for
 
 BOUND_S = 15
 

@@ -4,8 +4,8 @@ import subprocess
 import time
 
 import pytest
-from cluster import Cluster
-from managers import Group
+from jepsen.stage.cluster import Cluster
+from jepsen.stage.managers import Group
 
 CLIENTS = 12
 CONNECTIONS_MIN = 10  # Of max_connections.

@@ -4,7 +4,7 @@ import os
 import stat
 import subprocess
 
-from scene import binary, wait_for
+from jepsen.stage.scene import binary, wait_for
 
 
 def init(scene, *arguments):

@@ -5,9 +5,9 @@ import threading
 
 import pymysql
 import pytest
-from cluster import TABLE
-from faults import Stage
-from scene import wait_for
+from jepsen.stage.cluster import TABLE
+from jepsen.nemesis.faults import Stage
+from jepsen.stage.scene import wait_for
 
 
 @pytest.fixture

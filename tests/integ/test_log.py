@@ -5,8 +5,8 @@ import os
 import re
 import subprocess
 
-from managers import Group
-from scene import Failure, binary, tail
+from jepsen.stage.managers import Group
+from jepsen.stage.scene import Failure, binary, tail
 
 
 def regent_log(*arguments):

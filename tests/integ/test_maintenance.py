@@ -6,8 +6,8 @@ import shlex
 import signal
 
 import pytest
-from faults import Stage
-from scene import ROOT, wait_for
+from jepsen.nemesis.faults import Stage
+from jepsen.stage.scene import ROOT, wait_for
 
 
 @pytest.fixture

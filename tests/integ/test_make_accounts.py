@@ -6,9 +6,9 @@ import subprocess
 import termios
 
 import pytest
-from cluster import Cluster, documented_accounts
-from managers import Group
-from scene import binary, wait_for
+from jepsen.stage.cluster import Cluster, documented_accounts
+from jepsen.stage.managers import Group
+from jepsen.stage.scene import binary, wait_for
 
 ADMIN = ("CREATE USER admin@'%' IDENTIFIED BY 'adm1n'", "GRANT ALL ON *.* TO admin@'%' WITH GRANT OPTION")
 

@@ -3,12 +3,12 @@ import json
 import threading
 import time
 
-import membership
+from jepsen.nemesis import membership
 import pytest
-from faults import Stage
-from managers import Group
-from namespaces import CELL_ADDRESS, WORLD_ADDRESS
-from scene import wait_for
+from jepsen.nemesis.faults import Stage
+from jepsen.stage.managers import Group
+from jepsen.nemesis.namespaces import CELL_ADDRESS, WORLD_ADDRESS
+from jepsen.stage.scene import wait_for
 
 
 @pytest.fixture

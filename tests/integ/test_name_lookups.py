@@ -7,10 +7,10 @@ import socket
 import time
 
 import pytest
-import servers
-from faults import Stage
-from namespaces import CELL_ADDRESS, WORLD_ADDRESS
-from scene import wait_for
+from jepsen.stage import servers
+from jepsen.nemesis.faults import Stage
+from jepsen.nemesis.namespaces import CELL_ADDRESS, WORLD_ADDRESS
+from jepsen.stage.scene import wait_for
 
 ERRORS_MAX = 8
 HOSTS = f"127.0.0.1 localhost\n{WORLD_ADDRESS} world\n{CELL_ADDRESS} cell\n"

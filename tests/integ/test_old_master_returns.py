@@ -4,9 +4,9 @@ import signal
 import threading
 
 import pymysql
-from faults import Stage, is_closed
-from managers import pki_of
-from scene import wait_for
+from jepsen.nemesis.faults import Stage, is_closed
+from jepsen.stage.managers import pki_of
+from jepsen.stage.scene import wait_for
 
 
 def fail_over(stage):

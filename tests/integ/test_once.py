@@ -3,7 +3,7 @@ import pytest
 
 import exactly_once
 from exactly_once import Entry, Told, check
-from scene import Failure
+from jepsen.stage.scene import Failure
 
 
 def test_each_acknowledged_command_is_applied_once(scene):

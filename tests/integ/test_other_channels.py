@@ -1,8 +1,8 @@
 """A replica also replicates from a server outside of the cluster: that channel stays, and goes on on the new master."""
 import pytest
-from faults import Stage
-from scene import wait_for
-from servers import Server
+from jepsen.nemesis.faults import Stage
+from jepsen.stage.scene import wait_for
+from jepsen.stage.servers import Server
 
 FEED = """\
 CREATE USER feed@'%' IDENTIFIED BY 'feed'

@@ -1,10 +1,10 @@
 """Slow is not broken: servers that are late, locked or cut off for long take part again by themselves."""
-import outage
+from jepsen.stage import outage
 import pymysql
 import pytest
-from cluster import TABLE
-from faults import Stage
-from scene import Failure, wait_for
+from jepsen.stage.cluster import TABLE
+from jepsen.nemesis.faults import Stage
+from jepsen.stage.scene import Failure, wait_for
 
 BOUND_S = 15
 

@@ -3,7 +3,7 @@ import json
 import os
 import stat
 
-import pki
+from jepsen.stage import pki
 import pytest
 
 

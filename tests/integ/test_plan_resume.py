@@ -6,8 +6,8 @@ run to run; what must be true does not.
 import time
 
 import pytest
-from managers import Follow
-from scene import Failure
+from jepsen.stage.managers import Follow
+from jepsen.stage.scene import Failure
 
 
 def kill_leader_at(stage, step):

@@ -1,7 +1,7 @@
 """An operator has promoted a server by hand: Regent leaves it alone, and `regent adopt` makes it the master."""
 import json
 
-from faults import Stage
+from jepsen.nemesis.faults import Stage
 
 
 def wait_seen(stage, words):

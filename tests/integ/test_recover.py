@@ -7,9 +7,9 @@ import time
 
 import pytest
 
-from managers import _SANITIZERS
-from membership import members
-from scene import binary, wait_for
+from jepsen.stage.managers import _SANITIZERS
+from jepsen.nemesis.membership import members
+from jepsen.stage.scene import binary, wait_for
 
 
 def recover(manager, answer):

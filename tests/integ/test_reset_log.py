@@ -4,8 +4,8 @@ import time
 
 import pymysql
 import pytest
-from faults import Stage
-from scene import wait_for
+from jepsen.nemesis.faults import Stage
+from jepsen.stage.scene import wait_for
 
 
 class Clerk(threading.Thread):

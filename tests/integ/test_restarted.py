@@ -1,7 +1,7 @@
 """A master that is back before it was replaced is opened again in its epoch, unless it has lost transactions."""
 import shutil
 
-from faults import Stage
+from jepsen.nemesis.faults import Stage
 
 
 def restart(stage, servers, meanwhile=lambda: None):

@@ -11,8 +11,8 @@ import time
 import zlib
 
 import pytest
-from faults import Stage
-from scene import wait_for
+from jepsen.nemesis.faults import Stage
+from jepsen.stage.scene import wait_for
 from test_old_master_returns import commit_unanswered, server_of
 
 TABLES = [

@@ -3,8 +3,8 @@ import json
 import os
 import subprocess
 
-from managers import Group
-from scene import ROOT, binary
+from jepsen.stage.managers import Group
+from jepsen.stage.scene import ROOT, binary
 
 
 def check(*arguments):

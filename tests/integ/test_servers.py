@@ -2,8 +2,8 @@
 import json
 
 import pytest
-from faults import Stage
-from scene import wait_for
+from jepsen.nemesis.faults import Stage
+from jepsen.stage.scene import wait_for
 
 
 @pytest.fixture

@@ -6,9 +6,9 @@ them. They are set at run time, behind the set-up: only what cannot be is on the
 import functools
 
 import pytest
-from cluster import Cluster
-from managers import Group
-from scene import wait_for
+from jepsen.stage.cluster import Cluster
+from jepsen.stage.managers import Group
+from jepsen.stage.scene import wait_for
 
 TEXT = (["--character-set-server=utf16", "--skip-character-set-client-handshake", "--lower-case-table-names=1"], {
     "autocommit": 0, "sql_mode": "'ANSI,NO_BACKSLASH_ESCAPES'", "sql_select_limit": 1, "sql_safe_updates": 1,

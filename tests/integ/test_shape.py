@@ -1,7 +1,7 @@
 """replicas_from: backup. Replicas follow the backup of the moment, and the master while none works."""
 import pytest
-from faults import Stage
-from scene import wait_for
+from jepsen.nemesis.faults import Stage
+from jepsen.stage.scene import wait_for
 
 
 @pytest.fixture

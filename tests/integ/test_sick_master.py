@@ -5,9 +5,9 @@ import os
 import time
 
 import pytest
-from faults import Stage, is_closed
-from namespaces import CELL_ADDRESS, WORLD_ADDRESS
-from scene import binary, wait_for
+from jepsen.nemesis.faults import Stage, is_closed
+from jepsen.nemesis.namespaces import CELL_ADDRESS, WORLD_ADDRESS
+from jepsen.stage.scene import binary, wait_for
 
 WRITE_TIMEOUT_S = 2
 DUE_S = WRITE_TIMEOUT_S + 3  # With the time in which managers begin to look.
@@ -17,7 +17,7 @@ DUE_S = WRITE_TIMEOUT_S + 3  # With the time in which managers begin to look.
 def three(scene):
     stage = Stage(scene, servers_n=3)
     for server in stage.cluster.servers:
-        server.env = {"LD_PRELOAD": binary("tests/stall.so"), "REGENT_STALL_FILE": scene.path(server.name + ".stall")}
+        server.env = {"LD_PRELOAD": binary("stall.so"), "REGENT_STALL_FILE": scene.path(server.name + ".stall")}
     return stage
 
 

@@ -9,10 +9,10 @@ import threading
 
 import pymysql
 import pytest
-from cluster import TABLE
-from faults import Stage
-from managers import Follow
-from scene import wait_for
+from jepsen.stage.cluster import TABLE
+from jepsen.nemesis.faults import Stage
+from jepsen.stage.managers import Follow
+from jepsen.stage.scene import wait_for
 from test_events import EVENTS, statuses
 
 

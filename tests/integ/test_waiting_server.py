@@ -1,6 +1,6 @@
 """A server that is not ready when its cluster is declared, or is declared later, becomes a member without a command."""
-from faults import Stage
-from scene import wait_for
+from jepsen.nemesis.faults import Stage
+from jepsen.stage.scene import wait_for
 
 
 def health(stage, name):

@@ -17,11 +17,11 @@ import sys
 import threading
 import time
 
-sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
+sys.path[:0] = [os.path.abspath(os.path.join(__file__, "../../..", folder)) for folder in ("", "tests/lib")]
 
-import pki  # noqa: E402
+from jepsen.stage import pki  # noqa: E402
 import talk  # noqa: E402
-from scene import Failure  # noqa: E402
+from jepsen.stage.scene import Failure  # noqa: E402
 
 PATIENCE_S = 20
 PAUSE_S = 0.5  # A bad peer comes back twice a second.

@@ -16,8 +16,8 @@ import time
 import pymysql
 from pymysql.constants import CLIENT, COMMAND
 
-from scene import ROOT, Failure, wait_for
-from servers import Server
+from jepsen.stage.scene import ROOT, Failure, wait_for
+from jepsen.stage.servers import Server
 
 SCRIPTS = os.path.join(ROOT, "sim", "conform")
 NAMES = ("m", "a", "r")

@@ -17,10 +17,10 @@ import signal
 import sys
 import time
 
-sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
+sys.path[:0] = [os.path.abspath(os.path.join(__file__, "../../..", folder)) for folder in ("", "tests/lib")]
 
-from managers import Group  # noqa: E402
-from scene import Failure, Scene, binary, install_signal_handlers, tail, wait_for  # noqa: E402
+from jepsen.stage.managers import Group  # noqa: E402
+from jepsen.stage.scene import Failure, Scene, binary, install_signal_handlers, tail, wait_for  # noqa: E402
 
 APPLIED = re.compile(r"event=fsm\.applied index=(\d+) client=([0-9a-f]+) seq=(\d+) since=\d+ kind=\d+ code=(\w+) "
                      r"first=(\d+) repeated=(\d)$")

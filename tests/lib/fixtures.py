@@ -1,10 +1,10 @@
 """Fixtures of every suite that pytest runs; a conftest.py imports them."""
 import signal
 
-import managers
+from jepsen.stage import managers
 import pytest
-import servers
-from scene import Scene
+from jepsen.stage import servers
+from jepsen.stage.scene import Scene
 
 
 def pytest_configure():

@@ -12,7 +12,7 @@ import os
 import shutil
 import subprocess
 
-from scene import ROOT, Failure
+from jepsen.stage.scene import ROOT, Failure
 
 COMMIT = "b1e501101e4653b12f21cd9900837aa069480714"
 PROGRAMS = ("regentd", "regent")

@@ -10,7 +10,7 @@ import socket
 import struct
 import time
 
-from scene import Failure
+from jepsen.stage.scene import Failure
 
 OPS = {"status": 1, "member_list": 8, "version": 11, "note": 12}
 OK, REDIRECT = 0, 64

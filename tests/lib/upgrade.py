@@ -5,7 +5,7 @@ The managers must log what they apply: write_config(log=LOG).
 import json
 
 from exactly_once import Witness
-from scene import Failure, wait_for
+from jepsen.stage.scene import Failure, wait_for
 
 LOG = "{level: debug}"
 

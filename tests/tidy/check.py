@@ -95,7 +95,7 @@ def c_files(root):
 
 
 def script_files(root):
-    for pattern in ("tests/**/*.py", "tests/run", ".ci/run", "deploy/*", "demo/*.py"):
+    for pattern in ("tests/**/*.py", "tests/run", ".ci/run", "deploy/*", "demo/*.py", "jepsen/**/*.py"):
         for path in glob.glob(os.path.join(root, pattern), recursive=True):
             if os.path.isfile(path):
                 yield os.path.relpath(path, root)

@@ -1,6 +1,6 @@
 /* A TCP port for a server under test: outside the range from which the kernel takes ports for outgoing connections, so
  * that it is still free when the server is started, or started again. Among tests it is reserved by an abstract socket,
- * as tests/lib/scene.py does it, until the process ends. Header only. */
+ * as jepsen/stage/scene.py does it, until the process ends. Header only. */
 #ifndef REGENT_TESTS_FREE_PORT_H
 #define REGENT_TESTS_FREE_PORT_H
 

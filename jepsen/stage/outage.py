@@ -2,7 +2,7 @@
 
 Times are CLOCK_MONOTONIC, as time.monotonic() gives it; the record counts microseconds.
 """
-from scene import Failure
+from jepsen.stage.scene import Failure
 
 
 def read(path):

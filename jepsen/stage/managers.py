@@ -11,8 +11,8 @@ import signal
 import subprocess
 import time
 
-from pki import Pki
-from scene import Failure, binary, tail, wait_for
+from jepsen.stage.pki import Pki
+from jepsen.stage.scene import Failure, binary, tail, wait_for
 
 # What a sanitizer finds ends the process at once, so that the test sees it; leaks are looked for at a clean exit.
 # Freed memory is watched until 16 MB more are freed, some 10 s in a manager at work; with the default of 256 MB a
@@ -247,7 +247,7 @@ def cluster_of(status, name):
 def _enter(netns):
     if netns is None:
         return None
-    from namespaces import enter
+    from jepsen.nemesis.namespaces import enter
     return lambda: enter(netns)
 
 

@@ -7,8 +7,8 @@ import signal
 
 import pymysql
 
-from scene import ROOT, Failure, binary, tail, wait_for
-from servers import Server
+from jepsen.stage.scene import ROOT, Failure, binary, tail, wait_for
+from jepsen.stage.servers import Server
 
 TABLE = "shop.writes"
 TABLES = """\

@@ -4,12 +4,12 @@ import json
 import subprocess
 import time
 
-import outage
+from jepsen.stage import outage
 import pymysql
-from cluster import TABLE, Cluster, Writer
-from managers import Group
-from namespaces import CELL_ADDRESS, WORLD_ADDRESS
-from scene import Failure, tail, wait_for
+from jepsen.stage.cluster import TABLE, Cluster, Writer
+from jepsen.stage.managers import Group
+from jepsen.nemesis.namespaces import CELL_ADDRESS, WORLD_ADDRESS
+from jepsen.stage.scene import Failure, tail, wait_for
 
 FAULTS = ("kill", "freeze", "leader+kill")
 

@@ -5,8 +5,8 @@ import subprocess
 import threading
 import time
 
-from managers import Manager
-from scene import Failure, binary, tail, wait_for
+from jepsen.stage.managers import Manager
+from jepsen.stage.scene import Failure, binary, tail, wait_for
 
 
 def new_manager(group, name):

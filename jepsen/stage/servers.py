@@ -15,7 +15,7 @@ import tempfile
 
 import pymysql
 
-from scene import Failure, signal_group, tail, wait_for
+from jepsen.stage.scene import Failure, signal_group, tail, wait_for
 
 MARIADBD = shutil.which("mariadbd", path="/usr/sbin:/usr/bin:/usr/local/sbin:/usr/local/bin")
 

@@ -11,7 +11,7 @@ import ctypes
 import os
 import subprocess
 
-from scene import Failure
+from jepsen.stage.scene import Failure
 
 _libc = ctypes.CDLL(None, use_errno=True)
 _CLONE_NEWNET = 0x40000000

@@ -13,7 +13,7 @@ import socket
 import ssl
 import subprocess
 
-from scene import Failure, binary
+from jepsen.stage.scene import Failure, binary
 
 DAY_S = 24 * 3600
 RAFT, PEER, CLIENT, AGENT = "regent-raft/1", "regent-peer/1", "regent-client/1", "regent-agent/1"

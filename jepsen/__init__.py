@@ -1,0 +1,1 @@
+"""The failure harness: docs/harness.md."""

@@ -1,0 +1,1 @@
+"""Faults, for the harness and for the integration tests."""

@@ -1,0 +1,1 @@
+"""Servers, managers and the directory in which they run. The harness, the tests and the demo share them."""
