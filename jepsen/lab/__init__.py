@@ -1,0 +1,1 @@
+"""The hosts on which a run takes place."""

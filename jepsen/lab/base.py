@@ -1,0 +1,90 @@
+"""What the faults and the runner need of a lab: four servers and three managers, each on a host of its own."""
+import abc
+import glob
+import os
+from typing import Any
+
+from jepsen.stage.scene import Scene
+
+CLUSTER = "shop"  # Also the schema of the clients.
+SERVERS = ("db1", "db2", "db3", "db4")  # At first: master, backup, replicas.
+MANAGERS = ("m1", "m2", "m3")
+TIMEOUT_MS, WRITE_TIMEOUT_MS = 1000, 3000  # Under `detect` in the cluster file.
+RESTART_S = 1  # A supervisor starts a program that has ended after this time.
+
+
+class Host(abc.ABC):
+    """A host with one program: mariadbd or regentd. Paths are as the harness sees them."""
+    name: str
+    address: str  # Of its device eth0.
+    port: int
+    netns: str  # The path of its network namespace.
+    disk: str  # A small file system of its own, with the program's data.
+    switches: str  # The directory of preload_variables(), not on that disk.
+
+    @abc.abstractmethod
+    def signal(self, number: int) -> None:
+        """Signals the program at once, if it runs."""
+
+    def power_off(self) -> None:
+        """The host falls silent, and loses what it has not synced."""
+        raise NotImplementedError
+
+    def power_on(self) -> None:
+        raise NotImplementedError
+
+
+class Lab(abc.ABC):
+    """It ends with its scene. All methods are for the main thread."""
+    hosts: dict[str, Host]
+    account: tuple[str, str]  # User and password of the clients: SELECT, INSERT, UPDATE, DELETE in the schema.
+    versions: str
+
+    def __init__(self, scene: Scene, durability: str, mutant: str | None, fakes_clocks: bool) -> None:
+        self.scene = scene
+        self.durability = durability
+        self.mutant = mutant  # REGENT_MUTANT for the managers.
+        self.fakes_clocks = fakes_clocks
+
+    @abc.abstractmethod
+    def start(self) -> None:
+        """Moves this process onto a private network with the hosts, and enrols the cluster. Each server replicates
+        under an account of its own."""
+
+    @abc.abstractmethod
+    def supervise(self) -> None:
+        """Called some ten times a second."""
+
+    @abc.abstractmethod
+    def regent(self, *arguments: str, seconds: float = 15) -> tuple[int, str, str]:
+        """Runs `regent`: exit code, output, errors. Raises subprocess.TimeoutExpired."""
+
+    @abc.abstractmethod
+    def sql(self, server: str, *statements: str) -> list[dict[str, Any]]:
+        """As root; returns the rows of the last statement. Raises pymysql.MySQLError."""
+
+    @abc.abstractmethod
+    def join_anew(self, manager: str) -> None:
+        """A removed manager loses its data, gets a token and a certificate, and starts to join."""
+
+    @abc.abstractmethod
+    def crashes(self) -> list[tuple[str, str]]:
+        """The managers that have ended since the last call, other than by SIGKILL or with code 0: name, and how."""
+
+    @abc.abstractmethod
+    def save_logs(self, directory: str) -> None:
+        """NAME.log for each host. Also after a start that failed."""
+
+
+def find_faketime(root: str = "/") -> str | None:
+    found = glob.glob("usr/lib/*/faketime/libfaketimeMT.so.1", root_dir=root)
+    return "/" + found[0] if found else None
+
+
+def preload_variables(switches: str, stall_library: str, faketime_library: str | None) -> dict[str, str]:
+    """The environment in which a program obeys the faults slow-disk and clock. Paths are as that program sees them."""
+    variables = {"LD_PRELOAD": stall_library, "REGENT_STALL_FILE": os.path.join(switches, "stall")}
+    if faketime_library:
+        variables |= {"LD_PRELOAD": f"{stall_library} {faketime_library}", "FAKETIME_DONT_FAKE_MONOTONIC": "1",
+                      "FAKETIME_TIMESTAMP_FILE": os.path.join(switches, "clock"), "FAKETIME_CACHE_DURATION": "1"}
+    return variables
