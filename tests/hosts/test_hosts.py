@@ -2,7 +2,7 @@
 
 The tests share one group, and each leaves it whole. That it decides and remembers is shown with join tokens, which are
 entries of its log that need no database server. A power cut ends all processes of a host at once; what the kernel had
-not written yet is not lost here (tests/unit/test_storage_faults.c and the simulator lose it).
+not written yet is not lost here (test_lab.py loses it).
 """
 import json
 import os
@@ -13,10 +13,9 @@ import sys
 
 import pytest
 
-HERE = os.path.dirname(os.path.abspath(__file__))
 sys.path[:0] = [os.path.abspath(os.path.join(__file__, "../../..", folder)) for folder in ("", "tests/lib")]
 
-from jepsen.stage.scene import Scene, install_signal_handlers, wait_for  # noqa: E402
+from jepsen.stage.scene import ROOT, Scene, install_signal_handlers, wait_for  # noqa: E402
 
 SUITE = os.environ.get("SUITE") or platform.freedesktop_os_release()["VERSION_CODENAME"]
 ADDRESSES = {"m1": "10.77.0.1", "m2": "10.77.0.2", "m3": "10.77.0.3"}
@@ -29,7 +28,7 @@ def output(*argv, check=True, seconds=180):
 
 
 def host(*words, **options):
-    return output(os.path.join(HERE, "host"), *words, **options)
+    return output(os.path.join(ROOT, "jepsen/lab/host"), *words, **options)
 
 
 def shell(name, line, **options):

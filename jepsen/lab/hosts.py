@@ -1,0 +1,185 @@
+"""A lab of whole hosts: MariaDB from its package and regentd, each under its own unit of systemd."""
+import json
+import os
+import re
+import signal
+import subprocess
+from pathlib import Path
+from typing import Any
+
+from jepsen.lab import base
+from jepsen.lab.hosts_site import MARIADB, REGENTD, SWITCHES, Site, WholeHost
+from jepsen.nemesis.namespaces import run_tool
+from jepsen.stage.cluster import Cluster
+from jepsen.stage.pki import Pki
+from jepsen.stage.scene import ROOT, Failure, Scene, binary, wait_for
+from jepsen.stage.servers import SETTINGS, Server
+
+# Paths on the hosts.
+ETC = "/etc/regent"
+STALL_LIBRARY = "/usr/local/lib/stall.so"
+ENDS = "/var/log/regentd.ends"  # A line for each end of regentd.
+
+RESTARTS = f"""\
+[Unit]
+StartLimitIntervalSec=0
+[Service]
+Restart=always
+RestartSec={base.RESTART_S}
+"""
+NOTE_END = f"ExecStopPost=+/bin/sh -c 'echo $$EXIT_CODE $$EXIT_STATUS, $$SERVICE_RESULT >>{ENDS}'\n"
+
+
+def packages_for(program: str) -> list[str]:
+    """The packages from which this machine has the libraries of a program."""
+    listed = subprocess.run(["ldd", program], capture_output=True, text=True).stdout
+    # Without the start of the path: dpkg knows some files under /lib, others under /usr/lib.
+    patterns = ["*/" + "/".join(Path(path).parts[-2:]) for path in re.findall(r"=> (/\S+)", listed)]
+    done = subprocess.run(["dpkg-query", "--search", *patterns], capture_output=True, text=True)
+    if done.returncode != 0:
+        raise Failure(f"the hosts cannot get the libraries of {program} from packages: {done.stderr.strip()}")
+    return sorted(set(re.findall(r"^([^\s:]+):", done.stdout, re.M)))
+
+
+class PackagedServer(Server):
+    """What a Cluster needs of a server, where systemd owns the process."""
+
+    def __init__(self, machine: WholeHost, server_id: int) -> None:
+        self._machine = machine
+        self.name, self.host, self.port = machine.name, machine.address, machine.port
+        self.address = f"{self.host}:{self.port}"
+        machine.write("/etc/mysql/mariadb.conf.d/90-lab.cnf",
+                      f"[mariadbd]\nbind_address={self.host}\nreport_host={self.host}\nserver_id={server_id}\n"
+                      f"log_bin=binlog\nrelay_log=relay\n{SETTINGS}")
+        run_tool(["cp", "-a", "--sparse=always", "-T", machine.path(MARIADB.data), machine.data])
+
+    def start(self, *_options: str) -> None:
+        self._machine.power_on()
+
+    def wait_ready(self, seconds: float = 30) -> None:
+        wait_for(f"MariaDB starts on {self.name}", seconds,
+                 lambda: self._machine.run("systemctl", "show", "-P", "ActiveState", MARIADB.unit) == "active", 0.2)
+
+    def connect(self, *arguments: Any, **options: Any) -> Any:
+        self.socket = self._machine.live_path("/run/mysqld/mysqld.sock")
+        return super().connect(*arguments, **options)
+
+
+class HostsLab(base.Lab):
+    def __init__(self, scene: Scene, durability: str, mutant: str | None, fakes_clocks: bool) -> None:
+        super().__init__(scene, durability, mutant, fakes_clocks)
+        self._hosts: dict[str, WholeHost] = {}
+        self._ends_seen_n = dict.fromkeys(base.MANAGERS, 0)
+
+    def start(self) -> None:
+        site = Site(self.scene)
+        site.call("base", site.suite, "mariadb-server", "libfaketime", *packages_for(binary("regentd")), seconds=1800)
+        for number, name in enumerate(base.SERVERS + base.MANAGERS, 1):
+            self._hosts[name] = WholeHost(site, name, number, MARIADB if name in base.SERVERS else REGENTD)
+            self._write_drop_in(self._hosts[name])
+        self.hosts = dict(self._hosts)
+        self._addresses = {name: f"{self.hosts[name].address}:{REGENTD.port}" for name in base.MANAGERS}
+        site.enter()
+        self._start_servers()
+        self._start_managers()
+        self._must("cluster", "add", self._cluster.file(
+            self.durability, f"{base.TIMEOUT_MS}ms", write_timeout=f"{base.WRITE_TIMEOUT_MS}ms",
+            defaults_file=f"{ETC}/my.cnf"))
+        self.versions = f"{self._must('version').splitlines()[0]}, {self._cluster.master.value('VERSION()')}"
+
+    def _write_drop_in(self, host: WholeHost) -> None:
+        host.put(binary("stall.so"), STALL_LIBRARY)
+        faketime = base.find_faketime(host.path("/")) if self.fakes_clocks else None
+        variables = base.preload_variables(SWITCHES, STALL_LIBRARY, faketime)
+        text = RESTARTS
+        if host.service is REGENTD:
+            text += NOTE_END
+            variables |= {"REGENT_MUTANT": self.mutant} if self.mutant else {}
+        text += "".join(f"Environment={json.dumps(f'{name}={value}')}\n" for name, value in variables.items())
+        host.write(f"/etc/systemd/system/{host.service.unit}.d/lab.conf", text)
+
+    def _start_servers(self) -> None:
+        cluster = self._cluster = Cluster(self.scene, base.CLUSTER, servers_n=0)
+        cluster.servers = [PackagedServer(self._hosts[name], n) for n, name in enumerate(base.SERVERS, 1)]
+        cluster.give_own_accounts()
+        cluster.start()
+        self.account = cluster.secrets["writer"], cluster.secrets["writer_password"]
+        cluster.master.sql(f"GRANT UPDATE, DELETE ON {base.CLUSTER}.* TO {self.account[0]}@'%'")
+        cluster.wait_caught_up(cluster.master, cluster.servers[1:])
+        for name in base.SERVERS:  # A server is not seconds old when its power fails.
+            self._hosts[name].drive.sync()
+
+    def _start_managers(self) -> None:
+        self._pki = Pki(self.scene)
+        self._pki.issue("operator", "operator")
+        unit = Path(ROOT, "deploy/regentd.service.in").read_text().replace("@sbindir@", "/usr/sbin")
+        members = json.dumps([{"name": name, "address": address} for name, address in self._addresses.items()])
+        for number, name in enumerate(base.MANAGERS, 1):
+            host = self._hosts[name]
+            host.put(binary("regentd"), "/usr/sbin/regentd", 0o755)
+            host.put(self._cluster.defaults_file, f"{ETC}/my.cnf", 0o600)
+            host.write(f"/etc/systemd/system/{REGENTD.unit}", unit)
+            host.power_on()
+            host.run("useradd", "--system", "--user-group", "regent")
+            self._configure(host, number, f"group: {members}\n")
+            host.run("runuser", "-u", "regent", "--", "regentd", "--config", f"{ETC}/regentd.yaml", "--bootstrap")
+            host.run("systemctl", "enable", "--now", REGENTD.unit)
+        wait_for("the managers elect a leader", 30, self._has_leader, 0.1)
+
+    def _configure(self, host: WholeHost, member_id: int, more: str = "") -> None:
+        cert, key = self._pki.issue("manager", host.name, "--id", str(member_id), "--host", host.address)
+        files = {"ca": f"{self._pki.dir}/ca.crt", "crl": f"{self._pki.dir}/crl.pem", "cert": cert, "key": key}
+        for kind, source in files.items():
+            host.put(source, f"{ETC}/{kind}.pem", 0o600)
+        tls = json.dumps({kind: f"{ETC}/{kind}.pem" for kind in files})
+        host.write(f"{ETC}/regentd.yaml", f"node: {host.name}\nlisten: {self._addresses[host.name]}\n"
+                                          f"data_dir: {REGENTD.data}\ntls: {tls}\n{more}")
+        host.run("chown", "-R", "regent:", ETC, REGENTD.data)
+
+    def _has_leader(self) -> bool:
+        code, output, _ = self.regent("--json", "status")
+        return code == 0 and bool(json.loads(output)["leader"])
+
+    def _must(self, *arguments: str) -> str:
+        code, output, errors = self.regent(*arguments, seconds=60)
+        if code != 0:
+            raise Failure(f"regent {' '.join(arguments)}: exit {code}\n{output}{errors}")
+        return output
+
+    def supervise(self) -> None:
+        """That is the job of systemd."""
+
+    def regent(self, *arguments: str, seconds: float = 15) -> tuple[int, str, str]:
+        done = subprocess.run([binary("regent"), "--connect", ",".join(self._addresses.values()), *arguments],
+                              stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=seconds,
+                              env=os.environ | {"REGENT_TLS_DIR": self._pki.tls_dir()})
+        return done.returncode, done.stdout, done.stderr
+
+    def sql(self, server: str, *statements: str) -> list[dict[str, Any]]:
+        return self._cluster.server(server).sql(*statements)
+
+    def join_anew(self, manager: str) -> None:
+        host = self._hosts[manager]
+        host.signal(signal.SIGKILL)
+        host.run("systemctl", "stop", REGENTD.unit)
+        host.run("find", REGENTD.data, "-mindepth", "1", "-delete")
+        answer = json.loads(self._must("--json", "token", "create", manager))
+        others = ",".join(address for name, address in self._addresses.items() if name != manager)
+        host.write(f"{ETC}/token", answer["token"] + "\n", 0o600)
+        host.write("/etc/default/regentd", f'REGENTD_OPTIONS="--join {others} --token-file {ETC}/token"\n')
+        self._pki.revoke(manager)
+        self._configure(host, answer["id"])
+        host.run("systemctl", "start", "--no-block", REGENTD.unit)
+
+    def crashes(self) -> list[tuple[str, str]]:
+        found = []
+        for name in self._hosts.keys() & base.MANAGERS:
+            file = Path(self._hosts[name].path(ENDS))
+            ends = file.read_text().splitlines()[self._ends_seen_n[name]:] if file.exists() else []
+            self._ends_seen_n[name] += len(ends)
+            found += [(name, end) for end in ends if not end.startswith(("exited 0,", "killed KILL,"))]
+        return sorted(found)
+
+    def save_logs(self, directory: str) -> None:
+        for name, host in self._hosts.items():
+            host.save_journal(os.path.join(directory, name + ".log"))
