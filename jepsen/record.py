@@ -5,6 +5,8 @@ Times are nanoseconds since the clients began, on the monotonic clock of the har
 from dataclasses import dataclass
 from typing import Any, TypedDict
 
+OPENING_BALANCES = dict(enumerate([13, 13, 13, 13, 12, 12, 12, 12]))  # Of the bank: 100 in all, as in Jepsen.
+
 
 @dataclass(slots=True)
 class Op:
@@ -18,6 +20,7 @@ class Op:
     server: str | None = None  # The server that was asked.
     epoch: int | None = None  # The newest reign that the transaction saw there.
     error: str | None = None
+    final: bool = False  # One of the reads of everything, after the clients have stopped.
 
 
 class Fault(TypedDict):

@@ -1,0 +1,97 @@
+"""What the workloads share: lists of numbers under keys. A number is appended to its list once, and never again."""
+import abc
+import random
+import threading
+from collections.abc import Callable, Iterator
+from dataclasses import dataclass
+from typing import Any
+
+from jepsen.clients.session import Rows
+
+# Even keys have one writer, odd keys are contended. In one table, the gap locks of readers would stall the former.
+TABLES = ("shop.own", "shop.lists")
+OWN, SHARED = 0, 1
+LIST_LENGTH_MAX = 32  # The binary log has the whole row, twice, for each append.
+FINAL_KEYS_MAX = 100  # In one transaction.
+
+
+@dataclass(slots=True)
+class Request:
+    f: str
+    value: Any
+    statements: list[str]
+    result: Callable[[list[Rows]], Any] | None = None  # The value with what was read, from each statement's rows.
+    final: bool = False
+
+
+def append_sql(key: int, number: int) -> str:
+    return f"INSERT INTO {TABLES[key % 2]} VALUES({key},'{number}') ON DUPLICATE KEY UPDATE v=CONCAT(v,' {number}')"
+
+
+def mark_sql(client: int) -> str:
+    """A write for a transaction that only reads: a stale master answers reads, but gets no commit acknowledged."""
+    return f"INSERT INTO shop.marks VALUES({client},1) ON DUPLICATE KEY UPDATE n=n+1"
+
+
+def numbers(text: str | None) -> list[int] | None:
+    return None if text is None else [int(word) for word in text.split()]
+
+
+def final_read(client: int, keys: range) -> Request:
+    def result(answers: list[Rows]) -> Any:
+        found = {key: text for key, text in answers[0]}
+        return [["r", key, numbers(found.get(key))] for key in keys]
+
+    select = f"SELECT k, v FROM {TABLES[keys[0] % 2]} WHERE k BETWEEN {keys[0]} AND {keys[-1]}"
+    return Request("txn", [["r", key, None] for key in keys], [select, mark_sql(client)], result, final=True)
+
+
+class Keys:
+    """The keys of one table. A slot has one key at a time, and gets a new one when that list is full."""
+
+    def __init__(self, first: int) -> None:
+        self.used = range(first, first, 2)
+        self._slots: dict[int, tuple[int, int]] = {}
+        self._lock = threading.Lock()
+
+    def take(self, slot: int, numbers_n: int = 1) -> tuple[int, int]:
+        """The slot's key and its next number. A reader takes no number."""
+        with self._lock:
+            key, last = self._slots.get(slot, (None, 0))
+            if key is None or last + numbers_n > LIST_LENGTH_MAX:
+                key, last = self.used.stop, 0
+                self.used = range(self.used.start, key + 2, 2)
+            self._slots[slot] = key, last + numbers_n
+            return key, last + numbers_n
+
+    def retire(self, slot: int) -> None:
+        with self._lock:
+            self._slots.pop(slot, None)
+
+
+class Workload(abc.ABC):
+    def __init__(self, seed: int) -> None:
+        self.seed = seed
+        self.own = Keys(OWN)
+        self.shared = Keys(SHARED)
+
+    def schema(self) -> list[str]:
+        return [*(f"CREATE TABLE {table} (k BIGINT PRIMARY KEY, v VARCHAR(255) NOT NULL) ENGINE=InnoDB"
+                  for table in TABLES),
+                "CREATE TABLE shop.marks (client INT PRIMARY KEY, n BIGINT NOT NULL) ENGINE=InnoDB",
+                "GRANT SELECT, INSERT, UPDATE ON shop.* TO shop_writer@'%'",
+                "GRANT SELECT ON regent.* TO shop_writer@'%'"]  # The table may come later, with the enrolment.
+
+    def pace(self, client: int) -> Request:
+        """A write that waits for no other client."""
+        key, number = self.own.take(client)
+        return Request("txn", [["append", key, number]], [append_sql(key, number)])
+
+    @abc.abstractmethod
+    def contend(self, client: int, dice: random.Random) -> Request:
+        """A transaction on rows that other clients use too."""
+
+    def final_reads(self, client: int) -> Iterator[Request]:
+        for keys in (self.own.used, self.shared.used):
+            for first in range(0, len(keys), FINAL_KEYS_MAX):
+                yield final_read(client, keys[first:first + FINAL_KEYS_MAX])
