@@ -8,6 +8,7 @@
 #include "cmd/regentd/join.h"
 #include "cmd/regentd/options.h"
 #include "config/config.h"
+#include "lib/base/mutant.h"
 #include "lib/file.h"
 #include "lib/log.h"
 #include "manager/shell.h"
@@ -107,12 +108,28 @@ static void size_pool(void)
     if (!getenv("UV_THREADPOOL_SIZE")) setenv("UV_THREADPOOL_SIZE", "16", 1);
 }
 
+/* For the failure harness. Other builds have no mutants, and ignore the variable. */
+static bool choose_mutant(void)
+{
+#ifdef REGENT_MUTANTS
+    const char *wanted = getenv("REGENT_MUTANT");
+#define X(name, property, text) if (wanted != NULL && strcmp(wanted, #name) == 0) regent_mutant = MUTANT_##name;
+    MUTANTS(X)
+#undef X
+    if (wanted == NULL) return true;
+    fprintf(stderr, "regentd: %s mutant %s\n", regent_mutant != MUTANT_none ? "runs as" : "there is no", wanted);
+    return regent_mutant != MUTANT_none;
+#else
+    return true;
+#endif
+}
+
 int main(int argc, char **argv)
 {
     static struct config config;
     struct arguments a = {0};
     struct err e = {0};
-    if (!read_arguments(argc, argv, &a)) return 2;
+    if (!read_arguments(argc, argv, &a) || !choose_mutant()) return 2;
     if (a.help) {
         print_help(stdout);
         return 0;

@@ -26,6 +26,9 @@ class Host(abc.ABC):
     def signal(self, number: int) -> None:
         """Signals the program at once, if it runs."""
 
+    def limit_disk(self, is_limited: bool) -> None:
+        """Shrinks the disk before it is filled, where filling all of it would cost memory."""
+
     def power_off(self) -> None:
         """The host falls silent, and loses what it has not synced."""
         raise NotImplementedError

@@ -48,7 +48,7 @@ def join(manager, token_path, *options, address=None):
     address = address or manager.group.running()[0].address
     manager.process = manager.scene.spawn(
         manager.name, [binary("regentd"), "--config", manager.config, "--join", address, "--token-file", token_path,
-                       *options], env=manager.group.environment(), netns=manager.netns)
+                       *options], env={**manager.group.environment(), **manager.variables}, netns=manager.netns)
 
 
 def join_fails(manager, token_path, *options, address=None, seconds=30):

@@ -1,4 +1,4 @@
-"""Network namespaces for tests that cut one manager off.
+"""Namespaces, in which faults of network and disks do not touch the machine.
 
 The program moves into a network namespace of its own (World) and everything that it starts lives there. A Cell is a
 second namespace, tied to the world by a veth pair. Neither has a name: both are gone when the last process in them is,
@@ -15,11 +15,12 @@ from jepsen.stage.scene import Failure
 
 _libc = ctypes.CDLL(None, use_errno=True)
 _CLONE_NEWNET = 0x40000000
+_CLONE_NEWNS = 0x20000
 WORLD_ADDRESS = "127.77.0.1"
 CELL_ADDRESS = "127.77.0.2"
 
 
-def _run(argv, **more):
+def run_tool(argv, **more):
     done = subprocess.run(argv, capture_output=True, text=True, **more)
     if done.returncode != 0:
         raise Failure(f"{' '.join(argv)}: {done.stderr.strip()}")
@@ -28,6 +29,24 @@ def _run(argv, **more):
 def _unshare():
     if _libc.unshare(_CLONE_NEWNET) != 0:
         raise Failure(f"no network namespace: {os.strerror(ctypes.get_errno())}")
+
+
+def new_namespace():
+    """An open fd of a new, empty network namespace."""
+    home = os.open("/proc/self/ns/net", os.O_RDONLY | os.O_CLOEXEC)
+    try:
+        _unshare()
+        return os.open("/proc/self/ns/net", os.O_RDONLY | os.O_CLOEXEC)
+    finally:
+        _libc.setns(home, _CLONE_NEWNET)
+        os.close(home)
+
+
+def own_mounts():
+    """From now on only this process and its children see what it mounts, and the mounts end with them."""
+    if _libc.unshare(_CLONE_NEWNS) != 0:
+        raise Failure(f"no mount namespace: {os.strerror(ctypes.get_errno())}")
+    run_tool(["mount", "--make-rprivate", "/"])
 
 
 def enter(fd):
@@ -51,7 +70,7 @@ class World:
         self._home = os.open("/proc/self/ns/net", os.O_RDONLY | os.O_CLOEXEC)
         _unshare()
         try:
-            _run(["ip", "link", "set", "lo", "up"])
+            run_tool(["ip", "link", "set", "lo", "up"])
             with open("/proc/sys/net/ipv4/conf/all/route_localnet", "w") as f:
                 f.write("1")
         except BaseException:
@@ -71,24 +90,18 @@ class Cell:
     """A namespace with one address (CELL_ADDRESS), which reaches WORLD_ADDRESS. 'fd' is what Scene.spawn() enters."""
 
     def __init__(self):
-        world = os.open("/proc/self/ns/net", os.O_RDONLY | os.O_CLOEXEC)
-        try:
-            _unshare()
-            self.fd = os.open("/proc/self/ns/net", os.O_RDONLY | os.O_CLOEXEC)
-        finally:
-            _libc.setns(world, _CLONE_NEWNET)
-            os.close(world)
+        self.fd = new_namespace()
         path = f"/proc/{os.getpid()}/fd/{self.fd}"
-        _run(["ip", "link", "add", "cell0", "type", "veth", "peer", "name", "world0", "netns", path])
+        run_tool(["ip", "link", "add", "cell0", "type", "veth", "peer", "name", "world0", "netns", path])
         self._wire("cell0", WORLD_ADDRESS, CELL_ADDRESS)
         self._wire("world0", CELL_ADDRESS, WORLD_ADDRESS, inside=True)
 
     def run(self, *argv, stdin=None):
         """Runs a command inside."""
-        _run(["nsenter", f"--net=/proc/{os.getpid()}/fd/{self.fd}", *argv], input=stdin)
+        run_tool(["nsenter", f"--net=/proc/{os.getpid()}/fd/{self.fd}", *argv], input=stdin)
 
     def _wire(self, device, own, other, inside=False):
-        run = self.run if inside else (lambda *argv: _run(list(argv)))
+        run = self.run if inside else (lambda *argv: run_tool(list(argv)))
         if inside:
             run("ip", "link", "set", "lo", "up")
             run("sh", "-c", "echo 1 >/proc/sys/net/ipv4/conf/all/route_localnet")

@@ -107,7 +107,7 @@ class Server:
         self.process = None
         self.env = None  # More variables for its process.
         self.netns = None
-        subprocess.run(["cp", "-a", "--sparse=always", template(), self.data], check=True)
+        subprocess.run(["cp", "-a", "--sparse=always", "-T", template(), self.data], check=True)
         temporary = scene.path(name + ".tmp")
         os.makedirs(temporary)  # Of its own: a server that starts deletes the temporary tables of others in its tmpdir.
         user = "user=root\n" if os.geteuid() == 0 else ""

@@ -2,7 +2,8 @@
  * would notice (`make sim-mutants`).
  *
  * MUTANT(name) stands at the line that upholds the rule. It is 0 in every build but the one with MUTANTS=1 (`make
- * MUTANTS=1`), whose objects are never shipped; there it is true when regent-sim was started with --mutant NAME. */
+ * MUTANTS=1`), whose objects are never shipped; there it is true when regent-sim was started with --mutant NAME, or
+ * regentd with REGENT_MUTANT=NAME. */
 #ifndef REGENT_MUTANT_H
 #define REGENT_MUTANT_H
 

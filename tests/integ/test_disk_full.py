@@ -1,16 +1,16 @@
 """The disk under the binary log of a living master is full: no commit ends, status says why, and it is replaced."""
-import ctypes
 import os
 import subprocess
 import threading
 
 import pymysql
 import pytest
+from jepsen.nemesis import namespaces
+from jepsen.nemesis.disk import fill
 from jepsen.nemesis.faults import Stage
 from jepsen.stage.scene import wait_for
 
 SPACE = 8 << 20
-CLONE_NEWNS = 0x20000
 
 
 @pytest.fixture
@@ -18,21 +18,10 @@ def small_disk(scene, own_mounts):
     """A small file system in a mount namespace of this process, and unmounted by the end of the test."""
     path = scene.path("small")
     os.mkdir(path)
-    assert ctypes.CDLL(None).unshare(CLONE_NEWNS) == 0
-    subprocess.run(["mount", "--make-rprivate", "/"], check=True)
+    namespaces.own_mounts()
     subprocess.run(["mount", "-t", "tmpfs", "-o", f"size={SPACE}", "tmpfs", path], check=True)
     yield path
     subprocess.run(["umount", "-l", path], check=True)
-
-
-def fill(path):
-    with open(path, "wb", buffering=0) as f:
-        for size in (65536, 1):
-            try:
-                while f.write(b"0" * size):
-                    pass
-            except OSError:
-                pass
 
 
 def write(server):

@@ -1,10 +1,9 @@
 """Masters that answer and commit nothing: replaced when it lasts, and only then (S6). Full disks: test_disk_full.py."""
-import contextlib
 import json
-import os
 import time
 
 import pytest
+from jepsen.nemesis.disk import slow_syncs
 from jepsen.nemesis.faults import Stage, is_closed
 from jepsen.nemesis.namespaces import CELL_ADDRESS, WORLD_ADDRESS
 from jepsen.stage.scene import binary, wait_for
@@ -21,11 +20,8 @@ def three(scene):
     return stage
 
 
-@contextlib.contextmanager
 def stalled(server):
-    path = server.scene.write(server.name + ".stall", "")
-    yield
-    os.unlink(path)
+    return slow_syncs(server.scene.path(server.name + ".stall"))
 
 
 def explained(stage, words):

@@ -1,0 +1,128 @@
+"""regent-jepsen: makes a run, stores it in a directory, and judges that directory."""
+import argparse
+import contextlib
+import datetime
+import itertools
+import json
+import signal
+import subprocess
+import sys
+import threading
+from pathlib import Path
+from typing import Iterator
+
+import pymysql
+
+from jepsen import history, options, summary
+from jepsen.check import judge
+from jepsen.clients import WORKLOADS, Clients
+from jepsen.lab import base
+from jepsen.lab.hosts import HostsLab
+from jepsen.lab.local import LocalLab
+from jepsen.nemesis import schedule
+from jepsen.record import Run
+from jepsen.report import render
+from jepsen.runner import Runner
+from jepsen.stage.scene import Failure, Interrupted, Scene, install_signal_handlers
+
+EXIT_CODES = {"passed": 0, "failed": 1, "unknown": 2, "slow": 3}
+ENDINGS = (Failure, Interrupted, OSError, subprocess.SubprocessError, pymysql.MySQLError)
+
+
+def _rounds(o: argparse.Namespace, runner: Runner) -> Iterator[list[schedule.Draw]]:
+    is_enough = threading.Event()
+
+    def end_soon(*_: object) -> None:
+        is_enough.set()
+        install_signal_handlers()
+        print("\nThe run ends after this fault. Press Ctrl-C again to end it now, without a verdict.", file=sys.stderr)
+
+    signal.signal(signal.SIGINT, end_soon)
+    rounds = (schedule.soak if o.cycles else schedule.mixed)(o.seed, o.nemesis)
+    end_s = runner.now_s() + o.time
+    for draws in itertools.islice(rounds, o.cycles):
+        yield draws
+        if is_enough.is_set() or (not o.cycles and runner.now_s() >= end_s):
+            return
+
+
+def _save_state(lab: base.Lab, path: Path) -> None:
+    with path.open("w") as f, contextlib.suppress(subprocess.TimeoutExpired):
+        for command in (["status"], ["explain", base.CLUSTER], ["member", "list"], ["events"]):
+            print("$ regent", *command, "\n" + "".join(lab.regent(*command, seconds=5)[1:]), file=f)
+
+
+def _play(o: argparse.Namespace, lab: base.Lab, out: Path) -> None:
+    workload = WORKLOADS[o.workload](o.seed)
+    lab.sql(base.SERVERS[0], *workload.schema())
+    run = Run(command=options.repeat(o), started=datetime.datetime.now().astimezone().isoformat(timespec="seconds"),
+              versions=lab.versions, workload=o.workload, durability=o.durability, seed=o.seed,
+              timeout_ms=base.TIMEOUT_MS, write_timeout_ms=base.WRITE_TIMEOUT_MS, judges_speed=not o.cycles,
+              ended_ns=0, servers=list(base.SERVERS), faults=[], events=[], shape_trouble=[], crashes=[], aborted="")
+    log = history.History(str(out / "history.edn"))
+    clients = Clients(workload, log, {s: (lab.hosts[s].address, lab.hosts[s].port) for s in base.SERVERS}, lab.account)
+    runner = Runner(lab, run, log, clients)
+    try:
+        runner.play(_rounds(o, runner))
+    except ENDINGS as e:
+        run["aborted"] = str(e)
+    finally:
+        clients.stop()
+    runner.collect()
+    run["ended_ns"] = log.now_ns()
+    log.close()
+    (out / "run.json").write_text(json.dumps(run, indent=1) + "\n")
+    _save_state(lab, out / "log" / "regent.txt")
+
+
+def _make_run(o: argparse.Namespace, out: Path) -> None:
+    options.check_machine(o)
+    if out.exists() and any(out.iterdir()):
+        raise Failure(f"{out} is not empty: name a new directory with --out")
+    (out / "log").mkdir(parents=True)
+    print(f"seed {o.seed}: {len(base.SERVERS)} servers and {len(base.MANAGERS)} managers start", flush=True)
+    with Scene("jepsen") as scene:
+        lab_class: type[base.Lab] = HostsLab if o.hosts else LocalLab
+        lab = lab_class(scene, o.durability, o.mutant, "clock" in o.nemesis)
+        try:
+            lab.start()
+            _play(o, lab, out)
+        finally:
+            lab.save_logs(str(out / "log"))
+
+
+def _read_run(path: Path) -> Run:
+    try:
+        run = json.loads(path.read_text())
+    except ValueError as e:
+        raise Failure(f"{path} is not JSON: {e}") from None
+    for key in sorted(Run.__required_keys__):
+        if not isinstance(run, dict) or key not in run:
+            raise Failure(f"{path} is not the record of a run: it lacks '{key}'")
+    return run
+
+
+def _judge_run(out: Path, is_soak: bool) -> int:
+    run = _read_run(out / "run.json")
+    try:
+        ops = history.read(str(out / "history.edn"))
+        results = judge(run, ops)
+    except ValueError as e:
+        raise Failure(str(e)) from None
+    (out / "results.json").write_text(json.dumps(results, indent=1) + "\n")
+    (out / "report.html").write_text(render(run, ops, results), encoding="utf-8")
+    summary.show(run, results, str(out / "report.html"), is_soak)
+    return EXIT_CODES[results["verdict"]]
+
+
+def main() -> int:
+    o = options.parse(sys.argv[1:])
+    install_signal_handlers()
+    out = Path(o.out if o.check is None else o.check).absolute()
+    try:
+        if o.check is None:
+            _make_run(o, out)
+        return _judge_run(out, bool(o.cycles))
+    except ENDINGS as e:
+        print(f"regent-jepsen: {e}", file=sys.stderr)
+        return EXIT_CODES["unknown"]

@@ -1,0 +1,34 @@
+"""What an operator does to a cluster at work."""
+from jepsen.lab.base import CLUSTER
+from jepsen.nemesis.target import Act, Hit, Target
+from jepsen.stage.scene import Failure
+
+COMMAND_S = 90  # Longer than `regent` waits itself.
+
+
+def _order(t: Target, *arguments: str) -> None:
+    code, out, err = t.lab.regent(*arguments, seconds=COMMAND_S)
+    if code != 0:
+        raise Failure(f"regent {' '.join(arguments)} ended with {code}, although no fault was active: {out}{err}")
+
+
+def switch_over(t: Target) -> Act:
+    _order(t, "switchover", CLUSTER, "--to", t.host.name, "--yes")
+    yield Hit(f"switchover to {t}", "switchover", 0)
+
+
+def transfer(t: Target) -> Act:
+    _order(t, "member", "transfer", t.cast["manager"].name)
+    yield Hit(f"{t.cast['leader'].name} hands the leadership to {t.cast['manager'].name}", "none", 0)
+
+
+def demote(t: Target) -> Act:
+    _order(t, "member", "demote", t.host.name)
+    yield Hit(f"{t} becomes a standby, then a voter again", "none", t.dice.uniform(1, 2))
+    _order(t, "member", "promote", t.host.name)
+
+
+def replace(t: Target) -> Act:
+    _order(t, "member", "remove", t.host.name)
+    yield Hit(f"{t} is removed, and joins with an empty disk", "none", t.dice.uniform(0.2, 0.8), may_end_manager=True)
+    t.lab.join_anew(t.host.name)

@@ -1,0 +1,104 @@
+"""The command line of the harness, and what it needs of the machine."""
+import argparse
+import os
+import random
+import re
+import shutil
+import subprocess
+import time
+
+from jepsen.clients import WORKLOADS
+from jepsen.lab.base import find_faketime
+from jepsen.nemesis import namespaces
+from jepsen.nemesis.schedule import NEMESES, SOAK
+from jepsen.stage.scene import Failure, binary
+
+TIME_MAX_S, CYCLES_MAX = 6 * 3600, 2000  # Binary logs and the history are kept in memory.
+PACKAGES = {"ip": "iproute2", "tc": "iproute2", "nft": "nftables", "mount": "mount"}
+LOCAL_PACKAGES = {"mariadbd": "mariadb-server-core", "my_print_defaults": "mariadb-client-core"}
+
+
+def _seconds(text: str) -> int:
+    match = re.fullmatch(r"([0-9]{1,9})([smh])", text)
+    seconds = int(match[1]) * {"s": 1, "m": 60, "h": 3600}[match[2]] if match else 0
+    if not 0 < seconds <= TIME_MAX_S:
+        raise argparse.ArgumentTypeError(f"'{text}' is no time from 1s to {TIME_MAX_S // 3600}h, such as 90s or 10m")
+    return seconds
+
+
+def _cycles(text: str) -> int:
+    if not re.fullmatch("[0-9]{1,9}", text) or not 0 < int(text) <= CYCLES_MAX:
+        raise argparse.ArgumentTypeError(f"'{text}' is no number from 1 to {CYCLES_MAX}")
+    return int(text)
+
+
+def _nemeses(text: str) -> list[str]:
+    names = [name.strip() for name in text.split(",")]
+    for name in names:
+        if name not in NEMESES:
+            raise argparse.ArgumentTypeError(f"there is no fault '{name}'; choose from {','.join(NEMESES)}")
+    return [name for name in NEMESES if name in names]  # Their order must not change the schedule.
+
+
+def _parser() -> argparse.ArgumentParser:
+    p = argparse.ArgumentParser(
+        prog="regent-jepsen", allow_abbrev=False,
+        description="Starts a cluster of its own with three managers, hits it with faults while clients write, checks "
+                    "what the clients saw, and writes a report.",
+        epilog="exit codes: 0 passed; 1 a promise was broken; 2 no verdict, or a wrong command line; 3 safe and "
+               "repaired, but slower than the budget")
+    place = p.add_mutually_exclusive_group(required=True)
+    place.add_argument("--local", choices=["mariadb"], help="run in network namespaces on this machine")
+    place.add_argument("--hosts", action="store_true", help="run on whole hosts with systemd, in containers")
+    place.add_argument("--check", metavar="DIR", help="judge an earlier run again")
+    p.add_argument("--workload", choices=list(WORKLOADS), default="append", help="default: append")
+    p.add_argument("--nemesis", type=_nemeses, metavar="FAULT,...", help=f"default: all of {', '.join(NEMESES)}; "
+                   "the last needs --hosts")
+    length = p.add_mutually_exclusive_group()
+    length.add_argument("--time", type=_seconds, default="10m", help="how long faults begin; default: 10m")
+    length.add_argument("--cycles", type=_cycles, metavar="N", help="a soak: N single faults, even over the roles")
+    p.add_argument("--seed", type=int, default=random.randrange(1 << 31), metavar="N", help="repeats a schedule")
+    p.add_argument("--durability", choices=["lossless", "prefer-lossless"], default="lossless",
+                   help="default: lossless")
+    p.add_argument("--mutant", metavar="NAME", help="take a rule out of the managers; needs a build with mutants")
+    p.add_argument("--out", metavar="DIR", default=time.strftime("regent-jepsen-%Y%m%d-%H%M%S"),
+                   help="a new directory for report, history and logs; default: regent-jepsen-DATE-TIME")
+    return p
+
+
+def parse(arguments: list[str]) -> argparse.Namespace:
+    parser = _parser()
+    o = parser.parse_args(arguments)
+    possible = [name for name in NEMESES if (o.hosts if name == "power" else not o.cycles or name in SOAK)]
+    o.nemesis = o.nemesis or possible
+    for name in o.nemesis:
+        if name not in possible:
+            parser.error("the fault power needs --hosts" if name == "power" else
+                         f"the fault {name} is not for --cycles; choose from {','.join(possible)}")
+    return o
+
+
+def repeat(o: argparse.Namespace) -> str:
+    """The command with the same schedule."""
+    return (f"regent-jepsen {'--hosts' if o.hosts else '--local ' + o.local} --workload {o.workload} --durability "
+            f"{o.durability} --nemesis {','.join(o.nemesis)} "
+            + (f"--cycles {o.cycles}" if o.cycles else f"--time {o.time}s")
+            + f" --seed {o.seed}" + (f" --mutant {o.mutant}" if o.mutant else ""))
+
+
+def check_machine(o: argparse.Namespace) -> None:
+    if os.geteuid() != 0:
+        raise Failure("only root can make the namespaces and disks of a run: use sudo")
+    programs = PACKAGES | (LOCAL_PACKAGES if o.local else {})
+    missing = {package for program, package in programs.items() if not shutil.which(program)}
+    if o.local and "clock" in o.nemesis and not find_faketime():
+        missing.add("libfaketime")
+    if missing:
+        raise Failure(f"programs are missing: apt install {' '.join(sorted(missing))}")
+    if reason := namespaces.missing():
+        raise Failure(reason)
+    regentd = binary("regentd")
+    if o.mutant is not None:
+        said = subprocess.run([regentd, "--version"], env={"REGENT_MUTANT": o.mutant}, capture_output=True, text=True)
+        if "runs as mutant" not in said.stderr:
+            raise Failure(said.stderr.strip() or f"{regentd} has no mutants: use `make jepsen-mutant` in the sources")

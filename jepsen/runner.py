@@ -1,0 +1,132 @@
+"""Runs the rounds of a schedule against a lab while the clients work, and fills in the record of the run.
+
+A round: one or two faults, their end, and the wait for the declared shape. The first round that is not repaired ends
+the run, because later faults would only hide its cause.
+"""
+import contextlib
+import datetime
+import json
+import random
+import time
+from typing import Callable, Iterable
+
+from jepsen import shape
+from jepsen.clients import Clients
+from jepsen.history import History
+from jepsen.lab.base import CLUSTER, SERVERS, Host, Lab
+from jepsen.nemesis.process import CLOCK_JUMPS_S
+from jepsen.nemesis.schedule import Draw
+from jepsen.nemesis.target import Act, Target
+from jepsen.record import Event, Fault, Run
+
+REPAIR_S = 120  # MariaDB looks for free space once a minute.
+
+
+class Runner:
+    def __init__(self, lab: Lab, run: Run, history: History, clients: Clients) -> None:
+        self.lab, self.run, self.history, self.clients = lab, run, history, clients
+        self.roles: dict[str, list[str]] = {}
+        self._wall_s = time.time() - self.now_s()  # When the history began.
+        self._event_index = 0
+        self._may_end: set[str] = set()
+
+    def now_s(self) -> float:
+        return self.history.now_ns() / 1e9
+
+    def say(self, text: str) -> None:
+        print(f"[{self.now_s():7.1f} s] {text}", flush=True)
+
+    def sleep_until(self, at_s: float) -> None:
+        while (left_s := at_s - self.now_s()) > 0:
+            self.lab.supervise()
+            time.sleep(min(left_s, 0.05))
+
+    def wait(self, check: Callable[[], None], seconds: float = REPAIR_S) -> str:
+        """Returns the last trouble; empty when there is none."""
+        began_s = self.now_s()
+        while True:
+            try:
+                check()
+                return ""
+            except shape.Trouble as trouble:
+                waited_s = self.now_s() - began_s
+                if waited_s > seconds:
+                    return str(trouble)
+            self.sleep_until(self.now_s() + min(1, 0.1 + waited_s / 20))
+
+    def wait_whole(self) -> str:
+        since_ns = self.history.now_ns()
+
+        def check() -> None:
+            self.roles = shape.find_roles(self.lab)
+            if self.clients.last_ok_ns < since_ns:
+                raise shape.Trouble("no write is acknowledged")
+
+        return self.wait(check)
+
+    def collect(self) -> None:
+        """After each round: Regent keeps only its last events."""
+        self.run["crashes"] += [f"{name}: {how}" for name, how in self.lab.crashes() if name not in self._may_end]
+        self._may_end.clear()
+        with contextlib.suppress(shape.Trouble):
+            events = [json.loads(line) for line in shape.ask(self.lab, "events", "--last", "300").splitlines()]
+            for event in [e for e in events if e["index"] > self._event_index]:
+                self._event_index = event["index"]
+                self.run["events"].append(Event(time_ns=self._event_ns(event["time"]), kind=event["kind"],
+                                                text=event["text"]))
+
+    def _event_ns(self, stamp: str) -> int:
+        """The leader's clock may have jumped."""
+        at_s = datetime.datetime.fromisoformat(stamp).timestamp() - self._wall_s
+        return int(1e9 * min((at_s - jump_s for jump_s in (0, *CLOCK_JUMPS_S)), key=lambda s: abs(s - self.now_s())))
+
+    def _begin(self, draw: Draw, cast: dict[str, Host], overlaps: bool) -> tuple[float, Fault, Act]:
+        """Returns when the fault is to end, too."""
+        began_ns, victim = self.history.now_ns(), cast[draw.role].name
+        act = draw.act(Target(self.lab, draw.role, cast, random.Random(draw.seed)))
+        hit = next(act)
+        fault = Fault(number=len(self.run["faults"]) + 1, nemesis=draw.nemesis, role=draw.role, victim=victim,
+                      text=hit.text, effect=hit.effect, began_ns=began_ns, ended_ns=began_ns, repaired_ns=None,
+                      overlaps=overlaps, trouble="the run ended before its repair")
+        self.run["faults"].append(fault)
+        self.history.nemesis(f"start-{draw.nemesis}", hit.text)
+        self.say(f"fault {fault['number']}: {hit.text}")
+        if hit.may_end_manager:
+            self._may_end.add(victim)
+        return self.now_s() + hit.lasts_s, fault, act
+
+    def play_round(self, draws: list[Draw]) -> bool:
+        """True when it was repaired."""
+        dice = random.Random(draws[0].seed + 1)
+        cast = {role: self.lab.hosts[dice.choice(names)] for role, names in self.roles.items()}
+        active = []
+        for draw in draws:
+            self.sleep_until(self.now_s() + draw.after_s)
+            active.append(self._begin(draw, cast, len(draws) > 1))
+        for end_s, fault, act in sorted(active, key=lambda entry: entry[0]):
+            self.sleep_until(end_s)
+            next(act, None)
+            fault["ended_ns"] = self.history.now_ns()
+            self.history.nemesis(f"stop-{fault['nemesis']}", fault["text"])
+        trouble = self.wait_whole()
+        for _, fault, _ in active:
+            fault["trouble"], fault["repaired_ns"] = trouble, None if trouble else self.history.now_ns()
+        self.say(f"    NOT repaired within {REPAIR_S} s: {trouble}" if trouble else
+                 f"    repaired: master {self.roles['master'][0]}, backup {self.roles['backup'][0]}")
+        self.collect()
+        return not trouble
+
+    def _switch_back(self) -> None:
+        if shape.find_roles(self.lab)["master"] != [SERVERS[0]]:
+            shape.ask(self.lab, "switchover", CLUSTER, "--to", SERVERS[0], "--yes")
+
+    def play(self, rounds: Iterable[list[Draw]]) -> None:
+        self.clients.start()
+        trouble = self.wait_whole()
+        is_whole = not trouble and all(self.play_round(draws) for draws in rounds)
+        self.clients.stop()
+        if is_whole:
+            trouble = self.wait(self._switch_back, 30) or self.wait(lambda: shape.check_declared(self.lab), 30)
+        self.run["shape_trouble"] += [trouble] if trouble else []
+        self.say("the clients read all data")
+        self.clients.read_all()

@@ -1,0 +1,86 @@
+"""Checks that cluster and managers are whole: by Regent's status, and by what the servers say themselves."""
+import json
+import subprocess
+from typing import Any
+
+import pymysql
+
+from jepsen.lab.base import CLUSTER, MANAGERS, SERVERS, Lab
+
+CONTACT_MS = 500  # A leader hears of its followers more often.
+
+
+class Trouble(Exception):
+    """The first difference from the declared shape."""
+
+
+def ask(lab: Lab, *command: str) -> str:
+    try:
+        code, out, err = lab.regent("--json", *command, seconds=3)
+    except subprocess.TimeoutExpired:
+        raise Trouble(f"regent {command[0]} gets no answer") from None
+    if code != 0:
+        raise Trouble(f"regent {command[0]} ends with {code}: {err.strip()}")
+    return out
+
+
+def _query(lab: Lab, server: str, statement: str) -> list[dict[str, Any]]:
+    try:
+        return lab.sql(server, statement)
+    except pymysql.MySQLError as e:
+        raise Trouble(f"{server} does not answer: {e}") from None
+
+
+def _check_replica(lab: Lab, name: str, master: str, position: str) -> None:
+    channels = [(c["Master_Host"], c["Slave_IO_Running"], c["Slave_SQL_Running"])
+                for c in _query(lab, name, "SHOW ALL SLAVES STATUS")]
+    if channels != [(lab.hosts[master].address, "Yes", "Yes")]:
+        raise Trouble(f"{name} does not follow {master}: its source, receiver and applier are {channels}")
+    row = _query(lab, name, f"SELECT @@read_only AS closed, MASTER_GTID_WAIT('{position}', 0.1) AS behind")[0]
+    if not row["closed"] or row["behind"]:
+        raise Trouble(f"{name} lags behind {master}" if row["closed"] else f"{name} is writable beside {master}")
+
+
+def _check_servers(lab: Lab, master: str) -> None:
+    row = _query(lab, master, "SELECT @@read_only AS closed, @@gtid_binlog_pos AS position")[0]
+    if row["closed"]:
+        raise Trouble(f"the master {master} is read-only")
+    for name in SERVERS:
+        if name != master:
+            _check_replica(lab, name, master, row["position"])
+
+
+def _check_managers(lab: Lab) -> None:
+    voters = [m["name"] for m in json.loads(ask(lab, "member", "list"))["members"] if m["role"] == "voter"
+              and (m["leader"] or (m["contact_ms"] is not None and m["contact_ms"] < CONTACT_MS and not m["lag"]))]
+    if sorted(voters) != list(MANAGERS):
+        raise Trouble(f"only these managers vote and keep up: {', '.join(voters)}")
+
+
+def find_roles(lab: Lab) -> dict[str, list[str]]:
+    """The hosts of each role. Raises Trouble unless all are in their places."""
+    status = json.loads(ask(lab, "status"))
+    cluster = status["clusters"][0]
+    if cluster["brakes"]:
+        ask(lab, "ack", CLUSTER)  # The only help that Regent gets: it stops after three failovers in 30 minutes.
+    if cluster["state"] != "ok" or cluster["plan"] or status["stale"]:
+        raise Trouble(f"the cluster is {cluster['state']}: {cluster['text']}")
+    master, backup = cluster["master"], cluster["backup"]
+    if cluster["ackers"] != [backup] or not cluster["lossless"]:
+        raise Trouble(f"the backup {backup} is not the one proven acker: the ackers are {cluster['ackers']}")
+    _check_servers(lab, master)
+    _check_managers(lab)
+    return {"master": [master], "backup": [backup], "replica": [s for s in SERVERS if s not in (master, backup)],
+            "leader": [status["leader"]], "manager": [m for m in MANAGERS if m != status["leader"]]}
+
+
+def check_declared(lab: Lab) -> None:
+    """After the clients have stopped: the first master and backup, and the same rows on every server."""
+    roles = find_roles(lab)
+    if roles["master"] + roles["backup"] != list(SERVERS[:2]):
+        raise Trouble(f"the master is {roles['master'][0]} and the backup {roles['backup'][0]}, unlike the declaration")
+    for row in _query(lab, SERVERS[0], f"SHOW TABLES FROM {CLUSTER}"):
+        table = f"{CLUSTER}.{row.popitem()[1]}"
+        sums = {name: _query(lab, name, f"CHECKSUM TABLE {table}")[0]["Checksum"] for name in SERVERS}
+        if len(set(sums.values())) > 1:
+            raise Trouble(f"the servers have different rows in {table}; its checksums: {sums}")
