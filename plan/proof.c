@@ -241,10 +241,14 @@ static const char *acker_trouble(const struct work *w, const struct fsm_reign *r
     return "the acker was restarted: what it had acknowledged may be lost with its relay log";
 }
 
-/* True when its flag is on for the candidate of a switchover, not for the master. */
+/* True when its flag is on for the candidate of a switchover or of a failed failover, not for the master. */
 static bool is_next_acker(const struct work *w, uint8_t server, const struct view_facts *f)
 {
     const struct view_channel *ch = evidence_channel_from(w->cluster, f, w->cluster->master);
+    for (const struct fsm_reign *r = w->cluster->reigns; r < w->cluster->reigns + w->cluster->reigns_n; r++) {
+        bool is_its_acker = r->epoch > w->cluster->epoch && fsm_set_has(r->ackers, server);
+        if (is_its_acker && ch == NULL && evidence_channel_from(w->cluster, f, r->master) != NULL) return true;
+    }
     return fsm_set_has(fsm_prepared_ackers(w->cluster), server) && (ch == NULL || ch->io != VIEW_IO_YES);
 }
 
