@@ -4,7 +4,14 @@
 #                 FILES="lib/frame.c ..." for some. What did not change is not looked at again (build/lint).
 #   make tsan     the threads of mysql/: their unit tests with -fsanitize=thread
 
-.PHONY: lint tsan
+.PHONY: lint tsan deps-page
+
+# The page of the harness needs a linter, a type checker and a browser for its tests. They are large, so 'deps', which
+# the demo waits for, leaves them out. Without root the tests say what they skip.
+deps-page: deps
+	@[ "$$(id -u)" != 0 ] || deploy/deps --also eslint node-typescript chromium
+
+test test-full integ tidy: deps-page
 
 lint:
 	@deploy/deps --also clang-tidy cppcheck
