@@ -12,10 +12,11 @@ VERDICTS = {
 STATES = {"ok": "✓ kept", "failed": "✗ broken", "unknown": "? undecided", "skipped": "– not checked"}
 WORKLOADS = {
     "append": "Clients appended unique numbers to lists in a table and read the lists back",
-    "bank": "Clients moved money between accounts and read all balances",
+    "bank": "Clients moved money between accounts, noted each transfer in a list, and read the balances",
 }
 MARGIN_MIN_NS = 50_000_000
 FAULTS_OPEN_MAX = 30
+FAULTS_NEAR_MAX = 5
 
 
 def zoom_link(text: str, *times_ns: int) -> Markup:
@@ -55,30 +56,36 @@ def verdict(run: Run, results: Results) -> Markup:
     ])
 
 
-def story(anomaly: Anomaly, fault: Fault | None, ops: list[Op]) -> Markup:
-    """The fault, the operations and the events in one order: a loss shows as write, failover, read."""
-    kept = words.disputed(ops)
+def story(anomaly: Anomaly, near: list[Fault], ops: list[Op]) -> Markup:
+    """The faults, the operations and the events in one order: a loss shows as write, failover, read."""
+    keys = words.lists_named([anomaly["text"]])
     lines = [(event["time_ns"], "Regent", join([tag("code", event["kind"]), " ", event["text"]]))
              for event in anomaly["events"]]
-    if fault:
+    for fault in near:
         lines.append((fault["began_ns"], f"Fault {fault['number']}", join([fault["text"]])))
     for op in ops:
         outcome = words.OUTCOMES[op.type] + (f" ({op.error})" if op.error else "")
         lines.append((op.time_ns, words.place(op), join([
-            tag("b", words.sentence(op, kept)), tag("small", f"Outcome: {outcome}. history.edn, :index {op.index}")])))
+            tag("b", words.sentence(op, keys)), tag("small", f"Outcome: {outcome}. history.edn, :index {op.index}")])))
     rows = [(zoom_link(words.clock(time_ns), time_ns), *rest) for time_ns, *rest in sorted(lines, key=lambda x: x[0])]
     return table(("Time", "Source", "What happened"), rows) if rows else Markup()
 
 
+def faults_near(anomaly: Anomaly, run: Run, until_ns: int) -> list[Fault]:
+    """A write is often acknowledged just before the fault that loses it; an earlier, repaired one would mislead."""
+    near = [fault for fault in run["faults"] if fault["began_ns"] <= until_ns
+            and (fault["repaired_ns"] or fault["ended_ns"]) >= anomaly["time_ns"]]
+    return near[-FAULTS_NEAR_MAX:] or [fault for fault in run["faults"] if fault["number"] == anomaly["fault"]]
+
+
 def finding(anomaly: Anomaly, run: Run, evidence: dict[int, Op]) -> Markup:
-    fault = next((fault for fault in run["faults"] if fault["number"] == anomaly["fault"]), None)
     # The read that misses a write may come an hour later, so the operations do not widen the view.
     times_ns = [anomaly["time_ns"], *(event["time_ns"] for event in anomaly["events"])]
-    if fault:
-        times_ns.append(fault["began_ns"])
+    near = faults_near(anomaly, run, max(times_ns))
+    times_ns += (fault["began_ns"] for fault in near)
     return tag("div.finding", tag("p", anomaly["text"]),
                tag("p", tag("b", "Likely cause: "), anomaly["cause"]) if anomaly["cause"] else "",
-               story(anomaly, fault, [evidence[index] for index in anomaly["ops"]]),
+               story(anomaly, near, [evidence[index] for index in anomaly["ops"]]),
                tag("p", zoom_link("Show this on the time line", *times_ns)))
 
 

@@ -1,12 +1,13 @@
 """Times and operations in words that a DBA reads without knowing Jepsen."""
+import itertools
+import re
 from collections.abc import Collection, Iterable, Sequence
 from typing import Any
 
 from jepsen.record import Op
 
 OUTCOMES = {"ok": "acknowledged", "fail": "refused", "info": "unknown", "invoke": "unknown"}
-ITEMS_WHOLE_MAX = 12
-ITEMS_AT_END = 3
+STEPS_MAX = 4
 TEXT_MAX = 300
 
 
@@ -35,46 +36,43 @@ def steps_of(op: Op) -> list[Any]:
     return list(op.value) if is_append else []
 
 
-def disputed(ops: Iterable[Op]) -> set[tuple[Any, Any]]:
-    """The (key, number) pairs that a shortened list must keep: the appends, and the first place where reads differ."""
-    pairs = set()
-    last_read: dict[Any, Sequence[Any]] = {}
-    for verb, key, value in (step for op in ops for step in steps_of(op)):
-        if verb == "append":
-            pairs.add((key, value))
-        elif value:
-            fork = next((pair for pair in zip(last_read.get(key, ()), value) if pair[0] != pair[1]), ())
-            pairs.update((key, number) for number in fork)
-            last_read[key] = value
-    return pairs
+def lists_named(texts: Iterable[str]) -> set[int]:
+    return {int(key) for text in texts for key in re.findall(r"\b[Ll]ist (\d{1,19})\b", text)}
 
 
-def listing(key: Any, items: Sequence[Any], kept: Collection[tuple[Any, Any]]) -> str:
-    shown: list[str] = []
-    for place, item in enumerate(items):
-        if len(items) <= ITEMS_WHOLE_MAX or place == 0 or place >= len(items) - ITEMS_AT_END or (key, item) in kept:
-            shown.append(str(item))
-        elif shown[-1] != "…":
-            shown.append("…")
-    return f"[{', '.join(shown)}]" + (f" ({len(items)} numbers)" if "…" in shown else "")
+def listing(numbers: Sequence[int]) -> str:
+    """With ranges, so that a gap stands out: [1–17, 19]."""
+    parts = []
+    for _, pairs in itertools.groupby(enumerate(numbers), lambda pair: pair[1] - pair[0]):
+        row = [str(number) for _, number in pairs]
+        parts += [f"{row[0]}–{row[-1]}"] if len(row) > 3 else row
+    return f"[{shorten(', '.join(parts))}]"
 
 
-def step_in_words(step: Sequence[Any], is_done: bool, kept: Collection[tuple[Any, Any]]) -> str:
+def step_in_words(step: Sequence[Any], is_done: bool) -> str:
     verb, key, value = step
     if verb == "append":
         return f"{'appended' if is_done else 'append'} {value} to list {key}"
     if not is_done:
         return f"read list {key}"
-    return f"read list {key} as {listing(key, value, kept) if value else 'empty'}"
+    return f"read list {key} as {listing(value) if value else 'empty'}"
 
 
-def deed(op: Op, kept: Collection[tuple[Any, Any]]) -> str:
+def steps_in_words(steps: list[Any], is_done: bool, keys: Collection[int]) -> str:
+    """A final read has a hundred lists; 'keys' are those that a finding is about."""
+    shown = steps if len(steps) <= STEPS_MAX else ([step for step in steps if step[1] in keys] or steps)[:STEPS_MAX]
+    rest = f" ({len(shown)} of its {len(steps)} steps)" if len(shown) < len(steps) else ""
+    return ", then ".join(step_in_words(step, is_done) for step in shown) + rest
+
+
+def deed(op: Op, keys: Collection[int]) -> str:
     is_done = op.type == "ok"
     if steps := steps_of(op):
-        return ", then ".join(step_in_words(step, is_done, kept) for step in steps)
+        return steps_in_words(steps, is_done, keys)
     match op.f, op.value:
         case "transfer", {"from": source, "to": target, "amount": amount}:
-            return f"{'moved' if is_done else 'move'} {amount} from account {source} to account {target}"
+            entry = f" (entry {op.value.get('entry')} of list {op.value['page']})" if "page" in op.value else ""
+            return f"{'moved' if is_done else 'move'} {amount} from account {source} to account {target}{entry}"
         case "read", dict(balances) if all(isinstance(balance, int) for balance in balances.values()):
             each = ", ".join(f"{account}: {balance}" for account, balance in balances.items())
             return f"read a total of {sum(balances.values())} in the accounts ({shorten(each)})"
@@ -83,9 +81,10 @@ def deed(op: Op, kept: Collection[tuple[Any, Any]]) -> str:
     return f"{'ran' if is_done else 'run'} {op.f}" + ("" if op.value is None else " " + shorten(str(op.value)))
 
 
-def sentence(op: Op, kept: Collection[tuple[Any, Any]] = ()) -> str:
-    return f"Client {op.process} {'' if op.type == 'ok' else 'tried to '}{deed(op, kept)}."
+def sentence(op: Op, keys: Collection[int] = ()) -> str:
+    client = f"{'At the end, client' if op.final else 'Client'} {op.process}"
+    return f"{client} {'' if op.type == 'ok' else 'tried to '}{deed(op, keys)}."
 
 
 def place(op: Op) -> str:
-    return (op.server or "no server") + ("" if op.epoch is None else f", epoch {op.epoch}")
+    return (op.server or "no server") + (f", epoch {op.epoch}" if op.epoch else "")

@@ -101,7 +101,8 @@ def test_the_verdict_comes_first(verdict, opening):
 @pytest.mark.parametrize("kind, f, value, said", [
     ("ok", "txn", [["r", 1, None], ["append", 1, 2]], "read list 1 as empty, then appended 2 to list 1"),
     ("info", "txn", [["r", 1, None], ["append", 1, 2]], "tried to read list 1, then append 2 to list 1"),
-    ("ok", "transfer", {"from": 1, "to": 2, "amount": 5}, "moved 5 from account 1 to account 2"),
+    ("ok", "transfer", {"from": 1, "to": 2, "amount": 5, "page": 4, "entry": 9},
+     "moved 5 from account 1 to account 2 (entry 9 of list 4)"),
     ("ok", "read", {0: 60, 1: 39}, "read a total of 99 in the accounts (0: 60, 1: 39)"),
     ("fail", "read", None, "tried to read the accounts"),
     ("ok", "cas", [1, 2], "ran cas [1, 2]"),
@@ -110,9 +111,16 @@ def test_operations_are_sentences(kind, f, value, said):
     assert words.sentence(Op(0, 0, 3, kind, f, value)) == f"Client 3 {said}."
 
 
-def test_a_long_list_keeps_the_place_where_two_reads_differ():
-    ops = [Op(0, 0, 3, "ok", "txn", [["r", 1, [n for n in range(100) if n != lost]]]) for lost in (None, 50)]
-    assert "[0, …, 50, 51, …, 97, 98, 99] (100 numbers)" in words.sentence(ops[0], words.disputed(ops))
+def test_a_final_read_shows_the_list_in_question_and_its_gap():
+    run, ops, results = lost_write("List 77 lacks 18.")
+    ops[5].final, ops[5].value = True, [["r", key, [*range(1, 18), 19, 19]] for key in range(100)]
+    assert "At the end, client 3 read list 77 as [1–17, 19, 19] (1 of its 100 steps)." in text_of((run, ops, results))
+
+
+def test_a_loss_shows_the_fault_that_followed_the_write():
+    record = lost_write("why")
+    record[2]["checks"][0]["anomalies"][0].update(time_ns=1799_999 * MS, fault=1)
+    assert "Fault 2" in text_of(record) and "Fault 1" not in text_of(record)
 
 
 def test_results_of_another_history_are_refused():
