@@ -31,6 +31,11 @@ def _add_list(graph: Graph, name: int, key: Key) -> list[Finding]:
     best, longest = max(reversed(reads), key=lambda read: len(read[1]))
     writers = [key.writers[number] for number in longest]
     edges = list(itertools.pairwise(writers))
+    for (earlier, later), (one, other) in zip(edges, itertools.pairwise(longest)):
+        if earlier is later and later.steps().index(["append", name, one]) > later.steps().index(
+                ["append", name, other]):
+            return [Finding(f"List {name} has {one} and {other}, of one transaction, in reverse.", later.op.time_ns,
+                            [later, best])]
     for reader, seen in reads:
         if seen != longest[:len(seen)]:
             one, other = next(pair for pair in zip(seen, longest) if pair[0] != pair[1])
