@@ -39,7 +39,7 @@ def _of_acknowledgement(run: Run, plans: list[Plan], op: Op, is_lost: bool) -> t
     fault = _last_fault(run, op.time_ns)
     if fault:
         text += f", {'during' if op.time_ns <= over_ns(run, fault) else 'after'} {_named(fault)}"
-    later = [plan for plan in plans if plan.epoch > epoch and plan.master != op.server]
+    later = [plan for plan in plans if plan.epoch > epoch and (is_lost or plan.master != op.server)]
     heir = next((plan for plan in later if plan.has_opened), later[0] if later else None)
     if heir is None:
         text += "; no event tells of a plan that replaced this master."
