@@ -7,7 +7,7 @@ import { clock, duration, period } from "./words.js";
  * @typedef {{name: string, top: number, height: number, bars: Bar[]}} Lane
  */
 
-const AXIS_PX = 22, BAR_PX = 22, TITLE_PX = 16, GUTTER_PX = 104, NARROW_PX = 600, TICK_PX = 85;
+const AXIS_PX = 22, BAR_PX = 22, TITLE_PX = 16, GUTTER_PX = 144, SCALE_PX = 50, NARROW_PX = 600, TICK_PX = 85;
 const CELL_PX = 2, REACH_PX = 7, INSET_PX = 7;
 const OUTCOME_HEIGHTS_PX = [140, 64, 64];
 const OUTCOME_COLOURS = ["good", "quiet", "fault"];
@@ -39,8 +39,9 @@ export class Chart {
     constructor(canvas, data) {
         this.data = data;
         this.view = { from: 0, to: data.lengthMs };
-        this.width = Math.max(canvas.clientWidth, 1);
-        this.left = this.width < NARROW_PX ? 0 : GUTTER_PX; // A phone has the names above the lanes.
+        this.width = Math.max(canvas.clientWidth, 2 * SCALE_PX);
+        this.isNarrow = this.width < NARROW_PX; // A phone has the names above the lanes.
+        this.left = this.isNarrow ? SCALE_PX : GUTTER_PX;
         this.height = AXIS_PX;
         this.barLanes = data.head.lanes.flatMap(lane =>
             stacked(lane.bars).map((bars, row) => this.addLane(row ? "" : lane.name, BAR_PX, bars)));
@@ -61,7 +62,7 @@ export class Chart {
 
     /** @param {string} name @param {number} height @param {Bar[]} bars @returns {Lane} */
     addLane(name, height, bars) {
-        const top = this.height + (name ? 4 : 0) + (name && !this.left ? TITLE_PX : 0);
+        const top = this.height + (name ? 4 : 0) + (name && this.isNarrow ? TITLE_PX : 0);
         this.height = top + height;
         return { name, top, height, bars };
     }
@@ -122,8 +123,8 @@ export class Chart {
             this.use("panel");
             this.pen.fillRect(this.left, lane.top, this.width, lane.height);
             this.use("ink");
-            const y = lane.top + (this.left ? lane.height : -TITLE_PX) / 2;
-            this.pen.fillText(lane.name, 2, y, (this.left || this.width) - 8);
+            const y = lane.top + (this.isNarrow ? -TITLE_PX : BAR_PX) / 2;
+            this.pen.fillText(lane.name, 2, y, (this.isNarrow ? this.width : this.left) - 8);
         }
     }
 
@@ -147,10 +148,8 @@ export class Chart {
         const factor = lane.height / this.decades < 18 ? 1000 : 10;
         for (let latencyMs = 1; latencyMs <= Math.max(this.data.latencyMaxMs, 1000); latencyMs *= factor) {
             const y = this.y(lane, latencyMs), text = duration(latencyMs);
-            this.use("panel");
-            this.pen.fillRect(this.left, y - 6, this.pen.measureText(text).width + 6, 12);
             this.use("quiet");
-            this.pen.fillText(text, this.left + 3, y);
+            this.pen.fillText(text, this.left - 4 - this.pen.measureText(text).width, y);
         }
     }
 
@@ -166,8 +165,9 @@ export class Chart {
             covered = x + width;
             this.use(bar.style === "event" ? "ink" : bar.style);
             pen.fillRect(x, lane.top + 3, width, BAR_PX - 6);
-            const label = (isBad ? "\u2717 " : "") + bar.label;
-            if (width > 24 && pen.measureText(label).width + 8 < width) {
+            const full = (isBad ? "\u2717 " : "") + bar.label;
+            const label = width > 24 && [full, full.split(" ")[0]].find(one => pen.measureText(one).width + 8 < width);
+            if (label) {
                 this.use("paper");
                 pen.fillText(label, x + 4, middle + 1);
             } else if (isBad) {
@@ -205,11 +205,13 @@ export class Chart {
             cells[(this.x(endMs[row]) / CELL_PX | 0) * depth + (this.rowY[row] / CELL_PX | 0)] = outcome[row] + 1;
         }
         OUTCOME_COLOURS.forEach((colour, number) => {
+            const extraPx = number ? 2 : 0; // Refused and unknown ones are rare, and easy to miss.
             this.use(colour);
             for (let at = cells.indexOf(number + 1); at >= 0; at = cells.indexOf(number + 1, at)) {
                 const top = at;
                 while (cells[at] === number + 1) at++;
-                this.pen.fillRect((top / depth | 0) * CELL_PX, top % depth * CELL_PX, CELL_PX, (at - top) * CELL_PX);
+                this.pen.fillRect((top / depth | 0) * CELL_PX, top % depth * CELL_PX,
+                    CELL_PX + extraPx, (at - top) * CELL_PX + extraPx);
             }
         });
     }

@@ -47,8 +47,8 @@ export class Recording {
         this.outcome = new Uint8Array(this.kind.map(kind => outcomes[kind]));
         this.latencyMaxMs = this.latencyMs.reduce((a, b) => Math.max(a, b), 0);
         this.bars = head.lanes.flatMap(lane => lane.bars).sort((a, b) => a.from - b.from);
-        const lastMs = Math.max(1, head.endedMs, ...this.endMs.slice(-1));
-        this.lengthMs = this.bars.reduce((most, bar) => Math.max(most, bar.to), lastMs);
+        // Events do not count: their times come from clocks that a fault may have set.
+        this.lengthMs = Math.max(1, head.endedMs, ...this.endMs.slice(-1));
     }
 
     /**

@@ -35,8 +35,8 @@ def headline(results: Results) -> str:
 def verdict(run: Run, results: Results) -> Markup:
     repaired_n = sum(fault["repaired_ns"] is not None for fault in run["faults"])
     counts = {
-        "acknowledged writes lost": f"{results['lost_n']:,}",
-        "anomalies in the data": f"{results['anomalies_n']:,}",
+        "write lost" if results["lost_n"] == 1 else "writes lost": f"{results['lost_n']:,}",
+        ("anomaly" if results["anomalies_n"] == 1 else "anomalies") + " in the data": f"{results['anomalies_n']:,}",
         "faults repaired": f"{repaired_n:,} of {len(run['faults']):,}",
         "transactions acknowledged": f"{results['ok_n']:,}",
         "refused, with no effect": f"{results['failed_n']:,}",
@@ -92,7 +92,7 @@ def finding(anomaly: Anomaly, run: Run, evidence: dict[int, Op]) -> Markup:
 def broken_promise(check: Check, run: Run, evidence: dict[int, Op]) -> Markup:
     found = [finding(anomaly, run, evidence) for anomaly in check["anomalies"]]
     more = tag("details", tag("summary", f"{len(found) - 1} more of the {check['anomalies_n']:,} findings"), *found[1:])
-    return tag("article", tag("h3", tag("span.failed", "✗ Broken: "), check["promise"]),
+    return tag("article", tag("h3", tag("span.failed", "✗ Broken promise: "), check["promise"]),
                tag("p.note", check["summary"]), *found[:1], more if found[1:] else "")
 
 

@@ -14,7 +14,7 @@ from jepsen.report import render, words
 
 MS, SECOND = 10 ** 6, 10 ** 9
 HOSTILE = "</script></title><!--\"'><img id=planted src=x onerror=window.planted=1> &amp; $data ä"
-GUTTER_PX, FAULTS_Y_PX, LATENCY_1S_Y_PX = 104, 63, 189  # Of chart.js, with the lanes of lost_write().
+GUTTER_PX, FAULTS_Y_PX, LATENCY_1S_Y_PX = 144, 63, 189  # Of chart.js, with the lanes of lost_write().
 
 
 def empty(seconds, text="text"):
