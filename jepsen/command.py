@@ -82,8 +82,8 @@ def _make_run(o: argparse.Namespace, out: Path) -> None:
     (out / "log").mkdir(parents=True)
     print(f"seed {o.seed}: {len(base.SERVERS)} servers and {len(base.MANAGERS)} managers start", flush=True)
     with Scene("jepsen") as scene:
-        lab_class: type[base.Lab] = HostsLab if o.hosts else LocalLab
-        lab = lab_class(scene, o.durability, o.mutant, "clock" in o.nemesis)
+        settings = scene, o.durability, o.mutant, "clock" in o.nemesis
+        lab = HostsLab(*settings) if o.hosts else LocalLab(*settings)
         try:
             lab.start()
             _play(o, lab, out)

@@ -68,6 +68,8 @@ def find_roles(lab: Lab) -> dict[str, list[str]]:
     master, backup = cluster["master"], cluster["backup"]
     if cluster["ackers"] != [backup] or not cluster["lossless"]:
         raise Trouble(f"the backup {backup} is not the one proven acker: the ackers are {cluster['ackers']}")
+    if backup != (SERVERS[0] if master == SERVERS[1] else SERVERS[1]):
+        raise Trouble(f"{backup} still stands in as the backup of {master}")
     _check_servers(lab, master)
     _check_managers(lab)
     return {"master": [master], "backup": [backup], "replica": [s for s in SERVERS if s not in (master, backup)],
@@ -76,9 +78,9 @@ def find_roles(lab: Lab) -> dict[str, list[str]]:
 
 def check_declared(lab: Lab) -> None:
     """After the clients have stopped: the first master and backup, and the same rows on every server."""
-    roles = find_roles(lab)
-    if roles["master"] + roles["backup"] != list(SERVERS[:2]):
-        raise Trouble(f"the master is {roles['master'][0]} and the backup {roles['backup'][0]}, unlike the declaration")
+    master = find_roles(lab)["master"][0]
+    if master != SERVERS[0]:
+        raise Trouble(f"the master is {master}, and not {SERVERS[0]} as declared")
     for row in _query(lab, SERVERS[0], f"SHOW TABLES FROM {CLUSTER}"):
         table = f"{CLUSTER}.{row.popitem()[1]}"
         sums = {name: _query(lab, name, f"CHECKSUM TABLE {table}")[0]["Checksum"] for name in SERVERS}
