@@ -24,6 +24,12 @@ void fsm_strays_forget(struct fsm_cluster *cluster, fsm_set stopped)
 
 void fsm_strays_list(struct fsm_cluster *cluster, const struct fsm_plan *plan)
 {
-    fsm_reign_find(cluster, plan->epoch)->ackers |= cluster->servers[plan->to].stray_ackers;
+    fsm_set strays = cluster->servers[plan->to].stray_ackers;
+
+    /* S7. Should such a server still acknowledge, the master counts a stranger (A6). */
+    for (uint8_t i = 0; i < cluster->servers_n; i++) {
+        if (cluster->servers[i].maintenance) strays &= ~FSM_BIT(i);
+    }
+    fsm_reign_find(cluster, plan->epoch)->ackers |= strays;
     cluster->servers[plan->to].stray_ackers = 0;
 }
