@@ -185,6 +185,17 @@ static void enact_establish_again(const struct fsm_step_context *s)
     fsm_note_degraded(s);
 }
 
+/* The ended reigns are listed again if the opening fails. What the candidate acknowledged for them is now executed, and
+ * on its own acker too: a restart cannot lose it with the relay log (A4). */
+static void trust_candidate(const struct fsm_step_context *s)
+{
+    if (s->a->state->version < 2 || !fsm_reign_find(s->cluster, s->plan->epoch)->lossless) return;
+    if (s->plan->fence != FENCE_F1_ACKS_REVOKED) return;
+    for (struct fsm_reign *r = s->plan->ended_reigns; r < s->plan->ended_reigns + s->plan->ended_reigns_n; r++) {
+        if (fsm_set_has(r->ackers, s->plan->to)) r->started_s[s->plan->to] = FSM_ANY_INCARNATION;
+    }
+}
+
 static void enact_established(const struct fsm_step_context *s)
 {
     if (s->c->next != STEP_OPEN) {
@@ -193,6 +204,7 @@ static void enact_established(const struct fsm_step_context *s)
     }
     fsm_reign_prove(s);
     fsm_reign_find(s->cluster, s->plan->epoch)->opened = true;
+    trust_candidate(s);
 }
 
 static void describe_established(const struct fsm_step_context *s, struct text *text)

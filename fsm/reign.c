@@ -14,6 +14,7 @@ fsm_set fsm_reign_intact(const struct fsm_reign *reign, const uint64_t started_s
 
     for (uint8_t i = 0; i < FSM_SERVERS_MAX; i++) {
         bool is_same = reign->started_s[i] != 0 && started_s[i] == reign->started_s[i];
+        is_same |= reign->started_s[i] == FSM_ANY_INCARNATION;
         if (fsm_set_has(reign->ackers, i) && (is_same || MUTANT(trust_restarted))) intact |= FSM_BIT(i);
     }
     return intact;

@@ -440,6 +440,9 @@ bool fsm_member_is_removed(const struct fsm_state *state, uint64_t id);
  * function. */
 bool fsm_reign_is_revoked(const struct fsm_cluster *cluster, const struct fsm_reign *reign, fsm_set revoked,
                           const uint64_t started_s[FSM_SERVERS_MAX]);
+/* In place of a start time: this acker proves its reign after a restart too. Since version 2. */
+#define FSM_ANY_INCARNATION UINT64_MAX
+
 /* The ackers of 'reign' whose incarnation is still that of its proof. */
 fsm_set fsm_reign_intact(const struct fsm_reign *reign, const uint64_t started_s[FSM_SERVERS_MAX]);
 /* Servers that may still acknowledge for a given-up reign of the list or, until OPEN is done, an unproven one of

@@ -236,6 +236,7 @@ static const char *acker_trouble(const struct work *w, const struct fsm_reign *r
         return "the acker is quarantined: its acknowledgements do not count";
     }
     uint64_t started_s = reign->started_s[server];
+    if (started_s == FSM_ANY_INCARNATION) return NULL;
     if (started_s == 0 || f->started_s == started_s || MUTANT(trust_restarted)) return NULL;
     MARK(proof_acker_restarted);
     return "the acker was restarted: what it had acknowledged may be lost with its relay log";
