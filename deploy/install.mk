@@ -14,12 +14,14 @@ systemddir = $(prefix)/lib
 # Not to be set: regent finds it from its own place.
 override demodir = $(abspath $(bindir)/../libexec/regent)
 
-PAGES := $(B)/regent.1 $(B)/regentd.8 $(B)/regentd.yaml.5 $(B)/regent-cluster.yaml.5
+PAGES := $(B)/regent.1 $(B)/regentd.8 $(B)/regentd.yaml.5 $(B)/regent-cluster.yaml.5 docs/regent-jepsen.1
 COMPLETIONS := $(B)/regent.bash $(B)/regent.zsh
 EXAMPLES := $(wildcard docs/*.example)
 # The demo makes its accounts by the page. It has a copy, for documentation may be compressed or left out.
 DEMO_FILES := $(wildcard demo/*.py) $(B)/tests/tools/writer docs/accounts.md
-HARNESS_FILES := $(wildcard jepsen/*.py jepsen/*/*.py)
+HARNESS_SCRIPTS := jepsen/run jepsen/lab/host
+HARNESS_FILES := $(HARNESS_SCRIPTS) deploy/regentd.service.in \
+    $(wildcard jepsen/*.py jepsen/*/*.py $(addprefix jepsen/report/*.,js css html))
 
 .PHONY: install uninstall
 
@@ -51,21 +53,22 @@ INSTALLED = $(B)/regent:$(bindir)/regent $(B)/regentd:$(sbindir)/regentd \
     $(B)/regentd.service:$(systemddir)/systemd/system/regentd.service \
     deploy/regent.sysusers:$(systemddir)/sysusers.d/regent.conf \
     deploy/regent.tmpfiles:$(systemddir)/tmpfiles.d/regent.conf \
-    $(foreach f,$(DEMO_FILES),$(f):$(demodir)/$(notdir $(f))) \
+    $(foreach f,$(DEMO_FILES) $(B)/stall.so,$(f):$(demodir)/$(notdir $(f))) \
     $(foreach f,$(HARNESS_FILES),$(f):$(demodir)/$(f)) \
     $(foreach e,$(EXAMPLES),$(e):$(docdir)/examples/$(notdir $(e:.example=))) \
     $(foreach d,$(wildcard docs/*.md),$(d):$(docdir)/$(notdir $(d)))
-PROGRAMS := $(B)/regent $(B)/regentd $(B)/tests/tools/writer
+PROGRAMS := $(B)/regent $(B)/regentd $(B)/tests/tools/writer $(B)/stall.so $(HARNESS_SCRIPTS)
 
 install: build $(PAGES) $(COMPLETIONS) $(B)/regentd.service
 	@set -e; for pair in $(INSTALLED); do \
 	    from=$${pair%%:*}; mode=644; case " $(PROGRAMS) " in *" $$from "*) mode=755 ;; esac; \
 	    install -D -m $$mode "$$from" "$(DESTDIR)$${pair#*:}"; done
 	@ln -sfr "$(DESTDIR)$(bindir)/regent" "$(DESTDIR)$(sbindir)/regentd" "$(DESTDIR)$(demodir)"
+	@ln -sfr "$(DESTDIR)$(demodir)/jepsen/run" "$(DESTDIR)$(bindir)/regent-jepsen"
 
 # Configuration, data and the user stay: they are not of `install`.
 uninstall:
 	@set -e; for pair in $(INSTALLED); do rm -f "$(DESTDIR)$${pair#*:}"; done
-	@rm -f "$(DESTDIR)$(demodir)/regent" "$(DESTDIR)$(demodir)/regentd"
-	@find "$(DESTDIR)$(demodir)/jepsen" -type d -empty -delete 2>/dev/null || true
-	@rmdir "$(DESTDIR)$(demodir)" "$(DESTDIR)$(docdir)/examples" "$(DESTDIR)$(docdir)" 2>/dev/null || true
+	@rm -f "$(DESTDIR)$(demodir)/regent" "$(DESTDIR)$(demodir)/regentd" "$(DESTDIR)$(bindir)/regent-jepsen"
+	@find "$(DESTDIR)$(demodir)" -type d -empty -delete 2>/dev/null || true
+	@rmdir "$(DESTDIR)$(docdir)/examples" "$(DESTDIR)$(docdir)" 2>/dev/null || true

@@ -1,8 +1,11 @@
 """What `make install` puts where, and what of it is made: manual pages and completion."""
+import json
 import os
 import subprocess
 
 import pytest
+
+from jepsen.nemesis import namespaces
 
 ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 BUILD = os.path.abspath(os.environ.get("REGENT_BUILD", "build"))
@@ -24,6 +27,7 @@ def test_install_and_uninstall(tmp_path):
     there = files(tmp_path)
     for path in ("bin/regent", "sbin/regentd", "share/man/man1/regent.1", "share/man/man8/regentd.8",
                  "share/man/man5/regentd.yaml.5", "share/man/man5/regent-cluster.yaml.5",
+                 "bin/regent-jepsen", "share/man/man1/regent-jepsen.1", "libexec/regent/deploy/regentd.service.in",
                  "share/bash-completion/completions/regent", "share/zsh/site-functions/_regent",
                  "lib/systemd/system/regentd.service", "lib/sysusers.d/regent.conf", "lib/tmpfiles.d/regent.conf",
                  "share/doc/regent/examples/regentd.yaml", "share/doc/regent/examples/cluster.yaml"):
@@ -36,8 +40,9 @@ def test_install_and_uninstall(tmp_path):
     for key in ("data_dir", "tls.crl", "raft.election"):
         assert f"\n.TP\n\\fB{key}\\fR\n" in page
     assert "`" not in page and "](" not in page
+    assert os.access(tmp_path / "usr/libexec/regent/jepsen/lab/host", os.X_OK)
     make("uninstall", tmp_path)
-    assert files(tmp_path) == set()
+    assert files(tmp_path) == set() and not list(tmp_path.rglob("regent*"))
 
 
 def test_installed_demo(scene):
@@ -53,6 +58,21 @@ def test_installed_demo(scene):
                           capture_output=True, text=True, timeout=180, **nobody)
     assert done.returncode == 0 and done.stdout.endswith(" rows, lost: 0\n"), done.stdout + done.stderr
     assert files(scene.dir) == before
+
+
+def test_installed_harness(scene, tmp_path):
+    if reason := namespaces.missing():
+        pytest.skip(reason)
+    make("install", tmp_path)
+    before = files(tmp_path)
+    done = subprocess.run([tmp_path / "usr/bin/regent-jepsen", "--local", "mariadb", "--nemesis", "switchover",
+                           "--time", "2s", "--seed", "1", "--out", scene.path("out")], cwd="/", timeout=300,
+                          env={"PATH": "/usr/bin:/bin", "REGENT_TEST_DIR": scene.dir}, capture_output=True, text=True)
+    assert done.returncode in (0, 3), done.stdout + done.stderr  # 3: slow, as with sanitizers beside other tests.
+    with open(scene.path("out/results.json")) as f:
+        assert json.load(f)["ok_n"] > 0
+    assert os.path.getsize(scene.path("out/report.html")) > 0
+    assert files(tmp_path) == before
 
 
 @pytest.mark.skipif(os.geteuid() != 0, reason="only root can give a directory away")
