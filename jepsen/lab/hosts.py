@@ -124,7 +124,8 @@ class HostsLab(base.Lab):
             self._configure(host, number, f"group: {members}\n")
             host.run("runuser", "-u", "regent", "--", "regentd", "--config", f"{ETC}/regentd.yaml", "--bootstrap")
             host.run("systemctl", "enable", "--now", REGENTD.unit)
-        wait_for("the managers elect a leader", 30, self._has_leader, 0.1)
+        # Until the leader has heard of all, the group runs at its first version, which refuses our cluster.
+        wait_for("the managers form a group", 30, lambda: "version.raised" in self.regent("--json", "events")[1], 0.1)
 
     def _configure(self, host: WholeHost, member_id: int, more: str = "") -> None:
         cert, key = self._pki.issue("manager", host.name, "--id", str(member_id), "--host", host.address)
@@ -135,10 +136,6 @@ class HostsLab(base.Lab):
         host.write(f"{ETC}/regentd.yaml", f"node: {host.name}\nlisten: {self._addresses[host.name]}\n"
                                           f"data_dir: {REGENTD.data}\ntls: {tls}\n{more}")
         host.run("chown", "-R", "regent:", ETC, REGENTD.data)
-
-    def _has_leader(self) -> bool:
-        code, output, _ = self.regent("--json", "status")
-        return code == 0 and bool(json.loads(output)["leader"])
 
     def _must(self, *arguments: str) -> str:
         code, output, errors = self.regent(*arguments, seconds=60)
