@@ -37,7 +37,9 @@ class Disk:
 
     def _mount(self) -> None:
         os.mkdir(self.path)
-        run_tool(["mount", "-t", "ext4", "-o", "loop,noinit_itable", self._image, self.path])
+        # A sync ends in the cache of the machine, which a host's power cut spares, as a battery would. With barriers
+        # seven hosts queue for one real disk, and the replicas never catch up.
+        run_tool(["mount", "-t", "ext4", "-o", "loop,nobarrier,noinit_itable", self._image, self.path])
 
     def _shut_down(self) -> None:
         """Without our mount the path leads to a file system of the machine, which this call would take down. So the
