@@ -40,7 +40,8 @@ static enum fsm_code check(struct fsm_apply *a, const struct fsm_cluster *cluste
 
 static void describe(const struct fsm_cluster *cluster, const struct fsm_plan *plan, struct text *text)
 {
-    text_addf(text, ": %s, a former master, is to become a replica of %s", fsm_server_name(cluster, plan->from),
+    text_addf(text, ": %s%s is to become a replica of %s", fsm_server_name(cluster, plan->from),
+              fsm_server_has_overrun(&cluster->servers[plan->from]) ? "" : ", a former master,",
               fsm_server_name(cluster, plan->to));
 }
 

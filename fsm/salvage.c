@@ -5,8 +5,14 @@
 
 #include "fsm/kind_parts.h"
 
+bool fsm_server_has_overrun(const struct fsm_server *server)
+{
+    return server->state == SERVER_QUARANTINED && strncmp(server->reason, FSM_OVERRUN, strlen(FSM_OVERRUN)) == 0;
+}
+
 bool fsm_server_is_replaced(const struct fsm_server *server)
 {
+    if (fsm_server_has_overrun(server)) return true;
     return server->state == SERVER_QUARANTINED && strncmp(server->reason, FSM_REPLACED, strlen(FSM_REPLACED)) == 0;
 }
 

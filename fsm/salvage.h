@@ -18,7 +18,10 @@ static inline bool fsm_salvage_is_whole(const struct fsm_salvage *s)
     return s->pieces_n == fsm_tail_pieces(&s->tail);
 }
 
-/* True while the quarantine lasts that a failover gave to its old master. */
+/* Begins the reason of a replica that has a part of the tail of a replaced master (plan/overrun.h). */
+#define FSM_OVERRUN "it has missed failover "
+bool fsm_server_has_overrun(const struct fsm_server *server);
+/* True while the quarantine lasts that a failover gave to its old master, or that of such a replica. */
 bool fsm_server_is_replaced(const struct fsm_server *server);
 /* True when the server is master or acker of a listed reign (A8). Reigns whose loss was accepted count if 'is_any'. */
 bool fsm_rejoin_is_listed(const struct fsm_cluster *cluster, uint8_t server, bool is_any);

@@ -68,16 +68,21 @@ static bool has_epoch(const char *epochs, uint64_t epoch)
     return false;
 }
 
+bool filter_lacks_reign(const struct work *w, const struct view_facts *f, uint64_t epoch)
+{
+    const struct view_observation *m = evidence_best(w->cluster, w->in->view, w->cluster->master);
+    return m != NULL && has_epoch(m->facts.reigns, epoch) && !has_epoch(f->reigns, epoch);
+}
+
 /* True when the server was restored from a copy that is older than a reign in which it was master. It never gets its
  * writes of that reign back, because a replica skips events with its own server_id. The sign: the master has the row of
  * that reign, this server lacks it. */
 static bool lacks_own_reign(const struct work *w, uint8_t server, const struct view_facts *f)
 {
-    const struct view_observation *m = evidence_best(w->cluster, w->in->view, w->cluster->master);
-    for (unsigned i = 0; m != NULL && i < FSM_PLANS_MAX; i++) {
+    for (unsigned i = 0; i < FSM_PLANS_MAX; i++) {
         const struct fsm_plan *p = &w->in->state->plans[i];
         bool is_own = p->token != 0 && p->cluster == w->in->cluster && fsm_plan_moves_master(p) && p->to == server;
-        if (is_own && has_epoch(m->facts.reigns, p->epoch) && !has_epoch(f->reigns, p->epoch)) return true;
+        if (is_own && filter_lacks_reign(w, f, p->epoch)) return true;
     }
     return false;
 }

@@ -36,6 +36,7 @@
 #include "plan/fence.h"
 #include "plan/kind.h"
 #include "plan/maintenance.h"
+#include "plan/overrun.h"
 #include "plan/passing.h"
 #include "plan/position.h"
 #include "plan/proof.h"
@@ -239,6 +240,10 @@ static const char *refusal(const struct work *w, uint8_t server)
     const struct view_channel *ch = only_channel(f);
     const char *advice = passing_applier_advice(ch);
     if (advice != NULL) return advice;
+    if (overrun_find(w, server) != NULL) {
+        return "it has transactions of the old master that the new one lacks: it follows once they are undone on that "
+               "server; else save its data directory, then rebuild it";
+    }
     if (has_error(ch)) return "it stopped on an error: correct its cause, then START SLAVE there";
     if (!ch->gtid && !was_restarted(ch)) {
         return "it replicates without GTID: STOP SLAVE, CHANGE MASTER TO MASTER_USE_GTID = slave_pos, START SLAVE"

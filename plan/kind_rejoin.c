@@ -9,6 +9,7 @@
  * and the next one begins after a pause that doubles. */
 #include "lib/base/mark.h"
 #include "plan/kind.h"
+#include "plan/overrun.h"
 #include "plan/protect.h"
 #include "plan/repair.h"
 #include "plan/returning.h"
@@ -35,11 +36,11 @@ bool rejoin_begin(struct work *w)
         if (!is_due(w, &r) || !work_is_read_since(w, i)) continue;
         MARK(rejoin_begins);
         returning_fill(w, &r, &work_propose(w, CMD_PLAN_BEGIN)->u.plan_begin);
-        WORK_WHY(w, "%s, a former master, is back: it becomes a replica of %s", work_name(w, i),
-                 work_name(w, w->cluster->master));
+        WORK_WHY(w, "%s%s is back: it becomes a replica of %s", work_name(w, i),
+                 r.is_replica ? "" : ", a former master,", work_name(w, w->cluster->master));
         return true;
     }
-    return returning_admit_rebuilt(w);
+    return overrun_set_aside(w) || returning_admit_rebuilt(w);
 }
 
 /* --- the steps --- */
@@ -69,6 +70,7 @@ static bool perform(struct work *w, const struct returning *r, enum verb_kind ki
     work_source(w, v, w->plan->to);
     work_target(v, r->end->target);
     if (v != NULL) (void)TEXT_COPY(v->until, w->plan->target);
+    if (v != NULL) v->may_refetch = kind == VERB_CLEAR && r->is_replica;
     WORK_WHY(w, "%s: %s (%s)", work_name(w, r->server), doing, error);
     return false;
 }
@@ -87,6 +89,10 @@ static void save_piece(struct work *w, const struct returning *r)
 {
     const struct verb_outcome *fetched = work_outcome(w, r->server, VERB_FETCH_TAIL);
     const char *doubt = returning_doubt(r);
+    if (r->is_replica) {
+        bool is_known = text_equal(fetched->tail.until, r->facts->binlog) && overrun_is_undone(w, r->server, r->end);
+        doubt = is_known ? "" : "the former master had not all of them";
+    }
     bool is_begun = is_same(r->saved, fetched);
     if (is_begun && fsm_salvage_is_whole(r->saved)) {
         give_up(w, "it is written to");
@@ -115,7 +121,7 @@ static void prepare(struct work *w, const struct returning *r)
         WORK_WHY(w, "%s must be readable and closed", work_name(w, r->server));
         if (work_step_ms(w) >= GIVE_UP_MS) give_up(w, "it is not readable and closed");
     } else if (r->has_old_channel) {
-        bool is_dropped = perform(w, r, VERB_CLEAR, "dropping its channel from before its reign");
+        bool is_dropped = perform(w, r, VERB_CLEAR, "dropping its old channel");
         if (is_dropped && work_step_ms(w) >= GIVE_UP_MS) give_up(w, "its channel was set up again");
     } else if (r->is_to_save) {
         if (perform(w, r, VERB_FETCH_TAIL, "fetching the transactions that only it has")) save_piece(w, r);

@@ -12,6 +12,7 @@
 #include "lib/base/mutant.h"
 #include "plan/evidence.h"
 #include "plan/filter.h"
+#include "plan/overrun.h"
 #include "plan/position.h"
 
 enum { SOURCE_REFUSES = 1236 }; /* The source lacks the GTID, or has purged what follows it. */
@@ -125,13 +126,16 @@ static void judge_channel(const struct work *w, struct returning *r)
     }
 }
 
-/* True when it was lost before its promotion had dropped the channel from its predecessor. */
+/* True when it was lost before its promotion had dropped the channel from its predecessor; or it is a replica
+ * that has not been changed yet. */
 static bool has_old_channel(const struct work *w, const struct returning *r)
 {
     const struct view_facts *f = r->facts;
     const struct view_channel *ch = &f->channels[0];
     const struct fsm_plan *last = fsm_plan_find(w->in->state, f->token);
-    if (f->channels_n != 1 || f->outside_n > 0 || ch->io != VIEW_IO_NO || ch->applier) return false;
+    if (f->channels_n != 1 || f->outside_n > 0 || ch->io == VIEW_IO_YES) return false;
+    if (r->is_replica) return overrun_is_undone(w, r->server, r->end);
+    if (ch->io != VIEW_IO_NO || ch->applier) return false;
     if (last != NULL && last->kind == PLAN_REJOIN && last->step == STEP_REPOINT) return false;
     for (uint8_t i = 0; i < r->end->ended_reigns_n; i++) {
         const struct fsm_plan *promotion = fsm_plan_find(w->in->state, r->end->ended_reigns[i].token);
@@ -147,6 +151,8 @@ void returning_judge(const struct work *w, uint8_t server, struct returning *r)
     const char *filter = filter_problem(w, server);
     *r = (struct returning){.server = server, .facts = &evidence_self(w->in->view, server)->facts};
     find_plans(w, r);
+    r->is_replica = fsm_server_has_overrun(&w->cluster->servers[server]);
+    if (r->is_replica) r->end = overrun_recall(w, server);
     if (r->end == NULL) {
         hinder(r, RETURNING_REBUILD, "the failover that replaced it is no longer in the list of plans", "");
         return;
@@ -182,7 +188,7 @@ void returning_fill(const struct work *w, const struct returning *r, struct fsm_
     b->from = r->server;
     b->to = w->cluster->master;
     b->acker = FSM_SERVER_NONE;
-    (void)TEXT_COPY(b->verdict, "master-returns");
+    (void)TEXT_COPY(b->verdict, r->is_replica ? "replica-ahead" : "master-returns");
     text_addf(&evidence, "%s: closed, its binary log ends at %s\n", work_name(w, r->server), r->facts->binlog);
 }
 

@@ -68,7 +68,8 @@ struct verb {
     char account[VIEW_USER_SIZE];  /* LOCK_OUT, UNLOCK. FOLLOW: a channel with another account is set up again. */
     bool is_async;                 /* PROMOTE: no semi-sync, no acker. */
     bool is_acker;                 /* FOLLOW: replica flag on. FREEZE: it will follow while it is locked. */
-    bool may_refetch; /* FOLLOW: a stopped relay log may be discarded, if 'target', which the source has, covers it. */
+    bool may_refetch; /* FOLLOW: a stopped relay log may be discarded, if 'target', which the source has, covers it.
+                         CLEAR: the channel is stopped, and its relay log, which a salvage has too, is discarded. */
     bool has_events;               /* CLEAR: scheduled events that are parked are to run, */
     char events_off[VIEW_EVENTS_SIZE]; /* but for these (view_events.off). */
     bool is_master;                /* ENROL: this server also creates regent.reign, logged. */

@@ -270,16 +270,18 @@ enum verb_next script_clear(struct script *s)
     const struct view_facts *facts = s->facts;
 
     if (facts->channels_n == 0) return end_clear(s);
-    if (script_is_receiving(facts) || script_is_applying(facts)) {
+    bool discards = s->run->verb.may_refetch && facts->read_only && facts->channels[0].io != VIEW_IO_YES;
+    if (!discards && (script_is_receiving(facts) || script_is_applying(facts))) {
         return script_fail(s, "not cleared: the server still replicates from another one");
     }
-    if (!script_has_all_received(facts)) {
+    if (!discards && !script_has_all_received(facts)) {
         return script_fail(s, "not cleared: executed %s does not contain all that was received, %s", facts->executed,
                            s->run->reading.received);
     }
     if (!script_once(s, STAGE_DID)) return script_fail(s, "the channel is still there after its reset");
     script_block(s);
     for (unsigned c = 0; c < script_channels(facts); c++) {
+        if (discards) script_on_channel(s, "STOP SLAVE", facts->channels[c].name, "");
         script_on_channel(s, "RESET SLAVE", facts->channels[c].name, "ALL");
     }
     return script_send(s);

@@ -224,3 +224,26 @@ def test_operator_rebuilds(stage):
     stage.group.regent("cluster", "resume", "shop")
     wait_whole(stage)
     finish(stage)
+
+
+@pytest.mark.parametrize("restarts", [False, True], ids=["thawed", "restarted"])
+def test_replica_with_the_tail_returns_after_the_old_master(scene, restarts):
+    """Found by jepsen/run --workload bank --seed 3: the tail waits in the socket of a frozen replica."""
+    stage = Stage(scene)
+    stage.set_up(probe="100ms")
+    old = stage.cluster.master
+    old.sql(*TABLES)
+    late = stage.cluster.servers.pop()
+    stage.cluster.wait_caught_up(old, [late])
+    late.freeze()
+    commit_unanswered(stage, ["DELETE FROM shop.keyless WHERE n = 5"])
+    late.thaw()
+    wait_reason(stage, late, "once they are undone on that server")
+    if restarts:
+        late.stop()
+        late.start()
+    old.start()
+    stage.cluster.servers.insert(2, late)
+    wait_whole(stage)
+    assert "only db4 had are undone" in stage.group.regent("events")[1]
+    finish(stage)

@@ -1,0 +1,96 @@
+/* Replicas that have executed a part of the tail of a replaced master: overrun.h. PURE. */
+#include "plan/overrun.h"
+
+#include "fsm/salvage.h"
+#include "plan/choose.h"
+#include "plan/evidence.h"
+#include "plan/filter.h"
+#include "plan/position.h"
+
+static const struct view_facts *facts_of(const struct work *w, uint8_t server)
+{
+    return &evidence_self(w->in->view, server)->facts;
+}
+
+static bool has_replaced(const struct work *w, const struct fsm_plan *p)
+{
+    if (p->token == 0 || p->cluster != w->in->cluster || p->kind != PLAN_FAILOVER) return false;
+    return (p->step == STEP_REPOINT || p->step == STEP_DONE) && p->from != FSM_SERVER_NONE && p->from != p->to;
+}
+
+/* The former master may have been promoted again, and write under the same numbers. But then the replica has the row of
+ * the reign in between. */
+static bool is_past(const struct work *w, const struct view_facts *f, const struct fsm_plan *end)
+{
+    enum fsm_flavour flavour = w->cluster->flavour;
+    return filter_lacks_reign(w, f, end->epoch) && position_contains(flavour, f->binlog, end->target) &&
+           position_is_own(flavour, f->binlog, end->target, w->cluster->servers[end->from].server_id) &&
+           !position_is_own(flavour, f->binlog, end->target, f->server_id);
+}
+
+const struct fsm_plan *overrun_find(const struct work *w, uint8_t server)
+{
+    const struct view_facts *f = facts_of(w, server);
+    const struct fsm_plan *first = NULL;
+    if (w->in->state->version < 2 || f->channels_n != 1 || f->channels[0].io == VIEW_IO_YES) return NULL;
+    /* Its channel is set up anew, which would end a delay. */
+    if (!f->read_only || f->outside_n > 0 || f->channels[0].delay_s > 0) return NULL;
+    for (const struct fsm_plan *p = w->in->state->plans; p < w->in->state->plans + FSM_PLANS_MAX; p++) {
+        if (has_replaced(w, p) && (first == NULL || p->token < first->token) && is_past(w, f, p)) first = p;
+    }
+    return first;
+}
+
+bool overrun_is_undone(const struct work *w, uint8_t server, const struct fsm_plan *end)
+{
+    const struct fsm_state *state = w->in->state;
+    const struct view_facts *f = facts_of(w, server);
+    enum fsm_flavour flavour = w->cluster->flavour;
+    if (!is_past(w, f, end)) return false;
+    for (const struct fsm_salvage *s = state->salvages; s < state->salvages + state->salvages_n; s++) {
+        if (!s->is_undone || s->id < end->token || !text_equal(s->cluster, w->cluster->name)) continue;
+        if (!text_equal(s->server, work_name(w, end->from)) || !text_equal(s->tail.after, end->target)) continue;
+        if (f->channels_n > 0 && !position_contains(flavour, s->tail.until, f->channels[0].received)) continue;
+        if (position_contains(flavour, s->tail.until, f->binlog)) return true;
+    }
+    return false;
+}
+
+/* The reason is all that the state has of this decision. */
+static void write_reason(const struct fsm_plan *end, char reason[FSM_TEXT_SIZE])
+{
+    struct text t = text_on(reason, FSM_TEXT_SIZE);
+    text_addf(&t, FSM_OVERRUN "%llu, and has transactions of the old master that the new one lacks; it has to rejoin",
+              (unsigned long long)end->token);
+}
+
+bool overrun_set_aside(struct work *w)
+{
+    for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
+        const struct fsm_server *s = &w->cluster->servers[i];
+        if (s->state != SERVER_MEMBER || s->maintenance || fsm_rejoin_is_listed(w->cluster, i, true)) continue;
+        const struct fsm_plan *end = overrun_find(w, i);
+        if (end == NULL || !fsm_set_has(choose_reached(w), i) || !work_is_read_since(w, i)) continue;
+        if (!overrun_is_undone(w, i, end)) continue;
+        struct fsm_cmd_server_state *c = &work_propose(w, CMD_SERVER_STATE)->u.server_state;
+        (void)TEXT_COPY(c->cluster, w->cluster->name);
+        (void)TEXT_COPY(c->server, s->name);
+        c->state = SERVER_QUARANTINED;
+        write_reason(end, c->reason);
+        WORK_WHY(w, "%s has transactions that were undone on %s", s->name, work_name(w, end->from));
+        return true;
+    }
+    return false;
+}
+
+const struct fsm_plan *overrun_recall(const struct work *w, uint8_t server)
+{
+    char reason[FSM_TEXT_SIZE];
+    if (!fsm_server_has_overrun(&w->cluster->servers[server])) return NULL;
+    for (const struct fsm_plan *p = w->in->state->plans; p < w->in->state->plans + FSM_PLANS_MAX; p++) {
+        if (!has_replaced(w, p)) continue;
+        write_reason(p, reason);
+        if (text_equal(reason, w->cluster->servers[server].reason)) return p;
+    }
+    return NULL;
+}
