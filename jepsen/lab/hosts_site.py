@@ -121,7 +121,7 @@ class WholeHost(base.Host):
         return self._site.call("run", self.name, *argv)
 
     def signal(self, number: int) -> None:
-        """Not by systemctl: its start would count as outage."""
+        """Not by systemctl: it is too slow for faults that hit two hosts at once."""
         pids = set()
         for group in tail(self._dir / "cgroups").splitlines():
             for file in glob.glob(f"{glob.escape(group)}/**/{self.service.unit}/cgroup.procs", recursive=True):

@@ -62,6 +62,11 @@ def check_power_cut(host):
             peer.recv(1)
 
 
+def voters(lab):
+    code, output, _ = lab.regent("--json", "member", "list")
+    return code == 0 and {member["id"] for member in json.loads(output)["members"] if member["role"] == "voter"}
+
+
 def test_hosts_fail_and_return(scene):
     lab = HostsLab(scene, "lossless", None, fakes_clocks=True)
     lab.start()
@@ -76,6 +81,10 @@ def test_hosts_fail_and_return(scene):
         wait_for(f"{name} restarts", 30, lambda: host.run("systemctl", "show", "-P", "NRestarts", "regentd") == "1")
     assert [(name, "ABRT" in how) for name, how in lab.crashes()] == [("m2", True)]
     assert lab.crashes() == []
+    wait_for("m3 is removed", 60, lambda: lab.regent("member", "remove", "m3")[0] == 0, 0.5)
+    wait_for("a leader without m3", 30, lambda: voters(lab) == {1, 2}, 0.2)
+    lab.join_anew("m3")
+    wait_for("m3 votes under a new id", 60, lambda: voters(lab) == {1, 2, 4}, 0.2)
     lab.save_logs(scene.dir)
     assert "crash recovery" in Path(scene.path("db4.log")).read_text()
 
