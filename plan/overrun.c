@@ -33,7 +33,7 @@ const struct fsm_plan *overrun_find(const struct work *w, uint8_t server)
     const struct view_facts *f = facts_of(w, server);
     const struct fsm_plan *first = NULL;
     if (w->in->state->version < 2 || f->channels_n != 1 || f->channels[0].io == VIEW_IO_YES) return NULL;
-    /* Its channel is set up anew, which would end a delay. */
+    /* Its channel is set up again, which would end a delay. */
     if (!f->read_only || f->outside_n > 0 || f->channels[0].delay_s > 0) return NULL;
     for (const struct fsm_plan *p = w->in->state->plans; p < w->in->state->plans + FSM_PLANS_MAX; p++) {
         if (has_replaced(w, p) && (first == NULL || p->token < first->token) && is_past(w, f, p)) first = p;
