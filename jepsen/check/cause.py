@@ -33,8 +33,12 @@ def _warning(run: Run, plans: list[Plan], epoch: int) -> Event | None:
     return warning
 
 
+def _running(run: Run, plans: list[Plan], time_ns: int) -> Plan | None:
+    return next((plan for plan in plans if (span := plan.span(run))["began_ns"] <= time_ns <= span["ended_ns"]), None)
+
+
 def _of_acknowledgement(run: Run, plans: list[Plan], op: Op, is_lost: bool) -> tuple[str, list[Event]]:
-    epoch = op.epoch or 1  # The enrolment begins epoch 1, and writes no row for it.
+    epoch = op.epoch or 1
     text = f"Acknowledged by {op.server} in epoch {epoch}"
     fault = _last_fault(run, op.time_ns)
     if fault:
@@ -49,6 +53,9 @@ def _of_acknowledgement(run: Run, plans: list[Plan], op: Op, is_lost: bool) -> t
         text += f" {'opened' if heir.has_opened else 'was to open'} {heir.master} in epoch {heir.epoch}"
         text += " without it." if is_lost else f" while {op.server} could still acknowledge."
     events = heir.events if heir else []
+    if heir and (running := _running(run, plans[plans.index(heir) + 1:], op.time_ns)):
+        text += f" The OK came after that, during {running.events[0]['text'].replace(' begins', '', 1)}."
+        events = events + running.events
     if warning := _warning(run, plans, epoch):
         return (f"{text} Regent had announced at {warning['time_ns'] / 1e9:.1f} s that the reign was unprotected: "
                 f"{warning['text']}."), [warning, *events]

@@ -270,3 +270,10 @@ def test_a_bad_history_is_refused_with_its_line(tmp_path, old, new, words):
     (tmp_path / "h").write_text(line % (0, 5, "invoke") + (line % (1, 6, "ok")).replace(old, new), encoding="latin-1")
     with pytest.raises(ValueError, match=f"/h:2: .*{words}"):
         history.read(tmp_path / "h")
+
+
+def test_a_late_ok_points_at_the_plan_that_released_it():
+    closing = events((300, "plan.begin", "close 60 begins: make db1 read-only"), (900, "plan.done", "close 60: done"))
+    results = judged(txn(400, add(1, 1), on=("db1", 3)), final(see(1)), events=FAILOVERS + closing)
+    [anomaly] = failures(results)["lost"]
+    assert anomaly["cause"].endswith("during close 60: make db1 read-only.") and anomaly["events"][-2:] == closing
