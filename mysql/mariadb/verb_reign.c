@@ -3,6 +3,8 @@
  * Order (A5, S1): the server becomes a semi-sync source while it is read-only; an acker attaches; the reign row is
  * acknowledged; the server opens. Failure modes: a verb before OPEN fails: it can be repeated or left as it is, since
  * the server stays read-only; REIGN_ROW may wait for an ack for ever, so it has a session of its own. */
+#include <string.h>
+
 #include "lib/base/mutant.h"
 #include "mysql/mariadb/verb_script.h"
 
@@ -57,12 +59,24 @@ static bool is_source_set(const struct script *s)
     return s->run->verb.is_async ? !s->facts->source_enabled : script_waits_for_ackers(s->facts);
 }
 
+/* MariaDB 10 searches the current file of its binary log for the position of the acker, some 3 s for 1 GB, while the
+ * clients wait. In a new file it finds an acker that has all at once. Later versions have an index. */
+static void rotate_long_log(struct script *s)
+{
+    if (s->run->verb.is_async || strncmp(s->facts->version, "10.", 3) != 0) return;
+    text_add(&s->sql, "IF (SELECT COUNT(*) FROM information_schema.GLOBAL_STATUS WHERE VARIABLE_NAME ="
+                      " 'BINLOG_SNAPSHOT_POSITION' AND VARIABLE_VALUE + 0 > 2000000) = 1 THEN\n");
+    script_guard(s);
+    text_add(&s->sql, "FLUSH NO_WRITE_TO_BINLOG BINARY LOGS;\nEND IF;\n");
+}
+
 static enum verb_next make_source(struct script *s)
 {
     script_block(s);
     for (unsigned c = 0; c < script_channels(s->facts); c++) {
         script_on_channel(s, "STOP SLAVE", s->facts->channels[c].name, "");
     }
+    rotate_long_log(s);
     script_set_global(s, "rpl_semi_sync_slave_enabled", "0");
     if (s->run->verb.is_async) {
         script_set_global(s, "rpl_semi_sync_master_enabled", "0");

@@ -106,3 +106,16 @@ def test_candidate_catches_up(stage):
 
 def sequence(gtid):
     return int(gtid.split(",")[0].split("-")[2])
+
+
+def test_long_binary_log_is_not_searched(stage):
+    """Found by jepsen/run --seed 2: failovers became slower as the run went on."""
+    old, new = stage.cluster.servers[:2]
+    old.sql("CREATE TABLE shop.long AS SELECT REPEAT('x', 3000000) AS t")
+    stage.write(10)
+    stage.fault("kill")
+    stage.wait_replaced()
+    has_index = bool(new.sql("SHOW VARIABLES LIKE 'binlog_gtid_index'"))
+    assert has_index or new.sql("SHOW MASTER STATUS")[0]["Position"] < 1000000
+    stage.write(10)
+    assert not stage.finish()[2]
