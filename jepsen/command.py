@@ -94,6 +94,8 @@ def _make_run(o: argparse.Namespace, out: Path) -> None:
 def _read_run(path: Path) -> Run:
     try:
         run = json.loads(path.read_text())
+    except (FileNotFoundError, NotADirectoryError):
+        raise Failure(f"{path.parent} is not the directory of a finished run: it has no {path.name}") from None
     except ValueError as e:
         raise Failure(f"{path} is not JSON: {e}") from None
     for key in sorted(Run.__required_keys__):

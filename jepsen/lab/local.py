@@ -16,7 +16,7 @@ from jepsen.nemesis.namespaces import run_tool
 from jepsen.stage import servers
 from jepsen.stage.cluster import Cluster
 from jepsen.stage.managers import Group
-from jepsen.stage.scene import Scene, binary, tail
+from jepsen.stage.scene import Scene, binary, tail, wait_for
 
 NETWORK = "10.77.0."
 DISK_SIZE = "25%"  # Of the memory; only what is written counts.
@@ -91,6 +91,8 @@ class LocalLab(base.Lab):
             manager.variables = self._place(manager) | ({"REGENT_MUTANT": self.mutant} if self.mutant else {})
             manager.variables["ASAN_OPTIONS"] = self._group.environment()["ASAN_OPTIONS"] + ":verify_asan_link_order=0"
         self._group.start()
+        # Until the leader has heard of all, the group runs at its first version, which refuses our cluster.
+        wait_for("the managers form a group", 30, lambda: "version.raised" in self.regent("--json", "events")[1], 0.1)
 
     def supervise(self) -> None:
         for host in self._hosts.values():
@@ -110,7 +112,8 @@ class LocalLab(base.Lab):
         addresses = ",".join(manager.address for manager in self._group.managers)
         program = os.environ.get("REGENT_POLL_CLIENT") or binary("regent")
         done = subprocess.run([program, "--connect", addresses, *arguments], capture_output=True, text=True,
-                              timeout=seconds, env=os.environ | self._group.environment(), stdin=subprocess.DEVNULL)
+                              timeout=seconds, env=os.environ | self._group.environment(), stdin=subprocess.DEVNULL,
+                              start_new_session=True)  # The first Ctrl-C lets a round finish.
         return done.returncode, done.stdout, done.stderr
 
     def sql(self, server: str, *statements: str) -> list[dict[str, Any]]:

@@ -21,7 +21,7 @@ CELL_ADDRESS = "127.77.0.2"
 
 
 def run_tool(argv, **more):
-    done = subprocess.run(argv, capture_output=True, text=True, **more)
+    done = subprocess.run(argv, capture_output=True, text=True, start_new_session=True, **more)
     if done.returncode != 0:
         raise Failure(f"{' '.join(argv)}: {done.stderr.strip()}")
 

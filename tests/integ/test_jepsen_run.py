@@ -41,7 +41,8 @@ def test_shared_disk_is_not_filled(tmp_path):
     ("--local mariadb --nemesis kill,fire", "no fault 'fire'"), ("--local mariadb --nemesis power", "needs --hosts"),
     ("--local mariadb --time 10", "such as 90s"), ("--local mariadb --cycles 0", "from 1 to"),
     ("--local mariadb --cycles 1 --nemesis member", "not for --cycles"), ("--local mariadb --out .", "not empty"),
-    ("--local mariadb --mutant nothing", "no mutant"), ("--check .", "not the record of a run")])
+    ("--local mariadb --mutant nothing", "no mutant"), ("--check .", "not the record of a run"),
+    ("--check none", "not the directory of a finished run")])
 def test_refusals(world, tmp_path, arguments, words):
     (tmp_path / "run.json").write_text("[]")
     done = subprocess.run([RUN, *arguments.split()], cwd=tmp_path, capture_output=True, text=True, timeout=60)
