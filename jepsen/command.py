@@ -20,7 +20,8 @@ from jepsen.lab import base
 from jepsen.lab.hosts import HostsLab
 from jepsen.lab.local import LocalLab
 from jepsen.nemesis import schedule
-from jepsen.record import Run
+from jepsen.output import say
+from jepsen.record import Op, Run
 from jepsen.report import render
 from jepsen.runner import Runner
 from jepsen.stage.scene import Failure, Interrupted, Scene, install_signal_handlers
@@ -35,7 +36,8 @@ def _rounds(o: argparse.Namespace, runner: Runner) -> Iterator[list[schedule.Dra
     def end_soon(*_: object) -> None:
         is_enough.set()
         install_signal_handlers()
-        print("\nThe run ends after this fault. Press Ctrl-C again to end it now, without a verdict.", file=sys.stderr)
+        say("\nThe run ends after this round. Press Ctrl-C again to end it now, without a verdict.", is_error=True)
+        runner.run["command"] += f"  # ended by Ctrl-C after {runner.now_s():.0f} s"
 
     signal.signal(signal.SIGINT, end_soon)
     rounds = (schedule.soak if o.cycles else schedule.mixed)(o.seed, o.nemesis)
@@ -80,8 +82,8 @@ def _make_run(o: argparse.Namespace, out: Path) -> None:
     if out.exists() and any(out.iterdir()):
         raise Failure(f"{out} is not empty: name a new directory with --out")
     (out / "log").mkdir(parents=True)
-    print(f"seed {o.seed}: {len(base.SERVERS)} servers and {len(base.MANAGERS)} managers start", flush=True)
     with Scene("jepsen") as scene:
+        say(f"seed {o.seed}: {len(base.SERVERS)} servers and {len(base.MANAGERS)} managers start in {scene.dir}")
         settings = scene, o.durability, o.mutant, "clock" in o.nemesis
         lab = HostsLab(*settings) if o.hosts else LocalLab(*settings)
         try:
@@ -104,16 +106,30 @@ def _read_run(path: Path) -> Run:
     return run
 
 
+def _is_same_run(run: Run, ops: list[Op]) -> bool:
+    begun_n = sum(op.process == "nemesis" and op.f.startswith("start-") for op in ops)
+    is_bank = any(op.f == "transfer" for op in ops)
+    is_in_time = not ops or ops[-1].time_ns <= run["ended_ns"]
+    return is_in_time and begun_n == len(run["faults"]) and (run["workload"] == "bank" or not is_bank)
+
+
 def _judge_run(out: Path, is_soak: bool) -> int:
     run = _read_run(out / "run.json")
     try:
-        ops = history.read(str(out / "history.edn"))
+        ops = history.read(out / "history.edn")
+        if not _is_same_run(run, ops):
+            raise Failure(f"history.edn and run.json in {out} are not of the same run, or one of them is cut")
         results = judge(run, ops)
-    except ValueError as e:
-        raise Failure(str(e)) from None
-    (out / "results.json").write_text(json.dumps(results, indent=1) + "\n")
-    (out / "report.html").write_text(render(run, ops, results), encoding="utf-8")
-    summary.show(run, results, str(out / "report.html"), is_soak)
+        page = render(run, ops, results)
+    except (ValueError, TypeError, KeyError) as e:
+        raise Failure(f"the files in {out} cannot be judged: {e}") from None
+    report = str(out / "report.html")
+    try:
+        (out / "results.json").write_text(json.dumps(results, indent=1) + "\n")
+        Path(report).write_text(page, encoding="utf-8")
+    except OSError as e:
+        report = f"not written to {out}: {e.strerror}"
+    summary.show(run, results, report, is_soak)
     return EXIT_CODES[results["verdict"]]
 
 
@@ -126,5 +142,5 @@ def main() -> int:
             _make_run(o, out)
         return _judge_run(out, bool(o.cycles))
     except ENDINGS as e:
-        print(f"regent-jepsen: {e}", file=sys.stderr)
+        say(f"regent-jepsen: {e}", is_error=True)
         return EXIT_CODES["unknown"]

@@ -10,7 +10,7 @@ import random
 import time
 from typing import Callable, Iterable
 
-from jepsen import shape
+from jepsen import output, shape
 from jepsen.clients import Clients
 from jepsen.history import History
 from jepsen.lab.base import CLUSTER, SERVERS, Host, Lab
@@ -34,7 +34,7 @@ class Runner:
         return self.history.now_ns() / 1e9
 
     def say(self, text: str) -> None:
-        print(f"[{self.now_s():7.1f} s] {text}", flush=True)
+        output.say(f"[{self.now_s():7.1f} s] {text}")
 
     def sleep_until(self, at_s: float) -> None:
         while (left_s := at_s - self.now_s()) > 0:
@@ -87,7 +87,7 @@ class Runner:
         hit = next(act)
         fault = Fault(number=len(self.run["faults"]) + 1, nemesis=draw.nemesis, role=draw.role, victim=victim,
                       text=hit.text, effect=hit.effect, began_ns=began_ns, ended_ns=began_ns, repaired_ns=None,
-                      overlaps=overlaps, trouble="the run ended before its repair")
+                      overlaps=overlaps, trouble="")
         self.run["faults"].append(fault)
         self.history.nemesis(f"start-{draw.nemesis}", hit.text)
         self.say(f"fault {fault['number']}: {hit.text}")

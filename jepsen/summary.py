@@ -1,13 +1,15 @@
 """The last lines of a run."""
+from jepsen.check.finding import count
 from jepsen.nemesis.target import ROLES
+from jepsen.output import say
 from jepsen.record import Results, Run, Spread
 
 
 def _print_table(rows: list[list[str]]) -> None:
     widths = [max(map(len, column)) for column in zip(*rows)]
-    print()
+    say()
     for row in rows:
-        print("  ".join(cell.ljust(width) for cell, width in zip(row, widths)).rstrip())
+        say("  ".join(cell.ljust(width) for cell, width in zip(row, widths)).rstrip())
 
 
 def _spread(spread: Spread | None) -> str:
@@ -30,12 +32,12 @@ def show(run: Run, results: Results, report: str, is_soak: bool) -> None:
     _print_table([[check["state"], check["name"], check["summary"]] for check in results["checks"]])
     for check in results["checks"]:
         for anomaly in check["anomalies"][:1]:
-            print(f"\n{anomaly['text']}\n{anomaly['cause']}".rstrip())
-    print(f"\n{results['summary']}\nrepeat: {run['command']}\nreport: {report}")
+            say(f"\n{anomaly['text']}\n{anomaly['cause']}".rstrip())
+    say(f"\n{results['summary']}\nrepeat: {run['command']}\nreport: {report}")
     faults_n, repaired_n = len(run["faults"]), sum(fault["repaired_ns"] is not None for fault in run["faults"])
     if is_soak:
         _print_soak(run)
-        print(f"soak: {faults_n} cycles, {repaired_n} repaired, lost {results['lost_n']}")
+        say(f"soak: {faults_n} cycles, {repaired_n} repaired, lost {results['lost_n']}")
     else:
-        print(f"{results['verdict']}: {faults_n} faults, {repaired_n} repaired, {results['ok_n']} transactions "
-              f"acknowledged, lost {results['lost_n']}, anomalies {results['anomalies_n']}")
+        say(f"{results['verdict']}: {count(faults_n, 'fault')}, {repaired_n} repaired, {results['ok_n']} "
+            f"transactions acknowledged, lost {results['lost_n']}, anomalies {results['anomalies_n']}")

@@ -38,10 +38,11 @@ def budget_ms(run: Run, effect: str) -> int | None:
 
 
 def check(run: Run, facts: Facts) -> Outcome:
+    unrepaired = [fault for fault in run["faults"] if fault["repaired_ns"] is None]
     findings = [Finding(f"Fault {fault['number']} ({fault['nemesis']}, {fault['victim']}) was not repaired: "
                         f"{fault['trouble'] or 'the run ended first'}", fault["began_ns"], fault=fault)
-                for fault in run["faults"] if fault["repaired_ns"] is None]
-    summary = f"{len(run['faults']) - len(findings):,} of {count(len(run['faults']), 'fault')} repaired"
+                for fault in unrepaired if fault["trouble"] or not run["aborted"]]  # Else its time was not over.
+    summary = f"{len(run['faults']) - len(unrepaired):,} of {count(len(run['faults']), 'fault')} repaired"
     findings += (Finding(f"The shape at the end: {text}", run["ended_ns"]) for text in run["shape_trouble"])
     findings += (Finding(f"A manager crashed: {text}", run["ended_ns"]) for text in run["crashes"])
     if run["shape_trouble"]:

@@ -149,7 +149,7 @@ class HostsLab(base.Lab):
     def regent(self, *arguments: str, seconds: float = 15) -> tuple[int, str, str]:
         done = subprocess.run([binary("regent"), "--connect", ",".join(self._addresses.values()), *arguments],
                               stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=seconds,
-                              env=os.environ | {"REGENT_TLS_DIR": self._pki.tls_dir()})
+                              env=os.environ | {"REGENT_TLS_DIR": self._pki.tls_dir()}, start_new_session=True)
         return done.returncode, done.stdout, done.stderr
 
     def sql(self, server: str, *statements: str) -> list[dict[str, Any]]:

@@ -50,9 +50,9 @@ def test_refusals(world, tmp_path, arguments, words):
     assert os.listdir(tmp_path) == ["run.json"]
 
 
-def start(scene, *arguments):
+def start(scene, *arguments, **more):
     return scene.spawn("run", [RUN, "--local", "mariadb", "--out", "out", *arguments],
-                       env={"REGENT_TEST_DIR": scene.dir})
+                       env={"REGENT_TEST_DIR": scene.dir}, **more)
 
 
 def said(scene):
@@ -68,9 +68,27 @@ def test_soak(world, own_mounts, scene):
 
 
 def test_interrupted_run_has_a_verdict(world, own_mounts, scene):
-    run = start(scene, "--workload", "bank", "--nemesis", "member", "--seed", "1")
-    wait_for(lambda: said(scene), 120, lambda: "fault 1" in said(scene))
+    run = start(scene, "--workload", "bank", "--nemesis", "member", "--seed", "1", stdout=subprocess.PIPE)
+    assert any(b"fault 1" in line for line in run.stdout), said(scene)
+    run.stdout.close()  # Ctrl-C ends a `tee` too.
     run.send_signal(signal.SIGINT)
     assert run.wait(200) == 0, said(scene)
     with open(scene.path("out/results.json")) as f:
         assert {c["name"]: c["state"] for c in json.load(f)["checks"]}["bank"] == "ok"
+
+    with open(scene.path("out/run.json")) as f:
+        record = json.load(f)
+    os.unlink(scene.path("out/report.html"))
+    os.mkdir(scene.path("out/report.html"))
+    for change, code, words in [({}, 0, "report: not written"), ({"workload": "append"}, 2, "not of the same run"),
+                                ({"faults": []}, 2, "not of the same run"), ({"ended_ns": "1"}, 2, "cannot be judged")]:
+        scene.write("out/run.json", json.dumps(record | change))
+        done = subprocess.run([RUN, "--check", scene.path("out")], capture_output=True, text=True)
+        assert done.returncode == code and words in done.stdout + done.stderr
+
+
+def test_aborted_run_does_not_blame_regent(world, own_mounts, scene):
+    run = start(scene, "--nemesis", "one-way", "--seed", "1")
+    wait_for(lambda: said(scene), 120, lambda: "fault 1" in said(scene))
+    run.terminate()
+    assert run.wait(200) == 2 and "\nunknown: " in said(scene), said(scene)
