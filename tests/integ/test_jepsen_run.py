@@ -72,7 +72,7 @@ def test_interrupted_run_has_a_verdict(world, own_mounts, scene):
     assert any(b"fault 1" in line for line in run.stdout), said(scene)
     run.stdout.close()  # Ctrl-C ends a `tee` too.
     run.send_signal(signal.SIGINT)
-    assert run.wait(200) == 0, said(scene)
+    assert run.wait(200) == 0, said(scene) + tail(scene.path("out/run.json"), 300)
     with open(scene.path("out/results.json")) as f:
         assert {c["name"]: c["state"] for c in json.load(f)["checks"]}["bank"] == "ok"
 
