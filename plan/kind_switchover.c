@@ -44,6 +44,12 @@ static bool is_chained(const struct work *w)
     return w->plan->acker != w->plan->from;
 }
 
+static bool is_read_in_step(const struct work *w, uint8_t server)
+{
+    return fsm_set_has(choose_reached(w), server) &&
+           evidence_is_after(evidence_self(w->in->view, server), work_step_ms(w));
+}
+
 uint32_t switchover_patience_ms(const struct work *w)
 {
     uint32_t ms = w->cluster->timeout_ms / 10 * 7;
@@ -179,7 +185,9 @@ static bool yield_to_repair(struct work *w)
         text_addf(&reason, "%s does not answer any more", work_name(w, i));
         return true;
     }
-    if (!proof_withdraw(w)) return false;
+    /* Older readings still show the flag that the first try gave to the next acker. */
+    bool has_just_undone = w->plan->step == STEP_VERIFY && switchover_is_second_try(w);
+    if ((has_just_undone && !is_read_in_step(w, w->plan->acker)) || !proof_withdraw(w)) return false;
     struct text reason = switchover_give_up(w); /* In place of the withdrawal, which follows this plan. */
     text_add(&reason, "semi-sync has changed meanwhile: see regent status");
     return true;
@@ -288,12 +296,6 @@ static void promote(struct work *w)
 }
 
 /* --- after the point of no return --- */
-
-static bool is_read_in_step(const struct work *w, uint8_t server)
-{
-    return fsm_set_has(choose_reached(w), server) &&
-           evidence_is_after(evidence_self(w->in->view, server), work_step_ms(w));
-}
 
 static bool cannot_open(const struct work *w)
 {
