@@ -153,6 +153,7 @@ test-full: deps
 	@$(MAKE) --no-print-directory sim-compilers
 	@$(MAKE) --no-print-directory sim-marks
 	@$(MAKE) --no-print-directory test-hosts
+	@$(MAKE) --no-print-directory jepsen-mutant SEED=1
 	@$(TEST_ENV) REGENT_BUILD=$(abspath build) RUNS=3 ALARM_SECONDS=10 $(PYTHON) tests/bench/failover.py
 
 unit golden integ compat tidy: deps
