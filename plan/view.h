@@ -22,6 +22,7 @@ enum {
     VIEW_EVENTS_SIZE = 1152, /* 127 events that are switched off. */
     VIEW_FILTERS_SIZE = 160,
     VIEW_USER_SIZE = 128,
+    VIEW_UUID_SIZE = 37,
 };
 
 enum { VIEW_ACCOUNT_LOCKED = 4151 }; /* Error of a receiver. */
@@ -117,6 +118,17 @@ struct view_binlog {
     char filters[VIEW_FILTERS_SIZE]; /* "binlog_ignore_db=billing"; empty: nothing, or not known. */
 };
 
+/* Facts that only MySQL has. */
+struct view_mysql {
+    char uuid[VIEW_UUID_SIZE]; /* server_uuid: in the GTIDs of the transactions that it writes itself. */
+    uint32_t acks_n;           /* rpl_semi_sync_source_wait_for_replica_count; 0: there is no such setting. */
+    bool admins_write;         /* read_only is on, and super_read_only is off. */
+    bool drops_relay_log;      /* relay_log_recovery: a restart discards what it has received. */
+    bool lacks_semi_sync;      /* One of the two plugins is not loaded. */
+    bool has_master_plugin, has_slave_plugin; /* The older plugins, whose settings have other names. */
+    bool lacks_guards;         /* It is enrolled, and a stored procedure of Regent is missing. */
+};
+
 /* A server's report of itself: the result of one probe. */
 struct view_facts {
     bool set;
@@ -165,6 +177,7 @@ struct view_facts {
     bool binlog_on;
     bool resolves_names;   /* skip_name_resolve is off: each login waits for the server's name server. */
     uint32_t running_n;    /* Sessions that run a statement, this one and those that send the binary log included. */
+    struct view_mysql mysql;
     struct view_commits commits;
     struct view_events events;
     char reigns[VIEW_REIGNS_SIZE]; /* Newest epochs of which it has the reign row: "12,9,3". */
