@@ -223,6 +223,7 @@ static enum fsm_code change(struct fsm_apply *a, const struct fsm_cluster_spec *
             add_server(cluster, spec, i);
             continue;
         }
+        cluster->servers[at].ends_by_kill &= text_equal(cluster->servers[at].address, spec->servers[i].address);
         FSM_TEXT_SET(cluster->servers[at].address, spec->servers[i].address);
         has_new_roles |= cluster->servers[at].declared != spec->servers[i].role;
         cluster->servers[at].declared = spec->servers[i].role;
@@ -245,12 +246,31 @@ enum fsm_code fsm_apply_cluster_set(struct fsm_apply *a)
     return c->create ? create(a, &c->spec) : change(a, &c->spec);
 }
 
+/* The statement is about the hosts of today: a server that is declared, rebuilt or moved later needs another one. */
+static void confirm_units(struct fsm_apply *a, struct fsm_cluster *cluster)
+{
+    char buffer[FSM_TEXT_SIZE];
+    struct text text = TEXT_ON(buffer);
+    fsm_set confirmed = 0;
+
+    for (uint8_t i = 0; i < cluster->servers_n; i++) {
+        if (fsm_fences_by_acks(cluster, i)) continue;
+        cluster->servers[i].ends_by_kill = true;
+        confirmed |= FSM_BIT(i);
+    }
+    if (confirmed == 0) return;
+    text_add(&text, "an operator confirms KillSignal=SIGKILL and Restart=no in the units of ");
+    fsm_text_servers(&text, a->state, cluster, confirmed);
+    fsm_event_add(a, &(struct fsm_note){cluster, "units.confirmed", buffer, ""});
+}
+
 /* Also before the enrolment has ended: a script confirms right after it has declared the cluster. */
 enum fsm_code fsm_apply_cluster_confirm(struct fsm_apply *a)
 {
     struct fsm_cluster *cluster = fsm_apply_cluster(a, a->command->u.cluster_confirm.cluster);
 
     if (cluster == NULL) return FSM_NOT_FOUND;
+    confirm_units(a, cluster);
     if (cluster->is_confirmed) return FSM_OK;
     cluster->is_confirmed = true;
     fsm_event_add(a, &(struct fsm_note){cluster, "cluster.confirmed",

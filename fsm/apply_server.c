@@ -85,6 +85,7 @@ static enum fsm_code take_rebuilt(const struct change *x)
                           "of its own", x->s->name, x->cluster->servers[i].name);
     }
     x->s->server_id = x->c->server_id;
+    x->s->ends_by_kill = false;
     x->s->state = SERVER_MEMBER;
     FSM_TEXT_SET(x->s->reason, "");
     fsm_reigns_clear(x->cluster, x->server);
@@ -141,6 +142,7 @@ static enum fsm_code move(const struct change *x)
     (void)RECORD(x, "server.moved", "%s has moved from %s to %s", x->s->name, x->s->address, x->c->to);
     FSM_TEXT_SET(x->s->address, x->c->to);
     x->s->has_moved = true;
+    x->s->ends_by_kill = false;
     redeclare(x);
     return FSM_OK;
 }

@@ -197,6 +197,7 @@ struct fsm_server {
     struct fsm_window window;
     fsm_set stray_ackers;           /* Of its former reigns, never seen stopped (fsm/strays.c). Since version 2. */
     bool has_moved;                 /* Channels from it may name an earlier address. Since version 2. */
+    bool ends_by_kill;              /* For fsm_fences_by_acks(). Since version 2. */
     uint32_t leaving;               /* FSM_LEAVE_*; 0: it stays. Since version 2. */
 };
 
@@ -322,6 +323,13 @@ static inline uint32_t fsm_write_timeout_ms(uint32_t stored_ms)
 static inline bool fsm_awaits_confirmation(const struct fsm_cluster *cluster)
 {
     return cluster->boots_open != 0 && !cluster->is_confirmed;
+}
+
+/* True when F1 counts against 'server' as master. MySQL answers OK to its waiting commits on SIGTERM, so an operator
+ * has to confirm that its unit ends it by SIGKILL, and does not start it again. */
+static inline bool fsm_fences_by_acks(const struct fsm_cluster *cluster, uint8_t server)
+{
+    return cluster->flavour == FLAVOUR_MARIADB || cluster->servers[server].ends_by_kill;
 }
 
 /* True when a failover or a switchover began and did not finish: it may have left the master closed. */

@@ -159,7 +159,10 @@ static void facts_positions(const struct view_facts *f, fsm_position_fn *each, v
     each(arg, f->executed);
     each(arg, f->binlog);
     each(arg, f->applied);
-    for (uint8_t c = 0; c < VIEW_CHANNELS_MAX; c++) each(arg, f->channels[c].received);
+    for (uint8_t c = 0; c < VIEW_CHANNELS_MAX; c++) {
+        each(arg, f->channels[c].received);
+        each(arg, f->channels[c].retrieved);
+    }
 }
 
 void observe_positions(const struct observe *observe, fsm_position_fn *each, void *arg)

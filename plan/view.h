@@ -25,7 +25,8 @@ enum {
     VIEW_UUID_SIZE = 37,
 };
 
-enum { VIEW_ACCOUNT_LOCKED = 4151 }; /* Error of a receiver. */
+/* Errors of a receiver, by MariaDB's numbers. MySQL's probe translates its own. */
+enum { VIEW_ACCOUNT_LOCKED = 4151 };
 #define VIEW_WAITS_FOR_SPACE "Waiting for someone to free space" /* State of a session or an applier. */
 
 /* How the last attempt of a manager to probe a server ended. */
@@ -76,6 +77,8 @@ struct view_channel {
     uint32_t sql_errno;
     char error[VIEW_ERROR_SIZE]; /* The receiver's or the applier's last error. */
     char received[FSM_GTID_SIZE]; /* Gtid_IO_Pos: whole transactions received. */
+    char retrieved[FSM_GTID_SIZE]; /* MySQL: Retrieved_Gtid_Set alone, which has nothing that was written here. */
+    char source_uuid[VIEW_UUID_SIZE]; /* MySQL: Source_UUID; "": not known. */
     uint64_t heartbeats;
     uint32_t heartbeat_period_ms;
     uint64_t receive_mark; /* Changes whenever an event or a heartbeat arrived (built from counters and positions). */

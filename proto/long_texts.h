@@ -8,7 +8,7 @@
 
 #include "proto/fields.h"
 
-enum { LONG_TEXTS_MAX = 128 }; /* Of one message. */
+enum { LONG_TEXTS_MAX = 160 }; /* Of one message. */
 
 struct long_texts {
     size_t n;

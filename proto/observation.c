@@ -18,6 +18,7 @@ struct parts { /* The messages of one server; they borrow the texts. */
     Regent__Observation__Flow flow;
     Regent__Observation__Events events;
     Regent__Observation__Commits commits;
+    Regent__Observation__Mysql mysql;
     Regent__Observation__Channel channels[VIEW_CHANNELS_MAX];
     Regent__Observation__Channel *pointers[VIEW_CHANNELS_MAX];
 };
@@ -46,6 +47,8 @@ static void fill_channel(Regent__Observation__Channel *m, const struct view_chan
     m->sql_errno = c->sql_errno;
     m->error = fields_bytes(c->error);
     m->received = fields_bytes(c->received);
+    m->retrieved = fields_bytes(c->retrieved);
+    m->source_uuid = fields_bytes(c->source_uuid);
     m->heartbeats = c->heartbeats;
     m->heartbeat_period_ms = c->heartbeat_period_ms;
     m->receive_mark = c->receive_mark;
@@ -87,6 +90,19 @@ static void fill_events(Regent__Observation__Events *m, const struct view_events
     m->off_n = e->off_n;
     m->parked_n = e->parked_n;
     m->off = fields_bytes(e->off);
+}
+
+static void fill_mysql(Regent__Observation__Mysql *m, const struct view_mysql *mysql)
+{
+    regent__observation__mysql__init(m);
+    m->uuid = fields_bytes(mysql->uuid);
+    m->acks_n = mysql->acks_n;
+    m->admins_write = mysql->admins_write;
+    m->drops_relay_log = mysql->drops_relay_log;
+    m->lacks_semi_sync = mysql->lacks_semi_sync;
+    m->has_master_plugin = mysql->has_master_plugin;
+    m->has_slave_plugin = mysql->has_slave_plugin;
+    m->lacks_guards = mysql->lacks_guards;
 }
 
 static void fill_facts(struct parts *p, const struct view_facts *f)
@@ -132,6 +148,8 @@ static void fill_facts(struct parts *p, const struct view_facts *f)
     m->reigns = fields_bytes(f->reigns);
     fill_events(&p->events, &f->events);
     if (f->events.known) m->events = &p->events;
+    fill_mysql(&p->mysql, &f->mysql);
+    if (f->mysql.uuid[0] != '\0') m->mysql = &p->mysql;
     m->n_channels = described(all_channels(f));
     m->channels = p->pointers;
     for (uint8_t i = 0; i < m->n_channels; i++) {
@@ -165,7 +183,10 @@ static void add_texts(struct long_texts *texts, const struct view_facts *f)
     if (!f->set) return;
     long_texts_add(texts, f->executed);
     long_texts_add(texts, f->binlog);
-    for (uint8_t i = 0; i < described(all_channels(f)); i++) long_texts_add(texts, f->channels[i].received);
+    for (uint8_t i = 0; i < described(all_channels(f)); i++) {
+        long_texts_add(texts, f->channels[i].received);
+        long_texts_add(texts, f->channels[i].retrieved);
+    }
 }
 
 int proto_observation_encode(const struct proto_observation *o, void **data, size_t *size)
@@ -215,6 +236,8 @@ static void read_channel(struct fields *f, const Regent__Observation__Channel *m
     c->sql_errno = m->sql_errno;
     FIELDS_TEXT(f, m->error, c->error);
     FIELDS_POSITION(f, m->received, c->received);
+    FIELDS_POSITION(f, m->retrieved, c->retrieved);
+    FIELDS_TEXT(f, m->source_uuid, c->source_uuid);
     c->heartbeats = m->heartbeats;
     c->heartbeat_period_ms = m->heartbeat_period_ms;
     c->receive_mark = m->receive_mark;
@@ -258,6 +281,19 @@ static void read_events(struct fields *f, const Regent__Observation__Events *m, 
     FIELDS_TEXT(f, m->off, events->off);
 }
 
+static void read_mysql(struct fields *f, const Regent__Observation__Mysql *m, struct view_mysql *mysql)
+{
+    if (m == NULL) return;
+    FIELDS_TEXT(f, m->uuid, mysql->uuid);
+    mysql->acks_n = m->acks_n;
+    mysql->admins_write = m->admins_write;
+    mysql->drops_relay_log = m->drops_relay_log;
+    mysql->lacks_semi_sync = m->lacks_semi_sync;
+    mysql->has_master_plugin = m->has_master_plugin;
+    mysql->has_slave_plugin = m->has_slave_plugin;
+    mysql->lacks_guards = m->lacks_guards;
+}
+
 static void read_facts(struct fields *f, const Regent__Observation__Facts *m, struct view_facts *facts)
 {
     facts->set = true;
@@ -293,6 +329,7 @@ static void read_facts(struct fields *f, const Regent__Observation__Facts *m, st
     facts->unlogged.denied = m->unlogged == 2;
     FIELDS_TEXT(f, m->unlogged_filters, facts->unlogged.filters);
     read_flow(m->flow, facts);
+    read_mysql(f, m->mysql, &facts->mysql);
     read_events(f, m->events, &facts->events);
     FIELDS_TEXT(f, m->reigns, facts->reigns);
     facts->commits = (struct view_commits){.hung_ms = -1};

@@ -57,6 +57,7 @@ static void read_server(struct fields *f, const Regent__Snapshot__Server *m, str
     s->maintenance = m->maintenance;
     window_read(f, m->window, &s->window);
     s->has_moved = m->has_moved;
+    s->ends_by_kill = m->ends_by_kill;
     s->leaving = m->leaving;
     s->stray_ackers = m->stray_ackers;
 }

@@ -530,9 +530,9 @@ static enum answer_kind answer_declare(const struct answer_world *w, const struc
     if (would_be_blind(w, &r->spec, &e))
         return say(a, CLIENT_FAILED, "cluster %s was not changed: %s could not log in to its servers: %s; each manager "
                                      "needs the file at this path", r->spec.name, w->node->name, e.text);
-    if (r->spec.flavour != FLAVOUR_MARIADB)
+    if (r->spec.flavour == FLAVOUR_NDB)
         return say(a, CLIENT_FAILED, "cluster %s was not declared: flavour %s is not supported by this version;"
-                   " mariadb is (10.11 and 11.8)", r->spec.name, fsm_flavour_name(r->spec.flavour));
+                   " mariadb and mysql are", r->spec.name, fsm_flavour_name(r->spec.flavour));
     command->kind = CMD_CLUSTER_SET;
     command->u.cluster_set.spec = r->spec;
     command->u.cluster_set.create = r->create;

@@ -171,7 +171,7 @@ static void change_keeps_servers_and_flavour(void **arg)
     spec = fixture_spec(x, false);
     (void)TEXT_COPY(spec->servers[DB1].name, "db9"); /* The master is gone. */
     fixture_refused(x, FSM_INVALID, "db1 of shop is missing");
-    fixture_spec(x, false)->flavour = FLAVOUR_MYSQL;
+    fixture_spec(x, false)->flavour = FLAVOUR_NDB;
     fixture_refused(x, FSM_INVALID, "flavour");
 }
 

@@ -521,6 +521,7 @@ static void busy_state(struct fixture *x)
     x->state->clusters[0].servers[DB4].maintenance = true;
     x->state->clusters[0].paused = true;
     x->state->clusters[0].boots_open = FSM_BIT(DB2);
+    x->state->clusters[0].servers[1].ends_by_kill = true;
     x->state->clusters[0].is_confirmed = x->state->clusters[0].untested_version = true;
 }
 
@@ -713,6 +714,8 @@ static void fill_channel(struct view_channel *c)
     c->sql_errno = 3;
     FILL(c->error);
     FILL(c->received);
+    FILL(c->retrieved);
+    FILL(c->source_uuid);
     c->heartbeats = 4;
     c->heartbeat_period_ms = 5;
     c->receive_mark = UINT64_MAX;
@@ -749,6 +752,7 @@ static void fill_facts(struct view_facts *f)
     f->kill_conn_timeout_s = 8;
     f->durable = f->relay_durable = f->log_replica_updates = f->gtid_strict = f->binlog_on = true;
     f->resolves_names = true;
+    f->mysql = (struct view_mysql){"3e11fa47-71ca-11e1-9e33-c80aa9429562", 2, true, true, true, true, true, true};
     f->commits = (struct view_commits){.space_n = 3, .pending_n = 4, .hung_ms = 5, .locked_n = 6, .holder = "17",
                                        .open_rows = 7, .stuck_ms = 8};
     FILL(f->reigns);
@@ -838,9 +842,9 @@ static void observations_round_trip(void **arg)
 static void no_field_was_added_without_its_bytes(void **arg)
 {
     (void)arg;
-    assert_int_equal(sizeof(struct view_channel), 1400);
-    assert_int_equal(sizeof(struct view_facts), 9232);
-    assert_int_equal(sizeof(struct view_observation), 10008);
+    assert_int_equal(sizeof(struct view_channel), 1952);
+    assert_int_equal(sizeof(struct view_facts), 11496);
+    assert_int_equal(sizeof(struct view_observation), 12272);
     assert_int_equal(sizeof(struct fsm_server), 704);
     assert_int_equal(sizeof(struct fsm_reign), 688);
     assert_int_equal(sizeof(struct fsm_cluster), 14696);
