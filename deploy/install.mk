@@ -19,7 +19,7 @@ COMPLETIONS := $(B)/regent.bash $(B)/regent.zsh
 EXAMPLES := $(wildcard docs/*.example)
 # The demo makes its accounts by the page. It has a copy, for documentation may be compressed or left out.
 DEMO_FILES := $(wildcard demo/*.py) $(B)/tests/tools/writer docs/accounts.md
-HARNESS_SCRIPTS := jepsen/run jepsen/lab/host
+HARNESS_SCRIPTS := jepsen/run jepsen/lab/host jepsen/stage/fetch-mysql
 HARNESS_FILES := $(HARNESS_SCRIPTS) deploy/regentd.service.in \
     $(wildcard jepsen/*.py jepsen/*/*.py $(addprefix jepsen/report/*.,js css html))
 

@@ -13,7 +13,8 @@ from jepsen.nemesis.namespaces import run_tool
 from jepsen.stage.cluster import Cluster
 from jepsen.stage.pki import Pki
 from jepsen.stage.scene import ROOT, Failure, Scene, binary, wait_for
-from jepsen.stage.servers import SETTINGS, Server
+from jepsen.stage import mariadb
+from jepsen.stage.servers import Server
 
 # Paths on the hosts.
 ETC = "/etc/regent"
@@ -46,11 +47,12 @@ class PackagedServer(Server):
 
     def __init__(self, machine: WholeHost, server_id: int) -> None:
         self._machine = machine
+        self.dialect = mariadb
         self.name, self.host, self.port = machine.name, machine.address, machine.port
         self.address = f"{self.host}:{self.port}"
         machine.write("/etc/mysql/mariadb.conf.d/90-lab.cnf",
                       f"[mariadbd]\nbind_address={self.host}\nreport_host={self.host}\nserver_id={server_id}\n"
-                      f"log_bin=binlog\nrelay_log=relay\n{SETTINGS}")
+                      f"log_bin=binlog\nrelay_log=relay\n{mariadb.SETTINGS}")
         run_tool(["cp", "-a", "--sparse=always", "-T", machine.path(MARIADB.data), machine.data])
 
     def start(self, *_options: str) -> None:

@@ -62,7 +62,7 @@ class LocalLab(base.Lab):
         self._group.add_cluster(cluster.file(self.durability, f"{base.TIMEOUT_MS}ms",
                                              write_timeout=f"{base.WRITE_TIMEOUT_MS}ms"))
         self.account = cluster.secrets["writer"], cluster.secrets["writer_password"]
-        self.versions = f"{self.regent('version')[1].splitlines()[0]}, {servers.version()}"
+        self.versions = f"{self.regent('version')[1].splitlines()[0]}, {servers.version(self.scene.flavour)}"
 
     def _place(self, program: Any) -> dict[str, str]:
         """Puts a server or a manager on its host; returns its environment."""

@@ -189,7 +189,7 @@ def run_all_managers_cut(scene, world, seconds):
 def is_closed(server, account):
     """Read-only, and no session of 'account' (the application) is left. Not yet when our own session is ended too."""
     try:
-        rows = server.sql(f"SELECT @@global.read_only AS ro,"
+        rows = server.sql(f"SELECT @@global.{server.dialect.CLOSED} AS ro,"
                           f" (SELECT COUNT(*) FROM information_schema.processlist WHERE user = '{account}') AS clients")
     except pymysql.MySQLError:
         return False
@@ -242,7 +242,7 @@ def run_manager_cut(scene, world, leading, seconds):
 def _sessions(server):
     """What the sessions of a server do; a wait for a lock shows here."""
     try:
-        rows = server.sql("SELECT user, command, time_ms, state, LEFT(info, 200) AS info"
+        rows = server.sql("SELECT user, command, time, state, LEFT(info, 200) AS info"
                           " FROM information_schema.PROCESSLIST WHERE info IS NULL OR info NOT LIKE '%PROCESSLIST%'")
     except (OSError, pymysql.MySQLError) as e:
         return f"-- sessions of {server.name}: {e}\n"

@@ -22,13 +22,29 @@ GRANT SELECT, INSERT ON shop.* TO {writer}@'%'
 
 ACCOUNTS = os.path.join(ROOT, "docs", "accounts.md")
 WRITER = "tests/tools/writer"  # In the build directory. The installed demo has both files elsewhere.
+MYSQL_ACCOUNTS = """
+CREATE USER 'regent'@'%' IDENTIFIED BY '...';
+GRANT REPLICATION CLIENT, PROCESS ON *.* TO 'regent'@'%';
+GRANT SELECT, EXECUTE ON regent.* TO 'regent'@'%';
+GRANT SELECT ON performance_schema.replication_connection_status TO 'regent'@'%';
+GRANT SELECT ON performance_schema.replication_connection_configuration TO 'regent'@'%';
+CREATE USER 'regent-control'@'%' IDENTIFIED BY '...';
+GRANT RELOAD, PROCESS, REPLICATION CLIENT, CONNECTION_ADMIN, SYSTEM_USER, SYSTEM_VARIABLES_ADMIN,
+  REPLICATION_SLAVE_ADMIN, CREATE USER, EVENT, SET_ANY_DEFINER, BINLOG_ADMIN ON *.* TO 'regent-control'@'%';
+GRANT CREATE, DROP, SELECT, INSERT, UPDATE, CREATE ROUTINE, ALTER ROUTINE, EXECUTE ON regent.* TO 'regent-control'@'%';
+GRANT SELECT ON performance_schema.* TO 'regent-control'@'%';
+CREATE USER 'regent-replication'@'%' IDENTIFIED BY '...';
+GRANT REPLICATION SLAVE ON *.* TO 'regent-replication'@'%';
+"""
 
 
-def documented_accounts(secrets_of, manual=ACCOUNTS):
+def documented_accounts(secrets_of, manual=ACCOUNTS, flavour="mariadb"):
     """The statements of docs/accounts.md, with passwords: what the manual says is what the tests run under.
     'secrets_of': name of an account -> its password."""
     with open(manual) as f:
         sql = " ".join(line.strip() for line in f if line.startswith("    "))
+    if flavour == "mysql":
+        sql = MYSQL_ACCOUNTS
     statements = [s.strip() for s in sql.split(";") if s.strip()]
     for name, password in secrets_of.items():
         made = [s for s in statements if s.startswith(f"CREATE USER '{name}'@'%' IDENTIFIED BY '...'")]
@@ -88,10 +104,11 @@ class Cluster:
         for server in self.servers:
             server.wait_ready()
         passwords = {self.secrets[a]: self.secrets[a + "_password"] for a in ("probe", "control", "replication")}
-        self.master.sql(*documented_accounts(passwords, self.accounts),
-                        *TABLES.format(**self.secrets).splitlines())
+        self.master.force(*documented_accounts(passwords, self.accounts, self.scene.flavour),
+                          *TABLES.format(**self.secrets).splitlines())
         for user, password in self.own_accounts.items():
-            self.master.sql(f"GRANT REPLICATION SLAVE ON *.* TO '{user}'@'%' IDENTIFIED BY '{password}'")
+            self.master.force(f"CREATE USER '{user}'@'%' IDENTIFIED BY '{password}'",
+                              f"GRANT REPLICATION SLAVE ON *.* TO '{user}'@'%'")
         for server in self.servers[1:]:
             self.attach(server, self.master, acker=server is self.backup)
         for server in self.servers[1:]:
@@ -108,7 +125,7 @@ class Cluster:
         server.sql("STOP SLAVE", f"SET GLOBAL rpl_semi_sync_slave_enabled={int(acker)}",
                    f"CHANGE MASTER TO master_host='{master.host}', master_port={master.port},"
                    f" master_user='{self.secrets['replication']}',"
-                   f" master_password='{self.secrets['replication_password']}', master_use_gtid=slave_pos,"
+                   f" master_password='{self.secrets['replication_password']}', {server.dialect.BY_GTID},"
                    " master_ssl=0, master_heartbeat_period=0.25, master_connect_retry=1", "START SLAVE")
 
     def follows(self, server, master):
@@ -117,10 +134,9 @@ class Cluster:
                 and int(slave["Master_Port"]) == master.port and slave["Master_Host"] == master.host)
 
     def wait_caught_up(self, master, servers, seconds=60):
-        position = master.value("@@global.gtid_binlog_pos")
-        for server in servers:  # Asked for a second at a time: the session itself has a time-out.
-            wait_for(f"{server.name} reaches {position}", seconds,
-                     lambda s=server: s.value(f"MASTER_GTID_WAIT('{position}', 1)") == 0)
+        position = master.position()
+        for server in servers:
+            wait_for(f"{server.name} reaches {position}", seconds, lambda s=server: s.has_applied(position))
 
     def file(self, durability="prefer-lossless", timeout="1s", probe="500ms", name=None, servers=None,
              defaults_file=None, replicas_from=None, write_timeout=None):
@@ -132,7 +148,7 @@ class Cluster:
         more = f", write_timeout: {write_timeout}" if write_timeout else ""
         return self.scene.write((name or self.name) + ".yaml", f"""\
 cluster: {name or self.name}
-flavour: mariadb
+flavour: {self.scene.flavour}
 durability: {durability}
 credentials: {{defaults_file: {defaults_file or self.defaults_file}, group: regent}}
 detect: {{probe: {probe}, timeout: {timeout}{more}}}
@@ -160,7 +176,7 @@ servers:
         try:
             return self._write_and_roll_back(server)
         except pymysql.MySQLError as e:
-            if e.args[0] in (0, 1053, 1927, 2006, 2013):
+            if e.args[0] in (0, 1053, 1317, 1927, 2006, 2013):
                 return None
             raise
 
@@ -198,7 +214,8 @@ servers:
 
 def brief(server):
     slave = server.slave()
-    keys = ["Master_Port", "Slave_IO_Running", "Slave_SQL_Running", "Last_IO_Error", "Last_SQL_Error", "Gtid_IO_Pos"]
+    keys = ["Master_Port", "Slave_IO_Running", "Slave_SQL_Running", "Last_IO_Error", "Last_SQL_Error",
+            server.dialect.RECEIVED]
     return {k: slave.get(k) for k in keys} if slave else "no replica"
 
 

@@ -211,6 +211,12 @@ class Group:
 
     def add_cluster(self, path, *options):
         self.regent("cluster", "add", path, *options)
+        self.confirm_units(os.path.basename(path).removesuffix(".yaml"))
+
+    def confirm_units(self, name="shop"):
+        """MySQL's operator vouches that mysqld is ended by SIGKILL and is not restarted by itself."""
+        if self.scene.flavour == "mysql":
+            self.regent("cluster", "confirm", name)
 
     def wait_cluster(self, condition, what, seconds=20, name="shop"):
         """Polls the cluster's status until condition(status) is true; returns that status."""

@@ -6,8 +6,10 @@ where the servers' fsync would cost nothing and the figures would be worth nothi
 """
 import ctypes
 import errno
+import functools
 import os
 import random
+import re
 import shutil
 import signal
 import socket
@@ -22,6 +24,7 @@ _CLONE_NEWNET = 0x40000000
 _random = random.Random(os.urandom(16))
 
 ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
+FLAVOURS = ("mariadb", "mysql")
 
 
 class Interrupted(BaseException):
@@ -56,6 +59,20 @@ def binary(name):
     if not os.access(path, os.X_OK):
         raise Failure(f"{path} is missing: build first (make), or say where it is with REGENT_BUILD")
     return path
+
+
+def installed(name):
+    """The path of a program of the system, or None. An ordinary user's PATH has no sbin."""
+    return shutil.which(name, path="/usr/sbin:/usr/bin:/usr/local/sbin:/usr/local/bin:/usr/local/mysql/bin")
+
+
+@functools.lru_cache(maxsize=None)
+def version_of(server_program):
+    done = subprocess.run([server_program, "--no-defaults", "--version"], capture_output=True, text=True)
+    found = re.search(r"Ver (\S+)", done.stdout)
+    if not found:
+        raise Failure(f"{server_program} does not tell its version as a database server does. {done.stderr}".strip())
+    return found[1]
 
 
 def wait_for(what, seconds, condition, pause=0.02):
@@ -115,7 +132,8 @@ class Ports:
 
 
 class Scene:
-    def __init__(self, name, directory=None):
+    def __init__(self, name, directory=None, flavour="mariadb"):
+        self.flavour = flavour  # Of all its servers.
         base = os.environ.get("REGENT_TEST_DIR") or "/var/tmp"
         if directory:
             os.makedirs(directory, mode=0o755)

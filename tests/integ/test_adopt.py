@@ -9,7 +9,7 @@ from pathlib import Path
 from jepsen.stage.cluster import TABLES
 from jepsen.nemesis.faults import Stage
 from jepsen.stage.scene import ROOT, wait_for
-from jepsen.stage.servers import SETTINGS
+from jepsen.stage.mariadb import SETTINGS
 
 PAGE = Path(ROOT, "docs", "adopt.md").read_text(encoding="utf-8")
 CHANGED = "SHOW GLOBAL VARIABLES WHERE Variable_name LIKE 'rpl_semi%' OR Variable_name = 'slave_net_timeout'"

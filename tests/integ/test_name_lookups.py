@@ -7,7 +7,7 @@ import socket
 import time
 
 import pytest
-from jepsen.stage import servers
+from jepsen.stage import mariadb
 from jepsen.nemesis.faults import Stage
 from jepsen.nemesis.namespaces import CELL_ADDRESS, WORLD_ADDRESS
 from jepsen.stage.scene import wait_for
@@ -28,10 +28,10 @@ def lookups(scene, world, own_mounts, monkeypatch):
         name_server.bind(("127.0.0.1", 53))
         hosts = scene.write("hosts", HOSTS)
         resolver = scene.write("resolv.conf", "nameserver 127.0.0.1\noptions timeout:3 attempts:1\n")
-        wrapper = scene.write("mariadbd", WRAPPER.format(hosts=hosts, resolver=resolver, program=servers.MARIADBD),
+        wrapper = scene.write("mariadbd", WRAPPER.format(hosts=hosts, resolver=resolver, program=mariadb.program()),
                               mode=0o755)
-        monkeypatch.setattr(servers, "MARIADBD", wrapper)
-        monkeypatch.setattr(servers, "SETTINGS", servers.SETTINGS.replace(
+        monkeypatch.setattr(mariadb, "program", lambda: wrapper)
+        monkeypatch.setattr(mariadb, "SETTINGS", mariadb.SETTINGS.replace(
             "skip_name_resolve=1", f"max_connect_errors={ERRORS_MAX}"))
         yield hosts
 

@@ -1,27 +1,70 @@
-"""Fixtures of every suite that pytest runs; a conftest.py imports them."""
+"""Fixtures of every suite that pytest runs; a conftest.py imports them.
+
+A test runs on MariaDB unless one of MARKS, on it or on its module, says otherwise. REGENT_TEST_FLAVOUR=mariadb, mysql
+or mariadb,mysql runs all tests that are written for these flavours, as `make test-full` does.
+"""
+import os
 import signal
 
-from jepsen.stage import managers
+from jepsen.stage import managers, servers
 import pytest
-from jepsen.stage import servers
-from jepsen.stage.scene import Scene
+from jepsen.stage.scene import FLAVOURS, Scene
+
+# Name: the flavours that the test is written for, and those of them that `make test` runs.
+MARKS = {"both": (FLAVOURS, FLAVOURS), "both_in_full": (FLAVOURS, ("mariadb",)),
+         "mariadb": (("mariadb",), ("mariadb",)), "mysql": (("mysql",), ("mysql",)), "mysql_in_full": (("mysql",), ())}
 
 
-def pytest_configure():
+def pytest_configure(config):
     def end(number, _frame):
         raise KeyboardInterrupt(f"signal {number}")
 
     for number in (signal.SIGTERM, signal.SIGHUP):
         signal.signal(number, end)
+    for name, (written_for, quick) in MARKS.items():
+        config.addinivalue_line("markers", f"{name}: written for {written_for}; `make test` runs it on {quick}")
+    for name in set(_asked_flavours()) - set(FLAVOURS):
+        raise pytest.UsageError(f"REGENT_TEST_FLAVOUR: no flavour '{name}'; there are {', '.join(FLAVOURS)}")
+
+
+def _asked_flavours():
+    return os.environ.get("REGENT_TEST_FLAVOUR", "").replace(",", " ").split()
+
+
+def _marks_of(node):
+    """Those of the function and of its case, else that of the module."""
+    own = [mark for mark in node.own_markers if mark.name in MARKS]
+    return [MARKS[mark.name] for mark in own or node.iter_markers() if mark.name in MARKS] or [MARKS["mariadb"]]
+
+
+def pytest_generate_tests(metafunc):
+    written_for = _marks_of(metafunc.definition)[0][0]
+    if "mysql" in written_for:
+        metafunc.parametrize("flavour", written_for, indirect=True, scope="module")
+
+
+def pytest_collection_modifyitems(items):
+    def is_wanted(item):
+        written_for, quick = _marks_of(item)[-1]  # The mark of a case outranks that of its function.
+        flavour = item.callspec.params.get("flavour", "mariadb") if hasattr(item, "callspec") else "mariadb"
+        return flavour in written_for and flavour in (_asked_flavours() or quick)
+
+    items[:] = filter(is_wanted, items)
+
+
+@pytest.fixture(scope="module", autouse=True)
+def flavour(request):
+    name = getattr(request, "param", "mariadb")
+    servers.template(name)  # Now, for the test may enter a namespace from which nothing can be fetched.
+    return name
 
 
 @pytest.fixture(scope="session", autouse=True)
 def template(tmp_path_factory):
-    servers.template()
     managers.made_pki = str(tmp_path_factory.mktemp("regent") / "pki")
 
 
 @pytest.fixture
-def scene():
-    with Scene("test") as scene:
+def scene(flavour):
+    with Scene("test", flavour=flavour) as scene:
         yield scene

@@ -1,0 +1,130 @@
+"""What the stage must know of MySQL, 8.0 to 9.x; mariadb.py has the same names.
+
+The server is the one that REGENT_TEST_MYSQLD names, else an installed one, else Debian's, unpacked into the cache.
+"""
+import functools
+import os
+import re
+import shutil
+import subprocess
+import sys
+
+from jepsen.stage import cache
+from jepsen.stage.scene import Failure, installed, version_of
+
+TITLE = "MySQL"
+OPTION_GROUP = "mysqld"
+ENVIRONMENT = {"MALLOC_ARENA_MAX": "2"}  # Else each of its forty threads keeps memory of its own.
+BY_GTID = "master_auto_position=1, get_master_public_key=1, master_retry_count=86400"
+POSITION = "@@global.gtid_executed"
+WAIT_FOR_POSITION = "WAIT_FOR_EXECUTED_GTID_SET"
+CHANNELS = "SHOW SLAVE STATUS"
+CHANNEL_NAME = "Channel_Name"
+RECEIVED = "Retrieved_Gtid_Set"
+CLOSED = "super_read_only"
+
+# The blocks are those of mariadb.py. "loose": not all versions have it.
+SETTINGS = """\
+sync_binlog=1
+innodb_flush_log_at_trx_commit=1
+sync_relay_log=1
+relay_log_recovery=0
+
+super_read_only=1
+skip_slave_start=1
+gtid_mode=ON
+enforce_gtid_consistency=ON
+plugin_load_add=semisync_master.so
+plugin_load_add=semisync_slave.so
+rpl_semi_sync_master_wait_point=AFTER_SYNC
+rpl_semi_sync_master_timeout=4294967295
+rpl_semi_sync_master_wait_no_slave=1
+slave_net_timeout=4
+
+skip_name_resolve=1
+secure_file_priv=NULL
+loose_mysqlx=OFF
+max_connections=100
+table_open_cache=200
+table_open_cache_instances=1
+table_definition_cache=400
+key_buffer_size=1M
+innodb_buffer_pool_size=16M
+innodb_buffer_pool_load_at_startup=0
+innodb_log_buffer_size=1M
+loose_innodb_log_file_size=8M
+loose_innodb_redo_log_capacity=16M
+loose_innodb_log_writer_threads=0
+innodb_log_spin_cpu_pct_hwm=0
+innodb_doublewrite=0
+innodb_use_native_aio=0
+innodb_read_io_threads=1
+innodb_write_io_threads=1
+innodb_purge_threads=1
+performance_schema_digests_size=0
+performance_schema_error_size=0
+performance_schema_accounts_size=0
+performance_schema_hosts_size=0
+performance_schema_users_size=0
+performance_schema_max_program_instances=0
+performance_schema_events_stages_history_long_size=0
+performance_schema_events_statements_history_size=0
+performance_schema_events_statements_history_long_size=0
+performance_schema_events_transactions_history_long_size=0
+performance_schema_events_waits_history_long_size=0
+"""
+
+
+def _renamed(match):
+    words = {"master": "source", "slave": "replica"}
+    return re.sub("master|slave", lambda word: words[word[0].lower()], match[0], flags=re.I)
+
+
+# Tests are written in the words that MariaDB and the first MySQL 8.0 share. From which version on, what, into what.
+_WORDS = [
+    ((8, 0, 22), r"\b(START|STOP|RESET|SHOW) SLAVE\b", _renamed),
+    ((8, 0, 23), r"\bCHANGE MASTER\b", "CHANGE REPLICATION SOURCE"),
+    ((8, 0, 23), r"\b(get_)?master_\w+(?= *=)", _renamed),
+    ((8, 0, 26), r"\b(rpl_semi_sync|semisync|slave|(skip|log|sql)_slave)_\w+", _renamed),
+    ((8, 2, 0), r"\bSHOW MASTER STATUS\b", "SHOW BINARY LOG STATUS"),
+    ((8, 2, 0), r"\bRESET MASTER\b", "RESET BINARY LOGS AND GTIDS"),
+]
+
+
+def worded(text):
+    """A statement or an option, in the words of this version."""
+    for since, pattern, replacement in _WORDS:
+        if release() >= since:
+            text = re.sub(pattern, replacement, text, flags=re.I)
+    return text if release() >= (8, 2, 0) else text.replace("SET_ANY_DEFINER", "SET_USER_ID")
+
+
+@functools.lru_cache(maxsize=None)
+def release():
+    """Such as (8, 0, 33)."""
+    return tuple(int(number) for number in re.findall(r"\d+", version_of(program()))[:3])
+
+
+@functools.lru_cache(maxsize=None)
+def program():
+    named = os.environ.get("REGENT_TEST_MYSQLD")
+    found = shutil.which(named) if named else installed("mysqld")
+    if found and "MariaDB" not in version_of(found):  # MariaDB installs a link of this name.
+        return os.path.abspath(found)
+    if named:
+        raise Failure(f"REGENT_TEST_MYSQLD is '{named}', which is {'MariaDB' if found else 'no program'}")
+    return os.path.join(cache.kept("debian-mysql", _fetch), "mysqld")
+
+
+def _fetch(path):
+    print(f"No MySQL is installed: unpacking Debian's into {path} (once, 400 MB).", file=sys.stderr, flush=True)
+    script = os.path.join(os.path.dirname(os.path.abspath(__file__)), "fetch-mysql")
+    done = subprocess.run([script, path], capture_output=True, text=True)
+    if done.returncode != 0:
+        raise Failure(f"{done.stderr[-2000:]}Install MySQL 8.0 or newer, or name a mysqld in REGENT_TEST_MYSQLD.")
+
+
+def initialiser():
+    """The command that makes a data directory. Its keys and certificates take seconds, so all copies share them."""
+    return [program(), "--no-defaults", "--initialize-insecure",
+            *(f"--{line}" for line in SETTINGS.split("\n\n")[-1].split())]
