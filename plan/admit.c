@@ -1,6 +1,7 @@
 /* The conditions of an enrolment, one function each. See admit.h. PURE. */
 #include "plan/admit.h"
 
+#include "plan/advice.h"
 #include "plan/evidence.h"
 #include "plan/filter.h"
 #include "plan/outside.h"
@@ -25,7 +26,7 @@ uint8_t admit_with_role(const struct fsm_cluster *cluster, enum fsm_role declare
     return FSM_SERVER_NONE;
 }
 
-const char *admit_unread_advice(enum view_outcome outcome)
+const char *admit_unread_advice(enum fsm_flavour flavour, enum view_outcome outcome)
 {
     switch (outcome) {
     case VIEW_NONE: return "wait for the first probe";
@@ -34,7 +35,8 @@ const char *admit_unread_advice(enum view_outcome outcome)
     case VIEW_LOST: return "check the server and the network";
     case VIEW_UNREACHABLE: return "correct its address, or the network";
     case VIEW_LOGIN_REFUSED: return "correct user and password in the credentials file, or the account's grants";
-    case VIEW_TOO_MANY: return "raise max_connections, or set extra_port";
+    case VIEW_TOO_MANY:
+        return flavour == FLAVOUR_MARIADB ? "raise max_connections, or set extra_port" : "raise max_connections";
     case VIEW_FAILED: return "see the error";
     case VIEW_UNSUPPORTED: return "install a supported version";
     case VIEW_OK:
@@ -58,7 +60,8 @@ static const char *judge_binlog(const struct judged *j)
 
 static const char *judge_gtid_strict(const struct judged *j)
 {
-    if (j->f->gtid_strict || j->w->cluster->flavour != FLAVOUR_MARIADB) return NULL;
+    if (j->f->gtid_strict) return NULL;
+    if (j->w->cluster->flavour != FLAVOUR_MARIADB) return "gtid_mode is not ON: regent cluster check has the steps";
     return "gtid_strict_mode is off: SET GLOBAL gtid_strict_mode = 1, and set it in its option file";
 }
 
@@ -71,8 +74,8 @@ static const char *judge_owner(const struct judged *j)
         if (!other->used || c == in->cluster || j->f->identity[0] == '\0') continue;
         for (uint8_t i = 0; i < other->servers_n; i++) {
             if (!text_equal(other->servers[i].identity, j->f->identity)) continue;
-            return "it is a server of another cluster of this group: remove it from this declaration (if it is a copy "
-                   "of that server: SET sql_log_bin = 0, DROP TABLE regent.fence there)";
+            return ADVICE(j->f, "it is a server of another cluster of this group: remove it from this declaration (if "
+                                "it is a copy of that server: ", ADVICE_DROP_FENCE, " there)");
         }
     }
     return NULL;
@@ -95,8 +98,8 @@ static const char *judge_open(const struct judged *j)
 static const char *judge_no_source(const struct judged *j)
 {
     if (j->f->channels_n == 0) return NULL;
-    return "it replicates from another server: correct the declared roles, or, when it has executed all that it"
-           " received, STOP SLAVE, RESET SLAVE ALL there";
+    return ADVICE(j->f, "it replicates from another server: correct the declared roles, or, when it has executed all "
+                        "that it received, ", ADVICE_STOP_AND(", RESET"), " ALL there");
 }
 
 static const char *judge_writes(const struct judged *j)
@@ -113,7 +116,8 @@ static const char *judge_log_updates(const struct judged *j)
 {
     /* A master that replicates nothing has nothing to log, and the setting would cost it a restart. */
     if (j->f == j->m && j->f->outside_n == 0 && j->w->in->state->version >= 2) return NULL;
-    return j->f->log_replica_updates ? NULL : "it does not log what it replicates: log_slave_updates";
+    if (j->f->log_replica_updates) return NULL;
+    return ADVICE(j->f, "it does not log what it replicates: ", ADVICE_LOG_UPDATES, "");
 }
 
 static const char *judge_source(const struct judged *j)
@@ -130,7 +134,7 @@ static const char *judge_channels(const struct judged *j)
 
 static const char *judge_gtid(const struct judged *j)
 {
-    return j->ch == NULL || j->ch->gtid ? NULL : "it replicates without GTID: use MASTER_USE_GTID=slave_pos";
+    return j->ch == NULL || j->ch->gtid ? NULL : ADVICE(j->f, "it replicates without GTID: use ", ADVICE_USE_GTID, "");
 }
 
 static const char *judge_heartbeat(const struct judged *j)
@@ -138,14 +142,16 @@ static const char *judge_heartbeat(const struct judged *j)
     if (j->ch == NULL) return NULL;
     uint32_t period_ms = j->ch->heartbeat_period_ms;
     if (period_ms > 0 && period_ms <= j->w->cluster->timeout_ms / 4) return NULL;
-    return "its heartbeats are too rare to detect a silent master: set MASTER_HEARTBEAT_PERIOD to a quarter of the "
-           "timeout";
+    return ADVICE(j->f, "its heartbeats are too rare to detect a silent master: set ", ADVICE_SOURCE,
+                  "_HEARTBEAT_PERIOD to a quarter of the timeout");
 }
 
 static const char *judge_receiver(const struct judged *j)
 {
     if (j->ch == NULL || j->ch->io == VIEW_IO_YES) return NULL;
-    if (j->ch->io == VIEW_IO_NO && j->ch->io_errno == 0) return "its receiver is stopped: START SLAVE there";
+    if (j->ch->io == VIEW_IO_NO && j->ch->io_errno == 0) {
+        return ADVICE(j->f, "its receiver is stopped: ", ADVICE_START, " there");
+    }
     return "its receiver is not connected to the master: see its last error";
 }
 
@@ -161,7 +167,8 @@ static const char *judge_outside(const struct judged *j)
 
 static const char *judge_closed(const struct judged *j)
 {
-    return j->f->read_only ? NULL : "it is writable: set read_only, and check it for writes of its own";
+    if (j->f->read_only) return NULL;
+    return ADVICE(j->f, "it is writable: set ", ADVICE_READ_ONLY, ", and check it for writes of its own");
 }
 
 /* A copy of a data directory carries identity and server_id of its origin: the older server keeps them. */
@@ -196,7 +203,7 @@ static const char *judge_server_id(const struct judged *j)
 static const char *judge_identity(const struct judged *j)
 {
     if (find_twin(j, has_same_identity) == NULL) return NULL;
-    return "it carries the identity of another server (a copy?): SET sql_log_bin = 0, DROP TABLE regent.fence there";
+    return ADVICE(j->f, "it carries the identity of another server (a copy?): ", ADVICE_DROP_FENCE, " there");
 }
 
 /* --- commits wait for the backup, and only for it (A6) --- */
@@ -248,11 +255,13 @@ static const char *judge_acknowledges(const struct judged *j)
 
 static const char *judge_delay(const struct judged *j)
 {
-    return j->f->channels[0].delay_s > 0 ? "the backup is a delayed replica: MASTER_DELAY=0" : NULL;
+    if (j->f->channels[0].delay_s == 0) return NULL;
+    return ADVICE(j->f, "the backup is a delayed replica: ", ADVICE_SOURCE, "_DELAY=0");
 }
 
 static const char *judge_relay_durable(const struct judged *j)
 {
+    if (j->f->mysql.drops_relay_log) return "a restart would discard the backup's relay log: " ADVICE_KEEP_RELAY_LOG;
     return j->f->relay_durable ? NULL : "the backup's relay log is not durable: sync_relay_log=1";
 }
 

@@ -47,7 +47,7 @@ const char *admit_first(const struct work *w, unsigned parts, uint8_t server, ui
 bool admit_may_adjust(const struct work *w, uint8_t server);
 
 /* Advice on a server that could not be read. */
-const char *admit_unread_advice(enum view_outcome outcome);
+const char *admit_unread_advice(enum fsm_flavour flavour, enum view_outcome outcome);
 
 /* The first server declared with that role, or FSM_SERVER_NONE. */
 uint8_t admit_with_role(const struct fsm_cluster *cluster, enum fsm_role declared);

@@ -7,6 +7,7 @@
 
 #include <string.h>
 
+#include "plan/advice.h"
 #include "plan/choose.h"
 #include "plan/evidence.h"
 #include "plan/filter.h"
@@ -29,9 +30,12 @@ const char *adopt_problem(const struct work *w, uint8_t to)
     if (f->read_only) return "it is read-only, so it was not promoted: regent switchover or regent failover does that";
     for (uint8_t c = 0; c < f->channels_n && c < VIEW_CHANNELS_MAX; c++) {
         const struct view_channel *ch = &f->channels[c];
-        if (ch->io != VIEW_IO_NO || ch->applier) return "it still replicates: STOP SLAVE there when all is executed";
+        if (ch->io != VIEW_IO_NO || ch->applier) {
+            return ADVICE(f, "it still replicates: STOP ", ADVICE_REPLICA, " there when all is executed");
+        }
         if (position_contains(w->cluster->flavour, f->applied, ch->received)) continue;
-        return "its relay log has transactions that it did not execute: save it, then RESET SLAVE ALL there";
+        return ADVICE(f, "its relay log has transactions that it did not execute: save it, then RESET ", ADVICE_REPLICA,
+                      " ALL there");
     }
     return f->binlog_on ? filter_problem(w, to) : "its binary log is off";
 }

@@ -8,6 +8,7 @@
 #include "lib/base/mark.h"
 #include "plan/evidence.h"
 #include "plan/position.h"
+#include "plan/words.h"
 
 /* The newest reading of the master; NULL when it cannot be read, is another server, or is closed. */
 static const struct view_observation *open_master(const struct work *w)
@@ -46,10 +47,10 @@ bool ahead_set_aside(struct work *w)
         (void)TEXT_COPY(c->server, s->name);
         c->state = SERVER_QUARANTINED;
         struct text reason = TEXT_ON(c->reason);
-        text_addf(&reason, "has received transactions that the binary log of %s lacks: the log was reset (RESET "
-                           "MASTER) or restored. It would skip new ones: rebuild it from %s, then regent server trust "
-                           "%s %s",
-                  master, master, w->cluster->name, s->name);
+        text_addf(&reason, "has received transactions that the binary log of %s lacks: the log was reset (%s) or "
+                           "restored. It would skip new ones: rebuild it from %s, then regent server trust %s %s",
+                  master, words_for(words_speaker(w->cluster, w->in->view, w->cluster->master), WORD_RESET_BINLOGS),
+                  master, w->cluster->name, s->name);
         WORK_WHY(w, "%s is ahead of %s, whose binary log was reset: no longer an acker or a candidate", s->name,
                  master);
         return true;

@@ -117,7 +117,7 @@ static void report_unread(const struct checked *c, uint8_t server)
     struct check_finding f = {.server = server, .level = has_any ? CHECK_YOU : CHECK_UNKNOWN, .hinders = has_any,
                               .is_from_here = o->outcome != VIEW_UNSUPPORTED,
                               .point = o->outcome == VIEW_UNSUPPORTED ? "version" : "connection",
-                              .why = admit_unread_advice(o->outcome)};
+                              .why = admit_unread_advice(c->w->cluster->flavour, o->outcome)};
     struct text is = TEXT_ON(f.is);
     (void)TEXT_COPY(f.should, "answers");
     text_add(&is, view_outcome_text(o->outcome));

@@ -3,6 +3,7 @@
 
 #include "lib/base/mark.h"
 #include "lib/base/mutant.h"
+#include "plan/advice.h"
 #include "plan/async.h"
 #include "plan/evidence.h"
 #include "plan/filter.h"
@@ -25,9 +26,9 @@ static const char *settings_problem(const struct work *w, const struct view_fact
 {
     if (!f->supported) return "its version is not supported";
     if (!f->binlog_on) return "its binary log is off";
-    if (!f->log_replica_updates) return "it does not log what it replicates (log_slave_updates)";
-    if (!f->gtid_strict && w->cluster->flavour == FLAVOUR_MARIADB) return "gtid_strict_mode is off";
-    return NULL;
+    if (!f->log_replica_updates) return ADVICE(f, "it does not log what it replicates (", ADVICE_LOG_UPDATES, ")");
+    if (f->gtid_strict) return NULL;
+    return w->cluster->flavour == FLAVOUR_MARIADB ? "gtid_strict_mode is off" : "gtid_mode is not ON";
 }
 
 bool choose_is_errant(const struct work *w, const char *position)
@@ -46,18 +47,18 @@ static const struct view_channel *first_channel(const struct view_facts *f)
 }
 
 /* A delay can only be ended by CHANGE MASTER, which discards what the replica received and has not executed yet. */
-static const char *delay_problem(const struct work *w, const struct view_channel *ch, const char *executed,
+static const char *delay_problem(const struct work *w, const struct view_channel *ch, const struct view_facts *f,
                                  bool is_named)
 {
     if (ch == NULL || ch->delay_s == 0) return NULL;
     if (ch->io == VIEW_IO_YES) {
-        return "it is a delayed replica: STOP SLAVE; CHANGE MASTER TO MASTER_DELAY=0; START SLAVE there first";
+        return ADVICE(f, "it is a delayed replica: ", ADVICE_CHANGE("DELAY=0", "; "), " there first");
     }
-    if (!position_contains(w->cluster->flavour, executed, ch->received)) {
-        return "it is a delayed replica (MASTER_DELAY) and has not executed all that it received: when it has, choose "
-               "it with --to";
+    if (!position_contains(w->cluster->flavour, f->executed, ch->received)) {
+        return ADVICE(f, "it is a delayed replica (", ADVICE_SOURCE,
+                      "_DELAY) and has not executed all that it received: when it has, choose it with --to");
     }
-    return is_named ? NULL : "it is a delayed replica (MASTER_DELAY): choose it with --to";
+    return is_named ? NULL : ADVICE(f, "it is a delayed replica (", ADVICE_SOURCE, "_DELAY): choose it with --to");
 }
 
 static const char *find_problem(const struct work *w, uint8_t server, bool is_named)
@@ -76,7 +77,7 @@ static const char *find_problem(const struct work *w, uint8_t server, bool is_na
     }
     const struct view_channel *ch = first_channel(f);
     /* REVOKE starts an applier that can run again, before it stops the receiver. */
-    const char *broken = ch != NULL ? passing_applier_problem(ch) : NULL;
+    const char *broken = ch != NULL ? passing_applier_problem(f, ch) : NULL;
     if (broken != NULL && !(is_named && ch->io != VIEW_IO_NO)) {
         MARK(choose_applier_stopped);
         return broken;
@@ -86,7 +87,7 @@ static const char *find_problem(const struct work *w, uint8_t server, bool is_na
     }
     const char *problem = filter_problem(w, server);
     if (problem == NULL) problem = sick_replica_problem(w, server);
-    if (problem == NULL) problem = delay_problem(w, ch, f->executed, is_named);
+    if (problem == NULL) problem = delay_problem(w, ch, f, is_named);
     return problem != NULL ? problem : settings_problem(w, f);
 }
 
@@ -224,7 +225,7 @@ static bool can_acknowledge(const struct work *w, uint8_t server, uint8_t to)
     const struct view_facts *f = facts_of(w, server);
     const struct view_channel *ch = first_channel(f);
     /* An acker attaches only after it has executed all that it received. */
-    if (ch != NULL && (ch->delay_s > 0 || passing_applier_problem(ch) != NULL)) return false;
+    if (ch != NULL && (ch->delay_s > 0 || passing_applier_problem(f, ch) != NULL)) return false;
     return f->supported && f->read_only && text_equal(f->identity, w->cluster->servers[server].identity);
 }
 

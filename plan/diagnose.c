@@ -7,6 +7,7 @@
 
 #include "lib/base/mark.h"
 #include "lib/base/mutant.h"
+#include "plan/advice.h"
 #include "plan/diagnose_text.h"
 #include "plan/evidence.h"
 #include "plan/filter.h"
@@ -494,7 +495,8 @@ const char *diagnose_circle(const struct view_facts *master)
 {
     for (uint8_t i = 0; i < master->channels_n && i < VIEW_CHANNELS_MAX; i++) {
         if (master->channels[i].io == VIEW_IO_NO) continue;
-        return "is the master, and replicates from a server of its own cluster: STOP SLAVE, then RESET SLAVE ALL there";
+        return ADVICE(master, "is the master, and replicates from a server of its own cluster: ",
+                      ADVICE_STOP_AND(", then RESET"), " ALL there");
     }
     return NULL;
 }
@@ -521,13 +523,13 @@ const char *diagnose_server(const struct fsm_cluster *cluster, const struct view
     bool is_acker = fsm_set_has(fsm_reign_awaited(cluster, reign), server);
     if (is_acker && !facts->replica_on) return "an acker that does not acknowledge";
     if (!is_acker && facts->replica_enabled && cluster->plan == 0) { /* A plan may be about to make it one. */
-        return "may acknowledge, but is no acker: SET GLOBAL rpl_semi_sync_slave_enabled = 0, STOP SLAVE IO_THREAD,"
-               " START SLAVE IO_THREAD there";
+        return ADVICE_END_ACKS(facts, "may acknowledge, but is no acker: ", " IO_THREAD");
     }
     if (is_acker && facts->channels[0].delay_s > 0) {
-        return "an acker that is a delayed replica, so a failover would wait for it: while its master runs, STOP "
-               "SLAVE, CHANGE MASTER TO MASTER_DELAY = 0, START SLAVE there";
+        return ADVICE(facts, "an acker that is a delayed replica, so a failover would wait for it: while its master "
+                             "runs, ", ADVICE_CHANGE("DELAY = 0", ", "), " there");
     }
+    if (is_acker && facts->mysql.drops_relay_log) return "an acker with relay_log_recovery: " ADVICE_KEEP_RELAY_LOG;
     if (is_acker && !facts->relay_durable) {
         return "an acker without sync_relay_log=1: SET GLOBAL sync_relay_log = 1 there";
     }

@@ -7,7 +7,7 @@
 const char *enrolled_problem(const struct work *w, uint8_t server, uint8_t master)
 {
     const struct view_observation *o = evidence_self(w->in->view, server);
-    if (!evidence_ok(w->cluster, o)) return admit_unread_advice(o->outcome);
+    if (!evidence_ok(w->cluster, o)) return admit_unread_advice(w->cluster->flavour, o->outcome);
     unsigned parts = ADMIT_OF_REPLICA;
     if (!admit_may_adjust(w, server)) parts |= ADMIT_OF_CHANNEL;
     return admit_first(w, parts, server, master);

@@ -4,6 +4,7 @@
  * started only when a manager has read those of the old master; else they stay parked, and status says so. */
 #include "plan/events.h"
 
+#include "plan/advice.h"
 #include "plan/evidence.h"
 
 /* The newest reading of the events of 'server' by any manager; NULL: there is none. */
@@ -53,7 +54,8 @@ void events_add_result(const struct work *w, struct text *t)
     if (old == NULL || old->on_n == 0 || !now->known || events_are_unread(w)) return;
     text_addf(t, "scheduled events: %u ran on %s, %u run on %s", old->on_n, work_name(w, w->plan->from), now->on_n,
               work_name(w, w->plan->to));
-    if (now->parked_n > 0) text_addf(t, ", %u are SLAVESIDE_DISABLED there", now->parked_n);
+    const char *parked = words_for(words_speaker(w->cluster, w->in->view, w->plan->to), WORD_PARKED);
+    if (now->parked_n > 0) text_addf(t, ", %u are %s there", now->parked_n, parked);
     if (old->scheduler && !now->scheduler) text_add(t, ", but event_scheduler is OFF there");
     text_add(t, "\n");
 }
@@ -62,11 +64,12 @@ void plan_report_events(const struct fsm_cluster *cluster, const struct view *vi
 {
     if (cluster->epoch == 0 || cluster->master >= cluster->servers_n || server >= cluster->servers_n) return;
     const struct view_events *here = last_read(view, server), *master = last_read(view, cluster->master);
+    const struct view_facts *f = words_speaker(cluster, view, server);
     if (here == NULL) return;
     if (server == cluster->master && here->parked_n > 0) {
-        text_addf(t, "%u scheduled events do not run: they are SLAVESIDE_DISABLED since it was a replica (SHOW "
+        text_addf(t, "%u scheduled events do not run: they are %s since it was a replica (SHOW "
                      "EVENTS). ALTER DEFINER=... EVENT ... ENABLE those that are to run, DISABLE the others",
-                  here->parked_n);
+                  here->parked_n, words_for(f, WORD_PARKED));
     }
     /* OFF is the default of MariaDB, so after a failover it may be off by mistake. */
     if (server == cluster->master && cluster->epoch > 1 && here->on_n > 0 && !here->scheduler) {
@@ -74,8 +77,11 @@ void plan_report_events(const struct fsm_cluster *cluster, const struct view *vi
                      " ON, and in its option file", here->on_n);
     }
     if (server != cluster->master && here->on_n > 0) {
-        text_addf(t, "%u scheduled events are ENABLED there as on a master: ALTER DEFINER=... EVENT ... DISABLE ON"
-                     " SLAVE with sql_log_bin = 0, before its event_scheduler is switched on", here->on_n);
+        text_addf(t, "%u scheduled events are ENABLED there as on a master: ALTER DEFINER=... EVENT ... %s with %s",
+                  here->on_n, words_for(f, WORD_DISABLE_ON_REPLICA),
+                  ADVICE(f, "sql_log_bin = 0, ", ADVICE_BY_FLAVOUR("before its event_scheduler is switched on",
+                                                                   "while event_scheduler and super_read_only are OFF"),
+                         ""));
         return;
     }
     bool is_next = server == cluster->backup && master != NULL && master->scheduler && master->on_n > 0;

@@ -8,6 +8,7 @@
 
 #include "fsm/kind.h"
 #include "lib/base/mark.h"
+#include "plan/advice.h"
 #include "plan/ahead.h"
 #include "plan/choose.h"
 #include "plan/evidence.h"
@@ -95,9 +96,10 @@ const char *filter_distrust(const struct work *w, uint8_t server)
     }
     if (o == NULL) return "no manager can read it: bring it back first";
     if (evidence_is_foreign(w->cluster, server, &o->facts)) {
-        return "it carries the identity of another server (a copy?): SET sql_log_bin=0, DROP TABLE regent.fence there";
+        return ADVICE(&o->facts, "it carries the identity of another server (a copy?): ",
+                      ADVICE_WRITE("SET sql_log_bin=0, DROP TABLE regent.fence"), " there");
     }
-    if (!o->facts.read_only) return "it is writable: SET GLOBAL read_only=1 there";
+    if (!o->facts.read_only) return ADVICE(&o->facts, "it is writable: SET GLOBAL ", ADVICE_READ_ONLY, "=1 there");
     if (evidence_feed(w->cluster, &o->facts) == NULL) {
         return "it does not replicate from the master: make it a replica first";
     }
@@ -116,7 +118,8 @@ const char *filter_distrust(const struct work *w, uint8_t server)
         return "it has a second channel from a server of this cluster, for which it may still acknowledge: remove that";
     }
     if (o->facts.channels[0].sql_errno != 0) {
-        return "its applier is stopped by an error: correct the cause, then START SLAVE SQL_THREAD there";
+        return ADVICE(&o->facts, "its applier is stopped by an error: correct the cause, then ", ADVICE_START,
+                      " SQL_THREAD there");
     }
     return filter_problem(w, server);
 }

@@ -6,6 +6,7 @@
  * missing; ENROL finds more that is missing (a privilege, a line of the option file): the plan fails with that reason
  * and is repeated after five minutes, or when an operator declares the server again. */
 #include "lib/base/mark.h"
+#include "plan/advice.h"
 #include "plan/enrolled.h"
 #include "plan/evidence.h"
 #include "plan/filter.h"
@@ -23,8 +24,7 @@ static const char *twin_problem(const struct work *w, uint8_t server, const stru
         const struct fsm_server *other = &w->cluster->servers[i];
         if (i == server || other->identity[0] == '\0') continue;
         if (text_equal(other->identity, f->identity)) {
-            return "it carries the identity of another server (a copy?): SET sql_log_bin = 0, DROP TABLE regent.fence "
-                   "there";
+            return ADVICE(f, "it carries the identity of another server (a copy?): ", ADVICE_DROP_FENCE, " there");
         }
         if (other->server_id == f->server_id) return "it has the server_id of another server: give it one of its own";
     }
@@ -39,8 +39,7 @@ static const char *find_problem(const struct work *w, uint8_t server)
     if (problem == NULL) problem = twin_problem(w, server, f);
     if (problem == NULL) problem = filter_problem(w, server);
     if (problem == NULL && proof_may_acknowledge(w, f, w->cluster->master)) {
-        return "it would acknowledge beside the acker: SET GLOBAL rpl_semi_sync_slave_enabled = 0, STOP SLAVE, START "
-               "SLAVE there";
+        return ADVICE_END_ACKS(f, "it would acknowledge beside the acker: ", "");
     }
     return problem;
 }

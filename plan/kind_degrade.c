@@ -12,6 +12,7 @@
 #include "plan/kind.h"
 #include "plan/protect.h"
 #include "plan/repair.h"
+#include "plan/words.h"
 
 enum {
     HOPE_MS = 2000,    /* For an acker that can be reached to be attached again: one plan FOLLOW; */
@@ -116,7 +117,8 @@ static void step(struct work *w)
         MARK(degrade_given_up);
         struct text reason = work_fail(w);
         text_addf(&reason, "semi-sync could not be switched off on %s, so its commits still wait: SET GLOBAL "
-                           "rpl_semi_sync_master_enabled = 0 there, or bring the acker back (%s)", work_name(w, master),
+                           "%s = 0 there, or bring the acker back (%s)", work_name(w, master),
+                  words_for(words_speaker(w->cluster, w->in->view, master), WORD_SOURCE_ENABLED),
                   o != NULL && o->error[0] != '\0' ? o->error : "no answer");
         return;
     }

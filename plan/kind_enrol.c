@@ -33,7 +33,7 @@ static bool add_master_problem(const struct work *w, uint8_t master, struct text
     if (!evidence_ok(w->cluster, o)) {
         text_addf(t, "%s", view_outcome_text(o->outcome));
         if (o->error[0] != '\0') text_addf(t, " (%s)", o->error);
-        text_addf(t, ": %s", admit_unread_advice(o->outcome));
+        text_addf(t, ": %s", admit_unread_advice(w->cluster->flavour, o->outcome));
         return true;
     }
     const char *problem = admit_first(w, ADMIT_OF_MASTER, master, master);

@@ -31,6 +31,7 @@
  * wait for it. */
 #include "lib/base/mark.h"
 #include "lib/base/mutant.h"
+#include "plan/advice.h"
 #include "plan/choose.h"
 #include "plan/evidence.h"
 #include "plan/fence.h"
@@ -238,25 +239,24 @@ static const char *refusal(const struct work *w, uint8_t server)
 {
     const struct view_facts *f = facts_of(w, server);
     const struct view_channel *ch = only_channel(f);
-    const char *advice = passing_applier_advice(ch);
+    const char *advice = passing_applier_advice(f, ch);
     if (advice != NULL) return advice;
     if (overrun_find(w, server) != NULL) {
         return "it has transactions of the old master that the new one lacks: it follows once they are undone on that "
                "server; else save its data directory, then rebuild it";
     }
-    if (has_error(ch)) return "it stopped on an error: correct its cause, then START SLAVE there";
+    if (has_error(ch)) return ADVICE(f, "it stopped on an error: correct its cause, then ", ADVICE_START, " there");
     if (!ch->gtid && !was_restarted(ch)) {
-        return "it replicates without GTID: STOP SLAVE, CHANGE MASTER TO MASTER_USE_GTID = slave_pos, START SLAVE"
-               " there";
+        return ADVICE(f, "it replicates without GTID: ", ADVICE_CHANGE_TO_GTID, " there");
     }
     bool is_ours_to_start = was_restarted(ch) || was_left(w, server) || has_given_up(ch) || is_held_up(w, f) ||
                             was_passed_over(w, server) || is_locked_out(w, f) || has_old_address(w, f) ||
                             is_returning(w, server);
     if (!is_ours_to_start && ch->io != VIEW_IO_NO) {
-        return "it was made to receive from another replica: STOP SLAVE, CHANGE MASTER, START SLAVE if it is to follow "
-               "the master";
+        return ADVICE(f, "it was made to receive from another replica: ", ADVICE_REPOINT,
+                      " if it is to follow the master");
     }
-    if (!is_ours_to_start) return "it was stopped by hand: START SLAVE when it may resume";
+    if (!is_ours_to_start) return ADVICE(f, "it was stopped by hand: ", ADVICE_START, " when it may resume");
     if (fsm_set_has(fsm_given_up_ackers(w->cluster, NULL, 0), server)) {
         return "it may still acknowledge for a reign that was given up, and may have transactions that no other server "
                "has: save its data directory, then rebuild it";
@@ -265,8 +265,8 @@ static const char *refusal(const struct work *w, uint8_t server)
         return "it has transactions that the master lacks: save its data directory, then rebuild it";
     }
     if (has_backlog(w->cluster, f) && !ch->applier && !is_returning(w, server)) {
-        return "its applier was stopped by hand: START SLAVE when it may resume; the master has all that its relay log "
-               "holds";
+        return ADVICE(f, "its applier was stopped by hand: ", ADVICE_START,
+                      " when it may resume; the master has all that its relay log holds");
     }
     return NULL;
 }
@@ -451,7 +451,7 @@ bool plan_report_backlog(const struct fsm_cluster *c, const struct view *view, u
     const struct view_channel *ch = only_channel(&o->facts);
     if (!ch->applier || ch->io == VIEW_IO_YES || ch->sql_errno != 0) return false;
     text_add(t, "still applies what it received from the old master");
-    if (ch->delay_s > 0) text_addf(t, ", delayed by %u s (MASTER_DELAY)", ch->delay_s);
+    if (ch->delay_s > 0) text_addf(t, ", delayed by %u s (%s_DELAY)", ch->delay_s, words_for(&o->facts, WORD_SOURCE));
     text_addf(t, ", executed %s of %s", o->facts.executed, ch->received);
     if (ch->doing[0] != '\0') text_addf(t, "; its applier: %s", ch->doing);
     return true;
@@ -484,9 +484,11 @@ static void describe_no_master(const struct work *w, struct text *t)
                   master);
         return;
     }
-    text_addf(t, "do not start its replication while %s is away: MariaDB would discard its relay log, which may be the "
-                 "last copy of acknowledged transactions. Bring %s back, or regent failover %s --accept-loss, which "
-                 "executes it first", master, master, w->cluster->name);
+    bool is_mariadb = w->cluster->flavour == FLAVOUR_MARIADB;
+    text_addf(t, "do not %s its replication while %s is away: %s would discard its relay log, which may be the last "
+                 "copy of acknowledged transactions. Bring %s back, or regent failover %s --accept-loss, which "
+                 "executes it first", is_mariadb ? "start" : "change or reset", master,
+              is_mariadb ? "MariaDB" : "MySQL", master, w->cluster->name);
 }
 
 /* A plan SHAPE moves it, but only while the master can be read. */
@@ -510,7 +512,7 @@ void plan_report_stopped(const struct fsm_state *state, uint8_t cluster, const s
     const struct view_observation *o = evidence_best(c, view, server);
     if (o == NULL || c->servers[server].state != SERVER_MEMBER) return;
     const struct view_channel *ch = only_channel(&o->facts);
-    const char *advice = ch != NULL ? passing_applier_advice(ch) : NULL;
+    const char *advice = ch != NULL ? passing_applier_advice(&o->facts, ch) : NULL;
     if (advice != NULL) {
         text_add(t, advice);
         return;

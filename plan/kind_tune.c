@@ -6,6 +6,7 @@
 #include "plan/evidence.h"
 #include "plan/kind.h"
 #include "plan/repair.h"
+#include "plan/words.h"
 
 enum {
     GIVE_UP_MS = 5000,
@@ -62,8 +63,8 @@ static void add_evidence(const struct work *w, uint8_t server, const char *cause
 {
     const struct view_facts *f = facts_of(w, server);
     if (cause == net_timeout) {
-        text_addf(t, "%s: slave_net_timeout is %u and is set to %d, so that a receiver leaves a silent master soon\n",
-                  work_name(w, server), f->net_timeout_s, VIEW_NET_TIMEOUT_S);
+        text_addf(t, "%s: %s is %u and is set to %d, so that a receiver leaves a silent master soon\n",
+                  work_name(w, server), words_for(f, WORD_NET_TIMEOUT), f->net_timeout_s, VIEW_NET_TIMEOUT_S);
         return;
     }
     text_addf(t, "%s: %s; Regent does that now\n", work_name(w, server),

@@ -8,6 +8,7 @@
 
 #include "lib/base/mark.h"
 #include "lib/base/mutant.h"
+#include "plan/advice.h"
 #include "plan/choose.h"
 #include "plan/evidence.h"
 #include "plan/filter.h"
@@ -140,7 +141,7 @@ static const char *find_lack(const struct work *w, uint8_t server)
     if (server == w->cluster->master) return f->read_only ? "it is not open yet" : NULL;
     if (!f->read_only) return "it is writable, and is closed first";
     if (filter_problem(w, server) != NULL) return filter_problem(w, server);
-    if (f->channels_n == 0) return "its channel was removed: CHANGE MASTER and START SLAVE there";
+    if (f->channels_n == 0) return ADVICE(f, "its channel was removed: ", ADVICE_MAKE_CHANNEL, " there");
     if (choose_is_errant(w, f->binlog)) {
         return "it has a transaction that is not its master's: save its data directory, then rebuild it";
     }

@@ -2,6 +2,7 @@
 #include "plan/outside.h"
 
 #include "gtid/gtid.h"
+#include "plan/advice.h"
 #include "plan/evidence.h"
 #include "plan/position.h"
 
@@ -122,7 +123,8 @@ const char *outside_problem(const struct view_facts *facts, const struct view_fa
                    "drop it";
         }
         if (!ch->gtid) {
-            return "its channel from outside of the cluster replicates without GTID: use MASTER_USE_GTID=slave_pos";
+            return ADVICE(facts, "its channel from outside of the cluster replicates without GTID: use ",
+                          ADVICE_USE_GTID, "");
         }
         if (writes_in_shared_domain(ch, master)) {
             return "the source of its channel from outside of the cluster writes in a GTID domain of the cluster: give"
@@ -148,7 +150,8 @@ void outside_add_trouble(const struct view_facts *facts, struct text *t)
         add_name(ch, t);
         text_add(t, ", which is not the cluster's, ");
         if (ch->io == VIEW_IO_CONNECTING && ch->applier) text_add(t, "cannot connect");
-        else text_addf(t, "is stopped: START SLAVE '%s' there if it is to resume", ch->name);
+        else text_addf(t, "is stopped: START %s%s '%s' there if it is to resume", words_for(facts, WORD_REPLICA),
+                       words_is_mysql(facts->version) ? " FOR CHANNEL" : "", ch->name);
         if (ch->error[0] != '\0') text_addf(t, " (%s)", ch->error);
     }
 }

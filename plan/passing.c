@@ -5,6 +5,7 @@
 #include "plan/passing.h"
 
 #include "lib/base/must.h"
+#include "plan/advice.h"
 
 static bool has(const uint32_t *errors, unsigned n, uint32_t error)
 {
@@ -43,17 +44,18 @@ static bool is_broken(const struct view_channel *channel)
     return channel->sql_errno != 0 && !channel->applier && !passing_is_halted(channel);
 }
 
-#define CORRECT "correct the cause, then START SLAVE SQL_THREAD there"
+#define CORRECT(facts, before) ADVICE(facts, before "correct the cause, then ", ADVICE_START, " SQL_THREAD there")
 
-const char *passing_applier_advice(const struct view_channel *channel)
+const char *passing_applier_advice(const struct view_facts *facts, const struct view_channel *channel)
 {
-    return is_broken(channel) && channel->io != VIEW_IO_NO ? CORRECT : NULL;
+    return is_broken(channel) && channel->io != VIEW_IO_NO ? CORRECT(facts, "") : NULL;
 }
 
-const char *passing_applier_problem(const struct view_channel *channel)
+const char *passing_applier_problem(const struct view_facts *facts, const struct view_channel *channel)
 {
     if (!is_broken(channel)) return NULL;
-    if (channel->io != VIEW_IO_NO) return "its applier stopped on an error: " CORRECT;
+    bool keeps_relay_log = channel->io != VIEW_IO_NO || words_is_mysql(facts->version);
+    if (keeps_relay_log) return CORRECT(facts, "its applier stopped on an error: ");
     return "its applier stopped on an error: correct the cause, and START SLAVE there only when the master is back: it "
            "discards the relay log";
 }

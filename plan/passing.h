@@ -16,9 +16,9 @@ bool passing_is_halted(const struct view_channel *channel);
 
 /* Advice when the applier was stopped by an error of any other kind, while its receiver runs: a static text; else
  * NULL. */
-const char *passing_applier_advice(const struct view_channel *channel);
+const char *passing_applier_advice(const struct view_facts *facts, const struct view_channel *channel);
 /* The problem and what to do before the master is back, when the applier was stopped by an error of any other kind: a
  * static text; else NULL. */
-const char *passing_applier_problem(const struct view_channel *channel);
+const char *passing_applier_problem(const struct view_facts *facts, const struct view_channel *channel);
 
 #endif

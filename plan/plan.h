@@ -83,7 +83,8 @@ bool plan_operator_rejoin(const struct plan_input *input, uint8_t server, bool d
                           struct text *t);
 bool plan_operator_rebuild(const struct plan_input *input, uint8_t server, struct fsm_command *command, struct text *t);
 /* Appends the steps by which an operator rebuilds the server of that name, one a line. */
-void plan_report_rebuild(const struct fsm_cluster *cluster, const char *server, struct text *t);
+void plan_report_rebuild(const struct fsm_cluster *cluster, const struct view *view, const char *server,
+                         struct text *t);
 
 /* Appends why a former master that is back does not become a replica by itself, or that it is about to; nothing for
  * other servers. By this manager's own view. */

@@ -10,6 +10,7 @@
 #include "lib/base/mutant.h"
 #include "plan/evidence.h"
 #include "plan/position.h"
+#include "plan/words.h"
 
 static fsm_set find_opened(const struct fsm_reign *reigns, uint8_t n)
 {
@@ -181,8 +182,8 @@ void promoted_report(const struct fsm_cluster *cluster, const struct view *view,
 
 void promoted_report_change(const struct fsm_cluster *cluster, const struct view *view, struct text *t)
 {
-    text_addf(t, "regent adopt %s; or, if that was a mistake and nothing was written there, SET GLOBAL read_only = 1 "
-                 "on ", cluster->name);
+    text_addf(t, "regent adopt %s; or, if that was a mistake and nothing was written there, SET GLOBAL %s = 1 on ",
+              cluster->name, words_for(words_speaker(cluster, view, cluster->master), WORD_READ_ONLY));
     work_names(t, cluster, promoted_find(cluster, view));
 }
 

@@ -12,6 +12,7 @@
 
 #include "lib/base/mark.h"
 #include "lib/base/mutant.h"
+#include "plan/advice.h"
 #include "plan/evidence.h"
 #include "plan/position.h"
 
@@ -20,26 +21,25 @@ enum {
     TIMEOUT_MIN_MS = 86400000, /* A semi-sync time-out below a day does not count as "wait for ever". */
 };
 
-static const char is_stranger[] = "it may acknowledge, but is no acker: SET GLOBAL rpl_semi_sync_slave_enabled = 0,"
-                                  " STOP SLAVE IO_THREAD, START SLAVE IO_THREAD there";
-
 const char *proof_setting_problem(const struct view_facts *m, enum proof_setting setting)
 {
     switch (setting) {
     case PROOF_ENABLED:
-        return m->source_enabled ? NULL : "semi-sync is off on the master: SET GLOBAL rpl_semi_sync_master_enabled = 1";
+        if (m->source_enabled) return NULL;
+        return ADVICE(m, "semi-sync is off on the master: SET GLOBAL ", ADVICE_SEMI_SYNC, "_enabled = 1");
     case PROOF_ON:
         if (m->source_on || !m->source_enabled) return NULL;
         return "semi-sync has fallen back to asynchronous on the master: bring the acker back";
     case PROOF_WAIT_POINT:
         if (m->after_sync) return NULL;
-        return "the wait point is not AFTER_SYNC: SET GLOBAL rpl_semi_sync_master_wait_point = AFTER_SYNC";
+        return ADVICE(m, "the wait point is not AFTER_SYNC: SET GLOBAL ", ADVICE_SEMI_SYNC, "_wait_point = AFTER_SYNC");
     case PROOF_WAIT_ALONE:
         if (m->wait_no_replica) return NULL;
-        return "the master does not wait when no replica is there: SET GLOBAL rpl_semi_sync_master_wait_no_slave = 1";
+        return ADVICE(m, "the master does not wait when no replica is there: SET GLOBAL ", ADVICE_WAIT_ALONE, " = 1");
     case PROOF_TIMEOUT:
         if (m->source_timeout_ms >= TIMEOUT_MIN_MS) return NULL;
-        return "the master's semi-sync time-out is too short: SET GLOBAL rpl_semi_sync_master_timeout = 4294967295";
+        return ADVICE(m, "the master's semi-sync time-out is too short: SET GLOBAL ", ADVICE_SEMI_SYNC,
+                      "_timeout = 4294967295");
     case PROOF_SETTINGS_N: break;
     }
     return NULL;
@@ -260,7 +260,7 @@ static const char *trouble(const struct work *w, const struct fsm_reign *reign, 
     if (fsm_set_has(reign->ackers, server)) return acker_trouble(w, reign, server, f);
     if (!proof_may_acknowledge(w, f, reign->master) || is_next_acker(w, server, f)) return NULL;
     MARK(proof_stranger);
-    return is_stranger;
+    return ADVICE_END_ACKS(f, "it may acknowledge, but is no acker: ", " IO_THREAD");
 }
 
 /* A problem of 'server' that enough managers see, the one with the newest reading among them; NULL: there is none. */

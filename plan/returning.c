@@ -10,6 +10,7 @@
 
 #include "fsm/positions.h"
 #include "lib/base/mutant.h"
+#include "plan/advice.h"
 #include "plan/evidence.h"
 #include "plan/filter.h"
 #include "plan/overrun.h"
@@ -100,8 +101,8 @@ static void judge_data(const struct work *w, struct returning *r)
         judge_tail(r);
     }
     if (!f->log_replica_updates) { /* A master is adopted without it. */
-        hinder(r, RETURNING_SETTING, "its binary log would lack what it replicates: put log_slave_updates = 1 into its "
-                                     "option file, and restart it", "");
+        hinder(r, RETURNING_SETTING, ADVICE(f, "its binary log would lack what it replicates: put ", ADVICE_LOG_UPDATES,
+                                            " = 1 into its option file, and restart it"), "");
     }
     if (f->durable) return;
     hinder(r, RETURNING_REBUILD, "its settings let it lose transactions in a crash (sync_binlog, "
@@ -201,7 +202,8 @@ void plan_report_returning(const struct fsm_state *state, uint8_t cluster, const
     struct returning r;
     if (view == NULL || c->epoch == 0 || state->version < 2) return;
     if (fsm_server_is_replaced(&c->servers[server]) && evidence_fails(c, evidence_self(view, server))) {
-        text_add(t, "start it, with read_only = 1 in its option file: Regent then makes it a replica, or says why not");
+        text_addf(t, "start it, with %s = 1 in its option file: Regent then makes it a replica, or says why not",
+                  words_for(words_speaker(c, view, server), WORD_READ_ONLY));
     }
     if (!returning_is_back(&w, server)) return;
     returning_judge(&w, server, &r);
@@ -289,26 +291,6 @@ bool plan_operator_rebuild(const struct plan_input *input, uint8_t server, struc
     command->kind = CMD_SERVER_STATE;
     fill_state(&w, server, SERVER_QUARANTINED, being_rebuilt, &command->u.server_state);
     return true;
-}
-
-void plan_report_rebuild(const struct fsm_cluster *cluster, const char *server, struct text *t)
-{
-    char host[FSM_ADDRESS_SIZE] = "";
-    uint16_t port = 0;
-    if (cluster->master >= cluster->servers_n) return;
-    const struct fsm_server *master = &cluster->servers[cluster->master];
-    (void)evidence_address(master->address, host, &port);
-    text_addf(t, "1. Stop %s. Move its data directory and binary logs aside, and keep them.\n"
-                 "2. On %s (package mariadb-backup): mariadb-backup --backup --target-dir=DIR; mariadb-backup "
-                 "--prepare --target-dir=DIR\n"
-                 "3. Copy DIR over; mariadb-backup --copy-back --target-dir=DIR; chown the files to mysql.\n"
-                 "4. Start it with its own option file and event_scheduler=OFF. With the GTID position of "
-                 "DIR/*_binlog_info and the replication account of the credentials file, run there:\n"
-                 "   SET sql_log_bin=0; DROP TABLE IF EXISTS regent.fence; RESET MASTER;\n"
-                 "   SET GLOBAL gtid_binlog_state='POSITION'; SET GLOBAL gtid_slave_pos='POSITION';\n"
-                 "   CHANGE MASTER TO MASTER_HOST='%s', MASTER_PORT=%u, MASTER_USER='USER', MASTER_PASSWORD='PASSWORD',"
-                 " MASTER_USE_GTID=slave_pos, MASTER_HEARTBEAT_PERIOD=0.25, MASTER_CONNECT_RETRY=1; START SLAVE;\n"
-                 "It then becomes a member by itself.", server, master->name, host, (unsigned)port);
 }
 
 /* The missing identity shows that the old data is gone; plan/fence.c gives a member its identity back. */

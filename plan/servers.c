@@ -7,6 +7,7 @@
 
 #include <string.h>
 
+#include "plan/advice.h"
 #include "plan/ahead.h"
 #include "plan/choose.h"
 #include "plan/enrolled.h"
@@ -123,8 +124,7 @@ static const char *find_wait(const struct work *w, uint8_t server)
     if (o == NULL || s->identity[0] == '\0' || !text_equal(o->facts.identity, s->identity)) return NULL;
     if (!o->facts.read_only) return "it is writable, and is closed first";
     if (!proof_may_acknowledge(w, &o->facts, w->cluster->master)) return NULL;
-    return "its semi-sync flag is on; if that stays so: SET GLOBAL rpl_semi_sync_slave_enabled = 0, STOP SLAVE "
-           "IO_THREAD, START SLAVE IO_THREAD there";
+    return ADVICE_END_ACKS(&o->facts, "its semi-sync flag is on; if that stays so: ", " IO_THREAD");
 }
 
 static void propose(struct work *w, uint8_t server, enum fsm_server_act act)

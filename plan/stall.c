@@ -20,6 +20,7 @@
 #include "plan/choose.h"
 #include "plan/evidence.h"
 #include "plan/position.h"
+#include "plan/words.h"
 #include "plan/work.h"
 
 enum {
@@ -194,7 +195,7 @@ static bool describe_stopped_applier(const struct work *w, uint8_t server, struc
     text_addf(t, "the applier of %s is stopped, so that its relay log grows, up to relay_log_space_limit, where it "
                  "receives no more: ", work_name(w, server));
     if (ch->sql_errno != 0) text_addf(t, "correct the cause of error %u, then ", ch->sql_errno);
-    text_add(t, "START SLAVE SQL_THREAD there");
+    text_addf(t, "START %s SQL_THREAD there", words_for(f, WORD_REPLICA));
     return true;
 }
 
@@ -237,6 +238,7 @@ void plan_report_stalled(const struct fsm_state *state, uint8_t cluster, const s
         text_add(t, "writes resume when it is back: bring back ");
         work_names(t, c, awaited);
     } else {
-        text_add(t, "no acker is listed: SET GLOBAL rpl_semi_sync_master_enabled = 0 there");
+        text_addf(t, "no acker is listed: SET GLOBAL %s = 0 there",
+                  words_for(words_speaker(c, view, c->master), WORD_SOURCE_ENABLED));
     }
 }

@@ -2,6 +2,7 @@
 #include <string.h>
 
 #include "fsm/kind.h"
+#include "plan/advice.h"
 #include "plan/choose.h"
 #include "plan/evidence.h"
 #include "plan/position.h"
@@ -74,14 +75,18 @@ static const char *master_problem(const struct work *w)
     }
     if (f->unlogged.filters[0] != '\0') return "does not log all data (binlog_do_db, binlog_ignore_db)";
     if (f->events.parked_n > 0) {
-        return "has SLAVESIDE_DISABLED events, which would begin to run: ALTER EVENT ... ENABLE or DISABLE them";
+        return ADVICE(f, "has ", ADVICE_PARKED,
+                      " events, which would begin to run: ALTER EVENT ... ENABLE or DISABLE them");
     }
     return diagnose_circle(f);
 }
 
 static const char *acker_problem(const struct view_facts *master)
 {
-    if (!master->log_replica_updates) return "it lacks log_slave_updates: add a replica, or use regent failover";
+    if (!master->log_replica_updates) {
+        return ADVICE(master, "it lacks ", ADVICE_LOG_UPDATES, ": add a replica, or use regent failover");
+    }
+    if (master->mysql.drops_relay_log) return "a restart would discard its relay log: " ADVICE_KEEP_RELAY_LOG;
     if (master->filters[0] != '\0') return "it would leave data out by a skip setting";
     return master->relay_durable ? NULL : "a power failure would take its relay log: SET GLOBAL sync_relay_log = 1";
 }
@@ -177,8 +182,9 @@ static void describe(const struct work *w, const struct fsm_cmd_plan_begin *b, s
     if (w->cluster->durability != DURABILITY_ASYNC) text_addf(dry, ", which %s acknowledges", acker);
     text_addf(dry, "\nrepoint: all client sessions on %s are ended; scheduled events move; the replicas follow %s",
               from, to);
+    const char *log_updates = words_for(facts_of(w, b->from), WORD_LOG_REPLICA_UPDATES);
     if (facts_of(w, b->from)->log_replica_updates) text_addf(dry, ", and so does %s\n", from);
-    else text_addf(dry, "; %s does after a restart with log_slave_updates = 1\n", from);
+    else text_addf(dry, "; %s does after a restart with %s = 1\n", from, log_updates);
     const struct view_events *events = &facts_of(w, b->from)->events;
     if (events->on_n > 0 && events->scheduler && !facts_of(w, b->to)->events.scheduler) {
         text_addf(dry, "WARNING: the events will not run until you SET GLOBAL event_scheduler = ON on %s\n", to);

@@ -33,11 +33,28 @@ bool words_is_mysql(const char *version)
     return words_version(version) != 0 && strstr(version, "MariaDB") == NULL;
 }
 
-const char *words_for(const struct view_facts *facts, enum word word)
+const char *words_choose(const struct view_facts *facts, enum word word, const char *mariadb, const char *older,
+                         const char *newer)
 {
     const struct row *row = &rows[word];
-    if (facts == NULL || !words_is_mysql(facts->version)) return row->mariadb;
-    if (row->plugin == PLUGIN_SOURCE && facts->mysql.has_master_plugin) return row->older;
-    if (row->plugin == PLUGIN_REPLICA && facts->mysql.has_slave_plugin) return row->older;
-    return words_version(facts->version) < row->since ? row->older : row->newer;
+    if (facts == NULL || !words_is_mysql(facts->version)) return mariadb;
+    if (row->plugin == PLUGIN_SOURCE && facts->mysql.has_master_plugin) return older;
+    if (row->plugin == PLUGIN_REPLICA && facts->mysql.has_slave_plugin) return older;
+    return words_version(facts->version) < row->since ? older : newer;
+}
+
+const char *words_for(const struct view_facts *facts, enum word word)
+{
+    return words_choose(facts, word, rows[word].mariadb, rows[word].older, rows[word].newer);
+}
+
+const struct view_facts *words_speaker(const struct fsm_cluster *cluster, const struct view *view, uint8_t server)
+{
+    static const struct view_facts current = {.version = "8.4.0"};
+    if (cluster->flavour == FLAVOUR_MARIADB) return NULL;
+    for (unsigned i = 0; view != NULL && i < cluster->servers_n; i++) {
+        const struct view_facts *facts = &view->managers[view->self].servers[(server + i) % cluster->servers_n].facts;
+        if (words_is_mysql(facts->version)) return facts;
+    }
+    return &current;
 }

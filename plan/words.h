@@ -61,4 +61,12 @@ bool words_is_mysql(const char *version);
 /* The word of the server with these facts. MariaDB's for NULL, and for facts without a version. */
 const char *words_for(const struct view_facts *facts, enum word word);
 
+/* Of three texts, the one for the column from which this server takes 'word'. */
+const char *words_choose(const struct view_facts *facts, enum word word, const char *mariadb, const char *older,
+                         const char *newer);
+
+/* The facts that decide the words of a server that may not have been read: its last ones, else those of another server
+ * of the cluster, else of the flavour's current version. 'view' may be NULL. Only for the functions above. */
+const struct view_facts *words_speaker(const struct fsm_cluster *cluster, const struct view *view, uint8_t server);
+
 #endif

@@ -102,6 +102,14 @@ struct seen {
     struct foresight foresight;
 };
 
+/* NULL: this manager has none. */
+static const struct view *view_of(const struct answer_world *w, const struct fsm_cluster *cluster)
+{
+    struct plan_input input;
+    const char *next;
+    return input_of(w, cluster, &input, &next) ? input.view : NULL;
+}
+
 /* Copies only the part of a view that the cluster uses: it has room for many more servers. */
 static struct view *copy_view(const struct view *view, uint8_t servers_n)
 {
@@ -621,7 +629,7 @@ static void say_rebuild(const struct answer_world *w, const struct client_reques
     const struct fsm_cluster *cluster = find_cluster(w, r, a);
     if (cluster == NULL) return;
     struct text t = TEXT_ON(a->text);
-    plan_report_rebuild(cluster, r->server, &t);
+    plan_report_rebuild(cluster, view_of(w, cluster), r->server, &t);
     attach(a, json_pack("{s:s, s:o}", "result", fsm_code_name(FSM_OK), "steps", report_lines(a->text)));
 }
 
@@ -665,7 +673,7 @@ void answer_result(const struct answer_world *w, const struct client_request *r,
                              (int)result->repeated);
     const struct fsm_cluster *cluster = fsm_cluster_find(w->state, r->spec.name);
     if (r->op == CLIENT_CLUSTER_SET && !r->create && cluster != NULL)
-        MUST(json_object_set_new(json, "not_done", not_done_list(cluster, &r->spec)) == 0);
+        MUST(json_object_set_new(json, "not_done", not_done_list(cluster, view_of(w, cluster), &r->spec)) == 0);
     attach(a, json);
     if (result->code == FSM_BUSY) offer_retry(w, r, a);
 }

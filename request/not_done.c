@@ -1,5 +1,6 @@
 /* The differences between a cluster and its file that `cluster apply` does not carry out, each with the command that
  * does. A file may be older than the last failover, so applying it never moves the master. */
+#include "plan/words.h"
 #include "request/answer_private.h"
 
 /* Takes both texts. They are made of declared names, which are ASCII. */
@@ -57,14 +58,15 @@ static void compare_server(const struct fsm_cluster *c, uint8_t server, const st
         command_for_missing(c, s, spec));
 }
 
-json_t *not_done_list(const struct fsm_cluster *cluster, const struct fsm_cluster_spec *spec)
+json_t *not_done_list(const struct fsm_cluster *cluster, const struct view *view, const struct fsm_cluster_spec *spec)
 {
     const struct fsm_reign *reign = fsm_reign_current(cluster);
     json_t *list = json_array();
     for (uint8_t i = 0; i < cluster->servers_n; i++) compare_server(cluster, i, spec, list);
     if (cluster->durability == DURABILITY_ASYNC && reign != NULL && reign->lossless) {
         add(list, json_string("the cluster is async, but commits still wait for an acker"),
-            json_sprintf("%s> SET GLOBAL rpl_semi_sync_master_enabled = 0;", cluster->servers[reign->master].name));
+            json_sprintf("%s> SET GLOBAL %s = 0;", cluster->servers[reign->master].name,
+                         words_for(words_speaker(cluster, view, reign->master), WORD_SOURCE_ENABLED)));
     }
     return list;
 }

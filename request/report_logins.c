@@ -1,5 +1,6 @@
 /* Logins in status and explain: managers that a server refuses, and servers that query a name server at
  * each login; and other advice. PURE but for the JSON. */
+#include "plan/advice.h"
 #include "request/report.h"
 
 bool report_refused_manager(const struct report_cluster *c, uint8_t server, struct text *text)
@@ -42,8 +43,8 @@ static void advise_heartbeats(const struct report_cluster *c, json_t *lines)
         bool is_frequent = period_ms > 0 && period_ms <= c->cluster->timeout_ms / 4;
         if (is_frequent || facts->channels[0].io != VIEW_IO_YES) continue;
         json_t *line = json_sprintf("%s: its heartbeats are too rare to detect a silent master. While the master works "
-                                    "and it has no lag: STOP SLAVE, CHANGE MASTER TO MASTER_HEARTBEAT_PERIOD = 0.25, "
-                                    "START SLAVE there", s->name);
+                                    "and it has no lag: %s", s->name,
+                                    ADVICE(facts, "", ADVICE_CHANGE("HEARTBEAT_PERIOD = 0.25", ", "), " there"));
         MUST(json_array_append_new(lines, line) == 0);
     }
 }

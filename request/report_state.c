@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "fsm/kind.h"
+#include "plan/advice.h"
 #include "plan/foresee.h"
 #include "plan/outside.h"
 #include "plan/promoted.h"
@@ -80,6 +81,7 @@ static const char *health_without_facts(const struct report_cluster *c, const st
             /* Unlogged, because nothing is replicated if the replication account has expired, too. */
             text_addf(text, ": on each server SET sql_log_bin = 0, then ALTER USER ... IDENTIFIED BY (its password) "
                             "PASSWORD EXPIRE NEVER for the accounts in %s", c->cluster->defaults_file);
+            if (c->cluster->flavour != FLAVOUR_MARIADB) text_add(text, "; lift super_read_only for that");
             return "login-refused";
         }
         text_addf(text, ": check group [%s] of %s on the managers", c->cluster->group, c->cluster->defaults_file);
@@ -223,7 +225,8 @@ static const char *health_of_staying(const struct report_cluster *c, uint8_t ser
     plan_report_events(c->cluster, c->view, server, text);
     if (text->len > before) return "attention";
     if (facts->unlogged.denied) {
-        text_add(text, "its binlog filters are not known: GRANT BINLOG MONITOR ON *.* TO the probe account");
+        text_addf(text, "its binlog filters are not known: GRANT %s ON *.* TO the probe account",
+                  words_for(facts, WORD_BINLOG_MONITOR));
     }
     return health;
 }
@@ -430,8 +433,8 @@ static void find_unwanted_semi_sync(const struct report_cluster *c, struct findi
     const struct view_facts *master = report_facts(c->view, c->cluster->master);
     if (c->cluster->durability != DURABILITY_ASYNC || master == NULL || !master->source_enabled) return;
     found(f, name_of(c->cluster, c->cluster->master),
-          "semi-sync is on, though the cluster is async: SET GLOBAL rpl_semi_sync_master_enabled = 0, or declare "
-          "another durability");
+          ADVICE(master, "semi-sync is on, though the cluster is async: SET GLOBAL ", ADVICE_SEMI_SYNC,
+                 "_enabled = 0, or declare another durability"));
 }
 
 static void find_unconfirmed(const struct fsm_cluster *cluster, struct findings *f)

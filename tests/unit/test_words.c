@@ -7,7 +7,7 @@
 #include <cmocka.h>
 
 #include "lib/base/text.h"
-#include "plan/words.h"
+#include "plan/advice.h"
 
 static struct view_facts *server(const char *version)
 {
@@ -52,12 +52,37 @@ static void each_plugin_names_its_own_settings(void **state)
     assert_string_equal(words_for(facts, WORD_REPLICA_ENABLED), "rpl_semi_sync_slave_enabled");
 }
 
+static void advice_mixes_an_older_plugin_with_newer_statements(void **state)
+{
+    (void)state;
+    struct view_facts *facts = server("8.4.3");
+    facts->mysql.has_slave_plugin = true;
+    assert_string_equal(ADVICE_END_ACKS(facts, "", ""),
+                        "SET GLOBAL rpl_semi_sync_slave_enabled = 0, STOP REPLICA, START REPLICA there");
+    assert_string_equal(ADVICE(server("8.0.22"), "", ADVICE_CHANGE("DELAY = 0", ", "), ""),
+                        "STOP SLAVE, CHANGE MASTER TO MASTER_DELAY = 0, START SLAVE");
+}
+
+static void an_unread_server_has_the_words_of_its_cluster(void **state)
+{
+    (void)state;
+    static struct fsm_cluster cluster = {.flavour = FLAVOUR_MYSQL, .servers_n = 3};
+    static struct view view;
+    assert_string_equal(words_for(words_speaker(&cluster, &view, 2), WORD_REPLICA), "REPLICA");
+    view.managers[0].servers[1].facts = *server("8.0.19");
+    assert_string_equal(words_for(words_speaker(&cluster, &view, 2), WORD_REPLICA), "SLAVE");
+    view.managers[0].servers[2].facts = *server("8.0.33");
+    assert_string_equal(words_for(words_speaker(&cluster, &view, 2), WORD_REPLICA), "REPLICA");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_version_is_three_numbers),
         cmocka_unit_test(a_word_changes_with_its_version),
         cmocka_unit_test(each_plugin_names_its_own_settings),
+        cmocka_unit_test(advice_mixes_an_older_plugin_with_newer_statements),
+        cmocka_unit_test(an_unread_server_has_the_words_of_its_cluster),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

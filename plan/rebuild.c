@@ -1,0 +1,53 @@
+/* The steps by which an operator rebuilds a server from a copy of its master. See plan.h. PURE. */
+#include "plan/evidence.h"
+#include "plan/plan.h"
+#include "plan/words.h"
+
+struct donor {
+    const char *name;
+    char host[FSM_ADDRESS_SIZE];
+    uint16_t port;
+};
+
+static void add_backup(const struct donor *d, struct text *t)
+{
+    text_addf(t, "2. On %s (package mariadb-backup): mariadb-backup --backup --target-dir=DIR; mariadb-backup "
+                 "--prepare --target-dir=DIR\n"
+                 "3. Copy DIR over; mariadb-backup --copy-back --target-dir=DIR; chown the files to mysql.\n"
+                 "4. Start it with its own option file and event_scheduler=OFF. With the GTID position of "
+                 "DIR/*_binlog_info and the replication account of the credentials file, run there:\n"
+                 "   SET sql_log_bin=0; DROP TABLE IF EXISTS regent.fence; RESET MASTER;\n"
+                 "   SET GLOBAL gtid_binlog_state='POSITION'; SET GLOBAL gtid_slave_pos='POSITION';\n"
+                 "   CHANGE MASTER TO MASTER_HOST='%s', MASTER_PORT=%u, MASTER_USER='USER', MASTER_PASSWORD='PASSWORD',"
+                 " MASTER_USE_GTID=slave_pos, MASTER_HEARTBEAT_PERIOD=0.25, MASTER_CONNECT_RETRY=1; START SLAVE;\n",
+              d->name, d->host, d->port);
+}
+
+static void add_clone(const struct donor *d, const struct view_facts *f, struct text *t)
+{
+    const char *source = words_for(f, WORD_SOURCE);
+    text_addf(t, "2. Run mysqld --initialize, and start it with its own option file and event_scheduler=OFF.\n"
+                 "3. On %s, once: INSTALL PLUGIN clone SONAME 'mysql_clone.so'. Then on the new server:\n"
+                 "   SET GLOBAL super_read_only=0; INSTALL PLUGIN clone SONAME 'mysql_clone.so';\n"
+                 "   SET GLOBAL clone_valid_donor_list='%s:%u'; CLONE INSTANCE FROM 'ADMIN'@'%s':%u IDENTIFIED BY"
+                 " 'SECRET';\n",
+              d->name, d->host, d->port, d->host, d->port);
+    text_addf(t, "4. Start it again. With the replication account of the credentials file, run there:\n"
+                 "   SET GLOBAL super_read_only=0; SET sql_log_bin=0; DROP TABLE IF EXISTS regent.fence; SET GLOBAL"
+                 " super_read_only=1;\n"
+                 "   %s TO %s_HOST='%s', %s_PORT=%u, %s_USER='USER', %s_PASSWORD='PASSWORD', %s_SSL=1,"
+                 " %s_AUTO_POSITION=1, %s_HEARTBEAT_PERIOD=0.25, %s_CONNECT_RETRY=1, %s_RETRY_COUNT=86400; START %s;\n",
+              words_for(f, WORD_CHANGE_SOURCE), source, d->host, source, d->port, source, source, source, source,
+              source, source, source, words_for(f, WORD_REPLICA));
+}
+
+void plan_report_rebuild(const struct fsm_cluster *cluster, const struct view *view, const char *server, struct text *t)
+{
+    if (cluster->master >= cluster->servers_n) return;
+    struct donor donor = {.name = cluster->servers[cluster->master].name};
+    (void)evidence_address(cluster->servers[cluster->master].address, donor.host, &donor.port);
+    text_addf(t, "1. Stop %s. Move its data directory and binary logs aside, and keep them.\n", server);
+    if (cluster->flavour == FLAVOUR_MARIADB) add_backup(&donor, t);
+    else add_clone(&donor, words_speaker(cluster, view, cluster->master), t);
+    text_add(t, "It then becomes a member by itself.");
+}
