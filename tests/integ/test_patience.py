@@ -65,17 +65,25 @@ def test_report_holds_a_replica(stage):
     assert third.is_writable() and lost_rows(stage, third) == []
 
 
+def dumps_of(master):
+    return {p["Id"] for p in master.sql("SHOW PROCESSLIST") if p["Command"].startswith("Binlog Dump")}
+
+
 def test_receiver_gave_up(small):
     """A cut that lasts longer than master_retry_count allows ends a receiver for good. It is started again."""
     master, replica = small.cluster.master, small.cluster.servers[-1]
     account = f"'{small.cluster.secrets['replication']}'@'%'"
     small.write(20)
+    small.group.regent("cluster", "pause", "shop")  # Or the repair begins before the test has seen the damage.
+    others = dumps_of(master)
+    replica.sql("STOP SLAVE IO_THREAD", "START SLAVE IO_THREAD")
+    dump, = wait_for("db3 has a new session on the master", BOUND_S, lambda: dumps_of(master) - others)
     master.sql(f"ALTER USER {account} ACCOUNT LOCK", logged=False)
-    dumps = [p["Id"] for p in master.sql("SHOW PROCESSLIST") if p["Command"] == "Binlog Dump"]
-    master.sql(f"KILL {max(dumps)}")  # That of db3, which was attached last.
+    master.sql(f"KILL {dump}")
     wait_for("the receiver gives up", BOUND_S, lambda: replica.slave()["Slave_IO_Running"] == "No")
     assert replica.slave()["Slave_SQL_Running"] == "Yes"
     master.sql(f"ALTER USER {account} ACCOUNT UNLOCK", logged=False)
+    small.group.regent("cluster", "resume", "shop")
     wait_for("db3 follows again", 2 * BOUND_S, lambda: small.cluster.follows(replica, master))
     small.write(20)
     small.writer.stop()
