@@ -63,7 +63,7 @@ def change_alone(server, statements):
     return position
 
 
-def commit_unanswered(stage, statements):
+def commit_unanswered(stage, statements, before_kill=lambda: None):
     """Kills the master while a transaction waits for an acknowledgement, which no replica can give."""
     master, name = stage.cluster.master, stage.cluster.name
     replicas = [server for server in stage.cluster.servers if server != master]
@@ -76,6 +76,7 @@ def commit_unanswered(stage, statements):
     thread = threading.Thread(target=commit_in_vain, args=(master.connect(timeout=60), statements))
     thread.start()
     wait_for("the transaction is in the binary log", 10, lambda: master.value("@@gtid_binlog_pos") != before)
+    before_kill()
     stage.fault("kill")
     for replica in replicas:
         replica.sql("START SLAVE IO_THREAD")

@@ -228,15 +228,20 @@ def test_operator_rebuilds(stage):
 
 @pytest.mark.parametrize("restarts", [False, True], ids=["thawed", "restarted"])
 def test_replica_with_the_tail_returns_after_the_old_master(scene, restarts):
-    """Found by jepsen/run --workload bank --seed 3: the tail waits in the socket of a frozen replica."""
+    """Found by jepsen/run --workload bank --seed 3: a replica with the tail is frozen during the failover."""
     stage = Stage(scene)
     stage.set_up(probe="100ms")
     old = stage.cluster.master
     old.sql(*TABLES)
     late = stage.cluster.servers.pop()
     stage.cluster.wait_caught_up(old, [late])
-    late.freeze()
-    commit_unanswered(stage, ["DELETE FROM shop.keyless WHERE n = 5"])
+
+    def freeze_with_the_tail():
+        wait_for("db4 has the tail", 20, lambda: not late.sql("SELECT n FROM shop.keyless WHERE n = 5"))
+        late.freeze()
+        stage.group.wait_cluster(lambda c: server_of(c, late)["health"] == "unreachable", "db4 is missed")
+
+    commit_unanswered(stage, ["DELETE FROM shop.keyless WHERE n = 5"], freeze_with_the_tail)
     late.thaw()
     wait_reason(stage, late, "once they are undone on that server")
     if restarts:
