@@ -9,9 +9,9 @@ EVENTS = """\
 CREATE USER events@'%' IDENTIFIED BY 'x'
 GRANT ALL ON shop.* TO events@'%'
 CREATE TABLE shop.ticks (id INT AUTO_INCREMENT PRIMARY KEY, run_by VARCHAR(99), server INT) ENGINE=InnoDB
+CREATE EVENT shop.off ON SCHEDULE EVERY 1 SECOND DISABLE DO INSERT INTO shop.ticks (run_by) VALUES ('off')
 CREATE DEFINER=events@'%' EVENT shop.`od``d` ON SCHEDULE EVERY 1 SECOND DO \
-INSERT INTO shop.ticks (run_by, server) VALUES (CURRENT_USER(), @@server_id)
-CREATE EVENT shop.off ON SCHEDULE EVERY 1 SECOND DISABLE DO INSERT INTO shop.ticks (run_by) VALUES ('off')"""
+INSERT INTO shop.ticks (run_by, server) VALUES (CURRENT_USER(), @@server_id)"""
 
 
 @pytest.fixture
@@ -21,12 +21,19 @@ def busy(scene):
         server.append_option("event_scheduler=ON")
     stage.set_up()
     stage.cluster.master.sql(*EVENTS.splitlines())
-    stage.group.wait_cluster(lambda c: has_read_events(c, stage), "the managers have read the events", 10)
+    wait_events_read(stage)
     return stage
 
 
-def has_read_events(_, stage):
-    return stage.cluster.master.value("(SELECT COUNT(*) FROM shop.ticks)") > 1
+def wait_events_read(stage):
+    """Only the warning about a backup without a scheduler shows that the managers have read the last event."""
+    def warns(status):
+        return any("the 1 scheduled events of the master" in s["reason"] for s in status["servers"])
+
+    stage.cluster.backup.sql("SET GLOBAL event_scheduler = OFF")
+    stage.group.wait_cluster(warns, "the managers have read the events")
+    stage.cluster.backup.sql("SET GLOBAL event_scheduler = ON")
+    stage.group.wait_cluster(lambda c: not warns(c), "the warning ends")
 
 
 def statuses(server):
