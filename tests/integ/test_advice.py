@@ -16,23 +16,26 @@ STATEMENT = re.compile(r"(?:STOP|START) SLAVE(?: (?:IO|SQL)_THREAD)?|SET GLOBAL 
 COMMAND = re.compile(r"regent (failover \w+(?: --accept-loss)?)")
 
 
-def said_of(stage, server):
-    """All that Regent says of a server now: its reason, that of the cluster, and why its reign is not proven."""
-    status = stage.group.status_now()
+def said_of(stage, server, status=None):
+    """All that `regent status` says of a server: its reason, and that of the cluster."""
+    status = status or stage.group.status_now()
     row = next(s for s in status["servers"] if s["name"] == server.name)
-    proofs = [e["text"] for e in stage.group.events() if e["kind"] in ("reign.unproven", "reign.proven")]
-    about = [t for t in [status["text"], *proofs[-1:]] if f"{server.name}: " in (t or "") or server.name in (t or "")]
+    about = [status["text"]] if server.name in (status["text"] or "") else []
     return " | ".join([row["reason"] or "", *about])
 
 
-# What somebody does to the servers of a cluster, and the statements that Regent must come to advise there.
 NO_SOURCE = 1200  # Regent is pointing the server at the master at this very moment.
+
+# What somebody does to the servers of a cluster, and the statements that Regent must come to advise there. The master
+# has rounds of its own: status names its settings only when the replicas are well, and after 10 s Regent sets them.
 DAMAGES = [
     {
         "db1": (["SET GLOBAL rpl_semi_sync_master_timeout = 1000",
                  "SET GLOBAL rpl_semi_sync_master_wait_point = AFTER_COMMIT"],
-                ["SET GLOBAL rpl_semi_sync_master_timeout = 4294967295",
-                 "SET GLOBAL rpl_semi_sync_master_wait_point = AFTER_SYNC"]),
+                ["SET GLOBAL rpl_semi_sync_master_wait_point = AFTER_SYNC",
+                 "SET GLOBAL rpl_semi_sync_master_timeout = 4294967295"]),
+    },
+    {
         "db3": (["STOP SLAVE", "CHANGE MASTER TO MASTER_USE_GTID = no"],
                 ["STOP SLAVE", "CHANGE MASTER TO MASTER_USE_GTID = slave_pos", "START SLAVE"]),
         "db4": (["SET GLOBAL rpl_semi_sync_slave_enabled = 1", "STOP SLAVE IO_THREAD", "START SLAVE IO_THREAD"],
@@ -40,23 +43,25 @@ DAMAGES = [
     },
     {
         "db1": (["SET GLOBAL rpl_semi_sync_master_enabled = 0", "SET GLOBAL read_only = 1"],
-                ["SET GLOBAL rpl_semi_sync_master_enabled = 1", "SET GLOBAL read_only = 0"]),
+                ["SET GLOBAL read_only = 0", "SET GLOBAL rpl_semi_sync_master_enabled = 1"]),
+    },
+    {
         "db3": (["STOP SLAVE"], ["START SLAVE"]),
     },
 ]
 
 
-def is_well(stage):
-    status = stage.group.status_now()
+def is_well(status):
     return status["state"] == "ok" and status["lossless"] and not status["plan"]
 
 
-def obey(stage, typed):
-    """Types each statement that Regent advises now, where it says so. True when the cluster is well."""
-    if is_well(stage):
-        return True
+def obey(stage, damage, typed):
+    """Types each statement that Regent advises now, where it says so. True when all advice came, and has helped."""
+    status = stage.group.status_now()
+    if is_well(status):
+        return all(set(advised) <= set(typed[name]) for name, (_, advised) in damage.items())
     for server in stage.cluster.servers:
-        statements = STATEMENT.findall(said_of(stage, server))
+        statements = STATEMENT.findall(said_of(stage, server, status))
         try:
             server.sql("DO 0", *statements)
         except pymysql.OperationalError as e:
@@ -66,18 +71,24 @@ def obey(stage, typed):
     return False
 
 
+def do_damage(stage, server, done, advised):
+    """Waits for the first advice: a probe between two of the statements gives one for half of the damage."""
+    server.sql(*done)
+    if advised:
+        wait_for(f"{advised[0]} is advised on {server.name}", 15, lambda: advised[0] in said_of(stage, server), 0.1)
+
+
 def test_statements(stage):
     """What somebody set wrong is set right by whoever types what `regent status` says, until it says ok."""
     stage.write(20)
     for damage in DAMAGES:
         typed = {s.name: [] for s in stage.cluster.servers}
-        for name, (done, _) in damage.items():
-            stage.cluster.server(name).sql(*done)
-        wait_for("the damage is seen", 15, lambda: not is_well(stage))
-        wait_for(lambda t=typed: f"the cluster is ok; typed was {t}", 30, lambda t=typed: obey(stage, t), 0.5)
-        for name, (_, advised) in damage.items():
-            assert set(advised) <= set(typed[name]), (name, typed)
-    assert stage.cluster.server("db4").value("@@GLOBAL.rpl_semi_sync_slave_enabled") == 0
+        for name, statements in damage.items():
+            do_damage(stage, stage.cluster.server(name), *statements)
+        wait_for(lambda t=typed: f"all advice is given, and the cluster is ok; typed was {t}", 45,
+                 lambda d=damage, t=typed: obey(stage, d, t), 0.3)
+    wait_for("db4 is a plain replica", 15,
+             lambda: stage.cluster.server("db4").value("@@GLOBAL.rpl_semi_sync_slave_enabled") == 0)
     stage.write(20)
     assert stage.finish_undisturbed() == []
 
