@@ -50,9 +50,10 @@ def _check_servers(lab: Lab, master: str) -> None:
             _check_replica(lab, name, master, row["position"])
 
 
-def _check_managers(lab: Lab) -> None:
+def _check_managers(lab: Lab, index: int) -> None:
+    """Their lag says nothing: the question adds an entry to the log, and is answered as soon as a majority has it."""
     voters = [m["name"] for m in json.loads(ask(lab, "member", "list"))["members"] if m["role"] == "voter"
-              and (m["leader"] or (m["contact_ms"] is not None and m["contact_ms"] < CONTACT_MS and not m["lag"]))]
+              and m["contact_ms"] is not None and m["contact_ms"] < CONTACT_MS and (m["match_index"] or 0) >= index]
     if sorted(voters) != list(MANAGERS):
         raise Trouble(f"only these managers vote and keep up: {', '.join(voters)}")
 
@@ -71,7 +72,7 @@ def find_roles(lab: Lab) -> dict[str, list[str]]:
     if backup != (SERVERS[0] if master == SERVERS[1] else SERVERS[1]):
         raise Trouble(f"{backup} still stands in as the backup of {master}")
     _check_servers(lab, master)
-    _check_managers(lab)
+    _check_managers(lab, status["index"])
     return {"master": [master], "backup": [backup], "replica": [s for s in SERVERS if s not in (master, backup)],
             "leader": [status["leader"]], "manager": [m for m in MANAGERS if m != status["leader"]]}
 

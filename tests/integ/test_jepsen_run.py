@@ -3,6 +3,7 @@ import collections
 import itertools
 import json
 import os
+import shlex
 import signal
 import subprocess
 
@@ -72,7 +73,7 @@ def test_interrupted_run_has_a_verdict(world, own_mounts, scene):
     assert any(b"fault 1" in line for line in run.stdout), said(scene)
     run.stdout.close()  # Ctrl-C ends a `tee` too.
     run.send_signal(signal.SIGINT)
-    assert run.wait(200) == 0, said(scene) + tail(scene.path("out/run.json"), 300)
+    assert run.wait(200) == 0, subprocess.getoutput(shlex.join([RUN, "--check", scene.path("out")])) + said(scene)
     with open(scene.path("out/results.json")) as f:
         assert {c["name"]: c["state"] for c in json.load(f)["checks"]}["bank"] == "ok"
 
