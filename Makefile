@@ -14,7 +14,9 @@
 #   make soak, jepsen-mutant                        faults on real servers (jepsen/jepsen.mk)
 #   make model      the protocol, searched exhaustively within bounds (tests/model/README.md)
 #   make demo       the main job, live (README.md); make bench-failover [SCENARIO=...] [RUNS=n]
+#   FLAVOUR=mysql   for demo, bench-failover, bench-switchover and soak
 
+FLAVOUR ?= mariadb
 SAN ?=
 ifeq ($(SAN),1)
 B ?= build/asan
@@ -141,15 +143,15 @@ test: deps
 	$(test_builds)
 	@$(RUN_TESTS)
 
-# Also: release and clang builds, unit tests of both, servers on a disk, the simulator's bytes from four builds,
-# its marks in 2,000 seeds, the package on whole hosts, a bench with a few runs.
+# Also: release and clang builds, unit tests of both, servers on a disk, every test on all its flavours,
+# the simulator's bytes from four builds, its marks in 2,000 seeds, the package on whole hosts, a bench with a few runs.
 test-full: deps
 	@$(MAKE) --no-print-directory -j2 B=build CC=gcc build tools unit_bins
 	@$(MAKE) --no-print-directory -j2 SAN=1 B=build/clang CC=clang build tools unit_bins
 	$(test_builds)
 	@STORM_ROUNDS=30 tests/run --build build unit
 	@tests/run --build build/clang unit
-	@$(RUN_TESTS) --on-disk
+	@$(RUN_TESTS) --on-disk --flavour mariadb,mysql
 	@$(MAKE) --no-print-directory sim-compilers
 	@$(MAKE) --no-print-directory sim-marks
 	@$(MAKE) --no-print-directory test-hosts
@@ -162,7 +164,7 @@ unit golden integ compat tidy: deps
 
 demo: deps
 	@$(MAKE) --no-print-directory -j2 build
-	@$(B)/regent demo $(DEMO_FAULT) $(if $(filter 1,$(KEEP)),--keep) --dir '$(DEMO_DIR)'
+	@$(B)/regent demo $(DEMO_FAULT) $(if $(filter 1,$(KEEP)),--keep) --dir '$(DEMO_DIR)' --flavour '$(FLAVOUR)'
 
 demo-stop:
 	@$(B)/regent demo stop '$(DIR)'

@@ -4,6 +4,7 @@ Then the old master returns and becomes the backup, and a switchover makes it ma
     regent demo                  SIGKILL the master's mysqld
     regent demo freeze           SIGSTOP it, and wake it up at the end
     regent demo leader+kill      SIGKILL it and the leading manager at the same instant
+    regent demo --flavour mysql  on MySQL
     regent demo --keep           leave it running; its directory (--dir, or a new one) gets a file 'env'
     regent demo stop DIR         end a demo that was left running
 
@@ -25,13 +26,15 @@ sys.path[:0] = [HERE] if IS_INSTALLED else [HERE, os.path.dirname(HERE)]
 
 import needs  # noqa: E402
 
-needs.require()  # Before the modules that import what may be missing.
+if sys.argv[4:5] != ["stop"]:
+    needs.require(flavour=sys.argv[3])  # Before the modules that import what may be missing.
 
 from jepsen.stage import cluster as cluster_module  # noqa: E402
-from jepsen.stage import outage  # noqa: E402
+from jepsen.stage import mysql, outage, servers  # noqa: E402
 from jepsen.nemesis.faults import FAULTS, Stage  # noqa: E402
 from jepsen.stage.managers import Follow  # noqa: E402
-from jepsen.stage.scene import Failure, Interrupted, Scene, binary, install_signal_handlers, wait_for  # noqa: E402
+from jepsen.stage.scene import FLAVOURS, Failure, Interrupted, Scene  # noqa: E402
+from jepsen.stage.scene import binary, install_signal_handlers, wait_for  # noqa: E402
 
 DIRECTORY_MAX = 90  # Bytes: the path of a socket in it may have 107.
 ROWS = int(os.environ.get("DEMO_ROWS") or 500)  # Acknowledged before the fault, and again after it.
@@ -102,22 +105,26 @@ def find_files(scene: Scene) -> None:
     if IS_INSTALLED:
         cluster_module.ACCOUNTS = os.path.join(HERE, "accounts.md")
         cluster_module.WRITER = "writer"
-        os.environ["XDG_CACHE_HOME"] = scene.path("cache")  # Nothing stays in the user's home, and none is needed.
+        if scene.flavour == "mysql":
+            mysql.program()  # One that has to be fetched is kept.
+        os.environ["XDG_CACHE_HOME"] = scene.path("cache")  # Nothing else stays in the user's home.
 
 
 def keep_others_out(stage: Stage) -> None:
     """The servers' root has no password, and can write files as we can. So it comes in by our directory alone."""
+    os.chmod(stage.scene.dir, 0o700)
+    if stage.scene.flavour == "mysql":  # It has root@localhost only.
+        return
     path = stage.scene.write("init.sql", "SET sql_log_bin = 0;\n"
                              "DELETE FROM mysql.global_priv WHERE user = 'root' AND host <> 'localhost';\n"
                              "FLUSH LOCAL PRIVILEGES;\n")
-    os.chmod(stage.scene.dir, 0o700)
     for server in stage.cluster.servers:
         server.append_option(f"init_file={path}")
 
 
 def run_demo(scene: Scene, kind: str) -> tuple[Stage, bool]:
     find_files(scene)
-    say(f"starting servers and managers in {scene.dir}")
+    say(f"starting servers ({servers.title(scene.flavour)}) and managers in {scene.dir}")
     stage = Stage(scene, say=say)
     keep_others_out(stage)
     try:
@@ -219,11 +226,12 @@ def write_env(stage: Stage) -> None:
                   f"{s.name.upper()}_PID={s.pid}"]
     path = stage.scene.write("env", "\n".join(lines) + "\n")
     regent = os.path.realpath(binary("regent"))
+    client = mysql.client() if stage.scene.flavour == "mysql" else "mariadb"
     print(f"\nIt runs on, in {stage.scene.dir}. To talk to it:\n"
           f"  . {path}; export REGENT_CONNECT REGENT_TLS_DIR\n"
           f"  {regent} status\n"
           f"  {regent} explain {stage.cluster.name}\n"
-          f"  mariadb --no-defaults -uroot -S {stage.cluster.master.socket}\n"
+          f"  {client} --no-defaults -uroot -S {stage.cluster.master.socket}\n"
           f"To end it: {regent} demo stop {stage.scene.dir}", flush=True)
 
 
@@ -237,11 +245,11 @@ def keep_running(stage: Stage, report_ready: Callable[[], None]) -> NoReturn:
         time.sleep(0.5)
 
 
-def perform(kind: str, directory: str, report_ready: Callable[[], None] | None = None) -> int:
+def perform(kind: str, flavour: str, directory: str, report_ready: Callable[[], None] | None = None) -> int:
     """Returns the exit code. With 'report_ready' the scene stays open after a good end, until a signal comes."""
     install_signal_handlers()
     try:
-        with Scene("demo", directory) as scene:
+        with Scene("demo", directory, flavour) as scene:
             stage, good = run_demo(scene, kind)
             if report_ready is None or not good:
                 return 0 if good else 1
@@ -257,7 +265,7 @@ def perform(kind: str, directory: str, report_ready: Callable[[], None] | None =
         return 128 + e.number
 
 
-def perform_and_keep(kind: str, directory: str) -> int:
+def perform_and_keep(kind: str, flavour: str, directory: str) -> int:
     """A child does all and stays; this process ends when the demo has come to its end."""
     read_end, write_end = os.pipe()
     child = os.fork()
@@ -273,7 +281,7 @@ def perform_and_keep(kind: str, directory: str) -> int:
 
         code = 1
         try:
-            code = perform(kind, directory, report_ready)
+            code = perform(kind, flavour, directory, report_ready)
         finally:
             sys.stdout.flush()
             os._exit(code)
@@ -313,18 +321,20 @@ def usage(text: str) -> int:
     return 2
 
 
-def main(ending: str, directory: str, *words: str) -> int:
+def main(ending: str, directory: str, flavour: str, *words: str) -> int:
     """'ending': keep or end. 'directory': empty for any new one. 'words': those after `regent demo`."""
     if words[:1] == ("stop",):
         return stop(words[1]) if len(words) == 2 and words[1] else usage("`stop` wants the directory of the demo")
     kind = " ".join(words) or "kill"
     if kind not in FAULTS:
         return usage(f'there is no fault "{kind}"; there are {", ".join(FAULTS)}')
+    if flavour not in FLAVOURS:
+        return usage(f'there is no flavour "{flavour}"; there are {", ".join(FLAVOURS)}')
     if directory and os.path.exists(directory):
         return usage(f"{directory} exists; the directory of the demo is made new and removed at the end")
     if directory and len(os.fsencode(os.path.abspath(directory))) > DIRECTORY_MAX:
         return usage(f"{os.path.abspath(directory)} is too long for the sockets in it: at most {DIRECTORY_MAX} bytes")
-    return perform_and_keep(kind, directory) if ending == "keep" else perform(kind, directory)
+    return perform_and_keep(kind, flavour, directory) if ending == "keep" else perform(kind, flavour, directory)
 
 
 if __name__ == "__main__":

@@ -4,15 +4,18 @@ import shutil
 import sys
 
 PROGRAM_PATH = "/usr/sbin:/usr/bin:/usr/local/sbin:/usr/local/bin"  # An ordinary user's PATH has no sbin.
-PROGRAMS = {"mariadbd": "mariadb-server-core", "mariadb-install-db": "mariadb-server-core",
-            "my_print_defaults": "mariadb-client-core"}
+PROGRAMS = {"mariadb": {"mariadbd": "mariadb-server-core", "mariadb-install-db": "mariadb-server-core",
+                        "my_print_defaults": "mariadb-client-core"}}  # MySQL is fetched.
 
 
-def require() -> None:
+def require(flavour: str) -> None:
     """Ends the program when something is missing, with one command that installs all of it."""
-    missing = {name: package for name, package in PROGRAMS.items() if not shutil.which(name, path=PROGRAM_PATH)}
+    missing = {name: package for name, package in PROGRAMS.get(flavour, {}).items()
+               if not shutil.which(name, path=PROGRAM_PATH)}
     if importlib.util.find_spec("pymysql") is None:
         missing["PyMySQL"] = "python3-pymysql"
+    if flavour == "mysql" and importlib.util.find_spec("cryptography") is None:  # For caching_sha2_password.
+        missing["Python's cryptography"] = "python3-cryptography"
     if missing:
         sys.exit(f"regent: the demo needs {', '.join(missing)}. As root:\n"
                  f"    apt install {' '.join(dict.fromkeys(missing.values()))}")

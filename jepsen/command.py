@@ -58,9 +58,10 @@ def _play(o: argparse.Namespace, lab: base.Lab, out: Path) -> None:
     workload = WORKLOADS[o.workload](o.seed)
     lab.sql(base.SERVERS[0], *workload.schema())
     run = Run(command=options.repeat(o), started=datetime.datetime.now().astimezone().isoformat(timespec="seconds"),
-              versions=lab.versions, workload=o.workload, durability=o.durability, seed=o.seed,
-              timeout_ms=base.TIMEOUT_MS, write_timeout_ms=base.WRITE_TIMEOUT_MS, judges_speed=not o.cycles,
-              ended_ns=0, servers=list(base.SERVERS), faults=[], events=[], shape_trouble=[], crashes=[], aborted="")
+              flavour=lab.scene.flavour, versions=lab.versions, workload=o.workload, durability=o.durability,
+              seed=o.seed, timeout_ms=base.TIMEOUT_MS, write_timeout_ms=base.WRITE_TIMEOUT_MS,
+              judges_speed=not o.cycles, ended_ns=0, servers=list(base.SERVERS), faults=[], events=[],
+              shape_trouble=[], crashes=[], aborted="")
     log = history.History(str(out / "history.edn"))
     clients = Clients(workload, log, {s: (lab.hosts[s].address, lab.hosts[s].port) for s in base.SERVERS}, lab.account)
     runner = Runner(lab, run, log, clients)
@@ -82,7 +83,7 @@ def _make_run(o: argparse.Namespace, out: Path) -> None:
     if out.exists() and any(out.iterdir()):
         raise Failure(f"{out} is not empty: name a new directory with --out")
     (out / "log").mkdir(parents=True)
-    with Scene("jepsen") as scene:
+    with Scene("jepsen", flavour=o.local or "mariadb") as scene:
         say(f"seed {o.seed}: {len(base.SERVERS)} servers and {len(base.MANAGERS)} managers start in {scene.dir}")
         settings = scene, o.durability, o.mutant, "clock" in o.nemesis
         lab = HostsLab(*settings) if o.hosts else LocalLab(*settings)

@@ -1,5 +1,6 @@
 """The command line of the harness, and what it needs of the machine."""
 import argparse
+import importlib.util
 import os
 import random
 import re
@@ -11,11 +12,11 @@ from jepsen.clients import WORKLOADS
 from jepsen.lab.base import find_faketime
 from jepsen.nemesis import namespaces
 from jepsen.nemesis.schedule import NEMESES, SOAK
-from jepsen.stage.scene import Failure, binary
+from jepsen.stage.scene import FLAVOURS, Failure, binary
 
 TIME_MAX_S, CYCLES_MAX = 6 * 3600, 2000  # Binary logs and the history are kept in memory.
 PACKAGES = {"ip": "iproute2", "tc": "iproute2", "nft": "nftables", "mount": "mount"}
-LOCAL_PACKAGES = {"mariadbd": "mariadb-server-core", "my_print_defaults": "mariadb-client-core"}
+MARIADB_PACKAGES = {"mariadbd": "mariadb-server-core", "my_print_defaults": "mariadb-client-core"}
 
 
 def _seconds(text: str) -> int:
@@ -48,7 +49,7 @@ def _parser() -> argparse.ArgumentParser:
         epilog="exit codes: 0 passed; 1 a promise was broken; 2 no verdict, or a wrong command line; 3 safe and "
                "repaired, but slower than the budget")
     place = p.add_mutually_exclusive_group(required=True)
-    place.add_argument("--local", choices=["mariadb"], help="run in network namespaces on this machine")
+    place.add_argument("--local", choices=FLAVOURS, help="run in network namespaces on this machine")
     place.add_argument("--hosts", action="store_true", help="run on whole hosts with systemd, in containers")
     place.add_argument("--check", metavar="DIR", help="judge an earlier run again")
     p.add_argument("--workload", choices=list(WORKLOADS), default="append", help="default: append")
@@ -89,10 +90,12 @@ def repeat(o: argparse.Namespace) -> str:
 def check_machine(o: argparse.Namespace) -> None:
     if os.geteuid() != 0:
         raise Failure("only root can make the namespaces and disks of a run: use sudo")
-    programs = PACKAGES | (LOCAL_PACKAGES if o.local else {})
+    programs = PACKAGES | (MARIADB_PACKAGES if o.local == "mariadb" else {})
     missing = {package for program, package in programs.items() if not shutil.which(program)}
     if o.local and "clock" in o.nemesis and not find_faketime():
         missing.add("libfaketime")
+    if o.local == "mysql" and importlib.util.find_spec("cryptography") is None:
+        missing.add("python3-cryptography")
     if missing:
         raise Failure(f"programs are missing: apt install {' '.join(sorted(missing))}")
     if reason := namespaces.missing():

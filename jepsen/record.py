@@ -3,7 +3,7 @@
 Times are nanoseconds since the clients began, on the monotonic clock of the harness.
 """
 from dataclasses import dataclass
-from typing import Any, TypedDict
+from typing import Any, NotRequired, TypedDict
 
 OPENING_BALANCES = dict(enumerate([13, 13, 13, 13, 12, 12, 12, 12]))  # Of the bank: 100 in all, as in Jepsen.
 
@@ -48,6 +48,7 @@ class Run(TypedDict):
     """run.json"""
     command: str  # Repeats the schedule.
     started: str  # ISO 8601.
+    flavour: NotRequired[str]  # Older records are of MariaDB.
     versions: str  # Of Regent and of the servers.
     workload: str
     durability: str

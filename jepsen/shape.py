@@ -6,6 +6,7 @@ from typing import Any
 import pymysql
 
 from jepsen.lab.base import CLUSTER, MANAGERS, SERVERS, Lab
+from jepsen.stage.servers import DIALECTS, with_old_columns
 
 CONTACT_MS = 500  # A leader hears of its followers more often.
 
@@ -32,17 +33,19 @@ def _query(lab: Lab, server: str, statement: str) -> list[dict[str, Any]]:
 
 
 def _check_replica(lab: Lab, name: str, master: str, position: str) -> None:
+    dialect = DIALECTS[lab.scene.flavour]
     channels = [(c["Master_Host"], c["Slave_IO_Running"], c["Slave_SQL_Running"])
-                for c in _query(lab, name, "SHOW ALL SLAVES STATUS")]
+                for c in map(with_old_columns, _query(lab, name, dialect.CHANNELS))]
     if channels != [(lab.hosts[master].address, "Yes", "Yes")]:
         raise Trouble(f"{name} does not follow {master}: its source, receiver and applier are {channels}")
-    row = _query(lab, name, f"SELECT @@read_only AS closed, MASTER_GTID_WAIT('{position}', 0.1) AS behind")[0]
+    row = _query(lab, name, f"SELECT @@{dialect.CLOSED} AS closed,"
+                            f" {dialect.WAIT_FOR_POSITION}('{position}', 0.1) AS behind")[0]
     if not row["closed"] or row["behind"]:
         raise Trouble(f"{name} lags behind {master}" if row["closed"] else f"{name} is writable beside {master}")
 
 
 def _check_servers(lab: Lab, master: str) -> None:
-    row = _query(lab, master, "SELECT @@read_only AS closed, @@gtid_binlog_pos AS position")[0]
+    row = _query(lab, master, f"SELECT @@read_only AS closed, {DIALECTS[lab.scene.flavour].POSITION} AS position")[0]
     if row["closed"]:
         raise Trouble(f"the master {master} is read-only")
     for name in SERVERS:

@@ -27,6 +27,7 @@
     X(YES, "yes", NULL, "do not ask for confirmation")                                                                \
     X(DIR, "dir", "DIR", "directory of the CA, /etc/regent/pki unless given; a new one for init (regent-group), demo") \
     X(KEEP, "keep", NULL, "leave the demo running, to try commands on it")                                            \
+    X(FLAVOUR, "flavour", "NAME", "the servers of the demo: mariadb (the default) or mysql")                          \
     X(HOST, "host", "HOST", "host name or address for the certificate; repeat it, or separate several with commas")   \
     X(ID, "id", "N", "Raft id of the manager; by default the next one that this CA has not used")                     \
     X(DAYS, "days", "N", "how long it is valid; default 397 days, for a CA 3650")                                     \
@@ -231,10 +232,12 @@ enum option {
       "On the host of the one manager that is left, while it does not run: regent recover --data-dir DIR --survivor. "\
       "It asks for the id of the old group, keeps a copy of the directory, and gives the group a new id; the old "    \
       "managers and the new group refuse each other. All clusters come up paused. Read docs/recover.md first.")       \
-    X(run_demo, "demo", "[FAULT | stop DIR]", 0, 2, OPTION_BIT(KEEP) | OPTION_BIT(DIR), "show a failover, live",      \
-      "Starts three managers, four MariaDB servers and a writer in a new directory, lets the master fail and "        \
+    X(run_demo, "demo", "[FAULT | stop DIR]", 0, 2, OPTION_BIT(KEEP) | OPTION_BIT(DIR) | OPTION_BIT(FLAVOUR),         \
+      "show a failover, live",                                                                                        \
+      "Starts three managers, four database servers and a writer in a new directory, lets the master fail and "       \
       "return, switches back to it, and counts the lost rows. FAULT is kill (the default), freeze or leader+kill. "   \
-      "It needs no root, touches no other server, and leaves nothing behind; after --keep, demo stop DIR ends it.")   \
+      "It needs no root, touches no other server, and leaves nothing behind; after --keep, demo stop DIR ends it. "   \
+      "Where --flavour mysql finds no MySQL, it unpacks Debian's into ~/.cache/regent-tests, and that stays.")        \
     X(run_version, "version", "", 0, 0, 0, "show the version of this program and of the manager it reaches", "")
 
 struct command;
@@ -250,6 +253,7 @@ struct cli {
     const char *to;
     uint64_t kill_after_s; /* 0: not given. */
     bool keep;
+    const char *flavour;
     bool gone;
     bool in_place;
     bool is_nested;     /* Run as a part of another command, which prints the JSON. */

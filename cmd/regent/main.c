@@ -83,6 +83,7 @@ static enum client_code take_option(struct cli *cli, enum option option, const c
     case OPTION_TLS_DIR: cli->tls_dir = value; break;
     case OPTION_COMPLETION: cli->completion = value; break;
     case OPTION_DIR: cli->dir = value; break;
+    case OPTION_FLAVOUR: cli->flavour = value; break;
     case OPTION_CREDENTIALS: cli->credentials = value; break;
     case OPTION_ANYWAY: cli->anyway = true; break;
     case OPTION_DROP_SCHEMA: cli->drop_schema = true; break;

@@ -37,17 +37,18 @@ enum client_code run_demo(const struct cli *cli)
         fprintf(stderr, "regent: the demo needs %s, which is missing\n", script);
         return CLIENT_FAILED;
     }
+    const char *flavour = cli->flavour != NULL ? cli->flavour : "mariadb";
     /* -I: the user's own modules do not take the place of ours. -B: no compiled ones are left in the installation. */
-    const char *argv[6 + ARRAY_LEN(cli->args)] = {PYTHON, "-IB", script, cli->keep ? "keep" : "end",
-                                                  cli->dir != NULL ? cli->dir : ""};
-    for (unsigned i = 0; i < cli->args_n; i++) argv[5 + i] = cli->args[i];
+    const char *argv[7 + ARRAY_LEN(cli->args)] = {PYTHON, "-IB", script, cli->keep ? "keep" : "end",
+                                                  cli->dir != NULL ? cli->dir : "", flavour};
+    for (unsigned i = 0; i < cli->args_n; i++) argv[6 + i] = cli->args[i];
     execv(PYTHON, (char *const *)argv);
     if (errno != ENOENT) {
         fprintf(stderr, "regent: cannot run " PYTHON ": %s\n", strerror(errno));
         return CLIENT_FAILED;
     }
     /* A server that is installed is not named: apt would upgrade it, and restart the one that runs on this host. */
-    bool has_server = access("/usr/sbin/mariadbd", X_OK) == 0;
+    bool has_server = strcmp(flavour, "mariadb") != 0 || access("/usr/sbin/mariadbd", X_OK) == 0;
     fprintf(stderr, "regent: the demo needs Python%s. As root:\n    apt install python3 python3-pymysql%s\n",
             has_server ? "" : " and a MariaDB server", has_server ? "" : " mariadb-server-core mariadb-client-core");
     return CLIENT_FAILED;

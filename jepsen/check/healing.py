@@ -28,12 +28,14 @@ BUDGETS: dict[str, Budget | None] = {
     "none": Budget(120),
     "other": None,
 }
+MYSQL_BUDGETS = BUDGETS | {"master-killed": Budget(350), "switchover": Budget(60),
+                           "master-and-leader": Budget(350 + ELECTION_MS)}
 
 
 def budget_ms(run: Run, effect: str) -> int | None:
     if effect not in BUDGETS:
         raise ValueError(f"a fault has the effect {effect!r}; known are {', '.join(BUDGETS)}")
-    budget = BUDGETS[effect]
+    budget = (MYSQL_BUDGETS if run.get("flavour") == "mysql" else BUDGETS)[effect]
     return None if budget is None else budget.fixed_ms + (run["timeout_ms"] if budget.after_timeout else 0)
 
 

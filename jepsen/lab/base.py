@@ -2,6 +2,7 @@
 import abc
 import glob
 import os
+from signal import SIGTERM
 from typing import Any
 
 from jepsen.stage.scene import Scene
@@ -14,13 +15,14 @@ RESTART_S = 1  # A supervisor starts a program that has ended after this time.
 
 
 class Host(abc.ABC):
-    """A host with one program: mariadbd or regentd. Paths are as the harness sees them."""
+    """A host with one program: a database server or regentd. Paths are as the harness sees them."""
     name: str
     address: str  # Of its device eth0.
     port: int
     netns: str  # The path of its network namespace.
     disk: str  # A small file system of its own, with the program's data.
     switches: str  # The directory of preload_variables(), not on that disk.
+    stop_signal: int = SIGTERM  # KillSignal of its unit.
 
     @abc.abstractmethod
     def signal(self, number: int) -> None:

@@ -50,6 +50,7 @@ class LocalHost(base.Host):
 
 class LocalLab(base.Lab):
     def start(self) -> None:
+        servers.template(self.scene.flavour)  # While there is a network to fetch MySQL from.
         namespaces.own_mounts()
         self.scene.at_close(namespaces.World().__enter__().__exit__)
         run_tool(["ip", "-batch", "-"],
@@ -62,7 +63,7 @@ class LocalLab(base.Lab):
         self._group.add_cluster(cluster.file(self.durability, f"{base.TIMEOUT_MS}ms",
                                              write_timeout=f"{base.WRITE_TIMEOUT_MS}ms"))
         self.account = cluster.secrets["writer"], cluster.secrets["writer_password"]
-        self.versions = f"{self.regent('version')[1].splitlines()[0]}, {servers.version(self.scene.flavour)}"
+        self.versions = f"{self.regent('version')[1].splitlines()[0]}, {servers.title(self.scene.flavour)}"
 
     def _place(self, program: Any) -> dict[str, str]:
         """Puts a server or a manager on its host; returns its environment."""
@@ -76,6 +77,7 @@ class LocalLab(base.Lab):
         cluster = Cluster(self.scene, base.CLUSTER, len(base.SERVERS))
         for server in cluster.servers:
             server.env = self._place(server)
+            self._hosts[server.name].stop_signal = server.dialect.STOP_SIGNAL
             server.move_into(self._hosts[server.name].address, self._hosts[server.name].fd)
         cluster.give_own_accounts()
         cluster.start()

@@ -14,7 +14,7 @@ def kill(t: Target) -> Act:
 
 
 def stop(t: Target) -> Act:
-    t.host.signal(signal.SIGTERM)
+    t.host.signal(t.host.stop_signal)
     yield Hit(f"{t} is shut down", t.effect("other", "other"), RESTART_S)
 
 

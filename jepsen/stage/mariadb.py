@@ -1,9 +1,12 @@
 """What the stage must know of MariaDB; mysql.py has the same names."""
+import signal
+
 from jepsen.stage.scene import Failure, installed
 
 TITLE = "MariaDB"
 OPTION_GROUP = "mariadbd"
 ENVIRONMENT: dict[str, str] = {}
+STOP_SIGNAL = signal.SIGTERM  # KillSignal of its unit.
 BY_GTID = "master_use_gtid=slave_pos"  # In CHANGE MASTER.
 POSITION = "@@global.gtid_binlog_pos"
 WAIT_FOR_POSITION = "MASTER_GTID_WAIT"

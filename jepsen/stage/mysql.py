@@ -6,6 +6,7 @@ import functools
 import os
 import re
 import shutil
+import signal
 import subprocess
 import sys
 
@@ -15,6 +16,7 @@ from jepsen.stage.scene import Failure, installed, version_of
 TITLE = "MySQL"
 OPTION_GROUP = "mysqld"
 ENVIRONMENT = {"MALLOC_ARENA_MAX": "2"}  # Else each of its forty threads keeps memory of its own.
+STOP_SIGNAL = signal.SIGKILL  # As docs/servers.md demands.
 BY_GTID = "master_auto_position=1, get_master_public_key=1, master_retry_count=86400"
 POSITION = "@@global.gtid_executed"
 WAIT_FOR_POSITION = "WAIT_FOR_EXECUTED_GTID_SET"
@@ -114,6 +116,10 @@ def program():
     if named:
         raise Failure(f"REGENT_TEST_MYSQLD is '{named}', which is {'MariaDB' if found else 'no program'}")
     return os.path.join(cache.kept("debian-mysql", _fetch), "mysqld")
+
+
+def client():
+    return shutil.which("mysql", path=os.path.dirname(program())) or "mysql"
 
 
 def _fetch(path):

@@ -53,6 +53,10 @@ def _make_template(command, path):
     os.rename(new, path)
 
 
+def with_old_columns(channel):
+    return {key.replace("Source", "Master").replace("Replica_", "Slave_"): value for key, value in channel.items()}
+
+
 class Server:
     def __init__(self, scene, name, server_id, host="127.0.0.1"):
         self.scene = scene
@@ -175,8 +179,10 @@ report_port={self.port}
 
     def slave(self, channel=""):
         """SHOW SLAVE STATUS as a dict; empty when it is no replica."""
-        row = next((row for row in self.sql(self.dialect.CHANNELS) if row[self.dialect.CHANNEL_NAME] == channel), {})
-        return {key.replace("Source", "Master").replace("Replica_", "Slave_"): value for key, value in row.items()}
+        return self.channels().get(channel, {})
+
+    def channels(self):
+        return {row[self.dialect.CHANNEL_NAME]: with_old_columns(row) for row in self.sql(self.dialect.CHANNELS)}
 
     def position(self):
         """The GTIDs of its binary log; on MySQL without commits that wait for an acker."""

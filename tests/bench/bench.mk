@@ -30,4 +30,4 @@ bench-repair: deps
 .PHONY: bench-switchover
 bench-switchover: deps
 	@$(MAKE) --no-print-directory -j2 build tools
-	@$(TEST_ENV) RUNS='$(RUNS)' SERVERS='$(SERVERS)' $(PYTHON) tests/bench/switchover.py
+	@$(TEST_ENV) FLAVOUR='$(FLAVOUR)' RUNS='$(RUNS)' SERVERS='$(SERVERS)' $(PYTHON) tests/bench/switchover.py

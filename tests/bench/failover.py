@@ -1,7 +1,7 @@
 #!/usr/bin/python3
 """How long writes stop when the master fails, and that they do not stop when it does not.
 
-    make bench-failover [FLAVOUR=mariadb] [SCENARIO=kill,leader+kill,...] [RUNS=10]
+    make bench-failover [FLAVOUR=mysql] [SCENARIO=kill,leader+kill,...] [RUNS=10]
 
 Prints one line a scenario:
     SCENARIO FLAVOUR runs=N outage_ms min= p50= p99= max= lost=N
@@ -20,10 +20,12 @@ sys.path[:0] = [os.path.abspath(os.path.join(__file__, "../../..", folder)) for 
 
 from jepsen.nemesis import namespaces  # noqa: E402
 from jepsen.nemesis.faults import Stage, run_manager_cut, run_sql_stopped  # noqa: E402
-from jepsen.stage.scene import Failure, Interrupted, Scene, install_signal_handlers  # noqa: E402
+from jepsen.stage import servers  # noqa: E402
+from jepsen.stage.scene import FLAVOURS, Failure, Interrupted, Scene, install_signal_handlers  # noqa: E402
 
+FLAVOUR = os.environ.get("FLAVOUR") or "mariadb"
 FAULTS = {  # scenario: (bound of p50, bound of max) in ms; None: no bound.
-    "kill": (400, 1000),
+    "kill": (350 if FLAVOUR == "mysql" else 400, 1000),
     "leader+kill": (None, 2000),
     "freeze": (None, None),
 }
@@ -44,14 +46,14 @@ def percentile(values, percent):
     return ordered[max(int(rank), 1) - 1]
 
 
-def figures(scenario, flavour, outages, lost):
-    return (f"{scenario} {flavour} runs={len(outages)} outage_ms min={min(outages):.0f}"
+def figures(scenario, outages, lost):
+    return (f"{scenario} {FLAVOUR} runs={len(outages)} outage_ms min={min(outages):.0f}"
             f" p50={percentile(outages, 50):.0f} p99={percentile(outages, 99):.0f} max={max(outages):.0f} lost={lost}")
 
 
 def run_fault(scenario):
     """One run: (outage_ms, lost rows)."""
-    with Scene("bench") as scene:
+    with Scene("bench", flavour=FLAVOUR) as scene:
         stage = Stage(scene)
         try:
             stage.set_up()
@@ -68,7 +70,7 @@ def run_fault(scenario):
         return outage_ms, len(lost)
 
 
-def bench_fault(scenario, flavour, runs):
+def bench_fault(scenario, runs):
     outages, lost = [], 0
     for i in range(runs):
         start = time.monotonic()
@@ -76,7 +78,7 @@ def bench_fault(scenario, flavour, runs):
         outages.append(outage_ms)
         lost += lost_now
         note(f"  {scenario} {i + 1}/{runs}: {outage_ms:.0f} ms, lost {lost_now} ({time.monotonic() - start:.0f} s)")
-    print(figures(scenario, flavour, outages, lost), flush=True)
+    print(figures(scenario, outages, lost), flush=True)
     p50_bound, max_bound = FAULTS[scenario]
     good = lost == 0
     for name, value, bound in (("p50", percentile(outages, 50), p50_bound), ("max", max(outages), max_bound)):
@@ -87,21 +89,21 @@ def bench_fault(scenario, flavour, runs):
 
 
 def run_false_alarm(scenario):
-    with Scene("bench") as scene:
+    with Scene("bench", flavour=FLAVOUR) as scene:
         if scenario.startswith("sql-stopped"):
             return run_sql_stopped(scene, scenario == "sql-stopped-all", SECONDS)
         with namespaces.World() as world:
             return run_manager_cut(scene, world, scenario == "leader-cut", SECONDS)
 
 
-def bench_false_alarm(scenario, flavour, runs):
+def bench_false_alarm(scenario, runs):
     gaps, lost, good = [], 0, True
     for _ in range(runs):
         gap_ms, before, after, (row, means, acts, _), lost_now = run_false_alarm(scenario)
         gaps.append(gap_ms)
         lost += len(lost_now)
         good = good and gap_ms < GAP_BOUND_MS and before == after and not acts and not lost_now
-    print(figures(scenario, flavour, gaps, lost), flush=True)
+    print(figures(scenario, gaps, lost), flush=True)
     print(f"    {SECONDS:.0f} s, epoch {before} -> {after}, explain: {row}: {means}", flush=True)
     if not good:
         note(f"  {scenario}: the gap must be below {GAP_BOUND_MS} ms, the epoch unchanged, and the row one that does"
@@ -110,22 +112,22 @@ def bench_false_alarm(scenario, flavour, runs):
 
 
 def main():
-    flavour = os.environ.get("FLAVOUR") or "mariadb"
     asked = (os.environ.get("SCENARIO") or ",".join([*FAULTS, *FALSE_ALARMS])).replace(",", " ").split()
     runs = int(os.environ.get("RUNS") or 10)
     unknown = [s for s in asked if s not in FAULTS and s not in FALSE_ALARMS]
-    if flavour != "mariadb" or unknown or runs < 1:
-        note(f"bench-failover: FLAVOUR: mariadb; SCENARIO: {', '.join([*FAULTS, *FALSE_ALARMS])}; RUNS: 1 or more"
-             + (f"; not {', '.join(unknown)}" if unknown else ""))
+    if FLAVOUR not in FLAVOURS or unknown or runs < 1:
+        note(f"bench-failover: FLAVOUR: {', '.join(FLAVOURS)}; SCENARIO: {', '.join([*FAULTS, *FALSE_ALARMS])};"
+             " RUNS: 1 or more" + (f"; not {', '.join(unknown)}" if unknown else ""))
         return 2
     install_signal_handlers()
     good = True
     try:
+        note(f"  on {servers.title(FLAVOUR)}")  # MySQL may have to be fetched, which no namespace allows.
         for scenario in asked:
             if scenario in FAULTS:
-                good = bench_fault(scenario, flavour, runs) and good
+                good = bench_fault(scenario, runs) and good
             else:
-                good = bench_false_alarm(scenario, flavour, runs if os.environ.get("SCENARIO") else 1) and good
+                good = bench_false_alarm(scenario, runs if os.environ.get("SCENARIO") else 1) and good
     except Failure as e:
         note(f"bench-failover: {e}")
         return 1

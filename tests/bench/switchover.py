@@ -1,7 +1,7 @@
 #!/usr/bin/python3
 """How long a switchover blocks writes.
 
-    make bench-switchover [RUNS=20] [SERVERS=4] [PERIODS_MS=5,30,30,30]
+    make bench-switchover [FLAVOUR=mysql] [RUNS=20] [SERVERS=4] [PERIODS_MS=5,30,30,30]
 
 A lossless cluster changes between its master and its backup, under four writers: some 300 commits a second, which a
 durable replica with one applier still keeps up with. A writer tries the next server 1 ms after a refusal.
@@ -23,12 +23,13 @@ sys.path[:0] = [os.path.abspath(os.path.join(__file__, "../../..", folder)) for 
 
 from jepsen.stage import outage  # noqa: E402
 from jepsen.stage.cluster import TABLE, Writer  # noqa: E402
-from failover import note, percentile  # noqa: E402
+from failover import FLAVOUR, note, percentile  # noqa: E402
 from jepsen.nemesis.faults import Stage  # noqa: E402
-from jepsen.stage.scene import Failure, Interrupted, Scene, install_signal_handlers, wait_for  # noqa: E402
+from jepsen.stage.scene import FLAVOURS, Failure, Interrupted, Scene, install_signal_handlers, wait_for  # noqa: E402
 
 PERIODS_MS = [int(ms) for ms in (os.environ.get("PERIODS_MS") or "5,30,30,30").split(",")]  # One for each writer.
-P50_MS, MAX_MS = 40, 250  # With two servers no acker can attach in advance: only the second bound holds.
+P50_MS = 60 if FLAVOUR == "mysql" else 40  # Not with two servers, where no acker can attach in advance.
+MAX_MS = 250
 UNDONE_MS = 1000
 RETRIABLE = {"1290", "1317", "1927", "2006", "2013"}
 
@@ -95,9 +96,12 @@ def measure(stage, runs):
 
 
 def main():
+    if FLAVOUR not in FLAVOURS:
+        note(f"bench-switchover: FLAVOUR: {', '.join(FLAVOURS)}; not {FLAVOUR}")
+        return 2
     install_signal_handlers()
     servers_n = max(2, int(os.environ.get("SERVERS") or 4))
-    with Scene("bench") as scene:
+    with Scene("bench", flavour=FLAVOUR) as scene:
         stage = Stage(scene, servers_n=servers_n)
         try:
             figures, undone_ms, lost, errors = measure(stage, max(1, int(os.environ.get("RUNS") or 20)))
@@ -105,7 +109,7 @@ def main():
             note(f"{stage.describe()}\nbench-switchover: {e}")
             return 1
     ms, usual_ms = zip(*figures)
-    print(f"switchover mariadb servers={servers_n} runs={len(ms)} blocked_ms min={min(ms):.0f} "
+    print(f"switchover {FLAVOUR} servers={servers_n} runs={len(ms)} blocked_ms min={min(ms):.0f} "
           f"p50={percentile(ms, 50):.0f} max={max(ms):.0f} usual_ms p50={percentile(usual_ms, 50):.0f} "
           f"undone_ms max={undone_ms:.0f} lost={lost} errors={errors}")
     is_fast = max(ms) <= MAX_MS and undone_ms <= UNDONE_MS and (servers_n == 2 or percentile(ms, 50) <= P50_MS)

@@ -69,11 +69,12 @@ def test_demo_interrupted(tmp_path):
     assert_nothing_left(directory)
 
 
-def test_demo_wrong_fault(tmp_path):
-    demo = start(str(tmp_path / "demo"), "flood")
+@pytest.mark.parametrize("word, choices", [("flood", "leader+kill"), ("--flavour=oracle", "mariadb, mysql")])
+def test_demo_wrong_word(tmp_path, word, choices):
+    demo = start(str(tmp_path / "demo"), word)
     output, _ = demo.communicate(timeout=30)
     assert demo.returncode == 2
-    assert "leader+kill" in output
+    assert choices in output
 
 
 def test_demo_leaves_a_directory_that_exists(tmp_path):

@@ -242,6 +242,10 @@ def test_the_median_outage_is_bounded(effect, budget_ms):
     assert paced(effect, [30, bound_ms + 1, 3500])["verdict"] == "slow"
 
 
+def test_mysql_has_its_own_budget():
+    assert [paced("master-killed", [ms] * 3, flavour="mysql")["verdict"] for ms in (370, 371)] == ["passed", "slow"]
+
+
 def test_outages_that_no_budget_bounds():
     for results in (paced("other", [900] * 3), paced("none", [900] * 2), paced("none", [900] * 3, overlaps=True),
                     paced("none", [900] * 3, judges_speed=False)):
