@@ -32,7 +32,7 @@ CC ?= cc
 PROTOC_C ?= protoc-c
 VERSION := 0.1.0
 
-PKGS := libuv raft libmariadb libprotobuf-c yaml-0.1 jansson smartcols libssl libcrypto
+PKGS := libuv raft libmariadb libprotobuf-c yaml-0.1 jansson smartcols libssl libcrypto libzstd
 PKG_CFLAGS := $(shell pkg-config --cflags $(PKGS) 2>/dev/null)
 PKG_LIBS := $(shell pkg-config --libs $(PKGS) 2>/dev/null)
 

@@ -5,25 +5,34 @@
  * - The tail holds something else than whole rows, or a change that InnoDB passed on to other tables (a cascading
  *   foreign key), which the binary log leaves out: nothing is changed, error UNDO_IMPOSSIBLE.
  * - Any statement fails, or the session is lost: the transaction is rolled back.
- * - The tail was undone before, and the manager or the server was lost then: the row in regent.undone shows it. */
+ * - The tail was undone before, and the manager or the server was lost then: the row in regent.undone shows it.
+ * - MySQL: the session is lost while super_read_only is lifted. read_only has stayed on; the next attempt mends it. */
 #include <mysql.h>
+#include <mysqld_error.h>
 #include <openssl/evp.h>
 #include <stdlib.h>
 #include <string.h>
-#include <zlib.h>
 
-#include "lib/base/bytes.h"
 #include "mysql/db_tail.h"
 #include "mysql/row_image.h"
 
 enum { STATEMENT_SIZE = 2 * FSM_GTID_SIZE + 256, CHANGES_MAX = TAIL_BYTES_MAX / TAIL_EVENT_HEAD };
 
+struct dialect {
+    const char *position;     /* The end of the binary log. */
+    const char *foreign_keys; /* InnoDB's catalogue of them. */
+};
+
+static const struct dialect of_mariadb = {"@@GLOBAL.gtid_binlog_pos", "INNODB_SYS_FOREIGN"};
+static const struct dialect of_mysql = {"@@GLOBAL.gtid_executed", "INNODB_FOREIGN"};
+
 struct job {
+    const struct dialect *dialect;
     struct db_session *session;
     const struct undo *request;
     struct db_reply *reply;
     char obstacle[DB_ERROR_SIZE]; /* Why the tail cannot be undone; empty: it can. */
-    struct db_tail tail;
+    struct tail_copy tail;
     struct change {
         struct tail_event map, rows;
     } changes[CHANGES_MAX];
@@ -90,7 +99,7 @@ static bool find_cascade(struct job *j, const struct row_table *table, bool *is_
 {
     char sql[STATEMENT_SIZE];
     struct text text = TEXT_ON(sql);
-    text_add(&text, "SELECT 1 FROM information_schema.INNODB_SYS_FOREIGN WHERE TYPE & 15");
+    text_addf(&text, "SELECT 1 FROM information_schema.%s WHERE TYPE & 15", j->dialect->foreign_keys);
     if (table != NULL && is_plain(table->schema) && is_plain(table->name)) {
         text_addf(&text, " AND LOWER(REF_NAME) = LOWER('%s/%s')", table->schema, table->name);
     }
@@ -107,6 +116,7 @@ static bool judge(struct job *j)
     struct row_table table, asked = {0};
     struct tail_reader r;
     bool has_any = false, is_there = false;
+    if (obstacle == NULL) obstacle = j->tail.obstacle;
     if (obstacle != NULL) text_add(&why, obstacle);
     else if (!find_cascade(j, NULL, &has_any)) return false;
     for (tail_begin(&r, j->tail.file, j->tail.size); has_any && !is_there && tail_next(&r);) {
@@ -116,7 +126,7 @@ static bool judge(struct job *j)
         asked = table;
     }
     if (is_there) {
-        text_addf(&why, "the binary log leaves out what a cascading foreign key on %s.%s changed", asked.schema,
+        text_addf(&why, "the binary log may leave out what a cascading foreign key on %s.%s changed", asked.schema,
                   asked.name);
     }
     return true;
@@ -163,13 +173,25 @@ static bool undo_change(struct job *j, const struct change *c)
     uint8_t *both = malloc(c->map.size + c->rows.size);
     MUST(both != NULL);
     uint8_t *rows = both + c->map.size;
-    size_t signed_n = c->rows.size - c->rows.checksum_n;
     memcpy(both, c->map.bytes, c->map.size);
     MUST(row_image_reverse(&c->map, &c->rows, rows) == NULL); /* judge() */
-    if (c->rows.checksum_n > 0) bytes_put_u32(rows + signed_n, (uint32_t)crc32_z(0, rows, signed_n));
+    if (c->rows.checksum_n > 0) tail_copy_sign(rows, c->rows.size);
     bool is_good = run_with(j, "BINLOG ", both, c->map.size + c->rows.size, "");
     free(both);
     return is_good;
+}
+
+/* After a format MySQL expects a GTID, and would take the rows for an anonymous transaction. */
+static bool replay_format(struct job *j, const struct tail_event *format)
+{
+    struct db_result *result = &j->reply->result;
+    if (run_with(j, "BINLOG ", format->bytes, format->size, "")) {
+        return !undo_is_mysql(j->request) || run(j, "SET gtid_next = 'AUTOMATIC'");
+    }
+    if (result->code != ER_SPECIFIC_ACCESS_DENIED_ERROR) return false;
+    result->code = UNDO_DENIED;
+    (void)TEXT_COPY(result->error, "the control account may not replay events");
+    return false;
 }
 
 /* Leaves its transaction open. */
@@ -179,7 +201,7 @@ static bool undo_changes(struct job *j)
     size_t n = 0;
     tail_begin(&r, j->tail.file, j->tail.size);
     MUST(tail_next(&r));
-    bool is_good = run_with(j, "BINLOG ", r.event.bytes, r.event.size, "") && run(j, "BEGIN");
+    bool is_good = replay_format(j, &r.event) && run(j, "BEGIN");
     while (tail_next(&r)) {
         if (r.map.bytes != NULL) j->changes[n++] = (struct change){r.map, r.event};
     }
@@ -192,17 +214,19 @@ static bool keep_tail(struct job *j)
     char head[STATEMENT_SIZE];
     struct text text = TEXT_ON(head);
     text_add(&text, "INSERT INTO regent.undone (at, after_position, until_position, events) VALUES (SYSDATE(6), ");
-    text_add_sql(&text, j->request->after);
-    text_add(&text, ", @@GLOBAL.gtid_binlog_pos, FROM_BASE64(");
+    undo_add_after(j->request, &text);
+    text_addf(&text, ", %s, FROM_BASE64(", j->dialect->position);
     return run_with(j, head, j->tail.file, j->tail.size, "))");
 }
 
-static bool find_undone(struct job *j, const char *condition, bool *is_there)
+static bool find_undone(struct job *j, bool is_whole, bool *is_there)
 {
     char sql[STATEMENT_SIZE];
     struct text text = TEXT_ON(sql);
-    text_addf(&text, "SELECT 1 FROM regent.undone WHERE %s AND after_position = ", condition);
-    text_add_sql(&text, j->request->after);
+    text_add(&text, "SELECT 1 FROM regent.undone WHERE ");
+    if (is_whole) text_addf(&text, "until_position = %s AND ", j->dialect->position);
+    text_add(&text, "after_position = ");
+    undo_add_after(j->request, &text);
     text_add(&text, " LIMIT 1 FOR UPDATE"); /* Waits for the commit of a session that was just ended. */
     return find(j, sql, is_there);
 }
@@ -210,9 +234,9 @@ static bool find_undone(struct job *j, const char *condition, bool *is_there)
 static bool undo(struct job *j)
 {
     bool is_done = false, was_begun = false;
-    if (!find_undone(j, "until_position = @@GLOBAL.gtid_binlog_pos", &is_done)) return false;
+    if (!find_undone(j, true, &is_done)) return false;
     if (is_done) return true;
-    if (!find_undone(j, "TRUE", &was_begun)) return false;
+    if (!find_undone(j, false, &was_begun)) return false;
     if (was_begun) return refuse(j, "some were undone, and more were written after that");
     if (!db_tail_fetch(j->session, j->request, &j->tail, &j->reply->result) || !judge(j)) return false;
     if (j->obstacle[0] != '\0') return refuse(j, j->obstacle);
@@ -222,13 +246,25 @@ static bool undo(struct job *j)
     return false;
 }
 
+/* super_read_only stops unlogged writes, too. It is set again without the guard, whose deadline may have passed: while
+ * this session lives it holds the lock, so no newer leader has opened the server (S3). */
+static bool undo_lifted(struct job *j)
+{
+    static const char closes[] = "SET GLOBAL super_read_only = 1";
+    if (!run(j, "SET GLOBAL super_read_only = 0")) return false;
+    if (run(j, undo_table) && undo(j)) return run(j, closes);
+    if (mysql_query(j->session->mysql, "ROLLBACK") == 0) (void)mysql_query(j->session->mysql, closes);
+    return false;
+}
+
 void db_session_undo(struct db_session *session, const struct undo *u, struct db_reply *reply)
 {
     struct job *j = calloc(1, sizeof(*j));
     MUST(j != NULL);
+    j->dialect = undo_is_mysql(u) ? &of_mysql : &of_mariadb;
     j->session = session;
     j->request = u;
     j->reply = reply;
-    if (pass_guard(j)) (void)(u->only_fetches ? fetch(j) : undo(j));
+    if (pass_guard(j)) (void)(u->only_fetches ? fetch(j) : undo_is_mysql(u) ? undo_lifted(j) : undo(j));
     free(j);
 }

@@ -7,15 +7,10 @@
 
 #include <string.h>
 
+#include "mysql/cursor.h"
+
 enum { COLUMNS_MAX = 4096, ID_AND_FLAGS = 8 };
 enum { FLAG_ENDS_STATEMENT = 1, FLAG_NO_FOREIGN_KEYS = 2, FLAG_NO_UNIQUE_CHECKS = 4 };
-
-/* Reads from a place on; 'is_short' once something was beyond the end. */
-struct cursor {
-    const uint8_t *at, *end;
-    bool is_short;
-    const uint8_t *last; /* The bytes that were passed last. */
-};
 
 struct layout {
     size_t columns_n;
@@ -25,51 +20,16 @@ struct layout {
 
 const char row_image_damaged[] = "they have an event that Regent cannot read";
 
-static const uint8_t *skip(struct cursor *c, size_t n)
-{
-    const uint8_t *at = c->at;
-    if (c->is_short || (size_t)(c->end - c->at) < n) {
-        c->is_short = true;
-        return NULL;
-    }
-    c->last = at;
-    c->at += n;
-    return at;
-}
-
-static size_t take(struct cursor *c, size_t bytes)
-{
-    const uint8_t *at = skip(c, bytes);
-    size_t value = 0;
-    for (size_t i = 0; at != NULL && i < bytes && i < sizeof(value); i++) value |= (size_t)at[i] << (8 * i);
-    return value;
-}
-
-static size_t take_packed(struct cursor *c)
-{
-    size_t first = take(c, 1);
-    if (first < 251) return first;
-    return take(c, first == 252 ? 2 : first == 253 ? 3 : 8);
-}
-
-static struct cursor body_of(const struct tail_event *event)
-{
-    bool is_whole = event->size >= event->checksum_n;
-    struct cursor c = {event->bytes, event->bytes + event->size - (is_whole ? event->checksum_n : 0), !is_whole, NULL};
-    (void)skip(&c, TAIL_EVENT_HEAD + ID_AND_FLAGS);
-    return c;
-}
-
 static void take_name(struct cursor *c, char *to)
 {
-    size_t length = take(c, 1);
-    const uint8_t *name = skip(c, length + 1);
+    size_t length = cursor_take(c, 1);
+    const uint8_t *name = cursor_skip(c, length + 1);
     if (name != NULL) memcpy(to, name, length);
 }
 
 void row_image_table(const struct tail_event *map, struct row_table *table)
 {
-    struct cursor c = body_of(map);
+    struct cursor c = cursor_on(map, ID_AND_FLAGS);
     memset(table, 0, sizeof(*table));
     take_name(&c, table->schema);
     take_name(&c, table->name);
@@ -79,7 +39,7 @@ static unsigned meta_size(uint8_t type)
 {
     switch (type) {
     case TYPE_FLOAT: case TYPE_DOUBLE: case TYPE_BLOB: case TYPE_BLOB_COMPRESSED: case TYPE_GEOMETRY: case TYPE_TIME2:
-    case TYPE_DATETIME2: case TYPE_TIMESTAMP2:
+    case TYPE_DATETIME2: case TYPE_TIMESTAMP2: case TYPE_JSON: case TYPE_VECTOR:
         return 1;
     case TYPE_VARCHAR: case TYPE_VARCHAR_COMPRESSED: case TYPE_BIT: case TYPE_NEWDECIMAL: case TYPE_STRING:
     case TYPE_VAR_STRING: case TYPE_ENUM: case TYPE_SET:
@@ -90,15 +50,15 @@ static unsigned meta_size(uint8_t type)
 
 static bool read_layout(const struct tail_event *map, struct layout *layout)
 {
-    struct cursor c = body_of(map);
-    (void)skip(&c, take(&c, 1) + 1);
-    (void)skip(&c, take(&c, 1) + 1);
-    layout->columns_n = take_packed(&c);
+    struct cursor c = cursor_on(map, ID_AND_FLAGS);
+    (void)cursor_skip(&c, cursor_take(&c, 1) + 1);
+    (void)cursor_skip(&c, cursor_take(&c, 1) + 1);
+    layout->columns_n = cursor_packed(&c);
     if (c.is_short || layout->columns_n == 0 || layout->columns_n > COLUMNS_MAX) return false;
-    layout->types = skip(&c, layout->columns_n);
-    (void)take_packed(&c); /* Size of the metadata. */
+    layout->types = cursor_skip(&c, layout->columns_n);
+    (void)cursor_packed(&c); /* Size of the metadata. */
     for (size_t i = 0; i < layout->columns_n && !c.is_short; i++) {
-        layout->meta[i] = (uint16_t)take(&c, meta_size(layout->types[i]));
+        layout->meta[i] = (uint16_t)cursor_take(&c, meta_size(layout->types[i]));
     }
     return !c.is_short;
 }
@@ -116,11 +76,11 @@ static void skip_string(struct cursor *c, uint16_t meta)
 {
     unsigned low = meta & 0xff, high = meta >> 8;
     if (low == TYPE_ENUM || low == TYPE_SET) {
-        (void)skip(c, high);
+        (void)cursor_skip(c, high);
         return;
     }
     size_t max = (low & 0x30) != 0x30 ? high | ((low & 0x30u) ^ 0x30u) << 4 : high;
-    (void)skip(c, take(c, max > 255 ? 2 : 1));
+    (void)cursor_skip(c, cursor_take(c, max > 255 ? 2 : 1));
 }
 
 /* Returns false for a type that Regent does not know. Times in the format of MariaDB 5.3 are among them: the map does
@@ -129,20 +89,22 @@ static bool skip_value(struct cursor *c, uint8_t type, uint16_t meta)
 {
     unsigned low = meta & 0xff, fraction = (low + 1) / 2;
     switch (type) {
-    case TYPE_TINY: case TYPE_YEAR: (void)skip(c, 1); break;
-    case TYPE_SHORT: (void)skip(c, 2); break;
-    case TYPE_INT24: case TYPE_DATE: case TYPE_NEWDATE: (void)skip(c, 3); break;
-    case TYPE_LONG: case TYPE_FLOAT: (void)skip(c, 4); break;
-    case TYPE_LONGLONG: case TYPE_DOUBLE: (void)skip(c, 8); break;
-    case TYPE_TIMESTAMP2: (void)skip(c, 4 + fraction); break;
-    case TYPE_DATETIME2: (void)skip(c, 5 + fraction); break;
-    case TYPE_TIME2: (void)skip(c, 3 + fraction); break;
-    case TYPE_NEWDECIMAL: (void)skip(c, decimal_size(low, meta >> 8)); break;
-    case TYPE_BIT: (void)skip(c, (meta >> 8) + (low > 0 ? 1u : 0u)); break;
+    case TYPE_TINY: case TYPE_YEAR: (void)cursor_skip(c, 1); break;
+    case TYPE_SHORT: (void)cursor_skip(c, 2); break;
+    case TYPE_INT24: case TYPE_DATE: case TYPE_NEWDATE: (void)cursor_skip(c, 3); break;
+    case TYPE_LONG: case TYPE_FLOAT: (void)cursor_skip(c, 4); break;
+    case TYPE_LONGLONG: case TYPE_DOUBLE: (void)cursor_skip(c, 8); break;
+    case TYPE_TIMESTAMP2: (void)cursor_skip(c, 4 + fraction); break;
+    case TYPE_DATETIME2: (void)cursor_skip(c, 5 + fraction); break;
+    case TYPE_TIME2: (void)cursor_skip(c, 3 + fraction); break;
+    case TYPE_NEWDECIMAL: (void)cursor_skip(c, decimal_size(low, meta >> 8)); break;
+    case TYPE_BIT: (void)cursor_skip(c, (meta >> 8) + (low > 0 ? 1u : 0u)); break;
     case TYPE_VARCHAR: case TYPE_VARCHAR_COMPRESSED: case TYPE_VAR_STRING:
-        (void)skip(c, take(c, meta > 255 ? 2 : 1));
+        (void)cursor_skip(c, cursor_take(c, meta > 255 ? 2 : 1));
         break;
-    case TYPE_BLOB: case TYPE_BLOB_COMPRESSED: case TYPE_GEOMETRY: (void)skip(c, take(c, low)); break;
+    case TYPE_BLOB: case TYPE_BLOB_COMPRESSED: case TYPE_GEOMETRY: case TYPE_JSON: case TYPE_VECTOR:
+        (void)cursor_skip(c, cursor_take(c, low));
+        break;
     case TYPE_STRING: case TYPE_ENUM: case TYPE_SET: skip_string(c, meta); break;
     default: return false;
     }
@@ -152,7 +114,7 @@ static bool skip_value(struct cursor *c, uint8_t type, uint16_t meta)
 /* 'each' may be NULL. */
 static bool read_image(struct cursor *c, const struct layout *layout, row_value_fn *each, void *arg)
 {
-    const uint8_t *nulls = skip(c, (layout->columns_n + 7) / 8);
+    const uint8_t *nulls = cursor_skip(c, (layout->columns_n + 7) / 8);
     for (size_t i = 0; nulls != NULL && i < layout->columns_n; i++) {
         struct row_value v = {layout->types[i], layout->meta[i], NULL, 0, i == 0, i + 1 == layout->columns_n};
         uint8_t inner = (uint8_t)v.meta;
@@ -174,7 +136,7 @@ static const char *why_unread(const struct cursor *c)
 
 static bool has_all_columns(struct cursor *c, size_t columns_n)
 {
-    const uint8_t *bits = skip(c, (columns_n + 7) / 8);
+    const uint8_t *bits = cursor_skip(c, (columns_n + 7) / 8);
     for (size_t i = 0; bits != NULL && i < columns_n; i++) {
         if ((bits[i / 8] >> (i % 8) & 1) == 0) return false;
     }
@@ -198,9 +160,11 @@ static const char *reverse_images(struct cursor *c, const struct layout *layout,
 /* Moves 'c' to the first image. Returns NULL, or why the images cannot be read. */
 static const char *find_images(const struct tail_event *map, uint8_t type, struct cursor *c, struct layout *layout)
 {
-    if (!read_layout(map, layout) || take_packed(c) != layout->columns_n) return row_image_damaged;
+    /* MySQL's form has more before the columns, such as the partition. Its length counts its own two bytes. */
+    if (tail_kind(type) != type) (void)cursor_skip(c, cursor_take(c, 2) - 2);
+    if (!read_layout(map, layout) || cursor_packed(c) != layout->columns_n) return row_image_damaged;
     bool is_whole = has_all_columns(c, layout->columns_n);
-    if (type == TAIL_UPDATE && !has_all_columns(c, layout->columns_n)) is_whole = false;
+    if (tail_kind(type) == TAIL_UPDATE && !has_all_columns(c, layout->columns_n)) is_whole = false;
     if (c->is_short) return row_image_damaged;
     return is_whole ? NULL : "their rows lack columns (binlog_row_image is not FULL)";
 }
@@ -208,13 +172,14 @@ static const char *find_images(const struct tail_event *map, uint8_t type, struc
 const char *row_image_reverse(const struct tail_event *map, const struct tail_event *rows, uint8_t *to)
 {
     struct layout layout;
-    struct cursor c = body_of(rows);
+    struct cursor c = cursor_on(rows, ID_AND_FLAGS);
     uint8_t type = rows->bytes[TAIL_EVENT_TYPE];
     const char *problem = find_images(map, type, &c, &layout);
     if (problem != NULL) return problem;
     if (to == NULL) return reverse_images(&c, &layout, NULL);
     memcpy(to, rows->bytes, rows->size);
-    if (type != TAIL_UPDATE) to[TAIL_EVENT_TYPE] = type == TAIL_INSERT ? TAIL_DELETE : TAIL_INSERT;
+    if (tail_kind(type) == TAIL_INSERT) to[TAIL_EVENT_TYPE] = type == TAIL_INSERT ? TAIL_DELETE : TAIL_DELETE_2;
+    if (tail_kind(type) == TAIL_DELETE) to[TAIL_EVENT_TYPE] = type == TAIL_DELETE ? TAIL_INSERT : TAIL_INSERT_2;
     /* Each event is a statement of its own, and changes exactly its rows: no foreign key may pass a delete on. */
     uint8_t *flags = to + TAIL_EVENT_HEAD + TAIL_TABLE_ID_SIZE;
     *flags = (uint8_t)((*flags | FLAG_ENDS_STATEMENT | FLAG_NO_FOREIGN_KEYS) & ~FLAG_NO_UNIQUE_CHECKS);
@@ -224,7 +189,7 @@ const char *row_image_reverse(const struct tail_event *map, const struct tail_ev
 const char *row_image_each(const struct tail_event *map, const struct tail_event *rows, row_value_fn *each, void *arg)
 {
     struct layout layout;
-    struct cursor c = body_of(rows);
+    struct cursor c = cursor_on(rows, ID_AND_FLAGS);
     const char *problem = find_images(map, rows->bytes[TAIL_EVENT_TYPE], &c, &layout);
     while (problem == NULL && c.at < c.end) {
         if (!read_image(&c, &layout, each, arg)) problem = why_unread(&c);

@@ -5,6 +5,7 @@
 
 #include "lib/base/bytes.h"
 #include "mysql/row_image.h"
+#include "mysql/tail_event.h"
 
 enum { GTID_TRANSACTIONAL = 0x04, GTID_DDL = 0x20, GTID_XA = 0x40 | 0x80 };
 
@@ -25,7 +26,7 @@ static bool find_map(struct tail_reader *r)
 }
 
 /* Notes what later events need of this one. False: it is damaged. */
-static bool note_event(struct tail_reader *r, uint8_t type_before)
+static bool note_event(struct tail_reader *r)
 {
     size_t body = r->event.size - TAIL_EVENT_HEAD - r->event.checksum_n;
     switch (r->type) {
@@ -34,8 +35,10 @@ static bool note_event(struct tail_reader *r, uint8_t type_before)
         r->event.checksum_n = r->event.bytes[r->event.size - TAIL_CHECKSUM_SIZE - 1] != 0 ? TAIL_CHECKSUM_SIZE : 0;
         return true;
     case TAIL_GTID: return r->event.size > TAIL_GTID_FLAGS;
+    case TAIL_UUID_GTID: r->is_mysql = true; return true;
+    case TAIL_ROWS_QUERY: return body > 0;
     case TAIL_MAP: /* A statement begins with the maps of all its tables. */
-        if (type_before != TAIL_MAP) r->maps_n = 0;
+        if (r->type_before != TAIL_MAP) r->maps_n = 0;
         if (body < TAIL_TABLE_ID_SIZE || r->maps_n == TAIL_MAPS_MAX) return false;
         r->maps[r->maps_n++] = r->event;
         return true;
@@ -51,31 +54,61 @@ bool tail_next(struct tail_reader *r)
     size_t size = left >= TAIL_EVENT_HEAD ? bytes_u32(r->at + TAIL_EVENT_LENGTH) : 0;
     r->is_damaged = size < (size_t)TAIL_EVENT_HEAD + r->event.checksum_n || size > left;
     if (r->is_damaged) return false;
-    uint8_t type_before = r->type;
-    r->type = r->at[TAIL_EVENT_TYPE];
+    r->type_before = r->type;
+    r->type = tail_kind(r->at[TAIL_EVENT_TYPE]);
     r->event.bytes = r->at;
     r->event.size = size;
     r->map = (struct tail_event){0};
     r->at += size;
-    r->is_damaged = !note_event(r, type_before);
+    r->is_damaged = !note_event(r);
     return !r->is_damaged;
 }
 
+static const char with_ddl[] = "they change the definition of a table or of another object";
+static const char with_xa[] = "they include an XA transaction";
+static const char without_rollback[] = "they change a table that is not transactional";
+
 static const char *judge_transaction(uint8_t flags)
 {
-    if ((flags & GTID_DDL) != 0) return "they change the definition of a table or of another object";
-    if ((flags & GTID_XA) != 0) return "they include an XA transaction";
-    return (flags & GTID_TRANSACTIONAL) != 0 ? NULL : "they change a table that is not transactional";
+    if ((flags & GTID_DDL) != 0) return with_ddl;
+    if ((flags & GTID_XA) != 0) return with_xa;
+    return (flags & GTID_TRANSACTIONAL) != 0 ? NULL : without_rollback;
+}
+
+static const char *judge_other(const struct tail_reader *r)
+{
+    return r->is_mysql ? "they are not logged as plain rows (binlog_format, SAVEPOINT)"
+                       : "they are not logged as plain rows (binlog_format, log_bin_compress, SAVEPOINT)";
+}
+
+static bool begins_with(const struct tail_query *query, const char *words)
+{
+    return query->sql_n >= strlen(words) && memcmp(query->sql, words, strlen(words)) == 0;
+}
+
+/* MySQL has no flags for the kind of a transaction. One of transactional tables is BEGIN, its rows, and an XID event;
+ * one of other tables ends with COMMIT, as an empty one does. */
+static const char *judge_query(const struct tail_reader *r)
+{
+    struct tail_query query;
+    if (!tail_read_query(&r->event, &query)) return row_image_damaged;
+    if (begins_with(&query, "XA ")) return with_xa;
+    if (r->type_before == TAIL_UUID_GTID) return begins_with(&query, "BEGIN") ? NULL : with_ddl;
+    if (begins_with(&query, "COMMIT")) return r->type_before == TAIL_QUERY ? NULL : without_rollback;
+    return begins_with(&query, "CREATE ") ? with_ddl : judge_other(r);
 }
 
 static const char *judge_event(const struct tail_reader *r)
 {
     switch (r->type) {
     case TAIL_GTID: return judge_transaction(r->event.bytes[TAIL_GTID_FLAGS]);
-    case TAIL_XID: case TAIL_MAP: case TAIL_ANNOTATE: return NULL;
+    case TAIL_QUERY: return r->is_mysql ? judge_query(r) : judge_other(r);
+    case TAIL_UUID_GTID: case TAIL_XID: case TAIL_MAP: case TAIL_ANNOTATE: case TAIL_ROWS_QUERY: return NULL;
     case TAIL_INSERT: case TAIL_UPDATE: case TAIL_DELETE: return row_image_reverse(&r->map, &r->event, NULL);
+    case TAIL_PARTIAL_UPDATE: return "their rows have only parts of JSON values (binlog_row_value_options)";
+    case TAIL_COMPRESSED: return row_image_damaged; /* Else it would be unpacked. */
     case TAIL_FORMAT: return "binlog_checksum was changed between them";
-    default: return "they are not logged as plain rows (binlog_format, log_bin_compress, SAVEPOINT)";
+    default: return judge_other(r);
     }
 }
 
@@ -87,4 +120,13 @@ const char *tail_obstacle(const uint8_t *file, size_t size)
     if (!tail_next(&r) || r.type != TAIL_FORMAT) return row_image_damaged;
     while (obstacle == NULL && tail_next(&r)) obstacle = judge_event(&r);
     return r.is_damaged ? row_image_damaged : obstacle;
+}
+
+const char *tail_tool(const uint8_t *file, size_t size)
+{
+    struct tail_reader r;
+    for (tail_begin(&r, file, size); tail_next(&r);) {
+        if (r.is_mysql) return "mysqlbinlog";
+    }
+    return "mariadb-binlog";
 }

@@ -29,7 +29,18 @@ enum tail_type {
     TAIL_QUERY = 2, TAIL_STOP = 3, TAIL_ROTATE = 4, TAIL_FORMAT = 15, TAIL_XID = 16, TAIL_MAP = 19, TAIL_INSERT = 23,
     TAIL_UPDATE = 24, TAIL_DELETE = 25, TAIL_HEARTBEAT = 27, TAIL_ANNOTATE = 160, TAIL_CHECKPOINT = 161,
     TAIL_GTID = 162, TAIL_GTID_LIST = 163, TAIL_ENCRYPTION = 164,
+    /* MySQL's own. */
+    TAIL_ROWS_QUERY = 29, TAIL_INSERT_2 = 30, TAIL_UPDATE_2 = 31, TAIL_DELETE_2 = 32, TAIL_UUID_GTID = 33,
+    TAIL_PREVIOUS_GTIDS = 35, TAIL_PARTIAL_UPDATE = 39, TAIL_COMPRESSED = 40, TAIL_HEARTBEAT_2 = 41,
+    TAIL_TAGGED_GTID = 42,
 };
+
+/* One type for all forms of an event. */
+static inline uint8_t tail_kind(uint8_t type)
+{
+    if (type >= TAIL_INSERT_2 && type <= TAIL_DELETE_2) return (uint8_t)(type - TAIL_INSERT_2 + TAIL_INSERT);
+    return type == TAIL_TAGGED_GTID ? TAIL_UUID_GTID : type;
+}
 
 struct tail_event {
     const uint8_t *bytes;
@@ -40,7 +51,9 @@ struct tail_event {
 struct tail_reader {
     const uint8_t *at, *end;
     bool is_damaged;
-    uint8_t type;            /* Of the event that was read last: */
+    bool is_mysql;           /* Known from the first transaction on. */
+    uint8_t type_before;
+    uint8_t type;            /* By tail_kind(), of the event that was read last: */
     struct tail_event event;
     struct tail_event map;   /* If it has changed rows: the map of their table. Else without bytes. */
     unsigned maps_n;
@@ -54,5 +67,7 @@ bool tail_next(struct tail_reader *r);
 
 /* The reason why the events of 'file' cannot be undone: a static text, or NULL. */
 const char *tail_obstacle(const uint8_t *file, size_t size);
+/* The program of the server's flavour that prints 'file'. */
+const char *tail_tool(const uint8_t *file, size_t size);
 
 #endif

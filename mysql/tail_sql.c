@@ -4,12 +4,12 @@
 #include <string.h>
 
 #include "lib/base/bytes.h"
-#include "mysql/row_image.h"
+#include "mysql/row_json.h"
+#include "mysql/tail_event.h"
 
 enum {
     GTID_STANDALONE = 1,
-    QUERY_SCHEMA_SIZE = 8, QUERY_SETTINGS_SIZE = 11, QUERY_HEAD = 13, /* Places in the body of a query. */
-    DECIMAL_GROUP = 9,                                                /* Digits in four bytes. */
+    DECIMAL_GROUP = 9, /* Digits in four bytes. */
 };
 
 static void add_bytes(struct text *to, const void *data, size_t size, bool is_value)
@@ -50,6 +50,16 @@ static void add_real(struct text *to, const struct row_value *v)
         memcpy(&large, v->bytes, sizeof(large));
         text_addf(to, "%.17g", large);
     }
+}
+
+static void add_vector(struct text *to, const struct row_value *v)
+{
+    text_add(to, "TO_VECTOR('[");
+    for (size_t at = 0; at + sizeof(float) <= v->size; at += sizeof(float)) {
+        if (at > 0) text_add(to, ",");
+        add_real(to, &(struct row_value){.type = TYPE_FLOAT, .bytes = v->bytes + at});
+    }
+    text_add(to, "]')");
 }
 
 /* Groups of digits, the short ones at both ends. The first bit is inverted, and all bits of a negative number. */
@@ -96,6 +106,7 @@ static void add_value(struct text *to, const struct row_value *v)
     switch (v->type) {
     case TYPE_TINY: case TYPE_SHORT: case TYPE_INT24: case TYPE_LONG: case TYPE_LONGLONG: add_integer(to, v); return;
     case TYPE_FLOAT: case TYPE_DOUBLE: add_real(to, v); return;
+    case TYPE_VECTOR: add_vector(to, v); return;
     case TYPE_NEWDECIMAL: add_decimal(to, v); return;
     case TYPE_TIMESTAMP2: case TYPE_DATETIME2: case TYPE_TIME2: add_time(to, v); return;
     case TYPE_DATE: case TYPE_NEWDATE: text_addf(to, "'%04llu-%02llu-%02llu'", n >> 9, n >> 5 & 15, n & 31); return;
@@ -120,13 +131,14 @@ static void add_column(void *arg, const struct row_value *v)
     bool is_old = r->type == TAIL_DELETE || (r->type == TAIL_UPDATE && r->images_n % 2 == 0);
     text_add(r->to, !v->is_first ? ", " : is_old ? "--   old (" : "--   new (");
     if (v->bytes == NULL) text_add(r->to, "NULL");
-    else add_value(r->to, v);
+    else if (v->type != TYPE_JSON) add_value(r->to, v);
+    else if (!row_json_write(r->to, v, add_value)) text_add(r->to, " /* Regent cannot read the rest of this JSON */");
     if (!v->is_last) return;
     text_add(r->to, ")\n");
     r->images_n++;
 }
 
-static void add_rows(struct text *to, const struct tail_reader *r)
+static void add_rows(struct text *to, const struct tail_reader *r, const char *tool)
 {
     struct row_table table;
     row_image_table(&r->map, &table);
@@ -136,7 +148,7 @@ static void add_rows(struct text *to, const struct tail_reader *r)
     add_bytes(to, table.name, strlen(table.name), true);
     text_add(to, "\n");
     const char *problem = row_image_each(&r->map, &r->event, add_column, &(struct rows){to, r->type, 0});
-    if (problem != NULL) text_addf(to, "--   mariadb-binlog -v shows these changes: %s\n", problem);
+    if (problem != NULL) text_addf(to, "--   %s -v shows these changes: %s\n", tool, problem);
 }
 
 static void add_statement(struct text *to, const uint8_t *sql, size_t size)
@@ -145,17 +157,32 @@ static void add_statement(struct text *to, const uint8_t *sql, size_t size)
     text_add(to, ";\n");
 }
 
-static void add_query(struct text *to, const uint8_t *body, size_t size)
+static void add_query(struct text *to, const struct tail_event *event)
 {
-    if (size < QUERY_HEAD) return;
-    size_t schema = QUERY_HEAD + (size_t)number_of(body + QUERY_SETTINGS_SIZE, 2, false);
-    size_t sql = schema + body[QUERY_SCHEMA_SIZE] + 1;
-    if (sql > size) return;
-    if (body[QUERY_SCHEMA_SIZE] > 0) {
+    struct tail_query query;
+    if (!tail_read_query(event, &query)) return;
+    if (query.schema_n > 0) {
         text_add(to, "USE ");
-        add_statement(to, body + schema, body[QUERY_SCHEMA_SIZE]);
+        add_statement(to, query.schema, query.schema_n);
     }
-    add_statement(to, body + sql, size - sql);
+    add_statement(to, query.sql, query.sql_n);
+}
+
+/* MySQL logs the BEGIN as a query. */
+static void add_uuid_gtid(struct text *to, const struct tail_event *event)
+{
+    struct tail_gtid gtid;
+    if (!tail_read_gtid(event, &gtid)) {
+        text_add(to, "\n-- Regent cannot read this GTID\n");
+        return;
+    }
+    text_add(to, "\n-- GTID ");
+    for (size_t i = 0; i < sizeof(gtid.uuid); i++) {
+        text_addf(to, "%s%02x", i >= 4 && i <= 10 && i % 2 == 0 ? "-" : "", gtid.uuid[i]);
+    }
+    if (gtid.tag_n > 0) text_add(to, ":");
+    add_bytes(to, gtid.tag, gtid.tag_n, true);
+    text_addf(to, ":%llu, at FROM_UNIXTIME(%u)\n", (unsigned long long)gtid.number, bytes_u32(event->bytes));
 }
 
 static void add_begin(struct text *to, const uint8_t *event)
@@ -168,6 +195,7 @@ static void add_begin(struct text *to, const uint8_t *event)
 
 void tail_sql(const uint8_t *file, size_t size, struct text *to)
 {
+    const char *tool = tail_tool(file, size);
     struct tail_reader r;
     for (tail_begin(&r, file, size); tail_next(&r);) {
         const uint8_t *body = r.event.bytes + TAIL_EVENT_HEAD;
@@ -175,12 +203,14 @@ void tail_sql(const uint8_t *file, size_t size, struct text *to)
         switch (r.type) {
         case TAIL_FORMAT: case TAIL_MAP: break;
         case TAIL_GTID: add_begin(to, r.event.bytes); break;
+        case TAIL_UUID_GTID: add_uuid_gtid(to, &r.event); break;
         case TAIL_XID: text_add(to, "COMMIT;\n"); break;
         case TAIL_ANNOTATE: add_statement(to, body, body_size); break;
-        case TAIL_QUERY: add_query(to, body, body_size); break;
-        case TAIL_INSERT: case TAIL_UPDATE: case TAIL_DELETE: add_rows(to, &r); break;
-        default: text_addf(to, "-- mariadb-binlog -v shows this event, of type %u\n", r.type); break;
+        case TAIL_ROWS_QUERY: add_statement(to, body + 1, body_size - 1); break; /* Behind a length that overflows. */
+        case TAIL_QUERY: add_query(to, &r.event); break;
+        case TAIL_INSERT: case TAIL_UPDATE: case TAIL_DELETE: add_rows(to, &r, tool); break;
+        default: text_addf(to, "-- %s -v shows this event, of type %u\n", tool, r.type); break;
         }
     }
-    if (r.is_damaged) text_add(to, "-- Regent cannot read the rest: use mariadb-binlog -v\n");
+    if (r.is_damaged) text_addf(to, "-- Regent cannot read the rest: use %s -v\n", tool);
 }

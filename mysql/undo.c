@@ -4,10 +4,25 @@
 
 #include <string.h>
 
-static const char head[] = "UNDO\n";
+static const char head[] = "UNDO\n", by_set[] = "SET\n";
+
+const char undo_table[] = "CREATE TABLE IF NOT EXISTS regent.undone (id BIGINT UNSIGNED NOT NULL AUTO_INCREMENT PRIMARY"
+                          " KEY, at DATETIME(6) NOT NULL, after_position TEXT NOT NULL, until_position TEXT NOT NULL,"
+                          " events LONGBLOB NOT NULL) ENGINE=InnoDB DEFAULT CHARSET=utf8mb4";
 
 const char *const undo_columns[UNDO_COLUMNS_N] = {"tail_piece", "tail_size", "tail_transactions", "tail_obstacle",
                                                   "tail_doubt"};
+
+void undo_add_after(const struct undo *u, struct text *sql)
+{
+    if (!undo_is_mysql(u)) {
+        text_add_sql(sql, u->after);
+        return;
+    }
+    text_add(sql, "GTID_SUBTRACT(@@GLOBAL.gtid_executed, ");
+    text_add_sql(sql, u->gtids);
+    text_add(sql, ")");
+}
 
 static void add_field(struct text *to, const char *field)
 {
@@ -18,7 +33,8 @@ void undo_write(const struct undo *u, struct text *to)
 {
     text_add(to, head);
     add_field(to, u->only_fetches ? "fetch" : "");
-    add_field(to, u->after);
+    if (undo_is_mysql(u)) text_add(to, by_set);
+    add_field(to, undo_is_mysql(u) ? u->gtids : u->after);
     add_field(to, u->user);
     add_field(to, u->password);
 }
@@ -41,6 +57,9 @@ bool undo_read(const char *text, struct undo *u)
     char mode[sizeof("fetch")];
     if (!take_field(&u->sql, mode, sizeof(mode))) return false;
     u->only_fetches = mode[0] != '\0';
-    return take_field(&u->sql, u->after, sizeof(u->after)) && take_field(&u->sql, u->user, sizeof(u->user)) &&
-           take_field(&u->sql, u->password, sizeof(u->password));
+    bool is_set = strncmp(u->sql, by_set, sizeof(by_set) - 1) == 0;
+    if (is_set) u->sql += sizeof(by_set) - 1;
+    u->after[0] = u->gtids[0] = '\0';
+    return take_field(&u->sql, is_set ? u->gtids : u->after, FSM_GTID_SIZE) &&
+           take_field(&u->sql, u->user, sizeof(u->user)) && take_field(&u->sql, u->password, sizeof(u->password));
 }

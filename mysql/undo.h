@@ -9,13 +9,14 @@
 #include "fsm/state.h"
 #include "lib/base/text.h"
 
-/* Error number of a tail that cannot be undone; the error's text says why. */
-enum { UNDO_IMPOSSIBLE = 30014 };
+/* Error numbers: the account may not replay events; the tail cannot be undone, and the error's text says why. */
+enum { UNDO_DENIED = 30009, UNDO_IMPOSSIBLE = 30014 };
 
 struct undo {
     bool only_fetches;             /* Nothing is changed; the answer has one more set, of undo_columns. */
     char user[128], password[256]; /* The replication account: it may read the binary log. */
-    char after[FSM_GTID_SIZE];     /* The last transaction that stays. */
+    char after[FSM_GTID_SIZE];     /* MariaDB: the last transaction that stays. */
+    char gtids[FSM_GTID_SIZE];     /* MySQL: the tail itself, since the set of all others can be very long. */
     const char *sql;               /* The guard: runs first, and again before the commit. Its result is the answer. */
 };
 
@@ -23,6 +24,13 @@ struct undo {
 enum { UNDO_PIECE, UNDO_SIZE, UNDO_TRANSACTIONS, UNDO_OBSTACLE, UNDO_DOUBT, UNDO_COLUMNS_N };
 extern const char *const undo_columns[UNDO_COLUMNS_N];
 
+static inline bool undo_is_mysql(const struct undo *u) { return u->gtids[0] != '\0'; }
+
+/* Creates regent.undone, if it is missing. */
+extern const char undo_table[];
+
+/* Appends an expression for the position before the tail. */
+void undo_add_after(const struct undo *u, struct text *sql);
 /* Writes a request up to its SQL, which is to be appended. */
 void undo_write(const struct undo *u, struct text *to);
 /* Reads a request; u->sql points into 'text'. Returns false when 'text' is SQL. */

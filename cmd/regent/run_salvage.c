@@ -91,8 +91,8 @@ static enum client_code fetch(const struct cli *cli, struct salvage *s)
     enum client_code code = ask(cli, &r, &s->json);
     if (s->json == NULL || join_pieces(s)) return code;
     fprintf(stderr, "regent: the managers do not have all of salvage %s (%s): read the binary log of %s after %s with "
-                    "mariadb-binlog\n", cli->args[0], field(s->json, "state"), field(s->json, "server"),
-            field(s->json, "after"));
+                    "mariadb-binlog or mysqlbinlog\n", cli->args[0], field(s->json, "state"),
+            field(s->json, "server"), field(s->json, "after"));
     json_decref(s->json);
     s->json = NULL;
     return CLIENT_FAILED;
@@ -150,7 +150,7 @@ static bool write_file(const struct cli *cli, const struct salvage *s)
         return false;
     }
     if (cli->json) print_json(s->json);
-    else printf("%zu bytes are written: mariadb-binlog -v %s\n", s->size, path);
+    else printf("%zu bytes are written: %s -v %s\n", s->size, tail_tool(s->file, s->size), path);
     return true;
 }
 
