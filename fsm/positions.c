@@ -24,10 +24,19 @@ void fsm_plan_positions(const struct fsm_plan *plan, fsm_position_fn *each, void
     each_found(plan->found, each, arg);
 }
 
+void fsm_tail_positions(const struct fsm_tail *tail, fsm_position_fn *each, void *arg)
+{
+    each(arg, tail->after);
+    each(arg, tail->until);
+}
+
 void fsm_command_positions(const struct fsm_command *command, fsm_position_fn *each, void *arg)
 {
     if (command->kind == CMD_REIGN_PROOF) each(arg, command->u.reign_proof.since);
-    if (command->kind == CMD_SALVAGE) each(arg, command->u.salvage.piece); /* No position, but as long. */
+    if (command->kind == CMD_SALVAGE) {
+        each(arg, command->u.salvage.piece); /* No position, but as long. */
+        fsm_tail_positions(&command->u.salvage.tail, each, arg);
+    }
     if (command->kind != CMD_PLAN_STEP) return;
     each(arg, command->u.plan_step.target);
     each_found(command->u.plan_step.found, each, arg);

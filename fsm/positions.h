@@ -16,6 +16,7 @@ static inline bool fsm_position_is_name(const char *field) { return field[0] == 
  * its findings only the names remain, which show the beginning of each position. */
 void fsm_cluster_positions(const struct fsm_cluster *cluster, fsm_position_fn *each, void *arg);
 void fsm_plan_positions(const struct fsm_plan *plan, fsm_position_fn *each, void *arg);
+void fsm_tail_positions(const struct fsm_tail *tail, fsm_position_fn *each, void *arg);
 void fsm_command_positions(const struct fsm_command *command, fsm_position_fn *each, void *arg);
 
 #endif

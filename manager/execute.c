@@ -237,6 +237,8 @@ void execute_positions(const struct execute *execute, fsm_position_fn *each, voi
         for (uint8_t i = 0; execute->clusters[c] && i < FSM_SERVERS_MAX; i++) {
             const struct verb_slot *s = &execute->clusters[c]->slots[i];
             each(arg, s->task.verb.target);
+            each(arg, s->task.verb.until);
+            fsm_tail_positions(&s->outcome->tail, each, arg);
             for (size_t p = 0; p < FSM_PIECES_MAX; p++) each(arg, s->outcome->pieces[p]);
             for (uint8_t p = 0; p < PARTIES_N; p++) parties[p]->positions(s->selves[p], each, arg);
         }

@@ -18,6 +18,7 @@ void sweep_run(const struct fsm_state *state, const struct observe *observe, con
     for (size_t i = 0; i < FSM_CLUSTERS_MAX; i++) fsm_cluster_positions(&state->clusters[i], mark, NULL);
     for (size_t i = 0; i < FSM_PLANS_MAX; i++) fsm_plan_positions(&state->plans[i], mark, NULL);
     for (size_t i = 0; i < state->salvages_n; i++) {
+        fsm_tail_positions(&state->salvages[i].tail, mark, NULL);
         for (size_t p = 0; p < state->salvages[i].pieces_n; p++) longtext_mark(state->salvages[i].pieces[p]);
     }
     observe_positions(observe, mark, NULL);

@@ -3,6 +3,7 @@
 
 #include <errno.h>
 
+#include "fsm/positions.h"
 #include "lib/base/text.h"
 #include "proto/long_texts.h"
 
@@ -21,8 +22,8 @@
     do {                                                                                                              \
         (tail).size = (m)->size;                                                                                      \
         (tail).transactions = (m)->transactions;                                                                      \
-        FIELDS_TEXT(f, (m)->after, (tail).after);                                                                     \
-        FIELDS_TEXT(f, (m)->until, (tail).until);                                                                     \
+        FIELDS_POSITION(f, (m)->after, (tail).after);                                                                 \
+        FIELDS_POSITION(f, (m)->until, (tail).until);                                                                 \
         FIELDS_TEXT(f, (m)->obstacle, (tail).obstacle);                                                               \
         FIELDS_TEXT(f, (m)->doubt, (tail).doubt);                                                                     \
     } while (0)
@@ -74,6 +75,7 @@ int salvage_write(const struct fsm_salvage *s, int (*add)(void *arg, const Regen
         pieces[i] = fields_bytes(s->pieces[i]);
         long_texts_add(&texts, s->pieces[i]);
     }
+    fsm_tail_positions(&s->tail, long_texts_each, &texts);
     m.n_pieces = s->pieces_n;
     m.pieces = pieces;
     record.salvage = &m;

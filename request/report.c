@@ -438,8 +438,8 @@ json_t *report_salvage(const struct fsm_salvage *s, bool whole)
     put_string(out, "state", salvage_state(s));
     put_number(out, "transactions", s->tail.transactions);
     put_number(out, "bytes", s->tail.size);
-    put_string(out, "after", s->tail.after);
-    put_string(out, "until", s->tail.until);
+    put_position(out, "after", s->tail.after);
+    put_position(out, "until", s->tail.until);
     put_name(out, "obstacle", s->tail.obstacle);
     put_name(out, "doubt", s->tail.doubt);
     if (!whole) return out;
