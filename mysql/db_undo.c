@@ -6,7 +6,7 @@
  *   foreign key), which the binary log leaves out: nothing is changed, error UNDO_IMPOSSIBLE.
  * - Any statement fails, or the session is lost: the transaction is rolled back.
  * - The tail was undone before, and the manager or the server was lost then: the row in regent.undone shows it.
- * - MySQL: the session is lost while super_read_only is lifted. read_only has stayed on; the next attempt mends it. */
+ * - MySQL: the session is lost while super_read_only is lifted. read_only stays on; the next attempt sets both. */
 #include <mysql.h>
 #include <mysqld_error.h>
 #include <openssl/evp.h>

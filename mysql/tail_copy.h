@@ -28,6 +28,7 @@ struct tail_copy {
     uint32_t sessions_n, sessions[TAIL_SESSIONS_MAX]; /* Of the first transactions. */
 };
 
+/* Makes '*t' a file without events. */
 void tail_copy_begin(struct tail_copy *t, bool is_mysql);
 /* Takes the next event, which has at least its header. */
 void tail_copy_add(struct tail_copy *t, const uint8_t *event, size_t size);

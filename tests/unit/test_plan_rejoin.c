@@ -263,6 +263,31 @@ static void salvages_are_bounded_and_in_snapshots(void **state)
     free(back);
 }
 
+static void long_positions_travel_with_a_salvage(void **state)
+{
+    char text[2 * FSM_GTID_SIZE] = "";
+    struct fsm_command c = {.kind = CMD_SALVAGE}, back;
+    struct fsm_tail *tail = &c.u.salvage.tail;
+    void *command, *snapshot;
+    size_t command_size, snapshot_size;
+    (void)state;
+    begin_plan();
+    memset(text, '1', sizeof(text) - 1);
+    c.u.salvage.token = world_cluster(w)->plan;
+    assert_true(LONGTEXT_SET(tail->after, text + 1) && LONGTEXT_SET(tail->until, text));
+    assert_int_equal(apply(&c), FSM_OK);
+    assert_int_equal(proto_command_encode(&c, &command, &command_size), 0);
+    assert_int_equal(proto_snapshot_encode(w->state, &snapshot, &snapshot_size), 0);
+    longtext_sweep();
+    assert_int_equal(proto_command_decode(&back, command, command_size, NULL), 0);
+    assert_true(longtext_get(tail->after) != NULL && longtext_get(tail->until) != NULL);
+    longtext_sweep();
+    assert_int_equal(proto_snapshot_decode(w->state, snapshot, snapshot_size, NULL), 0);
+    assert_true(longtext_get(tail->after) != NULL && longtext_get(tail->until) != NULL);
+    free(command);
+    free(snapshot);
+}
+
 static void a_salvage_follows_a_new_name(void **state)
 {
     more_that_may_have_been_acknowledged(state);
@@ -288,6 +313,7 @@ int main(void)
         TEST(a_later_quarantine_stays),
         TEST(nothing_is_undone_before_it_is_saved),
         TEST(salvages_are_bounded_and_in_snapshots),
+        TEST(long_positions_travel_with_a_salvage),
         TEST(a_salvage_follows_a_new_name),
     };
 
