@@ -65,6 +65,11 @@ static const char *judge_gtid_strict(const struct judged *j)
     return "gtid_strict_mode is off: SET GLOBAL gtid_strict_mode = 1, and set it in its option file";
 }
 
+static const char *judge_plugins(const struct judged *j)
+{
+    return j->f->mysql.lacks_semi_sync ? "it lacks a semi-sync plugin: regent cluster check has the statements" : NULL;
+}
+
 /* Two clusters that manage one server would each close what the other opens. */
 static const char *judge_owner(const struct judged *j)
 {
@@ -189,6 +194,11 @@ static bool has_same_id(const struct view_facts *a, const struct view_facts *b)
     return a->server_id == b->server_id;
 }
 
+static bool has_same_uuid(const struct view_facts *a, const struct view_facts *b)
+{
+    return a->mysql.uuid[0] != '\0' && text_equal(a->mysql.uuid, b->mysql.uuid);
+}
+
 static bool has_same_identity(const struct view_facts *a, const struct view_facts *b)
 {
     return a->identity[0] != '\0' && text_equal(a->identity, b->identity);
@@ -198,6 +208,12 @@ static const char *judge_server_id(const struct judged *j)
 {
     if (find_twin(j, has_same_id) == NULL) return NULL;
     return "it has the server_id of another server: give it one of its own";
+}
+
+static const char *judge_uuid(const struct judged *j)
+{
+    if (find_twin(j, has_same_uuid) == NULL) return NULL;
+    return "it has the server_uuid of another server: delete auto.cnf in its data directory, and restart it";
 }
 
 static const char *judge_identity(const struct judged *j)
@@ -281,6 +297,7 @@ static const struct rule {
     [ADMIT_VERSION] = {judge_version, EVERY},
     [ADMIT_BINLOG] = {judge_binlog, EVERY},
     [ADMIT_GTID_STRICT] = {judge_gtid_strict, EVERY},
+    [ADMIT_PLUGINS] = {judge_plugins, EVERY},
     [ADMIT_OWNER] = {judge_owner, EVERY},
     [ADMIT_UNLOGGED] = {judge_unlogged, ADMIT_OF_MASTER},
     [ADMIT_OPEN] = {judge_open, ADMIT_OF_MASTER},
@@ -296,6 +313,7 @@ static const struct rule {
     [ADMIT_OUTSIDE] = {judge_outside, ADMIT_OF_REPLICA},
     [ADMIT_CLOSED] = {judge_closed, ADMIT_OF_REPLICA},
     [ADMIT_SERVER_ID] = {judge_server_id, ADMIT_OF_REPLICA},
+    [ADMIT_UUID] = {judge_uuid, ADMIT_OF_REPLICA},
     [ADMIT_IDENTITY] = {judge_identity, ADMIT_OF_REPLICA},
     [ADMIT_SOURCE_ON] = {judge_source_on, ADMIT_OF_SOURCE},
     [ADMIT_FALLEN_BACK] = {judge_fallen_back, ADMIT_OF_SOURCE},

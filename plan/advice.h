@@ -20,6 +20,7 @@
 #define ADVICE_START ADVICE_RENAMED(WORD_REPLICA, "START SLAVE", "START REPLICA")
 #define ADVICE_SOURCE ADVICE_RENAMED(WORD_SOURCE, "MASTER", "SOURCE")
 #define ADVICE_SEMI_SYNC ADVICE_RENAMED(WORD_SOURCE_PLUGIN, "rpl_semi_sync_master", "rpl_semi_sync_source")
+#define ADVICE_ACKS ADVICE_RENAMED(WORD_REPLICA_PLUGIN, "rpl_semi_sync_slave", "rpl_semi_sync_replica")
 #define ADVICE_WAIT_ALONE                                                                                             \
     ADVICE_RENAMED(WORD_WAIT_NO_REPLICA, "rpl_semi_sync_master_wait_no_slave", "rpl_semi_sync_source_wait_no_replica")
 #define ADVICE_LOG_UPDATES ADVICE_RENAMED(WORD_LOG_REPLICA_UPDATES, "log_slave_updates", "log_replica_updates")

@@ -10,6 +10,7 @@
 
 #include "plan/evidence.h"
 #include "plan/findings.h"
+#include "plan/words.h"
 
 const char *check_level_text(enum check_level level)
 {
@@ -44,6 +45,12 @@ void findings_set(struct check_finding *f, const char *name, const char *value)
     struct text t = text_on(f->sql + strlen(f->sql), sizeof(f->sql) - strlen(f->sql));
     text_addf(&t, "%sSET GLOBAL %s = %s;", f->sql[0] != '\0' ? " " : "", name, value);
     findings_add_option(f, name, value);
+}
+
+void findings_grant(struct check_finding *f, const char *privileges, const char *on, const char *account)
+{
+    struct text sql = TEXT_ON(f->sql);
+    text_addf(&sql, "GRANT %s ON %s TO %s;", privileges, on[0] != '\0' ? on : "*.*", account);
 }
 
 /* --- conditions --- */
@@ -123,10 +130,9 @@ static void report_unread(const struct checked *c, uint8_t server)
     text_add(&is, view_outcome_text(o->outcome));
     if (o->error[0] != '\0') text_addf(&is, " (%s)", o->error);
     const struct survey *s = &c->surveys[server];
-    struct text sql = TEXT_ON(f.sql);
     /* Accounts replicate: a statement on a replica would be a transaction of its own. */
     bool may_grant = server == c->master && s->reader[0] != '\0' && s->reader_missing[0] != '\0';
-    if (may_grant) text_addf(&sql, "GRANT %s ON *.* TO %s;", s->reader_missing, s->reader);
+    if (may_grant) findings_grant(&f, s->reader_missing, s->reader_missing_on, s->reader);
     c->each(c->arg, &f);
 }
 
@@ -138,7 +144,7 @@ static void report_regent(const struct checked *c, uint8_t server, const struct 
                               .should = "there", .why = "its tables keep deposed managers out"};
     if (facts->identity[0] == '\0') c->each(c->arg, &f);
     if (server == c->master || !facts->source_enabled) return;
-    f.point = "rpl_semi_sync_master_enabled";
+    f.point = words_for(facts, WORD_SOURCE_ENABLED);
     f.why = "the applier of a replica would wait for acknowledgements";
     (void)TEXT_COPY(f.is, "ON");
     (void)TEXT_COPY(f.should, "OFF");
@@ -259,4 +265,5 @@ void check_cluster(const struct plan_input *input, const struct survey surveys[F
     }
     recommend_tables(&c);
     recommend_replicas(&c);
+    if (cluster->flavour != FLAVOUR_MARIADB) recommend_unit(&c);
 }

@@ -11,8 +11,9 @@
 
 enum { CHECK_TEXT_SIZE = 320, CHECK_SQL_SIZE = 512 };
 
-/* The point that keeps failovers from beginning by themselves, until `regent cluster confirm`. */
+/* The points that keep failovers from beginning by themselves, until `regent cluster confirm`. */
 #define CHECK_BOOTS_OPEN "read_only after a start"
+#define CHECK_UNIT "systemd unit"
 
 /* X(id, text) */
 #define CHECK_LEVELS(X)                                                                                               \
@@ -42,6 +43,7 @@ struct check_finding {
     char should[CHECK_TEXT_SIZE];
     char sql[CHECK_SQL_SIZE];       /* To be run on that server; "": none helps by itself. */
     char option[CHECK_TEXT_SIZE];   /* Lines for its option file. */
+    const char *unit;               /* Lines for its systemd unit; static, or NULL. */
 };
 
 typedef void check_fn(void *arg, const struct check_finding *finding);

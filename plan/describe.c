@@ -5,6 +5,7 @@
  * begins at a wrong position, and one with transactions of its own does not acknowledge. */
 #include <string.h>
 
+#include "plan/advice.h"
 #include "plan/evidence.h"
 #include "plan/filter.h"
 #include "plan/findings.h"
@@ -26,36 +27,55 @@ typedef void describe_fn(const struct subject *t, struct check_finding *f);
 
 /* --- statements on a channel --- */
 
-/* "STOP SLAVE 'name' IO_THREAD;" The name of the default channel is left out. */
-static void add_on_channel(struct text *t, const struct view_channel *ch, const char *head, const char *tail)
+/* MariaDB names a channel behind the head of a statement, MySQL at its end. The default channel needs no name, except
+ * beside others on MySQL, where the statement would act on all. */
+static void end_on_channel(struct text *t, const struct view_facts *f, const struct view_channel *ch, const char *tail)
 {
-    text_addf(t, "%s%s", t->len > 0 ? " " : "", head);
-    if (ch != NULL && ch->name[0] != '\0') {
-        text_add(t, " ");
+    bool is_last = words_is_mysql(f->version);
+    bool is_named = ch != NULL && (ch->name[0] != '\0' || (is_last && f->channels_n + f->outside_n > 1));
+    if (is_last && tail[0] != '\0') text_addf(t, " %s", tail);
+    if (is_named) {
+        text_add(t, is_last ? " FOR CHANNEL " : " ");
         text_add_sql(t, ch->name);
     }
-    text_addf(t, "%s%s;", tail[0] != '\0' ? " " : "", tail);
+    if (!is_last && tail[0] != '\0') text_addf(t, " %s", tail);
+    text_add(t, ";");
 }
 
-static void change_channel(const struct view_channel *ch, const char *setting, struct check_finding *f)
+/* "STOP SLAVE 'name' IO_THREAD;" of "STOP" and "IO_THREAD". */
+static void add_on_channel(struct text *t, const struct view_facts *f, const struct view_channel *ch, const char *verb,
+                           const char *tail)
 {
-    struct text t = TEXT_ON(f->sql);
+    text_addf(t, "%s%s %s", t->len > 0 ? " " : "", verb, words_for(f, WORD_REPLICA));
+    end_on_channel(t, f, ch, tail);
+}
+
+static void add_change(struct text *t, const struct view_facts *f, const struct view_channel *ch, const char *setting)
+{
     char tail[CHECK_TEXT_SIZE];
     struct text change = TEXT_ON(tail);
     text_addf(&change, "TO %s", setting);
-    add_on_channel(&t, ch, "STOP SLAVE", "");
-    add_on_channel(&t, ch, "CHANGE MASTER", tail);
-    add_on_channel(&t, ch, "START SLAVE", "");
+    text_addf(t, " %s", words_for(f, WORD_CHANGE_SOURCE));
+    end_on_channel(t, f, ch, tail);
+}
+
+void findings_change_channel(const struct view_facts *facts, const struct view_channel *ch, const char *setting,
+                             struct check_finding *f)
+{
+    struct text t = TEXT_ON(f->sql);
+    add_on_channel(&t, facts, ch, "STOP", "");
+    add_change(&t, facts, ch, setting);
+    add_on_channel(&t, facts, ch, "START", "");
 }
 
 /* The flag takes effect when the receiver starts. */
 static void set_acks(const struct subject *t, const char *value, struct check_finding *f)
 {
     struct text sql = TEXT_ON(f->sql);
-    text_addf(&sql, "SET GLOBAL rpl_semi_sync_slave_enabled = %s;", value);
+    text_addf(&sql, "SET GLOBAL %s = %s;", words_for(t->f, WORD_REPLICA_ENABLED), value);
     if (t->ch == NULL) return;
-    add_on_channel(&sql, t->ch, "STOP SLAVE", "IO_THREAD");
-    add_on_channel(&sql, t->ch, "START SLAVE", "IO_THREAD");
+    add_on_channel(&sql, t->f, t->ch, "STOP", "IO_THREAD");
+    add_on_channel(&sql, t->f, t->ch, "START", "IO_THREAD");
 }
 
 /* --- conditions that need more than fixed texts --- */
@@ -71,10 +91,42 @@ static void put(char to[CHECK_TEXT_SIZE], const char *text)
     (void)text_copy(to, CHECK_TEXT_SIZE, text);
 }
 
+static bool is_mysql(const struct subject *t)
+{
+    return t->c->w->cluster->flavour != FLAVOUR_MARIADB;
+}
+
+static void describe_gtid_strict(const struct subject *t, struct check_finding *f)
+{
+    if (is_mysql(t)) findings_describe_gtid_mode(t->c, t->server, f);
+}
+
+static void describe_plugins(const struct subject *t, struct check_finding *f)
+{
+    findings_describe_plugins(t->c, t->server, f);
+}
+
+static void describe_closed(const struct subject *t, struct check_finding *f)
+{
+    f->point = t->problem != NULL ? words_for(t->f, WORD_READ_ONLY) : f->point;
+    if (t->problem != NULL) findings_set(f, f->point, "1");
+}
+
+static void describe_relay_log(const struct subject *t, struct check_finding *f)
+{
+    if (!t->f->mysql.drops_relay_log) return;
+    f->point = "relay_log_recovery";
+    f->why = "else a restart discards what this server acknowledged; restart it after the change";
+    put(f->is, "ON");
+    put(f->should, "OFF");
+    findings_add_option(f, f->point, "0");
+}
+
 static void describe_version(const struct subject *t, struct check_finding *f)
 {
     struct text is = TEXT_ON(f->is);
     text_addf(&is, "%s%s", t->f->version, t->f->untested ? " (untested)" : "");
+    if (is_mysql(t)) put(f->should, "MySQL 8.0, 8.4 or 9.x");
     if (!t->f->untested) return;
     f->why = "Regent was never run with this version, so a failover may fail or lose writes. `cluster add` takes it "
              "with --untested-version: try a failover on a copy first";
@@ -83,11 +135,12 @@ static void describe_version(const struct subject *t, struct check_finding *f)
 /* For a master it is advice (plan/admit.c). */
 static void describe_log_updates(const struct subject *t, struct check_finding *f)
 {
-    if (t->problem != NULL || t->f->log_replica_updates) return;
+    if (t->f->log_replica_updates) return;
+    findings_add_option(f, f->point, "1");
+    if (t->problem != NULL) return;
     f->level = CHECK_YOU;
     f->why = "the master needs it from its next start on, to resume or to become a replica. No restart is needed now";
     put(f->is, "OFF");
-    findings_add_option(f, "log_slave_updates", "1");
 }
 
 static void describe_unlogged(const struct subject *t, struct check_finding *f)
@@ -97,8 +150,7 @@ static void describe_unlogged(const struct subject *t, struct check_finding *f)
     if (f->level != CHECK_UNKNOWN) return;
     put(f->is, "not readable for this account");
     if (t->survey == NULL || t->survey->reader[0] == '\0') return;
-    struct text sql = TEXT_ON(f->sql);
-    text_addf(&sql, "GRANT BINLOG MONITOR ON *.* TO %s;", t->survey->reader);
+    findings_grant(f, words_for(t->f, WORD_BINLOG_MONITOR), "", t->survey->reader);
 }
 
 /* A closed master is opened only when no other server takes writes. */
@@ -128,8 +180,8 @@ static void describe_no_source(const struct subject *t, struct check_finding *f)
                    position_contains(t->c->w->cluster->flavour, t->f->binlog, ch->received);
     if (!is_over || t->f->read_only) return;
     struct text sql = TEXT_ON(f->sql);
-    add_on_channel(&sql, ch, "STOP SLAVE", "");
-    add_on_channel(&sql, ch, "RESET SLAVE", "ALL");
+    add_on_channel(&sql, t->f, ch, "STOP", "");
+    add_on_channel(&sql, t->f, ch, "RESET", "ALL");
 }
 
 /* True when it replicates by GTID from another replica of the master, and has nothing that the master lacks. */
@@ -154,10 +206,11 @@ static void repoint(const struct subject *t, struct check_finding *f)
     struct text to = TEXT_ON(change);
     uint16_t port;
     if (!evidence_address(t->c->w->cluster->servers[t->c->master].address, host, &port)) return;
-    text_add(&to, "MASTER_HOST = ");
+    text_addf(&to, "%s_HOST = ", words_for(t->f, WORD_SOURCE));
     text_add_sql(&to, host);
-    text_addf(&to, ", MASTER_PORT = %u, MASTER_USE_GTID = slave_pos, MASTER_HEARTBEAT_PERIOD = 0.25", port);
-    change_channel(&t->f->channels[0], change, f);
+    text_addf(&to, ", %s_PORT = %u, %s, %s = 0.25", words_for(t->f, WORD_SOURCE), port, words_for(t->f, WORD_USE_GTID),
+              words_for(t->f, WORD_HEARTBEAT));
+    findings_change_channel(t->f, &t->f->channels[0], change, f);
 }
 
 static void describe_source(const struct subject *t, struct check_finding *f)
@@ -178,7 +231,14 @@ static void describe_channels(const struct subject *t, struct check_finding *f)
 /* Without a position of its own it would begin with the master's first transaction. */
 static void describe_gtid(const struct subject *t, struct check_finding *f)
 {
-    if (t->problem != NULL && t->f->executed[0] != '\0') change_channel(t->ch, "MASTER_USE_GTID = slave_pos", f);
+    const struct view_facts *m = findings_facts(t->c, t->c->master);
+    bool is_ready = t->f->executed[0] != '\0';
+    if (is_mysql(t)) {
+        put(f->is, t->problem != NULL ? "0" : "1");
+        put(f->should, "1");
+        is_ready = m != NULL && m->gtid_strict && t->f->gtid_strict && (is_ready || m->executed[0] == '\0');
+    }
+    if (t->problem != NULL && is_ready) findings_change_channel(t->f, t->ch, words_for(t->f, WORD_USE_GTID), f);
 }
 
 static void describe_heartbeat(const struct subject *t, struct check_finding *f)
@@ -187,7 +247,8 @@ static void describe_heartbeat(const struct subject *t, struct check_finding *f)
     struct text is = TEXT_ON(f->is), should = TEXT_ON(f->should);
     text_addf(&is, "%u.%03u s", period_ms / 1000, period_ms % 1000);
     text_addf(&should, "at most %u.%03u s", most_ms / 1000, most_ms % 1000);
-    if (t->problem != NULL) change_channel(t->ch, "MASTER_HEARTBEAT_PERIOD = 0.25", f);
+    if (t->problem == NULL) return;
+    findings_change_channel(t->f, t->ch, ADVICE(t->f, "", ADVICE_SOURCE, "_HEARTBEAT_PERIOD = 0.25"), f);
 }
 
 /* A thread that was stopped without an error is started; one with an error needs its cause repaired first. */
@@ -199,7 +260,7 @@ static void describe_thread(const struct subject *t, uint32_t number, bool is_st
     if (number != 0) text_addf(&is, ", error %u: %s", number, t->ch->error);
     if (number != 0 || !is_stopped) return;
     struct text sql = TEXT_ON(f->sql);
-    add_on_channel(&sql, t->ch, "START SLAVE", "");
+    add_on_channel(&sql, t->f, t->ch, "START", "");
 }
 
 static void describe_receiver(const struct subject *t, struct check_finding *f)
@@ -231,9 +292,9 @@ static void describe_server_id(const struct subject *t, struct check_finding *f)
     char number[24];
     struct text id = TEXT_ON(number), sql = TEXT_ON(f->sql);
     text_add_u64(&id, (uint64_t)free_id + t->server, 0); /* Different ones for several servers at once. */
-    add_on_channel(&sql, t->ch, "STOP SLAVE", "");
+    add_on_channel(&sql, t->f, t->ch, "STOP", "");
     text_addf(&sql, " SET GLOBAL server_id = %s;", number);
-    add_on_channel(&sql, t->ch, "START SLAVE", "");
+    add_on_channel(&sql, t->f, t->ch, "START", "");
     findings_add_option(f, "server_id", number);
 }
 
@@ -276,11 +337,11 @@ static void describe_delay(const struct subject *t, struct check_finding *f)
 {
     struct text is = TEXT_ON(f->is);
     text_addf(&is, "%u s", t->f->channels[0].delay_s);
-    if (t->problem != NULL) change_channel(t->ch, "MASTER_DELAY = 0", f);
+    if (t->problem != NULL) findings_change_channel(t->f, t->ch, ADVICE(t->f, "", ADVICE_SOURCE, "_DELAY = 0"), f);
 }
 
 /* Settings that leave data out, and how each is taken back while replication is stopped. */
-static const struct {
+static const struct filter {
     const char *name, *value;
     bool is_of_channel; /* Changed by CHANGE MASTER. */
 } filters[] = {
@@ -290,6 +351,7 @@ static const struct {
     {"replicate_rewrite_db", "''", false},    {"replicate_events_marked_for_skip", "REPLICATE", false},
     {"sql_slave_skip_counter", "0", false},   {"DO_DOMAIN_IDS", "()", true},
     {"IGNORE_DOMAIN_IDS", "()", true},        {"IGNORE_SERVER_IDS", "()", true},
+    {"sql_replica_skip_counter", "0", false},
 };
 
 static bool names(const char *list, const char *name)
@@ -301,6 +363,21 @@ static bool names(const char *list, const char *name)
     return false;
 }
 
+static void add_unfilter(struct text *sql, const struct subject *t, const struct filter *filter)
+{
+    char setting[64];
+    struct text to = TEXT_ON(setting);
+    text_addf(&to, "%s = %s", filter->name, filter->value);
+    if (filter->is_of_channel) {
+        add_change(sql, t->f, t->ch, setting);
+    } else if (is_mysql(t) && text_equal(filter->value, "''")) {
+        text_addf(sql, " CHANGE REPLICATION FILTER %s = ()", filter->name);
+        end_on_channel(sql, t->f, t->ch, "");
+    } else {
+        text_addf(sql, " SET GLOBAL %s;", setting);
+    }
+}
+
 static void describe_filter(const struct subject *t, struct check_finding *f)
 {
     struct text is = TEXT_ON(f->is), sql = TEXT_ON(f->sql);
@@ -309,24 +386,19 @@ static void describe_filter(const struct subject *t, struct check_finding *f)
         return;
     }
     (void)filter_list(t->c->w->cluster, t->server, t->f, &is);
-    add_on_channel(&sql, t->ch, "STOP SLAVE", "");
+    add_on_channel(&sql, t->f, t->ch, "STOP", "");
     size_t empty = sql.len;
     for (unsigned i = 0; i < ARRAY_LEN(filters); i++) {
-        char change[64];
-        struct text to = TEXT_ON(change);
-        if (!names(f->is, filters[i].name)) continue;
-        text_addf(&to, "TO %s = %s", filters[i].name, filters[i].value);
-        if (filters[i].is_of_channel) add_on_channel(&sql, t->ch, "CHANGE MASTER", change);
-        else text_addf(&sql, " SET GLOBAL %s = %s;", filters[i].name, filters[i].value);
+        if (names(f->is, filters[i].name)) add_unfilter(&sql, t, &filters[i]);
     }
     if (sql.len == empty) f->sql[0] = '\0'; /* slave_skip_errors, binlog_do_db: fixed until a restart. */
-    else add_on_channel(&sql, t->ch, "START SLAVE", "");
+    else add_on_channel(&sql, t->f, t->ch, "START", "");
     put(f->option, "remove these settings, if they are there");
 }
 
 /* --- the table --- */
 
-/* How a condition is shown. */
+/* How a condition is shown, in MariaDB's words. */
 static const struct shown {
     const char *point, *is_met, *is_not, *should, *why;
     const char *set[2]; /* A setting and its value, which can be set at run time. */
@@ -339,8 +411,11 @@ static const struct shown {
     [ADMIT_BINLOG] = {.point = "log_bin", .is_met = "ON", .is_not = "OFF", .should = "ON", .option = "log_bin = binlog",
                       .why = "replicas receive from the binary log; restart the server after the change"},
     [ADMIT_GTID_STRICT] = {.point = "gtid_strict_mode", .is_met = "ON", .is_not = "OFF", .should = "ON",
-                           .set = {"gtid_strict_mode", "1"},
+                           .set = {"gtid_strict_mode", "1"}, .describe = describe_gtid_strict,
                            .why = "positions of servers can be compared only when each domain has one history"},
+    [ADMIT_PLUGINS] = {.point = "semi-sync plugins", .is_not = "not both loaded", .should = "both loaded",
+                       .describe = describe_plugins, .only_problems = true,
+                       .why = "each server may become master or acker. No restart is needed"},
     [ADMIT_OWNER] = {.point = "owner", .should = "one cluster", .describe = describe_problem, .only_problems = true,
                      .why = "two clusters that manage one server would each close what the other opens"},
     [ADMIT_UNLOGGED] = {.point = "binlog filter", .is_met = "none", .should = "none", .describe = describe_unlogged,
@@ -356,7 +431,7 @@ static const struct shown {
     [ADMIT_WRITES] = {.point = "writes", .should = "its own", .describe = describe_problem, .only_problems = true,
                       .why = "a master has written something itself"},
     [ADMIT_LOG_UPDATES] = {.point = "log_slave_updates", .is_met = "ON", .is_not = "OFF", .should = "ON",
-                           .option = "log_slave_updates = 1", .describe = describe_log_updates,
+                           .describe = describe_log_updates,
                            .why = "the other replicas receive from the binary log of a promoted one; restart the "
                                   "server after the change"},
     [ADMIT_SOURCE] = {.point = "source", .describe = describe_source,
@@ -376,11 +451,16 @@ static const struct shown {
     [ADMIT_OUTSIDE] = {.point = "other channel", .should = "with GTID, from a known source, in a domain of its own",
                        .describe = describe_problem, .only_problems = true,
                        .why = "it continues when this server becomes master"},
-    [ADMIT_CLOSED] = {.point = "read_only", .is_met = "ON", .is_not = "OFF", .should = "ON", .set = {"read_only", "1"},
+    [ADMIT_CLOSED] = {.point = "read_only", .is_met = "ON", .is_not = "OFF", .should = "ON",
+                      .describe = describe_closed,
                       .why = "writes on a replica are missing on all other servers. Look for such writes, too"},
     [ADMIT_SERVER_ID] = {.point = "server_id", .should = "a number that no other server has",
                          .describe = describe_server_id,
                          .why = "servers skip transactions that carry their own server_id"},
+    [ADMIT_UUID] = {.point = "server_uuid", .is_not = "that of another server", .should = "its own",
+                    .only_problems = true,
+                    .why = "both would give the same GTIDs to different transactions: delete auto.cnf in its data "
+                           "directory, and restart it"},
     [ADMIT_IDENTITY] = {.point = "regent.fence", .should = "its own",
                         .describe = describe_problem, .only_problems = true,
                         .why = "the data directory is a copy, and Regent cannot distinguish the two servers"},
@@ -414,7 +494,7 @@ static const struct shown {
     [ADMIT_DELAY] = {.point = "MASTER_DELAY", .should = "0 s", .describe = describe_delay, .only_problems = true,
                      .why = "a delayed backup would be promoted only after its delay"},
     [ADMIT_RELAY_DURABLE] = {.point = "sync_relay_log", .is_met = "1", .is_not = "not 1", .should = "1",
-                             .set = {"sync_relay_log", "1"},
+                             .set = {"sync_relay_log", "1"}, .describe = describe_relay_log,
                              .why = "else a power failure takes what this server acknowledged"},
     [ADMIT_FILTER] = {.point = "replication filter", .should = "none", .describe = describe_filter,
                       .why = "it lacks the rows that were left out so far: rebuild it from a copy of the master, "
@@ -422,22 +502,26 @@ static const struct shown {
 };
 
 /* Semi-sync is switched on only where a replica is attached for it at that moment: else all commits would wait. */
-static const char switch_on[] =
-    "SET GLOBAL rpl_semi_sync_master_enabled = (SELECT VARIABLE_VALUE > 0 FROM information_schema.GLOBAL_STATUS WHERE"
-    " VARIABLE_NAME = 'RPL_SEMI_SYNC_MASTER_CLIENTS');";
+static void switch_on(const struct subject *t, struct check_finding *f)
+{
+    struct text sql = TEXT_ON(f->sql);
+    text_addf(&sql, "SET GLOBAL %s = (SELECT VARIABLE_VALUE > 0 FROM %s WHERE VARIABLE_NAME = '%s');", f->point,
+              is_mysql(t) ? "performance_schema.global_status" : "information_schema.GLOBAL_STATUS",
+              words_for(t->f, WORD_SOURCE_CLIENTS));
+}
 
 static void fill(const struct subject *t, enum admit_point point, struct check_finding *f)
 {
     const struct shown *s = &shown[point];
     const char *is = t->problem != NULL ? s->is_not : s->is_met;
-    f->point = s->point;
+    f->point = words_rename(t->f, s->point);
     f->why = s->why;
     put(f->is, is != NULL ? is : "");
     put(f->should, s->should != NULL ? s->should : "");
-    if (t->problem != NULL && s->set[0] != NULL) findings_set(f, s->set[0], s->set[1]);
+    if (t->problem != NULL && s->set[0] != NULL) findings_set(f, words_rename(t->f, s->set[0]), s->set[1]);
     if (t->problem != NULL && s->option != NULL) put(f->option, s->option);
     if (t->problem != NULL && point == ADMIT_DURABLE) findings_set(f, "innodb_flush_log_at_trx_commit", "1");
-    if (t->problem != NULL && point == ADMIT_SOURCE_ON) (void)TEXT_COPY(f->sql, switch_on);
+    if (t->problem != NULL && point == ADMIT_SOURCE_ON) switch_on(t, f);
     if (point == ADMIT_OPEN) f->option[0] = '\0'; /* A3: it boots closed. */
     if (s->describe != NULL) s->describe(t, f);
 }
@@ -467,7 +551,7 @@ void findings_describe_stranger(const struct checked *c, uint8_t server, struct 
     struct subject t = subject_of(c, server);
     bool is_one = proof_may_acknowledge(c->w, t.f, c->master);
     *f = (struct check_finding){.server = server, .level = is_one ? CHECK_YOU : CHECK_OK,
-                                .point = "rpl_semi_sync_slave_enabled", .should = "OFF",
+                                .point = words_for(t.f, WORD_REPLICA_ENABLED), .should = "OFF",
                                 .why = "only the backup may acknowledge: else it is not known which server has a "
                                        "write"};
     put(f->is, is_one ? "ON" : "OFF");

@@ -1,4 +1,4 @@
-/* Shared by the files that make findings: plan/check.c, describe.c, recommend.c and roles.c. PURE. Private to plan/. */
+/* Shared by the files that make findings: check*.c, describe.c, recommend.c and roles.c. PURE. Private to plan/. */
 #ifndef REGENT_PLAN_FINDINGS_H
 #define REGENT_PLAN_FINDINGS_H
 
@@ -23,6 +23,12 @@ const struct survey *findings_survey(const struct checked *c, uint8_t server);
 void findings_set(struct check_finding *f, const char *name, const char *value);
 void findings_add_option(struct check_finding *f, const char *name, const char *value);
 
+/* The GRANT of 'privileges' on 'on' ("": all) to 'account' into the statements. */
+void findings_grant(struct check_finding *f, const char *privileges, const char *on, const char *account);
+/* The statements that give a channel this setting. */
+void findings_change_channel(const struct view_facts *facts, const struct view_channel *ch, const char *setting,
+                             struct check_finding *f);
+
 /* Its last transaction in some domain is one that it wrote itself, and the master lacks. */
 bool findings_has_own(const struct checked *c, uint8_t server);
 
@@ -41,5 +47,11 @@ void recommend_accounts(const struct checked *c, uint8_t server);
 void recommend_settings(const struct checked *c, uint8_t server);
 void recommend_tables(const struct checked *c);
 void recommend_replicas(const struct checked *c);
+
+/* MySQL's own (check_mysql.c): the statements for two conditions, the points of a surveyed server, the unit. */
+void findings_describe_gtid_mode(const struct checked *c, uint8_t server, struct check_finding *f);
+void findings_describe_plugins(const struct checked *c, uint8_t server, struct check_finding *f);
+void recommend_for_mysql(const struct checked *c, uint8_t server);
+void recommend_unit(const struct checked *c);
 
 #endif

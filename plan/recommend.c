@@ -2,19 +2,20 @@
  * are recommended, though no failover rests on them. See check.h and findings.h. PURE. */
 #include <string.h>
 
+#include "plan/advice.h"
 #include "plan/evidence.h"
 #include "plan/findings.h"
 
 enum { CLOCK_MS = 1000 }; /* Clocks may differ by this much. */
 
-const char *survey_setting_name(enum survey_setting setting)
+const char *survey_setting_name(const struct view_facts *facts, enum survey_setting setting)
 {
     static const char *const names[] = {
 #define X(id, name) name,
         SURVEY_SETTINGS(X)
 #undef X
     };
-    return setting < SURVEY_SETTINGS_N ? names[setting] : "?";
+    return setting < SURVEY_SETTINGS_N ? words_rename(facts, names[setting]) : "?";
 }
 
 static void put(char to[CHECK_TEXT_SIZE], const char *text)
@@ -54,15 +55,25 @@ static void judge_boot(const struct checked *c, uint8_t server, enum survey_sett
     describe_origin(v, f);
     if (!is_good) {
         struct text sql = TEXT_ON(f->sql);
-        findings_add_option(f, survey_setting_name(setting), "0");
-        text_addf(&sql, "SET GLOBAL %s = 1;", survey_setting_name(setting));
+        const char *name = survey_setting_name(findings_facts(c, server), setting);
+        findings_add_option(f, name, "0");
+        text_addf(&sql, "SET GLOBAL %s = 1;", name);
     }
     c->each(c->arg, f);
 }
 
+/* On MySQL super_read_only decides. A change of read_only moves it too, and leaves its origin as it was. */
+static struct survey_value find_closed(const struct survey *s)
+{
+    const struct survey_value *plain = &s->settings[SURVEY_READ_ONLY];
+    struct survey_value v = s->settings[SURVEY_SUPER_READ_ONLY];
+    bool is_hidden = plain->origin == SURVEY_ORIGIN_RUN_TIME && v.origin != SURVEY_ORIGIN_DEFAULT && !is_on(&v);
+    return !v.known || is_hidden ? *plain : v;
+}
+
 static void judge_boots_open(const struct checked *c, uint8_t server)
 {
-    const struct survey_value *v = &c->surveys[server].settings[SURVEY_READ_ONLY];
+    const struct survey_value closed = find_closed(&c->surveys[server]), *v = &closed;
     struct check_finding f = {.server = server, .level = is_on(v) ? CHECK_OK : CHECK_YOU, .point = CHECK_BOOTS_OPEN,
                               .should = "ON",
                               .why = "a master that comes back must not accept writes beside its successor. Put these "
@@ -77,22 +88,27 @@ static void judge_boots_open(const struct checked *c, uint8_t server)
         return; /* A writable replica has a finding of its own. */
     }
     describe_origin(v, &f);
-    if (f.level != CHECK_OK) put(f.option, "read_only = 1\nskip_slave_start = 1");
+    if (f.level != CHECK_OK) {
+        findings_add_option(&f, words_for(findings_facts(c, server), WORD_READ_ONLY), "1");
+        findings_add_option(&f, words_for(findings_facts(c, server), WORD_SKIP_REPLICA_START), "1");
+    }
     c->each(c->arg, &f);
 }
 
 void recommend_boot(const struct checked *c, uint8_t server)
 {
     bool awaits = c->w->cluster->durability != DURABILITY_ASYNC;
+    const struct view_facts *facts = findings_facts(c, server);
     if (findings_survey(c, server) == NULL) return;
+    if (c->w->cluster->flavour != FLAVOUR_MARIADB) recommend_for_mysql(c, server);
     judge_boots_open(c, server);
     if (server == c->backup || server == c->master || !awaits) { /* For the others, see check.c. */
-        struct check_finding f = {.hinders = true, .point = "rpl_semi_sync_slave_enabled after a start",
+        struct check_finding f = {.hinders = true, .point = ADVICE(facts, "", ADVICE_ACKS, "_enabled after a start"),
                                   .why = "a server that comes back must not acknowledge for a replaced master. Correct "
                                          "the option file; then the statement, which changes nothing now, confirms it"};
         judge_boot(c, server, SURVEY_ACKS, &f);
     }
-    struct check_finding f = {.point = "rpl_semi_sync_master_enabled after a start",
+    struct check_finding f = {.point = ADVICE(facts, "", ADVICE_SEMI_SYNC, "_enabled after a start"),
                               .why = "else all sessions wait after a start until an acker is attached. Correct the "
                                      "option file; then the statement, which changes nothing now, confirms it"};
     if (server == c->master) judge_boot(c, server, SURVEY_AWAITS_ACKS, &f);
@@ -110,11 +126,11 @@ static const struct {
 
 static void recommend_replay(const struct checked *c, const struct survey_login *control)
 {
-    struct check_finding f = {.server = c->master, .level = CHECK_YOU, .point = "BINLOG REPLAY", .is = "not granted",
+    struct check_finding f = {.server = c->master, .level = CHECK_YOU, .is = "not granted",
+                              .point = words_for(findings_facts(c, c->master), WORD_BINLOG_REPLAY),
                               .should = "granted to the control account",
                               .why = "else a master that died under load does not return by itself"};
-    struct text sql = TEXT_ON(f.sql);
-    text_addf(&sql, "GRANT BINLOG REPLAY ON *.* TO %s;", control->name);
+    findings_grant(&f, f.point, "", control->name);
     c->each(c->arg, &f);
 }
 
@@ -128,13 +144,13 @@ void recommend_accounts(const struct checked *c, uint8_t server)
         struct check_finding f = {.server = server, .level = lacks || is_refused ? CHECK_YOU : CHECK_OK,
                                   .hinders = true, .is_from_here = is_refused, .point = accounts[i].point,
                                   .why = accounts[i].why};
-        struct text is = TEXT_ON(f.is), sql = TEXT_ON(f.sql);
+        struct text is = TEXT_ON(f.is);
         if (!login->asked) continue;
         put(f.should, "let in, with all its privileges");
         if (is_refused) text_addf(&is, "refused (%s)", login->refusal);
         else if (lacks) text_addf(&is, "lacks %s", login->missing);
         else text_add(&is, "let in");
-        if (lacks && !is_refused) text_addf(&sql, "GRANT %s ON *.* TO %s;", login->missing, login->name);
+        if (lacks && !is_refused) findings_grant(&f, login->missing, login->missing_on, login->name);
         c->each(c->arg, &f);
         if (i == SURVEY_CONTROL && server == c->master && login->lacks_replay) recommend_replay(c, login);
     }
@@ -155,6 +171,11 @@ static const struct setting {
     {SURVEY_SYNC_BINLOG, RULE_IS, "1", "1", "as master it would lose commits in a power failure", false},
     {SURVEY_FLUSH_LOG, RULE_IS, "1", "1", "as master it would lose commits in a power failure", false},
     {SURVEY_SYNC_RELAY_LOG, RULE_IS, "1", "1", "as backup it would lose what it acknowledged", false},
+    {SURVEY_RELAY_RECOVERY, RULE_IS, "OFF", "OFF",
+     "a restart would discard what it acknowledged, so it cannot become the backup", true},
+    {SURVEY_SKIP_START, RULE_IS, "ON", "ON",
+     "a replica that starts by itself may acknowledge writes of a replaced master. No restart is needed, and this "
+     "point stays listed until one", true},
     {SURVEY_BINLOG_EXPIRE, RULE_NOT_ZERO, "604800", "a limit, such as 604800 (7 days)",
      "else binary logs fill the disk, and writes stop. A replica that was away for longer has to be rebuilt", false},
     {SURVEY_SKIP_NAME_RESOLVE, RULE_IS, "ON", "ON",
@@ -196,7 +217,7 @@ static bool is_met(const struct setting *s, const char *value, const char *wante
 static bool is_condition(const struct checked *c, uint8_t server, enum survey_setting setting)
 {
     if (c->w->cluster->durability == DURABILITY_ASYNC) return false;
-    if (setting == SURVEY_SYNC_RELAY_LOG) return server == c->backup;
+    if (setting == SURVEY_SYNC_RELAY_LOG || setting == SURVEY_RELAY_RECOVERY) return server == c->backup;
     return server == c->master && (setting == SURVEY_SYNC_BINLOG || setting == SURVEY_FLUSH_LOG);
 }
 
@@ -211,7 +232,7 @@ static void judge_setting(const struct checked *c, uint8_t server, const struct 
     const struct survey_value *v = &c->surveys[server].settings[s->setting];
     const struct survey *master = findings_survey(c, c->master);
     bool is_relative = s->rule == RULE_AS_MASTER || s->rule == RULE_AT_LEAST_MASTER;
-    const char *name = survey_setting_name(s->setting);
+    const char *name = survey_setting_name(findings_facts(c, server), s->setting);
     char host[FSM_ADDRESS_SIZE];
     uint16_t port;
     if (!v->known || is_condition(c, server, s->setting)) return;
@@ -362,5 +383,6 @@ void recommend_replicas(const struct checked *c)
                                  .is = "MariaDB does not show it", .should = "in the option file of every server",
                                  .option = "skip_slave_start = 1",
                                  .why = "a replica that starts by itself may acknowledge writes of a replaced master"};
-    if (s != NULL) c->each(c->arg, &skip);
+    if (c->w->cluster->flavour != FLAVOUR_MARIADB) put(skip.is, "MySQL before 8.0.24 does not show it");
+    if (s != NULL && !s->settings[SURVEY_SKIP_START].known) c->each(c->arg, &skip);
 }

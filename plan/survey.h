@@ -14,7 +14,7 @@ enum {
     SURVEY_REPLICAS_MAX = 32,
 };
 
-/* Settings, by the names that MariaDB gives them. */
+/* Settings, by the names that MariaDB gives them. From SUPER_READ_ONLY on only MySQL is asked. */
 #define SURVEY_SETTINGS(X)                                                                                            \
     X(READ_ONLY, "read_only")                                                                                         \
     X(ACKS, "rpl_semi_sync_slave_enabled")                                                                            \
@@ -32,7 +32,12 @@ enum {
     X(DOMAIN_ID, "gtid_domain_id")                                                                                    \
     X(LOWER_CASE, "lower_case_table_names")                                                                           \
     X(MAX_CONNECTIONS, "max_connections")                                                                             \
-    X(BUFFER_POOL, "innodb_buffer_pool_size")
+    X(BUFFER_POOL, "innodb_buffer_pool_size")                                                                         \
+    X(SUPER_READ_ONLY, "super_read_only")                                                                             \
+    X(SKIP_START, "skip_slave_start")                                                                                 \
+    X(RELAY_RECOVERY, "relay_log_recovery")                                                                           \
+    X(GTID_MODE, "gtid_mode")                                                                                         \
+    X(GTID_CONSISTENCY, "enforce_gtid_consistency")
 
 enum survey_setting {
 #define X(id, name) SURVEY_##id,
@@ -54,6 +59,7 @@ struct survey_value {
     char value[SURVEY_VALUE_SIZE];
     enum survey_origin origin;
     char file[SURVEY_FILE_SIZE]; /* The option file; "": none, or the account may not know it. */
+    char persisted[SURVEY_VALUE_SIZE]; /* By SET PERSIST, for the next start; "": none. */
 };
 
 /* A server that registered as a replica, by its report_host and report_port. */
@@ -78,6 +84,7 @@ struct survey_login {
     char refusal[VIEW_ERROR_SIZE]; /* "": it was let in. */
     char name[FSM_NAME_SIZE * 2];  /* As SQL writes it: 'regent'@'%'. */
     char missing[VIEW_ERROR_SIZE]; /* Privileges that it lacks: "RELOAD, PROCESS". */
+    char missing_on[SURVEY_TABLE_SIZE]; /* Where it lacks them; "": *.*. */
     bool lacks_replay;             /* It may not replay row events, which only the undoing of a tail needs. */
 };
 
@@ -86,8 +93,11 @@ struct survey {
     char reader[FSM_NAME_SIZE * 2]; /* The account that asks, as SQL writes it; "": not known. This and the next also
                                        when nothing else could be read. */
     char reader_missing[VIEW_ERROR_SIZE]; /* Privileges that it lacks for a probe. */
+    char reader_missing_on[SURVEY_TABLE_SIZE];
     struct survey_value settings[SURVEY_SETTINGS_N];
     int64_t clock_ms; /* Its clock minus that of the host that asked. */
+    uint32_t anonymous_n; /* MySQL: transactions without a GTID that run now. */
+    uint32_t retries_n;   /* MySQL: attempts of its only receiver to connect; 0: no limit, or not known. */
     bool replicas_known; /* The account may list them. */
     uint8_t replicas_n;
     struct survey_replica replicas[SURVEY_REPLICAS_MAX];
@@ -98,7 +108,7 @@ struct survey {
     struct survey_login logins[SURVEY_ACCOUNTS_N];
 };
 
-/* "read_only", ... */
-const char *survey_setting_name(enum survey_setting setting);
+/* "read_only", ..., on the server with these facts (plan/words.h). */
+const char *survey_setting_name(const struct view_facts *facts, enum survey_setting setting);
 
 #endif

@@ -48,6 +48,14 @@ const char *words_for(const struct view_facts *facts, enum word word)
     return words_choose(facts, word, rows[word].mariadb, rows[word].older, rows[word].newer);
 }
 
+const char *words_rename(const struct view_facts *facts, const char *name)
+{
+    for (unsigned i = 0; i < WORDS_N && name[0] != '\0'; i++) {
+        if (i != WORD_READ_ONLY && strcmp(rows[i].mariadb, name) == 0) return words_for(facts, (enum word)i);
+    }
+    return name;
+}
+
 const struct view_facts *words_speaker(const struct fsm_cluster *cluster, const struct view *view, uint8_t server)
 {
     static const struct view_facts current = {.version = "8.4.0"};

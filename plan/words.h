@@ -14,6 +14,11 @@
     X(CHANGE_SOURCE, "CHANGE MASTER", "CHANGE MASTER", "CHANGE REPLICATION SOURCE", 80023, NONE)                      \
     X(SOURCE, "MASTER", "MASTER", "SOURCE", 80023, NONE)                                                              \
     X(USE_GTID, "MASTER_USE_GTID = slave_pos", "MASTER_AUTO_POSITION = 1", "SOURCE_AUTO_POSITION = 1", 80023, NONE)   \
+    X(GTID_OPTION, "MASTER_USE_GTID", "MASTER_AUTO_POSITION", "SOURCE_AUTO_POSITION", 80023, NONE)                    \
+    X(HEARTBEAT, "MASTER_HEARTBEAT_PERIOD", "MASTER_HEARTBEAT_PERIOD", "SOURCE_HEARTBEAT_PERIOD", 80023, NONE)        \
+    X(DELAY, "MASTER_DELAY", "MASTER_DELAY", "SOURCE_DELAY", 80023, NONE)                                             \
+    X(GTID_MODE, "gtid_strict_mode", "gtid_mode", "gtid_mode", 0, NONE)                                               \
+    X(BINLOG_REPLAY, "BINLOG REPLAY", "BINLOG_ADMIN", "BINLOG_ADMIN", 0, NONE)                                        \
     X(SOURCE_PLUGIN, "", "rpl_semi_sync_master", "rpl_semi_sync_source", 80026, SOURCE)                               \
     X(SOURCE_LIBRARY, "", "semisync_master.so", "semisync_source.so", 80026, SOURCE)                                  \
     X(SOURCE_ENABLED, "rpl_semi_sync_master_enabled", "rpl_semi_sync_master_enabled", "rpl_semi_sync_source_enabled", \
@@ -60,6 +65,9 @@ bool words_is_mysql(const char *version);
 
 /* The word of the server with these facts. MariaDB's for NULL, and for facts without a version. */
 const char *words_for(const struct view_facts *facts, enum word word);
+
+/* For tables in MariaDB's words: this server's word for 'name', or 'name' itself. "read_only" stays: MySQL has it. */
+const char *words_rename(const struct view_facts *facts, const char *name);
 
 /* Of three texts, the one for the column from which this server takes 'word'. */
 const char *words_choose(const struct view_facts *facts, enum word word, const char *mariadb, const char *older,

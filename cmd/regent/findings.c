@@ -55,6 +55,7 @@ static void take(void *arg, const struct check_finding *f)
                              f->is_from_here, "point", f->point,
                              "is", string_of(f->is), "should", string_of(f->should), "why", f->why, "sql",
                              string_of(f->sql), "option", string_of(f->option));
+    if (f->unit != NULL) MUST(json_object_set_new(json, "unit", json_string(f->unit)) == 0);
     MUST(json != NULL && json_array_append_new(l->groups[group_of(f)], json) == 0);
 }
 
@@ -86,15 +87,20 @@ unsigned findings_count(json_t *findings, bool only_hindering)
     return n;
 }
 
-bool findings_boot_open(json_t *findings)
+static bool has_need(json_t *findings, const char *point)
 {
     size_t i;
     json_t *f;
     json_array_foreach(findings, i, f)
     {
-        if (needs_you(f, false) && strcmp(field(f, "point"), CHECK_BOOTS_OPEN) == 0) return true;
+        if (needs_you(f, false) && strcmp(field(f, "point"), point) == 0) return true;
     }
     return false;
+}
+
+bool findings_boot_open(json_t *findings)
+{
+    return has_need(findings, CHECK_BOOTS_OPEN);
 }
 
 /* ---- text ---- */
@@ -112,9 +118,20 @@ static void put_line(const struct page *p, const char *head, const char *text)
     fputc('\n', p->s->out);
 }
 
+static void put_lines(const struct page *p, const char *head, const char *text)
+{
+    char line[CHECK_TEXT_SIZE];
+    while (text[0] != '\0') {
+        size_t n = strcspn(text, "\n");
+        (void)text_copy(line, n + 1 < sizeof line ? n + 1 : sizeof line, text);
+        put_line(p, head, line);
+        text += n + (text[n] == '\n');
+    }
+}
+
 static void put_finding(const struct page *p, json_t *f)
 {
-    const char *server = field(f, "server"), *sql = field(f, "sql"), *option = field(f, "option");
+    const char *server = field(f, "server"), *sql = field(f, "sql");
     const char *level = field(f, "level");
     char line[CHECK_TEXT_SIZE * 4], head[FSM_NAME_SIZE + 32];
     struct text t = TEXT_ON(line), h = TEXT_ON(head);
@@ -125,12 +142,8 @@ static void put_finding(const struct page *p, json_t *f)
     put_line(p, "", line);
     text_addf(&h, "    %s> ", server);
     if (sql[0] != '\0') put_line(p, head, sql);
-    while (option[0] != '\0') { /* Each line of it. */
-        size_t n = strcspn(option, "\n");
-        (void)text_copy(line, n + 1 < sizeof line ? n + 1 : sizeof line, option);
-        put_line(p, "    option file: ", line);
-        option += n + (option[n] == '\n');
-    }
+    put_lines(p, "    option file: ", field(f, "option"));
+    put_lines(p, "    unit: ", field(f, "unit"));
 }
 
 static bool is_same(json_t *a, json_t *b)
@@ -174,7 +187,10 @@ static void put_title(const struct page *p, json_t *findings, size_t at)
         text_add(&t, "no server answers this host, so it is not known what hinders a failover:");
     } else if (at == 0 && hindering_n == 0) {
         text_add(&t, "nothing hinders a failover");
-        if (findings_boot_open(findings)) text_add(&t, " on command; for automatic ones see \"" CHECK_BOOTS_OPEN "\"");
+        bool is_open = findings_boot_open(findings), has_unit = has_need(findings, CHECK_UNIT);
+        if (is_open || has_unit) text_add(&t, " on command; for automatic ones see ");
+        if (is_open) text_addf(&t, "\"" CHECK_BOOTS_OPEN "\"%s", has_unit ? " and " : "");
+        if (has_unit) text_add(&t, "\"" CHECK_UNIT "\"");
     } else if (at == 0) {
         text_addf(&t, "%u %s a failover:", hindering_n, hindering_n == 1 ? "point hinders" : "points hinder");
     }

@@ -27,9 +27,9 @@ void survey_mariadb_write(struct text *sql)
                   "SELECT VARIABLE_NAME AS setting_name, GLOBAL_VALUE AS setting_value, GLOBAL_VALUE_ORIGIN AS"
                   " setting_origin, GLOBAL_VALUE_PATH AS setting_path FROM information_schema.SYSTEM_VARIABLES WHERE"
                   " VARIABLE_NAME IN (");
-    for (unsigned s = 0; s < SURVEY_SETTINGS_N; s++) {
+    for (unsigned s = 0; s < SURVEY_SUPER_READ_ONLY; s++) {
         text_add(sql, s > 0 ? ", " : "");
-        text_add_sql(sql, survey_setting_name((enum survey_setting)s));
+        text_add_sql(sql, survey_setting_name(NULL, (enum survey_setting)s));
     }
     text_add(sql, ");\n");
     text_add(sql, ask_replicas);
@@ -46,9 +46,9 @@ static void read_setting(struct db_reader *in, uint32_t r, struct survey *survey
 {
     const char *name = db_text(in, r, "setting_name");
 
-    for (unsigned s = 0; s < SURVEY_SETTINGS_N; s++) {
+    for (unsigned s = 0; s < SURVEY_SUPER_READ_ONLY; s++) {
         struct survey_value *v = &survey->settings[s];
-        if (!db_is_name(name, survey_setting_name((enum survey_setting)s))) continue;
+        if (!db_is_name(name, survey_setting_name(NULL, (enum survey_setting)s))) continue;
         v->known = TEXT_COPY(v->value, db_text(in, r, "setting_value"));
         v->origin = read_origin(db_text(in, r, "setting_origin"));
         (void)TEXT_COPY(v->file, db_text(in, r, "setting_path"));

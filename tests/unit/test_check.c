@@ -29,7 +29,7 @@ static void set_good(struct survey *s)
         [SURVEY_BUFFER_POOL] = "16777216", [SURVEY_HOSTNAME] = "db1",
     };
     *s = (struct survey){.set = true, .tables_known = true, .replicas_known = true, .reader = "'a'@'%'"};
-    for (unsigned i = 0; i < SURVEY_SETTINGS_N; i++) {
+    for (unsigned i = 0; i < SURVEY_SUPER_READ_ONLY; i++) {
         s->settings[i] = (struct survey_value){.known = true, .origin = SURVEY_ORIGIN_FILE};
         (void)TEXT_COPY(s->settings[i].value, values[i]);
     }
@@ -118,11 +118,11 @@ static void test_settings(void **state)
         set_good(&surveys[bad[i].server]);
         set(bad[i].server, bad[i].setting, bad[i].value);
         const struct check_finding *f = only_need();
-        if (f == NULL) fail_msg("%s = %s is not found", survey_setting_name(bad[i].setting), bad[i].value);
+        if (f == NULL) fail_msg("%s = %s is not found", survey_setting_name(NULL, bad[i].setting), bad[i].value);
         assert_int_equal(f->server, bad[i].server);
         assert_int_equal(f->hinders, bad[i].hinders);
         assert_string_equal(f->sql, bad[i].sql);
-        assert_non_null(strstr(f->option, survey_setting_name(bad[i].setting)));
+        assert_non_null(strstr(f->option, survey_setting_name(NULL, bad[i].setting)));
         set_good(&surveys[bad[i].server]);
     }
 }
@@ -265,6 +265,68 @@ static void test_roles_are_found(void **state)
     assert_int_equal(backup, DB3);
 }
 
+/* --- MySQL --- */
+
+static void become_mysql(const char *version)
+{
+    w->state->clusters[0].flavour = FLAVOUR_MYSQL;
+    for (uint8_t i = 0; i < 3; i++) {
+        (void)TEXT_COPY(facts(i)->version, version);
+        facts(i)->executed[0] = facts(i)->binlog[0] = '\0';
+    }
+}
+
+/* Of the finding with that point, which must need an operator. */
+static const struct check_finding *need(uint8_t server, const char *point)
+{
+    unsigned i = 0;
+    make_list();
+    while (i < found_n && (found[i].server != server || !text_equal(found[i].point, point))) i++;
+    assert_true(i < found_n && found[i].level == CHECK_YOU);
+    return &found[i];
+}
+
+static void test_no_server_runs_ahead_to_gtid_mode(void **state)
+{
+    (void)state;
+    become_mysql("8.4.2");
+    for (uint8_t i = 0; i < 3; i++) {
+        facts(i)->gtid_strict = false;
+        set(i, SURVEY_GTID_CONSISTENCY, "ON");
+        set(i, SURVEY_GTID_MODE, i == DB3 ? "OFF" : "OFF_PERMISSIVE");
+    }
+    assert_string_equal(need(DB1, "gtid_mode")->sql, "");
+    assert_string_equal(need(DB3, "gtid_mode")->sql, "SET GLOBAL gtid_mode = OFF_PERMISSIVE;");
+    for (uint8_t i = 0; i < 3; i++) set(i, SURVEY_GTID_MODE, "ON_PERMISSIVE");
+    assert_string_equal(need(DB1, "gtid_mode")->sql, "SET GLOBAL gtid_mode = ON;");
+    facts(DB3)->channels[0].lag_ms = 5000;
+    assert_string_equal(need(DB1, "gtid_mode")->sql, "");
+    facts(DB3)->channels[0].lag_ms = 0;
+    surveys[DB1].anonymous_n = 1;
+    assert_string_equal(need(DB2, "gtid_mode")->sql, "");
+    surveys[DB1].anonymous_n = 0;
+    surveys[DB3].set = false;
+    assert_string_equal(need(DB2, "gtid_mode")->sql, "");
+}
+
+static void test_points_of_mysql(void **state)
+{
+    (void)state;
+    become_mysql("8.0.22");
+    (void)TEXT_COPY(facts(DB2)->mysql.uuid, "same");
+    (void)TEXT_COPY(facts(DB3)->mysql.uuid, "same");
+    assert_true(need(DB3, "server_uuid")->hinders);
+    facts(DB2)->mysql.drops_relay_log = true;
+    assert_non_null(strstr(need(DB2, "relay_log_recovery")->option, "relay_log_recovery = 0"));
+    (void)TEXT_COPY(facts(DB3)->channels[0].name, "it's");
+    surveys[DB3].retries_n = 10;
+    assert_string_equal(need(DB3, "MASTER_RETRY_COUNT")->sql,
+                        "STOP REPLICA FOR CHANNEL 'it''s'; CHANGE MASTER TO MASTER_RETRY_COUNT = 86400 FOR CHANNEL "
+                        "'it''s'; START REPLICA FOR CHANNEL 'it''s';");
+    facts(DB3)->channels[0].io = VIEW_IO_CONNECTING;
+    assert_string_equal(need(DB3, "MASTER_RETRY_COUNT")->sql, "");
+}
+
 int main(void)
 {
 #define T(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
@@ -273,7 +335,7 @@ int main(void)
         T(test_no_commit_waits_for_a_missing_acker), T(test_filters), T(test_replicas_that_are_not_declared),
         T(test_servers_without_an_answer), T(test_roles_are_found), T(test_roles_of_an_old_file),
         T(test_transactions_of_its_own), T(test_no_declared_backup),
-        T(test_commits_that_do_not_wait_yet),
+        T(test_commits_that_do_not_wait_yet), T(test_no_server_runs_ahead_to_gtid_mode), T(test_points_of_mysql),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
