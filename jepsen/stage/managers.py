@@ -3,6 +3,7 @@
 They talk over mutual TLS, with certificates of a CA in the scene (group.pki). REGENT_TEST_PLAINTEXT=1, or
 Group(tls=False): in the clear.
 """
+import contextlib
 import json
 import os
 import re
@@ -134,7 +135,10 @@ class Group:
             manager.bootstrap()
         for manager in self.managers:
             manager.start()
-        return self.wait_leader()
+        leader = self.wait_leader()
+        if all(m.program == "regentd" for m in self.managers):  # Else chance decides by which rules a cluster enrols.
+            wait_for("the group leaves version 1", 30, lambda: (self.polled_status() or {}).get("group_version", 1) > 1)
+        return leader
 
     def manager(self, name):
         return next(m for m in self.managers if m.name == name)
@@ -232,6 +236,14 @@ class Group:
     def wait_ok(self, master, seconds=20, name="shop"):
         return self.wait_cluster(lambda c: c["state"] == "ok" and c["master"] == master and not c["plan"],
                                  f"cluster {name} is ok under {master}", seconds, name)
+
+    @contextlib.contextmanager
+    def paused(self, name="shop"):
+        """For a damage of several steps, which Regent would begin to repair after the first."""
+        self.regent("cluster", "pause", name)
+        self.wait_cluster(lambda c: not c["plan"], "the last plan ends", name=name)
+        yield
+        self.regent("cluster", "resume", name)
 
     def events(self):
         _, out, _ = self.regent("--json", "events")

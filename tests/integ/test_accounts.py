@@ -55,6 +55,7 @@ def test_passwords_are_changed(scene):
     cluster = stage.cluster
     accounts = {a: secrets.token_hex(8) for a in ("probe", "control", "replication")}
     cluster.master.sql(*(f"ALTER USER '{cluster.secrets[a]}'@'%' IDENTIFIED BY '{p}'" for a, p in accounts.items()))
+    cluster.wait_caught_up(cluster.master, cluster.servers[1:])
     cluster.secrets.update({a + "_password": p for a, p in accounts.items()})
     for name in accounts:
         cluster.master.sql(f"KILL USER '{cluster.secrets[name]}'")

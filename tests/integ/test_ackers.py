@@ -136,7 +136,8 @@ def test_running_cluster_gets_own_accounts(scene):
              0.2)
     wait_for("both refusals are reported", 30,
              lambda: sum("compare its password" in event["text"] for event in stage.group.events()) >= 2, 0.2)
-    assert [replica.slave()["Master_User"] for replica in replicas] == ["regent-replication"] * 2
+    wait_for("both have the old account", 10,
+             lambda: [replica.slave()["Master_User"] for replica in replicas] == ["regent-replication"] * 2)
     stage.write(20)
     assert_never_unprotected(stage)
     assert stage.finish_undisturbed() == []

@@ -94,8 +94,9 @@ def assert_net_timeout_is_kept(stage):
 
 def assert_channels_are_kept(stage):
     _, backup, replica = stage.cluster.servers
-    replica.sql("STOP SLAVE", "CHANGE MASTER TO MASTER_USE_GTID = no", "START SLAVE")
-    backup.sql("STOP SLAVE", "CHANGE MASTER TO MASTER_HEARTBEAT_PERIOD = 2", "START SLAVE")
+    with stage.group.paused():
+        replica.sql("STOP SLAVE", "CHANGE MASTER TO MASTER_USE_GTID = no", "START SLAVE")
+        backup.sql("STOP SLAVE", "CHANGE MASTER TO MASTER_HEARTBEAT_PERIOD = 2", "START SLAVE")
     wait_for("GTID and heartbeats are set again", 20, lambda: replica.slave()["Using_Gtid"] == "Slave_Pos"
              and float(backup.slave()["Slave_heartbeat_period"]) == 0.25, 0.1)
 
@@ -186,7 +187,6 @@ def test_untested_versions_fail_over_on_command(scene):
     group.add_cluster(cluster.file(), "--anyway")
     group.wait_cluster(lambda c: "--untested-version" in c["text"], "status names the option")
     assert not any(s.has_schema("regent") for s in cluster.servers)
-    wait_for("the group speaks version 2", 20, lambda: "version.raised" in [e["kind"] for e in group.events()])
     group.regent("cluster", "remove", "shop")
     group.add_cluster(cluster.file(), "--untested-version")
     group.wait_cluster(lambda c: c["lossless"] and not c["plan"], "it is lossless", 40)

@@ -19,10 +19,11 @@ def test_applier_that_a_lock_stopped(scene):
     stage.set_up()
     stage.write(20)
     job = backup.connect(timeout=100).cursor()
-    job.execute("BEGIN")
-    job.execute("SELECT COUNT(*) FROM shop.writes FOR UPDATE")
-    wait_for("its applier gives up", 30, lambda: applier(backup) == "No")
-    job.execute("ROLLBACK")
+    with stage.group.paused():
+        job.execute("BEGIN")
+        job.execute("SELECT COUNT(*) FROM shop.writes FOR UPDATE")
+        wait_for("its applier gives up", 30, lambda: applier(backup) == "No")
+        job.execute("ROLLBACK")
     wait_for("its applier runs again", 90, lambda: applier(backup) == "Yes")
     stage.fault("kill")
     stage.wait_replaced()
@@ -49,6 +50,7 @@ def test_advice_for_appliers_that_the_data_stopped(scene):
              and advice in stage.group.regent("status")[1])
     for replica in replicas:
         replica.sql("DELETE FROM shop.t WHERE id = 1", logged=False)
+    for replica in replicas:  # The failover begins with the first.
         replica.sql("START SLAVE SQL_THREAD")
     status = stage.group.wait_cluster(lambda c: c["master"] != "db1" and not c["plan"], "one of them takes over", 30)
     assert stage.cluster.server(status["master"]).value("(SELECT COUNT(*) FROM shop.t)") == 1
@@ -64,6 +66,7 @@ def test_full_relay_space_is_named(scene):
     master.sql("CREATE TABLE shop.big (id INT AUTO_INCREMENT PRIMARY KEY, t LONGTEXT) ENGINE=InnoDB")
     report = backup.connect(timeout=100).cursor()
     report.execute("LOCK TABLES shop.writes READ")
+    stage.write(5)  # The applier waits before the long rows come.
 
     def fill():
         try:

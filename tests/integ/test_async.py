@@ -108,6 +108,7 @@ def test_replica_that_acknowledges_needlessly_is_kept(scene):
     """Semi-sync that is still on somewhere says nothing in a cluster whose commits wait for nobody."""
     lab = Lab(scene)
     lab.db2.sql("STOP SLAVE IO_THREAD", "SET GLOBAL rpl_semi_sync_slave_enabled=1", "START SLAVE IO_THREAD")
+    lab.cluster.wait_followers(lab.db1, [lab.db2])
     with open(lab.file, "a") as f:
         f.write("allow_unfenced: true\n")
     lab.group.regent("cluster", "apply", lab.file)

@@ -147,7 +147,7 @@ def test_not_a_replica_of_the_declared_master(scene, managers, other):
         wait_for("the stray replicates from db3", 10, lambda: cluster.follows(stray, cluster.servers[2]))
     managers.add_cluster(cluster.file(), "--anyway")
     seen = reason_of(managers, stray.name, "replica|follow|master|source")
-    assert seen["state"] in ("new", "quarantined")  # The latter when the group had not reached version 2 yet.
+    assert seen["state"] == "new"
     settle(managers, stray.name)
     assert not stray.sql("SELECT 1 FROM information_schema.tables WHERE table_schema='regent' AND table_name='fence'")
     if not other:

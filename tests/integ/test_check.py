@@ -96,12 +96,13 @@ def test_ordinary_cluster(scene, ordinary, terminal, durability):
     for finding, name, statements in FIXES.findall(out):
         ordinary.server(name).sql(*[s for s in statements.split(";") if s.strip()])
         wait_for(f"the line is gone: {finding}", 20, lambda p=(name, finding): p not in wanting(path), 0.2)
+    ordinary.wait_followers(ordinary.master, ordinary.servers[1:])
     code, out, _ = check("cluster", "check", path)
     assert code == 0, out
     group.add_cluster(path)
     group.regent("cluster", "confirm", "shop")
     group.wait_cluster(lambda c: c["state"] == "ok" and c["lossless"] and not c["plan"], "it is lossless", 30)
-    assert group.cluster_status()["ackers"] == ["db2"]  # The declared backup, though others are as ready.
+    assert group.status_now()["ackers"] == ["db2"]  # The declared backup, though others are as ready.
     wait_for("all replicas follow by GTID", 20, lambda: all(
         s.slave()["Using_Gtid"] == "Slave_Pos" and float(s.slave()["Slave_heartbeat_period"]) == 0.25
         for s in ordinary.servers[1:]))
@@ -142,6 +143,7 @@ def test_accounts_that_lack_something(scene):
     cluster.master.sql(*ADMIN, "REVOKE BINLOG MONITOR ON *.* FROM regent@'%'", "CREATE USER poor@'%' IDENTIFIED BY 'x'",
                        "REVOKE RELOAD ON *.* FROM `regent-control`@'%'",
                        "CREATE TABLE shop.`a\x1b[31m\u0085b: c\u2028d` (id INT) ENGINE=MyISAM")
+    cluster.wait_caught_up(cluster.master, [cluster.backup])
     path = cluster.file()
     code, out, _ = check("cluster", "check", path)
     assert code == 5

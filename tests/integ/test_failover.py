@@ -1,4 +1,5 @@
 """The main job: the master fails, the backup takes over, every acknowledged row is there, one server is open."""
+import threading
 import time
 
 from jepsen.stage import outage
@@ -6,6 +7,7 @@ import pytest
 from jepsen.stage.cluster import Cluster
 from jepsen.stage.managers import Group
 from jepsen.stage.scene import wait_for
+from test_old_master_returns import commit_in_vain
 
 ROWS = 150
 # Far above the figures of the bench: these are binaries with sanitizers, and two processors for everything. An outage
@@ -87,11 +89,15 @@ def test_candidate_catches_up(stage):
     old, new = stage.cluster.master, stage.cluster.backup
     stage.write(50)
     # The acker stops receiving: commits wait, but the other replicas receive them.
-    new.sql("STOP SLAVE IO_THREAD")
-    wait_for("a replica has received more than the backup", 10,
-             lambda: sequence(stage.replicas()[0].slave()["Gtid_IO_Pos"]) > sequence(new.slave()["Gtid_IO_Pos"]))
-    ahead = stage.replicas()[0].slave()["Gtid_IO_Pos"]
-    stage.fault("kill")
+    with stage.group.paused():
+        new.sql("STOP SLAVE IO_THREAD")
+        # The writer may wait for a row that the acker has received, and not acknowledged any more.
+        threading.Thread(target=commit_in_vain, daemon=True,
+                         args=(old.connect(timeout=60), ["INSERT INTO shop.writes VALUES (99999999, 0, '')"])).start()
+        wait_for("a replica has received more than the backup", 10,
+                 lambda: sequence(stage.replicas()[0].slave()["Gtid_IO_Pos"]) > sequence(new.slave()["Gtid_IO_Pos"]))
+        ahead = stage.replicas()[0].slave()["Gtid_IO_Pos"]
+        stage.fault("kill")
     stage.write(100)
     stage.wait_replaced()
     _, _, lost = stage.finish()

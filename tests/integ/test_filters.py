@@ -60,13 +60,14 @@ def test_tables_that_never_came(scene):
     lab = Lab(scene)
     lab.enrol()
     lab.group.wait_cluster(lambda c: c["lossless"], "the cluster is lossless", 20)
+    lab.cluster.wait_caught_up(lab.master, [lab.db2, lab.db3])
     for server in (lab.db2, lab.db3):
         server.sql("DROP TABLE regent.reign", logged=False)
     lab.master.kill()
     lab.wait_promoted(lab.db2)
-    wait_for("the other replica has the reign row", 10,
-             lambda: lab.db3.value("(SELECT COUNT(*) FROM regent.reign)") == 1)
-    assert lab.cluster.follows(lab.db3, lab.db2)
+    lab.cluster.wait_caught_up(lab.db2, [lab.db3])
+    assert lab.db3.value("(SELECT COUNT(*) FROM regent.reign)") == 1
+    lab.cluster.wait_followers(lab.db2, [lab.db3])
 
 
 def test_a_filter_that_is_set_later(scene):
@@ -74,7 +75,8 @@ def test_a_filter_that_is_set_later(scene):
     lab = Lab(scene)
     lab.enrol()
     lab.group.wait_cluster(lambda c: c["lossless"], "the cluster is lossless", 10)
-    lab.db2.sql("STOP SLAVE", "SET GLOBAL replicate_ignore_db='billing'", "START SLAVE")
+    with lab.group.paused():
+        lab.db2.sql("STOP SLAVE", "SET GLOBAL replicate_ignore_db='billing'", "START SLAVE")
     lab.wait_quarantined("db2", "replicate_ignore_db=billing")
     lab.group.wait_cluster(lambda c: c["lossless"] and c["ackers"] == ["db3"], "db3 acknowledges", 20)
     code, _, said = lab.group.regent("server", "trust", "shop", "db2", check=False)
@@ -98,6 +100,7 @@ def test_schema_regent_is_dropped(scene):
     lab = Lab(scene)
     lab.enrol()
     lab.master.sql("DROP DATABASE regent")
+    lab.cluster.wait_caught_up(lab.master, [lab.db2, lab.db3])
     for server in lab.cluster.servers:
         wait_for(f"{server.name} has its fence row again", 20, lambda s=server: s.has_schema("regent")
                  and s.sql("SHOW TABLES FROM regent LIKE 'fence'") and s.value("(SELECT COUNT(*) FROM regent.fence)"))

@@ -40,7 +40,8 @@ def test_failover_with_hundreds_of_domains(stage):
     follower.kill()
     follower.process.wait()
     follower.start()
-    token = json.loads(stage.group.regent("--json", "plan", "list")[1])["plans"][0]["token"]
+    plans = json.loads(stage.group.regent("--json", "plan", "list")[1])["plans"]
+    token = next(plan["token"] for plan in plans if plan["kind"] == "failover")
     plan = json.loads(stage.group.regent("--json", "plan", "show", str(token), manager=follower)[1])
     assert plan["target"].count(",") >= DOMAINS_N
     _, _, lost = stage.finish()

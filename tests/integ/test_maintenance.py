@@ -14,7 +14,6 @@ from jepsen.stage.scene import ROOT, wait_for
 def stage(scene):
     stage = Stage(scene, servers_n=3)
     stage.set_up(durability="lossless", probe="200ms")
-    wait_for("the group speaks version 2", 20, lambda: texts(stage, "version.raised"))
     stage.write(10)
     return stage
 

@@ -54,6 +54,11 @@ def test_the_leader_is_removed_by_its_own_address(group3):
     wait_for("it ends", 20, lambda: not leader.is_running(), 0.05)
 
 
+def is_heard(group, manager):
+    contact_ms = membership.members(group)[manager.name]["contact_ms"]
+    return contact_ms is not None and contact_ms <= 1000
+
+
 def test_a_dead_member_is_replaced(group3):
     group = group3
     leader = group.wait_leader()
@@ -63,7 +68,7 @@ def test_a_dead_member_is_replaced(group3):
     assert group.regent("member", "replace", live.name, "m4", "127.0.0.1:1", check=False)[0] == 5
     dead.kill()
     dead.process.wait()
-    wait_for("the leader notices", 10, lambda: (membership.members(group)[dead.name]["contact_ms"] or 9999) > 1000, 0.1)
+    wait_for("the leader notices", 10, lambda: not is_heard(group, dead), 0.1)
     code, _, err = group.regent("member", "remove", live.name, check=False)
     assert code == 5, err
     assert "of the 2 voters that would remain 1 answers, and 2 must" in err and dead.name in err
@@ -182,8 +187,7 @@ def test_a_member_moves(group3):
     moved.scene.write(moved.name + ".yaml", text.replace(old, moved.address))
     group.regent("member", "set-address", moved.name, moved.address, manager=leader)
     moved.start()
-    wait_for("the moved manager is heard", 15,
-             lambda: (membership.members(group)[moved.name]["contact_ms"] or 99999) < 1000, 0.1)
+    wait_for("the moved manager is heard", 15, lambda: is_heard(group, moved), 0.1)
     membership.lead(group, moved)
     assert group.wait_leader() is moved
 

@@ -163,9 +163,10 @@ def test_master_with_more_than_its_successor_stays_out(stage):
     """A new table that only it has cannot be undone: it stays closed and unchanged, and status says why."""
     old = stage.cluster.master
     commit_unanswered(stage, ["CREATE TABLE shop.only_here (id INT PRIMARY KEY)"])
-    old.start()
-    old.wait_ready()
-    position = old.value("@@gtid_binlog_pos")
+    with stage.group.paused():
+        old.start()
+        old.wait_ready()
+        position = old.value("@@gtid_binlog_pos")
     status = stage.group.wait_cluster(lambda c: "definition" in server_of(c, old)["reason"],
                                       f"{old.name} stays out, and status says why")
     assert server_of(status, old)["state"] == "quarantined"
@@ -181,11 +182,12 @@ def test_reopened_old_master_is_closed(stage):
     """Somebody's script opens it: Regent ends the clients' sessions and makes it read-only (F2)."""
     fail_over(stage)
     old = stage.cluster.master
-    old.start()
-    old.wait_ready()
-    s = stage.cluster.secrets
-    client = old.connect(s["writer"], s["writer_password"], tcp=True)
-    old.sql("SET GLOBAL read_only=0")
+    with stage.group.paused():
+        old.start()
+        old.wait_ready()
+        s = stage.cluster.secrets
+        client = old.connect(s["writer"], s["writer_password"], tcp=True)
+        old.sql("SET GLOBAL read_only=0")
     wait_for(f"{old.name} is closed again", 15, lambda: is_closed(old, s["writer"]))
     try:
         client.ping(reconnect=False)

@@ -44,6 +44,7 @@ def test_master_that_was_a_replica(scene):
     stage.write(300)
     stage.writer.stop()
     master, *replicas = stage.cluster.servers[1:]
+    stage.cluster.wait_caught_up(master, replicas)
     master.sql("RESET MASTER", "CREATE TABLE shop.orders (id INT PRIMARY KEY) ENGINE=InnoDB")
     clerk = Clerk(master)
     for replica in replicas:
@@ -62,6 +63,7 @@ def test_replicas_ahead_of_a_reset_log_prove_nothing(scene, durability):
     master.sql("CREATE TABLE shop.orders (id INT PRIMARY KEY) ENGINE=InnoDB")
     stage.write(300)
     stage.writer.stop()
+    stage.cluster.wait_caught_up(master, replicas)
     master.sql("RESET MASTER")
     clerk = Clerk(master)
     for replica in replicas:

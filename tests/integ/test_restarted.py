@@ -42,6 +42,7 @@ def test_master_on_an_old_copy_of_its_disk_is_replaced(scene):
     master, backup, _ = stage.cluster.servers
     restart(stage, [master], lambda: shutil.copytree(master.data, scene.path("copy")))
     stage.write(50)
+    stage.wait_whole(master, backup)
 
     def restore():
         shutil.rmtree(master.data)

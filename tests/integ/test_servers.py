@@ -10,7 +10,6 @@ from jepsen.stage.scene import wait_for
 def stage(scene):
     stage = Stage(scene, servers_n=3)
     stage.set_up(durability="lossless", probe="200ms")
-    wait_for("the group speaks version 2", 20, lambda: "version.raised" in kinds(stage))
     stage.write(10)
     return stage
 

@@ -17,7 +17,7 @@ def stage(scene):
     stage.group.start()
     path = cluster.file(replicas_from="backup")
     stage.group.regent("cluster", "check", path)
-    wait_for("the group speaks version 2", 10, lambda: stage.group.regent("cluster", "add", path, check=False)[0] == 0)
+    stage.group.add_cluster(path)
     stage.wait_whole(cluster.master, cluster.backup)
     return stage
 

@@ -119,7 +119,7 @@ def test_another_one_acknowledges_while_the_backup_is_frozen(scene):
              lambda: other.status("Rpl_semi_sync_slave_status") == "ON"
              and master.status("Rpl_semi_sync_master_status") == "ON")
     acknowledged = int(master.status("Rpl_semi_sync_master_yes_tx"))
-    stage.write(20, seconds=10)
+    stage.write(21, seconds=10)  # One may be counted already, and not yet on the writer's record.
     assert int(master.status("Rpl_semi_sync_master_yes_tx")) >= acknowledged + 20
     backup.thaw()
     stage.group.wait_cluster(lambda c: c["state"] == "ok" and c["lossless"] and len(c["ackers"]) == 1,
@@ -133,7 +133,8 @@ def test_full_relay_log_is_named(lossless):
     acker.process.wait()
     acker.start("--relay-log-space-limit=1048576")
     acker.wait_ready()
-    lossless.group.wait_cluster(lambda c: c["state"] == "ok" and c["lossless"], "the acker is back", 15)
+    lossless.cluster.wait_followers(master, [acker])  # Until the next probe, status is that from before the kill.
+    lossless.wait_whole(master, acker)
     acker.sql("STOP SLAVE SQL_THREAD")
     with master.connect(timeout=60) as session, session.cursor() as cursor:
         cursor.execute("CREATE TABLE shop.wide (id INT PRIMARY KEY AUTO_INCREMENT, text LONGTEXT)")

@@ -4,7 +4,7 @@ from jepsen.stage.scene import wait_for
 
 
 def health(stage, name):
-    status = stage.group.cluster_status()
+    status = stage.group.status_now()
     return next(s for s in status["servers"] if s["name"] == name)
 
 
@@ -21,8 +21,6 @@ def test_it_comes_in_when_it_is_ready(scene):
     third.sql("STOP SLAVE", "CHANGE MASTER TO MASTER_USE_GTID = no, MASTER_HEARTBEAT_PERIOD = 30", "START SLAVE",
               "SET GLOBAL read_only = 0")
     group.start()
-    wait_for("the group speaks version 2", 20,
-             lambda: [e for e in group.events() if e["kind"] == "version.raised"])
     roles = list(zip(cluster.servers, ("master", "backup", "replica", "replica")))
     path = cluster.file(servers=[(s.name, s.address, role) for s, role in roles[:3]])
     group.regent("cluster", "add", path, "--anyway", seconds=60)
