@@ -1,4 +1,4 @@
-"""history.edn: what the clients asked and were told, one map a line, in the form that Jepsen's own checkers read."""
+"""history.edn: the requests of clients and their outcomes, one map a line, in the form that Jepsen's checkers read."""
 import json
 import os
 import re

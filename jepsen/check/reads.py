@@ -12,14 +12,14 @@ PROMISE = "No client reads a write that was never made, that was refused, or tha
 
 def _strangers(name: int, key: Key) -> Iterator[Finding]:
     possible = set(filter(key.may_hold, key.writers))
-    told = set()
+    reported = set()
     for reader, seen in key.reads:
         if len(possible.intersection(seen)) == len(seen):
             continue
         for number, times_n in Counter(seen).items():
-            if number in told or (number in possible and times_n == 1):
+            if number in reported or (number in possible and times_n == 1):
                 continue
-            told.add(number)
+            reported.add(number)
             text = f"List {name} on {reader.op.server} has {number}"
             if writer := key.writers.get(number):
                 text += f" {times_n} times." if number in possible else ", whose append had failed."

@@ -23,7 +23,7 @@ EPOCH = "SELECT IF(@@read_only, NULL, IFNULL((SELECT epoch FROM regent.reign ORD
 
 class Line(socket.socket):
     """A socket that asks its owner, while an answer is overdue, whether to wait on."""
-    gives_up: Callable[[float], bool]  # Is told the seconds of the wait.
+    gives_up: Callable[[float], bool]  # Gets the seconds of the wait.
 
     def recv_into(self, buffer: Any, nbytes: int = 0, flags: int = 0) -> int:
         began_s = time.monotonic()

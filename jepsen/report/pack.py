@@ -86,12 +86,12 @@ def pack(run: Run, ops: list[Op], results: Results, evidence: dict[int, Op]) -> 
         planes([kinds.setdefault((words.OUTCOMES[op.type], words.place(op), words.shorten(op.error or "")), len(kinds))
                 for _, _, op in rows]),
     ]
-    told = itertools.islice((op for _, _, op in rows if op.type == "info" or len(rows) <= SENTENCES_MAX), SENTENCES_MAX)
+    kept = itertools.islice((op for _, _, op in rows if op.type == "info" or len(rows) <= SENTENCES_MAX), SENTENCES_MAX)
     keys = words.lists_named(anomaly["text"] for check in results["checks"] for anomaly in check["anomalies"])
     head = {
         "endedMs": run["ended_ns"] / 1e6, "tickMs": TICK_NS / 1e6, "count": len(rows), "lanes": lanes(run, results),
         "clients": list(clients), "kinds": [dict(zip(("outcome", "place", "error"), kind)) for kind in kinds],
-        "sentences": {op.index: words.sentence(op, keys) for op in itertools.chain(told, evidence.values())},
+        "sentences": {op.index: words.sentence(op, keys) for op in itertools.chain(kept, evidence.values())},
         "evidence": [row for row, (_, _, op) in enumerate(rows) if op.index in evidence],
     }
     return base64.b64encode(zlib.compress(b"".join([json.dumps(head).encode(), b"\n", *columns]), 4)).decode()
