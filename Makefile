@@ -52,7 +52,7 @@ ALL_CFLAGS += $(HARDEN)
 endif
 LDLIBS = $(PKG_LIBS) -lz -lm
 
-PARTS := lib/base lib gtid fsm plan proto client mysql mysql/mariadb raft config group manager request
+PARTS := lib/base lib gtid fsm plan proto client mysql mysql/verbs mysql/mariadb mysql/mysql raft config group manager request
 SRCS := $(foreach p,$(PARTS),$(wildcard $(p)/*.c))
 PROTOS := $(wildcard proto/*.proto)
 GEN_C := $(PROTOS:%.proto=$(B)/gen/%.pb-c.c)

@@ -242,7 +242,7 @@ static enum view_outcome read_answer(const struct observe_server *s, const struc
                                      struct view_facts *facts, struct text *error)
 {
     const struct observe *o = s->owner;
-    if (result->status != DB_OK) return probe_failure(result, error);
+    if (result->status != DB_OK && result->status != DB_ERROR) return probe_failure(result, error);
     enum view_outcome outcome = probe_read(o->clusters[s->cluster]->flavour, result, facts, error);
     if (outcome != VIEW_OK || !facts->untested) return outcome;
     if (o->ports->consensus.state(o->ports->ctx)->clusters[s->cluster].untested_version) return outcome;

@@ -4,11 +4,13 @@
 
 #include <string.h>
 
-static const char head[] = "ACKNOWLEDGE\n";
+static const char head[] = "ACKNOWLEDGE";
 
 void acknowledge_write(const struct acknowledge *a, struct text *to)
 {
-    text_addf(to, "%s%s\n%u\n%s\n%s", head, a->log, (unsigned)a->pos, a->user, a->password);
+    text_add(to, head);
+    if (a->replicas_n > 0) text_addf(to, " %u", (unsigned)a->replicas_n);
+    text_addf(to, "\n%s\n%u\n%s\n%s", a->log, (unsigned)a->pos, a->user, a->password);
 }
 
 /* Copies the line at '*at' and moves '*at' behind it. */
@@ -25,9 +27,12 @@ static bool take_line(const char **at, char *to, size_t size)
 bool acknowledge_read(const char *text, struct acknowledge *a)
 {
     char number[24];
-    uint64_t pos;
+    uint64_t pos, replicas_n = 0;
     const char *at = text + sizeof(head) - 1;
     if (strncmp(text, head, sizeof(head) - 1) != 0) return false;
+    if (!take_line(&at, number, sizeof(number))) return false;
+    if (number[0] != '\0' && (!text_to_u64(number + 1, &replicas_n) || replicas_n > FSM_SERVERS_MAX)) return false;
+    a->replicas_n = (uint32_t)replicas_n;
     bool is_whole = take_line(&at, a->log, sizeof(a->log)) && take_line(&at, number, sizeof(number)) &&
                     take_line(&at, a->user, sizeof(a->user)) && TEXT_COPY(a->password, at);
     if (!is_whole || !text_to_u64(number, &pos) || pos > UINT32_MAX) return false;

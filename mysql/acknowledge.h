@@ -20,6 +20,8 @@
 struct acknowledge {
     char user[128], password[256]; /* The replication account: it needs REPLICATION SLAVE. */
     char log[FSM_NAME_SIZE];       /* "binlog.000001" */
+    uint32_t replicas_n;           /* MySQL: the acks that a commit waits for. Each is sent in a connection of its own,
+                                      and the session stays as it is. 0: MariaDB. */
     uint32_t pos;                  /* The protocol has four bytes for it. */
 };
 

@@ -129,11 +129,7 @@ static bool copy_set(struct db_reply *reply, MYSQL *mysql)
         if (mysql_errno(mysql) != 0) return false;
         set.affected = mysql_affected_rows(mysql);
     }
-    if (reply->result.sets_n < DB_SETS_MAX) {
-        reply->result.sets[reply->result.sets_n++] = set;
-    } else {
-        reply->result.cut = true;
-    }
+    db_result_add(&reply->result, &set);
     return true;
 }
 

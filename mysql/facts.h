@@ -4,6 +4,7 @@
 #define REGENT_MYSQL_FACTS_H
 
 #include "lib/base/text.h"
+#include "mysql/result.h"
 #include "plan/view.h"
 
 /* True for "1", "ON" and "YES": the spelling differs by variable and version. */
@@ -19,5 +20,19 @@ bool facts_set_position(char field[FSM_GTID_SIZE], const char *text);
 /* Appends "replicate_do_db=shop" unless the value is empty or 'none', or the filter leaves no rows out. A list that is
  * too long is cut: the beginning is enough to show an operator which filter there is. */
 void facts_add_filter(struct text *filters, const char *setting, const char *value, const char *none);
+
+/* "timeout" for rpl_semi_sync_master_timeout and rpl_semi_sync_source_timeout; "" for names of another kind. */
+const char *facts_of_source(const char *name);
+/* Each returns false when the answer does not have the expected shape. */
+bool facts_read_status(const struct db_result *result, struct view_facts *facts);
+bool facts_read_fence(const struct db_result *result, struct view_facts *facts);
+/* All of a channel but its name, GTIDs and heartbeats. */
+bool facts_read_channel(struct db_reader *in, uint32_t r, struct view_channel *channel);
+void facts_read_binlog(const struct db_result *result, struct view_binlog *binlog);
+/* Returns false when the answer does not have the expected shape. If it has no such part, as that to an older manager's
+ * probe, events are not known. */
+bool facts_read_events(const struct db_result *result, struct view_events *events);
+/* "12,9,3": the newest epochs that have a row. "" when there is none, or the table cannot be read. */
+void facts_read_reigns(const struct db_result *result, char epochs[VIEW_REIGNS_SIZE]);
 
 #endif

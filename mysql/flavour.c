@@ -2,9 +2,11 @@
 #include "mysql/flavour.h"
 
 #include "mysql/mariadb/mariadb.h"
+#include "mysql/mysql/module.h"
 
 const struct flavour *flavour_find(enum fsm_flavour flavour)
 {
+    if (flavour == FLAVOUR_MYSQL) return &flavour_mysql;
     return flavour == FLAVOUR_MARIADB ? &flavour_mariadb : NULL;
 }
 
@@ -13,7 +15,7 @@ bool flavour_supports(enum fsm_flavour flavour, const char *version, struct text
     const struct flavour *module = flavour_find(flavour);
 
     if (module != NULL) return module->supports(version, error);
-    text_addf(error, "flavour %s is not supported by this version of Regent (MariaDB 10.11 and 11.8 are); the "
+    text_addf(error, "flavour %s is not supported by this version of Regent (mariadb and mysql are); the "
                      "server says %s",
               fsm_flavour_name(flavour), version);
     return false;

@@ -7,7 +7,6 @@
 #ifndef REGENT_MYSQL_FLAVOUR_H
 #define REGENT_MYSQL_FLAVOUR_H
 
-#include "fsm/positions.h"
 #include "lib/base/text.h"
 #include "mysql/accounts.h"
 #include "mysql/release.h"
@@ -25,9 +24,11 @@ struct flavour {
     /* True for a version that is supported only where an operator asks for it. */
     bool (*is_untested)(const char *version);
 
-    /* As probe_write(); then the questions that probe_write_binlog() and probe_write_commits() append. */
-    void (*write_probe)(struct text *sql);
-    const char *binlog_question, *commits_question;
+    /* As probe_write() and probe_write_binlog(); the question that probe_write_commits() appends. */
+    void (*write_probe)(struct text *sql), (*write_binlog_probe)(struct text *sql);
+    const char *commits_question;
+    /* True when the error of a request concerns only a last part of the probe, which a server may lack. May be NULL. */
+    bool (*is_answered)(const struct db_result *result);
     /* As probe_read(), but only for an answer without an error from a server whose version is supported. */
     enum view_outcome (*read_probe)(const struct db_result *result, struct view_facts *facts, struct text *error);
 
@@ -43,12 +44,9 @@ struct flavour {
     void (*write_release)(const struct release *release, enum release_part part, struct text *sql);
     bool (*read_release)(const struct db_result *result, struct release *release);
 
-    /* As verb_next(). */
-    enum verb_next (*next_of_verb)(struct verb_run *run, const struct db_result *result);
+    const struct dialect *dialect; /* For the verbs: mysql/verbs/dialect.h. */
     /* As verb_outline(). */
     void (*outline_of_verb)(const struct verb *verb, const struct view_facts *facts, struct text *sql);
-    /* Calls 'each' for each position that only the module keeps in a run. */
-    void (*positions_of_verb)(const struct verb_run *run, fsm_position_fn *each, void *arg);
 };
 
 /* The module of a flavour; NULL when this version of Regent has none (yet). Static. */

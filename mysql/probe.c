@@ -16,8 +16,8 @@ void probe_write_binlog(enum fsm_flavour flavour, struct text *sql)
 {
     const struct flavour *module = flavour_find(flavour);
 
-    probe_write(flavour, sql);
-    if (module != NULL) text_add(sql, module->binlog_question);
+    if (module != NULL) module->write_binlog_probe(sql);
+    else probe_write(flavour, sql);
 }
 
 void probe_write_commits(enum fsm_flavour flavour, struct text *sql)
@@ -35,6 +35,14 @@ static const char *version_of(const struct db_result *result)
     return db_read(&in, 0, "version");
 }
 
+bool probe_is_answered(enum fsm_flavour flavour, const struct db_result *result)
+{
+    const struct flavour *module = flavour_find(flavour);
+
+    if (result->status != DB_ERROR || module == NULL || module->is_answered == NULL) return result->status == DB_OK;
+    return module->is_answered(result);
+}
+
 enum view_outcome probe_read(enum fsm_flavour flavour, const struct db_result *result, struct view_facts *facts,
                              struct text *error)
 {
@@ -47,7 +55,7 @@ enum view_outcome probe_read(enum fsm_flavour flavour, const struct db_result *r
         if (!facts->supported) return VIEW_UNSUPPORTED;
         facts->untested = flavour_find(flavour)->is_untested(version);
     }
-    if (result->status != DB_OK) return probe_failure(result, error);
+    if (!probe_is_answered(flavour, result)) return probe_failure(result, error);
     if (version == NULL) {
         text_add(error, "the answer names no version");
         return VIEW_FAILED;
@@ -66,7 +74,9 @@ static enum view_outcome outcome_of_error(unsigned code)
     case 1820: /* Password must be changed first. */
     case 1862: /* Password expired. */
     case 2026: /* TLS refused. */
-    case 4151: /* Account locked. */
+    case 3118: /* Account locked (MySQL). */
+    case 3159: /* TLS is required. */
+    case 4151: /* Account locked (MariaDB). */
         return VIEW_LOGIN_REFUSED;
     case 1040: /* Too many connections. */
     case 1203: /* User has more than max_user_connections. */

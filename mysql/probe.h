@@ -24,6 +24,10 @@ void probe_write_binlog(enum fsm_flavour flavour, struct text *sql);
  * asked only when sessions run and the binary log does not grow (manager/observe.c). */
 void probe_write_commits(enum fsm_flavour flavour, struct text *sql);
 
+/* True when the result has all that probe_read() needs. It may end with an error: MySQL cannot catch the one about a
+ * missing table outside of a stored procedure. */
+bool probe_is_answered(enum fsm_flavour flavour, const struct db_result *result);
+
 /* Reads the probe's answer into '*facts' (facts->set true). Returns VIEW_OK, VIEW_UNSUPPORTED (with facts->version and
  * 'error'), or VIEW_FAILED with 'error' when the answer does not have the expected shape. idle_ms, stalled_ms and
  * acked_ms are left at -1: only several probes show them (manager/observe.c). */

@@ -70,3 +70,15 @@ uint64_t db_cell_u64(const struct db_result *result, unsigned s, unsigned r, con
 {
     return to_u64(db_cell(result, s, r, name), missing);
 }
+
+void db_result_add(struct db_result *result, const struct db_set *set)
+{
+    if (result->sets_n == DB_SETS_MAX) {
+        result->sets_n = 0;
+        for (unsigned i = 0; i < DB_SETS_MAX; i++) {
+            if (result->sets[i].columns_n > 0) result->sets[result->sets_n++] = result->sets[i];
+        }
+    }
+    if (result->sets_n < DB_SETS_MAX) result->sets[result->sets_n++] = *set;
+    else result->cut = true;
+}

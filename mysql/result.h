@@ -46,6 +46,10 @@ struct db_result {
     struct db_set sets[DB_SETS_MAX];
 };
 
+/* Appends a set. A full result drops its sets without columns, since MySQL answers each guard and each statement with
+ * one; if it has none, it is cut. */
+void db_result_add(struct db_result *result, const struct db_set *set);
+
 /* Cell of set 's', row 'r', by column name (case-insensitive); NULL when absent or SQL NULL. */
 const char *db_cell(const struct db_result *result, unsigned s, unsigned r, const char *name);
 /* True when both name the same column or variable. */

@@ -11,6 +11,7 @@
 
 /* One decision. */
 struct script {
+    const struct dialect *dialect; /* mysql/verbs/dialect.h */
     struct verb_run *run;
     const struct view_facts *facts;
     const struct db_result *result; /* The result that 'facts' was read from. */

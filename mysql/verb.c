@@ -4,6 +4,7 @@
 #include "mysql/flavour.h"
 #include "mysql/outline.h"
 #include "mysql/probe.h"
+#include "mysql/verbs/verbs.h"
 
 void verb_begin(struct verb_run *run, const struct verb *verb, enum fsm_flavour flavour, const char *repl_user,
                 const char *repl_password)
@@ -39,22 +40,25 @@ enum verb_next verb_next(struct verb_run *run, const struct db_result *result)
 {
     const struct flavour *module = flavour_find(run->flavour);
 
-    return module != NULL ? module->next_of_verb(run, result) : refuse(run, result);
+    return module != NULL ? script_next(module->dialect, run, result) : refuse(run, result);
 }
 
 void verb_outline(enum fsm_flavour flavour, const struct verb *verb, const struct view_facts *facts, struct text *sql)
 {
     const struct flavour *module = flavour_find(flavour);
 
-    if (module != NULL) module->outline_of_verb(verb, facts, sql);
+    if (module == NULL) return;
+    if (verb->kind == VERB_ROTATE) text_add(sql, "FLUSH NO_WRITE_TO_BINLOG BINARY LOGS;\n");
+    else if (verb->kind == VERB_REIGN_ROW) text_add(sql, "INSERT INTO regent.reign ...;\n");
+    else if (verb->kind == VERB_OPEN) text_add(sql, "SET GLOBAL read_only = 0;\n");
+    else module->outline_of_verb(verb, facts, sql);
 }
 
 void verb_positions(const struct verb_run *run, fsm_position_fn *each, void *arg)
 {
-    const struct flavour *module = flavour_find(run->flavour);
-
     each(arg, run->verb.target);
     each(arg, run->reading.received);
     each(arg, run->reading.executed);
-    if (module != NULL) module->positions_of_verb(run, each, arg);
+    each(arg, run->tail_end);
+    each(arg, run->mariadb.relay_log.whole);
 }

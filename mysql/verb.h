@@ -16,6 +16,7 @@
 #include "lib/base/text.h"
 #include "mysql/accounts.h"
 #include "mysql/mariadb/run.h"
+#include "mysql/mysql/run.h"
 #include "mysql/result.h"
 #include "plan/verb.h"
 
@@ -40,7 +41,7 @@ struct verb_run {
     bool locked;   /* In and out: this session holds regent.control under verb.token (the takeover was done). */
     uint32_t left_ms; /* In, before each call: time left until the verb's deadline. */
     struct mono sent_at; /* In, with a result: when its statement was sent. */
-    /* From here to 'mariadb': only for the flavour's module and mysql/script.c. */
+    /* From here to 'mysql': only for the scripts. */
     unsigned phase;        /* The request whose result is awaited. */
     unsigned stage;        /* Bits: actions of the script that were sent. */
     unsigned polls;
@@ -48,7 +49,11 @@ struct verb_run {
     uint32_t clock_left_ms;
     uint64_t stored_term;  /* Stored with the token at the last read. */
     uint64_t mark[4];      /* Numbers that a script keeps between its steps. */
+    bool held_up;   /* The takeover timed out waiting for a lock. */
+    bool has_ended; /* The session that most likely held the lock was ended just now. */
+    char tail_end[FSM_GTID_SIZE]; /* FETCH_TAIL: the end of the binary log when the tail was requested. */
     struct mariadb_run mariadb; /* Further state: one member for each module. */
+    struct mysql_run mysql;
     uint32_t wait_ms;
     char sql[VERB_SQL_SIZE];
     bool secret; /* sql holds a password: never log it. */

@@ -1,4 +1,4 @@
-/* Positions as text, whatever the flavour: the algebra of gtid/gtid.h behind one door. PURE. Private to plan/. */
+/* Positions as text, whatever the flavour: the algebra of gtid/gtid.h behind one door. PURE. */
 #ifndef REGENT_PLAN_POSITION_H
 #define REGENT_PLAN_POSITION_H
 

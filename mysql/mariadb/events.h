@@ -16,8 +16,4 @@ extern const char events_probe[];
 /* Appends an SQL condition that is true for a row of mysql.event in the set 'off' of struct view_events. */
 void events_add_is_off(struct text *sql, const char *off);
 
-/* Returns false when the answer does not have the expected shape. If it has no such part, as that to an older manager's
- * probe, events are not known. */
-bool events_read(const struct db_result *result, struct view_events *events);
-
 #endif

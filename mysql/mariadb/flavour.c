@@ -4,8 +4,6 @@
 
 #include <string.h>
 
-#include "mysql/mariadb/commits.h"
-
 /* ROLLBACK ends a transaction that init_connect may have begun: inside one, sql_log_bin cannot be set. Each value is
  * written out, since DEFAULT would be the server's own setting. */
 static const char session_settings[] =
@@ -43,8 +41,8 @@ const struct flavour flavour_mariadb = {
     .supports = supports,
     .is_untested = is_untested,
     .write_probe = probe_mariadb_write,
-    .binlog_question = probe_mariadb_binlog,
-    .commits_question = commits_question,
+    .write_binlog_probe = probe_mariadb_write_binlog,
+    .commits_question = probe_mariadb_commits,
     .read_probe = probe_mariadb_read,
     .write_survey = survey_mariadb_write,
     .read_survey = survey_mariadb_read,
@@ -53,7 +51,6 @@ const struct flavour flavour_mariadb = {
     .write_accounts = accounts_mariadb_write,
     .write_release = release_mariadb_write,
     .read_release = release_mariadb_read,
-    .next_of_verb = verb_mariadb_next,
+    .dialect = &dialect_mariadb,
     .outline_of_verb = verb_mariadb_outline,
-    .positions_of_verb = verb_mariadb_positions,
 };

@@ -5,17 +5,17 @@
 #include "mysql/flavour.h"
 
 extern const struct flavour flavour_mariadb;
+extern const struct dialect dialect_mariadb;
 
-/* Members of flavour_mariadb (probe.c, verb.c). */
+/* Members of flavour_mariadb (probe.c, outline.c). */
 void probe_mariadb_write(struct text *sql);
 /* Writes the questions of the probe whose answers a verb of this kind needs. A failover waits for each of its requests,
  * so the questions that no verb needs are left to the probes. */
 void probe_mariadb_write_for_verb(struct text *sql, enum verb_kind kind);
-extern const char probe_mariadb_binlog[];
+void probe_mariadb_write_binlog(struct text *sql);
+extern const char probe_mariadb_commits[];
 enum view_outcome probe_mariadb_read(const struct db_result *result, struct view_facts *facts, struct text *error);
-enum verb_next verb_mariadb_next(struct verb_run *run, const struct db_result *result);
 void verb_mariadb_outline(const struct verb *verb, const struct view_facts *facts, struct text *sql);
-void verb_mariadb_positions(const struct verb_run *run, fsm_position_fn *each, void *arg);
 
 /* More members of flavour_mariadb (survey.c). */
 void survey_mariadb_write(struct text *sql);

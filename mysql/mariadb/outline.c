@@ -3,11 +3,11 @@
  * The scripts decide by the server's answers, so they cannot run without one. tests/integ/test_switchover.py compares
  * these lines with what the servers get. */
 #include "mysql/mariadb/mariadb.h"
-#include "mysql/mariadb/verb_script.h"
+#include "mysql/mariadb/verbs.h"
 
 static void add_on_channel(struct text *sql, const struct view_facts *facts, const char *head, const char *tail)
 {
-    script_add_statement(sql, head, facts->channels_n > 0 ? facts->channels[0].name : "", tail);
+    mariadb_add_statement(sql, head, facts->channels_n > 0 ? facts->channels[0].name : "", tail);
     text_add(sql, ";\n");
 }
 
@@ -53,12 +53,9 @@ void verb_mariadb_outline(const struct verb *verb, const struct view_facts *fact
         text_addf(sql, "%sSET GLOBAL read_only = 1;\n%sFLUSH TABLES WITH READ LOCK; -- until its replicas leave\n",
                   park, verb->is_acker ? set_position : "");
         return;
-    case VERB_ROTATE: text_add(sql, "FLUSH NO_WRITE_TO_BINLOG BINARY LOGS;\n"); return;
     case VERB_EVICT: text_add(sql, evict); return;
     case VERB_REVOKE: add_on_channel(sql, facts, "STOP SLAVE", "IO_THREAD"); return;
     case VERB_PROMOTE: add_promote(verb, facts, sql); return;
-    case VERB_REIGN_ROW: text_add(sql, "INSERT INTO regent.reign ...;\n"); return;
-    case VERB_OPEN: text_add(sql, "SET GLOBAL read_only = 0;\n"); return;
     case VERB_FOLLOW: add_follow(verb, facts, sql); return;
     case VERB_CLEAR:
         add_on_channel(sql, facts, "RESET SLAVE", "ALL");

@@ -12,7 +12,7 @@
 #include "gtid/gtid.h"
 #include "lib/longtext.h"
 #include "mysql/facts.h"
-#include "mysql/mariadb/commits.h"
+#include "mysql/commits.h"
 #include "mysql/mariadb/events.h"
 #include "mysql/mariadb/mariadb.h"
 #include "mysql/mariadb/reigns.h"
@@ -84,37 +84,17 @@ void probe_mariadb_write_for_verb(struct text *sql, enum verb_kind kind)
     text_add(sql, ask_fence);
 }
 
-const char probe_mariadb_binlog[] = ";\nBEGIN NOT ATOMIC DECLARE CONTINUE HANDLER FOR 1227 BEGIN END;"
-                                    " SHOW MASTER STATUS; SELECT 1 AS binlog_asked; END";
+void probe_mariadb_write_binlog(struct text *sql)
+{
+    probe_mariadb_write(sql);
+    text_add(sql, ";\nBEGIN NOT ATOMIC DECLARE CONTINUE HANDLER FOR 1227 BEGIN END;"
+                  " SHOW MASTER STATUS; SELECT 1 AS binlog_asked; END");
+}
 
-/* A column that shows a filter, which leaves data out, unless its value is empty or 'none'. */
-struct filter {
-    const char *column, *setting, *none;
-};
-
-/* Two settings are no filters: slave_exec_mode=IDEMPOTENT (a row of the master overwrites the existing one) and
- * gtid_ignore_duplicates (the transaction already came by another channel). With both, a server that has all rows of
- * its master keeps them. */
-static const struct filter channel_filters[] = {
-    {"Replicate_Do_DB", "replicate_do_db", ""},
-    {"Replicate_Ignore_DB", "replicate_ignore_db", ""},
-    {"Replicate_Do_Table", "replicate_do_table", ""},
-    {"Replicate_Ignore_Table", "replicate_ignore_table", ""},
-    {"Replicate_Wild_Do_Table", "replicate_wild_do_table", "%.%"},
-    {"Replicate_Wild_Ignore_Table", "replicate_wild_ignore_table", ""},
-    {"Replicate_Rewrite_DB", "replicate_rewrite_db", ""},
-    {"Replicate_Do_Domain_Ids", "DO_DOMAIN_IDS", ""},
-    {"Replicate_Ignore_Domain_Ids", "IGNORE_DOMAIN_IDS", ""},
-    {"Replicate_Ignore_Server_Ids", "IGNORE_SERVER_IDS", ""},
-    {"Skip_Counter", "sql_slave_skip_counter", "0"},
-    {NULL, NULL, NULL},
-};
-
-static const struct filter binlog_filters[] = {
-    {"Binlog_Do_DB", "binlog_do_db", ""},
-    {"Binlog_Ignore_DB", "binlog_ignore_db", ""},
-    {NULL, NULL, NULL},
-};
+/* The list comes last, since it may be cut. Error 1227: the account lacks PROCESS. */
+const char probe_mariadb_commits[] = ";\nBEGIN NOT ATOMIC DECLARE CONTINUE HANDLER FOR 1227 BEGIN END; SELECT"
+                                     " SUM(trx_rows_modified) AS open_rows FROM information_schema.INNODB_TRX; END"
+                                     ";\nSHOW PROCESSLIST";
 
 /* --- reading --- */
 
@@ -204,62 +184,12 @@ static bool read_variables(const struct db_result *result, struct view_facts *fa
     return is_whole;
 }
 
-static bool read_status(const struct db_result *result, struct view_facts *facts)
-{
-    struct db_reader in = db_reader_of(result, "status_name");
-    bool started = false;
-
-    if (in.set == NULL) return false;
-    for (uint32_t r = 0; r < in.set->rows_n; r++) {
-        const char *name = db_text(&in, r, "status_name");
-        const char *text = db_text(&in, r, "status_value");
-        uint64_t value = 0; /* Also when the text is not a number. */
-        (void)text_to_u64(text, &value);
-        if (db_is_name(name, "UPTIME")) {
-            facts->started_s = db_read_u64(&in, r, "at_s", 0) - value;
-            started = true;
-        }
-        if (db_is_name(name, "RPL_SEMI_SYNC_MASTER_STATUS")) facts->source_on = facts_is_on(text);
-        if (db_is_name(name, "RPL_SEMI_SYNC_SLAVE_STATUS")) facts->replica_on = facts_is_on(text);
-        if (db_is_name(name, "RPL_SEMI_SYNC_MASTER_CLIENTS")) facts->source_clients = (uint32_t)value;
-        if (db_is_name(name, "RPL_SEMI_SYNC_MASTER_NO_TX")) facts->no_tx = value;
-        if (db_is_name(name, "RPL_SEMI_SYNC_MASTER_YES_TX")) facts->yes_tx = value;
-        if (db_is_name(name, "RPL_SEMI_SYNC_MASTER_WAIT_SESSIONS")) facts->wait_sessions = (uint32_t)value;
-        if (db_is_name(name, "THREADS_RUNNING")) facts->running_n = value > UINT32_MAX ? UINT32_MAX : (uint32_t)value;
-    }
-    return started;
-}
-
-static void read_errors(struct db_reader *in, uint32_t r, struct view_channel *channel)
-{
-    channel->io_errno = db_read_u32(in, r, "Last_IO_Errno");
-    const char *receiver_error = db_text(in, r, "Last_IO_Error");
-    channel->sql_errno = db_read_u32(in, r, "Last_SQL_Errno");
-    const char *applier_error = db_text(in, r, "Last_SQL_Error");
-    (void)TEXT_COPY(channel->error, channel->sql_errno != 0 ? applier_error : receiver_error);
-}
-
 /* Reads in about the order of the server's columns, which is the fastest (struct db_reader). */
 static bool read_channel(struct db_reader *in, uint32_t r, struct view_channel *channel)
 {
-    uint64_t lag_s = 0;
     bool is_whole = TEXT_COPY(channel->name, db_text(in, r, "Connection_name"));
 
-    is_whole &= TEXT_COPY(channel->source_host, db_text(in, r, "Master_Host"));
-    (void)TEXT_COPY(channel->user, db_text(in, r, "Master_User"));
-    channel->source_port = (uint16_t)db_read_u64(in, r, "Master_Port", 0);
-    const char *log = db_text(in, r, "Master_Log_File"), *log_pos = db_text(in, r, "Read_Master_Log_Pos");
-    if (!TEXT_COPY(channel->source_log, log) || !text_to_u64(log_pos, &channel->source_log_pos)) {
-        channel->source_log[0] = '\0';
-    }
-    channel->io = facts_io(db_text(in, r, "Slave_IO_Running"));
-    channel->applier = facts_is_on(db_text(in, r, "Slave_SQL_Running"));
-    const char *lag = db_read(in, r, "Seconds_Behind_Master");
-    channel->lag_ms = lag != NULL && text_to_u64(lag, &lag_s) ? (int64_t)lag_s * 1000 : -1;
-    read_errors(in, r, channel);
-    channel->delay_s = db_read_u32(in, r, "SQL_Delay");
-    (void)TEXT_COPY(channel->doing, db_text(in, r, "Slave_SQL_Running_State"));
-    channel->source_server_id = db_read_u32(in, r, "Master_Server_Id");
+    is_whole &= facts_read_channel(in, r, channel);
     const char *gtid = db_text(in, r, "Using_Gtid");
     channel->gtid = strcasecmp(gtid, "Slave_Pos") == 0 || strcasecmp(gtid, "Current_Pos") == 0;
     const char *received = db_text(in, r, "Gtid_IO_Pos");
@@ -267,28 +197,8 @@ static bool read_channel(struct db_reader *in, uint32_t r, struct view_channel *
     const char *heartbeats = db_text(in, r, "Slave_received_heartbeats");
     if (!text_to_u64(heartbeats, &channel->heartbeats)) channel->heartbeats = 0;
     channel->heartbeat_period_ms = facts_ms(db_text(in, r, "Slave_heartbeat_period"));
-    channel->idle_ms = -1;
-    uint64_t mark = facts_mark(facts_mark(14695981039346656037u, log), log_pos);
-    channel->receive_mark = facts_mark(facts_mark(mark, heartbeats), received);
+    channel->receive_mark = facts_mark(facts_mark(channel->receive_mark, heartbeats), received);
     return is_whole;
-}
-
-static void read_filters(struct db_reader *in, const struct filter *filter, uint32_t r, struct text *filters)
-{
-    for (; filter->column != NULL; filter++) {
-        facts_add_filter(filters, filter->setting, db_text(in, r, filter->column), filter->none);
-    }
-}
-
-static void read_binlog(const struct db_result *result, struct view_binlog *binlog)
-{
-    struct db_reader in = db_reader_of(result, binlog_filters[0].column);
-    struct db_reader asked = db_reader_of(result, "binlog_asked");
-    struct text filters = TEXT_ON(binlog->filters);
-
-    binlog->known = in.set != NULL && in.set->rows_n == 1;
-    binlog->denied = asked.set != NULL && !binlog->known;
-    if (binlog->known) read_filters(&in, binlog_filters, 0, &filters);
 }
 
 static bool read_channels(const struct db_result *result, struct view_facts *facts)
@@ -299,8 +209,6 @@ static bool read_channels(const struct db_result *result, struct view_facts *fac
     facts->channels_n = in.set->rows_n > UINT8_MAX ? UINT8_MAX : (uint8_t)in.set->rows_n;
     for (uint32_t r = 0; r < facts->channels_n && r < VIEW_CHANNELS_MAX; r++) {
         if (!read_channel(&in, r, &facts->channels[r])) return false;
-        struct text filters = TEXT_ON(facts->channels[r].filters);
-        read_filters(&in, channel_filters, r, &filters);
     }
     return true;
 }
@@ -320,31 +228,21 @@ static bool read_executed(const struct db_result *result, struct view_facts *fac
     return facts_set_position(facts->executed, db_text(&in, 0, is_replica ? "executed_replica" : "executed_any"));
 }
 
-static bool read_fence(const struct db_result *result, struct view_facts *facts)
-{
-    struct db_reader in = db_reader_of(result, "fence_identity");
-
-    if (in.set == NULL || in.set->rows_n != 1) return false;
-    bool is_whole = TEXT_COPY(facts->identity, db_text(&in, 0, "fence_identity"));
-    facts->token = db_read_u64(&in, 0, "fence_token", 0);
-    facts->fence_epoch = db_read_u64(&in, 0, "fence_epoch", 0);
-    return is_whole;
-}
-
 enum view_outcome probe_mariadb_read(const struct db_result *result, struct view_facts *facts, struct text *error)
 {
     if (result->cut && !commits_read(result, &facts->commits)) { /* A cut process list is good enough. */
         text_add(error, "the answer was too long");
         return VIEW_FAILED;
     }
-    if (!read_variables(result, facts) || !read_status(result, facts) || !read_channels(result, facts) ||
-        !read_executed(result, facts) || !read_fence(result, facts) || !events_read(result, &facts->events)) {
+    if (!read_variables(result, facts) || !facts_read_status(result, facts) || !read_channels(result, facts) ||
+        !read_executed(result, facts) || !facts_read_fence(result, facts) ||
+        !facts_read_events(result, &facts->events)) {
         explain(result, error);
         return VIEW_FAILED;
     }
     facts->commits.is_asked = commits_read(result, &facts->commits);
-    reigns_read(result, facts->reigns);
-    read_binlog(result, &facts->unlogged);
+    facts_read_reigns(result, facts->reigns);
+    facts_read_binlog(result, &facts->unlogged);
     facts->stalled_ms = facts->acked_ms = -1; /* Only several probes show them. */
     facts->set = true;
     return VIEW_OK;

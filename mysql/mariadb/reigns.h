@@ -10,7 +10,4 @@
 
 extern const char reigns_probe[]; /* One statement, with ';'. */
 
-/* "12,9,3": the newest epochs that have a row. "" when there is none, or the table cannot be read. */
-void reigns_read(const struct db_result *result, char epochs[VIEW_REIGNS_SIZE]);
-
 #endif

@@ -6,7 +6,7 @@
 #include <string.h>
 
 #include "mysql/mariadb/mariadb.h"
-#include "mysql/mariadb/verb_script.h"
+#include "mysql/mariadb/verbs.h"
 
 enum setting { AWAITS_ACKS, TIMEOUT, WAIT_POINT, WAIT_ALONE, ACKS, NET_TIMEOUT, SETTINGS_N };
 

@@ -21,9 +21,6 @@ struct mariadb_relay_log {
 };
 
 struct mariadb_run {
-    bool held_up;   /* The takeover timed out waiting for a lock. */
-    bool has_ended; /* The session that most likely held the lock was ended just now. */
-    char tail_end[FSM_GTID_SIZE]; /* FETCH_TAIL: the end of the binary log when the tail was requested. */
     struct mariadb_relay_log relay_log;
 };
 

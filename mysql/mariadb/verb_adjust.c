@@ -10,7 +10,7 @@
  *
  * Failure mode: another leader takes over in that moment, or the server was frozen: the guards refuse the rest, and the
  * receiver stays stopped. Status says what to do then. */
-#include "mysql/mariadb/verb_script.h"
+#include "mysql/mariadb/verbs.h"
 
 enum { STAGE_CHANGED = 1u << 2 };
 
@@ -24,19 +24,19 @@ static enum verb_next change_channel(struct script *s, const char *name)
 {
     script_block(s);
     text_add(&s->sql, "DECLARE n INT DEFAULT 0;\n");
-    script_on_channel(s, "STOP SLAVE", name, "IO_THREAD");
+    script_on_channel(s, "STOP", name, "IO_THREAD");
     text_add(&s->sql, "WHILE n < 40 AND " APPLIES " DO DO SLEEP(0.05); SET n = n + 1; END WHILE;\nIF " APPLIES
                       " THEN\n");
-    script_on_channel(s, "START SLAVE", name, "IO_THREAD");
+    script_on_channel(s, "START", name, "IO_THREAD");
     text_addf(&s->sql, "SIGNAL SQLSTATE '45000' SET MYSQL_ERRNO = %d;\nEND IF;\n", GUARD_APPLIES);
-    script_on_channel(s, "STOP SLAVE", name, "");
-    script_on_channel(s, "CHANGE MASTER", name, "TO MASTER_USE_GTID=slave_pos, MASTER_HEARTBEAT_PERIOD=0.25");
+    script_on_channel(s, "STOP", name, "");
+    mariadb_change_channel(s, name, "MASTER_USE_GTID=slave_pos, MASTER_HEARTBEAT_PERIOD=0.25");
     if (s->facts->net_timeout_s > VIEW_NET_TIMEOUT_S) script_set_net_timeout(s); /* A receiver reads it as it starts. */
-    script_on_channel(s, "START SLAVE", name, "");
+    script_on_channel(s, "START", name, "");
     return script_send(s);
 }
 
-enum verb_next script_adjust(struct script *s)
+enum verb_next mariadb_adjust(struct script *s)
 {
     const struct view_facts *facts = s->facts;
     const struct view_channel *channel = &facts->channels[0];
@@ -49,7 +49,7 @@ enum verb_next script_adjust(struct script *s)
         if (channel->io != VIEW_IO_YES) return script_poll(s, "the receiver to connect with GTID");
         return channel->gtid ? script_done(s) : script_fail(s, "it still replicates without GTID");
     }
-    if (!script_contains(facts->executed, s->run->verb.target)) {
+    if (!script_contains(s, facts->executed, s->run->verb.target)) {
         return script_poll(s, "its GTID position (gtid_slave_pos) to reach that of the master");
     }
     s->run->stage |= STAGE_CHANGED;

@@ -15,7 +15,7 @@
  * user lock before it acts (script_take_lock()), so the bar can do nothing later (S3). */
 #include "gtid/gtid.h"
 #include "lib/base/mutant.h"
-#include "mysql/mariadb/verb_script.h"
+#include "mysql/mariadb/verbs.h"
 
 enum { STAGE_BEGUN = 1u << 0, STAGE_SENT = 1u << 1, STAGE_STOOD = 1u << 2, STAGE_EVENTS = 1u << 3,
        STAGE_ROOM = 1u << 4 };
@@ -36,7 +36,7 @@ enum {
     ROOMS_MAX = 16,      /* Limit of MARK_ROOMS. */
 };
 
-static const char client_sessions[] = SCRIPT_CLIENTS;
+static const char client_sessions[] = MARIADB_CLIENTS;
 
 static const char waits_for_ack[] = "STATE = 'Waiting for semi-sync ACK from slave'";
 
@@ -57,10 +57,10 @@ static void begin_block(struct script *s)
     script_block(s);
     text_add(&s->sql, "DECLARE missing TEXT;\nDECLARE bars, waits INT;\nDECLARE CONTINUE HANDLER FOR 1094 BEGIN"
                       " END;\n");
-    script_need(&s->sql, "SELECT 'PROCESS' AS p UNION SELECT 'CONNECTION ADMIN'");
+    mariadb_need(&s->sql, "SELECT 'PROCESS' AS p UNION SELECT 'CONNECTION ADMIN'");
 }
 
-/* Appends the question whose answer script_close() needs next (find_set()). */
+/* Appends the question whose answer mariadb_close() needs next (find_set()). */
 static void add_set(struct script *s, const char *where)
 {
     text_addf(&s->sql,
@@ -88,7 +88,7 @@ static enum verb_next begin(struct script *s)
 {
     begin_block(s);
     script_guard(s);
-    if (MUTANT(close_semi_sync_off)) script_set_global(s, "rpl_semi_sync_master_enabled", "0");
+    if (MUTANT(close_semi_sync_off)) script_set_semi_sync(s, WORD_SOURCE_ENABLED, "0");
     script_kill(s, "ID = IS_USED_LOCK('regent.close')");
     add_set(s, client_sessions);
     return script_send(s);
@@ -103,7 +103,7 @@ static enum verb_next send_bar(struct script *s)
     text_add(&s->sql, script_session_settings);
     text_addf(&s->sql, "SET SESSION lock_wait_timeout = %u;\n", run->left_ms / 1000 + 1);
     script_block(s);
-    script_signal_unless(&s->sql, "GET_LOCK('regent.close', 1) <=> 1", GUARD_LOCK_BUSY);
+    script_signal_unless(s, "GET_LOCK('regent.close', 1) <=> 1", GUARD_LOCK_BUSY);
     script_guard_aside(s);
     text_add(&s->sql, "SET GLOBAL read_only = 1;\n");
     return script_send_aside(s);
@@ -174,7 +174,7 @@ static enum verb_next end_sessions(struct script *s)
 /* Parks the scheduled events: they may run under accounts that read_only does not stop from writing. */
 static enum verb_next end_close(struct script *s)
 {
-    if (s->facts->events.on_n > 0 && script_once(s, STAGE_EVENTS)) return script_events_park(s);
+    if (s->facts->events.on_n > 0 && script_once(s, STAGE_EVENTS)) return mariadb_events_park(s);
     return script_done(s);
 }
 
@@ -223,7 +223,7 @@ static bool keep_own(struct script *s)
            gtid_pos_set(&all, s->run->reading.executed, sizeof(s->run->reading.executed));
 }
 
-enum verb_next script_close(struct script *s)
+enum verb_next mariadb_close(struct script *s)
 {
     struct verb_run *run = s->run;
     int set = find_set(s->result);

@@ -7,14 +7,9 @@
  * not meet the requirements is refused before anything is written; the logged part is not begun on a master whose
  * commits would wait for ever. */
 #include "mysql/mariadb/mariadb.h"
-#include "mysql/mariadb/verb_script.h"
+#include "mysql/mariadb/verbs.h"
 
 enum { STAGE_FENCE = 1u << 0, STAGE_REIGN = 1u << 1 };
-
-static const char fence_table[] =
-    "CREATE TABLE IF NOT EXISTS regent.fence (id TINYINT UNSIGNED NOT NULL PRIMARY KEY,"
-    " identity VARCHAR(63) CHARACTER SET ascii COLLATE ascii_bin NOT NULL, token BIGINT UNSIGNED NOT NULL,"
-    " epoch BIGINT UNSIGNED NOT NULL, term BIGINT UNSIGNED NOT NULL DEFAULT 0) ENGINE=InnoDB;\n";
 
 /* Upgrades a table of an early version. The IF avoids an ALTER without effect, which would need a privilege, too. */
 static const char fence_term[] =
@@ -44,11 +39,6 @@ static const char *refusal(const struct verb *verb, const struct view_facts *fac
         if (facts->channels[c].gtid || verb->is_to_adjust) continue;
         return "a channel replicates without GTID: STOP SLAVE, CHANGE MASTER TO MASTER_USE_GTID = slave_pos, START"
                " SLAVE there";
-    }
-    if (!verb->is_master) return NULL;
-    if (script_is_receiving(facts)) return "declared master, but it replicates from another server";
-    if (facts->source_enabled && facts->source_clients == 0) {
-        return "semi-sync is on and no acker is attached: commits wait; attach the backup first";
     }
     return NULL;
 }
@@ -87,7 +77,7 @@ static void add_boot_check(struct script *s, const char *variable, const char *v
               " '%s' AND GLOBAL_VALUE_ORIGIN <> 'SQL') = 0",
               variable, value);
     MUST(!text.cut);
-    script_signal_unless(&s->sql, condition, code);
+    script_signal_unless(s, condition, code);
 }
 
 static enum verb_next make_fence(struct script *s)
@@ -99,24 +89,24 @@ static enum verb_next make_fence(struct script *s)
     text_add(&s->sql, "DECLARE t, m BIGINT UNSIGNED DEFAULT 0;\nDECLARE missing TEXT;\n"
                       "DECLARE CONTINUE HANDLER FOR 1094 BEGIN END;\n");
     add_first_guard(s);
-    script_need(&s->sql, ENROL_MARIADB_PRIVILEGES);
+    mariadb_need(&s->sql, ENROL_MARIADB_PRIVILEGES);
     add_boot_check(s, "rpl_semi_sync_slave_enabled", "ON", GUARD_BOOTS_ACKER);
     if (verb->takes_as_it_runs) text_add(&s->sql, ask_boots_open);
     else add_boot_check(s, "read_only", "OFF", GUARD_BOOTS_OPEN);
     script_take_lock(s);
     add_first_guard(s);
-    script_signal_unless(&s->sql, "@@sql_log_bin = 0", GUARD_NO_LOCK);
+    script_signal_unless(s, "@@sql_log_bin = 0", GUARD_NO_LOCK);
     text_add(&s->sql, script_schema);
     add_first_guard(s);
-    text_add(&s->sql, fence_table);
+    text_add(&s->sql, script_fence_table);
     add_first_guard(s);
     text_add(&s->sql, fence_term);
     add_first_guard(s);
     text_add(&s->sql, "INSERT IGNORE INTO regent.fence (id, identity, token, epoch) VALUES (1, ");
     text_add_sql(&s->sql, verb->identity);
     text_add(&s->sql, ", 0, 0);\n");
-    script_store(s);
-    if (verb->keeps_former) script_keep_former(s, add_first_guard, changed_settings);
+    s->dialect->store(s);
+    if (verb->keeps_former) mariadb_keep_former(s, add_first_guard, changed_settings);
     return script_send(s);
 }
 
@@ -134,12 +124,13 @@ static enum verb_next make_reign(struct script *s)
     return script_send(s);
 }
 
-enum verb_next script_enrol(struct script *s)
+enum verb_next mariadb_enrol(struct script *s)
 {
     struct verb_run *run = s->run;
     const struct view_facts *facts = s->facts;
     const char *why = refusal(&run->verb, facts);
 
+    if (why == NULL) why = script_master_refusal(s);
     if (why != NULL) return script_fail(s, "not enrolled: %s", why);
     if (script_once(s, STAGE_FENCE)) return make_fence(s);
     if (facts->identity[0] == '\0' || !script_is_stored(s)) {
@@ -151,5 +142,5 @@ enum verb_next script_enrol(struct script *s)
     /* An identity from an earlier enrolment is kept and reported, and the next guards check it. */
     (void)TEXT_COPY(run->verb.identity, facts->identity);
     if (run->verb.is_master && script_once(s, STAGE_REIGN)) return make_reign(s);
-    return run->verb.is_to_adjust ? script_adjust(s) : script_done(s);
+    return run->verb.is_to_adjust ? mariadb_adjust(s) : script_done(s);
 }

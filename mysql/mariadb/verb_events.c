@@ -7,7 +7,7 @@
  * Failure modes: the account lacks EVENT or SET USER: the errors are ignored, the events stay as they were, and Regent
  * reports what the next probe shows (plan/events.c). */
 #include "mysql/mariadb/events.h"
-#include "mysql/mariadb/verb_script.h"
+#include "mysql/mariadb/verbs.h"
 
 /* Quotes a definer: mysql.event has app@%, the statement needs 'app'@'%'. A role has no host. */
 #define DEFINER                                                                                                       \
@@ -30,7 +30,7 @@ static enum verb_next alter_all(struct script *s, const char *status, const char
     return script_send(s);
 }
 
-enum verb_next script_events_on(struct script *s)
+enum verb_next mariadb_events_on(struct script *s)
 {
     char then[VIEW_EVENTS_SIZE + 256];
     struct text text = TEXT_ON(then);
@@ -42,7 +42,7 @@ enum verb_next script_events_on(struct script *s)
     return alter_all(s, "SLAVESIDE_DISABLED", then);
 }
 
-enum verb_next script_events_park(struct script *s)
+enum verb_next mariadb_events_park(struct script *s)
 {
     return alter_all(s, "ENABLED", "' DISABLE ON SLAVE'");
 }

@@ -12,7 +12,7 @@
 #include "fsm/salvage.h"
 #include "lib/base/mutant.h"
 #include "lib/longtext.h"
-#include "mysql/mariadb/verb_script.h"
+#include "mysql/mariadb/verbs.h"
 #include "mysql/undo.h"
 
 enum {
@@ -32,11 +32,11 @@ static void add_unchanged(struct script *s)
     char condition[2 * FSM_GTID_SIZE + 64];
     struct text text = TEXT_ON(condition);
 
-    script_signal_unless(&s->sql, "@@GLOBAL.read_only", GUARD_OPEN);
+    script_signal_unless(s, "@@GLOBAL.read_only", GUARD_OPEN);
     if (longtext_is_name(s->facts->binlog)) return; /* It does not fit; no tail is undone there. */
     text_add(&text, "@@GLOBAL.gtid_binlog_pos = ");
     text_add_sql(&text, s->facts->binlog);
-    script_signal_unless(&s->sql, condition, GUARD_WRITTEN);
+    script_signal_unless(s, condition, GUARD_WRITTEN);
 }
 
 static void set_to_target(struct script *s, const char *variable)
@@ -58,8 +58,7 @@ static enum verb_next set_position(struct script *s)
 
 static enum verb_next cut_off_replicas(struct script *s)
 {
-    script_block(s);
-    text_add(&s->sql, "DECLARE CONTINUE HANDLER FOR 1094 BEGIN END;\n"); /* The session has ended meanwhile. */
+    script_block_killing(s);
     script_guard(s);
     script_kill(s, "COMMAND = 'Binlog Dump'");
     return script_send(s);
@@ -70,7 +69,7 @@ static enum verb_next make_table(struct script *s)
 {
     script_block(s);
     text_add(&s->sql, "DECLARE missing TEXT;\n");
-    script_need(&s->sql, "SELECT 'BINLOG REPLAY' AS p");
+    mariadb_need(&s->sql, "SELECT 'BINLOG REPLAY' AS p");
     script_guard(s);
     text_add(&s->sql, "CREATE TABLE IF NOT EXISTS regent.undone (id BIGINT UNSIGNED NOT NULL AUTO_INCREMENT PRIMARY"
                       " KEY, at DATETIME(6) NOT NULL, after_position TEXT NOT NULL, until_position TEXT NOT NULL,"
@@ -87,7 +86,7 @@ static enum verb_next request_tail(struct script *s)
     if (!is_whole) return script_fail(s, "its position is too long for a request to undo what follows it");
     undo_write(&u, &s->sql);
     s->run->secret = true;
-    (void)TEXT_COPY(s->run->mariadb.tail_end, s->facts->binlog);
+    (void)TEXT_COPY(s->run->tail_end, s->facts->binlog);
     script_block(s);
     add_unchanged(s);
     script_guard(s);
@@ -104,7 +103,7 @@ static enum verb_next take_tail(struct script *s)
     (void)TEXT_COPY(o->tail.obstacle, db_text(&in, 0, undo_columns[UNDO_OBSTACLE]));
     (void)TEXT_COPY(o->tail.doubt, db_text(&in, 0, undo_columns[UNDO_DOUBT]));
     (void)TEXT_COPY(o->tail.after, s->run->verb.target);
-    (void)TEXT_COPY(o->tail.until, s->run->mariadb.tail_end);
+    (void)TEXT_COPY(o->tail.until, s->run->tail_end);
     bool is_whole = in.set != NULL && fsm_tail_pieces(&o->tail) <= FSM_PIECES_MAX;
     for (uint32_t i = 0; is_whole && i < fsm_tail_pieces(&o->tail); i++) {
         is_whole = LONGTEXT_SET(o->pieces[i], db_text(&in, i, undo_columns[UNDO_PIECE])) && o->pieces[i][0] != '\0';
@@ -118,10 +117,10 @@ static bool must_park(struct script *s)
     return s->facts->events.on_n > 0 && script_once(s, STAGE_EVENTS);
 }
 
-enum verb_next script_fetch_tail(struct script *s)
+enum verb_next mariadb_fetch_tail(struct script *s)
 {
     if ((s->run->stage & STAGE_REQUESTED) != 0) return take_tail(s);
-    if (must_park(s)) return script_events_park(s);
+    if (must_park(s)) return mariadb_events_park(s);
     s->run->stage |= STAGE_REQUESTED;
     return request_tail(s);
 }
@@ -133,7 +132,7 @@ enum verb_next script_fail_replay(struct script *s)
                           "(docs/accounts.md)", s->result->error);
 }
 
-enum verb_next script_undo(struct script *s)
+enum verb_next mariadb_undo(struct script *s)
 {
     if (!text_equal(s->facts->binlog, s->run->verb.until) || s->facts->channels_n > 0) {
         s->run->outcome.diverged = true;
@@ -174,29 +173,29 @@ static enum verb_next remove_tail(struct script *s)
     return script_poll(s, "the binary log to end at the target");
 }
 
-static bool is_same(const char *a, const char *b)
+static bool is_same(const struct script *s, const char *a, const char *b)
 {
-    return script_contains(a, b) && script_contains(b, a);
+    return script_contains(s, a, b) && script_contains(s, b, a);
 }
 
-enum verb_next script_rejoin(struct script *s)
+enum verb_next mariadb_rejoin(struct script *s)
 {
     const struct view_facts *facts = s->facts;
     const char *target = s->run->verb.target;
 
-    if (facts->channels_n > 0 && script_has_written(s)) {
+    if (facts->channels_n > 0 && mariadb_has_written(s)) {
         s->run->outcome.diverged = true;
         return script_fail(s, "it was written to after it became a replica (%s)", facts->binlog);
     }
     if (facts->channels_n > 0) return script_follow(s);
     if (!facts->read_only) return script_fail(s, "it is writable: it must be closed first");
     if (facts->wait_sessions > 0) return script_fail(s, "commits wait there for an acknowledgement");
-    if (must_park(s)) return script_events_park(s);
-    if (is_same(facts->binlog, target)) {
+    if (must_park(s)) return mariadb_events_park(s);
+    if (is_same(s, facts->binlog, target)) {
         if (script_once(s, STAGE_POSITION)) return set_position(s);
         return script_once(s, STAGE_CUT_OFF) ? cut_off_replicas(s) : script_follow(s);
     }
-    bool is_reset = facts->binlog[0] == '\0' && is_same(facts->executed, target);
+    bool is_reset = facts->binlog[0] == '\0' && is_same(s, facts->executed, target);
     if (is_reset && script_once(s, STAGE_STATE)) return begin_log(s);
     if (facts->binlog[0] != '\0' && text_equal(facts->binlog, s->run->verb.until)) return remove_tail(s);
     if (MUTANT(rejoin_ahead)) return script_done(s);

@@ -17,7 +17,7 @@
 
 #include "lib/base/mutant.h"
 #include "mysql/mariadb/mariadb.h"
-#include "mysql/mariadb/verb_script.h"
+#include "mysql/mariadb/verbs.h"
 
 enum {
     STAGE_NO_SOURCE = 1u << 0,
@@ -52,7 +52,7 @@ static bool has_empty_relay_log(const struct script *s, unsigned c)
  * With an empty relay log there is nothing beyond: a FOLLOW or CATCH_UP was interrupted between CHANGE and START. (The
  * transactions that CHANGE discarded were executed: point() ensures that.) Without GTID mode the position is always
  * empty: a SALVAGE was interrupted. */
-bool script_has_forgotten(const struct script *s, unsigned c)
+bool mariadb_has_forgotten(const struct script *s, unsigned c)
 {
     const struct view_channel *channel = &s->facts->channels[c];
 
@@ -109,7 +109,7 @@ static bool begin_transaction(struct script *s, const char *info, const char *fi
     if (gtid == NULL || !TEXT_COPY(log->open, gtid + strlen(mark))) return false;
     log->open[strcspn(log->open, " ")] = '\0';
     log->is_open_single = gtid == info;
-    if (log->first_file[0] != '\0' || script_contains(s->facts->executed, log->open)) return true;
+    if (log->first_file[0] != '\0' || script_contains(s, s->facts->executed, log->open)) return true;
     log->first_pos = pos;
     return TEXT_COPY(log->first_file, file);
 }
@@ -156,7 +156,7 @@ static bool take_page(struct script *s)
     return true;
 }
 
-bool salvage_is_unread(const struct script *s)
+static bool is_unread(const struct script *s)
 {
     const struct db_result *r = s->result;
     bool is_refused = r->status == DB_ERROR && r->code == NO_SUCH_EVENT && !r->session_lost;
@@ -166,7 +166,7 @@ bool salvage_is_unread(const struct script *s)
 
 /* The page has an event that cannot be read, or a statement that is too long for a result. Asks for fewer rows, then
  * skips the long statement. An unreadable event ends its file. */
-enum verb_next salvage_read_less(struct script *s)
+static enum verb_next read_less(struct script *s)
 {
     struct mariadb_relay_log *log = &s->run->mariadb.relay_log;
 
@@ -187,21 +187,19 @@ enum verb_next salvage_read_less(struct script *s)
     return ask_page(s);
 }
 
-/* --- executing it --- */
-
-/* On a semi-sync source the applier would wait for acks like every commit (SS-15), and no acker is attached. */
-static enum verb_next stop_being_source(struct script *s)
+bool mariadb_takes_page(struct script *s, enum verb_next *next)
 {
-    script_block(s);
-    script_signal_unless(&s->sql, "@@GLOBAL.read_only", GUARD_OPEN);
-    script_set_global(s, "rpl_semi_sync_master_enabled", "0");
-    return script_send(s);
+    if (!is_unread(s)) return false;
+    *next = read_less(s);
+    return true;
 }
+
+/* --- executing it --- */
 
 static enum verb_next stop_applier(struct script *s)
 {
     script_block(s);
-    script_on_channel(s, "STOP SLAVE", s->run->mariadb.relay_log.channel, "SQL_THREAD");
+    script_on_channel(s, "STOP", s->run->mariadb.relay_log.channel, "SQL_THREAD");
     return script_send(s);
 }
 
@@ -214,12 +212,12 @@ static enum verb_next start_applier(struct script *s)
     s->run->stage &= ~(unsigned)STAGE_STOPPED;
     script_block(s);
     script_guard(s);
-    script_add_statement(&s->sql, "CHANGE MASTER", log->channel, "TO");
+    mariadb_add_statement(&s->sql, "CHANGE MASTER", log->channel, "TO");
     text_add(&s->sql, " MASTER_LOG_FILE='relay.000001', MASTER_LOG_POS=4, RELAY_LOG_FILE=");
     text_add_sql(&s->sql, log->first_file);
     text_addf(&s->sql, ", RELAY_LOG_POS=%llu, MASTER_DELAY=0, MASTER_USE_GTID=no;\n",
               (unsigned long long)log->first_pos);
-    script_on_channel(s, "START SLAVE", log->channel, "SQL_THREAD");
+    script_on_channel(s, "START", log->channel, "SQL_THREAD");
     return script_send(s);
 }
 
@@ -245,7 +243,7 @@ static enum verb_next drop_relay_log(struct script *s)
 {
     script_block(s);
     script_guard(s);
-    script_add_statement(&s->sql, "CHANGE MASTER", s->run->mariadb.relay_log.channel, "TO");
+    mariadb_add_statement(&s->sql, "CHANGE MASTER", s->run->mariadb.relay_log.channel, "TO");
     text_add(&s->sql, " MASTER_USE_GTID=slave_pos;\n");
     return script_send(s);
 }
@@ -261,7 +259,7 @@ static enum verb_next fail_kept(struct script *s, const struct view_channel *cha
 static enum verb_next after_reading(struct script *s, const struct view_channel *channel)
 {
     struct mariadb_relay_log *log = &s->run->mariadb.relay_log;
-    bool is_over = script_contains(s->facts->executed, log->whole);
+    bool is_over = script_contains(s, s->facts->executed, log->whole);
 
     if (!is_over && script_once(s, STAGE_STARTED)) return start_applier(s);
     if (!is_over && !text_equal(log->before, s->facts->executed)) { /* The applier made progress: retry from there. */
@@ -293,23 +291,23 @@ static enum verb_next decide(struct script *s)
     if (facts->channels_n == 0) return script_done(s);
     if (facts->channels_n > 1) return script_fail(s, "the server has %u channels, expected one", facts->channels_n);
     if (channel->io != VIEW_IO_NO) return script_fail(s, "its receiver was started meanwhile");
-    bool is_all = !script_has_forgotten(s, 0) && script_has_all_received(facts);
+    bool is_all = !mariadb_has_forgotten(s, 0) && script_has_all_received(s);
     if (!channel->applier && channel->gtid && is_all) return script_done(s);
     s->run->outcome.forgotten = true; /* Also when the verb fails: the relay log is not executed yet. */
     if (!facts->read_only) {
         return script_fail(s, "it is writable: make it read-only, then Regent executes its relay log");
     }
-    if (facts->source_enabled && script_once(s, STAGE_NO_SOURCE)) return stop_being_source(s);
+    if (facts->source_enabled && script_once(s, STAGE_NO_SOURCE)) return script_stop_being_source(s);
     (void)TEXT_COPY(log->channel, channel->name);
     if (channel->applier) {
-        bool is_over = !log->is_read || script_contains(facts->executed, log->whole);
+        bool is_over = !log->is_read || script_contains(s, facts->executed, log->whole);
         if (is_over && script_once(s, STAGE_STOPPED)) return stop_applier(s);
         return script_poll(s, "the applier to execute what the relay log holds");
     }
     return log->is_read ? after_reading(s, channel) : ask_page(s);
 }
 
-enum verb_next script_salvage(struct script *s)
+enum verb_next mariadb_salvage(struct script *s)
 {
     enum verb_next next = decide(s);
     struct verb_outcome *o = &s->run->outcome;

@@ -29,8 +29,8 @@ SECONDS = 600
 LONG_SECONDS = 2400
 AGAIN = 2000  # Seeds that are tried for a mutant whose kept seed finds it no longer.
 # Objects that must be the production ones, as source files.
-PRODUCTION = ["fsm/*.c", "plan/*.c", "mysql/verb.c", "mysql/script.c", "mysql/probe.c", "mysql/facts.c", "gtid/*.c",
-              "mysql/flavour.c", "mysql/mariadb/*.c", "mysql/result.c", "manager/driver.c", "manager/round.c",
+PRODUCTION = ["fsm/*.c", "plan/*.c", "mysql/verb.c", "mysql/script.c", "mysql/probe.c", "mysql/facts*.c", "gtid/*.c",
+              "mysql/flavour.c", "mysql/*/*.c", "mysql/result.c", "manager/driver.c", "manager/round.c",
               "manager/execute*.c", "manager/observe*.c", "manager/sessions.c", "manager/hand_over.c",
               "group/consensus.c", "group/report_delay.c", "request/report_state.c", "raft/node*.c", "raft/guard.c",
               "raft/preflight.c", "proto/command.c", "proto/snapshot*.c", "proto/observation.c"]

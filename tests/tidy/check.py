@@ -35,7 +35,8 @@ MAY_INCLUDE = {
     "plan": ["lib/base/", "gtid/", "fsm/", "plan/"],
     "proto": ["lib/", "fsm/", "plan/", "proto/"],
     "client": ["lib/", "fsm/", "proto/", "client/"],
-    "mysql": ["lib/", "gtid/", "fsm/", "plan/view.h", "plan/verb.h", "plan/survey.h", "mysql/"],
+    "mysql": ["lib/", "gtid/", "fsm/", "plan/view.h", "plan/verb.h", "plan/survey.h",
+              "plan/position.h", "mysql/"],
     "raft": ["lib/", "raft/"],
     "config": ["lib/", "fsm/", "config/"],
     "group": ["lib/", "fsm/", "proto/", "raft/", "manager/ports.h", "group/"],
@@ -51,7 +52,7 @@ MAY_INCLUDE = {
 PORTABLE = re.compile(r"manager/(driver|execute|observe)\w*\.[ch]$")
 PORTABLE_MAY_NOT = ["mysql/db", "raft/", "lib/log.h", "lib/clock.h", "lib/file.h"]
 # The module of a flavour is behind mysql/flavour.h. The simulated server is a MariaDB, and knows its words.
-FLAVOUR_FOLDER = re.compile(r"mysql/\w+/")
+FLAVOUR_FOLDER = re.compile(r"mysql/(?!verbs/)\w+/")
 SEES_FLAVOURS = re.compile(r"mysql/(flavour\.c|verb\.h)$|sim/mysqld")
 # A switch over kinds of plans, or a comparison that relies on the order of steps.
 KNOWS_KINDS = re.compile(r"\bcase PLAN_(?!STATE_)\w+| [<>]=? STEP_\w+|\bSTEP_\w+ [<>]=? ")
@@ -62,7 +63,7 @@ OWNED_HEADERS = [
     (re.compile(r"^(mysql|mariadb)(\.h|/)"), ["mysql/"], "only mysql/ sees the client library"),
 ]
 PURE_FOLDERS = ("fsm/", "plan/")
-PURE_PARSERS = re.compile(r"(mysql/(probe|survey|verb|flavour|script|facts|result|mariadb/\w+)|gtid/\w+)\.[ch]$")
+PURE_PARSERS = re.compile(r"(mysql/(probe|survey|verb|flavour|script|facts\w*|commits|result|\w+/\w+)|gtid/\w+)\.[ch]$")
 IMPURE_HEADERS = re.compile(r"^(uv|time|mysql|raft|stdio|stdlib|unistd|pthread|jansson|poll|fcntl|signal|yaml)\.h$"
                             r"|^(sys|netinet|arpa|mysql|mariadb|raft|protobuf-c|openssl)/")
 # stdlib.h is allowed where text from a server is parsed (strtoull).

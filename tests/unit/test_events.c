@@ -7,6 +7,7 @@
 
 #include <cmocka.h>
 
+#include "mysql/facts.h"
 #include "mysql/mariadb/events.h"
 #include "plan/plan.h"
 
@@ -17,7 +18,7 @@ static bool read_answer(const char *const cells[6], struct view_events *events)
 {
     struct db_result result = {.status = DB_OK};
     result.sets[result.sets_n++] = (struct db_set){.rows_n = 1, .columns_n = 6, .names = names, .cells = cells};
-    return events_read(&result, events);
+    return facts_read_events(&result, events);
 }
 
 static void an_answer_is_read(void **arg)

@@ -4,9 +4,9 @@
  * stopped, or connects with another semi-sync flag, every other receiver fails at its next event ("could not queue
  * event from master", 1595). So the verb starts those receivers again afterwards. Their appliers keep running, so their
  * relay logs stay. */
-#include "mysql/mariadb/verb_script.h"
+#include "mysql/verbs/verbs.h"
 
-enum { COULD_NOT_QUEUE = 1595 };
+enum { COULD_NOT_QUEUE = 1595, COULD_NOT_QUEUE_MYSQL = 13122 };
 
 void script_set_outside(const struct verb *verb, struct view_facts *facts)
 {
@@ -24,7 +24,9 @@ void script_set_outside(const struct verb *verb, struct view_facts *facts)
  * discard its relay log. */
 static bool is_to_run(const struct view_channel *channel)
 {
-    return channel->applier && (channel->io != VIEW_IO_NO || channel->io_errno == COULD_NOT_QUEUE);
+    bool has_failed = channel->io_errno == COULD_NOT_QUEUE || channel->io_errno == COULD_NOT_QUEUE_MYSQL;
+
+    return channel->applier && (channel->io != VIEW_IO_NO || has_failed);
 }
 
 static void add_each(struct script *s, const char *what)
@@ -39,12 +41,12 @@ static void add_each(struct script *s, const char *what)
 
 void script_stop_outside(struct script *s)
 {
-    add_each(s, "STOP SLAVE");
+    add_each(s, "STOP");
 }
 
 void script_start_outside(struct script *s)
 {
-    add_each(s, "START SLAVE");
+    add_each(s, "START");
 }
 
 bool script_has_outside(const struct view_facts *facts)

@@ -3,10 +3,8 @@
  * Order (A5, S1): the server becomes a semi-sync source while it is read-only; an acker attaches; the reign row is
  * acknowledged; the server opens. Failure modes: a verb before OPEN fails: it can be repeated or left as it is, since
  * the server stays read-only; REIGN_ROW may wait for an ack for ever, so it has a session of its own. */
-#include <string.h>
-
 #include "lib/base/mutant.h"
-#include "mysql/mariadb/verb_script.h"
+#include "mysql/verbs/verbs.h"
 
 enum { STAGE_DID = 1u << 0, STAGE_EVENTS = 1u << 1, STAGE_OUTSIDE = 1u << 2, STAGE_CUT_OFF = 1u << 3 };
 
@@ -21,12 +19,21 @@ bool script_waits_for_ackers(const struct view_facts *facts)
            facts->source_timeout_ms >= TIMEOUT_MAX_MS;
 }
 
+static bool counts_other_acks(const struct view_facts *facts, uint8_t k)
+{
+    return k > 0 && facts->mysql.acks_n != 0 && facts->mysql.acks_n != k;
+}
+
 void script_set_lossless(struct script *s)
 {
-    script_set_global(s, "rpl_semi_sync_master_timeout", TIMEOUT_MAX);
-    script_set_global(s, "rpl_semi_sync_master_wait_point", "'AFTER_SYNC'");
-    script_set_global(s, "rpl_semi_sync_master_wait_no_slave", "1");
-    script_set_global(s, "rpl_semi_sync_master_enabled", "1");
+    if (counts_other_acks(s->facts, s->run->verb.k)) {
+        script_guard(s);
+        text_addf(&s->sql, "SET GLOBAL %s = %u;\n", words_for(s->facts, WORD_WAIT_COUNT), (unsigned)s->run->verb.k);
+    }
+    script_set_semi_sync(s, WORD_SOURCE_TIMEOUT, TIMEOUT_MAX);
+    script_set_semi_sync(s, WORD_WAIT_POINT, "'AFTER_SYNC'");
+    script_set_semi_sync(s, WORD_WAIT_NO_REPLICA, "1");
+    script_set_semi_sync(s, WORD_SOURCE_ENABLED, "1");
 }
 
 /* True when exactly k ackers are attached. One more is a stranger, whose acknowledgement would end a commit's wait
@@ -45,8 +52,8 @@ static enum verb_next fail_ackers(struct script *s, const char *what)
     text_addf(&s->error, "%s: %u ackers attached, expected %u, semi-sync %s", what, clients, k,
               is_on ? "on" : "off or not lossless");
     if (clients > k) {
-        text_add(&s->error, "; a stranger acknowledges, too: switch its rpl_semi_sync_slave_enabled off and restart"
-                            " its receiver");
+        text_addf(&s->error, "; a stranger acknowledges, too: switch its %s off and restart its receiver",
+                  words_for(facts, WORD_REPLICA_ENABLED));
     }
     return script_failed(s);
 }
@@ -59,27 +66,16 @@ static bool is_source_set(const struct script *s)
     return s->run->verb.is_async ? !s->facts->source_enabled : script_waits_for_ackers(s->facts);
 }
 
-/* MariaDB 10 searches the current file of its binary log for the position of the acker, some 3 s for 1 GB, while the
- * clients wait. In a new file it finds an acker that has all at once. Later versions have an index. */
-static void rotate_long_log(struct script *s)
-{
-    if (s->run->verb.is_async || strncmp(s->facts->version, "10.", 3) != 0) return;
-    text_add(&s->sql, "IF (SELECT COUNT(*) FROM information_schema.GLOBAL_STATUS WHERE VARIABLE_NAME ="
-                      " 'BINLOG_SNAPSHOT_POSITION' AND VARIABLE_VALUE + 0 > 2000000) = 1 THEN\n");
-    script_guard(s);
-    text_add(&s->sql, "FLUSH NO_WRITE_TO_BINLOG BINARY LOGS;\nEND IF;\n");
-}
-
 static enum verb_next make_source(struct script *s)
 {
     script_block(s);
     for (unsigned c = 0; c < script_channels(s->facts); c++) {
-        script_on_channel(s, "STOP SLAVE", s->facts->channels[c].name, "");
+        script_on_channel(s, "STOP", s->facts->channels[c].name, "");
     }
-    rotate_long_log(s);
-    script_set_global(s, "rpl_semi_sync_slave_enabled", "0");
+    if (s->dialect->prepare_source != NULL) s->dialect->prepare_source(s);
+    script_set_semi_sync(s, WORD_REPLICA_ENABLED, "0");
     if (s->run->verb.is_async) {
-        script_set_global(s, "rpl_semi_sync_master_enabled", "0");
+        script_set_semi_sync(s, WORD_SOURCE_ENABLED, "0");
         return script_send(s);
     }
     script_set_lossless(s);
@@ -93,14 +89,14 @@ enum verb_next script_promote(struct script *s)
     /* PROMOTE never closes a server; only CLOSE does. If the server is open, a newer leader may have opened it while
      * this one was paused (S3, S6). */
     if (!facts->read_only) return script_fail(s, "not promoted: the server is open already; it is left as it is");
-    if (!MUTANT(open_unapplied) && script_is_past(facts, s->run->verb.target)) {
+    if (!MUTANT(open_unapplied) && script_is_past(s)) {
         return script_fail_past(s, "not promoted");
     }
-    if (!MUTANT(open_unapplied) && !script_has_executed(facts, s->run->verb.target)) {
+    if (!MUTANT(open_unapplied) && !script_has_executed(s)) {
         return script_fail(s, "not promoted: executed %s does not contain the target %s", facts->executed,
                            s->run->verb.target);
     }
-    if (!MUTANT(open_unapplied) && !script_has_all_received(facts)) {
+    if (!MUTANT(open_unapplied) && !script_has_all_received(s)) {
         return script_fail(s, "not promoted: executed %s does not contain all that was received, %s", facts->executed,
                            s->run->reading.received);
     }
@@ -119,7 +115,7 @@ static enum verb_next switch_source_off(struct script *s)
 {
     if (!script_once(s, STAGE_DID)) return script_fail(s, "semi-sync stays on");
     script_block(s);
-    script_set_global(s, "rpl_semi_sync_master_enabled", "0");
+    script_set_semi_sync(s, WORD_SOURCE_ENABLED, "0");
     return script_send(s);
 }
 
@@ -142,7 +138,7 @@ enum verb_next script_cut_off(struct script *s)
     char where[(FSM_SERVERS_MAX + 2) * 2 * ACCOUNTS_USER_SIZE];
     struct text text = TEXT_ON(where);
 
-    text_add(&text, "COMMAND = 'Binlog Dump' AND USER IN (");
+    text_addf(&text, "%s AND USER IN (", s->dialect->sessions.is_dump);
     text_add_sql(&text, s->run->repl_user);
     for (unsigned i = 0; s->run->own != NULL && i < FSM_SERVERS_MAX; i++) {
         if (s->run->own[i].user[0] == '\0') continue;
@@ -151,8 +147,7 @@ enum verb_next script_cut_off(struct script *s)
     }
     text_add(&text, ")");
     MUST(!text.cut);
-    script_block(s);
-    text_add(&s->sql, "DECLARE CONTINUE HANDLER FOR 1094 BEGIN END;\n"); /* The session has ended meanwhile. */
+    script_block_killing(s);
     script_guard(s);
     script_kill(s, where);
     return script_send(s);
@@ -168,6 +163,11 @@ enum verb_next script_attached(struct script *s)
     if (s->run->verb.k == 0) return facts->source_enabled ? switch_source_off(s) : script_done(s);
     if (!script_waits_for_ackers(facts)) {
         return script_fail(s, "semi-sync is not set as a master needs it: promote first");
+    }
+    if (counts_other_acks(facts, s->run->verb.k) && script_once(s, STAGE_DID)) {
+        script_block(s);
+        script_set_lossless(s);
+        return script_send(s);
     }
     if (has_ackers(facts, s->run->verb.k)) return script_done(s);
     if (script_must_cut_off(s) && script_once(s, STAGE_CUT_OFF)) return script_cut_off(s);
@@ -188,7 +188,11 @@ static enum verb_next insert_reign(struct script *s)
     s->run->mark[MARK_STARTED] = s->facts->started_s;
     text_add(&s->sql, "SET SESSION sql_log_bin = 1, binlog_format = 'ROW', wait_timeout = 30;\n");
     script_block(s);
-    script_make_reign(s);
+    s->dialect->make_reign(s);
+    if (s->dialect->before_write[0] != '\0') { /* Not taken back: that would hang behind a row that waits. */
+        script_guard(s);
+        text_add(&s->sql, s->dialect->before_write);
+    }
     script_guard(s);
     text_add(&s->sql, "INSERT INTO regent.reign (cluster, epoch, master, token, at) VALUES (");
     text_add_sql(&s->sql, verb->cluster_name);
@@ -230,13 +234,14 @@ static enum verb_next open_server(struct script *s)
 
     script_block(s);
     if (s->run->verb.k == 0) {
-        script_set_global(s, "rpl_semi_sync_master_enabled", "0");
+        script_set_semi_sync(s, WORD_SOURCE_ENABLED, "0");
     } else {
         text_addf(&text,
-                  "(SELECT COUNT(*) FROM information_schema.GLOBAL_STATUS WHERE (VARIABLE_NAME ="
-                  " 'RPL_SEMI_SYNC_MASTER_STATUS' AND VARIABLE_VALUE = 'ON') OR (VARIABLE_NAME ="
-                  " 'RPL_SEMI_SYNC_MASTER_CLIENTS' AND VARIABLE_VALUE + 0 = %u)) = 2", (unsigned)s->run->verb.k);
-        script_signal_unless(&s->sql, condition, GUARD_NO_ACKER);
+                  "(SELECT COUNT(*) FROM %s WHERE (VARIABLE_NAME = '%s' AND VARIABLE_VALUE = 'ON') OR (VARIABLE_NAME ="
+                  " '%s' AND VARIABLE_VALUE + 0 = %u)) = 2", s->dialect->status_table,
+                  words_for(s->facts, WORD_SOURCE_STATUS), words_for(s->facts, WORD_SOURCE_CLIENTS),
+                  (unsigned)s->run->verb.k);
+        script_signal_unless(s, condition, GUARD_NO_ACKER);
     }
     script_set_global(s, "read_only", "0");
     return script_send(s);
@@ -275,7 +280,7 @@ static enum verb_next end_clear(struct script *s)
     if (script_has_outside(s->facts) && script_once(s, STAGE_OUTSIDE)) return restart_outside(s);
     bool is_parked = s->run->verb.has_events && s->facts->events.parked_n > 0;
 
-    if (is_parked && script_once(s, STAGE_EVENTS)) return script_events_on(s);
+    if (is_parked && script_once(s, STAGE_EVENTS)) return s->dialect->events_on(s);
     return script_done(s);
 }
 
@@ -288,15 +293,15 @@ enum verb_next script_clear(struct script *s)
     if (!discards && (script_is_receiving(facts) || script_is_applying(facts))) {
         return script_fail(s, "not cleared: the server still replicates from another one");
     }
-    if (!discards && !script_has_all_received(facts)) {
+    if (!discards && !script_has_all_received(s)) {
         return script_fail(s, "not cleared: executed %s does not contain all that was received, %s", facts->executed,
                            s->run->reading.received);
     }
     if (!script_once(s, STAGE_DID)) return script_fail(s, "the channel is still there after its reset");
     script_block(s);
     for (unsigned c = 0; c < script_channels(facts); c++) {
-        if (discards) script_on_channel(s, "STOP SLAVE", facts->channels[c].name, "");
-        script_on_channel(s, "RESET SLAVE", facts->channels[c].name, "ALL");
+        if (discards) script_on_channel(s, "STOP", facts->channels[c].name, "");
+        script_on_channel(s, "RESET", facts->channels[c].name, "ALL");
     }
     return script_send(s);
 }

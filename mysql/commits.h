@@ -11,7 +11,7 @@
 #include "mysql/result.h"
 #include "plan/view.h"
 
-extern const char commits_question[]; /* Appended to the probe's last statement. */
+#define COMMITS_MYSQL_NO_SPACE "Waiting for disk space" /* VIEW_WAITS_FOR_SPACE in the words of MySQL. */
 
 /* Returns false when the answer has no such part. Leaves hung_ms at -1: only several probes show it. */
 bool commits_read(const struct db_result *result, struct view_commits *commits);

@@ -1,15 +1,10 @@
 /* Reads from the process list which sessions hang at their commit: commits.h. PURE. */
-#include "mysql/mariadb/commits.h"
+#include "mysql/commits.h"
 
 #include <inttypes.h>
 #include <string.h>
 
 #include "lib/base/text.h"
-
-/* The list comes last, since it may be cut. Error 1227: the account lacks PROCESS. */
-const char commits_question[] = ";\nBEGIN NOT ATOMIC DECLARE CONTINUE HANDLER FOR 1227 BEGIN END;"
-                                " SELECT SUM(trx_rows_modified) AS open_rows FROM information_schema.INNODB_TRX; END"
-                                ";\nSHOW PROCESSLIST";
 
 /* A row of the process list. */
 struct session {
@@ -35,11 +30,12 @@ static bool begins(const char *text, const char *with)
 /* True for a wait for a lock of the whole server, not of a table. The name of that lock differs between versions. */
 static bool waits_for_lock(const struct session *s)
 {
-    return text_equal(s->state, "Waiting for backup lock") || text_equal(s->state, "Waiting for global read lock");
+    return text_equal(s->state, "Waiting for backup lock") || text_equal(s->state, "Waiting for global read lock") ||
+           text_equal(s->state, "Waiting for commit lock");
 }
 
 /* How likely the session holds the lock; 0: it does not. MariaDB does not report the holder of such a lock. The order
- * is that of a candidate (verb_locks.c): first a statement that locks or dumps, then sessions that have been idle since
+ * is that of a candidate (verbs/locks.c): first a statement that locks or dumps, then sessions that have been idle since
  * before the first wait began; of equal ones, name_holder() takes the youngest. */
 static unsigned suspicion(const struct session *s, uint64_t waited_s)
 {
@@ -55,7 +51,7 @@ static unsigned suspicion(const struct session *s, uint64_t waited_s)
 
 static void name_holder(const struct db_result *result, uint64_t waited_s, struct text *text)
 {
-    struct db_reader in = db_reader_of(result, "Progress");
+    struct db_reader in = db_reader_of(result, "Command");
     struct session best = {.time_s = 0};
     unsigned most = 0;
     for (uint32_t r = 0; r < in.set->rows_n; r++) {
@@ -83,7 +79,7 @@ static uint32_t read_open_rows(const struct db_result *result)
 
 bool commits_read(const struct db_result *result, struct view_commits *commits)
 {
-    struct db_reader in = db_reader_of(result, "Progress"); /* Only the process list has this column. */
+    struct db_reader in = db_reader_of(result, "Command"); /* Only the process list has this column. */
     uint64_t waited_s = 0;
 
     *commits = (struct view_commits){.hung_ms = -1};
@@ -91,10 +87,10 @@ bool commits_read(const struct db_result *result, struct view_commits *commits)
     commits->open_rows = read_open_rows(result);
     for (uint32_t r = 0; r < in.set->rows_n; r++) {
         struct session s = read_session(&in, r);
-        bool is_pending = text_equal(s.state, "Commit");
+        bool is_pending = text_equal(s.state, "Commit") || text_equal(s.state, "waiting for handler commit");
         commits->pending_n += is_pending;
         if (is_pending && s.time_s > commits->oldest_s) commits->oldest_s = at_most_u32(s.time_s);
-        commits->space_n += text_equal(s.state, VIEW_WAITS_FOR_SPACE);
+        commits->space_n += text_equal(s.state, VIEW_WAITS_FOR_SPACE) || text_equal(s.state, COMMITS_MYSQL_NO_SPACE);
         if (!waits_for_lock(&s)) continue;
         commits->locked_n++;
         if (s.time_s > waited_s) waited_s = s.time_s;

@@ -1,12 +1,13 @@
 /* Verbs about receiving: REVOKE, APPLY, DRAIN, CATCH_UP, FOLLOW, DETACH. PURE.
  *
  * MariaDB discards the relay log when either thread of a channel is started while both are stopped, and on every CHANGE
- * MASTER (RP-4, RP-9). So only the receiver is stopped, and the applier keeps running until all that was received is
+ * MASTER (RP-4, RP-9); MySQL on every CHANGE while both are stopped.
+ * So only the receiver is stopped, and the applier keeps running until all that was received is
  * executed. Only then is anything else stopped or started. A stopped applier is started only while the receiver still
  * runs. Failure mode: the applier has stopped with an error before it executed all that was received: the verb fails
  * and reports that, and the relay log stays. */
 #include "lib/base/mutant.h"
-#include "mysql/mariadb/verb_script.h"
+#include "mysql/verbs/verbs.h"
 
 enum {
     STAGE_STOPPED = 1u << 0,
@@ -19,25 +20,37 @@ enum {
     STAGE_RESUMED = 1u << 7,
 };
 
-/* The source has purged the binlog that the replica asks for, or never had it. */
-enum { SOURCE_CANNOT_SEND = 1236 };
+/* A login by caching_sha2_password needs TLS or the source's public key, once the source has emptied its cache. */
+enum { NEEDS_KEY = 2061 };
 
-/* Starts the applier only while a receiver runs, which the server itself checks: otherwise the start would discard the
- * relay log. With channels from outside nothing is started: the server does not show which channel a receiver has. */
-static void add_start_applier(struct script *s, const char *channel)
+/* The source has purged the binlog that the replica asks for, or never had it. */
+static bool cannot_send(uint32_t error)
 {
-    if (s->facts->outside_n > 0) return;
-    script_guard(s);
-    text_add(&s->sql, "IF EXISTS (SELECT 1 FROM information_schema.PROCESSLIST WHERE COMMAND = 'Slave_IO') THEN\n");
-    script_add_statement(&s->sql, "START SLAVE", channel, "SQL_THREAD");
-    text_add(&s->sql, ";\nEND IF;\n");
+    return error == 1236 || error == 13114; /* MariaDB, MySQL. */
+}
+
+/* True when the applier of the only channel can be started without its receiver. */
+static bool can_continue(const struct script *s)
+{
+    return s->dialect->keeps_relay_log && s->facts->channels_n == 1;
+}
+
+static enum verb_next send_start_applier(struct script *s)
+{
+    script_block(s);
+    s->dialect->start_applier(s, s->facts->channels[0].name);
+    return script_send(s);
 }
 
 static enum verb_next fail_not_applied(struct script *s)
 {
     for (unsigned c = 0; c < script_channels(s->facts); c++) {
         const struct view_channel *channel = &s->facts->channels[c];
-        if (channel->applier || script_contains(s->facts->executed, channel->received)) continue;
+        if (channel->applier || script_contains(s, s->facts->executed, channel->received)) continue;
+        if (s->dialect->keeps_relay_log) {
+            return script_fail(s, "its applier has stopped before it executed all that was received: repair the cause "
+                                  "(error %u: %s)", channel->sql_errno, channel->error);
+        }
         return script_fail(s,
                            "received up to %s, executed %s, and the applier is stopped: starting it would discard the "
                            "relay log; save the relay log, then repair (error %u: %s)",
@@ -75,12 +88,12 @@ static enum verb_next stop_receivers(struct script *s)
     for (unsigned c = 0; c < script_channels(s->facts); c++) {
         const struct view_channel *channel = &s->facts->channels[c];
         if (channel->io == VIEW_IO_NO || !is_to_revoke(s, channel)) continue;
-        if (!channel->applier && is_single) add_start_applier(s, channel->name);
+        if (!channel->applier && is_single) s->dialect->start_applier(s, channel->name);
         /* Only the receiver: the applier must keep running, or the relay log would be lost. */
-        script_on_channel(s, "STOP SLAVE", channel->name, MUTANT(start_both) ? "" : "IO_THREAD");
-        if (MUTANT(start_both)) script_on_channel(s, "START SLAVE", channel->name, "SQL_THREAD");
+        script_on_channel(s, "STOP", channel->name, MUTANT(start_both) ? "" : "IO_THREAD");
+        if (MUTANT(start_both)) script_on_channel(s, "START", channel->name, "SQL_THREAD");
     }
-    script_set_global(s, "rpl_semi_sync_slave_enabled", "0");
+    script_set_semi_sync(s, WORD_REPLICA_ENABLED, "0");
     return script_send(s);
 }
 
@@ -88,7 +101,7 @@ static enum verb_next switch_flag_off(struct script *s)
 {
     if (!script_once(s, STAGE_FLAG)) return script_fail(s, "the semi-sync replica flag stays on");
     script_block(s);
-    script_set_global(s, "rpl_semi_sync_slave_enabled", "0");
+    script_set_semi_sync(s, WORD_REPLICA_ENABLED, "0");
     return script_send(s);
 }
 
@@ -104,10 +117,11 @@ enum verb_next script_revoke(struct script *s)
     if (is_receiving) return script_poll(s, "the receiver to stop");
     if (s->facts->replica_enabled) return switch_flag_off(s);
     for (unsigned c = 0; c < script_channels(s->facts); c++) {
-        s->run->outcome.forgotten |= is_to_revoke(s, &s->facts->channels[c]) && script_has_forgotten(s, c);
+        s->run->outcome.forgotten |= is_to_revoke(s, &s->facts->channels[c]) && s->dialect->has_forgotten(s, c);
     }
-    s->run->outcome.stuck = !script_has_all_received(s->facts) && !script_is_applying(s->facts);
+    s->run->outcome.stuck = !script_has_all_received(s) && !script_is_applying(s->facts);
     if (!s->run->outcome.forgotten) return script_done(s);
+    if (s->dialect->keeps_relay_log) return script_fail(s, SCRIPT_RELAY_LOG_DROPPED);
     return script_fail(s,
                        "it was restarted and proves nothing until its relay log, which may go beyond %s, is executed:"
                        " do not start its replication, that would discard the relay log",
@@ -135,19 +149,16 @@ enum verb_next script_apply(struct script *s)
     const struct view_facts *facts = s->facts;
     const char *target = s->run->verb.target;
 
-    if (MUTANT(open_unapplied) || script_has_executed(facts, target)) return script_done(s);
-    if (script_is_past(facts, target)) return script_fail_past(s, "not to be promoted");
-    if (!script_contains(s->run->reading.received, target)) {
+    if (MUTANT(open_unapplied) || script_has_executed(s)) return script_done(s);
+    if (script_is_past(s)) return script_fail_past(s, "not to be promoted");
+    if (!script_contains(s, s->run->reading.received, target)) {
         return script_fail(s, "the target %s was not received: received is %s", target, s->run->reading.received);
     }
     s->run->outcome.busy = script_is_applying(facts);
     if (s->run->outcome.busy) return await_applier(s, "the applier to execute the target");
     bool is_alone = facts->channels_n == 1 && facts->outside_n == 0;
-    if (is_alone && facts->channels[0].io != VIEW_IO_NO && script_once(s, STAGE_APPLIER)) {
-        script_block(s);
-        add_start_applier(s, facts->channels[0].name);
-        return script_send(s);
-    }
+    bool may_start = can_continue(s) || (is_alone && facts->channels[0].io != VIEW_IO_NO);
+    if (may_start && script_once(s, STAGE_APPLIER)) return send_start_applier(s);
     return fail_not_applied(s);
 }
 
@@ -157,7 +168,7 @@ enum verb_next script_drain(struct script *s)
     const struct verb *verb = &s->run->verb;
     const char *position = verb->is_acker ? s->run->reading.received : s->facts->executed;
 
-    if (script_contains(position, verb->target)) return script_done(s);
+    if (script_contains(s, position, verb->target)) return script_done(s);
     if (script_has_holder(s) && !script_may_end_holder(s)) {
         script_name_holder(s, "its applier");
         return script_failed(s);
@@ -179,28 +190,6 @@ static const char *channel_name(const struct script *s)
     return s->facts->channels_n == 1 ? s->facts->channels[0].name : script_free_name(s->facts);
 }
 
-bool script_has_written(const struct script *s)
-{
-    const char *applied = script_cell(s->result, 0, "executed_replica");
-    struct gtid_pos pos, binlog;
-
-    if (applied == NULL || gtid_pos_parse(&pos, applied) != 0 || gtid_pos_parse(&binlog, s->facts->binlog) != 0) {
-        return true;
-    }
-    return gtid_pos_has_own(&binlog, &pos, s->facts->server_id);
-}
-
-/* A server with transactions of its own must not attach: its start position would acknowledge transactions that it
- * never received (A6), or the source would refuse it. */
-static bool has_own_transactions(const struct script *s)
-{
-    const char *applied = script_cell(s->result, 0, "executed_replica");
-
-    /* The applier of a channel from outside keeps running, and writes the binlog before its position. */
-    if (s->facts->outside_n > 0) return script_has_written(s);
-    return applied == NULL || !script_contains(applied, s->facts->binlog);
-}
-
 /* --- no source any more --- */
 
 /* True for a server that a failed plan promoted and that is still a semi-sync source: its applier would wait for acks
@@ -208,14 +197,14 @@ static bool has_own_transactions(const struct script *s)
  * written nothing itself. */
 static bool is_idle_source(const struct script *s)
 {
-    return s->facts->source_enabled && s->facts->read_only && !script_has_written(s);
+    return s->facts->source_enabled && s->facts->read_only && !s->dialect->has_written(s);
 }
 
-static enum verb_next stop_being_source(struct script *s)
+enum verb_next script_stop_being_source(struct script *s)
 {
     script_block(s);
-    script_signal_unless(&s->sql, "@@GLOBAL.read_only", GUARD_OPEN);
-    script_set_global(s, "rpl_semi_sync_master_enabled", "0");
+    script_signal_unless(s, "@@GLOBAL.read_only", GUARD_OPEN);
+    script_set_semi_sync(s, WORD_SOURCE_ENABLED, "0");
     return script_send(s);
 }
 
@@ -227,41 +216,22 @@ static const struct account *own_account(const struct script *s)
     return own != NULL && own->user[0] != '\0' && (s->run->stage & STAGE_SHARED) == 0 ? own : NULL;
 }
 
-/* A former master has no channel whose settings could stay, and the default differs between versions. It uses TLS if it
- * offers TLS itself: the servers of a cluster are set up alike. Each CHANGE MASTER resets the heartbeat period. */
-static void add_tls(struct script *s, const char *name)
-{
-    text_add(&s->sql, "IF @@GLOBAL.have_ssl = 'YES' THEN\n");
-    script_on_channel(s, "CHANGE MASTER", name, "TO MASTER_SSL=1, MASTER_HEARTBEAT_PERIOD=0.25");
-    text_add(&s->sql, "END IF;\nIF @@GLOBAL.have_ssl <> 'YES' THEN\n");
-    script_on_channel(s, "CHANGE MASTER", name, "TO MASTER_SSL=0, MASTER_HEARTBEAT_PERIOD=0.25");
-    text_add(&s->sql, "END IF;\n");
-}
-
 static enum verb_next point_at_source(struct script *s, const char *flag)
 {
     const struct verb_run *run = s->run;
     const struct account *own = own_account(s);
     const char *name = channel_name(s);
+    bool must_stop = the_channel(s) != NULL && !(s->dialect->keeps_relay_log && the_channel(s)->gtid);
 
     script_block(s);
     script_stop_outside(s);
-    if (s->facts->channels_n == 1) script_on_channel(s, "STOP SLAVE", name, "");
-    script_set_global(s, "rpl_semi_sync_slave_enabled", flag);
-    script_make_reign(s); /* Not logged. Without the table the applier would stop at the next reign row. */
+    if (must_stop) script_on_channel(s, "STOP", name, "");
+    script_set_semi_sync(s, WORD_REPLICA_ENABLED, flag);
+    s->dialect->make_reign(s); /* Not logged. Without the table the applier would stop at the next reign row. */
     script_start_outside(s);
-    script_guard(s);
-    script_add_statement(&s->sql, "CHANGE MASTER", name, "TO");
-    text_add(&s->sql, " MASTER_HOST=");
-    text_add_sql(&s->sql, run->verb.source_host);
-    text_addf(&s->sql, ", MASTER_PORT=%u, MASTER_USER=", (unsigned)run->verb.source_port);
-    text_add_sql(&s->sql, own != NULL ? own->user : run->repl_user);
-    text_add(&s->sql, ", MASTER_PASSWORD=");
-    text_add_sql(&s->sql, own != NULL ? own->password : run->repl_password);
-    /* The diagnosis judges by missing heartbeats (docs/design.md), so they are frequent. */
-    text_add(&s->sql, ", MASTER_USE_GTID=slave_pos, MASTER_HEARTBEAT_PERIOD=0.25, MASTER_CONNECT_RETRY=1;\n");
-    if (s->facts->channels_n == 0) add_tls(s, name);
-    script_on_channel(s, "START SLAVE", name, "");
+    if (own != NULL) s->dialect->change_source(s, name, own->user, own->password);
+    else s->dialect->change_source(s, name, run->repl_user, run->repl_password);
+    script_on_channel(s, "START", name, "");
     s->run->secret = true;
     return script_send(s);
 }
@@ -272,10 +242,10 @@ static enum verb_next restart_receiver(struct script *s, const char *flag)
 {
     script_block(s);
     script_stop_outside(s);
-    if (the_channel(s)->io != VIEW_IO_NO) script_on_channel(s, "STOP SLAVE", channel_name(s), "IO_THREAD");
-    script_set_global(s, "rpl_semi_sync_slave_enabled", flag);
+    if (the_channel(s)->io != VIEW_IO_NO) script_on_channel(s, "STOP", channel_name(s), "IO_THREAD");
+    script_set_semi_sync(s, WORD_REPLICA_ENABLED, flag);
     script_start_outside(s);
-    script_on_channel(s, "START SLAVE", channel_name(s), "IO_THREAD");
+    script_on_channel(s, "START", channel_name(s), "IO_THREAD");
     return script_send(s);
 }
 
@@ -289,25 +259,27 @@ static enum verb_next point(struct script *s, bool is_acker)
     if (facts->channels_n > 1) return script_fail(s, "the server has %u channels, expected one", facts->channels_n);
     if ((s->run->stage & STAGE_POINTED) != 0) {
         if (channel != NULL && channel->io == VIEW_IO_NO && channel->io_errno != 0) {
-            s->run->outcome.refused = channel->io_errno == SOURCE_CANNOT_SEND;
+            s->run->outcome.refused = cannot_send(channel->io_errno);
             return script_fail(s, "the receiver stopped with error %u: %s", channel->io_errno, channel->error);
         }
         return script_poll(s, "the receiver to connect");
     }
     if (channel != NULL && channel->io != VIEW_IO_NO && script_once(s, STAGE_STOPPED)) {
         script_block(s);
-        if (!channel->applier) add_start_applier(s, channel->name); /* Impossible once the receiver is stopped. */
-        script_on_channel(s, "STOP SLAVE", channel->name, "IO_THREAD");
+        if (!channel->applier) s->dialect->start_applier(s, channel->name); /* While the receiver runs. */
+        script_on_channel(s, "STOP", channel->name, "IO_THREAD");
         return script_send(s);
     }
     if (channel != NULL && channel->io != VIEW_IO_NO) return script_poll(s, "the receiver to stop");
-    if (!script_has_all_received(facts)) {
+    if (!script_has_all_received(s)) {
         if (script_is_applying(facts)) return script_poll(s, "the applier to execute what was received");
-        bool is_at_source = s->run->verb.may_refetch && script_contains(s->run->verb.target, s->run->reading.received);
+        if (can_continue(s) && script_once(s, STAGE_APPLIER)) return send_start_applier(s);
+        bool is_at_source =
+            s->run->verb.may_refetch && script_contains(s, s->run->verb.target, s->run->reading.received);
         if (!is_at_source) return fail_not_applied(s);
     }
     /* Not checked before: a working applier writes the binlog before its position. */
-    if (has_own_transactions(s)) {
+    if (s->dialect->has_own_transactions(s)) {
         return script_fail(s, "the server has transactions of its own (%s): it must be rewound or rebuilt first",
                            facts->binlog);
     }
@@ -336,7 +308,7 @@ static bool has_own_account_failed(const struct script *s)
 
     if ((s->run->stage & STAGE_POINTED) == 0 || own_account(s) == NULL || channel == NULL) return false;
     uint32_t error = channel->io != VIEW_IO_YES ? channel->io_errno : 0;
-    return error != 0 && error != SOURCE_CANNOT_SEND && error / 1000 != 2;
+    return error != 0 && !cannot_send(error) && error / 1000 != 2;
 }
 
 /* True when the source refuses the account that the channel had before, or the verb asks for another one. A restart of
@@ -346,7 +318,8 @@ static bool needs_other_account(const struct script *s)
     const struct view_channel *channel = the_channel(s);
     const char *wanted = s->run->verb.account;
     uint32_t error = channel->io == VIEW_IO_CONNECTING ? channel->io_errno : 0;
-    bool is_refused = error == 1045 || error == 1698 || error == VIEW_ACCOUNT_LOCKED;
+    bool is_refused = error == 1045 || error == 1698 || error == VIEW_ACCOUNT_LOCKED || error == 3118 ||
+                      error == NEEDS_KEY;
 
     if ((s->run->stage & STAGE_POINTED) != 0) return false;
     return is_refused || (wanted[0] != '\0' && !text_equal(channel->user, wanted));
@@ -367,13 +340,13 @@ static enum verb_next point_again(struct script *s, bool is_acker)
 
 enum verb_next script_catch_up(struct script *s)
 {
-    if (is_idle_source(s) && script_once(s, STAGE_NO_SOURCE)) return stop_being_source(s);
-    if (script_has_executed(s->facts, s->run->verb.target)) {
+    if (is_idle_source(s) && script_once(s, STAGE_NO_SOURCE)) return script_stop_being_source(s);
+    if (script_has_executed(s)) {
         if (!script_is_receiving(s->facts)) return script_done(s);
         if (script_once(s, STAGE_FLAG)) return stop_receivers(s);
         return script_poll(s, "the receiver to stop");
     }
-    if (script_is_past(s->facts, s->run->verb.target)) {
+    if (script_is_past(s)) {
         /* The source has sent other transactions than those of the target: stop before it sends more. */
         if (script_is_receiving(s->facts) && script_once(s, STAGE_FLAG)) return stop_receivers(s);
         return script_fail_past(s, "not caught up");
@@ -400,9 +373,7 @@ static enum verb_next start_applier(struct script *s)
     if (!script_once(s, STAGE_APPLIER)) {
         return script_fail(s, "the applier stopped again with error %u: %s", channel->sql_errno, channel->error);
     }
-    script_block(s);
-    add_start_applier(s, channel->name);
-    return script_send(s);
+    return send_start_applier(s);
 }
 
 /* True for the old master of a switchover that has written nothing since, and lacks its position as a replica. */
@@ -410,9 +381,10 @@ static bool is_at_freeze(const struct script *s)
 {
     const struct verb *verb = &s->run->verb;
 
+    if (s->dialect->resume_at_freeze == NULL) return false;
     return verb->kind == VERB_FOLLOW && verb->until[0] != '\0' && s->facts->channels_n == 0 &&
-           script_contains(verb->until, s->facts->binlog) && script_contains(s->facts->binlog, verb->until) &&
-           has_own_transactions(s);
+           script_contains(s, verb->until, s->facts->binlog) && script_contains(s, s->facts->binlog, verb->until) &&
+           s->dialect->has_own_transactions(s);
 }
 
 enum verb_next script_follow(struct script *s)
@@ -420,15 +392,15 @@ enum verb_next script_follow(struct script *s)
     bool is_acker = s->run->verb.is_acker;
     bool was_touched = (s->run->stage & (STAGE_POINTED | STAGE_RESTARTED)) != 0;
 
-    if (is_at_freeze(s) && script_once(s, STAGE_RESUMED)) return script_resume_at_freeze(s);
-    if (is_idle_source(s) && script_once(s, STAGE_NO_SOURCE)) return stop_being_source(s);
+    if (is_at_freeze(s) && script_once(s, STAGE_RESUMED)) return s->dialect->resume_at_freeze(s);
+    if (is_idle_source(s) && script_once(s, STAGE_NO_SOURCE)) return script_stop_being_source(s);
     if (has_own_account_failed(s)) return point_again(s, is_acker);
     /* An acker that is to become a plain replica is detached even when its applier does not start: until then no other
      * server can take its place. */
     bool is_to_detach = s->facts->replica_on && !is_acker && (s->run->stage & STAGE_APPLIER) != 0;
     if (is_halted(s) && !is_to_detach) return start_applier(s);
     /* The receiver gave up, or was stopped: restart it. If that fails, point() sets source, account and password. */
-    bool has_ended = is_set_up(s) && !is_following(s) && !has_own_transactions(s);
+    bool has_ended = is_set_up(s) && !is_following(s) && !s->dialect->has_own_transactions(s);
     if (has_ended && script_once(s, STAGE_RESTARTED)) return restart_receiver(s, is_acker ? "1" : "0");
     if (!is_following(s)) return point(s, is_acker);
     if (needs_other_account(s)) return point_again(s, is_acker);
@@ -446,8 +418,8 @@ static enum verb_next end_receiver(struct script *s)
 {
     if (the_channel(s)->applier) return restart_receiver(s, "0");
     script_block(s);
-    script_on_channel(s, "STOP SLAVE", channel_name(s), "IO_THREAD");
-    script_set_global(s, "rpl_semi_sync_slave_enabled", "0");
+    script_on_channel(s, "STOP", channel_name(s), "IO_THREAD");
+    script_set_semi_sync(s, WORD_REPLICA_ENABLED, "0");
     return script_send(s);
 }
 

@@ -4,7 +4,7 @@
  * ended until two scans a second apart find none: a login may have been under way. Nothing is logged, so nothing waits
  * for an acknowledgement. Failure mode: more ackers stay attached than the verb expects, so the replica may use another
  * account: the verb does not succeed. */
-#include "mysql/mariadb/verb_script.h"
+#include "mysql/verbs/verbs.h"
 
 enum { STAGE_ALTERED = 1u << 0, STAGE_SCANNING = 1u << 1 };
 
@@ -15,12 +15,11 @@ enum { APART_MS = 1000 };
 static enum verb_next alter_account(struct script *s, const char *action)
 {
     script_block(s);
-    text_add(&s->sql, "DECLARE missing TEXT;\n");
-    script_need(&s->sql, "SELECT 'CREATE USER' AS p UNION SELECT 'PROCESS'");
+    s->dialect->need(s, "SELECT 'CREATE USER' AS p UNION SELECT 'PROCESS'");
     script_guard(s);
-    text_add(&s->sql, "ALTER USER ");
+    text_addf(&s->sql, "%sALTER USER ", s->dialect->before_write);
     text_add_sql(&s->sql, s->run->verb.account);
-    text_addf(&s->sql, " ACCOUNT %s;\n", action);
+    text_addf(&s->sql, " ACCOUNT %s;\n%s", action, s->dialect->after_write);
     return script_send(s);
 }
 
@@ -33,8 +32,7 @@ static enum verb_next scan(struct script *s)
     text_add(&text, "USER = ");
     text_add_sql(&text, s->run->verb.account);
     MUST(!text.cut);
-    script_block(s);
-    text_add(&s->sql, "DECLARE CONTINUE HANDLER FOR 1094 BEGIN END;\n"); /* The session has ended meanwhile. */
+    script_block_killing(s);
     text_addf(&s->sql, "SELECT (SELECT COUNT(*) FROM information_schema.PROCESSLIST WHERE %s) AS account_sessions;\n",
               where);
     script_guard(s);

@@ -4,7 +4,7 @@
  * switched on without a time-out; from then on commits wait.
  * Failure modes: no acker is attached, or another server as well, whose acknowledgement would count (A6): nothing is
  * changed, except that the connection of a lost replica is ended; the master is read-only: the verb fails. */
-#include "mysql/mariadb/verb_script.h"
+#include "mysql/verbs/verbs.h"
 
 enum { STAGE_SET = 1u << 0, STAGE_CUT_OFF = 1u << 1 };
 
@@ -19,10 +19,10 @@ static enum verb_next switch_on(struct script *s)
     char condition[FSM_TEXT_SIZE];
     struct text text = TEXT_ON(condition);
 
-    text_addf(&text, "(SELECT COUNT(*) FROM information_schema.GLOBAL_STATUS WHERE VARIABLE_NAME ="
-                     " 'RPL_SEMI_SYNC_MASTER_CLIENTS' AND VARIABLE_VALUE + 0 = %u) = 1", (unsigned)s->run->verb.k);
+    text_addf(&text, "(SELECT COUNT(*) FROM %s WHERE VARIABLE_NAME = '%s' AND VARIABLE_VALUE + 0 = %u) = 1",
+              s->dialect->status_table, words_for(s->facts, WORD_SOURCE_CLIENTS), (unsigned)s->run->verb.k);
     script_block(s);
-    script_signal_unless(&s->sql, condition, GUARD_NO_ACKER);
+    script_signal_unless(s, condition, GUARD_NO_ACKER);
     script_set_lossless(s);
     return script_send(s);
 }

@@ -13,60 +13,54 @@
  * - The session was lost between two requests, and the lock with it: the guard refuses, and the takeover is done again,
  *   once.
  * - A request gets no answer: the outcome is UNKNOWN. */
-#include "mysql/mariadb/mariadb.h"
-#include "mysql/mariadb/verb_script.h"
 #include "mysql/probe.h"
+#include "mysql/verbs/verbs.h"
+#include "plan/position.h"
 
-enum { PHASE_START = 0, PHASE_READ, PHASE_TAKEOVER, PHASE_SCRIPT, PHASE_LOCKS };
+enum { PHASE_START = 0, PHASE_READ, PHASE_TAKEOVER, PHASE_SCRIPT, PHASE_LOCKS, PHASE_GUARDS };
 
 enum {
-    LOCK_WAIT_TIMEOUT = 1205, /* The server's error number. */
+    LOCK_WAIT_TIMEOUT = 1205, /* The server's error numbers. */
+    SEVERAL_ROWS = 1242,      /* The guard of an installation (mysql/mysql/procedures.c). */
+    NO_SUCH_PROCEDURE = 1305,
     ENDING_MS = 50,           /* Time in which an ended session releases its locks. */
 };
 
-enum { STAGE_RETAKEN = 1u << 31 };
+enum { STAGE_REPAIRED = 1u << 30, STAGE_RETAKEN = 1u << 31 };
 
-static const struct {
-    script_fn *script;
-    bool needs_lock;
-} scripts[VERB_KINDS_N] = {
-    [VERB_ENROL] = {script_enrol, false}, /* The script takes the lock, since there may be no fence row yet. */
-    [VERB_REVOKE] = {script_revoke, true},
-    [VERB_APPLY] = {script_apply, true},
-    [VERB_CATCH_UP] = {script_catch_up, true},
-    [VERB_PROMOTE] = {script_promote, true},
-    [VERB_FOLLOW] = {script_follow, true},
-    [VERB_ATTACHED] = {script_attached, true},
-    [VERB_REIGN_ROW] = {script_reign_row, false}, /* Runs in a session of its own (docs/design.md, S3). */
-    [VERB_OPEN] = {script_open, true},
-    [VERB_ACKNOWLEDGE] = {script_acknowledge, true},
-    [VERB_PROTECT] = {script_protect, true},
-    [VERB_DETACH] = {script_detach, true},
-    [VERB_LOCK_OUT] = {script_lock_out, true},
-    [VERB_UNLOCK] = {script_unlock, true},
-    [VERB_TUNE] = {script_tune, true},
-    [VERB_CLEAR] = {script_clear, true},
-    [VERB_CLOSE] = {script_close, true},
-    [VERB_INSPECT] = {script_inspect, true},
-    [VERB_ROTATE] = {script_rotate, true},
-    [VERB_DRAIN] = {script_drain, true},
-    [VERB_FREEZE] = {script_freeze, true},
-    [VERB_THAW] = {script_thaw, true},
-    [VERB_EVICT] = {script_evict, true},
-    [VERB_RELEASE] = {script_release, true},
-    [VERB_SALVAGE] = {script_salvage, true},
-    [VERB_FETCH_TAIL] = {script_fetch_tail, true},
-    [VERB_UNDO] = {script_undo, true},
-    [VERB_REJOIN] = {script_rejoin, true},
+/* The others are in the dialects. */
+static script_fn *const scripts[VERB_KINDS_N] = {
+    [VERB_REVOKE] = script_revoke,
+    [VERB_APPLY] = script_apply,
+    [VERB_CATCH_UP] = script_catch_up,
+    [VERB_PROMOTE] = script_promote,
+    [VERB_FOLLOW] = script_follow,
+    [VERB_ATTACHED] = script_attached,
+    [VERB_REIGN_ROW] = script_reign_row,
+    [VERB_OPEN] = script_open,
+    [VERB_PROTECT] = script_protect,
+    [VERB_DETACH] = script_detach,
+    [VERB_LOCK_OUT] = script_lock_out,
+    [VERB_UNLOCK] = script_unlock,
+    [VERB_TUNE] = script_tune,
+    [VERB_CLEAR] = script_clear,
+    [VERB_INSPECT] = script_inspect,
+    [VERB_ROTATE] = script_rotate,
+    [VERB_DRAIN] = script_drain,
+    [VERB_FREEZE] = script_freeze,
+    [VERB_THAW] = script_thaw,
+    [VERB_EVICT] = script_evict,
+    [VERB_RELEASE] = script_release,
 };
 
-static enum verb_next send_probe(struct verb_run *run, unsigned phase)
+static enum verb_next send_probe(const struct script *s, unsigned phase)
 {
+    struct verb_run *run = s->run;
     struct text sql = TEXT_ON(run->sql);
 
     run->secret = false;
     run->phase = phase;
-    probe_mariadb_write_for_verb(&sql, run->verb.kind);
+    s->dialect->write_probe(&sql, run->verb.kind);
     MUST(!sql.cut);
     return VERB_SEND;
 }
@@ -86,8 +80,20 @@ static enum verb_next retake(struct script *s)
 {
     s->run->locked = false;
     if (!script_once(s, STAGE_RETAKEN)) return script_fail(s, "the control session was lost twice");
-    s->run->stage = STAGE_RETAKEN;
-    return send_probe(s->run, PHASE_READ);
+    s->run->stage &= STAGE_RETAKEN | STAGE_REPAIRED;
+    return send_probe(s, PHASE_READ);
+}
+
+/* A stored procedure was dropped. The verb begins again when all are installed, but only once per run. */
+static enum verb_next repair_guards(struct script *s)
+{
+    if (!script_once(s, STAGE_REPAIRED)) {
+        return script_fail(s, "the stored procedures of the schema regent are missing again after Regent has installed "
+                              "them: stop the job that drops them");
+    }
+    s->run->stage &= STAGE_RETAKEN | STAGE_REPAIRED;
+    s->run->phase = PHASE_GUARDS;
+    return s->dialect->install_guards(s);
 }
 
 /* A backup job or a report has locked the server. A takeover continues once the session that holds the lock was ended.
@@ -97,7 +103,7 @@ static enum verb_next after_lock_wait(struct script *s)
     struct verb_run *run = s->run;
 
     if (run->phase == PHASE_LOCKS) return script_fail(s, "error %u: %s", s->result->code, s->result->error);
-    run->mariadb.held_up = run->phase == PHASE_TAKEOVER;
+    run->held_up = run->phase == PHASE_TAKEOVER;
     run->phase = PHASE_LOCKS;
     return script_find_holder(s, true);
 }
@@ -106,11 +112,11 @@ static enum verb_next end_holder(struct script *s)
 {
     struct verb_run *run = s->run;
 
-    if (run->mariadb.has_ended || script_is_holder_ending(s)) {
-        run->mariadb.has_ended = false;
+    if (run->has_ended || script_is_holder_ending(s)) {
+        run->has_ended = false;
         run->phase = PHASE_SCRIPT;
         run->wait_ms = ENDING_MS;
-        if (run->mariadb.held_up) return VERB_WAIT;
+        if (run->held_up) return VERB_WAIT;
         return script_fail(s, "a lock held up the server, and the session that held the lock was ended: Regent "
                               "retries");
     }
@@ -122,16 +128,17 @@ static enum verb_next end_holder(struct script *s)
         script_name_holder(s, "every write");
         return script_failed(s);
     }
-    run->mariadb.has_ended = true;
+    run->has_ended = true;
     return script_end_holder(s);
 }
 
 /* The server answered with an error: the statement that failed changed nothing. The facts show the effects of those
  * before it when the verb is retried. */
-static enum verb_next after_error(struct script *s)
+enum verb_next script_refused(struct script *s, unsigned code)
 {
-    if (s->result->code == LOCK_WAIT_TIMEOUT) return after_lock_wait(s);
-    switch ((enum script_guard)s->result->code) {
+    if (code == LOCK_WAIT_TIMEOUT) return after_lock_wait(s);
+    if (code == NO_SUCH_PROCEDURE && s->dialect->install_guards != NULL) return repair_guards(s);
+    switch (code == SEVERAL_ROWS ? GUARD_LATE : (enum script_guard)code) {
     case GUARD_NO_LOCK:
     case GUARD_NO_TOKEN:
         return retake(s);
@@ -184,31 +191,29 @@ static bool keep_clock(struct verb_run *run, const struct db_result *result)
     return TEXT_COPY(run->clock, now);
 }
 
-static bool keep_term(struct verb_run *run, const struct db_result *result)
+static bool keep_term(struct verb_run *run, const struct db_result *result, const struct view_facts *facts)
 {
     const char *term = script_cell(result, 0, "fence_term");
 
-    return term != NULL && text_to_u64(term, &run->stored_term);
+    return term == NULL ? facts->identity[0] == '\0' : text_to_u64(term, &run->stored_term);
 }
 
 /* Keeps what every verb reports: positions, identity, server id, incarnation, commits that did not wait. */
 static bool keep_facts(struct verb_run *run, const struct view_facts *facts)
 {
     struct view_reading *reading = &run->reading;
-    struct gtid_pos all;
+    char all[FSM_GTID_SIZE] = "";
 
-    if (gtid_pos_parse(&all, facts->executed) != 0) return false;
+    if (!position_add(run->flavour, all, facts->executed)) return false;
     for (unsigned c = 0; c < script_channels(facts); c++) {
-        struct gtid_pos received;
-        if (gtid_pos_parse(&received, facts->channels[c].received) != 0) return false;
-        if (gtid_pos_union(&all, &received) != 0) return false;
+        if (!position_add(run->flavour, all, facts->channels[c].received)) return false;
     }
     reading->server_id = facts->server_id;
     reading->started_s = facts->started_s;
     reading->no_tx = facts->no_tx;
     reading->asked_at = run->sent_at;
-    reading->set = gtid_pos_set(&all, reading->received, sizeof(reading->received)) &&
-                   TEXT_COPY(reading->executed, facts->executed) && TEXT_COPY(reading->identity, facts->identity);
+    reading->set = TEXT_COPY(reading->received, all) && TEXT_COPY(reading->executed, facts->executed) &&
+                   TEXT_COPY(reading->identity, facts->identity);
     return reading->set;
 }
 
@@ -223,30 +228,35 @@ static enum verb_next decide(struct script *s)
 {
     struct verb_run *run = s->run;
     const struct view_facts *facts = s->facts;
+    enum verb_kind kind = run->verb.kind;
     bool taken = run->phase == PHASE_TAKEOVER;
 
     if (!script_may_act(s)) return VERB_END;
+    if (facts->mysql.lacks_guards && kind != VERB_ENROL) return repair_guards(s);
     if (run->phase == PHASE_LOCKS) return end_holder(s);
     if (taken) run->locked = true;
     bool is_ours = run->locked && script_is_stored(s) && facts->fence_epoch >= run->verb.epoch;
-    if (scripts[run->verb.kind].needs_lock && !is_ours) return taken ? retake(s) : take_over(s);
+    /* ENROL takes the lock itself, since there may be no fence row yet. REIGN_ROW has a session of its own (S3). */
+    bool needs_lock = kind != VERB_ENROL && kind != VERB_REIGN_ROW;
+    if (needs_lock && !is_ours) return taken ? retake(s) : take_over(s);
     run->phase = PHASE_SCRIPT;
-    return scripts[run->verb.kind].script(s);
+    return scripts[kind] != NULL ? scripts[kind](s) : s->dialect->scripts[kind](s);
 }
 
-enum verb_next verb_mariadb_next(struct verb_run *run, const struct db_result *result)
+enum verb_next script_next(const struct dialect *dialect, struct verb_run *run, const struct db_result *result)
 {
     struct view_facts facts;
     char why[FSM_TEXT_SIZE];
     struct text error = TEXT_ON(why);
-    struct script s = {.run = run, .facts = &facts, .result = result};
+    struct script s = {.dialect = dialect, .run = run, .facts = &facts, .result = result};
+    enum verb_next next;
 
     if (result == NULL && run->left_ms == 0) {
         if (run->outcome.error[0] == '\0') (void)TEXT_COPY(run->outcome.error, "not in time: nothing was sent");
         run->outcome.state = VERB_STATE_FAILED;
         return VERB_END;
     }
-    if (result == NULL) return send_probe(run, run->phase == PHASE_START ? PHASE_READ : run->phase);
+    if (result == NULL) return send_probe(&s, run->phase == PHASE_START ? PHASE_READ : run->phase);
     s.sql = TEXT_ON(run->sql);
     s.error = TEXT_ON(run->outcome.error);
     run->secret = false;
@@ -254,17 +264,13 @@ enum verb_next verb_mariadb_next(struct verb_run *run, const struct db_result *r
     if (result->status == DB_LOST || result->status == DB_TIMED_OUT || result->status == DB_CANCELED) {
         return end_unknown(run, result);
     }
-    if (run->phase == PHASE_SCRIPT && salvage_is_unread(&s)) return salvage_read_less(&s);
-    if (result->status == DB_ERROR && run->phase != PHASE_READ) return after_error(&s);
+    if (run->phase == PHASE_SCRIPT && dialect->takes_answer(&s, &next)) return next;
+    bool has_failed = result->status == DB_ERROR && !probe_is_answered(run->flavour, result);
+    if (has_failed && run->phase != PHASE_READ) return script_refused(&s, result->code);
     if (probe_read(run->flavour, result, &facts, &error) != VIEW_OK) return script_fail(&s, "%s", why);
     if (facts.channels_n <= VIEW_CHANNELS_MAX) script_set_outside(&run->verb, &facts);
-    if (!keep_clock(run, result) || !keep_term(run, result) || !keep_facts(run, &facts)) {
+    if (!keep_clock(run, result) || !keep_term(run, result, &facts) || !keep_facts(run, &facts)) {
         return script_fail(&s, "the server's clock, fence or positions cannot be read");
     }
     return decide(&s);
-}
-
-void verb_mariadb_positions(const struct verb_run *run, fsm_position_fn *each, void *arg)
-{
-    each(arg, run->mariadb.relay_log.whole);
 }

@@ -2,16 +2,17 @@
  *
  * That is DDL, a statement that has run for two seconds, a transaction of that age that has changed or locked rows,
  * and a prepared XA transaction without a session. A lock of the whole server holds up the takeover before this script
- * (verb_locks.c). The verb fails while there is such work, and lists it; with verb.ends_locks it ends the sessions. */
-#include "mysql/mariadb/verb_script.h"
+ * (locks.c). The verb fails while there is such work, and lists it; with verb.ends_locks it ends the sessions. */
+#include "mysql/verbs/verbs.h"
 
 enum { STAGE_ASKED = 1u << 0, STAGE_ENDED = 1u << 1 };
 
 /* InnoDB gives the start in the time zone of the host. */
 #define AGE_S "TIMESTAMPDIFF(SECOND, trx_started, CONVERT_TZ(NOW(), '+00:00', 'SYSTEM'))"
 
+/* A format for the condition that a session is a client's. */
 #define IS_IN_THE_WAY                                                                                                 \
-    SCRIPT_CLIENTS " AND (INFO IS NOT NULL AND TIME >= 2 OR INFO RLIKE '(?s)^([[:space:]]|/[*].*?[*]/)*(ALTER|CREATE"  \
+    "%s AND (INFO IS NOT NULL AND TIME >= 2 OR INFO RLIKE '(?s)^([[:space:]]|/[*].*?[*]/)*(ALTER|CREATE"              \
     "|DROP|RENAME|TRUNCATE|OPTIMIZE|REPAIR)[[:space:]]' OR ID IN (SELECT trx_mysql_thread_id FROM"                    \
     " information_schema.INNODB_TRX WHERE trx_rows_modified + trx_rows_locked > 0 AND " AGE_S " >= 2))"
 
@@ -26,16 +27,18 @@ static const char question[] =
 
 static enum verb_next end_sessions(struct script *s, struct db_reader *in)
 {
-    struct text ended = TEXT_ON(s->run->outcome.ended);
+    char where[1024];
+    struct text text = TEXT_ON(where), ended = TEXT_ON(s->run->outcome.ended);
 
     for (uint32_t r = 0; r < in->set->rows_n; r++) {
         if (db_read_u64(in, r, "blocker_id", 0) == 0) continue;
         text_addf(&ended, "%s%s", ended.len == 0 ? "ended for a switchover: " : "; ", db_text(in, r, "blocker"));
     }
-    script_block(s);
-    text_add(&s->sql, "DECLARE CONTINUE HANDLER FOR 1094 BEGIN END;\n"); /* The session has ended meanwhile. */
+    text_addf(&text, IS_IN_THE_WAY " AND %s", s->dialect->sessions.is_client, s->dialect->sessions.is_not_committing);
+    MUST(!text.cut);
+    script_block_killing(s);
     script_guard(s);
-    script_kill(s, IS_IN_THE_WAY " AND " SCRIPT_NOT_COMMITTING);
+    script_kill(s, where);
     return script_send(s);
 }
 
@@ -46,7 +49,7 @@ enum verb_next script_inspect(struct script *s)
     if ((s->run->stage & STAGE_ENDED) != 0) return script_fail(s, "long transactions have not ended in time");
     if (script_once(s, STAGE_ASKED)) {
         script_block(s);
-        text_add(&s->sql, question);
+        text_addf(&s->sql, question, s->dialect->sessions.is_client);
         return script_send(s);
     }
     if (in.set == NULL) return script_fail(s, "the process list cannot be read");

@@ -1,0 +1,138 @@
+/* MariaDB's dialect: a request is one anonymous compound statement, with the guards written out in it. PURE. */
+#include "lib/base/mutant.h"
+#include "mysql/mariadb/mariadb.h"
+#include "mysql/mariadb/verbs.h"
+
+static const char signal_guard[] = " IF @regent <> 0 THEN SIGNAL SQLSTATE '45000' SET MYSQL_ERRNO = @regent,"
+                                   " MESSAGE_TEXT = 'regent: refused by the guard'; END IF;\n";
+
+static void add_guard(struct script *s, bool is_taken, const char *lock)
+{
+    const struct verb_run *run = s->run;
+    unsigned long long token = run->verb.token, term = run->verb.term;
+
+    text_addf(&s->sql, "SET @regent = IFNULL((SELECT CASE WHEN token > %llu OR (token = %llu AND term > %llu) THEN %d",
+              token, token, term, MUTANT(ignore_token) ? 0 : (int)GUARD_STALE);
+    if (is_taken) text_addf(&s->sql, " WHEN token < %llu OR term < %llu THEN %d", token, term, GUARD_NO_TOKEN);
+    text_add(&s->sql, " WHEN identity <> ");
+    text_add_sql(&s->sql, run->verb.identity);
+    text_addf(&s->sql, " THEN %d WHEN ", GUARD_IDENTITY);
+    script_add_deadline(&s->sql, run);
+    text_addf(&s->sql, " THEN %d", GUARD_LATE);
+    if (lock != NULL && !MUTANT(no_lock)) {
+        text_addf(&s->sql, " WHEN NOT (IS_USED_LOCK('%s') <=> CONNECTION_ID()) OR @@sql_log_bin THEN %d", lock,
+                  GUARD_NO_LOCK);
+    }
+    text_addf(&s->sql, " ELSE 0 END FROM regent.fence WHERE id = 1), %d);", GUARD_NOT_ENROLLED);
+    text_add(&s->sql, signal_guard);
+}
+
+static void signal_unless(struct script *s, const char *condition, int code)
+{
+    text_addf(&s->sql, "IF NOT (%s) THEN SIGNAL SQLSTATE '45000' SET MYSQL_ERRNO = %d,"
+                       " MESSAGE_TEXT = 'regent: refused'; END IF;\n", condition, code);
+}
+
+/* Needs the IF: a CREATE ... IF NOT EXISTS without effect is still logged, and would wait for an ack. */
+static void make_reign(struct script *s)
+{
+    script_guard(s);
+    text_add(&s->sql, "IF NOT EXISTS (SELECT 1 FROM information_schema.TABLES WHERE TABLE_SCHEMA = 'regent'"
+                      " AND TABLE_NAME = 'reign') THEN\n");
+    text_add(&s->sql, script_schema);
+    text_add(&s->sql, script_reign_table);
+    text_add(&s->sql, "END IF;\n");
+}
+
+void mariadb_need(struct text *sql, const char *privileges)
+{
+    text_add(sql, "SELECT GROUP_CONCAT(p) INTO missing");
+    script_add_missing(sql, privileges);
+    text_addf(sql, ";\nIF missing IS NOT NULL THEN SET missing = LEFT(CONCAT(CURRENT_USER(), ' lacks ', missing), 120);"
+                   " SIGNAL SQLSTATE '45000' SET MYSQL_ERRNO = %d, MESSAGE_TEXT = missing; END IF;\n",
+              (int)GUARD_GRANTS);
+}
+
+static void need(struct script *s, const char *privileges)
+{
+    text_add(&s->sql, "DECLARE missing TEXT;\n");
+    mariadb_need(&s->sql, privileges);
+}
+
+static void kill_sessions(struct script *s, const char *where)
+{
+    text_addf(&s->sql, "FOR r IN (SELECT ID FROM information_schema.PROCESSLIST WHERE ID <> CONNECTION_ID() AND %s)"
+                       " DO KILL %s r.ID; END FOR;\n",
+              where, MUTANT(kill_query) ? "QUERY" : "CONNECTION");
+}
+
+static void store(struct script *s)
+{
+    const struct verb *verb = &s->run->verb;
+
+    text_addf(&s->sql,
+              "UPDATE regent.fence SET token = %llu, term = %llu, epoch = GREATEST(epoch, %llu) WHERE id = 1;\n",
+              (unsigned long long)verb->token, (unsigned long long)verb->term, (unsigned long long)verb->epoch);
+}
+
+void mariadb_keep_former(struct script *s, void (*guard)(struct script *s), const char *names)
+{
+    text_add(&s->sql, "keep_former: BEGIN\n");
+    guard(s);
+    text_add(&s->sql, script_former_table);
+    guard(s);
+    text_addf(&s->sql, "INSERT INTO regent.former SELECT LOWER(VARIABLE_NAME), GLOBAL_VALUE FROM"
+                       " information_schema.SYSTEM_VARIABLES WHERE VARIABLE_NAME IN (%s) ON DUPLICATE KEY UPDATE"
+                       " was = IFNULL(was, VALUES(was));\nEND keep_former;\n", names);
+}
+
+const struct dialect dialect_mariadb = {
+    .begin = "BEGIN NOT ATOMIC\n",
+    .end = "END;\n",
+    .allows_gone = "DECLARE CONTINUE HANDLER FOR 1094 BEGIN END;\n",
+    .before_write = "",
+    .after_write = "",
+    .status_table = "information_schema.GLOBAL_STATUS",
+    .sessions = {
+        .is_client = MARIADB_CLIENTS,
+        .is_dump = "COMMAND = 'Binlog Dump'",
+        /* The end of a committing session would answer OK to its group without an ack (sim/FACTS.md SS-6). */
+        .is_not_committing = "IFNULL(STATE, '') NOT IN ('Commit', 'Waiting for semi-sync ACK from slave')",
+        .is_frozen = "STATE = 'Waiting for backup lock'",
+        .is_slow = "TIME_MS >= 100",
+        .order = " ORDER BY IFNULL(STATE, '') = 'Waiting for semi-sync ACK from slave'",
+    },
+    .write_probe = probe_mariadb_write_for_verb,
+    .takes_answer = mariadb_takes_page,
+    .guard = add_guard,
+    .signal_unless = signal_unless,
+    .need = need,
+    .kill = kill_sessions,
+    .store = store,
+    .on_channel = mariadb_on_channel,
+    .start_applier = mariadb_start_applier,
+    .change_source = mariadb_change_source,
+    .prepare_source = mariadb_rotate_long_log,
+    .make_reign = make_reign,
+    .keep_former = mariadb_keep_former,
+    .search_holder = mariadb_search_holder,
+    .place = mariadb_place,
+    .has_forgotten = mariadb_has_forgotten,
+    .has_written = mariadb_has_written,
+    .has_own_transactions = mariadb_has_own_transactions,
+    .can_resume = mariadb_can_resume,
+    .scripts = {
+        [VERB_ENROL] = mariadb_enrol,
+        [VERB_ACKNOWLEDGE] = mariadb_acknowledge,
+        [VERB_CLOSE] = mariadb_close,
+        [VERB_SALVAGE] = mariadb_salvage,
+        [VERB_FETCH_TAIL] = mariadb_fetch_tail,
+        [VERB_UNDO] = mariadb_undo,
+        [VERB_REJOIN] = mariadb_rejoin,
+    },
+    .adjust = mariadb_adjust,
+    .send_freeze = mariadb_send_freeze,
+    .resume_at_freeze = mariadb_resume_at_freeze,
+    .events_on = mariadb_events_on,
+    .events_park = mariadb_events_park,
+};

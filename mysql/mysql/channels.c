@@ -1,0 +1,120 @@
+/* MySQL's statements about channels, and the script that gives a channel auto-position and heartbeats. PURE.
+ *
+ * Any CHANGE discards the relay log when both threads are stopped. With the applier running it keeps it, and takes all
+ * options of the receiver but auto-position. */
+#include "mysql/mysql/verbs.h"
+
+enum { STAGE_CHANGED = 1u << 4, STAGE_STOPPED = 1u << 5, STAGE_GIVEN_UP = 1u << 6 }; /* Above those of ENROL. */
+
+enum { APPLY_MS = 2000 };
+
+static void end_statement(struct text *sql, const char *channel)
+{
+    text_add(sql, " FOR CHANNEL ");
+    text_add_sql(sql, channel);
+    text_add(sql, ";\n");
+}
+
+void my_add_on_channel(struct text *sql, const struct view_facts *facts, const char *action, const char *channel,
+                       const char *part)
+{
+    text_addf(sql, "%s %s%s%s", action, words_for(facts, WORD_REPLICA), part[0] != '\0' ? " " : "", part);
+    end_statement(sql, channel);
+}
+
+void my_on_channel(struct script *s, const char *action, const char *channel, const char *part)
+{
+    script_guard(s);
+    my_add_on_channel(&s->sql, s->facts, action, channel, part);
+}
+
+void my_start_applier(struct script *s, const char *channel)
+{
+    my_on_channel(s, "START", channel, "SQL_THREAD");
+}
+
+/* The diagnosis judges by missing heartbeats, so they are frequent. Since 8.1 a receiver gives up after ten tries by
+ * default; these last a year. Without TLS, caching_sha2_password needs the source's public key. */
+static void end_change(struct script *s, const char *channel)
+{
+    const char *source = words_for(s->facts, WORD_SOURCE);
+
+    if (s->facts->channels_n == 0 || !s->facts->channels[0].gtid) text_addf(&s->sql, " %s_AUTO_POSITION=1,", source);
+    text_addf(&s->sql, " %s_HEARTBEAT_PERIOD=0.25, %s_CONNECT_RETRY=1, %s_RETRY_COUNT=31536000, GET_%s_PUBLIC_KEY=1",
+              source, source, source, source);
+    end_statement(&s->sql, channel);
+}
+
+static bool offers_tls(const struct script *s)
+{
+    struct db_reader in = db_reader_of(s->result, "status_name");
+
+    for (uint32_t r = 0; r < in.set->rows_n; r++) {
+        if (!db_is_name(db_text(&in, r, "status_name"), "Ssl_server_not_after")) continue;
+        return db_text(&in, r, "status_value")[0] != '\0';
+    }
+    return false;
+}
+
+/* A former master has no channel whose TLS settings could stay. It uses TLS if it offers TLS itself. */
+void my_change_source(struct script *s, const char *channel, const char *user, const char *password)
+{
+    const char *source = words_for(s->facts, WORD_SOURCE);
+
+    script_guard(s);
+    text_addf(&s->sql, "%s TO %s_HOST=", words_for(s->facts, WORD_CHANGE_SOURCE), source);
+    text_add_sql(&s->sql, s->run->verb.source_host);
+    text_addf(&s->sql, ", %s_PORT=%u, %s_USER=", source, (unsigned)s->run->verb.source_port, source);
+    text_add_sql(&s->sql, user);
+    text_addf(&s->sql, ", %s_PASSWORD=", source);
+    text_add_sql(&s->sql, password);
+    text_add(&s->sql, ",");
+    if (s->facts->channels_n == 0) text_addf(&s->sql, " %s_SSL=%d,", source, (int)offers_tls(s));
+    end_change(s, channel);
+}
+
+/* --- adjusting --- */
+
+static enum verb_next change_channel(struct script *s, const struct view_channel *channel)
+{
+    s->run->stage |= STAGE_CHANGED;
+    my_on_channel(s, "STOP", channel->name, channel->gtid ? "IO_THREAD" : "");
+    script_guard(s);
+    text_addf(&s->sql, "%s TO", words_for(s->facts, WORD_CHANGE_SOURCE));
+    end_change(s, channel->name);
+    if (s->facts->net_timeout_s > VIEW_NET_TIMEOUT_S) script_set_net_timeout(s); /* A receiver reads it as it starts. */
+    my_on_channel(s, "START", channel->name, "");
+    return script_send(s);
+}
+
+static enum verb_next send_on_receiver(struct script *s, const char *action)
+{
+    my_on_channel(s, action, s->facts->channels[0].name, "IO_THREAD");
+    return script_send(s);
+}
+
+/* A replica that was set up by file and position may lack the GTIDs of its copy. Auto-position would then fetch those
+ * transactions again, so it must have the target first. */
+enum verb_next my_adjust(struct script *s)
+{
+    const struct view_channel *channel = &s->facts->channels[0];
+
+    if (s->facts->channels_n != 1 || s->facts->outside_n > 0) {
+        return script_fail(s, "it has several channels, so set auto-position and a heartbeat period of 0.25 yourself "
+                              "(docs/servers.md)");
+    }
+    if ((s->run->stage & STAGE_GIVEN_UP) != 0) return script_refused(s, GUARD_APPLIES);
+    if ((s->run->stage & STAGE_CHANGED) != 0) {
+        return channel->io == VIEW_IO_YES ? script_done(s) : script_poll(s, "the receiver to connect with GTID");
+    }
+    if (!script_has_executed(s)) {
+        return script_poll(s, "its gtid_executed to contain that of the master (a copy needs gtid_purged)");
+    }
+    if (channel->gtid && channel->applier) return change_channel(s, channel);
+    if (script_once(s, STAGE_STOPPED)) return send_on_receiver(s, "STOP");
+    if (script_has_all_received(s)) return change_channel(s, channel);
+    bool has_time = script_waited_ms(s) < APPLY_MS && s->run->left_ms > APPLY_MS / 4;
+    if (has_time) return script_poll_applier(s, "the applier to execute what was received");
+    s->run->stage |= STAGE_GIVEN_UP;
+    return send_on_receiver(s, "START");
+}

@@ -1,0 +1,118 @@
+/* MySQL's dialect: a request is a list of plain statements, each behind a call of the guard (procedures.c). The first
+ * error ends the request on the server. PURE. */
+#include "lib/base/mutant.h"
+#include "mysql/mysql/module.h"
+#include "mysql/mysql/verbs.h"
+
+static void add_guard(struct script *s, bool is_taken, const char *lock)
+{
+    const struct verb_run *run = s->run;
+
+    text_addf(&s->sql, "CALL regent.guard_1(%llu, %llu, ", (unsigned long long)run->verb.token,
+              (unsigned long long)run->verb.term);
+    text_add_sql(&s->sql, run->verb.identity);
+    text_addf(&s->sql, ", %s + %u.%03u, ", run->clock, run->clock_left_ms / 1000, run->clock_left_ms % 1000);
+    if (lock != NULL && !MUTANT(no_lock)) text_add_sql(&s->sql, lock);
+    else text_add(&s->sql, "NULL");
+    text_addf(&s->sql, ", %d);\n", (int)is_taken);
+}
+
+static void signal_unless(struct script *s, const char *condition, int code)
+{
+    text_addf(&s->sql, "CALL regent.require_1(%s, %d, 'regent: refused');\n", condition, code);
+}
+
+static void need(struct script *s, const char *privileges)
+{
+    text_add(&s->sql, "SELECT GROUP_CONCAT(p) INTO @regent");
+    script_add_missing(&s->sql, privileges);
+    text_addf(&s->sql, ";\nCALL regent.require_1(@regent IS NULL, %d, CONCAT(CURRENT_USER(), ' lacks ', @regent));\n",
+              GUARD_GRANTS);
+}
+
+static void kill_sessions(struct script *s, const char *where)
+{
+    text_addf(&s->sql, "CALL regent.end_sessions_1((SELECT GROUP_CONCAT(ID) FROM information_schema.PROCESSLIST WHERE"
+                       " ID <> CONNECTION_ID() AND %s));\n", where);
+}
+
+static void store(struct script *s)
+{
+    const struct verb *verb = &s->run->verb;
+
+    text_addf(&s->sql, "CALL regent.store_1(%llu, %llu, %llu);\n", (unsigned long long)verb->token,
+              (unsigned long long)verb->term, (unsigned long long)verb->epoch);
+}
+
+static void make_reign(struct script *s)
+{
+    script_guard(s);
+    text_add(&s->sql, "CALL regent.make_reign_1();\n");
+}
+
+static void keep_former(struct script *s, void (*guard)(struct script *s), const char *names)
+{
+    guard(s);
+    text_addf(&s->sql, MY_LIFT "INSERT INTO regent.former SELECT * FROM (SELECT VARIABLE_NAME, IF(VARIABLE_NAME ="
+                       " 'super_read_only' AND @regent_lifted, 'ON', VARIABLE_VALUE) AS is_now FROM"
+                       " performance_schema.global_variables WHERE VARIABLE_NAME IN (%s)) AS settings ON DUPLICATE KEY"
+                       " UPDATE was = IFNULL(was, is_now);\n" MY_RESTORE, names);
+}
+
+static bool takes_answer(struct script *s, enum verb_next *next)
+{
+    enum my_request awaited = s->run->mysql.awaited;
+
+    if (awaited == MY_REQUEST_NONE) return false;
+    *next = awaited == MY_REQUEST_ACKNOWLEDGE ? my_acknowledge_answered(s) : my_event_answered(s);
+    return true;
+}
+
+const struct dialect dialect_mysql = {
+    .begin = "",
+    .end = "",
+    .allows_gone = "",
+    .before_write = MY_LIFT,
+    .after_write = MY_RESTORE,
+    .status_table = "performance_schema.global_status",
+    .sessions = {
+        .is_client = MY_CLIENTS,
+        .is_dump = "COMMAND IN ('Binlog Dump', 'Binlog Dump GTID')",
+        .is_not_committing = MY_NOT_COMMITTING,
+        .is_frozen = "STATE = 'Waiting for global read lock'",
+        .is_slow = "IFNULL(STATE, '') <> 'Waiting for global read lock'", /* The list counts whole seconds only. */
+        .order = "",
+    },
+    .write_probe = probe_mysql_write_for_verb,
+    .takes_answer = takes_answer,
+    .install_guards = my_install,
+    .guard = add_guard,
+    .signal_unless = signal_unless,
+    .need = need,
+    .kill = kill_sessions,
+    .store = store,
+    .on_channel = my_on_channel,
+    .start_applier = my_start_applier,
+    .change_source = my_change_source,
+    .make_reign = make_reign,
+    .keep_former = keep_former,
+    .search_holder = my_search_holder,
+    .keeps_relay_log = true,
+    .place = my_place,
+    .has_forgotten = my_has_forgotten,
+    .has_written = my_has_written,
+    .has_own_transactions = my_has_own_transactions,
+    .scripts = {
+        [VERB_ENROL] = my_enrol,
+        [VERB_ACKNOWLEDGE] = my_acknowledge,
+        [VERB_CLOSE] = my_close,
+        [VERB_SALVAGE] = my_salvage,
+        [VERB_FETCH_TAIL] = my_rejoin,
+        [VERB_UNDO] = my_rejoin,
+        [VERB_REJOIN] = my_rejoin,
+    },
+    .adjust = my_adjust,
+    .send_freeze = my_send_freeze,
+    .events_on = my_events_on,
+    .events_park = my_events_park,
+};

@@ -1,0 +1,46 @@
+/* MySQL's module: supported versions, and the settings of every session. PURE. */
+#include "mysql/mysql/module.h"
+#include "plan/words.h"
+
+enum { OLDEST = 80019, FIRST_UNTESTED = 100000 };
+
+/* ROLLBACK ends a transaction that init_connect may have begun. MariaDB skips the comment, so that a server of the
+ * wrong flavour gets as far as its version. */
+static const char session_settings[] =
+    "ROLLBACK AND NO CHAIN NO RELEASE;\n"
+    "SET SESSION TRANSACTION ISOLATION LEVEL REPEATABLE READ, READ WRITE;\n"
+    "SET NAMES utf8mb4 COLLATE utf8mb4_general_ci;\n"
+    "SET SESSION autocommit = 1, sql_mode = '', time_zone = '+00:00', sql_select_limit = 18446744073709551615,"
+    " sql_big_selects = 1, sql_safe_updates = 0, group_concat_max_len = 16777216, lock_wait_timeout = 2,"
+    " innodb_lock_wait_timeout = 2, wait_timeout = 600, net_read_timeout = 30, net_write_timeout = 60"
+    " /*!80000 , max_execution_time = 0 */";
+
+static bool is_untested(const char *version)
+{
+    return words_version(version) >= FIRST_UNTESTED;
+}
+
+static bool supports(const char *version, struct text *error)
+{
+    if (!words_is_mysql(version)) {
+        text_addf(error, "the server says %s, which is not MySQL: correct 'flavour' in the cluster file", version);
+        return false;
+    }
+    if (words_version(version) >= OLDEST) return true;
+    text_addf(error, "version %s is not supported: use MySQL 8.0.19 or later", version);
+    return false;
+}
+
+const struct flavour flavour_mysql = {
+    .session_settings = session_settings,
+    .supports = supports,
+    .is_untested = is_untested,
+    .write_probe = probe_mysql_write,
+    .write_binlog_probe = probe_mysql_write_binlog,
+    .commits_question = ";\nSELECT SUM(trx_rows_modified) AS open_rows FROM information_schema.INNODB_TRX"
+                        ";\nSHOW PROCESSLIST",
+    .is_answered = probe_mysql_is_answered,
+    .read_probe = probe_mysql_read,
+    .dialect = &dialect_mysql,
+    .outline_of_verb = verb_mysql_outline,
+};

@@ -1,0 +1,29 @@
+/* MySQL's module of mysql/flavour.h, and the functions of its other files. PURE.
+ *
+ * No name begins with mysql_: those belong to the client library. */
+#ifndef REGENT_MYSQL_MYSQL_MODULE_H
+#define REGENT_MYSQL_MYSQL_MODULE_H
+
+#include "mysql/flavour.h"
+
+extern const struct flavour flavour_mysql;
+extern const struct dialect dialect_mysql;
+
+/* Words for a request that is written before the version is known. A server since version 'since' runs the comment,
+ * and skips the rest of the line; an older one skips two comments. */
+#define MY_SINCE(since, newer, older) "/*!" #since " " newer " # */ " older " /*\n*/"
+
+void probe_mysql_write(struct text *sql);
+void probe_mysql_write_binlog(struct text *sql);
+void probe_mysql_write_for_verb(struct text *sql, enum verb_kind kind);
+bool probe_mysql_is_answered(const struct db_result *result);
+enum view_outcome probe_mysql_read(const struct db_result *result, struct view_facts *facts, struct text *error);
+void verb_mysql_outline(const struct verb *verb, const struct view_facts *facts, struct text *sql);
+
+/* The privileges that the control account needs on a server, as a query with the column p. */
+#define ENROL_MYSQL_PRIVILEGES                                                                                        \
+    "SELECT 'RELOAD' AS p UNION SELECT 'PROCESS' UNION SELECT 'REPLICATION CLIENT' UNION SELECT 'CONNECTION_ADMIN'"   \
+    " UNION SELECT 'SYSTEM_USER' UNION SELECT 'SYSTEM_VARIABLES_ADMIN' UNION SELECT 'REPLICATION_SLAVE_ADMIN' UNION"  \
+    " SELECT 'EVENT'"
+
+#endif

@@ -1,0 +1,16 @@
+/* State of MySQL's verbs between their steps: a part of struct verb_run. PURE data, only for mysql/mysql/. */
+#ifndef REGENT_MYSQL_MYSQL_RUN_H
+#define REGENT_MYSQL_MYSQL_RUN_H
+
+#include "fsm/state.h"
+
+/* Requests that do not end with the probe. */
+enum my_request { MY_REQUEST_NONE = 0, MY_REQUEST_NEXT_EVENT, MY_REQUEST_ALTER_EVENT, MY_REQUEST_ACKNOWLEDGE };
+
+struct mysql_run {
+    enum my_request awaited;
+    const char *parking;   /* The words that park an event; NULL: parked events are enabled. Static. */
+    uint32_t unchanged_n;  /* Events that could not be altered. */
+};
+
+#endif

@@ -1,0 +1,71 @@
+/* Scheduled events move with the master: CLEAR switches them on on the new master, CLOSE parks them on the old one.
+ * PURE.
+ *
+ * Before 9.0 no procedure can alter an event by its name. So the server writes the statement for one event, with its
+ * names quoted, and the next request sends it. Failure mode: an event cannot be altered (denied, dropped meanwhile): it
+ * stays as it was, and Regent reports what the next probe shows (plan/events.c). */
+#include "mysql/mysql/verbs.h"
+
+#define HOST "SUBSTRING_INDEX(DEFINER, '@', -1)"
+
+/* Without DEFINER the control account would become the definer. */
+static const char alter_head[] =
+    "SELECT CONCAT('ALTER DEFINER=', QUOTE(LEFT(DEFINER, CHAR_LENGTH(DEFINER) - CHAR_LENGTH(" HOST ") - 1)), '@',"
+    " QUOTE(" HOST "), ' EVENT `', REPLACE(EVENT_SCHEMA, '`', '``'), '`.`', REPLACE(EVENT_NAME, '`', '``'), '` ', ";
+
+static enum verb_next ask_next(struct script *s, enum my_request request)
+{
+    struct mysql_run *run = &s->run->mysql;
+
+    text_add(&s->sql, alter_head);
+    if (run->parking != NULL) {
+        text_add_sql(&s->sql, run->parking);
+    } else {
+        text_add(&s->sql, "IF(FIND_IN_SET(" MY_EVENT_KEY ", ");
+        text_add_sql(&s->sql, s->run->verb.events_off);
+        text_add(&s->sql, ") > 0, 'DISABLE', 'ENABLE')");
+    }
+    text_addf(&s->sql, ") AS alter_event FROM information_schema.EVENTS WHERE STATUS %s ORDER BY EVENT_SCHEMA,"
+                       " EVENT_NAME LIMIT %u, 1",
+              run->parking != NULL ? "= 'ENABLED'" : "NOT IN ('ENABLED', 'DISABLED')", run->unchanged_n);
+    if (s->sql.cut) return script_fail(s, "the name of a scheduled event is too long");
+    run->awaited = request;
+    return VERB_SEND;
+}
+
+enum verb_next my_event_answered(struct script *s)
+{
+    enum { NO_SUCH_PROCEDURE = 1305 };
+    const char *alter = script_cell(s->result, 0, "alter_event");
+    unsigned code = s->result->code;
+    bool is_of_event =
+        s->run->mysql.awaited == MY_REQUEST_ALTER_EVENT && code < GUARD_NO_LOCK && code != NO_SUCH_PROCEDURE;
+
+    s->run->mysql.awaited = MY_REQUEST_NONE;
+    if (s->result->status != DB_OK && !is_of_event) return script_refused(s, code);
+    if (s->result->status != DB_OK) {
+        s->run->mysql.unchanged_n++;
+        text_add(&s->sql, MY_RESTORE);
+        return ask_next(s, MY_REQUEST_NEXT_EVENT);
+    }
+    if (alter == NULL) return script_send(s);
+    script_guard(s);
+    text_addf(&s->sql, MY_LIFT "%s;\n" MY_RESTORE, alter);
+    return ask_next(s, MY_REQUEST_ALTER_EVENT);
+}
+
+/* A scheduler ends when super_read_only stops an event, and its setting stays ON. Before 8.0.26 only SET starts it. */
+enum verb_next my_events_on(struct script *s)
+{
+    s->run->mysql.parking = NULL;
+    s->run->mysql.unchanged_n = 0;
+    if (s->facts->events.scheduler) script_set_global(s, "event_scheduler", "ON");
+    return ask_next(s, MY_REQUEST_NEXT_EVENT);
+}
+
+enum verb_next my_events_park(struct script *s)
+{
+    s->run->mysql.parking = words_for(s->facts, WORD_DISABLE_ON_REPLICA);
+    s->run->mysql.unchanged_n = 0;
+    return ask_next(s, MY_REQUEST_NEXT_EVENT);
+}

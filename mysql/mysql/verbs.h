@@ -1,0 +1,39 @@
+/* The members of MySQL's dialect (mysql/verbs/dialect.h), and what they share. PURE. Private to mysql/mysql/. */
+#ifndef REGENT_MYSQL_MYSQL_VERBS_H
+#define REGENT_MYSQL_MYSQL_VERBS_H
+
+#include "mysql/verbs/verbs.h"
+
+#define MY_CLIENTS                                                                                                    \
+    "USER NOT IN ('system user', 'event_scheduler') AND COMMAND NOT IN ('Binlog Dump', 'Binlog Dump GTID', 'Daemon')"
+#define MY_NOT_COMMITTING                                                                                             \
+    "IFNULL(STATE, '') NOT IN ('waiting for handler commit', 'Waiting for semi-sync ACK from replica',"               \
+    " 'Waiting for semi-sync ACK from slave')"
+
+/* Around a write on a closed server. read_only stays on meanwhile. */
+#define MY_LIFT "CALL regent.lift_1();\n"
+#define MY_RESTORE "CALL regent.restore_1();\n"
+
+/* A hash of 32 bits stands for an event's name in view_events.off. */
+#define MY_EVENT_KEY "HEX(CRC32(CONCAT(EVENT_SCHEMA, '.', EVENT_NAME)))"
+
+script_fn my_enrol, my_acknowledge, my_close, my_salvage, my_rejoin, my_adjust, my_send_freeze, my_events_on,
+    my_events_park;
+script_fn my_install; /* The schema regent with its local tables and its procedures. */
+script_fn my_event_answered, my_acknowledge_answered; /* Without facts. */
+
+void my_search_holder(struct text *sql, bool is_own);
+
+/* Appends "<action> REPLICA <part> FOR CHANNEL '<channel>';". */
+void my_add_on_channel(struct text *sql, const struct view_facts *facts, const char *action, const char *channel,
+                       const char *part);
+void my_on_channel(struct script *s, const char *action, const char *channel, const char *part);
+void my_start_applier(struct script *s, const char *channel);
+void my_change_source(struct script *s, const char *channel, const char *user, const char *password);
+
+enum script_place my_place(const struct view_facts *facts, const char *target);
+bool my_has_forgotten(const struct script *s, unsigned c);
+bool my_has_written(const struct script *s);
+bool my_has_own_transactions(const struct script *s);
+
+#endif

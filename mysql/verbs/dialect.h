@@ -1,0 +1,77 @@
+/* What the scripts of verbs need from a flavour: how a statement is written and guarded, how positions compare, and
+ * the scripts that have no steps in common. PURE. Single words are in plan/words.h. */
+#ifndef REGENT_MYSQL_VERBS_DIALECT_H
+#define REGENT_MYSQL_VERBS_DIALECT_H
+
+#include "mysql/script.h"
+
+/* Where the executed position is relative to a target. PAST: waiting will not help. */
+enum script_place { PLACE_BEFORE, PLACE_AT, PLACE_PAST };
+
+/* Conditions on a row of information_schema.PROCESSLIST. */
+struct dialect_sessions {
+    const char *is_client; /* Dump threads are none: they write nothing, and end with their receivers. */
+    const char *is_dump;
+    const char *is_not_committing;
+    const char *is_frozen; /* It waits for the lock of a freeze. */
+    const char *is_slow;   /* It may have held up a freeze. */
+    const char *order;     /* Behind a condition: the order in which clients are ended. */
+};
+
+struct dialect {
+    /* --- requests --- */
+    const char *begin, *end;
+    const char *allows_gone;                /* After 'begin': a session may end before it is killed. */
+    const char *before_write, *after_write; /* Around a write on a server that may be closed. */
+    const char *status_table;
+    struct dialect_sessions sessions;
+    /* The part of the probe that a verb of this kind needs. A failover waits for each of its requests. */
+    void (*write_probe)(struct text *sql, enum verb_kind kind);
+    /* Gets each answer first. True: it was to a request of the module's own, and '*next' says how the verb goes on. */
+    bool (*takes_answer)(struct script *s, enum verb_next *next);
+    script_fn *install_guards; /* Called for facts.mysql.lacks_guards. */
+
+    /* --- statements --- */
+    /* 'is_taken': token and term must already be stored. 'lock': the user lock that this session must hold, or NULL. */
+    void (*guard)(struct script *s, bool is_taken, const char *lock);
+    void (*signal_unless)(struct script *s, const char *condition, int code);
+    /* First in a block: refuses when the account lacks one of 'privileges' ("SELECT 'A' AS p UNION SELECT 'B'"). For
+     * privileges whose lack shows too late, or not at all: without PROCESS the process list looks empty. */
+    void (*need)(struct script *s, const char *privileges);
+    void (*kill)(struct script *s, const char *where);
+    void (*store)(struct script *s); /* Token, term and epoch of the verb. */
+    /* 'action': "START", "STOP" or "RESET"; 'part': "IO_THREAD", "SQL_THREAD", "ALL" or "". Guarded, as the rest. */
+    void (*on_channel)(struct script *s, const char *action, const char *channel, const char *part);
+    void (*start_applier)(struct script *s, const char *channel); /* Unless that would discard the relay log. */
+    void (*change_source)(struct script *s, const char *channel, const char *user, const char *password);
+    void (*prepare_source)(struct script *s); /* PROMOTE, once replication is stopped. May be NULL. */
+    void (*make_reign)(struct script *s);     /* Creates regent.reign if it is missing; logged if the session is. */
+    /* Saves the settings 'names' ("'a', 'b'") in regent.former, with 'guard' before each statement. */
+    void (*keep_former)(struct script *s, void (*guard)(struct script *s), const char *names);
+    void (*search_holder)(struct text *sql, bool is_own); /* See script_find_holder(). */
+
+    /* --- behaviour --- */
+    /* An applier continues in its relay log when it is started alone, and while its channel gets another source. */
+    bool keeps_relay_log;
+    enum script_place (*place)(const struct view_facts *facts, const char *target);
+    /* True when channel 'c' has lost its received position, and may have received more than is executed. */
+    bool (*has_forgotten)(const struct script *s, unsigned c);
+    /* True when the binary log has a transaction of this server for whose ack a client may wait. */
+    bool (*has_written)(const struct script *s);
+    /* Such a server must not attach: its start position would acknowledge transactions that it never received (A6), or
+     * the source would refuse it. */
+    bool (*has_own_transactions)(const struct script *s);
+    /* True when a frozen master could follow from where it is. NULL: it always can. */
+    bool (*can_resume)(const struct script *s);
+
+    /* --- scripts --- */
+    script_fn *scripts[VERB_KINDS_N]; /* Those that mysql/verbs/ does not have. */
+    script_fn *adjust;                /* ENROL, TUNE: gives the channel GTID and heartbeats; called until it is done. */
+    script_fn *send_freeze;           /* In the second session, which takes regent.frozen when no account can write. */
+    script_fn *resume_at_freeze;      /* Sets the position at which a frozen master starts as a replica. May be NULL. */
+    /* Enables the parked events, except the verb's events_off; parks the enabled ones. Events that cannot be altered
+     * stay as they are, so call these once. */
+    script_fn *events_on, *events_park;
+};
+
+#endif
