@@ -30,12 +30,12 @@ static bool begins(const char *text, const char *with)
 /* True for a wait for a lock of the whole server, not of a table. The name of that lock differs between versions. */
 static bool waits_for_lock(const struct session *s)
 {
-    return text_equal(s->state, "Waiting for backup lock") || text_equal(s->state, "Waiting for global read lock") ||
-           text_equal(s->state, "Waiting for commit lock");
+    return text_equal(s->state, "Waiting for backup lock") || text_equal(s->state, "Waiting for commit lock") ||
+           text_equal(s->state, "Waiting for global read lock");
 }
 
 /* How likely the session holds the lock; 0: it does not. MariaDB does not report the holder of such a lock. The order
- * is that of a candidate (verbs/locks.c): first a statement that locks or dumps, then sessions that have been idle since
+ * is that of a candidate (holder.c): first a statement that locks or dumps, then sessions that have been idle since
  * before the first wait began; of equal ones, name_holder() takes the youngest. */
 static unsigned suspicion(const struct session *s, uint64_t waited_s)
 {

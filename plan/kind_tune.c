@@ -16,6 +16,7 @@ enum {
 };
 
 static const char net_timeout[] = "long-net-timeout", semi_sync[] = "semi-sync-changed", channel[] = "channel-changed";
+static const char guards[] = "procedures-missing", admins[] = "super-read-only-off";
 
 static const struct view_facts *facts_of(const struct work *w, uint8_t server)
 {
@@ -48,12 +49,25 @@ static const char *find_channel_problem(const struct work *w, uint8_t server)
     return admit_first(w, ADMIT_OF_CHANNEL, server, w->cluster->master);
 }
 
+/* Regent lifts super_read_only for a moment to store a token, and so may an operator: one probe proves nothing. */
+static bool lets_admins_write(const struct work *w, uint8_t server)
+{
+    const struct view *view = w->in->view;
+    for (uint8_t m = 0; m < view->managers_n; m++) {
+        const struct view_observation *o = &view->managers[m].servers[server];
+        if (view->managers[m].heard && o->outcome == VIEW_OK && !o->facts.mysql.admins_write) return false;
+    }
+    return facts_of(w, server)->mysql.admins_write && facts_of(w, server)->channels_n > 0;
+}
+
 /* The verdict of the plan that 'server' needs; NULL: none. */
 static const char *find_cause(struct work *w, uint8_t server)
 {
     const struct fsm_server *s = &w->cluster->servers[server];
     if (s->state != SERVER_MEMBER || s->maintenance || !evidence_reached(w->cluster, w->in->view, server)) return NULL;
     if (!text_equal(facts_of(w, server)->identity, s->identity)) return NULL;
+    if (facts_of(w, server)->mysql.lacks_guards) return guards;
+    if (server != w->cluster->master && lets_admins_write(w, server)) return admins;
     if (view_is_to_tune(facts_of(w, server))) return net_timeout;
     if (server == w->cluster->master) return lacks_semi_sync(w) ? semi_sync : NULL;
     return find_channel_problem(w, server) != NULL ? channel : NULL;
@@ -62,6 +76,12 @@ static const char *find_cause(struct work *w, uint8_t server)
 static void add_evidence(const struct work *w, uint8_t server, const char *cause, struct text *t)
 {
     const struct view_facts *f = facts_of(w, server);
+    if (cause == guards || cause == admins) {
+        text_addf(t, "%s: %s\n", work_name(w, server),
+                  cause == guards ? "a stored procedure of the schema regent is missing, and is installed again"
+                                  : "super_read_only is off and is set, so that no account writes on a replica");
+        return;
+    }
     if (cause == net_timeout) {
         text_addf(t, "%s: %s is %u and is set to %d, so that a receiver leaves a silent master soon\n",
                   work_name(w, server), words_for(f, WORD_NET_TIMEOUT), f->net_timeout_s, VIEW_NET_TIMEOUT_S);

@@ -27,6 +27,7 @@ void mariadb_start_applier(struct script *s, const char *channel);
 void mariadb_change_source(struct script *s, const char *name, const char *user, const char *password);
 void mariadb_rotate_long_log(struct script *s);
 
+/* Questions about positions. */
 enum script_place mariadb_place(const struct view_facts *facts, const char *target);
 bool mariadb_has_forgotten(const struct script *s, unsigned c);
 bool mariadb_has_written(const struct script *s);

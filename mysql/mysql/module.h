@@ -13,6 +13,7 @@ extern const struct dialect dialect_mysql;
  * and skips the rest of the line; an older one skips two comments. */
 #define MY_SINCE(since, newer, older) "/*!" #since " " newer " # */ " older " /*\n*/"
 
+/* Members of flavour_mysql and dialect_mysql (probe.c, outline.c). */
 void probe_mysql_write(struct text *sql);
 void probe_mysql_write_binlog(struct text *sql);
 void probe_mysql_write_for_verb(struct text *sql, enum verb_kind kind);

@@ -225,7 +225,9 @@ static bool read_channels(const struct db_result *result, struct view_facts *fac
     for (uint32_t r = 0; r < facts->channels_n && r < VIEW_CHANNELS_MAX; r++) {
         struct view_channel *channel = &facts->channels[r];
         if (!facts_read_channel(&in, r, channel) || !TEXT_COPY(channel->received, facts->executed)) return false;
-        if (!position_add(FLAVOUR_MYSQL, channel->received, db_text(&in, r, "Retrieved_Gtid_Set"))) return false;
+        (void)TEXT_COPY(channel->source_uuid, db_text(&in, r, "Source_UUID"));
+        if (!position_add(FLAVOUR_MYSQL, channel->retrieved, db_text(&in, r, "Retrieved_Gtid_Set"))) return false;
+        if (!position_add(FLAVOUR_MYSQL, channel->received, channel->retrieved)) return false;
         channel->gtid = facts_is_on(db_text(&in, r, "Auto_Position"));
         if (!TEXT_COPY(channel->name, db_text(&in, r, "Channel_Name"))) return false;
         if (text_equal(channel->doing, COMMITS_MYSQL_NO_SPACE)) (void)TEXT_COPY(channel->doing, VIEW_WAITS_FOR_SPACE);

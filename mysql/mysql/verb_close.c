@@ -1,7 +1,7 @@
 /* CLOSE: ends the clients of a replaced master, and makes it read-only (fence F2); MySQL's part of FREEZE. PURE.
  *
  * `SET GLOBAL super_read_only` keeps new writers out from its start, but hangs behind commits that wait for an ack. A
- * killed commit loses its client and goes on waiting for ever. Switching semi-sync off would end it, and would answer
+ * killed commit loses its client and keeps waiting for ever. Switching semi-sync off would end it, and would answer
  * OK to any client that was missed. So:
  * 1. A second session, the bar, sends `SET GLOBAL super_read_only`.
  * 2. The control session reads the end of the binary log, and then ends all clients.

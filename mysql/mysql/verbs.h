@@ -22,6 +22,7 @@ script_fn my_enrol, my_acknowledge, my_close, my_salvage, my_rejoin, my_adjust, 
 script_fn my_install; /* The schema regent with its local tables and its procedures. */
 script_fn my_event_answered, my_acknowledge_answered; /* Without facts. */
 
+/* holder.c */
 void my_search_holder(struct text *sql, bool is_own);
 
 /* Appends "<action> REPLICA <part> FOR CHANNEL '<channel>';". */
@@ -31,6 +32,7 @@ void my_on_channel(struct script *s, const char *action, const char *channel, co
 void my_start_applier(struct script *s, const char *channel);
 void my_change_source(struct script *s, const char *channel, const char *user, const char *password);
 
+/* positions.c */
 enum script_place my_place(const struct view_facts *facts, const char *target);
 bool my_has_forgotten(const struct script *s, unsigned c);
 bool my_has_written(const struct script *s);

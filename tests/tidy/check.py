@@ -36,7 +36,7 @@ MAY_INCLUDE = {
     "proto": ["lib/", "fsm/", "plan/", "proto/"],
     "client": ["lib/", "fsm/", "proto/", "client/"],
     "mysql": ["lib/", "gtid/", "fsm/", "plan/view.h", "plan/verb.h", "plan/survey.h",
-              "plan/position.h", "mysql/"],
+              "plan/position.h", "plan/words.h", "mysql/"],
     "raft": ["lib/", "raft/"],
     "config": ["lib/", "fsm/", "config/"],
     "group": ["lib/", "fsm/", "proto/", "raft/", "manager/ports.h", "group/"],
