@@ -21,7 +21,8 @@ enum {
 /* Heartbeats (period in nanoseconds) let the master notice soon that the session is gone. Until then it counts the
  * session as an acker. */
 static const char settings[] = "SET @master_binlog_checksum = 'NONE', @mariadb_slave_capability = 4,"
-                               " @master_heartbeat_period = 20000000, @rpl_semi_sync_slave = 1";
+                               " @master_heartbeat_period = 20000000, @rpl_semi_sync_slave = 1,"
+                               " @source_binlog_checksum = 'NONE', @rpl_semi_sync_replica = 1";
 
 enum { DUMP_STATEMENTS = 2 }; /* Row events come with the statement that caused them. */
 

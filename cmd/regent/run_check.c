@@ -126,7 +126,7 @@ static int look_at_file(const struct cli *cli, struct report *r, struct looked *
     static struct db_endpoint reader; /* Holds a secret. */
     const char *own = r->spec.defaults_file, *path = cli->credentials != NULL ? cli->credentials : own;
 
-    if (flavour_find(r->spec.flavour) == NULL) r->why = "this version of Regent does not manage their flavour";
+    if (r->spec.flavour != FLAVOUR_MARIADB) r->why = "this version of Regent does not manage their flavour";
     else if (cli->credentials == NULL && access(path, F_OK) != 0) r->why = "their credentials are not on this host";
     if (r->why != NULL) return 0;
     int rv = read_credentials(&reader, path, r->spec.group, e);
