@@ -29,8 +29,9 @@ bool fsm_reign_is_revoked(const struct fsm_cluster *cluster, const struct fsm_re
     /* A reign after the current one that never reached OPEN: its master is read-only and waits for its ackers, so F1
      * counts although nothing was proven, and its ackers acknowledged nothing that could be lost. For all other
      * unproven reigns A7 forbids F1. */
-    bool is_unproven = !reign->lossless && (reign->opened || reign->epoch <= cluster->epoch);
-    if (is_unproven && !MUTANT(f1_unproven)) return false;
+    bool had_clients = reign->opened || reign->epoch <= cluster->epoch;
+    if (had_clients && !reign->lossless && !MUTANT(f1_unproven)) return false;
+    if (had_clients && !reign->loss_accepted && !fsm_fences_by_acks(cluster, reign->master)) return false;
     if (MUTANT(any_revoked)) return true;
     if (reign->lossless && !reign->loss_accepted) revoked &= fsm_reign_intact(reign, started_s);
     return fsm_set_count(reign->ackers & revoked) >= ackers - reign->k + 1;

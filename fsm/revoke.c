@@ -26,6 +26,7 @@ bool fsm_revoke_is_proven(const struct fsm_step_context *s, const struct fsm_rei
          * its ackers. For a reign that was not lossless nothing can do that (A7: the event reports the possible
          * loss). */
         if (!reign->lossless || s->c->found[reign->master].set) return true;
+        if (!fsm_fences_by_acks(s->cluster, reign->master)) return false;
         return reign->k <= ackers && fsm_set_count(found) >= ackers - reign->k + 1;
     }
     /* A server that lost its received position proves nothing. But a reign that was never open has acknowledged

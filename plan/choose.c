@@ -10,6 +10,7 @@
 #include "plan/passing.h"
 #include "plan/position.h"
 #include "plan/sick.h"
+#include "plan/unit.h"
 
 static const struct view_facts *facts_of(const struct work *w, uint8_t server)
 {
@@ -290,6 +291,8 @@ static void add_unproven(const struct work *w, const struct fsm_reign *r, fsm_se
         sick_add_outlook(w->cluster, w->in->view, t);
     } else if (r->master == w->cluster->master && async_is_unprotected(w->cluster)) {
         plan_report_silent(w->cluster, t);
+    } else if (unit_prevents_fence(w->cluster, r)) {
+        unit_add_unfenced(w->cluster, r->master, t);
     } else if (!fsm_reign_is_revoked(w->cluster, r, r->ackers, r->started_s)) {
         MARK(unprovable_not_lossless);
         text_addf(t, "epoch %llu of %s was not lossless, so nothing proves that it stopped: bring back %s, or "

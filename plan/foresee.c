@@ -5,6 +5,7 @@
 
 #include "fsm/brake.h"
 #include "plan/evidence.h"
+#include "plan/unit.h"
 
 enum { REFUSED_MS = 40, SPAN_MS = 20, LED_MS = 60000, ECONNREFUSED_AT_MASTER = 2003 };
 
@@ -50,6 +51,9 @@ static void say_why(const struct plan_input *input, const struct plan_update *up
     const struct diagnosis *d = &update->diagnosis;
     const struct fsm_cluster *cluster = &input->state->clusters[input->cluster];
     if (cluster->paused) fsm_brake_describe(cluster, fsm_brake_find(cluster), &t);
+    else if (is_alive && unit_prevents_fence(cluster, fsm_reign_current(cluster)))
+        text_addf(&t, "the master's unit is not confirmed: set KillSignal=SIGKILL and Restart=no on every server, then "
+                      "regent cluster confirm %s", cluster->name);
     else if (d->acts) text_add(&t, is_alive ? without_premise(update->why) : update->why);
     else if (d->row == DIAGNOSIS_WAITING) text_add(&t, "no replica answers that could confirm the master's death and "
                                                        "take over: bring one back");

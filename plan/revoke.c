@@ -22,6 +22,7 @@
 #include "plan/outside.h"
 #include "plan/position.h"
 #include "plan/sick.h"
+#include "plan/unit.h"
 
 enum {
     OPTIONAL_MS = 300, /* For optional followers, after the required ones are done. */
@@ -532,6 +533,10 @@ static void add_missing(const struct work *w, const struct revoke *r, struct tex
 static void give_up(struct work *w, const struct revoke *r, uint8_t to)
 {
     struct text reason = work_fail(w);
+    if (!r->is_closed && !w->plan->accept_loss && unit_prevents_fence(w->cluster, fsm_reign_current(w->cluster))) {
+        unit_add_unfenced(w->cluster, old_master(w), &reason);
+        return;
+    }
     if ((r->ackers & ~r->done) == 0 && to != FSM_SERVER_NONE && fence_of(w, r, to) == fsm_fence_none) {
         MARK(revoke_unproven);
         text_addf(&reason, "every acker is revoked, but one was restarted since it acknowledged, or the reign was not "

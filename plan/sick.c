@@ -10,6 +10,7 @@
 #include "lib/base/mutant.h"
 #include "plan/async.h"
 #include "plan/evidence.h"
+#include "plan/unit.h"
 #include "plan/work.h"
 
 enum { ROW_MS = 1 }; /* Enough for a row of 100 kB on a disk that writes 100 MB/s. */
@@ -135,6 +136,8 @@ void sick_add_outlook(const struct fsm_cluster *cluster, const struct view *view
     const struct fsm_reign *reign = fsm_reign_current(cluster);
     if (o == NULL || o->facts.commits.pending_n == 0) {
         text_add(t, "Regent replaces it only when commits queue for its disk, never for a lock");
+    } else if (unit_prevents_fence(cluster, reign)) {
+        unit_add_advice(cluster, t);
     } else if (reign != NULL && !reign->lossless && !(async_is_unprotected(cluster) && cluster->allow_unfenced)) {
         text_addf(t, "it cannot be closed, and no acker can fence it: repair its disk, or stop its host, then regent "
                      "failover %s --accept-loss", cluster->name);

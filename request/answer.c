@@ -11,6 +11,7 @@
 #include "lib/frame.h"
 #include "plan/adopt.h"
 #include "plan/foresee.h"
+#include "plan/unit.h"
 #include "request/answer_member.h"
 #include "request/answer_private.h"
 #include "request/maintenance.h"
@@ -513,7 +514,16 @@ static enum answer_kind answer_remove(const struct answer_world *w, const struct
 static enum answer_kind answer_confirm(const struct answer_world *w, const struct client_request *r,
                                        struct fsm_command *command, struct client_answer *a)
 {
-    if (find_cluster(w, r, a) == NULL) return ANSWER_NOW;
+    const struct fsm_cluster *cluster = find_cluster(w, r, a);
+    char why[FSM_TEXT_SIZE];
+    struct text t = TEXT_ON(why);
+    if (cluster == NULL) return ANSWER_NOW;
+    if (unit_is_too_late(cluster, view_of(w, cluster))) {
+        text_add(&t, "confirm when there is a master again; ");
+        unit_add_unfenced(cluster, cluster->master, &t);
+        say_refused(a, FSM_UNSAFE, why);
+        return ANSWER_NOW;
+    }
     command->kind = CMD_CLUSTER_CONFIRM;
     TEXT_COPY(command->u.cluster_confirm.cluster, r->cluster);
     return ANSWER_PROPOSE;
@@ -604,9 +614,6 @@ static void say_applied(const struct client_request *r, const struct fsm_result 
         say(a, CLIENT_OK, "plan %" PRIu64 " is aborted", token);
     else if (r->op == CLIENT_CLUSTER_REMOVE)
         say(a, CLIENT_OK, "%s is no longer managed: no failover happens", r->cluster);
-    else if (r->op == CLIENT_CLUSTER_CONFIRM)
-        say(a, CLIENT_OK, "confirmed: every server of %s has read_only = 1 and skip_slave_start = 1 in its option "
-                          "file, so a failover needs no command", r->cluster);
     else if (r->op == CLIENT_CLUSTER_PAUSE)
         say(a, CLIENT_OK, "%s is paused: no plan begins automatically, even if its master dies", r->cluster);
     else if (r->op == CLIENT_CLUSTER_RESUME)
@@ -622,6 +629,27 @@ static void say_applied(const struct client_request *r, const struct fsm_result 
     else
         say(a, CLIENT_OK, "cluster %s is %s; its servers are examined now: `regent status %s`", r->spec.name,
             r->create ? "added" : "changed", r->spec.name);
+}
+
+static void say_confirmed(const struct answer_world *w, const struct client_request *r, struct client_answer *a)
+{
+    const struct fsm_cluster *cluster = find_cluster(w, r, a);
+    if (cluster == NULL) return;
+    say(a, CLIENT_OK, "confirmed: every server of %s has %s in its option file%s, so a failover needs no command",
+        r->cluster, unit_boot_lines(cluster->flavour),
+        cluster->flavour == FLAVOUR_MARIADB ? "" : ", and KillSignal=SIGKILL and Restart=no in its unit");
+}
+
+/* The answer to a command that may have brought a new host. */
+static void add_units(const struct answer_world *w, const struct client_request *r, struct client_answer *a)
+{
+    if (r->op != CLIENT_CLUSTER_SET && r->op != CLIENT_SERVER_CHANGE) return;
+    const struct fsm_cluster *c = fsm_cluster_find(w->state, r->op == CLIENT_CLUSTER_SET ? r->spec.name : r->cluster);
+    if (c == NULL || unit_unconfirmed(c) == 0) return;
+    size_t length = strlen(a->text);
+    struct text t = text_on(a->text + length, sizeof(a->text) - length);
+    text_add(&t, r->op == CLIENT_CLUSTER_SET ? ". " : " ");
+    unit_add_advice(c, &t);
 }
 
 static void say_rebuild(const struct answer_world *w, const struct client_request *r, struct client_answer *a)
@@ -664,10 +692,13 @@ void answer_result(const struct answer_world *w, const struct client_request *r,
     }
     if (result->code == FSM_OK && r->op == CLIENT_SERVER_CHANGE)
         answer_server_applied(w, r, a);
+    else if (result->code == FSM_OK && r->op == CLIENT_CLUSTER_CONFIRM)
+        say_confirmed(w, r, a);
     else if (result->code == FSM_OK)
         say_applied(r, result, a);
     else
         say_refused(a, result->code, result->text);
+    if (result->code == FSM_OK) add_units(w, r, a);
     json_t *json = json_pack("{s:s, s:I, s:I, s:b}", "result", fsm_code_name(result->code), "index",
                              (json_int_t)result->index, "token", (json_int_t)result->value, "repeated",
                              (int)result->repeated);

@@ -15,6 +15,7 @@
 #include "plan/restarted.h"
 #include "plan/servers.h"
 #include "plan/sick.h"
+#include "plan/unit.h"
 #include "request/maintenance.h"
 
 enum { STANDING_MS = 10000 };
@@ -356,6 +357,10 @@ static bool has_no_master(const struct report_cluster *c, struct text *text)
         if (row == DIAGNOSIS_CLOSED) text_addf(text, "; it stays so until %s", c->diagnosis->change);
         if (row == DIAGNOSIS_RESTARTED) restarted_report(c->state, fsm_cluster_index(c->state, cluster), c->view, text);
         if (row == DIAGNOSIS_SILENT) add_silent(cluster, text);
+        if (!is_closed && unit_prevents_fence(cluster, fsm_reign_current(cluster))) {
+            text_add(text, "; ");
+            unit_add_unfenced(cluster, cluster->master, text);
+        }
         add_last_failed(c, text);
         return true;
     }
@@ -442,12 +447,17 @@ static void find_unconfirmed(const struct fsm_cluster *cluster, struct findings 
     char line[REPORT_TEXT_SIZE];
     struct text t = TEXT_ON(line);
     if (!fsm_awaits_confirmation(cluster)) return;
-    text_addf(&t, "it would accept writes after a restart, so failovers begin on command only: put read_only = 1 and "
-                  "skip_slave_start = 1 into the option file of every server (no restart is needed), then: regent "
-                  "cluster confirm %s", cluster->name);
+    text_addf(&t, "it would accept writes after a restart, so failovers begin on command only: put %s into the option "
+                  "file of every server (no restart is needed), then: regent cluster confirm %s",
+              unit_boot_lines(cluster->flavour), cluster->name);
     for (uint8_t i = 0; i < cluster->servers_n; i++) {
         if (fsm_set_has(cluster->boots_open, i)) found(f, cluster->servers[i].name, line);
     }
+}
+
+static void find_units(const struct fsm_cluster *cluster, struct findings *f)
+{
+    if (unit_unconfirmed(cluster) != 0 && f->n++ == 0) unit_add_advice(cluster, f->text);
 }
 
 static bool verdict_is_good(const struct report_cluster *c)
@@ -464,6 +474,7 @@ static void find_all(const struct report_cluster *c, struct findings *f)
         found(f, name_of(c->cluster, c->cluster->master), line);
     }
     find_unconfirmed(c->cluster, f);
+    find_units(c->cluster, f);
     find_servers(c, f);
     find_reign(c, f);
     find_unwanted_semi_sync(c, f);

@@ -171,7 +171,9 @@ enum option {
       "It moves no master and removes no server: each such difference is listed, with the command that does it.")      \
     X(run_cluster_confirm, "cluster confirm", "CLUSTER", 1, 1, 0, "vouch for the option files of its servers",        \
       "You vouch that every server has read_only = 1 and skip_slave_start = 1 in its option file. No restart is "     \
-      "needed. Until then a cluster whose master would start writable fails over on command only.")                   \
+      "needed. Until then a cluster whose master would start writable fails over on command only. On MySQL you "      \
+      "also vouch that the unit of each server has KillSignal=SIGKILL and Restart=no; until then a master that is "   \
+      "lost is not replaced. Repeat it after a server was added or moved.")                                           \
     X(run_cluster_show, "cluster show", "CLUSTER", 1, 1, 0, "print the declaration as a cluster file", "")            \
     X(run_init, "init", "[[NAME=]HOST[:PORT] ...]", 0, 7, OPTS_RENEW, "make the files of a new group of managers", \
       "Certificates and a regentd.yaml for each manager, in a new directory, with the commands that bring them to "    \

@@ -17,6 +17,7 @@
 #include "config/types.h"
 #include "lib/base/text.h"
 #include "mysql/flavour.h"
+#include "plan/unit.h"
 #include "request/report.h"
 
 /* The suffix of the group's name, and the purpose of the account (docs/accounts.md). */
@@ -297,8 +298,8 @@ bool check_before_add(const struct cli *cli, const struct fsm_cluster_spec *spec
                 is_person ? "It is not declared: with --anyway it is" : "It is declared all the same");
     } else if (findings_boot_open(r.findings)) {
         fprintf(stderr, "regent: the master would accept writes after a restart, so failovers begin on command only. "
-                "Put read_only = 1 and skip_slave_start = 1 into the option file of every server (no restart is "
-                "needed), then: regent cluster confirm %s\n", spec->name);
+                "Put %s into the option file of every server (no restart is needed), then: regent cluster confirm "
+                "%s\n", unit_boot_lines(spec->flavour), spec->name);
     }
     json_decref(r.findings);
     return is_hindered && is_person;
