@@ -14,10 +14,11 @@
 #include <stdint.h>
 
 #include "lib/base/must.h"
+#include "lib/base/text.h"
 
 enum {
     GTID_DOMAINS_MAX = 4096,
-    GTID_SIDS_MAX = 512,       /* uuid and tag pairs of one set. */
+    GTID_SIDS_MAX = 1280,      /* uuid and tag pairs of one set: more than the longest text can have. */
     GTID_INTERVALS_MAX = 4096, /* Of one set, over all sids. */
     GTID_TAG_SIZE = 33,       /* Up to 32 characters. */
 };
@@ -81,5 +82,26 @@ int gtid_set_union(struct gtid_set *a, const struct gtid_set *b) MUST_CHECK;
 int gtid_set_subtract(struct gtid_set *a, const struct gtid_set *b) MUST_CHECK;
 /* Number of transactions; UINT64_MAX when it is greater than that. */
 uint64_t gtid_set_count(const struct gtid_set *a);
+/* True when it has a transaction of that server, with or without a tag. False when 'uuid' cannot be read. */
+bool gtid_set_has_uuid(const struct gtid_set *set, const char *uuid);
+/* Makes the set of that server's first transaction; an empty one when 'uuid' cannot be read. */
+void gtid_set_first_of(struct gtid_set *set, const char *uuid);
+/* Keeps only the transactions of that server that have no tag, from number 1 to the first gap. */
+void gtid_set_keep_run(struct gtid_set *set, const char *uuid);
+/* Removes all transactions of each server of which 'authors' has any. */
+void gtid_set_drop_uuids(struct gtid_set *set, const struct gtid_set *authors);
+
+/* --- for messages --- */
+
+/* Appends the first intervals of the set, in about 100 characters, and how many transactions it has besides. */
+void gtid_set_add_brief(const struct gtid_set *set, struct text *t);
+
+struct gtid_brief {
+    char text[512];
+};
+
+/* A position that is shown beside 'other'. Of a long set only the intervals that 'other' does not have in the same form
+ * are named. Any other text stays as it is. */
+struct gtid_brief gtid_brief(const char *position, const char *other);
 
 #endif

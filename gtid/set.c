@@ -17,7 +17,7 @@
 #include "lib/base/text.h"
 #include "lib/longtext.h"
 
-enum { UUID_TEXT_LENGTH = 36 };
+enum { UUID_TEXT_LENGTH = 36, BRIEF_LENGTH = 100 };
 
 /* The servers' own bound (a signed number); below it last + 1 cannot overflow. */
 static const uint64_t NUMBER_MAX = INT64_MAX;
@@ -205,11 +205,25 @@ int gtid_set_parse(struct gtid_set *set, const char *text)
 
 static void print_name(struct text *t, const struct gtid_sid *sid)
 {
+    static const char digits[] = "0123456789abcdef";
+    char uuid[UUID_TEXT_LENGTH + 1], *p = uuid;
     for (unsigned i = 0; i < sizeof(sid->uuid); i++) {
-        bool has_dash = i == 4 || i == 6 || i == 8 || i == 10;
-        text_addf(t, "%s%02x", has_dash ? "-" : "", sid->uuid[i]);
+        if (i == 4 || i == 6 || i == 8 || i == 10) *p++ = '-';
+        *p++ = digits[sid->uuid[i] >> 4];
+        *p++ = digits[sid->uuid[i] & 15];
     }
+    *p = '\0';
+    text_add(t, uuid);
     if (sid->tag[0] != '\0') text_addf(t, ":%s", sid->tag);
+}
+
+static void print_interval(struct text *t, struct gtid_interval iv)
+{
+    text_add(t, ":");
+    text_add_u64(t, iv.first, 0);
+    if (iv.last == iv.first) return;
+    text_add(t, "-");
+    text_add_u64(t, iv.last, 0);
 }
 
 bool gtid_set_print(const struct gtid_set *set, char *to, size_t size)
@@ -219,10 +233,7 @@ bool gtid_set_print(const struct gtid_set *set, char *to, size_t size)
         const struct gtid_sid *sid = &set->sids[i];
         if (i > 0) text_add(&t, ",");
         print_name(&t, sid);
-        for (unsigned k = sid->start; k < (unsigned)sid->start + sid->n; k++) {
-            text_addf(&t, ":%" PRIu64, set->iv[k].first);
-            if (set->iv[k].last != set->iv[k].first) text_addf(&t, "-%" PRIu64, set->iv[k].last);
-        }
+        for (unsigned k = sid->start; k < (unsigned)sid->start + sid->n; k++) print_interval(&t, set->iv[k]);
     }
     return !t.cut;
 }
@@ -256,9 +267,19 @@ bool gtid_set_contains(const struct gtid_set *a, const struct gtid_set *b)
     return true;
 }
 
+/* Most sets use a small part of their room. */
+static void copy(struct gtid_set *to, const struct gtid_set *from)
+{
+    to->sids_n = from->sids_n;
+    to->iv_n = from->iv_n;
+    memcpy(to->sids, from->sids, from->sids_n * sizeof(from->sids[0]));
+    memcpy(to->iv, from->iv, from->iv_n * sizeof(from->iv[0]));
+}
+
 int gtid_set_union(struct gtid_set *a, const struct gtid_set *b)
 {
-    struct gtid_set sum = *a;
+    struct gtid_set sum;
+    copy(&sum, a);
     for (unsigned i = 0; i < b->sids_n; i++) {
         const struct gtid_sid *sid = &b->sids[i];
         for (unsigned k = sid->start; k < (unsigned)sid->start + sid->n; k++) {
@@ -266,16 +287,15 @@ int gtid_set_union(struct gtid_set *a, const struct gtid_set *b)
             if (rv != 0) return rv;
         }
     }
-    *a = sum;
+    copy(a, &sum);
     return 0;
 }
 
-/* to := to union ({name: iv} minus the intervals b). */
+/* to := to union ({name: iv} minus the intervals b), none of which ends before 'iv'. */
 static int add_rest(struct gtid_set *to, const struct gtid_sid *name, struct gtid_interval iv,
                     const struct gtid_interval *b, unsigned b_n)
 {
     for (unsigned k = 0; k < b_n && iv.first <= iv.last; k++) {
-        if (b[k].last < iv.first) continue;
         if (b[k].first > iv.last) break;
         if (b[k].first > iv.first) {
             int rv = add(to, name, (struct gtid_interval){iv.first, b[k].first - 1});
@@ -296,11 +316,12 @@ int gtid_set_subtract(struct gtid_set *a, const struct gtid_set *b)
         const struct gtid_interval *holes = taken == NULL ? NULL : &b->iv[taken->start];
         unsigned holes_n = taken == NULL ? 0 : taken->n;
         for (unsigned k = sid->start; k < (unsigned)sid->start + sid->n; k++) {
+            for (; holes_n > 0 && holes->last < a->iv[k].first; holes_n--) holes++;
             int rv = add_rest(&rest, sid, a->iv[k], holes, holes_n);
             if (rv != 0) return rv;
         }
     }
-    *a = rest;
+    copy(a, &rest);
     return 0;
 }
 
@@ -313,4 +334,97 @@ uint64_t gtid_set_count(const struct gtid_set *a)
         sum += n;
     }
     return sum;
+}
+
+/* --- by author --- */
+
+static bool has_uuid(const struct gtid_set *set, const uint8_t *uuid)
+{
+    struct gtid_sid name = {0};
+    memcpy(name.uuid, uuid, sizeof(name.uuid));
+    unsigned i = find(set, &name);
+    return i < set->sids_n && memcmp(set->sids[i].uuid, uuid, sizeof(name.uuid)) == 0;
+}
+
+bool gtid_set_has_uuid(const struct gtid_set *set, const char *uuid)
+{
+    struct gtid_sid name = {0};
+    return scan_uuid(&uuid, name.uuid) && has_uuid(set, name.uuid);
+}
+
+void gtid_set_first_of(struct gtid_set *set, const char *uuid)
+{
+    set->sids[0] = (struct gtid_sid){.n = 1};
+    set->iv[0] = (struct gtid_interval){1, 1};
+    set->sids_n = set->iv_n = scan_uuid(&uuid, set->sids[0].uuid);
+}
+
+void gtid_set_keep_run(struct gtid_set *set, const char *uuid)
+{
+    struct gtid_sid name = {.n = 1};
+    const struct gtid_sid *sid = scan_uuid(&uuid, name.uuid) ? find_equal(set, &name) : NULL;
+    set->sids_n = set->iv_n = sid != NULL && set->iv[sid->start].first == 1;
+    if (set->sids_n == 0) return;
+    set->iv[0] = set->iv[sid->start];
+    set->sids[0] = name;
+}
+
+void gtid_set_drop_uuids(struct gtid_set *set, const struct gtid_set *authors)
+{
+    unsigned all_n = set->sids_n;
+    set->sids_n = set->iv_n = 0;
+    for (unsigned i = 0; i < all_n; i++) {
+        struct gtid_sid sid = set->sids[i];
+        if (has_uuid(authors, sid.uuid)) continue;
+        memmove(&set->iv[set->iv_n], &set->iv[sid.start], sid.n * sizeof(set->iv[0]));
+        sid.start = set->iv_n;
+        set->iv_n = (uint16_t)(set->iv_n + sid.n);
+        set->sids[set->sids_n++] = sid;
+    }
+}
+
+/* --- for messages --- */
+
+static bool has_interval(const struct gtid_set *set, const struct gtid_sid *name, struct gtid_interval iv)
+{
+    const struct gtid_sid *sid = find_equal(set, name);
+    if (sid == NULL) return false;
+    unsigned k = find_interval(set, sid, iv.first);
+    return k < (unsigned)sid->start + sid->n && set->iv[k].first == iv.first && set->iv[k].last == iv.last;
+}
+
+/* 'except' may be NULL. */
+static void add_brief(const struct gtid_set *set, const struct gtid_set *except, struct text *t)
+{
+    const struct gtid_sid *named = NULL;
+    uint64_t others_n = gtid_set_count(set);
+    size_t end = t->len + BRIEF_LENGTH;
+    for (const struct gtid_sid *sid = set->sids; sid < set->sids + set->sids_n; sid++) {
+        for (const struct gtid_interval *iv = &set->iv[sid->start]; iv < &set->iv[sid->start] + sid->n; iv++) {
+            if (t->len + (named == sid ? 0 : UUID_TEXT_LENGTH) >= end) break;
+            if (except != NULL && has_interval(except, sid, *iv)) continue;
+            if (named != sid && named != NULL) text_add(t, ",");
+            if (named != sid) print_name(t, sid);
+            named = sid;
+            print_interval(t, *iv);
+            others_n -= iv->last - iv->first + 1;
+        }
+    }
+    if (named == NULL) text_addf(t, "%" PRIu64 " GTIDs", others_n);
+    else if (others_n > 0) text_addf(t, " and %" PRIu64 " more", others_n);
+}
+
+void gtid_set_add_brief(const struct gtid_set *set, struct text *t)
+{
+    add_brief(set, NULL, t);
+}
+
+struct gtid_brief gtid_brief(const char *position, const char *other)
+{
+    struct gtid_brief brief;
+    struct gtid_set set, beside;
+    struct text t = TEXT_ON(brief.text);
+    if (gtid_set_parse(&set, position) != 0 || set.iv_n <= 1) text_add(&t, position);
+    else add_brief(&set, gtid_set_parse(&beside, other) == 0 ? &beside : NULL, &t);
+    return brief;
 }

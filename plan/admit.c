@@ -109,7 +109,7 @@ static const char *judge_no_source(const struct judged *j)
 
 static const char *judge_writes(const struct judged *j)
 {
-    bool is_own = position_is_own(j->w->cluster->flavour, j->f->binlog, "", j->f->server_id);
+    bool is_own = position_has_own(j->w->cluster->flavour, j->f->binlog, "", j->f);
     if (j->f->outside_n == 0 || j->f->channels_n > 0 || is_own) return NULL;
     return "it replicates from a server outside of this cluster, and has written nothing itself: is it the master?"
            " Correct the declared roles, or declare its source";

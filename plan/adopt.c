@@ -9,6 +9,7 @@
 
 #include "plan/advice.h"
 #include "plan/choose.h"
+#include "plan/errant.h"
 #include "plan/evidence.h"
 #include "plan/filter.h"
 #include "plan/outside.h"
@@ -18,6 +19,12 @@
 static const struct view_facts *facts_of(const struct work *w, uint8_t server)
 {
     return &evidence_self(w->in->view, server)->facts;
+}
+
+/* MySQL has one set for what a server has replicated and what it wrote, whose numbers never meet. */
+static const char *applied_by(const struct work *w, uint8_t server)
+{
+    return w->cluster->flavour == FLAVOUR_MARIADB ? facts_of(w, server)->applied : facts_of(w, server)->executed;
 }
 
 const char *adopt_problem(const struct work *w, uint8_t to)
@@ -33,7 +40,7 @@ const char *adopt_problem(const struct work *w, uint8_t to)
         if (ch->io != VIEW_IO_NO || ch->applier) {
             return ADVICE(f, "it still replicates: STOP ", ADVICE_REPLICA, " there when all is executed");
         }
-        if (position_contains(w->cluster->flavour, f->applied, ch->received)) continue;
+        if (position_contains(w->cluster->flavour, applied_by(w, to), ch->received)) continue;
         return ADVICE(f, "its relay log has transactions that it did not execute: save it, then RESET ", ADVICE_REPLICA,
                       " ALL there");
     }
@@ -44,7 +51,10 @@ const char *adopt_problem(const struct work *w, uint8_t to)
 static bool is_ahead(const struct work *w, uint8_t to, const char *position)
 {
     uint32_t id = w->cluster->servers[w->cluster->master].server_id;
-    return position_is_own(w->cluster->flavour, position, facts_of(w, to)->applied, id);
+    enum fsm_flavour flavour = w->cluster->flavour;
+    /* A server that follows it may have been read later. */
+    if (flavour != FLAVOUR_MARIADB) return position_has_others(position, applied_by(w, to), facts_of(w, to));
+    return position_is_own(flavour, position, applied_by(w, to), id);
 }
 
 bool adopt_is_demoted(const struct work *w, uint8_t to)
@@ -73,8 +83,9 @@ static bool is_proven_by_ackers(const struct work *w, const struct adoption *a, 
     for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
         const struct view_channel *ch = evidence_channel_from(w->cluster, facts_of(w, i), reign->master);
         if (!fsm_set_has(reign->ackers, i)) continue;
-        if (ch == NULL || ch->received[0] == '\0') return false;
-        if (!position_contains(w->cluster->flavour, a->target, ch->received)) return false;
+        if (ch == NULL) return false;
+        const char *received = w->cluster->flavour == FLAVOUR_MARIADB ? ch->received : ch->retrieved;
+        if (received[0] == '\0' || !position_contains(w->cluster->flavour, a->target, received)) return false;
     }
     return true;
 }
@@ -91,7 +102,8 @@ static void judge_reign(const struct work *w, const struct adoption *a, const st
     if (!reign->opened || is_proven_by_ackers(w, a, reign)) return;
     if (is_current && (a->left & reign->ackers) == 0 && is_proven_by_master(w, a, reign)) return;
     text_addf(t, "%s may lack writes that %s acknowledged: ", to, master);
-    if (is_closed) text_addf(t, "it has replicated %s, of %s", a->target, facts_of(w, reign->master)->binlog);
+    const char *all = facts_of(w, reign->master)->binlog;
+    if (is_closed) text_addf(t, "it has replicated %s, of %s", POSITION_PAIR(a->target, all));
     else text_addf(t, "no acker shows that it has them all; bring %s back, read-only, to compare", master);
 }
 
@@ -100,7 +112,8 @@ void adopt_judge(const struct work *w, struct adoption *a)
     const struct fsm_cluster *c = w->cluster;
     const struct view *view = w->in->view;
     struct text t = TEXT_ON(a->doubt);
-    (void)TEXT_COPY(a->target, facts_of(w, a->to)->applied);
+    (void)TEXT_COPY(a->target, applied_by(w, a->to));
+    errant_leave_out(w, a->target);
     if (facts_of(w, a->to)->outside_n > 0) outside_leave_out(c, &view->managers[view->self], a->to, a->target);
     a->left = promoted_find(c, view) & ~FSM_BIT(a->to);
     work_names(&t, c, a->left);

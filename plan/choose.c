@@ -5,6 +5,7 @@
 #include "lib/base/mutant.h"
 #include "plan/advice.h"
 #include "plan/async.h"
+#include "plan/errant.h"
 #include "plan/evidence.h"
 #include "plan/filter.h"
 #include "plan/passing.h"
@@ -37,6 +38,7 @@ bool choose_is_errant(const struct work *w, const char *position)
     const struct fsm_cluster *c = w->cluster;
     const struct fsm_reign *reign = fsm_reign_current(c);
     struct position_authors authors = {0};
+    if (c->flavour != FLAVOUR_MARIADB) return errant_is_in(w, position);
     if (reign == NULL || !reign->lossless) return false;
     for (uint8_t i = 0; i < c->reigns_n; i++) authors.id[authors.n++] = c->servers[c->reigns[i].master].server_id;
     return position_is_foreign(c->flavour, position, reign->since, &authors);
@@ -83,6 +85,7 @@ static const char *find_problem(const struct work *w, uint8_t server, bool is_na
         MARK(choose_applier_stopped);
         return broken;
     }
+    if (errant_is_in(w, choose_received(w, server))) return "it has errant transactions: see regent status";
     if (choose_is_errant(w, f->executed)) {
         return "it has a transaction that is not its master's: save its data directory, then rebuild it";
     }
@@ -222,7 +225,7 @@ static bool can_acknowledge(const struct work *w, uint8_t server, uint8_t to)
     uint8_t from = w->plan != NULL ? w->plan->from : w->cluster->master;
     if (server == to || server == from || !is_member(w, server)) return false;
     if (!evidence_reached(w->cluster, w->in->view, server) || filter_problem(w, server) != NULL) return false;
-    if (sick_replica_problem(w, server) != NULL) return false;
+    if (sick_replica_problem(w, server) != NULL || errant_is_in(w, choose_received(w, server))) return false;
     const struct view_facts *f = facts_of(w, server);
     const struct view_channel *ch = first_channel(f);
     /* An acker attaches only after it has executed all that it received. */

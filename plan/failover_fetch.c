@@ -57,12 +57,12 @@ static void describe_applying(struct work *w)
     uint8_t to = w->plan->to;
     const struct view_facts *f = &evidence_self(w->in->view, to)->facts;
     if (failover_is_moving(w)) {
-        WORK_WHY(w, "apply: %s executes what it received: %s of %s", work_name(w, to), f->executed,
-                 w->plan->found[to].received);
+        WORK_WHY(w, "apply: %s executes what it received: %s of %s", work_name(w, to),
+                 POSITION_PAIR(f->executed, w->plan->found[to].received));
         return;
     }
     WORK_WHY(w, "apply: %s executes nothing at the moment: %s; executed %s of %s", work_name(w, to),
-             failover_error(w, to, VERB_APPLY), f->executed, w->plan->found[to].received);
+             failover_error(w, to, VERB_APPLY), POSITION_PAIR(f->executed, w->plan->found[to].received));
 }
 
 void failover_apply(struct work *w)

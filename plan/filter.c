@@ -11,6 +11,7 @@
 #include "plan/advice.h"
 #include "plan/ahead.h"
 #include "plan/choose.h"
+#include "plan/errant.h"
 #include "plan/evidence.h"
 
 static void add(struct text *t, const char *filters)
@@ -103,7 +104,10 @@ const char *filter_distrust(const struct work *w, uint8_t server)
     if (evidence_feed(w->cluster, &o->facts) == NULL) {
         return "it does not replicate from the master: make it a replica first";
     }
-    if (choose_is_errant(w, o->facts.executed) || choose_is_errant(w, o->facts.binlog)) {
+    /* Without a master errant transactions have no cure, and only a member can be adopted with them. */
+    bool is_last_resort = errant_is_quarantined(&w->cluster->servers[server]) &&
+                          evidence_best(w->cluster, w->in->view, w->cluster->master) == NULL;
+    if (!is_last_resort && (choose_is_errant(w, o->facts.executed) || choose_is_errant(w, o->facts.binlog))) {
         return "it has a transaction that is not its master's: rebuild it";
     }
     if (ahead_seems(w, server)) {

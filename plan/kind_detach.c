@@ -138,7 +138,8 @@ static void catch_up(struct work *w)
                       position_contains(w->cluster->flavour, choose_received(w, backup), w->plan->target);
     /* A reign without semi-sync promises nothing that the backup would have to take over (A7). */
     if (has_target || fsm_reign_current(w->cluster)->k == 0) (void)work_advance(w, STEP_DONE);
-    else WORK_WHY(w, "waiting until %s has received %s", work_name(w, backup), w->plan->target);
+    else WORK_WHY(w, "waiting until %s has received %s", work_name(w, backup),
+                  gtid_brief(w->plan->target, choose_received(w, backup)).text);
 }
 
 static const char *find_failure(const struct work *w)

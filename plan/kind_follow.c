@@ -452,7 +452,7 @@ bool plan_report_backlog(const struct fsm_cluster *c, const struct view *view, u
     if (!ch->applier || ch->io == VIEW_IO_YES || ch->sql_errno != 0) return false;
     text_add(t, "still applies what it received from the old master");
     if (ch->delay_s > 0) text_addf(t, ", delayed by %u s (%s_DELAY)", ch->delay_s, words_for(&o->facts, WORD_SOURCE));
-    text_addf(t, ", executed %s of %s", o->facts.executed, ch->received);
+    text_addf(t, ", executed %s of %s", POSITION_PAIR(o->facts.executed, ch->received));
     if (ch->doing[0] != '\0') text_addf(t, "; its applier: %s", ch->doing);
     return true;
 }

@@ -14,9 +14,11 @@
 #include "lib/base/mark.h"
 #include "lib/base/mutant.h"
 #include "plan/choose.h"
+#include "plan/errant.h"
 #include "plan/evidence.h"
 #include "plan/failover.h"
 #include "plan/kind.h"
+#include "plan/outside.h"
 #include "plan/position.h"
 #include "plan/proof.h"
 #include "plan/repair.h"
@@ -256,11 +258,25 @@ static bool is_at_target(const struct work *w, fsm_set stopped)
     for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
         const char *received = work_reading(w, i, VERB_REVOKE)->received;
         if (!fsm_set_has(stopped, i)) continue;
-        if (position_is_own(w->cluster->flavour, received, plan->target, w->cluster->servers[plan->from].server_id)) {
-            return false;
-        }
+        bool is_past = w->cluster->flavour == FLAVOUR_MARIADB
+            ? position_is_own(FLAVOUR_MARIADB, received, plan->target, w->cluster->servers[plan->from].server_id)
+            : position_has_own(w->cluster->flavour, received, plan->target, facts_of(w, plan->from));
+        if (is_past) return false;
     }
     return text_equal(work_reading(w, plan->from, VERB_FREEZE)->executed, plan->target);
+}
+
+/* The candidate may have been written to since its last probe. True when it proposed to give up. */
+static bool refuse_errant(struct work *w, const struct view_reading *candidate)
+{
+    char executed[FSM_GTID_SIZE];
+    (void)TEXT_COPY(executed, candidate->executed);
+    outside_leave_out(w->cluster, &w->in->view->managers[w->in->view->self], w->plan->to, executed);
+    if (!errant_is_in(w, executed)) return false;
+    struct text reason = switchover_give_up(w);
+    text_addf(&reason, "%s " ERRANT_REASON ": ", work_name(w, w->plan->to));
+    errant_add(w, executed, &reason);
+    return true;
 }
 
 static void pass_point_of_no_return(struct work *w, fsm_set stopped)
@@ -272,6 +288,7 @@ static void pass_point_of_no_return(struct work *w, fsm_set stopped)
         text_addf(&reason, "%s was written to by an account that read_only does not stop", work_name(w, w->plan->from));
         return;
     }
+    if (refuse_errant(w, candidate)) return;
     struct fsm_cmd_plan_step *step = work_advance(w, STEP_OPEN);
     (void)TEXT_COPY(step->target, w->plan->target);
     step->revoked = stopped;

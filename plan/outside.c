@@ -45,13 +45,12 @@ static bool is_server(const struct fsm_cluster *cluster, const struct view_manag
     return false;
 }
 
-void outside_leave_out(const struct fsm_cluster *cluster, const struct view_manager *seen, uint8_t server,
-                       char position[FSM_GTID_SIZE])
+static void leave_domains_out(const struct fsm_cluster *cluster, const struct view_manager *seen,
+                              char position[FSM_GTID_SIZE])
 {
     const struct fsm_reign *reign = fsm_reign_current(cluster);
     struct gtid_pos pos, master, since;
     char kept[FSM_GTID_SIZE];
-    if (cluster->flavour != FLAVOUR_MARIADB || cluster->epoch == 0 || server == cluster->master) return;
     if (gtid_pos_parse(&pos, position) != 0) return;
     if (gtid_pos_parse(&master, seen->servers[cluster->master].facts.binlog) != 0) return;
     if (gtid_pos_parse(&since, reign != NULL ? reign->since : "") != 0) return;
@@ -65,6 +64,43 @@ void outside_leave_out(const struct fsm_cluster *cluster, const struct view_mana
     if (n == pos.n) return;
     pos.n = n;
     if (gtid_pos_set(&pos, kept, sizeof(kept))) (void)text_copy(position, FSM_GTID_SIZE, kept);
+}
+
+/* MySQL: the UUIDs of the channel's source and of all that it has sent, unless the cluster has them too. */
+static void leave_uuids_out(const char *const shared[2], const struct view_channel *ch, char position[FSM_GTID_SIZE])
+{
+    struct gtid_set authors, set;
+    char kept[FSM_GTID_SIZE];
+    gtid_set_first_of(&authors, ch->source_uuid);
+    if (gtid_set_parse(&set, ch->retrieved) != 0 || gtid_set_union(&authors, &set) != 0) return;
+    for (unsigned i = 0; i < 2; i++) {
+        if (gtid_set_parse(&set, shared[i]) != 0) return;
+        gtid_set_drop_uuids(&authors, &set);
+    }
+    if (gtid_set_parse(&set, position) != 0) return;
+    gtid_set_drop_uuids(&set, &authors);
+    if (gtid_set_set(&set, kept, sizeof(kept))) (void)text_copy(position, FSM_GTID_SIZE, kept);
+}
+
+static void leave_out(const struct fsm_cluster *cluster, const struct view_manager *seen,
+                      const struct view_facts *facts, char position[FSM_GTID_SIZE])
+{
+    const struct fsm_reign *reign = fsm_reign_current(cluster);
+    const char *const shared[] = {seen->servers[cluster->master].facts.binlog, reign != NULL ? reign->since : ""};
+    if (cluster->flavour == FLAVOUR_MARIADB) {
+        leave_domains_out(cluster, seen, position);
+        return;
+    }
+    for (uint8_t i = 0; i < facts->outside_n; i++) {
+        leave_uuids_out(shared, &facts->channels[facts->channels_n + i], position);
+    }
+}
+
+void outside_leave_out(const struct fsm_cluster *cluster, const struct view_manager *seen, uint8_t server,
+                       char position[FSM_GTID_SIZE])
+{
+    if (cluster->epoch == 0 || server == cluster->master) return;
+    leave_out(cluster, seen, &seen->servers[server].facts, position);
 }
 
 /* --- channels --- */
@@ -85,12 +121,10 @@ void outside_set_apart(const struct fsm_cluster *cluster, const struct view_mana
         is_outside[i] = origins[i] == ORIGIN_OUTSIDE || (origins[i] == ORIGIN_UNKNOWN && has_own);
     }
     view_set_outside(facts, is_outside);
-    if (facts->outside_n == 0) return;
-    outside_leave_out(cluster, seen, server, facts->executed);
-    outside_leave_out(cluster, seen, server, facts->binlog);
-    for (uint8_t i = 0; i < facts->channels_n; i++) {
-        outside_leave_out(cluster, seen, server, facts->channels[i].received);
-    }
+    if (facts->outside_n == 0 || cluster->epoch == 0 || server == cluster->master) return;
+    leave_out(cluster, seen, facts, facts->executed);
+    leave_out(cluster, seen, facts, facts->binlog);
+    for (uint8_t i = 0; i < facts->channels_n; i++) leave_out(cluster, seen, facts, facts->channels[i].received);
 }
 
 void outside_name(const struct view_facts *facts, struct verb *verb)

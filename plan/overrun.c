@@ -25,7 +25,7 @@ static bool is_past(const struct work *w, const struct view_facts *f, const stru
     enum fsm_flavour flavour = w->cluster->flavour;
     return filter_lacks_reign(w, f, end->epoch) && position_contains(flavour, f->binlog, end->target) &&
            position_is_own(flavour, f->binlog, end->target, w->cluster->servers[end->from].server_id) &&
-           !position_is_own(flavour, f->binlog, end->target, f->server_id);
+           !position_has_own(flavour, f->binlog, end->target, f);
 }
 
 const struct fsm_plan *overrun_find(const struct work *w, uint8_t server)

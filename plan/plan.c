@@ -10,6 +10,7 @@
 #include "plan/ahead.h"
 #include "plan/brake.h"
 #include "plan/choose.h"
+#include "plan/errant.h"
 #include "plan/evidence.h"
 #include "plan/filter.h"
 #include "plan/kind.h"
@@ -104,7 +105,7 @@ static void begin(struct work *w)
 {
     const struct diagnosis *d = &w->update->diagnosis;
     if (w->cluster->epoch != 0 && filter_set_aside(w)) return;
-    if (is_master_open(d->row) && ahead_set_aside(w)) return;
+    if (is_master_open(d->row) && (ahead_set_aside(w) || errant_set_aside(w) || errant_release(w))) return;
     if (is_master_read(d->row) && proof_withdraw(w)) return;
     if (switchover_begin_back(w) || restarted_begin(w)) return;
     if (w->cluster->paused) {

@@ -1,7 +1,6 @@
 /* Positions as text, whatever the flavour. PURE. */
 #include "plan/position.h"
 
-#include "gtid/gtid.h"
 #include "lib/base/text.h"
 
 /* MySQL and NDB have sets of intervals; MariaDB has one sequence a domain. */
@@ -57,8 +56,26 @@ bool position_is_foreign(enum fsm_flavour flavour, const char *a, const char *si
 bool position_is_own(enum fsm_flavour flavour, const char *a, const char *b, uint32_t id)
 {
     struct gtid_pos pa, pb;
-    if (has_sets(flavour) || gtid_pos_parse(&pa, a) != 0 || gtid_pos_parse(&pb, b) != 0) return false;
+    if (has_sets(flavour)) return !set_contains(b, a);
+    if (gtid_pos_parse(&pa, a) != 0 || gtid_pos_parse(&pb, b) != 0) return false;
     return gtid_pos_has_own(&pa, &pb, id);
+}
+
+bool position_has_own(enum fsm_flavour flavour, const char *a, const char *b, const struct view_facts *author)
+{
+    struct gtid_set sa, sb;
+    if (!has_sets(flavour)) return position_is_own(flavour, a, b, author->server_id);
+    if (gtid_set_parse(&sa, a) != 0 || gtid_set_parse(&sb, b) != 0 || gtid_set_subtract(&sa, &sb) != 0) return false;
+    return gtid_set_has_uuid(&sa, author->mysql.uuid);
+}
+
+bool position_has_others(const char *a, const char *b, const struct view_facts *author)
+{
+    struct gtid_set sa, sb;
+    if (gtid_set_parse(&sa, a) != 0 || gtid_set_parse(&sb, b) != 0 || gtid_set_subtract(&sa, &sb) != 0) return true;
+    gtid_set_first_of(&sb, author->mysql.uuid);
+    gtid_set_drop_uuids(&sa, &sb);
+    return sa.sids_n > 0;
 }
 
 bool position_is_ahead(enum fsm_flavour flavour, const char *a, const char *b, uint32_t id)

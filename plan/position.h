@@ -2,7 +2,8 @@
 #ifndef REGENT_PLAN_POSITION_H
 #define REGENT_PLAN_POSITION_H
 
-#include "fsm/state.h"
+#include "gtid/gtid.h"
+#include "plan/view.h"
 
 /* True when 'a' contains all of 'b'. False when one of them cannot be read. */
 bool position_contains(enum fsm_flavour flavour, const char *a, const char *b);
@@ -14,18 +15,21 @@ struct position_authors {
 };
 
 /* True when 'a' ends, in some domain, with a transaction after 'since' that none of the 'authors' wrote, while the last
- * one of 'since' in that domain is theirs. Always false for flavours whose positions are sets: there a foreign
- * transaction hides no other. */
+ * one of 'since' in that domain is theirs. Always false for flavours whose positions are sets: see plan/errant.h. */
 bool position_is_foreign(enum fsm_flavour flavour, const char *a, const char *since,
                          const struct position_authors *authors);
 
 /* True when 'a' ends, in some domain, with a transaction of server 'id' that 'b' does not contain: that server wrote
- * it. */
+ * it. A set has no server ids: there any transaction that 'b' lacks counts. */
 bool position_is_own(enum fsm_flavour flavour, const char *a, const char *b, uint32_t id);
+/* The same for a server that was read. In a set only its UUID counts. */
+bool position_has_own(enum fsm_flavour flavour, const char *a, const char *b, const struct view_facts *author);
+/* Sets only: true when 'a' has a transaction of any other server that 'b' lacks. */
+bool position_has_others(const char *a, const char *b, const struct view_facts *author);
 
 /* True when 'a' ends, in a domain that 'b' has too, with a transaction of server 'id' and a greater number than the
  * last of 'b'. When 'b' is the binary log of that server, read later than 'a', then this log lacks transactions that
- * the server once sent. Always false for flavours whose positions are sets. */
+ * the server once sent. Always false for sets: MySQL itself refuses such a replica. */
 bool position_is_ahead(enum fsm_flavour flavour, const char *a, const char *b, uint32_t id);
 
 /* How many transactions of 'b' are not in 'a', by their numbers; UINT64_MAX when one of them cannot be read. */
@@ -34,5 +38,8 @@ uint64_t position_lacks(enum fsm_flavour flavour, const char *a, const char *b);
 /* into := into union 'add', in canonical text. Returns false, with 'into' unchanged, when one cannot be read or the
  * union does not fit. */
 bool position_add(enum fsm_flavour flavour, char into[FSM_GTID_SIZE], const char *add);
+
+/* Two arguments for a message that compares 'a' and 'b'. */
+#define POSITION_PAIR(a, b) gtid_brief((a), (b)).text, gtid_brief((b), (a)).text
 
 #endif

@@ -50,7 +50,7 @@ static const struct view_facts *last_facts(const struct view *view, uint8_t serv
 
 static bool has_written(const struct fsm_cluster *cluster, const struct view *view, const struct view_facts *f)
 {
-    return position_is_own(cluster->flavour, f->binlog, last_facts(view, cluster->master)->binlog, f->server_id);
+    return position_has_own(cluster->flavour, f->binlog, last_facts(view, cluster->master)->binlog, f);
 }
 
 bool promoted_is_followed(const struct fsm_cluster *cluster, const struct view *view, uint8_t source, uint8_t server)

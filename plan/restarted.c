@@ -34,7 +34,7 @@ bool restarted_lacks(const struct work *w, uint8_t server, const char *position)
 {
     const struct view_facts *m = facts_of(w, w->cluster->master);
     enum fsm_flavour flavour = w->cluster->flavour;
-    if (facts_of(w, server)->outside_n > 0) return position_is_own(flavour, position, m->binlog, m->server_id);
+    if (facts_of(w, server)->outside_n > 0) return position_has_own(flavour, position, m->binlog, m);
     return !position_contains(flavour, m->binlog, position);
 }
 

@@ -119,7 +119,7 @@ static void judge_channel(const struct work *w, struct returning *r)
     if (!is_tried || f->outside_n > 0 || f->channels_n > 1) {
         hinder(r, RETURNING_REBUILD, "an operator has made it a replica already: regent server trust makes it a member",
                "");
-    } else if (position_is_own(w->cluster->flavour, f->binlog, f->executed, f->server_id)) {
+    } else if (position_has_own(w->cluster->flavour, f->binlog, f->executed, f)) {
         hinder(r, RETURNING_REBUILD, "it was written to after it became a replica", "");
     } else if (f->channels[0].io_errno == SOURCE_REFUSES) {
         hinder(r, RETURNING_COMMAND, "the master refuses it as a replica: it lacks the last transaction of this "

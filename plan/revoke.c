@@ -16,6 +16,7 @@
 #include "lib/base/mutant.h"
 #include "plan/async.h"
 #include "plan/choose.h"
+#include "plan/errant.h"
 #include "plan/evidence.h"
 #include "plan/failover.h"
 #include "plan/filter.h"
@@ -36,7 +37,8 @@ struct revoke {
     fsm_set ackers;  /* Of all listed reigns. */
     fsm_set asked;   /* Servers that a verb was asked of. */
     fsm_set done;    /* Followers that are revoked and reported what they received. */
-    fsm_set errant;  /* Those of them, no ackers, that received foreign transactions. */
+    fsm_set errant;  /* Those of them that received foreign transactions; on MariaDB no ackers. */
+    fsm_set suspect; /* Those of them, on MySQL, whose next probe shows whether they did. */
     fsm_set given_up; /* Those of them that are quarantined, and ackers only of reigns whose loss was accepted. */
     fsm_set stuck;   /* Those of them whose applier has stopped, so that what they received is executed nowhere. */
     fsm_set quiet;   /* The old master, when it was seen to receive nothing after it was closed. */
@@ -239,6 +241,22 @@ static const struct verb_outcome *last_outcome(const struct work *w, uint8_t ser
     return salvaged != NULL ? salvaged : work_outcome(w, server, VERB_REVOKE);
 }
 
+/* MySQL: only a probe after REVOKE shows all that came from the master. Without one nothing is taken out of the
+ * finding, because it may have been acknowledged. */
+static void find_errant(const struct work *w, struct revoke *r, uint8_t server, const struct verb_outcome *o)
+{
+    const struct view_observation *seen = evidence_self(w->in->view, server);
+    if (!errant_is_in(w, r->found[server].received)) return;
+    r->errant |= FSM_BIT(server);
+    if (!evidence_ok(w->cluster, seen) || seen->facts.started_s != r->started_s[server]) return;
+    if (!evidence_is_after(seen, o->age_ms)) {
+        r->suspect |= FSM_BIT(server);
+        return;
+    }
+    errant_leave_out(w, r->found[server].received);
+    errant_leave_out(w, r->found[server].executed);
+}
+
 static void find_all(const struct work *w, struct revoke *r)
 {
     r->last_ms = INT64_MAX;
@@ -257,6 +275,7 @@ static void find_all(const struct work *w, struct revoke *r)
         if (is_given_up(w, i)) r->given_up |= FSM_BIT(i);
         bool is_acker = fsm_set_has(r->ackers, i);
         if (!is_acker && choose_is_errant(w, r->found[i].received)) r->errant |= FSM_BIT(i);
+        find_errant(w, r, i, o);
         if (is_acker && o->age_ms < r->last_ms) r->last_ms = o->age_ms;
     }
     if (!work_is_done(w, old_master(w), VERB_CLOSE)) return;
@@ -322,7 +341,7 @@ static bool has_written(const struct work *w, uint8_t server)
     const struct view_facts *f = &evidence_self(w->in->view, server)->facts;
     bool is_replica = server != old_master(w) && !choose_was_promoted(w, server);
     if (choose_is_errant(w, f->binlog)) return true;
-    if (!is_replica) return false;
+    if (!is_replica || w->cluster->flavour != FLAVOUR_MARIADB) return false;
     return position_is_own(w->cluster->flavour, f->binlog, f->executed, w->cluster->servers[server].server_id);
 }
 
@@ -341,7 +360,7 @@ static bool is_taken(const struct work *w, const struct revoke *r, uint8_t serve
 static bool can_hold(const struct work *w, const struct revoke *r, uint8_t server)
 {
     if (w->cluster->servers[server].state != SERVER_MEMBER || !has_target(w, r, server)) return false;
-    if (is_taken(w, r, server) || filter_problem(w, server) != NULL) return false;
+    if (is_taken(w, r, server) || fsm_set_has(r->errant, server) || filter_problem(w, server) != NULL) return false;
     return !has_written(w, server) && (!fsm_set_has(r->stuck, server) || has_executed_target(w, r, server));
 }
 
@@ -416,7 +435,7 @@ static bool choose_target(const struct work *w, struct revoke *r, enum fsm_fence
 {
     /* A closed master is a source only where no acker proves the end of its reign; else its last transactions were
      * never acknowledged. */
-    fsm_set followers = r->done & ~r->errant & ~r->given_up;
+    fsm_set followers = r->done & (~r->errant | r->ackers) & ~r->given_up;
     fsm_set sources = followers | (fence == FENCE_F2_CLOSED && r->is_closed ? FSM_BIT(old_master(w)) : 0);
     r->set_aside = r->errant;
     if (to == old_master(w)) sources &= ~find_ahead_by_hand(w, r, sources);
@@ -443,12 +462,18 @@ static void add_evidence(const struct work *w, const struct revoke *r, struct fs
     struct text t = TEXT_ON(step->evidence);
     for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
         const struct fsm_finding *f = &r->found[i];
-        if (f->set) text_addf(&t, "%s: received %s, executed %s\n", work_name(w, i), f->received, f->executed);
+        if (!f->set) continue;
+        text_addf(&t, "%s: received %s, executed %s\n", work_name(w, i), gtid_brief(f->received, r->target).text,
+                  gtid_brief(f->executed, r->target).text);
     }
     bool is_by_absence = step->fence == FENCE_F2_CLOSED || step->fence == FENCE_UNFENCED;
     if (is_by_absence && !r->is_closed) async_add_last_seen(w, step, &t);
     if (step->set_aside == 0) return;
     struct text reason = TEXT_ON(step->reason);
+    if (w->cluster->flavour != FLAVOUR_MARIADB && (step->set_aside & ~r->errant) == 0) {
+        text_add(&reason, ERRANT_REASON);
+        return;
+    }
     text_add(&reason, r->unsaved == 0 ? "has transactions that no acker has: save its data directory, then rebuild it"
                                       : "its relay log may hold acknowledged transactions that no other server has, "
                                         "and could not be executed: save its data directory before you rebuild it");
@@ -483,7 +508,8 @@ static void fail_diverged(struct work *w, const struct revoke *r)
     for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
         if (!fsm_set_has(r->done & r->ackers, i) || !has_target(w, r, i) || can_hold(w, r, i)) continue;
         text_addf(&reason, "the acknowledged transactions cannot be fetched from %s: ", work_name(w, i));
-        if (has_written(w, i))
+        if (fsm_set_has(r->errant, i)) text_add(&reason, "its errant ones would come too (see regent status)");
+        else if (has_written(w, i))
             text_addf(&reason, "%s was written there by hand", evidence_self(w->in->view, i)->facts.binlog);
         else text_add(&reason, "it is quarantined");
         text_addf(&reason, ". Bring back the old master %s", work_name(w, old_master(w)));
@@ -580,7 +606,7 @@ static uint8_t candidate(const struct work *w, const struct revoke *r)
 static bool is_ready(const struct work *w, const struct revoke *r, uint8_t to)
 {
     bool is_lossless = w->cluster->durability == DURABILITY_LOSSLESS;
-    if (to == FSM_SERVER_NONE || is_taken(w, r, to)) return false;
+    if (to == FSM_SERVER_NONE || r->suspect != 0 || is_taken(w, r, to)) return false;
     if (is_lossless && choose_acker(w, to, choose_given_up(w) & ~r->done) == FSM_SERVER_NONE) return false;
     if (fence_of(w, r, to) == fsm_fence_none) {
         if (!w->plan->accept_loss || !w->plan->by_operator || work_step_ms(w) < NO_PROOF_MS) return false;

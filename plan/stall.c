@@ -18,6 +18,7 @@
 #include "lib/base/mark.h"
 #include "lib/base/mutant.h"
 #include "plan/choose.h"
+#include "plan/errant.h"
 #include "plan/evidence.h"
 #include "plan/position.h"
 #include "plan/words.h"
@@ -86,7 +87,7 @@ static const char *find_cause(const struct work *w, const struct fsm_reign *reig
     if (!work_is_read_since(w, server) || !work_is_read_since(w, reign->master)) return NULL;
     if (is_stranger(w, reign, server)) return stranger;
     if (!fsm_set_has(fsm_reign_awaited(w->cluster, reign), server) || !is_receiving(w, server)) return NULL;
-    if (is_still_proven(w, reign, server)) return NULL;
+    if (is_still_proven(w, reign, server) || errant_is_in(w, facts_of(w, server)->executed)) return NULL;
     bool is_needed = follow_is_to_acknowledge(w, server);
     if (!is_needed && server != w->cluster->backup && w->in->state->version < 2) return surplus; /* Else: DETACH. */
     if (!facts_of(w, server)->replica_on) return is_needed ? "acker-detached" : NULL;

@@ -26,7 +26,7 @@ static const char *channel_problem(const struct work *w, uint8_t server)
     if (ch == NULL || f->channels_n != 1 || ch->io != VIEW_IO_YES) return "it does not receive from the master";
     if (!ch->applier) return "its applier is stopped";
     if (!ch->gtid) return "it replicates without GTID";
-    if (!position_is_own(w->cluster->flavour, f->binlog, f->executed, f->server_id)) return NULL;
+    if (!position_has_own(w->cluster->flavour, f->binlog, f->executed, f)) return NULL;
     return "it has a transaction that was written there, and that the master lacks";
 }
 

@@ -9,6 +9,7 @@
 
 #include "fsm/kind.h"
 #include "plan/advice.h"
+#include "plan/errant.h"
 #include "plan/foresee.h"
 #include "plan/outside.h"
 #include "plan/promoted.h"
@@ -185,6 +186,9 @@ static bool has_promoted(const struct report_cluster *c)
 static const char *health_of_staying(const struct report_cluster *c, uint8_t server, struct text *text)
 {
     const struct fsm_server *s = &c->cluster->servers[server];
+    if (!has_promoted(c) && errant_report(c->state, c->cluster, c->view, server, text)) {
+        return s->state == SERVER_QUARANTINED ? "quarantined" : "attention";
+    }
     if (s->state == SERVER_QUARANTINED) {
         text_add(text, s->reason);
         add_returning(c, server, text);

@@ -1,0 +1,279 @@
+/* Finds errant transactions: errant.h. PURE.
+ *
+ * The master may be dead, and its last reading is older than what it sent. So a transaction counts as the master's when
+ * any of this shows it: that reading; a position in the state; the Retrieved_Gtid_Set of a channel from the master; the
+ * master's UUID with a number that follows its earlier ones without a gap. The author alone decides nothing: a replica
+ * was master once, and gtid_next lets any server write under any UUID. */
+#include "plan/errant.h"
+
+#include <string.h>
+
+#include "fsm/kind.h"
+#include "gtid/gtid.h"
+#include "plan/choose.h"
+#include "plan/evidence.h"
+#include "plan/filter.h"
+#include "plan/overrun.h"
+
+static const struct view_facts *facts_of(const struct work *w, uint8_t server)
+{
+    return &evidence_self(w->in->view, server)->facts;
+}
+
+/* --- finding --- */
+
+/* A text that cannot be read explains nothing, and neither does one that would split the set beyond its bounds. */
+static void explain(struct gtid_set *rest, const char *position)
+{
+    struct gtid_set known;
+    if (rest->sids_n == 0 || gtid_set_parse(&known, position) != 0) return;
+    if (gtid_set_subtract(rest, &known) != 0) return;
+}
+
+/* A server gives its transactions the lowest free number. */
+static void explain_by_author(struct gtid_set *rest, const char *position, const char *uuid)
+{
+    struct gtid_set run;
+    if (rest->sids_n == 0 || gtid_set_parse(&run, position) != 0) return;
+    gtid_set_keep_run(&run, uuid);
+    if (gtid_set_subtract(rest, &run) != 0) return;
+}
+
+/* The newest facts of any manager, however old; NULL: there are none. */
+static const struct view_facts *last_facts(const struct work *w, uint8_t server)
+{
+    const struct view_observation *last = NULL;
+    for (uint8_t m = 0; m < w->in->view->managers_n; m++) {
+        const struct view_observation *o = &w->in->view->managers[m].servers[server];
+        if (!o->facts.set || evidence_is_foreign(w->cluster, server, &o->facts)) continue;
+        if (last == NULL || o->ok_age_ms < last->ok_age_ms) last = o;
+    }
+    return last != NULL ? &last->facts : NULL;
+}
+
+static void explain_by_master(const struct work *w, struct gtid_set *rest, const char *position, uint8_t master)
+{
+    const struct view_facts *m = last_facts(w, master);
+    const struct view_observation *newest = evidence_asked_last(w->cluster, w->in->view, master);
+    const char *uuid = m != NULL ? m->mysql.uuid : "";
+    if (m != NULL) explain(rest, m->binlog);
+    for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
+        const struct view_channel *ch = evidence_channel_from(w->cluster, facts_of(w, i), master);
+        if (ch == NULL) continue;
+        explain(rest, ch->retrieved);
+        if (uuid[0] == '\0') uuid = ch->source_uuid;
+    }
+    explain_by_author(rest, position, uuid);
+    /* Parallel appliers leave gaps in what is executed. */
+    for (uint8_t i = 0; i < w->cluster->servers_n; i++) explain_by_author(rest, choose_received(w, i), uuid);
+    if (newest != NULL && !evidence_is_foreign(w->cluster, master, &newest->facts)) explain(rest, newest->facts.binlog);
+}
+
+/* True when the state has a position of one of these reigns. */
+static bool explain_by_reigns(const struct work *w, struct gtid_set *rest, const char *position,
+                              const struct fsm_reign *reigns, uint8_t reigns_n)
+{
+    bool has_position = false;
+    for (const struct fsm_reign *r = reigns; r < reigns + reigns_n; r++) {
+        if (r->is_prepared || r->loss_accepted) continue;
+        explain_by_master(w, rest, position, r->master);
+        explain(rest, r->since);
+        has_position |= r->since[0] != '\0';
+    }
+    return has_position;
+}
+
+/* The master began at the target of its promotion, and a failover that did not finish has spread its own target. */
+static bool explain_by_targets(const struct work *w, struct gtid_set *rest)
+{
+    bool has_position = false;
+    for (const struct fsm_plan *p = w->in->state->plans; p < w->in->state->plans + FSM_PLANS_MAX; p++) {
+        if (p->token == 0 || p->cluster != w->in->cluster || !fsm_plan_moves_master(p)) continue;
+        if (p->epoch < w->cluster->epoch) continue;
+        explain(rest, p->target);
+        has_position |= p->target[0] != '\0';
+    }
+    return has_position;
+}
+
+/* No manager has ever read the master: what two replicas have is taken as its work. False: there are no two. */
+static bool explain_by_replicas(const struct work *w, struct gtid_set *rest)
+{
+    struct gtid_set first, second;
+    bool has_two = false;
+    for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
+        for (uint8_t k = 0; k < i && facts_of(w, i)->set; k++) {
+            if (!facts_of(w, k)->set) continue;
+            has_two = true;
+            first = second = *rest;
+            explain(&first, choose_received(w, i));
+            explain(&second, choose_received(w, k));
+            if (gtid_set_union(&first, &second) == 0) *rest = first;
+        }
+    }
+    return has_two;
+}
+
+static bool find(const struct work *w, const char *position, struct gtid_set *rest)
+{
+    const struct fsm_cluster *c = w->cluster;
+    if (c->flavour == FLAVOUR_MARIADB || c->epoch == 0 || gtid_set_parse(rest, position) != 0) return false;
+    bool has_position = explain_by_reigns(w, rest, position, c->reigns, c->reigns_n);
+    if (fsm_plan_holds_reigns(w->plan)) {
+        has_position |= explain_by_reigns(w, rest, position, w->plan->ended_reigns, w->plan->ended_reigns_n);
+    }
+    if (rest->sids_n == 0) return false;
+    has_position |= explain_by_targets(w, rest);
+    bool can_compare = last_facts(w, c->master) != NULL || explain_by_replicas(w, rest) || has_position;
+    return can_compare && rest->sids_n > 0;
+}
+
+bool errant_is_in(const struct work *w, const char *position)
+{
+    struct gtid_set errant;
+    return find(w, position, &errant);
+}
+
+void errant_leave_out(const struct work *w, char position[FSM_GTID_SIZE])
+{
+    struct gtid_set errant, all;
+    char kept[FSM_GTID_SIZE];
+    if (!find(w, position, &errant) || gtid_set_parse(&all, position) != 0) return;
+    if (gtid_set_subtract(&all, &errant) != 0 || !gtid_set_set(&all, kept, sizeof(kept))) return;
+    (void)text_copy(position, FSM_GTID_SIZE, kept);
+}
+
+void errant_add(const struct work *w, const char *position, struct text *t)
+{
+    struct gtid_set errant;
+    if (find(w, position, &errant)) gtid_set_add_brief(&errant, t);
+}
+
+/* --- beside an open master --- */
+
+static bool has_author(const struct work *w, uint8_t server, const char *uuid)
+{
+    struct gtid_set errant;
+    return find(w, facts_of(w, server)->executed, &errant) && gtid_set_has_uuid(&errant, uuid);
+}
+
+static const struct view_observation *read_master(const struct work *w)
+{
+    const struct view_observation *m = evidence_asked_last(w->cluster, w->in->view, w->cluster->master);
+    return m != NULL && !evidence_is_foreign(w->cluster, w->cluster->master, &m->facts) ? m : NULL;
+}
+
+/* A replica of the backup may be ahead of every older reading. So the master must have been read after the replica had
+ * them, unless they have the replica's own UUID. */
+static bool is_certain(const struct work *w, uint8_t server, const struct view_observation *master)
+{
+    for (uint8_t m = 0; m < w->in->view->managers_n; m++) {
+        const struct view_observation *o = &w->in->view->managers[m].servers[server];
+        if (!evidence_heard(w->in->view, m) || !evidence_ok(w->cluster, o)) continue;
+        int64_t had_ms = o->facts.unmoved_ms > o->age_ms ? o->facts.unmoved_ms : o->age_ms;
+        if (evidence_is_after(master, had_ms) && errant_is_in(w, o->facts.executed)) return true;
+    }
+    return has_author(w, server, facts_of(w, server)->mysql.uuid);
+}
+
+/* A writable server may have been promoted by hand, and one without a channel may be a former master: other plans judge
+ * those. */
+static bool is_replica(const struct work *w, uint8_t server)
+{
+    const struct view_facts *f = facts_of(w, server);
+    if (w->cluster->flavour == FLAVOUR_MARIADB || server == w->cluster->master) return false;
+    if (w->cluster->servers[server].maintenance || !fsm_set_has(choose_reached(w), server)) return false;
+    return f->read_only && f->channels_n > 0;
+}
+
+/* The tail of a former master can be undone (plan/overrun.h). */
+static bool is_suspect(const struct work *w, uint8_t server)
+{
+    if (w->cluster->servers[server].state != SERVER_MEMBER || !is_replica(w, server)) return false;
+    return errant_is_in(w, facts_of(w, server)->executed) && overrun_find(w, server) == NULL;
+}
+
+static struct text propose(struct work *w, uint8_t server, enum fsm_server_state state)
+{
+    struct fsm_cmd_server_state *c = &work_propose(w, CMD_SERVER_STATE)->u.server_state;
+    (void)TEXT_COPY(c->cluster, w->cluster->name);
+    (void)TEXT_COPY(c->server, work_name(w, server));
+    c->state = state;
+    return TEXT_ON(c->reason);
+}
+
+bool errant_set_aside(struct work *w)
+{
+    const struct view_observation *master = read_master(w);
+    for (uint8_t i = 0; master != NULL && i < w->cluster->servers_n; i++) {
+        if (!is_suspect(w, i)) continue;
+        work_look_again(w);
+        if (!work_is_read_since(w, i) || !is_certain(w, i, master)) continue;
+        struct text reason = propose(w, i, SERVER_QUARANTINED);
+        /* The master will reach those numbers, which would look like a cure. */
+        bool will_skip = has_author(w, i, master->facts.mysql.uuid);
+        text_add(&reason, will_skip ? "has used numbers of its master, and would skip those transactions: rebuild it ("
+                                    : ERRANT_REASON " (");
+        errant_add(w, facts_of(w, i)->executed, &reason);
+        text_add(&reason, ")");
+        WORK_WHY(w, "%s has errant transactions: no longer an acker or a candidate", work_name(w, i));
+        return true;
+    }
+    return false;
+}
+
+bool errant_is_quarantined(const struct fsm_server *server)
+{
+    return server->state == SERVER_QUARANTINED && strstr(server->reason, ERRANT_REASON) == server->reason;
+}
+
+bool errant_release(struct work *w)
+{
+    for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
+        if (!errant_is_quarantined(&w->cluster->servers[i]) || !is_replica(w, i)) continue;
+        work_look_again(w); /* No event reports a cure. */
+        if (!follow_has_master(w) || !work_is_read_since(w, i) || fsm_set_has(choose_given_up(w), i)) continue;
+        if (errant_is_in(w, choose_received(w, i)) || filter_problem(w, i) != NULL) continue;
+        struct text reason = propose(w, i, SERVER_MEMBER);
+        text_add(&reason, "the master has all its transactions now");
+        WORK_WHY(w, "%s has no errant transaction any more: it is a member again", work_name(w, i));
+        return true;
+    }
+    return false;
+}
+
+/* --- telling --- */
+
+static void add_ways(const struct work *w, uint8_t server, struct text *t)
+{
+    const char *cluster = w->cluster->name, *name = work_name(w, server), *master = work_name(w, w->cluster->master);
+    if (read_master(w) == NULL) {
+        text_addf(t, "bring back %s; or, to keep them: ", master);
+        if (w->cluster->servers[server].state != SERVER_MEMBER) {
+            text_addf(t, "regent server trust %s %s, ", cluster, name);
+        }
+        text_addf(t, "promote it by hand, then regent adopt %s", cluster);
+        return;
+    }
+    text_addf(t, "read them with mysqlbinlog --include-gtids, and take their changes back there with sql_log_bin = 0. "
+                 "Then on %s, for each: SET gtid_next = 'GTID'; BEGIN; COMMIT; and it returns by itself. Or rebuild it:"
+                 " regent server rejoin %s %s --rebuild", master, cluster, name);
+}
+
+bool errant_report(const struct fsm_state *state, const struct fsm_cluster *cluster, const struct view *view,
+                   uint8_t server, struct text *t)
+{
+    const struct plan_input in = {.state = state, .cluster = fsm_cluster_index(state, cluster), .view = view};
+    const struct work w = {.in = &in, .cluster = cluster};
+    if (view == NULL || cluster->epoch == 0) return false;
+    if (!errant_is_quarantined(&cluster->servers[server])) {
+        if (cluster->plan != 0 || !is_suspect(&w, server)) return false;
+        if (read_master(&w) != NULL && !is_certain(&w, server, read_master(&w))) return false;
+    }
+    if (cluster->reigns_n == 0 || !errant_is_in(&w, choose_received(&w, server))) return false;
+    text_add(t, ERRANT_REASON " (");
+    errant_add(&w, choose_received(&w, server), t);
+    text_add(t, "), so it is neither promoted nor made an acker: ");
+    add_ways(&w, server, t);
+    return true;
+}

@@ -1,0 +1,32 @@
+/* Errant transactions of MySQL: those that a replica has, and its master never had. PURE. A4, A6.
+ *
+ * Auto-position does not see them: the replica follows without an error, and hands them to every server that ever
+ * receives from it. A position with them is the only sign. No function here finds any on MariaDB. */
+#ifndef REGENT_PLAN_ERRANT_H
+#define REGENT_PLAN_ERRANT_H
+
+#include "plan/work.h"
+
+/* Begins the reason of a quarantine that ends by itself once the server is cured. */
+#define ERRANT_REASON "has errant transactions, which its master never had"
+
+/* True when 'position' has transactions that nothing attributes to the master of a listed reign. For a position that is
+ * newer than the probes, that is only a suspicion. */
+bool errant_is_in(const struct work *w, const char *position);
+/* Removes them from 'position'. */
+void errant_leave_out(const struct work *w, char position[FSM_GTID_SIZE]);
+/* Appends them, or the first of many. */
+void errant_add(const struct work *w, const char *position, struct text *t);
+
+/* Beside an open master: quarantines a replica that has some, or releases one that is cured. True when it proposed. */
+bool errant_set_aside(struct work *w);
+bool errant_release(struct work *w);
+
+/* True when it was quarantined for ERRANT_REASON. */
+bool errant_is_quarantined(const struct fsm_server *server);
+
+/* For status: appends those of 'server' and the ways out. False when it is not known to have any. */
+bool errant_report(const struct fsm_state *state, const struct fsm_cluster *cluster, const struct view *view,
+                   uint8_t server, struct text *t);
+
+#endif
