@@ -256,8 +256,13 @@ static void describe_replaced(const struct fsm_step_context *s, struct text *tex
     }
     text_addf(text, FSM_REPLACED
               "%s in epoch %llu; do not open it; rebuild or rejoin it; it may hold transactions that "
-              "no other server has: it was last seen at %s, and %s opened at %s",
-              to, epoch, plan->found[plan->from].received, to, plan->target);
+              "no other server has: ", to, epoch);
+    if (s->cluster->flavour == FLAVOUR_MARIADB) {
+        text_addf(text, "it was last seen at %s, and %s opened at %s", plan->found[plan->from].received, to,
+                  plan->target);
+    } else { /* Two GTID sets would not fit. */
+        text_addf(text, "regent plan show %llu says where it was last seen", (unsigned long long)plan->token);
+    }
 }
 
 static void enact_open_done(const struct fsm_step_context *s)

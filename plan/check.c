@@ -8,6 +8,7 @@
 
 #include <string.h>
 
+#include "plan/errant.h"
 #include "plan/evidence.h"
 #include "plan/findings.h"
 #include "plan/words.h"
@@ -159,8 +160,8 @@ static void judge_own(const struct checked *c, uint8_t server)
                               .why = "no other server has them, so it is not promoted: rebuild it from a copy of the "
                                      "master"};
     struct text is = TEXT_ON(f.is);
-    if (is_bad) text_addf(&is, "up to %s", findings_facts(c, server)->binlog);
-    else text_add(&is, "none");
+    if (!is_bad) text_add(&is, "none");
+    else if (!errant_check(c->w, server, c->master, &is)) text_addf(&is, "up to %s", findings_facts(c, server)->binlog);
     c->each(c->arg, &f);
 }
 

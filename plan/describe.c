@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "plan/advice.h"
+#include "plan/errant.h"
 #include "plan/evidence.h"
 #include "plan/filter.h"
 #include "plan/findings.h"
@@ -83,6 +84,7 @@ static void set_acks(const struct subject *t, const char *value, struct check_fi
 bool findings_has_own(const struct checked *c, uint8_t server)
 {
     const struct view_facts *m = findings_facts(c, c->master), *f = findings_facts(c, server);
+    if (m != NULL && c->w->cluster->flavour != FLAVOUR_MARIADB) return errant_check(c->w, server, c->master, NULL);
     return m != NULL && position_is_own(c->w->cluster->flavour, f->binlog, m->binlog, f->server_id);
 }
 

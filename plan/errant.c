@@ -149,12 +149,51 @@ void errant_add(const struct work *w, const char *position, struct text *t)
     if (find(w, position, &errant)) gtid_set_add_brief(&errant, t);
 }
 
+bool errant_check(const struct work *w, uint8_t server, uint8_t master, struct text *t)
+{
+    const struct view_facts *f = facts_of(w, server);
+    struct gtid_set rest;
+    if (w->cluster->flavour == FLAVOUR_MARIADB || gtid_set_parse(&rest, f->executed) != 0) return false;
+    explain_by_master(w, &rest, f->executed, master);
+    for (uint8_t i = f->channels_n; i < f->channels_n + f->outside_n; i++) {
+        explain(&rest, f->channels[i].retrieved);
+        explain_by_author(&rest, f->executed, f->channels[i].source_uuid);
+    }
+    if (rest.sids_n > 0 && t != NULL) gtid_set_add_brief(&rest, t);
+    return rest.sids_n > 0;
+}
+
 /* --- beside an open master --- */
 
-static bool has_author(const struct work *w, uint8_t server, const char *uuid)
+static bool has_written(const struct work *w, uint8_t server)
+{
+    const struct view_facts *f = facts_of(w, server);
+    struct gtid_set errant;
+    return find(w, f->executed, &errant) && gtid_set_has_uuid(&errant, f->mysql.uuid);
+}
+
+/* True when it has GTIDs that another server is still to use: once that one has, it would look like a cure. */
+static bool would_skip(const struct work *w, uint8_t server)
 {
     struct gtid_set errant;
-    return find(w, facts_of(w, server)->executed, &errant) && gtid_set_has_uuid(&errant, uuid);
+    for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
+        if (i == server || !find(w, choose_received(w, server), &errant)) continue;
+        explain(&errant, facts_of(w, i)->binlog);
+        /* Its source may have sent them after its last probe. */
+        const struct view_channel *ch = evidence_channel_from(w->cluster, facts_of(w, server), i);
+        if (ch != NULL) explain(&errant, ch->retrieved);
+        if (gtid_set_has_uuid(&errant, facts_of(w, i)->mysql.uuid)) return true;
+    }
+    return false;
+}
+
+const char *errant_reason(const struct work *w, fsm_set servers)
+{
+    for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
+        if (!fsm_set_has(servers, i) || !would_skip(w, i)) continue;
+        return "has GTIDs that another server is still to use, and would skip those transactions: rebuild it";
+    }
+    return ERRANT_REASON;
 }
 
 static const struct view_observation *read_master(const struct work *w)
@@ -173,7 +212,7 @@ static bool is_certain(const struct work *w, uint8_t server, const struct view_o
         int64_t had_ms = o->facts.unmoved_ms > o->age_ms ? o->facts.unmoved_ms : o->age_ms;
         if (evidence_is_after(master, had_ms) && errant_is_in(w, o->facts.executed)) return true;
     }
-    return has_author(w, server, facts_of(w, server)->mysql.uuid);
+    return has_written(w, server);
 }
 
 /* A writable server may have been promoted by hand, and one without a channel may be a former master: other plans judge
@@ -210,10 +249,7 @@ bool errant_set_aside(struct work *w)
         work_look_again(w);
         if (!work_is_read_since(w, i) || !is_certain(w, i, master)) continue;
         struct text reason = propose(w, i, SERVER_QUARANTINED);
-        /* The master will reach those numbers, which would look like a cure. */
-        bool will_skip = has_author(w, i, master->facts.mysql.uuid);
-        text_add(&reason, will_skip ? "has used numbers of its master, and would skip those transactions: rebuild it ("
-                                    : ERRANT_REASON " (");
+        text_addf(&reason, "%s (", errant_reason(w, FSM_BIT(i)));
         errant_add(w, facts_of(w, i)->executed, &reason);
         text_add(&reason, ")");
         WORK_WHY(w, "%s has errant transactions: no longer an acker or a candidate", work_name(w, i));

@@ -18,10 +18,16 @@ void errant_leave_out(const struct work *w, char position[FSM_GTID_SIZE]);
 /* Appends them, or the first of many. */
 void errant_add(const struct work *w, const char *position, struct text *t);
 
+/* For `cluster check`, which has no state: compares 'server' with a 'master' that was read. Appends them to 't', which
+ * may be NULL. False: there are none. */
+bool errant_check(const struct work *w, uint8_t server, uint8_t master, struct text *t);
+
 /* Beside an open master: quarantines a replica that has some, or releases one that is cured. True when it proposed. */
 bool errant_set_aside(struct work *w);
 bool errant_release(struct work *w);
 
+/* The reason for a quarantine of 'servers': ERRANT_REASON, or a text that asks for a rebuild. */
+const char *errant_reason(const struct work *w, fsm_set servers);
 /* True when it was quarantined for ERRANT_REASON. */
 bool errant_is_quarantined(const struct fsm_server *server);
 

@@ -471,7 +471,11 @@ static void add_evidence(const struct work *w, const struct revoke *r, struct fs
     if (step->set_aside == 0) return;
     struct text reason = TEXT_ON(step->reason);
     if (w->cluster->flavour != FLAVOUR_MARIADB && (step->set_aside & ~r->errant) == 0) {
-        text_add(&reason, ERRANT_REASON);
+        /* This quarantine may end by itself, so it must not replace another one. */
+        for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
+            if (w->cluster->servers[i].state != SERVER_MEMBER) step->set_aside &= ~FSM_BIT(i);
+        }
+        text_add(&reason, errant_reason(w, step->set_aside));
         return;
     }
     text_add(&reason, r->unsaved == 0 ? "has transactions that no acker has: save its data directory, then rebuild it"

@@ -207,6 +207,7 @@ static void put_facts(json_t *object, const struct fsm_cluster *c, uint8_t serve
     else if (channel != NULL && channel->lag_ms >= 0) put_number(object, "lag_ms", (uint64_t)channel->lag_ms);
     else put(object, "lag_ms", json_null());
     put_name(object, "gtid", f != NULL ? longtext_get(f->executed) : NULL);
+    if (f != NULL && f->mysql.uuid[0] != '\0') put_string(object, "uuid", f->mysql.uuid);
     put(object, "read_only", f != NULL ? json_boolean(f->read_only) : json_null());
     put_name(object, "version", f != NULL ? f->version : NULL);
     if (channel == NULL || is_master) {

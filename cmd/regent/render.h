@@ -43,8 +43,9 @@ json_t *field_array(json_t *object, const char *key); /* Borrowed; an empty arra
 const char *field_names(json_t *object, const char *key);
 /* Writes 's' without control characters, which a server's error text could smuggle to the terminal. */
 void put_safe(FILE *out, const char *s);
-/* A GTID position for a table: a long one is cut behind its first domains, and says how many more. In the same ring. */
-const char *field_position(json_t *object, const char *key);
+/* A GTID position for a table: a long one is cut behind its first domains, and says how many more. Of a MySQL set the
+ * part that moves is shown: that of the master of 'cluster'. In the same ring. */
+const char *field_position(json_t *object, const char *key, json_t *cluster);
 /* "2026-11-21 02:08:03.123" of an ISO time; "" of "". In the same ring. */
 const char *short_time(const char *iso);
 /* The escape sequence for a state or health word, and the one that ends it; "" without colours. */

@@ -3,6 +3,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "plan/position.h"
+
 #include "cmd/regent/declaration.h"
 #include "cmd/regent/render.h"
 #include "config/config.h"
@@ -118,6 +120,9 @@ static void render_steps(const struct style *s, json_t *plan)
     table_print(s, t, 2);
 }
 
+/* Of a GTID set only the part that differs from 'other'; --json has all. */
+#define SHOWN(position, other) (strchr((position), ':') != NULL ? gtid_brief((position), (other)).text : (position))
+
 static void render_found(const struct style *s, json_t *plan)
 {
     static const char *const columns[] = {"SERVER", "RECEIVED", "EXECUTED", NULL};
@@ -126,8 +131,10 @@ static void render_found(const struct style *s, json_t *plan)
     if (json_array_size(found) == 0) return;
     fputs("found after the receivers were stopped:\n", s->out);
     struct libscols_table *t = table_new(s, columns);
+    const char *target = field(plan, "target");
     json_array_foreach(found, i, f) table_line(
-        t, NULL, (const char *const[]){field(f, "server"), field(f, "received"), field(f, "executed"), NULL});
+        t, NULL, (const char *const[]){field(f, "server"), SHOWN(field(f, "received"), target),
+                                       SHOWN(field(f, "executed"), target), NULL});
     table_print(s, t, 2);
 }
 
@@ -150,10 +157,11 @@ void render_plan(const struct style *s, json_t *plan)
     put_line(s->out, "revoked:", field_names(plan, "revoked"));
     put_line(s->out, "acker:", field(plan, "acker"));
     put_line(s->out, "holder:", field(plan, "holder"));
-    put_line(s->out, "target:", field(plan, "target"));
-    if (field(plan, "last_seen")[0] != '\0')
+    const char *target = field(plan, "target"), *last_seen = field(plan, "last_seen");
+    put_line(s->out, "target:", SHOWN(target, target));
+    if (last_seen[0] != '\0')
         fprintf(s->out, "%-10s %s was at %s, and %s opened at %s: transactions in between may be lost\n", "last seen:",
-                from, field(plan, "last_seen"), to, field(plan, "target"));
+                from, SHOWN(last_seen, target), to, SHOWN(target, last_seen));
     render_steps(s, plan);
     render_found(s, plan);
 }

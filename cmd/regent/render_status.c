@@ -180,7 +180,7 @@ static void render_cluster(const struct style *s, json_t *cluster)
         struct libscols_line *line =
             table_line(t, NULL, (const char *const[]){field(server, "name"), field(server, "address"),
                                                       field(server, "role"), word, mode_of(server), lag_of(server),
-                                                      field_position(server, "gtid"), NULL});
+                                                      field_position(server, "gtid", cluster), NULL});
         colour_cell(s, line, 3, word);
     }
     table_print(s, t, 2);
@@ -222,7 +222,7 @@ static struct libscols_line *tree_line(struct tree *t, struct libscols_line *par
     struct libscols_line *line = table_line(
         t->table, parent, (const char *const[]){field(server, "name"), field(server, "role"), word, mode_of(server),
                                                 ack_of(server, cluster), lag_of(server),
-                                                field_position(server, "gtid"), NULL});
+                                                field_position(server, "gtid", cluster), NULL});
     colour_cell(t->style, line, 2, word);
     return line;
 }

@@ -81,7 +81,19 @@ void put_safe(FILE *out, const char *s)
     }
 }
 
-const char *field_position(json_t *object, const char *key)
+static const char *find_masters_part(const char *set, json_t *cluster)
+{
+    json_t *servers = field_array(cluster, "servers"), *server;
+    size_t i;
+    json_array_foreach(servers, i, server)
+    {
+        const char *part = strstr(set, field(server, "uuid"));
+        if (part != NULL && strcmp(field(server, "role"), "master") == 0) return part;
+    }
+    return set;
+}
+
+const char *field_position(json_t *object, const char *key, json_t *cluster)
 {
     const char *whole = field(object, key);
     unsigned parts_n = 1, shown_n = 0;
@@ -95,6 +107,12 @@ const char *field_position(json_t *object, const char *key)
         parts_n++;
     }
     char *text = ring_next();
+    if (strchr(whole, ':') != NULL) {
+        whole = find_masters_part(whole, cluster);
+        shown = strcspn(whole, ",");
+        shown_n = shown <= POSITION_LENGTH;
+        if (shown_n == 0) shown = POSITION_LENGTH;
+    }
     snprintf(text, RING_SIZE, "%.*s... and %u more", (int)shown, whole, parts_n - shown_n);
     return text;
 }

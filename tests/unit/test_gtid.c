@@ -185,7 +185,7 @@ static void set_refused(void **state)
 static void set_bounds(void **state)
 {
     (void)state;
-    static char text[LONGTEXT_MAX + 1];
+    static char text[2 * LONGTEXT_MAX];
     strcpy(text, U1);
     for (unsigned i = 0; i < GTID_INTERVALS_MAX; i++) sprintf(text + strlen(text), ":%u", 2 * i + 1);
     struct gtid_set s = set(text);

@@ -1,0 +1,376 @@
+/* Decisions on MySQL: errant transactions, and fence F1 without a confirmed unit. The world's positions are translated
+ * into sets, to which a test adds GTIDs. */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include <cmocka.h>
+
+#include "plan/adopt.h"
+#include "plan/errant.h"
+#include "plan/outside.h"
+#include "plan/position.h"
+#include "plan/unit.h"
+#include "tests/unit/plan_world.h"
+
+#define UUID(digit) #digit "0000000-0000-0000-0000-000000000000"
+#define MASTER UUID(f) /* Sorts last, where the world looks for the number. */
+#define PAST UUID(2) ":1-7," UUID(3) ":1-9:old:1-2" /* db2 and db3 were masters before. */
+#define assert_has(text, part) assert_non_null(strstr((text), (part)))
+
+static const char *const uuids[] = {MASTER, UUID(2), UUID(3), UUID(4)};
+static struct world *w;
+static struct {
+    const char *written, *retrieved;
+    bool is_unseen; /* No probe shows them before a verb has. */
+} more[4];
+
+static void translate(char position[FSM_GTID_SIZE], uint8_t server, bool has_more)
+{
+    if (strncmp(position, "0-", 2) != 0) return;
+    snprintf(position, FSM_GTID_SIZE, MASTER ":1-%llu", (unsigned long long)world_target(position));
+    const char *parts[] = {PAST, more[server].written, more[server].retrieved};
+    for (unsigned i = 0; i < (has_more ? 3 : 1); i++) {
+        assert_true(parts[i] == NULL || position_add(FLAVOUR_MYSQL, position, parts[i]));
+    }
+}
+
+static void translate_facts(struct view_facts *f, uint8_t server)
+{
+    const struct world_verb *v = &w->verbs[server];
+    struct view_channel *ch = &f->channels[0];
+    if (v->verb.kind == VERB_REVOKE && !v->running && v->ended < w->now) more[server].is_unseen = false;
+    bool is_seen = !more[server].is_unseen;
+    translate(f->executed, server, is_seen);
+    translate(f->binlog, server, is_seen);
+    translate(ch->received, server, is_seen);
+    f->applied[0] = '\0';
+    (void)TEXT_COPY(f->mysql.uuid, uuids[server]);
+    f->mysql.acks_n = 1;
+    if (f->channels_n > 0) (void)TEXT_COPY(ch->source_uuid, uuids[ch->source_server_id - 1]);
+    if (is_seen && more[server].retrieved != NULL) (void)TEXT_COPY(ch->retrieved, more[server].retrieved);
+}
+
+static void run(int64_t ms)
+{
+    for (int64_t end = w->now + ms; w->now < end;) {
+        w->now += WORLD_TICK_MS;
+        world_replicate(w);
+        world_verbs_run(w);
+        world_look(w);
+        for (uint8_t i = 0; i < w->servers_n; i++) {
+            for (uint8_t m = 0; m < WORLD_MANAGERS; m++) translate_facts(&w->view->managers[m].servers[i].facts, i);
+            translate(w->view->readings[i].received, i, true);
+            translate(w->view->readings[i].executed, i, true);
+        }
+        world_round(w);
+    }
+}
+
+static void confirm(void)
+{
+    static struct fsm_command c = {.kind = CMD_CLUSTER_CONFIRM, .u.cluster_confirm.cluster = "shop"};
+    assert_int_equal(world_propose(w, &c), FSM_OK);
+}
+
+static struct fsm_cluster *begin(bool is_confirmed)
+{
+    if (w != NULL) world_end_clean(w);
+    memset(more, 0, sizeof(more));
+    w = world_new(NULL);
+    static struct fsm_command raise = {.kind = CMD_VERSION, .u.version = {.from = 1, .to = 2}};
+    assert_int_equal(world_propose(w, &raise), FSM_OK);
+    world_declare(w, 4, DURABILITY_LOSSLESS);
+    world_cluster(w)->flavour = FLAVOUR_MYSQL;
+    if (is_confirmed) confirm();
+    run(1500);
+    world_write(&w->servers[0], 5);
+    run(20);
+    assert_true(world_cluster(w)->reigns[0].lossless);
+    return world_cluster(w);
+}
+
+static int end(void **arg)
+{
+    struct world *ended = w;
+    (void)arg;
+    w = NULL;
+    return world_end_clean(ended);
+}
+
+static void kill_master(bool is_forgotten)
+{
+    w->servers[0].alive = false;
+    w->servers[0].down_at = w->now;
+    for (uint8_t m = 0; is_forgotten && m < WORLD_MANAGERS; m++) {
+        w->view->managers[m].servers[0].facts = (struct view_facts){0};
+    }
+}
+
+static const struct fsm_plan *first_plan(enum fsm_plan_kind kind)
+{
+    for (unsigned i = 0; i < FSM_PLANS_MAX; i++) {
+        if (w->state->plans[i].kind == kind) return &w->state->plans[i];
+    }
+    return NULL;
+}
+
+static char said[4096];
+
+static enum fsm_code command(enum fsm_plan_kind kind, bool accept_loss)
+{
+    static struct fsm_command c;
+    struct verb_outcome outcomes[FSM_SERVERS_MAX];
+    struct plan_input in;
+    struct text t = TEXT_ON(said);
+    world_input(w, &in, outcomes);
+    enum fsm_code code = kind == PLAN_FAILOVER ? plan_operator_failover(&in, 1, accept_loss, &c, &t)
+                         : kind == PLAN_ADOPT  ? plan_operator_adopt(&in, 1, accept_loss, &c, &t)
+                                               : plan_operator_switchover(&in, 1, 0, &c, &t);
+    return code == FSM_OK ? world_propose(w, &c) : code;
+}
+
+static const char *report(uint8_t server)
+{
+    struct text t = TEXT_ON(said);
+    (void)errant_report(w->state, world_cluster(w), w->view, server, &t);
+    return said;
+}
+
+/* --- errant transactions --- */
+
+static const char *const errants[] = {UUID(2) ":8", UUID(2) ":fix:1", UUID(9) ":1"};
+
+static void errant_backup_is_replaced_until_it_is_cured(void **arg)
+{
+    (void)arg;
+    for (unsigned i = 0; i < ARRAY_LEN(errants); i++) {
+        const struct fsm_cluster *c = begin(true);
+        more[1].written = errants[i];
+        run(2000);
+        assert_true(errant_is_quarantined(&c->servers[1]));
+        assert_has(report(1), errants[i]);
+        assert_has(report(1), "SET gtid_next");
+        assert_int_equal(c->reigns[0].ackers, FSM_BIT(2));
+        assert_false(w->servers[1].replica_flag);
+        more[0].written = more[2].retrieved = more[3].retrieved = errants[i];
+        run(100);
+        assert_int_equal(c->servers[1].state, SERVER_MEMBER);
+    }
+}
+
+static void number_of_the_master_has_no_cure(void **arg)
+{
+    (void)arg;
+    const struct fsm_cluster *c = begin(true);
+    more[3].written = MASTER ":200";
+    run(100);
+    world_write(&w->servers[0], 100);
+    run(100);
+    assert_has(c->servers[3].reason, "would skip those transactions: rebuild it (" MASTER ":200)");
+}
+
+static void older_reading_of_the_master_raises_no_alarm(void **arg)
+{
+    (void)arg;
+    const struct fsm_cluster *c = begin(true);
+    w->servers[0].frozen = true;
+    w->servers[0].down_at = w->now;
+    w->servers[1].received += 3;
+    more[2].retrieved = UUID(3) ":10";
+    more[3].written = UUID(9) ":1"; /* Its channel was set up again since. */
+    w->servers[3].moved_at = w->now;
+    run(400);
+    for (uint8_t i = 1; i < 4; i++) {
+        assert_int_equal(c->servers[i].state, SERVER_MEMBER);
+        assert_string_equal(report(i), "");
+    }
+}
+
+static void last_moment_write_stays_out_of_the_target(void **arg)
+{
+    (void)arg;
+    for (unsigned i = 0; i < 4 * ARRAY_LEN(errants); i++) {
+        const struct fsm_cluster *c = begin(true);
+        uint8_t errant = 1 + i % 2;
+        more[errant].written = errants[i / 4];
+        more[errant].is_unseen = true;
+        kill_master(i % 4 >= 2);
+        run(600);
+        assert_int_equal(c->master, 3 - errant);
+        assert_int_equal(c->backup, 3);
+        bool has_gtid_of_successor = errant == 2 && i / 4 < 2;
+        assert_has(c->servers[errant].reason, has_gtid_of_successor ? "would skip" : ERRANT_REASON);
+        assert_false(position_contains(FLAVOUR_MYSQL, first_plan(PLAN_FAILOVER)->target, errants[i / 4]));
+        assert_true(position_contains(FLAVOUR_MYSQL, first_plan(PLAN_FAILOVER)->target, PAST "," MASTER ":1-105"));
+    }
+}
+
+static void last_write_of_the_master_counts_under_any_uuid(void **arg)
+{
+    (void)arg;
+    for (unsigned i = 0; i < ARRAY_LEN(errants); i++) {
+        const struct fsm_cluster *c = begin(true);
+        more[1].retrieved = errants[i];
+        more[1].is_unseen = true;
+        kill_master(true);
+        run(600);
+        assert_int_equal(c->master, 1);
+        assert_true(position_contains(FLAVOUR_MYSQL, first_plan(PLAN_FAILOVER)->target, errants[i]));
+    }
+}
+
+static void write_that_only_an_errant_acker_has_is_not_given_up(void **arg)
+{
+    (void)arg;
+    const struct fsm_cluster *c = begin(true);
+    more[1].written = errants[0];
+    more[1].is_unseen = true;
+    more[1].retrieved = MASTER ":106";
+    kill_master(false);
+    run(600);
+    assert_int_equal(c->master, 0);
+    assert_has(first_plan(PLAN_FAILOVER)->reason, "cannot be fetched from db2: its errant ones would come too");
+    assert_has(report(1), "promote it by hand, then regent adopt shop");
+
+    w->servers[1].read_only = w->servers[1].applier = false;
+    run(100);
+    assert_int_equal(command(PLAN_ADOPT, false), FSM_OK);
+    run(200);
+    assert_int_equal(c->master, 1);
+    assert_false(position_contains(FLAVOUR_MYSQL, first_plan(PLAN_ADOPT)->target, errants[0]));
+}
+
+static void errant_server_is_trusted_only_without_a_master(void **arg)
+{
+    struct text t = TEXT_ON(said);
+    (void)arg;
+    struct fsm_cluster *c = begin(true);
+    const struct plan_input in = {.state = w->state, .view = w->view};
+    more[3].written = errants[2];
+    run(100);
+    assert_false(plan_operator_trust(&in, 3, &t));
+    c->paused = true;
+    kill_master(false);
+    run(100);
+    assert_true(plan_operator_trust(&in, 3, &t));
+}
+
+static void switchover_to_an_errant_candidate_is_undone(void **arg)
+{
+    (void)arg;
+    const struct fsm_cluster *c = begin(true);
+    assert_int_equal(command(PLAN_SWITCHOVER, false), FSM_OK);
+    more[1].written = errants[0];
+    run(1000);
+    assert_int_equal(c->master, 0);
+    assert_false(w->servers[0].read_only);
+    assert_has(first_plan(PLAN_SWITCHOVER)->reason, errants[0]);
+}
+
+static void channel_from_outside_hides_only_its_own(void **arg)
+{
+    (void)arg;
+    const struct fsm_cluster *c = begin(true);
+    struct view_facts *f = &w->view->managers[0].servers[3].facts;
+    f->channels[f->channels_n++] = (struct view_channel){
+        .source_server_id = 99, .source_uuid = UUID(8), .retrieved = UUID(3) ":9," UUID(9) ":t:5"};
+    (void)TEXT_COPY(f->executed, UUID(3) ":1-9," UUID(4) ":1," UUID(8) ":1-3," UUID(9) ":1:t:1-5," MASTER ":1-5");
+    outside_set_apart(c, &w->view->managers[0], 3, f);
+    assert_string_equal(f->executed, UUID(3) ":1-9," UUID(4) ":1," MASTER ":1-5");
+}
+
+/* --- units --- */
+
+static void lost_master_without_a_confirmed_unit_needs_an_operator(void **arg)
+{
+    (void)arg;
+    const struct fsm_cluster *c = begin(false);
+    assert_false(unit_is_too_late(c, w->view));
+    kill_master(false);
+    run(600);
+    assert_null(first_plan(PLAN_FAILOVER));
+    assert_has(w->update->why, "bring back db1, or regent failover shop --accept-loss");
+    assert_true(unit_is_too_late(c, w->view));
+    assert_int_equal(command(PLAN_FAILOVER, false), FSM_UNSAFE);
+    assert_int_equal(command(PLAN_FAILOVER, true), FSM_OK);
+    assert_has(said, "LOSS ACCEPTED: the unit of db1");
+    run(3500);
+    assert_int_equal(c->master, 1);
+    assert_int_equal(first_plan(PLAN_FAILOVER)->fence, fsm_fence_none);
+}
+
+static void master_that_can_be_closed_needs_no_confirmation(void **arg)
+{
+    const enum fsm_plan_kind kinds[] = {PLAN_FAILOVER, PLAN_SWITCHOVER};
+    (void)arg;
+    for (unsigned i = 0; i < ARRAY_LEN(kinds); i++) {
+        const struct fsm_cluster *c = begin(false);
+        assert_int_equal(command(kinds[i], false), FSM_OK);
+        run(600);
+        assert_int_equal(c->master, 1);
+        assert_int_equal(first_plan(kinds[i])->fence, FENCE_F2_CLOSED);
+    }
+}
+
+static void master_that_is_lost_before_it_is_closed_is_not_fenced(void **arg)
+{
+    (void)arg;
+    begin(false);
+    assert_int_equal(command(PLAN_FAILOVER, false), FSM_OK);
+    kill_master(false);
+    run(WORK_GIVE_UP_MS + 100);
+    assert_has(first_plan(PLAN_FAILOVER)->reason, "the unit of db1 is not confirmed");
+}
+
+static void new_host_needs_its_own_confirmation(void **arg)
+{
+    static struct fsm_command change = {.kind = CMD_SERVER_CHANGE};
+    const struct fsm_cmd_server_change changes[] = {
+        {.cluster = "shop", .server = "db3", .act = SERVER_ACT_MOVE, .to = "127.0.0.1:1"},
+        {.cluster = "shop", .server = "db4", .act = SERVER_ACT_ENROL, .server_id = 44},
+        {.cluster = "shop", .server = "db5", .act = SERVER_ACT_ENROL, .to = "127.0.0.1:2"},
+    };
+    (void)arg;
+    const struct fsm_cluster *c = begin(true);
+    for (unsigned i = 0; i < ARRAY_LEN(changes); i++) {
+        change.u.server_change = changes[i];
+        assert_int_equal(world_propose(w, &change), FSM_OK);
+        assert_int_equal(unit_unconfirmed(c), FSM_BIT(i + 2));
+        confirm();
+    }
+}
+
+/* --- messages --- */
+
+static void long_sets_are_shown_by_their_difference(void **arg)
+{
+    (void)arg;
+    assert_string_equal(gtid_brief(PAST ",\n" MASTER ":1-5", PAST "," MASTER ":1-9").text, MASTER ":1-5 and 18 more");
+    assert_string_equal(gtid_brief(PAST, PAST).text, "18 GTIDs");
+    assert_string_equal(gtid_brief(PAST, "").text, UUID(2) ":1-7," UUID(3) ":1-9 and 2 more");
+    assert_string_equal(gtid_brief(MASTER ":1:3:5", MASTER ":1:3").text, MASTER ":5 and 2 more");
+    assert_string_equal(gtid_brief("0-1-5,1-1-7", "0-1-5").text, "0-1-5,1-1-7");
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test_teardown(errant_backup_is_replaced_until_it_is_cured, end),
+        cmocka_unit_test_teardown(number_of_the_master_has_no_cure, end),
+        cmocka_unit_test_teardown(older_reading_of_the_master_raises_no_alarm, end),
+        cmocka_unit_test_teardown(last_moment_write_stays_out_of_the_target, end),
+        cmocka_unit_test_teardown(last_write_of_the_master_counts_under_any_uuid, end),
+        cmocka_unit_test_teardown(write_that_only_an_errant_acker_has_is_not_given_up, end),
+        cmocka_unit_test_teardown(errant_server_is_trusted_only_without_a_master, end),
+        cmocka_unit_test_teardown(switchover_to_an_errant_candidate_is_undone, end),
+        cmocka_unit_test_teardown(channel_from_outside_hides_only_its_own, end),
+        cmocka_unit_test_teardown(lost_master_without_a_confirmed_unit_needs_an_operator, end),
+        cmocka_unit_test_teardown(master_that_can_be_closed_needs_no_confirmation, end),
+        cmocka_unit_test_teardown(master_that_is_lost_before_it_is_closed_is_not_fenced, end),
+        cmocka_unit_test_teardown(new_host_needs_its_own_confirmation, end),
+        cmocka_unit_test(long_sets_are_shown_by_their_difference),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
