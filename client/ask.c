@@ -8,7 +8,8 @@
  * retried after a random pause that grows up to a limit, until the time limit; the answer to a change is lost ->
  * repeated under the same request id, which the managers recognise; they have forgotten the id -> outcome unknown, or
  * repeated with a younger 'since' when no attempt can have been applied; no manager answers at all -> given up after a
- * second, because an election cannot be the reason. */
+ * second, because an election cannot be the reason; the group has not agreed on the version that a change needs ->
+ * repeated until the time limit. */
 #include "client/ask.h"
 
 #include <errno.h>
@@ -255,7 +256,7 @@ static bool is_over(const struct asker *k, const struct attempt *t)
     return !t->heard && !t->in_flight && mono_since_ms(now, t->started) >= k->dead_ms && t->tried >= addresses_n(k);
 }
 
-enum client_code asker_ask(struct asker *k, struct client_request *r, bool stale_ok, struct client_answer *a)
+static enum client_code ask_leader(struct asker *k, struct client_request *r, bool stale_ok, struct client_answer *a)
 {
     struct attempt t = {.started = clock_mono(), .is_change = client_request_changes(r), .pause_ms = PAUSE_FIRST_MS};
     memset(a, 0, sizeof(*a));
@@ -275,6 +276,24 @@ enum client_code asker_ask(struct asker *k, struct client_request *r, bool stale
     if (stale_ok && t.heard && !t.is_change && !t.is_barred && ask_stale(k, r, &t, a)) return a->code;
     memset(a, 0, sizeof(*a));
     return give_up(k, &t, a);
+}
+
+static bool awaits_version(const struct client_answer *a)
+{
+    json_t *json = a->code == CLIENT_FAILED && a->json != NULL ? json_loads(a->json, 0, NULL) : NULL;
+    bool awaits = json_is_true(json_object_get(json, "awaits_version"));
+    json_decref(json);
+    return awaits;
+}
+
+enum client_code asker_ask(struct asker *k, struct client_request *r, bool stale_ok, struct client_answer *a)
+{
+    struct mono deadline = mono_add_ms(clock_mono(), k->patience_ms);
+    while (ask_leader(k, r, stale_ok, a) != CLIENT_OK && awaits_version(a) && mono_before(clock_mono(), deadline)) {
+        client_answer_fini(a);
+        (void)nanosleep(&(struct timespec){.tv_nsec = PAUSE_MAX_MS * 1000000L}, NULL);
+    }
+    return a->code;
 }
 
 enum client_code asker_more(struct asker *k, int64_t ms, struct client_answer *a)

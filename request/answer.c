@@ -557,6 +557,18 @@ static enum answer_kind answer_declare(const struct answer_world *w, const struc
     return ANSWER_PROPOSE;
 }
 
+/* A new group leaves its first version a moment after its first election; client/ask.c waits for that. */
+static bool awaits_version(const struct answer_world *w, const struct fsm_command *command, struct client_answer *a)
+{
+    uint32_t needed = fsm_command_needs(command);
+    if (needed <= w->state->version) return false;
+    struct text text = TEXT_ON(a->text);
+    if (!report_awaited_version(w->node, w->state, needed, &text)) return false;
+    a->code = code_of(FSM_UNKNOWN);
+    attach(a, json_pack("{s:s, s:b}", "result", fsm_code_name(FSM_UNKNOWN), "awaits_version", 1));
+    return true;
+}
+
 static enum answer_kind answer_change(const struct answer_world *w, const struct client_request *r,
                                       struct fsm_command *command, struct client_answer *a)
 {
@@ -596,7 +608,7 @@ static enum answer_kind answer_change(const struct answer_world *w, const struct
     if (command->kind == CMD_PLAN_BEGIN) command->u.plan_begin.removals = find_cluster(w, r, a)->removals;
     command->id = r->id;
     command->time = w->wall;
-    return kind;
+    return kind == ANSWER_PROPOSE && awaits_version(w, command, a) ? ANSWER_NOW : kind;
 }
 
 static void say_applied(const struct client_request *r, const struct fsm_result *result, struct client_answer *a)

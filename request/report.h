@@ -66,6 +66,10 @@ void report_node_fill(struct report_node *out, const struct raft_node_status *st
 /* Takes names and addresses of the voters from the table of members, where it has them. */
 void report_node_name(struct report_node *node, const struct fsm_state *state);
 
+/* Explains why the group does not run at version 'needed' yet. False, without a text: an older program is the cause. */
+bool report_awaited_version(const struct report_node *node, const struct fsm_state *state, uint32_t needed,
+                            struct text *text);
+
 /* The leader's name, or "" when none is known. Borrowed from 'node'. */
 const char *report_leader_name(const struct report_node *node);
 

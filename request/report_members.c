@@ -28,6 +28,29 @@ static const struct raft_node_peer *find_peer(const struct report_node *node, ui
     return NULL;
 }
 
+static const struct hello *find_hello(const struct report_node *node, uint64_t id)
+{
+    for (unsigned i = 0; i < node->hellos_n; i++)
+        if (node->hellos[i].manager_id == id) return &node->hellos[i];
+    return NULL;
+}
+
+bool report_awaited_version(const struct report_node *node, const struct fsm_state *state, uint32_t needed,
+                            struct text *text)
+{
+    for (unsigned i = 0; i < node->hellos_n; i++)
+        if (node->hellos[i].version_max < needed) return false;
+    text_addf(text, "the command needs version %u, and the group still runs at version %u: ", needed, state->version);
+    for (const struct fsm_member *m = state->members; m < state->members + state->members_n; m++) {
+        if (find_hello(node, m->id) != NULL) continue;
+        text_addf(text, "%s has not connected to the leader, so its version is not known. Start it, or, if it is gone "
+                        "for good: regent member remove %s", m->name, m->name);
+        return true;
+    }
+    text_add(text, "the managers are about to raise it; try again");
+    return true;
+}
+
 static void put_end(json_t *out, int64_t not_after_s)
 {
     char text[32];
@@ -47,11 +70,10 @@ static void put_seen(json_t *out, const struct report_node *node, uint64_t id)
     put(out, "contact_ms", knows && peer->contact_ms >= 0 ? json_integer(peer->contact_ms) : json_null());
     put(out, "version", id == node->id ? json_string(REGENT_VERSION) : json_null());
     put(out, "certificate_expires", json_null());
-    for (unsigned i = 0; i < node->hellos_n; i++) {
-        if (node->hellos[i].manager_id != id) continue;
-        put(out, "version", json_string(node->hellos[i].program));
-        put_end(out, node->hellos[i].not_after_s);
-    }
+    const struct hello *hello = find_hello(node, id);
+    if (hello == NULL) return;
+    put(out, "version", json_string(hello->program));
+    put_end(out, hello->not_after_s);
 }
 
 static json_t *member_of(const struct report_node *node, const struct raft_node_member *m)

@@ -16,7 +16,7 @@ from jepsen.nemesis.namespaces import run_tool
 from jepsen.stage import servers
 from jepsen.stage.cluster import Cluster
 from jepsen.stage.managers import Group
-from jepsen.stage.scene import Scene, binary, tail, wait_for
+from jepsen.stage.scene import Scene, binary, tail
 
 NETWORK = "10.77.0."
 DISK_SIZE = "25%"  # Of the memory; only what is written counts.
@@ -93,8 +93,6 @@ class LocalLab(base.Lab):
             manager.variables = self._place(manager) | ({"REGENT_MUTANT": self.mutant} if self.mutant else {})
             manager.variables["ASAN_OPTIONS"] = self._group.environment()["ASAN_OPTIONS"] + ":verify_asan_link_order=0"
         self._group.start()
-        # Until the leader has heard of all, the group runs at its first version, which refuses our cluster.
-        wait_for("the managers form a group", 30, lambda: "version.raised" in self.regent("--json", "events")[1], 0.1)
 
     def supervise(self) -> None:
         for host in self._hosts.values():

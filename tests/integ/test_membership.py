@@ -6,6 +6,7 @@ import time
 from jepsen.nemesis import membership
 import pytest
 from jepsen.nemesis.faults import Stage
+from jepsen.stage.cluster import Cluster
 from jepsen.stage.managers import Group
 from jepsen.nemesis.namespaces import CELL_ADDRESS, WORLD_ADDRESS
 from jepsen.stage.scene import wait_for
@@ -258,3 +259,21 @@ def test_a_leader_cut_off_from_the_candidate_hands_over(scene, world):
     cell.heal()
     _, _, lost = stage.finish()
     assert lost == []
+
+
+def test_command_waits_for_the_version_of_a_new_group(scene):
+    """write_timeout needs version 2, which comes with the last manager."""
+    group = Group(scene)
+    for manager in group.managers:
+        manager.bootstrap()
+    for manager in group.managers[:2]:
+        manager.start()
+    group.wait_leader()
+    path = Cluster(scene, servers_n=2).file(write_timeout="9s")
+    began = time.monotonic()
+    code, _, err = group.regent("cluster", "add", path, "--anyway", check=False, seconds=40)
+    assert code == 1 and "m3 has not connected" in err and "upgraded" not in err, err
+    assert time.monotonic() - began >= 5
+    group.managers[2].start()
+    group.add_cluster(path, "--anyway")
+    group.stop()

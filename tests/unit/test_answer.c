@@ -341,14 +341,28 @@ static void abort_and_set_are_proposed(void **state)
     assert_int_equal(ask(a, CLIENT_CLUSTER_SET, ""), ANSWER_NOW);
     assert_int_equal(a->answer.code, CLIENT_FAILED);
     assert_non_null(strstr(a->answer.text, "flavour ndb is not supported"));
-    a->request.spec.flavour = FLAVOUR_MYSQL;
-    assert_int_equal(ask(a, CLIENT_CLUSTER_SET, ""), ANSWER_PROPOSE);
     a->request.spec.flavour = FLAVOUR_MARIADB;
     assert_int_equal(ask(a, CLIENT_CLUSTER_SET, ""), ANSWER_PROPOSE);
     assert_int_equal(a->command.kind, CMD_CLUSTER_SET);
     assert_true(a->command.u.cluster_set.create);
     assert_string_equal(a->command.u.cluster_set.spec.name, "bank");
     assert_int_equal(a->command.id.client, 77);
+}
+
+static void change_awaits_its_version(void **state)
+{
+    struct asked *a = *state;
+    a->request.id = (struct fsm_request_id){.client = 77, .seq = 3};
+    a->request.spec.flavour = FLAVOUR_MYSQL;
+    a->h->node.hellos_n = 1;
+    a->h->node.hellos[0].version_max = 1; /* No wait helps: the state machine refuses the command. */
+    assert_int_equal(ask(a, CLIENT_CLUSTER_SET, ""), ANSWER_PROPOSE);
+    a->h->node.hellos[0].version_max = 2;
+    assert_int_equal(ask(a, CLIENT_CLUSTER_SET, ""), ANSWER_NOW);
+    assert_non_null(strstr(a->answer.text, "about to raise it"));
+    assert_true(json_is_true(json_object_get(a->json, "awaits_version")));
+    a->h->state.version = 2;
+    assert_int_equal(ask(a, CLIENT_CLUSTER_SET, ""), ANSWER_PROPOSE);
 }
 
 /* ---- results ---- */
@@ -496,6 +510,7 @@ int main(void)
         TEST(note_is_proposed_as_an_event),
         TEST(change_without_id_is_refused),
         TEST(abort_and_set_are_proposed),
+        TEST(change_awaits_its_version),
         TEST(result_codes),
         TEST(lost_proposals),
         TEST(barrier_where_the_group_is_asked),
