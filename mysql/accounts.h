@@ -19,6 +19,9 @@ enum { ACCOUNTS_GROUP_SIZE = 2 * FSM_NAME_SIZE + 16 };
 /* The group of the credentials file that has the replication account of 'server' alone, or (NULL) the shared one. */
 void accounts_replication_group(char to[ACCOUNTS_GROUP_SIZE], const char *group, const char *server);
 
+/* The name of a new account: that of its group, shortened where the servers would refuse it. */
+void accounts_name_user(enum fsm_flavour flavour, const char *group, char user[ACCOUNTS_USER_SIZE]);
+
 /* Writes the statements that create the missing accounts with their least privileges, one per line. They are for the
  * master: its replicas get the accounts by replication. 'accounts': by enum survey_account, then the replication
  * accounts of single servers. */
@@ -28,5 +31,16 @@ void accounts_write(enum fsm_flavour flavour, const struct account *accounts, un
  * not have the expected shape. */
 void accounts_write_question(const struct account *accounts, unsigned n, struct text *sql);
 bool accounts_read(const struct db_result *result, struct account *accounts, unsigned n);
+
+/* --- for the modules of flavours --- */
+
+struct accounts_grant {
+    enum survey_account account;
+    const char *privileges, *on;
+};
+
+/* Writes those of 'grants' that are for this kind of account. */
+void accounts_write_grants(const struct account *account, enum survey_account kind, const struct accounts_grant *grants,
+                           size_t grants_n, struct text *sql);
 
 #endif

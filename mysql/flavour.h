@@ -32,17 +32,15 @@ struct flavour {
     /* As probe_read(), but only for an answer without an error from a server whose version is supported. */
     enum view_outcome (*read_probe)(const struct db_result *result, struct view_facts *facts, struct text *error);
 
-    /* As survey_write(); as survey_read(), for an answer without an error; the question of survey_write_tables(); as
-     * survey_write_login(). */
-    void (*write_survey)(struct text *sql);
-    bool (*read_survey)(const struct db_result *result, struct survey *survey);
+    /* As survey_write(); the question of survey_write_tables(); as survey_write_login(). */
+    void (*write_survey)(const struct view_facts *facts, struct text *sql);
     const char *tables_question;
     void (*write_login)(enum survey_account account, struct text *sql);
-    /* As accounts_write(). */
-    void (*write_accounts)(const struct account *accounts, unsigned n, struct text *sql);
-    /* Writes one part of a release; reads the answer to RELEASE_ASK (false: it does not have the expected shape). */
+    /* Writes the GRANTs of one account. */
+    void (*write_grants)(const struct account *account, enum survey_account kind, struct text *sql);
+    unsigned user_len_max, channel_password_len_max;
+    /* Writes one part of a release. */
     void (*write_release)(const struct release *release, enum release_part part, struct text *sql);
-    bool (*read_release)(const struct db_result *result, struct release *release);
 
     const struct dialect *dialect; /* For the verbs: mysql/verbs/dialect.h. */
     /* As verb_outline(). */

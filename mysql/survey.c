@@ -1,26 +1,105 @@
-/* The survey: finds the module of the flavour, which writes the questions and reads the answers. See survey.h. PURE. */
+/* The survey: the module of the flavour writes the questions; the answers are read here. See survey.h. PURE.
+ *
+ * The sets are found by their columns. Failure mode: a list that the account may not read is missing from the answer,
+ * and stays unknown. */
 #include "mysql/survey.h"
 
 #include "mysql/flavour.h"
+#include "mysql/survey_sql.h"
 
-void survey_write(enum fsm_flavour flavour, struct text *sql)
+enum { DENIED = 1227 };
+
+void survey_write(enum fsm_flavour flavour, const struct view_facts *facts, struct text *sql)
 {
     const struct flavour *module = flavour_find(flavour);
 
     MUST(module != NULL);
-    module->write_survey(sql);
+    module->write_survey(facts, sql);
 }
 
-bool survey_read(enum fsm_flavour flavour, const struct db_result *result, struct survey *survey, struct text *error)
+void survey_end_settings(const struct view_facts *facts, enum survey_setting end, struct text *sql)
 {
-    const struct flavour *module = flavour_find(flavour);
+    text_add(sql, " WHERE VARIABLE_NAME IN (");
+    for (unsigned s = 0; s < end; s++) {
+        text_add(sql, s > 0 ? ", " : "");
+        text_add_sql(sql, survey_setting_name(facts, (enum survey_setting)s));
+    }
+    text_add(sql, ");\n");
+}
 
-    MUST(module != NULL);
-    if (result->status != DB_OK) {
+static enum survey_origin read_origin(const char *text)
+{
+    if (text_equal(text, "SQL")) return SURVEY_ORIGIN_RUN_TIME;
+    if (text_equal(text, "COMMAND-LINE")) return SURVEY_ORIGIN_COMMAND_LINE;
+    return text_equal(text, "CONFIG") ? SURVEY_ORIGIN_FILE : SURVEY_ORIGIN_DEFAULT;
+}
+
+static void read_setting(struct db_reader *in, uint32_t r, const struct view_facts *facts, struct survey *survey)
+{
+    const char *name = db_text(in, r, "setting_name");
+
+    for (unsigned s = 0; s < SURVEY_SETTINGS_N; s++) {
+        struct survey_value *v = &survey->settings[s];
+        if (!db_is_name(name, survey_setting_name(facts, (enum survey_setting)s))) continue;
+        v->known = TEXT_COPY(v->value, db_text(in, r, "setting_value"));
+        v->origin = read_origin(db_text(in, r, "setting_origin"));
+        (void)TEXT_COPY(v->file, db_text(in, r, "setting_path"));
+        (void)TEXT_COPY(v->persisted, db_text(in, r, "setting_persisted"));
+    }
+}
+
+static void read_replicas(const struct db_result *result, struct survey *survey)
+{
+    struct db_reader in = db_reader_of(result, "Server_id"), hosts = db_reader_of(result, "fed_host");
+
+    survey->replicas_known = in.set != NULL;
+    for (uint32_t r = 0; in.set != NULL && r < in.set->rows_n && r < SURVEY_REPLICAS_MAX; r++) {
+        struct survey_replica *replica = &survey->replicas[survey->replicas_n++];
+        replica->server_id = db_read_u32(&in, r, "Server_id");
+        replica->port = (uint16_t)db_read_u64(&in, r, "Port", 0);
+        if (!TEXT_COPY(replica->host, db_text(&in, r, "Host"))) replica->host[0] = '\0';
+    }
+    for (uint32_t r = 0; hosts.set != NULL && r < hosts.set->rows_n && r < SURVEY_REPLICAS_MAX; r++) {
+        if (TEXT_COPY(survey->hosts[survey->hosts_n], db_text(&hosts, r, "fed_host"))) survey->hosts_n++;
+    }
+}
+
+/* "1795226883.123456" as milliseconds. */
+static int64_t read_ms(const char *seconds)
+{
+    int64_t ms = 0;
+    unsigned digits = 0;
+
+    for (; *seconds >= '0' && *seconds <= '9' && ms < INT64_MAX / 100000; seconds++) ms = ms * 10 + *seconds - '0';
+    if (*seconds == '.') seconds++;
+    for (; digits < 3; digits++) ms = ms * 10 + (*seconds >= '0' && *seconds <= '9' ? *seconds++ - '0' : 0);
+    return ms;
+}
+
+static bool read_sets(const struct db_result *result, const struct view_facts *facts, struct survey *survey)
+{
+    struct db_reader now = db_reader_of(result, "survey_now"), in = db_reader_of(result, "setting_name");
+    struct db_reader anonymous = db_reader_of(result, "anonymous_n"), retries = db_reader_of(result, "retries_n");
+
+    if (now.set == NULL || now.set->rows_n != 1 || in.set == NULL || result->cut) return false;
+    survey->clock_ms = read_ms(db_text(&now, 0, "survey_now"));
+    for (uint32_t r = 0; r < in.set->rows_n; r++) read_setting(&in, r, facts, survey);
+    survey->anonymous_n = db_read_u32(&anonymous, 0, "anonymous_n");
+    survey->retries_n = db_read_u32(&retries, 0, "retries_n");
+    read_replicas(result, survey);
+    return true;
+}
+
+bool survey_read(const struct db_result *result, const struct view_facts *facts, struct survey *survey,
+                 struct text *error)
+{
+    bool lacks_only_replicas = result->code == DENIED && db_reader_of(result, "fed_host").set != NULL;
+
+    if (result->status != DB_OK && !lacks_only_replicas) {
         text_add(error, result->error);
         return false;
     }
-    survey->set = module->read_survey(result, survey);
+    survey->set = read_sets(result, facts, survey);
     if (!survey->set) text_add(error, "the answer to the survey does not have the expected shape");
     return survey->set;
 }
@@ -66,5 +145,6 @@ void survey_read_login(const struct db_result *result, struct survey_login *logi
 
     (void)TEXT_COPY(login->name, db_text(&in, 0, "login_name"));
     (void)TEXT_COPY(login->missing, db_text(&in, 0, "login_missing"));
+    (void)TEXT_COPY(login->missing_on, db_text(&in, 0, "login_missing_on"));
     login->lacks_replay = db_read_u64(&in, 0, "login_replays", 1) == 0;
 }

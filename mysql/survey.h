@@ -13,8 +13,9 @@ enum { SURVEY_SQL_SIZE = 8192 };
 
 /* Settings, replicas and clock. survey_read() keeps the logins in 'survey', and sets clock_ms to the server's own time.
  * It returns false, with 'error', when the request failed or the answer does not have the expected shape. */
-void survey_write(enum fsm_flavour flavour, struct text *sql);
-bool survey_read(enum fsm_flavour flavour, const struct db_result *result, struct survey *survey, struct text *error);
+void survey_write(enum fsm_flavour flavour, const struct view_facts *facts, struct text *sql);
+bool survey_read(const struct db_result *result, const struct view_facts *facts, struct survey *survey,
+                 struct text *error);
 
 /* Tables. This is a request of its own, since it may take long; the server ends it after some seconds. */
 void survey_write_tables(enum fsm_flavour flavour, struct text *sql);

@@ -183,6 +183,7 @@ static void judge_source(const struct checked *c)
 {
     const struct view_facts *b = findings_facts(c, c->backup);
     bool is_strict = !c->w->cluster->allow_unfenced;
+    if (findings_facts(c, c->master)->mysql.lacks_semi_sync) return; /* It has no such settings yet. */
     for (unsigned p = 0; p < ADMIT_POINTS_N; p++) {
         enum admit_point point = (enum admit_point)p;
         if ((admit_parts(point) & ADMIT_OF_SOURCE) == 0 || point == ADMIT_SOURCE_ON) continue;

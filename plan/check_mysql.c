@@ -136,12 +136,10 @@ static void judge_persisted(const struct checked *c, uint8_t server, const struc
 
 static void judge_admins(const struct checked *c, uint8_t server)
 {
-    struct check_finding f = {.server = server, .level = CHECK_YOU, .point = "super_read_only", .is = "OFF",
+    struct check_finding f = {.server = server, .level = CHECK_REGENT, .point = "super_read_only", .is = "OFF",
                               .should = "ON",
                               .why = "an administrator's write on a replica is missing on all other servers"};
-    if (server == c->master || !findings_facts(c, server)->mysql.admins_write) return;
-    findings_set(&f, "super_read_only", "1");
-    c->each(c->arg, &f);
+    if (server != c->master && findings_facts(c, server)->mysql.admins_write) c->each(c->arg, &f);
 }
 
 static void judge_retries(const struct checked *c, uint8_t server)
@@ -150,13 +148,15 @@ static void judge_retries(const struct checked *c, uint8_t server)
     const struct view_channel *ch = admit_channel(c->w, server, c->master);
     uint32_t retries_n = c->surveys[server].retries_n;
     if (ch == NULL || retries_n == 0 || retries_n >= RETRIES_MIN) return;
-    struct check_finding f = {.server = server, .level = CHECK_YOU, .should = "86400",
+    struct check_finding f = {.server = server, .level = CHECK_YOU, .should = "86400 or more",
                               .point = ADVICE(facts, "", ADVICE_SOURCE, "_RETRY_COUNT"),
                               .why = "its receiver gives up after so many attempts to reach the master"};
     struct text is = TEXT_ON(f.is);
     text_add_u64(&is, retries_n, 0);
+    bool is_adjusted = admit_first(c->w, ADMIT_OF_CHANNEL, server, c->master) != NULL && admit_may_adjust(c->w, server);
+    if (is_adjusted) f.level = CHECK_REGENT;
     /* The change discards the relay log, so the master must be there to send it again. */
-    bool is_safe = ch->io == VIEW_IO_YES && ch->applier;
+    bool is_safe = !is_adjusted && ch->io == VIEW_IO_YES && ch->applier;
     if (is_safe) findings_change_channel(facts, ch, ADVICE(facts, "", ADVICE_SOURCE, "_RETRY_COUNT = 86400"), &f);
     c->each(c->arg, &f);
 }

@@ -84,7 +84,7 @@ static void judge_boots_open(const struct checked *c, uint8_t server)
     if (v->origin == SURVEY_ORIGIN_RUN_TIME) {
         f.level = CHECK_UNKNOWN;
         f.why = "SET GLOBAL hides what the option file says: make sure that it has these lines";
-    } else if (server != c->master && !is_on(v)) {
+    } else if (server != c->master && !is_on(&c->surveys[server].settings[SURVEY_READ_ONLY])) {
         return; /* A writable replica has a finding of its own. */
     }
     describe_origin(v, &f);
@@ -134,6 +134,16 @@ static void recommend_replay(const struct checked *c, const struct survey_login 
     c->each(c->arg, &f);
 }
 
+static void refuse_password(const struct checked *c, const struct survey_login *login)
+{
+    struct check_finding f = {.server = c->master, .level = CHECK_YOU, .hinders = true, .is = "too long",
+                              .point = "password of the replication account",
+                              .why = "no replica could be repointed with it (docs/accounts.md, \"New passwords\")"};
+    struct text should = TEXT_ON(f.should);
+    text_addf(&should, "at most %u bytes", login->password_len_max);
+    c->each(c->arg, &f);
+}
+
 /* Accounts replicate, so privileges are judged, and granted, on the master. */
 void recommend_accounts(const struct checked *c, uint8_t server)
 {
@@ -153,6 +163,7 @@ void recommend_accounts(const struct checked *c, uint8_t server)
         if (lacks && !is_refused) findings_grant(&f, login->missing, login->missing_on, login->name);
         c->each(c->arg, &f);
         if (i == SURVEY_CONTROL && server == c->master && login->lacks_replay) recommend_replay(c, login);
+        if (server == c->master && login->password_len_max > 0) refuse_password(c, login);
     }
 }
 

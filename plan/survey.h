@@ -85,6 +85,7 @@ struct survey_login {
     char name[FSM_NAME_SIZE * 2];  /* As SQL writes it: 'regent'@'%'. */
     char missing[VIEW_ERROR_SIZE]; /* Privileges that it lacks: "RELOAD, PROCESS". */
     char missing_on[SURVEY_TABLE_SIZE]; /* Where it lacks them; "": *.*. */
+    unsigned password_len_max;     /* Its password is longer than this, so no channel takes it; 0: it fits. */
     bool lacks_replay;             /* It may not replay row events, which only the undoing of a tail needs. */
 };
 

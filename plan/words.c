@@ -48,6 +48,11 @@ const char *words_for(const struct view_facts *facts, enum word word)
     return words_choose(facts, word, rows[word].mariadb, rows[word].older, rows[word].newer);
 }
 
+const char *words_of_mysql(enum word word, bool is_newer)
+{
+    return is_newer ? rows[word].newer : rows[word].older;
+}
+
 const char *words_rename(const struct view_facts *facts, const char *name)
 {
     for (unsigned i = 0; i < WORDS_N && name[0] != '\0'; i++) {

@@ -66,6 +66,9 @@ bool words_is_mysql(const char *version);
 /* The word of the server with these facts. MariaDB's for NULL, and for facts without a version. */
 const char *words_for(const struct view_facts *facts, enum word word);
 
+/* MySQL's newer or older word. */
+const char *words_of_mysql(enum word word, bool is_newer);
+
 /* For tables in MariaDB's words: this server's word for 'name', or 'name' itself. "read_only" stays: MySQL has it. */
 const char *words_rename(const struct view_facts *facts, const char *name);
 

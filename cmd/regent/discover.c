@@ -11,6 +11,7 @@
 #include "cmd/regent/survey.h"
 #include "config/types.h"
 #include "lib/base/text.h"
+#include "plan/words.h"
 
 enum { ROUNDS_MAX = 6 };
 
@@ -146,12 +147,24 @@ static void order(struct looked *l)
 static void declare(const struct looked *l, struct fsm_cluster_spec *spec)
 {
     const struct fsm_cluster *c = looked_cluster(l);
+    spec->flavour = c->flavour;
     spec->servers_n = c->servers_n;
     for (uint8_t i = 0; i < c->servers_n; i++) {
         (void)TEXT_COPY(spec->servers[i].name, c->servers[i].name);
         (void)TEXT_COPY(spec->servers[i].address, c->servers[i].address);
         spec->servers[i].role = c->servers[i].declared;
     }
+}
+
+/* MariaDB answers the probe of MySQL as far as its version; the other way round the session fails before. */
+static void read_first(struct looked *l, const struct db_endpoint *reader)
+{
+    struct view_observation *o = looked_server(l, 0);
+    looked_cluster(l)->flavour = FLAVOUR_MYSQL;
+    looked_read(l, 0, reader, false);
+    if (o->outcome != VIEW_UNSUPPORTED || words_is_mysql(o->facts.version)) return;
+    looked_cluster(l)->flavour = FLAVOUR_MARIADB;
+    looked_read(l, 0, reader, false);
 }
 
 struct looked *look_around(struct fsm_cluster_spec *spec, const char *address, const struct db_endpoint *reader,
@@ -163,7 +176,8 @@ struct looked *look_around(struct fsm_cluster_spec *spec, const char *address, c
     (void)TEXT_COPY(looked_cluster(l)->servers[0].address, address);
     looked_cluster(l)->servers_n = 1;
     for (unsigned round = 0; round < ROUNDS_MAX && first < looked_cluster(l)->servers_n; round++) {
-        looked_read(l, first, reader, false);
+        if (round == 0) read_first(l, reader);
+        else looked_read(l, first, reader, false);
         if (looked_server(l, 0)->outcome != VIEW_OK) break;
         drop_mistakes(l, first, guessed);
         uint8_t read_n = looked_cluster(l)->servers_n;

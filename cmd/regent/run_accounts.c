@@ -76,11 +76,12 @@ static int take_accounts(struct job *job, struct err *e)
         job->is_drawn[i] = job->is_new || (rv == -ENOENT && i >= SURVEY_ACCOUNTS_N);
         if (rv != 0 && !job->is_drawn[i]) return rv;
         *e = (struct err){0};
-        bool fits = TEXT_COPY(a->user, job->is_drawn[i] ? job->groups[i] : known.user);
-        if (job->is_drawn[i]) draw_password(a->password);
-        else (void)TEXT_COPY(a->password, known.password);
+        (void)TEXT_COPY(a->user, known.user);
+        (void)TEXT_COPY(a->password, known.password);
         explicit_bzero(&known, sizeof known);
-        if (!fits) return err_set(e, -ENAMETOOLONG, "%s is too long for the name of an account", job->groups[i]);
+        if (!job->is_drawn[i]) continue;
+        accounts_name_user(job->spec.flavour, job->groups[i], a->user);
+        draw_password(a->password);
     }
     return 0;
 }

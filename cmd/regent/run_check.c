@@ -113,7 +113,6 @@ static void set_defaults(struct fsm_cluster_spec *spec, const char *path)
     memset(spec, 0, sizeof *spec);
     if (n > 0 && n < sizeof spec->name) (void)text_copy(spec->name, n + 1, name);
     if (!config_type_name.check(spec->name)) (void)TEXT_COPY(spec->name, "cluster1");
-    spec->flavour = FLAVOUR_MARIADB;
     spec->durability = DURABILITY_PREFER_LOSSLESS;
     spec->probe_ms = 500;
     spec->timeout_ms = 1000;
@@ -127,7 +126,7 @@ static int look_at_file(const struct cli *cli, struct report *r, struct looked *
     static struct db_endpoint reader; /* Holds a secret. */
     const char *own = r->spec.defaults_file, *path = cli->credentials != NULL ? cli->credentials : own;
 
-    if (r->spec.flavour != FLAVOUR_MARIADB) r->why = "this version of Regent does not manage their flavour";
+    if (flavour_find(r->spec.flavour) == NULL) r->why = "this version of Regent does not manage their flavour";
     else if (cli->credentials == NULL && access(path, F_OK) != 0) r->why = "their credentials are not on this host";
     if (r->why != NULL) return 0;
     int rv = read_credentials(&reader, path, r->spec.group, e);

@@ -53,7 +53,7 @@ static const char *write_part(struct job *job, enum release_part part)
 static bool read_former(void *arg, const struct db_result *result)
 {
     struct job *job = arg;
-    return flavour_find(job->spec.flavour)->read_release(result, &job->release);
+    return release_read(result, &job->release);
 }
 
 static int run_part(struct job *job, enum release_part part, struct err *e)
@@ -87,9 +87,9 @@ static void note_settings(struct job *job)
         if (s->kept == NULL) note(job, "done", json_sprintf("%s is %s again", s->name, s->was));
         else note(job, "not_done", json_sprintf("%s is not set back to %s: %s", s->name, s->was, s->kept));
     }
-    if (!r->waits_for_ever) return;
+    if (r->endless == NULL) return;
     note(job, "not_done", json_string("its commits would wait for ever for a lost acker"));
-    note_statements(job, RELEASE_LIMIT_BY_HAND);
+    note(job, "statements", json_sprintf("SET GLOBAL %s = 10000;", r->endless));
 }
 
 static int restore(struct job *job, const char *address, struct err *e)
@@ -125,6 +125,9 @@ static json_t *release_server(struct job *job, json_t *server, bool is_master)
         note(job, "done", json_string("the schema regent is dropped"));
     } else {
         note(job, "not_done", json_sprintf("the schema regent is not dropped: %s", e.text));
+        if (job->release.bars_admins && run_part(job, RELEASE_CLOSE, &e) != 0) {
+            note(job, "not_done", json_sprintf("super_read_only may be off there: %s", e.text));
+        }
         note_statements(job, RELEASE_DROP_BY_HAND);
     }
     return job->report;
@@ -176,9 +179,12 @@ static void print_reports(struct job *job, json_t *reports)
         print_lines(statements, "", "    ");
     }
     if (json_array_size(reports) == 0) return;
-    puts("Replication continues as it is, with GTID and heartbeats. A master with read_only = 1 in its option file\n"
-         "stays read-only after a restart, and skip_slave_start = 1 keeps a replica stopped: review these lines.\n"
-         "The accounts of Regent stay, because the replicas log in with them; so does `regent salvage list`.");
+    bool is_mysql = job->spec.flavour != FLAVOUR_MARIADB;
+    printf("Replication continues as it is, with GTID and heartbeats. A master with %s = 1 in its option file\n"
+           "stays read-only after a restart, and %s = 1 keeps a replica stopped: review these lines.\n%s"
+           "The accounts of Regent stay, because the replicas log in with them; so does `regent salvage list`.\n",
+           is_mysql ? "super_read_only" : "read_only", is_mysql ? "skip_replica_start" : "skip_slave_start",
+           is_mysql ? "Review KillSignal=SIGKILL and Restart=no in the units, too.\n" : "");
     if (job->cli->drop_schema) return;
     printf("The schema regent stays. To drop it, on each server: %s", write_part(job, RELEASE_DROP_BY_HAND));
 }

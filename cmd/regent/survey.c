@@ -80,7 +80,7 @@ static void ask(struct task *t, enum question question)
     struct text sql = TEXT_ON(buffer);
     t->question = question;
     if (question == ASK_PROBE) probe_write_binlog(flavour, &sql);
-    if (question == ASK_SURVEY) survey_write(flavour, &sql);
+    if (question == ASK_SURVEY) survey_write(flavour, &looked_server(t->l, t->server)->facts, &sql);
     if (question == ASK_TABLES) survey_write_tables(flavour, &sql);
     if (question == ASK_NAME) survey_write_login(flavour, SURVEY_PROBE, &sql);
     if (question == ASK_LOGIN) survey_write_login(flavour, t->account, &sql);
@@ -101,7 +101,7 @@ static void take_survey(struct task *t, const struct db_result *result)
     struct view_observation *o = looked_server(t->l, t->server);
     struct survey *survey = &t->l->surveys[t->server];
     struct text error = TEXT_ON(o->error);
-    if (survey_read(looked_cluster(t->l)->flavour, result, survey, &error)) {
+    if (survey_read(result, &o->facts, survey, &error)) {
         survey->clock_ms -= (t->asked_wall_ms + wall_ms()) / 2;
     }
 }
@@ -129,6 +129,7 @@ static void take_name(struct task *t, const struct db_result *result)
     if (result->status == DB_OK) survey_read_login(result, &login);
     (void)TEXT_COPY(t->l->surveys[t->server].reader, login.name);
     (void)TEXT_COPY(t->l->surveys[t->server].reader_missing, login.missing);
+    (void)TEXT_COPY(t->l->surveys[t->server].reader_missing_on, login.missing_on);
 }
 
 /* The next question, or the end of the connection. */
@@ -203,6 +204,9 @@ static void begin_logins(struct tasks *tasks, struct looked *l, uint8_t server)
         /* Without a group of its own the probe account controls, too. */
         int rv = db_endpoint_read(&account, c->defaults_file, group, &e);
         if (rv != 0 && kind == SURVEY_CONTROL) rv = db_endpoint_read(&account, c->defaults_file, c->group, &e);
+        unsigned most = flavour_find(c->flavour)->channel_password_len_max;
+        bool is_long = kind == SURVEY_REPLICATION && strlen(account.password) > most;
+        if (is_long) l->surveys[server].logins[i].password_len_max = most;
         if (rv == 0) begin(tasks, l, server, &account, &kind);
         explicit_bzero(&account, sizeof account);
     }

@@ -22,29 +22,14 @@ GRANT SELECT, INSERT ON shop.* TO {writer}@'%'
 
 ACCOUNTS = os.path.join(ROOT, "docs", "accounts.md")
 WRITER = "tests/tools/writer"  # In the build directory. The installed demo has both files elsewhere.
-MYSQL_ACCOUNTS = """
-CREATE USER 'regent'@'%' IDENTIFIED BY '...';
-GRANT REPLICATION CLIENT, PROCESS ON *.* TO 'regent'@'%';
-GRANT SELECT, EXECUTE ON regent.* TO 'regent'@'%';
-GRANT SELECT ON performance_schema.replication_connection_status TO 'regent'@'%';
-GRANT SELECT ON performance_schema.replication_connection_configuration TO 'regent'@'%';
-CREATE USER 'regent-control'@'%' IDENTIFIED BY '...';
-GRANT RELOAD, PROCESS, REPLICATION CLIENT, CONNECTION_ADMIN, SYSTEM_USER, SYSTEM_VARIABLES_ADMIN,
-  REPLICATION_SLAVE_ADMIN, CREATE USER, EVENT, SET_ANY_DEFINER, BINLOG_ADMIN ON *.* TO 'regent-control'@'%';
-GRANT CREATE, DROP, SELECT, INSERT, UPDATE, CREATE ROUTINE, ALTER ROUTINE, EXECUTE ON regent.* TO 'regent-control'@'%';
-GRANT SELECT ON performance_schema.* TO 'regent-control'@'%';
-CREATE USER 'regent-replication'@'%' IDENTIFIED BY '...';
-GRANT REPLICATION SLAVE ON *.* TO 'regent-replication'@'%';
-"""
 
 
 def documented_accounts(secrets_of, manual=ACCOUNTS, flavour="mariadb"):
     """The statements of docs/accounts.md, with passwords: what the manual says is what the tests run under.
     'secrets_of': name of an account -> its password."""
     with open(manual) as f:
-        sql = " ".join(line.strip() for line in f if line.startswith("    "))
-    if flavour == "mysql":
-        sql = MYSQL_ACCOUNTS
+        section = f.read().split("\n## MySQL\n")[flavour == "mysql"]
+    sql = " ".join(line.strip() for line in section.splitlines() if line.startswith("    "))
     statements = [s.strip() for s in sql.split(";") if s.strip()]
     for name, password in secrets_of.items():
         made = [s for s in statements if s.startswith(f"CREATE USER '{name}'@'%' IDENTIFIED BY '...'")]

@@ -8,6 +8,7 @@ OPTION_GROUP = "mariadbd"
 ENVIRONMENT: dict[str, str] = {}
 STOP_SIGNAL = signal.SIGTERM  # KillSignal of its unit.
 BY_GTID = "master_use_gtid=slave_pos"  # In CHANGE MASTER.
+BY_FILE = "master_use_gtid=no"
 POSITION = "@@global.gtid_binlog_pos"
 WAIT_FOR_POSITION = "MASTER_GTID_WAIT"
 CHANNELS = "SHOW ALL SLAVES STATUS"

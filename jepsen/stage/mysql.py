@@ -18,6 +18,7 @@ OPTION_GROUP = "mysqld"
 ENVIRONMENT = {"MALLOC_ARENA_MAX": "2"}  # Else each of its forty threads keeps memory of its own.
 STOP_SIGNAL = signal.SIGKILL  # As docs/servers.md demands.
 BY_GTID = "master_auto_position=1, get_master_public_key=1, master_retry_count=86400"
+BY_FILE = "master_auto_position=0, get_master_public_key=1"
 POSITION = "@@global.gtid_executed"
 WAIT_FOR_POSITION = "WAIT_FOR_EXECUTED_GTID_SET"
 CHANNELS = "SHOW SLAVE STATUS"
@@ -98,7 +99,7 @@ def worded(text):
     for since, pattern, replacement in _WORDS:
         if release() >= since:
             text = re.sub(pattern, replacement, text, flags=re.I)
-    return text if release() >= (8, 2, 0) else text.replace("SET_ANY_DEFINER", "SET_USER_ID")
+    return text
 
 
 @functools.lru_cache(maxsize=None)

@@ -15,6 +15,7 @@ import subprocess
 import tempfile
 
 import pymysql
+from pymysql.constants import CLIENT
 
 from jepsen.stage import cache, mariadb, mysql
 from jepsen.stage.scene import Failure, signal_group, tail, version_of, wait_for
@@ -161,6 +162,14 @@ report_port={self.port}
         finally:
             session.close()
 
+    def type(self, *lines):
+        """Runs what Regent has printed, in one session and without any translation."""
+        with self.connect(timeout=60, client_flag=CLIENT.MULTI_STATEMENTS) as session, session.cursor() as cursor:
+            for line in lines:
+                cursor.execute(line)
+                while cursor.nextset():
+                    pass
+
     def force(self, *statements, logged=True):
         """As sql(), for writes on a closed server. MariaDB lets root do that; on MySQL root lifts super_read_only."""
         if self.dialect is mariadb or not self.value("@@global.super_read_only"):
@@ -183,6 +192,14 @@ report_port={self.port}
 
     def channels(self):
         return {row[self.dialect.CHANNEL_NAME]: with_old_columns(row) for row in self.sql(self.dialect.CHANNELS)}
+
+    def uses_gtid(self):
+        return self.slave()["Using_Gtid"] == "Slave_Pos" if self.dialect is mariadb else self.slave()["Auto_Position"]
+
+    def heartbeat_s(self):
+        if self.dialect is mariadb:
+            return float(self.slave()["Slave_heartbeat_period"])
+        return self.value("HEARTBEAT_INTERVAL FROM performance_schema.replication_connection_configuration")
 
     def position(self):
         """The GTIDs of its binary log; on MySQL without commits that wait for an acker."""

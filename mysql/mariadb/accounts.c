@@ -2,10 +2,7 @@
 #include "mysql/accounts.h"
 #include "mysql/mariadb/mariadb.h"
 
-static const struct grant {
-    enum survey_account account;
-    const char *privileges, *on;
-} grants[] = {
+static const struct accounts_grant grants[] = {
     {SURVEY_PROBE, "SLAVE MONITOR, BINLOG MONITOR, PROCESS", "*.*"},
     {SURVEY_PROBE, "SELECT", "regent.*"},
     {SURVEY_PROBE, "SELECT", "mysql.event"},
@@ -21,20 +18,7 @@ static const struct grant {
     {SURVEY_REPLICATION, "REPLICATION SLAVE", "*.*"},
 };
 
-void accounts_mariadb_write(const struct account *accounts, unsigned n, struct text *sql)
+void accounts_mariadb_grant(const struct account *account, enum survey_account kind, struct text *sql)
 {
-    for (unsigned i = 0; i < n; i++) {
-        if (accounts[i].exists) continue;
-        text_add(sql, "CREATE USER ");
-        text_add_sql(sql, accounts[i].user);
-        text_add(sql, "@'%' IDENTIFIED BY ");
-        text_add_sql(sql, accounts[i].password);
-        text_add(sql, ";\n");
-        for (size_t g = 0; g < ARRAY_LEN(grants); g++) {
-            if (grants[g].account != (i < SURVEY_ACCOUNTS_N ? (enum survey_account)i : SURVEY_REPLICATION)) continue;
-            text_addf(sql, "GRANT %s ON %s TO ", grants[g].privileges, grants[g].on);
-            text_add_sql(sql, accounts[i].user);
-            text_add(sql, "@'%';\n");
-        }
-    }
+    accounts_write_grants(account, kind, grants, ARRAY_LEN(grants), sql);
 }

@@ -18,13 +18,11 @@ enum view_outcome probe_mariadb_read(const struct db_result *result, struct view
 void verb_mariadb_outline(const struct verb *verb, const struct view_facts *facts, struct text *sql);
 
 /* More members of flavour_mariadb (survey.c). */
-void survey_mariadb_write(struct text *sql);
-bool survey_mariadb_read(const struct db_result *result, struct survey *survey);
+void survey_mariadb_write(const struct view_facts *facts, struct text *sql);
 extern const char survey_mariadb_tables[];
 void survey_mariadb_login(enum survey_account account, struct text *sql);
-void accounts_mariadb_write(const struct account *accounts, unsigned n, struct text *sql); /* accounts.c */
+void accounts_mariadb_grant(const struct account *account, enum survey_account kind, struct text *sql); /* accounts.c */
 void release_mariadb_write(const struct release *release, enum release_part part, struct text *sql); /* release.c */
-bool release_mariadb_read(const struct db_result *result, struct release *release);
 
 /* The privileges that the control account needs on a server, as a query with the column p. */
 #define ENROL_MARIADB_PRIVILEGES                                                                                      \

@@ -41,6 +41,13 @@ const struct flavour flavour_mysql = {
                         ";\nSHOW PROCESSLIST",
     .is_answered = probe_mysql_is_answered,
     .read_probe = probe_mysql_read,
+    .write_survey = survey_mysql_write,
+    .tables_question = survey_mysql_tables,
+    .write_login = survey_mysql_login,
+    .write_grants = accounts_mysql_grant,
+    .user_len_max = 32,
+    .channel_password_len_max = 32,
+    .write_release = release_mysql_write,
     .dialect = &dialect_mysql,
     .outline_of_verb = verb_mysql_outline,
 };

@@ -21,6 +21,13 @@ bool probe_mysql_is_answered(const struct db_result *result);
 enum view_outcome probe_mysql_read(const struct db_result *result, struct view_facts *facts, struct text *error);
 void verb_mysql_outline(const struct verb *verb, const struct view_facts *facts, struct text *sql);
 
+/* Members of flavour_mysql for the commands that an operator runs on a cluster. */
+void survey_mysql_write(const struct view_facts *facts, struct text *sql);
+extern const char survey_mysql_tables[];
+void survey_mysql_login(enum survey_account account, struct text *sql); /* accounts.c */
+void accounts_mysql_grant(const struct account *account, enum survey_account kind, struct text *sql);
+void release_mysql_write(const struct release *release, enum release_part part, struct text *sql);
+
 /* The privileges that the control account needs on a server, as a query with the column p. */
 #define ENROL_MYSQL_PRIVILEGES                                                                                        \
     "SELECT 'RELOAD' AS p UNION SELECT 'PROCESS' UNION SELECT 'REPLICATION CLIENT' UNION SELECT 'CONNECTION_ADMIN'"   \

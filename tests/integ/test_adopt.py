@@ -1,4 +1,4 @@
-"""From a cluster with MariaDB's defaults to a protected one, and back, by the commands of docs/adopt.md."""
+"""From a cluster with the servers' defaults to a protected one, and back, by the commands of docs/adopt.md."""
 import json
 import os
 import re
@@ -6,33 +6,40 @@ import shlex
 import time
 from pathlib import Path
 
+import pytest
 from jepsen.stage.cluster import TABLES
 from jepsen.nemesis.faults import Stage
 from jepsen.stage.scene import ROOT, wait_for
-from jepsen.stage.mariadb import SETTINGS
 
 PAGE = Path(ROOT, "docs", "adopt.md").read_text(encoding="utf-8")
 CHANGED = "SHOW GLOBAL VARIABLES WHERE Variable_name LIKE 'rpl_semi%' OR Variable_name = 'slave_net_timeout'"
+OPTIONS = dict(zip(("mariadb", "mysql"), re.findall(r"(?:^ {8}\w+ = 1\n)+", PAGE, re.M)))
 
 
 def start_with_defaults(cluster):
-    """Writable servers, no semi-sync, replication by file and position. The master lacks log_slave_updates."""
+    """Writable servers, no semi-sync, replication by file and position. The master of MariaDB lacks
+    log_slave_updates; MySQL has no GTIDs, as 8.0 and 8.4 by default."""
     master = cluster.master
     for server in cluster.servers:
-        config = Path(server.config)
-        config.write_text(config.read_text().replace(SETTINGS, SETTINGS.split("\n\n")[-1]))
-        if server is not master:
+        config, settings = Path(server.config), server.dialect.worded(server.dialect.SETTINGS)
+        config.write_text(config.read_text().replace(settings, settings.split("\n\n")[-1]))
+        if cluster.scene.flavour == "mysql":
+            server.append_option("gtid_mode=OFF\nenforce_gtid_consistency=OFF")
+        elif server is not master:
             server.append_option("log_slave_updates=1")
         server.start()
     for server in cluster.servers:
         server.wait_ready()
+    [first] = master.sql("SHOW MASTER STATUS")
     master.sql("CREATE USER admin@'%' IDENTIFIED BY 'adm1n'", "GRANT ALL ON *.* TO admin@'%' WITH GRANT OPTION",
                *TABLES.format(**cluster.secrets).splitlines())
     for server in cluster.servers[1:]:
         server.sql(f"CHANGE MASTER TO master_host='127.0.0.1', master_port={master.port}, master_user='admin',"
-                   " master_password='adm1n', master_ssl=0, master_log_file='binlog.000001', master_log_pos=4,"
-                   " master_use_gtid=no", "START SLAVE")
-    cluster.wait_caught_up(master, cluster.servers[1:])
+                   f" master_password='adm1n', master_ssl=0, master_log_file='{first['File']}',"
+                   f" master_log_pos={first['Position']}, {server.dialect.BY_FILE}", "START SLAVE")
+    end = master.sql("SHOW MASTER STATUS")[0]["Position"]
+    wait_for("the replicas have all", 60,
+             lambda: all(s.slave()["Exec_Master_Log_Pos"] == end for s in cluster.servers[1:]))
 
 
 class Reader:
@@ -57,17 +64,31 @@ class Reader:
 
     def work_through_the_list(self):
         out = self.type("cluster check 127", 5)
-        assert re.search(r"Regent sets it: \S+ slave_net_timeout: 60", out) and "skip_slave_start = 1" in out
         file, cluster = Path("shop.yaml"), self.stage.cluster
+        worded = cluster.master.dialect.worded
+        assert re.search(worded(r"Regent sets it: \S+ slave_net_timeout: 60"), out)
+        assert worded("skip_slave_start = 1") in out and f"flavour: {cluster.scene.flavour}\n" in file.read_text()
         file.write_text(file.read_text().replace("/etc/regent/my.cnf", str(self.credentials)))
         for name, address, role in re.findall(r"name: (\S+), address: \W?([\d.:]+)\W?, role: (\w+)", file.read_text()):
             self.servers[name] = next(s for s in cluster.servers if s.address == address)
             if role == "backup" and self.servers[name] is not cluster.backup:
                 cluster.servers[1:] = cluster.servers[:0:-1]
-        for name, lines in re.findall(r"^needs you: (\w+): .*\n((?: .*\n)+)", out, re.M):
-            self.servers[name].sql("DO 0", *re.findall(r"(?<=[>;] )([^;\n]+);", lines))
-            self.servers[name].append_option("\n".join(re.findall(r"option file: (.*)", lines)))
+        self.obey(out)
+        if cluster.scene.flavour == "mysql":
+            assert "    unit: KillSignal=SIGKILL\n    unit: Restart=no\n" in out and "cluster confirm shop" in out
+            wait_for("the steps to gtid_mode end", 90, self.check_again, 0.2)
         assert "nothing hinders a failover on command" in self.type("cluster check shop")
+
+    def check_again(self):
+        code, out, _ = self.stage.group.regent(*shlex.split(self.commands[0]), check=False, seconds=60)
+        print(out.partition("# advice")[0])
+        self.obey(re.sub("^# ", "", out, flags=re.M))
+        return code == 0
+
+    def obey(self, out):
+        for name, lines in re.findall(r"^needs you: (?!cluster)(\w+): .*\n((?: .*\n)+)", out, re.M):
+            self.servers[name].type(*re.findall(r"\w> (.*)", lines))
+            self.servers[name].append_option("\n".join(re.findall(r"option file: (.*)", lines)))
 
     def create_accounts(self):
         assert self.type("cluster accounts").count("has the passwords") == 3
@@ -86,19 +107,18 @@ def assert_net_timeout_is_kept(stage):
     def is_short():
         return all(s.value("@@GLOBAL.slave_net_timeout") == 4 for s in stage.cluster.servers)
 
-    wait_for("slave_net_timeout is set", 20, is_short, 0.1)
+    wait_for(lambda: f"slave_net_timeout is set\n{stage.describe()}", 20, is_short, 0.1)
     stage.cluster.servers[2].sql("SET GLOBAL slave_net_timeout = 77")
     wait_for("slave_net_timeout is set again", 20, is_short, 0.1)
-    assert "slave_net_timeout is 77 and is set to 4" in stage.group.regent("events")[1]
+    assert "_net_timeout is 77 and is set to 4" in stage.group.regent("events")[1]
 
 
 def assert_channels_are_kept(stage):
     _, backup, replica = stage.cluster.servers
     with stage.group.paused():
-        replica.sql("STOP SLAVE", "CHANGE MASTER TO MASTER_USE_GTID = no", "START SLAVE")
+        replica.sql("STOP SLAVE", f"CHANGE MASTER TO {replica.dialect.BY_FILE}", "START SLAVE")
         backup.sql("STOP SLAVE", "CHANGE MASTER TO MASTER_HEARTBEAT_PERIOD = 2", "START SLAVE")
-    wait_for("GTID and heartbeats are set again", 20, lambda: replica.slave()["Using_Gtid"] == "Slave_Pos"
-             and float(backup.slave()["Slave_heartbeat_period"]) == 0.25, 0.1)
+    wait_for("GTID and heartbeats are set again", 20, lambda: replica.uses_gtid() and backup.heartbeat_s() == 0.25, 0.1)
 
 
 def assert_settings_are_kept(stage):
@@ -119,12 +139,14 @@ def leave(reader, before):
     old.start("--slave-net-timeout=9")
     old.wait_ready()
     assert f"{reader.name(old)}: its settings are not restored" in out and not old.is_writable()
-    old.sql(*re.findall(r"^    (.*);$", out, re.M))
+    old.type(*re.findall(r"^    (.*;)$", out, re.M))
     assert old.sql(CHANGED) == before[0] and not any(s.has_schema("regent") for s in (old, *others))
+    assert others[1].value(f"@@{old.dialect.CLOSED}") == 1
     others[0].sql("CREATE DATABASE afterwards")
     reader.stage.cluster.wait_caught_up(others[0], others[1:], 20)
 
 
+@pytest.mark.both
 def test_the_page(scene, monkeypatch):
     monkeypatch.chdir(scene.dir)
     scene.write("admin.cnf", "[client]\nuser=admin\npassword=adm1n\n", 0o600)
@@ -142,7 +164,7 @@ def test_the_page(scene, monkeypatch):
     assert status["state"] == "degraded" and "on command only" in status["text"] and not status["failover"]["possible"]
     assert_settings_are_kept(stage)
     for server in cluster.servers:
-        server.append_option("\n".join(re.findall(r"^ {8}(\w+ = 1)$", PAGE, re.M)))
+        server.append_option(OPTIONS[scene.flavour].replace("replica", "slave"))  # The stage renames it by version.
     reader.type("cluster confirm")
     group.wait_ok(reader.name(cluster.master))
     out = reader.type("status")
