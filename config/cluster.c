@@ -16,12 +16,15 @@ static const char *const durabilities[] = {FSM_DURABILITIES(NAME_OF)};
 static const char *const roles[] = {FSM_ROLES(NAME_OF)};
 #undef NAME_OF
 static const char *const sources[] = {"master", "backup"};
+static const char *const counts[FSM_ACKS_MAX] = {"1", "2", "3", "4", "5", "6", "7"};
 
 static const struct schema_type type_flavour = {
     .kind = SCHEMA_ENUM, .choices = flavours, .choices_n = ARRAY_LEN(flavours)};
 static const struct schema_type type_durability = {
     .kind = SCHEMA_ENUM, .choices = durabilities, .choices_n = ARRAY_LEN(durabilities)};
 static const struct schema_type type_role = {.kind = SCHEMA_ENUM, .choices = roles, .choices_n = ARRAY_LEN(roles)};
+static const struct schema_type type_acks = {
+    .kind = SCHEMA_ENUM, .expected = "a number from 1 to 7", .choices = counts, .choices_n = ARRAY_LEN(counts)};
 static const struct schema_type type_source = {.kind = SCHEMA_EITHER, .choices = sources, .choices_n = 2};
 static const struct schema_type type_probe = {.kind = SCHEMA_DURATION, .min_ms = 20, .max_ms = 60000};
 /* Not below 1 s: followers hear a heartbeat each 250 ms, and silence is judged by four of them (docs/design.md). */
@@ -34,6 +37,7 @@ static const struct schema_type type_write_timeout = {
     X("", "cluster", config_type_name, name, NULL)                                                                    \
     X("", "flavour", type_flavour, flavour, NULL)                                                                     \
     X("", "durability", type_durability, durability, "prefer-lossless")                                               \
+    X("", "ackers", type_acks, acks_n, "1")                                                                           \
     X("", "replicas_from", type_source, replicas_from_backup, "master")                                               \
     X("", "allow_unfenced", config_type_bool, allow_unfenced, "false")                                                \
     X("credentials", "defaults_file", config_type_path, defaults_file, NULL)                                          \
@@ -117,6 +121,15 @@ static int check_unfenced(const struct fsm_cluster_spec *s, const struct yaml_fi
                            "cluster never continues where a write may be lost");
 }
 
+static int check_acks(const struct fsm_cluster_spec *s, const struct yaml_file *file, struct err *e)
+{
+    const char *expected = fsm_spec_acks_problem(s);
+
+    if (expected == NULL) return 0;
+    return yaml_file_error(e, file->path, config_line_of(file, NULL, "ackers"), "ackers is %u, expected %s", s->acks_n,
+                           expected);
+}
+
 int config_read_cluster(struct fsm_cluster_spec *to, const char *path, struct err *e)
 {
     struct yaml_file file;
@@ -130,6 +143,8 @@ int config_read_cluster(struct fsm_cluster_spec *to, const char *path, struct er
     if (rv == 0) rv = check_single(to, &file, ROLE_BACKUP, e);
     if (rv == 0) rv = check_detect(to, &file, e);
     if (rv == 0) rv = check_unfenced(to, &file, e);
+    if (rv == 0) rv = check_acks(to, &file, e);
+    if (to->acks_n == 1) to->acks_n = 0;
     if (to->write_timeout_ms == FSM_WRITE_TIMEOUT_MS) to->write_timeout_ms = 0;
     yaml_file_free(&file);
     return rv;
@@ -139,6 +154,7 @@ void config_print_cluster(const struct fsm_cluster_spec *from, FILE *out)
 {
     struct fsm_cluster_spec shown = *from;
 
+    shown.acks_n = fsm_acks(from->acks_n);
     shown.write_timeout_ms = fsm_write_timeout_ms(from->write_timeout_ms);
     schema_print(&spec_schema, &shown, out);
 }

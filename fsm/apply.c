@@ -40,7 +40,7 @@ static bool plan_uses(const struct fsm_plan *plan, uint8_t server)
 {
     if (plan == NULL) return false;
     if ((fsm_kind_of(plan)->locks & FSM_LOCK_CHANNEL) != 0 && plan->from == server) return true;
-    return plan->to == server || plan->acker == server || plan->holder == server;
+    return plan->to == server || fsm_set_has(fsm_plan_ackers(plan), server) || plan->holder == server;
 }
 
 static enum fsm_code server_state_check(struct fsm_apply *a, const struct fsm_cluster *cluster, uint8_t server)

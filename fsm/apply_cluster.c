@@ -79,6 +79,15 @@ static enum fsm_code check_servers(struct fsm_apply *a, const struct fsm_cluster
     return FSM_OK;
 }
 
+const char *fsm_spec_acks_problem(const struct fsm_cluster_spec *spec)
+{
+    if (spec->acks_n <= 1) return NULL;
+    if (spec->acks_n > FSM_ACKS_MAX) return "a number from 1 to 7";
+    if (spec->flavour != FLAVOUR_MYSQL) return "1: only MySQL can wait for several acknowledgements";
+    if (spec->durability == DURABILITY_ASYNC) return "1: the commits of an async cluster wait for no acknowledgement";
+    return spec->acks_n < spec->servers_n ? NULL : "at most the number of servers beside the master";
+}
+
 static enum fsm_code check_spec(struct fsm_apply *a, const struct fsm_cluster_spec *spec)
 {
     if (!fsm_name_is_valid(spec->name)) {
@@ -100,6 +109,10 @@ static enum fsm_code check_spec(struct fsm_apply *a, const struct fsm_cluster_sp
         return FSM_REFUSE(a, FSM_INVALID, "cluster %s: write_timeout is %d ms to %d ms", spec->name,
                           FSM_WRITE_TIMEOUT_MIN_MS, FSM_WRITE_TIMEOUT_MAX_MS);
     }
+    if (fsm_spec_acks_problem(spec) != NULL) {
+        return FSM_REFUSE(a, FSM_INVALID, "cluster %s: ackers is %u, expected %s", spec->name, spec->acks_n,
+                          fsm_spec_acks_problem(spec));
+    }
     return check_servers(a, spec);
 }
 
@@ -114,6 +127,7 @@ static void set_settings(struct fsm_apply *a, struct fsm_cluster *cluster, const
     cluster->probe_ms = spec->probe_ms;
     cluster->timeout_ms = spec->timeout_ms;
     cluster->write_timeout_ms = spec->write_timeout_ms;
+    cluster->acks_n = spec->acks_n;
     cluster->version = a->index;
 }
 
@@ -194,7 +208,7 @@ static bool is_in_force(const struct fsm_cluster *cluster, const struct fsm_clus
         if ((cluster->servers[at].declared == ROLE_REPLICA) != (spec->servers[i].role == ROLE_REPLICA)) return false;
     }
     return cluster->durability == spec->durability && cluster->allow_unfenced == spec->allow_unfenced &&
-           cluster->write_timeout_ms == spec->write_timeout_ms &&
+           cluster->write_timeout_ms == spec->write_timeout_ms && cluster->acks_n == spec->acks_n &&
            (cluster->untested_version || !spec->untested_version) && text_equal(cluster->group, spec->group) &&
            text_equal(cluster->defaults_file, spec->defaults_file) && cluster->probe_ms == spec->probe_ms &&
            cluster->timeout_ms == spec->timeout_ms && cluster->replicas_from_backup == spec->replicas_from_backup;
@@ -233,6 +247,7 @@ static enum fsm_code change(struct fsm_apply *a, const struct fsm_cluster_spec *
     if (is_same && !has_new_roles && a->state->version >= 2) return FSM_OK;
     text_addf(&text, "the declaration of %s has changed: %d servers, durability %s", cluster->name, cluster->servers_n,
               fsm_durability_name(cluster->durability));
+    if (cluster->acks_n > 1) text_addf(&text, ", ackers %u", cluster->acks_n);
     fsm_event_add(a, &(struct fsm_note){cluster, "cluster.apply", buffer, ""});
     return FSM_OK;
 }

@@ -60,6 +60,8 @@ static void fill_kind(struct fsm_plan *plan, struct fsm_cluster *cluster, const 
     plan->from = (kind->servers & FSM_PLAN_FROM) != 0 ? c->from : FSM_SERVER_NONE;
     plan->to = (kind->servers & FSM_PLAN_TO) != 0 ? c->to : FSM_SERVER_NONE;
     plan->acker = (kind->servers & FSM_PLAN_ACKER) != 0 ? c->acker : FSM_SERVER_NONE;
+    plan->partners = (kind->servers & FSM_PLAN_PARTNERS) != 0 ? c->partners : 0;
+    plan->k = c->k;
     plan->holder = FSM_SERVER_NONE;
     plan->step = kind->steps[0].step;
     plan->epoch = cluster->epoch;

@@ -152,6 +152,9 @@ static enum fsm_code move(const struct change *x)
 const char *fsm_removal_problem(const struct fsm_cluster *cluster, uint8_t server, uint32_t leaving)
 {
     if (server == cluster->master) return "it is the master: regent switchover replaces it";
+    if (cluster->acks_n > 1 && cluster->servers_n <= cluster->acks_n + 1) {
+        return "fewer replicas would be left than commits wait for: lower `ackers` in the cluster file first";
+    }
     for (uint8_t i = 0; i < cluster->reigns_n; i++) {
         const struct fsm_reign *r = &cluster->reigns[i];
 
@@ -188,13 +191,11 @@ static enum fsm_code leave(const struct change *x)
 
 static enum fsm_code check_acker(const struct change *x, const struct fsm_reign *reign)
 {
-    uint8_t backup = x->cluster->backup;
-
     if (!fsm_set_has(reign->ackers, x->server) || x->cluster->durability == DURABILITY_ASYNC) return FSM_OK;
     if ((x->s->leaving & FSM_LEAVE_GONE) == 0) {
         return FSM_REFUSE(x->a, FSM_UNSAFE, "%s may still acknowledge", x->s->name);
     }
-    if (reign->k == 0 || (backup != x->server && fsm_set_has(reign->ackers, backup))) return FSM_OK;
+    if (fsm_reign_can_spare(x->cluster, reign, x->server)) return FSM_OK;
     return FSM_REFUSE(x->a, FSM_UNSAFE, "no other server acknowledges in place of %s", x->s->name);
 }
 

@@ -66,6 +66,7 @@ struct fsm_cluster_spec { /* The content of a cluster file. */
     char name[FSM_NAME_SIZE];
     enum fsm_flavour flavour;
     enum fsm_durability durability;
+    uint32_t acks_n; /* "ackers"; 0: the default. Since version 2. */
     bool replicas_from_backup; /* Since version 2. */
     bool allow_unfenced; /* Since version 2. */
     bool untested_version; /* From the command line, so a later declaration does not take it back. Since version 2. */
@@ -81,6 +82,9 @@ struct fsm_cluster_spec { /* The content of a cluster file. */
         enum fsm_role role;
     } servers[FSM_SERVERS_MAX];
 };
+
+/* Why the cluster cannot have its 'acks_n': a static text that completes "expected ...", or NULL. */
+const char *fsm_spec_acks_problem(const struct fsm_cluster_spec *spec);
 
 struct fsm_cmd_cluster_set {
     struct fsm_cluster_spec spec;
@@ -139,6 +143,8 @@ struct fsm_cmd_plan_begin {
     uint8_t from;
     uint8_t to;    /* FAILOVER, ENROL: proposed master. CLOSE: unused. FOLLOW: the master. */
     uint8_t acker; /* Proposed acker of the reign to come. FOLLOW: 'from' as a member of A, or NONE. */
+    fsm_set partners; /* This and k: as in struct fsm_plan. Since version 2. */
+    uint8_t k;
     bool accept_loss;
     bool by_operator;
     uint32_t kill_after_s; /* SWITCHOVER. Since version 2. */
@@ -159,6 +165,7 @@ struct fsm_cmd_plan_step {
     uint8_t to;             /* End of REVOKE: the choice of A4. */
     uint8_t holder;         /* End of REVOKE: source of what 'to' lacks; NONE if it lacks nothing. */
     uint8_t acker;          /* End of REVOKE (and whenever ESTABLISH is entered or repeated with another acker). */
+    fsm_set partners;       /* FAILOVER: with 'acker', for ESTABLISH. Since version 2. */
     char target[FSM_GTID_SIZE]; /* End of REVOKE. End of VERIFY: "lossless since". */
     struct fsm_finding found[FSM_SERVERS_MAX]; /* End of REVOKE. */
     char identity[FSM_SERVERS_MAX][FSM_NAME_SIZE]; /* End of PREPARE; empty: not enrolled. */
@@ -203,8 +210,9 @@ struct fsm_cmd_event {
 
 /* Withdraws the proof of the current reign, or restores it. BUSY while a plan of kind ENROL or FAILOVER runs.
  * Restoring: refused (UNSAFE) when the cluster is async or has no acker; needs 'since' and the incarnations of the
- * master and of every acker. Withdrawing: needs a reason; incarnations of 0 and a no_tx of 0 keep those of the last
- * proof. Event "reign.proven" or "reign.unproven"; none when a withdrawn proof is withdrawn again.
+ * master and of every acker, or of k ackers where k is above 1.
+ * Withdrawing: needs a reason; incarnations of 0 and a no_tx of 0 keep those of the last proof.
+ * Event "reign.proven" or "reign.unproven"; none when a withdrawn proof is withdrawn again.
  * A7, S2: every window in which a write may be lost is opened by a committed command. */
 struct fsm_cmd_reign_proof {
     char cluster[FSM_NAME_SIZE];

@@ -71,6 +71,8 @@ void fsm_roles_set(struct fsm_cluster *cluster);
 /* --- reigns (A8) --- */
 /* Keeps the incarnations of the reign's master and ackers, and with the master's the counter; 0 keeps what is there. */
 void fsm_reign_started_set(struct fsm_reign *reign, const uint64_t *started_s, uint64_t no_tx);
+/* The servers that have an incarnation in 'started_s'. */
+fsm_set fsm_started_known(const uint64_t started_s[FSM_SERVERS_MAX]);
 /* Records "reign.unproven" with the reason. */
 void fsm_note_unproven(struct fsm_apply *a, const struct fsm_cluster *cluster, const struct fsm_reign *reign,
                        const char *reason);
@@ -83,6 +85,8 @@ void fsm_reign_list(struct fsm_cluster *cluster, const struct fsm_reign *reign);
 void fsm_reign_absorb_past(struct fsm_reign *reign, const struct fsm_plan *plan);
 /* Takes 'servers' out of its ackers: they acknowledge for it no more (A2). */
 void fsm_reign_release(struct fsm_reign *reign, fsm_set servers);
+/* The same for a reign that continues: its proof ends when it knows the incarnations of fewer than k others. */
+void fsm_reign_shrink(struct fsm_reign *reign, fsm_set servers);
 /* The same without a confirmation: the reign is no longer proven (A7). */
 void fsm_reign_lose_acker(struct fsm_reign *reign, uint8_t server);
 /* Moves the whole list into 'plan'. */

@@ -99,6 +99,7 @@ static const char *check_plan(const struct fsm_state *state, const struct fsm_pl
     HOLDS(is_server(cluster, plan->from) && is_server(cluster, plan->to) && is_server(cluster, plan->acker) &&
               is_server(cluster, plan->holder) && (plan->revoked & ~fsm_set_all(cluster)) == 0,
           "a plan's servers exist");
+    HOLDS((plan->partners & ~fsm_set_all(cluster)) == 0, "a plan's partners are servers");
     HOLDS(plan->ended_reigns_n <= FSM_REIGNS_MAX && (plan->unproven >> plan->ended_reigns_n) == 0,
           "unproven reigns are ended reigns");
     HOLDS(plan->epoch <= cluster->epoch_used, "a plan's epoch was given to it");
@@ -127,6 +128,7 @@ static const char *check_cluster(const struct fsm_state *state, const struct fsm
     HOLDS(IN_ENUM(cluster->flavour, fsm_flavour) && IN_ENUM(cluster->durability, fsm_durability),
           "a cluster has flavour and durability");
     HOLDS(cluster->servers_n >= 1 && cluster->servers_n <= FSM_SERVERS_MAX, "a cluster has servers");
+    HOLDS(cluster->acks_n <= FSM_ACKS_MAX, "the declared k is within its limit");
     HOLDS(cluster->version <= state->index, "a declaration is not newer than the state");
     HOLDS(cluster->epoch <= cluster->epoch_used, "epochs are given in order");
     HOLDS(cluster->window.phase == fsm_window_phase_none || (cluster->window.phase == WINDOW_ON && cluster->paused),

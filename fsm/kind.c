@@ -7,7 +7,7 @@ const struct fsm_kind *fsm_kind_find(enum fsm_plan_kind kind)
         [PLAN_ENROL] = &fsm_kind_enrol,   [PLAN_FAILOVER] = &fsm_kind_failover, [PLAN_CLOSE] = &fsm_kind_close,
         [PLAN_FOLLOW] = &fsm_kind_follow, [PLAN_DEGRADE] = &fsm_kind_degrade,   [PLAN_PROTECT] = &fsm_kind_protect,
         [PLAN_ADMIT] = &fsm_kind_admit,   [PLAN_REJOIN] = &fsm_kind_rejoin,     [PLAN_TUNE] = &fsm_kind_tune,
-        [PLAN_REOPEN] = &fsm_kind_reopen, [PLAN_ADOPT] = &fsm_kind_adopt,
+        [PLAN_REOPEN] = &fsm_kind_reopen, [PLAN_ADOPT] = &fsm_kind_adopt,       [PLAN_COUNT] = &fsm_kind_count,
         [PLAN_ATTACH] = &fsm_kind_attach, [PLAN_DETACH] = &fsm_kind_detach,     [PLAN_ACCOUNT] = &fsm_kind_account,
         [PLAN_SHAPE] = &fsm_kind_shape,   [PLAN_SWITCHOVER] = &fsm_kind_switchover,
     };

@@ -18,7 +18,8 @@ enum fsm_lock {
     FSM_LOCK_CHANNEL = 1 << 2, /* The replication channel of 'from'. */
 };
 
-enum fsm_plan_server { FSM_PLAN_FROM = 1 << 0, FSM_PLAN_TO = 1 << 1, FSM_PLAN_ACKER = 1 << 2 };
+enum fsm_plan_server { FSM_PLAN_FROM = 1 << 0, FSM_PLAN_TO = 1 << 1, FSM_PLAN_ACKER = 1 << 2,
+                       FSM_PLAN_PARTNERS = 1 << 3 };
 
 /* The end of a step: the plan as it was, and the command that ends it. */
 struct fsm_step_context {
@@ -77,6 +78,8 @@ const struct fsm_kind *fsm_kind_of(const struct fsm_plan *plan);
 bool fsm_plan_moves_master(const struct fsm_plan *plan);
 /* True when 'plan' (may be NULL) has taken the older reigns off the cluster's list, until it opens the new one. */
 bool fsm_plan_holds_reigns(const struct fsm_plan *plan);
+/* The verdict of a plan ATTACH that adds an acker beside the backup. */
+#define FSM_ACKER_JOINS "acker-joins"
 /* The verdict of a switchover that leads back from a master which the switchover before it could not open. */
 #define FSM_SWITCH_BACK "switch-back"
 bool fsm_plan_switches_back(const struct fsm_plan *plan);
@@ -85,7 +88,7 @@ bool fsm_plan_holds_writes(const struct fsm_plan *plan);
 /* The row of 'step', or NULL: the kind has no such step (DONE has no row). */
 const struct fsm_kind_step *fsm_kind_step(const struct fsm_kind *kind, enum fsm_step step);
 
-extern const struct fsm_kind fsm_kind_reopen, fsm_kind_adopt;
+extern const struct fsm_kind fsm_kind_reopen, fsm_kind_adopt, fsm_kind_count;
 extern const struct fsm_kind fsm_kind_enrol, fsm_kind_failover, fsm_kind_close, fsm_kind_follow, fsm_kind_degrade,
     fsm_kind_protect, fsm_kind_admit, fsm_kind_rejoin, fsm_kind_tune;
 extern const struct fsm_kind fsm_kind_attach, fsm_kind_detach, fsm_kind_account, fsm_kind_shape, fsm_kind_switchover;

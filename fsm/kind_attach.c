@@ -1,4 +1,4 @@
-/* ATTACH: another replica becomes the backup, and acknowledges. PURE. A1.
+/* ATTACH: another replica acknowledges, as the new backup or beside the backup. PURE. A1.
  *
  * The reign stays lossless: A only grows, and the new acker counts in the incarnation in which it joins. The former
  * backup stays in A until a plan DETACH has taken it out. */
@@ -15,11 +15,16 @@ static enum fsm_code check(struct fsm_apply *a, const struct fsm_cluster *cluste
     return fsm_check_replica(a, cluster, a->command->u.plan_begin.acker);
 }
 
+static bool keeps_backup(const struct fsm_plan *plan)
+{
+    return text_equal(plan->verdict, FSM_ACKER_JOINS);
+}
+
 static void describe(const struct fsm_cluster *cluster, const struct fsm_plan *plan, struct text *text)
 {
-    text_addf(text, ": %s is to be the backup of %s", fsm_server_name(cluster, plan->acker),
-              fsm_server_name(cluster, plan->to));
-    if (cluster->backup != FSM_SERVER_NONE) {
+    text_addf(text, ": %s is to be %s of %s", fsm_server_name(cluster, plan->acker),
+              keeps_backup(plan) ? "an acker" : "the backup", fsm_server_name(cluster, plan->to));
+    if (cluster->backup != FSM_SERVER_NONE && !keeps_backup(plan)) {
         text_addf(text, " in place of %s", fsm_server_name(cluster, cluster->backup));
     }
 }
@@ -50,13 +55,15 @@ static void enact_prepare(const struct fsm_step_context *s)
 
 static void enact_establish(const struct fsm_step_context *s)
 {
+    if (keeps_backup(s->plan)) return;
     s->cluster->backup = s->plan->acker;
     fsm_roles_set(s->cluster);
 }
 
 static void describe_establish(const struct fsm_step_context *s, struct text *text)
 {
-    text_addf(text, "; %s is the backup", fsm_server_name(s->cluster, s->plan->acker));
+    text_addf(text, "; %s is %s", fsm_server_name(s->cluster, s->plan->acker),
+              keeps_backup(s->plan) ? "an acker" : "the backup");
 }
 
 static const char *invariant(const struct fsm_cluster *cluster, const struct fsm_plan *plan)

@@ -1,7 +1,7 @@
 /* DETACH: a former acker leaves A, so that a failover no longer needs it. PURE. A2.
  *
  * REVOKE ends when the server cannot acknowledge any more; the master's position after that is the target. CATCH_UP
- * ends when the backup has received the target, and with it all that the server ever acknowledged. */
+ * ends when k others have received the target, and with it all that the server ever acknowledged. */
 #include "fsm/kind_parts.h"
 
 static enum fsm_code check(struct fsm_apply *a, const struct fsm_cluster *cluster)
@@ -14,7 +14,7 @@ static enum fsm_code check(struct fsm_apply *a, const struct fsm_cluster *cluste
     if (!fsm_set_has(reign->ackers, server)) {
         return FSM_REFUSE(a, FSM_INVALID, "detach: %s is no acker", fsm_server_name(cluster, server));
     }
-    if (reign->k > 0 && (server == cluster->backup || !fsm_set_has(reign->ackers, cluster->backup))) {
+    if (!fsm_reign_can_spare(cluster, reign, server)) {
         return FSM_REFUSE(a, FSM_UNSAFE, "detach: no other server acknowledges in place of %s",
                           fsm_server_name(cluster, server));
     }
@@ -45,7 +45,7 @@ static void enact_catch_up(const struct fsm_step_context *s)
     struct fsm_reign *reign = fsm_reign_find(s->cluster, s->plan->epoch);
 
     MUST(reign != NULL);
-    fsm_reign_release(reign, s->plan->revoked);
+    fsm_reign_shrink(reign, s->plan->revoked);
 }
 
 static const struct fsm_kind_step steps[] = {

@@ -15,7 +15,8 @@ static enum fsm_code check(struct fsm_apply *a, const struct fsm_cluster *cluste
         return FSM_REFUSE(a, FSM_INVALID, "enrolment of %s: %s cannot be adopted as its master", cluster->name,
                           fsm_server_name(cluster, c->to));
     }
-    if (!fsm_acker_is_possible(cluster, c)) {
+    fsm_set others = cluster->acks_n > 1 ? fsm_set_all(cluster) & ~fsm_set_one(c->to) : 0;
+    if (!fsm_acker_is_possible(cluster, c) || (c->partners & ~others) != 0) {
         return FSM_REFUSE(a, FSM_INVALID, "enrolment of %s: no such acker", cluster->name);
     }
     return FSM_OK;
@@ -69,6 +70,10 @@ static void enact_prepare(const struct fsm_step_context *s)
         if (server->state == SERVER_NEW) server->state = SERVER_MEMBER;
     }
     if (!fsm_server_is(s->cluster, plan->acker, SERVER_MEMBER)) plan->acker = FSM_SERVER_NONE;
+    for (uint8_t i = 0; i < s->cluster->servers_n; i++) {
+        bool is_member = fsm_server_is(s->cluster, i, SERVER_MEMBER);
+        if (!is_member || plan->acker == FSM_SERVER_NONE) plan->partners &= ~FSM_BIT(i);
+    }
     s->cluster->master = plan->to;
     s->cluster->backup = plan->acker;
     fsm_reign_begin(s, plan->acker);
@@ -76,7 +81,7 @@ static void enact_prepare(const struct fsm_step_context *s)
 
 static fsm_set verify_needs(const struct fsm_step_context *s)
 {
-    return fsm_set_one(s->plan->to) | fsm_set_one(s->plan->acker);
+    return fsm_set_one(s->plan->to) | fsm_plan_ackers(s->plan);
 }
 
 static void enact_verify(const struct fsm_step_context *s)
@@ -94,7 +99,7 @@ static const struct fsm_kind_step steps[] = {
 const struct fsm_kind fsm_kind_enrol = {
     .version = 1,
     .locks = FSM_LOCK_REIGN,
-    .servers = FSM_PLAN_TO | FSM_PLAN_ACKER,
+    .servers = FSM_PLAN_TO | FSM_PLAN_ACKER | FSM_PLAN_PARTNERS,
     .has_epoch = true,
     .moves_mode = true,
     .steps = steps,

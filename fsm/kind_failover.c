@@ -115,7 +115,7 @@ static void enact_catch_up(const struct fsm_step_context *s)
 
 static fsm_set promote_needs(const struct fsm_step_context *s)
 {
-    return fsm_set_one(s->plan->to) | fsm_set_one(s->c->acker);
+    return fsm_set_one(s->plan->to) | fsm_set_one(s->c->acker) | s->c->partners;
 }
 
 /* ESTABLISH begins, or is repeated with another acker, also from OPEN. */
@@ -128,8 +128,13 @@ static enum fsm_code check_establish(const struct fsm_step_context *s)
         return FSM_REFUSE(s->a, FSM_UNSAFE, "%s is lossless and has no acker: bring a replica back",
                           s->cluster->name);
     }
+    code = fsm_check_partners(s->a, s->cluster, s->plan->to, s->c->acker, s->c->partners);
+    if (code != FSM_OK) return code;
     if (s->plan->step != STEP_PROMOTE) {
-        if (s->c->acker != s->plan->acker) return FSM_OK;
+        if (fsm_set_count(s->c->partners) > fsm_set_count(s->plan->partners)) {
+            return FSM_REFUSE(s->a, FSM_UNSAFE, "k is raised on the master first");
+        }
+        if (s->c->acker != s->plan->acker || s->c->partners != s->plan->partners) return FSM_OK;
         return FSM_REFUSE(s->a, FSM_INVALID, "%s is the acker already", fsm_server_name(s->cluster, s->c->acker));
     }
     if (!fsm_reign_fits(s->cluster, s->plan, s->plan->to)) {
@@ -141,13 +146,14 @@ static enum fsm_code check_establish(const struct fsm_step_context *s)
 static void enact_promote(const struct fsm_step_context *s)
 {
     s->plan->acker = s->c->acker;
+    s->plan->partners = s->c->partners;
     fsm_reign_begin(s, s->c->acker);
     fsm_strays_list(s->cluster, s->plan);
 }
 
 static fsm_set establish_needs(const struct fsm_step_context *s)
 {
-    return fsm_set_one(s->plan->to) | fsm_set_one(s->c->next == STEP_ESTABLISH ? s->c->acker : s->plan->acker);
+    return s->c->next == STEP_ESTABLISH ? promote_needs(s) : fsm_set_one(s->plan->to) | fsm_plan_ackers(s->plan);
 }
 
 static enum fsm_code check_open(const struct fsm_step_context *s)
@@ -173,9 +179,11 @@ static void enact_establish_again(const struct fsm_step_context *s)
     MUST(reign != NULL);
     /* A only grows here: the replaced acker may still acknowledge until it is revoked (A2). */
     s->plan->acker = s->c->acker;
+    s->plan->partners = s->c->partners;
     if (fsm_has_no_ackers(s)) return;
-    reign->ackers |= fsm_set_one(s->c->acker);
-    reign->k = s->c->acker != FSM_SERVER_NONE;
+    reign->ackers |= fsm_plan_ackers(s->plan);
+    reign->k = (uint8_t)fsm_set_count(fsm_plan_ackers(s->plan));
+    fsm_note_lowered(s->a, s->cluster, reign);
     /* Back from OPEN: the proof for the first acker still holds, and the next acker counts in the incarnation in which
      * it is about to attach. Without any acker nothing is proven. */
     fsm_reign_started_set(reign, s->c->started_s, reign->no_tx);
@@ -210,7 +218,7 @@ static void enact_established(const struct fsm_step_context *s)
 static void describe_established(const struct fsm_step_context *s, struct text *text)
 {
     text_add(text, "; acker ");
-    fsm_text_servers(text, s->a->state, s->cluster, fsm_set_one(s->plan->acker));
+    fsm_text_servers(text, s->a->state, s->cluster, fsm_plan_ackers(s->plan));
     fsm_describe_proof(s, text);
 }
 
@@ -225,7 +233,7 @@ static enum fsm_code check_opened(const struct fsm_step_context *s)
  * they may still acknowledge for the old master. */
 static void keep_given_up(const struct fsm_step_context *s, uint64_t epoch_before)
 {
-    fsm_set kept = fsm_set_one(s->plan->to) | fsm_set_one(s->plan->acker) | fsm_set_one(s->plan->from);
+    fsm_set kept = fsm_set_one(s->plan->to) | fsm_plan_ackers(s->plan) | fsm_set_one(s->plan->from);
 
     fsm_reigns_keep_given_up(s->cluster, s->plan);
     for (uint8_t i = 1; i < s->cluster->reigns_n; i++) {
@@ -290,13 +298,13 @@ static void enact_opened(const struct fsm_step_context *s)
 
 static fsm_set repoint_needs(const struct fsm_step_context *s)
 {
-    return fsm_set_one(s->plan->to) | fsm_set_one(s->plan->acker);
+    return fsm_set_one(s->plan->to) | fsm_plan_ackers(s->plan);
 }
 
 /* The command may not remove the acker on which the reign rests (A2). */
 static enum fsm_code check_repoint(const struct fsm_step_context *s)
 {
-    fsm_set kept = fsm_set_one(s->plan->to) | fsm_set_one(s->plan->acker);
+    fsm_set kept = fsm_set_one(s->plan->to) | fsm_plan_ackers(s->plan);
 
     if ((s->c->revoked & kept) == 0 && (s->c->revoked & ~fsm_set_all(s->cluster)) == 0) return FSM_OK;
     return FSM_REFUSE(s->a, FSM_INVALID, "revoked at the end of repoint: no such server, or the acker itself");
@@ -359,7 +367,7 @@ static const char *invariant(const struct fsm_cluster *cluster, const struct fsm
                          cluster->reigns[0].master == plan->to),
           "the reign to come is listed before it opens (A5, A8)");
     bool is_awaited = is_listed && plan->acker != FSM_SERVER_NONE && cluster->reigns[0].k > 0; /* Not when async. */
-    HOLDS(!is_awaited || fsm_set_has(cluster->reigns[0].ackers, plan->acker),
+    HOLDS(!is_awaited || (fsm_plan_ackers(plan) & ~cluster->reigns[0].ackers) == 0,
           "the acker is listed before it attaches (A8)");
     HOLDS(plan->step < STEP_OPEN || plan->step == STEP_DONE || plan->acker != FSM_SERVER_NONE ||
               cluster->durability != DURABILITY_LOSSLESS,

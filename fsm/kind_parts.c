@@ -25,11 +25,42 @@ bool fsm_acker_is_possible(const struct fsm_cluster *cluster, const struct fsm_c
     return c->acker == FSM_SERVER_NONE || (c->acker < cluster->servers_n && c->acker != c->to);
 }
 
+enum fsm_code fsm_check_partners(struct fsm_apply *a, const struct fsm_cluster *cluster, uint8_t to, uint8_t acker,
+                                 fsm_set partners)
+{
+    unsigned k = fsm_set_count(partners) + 1, declared = fsm_acks(cluster->acks_n);
+    fsm_set possible = 0;
+
+    for (uint8_t i = 0; acker != FSM_SERVER_NONE && i < cluster->servers_n; i++) {
+        bool is_other = i != to && i != acker && i != cluster->master;
+        if (is_other && fsm_server_is(cluster, i, SERVER_MEMBER) && !cluster->servers[i].maintenance) {
+            possible |= FSM_BIT(i);
+        }
+    }
+    if ((partners & ~possible) != 0 || k > declared) {
+        return FSM_REFUSE(a, FSM_INVALID, "these servers cannot all acknowledge for %s", fsm_server_name(cluster, to));
+    }
+    if (k == declared || cluster->durability != DURABILITY_LOSSLESS) return FSM_OK;
+    return FSM_REFUSE(a, FSM_UNSAFE, "%s is lossless and needs %u ackers: bring a replica back", cluster->name,
+                      declared);
+}
+
+void fsm_note_lowered(struct fsm_apply *a, const struct fsm_cluster *cluster, const struct fsm_reign *reign)
+{
+    char buffer[FSM_TEXT_SIZE];
+    struct text text = TEXT_ON(buffer);
+
+    if (reign->k == 0 || reign->k >= cluster->acks_n) return;
+    text_addf(&text, "commits on %s wait for %u of the %u declared acknowledgements: a write has fewer copies",
+              fsm_server_name(cluster, reign->master), (unsigned)reign->k, cluster->acks_n);
+    fsm_event_add(a, &(struct fsm_note){cluster, "reign.lowered", buffer, ""});
+}
+
 enum fsm_code fsm_check_acker(const struct fsm_step_context *s, uint8_t to)
 {
     uint8_t acker = s->c->acker;
     fsm_set revoked = s->plan->step == STEP_REVOKE ? s->c->revoked : s->plan->revoked;
-    fsm_set taken = fsm_given_up_ackers(s->cluster, s->plan, revoked) & fsm_set_one(acker);
+    fsm_set taken = fsm_given_up_ackers(s->cluster, s->plan, revoked) & (fsm_set_one(acker) | s->c->partners);
 
     if (acker == FSM_SERVER_NONE) return FSM_OK;
     if (!fsm_server_is(s->cluster, acker, SERVER_MEMBER) || acker == to || acker == s->plan->from ||
@@ -63,12 +94,15 @@ void fsm_reign_begin(const struct fsm_step_context *s, uint8_t acker)
     reign.epoch = s->plan->epoch;
     reign.master = s->plan->to;
     reign.token = s->plan->token;
-    reign.k = acker != FSM_SERVER_NONE && !fsm_has_no_ackers(s);
-    reign.ackers = fsm_has_no_ackers(s) ? 0 : fsm_set_one(acker);
+    reign.ackers = fsm_has_no_ackers(s) ? 0 : fsm_set_one(acker) | s->plan->partners;
+    reign.k = (uint8_t)fsm_set_count(reign.ackers);
+    /* A running master may have more ackers than it waits for. */
+    if (s->plan->kind == PLAN_ENROL && reign.k > fsm_acks(s->plan->k)) reign.k = fsm_acks(s->plan->k);
     reign.opened = s->plan->kind == PLAN_ENROL;
     fsm_reign_absorb_past(&reign, s->plan);
     fsm_reign_list(s->cluster, &reign);
     if (acker == FSM_SERVER_NONE && !fsm_has_no_ackers(s)) fsm_note_degraded(s);
+    fsm_note_lowered(s->a, s->cluster, &reign);
 }
 
 void fsm_note_degraded(const struct fsm_step_context *s)
@@ -94,7 +128,9 @@ static const char *find_unproven(const struct fsm_step_context *s, const struct 
     if (reign->k == 0) return fsm_phrase(s->a->state, PHRASE_NO_ACKER);
     if (s->c->target[0] == '\0') return s->c->reason[0] != '\0' ? s->c->reason : "no position was acknowledged";
     if (!is_started_known(s, reign->master)) return "it is not known when the master was started";
-    if (!is_started_known(s, s->plan->acker)) return "it is not known when its acker was started";
+    if (!is_started_known(s, s->plan->acker) || (s->plan->partners & ~fsm_started_known(s->c->started_s)) != 0) {
+        return "it is not known when its acker was started";
+    }
     return NULL;
 }
 
@@ -115,7 +151,7 @@ void fsm_reign_prove(const struct fsm_step_context *s)
 void fsm_describe_choice(const struct fsm_step_context *s, struct text *text)
 {
     text_addf(text, "; master %s, acker ", fsm_server_name(s->cluster, s->plan->to));
-    fsm_text_servers(text, s->a->state, s->cluster, fsm_set_one(s->plan->acker));
+    fsm_text_servers(text, s->a->state, s->cluster, fsm_plan_ackers(s->plan));
 }
 
 void fsm_describe_ackers(const struct fsm_step_context *s, struct text *text)

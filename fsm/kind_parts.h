@@ -20,6 +20,12 @@ enum fsm_code fsm_check_replica(struct fsm_apply *a, const struct fsm_cluster *c
 /* The acker of the command is none, or a server other than the new master. */
 bool fsm_acker_is_possible(const struct fsm_cluster *cluster, const struct fsm_cmd_plan_begin *c);
 
+/* The ackers with which 'to' is to open: its partners are other members, and a lossless cluster has its k (A5). */
+enum fsm_code fsm_check_partners(struct fsm_apply *a, const struct fsm_cluster *cluster, uint8_t to, uint8_t acker,
+                                 fsm_set partners);
+/* Records that 'reign' has a lower k than its cluster declares, if so. */
+void fsm_note_lowered(struct fsm_apply *a, const struct fsm_cluster *cluster, const struct fsm_reign *reign);
+
 /* --- its steps --- */
 /* The acker that the command names may acknowledge for 'to'. */
 enum fsm_code fsm_check_acker(const struct fsm_step_context *s, uint8_t to);

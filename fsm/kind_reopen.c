@@ -18,7 +18,8 @@ static enum fsm_code check(struct fsm_apply *a, const struct fsm_cluster *cluste
         return FSM_REFUSE(a, FSM_UNSAFE, "reopen: %s is %s, and opens %s an acker", cluster->name,
                           fsm_durability_name(cluster->durability), c->acker == FSM_SERVER_NONE ? "with" : "without");
     }
-    return c->acker != FSM_SERVER_NONE ? fsm_check_replica(a, cluster, c->acker) : FSM_OK;
+    if (c->acker != FSM_SERVER_NONE) code = fsm_check_replica(a, cluster, c->acker);
+    return code == FSM_OK ? fsm_check_partners(a, cluster, c->to, c->acker, c->partners) : code;
 }
 
 static void describe(const struct fsm_cluster *cluster, const struct fsm_plan *plan, struct text *text)
@@ -27,24 +28,31 @@ static void describe(const struct fsm_cluster *cluster, const struct fsm_plan *p
               (unsigned long long)plan->epoch);
 }
 
+static void note_started(const struct fsm_step_context *s, fsm_set servers)
+{
+    for (uint8_t i = 0; i < s->cluster->servers_n; i++) {
+        if (fsm_set_has(servers, i)) s->cluster->reigns[0].started_s[i] = s->c->started_s[i];
+    }
+}
+
 static void enact_revoke(const struct fsm_step_context *s)
 {
     struct fsm_reign *reign = &s->cluster->reigns[0];
-    uint8_t acker = s->plan->acker;
+    fsm_set ackers = fsm_plan_ackers(s->plan);
 
-    if (acker == FSM_SERVER_NONE) {
-        fsm_kind_degrade.begin(s->a, s->cluster, s->plan);
-    } else if (!fsm_set_has(reign->ackers, acker)) {
-        reign->ackers |= FSM_BIT(acker);
-        reign->started_s[acker] = s->c->started_s[acker];
-    }
+    if (ackers == 0) fsm_kind_degrade.begin(s->a, s->cluster, s->plan);
+    note_started(s, ackers & ~reign->ackers);
+    reign->ackers |= ackers;
+    if (reign->k <= fsm_set_count(ackers)) return;
+    reign->k = (uint8_t)fsm_set_count(ackers); /* A9 */
+    fsm_note_lowered(s->a, s->cluster, reign);
 }
 
 static enum fsm_code check_establish(const struct fsm_step_context *s)
 {
-    uint8_t acker = s->plan->acker;
+    fsm_set ackers = fsm_plan_ackers(s->plan);
 
-    if (acker == FSM_SERVER_NONE || (s->c->target[0] != '\0' && s->c->started_s[acker] != 0)) return FSM_OK;
+    if (ackers == 0 || (s->c->target[0] != '\0' && (ackers & ~fsm_started_known(s->c->started_s)) == 0)) return FSM_OK;
     return FSM_REFUSE(s->a, FSM_INVALID, "the acknowledged position, or the incarnation of the acker, is missing");
 }
 
@@ -54,10 +62,10 @@ static void enact_establish(const struct fsm_step_context *s)
     uint8_t acker = s->plan->acker;
 
     if (acker == FSM_SERVER_NONE) return;
-    reign->k = 1;
+    reign->k = (uint8_t)fsm_set_count(fsm_plan_ackers(s->plan));
     reign->lossless = true;
     FSM_TEXT_SET(reign->since, s->c->target);
-    reign->started_s[acker] = s->c->started_s[acker];
+    note_started(s, fsm_plan_ackers(s->plan));
     reign->no_tx = s->c->no_tx;
     s->cluster->backup = acker;
     fsm_roles_set(s->cluster);
@@ -84,7 +92,7 @@ static const char *invariant(const struct fsm_cluster *cluster, const struct fsm
     HOLDS(plan->to == cluster->master && plan->epoch == cluster->epoch && cluster->reigns_n == 1,
           "a master is opened again only while its reign is the only one (S1, A8)");
     if (plan->step == STEP_REVOKE) return NULL;
-    HOLDS(plan->acker == FSM_SERVER_NONE ? reign->k == 0 : fsm_set_has(reign->ackers, plan->acker),
+    HOLDS(plan->acker == FSM_SERVER_NONE ? reign->k == 0 : (fsm_plan_ackers(plan) & ~reign->ackers) == 0,
           "the acker, or that there is none, is committed first (A1, A7)");
     return NULL;
 }
@@ -99,7 +107,7 @@ static const struct fsm_kind_step steps[] = {
 const struct fsm_kind fsm_kind_reopen = {
     .version = 2,
     .locks = FSM_LOCK_REIGN,
-    .servers = FSM_PLAN_FROM | FSM_PLAN_TO | FSM_PLAN_ACKER,
+    .servers = FSM_PLAN_FROM | FSM_PLAN_TO | FSM_PLAN_ACKER | FSM_PLAN_PARTNERS,
     .moves_mode = true,
     .steps = steps,
     .steps_n = ARRAY_LEN(steps),

@@ -4,7 +4,8 @@
  * point of no return, and changes master and epoch at once: the old master is closed (F2), its ackers are revoked (F1),
  * and the candidate and its acker have all that it wrote (A4). A failure after that is one of the new master.
  *
- * plan->acker is a replica that follows the candidate from PREPARE on, or the old master itself. */
+ * plan->acker is a replica that follows the candidate from PREPARE on, or the old master itself. Partners are ackers
+ * of the old reign, which needs them to its end: they attach at OPEN, with the old master. */
 #include "fsm/kind_parts.h"
 
 static enum fsm_code check(struct fsm_apply *a, const struct fsm_cluster *cluster)
@@ -22,7 +23,10 @@ static enum fsm_code check(struct fsm_apply *a, const struct fsm_cluster *cluste
     if (c->acker == c->to || fsm_set_has(cluster->reigns[0].ackers, c->acker)) {
         return FSM_REFUSE(a, FSM_INVALID, "%s cannot be the next acker", fsm_server_name(cluster, c->acker));
     }
-    return FSM_OK;
+    if (c->partners != 0 && (c->acker != c->from || (c->partners & ~cluster->reigns[0].ackers) != 0)) {
+        return FSM_REFUSE(a, FSM_INVALID, "several next ackers are the old master and ackers of its reign");
+    }
+    return fsm_check_partners(a, cluster, c->to, c->acker, c->partners);
 }
 
 static void describe(const struct fsm_cluster *cluster, const struct fsm_plan *plan, struct text *text)
@@ -122,7 +126,7 @@ static void describe_undo(const struct fsm_step_context *s, struct text *text)
 /* A stray acker of the new master follows as a plain replica now (A2). */
 static void enact_repoint(const struct fsm_step_context *s)
 {
-    fsm_reign_release(fsm_reign_find(s->cluster, s->plan->epoch), s->c->revoked & ~fsm_set_one(s->plan->acker));
+    fsm_reign_release(fsm_reign_find(s->cluster, s->plan->epoch), s->c->revoked & ~fsm_plan_ackers(s->plan));
 }
 
 static const struct fsm_kind_step steps[] = {
@@ -174,7 +178,7 @@ static const char *invariant(const struct fsm_cluster *cluster, const struct fsm
 const struct fsm_kind fsm_kind_switchover = {
     .version = 2,
     .locks = FSM_LOCK_REIGN | FSM_LOCK_CHANNEL,
-    .servers = FSM_PLAN_FROM | FSM_PLAN_TO | FSM_PLAN_ACKER,
+    .servers = FSM_PLAN_FROM | FSM_PLAN_TO | FSM_PLAN_ACKER | FSM_PLAN_PARTNERS,
     .has_epoch = true,
     .moves_mode = true,
     .steps = steps,

@@ -12,6 +12,16 @@ static fsm_set members(const struct fsm_reign *reign)
     return reign->ackers | FSM_BIT(reign->master);
 }
 
+fsm_set fsm_started_known(const uint64_t started_s[FSM_SERVERS_MAX])
+{
+    fsm_set known = 0;
+
+    for (uint8_t i = 0; i < FSM_SERVERS_MAX; i++) {
+        if (started_s[i] != 0) known |= FSM_BIT(i);
+    }
+    return known;
+}
+
 void fsm_reign_started_set(struct fsm_reign *reign, const uint64_t *started_s, uint64_t no_tx)
 {
     for (uint8_t i = 0; i < FSM_SERVERS_MAX; i++) {
@@ -40,6 +50,9 @@ static enum fsm_code check_given(struct fsm_apply *a, const struct fsm_cluster *
     }
     if (c->since[0] == '\0') return FSM_REFUSE(a, FSM_INVALID, "the position since which the reign is lossless is "
                                                                "missing");
+    /* Any |A|-k+1 ackers include one of the k that have the position. */
+    bool are_enough = reign->k > 1 && fsm_set_count(reign->ackers & fsm_started_known(c->started_s)) >= reign->k;
+    if (are_enough && c->started_s[reign->master] != 0) return FSM_OK;
     for (uint8_t i = 0; i < cluster->servers_n; i++) {
         if (!fsm_set_has(members(reign), i) || c->started_s[i] != 0) continue;
         return FSM_REFUSE(a, FSM_INVALID, "the incarnation of %s is missing", fsm_server_name(cluster, i));

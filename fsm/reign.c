@@ -37,6 +37,13 @@ bool fsm_reign_is_revoked(const struct fsm_cluster *cluster, const struct fsm_re
     return fsm_set_count(reign->ackers & revoked) >= ackers - reign->k + 1;
 }
 
+bool fsm_reign_can_spare(const struct fsm_cluster *cluster, const struct fsm_reign *reign, uint8_t server)
+{
+    fsm_set others = reign->ackers & ~fsm_set_one(server);
+
+    return reign->k == 0 || (fsm_set_has(others, cluster->backup) && fsm_set_count(others) >= reign->k);
+}
+
 fsm_set fsm_given_up_ackers(const struct fsm_cluster *cluster, const struct fsm_plan *plan, fsm_set revoked)
 {
     fsm_set ackers = 0;
@@ -129,6 +136,14 @@ void fsm_reign_release(struct fsm_reign *reign, fsm_set servers)
     }
 }
 
+void fsm_reign_shrink(struct fsm_reign *reign, fsm_set servers)
+{
+    fsm_reign_release(reign, servers);
+    if (reign->k < 2 || fsm_set_count(reign->ackers & fsm_started_known(reign->started_s)) >= reign->k) return;
+    reign->lossless = false;
+    FSM_TEXT_SET(reign->since, "");
+}
+
 void fsm_reigns_end(struct fsm_cluster *cluster, struct fsm_plan *plan)
 {
     plan->ended_reigns_n = cluster->reigns_n;
@@ -170,7 +185,7 @@ void fsm_reigns_keep_given_up(struct fsm_cluster *cluster, const struct fsm_plan
         fsm_reign_list(cluster, &reign);
     }
     /* The new master no longer replicates, and its acker follows it. */
-    fsm_reigns_shrink_given_up(cluster, plan->revoked | fsm_set_one(plan->to) | fsm_set_one(plan->acker));
+    fsm_reigns_shrink_given_up(cluster, plan->revoked | fsm_set_one(plan->to) | fsm_plan_ackers(plan));
 }
 
 static void drop(struct fsm_cluster *cluster, uint8_t i)

@@ -69,6 +69,7 @@ static void renumber_plan(struct fsm_plan *plan, uint8_t gone)
     plan->from = place_without(plan->from, gone);
     plan->to = place_without(plan->to, gone);
     plan->acker = place_without(plan->acker, gone);
+    plan->partners = set_without(plan->partners, gone);
     plan->holder = place_without(plan->holder, gone);
     plan->revoked = set_without(plan->revoked, gone);
     CLOSE_GAP(plan->found, gone);

@@ -15,6 +15,7 @@
 enum {
     FSM_CLUSTERS_MAX = 64,
     FSM_SERVERS_MAX = 16,   /* Servers of one cluster. */
+    FSM_ACKS_MAX = 7,       /* Acknowledgements that a commit waits for: k. */
     FSM_REIGNS_MAX = 4,     /* Reigns of one cluster that may still acknowledge (A8). */
     FSM_EVENTS_MAX = 1024,  /* Youngest events kept. */
     FSM_PLANS_MAX = 128,    /* Youngest plans kept (ended ones as history). */
@@ -61,16 +62,17 @@ enum {
  * make a former master a replica. ATTACH: make another replica the backup. DETACH: take a former acker out of A.
  * ACCOUNT: give a replica its own replication account. SHAPE: move a replica between master and backup.
  * TUNE: correct a setting of a member. REOPEN: open a restarted master in its epoch.
- * SWITCHOVER: a working master hands over. ADOPT: a server that was promoted by hand becomes master. */
+ * SWITCHOVER: a working master hands over. ADOPT: a server that was promoted by hand becomes master.
+ * COUNT: change how many acknowledgements a commit waits for. */
 #define FSM_PLAN_KINDS(X)                                                                                             \
     X(ENROL, enrol) X(FAILOVER, failover) X(CLOSE, close) X(FOLLOW, follow) X(DEGRADE, degrade) X(PROTECT, protect) \
     X(ADMIT, admit) X(REJOIN, rejoin) X(ATTACH, attach) X(DETACH, detach) X(ACCOUNT, account) X(SHAPE, shape)         \
-    X(TUNE, tune) X(REOPEN, reopen) X(SWITCHOVER, switchover) X(ADOPT, adopt)
+    X(TUNE, tune) X(REOPEN, reopen) X(SWITCHOVER, switchover) X(ADOPT, adopt) X(COUNT, count)
 
 /* Steps of all kinds of plan, in the order in which a plan walks through those that it has.
  * ENROL: PREPARE, VERIFY, DONE.  FAILOVER: REVOKE, APPLY, [CATCH_UP], PROMOTE, ESTABLISH, OPEN, REPOINT, DONE.
  * CLOSE: SHUT, DONE.  FOLLOW: REPOINT, DONE.  DEGRADE: OPEN, DONE.  PROTECT: ESTABLISH, DONE.  ADMIT: PREPARE, DONE.
- * REJOIN: PREPARE, [APPLY], REPOINT, DONE.  ADOPT: REVOKE, REPOINT, DONE.
+ * REJOIN: PREPARE, [APPLY], REPOINT, DONE.  ADOPT: REVOKE, REPOINT, DONE.  COUNT: ESTABLISH, DONE.
  * ATTACH: PREPARE, ESTABLISH, DONE.  DETACH: REVOKE, CATCH_UP, DONE.  ACCOUNT: PREPARE, REPOINT, DONE.
  * SHAPE: REVOKE, REPOINT, DONE.  TUNE: PREPARE, DONE.  REOPEN: REVOKE, PROMOTE, ESTABLISH, OPEN, DONE.
  * SWITCHOVER, in an order of its own: VERIFY, PREPARE, FREEZE, PROMOTE, then OPEN, REPOINT, DONE, or UNDO. */
@@ -255,6 +257,8 @@ struct fsm_plan {
     uint8_t to;     /* Candidate; the end of REVOKE may choose another one. FOLLOW: the master. */
     uint8_t acker;  /* Acker of the reign to come; FSM_SERVER_NONE: degraded by policy. FOLLOW: 'from' when it is to
                        acknowledge, else NONE. */
+    fsm_set partners; /* Further ackers of the reign to come, where k is above 1. Since version 2. */
+    uint8_t k;        /* COUNT: the k to come. ENROL: that of the master, if above 1. Since version 2. */
     uint8_t holder; /* Server to catch up from; FSM_SERVER_NONE if none. */
     uint64_t epoch; /* Of the reign to come (FAILOVER, ENROL); of the current one (CLOSE, FOLLOW). */
     enum fsm_fence fence;
@@ -280,6 +284,7 @@ struct fsm_cluster {
     char name[FSM_NAME_SIZE];
     enum fsm_flavour flavour;
     enum fsm_durability durability;
+    uint32_t acks_n; /* For fsm_acks(). Since version 2. */
     bool replicas_from_backup; /* Replicas follow the backup while it works. Since version 2. */
     bool allow_unfenced; /* A silent master is replaced although it may still answer its clients; never where the
                             durability or the proof of its reign promises that nothing is lost. Since version 2. */
@@ -310,6 +315,18 @@ struct fsm_cluster {
     uint64_t plan; /* Token of the running plan, or 0. */
     uint64_t version; /* Raft index of the last change of the declaration. */
 };
+
+/* The declared k. The default is stored as 0, which version 1 can hold. */
+static inline uint8_t fsm_acks(uint32_t stored_n)
+{
+    return stored_n != 0 ? (uint8_t)stored_n : 1;
+}
+
+/* The ackers with which the master of the plan opens. */
+static inline fsm_set fsm_plan_ackers(const struct fsm_plan *plan)
+{
+    return fsm_set_one(plan->acker) | plan->partners;
+}
 
 enum { FSM_WRITE_TIMEOUT_MS = 30000, FSM_WRITE_TIMEOUT_MIN_MS = 2000, FSM_WRITE_TIMEOUT_MAX_MS = 3600000 };
 
@@ -467,6 +484,8 @@ bool fsm_holder_is_dispensable(const struct fsm_plan *plan);
 const char *fsm_removal_problem(const struct fsm_cluster *cluster, uint8_t server, uint32_t leaving);
 /* The same for its maintenance. */
 const char *fsm_maintenance_problem(const struct fsm_cluster *cluster, uint8_t server);
+/* True when A has the backup and k members without 'server', or commits wait for none. */
+bool fsm_reign_can_spare(const struct fsm_cluster *cluster, const struct fsm_reign *reign, uint8_t server);
 /* The current reign (that of cluster->epoch) in the list of A8, or NULL. */
 const struct fsm_reign *fsm_reign_current(const struct fsm_cluster *cluster);
 /* The ackers of 'reign' (may be NULL) that commits wait for. None in a reign without acknowledgements (k is 0), and

@@ -47,6 +47,9 @@ static uint32_t content_needs(const struct fsm_command *command)
     if (command->kind == CMD_CLUSTER_SET && command->u.cluster_set.spec.replicas_from_backup) return 2;
     if (command->kind == CMD_CLUSTER_SET && command->u.cluster_set.spec.write_timeout_ms != 0) return 2;
     if (command->kind == CMD_CLUSTER_SET && command->u.cluster_set.spec.untested_version) return 2;
+    if (command->kind == CMD_CLUSTER_SET && command->u.cluster_set.spec.acks_n != 0) return 2;
+    if (command->kind == CMD_PLAN_BEGIN && (command->u.plan_begin.partners | command->u.plan_begin.k) != 0) return 2;
+    if (command->kind == CMD_PLAN_STEP && command->u.plan_step.partners != 0) return 2;
     if (command->kind == CMD_CLUSTER_SET && command->u.cluster_set.spec.flavour == FLAVOUR_MYSQL) return 2;
     if (command->kind == CMD_PLAN_STEP && command->u.plan_step.boots_open != 0) return 2;
     if (command->kind == CMD_PLAN_BEGIN && command->u.plan_begin.removals != 0) return 2;

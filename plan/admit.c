@@ -256,6 +256,7 @@ static const char *judge_no_acker(const struct judged *j)
 
 static const char *judge_ackers(const struct judged *j)
 {
+    if (j->w->cluster->acks_n > 1 && j->f->source_clients < j->w->cluster->servers_n) return NULL;
     return j->f->source_clients > 1 ? "more than one replica is attached for semi-sync: only the backup may be" : NULL;
 }
 

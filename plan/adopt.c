@@ -77,7 +77,7 @@ static bool is_proven_by_ackers(const struct work *w, const struct adoption *a, 
     const struct view_facts *m = facts_of(w, reign->master);
     bool has_run_on = m->set && m->started_s == reign->started_s[reign->master];
     /* No proof is withdrawn under this verdict, and an operator may have switched semi-sync off (A7). */
-    if (has_run_on && (proof_source_problem(m) != NULL || m->no_tx != reign->no_tx)) return false;
+    if (has_run_on && (proof_master_problem(m, reign->k) != NULL || m->no_tx != reign->no_tx)) return false;
     if (m->set && !has_run_on && !m->read_only) return false;
     if (!fsm_reign_is_revoked(w->cluster, reign, a->stopped, a->started_s)) return false;
     for (uint8_t i = 0; i < w->cluster->servers_n; i++) {

@@ -171,8 +171,9 @@ static void judge_replica(const struct checked *c, uint8_t server)
     judge_part(c, server, ADMIT_OF_REPLICA | ADMIT_OF_CHANNEL, true);
     judge_own(c, server);
     judge(c, server, ADMIT_FILTER, true);
-    if (server != c->backup && has_proof(c)) judge_stranger(c, server);
-    if (server != c->backup || !has_proof(c)) return;
+    bool is_acker = server == c->backup || (c->w->cluster->acks_n > 1 && findings_facts(c, server)->replica_on);
+    if (!is_acker && has_proof(c)) judge_stranger(c, server);
+    if (!is_acker || !has_proof(c)) return;
     judge(c, server, ADMIT_DELAY, is_strict);
     judge(c, server, ADMIT_RELAY_DURABLE, is_strict);
     judge(c, server, ADMIT_ACKNOWLEDGES, is_strict);

@@ -37,7 +37,7 @@ bool failover_fail_if_stuck(struct work *w, enum verb_kind kind);
 void failover_wait_for(struct work *w, uint8_t server, enum verb_kind kind);
 
 /* --- the acker (failover_establish.c) --- */
-/* Acknowledgements that commits on the new master wait for: 0 or 1. */
+/* Acknowledgements that commits on the new master wait for: one of each acker of the plan. */
 uint8_t failover_acks(const struct work *w);
 /* True when the receiver of 'server' is stopped, and it still executes what it received before. */
 bool failover_is_applying(const struct work *w, uint8_t server);

@@ -5,6 +5,7 @@
  * tried). */
 #include "lib/base/mark.h"
 #include "lib/base/mutant.h"
+#include "plan/ackers.h"
 #include "plan/choose.h"
 #include "plan/evidence.h"
 #include "plan/failover.h"
@@ -30,7 +31,7 @@ static bool needs_acker(const struct work *w)
  * which follows after the opening, as the others do. */
 uint8_t failover_acks(const struct work *w)
 {
-    return w->plan->acker != FSM_SERVER_NONE && w->cluster->durability != DURABILITY_ASYNC ? 1 : 0;
+    return w->cluster->durability != DURABILITY_ASYNC ? (uint8_t)fsm_set_count(fsm_plan_ackers(w->plan)) : 0;
 }
 
 /* The acker to list with the reign: the plan's choice while it is usable, else the best one now. */
@@ -56,31 +57,57 @@ void failover_promote(struct work *w)
         return;
     }
     uint8_t acker = acker_now(w);
-    if (acker != FSM_SERVER_NONE || !needs_acker(w)) {
-        work_advance(w, STEP_ESTABLISH)->acker = acker;
+    fsm_set partners = ackers_choose_partners(w, to, acker, choose_given_up(w));
+    if (fsm_set_count(fsm_set_one(acker) | partners) == fsm_acks(w->cluster->acks_n) || !needs_acker(w)) {
+        struct fsm_cmd_plan_step *step = work_advance(w, STEP_ESTABLISH);
+        step->acker = acker;
+        step->partners = partners;
     } else if (work_step_ms(w) >= WORK_GIVE_UP_MS) {
         MARK(promote_given_up);
         struct text reason = work_fail(w);
-        text_addf(&reason, "no replica can acknowledge for %s, and the cluster is lossless: bring one back",
+        text_addf(&reason, "%s can acknowledge for %s, and the cluster is lossless: bring one back", ackers_lack(w),
                   work_name(w, to));
     } else {
         MARK(promote_waits_for_acker);
-        WORK_WHY(w, "%s is ready, but no replica can acknowledge for it: bring one back", work_name(w, to));
+        WORK_WHY(w, "%s is ready, but %s can acknowledge for it: bring one back", work_name(w, to), ackers_lack(w));
     }
 }
 
 /* --- the acker --- */
 
-/* The acker to try after the plan's: the best one that was not tried yet. When all were tried, a lossless cluster tries
+/* The acker that the step waits for: a partner that is not seen attached, or else the first acker. */
+static uint8_t awaited_acker(const struct work *w)
+{
+    for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
+        if (!fsm_set_has(w->plan->partners, i)) continue;
+        const struct view_observation *o = evidence_self(w->in->view, i);
+        const struct view_channel *ch = evidence_channel_from(w->cluster, &o->facts, w->plan->to);
+        if (!evidence_ok(w->cluster, o) || ch == NULL || ch->io != VIEW_IO_YES || !o->facts.replica_on) return i;
+    }
+    return w->plan->acker;
+}
+
+/* Puts 'next', which may be none, in the place of 'late'. */
+static void exchange(struct fsm_cmd_plan_step *step, uint8_t late, uint8_t next)
+{
+    if (step->acker == late) step->acker = next;
+    else step->partners = (step->partners & ~FSM_BIT(late)) | fsm_set_one(next);
+    for (uint8_t i = 0; i < FSM_SERVERS_MAX && step->acker == FSM_SERVER_NONE; i++) {
+        if (fsm_set_has(step->partners, i)) step->acker = i;
+    }
+    step->partners &= ~fsm_set_one(step->acker);
+}
+
+/* The acker to try after 'late': the best one that was not tried yet. When all were tried, a lossless cluster tries
  * them again in turn, for one may have recovered; any other cluster has none left. */
-static uint8_t next_acker(const struct work *w)
+static uint8_t next_acker(const struct work *w, uint8_t late)
 {
     const struct fsm_reign *reign = &w->cluster->reigns[0];
     fsm_set tried = reign->epoch == w->plan->epoch ? reign->ackers : 0;
-    fsm_set except = FSM_BIT(w->plan->acker) | choose_given_up(w);
+    fsm_set except = fsm_plan_ackers(w->plan) | choose_given_up(w);
     uint8_t next = choose_acker(w, w->plan->to, except | tried), n = w->cluster->servers_n;
     for (uint8_t i = 1; needs_acker(w) && next == FSM_SERVER_NONE && i < n; i++) {
-        uint8_t server = (uint8_t)((w->plan->acker + i) % n);
+        uint8_t server = (uint8_t)((late + i) % n);
         if (!fsm_set_has(except, server)) next = choose_acker(w, w->plan->to, ~FSM_BIT(server));
     }
     return next;
@@ -100,18 +127,19 @@ bool failover_is_applying(const struct work *w, uint8_t server)
 /* The acker does not attach: list another one, or none where that is allowed. True when it proposed. */
 bool failover_replace_acker(struct work *w)
 {
-    uint8_t acker = w->plan->acker;
+    uint8_t acker = awaited_acker(w);
     if (failover_acks(w) == 0) return false;
     bool is_hopeless = failover_is_refused(w, acker, VERB_FOLLOW);
     bool is_late = work_step_ms(w) >= ACKER_MS || failover_is_lost(w, acker, ACKER_LOST_MS) || is_hopeless;
     if (!is_late || !evidence_reached(w->cluster, w->in->view, w->plan->to)) return false;
 
-    uint8_t next = next_acker(w);
+    uint8_t next = next_acker(w, acker);
     /* The backlog of an acker may take hours. */
-    bool is_early = work_step_ms(w) < NO_ACKER_MS && !is_hopeless && !failover_is_applying(w, acker);
+    bool is_early = w->plan->partners == 0 && work_step_ms(w) < NO_ACKER_MS && !is_hopeless &&
+                    !failover_is_applying(w, acker);
     if (next == FSM_SERVER_NONE && (needs_acker(w) || is_early)) return false;
     struct fsm_cmd_plan_step *step = work_advance(w, STEP_ESTABLISH);
-    step->acker = next;
+    exchange(step, acker, next);
     if (next == FSM_SERVER_NONE) MARK(acker_replaced_by_none);
     else MARK(acker_replaced);
     if (next != FSM_SERVER_NONE) step->started_s[next] = evidence_self(w->in->view, next)->facts.started_s;
@@ -127,7 +155,7 @@ static void revoke_replaced(struct work *w)
 {
     const struct fsm_reign *reign = &w->cluster->reigns[0];
     for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
-        if (reign->epoch != w->plan->epoch || !fsm_set_has(reign->ackers, i) || i == w->plan->acker) continue;
+        if (reign->epoch != w->plan->epoch || !fsm_set_has(reign->ackers & ~fsm_plan_ackers(w->plan), i)) continue;
         MARK(acker_revoked_again);
         if (i != w->plan->from && evidence_reached(w->cluster, w->in->view, i)) (void)work_ask(w, i, VERB_REVOKE);
     }
@@ -135,9 +163,8 @@ static void revoke_replaced(struct work *w)
 
 /* Asks the acker to follow. An acker that followed and was restarted since has stopped receiving: it is asked again
  * after a REVOKE, because a verb that is done is not repeated. */
-static void ask_acker(struct work *w)
+static void ask_acker(struct work *w, uint8_t acker)
 {
-    uint8_t acker = w->plan->acker;
     if (failover_acks(w) == 0) return;
     const struct verb_outcome *o = work_outcome(w, acker, VERB_FOLLOW), *r = work_outcome(w, acker, VERB_REVOKE);
     const struct view_observation *seen = evidence_self(w->in->view, acker);
@@ -156,12 +183,14 @@ static void ask_acker(struct work *w)
 
 /* --- ESTABLISH --- */
 
-/* True when the acker reported its incarnation, or cannot be asked: then the incarnation seen last counts. */
+/* True when each acker reported its incarnation, or cannot be asked: then the incarnation seen last counts. */
 static bool is_acker_known(const struct work *w)
 {
-    uint8_t acker = w->plan->acker;
-    return failover_acks(w) == 0 || work_is_done(w, acker, VERB_FOLLOW) ||
-           !evidence_reached(w->cluster, w->in->view, acker);
+    for (uint8_t i = 0; failover_acks(w) > 0 && i < w->cluster->servers_n; i++) {
+        bool is_silent = fsm_set_has(fsm_plan_ackers(w->plan), i) && !work_is_done(w, i, VERB_FOLLOW);
+        if (is_silent && evidence_reached(w->cluster, w->in->view, i)) return false;
+    }
+    return true;
 }
 
 /* Ends the step: the row is acknowledged. The proof rests on the incarnations that wrote and acknowledged it. */
@@ -225,7 +254,7 @@ static bool fail_unfollowed(struct work *w)
     if (w->plan->from == w->plan->to || w->plan->step_at[STEP_PROMOTE].us == 0) return false;
     if (w->in->led_ms < 2 * ACKER_MS) return false; /* This leader may reach ackers that the last one did not (L3). */
     MARK(candidate_unfollowed);
-    uint8_t acker = w->plan->acker;
+    uint8_t acker = awaited_acker(w);
     struct text reason = work_fail(w);
     text_addf(&reason, "no acker attaches to %s, so another candidate is tried: check the network to it (%s: %s)",
               work_name(w, w->plan->to), work_name(w, acker), failover_error(w, acker, VERB_FOLLOW));
@@ -235,7 +264,7 @@ static bool fail_unfollowed(struct work *w)
 /* Also says why its acker does not attach: an operator needs the cause to repair it. */
 static void wait_for_acker(struct work *w, enum verb_kind kind)
 {
-    uint8_t to = w->plan->to, acker = w->plan->acker;
+    uint8_t to = w->plan->to, acker = awaited_acker(w);
     failover_wait_for(w, to, kind);
     const struct verb_outcome *o = work_outcome(w, acker, VERB_FOLLOW);
     if (o == NULL || o->error[0] == '\0') return;
@@ -259,12 +288,14 @@ void failover_establish(struct work *w)
     }
     if (failover_fail_restarted(w) || fail_unfollowed(w)) return;
     revoke_replaced(w);
-    ask_acker(w);
+    for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
+        if (fsm_set_has(fsm_plan_ackers(w->plan), i)) ask_acker(w, i);
+    }
     enum verb_kind kind = is_attached ? VERB_REIGN_ROW : VERB_ATTACHED;
     struct verb *v = work_ask(w, to, kind);
     if (v != NULL) {
         v->k = failover_acks(w);
-        v->has_lost = kind == VERB_ATTACHED && v->k > 0 && !proof_sees_other(w, to, w->plan->acker);
+        v->has_lost = kind == VERB_ATTACHED && v->k > 0 && !proof_sees_other(w, to, fsm_plan_ackers(w->plan));
         (void)TEXT_COPY(v->master_name, work_name(w, to));
     }
     if (failover_replace_acker(w) || failover_is_lost(w, to, FAILOVER_LOST_MS)) {

@@ -71,7 +71,7 @@ static bool replace_before_opening(struct work *w)
     const struct verb_outcome *o = work_outcome(w, w->plan->to, VERB_OPEN);
     const struct view_observation *seen = evidence_self(w->in->view, w->plan->to);
     if (o == NULL || o->state != VERB_STATE_FAILED || !evidence_ok(w->cluster, seen)) return false;
-    bool is_alone = seen->facts.read_only && seen->facts.source_clients == 0;
+    bool is_alone = seen->facts.read_only && seen->facts.source_clients < failover_acks(w);
     if (!evidence_is_after(seen, o->age_ms) || !is_alone || !failover_replace_acker(w)) return false;
     MARK(open_replaces_acker);
     return true;

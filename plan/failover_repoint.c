@@ -19,7 +19,7 @@ enum {
 static bool is_to_follow(const struct work *w, uint8_t server)
 {
     const struct fsm_server *s = &w->cluster->servers[server];
-    bool is_attached = server == w->plan->acker && failover_acks(w) > 0;
+    bool is_attached = fsm_set_has(fsm_plan_ackers(w->plan), server) && failover_acks(w) > 0;
     if (server == w->plan->to || is_attached || server == w->plan->from) return false;
     return s->state == SERVER_MEMBER && !s->maintenance;
 }
@@ -95,13 +95,13 @@ static fsm_set confirmed_off(const struct work *w)
     int64_t youngest_ms = INT64_MAX;
     if (reign == NULL || w->plan->acker == FSM_SERVER_NONE) return 0;
     for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
-        if (i == w->plan->acker || !fsm_set_has(reign->ackers, i) || off_ms(w, i) < 0) continue;
+        if (!fsm_set_has(reign->ackers & ~fsm_plan_ackers(w->plan), i) || off_ms(w, i) < 0) continue;
         off |= FSM_BIT(i);
         if (off_ms(w, i) < youngest_ms) youngest_ms = off_ms(w, i);
     }
     if (off == 0) return 0;
     MARK(repoint_shrinks);
-    bool is_caught_up = proof_has_caught_up(w, reign->master, FSM_BIT(w->plan->acker), youngest_ms);
+    bool is_caught_up = proof_has_caught_up(w, reign->master, fsm_plan_ackers(w->plan), youngest_ms);
     return is_caught_up ? off : 0;
 }
 
@@ -110,7 +110,7 @@ static bool is_shrinking(const struct work *w, fsm_set off)
 {
     const struct fsm_reign *reign = fsm_reign_current(w->cluster);
     if (reign == NULL || reign->k == 0 || w->plan->acker == FSM_SERVER_NONE) return false;
-    return (reign->ackers & ~off) != FSM_BIT(w->plan->acker);
+    return (reign->ackers & ~off) != fsm_plan_ackers(w->plan);
 }
 
 bool failover_repoint_others(struct work *w)
@@ -142,7 +142,7 @@ void failover_repoint_end(struct work *w)
     struct fsm_cmd_plan_step *step = work_advance(w, STEP_DONE);
     /* The plan's acker cannot be quarantined here: in an async cluster it is the backup, and a later plan handles
      * it. */
-    step->set_aside = w->plan->acker != FSM_SERVER_NONE ? hopeless & ~FSM_BIT(w->plan->acker) : hopeless;
+    step->set_aside = hopeless & ~fsm_plan_ackers(w->plan);
     step->revoked = off;
     struct text reason = TEXT_ON(step->reason), evidence = TEXT_ON(step->evidence);
     add_hopeless(w, hopeless, &reason);

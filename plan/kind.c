@@ -14,7 +14,7 @@ const struct plan_kind *plan_kind_find(enum fsm_plan_kind kind)
         [PLAN_ENROL] = &plan_kind_enrol,   [PLAN_FAILOVER] = &plan_kind_failover, [PLAN_CLOSE] = &plan_kind_close,
         [PLAN_FOLLOW] = &plan_kind_follow, [PLAN_DEGRADE] = &plan_kind_degrade,   [PLAN_PROTECT] = &plan_kind_protect,
         [PLAN_ADMIT] = &plan_kind_admit,   [PLAN_REJOIN] = &plan_kind_rejoin,     [PLAN_TUNE] = &plan_kind_tune,
-        [PLAN_REOPEN] = &plan_kind_reopen, [PLAN_ADOPT] = &plan_kind_adopt,
+        [PLAN_REOPEN] = &plan_kind_reopen, [PLAN_ADOPT] = &plan_kind_adopt,       [PLAN_COUNT] = &plan_kind_count,
         [PLAN_ATTACH] = &plan_kind_attach, [PLAN_DETACH] = &plan_kind_detach,     [PLAN_ACCOUNT] = &plan_kind_account,
         [PLAN_SHAPE] = &plan_kind_shape,   [PLAN_SWITCHOVER] = &plan_kind_switchover,
     };
@@ -25,9 +25,11 @@ bool plan_kind_begin(struct work *w)
 {
     /* Waiting commits come first, then a second open server, then replicas, then plans that only add protection. */
     static bool (*const beginnings[])(struct work *w) = {
+        count_begin_lower,
         attach_begin_urgent, degrade_begin, detach_begin,
         stall_begin, close_begin, fence_begin, follow_begin, switchover_set_aside, rejoin_begin, admit_begin,
-        protect_begin, proof_restore, account_begin, attach_begin_declared, shape_begin, tune_begin,
+        protect_begin, proof_restore,
+        attach_begin_further, count_begin_raise, account_begin, attach_begin_declared, shape_begin, tune_begin,
         servers_drop, servers_release,
     };
     for (unsigned i = 0; i < ARRAY_LEN(beginnings); i++) {
@@ -39,7 +41,7 @@ bool plan_kind_begin(struct work *w)
 fsm_set plan_kind_servers(const struct fsm_cluster *cluster, const struct fsm_plan *plan)
 {
     (void)cluster;
-    return fsm_set_one(plan->to) | fsm_set_one(plan->acker) | fsm_set_one(plan->holder);
+    return fsm_set_one(plan->to) | fsm_plan_ackers(plan) | fsm_set_one(plan->holder);
 }
 
 fsm_set plan_kind_from(const struct fsm_cluster *cluster, const struct fsm_plan *plan)

@@ -1,4 +1,5 @@
-/* ATTACH: another replica becomes the backup, because the backup is lost or the declared one is back. PURE. A1, A6.
+/* ATTACH: another replica becomes the backup, because the backup is lost or the declared one is back; or, where k is
+ * above 1, a further acker. PURE. A1, A6.
  *
  * Happy path: PREPARE reads master and replica once more, and commits the replica into A. ESTABLISH sets its flag and
  * restarts its receiver. Commits that it had received before are acknowledged in its name (plan/stall.c). Semi-sync
@@ -7,8 +8,10 @@
  * Failure modes: the master was lost together with the backup: PREPARE notices, and A is unchanged. The replica does
  * not attach: the plan fails; a lossless cluster tries the next replica, a prefer-lossless one degrades. A declared
  * backup that comes and goes waits longer each time before it gets its place back. */
+#include "fsm/kind.h"
 #include "lib/base/mark.h"
 #include "lib/base/mutant.h"
+#include "plan/ackers.h"
 #include "plan/ahead.h"
 #include "plan/choose.h"
 #include "plan/evidence.h"
@@ -86,6 +89,10 @@ bool attach_has_successor(const struct work *w, uint8_t server)
     for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
         if (!is_fit(w, i)) except |= FSM_BIT(i);
     }
+    const struct fsm_reign *reign = fsm_reign_current(w->cluster);
+    for (unsigned n = 1; reign != NULL && n < reign->k; n++) {
+        except |= fsm_set_one(choose_acker(w, w->cluster->master, except));
+    }
     return choose_acker(w, w->cluster->master, except) != FSM_SERVER_NONE;
 }
 
@@ -95,6 +102,7 @@ static bool is_backup_lost(const struct work *w)
     if (backup == FSM_SERVER_NONE || w->cluster->servers[backup].state != SERVER_MEMBER) return true;
     if (fsm_server_steps_down(&w->cluster->servers[backup])) return true;
     if (repair_is_lost(w, backup) || is_backup_unlisted(w)) return true;
+    if (ackers_are_several(w) && fsm_set_has(ackers_working(w), backup)) return false;
     return !is_async(w) && degrade_is_hopeless(w) && work_is_read_since(w, w->cluster->master);
 }
 
@@ -112,6 +120,7 @@ static bool has_had_its_attempt(const struct work *w)
 static bool would_block_failover(const struct work *w)
 {
     if (!w->cluster->allow_unfenced || is_async(w) || is_backup_unlisted(w)) return false;
+    if (fsm_reign_current(w->cluster)->k > 1) return false; /* The others prove it. */
     return !detach_is_possible(w, w->cluster->backup);
 }
 
@@ -121,14 +130,34 @@ static uint8_t choose_replacement(const struct work *w)
         return FSM_SERVER_NONE;
     }
     if (would_block_failover(w)) return FSM_SERVER_NONE;
+    if (ackers_are_several(w)) {
+        uint8_t working = choose_backup(w, ackers_working(w));
+        return working != FSM_SERVER_NONE ? working : choose_backup(w, ~fsm_reign_current(w->cluster)->ackers);
+    }
     /* A failover needs every member of A, so A grows only when it must. */
     uint8_t listed = choose_backup(w, fsm_reign_current(w->cluster)->ackers);
     return listed != FSM_SERVER_NONE ? listed : choose_backup(w, ~(fsm_set)0);
 }
 
+/* A replica to join A while fewer than 'wanted' ackers work. Members of A are brought back by plans FOLLOW. */
+static uint8_t choose_further(const struct work *w, unsigned wanted)
+{
+    if (fsm_set_count(ackers_working(w)) >= wanted) return FSM_SERVER_NONE;
+    if (evidence_has_older(w->cluster, w->in->view, work_ended_ms(w))) return FSM_SERVER_NONE;
+    return choose_backup(w, ~fsm_reign_current(w->cluster)->ackers);
+}
+
+static uint8_t choose_awaited(const struct work *w)
+{
+    if (w->cluster->acks_n < 2 || w->update->diagnosis.row != DIAGNOSIS_BLOCKED || !may_change(w)) {
+        return FSM_SERVER_NONE;
+    }
+    return has_had_its_attempt(w) ? FSM_SERVER_NONE : choose_further(w, fsm_reign_current(w->cluster)->k);
+}
+
 bool attach_is_urgent(const struct work *w)
 {
-    return !w->cluster->paused && choose_replacement(w) != FSM_SERVER_NONE;
+    return !w->cluster->paused && (choose_replacement(w) != FSM_SERVER_NONE || choose_awaited(w) != FSM_SERVER_NONE);
 }
 
 static void propose(struct work *w, uint8_t server, const char *verdict)
@@ -149,8 +178,22 @@ static void propose(struct work *w, uint8_t server, const char *verdict)
     WORK_WHY(w, "%s is to be the backup (%s)", work_name(w, server), verdict);
 }
 
+static bool propose_further(struct work *w, uint8_t server)
+{
+    if (server == FSM_SERVER_NONE) return false;
+    propose(w, server, FSM_ACKER_JOINS);
+    WORK_WHY(w, "%s is to be a further acker", work_name(w, server));
+    return true;
+}
+
+bool attach_begin_further(struct work *w)
+{
+    return w->cluster->acks_n > 1 && may_change(w) && propose_further(w, choose_further(w, ackers_wanted(w)));
+}
+
 bool attach_begin_urgent(struct work *w)
 {
+    if (propose_further(w, choose_awaited(w))) return true;
     uint8_t server = choose_replacement(w);
     if (server == FSM_SERVER_NONE) return false;
     MARK(attach_replaces);
@@ -205,7 +248,8 @@ static void ask_to_acknowledge(struct work *w)
 static void give_up(struct work *w, const char *cause)
 {
     struct text reason = work_fail(w);
-    text_addf(&reason, "%s does not become the backup of %s; Regent retries later: %s", work_name(w, w->plan->acker),
+    text_addf(&reason, "%s does not become %s of %s; Regent retries later: %s", work_name(w, w->plan->acker),
+              text_equal(w->plan->verdict, FSM_ACKER_JOINS) ? "an acker" : "the backup",
               work_name(w, w->plan->to), cause);
 }
 

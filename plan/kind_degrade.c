@@ -8,6 +8,7 @@
  * reached: the next plan begins after a pause. A lossless cluster, and a group of version 1, wait. */
 #include "lib/base/mark.h"
 #include "lib/base/mutant.h"
+#include "plan/ackers.h"
 #include "plan/evidence.h"
 #include "plan/kind.h"
 #include "plan/protect.h"
@@ -58,17 +59,38 @@ static bool has_quarantined_ackers(const struct work *w, const struct fsm_reign 
 }
 
 /* True when an operator takes the last acker away, for good or for maintenance. */
-static bool is_last_acker_removed(const struct work *w)
+static bool is_last_acker_removed(const struct work *w, uint8_t acker)
 {
-    uint8_t backup = w->cluster->backup;
-    if (backup == FSM_SERVER_NONE) return false;
-    const struct fsm_server *s = &w->cluster->servers[backup];
-    return ((s->leaving & FSM_LEAVE_ANYWAY) != 0 || s->window.may_degrade) && !attach_has_successor(w, backup);
+    if (acker == FSM_SERVER_NONE) return false;
+    const struct fsm_server *s = &w->cluster->servers[acker];
+    return ((s->leaving & FSM_LEAVE_ANYWAY) != 0 || s->window.may_degrade) && !attach_has_successor(w, acker);
+}
+
+/* The same where k is above 1, and for an acker that is quarantined. */
+static bool is_needed_acker_removed(const struct work *w, const struct fsm_reign *reign)
+{
+    for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
+        if (!fsm_set_has(reign->ackers, i)) continue;
+        bool is_unfit = w->cluster->servers[i].state == SERVER_QUARANTINED && !attach_has_successor(w, i);
+        if (is_unfit || is_last_acker_removed(w, i)) return fsm_set_count(ackers_working(w)) < reign->k;
+    }
+    return false;
+}
+
+/* True while readings may still show the commits that a lower k, or a further acker, has released. */
+static bool is_just_relieved(const struct work *w)
+{
+    const struct fsm_plan *last = work_newest_ended(w, fsm_plan_kind_none);
+    if (last == NULL || (last->kind != PLAN_COUNT && (last->kind != PLAN_ATTACH || !ackers_are_several(w)))) {
+        return false;
+    }
+    return evidence_has_older(w->cluster, w->in->view, work_since_ms(w, last));
 }
 
 bool degrade_is_hopeless(const struct work *w)
 {
-    return w->update->diagnosis.row == DIAGNOSIS_BLOCKED && !has_hope(w, fsm_reign_current(w->cluster));
+    return w->update->diagnosis.row == DIAGNOSIS_BLOCKED && !has_hope(w, fsm_reign_current(w->cluster)) &&
+           !is_just_relieved(w);
 }
 
 bool degrade_is_due(const struct work *w)
@@ -81,7 +103,8 @@ bool degrade_is_due(const struct work *w)
     /* An operator switched semi-sync on there. It is left alone until writes wait for it. */
     if (w->cluster->durability == DURABILITY_ASYNC) return w->update->diagnosis.row == DIAGNOSIS_BLOCKED;
     if (reign->k == 0) return facts_of(w, reign->master)->source_enabled;
-    if (has_quarantined_ackers(w, reign) || is_last_acker_removed(w)) return true;
+    if (has_quarantined_ackers(w, reign)) return true;
+    if (reign->k > 1 ? is_needed_acker_removed(w, reign) : is_last_acker_removed(w, w->cluster->backup)) return true;
     return degrade_is_hopeless(w);
 }
 

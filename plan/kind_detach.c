@@ -2,7 +2,7 @@
  *
  * Happy path: REVOKE makes the server unable to acknowledge. If the leader reaches it, its flag is switched off and its
  * receiver restarted (verb DETACH). Otherwise the master locks the server's replication account and ends its sessions
- * (verb LOCK_OUT). CATCH_UP waits until the backup has received all that the master had after that.
+ * (verb LOCK_OUT). CATCH_UP waits until k others have received all that the master had after that.
  *
  * Failure modes: the server is lost and shares its account with others: no plan begins, and it stays in A until it is
  * back. The plan fails: the server stays in A, which is always safe. A lock that stays behind hinders no failover: a
@@ -10,6 +10,7 @@
 #include "fsm/kind.h"
 #include "lib/base/mark.h"
 #include "lib/base/mutant.h"
+#include "plan/ackers.h"
 #include "plan/choose.h"
 #include "plan/evidence.h"
 #include "plan/kind.h"
@@ -26,7 +27,8 @@ static const struct fsm_plan *find_attachment(const struct work *w, uint8_t serv
     for (unsigned i = 0; i < FSM_PLANS_MAX; i++) {
         const struct fsm_plan *p = &w->in->state->plans[i];
         if (p->token == 0 || p->cluster != w->in->cluster) continue;
-        bool is_one = p->acker == server || (fsm_plan_moves_master(p) && p->epoch == w->cluster->epoch);
+        bool is_one = fsm_set_has(fsm_plan_ackers(p), server) ||
+                      (fsm_plan_moves_master(p) && p->epoch == w->cluster->epoch);
         if (is_one && (newest == NULL || p->token > newest->token)) newest = p;
     }
     return newest;
@@ -50,6 +52,14 @@ bool detach_is_possible(const struct work *w, uint8_t server)
     return fsm_set_has(choose_reached(w), server) || can_be_locked_out(w, server);
 }
 
+/* One of several that is only stopped, or on its way back, stays until enough others work. */
+static bool is_one_too_many(const struct work *w, const struct fsm_reign *reign, uint8_t server)
+{
+    const struct fsm_server *s = &w->cluster->servers[server];
+    bool is_useless = s->state != SERVER_MEMBER || fsm_server_steps_down(s) || repair_is_lost(w, server);
+    return fsm_set_count(ackers_working(w) & ~FSM_BIT(server)) >= (is_useless ? reign->k : ackers_wanted(w));
+}
+
 /* Without semi-sync the backup stays in A: PROTECT prefers it. */
 static bool is_surplus(const struct work *w, const struct fsm_reign *reign, uint8_t server)
 {
@@ -57,6 +67,9 @@ static bool is_surplus(const struct work *w, const struct fsm_reign *reign, uint
     if (!fsm_set_has(reign->ackers, server) || w->cluster->servers[server].maintenance) return false;
     if (reign->k == 0 && fsm_server_steps_down(&w->cluster->servers[server])) return true;
     if (reign->k == 0) return w->cluster->servers[server].state != SERVER_MEMBER;
+    if (ackers_are_several(w)) {
+        return fsm_reign_can_spare(w->cluster, reign, server) && is_one_too_many(w, reign, server);
+    }
     return server != backup && fsm_set_has(reign->ackers, backup) && repair_is_attached(w, backup);
 }
 
@@ -89,12 +102,22 @@ static const struct verb_outcome *find_confirmation(const struct work *w)
     return work_outcome(w, w->plan->to, VERB_LOCK_OUT);
 }
 
-/* True while the server acknowledges commits for which the backup would make clients wait. */
+/* The ackers of which k take its part. */
+static fsm_set find_successors(const struct work *w)
+{
+    return ackers_are_several(w) ? ackers_attached(w) & ~FSM_BIT(w->plan->from) : fsm_set_one(w->cluster->backup);
+}
+
+/* True while the server acknowledges commits for which its successors would make clients wait. */
 static bool is_still_needed(const struct work *w)
 {
     if (fsm_reign_current(w->cluster)->k == 0 || !repair_is_attached(w, w->plan->from)) return false;
-    return work_outcome(w, w->plan->from, VERB_DETACH) == NULL &&
-           !repair_has_received(w, w->cluster->backup, work_step_ms(w));
+    fsm_set successors = find_successors(w);
+    unsigned ready_n = 0;
+    for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
+        ready_n += fsm_set_has(successors, i) && repair_has_received(w, i, work_step_ms(w));
+    }
+    return work_outcome(w, w->plan->from, VERB_DETACH) == NULL && ready_n < fsm_reign_current(w->cluster)->k;
 }
 
 static void ask_to_stop(struct work *w)
@@ -133,13 +156,12 @@ static void revoke(struct work *w)
 
 static void catch_up(struct work *w)
 {
-    uint8_t backup = w->cluster->backup;
-    bool has_target = repair_is_attached(w, backup) &&
-                      position_contains(w->cluster->flavour, choose_received(w, backup), w->plan->target);
+    const char *awaited = ackers_are_several(w) ? "another acker" : work_name(w, w->cluster->backup);
+    fsm_set holders = find_successors(w) & ackers_having(w, w->plan->target);
     /* A reign without semi-sync promises nothing that the backup would have to take over (A7). */
-    if (has_target || fsm_reign_current(w->cluster)->k == 0) (void)work_advance(w, STEP_DONE);
-    else WORK_WHY(w, "waiting until %s has received %s", work_name(w, backup),
-                  gtid_brief(w->plan->target, choose_received(w, backup)).text);
+    if (fsm_set_count(holders) >= fsm_reign_current(w->cluster)->k) (void)work_advance(w, STEP_DONE);
+    else WORK_WHY(w, "waiting until %s has received %s", awaited,
+                  gtid_brief(w->plan->target, choose_received(w, w->cluster->backup)).text);
 }
 
 static const char *find_failure(const struct work *w)
@@ -147,6 +169,9 @@ static const char *find_failure(const struct work *w)
     const struct verb_outcome *locked = work_outcome(w, w->plan->to, VERB_LOCK_OUT);
     if (locked != NULL && locked->state == VERB_STATE_FAILED) return locked->error;
     if (work_step_ms(w) < STEP_MS) return NULL;
+    if (ackers_are_several(w) && (w->plan->step == STEP_CATCH_UP || is_still_needed(w))) {
+        return "too few of the other ackers keep up with the master";
+    }
     if (w->plan->step == STEP_CATCH_UP) return "the backup has not received all that this server may have acknowledged";
     return is_still_needed(w) ? "the backup is behind the master" : repair_error(w, w->plan->from, VERB_DETACH);
 }

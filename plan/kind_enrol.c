@@ -41,6 +41,18 @@ static bool add_master_problem(const struct work *w, uint8_t master, struct text
     return problem != NULL;
 }
 
+/* The replicas that acknowledge beside the backup, where several are declared. */
+static fsm_set find_partners(const struct work *w, uint8_t master, uint8_t backup)
+{
+    fsm_set partners = 0;
+    if (w->plan != NULL) return w->plan->partners;
+    for (uint8_t i = 0; backup != FSM_SERVER_NONE && w->cluster->acks_n > 1 && i < w->cluster->servers_n; i++) {
+        if (i == master || i == backup || enrolled_problem(w, i, master) != NULL) continue;
+        if (admit_first(w, ADMIT_OF_ACKER, i, master) == NULL) partners |= FSM_BIT(i);
+    }
+    return partners;
+}
+
 /* Why commits are not known to wait for the backup, and only for it (A6): a static text, or NULL. */
 static const char *lossless_problem(const struct work *w, uint8_t master, uint8_t backup)
 {
@@ -50,7 +62,7 @@ static const char *lossless_problem(const struct work *w, uint8_t master, uint8_
     if (!evidence_ok(w->cluster, m) || !evidence_ok(w->cluster, b)) return "master or backup cannot be read";
     const char *problem = admit_first(w, ADMIT_OF_SOURCE, master, master);
     if (problem == NULL) problem = admit_first(w, ADMIT_OF_ACKER, backup, master);
-    return problem != NULL ? problem : proof_stranger(w, master, FSM_BIT(backup));
+    return problem != NULL ? problem : proof_stranger(w, master, FSM_BIT(backup) | find_partners(w, master, backup));
 }
 
 /* --- the acker --- */
@@ -90,6 +102,15 @@ static bool is_left_to_protect(const struct work *w, uint8_t master)
     return may_do_without && !evidence_self(w->in->view, master)->facts.source_enabled;
 }
 
+/* The reign begins with the k that the master has; plans ATTACH and COUNT lead from there to the declared one. */
+static void list_ackers(const struct work *w, struct fsm_cmd_plan_begin *b, uint8_t acker)
+{
+    uint32_t k = evidence_self(w->in->view, b->to)->facts.mysql.acks_n;
+    b->acker = acker;
+    b->partners = find_partners(w, b->to, acker);
+    if (b->partners != 0) b->k = (uint8_t)(k < w->cluster->acks_n ? k : w->cluster->acks_n);
+}
+
 void enrol_begin(struct work *w)
 {
     uint8_t master = admit_with_role(w->cluster, ROLE_MASTER), backup = admit_with_role(w->cluster, ROLE_BACKUP);
@@ -121,7 +142,7 @@ void enrol_begin(struct work *w)
     if (is_left_to_protect(w, master)) acker = FSM_SERVER_NONE;
     struct fsm_cmd_plan_begin *b = work_begin(w, PLAN_ENROL);
     b->to = master;
-    b->acker = acker;
+    list_ackers(w, b, acker);
     (void)TEXT_COPY(b->verdict, diagnosis_name(w->update->diagnosis.row));
     diagnose_describe(w->cluster, w->in->view, &w->update->diagnosis);
     (void)TEXT_COPY(b->evidence, w->update->diagnosis.evidence);
@@ -213,7 +234,8 @@ static void move_acks(struct work *w)
     for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
         const struct view_observation *o = evidence_self(w->in->view, i);
         bool is_acker = evidence_ok(w->cluster, o) && (o->facts.replica_enabled || o->facts.replica_on);
-        if (i == master || i == acker || !is_acker || w->cluster->servers[i].identity[0] == '\0') continue;
+        if (fsm_set_has(fsm_plan_ackers(w->plan), i)) continue;
+        if (i == master || !is_acker || w->cluster->servers[i].identity[0] == '\0') continue;
         work_source(w, work_ask(w, i, VERB_FOLLOW), master);
     }
 }
@@ -237,7 +259,7 @@ static void verify_step(struct work *w)
     bool is_lossless = w->cluster->durability == DURABILITY_LOSSLESS;
     const char *problem = lossless_problem(w, w->plan->to, w->plan->acker);
     struct proof proof;
-    bool is_proven = problem == NULL && proof_find(w, w->plan->to, FSM_BIT(w->plan->acker), &proof);
+    bool is_proven = problem == NULL && proof_find(w, w->plan->to, fsm_plan_ackers(w->plan), &proof);
     const char *missing = problem != NULL ? problem : "the backup was not seen to have received all";
     move_acks(w);
     if (is_proven || w->cluster->durability == DURABILITY_ASYNC) {

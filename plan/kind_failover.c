@@ -5,6 +5,7 @@
  * candidate is lost; the plan fails, and the next plan has to account for this server too. */
 #include "lib/base/mark.h"
 #include "lib/base/mutant.h"
+#include "plan/ackers.h"
 #include "plan/brake.h"
 #include "plan/choose.h"
 #include "plan/evidence.h"
@@ -75,11 +76,11 @@ static bool replace_master(struct work *w)
         return false;
     }
     uint8_t acker = choose_acker(w, to, 0);
-    if (acker == FSM_SERVER_NONE && w->cluster->durability == DURABILITY_LOSSLESS) {
+    if (ackers_are_too_few(w, to, 0)) {
         MARK(failover_no_acker);
         struct text why = TEXT_ON(w->update->why);
-        text_addf(&why, "%s could be promoted, but no replica could acknowledge for it, and the cluster is lossless: "
-                        "bring one back.", work_name(w, to));
+        text_addf(&why, "%s could be promoted, but %s could acknowledge for it, and the cluster is lossless: "
+                        "bring one back.", work_name(w, to), ackers_lack(w));
         choose_add_problems(w, to, &why);
         return false;
     }

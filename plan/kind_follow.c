@@ -22,7 +22,7 @@
  *   hours (a backlog, a report that holds a lock, MASTER_DELAY), and no plan waits for it.
  * - An acker that was restarted: the proof of the reign has been withdrawn. What it acknowledged before may be gone
  *   with its relay log, and from here on only the master proves it (A4), until the reign is proven again.
- * The server follows as acker, with the flag on, exactly when it is in A and fewer than k others of A are attached
+ * The server follows as acker, with the flag on, exactly when it is in A and too few others of A are attached
  * (A6); else as a plain replica. A plain replica that was in A then leaves it, once the others have received what the
  * master had after that (A2): a proof needs all of A to be attached.
  *
@@ -31,6 +31,7 @@
  * wait for it. */
 #include "lib/base/mark.h"
 #include "lib/base/mutant.h"
+#include "plan/ackers.h"
 #include "plan/advice.h"
 #include "plan/choose.h"
 #include "plan/evidence.h"
@@ -295,16 +296,13 @@ static bool is_to_acknowledge(const struct work *w, uint8_t server)
     for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
         others += i != server && fsm_set_has(reign->ackers, i) && is_attached(w, i);
     }
-    return others < reign->k;
+    return others < ackers_wanted(w);
 }
 
 /* True when the proof still rests on an earlier incarnation of this acker, whose received position is lost. */
 static bool is_still_proven(const struct work *w, uint8_t server)
 {
-    const struct fsm_reign *reign = reign_of_acker(w, server);
-    if (reign == NULL || !reign->lossless) return false;
-    uint64_t started_s = reign->started_s[server];
-    return started_s != 0 && started_s != facts_of(w, server)->started_s;
+    return reign_of_acker(w, server) != NULL && ackers_restart_ends_proof(w, server, facts_of(w, server));
 }
 
 /* --- when --- */

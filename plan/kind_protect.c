@@ -59,15 +59,17 @@ static uint8_t choose_ready(const struct work *w, fsm_set among)
     return choose_acker(w, w->cluster->master, except);
 }
 
-static bool is_pausing(const struct work *w)
+bool protect_is_pausing(const struct work *w)
 {
-    const struct fsm_plan *last = work_newest_ended(w, PLAN_DEGRADE);
+    const struct fsm_plan *last = NULL;
     int64_t pause_ms = PAUSE_MS;
     unsigned n = 0;
     for (unsigned i = 0; i < FSM_PLANS_MAX; i++) {
         const struct fsm_plan *p = &w->in->state->plans[i];
-        bool is_one = p->token != 0 && p->cluster == w->in->cluster && p->kind == PLAN_DEGRADE;
-        n += is_one && p->state != PLAN_STATE_RUNNING && work_since_ms(w, p) < LATELY_MS;
+        if (p->token == 0 || p->cluster != w->in->cluster || p->state == PLAN_STATE_RUNNING) continue;
+        if (p->kind != PLAN_DEGRADE && !text_equal(p->verdict, COUNT_ACKERS_LOST)) continue;
+        if (last == NULL || p->token > last->token) last = p;
+        n += work_since_ms(w, p) < LATELY_MS;
     }
     for (unsigned i = 1; i < n && i <= PAUSE_DOUBLINGS; i++) pause_ms *= 2;
     return last != NULL && work_since_ms(w, last) < pause_ms;
@@ -89,7 +91,7 @@ bool protect_begin(struct work *w)
     if (w->in->state->version < 2 || w->cluster->durability == DURABILITY_ASYNC || reign == NULL) return false;
     if (reign->k != 0) return false;
     work_look_again(w); /* No event wakes us when a replica has caught up. */
-    if (!follow_has_master(w) || is_pausing(w) || work_backs_off(w, PLAN_PROTECT)) return false;
+    if (!follow_has_master(w) || protect_is_pausing(w) || work_backs_off(w, PLAN_PROTECT)) return false;
     uint8_t acker = choose_ready(w, reign->ackers);
     if (acker == FSM_SERVER_NONE) acker = choose_new(w);
     if (acker == FSM_SERVER_NONE) return false;
@@ -199,7 +201,7 @@ static void step(struct work *w)
     struct verb *v = work_ask(w, master, VERB_PROTECT);
     if (v == NULL) return;
     v->k = 1;
-    v->has_lost = !proof_sees_other(w, master, acker);
+    v->has_lost = !proof_sees_other(w, master, FSM_BIT(acker));
 }
 
 const struct plan_kind plan_kind_protect = {.step = step, .servers = plan_kind_servers};

@@ -72,17 +72,28 @@ static void fail_behind(struct work *w, fsm_set ahead)
     work_names(&reason, w->cluster, ahead);
 }
 
+/* Stops the receivers of the plan's ackers. False while it waits for one. */
+static bool stop_ackers(struct work *w, const struct view_reading *stopped[FSM_SERVERS_MAX])
+{
+    uint8_t late = FSM_SERVER_NONE;
+    for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
+        if (!fsm_set_has(fsm_plan_ackers(w->plan), i)) continue;
+        stopped[i] = received_ask(w, i);
+        if (stopped[i] == NULL) late = i;
+    }
+    if (late != FSM_SERVER_NONE) wait_for(w, late, received_error(w, late));
+    return late == FSM_SERVER_NONE;
+}
+
 static void compare(struct work *w)
 {
-    uint8_t acker = w->plan->acker, master = w->plan->to;
-    if (end_if_open(w) || !are_all_read(w)) return;
-    const struct view_reading *stopped = acker != FSM_SERVER_NONE ? received_ask(w, acker) : NULL;
-    if (acker != FSM_SERVER_NONE && stopped == NULL) {
-        wait_for(w, acker, received_error(w, acker));
-        return;
-    }
+    const struct view_reading *stopped[FSM_SERVERS_MAX] = {0};
+    uint8_t master = w->plan->to;
+    if (end_if_open(w) || !are_all_read(w) || !stop_ackers(w, stopped)) return;
     fsm_set ahead = restarted_ahead(w);
-    if (stopped != NULL && restarted_lacks(w, acker, stopped->received)) ahead |= FSM_BIT(acker);
+    for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
+        if (stopped[i] != NULL && restarted_lacks(w, i, stopped[i]->received)) ahead |= FSM_BIT(i);
+    }
     if (ahead != 0 && !MUTANT(reopen_behind)) {
         fail_behind(w, ahead);
         return;
@@ -90,9 +101,11 @@ static void compare(struct work *w)
     struct fsm_cmd_plan_step *next = work_advance(w, STEP_PROMOTE);
     struct text evidence = TEXT_ON(next->evidence);
     text_addf(&evidence, "%s: closed, at %s\n", work_name(w, master), evidence_self(w->in->view, master)->facts.binlog);
-    if (stopped == NULL) return;
-    next->started_s[acker] = stopped->started_s;
-    text_addf(&evidence, "%s: received %s\n", work_name(w, acker), stopped->received);
+    for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
+        if (stopped[i] == NULL) continue;
+        next->started_s[i] = stopped[i]->started_s;
+        text_addf(&evidence, "%s: received %s\n", work_name(w, i), stopped[i]->received);
+    }
 }
 
 static void promote(struct work *w)
@@ -103,18 +116,23 @@ static void promote(struct work *w)
     if (await(w, w->plan->to, VERB_PROMOTE)) (void)work_advance(w, STEP_ESTABLISH);
 }
 
-/* Only the plan's acker may be attached (A6). Former ones leave A later, by a plan DETACH. */
+/* Only the plan's ackers may be attached (A6). Later plans attach the others again, or take them out of A. */
 static bool attach_acker(struct work *w)
 {
-    fsm_set others = restarted_followers(w) & ~FSM_BIT(w->plan->acker);
+    fsm_set others = restarted_followers(w) & ~fsm_plan_ackers(w->plan);
     for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
         bool is_one = proof_may_acknowledge(w, &evidence_self(w->in->view, i)->facts, w->plan->to);
         if (fsm_set_has(others, i) && is_one) (void)work_ask(w, i, VERB_DETACH);
     }
-    struct verb *v = work_ask(w, w->plan->acker, VERB_FOLLOW);
-    work_source(w, v, w->plan->to);
-    if (v != NULL) v->is_acker = true;
-    return await(w, w->plan->acker, VERB_FOLLOW);
+    uint8_t late = w->plan->acker;
+    for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
+        if (!fsm_set_has(fsm_plan_ackers(w->plan), i) || work_is_done(w, i, VERB_FOLLOW)) continue;
+        struct verb *v = work_ask(w, i, VERB_FOLLOW);
+        work_source(w, v, w->plan->to);
+        if (v != NULL) v->is_acker = true;
+        late = i;
+    }
+    return await(w, late, VERB_FOLLOW);
 }
 
 static void establish(struct work *w)
@@ -126,8 +144,8 @@ static void establish(struct work *w)
     enum verb_kind kind = is_attached ? VERB_REIGN_ROW : VERB_ATTACHED;
     struct verb *v = work_ask(w, master, kind);
     if (v != NULL) {
-        v->k = acker != FSM_SERVER_NONE;
-        v->has_lost = !is_attached && v->k > 0 && !proof_sees_other(w, master, acker);
+        v->k = failover_acks(w);
+        v->has_lost = !is_attached && v->k > 0 && !proof_sees_other(w, master, fsm_plan_ackers(w->plan));
         (void)TEXT_COPY(v->master_name, work_name(w, master));
     }
     if (!await(w, master, kind)) return;
@@ -135,14 +153,16 @@ static void establish(struct work *w)
     struct fsm_cmd_plan_step *next = work_advance(w, STEP_OPEN);
     (void)TEXT_COPY(next->target, row->executed);
     next->no_tx = row->no_tx;
-    if (acker != FSM_SERVER_NONE) next->started_s[acker] = work_reading(w, acker, VERB_FOLLOW)->started_s;
+    for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
+        if (fsm_set_has(fsm_plan_ackers(w->plan), i)) next->started_s[i] = work_reading(w, i, VERB_FOLLOW)->started_s;
+    }
 }
 
 static void open_master(struct work *w)
 {
     uint8_t master = w->plan->to;
     struct verb *v = work_ask(w, master, VERB_OPEN);
-    if (v != NULL) v->k = w->plan->acker != FSM_SERVER_NONE;
+    if (v != NULL) v->k = failover_acks(w);
     if (!await(w, master, VERB_OPEN)) return;
     work_advance(w, STEP_DONE)->started_s[master] = work_reading(w, master, VERB_OPEN)->started_s;
 }

@@ -111,7 +111,8 @@ static void fill(const struct work *w, struct verb *v)
     v->patience_ms = switchover_patience_ms(w) / (is_rehearsal(w) ? 7 : 1);
     v->is_async = w->cluster->durability == DURABILITY_ASYNC;
     v->k = failover_acks(w);
-    v->is_acker = v->kind == VERB_DRAIN ? v->server != plan->to : v->server == plan->acker && v->k > 0;
+    bool is_awaited = fsm_set_has(fsm_plan_ackers(plan), v->server) && v->k > 0;
+    v->is_acker = v->kind == VERB_DRAIN ? v->server != plan->to : is_awaited;
     (void)TEXT_COPY(v->master_name, work_name(w, plan->to));
     if (v->kind == VERB_DRAIN || v->kind == VERB_PROMOTE) work_target(v, find_target(w));
     if (v->kind == VERB_FOLLOW) work_source(w, v, plan->to);
@@ -281,7 +282,7 @@ static bool refuse_errant(struct work *w, const struct view_reading *candidate)
 
 static void pass_point_of_no_return(struct work *w, fsm_set stopped)
 {
-    uint8_t to = w->plan->to, acker = w->plan->acker;
+    uint8_t to = w->plan->to;
     const struct view_reading *candidate = work_reading(w, to, last_outcome(w, to)->kind);
     if (!is_at_target(w, stopped)) {
         struct text reason = switchover_give_up(w);
@@ -293,7 +294,10 @@ static void pass_point_of_no_return(struct work *w, fsm_set stopped)
     (void)TEXT_COPY(step->target, w->plan->target);
     step->revoked = stopped;
     step->started_s[to] = candidate->started_s;
-    step->started_s[acker] = work_reading(w, acker, last_outcome(w, acker)->kind)->started_s;
+    for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
+        if (!fsm_set_has(fsm_plan_ackers(w->plan), i)) continue;
+        step->started_s[i] = work_reading(w, i, last_outcome(w, i)->kind)->started_s;
+    }
     step->no_tx = candidate->no_tx;
 }
 
@@ -306,7 +310,9 @@ static void promote(struct work *w)
     if (is_chained(w)) is_ready &= SWITCHOVER_PERFORM(w, w->plan->acker, VERB_DRAIN);
     is_ready &= SWITCHOVER_PERFORM(w, w->plan->from, VERB_FREEZE);
     for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
-        if (i != to && fsm_set_has(stopped, i)) is_ready &= SWITCHOVER_PERFORM(w, i, VERB_REVOKE);
+        /* The next reign counts as proven from its start, so each of its ackers must have the target (A4). */
+        if (fsm_set_has(w->plan->partners, i)) is_ready &= SWITCHOVER_PERFORM(w, i, VERB_DRAIN, VERB_REVOKE);
+        else if (i != to && fsm_set_has(stopped, i)) is_ready &= SWITCHOVER_PERFORM(w, i, VERB_REVOKE);
     }
     if (is_ready) pass_point_of_no_return(w, stopped);
     else if (find_culprit(w, true) != FSM_SERVER_NONE || work_step_ms(w) >= switchover_patience_ms(w)) give_up(w);
@@ -332,6 +338,9 @@ static void open_candidate(struct work *w)
         return;
     }
     if (!is_chained(w) && failover_acks(w) > 0) (void)SWITCHOVER_PERFORM(w, w->plan->from, VERB_EVICT, VERB_FOLLOW);
+    for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
+        if (fsm_set_has(w->plan->partners, i)) (void)SWITCHOVER_PERFORM(w, i, VERB_FOLLOW);
+    }
     /* ATTACHED takes the control session, which the reign row needs; this leader may hold it since PROMOTE. */
     bool is_attached = is_chained(w) && w->in->outcomes[to].token == w->plan->token &&
                        work_outcome(w, to, VERB_ATTACHED) == NULL;

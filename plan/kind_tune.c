@@ -2,6 +2,7 @@
  *
  * Happy path: PREPARE corrects one setting; DONE. Failure modes: the server refuses, or the master needs attention: the
  * plan ends at once, because every other plan is more urgent. It is repeated after a pause that doubles. */
+#include "plan/ackers.h"
 #include "plan/admit.h"
 #include "plan/evidence.h"
 #include "plan/kind.h"
@@ -23,6 +24,18 @@ static const struct view_facts *facts_of(const struct work *w, uint8_t server)
     return &evidence_self(w->in->view, server)->facts;
 }
 
+static const char *find_source_problem(const struct work *w)
+{
+    return proof_master_problem(facts_of(w, w->cluster->master), fsm_reign_current(w->cluster)->k);
+}
+
+/* Ackers that are attached beyond k, and may be. */
+static uint8_t count_spares(const struct work *w)
+{
+    unsigned k = fsm_reign_current(w->cluster)->k, attached_n = fsm_set_count(ackers_attached(w));
+    return ackers_are_several(w) && attached_n > k ? (uint8_t)(attached_n - k) : 0;
+}
+
 /* Only while the acker is attached: an operator may have released commits that waited for a lost one. And only after
  * the proof was withdrawn, or the commits that did not wait would never show (A7). */
 static bool lacks_semi_sync(struct work *w)
@@ -30,11 +43,12 @@ static bool lacks_semi_sync(struct work *w)
     const struct fsm_reign *reign = fsm_reign_current(w->cluster);
     const struct view_facts *f = facts_of(w, w->cluster->master);
     uint8_t backup = w->cluster->backup;
-    if (reign->lossless || proof_source_problem(f) == NULL) return false;
-    if (!fsm_set_has(fsm_reign_awaited(w->cluster, reign), backup) || f->source_clients != reign->k) return false;
+    if (reign->lossless || find_source_problem(w) == NULL) return false;
+    if (!fsm_set_has(fsm_reign_awaited(w->cluster, reign), backup)) return false;
+    if (f->source_clients != (unsigned)reign->k + count_spares(w)) return false;
     int64_t unproven_ms = work_event_ms(w, "reign.unproven");
     work_look_again(w);
-    if (!repair_is_attached(w, backup)) return false;
+    if (!repair_is_attached(w, backup) || fsm_set_count(ackers_attached(w)) < reign->k) return false;
     if (w->cluster->durability != DURABILITY_LOSSLESS && !repair_is_current(w, backup)) return false;
     /* A master that starts writable loses semi-sync by a restart, not by an operator's decision. */
     return unproven_ms < 0 || unproven_ms >= GRACE_MS || fsm_awaits_confirmation(w->cluster);
@@ -88,7 +102,7 @@ static void add_evidence(const struct work *w, uint8_t server, const char *cause
         return;
     }
     text_addf(t, "%s: %s; Regent does that now\n", work_name(w, server),
-              cause == semi_sync ? proof_source_problem(f) : find_channel_problem(w, server));
+              cause == semi_sync ? find_source_problem(w) : find_channel_problem(w, server));
 }
 
 bool tune_begin(struct work *w)
@@ -118,7 +132,8 @@ static void step(struct work *w)
         (void)work_advance(w, STEP_DONE);
         return;
     }
-    bool is_awaited = is_channel && from == w->cluster->backup; /* Commits wait for this very change. */
+    bool is_acker = ackers_are_several(w) && fsm_set_has(fsm_reign_current(w->cluster)->ackers, from);
+    bool is_awaited = is_channel && (from == w->cluster->backup || is_acker); /* Commits wait for this very change. */
     bool is_urgent = w->update->diagnosis.acts || (w->update->diagnosis.row == DIAGNOSIS_BLOCKED && !is_awaited);
     if (is_urgent || work_step_ms(w) >= GIVE_UP_MS) {
         struct text reason = work_fail(w);
@@ -129,7 +144,8 @@ static void step(struct work *w)
     WORK_WHY(w, "correcting a setting of %s", work_name(w, from));
     struct verb *v = repair_may_act(w) ? work_ask(w, from, kind) : NULL;
     if (v == NULL) return;
-    v->k = 1;
+    v->k = fsm_reign_current(w->cluster)->k;
+    v->spares_n = count_spares(w);
     v->is_to_adjust = is_channel;
     if (is_channel) work_target(v, facts_of(w, w->cluster->master)->binlog);
 }

@@ -8,6 +8,7 @@
 
 #include "lib/base/mark.h"
 #include "lib/base/mutant.h"
+#include "plan/ackers.h"
 #include "plan/advice.h"
 #include "plan/choose.h"
 #include "plan/evidence.h"
@@ -79,6 +80,7 @@ static const char *find_problem(const struct work *w, uint8_t server)
                "status";
     }
     if (w->cluster->durability != DURABILITY_LOSSLESS) return NULL;
+    if (ackers_are_several(w)) return ACKERS_TOO_FEW_LEFT;
     return "no replica could acknowledge without it, so all commits would wait: enrol or repair one, or declare "
            "durability: prefer-lossless";
 }

@@ -2,6 +2,7 @@
 #include <string.h>
 
 #include "lib/base/mark.h"
+#include "plan/ackers.h"
 #include "plan/choose.h"
 #include "plan/evidence.h"
 #include "plan/promoted.h"
@@ -10,6 +11,7 @@
 struct failover_request {
     uint8_t to;
     uint8_t acker;
+    fsm_set partners;
     bool accept_loss;
     bool is_proven;
     char missing[FSM_TEXT_SIZE]; /* The missing proof. */
@@ -80,9 +82,10 @@ static enum fsm_code check_safety(const struct work *w, struct failover_request 
         return refuse(dry, FSM_UNSAFE);
     }
     request->acker = choose_acker(w, request->to, 0);
-    if (request->acker == FSM_SERVER_NONE && w->cluster->durability == DURABILITY_LOSSLESS) {
+    request->partners = ackers_choose_partners(w, request->to, request->acker, 0);
+    if (ackers_are_too_few(w, request->to, 0)) {
         MARK(operator_no_acker);
-        text_addf(dry, "no replica could acknowledge for %s, and %s is lossless: bring one back.",
+        text_addf(dry, "%s could acknowledge for %s, and %s is lossless: bring one back.", ackers_lack(w),
                   work_name(w, request->to), w->cluster->name);
         choose_add_problems(w, request->to, dry);
         return refuse(dry, FSM_UNSAFE);
@@ -123,7 +126,11 @@ static void describe(const struct work *w, const struct failover_request *reques
     text_addf(dry, "apply: %s executes all that was received; it fetches the rest from a server that has it\n",
               to);
     text_addf(dry, "promote: %s stops replicating, still read-only\n", to);
-    if (request->acker != FSM_SERVER_NONE) {
+    if (request->partners != 0) {
+        text_add(dry, "establish: ");
+        work_names(dry, w->cluster, fsm_set_one(request->acker) | request->partners);
+        text_addf(dry, " follow %s and acknowledge; the reign row is written\n", to);
+    } else if (request->acker != FSM_SERVER_NONE) {
         text_addf(dry, "establish: %s follows %s and acknowledges; the reign row is written\n",
                   work_name(w, request->acker), to);
     } else {
@@ -146,6 +153,7 @@ static void fill(const struct work *w, const struct failover_request *request, s
     b->from = w->cluster->master;
     b->to = request->to;
     b->acker = request->acker;
+    b->partners = request->partners;
     b->accept_loss = request->accept_loss;
     b->by_operator = true;
     (void)TEXT_COPY(b->verdict, "operator");

@@ -103,6 +103,8 @@ bool plan_report_backlog(const struct fsm_cluster *cluster, const struct view *v
 /* Why commits on a master with these 'facts' may be answered without an acknowledgement, and what to do: a static text,
  * or NULL. */
 const char *proof_source_problem(const struct view_facts *facts);
+/* The same, or why they may be answered with fewer than 'k'. */
+const char *proof_master_problem(const struct view_facts *facts, uint8_t k);
 
 /* Appends why scheduled events do not run on 'server', or would not after a failover, and what to do; nothing when all
  * is well or not known. */

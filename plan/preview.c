@@ -75,8 +75,9 @@ void preview_verbs(const struct plan_input *input, const struct fsm_cmd_plan_beg
 {
     const struct work w = {.in = input, .cluster = &input->state->clusters[input->cluster]};
     struct verb v = {.is_async = w.cluster->durability == DURABILITY_ASYNC};
-    v.k = !v.is_async && begin->acker != FSM_SERVER_NONE;
-    v.is_acker = v.k > 0 && server == begin->acker;
+    fsm_set ackers = v.is_async ? 0 : fsm_set_one(begin->acker) | begin->partners;
+    v.k = (uint8_t)fsm_set_count(ackers);
+    v.is_acker = fsm_set_has(ackers, server);
     work_source(&w, &v, begin->to);
     v.kind = VERB_ROTATE;
     if (begin->kind == PLAN_SWITCHOVER && (server == begin->from || server == begin->to)) {

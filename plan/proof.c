@@ -12,6 +12,7 @@
 
 #include "lib/base/mark.h"
 #include "lib/base/mutant.h"
+#include "plan/ackers.h"
 #include "plan/advice.h"
 #include "plan/evidence.h"
 #include "plan/position.h"
@@ -54,6 +55,28 @@ const char *proof_source_problem(const struct view_facts *m)
     return problem;
 }
 
+const char *proof_count_problem(const struct view_facts *m, uint8_t k)
+{
+    if (k < 2 || m->mysql.acks_n >= k) return NULL;
+    return "its commits wait for fewer acknowledgements than Regent has set: raise the count again, or lower `ackers` "
+           "in the cluster file";
+}
+
+const char *proof_master_problem(const struct view_facts *m, uint8_t k)
+{
+    const char *problem = proof_source_problem(m);
+    return problem != NULL ? problem : proof_count_problem(m, k);
+}
+
+static const struct fsm_reign *reign_of(const struct work *w, uint8_t master)
+{
+    static const struct fsm_reign none;
+    for (uint8_t i = 0; i < w->cluster->reigns_n; i++) {
+        if (w->cluster->reigns[i].master == master) return &w->cluster->reigns[i];
+    }
+    return &none;
+}
+
 static bool is_ours(const struct work *w, uint8_t server, const struct view_facts *f)
 {
     const char *identity = w->cluster->servers[server].identity;
@@ -76,6 +99,16 @@ static const struct view_observation *best_reading(const struct work *w, uint8_t
 
 /* --- servers that may acknowledge --- */
 
+/* A failover with k above 1 does without an acker that is away. That one still asks for its old master. */
+static bool is_left_behind(const struct work *w, const struct view_facts *f)
+{
+    for (uint8_t i = 0; w->cluster->flavour == FLAVOUR_MYSQL && i < w->cluster->servers_n; i++) {
+        bool is_source = f->channels_n == 1 && evidence_channel_from(w->cluster, f, i) != NULL;
+        if (is_source) return w->cluster->servers[i].stray_ackers != 0;
+    }
+    return false;
+}
+
 /* The flag takes effect when a receiver starts, which may happen at any moment on a server with a channel from the
  * master. */
 bool proof_may_acknowledge(const struct work *w, const struct view_facts *f, uint8_t master)
@@ -83,6 +116,7 @@ bool proof_may_acknowledge(const struct work *w, const struct view_facts *f, uin
     if (MUTANT(ignore_strangers)) return false;
     const struct view_channel *ch = evidence_channel_from(w->cluster, f, master);
     if (ch != NULL && ch->io != VIEW_IO_YES && ch->io_errno == VIEW_ACCOUNT_LOCKED) return false; /* A2 */
+    if (ch == NULL && is_left_behind(w, f)) return false;
     return f->replica_on || (f->replica_enabled && ch != NULL);
 }
 
@@ -103,11 +137,11 @@ const char *proof_stranger(const struct work *w, uint8_t master, fsm_set ackers)
     return NULL;
 }
 
-bool proof_sees_other(const struct work *w, uint8_t master, uint8_t acker)
+bool proof_sees_other(const struct work *w, uint8_t master, fsm_set ackers)
 {
     for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
         const struct view_observation *best = evidence_best(w->cluster, w->in->view, i);
-        if (i == master || i == acker || best == NULL) continue;
+        if (i == master || fsm_set_has(ackers, i) || best == NULL) continue;
         const struct view_channel *ch = evidence_channel_from(w->cluster, &best->facts, master);
         bool is_attached = ch != NULL && ch->io == VIEW_IO_YES && ch->idle_ms < w->cluster->timeout_ms;
         if (is_attached && proof_may_acknowledge(w, &best->facts, master)) return true;
@@ -124,7 +158,8 @@ static bool read_twice(const struct work *w, uint8_t master, unsigned ackers_n, 
     for (uint8_t m = 0; m < w->in->view->managers_n; m++) {
         const struct view_observation *o = reading(w, m, master);
         if (o == NULL) continue;
-        if (proof_source_problem(&o->facts) != NULL || o->facts.source_clients != ackers_n) return false;
+        if (proof_master_problem(&o->facts, reign_of(w, master)->k) != NULL) return false;
+        if (o->facts.source_clients != ackers_n) return false;
         if (o->facts.unlogged.filters[0] != '\0') return false;
         if (out[0] == NULL || evidence_asked_ms(o) > evidence_asked_ms(out[0])) out[0] = o;
         if (out[1] == NULL || evidence_asked_ms(o) < evidence_asked_ms(out[1])) out[1] = o;
@@ -169,7 +204,8 @@ bool proof_find(const struct work *w, uint8_t master, fsm_set ackers, struct pro
 {
     const struct view_observation *m[2];
     if (ackers == 0 || !read_twice(w, master, fsm_set_count(ackers), m)) return false;
-    if (proof_stranger(w, master, ackers) != NULL) return false;
+    const struct fsm_reign *reign = reign_of(w, master);
+    if (proof_stranger(w, master, reign->k > 1 ? reign->ackers : ackers) != NULL) return false;
     *proof = (struct proof){.since = m[0]->facts.binlog, .no_tx = m[1]->facts.no_tx};
     proof->started_s[master] = m[1]->facts.started_s;
     for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
@@ -208,7 +244,7 @@ static const char *master_trouble(const struct fsm_reign *reign, const struct vi
         MARK(proof_master_restarted);
         return "it was restarted: no proof that its commits since then were acknowledged";
     }
-    const char *problem = proof_source_problem(f);
+    const char *problem = proof_master_problem(f, reign->k);
     if (problem != NULL) {
         MARK(proof_source_problem);
         return problem;
@@ -235,9 +271,8 @@ static const char *acker_trouble(const struct work *w, const struct fsm_reign *r
         MARK(proof_acker_quarantined);
         return "the acker is quarantined: its acknowledgements do not count";
     }
-    uint64_t started_s = reign->started_s[server];
-    if (started_s == FSM_ANY_INCARNATION) return NULL;
-    if (started_s == 0 || f->started_s == started_s || MUTANT(trust_restarted)) return NULL;
+    if (reign->started_s[server] == FSM_ANY_INCARNATION) return NULL;
+    if (!ackers_restart_ends_proof(w, server, f) || MUTANT(trust_restarted)) return NULL;
     MARK(proof_acker_restarted);
     return "the acker was restarted: what it had acknowledged may be lost with its relay log";
 }
@@ -304,7 +339,10 @@ static int64_t changed_ms(const struct work *w, const struct fsm_reign *reign, u
     const struct view_observation *o = best_reading(w, server);
     bool is_setting = server == reign->master && o != NULL &&
                       (proof_source_problem(&o->facts) != NULL || o->facts.no_tx != reign->no_tx);
-    return is_setting ? work_since_ms(w, fsm_plan_find(w->in->state, reign->token)) : work_ended_ms(w);
+    bool is_count = server == reign->master && o != NULL && proof_count_problem(&o->facts, reign->k) != NULL;
+    const struct fsm_plan *counted = is_count && !is_setting ? work_newest_ended(w, PLAN_COUNT) : NULL;
+    if (counted != NULL && counted->token > reign->token) return work_since_ms(w, counted);
+    return is_setting || is_count ? work_since_ms(w, fsm_plan_find(w->in->state, reign->token)) : work_ended_ms(w);
 }
 
 bool proof_withdraw(struct work *w)
@@ -334,13 +372,34 @@ bool proof_withdraw(struct work *w)
     return false;
 }
 
+/* The ackers for a new proof; none: no proof is due. Where k is above 1, k of them are enough, and a proof that has
+ * outlasted the restart of one is renewed, so that this one counts again. */
+static fsm_set find_provers(const struct work *w, const struct fsm_reign *reign)
+{
+    if (reign->k < 2) return reign->lossless ? 0 : reign->ackers;
+    fsm_set attached = ackers_attached(w);
+    for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
+        if (fsm_set_has(reign->ackers, i) && w->cluster->servers[i].state != SERVER_MEMBER) return 0;
+        if (reign->lossless && agreed_trouble(w, reign, i) != NULL) return 0;
+    }
+    bool is_due = !reign->lossless || (attached & ~ackers_intact(w)) != 0;
+    return is_due && fsm_set_count(attached) >= reign->k ? attached : 0;
+}
+
 bool proof_restore(struct work *w)
 {
     const struct fsm_reign *reign = fsm_reign_current(w->cluster);
     struct proof proof;
-    if (reign == NULL || reign->lossless || reign->k == 0 || w->cluster->durability == DURABILITY_ASYNC) return false;
-    if (is_settling(w, "reign.unproven", work_ended_ms(w))) return false;
-    if (!proof_find(w, reign->master, reign->ackers, &proof)) return false;
+    if (reign == NULL || reign->k == 0 || w->cluster->durability == DURABILITY_ASYNC) return false;
+    fsm_set provers = find_provers(w, reign);
+    if (provers == 0 || is_settling(w, "reign.unproven", work_ended_ms(w))) return false;
+    if (!proof_find(w, reign->master, provers, &proof)) return false;
+    for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
+        /* The proof would be withdrawn at once, for restarted ackers that are not attached yet. */
+        const struct view_observation *o = fsm_set_has(reign->ackers & ~provers, i) ? best_reading(w, i) : NULL;
+        bool are_too_few = fsm_set_count(provers) + reign->k <= fsm_set_count(reign->ackers);
+        if (o != NULL && are_too_few && o->facts.started_s != reign->started_s[i]) return false;
+    }
     MARK(proof_restored);
     struct fsm_cmd_reign_proof *c = propose_proof(w, true);
     (void)TEXT_COPY(c->since, proof.since);

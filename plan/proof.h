@@ -18,14 +18,17 @@ enum proof_setting { PROOF_ENABLED, PROOF_ON, PROOF_WAIT_POINT, PROOF_WAIT_ALONE
  * proof_source_problem() is the first of these. */
 const char *proof_setting_problem(const struct view_facts *facts, enum proof_setting setting);
 
+/* Likewise, when it waits for fewer than 'k' acknowledgements (A9). */
+const char *proof_count_problem(const struct view_facts *facts, uint8_t k);
+
 /* True when a server with these 'facts' acknowledges for 'master', or would as soon as its receiver starts. */
 bool proof_may_acknowledge(const struct work *w, const struct view_facts *facts, uint8_t master);
 
 /* Why others than 'ackers' may acknowledge for 'master' (A6): a static text, or NULL. */
 const char *proof_stranger(const struct work *w, uint8_t master, fsm_set ackers);
 
-/* True when a manager sees another server than 'acker' that is attached to 'master' and acknowledges. */
-bool proof_sees_other(const struct work *w, uint8_t master, uint8_t acker);
+/* True when a manager sees another server than 'ackers' that is attached to 'master' and acknowledges. */
+bool proof_sees_other(const struct work *w, uint8_t master, fsm_set ackers);
 
 /* Finds a position g of 'master' such that all 'ackers' have received g, while no other server was attached and no
  * commit skipped the acknowledgement (A7): the managers' oldest recent reading of the master names g, then the ackers

@@ -15,7 +15,14 @@ bool degrade_begin(struct work *w); /* True when it proposed. */
 bool degrade_awaits_parts(const struct work *w, uint8_t acker);
 
 bool protect_begin(struct work *w); /* True when it proposed. */
+/* True for a while after ackers were given up: one that comes and goes costs the clients a stall each time. */
+bool protect_is_pausing(const struct work *w);
 /* True when the master must be replaced, so that the running plan is pointless: it proposed to end it. */
 bool protect_ends_for_failover(struct work *w);
+
+/* Between a k of 1 and the declared one (plan/kind_count.c). True when they proposed. */
+bool count_begin_lower(struct work *w);
+bool count_begin_raise(struct work *w);
+#define COUNT_ACKERS_LOST "ackers-lost" /* The verdict of a plan that takes the place of DEGRADE. */
 
 #endif

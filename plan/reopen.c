@@ -11,6 +11,7 @@
  * has transactions that the master lacks (it lost data: the plan fails at REVOKE, the next one promotes the acker); no
  * acker attaches. */
 #include "lib/base/mark.h"
+#include "plan/ackers.h"
 #include "plan/choose.h"
 #include "plan/evidence.h"
 #include "plan/position.h"
@@ -83,7 +84,7 @@ bool reopen_begin(struct work *w)
     if (choose_unfinished_successor(w) != FSM_SERVER_NONE) return false;
     if (!is_fit(w, master) || !choose_is_provable(w, master, true, &t)) return false;
     uint8_t acker = choose_acker(w, master, choose_given_up(w));
-    if (acker == FSM_SERVER_NONE && w->cluster->durability == DURABILITY_LOSSLESS) return false;
+    if (ackers_are_too_few(w, master, choose_given_up(w))) return false;
     MARK(reopen_begins);
     failover_propose(w, master, acker);
     return true;

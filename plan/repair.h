@@ -33,15 +33,16 @@ bool repair_may_act(struct work *w);
 const char *repair_error(const struct work *w, uint8_t server, enum verb_kind kind);
 
 /* These return true when they have proposed their plan. */
-bool attach_begin_urgent(struct work *w);   /* The backup is lost. */
+bool attach_begin_urgent(struct work *w);   /* The backup is lost, or commits wait for a further acker. */
+bool attach_begin_further(struct work *w);  /* Fewer than k + 1 work, where k is above 1. */
 bool attach_begin_declared(struct work *w); /* The server that is declared for that role is back. */
 bool detach_begin(struct work *w);
 bool account_begin(struct work *w);
 bool shape_begin(struct work *w);
 
-/* True when the backup is lost, and another replica can take its place. */
+/* True when the backup, or an acker that commits wait for, is lost, and another replica can take its place. */
 bool attach_is_urgent(const struct work *w);
-/* True when a replica other than 'server' is fit to be the backup. */
+/* True when the replicas other than 'server' that are fit to acknowledge are k, and one at least. */
 bool attach_has_successor(const struct work *w, uint8_t server);
 /* True when the declaration makes 'server' the backup rather than 'other'. */
 bool attach_has_claim(const struct work *w, uint8_t server, uint8_t other);

@@ -7,6 +7,7 @@
 
 #include "lib/base/mark.h"
 #include "lib/base/mutant.h"
+#include "plan/ackers.h"
 #include "plan/choose.h"
 #include "plan/evidence.h"
 #include "plan/position.h"
@@ -77,6 +78,16 @@ static uint8_t find_acker(const struct work *w)
     return acker == FSM_SERVER_NONE && c->durability == DURABILITY_LOSSLESS ? choose_acker(w, c->master, 0) : acker;
 }
 
+/* It is not known which acker made the last attempt fail. So where the cluster allows it, one is enough then. */
+static fsm_set find_partners(const struct work *w, uint8_t acker)
+{
+    const struct fsm_plan *failed = find_failed(w);
+    if (failed != NULL && w->cluster->durability != DURABILITY_LOSSLESS) return 0;
+    fsm_set partners = ackers_choose_partners(w, w->cluster->master, acker, failed != NULL ? failed->partners : 0);
+    bool are_enough = fsm_set_count(partners) + 1 >= w->cluster->acks_n;
+    return are_enough ? partners : ackers_choose_partners(w, w->cluster->master, acker, 0);
+}
+
 /* A maintenance begins under a working master, so a failover that failed before it has left nothing to finish. */
 static bool is_taken_over(const struct work *w)
 {
@@ -102,6 +113,9 @@ static const char *find_obstacle(const struct work *w)
     if (restarted_ahead(w) != 0 && !MUTANT(reopen_behind)) {
         MARK(restarted_behind);
         return "a replica has transactions that it lacks, so do not open it by hand";
+    }
+    if (c->acks_n > 1 && ackers_are_too_few(w, c->master, 0)) {
+        return "too few replicas can acknowledge, and the cluster is lossless: bring one back, or lower `ackers`";
     }
     bool is_alone = c->durability == DURABILITY_LOSSLESS && find_acker(w) == FSM_SERVER_NONE;
     return is_alone ? "no replica can acknowledge for it, and the cluster is lossless: bring one back" : NULL;
@@ -159,6 +173,7 @@ static void propose(struct work *w)
     MARK(restarted_reopens);
     b->from = b->to = w->cluster->master;
     b->acker = find_acker(w);
+    b->partners = find_partners(w, b->acker);
     (void)TEXT_COPY(b->verdict, is_planned(w) ? planned : diagnosis_name(d->row));
     diagnose_describe(w->cluster, w->in->view, d);
     (void)TEXT_COPY(b->evidence, d->evidence);

@@ -15,6 +15,7 @@
 #include "plan/filter.h"
 #include "plan/overrun.h"
 #include "plan/position.h"
+#include "plan/proof.h"
 
 enum { SOURCE_REFUSES = 1236 }; /* The source lacks the GTID, or has purged what follows it. */
 
@@ -59,6 +60,9 @@ const char *returning_doubt(const struct returning *r)
     bool is_fenced = end->fence == FENCE_F1_ACKS_REVOKED || end->fence == FENCE_F2_CLOSED;
     if (!is_fenced || end->accept_loss || end->unproven != 0) return "its failover accepted a loss";
     bool has_run_on = r->facts->started_s == reign->started_s[r->server];
+    if (has_run_on && proof_count_problem(r->facts, reign->k) != NULL) {
+        return "its commits have waited for too few ackers";
+    }
     return has_run_on && !r->facts->source_on ? "its commits have stopped waiting for an acker" : NULL;
 }
 

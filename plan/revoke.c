@@ -14,6 +14,7 @@
 
 #include "lib/base/mark.h"
 #include "lib/base/mutant.h"
+#include "plan/ackers.h"
 #include "plan/async.h"
 #include "plan/choose.h"
 #include "plan/errant.h"
@@ -575,9 +576,9 @@ static void give_up(struct work *w, const struct revoke *r, uint8_t to)
     }
     if ((r->ackers & ~r->done) == 0) {
         MARK(revoke_no_candidate);
-        text_addf(&reason, "every acker is revoked, but %s cannot be promoted: %s", work_name(w, w->plan->to),
-                  to != FSM_SERVER_NONE ? "no replica can acknowledge for it: bring one back"
-                                        : "bring it back, or name another one");
+        text_addf(&reason, "every acker is revoked, but %s cannot be promoted: ", work_name(w, w->plan->to));
+        if (to != FSM_SERVER_NONE) text_addf(&reason, "%s can acknowledge for it: bring one back", ackers_lack(w));
+        else text_add(&reason, "bring it back, or name another one");
         return;
     }
     for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
@@ -609,9 +610,8 @@ static uint8_t candidate(const struct work *w, const struct revoke *r)
 
 static bool is_ready(const struct work *w, const struct revoke *r, uint8_t to)
 {
-    bool is_lossless = w->cluster->durability == DURABILITY_LOSSLESS;
     if (to == FSM_SERVER_NONE || r->suspect != 0 || is_taken(w, r, to)) return false;
-    if (is_lossless && choose_acker(w, to, choose_given_up(w) & ~r->done) == FSM_SERVER_NONE) return false;
+    if (ackers_are_too_few(w, to, choose_given_up(w) & ~r->done)) return false;
     if (fence_of(w, r, to) == fsm_fence_none) {
         if (!w->plan->accept_loss || !w->plan->by_operator || work_step_ms(w) < NO_PROOF_MS) return false;
         if (salvaging(w, r) != 0) return false;

@@ -157,7 +157,8 @@ static void add_blocked_outlook(const struct work *w, struct text *t)
         return;
     }
     text_add(t, "after 2 s another replica becomes its acker; if none can, ");
-    text_add(t, w->cluster->durability == DURABILITY_LOSSLESS ? "commits wait" : "it continues without one");
+    if (w->cluster->durability == DURABILITY_LOSSLESS) text_add(t, "commits wait");
+    else text_add(t, w->cluster->acks_n > 1 ? "it continues with fewer" : "it continues without one");
 }
 
 void sick_say_next(struct work *w)

@@ -17,6 +17,7 @@
  * receives nothing more (its disk is full): the plan fails and says so, and the next one begins after a pause. */
 #include "lib/base/mark.h"
 #include "lib/base/mutant.h"
+#include "plan/ackers.h"
 #include "plan/choose.h"
 #include "plan/errant.h"
 #include "plan/evidence.h"
@@ -44,13 +45,6 @@ static bool is_receiving(const struct work *w, uint8_t server)
     const struct view_channel *ch = evidence_channel_from(w->cluster, f, w->cluster->master);
     bool is_fit = f->supported && f->read_only && f->channels_n == 1 && text_equal(f->identity, s->identity);
     return is_fit && ch != NULL && ch->io == VIEW_IO_YES && ch->applier && ch->gtid;
-}
-
-/* True when the reign still counts as proven by an earlier incarnation of this acker: that proof is withdrawn first. */
-static bool is_still_proven(const struct work *w, const struct fsm_reign *reign, uint8_t server)
-{
-    uint64_t started_s = reign->started_s[server];
-    return reign->lossless && started_s != 0 && started_s != facts_of(w, server)->started_s;
 }
 
 /* True when commits wait for it though it has all that the master has: their acknowledgement will not come by
@@ -87,10 +81,12 @@ static const char *find_cause(const struct work *w, const struct fsm_reign *reig
     if (!work_is_read_since(w, server) || !work_is_read_since(w, reign->master)) return NULL;
     if (is_stranger(w, reign, server)) return stranger;
     if (!fsm_set_has(fsm_reign_awaited(w->cluster, reign), server) || !is_receiving(w, server)) return NULL;
-    if (is_still_proven(w, reign, server) || errant_is_in(w, facts_of(w, server)->executed)) return NULL;
+    if (ackers_restart_ends_proof(w, server, facts_of(w, server))) return NULL; /* That is withdrawn first. */
+    if (errant_is_in(w, facts_of(w, server)->executed)) return NULL;
     bool is_needed = follow_is_to_acknowledge(w, server);
     if (!is_needed && server != w->cluster->backup && w->in->state->version < 2) return surplus; /* Else: DETACH. */
     if (!facts_of(w, server)->replica_on) return is_needed ? "acker-detached" : NULL;
+    if (reign->k > 1 && fsm_set_count(ackers_having(w, facts_of(w, reign->master)->binlog)) < reign->k) return NULL;
     return has_what_waits(w, server) ? "acknowledgement-lost" : NULL;
 }
 
@@ -150,6 +146,24 @@ static void ask_acknowledge(struct work *w, uint8_t master, const struct view_ch
     v->source_log_pos = ch->source_log_pos;
 }
 
+/* Of several ackers, one whose place in the master's binary log k have reached, beyond all that waits. NULL: there is
+ * none, so commits wait for another acker, which needs the next plan. */
+static const struct view_channel *find_common_place(const struct work *w)
+{
+    fsm_set having = ackers_having(w, facts_of(w, w->plan->to)->binlog);
+    for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
+        const struct view_channel *place = &facts_of(w, i)->channels[0];
+        unsigned n = 0;
+        for (uint8_t j = 0; fsm_set_has(having, i) && j < w->cluster->servers_n; j++) {
+            const struct view_channel *ch = &facts_of(w, j)->channels[0];
+            n += fsm_set_has(having, j) && text_equal(ch->source_log, place->source_log) &&
+                 ch->source_log_pos >= place->source_log_pos;
+        }
+        if (n >= fsm_reign_current(w->cluster)->k) return place;
+    }
+    return NULL;
+}
+
 static void fail_waiting(struct work *w, uint8_t acker)
 {
     MARK(stall_given_up);
@@ -165,7 +179,6 @@ bool stall_step(struct work *w)
     uint8_t acker = w->plan->acker, master = w->plan->to;
     if (acker == FSM_SERVER_NONE || !work_is_done(w, acker, VERB_FOLLOW) || w->update->diagnosis.acts) return false;
     if (work_is_done(w, master, VERB_ACKNOWLEDGE)) return false;
-
     int64_t since_ms = work_outcome(w, acker, VERB_FOLLOW)->age_ms;
     const struct view_observation *m = evidence_self(w->in->view, master), *a = evidence_self(w->in->view, acker);
     bool is_master_seen = evidence_ok(w->cluster, m) && evidence_is_after(m, since_ms);
@@ -177,6 +190,10 @@ bool stall_step(struct work *w)
     }
     const struct view_channel *ch = evidence_channel_from(w->cluster, &a->facts, master);
     bool is_acker_seen = evidence_ok(w->cluster, a) && evidence_is_after(a, since_ms) && ch != NULL;
+    if (is_master_seen && is_acker_seen && fsm_reign_current(w->cluster)->k > 1) {
+        ch = find_common_place(w);
+        if (ch == NULL) return false;
+    }
     if (is_master_seen && is_acker_seen && ch->io == VIEW_IO_YES && ch->source_log[0] != '\0') {
         ask_acknowledge(w, master, ch);
     }
@@ -233,6 +250,10 @@ void plan_report_stalled(const struct fsm_state *state, uint8_t cluster, const s
     }
     if (c->paused) {
         text_addf(t, "Regent helps when the cluster is resumed: regent cluster resume %s", c->name);
+    } else if (there != 0 && fsm_set_count(there) < reign->k) {
+        text_addf(t, "each commit needs %u ackers: lower `ackers` in the cluster file, or bring back ",
+                  (unsigned)reign->k);
+        work_names(t, c, awaited & ~there);
     } else if (there != 0) {
         text_add(t, "Regent attaches it again, then writes resume");
     } else if (awaited != 0) {

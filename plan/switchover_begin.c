@@ -2,6 +2,7 @@
 #include <string.h>
 
 #include "fsm/kind.h"
+#include "plan/ackers.h"
 #include "plan/advice.h"
 #include "plan/choose.h"
 #include "plan/evidence.h"
@@ -47,14 +48,23 @@ uint8_t switchover_choose(const struct work *w, fsm_set among)
     return fsm_set_has(among, w->cluster->backup) ? w->cluster->backup : choose_candidate(w, FSM_SERVER_NONE, among);
 }
 
-/* A replica that the old reign can spare attaches in advance. Without one the old master does, while writes wait. */
-static uint8_t choose_next_acker(const struct work *w, uint8_t to)
+/* Servers that would not acknowledge at once. */
+static fsm_set find_unready(const struct work *w)
 {
-    fsm_set except = choose_ackers(w->cluster);
+    fsm_set except = 0;
     for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
         const struct view_facts *f = facts_of(w, i);
         if (channel_problem(w, i) != NULL || !repair_has_no_lag(f) || !f->relay_durable) except |= FSM_BIT(i);
     }
+    return except;
+}
+
+/* A replica that the old reign can spare attaches in advance. Without one the old master does, while writes wait; so it
+ * does beside partners, for which writes wait anyway. */
+static uint8_t choose_next_acker(const struct work *w, uint8_t to)
+{
+    if (w->cluster->acks_n > 1) return w->cluster->master;
+    fsm_set except = choose_ackers(w->cluster) | find_unready(w);
     uint8_t acker = w->cluster->durability == DURABILITY_ASYNC ? FSM_SERVER_NONE : choose_acker(w, to, except);
     return acker != FSM_SERVER_NONE ? acker : w->cluster->master;
 }
@@ -111,6 +121,22 @@ static bool is_ready(const struct work *w, struct text *t)
     return false;
 }
 
+static bool choose_next_ackers(const struct work *w, struct fsm_cmd_plan_begin *b, struct text *t)
+{
+    b->acker = choose_next_acker(w, b->to);
+    b->partners = ackers_choose_partners(w, b->to, b->acker, ~choose_ackers(w->cluster) | find_unready(w));
+    if (w->cluster->durability == DURABILITY_LOSSLESS && fsm_set_count(b->partners) + 1 < w->cluster->acks_n) {
+        text_addf(t, "%s needs %u ackers, and too few are attached and up to date: see regent status",
+                  work_name(w, b->to), w->cluster->acks_n);
+        return false;
+    }
+    bool needs_old = b->acker == b->from && w->cluster->durability != DURABILITY_ASYNC;
+    if (!needs_old || acker_problem(facts_of(w, b->from)) == NULL) return true;
+    text_addf(t, "only %s could acknowledge for %s, and %s", work_name(w, b->from), work_name(w, b->to),
+              acker_problem(facts_of(w, b->from)));
+    return false;
+}
+
 /* Completes 'b', in which 'to' is named or FSM_SERVER_NONE. False: 't' has the refusal. */
 static bool choose(const struct work *w, struct fsm_cmd_plan_begin *b, struct text *t)
 {
@@ -132,12 +158,7 @@ static bool choose(const struct work *w, struct fsm_cmd_plan_begin *b, struct te
     b->kind = PLAN_SWITCHOVER;
     b->epoch = w->cluster->epoch;
     b->from = w->cluster->master;
-    b->acker = choose_next_acker(w, b->to);
-    bool needs_old = b->acker == b->from && w->cluster->durability != DURABILITY_ASYNC;
-    if (!needs_old || acker_problem(facts_of(w, b->from)) == NULL) return true;
-    text_addf(t, "only %s could acknowledge for %s, and %s", work_name(w, b->from), work_name(w, b->to),
-              acker_problem(facts_of(w, b->from)));
-    return false;
+    return choose_next_ackers(w, b, t);
 }
 
 static bool is_closed_at(const struct work *w, uint8_t server, const char *target)
@@ -156,10 +177,15 @@ bool switchover_begin_back(struct work *w)
     if (last == NULL || last->kind != PLAN_SWITCHOVER || last->step != STEP_OPEN) return false;
     if (last->acker != last->from || fsm_plan_switches_back(last)) return false;
     if (choose_problem(w, last->from) != NULL) return false;
+    for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
+        if (fsm_set_has(last->partners, i) && choose_problem(w, i) != NULL) return false;
+    }
+    if (fsm_set_count(last->partners) + 1 != fsm_acks(w->cluster->acks_n)) return false;
     if (!is_closed_at(w, last->to, last->target) || !is_closed_at(w, last->from, last->target)) return false;
     struct fsm_cmd_plan_begin *b = work_begin(w, PLAN_SWITCHOVER);
     b->from = b->acker = last->to;
     b->to = last->from;
+    b->partners = last->partners;
     b->by_operator = true; /* It ends what an operator began, so no brake holds it. */
     (void)TEXT_COPY(b->verdict, FSM_SWITCH_BACK);
     WORK_WHY(w, "%s could not be opened: %s takes over again", work_name(w, b->from), work_name(w, b->to));
@@ -180,6 +206,8 @@ static void describe(const struct work *w, const struct fsm_cmd_plan_begin *b, s
     text_addf(dry, "promote: the positions are equal; %s stops replicating. A failure up to here is undone\n", to);
     text_addf(dry, "open: %s accepts writes", to);
     if (w->cluster->durability != DURABILITY_ASYNC) text_addf(dry, ", which %s acknowledges", acker);
+    if (b->partners != 0) text_add(dry, " together with ");
+    work_names(dry, w->cluster, b->partners);
     text_addf(dry, "\nrepoint: all client sessions on %s are ended; scheduled events move; the replicas follow %s",
               from, to);
     const char *log_updates = words_for(facts_of(w, b->from), WORD_LOG_REPLICA_UPDATES);

@@ -21,6 +21,7 @@
     X(OPEN, open)            /* semi-sync on, k ackers attached, token ours: read_only off */                        \
     X(ACKNOWLEDGE, acknowledge) /* on the master: for commits that wait although their acker has them */           \
     X(PROTECT, protect)      /* on an open master: semi-sync on, while exactly 'k' ackers are attached */            \
+    X(COUNT, count)          /* on the master: a commit waits for 'k' acknowledgements (A9) */                        \
     X(TUNE, tune)            /* shorten slave_net_timeout; its former value is kept on the server */                  \
     X(CLEAR, clear)          /* drop the old channel of the new master (RESET SLAVE ALL), let its events run */        \
     X(CLOSE, close)          /* end all client sessions, read_only on, none left (F2); park its events */              \
@@ -81,6 +82,7 @@ struct verb {
     char source_log[FSM_NAME_SIZE]; /* ACKNOWLEDGE: an acker has received the master's binary log up to here. */
     uint64_t source_log_pos;
     uint8_t k;                     /* ATTACHED, OPEN, PROTECT; 0: degraded, semi-sync off. */
+    uint8_t spares_n;              /* PROTECT: ackers that are attached beyond 'k'. */
     bool has_lost;                 /* ATTACHED, PROTECT: servers attached beyond 'k' are lost. */
     uint8_t outside_n;             /* Channels of the server from outside of the cluster: */
     char outside[VIEW_CHANNELS_MAX][FSM_NAME_SIZE]; /* their names. */

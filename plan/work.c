@@ -26,6 +26,7 @@ static uint32_t deadline_ms(enum verb_kind kind)
     case VERB_REIGN_ROW: return 3000;
     case VERB_OPEN: return 1000;
     case VERB_ACKNOWLEDGE: return 2000;
+    case VERB_COUNT:
     case VERB_PROTECT: return 2000;
     case VERB_DETACH: return 3000;
     case VERB_LOCK_OUT: return 3500;
@@ -158,6 +159,7 @@ struct fsm_cmd_plan_step *work_advance(struct work *w, enum fsm_step next)
     step->next = next;
     step->to = w->plan->to;
     step->acker = w->plan->acker;
+    step->partners = w->plan->partners;
     step->holder = w->plan->holder;
     WORK_WHY(w, "%s is done", fsm_step_name(w->plan->step));
     return step;

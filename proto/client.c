@@ -53,6 +53,7 @@ static void spec_to_message(const struct fsm_cluster_spec *s, Regent__Client__Sp
     m->probe_ms = s->probe_ms;
     m->timeout_ms = s->timeout_ms;
     m->write_timeout_ms = s->write_timeout_ms;
+    m->acks_n = s->acks_n;
     MUST(s->servers_n <= FSM_SERVERS_MAX);
     for (uint8_t i = 0; i < s->servers_n; i++) {
         regent__client__server__init(&servers[i]);
@@ -148,6 +149,7 @@ static int spec_from_message(struct fsm_cluster_spec *s, const Regent__Client__S
     s->probe_ms = m->probe_ms;
     s->timeout_ms = m->timeout_ms;
     s->write_timeout_ms = m->write_timeout_ms;
+    s->acks_n = m->acks_n;
     s->servers_n = (uint8_t)m->n_servers;
     for (uint8_t i = 0; i < s->servers_n; i++) {
         const Regent__Client__Server *from = m->servers[i];

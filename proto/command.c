@@ -39,6 +39,7 @@ static int encode_cluster_set(command_message *m, const struct fsm_cmd_cluster_s
     body.probe_ms = spec->probe_ms;
     body.timeout_ms = spec->timeout_ms;
     body.write_timeout_ms = spec->write_timeout_ms;
+    body.acks_n = spec->acks_n;
     body.n_servers = spec->servers_n;
     body.servers = pointers;
     body.create = c->create;
@@ -84,9 +85,11 @@ static int encode_plan_begin(command_message *m, const struct fsm_cmd_plan_begin
     body.epoch = c->epoch;
     body.removals = c->removals;
     body.kill_after_s = c->kill_after_s;
+    body.k = c->k;
     body.from = c->from;
     body.to = c->to;
     body.acker = c->acker;
+    body.partners = c->partners;
     body.accept_loss = c->accept_loss;
     body.by_operator = c->by_operator;
     body.verdict = fields_bytes(c->verdict);
@@ -142,6 +145,7 @@ static int encode_plan_step(command_message *m, const struct fsm_cmd_plan_step *
     body.to = c->to;
     body.holder = c->holder;
     body.acker = c->acker;
+    body.partners = c->partners;
     body.target = fields_bytes(c->target);
     body.n_found = parts.found_n;
     body.found = parts.found_pointers;
@@ -352,6 +356,7 @@ static void decode_cluster_set(struct fields *f, const Regent__Command__ClusterS
     spec->probe_ms = m->probe_ms;
     spec->timeout_ms = m->timeout_ms;
     spec->write_timeout_ms = m->write_timeout_ms;
+    spec->acks_n = m->acks_n;
     spec->servers_n = (uint8_t)fields_count(f, "servers", m->n_servers, FSM_SERVERS_MAX);
     for (uint8_t i = 0; i < spec->servers_n; i++) {
         if (!fields_message(f, "server", &m->servers[i]->base)) return;
@@ -391,9 +396,11 @@ static void decode_plan_begin(struct fields *f, const Regent__Command__PlanBegin
     c->epoch = m->epoch;
     c->removals = m->removals;
     c->kill_after_s = m->kill_after_s;
+    c->k = (uint8_t)fields_below(f, "k", m->k, FSM_ACKS_MAX + 1);
     c->from = fields_server(f, "from", m->from);
     c->to = fields_server(f, "to", m->to);
     c->acker = fields_server(f, "acker", m->acker);
+    c->partners = fields_set(f, "partners", m->partners);
     c->accept_loss = m->accept_loss;
     c->by_operator = m->by_operator;
     FIELDS_TEXT(f, m->verdict, c->verdict);
@@ -447,6 +454,7 @@ static void decode_plan_step(struct fields *f, const Regent__Command__PlanStep *
     c->to = fields_server(f, "to", m->to);
     c->holder = fields_server(f, "holder", m->holder);
     c->acker = fields_server(f, "acker", m->acker);
+    c->partners = fields_set(f, "partners", m->partners);
     FIELDS_POSITION(f, m->target, c->target);
     decode_found(f, m, c);
     decode_identities(f, m, c);

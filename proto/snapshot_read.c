@@ -73,6 +73,7 @@ static void fill_cluster(struct fields *f, const Regent__Snapshot__Cluster *m, s
     c->probe_ms = m->probe_ms;
     c->timeout_ms = m->timeout_ms;
     c->write_timeout_ms = m->write_timeout_ms;
+    c->acks_n = m->acks_n;
     c->paused = m->paused;
     window_read(f, m->window, &c->window);
     c->stays_paused = m->stays_paused;
@@ -119,6 +120,8 @@ static void fill_plan(struct fields *f, const Regent__Snapshot__Plan *m, struct 
     p->from = fields_server(f, "from", m->from);
     p->to = fields_server(f, "to", m->to);
     p->acker = fields_server(f, "acker", m->acker);
+    p->partners = fields_set(f, "partners", m->partners);
+    p->k = (uint8_t)fields_below(f, "k", m->k, FSM_ACKS_MAX + 1);
     p->holder = fields_server(f, "holder", m->holder);
     p->epoch = m->epoch;
     p->fence = FIELDS_ENUM(f, m->fence, fsm_fence);

@@ -78,6 +78,7 @@ static void fill_cluster(Regent__Snapshot__Cluster *m, const struct fsm_cluster 
     m->probe_ms = c->probe_ms;
     m->timeout_ms = c->timeout_ms;
     m->write_timeout_ms = c->write_timeout_ms;
+    m->acks_n = c->acks_n;
     m->paused = c->paused;
     m->stays_paused = c->stays_paused;
     m->counted = c->counted;
@@ -151,6 +152,8 @@ static void fill_plan(Regent__Snapshot__Plan *m, const struct fsm_plan *p)
     m->from = p->from;
     m->to = p->to;
     m->acker = p->acker;
+    m->partners = p->partners;
+    m->k = p->k;
     m->holder = p->holder;
     m->epoch = p->epoch;
     m->fence = (uint32_t)p->fence;

@@ -350,6 +350,7 @@ static json_t *status_cluster(const struct report_cluster *c)
     put(out, "maintenance", maintenance(c, FSM_SERVER_NONE, &cluster->window));
     put(out, "brakes", brakes(cluster));
     put(out, "ackers", names_of_set(cluster, fsm_reign_awaited(cluster, reign)));
+    put_number(out, "acks", fsm_reign_awaited(cluster, reign) != 0 ? reign->k : 0);
     put(out, "possible_loss", possible_loss(c));
     put(out, "failover", failover_now(c));
     put(out, "plan", plan_brief(cluster->plan != 0 ? fsm_plan_find(c->state, cluster->plan) : NULL));
@@ -533,6 +534,7 @@ json_t *report_plan(const struct fsm_state *state, const struct fsm_plan *plan, 
     put_string(out, "reason", plan->reason);
     if (!whole) return out;
     put_name(out, "acker", server_name(cluster, plan->acker));
+    if (plan->partners != 0) put(out, "ackers", names_of_set(cluster, fsm_plan_ackers(plan)));
     put_name(out, "holder", server_name(cluster, plan->holder));
     put_name(out, "fence", plan->fence != fsm_fence_none ? fsm_fence_name(plan->fence) : NULL);
     put(out, "accept_loss", json_boolean(plan->accept_loss));
@@ -580,6 +582,7 @@ json_t *report_declaration(const struct fsm_cluster *c)
     put_string(out, "cluster", c->name);
     put_string(out, "flavour", fsm_flavour_name(c->flavour));
     put_string(out, "durability", fsm_durability_name(c->durability));
+    put_number(out, "ackers", fsm_acks(c->acks_n));
     put_string(out, "replicas_from", c->replicas_from_backup ? "backup" : "master");
     put(out, "allow_unfenced", json_boolean(c->allow_unfenced));
     if (c->untested_version) put(out, "untested_version", json_true());

@@ -404,7 +404,7 @@ static const char *source_problem(const struct report_cluster *c, const struct f
     if (seen == NULL) return NULL;
     struct view_facts facts = *seen;
     if (fsm_reign_awaited(c->cluster, reign) == 0) facts.source_enabled = facts.source_on = true;
-    return proof_source_problem(&facts);
+    return proof_master_problem(&facts, reign != NULL ? reign->k : 0);
 }
 
 static void find_reign(const struct report_cluster *c, struct findings *f)
@@ -419,6 +419,9 @@ static void find_reign(const struct report_cluster *c, struct findings *f)
         found(f, "", "commits are not acknowledged by a backup: a failover now may lose writes");
     else if (cluster->backup == FSM_SERVER_NONE)
         found(f, "", "there is no backup master");
+    else if (reign->k < cluster->acks_n)
+        found(f, "", "commits wait for fewer acknowledgements than `ackers` in the cluster file, so a write has fewer "
+                     "copies: Regent raises the count when enough replicas acknowledge");
 }
 
 static void find_servers(const struct report_cluster *c, struct findings *f)

@@ -40,6 +40,8 @@ bool declaration_read(json_t *declaration, struct fsm_cluster_spec *spec)
     spec->untested_version = field_is_true(declaration, "untested_version");
     (void)read_ms(detect, "write_timeout_ms", &spec->write_timeout_ms);
     if (spec->write_timeout_ms == FSM_WRITE_TIMEOUT_MS) spec->write_timeout_ms = 0;
+    json_int_t acks_n = json_integer_value(json_object_get(declaration, "ackers"));
+    spec->acks_n = acks_n > 1 && acks_n <= FSM_ACKS_MAX ? (uint32_t)acks_n : 0;
     return spec->flavour != fsm_flavour_none && spec->durability != fsm_durability_none &&
            TEXT_COPY(spec->name, field(declaration, "cluster")) && spec->name[0] != '\0' &&
            TEXT_COPY(spec->defaults_file, field(credentials, "defaults_file")) &&
@@ -64,6 +66,7 @@ void declaration_apply(const struct fsm_cluster_spec *spec, struct fsm_cluster *
     cluster->probe_ms = spec->probe_ms;
     cluster->timeout_ms = spec->timeout_ms;
     cluster->write_timeout_ms = spec->write_timeout_ms;
+    cluster->acks_n = spec->acks_n;
     cluster->servers_n = spec->servers_n;
     for (uint8_t i = 0; i < spec->servers_n; i++) {
         (void)TEXT_COPY(cluster->servers[i].name, spec->servers[i].name);

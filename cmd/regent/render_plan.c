@@ -155,7 +155,8 @@ void render_plan(const struct style *s, json_t *plan)
     put_line(s->out, "loss:", field_is_true(plan, "accept_loss") ? "accepted by the operator" : "not accepted");
     put_line(s->out, "fence:", field(plan, "fence"));
     put_line(s->out, "revoked:", field_names(plan, "revoked"));
-    put_line(s->out, "acker:", field(plan, "acker"));
+    if (json_object_get(plan, "ackers") != NULL) put_line(s->out, "ackers:", field_names(plan, "ackers"));
+    else put_line(s->out, "acker:", field(plan, "acker"));
     put_line(s->out, "holder:", field(plan, "holder"));
     const char *target = field(plan, "target"), *last_seen = field(plan, "last_seen");
     put_line(s->out, "target:", SHOWN(target, target));

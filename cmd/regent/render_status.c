@@ -155,10 +155,12 @@ static void render_cluster_head(const struct style *s, json_t *cluster)
     }
     fputc('\n', s->out);
     bool is_lossless = field_is_true(cluster, "lossless");
-    fprintf(s->out, "  epoch %s, master %s, backup %s, %s: %s%s%s, acknowledged by %s\n", field(cluster, "epoch"),
+    fprintf(s->out, "  epoch %s, master %s, backup %s, %s: %s%s%s, acknowledged by ", field(cluster, "epoch"),
             or_none(field(cluster, "master")), or_none(field(cluster, "backup")), field(cluster, "durability"),
             colour_of(s, is_lossless ? "lossless" : "not lossless"), is_lossless ? "lossless now" : "not lossless now",
-            colour_end(s), field_names(cluster, "ackers"));
+            colour_end(s));
+    if (json_integer_value(json_object_get(cluster, "acks")) > 1) fprintf(s->out, "%s of ", field(cluster, "acks"));
+    fprintf(s->out, "%s\n", field_names(cluster, "ackers"));
     render_failover(s, cluster);
     render_brakes(s, cluster, "  ", field(json_object_get(cluster, "failover"), "reason"));
     render_possible_loss(s, cluster);

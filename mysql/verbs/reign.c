@@ -19,17 +19,20 @@ bool script_waits_for_ackers(const struct view_facts *facts)
            facts->source_timeout_ms >= TIMEOUT_MAX_MS;
 }
 
-static bool counts_other_acks(const struct view_facts *facts, uint8_t k)
+bool script_counts_other_acks(const struct script *s)
 {
-    return k > 0 && facts->mysql.acks_n != 0 && facts->mysql.acks_n != k;
+    return s->run->verb.k > 0 && s->facts->mysql.acks_n != 0 && s->facts->mysql.acks_n != s->run->verb.k;
+}
+
+void script_set_count(struct script *s)
+{
+    script_guard(s);
+    text_addf(&s->sql, "SET GLOBAL %s = %u;\n", words_for(s->facts, WORD_WAIT_COUNT), (unsigned)s->run->verb.k);
 }
 
 void script_set_lossless(struct script *s)
 {
-    if (counts_other_acks(s->facts, s->run->verb.k)) {
-        script_guard(s);
-        text_addf(&s->sql, "SET GLOBAL %s = %u;\n", words_for(s->facts, WORD_WAIT_COUNT), (unsigned)s->run->verb.k);
-    }
+    if (script_counts_other_acks(s)) script_set_count(s);
     script_set_semi_sync(s, WORD_SOURCE_TIMEOUT, TIMEOUT_MAX);
     script_set_semi_sync(s, WORD_WAIT_POINT, "'AFTER_SYNC'");
     script_set_semi_sync(s, WORD_WAIT_NO_REPLICA, "1");
@@ -37,10 +40,11 @@ void script_set_lossless(struct script *s)
 }
 
 /* True when exactly k ackers are attached. One more is a stranger, whose acknowledgement would end a commit's wait
- * (A6). With MariaDB's k of one, only the listed acker may have the semi-sync flag. */
-static bool has_ackers(const struct view_facts *facts, uint8_t k)
+ * (A6). A spare acker joins only when the master is open. */
+static bool has_ackers(const struct script *s)
 {
-    return script_waits_for_ackers(facts) && facts->source_on && facts->source_clients == k;
+    return script_waits_for_ackers(s->facts) && s->facts->source_on && !script_counts_other_acks(s) &&
+           s->facts->source_clients == s->run->verb.k;
 }
 
 static enum verb_next fail_ackers(struct script *s, const char *what)
@@ -51,6 +55,7 @@ static enum verb_next fail_ackers(struct script *s, const char *what)
 
     text_addf(&s->error, "%s: %u ackers attached, expected %u, semi-sync %s", what, clients, k,
               is_on ? "on" : "off or not lossless");
+    if (script_counts_other_acks(s)) text_addf(&s->error, ", and set to wait for %u", facts->mysql.acks_n);
     if (clients > k) {
         text_addf(&s->error, "; a stranger acknowledges, too: switch its %s off and restart its receiver",
                   words_for(facts, WORD_REPLICA_ENABLED));
@@ -164,12 +169,12 @@ enum verb_next script_attached(struct script *s)
     if (!script_waits_for_ackers(facts)) {
         return script_fail(s, "semi-sync is not set as a master needs it: promote first");
     }
-    if (counts_other_acks(facts, s->run->verb.k) && script_once(s, STAGE_DID)) {
+    if (script_counts_other_acks(s) && script_once(s, STAGE_DID)) {
         script_block(s);
         script_set_lossless(s);
         return script_send(s);
     }
-    if (has_ackers(facts, s->run->verb.k)) return script_done(s);
+    if (has_ackers(s)) return script_done(s);
     if (script_must_cut_off(s) && script_once(s, STAGE_CUT_OFF)) return script_cut_off(s);
     text_addf(&text, "%u ackers to be attached and no other: %u are", (unsigned)s->run->verb.k, facts->source_clients);
     return script_poll(s, awaited);
@@ -210,7 +215,7 @@ enum verb_next script_reign_row(struct script *s)
     (void)TEXT_COPY(s->run->reading.executed, facts->binlog);
     if (!script_is_stored(s)) return script_fail(s, "the token of this plan is not stored on the server");
     if (script_once(s, STAGE_DID)) {
-        if (k > 0 && !has_ackers(facts, k)) return fail_ackers(s, "the reign row is not written");
+        if (k > 0 && !has_ackers(s)) return fail_ackers(s, "the reign row is not written");
         if (k == 0 && facts->source_enabled) {
             return script_fail(s, "the reign row is not written: semi-sync is on without ackers, so it would wait");
         }
@@ -221,6 +226,7 @@ enum verb_next script_reign_row(struct script *s)
         !facts->source_on) {
         return script_fail(s, "the reign row was written without an ack: semi-sync was switched off meanwhile");
     }
+    if (script_counts_other_acks(s)) return fail_ackers(s, "the count was changed while the reign row was written");
     if (facts->source_clients > k) return fail_ackers(s, "a stranger may have acknowledged the reign row");
     return script_done(s);
 }
@@ -260,7 +266,7 @@ enum verb_next script_open(struct script *s)
      * for (A6, A7). */
     bool is_lossless = script_waits_for_ackers(facts) && facts->source_on;
     if (!facts->read_only && (k > 0 ? is_lossless : !facts->source_enabled)) return script_done(s);
-    if (k > 0 && !has_ackers(facts, k)) return fail_ackers(s, "not opened");
+    if (k > 0 && !has_ackers(s)) return fail_ackers(s, "not opened");
     if (!script_once(s, STAGE_DID)) return script_fail(s, "read_only stays on after it was switched off");
     return open_server(s);
 }

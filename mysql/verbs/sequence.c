@@ -39,6 +39,7 @@ static script_fn *const scripts[VERB_KINDS_N] = {
     [VERB_REIGN_ROW] = script_reign_row,
     [VERB_OPEN] = script_open,
     [VERB_PROTECT] = script_protect,
+    [VERB_COUNT] = script_count,
     [VERB_DETACH] = script_detach,
     [VERB_LOCK_OUT] = script_lock_out,
     [VERB_UNLOCK] = script_unlock,

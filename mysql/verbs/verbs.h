@@ -34,7 +34,7 @@ enum verb_next script_next(const struct dialect *dialect, struct verb_run *run, 
 enum verb_next script_refused(struct script *s, unsigned code);
 
 script_fn script_revoke, script_apply, script_catch_up, script_promote, script_follow, script_attached,
-    script_reign_row, script_open, script_protect, script_clear, script_tune, script_stop_being_source;
+    script_reign_row, script_open, script_protect, script_count, script_clear, script_tune, script_stop_being_source;
 script_fn script_fail_replay; /* UNDO: ends the verb, since the account may not replay events. */
 script_fn script_detach, script_lock_out, script_unlock; /* A2 */
 script_fn script_inspect, script_rotate, script_drain, script_freeze, script_thaw, script_evict, script_release;
@@ -113,6 +113,9 @@ const char *script_master_refusal(const struct script *s);
 
 /* True when semi-sync has the settings of a master: commits wait for an acker without a time-out. */
 bool script_waits_for_ackers(const struct view_facts *facts);
+/* True when its commits would wait for another number of acknowledgements than the verb's k; and the cure. */
+bool script_counts_other_acks(const struct script *s);
+void script_set_count(struct script *s);
 /* Writes the settings with which every commit waits for an acker, without a time limit. */
 void script_set_lossless(struct script *s);
 

@@ -20,6 +20,8 @@ struct world_server {
     bool has_forgotten;         /* Restarted: how far it had received is not known, until it receives again. */
     bool never_attaches;        /* FOLLOW does not end in a connected receiver. */
     bool source_enabled, replica_flag;
+    uint32_t acks_n; /* Acknowledgements that a commit waits for; 0: there is no such setting. */
+    bool is_starved; /* Its receiver is connected, and gets nothing. */
     int64_t down_at; /* Since when dead or frozen. */
     int64_t frozen_ms; /* How long it was frozen before it died. */
     int64_t heard_at; /* Last event or heartbeat from the source. */
@@ -183,6 +185,7 @@ static inline void world_restart(struct world_server *s)
     s->read_only = true;
     s->started++;
     s->no_tx = 0;
+    if (s->acks_n > 1) s->acks_n = 1;
     s->received = s->applied;
 }
 
@@ -205,6 +208,7 @@ static inline void world_facts(struct world *w, uint8_t i, struct view_facts *f)
     f->source_enabled = s->source_enabled;
     f->source_on = s->source_enabled && !s->source_off;
     f->no_tx = s->no_tx;
+    f->mysql.acks_n = s->acks_n;
     f->commits = s->commits;
     f->wait_sessions = s->is_busy && s->source_enabled ? 1 : 0;
     f->yes_tx = s->yes_tx;
@@ -280,6 +284,11 @@ static inline void world_look(struct world *w)
 
 static inline void world_acknowledge(struct world *w, int source)
 {
+    unsigned n = 0;
+    for (const struct world_server *s = w->servers; s < w->servers + w->servers_n; s++) {
+        n += world_is_up(s) && s->source == source && s->receiving && s->replica_flag && !s->is_starved;
+    }
+    if (n < w->servers[source].acks_n) return;
     w->servers[source].yes_tx++;
     w->servers[source].acked_at = w->now;
 }
@@ -290,7 +299,7 @@ static inline void world_replicate(struct world *w)
         struct world_server *s = &w->servers[i];
         if (!world_is_up(s)) continue;
         const struct world_server *source = s->source >= 0 ? &w->servers[s->source] : NULL;
-        bool receives = source != NULL && s->receiving && world_is_up(source);
+        bool receives = source != NULL && s->receiving && world_is_up(source) && !s->is_starved;
         if (receives && source->executed > s->received) s->received = source->executed;
         if (receives && s->replica_flag && source->is_busy && !source->acks_lost) world_acknowledge(w, s->source);
         if (!s->applier || s->slow_applier) continue;
@@ -405,6 +414,15 @@ static inline const char *world_switch(struct world_server *s, const struct verb
     return NULL;
 }
 
+static inline const char *world_protect(struct world *w, struct world_server *s, const struct verb *v)
+{
+    if (s->read_only) return "!it is read-only";
+    if ((unsigned)v->k + v->spares_n != world_clients(w, v->server)) return "exactly its acker to be attached";
+    s->source_enabled = true;
+    if (s->acks_n != 0) s->acks_n = v->k;
+    return NULL;
+}
+
 static inline const char *world_act(struct world *w, uint8_t i, const struct verb *v)
 {
     struct world_server *s = &w->servers[i];
@@ -431,6 +449,7 @@ static inline const char *world_act(struct world *w, uint8_t i, const struct ver
     case VERB_ATTACHED:
         if (v->k == 0) s->source_enabled = false;
         else if (!s->source_enabled) return "!semi-sync is not set: promote first";
+        else if (s->acks_n != 0) s->acks_n = v->k;
         return v->k == 0 || v->k == world_clients(w, i) ? NULL : "ackers to attach";
     case VERB_REIGN_ROW:
         if (v->k != world_clients(w, i)) return "!not exactly its ackers are attached";
@@ -442,11 +461,8 @@ static inline const char *world_act(struct world *w, uint8_t i, const struct ver
         if (v->source_log_pos < s->executed) return "the waiting commits to be answered";
         s->acks_lost = false;
         return NULL;
-    case VERB_PROTECT:
-        if (s->read_only) return "!it is read-only";
-        if (v->k != world_clients(w, i)) return "exactly its acker to be attached";
-        s->source_enabled = true;
-        return NULL;
+    case VERB_PROTECT: return world_protect(w, s, v);
+    case VERB_COUNT: s->acks_n = v->k; return NULL;
     case VERB_CLEAR: s->source = -1; return NULL;
     case VERB_CLOSE:
         if (s->never_closes) return "client sessions to end";

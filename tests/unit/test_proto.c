@@ -37,7 +37,7 @@ static void fill_cluster_set(struct fsm_cmd_cluster_set *c)
     FILL(c->spec.group);
     c->spec.probe_ms = UINT32_MAX;
     c->spec.timeout_ms = 1;
-    c->spec.write_timeout_ms = 2;
+    c->spec.write_timeout_ms = c->spec.acks_n = 2;
     c->spec.untested_version = true;
     c->spec.servers_n = FSM_SERVERS_MAX;
     for (int i = 0; i < FSM_SERVERS_MAX; i++) {
@@ -63,6 +63,7 @@ static void fill_step(struct fsm_cmd_plan_step *c)
     c->to = 15;
     c->holder = FSM_SERVER_NONE;
     c->acker = 0;
+    c->partners = 0x0180;
     FILL(c->target);
     for (int i = 0; i < FSM_SERVERS_MAX; i++) {
         c->found[i].set = i != 3;
@@ -123,6 +124,7 @@ static void fill_command(struct fsm_command *c, enum fsm_command_kind kind)
     case CMD_PLAN_BEGIN:
         FILL(c->u.plan_begin.cluster);
         c->u.plan_begin.kind = PLAN_CLOSE;
+        c->u.plan_begin.partners = c->u.plan_begin.k = FSM_ACKS_MAX;
         c->u.plan_begin.epoch = UINT64_MAX;
         c->u.plan_begin.from = 1;
         c->u.plan_begin.to = FSM_SERVER_NONE;
@@ -847,13 +849,13 @@ static void no_field_was_added_without_its_bytes(void **arg)
     assert_int_equal(sizeof(struct view_observation), 12272);
     assert_int_equal(sizeof(struct fsm_server), 704);
     assert_int_equal(sizeof(struct fsm_reign), 688);
-    assert_int_equal(sizeof(struct fsm_cluster), 14696);
+    assert_int_equal(sizeof(struct fsm_cluster), 14704);
     assert_int_equal(sizeof(struct fsm_plan), 20192);
     assert_int_equal(sizeof(struct fsm_event), 1944);
     assert_int_equal(sizeof(struct fsm_dedup), 40);
-    assert_int_equal(sizeof(struct fsm_cmd_plan_step), 19968);
+    assert_int_equal(sizeof(struct fsm_cmd_plan_step), 19976);
     assert_int_equal(sizeof(struct fsm_cmd_plan_begin), 1704);
-    assert_int_equal(sizeof(struct fsm_cluster_spec), 3548);
+    assert_int_equal(sizeof(struct fsm_cluster_spec), 3552);
 }
 
 static void damaged_observations_never_pass_unchecked(void **arg)
