@@ -54,7 +54,9 @@ def wait_waiting(master):
 @pytest.mark.mysql
 def test_master_and_one_acker_are_lost(stage):
     """Only the lost acker and one survivor have the last rows, and that survivor is not the backup."""
-    stage.set_up(ackers=2)
+    stage.cluster.start()
+    stage.group.start()
+    stage.group.add_cluster(stage.cluster.file(ackers=2))
     db1, db2, db3, db4 = stage.cluster.servers
     wait_reign(stage, db1, 2, db2, db3, db4)
     assert "acknowledged by 2 of db2, db3, db4" in stage.group.regent("status", check=False)[1]
