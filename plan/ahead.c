@@ -6,11 +6,10 @@
 #include "plan/ahead.h"
 
 #include "lib/base/mark.h"
+#include "plan/errant.h"
 #include "plan/evidence.h"
 #include "plan/position.h"
 #include "plan/words.h"
-
-enum { SOURCE_REFUSES = 1236 };
 
 /* The newest reading of the master; NULL when it cannot be read, is another server, or is closed. */
 static const struct view_observation *open_master(const struct work *w)
@@ -28,12 +27,10 @@ bool ahead_seems(const struct work *w, uint8_t server)
         return false;
     const struct view_channel *ch = evidence_channel_from(w->cluster, &o->facts, w->cluster->master);
     if (ch == NULL || evidence_is_foreign(w->cluster, server, &o->facts)) return false;
-    if (w->cluster->flavour != FLAVOUR_MARIADB) {
-        /* MySQL sends a transaction before it counts as executed, so only its own refusal is a proof. */
-        return ch->io_errno == SOURCE_REFUSES &&
-               position_has_own(w->cluster->flavour, ch->received, master->facts.binlog, &master->facts);
-    }
-    return position_is_ahead(w->cluster->flavour, ch->received, master->facts.binlog, master->facts.server_id);
+    enum fsm_flavour flavour = w->cluster->flavour;
+    if (!position_is_ahead_of(flavour, ch->received, &master->facts)) return false;
+    /* On MySQL the replica itself may have used a number of the master. */
+    return !errant_is_in(w, ch->received) || position_is_ahead_of(flavour, ch->retrieved, &master->facts);
 }
 
 bool ahead_of_master(const struct work *w, uint8_t server)

@@ -59,9 +59,7 @@ static void explain_by_master(const struct work *w, struct gtid_set *rest, const
     if (m != NULL) explain(rest, m->binlog);
     for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
         const struct view_channel *ch = evidence_channel_from(w->cluster, facts_of(w, i), master);
-        if (ch == NULL) continue;
-        explain(rest, ch->retrieved);
-        if (uuid[0] == '\0') uuid = ch->source_uuid;
+        if (ch != NULL && uuid[0] == '\0') uuid = ch->source_uuid;
     }
     explain_by_author(rest, position, uuid);
     /* Parallel appliers leave gaps in what is executed. */
@@ -69,18 +67,18 @@ static void explain_by_master(const struct work *w, struct gtid_set *rest, const
     if (newest != NULL && !evidence_is_foreign(w->cluster, master, &newest->facts)) explain(rest, newest->facts.binlog);
 }
 
-/* True when the state has a position of one of these reigns. */
-static bool explain_by_reigns(const struct work *w, struct gtid_set *rest, const char *position,
-                              const struct fsm_reign *reigns, uint8_t reigns_n)
+static void explain_by_channels(const struct work *w, struct gtid_set *rest, uint8_t master)
 {
-    bool has_position = false;
-    for (const struct fsm_reign *r = reigns; r < reigns + reigns_n; r++) {
-        if (r->is_prepared || r->loss_accepted) continue;
-        explain_by_master(w, rest, position, r->master);
-        explain(rest, r->since);
-        has_position |= r->since[0] != '\0';
+    for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
+        const struct view_channel *ch = evidence_channel_from(w->cluster, facts_of(w, i), master);
+        bool counts = w->cluster->servers[i].state != SERVER_QUARANTINED || fsm_set_has(choose_ackers(w->cluster), i);
+        if (ch != NULL && counts) explain(rest, ch->retrieved);
     }
-    return has_position;
+}
+
+static bool may_write(const struct fsm_reign *reign)
+{
+    return !reign->is_prepared && !reign->loss_accepted;
 }
 
 /* The master began at the target of its promotion, and a failover that did not finish has spread its own target. */
@@ -114,18 +112,44 @@ static bool explain_by_replicas(const struct work *w, struct gtid_set *rest)
     return has_two;
 }
 
-static bool find(const struct work *w, const char *position, struct gtid_set *rest)
+/* Those that the master is not known to have. After REVOKE only the target speaks for the reigns that it has ended. */
+static bool find_unknown(const struct work *w, const char *position, struct gtid_set *rest)
 {
     const struct fsm_cluster *c = w->cluster;
+    bool has_position = false;
     if (c->flavour == FLAVOUR_MARIADB || c->epoch == 0 || gtid_set_parse(rest, position) != 0) return false;
-    bool has_position = explain_by_reigns(w, rest, position, c->reigns, c->reigns_n);
-    if (fsm_plan_holds_reigns(w->plan)) {
-        has_position |= explain_by_reigns(w, rest, position, w->plan->ended_reigns, w->plan->ended_reigns_n);
+    for (const struct fsm_reign *r = c->reigns; r < c->reigns + c->reigns_n; r++) {
+        if (!may_write(r)) continue;
+        explain_by_master(w, rest, position, r->master);
+        explain(rest, r->since);
+        has_position |= r->since[0] != '\0';
     }
     if (rest->sids_n == 0) return false;
     has_position |= explain_by_targets(w, rest);
     bool can_compare = last_facts(w, c->master) != NULL || explain_by_replicas(w, rest) || has_position;
     return can_compare && rest->sids_n > 0;
+}
+
+/* Those of them that no channel from the master has brought. */
+static bool find(const struct work *w, const char *position, struct gtid_set *rest)
+{
+    if (!find_unknown(w, position, rest)) return false;
+    for (const struct fsm_reign *r = w->cluster->reigns; r < w->cluster->reigns + w->cluster->reigns_n; r++) {
+        if (may_write(r)) explain_by_channels(w, rest, r->master);
+    }
+    return rest->sids_n > 0;
+}
+
+static bool has_unknown(const struct work *w, const char *position)
+{
+    struct gtid_set unknown;
+    return find_unknown(w, position, &unknown);
+}
+
+/* For a position that is known to have some. */
+static bool find_any(const struct work *w, const char *position, struct gtid_set *rest)
+{
+    return find(w, position, rest) || find_unknown(w, position, rest);
 }
 
 bool errant_is_in(const struct work *w, const char *position)
@@ -146,7 +170,7 @@ void errant_leave_out(const struct work *w, char position[FSM_GTID_SIZE])
 void errant_add(const struct work *w, const char *position, struct text *t)
 {
     struct gtid_set errant;
-    if (find(w, position, &errant)) gtid_set_add_brief(&errant, t);
+    if (find_any(w, position, &errant)) gtid_set_add_brief(&errant, t);
 }
 
 bool errant_check(const struct work *w, uint8_t server, uint8_t master, struct text *t)
@@ -155,6 +179,7 @@ bool errant_check(const struct work *w, uint8_t server, uint8_t master, struct t
     struct gtid_set rest;
     if (w->cluster->flavour == FLAVOUR_MARIADB || gtid_set_parse(&rest, f->executed) != 0) return false;
     explain_by_master(w, &rest, f->executed, master);
+    explain_by_channels(w, &rest, master);
     for (uint8_t i = f->channels_n; i < f->channels_n + f->outside_n; i++) {
         explain(&rest, f->channels[i].retrieved);
         explain_by_author(&rest, f->executed, f->channels[i].source_uuid);
@@ -177,7 +202,7 @@ static bool would_skip(const struct work *w, uint8_t server)
 {
     struct gtid_set errant;
     for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
-        if (i == server || !find(w, choose_received(w, server), &errant)) continue;
+        if (i == server || !find_any(w, choose_received(w, server), &errant)) continue;
         explain(&errant, facts_of(w, i)->binlog);
         /* Its source may have sent them after its last probe. */
         const struct view_channel *ch = evidence_channel_from(w->cluster, facts_of(w, server), i);
@@ -202,6 +227,17 @@ static const struct view_observation *read_master(const struct work *w)
     return m != NULL && !evidence_is_foreign(w->cluster, w->cluster->master, &m->facts) ? m : NULL;
 }
 
+/* Retrieved_Gtid_Set outlives a change of the source, so it may hide what another server of the cluster wrote. */
+static bool has_brought_along(const struct work *w, const char *position)
+{
+    struct gtid_set unknown;
+    if (!find_unknown(w, position, &unknown)) return false;
+    for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
+        if (i != w->cluster->master && gtid_set_has_uuid(&unknown, facts_of(w, i)->mysql.uuid)) return true;
+    }
+    return false;
+}
+
 /* A replica of the backup may be ahead of every older reading. So the master must have been read after the replica had
  * them, unless they have the replica's own UUID. */
 static bool is_certain(const struct work *w, uint8_t server, const struct view_observation *master)
@@ -210,7 +246,11 @@ static bool is_certain(const struct work *w, uint8_t server, const struct view_o
         const struct view_observation *o = &w->in->view->managers[m].servers[server];
         if (!evidence_heard(w->in->view, m) || !evidence_ok(w->cluster, o)) continue;
         int64_t had_ms = o->facts.unmoved_ms > o->age_ms ? o->facts.unmoved_ms : o->age_ms;
-        if (evidence_is_after(master, had_ms) && errant_is_in(w, o->facts.executed)) return true;
+        if (!evidence_is_after(master, had_ms)) continue;
+        /* A commit under another UUID shows on the master only when it no longer waits. */
+        int64_t acked_ms = master->facts.acked_ms;
+        bool shows_all = master->facts.wait_sessions == 0 || (acked_ms >= 0 && acked_ms < had_ms);
+        if (errant_is_in(w, o->facts.executed) || (shows_all && has_brought_along(w, o->facts.executed))) return true;
     }
     return has_written(w, server);
 }
@@ -229,7 +269,7 @@ static bool is_replica(const struct work *w, uint8_t server)
 static bool is_suspect(const struct work *w, uint8_t server)
 {
     if (w->cluster->servers[server].state != SERVER_MEMBER || !is_replica(w, server)) return false;
-    return errant_is_in(w, facts_of(w, server)->executed) && overrun_find(w, server) == NULL;
+    return has_unknown(w, facts_of(w, server)->executed) && overrun_find(w, server) == NULL;
 }
 
 static struct text propose(struct work *w, uint8_t server, enum fsm_server_state state)
@@ -269,7 +309,7 @@ bool errant_release(struct work *w)
         if (!errant_is_quarantined(&w->cluster->servers[i]) || !is_replica(w, i)) continue;
         work_look_again(w); /* No event reports a cure. */
         if (!follow_has_master(w) || !work_is_read_since(w, i) || fsm_set_has(choose_given_up(w), i)) continue;
-        if (errant_is_in(w, choose_received(w, i)) || filter_problem(w, i) != NULL) continue;
+        if (has_unknown(w, choose_received(w, i)) || filter_problem(w, i) != NULL) continue;
         struct text reason = propose(w, i, SERVER_MEMBER);
         text_add(&reason, "the master has all its transactions now");
         WORK_WHY(w, "%s has no errant transaction any more: it is a member again", work_name(w, i));
@@ -304,9 +344,10 @@ bool errant_report(const struct fsm_state *state, const struct fsm_cluster *clus
     if (view == NULL || cluster->epoch == 0) return false;
     if (!errant_is_quarantined(&cluster->servers[server])) {
         if (cluster->plan != 0 || !is_suspect(&w, server)) return false;
+        if (!errant_is_in(&w, choose_received(&w, server))) return false;
         if (read_master(&w) != NULL && !is_certain(&w, server, read_master(&w))) return false;
     }
-    if (cluster->reigns_n == 0 || !errant_is_in(&w, choose_received(&w, server))) return false;
+    if (!has_unknown(&w, choose_received(&w, server))) return false;
     text_add(t, ERRANT_REASON " (");
     errant_add(&w, choose_received(&w, server), t);
     text_add(t, "), so it is neither promoted nor made an acker: ");

@@ -4,6 +4,8 @@
  * member, and plan/kind_follow.c repoints it when possible); a replica has transactions that the new master lacks (it
  * is quarantined). */
 #include "lib/base/mark.h"
+#include "plan/choose.h"
+#include "plan/errant.h"
 #include "plan/events.h"
 #include "plan/evidence.h"
 #include "plan/failover.h"
@@ -113,12 +115,22 @@ static bool is_shrinking(const struct work *w, fsm_set off)
     return (reign->ackers & ~off) != fsm_plan_ackers(w->plan);
 }
 
+/* MySQL takes a replica that has a part of the old master's tail, so one that REVOKE has missed is read first. */
+static bool may_follow(const struct work *w, uint8_t server)
+{
+    if (w->cluster->flavour == FLAVOUR_MARIADB || w->plan->kind != PLAN_FAILOVER) return true;
+    if (w->plan->found[server].set || work_outcome(w, server, VERB_FOLLOW) != NULL) return true;
+    const struct view_observation *o = evidence_self(w->in->view, server);
+    if (!evidence_ok(w->cluster, o) || !evidence_is_after(o, work_step_ms(w))) return false;
+    return !errant_is_in(w, choose_received(w, server));
+}
+
 bool failover_repoint_others(struct work *w)
 {
     fsm_set hopeless = 0, awaited = find_missing(w, &hopeless);
     events_hand_over(w, work_ask(w, w->plan->to, VERB_CLEAR));
     for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
-        if (fsm_set_has(awaited, i)) work_source(w, work_ask(w, i, VERB_FOLLOW), w->plan->to);
+        if (fsm_set_has(awaited, i) && may_follow(w, i)) work_source(w, work_ask(w, i, VERB_FOLLOW), w->plan->to);
     }
     if (work_step_ms(w) >= APPLYING_MS) awaited &= ~find_applying(w, awaited);
     WORK_WHY(w, "%s is open; the other replicas are repointed to it", work_name(w, w->plan->to));

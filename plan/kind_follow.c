@@ -171,9 +171,11 @@ static bool is_amiss(const struct work *w, uint8_t server, const struct view_fac
     return is_stopped(w, f) || is_held_up(w, f) || (is_returning(w, server) && ch != NULL && !ch->applier);
 }
 
-static bool was_restarted(const struct view_channel *ch)
+/* A restart takes MariaDB's received position, and MySQL's Source_Server_Id. */
+static bool was_restarted(const struct work *w, const struct view_channel *ch)
 {
-    return ch->io == VIEW_IO_NO && !ch->applier && ch->received[0] == '\0';
+    bool has_forgotten = w->cluster->flavour == FLAVOUR_MARIADB ? ch->received[0] == '\0' : ch->source_server_id == 0;
+    return ch->io == VIEW_IO_NO && !ch->applier && has_forgotten;
 }
 
 /* True when a plan of ours changed it last, and ended before it could finish. */
@@ -247,10 +249,10 @@ static const char *refusal(const struct work *w, uint8_t server)
                "server; else save its data directory, then rebuild it";
     }
     if (has_error(ch)) return ADVICE(f, "it stopped on an error: correct its cause, then ", ADVICE_START, " there");
-    if (!ch->gtid && !was_restarted(ch)) {
+    if (!ch->gtid && !was_restarted(w, ch)) {
         return ADVICE(f, "it replicates without GTID: ", ADVICE_CHANGE_TO_GTID, " there");
     }
-    bool is_ours_to_start = was_restarted(ch) || was_left(w, server) || has_given_up(ch) || is_held_up(w, f) ||
+    bool is_ours_to_start = was_restarted(w, ch) || was_left(w, server) || has_given_up(ch) || is_held_up(w, f) ||
                             was_passed_over(w, server) || is_locked_out(w, f) || has_old_address(w, f) ||
                             is_returning(w, server);
     if (!is_ours_to_start && ch->io != VIEW_IO_NO) {
@@ -265,7 +267,7 @@ static const char *refusal(const struct work *w, uint8_t server)
     if (is_diverged(w, server)) {
         return "it has transactions that the master lacks: save its data directory, then rebuild it";
     }
-    if (has_backlog(w->cluster, f) && !ch->applier && !is_returning(w, server)) {
+    if (has_backlog(w->cluster, f) && !ch->applier && !is_returning(w, server) && !was_restarted(w, ch)) {
         return ADVICE(f, "its applier was stopped by hand: ", ADVICE_START,
                       " when it may resume; the master has all that its relay log holds");
     }
@@ -340,7 +342,7 @@ static bool backs_off(const struct work *w, uint8_t server)
 static bool awaits_applier(const struct work *w, uint8_t server)
 {
     const struct view_facts *f = facts_of(w, server);
-    if (!has_backlog(w->cluster, f)) return false;
+    if (!has_backlog(w->cluster, f) || was_restarted(w, only_channel(f))) return false;
     return !is_returning(w, server) || (f->channels[0].applier && f->channels[0].io != VIEW_IO_YES);
 }
 
@@ -378,7 +380,7 @@ static const char *find_cause(const struct work *w, uint8_t server, const char *
         *text = "its source has another address now";
         return "source-moved";
     }
-    if (was_restarted(ch)) {
+    if (was_restarted(w, ch)) {
         *text = "restarted since it last received";
         return "replica-restarted";
     }

@@ -1,11 +1,15 @@
 /* Which errors of replication are temporary. See passing.h. PURE.
  *
  * The numbers are those of MariaDB and MySQL; 1595 is what a receiver reports when it could not queue an event, because
- * another channel's receiver was stopped (mysql/mariadb/verb_outside.c). */
+ * another channel's receiver was stopped (mysql/mariadb/verb_outside.c). MySQL reports 13117 when a receiver
+ * connects again after its semi-sync flag was switched off, and 13120 when it loses its source while it registers. */
 #include "plan/passing.h"
 
 #include "lib/base/must.h"
 #include "plan/advice.h"
+
+/* A login by caching_sha2_password needs TLS or the source's public key, once the source has emptied its cache. */
+enum { MYSQL_NEEDS_KEY = 2061, MYSQL_ACCOUNT_LOCKED = 3118 };
 
 static bool has(const uint32_t *errors, unsigned n, uint32_t error)
 {
@@ -18,13 +22,23 @@ static bool has(const uint32_t *errors, unsigned n, uint32_t error)
 bool passing_receiver_error(uint32_t error)
 {
     static const uint32_t errors[] = {1040, 1042, 1043, 1044, 1045, 1053, 1129, 1130, 1152, 1158, 1159, 1160, 1161,
-                                      1184, 1203, 1226, 1595, 1698, 1820, 1862, 1927, 4151};
+                                      1184, 1203, 1226, 1595, 1698, 1820, 1862, 1927, 4151, 3118, 13117, 13120};
     return has(errors, ARRAY_LEN(errors), error) || (error >= 2000 && error < 3000); /* The client library's. */
 }
 
 bool passing_is_login_refused(uint32_t error)
 {
-    return error == 1045 || error == 1698 || error == VIEW_ACCOUNT_LOCKED;
+    return error == 1045 || error == 1698 || error == MYSQL_NEEDS_KEY || passing_is_account_locked(error);
+}
+
+bool passing_is_account_locked(uint32_t error)
+{
+    return error == VIEW_ACCOUNT_LOCKED || error == MYSQL_ACCOUNT_LOCKED;
+}
+
+bool passing_source_refuses(uint32_t error)
+{
+    return error == 1236 || error == 13114; /* MariaDB, MySQL. */
 }
 
 /* Lock wait, deadlock, read lock, memory, killed, and statements that took too long. */

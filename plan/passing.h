@@ -9,6 +9,10 @@ bool passing_receiver_error(uint32_t error);
 
 /* True when the source refuses the receiver's account. */
 bool passing_is_login_refused(uint32_t error);
+bool passing_is_account_locked(uint32_t error);
+
+/* True when the source has purged the binary log that the replica asks for, or never had it. */
+bool passing_source_refuses(uint32_t error);
 
 /* True when the applier was stopped by a lock, a time limit, or a killed session, not by the data; and its receiver
  * runs, so the relay log stays when the applier is started again. */

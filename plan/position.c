@@ -90,6 +90,13 @@ bool position_is_ahead(enum fsm_flavour flavour, const char *a, const char *b, u
     return false;
 }
 
+bool position_is_ahead_of(enum fsm_flavour flavour, const char *a, const struct view_facts *author)
+{
+    if (text_equal(a, author->binlog)) return false;
+    if (has_sets(flavour)) return position_has_own(flavour, a, author->binlog, author);
+    return position_is_ahead(flavour, a, author->binlog, author->server_id);
+}
+
 static bool add_set(char out[FSM_GTID_SIZE], const char *a, const char *b)
 {
     struct gtid_set sa, sb;

@@ -29,8 +29,10 @@ bool position_has_others(const char *a, const char *b, const struct view_facts *
 
 /* True when 'a' ends, in a domain that 'b' has too, with a transaction of server 'id' and a greater number than the
  * last of 'b'. When 'b' is the binary log of that server, read later than 'a', then this log lacks transactions that
- * the server once sent. Always false for sets: MySQL itself refuses such a replica. */
+ * the server once sent. Always false for sets. */
 bool position_is_ahead(enum fsm_flavour flavour, const char *a, const char *b, uint32_t id);
+/* The same for either flavour, with the binary log of a server that was read. */
+bool position_is_ahead_of(enum fsm_flavour flavour, const char *a, const struct view_facts *author);
 
 /* How many transactions of 'b' are not in 'a', by their numbers; UINT64_MAX when one of them cannot be read. */
 uint64_t position_lacks(enum fsm_flavour flavour, const char *a, const char *b);

@@ -15,6 +15,7 @@
 #include "plan/ackers.h"
 #include "plan/advice.h"
 #include "plan/evidence.h"
+#include "plan/passing.h"
 #include "plan/position.h"
 
 enum {
@@ -115,7 +116,7 @@ bool proof_may_acknowledge(const struct work *w, const struct view_facts *f, uin
 {
     if (MUTANT(ignore_strangers)) return false;
     const struct view_channel *ch = evidence_channel_from(w->cluster, f, master);
-    if (ch != NULL && ch->io != VIEW_IO_YES && ch->io_errno == VIEW_ACCOUNT_LOCKED) return false; /* A2 */
+    if (ch != NULL && ch->io != VIEW_IO_YES && passing_is_account_locked(ch->io_errno)) return false; /* A2 */
     if (ch == NULL && is_left_behind(w, f)) return false;
     return f->replica_on || (f->replica_enabled && ch != NULL);
 }
@@ -197,7 +198,7 @@ static bool is_ahead(const struct work *w, uint8_t master, const struct view_obs
                      const struct view_observation *m)
 {
     const struct view_channel *ch = evidence_channel_from(w->cluster, &acker->facts, master);
-    return ch != NULL && position_is_ahead(w->cluster->flavour, ch->received, m->facts.binlog, m->facts.server_id);
+    return ch != NULL && position_is_ahead_of(w->cluster->flavour, ch->received, &m->facts);
 }
 
 bool proof_find(const struct work *w, uint8_t master, fsm_set ackers, struct proof *proof)

@@ -14,10 +14,9 @@
 #include "plan/evidence.h"
 #include "plan/filter.h"
 #include "plan/overrun.h"
+#include "plan/passing.h"
 #include "plan/position.h"
 #include "plan/proof.h"
-
-enum { SOURCE_REFUSES = 1236 }; /* The source lacks the GTID, or has purged what follows it. */
 
 /* The reason of the quarantine, which is all that the state has of that decision. */
 static const char being_rebuilt[] = "it is being rebuilt: it becomes a member when it replicates from the master, has "
@@ -125,7 +124,7 @@ static void judge_channel(const struct work *w, struct returning *r)
                "");
     } else if (position_has_own(w->cluster->flavour, f->binlog, f->executed, f)) {
         hinder(r, RETURNING_REBUILD, "it was written to after it became a replica", "");
-    } else if (f->channels[0].io_errno == SOURCE_REFUSES) {
+    } else if (passing_source_refuses(f->channels[0].io_errno)) {
         hinder(r, RETURNING_COMMAND, "the master refuses it as a replica: it lacks the last transaction of this "
                                      "server, or has purged what came after it", "");
     }

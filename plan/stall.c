@@ -54,7 +54,7 @@ static bool has_what_waits(const struct work *w, uint8_t server)
     const struct view_facts *m = facts_of(w, w->cluster->master);
     const struct view_channel *ch = evidence_channel_from(w->cluster, facts_of(w, server), w->cluster->master);
     if (m->wait_sessions == 0 || m->stalled_ms < STALLED_MS) return false;
-    if (ch == NULL || position_is_ahead(w->cluster->flavour, ch->received, m->binlog, m->server_id)) return false;
+    if (ch == NULL || position_is_ahead_of(w->cluster->flavour, ch->received, m)) return false;
     return position_contains(w->cluster->flavour, ch->received, m->binlog);
 }
 

@@ -25,7 +25,7 @@ enum {
     VIEW_UUID_SIZE = 37,
 };
 
-/* Errors of a receiver, by MariaDB's numbers. MySQL's probe translates its own. */
+/* MariaDB's error of a receiver; plan/passing.h knows those of both flavours. */
 enum { VIEW_ACCOUNT_LOCKED = 4151 };
 #define VIEW_WAITS_FOR_SPACE "Waiting for someone to free space" /* State of a session or an applier. */
 

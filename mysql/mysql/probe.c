@@ -7,6 +7,7 @@
 #include <string.h>
 #include <strings.h>
 
+#include "lib/longtext.h"
 #include "mysql/commits.h"
 #include "mysql/facts.h"
 #include "mysql/mysql/module.h"
@@ -252,7 +253,8 @@ static void explain(const struct db_result *result, const struct view_facts *fac
     size_t length = strlen(db_text(&in, 0, "gtid_executed"));
 
     if (length >= FSM_GTID_SIZE && facts->executed[0] == '\0') {
-        text_addf(error, "its gtid_executed has %zu characters, and is beyond the limits (docs/limits.md)", length);
+        text_addf(error, "its gtid_executed has %zu characters, and Regent reads at most %d, with %d intervals: see"
+                         " docs/limits.md", length, LONGTEXT_MAX, GTID_INTERVALS_MAX);
     } else {
         text_add(error, "the answer to the probe does not have the expected shape");
     }

@@ -8,6 +8,8 @@
  * and reports that, and the relay log stays. */
 #include "lib/base/mutant.h"
 #include "mysql/verbs/verbs.h"
+#include "plan/passing.h"
+#include "plan/position.h"
 
 enum {
     STAGE_STOPPED = 1u << 0,
@@ -19,15 +21,6 @@ enum {
     STAGE_SHARED = 1u << 6, /* The source has refused the server's own account. */
     STAGE_RESUMED = 1u << 7,
 };
-
-/* A login by caching_sha2_password needs TLS or the source's public key, once the source has emptied its cache. */
-enum { NEEDS_KEY = 2061 };
-
-/* The source has purged the binlog that the replica asks for, or never had it. */
-static bool cannot_send(uint32_t error)
-{
-    return error == 1236 || error == 13114; /* MariaDB, MySQL. */
-}
 
 /* True when the applier of the only channel can be started without its receiver. */
 static bool can_continue(const struct script *s)
@@ -120,6 +113,9 @@ enum verb_next script_revoke(struct script *s)
         s->run->outcome.forgotten |= is_to_revoke(s, &s->facts->channels[c]) && s->dialect->has_forgotten(s, c);
     }
     s->run->outcome.stuck = !script_has_all_received(s) && !script_is_applying(s->facts);
+    /* After a restart: such a server could be neither promoted nor fetched from. */
+    bool may_apply = s->run->outcome.stuck && can_continue(s) && s->facts->channels[0].sql_errno == 0;
+    if (may_apply && script_once(s, STAGE_APPLIER)) return send_start_applier(s);
     if (!s->run->outcome.forgotten) return script_done(s);
     if (s->dialect->keeps_relay_log) return script_fail(s, SCRIPT_RELAY_LOG_DROPPED);
     return script_fail(s,
@@ -152,7 +148,8 @@ enum verb_next script_apply(struct script *s)
     if (MUTANT(open_unapplied) || script_has_executed(s)) return script_done(s);
     if (script_is_past(s)) return script_fail_past(s, "not to be promoted");
     if (!script_contains(s, s->run->reading.received, target)) {
-        return script_fail(s, "the target %s was not received: received is %s", target, s->run->reading.received);
+        return script_fail(s, "the target %s was not received: received is %s",
+                           POSITION_PAIR(target, s->run->reading.received));
     }
     s->run->outcome.busy = script_is_applying(facts);
     if (s->run->outcome.busy) return await_applier(s, "the applier to execute the target");
@@ -174,8 +171,8 @@ enum verb_next script_drain(struct script *s)
         return script_failed(s);
     }
     if (script_waited_ms(s) < verb->patience_ms || script_has_holder(s)) return await_applier(s, "the master's writes");
-    return script_fail(s, "it lags behind the master: try again when it has caught up (%s of %s)", position,
-                       verb->target);
+    return script_fail(s, "it lags behind the master: try again when it has caught up (%s of %s)",
+                       POSITION_PAIR(position, verb->target));
 }
 
 /* --- pointing at a source --- */
@@ -259,7 +256,7 @@ static enum verb_next point(struct script *s, bool is_acker)
     if (facts->channels_n > 1) return script_fail(s, "the server has %u channels, expected one", facts->channels_n);
     if ((s->run->stage & STAGE_POINTED) != 0) {
         if (channel != NULL && channel->io == VIEW_IO_NO && channel->io_errno != 0) {
-            s->run->outcome.refused = cannot_send(channel->io_errno);
+            s->run->outcome.refused = passing_source_refuses(channel->io_errno);
             return script_fail(s, "the receiver stopped with error %u: %s", channel->io_errno, channel->error);
         }
         return script_poll(s, "the receiver to connect");
@@ -308,7 +305,7 @@ static bool has_own_account_failed(const struct script *s)
 
     if ((s->run->stage & STAGE_POINTED) == 0 || own_account(s) == NULL || channel == NULL) return false;
     uint32_t error = channel->io != VIEW_IO_YES ? channel->io_errno : 0;
-    return error != 0 && !cannot_send(error) && error / 1000 != 2;
+    return error != 0 && !passing_source_refuses(error) && error / 1000 != 2;
 }
 
 /* True when the source refuses the account that the channel had before, or the verb asks for another one. A restart of
@@ -318,8 +315,7 @@ static bool needs_other_account(const struct script *s)
     const struct view_channel *channel = the_channel(s);
     const char *wanted = s->run->verb.account;
     uint32_t error = channel->io == VIEW_IO_CONNECTING ? channel->io_errno : 0;
-    bool is_refused = error == 1045 || error == 1698 || error == VIEW_ACCOUNT_LOCKED || error == 3118 ||
-                      error == NEEDS_KEY;
+    bool is_refused = passing_is_login_refused(error);
 
     if ((s->run->stage & STAGE_POINTED) != 0) return false;
     return is_refused || (wanted[0] != '\0' && !text_equal(channel->user, wanted));

@@ -5,6 +5,7 @@
  * the server stays read-only; REIGN_ROW may wait for an ack for ever, so it has a session of its own. */
 #include "lib/base/mutant.h"
 #include "mysql/verbs/verbs.h"
+#include "plan/position.h"
 
 enum { STAGE_DID = 1u << 0, STAGE_EVENTS = 1u << 1, STAGE_OUTSIDE = 1u << 2, STAGE_CUT_OFF = 1u << 3 };
 
@@ -98,12 +99,12 @@ enum verb_next script_promote(struct script *s)
         return script_fail_past(s, "not promoted");
     }
     if (!MUTANT(open_unapplied) && !script_has_executed(s)) {
-        return script_fail(s, "not promoted: executed %s does not contain the target %s", facts->executed,
-                           s->run->verb.target);
+        return script_fail(s, "not promoted: executed %s does not contain the target %s",
+                           POSITION_PAIR(facts->executed, s->run->verb.target));
     }
     if (!MUTANT(open_unapplied) && !script_has_all_received(s)) {
-        return script_fail(s, "not promoted: executed %s does not contain all that was received, %s", facts->executed,
-                           s->run->reading.received);
+        return script_fail(s, "not promoted: executed %s does not contain all that was received, %s",
+                           POSITION_PAIR(facts->executed, s->run->reading.received));
     }
     if (script_is_receiving(facts)) {
         return script_fail(s, "not promoted: its receiver runs, so it was started again after it was revoked");
@@ -300,8 +301,8 @@ enum verb_next script_clear(struct script *s)
         return script_fail(s, "not cleared: the server still replicates from another one");
     }
     if (!discards && !script_has_all_received(s)) {
-        return script_fail(s, "not cleared: executed %s does not contain all that was received, %s", facts->executed,
-                           s->run->reading.received);
+        return script_fail(s, "not cleared: executed %s does not contain all that was received, %s",
+                           POSITION_PAIR(facts->executed, s->run->reading.received));
     }
     if (!script_once(s, STAGE_DID)) return script_fail(s, "the channel is still there after its reset");
     script_block(s);

@@ -180,12 +180,36 @@ static void older_reading_of_the_master_raises_no_alarm(void **arg)
     w->servers[1].received += 3;
     more[2].retrieved = UUID(3) ":10";
     more[3].written = UUID(9) ":1"; /* Its channel was set up again since. */
-    w->servers[3].moved_at = w->now;
+    w->servers[2].moved_at = w->servers[3].moved_at = w->now;
     run(400);
     for (uint8_t i = 1; i < 4; i++) {
         assert_int_equal(c->servers[i].state, SERVER_MEMBER);
         assert_string_equal(report(i), "");
     }
+}
+
+static void transaction_of_an_earlier_source_is_found(void **arg)
+{
+    (void)arg;
+    const struct fsm_cluster *c = begin(true);
+    more[2].written = more[3].retrieved = UUID(3) ":10";
+    run(200);
+    assert_true(errant_is_quarantined(&c->servers[2]) && errant_is_quarantined(&c->servers[3]));
+}
+
+static void replica_that_returns_with_a_tail_is_not_repointed(void **arg)
+{
+    (void)arg;
+    const struct fsm_cluster *c = begin(true);
+    w->servers[3].alive = false;
+    kill_master(false);
+    run(600);
+    assert_int_equal(first_plan(PLAN_FAILOVER)->step, STEP_REPOINT);
+    more[3].retrieved = MASTER ":106-110";
+    w->servers[3].alive = true;
+    run(600);
+    assert_int_equal(c->master, 1);
+    assert_int_equal(w->servers[3].source, 0);
 }
 
 static void last_moment_write_stays_out_of_the_target(void **arg)
@@ -360,6 +384,8 @@ int main(void)
         cmocka_unit_test_teardown(errant_backup_is_replaced_until_it_is_cured, end),
         cmocka_unit_test_teardown(number_of_the_master_has_no_cure, end),
         cmocka_unit_test_teardown(older_reading_of_the_master_raises_no_alarm, end),
+        cmocka_unit_test_teardown(transaction_of_an_earlier_source_is_found, end),
+        cmocka_unit_test_teardown(replica_that_returns_with_a_tail_is_not_repointed, end),
         cmocka_unit_test_teardown(last_moment_write_stays_out_of_the_target, end),
         cmocka_unit_test_teardown(last_write_of_the_master_counts_under_any_uuid, end),
         cmocka_unit_test_teardown(write_that_only_an_errant_acker_has_is_not_given_up, end),
