@@ -99,14 +99,6 @@ void check_kept_demoted(struct check_site *cs, const struct fsm_cluster *c)
     }
 }
 
-static bool is_saved(const struct check_site *cs, unsigned server, const struct mysqld_trx *trx)
-{
-    struct gtid_pos until;
-    MUST(gtid_pos_parse(&until, cs->saved[server]) == 0);
-    const struct gtid_domain *last = gtid_pos_last(&until, trx->domain);
-    return last && last->seq >= trx->seq;
-}
-
 /* A transaction may be undone when it is saved, and no client received OK for it. */
 static void on_undo(void *arg, struct mysqld *m, const struct mysqld_trx *trx)
 {
@@ -114,7 +106,7 @@ static void on_undo(void *arg, struct mysqld *m, const struct mysqld_trx *trx)
     unsigned server = 0;
     while (cs->site->servers[server] != m) server++;
     cs->lives[server] = 0; /* It has less than before, as it should. */
-    if (!is_saved(cs, server, trx))
+    if (!mysqld_is_within(m, cs->saved[server], trx))
         world_break(cs->site->world, WORLD_SAFETY, "S5: %u-%u-%llu was undone on %s before it was saved", trx->domain,
                     trx->server, (unsigned long long)trx->seq, name_of(cs, server));
     if (trx->kind != MYSQLD_TRX_WRITE || !check_was_answered(cs, trx->id)) return;

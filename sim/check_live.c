@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "fsm/kind.h"
+#include "plan/errant.h"
 #include "request/report.h"
 #include "sim/check_private.h"
 #include "sim/client.h"
@@ -237,6 +238,7 @@ static bool is_proven_by_ackers(const struct check_site *cs, const struct fsm_cl
 {
     unsigned there = 0, ackers = fsm_set_count(r->ackers);
     if (r->k == 0 || (!r->lossless && (r->opened || r->epoch <= c->epoch))) return false;
+    if (r->opened && !fsm_fences_by_acks(c, r->master)) return false;
     for (uint8_t i = 0; i < c->servers_n; i++) {
         bool is_same = !r->lossless || r->started_s[i] == mysqld_started_s(cs->site->servers[i]);
         there += fsm_set_has(r->ackers, i) && is_up(cs, i) && is_same;
@@ -475,7 +477,7 @@ static bool says_what_to_do(const char *reason)
 static const char *find_promise(const struct check_site *cs, uint8_t server)
 {
     static const char *const reasons[] = {"START SLAVE", "rebuild", "regent failover", "CHANGE MASTER", "Regent tries",
-                                          "check the network"};
+                                          "check the network", "START REPLICA", "CHANGE REPLICATION SOURCE"};
     char buffer[FSM_TEXT_SIZE * 4];
     struct text text = TEXT_ON(buffer);
     struct word word;
@@ -516,7 +518,7 @@ static void check_place(struct check_site *cs, const struct fsm_cluster *c, uint
 {
     const struct fsm_server *s = &c->servers[server];
     const char *how = has_open_master(cs, c) && c->plan == 0 && is_up(cs, server) ? find_astray(cs, c, server) : NULL;
-    if (s->state == SERVER_QUARANTINED && !says_what_to_do(s->reason))
+    if (s->state == SERVER_QUARANTINED && !errant_is_quarantined(s) && !says_what_to_do(s->reason))
         world_break(cs->site->world, WORLD_LIVENESS, "L2: %s is quarantined, and not told what to do: %s",
                     name_of(cs, server), s->reason);
     if (lasts(cs, &cs->astray_since_us[server], how != NULL, PLACE_US))
@@ -529,7 +531,7 @@ static void check_server_told(struct check_site *cs, const struct word *word, ui
 {
     const struct fsm_cluster *c = word->cluster;
     const struct mysqld *m = cs->site->servers[server];
-    char buffer[FSM_TEXT_SIZE * 2];
+    char buffer[FSM_TEXT_SIZE * 4];
     struct text text = TEXT_ON(buffer);
     bool is_ok = text_equal(report_server_health(&word->report, server, &text), "ok");
     bool is_led = has_open_master(cs, c);
@@ -540,6 +542,10 @@ static void check_server_told(struct check_site *cs, const struct word *word, ui
     bool is_in_place = runs(cs, server) && (server == c->master ? mysqld_is_open(m) : follows || is_fleeting);
     if (!is_ok && buffer[0] == '\0')
         world_break(cs->site->world, WORLD_LIVENESS, "L2: nothing says what is wrong with %s", name_of(cs, server));
+    /* That advice depends on the servers' facts, so status has it, and the stored reason has not. */
+    if (errant_is_quarantined(&c->servers[server]) && !is_fleeting && !says_what_to_do(buffer))
+        world_break(cs->site->world, WORLD_LIVENESS, "L2: nothing says what to do with %s: %s", name_of(cs, server),
+                    buffer);
     if (is_ok && !is_in_place)
         world_break(cs->site->world, WORLD_LIVENESS, "L2: %s is not in its place, and is shown as ok",
                     name_of(cs, server));

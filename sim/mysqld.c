@@ -9,7 +9,7 @@
 
 #include "sim/mysqld_private.h"
 
-enum { STOP_US = 60 * SIM_MS, ENGINE_FLUSH_US = SIM_S };
+enum { STOP_US = 60 * SIM_MS, DUMPS_STAY_US = 8 * SIM_S, ENGINE_FLUSH_US = SIM_S };
 
 static struct mysqld *servers; /* Of every world. */
 
@@ -132,7 +132,7 @@ static void set_up_once(struct mysqld *m)
     m->set_at_run_time[0] = m->set_up_master; /* As docs/servers.md says: SET GLOBAL, by a person. */
     m->set_at_run_time[1] = m->set_up_replica && m->set_up_acker;
     if (m->set_up_master) {
-        m->read_only = false;
+        m->read_only = m->super_read_only = false;
         m->set_at_run_time[0] = true;
         m->source_flag = m->commits.is_on = m->set_up_lossless;
     }
@@ -155,8 +155,9 @@ void mysqld_start(struct mysqld *m)
 {
     sim_boot(m->sim, m->node);
     m->now = m->file;
-    MUST(m->now.flavour == FLAVOUR_MARIADB);
     m->read_only = m->now.read_only;
+    m->super_read_only = m->read_only && is_mysql(m);
+    m->acks_n = 1;
     m->replica_flag = m->now.replica_flag;
     m->source_flag = m->commits.is_on = m->now.source_flag;
     m->wait_no_slave = m->now.wait_no_slave;
@@ -173,9 +174,21 @@ void mysqld_start(struct mysqld *m)
 static void on_exit_event(void *arg)
 {
     struct mysqld *m = arg;
+    if (m->is_ready) m->shut_down_file_n = m->log.file_n;
     sim_kill(m->sim, m->node);
 }
 
+static void on_dumps_end(void *arg)
+{
+    struct mysqld *m = arg;
+    for (struct session *s = m->sessions, *next; s; s = next) {
+        next = s->next;
+        if (s->dump) session_kill(s, KILL_SESSION);
+    }
+    sim_after(m->sim, m->node, STOP_US, on_exit_event, m);
+}
+
+/* MySQL lets commits end and answers them; its dump threads are the last to go. */
 static void on_term(void *arg)
 {
     struct mysqld *m = arg;
@@ -183,13 +196,19 @@ static void on_term(void *arg)
     sim_listen(m->sim, m->node, NULL, NULL);
     for (struct session *s = m->sessions, *next; s; s = next) {
         next = s->next;
-        if (!s->dump) session_kill(s, KILL_SESSION);
+        if (!s->dump && !(is_mysql(m) && s->commit)) session_kill(s, KILL_SESSION);
     }
-    sim_after(m->sim, m->node, STOP_US, on_exit_event, m);
+    if (!is_mysql(m) || !m->is_ready) {
+        sim_after(m->sim, m->node, STOP_US, on_exit_event, m);
+        return;
+    }
+    commit_look(m);
+    sim_after(m->sim, m->node, m->dumps ? DUMPS_STAY_US : 0, on_dumps_end, m);
 }
 
 void mysqld_stop(struct mysqld *m)
 {
+    if (m->file.stops_by_kill) sim_kill(m->sim, m->node);
     if (sim_process(m->sim, m->node) != SIM_DEAD) sim_after(m->sim, m->node, 0, on_term, m);
 }
 
@@ -203,6 +222,16 @@ struct mysqld_options mysqld_options(uint32_t server_id)
         .wait_no_slave = true, .after_sync = true, .source_timeout_ms = 4294967295u, .kill_conn_timeout_s = 1,
         .slave_net_timeout_s = 4, .sync_binlog = 1, .flush_log = 1, .sync_relay_log = 1, .max_connections = 100,
         .fsync_us = 300, .fsync_jitter_us = 400, .statement_us = 60, .boot_ms = 150};
+}
+
+struct mysqld_options mysqld_options_of(enum fsm_flavour flavour, uint32_t server_id)
+{
+    struct mysqld_options options = mysqld_options(server_id);
+    if (flavour == FLAVOUR_MARIADB) return options;
+    options.flavour = flavour;
+    options.version = "9.7.4-sim";
+    options.domain_id = server_id;
+    return options;
 }
 
 struct mysqld *mysqld_new(struct sim *sim, const char *name, const struct mysqld_options *options)
@@ -226,6 +255,7 @@ void mysqld_free(struct mysqld *m)
     struct mysqld **at = &servers;
     while (*at != m) at = &(*at)->next;
     *at = m->next;
+    mysqld_drop_procedures(m, UINT32_MAX);
     log_free(&m->log);
     free(m->channel.relay.e);
     free(m);
@@ -329,8 +359,8 @@ bool mysqld_can_acknowledge(const struct mysqld *m)
 {
     if (!mysqld_is_open(m) || m->is_ending) return false;
     if (!m->source_flag || !m->commits.is_on) return true;
-    if (source_clients(m) == 0 && !m->wait_no_slave) return true;
-    return source_has_acker(m);
+    if (source_clients(m) < m->acks_n && !m->wait_no_slave) return true;
+    return source_ackers_n(m) >= m->acks_n;
 }
 
 bool mysqld_has_source_flag(const struct mysqld *m)
@@ -406,7 +436,7 @@ bool mysqld_knows_received(const struct mysqld *m)
 {
     enum { EMPTY_MAX = 512 }; /* As mysql/mariadb/verb_receive.c judges it. */
     const struct channel *c = &m->channel;
-    return !c->exists || c->io != IO_NO || c->received.n > 0 || c->relay.space <= EMPTY_MAX;
+    return is_mysql(m) || !c->exists || c->io != IO_NO || c->received.n > 0 || c->relay.space <= EMPTY_MAX;
 }
 
 static bool has(const struct mysqld *m, const struct mysqld_trx *t)
@@ -449,6 +479,11 @@ static bool holds_all(const struct mysqld *m, const struct mysqld *other)
     const struct relay *r = &other->channel.relay;
     for (size_t i = r->head; i < r->n; i++)
         if (!mysqld_holds(m, &r->e[i].t)) return false;
+    for (unsigned i = 0; is_mysql(m) && i < other->log.last.n; i++) { /* There, the last one of each UUID. */
+        const struct gtid_domain *d = &other->log.last.d[i];
+        if (!mysqld_holds(m, &(struct mysqld_trx){.domain = d->domain, .server = d->server, .seq = d->seq}))
+            return false;
+    }
     return m == other || other->log.n == 0 || mysqld_holds(m, &other->log.e[other->log.n - 1].t);
 }
 
@@ -461,6 +496,7 @@ bool mysqld_can_follow(const struct mysqld *m, const struct mysqld *source)
 {
     size_t purged_n = source->log.purged_n;
     if (!executes(m) || m->channel.sql_errno != 0 || !holds_all(source, m)) return false;
+    if (is_mysql(m)) return set_refusal(source, &m->log.last) == NULL;
     if (purged_n > 0 && !has(m, &source->log.e[purged_n - 1].t)) return false;
     for (unsigned i = 0; i < m->log.last.n; i++) {
         const struct gtid_domain *own = &m->log.last.d[i], *applied = pos_find(&m->log.applied, own->domain);

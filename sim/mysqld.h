@@ -1,4 +1,4 @@
-/* One simulated mysqld: the statements that Regent sends in, struct db_result out, as a real MariaDB would answer.
+/* One simulated mysqld: the statements that Regent sends in, struct db_result out, as MariaDB or MySQL would answer.
  *
  * It is a node of the world (sim/env.h) that listens (sim/net.h) and speaks the session protocol (sim/wire.h); servers
  * replicate from each other over streams of their own. It models the behaviour that decides whether data is lost, and
@@ -25,12 +25,13 @@
 
 struct mysqld;
 
-enum { MYSQLD_DOMAINS_MAX = 4, MYSQLD_WRITE_IDS_MIN = 1 };
+/* On MySQL each server writes in a domain of its own, whose number is the end of its UUID. */
+enum { MYSQLD_DOMAINS_MAX = 6, MYSQLD_WRITE_IDS_MIN = 1 };
 
 /* The settings of its option file, and the behaviour of its host. mysqld_options() returns those that docs/servers.md
  * recommends. */
 struct mysqld_options {
-    enum fsm_flavour flavour; /* FLAVOUR_MARIADB only: others end the process. */
+    enum fsm_flavour flavour;
     const char *version;      /* Static. */
     uint32_t server_id, domain_id;
     uint16_t port;
@@ -38,17 +39,21 @@ struct mysqld_options {
     bool read_only, replica_flag, source_flag;
     bool skip_slave_start; /* False: both threads start by themselves. */
     bool init_role_slave;  /* --init-rpl-role=SLAVE: recovery cuts off what was not committed in the engine. */
+    bool relay_log_recovery; /* MySQL: a boot discards the relay log. */
     bool binlog, log_replica_updates, gtid_strict, wait_no_slave, after_sync;
     uint64_t source_timeout_ms;
     uint32_t kill_conn_timeout_s, slave_net_timeout_s;
     uint32_t sync_binlog, flush_log, sync_relay_log; /* 1: durable. */
     uint32_t max_connections;
     /* The host: */
+    bool stops_by_kill; /* Its unit has KillSignal=SIGKILL. */
     uint32_t fsync_us, fsync_jitter_us, statement_us, boot_ms;
 };
 
 /* The recommended settings for a server of that id: boots read-only, lossless, durable. */
 struct mysqld_options mysqld_options(uint32_t server_id);
+/* The same for either flavour; mysqld_options() is that of MariaDB. */
+struct mysqld_options mysqld_options_of(enum fsm_flavour flavour, uint32_t server_id);
 
 /* Adds the server's node to the world under 'name' (at most SIM_NAME_SIZE - 1 characters, unique). Dead; start it.
  * 'sim' must outlive it; free it before the world. Never NULL. */
@@ -66,8 +71,8 @@ struct mysqld *mysqld_at(struct sim *sim, sim_node node);
 void mysqld_start(struct mysqld *m);
 /* The option file, to be changed while it is down (or for the next boot). */
 struct mysqld_options *mysqld_file(struct mysqld *m);
-/* SIGTERM: waiting commits become local, their clients lose the session; the process ends in a moment. A paused process
- * gets it when it is resumed. */
+/* Its unit stops it. On SIGTERM waiting commits become local: MariaDB ends their sessions, MySQL answers OK. A paused
+ * process gets that signal when it is resumed. */
 void mysqld_stop(struct mysqld *m);
 /* Before its first start: it replicates from 'source' (a declaration made by hand, as an operator does), as acker or
  * not, and holds what the source holds; its threads start at boot in spite of skip_slave_start, once. */
@@ -92,6 +97,8 @@ int64_t mysqld_hung_us(const struct mysqld *m);
 /* A person writes here as root, read-only or not: an errant transaction when it is a replica. 'write_id' as in a
  * client's INSERT. Nothing when it does not run. */
 void mysqld_write_errant(struct mysqld *m, uint64_t write_id);
+/* A person drops stored procedures of Regent; 'which' has a bit for each. */
+void mysqld_drop_procedures(struct mysqld *m, uint32_t which);
 /* A person switches semi-sync off on a master, or on again: SET GLOBAL rpl_semi_sync_master_enabled. */
 void mysqld_set_source_flag(struct mysqld *m, bool on);
 /* A person sets the replica flag, and restarts the receiver if it runs (the applier runs on). */
@@ -120,8 +127,8 @@ struct mysqld_trx {
 
 /* The process lives (paused or not) and read_only is off. */
 bool mysqld_is_open(const struct mysqld *m);
-/* It is open, and a write begun now would be acknowledged to its client as things stand: semi-sync off, or a receiver
- * that lives acknowledges to it (a network that is cut between them does not count: it may heal). */
+/* It is open, and a write begun now would be acknowledged to its client as things stand: semi-sync off, or enough
+ * living receivers acknowledge to it (a network that is cut between them does not count: it may heal). */
 bool mysqld_can_acknowledge(const struct mysqld *m);
 /* Its connections are all taken: error 1040. */
 bool mysqld_is_full(const struct mysqld *m);
@@ -165,6 +172,8 @@ bool mysqld_has_all(const struct mysqld *m, const struct mysqld *other);
 uint64_t mysqld_started_s(const struct mysqld *m);
 /* Its binlog or its relay log has the transaction, visible or not. */
 bool mysqld_holds(const struct mysqld *m, const struct mysqld_trx *trx);
+/* True when the position, as text of the server's flavour, contains the transaction. */
+bool mysqld_is_within(const struct mysqld *m, const char *position, const struct mysqld_trx *trx);
 /* Stored in regent.fence; identity is "" before it is enrolled. */
 struct mysqld_fence {
     char identity[FSM_NAME_SIZE];
@@ -177,8 +186,9 @@ const struct mysqld_fence *mysqld_fence(const struct mysqld *m);
 typedef void mysqld_changed_fn(void *arg, struct mysqld *m, uint64_t token, uint64_t term);
 void mysqld_on_change(struct mysqld *m, mysqld_changed_fn *fn, void *arg);
 /* Called when a client's write is answered with OK. FALSE: no acker had it and semi-sync was on (KILL QUERY, semi-sync
- * switched off, ...). OF_KILLED: the same, of a group whose leader's session was killed (FACTS.md SS-6, a limit). */
-enum mysqld_ok { MYSQLD_OK, MYSQLD_OK_OF_KILLED, MYSQLD_OK_FALSE };
+ * switched off, ...). OF_KILLED: the same, of a group whose leader's session was killed (FACTS.md SS-6, a limit).
+ * AT_END: the same, from a MySQL that got SIGTERM. */
+enum mysqld_ok { MYSQLD_OK, MYSQLD_OK_OF_KILLED, MYSQLD_OK_AT_END, MYSQLD_OK_FALSE };
 typedef void mysqld_ok_fn(void *arg, struct mysqld *m, const struct mysqld_trx *trx, enum mysqld_ok ok);
 void mysqld_on_ok(struct mysqld *m, mysqld_ok_fn *fn, void *arg);
 /* Called for each received and not executed transaction, before a statement (CHANGE, START, RESET) throws it away with

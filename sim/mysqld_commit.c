@@ -4,7 +4,8 @@
  * written and fsynced, is published to the dump threads, waits for an ack, is committed in the engine, and answered.
  * Two groups are under way at most: one that waits for its ack, and behind it one that is in the binlog already.
  * Failure modes: no acknowledgement comes: everything behind waits. The leader of a group waits for all of it: when it
- * is killed, none of its group waits any more, and the others are answered with OK. */
+ * is killed, none of its group waits any more, and the others are answered with OK.
+ * MySQL logs any number of groups behind the waiting one, and has its own rules for the wait (mysqld_acks.c). */
 #include <stdlib.h>
 #include <string.h>
 
@@ -22,6 +23,15 @@ static void group_push(struct group *g, struct committer *c)
     g->tail = &c->next;
 }
 
+static void group_move(struct group *from, struct group *to)
+{
+    while (from->first) {
+        struct committer *c = from->first;
+        from->first = c->next;
+        group_push(to, c);
+    }
+}
+
 static void group_free(struct group *g)
 {
     while (g->first) {
@@ -35,6 +45,7 @@ void commit_free(struct mysqld *m)
 {
     group_free(&m->commits.queue);
     group_free(&m->commits.logged);
+    group_free(&m->commits.synced);
     group_free(&m->commits.waiting);
     m->commits = (struct commits){0};
 }
@@ -78,7 +89,7 @@ static void on_synced(void *arg)
     }
     cs->event = 0;
     cs->is_syncing = false;
-    cs->is_synced = true;
+    if (is_mysql(m)) group_move(&cs->logged, &cs->synced);
     m->log.published_n = m->log.n;
     if (m->now.sync_binlog == 1) m->log.synced_n = m->log.n;
     advance(m);
@@ -95,6 +106,7 @@ static void write_group(struct mysqld *m)
     while (m->flushed_n > 0 && !(m->log.e[m->flushed_n - 1].t.flags & F_ENGINE)) m->flushed_n--;
     for (struct committer *c = cs->logged.first; c; c = c->next) {
         if (!c->is_applier) c->t.seq = gtid_next_seq(m);
+        c->asks_for_ack = cs->is_on;
         c->index = log_append(&m->log, &c->t, sim_now_us(m->sim));
     }
     cs->is_syncing = true;
@@ -163,18 +175,24 @@ static bool is_released(struct mysqld *m, struct committer *c)
     return true;
 }
 
+static bool is_group_released(struct mysqld *m)
+{
+    if (is_mysql(m)) return acks_release_group(m);
+    for (struct committer *c = m->commits.waiting.first; c; c = c->next)
+        if (!is_released(m, c)) return false;
+    return true;
+}
+
 static void wait_for_ack(struct mysqld *m)
 {
     struct commits *cs = &m->commits;
-    for (struct committer *c = cs->waiting.first; c; c = c->next) {
-        if (is_released(m, c)) continue;
-        cs->is_waiting = true;
-        bool is_bounded = m->source_timeout_ms < TIMEOUT_MS_MAX;
-        if (is_bounded && cs->timeout == 0)
-            cs->timeout = sim_after(m->sim, m->node, (int64_t)m->source_timeout_ms * 1000, on_timeout, m);
+    if (is_group_released(m)) {
+        end_group(m);
         return;
     }
-    end_group(m);
+    cs->is_waiting = true;
+    if (m->source_timeout_ms < TIMEOUT_MS_MAX && cs->timeout == 0)
+        cs->timeout = sim_after(m->sim, m->node, (int64_t)m->source_timeout_ms * 1000, on_timeout, m);
 }
 
 static void advance(struct mysqld *m)
@@ -183,10 +201,9 @@ static void advance(struct mysqld *m)
     for (;;) {
         if (cs->waiting.first) wait_for_ack(m);
         if (cs->waiting.first) break;
-        if (!cs->logged.first || !cs->is_synced) break;
-        cs->waiting = cs->logged;
-        cs->logged = (struct group){0};
-        cs->is_synced = false;
+        if (cs->synced.first) group_move(&cs->synced, &cs->waiting);
+        else if (cs->logged.first && !cs->is_syncing) group_move(&cs->logged, &cs->waiting);
+        else break;
     }
     if (!cs->logged.first && cs->queue.first) write_group(m);
 }
@@ -216,6 +233,7 @@ void commit_enable(struct mysqld *m, bool on)
     m->source_flag = on;
     m->commits.is_on = on;
     m->commits.acked_n = 0;
+    memset(m->commits.acks, 0, sizeof(m->commits.acks));
     commit_look(m);
 }
 
@@ -265,20 +283,30 @@ static void wake_all(struct mysqld *m, enum wait wait)
 bool read_only_begin(struct session *s, bool on)
 {
     struct mysqld *m = s->m;
-    if (!on || m->read_only) {
-        m->read_only = on;
+    if (!on) {
+        m->super_read_only = false;
+        m->read_only = m->read_only && s->sets_super;
         return true;
     }
+    if (s->sets_super ? m->super_read_only : m->read_only) return true;
     if (m->read_only_waiter) return false;
     m->read_only_waiter = s;
     read_only_look(m);
-    return false;
+    return is_mysql(m) && !m->read_only_waiter; /* MariaDB: FACTS.md, "Known errors of the model". */
+}
+
+bool read_only_shows_super(const struct mysqld *m)
+{
+    for (const struct session *s = m->sessions; s && m->read_only_waiter; s = s->next)
+        if (s->sets_super && (s == m->read_only_waiter || s->wait == WAIT_READ_ONLY)) return true;
+    return m->super_read_only;
 }
 
 void read_only_look(struct mysqld *m)
 {
     if (!m->read_only_waiter || m->commits.active_n > 0) return;
     m->read_only = true;
+    m->super_read_only = read_only_shows_super(m);
     m->read_only_waiter = NULL;
     wake_all(m, WAIT_READ_ONLY);
     wake_all(m, WAIT_WRITE);

@@ -125,6 +125,16 @@ static void cut_mark(void)
     cut.at += size;
 }
 
+/* The model is newer than every version that a comment names, so it runs those comments. */
+static bool skip_comment(void)
+{
+    if (*cut.at == '#') cut.at += strcspn(cut.at, "\n");
+    else if (*cut.at == '*' && cut.at[1] == '/') cut.at += 2;
+    else if (*cut.at == '/' && cut.at[1] == '*' && cut.at[2] == '!') cut.at += 3 + word_size(cut.at + 3);
+    else return false;
+    return true;
+}
+
 static void cut_one(void)
 {
     size_t ats = cut.at[0] == '@' ? cut.at[1] == '@' ? 2 : 1 : 0;
@@ -138,7 +148,7 @@ static void cut_one(void)
     } else if (size > 0) {
         add_token(ats == 0 ? TOKEN_WORD : ats == 1 ? TOKEN_USER : TOKEN_SYSTEM, cut.at + ats, size);
         cut.at += ats + size;
-    } else {
+    } else if (!skip_comment()) {
         cut_mark();
     }
 }

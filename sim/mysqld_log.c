@@ -127,7 +127,7 @@ void log_free(struct log *log)
 static void note(struct log *log, size_t index)
 {
     const struct mysqld_trx *t = &log->e[index].t;
-    pos_set(&log->last, t->domain, t->server, t->seq);
+    if (!(t->flags & F_NO_GTID)) pos_set(&log->last, t->domain, t->server, t->seq);
     if (t->kind == MYSQLD_TRX_WRITE) row_add(log, t->id, index);
 }
 
@@ -149,6 +149,7 @@ void log_commit(struct log *log, size_t index)
     struct mysqld_trx *t = &log->e[index].t;
     if (t->flags & F_ENGINE) return;
     t->flags |= F_ENGINE;
+    if (!(t->flags & F_NO_GTID)) pos_set(&log->executed, t->domain, t->server, t->seq);
     if (t->kind == MYSQLD_TRX_WRITE && !(t->flags & F_LOST)) log->visible_n++;
     if (t->flags & F_APPLIED) pos_set(&log->applied, t->domain, t->server, t->seq);
 }
@@ -171,7 +172,7 @@ void log_rebuild(struct log *log)
     log->row_at = NULL;
     log->rows_room = log->rows_n = 0;
     log->visible_n = 0;
-    log->last = (struct pos){0};
+    log->last = log->executed = (struct pos){0};
     log->applied = log->base;
     for (size_t i = 0; i < log->n; i++) {
         struct mysqld_trx *t = &log->e[i].t;

@@ -7,13 +7,16 @@
 #include "mysql/mariadb/reigns.h"
 #include "sim/mysqld_parse.h"
 
-static void parse_statements(struct parser *x, bool is_top);
+void parse_skip(struct parser *x)
+{
+    while (x->t->kind != TOKEN_END && !parse_is(x, ";")) x->t++;
+}
 
 /* --- SELECT ----------------------------------------------------------------------------------------------------- */
 
 /* "SELECT 'A' AS p UNION SELECT 'B' ...": the privileges that a verb needs. The rest of that statement is always the
  * same; it is compared word by word. */
-static void parse_privileges(struct parser *x)
+void parse_privileges(struct parser *x)
 {
     static const struct token *rest;
     if (!rest) {
@@ -22,10 +25,7 @@ static void parse_privileges(struct parser *x)
                          " LENGTH(SUBSTRING_INDEX(CURRENT_USER(), '@', -1)) - 1), '''@''',"
                          " SUBSTRING_INDEX(CURRENT_USER(), '@', -1), ''''))");
     }
-    int into = parse_local(x, x->t->text);
     unsigned n = 0, first = 0;
-    if (into < 0) parse_fail(x, "a variable");
-    x->t++;
     parse_expect_all(x, "FROM (");
     do {
         parse_expect(x, "SELECT");
@@ -36,7 +36,6 @@ static void parse_privileges(struct parser *x)
     for (const struct token *t = rest; t->kind != TOKEN_END; t++, x->t++)
         if (t->kind != x->t->kind || strcmp(t->text, x->t->text) != 0) parse_fail(x, "the check of privileges");
     emit(x, OP_PRIVILEGES, 0, n, first);
-    emit(x, OP_SET_LOCAL, (unsigned)into, 0, 0);
 }
 
 /* Items up to FROM, INTO or the end. Returns how many; their names go to 'names'. */
@@ -68,6 +67,13 @@ static void emit_set_begin(struct parser *x, const uint32_t *names, unsigned n, 
     }
     p->code[at].a = (uint8_t)n;
     p->code[at].c = first;
+}
+
+void emit_one_cell(struct parser *x, const char *column)
+{
+    uint32_t name = parse_name(x, column), begin = emit(x, OP_SET_BEGIN, 0, 0, 0);
+    emit(x, OP_ROW, 1, 0, 0);
+    emit_set_begin(x, &name, 1, begin);
 }
 
 static void parse_into(struct parser *x, int *locals, unsigned *n)
@@ -134,7 +140,10 @@ static void parse_select(struct parser *x)
 {
     const struct token *from = parse_find_from(x);
     if (parse_accept_all(x, "GROUP_CONCAT ( p ) INTO")) {
+        const struct token *into = x->t++;
         parse_privileges(x);
+        if (into->kind == TOKEN_USER) emit(x, OP_SET_USER, 0, 0, parse_name(x, into->text));
+        else emit(x, OP_SET_LOCAL, (unsigned)parse_local(x, into->text), 0, 0);
         return;
     }
     uint32_t begin = emit(x, OP_SET_BEGIN, 0, 0, 0);
@@ -156,7 +165,7 @@ static void parse_select(struct parser *x)
 static void parse_holder(struct parser *x, const char *column)
 {
     uint32_t name = parse_name(x, column), begin = emit(x, OP_SET_BEGIN, 0, 0, 0);
-    while (x->t->kind != TOKEN_END && !parse_is(x, ";")) x->t++;
+    parse_skip(x);
     emit_set_begin(x, &name, 1, begin);
 }
 
@@ -184,6 +193,18 @@ static void parse_if(struct parser *x)
     parse_statements(x, false);
     parse_expect_all(x, "END IF");
     patch(x, otherwise);
+}
+
+static void parse_while(struct parser *x)
+{
+    uint32_t again = x->p->n;
+    parse_expression(x);
+    parse_expect(x, "DO");
+    uint32_t done = emit(x, OP_JUMP_UNLESS, 0, 0, 0);
+    parse_statements(x, false);
+    parse_expect_all(x, "END WHILE");
+    emit(x, OP_JUMP, 0, 0, again);
+    patch(x, done);
 }
 
 /* From FROM on: the ids of the rows, of those only for which the condition of ORDER BY is 'is_late' when it has one. */
@@ -313,89 +334,18 @@ static void parse_signal(struct parser *x)
     emit(x, OP_SIGNAL, 0, 0, 0);
 }
 
-/* --- replication ------------------------------------------------------------------------------------------------ */
-
-/* The name of the channel: '' only, or none. */
-static void parse_channel(struct parser *x)
-{
-    if (x->t->kind == TOKEN_TEXT) emit(x, OP_LITERAL, 0, 0, (x->t++)->literal);
-    else emit(x, OP_NULL, 0, 0, 0);
-}
-
-static void parse_threads(struct parser *x, enum op op)
-{
-    parse_expect(x, "SLAVE");
-    parse_channel(x);
-    unsigned threads = parse_accept(x, "IO_THREAD") ? THREAD_IO : parse_accept(x, "SQL_THREAD") ? THREAD_SQL : 3;
-    emit(x, op, threads, 0, 0);
-}
-
-static void parse_change(struct parser *x)
-{
-    static const struct { const char *name; enum change change; } options[] = {
-        {"MASTER_HOST", CHANGE_HOST}, {"MASTER_PORT", CHANGE_PORT}, {"MASTER_USER", CHANGE_USER},
-        {"MASTER_PASSWORD", CHANGE_PASSWORD}, {"MASTER_USE_GTID", CHANGE_GTID},
-        {"MASTER_HEARTBEAT_PERIOD", CHANGE_HEARTBEAT}, {"MASTER_CONNECT_RETRY", CHANGE_RETRY},
-        {"RELAY_LOG_FILE", CHANGE_RELAY_FILE}, {"RELAY_LOG_POS", CHANGE_RELAY_POS},
-        {"MASTER_LOG_FILE", CHANGE_IGNORED}, {"MASTER_LOG_POS", CHANGE_IGNORED},
-        {"MASTER_DELAY", CHANGE_IGNORED}, {"MASTER_SSL", CHANGE_IGNORED}};
-    parse_expect(x, "MASTER");
-    parse_channel(x);
-    parse_expect(x, "TO");
-    uint32_t at = emit(x, OP_CHANGE, 0, 0, 0);
-    unsigned n = 0;
-    do {
-        size_t i = 0;
-        while (i < ARRAY_LEN(options) && !parse_is(x, options[i].name)) i++;
-        if (i == ARRAY_LEN(options)) parse_fail(x, "an option of CHANGE MASTER");
-        x->t++;
-        parse_expect(x, "=");
-        uint32_t literal = 0;
-        enum token_kind kind = x->t->kind == TOKEN_TEXT ? TOKEN_TEXT : TOKEN_NUMBER;
-        bool is_off = options[i].change == CHANGE_GTID && parse_accept(x, "no");
-        if (options[i].change != CHANGE_GTID) literal = parse_literal(x, kind);
-        else if (!is_off) parse_expect(x, "slave_pos");
-        emit(x, OP_END, is_off ? CHANGE_NO_GTID : options[i].change, 0, literal);
-        n++;
-    } while (parse_accept(x, ","));
-    x->p->code[at].b = (uint16_t)n;
-}
-
-/* SHOW RELAYLOG 'channel' EVENTS [IN file FROM pos] LIMIT skip, rows */
-static void parse_relay_log(struct parser *x)
-{
-    parse_channel(x);
-    parse_expect(x, "EVENTS");
-    if (parse_accept(x, "IN")) {
-        emit(x, OP_LITERAL, 0, 0, parse_literal(x, TOKEN_TEXT));
-        parse_expect(x, "FROM");
-        emit(x, OP_LITERAL, 0, 0, parse_literal(x, TOKEN_NUMBER));
-    } else {
-        emit(x, OP_NULL, 0, 0, 0);
-        emit(x, OP_NULL, 0, 0, 0);
-    }
-    parse_expect(x, "LIMIT");
-    emit(x, OP_LITERAL, 0, 0, parse_literal(x, TOKEN_NUMBER));
-    parse_expect(x, ",");
-    emit(x, OP_LITERAL, 0, 0, parse_literal(x, TOKEN_NUMBER));
-    emit(x, OP_SHOW_RELAY, 0, 0, 0);
-}
-
 /* --- writing ---------------------------------------------------------------------------------------------------- */
 
 static void parse_update(struct parser *x)
 {
     parse_expect_all(x, "regent . fence SET token =");
-    unsigned token = parse_literal(x, TOKEN_NUMBER);
+    parse_expression(x);
     parse_expect_all(x, ", term =");
-    unsigned term = parse_literal(x, TOKEN_NUMBER);
+    parse_expression(x);
     parse_expect_all(x, ", epoch = GREATEST ( epoch ,");
-    unsigned epoch = parse_literal(x, TOKEN_NUMBER);
+    parse_expression(x);
     parse_expect_all(x, ") WHERE id =");
     (void)parse_literal(x, TOKEN_NUMBER);
-    emit(x, OP_LITERAL, 0, 0, token);
-    emit(x, OP_LITERAL, 0, 0, term);
-    emit(x, OP_LITERAL, 0, 0, epoch);
     emit(x, OP_FENCE_UPDATE, 0, 0, 0);
 }
 
@@ -507,14 +457,16 @@ static bool skip_former(struct parser *x)
     return true;
 }
 
-static bool parse_flow(struct parser *x, bool is_top)
+bool parse_flow(struct parser *x, bool is_top)
 {
     if (parse_constant(x) || skip_former(x)) return true;
     if (parse_accept(x, "IF")) {
         parse_if(x);
-    } else if (parse_accept(x, "FOR")) {
+    } else if (parse_accept(x, "WHILE")) {
+        parse_while(x);
+    } else if (parse_accept_of(x, OF_MARIADB, "FOR")) {
         parse_for(x);
-    } else if (parse_accept_all(x, "BEGIN NOT ATOMIC") || (!is_top && parse_accept(x, "BEGIN"))) {
+    } else if (parse_accept_of(x, OF_MARIADB, "BEGIN NOT ATOMIC") || (!is_top && parse_accept(x, "BEGIN"))) {
         parse_block(x);
         if (is_top) emit(x, OP_SET_OK, 0, 0, 0);
     } else {
@@ -525,8 +477,7 @@ static bool parse_flow(struct parser *x, bool is_top)
 
 static void parse_simple(struct parser *x)
 {
-    uint32_t at = emit(x, OP_STATEMENT, 0, 0, 0);
-    if (parse_accept_all(x, "SELECT h . ID AS holder_id")) {
+    if (parse_accept_either(x, "SELECT h . ID AS holder_id", "SELECT ID AS holder_id")) {
         parse_holder(x, "holder_id");
     } else if (parse_accept_all(x, "SELECT ID AS blocker_id")) {
         parse_holder(x, "blocker_id");
@@ -549,24 +500,6 @@ static void parse_simple(struct parser *x)
         if (!is_query) (void)parse_accept(x, "CONNECTION");
         parse_expression(x);
         emit(x, OP_KILL, is_query ? KILL_ONE_QUERY : KILL_SESSION, 0, 0);
-    } else if (parse_accept(x, "STOP")) {
-        parse_threads(x, OP_STOP);
-    } else if (parse_accept(x, "START")) {
-        parse_threads(x, OP_START);
-    } else if (parse_accept_all(x, "RESET MASTER")) {
-        emit(x, OP_RESET_MASTER, 0, 0, 0);
-    } else if (parse_accept_all(x, "RESET SLAVE")) {
-        parse_channel(x);
-        parse_expect(x, "ALL");
-        emit(x, OP_RESET_ALL, 0, 0, 0);
-    } else if (parse_accept(x, "CHANGE")) {
-        parse_change(x);
-    } else if (parse_accept_all(x, "SHOW ALL SLAVES STATUS")) {
-        emit(x, OP_SHOW_CHANNELS, 0, 0, 0);
-    } else if (parse_accept_all(x, "SHOW RELAYLOG")) {
-        parse_relay_log(x);
-    } else if (parse_accept_all(x, "SHOW MASTER STATUS")) {
-        emit(x, OP_SHOW_BINLOG, 0, 0, 0);
     } else if (parse_accept_all(x, "SHOW PROCESSLIST")) {
         emit(x, OP_SHOW_SESSIONS, 0, 0, 0);
     } else if (parse_accept(x, "UPDATE")) {
@@ -586,7 +519,6 @@ static void parse_simple(struct parser *x)
     } else {
         parse_fail(x, "a statement");
     }
-    patch(x, at);
 }
 
 static bool makes_a_set(const struct token *t)
@@ -600,13 +532,14 @@ static bool parse_open_rows(struct parser *x)
     return parse_accept_all(x, "SELECT SUM ( trx_rows_modified ) AS open_rows FROM information_schema . INNODB_TRX");
 }
 
-/* Statements up to END (or the text's end at the top). */
-static void parse_statements(struct parser *x, bool is_top)
+void parse_statements(struct parser *x, bool is_top)
 {
     while (x->t->kind != TOKEN_END && !parse_is(x, "END")) {
         bool needs_ok = is_top && !makes_a_set(x->t);
         if (!parse_open_rows(x) && !parse_flow(x, is_top)) {
-            parse_simple(x);
+            uint32_t at = emit(x, OP_STATEMENT, 0, 0, 0);
+            if (!parse_mysql(x) && !parse_replication(x)) parse_simple(x);
+            patch(x, at);
             if (needs_ok) emit(x, OP_SET_OK, 0, 0, 0);
         }
         if (!parse_accept(x, ";") && !(is_top && x->t->kind == TOKEN_END)) parse_fail(x, ";");

@@ -34,7 +34,7 @@ void parse_expect(struct parser *x, const char *word)
 bool parse_accept_all(struct parser *x, const char *words)
 {
     const struct token *began = x->t;
-    char word[32];
+    char word[64];
     while (*words != '\0') {
         size_t n = strcspn(words, " ");
         MUST(n < sizeof(word));
@@ -84,34 +84,51 @@ int parse_local(const struct parser *x, const char *name)
     return -1;
 }
 
+void parse_note_words(const struct parser *x, enum speaker speaker, const char *words)
+{
+    if (speaker != OF_BOTH) x->p->own_words[speaker] = words;
+}
+
+bool parse_accept_of(struct parser *x, enum speaker speaker, const char *words)
+{
+    if (!parse_accept_all(x, words)) return false;
+    parse_note_words(x, speaker, words);
+    return true;
+}
+
+bool parse_accept_either(struct parser *x, const char *mariadb, const char *mysql)
+{
+    return parse_accept_of(x, OF_MARIADB, mariadb) || parse_accept_of(x, OF_MYSQL, mysql);
+}
+
 enum system parse_system(const struct parser *x, const char *name)
 {
-    static const char *const names[SYSTEM_IGNORED] = {
-        "server_id", "read_only", "gtid_slave_pos", "gtid_current_pos", "gtid_binlog_pos", "gtid_strict_mode",
-        "log_bin", "log_slave_updates", "sync_binlog", "innodb_flush_log_at_trx_commit", "sync_relay_log",
-        "rpl_semi_sync_master_enabled", "rpl_semi_sync_slave_enabled", "rpl_semi_sync_master_timeout",
-        "rpl_semi_sync_master_wait_point", "rpl_semi_sync_master_wait_no_slave",
-        "rpl_semi_sync_slave_kill_conn_timeout", "slave_net_timeout", "sql_log_bin", "lock_wait_timeout",
-        "wait_timeout", "max_connections", "skip_name_resolve", "slave_skip_errors",
-        "replicate_events_marked_for_skip", "have_ssl"};
-    static const char *const ignored[] = {
-        "sql_mode", "time_zone", "autocommit", "innodb_lock_wait_timeout", "character_set_client",
-        "character_set_results", "collation_connection", "sql_select_limit", "sql_big_selects", "sql_safe_updates",
-        "group_concat_max_len", "max_error_count", "max_statement_time", "net_read_timeout", "net_write_timeout",
-        "binlog_format"};
-    for (unsigned i = 0; i < SYSTEM_IGNORED; i++)
-        if (strcasecmp(names[i], name) == 0) return (enum system)i;
-    for (unsigned i = 0; i < ARRAY_LEN(ignored); i++)
-        if (strcasecmp(ignored[i], name) == 0) return SYSTEM_IGNORED;
-    parse_fail(x, "a variable");
+    enum system system;
+    enum speaker speaker;
+    if (!system_find(name, &system, &speaker)) not_understood("a variable", name, x->sql);
+    parse_note_words(x, speaker, name);
+    return system;
 }
 
 /* --- tables ----------------------------------------------------------------------------------------------------- */
 
-static const char *const table_names[TABLES_N] = {
-    "regent . fence", "information_schema . PROCESSLIST", "information_schema . GLOBAL_STATUS",
-    "information_schema . SYSTEM_VARIABLES", "information_schema . COLUMNS", "information_schema . TABLES",
-    "information_schema . SCHEMATA"};
+static const struct { enum table table; enum speaker speaker; const char *name; } tables[] = {
+    {TABLE_FENCE, OF_BOTH, "regent . fence"},
+    {TABLE_SESSIONS, OF_BOTH, "information_schema . PROCESSLIST"},
+    {TABLE_COLUMNS, OF_BOTH, "information_schema . COLUMNS"},
+    {TABLE_TABLES, OF_BOTH, "information_schema . TABLES"},
+    {TABLE_SCHEMAS, OF_BOTH, "information_schema . SCHEMATA"},
+    {TABLE_STATUS, OF_MARIADB, "information_schema . GLOBAL_STATUS"},
+    {TABLE_VARIABLES, OF_MARIADB, "information_schema . SYSTEM_VARIABLES"},
+    {TABLE_STATUS, OF_MYSQL, "performance_schema . global_status"},
+    {TABLE_VARIABLES, OF_MYSQL, "performance_schema . variables_info"},
+    {TABLE_SETTINGS, OF_MYSQL, "performance_schema . global_variables"},
+    {TABLE_PERSISTED, OF_MYSQL, "performance_schema . persisted_variables"},
+    {TABLE_HEARTBEATS, OF_MYSQL, "performance_schema . replication_connection_status JOIN"
+                                 " performance_schema . replication_connection_configuration USING ( CHANNEL_NAME )"},
+    {TABLE_ROUTINES, OF_MYSQL, "information_schema . ROUTINES"},
+    {TABLE_UNDONE, OF_MYSQL, "regent . undone ORDER BY id DESC"},
+};
 
 static int find_column(enum table table, const char *name)
 {
@@ -127,8 +144,14 @@ static int find_column(enum table table, const char *name)
         {TABLE_COLUMNS, "TABLE_SCHEMA", COLUMN_TABLE_SCHEMA}, {TABLE_COLUMNS, "TABLE_NAME", COLUMN_TABLE_NAME},
         {TABLE_COLUMNS, "COLUMN_NAME", COLUMN_COLUMN_NAME},
         {TABLE_TABLES, "TABLE_SCHEMA", COLUMN_TABLE_SCHEMA}, {TABLE_TABLES, "TABLE_NAME", COLUMN_TABLE_NAME},
-        {TABLE_SCHEMAS, "SCHEMA_NAME", COLUMN_SCHEMA_NAME},
+        {TABLE_SCHEMAS, "SCHEMA_NAME", COLUMN_SCHEMA_NAME}, {TABLE_VARIABLES, "VARIABLE_SOURCE", COLUMN_ORIGIN},
+        {TABLE_HEARTBEATS, "CHANNEL_NAME", COLUMN_CHANNEL_NAME},
+        {TABLE_HEARTBEATS, "COUNT_RECEIVED_HEARTBEATS", COLUMN_HEARTBEATS},
+        {TABLE_HEARTBEATS, "HEARTBEAT_INTERVAL", COLUMN_PERIOD},
+        {TABLE_UNDONE, "after_position", COLUMN_AFTER}, {TABLE_UNDONE, "until_position", COLUMN_UNTIL},
+        {TABLE_ROUTINES, "ROUTINE_SCHEMA", COLUMN_SCHEMA_NAME}, {TABLE_ROUTINES, "ROUTINE_NAME", COLUMN_ROUTINE_NAME},
     };
+    if (table == TABLE_SETTINGS || table == TABLE_PERSISTED) table = TABLE_STATUS;
     for (size_t i = 0; i < ARRAY_LEN(columns); i++)
         if (columns[i].table == table && strcasecmp(columns[i].name, name) == 0) return (int)columns[i].column;
     return -1;
@@ -159,13 +182,13 @@ const struct token *parse_find_from(const struct parser *x)
 
 uint32_t parse_from(struct parser *x)
 {
-    unsigned table = 0;
+    size_t i = 0;
     parse_expect(x, "FROM");
-    while (table < TABLES_N && !parse_accept_all(x, table_names[table])) table++;
-    if (table == TABLES_N || x->scopes_n == SCOPES_MAX) parse_fail(x, "a table");
+    while (i < ARRAY_LEN(tables) && !parse_accept_of(x, tables[i].speaker, tables[i].name)) i++;
+    if (i == ARRAY_LEN(tables) || x->scopes_n == SCOPES_MAX) parse_fail(x, "a table");
     unsigned cursor = x->scopes_n;
-    x->scopes[x->scopes_n++] = (enum table)table;
-    emit(x, OP_OPEN, cursor, table, 0);
+    x->scopes[x->scopes_n++] = tables[i].table;
+    emit(x, OP_OPEN, cursor, tables[i].table, 0);
     uint32_t next = emit(x, OP_NEXT, cursor, 0, 0);
     if (parse_accept(x, "WHERE")) {
         parse_expression(x);
@@ -183,21 +206,24 @@ void parse_subquery(struct parser *x, bool is_exists)
     if (!from) parse_fail(x, "a subquery without FROM");
     x->t = from;
     uint32_t next = parse_from(x);
+    if (parse_accept(x, "LIMIT")) (void)parse_literal(x, TOKEN_NUMBER); /* The first row is taken anyway. */
     const struct token *end = x->t;
     x->t = items;
     uint32_t found = 0;
     bool is_count = parse_accept_all(x, "COUNT ( * )"), is_max = !is_count && parse_accept_all(x, "MAX (");
+    bool is_list = parse_accept_all(x, "GROUP_CONCAT (");
     if (is_count) {
         emit(x, OP_COUNT, cursor, 0, 0);
     } else {
         parse_expression(x);
-        if (is_max) parse_expect(x, ")");
-        if (is_max) emit(x, OP_MAX, cursor, 0, 0);
+        if (is_max || is_list) parse_expect(x, ")");
+        if (is_max || is_list) emit(x, is_max ? OP_MAX : OP_LIST, cursor, 0, 0);
     }
+    if (parse_accept(x, "AS")) x->t++;
     if (x->t != from) parse_fail(x, "one value");
     x->t = end;
     x->scopes_n--;
-    if (is_count || is_max) {
+    if (is_count || is_max || is_list) {
         emit(x, OP_JUMP, 0, 0, next);
         patch(x, next);
         emit(x, OP_TAKE_AGGREGATE, cursor, 0, 0);
@@ -231,12 +257,47 @@ static void parse_case(struct parser *x)
     while (n > 0) patch(x, ends[--n]);
 }
 
+/* Behind "IF (". */
+static void parse_choice(struct parser *x)
+{
+    parse_expression(x);
+    uint32_t otherwise = emit(x, OP_JUMP_UNLESS, 0, 0, 0);
+    parse_expect(x, ",");
+    parse_expression(x);
+    uint32_t end = emit(x, OP_JUMP, 0, 0, 0);
+    patch(x, otherwise);
+    parse_expect(x, ",");
+    parse_expression(x);
+    parse_expect(x, ")");
+    patch(x, end);
+}
+
+/* Behind "( SELECT". */
+static void parse_selected(struct parser *x)
+{
+    enum { SEVERAL_ROWS = 1242 };
+    if (parse_accept_all(x, "GROUP_CONCAT ( p )")) {
+        parse_privileges(x);
+    } else if (parse_find_from(x)) {
+        parse_subquery(x, false);
+    } else {
+        (void)parse_literal(x, TOKEN_NUMBER);
+        parse_expect_all(x, "UNION SELECT");
+        (void)parse_literal(x, TOKEN_NUMBER);
+        emit(x, OP_CALL, CALL_CONSTANT, SEVERAL_ROWS, 0);
+        emit(x, OP_NULL, 0, 0, 0);
+        emit(x, OP_SIGNAL, 0, 0, 0);
+    }
+    parse_expect(x, ")");
+}
+
 static void parse_call(struct parser *x)
 {
     static const struct { const char *name; enum call call; } calls[] = {
         {"CONNECTION_ID", CALL_CONNECTION_ID}, {"IS_USED_LOCK", CALL_IS_USED_LOCK}, {"GET_LOCK", CALL_GET_LOCK},
         {"RELEASE_LOCK", CALL_RELEASE_LOCK}, {"IFNULL", CALL_IFNULL}, {"GREATEST", CALL_GREATEST},
-        {"VERSION", CALL_VERSION}, {"CURRENT_USER", CALL_CURRENT_USER}, {"CONCAT", CALL_CONCAT}, {"LEFT", CALL_LEFT}};
+        {"VERSION", CALL_VERSION}, {"CURRENT_USER", CALL_CURRENT_USER}, {"CONCAT", CALL_CONCAT}, {"LEFT", CALL_LEFT},
+        {"LENGTH", CALL_LENGTH}, {"SUBSTRING", CALL_SUBSTRING}, {"SUBSTRING_INDEX", CALL_SUBSTRING_INDEX}};
     unsigned n = 0;
     size_t i = 0;
     if (parse_accept_all(x, "UNIX_TIMESTAMP ( )")) {
@@ -318,8 +379,9 @@ static void parse_primary(struct parser *x)
         parse_subquery(x, true);
         parse_expect(x, ")");
     } else if (parse_accept_all(x, "( SELECT")) {
-        parse_subquery(x, false);
-        parse_expect(x, ")");
+        parse_selected(x);
+    } else if (parse_accept_all(x, "IF (")) {
+        parse_choice(x);
     } else if (parse_accept(x, "(")) {
         parse_expression(x);
         parse_expect(x, ")");
@@ -402,6 +464,9 @@ static void parse_comparison(struct parser *x)
         emit(x, OP_NOT, 0, 0, 0);
     } else if (parse_accept_all(x, "IS NULL")) {
         emit(x, OP_IS_NULL, 0, 0, 0);
+    } else if (parse_accept(x, "LIKE")) {
+        parse_sum(x);
+        emit(x, OP_CALL, CALL_LIKE, 2, 0);
     } else if (parse_accept_all(x, "NOT IN")) {
         parse_in(x, true);
     } else if (parse_accept(x, "IN")) {

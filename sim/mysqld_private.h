@@ -3,6 +3,7 @@
  *   mysqld.c         life, disk, recovery, inspectors         mysqld_commit.c   group commit, semi-sync, read_only
  *   mysqld_log.c     binlog, positions                        mysqld_source.c   dump threads
  *   mysqld_session.c logins, requests, KILL, user lock        mysqld_replica.c  channel: receiver and applier
+ *   mysqld_sets.c    MySQL's GTID sets, auto-position         mysqld_acks.c     MySQL's count of acknowledgements
  *   mysqld_lex.c, mysqld_parse*.c   text to program           mysqld_run*.c     programs, tables, result sets */
 #ifndef REGENT_SIM_MYSQLD_PRIVATE_H
 #define REGENT_SIM_MYSQLD_PRIVATE_H
@@ -16,8 +17,8 @@
 
 enum {
     USER_LOCKS_MAX = 4, SESSIONS_MAX = 1024,     /* Of one server. */
-    QUEUED_MAX = 16,
-    POS_TEXT_SIZE = MYSQLD_DOMAINS_MAX * 48,
+    QUEUED_MAX = 16, ACKERS_MAX = 32,
+    POS_TEXT_SIZE = MYSQLD_DOMAINS_MAX * 64,
     HOST_SIZE = 64,
     BATCH_MAX = 64,          /* Transactions of one message between servers. */
     SERVER_ERROR_SIZE = 256,
@@ -39,6 +40,16 @@ void pos_print(const struct pos *pos, char *to, size_t size);
 /* False: malformed or beyond the bounds. */
 bool pos_parse(struct pos *pos, const char *text);
 
+/* mysqld_sets.c. The transactions after 'after' (may be NULL) up to 'pos', as MySQL prints them. */
+void set_print(const struct pos *after, const struct pos *pos, struct text *to);
+void uuid_print(uint32_t server_id, struct text *to);
+/* The reverse; false as pos_parse(). */
+bool set_parse(struct pos *after, struct pos *pos, const char *text);
+bool pos_has(const struct pos *pos, const struct mysqld_trx *t);
+void pos_join(struct pos *pos, const struct pos *other);
+/* Auto-position: NULL, or why a replica that has 'start' is refused. */
+const char *set_refusal(const struct mysqld *m, const struct pos *start);
+
 /* --- the binlog, which is the history of the data (log_slave_updates is on) ------------------------------------- */
 
 enum {
@@ -46,6 +57,7 @@ enum {
     F_APPLIED = 2, /* By the applier: counts for gtid_slave_pos. */
     F_LOST = 4,    /* In the binlog, and its data was lost with power (innodb_flush_log_at_trx_commit is not 1). */
     F_UNDONE = 8,  /* With F_LOST: its data was put back by Regent. */
+    F_NO_GTID = 16, /* MySQL: the binlog was reset, and gtid_purged does not name it. */
 };
 
 struct entry {
@@ -66,6 +78,7 @@ struct log {
     struct pos last;    /* gtid_binlog_pos */
     struct pos base;    /* gtid_slave_pos as set by a statement. */
     struct pos applied; /* gtid_slave_pos */
+    struct pos executed; /* gtid_executed */
     /* Rows of the clients' table: write id -> index + 1 (open addressing). */
     uint64_t *row_ids;
     size_t *row_at;
@@ -96,7 +109,8 @@ void log_file_name(const struct log *log, char *to, size_t size);
 
 /* --- programs (mysqld_lex.c, mysqld_parse.c) -------------------------------------------------------------------- */
 
-enum { LITERALS_MAX = 512, STACK_MAX = 96, LOCALS_MAX = 16, CURSORS_MAX = 4, LOOP_IDS_MAX = 512, USER_VARS_MAX = 4 };
+enum { LITERALS_MAX = 512, STACK_MAX = 96, LOCALS_MAX = 16, CURSORS_MAX = 4, LOOP_IDS_MAX = 512, USER_VARS_MAX = 8 };
+enum { CALLS_MAX = 4, PROCEDURES_MAX = 16 };
 
 enum value_kind { VALUE_NULL, VALUE_NUMBER, VALUE_UNSIGNED, VALUE_TEXT }; /* UNSIGNED: only to be shown. */
 
@@ -154,6 +168,23 @@ struct cursor {
     uint8_t table;
 };
 
+/* A stored procedure is a part of the program that has created it, and holds a reference to its literals. */
+struct procedure {
+    const char *name; /* NULL: a free place. */
+    const struct program *program;
+    struct literals *literals;
+    uint32_t pc; /* Of its OP_PROCEDURE. */
+};
+
+/* Where a procedure was called. */
+struct caller {
+    const struct program *program;
+    struct literals *literals;
+    uint32_t pc, statement_end;
+    unsigned pending_error;
+    struct value locals[LOCALS_MAX];
+};
+
 /* A statement list being run. */
 struct frame {
     const struct program *program;
@@ -169,7 +200,12 @@ struct frame {
     unsigned stage;               /* Of the present operation: it was begun, and has waited. */
     uint32_t rows_room;           /* Of the set that is being made. */
     uint16_t sets_n;              /* Before the present statement. */
+    struct caller callers[CALLS_MAX];
+    unsigned callers_n;
 };
+
+/* mysqld_run_procedures.c. Back to the caller's CALL; false: no procedure runs. */
+bool procedure_leave(struct frame *f);
 
 struct committer;
 
@@ -187,6 +223,7 @@ struct session {
     sim_event event;   /* Of WAIT_TIME, and the time-out of the others. */
     sim_event wake;
     bool timed_out;
+    bool sets_super;   /* Its change of read_only is that of super_read_only. */
     int64_t waited_us; /* When the present wait for a lock began. */
     unsigned wait_lock; /* WAIT_LOCK: which one. */
     struct sim_blob *queued[QUEUED_MAX]; /* Requests that wait behind the one that runs. */
@@ -198,7 +235,7 @@ struct session {
     /* Session variables. */
     bool log_bin;
     uint32_t lock_wait_s;
-    struct { char name[16]; struct value value; } vars[USER_VARS_MAX];
+    struct user_variable { char name[16]; struct value value; char *text; } vars[USER_VARS_MAX];
     uint64_t guard_token, guard_term; /* Of the guard that was evaluated last. */
     struct frame frame;
     struct wire_reply *reply;
@@ -212,6 +249,8 @@ struct session {
 void undo_perform(struct session *s, const struct undo *u);
 /* RESET MASTER together with SET gtid_binlog_state: undone entries go, the others count as purged. */
 void undo_reset_log(struct mysqld *m);
+/* SET GLOBAL gtid_purged; 0 or the error number. */
+unsigned undo_set_purged(struct mysqld *m, const struct value *set);
 
 void sessions_listen(struct mysqld *m); /* New sessions are taken from now on. */
 void sessions_free(struct mysqld *m); /* The process died: no peer notices. */
@@ -240,6 +279,7 @@ struct committer {
     struct session *session; /* NULL: the applier, or a client whose session has ended. */
     bool is_applier;
     bool has_waited, is_settled;
+    bool asks_for_ack;       /* Semi-sync was on when it was written. */
     struct mysqld_trx t;
     size_t index;            /* In the binlog, once logged. */
     enum mysqld_ok ok;
@@ -251,15 +291,24 @@ struct group {
 
 struct commits {
     struct group queue, logged, waiting;
-    bool is_syncing, is_synced; /* Of 'logged': fsync runs; is done. */
+    struct group synced;        /* MySQL: all that were logged behind 'waiting'. They are the next group. */
+    bool is_syncing;            /* The fsync of 'logged' runs. */
     unsigned active_n;          /* Statements in the way of read_only. */
     sim_event event, timeout, look;
     /* Semi-sync. */
     bool is_on;
     bool is_waiting;            /* The leader of 'waiting' waits for an ack. */
     uint64_t yes_tx, no_tx;
-    size_t acked_n;             /* An acker has these of the binlog (index + 1). */
+    size_t acked_n;             /* Enough ackers have these of the binlog (index + 1). */
+    struct { uint32_t server_id; size_t n; } acks[ACKERS_MAX]; /* The same of each server; 0: a free place. */
 };
+
+/* mysqld_acks.c. The server of that id has the first 'n' entries of the binlog. commit_look() acts on it. */
+void acks_note(struct mysqld *m, uint32_t server_id, size_t n);
+/* rpl_semi_sync_source_wait_for_replica_count */
+void acks_require(struct mysqld *m, uint32_t acks_n);
+/* MySQL: true when the waiting group waits no more; counts it. */
+bool acks_release_group(struct mysqld *m);
 
 /* The session's write goes to the commit; WAIT_COMMIT until it is done. */
 void commit_begin(struct mysqld *m, struct session *s, const struct mysqld_trx *t);
@@ -277,6 +326,8 @@ bool read_only_begin(struct session *s, bool on);
 /* The session that blocked it has ended, or it was given up. */
 void read_only_look(struct mysqld *m);
 void read_only_abandon(struct session *s);
+/* super_read_only is on, or a session waits to set it. */
+bool read_only_shows_super(const struct mysqld *m);
 
 /* --- dump threads (mysqld_source.c) ----------------------------------------------------------------------------- */
 
@@ -294,9 +345,9 @@ bool source_kill(struct mysqld *m, uint64_t id);
 void source_acked(struct session *s, size_t index);
 void source_closed(struct session *s);
 /* A semi-sync replica asked for the binlog by file and position: that acknowledges all before it. */
-void source_acknowledge(struct mysqld *m, const char *file, uint64_t pos);
-/* A receiver lives that acknowledges to this server. */
-bool source_has_acker(const struct mysqld *m);
+void source_acknowledge(struct mysqld *m, uint32_t server_id, const char *file, uint64_t pos);
+/* Living receivers that acknowledge to this server. */
+unsigned source_ackers_n(const struct mysqld *m);
 
 /* Messages between servers. */
 enum peer_kind { PEER_REQUEST = 1, PEER_EVENTS, PEER_HEARTBEAT, PEER_FAILED, PEER_ACK, PEER_KILL };
@@ -343,6 +394,8 @@ struct channel {
     uint16_t port;
     bool gtid;
     uint32_t heartbeat_us, retry_s;
+    uint64_t tries_max;    /* SOURCE_RETRY_COUNT; 0: for ever. */
+    uint32_t uuid_id;      /* The server of Source_UUID; 0: not known. */
     /* In memory. */
     enum io io;
     bool is_stopping;      /* STOP was asked; io is still shown as it was. */
@@ -350,6 +403,8 @@ struct channel {
     bool sql_is_stopping;
     bool is_applying;      /* One transaction is in the commit. */
     struct pos received;   /* Gtid_IO_Pos */
+    struct pos before;     /* Retrieved_Gtid_Set is what 'received' has after this. */
+    uint64_t tries_n;
     bool is_semi;          /* This connection acknowledges. */
     uint32_t source_id, file_n;
     uint64_t file_pos, heartbeats, serial;
@@ -393,10 +448,13 @@ struct mysqld {
     /* On disk. */
     struct log log;
     size_t flushed_n;  /* Commits of these entries are in the engine's log on disk. */
+    uint32_t shut_down_file_n; /* The last file that a clean shutdown has closed. */
     int64_t died_us;
     struct mysqld_fence fence;
     bool has_schema, has_fence, has_term, has_fence_row, has_reign;
     struct channel channel; /* Its declaration and its relay log. */
+    struct procedure procedures[PROCEDURES_MAX];
+    struct pos undone_after, undone_until; /* The last row of regent.undone. */
     bool set_up_replica, set_up_acker, set_up_master, set_up_lossless;
     char locked_users[LOCKED_USERS_MAX][64]; /* ACCOUNT LOCK; "": a free place. */
 
@@ -405,6 +463,8 @@ struct mysqld {
     bool is_ending; /* After SIGTERM: its port is closed, and its clients have lost their sessions. */
     int64_t started_wall_s;
     bool read_only, replica_flag, source_flag, wait_no_slave, after_sync, gtid_strict;
+    bool super_read_only;
+    uint32_t acks_n; /* A commit waits for so many servers. */
     bool set_at_run_time[2]; /* read_only, replica flag: value origin SQL. */
     uint64_t source_timeout_ms;
     uint32_t kill_conn_timeout_s;
@@ -438,6 +498,11 @@ struct mysqld {
     /* Texts of the positions, written again when they change. */
     struct { struct pos pos; char text[POS_TEXT_SIZE]; } shown[4];
 };
+
+static inline bool is_mysql(const struct mysqld *m)
+{
+    return m->now.flavour == FLAVOUR_MYSQL;
+}
 
 /* How long one fsync takes now. */
 int64_t fsync_us(struct mysqld *m);

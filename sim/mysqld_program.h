@@ -18,7 +18,7 @@ enum op {
     /* Cursors: a: which. */
     OP_OPEN,    /* b: table */
     OP_NEXT,    /* c: where to go when there is no further row */
-    OP_COUNT, OP_MAX, OP_TAKE_AGGREGATE,
+    OP_COUNT, OP_MAX, OP_LIST, OP_TAKE_AGGREGATE,
     /* Statements. */
     OP_STATEMENT, /* c: end */
     OP_SET_LOCAL, OP_SET_USER, OP_SET_SESSION, OP_SET_GLOBAL, OP_SIGNAL, OP_RESIGNAL,
@@ -29,8 +29,14 @@ enum op {
     OP_STOP, OP_START, OP_RESET_ALL, OP_RESET_MASTER, OP_CHANGE,
     OP_FENCE_UPDATE, OP_FENCE_INSERT, OP_REIGN_INSERT, OP_WRITE, OP_DDL,
     OP_FLUSH, /* a: 0 BINARY LOGS, 1 TABLES WITH READ LOCK */
+    OP_PROCEDURE, /* a: enum routine, b: name, c: its end (CREATE), the number of arguments (CALL) */
     OP_END
 };
+
+enum routine { ROUTINE_CREATE, ROUTINE_DROP, ROUTINE_CALL, ROUTINE_RETURN };
+
+/* Whose words. */
+enum speaker { OF_MARIADB, OF_MYSQL, OF_BOTH };
 
 struct code {
     uint8_t op, a;
@@ -55,16 +61,18 @@ struct program {
     unsigned handlers_n;
     /* Literals that the fence row's token and term are compared with: those of the verb. -1: none. */
     int guard_token, guard_term;
+    const char *own_words[OF_BOTH]; /* Words of the text that only this flavour has; NULL: none. */
 };
 
 enum table { TABLE_FENCE, TABLE_SESSIONS, TABLE_STATUS, TABLE_VARIABLES, TABLE_COLUMNS, TABLE_TABLES, TABLE_SCHEMAS,
-             TABLES_N };
+             /* MySQL: */ TABLE_SETTINGS, TABLE_PERSISTED, TABLE_HEARTBEATS, TABLE_ROUTINES, TABLE_UNDONE, TABLES_N };
 
 enum column {
     COLUMN_ID, COLUMN_IDENTITY, COLUMN_TOKEN, COLUMN_EPOCH, COLUMN_TERM,
     COLUMN_USER, COLUMN_COMMAND, COLUMN_STATE, COLUMN_INFO,
     COLUMN_VARIABLE_NAME, COLUMN_VARIABLE_VALUE, COLUMN_GLOBAL_VALUE, COLUMN_ORIGIN,
     COLUMN_TABLE_SCHEMA, COLUMN_TABLE_NAME, COLUMN_COLUMN_NAME, COLUMN_SCHEMA_NAME,
+    COLUMN_CHANNEL_NAME, COLUMN_HEARTBEATS, COLUMN_PERIOD, COLUMN_ROUTINE_NAME, COLUMN_AFTER, COLUMN_UNTIL,
 };
 
 enum system {
@@ -72,22 +80,26 @@ enum system {
     SYSTEM_LOG_BIN, SYSTEM_LOG_UPDATES, SYSTEM_SYNC_BINLOG, SYSTEM_FLUSH_LOG, SYSTEM_SYNC_RELAY,
     SYSTEM_SOURCE_ENABLED, SYSTEM_REPLICA_ENABLED, SYSTEM_SOURCE_TIMEOUT, SYSTEM_WAIT_POINT, SYSTEM_WAIT_NO_SLAVE,
     SYSTEM_KILL_CONN, SYSTEM_NET_TIMEOUT, SYSTEM_SQL_LOG_BIN, SYSTEM_LOCK_WAIT, SYSTEM_WAIT_TIMEOUT,
-    SYSTEM_MAX_CONNECTIONS, SYSTEM_SKIP_NAMES, SYSTEM_SKIP_ERRORS, SYSTEM_SKIP_MARKED, SYSTEM_HAVE_SSL, SYSTEM_IGNORED,
-    SYSTEMS_N
+    SYSTEM_MAX_CONNECTIONS, SYSTEM_SKIP_NAMES, SYSTEM_SKIP_ERRORS, SYSTEM_SKIP_MARKED, SYSTEM_HAVE_SSL,
+    SYSTEM_SUPER_READ_ONLY, SYSTEM_UUID, SYSTEM_EXECUTED, SYSTEM_OWNED, SYSTEM_PURGED, SYSTEM_GTID_MODE,
+    SYSTEM_RELAY_RECOVERY, SYSTEM_WAIT_COUNT, SYSTEM_SCHEDULER, SYSTEM_IGNORED
 };
 
 enum call {
     CALL_NOW, CALL_NOW_MICRO, CALL_CONNECTION_ID, CALL_IS_USED_LOCK, CALL_GET_LOCK, CALL_RELEASE_LOCK, CALL_IFNULL,
-    CALL_GREATEST, CALL_VERSION, CALL_CURRENT_USER, CALL_CONCAT, CALL_LEFT,
-    CALL_CONSTANT, /* The number of its arguments, of which it has none: 0 or 1. */
+    CALL_GREATEST, CALL_VERSION, CALL_CURRENT_USER, CALL_CONCAT, CALL_LEFT, CALL_LENGTH, CALL_SUBSTRING,
+    CALL_SUBSTRING_INDEX, CALL_LIKE,
+    CALL_CONSTANT, /* The number of its arguments, of which it has none: any small number. */
 };
 
-enum ddl { DDL_SCHEMA, DDL_SCHEMA_IF, DDL_FENCE, DDL_FENCE_IF, DDL_REIGN_IF, DDL_TERM };
+enum ddl { DDL_SCHEMA, DDL_SCHEMA_IF, DDL_FENCE, DDL_FENCE_IF, DDL_REIGN_IF, DDL_TERM,
+           DDL_UNREAD /* A write to a table that nothing here reads. */ };
 
 enum { THREAD_IO = 1, THREAD_SQL = 2 };
 
 enum change { CHANGE_HOST = 1, CHANGE_PORT, CHANGE_USER, CHANGE_PASSWORD, CHANGE_GTID, CHANGE_HEARTBEAT, CHANGE_RETRY,
-              CHANGE_NO_GTID, CHANGE_RELAY_FILE, CHANGE_RELAY_POS, CHANGE_IGNORED };
+              CHANGE_NO_GTID, CHANGE_RELAY_FILE, CHANGE_RELAY_POS, CHANGE_TRIES, CHANGE_AUTO_POSITION, CHANGE_DELAY,
+              CHANGE_IGNORED };
 
 /* Options of CHANGE MASTER lie in the program as pairs: enum change in 'a', literal in 'c' (GTID: none). */
 
@@ -111,6 +123,16 @@ struct relay_page {
 unsigned show_relay_log(struct session *s, const struct relay_page *page);
 /* The applier continues at this position of SHOW RELAYLOG EVENTS. */
 void relay_go_to(struct relay *r, uint64_t pos);
+/* mysqld_variables.c. False: neither flavour has a variable of that name. */
+bool system_find(const char *name, enum system *system, enum speaker *speaker);
+/* The rows of performance_schema.global_variables that Regent reads. */
+uint32_t settings_n(void);
+struct value setting_cell(struct session *s, uint32_t row, enum column column);
+/* A new set of the answer, to be filled. */
+struct db_set *reply_set(struct session *s);
+/* A GTID set as set_print() writes it, and a server's UUID; live as long as the reply. */
+const char *set_text(struct session *s, const struct pos *after, const struct pos *pos);
+const char *uuid_text(struct session *s, uint32_t server_id);
 /* Texts of the statement that runs; live as long as its reply. */
 char *reply_text(struct session *s, size_t size);
 const char *text_of_number(struct session *s, const struct value *v);

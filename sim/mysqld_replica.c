@@ -4,7 +4,8 @@
  * relay log, fsynced, and, if the connection was made with the flag on, acknowledged; the applier commits one
  * transaction after the other. Failure modes: the source goes away: it connects again, at once and then every
  * MASTER_CONNECT_RETRY; nothing comes for slave_net_timeout: likewise; 1236: the receiver ends. Both threads stopped,
- * and one started: the relay log is discarded, with all that was not executed yet (GTID). */
+ * and one started: the relay log is discarded, with all that was not executed yet (GTID). MySQL keeps it then, and
+ * over a restart; its applier passes over what is executed already. */
 #include <stdlib.h>
 #include <string.h>
 
@@ -42,6 +43,7 @@ static void relay_purge(struct mysqld *m)
     for (size_t i = r->head; m->on_drop && i < r->n; i++) m->on_drop(m->on_drop_arg, m, &r->e[i].t);
     r->head = r->n = r->synced = r->dropped = 0;
     r->space = RELAY_FILE_BYTES;
+    if (is_mysql(m)) m->channel.received = m->channel.before = (struct pos){0};
 }
 
 /* --- the receiver's end ----------------------------------------------------------------------------------------- */
@@ -118,7 +120,7 @@ static void begin_stop(struct mysqld *m)
     struct channel *c = &m->channel;
     c->is_stopping = true;
     sim_cancel(m->sim, &c->retry);
-    bool must_kill = c->was_semi && c->thread_id != 0 && c->source != SIM_WORLD;
+    bool must_kill = !is_mysql(m) && c->was_semi && c->thread_id != 0 && c->source != SIM_WORLD;
     int64_t us = work_us(m, 300, 1500);
     if (must_kill) {
         int64_t s = m->kill_conn_timeout_s;
@@ -146,7 +148,8 @@ static void connect_later(struct mysqld *m, unsigned code, const char *text)
     (void)TEXT_COPY(c->io_error, text);
     sim_cancel(m->sim, &c->timer);
     sim_cancel(m->sim, &c->retry);
-    c->retry = sim_after(m->sim, m->node, (int64_t)c->retry_s * SIM_S, on_retry, m);
+    if (++c->tries_n == c->tries_max) receiver_ended(m);
+    else c->retry = sim_after(m->sim, m->node, (int64_t)c->retry_s * SIM_S, on_retry, m);
 }
 
 static void on_relay_synced(void *arg)
@@ -186,13 +189,15 @@ static void take_events(struct mysqld *m, const struct peer_message *message)
     c->thread_id = message->thread_id;
     c->file_n = message->file_n;
     c->file_pos = message->file_pos;
-    c->source_id = message->source_id;
+    c->source_id = c->uuid_id = message->source_id;
     if (message->index == SIZE_MAX) {
         c->relay.space += RELAY_HEADER_BYTES;
         return;
     }
     for (unsigned i = 0; i < message->n; i++) {
         const struct mysqld_trx *t = &message->t[i];
+        if (is_mysql(m) && t->server == m->now.server_id) continue;
+        if (!pos_find(&c->before, t->domain)) pos_set(&c->before, t->domain, t->server, t->seq - 1);
         relay_add(&c->relay, t, sim_now_us(m->sim));
         pos_set(&c->received, t->domain, t->server, t->seq);
     }
@@ -205,16 +210,25 @@ static void ask(struct mysqld *m)
 {
     struct channel *c = &m->channel;
     const struct mysqld *source = mysqld_at(m->sim, c->source);
+    if (is_mysql(m) && c->was_semi && !m->replica_flag) { /* It expects the headers that it no longer asks for. */
+        c->io_errno = 13117;
+        (void)TEXT_COPY(c->io_error, "Fatal error: Failed to run 'after_read_event' hook");
+        receiver_ended(m);
+        return;
+    }
+    if (is_mysql(m)) c->was_semi = m->replica_flag;
     struct peer_message *request = peer_new(PEER_REQUEST, 0);
     request->server_id = m->now.server_id;
     request->heartbeat_us = c->heartbeat_us;
     request->start = c->received;
+    if (is_mysql(m)) pos_join(&request->start, &m->log.executed);
+    c->tries_n = 0;
     request->is_semi = c->is_semi = m->replica_flag;
     request->serial = c->serial = ++m->next_serial;
     c->io = IO_YES;
     c->io_errno = 0;
     c->io_error[0] = '\0';
-    if (source) c->source_id = source->now.server_id;
+    if (source) c->source_id = c->uuid_id = source->now.server_id;
     (void)sim_stream_send(c->stream, &request->head.blob);
 }
 
@@ -233,7 +247,7 @@ static void take_login_reply(struct mysqld *m, const struct wire_reply *reply)
 static void take_failure(struct mysqld *m, const struct peer_message *message)
 {
     struct channel *c = &m->channel;
-    c->io_errno = message->code;
+    c->io_errno = is_mysql(m) ? 13114 : message->code;
     struct text t = TEXT_ON(c->io_error);
     text_addf(&t, "Got fatal error %u from master when reading data from binary log: '%s'", message->code,
               message->text);
@@ -363,7 +377,10 @@ static void on_apply(void *arg)
     const struct mysqld_trx *t = &c->relay.e[c->relay.head].t;
     const struct gtid_domain *last = pos_find(&m->log.last, t->domain);
     bool is_duplicate = t->kind == MYSQLD_TRX_WRITE && log_find_row(&m->log, t->id) != SIZE_MAX;
-    if (t->server == m->now.server_id) {
+    if (is_mysql(m) && pos_has(&m->log.executed, t)) {
+        c->relay.head++;
+        applier_look(m);
+    } else if (t->server == m->now.server_id) {
         skip_own(m, t);
         applier_look(m);
     } else if (m->break_code != 0) {
@@ -411,7 +428,7 @@ unsigned replica_start_threads(struct mysqld *m, bool io, bool sql)
 {
     struct channel *c = &m->channel;
     if (!c->exists) return 1200;
-    if (c->gtid && c->io == IO_NO && !c->sql) {
+    if (!is_mysql(m) && c->gtid && c->io == IO_NO && !c->sql) {
         relay_purge(m);
         c->received = m->log.applied;
     }
@@ -419,6 +436,7 @@ unsigned replica_start_threads(struct mysqld *m, bool io, bool sql)
         c->io = IO_CONNECTING;
         c->io_errno = 0;
         c->io_error[0] = '\0';
+        c->tries_n = 0;
         c->was_semi = m->replica_flag;
         connect_source(m);
     }
@@ -447,7 +465,7 @@ bool mysqld_promote(struct mysqld *m)
     if (c->is_applying || c->relay.head != c->relay.n) return false;
     receiver_ended(m);
     applier_stopped(m);
-    m->read_only = false;
+    m->read_only = m->super_read_only = false;
     return true;
 }
 
@@ -469,7 +487,7 @@ static bool is_running(const struct channel *c)
 unsigned replica_reset_all(struct session *s)
 {
     struct channel *c = &s->m->channel;
-    if (is_running(c)) return 1198;
+    if (is_running(c)) return is_mysql(s->m) ? 3081 : 1198;
     relay_purge(s->m);
     free(c->relay.e);
     *c = (struct channel){0};
@@ -481,6 +499,7 @@ static void change_one(struct mysqld *m, const struct code *option, const struct
     struct channel *c = &m->channel;
     switch ((enum change)option->a) {
     case CHANGE_HOST:
+        if (!text_equal(c->host, v->text)) c->uuid_id = 0;
         (void)TEXT_COPY(c->host, v->text);
         c->source = node_of_host(m->sim, v->text);
         c->source_id = 0;
@@ -491,21 +510,37 @@ static void change_one(struct mysqld *m, const struct code *option, const struct
     case CHANGE_GTID: c->gtid = true; break;
     case CHANGE_HEARTBEAT: c->heartbeat_us = (uint32_t)(v->decimals ? v->number : v->number * SIM_S); break;
     case CHANGE_RETRY: c->retry_s = (uint32_t)v->number; break;
+    case CHANGE_TRIES: c->tries_max = (uint64_t)v->number; break;
+    case CHANGE_AUTO_POSITION: c->gtid = v->number != 0; break;
     case CHANGE_NO_GTID: c->gtid = false; break;
     case CHANGE_RELAY_POS: relay_go_to(&c->relay, (uint64_t)v->number); break;
-    case CHANGE_RELAY_FILE: case CHANGE_IGNORED: break;
+    case CHANGE_RELAY_FILE: case CHANGE_DELAY: case CHANGE_IGNORED: break;
     }
+}
+
+/* MySQL changes the options of the receiver while the applier runs. */
+static unsigned change_error(const struct mysqld *m, const struct code *options, uint32_t n)
+{
+    unsigned code = m->channel.io != IO_NO ? 3021 : 0;
+    if (!is_running(&m->channel)) return 0;
+    if (!is_mysql(m)) return 1198;
+    for (uint32_t i = 0; i < n; i++) {
+        if (options[i].a == CHANGE_AUTO_POSITION) return 3081;
+        if (options[i].a == CHANGE_DELAY && code == 0) code = 3085;
+    }
+    return code;
 }
 
 unsigned replica_change(struct session *s, const struct program *p, uint32_t first, uint32_t n)
 {
     struct mysqld *m = s->m;
     struct channel *c = &m->channel;
-    if (is_running(c)) return 1198;
+    unsigned code = change_error(m, &p->code[first], n);
+    if (code != 0) return code;
     if (!c->exists)
-        *c = (struct channel){.exists = true, .gtid = true, .retry_s = 60,
+        *c = (struct channel){.exists = true, .gtid = !is_mysql(m), .retry_s = 60, .tries_max = is_mysql(m) ? 10 : 0,
                               .heartbeat_us = m->now.slave_net_timeout_s * SIM_S / 2};
-    bool keeps_relay = false;
+    bool keeps_relay = c->sql;
     for (uint32_t i = 0; i < n; i++) {
         const struct code *option = &p->code[first + i];
         change_one(m, option, &s->frame.literals->v[option->c]);
@@ -522,11 +557,27 @@ unsigned replica_change(struct session *s, const struct program *p, uint32_t fir
 
 /* --- life ------------------------------------------------------------------------------------------------------- */
 
+/* MySQL reads Retrieved_Gtid_Set from the files again: 'lost_n' entries behind their end are no longer in it. */
+static void keep_retrieved(struct channel *c, const struct channel *old, size_t lost_n)
+{
+    c->before = old->before;
+    c->received = old->received;
+    while (lost_n-- > 0) {
+        const struct mysqld_trx *t = &c->relay.e[c->relay.n + lost_n].t;
+        pos_set(&c->received, t->domain, t->server, t->seq - 1);
+    }
+    c->tries_max = old->tries_max;
+    c->uuid_id = old->uuid_id;
+    c->file_n = old->file_n;
+    c->file_pos = old->file_pos;
+}
+
 /* The declaration and the relay log stay; the rest is forgotten. */
 void replica_free(struct mysqld *m, bool power_lost)
 {
     struct channel *c = &m->channel, kept = *c;
     struct relay *r = &kept.relay;
+    size_t written_n = r->n;
     if (!c->exists) return;
     if (power_lost && r->synced < r->dropped + r->n) {
         size_t unsynced = r->dropped + r->n - r->synced;
@@ -541,9 +592,11 @@ void replica_free(struct mysqld *m, bool power_lost)
     memcpy(c->host, kept.host, sizeof(c->host));
     memcpy(c->user, kept.user, sizeof(c->user));
     memcpy(c->password, kept.password, sizeof(c->password));
+    if (is_mysql(m)) keep_retrieved(c, &kept, written_n - r->n);
 }
 
 void replica_boot(struct mysqld *m, bool autostart)
 {
+    if (m->now.relay_log_recovery) relay_purge(m);
     if (m->channel.exists && autostart) (void)replica_start_threads(m, true, true);
 }

@@ -15,14 +15,21 @@ static bool handles(const struct frame *f, const struct handler *h, unsigned cod
     return h->codes_n == 0;
 }
 
-enum outcome run_fail(struct session *s, unsigned code, const char *text)
+static const struct handler *find_handler(const struct frame *f, unsigned code)
 {
-    struct frame *f = &s->frame;
     const struct handler *best = NULL;
     for (unsigned i = 0; i < f->program->handlers_n; i++) {
         const struct handler *h = &f->program->handlers[i];
         if (handles(f, h, code) && (!best || h->from > best->from)) best = h;
     }
+    return best;
+}
+
+enum outcome run_fail(struct session *s, unsigned code, const char *text)
+{
+    struct frame *f = &s->frame;
+    const struct handler *best = find_handler(f, code);
+    while (!best && procedure_leave(f)) best = find_handler(f, code);
     sim_cancel(s->m->sim, &s->event);
     s->wait = WAIT_NONE;
     s->reply->result.sets_n = f->sets_n; /* A set that was begun does not count. */
@@ -101,6 +108,9 @@ static enum outcome perform_cursor(struct session *s, const struct code *c)
         cursor->row++;
     } else if (c->op == OP_COUNT) {
         f->aggregate[c->a] = number(f->aggregate[c->a].number + 1);
+    } else if (c->op == OP_LIST) {
+        struct value v = pop(f);
+        list_add(s, &f->aggregate[c->a], &v);
     } else if (c->op == OP_MAX) {
         struct value v = pop(f);
         if (f->aggregate[c->a].kind == VALUE_NULL || value_compare(&v, &f->aggregate[c->a]) > 0) f->aggregate[c->a] = v;
@@ -139,6 +149,8 @@ static enum outcome perform(struct session *s)
         struct value v = pop(f);
         return value_is_true(&v) ? next(s) : goto_pc(s, c->c);
     }
+    case OP_PROCEDURE: return perform_procedure(s, c);
+    case OP_LIST:
     case OP_OPEN: case OP_NEXT: case OP_COUNT: case OP_MAX: case OP_TAKE_AGGREGATE: return perform_cursor(s, c);
     case OP_STATEMENT:
         f->statement_end = c->c;

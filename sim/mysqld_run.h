@@ -2,6 +2,8 @@
 #ifndef REGENT_SIM_MYSQLD_RUN_H
 #define REGENT_SIM_MYSQLD_RUN_H
 
+#include <stdlib.h>
+
 #include "sim/mysqld_program.h"
 
 enum outcome { GOES_ON, WAITS, ENDED, HANDLED /* An error, by a handler of the text. */ };
@@ -21,7 +23,7 @@ static inline struct value pop(struct frame *f)
 static inline uint64_t pop_number(struct frame *f)
 {
     struct value v = pop(f);
-    return (uint64_t)v.number;
+    return v.kind == VALUE_TEXT ? strtoull(v.text, NULL, 10) : (uint64_t)v.number;
 }
 
 static inline enum outcome next(struct session *s)
@@ -47,6 +49,7 @@ void begin_set(struct session *s, unsigned columns_n, const char *const *names);
 void add_row(struct session *s, unsigned columns_n);
 const char *value_text(struct session *s, const struct value *v);
 int value_compare(const struct value *a, const struct value *b);
+void list_add(struct session *s, struct value *list, const struct value *item); /* GROUP_CONCAT */
 
 /* mysqld_run_admin.c */
 enum outcome perform_signal(struct session *s);
@@ -68,5 +71,10 @@ enum outcome perform_ddl(struct session *s, enum ddl ddl);
 enum outcome perform_flush(struct session *s);
 enum outcome perform_read_lock(struct session *s);
 enum outcome perform_account(struct session *s, const char *user, bool is_lock);
+/* Before a write: read_only, and one that is being switched on. Returns GOES_ON when it may write. */
+enum outcome before_write(struct session *s);
+
+/* mysqld_run_procedures.c */
+enum outcome perform_procedure(struct session *s, const struct code *c);
 
 #endif

@@ -23,7 +23,7 @@ void set_session(struct session *s, enum system name)
 {
     int64_t n = pop(&s->frame).number;
     if (name == SYSTEM_SQL_LOG_BIN) s->log_bin = n != 0;
-    if (name == SYSTEM_LOCK_WAIT) s->lock_wait_s = (uint32_t)n;
+    if (name == SYSTEM_LOCK_WAIT) s->lock_wait_s = n == 0 && is_mysql(s->m) ? 1 : (uint32_t)n;
     if (name == SYSTEM_WAIT_TIMEOUT) s->wait_timeout_s = (uint32_t)n;
 }
 
@@ -41,11 +41,14 @@ static unsigned set_slave_pos(struct mysqld *m, const struct value *v)
     return 0;
 }
 
-static enum outcome set_read_only(struct session *s, bool on)
+/* super_read_only alone is no change for S3: every leader lifts it around its writes, also before it has a guard. */
+static enum outcome set_read_only(struct session *s, bool is_super, bool on)
 {
+    enum { STAGE_CHANGES = 2, STAGE_SUPER_ALONE };
     struct frame *f = &s->frame;
     if (f->stage == 1) {
-        f->stage = 2;
+        f->stage = is_super && (!on || s->m->read_only) ? STAGE_SUPER_ALONE : STAGE_CHANGES;
+        s->sets_super = is_super;
         if (!read_only_begin(s, on)) return run_wait(s, WAIT_READ_ONLY, (int64_t)s->lock_wait_s * SIM_S);
     }
     if (s->timed_out) {
@@ -54,6 +57,7 @@ static enum outcome set_read_only(struct session *s, bool on)
         return run_fail(s, 1205, "Lock wait timeout exceeded; try restarting transaction");
     }
     f->depth--;
+    if (f->stage == STAGE_SUPER_ALONE) return next(s);
     s->m->set_at_run_time[0] = true;
     mysqld_changed(s);
     return next(s);
@@ -66,7 +70,8 @@ enum outcome set_global(struct session *s, enum system name)
     struct value v = f->stack[f->depth - 1];
     if (s->account < ACCOUNT_CONTROL || s->account == ACCOUNT_CLIENT) return run_fail(s, 1227, "Access denied");
     if (!run_is_due(s, work_us(m, 20, 100))) return WAITS;
-    if (name == SYSTEM_READ_ONLY) return set_read_only(s, value_is_true(&v));
+    if (name == SYSTEM_READ_ONLY || name == SYSTEM_SUPER_READ_ONLY)
+        return set_read_only(s, name == SYSTEM_SUPER_READ_ONLY, value_is_true(&v));
     f->depth--;
     switch (name) {
     case SYSTEM_SOURCE_ENABLED: commit_enable(m, value_is_true(&v)); break;
@@ -81,15 +86,18 @@ enum outcome set_global(struct session *s, enum system name)
     case SYSTEM_NET_TIMEOUT: m->now.slave_net_timeout_s = (uint32_t)v.number; break;
     case SYSTEM_STRICT: m->gtid_strict = value_is_true(&v); break;
     case SYSTEM_MAX_CONNECTIONS: m->now.max_connections = (unsigned)v.number; break;
-    case SYSTEM_SLAVE_POS: {
-        unsigned code = set_slave_pos(m, &v);
-        if (code != 0) return run_fail(s, code, "gtid_slave_pos cannot be set");
+    case SYSTEM_WAIT_COUNT: acks_require(m, (uint32_t)v.number); break;
+    case SYSTEM_SLAVE_POS: case SYSTEM_PURGED: {
+        unsigned code = name == SYSTEM_PURGED ? undo_set_purged(m, &v) : set_slave_pos(m, &v);
+        if (code != 0) return run_fail(s, code, "the position cannot be set");
         break;
     }
     case SYSTEM_SERVER_ID: case SYSTEM_READ_ONLY: case SYSTEM_CURRENT_POS: case SYSTEM_BINLOG_POS: case SYSTEM_LOG_BIN:
     case SYSTEM_LOG_UPDATES: case SYSTEM_SYNC_BINLOG: case SYSTEM_FLUSH_LOG: case SYSTEM_SYNC_RELAY:
     case SYSTEM_SQL_LOG_BIN: case SYSTEM_LOCK_WAIT: case SYSTEM_WAIT_TIMEOUT: case SYSTEM_SKIP_ERRORS:
-    case SYSTEM_SKIP_NAMES: case SYSTEM_SKIP_MARKED: case SYSTEM_HAVE_SSL: case SYSTEM_IGNORED: case SYSTEMS_N:
+    case SYSTEM_SKIP_NAMES: case SYSTEM_SKIP_MARKED: case SYSTEM_HAVE_SSL: case SYSTEM_IGNORED:
+    case SYSTEM_SUPER_READ_ONLY: case SYSTEM_UUID: case SYSTEM_EXECUTED: case SYSTEM_OWNED: case SYSTEM_GTID_MODE:
+    case SYSTEM_RELAY_RECOVERY: case SYSTEM_SCHEDULER:
         not_understood("a global variable that is not set in the model", "", "");
     }
     commit_look(m);

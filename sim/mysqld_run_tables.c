@@ -1,62 +1,7 @@
-/* What a simulated server tells about itself: virtual tables, variables, status, channels. See mysqld_program.h. */
+/* What a simulated server tells about itself: virtual tables, status, channels. See mysqld_program.h. */
 #include <string.h>
 
 #include "sim/mysqld_program.h"
-
-/* --- variables -------------------------------------------------------------------------------------------------- */
-
-const char *pos_text(struct mysqld *m, unsigned slot, const struct pos *pos)
-{
-    MUST(slot < ARRAY_LEN(m->shown));
-    if (m->shown[slot].pos.n != pos->n || memcmp(m->shown[slot].pos.d, pos->d, pos->n * sizeof(pos->d[0])) != 0) {
-        m->shown[slot].pos = *pos;
-        pos_print(pos, m->shown[slot].text, sizeof(m->shown[slot].text));
-    }
-    return m->shown[slot].text;
-}
-
-static struct value boolean(bool is)
-{
-    return number(is);
-}
-
-struct value system_value(struct session *s, enum system name)
-{
-    struct mysqld *m = s->m;
-    struct pos pos;
-    switch (name) {
-    case SYSTEM_SERVER_ID: return number(m->now.server_id);
-    case SYSTEM_READ_ONLY: return boolean(m->read_only);
-    case SYSTEM_SLAVE_POS: return text_value(pos_text(m, 0, &m->log.applied));
-    case SYSTEM_CURRENT_POS:
-        current_pos(m, &pos);
-        return text_value(pos_text(m, 1, &pos));
-    case SYSTEM_BINLOG_POS: return text_value(pos_text(m, 2, &m->log.last));
-    case SYSTEM_STRICT: return boolean(m->gtid_strict);
-    case SYSTEM_LOG_BIN: return boolean(m->now.binlog);
-    case SYSTEM_LOG_UPDATES: return boolean(m->now.log_replica_updates);
-    case SYSTEM_SYNC_BINLOG: return number(m->now.sync_binlog);
-    case SYSTEM_FLUSH_LOG: return number(m->now.flush_log);
-    case SYSTEM_SYNC_RELAY: return number(m->now.sync_relay_log);
-    case SYSTEM_SOURCE_ENABLED: return boolean(m->source_flag);
-    case SYSTEM_REPLICA_ENABLED: return boolean(m->replica_flag);
-    case SYSTEM_SOURCE_TIMEOUT: return number((int64_t)m->source_timeout_ms);
-    case SYSTEM_WAIT_POINT: return text_value(m->after_sync ? "AFTER_SYNC" : "AFTER_COMMIT");
-    case SYSTEM_WAIT_NO_SLAVE: return boolean(m->wait_no_slave);
-    case SYSTEM_KILL_CONN: return number(m->kill_conn_timeout_s);
-    case SYSTEM_NET_TIMEOUT: return number(m->now.slave_net_timeout_s);
-    case SYSTEM_MAX_CONNECTIONS: return number(m->now.max_connections);
-    case SYSTEM_SKIP_NAMES: return boolean(true);
-    case SYSTEM_SKIP_ERRORS: return text_value("OFF");
-    case SYSTEM_SKIP_MARKED: return text_value("REPLICATE");
-    case SYSTEM_HAVE_SSL: return text_value("DISABLED");
-    case SYSTEM_SQL_LOG_BIN: return boolean(s->log_bin);
-    case SYSTEM_LOCK_WAIT: return number(s->lock_wait_s);
-    case SYSTEM_WAIT_TIMEOUT: return number(s->wait_timeout_s);
-    case SYSTEM_IGNORED: case SYSTEMS_N: break;
-    }
-    not_understood("a variable that has no value in the model", "", "");
-}
 
 /* --- tables ----------------------------------------------------------------------------------------------------- */
 
@@ -68,6 +13,11 @@ static const char *const status_names[STATUS_N] = {
     "RPL_SEMI_SYNC_MASTER_WAIT_SESSIONS", "RPL_SEMI_SYNC_MASTER_YES_TX", "RPL_SEMI_SYNC_SLAVE_STATUS", "UPTIME",
     "THREADS_RUNNING"};
 
+static const char *const mysql_status_names[STATUS_N] = {
+    "Rpl_semi_sync_source_clients", "Rpl_semi_sync_source_no_tx", "Rpl_semi_sync_source_status",
+    "Rpl_semi_sync_source_wait_sessions", "Rpl_semi_sync_source_yes_tx", "Rpl_semi_sync_replica_status", "Uptime",
+    "Threads_running"};
+
 static unsigned running_n(const struct mysqld *m)
 {
     unsigned n = 0;
@@ -77,14 +27,15 @@ static unsigned running_n(const struct mysqld *m)
 
 static struct value status_cell(const struct mysqld *m, uint32_t row, enum column column)
 {
-    if (column == COLUMN_VARIABLE_NAME) return text_value(status_names[row]);
+    if (column == COLUMN_VARIABLE_NAME) return text_value(is_mysql(m) ? mysql_status_names[row] : status_names[row]);
+    bool is_semi = is_mysql(m) ? m->channel.was_semi : m->channel.is_semi;
     switch ((enum status)row) {
     case STATUS_CLIENTS: return number(source_clients(m));
     case STATUS_NO_TX: return number((int64_t)m->commits.no_tx);
     case STATUS_SOURCE: return text_value(m->source_flag && m->commits.is_on ? "ON" : "OFF");
     case STATUS_WAITING: return number(m->commits.waiting.first && m->commits.is_waiting);
     case STATUS_YES_TX: return number((int64_t)m->commits.yes_tx);
-    case STATUS_REPLICA: return text_value(m->channel.io != IO_NO && m->channel.is_semi ? "ON" : "OFF");
+    case STATUS_REPLICA: return text_value(m->channel.io != IO_NO && is_semi ? "ON" : "OFF");
     case STATUS_UPTIME: /* Of a clock that was set back before the start, too: it wraps. */
         return (struct value){VALUE_UNSIGNED, 0, sim_wall(m->sim, m->node).us / SIM_S - m->started_wall_s, NULL};
     case STATUS_RUNNING: return number(running_n(m));
@@ -96,7 +47,9 @@ static struct value status_cell(const struct mysqld *m, uint32_t row, enum colum
 static struct value variable_cell(const struct mysqld *m, uint32_t row, enum column column)
 {
     bool is_read_only = row == 0, is_on = is_read_only ? m->read_only : m->replica_flag;
-    if (column == COLUMN_VARIABLE_NAME) return text_value(is_read_only ? "READ_ONLY" : "RPL_SEMI_SYNC_SLAVE_ENABLED");
+    const char *flag = is_mysql(m) ? "rpl_semi_sync_replica_enabled" : "RPL_SEMI_SYNC_SLAVE_ENABLED";
+    if (column == COLUMN_VARIABLE_NAME) return text_value(is_read_only ? "READ_ONLY" : flag);
+    if (column == COLUMN_ORIGIN && is_mysql(m)) return text_value(m->set_at_run_time[row] ? "DYNAMIC" : "EXPLICIT");
     if (column == COLUMN_ORIGIN) return text_value(m->set_at_run_time[row] ? "SQL" : "CONFIG");
     return text_value(is_on ? "ON" : "OFF");
 }
@@ -111,23 +64,38 @@ static const struct session *nth_session(const struct mysqld *m, uint32_t row)
 static const char *command_of(const struct session *s)
 {
     if (s->kill == KILL_SESSION) return "Killed";
-    if (s->dump) return "Binlog Dump";
+    if (s->dump) return is_mysql(s->m) ? "Binlog Dump GTID" : "Binlog Dump";
     return !s->is_in ? "Connect" : s->is_busy ? "Query" : "Sleep";
+}
+
+struct states {
+    const char *commit, *space, *lock, *ack, *idle;
+};
+
+static const struct states *states_of(const struct mysqld *m)
+{
+    static const struct states mariadb = {
+        "Commit", "Waiting for someone to free space", "Waiting for backup lock",
+        "Waiting for semi-sync ACK from slave", "Slave has read all relay log; waiting for more updates"};
+    static const struct states mysql = {
+        "waiting for handler commit", "Waiting for disk space", "Waiting for global read lock",
+        "Waiting for semi-sync ACK from replica", "Replica has read all relay log; waiting for more updates"};
+    return is_mysql(m) ? &mysql : &mariadb;
 }
 
 static const char *hung_state(const struct mysqld *m)
 {
-    return m->is_log_full ? "Waiting for someone to free space" : "Commit";
+    return m->is_log_full ? states_of(m)->space : states_of(m)->commit;
 }
 
 static const char *state_of(const struct session *s)
 {
     const struct commits *c = &s->m->commits;
-    if (s->wait == WAIT_READ_ONLY || s->wait == WAIT_WRITE) return "Waiting for backup lock";
+    if (s->wait == WAIT_READ_ONLY || s->wait == WAIT_WRITE) return states_of(s->m)->lock;
     if (s->wait != WAIT_COMMIT) return "";
     if (mysqld_hung_us(s->m) > 0 && c->logged.first->session == s) return hung_state(s->m);
     bool is_leader = c->waiting.first && c->waiting.first->session == s;
-    return is_leader ? "Waiting for semi-sync ACK from slave" : "Commit";
+    return is_leader ? states_of(s->m)->ack : states_of(s->m)->commit;
 }
 
 /* Threads of replication are rows behind the sessions: the receiver, then the applier. */
@@ -166,6 +134,11 @@ bool table_has_row(const struct mysqld *m, enum table table, uint32_t row)
     case TABLE_COLUMNS: return row < (m->has_fence && m->has_term ? 1u : 0u);
     case TABLE_TABLES: return row < tables_n(m);
     case TABLE_SCHEMAS: return row < (m->has_schema ? 2u : 1u);
+    case TABLE_SETTINGS: return row < settings_n();
+    case TABLE_PERSISTED: return false;
+    case TABLE_HEARTBEATS: return row == 0 && m->channel.exists;
+    case TABLE_ROUTINES: return row < PROCEDURES_MAX && m->procedures[row].name;
+    case TABLE_UNDONE: return row == 0 && m->undone_after.n > 0;
     case TABLES_N: break;
     }
     MUST_NOT_REACH();
@@ -193,14 +166,22 @@ struct value table_cell(struct session *s, enum table table, uint32_t row, enum 
         if (column == COLUMN_TABLE_SCHEMA) return text_value("regent");
         return text_value(row == 0 && m->has_fence ? "fence" : "reign");
     case TABLE_SCHEMAS: return text_value(row == 0 ? "t" : "regent");
-    case TABLES_N: break;
+    case TABLE_SETTINGS: return setting_cell(s, row, column);
+    case TABLE_HEARTBEATS:
+        if (column == COLUMN_PERIOD) return (struct value){VALUE_NUMBER, 6, m->channel.heartbeat_us, NULL};
+        return column == COLUMN_HEARTBEATS ? number((int64_t)m->channel.heartbeats) : text_value("");
+    case TABLE_ROUTINES: return text_value(column == COLUMN_ROUTINE_NAME ? m->procedures[row].name : "regent");
+    case TABLE_UNDONE:
+        return text_value(set_text(s, NULL, column == COLUMN_AFTER ? &m->undone_after : &m->undone_until));
+    case TABLE_PERSISTED: case TABLES_N: break;
     }
     MUST_NOT_REACH();
 }
 
 unsigned table_error(const struct mysqld *m, enum table table)
 {
-    return table == TABLE_FENCE && !m->has_fence ? 1146 : 0;
+    if (table != TABLE_FENCE || m->has_fence) return 0;
+    return is_mysql(m) && !m->has_schema ? 1049 : 1146;
 }
 
 /* --- channels --------------------------------------------------------------------------------------------------- */
@@ -217,6 +198,16 @@ static const char *const channel_names[CHANNEL_COLUMNS_N] = {
     "Replicate_Ignore_Table", "Replicate_Wild_Do_Table", "Replicate_Wild_Ignore_Table",
     "Replicate_Rewrite_DB", "Replicate_Do_Domain_Ids", "Replicate_Ignore_Domain_Ids", "Replicate_Ignore_Server_Ids",
     "Skip_Counter"};
+
+/* In the same places, as far as MySQL has them. */
+enum { AT_GTID_MODE = 15, AT_RECEIVED, AT_EXECUTED, AT_UUID, MYSQL_COLUMNS_N = 28 };
+static const char *const mysql_channel_names[MYSQL_COLUMNS_N] = {
+    "Channel_Name", "Source_Host", "Source_User", "Source_Port", "Source_Log_File", "Read_Source_Log_Pos",
+    "Replica_IO_Running", "Replica_SQL_Running", "Relay_Log_Space", "Seconds_Behind_Source", "Last_IO_Errno",
+    "Last_IO_Error", "Last_SQL_Errno", "Last_SQL_Error", "Source_Server_Id", "Auto_Position", "Retrieved_Gtid_Set",
+    "Executed_Gtid_Set", "Source_UUID", "SQL_Delay", "Replica_SQL_Running_State", "Replicate_Do_DB",
+    "Replicate_Ignore_DB", "Replicate_Do_Table", "Replicate_Ignore_Table", "Replicate_Wild_Do_Table",
+    "Replicate_Wild_Ignore_Table", "Replicate_Rewrite_DB"};
 
 static const char *number_text(struct session *s, uint64_t n)
 {
@@ -265,16 +256,13 @@ static const char *doing_text(const struct mysqld *m)
     const struct channel *c = &m->channel;
     if (!c->sql) return "";
     if (mysqld_hung_us(m) > 0) return hung_state(m);
-    return c->relay.head == c->relay.n ? "Slave has read all relay log; waiting for more updates"
-                                       : "Reading event from the relay log";
+    return c->relay.head == c->relay.n ? states_of(m)->idle : "Reading event from the relay log";
 }
 
 void show_binlog(struct session *s)
 {
     static const char *const names[] = {"File", "Position", "Binlog_Do_DB", "Binlog_Ignore_DB"};
-    struct db_result *r = &s->reply->result;
-    MUST(r->sets_n < DB_SETS_MAX);
-    struct db_set *set = &r->sets[r->sets_n++];
+    struct db_set *set = reply_set(s);
     *set = (struct db_set){.rows_n = 1, .columns_n = ARRAY_LEN(names), .names = names};
     char file[32];
     struct text t = TEXT_ON(file);
@@ -290,11 +278,9 @@ void show_sessions(struct session *s)
     enum { ROWS_MAX = 16 }; /* The oldest. */
     static const char *const names[] = {"Time", "State", "Progress"};
     const struct commits *cs = &s->m->commits;
-    const struct committer *const groups[] = {cs->waiting.first, cs->logged.first, cs->queue.first};
+    const struct committer *const groups[] = {cs->waiting.first, cs->synced.first, cs->logged.first, cs->queue.first};
     const char *cells[ROWS_MAX][ARRAY_LEN(names)] = {{NULL}};
-    struct db_result *r = &s->reply->result;
-    MUST(r->sets_n < DB_SETS_MAX);
-    struct db_set *set = &r->sets[r->sets_n++];
+    struct db_set *set = reply_set(s);
     *set = (struct db_set){.columns_n = ARRAY_LEN(names), .names = names};
     for (size_t g = 0; g < ARRAY_LEN(groups); g++) {
         for (const struct committer *c = groups[g]; c && set->rows_n < ROWS_MAX; c = c->next) {
@@ -309,19 +295,24 @@ void show_sessions(struct session *s)
 void show_channels(struct session *s)
 {
     static const char *const io_texts[] = {"No", "Connecting", "Yes"};
-    struct db_result *r = &s->reply->result;
     struct mysqld *m = s->m;
     const struct channel *c = &m->channel;
-    MUST(r->sets_n < DB_SETS_MAX);
-    struct db_set *set = &r->sets[r->sets_n++];
+    struct db_set *set = reply_set(s);
     *set = (struct db_set){.rows_n = c->exists, .columns_n = CHANNEL_COLUMNS_N, .names = channel_names};
+    if (is_mysql(m)) set->columns_n = MYSQL_COLUMNS_N, set->names = mysql_channel_names;
     if (!c->exists) return;
     const char *cells[CHANNEL_COLUMNS_N] = {
         "", copy(s, c->host), copy(s, c->user), number_text(s, c->port), file_text(s, c), number_text(s, c->file_pos),
         io_texts[c->io], c->sql ? "Yes" : "No", number_text(s, c->relay.space), lag_text(s, c),
         number_text(s, c->io_errno), copy(s, c->io_error), number_text(s, c->sql_errno), copy(s, c->sql_error),
-        number_text(s, c->source_id), c->gtid ? "Slave_Pos" : "No", copy(s, pos_text(m, 3, &c->received)),
+        number_text(s, c->source_id), c->gtid ? "Slave_Pos" : "No",
+        is_mysql(m) ? set_text(s, &c->before, &c->received) : copy(s, pos_text(m, 3, &c->received)),
         number_text(s, c->heartbeats), period_text(s, c), "0", doing_text(m), "", "", "", "", "", "", "", "", "", "",
         "0"};
+    if (is_mysql(m)) {
+        cells[AT_GTID_MODE] = c->gtid ? "1" : "0";
+        cells[AT_EXECUTED] = copy(s, pos_text(m, 0, &m->log.executed));
+        cells[AT_UUID] = uuid_text(s, c->uuid_id);
+    }
     set->cells = memcpy(reply_text(s, sizeof(cells)), cells, sizeof(cells));
 }

@@ -179,15 +179,34 @@ static struct value greatest(const struct value *v)
     return value_compare(&v[0], &v[1]) >= 0 ? v[0] : v[1];
 }
 
-static struct value left_of(struct session *s, const struct value *v)
+/* LEFT, LENGTH, SUBSTRING; SUBSTRING_INDEX of the first item; LIKE of a prefix. */
+static struct value of_text(struct session *s, enum call call, const struct value *v)
 {
     if (v[0].kind == VALUE_NULL) return v[0];
-    const char *text = value_text(s, &v[0]);
-    size_t n = strnlen(text, (size_t)v[1].number);
-    char *to = reply_text(s, n + 1);
-    memcpy(to, text, n);
+    const char *text = v[0].kind == VALUE_TEXT ? v[0].text : text_of_number(s, &v[0]);
+    if (call == CALL_LENGTH) return number((int64_t)strlen(text));
+    if (call == CALL_LIKE) {
+        size_t n = strlen(v[1].text) - 1;
+        MUST(strchr(v[1].text, '%') == &v[1].text[n]);
+        return number(strncasecmp(text, v[1].text, n) == 0);
+    }
+    MUST(call != CALL_SUBSTRING_INDEX || v[2].number == 1);
+    if (call == CALL_SUBSTRING) text += strnlen(text, (size_t)v[1].number - 1);
+    size_t n = call == CALL_SUBSTRING_INDEX ? strcspn(text, v[1].text)
+                                            : strnlen(text, (size_t)v[call == CALL_LEFT ? 1 : 2].number);
+    char *to = memcpy(reply_text(s, n + 1), text, n);
     to[n] = '\0';
     return text_value(to);
+}
+
+void list_add(struct session *s, struct value *list, const struct value *item)
+{
+    const char *before = list->kind == VALUE_NULL ? "" : list->text, *added = value_text(s, item);
+    size_t size = strlen(before) + strlen(added) + 2;
+    char *room = reply_text(s, size);
+    struct text t = text_on(room, size);
+    text_addf(&t, "%s%s%s", before, list->kind == VALUE_NULL ? "" : ",", added);
+    *list = text_value(room);
 }
 
 enum outcome perform_call(struct session *s, enum call call, unsigned n)
@@ -209,7 +228,8 @@ enum outcome perform_call(struct session *s, enum call call, unsigned n)
     case CALL_VERSION: result = text_value(s->m->now.version); break;
     case CALL_CURRENT_USER: result = current_user(s); break;
     case CALL_CONCAT: result = concatenated(s, v, n); break;
-    case CALL_LEFT: result = left_of(s, v); break;
+    case CALL_LEFT: case CALL_LENGTH: case CALL_SUBSTRING: case CALL_SUBSTRING_INDEX:
+    case CALL_LIKE: result = of_text(s, call, v); break;
     case CALL_CONSTANT: result = number(n); break;
     }
     f->depth -= taken;
@@ -223,14 +243,18 @@ static void perform_privileges(struct session *s, unsigned n, uint32_t first)
 {
     static const char *const granted[] = {"RELOAD", "PROCESS", "CONNECTION ADMIN", "READ_ONLY ADMIN", "BINLOG ADMIN",
                                           "REPLICATION MASTER ADMIN", "REPLICATION SLAVE ADMIN", "SLAVE MONITOR",
-                                          "BINLOG REPLAY", "CREATE USER"};
+                                          "BINLOG REPLAY", "CREATE USER", NULL};
+    static const char *const granted_on_mysql[] = {"RELOAD", "PROCESS", "REPLICATION CLIENT", "CONNECTION_ADMIN",
+                                                   "SYSTEM_USER", "SYSTEM_VARIABLES_ADMIN", "REPLICATION_SLAVE_ADMIN",
+                                                   "EVENT", "BINLOG_ADMIN", "CREATE USER", NULL};
     struct frame *f = &s->frame;
     char missing[SERVER_ERROR_SIZE];
     struct text t = TEXT_ON(missing);
     for (unsigned i = 0; i < n; i++) {
         const char *wanted = f->literals->v[first + i].text;
         bool is_granted = false;
-        for (size_t g = 0; g < ARRAY_LEN(granted); g++) is_granted = is_granted || text_equal(granted[g], wanted);
+        for (const char *const *g = is_mysql(s->m) ? granted_on_mysql : granted; *g; g++)
+            is_granted = is_granted || text_equal(*g, wanted);
         if (!is_granted || s->account < ACCOUNT_CONTROL || s->account == ACCOUNT_CLIENT)
             text_addf(&t, "%s%s", t.len ? "," : "", wanted);
     }
@@ -238,22 +262,39 @@ static void perform_privileges(struct session *s, unsigned n, uint32_t first)
     push(f, t.len ? text_value(value_text(s, &v)) : (struct value){0});
 }
 
-static struct value *user_variable(struct session *s, const char *name)
+static struct user_variable *user_variable(struct session *s, const char *name)
 {
     for (unsigned i = 0; i < USER_VARS_MAX; i++) {
         if (s->vars[i].name[0] == '\0') (void)TEXT_COPY(s->vars[i].name, name);
-        if (text_equal(s->vars[i].name, name)) return &s->vars[i].value;
+        if (text_equal(s->vars[i].name, name)) return &s->vars[i];
     }
     MUST_NOT_REACH();
 }
 
+/* Its text outlives the request. */
+static void set_user_variable(struct user_variable *variable, struct value v)
+{
+    char *text = v.kind == VALUE_TEXT ? strdup(v.text) : NULL;
+    MUST(text || v.kind != VALUE_TEXT);
+    free(variable->text);
+    variable->value = v;
+    variable->value.text = variable->text = text;
+}
+
 /* --- sets ------------------------------------------------------------------------------------------------------- */
+
+struct db_set *reply_set(struct session *s)
+{
+    struct db_result *r = &s->reply->result;
+    db_result_add(r, &(struct db_set){.columns_n = 1});
+    MUST(!r->cut);
+    if (s->frame.sets_n >= r->sets_n) s->frame.sets_n = (uint16_t)(r->sets_n - 1); /* Earlier OKs were dropped. */
+    return &r->sets[r->sets_n - 1];
+}
 
 void begin_set(struct session *s, unsigned columns_n, const char *const *names)
 {
-    struct db_result *r = &s->reply->result;
-    MUST(r->sets_n < DB_SETS_MAX);
-    r->sets[r->sets_n++] = (struct db_set){.columns_n = (uint16_t)columns_n, .names = names};
+    *reply_set(s) = (struct db_set){.columns_n = (uint16_t)columns_n, .names = names};
     s->frame.rows_room = 0;
 }
 
@@ -285,7 +326,7 @@ bool perform_value(struct session *s, const struct code *c)
     case OP_LITERAL: push(f, f->literals->v[c->c]); return true;
     case OP_NULL: push(f, (struct value){0}); return true;
     case OP_LOCAL: push(f, f->locals[c->a]); return true;
-    case OP_USER: push(f, *user_variable(s, f->program->names[c->c])); return true;
+    case OP_USER: push(f, user_variable(s, f->program->names[c->c])->value); return true;
     case OP_SYSTEM: push(f, system_value(s, (enum system)c->a)); return true;
     case OP_COLUMN:
         push(f, table_cell(s, (enum table)f->cursors[c->a].table, f->cursors[c->a].row - 1, (enum column)c->b));
@@ -307,9 +348,9 @@ bool perform_value(struct session *s, const struct code *c)
     case OP_PRIVILEGES: perform_privileges(s, c->b, c->c); return true;
     case OP_DROP: f->depth--; return true;
     case OP_SET_LOCAL: f->locals[c->a] = pop(f); return true;
-    case OP_SET_USER: *user_variable(s, f->program->names[c->c]) = pop(f); return true;
+    case OP_SET_USER: set_user_variable(user_variable(s, f->program->names[c->c]), pop(f)); return true;
     case OP_SET_SESSION: set_session(s, (enum system)c->a); return true;
-    case OP_ACCOUNT:
+    case OP_ACCOUNT: case OP_PROCEDURE: case OP_LIST:
     case OP_CALL: case OP_JUMP: case OP_JUMP_UNLESS: case OP_OPEN: case OP_NEXT: case OP_COUNT: case OP_MAX:
     case OP_TAKE_AGGREGATE: case OP_STATEMENT: case OP_SET_GLOBAL: case OP_SIGNAL: case OP_RESIGNAL: case OP_LOOP_BEGIN:
     case OP_LOOP_ADD: case OP_LOOP_NEXT: case OP_KILL: case OP_SET_BEGIN: case OP_ROW: case OP_SET_OK:

@@ -6,12 +6,12 @@ static bool may_write_read_only(const struct session *s)
     return s->account == ACCOUNT_CONTROL || s->account == ACCOUNT_ROOT;
 }
 
-/* Before a write: read_only, and one that is being switched on. Returns GOES_ON when it may write. */
-static enum outcome before_write(struct session *s)
+enum outcome before_write(struct session *s)
 {
     struct mysqld *m = s->m;
+    if (m->super_read_only) return run_fail(s, 1290, "The MySQL server is running with the --super-read-only option");
     if (m->read_only && !may_write_read_only(s))
-        return run_fail(s, 1290, "The MariaDB server is running with the --read-only option");
+        return run_fail(s, 1290, "The server is running with the --read-only option");
     if (!m->read_locker && (!m->read_only_waiter || m->read_only_waiter == s)) return GOES_ON;
     if (s->timed_out) {
         s->timed_out = false;
@@ -150,7 +150,7 @@ enum outcome perform_ddl(struct session *s, enum ddl ddl)
         enum outcome outcome = before_write(s);
         if (outcome != GOES_ON) return outcome;
         bool is_new;
-        unsigned code = make(s->m, ddl, &is_new);
+        unsigned code = ddl == DDL_UNREAD ? 0 : make(s->m, ddl, &is_new);
         if (code != 0) return run_fail(s, code, "DDL is not possible");
         if (!s->log_bin) return next(s);
     }
@@ -180,6 +180,8 @@ enum outcome perform_read_lock(struct session *s)
 enum outcome perform_account(struct session *s, const char *user, bool is_lock)
 {
     if (!run_is_due(s, fsync_us(s->m))) return WAITS;
+    enum outcome outcome = is_mysql(s->m) ? before_write(s) : GOES_ON;
+    if (outcome != GOES_ON) return outcome;
     unsigned at = account_find_lock(s->m, user);
     if (at == LOCKED_USERS_MAX) at = account_find_lock(s->m, "");
     MUST(at < LOCKED_USERS_MAX);

@@ -22,6 +22,8 @@ static void session_free(struct session *s)
     sim_cancel(m->sim, &s->idle_event);
     for (unsigned i = 0; i < s->queued_n; i++) sim_blob_unref(s->queued[i]);
     if (s->reply) sim_blob_unref(&s->reply->head.blob);
+    for (unsigned i = 0; i < USER_VARS_MAX; i++) free(s->vars[i].text);
+    while (procedure_leave(&s->frame)) continue;
     literals_drop(s->frame.literals);
     if (s->next) s->next->prev = s->prev;
     if (s->prev) s->prev->next = s->next;
@@ -110,7 +112,7 @@ static void end_event(void *arg)
 }
 
 /* An idle session ends at once. One that waits for a lock ends; one that waits for an ack stops waiting; one that waits
- * for a thread to end continues until it has. */
+ * for a thread to end continues until it has. MySQL closes the connection at once, and still waits for the ack. */
 void session_kill(struct session *s, enum kill kill)
 {
     struct mysqld *m = s->m;
@@ -123,6 +125,10 @@ void session_kill(struct session *s, enum kill kill)
         if (kill == KILL_ONE_QUERY) s->kill = KILL_NONE;
         else if (s->event == 0) s->event = sim_after(m->sim, m->node, work_us(m, 20, 200), end_event, s);
         return;
+    }
+    if (is_mysql(m) && kill == KILL_SESSION && s->stream) {
+        sim_stream_close(s->stream);
+        s->stream = NULL;
     }
     if (s->wait == WAIT_COMMIT) commit_look_soon(m);
     if (s->wait == WAIT_LOCK || s->wait == WAIT_READ_ONLY || s->wait == WAIT_WRITE) session_wake(s);
@@ -157,7 +163,7 @@ static void session_idle(struct session *s)
     s->is_busy = false;
     s->idle_us = sim_now_us(s->m->sim);
     if (s->kill == KILL_ONE_QUERY) s->kill = KILL_NONE;
-    if (s->kill == KILL_SESSION) {
+    if (s->kill == KILL_SESSION || s->m->is_ending) {
         session_end(s);
         return;
     }
@@ -190,6 +196,7 @@ void session_answer(struct session *s)
         }
         send_reply(s);
     }
+    while (procedure_leave(f)) continue;
     literals_drop(f->literals);
     f->literals = NULL;
     s->has_undo = false;
@@ -208,6 +215,8 @@ static void begin_query(struct session *s, const struct wire_query *query)
     struct frame *f = &s->frame;
     MUST(!f->literals && !s->reply);
     f->program = program_of(query->sql, query->size, &f->literals);
+    const char *foreign = f->program->own_words[is_mysql(s->m) ? OF_MARIADB : OF_MYSQL];
+    if (foreign) not_understood("words of the other flavour", foreign, query->sql);
     f->pc = f->statement_end = 0;
     f->depth = f->stage = 0;
     f->sets_n = 0;
@@ -216,8 +225,6 @@ static void begin_query(struct session *s, const struct wire_query *query)
     for (unsigned i = 0; i < LOCALS_MAX; i++) f->locals[i] = (struct value){0};
     if (f->program->guard_token >= 0) s->guard_token = (uint64_t)f->literals->v[f->program->guard_token].number;
     if (f->program->guard_term >= 0) s->guard_term = (uint64_t)f->literals->v[f->program->guard_term].number;
-    for (unsigned i = 0; i < USER_VARS_MAX; i++)
-        if (s->vars[i].value.kind == VALUE_TEXT) s->vars[i].value = (struct value){0}; /* Its text is gone. */
     (void)TEXT_COPY(s->statement, query->sql);
     s->reply = wire_reply_new();
     s->timed_out = false;
@@ -251,21 +258,24 @@ static unsigned login_error(const struct session *s, const struct wire_login *lo
     unsigned room = m->now.max_connections + (is_admin ? 1 : 0);
     if (m->sessions_n > room) return 1040;
     if (!text_equal(login->password, WIRE_PASSWORD)) return 1045;
-    return account_find_lock(m, login->user) < LOCKED_USERS_MAX ? 4151 : 0;
+    if (account_find_lock(m, login->user) == LOCKED_USERS_MAX) return 0;
+    return is_mysql(m) ? 3118 : 4151;
 }
 
-/* What is no SQL: mysql/acknowledge.h. The session ends with it. */
+/* What is no SQL: mysql/acknowledge.h. On MariaDB the session ends with it. */
 static void acknowledge(struct session *s, const struct acknowledge *a)
 {
     struct mysqld *m = s->m;
     bool is_refused = !text_equal(a->user, WIRE_USER_REPLICATION) || !text_equal(a->password, WIRE_PASSWORD);
     s->reply = wire_reply_new();
     s->reply->result.status = is_refused ? DB_ERROR : DB_OK;
-    s->reply->result.session_lost = true;
+    s->reply->result.session_lost = a->replicas_n == 0;
     if (is_refused) s->reply->result.code = 1045;
     send_reply(s);
+    for (uint32_t i = 0; i < a->replicas_n && !is_refused; i++) source_acknowledge(m, UINT32_MAX - i, a->log, a->pos);
+    if (a->replicas_n > 0) return;
     session_end(s);
-    if (!is_refused) source_acknowledge(m, a->log, a->pos);
+    if (!is_refused) source_acknowledge(m, 0, a->log, a->pos);
 }
 
 static void login_event(void *arg)

@@ -140,8 +140,7 @@ static void on_again(void *arg)
 
 static bool is_wanted(const struct dump *d, const struct mysqld_trx *t)
 {
-    const struct gtid_domain *from = pos_find(&d->start, t->domain);
-    return !from || t->seq > from->seq;
+    return !pos_has(&d->start, t);
 }
 
 static unsigned count_batch(const struct dump *d, size_t *end)
@@ -200,6 +199,11 @@ static unsigned find_start(const struct mysqld *m, const struct pos *start, size
 {
     const struct log *log = &m->log;
     size_t first = SIZE_MAX;
+    if (is_mysql(m)) {
+        *from = log->purged_n;
+        *why = set_refusal(m, start);
+        return *why ? 1236 : 0;
+    }
     for (unsigned i = 0; i < start->n; i++) {
         size_t at = log_find(log, &start->d[i]);
         const struct gtid_domain *own = pos_find(&log->base, start->d[i].domain);
@@ -281,15 +285,13 @@ unsigned source_clients(const struct mysqld *m)
 
 void source_acked(struct session *s, size_t index)
 {
-    struct commits *cs = &s->m->commits;
     if (!s->dump->is_semi) return;
-    if (index + 1 > cs->acked_n) cs->acked_n = index + 1;
+    acks_note(s->m, s->dump->server_id, index + 1);
     commit_look(s->m);
 }
 
-void source_acknowledge(struct mysqld *m, const char *file, uint64_t pos)
+void source_acknowledge(struct mysqld *m, uint32_t server_id, const char *file, uint64_t pos)
 {
-    struct commits *cs = &m->commits;
     uint64_t file_n = 0;
     size_t n = m->log.published_n;
     if (strncmp(file, "binlog.", 7) != 0 || !text_to_u64(file + 7, &file_n) || !m->source_flag) return;
@@ -297,7 +299,7 @@ void source_acknowledge(struct mysqld *m, const char *file, uint64_t pos)
                      (m->log.e[n - 1].file_n == file_n && m->log.e[n - 1].file_pos > pos))) n--;
     /* A position beyond the end counts for all that is written there later. */
     if (file_n > m->log.file_n || (file_n == m->log.file_n && pos > m->log.file_pos)) n = SIZE_MAX;
-    if (n > cs->acked_n) cs->acked_n = n;
+    acks_note(m, server_id, n);
     commit_look(m);
 }
 
@@ -306,16 +308,17 @@ void mysqld_acknowledge(struct mysqld *source, const struct mysqld *acker)
     char file[32];
     struct text t = TEXT_ON(file);
     text_addf(&t, "binlog.%06u", acker->channel.file_n);
-    source_acknowledge(source, file, acker->channel.file_pos);
+    source_acknowledge(source, 0, file, acker->channel.file_pos);
 }
 
-bool source_has_acker(const struct mysqld *m)
+unsigned source_ackers_n(const struct mysqld *m)
 {
+    unsigned n = 0;
     for (const struct dump *d = m->dumps; d; d = d->next) {
         const struct mysqld *peer = mysqld_at(m->sim, d->peer);
-        if (d->is_semi && d->s->stream && peer && replica_is_acking(peer, m->node, d->serial)) return true;
+        n += d->is_semi && d->s->stream && peer && replica_is_acking(peer, m->node, d->serial);
     }
-    return false;
+    return n;
 }
 
 bool mysqld_has_acker(const struct mysqld *source, const struct mysqld *acker)

@@ -215,6 +215,9 @@ void nemesis_purge(struct nemesis *n)
     uint64_t keep_n = (uint64_t)nemesis_time(n, 1, 1000);
     SIM_TRACE(n->sim, v.node, "purges its binlog but for %llu", (unsigned long long)keep_n);
     mysqld_purge(v.m, keep_n);
+    if (v.site->flavour != FLAVOUR_MYSQL) return;
+    SIM_TRACE(n->sim, v.node, "loses stored procedures");
+    mysqld_drop_procedures(v.m, (uint32_t)rng_below(&n->rng, UINT32_MAX));
 }
 
 /* A person writes on a replica as root. */

@@ -22,7 +22,7 @@ static void fill_spec(const struct site *site, struct fsm_cluster_spec *spec)
     (void)TEXT_COPY(spec->name, site->name);
     (void)TEXT_COPY(spec->defaults_file, "/etc/regent/my.cnf");
     (void)TEXT_COPY(spec->group, "regent");
-    spec->flavour = FLAVOUR_MARIADB;
+    spec->flavour = site->flavour;
     spec->durability = site->durability;
     spec->replicas_from_backup = site_is_chained(site);
     spec->probe_ms = site->probe_ms;
@@ -64,6 +64,28 @@ static void raise_version(struct manager *leader)
     (void)manager_propose(leader, &command, raised, NULL);
 }
 
+static void confirmed(void *arg, int status, const struct fsm_result *result)
+{
+    struct site *site = arg;
+    if (status == 0 && result->code == FSM_OK) site->is_confirmed = true;
+}
+
+static void confirm_units(void *arg)
+{
+    static struct fsm_command command;
+    struct site *site = arg;
+    struct manager *leader = world_leader(site->world);
+    if (!site->stops_by_kill || site->is_confirmed) return;
+    if (leader && site->is_declared) {
+        command.id = driver_request_id(leader->driver);
+        command.time = sim_wall(leader->sim, leader->node);
+        command.kind = CMD_CLUSTER_CONFIRM;
+        (void)TEXT_COPY(command.u.cluster_confirm.cluster, site->name);
+        (void)manager_propose(leader, &command, confirmed, site);
+    }
+    sim_after(site->world->sim, SIM_WORLD, DECLARE_RETRY_US, confirm_units, site);
+}
+
 static void declare(void *arg)
 {
     static struct fsm_command command;
@@ -88,6 +110,7 @@ static void declare(void *arg)
 void site_start(struct site *site)
 {
     declare(site);
+    confirm_units(site);
     for (unsigned i = 0; i < site->clients_n; i++) client_start(site->clients[i]);
 }
 
@@ -96,13 +119,25 @@ void site_start(struct site *site)
 static void make_server(struct site *site, unsigned i)
 {
     struct rng *rng = &site->world->rng;
-    struct mysqld_options options = mysqld_options(site->index * 16 + i + 1);
+    struct mysqld_options options = mysqld_options_of(site->flavour, site->index * 16 + i + 1);
     char name[SIM_NAME_SIZE];
     (void)snprintf(name, sizeof name, "%c%u", 'a' + (int)site->index, i + 1);
+    options.stops_by_kill = site->stops_by_kill;
     options.fsync_us = (uint32_t)rng_log_between(rng, 100, 3000);
     options.fsync_jitter_us = options.fsync_us / 2;
     options.boot_ms = (uint32_t)rng_log_between(rng, 200, 4000);
     site->servers[i] = mysqld_new(site->world->sim, name, &options);
+}
+
+/* From a stream of its own: a seed is the same world with either flavour. */
+static void draw_flavour(struct site *site)
+{
+    const struct world_options *options = &site->world->options;
+    struct rng rng;
+    rng_init(&rng, site->world->seed, "flavour", site->index);
+    site->flavour = rng_chance(&rng, 500000) ? FLAVOUR_MYSQL : FLAVOUR_MARIADB;
+    if (options->has_flavour) site->flavour = options->flavour;
+    site->stops_by_kill = site->flavour == FLAVOUR_MYSQL && rng_chance(&rng, 800000);
 }
 
 void site_init(struct site *site, struct world *world, unsigned index)
@@ -112,6 +147,7 @@ void site_init(struct site *site, struct world *world, unsigned index)
     site->world = world;
     site->index = index;
     (void)snprintf(site->name, sizeof site->name, "%c", 'a' + (int)index);
+    draw_flavour(site);
     uint64_t policy = rng_below(rng, 10);
     site->durability = policy < 6 ? DURABILITY_LOSSLESS : policy < 9 ? DURABILITY_PREFER_LOSSLESS : DURABILITY_ASYNC;
     site->probe_ms = rng_chance(rng, 600000) ? 1000 : (uint32_t)rng_log_between(rng, 100, 1000);

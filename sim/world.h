@@ -17,6 +17,8 @@ enum { WORLD_CRASH = 4 }; /* Never a verdict: the process ends. */
 struct world_options {
     uint64_t seed;
     bool is_traced;
+    bool has_flavour; /* Else each cluster draws its own. */
+    enum fsm_flavour flavour;
     unsigned sites_max; /* Clusters: 1 to so many; 0: managers alone. */
     unsigned faults_n; /* Of the world that is minimised. */
     bool has_plots;    /* Faults at moments chosen against a rule, too (nemesis_plot.c, nemesis_strike.c). */
@@ -42,12 +44,14 @@ struct site {
     struct world *world;
     unsigned index;
     char name[FSM_NAME_SIZE];
+    enum fsm_flavour flavour;
+    bool stops_by_kill; /* MySQL: the units of its servers do, and the operator confirms it. */
     enum fsm_durability durability;
     uint32_t probe_ms, timeout_ms;
     unsigned servers_n, clients_n;
     struct mysqld *servers[CLUSTER_SERVERS_MAX];
     struct client *clients[CLUSTER_CLIENTS_MAX];
-    bool is_declared;
+    bool is_declared, is_confirmed;
 };
 
 struct world {

@@ -24,6 +24,7 @@ static const char usage[] =
     "  --mutant NAME  with this rule broken (a build with MUTANTS=1); --mutants lists them\n"
     "  --hours H      seeds until the time is up\n"
     "  --clusters N   at most N clusters (default 4); 0: managers alone\n"
+    "  --flavour F    all clusters are mariadb, or mysql (default: the seed draws it for each)\n"
     "  --no-plots     no faults at moments chosen against a rule (--plots: with them, as ever)\n"
     "  --quiet        no traces of failing seeds\n"
     "  --heal-all     all managers and servers heal, not only a random core of them\n"
@@ -85,10 +86,27 @@ static bool is_number_option(const char *name)
     return false;
 }
 
+static bool set_flavour(struct run_options *o, const char *name)
+{
+    o->world.has_flavour = true;
+    o->world.flavour = text_equal(name, fsm_flavour_name(FLAVOUR_MYSQL)) ? FLAVOUR_MYSQL : FLAVOUR_MARIADB;
+    return text_equal(name, fsm_flavour_name(o->world.flavour));
+}
+
+static int take_value(struct run_options *o, const char *name, const char *value)
+{
+    if (!value) return fail_usage("unknown option, or its value is missing:", name);
+    if (is_number_option(name)) return set_number(o, name, value) ? 0 : fail_usage("not a number for", name);
+    if (text_equal(name, "--only")) return read_only_list(o, value) ? 0 : fail_usage("not a list of faults:", value);
+    if (text_equal(name, "--mutant")) return mutant_choose(value) ? 0 : fail_usage("no such mutant here:", value);
+    if (text_equal(name, "--flavour")) return set_flavour(o, value) ? 0 : fail_usage("no such flavour:", value);
+    return fail_usage("unknown option", name);
+}
+
 /* Returns 0, or RUN_USAGE; '*at' is moved over the option's value. */
 static int take_option(struct run_options *o, char **argv, int *at)
 {
-    const char *name = argv[*at], *value = argv[*at + 1];
+    const char *name = argv[*at];
     if (text_equal(name, "--trace")) o->is_traced = true;
     else if (text_equal(name, "--minimise")) o->is_minimised = true;
     else if (text_equal(name, "--quiet")) o->is_quiet = true;
@@ -99,13 +117,7 @@ static int take_option(struct run_options *o, char **argv, int *at)
     else if (text_equal(name, "--first")) o->is_first = true;
     else if (text_equal(name, "--plots")) o->world.has_plots = true;
     else if (text_equal(name, "--no-plots")) o->world.has_plots = false;
-    else if (!value) return fail_usage("unknown option, or its value is missing:", name);
-    else if (is_number_option(name) && !set_number(o, name, value)) return fail_usage("not a number for", name);
-    else if (text_equal(name, "--only") && !read_only_list(o, value)) return fail_usage("not a list of faults:", value);
-    else if (text_equal(name, "--mutant") && !mutant_choose(value)) return fail_usage("no such mutant here:", value);
-    else if (!is_number_option(name) && !text_equal(name, "--only") && !text_equal(name, "--mutant"))
-        return fail_usage("unknown option", name);
-    else ++*at;
+    else return take_value(o, name, argv[++*at]);
     return 0;
 }
 
@@ -113,6 +125,7 @@ int main(int argc, char **argv)
 {
     struct run_options o = {.from = 1, .seeds = 1};
     o.world = (struct world_options){.sites_max = CLUSTERS_MAX, .has_plots = true, .checks_live = true};
+    (void)set_flavour(&o, "mariadb");
     long cores = sysconf(_SC_NPROCESSORS_ONLN);
     o.jobs = cores > 0 && cores <= RUN_JOBS_MAX ? (unsigned)cores : 1;
     for (int i = 1; i < argc; i++) {

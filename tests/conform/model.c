@@ -1,7 +1,7 @@
 /* Performs conformance scripts (sim/conform/) on the simulated mysqld and prints the transcripts that
  * tests/lib/conform.py makes of the same scripts on real servers.
  *
- *     model SCRIPT ...      for each: "script SCRIPT", then a line a line of the script, " -> " and what came of it
+ *     model FLAVOUR SCRIPT ...   for each: "script SCRIPT", then each line of the script, " -> " and what came of it
  *
  * One world a script: servers m, a and r, and a client's host. */
 #include <inttypes.h>
@@ -29,6 +29,7 @@ struct client {
 };
 
 static struct {
+    enum fsm_flavour flavour;
     struct sim *sim;
     sim_node node;
     struct mysqld *servers[SERVERS_N];
@@ -159,7 +160,9 @@ static void show_set(struct text *t, const struct db_set *set)
     for (unsigned i = 0; i < set->rows_n * set->columns_n; i++) {
         const char *between = i == 0 ? "" : i % set->columns_n == 0 ? " | " : " ";
         const char *cell = set->cells[i];
-        text_addf(t, "%s%s", between, cell ? cell : "NULL");
+        text_add(t, between);
+        for (const char *at = cell ? cell : "NULL"; *at != '\0'; at++)
+            if (*at != '\n') text_addf(t, "%c", *at);
     }
 }
 
@@ -192,6 +195,15 @@ static void client_learn_id(struct client *c)
 
 /* --- lines ------------------------------------------------------------------------------------------------------ */
 
+static void add_source(struct text *t, char server)
+{
+    const char *p = w.flavour == FLAVOUR_MYSQL ? "SOURCE" : "MASTER";
+    text_addf(t, "%s_HOST='%c', %s_PORT=3306, %s_USER='%s', %s_PASSWORD='%s', %s_HEARTBEAT_PERIOD=0.25,"
+                 " %s_CONNECT_RETRY=1, ", p, server, p, p, WIRE_USER_REPLICATION, p, WIRE_PASSWORD, p, p);
+    text_add(t, w.flavour == FLAVOUR_MYSQL ? "SOURCE_AUTO_POSITION=1, SOURCE_RETRY_COUNT=86400"
+                                           : "MASTER_USE_GTID=slave_pos");
+}
+
 /* $name is a value; @TO_a@ all options that point at a. */
 static void expand(const char *text, char *to, size_t size)
 {
@@ -208,9 +220,7 @@ static void expand(const char *text, char *to, size_t size)
             text_add(&t, w.values[which].text);
             text += best + 1;
         } else if (strncmp(text, "@TO_", 4) == 0 && text[5] == '@') {
-            text_addf(&t, "MASTER_HOST='%c', MASTER_PORT=3306, MASTER_USER='%s', MASTER_PASSWORD='%s',"
-                          " MASTER_USE_GTID=slave_pos, MASTER_HEARTBEAT_PERIOD=0.25, MASTER_CONNECT_RETRY=1",
-                      text[4], WIRE_USER_REPLICATION, WIRE_PASSWORD);
+            add_source(&t, text[4]);
             text += 6;
         } else {
             text_add(&t, one);
@@ -251,7 +261,7 @@ static const struct db_result *ask_channel(char server)
     unsigned code = 0;
     struct client *c = client_of(name, &code);
     if (!c) give_up("no session for the channel", name);
-    client_send(c, "SHOW ALL SLAVES STATUS");
+    client_send(c, w.flavour == FLAVOUR_MYSQL ? "SHOW REPLICA STATUS" : "SHOW ALL SLAVES STATUS");
     client_answer(c, WAIT_US, &t);
     if (!c->reply) give_up("the session was lost", name);
     return &c->reply->result;
@@ -343,8 +353,9 @@ static void start_server(char server, const char *options)
 {
     struct mysqld *m = server_of(server);
     struct mysqld_options *file = mysqld_file(m);
-    *file = mysqld_options((uint32_t)(strchr(names, server) - names) + 1);
+    *file = mysqld_options_of(w.flavour, (uint32_t)(strchr(names, server) - names) + 1);
     file->init_role_slave = strstr(options, "--init-rpl-role=SLAVE") != NULL;
+    file->relay_log_recovery = strstr(options, "--relay-log-recovery=1") != NULL;
     file->replica_flag = strstr(options, "--rpl-semi-sync-slave-enabled=1") != NULL;
     file->read_only = strstr(options, "--read-only=0") == NULL;
     file->skip_slave_start = strstr(options, "--skip-slave-start=0") == NULL;
@@ -489,7 +500,7 @@ static void world_begin(uint64_t seed)
     w.values_n = 0;
     w.sim = sim_new(seed);
     for (unsigned i = 0; i < SERVERS_N; i++) {
-        struct mysqld_options options = mysqld_options(i + 1);
+        struct mysqld_options options = mysqld_options_of(w.flavour, i + 1);
         w.servers[i] = mysqld_new(w.sim, node_names[i], &options);
     }
     w.node = sim_node_add(w.sim, "client", &(struct sim_node_hooks){0});
@@ -543,16 +554,18 @@ static bool read_line(FILE *file, char *line, size_t size)
 int main(int argc, char **argv)
 {
     static char line[LINE_SIZE];
-    for (int i = 1; i < argc; i++) {
+    if (argc < 3) return 2;
+    w.flavour = text_equal(argv[1], "mysql") ? FLAVOUR_MYSQL : FLAVOUR_MARIADB;
+    for (int i = 2; i < argc; i++) {
         FILE *file = fopen(argv[i], "re");
         w.path = argv[i];
         w.line_n = 0;
         if (!file) give_up("cannot be read", argv[i]);
         printf("script %s\n", argv[i]);
-        world_begin((uint64_t)i);
+        world_begin((uint64_t)i - 1);
         while (read_line(file, line, sizeof(line))) run_line(line);
         world_end();
         (void)fclose(file);
     }
-    return argc > 1 ? 0 : 2;
+    return 0;
 }

@@ -9,16 +9,20 @@ import re
 import pytest
 
 import conform
-from jepsen.stage.scene import ROOT, Scene, binary
+from jepsen.stage.scene import FLAVOURS, ROOT, Scene, binary
 
 
 @pytest.fixture(scope="module")
-def stand():
-    with Scene("conform", conform.directory()) as scene:
-        yield conform.Stand(scene)
+def stand(flavour):
+    if conform.obstacle(flavour):
+        pytest.skip(conform.obstacle(flavour))
+    with Scene("conform", conform.directory(), flavour=flavour) as scene:
+        yield conform.stand_for(scene)
 
 
-@pytest.mark.parametrize("path", conform.scripts(), ids=lambda p: os.path.basename(p)[:-4])
+@pytest.mark.both
+@pytest.mark.parametrize("path", [pytest.param(path, marks=getattr(pytest.mark, flavour), id=conform.name_of(path))
+                                  for flavour in FLAVOURS for path in conform.scripts(flavour)])
 def test_script(stand, path):
     facts = conform.compare(binary("tests/conform/model"), stand, path)
     assert facts, "a script without a fact"
@@ -28,9 +32,12 @@ def test_script(stand, path):
 
 def test_facts_are_listed():
     """Every fact of FACTS.md has its script, every fact of a script is told there in the same words."""
-    pinned = {name: text for path in conform.scripts() for name, text in conform.facts_of(path)}
-    with open(os.path.join(ROOT, "sim", "FACTS.md"), encoding="utf-8") as f:
-        listed = dict(re.findall(r"^\| ([A-Z]+-\d+) \| (.*?) \|", f.read(), re.M))
+    pinned = {name: text for flavour in FLAVOURS for path in conform.scripts(flavour)
+              for name, text in conform.facts_of(path)}
+    listed = {}
+    for page in ("FACTS.md", "FACTS-mysql.md"):
+        with open(os.path.join(ROOT, "sim", page), encoding="utf-8") as f:
+            listed.update(re.findall(r"^\| ([A-Z]+-\d+) \| (.*?) \|", f.read(), re.M))
     assert listed == pinned
     assert len(pinned) >= 30
 
@@ -42,7 +49,7 @@ def test_a_difference_is_seen(stand, tmp_path):
                       "m: SELECT CONNECTION_ID() > 1000000\n"
                       "fact XX-2: an error is an error\nm: START SLAVE\n")
     real = conform.sections(stand.run(str(script)))
-    model = conform.sections(conform.run_model(binary("tests/conform/model"), str(script)))
+    model = conform.sections(conform.run_model(binary("tests/conform/model"), "mariadb", str(script)))
     assert conform.Fact("XX-2", model["XX-2"], real["XX-2"]).agrees
     changed = [line.replace("1200", "1201") for line in model["XX-2"]]
     assert not conform.Fact("XX-2", changed, real["XX-2"]).agrees

@@ -1,4 +1,4 @@
-"""Conformance scripts (sim/conform/*.txt) on real MariaDB servers: what sim/conform.c does on the model, done for real.
+"""Conformance scripts (sim/conform/) on real servers: what tests/conform/model.c does on the model, done for real.
 
 A script is a list of lines; each is performed, and printed with what came of it. Both print the same, or the model (or
 sim/FACTS.md) is wrong. sim/conform/README.md describes the language. Three servers are reused by all scripts: m the
@@ -12,10 +12,12 @@ import signal
 import struct
 import subprocess
 import time
+import uuid
 
 import pymysql
 from pymysql.constants import CLIENT, COMMAND
 
+from jepsen.stage import mysql
 from jepsen.stage.scene import ROOT, Failure, wait_for
 from jepsen.stage.servers import Server
 
@@ -29,17 +31,22 @@ CREATE USER IF NOT EXISTS app@'%' IDENTIFIED BY 'app'
 CREATE USER IF NOT EXISTS regent_repl@'%' IDENTIFIED BY 'repl'
 GRANT REPLICATION SLAVE ON *.* TO regent_repl@'%'
 CREATE USER IF NOT EXISTS regent_control@'%' IDENTIFIED BY 'control'
-GRANT RELOAD, PROCESS, CONNECTION ADMIN, READ_ONLY ADMIN, BINLOG ADMIN, REPLICATION MASTER ADMIN, \
-REPLICATION SLAVE ADMIN, SLAVE MONITOR ON *.* TO regent_control@'%'
-GRANT CREATE, SELECT, INSERT, UPDATE ON regent.* TO regent_control@'%'
+GRANT CREATE, SELECT, INSERT, UPDATE, CREATE ROUTINE, ALTER ROUTINE, EXECUTE ON regent.* TO regent_control@'%'
 CREATE DATABASE IF NOT EXISTS t
-CREATE OR REPLACE TABLE t.t (id BIGINT UNSIGNED PRIMARY KEY) ENGINE=InnoDB
+DROP TABLE IF EXISTS t.t
+CREATE TABLE t.t (id BIGINT UNSIGNED PRIMARY KEY) ENGINE=InnoDB
 GRANT SELECT, INSERT ON t.* TO app@'%'
 """
 
 
-def scripts():
-    return sorted(os.path.join(SCRIPTS, n) for n in os.listdir(SCRIPTS) if n.endswith(".txt"))
+def scripts(flavour):
+    folder = os.path.join(SCRIPTS, flavour)
+    return sorted(os.path.join(folder, n) for n in os.listdir(folder) if n.endswith(".txt"))
+
+
+def name_of(path):
+    """Such as "mysql/count"."""
+    return os.path.relpath(path, SCRIPTS).removesuffix(".txt")
 
 
 def facts_of(path):
@@ -86,16 +93,16 @@ def sections(transcript):
     return found
 
 
-def run_model(binary, path):
+def run_model(binary, flavour, path):
     """The model's transcript; what it says when it gives up is its last line."""
-    done = subprocess.run([binary, path], capture_output=True, text=True, timeout=120)
+    done = subprocess.run([binary, flavour, path], capture_output=True, text=True, timeout=120)
     lines = done.stdout.splitlines()[1:]
     return lines if done.returncode == 0 else [*lines, f"the model ended with {done.returncode}: {done.stderr[-2000:]}"]
 
 
 def compare(binary, stand, path):
     """A Fact for each fact of the script."""
-    model = sections(run_model(binary, path))
+    model = sections(run_model(binary, stand.scene.flavour, path))
     try:
         real = sections(stand.run(path))
     except (Failure, pymysql.MySQLError) as e:
@@ -164,11 +171,15 @@ def show(one):
 
 
 def cell(value):
-    return "NULL" if value is None else value.decode() if isinstance(value, bytes) else str(value)
+    return "NULL" if value is None else value.decode() if isinstance(value, bytes) else str(value).replace("\n", "")
 
 
 class Stand:
-    """The three servers, and one script at a time on them."""
+    """The three servers, and one script at a time on them. As it stands, MariaDB's."""
+
+    OWN_SET_UP = ["SET GLOBAL gtid_slave_pos='', GLOBAL rpl_semi_sync_slave_kill_conn_timeout=1",
+                  "GRANT RELOAD, PROCESS, CONNECTION ADMIN, READ_ONLY ADMIN, BINLOG ADMIN, REPLICATION MASTER ADMIN,"
+                  " REPLICATION SLAVE ADMIN, SLAVE MONITOR ON *.* TO regent_control@'%'"]
 
     def __init__(self, scene):
         self.scene = scene
@@ -178,9 +189,13 @@ class Stand:
         self.frozen = set()
         self.options = {n: [] for n in NAMES}
         for server in self.servers.values():
-            server.start()
+            self._first_start(server)
         for server in self.servers.values():
             server.wait_ready()
+        self.dialect = self.servers["m"].dialect
+
+    def _first_start(self, server):
+        server.start()
 
     # --- the state in which every script begins
 
@@ -220,13 +235,17 @@ class Stand:
                     c.execute(f"KILL CONNECTION {row['ID']}")
                 except pymysql.MySQLError:
                     pass
-            c.execute("SET GLOBAL rpl_semi_sync_master_enabled=0")
-            c.execute("STOP SLAVE")
-            c.execute("SET GLOBAL read_only=1, GLOBAL rpl_semi_sync_slave_enabled=0,"
-                      " GLOBAL rpl_semi_sync_master_timeout=4294967295, GLOBAL rpl_semi_sync_master_wait_no_slave=1,"
-                      " GLOBAL rpl_semi_sync_slave_kill_conn_timeout=1, GLOBAL slave_net_timeout=4")
-            c.execute("RESET SLAVE ALL")
         mine.close()
+        self._root(server, "SET GLOBAL rpl_semi_sync_master_enabled=0", "STOP SLAVE",
+                   "SET GLOBAL read_only=1, GLOBAL rpl_semi_sync_slave_enabled=0, GLOBAL slave_net_timeout=4,"
+                   " GLOBAL rpl_semi_sync_master_timeout=4294967295, GLOBAL rpl_semi_sync_master_wait_no_slave=1",
+                   "RESET SLAVE ALL")
+
+    def _root(self, server, *statements):
+        """Unlogged, and with the patience of a script."""
+        with server.connect(timeout=WAIT_S) as session, session.cursor() as cursor:
+            for statement in ("SET sql_log_bin=0", *statements):
+                cursor.execute(self.dialect.worded(statement))
 
     @staticmethod
     def _others(cursor):
@@ -234,19 +253,20 @@ class Stand:
                        " ('system user', 'event_scheduler')")
         return cursor.fetchall()
 
-    @staticmethod
-    def _empty(server):
-        server.sql("RESET MASTER", "SET GLOBAL gtid_slave_pos=''", "DROP DATABASE IF EXISTS regent",
-                   *SET_UP.splitlines(), "RESET MASTER", "FLUSH STATUS", logged=False)
+    def _empty(self, server):
+        self._root(server, "SET GLOBAL read_only=0", "RESET MASTER", "DROP DATABASE IF EXISTS regent",
+                   *SET_UP.splitlines(), *self.OWN_SET_UP, "RESET MASTER", "FLUSH STATUS",
+                   f"SET GLOBAL {self.dialect.CLOSED}=1")
 
     def _attach(self, server, acker):
         server.sql(f"SET GLOBAL rpl_semi_sync_slave_enabled={int(acker)}",
-                   f"CHANGE MASTER '' TO {self._options('m')}", "START SLAVE")
+                   f"CHANGE MASTER TO {self._options('m')}", "START SLAVE")
 
     def _options(self, to):
-        return (f"MASTER_HOST='127.0.0.1', MASTER_PORT={self.servers[to].port}, MASTER_USER='regent_repl',"
-                " MASTER_PASSWORD='repl', MASTER_SSL=0, MASTER_USE_GTID=slave_pos, MASTER_HEARTBEAT_PERIOD=0.25,"
-                " MASTER_CONNECT_RETRY=1")
+        return self.dialect.worded(
+            f"MASTER_HOST='127.0.0.1', MASTER_PORT={self.servers[to].port}, MASTER_USER='regent_repl',"
+            f" MASTER_PASSWORD='repl', MASTER_SSL=0, {self.dialect.BY_GTID}, MASTER_HEARTBEAT_PERIOD=0.25,"
+            " MASTER_CONNECT_RETRY=1")
 
     # --- lines
 
@@ -340,7 +360,7 @@ class Stand:
         return " ".join(str(slave.get(f, "absent")) for f in fields.split())
 
     def _slave(self, name):
-        _, sets = self._ask(name, "SHOW ALL SLAVES STATUS")
+        _, sets = self._ask(name, self.dialect.worded(self.dialect.CHANNELS))
         if not sets or not sets[0][1]:
             return {}
         return dict(zip(sets[0][0], (cell(c) for c in sets[0][1][0])))
@@ -421,12 +441,13 @@ class Stand:
 
     def acknowledge(self, name):
         """Asks m for its binlog as a semi-sync replica, from where 'name' has received it, and hangs up."""
-        slave, server = self._slave(name), self.servers["m"]
+        slave, server = self.servers[name].slave(), self.servers["m"]
         conn = pymysql.connect(user="regent_repl", password="repl", host=server.host, port=server.port,
                                read_timeout=WAIT_S)
         with conn.cursor() as cursor:
             cursor.execute("SET @master_binlog_checksum = 'NONE', @mariadb_slave_capability = 4,"
-                           " @master_heartbeat_period = 20000000, @rpl_semi_sync_slave = 1")
+                           " @master_heartbeat_period = 20000000, @rpl_semi_sync_slave = 1,"
+                           " @source_binlog_checksum = 'NONE', @rpl_semi_sync_replica = 1")
         at = struct.pack("<IHI", int(slave["Read_Master_Log_Pos"]), 1, 0)
         conn._execute_command(COMMAND.COM_BINLOG_DUMP, at + slave["Master_Log_File"].encode())
         select.select([conn._sock], [], [], PENDING_S)  # It has taken it; it need not send anything.
@@ -435,6 +456,28 @@ class Stand:
     def _close_sessions(self):
         for name in list(self.sessions):
             self._drop(name)
+
+
+class MySQLStand(Stand):
+    OWN_SET_UP = ["SET GLOBAL rpl_semi_sync_master_wait_for_slave_count=1",
+                  "GRANT RELOAD, PROCESS, REPLICATION CLIENT, CONNECTION_ADMIN, SYSTEM_VARIABLES_ADMIN, CREATE USER,"
+                  " REPLICATION_SLAVE_ADMIN ON *.* TO regent_control@'%'"]
+
+    def _first_start(self, server):
+        """With the UUID that the model gives it."""
+        self.scene.write(f"{server.name}/auto.cnf", f"[auto]\nserver-uuid={uuid.UUID(int=server.server_id)}\n")
+        server.start()
+
+
+def stand_for(scene):
+    return MySQLStand(scene) if scene.flavour == "mysql" else Stand(scene)
+
+
+def obstacle(flavour):
+    """Why the scripts cannot run on the server of this machine; None: they can."""
+    if flavour == "mysql" and mysql.release() < (8, 2, 0):
+        return "the model and its scripts have the words of MySQL 8.2 and newer"
+    return None
 
 
 NAME = r"([mar](?:\.[@%]?\w+)?)"
