@@ -276,7 +276,7 @@ void show_binlog(struct session *s)
 void show_sessions(struct session *s)
 {
     enum { ROWS_MAX = 16 }; /* The oldest. */
-    static const char *const names[] = {"Time", "State", "Progress"};
+    static const char *const names[] = {"Time", "State", "Command"};
     const struct commits *cs = &s->m->commits;
     const struct committer *const groups[] = {cs->waiting.first, cs->synced.first, cs->logged.first, cs->queue.first};
     const char *cells[ROWS_MAX][ARRAY_LEN(names)] = {{NULL}};

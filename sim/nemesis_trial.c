@@ -26,6 +26,7 @@ static void expect_master(void *arg)
 /* True when a failover is possible with so many sound replicas. */
 static bool can_fail_over(const struct site *site, unsigned sound_n)
 {
+    if (site->flavour == FLAVOUR_MYSQL && !site->stops_by_kill) return false; /* F1 does not count. */
     return site->durability != DURABILITY_ASYNC && sound_n >= (site->durability == DURABILITY_LOSSLESS ? 2u : 1u);
 }
 
