@@ -266,5 +266,7 @@ void db_session_undo(struct db_session *session, const struct undo *u, struct db
     j->request = u;
     j->reply = reply;
     if (pass_guard(j)) (void)(u->only_fetches ? fetch(j) : undo_is_mysql(u) ? undo_lifted(j) : undo(j));
+    /* With the guard's answer, an error of the undo could pass for one that a probe may end with. */
+    if (reply->result.status != DB_OK) reply->result.sets_n = 0;
     free(j);
 }

@@ -4,8 +4,8 @@
  * - It has more: that tail is saved. It is undone when that is possible, and no client received OK for it.
  * - It has less: it lost transactions in a crash, or was restored from a copy. As a replica it skips all transactions
  *   with its own server_id, so it would never get them back.
- * Numbers alone do not prove that the transactions are the same. The new master does: it refuses a replica that begins
- * at a GTID which is not in its binary log. */
+ * MariaDB's numbers alone do not prove that the transactions are the same. The new master does: it refuses a replica
+ * that begins at a GTID which is not in its binary log. */
 #include "plan/returning.h"
 
 #include "fsm/positions.h"
@@ -74,14 +74,15 @@ static void hinder(struct returning *r, enum returning_needs needs, const char *
     r->detail = detail;
 }
 
-static void judge_tail(struct returning *r)
+static void judge_tail(const struct work *w, struct returning *r)
 {
     static const char impossible[] = "it has transactions that no other server has, and they cannot be undone: ";
     static const char answered[] = "it has transactions that no other server has, and a client may have received OK "
                                    "for them: ";
     const struct fsm_salvage *s = r->saved;
     r->has_tail = true;
-    if (fsm_position_is_name(r->facts->binlog) || fsm_position_is_name(r->end->target)) {
+    bool is_long = fsm_position_is_name(r->facts->binlog) || fsm_position_is_name(r->end->target);
+    if (is_long && w->cluster->flavour == FLAVOUR_MARIADB) {
         hinder(r, RETURNING_REBUILD, impossible, "its GTID position is too long, also to save them");
         return;
     }
@@ -96,12 +97,13 @@ static void judge_data(const struct work *w, struct returning *r)
     const struct view_facts *f = r->facts;
     enum fsm_flavour flavour = w->cluster->flavour;
     bool is_reset = f->binlog[0] == '\0' && r->saved != NULL && r->saved->is_undone; /* By an earlier attempt. */
-    const char *position = is_reset ? f->executed : f->binlog;
+    const char *position = f->binlog;
+    if (is_reset) position = flavour == FLAVOUR_MARIADB ? f->executed : r->saved->tail.after;
     if (!position_contains(flavour, position, r->end->target)) {
         hinder(r, RETURNING_REBUILD, "it lost transactions that it wrote as master, and a replica skips those with its "
                                      "own server_id", "");
     } else if (!position_contains(flavour, r->end->target, position) && !MUTANT(rejoin_ahead)) {
-        judge_tail(r);
+        judge_tail(w, r);
     }
     if (!f->log_replica_updates) { /* A master is adopted without it. */
         hinder(r, RETURNING_SETTING, ADVICE(f, "its binary log would lack what it replicates: put ", ADVICE_LOG_UPDATES,
@@ -119,10 +121,12 @@ static void judge_channel(const struct work *w, struct returning *r)
     const struct fsm_plan *p = fsm_plan_find(w->in->state, f->token);
     bool is_tried = p != NULL && p->kind == PLAN_REJOIN && p->cluster == w->in->cluster && p->from == r->server &&
                     p->step == STEP_REPOINT;
+    /* MySQL's executed set has a server's own transactions, too. */
+    const char *foreign = w->cluster->flavour == FLAVOUR_MARIADB ? f->executed : r->end->target;
     if (!is_tried || f->outside_n > 0 || f->channels_n > 1) {
         hinder(r, RETURNING_REBUILD, "an operator has made it a replica already: regent server trust makes it a member",
                "");
-    } else if (position_has_own(w->cluster->flavour, f->binlog, f->executed, f)) {
+    } else if (position_has_own(w->cluster->flavour, f->binlog, foreign, f)) {
         hinder(r, RETURNING_REBUILD, "it was written to after it became a replica", "");
     } else if (passing_source_refuses(f->channels[0].io_errno)) {
         hinder(r, RETURNING_COMMAND, "the master refuses it as a replica: it lacks the last transaction of this "
@@ -193,7 +197,8 @@ void returning_fill(const struct work *w, const struct returning *r, struct fsm_
     b->to = w->cluster->master;
     b->acker = FSM_SERVER_NONE;
     (void)TEXT_COPY(b->verdict, r->is_replica ? "replica-ahead" : "master-returns");
-    text_addf(&evidence, "%s: closed, its binary log ends at %s\n", work_name(w, r->server), r->facts->binlog);
+    text_addf(&evidence, "%s: closed, its binary log ends at %s\n", work_name(w, r->server),
+              gtid_brief(r->facts->binlog, r->end != NULL ? r->end->target : "").text);
 }
 
 void plan_report_returning(const struct fsm_state *state, uint8_t cluster, const struct view *view, uint8_t server,
@@ -226,8 +231,8 @@ void plan_report_returning(const struct fsm_state *state, uint8_t cluster, const
         text_addf(t, "; its transactions are saved: regent salvage show %llu", (unsigned long long)r.saved->id);
     }
     if (r.end == NULL) return;
-    text_addf(t, " (its binary log ends at %s, %s began at %s)", r.facts->binlog, work_name(&w, r.end->to),
-              r.end->target);
+    text_addf(t, " (its binary log ends at %s, %s began at %s)", gtid_brief(r.facts->binlog, r.end->target).text,
+              work_name(&w, r.end->to), gtid_brief(r.end->target, r.facts->binlog).text);
 }
 
 /* --- operators' decisions --- */

@@ -19,7 +19,7 @@ enum script_guard {
     GUARD_NOT_ENROLLED = 30006,
     GUARD_LOCK_BUSY = 30007, /* GET_LOCK not granted within a second. */
     GUARD_NO_ACKER = 30008,  /* OPEN, PROTECT: too few or too many ackers are attached at that very moment. */
-    GUARD_GRANTS = 30009,    /* The control account lacks a privilege; the message names it. */
+    GUARD_GRANTS = UNDO_DENIED, /* The control account lacks a privilege; the message names it. */
     GUARD_BOOTS_ACKER = 30010, /* ENROL: the replica flag comes from the option file (A3). */
     GUARD_BOOTS_OPEN = 30011,  /* ENROL: read_only is off by the option file or by default (A3). */
     GUARD_OPEN = 30012,      /* CATCH_UP, FOLLOW, SALVAGE: the server is open, so clients' commits may wait there. */
