@@ -80,6 +80,8 @@ bool gtid_set_contains(const struct gtid_set *a, const struct gtid_set *b);
 /* a := a union b; a := a minus b. -E2BIG (a unchanged) beyond the bounds. */
 int gtid_set_union(struct gtid_set *a, const struct gtid_set *b) MUST_CHECK;
 int gtid_set_subtract(struct gtid_set *a, const struct gtid_set *b) MUST_CHECK;
+/* True when any of its transactions has a tag. */
+bool gtid_set_has_tags(const struct gtid_set *set);
 /* Number of transactions; UINT64_MAX when it is greater than that. */
 uint64_t gtid_set_count(const struct gtid_set *a);
 /* True when it has a transaction of that server, with or without a tag. False when 'uuid' cannot be read. */

@@ -325,6 +325,14 @@ int gtid_set_subtract(struct gtid_set *a, const struct gtid_set *b)
     return 0;
 }
 
+bool gtid_set_has_tags(const struct gtid_set *set)
+{
+    for (unsigned i = 0; i < set->sids_n; i++) {
+        if (set->sids[i].tag[0] != '\0') return true;
+    }
+    return false;
+}
+
 uint64_t gtid_set_count(const struct gtid_set *a)
 {
     uint64_t sum = 0;

@@ -60,8 +60,7 @@ static uint8_t *put_number(uint8_t *to, uint64_t n)
 /* Returns the end. Servers before 8.3 know only the form without tags; the other has a 1 at both ends of its count. */
 static uint8_t *put_set(uint8_t *to, const struct gtid_set *set)
 {
-    bool has_tags = false;
-    for (unsigned i = 0; i < set->sids_n; i++) has_tags |= set->sids[i].tag[0] != '\0';
+    bool has_tags = gtid_set_has_tags(set);
     to = put_number(to, has_tags ? 1ull << 56 | (uint64_t)set->sids_n << 8 | 1 : set->sids_n);
     for (const struct gtid_sid *sid = set->sids; sid < set->sids + set->sids_n; sid++) {
         size_t tag_n = strlen(sid->tag);

@@ -58,6 +58,13 @@ static enum verb_next ask_for_file(struct script *s)
     return script_send(s);
 }
 
+static bool has_tags(const char *position)
+{
+    struct gtid_set set;
+
+    return gtid_set_parse(&set, position) == 0 && gtid_set_has_tags(&set);
+}
+
 /* The numbers of the files continue. An acknowledgement names a file and a position, and holds for all before it: a
  * late one from the former reign would answer commits of a later reign that began at file 1. */
 static enum verb_next reset_log(struct script *s)
@@ -66,6 +73,8 @@ static enum verb_next reset_log(struct script *s)
     uint64_t number;
 
     if (dot == NULL || !text_to_u64(dot + 1, &number)) return script_fail(s, "it names no file of its binary log");
+    /* For gtid_purged, where its lack would show too late. */
+    if (has_tags(s->run->verb.target)) s->dialect->need(s, "SELECT 'TRANSACTION_GTID_TAG' AS p");
     script_signal_unless(s, "@@GLOBAL.read_only", GUARD_OPEN);
     if (s->facts->mysql.admins_write) script_set_global(s, "super_read_only", "1");
     script_signal_unless(s, OF_LAST_UNDO("until_position") " = @@GLOBAL.gtid_executed", GUARD_WRITTEN);

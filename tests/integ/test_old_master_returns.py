@@ -4,9 +4,16 @@ import signal
 import threading
 
 import pymysql
+import pytest
 from jepsen.nemesis.faults import Stage, is_closed
 from jepsen.stage.managers import pki_of
 from jepsen.stage.scene import wait_for
+
+pytestmark = pytest.mark.both_in_full
+
+
+def is_mysql(server):
+    return server.scene.flavour == "mysql"
 
 
 def fail_over(stage):
@@ -26,7 +33,8 @@ def test_killed_master_becomes_a_replica(scene):
     stage = Stage(scene)
     pki = pki_of(scene).dir
     for server in stage.cluster.servers:
-        server.append_option(f"ssl=1\nssl_cert={pki}/m1.crt\nssl_key={pki}/m1.key")
+        if not is_mysql(server):  # MySQL has made its own.
+            server.append_option(f"ssl=1\nssl_cert={pki}/m1.crt\nssl_key={pki}/m1.key")
     stage.set_up()
     fail_over(stage)
     old, new = stage.cluster.master, stage.cluster.backup
@@ -54,13 +62,24 @@ ROW = """({0}, {0}, -{0}, 70000, 18446744073709551615, 1.5, 2.25, -1234567.12345
 
 def change_alone(server, statements):
     """What a master wrote after a restart, when no replica followed it: its clients received OK."""
-    server.start("--skip-networking", "--rpl-semi-sync-master-enabled=0", "--read-only=0")
+    server.start("--skip-networking", "--rpl_semi_sync_master_enabled=0")
     server.wait_ready()
+    server.sql("SET GLOBAL read_only = 0")
     for statement in statements:
         server.sql(statement)
-    position = server.value("@@gtid_binlog_pos")
+    position = server.position()
     server.stop()
     return position
+
+
+def watch_log(master, session, statement):
+    """A function that tells whether the session's next transaction, which has 'statement', is in the binary log."""
+    if not is_mysql(master):
+        before = master.position()
+        return lambda: master.position() != before
+    session.query("SET binlog_rows_query_log_events = 1")
+    events = "SHOW BINLOG EVENTS IN '{File}' FROM {Position}".format(**master.sql("SHOW MASTER STATUS")[0])
+    return lambda: any(statement in event["Info"] for event in master.sql(events))
 
 
 def commit_unanswered(stage, statements, before_kill=lambda: None):
@@ -72,10 +91,11 @@ def commit_unanswered(stage, statements, before_kill=lambda: None):
     for replica in replicas:
         replica.sql("STOP SLAVE IO_THREAD")
     wait_for("the writer waits", 10, lambda: int(master.status("Rpl_semi_sync_master_wait_sessions")) > 0)
-    before = master.value("@@gtid_binlog_pos")
-    thread = threading.Thread(target=commit_in_vain, args=(master.connect(timeout=60), statements))
+    session = master.connect(timeout=60)
+    is_logged = watch_log(master, session, statements[-1])
+    thread = threading.Thread(target=commit_in_vain, args=(session, statements))
     thread.start()
-    wait_for("the transaction is in the binary log", 10, lambda: master.value("@@gtid_binlog_pos") != before)
+    wait_for("the transaction is in the binary log", 10, is_logged)
     before_kill()
     stage.fault("kill")
     for replica in replicas:
@@ -92,8 +112,8 @@ def commit_in_vain(session, statements):
             cursor.execute(statement)
 
 
-def checksum(server):
-    return [server.sql(f"CHECKSUM TABLE shop.{table}") for table in ("kinds", "writes")]
+def rows_of(server):
+    return [server.sql(f"SELECT * FROM shop.{table} ORDER BY 1, 2") for table in ("kinds", "writes")]
 
 
 def test_commits_that_were_released_by_hand_are_kept(stage):
@@ -136,7 +156,7 @@ def test_writes_that_nobody_received_are_undone(stage):
     stage.write(50)
     _, _, lost = stage.finish()
     assert lost == []
-    wait_for(f"{old.name} equals {new.name}", 10, lambda: checksum(old) == checksum(new))
+    wait_for(f"{old.name} equals {new.name}", 10, lambda: rows_of(old) == rows_of(new))
     assert old.value("(SELECT COUNT(*) FROM regent.undone)") == 1
     assert not new.value("(SELECT COUNT(*) FROM information_schema.TABLES WHERE TABLE_NAME = 'undone')")
     salvage = stage.group.regent("salvage", "list")[1].splitlines()[1].split()[0]
@@ -155,7 +175,7 @@ def test_writes_after_a_restart_are_kept(stage):
     old.start()
     old.wait_ready()
     stage.group.wait_cluster(lambda c: "after a restart" in server_of(c, old)["reason"], "status says why")
-    assert old.value("@@gtid_binlog_pos") == position
+    assert old.position() == position
     assert old.value("(SELECT COUNT(*) FROM shop.writes WHERE seq = 99999999)") == 1
 
 
@@ -166,14 +186,14 @@ def test_master_with_more_than_its_successor_stays_out(stage):
     with stage.group.paused():
         old.start()
         old.wait_ready()
-        position = old.value("@@gtid_binlog_pos")
+        position = old.position()
     status = stage.group.wait_cluster(lambda c: "definition" in server_of(c, old)["reason"],
                                       f"{old.name} stays out, and status says why")
     assert server_of(status, old)["state"] == "quarantined"
     assert position in server_of(status, old)["reason"]
     stage.write(50)
     assert not old.slave() and not old.is_writable()
-    assert old.value("@@gtid_binlog_pos") == position
+    assert old.position() == position
     _, _, lost = stage.finish()
     assert lost == []
 

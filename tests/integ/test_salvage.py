@@ -13,20 +13,22 @@ import zlib
 import pytest
 from jepsen.nemesis.faults import Stage
 from jepsen.stage.scene import wait_for
-from test_old_master_returns import commit_unanswered, server_of
+from test_old_master_returns import commit_unanswered, is_mysql, server_of
+
+pytestmark = pytest.mark.both_in_full
 
 TABLES = [
     "CREATE TABLE shop.stock (id INT PRIMARY KEY, n INT, note LONGTEXT)",
     "INSERT INTO shop.stock VALUES (1, 0, '')",
     "CREATE TABLE shop.keyless (n INT)",  # A second undo of a delete would succeed here, and add a row.
-    "INSERT INTO shop.keyless SELECT seq FROM shop.seq_1_to_9",
-    "CREATE TABLE shop.history (id INT PRIMARY KEY, n INT) WITH SYSTEM VERSIONING",
+    "INSERT INTO shop.keyless VALUES (1), (2), (3), (4), (5), (6), (7), (8), (9)",
+    "CREATE TABLE shop.history (id INT PRIMARY KEY, n INT) /*M! WITH SYSTEM VERSIONING */",
     "INSERT INTO shop.history VALUES (1, 0), (2, 0)",
     "CREATE TRIGGER shop.notes AFTER UPDATE ON shop.stock FOR EACH ROW INSERT INTO shop.keyless VALUES (NEW.n)",
     "CREATE TABLE shop.parent (id INT PRIMARY KEY)",
     "CREATE TABLE shop.child (id INT PRIMARY KEY, FOREIGN KEY (id) REFERENCES shop.parent (id) ON DELETE CASCADE)",
     "CREATE TABLE shop.plain (id INT PRIMARY KEY) ENGINE=MyISAM",
-    "SET gtid_domain_id = 7",  # No later write has this domain.
+    "/*M! SET gtid_domain_id = 7 */",  # No later write has this domain.
     "INSERT INTO shop.parent VALUES (1)",
     "INSERT INTO shop.child VALUES (1)",
 ]
@@ -68,11 +70,15 @@ def wait_whole(stage):
 
 def finish(stage):
     assert stage.finish_undisturbed() == []
-    tables = ("writes", "stock", "keyless", "history FOR SYSTEM_TIME ALL", "parent", "child", "plain")
+    tables = ("writes", "stock", "keyless", "history /*M! FOR SYSTEM_TIME ALL */", "parent", "child", "plain")
     data = [[sorted(map(str, s.sql(f"SELECT * FROM shop.{t}"))) for t in tables] for s in stage.cluster.servers]
     assert data[0] == data[1] == data[2]
-    assert len({s.value("@@gtid_binlog_pos") for s in stage.cluster.servers}) == 1
-    assert all(s.value("@@gtid_strict_mode") for s in stage.cluster.servers)
+    assert len({s.position() for s in stage.cluster.servers}) == 1
+    assert all(is_mysql(s) or s.value("@@gtid_strict_mode") for s in stage.cluster.servers)
+
+
+def control_of(stage):
+    return f"'{stage.cluster.secrets['control']}'@'%'"
 
 
 # A lock on the old master keeps the plan at the step. That of repoint is between the undo and RESET MASTER.
@@ -85,11 +91,18 @@ def held_at(stage, old, step):
     old.start()
     old.wait_ready()
     with old.connect(timeout=60) as session:
-        session.query(f"LOCK TABLES {HOLDS[step]} READ")
+        is_denied = step == "repoint" and is_mysql(old)  # No lock holds MySQL there.
+        if is_denied:
+            old.force(f"REVOKE RELOAD ON *.* FROM {control_of(stage)}", logged=False)
+        else:
+            session.query(f"LOCK TABLES {HOLDS[step]} READ")
         stage.group.regent("cluster", "resume", "shop")
         stage.group.wait_cluster(lambda c: c["plan"] and (c["plan"]["kind"], c["plan"]["step"]) == ("rejoin", step),
                                  f"the rejoin is at step {step}")
         yield
+    if is_denied:
+        old.wait_ready()
+        old.force(f"GRANT RELOAD ON *.* TO {control_of(stage)}", logged=False)
 
 
 @pytest.mark.parametrize("fault", [signal.SIGKILL, signal.SIGSTOP], ids=["killed", "frozen"])
@@ -141,23 +154,26 @@ def check_export(stage, salvage, value):
         while head := f.read(19):
             event = head + f.read(struct.unpack_from("<I", head, 9)[0] - 19)
             assert struct.pack("<I", zlib.crc32(event[:-4])) == event[-4:]
-    if shutil.which("mariadb-binlog"):  # Not in the packages that the tests need.
-        assert value.encode() in subprocess.check_output(["mariadb-binlog", "--no-defaults", "-vc", path])
+    server = stage.cluster.master
+    tool = f"{os.path.dirname(server.dialect.program())}/mysqlbinlog" if is_mysql(server) else "mariadb-binlog"
+    if shutil.which(tool):  # Not in the packages that the tests need.
+        assert value.encode() in subprocess.check_output([tool, "--no-defaults", "-vc", path])
 
 
 def restart_and_write(server, *statements):
     server.start("--skip-networking")
     server.wait_ready()
-    server.sql(*statements)
+    server.force(*statements)
     server.stop()
     server.start()
 
 
 def test_operator_discards(stage):
     """An answered write of many pieces, behind a restart that a new file hides; the account is of the first release."""
-    old, control = stage.cluster.master, f"'{stage.cluster.secrets['control']}'@'%'"
-    old.sql(f"REVOKE BINLOG REPLAY ON *.* FROM {control}")
-    assert "GRANT BINLOG REPLAY" in stage.group.regent("cluster", "check", stage.cluster.file(), check=False)[1]
+    old, control = stage.cluster.master, control_of(stage)
+    replay = "BINLOG_ADMIN" if is_mysql(old) else "BINLOG REPLAY"
+    old.sql(f"REVOKE {replay} ON *.* FROM {control}")
+    assert f"GRANT {replay}" in stage.group.regent("cluster", "check", stage.cluster.file(), check=False)[1]
     stage.fault("kill")
     stage.wait_replaced()
     stage.write(20)
@@ -167,9 +183,9 @@ def test_operator_discards(stage):
     assert rejoin(stage, old)[0] == 5
     assert rejoin(stage, old, "--discard", "--rebuild")[0] == 2
     code, said = rejoin(stage, old, "--discard")
-    assert code == 1 and "GRANT BINLOG REPLAY" in said
+    assert code == 1 and f"GRANT {replay}" in said
     assert old.value("(SELECT COUNT(*) FROM shop.stock)") == 2
-    old.sql(f"GRANT BINLOG REPLAY ON *.* TO {control}", logged=False)
+    old.force(f"GRANT {replay} ON *.* TO {control}", logged=False)
     code, said = rejoin(stage, old, "--discard")
     assert code == 0, said
     stage.group.wait_leader().stop()
@@ -213,11 +229,14 @@ def test_operator_rebuilds(stage):
     assert rejoin(stage, old, "--discard")[0] == 5
     for statement, reason in [("INSERT INTO shop.plain VALUES (1)", "not transactional"),
                               ("UPDATE shop.stock SET note = REPEAT('x', 1100000)", "longer than 1 MiB")]:
-        old.sql(statement)
+        old.force(statement)
         wait_for(f"the refusal says '{reason}'", 20, lambda r=reason: r in rejoin(stage, old, "--discard")[1])
     assert [s["state"] for s in ask(stage, "salvage", "list")["salvages"]] == ["too_long", "saved", "saved"]
     assert old.value("(SELECT COUNT(*) FROM shop.parent)") == 0
     code, steps = rejoin(stage, old, "--rebuild")
+    if is_mysql(old):
+        assert code == 0 and "CLONE INSTANCE" in steps
+        return
     assert code == 0 and f"MASTER_PORT={stage.cluster.backup.port}" in steps
     stage.group.regent("cluster", "pause", "shop")  # The copy freezes the master.
     rebuild(stage, old, steps)
