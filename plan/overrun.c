@@ -1,11 +1,14 @@
 /* Replicas that have executed a part of the tail of a replaced master: overrun.h. PURE. */
 #include "plan/overrun.h"
 
+#include "fsm/kind.h"
 #include "fsm/salvage.h"
 #include "plan/choose.h"
 #include "plan/evidence.h"
 #include "plan/filter.h"
 #include "plan/position.h"
+
+enum { EPOCHS_SEEN = 8 }; /* A server reports only its newest reign rows: certainly so many. */
 
 static const struct view_facts *facts_of(const struct work *w, uint8_t server)
 {
@@ -64,19 +67,66 @@ static void write_reason(const struct fsm_plan *end, char reason[FSM_TEXT_SIZE])
               (unsigned long long)end->token);
 }
 
+/* True when 'position' has any GTID of the tail. It must have all before it. */
+static bool has_gtid_of(const char *position, const struct fsm_salvage *s)
+{
+    return position_lacks(FLAVOUR_MYSQL, position, s->tail.until) <
+           position_lacks(FLAVOUR_MYSQL, s->tail.after, s->tail.until);
+}
+
+/* A MySQL server uses the GTIDs of its undone tail again, the first one for the row of its next reign, which plan 'p'
+ * begins. A replica that has that tail, and reconnects only then, skips those transactions, and so lacks that row. */
+static bool has_skipped(const struct work *w, const struct view_facts *f, const struct fsm_plan *p)
+{
+    const struct fsm_state *state = w->in->state;
+    if (p->token == 0 || p->cluster != w->in->cluster || !fsm_plan_moves_master(p)) return false;
+    if (p->ended_reigns_n == 0 || p->epoch + EPOCHS_SEEN <= w->cluster->epoch) return false;
+    if (!filter_lacks_reign(w, f, p->epoch)) return false;
+    for (const struct fsm_salvage *s = state->salvages; s < state->salvages + state->salvages_n; s++) {
+        if (!s->is_undone || s->id > p->token || !text_equal(s->cluster, w->cluster->name)) continue;
+        if (!text_equal(s->server, work_name(w, p->to)) || has_gtid_of(p->target, s)) continue;
+        if (!position_contains(FLAVOUR_MYSQL, p->target, s->tail.after)) continue;
+        if (position_contains(FLAVOUR_MYSQL, f->executed, p->target) && has_gtid_of(f->executed, s)) return true;
+    }
+    return false;
+}
+
+static char *quarantine(struct work *w, uint8_t server)
+{
+    struct fsm_cmd_server_state *c = &work_propose(w, CMD_SERVER_STATE)->u.server_state;
+    (void)TEXT_COPY(c->cluster, w->cluster->name);
+    (void)TEXT_COPY(c->server, work_name(w, server));
+    c->state = SERVER_QUARANTINED;
+    return c->reason;
+}
+
+static bool set_aside_for_good(struct work *w, uint8_t server)
+{
+    const struct view_facts *f = facts_of(w, server);
+    if (w->cluster->flavour != FLAVOUR_MYSQL || w->in->state->salvages_n == 0 || f->reigns[0] == '\0') return false;
+    if (server == w->cluster->master || !fsm_set_has(choose_reached(w), server)) return false;
+    for (const struct fsm_plan *p = w->in->state->plans; p < w->in->state->plans + FSM_PLANS_MAX; p++) {
+        if (!has_skipped(w, f, p) || !work_is_read_since(w, server)) continue;
+        struct text reason = text_on(quarantine(w, server), FSM_TEXT_SIZE);
+        text_addf(&reason, "it has transactions that were undone on %s, and has skipped new ones with the same GTIDs: "
+                           "regent server rejoin %s %s --rebuild", work_name(w, p->to), w->cluster->name,
+                  work_name(w, server));
+        WORK_WHY(w, "%s has skipped transactions of %s", work_name(w, server), work_name(w, p->to));
+        return true;
+    }
+    return false;
+}
+
 bool overrun_set_aside(struct work *w)
 {
     for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
         const struct fsm_server *s = &w->cluster->servers[i];
-        if (s->state != SERVER_MEMBER || s->maintenance || fsm_rejoin_is_listed(w->cluster, i, true)) continue;
-        const struct fsm_plan *end = overrun_find(w, i);
+        if (s->state != SERVER_MEMBER || s->maintenance) continue;
+        if (set_aside_for_good(w, i)) return true;
+        const struct fsm_plan *end = fsm_rejoin_is_listed(w->cluster, i, true) ? NULL : overrun_find(w, i);
         if (end == NULL || !fsm_set_has(choose_reached(w), i) || !work_is_read_since(w, i)) continue;
         if (!overrun_is_undone(w, i, end)) continue;
-        struct fsm_cmd_server_state *c = &work_propose(w, CMD_SERVER_STATE)->u.server_state;
-        (void)TEXT_COPY(c->cluster, w->cluster->name);
-        (void)TEXT_COPY(c->server, s->name);
-        c->state = SERVER_QUARANTINED;
-        write_reason(end, c->reason);
+        write_reason(end, quarantine(w, i));
         WORK_WHY(w, "%s has transactions that were undone on %s", s->name, work_name(w, end->from));
         return true;
     }

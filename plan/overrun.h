@@ -1,7 +1,7 @@
 /* Replicas that have executed a part of the tail of a replaced master. PURE. Private to plan/.
  *
  * A replica that is frozen, or cut off with its master, misses the failover, and receives transactions that were never
- * acknowledged. The new master then refuses it. Once that tail is undone on the former master, which alone shows
+ * acknowledged. It cannot follow the new master. Once that tail is undone on the former master, which alone shows
  * whether a client received OK, the replica takes the same way back: plan/returning.h. */
 #ifndef REGENT_PLAN_OVERRUN_H
 #define REGENT_PLAN_OVERRUN_H
@@ -12,7 +12,7 @@
 const struct fsm_plan *overrun_find(const struct work *w, uint8_t server);
 /* True when all that the server has after the target of 'end' was undone on the former master. */
 bool overrun_is_undone(const struct work *w, uint8_t server, const struct fsm_plan *end);
-/* Quarantines such a replica, so that it rejoins. True when it proposed. */
+/* Quarantines such a replica, so that it rejoins; or for a rebuild, when it is too late. True when it proposed. */
 bool overrun_set_aside(struct work *w);
 /* The failover that its quarantine names; NULL: it has another reason, or that plan is not listed any more. */
 const struct fsm_plan *overrun_recall(const struct work *w, uint8_t server);

@@ -245,9 +245,7 @@ def test_operator_rebuilds(stage):
     finish(stage)
 
 
-@pytest.mark.parametrize("restarts", [False, True], ids=["thawed", "restarted"])
-def test_replica_with_the_tail_returns_after_the_old_master(scene, restarts):
-    """Found by jepsen/run --workload bank --seed 3: a replica with the tail is frozen during the failover."""
+def freeze_replica_with_the_tail(scene):
     stage = Stage(scene)
     stage.set_up(probe="100ms")
     old = stage.cluster.master
@@ -261,6 +259,13 @@ def test_replica_with_the_tail_returns_after_the_old_master(scene, restarts):
         stage.group.wait_cluster(lambda c: server_of(c, late)["health"] == "unreachable", "db4 is missed")
 
     commit_unanswered(stage, ["DELETE FROM shop.keyless WHERE n = 5"], freeze_with_the_tail)
+    return stage, old, late
+
+
+@pytest.mark.parametrize("restarts", [False, True], ids=["thawed", "restarted"])
+def test_replica_with_the_tail_returns_after_the_old_master(scene, restarts):
+    """Found by jepsen/run --workload bank --seed 3: a replica with the tail is frozen during the failover."""
+    stage, old, late = freeze_replica_with_the_tail(scene)
     late.thaw()
     wait_reason(stage, late, "once they are undone on that server")
     if restarts:

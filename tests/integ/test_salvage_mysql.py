@@ -7,9 +7,7 @@ from jepsen.nemesis.faults import Stage
 from jepsen.stage import mysql
 from jepsen.stage.scene import wait_for
 from test_old_master_returns import commit_unanswered
-from test_salvage import ask, check_export, control_of, rejoin, wait_reason, wait_whole
-
-pytestmark = pytest.mark.mysql
+from test_salvage import ask, check_export, control_of, freeze_replica_with_the_tail, rejoin, wait_reason, wait_whole
 
 DOCS = """CREATE TABLE shop.docs (id INT PRIMARY KEY, n INT, j JSON, next INT AS (n + 1), twice INT AS (n * 2) STORED,
  hidden INT DEFAULT 3 /*!80023 INVISIBLE */, /*!90000 near VECTOR(2), */ KEY (next), KEY ((n + 7)))
@@ -40,6 +38,7 @@ def add_former_masters(master, n):
     master.sql(*(sql for gtid in gtids for sql in (f"SET gtid_next = '{gtid}'", "BEGIN", "COMMIT")))
 
 
+@pytest.mark.mysql
 def test_compressed_tail_behind_many_masters(stage):
     """The set is longer than any statement of Regent can be."""
     old, new = stage.cluster.master, stage.cluster.backup
@@ -81,6 +80,7 @@ def shut_down_over_a_commit(stage, statement):
     stage.wait_replaced()
 
 
+@pytest.mark.mysql
 def test_tail_of_a_shutdown_waits_for_an_operator(stage):
     """Then the server is lost at the worst moment: its GTIDs are reset, and not set again yet."""
     old, new = stage.cluster.master, stage.cluster.backup
@@ -105,3 +105,20 @@ def test_tail_of_a_shutdown_waits_for_an_operator(stage):
     stage.write(20)
     assert stage.finish_undisturbed() == []
     assert docs(old) == docs(new) and old.position() == new.position()
+
+
+@pytest.mark.mysql_in_full
+def test_replica_with_gtids_that_were_used_again(scene):
+    """It sleeps until its source is master again, and has given the GTIDs of the tail to other transactions."""
+    stage, old, late = freeze_replica_with_the_tail(scene)
+    old.start()
+    stage.group.wait_cluster(lambda c: c["ackers"] == [old.name] and c["lossless"] and not c["plan"], "db1 is back", 60)
+    stage.cluster.backup.kill()
+    stage.group.wait_cluster(lambda c: c["master"] == old.name and not c["plan"], "db1 is master again", 60)
+    stage.write(20)
+    stage.writer.stop()
+    with stage.group.paused():
+        late.thaw()
+        wait_for("db4 seems to have all", 60, lambda: late.position() == old.position())
+    assert late.sql("SELECT * FROM shop.keyless") != old.sql("SELECT * FROM shop.keyless")
+    assert "rejoin shop db4 --rebuild" in wait_reason(stage, late, "has skipped")
