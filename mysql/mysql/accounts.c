@@ -21,7 +21,7 @@ static const struct accounts_grant needed[] = {
 
 static const struct accounts_grant further[] = {
     {SURVEY_CONTROL, "DROP", "regent.*"},
-    {SURVEY_CONTROL, "CREATE USER, BINLOG_ADMIN", "*.*"},
+    {SURVEY_CONTROL, "CREATE USER, BINLOG_ADMIN /*!80300 , TRANSACTION_GTID_TAG */", "*.*"},
 };
 
 /* No name of this privilege is valid in all versions, and `--sql` does not know the version. */
