@@ -4,6 +4,8 @@
 
 #include "mysql/flavour.h"
 
+enum { UNKNOWN_VARIABLE = 1193 }; /* How MySQL answers the session settings of MariaDB. */
+
 void probe_write(enum fsm_flavour flavour, struct text *sql)
 {
     const struct flavour *module = flavour_find(flavour);
@@ -49,6 +51,10 @@ enum view_outcome probe_read(enum fsm_flavour flavour, const struct db_result *r
     const char *version = version_of(result);
 
     *facts = (struct view_facts){0};
+    if (flavour == FLAVOUR_MARIADB && version == NULL && result->code == UNKNOWN_VARIABLE) {
+        text_addf(error, "%s; if it is MySQL, correct 'flavour' in the cluster file", result->error);
+        return VIEW_FAILED;
+    }
     if (version != NULL) {
         (void)TEXT_COPY(facts->version, version);
         facts->supported = flavour_supports(flavour, version, error);

@@ -2,13 +2,26 @@
 import secrets
 import shutil
 
+import pymysql
 import pytest
 from jepsen.stage.cluster import Cluster
 from jepsen.nemesis.faults import Stage
 from jepsen.stage.managers import Group
 
+NO_SUCH_SESSION = 1094
+
+
+def end_sessions(server, user):
+    for row in server.sql(f"SELECT ID FROM information_schema.PROCESSLIST WHERE USER = '{user}'"):
+        try:
+            server.sql(f"KILL {row['ID']}")
+        except pymysql.MySQLError as e:
+            if e.args[0] != NO_SUCH_SESSION:
+                raise
+
 
 @pytest.mark.parametrize("account", ["replication", "control"])
+@pytest.mark.both_in_full
 def test_refused_account_is_reported(scene, account):
     cluster, group = Cluster(scene, servers_n=2), Group(scene, managers_n=1)
     cluster.start()
@@ -28,6 +41,7 @@ def test_refused_account_is_reported(scene, account):
     group.wait_ok("db1", 20)
 
 
+@pytest.mark.both_in_full
 def test_expired_passwords_are_named(scene):
     """A policy makes passwords expire: status says so, and its advice helps."""
     cluster, group = Cluster(scene, servers_n=2), Group(scene, managers_n=1)
@@ -38,16 +52,17 @@ def test_expired_passwords_are_named(scene):
     accounts = {cluster.secrets[a]: cluster.secrets[a + "_password"] for a in ("probe", "control", "replication")}
     for server in cluster.servers:
         for name in accounts:
-            server.sql(f"ALTER USER '{name}'@'%' PASSWORD EXPIRE", logged=False)
-            server.sql(f"KILL USER '{name}'")
+            server.force(f"ALTER USER '{name}'@'%' PASSWORD EXPIRE", logged=False)
+            end_sessions(server, name)
     group.wait_cluster(lambda c: all("PASSWORD EXPIRE NEVER" in s["reason"] for s in c["servers"]),
                        "status tells what to do", 15)
     for server in cluster.servers:
         for name, password in accounts.items():
-            server.sql(f"ALTER USER '{name}'@'%' IDENTIFIED BY '{password}' PASSWORD EXPIRE NEVER", logged=False)
+            server.force(f"ALTER USER '{name}'@'%' IDENTIFIED BY '{password}' PASSWORD EXPIRE NEVER", logged=False)
     group.wait_ok("db1", 60)
 
 
+@pytest.mark.both_in_full
 def test_passwords_are_changed(scene):
     """All passwords at once, on the master and then in the credentials file: managers and replicas log in again."""
     stage = Stage(scene, servers_n=3)
@@ -58,7 +73,7 @@ def test_passwords_are_changed(scene):
     cluster.wait_caught_up(cluster.master, cluster.servers[1:])
     cluster.secrets.update({a + "_password": p for a, p in accounts.items()})
     for name in accounts:
-        cluster.master.sql(f"KILL USER '{cluster.secrets[name]}'")
+        end_sessions(cluster.master, cluster.secrets[name])
     stage.group.wait_cluster(lambda c: c["state"] != "ok", "the old passwords are refused")
     new = cluster.write_defaults("new.cnf")
     shutil.copy(new, cluster.defaults_file)

@@ -11,8 +11,8 @@ import pytest
 from jepsen.nemesis.faults import Stage
 from jepsen.stage.scene import Failure, wait_for
 
-STATEMENT = re.compile(r"(?:STOP|START) SLAVE(?: (?:IO|SQL)_THREAD)?|SET GLOBAL \w+ = \w+"
-                       r"|CHANGE MASTER TO MASTER_USE_GTID = slave_pos")
+STATEMENT = re.compile(r"(?:STOP|START) (?:SLAVE|REPLICA)(?: (?:IO|SQL)_THREAD)?|SET GLOBAL \w+ = \w+"
+                       r"|CHANGE [A-Z ]+ TO (?:MASTER_USE_GTID|\w+_AUTO_POSITION) = \w+")
 COMMAND = re.compile(r"regent (failover \w+(?: --accept-loss)?)")
 
 
@@ -51,6 +51,14 @@ DAMAGES = [
 ]
 
 
+def worded(stage, statements):
+    """In the words of the servers, and in lower case."""
+    text = "\n".join(statements)
+    if stage.scene.flavour == "mysql":
+        text = text.replace("USE_GTID = no", "AUTO_POSITION = 0").replace("USE_GTID = slave_pos", "AUTO_POSITION = 1")
+    return stage.cluster.master.dialect.worded(text).lower().splitlines()
+
+
 def is_well(status):
     return status["state"] == "ok" and status["lossless"] and not status["plan"]
 
@@ -63,11 +71,11 @@ def obey(stage, damage, typed):
     for server in stage.cluster.servers:
         statements = STATEMENT.findall(said_of(stage, server, status))
         try:
-            server.sql("DO 0", *statements)
+            server.type(*statements)
         except pymysql.OperationalError as e:
             if e.args[0] != NO_SOURCE:
                 raise
-        typed[server.name] += statements
+        typed[server.name] += map(str.lower, statements)
     return False
 
 
@@ -75,13 +83,16 @@ def do_damage(stage, server, done, advised):
     """Waits for the first advice: a probe between two of the statements gives one for half of the damage."""
     server.sql(*done)
     if advised:
-        wait_for(f"{advised[0]} is advised on {server.name}", 15, lambda: advised[0] in said_of(stage, server), 0.1)
+        wait_for(f"{advised[0]} is advised on {server.name}", 15, lambda: advised[0] in said_of(stage, server).lower(),
+                 0.1)
 
 
+@pytest.mark.both_in_full
 def test_statements(stage):
     """What somebody set wrong is set right by whoever types what `regent status` says, until it says ok."""
     stage.write(20)
-    for damage in DAMAGES:
+    for lists in DAMAGES:
+        damage = {name: [worded(stage, statements) for statements in pair] for name, pair in lists.items()}
         typed = {s.name: [] for s in stage.cluster.servers}
         for name, statements in damage.items():
             do_damage(stage, stage.cluster.server(name), *statements)

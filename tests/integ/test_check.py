@@ -11,6 +11,8 @@ from jepsen.stage.managers import Group
 from jepsen.stage.scene import binary, wait_for
 
 ADMIN = ("CREATE USER admin@'%' IDENTIFIED BY 'adm1n'", "GRANT ALL ON *.* TO admin@'%'")
+FILTER = {"mariadb": "SET GLOBAL replicate_ignore_db='billing'",
+          "mysql": "CHANGE REPLICATION FILTER REPLICATE_IGNORE_DB = (billing)"}
 # A point, and the statement below it.
 FIXES = re.compile(r"^# [\w ]+: db\d: ([^:]+): .*\n# +(db\d)> (.*)$", re.M)
 
@@ -41,8 +43,13 @@ def wanting(*arguments):
 class Ordinary(Cluster):
     """A writable master, replicas by file and position, no semi-sync; db3 leaves a schema out, db4 is stopped."""
 
+    def channel_points(self):
+        """The names of the options for GTID and heartbeats."""
+        dialect = self.master.dialect
+        return [dialect.worded(o).split("=")[0].upper() for o in (dialect.BY_FILE, "master_heartbeat_period=")]
+
     def start(self, options=None):
-        self.master.append_option("read_only=0")
+        self.master.append_option(f"{self.master.dialect.CLOSED}=0")
         self.servers[2].append_option("report_host=")
         for server in self.servers:
             server.append_option("binlog_format=MIXED")
@@ -50,17 +57,16 @@ class Ordinary(Cluster):
         for server in self.servers:
             server.wait_ready()
         passwords = {self.secrets[a]: self.secrets[a + "_password"] for a in ("probe", "control", "replication")}
-        self.master.sql(*documented_accounts(passwords, self.accounts), *ADMIN,
+        self.master.sql(*documented_accounts(passwords, self.accounts, self.scene.flavour), *ADMIN,
                         *TABLES.format(**self.secrets).splitlines())
         for server in self.servers[1:]:
             server.sql("CHANGE MASTER TO master_host='127.0.0.1', master_log_file='binlog.000001', master_log_pos=4,"
                        f" master_port={self.master.port}, master_user='{self.secrets['replication']}', master_ssl=0,"
-                       f" master_password='{self.secrets['replication_password']}', master_use_gtid=no")
-        self.servers[2].sql("SET GLOBAL replicate_ignore_db='billing'")
+                       f" master_password='{self.secrets['replication_password']}', {server.dialect.BY_FILE}")
+        self.servers[2].sql(FILTER[self.scene.flavour])
         for server in self.servers[1:]:
             server.sql("START SLAVE")
-            wait_for(f"{server.name} has all", 20, lambda s=server: s.value("@@global.gtid_slave_pos")
-                     == self.master.value("@@global.gtid_binlog_pos"))
+            self.wait_caught_up(self.master, [server])
         self.servers[3].sql("STOP SLAVE")
 
 
@@ -72,6 +78,7 @@ def ordinary(scene):
 
 
 @pytest.mark.parametrize("durability", ["prefer-lossless", "lossless"])
+@pytest.mark.both_in_full
 def test_ordinary_cluster(scene, ordinary, terminal, durability):
     """Only a lossless cluster has to acknowledge before Regent comes; else Regent sees to it."""
     path = ordinary.file(durability=durability)
@@ -84,17 +91,18 @@ def test_ordinary_cluster(scene, ordinary, terminal, durability):
     code, said = add_at_terminal(terminal, group, path)
     assert code == 5 and "not declared" in said and "db3: replication filter" in said, said
     assert "binlog_format" not in said and not group.status()["clusters"]
-    channel = {("db2", "MASTER_USE_GTID"), ("db2", "MASTER_HEARTBEAT_PERIOD")}
+    channel = {("db2", point) for point in ordinary.channel_points()}
     expected = {
         ("db1", "read_only after a start"), ("db1", "binlog_format"), ("db3", "replication filter"),
         ("db4", "receiver"), ("db4", "applier")}
-    semi_sync = {("db1", "rpl_semi_sync_master_enabled"), ("db2", "rpl_semi_sync_slave_enabled")}
+    worded = ordinary.master.dialect.worded
+    semi_sync = {("db1", worded("rpl_semi_sync_master_enabled")), ("db2", worded("rpl_semi_sync_slave_enabled"))}
     needs = wanting(path)
     by_lossless = (semi_sync | channel) & needs
     assert expected <= needs and by_lossless == (semi_sync | channel if durability == "lossless" else set())
     assert check("cluster", "check", scene.write("again.yaml", out))[1] == out, "stdout is a cluster file"
     for finding, name, statements in FIXES.findall(out):
-        ordinary.server(name).sql(*[s for s in statements.split(";") if s.strip()])
+        ordinary.server(name).type(statements)
         wait_for(f"the line is gone: {finding}", 20, lambda p=(name, finding): p not in wanting(path), 0.2)
     ordinary.wait_followers(ordinary.master, ordinary.servers[1:])
     code, out, _ = check("cluster", "check", path)
@@ -104,10 +112,10 @@ def test_ordinary_cluster(scene, ordinary, terminal, durability):
     group.wait_cluster(lambda c: c["state"] == "ok" and c["lossless"] and not c["plan"], "it is lossless", 30)
     assert group.status_now()["ackers"] == ["db2"]  # The declared backup, though others are as ready.
     wait_for("all replicas follow by GTID", 20, lambda: all(
-        s.slave()["Using_Gtid"] == "Slave_Pos" and float(s.slave()["Slave_heartbeat_period"]) == 0.25
-        for s in ordinary.servers[1:]))
+        s.uses_gtid() and s.heartbeat_s() == 0.25 for s in ordinary.servers[1:]))
 
 
+@pytest.mark.both_in_full
 def test_from_an_address(scene, ordinary):
     """Any server of the cluster leads to all others, also a stopped one, and to a cluster file."""
     credentials = scene.write("admin.cnf", "[client]\nuser=admin\npassword=adm1n\n", 0o600)
@@ -128,7 +136,7 @@ def test_from_an_address(scene, ordinary):
     ordinary.servers[3].kill()
     ordinary.servers[3].process.wait()
     code, out, _ = check("cluster", "check", path, "--credentials", credentials)
-    assert code == 5 and "connection refused" in out and "MASTER_USE_GTID" in out
+    assert code == 5 and "connection refused" in out and ordinary.channel_points()[0] in out
     for server in ordinary.servers[:3]:
         server.kill()
         server.process.wait()
@@ -162,6 +170,7 @@ def test_accounts_that_lack_something(scene):
     assert any("a\x1b[31m\u0085b: c\u2028d" in f["sql"] for f in said["findings"])
 
 
+@pytest.mark.both_in_full
 def test_chain(scene):
     """A replica of a replica is moved to the master by the statement of the list."""
     cluster = Cluster(scene, servers_n=3)
@@ -173,7 +182,7 @@ def test_chain(scene):
     code, out, _ = check("cluster", "check", path)
     fixes = FIXES.findall(out)
     assert code == 5 and fixes[0][0] == "source", out
-    last.sql(*[s for s in fixes[0][2].split(";") if s.strip()])
+    last.type(fixes[0][2])
     wait_for("db3 follows db1", 10, lambda: cluster.follows(last, cluster.master))
     code, out, _ = check("cluster", "check", path)
     assert code == 0, out

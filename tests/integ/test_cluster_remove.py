@@ -1,18 +1,21 @@
 """`regent cluster remove`: the group restores the settings of the servers, and can manage them again."""
+import pytest
 from jepsen.nemesis.faults import Stage
 
 
+@pytest.mark.both_in_full
 def test_remove_and_add_again(scene):
     stage = Stage(scene, servers_n=3)
     stage.set_up()
     master = stage.cluster.master
     stage.fault("kill")
     stage.group.wait_cluster(lambda c: c["master"] == "db2" and not c["plan"], "the master is replaced", 30)
-    new = stage.cluster.server("db2")
-    new.sql("REVOKE DROP ON regent.* FROM `regent-control`@'%'", logged=False)  # As the first release granted it.
+    new, third = stage.cluster.servers[1:]
+    new.sql("REVOKE DROP ON regent.* FROM `regent-control`@'%'")  # As the first release granted it.
+    stage.cluster.wait_caught_up(new, [third])
     _, out, _ = stage.group.regent("cluster", "remove", "shop", "--drop-schema")
     assert "no longer managed" in out and "db2: the schema regent is not dropped" in out
-    new.sql(*out.split("Run on db2:\n")[1].splitlines()[:1])
+    new.type(*out.split("Run on db2:\n")[1].splitlines()[:1])
     assert new.value("@@GLOBAL.rpl_semi_sync_master_enabled") == 0 and not new.has_schema("regent")
     assert new.is_writable()
     assert stage.group.status()["clusters"] == []
@@ -21,20 +24,24 @@ def test_remove_and_add_again(scene):
     kinds = [e["kind"] for e in stage.group.events()]
     assert "cluster.remove" in kinds
     assert not master.is_running()
-    third = stage.cluster.server("db3")
+    assert "db3: the schema regent is not dropped" in out and third.value(f"@@{third.dialect.CLOSED}") == 1
+    third.type(out.split("Run on db3:\n")[1].splitlines()[0])
+    assert not third.has_schema("regent") and third.value(f"@@{third.dialect.CLOSED}") == 1
     stage.group.add_cluster(stage.cluster.file(servers=[("db2", new.address, "master"),
                                                         ("db3", third.address, "backup")]))
     stage.group.wait_ok("db2", seconds=30)
 
 
+@pytest.mark.both_in_full
 def test_former_acker_is_no_acker_after_the_next_add(scene):
     """It still has its semi-sync flag, and another backup is declared: Regent makes it a plain replica."""
     stage = Stage(scene, servers_n=3)
     stage.set_up()
     master, former, new = stage.cluster.servers
-    new.sql("UPDATE regent.fence SET identity = 'another'", "SET GLOBAL slave_net_timeout = 3", logged=False)
+    new.force("UPDATE regent.fence SET identity = 'another'", "SET GLOBAL slave_net_timeout = 3", logged=False)
     _, out, _ = stage.group.regent("cluster", "remove", "shop")
-    assert "db1: its commits would wait for ever" in out and "rpl_semi_sync_master_timeout = 10000" in out
+    assert "db1: its commits would wait for ever" in out
+    assert master.dialect.worded("rpl_semi_sync_master_timeout = 10000") in out
     assert "is another server" in out and new.value("@@GLOBAL.slave_net_timeout") == 3
     assert former.status("Rpl_semi_sync_slave_status") == "ON"
     roles = ((master, "master"), (new, "backup"), (former, "replica"))

@@ -48,6 +48,7 @@ def bare(scene):
     return cluster
 
 
+@pytest.mark.both
 def test_the_manual_has_the_same_statements(scene):
     cluster = Cluster(scene)
     os.remove(cluster.defaults_file)
@@ -56,7 +57,8 @@ def test_the_manual_has_the_same_statements(scene):
     printed = [line.rstrip(";") for line in done.stdout.splitlines() if not line.startswith("--")]
     passwords = dict(re.findall(r"CREATE USER '([\w-]+)'@'%' IDENTIFIED BY '([\w-]{28})'", done.stdout))
     own = [f"regent-replication-{server.name}" for server in cluster.servers]
-    expected = documented_accounts({name: password for name, password in passwords.items() if name not in own})
+    expected = documented_accounts({name: password for name, password in passwords.items() if name not in own},
+                                   flavour=scene.flavour)
     for name in own:
         expected += [f"CREATE USER '{name}'@'%' IDENTIFIED BY '{passwords[name]}'",
                      f"GRANT REPLICATION SLAVE ON *.* TO '{name}'@'%'"]
@@ -65,7 +67,21 @@ def test_the_manual_has_the_same_statements(scene):
         assert f"--   user = {name}\n--   password = {password}\n" in done.stdout
 
 
+@pytest.mark.mysql
+def test_long_names_are_shortened(scene):
+    cluster = Cluster(scene, servers_n=0)
+    os.remove(cluster.defaults_file)
+    servers = [(f"mysql-production-{i}", f"127.0.0.1:{i}", "replica" if i > 1 else "master") for i in (1, 2, 3)]
+    out = accounts(cluster.file(servers=servers), "--sql").stdout
+    users = set(re.findall(r"CREATE USER '(.*?)'", out))
+    assert len(users) == 6 and max(map(len, users)) == 32 and users == set(re.findall(r"user = (.*)", out))
+    assert "[regent-replication-mysql-production-3]" in out
+
+
+@pytest.mark.both_in_full
 def test_from_no_account_to_a_managed_cluster(scene, bare):
+    if scene.flavour == "mysql":
+        bare.master.sql("INSTALL COMPONENT 'file://component_validate_password'")
     os.remove(bare.defaults_file)
     credentials = scene.write("admin.cnf", "[client]\nuser=admin\npassword=adm1n\n", mode=0o600)
     done = accounts(bare.file(), "--apply", "--credentials", credentials)
@@ -82,6 +98,7 @@ def test_from_no_account_to_a_managed_cluster(scene, bare):
     group.wait_ok(bare.master.name)
 
 
+@pytest.mark.both_in_full
 def test_refusals_change_nothing(scene, bare):
     credentials = scene.write("admin.cnf", "[client]\nuser=admin\npassword=adm1n\n", mode=0o600)
     wrong = scene.write("wrong.cnf", "[client]\nuser=admin\npassword=no\n", mode=0o600)

@@ -1,0 +1,104 @@
+"""What only the operator of MySQL servers meets: its traps in `regent cluster check`, its option file, a rebuild."""
+import json
+import re
+import shutil
+import subprocess
+from pathlib import Path
+
+import pymysql
+import pytest
+from jepsen.nemesis.faults import Stage
+from jepsen.stage import mysql
+from jepsen.stage.cluster import Cluster
+from jepsen.stage.scene import ROOT, binary, wait_for
+
+PAGE = Path(ROOT, "docs", "servers.md").read_text(encoding="utf-8")
+START_IT_AGAIN = 3707  # CLONE is complete, and no supervisor restarts the server.
+
+
+def needs(path):
+    done = subprocess.run([binary("regent"), "--json", "cluster", "check", path], capture_output=True, text=True,
+                          timeout=60, check=False)
+    assert done.stdout, done.stderr
+    return [f for f in json.loads(done.stdout)["findings"] if f["level"] == "needs_you" and f["server"]]
+
+
+def assert_list_repairs(cluster, server, point, *damage):
+    server.sql(*damage)
+    cluster.wait_followers(cluster.master, [cluster.backup])
+    cluster.wait_caught_up(cluster.master, [cluster.backup])
+    found = needs(cluster.file())
+    statements = [f["sql"] for f in found if f["server"] == server.name and point in f["point"]]
+    assert statements and all(statements), found
+    server.type(*statements)
+    wait_for(lambda: f"nothing is left of {needs(cluster.file())}", 30, lambda: not needs(cluster.file()), 0.2)
+
+
+@pytest.mark.mysql
+def test_the_list_repairs_each_trap(scene):
+    cluster = Cluster(scene, servers_n=2)
+    master, backup = cluster.servers
+    cluster.start({s.name: ["--performance-schema=0"] for s in cluster.servers})
+    assert not needs(cluster.file())
+    assert_list_repairs(cluster, master, "SET PERSIST", "SET PERSIST read_only = 0")
+    assert_list_repairs(cluster, backup, "SET PERSIST", "SET PERSIST rpl_semi_sync_slave_enabled = 1",
+                        "SET PERSIST_ONLY relay_log_recovery = 1")
+    for point, change in (("RETRY_COUNT", "CHANGE MASTER TO master_retry_count = 10"),
+                          ("DELAY", "CHANGE MASTER TO master_delay = 5"),
+                          ("filter", "CHANGE REPLICATION FILTER REPLICATE_IGNORE_DB = (billing)")):
+        assert_list_repairs(cluster, backup, point, "STOP SLAVE", change, "START SLAVE")
+    assert_list_repairs(cluster, master, "control account", "REVOKE SYSTEM_USER, EVENT ON *.* FROM `regent-control`")
+    assert_list_repairs(cluster, master, "control account", "REVOKE CREATE ROUTINE ON regent.* FROM `regent-control`")
+    assert_list_repairs(cluster, master, "BINLOG_ADMIN", "REVOKE BINLOG_ADMIN ON *.* FROM `regent-control`")
+    assert_list_repairs(cluster, master, "connection",
+                        "REVOKE SELECT ON performance_schema.replication_connection_status FROM regent")
+    assert_list_repairs(cluster, backup, "plugins", "SET GLOBAL super_read_only = 0",
+                        "UNINSTALL PLUGIN rpl_semi_sync_master", "SET GLOBAL super_read_only = 1")
+    assert backup.value("@@super_read_only") == 1
+
+    long = cluster.file(defaults_file=cluster.write_defaults("long.cnf", replication_password="x" * 33))
+    assert "at most 32 bytes" in [f["should"] for f in needs(long)]
+    wrong = scene.write("wrong.yaml", Path(cluster.file()).read_text().replace("flavour: mysql", "flavour: mariadb"))
+    assert "correct 'flavour'" in needs(wrong)[0]["is"]
+
+
+def use_documented_file(server):
+    block = re.search(r"    \[mysqld\]\n((?:    .*\n|\n)+)", PAGE)[1]
+    block = re.sub(r".*(server_id|report_host).*\n", "", block)
+    if mysql.release() < (8, 0, 26):
+        block = block.replace("source", "master").replace("replica", "slave")
+    config, settings = Path(server.config), mysql.worded(mysql.SETTINGS)
+    config.write_text(config.read_text().replace(settings, block + settings.split("\n\n")[-1]))
+
+
+@pytest.mark.mysql_in_full
+def test_documented_file_and_printed_rebuild(scene):
+    stage = Stage(scene, servers_n=3)
+    cluster, (master, _, replica) = stage.cluster, stage.cluster.servers
+    for server in cluster.servers:
+        use_documented_file(server)
+    stage.set_up()
+    assert not needs(cluster.file())
+    master.sql("CREATE USER ADMIN IDENTIFIED BY 'SECRET'", "GRANT ALL ON *.* TO ADMIN")
+    replica.force("CREATE DATABASE errant")
+    stage.group.wait_cluster(lambda c: c["servers"][2]["state"] == "quarantined", "db3 is quarantined", 30)
+    steps = stage.group.regent("server", "rejoin", "shop", "db3", "--rebuild")[1]
+    steps = steps.replace("'USER'", "'regent-replication'")
+    lines = re.findall(r"^   (.*;)$", steps.replace("'PASSWORD'", repr(cluster.secrets["replication_password"])), re.M)
+    replica.stop()
+    shutil.rmtree(replica.data)
+    replica.start("--initialize-insecure")
+    assert replica.process.wait(300) == 0
+    replica.start()
+    replica.wait_ready()
+    master.type(re.search(r"once: (.*)\. Then", steps)[1])
+    with pytest.raises(pymysql.MySQLError, match=str(START_IT_AGAIN)):
+        replica.type(*lines[:2])
+    replica.process.wait(120)
+    replica.start()
+    replica.wait_ready()
+    replica.type(*lines[2:])
+    stage.group.wait_cluster(lambda c: c["servers"][2]["state"] == "member", "db3 is a member", 60)
+    stage.group.regent("cluster", "confirm", "shop")
+    stage.group.wait_ok("db1", 60)
+    assert not replica.has_schema("errant")
