@@ -525,7 +525,8 @@ void plan_report_stopped(const struct fsm_state *state, uint8_t cluster, const s
         describe_no_master(&w, t);
         return;
     }
-    /* The leader's own reading may be from before the server got its channel. */
+    /* The leader's own reading may be from before the server was stopped, or got its channel. */
+    if (only_channel(facts_of(&w, server)) != NULL && !is_amiss(&w, server, facts_of(&w, server))) return;
     const char *why = only_channel(facts_of(&w, server)) != NULL ? refusal(&w, server) : NULL;
     if (why != NULL) {
         text_add(t, why);

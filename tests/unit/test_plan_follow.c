@@ -150,6 +150,23 @@ static void test_applier_that_a_lock_stopped_is_started(void **state)
     assert_non_null(strstr(buffer, "START SLAVE SQL_THREAD"));
 }
 
+static void test_no_advice_from_a_reading_before_the_stop(void **state)
+{
+    (void)state;
+    char buffer[FSM_TEXT_SIZE * 2];
+    struct text t = TEXT_ON(buffer);
+    begin(DURABILITY_LOSSLESS);
+    world_look(w);
+    struct view_observation before = w->view->managers[w->view->self].servers[DB3];
+    before.age_ms = before.ok_age_ms = 300;
+    for (uint8_t m = 0; m < w->view->managers_n; m++) {
+        w->view->managers[m].servers[DB3].facts.channels[0].io = VIEW_IO_NO;
+    }
+    w->view->managers[w->view->self].servers[DB3] = before;
+    plan_report_stopped(w->state, 0, w->view, DB3, &t);
+    assert_string_equal(buffer, "");
+}
+
 /* A former master that an operator brought back: its applier would wait for acknowledgements for ever. */
 static void test_replica_that_is_a_source_still(void **state)
 {
@@ -369,6 +386,7 @@ int main(void)
         T(test_plain_when_another_acknowledges), T(test_acker_when_nobody_else_does),
         T(test_nobody_leaves_a_before_the_others_have_all), T(test_proof_is_withdrawn_first),
         T(test_applier_that_a_lock_stopped_is_started), T(test_replica_that_is_a_source_still),
+        T(test_no_advice_from_a_reading_before_the_stop),
         T(test_source_whose_applier_was_stopped_by_hand),
         T(test_errant_is_left_alone), T(test_error_is_left_alone), T(test_stopped_by_hand_is_left_alone),
         T(test_stranger_is_left_alone), T(test_maintenance_is_left_alone),
