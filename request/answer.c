@@ -668,9 +668,11 @@ static void say_rebuild(const struct answer_world *w, const struct client_reques
 {
     const struct fsm_cluster *cluster = find_cluster(w, r, a);
     if (cluster == NULL) return;
-    struct text t = TEXT_ON(a->text);
+    char steps[2 * sizeof(a->text)]; /* With long host names only the JSON has room for all. */
+    struct text t = TEXT_ON(steps);
     plan_report_rebuild(cluster, view_of(w, cluster), r->server, &t);
-    attach(a, json_pack("{s:s, s:o}", "result", fsm_code_name(FSM_OK), "steps", report_lines(a->text)));
+    (void)TEXT_COPY(a->text, steps);
+    attach(a, json_pack("{s:s, s:o}", "result", fsm_code_name(FSM_OK), "steps", report_lines(steps)));
 }
 
 void answer_result(const struct answer_world *w, const struct client_request *r, int status,

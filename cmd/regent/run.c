@@ -213,6 +213,18 @@ json_t *ask_about(struct asker *k, enum client_op op, const char *cluster, struc
     return json;
 }
 
+/* The text of an answer is too short for the steps of a rebuild. */
+static void print_done(const struct client_request *r, const struct client_answer *a)
+{
+    json_t *json = r->op == CLIENT_SERVER_REBUILD ? answer_json(a) : NULL, *steps = json_object_get(json, "steps");
+    if (steps == NULL) puts(a->text);
+    for (size_t i = 0; i < json_array_size(steps); i++) {
+        const char *line = json_string_value(json_array_get(steps, i));
+        if (line != NULL) puts(line);
+    }
+    json_decref(json);
+}
+
 enum client_code ask_change(const struct cli *cli, struct client_request *r)
 {
     struct asker k;
@@ -225,7 +237,7 @@ enum client_code ask_change(const struct cli *cli, struct client_request *r)
         if (json != NULL) print_json(json);
         json_decref(json);
     }
-    if (code == CLIENT_OK && !cli->json) printf("%s\n", a.text);
+    if (code == CLIENT_OK && !cli->json) print_done(r, &a);
     code = print_failure(&a);
     client_answer_fini(&a);
     return code;
