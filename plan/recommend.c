@@ -263,6 +263,9 @@ static void judge_setting(const struct checked *c, uint8_t server, const struct 
     const char *wanted = is_relative ? master->settings[s->setting].value : s->value;
     struct check_finding f = {.server = server, .level = is_met(s, v->value, wanted) ? CHECK_OK : CHECK_YOU,
                               .point = name, .why = s->why};
+    /* Such a MySQL replica cannot apply a change that is logged as rows. */
+    f.hinders = c->w->cluster->flavour != FLAVOUR_MARIADB && s->setting == SURVEY_BINLOG_FORMAT &&
+                text_equal(v->value, "STATEMENT");
     put(f.is, v->value[0] != '\0' ? v->value : "not set");
     put(f.should, s->should);
     struct text should = TEXT_ON(f.should);
