@@ -1,6 +1,6 @@
 /* An acknowledgement in the name of an acker: "it has received the master's binary log up to here".
  *
- * MariaDB does not repeat a lost acknowledgement, and an acker that attaches again acknowledges only what it receives
+ * No server repeats a lost acknowledgement, and an acker that attaches again acknowledges only what it receives
  * from then on. Commits that the acker received before would then wait until a later commit is acknowledged. When two
  * groups of commits wait, no later commit is possible, and they wait for ever (sim/FACTS.md SS-5, SS-12, RP-18).
  *

@@ -123,7 +123,6 @@ const struct dialect dialect_mariadb = {
     .can_resume = mariadb_can_resume,
     .scripts = {
         [VERB_ENROL] = mariadb_enrol,
-        [VERB_ACKNOWLEDGE] = mariadb_acknowledge,
         [VERB_CLOSE] = mariadb_close,
         [VERB_SALVAGE] = mariadb_salvage,
         [VERB_FETCH_TAIL] = mariadb_tail,

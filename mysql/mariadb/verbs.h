@@ -9,7 +9,7 @@
     "USER NOT IN ('system user', 'event_scheduler') AND COMMAND NOT IN"                                               \
     " ('Binlog Dump', 'Daemon', 'Slave_IO', 'Slave_SQL', 'Slave_worker')"
 
-script_fn mariadb_enrol, mariadb_acknowledge, mariadb_close, mariadb_salvage, mariadb_tail, mariadb_rejoin,
+script_fn mariadb_enrol, mariadb_close, mariadb_salvage, mariadb_tail, mariadb_rejoin,
     mariadb_adjust, mariadb_send_freeze, mariadb_resume_at_freeze, mariadb_events_on, mariadb_events_park;
 
 /* SALVAGE: true when the answer is a page of the relay log that was refused or is too long. Asks for a smaller one. */

@@ -104,7 +104,6 @@ const struct dialect dialect_mysql = {
     .has_own_transactions = my_has_own_transactions,
     .scripts = {
         [VERB_ENROL] = my_enrol,
-        [VERB_ACKNOWLEDGE] = my_acknowledge,
         [VERB_CLOSE] = my_close,
         [VERB_SALVAGE] = my_salvage,
         [VERB_FETCH_TAIL] = my_tail,

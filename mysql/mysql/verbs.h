@@ -17,7 +17,7 @@
 /* A hash of 32 bits stands for an event's name in view_events.off. */
 #define MY_EVENT_KEY "HEX(CRC32(CONCAT(EVENT_SCHEMA, '.', EVENT_NAME)))"
 
-script_fn my_enrol, my_acknowledge, my_close, my_salvage, my_tail, my_rejoin, my_adjust, my_send_freeze, my_events_on,
+script_fn my_enrol, my_close, my_salvage, my_tail, my_rejoin, my_adjust, my_send_freeze, my_events_on,
     my_events_park;
 script_fn my_install; /* The schema regent with its local tables and its procedures. */
 script_fn my_event_answered, my_acknowledge_answered; /* Without facts. */

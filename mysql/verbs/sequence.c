@@ -38,6 +38,7 @@ static script_fn *const scripts[VERB_KINDS_N] = {
     [VERB_ATTACHED] = script_attached,
     [VERB_REIGN_ROW] = script_reign_row,
     [VERB_OPEN] = script_open,
+    [VERB_ACKNOWLEDGE] = script_acknowledge,
     [VERB_PROTECT] = script_protect,
     [VERB_COUNT] = script_count,
     [VERB_DETACH] = script_detach,

@@ -5,7 +5,7 @@
  * is left to do; the replication account may not log in from this manager: the verb fails; the acker has not received
  * all of the waiting commits: the deadline passes, and the next attempt uses the acker's newer position. */
 #include "mysql/acknowledge.h"
-#include "mysql/mariadb/verbs.h"
+#include "mysql/verbs/verbs.h"
 
 enum { STAGE_LOOKED = 1u << 0, STAGE_SENT = 1u << 1 };
 
@@ -16,7 +16,7 @@ enum { LOOKS_N = 12 }; /* Polls, some 30 ms in all: on a busy master some commit
 static enum verb_next send_acknowledgement(struct script *s)
 {
     struct verb_run *run = s->run;
-    struct acknowledge a = {.pos = (uint32_t)run->verb.source_log_pos};
+    struct acknowledge a = {.pos = (uint32_t)run->verb.source_log_pos, .replicas_n = s->facts->mysql.acks_n};
 
     bool is_whole = TEXT_COPY(a.user, run->repl_user) && TEXT_COPY(a.password, run->repl_password) &&
                     TEXT_COPY(a.log, run->verb.source_log) && run->verb.source_log_pos <= UINT32_MAX;
@@ -29,7 +29,7 @@ static enum verb_next send_acknowledgement(struct script *s)
     return VERB_SEND_SECOND_SESSION;
 }
 
-enum verb_next mariadb_acknowledge(struct script *s)
+enum verb_next script_acknowledge(struct script *s)
 {
     const struct view_facts *facts = s->facts;
     struct verb_run *run = s->run;
