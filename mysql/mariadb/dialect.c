@@ -93,6 +93,8 @@ const struct dialect dialect_mariadb = {
     .before_write = "",
     .after_write = "",
     .status_table = "information_schema.GLOBAL_STATUS",
+    .reign_format = "binlog_format = 'ROW', ",
+    .reign_time = "SYSDATE(6)",
     .sessions = {
         .is_client = MARIADB_CLIENTS,
         .is_dump = "COMMAND = 'Binlog Dump'",

@@ -24,6 +24,7 @@ struct dialect {
     const char *allows_gone;                /* After 'begin': a session may end before it is killed. */
     const char *before_write, *after_write; /* Around a write on a server that may be closed. */
     const char *status_table;
+    const char *reign_format, *reign_time; /* Of the reign row: a session setting with its comma, and an expression. */
     struct dialect_sessions sessions;
     /* The part of the probe that a verb of this kind needs. A failover waits for each of its requests. */
     void (*write_probe)(struct text *sql, enum verb_kind kind);

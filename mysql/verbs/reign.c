@@ -192,7 +192,7 @@ static enum verb_next insert_reign(struct script *s)
 
     s->run->mark[MARK_NO_TX] = s->facts->no_tx;
     s->run->mark[MARK_STARTED] = s->facts->started_s;
-    text_add(&s->sql, "SET SESSION sql_log_bin = 1, binlog_format = 'ROW', wait_timeout = 30;\n");
+    text_addf(&s->sql, "SET SESSION sql_log_bin = 1, %swait_timeout = 30;\n", s->dialect->reign_format);
     script_block(s);
     s->dialect->make_reign(s);
     if (s->dialect->before_write[0] != '\0') { /* Not taken back: that would hang behind a row that waits. */
@@ -204,7 +204,7 @@ static enum verb_next insert_reign(struct script *s)
     text_add_sql(&s->sql, verb->cluster_name);
     text_addf(&s->sql, ", %llu, ", (unsigned long long)verb->epoch);
     text_add_sql(&s->sql, verb->master_name);
-    text_addf(&s->sql, ", %llu, SYSDATE(6));\n", (unsigned long long)verb->token);
+    text_addf(&s->sql, ", %llu, %s);\n", (unsigned long long)verb->token, s->dialect->reign_time);
     return script_send(s);
 }
 
