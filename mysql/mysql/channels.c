@@ -24,6 +24,14 @@ void my_add_on_channel(struct text *sql, const struct view_facts *facts, const c
 
 void my_on_channel(struct script *s, const char *action, const char *channel, const char *part)
 {
+    bool stops_applier = text_equal(action, "STOP") && part[0] == '\0' && script_is_applying(s->facts);
+
+    if (stops_applier && !script_is_receiving(s->facts) && script_has_all_received(s)) {
+        script_guard(s);
+        text_add(&s->sql, "CALL regent.end_half_1(");
+        text_add_sql(&s->sql, channel);
+        text_addf(&s->sql, ", %d);\n", s->facts->channels_n + s->facts->outside_n == 1);
+    }
     script_guard(s);
     my_add_on_channel(&s->sql, s->facts, action, channel, part);
 }

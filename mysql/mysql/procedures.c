@@ -38,6 +38,15 @@ static const struct procedure {
      "BEGIN DECLARE id BIGINT UNSIGNED; DECLARE place INT DEFAULT 1; DECLARE CONTINUE HANDLER FOR 1094 BEGIN END;"
      " WHILE place <= LENGTH(ids) DO SET id = SUBSTRING_INDEX(SUBSTRING(ids, place, 21), ',', 1);"
      " SET place = place + LENGTH(id) + 1; KILL CONNECTION id; END WHILE; END"},
+    /* When the source was lost in the middle of a transaction, STOP REPLICA waits a minute for the rest. A killed
+     * applier rolls it back at once. Without performance_schema the threads of several channels look alike. */
+    {"end_half_1",
+     "own_channel VARBINARY(192), is_alone BOOL" AS_CALLER
+     "BEGIN DECLARE applier BIGINT UNSIGNED; SELECT MAX(IFNULL(PROCESSLIST_ID, 0)) INTO applier FROM"
+     " performance_schema.replication_applier_status_by_coordinator LEFT JOIN performance_schema.threads USING"
+     " (THREAD_ID) WHERE CHANNEL_NAME = own_channel AND SERVICE_STATE = 'ON' AND PROCESSING_TRANSACTION <> '';"
+     " IF applier > 0 THEN CALL end_sessions_1(applier); ELSEIF applier = 0 AND is_alone THEN CALL end_sessions_1(("
+     "SELECT GROUP_CONCAT(ID) FROM information_schema.PROCESSLIST WHERE USER = 'system user')); END IF; END"},
     {"lift_1",
      AS_CALLER "BEGIN SET @regent_lifted = @@GLOBAL.read_only AND @@GLOBAL.super_read_only;"
      " IF @regent_lifted THEN SET GLOBAL super_read_only = 0; END IF; END"},
