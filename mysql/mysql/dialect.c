@@ -100,6 +100,7 @@ const struct dialect dialect_mysql = {
     .keep_former = keep_former,
     .search_holder = my_search_holder,
     .keeps_relay_log = true,
+    .leaves_source_slowly = true,
     .place = my_place,
     .has_forgotten = my_has_forgotten,
     .has_written = my_has_written,

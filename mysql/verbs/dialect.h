@@ -54,6 +54,7 @@ struct dialect {
     /* --- behaviour --- */
     /* An applier continues in its relay log when it is started alone, and while its channel gets another source. */
     bool keeps_relay_log;
+    bool leaves_source_slowly; /* Switching semi-sync off on a master takes up to a second. */
     enum script_place (*place)(const struct view_facts *facts, const char *target);
     /* True when channel 'c' has lost its received position, and may have received more than is executed. */
     bool (*has_forgotten)(const struct script *s, unsigned c);

@@ -194,6 +194,10 @@ static const char *channel_name(const struct script *s)
  * written nothing itself. */
 static bool is_idle_source(const struct script *s)
 {
+    /* Clients wait for this old master to acknowledge, which needs no applier. The next step repeats the verb. */
+    if (s->dialect->leaves_source_slowly && s->run->verb.step == STEP_OPEN && s->run->verb.until[0] != '\0') {
+        return false;
+    }
     return s->facts->source_enabled && s->facts->read_only && !s->dialect->has_written(s);
 }
 
