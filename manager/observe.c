@@ -82,6 +82,15 @@ static int64_t note_flow(struct observe_server *s, const struct view_facts *was,
     return is_long ? mono_since_ms(s->started_at, s->waiting_since) : 0;
 }
 
+/* Returns view_mysql.clients_ms. */
+static uint32_t note_clients(struct observe_server *s, const struct view_facts *was, const struct view_facts *is,
+                             struct mono now)
+{
+    if (!is_same_incarnation(was, is) || was->source_clients != is->source_clients) s->clients_at = now;
+    int64_t ms = mono_since_ms(now, s->clients_at);
+    return ms > UINT32_MAX ? UINT32_MAX : (uint32_t)ms;
+}
+
 static bool has_hanging(const struct view_commits *commits)
 {
     return commits->pending_n + commits->space_n + commits->locked_n > 0;
@@ -229,7 +238,9 @@ static void note_attempt(struct observe *o, struct observe_server *s, enum view_
         int64_t hung_ms = note_hung(s, &mine->facts, facts, now);
         s->took_ms = mine->took_ms;
         keep_unlogged(s, &mine->facts, facts);
+        uint32_t clients_ms = note_clients(s, &mine->facts, facts, now);
         mine->facts = *facts;
+        mine->facts.mysql.clients_ms = clients_ms;
         mine->facts.stalled_ms = stalled_ms;
         mine->facts.commits.hung_ms = hung_ms;
         s->ok_at = now;

@@ -20,6 +20,7 @@
 
 enum {
     WITNESSES_N = 2,           /* Managers that must have seen the change. */
+    LEAVING_MS = 2500,
     TIMEOUT_MIN_MS = 86400000, /* A semi-sync time-out below a day does not count as "wait for ever". */
 };
 
@@ -237,8 +238,16 @@ bool proof_has_caught_up(const struct work *w, uint8_t master, fsm_set ackers, i
 
 /* --- withdrawing --- */
 
+/* MySQL counts the old connection of an acker beside its new one, for up to two seconds. */
+static bool may_count_twice(const struct work *w, const struct fsm_reign *reign, const struct view_facts *f)
+{
+    const struct view_observation *own = reading(w, w->in->view->self, reign->master);
+    if (w->cluster->flavour != FLAVOUR_MYSQL || own == NULL) return false;
+    return own->facts.source_clients != f->source_clients || own->facts.mysql.clients_ms < LEAVING_MS;
+}
+
 /* How the master's 'facts' contradict the proof; NULL: they do not. */
-static const char *master_trouble(const struct fsm_reign *reign, const struct view_facts *f)
+static const char *master_trouble(const struct work *w, const struct fsm_reign *reign, const struct view_facts *f)
 {
     uint64_t started_s = reign->started_s[reign->master];
     if (started_s != 0 && f->started_s != started_s) {
@@ -258,7 +267,8 @@ static const char *master_trouble(const struct fsm_reign *reign, const struct vi
         MARK(proof_no_tx_moved);
         return "it committed without an acknowledgement: semi-sync was off, or timed out, for a while";
     }
-    if (f->source_clients > fsm_set_count(reign->ackers) && !MUTANT(ignore_strangers)) {
+    if (f->source_clients > fsm_set_count(reign->ackers) && !may_count_twice(w, reign, f) &&
+        !MUTANT(ignore_strangers)) {
         MARK(proof_too_many_clients);
         return "more servers are attached for semi-sync than there are ackers: find the extra one in SHOW PROCESSLIST";
     }
@@ -292,7 +302,7 @@ static bool is_next_acker(const struct work *w, uint8_t server, const struct vie
 static const char *trouble(const struct work *w, const struct fsm_reign *reign, uint8_t server,
                            const struct view_facts *f)
 {
-    if (server == reign->master) return master_trouble(reign, f);
+    if (server == reign->master) return master_trouble(w, reign, f);
     if (fsm_set_has(reign->ackers, server)) return acker_trouble(w, reign, server, f);
     if (!proof_may_acknowledge(w, f, reign->master) || is_next_acker(w, server, f)) return NULL;
     MARK(proof_stranger);

@@ -125,6 +125,7 @@ struct view_binlog {
 struct view_mysql {
     char uuid[VIEW_UUID_SIZE]; /* server_uuid: in the GTIDs of the transactions that it writes itself. */
     uint32_t acks_n;           /* rpl_semi_sync_source_wait_for_replica_count; 0: there is no such setting. */
+    uint32_t clients_ms;       /* Since source_clients was seen to change. In this manager's own view only. */
     bool admins_write;         /* read_only is on, and super_read_only is off. */
     bool drops_relay_log;      /* relay_log_recovery: a restart discards what it has received. */
     bool lacks_semi_sync;      /* One of the two plugins is not loaded. */
