@@ -1,7 +1,7 @@
 /* Which errors of replication are temporary. See passing.h. PURE.
  *
  * The numbers are those of MariaDB and MySQL; 1595 is what a receiver reports when it could not queue an event, because
- * another channel's receiver was stopped (mysql/mariadb/verb_outside.c). MySQL reports 13117 when a receiver
+ * another channel's receiver was stopped (mysql/verbs/outside.c). MySQL reports 13117 when a receiver
  * connects again after its semi-sync flag was switched off, and 13120 when it loses its source while it registers. */
 #include "plan/passing.h"
 
