@@ -1,0 +1,246 @@
+"""Behaviour of MySQL that would cost data or time. Where it can, a test first shows the trap on the server itself.
+
+Others: test_gtid_sets.py (errant transactions), test_sigterm.py, test_salvage.py (compressed transactions).
+"""
+import concurrent.futures
+import os
+
+import pymysql
+import pytest
+
+from jepsen.nemesis.faults import Stage
+from jepsen.stage.scene import wait_for
+
+READ_ONLY, LOST = 1290, 2013
+PROCEDURES = "COUNT(*) FROM information_schema.ROUTINES WHERE ROUTINE_SCHEMA = 'regent'"
+
+
+@pytest.fixture
+def trio(scene):
+    return Stage(scene, servers_n=3)
+
+
+@pytest.fixture
+def pair(scene):
+    return Stage(scene, servers_n=2)
+
+
+def set_up(stage, *options, **file):
+    for server in stage.cluster.servers:
+        server.append_option("\n".join(options))
+    stage.set_up(**file)
+    return stage.cluster.servers
+
+
+def error_of(session, statement):
+    try:
+        session.cursor().execute(statement)
+    except pymysql.MySQLError as e:
+        return e.args[0]
+    return 0
+
+
+def insert(seq):
+    return f"INSERT INTO shop.writes VALUES ({seq}, 0, '')"
+
+
+def end_failover(stage):
+    stage.wait_replaced()
+    stage.write(20)
+    assert stage.finish()[2] == []
+
+
+def assert_guard_refuses(server):
+    fence = server.sql("SELECT * FROM regent.fence")[0]
+    right = {**fence, "seconds": 60, "lock": "of the test"}
+    with server.connect() as session:
+        def refusal(**other):
+            return error_of(session, "CALL regent.guard_1({token}, {term}, '{identity}', UNIX_TIMESTAMP() + {seconds},"
+                                     " '{lock}', 1)".format(**{**right, **other}))
+
+        assert error_of(session, "DO GET_LOCK('of the test', 1)") == 0
+        assert refusal() == 30001  # The session would write to the binary log.
+        assert error_of(session, "SET sql_log_bin = 0") == 0
+        assert [refusal(), refusal(lock="regent.control"), refusal(token=fence["token"] - 1),
+                refusal(term=fence["term"] - 1), refusal(token=fence["token"] + 1), refusal(identity="other"),
+                refusal(seconds=-1)] == [0, 30001, 30002, 30002, 30003, 30004, 30005]
+
+
+@pytest.mark.mysql
+def test_guards_and_super_read_only(trio):
+    """Also under sql_require_primary_key, with compressed transactions, and without performance_schema."""
+    old, new, replica = set_up(trio, "sql_require_primary_key=1", "loose_binlog_transaction_compression=1",
+                               "performance_schema=0")
+    procedures_n = replica.value(PROCEDURES)
+    with trio.group.paused():
+        assert_guard_refuses(replica)
+        replica.sql("SET GLOBAL super_read_only=0", "DROP PROCEDURE regent.store_1", logged=False)
+    wait_for("the replica is repaired", 60,
+             lambda: replica.value(PROCEDURES) == procedures_n and replica.value("@@super_read_only"))
+    trio.write(20)
+    with trio.group.paused():
+        new.force("DROP PROCEDURE regent.guard_1", "DROP PROCEDURE regent.probe_1", logged=False)
+        trio.fault("kill")
+    end_failover(trio)
+    assert new.value(PROCEDURES) == procedures_n
+    with trio.group.paused(), replica.connect() as root:
+        assert error_of(root, insert(0)) == READ_ONLY
+    assert replica.value("@@server_uuid") not in replica.position()  # Nothing of that was logged.
+
+
+@pytest.mark.mysql
+def test_killed_waiters_end_without_ok(pair):
+    old, new = set_up(pair)
+    pair.write(20)
+    sessions = [old.connect(timeout=120) for _ in range(8)]  # Of root, whom read_only does not stop.
+    with concurrent.futures.ThreadPoolExecutor(len(sessions)) as pool:
+        with pair.group.paused():
+            new.sql("STOP SLAVE IO_THREAD")
+            answers = [pool.submit(error_of, session, insert(10 ** 6 + i)) for i, session in enumerate(sessions)]
+            wait_for("the commits wait", 20, lambda: old.value("@@global.gtid_owned").count("#") > len(sessions))
+            old.sql(f"KILL {sessions[0].thread_id()}")
+            with pytest.raises(pymysql.MySQLError, match="1205"):
+                old.sql("SET lock_wait_timeout=1", "SET GLOBAL super_read_only=1")
+            assert old.value("COUNT(*) FROM information_schema.PROCESSLIST WHERE COMMAND = 'Killed'") >= 1
+            pair.fault("freeze")
+            pair.group.wait_cluster(lambda c: c["servers"][0]["read_only"] is None, "the master is not read any more")
+        pair.wait_replaced()
+        pair.thaw(60)
+        assert [answer.result() for answer in answers] == [LOST] * len(sessions)
+    pair.wait_whole(new, old, 60)
+    pair.write(20)
+    assert pair.finish_under(new) == []
+    assert old.value("COUNT(*) FROM shop.writes WHERE seq >= 1000000") == 0
+
+
+def lose_both_with_rows_in_the_relay_log(stage, *options):
+    old, new = set_up(stage)
+    with stage.group.paused():
+        new.sql("STOP SLAVE SQL_THREAD")
+        stage.write(50)
+        stage.fault("kill")
+        new.kill()
+        new.process.wait()
+        new.start(*options)
+        new.wait_ready()
+        assert new.value("COUNT(*) FROM shop.writes") == 0
+    stage.group.wait_cluster(lambda c: "a proof is missing" in str(c["failover"]), "status says why Regent waits")
+    return old, new
+
+
+@pytest.mark.mysql
+def test_relay_log_of_stopped_threads_is_executed(pair):
+    """The acker may have discarded its relay log unseen, so the operator decides."""
+    lose_both_with_rows_in_the_relay_log(pair)
+    pair.group.regent("failover", "shop", "--accept-loss", "--yes", seconds=60)
+    end_failover(pair)
+
+
+@pytest.mark.mysql_in_full
+def test_change_would_drop_the_relay_log(trio):
+    old, new, replica = set_up(trio)
+    with trio.group.paused():
+        for server in (new, replica):
+            server.sql("STOP SLAVE SQL_THREAD")
+        trio.write(50)
+        trio.fault("kill")
+        new.sql("STOP SLAVE")
+        replica.sql("STOP SLAVE", "CHANGE MASTER TO master_connect_retry=2")
+        assert replica.slave()["Retrieved_Gtid_Set"] == ""
+    end_failover(trio)
+
+
+@pytest.mark.mysql_in_full
+def test_relay_log_recovery_proves_nothing(pair):
+    old, new = lose_both_with_rows_in_the_relay_log(pair, "--relay-log-recovery=1")
+    assert new.slave()["Retrieved_Gtid_Set"] == "" and not new.is_writable()
+    old.start()
+    pair.write(20)
+    master = pair.cluster.server(pair.group.wait_cluster(lambda c: not c["plan"], "the plan ends")["master"])
+    assert pair.finish_under(master) == []
+
+
+@pytest.mark.mysql_in_full
+@pytest.mark.parametrize("option", ["performance_schema=1", "performance_schema=0"])
+def test_half_a_transaction_does_not_hold_up_the_promotion(trio, option):
+    """STOP REPLICA waits a minute for the rest of a transaction that a worker has begun."""
+    old, new, _ = set_up(trio, option)
+    old.sql("CREATE TABLE shop.big (n INT PRIMARY KEY, t TEXT)")
+    trio.write(20)
+    with concurrent.futures.ThreadPoolExecutor(1) as pool, trio.group.paused():
+        pool.submit(error_of, old.connect(timeout=120),
+                    "INSERT INTO shop.big WITH RECURSIVE s (n) AS (SELECT 0 UNION ALL SELECT n + 1 FROM s WHERE n < 99)"
+                    " SELECT a.n * 100 + b.n, REPEAT('x', 6000) FROM s AS a, s AS b")
+        log = os.path.join(new.data, new.slave()["Relay_Log_File"])
+        wait_for("a part has arrived", 100, lambda: os.path.getsize(log) > 10 ** 6, 0.001)
+        trio.fault("kill")
+    trio.wait_replaced(25)
+    end_failover(trio)
+    assert new.value("COUNT(*) FROM shop.big") == 0
+
+
+@pytest.mark.mysql_in_full
+def test_receiver_that_gave_up_after_ten_tries(trio):
+    old, new, replica = set_up(trio)
+    trio.write(20)
+    with trio.group.paused():
+        for server in (new, replica):
+            server.sql("STOP SLAVE IO_THREAD", "CHANGE MASTER TO master_retry_count=10", "START SLAVE")
+        trio.write(20)
+        trio.fault("kill")
+        wait_for("the receivers give up", 60,
+                 lambda: all(s.slave()["Slave_IO_Running"] == "No" for s in (new, replica)))
+    end_failover(trio)
+    assert replica.slave()["Master_Retry_Count"] >= 86400 * 365
+
+
+@pytest.mark.mysql_in_full
+@pytest.mark.parametrize("has_tls", [True, False], ids=["tls", "clear"])
+def test_caching_sha2_password_with_an_empty_cache(trio, has_tls):
+    """The first login of an account needs TLS or the server's public key."""
+    cluster = trio.cluster
+    if has_tls:
+        with open(cluster.defaults_file) as f:
+            text = f.read().replace("user=regent", f"ssl-ca={cluster.master.data}/ca.pem\n"
+                                                   "ssl-verify-server-cert=0\nuser=regent")
+        trio.scene.write("my.cnf", text, mode=0o600)
+    old, new, replica = set_up(trio, "" if has_tls else "loose_ssl=0\ntls_version=")
+    with trio.group.paused():
+        for server in (new, replica):
+            server.sql("STOP SLAVE IO_THREAD", f"CHANGE MASTER TO master_ssl={int(has_tls)}, get_master_public_key=0",
+                       "START SLAVE")
+        trio.write(20)
+        if has_tls:
+            old.sql("ALTER USER regent, 'regent-control', 'regent-replication' REQUIRE SSL")
+        for server in (new, replica):
+            server.sql("FLUSH LOCAL PRIVILEGES")
+        trio.fault("kill")
+    trio.wait_replaced()
+    new.sql("FLUSH LOCAL PRIVILEGES")
+    old.start()
+    old.wait_ready()
+    cluster.wait_followers(new, [old], 60)
+    assert {s.slave()["Master_SSL_Allowed"] for s in (old, replica)} == {"Yes" if has_tls else "No"}
+    end_failover(trio)
+
+
+@pytest.mark.mysql_in_full
+def test_scheduler_runs_again_after_super_read_only(pair):
+    """The scheduler ends when an event is due on a closed server, and its setting stays ON."""
+    old, new = set_up(pair)
+    old.sql("CREATE TABLE shop.ticks (n SERIAL, server INT)",
+            "CREATE EVENT shop.`it's ``due` ON SCHEDULE EVERY 1 SECOND DO INSERT shop.ticks SET server = @@server_id")
+    with pair.group.paused():
+        old.kill()
+        old.process.wait()
+        old.start()
+        old.wait_ready()
+        wait_for("the scheduler ends", 20,
+                 lambda: old.value("COUNT(*) FROM information_schema.PROCESSLIST WHERE COMMAND = 'Daemon'") == 0)
+        before = old.value("COUNT(*) FROM shop.ticks")
+    pair.wait_whole(old, new, 60)
+    wait_for("the event runs again", 20, lambda: old.value("COUNT(*) FROM shop.ticks") > before + 3)
+    pair.group.regent("switchover", "shop", "--yes", seconds=60)
+    pair.wait_whole(new, old)
+    wait_for("the event runs on the new master", 20, lambda: old.value("COUNT(*) FROM shop.ticks WHERE server = 2"))
+    assert old.value("STATUS FROM information_schema.EVENTS").endswith("SIDE_DISABLED")
