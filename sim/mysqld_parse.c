@@ -191,6 +191,13 @@ static void parse_if(struct parser *x)
     parse_expect(x, "THEN");
     uint32_t otherwise = emit(x, OP_JUMP_UNLESS, 0, 0, 0);
     parse_statements(x, false);
+    if (parse_accept(x, "ELSEIF")) {
+        uint32_t end = emit(x, OP_JUMP, 0, 0, 0);
+        patch(x, otherwise);
+        parse_if(x);
+        patch(x, end);
+        return;
+    }
     parse_expect_all(x, "END IF");
     patch(x, otherwise);
 }
@@ -367,7 +374,7 @@ static void parse_insert(struct parser *x)
         (void)parse_literal(x, TOKEN_TEXT);
         parse_expect(x, ",");
         parse_expression(x);
-        parse_expect_all(x, ", SYSDATE (");
+        if (!parse_accept_all(x, ", NOW (")) parse_expect_all(x, ", SYSDATE (");
         (void)parse_literal(x, TOKEN_NUMBER);
         parse_expect_all(x, ") )");
         emit(x, OP_REIGN_INSERT, 0, 0, 0);
@@ -534,7 +541,7 @@ static bool parse_open_rows(struct parser *x)
 
 void parse_statements(struct parser *x, bool is_top)
 {
-    while (x->t->kind != TOKEN_END && !parse_is(x, "END")) {
+    while (x->t->kind != TOKEN_END && !parse_is(x, "END") && !parse_is(x, "ELSEIF")) {
         bool needs_ok = is_top && !makes_a_set(x->t);
         if (!parse_open_rows(x) && !parse_flow(x, is_top)) {
             uint32_t at = emit(x, OP_STATEMENT, 0, 0, 0);
