@@ -31,15 +31,23 @@ static bool is_past(const struct work *w, const struct view_facts *f, const stru
            !position_has_own(flavour, f->binlog, end->target, f);
 }
 
+/* It reconnects to the former master when that one starts. On MySQL its tail must not count as errant meanwhile. */
+static bool is_fed(const struct work *w, const struct view_facts *f, const struct fsm_plan *end)
+{
+    if (f->channels[0].io != VIEW_IO_YES) return false;
+    return w->cluster->flavour == FLAVOUR_MARIADB || evidence_channel_from(w->cluster, f, end->from) == NULL;
+}
+
 const struct fsm_plan *overrun_find(const struct work *w, uint8_t server)
 {
     const struct view_facts *f = facts_of(w, server);
     const struct fsm_plan *first = NULL;
-    if (w->in->state->version < 2 || f->channels_n != 1 || f->channels[0].io == VIEW_IO_YES) return NULL;
+    if (w->in->state->version < 2 || f->channels_n != 1) return NULL;
     /* Its channel is set up again, which would end a delay. */
     if (!f->read_only || f->outside_n > 0 || f->channels[0].delay_s > 0) return NULL;
     for (const struct fsm_plan *p = w->in->state->plans; p < w->in->state->plans + FSM_PLANS_MAX; p++) {
-        if (has_replaced(w, p) && (first == NULL || p->token < first->token) && is_past(w, f, p)) first = p;
+        if (!has_replaced(w, p) || is_fed(w, f, p)) continue;
+        if ((first == NULL || p->token < first->token) && is_past(w, f, p)) first = p;
     }
     return first;
 }
@@ -125,7 +133,7 @@ bool overrun_set_aside(struct work *w)
         if (set_aside_for_good(w, i)) return true;
         const struct fsm_plan *end = fsm_rejoin_is_listed(w->cluster, i, true) ? NULL : overrun_find(w, i);
         if (end == NULL || !fsm_set_has(choose_reached(w), i) || !work_is_read_since(w, i)) continue;
-        if (!overrun_is_undone(w, i, end)) continue;
+        if (facts_of(w, i)->channels[0].io == VIEW_IO_YES || !overrun_is_undone(w, i, end)) continue;
         write_reason(end, quarantine(w, i));
         WORK_WHY(w, "%s has transactions that were undone on %s", s->name, work_name(w, end->from));
         return true;

@@ -161,6 +161,7 @@ def check_export(stage, salvage, value):
 
 
 def restart_and_write(server, *statements):
+    server.process.wait()
     server.start("--skip-networking")
     server.wait_ready()
     server.force(*statements)
