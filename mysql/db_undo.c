@@ -241,6 +241,8 @@ static bool undo(struct job *j)
     if (!db_tail_fetch(j->session, j->request, &j->tail, &j->reply->result) || !judge(j)) return false;
     if (j->obstacle[0] != '\0') return refuse(j, j->obstacle);
     if (undo_changes(j) && keep_tail(j) && pass_guard(j) && run(j, "COMMIT")) return true;
+    /* Nothing was begun then, and a grant of MySQL's privilege reaches a session that is open. */
+    if (undo_is_mysql(j->request) && j->reply->result.code == UNDO_DENIED) return false;
     /* The end of the session rolls back. The next one also has the privileges that were granted meanwhile. */
     j->reply->result.session_lost = true;
     return false;

@@ -10,6 +10,7 @@ import subprocess
 import time
 import zlib
 
+import pymysql
 import pytest
 from jepsen.nemesis.faults import Stage
 from jepsen.stage.scene import wait_for
@@ -103,6 +104,10 @@ def held_at(stage, old, step):
     if is_denied:
         old.wait_ready()
         old.force(f"GRANT RELOAD ON *.* TO {control_of(stage)}", logged=False)
+        for row in old.sql("SHOW PROCESSLIST"):  # Only a new session has it.
+            if row["User"] == stage.cluster.secrets["control"]:
+                with contextlib.suppress(pymysql.MySQLError):
+                    old.sql(f"KILL {row['Id']}")
 
 
 @pytest.mark.parametrize("fault", [signal.SIGKILL, signal.SIGSTOP], ids=["killed", "frozen"])
