@@ -481,10 +481,10 @@ static void find_all(const struct report_cluster *c, struct findings *f)
         found(f, name_of(c->cluster, c->cluster->master), line);
     }
     find_unconfirmed(c->cluster, f);
-    find_units(c->cluster, f);
     find_servers(c, f);
     find_reign(c, f);
     find_unwanted_semi_sync(c, f);
+    find_units(c->cluster, f);
 }
 
 static bool is_degraded(const struct report_cluster *c, struct text *text)
