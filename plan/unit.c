@@ -35,9 +35,15 @@ bool unit_prevents_fence(const struct fsm_cluster *cluster, const struct fsm_rei
 
 bool unit_is_too_late(const struct fsm_cluster *cluster, const struct view *view)
 {
+    bool has_failed = false;
     if (view == NULL || !unit_prevents_fence(cluster, fsm_reign_current(cluster))) return false;
-    return evidence_best(cluster, view, cluster->master) == NULL &&
-           evidence_failed_within(cluster, view, cluster->master, INT64_MAX);
+    for (uint8_t m = 0; m < view->managers_n; m++) {
+        enum view_outcome outcome = view->managers[m].servers[cluster->master].outcome;
+        if (!evidence_heard(view, m) || outcome == VIEW_NONE) continue;
+        if (view_outcome_is_alive(outcome)) return false;
+        has_failed = true;
+    }
+    return has_failed;
 }
 
 void unit_add_unfenced(const struct fsm_cluster *cluster, uint8_t master, struct text *t)

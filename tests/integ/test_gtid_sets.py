@@ -1,4 +1,5 @@
 """MySQL's GTID sets: long ones with tags and gaps, and errant transactions, which replication itself never notices."""
+from concurrent.futures import ThreadPoolExecutor
 import json
 
 from jepsen.nemesis.faults import Stage
@@ -106,6 +107,24 @@ def test_errant_backup_is_passed_over_by_managers_that_never_read_the_master(sta
     db3.sql(*empty(*errants))
     wait_server(stage, db2, "ok")
     stage.cluster.check(db3)
+
+
+def test_commits_that_replicas_have_before_their_master_are_not_errant(stage):
+    db1, db2, db3, _ = stage.cluster.servers
+    tag = tag_of(db1)
+    gtids = ["AUTOMATIC", "AUTOMATIC" + tag, "AUTOMATIC" + tag.replace("batch", "job"), f"{FOREIGN}:5",
+             db3.value("@@server_uuid") + ":1"]
+
+    def write(i):
+        with db1.connect(timeout=60) as session, session.cursor() as cursor:
+            cursor.execute(f"SET gtid_next = '{gtids[i]}'")
+            cursor.execute(f"INSERT INTO shop.writes VALUES ({i}, 0, 'waits')")
+
+    db2.sql("STOP SLAVE IO_THREAD")
+    with ThreadPoolExecutor(len(gtids)) as clients:
+        list(clients.map(write, range(len(gtids))))
+    stage.group.wait_cluster(lambda c: c["lossless"] and "db2" not in c["ackers"], "another replica acknowledges", 40)
+    assert "quarantined" not in stage.group.regent("events")[1]
 
 
 def test_restart_limit_and_reset(stage):

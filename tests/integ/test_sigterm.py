@@ -27,7 +27,9 @@ def terminated(scene):
     group.wait_cluster(lambda c: c["lossless"] and c["state"] == "degraded" and "cluster confirm shop" in c["text"]
                        and not c["plan"], "status asks for the confirmation", 60)
     wait_for("explain does too", 20, lambda: "cluster confirm shop" in group.regent("explain", "shop")[1])
-    with group.paused(), ThreadPoolExecutor(1) as client:
+    for manager in group.managers:  # They would repair the acker, and might see semi-sync end before the process does.
+        manager.stop()
+    with ThreadPoolExecutor(1) as client:
         for replica in (db2, db3):
             replica.sql("STOP SLAVE IO_THREAD")
         wait_for("no acker is attached", 20, lambda: db1.status("Rpl_semi_sync_master_clients") == "0")
@@ -38,14 +40,21 @@ def terminated(scene):
         wait_for("the master ends", 60, lambda: not db1.is_running())
         for replica in (db2, db3):
             replica.sql("START SLAVE IO_THREAD")
+    for manager in group.managers:
+        manager.start()
     return stage
+
+
+def is_refused(group, *command):
+    code, out, err = group.regent(*command, check=False)
+    assert code != 0
+    return "bring back db1, or regent failover shop --accept-loss" in out + err
 
 
 def wait_refusal(group):
     group.wait_cluster(lambda c: c["state"] == "no_master" and "SIGTERM" in c["text"], "status names the cause", 40)
-    for command in (["failover", "shop", "--yes"], ["cluster", "confirm", "shop"]):
-        code, out, err = group.regent(*command, check=False)
-        assert code != 0 and "bring back db1, or regent failover shop --accept-loss" in out + err
+    wait_for("a failover is refused", 30, lambda: is_refused(group, "failover", "shop", "--yes"))
+    wait_for("a late confirmation is refused", 30, lambda: is_refused(group, "cluster", "confirm", "shop"))
 
 
 @pytest.mark.mysql
