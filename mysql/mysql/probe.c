@@ -196,10 +196,12 @@ static bool read_binlog_position(const struct db_result *result, struct view_fac
     const char *item = db_text(&in, 0, "gtid_owned");
 
     (void)TEXT_COPY(facts->binlog, facts->executed);
-    while (*item != '\0') {
-        size_t length = strcspn(item, ",");
-        if (begins(item, facts->mysql.uuid) && !add_owned(facts->binlog, item, length)) return false;
-        item += length + strspn(item + length, ", \n");
+    while (facts->mysql.uuid[0] != '\0' && (item = strstr(item, facts->mysql.uuid)) != NULL) {
+        /* MySQL puts nothing between a session's number and the next UUID, so an item ends at that one's first dash. */
+        size_t length = strlen(facts->mysql.uuid);
+        length += strcspn(item + length, ",-");
+        if (!add_owned(facts->binlog, item, length)) return false;
+        item += strlen(facts->mysql.uuid);
     }
     return in.set != NULL;
 }

@@ -123,7 +123,7 @@ def test_commits_that_replicas_have_before_their_master_are_not_errant(stage):
     db2.sql("STOP SLAVE IO_THREAD")
     with ThreadPoolExecutor(len(gtids)) as clients:
         list(clients.map(write, range(len(gtids))))
-    stage.group.wait_cluster(lambda c: c["lossless"] and "db2" not in c["ackers"], "another replica acknowledges", 40)
+    assert "blocked" in stage.group.regent("events")[1]
     assert "quarantined" not in stage.group.regent("events")[1]
 
 

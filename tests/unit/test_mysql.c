@@ -107,7 +107,7 @@ static enum view_outcome probe(const struct db_result *r)
 static void test_positions(void **state)
 {
     (void)state;
-    server.owned = A ":10#7,\n" B ":6#12:3#911:4#10,\n" B ":t1:1#13";
+    server.owned = A ":10#7" B ":6#12:3#911:4#10" B ":t1:1#13" A ":t:99#8";
     server.retrieved = A ":5-12";
     assert_int_equal(probe(answer()), VIEW_OK);
     assert_string_equal(facts.executed, A ":1-9," B ":1-2");
