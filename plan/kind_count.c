@@ -5,6 +5,7 @@
  * master had after that: earlier commits have waited for fewer.
  * Failure modes: the plan fails, and leaves the master waiting for more ackers than the state says, which is safe; the
  * next plan sets the committed k again. A setting below k first costs the proof, and is left to plan/kind_tune.c. */
+#include "lib/base/mutant.h"
 #include "plan/ackers.h"
 #include "plan/evidence.h"
 #include "plan/kind.h"
@@ -100,7 +101,8 @@ static bool end_raising(struct work *w)
     fsm_set holders = find_trusted(w) & ackers_having(w, set->executed);
     WORK_WHY(w, "waiting until %u ackers have all that %s has committed", (unsigned)w->plan->k,
              work_name(w, w->plan->to));
-    if (!set->set || m->started_s != set->started_s || m->mysql.acks_n != w->plan->k) return false;
+    if (!set->set || m->started_s != set->started_s) return false;
+    if (m->mysql.acks_n != w->plan->k && !MUTANT(raise_unset)) return false;
     if (fsm_set_count(holders) < w->plan->k) return false;
     struct fsm_cmd_plan_step *step = work_advance(w, STEP_DONE);
     (void)TEXT_COPY(step->target, set->executed);
@@ -127,7 +129,7 @@ static void step(struct work *w)
                   is_set || is_blocked ? "too few keep up" : repair_error(w, master, VERB_COUNT));
     } else if (repair_may_act(w) && !is_set) {
         struct verb *v = work_ask(w, master, VERB_COUNT);
-        if (v != NULL) v->k = w->plan->k;
+        if (v != NULL) v->k = MUTANT(raise_unset) ? 1 : w->plan->k;
         WORK_WHY(w, "setting the number of acknowledgements on %s", work_name(w, master));
     }
 }

@@ -187,7 +187,7 @@ static bool waits_for_acker(const struct check_site *cs, const struct fsm_cluste
     for (uint8_t i = 0; i < c->servers_n; i++) {
         others_n += is_other(cs, c, plan, i) && mysqld_can_follow(cs->site->servers[i], cs->site->servers[plan->to]);
     }
-    return is_up(cs, plan->to) ? others_n < 1 : others_n < 2 || !is_spared(cs, c, plan);
+    return is_up(cs, plan->to) ? others_n < cs->site->acks_n : others_n <= cs->site->acks_n || !is_spared(cs, c, plan);
 }
 
 /* True for a candidate outside the core whose applier is blocked, when no server of the core has, or will have, what it
@@ -203,7 +203,7 @@ static bool waits_for_stranger(const struct check_site *cs, const struct fsm_pla
     if (plan->step != STEP_ESTABLISH && plan->step != STEP_OPEN) return false;
     sim_node to = mysqld_node(cs->site->servers[plan->to]);
     for (uint8_t i = 0; i < cs->site->servers_n; i++)
-        if (i != plan->acker && mysqld_acknowledges(cs->site->servers[i], to)) return true;
+        if (!fsm_set_has(fsm_plan_ackers(plan), i) && mysqld_acknowledges(cs->site->servers[i], to)) return true;
     return false;
 }
 
@@ -312,14 +312,14 @@ static bool master_has_all(const struct check_site *cs, const struct fsm_cluster
 static bool could_go_on(const struct check_site *cs, const struct fsm_cluster *c)
 {
     if (c->master >= c->servers_n || !is_up(cs, c->master) || !master_has_all(cs, c)) return false;
-    bool is_enough = c->durability != DURABILITY_LOSSLESS;
+    unsigned ackers_n = 0;
     for (uint8_t i = 0; i < c->servers_n; i++) {
         const struct mysqld *m = cs->site->servers[i];
         bool is_replica = i != c->master && c->servers[i].state == SERVER_MEMBER && is_up(cs, i) && !mysqld_is_open(m);
         bool counts = is_replica && !fsm_set_has(fsm_given_up_ackers(c, NULL, 0), i);
-        if (counts && mysqld_can_follow(m, cs->site->servers[c->master])) is_enough = true;
+        if (counts && mysqld_can_follow(m, cs->site->servers[c->master])) ackers_n++;
     }
-    return is_enough;
+    return c->durability != DURABILITY_LOSSLESS || ackers_n >= cs->site->acks_n;
 }
 
 /* Only the master itself proves what was acknowledged in its reign: then everything that it has counts. */
@@ -352,7 +352,8 @@ static bool could_go_on_from(const struct check_site *cs, const struct fsm_clust
         fit_n++;
         ackers_n += !fsm_set_has(unfenced, i);
     }
-    return (fit_n > 1 && ackers_n > 0) || (fit_n > 0 && c->durability != DURABILITY_LOSSLESS);
+    unsigned k = cs->site->acks_n;
+    return (fit_n > k && ackers_n >= k) || (fit_n > 0 && c->durability != DURABILITY_LOSSLESS);
 }
 
 /* Read-only in the incarnation in which it was opened: an operator closed it, and will open it again ("closed"). An
@@ -408,23 +409,23 @@ static void check_master_opens(struct check_site *cs, const struct fsm_state *st
                     cs->site->name, word.why, report_state_name(word.state), word.text);
 }
 
-/* An acker of the reign, or a replica that can take its place, runs in the core and follows: an acknowledgement can be
- * had. */
+/* k ackers of the reign, or replicas that can take their places, run in the core and follow. */
 static bool has_acker(const struct check_site *cs, const struct fsm_cluster *c)
 {
     const struct fsm_reign *r = fsm_reign_current(c);
     sim_node master = mysqld_node(cs->site->servers[c->master]);
+    unsigned n = 0;
     for (uint8_t i = 0; r && i < c->servers_n; i++) {
         bool can_join = c->reigns_n == 1 && is_fit(cs, c, i) &&
                         mysqld_can_follow(cs->site->servers[i], cs->site->servers[c->master]);
         bool is_member = (fsm_set_has(r->ackers, i) || can_join) && c->servers[i].state == SERVER_MEMBER;
-        if (is_member && is_up(cs, i) && mysqld_follows(cs->site->servers[i], master)) return true;
+        if (is_member && is_up(cs, i) && mysqld_follows(cs->site->servers[i], master) && ++n >= r->k) return true;
     }
     return false;
 }
 
-/* A prefer-lossless master takes writes whatever becomes of its ackers; a lossless one as long as one of them
- * follows. */
+/* A prefer-lossless master takes writes whatever becomes of its ackers; a lossless one as long as k of them
+ * follow. */
 static void check_flow(struct check_site *cs, const struct fsm_state *state, const struct fsm_cluster *c)
 {
     const struct fsm_plan *plan = fsm_plan_find(state, c->plan);

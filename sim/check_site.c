@@ -142,10 +142,14 @@ static void check_open(struct check_site *cs)
     }
 }
 
-/* A1, A2, A6: a server that acknowledges in a proven reign is in A, or a failover would not ask it. */
+/* A1, A2, A6: a server that acknowledges in a proven reign is in A, or a failover would not ask it. A9: commits
+ * wait for k of them, or it would ask too few. */
 static void check_ackers(struct check_site *cs)
 {
     if (!cs->is_lossless || check_is_meddled(cs, cs->master) || !mysqld_is_open(cs->site->servers[cs->master])) return;
+    if (mysqld_acks_n(cs->site->servers[cs->master]) < cs->k)
+        world_break(cs->site->world, WORLD_SAFETY, "S2: commits of %s wait for fewer ackers than its reign says",
+                    name_of(cs, cs->master));
     for (uint8_t i = 0; i < cs->site->servers_n; i++) {
         if (fsm_set_has(cs->ackers | cs->flagged_by_hand, i)) continue;
         if (!mysqld_has_acker(cs->site->servers[cs->master], cs->site->servers[i])) continue;

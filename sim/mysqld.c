@@ -368,6 +368,11 @@ bool mysqld_has_source_flag(const struct mysqld *m)
     return m->source_flag;
 }
 
+unsigned mysqld_acks_n(const struct mysqld *m)
+{
+    return m->acks_n;
+}
+
 uint64_t mysqld_trx_n(const struct mysqld *m)
 {
     return m->log.n;

@@ -136,6 +136,8 @@ bool mysqld_is_full(const struct mysqld *m);
 unsigned mysqld_waiting_n(const struct mysqld *m);
 /* Its commits wait for an ack, or would without a fallback of its own: semi-sync is on. */
 bool mysqld_has_source_flag(const struct mysqld *m);
+/* The acknowledgements that its commits are set to wait for. */
+unsigned mysqld_acks_n(const struct mysqld *m);
 /* It lives, and what it receives from 'source' it acknowledges. */
 bool mysqld_acknowledges(const struct mysqld *m, sim_node source);
 /* True when both ends hold the connection over which 'acker' acknowledges. */

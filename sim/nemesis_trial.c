@@ -27,7 +27,8 @@ static void expect_master(void *arg)
 static bool can_fail_over(const struct site *site, unsigned sound_n)
 {
     if (site->flavour == FLAVOUR_MYSQL && !site->stops_by_kill) return false; /* F1 does not count. */
-    return site->durability != DURABILITY_ASYNC && sound_n >= (site->durability == DURABILITY_LOSSLESS ? 2u : 1u);
+    unsigned ackers_n = site->durability == DURABILITY_LOSSLESS ? site->acks_n : 0;
+    return site->durability != DURABILITY_ASYNC && sound_n > ackers_n;
 }
 
 static void hang(void *arg)

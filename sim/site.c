@@ -24,6 +24,7 @@ static void fill_spec(const struct site *site, struct fsm_cluster_spec *spec)
     (void)TEXT_COPY(spec->group, "regent");
     spec->flavour = site->flavour;
     spec->durability = site->durability;
+    spec->acks_n = site->acks_n > 1 ? site->acks_n : 0;
     spec->replicas_from_backup = site_is_chained(site);
     spec->probe_ms = site->probe_ms;
     spec->timeout_ms = site->timeout_ms;
@@ -140,6 +141,20 @@ static void draw_flavour(struct site *site)
     site->stops_by_kill = site->flavour == FLAVOUR_MYSQL && rng_chance(&rng, 800000);
 }
 
+/* A cluster with several ackers gets the servers that a failover needs. */
+static void draw_acks(struct site *site)
+{
+    const struct world_options *options = &site->world->options;
+    struct rng rng;
+    rng_init(&rng, site->world->seed, "ackers", site->index);
+    site->acks_n = 1;
+    if (site->flavour != FLAVOUR_MYSQL || site->durability == DURABILITY_ASYNC) return;
+    if (!options->has_flavour && rng_chance(&rng, 250000)) site->acks_n = 2;
+    if (options->acks_n != 0) site->acks_n = options->acks_n;
+    unsigned least_n = site->acks_n + (site->durability == DURABILITY_LOSSLESS ? 2 : 1);
+    if (site->acks_n > 1 && site->servers_n < least_n) site->servers_n = least_n;
+}
+
 void site_init(struct site *site, struct world *world, unsigned index)
 {
     struct rng *rng = &world->rng;
@@ -153,6 +168,7 @@ void site_init(struct site *site, struct world *world, unsigned index)
     site->probe_ms = rng_chance(rng, 600000) ? 1000 : (uint32_t)rng_log_between(rng, 100, 1000);
     site->timeout_ms = rng_chance(rng, 700000) ? 1000 : (uint32_t)rng_log_between(rng, 1000, 4000);
     site->servers_n = (unsigned)rng_log_between(rng, 2, CLUSTER_SERVERS_MAX);
+    draw_acks(site);
     for (unsigned i = 0; i < site->servers_n; i++) make_server(site, i);
     mysqld_set_up_master(site->servers[0], site->durability != DURABILITY_ASYNC);
     for (unsigned i = 1; i < site->servers_n; i++)

@@ -17,6 +17,7 @@ enum { WORLD_CRASH = 4 }; /* Never a verdict: the process ends. */
 struct world_options {
     uint64_t seed;
     bool is_traced;
+    unsigned acks_n;  /* The k of MySQL clusters; 0: drawn with the flavour, and 1 where that is given. */
     bool has_flavour; /* Else each cluster draws its own. */
     enum fsm_flavour flavour;
     unsigned sites_max; /* Clusters: 1 to so many; 0: managers alone. */
@@ -48,7 +49,7 @@ struct site {
     bool stops_by_kill; /* MySQL: the units of its servers do, and the operator confirms it. */
     enum fsm_durability durability;
     uint32_t probe_ms, timeout_ms;
-    unsigned servers_n, clients_n;
+    unsigned servers_n, clients_n, acks_n;
     struct mysqld *servers[CLUSTER_SERVERS_MAX];
     struct client *clients[CLUSTER_CLIENTS_MAX];
     bool is_declared, is_confirmed;

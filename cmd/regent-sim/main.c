@@ -25,6 +25,7 @@ static const char usage[] =
     "  --hours H      seeds until the time is up\n"
     "  --clusters N   at most N clusters (default 4); 0: managers alone\n"
     "  --flavour F    all clusters are mariadb, or mysql (default: the seed draws it for each)\n"
+    "  --ackers K     commits on MySQL wait for K ackers (default: drawn; with --flavour: 1)\n"
     "  --no-plots     no faults at moments chosen against a rule (--plots: with them, as ever)\n"
     "  --quiet        no traces of failing seeds\n"
     "  --heal-all     all managers and servers heal, not only a random core of them\n"
@@ -73,6 +74,10 @@ static bool set_number(struct run_options *o, const char *name, const char *valu
         o->world.pretended = (int)n;
         return n == WORLD_SAFETY || n == WORLD_LIVENESS || n == WORLD_CRASH;
     }
+    if (text_equal(name, "--ackers")) {
+        o->world.acks_n = (unsigned)n;
+        return n >= 1 && n <= CLUSTER_SERVERS_MAX - 2;
+    }
     if (text_equal(name, "--clusters")) o->world.sites_max = n > CLUSTERS_MAX ? CLUSTERS_MAX : (unsigned)n;
     return o->jobs > 0;
 }
@@ -80,7 +85,7 @@ static bool set_number(struct run_options *o, const char *name, const char *valu
 static bool is_number_option(const char *name)
 {
     static const char *const names[] = {"--seed", "--seeds", "--from", "--jobs", "--hours", "--clusters",
-                                        "--pretend"};
+                                        "--pretend", "--ackers"};
     for (size_t i = 0; i < ARRAY_LEN(names); i++)
         if (text_equal(name, names[i])) return true;
     return false;
