@@ -91,7 +91,9 @@ def test_lossless_waits_for_k(stage):
     stage.write(20)
     restart(db4)
     wait_attached(stage, db1, 3)
-    stage.group.regent("switchover", "shop", "--to", "db3", seconds=60)
+    stage.cluster.wait_caught_up(db1, [db2, db3, db4])
+    wait_for("a switchover finds no replica behind", 60,
+             lambda: stage.group.regent("switchover", "shop", "--to", "db3", "--yes", seconds=60, check=False)[0] == 0)
     wait_reign(stage, db3, 2, db1, db2, db4)
     stage.write(20)
     db4.freeze()
@@ -99,11 +101,12 @@ def test_lossless_waits_for_k(stage):
     wait_for("the failover waits, and says why", 30,
              lambda: "fewer replicas than `ackers`" in stage.group.regent("explain", "shop", check=False)[1])
     assert db1.value("@@read_only") == db2.value("@@read_only") == 1
-    one = stage.cluster.file(durability="lossless")
-    wait_for("one acker is declared", 60, lambda: stage.group.regent("cluster", "apply", one, check=False)[0] == 0)
+    stage.group.regent("cluster", "apply", stage.cluster.file(durability="lossless"))
     stage.write(20)
     master = stage.cluster.server(stage.group.wait_cluster(lambda c: c["master"] != "db3", "a failover")["master"])
-    db4.kill()
+    db4.thaw()  # With its flag on, and its channel from the old master.
+    restart(db3)
+    stage.group.wait_ok(master.name, 90)
     assert stage.finish_under(master) == []
 
 
@@ -172,7 +175,7 @@ def test_commit_that_has_one_acknowledgement(stage):
             server.sql("STOP SLAVE IO_THREAD")
         waiting = pool.submit(commit, stage, db1, 2)
         wait_waiting(db1)
-        stage.group.regent("failover", "shop", "--to", "db2", seconds=60)
+        stage.group.regent("failover", "shop", "--to", "db2", "--yes", seconds=60)
         assert isinstance(waiting.exception(30), pymysql.OperationalError)
     wait_reign(stage, db2, 2, db1, db3, db4)
 
