@@ -79,17 +79,21 @@ performance_schema_events_waits_history_long_size=0
 
 
 def _renamed(match):
-    words = {"master": "source", "slave": "replica"}
-    return re.sub("master|slave", lambda word: words[word[0].lower()], match[0], flags=re.I)
+    words = {"master": "source", "slave": "replica", "MASTER": "SOURCE", "SLAVE": "REPLICA"}
+    return re.sub("|".join(words), lambda word: words[word[0]], match[0])
 
 
-# Tests are written in the words that MariaDB and the first MySQL 8.0 share. From which version on, what, into what.
+# Tests are written in MariaDB's words. From which version on, what, into what.
 _WORDS = [
+    ((8, 0, 0), r"^(CHANGE MASTER|START SLAVE|STOP SLAVE) ('\w+')(.*)", r"\1\3 FOR CHANNEL \2"),
+    ((8, 0, 0), r"^SET GLOBAL (replicate_\w+_db) *= *'(\w*)'", r"CHANGE REPLICATION FILTER \1 = (\2)"),
     ((8, 0, 22), r"\b(START|STOP|RESET|SHOW) SLAVE\b", _renamed),
     ((8, 0, 23), r"\bCHANGE MASTER\b", "CHANGE REPLICATION SOURCE"),
     ((8, 0, 23), r"\b(get_)?master_\w+(?= *=)", _renamed),
     ((8, 0, 26), r"\b(rpl_semi_sync|semisync|slave|(skip|log|sql)_slave)_\w+", _renamed),
     ((8, 2, 0), r"\bSHOW MASTER STATUS\b", "SHOW BINARY LOG STATUS"),
+    ((8, 2, 0), r"\bDISABLE ON SLAVE\b", _renamed),
+    ((8, 2, 0), r"\bSLAVESIDE_DISABLED\b", "REPLICA_SIDE_DISABLED"),
     ((8, 2, 0), r"\bRESET MASTER\b", "RESET BINARY LOGS AND GTIDS"),
 ]
 

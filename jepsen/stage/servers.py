@@ -103,6 +103,8 @@ report_port={self.port}
 
     def start(self, *options):
         """Starts the process; wait_ready() says when it answers. 'options' are added to its command line."""
+        if self.process is not None:
+            self.process.wait(60)  # To MySQL a killed process holds the socket until it is reaped.
         argv = [self.dialect.program(), f"--defaults-file={self.config}", *map(self.dialect.worded, options)]
         self.process = self.scene.spawn(self.name, argv, env={**self.dialect.ENVIRONMENT, **(self.env or {})},
                                         netns=self.netns)
@@ -171,11 +173,13 @@ report_port={self.port}
                     pass
 
     def force(self, *statements, logged=True):
-        """As sql(), for writes on a closed server. MariaDB lets root do that; on MySQL root lifts super_read_only."""
+        """As sql(), for writes on a closed server. MariaDB lets root do that; on MySQL root lifts super_read_only,
+        before each statement, because Regent sets it again."""
         if self.dialect is mariadb or not self.value("@@global.super_read_only"):
             return self.sql(*statements, logged=logged)
         try:
-            return self.sql("SET GLOBAL super_read_only=0", *statements, logged=logged)
+            return self.sql(*(s for statement in statements for s in ("SET GLOBAL super_read_only=0", statement)),
+                            logged=logged)
         finally:
             self.sql("SET GLOBAL super_read_only=1")
 
@@ -200,6 +204,9 @@ report_port={self.port}
         if self.dialect is mariadb:
             return float(self.slave()["Slave_heartbeat_period"])
         return self.value("HEARTBEAT_INTERVAL FROM performance_schema.replication_connection_configuration")
+
+    def received(self):
+        return self.slave()[self.dialect.RECEIVED].replace("\n", "")
 
     def position(self):
         """The GTIDs of its binary log; on MySQL without commits that wait for an acker."""

@@ -12,7 +12,10 @@ from jepsen.nemesis.faults import Stage
 from jepsen.stage.managers import Follow
 from jepsen.stage.scene import wait_for
 
+pytestmark = pytest.mark.both_in_full
+
 WRITERS = 24
+ACCOUNT_LOCKED = {"mariadb": 4151, "mysql": 3118}
 
 
 @pytest.fixture
@@ -58,6 +61,7 @@ def assert_never_unprotected(stage):
     assert "reign.degraded" not in [event["kind"] for event in stage.group.events()]
 
 
+@pytest.mark.both
 def test_new_acker_has_every_answered_commit(stage):
     """24 writers; the backup dies, then the master. The replica that stepped in is promoted, and lacks no row."""
     set_up_with_own_accounts(stage)
@@ -88,7 +92,8 @@ def test_frozen_acker_is_locked_out(stage):
     stage.write(20)
     stage.group.regent("cluster", "pause", "shop")
     backup.thaw()
-    wait_for("the master refuses it", 15, lambda: backup.slave()["Last_IO_Errno"] == 4151)
+    wait_for("the master refuses it", 15,
+             lambda: backup.slave()["Last_IO_Errno"] == ACCOUNT_LOCKED[stage.scene.flavour])
     assert backup.value("@@rpl_semi_sync_slave_enabled") == 1
     assert master.status("Rpl_semi_sync_master_clients") == "1"
     stage.group.regent("cluster", "resume", "shop")
@@ -125,7 +130,7 @@ def test_running_cluster_gets_own_accounts(scene):
     stage = Stage(scene)
     stage.set_up()
     master, backup, *replicas = stage.cluster.servers
-    master.sql("GRANT ALL ON *.* TO admin@'%' IDENTIFIED BY 'adm1n' WITH GRANT OPTION")
+    master.sql("CREATE USER admin@'%' IDENTIFIED BY 'adm1n'", "GRANT ALL ON *.* TO admin@'%' WITH GRANT OPTION")
     admin = stage.scene.write("admin.cnf", "[client]\nuser=admin\npassword=adm1n\n", mode=0o600)
     stage.group.regent("cluster", "pause", "shop")
     stage.group.regent("cluster", "accounts", stage.cluster.file(), "--apply", "--credentials", admin)

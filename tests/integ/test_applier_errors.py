@@ -3,8 +3,11 @@ works."""
 import threading
 
 import pymysql
+import pytest
 from jepsen.nemesis.faults import Stage
 from jepsen.stage.scene import wait_for
+
+pytestmark = pytest.mark.both_in_full
 
 
 def applier(server):
@@ -21,7 +24,7 @@ def test_applier_that_a_lock_stopped(scene):
     job = backup.connect(timeout=100).cursor()
     with stage.group.paused():
         job.execute("BEGIN")
-        job.execute("SELECT COUNT(*) FROM shop.writes FOR UPDATE")
+        job.execute("SELECT COUNT(*) FROM shop.writes LOCK IN SHARE MODE")
         wait_for("its applier gives up", 30, lambda: applier(backup) == "No")
         job.execute("ROLLBACK")
     wait_for("its applier runs again", 90, lambda: applier(backup) == "Yes")
@@ -38,18 +41,18 @@ def test_advice_for_appliers_that_the_data_stopped(scene):
     for replica in replicas:
         wait_for(f"{replica.name} has the table", 10, lambda r=replica: r.value(
             "(SELECT COUNT(*) FROM information_schema.TABLES WHERE TABLE_NAME = 't' AND TABLE_SCHEMA = 'shop')") == 1)
-        replica.sql("INSERT INTO shop.t VALUES (1)", logged=False)
+        replica.force("INSERT INTO shop.t VALUES (1)", logged=False)
     master.sql("INSERT INTO shop.t VALUES (1)")
     stage.write(50)
     for replica in replicas:
         wait_for(f"the applier of {replica.name} stops", 10, lambda r=replica: applier(r) == "No")
     stage.fault("kill")
-    advice = "correct the cause, then START SLAVE SQL_THREAD there"
+    advice = master.dialect.worded("correct the cause, then START SLAVE SQL_THREAD there")
     wait_for("status says why nobody takes over, and what to do", 15,
              lambda: "db1 must be replaced" in stage.group.regent("status")[1]
              and advice in stage.group.regent("status")[1])
     for replica in replicas:
-        replica.sql("DELETE FROM shop.t WHERE id = 1", logged=False)
+        replica.force("DELETE FROM shop.t WHERE id = 1", logged=False)
     for replica in replicas:  # The failover begins with the first.
         replica.sql("START SLAVE SQL_THREAD")
     status = stage.group.wait_cluster(lambda c: c["master"] != "db1" and not c["plan"], "one of them takes over", 30)

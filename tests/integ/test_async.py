@@ -10,6 +10,8 @@ from jepsen.stage.cluster import Cluster, Writer
 from jepsen.stage.managers import Group
 from jepsen.stage.scene import wait_for
 
+pytestmark = pytest.mark.both_in_full
+
 ROWS = 50
 FLAGS = ("rpl_semi_sync_master_enabled", "rpl_semi_sync_slave_enabled")
 
@@ -20,8 +22,8 @@ class Lab:
     def __init__(self, scene):
         self.cluster, self.group = Cluster(scene, servers_n=3), Group(scene, tls=False)
         for server in self.cluster.servers:
-            opens = "|read_only" if server is self.cluster.master else ""
-            leave_out(server, "rpl_semi_sync|skip_slave_start" + opens)
+            opens = "|(super_)?read_only" if server is self.cluster.master else ""
+            leave_out(server, "rpl_semi_sync|skip_(slave|replica)_start" + opens)
         self.cluster.start()
         self.db1, self.db2, self.db3 = self.cluster.servers
         self.db1.sql("SET GLOBAL rpl_semi_sync_master_enabled=0")
@@ -83,11 +85,13 @@ def test_gone_master_is_replaced(scene, number):
 
     old = next(s for s in status["servers"] if s["name"] == "db1")
     assert old["state"] == "quarantined"
-    assert re.search(r"last seen at 0-1-\d+, and db[23] opened at 0-1-\d+", old["reason"])
+    assert re.search({"mariadb": r"last seen at 0-1-\d+, and db[23] opened at 0-1-\d+",
+                      "mysql": r"regent plan show \d+ says where it was last seen"}[scene.flavour], old["reason"])
     lab.db1.wait_ready()
     lab.wait_closed()
 
 
+@pytest.mark.both
 def test_silent_master_is_replaced_when_allowed(scene):
     lab = Lab(scene)
     lab.db1.freeze()

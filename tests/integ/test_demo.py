@@ -33,9 +33,10 @@ def assert_nothing_left(directory):
     assert processes_of(directory) == []
 
 
-def test_demo_kept_and_stopped(tmp_path):
+@pytest.mark.both
+def test_demo_kept_and_stopped(tmp_path, flavour):
     directory = str(tmp_path / "demo")
-    demo = start(directory, "--keep")
+    demo = start(directory, "--keep", "--flavour", flavour)
     output, _ = demo.communicate(timeout=120)
     try:
         assert demo.returncode == 0, output

@@ -10,6 +10,8 @@ from jepsen.nemesis.disk import fill
 from jepsen.nemesis.faults import Stage
 from jepsen.stage.scene import wait_for
 
+pytestmark = pytest.mark.both_in_full
+
 SPACE = 8 << 20
 
 

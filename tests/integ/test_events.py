@@ -4,6 +4,9 @@ import pymysql
 import pytest
 from jepsen.nemesis.faults import Stage
 from jepsen.stage.scene import wait_for
+from sql import end_sessions
+
+pytestmark = pytest.mark.both_in_full
 
 EVENTS = """\
 CREATE USER events@'%' IDENTIFIED BY 'x'
@@ -39,12 +42,14 @@ def wait_events_read(stage):
 def statuses(server):
     """Empty while Regent ends the sessions there."""
     try:
-        rows = server.sql("SELECT name, status, definer FROM mysql.event")
+        rows = server.sql("SELECT event_name AS name, REPLACE(status, 'REPLICA_', 'SLAVE') AS status,"
+                          " definer AS definer FROM information_schema.EVENTS")
     except pymysql.MySQLError:
         return {}
     return {row["name"]: (row["status"], row["definer"]) for row in rows}
 
 
+@pytest.mark.both
 def test_events_move_with_the_master(busy):
     old, new = busy.cluster.master, busy.cluster.backup
     busy.write(20)
@@ -68,9 +73,10 @@ def test_events_move_with_the_master(busy):
 
 def test_events_that_cannot_move_are_reported(busy):
     """An account of an older version may not alter them."""
-    busy.cluster.master.sql(f"REVOKE EVENT, SET USER ON *.* FROM '{busy.cluster.secrets['control']}'@'%'")
+    grants = {"mariadb": "EVENT, SET USER", "mysql": "SET_ANY_DEFINER"}[busy.scene.flavour]
+    busy.cluster.master.sql(f"REVOKE {grants} ON *.* FROM 'regent-control'@'%'")
     busy.cluster.wait_caught_up(busy.cluster.master, [busy.cluster.backup])
-    busy.cluster.backup.sql(f"KILL USER '{busy.cluster.secrets['control']}'")  # A session keeps what it was granted.
+    end_sessions(busy.cluster.backup.connect(), "user = 'regent-control'")  # A session keeps what it was granted.
     busy.write(20)
     busy.fault("kill")
     busy.write(20)

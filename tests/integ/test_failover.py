@@ -9,6 +9,8 @@ from jepsen.stage.managers import Group
 from jepsen.stage.scene import wait_for
 from test_old_master_returns import commit_in_vain
 
+pytestmark = pytest.mark.both_in_full
+
 ROWS = 150
 # Far above the figures of the bench: these are binaries with sanitizers, and two processors for everything. An outage
 # over this is a rule that waits for a time-out that it should not wait for.
@@ -17,6 +19,7 @@ CONNECTED_S, PROTECTED_S = 5, 4
 
 
 @pytest.mark.parametrize("fault", ["kill", "freeze", "leader+kill"])
+@pytest.mark.both
 def test_failover(stage, fault):
     old, new = stage.cluster.master, stage.cluster.backup
     epoch = stage.group.status_now()["epoch"]
@@ -95,8 +98,8 @@ def test_candidate_catches_up(stage):
         threading.Thread(target=commit_in_vain, daemon=True,
                          args=(old.connect(timeout=60), ["INSERT INTO shop.writes VALUES (99999999, 0, '')"])).start()
         wait_for("a replica has received more than the backup", 10,
-                 lambda: sequence(stage.replicas()[0].slave()["Gtid_IO_Pos"]) > sequence(new.slave()["Gtid_IO_Pos"]))
-        ahead = stage.replicas()[0].slave()["Gtid_IO_Pos"]
+                 lambda: sequence(stage.replicas()[0].received()) > sequence(new.received()))
+        ahead = stage.replicas()[0].received()
         stage.fault("kill")
     stage.write(100)
     stage.wait_replaced()
@@ -107,13 +110,14 @@ def test_candidate_catches_up(stage):
     assert set(followers.values()) == {"member"}
     rows = {s.name: s.value("GROUP_CONCAT(seq ORDER BY seq) FROM shop.writes") for s in stage.cluster.servers[1:]}
     assert len(set(rows.values())) == 1
-    assert sequence(ahead) > 0 and new.value(f"MASTER_GTID_WAIT('{ahead}', 0)") == 0
+    assert sequence(ahead) > 0 and new.has_applied(ahead)
 
 
 def sequence(gtid):
-    return int(gtid.split(",")[0].split("-")[2])
+    return int(gtid.split(",")[0].split("-")[-1])
 
 
+@pytest.mark.mariadb  # About MariaDB's search for a GTID.
 def test_long_binary_log_is_not_searched(stage):
     """Found by jepsen/run --seed 2: failovers became slower as the run went on."""
     old, new = stage.cluster.servers[:2]

@@ -3,6 +3,8 @@ import pytest
 from jepsen.nemesis.faults import Stage, run_all_managers_cut, run_manager_cut, run_sql_stopped
 from jepsen.stage.scene import wait_for
 
+pytestmark = pytest.mark.both_in_full
+
 SECONDS = 8
 GAP_BOUND_MS = 800  # The bench's bound is 200; these binaries have sanitizers.
 
@@ -31,6 +33,7 @@ def test_all_managers_cut_off_from_the_master(scene, world):
     check(run_all_managers_cut(scene, world, SECONDS), "receivers-alive")
 
 
+@pytest.mark.both
 def test_acker_lost(scene):
     """Commits of a lossless cluster wait for the acker that died. The master is healthy: it is not replaced, and stays
     the only one open."""

@@ -4,6 +4,8 @@ from jepsen.stage.cluster import Cluster
 from jepsen.stage.managers import Group
 from jepsen.stage.scene import wait_for
 
+pytestmark = pytest.mark.both_in_full
+
 
 class Lab:
     """Three servers with options of their own, and a group that is to adopt them."""
@@ -11,8 +13,7 @@ class Lab:
     def __init__(self, scene, options=None):
         self.cluster, self.group = Cluster(scene, servers_n=3), Group(scene, tls=False)
         for server in self.cluster.servers:
-            with open(server.config, "a") as f:
-                f.write((options or {}).get(server.name, "") + "\n")
+            server.append_option((options or {}).get(server.name, ""))
         self.cluster.start()
         self.master, self.db2, self.db3 = self.cluster.servers
 
@@ -62,7 +63,7 @@ def test_tables_that_never_came(scene):
     lab.group.wait_cluster(lambda c: c["lossless"], "the cluster is lossless", 20)
     lab.cluster.wait_caught_up(lab.master, [lab.db2, lab.db3])
     for server in (lab.db2, lab.db3):
-        server.sql("DROP TABLE regent.reign", logged=False)
+        server.force("DROP TABLE regent.reign", logged=False)
     lab.master.kill()
     lab.wait_promoted(lab.db2)
     lab.cluster.wait_caught_up(lab.db2, [lab.db3])

@@ -4,6 +4,8 @@ import pytest
 from jepsen.nemesis.faults import Stage
 from jepsen.stage.scene import Failure, wait_for
 
+pytestmark = pytest.mark.both_in_full
+
 BOUND_S = 15
 
 
@@ -64,6 +66,7 @@ def test_acker_restarted_under_load(lossless):
     check_undisturbed(stage, epoch)
 
 
+@pytest.mark.both
 def test_acker_restarted_then_the_master_lost(lossless):
     """The new proof is as good as the first one: the acker that was restarted is promoted, and nothing is lost."""
     stage, acker = lossless, lossless.cluster.backup

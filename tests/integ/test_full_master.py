@@ -6,6 +6,9 @@ import time
 import pytest
 from jepsen.stage.cluster import Cluster
 from jepsen.stage.managers import Group
+from sql import end_sessions
+
+pytestmark = pytest.mark.both_in_full
 
 CLIENTS = 12
 CONNECTIONS_MIN = 10  # Of max_connections.
@@ -23,7 +26,7 @@ def use_tls(scene, cluster):
     for server in cluster.servers:
         files = (("ca", "ca.pem"), ("cert", "server.pem"), ("key", "server.key"))
         lines = "".join(f"ssl_{key}={scene.path(name)}\n" for key, name in files)
-        scene.write(server.name + ".cnf", open(server.config).read().replace("skip_ssl=1", lines))
+        scene.write(server.name + ".cnf", open(server.config).read().replace("skip_ssl=1", "") + lines)
     text = open(cluster.defaults_file).read()
     for group in ("[regent]\n", "[regent-control]\n"):
         text = text.replace(group, f"{group}ssl-ca={scene.path('ca.pem')}\nssl-verify-server-cert=0\n")
@@ -41,8 +44,7 @@ def test_full_master_stays(scene, is_tls):
     clients = [cluster.master.connect(timeout=60) for _ in range(CLIENTS)]
     with clients[0].cursor() as cursor:
         cursor.execute(f"SET GLOBAL max_connections={CONNECTIONS_MIN}")
-        cursor.execute("BEGIN NOT ATOMIC DECLARE CONTINUE HANDLER FOR 1094 BEGIN END; FOR r IN (SELECT id FROM"
-                       " information_schema.processlist WHERE user LIKE 'regent%') DO KILL r.id; END FOR; END")
+        end_sessions(clients[0], "user LIKE 'regent%'")
         group.wait_cluster(lambda c: c["servers"][0]["health"] == "too-many-connections", "db1 is told to be full")
         time.sleep(3)  # Three times the time-out: managers and replicas are all kept out.
         status = group.status_now()

@@ -8,6 +8,8 @@ from jepsen.clients import WORKLOADS, Clients
 from jepsen.stage.cluster import Cluster
 from jepsen.stage.scene import wait_for
 
+pytestmark = pytest.mark.both_in_full
+
 WAITING = "(SELECT COUNT(*) FROM information_schema.PROCESSLIST WHERE STATE LIKE '%semi-sync ACK%')"
 
 
@@ -38,9 +40,10 @@ class Shop:
         wait_for("writes are acknowledged", 20, lambda: self.clients.last_ok_ns > due_ns)
 
     def open_db2(self):
-        received = self.db2.slave()["Gtid_IO_Pos"]
-        wait_for("db2 has applied", 20, lambda: self.db2.value(f"MASTER_GTID_WAIT('{received}', 1)") == 0)
-        self.db2.sql("STOP SLAVE", "INSERT INTO regent.reign (epoch) VALUES (2)", "SET GLOBAL read_only=0")
+        received = self.db2.received()
+        wait_for("db2 has applied", 20, lambda: self.db2.has_applied(received))
+        self.db2.force("STOP SLAVE", "INSERT INTO regent.reign (epoch) VALUES (2)")
+        self.db2.sql("SET GLOBAL read_only=0")
 
     def judge(self):
         self.clients.stop()

@@ -52,7 +52,7 @@ def test_refusals(world, tmp_path, arguments, words):
 
 
 def start(scene, *arguments, **more):
-    return scene.spawn("run", [RUN, "--local", "mariadb", "--out", "out", *arguments],
+    return scene.spawn("run", [RUN, "--local", scene.flavour, "--out", "out", *arguments],
                        env={"REGENT_TEST_DIR": scene.dir}, **more)
 
 
@@ -60,6 +60,7 @@ def said(scene):
     return tail(scene.log_path("run"), 1000)
 
 
+@pytest.mark.both_in_full
 def test_soak(world, own_mounts, scene):
     commit = subprocess.run(["git", "-C", ROOT, "rev-parse", "HEAD"], capture_output=True, text=True).stdout
     code = start(scene, "--cycles", "6", "--seed", str(int(commit[:7] or "1", 16))).wait(600)
@@ -68,6 +69,7 @@ def test_soak(world, own_mounts, scene):
     assert sorted(os.listdir(scene.dir)) == ["log", "out"]
 
 
+@pytest.mark.both_in_full
 def test_interrupted_run_has_a_verdict(world, own_mounts, scene):
     run = start(scene, "--workload", "bank", "--nemesis", "member", "--seed", "1", stdout=subprocess.PIPE)
     assert any(b"fault 1" in line for line in run.stdout), said(scene)

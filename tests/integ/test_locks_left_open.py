@@ -8,6 +8,9 @@ import pytest
 from jepsen.stage.cluster import TABLE
 from jepsen.nemesis.faults import Stage
 from jepsen.stage.scene import wait_for
+from sql import numbers
+
+pytestmark = pytest.mark.both_in_full
 
 
 @pytest.fixture
@@ -55,7 +58,7 @@ def test_long_transaction_keeps_protection(stage):
     master.sql("CREATE TABLE shop.long (a INT PRIMARY KEY, b VARCHAR(200)) ENGINE=InnoDB")
     stage.write(20)
     session = master.connect(timeout=100).cursor()
-    session.execute("INSERT INTO shop.long SELECT seq, REPEAT('y', 150) FROM shop.seq_1_to_100000")
+    session.execute(f"INSERT INTO shop.long SELECT seq, REPEAT('y', 150) FROM {numbers(100000)}")
     session.execute("COMMIT")
     stage.write(20)
     kinds = [event["kind"] for event in stage.group.events() if event["kind"] == "plan.begin"]
@@ -70,7 +73,7 @@ def test_backup_whose_applier_waits(stage):
     stage.write(20)
     report = backup.connect(timeout=100).cursor()
     report.execute("BEGIN")
-    report.execute("SELECT COUNT(*) FROM shop.writes FOR UPDATE")
+    report.execute("SELECT COUNT(*) FROM shop.writes LOCK IN SHARE MODE")
     status = stage.group.wait_cluster(lambda c: c["state"] == "degraded" and "has executed nothing" in c["text"],
                                       "the applier is told to stand still", 40)
     assert status["text"].startswith("db2: ")

@@ -1,9 +1,15 @@
-"""A cluster that has lived long has hundreds of GTID domains: its position has thousands of characters."""
+"""A cluster that has lived long has hundreds of GTID domains or UUIDs: its position has thousands of characters."""
 import json
 from concurrent.futures import ThreadPoolExecutor
 
+import pytest
+
+pytestmark = pytest.mark.both_in_full
+
 DOMAINS_N = 400
 WRITERS_N = 16
+NEXT_GTID = {"mariadb": "SET gtid_domain_id={}, gtid_seq_no={}",
+             "mysql": "SET gtid_next='{:08x}-0000-4000-8000-000000000000:{}'"}
 
 
 def write_domains(stage):
@@ -14,7 +20,7 @@ def write_domains(stage):
 
     def write(first):
         master.sql(*(statement for i in range(first, DOMAINS_N, WRITERS_N)
-                     for statement in (f"SET SESSION gtid_domain_id={171966400 + i}, gtid_seq_no={3148958450 + i}",
+                     for statement in (NEXT_GTID[stage.scene.flavour].format(171966400 + i, 3148958450 + i),
                                        f"INSERT INTO old.t VALUES ({i})")))
 
     with ThreadPoolExecutor(WRITERS_N) as writers:
@@ -22,7 +28,7 @@ def write_domains(stage):
     stage.cluster.wait_caught_up(master, stage.cluster.servers[1:])
     for server in stage.cluster.servers:
         server.sql("FLUSH BINARY LOGS")
-    return master.value("@@global.gtid_binlog_pos")
+    return master.position()
 
 
 def test_failover_with_hundreds_of_domains(stage):

@@ -9,6 +9,8 @@ import pytest
 from jepsen.nemesis.faults import Stage
 from jepsen.stage.scene import ROOT, wait_for
 
+pytestmark = pytest.mark.both_in_full
+
 
 @pytest.fixture
 def stage(scene):

@@ -200,6 +200,7 @@ def witnesses(group):
     return {m.name for m in group.managers if any(line.split()[:1] == [m.name] for line in lines)}
 
 
+@pytest.mark.both_in_full
 def test_verdicts_and_plans_while_the_group_changes(stage):
     """A standby's sight does not count, a new voter's does. Then leaders hand over again and again while one of them
     replaces a master: the plan is carried on from its step, and no write is lost."""

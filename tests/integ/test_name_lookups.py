@@ -7,10 +7,13 @@ import socket
 import time
 
 import pytest
-from jepsen.stage import mariadb
+from jepsen.stage import servers
 from jepsen.nemesis.faults import Stage
 from jepsen.nemesis.namespaces import CELL_ADDRESS, WORLD_ADDRESS
 from jepsen.stage.scene import wait_for
+from sql import end_sessions
+
+pytestmark = pytest.mark.both_in_full
 
 ERRORS_MAX = 8
 HOSTS = f"127.0.0.1 localhost\n{WORLD_ADDRESS} world\n{CELL_ADDRESS} cell\n"
@@ -24,14 +27,15 @@ exec unshare --mount sh -c 'mount --bind {hosts} /etc/hosts && mount --bind {res
 @pytest.fixture
 def lookups(scene, world, own_mounts, monkeypatch):
     """Servers look names up in this file first; what is not there they ask a name server that never answers."""
+    dialect = servers.DIALECTS[scene.flavour]
     with socket.socket(socket.AF_INET, socket.SOCK_DGRAM) as name_server:
         name_server.bind(("127.0.0.1", 53))
         hosts = scene.write("hosts", HOSTS)
         resolver = scene.write("resolv.conf", "nameserver 127.0.0.1\noptions timeout:3 attempts:1\n")
-        wrapper = scene.write("mariadbd", WRAPPER.format(hosts=hosts, resolver=resolver, program=mariadb.program()),
+        wrapper = scene.write("server", WRAPPER.format(hosts=hosts, resolver=resolver, program=dialect.program()),
                               mode=0o755)
-        monkeypatch.setattr(mariadb, "program", lambda: wrapper)
-        monkeypatch.setattr(mariadb, "SETTINGS", mariadb.SETTINGS.replace(
+        monkeypatch.setattr(dialect, "program", lambda: wrapper)
+        monkeypatch.setattr(dialect, "SETTINGS", dialect.SETTINGS.replace(
             "skip_name_resolve=1", f"max_connect_errors={ERRORS_MAX}"))
         yield hosts
 
@@ -63,8 +67,8 @@ def test_silent_name_server_is_no_dead_master(stage, lookups):
     assert "skip_name_resolve" in stage.group.regent("status")[1]
     with open(lookups, "w") as f:
         f.write("127.0.0.1 localhost\n")
-    master.sql("FLUSH HOSTS", "BEGIN NOT ATOMIC DECLARE CONTINUE HANDLER FOR 1094 BEGIN END; FOR r IN (SELECT id FROM"
-               " information_schema.processlist WHERE user LIKE 'regent%') DO KILL r.id; END FOR; END")
+    master.sql("SET GLOBAL host_cache_size = 200")  # Empties it.
+    end_sessions(master.connect(), "user LIKE 'regent%'")
     time.sleep(2.5)
     status = stage.group.wait_ok(master.name, 15)
     assert status["epoch"] == epoch and master.is_writable()
@@ -77,9 +81,7 @@ def test_blocked_leader_lets_another_one_act(stage):
     stage.group.wait_ok("db1")
     abort = f"exec 3<>/dev/tcp/{backup.host}/{backup.port}; read -n 1 -u 3; exec 3>&-"
     stage.cell.run("bash", "-c", f"for i in $(seq {ERRORS_MAX}); do {abort}; done")
-    backup.sql("BEGIN NOT ATOMIC DECLARE CONTINUE HANDLER FOR 1094 BEGIN END; FOR r IN (SELECT id FROM"
-               " information_schema.processlist WHERE user LIKE 'regent%' AND host LIKE 'cell%') DO KILL r.id; END FOR;"
-               " END")
+    end_sessions(backup.connect(), "user LIKE 'regent%' AND host LIKE 'cell%'")
     said = wait_for("status tells which manager is blocked", 10, lambda: next(
         (s["reason"] for s in stage.group.status_now()["servers"] if "is blocked" in s["reason"]), None))
     assert leader.name in said and leader.lines("login.failed.*is blocked")

@@ -4,6 +4,8 @@ from jepsen.nemesis.faults import Stage
 from jepsen.stage.scene import wait_for
 from jepsen.stage.servers import Server
 
+pytestmark = pytest.mark.both_in_full
+
 FEED = """\
 CREATE USER feed@'%' IDENTIFIED BY 'feed'
 GRANT REPLICATION SLAVE ON *.* TO feed@'%'
@@ -12,18 +14,18 @@ CREATE TABLE billing.bills (id INT AUTO_INCREMENT PRIMARY KEY) ENGINE=InnoDB"""
 
 
 class Billing(Server):
-    """A server outside of the cluster, with a GTID domain of its own."""
+    """A server outside of the cluster, with GTIDs of its own."""
 
     def __init__(self, scene):
         super().__init__(scene, "billing", 77)
         self.bills_n = 0
-        self.append_option("gtid_domain_id=7")
+        self.append_option({"mariadb": "gtid_domain_id=7", "mysql": "super_read_only=0"}[scene.flavour])
         self.append_option("read_only=0")
 
     def feed(self, replica):
         self.sql(*FEED.splitlines())
         replica.sql(f"CHANGE MASTER 'from_billing' TO master_host='{self.host}', master_port={self.port},"
-                    " master_user='feed', master_password='feed', master_use_gtid=slave_pos, master_ssl=0,"
+                    f" master_user='feed', master_password='feed', {replica.dialect.BY_GTID}, master_ssl=0,"
                     " master_connect_retry=1", "START SLAVE 'from_billing'")
 
     def reaches(self, server):
@@ -40,8 +42,8 @@ def has_bills(server, n):
 
 
 def channels(server):
-    return {row["Connection_name"]: (row["Slave_IO_Running"], row["Slave_SQL_Running"], row["Last_IO_Error"])
-            for row in server.sql("SHOW ALL SLAVES STATUS")}
+    return {name: (row["Slave_IO_Running"], row["Slave_SQL_Running"], row["Last_IO_Error"])
+            for name, row in server.channels().items()}
 
 
 @pytest.fixture
@@ -69,8 +71,9 @@ def test_other_channel_goes_on_on_the_new_master(fed, billing):
     new = fed.cluster.backup
     fed.write(20)
 
-    # Somebody stops that channel: for MariaDB this ends the cluster's receiver, too, and the writes wait for it.
+    # Somebody stops that channel: this ends the cluster's receiver, too, and the writes wait for it.
     new.sql("STOP SLAVE 'from_billing' IO_THREAD")
+    fed.write(20)
     wait_for("the cluster's receiver runs again", 15, lambda: channels(new)[""][0] == "Yes")
     new.sql("START SLAVE 'from_billing' IO_THREAD")
     fed.write(20)
@@ -103,7 +106,7 @@ def test_master_that_follows_its_own_replica(scene):
                                       "status names it", 15)
     assert status["text"].startswith("db1: ")
     code, _, error = stage.group.regent("failover", "shop", "--yes", check=False)
-    assert code == 5 and "RESET SLAVE ALL" in error
+    assert code == 5 and master.dialect.worded("RESET SLAVE ALL") in error
     master.sql("STOP SLAVE", "RESET SLAVE ALL")
     stage.group.wait_ok("db1")
     stage.group.regent("failover", "shop", "--yes", seconds=60)

@@ -6,6 +6,8 @@ from jepsen.stage.cluster import TABLE
 from jepsen.nemesis.faults import Stage
 from jepsen.stage.scene import Failure, wait_for
 
+pytestmark = pytest.mark.both_in_full
+
 BOUND_S = 15
 
 
@@ -36,7 +38,7 @@ def small(scene):
     """Three servers; the last one gives up soon when it does not reach its master."""
     stage = Stage(scene, servers_n=3)
     with open(stage.cluster.servers[-1].config, "a") as f:
-        f.write("master_retry_count=2\n")
+        f.write("loose_master_retry_count=2\n")
     try:
         stage.set_up()
         yield stage
@@ -76,7 +78,10 @@ def test_receiver_gave_up(small):
     small.write(20)
     small.group.regent("cluster", "pause", "shop")  # Or the repair begins before the test has seen the damage.
     others = dumps_of(master)
-    replica.sql("STOP SLAVE IO_THREAD", "START SLAVE IO_THREAD")
+    replica.sql("STOP SLAVE IO_THREAD")
+    if small.scene.flavour == "mysql":  # There it belongs to the channel.
+        replica.sql("CHANGE MASTER TO master_retry_count=2")
+    replica.sql("START SLAVE IO_THREAD")
     dump, = wait_for("db3 has a new session on the master", BOUND_S, lambda: dumps_of(master) - others)
     master.sql(f"ALTER USER {account} ACCOUNT LOCK", logged=False)
     master.sql(f"KILL {dump}")

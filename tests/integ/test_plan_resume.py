@@ -9,6 +9,8 @@ import pytest
 from jepsen.stage.managers import Follow
 from jepsen.stage.scene import Failure
 
+pytestmark = pytest.mark.both_in_full
+
 
 def kill_leader_at(stage, step):
     leader = stage.group.wait_leader()

@@ -1,7 +1,10 @@
 """An operator has promoted a server by hand: Regent leaves it alone, and `regent adopt` makes it the master."""
 import json
 
+import pytest
 from jepsen.nemesis.faults import Stage
+
+pytestmark = pytest.mark.both_in_full
 
 
 def wait_seen(stage, words):

@@ -28,6 +28,7 @@ def index_of(group, manager):
     return json.loads(group.regent("--json", "status", manager=manager)[1])["index"]
 
 
+@pytest.mark.both_in_full
 def test_survivor_makes_a_new_group(stage):
     group, cluster = stage.group, stage.cluster
     survivor = next(m for m in group.managers if m is not group.leader())
@@ -108,6 +109,7 @@ def test_only_its_owner_recovers_a_directory(scene):
     assert os.listdir(path) == []
 
 
+@pytest.mark.both_in_full
 def test_export_and_import(stage):
     group = stage.group
     _, out, _ = group.regent("state", "export")

@@ -7,6 +7,8 @@ import pytest
 from jepsen.nemesis.faults import Stage
 from jepsen.stage.scene import wait_for
 
+pytestmark = pytest.mark.both_in_full
+
 
 class Clerk(threading.Thread):
     """Writes a row each 50 ms, and keeps the numbers of those that were answered with OK."""
@@ -44,12 +46,13 @@ def test_master_that_was_a_replica(scene):
     stage.write(300)
     stage.writer.stop()
     master, *replicas = stage.cluster.servers[1:]
+    master.sql("CREATE TABLE shop.orders (id INT PRIMARY KEY) ENGINE=InnoDB")
     stage.cluster.wait_caught_up(master, replicas)
-    master.sql("RESET MASTER", "CREATE TABLE shop.orders (id INT PRIMARY KEY) ENGINE=InnoDB")
+    master.sql("RESET MASTER")
     clerk = Clerk(master)
     for replica in replicas:
         wait_for(f"{replica.name} is quarantined, and the reason names RESET MASTER", 20, lambda name=replica.name:
-                 "RESET MASTER" in (server_status(stage, name)["reason"] or ""))
+                 master.dialect.worded("RESET MASTER") in (server_status(stage, name)["reason"] or ""))
     clerk.is_done = True
     code, _, said = stage.group.regent("failover", "shop", "--yes", check=False)
     assert code == 5 and "quarantined" in said
@@ -68,7 +71,7 @@ def test_replicas_ahead_of_a_reset_log_prove_nothing(scene, durability):
     clerk = Clerk(master)
     for replica in replicas:
         wait_for(f"{replica.name} is quarantined, and the reason names RESET MASTER", 20, lambda name=replica.name:
-                 "RESET MASTER" in (server_status(stage, name)["reason"] or ""))
+                 master.dialect.worded("RESET MASTER") in (server_status(stage, name)["reason"] or ""))
     wait_for("the cluster is not called lossless", 10, lambda: not stage.group.status_now()["lossless"])
     if durability == "lossless":
         clerk.is_done = True

@@ -1,7 +1,10 @@
 """A master that is back before it was replaced is opened again in its epoch, unless it has lost transactions."""
 import shutil
 
+import pytest
 from jepsen.nemesis.faults import Stage
+
+pytestmark = pytest.mark.both_in_full
 
 
 def restart(stage, servers, meanwhile=lambda: None):
@@ -19,6 +22,7 @@ def restart(stage, servers, meanwhile=lambda: None):
     stage.group.regent("cluster", "resume", "shop")
 
 
+@pytest.mark.both
 def test_opened_twice_then_replaced(scene):
     stage = Stage(scene, servers_n=3)
     stage.set_up(durability="lossless")

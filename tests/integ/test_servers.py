@@ -5,6 +5,8 @@ import pytest
 from jepsen.nemesis.faults import Stage
 from jepsen.stage.scene import wait_for
 
+pytestmark = pytest.mark.both_in_full
+
 
 @pytest.fixture
 def stage(scene):
@@ -19,7 +21,10 @@ def kinds(stage):
 
 
 def server(stage, verb, *arguments):
-    return stage.group.regent("server", verb, "shop", *arguments, seconds=70)[1]
+    said = stage.group.regent("server", verb, "shop", *arguments, seconds=70)[1]
+    if verb in ("enrol", "move"):
+        stage.group.confirm_units()
+    return said
 
 
 def refusal(stage, verb, *arguments, code=5):
@@ -109,7 +114,7 @@ def test_moved_and_rebuilt(stage):
     db3.start(f"--port={db3.port}", "--server-id=33")
     server(stage, "move", "db3", f"{db3.host}:{db3.port}")
     db3.wait_ready()
-    db3.sql("DROP TABLE regent.fence", "START SLAVE", logged=False)
+    db3.force("DROP TABLE regent.fence", "START SLAVE", logged=False)
     stage.cluster.wait_followers(db1, [db3])
     server(stage, "enrol", "db3")
     db2.kill()

@@ -3,6 +3,8 @@ import pytest
 from jepsen.nemesis.faults import Stage
 from jepsen.stage.scene import wait_for
 
+pytestmark = pytest.mark.both_in_full
+
 
 @pytest.fixture
 def stage(scene):
@@ -18,6 +20,7 @@ def stage(scene):
     path = cluster.file(replicas_from="backup")
     stage.group.regent("cluster", "check", path)
     stage.group.add_cluster(path)
+    stage.group.confirm_units()
     stage.wait_whole(cluster.master, cluster.backup)
     return stage
 

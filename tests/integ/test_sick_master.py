@@ -7,9 +7,13 @@ from jepsen.nemesis.disk import slow_syncs
 from jepsen.nemesis.faults import Stage, is_closed
 from jepsen.nemesis.namespaces import CELL_ADDRESS, WORLD_ADDRESS
 from jepsen.stage.scene import binary, wait_for
+from sql import numbers
+
+pytestmark = pytest.mark.both_in_full
 
 WRITE_TIMEOUT_S = 2
 DUE_S = WRITE_TIMEOUT_S + 3  # With the time in which managers begin to look.
+BACKUP_LOCK = {"mariadb": ["BACKUP STAGE START", "BACKUP STAGE BLOCK_COMMIT"], "mysql": ["FLUSH TABLES WITH READ LOCK"]}
 
 
 @pytest.fixture
@@ -38,15 +42,15 @@ def test_stalled_master_is_replaced_and_rejoins(three):
     three.write(20)
 
     with old.connect() as job:
-        job.cursor().execute("BACKUP STAGE START")
-        job.cursor().execute("BACKUP STAGE BLOCK_COMMIT")
+        for statement in BACKUP_LOCK[three.scene.flavour]:
+            job.query(statement)
         time.sleep(DUE_S)
         assert not explained(three, "never for a lock")["acts"]
     three.write(20)
 
     with old.connect(timeout=60) as job:  # A huge commit looks like a stall.
         job.cursor().execute("BEGIN")
-        job.cursor().execute("INSERT INTO shop.writes SELECT seq + 1e9, 0, '' FROM shop.seq_1_to_20000")
+        job.cursor().execute(f"INSERT INTO shop.writes SELECT seq + 1e9, 0, '' FROM {numbers(20000)}")
         with stalled(old):
             time.sleep(DUE_S)
             assert not explained(three, f"hang for {WRITE_TIMEOUT_S + 20} s")["acts"]

@@ -9,6 +9,8 @@ from jepsen.stage.cluster import TABLE
 from jepsen.nemesis.faults import Stage
 from jepsen.stage.scene import Failure, wait_for
 
+pytestmark = pytest.mark.both_in_full
+
 WRITERS = 24
 
 
@@ -140,7 +142,7 @@ def test_full_relay_log_is_named(lossless):
         cursor.execute("CREATE TABLE shop.wide (id INT PRIMARY KEY AUTO_INCREMENT, text LONGTEXT)")
     writer = threading.Thread(target=write_wide, args=(master, 40), daemon=True)
     writer.start()
-    advice = "START SLAVE SQL_THREAD"
+    advice = acker.dialect.worded("START SLAVE SQL_THREAD")
     status = lossless.group.wait_cluster(lambda c: c["state"] == "stalled" and advice in c["text"], "it is named", 20)
     assert "relay_log_space_limit" in status["text"] and acker.name in status["text"], status["text"]
     acker.sql(advice)

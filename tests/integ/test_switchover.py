@@ -15,6 +15,8 @@ from jepsen.stage.managers import Follow
 from jepsen.stage.scene import wait_for
 from test_events import EVENTS, statuses
 
+pytestmark = pytest.mark.both_in_full
+
 
 @pytest.fixture
 def stage(scene):
@@ -65,12 +67,15 @@ def assert_as_announced(stage, command):
         with open(logs[part["server"]], errors="replace") as f:
             rest = f.read()
         for statement in part["statements"]:
+            if stage.scene.flavour == "mysql" and statement.startswith("CHANGE"):  # It logs its own wording of it.
+                statement = statement.replace("=", " = ").replace(", ", "...")
             found = re.search(".*?".join(map(re.escape, statement.split(";")[0].split("..."))), rest)
             assert found, (part["server"], statement)
             rest = rest[found.end():]
     return dry
 
 
+@pytest.mark.both
 def test_there_and_back(stage):
     for server in stage.cluster.servers:
         server.append_option("event_scheduler=ON")
@@ -154,13 +159,17 @@ def test_privileged_account_cannot_write_in_the_window(scene):
     assert stage.finish_under(new) == []
 
 
+FREEZE_WAITS = {"mariadb": "IS_USED_LOCK('regent.close') AND STATE = 'Waiting for backup lock' AND INFO LIKE 'INS%'",
+                "mysql": "STATE = 'Waiting for global read lock' AND USER = 'regent-control'"}
+
+
 def test_candidate_dies_during_the_freeze(stage, background):
     """A lock keeps the freeze waiting until the candidate, which is also the acker, is dead."""
     db1, db2, db3 = set_up(stage)
     locker = session(db1, "CREATE TABLE shop.t (id INT PRIMARY KEY)", "LOCK TABLES shop.t WRITE")
     result = background(switch, stage, check=False)
-    wait_for("the freeze waits", 20, lambda: db1.value("IS_USED_LOCK('regent.close')") and db1.sql(
-        "SELECT 1 FROM information_schema.PROCESSLIST WHERE STATE = 'Waiting for backup lock' AND INFO LIKE 'INS%'"))
+    wait_for("the freeze waits", 20, lambda: db1.sql(
+        f"SELECT 1 FROM information_schema.PROCESSLIST WHERE {FREEZE_WAITS[stage.scene.flavour]}"))
     db2.kill()
     locker.execute("UNLOCK TABLES")
     code, _, err = result.result()
@@ -203,6 +212,7 @@ def has_channel(server):
         return bool(server.slave())
 
 
+@pytest.mark.mariadb  # MySQL has no domains.
 def test_restored_server_with_an_idle_domain(stage):
     """The binary log of a restored server lacks the domains in which nothing was written since."""
     db1, db2, _ = set_up(stage)
@@ -224,9 +234,9 @@ def test_old_master_cannot_attach(scene):
     old, new = set_up(stage)
     old.sql("CREATE EVENT shop.e ON SCHEDULE EVERY 1 DAY DISABLE ON SLAVE DO DO 1")
     stage.group.wait_cluster(lambda c: "do not run" in c["servers"][0]["reason"], "the parked event is seen")
-    assert_refused(stage, "SLAVESIDE_DISABLED")
+    assert_refused(stage, old.dialect.worded("SLAVESIDE_DISABLED"))
     old.sql("ALTER EVENT shop.e DISABLE")
-    new.sql("REVOKE REPLICATION SLAVE ON *.* FROM 'regent-replication'", logged=False)
+    new.force("REVOKE REPLICATION SLAVE ON *.* FROM 'regent-replication'", logged=False)
     stage.group.wait_cluster(lambda c: "do not run" not in c["servers"][0]["reason"], "the event is seen off")
     code, _, err = switch(stage, check=False)
     assert code == 1 and "has not opened" in err, err

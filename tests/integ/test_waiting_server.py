@@ -1,6 +1,9 @@
 """A server that is not ready when its cluster is declared, or is declared later, becomes a member without a command."""
+import pytest
 from jepsen.nemesis.faults import Stage
 from jepsen.stage.scene import wait_for
+
+pytestmark = pytest.mark.both_in_full
 
 
 def health(stage, name):
@@ -18,7 +21,8 @@ def test_it_comes_in_when_it_is_ready(scene):
     cluster, group = stage.cluster, stage.group
     cluster.start()
     third, fourth = cluster.servers[2:]
-    third.sql("STOP SLAVE", "CHANGE MASTER TO MASTER_USE_GTID = no, MASTER_HEARTBEAT_PERIOD = 30", "START SLAVE",
+    by_file = {"mariadb": "MASTER_USE_GTID = no", "mysql": "MASTER_AUTO_POSITION = 0"}[scene.flavour]
+    third.sql("STOP SLAVE", f"CHANGE MASTER TO {by_file}, MASTER_HEARTBEAT_PERIOD = 30", "START SLAVE",
               "SET GLOBAL read_only = 0")
     group.start()
     roles = list(zip(cluster.servers, ("master", "backup", "replica", "replica")))
@@ -31,10 +35,10 @@ def test_it_comes_in_when_it_is_ready(scene):
     stage.write(20)
     third.sql("SET GLOBAL read_only = 1")
     wait_member(stage, "db3")  # While clients write, its channel gets what Regent needs.
-    channel = third.slave()
-    assert channel["Using_Gtid"] == "Slave_Pos" and float(channel["Slave_heartbeat_period"]) == 0.25
+    assert third.uses_gtid() and third.heartbeat_s() == 0.25
     group.regent("cluster", "apply", cluster.file(servers=[(s.name, s.address, role) for s, role in roles]))
     wait_member(stage, "db4")
+    group.confirm_units()
     assert fourth.has_schema("regent")
     stage.write(50)
     stage.fault("kill")
