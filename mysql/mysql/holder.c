@@ -4,10 +4,12 @@
  * locks or dumps, then the sessions that have been idle for a second, the youngest first. */
 #include "mysql/mysql/verbs.h"
 
-/* Holders of a lock of the whole server, of an object for which a session waits, and of a row. */
+/* Holders of a lock of the whole server, of LOCK TABLES ... WRITE, which holds up read_only, of an object for which a
+ * session waits, and of a row. */
 static const char holders[] =
     "SELECT PROCESSLIST_ID FROM performance_schema.threads WHERE THREAD_ID IN (SELECT OWNER_THREAD_ID FROM"
     " performance_schema.metadata_locks WHERE OBJECT_TYPE IN ('GLOBAL', 'BACKUP LOCK') AND LOCK_TYPE = 'SHARED' OR"
+    " LOCK_TYPE = 'SHARED_NO_READ_WRITE' AND LOCK_STATUS = 'GRANTED' OR"
     " LOCK_STATUS = 'GRANTED' AND (OBJECT_SCHEMA, OBJECT_NAME) IN (SELECT OBJECT_SCHEMA, OBJECT_NAME FROM"
     " performance_schema.metadata_locks WHERE LOCK_STATUS = 'PENDING' UNION SELECT 'regent', 'fence') UNION SELECT"
     " BLOCKING_THREAD_ID FROM performance_schema.data_lock_waits)";
