@@ -1,7 +1,7 @@
 /* Which errors of replication are temporary. See passing.h. PURE.
  *
- * The numbers are those of MariaDB and MySQL; 1595 is what a receiver reports when it could not queue an event, because
- * another channel's receiver was stopped (mysql/verbs/outside.c). MySQL reports 13117 when a receiver
+ * The numbers are those of MariaDB and MySQL; 1595 and 13122 are what a receiver reports when it could not queue an
+ * event, because another channel's receiver was stopped (mysql/verbs/outside.c). MySQL reports 13117 when a receiver
  * connects again after its semi-sync flag was switched off, and 13120 when it loses its source while it registers. */
 #include "plan/passing.h"
 
@@ -22,7 +22,8 @@ static bool has(const uint32_t *errors, unsigned n, uint32_t error)
 bool passing_receiver_error(uint32_t error)
 {
     static const uint32_t errors[] = {1040, 1042, 1043, 1044, 1045, 1053, 1129, 1130, 1152, 1158, 1159, 1160, 1161,
-                                      1184, 1203, 1226, 1595, 1698, 1820, 1862, 1927, 4151, 3118, 13117, 13120};
+                                      1184, 1203, 1226, 1595, 1698, 1820, 1862, 1927, 4151, 3118, 13117, 13120,
+                                      13122};
     return has(errors, ARRAY_LEN(errors), error) || (error >= 2000 && error < 3000); /* The client library's. */
 }
 
