@@ -32,9 +32,10 @@ def stage(scene):  # noqa: F811
 def pytest_runtest_makereport(item, call):
     outcome = yield
     report = outcome.get_result()
-    stages = [value for value in getattr(item, "funcargs", {}).values() if isinstance(value, Stage)]
-    if report.when == "call" and report.failed and stages:
-        report.sections.append(("the stage", stages[0].describe()))
+    if report.when == "call" and report.failed and call.excinfo:
+        values = [value for entry in call.excinfo.traceback for value in entry.locals.values()]
+        if stage := next((value for value in values if isinstance(value, Stage)), None):
+            report.sections.append(("the stage", stage.describe()))
 
 
 @pytest.fixture
