@@ -218,6 +218,16 @@ static void read_heartbeats(const struct db_result *result, struct view_channel 
     }
 }
 
+/* A receiver says Yes from its login on, before the source has checked its privilege. MariaDB says Preparing then. */
+static bool is_preparing(struct db_reader *in, uint32_t r)
+{
+    const char *state = db_read(in, r, "Replica_IO_State");
+
+    if (state == NULL) state = db_text(in, r, "Slave_IO_State");
+    return begins(state, "Connecting") || begins(state, "Checking") || begins(state, "Registering") ||
+           strstr(state, "failed registration") != NULL;
+}
+
 /* Retrieved_Gtid_Set has whole transactions only, but only those since the relay log was last emptied. */
 static bool read_channels(const struct db_result *result, struct view_facts *facts)
 {
@@ -234,6 +244,7 @@ static bool read_channels(const struct db_result *result, struct view_facts *fac
         channel->gtid = facts_is_on(db_text(&in, r, "Auto_Position"));
         if (!TEXT_COPY(channel->name, db_text(&in, r, "Channel_Name"))) return false;
         if (text_equal(channel->doing, COMMITS_MYSQL_NO_SPACE)) (void)TEXT_COPY(channel->doing, VIEW_WAITS_FOR_SPACE);
+        if (channel->io == VIEW_IO_YES && is_preparing(&in, r)) channel->io = VIEW_IO_CONNECTING;
         read_heartbeats(result, channel);
     }
     return true;
