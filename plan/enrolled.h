@@ -13,4 +13,8 @@ void enrolled_ask(struct work *w, uint8_t server, bool is_master);
 /* Writes what ENROL found on the server into the end of the step. */
 void enrolled_note(const struct work *w, uint8_t server, struct fsm_cmd_plan_step *step);
 
+/* True while the plan waits beyond its usual limit, because ENROL still runs on one of these MySQL servers: to cancel
+ * it might leave their replication stopped. */
+bool enrolled_is_busy(const struct work *w, fsm_set servers);
+
 #endif

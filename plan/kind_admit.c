@@ -99,7 +99,8 @@ static void step(struct work *w)
     const struct verb_outcome *o = work_outcome(w, from, VERB_ENROL);
     const char *error = o != NULL && o->error[0] != '\0' ? o->error : "no answer yet";
     bool is_refused = o != NULL && o->state == VERB_STATE_FAILED;
-    if (w->update->diagnosis.acts || is_refused || work_step_ms(w) >= WORK_GIVE_UP_MS) {
+    bool is_late = work_step_ms(w) >= WORK_GIVE_UP_MS && !enrolled_is_busy(w, FSM_BIT(from));
+    if (w->update->diagnosis.acts || is_refused || is_late) {
         struct text reason = work_fail(w);
         text_addf(&reason, "%s: %s", work_name(w, from),
                   w->update->diagnosis.acts ? "the master must be replaced first" : error);

@@ -212,7 +212,7 @@ static void prepare_step(struct work *w)
         return;
     }
     fsm_set missing = ask_replicas(w, &t);
-    if (missing == 0 || work_step_ms(w) >= REPLICAS_MS) {
+    if (missing == 0 || (work_step_ms(w) >= REPLICAS_MS && !enrolled_is_busy(w, missing))) {
         end_prepare(w, missing, reason);
         return;
     }

@@ -13,10 +13,10 @@
 enum { CLOCKS_MS = 100 }; /* Between the clocks of two managers. */
 
 /* Milliseconds from a verb's start to its cancellation. */
-static uint32_t deadline_ms(enum verb_kind kind)
+static uint32_t deadline_ms(enum fsm_flavour flavour, enum verb_kind kind)
 {
     switch (kind) {
-    case VERB_ENROL: return 5000;
+    case VERB_ENROL: return flavour == FLAVOUR_MARIADB ? 5000 : WORK_MYSQL_ENROL_MS;
     case VERB_REVOKE: return 3000;
     case VERB_APPLY: return 3000; /* A lock that its takeover waits for is ended after 2 s. */
     case VERB_CATCH_UP: return 5000;
@@ -92,7 +92,7 @@ struct verb *work_ask(struct work *w, uint8_t server, enum verb_kind kind)
         .epoch = w->plan->epoch,
         /* On the server that becomes master, and on one that stops being master. */
         .ends_locks = kind == VERB_CLOSE || (fsm_plan_moves_master(w->plan) && server == w->plan->to),
-        .deadline_ms = deadline_ms(kind),
+        .deadline_ms = deadline_ms(w->cluster->flavour, kind),
     };
     (void)TEXT_COPY(v->identity, s->identity);
     (void)TEXT_COPY(v->cluster_name, w->cluster->name);

@@ -16,6 +16,8 @@ enum {
     WORK_LOOK_MS = 250,         /* While only time can bring what is awaited. */
     WORK_GIVE_UP_MS = 10000,    /* A step that cannot be done ends the plan. */
     WORK_BACKOFF_MS = 5000,     /* Between a plan that failed and the next one. */
+    /* ENROL on MySQL sets super_read_only four times, and each waits a second when parallel appliers are busy. */
+    WORK_MYSQL_ENROL_MS = 20000,
 };
 
 /* Says, printf-formatted, why this (or nothing) is done. The last call counts. */

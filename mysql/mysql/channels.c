@@ -118,7 +118,9 @@ enum verb_next my_adjust(struct script *s)
     if (!script_has_executed(s)) {
         return script_poll(s, "its gtid_executed to contain that of the master (a copy needs gtid_purged)");
     }
-    if (channel->gtid && channel->applier) return change_channel(s, channel);
+    /* Only an acker's relay log must be executed first: auto-position fetches that of another replica again. */
+    bool is_plain = !s->facts->replica_enabled && !s->facts->replica_on && channel->io == VIEW_IO_YES;
+    if (channel->applier && (channel->gtid || is_plain)) return change_channel(s, channel);
     if (script_once(s, STAGE_STOPPED)) return send_on_receiver(s, "STOP");
     if (script_has_all_received(s)) return change_channel(s, channel);
     bool has_time = script_waited_ms(s) < APPLY_MS && s->run->left_ms > APPLY_MS / 4;
