@@ -1,5 +1,6 @@
 /* Findings that only MySQL has. See check.h and findings.h. PURE. */
 #include "plan/advice.h"
+#include "plan/evidence.h"
 #include "plan/findings.h"
 
 enum {
@@ -105,6 +106,34 @@ void findings_describe_plugins(const struct checked *c, uint8_t server, struct c
                   words_for(facts, plugins[i].library));
     }
     if (is_closed) text_add(&sql, " SET GLOBAL super_read_only = 1;");
+}
+
+/* --- binlog_format --- */
+
+static bool feeds_statement_replica(const struct checked *c, uint8_t server)
+{
+    const char *address = c->w->cluster->servers[server].address;
+    for (uint8_t i = 0; i < c->w->cluster->servers_n; i++) {
+        if (findings_survey(c, i) == NULL || !has_value(c, i, SURVEY_BINLOG_FORMAT, "STATEMENT")) continue;
+        if (evidence_channel(findings_facts(c, i), address, findings_facts(c, server)->server_id) != NULL) return true;
+    }
+    return false;
+}
+
+/* The setting is refused while an applier runs. With several channels the START might start one too many. */
+void findings_describe_format(const struct checked *c, uint8_t server, struct check_finding *f)
+{
+    const struct view_facts *facts = findings_facts(c, server);
+    const char *replica = words_for(facts, WORD_REPLICA);
+    if (feeds_statement_replica(c, server)) {
+        f->sql[0] = f->option[0] = '\0';
+        f->why = "change its replicas first: with STATEMENT they stop at a change that is logged as rows";
+        return;
+    }
+    if (facts->channels_n + facts->outside_n == 0) return;
+    struct text sql = TEXT_ON(f->sql);
+    if (facts->channels_n != 1 || facts->outside_n > 0) return;
+    text_addf(&sql, "STOP %s SQL_THREAD; SET GLOBAL binlog_format = ROW; START %s SQL_THREAD;", replica, replica);
 }
 
 /* --- one server --- */

@@ -48,9 +48,10 @@ void recommend_settings(const struct checked *c, uint8_t server);
 void recommend_tables(const struct checked *c);
 void recommend_replicas(const struct checked *c);
 
-/* MySQL's own (check_mysql.c): the statements for two conditions, the points of a surveyed server, the unit. */
+/* MySQL's own (check_mysql.c): the statements for three points, the points of a surveyed server, the unit. */
 void findings_describe_gtid_mode(const struct checked *c, uint8_t server, struct check_finding *f);
 void findings_describe_plugins(const struct checked *c, uint8_t server, struct check_finding *f);
+void findings_describe_format(const struct checked *c, uint8_t server, struct check_finding *f);
 void recommend_for_mysql(const struct checked *c, uint8_t server);
 void recommend_unit(const struct checked *c);
 

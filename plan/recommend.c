@@ -238,18 +238,6 @@ static bool is_tuned(const struct view_facts *f, enum survey_setting setting)
     return setting == SURVEY_NET_TIMEOUT && (f->outside_n == 0 || view_is_to_tune(f));
 }
 
-/* MySQL refuses binlog_format while an applier runs. With several channels the START might start one too many. */
-static void stop_applier_for(const struct view_facts *facts, struct check_finding *f)
-{
-    const char *replica = words_for(facts, WORD_REPLICA);
-    char set[CHECK_SQL_SIZE];
-    if (!words_is_mysql(facts->version) || facts->channels_n + facts->outside_n == 0) return;
-    (void)TEXT_COPY(set, f->sql);
-    struct text sql = TEXT_ON(f->sql);
-    if (facts->channels_n != 1 || facts->outside_n > 0) return;
-    text_addf(&sql, "STOP %s SQL_THREAD; %s START %s SQL_THREAD;", replica, set, replica);
-}
-
 static void judge_setting(const struct checked *c, uint8_t server, const struct setting *s)
 {
     const struct survey_value *v = &c->surveys[server].settings[s->setting];
@@ -263,9 +251,6 @@ static void judge_setting(const struct checked *c, uint8_t server, const struct 
     const char *wanted = is_relative ? master->settings[s->setting].value : s->value;
     struct check_finding f = {.server = server, .level = is_met(s, v->value, wanted) ? CHECK_OK : CHECK_YOU,
                               .point = name, .why = s->why};
-    /* Such a MySQL replica cannot apply a change that is logged as rows. */
-    f.hinders = c->w->cluster->flavour != FLAVOUR_MARIADB && s->setting == SURVEY_BINLOG_FORMAT &&
-                text_equal(v->value, "STATEMENT");
     put(f.is, v->value[0] != '\0' ? v->value : "not set");
     put(f.should, s->should);
     struct text should = TEXT_ON(f.should);
@@ -275,7 +260,8 @@ static void judge_setting(const struct checked *c, uint8_t server, const struct 
     if (f.level == CHECK_YOU && is_tuned(findings_facts(c, server), s->setting)) f.level = CHECK_REGENT;
     if (f.level == CHECK_YOU && s->setting != SURVEY_LOWER_CASE) {
         findings_set(&f, name, wanted);
-        if (s->setting == SURVEY_BINLOG_FORMAT) stop_applier_for(findings_facts(c, server), &f);
+        bool is_mysql = c->w->cluster->flavour != FLAVOUR_MARIADB;
+        if (is_mysql && s->setting == SURVEY_BINLOG_FORMAT) findings_describe_format(c, server, &f);
         if (s->is_fixed || s->setting == SURVEY_NET_TIMEOUT) f.sql[0] = '\0';
     }
     c->each(c->arg, &f);

@@ -317,7 +317,9 @@ static void test_points_of_mysql(void **state)
     (void)TEXT_COPY(facts(DB3)->mysql.uuid, "same");
     assert_true(need(DB3, "server_uuid")->hinders);
     set(DB2, SURVEY_BINLOG_FORMAT, "STATEMENT");
-    assert_true(need(DB2, "binlog_format")->hinders);
+    set(DB1, SURVEY_BINLOG_FORMAT, "STATEMENT");
+    assert_string_equal(need(DB1, "binlog_format")->sql, "");
+    assert_non_null(strstr(need(DB2, "binlog_format")->sql, "STOP REPLICA SQL_THREAD;"));
     facts(DB2)->mysql.drops_relay_log = true;
     assert_non_null(strstr(need(DB2, "relay_log_recovery")->option, "relay_log_recovery = 0"));
     (void)TEXT_COPY(facts(DB3)->channels[0].name, "it's");
