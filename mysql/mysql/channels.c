@@ -53,20 +53,10 @@ static void end_change(struct script *s, const char *channel)
     end_statement(&s->sql, channel);
 }
 
-static bool offers_tls(const struct script *s)
-{
-    struct db_reader in = db_reader_of(s->result, "status_name");
-
-    for (uint32_t r = 0; r < in.set->rows_n; r++) {
-        if (!db_is_name(db_text(&in, r, "status_name"), "Ssl_server_not_after")) continue;
-        return db_text(&in, r, "status_value")[0] != '\0';
-    }
-    return false;
-}
-
 /* A former master has no channel whose TLS settings could stay. It uses TLS if it offers TLS itself. */
 void my_change_source(struct script *s, const char *channel, const char *user, const char *password)
 {
+    bool offers_tls = my_status(s, "Ssl_server_not_after")[0] != '\0';
     const char *source = words_for(s->facts, WORD_SOURCE);
 
     script_guard(s);
@@ -77,7 +67,7 @@ void my_change_source(struct script *s, const char *channel, const char *user, c
     text_addf(&s->sql, ", %s_PASSWORD=", source);
     text_add_sql(&s->sql, password);
     text_add(&s->sql, ",");
-    if (s->facts->channels_n == 0) text_addf(&s->sql, " %s_SSL=%d,", source, (int)offers_tls(s));
+    if (s->facts->channels_n == 0) text_addf(&s->sql, " %s_SSL=%d,", source, (int)offers_tls);
     end_change(s, channel);
 }
 

@@ -59,6 +59,16 @@ static void keep_former(struct script *s, void (*guard)(struct script *s), const
                        " UPDATE was = IFNULL(was, is_now);\n" MY_RESTORE, names);
 }
 
+const char *my_status(const struct script *s, const char *name)
+{
+    struct db_reader in = db_reader_of(s->result, "status_name");
+
+    for (uint32_t r = 0; in.set != NULL && r < in.set->rows_n; r++) {
+        if (db_is_name(db_text(&in, r, "status_name"), name)) return db_text(&in, r, "status_value");
+    }
+    return "";
+}
+
 static bool takes_answer(struct script *s, enum verb_next *next)
 {
     enum my_request awaited = s->run->mysql.awaited;

@@ -9,7 +9,7 @@ enum { OLDEST = 80019, FIRST_UNTESTED = 100000 };
 static const char session_settings[] =
     "ROLLBACK AND NO CHAIN NO RELEASE;\n"
     "SET SESSION TRANSACTION ISOLATION LEVEL REPEATABLE READ, READ WRITE;\n"
-    "SET NAMES utf8mb4 COLLATE utf8mb4_general_ci;\n"
+    MY_SET_NAMES
     "SET SESSION autocommit = 1, sql_mode = '', time_zone = '+00:00', sql_select_limit = 18446744073709551615,"
     " sql_big_selects = 1, sql_safe_updates = 0, group_concat_max_len = 16777216, lock_wait_timeout = 2,"
     " innodb_lock_wait_timeout = 2, wait_timeout = 600, net_read_timeout = 30, net_write_timeout = 60"

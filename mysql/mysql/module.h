@@ -9,6 +9,8 @@
 extern const struct flavour flavour_mysql;
 extern const struct dialect dialect_mysql;
 
+#define MY_SET_NAMES "SET NAMES utf8mb4 COLLATE utf8mb4_general_ci;\n"
+
 /* Words for a request that is written before the version is known. A server since version 'since' runs the comment,
  * and skips the rest of the line; an older one skips two comments. */
 #define MY_SINCE(since, newer, older) "/*!" #since " " newer " # */ " older " /*\n*/"

@@ -9,15 +9,23 @@
  *    is safe at any later time, whatever becomes of the bar.
  * 4. The commits end, and the bar takes effect.
  *
- * Failure modes: the bar is refused, or ends: it is sent again, and the end of the clients makes room for it. The
- * replication account may not log in from this manager: the verb fails, and the commits keep waiting. */
+ * Failure modes: the bar is refused, or ends: it is sent again. All connections are taken: max_connections is raised
+ * until the end. In these cases the verb fails, and the commits keep waiting: the replication account may not log in
+ * from this manager; a client of the X Protocol remains; a rotation of the binary log waits for the commits. */
 #include "lib/base/mutant.h"
 #include "mysql/acknowledge.h"
 #include "mysql/mysql/verbs.h"
 
 enum { STAGE_BAR = 1u << 0, STAGE_EVENTS = 1u << 1, STAGE_ENDED = 1u << 2 };
 
-enum { MARK_LAST_ID = 1 }; /* The newest session when the server was first seen closed. */
+enum {
+    MARK_LAST_ID = 1, /* The newest session when the server was first seen closed. */
+    MARK_ROOM = 2,    /* Connections that were added to max_connections. */
+};
+
+enum { TOO_MANY_CONNECTIONS = 1040, ROOM_N = 8, ROOM_MAX = 128, BAR_MS = 2000 };
+
+#define CANNOT_END "its waiting commits cannot be ended, so end mysqld there with SIGKILL: "
 
 static enum verb_next send_bar(struct script *s, uint32_t patience_ms)
 {
@@ -34,6 +42,38 @@ enum verb_next my_send_freeze(struct script *s)
     return send_bar(s, s->run->verb.patience_ms);
 }
 
+/* A rotation that waits for the commits blocks the reading of the log's end, beyond any KILL. The bar tries it first,
+ * while it has no user lock that a later leader needs. */
+static enum verb_next begin_bar(struct script *s)
+{
+    text_addf(&s->sql, "%s;\n", words_for(s->facts, WORD_SHOW_BINLOG_STATUS));
+    return send_bar(s, s->run->left_ms);
+}
+
+static bool has_bar(const struct script *s)
+{
+    return script_cell(s->result, 0, "barred_by") != NULL;
+}
+
+/* Killed commits keep their connections. */
+static enum verb_next make_room(struct script *s)
+{
+    if (s->run->mark[MARK_ROOM] >= ROOM_MAX) return script_fail(s, CANNOT_END "clients take every connection");
+    s->run->mark[MARK_ROOM] += ROOM_N;
+    script_guard(s);
+    text_addf(&s->sql, "SET GLOBAL max_connections = @@GLOBAL.max_connections + %d;\n", ROOM_N);
+    return script_send(s);
+}
+
+static enum verb_next give_room_back(struct script *s)
+{
+    script_guard(s);
+    text_addf(&s->sql, "SET GLOBAL max_connections = @@GLOBAL.max_connections - %u;\n",
+              (unsigned)s->run->mark[MARK_ROOM]);
+    s->run->mark[MARK_ROOM] = 0;
+    return script_send(s);
+}
+
 static bool is_closed(const struct view_facts *facts)
 {
     return facts->read_only && !facts->mysql.admins_write && facts->wait_sessions == 0;
@@ -47,7 +87,9 @@ static enum verb_next end_clients(struct script *s)
 
     s->dialect->need(s, "SELECT 'PROCESS' AS p UNION SELECT 'CONNECTION_ADMIN' UNION SELECT 'SYSTEM_USER'");
     if (MUTANT(close_semi_sync_off)) script_set_semi_sync(s, WORD_SOURCE_ENABLED, "0");
-    if (s->facts->wait_sessions > 0) text_addf(&s->sql, "%s;\n", words_for(s->facts, WORD_SHOW_BINLOG_STATUS));
+    if (s->facts->wait_sessions > 0 && has_bar(s)) {
+        text_addf(&s->sql, "%s;\n", words_for(s->facts, WORD_SHOW_BINLOG_STATUS));
+    }
     if (last_id != 0) text_addf(&s->sql, "SET @regent_last = %llu;\n", last_id);
     else text_add(&s->sql, "SET @regent_last = (SELECT MAX(ID) FROM information_schema.PROCESSLIST);\n");
     script_guard(s);
@@ -68,7 +110,13 @@ static enum verb_next release_killed(struct script *s, struct db_reader *end)
     bool is_whole = TEXT_COPY(a.user, run->repl_user) && TEXT_COPY(a.password, run->repl_password) &&
                     TEXT_COPY(a.log, db_text(end, 0, "File")) && pos <= UINT32_MAX;
     if (!is_whole || a.replicas_n == 0 || a.replicas_n > FSM_SERVERS_MAX) {
-        return script_fail(s, "its waiting commits cannot be ended: end mysqld there with SIGKILL");
+        return script_fail(s, CANNOT_END "the end of its binary log does not fit into a request");
+    }
+    /* KILL leaves the connection of such a client open, so it might get the OK. */
+    const char *x_sessions = my_status(s, "Mysqlx_sessions");
+    if (x_sessions[0] != '\0' && !text_equal(x_sessions, "0")) {
+        text_add(&s->error, CANNOT_END);
+        return script_poll(s, "the clients of the X Protocol to leave");
     }
     acknowledge_write(&a, &s->sql);
     MUST(!s->sql.cut);
@@ -80,6 +128,7 @@ static enum verb_next release_killed(struct script *s, struct db_reader *end)
 enum verb_next my_acknowledge_answered(struct script *s)
 {
     s->run->mysql.awaited = MY_REQUEST_NONE;
+    if (s->result->code == TOO_MANY_CONNECTIONS) return make_room(s);
     if (s->result->status != DB_OK) {
         return script_fail(s, "its waiting commits cannot be ended: let the replication account log in from the "
                               "managers, or end mysqld there with SIGKILL (%s)", s->result->error);
@@ -93,6 +142,7 @@ enum verb_next my_acknowledge_answered(struct script *s)
 static enum verb_next end_close(struct script *s)
 {
     s->run->stage |= STAGE_ENDED;
+    if (s->run->mark[MARK_ROOM] > 0) return give_room_back(s);
     return s->facts->events.on_n > 0 && script_once(s, STAGE_EVENTS) ? my_events_park(s) : script_done(s);
 }
 
@@ -108,6 +158,7 @@ static enum verb_next judge_clients(struct script *s, struct db_reader *in)
     s->run->mark[MARK_LAST_ID] = 0;
     bool are_killed = end.set != NULL && db_read_u64(in, 0, "clients_left", 1) == 0;
     if (are_killed && s->facts->wait_sessions > 0) return release_killed(s, &end);
+    if (s->run->aside_code == TOO_MANY_CONNECTIONS) return make_room(s);
     if (s->run->aside_error[0] != '\0') text_addf(&s->error, "%s: ", s->run->aside_error);
     return script_poll(s, "super_read_only");
 }
@@ -122,8 +173,9 @@ enum verb_next my_close(struct script *s)
     if ((run->stage & STAGE_ENDED) != 0 && is_closed(s->facts)) return end_close(s);
     if (in.set != NULL) return judge_clients(s, &in);
     if (is_closed(s->facts)) return end_clients(s);
-    if (script_once(s, STAGE_BAR)) return send_bar(s, run->left_ms);
+    if (script_once(s, STAGE_BAR)) return begin_bar(s);
     /* Until the bar has its user lock, it looks like a client. */
-    bool is_on_its_way = script_cell(s->result, 0, "barred_by") == NULL && run->aside_error[0] == '\0';
-    return is_on_its_way ? script_poll(s, "super_read_only") : end_clients(s);
+    if (has_bar(s) || run->aside_error[0] != '\0') return end_clients(s);
+    if (script_waited_ms(s) < BAR_MS || s->facts->wait_sessions == 0) return script_poll(s, "super_read_only");
+    return script_fail(s, CANNOT_END "its binary log is locked, most likely by FLUSH LOGS");
 }

@@ -4,13 +4,17 @@
  * Before 9.0 no procedure can alter an event by its name. So the server writes the statement for one event, with its
  * names quoted, and the next request sends it. Failure mode: an event cannot be altered (denied, dropped meanwhile): it
  * stays as it was, and Regent reports what the next probe shows (plan/events.c). */
+#include "mysql/mysql/module.h"
 #include "mysql/mysql/verbs.h"
 
 #define HOST "SUBSTRING_INDEX(DEFINER, '@', -1)"
 
-/* Without DEFINER the control account would become the definer. */
+/* Without DEFINER the control account would become the definer; and an event takes the character set and the
+ * collation of the session that alters it. */
 static const char alter_head[] =
-    "SELECT CONCAT('ALTER DEFINER=', QUOTE(LEFT(DEFINER, CHAR_LENGTH(DEFINER) - CHAR_LENGTH(" HOST ") - 1)), '@',"
+    "SELECT CONCAT('SET character_set_client = ', QUOTE(CHARACTER_SET_CLIENT), ', collation_connection = ',"
+    " QUOTE(COLLATION_CONNECTION), '; ',"
+    " 'ALTER DEFINER=', QUOTE(LEFT(DEFINER, CHAR_LENGTH(DEFINER) - CHAR_LENGTH(" HOST ") - 1)), '@',"
     " QUOTE(" HOST "), ' EVENT `', REPLACE(EVENT_SCHEMA, '`', '``'), '`.`', REPLACE(EVENT_NAME, '`', '``'), '` ', ";
 
 static enum verb_next ask_next(struct script *s, enum my_request request)
@@ -45,12 +49,12 @@ enum verb_next my_event_answered(struct script *s)
     if (s->result->status != DB_OK && !is_of_event) return script_refused(s, code);
     if (s->result->status != DB_OK) {
         s->run->mysql.unchanged_n++;
-        text_add(&s->sql, MY_RESTORE);
+        text_add(&s->sql, MY_SET_NAMES MY_RESTORE);
         return ask_next(s, MY_REQUEST_NEXT_EVENT);
     }
     if (alter == NULL) return script_send(s);
     script_guard(s);
-    text_addf(&s->sql, MY_LIFT "%s;\n" MY_RESTORE, alter);
+    text_addf(&s->sql, MY_LIFT "%s;\n" MY_SET_NAMES MY_RESTORE, alter);
     return ask_next(s, MY_REQUEST_ALTER_EVENT);
 }
 

@@ -22,6 +22,9 @@ script_fn my_enrol, my_close, my_salvage, my_tail, my_rejoin, my_adjust, my_send
 script_fn my_install; /* The schema regent with its local tables and its procedures. */
 script_fn my_event_answered, my_acknowledge_answered; /* Without facts. */
 
+/* A status variable in the last probe; "": the server has none of that name. */
+const char *my_status(const struct script *s, const char *name);
+
 /* holder.c */
 void my_search_holder(struct text *sql, bool is_own);
 

@@ -23,6 +23,7 @@ enum {
     LOCK_WAIT_TIMEOUT = 1205, /* The server's error numbers. */
     SEVERAL_ROWS = 1242,      /* The guard of an installation (mysql/mysql/procedures.c). */
     NO_SUCH_PROCEDURE = 1305,
+    LOCKED_FOR_BACKUP = 3857, /* STOP REPLICA does not wait for LOCK INSTANCE FOR BACKUP. */
     ENDING_MS = 50,           /* Time in which an ended session releases its locks. */
 };
 
@@ -138,7 +139,7 @@ static enum verb_next end_holder(struct script *s)
  * before it when the verb is retried. */
 enum verb_next script_refused(struct script *s, unsigned code)
 {
-    if (code == LOCK_WAIT_TIMEOUT) return after_lock_wait(s);
+    if (code == LOCK_WAIT_TIMEOUT || code == LOCKED_FOR_BACKUP) return after_lock_wait(s);
     if (code == NO_SUCH_PROCEDURE && s->dialect->install_guards != NULL) return repair_guards(s);
     switch (code == SEVERAL_ROWS ? GUARD_LATE : (enum script_guard)code) {
     case GUARD_NO_LOCK:

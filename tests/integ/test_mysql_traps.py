@@ -113,6 +113,37 @@ def test_killed_waiters_end_without_ok(pair):
     assert old.value("COUNT(*) FROM shop.writes WHERE seq >= 1000000") == 0
 
 
+def replace_stalled_master(stage, meanwhile):
+    old, new = set_up(stage)
+    stage.write(20)
+    with stage.group.paused():
+        new.sql("STOP SLAVE IO_THREAD")
+        wait_for("commits wait", 30, lambda: old.value("@@global.gtid_owned").count("#") >= 3)
+        stage.writer.stop()
+        meanwhile(old)
+        stage.fault("freeze")
+        stage.group.wait_cluster(lambda c: c["servers"][0]["read_only"] is None, "the master is not read any more")
+    stage.wait_replaced()
+    old.thaw()
+    return old, new
+
+
+@pytest.mark.mysql_in_full
+def test_waiters_that_take_all_connections_are_ended(pair):
+    old, new = replace_stalled_master(pair, lambda master: master.sql("SET GLOBAL max_connections=6"))
+    wait_for("it is closed", 60, lambda: "make db1 read-only" in pair.group.regent("events")[1]
+             and pair.group.status_now()["servers"][0]["read_only"])
+    pair.group.wait_cluster(lambda c: not c["plan"], "the plan ends")
+    pair.group.stop()
+    assert old.value("@@max_connections") == 6
+
+
+@pytest.mark.mysql_in_full
+def test_rotation_behind_waiters_does_not_hang_the_control_session(pair):
+    replace_stalled_master(pair, lambda master: error_of(master.connect(timeout=1), "FLUSH LOCAL BINARY LOGS"))
+    wait_for("the plan says what to do", 60, lambda: "most likely by FLUSH LOGS" in pair.group.regent("events")[1])
+
+
 def lose_both_with_rows_in_the_relay_log(stage, *options):
     old, new = set_up(stage)
     with stage.group.paused():
@@ -228,7 +259,7 @@ def test_caching_sha2_password_with_an_empty_cache(trio, has_tls):
 def test_scheduler_runs_again_after_super_read_only(pair):
     """The scheduler ends when an event is due on a closed server, and its setting stays ON."""
     old, new = set_up(pair)
-    old.sql("CREATE TABLE shop.ticks (n SERIAL, server INT)",
+    old.sql("CREATE TABLE shop.ticks (n SERIAL, server INT)", "SET NAMES latin1 COLLATE latin1_bin",
             "CREATE EVENT shop.`it's ``due` ON SCHEDULE EVERY 1 SECOND DO INSERT shop.ticks SET server = @@server_id")
     with pair.group.paused():
         old.kill()
@@ -244,3 +275,15 @@ def test_scheduler_runs_again_after_super_read_only(pair):
     pair.wait_whole(new, old)
     wait_for("the event runs on the new master", 20, lambda: old.value("COUNT(*) FROM shop.ticks WHERE server = 2"))
     assert old.value("STATUS FROM information_schema.EVENTS").endswith("SIDE_DISABLED")
+    assert new.value("CONCAT(CHARACTER_SET_CLIENT, ' ', COLLATION_CONNECTION) FROM information_schema.EVENTS") \
+        == "latin1 latin1_bin"
+
+
+@pytest.mark.mysql_in_full
+def test_backup_lock_on_the_candidate_is_ended(pair):
+    _, new = set_up(pair)
+    pair.write(20)
+    job = new.connect()
+    assert error_of(job, "LOCK INSTANCE FOR BACKUP") == 0
+    pair.fault("kill")
+    end_failover(pair)

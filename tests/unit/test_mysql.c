@@ -21,7 +21,7 @@ static struct server {
     const char *version, *source, *replica; /* The last two: in the names of its plugins. */
     const char *owned, *retrieved, *receiver, *applier;
     bool has_old_columns, is_master, is_open, is_new;
-    int waiting;
+    int waiting, x_sessions;
 } server;
 
 static struct db_result result;
@@ -56,7 +56,8 @@ static void add_semi_sync(void)
                "rpl_semi_sync_%s_wait_for_%s_count|1|rpl_semi_sync_%s_enabled|OFF",
             m, server.is_master, m, m, m, r, m, r, r);
     add_set(3, "status_name|status_value|at_s|Uptime|100|1100|Rpl_semi_sync_%s_status|%d|0|Rpl_semi_sync_%s_clients|%d|"
-               "0|Rpl_semi_sync_%s_wait_sessions|%d|0", m, server.is_master, m, server.is_master, m, server.waiting);
+               "0|Rpl_semi_sync_%s_wait_sessions|%d|0|Mysqlx_sessions|%d|0",
+            m, server.is_master, m, server.is_master, m, server.waiting, server.x_sessions);
 }
 
 static struct db_result *answer(void)
@@ -195,6 +196,9 @@ static void test_close_acknowledges_only_without_clients(void **state)
 {
     (void)state;
     assert_int_equal(close_with(1), VERB_WAIT);
+    server.x_sessions = 1;
+    assert_int_equal(close_with(0), VERB_WAIT);
+    server.x_sessions = 0;
     assert_int_equal(close_with(0), VERB_SEND);
     assert_string_equal(run.sql, "ACKNOWLEDGE 1\nbinlog.000003\n4711\nrepl\npass'word");
     assert_true(run.secret);
