@@ -59,6 +59,10 @@ void my_change_source(struct script *s, const char *channel, const char *user, c
     bool offers_tls = my_status(s, "Ssl_server_not_after")[0] != '\0';
     const char *source = words_for(s->facts, WORD_SOURCE);
 
+    if (s->facts->mysql.admins_write) { /* The applier is idle now, so it takes no time. */
+        script_guard(s);
+        text_add(&s->sql, "SET @regent_lifted = 1;\n" MY_RESTORE);
+    }
     script_guard(s);
     text_addf(&s->sql, "%s TO %s_HOST=", words_for(s->facts, WORD_CHANGE_SOURCE), source);
     text_add_sql(&s->sql, s->run->verb.source_host);

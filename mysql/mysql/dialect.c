@@ -40,8 +40,8 @@ static void store(struct script *s)
 {
     const struct verb *verb = &s->run->verb;
 
-    text_addf(&s->sql, "CALL regent.store_1(%llu, %llu, %llu);\n", (unsigned long long)verb->token,
-              (unsigned long long)verb->term, (unsigned long long)verb->epoch);
+    text_addf(&s->sql, "CALL regent.store_1(%llu, %llu, %llu, %d);\n", (unsigned long long)verb->token,
+              (unsigned long long)verb->term, (unsigned long long)verb->epoch, verb->kind == VERB_REVOKE);
 }
 
 static void make_reign(struct script *s)

@@ -56,11 +56,12 @@ static const struct procedure {
      " DECLARE CONTINUE HANDLER FOR 1205, 1213 BEGIN END; SET SESSION lock_wait_timeout = 1;"
      " IF @regent_lifted THEN SET GLOBAL super_read_only = @@GLOBAL.read_only; END IF;"
      " SET SESSION lock_wait_timeout = before_s; SET @regent_lifted = 0; END"},
+    /* Behind busy parallel workers super_read_only takes a second. An urgent caller leaves it to a later verb. */
     {"store_1",
-     "own_token BIGINT UNSIGNED, own_term BIGINT UNSIGNED, own_epoch BIGINT UNSIGNED" AS_CALLER
+     "own_token BIGINT UNSIGNED, own_term BIGINT UNSIGNED, own_epoch BIGINT UNSIGNED, is_urgent BOOL" AS_CALLER
      "BEGIN DECLARE EXIT HANDLER FOR SQLEXCEPTION BEGIN CALL restore_1(); RESIGNAL; END; CALL lift_1();"
      " UPDATE regent.fence SET token = own_token, term = own_term, epoch = GREATEST(epoch, own_epoch) WHERE id = 1;"
-     " CALL restore_1(); END"},
+     " IF is_urgent AND @@GLOBAL.gtid_owned <> '' THEN SET @regent_lifted = 0; END IF; CALL restore_1(); END"},
 };
 
 /* Before the procedures exist, an expression must do: it fails with error 1242 when the deadline has passed. A stale
