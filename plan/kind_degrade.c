@@ -77,13 +77,13 @@ static bool is_needed_acker_removed(const struct work *w, const struct fsm_reign
     return false;
 }
 
-/* True while readings may still show the commits that a lower k, or a further acker, has released. */
+/* True while readings may still show the commits that a lower k, or a further acker, has released. MySQL hears
+ * a new acker up to a second late, so they have often waited for HOPE_MS by then. */
 static bool is_just_relieved(const struct work *w)
 {
     const struct fsm_plan *last = work_newest_ended(w, fsm_plan_kind_none);
-    if (last == NULL || (last->kind != PLAN_COUNT && (last->kind != PLAN_ATTACH || !ackers_are_several(w)))) {
-        return false;
-    }
+    if (last == NULL || w->cluster->flavour != FLAVOUR_MYSQL) return false;
+    if (last->kind != PLAN_COUNT && last->kind != PLAN_ATTACH) return false;
     return evidence_has_older(w->cluster, w->in->view, work_since_ms(w, last));
 }
 
