@@ -100,8 +100,8 @@ static enum db_status status_of(const struct db_greeting *greeting)
 }
 
 /* Replaces the server's own text, which advises a FLUSH that is logged: on a replica, a transaction of its own. */
-static const char blocked[] = "this manager's host is blocked there after too many broken connections "
-                              "(max_connect_errors): run FLUSH LOCAL HOSTS on that server";
+static const char blocked[] = "this manager's host is blocked (max_connect_errors): run FLUSH LOCAL HOSTS there, on "
+                              "MySQL TRUNCATE performance_schema.host_cache";
 
 static void say_why(struct db_result *result, const struct db_greeting *greeting, const char *of_library)
 {

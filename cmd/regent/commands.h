@@ -225,7 +225,7 @@ enum option {
       "The managers keep the youngest 32 salvages: 1 MiB each at most, and 4 MiB together.")                          \
     X(run_salvage_show, "salvage show", "ID", 1, 1, 0, "print saved transactions as SQL, with the changed rows", "")  \
     X(run_salvage_export, "salvage export", "ID FILE", 2, 2, 0, "write saved transactions as a binary log file",      \
-      "FILE must not exist. mariadb-binlog reads it.")                                                                \
+      "FILE must not exist. mariadb-binlog or mysqlbinlog reads it.")                                                 \
     X(run_state_export, "state export", "", 0, 0, 0, "print the declarations of all clusters, for a backup",          \
       "One JSON object. It holds the declarations and the list of managers, no secrets and no history.")              \
     X(run_state_import, "state import", "FILE", 1, 1, 0, "declare the clusters of an export that are not declared",   \
