@@ -68,9 +68,11 @@ def judge(writer, master, table, until_us):
     """Returns (lost, errors). Errors count until the undone switchovers, which outlast a writer's 300 ms timeout."""
     rows = outage.read(writer.record)
     present = {row["seq"] for row in master.sql(f"SELECT seq FROM {table}")}
-    return (sum(status == "ack" and seq not in present for seq, _, _, status in rows),
-            sum(status != "ack" and (seq in present or status.split(":")[1] not in RETRIABLE)
-                for seq, at_us, _, status in rows if at_us <= until_us))
+    errors = [(seq, status) for seq, at_us, _, status in rows
+              if at_us <= until_us and status != "ack" and (seq in present or status.split(":")[1] not in RETRIABLE)]
+    for seq, status in errors[:5]:
+        note(f"  row {seq} of {table}: {status}, {'written' if seq in present else 'not written'}")
+    return sum(status == "ack" and seq not in present for seq, _, _, status in rows), len(errors)
 
 
 def measure(stage, runs):
