@@ -49,7 +49,8 @@ def test_demo_kept_and_stopped(tmp_path, flavour):
         assert regent.returncode == 0, regent.stderr
         assert len(processes_of(directory)) >= 3 + 3
         assert os.stat(directory).st_mode & 0o077 == 0
-        with pytest.raises(pymysql.OperationalError, match="Access denied"):
+        # MySQL gives an unknown account a random method of login, which may be one that it lacks.
+        with pytest.raises(pymysql.OperationalError, match="Access denied|Plugin .* is not loaded"):
             pymysql.connect(host="127.0.0.1", port=int(env["DB2_PORT"]), user="root")
     finally:
         stop = subprocess.run([binary("regent"), "demo", "stop", directory], capture_output=True, text=True)

@@ -55,6 +55,19 @@ def session(server, *statements):
     return cursor
 
 
+def first_missing(general_log, statements, flavour):
+    with open(general_log, errors="replace") as f:
+        rest = f.read()
+    for statement in statements:
+        if flavour == "mysql" and statement.startswith("CHANGE"):  # It logs its own wording of it.
+            statement = statement.replace("=", " = ").replace(", ", "...")
+        found = re.search(".*?".join(map(re.escape, statement.split(";")[0].split("..."))), rest)
+        if not found:
+            return statement
+        rest = rest[found.end():]
+    return None
+
+
 def assert_as_announced(stage, command):
     """Runs the command: each server gets the statements of the dry run, in their order."""
     dry = json.loads(stage.group.regent("--json", command, "shop", "--dry-run")[1])
@@ -63,15 +76,9 @@ def assert_as_announced(stage, command):
         server.sql(f"SET GLOBAL general_log_file = '{logs[server.name]}', GLOBAL general_log = 1")
     stage.group.regent(command, "shop", "--yes")
     assert [len(part["statements"]) >= 2 for part in dry["sql"]] == [True] * len(logs)
-    for part in dry["sql"]:
-        with open(logs[part["server"]], errors="replace") as f:
-            rest = f.read()
-        for statement in part["statements"]:
-            if stage.scene.flavour == "mysql" and statement.startswith("CHANGE"):  # It logs its own wording of it.
-                statement = statement.replace("=", " = ").replace(", ", "...")
-            found = re.search(".*?".join(map(re.escape, statement.split(";")[0].split("..."))), rest)
-            assert found, (part["server"], statement)
-            rest = rest[found.end():]
+    for part in dry["sql"]:  # A failover may end before the old master is closed.
+        asked = logs[part["server"]], part["statements"], stage.scene.flavour
+        wait_for(lambda: f"{part['server']} gets {first_missing(*asked)}", 20, lambda: not first_missing(*asked), 0.1)
     return dry
 
 
