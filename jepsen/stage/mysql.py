@@ -15,7 +15,8 @@ from jepsen.stage.scene import Failure, installed, version_of
 
 TITLE = "MySQL"
 OPTION_GROUP = "mysqld"
-ENVIRONMENT = {"MALLOC_ARENA_MAX": "2"}  # Else each of its forty threads keeps memory of its own.
+ENVIRONMENT = {"MALLOC_ARENA_MAX": "2",  # Else each of its forty threads keeps memory of its own.
+               "FAKETIME_FORCE_MONOTONIC_FIX": "0"}  # Else its timed waits spin under the harness's false clocks.
 STOP_SIGNAL = signal.SIGKILL  # As docs/servers.md demands.
 BY_GTID = "master_auto_position=1, get_master_public_key=1, master_retry_count=86400"
 BY_FILE = "master_auto_position=0, get_master_public_key=1"
