@@ -88,6 +88,9 @@ static void judge_boots_open(const struct checked *c, uint8_t server)
         return; /* A writable replica has a finding of its own. */
     }
     describe_origin(v, &f);
+    if (f.level == CHECK_YOU && is_on(&c->surveys[server].settings[SURVEY_READ_ONLY])) {
+        put(f.is, "super_read_only is OFF");
+    }
     if (f.level != CHECK_OK) {
         findings_add_option(&f, words_for(findings_facts(c, server), WORD_READ_ONLY), "1");
         findings_add_option(&f, words_for(findings_facts(c, server), WORD_SKIP_REPLICA_START), "1");
