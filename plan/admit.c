@@ -67,7 +67,7 @@ static const char *judge_gtid_strict(const struct judged *j)
 
 static const char *judge_plugins(const struct judged *j)
 {
-    return j->f->mysql.lacks_semi_sync ? "it lacks a semi-sync plugin: regent cluster check has the statements" : NULL;
+    return j->f->mysql.lacks_semi_sync ? "it " EVIDENCE_NO_PLUGIN : NULL;
 }
 
 /* Two clusters that manage one server would each close what the other opens. */

@@ -29,6 +29,7 @@ static const char *settings_problem(const struct work *w, const struct view_fact
     if (!f->supported) return "its version is not supported";
     if (!f->binlog_on) return "its binary log is off";
     if (!f->log_replica_updates) return ADVICE(f, "it does not log what it replicates (", ADVICE_LOG_UPDATES, ")");
+    if (evidence_lacks_plugin(w->cluster, f)) return "it " EVIDENCE_NO_PLUGIN;
     if (f->gtid_strict) return NULL;
     return w->cluster->flavour == FLAVOUR_MARIADB ? "gtid_strict_mode is off" : "gtid_mode is not ON";
 }
@@ -230,6 +231,7 @@ static bool can_acknowledge(const struct work *w, uint8_t server, uint8_t to)
     const struct view_channel *ch = first_channel(f);
     /* An acker attaches only after it has executed all that it received. */
     if (ch != NULL && (ch->delay_s > 0 || passing_applier_problem(f, ch) != NULL)) return false;
+    if (evidence_lacks_plugin(w->cluster, f)) return false;
     return f->supported && f->read_only && text_equal(f->identity, w->cluster->servers[server].identity);
 }
 

@@ -520,6 +520,7 @@ const char *diagnose_server(const struct fsm_cluster *cluster, const struct view
     if (s->identity[0] != '\0' && !text_equal(s->identity, facts->identity)) return "not the server that was enrolled";
     const char *trouble = channel_trouble(evidence_feed(cluster, facts));
     if (trouble != NULL) return trouble;
+    if (evidence_lacks_plugin(cluster, facts)) return EVIDENCE_NO_PLUGIN;
     bool is_acker = fsm_set_has(fsm_reign_awaited(cluster, reign), server);
     if (is_acker && !facts->replica_on) return "an acker that does not acknowledge";
     if (!is_acker && facts->replica_enabled && cluster->plan == 0) { /* A plan may be about to make it one. */

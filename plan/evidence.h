@@ -60,4 +60,11 @@ const struct view_channel *evidence_feed(const struct fsm_cluster *cluster, cons
 /* Splits "host:port" ("[v6]:port" too). Returns false, with host empty and port 0, when it has another shape. */
 bool evidence_address(const char *address, char host[FSM_ADDRESS_SIZE], uint16_t *port);
 
+/* True when a server with these facts can neither acknowledge nor wait for an acker, and its cluster needs that. */
+static inline bool evidence_lacks_plugin(const struct fsm_cluster *cluster, const struct view_facts *facts)
+{
+    return facts->mysql.lacks_semi_sync && cluster->durability != DURABILITY_ASYNC;
+}
+#define EVIDENCE_NO_PLUGIN "lacks a semi-sync plugin: regent cluster check has the statements"
+
 #endif

@@ -45,6 +45,7 @@ static bool is_ready(const struct work *w, uint8_t server)
     const struct view_observation *o = evidence_self(w->in->view, server);
     const struct view_channel *ch = evidence_channel_from(w->cluster, &o->facts, w->cluster->master);
     if (!evidence_reached(w->cluster, w->in->view, server) || ch == NULL || o->facts.channels_n != 1) return false;
+    if (evidence_lacks_plugin(w->cluster, &o->facts)) return false;
     if (ch->io != VIEW_IO_YES || !ch->applier || !ch->gtid || !o->facts.relay_durable) return false;
     return ch->lag_ms >= 0 && ch->lag_ms <= BEHIND_MS;
 }

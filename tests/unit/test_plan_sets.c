@@ -24,6 +24,7 @@ static struct world *w;
 static struct {
     const char *written, *retrieved;
     bool is_unseen; /* No probe shows them before a verb has. */
+    bool lacks_plugin;
 } more[4];
 
 static void translate(char position[FSM_GTID_SIZE], uint8_t server, bool has_more)
@@ -48,6 +49,7 @@ static void translate_facts(struct view_facts *f, uint8_t server)
     f->applied[0] = '\0';
     (void)TEXT_COPY(f->mysql.uuid, uuids[server]);
     f->mysql.acks_n = 1;
+    f->mysql.lacks_semi_sync = more[server].lacks_plugin;
     if (f->channels_n > 0) (void)TEXT_COPY(ch->source_uuid, uuids[ch->source_server_id - 1]);
     if (is_seen && more[server].retrieved != NULL) (void)TEXT_COPY(ch->retrieved, more[server].retrieved);
 }
@@ -378,6 +380,20 @@ static void long_sets_are_shown_by_their_difference(void **arg)
     assert_string_equal(gtid_brief("0-1-5,1-1-7", "0-1-5").text, "0-1-5,1-1-7");
 }
 
+/* A rebuild from a dump loses the plugins that INSTALL PLUGIN had loaded. */
+static void replica_without_plugins_is_reported_and_never_chosen(void **arg)
+{
+    (void)arg;
+    struct fsm_cluster *c = begin(true);
+    more[2].lacks_plugin = true;
+    run(100);
+    assert_has(diagnose_server(c, w->view, 2), "lacks a semi-sync plugin");
+    kill_master(false);
+    run(3000);
+    assert_int_equal(c->master, 1);
+    assert_int_equal(fsm_reign_current(c)->ackers, FSM_BIT(3));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -396,6 +412,7 @@ int main(void)
         cmocka_unit_test_teardown(master_that_can_be_closed_needs_no_confirmation, end),
         cmocka_unit_test_teardown(master_that_is_lost_before_it_is_closed_is_not_fenced, end),
         cmocka_unit_test_teardown(new_host_needs_its_own_confirmation, end),
+        cmocka_unit_test_teardown(replica_without_plugins_is_reported_and_never_chosen, end),
         cmocka_unit_test(long_sets_are_shown_by_their_difference),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
