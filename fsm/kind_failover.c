@@ -98,7 +98,7 @@ static fsm_set apply_needs(const struct fsm_step_context *s)
 
 static fsm_set catch_up_needs(const struct fsm_step_context *s)
 {
-    fsm_set holder = fsm_holder_is_dispensable(s->plan) ? 0 : fsm_set_one(s->plan->holder);
+    fsm_set holder = fsm_holder_is_dispensable(s->cluster, s->plan) ? 0 : fsm_set_one(s->plan->holder);
 
     return holder | fsm_set_one(s->plan->to);
 }

@@ -58,13 +58,15 @@ fsm_set fsm_given_up_ackers(const struct fsm_cluster *cluster, const struct fsm_
     return ackers & ~revoked;
 }
 
-bool fsm_holder_is_dispensable(const struct fsm_plan *plan)
+bool fsm_holder_is_dispensable(const struct fsm_cluster *cluster, const struct fsm_plan *plan)
 {
     if (plan->accept_loss && plan->by_operator) return true;
     for (uint8_t i = 0; i < plan->ended_reigns_n; i++) {
         const struct fsm_reign *reign = &plan->ended_reigns[i];
 
         if (reign->master == plan->to) continue;
+        /* One of several ackers may have restarted without ending the proof; and SIGTERM answers without any. */
+        if (reign->k > 1 || !fsm_fences_by_acks(cluster, reign->master)) return false;
         if (!reign->lossless || !fsm_set_has(reign->ackers, plan->to) || fsm_set_count(reign->ackers) != reign->k) {
             return false;
         }

@@ -476,9 +476,8 @@ fsm_set fsm_given_up_ackers(const struct fsm_cluster *cluster, const struct fsm_
 /* Replicas that a switchover may have attached to its candidate (fsm_reign.is_prepared). */
 fsm_set fsm_prepared_ackers(const struct fsm_cluster *cluster);
 /* True when the plan may continue without its holder, and give up transactions that only the holder has: the candidate
- * itself has all acknowledged writes, because it is in A and every member of A had to have them (|A| = k, A4); or loss
- * is accepted. */
-bool fsm_holder_is_dispensable(const struct fsm_plan *plan);
+ * itself has all acknowledged writes, because it was the only acker (A4); or loss is accepted. */
+bool fsm_holder_is_dispensable(const struct fsm_cluster *cluster, const struct fsm_plan *plan);
 /* Why its part in a reign keeps 'server' from being removed, and what to do: a static text, or NULL. Being an acker of
  * the current reign does not count: plans end that. */
 const char *fsm_removal_problem(const struct fsm_cluster *cluster, uint8_t server, uint32_t leaving);

@@ -93,7 +93,7 @@ static bool has_hung_up(struct work *w)
 static void leave_holder(struct work *w)
 {
     uint8_t holder = w->plan->holder;
-    if (!fsm_holder_is_dispensable(w->plan) || holder == w->cluster->master) {
+    if (!fsm_holder_is_dispensable(w->cluster, w->plan) || holder == w->cluster->master) {
         MARK(holder_needed);
         struct text reason = work_fail(w);
         bool is_purged = failover_is_refused(w, w->plan->to, VERB_CATCH_UP);

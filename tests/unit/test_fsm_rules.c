@@ -218,23 +218,26 @@ static void a_holder_is_left_only_when_the_candidate_proves_all(void **arg)
     struct fsm_plan plan = {.to = DB2, .ended_reigns_n = 1};
     struct fsm_reign reign = two_ackers();
 
+    struct fsm_cluster cluster = {.flavour = FLAVOUR_MYSQL};
     reign.ackers = FSM_BIT(DB2);
     plan.ended_reigns[0] = reign;
-    assert_true(fsm_holder_is_dispensable(&plan));
+    assert_false(fsm_holder_is_dispensable(&cluster, &plan));
+    cluster.servers[DB1].ends_by_kill = true;
+    assert_true(fsm_holder_is_dispensable(&cluster, &plan));
     plan.ended_reigns[0].ackers = FSM_BIT(DB3); /* Another one acknowledged. */
-    assert_false(fsm_holder_is_dispensable(&plan));
+    assert_false(fsm_holder_is_dispensable(&cluster, &plan));
     plan.ended_reigns[0].ackers = FSM_BIT(DB2) | FSM_BIT(DB3); /* Either of them may have. */
-    assert_false(fsm_holder_is_dispensable(&plan));
+    assert_false(fsm_holder_is_dispensable(&cluster, &plan));
     plan.ended_reigns[0] = reign;
     plan.ended_reigns[0].lossless = false;
-    assert_false(fsm_holder_is_dispensable(&plan));
+    assert_false(fsm_holder_is_dispensable(&cluster, &plan));
     plan.ended_reigns[0].master = DB2; /* Its own reign: it holds what it wrote. */
-    assert_true(fsm_holder_is_dispensable(&plan));
+    assert_true(fsm_holder_is_dispensable(&cluster, &plan));
     plan.ended_reigns[0].master = DB1;
     plan.accept_loss = true; /* Nobody but an operator accepts it. */
-    assert_false(fsm_holder_is_dispensable(&plan));
+    assert_false(fsm_holder_is_dispensable(&cluster, &plan));
     plan.by_operator = true;
-    assert_true(fsm_holder_is_dispensable(&plan));
+    assert_true(fsm_holder_is_dispensable(&cluster, &plan));
 }
 
 /* --- plans --- */

@@ -385,6 +385,22 @@ static void lossless_failover_waits_for_k(void **state)
     assert_reign(DB2, 2, A3 | A4);
 }
 
+static void restarted_candidate_needs_its_holder(void **state)
+{
+    (void)state;
+    begin(3, DURABILITY_PREFER_LOSSLESS);
+    w->servers[DB2].slow_applier = true;
+    world_write(&w->servers[DB1], 7);
+    run(WORLD_TICK_MS);
+    world_restart_and_forget(&w->servers[DB2]);
+    lose(DB1);
+    const struct fsm_plan *plan = run_until(PLAN_FAILOVER, STEP_CATCH_UP);
+    lose(DB3);
+    run(15000);
+    assert_non_null(strstr(plan->reason, "db2 cannot fetch what only db3 has"));
+    assert_true(w->servers[DB2].read_only);
+}
+
 static void one_acker_of_three_proves_nothing(void **state)
 {
     (void)state;
@@ -483,6 +499,7 @@ int main(void)
         T(master_and_one_acker_are_lost),
         T(failover_lowers_k_where_allowed),
         T(lossless_failover_waits_for_k),
+        T(restarted_candidate_needs_its_holder),
         T(one_acker_of_three_proves_nothing),
         T(partner_that_does_not_attach_is_replaced),
         T(partner_takes_the_place_of_the_first_acker),
