@@ -92,6 +92,14 @@ static void judge_tail(const struct work *w, struct returning *r)
     if (s->tail.doubt[0] != '\0' && !s->is_undone) hinder(r, RETURNING_DISCARD, answered, s->tail.doubt);
 }
 
+/* A later failover has accepted a loss. MariaDB refuses such a replica itself. */
+static bool is_target_lost(const struct work *w, const struct returning *r)
+{
+    const struct view_facts *m = &evidence_self(w->in->view, w->cluster->master)->facts;
+    if (w->cluster->flavour == FLAVOUR_MARIADB || !m->set || m->read_only) return false;
+    return !position_contains(w->cluster->flavour, m->binlog, r->end->target);
+}
+
 static void judge_data(const struct work *w, struct returning *r)
 {
     const struct view_facts *f = r->facts;
@@ -102,6 +110,8 @@ static void judge_data(const struct work *w, struct returning *r)
     if (!position_contains(flavour, position, r->end->target)) {
         hinder(r, RETURNING_REBUILD, "it lost transactions that it wrote as master, and a replica skips those with its "
                                      "own server_id", "");
+    } else if (is_target_lost(w, r)) {
+        hinder(r, RETURNING_REBUILD, "it has transactions that were lost with its successor", "");
     } else if (!position_contains(flavour, r->end->target, position) && !MUTANT(rejoin_ahead)) {
         judge_tail(w, r);
     }
