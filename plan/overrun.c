@@ -4,6 +4,7 @@
 #include "fsm/kind.h"
 #include "fsm/salvage.h"
 #include "plan/choose.h"
+#include "plan/errant.h"
 #include "plan/evidence.h"
 #include "plan/filter.h"
 #include "plan/position.h"
@@ -82,21 +83,27 @@ static bool has_gtid_of(const char *position, const struct fsm_salvage *s)
            position_lacks(FLAVOUR_MYSQL, s->tail.after, s->tail.until);
 }
 
-/* A MySQL server uses the GTIDs of its undone tail again, the first one for the row of its next reign, which plan 'p'
- * begins. A replica that has that tail, and reconnects only then, skips those transactions, and so lacks that row. */
-static bool has_skipped(const struct work *w, const struct view_facts *f, const struct fsm_plan *p)
+/* A MySQL server uses the GTIDs of its undone tail again, in the reign that plan 'p' begins. True when 'position' has
+ * one of them, old or new. */
+static bool has_reused(const struct work *w, const char *position, const struct fsm_plan *p)
 {
     const struct fsm_state *state = w->in->state;
     if (p->token == 0 || p->cluster != w->in->cluster || !fsm_plan_moves_master(p)) return false;
-    if (p->ended_reigns_n == 0 || p->epoch + EPOCHS_SEEN <= w->cluster->epoch) return false;
-    if (!filter_lacks_reign(w, f, p->epoch)) return false;
     for (const struct fsm_salvage *s = state->salvages; s < state->salvages + state->salvages_n; s++) {
         if (!s->is_undone || s->id > p->token || !text_equal(s->cluster, w->cluster->name)) continue;
-        if (!text_equal(s->server, work_name(w, p->to)) || has_gtid_of(p->target, s)) continue;
-        if (!position_contains(FLAVOUR_MYSQL, p->target, s->tail.after)) continue;
-        if (position_contains(FLAVOUR_MYSQL, f->executed, p->target) && has_gtid_of(f->executed, s)) return true;
+        if (p->ended_reigns_n == 0 || !text_equal(s->server, work_name(w, p->to))) continue;
+        if (has_gtid_of(p->target, s) || !position_contains(FLAVOUR_MYSQL, p->target, s->tail.after)) continue;
+        if (has_gtid_of(position, s)) return true;
     }
     return false;
+}
+
+/* The first of them is the row of that reign. A replica that has the tail, and reconnects only then, skips those
+ * transactions, and so lacks that row. */
+static bool has_skipped(const struct work *w, const struct view_facts *f, const struct fsm_plan *p)
+{
+    if (p->epoch + EPOCHS_SEEN <= w->cluster->epoch || !filter_lacks_reign(w, f, p->epoch)) return false;
+    return has_reused(w, f->executed, p) && position_contains(FLAVOUR_MYSQL, f->executed, p->target);
 }
 
 static char *quarantine(struct work *w, uint8_t server)
@@ -120,6 +127,34 @@ static bool set_aside_for_good(struct work *w, uint8_t server)
                            "regent server rejoin %s %s --rebuild", work_name(w, p->to), w->cluster->name,
                   work_name(w, server));
         WORK_WHY(w, "%s has skipped transactions of %s", work_name(w, server), work_name(w, p->to));
+        return true;
+    }
+    return false;
+}
+
+/* The new transactions come after the target of that promotion, so a server without the target has the old ones. */
+static const struct fsm_plan *find_reuse(const struct work *w, uint8_t server)
+{
+    for (const struct fsm_plan *p = w->in->state->plans; p < w->in->state->plans + FSM_PLANS_MAX; p++) {
+        if (!has_reused(w, facts_of(w, server)->executed, p)) continue;
+        if (!position_contains(FLAVOUR_MYSQL, facts_of(w, w->cluster->master)->binlog, p->target)) continue;
+        if (!position_contains(FLAVOUR_MYSQL, choose_received(w, server), p->target)) return p;
+    }
+    return NULL;
+}
+
+bool overrun_keep_out(struct work *w)
+{
+    if (w->cluster->flavour != FLAVOUR_MYSQL || w->in->state->salvages_n == 0) return false;
+    for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
+        const struct fsm_server *s = &w->cluster->servers[i];
+        if (i == w->cluster->master || s->maintenance || !fsm_set_has(choose_reached(w), i)) continue;
+        const struct fsm_plan *p = s->state == SERVER_MEMBER || errant_is_quarantined(s) ? find_reuse(w, i) : NULL;
+        if (p == NULL || p->to == i || overrun_find(w, i) != NULL || !work_is_read_since(w, i)) continue;
+        struct text reason = text_on(quarantine(w, i), FSM_TEXT_SIZE);
+        text_addf(&reason, "it has transactions that were undone on %s, and would skip new ones with the same GTIDs: "
+                           "regent server rejoin %s %s --rebuild", work_name(w, p->to), w->cluster->name, s->name);
+        WORK_WHY(w, "%s would skip transactions of %s", s->name, work_name(w, p->to));
         return true;
     }
     return false;

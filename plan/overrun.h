@@ -17,4 +17,8 @@ bool overrun_set_aside(struct work *w);
 /* The failover that its quarantine names; NULL: it has another reason, or that plan is not listed any more. */
 const struct fsm_plan *overrun_recall(const struct work *w, uint8_t server);
 
+/* Quarantines for good a MySQL replica whose part of a tail Regent cannot undo, once the GTIDs are used again: it would
+ * look sound then. True when it proposed. */
+bool overrun_keep_out(struct work *w);
+
 #endif

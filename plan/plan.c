@@ -15,6 +15,7 @@
 #include "plan/filter.h"
 #include "plan/kind.h"
 #include "plan/maintenance.h"
+#include "plan/overrun.h"
 #include "plan/promoted.h"
 #include "plan/proof.h"
 #include "plan/restarted.h"
@@ -105,6 +106,7 @@ static void begin(struct work *w)
 {
     const struct diagnosis *d = &w->update->diagnosis;
     if (w->cluster->epoch != 0 && filter_set_aside(w)) return;
+    if (is_master_open(d->row) && overrun_keep_out(w)) return;
     if (is_master_open(d->row) && (ahead_set_aside(w) || errant_set_aside(w) || errant_release(w))) return;
     if (is_master_read(d->row) && proof_withdraw(w)) return;
     if (switchover_begin_back(w) || restarted_begin(w)) return;
