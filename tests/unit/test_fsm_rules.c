@@ -19,7 +19,7 @@ static void f1_needs_enough_ackers_that_lost_nothing(void **arg)
 {
     (void)arg;
     const fsm_set both = FSM_BIT(DB2) | FSM_BIT(DB3);
-    struct fsm_cluster cluster = {.epoch = 5};
+    struct fsm_cluster cluster = {.flavour = FLAVOUR_MARIADB, .epoch = 5};
     struct fsm_reign reign = two_ackers();
     uint64_t started_s[FSM_SERVERS_MAX] = {0, 1001, 1002};
 
@@ -39,7 +39,7 @@ static void f1_proves_nothing_without_acknowledgements(void **arg)
 {
     (void)arg;
     const fsm_set both = FSM_BIT(DB2) | FSM_BIT(DB3);
-    struct fsm_cluster cluster = {.epoch = 5};
+    struct fsm_cluster cluster = {.flavour = FLAVOUR_MARIADB, .epoch = 5};
     uint64_t started_s[FSM_SERVERS_MAX] = {0, 1001, 1002};
     struct fsm_reign reign = two_ackers();
 
@@ -73,7 +73,7 @@ static void only_ackers_of_that_incarnation_are_intact(void **arg)
 /* The end of REVOKE, as the leader tells it in 'c'. */
 static bool is_proven(const struct fsm_reign *reign, const struct fsm_cmd_plan_step *c)
 {
-    struct fsm_cluster cluster = {.epoch = 5};
+    struct fsm_cluster cluster = {.flavour = FLAVOUR_MARIADB, .epoch = 5};
     struct fsm_plan plan = {.from = DB1};
     struct fsm_step_context s = {.cluster = &cluster, .plan = &plan, .c = c};
 
@@ -115,7 +115,7 @@ static void one_unproven_reign_makes_an_unproven_promotion(void **arg)
     (void)arg;
     static struct fsm_cmd_plan_step c;
     static struct fsm_plan plan;
-    struct fsm_cluster cluster = {.epoch = 5, .servers_n = 4, .reigns_n = 2};
+    struct fsm_cluster cluster = {.flavour = FLAVOUR_MARIADB, .epoch = 5, .servers_n = 4, .reigns_n = 2};
     static struct fsm_state state;
     struct fsm_apply apply = {.state = &state};
     struct fsm_step_context s = {.a = &apply, .cluster = &cluster, .plan = &plan, .c = &c};
@@ -147,7 +147,7 @@ static void one_unproven_reign_makes_an_unproven_promotion(void **arg)
 static void a_reign_absorbs_the_one_before(void **arg)
 {
     (void)arg;
-    struct fsm_cluster cluster = {.epoch = 5, .servers_n = 4};
+    struct fsm_cluster cluster = {.flavour = FLAVOUR_MARIADB, .epoch = 5, .servers_n = 4};
     struct fsm_reign older = two_ackers(), newer = two_ackers();
 
     older.ackers = FSM_BIT(DB3) | FSM_BIT(DB4);
