@@ -140,6 +140,23 @@ static enum fsm_code ask_switchover(void)
 
 /* --- while the master works --- */
 
+static void declaration_needs_mysql_and_version_2(void **state)
+{
+    (void)state;
+    declare(3, DURABILITY_LOSSLESS);
+    command.kind = CMD_CLUSTER_SET;
+    command.u.cluster_set = (struct fsm_cmd_cluster_set){
+        .create = true,
+        .spec = {.name = "bank", .flavour = FLAVOUR_MARIADB, .durability = DURABILITY_LOSSLESS, .acks_n = 2,
+                 .probe_ms = 500, .timeout_ms = 1000, .servers_n = 3,
+                 .servers = {{"a", "a:1", ROLE_MASTER}, {"b", "b:1", ROLE_BACKUP}, {"c", "c:1", ROLE_REPLICA}}}};
+    assert_int_equal(fsm_command_needs(&command), 2);
+    assert_refused(FSM_INVALID);
+    command.u.cluster_set.spec.flavour = FLAVOUR_MYSQL;
+    assert_int_equal(world_propose(w, &command), FSM_OK);
+    assert_int_equal(fsm_cluster_find(w->state, "bank")->acks_n, 2);
+}
+
 static void running_ackers_are_adopted_as_they_are(void **state)
 {
     (void)state;
@@ -482,6 +499,7 @@ int main(void)
 {
 #define T(name) cmocka_unit_test_teardown(name, teardown)
     const struct CMUnitTest tests[] = {
+        T(declaration_needs_mysql_and_version_2),
         T(running_ackers_are_adopted_as_they_are),
         T(declared_k_is_followed_both_ways),
         T(higher_k_waits_for_the_ackers),
