@@ -99,6 +99,7 @@ const struct dialect dialect_mariadb = {
         .is_client = MARIADB_CLIENTS,
         .is_dump = "COMMAND = 'Binlog Dump'",
         /* The end of a committing session would answer OK to its group without an ack (sim/FACTS.md SS-6). */
+        .is_control = DIALECT_SAME_USER,
         .is_not_committing = "IFNULL(STATE, '') NOT IN ('Commit', 'Waiting for semi-sync ACK from slave')",
         .is_frozen = "STATE = 'Waiting for backup lock'",
         .is_slow = "TIME_MS >= 100",

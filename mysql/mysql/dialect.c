@@ -90,6 +90,7 @@ const struct dialect dialect_mysql = {
     .sessions = {
         .is_client = MY_CLIENTS,
         .is_dump = "COMMAND IN ('Binlog Dump', 'Binlog Dump GTID')",
+        .is_control = DIALECT_SAME_USER " AND IS_USED_LOCK(" MY_PROBE_LOCK("ID") ") IS NULL",
         .is_not_committing = MY_NOT_COMMITTING,
         .is_frozen = "STATE = 'Waiting for global read lock'",
         .is_slow = "IFNULL(STATE, '') <> 'Waiting for global read lock'", /* The list counts whole seconds only. */

@@ -15,6 +15,10 @@ extern const struct dialect dialect_mysql;
  * and skips the rest of the line; an older one skips two comments. */
 #define MY_SINCE(since, newer, older) "/*!" #since " " newer " # */ " older " /*\n*/"
 
+/* Inside probe_1 a session is listed under the definer, the control account. So a session that only probes holds a
+ * user lock of this name, and is not ended with the control sessions. */
+#define MY_PROBE_LOCK(id) "CONCAT('regent.probe.', " id ")"
+
 /* Members of flavour_mysql and dialect_mysql (probe.c, outline.c). */
 void probe_mysql_write(struct text *sql);
 void probe_mysql_write_binlog(struct text *sql);

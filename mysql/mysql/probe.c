@@ -63,10 +63,13 @@ static const char ask_fence[] =
 
 static const char ask_procedure[] = ";\nCALL regent.probe_1()";
 
+static const char mark_session[] = "SET @regent = IFNULL(IS_USED_LOCK(" MY_PROBE_LOCK("CONNECTION_ID()") "),"
+                                   " GET_LOCK(" MY_PROBE_LOCK("CONNECTION_ID()") ", 0));\n";
+
 static void write_with(struct text *sql, const char *question)
 {
-    text_addf(sql, PROBE_VERSION "%s%s%s%s%s%s", ask_variables, ask_status, ask_heartbeats, question, ask_fence,
-              ask_procedure);
+    text_addf(sql, PROBE_VERSION "%s%s%s%s%s%s%s", mark_session, ask_variables, ask_status, ask_heartbeats, question,
+              ask_fence, ask_procedure);
 }
 
 void probe_mysql_write(struct text *sql)

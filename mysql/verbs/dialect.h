@@ -8,10 +8,13 @@
 /* Where the executed position is relative to a target. PAST: waiting will not help. */
 enum script_place { PLACE_BEFORE, PLACE_AT, PLACE_PAST };
 
+#define DIALECT_SAME_USER "USER = (SELECT USER FROM information_schema.PROCESSLIST WHERE ID = CONNECTION_ID())"
+
 /* Conditions on a row of information_schema.PROCESSLIST. */
 struct dialect_sessions {
     const char *is_client; /* Dump threads are none: they write nothing, and end with their receivers. */
     const char *is_dump;
+    const char *is_control;
     const char *is_not_committing;
     const char *is_frozen; /* It waits for the lock of a freeze. */
     const char *is_slow;   /* It may have held up a freeze. */

@@ -118,7 +118,7 @@ void script_kill(struct script *s, const char *where)
 void script_take_lock(struct script *s)
 {
     if (MUTANT(no_lock)) return;
-    script_kill(s, "USER = (SELECT USER FROM information_schema.PROCESSLIST WHERE ID = CONNECTION_ID())");
+    script_kill(s, s->dialect->sessions.is_control);
     script_signal_unless(s, "GET_LOCK('regent.control', 1) <=> 1", GUARD_LOCK_BUSY);
     script_signal_unless(s, "GET_LOCK('regent.close', 1) <=> 1", GUARD_LOCK_BUSY);
     text_add(&s->sql, "SET @released = RELEASE_LOCK('regent.close');\n");

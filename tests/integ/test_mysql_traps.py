@@ -287,3 +287,24 @@ def test_backup_lock_on_the_candidate_is_ended(pair):
     assert error_of(job, "LOCK INSTANCE FOR BACKUP") == 0
     pair.fault("kill")
     end_failover(pair)
+
+
+@pytest.mark.mysql_in_full
+def test_probe_inside_its_procedure_is_no_control_session(pair):
+    """It was ended as one, and the failover passed over a backup that the leader could not read for a moment."""
+    old, new = set_up(pair)
+    listed = "FROM information_schema.PROCESSLIST WHERE"
+    wait_for("each manager has marked its probe session", 20,
+             lambda: new.value(f"COUNT(*) {listed} IS_USED_LOCK(CONCAT('regent.probe.', ID)) = ID") == 3)
+    old.sql("CREATE DEFINER = 'regent-control'@'%' PROCEDURE regent.slow() DO SLEEP(100)")
+    pair.cluster.wait_caught_up(old, [new])
+    probe = new.connect("regent", pair.cluster.secrets["probe_password"], timeout=120)
+    probe.query("DO GET_LOCK(CONCAT('regent.probe.', CONNECTION_ID()), 0)")
+    with concurrent.futures.ThreadPoolExecutor() as pool:
+        answer = pool.submit(error_of, probe, "CALL regent.slow()")
+        wait_for("it is listed under the definer", 20,
+                 lambda: new.value(f"USER {listed} ID = {probe.thread_id()}") == "regent-control")
+        pair.fault("kill")
+        pair.wait_replaced()
+        assert not answer.done()
+        new.kill()
