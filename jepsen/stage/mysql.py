@@ -27,7 +27,7 @@ CHANNEL_NAME = "Channel_Name"
 RECEIVED = "Retrieved_Gtid_Set"
 CLOSED = "super_read_only"
 
-# The blocks are those of mariadb.py. "loose": not all versions have it.
+# The blocks are those of mariadb.py. "loose": not all versions have it. Doublewrite stays on: SIGKILL can tear a page.
 SETTINGS = """\
 sync_binlog=1
 innodb_flush_log_at_trx_commit=1
@@ -60,7 +60,7 @@ loose_innodb_log_file_size=8M
 loose_innodb_redo_log_capacity=16M
 loose_innodb_log_writer_threads=0
 innodb_log_spin_cpu_pct_hwm=0
-innodb_doublewrite=0
+loose_innodb_doublewrite_pages=16
 innodb_use_native_aio=0
 innodb_read_io_threads=1
 innodb_write_io_threads=1
