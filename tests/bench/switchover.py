@@ -31,7 +31,7 @@ PERIODS_MS = [int(ms) for ms in (os.environ.get("PERIODS_MS") or "5,30,30,30").s
 P50_MS = 60 if FLAVOUR == "mysql" else 40  # Not with two servers, where no acker can attach in advance.
 MAX_MS = 250
 UNDONE_MS = 1000
-RETRIABLE = {"1290", "1317", "1927", "2006", "2013"}
+RETRIABLE = {"1290", "1317", "1927", "2006", "2013", "2061"}  # 2061: ended during a login by caching_sha2_password.
 
 
 def write(writer, rows):
