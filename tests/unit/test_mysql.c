@@ -241,6 +241,23 @@ static void test_relay_log_is_never_dropped(void **state)
     assert_true(run.outcome.stuck && run.outcome.state == VERB_STATE_FAILED);
 }
 
+/* This server's count stays 1. */
+static void test_count_must_show(void **state)
+{
+    (void)state;
+    server.is_master = true;
+    begin(VERB_COUNT);
+    run.verb.k = 2;
+    assert_int_equal(step(answer()), VERB_SEND);
+    assert_non_null(strstr(run.sql, "_count = 2;"));
+    assert_int_equal(step(answer()), VERB_END);
+    assert_non_null(strstr(run.outcome.error, "the count does not show"));
+    begin(VERB_REIGN_ROW);
+    run.verb.k = 2;
+    assert_int_equal(step(answer()), VERB_END);
+    assert_non_null(strstr(run.outcome.error, "set to wait for 1"));
+}
+
 static void test_enrolment_refuses_before_it_writes(void **state)
 {
     static const char *const cases[][2] = {
@@ -336,6 +353,7 @@ int main(void)
         cmocka_unit_test_setup(test_close_acknowledges_only_without_clients, reset),
         cmocka_unit_test_setup(test_procedures_are_installed_once, reset),
         cmocka_unit_test_setup(test_relay_log_is_never_dropped, reset),
+        cmocka_unit_test_setup(test_count_must_show, reset),
         cmocka_unit_test_setup(test_enrolment_refuses_before_it_writes, reset),
         cmocka_unit_test_setup(test_golden_enrolment, reset),
         cmocka_unit_test_setup(test_golden_versions, reset),
