@@ -347,7 +347,12 @@ bool errant_report(const struct fsm_state *state, const struct fsm_cluster *clus
         if (!errant_is_in(&w, choose_received(&w, server))) return false;
         if (read_master(&w) != NULL && !is_certain(&w, server, read_master(&w))) return false;
     }
-    if (!has_unknown(&w, choose_received(&w, server))) return false;
+    if (!has_unknown(&w, choose_received(&w, server))) {
+        if (!errant_is_quarantined(&cluster->servers[server]) || is_replica(&w, server)) return false;
+        text_addf(t, "%s, and the leader does not read it as a replica now: bring it back, or rebuild it",
+                  cluster->servers[server].reason);
+        return true;
+    }
     text_add(t, ERRANT_REASON " (");
     errant_add(&w, choose_received(&w, server), t);
     text_add(t, "), so it is neither promoted nor made an acker: ");
