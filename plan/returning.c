@@ -11,6 +11,7 @@
 #include "fsm/positions.h"
 #include "lib/base/mutant.h"
 #include "plan/advice.h"
+#include "plan/errant.h"
 #include "plan/evidence.h"
 #include "plan/filter.h"
 #include "plan/overrun.h"
@@ -138,6 +139,8 @@ static void judge_channel(const struct work *w, struct returning *r)
                "");
     } else if (position_has_own(w->cluster->flavour, f->binlog, foreign, f)) {
         hinder(r, RETURNING_REBUILD, "it was written to after it became a replica", "");
+    } else if (errant_is_in(w, f->executed)) {
+        hinder(r, RETURNING_REBUILD, "it has replicated transactions that the present master lacks", "");
     } else if (passing_source_refuses(f->channels[0].io_errno)) {
         hinder(r, RETURNING_COMMAND, "the master refuses it as a replica: it lacks the last transaction of this "
                                      "server, or has purged what came after it", "");
