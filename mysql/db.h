@@ -35,6 +35,7 @@ struct db_endpoint {
     char password[256];      /* From a file or a my.cnf group; wiped by db_close(). */
     char tls_ca[256];        /* Non-empty: TLS with verification of the server against this CA. */
     char tls_cert[256], tls_key[256];
+    bool tls_is_demanded;        /* The server has refused a login in the clear: TLS also without tls_ca. */
     bool tls_verify_host;        /* False: only the CA is checked. libmariadb 3.4 and later always checks both. */
     uint32_t connect_timeout_ms; /* Of the TCP connect. The greeting of a server that accepted it may take longer. */
     char program[64];            /* Connection attribute program_name. */

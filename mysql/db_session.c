@@ -21,6 +21,8 @@ enum {
     BROKEN_MAX_MS = 300000,      /* up to this. */
 };
 
+enum { SECURE_TRANSPORT_REQUIRED = 3159 }; /* Error of a server with require_secure_transport. */
+
 /* Plugins that do not send the password in clear text; dialog and mysql_clear_password would (ecosystem.md §3). */
 static const char *const AUTH_PLUGINS = "mysql_native_password,client_ed25519,caching_sha2_password,parsec";
 
@@ -53,7 +55,8 @@ static void set_tls(MYSQL *mysql, const struct db_endpoint *endpoint, bool is_st
 {
     my_bool is_wanted = endpoint->tls_ca[0] != '\0' && !is_stranger;
     my_bool must_verify_host = is_wanted && (endpoint->tls_verify_host || library_checks_host_with_ca());
-    set(mysql, MYSQL_OPT_SSL_ENFORCE, &is_wanted);
+    my_bool is_enforced = is_wanted || (endpoint->tls_is_demanded && !is_stranger);
+    set(mysql, MYSQL_OPT_SSL_ENFORCE, &is_enforced);
     set(mysql, MYSQL_OPT_SSL_VERIFY_SERVER_CERT, &must_verify_host);
     if (!is_wanted) return;
     set(mysql, MYSQL_OPT_SSL_CA, endpoint->tls_ca);
@@ -195,6 +198,12 @@ bool db_session_connect(struct db_session *session, struct db_conn *conn, struct
         return false;
     }
     MYSQL *mysql = log_in(conn, false, &greeting, result);
+    if (mysql == NULL && result->code == SECURE_TRANSPORT_REQUIRED && !conn->endpoint.tls_is_demanded) {
+        conn->endpoint.tls_is_demanded = true;
+        *result = (struct db_result){0};
+        mysql = log_in(conn, false, &greeting, result);
+    }
+    if (mysql == NULL) conn->endpoint.tls_is_demanded = false; /* The server may come back without TLS. */
     bool is_broken = mysql == NULL && greeting.is_heard && db_is_client_error(result->code);
     if (is_broken) note_broken(conn, result);
     else conn->broken = (struct db_broken){0};

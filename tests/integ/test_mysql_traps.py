@@ -308,3 +308,16 @@ def test_probe_inside_its_procedure_is_no_control_session(pair):
         pair.wait_replaced()
         assert not answer.done()
         new.kill()
+
+
+@pytest.mark.mysql_in_full
+def test_required_tls_needs_no_ca(pair):
+    old, new = set_up(pair)
+    pair.group.stop()
+    for server in (old, new):
+        server.sql("SET GLOBAL require_secure_transport=1")
+    for manager in pair.group.managers:
+        manager.start()
+    pair.wait_whole(old, new)
+    pair.group.regent("switchover", "shop", "--yes", seconds=60)
+    pair.wait_whole(new, old)
