@@ -86,6 +86,8 @@ static bool read_sets(const struct db_result *result, const struct view_facts *f
     for (uint32_t r = 0; r < in.set->rows_n; r++) read_setting(&in, r, facts, survey);
     survey->anonymous_n = db_read_u32(&anonymous, 0, "anonymous_n");
     survey->retries_n = db_read_u32(&retries, 0, "retries_n");
+    struct db_reader admins = db_reader_of(result, "admin_client");
+    (void)TEXT_COPY(survey->admin_client, db_text(&admins, 0, "admin_client"));
     read_replicas(result, survey);
     return true;
 }

@@ -190,11 +190,24 @@ static void judge_retries(const struct checked *c, uint8_t server)
     c->each(c->arg, &f);
 }
 
+static void judge_admin_client(const struct checked *c, uint8_t server)
+{
+    struct check_finding f = {.server = server, .level = CHECK_YOU, .point = "client with SUPER or CONNECTION_ADMIN",
+                              .should = "no application",
+                              .why = "Regent lifts super_read_only for its own local writes. Such an account can write "
+                                     "on a replica or a replaced master in those moments, and the master never gets "
+                                     "that row: revoke both privileges from applications"};
+    if (c->surveys[server].admin_client[0] == '\0') return;
+    (void)TEXT_COPY(f.is, c->surveys[server].admin_client);
+    c->each(c->arg, &f);
+}
+
 void recommend_for_mysql(const struct checked *c, uint8_t server)
 {
     for (unsigned i = 0; i < ARRAY_LEN(at_start); i++) judge_persisted(c, server, &at_start[i]);
     judge_admins(c, server);
     judge_retries(c, server);
+    judge_admin_client(c, server);
 }
 
 /* --- the cluster as a whole --- */

@@ -98,6 +98,7 @@ struct survey {
     struct survey_value settings[SURVEY_SETTINGS_N];
     int64_t clock_ms; /* Its clock minus that of the host that asked. */
     uint32_t anonymous_n; /* MySQL: transactions without a GTID that run now. */
+    char admin_client[VIEW_USER_SIZE]; /* MySQL: a user at work in a schema whom read_only does not stop. */
     uint32_t retries_n;   /* MySQL: attempts of its only receiver to connect; 0: no limit, or not known. */
     bool replicas_known; /* The account may list them. */
     uint8_t replicas_n;

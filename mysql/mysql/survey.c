@@ -17,6 +17,10 @@ void survey_mysql_write(const struct view_facts *facts, struct text *sql)
     survey_end_settings(facts, SURVEY_SETTINGS_N, sql);
     text_add(sql, "SELECT VARIABLE_VALUE AS anonymous_n FROM performance_schema.global_status WHERE VARIABLE_NAME ="
                   " 'Ongoing_anonymous_transaction_count';\n"
+                  "SELECT MIN(USER) AS admin_client FROM information_schema.PROCESSLIST WHERE DB NOT IN ('regent',"
+                  " 'mysql', 'sys', 'information_schema', 'performance_schema') AND COMMAND <> 'Connect' AND USER IN"
+                  " (SELECT SUBSTRING(SUBSTRING_INDEX(GRANTEE, '''@''', 1), 2) FROM information_schema.USER_PRIVILEGES"
+                  " WHERE PRIVILEGE_TYPE IN ('SUPER', 'CONNECTION_ADMIN'));\n"
                   "SELECT IF(COUNT(*) = 1, MIN(CONNECTION_RETRY_COUNT), 0) AS retries_n FROM"
                   " performance_schema.replication_connection_configuration;\n" SURVEY_ASK_HOSTS);
     text_add(sql, words_for(facts, WORD_SHOW_REPLICAS));

@@ -56,6 +56,11 @@ def test_the_list_repairs_each_trap(scene):
                         "UNINSTALL PLUGIN rpl_semi_sync_master", "SET GLOBAL super_read_only = 1")
     assert backup.value("@@super_read_only") == 1
 
+    admin = cluster.file(defaults_file=cluster.write_defaults("admin.cnf", probe="dba", probe_password="x"))
+    master.sql("CREATE USER dba IDENTIFIED BY 'x'", "GRANT ALL ON *.* TO dba")
+    with master.connect(database="shop"):
+        assert [f["is"] for f in needs(admin) if "CONNECTION_ADMIN" in f["point"]] == ["root"]
+
     long = cluster.file(defaults_file=cluster.write_defaults("long.cnf", replication_password="x" * 33))
     assert "at most 32 bytes" in [f["should"] for f in needs(long)]
     wrong = scene.write("wrong.yaml", Path(cluster.file()).read_text().replace("flavour: mysql", "flavour: mariadb"))
