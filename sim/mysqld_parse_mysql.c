@@ -56,7 +56,7 @@ static bool skip_unread(struct parser *x)
 {
     bool is_write = mentions(x, "regent . former");
     bool is_read = mentions(x, "AS events_known") || mentions(x, "INTO epochs FROM regent . reign") ||
-                   mentions(x, "INTO applier FROM");
+                   mentions(x, "INTO applier FROM") || mentions(x, "AS worker_channel");
     if (!is_write && !is_read) return false;
     if (is_write) emit(x, OP_DDL, DDL_UNREAD, 0, 0);
     parse_skip(x);

@@ -231,6 +231,19 @@ static bool is_preparing(struct db_reader *in, uint32_t r)
            strstr(state, "failed registration") != NULL;
 }
 
+/* The channel's own text only says that a worker has failed. The worker's names the cause, behind its position. */
+static void read_worker_error(const struct db_result *result, struct view_channel *channel)
+{
+    struct db_reader in = db_reader_of(result, "worker_channel");
+
+    for (uint32_t r = 0; in.set != NULL && r < in.set->rows_n; r++) {
+        if (!db_is_name(db_text(&in, r, "worker_channel"), channel->name)) continue;
+        const char *error = db_text(&in, r, "worker_error"), *cause = strstr(error, "; ");
+        bool is_same = db_read_u32(&in, r, "worker_errno") == channel->sql_errno;
+        if (is_same && begins(error, "Worker ") && cause != NULL) (void)TEXT_COPY(channel->error, cause + 2);
+    }
+}
+
 /* Retrieved_Gtid_Set has whole transactions only, but only those since the relay log was last emptied. */
 static bool read_channels(const struct db_result *result, struct view_facts *facts)
 {
@@ -249,6 +262,7 @@ static bool read_channels(const struct db_result *result, struct view_facts *fac
         if (text_equal(channel->doing, COMMITS_MYSQL_NO_SPACE)) (void)TEXT_COPY(channel->doing, VIEW_WAITS_FOR_SPACE);
         if (channel->io == VIEW_IO_YES && is_preparing(&in, r)) channel->io = VIEW_IO_CONNECTING;
         read_heartbeats(result, channel);
+        read_worker_error(result, channel);
     }
     return true;
 }

@@ -104,7 +104,9 @@ static void add_probe(struct script *s)
               " information_schema.ROUTINES WHERE ROUTINE_SCHEMA = 'regent' AND ROUTINE_NAME IN ('make_reign_1'",
               ARRAY_LEN(procedures) + 1);
     for (size_t i = 0; i < ARRAY_LEN(procedures); i++) text_addf(&s->sql, ", '%s'", procedures[i].name);
-    text_add(&s->sql, "); END;\n");
+    text_add(&s->sql, "); SELECT CHANNEL_NAME AS worker_channel, LAST_ERROR_NUMBER AS worker_errno, LAST_ERROR_MESSAGE"
+                      " AS worker_error FROM performance_schema.replication_applier_status_by_worker WHERE"
+                      " LAST_ERROR_NUMBER <> 0 LIMIT 16; END;\n");
 }
 
 enum verb_next my_install(struct script *s)

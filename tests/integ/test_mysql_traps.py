@@ -321,3 +321,11 @@ def test_required_tls_needs_no_ca(pair):
     pair.wait_whole(old, new)
     pair.group.regent("switchover", "shop", "--yes", seconds=60)
     pair.wait_whole(new, old)
+
+
+@pytest.mark.mysql_in_full
+def test_status_has_the_error_of_a_parallel_worker(pair):
+    master, backup = set_up(pair, "slave_parallel_workers=2")
+    backup.force(insert(1), logged=False)
+    master.sql(insert(1))
+    pair.group.wait_cluster(lambda c: "shop.writes; Duplicate entry" in c["servers"][1]["reason"], "the cause is named")
