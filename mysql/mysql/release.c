@@ -30,7 +30,7 @@ static void take_control(const struct release *release, struct text *sql)
     text_add(sql, "CALL regent.end_sessions_1(@regent_holder);\n"
                   REQUIRE "GET_LOCK('regent.control', 5)" OR_REFUSE(RELEASE_IS_HELD));
     add_guard(release, sql);
-    text_addf(sql, "CALL regent.store_1(%llu, 0, 0);\n", (unsigned long long)release->token);
+    text_addf(sql, "CALL regent.store_1(%llu, 0, 0, 0);\n", (unsigned long long)release->token);
 }
 
 static void write_restore(const struct release *release, struct text *sql)
