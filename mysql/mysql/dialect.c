@@ -113,7 +113,6 @@ const struct dialect dialect_mysql = {
     .keeps_relay_log = true,
     .leaves_source_slowly = true,
     .place = my_place,
-    .has_forgotten = my_has_forgotten,
     .has_written = my_has_written,
     .has_own_transactions = my_has_own_transactions,
     .scripts = {

@@ -1,5 +1,4 @@
 /* What the GTID sets of a MySQL server show. PURE. */
-#include "lib/base/mutant.h"
 #include "mysql/mysql/verbs.h"
 #include "plan/position.h"
 
@@ -7,16 +6,6 @@
 enum script_place my_place(const struct view_facts *facts, const char *target)
 {
     return position_contains(FLAVOUR_MYSQL, facts->executed, target) ? PLACE_AT : PLACE_BEFORE;
-}
-
-/* Without relay_log_recovery a server reads its received set from the relay log when it starts. Source_Server_Id is 0
- * until a receiver has connected. */
-bool my_has_forgotten(const struct script *s, unsigned c)
-{
-    const struct view_channel *channel = &s->facts->channels[c];
-
-    if (MUTANT(trust_restarted)) return false;
-    return s->facts->mysql.drops_relay_log && channel->io == VIEW_IO_NO && channel->source_server_id == 0;
 }
 
 bool my_has_written(const struct script *s)

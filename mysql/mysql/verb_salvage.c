@@ -1,7 +1,7 @@
 /* SALVAGE: executes the rest of the relay log on a replica whose two threads are stopped. PURE.
  *
- * MySQL keeps the relay log, so the applier is started alone. Failure modes: it stops on an error: the verb reports
- * that, and the relay log stays; relay_log_recovery has discarded it at a restart: the server proves nothing. */
+ * MySQL keeps the relay log, so the applier is started alone. Failure mode: it stops on an error: the verb reports
+ * that, and the relay log stays. */
 #include "mysql/mysql/verbs.h"
 
 enum { STAGE_NO_SOURCE = 1u << 0, STAGE_STARTED = 1u << 1 };
@@ -14,9 +14,8 @@ static enum verb_next decide(struct script *s)
     if (facts->channels_n == 0) return script_done(s);
     if (facts->channels_n > 1) return script_fail(s, "the server has %u channels, expected one", facts->channels_n);
     if (channel->io != VIEW_IO_NO) return script_fail(s, "its receiver was started meanwhile");
-    s->run->outcome.forgotten = my_has_forgotten(s, 0) || !script_has_all_received(s);
+    s->run->outcome.forgotten = !script_has_all_received(s);
     if (!s->run->outcome.forgotten) return script_done(s);
-    if (my_has_forgotten(s, 0)) return script_fail(s, SCRIPT_RELAY_LOG_DROPPED);
     if (!facts->read_only) {
         return script_fail(s, "it is writable: make it read-only, then Regent executes its relay log");
     }

@@ -37,7 +37,6 @@ void my_change_source(struct script *s, const char *channel, const char *user, c
 
 /* positions.c */
 enum script_place my_place(const struct view_facts *facts, const char *target);
-bool my_has_forgotten(const struct script *s, unsigned c);
 bool my_has_written(const struct script *s);
 bool my_has_own_transactions(const struct script *s);
 

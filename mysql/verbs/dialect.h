@@ -59,7 +59,8 @@ struct dialect {
     bool keeps_relay_log;
     bool leaves_source_slowly; /* Switching semi-sync off on a master takes up to a second. */
     enum script_place (*place)(const struct view_facts *facts, const char *target);
-    /* True when channel 'c' has lost its received position, and may have received more than is executed. */
+    /* True when channel 'c' has lost its received position, and its relay log may hold more than is executed.
+     * NULL: a server always shows what its relay log holds. */
     bool (*has_forgotten)(const struct script *s, unsigned c);
     /* True when the binary log has a transaction of this server for whose ack a client may wait. */
     bool (*has_written)(const struct script *s);

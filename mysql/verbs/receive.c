@@ -109,7 +109,7 @@ enum verb_next script_revoke(struct script *s)
     if (is_receiving && script_once(s, STAGE_STOPPED)) return stop_receivers(s);
     if (is_receiving) return script_poll(s, "the receiver to stop");
     if (s->facts->replica_enabled) return switch_flag_off(s);
-    for (unsigned c = 0; c < script_channels(s->facts); c++) {
+    for (unsigned c = 0; s->dialect->has_forgotten != NULL && c < script_channels(s->facts); c++) {
         s->run->outcome.forgotten |= is_to_revoke(s, &s->facts->channels[c]) && s->dialect->has_forgotten(s, c);
     }
     s->run->outcome.stuck = !script_has_all_received(s) && !script_is_applying(s->facts);
@@ -117,7 +117,6 @@ enum verb_next script_revoke(struct script *s)
     bool may_apply = s->run->outcome.stuck && can_continue(s) && s->facts->channels[0].sql_errno == 0;
     if (may_apply && script_once(s, STAGE_APPLIER)) return send_start_applier(s);
     if (!s->run->outcome.forgotten) return script_done(s);
-    if (s->dialect->keeps_relay_log) return script_fail(s, SCRIPT_RELAY_LOG_DROPPED);
     return script_fail(s,
                        "it was restarted and proves nothing until its relay log, which may go beyond %s, is executed:"
                        " do not start its replication, that would discard the relay log",

@@ -99,9 +99,6 @@ void script_start_outside(struct script *s);
 /* The name for a new channel of the cluster. */
 const char *script_free_name(const struct view_facts *facts);
 
-#define SCRIPT_RELAY_LOG_DROPPED                                                                                      \
-    "it was restarted with relay_log_recovery, which has discarded what it had received: it proves nothing"
-
 /* Questions about the facts. */
 bool script_contains(const struct script *s, const char *whole, const char *part); /* False when either is malformed. */
 bool script_has_executed(const struct script *s); /* The verb's target: PLACE_AT, */
