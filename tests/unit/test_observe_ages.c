@@ -104,8 +104,8 @@ static void what_was_seen_here_grows_old(void **state)
 /* Answers the master's next probe, a second later. Its process list has one session; 'state' NULL: no list. */
 static int64_t stuck_ms(const char *binlog, const char *state, const char *time_s)
 {
-    static const char *const names[] = {"State", "Time", "Progress"};
-    const char *const cells[] = {state, time_s, "0"};
+    static const char *const names[] = {"State", "Time", "Command"};
+    const char *const cells[] = {state, time_s, "Query"};
     struct answer_server s = answer_replica();
     struct db_result answer;
     s.read_only = "0";

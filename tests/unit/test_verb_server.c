@@ -838,7 +838,7 @@ static void test_enrol_refuses(void **state)
     assert_string_equal(rig_sql(DB1, "%s", schemas), "0");
     verb_begin(&run, &v, FLAVOUR_MYSQL, "u", "p");
     struct rig_result o = rig_drive(&DB1->control, DB1, &run);
-    assert_non_null(strstr(o.outcome.error, "flavour mysql is not supported"));
+    assert_non_null(strstr(o.outcome.error, "which is not MySQL"));
 }
 
 static void test_probe_account(void **state)
