@@ -259,7 +259,7 @@ class Stand:
                    f"SET GLOBAL {self.dialect.CLOSED}=1")
 
     def _attach(self, server, acker):
-        server.sql(f"SET GLOBAL rpl_semi_sync_slave_enabled={int(acker)}",
+        self._root(server, f"SET GLOBAL rpl_semi_sync_slave_enabled={int(acker)}",
                    f"CHANGE MASTER TO {self._options('m')}", "START SLAVE")
 
     def _options(self, to):
