@@ -136,7 +136,7 @@ static void draw_flavour(struct site *site)
     const struct world_options *options = &site->world->options;
     struct rng rng;
     rng_init(&rng, site->world->seed, "flavour", site->index);
-    site->flavour = rng_chance(&rng, 500000) ? FLAVOUR_MYSQL : FLAVOUR_MARIADB;
+    site->flavour = rng_chance(&rng, 333333) ? FLAVOUR_MYSQL : FLAVOUR_MARIADB;
     if (options->has_flavour) site->flavour = options->flavour;
     site->stops_by_kill = site->flavour == FLAVOUR_MYSQL && rng_chance(&rng, 800000);
 }

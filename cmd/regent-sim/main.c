@@ -130,7 +130,6 @@ int main(int argc, char **argv)
 {
     struct run_options o = {.from = 1, .seeds = 1};
     o.world = (struct world_options){.sites_max = CLUSTERS_MAX, .has_plots = true, .checks_live = true};
-    (void)set_flavour(&o, "mariadb");
     long cores = sysconf(_SC_NPROCESSORS_ONLN);
     o.jobs = cores > 0 && cores <= RUN_JOBS_MAX ? (unsigned)cores : 1;
     for (int i = 1; i < argc; i++) {

@@ -3,6 +3,7 @@
 
     tests/sim/marks.py [--binary FILE] [--seeds N] [--begin N] [--all] [--keep] [--reached MARK ...]
 
+Its own seeds are worlds of MariaDB, which has all marks.
 FILE is a build with MUTANTS=1. --reached: marks that other seeds of this build have reached already.
 
 Runs first the seeds that sim/marks.txt keeps because they reach what few seeds do, then seeds 1 to N, fifty at a time,
@@ -103,7 +104,8 @@ def read_marks(output):
 
 def run_seed(binary, seed):
     """Marks, each with 1 when it was reached, and what failed."""
-    done = subprocess.run([binary, "--quiet", "--no-live", "--marks", "--seed", str(seed)], stdin=subprocess.DEVNULL,
+    argv = [binary, "--quiet", "--no-live", "--marks", "--flavour", "mariadb", "--seed", str(seed)]
+    done = subprocess.run(argv, stdin=subprocess.DEVNULL,
                           stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, errors="replace", check=False)
     marks = read_marks(done.stdout)
     if not marks or done.returncode == 2:

@@ -1,10 +1,11 @@
 #!/usr/bin/python3
 """Looks for every mutant anew and prints the table (`make sim-mutants`).
 
-    tests/sim/mutants.py [--binary FILE] [--from N] [--seeds N] [--jobs N] [--keep] [NAME ...]
+    tests/sim/mutants.py [--binary FILE] [--from N] [--seeds N] [--jobs N] [--flavour F] [--keep] [NAME ...]
 
 A mutant counts as found when one of the first N seeds breaks the property that lib/base/mutant.h names for it, and the
-same seed is clean without it. --keep writes that seed to sim/mutants/NAME, from which tests/sim/run.py takes it.
+same seed is clean without it. --keep writes that seed to sim/mutants/NAME, from which tests/sim/run.py takes it;
+with --flavour mysql to NAME.mysql. Without --flavour each cluster draws its own.
 Exit 1 when a mutant was not found.
 """
 import argparse
@@ -37,13 +38,14 @@ def find(o, name, start):
     if left <= 0:
         return None
     done = subprocess.run([o.binary, "--quiet", "--first", "--mutant", name, "--from", str(start), "--seeds",
-                           str(left), "--jobs", str(o.jobs)], stdout=subprocess.PIPE, text=True, check=False)
+                           str(left), "--jobs", str(o.jobs), *o.world],
+                          stdout=subprocess.PIPE, text=True, check=False)
     found = re.findall(r"^FAILED seed (\d+): (.*)$", done.stdout, re.M)
     return (int(found[0][0]), found[0][1]) if found else None
 
 
 def is_clean(o, seed):
-    done = subprocess.run([o.binary, "--seed", str(seed), "--quiet"], stdout=subprocess.DEVNULL, check=False)
+    done = subprocess.run([o.binary, "--seed", str(seed), "--quiet", *o.world], stdout=subprocess.DEVNULL, check=False)
     return done.returncode == 0
 
 
@@ -61,9 +63,9 @@ def look(o, name, properties):
     return None, passed
 
 
-def keep(name, seed, words, properties):
-    with open(os.path.join(FOLDER, name), "w", encoding="utf-8") as f:
-        f.write(f"--seed {seed}\n{properties}; found as {words}\n")
+def keep(o, name, seed, words, properties):
+    with open(os.path.join(FOLDER, name + (".mysql" if o.flavour == "mysql" else "")), "w", encoding="utf-8") as f:
+        f.write(" ".join(["--seed", str(seed), *o.world]) + f"\n{properties}; found as {words}\n")
 
 
 def main():
@@ -72,9 +74,11 @@ def main():
     parser.add_argument("--from", dest="first", type=int, default=1)
     parser.add_argument("--seeds", type=int, default=2000)
     parser.add_argument("--jobs", type=int, default=os.cpu_count())
+    parser.add_argument("--flavour", choices=("mariadb", "mysql"))
     parser.add_argument("--keep", action="store_true")
     parser.add_argument("names", nargs="*")
     o = parser.parse_args()
+    o.world = ["--flavour", o.flavour] if o.flavour else []
     missing = []
     print("| mutant | what is broken | property | seeds | seconds | found as |\n|---|---|---|---|---|---|")
     for name, properties, text in mutants(o.binary):
@@ -84,7 +88,7 @@ def main():
         found, passed = look(o, name, properties)
         seconds = time.monotonic() - began
         if found and o.keep:
-            keep(name, found[0], found[1], properties)
+            keep(o, name, found[0], found[1], properties)
         if not found:
             missing.append(name)
         seeds = str(found[0] - o.first + 1) if found else f"> {o.seeds}"

@@ -5,7 +5,7 @@
 
 objects: regent-sim links the very objects of libregent.a (all that it needs), and no file of sim/ defines a symbol of
 theirs.
-kept: the seeds of sim/seeds/. mutants: each is found by its kept seed.
+kept: the seeds of sim/seeds/. mutants: each is found by its kept seed; NAME.mysql is a second one, on MySQL.
 repeat: a seed gives the same bytes twice, and with the other builds. compilers: the whole trace of seeds with several
 clusters is the same, byte for byte, from every build of --others (make sim-compilers).
 fresh: N seeds derived from the commit, two thirds of them in worlds that heal as a whole (liveness), the others in
@@ -192,7 +192,7 @@ def test_mutants(o):
     binary = os.path.join(o.mutants, "regent-sim")
     _, names = run([binary, "--mutants"])
     kept = dict(kept_seeds("mutants"))
-    chosen = [line.split("\t")[0] for line in names.splitlines()]
+    chosen = sorted({*(line.split("\t")[0] for line in names.splitlines()), *kept})
     worlds = sorted({tuple(kept[name]) for name in chosen if name in kept})
     return "\n".join(said for said in (on_all_cores(lambda args: live_without_mutant(binary, args), worlds),
                                        on_all_cores(lambda name: find_mutant(binary, name, kept.get(name)), chosen))
@@ -207,12 +207,13 @@ def live_without_mutant(binary, args):
 def find_mutant(binary, name, kept):
     """What is wrong; "" when its seed, or another one, finds it. 'kept': the arguments of its seed, or None."""
     output = ""
+    command = [binary, "--quiet", "--mutant", name.removesuffix(".mysql"), *(kept or [])]
     if kept:
-        code, output = run([binary, "--quiet", "--mutant", name, *kept])
+        code, output = run(command)
         if code in (1, 3):
             return ""
     # Any change of the product or of the faults may give a seed another world: then it is to be found anew.
-    code, again = run([binary, "--quiet", "--first", "--seeds", str(AGAIN), "--mutant", name], LONG_SECONDS)
+    code, again = run([*command, "--first", "--from", "1", "--seeds", str(AGAIN)], LONG_SECONDS)
     if code not in (1, 3):
         return f"{name}: not found by its seed, nor by {AGAIN} others (exit {code})\n{output}{again}"
     print(f"note: mutant {name} has no kept seed that finds it: make sim-mutants KEEP=1", flush=True)
@@ -263,7 +264,7 @@ def test_exits(o):
     cases += [(2, args, what) for args, what in (
         (["--nonsense", "1"], "unknown option --nonsense"), (["--seed"], "its value is missing: --seed"),
         (["--seed", "x"], "not a number for --seed"), (["--only", "1,x"], "not a list of faults: 1,x"),
-        (["--mutant", "no-such"], "no such mutant here: no-such"))]
+        (["--mutant", "no-such"], "no such mutant here: no-such"), (["--flavour", "x"], "no such flavour: x"))]
     cases += [(code, ["--seed", "2", "--pretend", str(code)], "FAILED seed 2: ") for code in (1, 3, 4)]
     cases += [(4, ["--from", "2", "--seeds", "3", "--pretend", "4", "--quiet"], "3 violations")]
     problems = []
