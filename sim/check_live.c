@@ -275,13 +275,35 @@ static bool is_accounted_for(const struct check_site *cs, const struct fsm_clust
     return (r->master == c->master && is_up(cs, r->master)) || is_proven_by_ackers(cs, c, r) || is_gone(cs, c, r);
 }
 
+static bool is_of_listed_master(const struct check_site *cs, const struct fsm_cluster *c, const struct gtid_domain *d)
+{
+    const struct mysqld_trx trx = {.domain = d->domain, .server = d->server, .seq = d->seq};
+    for (uint8_t r = 0; r < c->reigns_n; r++) {
+        struct mysqld *master = cs->site->servers[c->reigns[r].master];
+        if (c->reigns[r].loss_accepted) continue;
+        if (mysqld_file(master)->server_id == d->server || mysqld_holds(master, &trx)) return true;
+    }
+    return false;
+}
+
+/* MySQL's applier does not stop for an errant transaction, and hands it to the replicas below (A6). */
+static bool is_errant(const struct check_site *cs, const struct fsm_cluster *c, uint8_t server)
+{
+    static struct gtid_pos logged;
+    if (c->flavour == FLAVOUR_MARIADB) return false;
+    mysqld_binlog_pos(cs->site->servers[server], &logged);
+    for (unsigned i = 0; i < logged.n; i++)
+        if (!is_of_listed_master(cs, c, &logged.d[i])) return true;
+    return false;
+}
+
 /* It can be promoted, or acknowledge for who is. */
 static bool is_fit(const struct check_site *cs, const struct fsm_cluster *c, uint8_t server)
 {
     const struct mysqld *m = cs->site->servers[server];
     bool is_member = c->servers[server].state == SERVER_MEMBER && server != c->master;
     return is_member && is_up(cs, server) && !mysqld_is_open(m) && mysqld_applier_error(m) == 0 &&
-           mysqld_knows_received(m);
+           mysqld_knows_received(m) && !is_errant(cs, c, server);
 }
 
 static bool is_acker(const struct fsm_cluster *c, uint8_t server)
@@ -334,7 +356,7 @@ static bool is_sole_proof(const struct check_site *cs, const struct fsm_cluster 
  * (docs/limits.md). */
 static bool has_target(const struct check_site *cs, const struct fsm_cluster *c, uint8_t server)
 {
-    if (!is_up(cs, server) || c->servers[server].state != SERVER_MEMBER) return false;
+    if (!is_up(cs, server) || c->servers[server].state != SERVER_MEMBER || is_errant(cs, c, server)) return false;
     for (uint8_t i = 0; i < c->servers_n; i++) {
         bool counts = (is_acker(c, i) || is_sole_proof(cs, c, i)) && runs(cs, i);
         if (counts && !mysqld_has_all(cs->site->servers[server], cs->site->servers[i])) return false;

@@ -112,9 +112,9 @@ def digest(output):
     return re.search(r"^digest: .*$", output, re.M).group(0)
 
 
-def trace_of(folder, seed):
+def trace_of(folder, seed, *options):
     """The standard output: the speed goes to the other one."""
-    done = subprocess.run([os.path.join(folder, "regent-sim"), "--seed", str(seed), "--trace"], cwd=ROOT,
+    done = subprocess.run([os.path.join(folder, "regent-sim"), "--seed", str(seed), "--trace", *options], cwd=ROOT,
                           stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.PIPE, timeout=SECONDS,
                           check=False)
     return done.stdout.decode(errors="replace")
@@ -132,13 +132,13 @@ def difference(name, first, other_name, other):
 
 def test_repeat(o):
     problems = []
-    for seed in (2, 5, 9):
-        first = trace_of(o.build, seed)
-        told = difference("first", first, "second", trace_of(o.build, seed))
+    for seed, *options in ((2,), (5, "--flavour", "mysql"), (9,)):
+        first = trace_of(o.build, seed, *options)
+        told = difference("first", first, "second", trace_of(o.build, seed, *options))
         if told:
             problems.append(f"seed {seed}, run twice: {told}")
         for build in (o.asan, o.mutants):
-            if digest(run([os.path.join(build, "regent-sim"), "--seed", str(seed)])[1]) != digest(first):
+            if digest(run([os.path.join(build, "regent-sim"), "--seed", str(seed), *options])[1]) != digest(first):
                 problems.append(f"seed {seed}: {o.build} and {build} differ")
     return "\n".join(problems)
 
