@@ -125,6 +125,15 @@ static void judge_data(const struct work *w, struct returning *r)
                                  "innodb_flush_log_at_trx_commit), so its data may differ", "");
 }
 
+/* An earlier attempt made it follow a master that was replaced since. MariaDB refuses such a replica itself. */
+static bool has_received_a_tail(const struct work *w, const struct view_facts *f)
+{
+    const struct view_facts *m = &evidence_self(w->in->view, w->cluster->master)->facts;
+    if (w->cluster->flavour == FLAVOUR_MARIADB || !m->set || m->read_only) return false;
+    if (evidence_channel_from(w->cluster, f, w->cluster->master) != NULL) return false;
+    return position_has_others(f->channels[0].received, m->binlog, m);
+}
+
 /* A channel is that of an earlier attempt, or an operator's. */
 static void judge_channel(const struct work *w, struct returning *r)
 {
@@ -141,6 +150,8 @@ static void judge_channel(const struct work *w, struct returning *r)
         hinder(r, RETURNING_REBUILD, "it was written to after it became a replica", "");
     } else if (errant_is_in(w, f->executed)) {
         hinder(r, RETURNING_REBUILD, "it has replicated transactions that the present master lacks", "");
+    } else if (has_received_a_tail(w, f)) {
+        hinder(r, RETURNING_REBUILD, "it has received transactions that were lost with its successor", "");
     } else if (passing_source_refuses(f->channels[0].io_errno)) {
         hinder(r, RETURNING_COMMAND, "the master refuses it as a replica: it lacks the last transaction of this "
                                      "server, or has purged what came after it", "");
