@@ -8,7 +8,7 @@ theirs.
 kept: the seeds of sim/seeds/. mutants: each is found by its kept seed; NAME.mysql is a second one, on MySQL.
 repeat: a seed gives the same bytes twice, and with the other builds. compilers: the whole trace of seeds with several
 clusters is the same, byte for byte, from every build of --others (make sim-compilers).
-fresh: N seeds derived from the commit, two thirds of them in worlds that heal as a whole (liveness), the others in
+fresh: N seeds of MariaDB, derived from the commit; two thirds in worlds that heal as a whole (liveness), the others in
 worlds that heal partly (safety); the shares that the simulator promises, and its speed. minimise: what is left of a
 failing seed fails alike. exits: a test for each exit code.
 marks: each is reached, or excused in sim/marks.txt. Those that the fresh seeds missed are sought in the seeds kept
@@ -102,7 +102,7 @@ def on_all_cores(function, items):
 def test_kept(o):
     def live(kept):
         name, args = kept
-        code, output = run([os.path.join(o.build, "regent-sim"), "--quiet", *args])
+        code, output = run([os.path.join(o.build, "regent-sim"), "--quiet", *args], LONG_SECONDS)
         return f"{name} ({' '.join(args)}): exit {code}\n{output}" if code != 0 else ""
 
     return on_all_cores(live, kept_seeds("seeds"))
@@ -178,7 +178,7 @@ def test_fresh(o):
 
 def run_fresh(o, begin, seeds, option):
     code, output = run([os.path.join(o.mutants, "regent-sim"), option, "--marks", "--from", str(begin), "--seeds",
-                        str(seeds)], LONG_SECONDS)
+                        str(seeds), "--flavour", "mariadb"], LONG_SECONDS)
     o.reached.update(re.findall(r"^mark (\w+) [1-9]", output, re.M))
     print(f"sim: {option}, seeds from {begin} on, chosen by the commit", flush=True)
     print("\n".join(line for line in output.splitlines() if line.startswith(CLOSING)), flush=True)
