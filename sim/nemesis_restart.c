@@ -103,6 +103,8 @@ static void promote(void *arg)
     sim_kill(n->sim, mysqld_node(old));
     nemesis_start_server(n->sim, old);
     for (int64_t s = 3; s <= 9; s += 3) nemesis_later(&v, s * SIM_S, adopt);
+    /* SIGTERM may have answered the commits that the old master alone has: Regent rightly asks for --accept-loss. */
+    if (v.site->flavour == FLAVOUR_MYSQL && !v.site->stops_by_kill && !mysqld_has_all(v.m, old)) return;
     nemesis_later(&v, 20 * (int64_t)SIM_S, expect_adopted);
 }
 
