@@ -429,7 +429,7 @@ void gtid_set_add_brief(const struct gtid_set *set, struct text *t)
 
 struct gtid_brief gtid_brief(const char *position, const char *other)
 {
-    struct gtid_brief brief;
+    struct gtid_brief brief = {""};
     struct gtid_set set, beside;
     struct text t = TEXT_ON(brief.text);
     if (gtid_set_parse(&set, position) != 0 || set.iv_n <= 1) text_add(&t, position);

@@ -59,18 +59,19 @@ static bool is_broken(const struct view_channel *channel)
     return channel->sql_errno != 0 && !channel->applier && !passing_is_halted(channel);
 }
 
-#define CORRECT(facts, before) ADVICE(facts, before "correct the cause, then ", ADVICE_START, " SQL_THREAD there")
+#define CORRECT "correct the cause, then "
+#define THERE " SQL_THREAD there"
 
 const char *passing_applier_advice(const struct view_facts *facts, const struct view_channel *channel)
 {
-    return is_broken(channel) && channel->io != VIEW_IO_NO ? CORRECT(facts, "") : NULL;
+    return is_broken(channel) && channel->io != VIEW_IO_NO ? ADVICE(facts, CORRECT, ADVICE_START, THERE) : NULL;
 }
 
 const char *passing_applier_problem(const struct view_facts *facts, const struct view_channel *channel)
 {
     if (!is_broken(channel)) return NULL;
     bool keeps_relay_log = channel->io != VIEW_IO_NO || words_is_mysql(facts->version);
-    if (keeps_relay_log) return CORRECT(facts, "its applier stopped on an error: ");
+    if (keeps_relay_log) return ADVICE(facts, "its applier stopped on an error: " CORRECT, ADVICE_START, THERE);
     return "its applier stopped on an error: correct the cause, and START SLAVE there only when the master is back: it "
            "discards the relay log";
 }

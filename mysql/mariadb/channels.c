@@ -3,36 +3,36 @@
 
 #include "mysql/mariadb/verbs.h"
 
-void mariadb_add_statement(struct text *sql, const char *head, const char *channel, const char *tail)
+void maria_add_statement(struct text *sql, const char *head, const char *channel, const char *tail)
 {
     text_addf(sql, "%s ", head);
     text_add_sql(sql, channel);
     text_addf(sql, "%s%s", tail[0] != '\0' ? " " : "", tail);
 }
 
-void mariadb_on_channel(struct script *s, const char *action, const char *channel, const char *part)
+void maria_on_channel(struct script *s, const char *action, const char *channel, const char *part)
 {
     script_guard(s);
     text_addf(&s->sql, "%s ", action);
-    mariadb_add_statement(&s->sql, "SLAVE", channel, part);
+    maria_add_statement(&s->sql, "SLAVE", channel, part);
     text_add(&s->sql, ";\n");
 }
 
-void mariadb_change_channel(struct script *s, const char *channel, const char *options)
+void maria_change_channel(struct script *s, const char *channel, const char *options)
 {
     script_guard(s);
-    mariadb_add_statement(&s->sql, "CHANGE MASTER", channel, "TO");
+    maria_add_statement(&s->sql, "CHANGE MASTER", channel, "TO");
     text_addf(&s->sql, " %s;\n", options);
 }
 
 /* Starts the applier only while a receiver runs, which the server itself checks: otherwise the start would discard the
  * relay log. With channels from outside nothing is started: the server does not show which channel a receiver has. */
-void mariadb_start_applier(struct script *s, const char *channel)
+void maria_start_applier(struct script *s, const char *channel)
 {
     if (s->facts->outside_n > 0) return;
     script_guard(s);
     text_add(&s->sql, "IF EXISTS (SELECT 1 FROM information_schema.PROCESSLIST WHERE COMMAND = 'Slave_IO') THEN\n");
-    mariadb_add_statement(&s->sql, "START SLAVE", channel, "SQL_THREAD");
+    maria_add_statement(&s->sql, "START SLAVE", channel, "SQL_THREAD");
     text_add(&s->sql, ";\nEND IF;\n");
 }
 
@@ -41,16 +41,16 @@ void mariadb_start_applier(struct script *s, const char *channel)
 static void add_tls(struct script *s, const char *name)
 {
     text_add(&s->sql, "IF @@GLOBAL.have_ssl = 'YES' THEN\n");
-    mariadb_change_channel(s, name, "MASTER_SSL=1, MASTER_HEARTBEAT_PERIOD=0.25");
+    maria_change_channel(s, name, "MASTER_SSL=1, MASTER_HEARTBEAT_PERIOD=0.25");
     text_add(&s->sql, "END IF;\nIF @@GLOBAL.have_ssl <> 'YES' THEN\n");
-    mariadb_change_channel(s, name, "MASTER_SSL=0, MASTER_HEARTBEAT_PERIOD=0.25");
+    maria_change_channel(s, name, "MASTER_SSL=0, MASTER_HEARTBEAT_PERIOD=0.25");
     text_add(&s->sql, "END IF;\n");
 }
 
-void mariadb_change_source(struct script *s, const char *name, const char *user, const char *password)
+void maria_change_source(struct script *s, const char *name, const char *user, const char *password)
 {
     script_guard(s);
-    mariadb_add_statement(&s->sql, "CHANGE MASTER", name, "TO");
+    maria_add_statement(&s->sql, "CHANGE MASTER", name, "TO");
     text_add(&s->sql, " MASTER_HOST=");
     text_add_sql(&s->sql, s->run->verb.source_host);
     text_addf(&s->sql, ", MASTER_PORT=%u, MASTER_USER=", (unsigned)s->run->verb.source_port);
@@ -64,7 +64,7 @@ void mariadb_change_source(struct script *s, const char *name, const char *user,
 
 /* MariaDB 10 searches the current file of its binary log for the position of the acker, some 3 s for 1 GB, while the
  * clients wait. In a new file it finds an acker that has all at once. Later versions have an index. */
-void mariadb_rotate_long_log(struct script *s)
+void maria_rotate_long_log(struct script *s)
 {
     if (s->run->verb.is_async || strncmp(s->facts->version, "10.", 3) != 0) return;
     text_add(&s->sql, "IF (SELECT COUNT(*) FROM information_schema.GLOBAL_STATUS WHERE VARIABLE_NAME ="

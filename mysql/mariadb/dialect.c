@@ -44,7 +44,7 @@ static void make_reign(struct script *s)
     text_add(&s->sql, "END IF;\n");
 }
 
-void mariadb_need(struct text *sql, const char *privileges)
+void maria_need(struct text *sql, const char *privileges)
 {
     text_add(sql, "SELECT GROUP_CONCAT(p) INTO missing");
     script_add_missing(sql, privileges);
@@ -56,7 +56,7 @@ void mariadb_need(struct text *sql, const char *privileges)
 static void need(struct script *s, const char *privileges)
 {
     text_add(&s->sql, "DECLARE missing TEXT;\n");
-    mariadb_need(&s->sql, privileges);
+    maria_need(&s->sql, privileges);
 }
 
 static void kill_sessions(struct script *s, const char *where)
@@ -75,7 +75,7 @@ static void store(struct script *s)
               (unsigned long long)verb->token, (unsigned long long)verb->term, (unsigned long long)verb->epoch);
 }
 
-void mariadb_keep_former(struct script *s, void (*guard)(struct script *s), const char *names)
+void maria_keep_former(struct script *s, void (*guard)(struct script *s), const char *names)
 {
     text_add(&s->sql, "keep_former: BEGIN\n");
     guard(s);
@@ -106,35 +106,35 @@ const struct dialect dialect_mariadb = {
         .order = " ORDER BY IFNULL(STATE, '') = 'Waiting for semi-sync ACK from slave'",
     },
     .write_probe = probe_mariadb_write_for_verb,
-    .takes_answer = mariadb_takes_page,
+    .takes_answer = maria_takes_page,
     .guard = add_guard,
     .signal_unless = signal_unless,
     .need = need,
     .kill = kill_sessions,
     .store = store,
-    .on_channel = mariadb_on_channel,
-    .start_applier = mariadb_start_applier,
-    .change_source = mariadb_change_source,
-    .prepare_source = mariadb_rotate_long_log,
+    .on_channel = maria_on_channel,
+    .start_applier = maria_start_applier,
+    .change_source = maria_change_source,
+    .prepare_source = maria_rotate_long_log,
     .make_reign = make_reign,
-    .keep_former = mariadb_keep_former,
-    .search_holder = mariadb_search_holder,
-    .place = mariadb_place,
-    .has_forgotten = mariadb_has_forgotten,
-    .has_written = mariadb_has_written,
-    .has_own_transactions = mariadb_has_own_transactions,
-    .can_resume = mariadb_can_resume,
+    .keep_former = maria_keep_former,
+    .search_holder = maria_search_holder,
+    .place = maria_place,
+    .has_forgotten = maria_has_forgotten,
+    .has_written = maria_has_written,
+    .has_own_transactions = maria_has_own_transactions,
+    .can_resume = maria_can_resume,
     .scripts = {
-        [VERB_ENROL] = mariadb_enrol,
-        [VERB_CLOSE] = mariadb_close,
-        [VERB_SALVAGE] = mariadb_salvage,
-        [VERB_FETCH_TAIL] = mariadb_tail,
-        [VERB_UNDO] = mariadb_tail,
-        [VERB_REJOIN] = mariadb_rejoin,
+        [VERB_ENROL] = maria_enrol,
+        [VERB_CLOSE] = maria_close,
+        [VERB_SALVAGE] = maria_salvage,
+        [VERB_FETCH_TAIL] = maria_tail,
+        [VERB_UNDO] = maria_tail,
+        [VERB_REJOIN] = maria_rejoin,
     },
-    .adjust = mariadb_adjust,
-    .send_freeze = mariadb_send_freeze,
-    .resume_at_freeze = mariadb_resume_at_freeze,
-    .events_on = mariadb_events_on,
-    .events_park = mariadb_events_park,
+    .adjust = maria_adjust,
+    .send_freeze = maria_send_freeze,
+    .resume_at_freeze = maria_resume_at_freeze,
+    .events_on = maria_events_on,
+    .events_park = maria_events_park,
 };

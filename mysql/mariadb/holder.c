@@ -17,7 +17,7 @@ static const char lock_waits[] = "SELECT trx.trx_mysql_thread_id FROM informatio
 
 /* Appends the search for the session that most likely holds the lock; it finds no row when nothing waits. 'is_own': not
  * the applier has waited, but a statement of this session. */
-void mariadb_search_holder(struct text *sql, bool is_own)
+void maria_search_holder(struct text *sql, bool is_own)
 {
     text_add(sql, "SELECT h.ID AS holder_id, h.USER AS holder_user, h.HOST AS holder_host, h.COMMAND AS holder_command,"
                   " h.TIME AS holder_s, LEFT(IFNULL(h.INFO, ''), 60) AS holder_info, ");

@@ -7,7 +7,7 @@
 
 static void add_on_channel(struct text *sql, const struct view_facts *facts, const char *head, const char *tail)
 {
-    mariadb_add_statement(sql, head, facts->channels_n > 0 ? facts->channels[0].name : "", tail);
+    maria_add_statement(sql, head, facts->channels_n > 0 ? facts->channels[0].name : "", tail);
     text_add(sql, ";\n");
 }
 

@@ -20,7 +20,7 @@ static enum script_place place_in(const struct gtid_domain *wanted, const struct
  * that was written on a replica by hand may have the number of an acknowledged one, and so hide that it is missing. A
  * transaction that the server wrote itself counts only when the target names it as the last of its domain: a candidate
  * that is chosen again after its reign row. PLACE_BEFORE also when a position cannot be read. */
-enum script_place mariadb_place(const struct view_facts *facts, const char *target)
+enum script_place maria_place(const struct view_facts *facts, const char *target)
 {
     struct gtid_pos wanted, applied, binlog;
     enum script_place all = PLACE_AT;
@@ -37,7 +37,7 @@ enum script_place mariadb_place(const struct view_facts *facts, const char *targ
     return all;
 }
 
-bool mariadb_has_written(const struct script *s)
+bool maria_has_written(const struct script *s)
 {
     const char *applied = script_cell(s->result, 0, "executed_replica");
     struct gtid_pos pos, binlog;
@@ -48,11 +48,11 @@ bool mariadb_has_written(const struct script *s)
     return gtid_pos_has_own(&binlog, &pos, s->facts->server_id);
 }
 
-bool mariadb_has_own_transactions(const struct script *s)
+bool maria_has_own_transactions(const struct script *s)
 {
     const char *applied = script_cell(s->result, 0, "executed_replica");
 
     /* The applier of a channel from outside keeps running, and writes the binlog before its position. */
-    if (s->facts->outside_n > 0) return mariadb_has_written(s);
+    if (s->facts->outside_n > 0) return maria_has_written(s);
     return applied == NULL || !script_contains(s, applied, s->facts->binlog);
 }

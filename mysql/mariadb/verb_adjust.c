@@ -30,13 +30,13 @@ static enum verb_next change_channel(struct script *s, const char *name)
     script_on_channel(s, "START", name, "IO_THREAD");
     text_addf(&s->sql, "SIGNAL SQLSTATE '45000' SET MYSQL_ERRNO = %d;\nEND IF;\n", GUARD_APPLIES);
     script_on_channel(s, "STOP", name, "");
-    mariadb_change_channel(s, name, "MASTER_USE_GTID=slave_pos, MASTER_HEARTBEAT_PERIOD=0.25");
+    maria_change_channel(s, name, "MASTER_USE_GTID=slave_pos, MASTER_HEARTBEAT_PERIOD=0.25");
     if (s->facts->net_timeout_s > VIEW_NET_TIMEOUT_S) script_set_net_timeout(s); /* A receiver reads it as it starts. */
     script_on_channel(s, "START", name, "");
     return script_send(s);
 }
 
-enum verb_next mariadb_adjust(struct script *s)
+enum verb_next maria_adjust(struct script *s)
 {
     const struct view_facts *facts = s->facts;
     const struct view_channel *channel = &facts->channels[0];

@@ -57,10 +57,10 @@ static void begin_block(struct script *s)
     script_block(s);
     text_add(&s->sql, "DECLARE missing TEXT;\nDECLARE bars, waits INT;\nDECLARE CONTINUE HANDLER FOR 1094 BEGIN"
                       " END;\n");
-    mariadb_need(&s->sql, "SELECT 'PROCESS' AS p UNION SELECT 'CONNECTION ADMIN'");
+    maria_need(&s->sql, "SELECT 'PROCESS' AS p UNION SELECT 'CONNECTION ADMIN'");
 }
 
-/* Appends the question whose answer mariadb_close() needs next (find_set()). */
+/* Appends the question whose answer maria_close() needs next (find_set()). */
 static void add_set(struct script *s, const char *where)
 {
     text_addf(&s->sql,
@@ -174,7 +174,7 @@ static enum verb_next end_sessions(struct script *s)
 /* Parks the scheduled events: they may run under accounts that read_only does not stop from writing. */
 static enum verb_next end_close(struct script *s)
 {
-    if (s->facts->events.on_n > 0 && script_once(s, STAGE_EVENTS)) return mariadb_events_park(s);
+    if (s->facts->events.on_n > 0 && script_once(s, STAGE_EVENTS)) return maria_events_park(s);
     return script_done(s);
 }
 
@@ -223,7 +223,7 @@ static bool keep_own(struct script *s)
            gtid_pos_set(&all, s->run->reading.executed, sizeof(s->run->reading.executed));
 }
 
-enum verb_next mariadb_close(struct script *s)
+enum verb_next maria_close(struct script *s)
 {
     struct verb_run *run = s->run;
     int set = find_set(s->result);

@@ -89,7 +89,7 @@ static enum verb_next make_fence(struct script *s)
     text_add(&s->sql, "DECLARE t, m BIGINT UNSIGNED DEFAULT 0;\nDECLARE missing TEXT;\n"
                       "DECLARE CONTINUE HANDLER FOR 1094 BEGIN END;\n");
     add_first_guard(s);
-    mariadb_need(&s->sql, ENROL_MARIADB_PRIVILEGES);
+    maria_need(&s->sql, ENROL_MARIADB_PRIVILEGES);
     add_boot_check(s, "rpl_semi_sync_slave_enabled", "ON", GUARD_BOOTS_ACKER);
     if (verb->takes_as_it_runs) text_add(&s->sql, ask_boots_open);
     else add_boot_check(s, "read_only", "OFF", GUARD_BOOTS_OPEN);
@@ -106,7 +106,7 @@ static enum verb_next make_fence(struct script *s)
     text_add_sql(&s->sql, verb->identity);
     text_add(&s->sql, ", 0, 0);\n");
     s->dialect->store(s);
-    if (verb->keeps_former) mariadb_keep_former(s, add_first_guard, changed_settings);
+    if (verb->keeps_former) maria_keep_former(s, add_first_guard, changed_settings);
     return script_send(s);
 }
 
@@ -124,7 +124,7 @@ static enum verb_next make_reign(struct script *s)
     return script_send(s);
 }
 
-enum verb_next mariadb_enrol(struct script *s)
+enum verb_next maria_enrol(struct script *s)
 {
     struct verb_run *run = s->run;
     const struct view_facts *facts = s->facts;
@@ -142,5 +142,5 @@ enum verb_next mariadb_enrol(struct script *s)
     /* An identity from an earlier enrolment is kept and reported, and the next guards check it. */
     (void)TEXT_COPY(run->verb.identity, facts->identity);
     if (run->verb.is_master && script_once(s, STAGE_REIGN)) return make_reign(s);
-    return run->verb.is_to_adjust ? mariadb_adjust(s) : script_done(s);
+    return run->verb.is_to_adjust ? maria_adjust(s) : script_done(s);
 }

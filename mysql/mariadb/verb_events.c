@@ -30,7 +30,7 @@ static enum verb_next alter_all(struct script *s, const char *status, const char
     return script_send(s);
 }
 
-enum verb_next mariadb_events_on(struct script *s)
+enum verb_next maria_events_on(struct script *s)
 {
     char then[VIEW_EVENTS_SIZE + 256];
     struct text text = TEXT_ON(then);
@@ -42,7 +42,7 @@ enum verb_next mariadb_events_on(struct script *s)
     return alter_all(s, "SLAVESIDE_DISABLED", then);
 }
 
-enum verb_next mariadb_events_park(struct script *s)
+enum verb_next maria_events_park(struct script *s)
 {
     return alter_all(s, "ENABLED", "' DISABLE ON SLAVE'");
 }

@@ -26,7 +26,7 @@ static bool find_idle_domains(const struct script *s, struct text *idle)
 static const char too_many_domains[] = "too many of its GTID domains are not in its binary log";
 
 /* Not from the binary log: a write since the last reading must remain a transaction of its own. */
-enum verb_next mariadb_resume_at_freeze(struct script *s)
+enum verb_next maria_resume_at_freeze(struct script *s)
 {
     char buffer[VERB_SQL_SIZE / 2];
     struct text idle = TEXT_ON(buffer);
@@ -47,7 +47,7 @@ static bool sets_position(const struct script *s)
     return s->run->verb.is_acker || longtext_is_name(s->facts->binlog);
 }
 
-enum verb_next mariadb_send_freeze(struct script *s)
+enum verb_next maria_send_freeze(struct script *s)
 {
     char buffer[VERB_SQL_SIZE / 2];
     struct text idle = TEXT_ON(buffer);
@@ -69,7 +69,7 @@ enum verb_next mariadb_send_freeze(struct script *s)
     return script_send_aside(s);
 }
 
-bool mariadb_can_resume(const struct script *s)
+bool maria_can_resume(const struct script *s)
 {
     const char *position = script_cell(s->result, 0, "executed_replica");
 

@@ -52,7 +52,7 @@ static enum verb_next make_table(struct script *s)
 {
     script_block(s);
     text_add(&s->sql, "DECLARE missing TEXT;\n");
-    mariadb_need(&s->sql, "SELECT 'BINLOG REPLAY' AS p");
+    maria_need(&s->sql, "SELECT 'BINLOG REPLAY' AS p");
     script_guard(s);
     text_addf(&s->sql, "%s;\n", undo_table);
     return script_send(s);
@@ -64,7 +64,7 @@ static bool name_tail(const struct script *s, struct undo *u)
            !longtext_is_name(u->after);
 }
 
-enum verb_next mariadb_tail(struct script *s)
+enum verb_next maria_tail(struct script *s)
 {
     static const struct tail_dialect tail = {NULL, make_table, name_tail, add_unchanged};
 
@@ -115,7 +115,7 @@ static enum verb_next rewind_log(struct script *s)
     return script_fail_off_target(s);
 }
 
-enum verb_next mariadb_rejoin(struct script *s)
+enum verb_next maria_rejoin(struct script *s)
 {
     return script_rejoin(s, rewind_log);
 }

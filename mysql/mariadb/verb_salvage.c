@@ -52,7 +52,7 @@ static bool has_empty_relay_log(const struct script *s, unsigned c)
  * With an empty relay log there is nothing beyond: a FOLLOW or CATCH_UP was interrupted between CHANGE and START. (The
  * transactions that CHANGE discarded were executed: point() ensures that.) Without GTID mode the position is always
  * empty: a SALVAGE was interrupted. */
-bool mariadb_has_forgotten(const struct script *s, unsigned c)
+bool maria_has_forgotten(const struct script *s, unsigned c)
 {
     const struct view_channel *channel = &s->facts->channels[c];
 
@@ -187,7 +187,7 @@ static enum verb_next read_less(struct script *s)
     return ask_page(s);
 }
 
-bool mariadb_takes_page(struct script *s, enum verb_next *next)
+bool maria_takes_page(struct script *s, enum verb_next *next)
 {
     if (!is_unread(s)) return false;
     *next = read_less(s);
@@ -212,7 +212,7 @@ static enum verb_next start_applier(struct script *s)
     s->run->stage &= ~(unsigned)STAGE_STOPPED;
     script_block(s);
     script_guard(s);
-    mariadb_add_statement(&s->sql, "CHANGE MASTER", log->channel, "TO");
+    maria_add_statement(&s->sql, "CHANGE MASTER", log->channel, "TO");
     text_add(&s->sql, " MASTER_LOG_FILE='relay.000001', MASTER_LOG_POS=4, RELAY_LOG_FILE=");
     text_add_sql(&s->sql, log->first_file);
     text_addf(&s->sql, ", RELAY_LOG_POS=%llu, MASTER_DELAY=0, MASTER_USE_GTID=no;\n",
@@ -243,7 +243,7 @@ static enum verb_next drop_relay_log(struct script *s)
 {
     script_block(s);
     script_guard(s);
-    mariadb_add_statement(&s->sql, "CHANGE MASTER", s->run->mariadb.relay_log.channel, "TO");
+    maria_add_statement(&s->sql, "CHANGE MASTER", s->run->mariadb.relay_log.channel, "TO");
     text_add(&s->sql, " MASTER_USE_GTID=slave_pos;\n");
     return script_send(s);
 }
@@ -291,7 +291,7 @@ static enum verb_next decide(struct script *s)
     if (facts->channels_n == 0) return script_done(s);
     if (facts->channels_n > 1) return script_fail(s, "the server has %u channels, expected one", facts->channels_n);
     if (channel->io != VIEW_IO_NO) return script_fail(s, "its receiver was started meanwhile");
-    bool is_all = !mariadb_has_forgotten(s, 0) && script_has_all_received(s);
+    bool is_all = !maria_has_forgotten(s, 0) && script_has_all_received(s);
     if (!channel->applier && channel->gtid && is_all) return script_done(s);
     s->run->outcome.forgotten = true; /* Also when the verb fails: the relay log is not executed yet. */
     if (!facts->read_only) {
@@ -307,7 +307,7 @@ static enum verb_next decide(struct script *s)
     return log->is_read ? after_reading(s, channel) : ask_page(s);
 }
 
-enum verb_next mariadb_salvage(struct script *s)
+enum verb_next maria_salvage(struct script *s)
 {
     enum verb_next next = decide(s);
     struct verb_outcome *o = &s->run->outcome;
