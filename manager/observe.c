@@ -262,6 +262,17 @@ static enum view_outcome read_answer(const struct observe_server *s, const struc
     return VIEW_UNSUPPORTED;
 }
 
+/* A probe costs MySQL some milliseconds, so at the fast rate the managers would slow down the plan that they wait for.
+ * Its verbs read what it needs. */
+static int64_t pause_ms(const struct observe_server *s, enum view_outcome outcome)
+{
+    const struct observe *o = s->owner;
+    const struct fsm_cluster *declared = &o->ports->consensus.state(o->ports->ctx)->clusters[s->cluster];
+    int64_t ms = observe_period_ms(o->clusters[s->cluster], s->ended_at);
+    bool is_costly = declared->flavour == FLAVOUR_MYSQL && outcome == VIEW_OK && declared->plan != 0;
+    return is_costly && ms < OBSERVE_IN_PLAN_MS ? OBSERVE_IN_PLAN_MS : ms;
+}
+
 static void probe_answered(void *arg, const struct db_result *result)
 {
     struct observe_server *s = arg;
@@ -286,7 +297,7 @@ static void probe_answered(void *arg, const struct db_result *result)
     enum view_outcome outcome = read_answer(s, result, facts, &error);
     if (outcome == VIEW_OK) observe_set_outside(o, cl, cl->view.self, s->server, facts);
     note_attempt(o, s, outcome, error_base, outcome == VIEW_OK ? facts : NULL);
-    s->due_at = mono_add_ms(s->ended_at, lost ? 0 : observe_period_ms(cl, s->ended_at));
+    s->due_at = mono_add_ms(s->ended_at, lost ? 0 : pause_ms(s, outcome));
     o->ports->clock.wake_at(o->ports->ctx, s->due_at);
 }
 

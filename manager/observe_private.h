@@ -10,6 +10,7 @@
 
 enum {
     OBSERVE_FAST_MS = 20,        /* Probe period of a suspicious cluster: docs/design.md, "refused twice, 20 ms". */
+    OBSERVE_IN_PLAN_MS = 100,    /* Of its MySQL servers while a plan runs. */
     OBSERVE_SLOW_MS = 200,       /* The same when it stays suspicious for long. */
     OBSERVE_HOLD_MS = 100,       /* How long probes wait for a switchover that holds the writes. */
     OBSERVE_FAST_FOR_MS = 10000, /* How long a suspicious cluster is probed at the fast rate. */
