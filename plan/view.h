@@ -91,7 +91,7 @@ struct view_channel {
 };
 
 /* Commits that hang because of the server itself, not because of a missing acknowledgement
- * (mysql/mariadb/commits.h). */
+ * (mysql/commits.h). */
 struct view_commits {
     uint32_t space_n;   /* Sessions that wait for free space on a disk. */
     uint32_t pending_n; /* Sessions at their commit. */

@@ -90,7 +90,7 @@ void failover_propose(struct work *w, uint8_t to, uint8_t acker);
 bool reopen_is_due(const struct work *w); /* A restarted master is to continue itself; other servers come later. */
 bool reopen_begin(struct work *w); /* True when it can: proposed. */
 /* True when 'server' was restarted and no receiver started since: REVOKE on it would prove nothing
- * (mysql/mariadb/verb_receive.c). */
+ * (mysql/verbs/receive.c). */
 bool reopen_has_forgotten(const struct work *w, uint8_t server);
 bool close_begin(struct work *w); /* True when there is something to close. */
 bool follow_begin(struct work *w); /* True when it proposed. */

@@ -439,7 +439,7 @@ unsigned mysqld_applier_error(const struct mysqld *m)
 
 bool mysqld_knows_received(const struct mysqld *m)
 {
-    enum { EMPTY_MAX = 512 }; /* As mysql/mariadb/verb_receive.c judges it. */
+    enum { EMPTY_MAX = 512 }; /* As mysql/mariadb/verb_salvage.c judges it. */
     const struct channel *c = &m->channel;
     return is_mysql(m) || !c->exists || c->io != IO_NO || c->received.n > 0 || c->relay.space <= EMPTY_MAX;
 }

@@ -160,7 +160,7 @@ static void parse_select(struct parser *x)
     emit_set_begin(x, names, n, begin);
 }
 
-/* The searches of mysql/mariadb/verb_locks.c and verb_inspect.c, up to their end. No client of the model keeps a lock
+/* The searches of holder.c and inspect.c in mysql/, up to their end. No client of the model keeps a lock
  * or a transaction beyond its statement, so they find none. */
 static void parse_holder(struct parser *x, const char *column)
 {
