@@ -10,7 +10,9 @@
 #include "plan/adopt.h"
 #include "plan/errant.h"
 #include "plan/outside.h"
+#include "plan/overrun.h"
 #include "plan/position.h"
+#include "plan/returning.h"
 #include "plan/unit.h"
 #include "tests/unit/plan_world.h"
 
@@ -394,6 +396,78 @@ static void replica_without_plugins_is_reported_and_never_chosen(void **arg)
     assert_int_equal(fsm_reign_current(c)->ackers, FSM_BIT(3));
 }
 
+/* db2 has replaced db1. The test changes a copy of the state, and the leader's facts. */
+static struct fsm_state copy;
+
+static struct work after_failover(void)
+{
+    static struct verb_outcome outcomes[FSM_SERVERS_MAX];
+    static struct plan_input in;
+    static struct plan_update update;
+    (void)begin(true);
+    kill_master(false);
+    run(3000);
+    world_input(w, &in, outcomes);
+    copy = *w->state;
+    in.state = &copy;
+    update = (struct plan_update){0};
+    return (struct work){.in = &in, .cluster = &copy.clusters[0], .update = &update};
+}
+
+static struct view_facts *seen_at(uint8_t server, const char *position)
+{
+    struct view_facts *f = &w->view->managers[w->view->self].servers[server].facts;
+    (void)TEXT_COPY(f->executed, position);
+    (void)TEXT_COPY(f->binlog, position);
+    (void)TEXT_COPY(f->channels[0].received, position);
+    return f;
+}
+
+static const char *obstacle_to_db1(const struct work *work)
+{
+    struct returning r;
+    returning_judge(work, 0, &r);
+    return r.needs == RETURNING_NOTHING ? "none" : r.obstacle;
+}
+
+/* Auto-position would let it follow in each of these cases. */
+static void former_master_with_more_than_the_master_stays_out(void **arg)
+{
+    (void)arg;
+    struct work work = after_failover();
+    struct view_facts *f = seen_at(0, first_plan(PLAN_FAILOVER)->target);
+    assert_string_equal(obstacle_to_db1(&work), "none");
+
+    /* An earlier attempt has made it follow a master that is lost now. */
+    f->token = 9999;
+    f->channels_n = 1;
+    f->channels[0].io = VIEW_IO_CONNECTING;
+    copy.plans[FSM_PLANS_MAX - 1] = (struct fsm_plan){.token = f->token, .kind = PLAN_REJOIN, .step = STEP_REPOINT};
+    assert_string_equal(obstacle_to_db1(&work), "none");
+    assert_true(position_add(FLAVOUR_MYSQL, f->channels[0].received, UUID(4) ":1"));
+    assert_has(obstacle_to_db1(&work), "has received transactions that were lost");
+    assert_true(position_add(FLAVOUR_MYSQL, f->executed, UUID(4) ":1"));
+    assert_has(obstacle_to_db1(&work), "has replicated transactions");
+
+    seen_at(0, first_plan(PLAN_FAILOVER)->target)->channels_n = 0;
+    (void)seen_at(1, PAST); /* A later failover has accepted a loss. */
+    assert_has(obstacle_to_db1(&work), "has transactions that were lost");
+}
+
+static void replica_with_undone_gtids_is_kept_out_when_they_are_used_again(void **arg)
+{
+    (void)arg;
+    struct work work = after_failover();
+    copy.salvages[copy.salvages_n++] = (struct fsm_salvage){
+        .id = 1, .cluster = "shop", .server = "db2", .is_undone = true,
+        .tail = {.after = PAST, .until = PAST "," UUID(2) ":8"}};
+    (void)seen_at(3, PAST);
+    assert_false(overrun_keep_out(&work));
+    (void)seen_at(3, copy.salvages[0].tail.until);
+    assert_true(overrun_keep_out(&work));
+    assert_string_equal(work.update->command.u.server_state.server, "db4");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -413,6 +487,8 @@ int main(void)
         cmocka_unit_test_teardown(master_that_is_lost_before_it_is_closed_is_not_fenced, end),
         cmocka_unit_test_teardown(new_host_needs_its_own_confirmation, end),
         cmocka_unit_test_teardown(replica_without_plugins_is_reported_and_never_chosen, end),
+        cmocka_unit_test_teardown(former_master_with_more_than_the_master_stays_out, end),
+        cmocka_unit_test_teardown(replica_with_undone_gtids_is_kept_out_when_they_are_used_again, end),
         cmocka_unit_test(long_sets_are_shown_by_their_difference),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
