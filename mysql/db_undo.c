@@ -147,12 +147,12 @@ static bool fetch(struct job *j)
 {
     struct arena *arena = &j->reply->arena;
     struct db_result *result = &j->reply->result;
-    if (result->sets_n == DB_SETS_MAX) return refuse(j, "the server's answer is too long");
     if (!db_tail_fetch(j->session, j->request, &j->tail, result) || !judge(j)) return false;
     size_t size = j->tail.is_cut ? 0 : j->tail.size, room = sizeof(char *) * FSM_PIECES_MAX * UNDO_COLUMNS_N;
     const char **cells = memset(arena_alloc(arena, room), 0, room);
-    struct db_set *set = &result->sets[result->sets_n++];
-    *set = (struct db_set){.columns_n = UNDO_COLUMNS_N, .names = undo_columns, .cells = cells};
+    db_result_add(result, &(struct db_set){.columns_n = UNDO_COLUMNS_N, .names = undo_columns, .cells = cells});
+    if (result->cut) return refuse(j, "the server's answer is too long");
+    struct db_set *set = &result->sets[result->sets_n - 1];
     cells[UNDO_SIZE] = number_cell(arena, size);
     cells[UNDO_TRANSACTIONS] = number_cell(arena, j->tail.is_cut ? 0 : j->tail.transactions);
     cells[UNDO_OBSTACLE] = memcpy(arena_alloc(arena, sizeof(j->obstacle)), j->obstacle, sizeof(j->obstacle));
