@@ -293,7 +293,9 @@ static void probe_answered(void *arg, const struct db_result *result)
     char error_base[VIEW_ERROR_SIZE] = "";
     struct text error = TEXT_ON(error_base);
     struct view_facts *facts = &o->scratch;
-    bool lost = result->status == DB_LOST; /* Probe again at once: a new connection shows more. */
+    /* Probe again at once: a new connection shows more. A switchover ends probes too, with the old master's clients. */
+    bool is_killed = result->status == DB_ERROR && result->session_lost && result->sets_n > 0 && !result->connected;
+    bool lost = result->status == DB_LOST || is_killed;
     enum view_outcome outcome = read_answer(s, result, facts, &error);
     if (outcome == VIEW_OK) observe_set_outside(o, cl, cl->view.self, s->server, facts);
     note_attempt(o, s, outcome, error_base, outcome == VIEW_OK ? facts : NULL);

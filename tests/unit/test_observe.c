@@ -60,6 +60,16 @@ static void each_server_is_probed_once_a_period(void **state)
     assert_int_equal(fake_sent(f, 2, PORT_PROBE), 2);
 }
 
+static void a_killed_probe_is_repeated_at_once(void **state)
+{
+    (void)state;
+    observe_run(o);
+    fake_fail(f, 1, PORT_PROBE,
+              (struct db_result){.status = DB_ERROR, .code = 1927, .session_lost = true, .sets_n = 1});
+    observe_run(o);
+    assert_int_equal(fake_open(f, 1, PORT_PROBE), 1);
+}
+
 static void a_hangup_is_followed_by_two_refusals_20_ms_apart(void **state)
 {
     (void)state;
@@ -426,6 +436,7 @@ int main(void)
 #define T(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
     const struct CMUnitTest tests[] = {
         T(each_server_is_probed_once_a_period),
+        T(a_killed_probe_is_repeated_at_once),
         T(a_hangup_is_followed_by_two_refusals_20_ms_apart),
         T(an_answer_between_refusals_begins_the_count_anew),
         T(suspicion_probes_all_fast_and_not_for_ever),
