@@ -208,10 +208,10 @@ def brief(server):
 class Writer:
     """The writer (tests/tools/writer.c) at work on a cluster, and its record."""
 
-    def __init__(self, cluster, name="writer", period_ms=10, retry_ms=10, table=TABLE):
+    def __init__(self, cluster, name="writer", period_ms=10, retry_ms=10, table=TABLE, only=None):
         self.scene = cluster.scene
         self.record = self.scene.path(name + ".record")
-        servers = ",".join(s.address for s in cluster.servers)
+        servers = ",".join(s.address for s in ([only] if only else cluster.servers))
         self.process = self.scene.spawn(name, [
             binary(WRITER), "--servers", servers, "--defaults-file", cluster.defaults_file,
             "--group", "writer", "--record", self.record, "--table", table, "--period-ms", str(period_ms),

@@ -7,7 +7,8 @@ import time
 from pathlib import Path
 
 import pytest
-from jepsen.stage.cluster import TABLES
+from jepsen.stage import outage
+from jepsen.stage.cluster import TABLES, Writer
 from jepsen.nemesis.faults import Stage
 from jepsen.stage.scene import ROOT, wait_for
 
@@ -154,8 +155,14 @@ def test_the_page(scene, monkeypatch):
     cluster, group, reader = stage.cluster, stage.group, Reader(stage)
     group.start()
     start_with_defaults(cluster)
-    stage.write(5)
+    # The replicas are still writable, so a writer that looks for its server could end up on one.
+    cluster.master.sql("CREATE TABLE shop.early LIKE shop.writes")
+    early = Writer(cluster, "early", table="shop.early", only=cluster.master)
+    wait_for("the application writes", 30, early.acknowledged_n)
     reader.work_through_the_list()
+    assert cluster.writable() == [cluster.master]
+    stage.write(5)
+    early.stop()
     before = [s.sql(CHANGED) for s in cluster.servers]
     reader.create_accounts()
     assert "regent cluster confirm shop" in reader.type("cluster add")
@@ -173,6 +180,7 @@ def test_the_page(scene, monkeypatch):
     group.wait_cluster(lambda c: c["master"] == reader.name(cluster.backup) and not c["plan"], "it is replaced", 30)
     stage.write(20)
     assert not stage.finish()[2]
+    assert not outage.lost(outage.read(early.record), cluster.backup, "admin", "adm1n", "shop.early")
     os.rename("away.cnf", reader.credentials)
     out = reader.type("cluster apply")
     assert "changed" not in out and f"regent switchover shop --to {reader.name(cluster.master)}" in out
