@@ -244,7 +244,8 @@ def test_old_master_cannot_attach(scene):
     assert_refused(stage, old.dialect.worded("SLAVESIDE_DISABLED"))
     old.sql("ALTER EVENT shop.e DISABLE")
     new.force("REVOKE REPLICATION SLAVE ON *.* FROM 'regent-replication'", logged=False)
-    stage.group.wait_cluster(lambda c: "do not run" not in c["servers"][0]["reason"], "the event is seen off")
+    wait_for("the leader sees the event off", 20,
+             lambda: stage.group.regent("switchover", "shop", "--dry-run", check=False)[0] == 0)
     code, _, err = switch(stage, check=False)
     assert code == 1 and "has not opened" in err, err
     stage.group.wait_cluster(lambda c: c["epoch"] > 2 and c["master"] == "db1" and not c["plan"], "db1 is master again")
