@@ -241,8 +241,8 @@ bool proof_has_caught_up(const struct work *w, uint8_t master, fsm_set ackers, i
 /* MySQL counts the old connection of an acker beside its new one, for up to two seconds. */
 static bool may_count_twice(const struct work *w, const struct fsm_reign *reign, const struct view_facts *f)
 {
-    const struct view_observation *own = reading(w, w->in->view->self, reign->master);
-    if (w->cluster->flavour != FLAVOUR_MYSQL || own == NULL) return false;
+    const struct view_observation *own = evidence_self(w->in->view, reign->master);
+    if (w->cluster->flavour != FLAVOUR_MYSQL || !own->facts.set || own->ok_age_ms >= LEAVING_MS) return false;
     return own->facts.source_clients != f->source_clients || own->facts.mysql.clients_ms < LEAVING_MS;
 }
 

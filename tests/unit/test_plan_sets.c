@@ -27,6 +27,7 @@ static struct {
     const char *written, *retrieved;
     bool is_unseen; /* No probe shows them before a verb has. */
     bool lacks_plugin;
+    int64_t surplus_at; /* Since then it counts one semi-sync client more; 0: it does not. */
 } more[4];
 
 static void translate(char position[FSM_GTID_SIZE], uint8_t server, bool has_more)
@@ -51,6 +52,10 @@ static void translate_facts(struct view_facts *f, uint8_t server)
     f->applied[0] = '\0';
     (void)TEXT_COPY(f->mysql.uuid, uuids[server]);
     f->mysql.acks_n = 1;
+    if (more[server].surplus_at != 0) {
+        f->source_clients = 2;
+        f->mysql.clients_ms = (uint32_t)(w->now - more[server].surplus_at);
+    }
     f->mysql.lacks_semi_sync = more[server].lacks_plugin;
     if (f->channels_n > 0) (void)TEXT_COPY(ch->source_uuid, uuids[ch->source_server_id - 1]);
     if (is_seen && more[server].retrieved != NULL) (void)TEXT_COPY(ch->retrieved, more[server].retrieved);
@@ -468,6 +473,21 @@ static void replica_with_undone_gtids_is_kept_out_when_they_are_used_again(void 
     assert_string_equal(work.update->command.u.server_state.server, "db4");
 }
 
+static void acker_that_is_counted_twice_ends_the_proof_only_if_that_lasts(void **arg)
+{
+    (void)arg;
+    struct fsm_cluster *c = begin(true);
+    run(3000);
+    more[0].surplus_at = w->now;
+    run(2000);
+    w->view->managers[w->view->self].servers[0].outcome = VIEW_LOST; /* The leader is the first to lose the master. */
+    world_round(w);
+    run(100);
+    assert_true(c->reigns[0].lossless);
+    run(1000);
+    assert_false(c->reigns[0].lossless);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -489,6 +509,7 @@ int main(void)
         cmocka_unit_test_teardown(replica_without_plugins_is_reported_and_never_chosen, end),
         cmocka_unit_test_teardown(former_master_with_more_than_the_master_stays_out, end),
         cmocka_unit_test_teardown(replica_with_undone_gtids_is_kept_out_when_they_are_used_again, end),
+        cmocka_unit_test_teardown(acker_that_is_counted_twice_ends_the_proof_only_if_that_lasts, end),
         cmocka_unit_test(long_sets_are_shown_by_their_difference),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
