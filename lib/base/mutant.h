@@ -44,7 +44,7 @@
     X(never_follows, "L2", "a server that was restarted, or left by a plan, is never made to follow again")            \
     X(begin_over, "L3", "a new leader gives up the failover that it finds, instead of carrying it on")                 \
     X(degrade_unsaid, "FSM S2", "a reign that continues without an acker is still called lossless (A7)")              \
-    X(raise_unset, "S2", "a higher k is committed, and the master is not told (A9)")                                   \
+    X(raise_unset, "S2", "a higher k is committed, but not set on that master (A9)")                                   \
     X(never_degrades, "L1", "a prefer-lossless cluster waits for an acker that is gone")                               \
     X(never_replaces, "L1", "a lossless cluster waits for a lost acker although a replica could take its place")       \
     X(heartbeats_are_writes, "L1", "a master whose heartbeats arrive counts as one that commits")                      \
