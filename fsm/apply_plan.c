@@ -29,10 +29,12 @@ static enum fsm_code check_begin(struct fsm_apply *a, const struct fsm_cluster *
     return FSM_REFUSE(a, FSM_INVALID, "no such kind of plan");
 }
 
-/* A replaced master can rejoin only by the findings of its failover, however many plans have run since. */
+/* A replaced master can rejoin only by the findings of its failover, however many plans have run since. One
+ * that was not replaced may need the target of a failed fetch to continue. */
 static bool is_still_needed(const struct fsm_state *state, const struct fsm_plan *plan)
 {
-    if (state->version < 2 || plan->state != PLAN_STATE_FINISHED || !fsm_plan_moves_master(plan)) return false;
+    if (state->version < 2 || !fsm_plan_moves_master(plan)) return false;
+    if (plan->state != PLAN_STATE_FINISHED) return plan == fsm_plan_failed_fetch(state, plan->cluster, plan->to);
     return plan->from != FSM_SERVER_NONE && fsm_server_is_replaced(&state->clusters[plan->cluster].servers[plan->from]);
 }
 

@@ -1,4 +1,5 @@
 /* Finders in the replicated state. PURE. */
+#include "fsm/kind.h"
 #include "fsm/state.h"
 #include "lib/base/text.h"
 
@@ -32,6 +33,18 @@ const struct fsm_plan *fsm_plan_find(const struct fsm_state *state, uint64_t tok
         if (state->plans[i].token == token) return &state->plans[i];
     }
     return NULL;
+}
+
+const struct fsm_plan *fsm_plan_failed_fetch(const struct fsm_state *state, uint8_t cluster, uint8_t server)
+{
+    const struct fsm_plan *newest = NULL;
+
+    for (const struct fsm_plan *p = state->plans; p < state->plans + FSM_PLANS_MAX; p++) {
+        if (p->token == 0 || p->cluster != cluster || p->kind != PLAN_FAILOVER || p->to != server) continue;
+        if (p->state == PLAN_STATE_RUNNING || p->step != STEP_CATCH_UP || p->holder == FSM_SERVER_NONE) continue;
+        if (p->epoch > state->clusters[cluster].epoch && (newest == NULL || p->token > newest->token)) newest = p;
+    }
+    return newest;
 }
 
 const struct fsm_member *fsm_member_find(const struct fsm_state *state, uint64_t id)

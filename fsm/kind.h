@@ -76,6 +76,8 @@ const struct fsm_kind *fsm_kind_find(enum fsm_plan_kind kind);
 const struct fsm_kind *fsm_kind_of(const struct fsm_plan *plan);
 /* True when the plan replaces the master, or lets it continue under a new reign. */
 bool fsm_plan_moves_master(const struct fsm_plan *plan);
+/* The newest failover since the master was opened that ended while 'server' fetched from a holder; NULL: none. */
+const struct fsm_plan *fsm_plan_failed_fetch(const struct fsm_state *state, uint8_t cluster, uint8_t server);
 /* True when 'plan' (may be NULL) has taken the older reigns off the cluster's list, until it opens the new one. */
 bool fsm_plan_holds_reigns(const struct fsm_plan *plan);
 /* The verdict of a plan ATTACH that adds an acker beside the backup. */

@@ -12,6 +12,7 @@
  * contradict (a server with transactions that no acker has is quarantined). */
 #include <string.h>
 
+#include "fsm/kind.h"
 #include "lib/base/mark.h"
 #include "lib/base/mutant.h"
 #include "plan/ackers.h"
@@ -430,6 +431,21 @@ static fsm_set find_ahead_by_hand(const struct work *w, const struct revoke *r, 
     return all;
 }
 
+/* True when this follower is ahead of the old master only by writes that were made by hand on the holder from which it
+ * fetched as a candidate. On MariaDB they hide how much it has of the master. But it has followed no master since, so
+ * the target of that plan covers all that it acknowledged (A4). */
+static bool has_fetched_too_much(const struct work *w, const struct revoke *r, uint8_t server)
+{
+    const struct fsm_cluster *c = w->cluster;
+    const struct fsm_plan *fetch = fsm_plan_failed_fetch(w->in->state, w->in->cluster, server);
+    const char *its = r->found[server].received, *masters = r->found[old_master(w)].received;
+    if (c->flavour != FLAVOUR_MARIADB || fetch == NULL || !fsm_set_has(choose_reached(w), server)) return false;
+    if (choose_was_promoted(w, server) || choose_was_promoted(w, fetch->holder)) return false;
+    if (evidence_channel_from(c, &evidence_self(w->in->view, server)->facts, fetch->holder) == NULL) return false;
+    if (position_is_ahead(c->flavour, its, masters, c->servers[old_master(w)].server_id)) return false;
+    return position_contains(c->flavour, masters, fetch->target) && !position_contains(c->flavour, masters, its);
+}
+
 /* Fills r->target and the holder ('*holder' FSM_SERVER_NONE: the candidate has it all). Returns false when the received
  * positions contradict, so that no server has the union. */
 static bool choose_target(const struct work *w, struct revoke *r, enum fsm_fence fence, uint8_t to, uint8_t *holder)
@@ -440,6 +456,11 @@ static bool choose_target(const struct work *w, struct revoke *r, enum fsm_fence
     fsm_set sources = followers | (fence == FENCE_F2_CLOSED && r->is_closed ? FSM_BIT(old_master(w)) : 0);
     r->set_aside = r->errant;
     if (to == old_master(w)) sources &= ~find_ahead_by_hand(w, r, sources);
+    for (uint8_t i = 0; to == old_master(w) && i < w->cluster->servers_n; i++) {
+        if (!fsm_set_has(followers, i) || !has_fetched_too_much(w, r, i)) continue;
+        sources &= ~FSM_BIT(i);
+        r->set_aside |= FSM_BIT(i);
+    }
     if (MUTANT(target_own)) sources = FSM_BIT(to);
     if (choose_among(w, r, sources, to, holder)) return true;
 
@@ -479,9 +500,13 @@ static void add_evidence(const struct work *w, const struct revoke *r, struct fs
         text_add(&reason, errant_reason(w, step->set_aside));
         return;
     }
-    text_add(&reason, r->unsaved == 0 ? "has transactions that no acker has: save its data directory, then rebuild it"
-                                      : "its relay log may hold acknowledged transactions that no other server has, "
-                                        "and could not be executed: save its data directory before you rebuild it");
+    if (r->unsaved != 0) {
+        text_add(&reason, "its relay log may hold acknowledged transactions that no other server has, and could not be "
+                          "executed: save its data directory before you rebuild it");
+        return;
+    }
+    text_addf(&reason, "has transactions that %s: save its data directory, then rebuild it",
+              (step->set_aside & r->ackers & ~r->errant) != 0 ? "the master lacks" : "no acker has");
 }
 
 /* Restarts the applier of an acker that alone has all acknowledged transactions, in its relay log: an operator may have

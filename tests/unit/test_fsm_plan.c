@@ -179,6 +179,39 @@ static void epochs_of_failed_plans_are_not_given_again(void **arg)
     assert_int_equal(fixture_plan(x)->epoch, 3);
 }
 
+static uint64_t fail_in_fetch(struct fixture *x)
+{
+    fixture_failover(x, DB2, DB3);
+    uint64_t token = x->result.value;
+    struct fsm_cmd_plan_step *c = fixture_revoke(x, DB2, DB3);
+    c->holder = DB3;
+    c->found[DB3] = c->found[DB2];
+    fixture_ok(x);
+    fixture_step(x, STEP_CATCH_UP);
+    fixture_ok(x);
+    fixture_end(x, PLAN_STATE_FAILED);
+    fixture_ok(x);
+    return token;
+}
+
+/* While the old master is away, a failover fails every few seconds. */
+static void the_last_failed_fetch_outlasts_later_attempts(void **arg)
+{
+    struct fixture *x = *arg;
+
+    fixture_enrolled(x);
+    x->state->version = 2;
+    x->state->version_since = x->state->index;
+    uint64_t older = fail_in_fetch(x), newer = fail_in_fetch(x);
+    for (int i = 0; i < FSM_PLANS_MAX; i++) {
+        fixture_failover(x, DB2, DB3);
+        fixture_end(x, PLAN_STATE_FAILED);
+        fixture_ok(x);
+    }
+    assert_null(fsm_plan_find(x->state, older));
+    assert_non_null(fsm_plan_find(x->state, newer));
+}
+
 static void running_plans_are_never_overwritten(void **arg)
 {
     struct fixture *x = *arg;
@@ -539,6 +572,7 @@ int main(void)
         FSM_TEST(close_closes_a_server_that_is_not_master),
         FSM_TEST(epochs_of_failed_plans_are_not_given_again),
         FSM_TEST(running_plans_are_never_overwritten),
+        FSM_TEST(the_last_failed_fetch_outlasts_later_attempts),
         FSM_TEST(step_needs_a_running_plan),
         FSM_TEST(steps_follow_their_order),
         FSM_TEST(enrol_and_close_follow_their_order),

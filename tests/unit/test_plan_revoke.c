@@ -346,6 +346,52 @@ static void a_master_that_lost_data_does_not_go_on(void **state)
     assert_int_equal(assert_goes_on(DB1, "0-11-1234")->fence, FENCE_F2_CLOSED);
 }
 
+/* An earlier plan let the acker db2 fetch from db3, which was written to by hand just then. db1 is to continue. */
+static struct fsm_plan *db2_has_fetched_too_much(void)
+{
+    struct fsm_plan *earlier = &h->state.plans[1];
+    *earlier = (struct fsm_plan){.token = 100, .kind = PLAN_FAILOVER, .state = PLAN_STATE_FAILED, .epoch = 8,
+                                 .step = STEP_CATCH_UP, .to = DB2, .holder = DB3, .target = "0-11-1234"};
+    plan->to = DB1;
+    master_returns();
+    step_ms = LATE_MS;
+    (void)is_closed(DB1, LATE_MS, "0-11-1234");
+    (void)is_revoked(DB3, LATE_MS, "0-11-1234", "0-11-1234");
+    (void)is_revoked(DB4, LATE_MS, "0-11-1234", "0-11-1234");
+    db2_has("0-13-1250", "0-13-1250");
+    HANDMADE_FACTS(h, DB2, f->channels[0].source_server_id = cluster->servers[DB3].server_id);
+    return earlier;
+}
+
+static void a_master_goes_on_without_what_its_acker_fetched_too_much(void **state)
+{
+    (void)state;
+    (void)db2_has_fetched_too_much();
+    const struct fsm_cmd_plan_step *s = assert_goes_on(DB1, "0-11-1234");
+    assert_int_equal(s->set_aside, FSM_BIT(DB2));
+    assert_int_not_equal(s->acker, DB2);
+    assert_non_null(strstr(s->reason, "that the master lacks"));
+    db2_has("0-11-1234", "0-11-1234"); /* That plan failed for another reason. */
+    assert_int_equal(assert_goes_on(DB1, "0-11-1234")->set_aside, 0);
+}
+
+static void a_fetch_hides_no_loss_of_the_master(void **state)
+{
+    (void)state;
+    TEXT_COPY(db2_has_fetched_too_much()->target, "0-11-1240");
+    (void)assert_fails();
+    db2_has_fetched_too_much()->epoch = cluster->epoch - 1; /* Its target says nothing of this reign. */
+    (void)assert_fails();
+    db2_has_fetched_too_much()->holder = DB4; /* It has had another source since. */
+    (void)assert_fails();
+    (void)db2_has_fetched_too_much();
+    db2_has("0-11-1240", "0-11-1240");
+    (void)assert_fails();
+    (void)db2_has_fetched_too_much();
+    (void)was_promoted(DB3, FSM_BIT(DB2)); /* Clients wrote them, and db2 acknowledged. */
+    (void)assert_fails();
+}
+
 /* It was an acker of a reign that was given up: is it revoked for that one? */
 static bool master_counts_as_revoked(void)
 {
@@ -646,6 +692,8 @@ int main(void)
         TEST(a_candidates_own_reign_needs_no_fence),
         TEST(a_master_goes_on_when_it_is_closed_and_durable),
         TEST(a_master_that_lost_data_does_not_go_on),
+        TEST(a_master_goes_on_without_what_its_acker_fetched_too_much),
+        TEST(a_fetch_hides_no_loss_of_the_master),
         TEST(a_closed_master_is_revoked_when_it_was_seen_to_receive_nothing),
         TEST(only_a_lossless_cluster_needs_an_acker),
         TEST(what_a_promoted_one_wrote_itself_counts),
