@@ -3,7 +3,7 @@
  *
  * The changes are not logged, as all statements of a control session, so the events of the other replicas stay parked.
  * Without DEFINER, ALTER EVENT would make the control account the definer of an event, so each statement names the
- * event's own.
+ * event's own. An event also takes the character set and the collation of the session, while its body keeps its bytes.
  * Failure modes: the account lacks EVENT or SET USER: the errors are ignored, the events stay as they were, and Regent
  * reports what the next probe shows (plan/events.c). */
 #include "mysql/mariadb/events.h"
@@ -21,11 +21,14 @@ static enum verb_next alter_all(struct script *s, const char *status, const char
 {
     script_block(s);
     script_guard(s);
-    text_addf(&s->sql, "FOR r IN (SELECT CONCAT('ALTER DEFINER=', " DEFINER ", ' EVENT ', " EVENT_NAME ", %s) AS a"
+    text_addf(&s->sql, "FOR r IN (SELECT CONCAT('ALTER DEFINER=', " DEFINER ", ' EVENT ', " EVENT_NAME ", %s) AS a,"
+                       " character_set_client AS s, collation_connection AS c"
                        " FROM mysql.event WHERE status = '%s') DO\n", then, status);
     script_guard(s);
     /* No error of an event (denied, dropped meanwhile, no definer) ends the loop; an error of the guard does. */
-    text_add(&s->sql, "BEGIN DECLARE CONTINUE HANDLER FOR SQLEXCEPTION BEGIN END; EXECUTE IMMEDIATE r.a; END;\n"
+    text_add(&s->sql, "BEGIN DECLARE CONTINUE HANDLER FOR SQLEXCEPTION BEGIN END;"
+                      " SET character_set_client = r.s, collation_connection = r.c; EXECUTE IMMEDIATE r.a; END;\n"
+                      "SET character_set_client = 'utf8mb4', collation_connection = 'utf8mb4_general_ci';\n"
                       "END FOR;\n");
     return script_send(s);
 }

@@ -12,6 +12,7 @@ EVENTS = """\
 CREATE USER events@'%' IDENTIFIED BY 'x'
 GRANT ALL ON shop.* TO events@'%'
 CREATE TABLE shop.ticks (id INT AUTO_INCREMENT PRIMARY KEY, run_by VARCHAR(99), server INT) ENGINE=InnoDB
+SET NAMES latin1 COLLATE latin1_bin
 CREATE EVENT shop.off ON SCHEDULE EVERY 1 SECOND DISABLE DO INSERT INTO shop.ticks (run_by) VALUES ('off')
 CREATE DEFINER=events@'%' EVENT shop.`od``d` ON SCHEDULE EVERY 1 SECOND DO \
 INSERT INTO shop.ticks (run_by, server) VALUES (CURRENT_USER(), @@server_id)"""
@@ -49,6 +50,12 @@ def statuses(server):
     return {row["name"]: (row["status"], row["definer"]) for row in rows}
 
 
+def character_sets(server):
+    """The body of an event is stored as bytes, which mean something else in another character set."""
+    return server.value("GROUP_CONCAT(DISTINCT character_set_client, ' ', collation_connection)"
+                        " FROM information_schema.EVENTS")
+
+
 @pytest.mark.both
 def test_events_move_with_the_master(busy):
     old, new = busy.cluster.master, busy.cluster.backup
@@ -60,6 +67,7 @@ def test_events_move_with_the_master(busy):
     wait_for("the event runs on the new master", 10, lambda: new.value(ran) > 0)
     assert new.value("(SELECT COUNT(*) FROM shop.ticks WHERE run_by = 'off')") == 0
     assert statuses(new) == {"od`d": ("ENABLED", "events@%"), "off": ("DISABLED", "root@localhost")}
+    assert character_sets(new) == "latin1 latin1_bin"
     done = [e for e in busy.group.events() if e["kind"] == "plan.done" and "failover" in e["text"]]
     assert "scheduled events: 1 ran on db1, 1 run on db2" in done[-1]["evidence"]
 
