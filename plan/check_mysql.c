@@ -87,7 +87,8 @@ void findings_describe_gtid_mode(const struct checked *c, uint8_t server, struct
 
 /* --- plugins --- */
 
-/* INSTALL PLUGIN holds after a restart too. It writes to a table, and is not replicated. */
+/* INSTALL PLUGIN holds after a restart too. It writes to a table, and is not replicated. It fails when a dump has
+ * brought the row of the plugin, so that row is deleted first. */
 void findings_describe_plugins(const struct checked *c, uint8_t server, struct check_finding *f)
 {
     static const struct {
@@ -99,12 +100,15 @@ void findings_describe_plugins(const struct checked *c, uint8_t server, struct c
     bool is_closed = has_value(c, server, SURVEY_SUPER_READ_ONLY, "ON");
     struct text sql = TEXT_ON(f->sql);
     if (findings_survey(c, server) == NULL) return;
-    if (is_closed) text_add(&sql, "SET GLOBAL super_read_only = 0;");
+    if (is_closed) text_add(&sql, "SET GLOBAL super_read_only = 0; ");
+    text_add(&sql, "SET sql_log_bin = 0;");
     for (unsigned i = 0; i < ARRAY_LEN(plugins); i++) {
         if (value_of(c, server, plugins[i].setting)->known) continue;
-        text_addf(&sql, "%sINSTALL PLUGIN %s SONAME '%s';", sql.len > 0 ? " " : "", words_for(facts, plugins[i].plugin),
+        const char *name = words_for(facts, plugins[i].plugin);
+        text_addf(&sql, " DELETE FROM mysql.plugin WHERE name = '%s'; INSTALL PLUGIN %s SONAME '%s';", name, name,
                   words_for(facts, plugins[i].library));
     }
+    text_add(&sql, " SET sql_log_bin = 1;");
     if (is_closed) text_add(&sql, " SET GLOBAL super_read_only = 1;");
 }
 

@@ -54,6 +54,12 @@ def test_the_list_repairs_each_trap(scene):
                         "REVOKE SELECT ON performance_schema.replication_connection_status FROM regent")
     assert_list_repairs(cluster, backup, "plugins", "SET GLOBAL super_read_only = 0",
                         "UNINSTALL PLUGIN rpl_semi_sync_master", "SET GLOBAL super_read_only = 1")
+    # A dump brings the row of a plugin, and does not load it.
+    assert_list_repairs(cluster, backup, "plugins", "SET GLOBAL super_read_only = 0", "SET sql_log_bin = 0",
+                        "CREATE TEMPORARY TABLE shop.dumped SELECT * FROM mysql.plugin",
+                        "UNINSTALL PLUGIN rpl_semi_sync_master", "REPLACE mysql.plugin SELECT * FROM shop.dumped",
+                        "SET GLOBAL super_read_only = 1")
+    assert backup.value("@@server_uuid") not in backup.value("@@global.gtid_executed")
     assert backup.value("@@super_read_only") == 1
 
     admin = cluster.file(defaults_file=cluster.write_defaults("admin.cnf", probe="dba", probe_password="x"))
