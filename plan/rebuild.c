@@ -50,5 +50,5 @@ void plan_report_rebuild(const struct fsm_cluster *cluster, const struct view *v
     text_addf(t, "1. Stop %s. Move its data directory and binary logs aside, and keep them.\n", server);
     if (cluster->flavour == FLAVOUR_MARIADB) add_backup(&donor, t);
     else add_clone(&donor, words_speaker(cluster, view, cluster->master), t);
-    text_add(t, "It then becomes a member by itself.");
+    text_add(t, "Its quarantine then ends by itself.");
 }

@@ -11,6 +11,7 @@
 #include "fsm/positions.h"
 #include "lib/base/mutant.h"
 #include "plan/advice.h"
+#include "plan/choose.h"
 #include "plan/errant.h"
 #include "plan/evidence.h"
 #include "plan/filter.h"
@@ -261,10 +262,23 @@ void plan_report_returning(const struct fsm_state *state, uint8_t cluster, const
 
 /* --- operators' decisions --- */
 
-static const char *find_refusal(const struct work *w, uint8_t server)
+/* Without an open master a member may be the next one, or hold the last copy of acknowledged writes (A4). */
+static const char *find_need(const struct work *w, uint8_t server)
+{
+    const struct fsm_cluster *c = w->cluster;
+    if (c->epoch == 0) return "its cluster is not enrolled yet";
+    if (server == c->master) return "it is the master: regent switchover first";
+    if (c->servers[server].maintenance) return "it is in maintenance: end that first";
+    const struct view_facts *f = &evidence_self(w->in->view, c->master)->facts;
+    if (fsm_set_has(choose_reached(w), c->master) && !f->read_only) return NULL;
+    return "the leader reads no open master, so a failover may need its data: bring the master back, or fail over";
+}
+
+static const char *find_refusal(const struct work *w, uint8_t server, bool rebuilds)
 {
     if (w->in->state->version < 2) return "upgrade all managers first";
-    return w->cluster->servers[server].state != SERVER_QUARANTINED ? "it is not quarantined" : NULL;
+    if (w->cluster->servers[server].state == SERVER_QUARANTINED) return NULL;
+    return rebuilds ? find_need(w, server) : "it is not quarantined";
 }
 
 static const char *find_unready(const struct work *w, uint8_t server)
@@ -279,7 +293,7 @@ bool plan_operator_rejoin(const struct plan_input *input, uint8_t server, bool d
                           struct text *t)
 {
     const struct work w = {.in = input, .cluster = &input->state->clusters[input->cluster]};
-    const char *refusal = find_refusal(&w, server);
+    const char *refusal = find_refusal(&w, server, false);
     struct returning r;
     if (refusal == NULL) refusal = find_unready(&w, server);
     if (refusal != NULL) {
@@ -310,7 +324,7 @@ static void fill_state(const struct work *w, uint8_t server, enum fsm_server_sta
 bool plan_operator_rebuild(const struct plan_input *input, uint8_t server, struct fsm_command *command, struct text *t)
 {
     const struct work w = {.in = input, .cluster = &input->state->clusters[input->cluster]};
-    const char *refusal = find_refusal(&w, server);
+    const char *refusal = find_refusal(&w, server, true);
     struct returning r = {0};
     if (refusal == NULL && returning_is_back(&w, server)) returning_judge(&w, server, &r);
     if (r.is_to_save && r.failed == NULL) {

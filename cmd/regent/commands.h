@@ -23,7 +23,7 @@
     X(ACCEPT_LOSS, "accept-loss", NULL,                                                                               \
       "continue without a proof that no acknowledged write is lost; the possible loss is reported")                   \
     X(DISCARD, "discard", NULL, "undo its saved transactions although a client may have received OK for them")        \
-    X(REBUILD, "rebuild", NULL, "print the steps of a rebuild, after which the server becomes a member by itself")    \
+    X(REBUILD, "rebuild", NULL, "print the steps of a rebuild, and quarantine the server until they are done")        \
     X(YES, "yes", NULL, "do not ask for confirmation")                                                                \
     X(DIR, "dir", "DIR", "directory of the CA, /etc/regent/pki unless given; a new one for init (regent-group), demo") \
     X(KEEP, "keep", NULL, "leave the demo running, to try commands on it")                                            \

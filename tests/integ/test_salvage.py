@@ -51,7 +51,7 @@ def rejoin(stage, server, *options):
     """Exit code and all output; repeated while another plan runs."""
     def attempt():
         code, out, err = stage.group.regent("server", "rejoin", "shop", server.name, *options, check=False, seconds=40)
-        return None if "runs on shop" in err else (code, out + err)
+        return None if "runs on shop" in err or "wait until it ends" in err else (code, out + err)
     return wait_for("no other plan runs", 20, attempt)
 
 
@@ -203,9 +203,9 @@ def test_operator_discards(stage):
     finish(stage)
 
 
-def rebuild(stage, old, steps):
+def rebuild(stage, old, master, steps):
     """The printed steps, with a copy of a master that is held still instead of mariadb-backup."""
-    master = stage.cluster.backup
+    stage.group.regent("cluster", "pause", "shop")  # The copy freezes the master.
     old.stop()
     shutil.rmtree(old.data)
     with master.connect(timeout=60) as session:
@@ -222,6 +222,21 @@ def rebuild(stage, old, steps):
     for name, value in values.items():
         sql = sql.replace(f"'{name}'", f"'{value}'")
     old.sql(*sql.rstrip(";").split(";"))
+    stage.group.regent("cluster", "resume", "shop")
+
+
+def test_operator_rebuilds_a_member(stage):
+    master, backup, _ = stage.cluster.servers
+    code, steps = rejoin(stage, backup, "--rebuild")
+    assert code == 0, steps
+    stage.group.wait_cluster(lambda c: server_of(c, backup)["state"] == "quarantined" and c["ackers"] == ["db3"]
+                             and not c["plan"], "db3 acknowledges in its place", 40)
+    if is_mysql(backup):  # test_check_mysql.py runs these steps; here the operator thinks better of it.
+        wait_for("db2 is trusted", 20,
+                 lambda: stage.group.regent("server", "trust", "shop", backup.name, check=False)[0] == 0)
+    else:
+        rebuild(stage, backup, master, steps)
+    wait_whole(stage)
 
 
 def test_operator_rebuilds(stage):
@@ -244,9 +259,7 @@ def test_operator_rebuilds(stage):
         assert code == 0 and "CLONE INSTANCE" in steps
         return
     assert code == 0 and f"MASTER_PORT={stage.cluster.backup.port}" in steps
-    stage.group.regent("cluster", "pause", "shop")  # The copy freezes the master.
-    rebuild(stage, old, steps)
-    stage.group.regent("cluster", "resume", "shop")
+    rebuild(stage, old, stage.cluster.backup, steps)
     wait_whole(stage)
     finish(stage)
 

@@ -298,6 +298,32 @@ static void a_salvage_follows_a_new_name(void **state)
     assert_non_null(fsm_salvage_newest(w->state, world_cluster(w), DB1));
 }
 
+static void assert_not_rebuilt(uint8_t server, const char *why)
+{
+    static struct fsm_command c;
+    char buffer[FSM_TEXT_SIZE];
+    struct text t = TEXT_ON(buffer);
+    assert_false(plan_operator_rebuild(&(struct plan_input){.state = w->state, .view = w->view}, server, &c, &t));
+    assert_non_null(strstr(buffer, why));
+}
+
+static void a_member_is_rebuilt_only_beside_an_open_master(void **state)
+{
+    (void)state;
+    begin(2);
+    assert_not_rebuilt(DB2, "it is the master");
+    w->servers[DB2].read_only = true;
+    world_look(w);
+    assert_not_rebuilt(DB3, "no open master");
+    w->servers[DB2].read_only = w->servers[DB2].alive = false;
+    world_look(w);
+    assert_not_rebuilt(DB3, "no open master");
+    world_cluster(w)->servers[DB3].maintenance = true;
+    assert_not_rebuilt(DB3, "in maintenance");
+    world_cluster(w)->epoch = 0;
+    assert_not_rebuilt(DB3, "not enrolled");
+}
+
 int main(void)
 {
 #define TEST(test) cmocka_unit_test_teardown(test, teardown)
@@ -315,6 +341,7 @@ int main(void)
         TEST(salvages_are_bounded_and_in_snapshots),
         TEST(long_positions_travel_with_a_salvage),
         TEST(a_salvage_follows_a_new_name),
+        TEST(a_member_is_rebuilt_only_beside_an_open_master),
     };
 
     return cmocka_run_group_tests_name("plan_rejoin", tests, NULL, NULL);
