@@ -37,7 +37,7 @@ int conn_pace_take(struct conn_pace *pace, const struct sockaddr_storage *from, 
     struct conn_pace_address *a = find(pace, key);
     if (a == NULL) return 0;
     bool owes_little = a->free_ms <= now_ms + (uint64_t)CONN_PACE_BURST * CONN_PACE_SLOT_MS;
-    if (owes_little && a->slot_ms <= now_ms) return 0; /* No handshake is waiting. */
+    if (owes_little) return 0; /* Also past a queue: good clients alone could keep that full. */
     uint64_t begin_ms = a->slot_ms > now_ms ? a->slot_ms : now_ms;
     if (begin_ms - now_ms > CONN_PACE_WAIT_MS) return -EBUSY;
     a->slot_ms = begin_ms + CONN_PACE_SLOT_MS;

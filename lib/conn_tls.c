@@ -11,6 +11,7 @@
 #include <errno.h>
 #include <openssl/err.h>
 #include <openssl/ssl.h>
+#include <poll.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -139,10 +140,20 @@ static enum hello look_at_hello(struct conn *conn)
     return n >= RECORD_HEADER_SIZE + length ? HELLO_WHOLE : HELLO_PART;
 }
 
+/* Ends a connection whose other side gave up while this process was stalled, or in the queue. Its handshake could only
+ * fail, and the debt for that would make the next try wait too long again. */
+static bool drop_if_abandoned(struct conn *conn)
+{
+    struct pollfd peer = {.events = POLLRDHUP};
+    if (uv_fileno((uv_handle_t *)conn->stream, &peer.fd) != 0 || poll(&peer, 1, 0) != 1) return false;
+    conn_fail(conn, CONN_REFUSED_END, "the other side closed the connection before its handshake began");
+    return true;
+}
+
 static void on_turn(uv_timer_t *timer)
 {
     struct conn *conn = timer->data;
-    if (conn->closing) return;
+    if (conn->closing || drop_if_abandoned(conn)) return;
     conn->admitted = true;
     conn_tls_run(conn);
     if (!conn->closing && !conn->paused) conn_start_reading(conn);
@@ -153,6 +164,7 @@ static bool admit(struct conn *conn)
 {
     enum hello hello = look_at_hello(conn);
     if (hello != HELLO_WHOLE) return hello == HELLO_NONE; /* That costs nothing. */
+    if (drop_if_abandoned(conn)) return false;
     uv_update_time(conn->net->loop);
     int wait_ms = conn_pace_take(&conn->net->pace, &conn->from, uv_now(conn->net->loop));
     if (wait_ms < 0) {

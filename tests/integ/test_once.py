@@ -1,13 +1,31 @@
 """Exactly once, in small; `make once` is the large one. And the checker itself must be able to fail."""
+import signal
+import time
+
 import pytest
 
 import exactly_once
 from exactly_once import Entry, Told, check
-from jepsen.stage.scene import Failure
+from jepsen.stage.managers import Group
+from jepsen.stage.scene import Failure, signal_group, wait_for
 
 
 def test_each_acknowledged_command_is_applied_once(scene):
     print(exactly_once.run(scene, commands=4000, clients=8, leaders=8, seed=1, seconds=120))
+
+
+def test_clients_that_gave_up_on_frozen_managers_do_not_lock_their_host_out(scene):
+    """The handshakes that they leave behind must not be paced as failures: each new try would add one, for ever."""
+    group = Group(scene)
+    group.start()
+    for manager in group.managers:
+        signal_group(manager.process, signal.SIGSTOP)
+    clients = exactly_once.start_clients(group, scene.path("told"), scene.path("enough"), "--clients", "16")
+    time.sleep(4)  # Several tries of each client.
+    for manager in group.managers:
+        signal_group(manager.process, signal.SIGCONT)
+    wait_for("the leader answers over TLS", 30, group.status)
+    assert clients.poll() is None
 
 
 class Fake:

@@ -569,25 +569,66 @@ static void test_who_fails_often_waits_for_its_turn(void **state)
     tls_close(bad);
 }
 
+/* Gives 127.0.0.1 a debt that outlasts the test, however slow the machine is, and a queue of that length. */
+static struct conn_pace_address *queue_loopback(struct world *w, uint64_t queue_ms)
+{
+    struct sockaddr_in from = {.sin_family = AF_INET, .sin_addr.s_addr = htonl(INADDR_LOOPBACK)};
+    struct sockaddr_storage sa = {0};
+    struct conn_pace_address *address = &w->accepting.pace.addresses[0];
+    memcpy(&sa, &from, sizeof from);
+    uv_update_time(&w->loop);
+    conn_pace_failed(&w->accepting.pace, &sa, uv_now(&w->loop) + 10 * WAIT_MS);
+    address->slot_ms = uv_now(&w->loop) + queue_ms;
+    return address;
+}
+
+/* Returns a socket that has sent its first message; the loop has not seen it yet. */
+static int send_hello(struct world *w)
+{
+    uint8_t hello[2048];
+    size_t size = make_hello(w, NULL, hello);
+    struct sockaddr_in to = {
+        .sin_family = AF_INET, .sin_port = htons(w->port), .sin_addr.s_addr = htonl(INADDR_LOOPBACK)};
+    int fd = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
+    assert_int_equal(connect(fd, (struct sockaddr *)&to, sizeof to), 0);
+    assert_int_equal(send(fd, hello, size, MSG_NOSIGNAL), (ssize_t)size);
+    return fd;
+}
+
+static void test_who_gave_up_before_it_was_accepted_owes_nothing(void **state)
+{
+    struct world *w = *state;
+    close(send_hello(w));
+    WAIT_UNTIL(w, w->in.closed_n == 1);
+    assert_non_null(strstr(w->in.why, "before its handshake began"));
+    assert_int_equal(w->accepting.pace.addresses[0].free_ms, 0);
+}
+
+static void test_who_gave_up_in_the_queue_owes_no_more(void **state)
+{
+    struct world *w = *state;
+    int fd = send_hello(w);
+    const struct conn_pace_address *address = queue_loopback(w, CONN_PACE_WAIT_MS), before = *address;
+    WAIT_UNTIL(w, address->slot_ms != before.slot_ms);
+    close(fd);
+    WAIT_UNTIL(w, w->in.closed_n == 1);
+    assert_int_equal(address->free_ms, before.free_ms);
+}
+
 /* More than may wait: turned away at once, and told so; what was in line gets its turn. */
 static void test_more_than_may_wait_are_turned_away(void **state)
 {
     struct world *w = *state;
-    struct sockaddr_in from = {.sin_family = AF_INET, .sin_addr.s_addr = htonl(INADDR_LOOPBACK)};
-    struct sockaddr_storage sa = {0};
-    memcpy(&sa, &from, sizeof from);
-    uv_update_time(&w->loop);
-    for (unsigned i = 0; i < 4 * CONN_PACE_BURST; i++) conn_pace_failed(&w->accepting.pace, &sa, uv_now(&w->loop));
-    while (conn_pace_take(&w->accepting.pace, &sa, uv_now(&w->loop)) >= 0) continue;
+    (void)queue_loopback(w, CONN_PACE_WAIT_MS + WAIT_MS);
     int64_t start = world_ms();
     world_dial(w, w->address);
     WAIT_UNTIL(w, w->in.closed_n == 1 && w->out.closed_n == 1);
     assert_non_null(strstr(w->in.why, "too many connections from its address were refused lately"));
     assert_true(world_ms() - start < CONN_PACE_SLOT_MS + 1000);
-    world_turn_for(w, 2 * CONN_PACE_SLOT_MS);
     end_init(&w->in, w);
     end_init(&w->out, w);
     start = world_ms();
+    (void)queue_loopback(w, 2 * CONN_PACE_SLOT_MS);
     world_connect(w);
     assert_in_range(world_ms() - start, CONN_PACE_SLOT_MS, CONN_PACE_WAIT_MS + 1000); /* Behind the others. */
 }
@@ -659,6 +700,8 @@ int main(void)
         BOTH(test_strange_bytes_are_refused),
         TLS(test_an_agent_gets_no_peer_protocol),
         TLS(test_who_fails_often_waits_for_its_turn),
+        TLS(test_who_gave_up_before_it_was_accepted_owes_nothing),
+        TLS(test_who_gave_up_in_the_queue_owes_no_more),
         TLS(test_more_than_may_wait_are_turned_away),
         TLS(test_a_revoked_one_is_cut_off_and_others_are_not),
         BOTH(test_an_old_dialled_connection_is_told),

@@ -63,6 +63,7 @@ static void a_few_failures_cost_nothing_and_more_cost_a_wait(void **state)
     fail_n("10.0.0.1", 1, 5000);
     for (int i = 0; i <= WAIT / SLOT; i++) assert_int_equal(take("10.0.0.1", 5000), i * SLOT);
     for (unsigned i = 0; i < 100; i++) assert_int_equal(take("10.0.0.1", 5000), -EBUSY);
+    fail_n("10.0.0.1", 1, 5000); /* The first of the queue. */
     assert_int_equal(take("10.0.0.1", 5000 + SLOT), WAIT); /* A place is free again. */
     assert_int_equal(take("10.0.0.1", 5000 + SLOT), -EBUSY);
 }
@@ -97,6 +98,16 @@ static void debt_is_paid_off_by_time_and_has_an_end(void **state)
     assert_int_equal(take("10.0.0.1", 5000), SLOT);
     uint64_t later = 5000 + BURST * SLOT; /* Half of the most that one can owe. */
     for (unsigned i = 0; i < 100; i++) assert_int_equal(take("10.0.0.1", later), 0);
+}
+
+/* Else clients that come faster than the slots would keep the queue full for ever. */
+static void the_queue_ends_with_the_debt(void **state)
+{
+    (void)state;
+    uint64_t now = 5000;
+    fail_n("10.0.0.1", 1000, now);
+    for (; now < 5000 + BURST * SLOT; now++) (void)take("10.0.0.1", now);
+    assert_int_equal(take("10.0.0.1", now), 0);
 }
 
 /* Whoever fails at each chance that he gets is let in once in a slot, for ever. */
@@ -136,6 +147,7 @@ int main(void)
         cmocka_unit_test_setup(others_are_not_held_up, setup),
         cmocka_unit_test_setup(an_address_is_known_in_every_form, setup),
         cmocka_unit_test_setup(debt_is_paid_off_by_time_and_has_an_end, setup),
+        cmocka_unit_test_setup(the_queue_ends_with_the_debt, setup),
         cmocka_unit_test_setup(a_flood_costs_a_handshake_a_slot, setup),
         cmocka_unit_test_setup(many_addresses_do_not_hide_one, setup),
     };
