@@ -110,6 +110,22 @@ class Manager:
     def log_size(self):
         return os.path.getsize(self.scene.log_path(self.name))
 
+    def describe(self):
+        """A few lines for the report of a failure: whether it runs, what it answers, what it logged last."""
+        if not self.is_running():
+            return f"-- {self.name} ended with {self.process.returncode}\n{self.log()}"
+        last_role = self.lines(r"event=raft\.(leader|follower|deposed) ")[-1:]
+        news = self.lines(r"^(?!.* level=debug )")[-6:]
+        return (f"-- {self.name} runs, and answers: {self._answer()}\n"
+                + "".join(dict.fromkeys(last_role + news)))
+
+    def _answer(self):
+        try:
+            code, out, err = self.group.regent("--json", "status", manager=self, check=False)
+        except subprocess.TimeoutExpired as e:
+            return f"nothing within {e.timeout:.0f} s"
+        return f"exit {code}, " + " ".join((err + out).split())[:300]
+
 
 class Group:
     """Three managers on loopback. 'cells': index -> (host, netns fd) of managers that live in another namespace."""
@@ -207,11 +223,10 @@ class Group:
         return next((m for m in self.running() if status and m.name == status["leader"]), None)
 
     def wait_leader(self, seconds=15):
-        def why():
-            dead = [m for m in self.managers if m.process is not None and not m.is_running()]
-            return "the managers elect a leader" + "".join(f"\n{m.name} ended:\n{m.log()}" for m in dead)
+        return wait_for(lambda: f"a leader of the managers answers\n{self.describe()}", seconds, self.leader, 0.05)
 
-        return wait_for(why, seconds, self.leader, 0.05)
+    def describe(self):
+        return "".join(m.describe() for m in self.managers if m.process)
 
     def add_cluster(self, path, *options):
         self.regent("cluster", "add", path, *options)
