@@ -52,9 +52,7 @@ class Stage:
     def fault(self, kind):
         """Does it, and notes when. Regent is told nothing."""
         if kind == "leader+kill":
-            self.killed_leader = self.group.leader()
-            if self.killed_leader is None:
-                raise Failure("no manager leads, so it cannot be killed")
+            self.killed_leader = self.group.wait_leader()
         self.fault_us = time.monotonic_ns() // 1000
         self.fault_wall = time.time()
         if kind == "freeze":

@@ -42,7 +42,7 @@ class Mixed(Stage):
         self.write(20)
         master = self.cluster.server(status["master"])
         self.cluster.check(master)
-        assert self.group.leader() is leader  # It did this itself.
+        assert self.group.wait_leader() is leader  # It did this itself.
         return master
 
     def ask(self):

@@ -71,7 +71,7 @@ def test_who_comes_again_for_the_same_reason_is_told_once(group, peers):
 
 
 def test_commits_go_on_among_bad_peers(group, peers):
-    leader = group.leader()
+    leader = group.wait_leader()
     talk = Talk.unix(leader.socket)
     calm = talk.measure_notes(NOTES)
     load = bad_peers.Load(group.pki, [m.address for m in group.managers])
@@ -84,7 +84,7 @@ def test_commits_go_on_among_bad_peers(group, peers):
     assert refused_n > len(peers.rows)
     print(f"bad_peers commit_p99_before={percentile(calm, 99):.1f} after={percentile(among, 99):.1f}")
     assert percentile(among, 99) <= max(2 * percentile(calm, 99), COMMIT_P99_MS)
-    assert group.leader() is leader
+    assert group.wait_leader() is leader
 
 
 def certificate_of(manager, files):
@@ -101,7 +101,7 @@ def on_disk(path):
 def test_renewal_without_restart(group):
     """The new key lies there before the new certificate, as `regent pki renew` writes them one after the other."""
     operator = group.pki.files("operator")
-    leader, before = group.leader(), group.status()
+    leader, before = group.wait_leader(), group.status()
     for manager in group.managers:
         crt, key = group.pki.files(manager.name)
         old = on_disk(crt)
@@ -183,7 +183,7 @@ def test_a_manager_is_no_operator(group):
 
 def test_plaintext_client_is_told(group):
     """Without certificates: one line here, and a hint there."""
-    leader = group.leader()
+    leader = group.wait_leader()
     code, _, said = group.regent("--tls-dir", "", "status", manager=leader, check=False)
     assert code == 3 and "--tls-dir" in said
     wait_line(leader, "conn.refused.*does not speak TLS")

@@ -42,7 +42,7 @@ def test_failover_with_hundreds_of_domains(stage):
     stage.fault("kill")
     stage.write(50)
     stage.wait_replaced()
-    follower = next(m for m in stage.group.managers if m is not stage.group.leader())
+    follower = next(m for m in stage.group.managers if m is not stage.group.wait_leader())
     follower.kill()
     follower.process.wait()
     follower.start()

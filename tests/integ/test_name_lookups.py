@@ -87,4 +87,4 @@ def test_blocked_leader_lets_another_one_act(stage):
     assert leader.name in said and leader.lines("login.failed.*is blocked")
     stage.cluster.master.kill()
     stage.wait_replaced()
-    assert stage.group.leader() is not leader
+    assert stage.group.wait_leader() is not leader

@@ -31,7 +31,7 @@ def index_of(group, manager):
 @pytest.mark.both_in_full
 def test_survivor_makes_a_new_group(stage):
     group, cluster = stage.group, stage.cluster
-    survivor = next(m for m in group.managers if m is not group.leader())
+    survivor = next(m for m in group.managers if m is not group.wait_leader())
     dead = [m for m in group.managers if m is not survivor]
     stage.write(50)
 
