@@ -165,7 +165,9 @@ def play(stage: Stage, kind: str) -> bool:
         print(f"\n  {cluster.master.name} is started again", flush=True)
         cluster.master.process.wait()
         cluster.master.start()
-    timeline.until(f"{cluster.master.name} is the backup", 30, lambda: is_whole(stage, cluster.master.name))
+        cluster.master.wait_ready()
+    # It has to execute all that the writer has added since the fault, and a slow machine takes long for that.
+    timeline.until(f"{cluster.master.name} is the backup", 60, lambda: is_whole(stage, cluster.master.name))
     timeline.poll()
     outage_ms = outage.longest_gap_ms(outage.read(stage.writer.record), stage.fault_us)
     switch_back(stage, timeline)
