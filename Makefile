@@ -14,7 +14,8 @@
 #   make soak, jepsen-mutant                        faults on real servers (jepsen/jepsen.mk)
 #   make model      the protocol, searched exhaustively within bounds (tests/model/README.md)
 #   make demo       the main job, live (README.md); make bench-failover [SCENARIO=...] [RUNS=n]
-#   FLAVOUR=mysql   for demo, bench-failover, bench-switchover and soak
+#   make demo-ring, bench-ring, test-channels       channels between clusters (docs/channels.md)
+#   FLAVOUR=mysql   for the demos, bench-failover, bench-switchover, bench-ring and soak
 
 FLAVOUR ?= mariadb
 SAN ?=
@@ -67,6 +68,7 @@ TOOLS := $(patsubst tests/tools/%.c,$(B)/tests/tools/%,$(wildcard tests/tools/*.
 TOOL_LIBS := $(shell pkg-config --libs libmariadb 2>/dev/null)
 
 .PHONY: all build lib deps test test-full unit unit_bins golden integ compat tidy tools demo demo-stop bench-failover clean
+.PHONY: demo-ring test-channels
 .SECONDARY:
 .DELETE_ON_ERROR:
 
@@ -83,7 +85,7 @@ $(B)/gen/%.pb-c.c $(B)/gen/%.pb-c.h: %.proto
 	$(call short,PROTO)$(PROTOC_C) --c_out=$(B)/gen $<
 
 # Generated code is not ours to style.
-$(B)/obj/gen/%.o: $(B)/gen/%.c
+$(B)/obj/gen/%.o: $(B)/gen/%.c | $(GEN_H)
 	@mkdir -p $(@D)
 	$(call short,CC)$(CC) $(CPPFLAGS) $(filter-out -W%,$(ALL_CFLAGS)) $(PKG_CFLAGS) -c -o $@ $<
 
@@ -162,9 +164,17 @@ unit golden integ compat tidy: deps
 	$(test_builds)
 	@$(RUN_TESTS) $@
 
+# One ring at a time: six servers under load take both processors.
+test-channels: deps
+	$(test_builds)
+	@$(RUN_TESTS) --flavour mariadb,mysql --workers 1 -k test_channels.py integ
+
 demo: deps
 	@$(MAKE) --no-print-directory -j2 build
 	@$(B)/regent demo $(DEMO_FAULT) $(if $(filter 1,$(KEEP)),--keep) --dir '$(DEMO_DIR)' --flavour '$(FLAVOUR)'
+
+demo-ring:
+	@$(MAKE) --no-print-directory demo DEMO_FAULT=ring
 
 demo-stop:
 	@$(B)/regent demo stop '$(DIR)'

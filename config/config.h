@@ -1,4 +1,4 @@
-/* regentd.yaml and cluster files as structs. Shapes are fixed: keys are added, none is changed. */
+/* regentd.yaml, cluster files and channel files as structs. Shapes are fixed: keys are added, none is changed. */
 #ifndef REGENT_CONFIG_CONFIG_H
 #define REGENT_CONFIG_CONFIG_H
 
@@ -40,6 +40,8 @@ void config_print(const struct config *config, FILE *out);
 /* Reads a cluster file. Defaults: durability prefer-lossless, detect {probe: 500ms, timeout: 1s}, group "regent". */
 int config_read_cluster(struct fsm_cluster_spec *spec, const char *path, struct err *e) MUST_CHECK;
 void config_print_cluster(const struct fsm_cluster_spec *spec, FILE *out);
+/* Reads a channel file; its cluster_timeout and on_cluster_lost go into each channel. */
+int config_read_channels(struct fsm_cmd_channels *channels, const char *path, struct err *e) MUST_CHECK;
 
 /* Splits "host:port" ("[::1]:7401" too). Returns 0 or -EINVAL. */
 int config_split_address(const char *address, char *host, size_t host_size, uint16_t *port) MUST_CHECK;

@@ -122,7 +122,7 @@ int config_check_unique(const struct yaml_file *file, const char *list, struct e
             const struct yaml_node *name_b = yaml_node_find(b, "name"), *address_b = yaml_node_find(b, "address");
 
             if (text_equal(name->text, name_b->text)) return refuse_repeated(file, "name", name, name_b, e);
-            if (!config_address_equal(address->text, address_b->text)) continue;
+            if (address == NULL || !config_address_equal(address->text, address_b->text)) continue;
             return refuse_repeated(file, "address", address, address_b, e);
         }
     }

@@ -1,5 +1,4 @@
-/* Types of values in our configuration files, and checks for both kinds of file. Private to config/config.c and
- * config/cluster.c. */
+/* Types of values in our configuration files, and checks for all kinds of file. Private to config/. */
 #ifndef REGENT_CONFIG_TYPES_H
 #define REGENT_CONFIG_TYPES_H
 
@@ -21,7 +20,8 @@ bool config_address_equal(const char *a, const char *b);
 /* True for 127.0.0.0/8, ::1 and "localhost". 'address' is right. */
 bool config_address_is_loopback(const char *address);
 
-/* Refuses two entries of the list with equal "name" or "address". Returns 0 or -EINVAL with 'e' set. */
+/* Refuses two entries of the list with equal "name" or, if they have one, "address".
+ * Returns 0 or -EINVAL with 'e' set. */
 int config_check_unique(const struct yaml_file *file, const char *list, struct err *e) MUST_CHECK;
 
 /* The line of 'key' below 'section' ("" or NULL: root); that of the section, of the root when it is not in the file. */

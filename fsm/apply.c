@@ -152,6 +152,8 @@ static enum fsm_code dispatch(struct fsm_apply *a)
     case CMD_SERVER_CHANGE: return fsm_apply_server_change(a);
     case CMD_MAINTENANCE: return fsm_apply_maintenance(a);
     case CMD_ACK: return fsm_apply_ack(a);
+    case CMD_CHANNELS: return fsm_apply_channels(a);
+    case CMD_RING: return fsm_apply_ring(a);
     case CMD_PLAN_BEGIN: return fsm_apply_plan_begin(a);
     case CMD_PLAN_STEP: return fsm_apply_plan_step(a);
     case CMD_PLAN_END: return fsm_apply_plan_end(a);

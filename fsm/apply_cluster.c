@@ -302,6 +302,7 @@ enum fsm_code fsm_apply_cluster_remove(struct fsm_apply *a)
         return FSM_REFUSE(a, FSM_BUSY, "plan %llu runs on %s: wait until it ends", (unsigned long long)cluster->plan,
                           cluster->name);
     }
+    if (fsm_channels_check_removal(a, cluster) != FSM_OK) return FSM_UNSAFE;
     fsm_event_add(a, &(struct fsm_note){cluster, "cluster.remove", "the cluster is no longer managed", ""});
     a->result->value = fsm_token_at(a->state, a->index); /* The settings of its servers are restored under it (S3). */
     /* Its plans name it by its place, which the next cluster gets. */

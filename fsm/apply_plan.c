@@ -23,7 +23,7 @@ static enum fsm_code check_begin(struct fsm_apply *a, const struct fsm_cluster *
     if (c->removals != cluster->removals) {
         return FSM_REFUSE(a, FSM_STALE, "a server of %s was removed just now: look again", cluster->name);
     }
-    if (fsm_brake_check(a, cluster) != FSM_OK) return FSM_UNSAFE;
+    if (fsm_brake_check(a, cluster) != FSM_OK || fsm_ring_check(a, cluster) != FSM_OK) return FSM_UNSAFE;
     kind = fsm_kind_find(c->kind);
     if (kind != NULL) return kind->check(a, cluster);
     return FSM_REFUSE(a, FSM_INVALID, "no such kind of plan");
@@ -107,6 +107,9 @@ enum fsm_code fsm_apply_plan_begin(struct fsm_apply *a)
     plan->accept_loss = c->accept_loss;
     plan->by_operator = c->by_operator;
     plan->kill_after_s = c->kill_after_s;
+    FSM_TEXT_SET(plan->link.channel, c->link.channel);
+    FSM_TEXT_SET(plan->link.source.cluster, c->link.source.cluster);
+    plan->link.source.server_id = c->link.source.server_id;
     FSM_TEXT_SET(plan->verdict, c->verdict);
     fill_kind(plan, cluster, c);
     plan->started = a->command->time;

@@ -60,6 +60,8 @@ enum fsm_command_kind {
     CMD_SERVER_CHANGE = 20,  /* Adds, renames, moves or removes one server. Since version 2. */
     CMD_MAINTENANCE = 21,    /* Changes a window of maintenance. Since version 2. */
     CMD_ACK = 22,            /* An operator releases the brake after too many failovers. Since version 2. */
+    CMD_CHANNELS = 23,       /* Declares channels between clusters, or changes them. Since version 2. */
+    CMD_RING = 24,           /* A cluster leaves its ring or returns; a channel is removed. Since version 2. */
 };
 
 struct fsm_cluster_spec { /* The content of a cluster file. */
@@ -135,6 +137,34 @@ struct fsm_cmd_ack {
     char cluster[FSM_NAME_SIZE];
 };
 
+enum { FSM_CHANNEL_SPECS_MAX = 32 };
+
+struct fsm_cmd_channels { /* The content of a channel file. */
+    bool create; /* True: refuse a name that exists (add). False: change that channel (apply). */
+    uint8_t specs_n;
+    struct fsm_channel_spec specs[FSM_CHANNEL_SPECS_MAX];
+};
+
+/* MOVE: the cluster's absence changes from 'was' to 'absence'. IDENTIFY: server 'name' has 'uuid'. REMOVE: channel
+ * 'name' is to go. */
+#define FSM_RING_ACTS(X) X(MOVE, move) X(IDENTIFY, identify) X(REMOVE, remove)
+#define FSM_ENUM_ITEM_fsm_ring_act(id, text) RING_ACT_##id,
+FSM_ENUM(fsm_ring_act, FSM_RING_ACTS);
+
+/* An operator's choice for the transactions that a returning cluster had not sent. */
+enum fsm_policy { POLICY_HOLD = 0, POLICY_MERGE, POLICY_DISCARD, fsm_policy_count };
+
+struct fsm_cmd_ring {
+    enum fsm_ring_act act;
+    char cluster[FSM_NAME_SIZE]; /* REMOVE: unused. */
+    char name[FSM_NAME_SIZE];
+    char uuid[FSM_UUID_SIZE];
+    enum fsm_absence was, absence;
+    bool may_drop, may_mix; /* As in struct fsm_ring. */
+    char due[FSM_GTID_SIZE]; /* Likewise. */
+    char evidence[FSM_EVIDENCE_SIZE];
+};
+
 struct fsm_cmd_plan_begin {
     char cluster[FSM_NAME_SIZE];
     enum fsm_plan_kind kind;
@@ -148,6 +178,7 @@ struct fsm_cmd_plan_begin {
     bool accept_loss;
     bool by_operator;
     uint32_t kill_after_s; /* SWITCHOVER. Since version 2. */
+    struct fsm_link link;  /* LINK. Since version 2. */
     char verdict[FSM_NAME_SIZE];
     char evidence[FSM_EVIDENCE_SIZE];
 };
@@ -279,7 +310,7 @@ struct fsm_cmd_recovered {
 };
 
 struct fsm_cmd_salvage {
-    uint64_t token; /* Of a plan REJOIN at step PREPARE. */
+    uint64_t token; /* Of a plan REJOIN or DISCARD at step PREPARE. */
     struct fsm_tail tail;
     uint32_t number; /* Of the piece; 0 begins a salvage. */
     char piece[FSM_PIECE_SIZE];
@@ -296,6 +327,8 @@ struct fsm_command {
         struct fsm_cmd_server_change server_change;
         struct fsm_cmd_maintenance maintenance;
         struct fsm_cmd_ack ack;
+        struct fsm_cmd_channels channels;
+        struct fsm_cmd_ring ring;
         struct fsm_cmd_plan_begin plan_begin;
         struct fsm_cmd_plan_step plan_step;
         struct fsm_cmd_plan_end plan_end;

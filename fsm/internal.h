@@ -116,6 +116,16 @@ void fsm_brake_count(struct fsm_apply *a, struct fsm_cluster *cluster);
 /* CLUSTER_PAUSE of a cluster that is in maintenance. */
 enum fsm_code fsm_maintenance_pause(struct fsm_apply *a, struct fsm_cluster *cluster);
 
+/* --- channels between clusters (channel.c, ring.c) --- */
+/* Refuses a PLAN_BEGIN that would open a cluster before it is back in its ring. */
+enum fsm_code fsm_ring_check(struct fsm_apply *a, const struct fsm_cluster *cluster);
+/* Refuses the removal of a cluster that has channels. */
+enum fsm_code fsm_channels_check_removal(struct fsm_apply *a, const struct fsm_cluster *cluster);
+enum fsm_code fsm_channel_remove(struct fsm_apply *a, const char *name);
+void fsm_channel_delete(struct fsm_apply *a, struct fsm_cluster *to, struct fsm_channel *channel);
+void fsm_ring_set(struct fsm_apply *a, struct fsm_cluster *cluster, enum fsm_absence absence, const char *evidence);
+const char *fsm_channels_invariant(const struct fsm_state *state, const struct fsm_cluster *cluster);
+
 /* --- ackers that outlast their reign (strays.c) --- */
 /* Remembers the ackers of the reigns that 'plan' has ended, but for those that it has stopped. */
 void fsm_strays_note(struct fsm_cluster *cluster, const struct fsm_plan *plan);
@@ -143,6 +153,8 @@ enum fsm_code fsm_apply_server_state(struct fsm_apply *a);
 enum fsm_code fsm_apply_server_change(struct fsm_apply *a);
 enum fsm_code fsm_apply_maintenance(struct fsm_apply *a);
 enum fsm_code fsm_apply_ack(struct fsm_apply *a);
+enum fsm_code fsm_apply_channels(struct fsm_apply *a);
+enum fsm_code fsm_apply_ring(struct fsm_apply *a);
 enum fsm_code fsm_apply_plan_begin(struct fsm_apply *a);
 enum fsm_code fsm_apply_plan_step(struct fsm_apply *a);
 enum fsm_code fsm_apply_plan_end(struct fsm_apply *a);

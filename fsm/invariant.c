@@ -143,6 +143,7 @@ static const char *check_cluster(const struct fsm_state *state, const struct fsm
                                  plan->state == PLAN_STATE_RUNNING),
           "a cluster's plan runs");
     broken = check_reigns(cluster, cluster->reigns, cluster->reigns_n);
+    if (broken == NULL) broken = fsm_channels_invariant(state, cluster);
     if (broken != NULL || cluster->epoch == 0) return broken;
     return check_current(cluster, plan);
 }

@@ -10,6 +10,7 @@ const struct fsm_kind *fsm_kind_find(enum fsm_plan_kind kind)
         [PLAN_REOPEN] = &fsm_kind_reopen, [PLAN_ADOPT] = &fsm_kind_adopt,       [PLAN_COUNT] = &fsm_kind_count,
         [PLAN_ATTACH] = &fsm_kind_attach, [PLAN_DETACH] = &fsm_kind_detach,     [PLAN_ACCOUNT] = &fsm_kind_account,
         [PLAN_SHAPE] = &fsm_kind_shape,   [PLAN_SWITCHOVER] = &fsm_kind_switchover,
+        [PLAN_LINK] = &fsm_kind_link,     [PLAN_DISCARD] = &fsm_kind_discard,
     };
 
     return (int)kind >= 0 && (int)kind < (int)fsm_plan_kind_count ? kinds[kind] : NULL;

@@ -85,12 +85,16 @@ bool fsm_plan_holds_reigns(const struct fsm_plan *plan);
 /* The verdict of a switchover that leads back from a master which the switchover before it could not open. */
 #define FSM_SWITCH_BACK "switch-back"
 bool fsm_plan_switches_back(const struct fsm_plan *plan);
+/* The verdict of a plan REOPEN that only attaches the ackers of a cluster that is catching up with its ring. */
+#define FSM_STAYS_CLOSED "stays-closed"
+/* The verdict of a plan LINK that drops the link of a channel, and deletes the channel. */
+#define FSM_CHANNEL_REMOVED "channel-removed"
 /* A switchover between its freeze and the opening of the new master. */
 bool fsm_plan_holds_writes(const struct fsm_plan *plan);
 /* The row of 'step', or NULL: the kind has no such step (DONE has no row). */
 const struct fsm_kind_step *fsm_kind_step(const struct fsm_kind *kind, enum fsm_step step);
 
-extern const struct fsm_kind fsm_kind_reopen, fsm_kind_adopt, fsm_kind_count;
+extern const struct fsm_kind fsm_kind_reopen, fsm_kind_adopt, fsm_kind_count, fsm_kind_link, fsm_kind_discard;
 extern const struct fsm_kind fsm_kind_enrol, fsm_kind_failover, fsm_kind_close, fsm_kind_follow, fsm_kind_degrade,
     fsm_kind_protect, fsm_kind_admit, fsm_kind_rejoin, fsm_kind_tune;
 extern const struct fsm_kind fsm_kind_attach, fsm_kind_detach, fsm_kind_account, fsm_kind_shape, fsm_kind_switchover;

@@ -3,6 +3,7 @@
  * REVOKE ends every listed reign and chooses the candidate (fsm/revoke.c); APPLY and CATCH_UP give the candidate all
  * that was acknowledged (A4); PROMOTE lists its reign (A8); ESTABLISH proves that its acker acknowledges (A5); OPEN
  * lets clients write (S1); REPOINT lets the other replicas follow. */
+#include "fsm/channel.h"
 #include "fsm/kind_parts.h"
 #include "lib/base/mutant.h"
 
@@ -48,7 +49,7 @@ static bool may_follow(const struct fsm_plan *plan, const struct fsm_cmd_plan_st
     case STEP_REVOKE: return next == STEP_APPLY;
     case STEP_APPLY: return next == (plan->holder == FSM_SERVER_NONE ? STEP_PROMOTE : STEP_CATCH_UP);
     case STEP_CATCH_UP: return next == STEP_PROMOTE;
-    case STEP_PROMOTE: return next == STEP_ESTABLISH;
+    case STEP_PROMOTE: return next == STEP_ESTABLISH || (next == STEP_PROMOTE && c->target[0] != '\0');
     case STEP_ESTABLISH: return next == STEP_OPEN || next == STEP_ESTABLISH;
     case STEP_OPEN: return next == STEP_REPOINT || next == STEP_ESTABLISH;
     case STEP_REPOINT: return next == STEP_DONE || (next == STEP_REPOINT && (c->set_aside | c->revoked) != 0);
@@ -143,8 +144,26 @@ static enum fsm_code check_establish(const struct fsm_step_context *s)
     return FSM_OK;
 }
 
+/* PROMOTE is repeated with a greater target when the candidate has fetched what only another cluster had (R2). */
+static enum fsm_code check_promote(const struct fsm_step_context *s)
+{
+    if (s->c->next != STEP_PROMOTE) return check_establish(s);
+    if (fsm_cluster_is_linked(s->a->state, s->cluster)) return FSM_OK;
+    return FSM_REFUSE(s->a, FSM_INVALID, "step promote cannot follow promote");
+}
+
+static void describe_promote(const struct fsm_step_context *s, struct text *text)
+{
+    if (s->c->next != STEP_PROMOTE) fsm_describe_choice(s, text);
+    else text_addf(text, "; %s has fetched what only other clusters had", fsm_server_name(s->cluster, s->plan->to));
+}
+
 static void enact_promote(const struct fsm_step_context *s)
 {
+    if (s->c->next == STEP_PROMOTE) {
+        FSM_TEXT_SET(s->plan->target, s->c->target);
+        return;
+    }
     s->plan->acker = s->c->acker;
     s->plan->partners = s->c->partners;
     fsm_reign_begin(s, s->c->acker);
@@ -325,7 +344,7 @@ static const struct fsm_kind_step steps[] = {
     {STEP_REVOKE, revoke_needs, check_revoke, fsm_revoke_enact, describe_revoke},
     {STEP_APPLY, apply_needs, NULL, NULL, NULL},
     {STEP_CATCH_UP, catch_up_needs, NULL, enact_catch_up, NULL},
-    {STEP_PROMOTE, promote_needs, check_establish, enact_promote, fsm_describe_choice},
+    {STEP_PROMOTE, promote_needs, check_promote, enact_promote, describe_promote},
     {STEP_ESTABLISH, establish_needs, check_established, enact_established, describe_established},
     {STEP_OPEN, establish_needs, check_opened, enact_opened, fsm_describe_master},
     {STEP_REPOINT, repoint_needs, check_repoint, enact_repoint, NULL},

@@ -24,8 +24,22 @@ static enum fsm_code check(struct fsm_apply *a, const struct fsm_cluster *cluste
 
 static void describe(const struct fsm_cluster *cluster, const struct fsm_plan *plan, struct text *text)
 {
+    if (text_equal(plan->verdict, FSM_STAYS_CLOSED)) {
+        text_addf(text, ": %s gets its ackers, and stays closed", fsm_server_name(cluster, plan->to));
+        return;
+    }
     text_addf(text, ": %s is to be opened again in epoch %llu", fsm_server_name(cluster, plan->to),
               (unsigned long long)plan->epoch);
+}
+
+static bool may_follow(const struct fsm_plan *plan, const struct fsm_cmd_plan_step *c)
+{
+    switch ((int)plan->step) {
+    case STEP_REVOKE: return c->next == STEP_PROMOTE;
+    case STEP_PROMOTE: return c->next == STEP_ESTABLISH;
+    case STEP_ESTABLISH: return c->next == (text_equal(plan->verdict, FSM_STAYS_CLOSED) ? STEP_DONE : STEP_OPEN);
+    default: return c->next == STEP_DONE;
+    }
 }
 
 static void note_started(const struct fsm_step_context *s, fsm_set servers)
@@ -113,6 +127,7 @@ const struct fsm_kind fsm_kind_reopen = {
     .steps_n = ARRAY_LEN(steps),
     .check = check,
     .describe = describe,
+    .may_follow = may_follow,
     .must_go_on = must_go_on,
     .invariant = invariant,
 };

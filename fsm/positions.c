@@ -13,6 +13,8 @@ static void each_found(const struct fsm_finding *found, fsm_position_fn *each, v
 void fsm_cluster_positions(const struct fsm_cluster *cluster, fsm_position_fn *each, void *arg)
 {
     for (unsigned i = 0; i < cluster->reigns_n; i++) each(arg, cluster->reigns[i].since);
+    for (unsigned i = 0; i < cluster->channels_n; i++) each(arg, cluster->channels[i].received);
+    each(arg, cluster->ring.due);
 }
 
 void fsm_plan_positions(const struct fsm_plan *plan, fsm_position_fn *each, void *arg)
@@ -33,6 +35,7 @@ void fsm_tail_positions(const struct fsm_tail *tail, fsm_position_fn *each, void
 void fsm_command_positions(const struct fsm_command *command, fsm_position_fn *each, void *arg)
 {
     if (command->kind == CMD_REIGN_PROOF) each(arg, command->u.reign_proof.since);
+    if (command->kind == CMD_RING) each(arg, command->u.ring.due);
     if (command->kind == CMD_SALVAGE) {
         each(arg, command->u.salvage.piece); /* No position, but as long. */
         fsm_tail_positions(&command->u.salvage.tail, each, arg);

@@ -34,6 +34,13 @@ const struct fsm_salvage *fsm_salvage_newest(const struct fsm_state *state, cons
     return NULL;
 }
 
+const struct fsm_salvage *fsm_salvage_of_discard(const struct fsm_state *state, const struct fsm_cluster *cluster)
+{
+    if (cluster->ring.absence != ABSENCE_DISCARDING) return NULL;
+    const struct fsm_salvage *s = fsm_salvage_newest(state, cluster, cluster->master);
+    return s != NULL && s->id > cluster->ring.since ? s : NULL;
+}
+
 /* --- room --- */
 
 static bool is_needed(const struct fsm_state *state, const struct fsm_salvage *s)
@@ -41,6 +48,7 @@ static bool is_needed(const struct fsm_state *state, const struct fsm_salvage *s
     const struct fsm_cluster *cluster = fsm_cluster_find(state, s->cluster);
     uint8_t server = cluster != NULL ? fsm_server_find(cluster, s->server) : FSM_SERVER_NONE;
 
+    if (cluster != NULL && fsm_salvage_of_discard(state, cluster) == s) return true;
     return server != FSM_SERVER_NONE && fsm_server_is_replaced(&cluster->servers[server]) &&
            fsm_salvage_newest(state, cluster, server) == s;
 }
@@ -131,8 +139,9 @@ enum fsm_code fsm_apply_salvage(struct fsm_apply *a)
 {
     const struct fsm_cmd_salvage *c = &a->command->u.salvage;
     const struct fsm_plan *plan = fsm_plan_find(a->state, c->token);
+    bool saves = plan != NULL && (plan->kind == PLAN_REJOIN || plan->kind == PLAN_DISCARD);
 
-    if (plan == NULL || plan->state != PLAN_STATE_RUNNING || plan->kind != PLAN_REJOIN || plan->step != STEP_PREPARE) {
+    if (!saves || plan->state != PLAN_STATE_RUNNING || plan->step != STEP_PREPARE) {
         return FSM_REFUSE(a, FSM_STALE, "plan %llu saves no transactions", (unsigned long long)c->token);
     }
     if (fsm_tail_pieces(&c->tail) > FSM_PIECES_MAX || (c->tail.size == 0) != (c->piece[0] == '\0')) {

@@ -36,6 +36,8 @@ enum {
     FSM_PIECES_MAX = 32,          /* Pieces of one salvage, */
     FSM_PIECE_BYTES = 32 << 10,   /* each of so many bytes, but for the last. */
     FSM_PIECE_SIZE = 128,         /* Of a field with a piece as base64, or with its name (lib/longtext.h). */
+    FSM_CHANNELS_MAX = 4,         /* Channels from other clusters into one cluster. */
+    FSM_UUID_SIZE = 37,
 };
 
 /* Tokens of generation g are below (g + 1) times this: fsm_token_at(). */
@@ -63,11 +65,13 @@ enum {
  * ACCOUNT: give a replica its own replication account. SHAPE: move a replica between master and backup.
  * TUNE: correct a setting of a member. REOPEN: open a restarted master in its epoch.
  * SWITCHOVER: a working master hands over. ADOPT: a server that was promoted by hand becomes master.
- * COUNT: change how many acknowledgements a commit waits for. */
+ * COUNT: change how many acknowledgements a commit waits for. LINK: give a channel between clusters another source.
+ * DISCARD: undo what a lost cluster had not sent. */
 #define FSM_PLAN_KINDS(X)                                                                                             \
     X(ENROL, enrol) X(FAILOVER, failover) X(CLOSE, close) X(FOLLOW, follow) X(DEGRADE, degrade) X(PROTECT, protect) \
     X(ADMIT, admit) X(REJOIN, rejoin) X(ATTACH, attach) X(DETACH, detach) X(ACCOUNT, account) X(SHAPE, shape)         \
-    X(TUNE, tune) X(REOPEN, reopen) X(SWITCHOVER, switchover) X(ADOPT, adopt) X(COUNT, count)
+    X(TUNE, tune) X(REOPEN, reopen) X(SWITCHOVER, switchover) X(ADOPT, adopt) X(COUNT, count) X(LINK, link)           \
+    X(DISCARD, discard)
 
 /* Steps of all kinds of plan, in the order in which a plan walks through those that it has.
  * ENROL: PREPARE, VERIFY, DONE.  FAILOVER: REVOKE, APPLY, [CATCH_UP], PROMOTE, ESTABLISH, OPEN, REPOINT, DONE.
@@ -75,6 +79,7 @@ enum {
  * REJOIN: PREPARE, [APPLY], REPOINT, DONE.  ADOPT: REVOKE, REPOINT, DONE.  COUNT: ESTABLISH, DONE.
  * ATTACH: PREPARE, ESTABLISH, DONE.  DETACH: REVOKE, CATCH_UP, DONE.  ACCOUNT: PREPARE, REPOINT, DONE.
  * SHAPE: REVOKE, REPOINT, DONE.  TUNE: PREPARE, DONE.  REOPEN: REVOKE, PROMOTE, ESTABLISH, OPEN, DONE.
+ * LINK: REVOKE, [REPOINT], DONE.  DISCARD: SHUT, [PREPARE, CATCH_UP], APPLY, REPOINT, DONE.
  * SWITCHOVER, in an order of its own: VERIFY, PREPARE, FREEZE, PROMOTE, then OPEN, REPOINT, DONE, or UNDO. */
 #define FSM_STEPS(X)                                                                                                   \
     X(PREPARE, prepare)     /* install regent's schema, give each server its identity */                             \
@@ -103,6 +108,14 @@ enum {
  * GONE: the intended role while it is being removed; then the row is deleted, and its id is never used again. */
 #define FSM_MEMBER_ROLES(X) X(JOINING, joining) X(STANDBY, standby) X(VOTER, voter) X(GONE, gone)
 
+/* How a channel between clusters finds its place in a source. EPOCH is NDB's way, and is refused. */
+#define FSM_POSITIONINGS(X) X(GTID, gtid) X(EPOCH, epoch)
+
+/* The stages of a cluster that is out of its ring, in their order; none: it takes part. LOST: its readers have other
+ * sources. DISCARDING: what it had not sent is undone. CATCHING_UP: it reads the ring again. OPENING: its readers
+ * return to it, and then it opens. */
+#define FSM_ABSENCES(X) X(LOST, lost) X(DISCARDING, discarding) X(CATCHING_UP, catching_up) X(OPENING, opening)
+
 #define FSM_ENUM(NAME, LIST)                                                                                          \
     enum NAME { NAME##_none = 0, LIST(FSM_ENUM_ITEM_##NAME) NAME##_count }
 
@@ -115,6 +128,8 @@ enum {
 #define FSM_ENUM_ITEM_fsm_plan_state(id, text) PLAN_STATE_##id,
 #define FSM_ENUM_ITEM_fsm_fence(id, text) FENCE_##id,
 #define FSM_ENUM_ITEM_fsm_member_role(id, text) MEMBER_##id,
+#define FSM_ENUM_ITEM_fsm_positioning(id, text) POSITIONING_##id,
+#define FSM_ENUM_ITEM_fsm_absence(id, text) ABSENCE_##id,
 
 FSM_ENUM(fsm_flavour, FSM_FLAVOURS);
 FSM_ENUM(fsm_durability, FSM_DURABILITIES);
@@ -125,6 +140,8 @@ FSM_ENUM(fsm_step, FSM_STEPS);
 FSM_ENUM(fsm_plan_state, FSM_PLAN_STATES);
 FSM_ENUM(fsm_fence, FSM_FENCES);
 FSM_ENUM(fsm_member_role, FSM_MEMBER_ROLES);
+FSM_ENUM(fsm_positioning, FSM_POSITIONINGS);
+FSM_ENUM(fsm_absence, FSM_ABSENCES);
 
 /* Names as operators see them ("prefer-lossless"); "none" for 0; "?" outside the enum. */
 const char *fsm_flavour_name(enum fsm_flavour v);
@@ -136,6 +153,8 @@ const char *fsm_step_name(enum fsm_step v);
 const char *fsm_plan_state_name(enum fsm_plan_state v);
 const char *fsm_fence_name(enum fsm_fence v);
 const char *fsm_member_role_name(enum fsm_member_role v);
+const char *fsm_positioning_name(enum fsm_positioning v);
+const char *fsm_absence_name(enum fsm_absence v);
 /* The value with that name, or 0 (none). */
 enum fsm_flavour fsm_flavour_parse(const char *name);
 enum fsm_durability fsm_durability_parse(const char *name);
@@ -201,6 +220,7 @@ struct fsm_server {
     bool has_moved;                 /* Channels from it may name an earlier address. Since version 2. */
     bool ends_by_kill;              /* For fsm_fences_by_acks(). Since version 2. */
     uint32_t leaving;               /* FSM_LEAVE_*; 0: it stays. Since version 2. */
+    char uuid[FSM_UUID_SIZE];       /* MySQL's server_uuid, once its cluster has a channel. Since version 2. */
 };
 
 /* True when it is to give up its duties, and gets no new ones. */
@@ -247,6 +267,49 @@ struct fsm_finding {
     char executed[FSM_GTID_SIZE];
 };
 
+/* A channel between two clusters, as its file declares it. Since version 2, as all about channels. */
+struct fsm_channel_spec {
+    char name[FSM_NAME_SIZE];
+    char from[FSM_NAME_SIZE], to[FSM_NAME_SIZE];
+    enum fsm_positioning position;
+    char source[FSM_NAME_SIZE]; /* "acker", "master", or a server of 'from'. */
+    uint32_t timeout_ms;        /* 'from' is lost after so long. */
+    bool asks;                  /* Only an operator declares 'from' lost. */
+};
+
+/* The server from which a channel receives. All zero: none, the channel is cut. */
+struct fsm_source {
+    char cluster[FSM_NAME_SIZE]; /* The declared one; another one while that is out of the ring. */
+    uint32_t server_id;
+};
+
+/* A channel, kept in the cluster that it leads to. Its source is committed before a receiver points there, and is
+ * cleared only when that receiver is confirmed stopped (R1). */
+struct fsm_channel {
+    struct fsm_channel_spec spec;
+    bool is_leaving;
+    uint64_t epoch; /* Rises with each source. */
+    struct fsm_source source;
+    uint64_t linked_s;            /* The incarnation of the master on which it was set up; 0: that is not done. */
+    char received[FSM_GTID_SIZE]; /* All that the master had, relay log included, when the channel was last cut. */
+};
+
+/* A cluster's part in its ring; all zero: it takes part. */
+struct fsm_ring {
+    enum fsm_absence absence;
+    uint64_t since;   /* fsm_token_at() of the command that set 'absence'. */
+    bool may_drop;    /* By an operator: a relay log with its updates may be discarded. */
+    bool may_mix;     /* By an operator: a survivor may fetch its updates with others that it is not to get. */
+    bool is_undoing;  /* DISCARDING: rows may be undone already, so there is no way back. */
+    char due[FSM_GTID_SIZE]; /* What the other clusters had written when its return began. */
+};
+
+/* The work of a plan LINK. */
+struct fsm_link {
+    char channel[FSM_NAME_SIZE]; /* Empty: the links of a server that is not the master are dropped. */
+    struct fsm_source source;    /* The one to come. */
+};
+
 struct fsm_plan {
     uint64_t token; /* fsm_token_at() of the command that began it; also its id. 0: slot unused. */
     enum fsm_plan_kind kind;
@@ -260,6 +323,7 @@ struct fsm_plan {
     fsm_set partners; /* Further ackers of the reign to come, where k is above 1. Since version 2. */
     uint8_t k;        /* COUNT: the k to come. ENROL: that of the master, if above 1. Since version 2. */
     uint8_t holder; /* Server to catch up from; FSM_SERVER_NONE if none. */
+    struct fsm_link link; /* LINK. Since version 2. */
     uint64_t epoch; /* Of the reign to come (FAILOVER, ENROL); of the current one (CLOSE, FOLLOW). */
     enum fsm_fence fence;
     bool accept_loss;   /* By an operator's request: promotion without proof is allowed and reported. */
@@ -312,6 +376,9 @@ struct fsm_cluster {
     uint8_t reigns_n;
     struct fsm_reign reigns[FSM_REIGNS_MAX];
     uint64_t removals; /* Servers ever deleted; each time the places change (fsm/renumber.c). Since version 2. */
+    uint8_t channels_n;
+    struct fsm_channel channels[FSM_CHANNELS_MAX]; /* From other clusters. */
+    struct fsm_ring ring;
     uint64_t plan; /* Token of the running plan, or 0. */
     uint64_t version; /* Raft index of the last change of the declaration. */
 };

@@ -2,6 +2,7 @@
 #include "fsm/version.h"
 
 #include "fsm/apply.h"
+#include "fsm/channel.h"
 #include "fsm/internal.h"
 #include "fsm/kind.h"
 #include "fsm/positions.h"
@@ -26,6 +27,8 @@ uint32_t fsm_kind_needs(uint32_t kind)
     case CMD_SERVER_CHANGE:
     case CMD_MAINTENANCE:
     case CMD_ACK:
+    case CMD_CHANNELS:
+    case CMD_RING:
     case CMD_SALVAGE:
     case CMD_CLUSTER_REMOVE: return 2;
     case CMD_NONE: break;
@@ -54,6 +57,7 @@ static uint32_t content_needs(const struct fsm_command *command)
     if (command->kind == CMD_PLAN_STEP && command->u.plan_step.boots_open != 0) return 2;
     if (command->kind == CMD_PLAN_BEGIN && command->u.plan_begin.removals != 0) return 2;
     if (command->kind == CMD_PLAN_BEGIN && command->u.plan_begin.kill_after_s != 0) return 2;
+    if (command->kind == CMD_PLAN_BEGIN && fsm_link_is_set(&command->u.plan_begin.link)) return 2;
     if (command->kind == CMD_PLAN_BEGIN) plan = fsm_kind_find(command->u.plan_begin.kind);
     if (command->kind == CMD_CLUSTER_SET) is_unfenced = command->u.cluster_set.spec.allow_unfenced;
     if (command->kind == CMD_PLAN_STEP) is_unfenced = command->u.plan_step.fence == FENCE_UNFENCED;

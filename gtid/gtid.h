@@ -50,6 +50,8 @@ bool gtid_pos_contains(const struct gtid_pos *a, const struct gtid_pos *b);
 bool gtid_pos_has_own(const struct gtid_pos *pos, const struct gtid_pos *within, uint32_t id);
 /* a := a union b. Returns -E2BIG (a unchanged) beyond the bounds. */
 int gtid_pos_union(struct gtid_pos *a, const struct gtid_pos *b) MUST_CHECK;
+/* Keeps of 'a' what 'b' contains too. */
+void gtid_pos_intersect(struct gtid_pos *a, const struct gtid_pos *b);
 
 struct gtid_interval {
     uint64_t first, last; /* Inclusive, 1 <= first <= last. */

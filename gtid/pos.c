@@ -152,3 +152,13 @@ int gtid_pos_union(struct gtid_pos *a, const struct gtid_pos *b)
     }
     return 0;
 }
+
+void gtid_pos_intersect(struct gtid_pos *a, const struct gtid_pos *b)
+{
+    uint16_t n = 0;
+    for (uint16_t i = 0; i < a->n; i++) {
+        const struct gtid_domain *other = gtid_pos_last(b, a->d[i].domain);
+        if (other != NULL) a->d[n++] = other->seq < a->d[i].seq ? *other : a->d[i];
+    }
+    a->n = n;
+}

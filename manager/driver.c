@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "lib/base/mark.h"
+#include "plan/ring_graph.h"
 
 enum {
     DRIVER_ROUND_MS = 250,       /* Longest time between two decisions about a cluster. */
@@ -200,6 +201,9 @@ static bool fill_input(struct driver *d, struct driver_cluster *dc, struct plan_
      * younger than the outcomes. */
     in->view = observe_view(d->observe, dc->cluster);
     if (!in->view) return false;
+    ring_set others = ring_around(in->state, dc->cluster) & ~RING_BIT(dc->cluster);
+    for (uint8_t c = 0; others != 0 && c < FSM_CLUSTERS_MAX; c++)
+        if (ring_has(others, c)) in->others[c] = observe_view(d->observe, c);
     for (uint8_t i = 0; i < FSM_SERVERS_MAX; i++)
         for (unsigned k = 0; k < 2; k++) in->random[i][k] = d->ports->clock.random(d->ports->ctx);
     return true;

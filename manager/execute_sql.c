@@ -159,7 +159,8 @@ static void sql_begin(void *self)
     MUST(s->run);
     s->session = verb->kind == VERB_REIGN_ROW ? PORT_REIGN : PORT_CONTROL;
     s->sent_n = 0;
-    if (!p->servers.replication_account(p->ctx, s->task->cluster, &user, &password)) {
+    uint8_t source_cluster = verb->kind == VERB_LINK ? verb->source_cluster : s->task->cluster;
+    if (!p->servers.replication_account(p->ctx, source_cluster, &user, &password)) {
         fail(s, VERB_STATE_FAILED, "this manager cannot read the replication account from the option file: see its "
              "log");
         return;

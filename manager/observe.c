@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "fsm/channel.h"
 #include "fsm/kind.h"
 #include "lib/base/mark.h"
 #include "mysql/probe.h"
@@ -318,6 +319,17 @@ static const char *probe_sql(struct observe *o, enum fsm_flavour flavour)
     return o->sql;
 }
 
+static const char *with_name(struct observe *o, uint8_t c, const char *sql)
+{
+    const struct fsm_state *state = o->ports->consensus.state(o->ports->ctx);
+    if (!fsm_cluster_is_linked(state, &state->clusters[c])) return sql;
+    struct text named = TEXT_ON(o->named_sql);
+    probe_write_name(state->clusters[c].name, &named);
+    text_add(&named, sql);
+    MUST(!named.cut);
+    return o->named_sql;
+}
+
 /* Never true while something is wrong: the answer could hang behind stalled commits. */
 static bool asks_binlog(const struct observe_cluster *cl, const struct observe_server *s, struct mono now)
 {
@@ -367,6 +379,7 @@ static void probe_start(struct observe *o, struct observe_server *s, struct mono
     }
     s->started_at = now;
     uint32_t deadline_ms = view_deadline_ms(cl->timeout_ms);
+    sql = with_name(o, s->cluster, sql);
     char error[VIEW_ERROR_SIZE] = "";
     struct port_request request = {s->cluster, s->server, PORT_PROBE, sql, deadline_ms, probe_answered, s, error};
     int rc = o->ports->servers.query(o->ports->ctx, &request);

@@ -84,6 +84,7 @@ struct observe {
     char sql[PROBE_SQL_SIZE]; /* Empty, or the probe of 'sql_flavour'. */
     char binlog_sql[PROBE_SQL_SIZE]; /* The same with the question of probe_write_binlog(). */
     char commits_sql[PROBE_SQL_SIZE]; /* The same with the question of probe_write_commits(). */
+    char named_sql[PROBE_SQL_SIZE]; /* One of them behind probe_write_name(), until it is sent. */
     enum fsm_flavour sql_flavour;
 };
 

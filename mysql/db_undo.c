@@ -116,7 +116,7 @@ static bool judge(struct job *j)
     struct row_table table, asked = {0};
     struct tail_reader r;
     bool has_any = false, is_there = false;
-    if (obstacle == NULL) obstacle = j->tail.obstacle;
+    if (obstacle == NULL) obstacle = tail_copy_obstacle(&j->tail, j->request->is_mixed);
     if (obstacle != NULL) text_add(&why, obstacle);
     else if (!find_cascade(j, NULL, &has_any)) return false;
     for (tail_begin(&r, j->tail.file, j->tail.size); has_any && !is_there && tail_next(&r);) {

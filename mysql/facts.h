@@ -34,5 +34,6 @@ void facts_read_binlog(const struct db_result *result, struct view_binlog *binlo
 bool facts_read_events(const struct db_result *result, struct view_events *events);
 /* "12,9,3": the newest epochs that have a row. "" when there is none, or the table cannot be read. */
 void facts_read_reigns(const struct db_result *result, char epochs[VIEW_REIGNS_SIZE]);
+void facts_read_ring(const struct db_result *result, struct view_ring *ring);
 
 #endif

@@ -188,3 +188,14 @@ void facts_read_reigns(const struct db_result *result, char epochs[VIEW_REIGNS_S
 
     if (listed == NULL || !text_copy(epochs, VIEW_REIGNS_SIZE, listed)) epochs[0] = '\0';
 }
+
+void facts_read_ring(const struct db_result *result, struct view_ring *ring)
+{
+    struct db_reader in = db_reader_of(result, "ring_increment");
+
+    if (in.set == NULL) return;
+    ring->domain = db_read_u32(&in, 0, "ring_domain");
+    ring->ignores_duplicates = facts_is_on(db_text(&in, 0, "ring_ignores"));
+    ring->increment = db_read_u32(&in, 0, "ring_increment");
+    ring->offset = db_read_u32(&in, 0, "ring_offset");
+}

@@ -14,6 +14,13 @@ void probe_write(enum fsm_flavour flavour, struct text *sql)
     else text_add(sql, PROBE_VERSION); /* The refusal names the version. */
 }
 
+void probe_write_name(const char *cluster, struct text *sql)
+{
+    text_add(sql, "SET @regent_cluster = ");
+    text_add_sql(sql, cluster);
+    text_add(sql, ";\n");
+}
+
 void probe_write_binlog(enum fsm_flavour flavour, struct text *sql)
 {
     const struct flavour *module = flavour_find(flavour);

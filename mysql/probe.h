@@ -10,6 +10,14 @@ enum { PROBE_SQL_SIZE = 8192 };
 
 /* The beginning of every flavour's probe: the version shows whether the server is supported. */
 #define PROBE_VERSION "SET SESSION sql_mode = '', time_zone = '+00:00';\nSELECT VERSION() AS version;\n"
+/* The end of every flavour's question about struct view_ring. */
+#define PROBE_AUTO_INCREMENT                                                                                          \
+    "@@GLOBAL.auto_increment_increment AS ring_increment, @@GLOBAL.auto_increment_offset AS ring_offset;\n"
+/* In a ring regent.reign has the rows of all clusters. A probe reads those of the one that probe_write_name() names. */
+#define PROBE_OWN_REIGNS " WHERE @regent_cluster IS NULL OR CAST(cluster AS BINARY) = CAST(@regent_cluster AS BINARY)"
+
+/* Writes the statement that precedes the probe in a cluster with channels. */
+void probe_write_name(const char *cluster, struct text *sql);
 
 /* Writes the probe for 'flavour' (several statements, one request). Needs no privilege but SLAVE MONITOR /
  * REPLICA MONITOR and SELECT on regent.*, and writes nothing. Works on a server on which regent's schema is absent. */

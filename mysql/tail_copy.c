@@ -13,6 +13,7 @@
 #include "mysql/cursor.h"
 #include "mysql/row_image.h"
 #include "mysql/tail_event.h"
+#include "plan/verb.h"
 
 enum {
     FORMAT_STARTED = TAIL_EVENT_HEAD + 52, /* In a format event: not 0 in the first file after a start of the server. */
@@ -25,6 +26,8 @@ enum {
 };
 
 static const char in_a_row[] = "they were committed one after the other, so they did not wait";
+/* The weakest doubt: in a ring it is none, because no client of this server waited for such a transaction. */
+static const char from_elsewhere[] = VERB_FROM_ELSEWHERE;
 
 static void keep(struct tail_copy *t, const void *bytes, size_t size)
 {
@@ -36,7 +39,13 @@ static void keep(struct tail_copy *t, const void *bytes, size_t size)
 
 static void doubt(struct tail_copy *t, const char *why)
 {
-    if (t->doubt == NULL) t->doubt = why;
+    if (t->doubt == NULL || t->doubt == from_elsewhere) t->doubt = why;
+}
+
+const char *tail_copy_obstacle(const struct tail_copy *t, bool is_mixed)
+{
+    if (t->obstacle != NULL || !t->is_overtaken || is_mixed) return t->obstacle;
+    return "later transactions, which stay, may have changed the same rows";
 }
 
 void tail_copy_begin(struct tail_copy *t, bool is_mysql)
@@ -69,22 +78,26 @@ static void take_format(struct tail_copy *t, const uint8_t *event, size_t size)
 
 /* Semi-sync is off after a restart. The server begins at the newest file that it can: when that does not hold the
  * transaction before the tail, a restart may be hidden in the files that it left out. */
-static void note_transaction(struct tail_copy *t, const uint8_t *gtid, bool is_in_a_row)
+static void note_transaction(struct tail_copy *t, bool is_in_a_row)
 {
     t->transactions++;
+    if (t->is_foreign) {
+        if (t->doubt == NULL) t->doubt = from_elsewhere;
+        return;
+    }
     if (t->is_restarted) doubt(t, "they were written after a restart of the server");
     if (!t->has_position) doubt(t, "they begin a new file of the binary log, perhaps after a restart of the server");
     if (is_in_a_row) doubt(t, in_a_row);
-    if (bytes_u32(gtid + TAIL_EVENT_SERVER) != t->server_id) doubt(t, "they came from another server");
 }
 
 static void note_mariadb_gtid(struct tail_copy *t, const uint8_t *gtid, size_t size)
 {
     bool has_group = size > TAIL_GTID_FLAGS + sizeof(uint64_t) && (gtid[TAIL_GTID_FLAGS] & GTID_HAS_GROUP) != 0;
     uint32_t group = has_group ? bytes_u32(gtid + TAIL_GTID_FLAGS + 1) : 0;
+    t->is_foreign = bytes_u32(gtid + TAIL_EVENT_SERVER) != t->server_id;
     t->groups_n += group == 0 || group != t->group;
     t->group = group;
-    note_transaction(t, gtid, t->groups_n > WAITING_GROUPS_MAX);
+    note_transaction(t, t->groups_n > WAITING_GROUPS_MAX);
 }
 
 /* --- MySQL --- */
@@ -97,7 +110,8 @@ static void note_mysql_gtid(struct tail_copy *t, const struct tail_event *event)
     if (!is_read) t->obstacle = row_image_damaged;
     if (t->transactions == 0) t->first_sequence = gtid.sequence;
     t->is_of_writer = true;
-    note_transaction(t, event->bytes, is_read && gtid.last_committed >= t->first_sequence);
+    t->is_foreign = bytes_u32(event->bytes + TAIL_EVENT_SERVER) != t->server_id;
+    note_transaction(t, is_read && gtid.last_committed >= t->first_sequence);
 }
 
 /* and no two can be of one session. The first query of a transaction names it. */
@@ -105,7 +119,7 @@ static void note_session(struct tail_copy *t, const struct tail_event *event)
 {
     struct tail_query query;
     if (!t->is_mysql || t->sessions_n >= t->transactions || t->sessions_n == TAIL_SESSIONS_MAX) return;
-    if (!tail_read_query(event, &query)) return;
+    if (t->is_foreign || !tail_read_query(event, &query)) return;
     for (uint32_t i = 0; i < t->sessions_n; i++) {
         if (t->sessions[i] == query.session) doubt(t, in_a_row);
     }
@@ -116,7 +130,7 @@ static void note_session(struct tail_copy *t, const struct tail_event *event)
 static void note_left_out(struct tail_copy *t)
 {
     t->has_position = true;
-    if (t->transactions > 0) t->obstacle = "later transactions, which stay, may have changed the same rows";
+    t->is_overtaken |= t->transactions > 0;
 }
 
 /* They come without checksums. False: one is damaged. */

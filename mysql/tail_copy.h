@@ -13,6 +13,7 @@ struct tail_copy {
     bool is_cut;          /* It is longer than 'file'. */
     const char *doubt;    /* Why a client may have received OK for it; NULL: the log shows no reason. */
     const char *obstacle; /* A reason against an undo that 'file' does not show; NULL: none. */
+    bool is_overtaken;    /* MySQL: transactions that are no part of it come after its first one. */
     uint8_t file[TAIL_BYTES_MAX];
 
     /* Only for tail_copy.c. */
@@ -21,6 +22,7 @@ struct tail_copy {
     int checksum;             /* Algorithm of the format that was kept last; -1: none yet. */
     bool has_position;        /* The server has passed the transaction before the tail. */
     bool is_restarted;
+    bool is_foreign;          /* Another server wrote the transaction that is being copied. */
     uint32_t group, groups_n; /* MariaDB, of commits: the id of the last one (0: a single commit), and their number. */
     bool is_of_writer;        /* MySQL: the file is from a process that has written a part of the tail, */
     bool is_rotated;          /* and the next one is from the same process. */
@@ -34,5 +36,8 @@ void tail_copy_begin(struct tail_copy *t, bool is_mysql);
 void tail_copy_add(struct tail_copy *t, const uint8_t *event, size_t size);
 /* Writes the checksum of an event into its last bytes. */
 void tail_copy_sign(uint8_t *event, size_t size);
+
+/* A reason against an undo that its file does not show, or NULL. 'is_mixed': as in struct verb. */
+const char *tail_copy_obstacle(const struct tail_copy *t, bool is_mixed);
 
 #endif

@@ -4,7 +4,7 @@
 
 #include <string.h>
 
-static const char head[] = "UNDO\n", by_set[] = "SET\n";
+static const char head[] = "UNDO\n", mixed[] = "MIXED\n", by_set[] = "SET\n";
 
 const char undo_table[] = "CREATE TABLE IF NOT EXISTS regent.undone (id BIGINT UNSIGNED NOT NULL AUTO_INCREMENT PRIMARY"
                           " KEY, at DATETIME(6) NOT NULL, after_position TEXT NOT NULL, until_position TEXT NOT NULL,"
@@ -33,6 +33,7 @@ void undo_write(const struct undo *u, struct text *to)
 {
     text_add(to, head);
     add_field(to, u->only_fetches ? "fetch" : "");
+    if (u->is_mixed) text_add(to, mixed);
     if (undo_is_mysql(u)) text_add(to, by_set);
     add_field(to, undo_is_mysql(u) ? u->gtids : u->after);
     add_field(to, u->user);
@@ -57,6 +58,8 @@ bool undo_read(const char *text, struct undo *u)
     char mode[sizeof("fetch")];
     if (!take_field(&u->sql, mode, sizeof(mode))) return false;
     u->only_fetches = mode[0] != '\0';
+    u->is_mixed = strncmp(u->sql, mixed, sizeof(mixed) - 1) == 0;
+    if (u->is_mixed) u->sql += sizeof(mixed) - 1;
     bool is_set = strncmp(u->sql, by_set, sizeof(by_set) - 1) == 0;
     if (is_set) u->sql += sizeof(by_set) - 1;
     u->after[0] = u->gtids[0] = '\0';

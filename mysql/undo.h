@@ -14,6 +14,7 @@ enum { UNDO_DENIED = 30009, UNDO_IMPOSSIBLE = 30014 };
 
 struct undo {
     bool only_fetches;             /* Nothing is changed; the answer has one more set, of undo_columns. */
+    bool is_mixed;                 /* Transactions of other clusters may follow the tail, and stay. */
     char user[128], password[256]; /* The replication account: it may read the binary log. */
     char after[FSM_GTID_SIZE];     /* MariaDB: the last transaction that stays. */
     char gtids[FSM_GTID_SIZE];     /* MySQL: the tail itself, since the set of all others can be very long. */

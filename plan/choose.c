@@ -10,6 +10,7 @@
 #include "plan/filter.h"
 #include "plan/passing.h"
 #include "plan/position.h"
+#include "plan/ring.h"
 #include "plan/sick.h"
 #include "plan/unit.h"
 
@@ -231,7 +232,7 @@ static bool can_acknowledge(const struct work *w, uint8_t server, uint8_t to)
     const struct view_channel *ch = first_channel(f);
     /* An acker attaches only after it has executed all that it received. */
     if (ch != NULL && (ch->delay_s > 0 || passing_applier_problem(f, ch) != NULL)) return false;
-    if (evidence_lacks_plugin(w->cluster, f)) return false;
+    if (evidence_lacks_plugin(w->cluster, f) || view_first_link(f) != NULL) return false; /* A6 */
     return f->supported && f->read_only && text_equal(f->identity, w->cluster->servers[server].identity);
 }
 
@@ -359,5 +360,5 @@ bool choose_is_provable(const struct work *w, uint8_t to, bool may_close, struct
         add_unproven(w, r, reached, t);
         return false;
     }
-    return true;
+    return to == w->cluster->master || collect_is_possible(w, t);
 }

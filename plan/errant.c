@@ -14,6 +14,7 @@
 #include "plan/evidence.h"
 #include "plan/filter.h"
 #include "plan/overrun.h"
+#include "plan/ring.h"
 
 static const struct view_facts *facts_of(const struct work *w, uint8_t server)
 {
@@ -94,6 +95,14 @@ static bool explain_by_targets(const struct work *w, struct gtid_set *rest)
     return has_position;
 }
 
+/* A candidate may have fetched transactions of other clusters that its master had not received yet (R2). */
+static void explain_by_ring(const struct work *w, struct gtid_set *rest, const char *position)
+{
+    char theirs[FSM_GTID_SIZE];
+    ring_set others = ring_upstream(w->in->state, w->in->cluster);
+    if (others != 0 && ring_part(w->in->state, others, position, theirs)) explain(rest, theirs);
+}
+
 /* No manager has ever read the master: what two replicas have is taken as its work. False: there are no two. */
 static bool explain_by_replicas(const struct work *w, struct gtid_set *rest)
 {
@@ -126,6 +135,7 @@ static bool find_unknown(const struct work *w, const char *position, struct gtid
     }
     if (rest->sids_n == 0) return false;
     has_position |= explain_by_targets(w, rest);
+    explain_by_ring(w, rest, position);
     bool can_compare = last_facts(w, c->master) != NULL || explain_by_replicas(w, rest) || has_position;
     return can_compare && rest->sids_n > 0;
 }

@@ -11,6 +11,7 @@
 #include "plan/failover.h"
 #include "plan/position.h"
 #include "plan/proof.h"
+#include "plan/ring.h"
 
 enum {
     ACKER_MS = 3000,       /* For an acker to attach, before the next one is tried. */
@@ -49,6 +50,7 @@ static uint8_t acker_now(const struct work *w)
 void failover_promote(struct work *w)
 {
     uint8_t to = w->plan->to;
+    if (collect_step(w)) return;
     struct verb *v = work_ask(w, to, VERB_PROMOTE);
     work_target(v, w->plan->target);
     if (v != NULL) v->is_async = w->cluster->durability == DURABILITY_ASYNC;
@@ -62,6 +64,7 @@ void failover_promote(struct work *w)
         struct fsm_cmd_plan_step *step = work_advance(w, STEP_ESTABLISH);
         step->acker = acker;
         step->partners = partners;
+        collect_add_missed(w, step->evidence);
     } else if (work_step_ms(w) >= WORK_GIVE_UP_MS) {
         MARK(promote_given_up);
         struct text reason = work_fail(w);

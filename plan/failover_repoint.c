@@ -115,14 +115,18 @@ static bool is_shrinking(const struct work *w, fsm_set off)
     return (reign->ackers & ~off) != fsm_plan_ackers(w->plan);
 }
 
-/* MySQL takes a replica that has a part of the old master's tail, so one that REVOKE has missed is read first. */
+/* MySQL takes a replica that has a part of the old master's tail, and so does MariaDB with gtid_ignore_duplicates. So
+ * one that REVOKE has missed is read first. */
 static bool may_follow(const struct work *w, uint8_t server)
 {
-    if (w->cluster->flavour == FLAVOUR_MARIADB || w->plan->kind != PLAN_FAILOVER) return true;
-    if (w->plan->found[server].set || work_outcome(w, server, VERB_FOLLOW) != NULL) return true;
+    bool is_mariadb = w->cluster->flavour == FLAVOUR_MARIADB;
     const struct view_observation *o = evidence_self(w->in->view, server);
+    if ((is_mariadb && !o->facts.ring.ignores_duplicates) || w->plan->kind != PLAN_FAILOVER) return true;
+    if (w->plan->found[server].set || work_outcome(w, server, VERB_FOLLOW) != NULL) return true;
     if (!evidence_ok(w->cluster, o) || !evidence_is_after(o, work_step_ms(w))) return false;
-    return !errant_is_in(w, choose_received(w, server));
+    if (!is_mariadb) return !errant_is_in(w, choose_received(w, server));
+    return !position_is_own(FLAVOUR_MARIADB, choose_received(w, server), w->plan->target,
+                            w->cluster->servers[w->plan->from].server_id);
 }
 
 bool failover_repoint_others(struct work *w)

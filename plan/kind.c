@@ -5,6 +5,7 @@
 #include "plan/proof.h"
 #include "plan/protect.h"
 #include "plan/repair.h"
+#include "plan/ring.h"
 #include "plan/servers.h"
 #include "plan/switchover.h"
 
@@ -17,6 +18,7 @@ const struct plan_kind *plan_kind_find(enum fsm_plan_kind kind)
         [PLAN_REOPEN] = &plan_kind_reopen, [PLAN_ADOPT] = &plan_kind_adopt,       [PLAN_COUNT] = &plan_kind_count,
         [PLAN_ATTACH] = &plan_kind_attach, [PLAN_DETACH] = &plan_kind_detach,     [PLAN_ACCOUNT] = &plan_kind_account,
         [PLAN_SHAPE] = &plan_kind_shape,   [PLAN_SWITCHOVER] = &plan_kind_switchover,
+        [PLAN_LINK] = &plan_kind_link,     [PLAN_DISCARD] = &plan_kind_discard,
     };
     return (int)kind >= 0 && (int)kind < (int)fsm_plan_kind_count ? kinds[kind] : NULL;
 }
@@ -25,12 +27,12 @@ bool plan_kind_begin(struct work *w)
 {
     /* Waiting commits come first, then a second open server, then replicas, then plans that only add protection. */
     static bool (*const beginnings[])(struct work *w) = {
-        count_begin_lower,
-        attach_begin_urgent, degrade_begin, detach_begin,
-        stall_begin, close_begin, fence_begin, follow_begin, switchover_set_aside, rejoin_begin, admit_begin,
-        protect_begin, proof_restore,
-        attach_begin_further, count_begin_raise, account_begin, attach_begin_declared, shape_begin, tune_begin,
-        servers_drop, servers_release,
+        count_begin_lower, attach_begin_urgent,   degrade_begin,        detach_begin,
+        stall_begin,       close_begin,           fence_begin,          link_begin,
+        follow_begin,      switchover_set_aside,  rejoin_begin,         admit_begin,
+        protect_begin,     proof_restore,         attach_begin_further, count_begin_raise,
+        account_begin,     attach_begin_declared, shape_begin,          tune_begin,
+        servers_drop,      servers_release,       ring_identify,
     };
     for (unsigned i = 0; i < ARRAY_LEN(beginnings); i++) {
         if (beginnings[i](w)) return true;

@@ -26,7 +26,7 @@ bool plan_kind_begin(struct work *w);
 fsm_set plan_kind_servers(const struct fsm_cluster *cluster, const struct fsm_plan *plan);
 fsm_set plan_kind_from(const struct fsm_cluster *cluster, const struct fsm_plan *plan);
 
-extern const struct plan_kind plan_kind_reopen, plan_kind_adopt, plan_kind_count;
+extern const struct plan_kind plan_kind_reopen, plan_kind_adopt, plan_kind_count, plan_kind_link, plan_kind_discard;
 extern const struct plan_kind plan_kind_enrol, plan_kind_failover, plan_kind_close, plan_kind_follow,
     plan_kind_degrade, plan_kind_protect, plan_kind_admit, plan_kind_rejoin, plan_kind_tune;
 extern const struct plan_kind plan_kind_attach, plan_kind_detach, plan_kind_account, plan_kind_shape;

@@ -13,6 +13,7 @@
 #include "plan/protect.h"
 #include "plan/repair.h"
 #include "plan/returning.h"
+#include "plan/saving.h"
 
 enum {
     GIVE_UP_MS = 6000,  /* Of a step; */
@@ -68,21 +69,12 @@ static bool perform(struct work *w, const struct returning *r, enum verb_kind ki
     if (repair_yields(w) || !repair_may_act(w)) return false;
     struct verb *v = work_ask(w, r->server, kind);
     work_source(w, v, w->plan->to);
-    work_target(v, r->end->target);
+    work_target(v, r->base);
+    if (v != NULL) v->is_mixed = w->cluster->channels_n > 0;
     if (v != NULL) (void)TEXT_COPY(v->until, w->plan->target);
     if (v != NULL) v->may_refetch = kind == VERB_CLEAR && r->is_replica;
     WORK_WHY(w, "%s: %s (%s)", work_name(w, r->server), doing, error);
     return false;
-}
-
-/* True when 's' (may be NULL) is the tail that was fetched, or its beginning: an earlier leader may have begun it. */
-static bool is_same(const struct fsm_salvage *s, const struct verb_outcome *fetched)
-{
-    if (s == NULL || s->tail.size != fetched->tail.size) return false;
-    for (uint32_t i = 0; i < s->pieces_n; i++) {
-        if (!text_equal(s->pieces[i], fetched->pieces[i])) return false;
-    }
-    return text_equal(s->tail.until, fetched->tail.until);
 }
 
 static void save_piece(struct work *w, const struct returning *r)
@@ -93,24 +85,11 @@ static void save_piece(struct work *w, const struct returning *r)
         bool is_known = text_equal(fetched->tail.until, r->facts->binlog) && overrun_is_undone(w, r->server, r->end);
         doubt = is_known ? "" : "the former master had not all of them";
     }
-    bool is_begun = is_same(r->saved, fetched);
-    if (is_begun && fsm_salvage_is_whole(r->saved)) {
-        give_up(w, "it is written to");
-        return;
-    }
-    if (!is_begun && !fsm_salvage_fits(w->in->state, fetched->tail.size)) {
-        give_up(w, "there is no room to save the transactions that only it has: decide on the other servers of regent "
-                   "salvage list first");
-        return;
-    }
-    if (is_begun) MARK(rejoin_saves_pieces);
-    struct fsm_cmd_salvage *c = &work_propose(w, CMD_SALVAGE)->u.salvage;
-    c->token = w->plan->token;
-    c->tail = fetched->tail;
-    c->number = is_begun ? r->saved->pieces_n : 0;
-    (void)TEXT_COPY(c->piece, fetched->pieces[c->number]);
-    if (doubt != NULL) (void)TEXT_COPY(c->tail.doubt, doubt);
-    WORK_WHY(w, "saving the transactions that only %s has", work_name(w, r->server));
+    /* The master has those of other clusters (plan/returning.c), and sends them again. */
+    if (doubt == NULL && w->cluster->channels_n > 0 && text_equal(fetched->tail.doubt, VERB_FROM_ELSEWHERE)) doubt = "";
+    const char *problem = saving_propose(w, r->saved, fetched);
+    if (problem != NULL) give_up(w, problem);
+    else if (doubt != NULL) (void)TEXT_COPY(w->update->command.u.salvage.tail.doubt, doubt);
 }
 
 static void prepare(struct work *w, const struct returning *r)

@@ -5,6 +5,7 @@
  * connect again by themselves, or by a plan FOLLOW.
  * Failure modes: a follower is ahead, the master is lost again, the acker does not attach: the plan fails, and a
  * failover or the next attempt follows. An operator opens the master first: the plan ends. */
+#include "fsm/kind.h"
 #include "lib/base/mutant.h"
 #include "plan/evidence.h"
 #include "plan/failover.h"
@@ -150,7 +151,8 @@ static void establish(struct work *w)
     }
     if (!await(w, master, kind)) return;
     const struct view_reading *row = work_reading(w, master, VERB_REIGN_ROW);
-    struct fsm_cmd_plan_step *next = work_advance(w, STEP_OPEN);
+    bool stays_closed = text_equal(w->plan->verdict, FSM_STAYS_CLOSED);
+    struct fsm_cmd_plan_step *next = work_advance(w, stays_closed ? STEP_DONE : STEP_OPEN);
     (void)TEXT_COPY(next->target, row->executed);
     next->no_tx = row->no_tx;
     for (uint8_t i = 0; i < w->cluster->servers_n; i++) {

@@ -22,6 +22,7 @@
 #include "plan/position.h"
 #include "plan/proof.h"
 #include "plan/repair.h"
+#include "plan/ring_graph.h"
 #include "plan/switchover.h"
 
 enum {
@@ -109,7 +110,8 @@ static void fill(const struct work *w, struct verb *v)
     v->started_s = plan->from_started_s;
     /* The rehearsal is stricter than the freeze, which should not fail. */
     v->patience_ms = switchover_patience_ms(w) / (is_rehearsal(w) ? 7 : 1);
-    v->is_async = w->cluster->durability == DURABILITY_ASYNC;
+    v->is_async = w->cluster->durability == DURABILITY_ASYNC && v->kind != VERB_UNLINK;
+    v->may_refetch = v->kind == VERB_UNLINK && ring_is_whole(w->in->state, w->in->cluster);
     v->k = failover_acks(w);
     bool is_awaited = fsm_set_has(fsm_plan_ackers(plan), v->server) && v->k > 0;
     v->is_acker = v->kind == VERB_DRAIN ? v->server != plan->to : is_awaited;
@@ -118,18 +120,9 @@ static void fill(const struct work *w, struct verb *v)
     if (v->kind == VERB_FOLLOW) work_source(w, v, plan->to);
 }
 
-/* A server keeps only the outcome of its last verb: that shows how far it is. */
 bool switchover_perform(struct work *w, uint8_t server, const enum verb_kind *verbs)
 {
-    const enum verb_kind *next = verbs;
-    for (const enum verb_kind *kind = verbs; *kind != VERB_none; kind++) {
-        if (work_outcome(w, server, *kind) != NULL) next = work_is_done(w, server, *kind) ? kind + 1 : kind;
-    }
-    if (*next == VERB_none) return true;
-    struct verb *v = work_ask(w, server, *next);
-    if (v != NULL) fill(w, v);
-    failover_wait_for(w, server, *next);
-    return false;
+    return work_perform(w, server, verbs, fill);
 }
 
 static const struct verb_outcome *last_outcome(const struct work *w, uint8_t server)
@@ -221,6 +214,13 @@ static bool attach_next_acker(struct work *w)
     return SWITCHOVER_PERFORM(w, acker, VERB_REVOKE, VERB_FOLLOW, VERB_DRAIN);
 }
 
+/* No freeze stops the applier of a link. A plan LINK sets it up again afterwards, on whichever server is master. */
+static bool prepare_master(struct work *w)
+{
+    if (w->cluster->channels_n == 0) return SWITCHOVER_PERFORM(w, w->plan->from, VERB_ROTATE, VERB_INSPECT);
+    return SWITCHOVER_PERFORM(w, w->plan->from, VERB_UNLINK, VERB_ROTATE, VERB_INSPECT);
+}
+
 /* The DRAIN here is a rehearsal. It also takes the control sessions, which would cost time during the freeze. */
 static void prepare(struct work *w)
 {
@@ -228,8 +228,8 @@ static void prepare(struct work *w)
     fsm_set others = fsm_reign_current(w->cluster)->ackers & ~FSM_BIT(to);
     if (yield_to_repair(w)) return;
     bool is_ready = work_outcome(w, to, VERB_DRAIN) != NULL || SWITCHOVER_PERFORM(w, to, VERB_ROTATE);
-    is_ready = is_ready && (!is_chained(w) || attach_next_acker(w)) &&
-               SWITCHOVER_PERFORM(w, w->plan->from, VERB_ROTATE, VERB_INSPECT) && SWITCHOVER_PERFORM(w, to, VERB_DRAIN);
+    is_ready = is_ready && (!is_chained(w) || attach_next_acker(w)) && prepare_master(w) &&
+               SWITCHOVER_PERFORM(w, to, VERB_DRAIN);
     for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
         if (fsm_set_has(others, i)) is_ready &= SWITCHOVER_PERFORM(w, i, VERB_DRAIN);
     }

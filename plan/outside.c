@@ -26,6 +26,7 @@ static enum origin origin_of(const struct fsm_cluster *cluster, const struct vie
                              const struct view_channel *ch)
 {
     bool is_known = ch->source_server_id != 0;
+    if (view_is_link(ch)) return ORIGIN_OUTSIDE;
     for (uint8_t i = 0; i < cluster->servers_n; i++) {
         uint32_t id = id_of(cluster, seen, i);
         if (ch->source_server_id != 0 && id == ch->source_server_id) return ORIGIN_CLUSTER;
@@ -127,6 +128,14 @@ void outside_set_apart(const struct fsm_cluster *cluster, const struct view_mana
     for (uint8_t i = 0; i < facts->channels_n; i++) leave_out(cluster, seen, facts, facts->channels[i].received);
 }
 
+bool outside_is_unmanaged(const struct view_facts *facts)
+{
+    for (uint8_t i = 0; i < facts->outside_n; i++) {
+        if (!view_is_link(&facts->channels[facts->channels_n + i])) return true;
+    }
+    return false;
+}
+
 void outside_name(const struct view_facts *facts, struct verb *verb)
 {
     for (uint8_t i = 0; i < facts->outside_n; i++) {
@@ -179,7 +188,7 @@ void outside_add_trouble(const struct view_facts *facts, struct text *t)
 {
     for (uint8_t i = 0; i < facts->outside_n; i++) {
         const struct view_channel *ch = &facts->channels[facts->channels_n + i];
-        if (ch->io == VIEW_IO_YES && ch->applier) continue;
+        if (view_is_link(ch) || (ch->io == VIEW_IO_YES && ch->applier)) continue;
         text_addf(t, "%sits channel ", t->len > 0 ? "; " : "");
         add_name(ch, t);
         text_add(t, ", which is not the cluster's, ");
@@ -206,6 +215,7 @@ void outside_add_missing(const struct fsm_cluster *cluster, const struct view *v
 {
     enum { MUCH = 1000 }; /* Transactions: about a second. */
     const struct view_facts *facts = server != cluster->master ? last_read(view, server) : NULL;
+    if (facts != NULL && view_first_link(facts) != NULL) return; /* Those are about to be dropped. */
     const char *name = cluster->servers[server].name;
     for (uint8_t i = 0; facts != NULL && i < cluster->servers_n; i++) {
         const struct view_facts *other = last_read(view, i);
@@ -228,6 +238,7 @@ static void add_all(const struct fsm_cluster *cluster, const struct view *view, 
 {
     const struct view_facts *facts = last_read(view, server);
     for (uint8_t i = 0; facts != NULL && i < facts->outside_n; i++) {
+        if (view_is_link(&facts->channels[facts->channels_n + i])) continue;
         text_addf(t, "%s: its channel ", cluster->servers[server].name);
         add_name(&facts->channels[facts->channels_n + i], t);
         text_addf(t, " from outside of the cluster %s\n", what);

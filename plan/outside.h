@@ -22,6 +22,9 @@ void outside_set_apart(const struct fsm_cluster *cluster, const struct view_mana
 void outside_leave_out(const struct fsm_cluster *cluster, const struct view_manager *seen, uint8_t server,
                        char position[FSM_GTID_SIZE]);
 
+/* True when one of its channels from outside is no link of a channel between clusters. */
+bool outside_is_unmanaged(const struct view_facts *facts);
+
 /* Gives a verb for a server with these 'facts' the names of its channels from outside. */
 void outside_name(const struct view_facts *facts, struct verb *verb);
 

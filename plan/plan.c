@@ -19,6 +19,7 @@
 #include "plan/promoted.h"
 #include "plan/proof.h"
 #include "plan/restarted.h"
+#include "plan/ring.h"
 #include "plan/sick.h"
 #include "plan/switchover.h"
 
@@ -105,6 +106,7 @@ static bool is_master_open(enum diagnosis_row row)
 static void begin(struct work *w)
 {
     const struct diagnosis *d = &w->update->diagnosis;
+    if (!w->cluster->paused && (ring_lose(w) || ring_return(w))) return;
     if (w->cluster->epoch != 0 && filter_set_aside(w)) return;
     if (is_master_open(d->row) && overrun_keep_out(w)) return;
     if (is_master_open(d->row) && (ahead_set_aside(w) || errant_set_aside(w) || errant_release(w))) return;

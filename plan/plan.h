@@ -18,6 +18,7 @@ struct plan_input {
     uint8_t cluster;
     const struct view *view;
     const struct verb_outcome *outcomes; /* [FSM_SERVERS_MAX], for this cluster. */
+    const struct view *others[FSM_CLUSTERS_MAX]; /* Of the clusters of its ring, by place; NULL: not observed. */
     int64_t step_ms;                     /* How long this leader has driven the current step of the running plan, */
     int64_t try_ms;                      /* and since the step last began: ESTABLISH begins again for each acker. */
     int64_t led_ms;                      /* How long it has led. */

@@ -119,6 +119,30 @@ bool position_add(enum fsm_flavour flavour, char into[FSM_GTID_SIZE], const char
     return is_done;
 }
 
+static bool intersect_set(char out[FSM_GTID_SIZE], const char *a, const char *b)
+{
+    struct gtid_set sa, beyond;
+    if (gtid_set_parse(&beyond, a) != 0 || gtid_set_parse(&sa, b) != 0 || gtid_set_subtract(&beyond, &sa) != 0)
+        return false;
+    return gtid_set_parse(&sa, a) == 0 && gtid_set_subtract(&sa, &beyond) == 0 && gtid_set_set(&sa, out, FSM_GTID_SIZE);
+}
+
+static bool intersect_pos(char out[FSM_GTID_SIZE], const char *a, const char *b)
+{
+    struct gtid_pos pa, pb;
+    if (gtid_pos_parse(&pa, a) != 0 || gtid_pos_parse(&pb, b) != 0) return false;
+    gtid_pos_intersect(&pa, &pb);
+    return gtid_pos_set(&pa, out, FSM_GTID_SIZE);
+}
+
+bool position_intersect(enum fsm_flavour flavour, char into[FSM_GTID_SIZE], const char *with)
+{
+    char out[FSM_GTID_SIZE];
+    bool is_done = has_sets(flavour) ? intersect_set(out, into, with) : intersect_pos(out, into, with);
+    if (is_done) (void)text_copy(into, FSM_GTID_SIZE, out);
+    return is_done;
+}
+
 static uint64_t lacks_in_domain(const struct gtid_pos *a, const struct gtid_domain *last)
 {
     for (uint16_t i = 0; i < a->n; i++) {

@@ -41,6 +41,9 @@ uint64_t position_lacks(enum fsm_flavour flavour, const char *a, const char *b);
  * union does not fit. */
 bool position_add(enum fsm_flavour flavour, char into[FSM_GTID_SIZE], const char *add);
 
+/* into := the part of 'into' that 'with' contains too. Returns false, with 'into' unchanged, as position_add(). */
+bool position_intersect(enum fsm_flavour flavour, char into[FSM_GTID_SIZE], const char *with);
+
 /* Two arguments for a message that compares 'a' and 'b'. */
 #define POSITION_PAIR(a, b) gtid_brief((a), (b)).text, gtid_brief((b), (a)).text
 

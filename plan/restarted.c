@@ -5,6 +5,7 @@
  * opened when no failover begins. */
 #include "plan/restarted.h"
 
+#include "fsm/kind.h"
 #include "lib/base/mark.h"
 #include "lib/base/mutant.h"
 #include "plan/ackers.h"
@@ -19,7 +20,7 @@ enum {
     RETRY_MS = 2000,    /* After the first plan that failed; then it doubles. */
 };
 
-static const char planned[] = "restarted-in-maintenance";
+static const char planned[] = "restarted-in-maintenance", returned[] = "back-in-ring";
 
 static const struct view_facts *facts_of(const struct work *w, uint8_t server)
 {
@@ -35,7 +36,9 @@ bool restarted_lacks(const struct work *w, uint8_t server, const char *position)
 {
     const struct view_facts *m = facts_of(w, w->cluster->master);
     enum fsm_flavour flavour = w->cluster->flavour;
-    if (facts_of(w, server)->outside_n > 0) return position_has_own(flavour, position, m->binlog, m);
+    /* A closed master that reads other clusters moves on, and may have been read before the replica. */
+    bool has_others = facts_of(w, server)->outside_n > 0 || (w->cluster->channels_n > 0 && view_first_link(m) != NULL);
+    if (has_others) return position_has_own(flavour, position, m->binlog, m);
     return !position_contains(flavour, m->binlog, position);
 }
 
@@ -104,7 +107,8 @@ static const char *find_obstacle(const struct work *w)
     uint64_t started_s = c->reigns[0].started_s[c->master];
     if (is_taken_over(w)) return "a failover did not finish, or another reign is listed";
     if (!fsm_set_has(choose_reached(w), c->master)) return "the leader cannot read it";
-    if (!f->read_only || started_s == 0 || started_s == f->started_s) return "the leader has seen no restart";
+    bool has_run_on = started_s == f->started_s && c->ring.absence == fsm_absence_none;
+    if (!f->read_only || started_s == 0 || has_run_on) return "the leader has seen no restart";
     if (!f->supported || !f->binlog_on) return "its version is not supported, or its binary log is off";
     if (diagnose_circle(f) != NULL) return "it replicates from another server of the cluster";
     if (!f->durable && (c->reigns[0].lossless || !is_planned(w))) {
@@ -127,13 +131,15 @@ static bool keeps_restarting(const struct work *w)
     for (unsigned i = 0; i < FSM_PLANS_MAX; i++) {
         const struct fsm_plan *p = &w->in->state->plans[i];
         if (p->kind != PLAN_REOPEN || p->cluster != w->in->cluster || p->to != w->cluster->master) continue;
-        n += p->state == PLAN_STATE_FINISHED && !text_equal(p->verdict, planned) && work_since_ms(w, p) < LATELY_MS;
+        bool is_restart = text_equal(p->verdict, diagnosis_name(DIAGNOSIS_RESTARTED));
+        n += p->state == PLAN_STATE_FINISHED && is_restart && work_since_ms(w, p) < LATELY_MS;
     }
     return n >= RESTARTS_N;
 }
 
 static bool is_restarted(const struct work *w)
 {
+    if (w->cluster->ring.absence != fsm_absence_none) return false; /* restarted_return() opens it. */
     return w->in->state->version >= 2 && w->update->diagnosis.row == DIAGNOSIS_RESTARTED && !w->cluster->paused;
 }
 
@@ -217,6 +223,29 @@ void restarted_begin_anyway(struct work *w)
 {
     if (w->update->propose || !is_restarted(w) || is_early(w) || has_unprobed(w) || find_obstacle(w) != NULL) return;
     if (!repair_pauses(w, PLAN_REOPEN, w->cluster->master, RETRY_MS, true)) propose(w);
+}
+
+const char *restarted_obstacle(const struct work *w)
+{
+    return find_obstacle(w);
+}
+
+bool restarted_lacks_acker(const struct work *w)
+{
+    const struct view_facts *f = facts_of(w, w->cluster->master);
+    if (f->source_enabled) return f->source_clients == 0 || f->source_clients < f->mysql.acks_n;
+    return find_acker(w) != FSM_SERVER_NONE;
+}
+
+void restarted_return(struct work *w, bool opens)
+{
+    const char *obstacle = find_obstacle(w);
+    work_look_again(w);
+    if (obstacle != NULL) WORK_WHY(w, "%s cannot return: %s", work_name(w, w->cluster->master), obstacle);
+    if (obstacle != NULL || has_unprobed(w) || !work_is_read_since(w, w->cluster->master)) return;
+    if (repair_pauses(w, PLAN_REOPEN, w->cluster->master, RETRY_MS, true)) return;
+    propose(w);
+    (void)TEXT_COPY(w->update->command.u.plan_begin.verdict, opens ? returned : FSM_STAYS_CLOSED);
 }
 
 void restarted_report(const struct fsm_state *state, uint8_t cluster, const struct view *view, struct text *t)

@@ -9,6 +9,14 @@ bool restarted_begin(struct work *w);
 /* After that: opens the master also where a failover would be better, but none begins. */
 void restarted_begin_anyway(struct work *w);
 
+/* For the closed master of a cluster that returns to its ring, restarted or not. Why it cannot be opened in its epoch:
+ * a static text, or NULL. */
+const char *restarted_obstacle(const struct work *w);
+/* True when its commits would wait for ever, or a replica could acknowledge them and does not. */
+bool restarted_lacks_acker(const struct work *w);
+/* Proposes to attach its ackers and, with 'opens', to open it; or says why not. */
+void restarted_return(struct work *w, bool opens);
+
 /* True when 'position', of 'server', has transactions that the master's binary log lacks. */
 bool restarted_lacks(const struct work *w, uint8_t server, const char *position);
 /* Members and ackers that the leader reads: the master is compared with them. */

@@ -19,6 +19,7 @@
 #include "plan/passing.h"
 #include "plan/position.h"
 #include "plan/proof.h"
+#include "plan/ring.h"
 
 /* The reason of the quarantine, which is all that the state has of that decision. */
 static const char being_rebuilt[] = "it is being rebuilt: it becomes a member when it replicates from the master, has "
@@ -30,7 +31,8 @@ bool returning_is_back(const struct work *w, uint8_t server)
     if (server == w->cluster->master || !fsm_server_is_replaced(s) || s->maintenance) return false;
     if (s->identity[0] == '\0' || !evidence_reached(w->cluster, w->in->view, server)) return false;
     const struct view_facts *f = &evidence_self(w->in->view, server)->facts;
-    return text_equal(f->identity, s->identity) && f->supported && f->read_only && f->wait_sessions == 0;
+    return text_equal(f->identity, s->identity) && f->supported && f->read_only && f->wait_sessions == 0 &&
+           view_first_link(f) == NULL;
 }
 
 static void find_plans(const struct work *w, struct returning *r)
@@ -83,7 +85,7 @@ static void judge_tail(const struct work *w, struct returning *r)
                                    "for them: ";
     const struct fsm_salvage *s = r->saved;
     r->has_tail = true;
-    bool is_long = fsm_position_is_name(r->facts->binlog) || fsm_position_is_name(r->end->target);
+    bool is_long = fsm_position_is_name(r->facts->binlog) || fsm_position_is_name(r->base);
     if (is_long && w->cluster->flavour == FLAVOUR_MARIADB) {
         hinder(r, RETURNING_REBUILD, impossible, "its GTID position is too long, also to save them");
         return;
@@ -102,6 +104,37 @@ static bool is_target_lost(const struct work *w, const struct returning *r)
     return !position_contains(w->cluster->flavour, m->binlog, r->end->target);
 }
 
+/* In a ring it has transactions of other clusters beyond the target, or lacks some that its successor fetched there.
+ * Only those of its own cluster have to match. Without a tail of its own it stays where it is. */
+static void find_base(const struct work *w, struct returning *r)
+{
+    const struct fsm_state *state = w->in->state;
+    const char *binlog = r->facts->binlog, *target = r->end->target;
+    enum fsm_flavour flavour = w->cluster->flavour;
+    char own[FSM_GTID_SIZE];
+    (void)TEXT_COPY(r->base, target);
+    if (!fsm_cluster_is_linked(state, w->cluster)) return;
+    if (r->saved != NULL && (r->saved->is_undone || text_equal(r->saved->tail.until, binlog))) {
+        (void)TEXT_COPY(r->base, r->saved->tail.after);
+        return;
+    }
+    ring_set others = ring_around(state, w->in->cluster) & ~RING_BIT(w->in->cluster);
+    if (!ring_rest(state, others, target, own) || !position_contains(flavour, binlog, own)) return;
+    if (!ring_rest(state, others, binlog, own)) return;
+    if (position_contains(flavour, target, own)) (void)TEXT_COPY(r->base, binlog);
+    else (void)position_intersect(flavour, r->base, binlog);
+}
+
+/* It could become the acker, and would acknowledge what it has never received from the master (A6). */
+static bool is_ahead_in_ring(const struct work *w, const struct returning *r)
+{
+    ring_set others = ring_around(w->in->state, w->in->cluster) & ~RING_BIT(w->in->cluster);
+    char theirs[FSM_GTID_SIZE], masters[FSM_GTID_SIZE];
+    if (others == 0 || !ring_part(w->in->state, others, r->facts->binlog, theirs)) return false;
+    ring_executed(w->cluster, &evidence_self(w->in->view, w->cluster->master)->facts, masters);
+    return !position_contains(w->cluster->flavour, masters, theirs);
+}
+
 static void judge_data(const struct work *w, struct returning *r)
 {
     const struct view_facts *f = r->facts;
@@ -109,12 +142,15 @@ static void judge_data(const struct work *w, struct returning *r)
     bool is_reset = f->binlog[0] == '\0' && r->saved != NULL && r->saved->is_undone; /* By an earlier attempt. */
     const char *position = f->binlog;
     if (is_reset) position = flavour == FLAVOUR_MARIADB ? f->executed : r->saved->tail.after;
-    if (!position_contains(flavour, position, r->end->target)) {
+    if (!position_contains(flavour, position, r->base)) {
         hinder(r, RETURNING_REBUILD, "it lost transactions that it wrote as master, and a replica skips those with its "
                                      "own server_id", "");
     } else if (is_target_lost(w, r)) {
         hinder(r, RETURNING_REBUILD, "it has transactions that were lost with its successor", "");
-    } else if (!position_contains(flavour, r->end->target, position) && !MUTANT(rejoin_ahead)) {
+    } else if (is_ahead_in_ring(w, r)) {
+        hinder(r, RETURNING_SETTING, "it has transactions of other clusters that the master has not received yet; if "
+                                     "they never come, save its data directory and rebuild it", "");
+    } else if (!position_contains(flavour, r->base, position) && !MUTANT(rejoin_ahead)) {
         judge_tail(w, r);
     }
     if (!f->log_replica_updates) { /* A master is adopted without it. */
@@ -191,6 +227,7 @@ void returning_judge(const struct work *w, uint8_t server, struct returning *r)
         return;
     }
     if (saved != NULL && saved->id > r->end->token) r->saved = saved;
+    find_base(w, r);
     r->has_old_channel = has_old_channel(w, r);
     if (r->facts->channels_n + r->facts->outside_n > 0 && !r->has_old_channel) judge_channel(w, r);
     else judge_data(w, r);

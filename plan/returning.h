@@ -13,6 +13,7 @@ struct returning {
     const struct view_facts *facts;
     const struct fsm_plan *end;      /* The failover that replaced it; NULL: not known any more. */
     const struct fsm_salvage *saved; /* Its newest salvage since then; NULL: none. */
+    char base[FSM_GTID_SIZE];        /* Where it is to continue: the target of 'end', but in a ring. */
     bool is_replica;                 /* It was no master, but has followed one too far (plan/overrun.h). */
     bool has_tail;                   /* It has all that its successor began with, and more. */
     bool has_old_channel;            /* It still has the channel from before its reign, which is dropped first. */

@@ -6,6 +6,7 @@
 #include "plan/advice.h"
 #include "plan/choose.h"
 #include "plan/evidence.h"
+#include "plan/outside.h"
 #include "plan/position.h"
 #include "plan/promoted.h"
 #include "plan/repair.h"
@@ -79,7 +80,7 @@ static const char *master_problem(const struct work *w)
     if (sick_cannot_close(w->cluster, w->in->view, w->cluster->master)) {
         return "cannot be closed while commits hang on its disk; regent explain says what replaces it";
     }
-    if (f->outside_n > 0) {
+    if (outside_is_unmanaged(f)) {
         return "replicates from outside of the cluster, and that channel does not move: remove it, switch over, and "
                "set it up on the new master";
     }

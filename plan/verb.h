@@ -38,7 +38,10 @@
     X(RELEASE, release)      /* end the lock of FREEZE, and the statements that wait for it; read_only stays */       \
     X(FETCH_TAIL, fetch_tail) /* a former master: read and judge what its binary log has after 'target' */            \
     X(UNDO, undo)            /* a former master: take back the rows of that tail, which ends at 'until' */            \
-    X(REJOIN, rejoin)        /* a former master: make it a plain replica of 'source', which began at 'target' */
+    X(REJOIN, rejoin)        /* a former master: back to 'target'; then a plain replica of 'source', if any */       \
+    X(CUT, cut)              /* stop the receiver of 'link', and read how much it has received */                     \
+    X(LINK, link)            /* point 'link' at 'source', a server of another cluster; until it is connected */       \
+    X(UNLINK, unlink)        /* drop 'link', or all links */
 
 enum verb_kind {
     VERB_none = 0,
@@ -67,18 +70,24 @@ struct verb {
     char cluster_name[FSM_NAME_SIZE];
     char master_name[FSM_NAME_SIZE]; /* REIGN_ROW */
     char account[VIEW_USER_SIZE];  /* LOCK_OUT, UNLOCK. FOLLOW: a channel with another account is set up again. */
-    bool is_async;                 /* PROMOTE: no semi-sync, no acker. */
+    char link[FSM_NAME_SIZE];      /* CUT, LINK, UNLINK: the whole name of a link. */
+    uint8_t source_cluster;        /* LINK: its replication account logs in. */
+    bool is_mixed;                 /* FETCH_TAIL, UNDO: transactions of other clusters may lie among the tail. */
+    bool is_async;                 /* PROMOTE: no semi-sync, no acker. LINK, UNLINK: the closed server has none. */
     bool is_acker;                 /* FOLLOW: replica flag on. FREEZE: it will follow while it is locked. */
     bool may_refetch; /* FOLLOW: a stopped relay log may be discarded, if 'target', which the source has, covers it.
-                         CLEAR: the channel is stopped, and its relay log, which a salvage has too, is discarded. */
+                         CLEAR: the channel is stopped, and its relay log, which a salvage has too, is discarded.
+                         LINK, UNLINK: the relay log may be discarded. */
     bool has_events;               /* CLEAR: scheduled events that are parked are to run, */
     char events_off[VIEW_EVENTS_SIZE]; /* but for these (view_events.off). */
     bool is_master;                /* ENROL: this server also creates regent.reign, logged. */
     bool takes_as_it_runs;         /* ENROL of a master: settings that only a restart changes do not keep it out. */
+    bool is_for_ring;              /* ENROL: the server is prepared for channels between clusters. */
     bool keeps_former;             /* ENROL: the settings that Regent may change are saved on the server first. */
     bool is_to_adjust;             /* ENROL, TUNE: its channel gets GTID and heartbeats, once 'target' is executed. */
     char until[FSM_GTID_SIZE];     /* UNDO: the end of the saved tail. REJOIN: of the undone one. FOLLOW: where a
-                                      switchover has frozen this server. Empty: none. */
+                                      switchover has frozen this server. LINK: all that is wanted; MariaDB fetches
+                                      nothing else. Empty: none. */
     char source_log[FSM_NAME_SIZE]; /* ACKNOWLEDGE: an acker has received the master's binary log up to here. */
     uint64_t source_log_pos;
     uint8_t k;                     /* ATTACHED, OPEN, PROTECT; 0: degraded, semi-sync off. */
@@ -88,9 +97,12 @@ struct verb {
     char outside[VIEW_CHANNELS_MAX][FSM_NAME_SIZE]; /* their names. */
     bool ends_locks;               /* It ends sessions whose locks hold up the server for some seconds. */
     uint64_t started_s;            /* FREEZE, THAW: the expected incarnation. */
-    uint32_t patience_ms;          /* FREEZE, DRAIN: it fails when it has waited for so long. */
+    uint32_t patience_ms;          /* FREEZE, DRAIN: it fails when it has waited for so long. CUT: it ends. */
     uint32_t deadline_ms;          /* From its start; then it is cancelled and its outcome is unknown. */
 };
+
+/* The doubt of a tail that shows no other one. */
+#define VERB_FROM_ELSEWHERE "they came from another server"
 
 /* In the error of a FREEZE that a lock has held up. */
 #define VERB_HELD_UP "the freeze"

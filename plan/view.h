@@ -22,7 +22,7 @@ enum {
     VIEW_EVENTS_SIZE = 1152, /* 127 events that are switched off. */
     VIEW_FILTERS_SIZE = 160,
     VIEW_USER_SIZE = 128,
-    VIEW_UUID_SIZE = 37,
+    VIEW_UUID_SIZE = FSM_UUID_SIZE,
 };
 
 /* MariaDB's error of a receiver; plan/passing.h knows those of both flavours. */
@@ -133,6 +133,13 @@ struct view_mysql {
     bool lacks_guards;         /* It is enrolled, and a stored procedure of Regent is missing. */
 };
 
+/* Settings that matter between clusters. In this manager's own view only. */
+struct view_ring {
+    uint32_t domain;         /* MariaDB: gtid_domain_id */
+    bool ignores_duplicates; /* MariaDB: gtid_ignore_duplicates */
+    uint32_t increment, offset; /* auto_increment_... */
+};
+
 /* A server's report of itself: the result of one probe. */
 struct view_facts {
     bool set;
@@ -147,7 +154,7 @@ struct view_facts {
     bool read_only;
     char executed[FSM_GTID_SIZE]; /* Replica: gtid_slave_pos; else gtid_binlog_pos. Whole server: gtid_current_pos. */
     char binlog[FSM_GTID_SIZE];   /* gtid_binlog_pos */
-    char applied[FSM_GTID_SIZE];  /* gtid_slave_pos, of a writable server. In this manager's own view only. */
+    char applied[FSM_GTID_SIZE];  /* gtid_slave_pos, when writable or linked. In this manager's own view only. */
     /* Semi-sync. */
     bool source_enabled;   /* rpl_semi_sync_master_enabled */
     bool replica_enabled;  /* rpl_semi_sync_slave_enabled */
@@ -182,6 +189,7 @@ struct view_facts {
     bool resolves_names;   /* skip_name_resolve is off: each login waits for the server's name server. */
     uint32_t running_n;    /* Sessions that run a statement, this one and those that send the binary log included. */
     struct view_mysql mysql;
+    struct view_ring ring;
     struct view_commits commits;
     struct view_events events;
     char reigns[VIEW_REIGNS_SIZE]; /* Newest epochs of which it has the reign row: "12,9,3". */
@@ -207,6 +215,30 @@ static inline void view_set_outside(struct view_facts *facts, const bool is_outs
     facts->outside_n = outside_n;
     /* A server that replicates from no server of the cluster also counts what it wrote itself. */
     if (n == 0 && outside_n > 0) memcpy(facts->executed, facts->binlog, sizeof(facts->executed));
+}
+
+/* A link is the server's side of a channel between clusters. Its name is this prefix and the channel's. */
+#define VIEW_LINK "regent-"
+#define VIEW_TAIL_LINK VIEW_LINK "_tail" /* By which a candidate fetches from another cluster. */
+
+static inline bool view_is_link(const struct view_channel *channel)
+{
+    return strncmp(channel->name, VIEW_LINK, sizeof(VIEW_LINK) - 1) == 0;
+}
+
+/* The link with that whole name; with NULL the first one. NULL: there is none. */
+static inline const struct view_channel *view_find_link(const struct view_facts *facts, const char *name)
+{
+    for (unsigned i = 0; i < (unsigned)facts->channels_n + facts->outside_n && i < VIEW_CHANNELS_MAX; i++) {
+        const struct view_channel *channel = &facts->channels[i];
+        if (view_is_link(channel) && (name == NULL || strcmp(channel->name, name) == 0)) return channel;
+    }
+    return NULL;
+}
+
+static inline const struct view_channel *view_first_link(const struct view_facts *facts)
+{
+    return view_find_link(facts, NULL);
 }
 
 enum { VIEW_NET_TIMEOUT_S = 4 }; /* The longest slave_net_timeout that Regent leaves as it is. */

@@ -8,6 +8,7 @@
 #include "lib/base/mark.h"
 #include "lib/base/mutant.h"
 #include "plan/evidence.h"
+#include "plan/failover.h"
 #include "plan/outside.h"
 
 enum { CLOCKS_MS = 100 }; /* Between the clocks of two managers. */
@@ -45,6 +46,9 @@ static uint32_t deadline_ms(enum fsm_flavour flavour, enum verb_kind kind)
     case VERB_EVICT:
     case VERB_RELEASE: return 3000;
     case VERB_FREEZE: return 5000;
+    case VERB_CUT:
+    case VERB_LINK: return 3000;
+    case VERB_UNLINK: return 5000;
     case VERB_none:
     case VERB_KINDS_N: break;
     }
@@ -97,7 +101,23 @@ struct verb *work_ask(struct work *w, uint8_t server, enum verb_kind kind)
     (void)TEXT_COPY(v->identity, s->identity);
     (void)TEXT_COPY(v->cluster_name, w->cluster->name);
     outside_name(&evidence_self(w->in->view, server)->facts, v);
+    v->is_for_ring = evidence_self(w->in->view, server)->facts.ring.ignores_duplicates;
     return v;
+}
+
+/* A server keeps only the outcome of its last verb: that shows how far it is. */
+bool work_perform(struct work *w, uint8_t server, const enum verb_kind *verbs,
+                  void (*fill)(const struct work *w, struct verb *verb))
+{
+    const enum verb_kind *next = verbs;
+    for (const enum verb_kind *kind = verbs; *kind != VERB_none; kind++) {
+        if (work_outcome(w, server, *kind) != NULL) next = work_is_done(w, server, *kind) ? kind + 1 : kind;
+    }
+    if (*next == VERB_none) return true;
+    struct verb *v = work_ask(w, server, *next);
+    if (v != NULL) fill(w, v);
+    failover_wait_for(w, server, *next);
+    return false;
 }
 
 const struct fsm_plan *work_demotion(const struct work *w, uint8_t server)

@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "lib/frame.h"
+#include "proto/channel.h"
 #include "proto/client.pb-c.h"
 #include "proto/fields.h"
 
@@ -31,6 +32,7 @@ static bool has_member(enum client_op op)
 bool client_request_changes(const struct client_request *r)
 {
     if (r->op == CLIENT_FAILOVER || r->op == CLIENT_SWITCHOVER || r->op == CLIENT_ADOPT) return !r->dry_run;
+    if (client_op_changes_ring(r->op)) return !r->dry_run;
     if (r->op == CLIENT_SERVER_CHANGE || client_op_is_maintenance(r->op)) return true;
     if (r->op == CLIENT_SERVER_REJOIN || r->op == CLIENT_SERVER_REBUILD) return true;
     return r->op == CLIENT_PLAN_ABORT || r->op == CLIENT_CLUSTER_SET || r->op == CLIENT_NOTE ||
@@ -97,6 +99,7 @@ int client_request_encode(const struct client_request *r, void **data, size_t *s
     Regent__Client__Server *pointers[FSM_SERVERS_MAX];
     Regent__Client__Member member = REGENT__CLIENT__MEMBER__INIT;
     Regent__Client__Account account = account_to_message(&r->account);
+    struct channels_message channels;
 
     m.op = (uint32_t)r->op;
     m.client = r->id.client;
@@ -116,6 +119,9 @@ int client_request_encode(const struct client_request *r, void **data, size_t *s
     m.stale_ok = r->stale_ok;
     m.since = r->id.since;
     m.text = fields_bytes(r->text);
+    m.policy = (uint32_t)r->policy;
+    m.anyway = r->anyway;
+    if (r->op == CLIENT_CHANNEL_SET) m.channels = channels_write(&channels, &r->channels);
     if (r->op == CLIENT_ACCOUNT_STORE) m.account = &account;
     if (r->op == CLIENT_CLUSTER_SET) {
         spec_to_message(&r->spec, &spec, servers, pointers);
@@ -199,6 +205,18 @@ static int account_from_message(struct client_account *a, const Regent__Client__
     return 0;
 }
 
+static int ring_from_message(struct client_request *r, const Regent__Client__Request *m, struct err *e)
+{
+    struct fields f = {.e = e, .what = "request"};
+    if ((m->channels != NULL) != (r->op == CLIENT_CHANNEL_SET))
+        return err_set(e, -EPROTO, "request: channels belong to CHANNEL_SET and to nothing else");
+    r->policy = FIELDS_ENUM(&f, m->policy, fsm_policy);
+    r->anyway = m->anyway != 0;
+    if (m->channels != NULL && fields_message(&f, "channels", &m->channels->base))
+        channels_read(&f, m->channels, &r->channels);
+    return f.code != 0 ? -EPROTO : 0;
+}
+
 static int request_from_message(struct client_request *r, const Regent__Client__Request *m, struct err *e)
 {
     /* Fields of a newer client must not be ignored silently. */
@@ -227,6 +245,7 @@ static int request_from_message(struct client_request *r, const Regent__Client__
         return err_set(e, -EPROTO, "request: a member belongs to requests about members and to nothing else");
     if ((m->account != NULL) != (r->op == CLIENT_ACCOUNT_STORE))
         return err_set(e, -EPROTO, "request: an account belongs to ACCOUNT_STORE and to nothing else");
+    if (ring_from_message(r, m, e) != 0) return -EPROTO;
     if (m->account != NULL) return account_from_message(&r->account, m->account, e);
     if (m->member != NULL) return member_from_message(r, m->member, e);
     return m->spec != NULL ? spec_from_message(&r->spec, m->spec, e) : 0;

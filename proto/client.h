@@ -11,7 +11,8 @@
     X(TOKEN_CREATE) X(MEMBER_SET) X(MEMBER_TRANSFER) X(MEMBER_JOIN) X(CLUSTER_PAUSE) X(CLUSTER_RESUME)            \
     X(TOKEN_REVOKE) X(SERVER_TRUST) X(CLUSTER_REMOVE) X(CLUSTER_CONFIRM) X(ACCOUNT_STORE) X(SERVER_CHANGE)            \
     X(SERVER_REJOIN) X(SERVER_REBUILD) X(SALVAGE_LIST) X(SALVAGE_SHOW) X(SWITCHOVER)                                   \
-    X(MAINTENANCE_ON) X(MAINTENANCE_OFF) X(ACK) X(ADOPT)
+    X(MAINTENANCE_ON) X(MAINTENANCE_OFF) X(ACK) X(ADOPT)                                                              \
+    X(CHANNEL_LIST) X(CHANNEL_SET) X(CHANNEL_REMOVE) X(CHANNEL_HEAL) X(CHANNEL_RETURN)
 
 enum client_op {
     CLIENT_none = 0,
@@ -63,11 +64,21 @@ struct client_request {
     char text[FSM_TEXT_SIZE];     /* NOTE */
     struct client_member member;  /* TOKEN_CREATE, MEMBER_SET, MEMBER_JOIN */
     struct client_account account; /* ACCOUNT_STORE */
+    /* CHANNEL_*: 'number' as for SERVER_CHANGE. REMOVE: the channel's name is 'server'. HEAL takes 'accept_loss'. */
+    struct fsm_cmd_channels channels; /* CHANNEL_SET; without any, a dry run checks the declared ones. */
+    enum fsm_policy policy;           /* CHANNEL_RETURN */
+    bool anyway;                      /* CHANNEL_HEAL */
 };
 
 static inline bool client_op_is_maintenance(enum client_op op)
 {
     return op == CLIENT_MAINTENANCE_ON || op == CLIENT_MAINTENANCE_OFF || op == CLIENT_ACK;
+}
+
+static inline bool client_op_changes_ring(enum client_op op)
+{
+    return op == CLIENT_CHANNEL_SET || op == CLIENT_CHANNEL_REMOVE || op == CLIENT_CHANNEL_HEAL ||
+           op == CLIENT_CHANNEL_RETURN;
 }
 
 /* True for a request that changes something: it needs an id, and only the leader takes it. */

@@ -4,6 +4,7 @@
 
 #include "fsm/positions.h"
 #include "fsm/version.h"
+#include "proto/channel.h"
 #include "proto/command.pb-c.h"
 #include "proto/convert.h"
 #include "proto/fields.h"
@@ -86,6 +87,7 @@ static int encode_plan_begin(command_message *m, const struct fsm_cmd_plan_begin
     body.removals = c->removals;
     body.kill_after_s = c->kill_after_s;
     body.k = c->k;
+    LINK_PUT(&body, &c->link);
     body.from = c->from;
     body.to = c->to;
     body.acker = c->acker;
@@ -323,6 +325,8 @@ int proto_command_encode(const struct fsm_command *command, void **data, size_t 
     case CMD_SERVER_CHANGE: return encode_server_change(&m, &command->u.server_change, data, size);
     case CMD_MAINTENANCE: return maintenance_encode(&m, &command->u.maintenance, data, size);
     case CMD_ACK: return ack_encode(&m, &command->u.ack, data, size);
+    case CMD_CHANNELS: return channels_encode(&m, &command->u.channels, data, size);
+    case CMD_RING: return ring_encode(&m, &command->u.ring, data, size);
     case CMD_PLAN_BEGIN: return encode_plan_begin(&m, &command->u.plan_begin, data, size);
     case CMD_PLAN_STEP: return encode_plan_step(&m, &command->u.plan_step, data, size);
     case CMD_PLAN_END: return encode_plan_end(&m, &command->u.plan_end, data, size);
@@ -397,6 +401,7 @@ static void decode_plan_begin(struct fields *f, const Regent__Command__PlanBegin
     c->removals = m->removals;
     c->kill_after_s = m->kill_after_s;
     c->k = (uint8_t)fields_below(f, "k", m->k, FSM_ACKS_MAX + 1);
+    LINK_TAKE(f, m, &c->link);
     c->from = fields_server(f, "from", m->from);
     c->to = fields_server(f, "to", m->to);
     c->acker = fields_server(f, "acker", m->acker);
@@ -533,6 +538,8 @@ static const ProtobufCMessage *find_body(struct fields *f, const command_message
         [CMD_SERVER_CHANGE] = (const ProtobufCMessage *)m->server_change,
         [CMD_MAINTENANCE] = (const ProtobufCMessage *)m->maintenance,
         [CMD_ACK] = (const ProtobufCMessage *)m->ack,
+        [CMD_CHANNELS] = (const ProtobufCMessage *)m->channels,
+        [CMD_RING] = (const ProtobufCMessage *)m->ring,
         [CMD_PLAN_BEGIN] = (const ProtobufCMessage *)m->plan_begin,
         [CMD_PLAN_STEP] = (const ProtobufCMessage *)m->plan_step,
         [CMD_PLAN_END] = (const ProtobufCMessage *)m->plan_end,
@@ -571,6 +578,8 @@ static void decode_body(struct fields *f, const command_message *m, struct fsm_c
     case CMD_SERVER_CHANGE: decode_server_change(f, m->server_change, &command->u.server_change); return;
     case CMD_MAINTENANCE: maintenance_decode(f, m->maintenance, &command->u.maintenance); return;
     case CMD_ACK: FIELDS_TEXT(f, m->ack->cluster, command->u.ack.cluster); return;
+    case CMD_CHANNELS: channels_read(f, m->channels, &command->u.channels); return;
+    case CMD_RING: ring_decode(f, m->ring, &command->u.ring); return;
     case CMD_PLAN_BEGIN: decode_plan_begin(f, m->plan_begin, &command->u.plan_begin); return;
     case CMD_PLAN_STEP: decode_plan_step(f, m->plan_step, &command->u.plan_step); return;
     case CMD_PLAN_END: decode_plan_end(f, m->plan_end, &command->u.plan_end); return;

@@ -21,39 +21,20 @@ NAME_OF(fsm_step)
 NAME_OF(fsm_plan_state)
 NAME_OF(fsm_fence)
 NAME_OF(fsm_member_role)
+NAME_OF(fsm_positioning)
+NAME_OF(fsm_absence)
 
-static const char *member_act_of(uint32_t value)
-{
-    static const char *const names[] = {
-        "none",
-#define X(id, text) #text,
-        FSM_MEMBER_ACTS(X)
-#undef X
-    };
-    return value < ARRAY_LEN(names) ? names[value] : "?";
-}
-
-static const char *server_act_of(uint32_t value)
-{
-    static const char *const names[] = {
-        "none",
-#define X(id, text) #text,
-        FSM_SERVER_ACTS(X)
-#undef X
-    };
-    return value < ARRAY_LEN(names) ? names[value] : "?";
-}
-
-static const char *maintenance_act_of(uint32_t value)
-{
-    static const char *const names[] = {
-        "none",
-#define X(id, text) #text,
-        FSM_MAINTENANCE_ACTS(X)
-#undef X
-    };
-    return value < ARRAY_LEN(names) ? names[value] : "?";
-}
+#define ITEM(id, text) #text,
+#define ACT_OF(name, LIST)                                                                                            \
+    static const char *name##_act_of(uint32_t value)                                                                  \
+    {                                                                                                                 \
+        static const char *const names[] = {"none", LIST(ITEM)};                                                      \
+        return value < ARRAY_LEN(names) ? names[value] : "?";                                                         \
+    }
+ACT_OF(member, FSM_MEMBER_ACTS)
+ACT_OF(server, FSM_SERVER_ACTS)
+ACT_OF(maintenance, FSM_MAINTENANCE_ACTS)
+ACT_OF(ring, FSM_RING_ACTS)
 
 /* Numbers that mean something else than their value. */
 static const struct meaning {
@@ -67,6 +48,10 @@ static const struct meaning {
     {"ServerState", "state", 0, fsm_server_state_of},
     {"ServerChange", "act", 0, server_act_of},
     {"Maintenance", "act", 0, maintenance_act_of},
+    {"ChannelSpec", "position", 0, fsm_positioning_of},
+    {"Ring", "act", 0, ring_act_of},
+    {"Ring", "was", 0, fsm_absence_of},
+    {"Ring", "absence", 0, fsm_absence_of},
     {"PlanBegin", "kind", 0, fsm_plan_kind_of},
     {"PlanBegin", "from", PROTO_FIELD_SERVER, NULL},
     {"PlanBegin", "to", PROTO_FIELD_SERVER, NULL},

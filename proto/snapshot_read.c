@@ -3,6 +3,7 @@
 
 #include "fsm/command.h"
 #include "fsm/version.h"
+#include "proto/channel.h"
 #include "proto/long_texts.h"
 #include "proto/maintenance.h"
 #include "proto/salvage.h"
@@ -60,6 +61,7 @@ static void read_server(struct fields *f, const Regent__Snapshot__Server *m, str
     s->ends_by_kill = m->ends_by_kill;
     s->leaving = m->leaving;
     s->stray_ackers = m->stray_ackers;
+    FIELDS_TEXT(f, m->uuid, s->uuid);
 }
 
 static void fill_cluster(struct fields *f, const Regent__Snapshot__Cluster *m, struct fsm_cluster *c)
@@ -104,6 +106,7 @@ static void read_cluster(struct snapshot_reader *r, const Regent__Snapshot__Clus
     if (!fields_message(f, "cluster", &m->base)) return;
     if (c->used) fields_fail(f, -EPROTO, "cluster", "is there twice");
     fill_cluster(f, m, c);
+    cluster_channels_read(f, m, c);
     c->servers_n = (uint8_t)fields_count(f, "servers", m->n_servers, FSM_SERVERS_MAX);
     for (uint8_t i = 0; i < c->servers_n; i++) read_server(f, m->servers[i], &c->servers[i]);
     c->reigns_n = (uint8_t)fields_count(f, "reigns", m->n_reigns, FSM_REIGNS_MAX);
@@ -122,6 +125,7 @@ static void fill_plan(struct fields *f, const Regent__Snapshot__Plan *m, struct 
     p->acker = fields_server(f, "acker", m->acker);
     p->partners = fields_set(f, "partners", m->partners);
     p->k = (uint8_t)fields_below(f, "k", m->k, FSM_ACKS_MAX + 1);
+    LINK_TAKE(f, m, &p->link);
     p->holder = fields_server(f, "holder", m->holder);
     p->epoch = m->epoch;
     p->fence = FIELDS_ENUM(f, m->fence, fsm_fence);

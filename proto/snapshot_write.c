@@ -4,6 +4,7 @@
 
 #include "fsm/positions.h"
 #include "lib/base/mutant.h"
+#include "proto/channel.h"
 #include "proto/long_texts.h"
 #include "proto/maintenance.h"
 #include "proto/salvage.h"
@@ -47,6 +48,7 @@ static void fill_server(Regent__Snapshot__Server *m, const struct fsm_server *s)
     m->ends_by_kill = s->ends_by_kill;
     m->leaving = s->leaving;
     m->stray_ackers = s->stray_ackers;
+    m->uuid = fields_bytes(s->uuid);
 }
 
 /* 'm' borrows the numbers of 'r', which protobuf-c does not change. */
@@ -118,11 +120,13 @@ static int write_cluster(const struct writer *w, uint32_t slot)
     Regent__Snapshot__Server servers[FSM_SERVERS_MAX], *server_pointers[FSM_SERVERS_MAX];
     Regent__Snapshot__Window windows[FSM_SERVERS_MAX], window;
     Regent__Snapshot__Reign reigns[FSM_REIGNS_MAX], *reign_pointers[FSM_REIGNS_MAX];
+    struct channel_records channels;
 
     if (!c->used) return 0;
     MUST(c->servers_n <= FSM_SERVERS_MAX && c->reigns_n <= FSM_REIGNS_MAX);
     m.slot = slot;
     fill_cluster(&m, c);
+    cluster_channels_write(&m, &channels, c);
     m.window = window_write(&window, &c->window);
     for (uint8_t i = 0; i < c->servers_n; i++) {
         fill_server(&servers[i], &c->servers[i]);
@@ -154,6 +158,7 @@ static void fill_plan(Regent__Snapshot__Plan *m, const struct fsm_plan *p)
     m->acker = p->acker;
     m->partners = p->partners;
     m->k = p->k;
+    LINK_PUT(m, &p->link);
     m->holder = p->holder;
     m->epoch = p->epoch;
     m->fence = (uint32_t)p->fence;

@@ -101,6 +101,7 @@ struct seen {
     struct report_cluster report;
     struct diagnosis diagnosis;
     struct foresight foresight;
+    struct plan_input input;
 };
 
 /* NULL: this manager has none. */
@@ -139,14 +140,14 @@ static void foresee(const struct plan_input *input, const struct fsm_cluster *cl
 
 static void see(const struct answer_world *w, const struct fsm_cluster *cluster, struct seen *out)
 {
-    struct plan_input input;
     const char *next;
     out->report = (struct report_cluster){.state = w->state, .cluster = cluster};
-    if (!input_of(w, cluster, &input, &next)) return;
-    diagnose(cluster, input.view, &out->diagnosis);
-    out->report.view = input.view;
+    if (!input_of(w, cluster, &out->input, &next)) return;
+    diagnose(cluster, out->input.view, &out->diagnosis);
+    out->report.input = &out->input;
+    out->report.view = out->input.view;
     out->report.diagnosis = &out->diagnosis;
-    foresee(&input, cluster, &out->foresight);
+    foresee(&out->input, cluster, &out->foresight);
     out->report.foresight = &out->foresight;
 }
 
@@ -342,8 +343,7 @@ static enum client_code code_of(enum fsm_code code)
     return CLIENT_FAILED;
 }
 
-/* The text of the FSM or the plan, or the meaning of the code. A refusal by a safety rule always says so. */
-static void say_refused(struct client_answer *a, enum fsm_code code, const char *text)
+void answer_refuse(struct client_answer *a, enum fsm_code code, const char *text)
 {
     if (text[0] == '\0') say(a, code_of(code), "%s", fsm_code_text(code));
     else if (code == FSM_UNSAFE) say(a, code_of(code), "%s: %s", fsm_code_text(code), text);
@@ -402,7 +402,7 @@ static enum answer_kind answer_failover(const struct answer_world *w, const stru
         if (r->op != CLIENT_ADOPT) answer_add_preview(&input, r, command, a);
     } else {
         buffer[strcspn(buffer, "\n")] = '\0';
-        say_refused(a, code, buffer);
+        answer_refuse(a, code, buffer);
     }
     /* A script adopts before the next probe has shown its promotion. */
     bool is_early = r->op == CLIENT_ADOPT && code == FSM_UNSAFE && !adopt_is_seen(cluster, input.view);
@@ -422,7 +422,7 @@ static enum answer_kind answer_trust(const struct answer_world *w, const struct 
     struct text t = TEXT_ON(why);
     if (answer_awaits_reading(w, r, &input, a)) return ANSWER_NOW;
     if (!plan_operator_trust(&input, server, &t)) {
-        say_refused(a, FSM_UNSAFE, why);
+        answer_refuse(a, FSM_UNSAFE, why);
         return ANSWER_NOW;
     }
     command->kind = CMD_SERVER_STATE;
@@ -450,7 +450,7 @@ static enum answer_kind answer_rejoin(const struct answer_world *w, const struct
     if (r->op == CLIENT_SERVER_REBUILD ? plan_operator_rebuild(&input, server, command, &t)
                                        : plan_operator_rejoin(&input, server, r->accept_loss, command, &t))
         return ANSWER_PROPOSE;
-    say_refused(a, FSM_UNSAFE, why);
+    answer_refuse(a, FSM_UNSAFE, why);
     return ANSWER_NOW;
 }
 
@@ -521,7 +521,7 @@ static enum answer_kind answer_confirm(const struct answer_world *w, const struc
     if (unit_is_too_late(cluster, view_of(w, cluster))) {
         text_add(&t, "confirm when there is a master again; ");
         unit_add_unfenced(cluster, cluster->master, &t);
-        say_refused(a, FSM_UNSAFE, why);
+        answer_refuse(a, FSM_UNSAFE, why);
         return ANSWER_NOW;
     }
     command->kind = CMD_CLUSTER_CONFIRM;
@@ -555,6 +555,13 @@ static enum answer_kind answer_declare(const struct answer_world *w, const struc
     command->u.cluster_set.spec = r->spec;
     command->u.cluster_set.create = r->create;
     return ANSWER_PROPOSE;
+}
+
+static enum answer_kind answer_ring(const struct answer_world *w, const struct client_request *r,
+                                    struct fsm_command *command, struct client_answer *a)
+{
+    bool names_cluster = r->op == CLIENT_CHANNEL_HEAL || r->op == CLIENT_CHANNEL_RETURN;
+    return names_cluster && find_cluster(w, r, a) == NULL ? ANSWER_NOW : answer_channel(w, r, command, a);
 }
 
 /* A new group leaves its first version a moment after its first election; client/ask.c waits for that. */
@@ -592,6 +599,8 @@ static enum answer_kind answer_change(const struct answer_world *w, const struct
         kind = find_cluster(w, r, a) != NULL ? answer_server(w, r, command, a) : ANSWER_NOW;
     } else if (client_op_is_maintenance(r->op)) {
         kind = answer_maintenance(w, r, command, a);
+    } else if (client_op_changes_ring(r->op)) {
+        kind = answer_ring(w, r, command, a);
     } else if (answer_is_member(r->op)) {
         kind = answer_member(w, r, command, a);
     } else if (r->op == CLIENT_CLUSTER_PAUSE || r->op == CLIENT_CLUSTER_RESUME) {
@@ -706,12 +715,14 @@ void answer_result(const struct answer_world *w, const struct client_request *r,
     }
     if (result->code == FSM_OK && r->op == CLIENT_SERVER_CHANGE)
         answer_server_applied(w, r, a);
+    else if (result->code == FSM_OK && client_op_changes_ring(r->op))
+        answer_channel_applied(r, a);
     else if (result->code == FSM_OK && r->op == CLIENT_CLUSTER_CONFIRM)
         say_confirmed(w, r, a);
     else if (result->code == FSM_OK)
         say_applied(r, result, a);
     else
-        say_refused(a, result->code, result->text);
+        answer_refuse(a, result->code, result->text);
     if (result->code == FSM_OK) add_units(w, r, a);
     json_t *json = json_pack("{s:s, s:I, s:I, s:b}", "result", fsm_code_name(result->code), "index",
                              (json_int_t)result->index, "token", (json_int_t)result->value, "repeated",
@@ -740,9 +751,14 @@ static enum answer_kind answer_read(const struct answer_world *w, const struct c
     case CLIENT_MEMBER_LIST: return give(w, a, report_members(w->node, w->state));
     case CLIENT_CLUSTER_SHOW: return answer_declaration(w, r, a);
     case CLIENT_MEMBER_TRANSFER: return answer_member_transfer(w, r, a, next_index);
-    case CLIENT_ADOPT:
+    case CLIENT_CHANNEL_LIST: return give(w, a, answer_channel_list(w));
+    case CLIENT_ADOPT: /* These and the next are dry runs. */
     case CLIENT_SWITCHOVER:
-    case CLIENT_FAILOVER: return answer_failover(w, r, &unused, a); /* Dry run: the only read of this kind. */
+    case CLIENT_FAILOVER: return answer_failover(w, r, &unused, a);
+    case CLIENT_CHANNEL_SET:
+    case CLIENT_CHANNEL_REMOVE:
+    case CLIENT_CHANNEL_HEAL:
+    case CLIENT_CHANNEL_RETURN: return answer_ring(w, r, &unused, a);
     case CLIENT_VERSION:
     case CLIENT_PLAN_ABORT:
     case CLIENT_CLUSTER_SET:

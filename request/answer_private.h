@@ -16,6 +16,15 @@ void answer_server_applied(const struct answer_world *w, const struct client_req
 bool answer_awaits_reading(const struct answer_world *w, const struct client_request *r, struct plan_input *input,
                            struct client_answer *a);
 
+/* answer_channel.c. The cluster that a request names exists. */
+json_t *answer_channel_list(const struct answer_world *w);
+enum answer_kind answer_channel(const struct answer_world *w, const struct client_request *r,
+                                struct fsm_command *command, struct client_answer *a);
+void answer_channel_applied(const struct client_request *r, struct client_answer *a);
+
+/* The text of the FSM or the plan, or the meaning of the code. A refusal by a safety rule always says so. */
+void answer_refuse(struct client_answer *a, enum fsm_code code, const char *text);
+
 static inline enum answer_kind say(struct client_answer *a, enum client_code code, const char *format, ...)
     REGENT_PRINTF(3, 4);
 

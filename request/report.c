@@ -21,9 +21,9 @@ static void push(json_t *array, json_t *value)
     MUST(json_array_append_new(array, value) == 0);
 }
 
-/* A JSON string of any bytes. Texts of servers, and texts cut to their field's size, may be invalid UTF-8: then all
+/* Texts of servers, and texts cut to their field's size, may be invalid UTF-8: then all
  * bytes outside of ASCII are replaced, so that no report fails. */
-static json_t *string_of(const char *s)
+json_t *report_string(const char *s)
 {
     json_t *value = json_string(s);
     if (value != NULL) return value;
@@ -39,13 +39,13 @@ static json_t *string_of(const char *s)
 
 static void put_string(json_t *object, const char *key, const char *value)
 {
-    put(object, key, string_of(value));
+    put(object, key, report_string(value));
 }
 
 /* null instead of an empty text. */
 static void put_name(json_t *object, const char *key, const char *value)
 {
-    put(object, key, value == NULL || value[0] == '\0' ? json_null() : string_of(value));
+    put(object, key, value == NULL || value[0] == '\0' ? json_null() : report_string(value));
 }
 
 /* The whole of a long position (lib/longtext.h); its name when the text is no longer stored. */
@@ -81,7 +81,7 @@ static json_t *names_of_set(const struct fsm_cluster *c, fsm_set set)
 {
     json_t *names = json_array();
     for (uint8_t i = 0; i < c->servers_n; i++)
-        if (fsm_set_has(set, i)) push(names, string_of(c->servers[i].name));
+        if (fsm_set_has(set, i)) push(names, report_string(c->servers[i].name));
     return names;
 }
 
@@ -93,7 +93,7 @@ json_t *report_lines(const char *text)
         char line[FSM_EVIDENCE_SIZE];
         struct text t = TEXT_ON(line);
         text_addf(&t, "%.*s", (int)len, text);
-        if (len > 0) push(lines, string_of(line));
+        if (len > 0) push(lines, report_string(line));
         text += len + (text[len] == '\n');
     }
     return lines;
@@ -166,7 +166,7 @@ json_t *report_versions(const struct report_node *node)
         if (node->hellos[i].manager_id == node->id) put(out, "speaks", speaks(&node->hellos[i]));
     }
     put(out, "managers", managers);
-    for (unsigned i = 0; i < node->members_n; i++) push(addresses, string_of(node->members[i].address));
+    for (unsigned i = 0; i < node->members_n; i++) push(addresses, report_string(node->members[i].address));
     put(out, "addresses", addresses);
     return out;
 }
@@ -227,6 +227,7 @@ static json_t *other_channels(const struct report_cluster *c, const struct view_
     json_t *all = json_array();
     for (uint8_t i = 0; f != NULL && i < f->outside_n; i++) {
         const struct view_channel *channel = &f->channels[f->channels_n + i];
+        if (view_is_link(channel)) continue;
         json_t *one = json_object();
         put_string(one, "name", channel->name);
         put_source(one, c->cluster, channel);
@@ -260,7 +261,7 @@ static json_t *brakes(const struct fsm_cluster *cluster)
         struct text text = TEXT_ON(buffer);
         if (!fsm_brake_is_on(cluster, brake)) continue;
         fsm_brake_describe(cluster, brake, &text);
-        push(all, json_pack("{s:s, s:o}", "name", fsm_brake_name(brake), "text", string_of(buffer)));
+        push(all, json_pack("{s:s, s:o}", "name", fsm_brake_name(brake), "text", report_string(buffer)));
     }
     return all;
 }
@@ -448,7 +449,7 @@ json_t *report_salvage(const struct fsm_salvage *s, bool whole)
     json_t *pieces = json_array();
     for (uint32_t i = 0; i < s->pieces_n; i++) {
         const char *piece = longtext_get(s->pieces[i]);
-        MUST(json_array_append_new(pieces, string_of(piece != NULL ? piece : "")) == 0);
+        MUST(json_array_append_new(pieces, report_string(piece != NULL ? piece : "")) == 0);
     }
     put(out, "pieces", pieces);
     return out;

@@ -80,6 +80,7 @@ struct report_cluster {
     const struct view *view;
     const struct diagnosis *diagnosis; /* NULL exactly when view is NULL. */
     const struct foresight *foresight; /* May be NULL. */
+    const struct plan_input *input;    /* For its ring; may be NULL. */
 };
 
 /* PURE. The state to show; fills 'text' (empty only when the state is ok) with the problem, the server, and what
@@ -108,6 +109,8 @@ json_t *report_explain(const struct report_cluster *c, const char *next);
 json_t *report_group_head(const struct report_node *node);
 /* The non-empty lines of a text, as an array of strings. */
 json_t *report_lines(const char *text);
+/* A JSON string of any bytes. */
+json_t *report_string(const char *s);
 /* One line of `events --json`: {index, time, cluster, epoch, kind, text, evidence}. */
 json_t *report_event(const struct fsm_event *event);
 /* One of `salvage list`; 'whole': with its pieces, as base64. */

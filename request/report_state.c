@@ -9,6 +9,7 @@
 
 #include "fsm/kind.h"
 #include "plan/advice.h"
+#include "plan/channels.h"
 #include "plan/errant.h"
 #include "plan/foresee.h"
 #include "plan/outside.h"
@@ -467,6 +468,16 @@ static void find_units(const struct fsm_cluster *cluster, struct findings *f)
     if (unit_unconfirmed(cluster) != 0 && f->n++ == 0) unit_add_advice(cluster, f->text);
 }
 
+static void find_channels(const struct report_cluster *c, struct findings *f)
+{
+    for (uint8_t i = 0; c->input != NULL && i < c->cluster->channels_n; i++) {
+        struct channel_report report;
+        channel_report(c->input, &c->cluster->channels[i], &report);
+        if (report.is_well || f->n++ > 0) continue;
+        text_addf(f->text, "channel %s: %s: %s", c->cluster->channels[i].spec.name, report.state, report.problem);
+    }
+}
+
 static bool verdict_is_good(const struct report_cluster *c)
 {
     return c->diagnosis == NULL || c->diagnosis->row == DIAGNOSIS_OK || c->diagnosis->row == DIAGNOSIS_PAUSED;
@@ -483,6 +494,7 @@ static void find_all(const struct report_cluster *c, struct findings *f)
     find_unconfirmed(c->cluster, f);
     find_servers(c, f);
     find_reign(c, f);
+    find_channels(c, f);
     find_unwanted_semi_sync(c, f);
     find_units(c->cluster, f);
 }
@@ -575,6 +587,10 @@ enum report_state report_cluster_state(const struct report_cluster *c, struct te
     if (has_promoted(c)) {
         promoted_report(cluster, c->view, text);
         return REPORT_PROMOTED;
+    }
+    if (c->input != NULL && ring_report(c->input, text)) {
+        const struct view_facts *facts = report_facts(c->view, cluster->master);
+        return facts != NULL && !facts->read_only ? REPORT_DEGRADED : REPORT_NO_MASTER;
     }
     if (has_no_master(c, text)) return REPORT_NO_MASTER;
     if (c->diagnosis != NULL && c->diagnosis->row == DIAGNOSIS_BLOCKED) {

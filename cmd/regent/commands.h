@@ -24,6 +24,7 @@
       "continue without a proof that no acknowledged write is lost; the possible loss is reported")                   \
     X(DISCARD, "discard", NULL, "undo its saved transactions although a client may have received OK for them")        \
     X(REBUILD, "rebuild", NULL, "print the steps of a rebuild, and quarantine the server until they are done")        \
+    X(POLICY, "policy", "NAME", "for transactions that a cluster had not sent: hold (the default), merge or discard") \
     X(YES, "yes", NULL, "do not ask for confirmation")                                                                \
     X(DIR, "dir", "DIR", "directory of the CA, /etc/regent/pki unless given; a new one for init (regent-group), demo") \
     X(KEEP, "keep", NULL, "leave the demo running, to try commands on it")                                            \
@@ -38,7 +39,7 @@
       "option file with user and password for the servers, in [regent] or [client]")                                  \
     X(UNTESTED, "untested-version", NULL, "take MariaDB 10.6, 11.4 or 12.x, with which Regent was never run")         \
     X(DROP_SCHEMA, "drop-schema", NULL, "also drop the schema regent on each server")                                 \
-    X(ANYWAY, "anyway", NULL, "declare a cluster although a point hinders a failover; remove its last acker")         \
+    X(ANYWAY, "anyway", NULL, "continue although Regent advises against it; its refusal says what that means")        \
     X(GONE, "gone", NULL, "you state that the server does not run, and will never run again as it is")                \
     X(FOR, "for", "TIME", "how long the maintenance lasts: 90s, 30m, 1h (the default) to 30d")                         \
     X(REASON, "reason", "TEXT", "why; other operators see it in the status and the events")                            \
@@ -79,6 +80,9 @@ enum option {
 #define OPTS_REMOVE (OPTION_BIT(DROP_SCHEMA) | OPTION_BIT(CREDENTIALS))
 #define OPTS_ACCOUNTS (OPTION_BIT(SQL) | OPTION_BIT(APPLY) | OPTION_BIT(CREDENTIALS))
 #define OPTS_ADOPT (OPTION_BIT(DRY_RUN) | OPTION_BIT(ACCEPT_LOSS) | OPTION_BIT(YES))
+#define OPTS_CHANNELS (OPTION_BIT(DRY_RUN) | OPTION_BIT(ANYWAY))
+#define OPTS_HEAL (OPTION_BIT(DRY_RUN) | OPTION_BIT(ACCEPT_LOSS) | OPTION_BIT(ANYWAY))
+#define OPTS_RETURN (OPTION_BIT(DRY_RUN) | OPTION_BIT(POLICY))
 #define OPTS_REJOIN (OPTION_BIT(DISCARD) | OPTION_BIT(REBUILD))
 #define OPTS_FAILOVER (OPTION_BIT(TO) | OPTION_BIT(DRY_RUN) | OPTION_BIT(ACCEPT_LOSS) | OPTION_BIT(YES))
 #define OPTS_SWITCHOVER (OPTION_BIT(TO) | OPTION_BIT(KILL_AFTER) | OPTION_BIT(DRY_RUN) | OPTION_BIT(YES))
@@ -221,6 +225,26 @@ enum option {
     X(run_server_rejoin, "server rejoin", "CLUSTER SERVER", 2, 2, OPTS_REJOIN, "make a former master a replica",      \
       "For one that does not return by itself; status says which option it needs. Transactions that only it has are " \
       "saved before they are undone. Refused (exit code 5) when they must stay.")                                     \
+    X(run_ring_status, "ring status", "", 0, 0, 0, "draw the channels between clusters, with the lag of each",        \
+      "With --json as channel list. See docs/channels.md.")                                                           \
+    X(run_channel_check, "channel check", "[FILE]", 0, 1, 0, "check the servers for a channel file, or all channels", \
+      "Changes nothing. Each point comes with the statement or the option that repairs it. Exit code 5 when one "     \
+      "refuses a new channel.")                                                                                       \
+    X(run_channel_add, "channel add", "FILE", 1, 1, OPTS_CHANNELS, "declare channels between clusters by their file", \
+      "Does what `channel check` does first, and waits until the channels run. --anyway links clusters that share no " \
+      "transaction: each executes the whole binary log of its source.")                                               \
+    X(run_channel_apply, "channel apply", "FILE", 1, 1, OPTS_CHANNELS, "add or change channels as the file says",     \
+      "It removes no channel, and a channel keeps its two clusters.")                                                 \
+    X(run_channel_list, "channel list", "", 0, 0, 0, "list the channels between clusters: state, servers, lag", "")   \
+    X(run_channel_show, "channel show", "NAME", 1, 1, 0, "print a channel as a channel file, with its state", "")     \
+    X(run_channel_remove, "channel remove", "NAME", 1, 1, OPTION_BIT(DRY_RUN), "end a channel, and drop its link",    \
+      "What it has not executed yet is dropped with it.")                                                             \
+    X(run_channel_heal, "channel heal", "CLUSTER", 1, 1, OPTS_HEAL, "declare a cluster lost, and close its ring",     \
+      "For on_cluster_lost: ask. Refused (exit code 5) while one of its servers answers or sends. --accept-loss and " \
+      "--anyway are for a channel that is blocked; `ring status` says which.")                                        \
+    X(run_channel_return, "channel return", "CLUSTER", 1, 1, OPTS_RETURN, "take a lost cluster back into its ring",   \
+      "It catches up, its readers return to it, and it opens last. Transactions that it had not sent hold it back "   \
+      "(exit code 5), unless --policy merges or discards them; discarded ones are saved as a salvage.")               \
     X(run_salvage_list, "salvage list", "[CLUSTER]", 0, 1, 0, "list the saved transactions of former masters",        \
       "The managers keep the youngest 32 salvages: 1 MiB each at most, and 4 MiB together.")                          \
     X(run_salvage_show, "salvage show", "ID", 1, 1, 0, "print saved transactions as SQL, with the changed rows", "")  \
@@ -237,7 +261,8 @@ enum option {
     X(run_demo, "demo", "[FAULT | stop DIR]", 0, 2, OPTION_BIT(KEEP) | OPTION_BIT(DIR) | OPTION_BIT(FLAVOUR),         \
       "show a failover, live",                                                                                        \
       "Starts three managers, four database servers and a writer in a new directory, lets the master fail and "       \
-      "return, switches back to it, and counts the lost rows. FAULT is kill (the default), freeze or leader+kill. "   \
+      "return, switches back to it, and counts the lost rows. FAULT is kill (the default), freeze or leader+kill; "   \
+      "with ring, a ring of three clusters loses one and takes it back. "                                             \
       "It needs no root, touches no other server, and leaves nothing behind; after --keep, demo stop DIR ends it. "   \
       "Where --flavour mysql finds no MySQL, it unpacks Debian's into ~/.cache/regent-tests, and that stays.")        \
     X(run_version, "version", "", 0, 0, 0, "show the version of this program and of the manager it reaches", "")
@@ -270,6 +295,7 @@ struct cli {
     uint64_t id, days;
     uint64_t ttl_s; /* 0: not given. */
     bool discard, rebuild;
+    enum fsm_policy policy;
     bool json, follow, dry_run, accept_loss, yes, survivor, anyway, sql, apply, untested, drop_schema;
 };
 

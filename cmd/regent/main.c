@@ -66,6 +66,14 @@ static enum client_code take_host(struct cli *cli, const char *value)
     return CLIENT_OK;
 }
 
+static enum client_code take_policy(struct cli *cli, const char *value)
+{
+    static const char *const names[] = {[POLICY_HOLD] = "hold", [POLICY_MERGE] = "merge", [POLICY_DISCARD] = "discard"};
+    for (cli->policy = POLICY_HOLD; cli->policy < fsm_policy_count; cli->policy++)
+        if (text_equal(value, names[cli->policy])) return CLIENT_OK;
+    return usage(NULL, "--policy wants hold, merge or discard, not \"%s\"", value);
+}
+
 static enum client_code take_option(struct cli *cli, enum option option, const char *value)
 {
     switch (option) {
@@ -98,6 +106,7 @@ static enum client_code take_option(struct cli *cli, enum option option, const c
     case OPTION_APPLY: cli->apply = true; break;
     case OPTION_SURVIVOR: cli->survivor = true; break;
     case OPTION_TTL: return take_time(&cli->ttl_s, "ttl", value);
+    case OPTION_POLICY: return take_policy(cli, value);
     case OPTION_HOST: return take_host(cli, value);
     case OPTION_ID: return take_number(&cli->id, "id", value, INT64_MAX);
     case OPTION_DAYS: return take_number(&cli->days, "days", value, DAYS_MAX);

@@ -32,6 +32,13 @@ void render_tokens(const struct style *s, json_t *members, const char *now);
 void render_pki(const struct style *s, json_t *pki);
 /* As a cluster file. Returns false when the JSON is no declaration. */
 bool render_declaration(const struct style *s, json_t *declaration);
+/* The answer of `regent --json ring status`, as a table and as a drawing; one of its channels as a channel file. */
+void render_channels(const struct style *s, json_t *ring);
+void render_ring(const struct style *s, json_t *ring);
+void render_channel(const struct style *s, json_t *channel);
+/* The parts of a dry run of `regent channel`. */
+void render_ring_findings(const struct style *s, json_t *dry);
+void render_ring_steps(const struct style *s, json_t *dry, bool with_sql);
 
 /* ---- for the renderers ---- */
 

@@ -135,10 +135,10 @@ static enum hue hue_of(const char *word)
     static const char *const green[] = {"ok", "finished", "lossless"};
     static const char *const yellow[] = {"degraded", "paused", "stopped", "attention", "maintenance", "unknown", "new",
                                          "too-many-connections", "running", "aborted", "not lossless", "failing_over",
-                                         "ends soon"};
+                                         "ends soon", "waiting", "detour", "catching-up", "cut", "leaving"};
     static const char *const red[] = {"stalled", "unusable", "no_master", "quarantined", "down", "unreachable",
                                       "login-refused", "failing", "unsupported", "broken", "read-only", "writable",
-                                      "failed", "expired", "promoted_by_hand"};
+                                      "failed", "expired", "promoted_by_hand", "blocked"};
     for (size_t i = 0; i < ARRAY_LEN(green); i++)
         if (strcmp(word, green[i]) == 0) return GREEN;
     for (size_t i = 0; i < ARRAY_LEN(yellow); i++)

@@ -1,6 +1,7 @@
 /* MariaDB's statements about channels and their sources. PURE. */
 #include <string.h>
 
+#include "lib/longtext.h"
 #include "mysql/mariadb/verbs.h"
 
 void maria_add_statement(struct text *sql, const char *head, const char *channel, const char *tail)
@@ -47,7 +48,9 @@ static void add_tls(struct script *s, const char *name)
     text_add(&s->sql, "END IF;\n");
 }
 
-void maria_change_source(struct script *s, const char *name, const char *user, const char *password)
+/* 'position': slave_pos or current_pos. */
+static void change_source(struct script *s, const char *name, const char *user, const char *password,
+                          const char *position)
 {
     script_guard(s);
     maria_add_statement(&s->sql, "CHANGE MASTER", name, "TO");
@@ -58,8 +61,34 @@ void maria_change_source(struct script *s, const char *name, const char *user, c
     text_add(&s->sql, ", MASTER_PASSWORD=");
     text_add_sql(&s->sql, password);
     /* The diagnosis judges by missing heartbeats (docs/design.md), so they are frequent. */
-    text_add(&s->sql, ", MASTER_USE_GTID=slave_pos, MASTER_HEARTBEAT_PERIOD=0.25, MASTER_CONNECT_RETRY=1;\n");
+    text_addf(&s->sql, ", MASTER_USE_GTID=%s, MASTER_HEARTBEAT_PERIOD=0.25, MASTER_CONNECT_RETRY=1;\n", position);
+}
+
+void maria_change_source(struct script *s, const char *name, const char *user, const char *password)
+{
+    change_source(s, name, user, password, "slave_pos");
     if (s->facts->channels_n == 0) add_tls(s, name);
+}
+
+void maria_stop_link(struct script *s, const struct view_channel *link)
+{
+    maria_on_channel(s, "STOP", link->name, "");
+}
+
+/* A master's own transactions are not in gtid_slave_pos, which cannot be set while it writes. With current_pos its
+ * source sends none of them back. UNTIL leaves out every domain that it does not name. */
+void maria_point_link(struct script *s, const struct view_channel *link)
+{
+    const struct verb *verb = &s->run->verb;
+    const char *until = longtext_get(verb->until);
+
+    if (link != NULL) maria_stop_link(s, link);
+    change_source(s, verb->link, s->run->repl_user, s->run->repl_password, "current_pos");
+    if (link == NULL) add_tls(s, verb->link);
+    script_guard(s);
+    maria_add_statement(&s->sql, "START SLAVE", verb->link, verb->until[0] != '\0' ? "UNTIL master_gtid_pos = " : "");
+    if (verb->until[0] != '\0') text_add_sql(&s->sql, until != NULL ? until : verb->until);
+    text_add(&s->sql, ";\n");
 }
 
 /* MariaDB 10 searches the current file of its binary log for the position of the acker, some 3 s for 1 GB, while the

@@ -42,6 +42,21 @@ static void add_promote(const struct verb *verb, const struct view_facts *facts,
     text_addf(sql, "SET GLOBAL rpl_semi_sync_master_enabled = %u;\n", (unsigned)verb->k);
 }
 
+static void add_on_link(struct text *sql, const struct verb *verb, const char *head, const char *tail)
+{
+    maria_add_statement(sql, head, verb->link, tail);
+    text_add(sql, ";\n");
+}
+
+static void add_link(const struct verb *verb, const struct view_facts *facts, struct text *sql)
+{
+    if (view_find_link(facts, verb->link) != NULL) add_on_link(sql, verb, "STOP SLAVE", "");
+    maria_add_statement(sql, "CHANGE MASTER", verb->link, "TO MASTER_HOST=");
+    text_add_sql(sql, verb->source_host);
+    text_addf(sql, ", MASTER_PORT=%u, ..., MASTER_USE_GTID=current_pos, ...;\n", (unsigned)verb->source_port);
+    add_on_link(sql, verb, "START SLAVE", verb->until[0] != '\0' ? "UNTIL master_gtid_pos = ..." : "");
+}
+
 void verb_mariadb_outline(const struct verb *verb, const struct view_facts *facts, struct text *sql)
 {
     const char *park = facts->events.on_n > 0 ? "ALTER DEFINER=... EVENT ... DISABLE ON SLAVE;\n" : "";
@@ -60,6 +75,12 @@ void verb_mariadb_outline(const struct verb *verb, const struct view_facts *fact
     case VERB_CLEAR:
         add_on_channel(sql, facts, "RESET SLAVE", "ALL");
         if (facts->events.parked_n > 0) text_add(sql, "ALTER DEFINER=... EVENT ... ENABLE;\n");
+        return;
+    case VERB_CUT: add_on_link(sql, verb, "STOP SLAVE", "IO_THREAD"); return;
+    case VERB_LINK: add_link(verb, facts, sql); return;
+    case VERB_UNLINK:
+        add_on_link(sql, verb, "STOP SLAVE", "");
+        add_on_link(sql, verb, "RESET SLAVE", "ALL");
         return;
     default: MUST_NOT_REACH();
     }

@@ -43,6 +43,9 @@ static const char ask_variables[] =
     ", @@GLOBAL.slave_skip_errors AS skip_errors"
     ", @@GLOBAL.replicate_events_marked_for_skip AS skip_marked;\n";
 
+static const char ask_ring[] = "SELECT @@GLOBAL.gtid_domain_id AS ring_domain, @@GLOBAL.gtid_ignore_duplicates AS"
+                               " ring_ignores, " PROBE_AUTO_INCREMENT;
+
 /* UNIX_TIMESTAMP() and Uptime refer to the same moment, the start of the statement. So their difference is the server's
  * start, the same number at every probe. */
 static const char ask_status[] =
@@ -68,6 +71,7 @@ void probe_mariadb_write(struct text *sql)
     text_add(sql, "SHOW ALL SLAVES STATUS;\n");
     text_add(sql, events_probe);
     text_add(sql, reigns_probe);
+    text_add(sql, ask_ring);
     text_add(sql, ask_fence);
 }
 
@@ -224,7 +228,8 @@ static bool read_executed(const struct db_result *result, struct view_facts *fac
     for (uint32_t c = 0; c < facts->channels_n && c < VIEW_CHANNELS_MAX; c++) {
         if (facts->channels[c].io != VIEW_IO_NO || facts->channels[c].applier) is_replica = true;
     }
-    if (!facts_set_position(facts->applied, facts->read_only ? "" : db_text(&in, 0, "executed_replica"))) return false;
+    bool needs_applied = !facts->read_only || view_first_link(facts) != NULL;
+    if (!facts_set_position(facts->applied, needs_applied ? db_text(&in, 0, "executed_replica") : "")) return false;
     return facts_set_position(facts->executed, db_text(&in, 0, is_replica ? "executed_replica" : "executed_any"));
 }
 
@@ -242,6 +247,7 @@ enum view_outcome probe_mariadb_read(const struct db_result *result, struct view
     }
     facts->commits.is_asked = commits_read(result, &facts->commits);
     facts_read_reigns(result, facts->reigns);
+    facts_read_ring(result, &facts->ring);
     facts_read_binlog(result, &facts->unlogged);
     facts->stalled_ms = facts->acked_ms = -1; /* Only several probes show them. */
     facts->set = true;

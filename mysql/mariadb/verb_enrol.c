@@ -120,6 +120,9 @@ static enum verb_next make_reign(struct script *s)
     text_add(&s->sql, script_schema);
     add_late_guard(s);
     text_add(&s->sql, script_reign_table);
+    /* Another cluster of a ring has that table, and leaves its GTID out of its binary log. A position must not rest on
+     * such a gap, and CREATE DATABASE is always logged. */
+    if (s->run->verb.is_for_ring) text_add(&s->sql, script_schema);
     text_add(&s->sql, "SET SESSION sql_log_bin = 0;\nEND IF;\n");
     return script_send(s);
 }

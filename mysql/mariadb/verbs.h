@@ -24,6 +24,8 @@ void maria_on_channel(struct script *s, const char *action, const char *channel,
 void maria_change_channel(struct script *s, const char *channel, const char *options);
 void maria_start_applier(struct script *s, const char *channel);
 void maria_change_source(struct script *s, const char *name, const char *user, const char *password);
+void maria_point_link(struct script *s, const struct view_channel *link);
+void maria_stop_link(struct script *s, const struct view_channel *link);
 void maria_rotate_long_log(struct script *s);
 
 /* Questions about positions. */

@@ -22,16 +22,19 @@ void my_add_on_channel(struct text *sql, const struct view_facts *facts, const c
     end_statement(sql, channel);
 }
 
+static void end_half(struct script *s, const char *channel)
+{
+    script_guard(s);
+    text_add(&s->sql, "CALL regent.end_half_1(");
+    text_add_sql(&s->sql, channel);
+    text_addf(&s->sql, ", %d);\n", s->facts->channels_n + s->facts->outside_n == 1);
+}
+
 void my_on_channel(struct script *s, const char *action, const char *channel, const char *part)
 {
     bool stops_applier = text_equal(action, "STOP") && part[0] == '\0' && script_is_applying(s->facts);
 
-    if (stops_applier && !script_is_receiving(s->facts) && script_has_all_received(s)) {
-        script_guard(s);
-        text_add(&s->sql, "CALL regent.end_half_1(");
-        text_add_sql(&s->sql, channel);
-        text_addf(&s->sql, ", %d);\n", s->facts->channels_n + s->facts->outside_n == 1);
-    }
+    if (stops_applier && !script_is_receiving(s->facts) && script_has_all_received(s)) end_half(s, channel);
     script_guard(s);
     my_add_on_channel(&s->sql, s->facts, action, channel, part);
 }
@@ -43,26 +46,22 @@ void my_start_applier(struct script *s, const char *channel)
 
 /* The diagnosis judges by missing heartbeats, so they are frequent. Since 8.1 a receiver gives up after ten tries by
  * default; these last a year. Without TLS, caching_sha2_password needs the source's public key. */
-static void end_change(struct script *s, const char *channel)
+static void end_change(struct script *s, const char *channel, bool has_gtid)
 {
     const char *source = words_for(s->facts, WORD_SOURCE);
 
-    if (s->facts->channels_n == 0 || !s->facts->channels[0].gtid) text_addf(&s->sql, " %s_AUTO_POSITION=1,", source);
+    if (!has_gtid) text_addf(&s->sql, " %s_AUTO_POSITION=1,", source);
     text_addf(&s->sql, " %s_HEARTBEAT_PERIOD=0.25, %s_CONNECT_RETRY=1, %s_RETRY_COUNT=31536000, GET_%s_PUBLIC_KEY=1",
               source, source, source, source);
     end_statement(&s->sql, channel);
 }
 
-/* A former master has no channel whose TLS settings could stay. It uses TLS if it offers TLS itself. */
-void my_change_source(struct script *s, const char *channel, const char *user, const char *password)
+/* A new channel has no TLS settings that could stay. It uses TLS if its server offers TLS itself. */
+static void begin_change(struct script *s, const char *user, const char *password, bool is_new)
 {
     bool offers_tls = my_status(s, "Ssl_server_not_after")[0] != '\0';
     const char *source = words_for(s->facts, WORD_SOURCE);
 
-    if (s->facts->mysql.admins_write) { /* The applier is idle now, so it takes no time. */
-        script_guard(s);
-        text_add(&s->sql, "SET @regent_lifted = 1;\n" MY_RESTORE);
-    }
     script_guard(s);
     text_addf(&s->sql, "%s TO %s_HOST=", words_for(s->facts, WORD_CHANGE_SOURCE), source);
     text_add_sql(&s->sql, s->run->verb.source_host);
@@ -71,8 +70,35 @@ void my_change_source(struct script *s, const char *channel, const char *user, c
     text_addf(&s->sql, ", %s_PASSWORD=", source);
     text_add_sql(&s->sql, password);
     text_add(&s->sql, ",");
-    if (s->facts->channels_n == 0) text_addf(&s->sql, " %s_SSL=%d,", source, (int)offers_tls);
-    end_change(s, channel);
+    if (is_new) text_addf(&s->sql, " %s_SSL=%d,", source, (int)offers_tls);
+}
+
+void my_change_source(struct script *s, const char *channel, const char *user, const char *password)
+{
+    if (s->facts->mysql.admins_write) { /* The applier is idle now, so it takes no time. */
+        script_guard(s);
+        text_add(&s->sql, "SET @regent_lifted = 1;\n" MY_RESTORE);
+    }
+    begin_change(s, user, password, s->facts->channels_n == 0);
+    end_change(s, channel, s->facts->channels_n > 0 && s->facts->channels[0].gtid);
+}
+
+void my_stop_link(struct script *s, const struct view_channel *link)
+{
+    if (link->applier) end_half(s, link->name);
+    script_guard(s);
+    my_add_on_channel(&s->sql, s->facts, "STOP", link->name, "");
+}
+
+/* MySQL has no way to leave the transactions of a server out, so verb.until limits nothing. */
+void my_point_link(struct script *s, const struct view_channel *link)
+{
+    const char *name = s->run->verb.link;
+
+    if (link != NULL && !link->gtid) my_stop_link(s, link);
+    begin_change(s, s->run->repl_user, s->run->repl_password, link == NULL);
+    end_change(s, name, link != NULL && link->gtid);
+    my_on_channel(s, "START", name, "");
 }
 
 /* --- adjusting --- */
@@ -83,7 +109,7 @@ static enum verb_next change_channel(struct script *s, const struct view_channel
     my_on_channel(s, "STOP", channel->name, channel->gtid ? "IO_THREAD" : "");
     script_guard(s);
     text_addf(&s->sql, "%s TO", words_for(s->facts, WORD_CHANGE_SOURCE));
-    end_change(s, channel->name);
+    end_change(s, channel->name, channel->gtid);
     if (s->facts->net_timeout_s > VIEW_NET_TIMEOUT_S) script_set_net_timeout(s); /* A receiver reads it as it starts. */
     my_on_channel(s, "START", channel->name, "");
     return script_send(s);

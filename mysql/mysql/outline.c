@@ -44,6 +44,16 @@ static void add_park(const struct view_facts *facts, struct text *sql)
     text_addf(sql, "ALTER DEFINER=... EVENT ... %s;\n", words_for(facts, WORD_DISABLE_ON_REPLICA));
 }
 
+static void add_link(const struct verb *verb, const struct view_facts *facts, struct text *sql)
+{
+    const char *source = words_for(facts, WORD_SOURCE);
+
+    text_addf(sql, "%s TO %s_HOST=", words_for(facts, WORD_CHANGE_SOURCE), source);
+    text_add_sql(sql, verb->source_host);
+    text_addf(sql, ", %s_PORT=%u, ... FOR CHANNEL '%s';\n", source, (unsigned)verb->source_port, verb->link);
+    my_add_on_channel(sql, facts, "START", verb->link, "");
+}
+
 void verb_mysql_outline(const struct verb *verb, const struct view_facts *facts, struct text *sql)
 {
     switch ((int)verb->kind) {
@@ -62,6 +72,12 @@ void verb_mysql_outline(const struct verb *verb, const struct view_facts *facts,
     case VERB_CLEAR:
         add_on_channel(sql, facts, "RESET", "ALL");
         if (facts->events.parked_n > 0) text_add(sql, "ALTER DEFINER=... EVENT ... ENABLE;\n");
+        return;
+    case VERB_CUT: my_add_on_channel(sql, facts, "STOP", verb->link, "IO_THREAD"); return;
+    case VERB_LINK: add_link(verb, facts, sql); return;
+    case VERB_UNLINK:
+        my_add_on_channel(sql, facts, "STOP", verb->link, "");
+        my_add_on_channel(sql, facts, "RESET", verb->link, "ALL");
         return;
     default: MUST_NOT_REACH();
     }

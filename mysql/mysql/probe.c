@@ -68,8 +68,8 @@ static const char mark_session[] = "SET @regent = IFNULL(IS_USED_LOCK(" MY_PROBE
 
 static void write_with(struct text *sql, const char *question)
 {
-    text_addf(sql, PROBE_VERSION "%s%s%s%s%s%s%s", mark_session, ask_variables, ask_status, ask_heartbeats, question,
-              ask_fence, ask_procedure);
+    text_addf(sql, PROBE_VERSION "%s%s%s%sSELECT " PROBE_AUTO_INCREMENT "%s%s%s", mark_session, ask_variables,
+              ask_status, ask_heartbeats, question, ask_fence, ask_procedure);
 }
 
 void probe_mysql_write(struct text *sql)
@@ -303,6 +303,7 @@ enum view_outcome probe_mysql_read(const struct db_result *result, struct view_f
         return VIEW_FAILED;
     }
     facts_read_binlog(result, &facts->unlogged);
+    facts_read_ring(result, &facts->ring);
     facts->stalled_ms = facts->acked_ms = -1; /* Only several probes show them. */
     facts->set = true;
     return VIEW_OK;

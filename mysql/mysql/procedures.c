@@ -5,6 +5,7 @@
  * two releases work side by side, and each installs what it misses. All but probe_1 run with the privileges of their
  * caller, so EXECUTE gives an account no power. */
 #include "mysql/mysql/verbs.h"
+#include "mysql/probe.h"
 
 #define AS_CALLER ") SQL SECURITY INVOKER "
 
@@ -96,7 +97,8 @@ static void add_probe(struct script *s)
     text_addf(&s->sql,
               ") SQL SECURITY DEFINER BEGIN DECLARE epochs TEXT DEFAULT ''; DECLARE CONTINUE HANDLER FOR 1146 BEGIN"
               " END; SELECT IFNULL(SUBSTRING_INDEX(GROUP_CONCAT(DISTINCT epoch ORDER BY epoch DESC), ',', 16), '') INTO"
-              " epochs FROM regent.reign; SELECT 1 AS events_known, COUNT(IF(STATUS = 'ENABLED', 1, NULL)) AS"
+              " epochs FROM regent.reign" PROBE_OWN_REIGNS ";"
+              " SELECT 1 AS events_known, COUNT(IF(STATUS = 'ENABLED', 1, NULL)) AS"
               " events_on, COUNT(IF(STATUS IN ('ENABLED', 'DISABLED'), NULL, 1)) AS events_parked, COUNT(IF(STATUS ="
               " 'DISABLED', 1, NULL)) AS events_off, IFNULL(GROUP_CONCAT(IF(STATUS = 'DISABLED', " MY_EVENT_KEY
               ", NULL)), '') AS events_off_set, @@GLOBAL.event_scheduler AS event_scheduler FROM"

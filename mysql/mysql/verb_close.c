@@ -25,6 +25,7 @@ enum {
 
 enum { TOO_MANY_CONNECTIONS = 1040, ROOM_N = 8, ROOM_MAX = 128, BAR_MS = 2000 };
 
+#define OLDER "ID <= @regent_last AND ID <> IFNULL(IS_USED_LOCK('regent.close'), 0) AND "
 #define CANNOT_END "its waiting commits cannot be ended, so end mysqld there with SIGKILL: "
 
 static enum verb_next send_bar(struct script *s, uint32_t patience_ms)
@@ -82,7 +83,9 @@ static bool is_closed(const struct view_facts *facts)
 /* Sessions that began after the server was closed cannot write. The older ones, which their ids show, must end. */
 static enum verb_next end_clients(struct script *s)
 {
-    static const char older[] = "ID <= @regent_last AND ID <> IFNULL(IS_USED_LOCK('regent.close'), 0) AND " MY_CLIENTS;
+    /* The applier of a link writes like a client, and super_read_only does not stop it. */
+    const char *older = view_first_link(s->facts) == NULL ? OLDER MY_CLIENTS
+                                                          : OLDER "(USER = 'system user' OR " MY_CLIENTS ")";
     unsigned long long last_id = is_closed(s->facts) ? s->run->mark[MARK_LAST_ID] : 0;
 
     s->dialect->need(s, "SELECT 'PROCESS' AS p UNION SELECT 'CONNECTION_ADMIN' UNION SELECT 'SYSTEM_USER'");

@@ -34,6 +34,8 @@ void my_add_on_channel(struct text *sql, const struct view_facts *facts, const c
 void my_on_channel(struct script *s, const char *action, const char *channel, const char *part);
 void my_start_applier(struct script *s, const char *channel);
 void my_change_source(struct script *s, const char *channel, const char *user, const char *password);
+void my_point_link(struct script *s, const struct view_channel *link);
+void my_stop_link(struct script *s, const struct view_channel *link);
 
 /* positions.c */
 enum script_place my_place(const struct view_facts *facts, const char *target);

@@ -48,6 +48,9 @@ struct dialect {
     void (*on_channel)(struct script *s, const char *action, const char *channel, const char *part);
     void (*start_applier)(struct script *s, const char *channel); /* Unless that would discard the relay log. */
     void (*change_source)(struct script *s, const char *channel, const char *user, const char *password);
+    /* Points the verb's link at its source, and starts it. 'link': NULL, or as it is, with its receiver stopped. */
+    void (*point_link)(struct script *s, const struct view_channel *link);
+    void (*stop_link)(struct script *s, const struct view_channel *link); /* Its receiver is stopped already. */
     void (*prepare_source)(struct script *s); /* PROMOTE, once replication is stopped. May be NULL. */
     void (*make_reign)(struct script *s);     /* Creates regent.reign if it is missing; logged if the session is. */
     /* Saves the settings 'names' ("'a', 'b'") in regent.former, with 'guard' before each statement. */

@@ -13,6 +13,7 @@ void script_set_outside(const struct verb *verb, struct view_facts *facts)
     bool is_outside[VIEW_CHANNELS_MAX] = {false};
 
     for (uint8_t c = 0; c < facts->channels_n; c++) {
+        is_outside[c] = view_is_link(&facts->channels[c]);
         for (uint8_t i = 0; i < verb->outside_n; i++) {
             is_outside[c] |= text_equal(facts->channels[c].name, verb->outside[i]);
         }

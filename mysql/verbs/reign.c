@@ -192,7 +192,11 @@ static enum verb_next insert_reign(struct script *s)
 
     s->run->mark[MARK_NO_TX] = s->facts->no_tx;
     s->run->mark[MARK_STARTED] = s->facts->started_s;
-    text_addf(&s->sql, "SET SESSION sql_log_bin = 1, %swait_timeout = 30;\n", s->dialect->reign_format);
+    /* Clusters that get a channel, now or later, share the table, so each takes keys of its own. */
+    text_addf(&s->sql,
+              "SET SESSION sql_log_bin = 1, %swait_timeout = 30, auto_increment_increment = %d,"
+              " auto_increment_offset = %u;\n",
+              s->dialect->reign_format, FSM_CLUSTERS_MAX, verb->cluster + 1u);
     script_block(s);
     s->dialect->make_reign(s);
     if (s->dialect->before_write[0] != '\0') { /* Not taken back: that would hang behind a row that waits. */

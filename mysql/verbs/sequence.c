@@ -54,6 +54,9 @@ static script_fn *const scripts[VERB_KINDS_N] = {
     [VERB_THAW] = script_thaw,
     [VERB_EVICT] = script_evict,
     [VERB_RELEASE] = script_release,
+    [VERB_CUT] = script_cut,
+    [VERB_LINK] = script_link,
+    [VERB_UNLINK] = script_unlink,
 };
 
 static enum verb_next send_probe(const struct script *s, unsigned phase)

@@ -15,7 +15,7 @@ enum {
 
 static enum verb_next request_tail(struct script *s, const struct tail_dialect *tail)
 {
-    struct undo u = {.only_fetches = s->run->verb.kind == VERB_FETCH_TAIL};
+    struct undo u = {.only_fetches = s->run->verb.kind == VERB_FETCH_TAIL, .is_mixed = s->run->verb.is_mixed};
     bool is_whole = TEXT_COPY(u.user, s->run->repl_user) && TEXT_COPY(u.password, s->run->repl_password) &&
                     tail->name_tail(s, &u);
     if (!is_whole) return script_fail(s, "its position is too long for a request to undo what follows it");
@@ -97,7 +97,8 @@ enum verb_next script_cut_off_replicas(struct script *s)
 /* A replica that stayed connected would continue behind the tail. */
 enum verb_next script_follow_from_target(struct script *s)
 {
-    return script_once(s, STAGE_CUT_OFF) ? script_cut_off_replicas(s) : script_follow(s);
+    if (script_once(s, STAGE_CUT_OFF)) return script_cut_off_replicas(s);
+    return s->run->verb.source_host[0] != '\0' ? script_follow(s) : script_done(s);
 }
 
 enum verb_next script_fail_off_target(struct script *s)

@@ -32,6 +32,15 @@ static bool member_texts_end(const struct fsm_cmd_member *c)
     return FUZZ_IS_TEXT(c->name) && FUZZ_IS_TEXT(c->address) && FUZZ_IS_TEXT(c->reason);
 }
 
+static bool channel_texts_end(const struct fsm_cmd_channels *c)
+{
+    for (const struct fsm_channel_spec *s = c->specs; s < c->specs + FSM_CHANNEL_SPECS_MAX; s++) {
+        if (!FUZZ_IS_TEXT(s->name) || !FUZZ_IS_TEXT(s->source)) return false;
+        if (!FUZZ_IS_TEXT(s->from) || !FUZZ_IS_TEXT(s->to)) return false;
+    }
+    return true;
+}
+
 static bool texts_end(const struct fsm_command *c)
 {
     switch ((int)c->kind) { /* As a number: a new kind need not be listed here before it has texts. */
@@ -49,6 +58,10 @@ static bool texts_end(const struct fsm_command *c)
     case CMD_MAINTENANCE:
         return FUZZ_IS_TEXT(c->u.maintenance.cluster) && FUZZ_IS_TEXT(c->u.maintenance.server) &&
                FUZZ_IS_TEXT(c->u.maintenance.reason);
+    case CMD_CHANNELS: return channel_texts_end(&c->u.channels);
+    case CMD_RING:
+        return FUZZ_IS_TEXT(c->u.ring.cluster) && FUZZ_IS_TEXT(c->u.ring.name) && FUZZ_IS_TEXT(c->u.ring.uuid) &&
+               FUZZ_IS_TEXT(c->u.ring.due) && FUZZ_IS_TEXT(c->u.ring.evidence);
     case CMD_ACK: return FUZZ_IS_TEXT(c->u.ack.cluster);
     case CMD_PLAN_END: return FUZZ_IS_TEXT(c->u.plan_end.reason);
     case CMD_CLUSTER_PAUSE: return FUZZ_IS_TEXT(c->u.cluster_pause.cluster);

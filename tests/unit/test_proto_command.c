@@ -92,6 +92,34 @@ static void fill_member(struct fsm_cmd_member *c)
     }
 }
 
+static void fill_channels(struct fsm_cmd_channels *c)
+{
+    c->create = true;
+    for (; c->specs_n < FSM_CHANNEL_SPECS_MAX; c->specs_n++) {
+        struct fsm_channel_spec *s = &c->specs[c->specs_n];
+        FILL(s->name);
+        FILL(s->from);
+        FILL(s->to);
+        FILL(s->source);
+        s->position = POSITIONING_EPOCH;
+        s->timeout_ms = UINT32_MAX;
+        s->asks = true;
+    }
+}
+
+static void fill_ring(struct fsm_cmd_ring *c)
+{
+    c->act = RING_ACT_REMOVE;
+    c->was = ABSENCE_LOST;
+    c->absence = ABSENCE_OPENING;
+    c->may_drop = c->may_mix = true;
+    FILL(c->cluster);
+    FILL(c->name);
+    FILL(c->uuid);
+    FILL(c->due);
+    FILL(c->evidence);
+}
+
 /* The fullest command of a kind. */
 static void fill_command(struct fsm_command *c, enum fsm_command_kind kind)
 {
@@ -148,6 +176,8 @@ static void fill_command(struct fsm_command *c, enum fsm_command_kind kind)
     case CMD_RECOVERED: c->u.recovered = (struct fsm_cmd_recovered){UINT64_MAX, UINT64_MAX, UINT64_MAX}; return;
     case CMD_SALVAGE: fill_salvage(&c->u.salvage); return;
     case CMD_MAINTENANCE: memcpy(&c->u.maintenance, &maintenance, sizeof(maintenance)); return;
+    case CMD_CHANNELS: fill_channels(&c->u.channels); return;
+    case CMD_RING: fill_ring(&c->u.ring); return;
     case CMD_ACK: FILL(c->u.ack.cluster); return;
     case CMD_CLUSTER_REMOVE: FILL(c->u.cluster_remove.cluster); return;
     case CMD_CLUSTER_CONFIRM: FILL(c->u.cluster_confirm.cluster); return;

@@ -143,16 +143,16 @@ static void no_field_was_added_without_its_bytes(void **arg)
 {
     (void)arg;
     assert_int_equal(sizeof(struct view_channel), 1952);
-    assert_int_equal(sizeof(struct view_facts), 11496);
-    assert_int_equal(sizeof(struct view_observation), 12272);
-    assert_int_equal(sizeof(struct fsm_server), 704);
+    assert_int_equal(sizeof(struct view_facts), 11512);
+    assert_int_equal(sizeof(struct view_observation), 12288);
+    assert_int_equal(sizeof(struct fsm_server), 744);
     assert_int_equal(sizeof(struct fsm_reign), 688);
-    assert_int_equal(sizeof(struct fsm_cluster), 14704);
-    assert_int_equal(sizeof(struct fsm_plan), 20192);
+    assert_int_equal(sizeof(struct fsm_cluster), 19376);
+    assert_int_equal(sizeof(struct fsm_plan), 20328);
     assert_int_equal(sizeof(struct fsm_event), 1944);
     assert_int_equal(sizeof(struct fsm_dedup), 40);
     assert_int_equal(sizeof(struct fsm_cmd_plan_step), 19976);
-    assert_int_equal(sizeof(struct fsm_cmd_plan_begin), 1704);
+    assert_int_equal(sizeof(struct fsm_cmd_plan_begin), 1840);
     assert_int_equal(sizeof(struct fsm_cluster_spec), 3552);
 }
 

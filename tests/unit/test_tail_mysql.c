@@ -216,9 +216,10 @@ static void only_whole_rows_at_the_end_are_undone(void **state)
     assert_says(judge("XA START X'61'", TAIL_INSERT_2, NULL), "XA");
     assert_says(judge("BEGIN", 0, "DELETE FROM t"), "binlog_format");
     assert_says(judge("BEGIN", TAIL_PARTIAL_UPDATE, NULL), "binlog_row_value_options");
-    assert_null(tail.obstacle);
+    assert_null(tail_copy_obstacle(&tail, false));
     send_hex(TAIL_HEARTBEAT, "");
-    assert_says(tail.obstacle, "later transactions");
+    assert_says(tail_copy_obstacle(&tail, false), "later transactions");
+    assert_null(tail_copy_obstacle(&tail, true));
 }
 
 /* In a block of the exact size, for the sanitizers. The small values are the types of JSON. */

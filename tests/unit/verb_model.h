@@ -70,6 +70,7 @@ static void model_change(const char *line)
     struct answer_channel *c = &model.s.channels[0];
     unsigned port = 0;
 
+    if (strstr(line, "MASTER_HOST='") == NULL) return; /* Its TLS settings. */
     (void)sscanf(strstr(line, "MASTER_HOST='") + 13, "%63[^']", model.host);
     (void)sscanf(strstr(line, "MASTER_PORT="), "MASTER_PORT=%u", &port);
     snprintf(model.port, sizeof(model.port), "%u", port);

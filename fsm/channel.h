@@ -1,0 +1,53 @@
+/* Channels between clusters: finders, and the rules for their declaration. PURE. Rules R1 to R4: docs/design.md. */
+#ifndef REGENT_FSM_CHANNEL_H
+#define REGENT_FSM_CHANNEL_H
+
+#include "fsm/command.h"
+#include "lib/base/text.h"
+
+#define FSM_SOURCE_ACKER "acker"
+#define FSM_SOURCE_MASTER "master"
+
+enum {
+    FSM_CHANNEL_NAME_MAX = 48, /* With Regent's prefix it has to fit MySQL's 64. */
+    FSM_LOST_MIN_MS = 2000,
+    FSM_LOST_MAX_MS = 3600000,
+};
+
+/* In lower case, because the servers do not distinguish cases in the names of their channels. */
+bool fsm_channel_name_is_valid(const char *name);
+
+/* The channel of that name, or NULL. '*to' (may be NULL) gets the cluster that it leads to. */
+const struct fsm_channel *fsm_channel_find(const struct fsm_state *state, const char *name,
+                                           const struct fsm_cluster **to);
+/* True when a channel leads to the cluster or from it. */
+bool fsm_cluster_is_linked(const struct fsm_state *state, const struct fsm_cluster *cluster);
+/* The place of the server with that id, or FSM_SERVER_NONE. */
+uint8_t fsm_server_with_id(const struct fsm_cluster *cluster, uint32_t server_id);
+
+/* FSM_OK, or why the state refuses these channels; 'why' gets the text. */
+enum fsm_code fsm_channels_check(const struct fsm_state *state, const struct fsm_cmd_channels *c, struct text *why);
+
+/* True when other clusters may read from it. */
+static inline bool fsm_cluster_feeds(const struct fsm_cluster *cluster)
+{
+    return cluster->ring.absence == fsm_absence_none || cluster->ring.absence == ABSENCE_OPENING;
+}
+
+/* True when it may read from other clusters. */
+static inline bool fsm_cluster_reads(const struct fsm_cluster *cluster)
+{
+    return fsm_cluster_feeds(cluster) || cluster->ring.absence == ABSENCE_CATCHING_UP;
+}
+
+static inline bool fsm_source_equal(const struct fsm_source *a, const struct fsm_source *b)
+{
+    return a->server_id == b->server_id && text_equal(a->cluster, b->cluster);
+}
+
+static inline bool fsm_link_is_set(const struct fsm_link *link)
+{
+    return link->channel[0] != '\0' || link->source.cluster[0] != '\0' || link->source.server_id != 0;
+}
+
+#endif

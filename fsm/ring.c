@@ -1,0 +1,99 @@
+/* CMD_RING: a cluster leaves its ring, and returns to it stage by stage. PURE. R3, R4. */
+#include <string.h>
+
+#include "fsm/channel.h"
+#include "fsm/kind_parts.h"
+
+void fsm_ring_set(struct fsm_apply *a, struct fsm_cluster *cluster, enum fsm_absence absence, const char *evidence)
+{
+    static const struct { const char *kind, *text; } notes[fsm_absence_count] = {
+        [fsm_absence_none] = {"ring.returned", "is back in its ring, and open"},
+        [ABSENCE_LOST] = {"ring.lost",
+                          "is lost to its ring: its readers get other sources, until regent channel return"},
+        [ABSENCE_DISCARDING] = {"ring.discarding", "returns to its ring: what it had not sent is saved and undone"},
+        [ABSENCE_CATCHING_UP] = {"ring.catching_up", "returns to its ring: it fetches what it has missed"},
+        [ABSENCE_OPENING] = {"ring.opening", "has caught up with its ring: its readers return to it"},
+    };
+    char buffer[FSM_TEXT_SIZE];
+    struct text text = TEXT_ON(buffer);
+
+    cluster->ring.absence = absence;
+    cluster->ring.since = fsm_token_at(a->state, a->index);
+    cluster->ring.is_undoing = false;
+    if (absence == fsm_absence_none) memset(&cluster->ring, 0, sizeof(cluster->ring));
+    for (uint8_t i = 0; absence == ABSENCE_LOST && i < cluster->channels_n; i++) {
+        memset(&cluster->channels[i].source, 0, sizeof(cluster->channels[i].source));
+        cluster->channels[i].linked_s = 0;
+    }
+    text_addf(&text, "%s %s", cluster->name, notes[absence].text);
+    fsm_event_add(a, &(struct fsm_note){cluster, notes[absence].kind, buffer, evidence});
+}
+
+/* A cluster may be lost again at every stage. DISCARDING is left by its plan alone. */
+static bool may_move(const struct fsm_ring *ring, enum fsm_absence to)
+{
+    if (to == ABSENCE_LOST) return !ring->is_undoing;
+    if (ring->absence == ABSENCE_LOST) return to == ABSENCE_DISCARDING || to == ABSENCE_CATCHING_UP;
+    if (ring->absence == ABSENCE_CATCHING_UP) return to == ABSENCE_OPENING;
+    return ring->absence == ABSENCE_OPENING && to == fsm_absence_none;
+}
+
+static enum fsm_code move(struct fsm_apply *a, struct fsm_cluster *cluster)
+{
+    const struct fsm_cmd_ring *c = &a->command->u.ring;
+    bool stays_lost = c->was == ABSENCE_LOST && c->absence == ABSENCE_LOST;
+
+    if (c->was != cluster->ring.absence) {
+        return FSM_REFUSE(a, FSM_STALE, "the part of %s in its ring has changed: see regent ring status",
+                          cluster->name);
+    }
+    if (!may_move(&cluster->ring, c->absence) ||
+        (c->was == fsm_absence_none && !fsm_cluster_is_linked(a->state, cluster))) {
+        return FSM_REFUSE(a, FSM_INVALID, "%s cannot become %s now", cluster->name, fsm_absence_name(c->absence));
+    }
+    if (cluster->plan != 0 && !stays_lost) {
+        return FSM_REFUSE(a, FSM_BUSY, "plan %llu runs on %s", (unsigned long long)cluster->plan, cluster->name);
+    }
+    if (!stays_lost) fsm_ring_set(a, cluster, c->absence, c->evidence);
+    if (c->was == ABSENCE_LOST) FSM_TEXT_SET(cluster->ring.due, c->due);
+    if (c->absence != ABSENCE_LOST) return FSM_OK;
+    cluster->ring.may_drop = c->may_drop;
+    cluster->ring.may_mix = c->may_mix;
+    if (stays_lost)
+        fsm_event_add(a, &(struct fsm_note){cluster, "ring.heal", "an operator decides on the heal", c->evidence});
+    return FSM_OK;
+}
+
+static enum fsm_code identify(struct fsm_apply *a, struct fsm_cluster *cluster)
+{
+    const struct fsm_cmd_ring *c = &a->command->u.ring;
+    uint8_t server = fsm_server_find(cluster, c->name);
+
+    if (server == FSM_SERVER_NONE)
+        return FSM_REFUSE(a, FSM_NOT_FOUND, "%s has no server \"%s\"", cluster->name, c->name);
+    FSM_TEXT_SET(cluster->servers[server].uuid, c->uuid);
+    return FSM_OK;
+}
+
+enum fsm_code fsm_apply_ring(struct fsm_apply *a)
+{
+    const struct fsm_cmd_ring *c = &a->command->u.ring;
+
+    if (c->act == RING_ACT_REMOVE) return fsm_channel_remove(a, c->name);
+    struct fsm_cluster *cluster = fsm_apply_cluster(a, c->cluster);
+    if (cluster == NULL) return FSM_NOT_FOUND;
+    if (c->act == RING_ACT_MOVE) return move(a, cluster);
+    return c->act == RING_ACT_IDENTIFY ? identify(a, cluster) : FSM_REFUSE(a, FSM_INVALID, "no such change of a ring");
+}
+
+enum fsm_code fsm_ring_check(struct fsm_apply *a, const struct fsm_cluster *cluster)
+{
+    const struct fsm_cmd_plan_begin *c = &a->command->u.plan_begin;
+    const struct fsm_kind *kind = fsm_kind_find(c->kind);
+    bool reopens = c->kind == PLAN_REOPEN && !text_equal(c->verdict, FSM_STAYS_CLOSED);
+    bool opens = reopens || (kind != NULL && kind->has_epoch);
+
+    if (!opens || fsm_cluster_feeds(cluster)) return FSM_OK;
+    if (c->by_operator && cluster->ring.absence != ABSENCE_DISCARDING) return FSM_OK;
+    return FSM_REFUSE(a, FSM_UNSAFE, "%s is out of its ring, and opens last: see regent ring status", cluster->name);
+}

@@ -1,0 +1,54 @@
+/* Channels between clusters as operators see and command them. PURE.
+ *
+ * 'in' has the views of all clusters that are concerned (plan_input.others). */
+#ifndef REGENT_PLAN_CHANNELS_H
+#define REGENT_PLAN_CHANNELS_H
+
+#include "plan/plan.h"
+
+/* --- ring_report.c --- */
+
+struct channel_report {
+    const char *state;  /* A static word: docs/channels.md. */
+    bool is_well;
+    const char *source; /* The server that it reads; "": none. Borrowed from the state. */
+    int64_t lag_ms;     /* -1: not known. */
+    int64_t behind;     /* Transactions of its source cluster that the sink has not executed; -1: not known. */
+    char problem[3 * FSM_TEXT_SIZE];
+};
+
+/* For a channel that leads to in->cluster. */
+void channel_report(const struct plan_input *in, const struct fsm_channel *channel, struct channel_report *report);
+/* True when in->cluster is out of its ring, or waits for an operator's verdict on that; 't' gets what to do. */
+bool ring_report(const struct plan_input *in, struct text *t);
+
+/* Calls 'each' with the verbs that the master of in->cluster would get for its links. */
+void ring_preview(const struct plan_input *in, void (*each)(void *arg, const struct verb *, const struct view_facts *),
+                  void *arg);
+
+/* --- ring_operator.c --- */
+
+/* Each fills the zeroed command, or refuses; 't' gets the steps, one a line, or the reason. */
+enum fsm_code ring_operator_heal(const struct plan_input *in, bool may_drop, bool may_mix, struct fsm_command *command,
+                                 struct text *t);
+enum fsm_code ring_operator_return(const struct plan_input *in, enum fsm_policy policy, struct fsm_command *command,
+                                   struct text *t);
+
+/* --- ring_check.c --- */
+
+/* A doubt refuses a new channel unless the operator insists. */
+enum ring_level { RING_ADVICE, RING_DOUBT, RING_REFUSAL };
+
+struct ring_finding {
+    enum ring_level level;
+    const char *point;            /* A static word. */
+    const char *cluster, *server; /* Borrowed from the state. */
+    char why[2 * FSM_TEXT_SIZE];
+    char sql[FSM_TEXT_SIZE];      /* To be run on that server; may be empty. */
+    char option[FSM_TEXT_SIZE];   /* For its option file; likewise. */
+};
+
+/* Calls 'each' for all that is wrong with the servers of in->cluster as a part of its ring. */
+void ring_check(const struct plan_input *in, void (*each)(void *arg, const struct ring_finding *), void *arg);
+
+#endif

@@ -1,0 +1,94 @@
+/* The verdict that a whole cluster is lost to its ring: ring.h. PURE. R3.
+ *
+ * As for a master (S6), the managers alone are not believed: a reader that still receives from the cluster vetoes it.
+ * And managers that reach no cluster of the ring are cut off themselves. */
+#include "plan/evidence.h"
+#include "plan/ring.h"
+
+/* True when a majority of the managers, and every one that is heard, has failed on all servers for so long. */
+static bool is_unreached(const struct work *w, uint32_t for_ms)
+{
+    const struct view *view = w->in->view;
+    unsigned heard_n = 0;
+    for (uint8_t m = 0; m < view->managers_n; m++) {
+        if (!evidence_heard(view, m)) continue;
+        heard_n++;
+        for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
+            const struct view_observation *o = &view->managers[m].servers[i];
+            if (!evidence_fails(w->cluster, o) || o->failing_ms < for_ms) return false;
+        }
+    }
+    return heard_n >= evidence_majority(view);
+}
+
+/* False when this reader receives from w's cluster, or may. */
+static bool has_lost_source(const struct work *w, uint8_t reader, const struct fsm_channel *channel, struct text *t)
+{
+    const char *name = w->in->state->clusters[reader].name;
+    const struct view_facts *master = ring_master(w, reader);
+    const struct view_channel *link = ring_link(master, channel);
+    struct ring_other room;
+    const struct work *other = ring_other(w, reader, &room);
+    if (master == NULL && other != NULL && is_unreached(other, 0)) return true;
+    if (master == NULL) text_addf(t, "%s: its master cannot be read, and may still receive\n", name);
+    else if (link != NULL && link->io == VIEW_IO_YES)
+        text_addf(t, "%s: channel %s still receives\n", name, channel->spec.name);
+    else text_addf(t, "%s: channel %s receives nothing\n", name, channel->spec.name);
+    return master != NULL && (link == NULL || link->io != VIEW_IO_YES);
+}
+
+bool ring_is_lost(const struct work *w, uint32_t timeout_ms, struct text *t)
+{
+    const struct fsm_state *state = w->in->state;
+    ring_set others = ring_around(state, w->in->cluster) & ~RING_BIT(w->in->cluster);
+    bool has_survivor = false, is_lost = true;
+    if (!is_unreached(w, timeout_ms)) {
+        text_addf(t, "a server of %s answers a manager, or too few managers report\n", w->cluster->name);
+        return false;
+    }
+    text_addf(t, "%s: no server answers any manager\n", w->cluster->name);
+    for (uint8_t c = 0; c < FSM_CLUSTERS_MAX; c++) {
+        const struct fsm_cluster *to = &state->clusters[c];
+        if (!ring_has(others, c) || !fsm_cluster_reads(to)) continue;
+        has_survivor |= ring_master(w, c) != NULL;
+        for (const struct fsm_channel *ch = to->channels; ch < to->channels + to->channels_n; ch++) {
+            if (text_equal(ch->source.cluster, w->cluster->name)) is_lost &= has_lost_source(w, c, ch, t);
+        }
+    }
+    if (!has_survivor) text_add(t, "the leader reads no other cluster of the ring, so the managers may be cut off\n");
+    return is_lost && has_survivor;
+}
+
+/* A cluster that no channel comes from leaves no gap, and is never lost by itself. */
+bool ring_has_timed_out(const struct work *w, bool *asks, struct text *t)
+{
+    const struct fsm_state *state = w->in->state;
+    uint32_t timeout_ms = 0;
+    *asks = false;
+    if (w->cluster->epoch == 0 || !is_unreached(w, FSM_LOST_MIN_MS)) return false;
+    for (const struct fsm_cluster *to = state->clusters; to < state->clusters + FSM_CLUSTERS_MAX; to++) {
+        for (const struct fsm_channel *ch = to->channels; ch < to->channels + to->channels_n; ch++) {
+            if (ch->is_leaving || !text_equal(ch->spec.from, w->cluster->name)) continue;
+            timeout_ms = ch->spec.timeout_ms > timeout_ms ? ch->spec.timeout_ms : timeout_ms;
+            *asks |= ch->spec.asks;
+        }
+    }
+    return timeout_ms != 0 && ring_is_lost(w, timeout_ms, t);
+}
+
+bool ring_lose(struct work *w)
+{
+    const struct fsm_ring *ring = &w->cluster->ring;
+    char evidence[FSM_EVIDENCE_SIZE];
+    struct text t = TEXT_ON(evidence);
+    bool asks;
+    if (ring->absence == ABSENCE_LOST || ring->is_undoing || !ring_has_timed_out(w, &asks, &t) || asks) return false;
+    struct fsm_cmd_ring *c = &work_propose(w, CMD_RING)->u.ring;
+    c->act = RING_ACT_MOVE;
+    c->was = ring->absence;
+    c->absence = ABSENCE_LOST;
+    (void)TEXT_COPY(c->cluster, w->cluster->name);
+    (void)TEXT_COPY(c->evidence, evidence);
+    WORK_WHY(w, "%s is lost to its ring", w->cluster->name);
+    return true;
+}

@@ -1,0 +1,126 @@
+/* An operator's regent channel heal and regent channel return: channels.h. PURE. R3, R4. */
+#include <inttypes.h>
+
+#include "plan/channels.h"
+#include "plan/position.h"
+#include "plan/restarted.h"
+#include "plan/ring.h"
+
+#define REFUSE(t, code, ...) (text_addf((t), __VA_ARGS__), (enum fsm_code)(code))
+
+static struct fsm_cmd_ring *move(const struct work *w, enum fsm_absence to, struct fsm_command *command)
+{
+    struct fsm_cmd_ring *c = &command->u.ring;
+    command->kind = CMD_RING;
+    c->act = RING_ACT_MOVE;
+    c->was = w->cluster->ring.absence;
+    c->absence = to;
+    (void)TEXT_COPY(c->cluster, w->cluster->name);
+    return c;
+}
+
+enum fsm_code ring_operator_heal(const struct plan_input *in, bool may_drop, bool may_mix, struct fsm_command *command,
+                                 struct text *t)
+{
+    const struct work w = {.in = in, .cluster = &in->state->clusters[in->cluster]};
+    const char *name = w.cluster->name;
+    char buffer[FSM_EVIDENCE_SIZE];
+    struct text evidence = TEXT_ON(buffer);
+    if (!fsm_cluster_is_linked(in->state, w.cluster)) return REFUSE(t, FSM_INVALID, "%s has no channel", name);
+    if (w.cluster->ring.absence != ABSENCE_LOST && !ring_is_lost(&w, 0, &evidence)) {
+        return REFUSE(t, FSM_UNSAFE, "%s is not lost; to give it up, stop its servers first:\n%s", name, buffer);
+    }
+    if (may_drop) text_add(&evidence, "an operator accepts the loss of relay logs with its updates\n");
+    if (may_mix) text_add(&evidence, "an operator lets survivors fetch updates that they are not declared to get\n");
+    struct fsm_cmd_ring *c = move(&w, ABSENCE_LOST, command);
+    c->may_drop = may_drop || (c->was == ABSENCE_LOST && w.cluster->ring.may_drop);
+    c->may_mix = may_mix || (c->was == ABSENCE_LOST && w.cluster->ring.may_mix);
+    (void)TEXT_COPY(c->evidence, buffer);
+    text_addf(t, "%s%s is lost to its ring: its readers stop receiving from it, and execute their relay logs\n"
+                 "a survivor that is behind fetches its updates from the one that is ahead\n"
+                 "the ring closes around it\n", buffer, name);
+    return FSM_OK;
+}
+
+static enum fsm_code hold(const struct work *w, uint64_t unsent_n, const char *binlog, const char *kept, struct text *t)
+{
+    const char *name = w->cluster->name;
+    return REFUSE(t, FSM_UNSAFE,
+                  "%s is held out of its ring: it has %" PRIu64 " transactions that no other cluster got (it is at %s, "
+                  "they have %s).\nTo send them now: regent channel return %s --policy merge (a row that was changed "
+                  "on both sides may stop a channel, or differ).\nTo save and undo them: regent channel return %s "
+                  "--policy discard.\n", name, unsent_n, POSITION_PAIR(binlog, kept), name, name);
+}
+
+static void add_steps(const struct work *w, uint64_t unsent_n, bool discards, struct text *t)
+{
+    const char *name = w->cluster->name;
+    if (unsent_n == 0) text_addf(t, "%s has no transaction that it had not sent\n", name);
+    else text_addf(t, "%s has %" PRIu64 " transactions that it had not sent: they are %s\n", name, unsent_n,
+                   discards ? "saved, and undone on its servers" : "merged");
+    text_addf(t, "%s fetches what it has missed\nits readers return to it\nit opens for writes\n", name);
+}
+
+static enum fsm_code judge_master(const struct work *w, const struct view_facts *master, const char *kept,
+                                  struct text *t)
+{
+    const char *name = w->cluster->name, *server = work_name(w, w->cluster->master);
+    const char *obstacle = master->read_only ? restarted_obstacle(w) : NULL;
+    if (!position_contains(w->cluster->flavour, master->binlog, kept)) {
+        return REFUSE(t, FSM_UNSAFE,
+                      "other clusters have transactions of %s that its master %s lacks (they have %s, it "
+                      "has %s): regent failover %s if a replica has them, else rebuild %s from a survivor",
+                      name, server, POSITION_PAIR(kept, master->binlog), name, name);
+    }
+    if (obstacle == NULL) return FSM_OK;
+    return REFUSE(t, FSM_UNSAFE, "its master %s cannot be opened: %s; regent failover %s", server, obstacle, name);
+}
+
+static void find_due(const struct work *w, char due[FSM_GTID_SIZE])
+{
+    ring_set upstream = ring_upstream(w->in->state, w->in->cluster);
+    for (uint8_t c = 0; c < FSM_CLUSTERS_MAX; c++) {
+        bool is_due = ring_has(upstream, c) && fsm_cluster_feeds(&w->in->state->clusters[c]);
+        const struct view_facts *master = is_due ? ring_master(w, c) : NULL;
+        char part[FSM_GTID_SIZE];
+        if (master != NULL && ring_part(w->in->state, RING_BIT(c), master->binlog, part)) {
+            (void)position_add(w->cluster->flavour, due, part);
+        }
+    }
+}
+
+enum fsm_code ring_operator_return(const struct plan_input *in, enum fsm_policy policy, struct fsm_command *command,
+                                   struct text *t)
+{
+    const struct work w = {.in = in, .cluster = &in->state->clusters[in->cluster]};
+    const struct view_facts *master = ring_master(&w, in->cluster);
+    const char *name = w.cluster->name;
+    char kept[FSM_GTID_SIZE];
+    if (w.cluster->ring.absence == fsm_absence_none) return REFUSE(t, FSM_INVALID, "%s is not out of a ring", name);
+    if (w.cluster->ring.absence != ABSENCE_LOST) {
+        return REFUSE(t, FSM_STALE, "%s is returning already: see regent ring status", name);
+    }
+    if (master == NULL) {
+        return REFUSE(t, FSM_UNSAFE, "its master %s cannot be read: start it; if it is gone for good, regent failover "
+                                     "%s first", work_name(&w, w.cluster->master), name);
+    }
+    const char *problem = ring_sent(&w, master->binlog, kept);
+    if (problem != NULL) return REFUSE(t, FSM_UNSAFE, "what %s had sent is not known: %s", name, problem);
+    enum fsm_code code = judge_master(&w, master, kept, t);
+    if (code != FSM_OK) return code;
+    ring_set readers = ring_downstream(in->state, in->cluster);
+    uint64_t unsent_n = readers != 0 ? position_lacks(w.cluster->flavour, kept, master->binlog) : 0;
+    if (unsent_n > 0 && policy == POLICY_HOLD) return hold(&w, unsent_n, master->binlog, kept, t);
+    bool discards = unsent_n > 0 && policy == POLICY_DISCARD;
+    for (uint8_t c = 0; discards && c < FSM_CLUSTERS_MAX; c++) {
+        if (!ring_has(readers, c) || fsm_cluster_reads(&in->state->clusters[c])) continue;
+        return REFUSE(t, FSM_UNSAFE, "%s is out of the ring too, and may have those transactions: return it first, or "
+                                     "use --policy merge", in->state->clusters[c].name);
+    }
+    struct fsm_cmd_ring *c = move(&w, discards ? ABSENCE_DISCARDING : ABSENCE_CATCHING_UP, command);
+    struct text evidence = TEXT_ON(c->evidence);
+    find_due(&w, c->due);
+    add_steps(&w, unsent_n, discards, &evidence);
+    add_steps(&w, unsent_n, discards, t);
+    return FSM_OK;
+}

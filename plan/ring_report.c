@@ -1,0 +1,140 @@
+/* The state of a channel in one word, with what to do: channels.h. PURE. */
+#include "plan/advice.h"
+#include "plan/channels.h"
+#include "plan/position.h"
+#include "plan/ring.h"
+
+static void measure(const struct work *w, const struct fsm_channel *channel, struct channel_report *report)
+{
+    const struct fsm_state *state = w->in->state;
+    uint8_t from = ring_place(state, channel->source.cluster);
+    const struct view_facts *master = ring_master(w, w->in->cluster), *source = ring_master(w, from);
+    const struct view_channel *link = ring_link(master, channel);
+    char executed[FSM_GTID_SIZE];
+    if (from == RING_NONE) return;
+    uint8_t server = fsm_server_with_id(&state->clusters[from], channel->source.server_id);
+    if (server != FSM_SERVER_NONE) report->source = state->clusters[from].servers[server].name;
+    if (link != NULL) report->lag_ms = link->lag_ms;
+    if (master == NULL || source == NULL) return;
+    ring_executed(w->cluster, master, executed);
+    uint64_t n = position_lacks(w->cluster->flavour, executed, source->binlog);
+    report->behind = n <= INT64_MAX ? (int64_t)n : -1;
+}
+
+static void add_start(const struct work *w, const struct view_channel *link, struct text *t)
+{
+    const struct view_facts *master = ring_master(w, w->in->cluster);
+    bool is_mariadb = w->cluster->flavour == FLAVOUR_MARIADB;
+    text_addf(t, "START %s %s'%s' on %s", words_for(master, WORD_REPLICA), is_mariadb ? "" : "FOR CHANNEL ", link->name,
+              work_name(w, w->cluster->master));
+}
+
+/* NULL: it runs. */
+static const char *judge_link(const struct work *w, const struct view_channel *link, struct text *t)
+{
+    if (link->sql_errno != 0) {
+        text_addf(t, "its applier has stopped with error %u (%s); Regent skips no transaction: remove the cause, then ",
+                  link->sql_errno, link->error);
+        add_start(w, link, t);
+        return "broken";
+    }
+    if (link->io != VIEW_IO_YES && link->io_errno != 0) {
+        text_addf(t, "its receiver has error %u (%s); Regent retries", link->io_errno, link->error);
+        return "broken";
+    }
+    if (link->io == VIEW_IO_CONNECTING) text_add(t, "its receiver is not connected yet");
+    if (link->io == VIEW_IO_CONNECTING) return "waiting";
+    if (link->io == VIEW_IO_YES && link->applier) return NULL;
+    text_addf(t, "its %s was stopped by hand: ", link->applier ? "receiver" : "applier");
+    add_start(w, link, t);
+    return "stopped";
+}
+
+static const char *judge_cut(const struct work *w, const struct fsm_channel *channel, struct text *t)
+{
+    const struct fsm_state *state = w->in->state;
+    struct ring_routes routes;
+    ring_route(state, &routes);
+    if (routes.feeders[w->in->cluster][channel - w->cluster->channels] != RING_NONE) {
+        text_add(t, "it has no source at the moment");
+        return "waiting";
+    }
+    text_addf(t, "%s is out of the ring, and this channel has no other cluster to read", channel->spec.from);
+    return "cut";
+}
+
+static const char *judge(const struct work *w, const struct fsm_channel *channel, struct text *t)
+{
+    const struct view_facts *master = ring_master(w, w->in->cluster);
+    const struct view_channel *link = ring_link(master, channel);
+    struct link_choice choice;
+    if (!fsm_cluster_reads(w->cluster)) text_addf(t, "%s is out of the ring", w->cluster->name);
+    if (!fsm_cluster_reads(w->cluster)) return "cut";
+    if (master == NULL) text_addf(t, "the master of %s cannot be read", w->cluster->name);
+    if (master == NULL) return "unknown";
+    link_choose(w, channel, &choice);
+    if (channel->is_leaving) text_add(t, "it is being removed");
+    if (channel->is_leaving) return "leaving";
+    if (choice.problem[0] != '\0') text_add(t, choice.problem);
+    if (choice.problem[0] != '\0') return "blocked";
+    bool has_error = link != NULL && (link->sql_errno != 0 || (link->io != VIEW_IO_YES && link->io_errno != 0));
+    if (has_error && (link->sql_errno != 0 || channel->source.server_id != 0)) return judge_link(w, link, t);
+    if (choice.verdict != NULL) {
+        text_addf(t, "it is about to be changed (%s)%s", choice.verdict,
+                  w->cluster->paused ? " once its cluster is resumed" : "");
+        return "waiting";
+    }
+    if (link == NULL || channel->source.server_id == 0) return judge_cut(w, channel, t);
+    const char *trouble = judge_link(w, link, t);
+    if (trouble != NULL || text_equal(channel->source.cluster, channel->spec.from)) return trouble;
+    text_addf(t, "it reads %s, because %s is out of the ring", channel->source.cluster, channel->spec.from);
+    return choice.until[0] != '\0' ? "catching-up" : "detour";
+}
+
+void channel_report(const struct plan_input *in, const struct fsm_channel *channel, struct channel_report *report)
+{
+    const struct work w = {.in = in, .cluster = &in->state->clusters[in->cluster]};
+    *report = (struct channel_report){.source = "", .lag_ms = -1, .behind = -1};
+    struct text t = TEXT_ON(report->problem);
+    const char *trouble = judge(&w, channel, &t);
+    report->is_well = trouble == NULL;
+    report->state = trouble != NULL ? trouble : "ok";
+    measure(&w, channel, report);
+}
+
+bool ring_report(const struct plan_input *in, struct text *t)
+{
+    const struct work w = {.in = in, .cluster = &in->state->clusters[in->cluster]};
+    char evidence[FSM_EVIDENCE_SIZE];
+    struct text unused = TEXT_ON(evidence);
+    bool asks;
+    if (w.cluster->ring.absence != fsm_absence_none) {
+        text_add(t, w.cluster->ring.absence == ABSENCE_LOST ? "lost to its ring; " : "returns to its ring; ");
+        ring_add_return(&w, t);
+        return true;
+    }
+    if (in->view == NULL || !ring_has_timed_out(&w, &asks, &unused) || !asks) return false;
+    text_addf(t, "no server answers, and its ring is open: bring it back, or regent channel heal %s", w.cluster->name);
+    return true;
+}
+
+void ring_preview(const struct plan_input *in, void (*each)(void *arg, const struct verb *, const struct view_facts *),
+                  void *arg)
+{
+    const struct work w = {.in = in, .cluster = &in->state->clusters[in->cluster]};
+    const struct view_facts *master = ring_master(&w, in->cluster);
+    for (uint8_t i = 0; master != NULL && i < w.cluster->channels_n; i++) {
+        const struct fsm_channel *channel = &w.cluster->channels[i];
+        struct verb verb = {.kind = channel->is_leaving ? VERB_UNLINK : VERB_CUT};
+        struct link_choice choice;
+        link_choose(&w, channel, &choice);
+        if (choice.verdict == NULL) continue;
+        ring_link_name(channel->spec.name, verb.link);
+        if (ring_link(master, channel) != NULL) each(arg, &verb, master);
+        if (choice.cluster == RING_NONE) continue;
+        verb.kind = VERB_LINK;
+        ring_source(&w, &verb, choice.cluster, choice.server);
+        (void)TEXT_COPY(verb.until, choice.until);
+        each(arg, &verb, master);
+    }
+}

@@ -1,0 +1,264 @@
+/* Channels between clusters by scripts: tests/golden/ring_*.txt. Lines that begin with "> " set up clusters and their
+ * readings, or ask the planner; the others are its answers. After each line the state and the last command pass their
+ * encoding. GOLDEN=write rewrites the answers.
+ *
+ *     clusters NAME...            enrolled, with the servers NAME1 to NAME4; the n-th has domain n and ids n1 to n4
+ *     channel FROM TO [SOURCE]    has CLUSTER POSITION    down CLUSTER MS    up CLUSTER    set CLUSTER SETTING
+ *     link                        shows what each channel gets, and lets that happen
+ *     lose CLUSTER                the leader's own verdict
+ *     check    status    heal CLUSTER    return CLUSTER POLICY */
+#include <glob.h>
+#include <stdio.h>
+
+#include "lib/file.h"
+#include "mysql/outline.h"
+#include "plan/channels.h"
+#include "plan/ring.h"
+#include "tests/unit/proto_fixture.h"
+
+enum { CLUSTERS_N = 5, MANAGERS_N = 3, WORDS_N = 6 };
+
+static struct fixture *x;
+static struct view *views[CLUSTERS_N];
+static uint8_t clusters_n;
+static struct plan_input in;
+static struct text out;
+
+static struct view_facts *facts(uint8_t cluster, uint8_t server)
+{
+    return &views[cluster]->managers[0].servers[server].facts;
+}
+
+static const struct plan_input *input(uint8_t cluster)
+{
+    in = (struct plan_input){.state = x->state, .cluster = cluster, .view = views[cluster]};
+    for (uint8_t c = 0; c < clusters_n; c++) in.others[c] = views[c];
+    return &in;
+}
+
+static void observe(uint8_t cluster, enum view_outcome outcome, int64_t failing_ms)
+{
+    for (unsigned i = 0; i < MANAGERS_N * 4; i++) {
+        struct view_observation *o = &views[cluster]->managers[i / 4].servers[i % 4];
+        views[cluster]->managers[i / 4].heard = true;
+        o->outcome = outcome;
+        o->failing_ms = failing_ms;
+    }
+}
+
+static void add_cluster(const char *name, const struct fsm_cluster *model)
+{
+    uint8_t c = clusters_n++;
+    struct fsm_cluster *cluster = &x->state->clusters[c];
+    *cluster = *model;
+    (void)strncpy(cluster->name, name, sizeof(cluster->name) - 1);
+    views[c] = calloc(1, sizeof(*views[c]));
+    views[c]->managers_n = MANAGERS_N;
+    observe(c, VIEW_OK, 0);
+    for (uint8_t i = 0; i < 4; i++) {
+        struct fsm_server *s = &cluster->servers[i];
+        struct view_facts *f = facts(c, i);
+        s->server_id = 10u * (c + 1u) + i + 1;
+        snprintf(s->name, sizeof(s->name), "%s%d", name, i + 1);
+        snprintf(s->address, sizeof(s->address), "127.0.0.1:%u", 3300 + s->server_id);
+        *f = (struct view_facts){.server_id = s->server_id, .started_s = 1000u + i, .read_only = i > 0};
+        f->set = f->supported = f->binlog_on = f->durable = f->gtid_strict = f->log_replica_updates = true;
+        f->ring = (struct view_ring){c + 1u, true, CLUSTERS_N, c + 1u};
+        f->channels_n = i > 0;
+        f->channels[0] = (struct view_channel){.source_server_id = cluster->servers[0].server_id, .io = VIEW_IO_YES,
+                                               .source_host = "127.0.0.1", .source_port = (uint16_t)(3311 + 10 * c),
+                                               .applier = true};
+        (void)TEXT_COPY(f->identity, s->identity);
+        (void)TEXT_COPY(f->binlog, "1-11-10");
+    }
+}
+
+static void add_clusters(char **names)
+{
+    static struct fsm_cluster model;
+    fixture_enrolled(x);
+    x->state->version = 2;
+    x->state->version_since = x->index;
+    model = x->state->clusters[0];
+    for (; *names != NULL; names++) add_cluster(*names, &model);
+}
+
+static void apply(void)
+{
+    static struct fsm_command decoded;
+    struct err e = {0};
+    void *data;
+    size_t size;
+    x->command.id.client = 7;
+    assert_int_equal(proto_command_encode(&x->command, &data, &size), 0);
+    assert_int_equal(proto_command_decode(&decoded, data, size, &e), 0);
+    free(data);
+    assert_memory_equal(&decoded.u, &x->command.u, sizeof(decoded.u));
+    if (fixture_apply(x) != FSM_OK) text_addf(&out, "refused: %s\n", x->result.text);
+}
+
+static void declare(char **words)
+{
+    struct fsm_channel_spec *s = &x->command.u.channels.specs[x->command.u.channels.specs_n++];
+    x->command.kind = CMD_CHANNELS;
+    x->command.u.channels.create = true;
+    snprintf(s->name, sizeof(s->name), "%s-%s", words[0], words[1]);
+    (void)TEXT_COPY(s->from, words[0]);
+    (void)TEXT_COPY(s->to, words[1]);
+    (void)TEXT_COPY(s->source, words[2] != NULL ? words[2] : FSM_SOURCE_ACKER);
+    s->position = POSITIONING_GTID;
+    s->timeout_ms = 10000;
+    apply();
+}
+
+static void add_verb(void *arg, const struct verb *verb, const struct view_facts *f)
+{
+    text_addf(&out, "%s1: ", (const char *)arg);
+    verb_outline(FLAVOUR_MARIADB, verb, f, &out);
+}
+
+/* What the plan LINK and the server would do. */
+static void link_channel(uint8_t c, uint8_t i)
+{
+    struct fsm_channel *channel = &x->state->clusters[c].channels[i];
+    const struct work w = {.in = input(c), .cluster = &x->state->clusters[c]};
+    struct view_channel *link = &facts(c, 0)->channels[i];
+    struct link_choice choice;
+    link_choose(&w, channel, &choice);
+    if (choice.verdict == NULL) return;
+    text_addf(&out, "%s: %s%s%s\n", channel->spec.name, choice.verdict, choice.until[0] ? " until " : "", choice.until);
+    if (i >= facts(c, 0)->outside_n) facts(c, 0)->outside_n = i + 1;
+    *link = (struct view_channel){.source_host = "127.0.0.1", .applier = true};
+    ring_link_name(channel->spec.name, link->name);
+    memset(&channel->source, 0, sizeof(channel->source));
+    channel->linked_s = 0;
+    if (choice.cluster == RING_NONE) return;
+    (void)TEXT_COPY(channel->source.cluster, x->state->clusters[choice.cluster].name);
+    channel->source.server_id = link->source_server_id = facts(choice.cluster, choice.server)->server_id;
+    channel->linked_s = facts(c, 0)->started_s;
+    channel->epoch++;
+    link->source_port = (uint16_t)(3300 + link->source_server_id);
+    link->io = VIEW_IO_YES;
+}
+
+static void add_finding(void *arg, const struct ring_finding *f)
+{
+    (void)arg;
+    text_addf(&out, "%s: level %d: %s\n    [%s] [%s]\n", f->server, (int)f->level, f->why, f->sql, f->option);
+}
+
+static void ask_cluster(const char *question, uint8_t c)
+{
+    struct fsm_cluster *cluster = &x->state->clusters[c];
+    if (text_equal(question, "check")) ring_check(input(c), add_finding, NULL);
+    if (text_equal(question, "link")) ring_preview(input(c), add_verb, cluster->name);
+    if (text_equal(question, "status") && ring_report(input(c), &out)) text_add(&out, "\n");
+    for (uint8_t i = 0; i < cluster->channels_n; i++) {
+        struct channel_report r;
+        if (text_equal(question, "link")) link_channel(c, i);
+        if (!text_equal(question, "status")) continue;
+        channel_report(input(c), &cluster->channels[i], &r);
+        text_addf(&out, "%s: %s [%s] [%s]\n", cluster->channels[i].spec.name, r.state, r.source, r.problem);
+    }
+}
+
+static void set(struct view_facts *f, const char *setting)
+{
+    if (text_equal(setting, "closed")) f->read_only = true;
+    else if (text_equal(setting, "receives-nothing")) f->channels[0].io = VIEW_IO_CONNECTING;
+    else if (text_equal(setting, "server_id=11")) f->server_id = 11;
+    else if (text_equal(setting, "domain=1")) f->ring.domain = 1;
+    else if (text_equal(setting, "increment=1")) f->ring.increment = 1;
+    else if (text_equal(setting, "lax")) f->gtid_strict = f->ring.ignores_duplicates = f->log_replica_updates = false;
+    else if (text_equal(setting, "filter")) (void)TEXT_COPY(f->filters, "replicate_do_db=shop");
+    else fail_msg("no setting %s", setting);
+}
+
+static void lose(uint8_t c)
+{
+    struct plan_update *update = calloc(1, sizeof(*update));
+    struct work w = {.in = input(c), .cluster = &x->state->clusters[c], .update = update};
+    bool is_lost = ring_lose(&w);
+    text_add(&out, is_lost ? update->command.u.ring.evidence : "not lost\n");
+    x->command = update->command;
+    if (is_lost) apply();
+    memset(&x->command, 0, sizeof(x->command));
+    free(update);
+}
+
+static void command(uint8_t c, char **words)
+{
+    enum fsm_policy policy = words[2] == NULL ? POLICY_HOLD : words[2][0] == 'm' ? POLICY_MERGE : POLICY_DISCARD;
+    enum fsm_code code = text_equal(words[0], "heal") ? ring_operator_heal(input(c), false, false, &x->command, &out)
+                                                      : ring_operator_return(input(c), policy, &x->command, &out);
+    if (code == FSM_OK) apply();
+    else text_addf(&out, "(%s)\n", fsm_code_name(code));
+}
+
+static void perform(char **words)
+{
+    uint8_t c = words[1] != NULL ? ring_place(x->state, words[1]) : RING_NONE;
+    if (text_equal(words[0], "clusters")) add_clusters(words + 1);
+    else if (text_equal(words[0], "channel")) declare(words + 1);
+    else if (text_equal(words[0], "has")) (void)TEXT_COPY(facts(c, 0)->binlog, words[2]);
+    else if (text_equal(words[0], "down")) observe(c, VIEW_REFUSED, strtol(words[2], NULL, 10));
+    else if (text_equal(words[0], "up")) observe(c, VIEW_OK, 0);
+    else if (text_equal(words[0], "set")) set(facts(c, 0), words[2]);
+    else if (text_equal(words[0], "lose")) lose(c);
+    else if (words[1] != NULL) command(c, words);
+    for (c = 0; words[1] == NULL && c < clusters_n; c++) ask_cluster(words[0], c);
+}
+
+static void pass_snapshot(void)
+{
+    struct err e = {0};
+    void *data;
+    size_t size;
+    assert_int_equal(proto_snapshot_encode(x->state, &data, &size), 0);
+    if (proto_snapshot_decode(x->before, data, size, &e) != 0) fail_msg("%s", e.text);
+    free(data);
+    for (uint8_t c = 0; c < clusters_n; c++) {
+        const struct fsm_cluster *a = &x->state->clusters[c], *b = &x->before->clusters[c];
+        assert_memory_equal(a->channels, b->channels, sizeof(a->channels));
+        assert_memory_equal(&a->ring, &b->ring, sizeof(a->ring));
+    }
+}
+
+static void play(const char *path)
+{
+    static char transcript[1 << 16], expected[sizeof(transcript)];
+    char *script, *rest = NULL;
+    size_t size;
+    assert_int_equal(file_read(path, sizeof(expected) - 1, &script, &size, NULL), 0);
+    (void)TEXT_COPY(expected, script);
+    out = TEXT_ON(transcript);
+    (void)fixture_setup((void **)&x);
+    for (char *line = strtok_r(script, "\n", &rest); line != NULL; line = strtok_r(NULL, "\n", &rest)) {
+        char *words[WORDS_N + 1] = {0}, *more = NULL;
+        if (line[0] == '>' || line[0] == '#') text_addf(&out, "%s\n", line);
+        if (line[0] != '>') continue;
+        for (unsigned i = 0; i < WORDS_N; i++) words[i] = strtok_r(i == 0 ? line + 1 : NULL, " ", &more);
+        perform(words);
+        pass_snapshot();
+    }
+    for (; clusters_n > 0; clusters_n--) free(views[clusters_n - 1]);
+    (void)fixture_teardown((void **)&x);
+    free(script);
+    if (getenv("GOLDEN") != NULL) assert_int_equal(file_write_atomic(path, transcript, out.len, 0644, NULL), 0);
+    else assert_string_equal(transcript, expected);
+}
+
+static void scripts_give_their_answers(void **arg)
+{
+    glob_t found;
+    (void)arg;
+    assert_int_equal(glob("tests/golden/ring_*.txt", 0, NULL, &found), 0);
+    for (size_t i = 0; i < found.gl_pathc; i++) play(found.gl_pathv[i]);
+    globfree(&found);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {cmocka_unit_test(scripts_give_their_answers)};
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
