@@ -40,9 +40,11 @@ def documented_accounts(secrets_of, manual=ACCOUNTS, flavour="mariadb"):
 
 
 class Cluster:
-    """servers[0] is the first master, servers[1] its backup; names are db1, db2, ..."""
+    """servers[0] is the first master, servers[1] its backup; names are db1, db2, ...
 
-    def __init__(self, scene, name="shop", servers_n=4, host="127.0.0.1"):
+    The clusters of a ring have a 'number' from 1: their servers are called east1, east2, and have ids of their own."""
+
+    def __init__(self, scene, name="shop", servers_n=4, host="127.0.0.1", number=0):
         self.scene = scene
         self.name = name
         self.accounts = ACCOUNTS  # The manual whose accounts it gets.
@@ -52,7 +54,8 @@ class Cluster:
                         "writer": "shop_writer"}
         for account in list(self.secrets):
             self.secrets[account + "_password"] = secrets.token_hex(12)
-        self.servers = [Server(scene, f"db{i + 1}", i + 1, host) for i in range(servers_n)]
+        self.servers = [Server(scene, f"{name if number else 'db'}{i + 1}", 10 * number + i + 1, host)
+                        for i in range(servers_n)]
         self.defaults_file = self.write_defaults("my.cnf")
 
     @property
@@ -88,12 +91,18 @@ class Cluster:
             server.start(*(options or {}).get(server.name, ()))
         for server in self.servers:
             server.wait_ready()
+        self.fill()
+        self.replicate()
+
+    def fill(self):
         passwords = {self.secrets[a]: self.secrets[a + "_password"] for a in ("probe", "control", "replication")}
         self.master.force(*documented_accounts(passwords, self.accounts, self.scene.flavour),
                           *TABLES.format(**self.secrets).splitlines())
         for user, password in self.own_accounts.items():
             self.master.force(f"CREATE USER '{user}'@'%' IDENTIFIED BY '{password}'",
                               f"GRANT REPLICATION SLAVE ON *.* TO '{user}'@'%'")
+
+    def replicate(self):
         for server in self.servers[1:]:
             self.attach(server, self.master, acker=server is self.backup)
         for server in self.servers[1:]:

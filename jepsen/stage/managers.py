@@ -191,10 +191,13 @@ class Group:
                 pass
         return None
 
+    def poll_client(self):
+        return os.environ.get("REGENT_POLL_CLIENT") if self.client == "regent" else None
+
     def polled_status(self):
         """The same, for those who ask again and again. REGENT_POLL_CLIENT may name a `regent` without sanitizers for
         that: one with them takes seven times the processor, mostly to start and to look for leaks."""
-        program = os.environ.get("REGENT_POLL_CLIENT") if self.client == "regent" else None
+        program = self.poll_client()
         status = self._status_at_socket(program) or self.status(program=program)
         self._last_leader = status and next((m for m in self.running() if m.name == status["leader"]), None)
         return status

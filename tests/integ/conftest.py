@@ -14,6 +14,7 @@ from jepsen.nemesis.faults import Stage  # noqa: E402
 from fixtures import flavour, scene, template  # noqa: E402, F401
 from fixtures import pytest_collection_modifyitems, pytest_configure, pytest_generate_tests  # noqa: E402, F401
 from jepsen.stage.managers import Group  # noqa: E402
+from jepsen.stage.ring import Ring  # noqa: E402
 from jepsen.stage.scene import Failure  # noqa: E402
 
 
@@ -35,7 +36,7 @@ def pytest_runtest_makereport(item, call):
     report = outcome.get_result()
     if report.when == "call" and call.excinfo and hasattr(report.longrepr, "addsection"):
         values = [value for entry in call.excinfo.traceback for value in entry.locals.values()]
-        if stage := next((value for value in values if isinstance(value, Stage)), None):
+        if stage := next((value for value in values if isinstance(value, (Stage, Ring))), None):
             report.longrepr.addsection("the stage", stage.describe())  # report.sections do not reach tests/run.
         elif group := next((value for value in values if isinstance(value, Group)), None):
             report.longrepr.addsection("the managers", group.describe())

@@ -1,0 +1,292 @@
+"""Channels between three clusters of real servers, each with a master, a backup and a writer: docs/channels.md.
+
+`make test` runs the first test on both flavours and two more on MariaDB; `make test-channels` runs all on both.
+"""
+import json
+import re
+
+import pytest
+
+from jepsen.stage.managers import Follow
+from jepsen.stage.ring import MESH, RING, TABLE, Ring
+from jepsen.stage.scene import binary, wait_for
+
+SURVIVORS = ("west", "north")
+HEALED = {"east": "lost", "east-west": "detour", "west-north": "ok", "north-east": "cut"}
+BEHIND = 1000
+
+
+def running(scene, arrows=RING, **keys):
+    ring = Ring(scene)
+    ring.start()
+    ring.link(arrows, **{"cluster_timeout": "2s", **keys})
+    ring.start_writers()
+    return ring
+
+
+def on_link(ring, channel, action, thread=""):
+    ring.master(channel.split("-")[1]).sql(f"{action} SLAVE 'regent-{channel}' {thread}")
+
+
+def hold_back(ring, *channels):
+    for channel in channels:
+        on_link(ring, channel, "STOP", "IO_THREAD")
+
+
+def lose_east_with_north_behind(ring, *channels):
+    """Returns the rows of east that only west has."""
+    hold_back(ring, *channels)
+    rows = ring.burst("east", BEHIND)
+    wait_for("west has the rows", 60, lambda: ring.has("west", rows))
+    assert not rows & ring.rows(ring.master("north"))
+    ring.kill("east")
+    return rows
+
+
+def lose_east_with_unsent(ring):
+    """Returns rows that only east has. It also has unsent updates and deletes, and rows of others in between."""
+    hold_back(ring, "east-west")
+    ring.write(6)
+    rows = ring.burst("east", 5)
+    ring.kill("east")
+    ring.wait_states(HEALED)
+    ring.write(9, SURVIVORS)
+    ring.restart("east")
+    return rows
+
+
+def finish(ring, whole=None):
+    ring.wait_whole()
+    ring.write(9)
+    rows = ring.check(whole=whole)
+    ring.stop_writers()
+    ring.group.stop()
+    return rows
+
+
+def links_of(server):
+    return sorted(name for name in server.channels() if name)
+
+
+@pytest.mark.both
+def test_a_ring_loses_a_cluster_heals_and_takes_it_back(scene):
+    ring = running(scene)
+    assert [ring.status()[f"{a}-{b}"]["source_server"] for a, b in RING] == ["east2", "west2", "north2"]
+    assert "is not lost" in ring.regent("channel", "heal", "east", check=False)[2]
+    epoch = ring.status()["east-west"]["epoch"]
+
+    rows = lose_east_with_north_behind(ring, "west-north")
+    on_link(ring, "west-north", "START")
+    healed = ring.wait_states(HEALED)["east-west"]
+    assert (healed["source_server"], healed["epoch"] > epoch) == ("north2", True)
+    ring.write(9, SURVIVORS)
+    assert rows <= ring.check(SURVIVORS)
+    assert re.search(r"\[north\]\n  \|  east-west: detour, north2 -> west1, lag", ring.regent("ring", "status")[1])
+
+    ring.restart("east")
+    ring.group.wait_cluster(lambda c: "regent channel return east" in c["text"] and "stays closed" in c["text"],
+                            "east waits for its return", name="east")
+    assert not ring["east"].writable()
+    dry = ring.regent("channel", "return", "east", "--policy", "merge", "--dry-run")[1]
+    assert "on east1 of east:" in dry and "on west1 of west:" in dry and ring.status()["east"]["state"] == "lost"
+    missed = ring.burst("west", 10)
+    ring.regent("channel", "return", "east", "--policy", "merge")
+    assert ring.has("east", missed)
+    assert rows <= finish(ring)
+
+
+@pytest.mark.both_in_full
+def test_channels_follow_the_failover_and_the_switchover_of_a_gateway(scene):
+    ring = Ring(scene, servers_n=3)
+    ring.start("lossless")
+    ring.link()
+    ring.start_writers()
+    west = ring["west"]
+    west.master.kill()
+    ring.group.wait_cluster(lambda c: c["master"] == "west2" and not c["plan"], "west2 is master", name="west")
+    ring.write(9)
+    status = ring.wait_states({"east-west": "ok", "west-north": "ok"})
+    assert (status["east-west"]["sink_server"], status["west-north"]["source_server"]) == ("west2", "west3")
+    assert west.backup.value("@@global.rpl_semi_sync_slave_enabled") == 0  # A6
+    ring.restart("west")
+    ring.wait_whole()
+    assert links_of(west.master) == []
+
+    ring.regent("switchover", "west", "--to", "west1", "--yes")
+    ring.wait_whole()
+    assert [links_of(server) for server in west.servers] == [["regent-east-west"], [], []]
+    finish(ring)
+
+
+@pytest.mark.only_in_full
+def test_a_mesh_loses_a_cluster_and_takes_it_back(scene):
+    ring = running(scene, MESH)
+    rows = lose_east_with_north_behind(ring, "east-north", "west-north")
+    ring.wait_states({"east": "lost"})
+    on_link(ring, "west-north", "START")
+    ring.wait_states({"east-west": "cut", "east-north": "cut", "west-north": "ok", "north-west": "ok"})
+    ring.write(9, SURVIVORS)
+    assert rows <= ring.check(SURVIVORS)
+    ring.restart("east")
+    ring.regent("channel", "return", "east", "--policy", "merge")
+    assert rows <= finish(ring)
+
+
+@pytest.mark.only_in_full
+def test_a_survivor_catches_up_from_one_that_it_has_no_channel_from(scene):
+    ring = Ring(scene)
+    ring.start()
+    ring.link((("east", "west"), ("east", "north")), cluster_timeout="2s")
+    own = ring.burst("west", 3)
+    rows = lose_east_with_north_behind(ring, "east-north")
+    if scene.flavour == "mysql":
+        status = ring.wait_states({"east": "lost", "east-north": "blocked"})
+        assert "regent channel heal east --anyway" in status["east-north"]["problem"]
+        ring.regent("channel", "heal", "east", "--anyway")
+    wait_for("north has the rows", 60, lambda: ring.has("north", rows))
+    ring.wait_states({"east-west": "cut", "east-north": "cut"})
+    assert ring.has("north", own) == (scene.flavour == "mysql")
+
+
+@pytest.mark.only_in_full
+def test_the_spokes_of_a_lost_hub_form_a_ring(scene):
+    ring = running(scene, (("east", "west"), ("west", "east"), ("east", "north"), ("north", "east")))
+    rows = lose_east_with_north_behind(ring, "east-north")
+    ring.wait_states({"east-west": "detour", "east-north": "detour"})
+    ring.write(9, SURVIVORS)
+    assert rows <= ring.check(SURVIVORS)
+    ring.restart("east")
+    ring.regent("channel", "return", "east", "--policy", "merge")
+    finish(ring)
+
+
+@pytest.mark.only_in_full
+@pytest.mark.parametrize("policy", ["merge", "discard"])
+def test_what_a_cluster_had_not_sent_holds_it_until_an_operator_decides(scene, policy):
+    ring = running(scene)
+    rows = lose_east_with_unsent(ring)
+    code, _, said = ring.regent("channel", "return", "east", check=False)
+    assert code == 5 and "--policy merge" in said and "--policy discard" in said, said
+    assert not ring["east"].writable() and ring.has("east", rows)
+
+    ring.regent("channel", "return", "east", "--policy", policy)
+    salvages = json.loads(ring.regent("--json", "salvage", "list")[1])["salvages"]
+    if policy == "discard":
+        assert min(rows)[0] in ring.regent("salvage", "show", str(salvages[0]["id"]))[1]
+    ring.write(9)
+    assert rows & finish(ring, SURVIVORS if policy == "discard" else None) == (rows if policy == "merge" else set())
+
+
+@pytest.mark.only_in_full
+def test_a_promoted_server_first_fetches_what_its_master_sent_to_the_ring(scene):
+    ring = Ring(scene)
+    ring.start()
+    ring.link(source="master")
+    ring.start_writers()
+    west = ring["west"]
+    ring.writers["west"].is_paused = True
+    hold_back(ring, "east-west")
+    ring.wait_equal(["west"])
+    west.backup.freeze()  # It has acknowledged nothing more, and loses what lies in its socket.
+    session = west.master.connect(timeout=30)
+    session._execute_command(3, f"INSERT INTO {TABLE} VALUES ('tail', 1, 0)")
+    wait_for("north has the row", 10, lambda: ("tail", 1, 0) in ring.rows(ring["north"].master))
+    ring.kill("west")
+    west.backup.start()
+    west.backup.wait_ready()
+    wait_for("west2 is master", 30, lambda: ring.master("west") is west.backup
+             or ring.regent("failover", "west", "--yes", "--accept-loss", check=False)[0] == 0)
+    wait_for("west2 opens", 30, west.backup.is_writable)
+    assert ("tail", 1, 0) in ring.rows(west.backup)
+    ring.writers["west"].is_paused = False
+    ring.restart("west")
+    finish(ring)
+
+
+@pytest.mark.only_in_full
+def test_with_ask_the_ring_stays_open_until_an_operator_heals_it(scene):
+    ring = running(scene, on_cluster_lost="ask")
+    ring.kill("east")
+    assert "regent channel heal east" in ring.wait_states({"east": "silent"})["east"]["problem"]
+    dry = ring.regent("channel", "heal", "east", "--dry-run")[1]
+    assert "on west1 of west:" in dry and str(ring["north"].backup.port) in dry
+    assert ring.status()["east-west"]["source_cluster"] == "east"
+    ring.regent("channel", "heal", "east")
+    ring.write(9, SURVIVORS)
+    ring.check(SURVIVORS)
+
+
+@pytest.mark.only_in_full
+@pytest.mark.parametrize("kind, words", [("ring.lost", ""), ("plan.begin", "link"), ("plan.step", "repoint")])
+def test_the_next_leader_continues_a_heal_and_a_return(scene, kind, words):
+    ring = running(scene)
+
+    def kill_leader_at(kind, words, fault):
+        leader = ring.group.wait_leader()
+        follow = Follow(ring.group, prefer=leader)
+        wait_for("the events of the past", 10, follow.take)
+        fault()
+        wait_for(f"an event {kind}", 30, lambda: any(e["kind"] == kind and words in e["text"] for e in follow.take()),
+                 0.001)
+        leader.kill()
+        leader.process.wait()
+        follow.stop()
+        ring.group.wait_leader()
+        leader.start()
+
+    kill_leader_at(kind, words, lambda: ring.kill("east"))
+    ring.wait_states(HEALED)
+    ring.check(SURVIVORS)
+    ring.restart("east")
+    command = [ring.group.poll_client() or binary("regent"), "--connect",
+               ",".join(m.address for m in ring.group.managers), "channel", "return", "east", "--policy", "merge"]
+    kill_leader_at(*(("ring.catching_up", "") if kind == "ring.lost" else (kind, words)),
+                   lambda: scene.spawn("return", command, env=ring.group.environment()))
+    finish(ring)
+
+
+@pytest.mark.both_in_full
+def test_check_names_each_fault_with_the_line_that_repairs_it(scene):
+    ring = Ring(scene, ("east", "west"))
+    ring.start()
+    east, west = ring["east"], ring["west"]
+    path = ring.file((("east", "west"), ("west", "east")))
+    west.master.sql(f"CHANGE MASTER 'old' TO master_host='{east.master.host}', master_port={east.master.port}, "
+                    f"master_user='{east.secrets['replication']}', {west.master.dialect.BY_GTID}, master_ssl=0, "
+                    f"master_password='{east.secrets['replication_password']}'", "START SLAVE 'old'")
+    west.backup.sql("SET GLOBAL auto_increment_increment = 1, GLOBAL auto_increment_offset = 1")
+    expected = {("refusal", "channel_by_hand", "west1"), ("advice", "auto_increment", "west2")}
+    if scene.flavour == "mariadb":
+        east.backup.sql("STOP SLAVE", "SET GLOBAL gtid_ignore_duplicates = 0", "START SLAVE")
+        west.backup.sql("SET GLOBAL gtid_domain_id = 1")
+        expected |= {("refusal", "gtid_ignore_duplicates", "east2"), ("refusal", "gtid_domain_id", "west2")}
+    wait_for("the old channel runs", 10, lambda: west.master.slave("old")["Slave_IO_Running"] == "Yes")
+
+    code, out, _ = ring.regent("--json", "channel", "check", path, check=False)
+    findings = json.loads(out)["findings"]
+    assert (code, {(f["level"], f["point"], f["server"]) for f in findings}) == (5, expected)
+    code, out, _ = ring.regent("channel", "add", path, "--anyway", check=False)
+    assert code == 5 and "run there:" in out and ring.status() == {}
+    for finding in findings:
+        ring[finding["cluster"]].server(finding["server"]).type(finding["sql"])
+
+    dry = ring.regent("channel", "add", path, "--dry-run")[1]
+    assert "on west1 of west:" in dry and str(east.backup.port) in dry and links_of(west.master) == []
+    ring.regent("channel", "add", path)
+    assert ring.regent("channel", "add", path, check=False)[0] == 1
+    assert "regent channel remove first" in ring.regent("cluster", "remove", "east", check=False)[2]
+    shown = scene.write("shown.yaml", ring.regent("channel", "show", "east-west")[1].replace("acker", "master"))
+    assert "advice" in ring.regent("channel", "apply", shown)[1]
+    assert ring.status()["east-west"]["source_server"] == "east1"
+
+    west.master.sql(f"INSERT INTO {TABLE} VALUES ('both', 1, 0)", logged=False)
+    east.master.sql(f"INSERT INTO {TABLE} VALUES ('both', 1, 1)")
+    problem = ring.wait_states({"east-west": "broken"})["east-west"]["problem"]
+    assert "1062" in problem and ring.group.status_now("west")["state"] == "degraded"
+    west.master.sql(f"DELETE FROM {TABLE}", logged=False)
+    west.master.type(re.search(r"then (START .*) on west1", problem)[1])
+    assert ring.wait_equal() == {("both", 1, 1)}
+
+    ring.regent("channel", "remove", "east-west")
+    assert links_of(west.master) == [] and "east-west" not in ring.status()
+    ring.group.stop()
