@@ -4,6 +4,7 @@ Then the old master returns and becomes the backup, and a switchover makes it ma
     regent demo                  SIGKILL the master's mysqld
     regent demo freeze           SIGSTOP it, and wake it up at the end
     regent demo leader+kill      SIGKILL it and the leading manager at the same instant
+    regent demo ring             a ring of three clusters loses one, heals, and takes it back (ring_demo.py)
     regent demo --flavour mysql  on MySQL
     regent demo --keep           leave it running; its directory (--dir, or a new one) gets a file 'env'
     regent demo stop DIR         end a demo that was left running
@@ -33,8 +34,10 @@ from jepsen.stage import cluster as cluster_module  # noqa: E402
 from jepsen.stage import mysql, outage, servers  # noqa: E402
 from jepsen.nemesis.faults import FAULTS, Stage  # noqa: E402
 from jepsen.stage.managers import Follow  # noqa: E402
+from jepsen.stage.ring import Ring  # noqa: E402
 from jepsen.stage.scene import FLAVOURS, Failure, Interrupted, Scene  # noqa: E402
 from jepsen.stage.scene import binary, install_signal_handlers, wait_for  # noqa: E402
+import ring_demo  # noqa: E402
 
 DIRECTORY_MAX = 90  # Bytes: the path of a socket in it may have 107.
 ROWS = int(os.environ.get("DEMO_ROWS") or 500)  # Acknowledged before the fault, and again after it.
@@ -110,15 +113,15 @@ def find_files(scene: Scene) -> None:
         os.environ["XDG_CACHE_HOME"] = scene.path("cache")  # Nothing else stays in the user's home.
 
 
-def keep_others_out(stage: Stage) -> None:
+def keep_others_out(scene: Scene, all_servers: list[servers.Server]) -> None:
     """The servers' root has no password, and can write files as we can. So it comes in by our directory alone."""
-    os.chmod(stage.scene.dir, 0o700)
-    if stage.scene.flavour == "mysql":  # It has root@localhost only.
+    os.chmod(scene.dir, 0o700)
+    if scene.flavour == "mysql":  # It has root@localhost only.
         return
-    path = stage.scene.write("init.sql", "SET sql_log_bin = 0;\n"
-                             "DELETE FROM mysql.global_priv WHERE user = 'root' AND host <> 'localhost';\n"
-                             "FLUSH LOCAL PRIVILEGES;\n")
-    for server in stage.cluster.servers:
+    path = scene.write("init.sql", "SET sql_log_bin = 0;\n"
+                       "DELETE FROM mysql.global_priv WHERE user = 'root' AND host <> 'localhost';\n"
+                       "FLUSH LOCAL PRIVILEGES;\n")
+    for server in all_servers:
         server.append_option(f"init_file={path}")
 
 
@@ -126,11 +129,23 @@ def run_demo(scene: Scene, kind: str) -> tuple[Stage, bool]:
     find_files(scene)
     say(f"starting servers ({servers.title(scene.flavour)}) and managers in {scene.dir}")
     stage = Stage(scene, say=say)
-    keep_others_out(stage)
+    keep_others_out(scene, stage.cluster.servers)
     try:
         return stage, play(stage, kind)
     except Failure:
         print(stage.describe(), file=sys.stderr)
+        raise
+
+
+def run_ring(scene: Scene) -> None:
+    find_files(scene)
+    say(f"starting six servers ({servers.title(scene.flavour)}) and three managers in {scene.dir}")
+    ring = Ring(scene)
+    keep_others_out(scene, ring.servers())
+    try:
+        ring_demo.play(ring, say)
+    except Failure:
+        print(ring.describe(), file=sys.stderr)
         raise
 
 
@@ -252,6 +267,9 @@ def perform(kind: str, flavour: str, directory: str, report_ready: Callable[[], 
     install_signal_handlers()
     try:
         with Scene("demo", directory, flavour) as scene:
+            if kind == "ring":
+                run_ring(scene)
+                return 0
             stage, good = run_demo(scene, kind)
             if report_ready is None or not good:
                 return 0 if good else 1
@@ -328,8 +346,10 @@ def main(ending: str, directory: str, flavour: str, *words: str) -> int:
     if words[:1] == ("stop",):
         return stop(words[1]) if len(words) == 2 and words[1] else usage("`stop` wants the directory of the demo")
     kind = " ".join(words) or "kill"
-    if kind not in FAULTS:
-        return usage(f'there is no fault "{kind}"; there are {", ".join(FAULTS)}')
+    if kind not in (*FAULTS, "ring"):
+        return usage(f'there is no fault "{kind}"; there are {", ".join(FAULTS)}, ring')
+    if kind == "ring" and ending == "keep":
+        return usage("--keep is not for the ring")
     if flavour not in FLAVOURS:
         return usage(f'there is no flavour "{flavour}"; there are {", ".join(FLAVOURS)}')
     if directory and os.path.exists(directory):

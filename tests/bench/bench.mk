@@ -31,3 +31,8 @@ bench-repair: deps
 bench-switchover: deps
 	@$(MAKE) --no-print-directory -j2 build tools
 	@$(TEST_ENV) FLAVOUR='$(FLAVOUR)' RUNS='$(RUNS)' SERVERS='$(SERVERS)' $(PYTHON) tests/bench/switchover.py
+
+.PHONY: bench-ring
+bench-ring: deps
+	@$(MAKE) --no-print-directory -j2 build tools
+	@$(TEST_ENV) FLAVOUR='$(FLAVOUR)' RUNS='$(RUNS)' $(PYTHON) tests/bench/ring.py
