@@ -109,6 +109,10 @@ static enum outcome check_channel(struct session *s, bool *is_fine)
 {
     const struct value *name = &s->frame.stack[s->frame.depth - 1];
     *is_fine = name->kind == VALUE_NULL || name->text[0] == '\0';
+    bool names_all = name->kind == VALUE_NULL && is_mysql(s->m);
+    if (s->m->file.has_foreign && (!*is_fine || names_all)) {
+        not_understood("a channel from outside of the cluster is touched", names_all ? "all channels" : name->text, "");
+    }
     if (*is_fine) return GOES_ON;
     return run_fail(s, 1617, "There is no master connection of that name");
 }

@@ -292,12 +292,11 @@ void show_sessions(struct session *s)
     set->cells = memcpy(reply_text(s, sizeof(cells)), cells, sizeof(cells));
 }
 
-void show_channels(struct session *s)
+static void show_own_channel(struct session *s, struct db_set *set)
 {
     static const char *const io_texts[] = {"No", "Connecting", "Yes"};
     struct mysqld *m = s->m;
     const struct channel *c = &m->channel;
-    struct db_set *set = reply_set(s);
     *set = (struct db_set){.rows_n = c->exists, .columns_n = CHANNEL_COLUMNS_N, .names = channel_names};
     if (is_mysql(m)) set->columns_n = MYSQL_COLUMNS_N, set->names = mysql_channel_names;
     if (!c->exists) return;
@@ -315,4 +314,24 @@ void show_channels(struct session *s)
         cells[AT_UUID] = uuid_text(s, c->uuid_id);
     }
     set->cells = memcpy(reply_text(s, sizeof(cells)), cells, sizeof(cells));
+}
+
+void show_channels(struct session *s)
+{
+    const char *foreign[CHANNEL_COLUMNS_N] = {
+        "billing", "billing", "repl", "3306", "binlog.000001", "4", "Yes", "Yes", "0", "0", "0", "", "0", "", "9999",
+        "Slave_Pos", "", "0", "0.250", "0", "", "", "", "", "", "", "", "", "", "", "", "0"};
+    struct db_set *set = reply_set(s);
+    show_own_channel(s, set);
+    if (!s->m->file.has_foreign) return;
+    if (is_mysql(s->m)) {
+        foreign[AT_GTID_MODE] = "1";
+        foreign[AT_EXECUTED] = copy(s, pos_text(s->m, 0, &s->m->log.executed));
+        foreign[AT_UUID] = "99999999-9999-9999-9999-999999999999";
+    }
+    size_t row_size = set->columns_n * sizeof(*foreign);
+    const char **cells = (const char **)reply_text(s, 2 * row_size);
+    if (set->rows_n > 0) memcpy((void *)cells, (const void *)set->cells, row_size);
+    memcpy((void *)(cells + (size_t)set->rows_n++ * set->columns_n), (const void *)foreign, row_size);
+    set->cells = cells;
 }

@@ -124,6 +124,7 @@ static void make_server(struct site *site, unsigned i)
     char name[SIM_NAME_SIZE];
     (void)snprintf(name, sizeof name, "%c%u", 'a' + (int)site->index, i + 1);
     options.stops_by_kill = site->stops_by_kill;
+    options.has_foreign = site->world->options.has_foreign;
     options.fsync_us = (uint32_t)rng_log_between(rng, 100, 3000);
     options.fsync_jitter_us = options.fsync_us / 2;
     options.boot_ms = (uint32_t)rng_log_between(rng, 200, 4000);

@@ -27,6 +27,7 @@ static const char usage[] =
     "  --flavour F    all clusters are mariadb, or mysql (default: the seed draws it for each)\n"
     "  --ackers K     commits on MySQL wait for K ackers (default: drawn; with --flavour: 1)\n"
     "  --no-plots     no faults at moments chosen against a rule (--plots: with them, as ever)\n"
+    "  --foreign      each server has a channel from outside; a statement that touches it is a crash\n"
     "  --quiet        no traces of failing seeds\n"
     "  --heal-all     all managers and servers heal, not only a random core of them\n"
     "  --no-live      safety only: not L1, L2 and L3 after the healing (--live: with them, as ever)\n"
@@ -120,6 +121,7 @@ static int take_option(struct run_options *o, char **argv, int *at)
     else if (text_equal(name, "--no-live")) o->world.checks_live = false;
     else if (text_equal(name, "--marks")) o->lists_marks = true;
     else if (text_equal(name, "--first")) o->is_first = true;
+    else if (text_equal(name, "--foreign")) o->world.has_foreign = true;
     else if (text_equal(name, "--plots")) o->world.has_plots = true;
     else if (text_equal(name, "--no-plots")) o->world.has_plots = false;
     else return take_value(o, name, argv[++*at]);

@@ -11,6 +11,7 @@ clusters is the same, byte for byte, from every build of --others (make sim-comp
 fresh: N seeds of MariaDB, derived from the commit; two thirds in worlds that heal as a whole (liveness), the others in
 worlds that heal partly (safety); the shares that the simulator promises, and its speed. minimise: what is left of a
 failing seed fails alike. exits: a test for each exit code.
+foreign: failovers of both flavours leave the channels from outside of a cluster alone.
 marks: each is reached, or excused in sim/marks.txt. Those that the fresh seeds missed are sought in the seeds kept
 there, then in 2,000 others (that no excuse is stale, and how often each mark is reached: make sim-marks).
 Prints "ok NAME" or "FAILED NAME" and what was said. Exit 0 only when nothing failed.
@@ -188,6 +189,15 @@ def run_fresh(o, begin, seeds, option):
     return "\n".join(f"{k}: {found[k]}, promised {v}" for k, v in PROMISES.items() if found[k] < v)
 
 
+def test_foreign(o):
+    for flavour in ("mariadb", "mysql"):
+        code, output = run([os.path.join(o.build, "regent-sim"), "--foreign", "--no-live", "--quiet", "--seeds", "8",
+                            "--flavour", flavour])
+        if code != 0 or shares(output)["failover"] == 0:
+            return f"{flavour}: exit {code}, or no failover\n{output[-2000:]}"
+    return ""
+
+
 def test_mutants(o):
     binary = os.path.join(o.mutants, "regent-sim")
     _, names = run([binary, "--mutants"])
@@ -299,7 +309,8 @@ def main():
     failed = 0
     for name, test in (("objects", test_objects), ("kept", test_kept), ("repeat", test_repeat),
                        ("compilers", test_compilers), ("exits", test_exits), ("minimise", test_minimise),
-                       ("mutants", test_mutants), ("fresh", test_fresh), ("marks", test_marks)):
+                       ("foreign", test_foreign), ("mutants", test_mutants), ("fresh", test_fresh),
+                       ("marks", test_marks)):
         if o.names and name not in o.names:
             continue
         if name == "compilers" and not o.others:
