@@ -127,6 +127,12 @@ static bool verdict_is_due(struct driver_cluster *dc, struct mono now)
     return !mono_is_set(dc->reported_at) || mono_since_ms(now, dc->reported_at) >= DRIVER_VERDICT_PAUSE_MS;
 }
 
+/* Then Regent itself keeps its master closed, and the events of the ring say why. */
+static bool is_out_of_ring(const struct driver *d, const struct driver_cluster *dc)
+{
+    return d->ports->consensus.state(d->ports->ctx)->clusters[dc->cluster].ring.absence != fsm_absence_none;
+}
+
 static void report_verdict(struct driver *d, struct driver_cluster *dc, struct mono now)
 {
     const struct fsm_cluster *cluster = &d->ports->consensus.state(d->ports->ctx)->clusters[dc->cluster];
@@ -239,7 +245,7 @@ static void cluster_round(struct driver *d, uint8_t c, bool may_act, struct mono
             dc->due_at = mono_add_ms(now, dc->update.wake_ms);
         if (dc->update.propose) {
             propose(d, dc, &dc->update.command);
-        } else if (verdict_is_due(dc, now) && dc->token == 0) {
+        } else if (verdict_is_due(dc, now) && dc->token == 0 && !is_out_of_ring(d, dc)) {
             report_verdict(d, dc, now);
         }
         for (uint8_t i = 0; i < dc->update.verbs_n; i++) /* There are none with a command: work_propose(). */

@@ -91,6 +91,16 @@ static bool can_send(const struct work *f, uint8_t server)
     return server == f->cluster->master || (feed != NULL && feed->io == VIEW_IO_YES && feed->applier);
 }
 
+/* A stopped receiver is left to the repairs of its cluster; but only an operator starts an applier again. */
+static bool keeps_sending(const struct work *f, uint8_t server)
+{
+    if (!is_in_service(f, server)) return false;
+    if (server == f->cluster->master) return true;
+    const struct view_channel *feed = evidence_feed(f->cluster, &evidence_self(f->in->view, server)->facts);
+    bool is_halted = feed != NULL && !feed->applier && (feed->sql_errno != 0 || feed->io == VIEW_IO_YES);
+    return !repair_is_lost(f, server) && !(is_halted && f->cluster->plan == 0);
+}
+
 /* 'now': the present source, if it is of this cluster. FSM_SERVER_NONE: no server can send at the moment. */
 static uint8_t choose_server(const struct work *f, const char *declared, uint8_t now)
 {
@@ -98,10 +108,9 @@ static uint8_t choose_server(const struct work *f, const char *declared, uint8_t
     uint8_t named = text_equal(declared, FSM_SOURCE_MASTER) ? from->master : fsm_server_find(from, declared);
     fsm_set ackers = fsm_reign_awaited(from, fsm_reign_current(from));
     if (ackers == 0 && from->durability != DURABILITY_LOSSLESS && named == FSM_SERVER_NONE) named = from->master;
-    bool stays = named == now && is_in_service(f, now) && (now == from->master || !repair_is_lost(f, now));
-    if (stays || can_send(f, named)) return named;
+    if ((named == now && keeps_sending(f, now)) || can_send(f, named)) return named;
     if (named == from->master) return FSM_SERVER_NONE;
-    if (fsm_set_has(ackers, now) && is_in_service(f, now) && !repair_is_lost(f, now)) return now;
+    if (fsm_set_has(ackers, now) && keeps_sending(f, now)) return now;
     if (fsm_set_has(ackers, from->backup) && can_send(f, from->backup)) return from->backup;
     for (uint8_t i = 0; i < from->servers_n; i++) {
         if (fsm_set_has(ackers, i) && can_send(f, i)) return i;
@@ -174,26 +183,57 @@ static bool may_refetch(const struct choosing *c)
            (ring_part(state, lost, c->link->received, its) && position_contains(c->w->cluster->flavour, known, its));
 }
 
+static bool is_drained(const struct choosing *c)
+{
+    char executed[FSM_GTID_SIZE];
+    ring_executed(c->w->cluster, c->master, executed);
+    return c->link == NULL || position_contains(c->w->cluster->flavour, executed, c->link->received);
+}
+
+static const char *find_lost(const struct choosing *c)
+{
+    const struct fsm_state *state = c->w->in->state;
+    ring_set upstream = ring_upstream(state, c->w->in->cluster);
+    const struct fsm_cluster *from = fsm_cluster_find(state, c->channel->spec.from);
+    for (uint8_t i = 0; fsm_cluster_feeds(from) && i < FSM_CLUSTERS_MAX; i++) {
+        if (ring_has(upstream, i)) from = &state->clusters[i];
+    }
+    return from->name;
+}
+
+/* True while the link must stay as it is, because its relay log has the last copy of a lost cluster's updates. MariaDB
+ * discards that log when a thread starts while both are stopped, and an applier may stop at any transaction. So there
+ * even the receiver runs until all is executed. */
+static bool keeps_last_copy(struct choosing *c)
+{
+    const struct view_channel *link = c->link;
+    bool is_mariadb = c->w->cluster->flavour == FLAVOUR_MARIADB;
+    if (c->choice->may_refetch || is_drained(c)) return false;
+    if (link->applier || (!is_mariadb && link->sql_errno == 0)) return is_mariadb && link->io != VIEW_IO_NO;
+    text_addf(&c->problem, "its relay log on %s has the last copy of updates of %s, and its applier is stopped (error "
+                           "%u): ", work_name(c->w, c->w->cluster->master), find_lost(c), link->sql_errno);
+    if (is_mariadb && link->io == VIEW_IO_NO) {
+        text_add(&c->problem, "do not start it, which would discard that log; save the log with mariadb-binlog, then");
+    } else {
+        text_addf(&c->problem, "remove the cause (docs/channels.md, \"Conflicts\") and start the applier of '%s'; do "
+                               "not stop its receiver. To give those updates up:", link->name);
+    }
+    text_addf(&c->problem, " regent channel heal %s --accept-loss", find_lost(c));
+    return is_mariadb && link->io != VIEW_IO_NO;
+}
+
 /* False while the relay log has to be executed first. */
 static bool can_point(struct choosing *c)
 {
     const struct view_channel *link = c->link;
-    char executed[FSM_GTID_SIZE];
     if (c->w->cluster->flavour == FLAVOUR_MARIADB && !c->master->ring.ignores_duplicates) {
         text_addf(&c->problem, "gtid_ignore_duplicates is off on %s: see regent channel check",
                   work_name(c->w, c->w->cluster->master));
         return false;
     }
-    ring_executed(c->w->cluster, c->master, executed);
-    if (link == NULL || link->io != VIEW_IO_NO || position_contains(c->w->cluster->flavour, executed, link->received)) {
-        return true;
-    }
+    if (is_drained(c) || link->io != VIEW_IO_NO) return true;
     if (link->applier) return false;
-    if (c->choice->may_refetch || (c->w->cluster->flavour != FLAVOUR_MARIADB && link->sql_errno == 0)) return true;
-    text_addf(&c->problem,
-              "its relay log has updates of a lost cluster that no survivor has executed, and its applier is "
-              "stopped: save them from there, then regent channel heal CLUSTER --accept-loss");
-    return false;
+    return c->choice->may_refetch || (c->w->cluster->flavour != FLAVOUR_MARIADB && link->sql_errno == 0);
 }
 
 static bool is_at(const struct choosing *c)
@@ -230,6 +270,10 @@ static const char *judge(struct choosing *c)
     const struct fsm_source *now = &c->channel->source;
     bool is_receiving = c->link != NULL && c->link->io != VIEW_IO_NO;
     if (c->channel->is_leaving) return FSM_CHANNEL_REMOVED;
+    if (keeps_last_copy(c)) {
+        c->choice->cluster = c->choice->server = RING_NONE;
+        return NULL;
+    }
     if (c->choice->cluster == RING_NONE) return now->server_id != 0 || is_receiving ? "no-source" : NULL;
     const struct fsm_cluster *from = &state->clusters[c->choice->cluster];
     bool is_same = text_equal(now->cluster, from->name) && now->server_id == from->servers[c->choice->server].server_id;

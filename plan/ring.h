@@ -50,7 +50,7 @@ struct link_choice {
     const char *verdict;        /* Why that differs from what is; NULL: it does not, or nothing can be done. */
     bool may_refetch;           /* Its relay log may be discarded. */
     char until[FSM_GTID_SIZE];  /* It only catches up, to there; empty: it stays. */
-    char problem[FSM_TEXT_SIZE * 2]; /* What keeps it from its route, and what to do; empty: nothing. */
+    char problem[FSM_TEXT_SIZE * 3]; /* What keeps it from its route, and what to do; empty: nothing. */
 };
 
 /* For a channel of w's cluster. */

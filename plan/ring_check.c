@@ -278,6 +278,8 @@ void ring_check(const struct plan_input *in, void (*each)(void *arg, const struc
     const struct work w = {.in = in, .cluster = &in->state->clusters[in->cluster]};
     struct checking c = {.w = &w, .each = each, .arg = arg};
     c.others = ring_around(in->state, in->cluster) & ~RING_BIT(in->cluster);
+    /* Channels can be declared around a cluster that is lost. */
+    if (w.cluster->ring.absence == ABSENCE_LOST && ring_master(&w, in->cluster) == NULL) return;
     for (c.server = 0; c.server < w.cluster->servers_n; c.server++) {
         if (w.cluster->servers[c.server].state != SERVER_MEMBER) continue;
         c.facts = facts_of(&c, in->cluster, c.server);

@@ -58,6 +58,7 @@ static void add_steps(const struct work *w, uint64_t unsent_n, bool discards, st
     if (unsent_n == 0) text_addf(t, "%s has no transaction that it had not sent\n", name);
     else text_addf(t, "%s has %" PRIu64 " transactions that it had not sent: they are %s\n", name, unsent_n,
                    discards ? "saved, and undone on its servers" : "merged");
+    if (discards) text_addf(t, "%s is closed first; if they cannot be undone, it stays closed and out\n", name);
     text_addf(t, "%s fetches what it has missed\nits readers return to it\nit opens for writes\n", name);
 }
 
@@ -102,7 +103,7 @@ enum fsm_code ring_operator_return(const struct plan_input *in, enum fsm_policy 
     }
     if (master == NULL) {
         return REFUSE(t, FSM_UNSAFE, "its master %s cannot be read: start it; if it is gone for good, regent failover "
-                                     "%s first", work_name(&w, w.cluster->master), name);
+                                     "%s first, which opens the new master", work_name(&w, w.cluster->master), name);
     }
     const char *problem = ring_sent(&w, master->binlog, kept);
     if (problem != NULL) return REFUSE(t, FSM_UNSAFE, "what %s had sent is not known: %s", name, problem);

@@ -33,8 +33,8 @@ static void add_start(const struct work *w, const struct view_channel *link, str
 static const char *judge_link(const struct work *w, const struct view_channel *link, struct text *t)
 {
     if (link->sql_errno != 0) {
-        text_addf(t, "its applier has stopped with error %u (%s); Regent skips no transaction: remove the cause, then ",
-                  link->sql_errno, link->error);
+        text_addf(t, "its applier has stopped with error %u (%s); Regent skips no transaction: remove the cause "
+                     "(docs/channels.md, \"Conflicts\"), then ", link->sql_errno, link->error);
         add_start(w, link, t);
         return "broken";
     }
@@ -85,6 +85,10 @@ static const char *judge(const struct work *w, const struct fsm_channel *channel
         return "waiting";
     }
     if (link == NULL || channel->source.server_id == 0) return judge_cut(w, channel, t);
+    if (!fsm_cluster_feeds(fsm_cluster_find(w->in->state, channel->source.cluster))) {
+        text_addf(t, "it executes what it has received from %s", channel->source.cluster);
+        return "waiting";
+    }
     const char *trouble = judge_link(w, link, t);
     if (trouble != NULL || text_equal(channel->source.cluster, channel->spec.from)) return trouble;
     text_addf(t, "it reads %s, because %s is out of the ring", channel->source.cluster, channel->spec.from);
@@ -118,6 +122,18 @@ bool ring_report(const struct plan_input *in, struct text *t)
     return true;
 }
 
+/* For a source that cannot send yet, such as the acker of a returning cluster. False: the channel has no route. */
+static bool expect_source(const struct work *w, uint8_t channel, struct link_choice *choice)
+{
+    struct ring_routes routes;
+    ring_route(w->in->state, &routes);
+    choice->cluster = routes.feeders[w->in->cluster][channel];
+    if (choice->cluster == RING_NONE) return false;
+    const struct fsm_cluster *from = &w->in->state->clusters[choice->cluster];
+    choice->server = from->backup != FSM_SERVER_NONE ? from->backup : from->master;
+    return true;
+}
+
 void ring_preview(const struct plan_input *in, void (*each)(void *arg, const struct verb *, const struct view_facts *),
                   void *arg)
 {
@@ -131,7 +147,7 @@ void ring_preview(const struct plan_input *in, void (*each)(void *arg, const str
         if (choice.verdict == NULL) continue;
         ring_link_name(channel->spec.name, verb.link);
         if (ring_link(master, channel) != NULL) each(arg, &verb, master);
-        if (choice.cluster == RING_NONE) continue;
+        if (choice.cluster == RING_NONE && !expect_source(&w, i, &choice)) continue;
         verb.kind = VERB_LINK;
         ring_source(&w, &verb, choice.cluster, choice.server);
         (void)TEXT_COPY(verb.until, choice.until);

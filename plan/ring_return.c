@@ -87,7 +87,9 @@ static void add_lost(const struct work *w, struct text *t)
     else if (master->read_only) text_add(t, "its master answers again, and stays closed until: ");
     else text_add(t, "its master answers again and takes writes, which no other cluster gets, until: ");
     text_addf(t, "regent channel return %s", w->cluster->name);
-    if (discard != NULL && discard->token > w->cluster->ring.since) text_addf(t, "; %s", discard->reason);
+    if (discard != NULL && discard->token > w->cluster->ring.since) {
+        text_addf(t, " --policy merge, or rebuild it; %s", discard->reason);
+    }
 }
 
 void ring_add_return(const struct work *w, struct text *t)

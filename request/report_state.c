@@ -7,6 +7,7 @@
 #include <inttypes.h>
 #include <string.h>
 
+#include "fsm/channel.h"
 #include "fsm/kind.h"
 #include "plan/advice.h"
 #include "plan/channels.h"
@@ -468,6 +469,14 @@ static void find_units(const struct fsm_cluster *cluster, struct findings *f)
     if (unit_unconfirmed(cluster) != 0 && f->n++ == 0) unit_add_advice(cluster, f->text);
 }
 
+/* A setting that a restart has lost would show only after the next failover. */
+static void add_ring_finding(void *arg, const struct ring_finding *finding)
+{
+    struct findings *f = arg;
+    if (finding->level != RING_REFUSAL || text_equal(finding->point, "unread") || f->n++ > 0) return;
+    text_addf(f->text, "%s: %s; regent channel check has the repair", finding->server, finding->why);
+}
+
 static void find_channels(const struct report_cluster *c, struct findings *f)
 {
     for (uint8_t i = 0; c->input != NULL && i < c->cluster->channels_n; i++) {
@@ -476,6 +485,7 @@ static void find_channels(const struct report_cluster *c, struct findings *f)
         if (report.is_well || f->n++ > 0) continue;
         text_addf(f->text, "channel %s: %s: %s", c->cluster->channels[i].spec.name, report.state, report.problem);
     }
+    if (c->input != NULL && fsm_cluster_is_linked(c->state, c->cluster)) ring_check(c->input, add_ring_finding, f);
 }
 
 static bool verdict_is_good(const struct report_cluster *c)

@@ -86,7 +86,7 @@ def _renamed(match):
 
 # Tests are written in MariaDB's words. From which version on, what, into what.
 _WORDS = [
-    ((8, 0, 0), r"^(CHANGE MASTER|START SLAVE|STOP SLAVE) ('\w+')(.*)", r"\1\3 FOR CHANNEL \2"),
+    ((8, 0, 0), r"^(CHANGE MASTER|START SLAVE|STOP SLAVE) ('[\w-]+')(.*)", r"\1\3 FOR CHANNEL \2"),
     ((8, 0, 0), r"^SET GLOBAL (replicate_\w+_db) *= *'(\w*)'", r"CHANGE REPLICATION FILTER \1 = (\2)"),
     ((8, 0, 22), r"\b(START|STOP|RESET|SHOW) SLAVE\b", _renamed),
     ((8, 0, 23), r"\bCHANGE MASTER\b", "CHANGE REPLICATION SOURCE"),

@@ -76,43 +76,6 @@ enum verb_next script_cut(struct script *s)
     return !is_drained(s, link) && may_apply && is_patient ? await_drain(s, link) : finish(s, link);
 }
 
-/* --- LINK --- */
-
-static enum verb_next judge_link(struct script *s, const struct view_channel *link)
-{
-    const char *until = s->run->verb.until;
-
-    if (link == NULL) return script_fail(s, "its link was dropped meanwhile");
-    if (until[0] != '\0' && script_contains(s, executed_of(s), until)) return finish(s, link);
-    if (link->sql_errno != 0)
-        return script_fail(s, "the applier stopped with error %u: %s", link->sql_errno, link->error);
-    if (link->io == VIEW_IO_YES || (link->io == VIEW_IO_NO && link->io_errno == 0 && until[0] != '\0')) {
-        return finish(s, link);
-    }
-    if (link->io_errno == 0) return script_poll(s, "the receiver to connect");
-    s->run->outcome.refused = passing_source_refuses(link->io_errno);
-    return script_fail(s, "the receiver has error %u: %s", link->io_errno, link->error);
-}
-
-enum verb_next script_link(struct script *s)
-{
-    const struct verb *verb = &s->run->verb;
-    const struct view_channel *link = view_find_link(s->facts, verb->link);
-
-    if ((s->run->stage & STAGE_SENT) != 0) return judge_link(s, link);
-    /* A6: the flag acts on all receivers of a server, so it would acknowledge for the other cluster. */
-    if (s->facts->replica_enabled) return script_fail(s, "its semi-sync replica flag is on");
-    if (verb->is_async && s->facts->source_enabled && script_once(s, STAGE_NO_SOURCE))
-        return script_stop_being_source(s);
-    if (link != NULL && link->io != VIEW_IO_NO) return stop_receiver(s, link);
-    if (link != NULL && !verb->may_refetch && !is_drained(s, link)) return await_drain(s, link);
-    s->run->stage |= STAGE_SENT;
-    s->run->secret = true;
-    script_block(s);
-    s->dialect->point_link(s, link);
-    return script_send(s);
-}
-
 /* --- UNLINK --- */
 
 /* The applier of a former master waits for an acknowledgement that never comes, and cannot be stopped then. No client
@@ -154,4 +117,57 @@ enum verb_next script_unlink(struct script *s)
     if (link == NULL) return finish(s, NULL);
     if (link->io != VIEW_IO_NO) return stop_receiver(s, link);
     return verb->may_refetch || is_drained(s, link) ? drop_link(s, link) : await_drain(s, link);
+}
+
+/* --- LINK --- */
+
+static enum verb_next judge_link(struct script *s, const struct view_channel *link)
+{
+    const char *until = s->run->verb.until;
+
+    if (link == NULL) return script_fail(s, "its link was dropped meanwhile");
+    if (until[0] != '\0' && script_contains(s, executed_of(s), until)) return finish(s, link);
+    if (link->sql_errno != 0)
+        return script_fail(s, "the applier stopped with error %u: %s", link->sql_errno, link->error);
+    if (link->io == VIEW_IO_YES || (link->io == VIEW_IO_NO && link->io_errno == 0 && until[0] != '\0')) {
+        return finish(s, link);
+    }
+    if (link->io_errno == 0) return script_poll(s, "the receiver to connect");
+    s->run->outcome.refused = passing_source_refuses(link->io_errno);
+    return script_fail(s, "the receiver has error %u: %s", link->io_errno, link->error);
+}
+
+/* MariaDB refuses two links with the same address, even if one is cut. That one is made again when it is needed. */
+static const struct view_channel *find_cut_twin(const struct script *s, const struct view_channel *link)
+{
+    const struct verb *verb = &s->run->verb;
+
+    for (uint8_t i = 0; i < s->facts->outside_n; i++) {
+        const struct view_channel *other = &s->facts->channels[s->facts->channels_n + i];
+        bool is_twin = other->source_port == verb->source_port && text_equal(other->source_host, verb->source_host);
+        if (other == link || !is_twin || !view_is_link(other)) continue;
+        if (other->io == VIEW_IO_NO && is_drained(s, other)) return other;
+    }
+    return NULL;
+}
+
+enum verb_next script_link(struct script *s)
+{
+    const struct verb *verb = &s->run->verb;
+    const struct view_channel *link = view_find_link(s->facts, verb->link);
+
+    if ((s->run->stage & STAGE_SENT) != 0) return judge_link(s, link);
+    /* A6: the flag acts on all receivers of a server, so it would acknowledge for the other cluster. */
+    if (s->facts->replica_enabled) return script_fail(s, "its semi-sync replica flag is on");
+    if (verb->is_async && s->facts->source_enabled && script_once(s, STAGE_NO_SOURCE))
+        return script_stop_being_source(s);
+    if (link != NULL && link->io != VIEW_IO_NO) return stop_receiver(s, link);
+    if (link != NULL && !verb->may_refetch && !is_drained(s, link)) return await_drain(s, link);
+    const struct view_channel *twin = find_cut_twin(s, link);
+    if (twin != NULL) return drop_link(s, twin);
+    s->run->stage |= STAGE_SENT;
+    s->run->secret = true;
+    script_block(s);
+    s->dialect->point_link(s, link);
+    return script_send(s);
 }

@@ -204,6 +204,35 @@ def test_a_promoted_server_first_fetches_what_its_master_sent_to_the_ring(scene)
 
 
 @pytest.mark.only_in_full
+def test_the_last_copy_behind_a_stopped_applier_is_kept_and_the_lost_cluster_given_up(scene):
+    ring = running(scene)
+    for server in ring["west"].servers:
+        server.force(f"INSERT INTO {TABLE} VALUES ('both', 1, 0)", logged=False)
+    ring["east"].master.sql(f"INSERT INTO {TABLE} VALUES ('both', 1, 1)")
+    rows = ring.burst("east", 5)
+    ring.wait_states({"east-west": "broken"})
+    ring.write(6, ["east"])  # Then west has received the rows.
+    ring.kill("east")
+    status = ring.wait_states({"east": "lost", "east-west": "blocked"})
+    assert "heal east --accept-loss" in status["east-west"]["problem"]
+    ring.write(20, SURVIVORS)
+
+    for server in ring["west"].servers:
+        server.force(f"DELETE FROM {TABLE} WHERE owner = 'both'", logged=False)
+    on_link(ring, "east-west", "START", "SQL_THREAD")
+    ring.wait_states(HEALED)
+    assert rows <= ring.check(SURVIVORS)
+
+    ring.regent("channel", "add", ring.file([("north", "west")]))
+    for words in (("channel", "remove", "east-west"), ("channel", "remove", "north-east")):
+        ring.regent(*words)
+    assert set(ring.status()) == {"east", "west", "north", "west-north", "north-west"}
+    assert links_of(ring["west"].master) == ["regent-north-west"]
+    ring.write(6, SURVIVORS)
+    ring.check(SURVIVORS)
+
+
+@pytest.mark.only_in_full
 def test_with_ask_the_ring_stays_open_until_an_operator_heals_it(scene):
     ring = running(scene, on_cluster_lost="ask")
     ring.kill("east")
@@ -279,13 +308,27 @@ def test_check_names_each_fault_with_the_line_that_repairs_it(scene):
     assert "advice" in ring.regent("channel", "apply", shown)[1]
     assert ring.status()["east-west"]["source_server"] == "east1"
 
-    west.master.sql(f"INSERT INTO {TABLE} VALUES ('both', 1, 0)", logged=False)
-    east.master.sql(f"INSERT INTO {TABLE} VALUES ('both', 1, 1)")
-    problem = ring.wait_states({"east-west": "broken"})["east-west"]["problem"]
-    assert "1062" in problem and ring.group.status_now("west")["state"] == "degraded"
-    west.master.sql(f"DELETE FROM {TABLE}", logged=False)
-    west.master.type(re.search(r"then (START .*) on west1", problem)[1])
-    assert ring.wait_equal() == {("both", 1, 1)}
+    hold_back(ring, "east-west", "west-east")
+    for n, cluster in enumerate((east, west)):
+        cluster.master.sql(f"INSERT INTO {TABLE} VALUES ('both', 1, {n})")
+    for channel in ("east-west", "west-east"):
+        on_link(ring, channel, "START")
+    status = ring.wait_states({"east-west": "broken", "west-east": "broken"})
+    assert ring.group.status_now("west")["state"] == "degraded"
+    for cluster, channel in ((east, "west-east"), (west, "east-west")):  # As docs/channels.md says.
+        cluster.master.sql("SET GLOBAL slave_exec_mode = 'IDEMPOTENT'")
+        cluster.master.type(re.search(r"1062.*then (START .*) on", status[channel]["problem"], re.S)[1])
+    wait_for("none is behind", 20, lambda: {c.get("behind", 0) for c in ring.status().values()} == {0})
+    east.master.sql(f"DELETE FROM {TABLE}", f"INSERT INTO {TABLE} VALUES ('both', 1, 7)")
+    assert ring.wait_equal() == {("both", 1, 7)}
+    ring.wait_whole()
+
+    west.backup.sql("STOP SLAVE SQL_THREAD")
+    assert "no server of west can send" in ring.wait_states({"west-east": "blocked"})["west-east"]["problem"]
+    west.backup.sql("START SLAVE")
+    if scene.flavour == "mariadb":
+        west.backup.sql("SET GLOBAL gtid_domain_id = 9")
+        ring.group.wait_cluster(lambda c: "west2: it has gtid_domain_id 9" in c["text"], "status warns", name="west")
 
     ring.regent("channel", "remove", "east-west")
     assert links_of(west.master) == [] and "east-west" not in ring.status()
