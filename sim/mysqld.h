@@ -47,7 +47,7 @@ struct mysqld_options {
     uint32_t max_connections;
     /* The host: */
     bool stops_by_kill; /* Its unit has KillSignal=SIGKILL. */
-    bool has_foreign;   /* It shows an idle channel from outside of its cluster, which no statement may touch. */
+    bool has_foreign;   /* It shows an idle channel from outside, of which only the receiver may be restarted. */
     uint32_t fsync_us, fsync_jitter_us, statement_us, boot_ms;
 };
 

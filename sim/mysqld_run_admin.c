@@ -120,7 +120,13 @@ static enum outcome check_channel(struct session *s, bool *is_fine)
 enum outcome perform_threads(struct session *s, enum op op, unsigned threads)
 {
     struct frame *f = &s->frame;
+    const struct value *name = &f->stack[f->depth - 1];
     bool is_fine;
+    /* The one exception: its receiver is restarted together with the cluster's (mysql/verbs/outside.c). */
+    if (s->m->file.has_foreign && threads == THREAD_IO && name->kind != VALUE_NULL && name->text[0] != '\0') {
+        f->depth--;
+        return next(s);
+    }
     enum outcome outcome = check_channel(s, &is_fine);
     if (!is_fine) return outcome;
     int64_t us = op == OP_STOP ? work_us(s->m, 300, 3000) : work_us(s->m, 500, 3000) + 2 * fsync_us(s->m);

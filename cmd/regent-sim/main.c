@@ -27,7 +27,7 @@ static const char usage[] =
     "  --flavour F    all clusters are mariadb, or mysql (default: the seed draws it for each)\n"
     "  --ackers K     commits on MySQL wait for K ackers (default: drawn; with --flavour: 1)\n"
     "  --no-plots     no faults at moments chosen against a rule (--plots: with them, as ever)\n"
-    "  --foreign      each server has a channel from outside; a statement that touches it is a crash\n"
+    "  --foreign      each server has a channel from outside; to change, drop or halt it is a crash\n"
     "  --quiet        no traces of failing seeds\n"
     "  --heal-all     all managers and servers heal, not only a random core of them\n"
     "  --no-live      safety only: not L1, L2 and L3 after the healing (--live: with them, as ever)\n"
