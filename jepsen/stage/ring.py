@@ -126,9 +126,19 @@ class Ring:
     def regent(self, *arguments, check=True):
         return self.group.regent(*arguments, seconds=70, check=check)
 
+    def begin(self, *arguments):
+        """For a change whose end the caller waits for: on a busy machine the command may stop waiting (exit code 4)."""
+        code, out, err = self.regent(*arguments, check=False)
+        if code not in (0, 4):
+            raise Failure(f"regent {' '.join(arguments)}: exit {code}\n{out}{err}")
+
+    def take_back(self, name, policy="merge"):
+        self.begin("channel", "return", name, "--policy", policy)
+        self.wait_states({name: "in"}, 120)
+
     def link(self, arrows=RING, **keys):
         """Ends when each channel has carried a row: MariaDB may refuse a receiver once at the first one."""
-        self.regent("channel", "add", self.file(arrows, **keys))
+        self.begin("channel", "add", self.file(arrows, **keys))
         for source, sink in arrows:
             rows = self.burst(source, 1)
             wait_for(f"{sink} gets a row of {source}", 60, lambda: self.has(sink, rows))

@@ -6,8 +6,8 @@
 A ring of three clusters under their writers loses each of them in turn, and takes it back.
 
     closed_ms   from the event ring.lost until the reader of the lost cluster has executed the first transaction from
-                its new source, as the writer's rows show it
-    backlog_ms  from then on until it has all that this source had at the verdict
+                its new source
+    backlog_ms  from then on until it has all that this source had at that moment
 
 Exit 1 when closed_ms is over its bounds, or the tables differ, or an acknowledged row is lost.
 """

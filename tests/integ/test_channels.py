@@ -90,7 +90,7 @@ def test_a_ring_loses_a_cluster_heals_and_takes_it_back(scene):
     dry = ring.regent("channel", "return", "east", "--policy", "merge", "--dry-run")[1]
     assert "on east1 of east:" in dry and "on west1 of west:" in dry and ring.status()["east"]["state"] == "lost"
     missed = ring.burst("west", 10)
-    ring.regent("channel", "return", "east", "--policy", "merge")
+    ring.take_back("east")
     assert ring.has("east", missed)
     assert rows <= finish(ring)
 
@@ -128,7 +128,7 @@ def test_a_mesh_loses_a_cluster_and_takes_it_back(scene):
     ring.write(9, SURVIVORS)
     assert rows <= ring.check(SURVIVORS)
     ring.restart("east")
-    ring.regent("channel", "return", "east", "--policy", "merge")
+    ring.take_back("east")
     assert rows <= finish(ring)
 
 
@@ -156,7 +156,7 @@ def test_the_spokes_of_a_lost_hub_form_a_ring(scene):
     ring.write(9, SURVIVORS)
     assert rows <= ring.check(SURVIVORS)
     ring.restart("east")
-    ring.regent("channel", "return", "east", "--policy", "merge")
+    ring.take_back("east")
     finish(ring)
 
 
@@ -169,7 +169,7 @@ def test_what_a_cluster_had_not_sent_holds_it_until_an_operator_decides(scene, p
     assert code == 5 and "--policy merge" in said and "--policy discard" in said, said
     assert not ring["east"].writable() and ring.has("east", rows)
 
-    ring.regent("channel", "return", "east", "--policy", policy)
+    ring.take_back("east", policy)
     salvages = json.loads(ring.regent("--json", "salvage", "list")[1])["salvages"]
     if policy == "discard":
         assert min(rows)[0] in ring.regent("salvage", "show", str(salvages[0]["id"]))[1]
