@@ -42,7 +42,10 @@ bool choose_is_errant(const struct work *w, const char *position)
     struct position_authors authors = {0};
     if (c->flavour != FLAVOUR_MARIADB) return errant_is_in(w, position);
     if (reign == NULL || !reign->lossless) return false;
-    for (uint8_t i = 0; i < c->reigns_n; i++) authors.id[authors.n++] = c->servers[c->reigns[i].master].server_id;
+    for (const struct fsm_reign *r = c->reigns; r < c->reigns + c->reigns_n; r++) {
+        /* The candidate of a switchover writes nothing before it is opened. */
+        if (!r->is_prepared) authors.id[authors.n++] = c->servers[r->master].server_id;
+    }
     return position_is_foreign(c->flavour, position, reign->since, &authors);
 }
 
