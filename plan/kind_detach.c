@@ -20,6 +20,8 @@
 
 enum { STEP_MS = 4000, RETRY_MS = 2000 };
 
+static const char lost[] = "acker-lost";
+
 /* The newest plan that may have made 'server' an acker, and so may have changed its account; NULL: none is kept. */
 static const struct fsm_plan *find_attachment(const struct work *w, uint8_t server)
 {
@@ -84,7 +86,7 @@ bool detach_begin(struct work *w)
         struct fsm_cmd_plan_begin *b = work_begin(w, PLAN_DETACH);
         b->from = i;
         b->to = w->cluster->master;
-        (void)TEXT_COPY(b->verdict, fsm_set_has(choose_reached(w), i) ? "acker-surplus" : "acker-lost");
+        (void)TEXT_COPY(b->verdict, fsm_set_has(choose_reached(w), i) ? "acker-surplus" : lost);
         WORK_WHY(w, "%s is to leave the ackers", work_name(w, i));
         return true;
     }
@@ -120,6 +122,14 @@ static bool is_still_needed(const struct work *w)
     return work_outcome(w, w->plan->from, VERB_DETACH) == NULL && ready_n < fsm_reign_current(w->cluster)->k;
 }
 
+/* A new leader may have last read the server before it got its own account. Its predecessor knew better when it began
+ * the plan for a lost acker, and no other plan has run since. */
+static bool may_lock_out(const struct work *w, uint8_t server)
+{
+    bool is_decided = text_equal(w->plan->verdict, lost) && w->in->view->own_users[server][0] != '\0';
+    return is_decided || can_be_locked_out(w, server);
+}
+
 static void ask_to_stop(struct work *w)
 {
     uint8_t server = w->plan->from;
@@ -130,7 +140,7 @@ static void ask_to_stop(struct work *w)
         (void)work_ask(w, server, VERB_DETACH);
         return;
     }
-    struct verb *v = can_be_locked_out(w, server) ? work_ask(w, w->plan->to, VERB_LOCK_OUT) : NULL;
+    struct verb *v = may_lock_out(w, server) ? work_ask(w, w->plan->to, VERB_LOCK_OUT) : NULL;
     if (v == NULL) return;
     (void)TEXT_COPY(v->account, w->in->view->own_users[server]);
     v->k = (uint8_t)(fsm_set_count(fsm_reign_current(w->cluster)->ackers) - 1);

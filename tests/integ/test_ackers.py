@@ -204,6 +204,7 @@ def test_leader_is_lost_at_each_step(stage, fault):
     for kind, words in STEPS:
         stage.write(10)
         stage.wait_whole(master, acker)
+        stage.write(110)  # Two probe periods: a leader locks out only a server that it has read with its own account.
         leader = stage.group.wait_leader()
         follow = Follow(stage.group, prefer=leader)
         stage.group.regent("note", "shop", f"next: {kind}{words}")

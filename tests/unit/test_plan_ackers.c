@@ -116,6 +116,21 @@ static void acker_leaves_when_the_backup_has_the_target(void **state)
     assert_true(reign()->lossless);
 }
 
+/* The next leader's last reading of it is from before it got its own account. */
+static void next_leader_locks_a_lost_acker_out(void **state)
+{
+    (void)state;
+    begin(DURABILITY_LOSSLESS);
+    lose(DB2);
+    world_run(w, 5000);
+    (void)TEXT_COPY(w->view->own_users[DB2], "own");
+    (void)TEXT_COPY(w->view->managers[0].servers[DB2].facts.channels[0].user, "own");
+    (void)run_until(PLAN_DETACH, STEP_REVOKE);
+    world_lead(w, 1);
+    world_tick(w);
+    assert_int_equal(w->verbs[DB1].verb.kind, VERB_LOCK_OUT);
+}
+
 static void only_acker_cannot_be_detached(void **state)
 {
     (void)state;
@@ -213,6 +228,7 @@ int main(void)
         cmocka_unit_test_teardown(next_replica_is_tried_when_one_does_not_attach, teardown),
         cmocka_unit_test_teardown(master_lost_with_its_backup_leaves_the_ackers_alone, teardown),
         cmocka_unit_test_teardown(acker_leaves_when_the_backup_has_the_target, teardown),
+        cmocka_unit_test_teardown(next_leader_locks_a_lost_acker_out, teardown),
         cmocka_unit_test_teardown(only_acker_cannot_be_detached, teardown),
         cmocka_unit_test_teardown(repairs_do_not_delay_the_withdrawal_of_a_proof, teardown),
         cmocka_unit_test_teardown(allow_unfenced_keeps_its_failover, teardown),
