@@ -189,7 +189,8 @@ void peers_run(struct peers *peers, const struct raft_node_status *status)
     dial(peers);
 }
 
-void peers_push(struct peers *peers, const struct fsm_cluster *cluster, const struct view_manager *mine)
+void peers_push(struct peers *peers, const struct fsm_cluster *cluster, const struct view_manager *mine,
+                struct mono as_of)
 {
     if (!peers->out || stream_queued(peers->out) > PEERS_QUEUE_MAX) return;
     struct proto_observation *o = &peers->observation;
@@ -199,7 +200,7 @@ void peers_push(struct peers *peers, const struct fsm_cluster *cluster, const st
     TEXT_COPY(o->manager, peers->name);
     TEXT_COPY(o->cluster, cluster->name);
     o->declaration = cluster->version;
-    o->sent = clock_mono();
+    o->sent = as_of;
     o->servers_n = cluster->servers_n;
     for (uint8_t i = 0; i < cluster->servers_n; i++) {
         TEXT_COPY(o->names[i], cluster->servers[i].name);

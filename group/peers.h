@@ -43,7 +43,8 @@ struct peers *peers_new(struct conn_net *net, const char *self_name, const struc
 /* Follows the leader: connects to it, or drops the connection to another one. Called once a round. */
 void peers_run(struct peers *peers, const struct raft_node_status *status);
 /* Sends this manager's observations of a cluster; nothing happens without a leader or when this one leads. */
-void peers_push(struct peers *peers, const struct fsm_cluster *cluster, const struct view_manager *mine);
+void peers_push(struct peers *peers, const struct fsm_cluster *cluster, const struct view_manager *mine,
+                struct mono as_of);
 /* Reports the digest of this manager's state to the leader. False: nothing was sent. */
 bool peers_send_digest(struct peers *peers, const struct agreement_digest *digest);
 /* The body of a PEERS_FRAME_DIGEST of 'size' bytes. False: it is none, and nothing is filled in. */

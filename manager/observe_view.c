@@ -187,7 +187,7 @@ void observe_push(struct observe *o, struct observe_cluster *cl, struct mono now
     cl->dirty = cl->pushable = false;
     cl->pushed_at = now;
     fill_own_ages(cl, now);
-    o->ports->peers.push(o->ports->ctx, cl->cluster, &cl->view.managers[cl->view.self], cl->servers_n);
+    o->ports->peers.push(o->ports->ctx, cl->cluster, &cl->view.managers[cl->view.self], cl->servers_n, now);
 }
 
 void observe_push_all(struct observe *observe)
@@ -240,6 +240,7 @@ static void take_channels(const struct observe *o, struct observe_cluster *cl, u
 
 void observe_receive(struct observe *observe, const struct proto_observation *report)
 {
+    struct mono now = observe->ports->clock.now(observe->ports->ctx);
     struct observe_cluster *cl = cluster_by_name(observe, report->cluster);
     if (!cl || report->declaration != cl->version || report->servers_n != cl->servers_n) return;
     for (uint8_t i = 0; i < cl->servers_n; i++)
@@ -249,6 +250,6 @@ void observe_receive(struct observe *observe, const struct proto_observation *re
     if (m == cl->view.managers_n || m == cl->view.self) return;
     for (uint8_t i = 0; i < cl->servers_n; i++) take_observation(cl, m, i, &report->servers[i]);
     for (uint8_t i = 0; i < cl->servers_n; i++) take_channels(observe, cl, m, i);
-    cl->arrived[m] = mono_add_ms(observe->ports->clock.now(observe->ports->ctx), -report->late_ms);
+    cl->arrived[m] = mono_add_ms(now, -report->late_ms);
     observe->changed(observe->changed_arg, cl->cluster);
 }

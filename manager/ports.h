@@ -66,8 +66,9 @@ struct port_manager {
 struct ports_peers {
     /* The voting managers, and this one; '*self' is its index. Returns the number of managers. */
     uint8_t (*managers)(void *ctx, struct port_manager *out, uint8_t max, uint8_t *self);
-    /* Pushes this manager's observations of a cluster to the leader (best effort, newest wins). */
-    void (*push)(void *ctx, uint8_t cluster, const struct view_manager *mine, uint8_t servers_n);
+    /* Pushes this manager's observations of a cluster to the leader (best effort, newest wins). Their ages count from
+     * 'as_of': the process may have waited for a processor since then. */
+    void (*push)(void *ctx, uint8_t cluster, const struct view_manager *mine, uint8_t servers_n, struct mono as_of);
 };
 
 struct ports {

@@ -134,11 +134,11 @@ static uint8_t managers(void *ctx, struct port_manager *out, uint8_t max, uint8_
     return (uint8_t)(n + 1);
 }
 
-static void push(void *ctx, uint8_t cluster, const struct view_manager *mine, uint8_t servers_n)
+static void push(void *ctx, uint8_t cluster, const struct view_manager *mine, uint8_t servers_n, struct mono as_of)
 {
     struct shell *s = ctx;
     const struct fsm_cluster *declared = &consensus_state(s->consensus)->clusters[cluster];
-    if (declared->servers_n == servers_n) peers_push(s->peers, declared, mine);
+    if (declared->servers_n == servers_n) peers_push(s->peers, declared, mine, as_of);
 }
 
 void shell_fill_ports(struct shell *s)

@@ -260,9 +260,10 @@ static uint8_t port_managers(void *ctx, struct port_manager *out, uint8_t max, u
     return n;
 }
 
-static void port_push(void *ctx, uint8_t cluster, const struct view_manager *mine, uint8_t servers_n)
+static void port_push(void *ctx, uint8_t cluster, const struct view_manager *mine, uint8_t servers_n,
+                      struct mono as_of)
 {
-    peers_send(ctx, cluster, mine, servers_n);
+    peers_send(ctx, cluster, mine, servers_n, as_of);
 }
 
 static void fill_ports(struct manager *m)

@@ -97,7 +97,8 @@ struct manager *manager_of_loop(struct uv_loop_s *loop);
 
 /* Follows the leader; pushes observations to it; receives those of others. */
 void peers_follow(struct manager *manager);
-void peers_send(struct manager *manager, uint8_t cluster, const struct view_manager *mine, uint8_t servers_n);
+void peers_send(struct manager *manager, uint8_t cluster, const struct view_manager *mine, uint8_t servers_n,
+                struct mono as_of);
 void peers_take(struct incoming *incoming, struct sim_blob *blob);
 
 #endif

@@ -74,7 +74,8 @@ void peers_follow(struct manager *manager)
     dial(m);
 }
 
-void peers_send(struct manager *manager, uint8_t cluster, const struct view_manager *mine, uint8_t servers_n)
+void peers_send(struct manager *manager, uint8_t cluster, const struct view_manager *mine, uint8_t servers_n,
+                struct mono as_of)
 {
     enum { QUEUE_MAX = 64 };
     struct manager *m = manager;
@@ -87,7 +88,7 @@ void peers_send(struct manager *manager, uint8_t cluster, const struct view_mana
     (void)TEXT_COPY(o->manager, m->name);
     (void)TEXT_COPY(o->cluster, declared->name);
     o->declaration = declared->version;
-    o->sent = clock_mono();
+    o->sent = as_of;
     o->servers_n = servers_n;
     for (uint8_t i = 0; i < servers_n; i++) {
         (void)TEXT_COPY(o->names[i], declared->servers[i].name);

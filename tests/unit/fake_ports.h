@@ -31,6 +31,8 @@ struct fake {
     unsigned requests_n;
     int query_rc; /* What query() returns when it is not 0. */
     unsigned drops_n, pushes_n, proposals_n;
+    struct mono pushed_as_of;
+    int64_t query_ms; /* So long the process is held up by each query. */
     struct port_request drops[FAKE_DROPS_MAX];
     bool proposal_open;
     struct fsm_command proposal;
@@ -68,6 +70,7 @@ static inline int fake_propose(void *ctx, const struct fsm_command *command, por
 static inline int fake_query(void *ctx, const struct port_request *request)
 {
     struct fake *f = ctx;
+    f->now = mono_add_ms(f->now, f->query_ms);
     if (f->query_rc != 0) return f->query_rc;
     MUST(f->requests_n < FAKE_REQUESTS_MAX);
     struct fake_request *r = &f->requests[f->requests_n++];
@@ -107,12 +110,14 @@ static inline uint8_t fake_managers(void *ctx, struct port_manager *out, uint8_t
     *self = 0;
     return 3;
 }
-static inline void fake_push(void *ctx, uint8_t cluster, const struct view_manager *mine, uint8_t servers_n)
+static inline void fake_push(void *ctx, uint8_t cluster, const struct view_manager *mine, uint8_t servers_n,
+                             struct mono as_of)
 {
     (void)cluster;
     (void)mine;
     (void)servers_n;
     ((struct fake *)ctx)->pushes_n++;
+    ((struct fake *)ctx)->pushed_as_of = as_of;
 }
 
 /* An enrolled cluster "shop" of epoch 1: db1 master, db2 backup and acker, db3 replica. */

@@ -410,6 +410,20 @@ static void changes_are_pushed_at_once_and_the_rest_once_a_period(void **state)
     assert_int_equal(f->pushes_n, 2);
 }
 
+/* Else a master's reading seems younger than a replica's, and the replica seems ahead of it. */
+static void pushed_ages_count_from_the_time_of_their_round(void **state)
+{
+    (void)state;
+    observe_run(o);
+    for (uint8_t i = 0; i < 3; i++) fake_fail(f, i, PORT_PROBE, FAKE_FULL);
+    struct mono began = f->now = mono_add_ms(f->now, 10000);
+    f->query_ms = 200;
+    observe_push_all(o);
+    observe_run(o);
+    assert_true(mono_before(began, f->now));
+    assert_int_equal(f->pushed_as_of.us, began.us);
+}
+
 static void a_changed_declaration_is_observed_anew(void **state)
 {
     (void)state;
@@ -453,6 +467,7 @@ int main(void)
         T(it_is_known_how_long_an_attempt_took),
         T(reports_that_do_not_fit_are_ignored),
         T(changes_are_pushed_at_once_and_the_rest_once_a_period),
+        T(pushed_ages_count_from_the_time_of_their_round),
         T(a_changed_declaration_is_observed_anew),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
