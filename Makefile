@@ -1,6 +1,6 @@
 # Regent. `make demo` shows it, `make test` proves it; both install what they need (`make deps`).
 #
-#   make            build build/regentd and build/regent
+#   make            build build/regentd, build/regent and build/regent-agent
 #   make SAN=1      the same with ASan, UBSan and invariant checks, in build/asan
 #   make CC=clang   with clang
 #   make V=1        print the commands, not one short line a file
@@ -63,6 +63,7 @@ LIB := $(B)/libregent.a
 
 CLI_OBJS := $(patsubst %.c,$(B)/obj/%.o,$(wildcard cmd/regent/*.c))
 DAEMON_OBJS := $(patsubst %.c,$(B)/obj/%.o,$(wildcard cmd/regentd/*.c))
+AGENT_OBJS := $(patsubst %.c,$(B)/obj/%.o,$(wildcard agent/*.c cmd/regent-agent/*.c))
 UNIT := $(patsubst tests/unit/%.c,$(B)/tests/unit/%,$(wildcard tests/unit/test_*.c))
 TOOLS := $(patsubst tests/tools/%.c,$(B)/tests/tools/%,$(wildcard tests/tools/*.c))
 TOOL_LIBS := $(shell pkg-config --libs libmariadb 2>/dev/null)
@@ -73,7 +74,7 @@ TOOL_LIBS := $(shell pkg-config --libs libmariadb 2>/dev/null)
 .DELETE_ON_ERROR:
 
 all: build
-build: $(B)/regentd $(B)/regent $(B)/regent.1 $(B)/regent-demo.py $(B)/tests/tools/writer
+build: $(B)/regentd $(B)/regent $(B)/regent-agent $(B)/regent.1 $(B)/regent-demo.py $(B)/tests/tools/writer
 lib: $(LIB)
 tools: $(TOOLS)
 
@@ -102,6 +103,10 @@ $(B)/regentd: $(DAEMON_OBJS) $(LIB)
 
 $(B)/regent: $(CLI_OBJS) $(LIB)
 	$(call short,LINK)$(CC) $(ALL_CFLAGS) $(LDFLAGS) -o $@ $(CLI_OBJS) $(LIB) $(LDLIBS)
+
+# It runs on every database host, so it loads only the libraries that it uses.
+$(B)/regent-agent: $(AGENT_OBJS) $(LIB)
+	$(call short,LINK)$(CC) $(ALL_CFLAGS) $(LDFLAGS) -o $@ $(AGENT_OBJS) $(LIB) -Wl,--as-needed $(LDLIBS)
 
 # Where `regent demo` of a build looks for its script.
 $(B)/regent-demo.py:
@@ -189,4 +194,4 @@ include $(wildcard deploy/*.mk tests/*/*.mk sim/*.mk jepsen/*.mk)
 clean:
 	rm -rf build
 
--include $(OBJS:.o=.d) $(CLI_OBJS:.o=.d) $(DAEMON_OBJS:.o=.d) $(UNIT:%=%.d)
+-include $(OBJS:.o=.d) $(CLI_OBJS:.o=.d) $(DAEMON_OBJS:.o=.d) $(AGENT_OBJS:.o=.d) $(UNIT:%=%.d)

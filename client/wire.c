@@ -1,6 +1,6 @@
-/* Sockets of the command line: non-blocking inside, so that a frozen manager cannot hold us longer than the deadline.
- * TLS works on memory buffers, whose content is sent and received by the same calls as plaintext, so there is one place
- * that waits.
+/* Sockets of the command line and the agent: non-blocking inside, so that a frozen manager cannot hold us longer than
+ * the deadline. TLS works on memory buffers, whose content is sent and received by the same calls as plaintext, so
+ * there is one place that waits.
  *
  * Happy path: connect, (shake hands,) send, receive.
  * Failure modes: connection refused (reported at once), host silent (-ETIMEDOUT), peer closes or sends nonsense (wire
@@ -25,7 +25,7 @@
 #include "lib/address.h"
 #include "lib/clock.h"
 
-enum { HOST_SIZE = 256, PIECE = 16384 };
+enum { HOST_SIZE = 256, PIECE = 65536 };
 
 void wire_init(struct wire *w)
 {
@@ -183,9 +183,8 @@ static int go_on(struct wire *w, int rv, struct mono deadline, struct err *e)
     return rv == 0 || rv == -ETIMEDOUT ? rv : err_errno(e, rv, "TLS");
 }
 
-static int shake_hands(struct wire *w, struct mono deadline, struct err *e)
+static int shake_hands(struct wire *w, struct tls_identity *peer, struct mono deadline, struct err *e)
 {
-    struct tls_identity peer;
     int rv = 0;
     while (rv == 0) {
         ERR_clear_error();
@@ -197,18 +196,24 @@ static int shake_hands(struct wire *w, struct mono deadline, struct err *e)
     if (rv == -ECONNRESET)
         return err_set(e, rv, "it ends the connection in the TLS handshake: is it a manager, and does it use TLS?");
     if (rv == 0) rv = flush_tls(w, deadline);
-    return rv != 0 ? rv : tls_peer(w->ssl, &peer, NULL, e) == 0 ? 0 : wire_rejected(e);
+    return rv != 0 ? rv : tls_peer(w->ssl, peer, NULL, e) == 0 ? 0 : wire_rejected(e);
 }
 
 int wire_start_tls(struct wire *w, struct tls *tls, struct mono deadline, struct err *e)
 {
+    struct tls_identity peer;
+    return wire_shake_hands(w, tls_connect_new(tls, FRAME_CLIENT), &peer, deadline, e);
+}
+
+int wire_shake_hands(struct wire *w, SSL *ssl, struct tls_identity *peer, struct mono deadline, struct err *e)
+{
     BIO *in = BIO_new(BIO_s_mem()), *out = BIO_new(BIO_s_mem());
     int rv = 0;
-    w->ssl = tls_connect_new(tls, FRAME_CLIENT);
+    w->ssl = ssl;
     if (w->ssl == NULL || in == NULL || out == NULL) rv = err_errno(e, -ENOMEM, "TLS");
     if (rv == 0) {
         SSL_set_bio(w->ssl, in, out);
-        rv = shake_hands(w, deadline, e);
+        rv = shake_hands(w, peer, deadline, e);
     } else {
         BIO_free(in);
         BIO_free(out);

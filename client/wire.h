@@ -27,6 +27,9 @@ int wire_open_tcp(struct wire *w, const char *address, bool is_local, struct mon
  * CA then; whether it accepts us is seen only with its first bytes (TLS 1.3). On failure the wire is closed;
  * -EKEYREJECTED: a certificate was refused, here or there. */
 int wire_start_tls(struct wire *w, struct tls *tls, struct mono deadline, struct err *e) MUST_CHECK;
+/* The same for any protocol and either side. Takes 'ssl' (NULL: no memory) over, and fills '*peer'. */
+int wire_shake_hands(struct wire *w, SSL *ssl, struct tls_identity *peer, struct mono deadline,
+                     struct err *e) MUST_CHECK;
 
 /* Gives 'e' (may be NULL) the code that says "because of certificates": -EACCES may also be a socket's. Returns it. */
 int wire_rejected(struct err *e);

@@ -10,10 +10,6 @@
 #include "lib/suggest.h"
 #include "lib/yaml.h"
 
-static const char *const log_levels[] = {"err", "warn", "info", "debug"};
-
-static const struct schema_type type_log_level = {
-    .kind = SCHEMA_WORD, .choices = log_levels, .choices_n = ARRAY_LEN(log_levels)};
 static const struct schema_type type_heartbeat = {.kind = SCHEMA_DURATION, .min_ms = 10, .max_ms = 10000};
 static const struct schema_type type_election = {.kind = SCHEMA_DURATION, .min_ms = 50, .max_ms = 60000};
 
@@ -28,7 +24,7 @@ static const struct schema_type type_election = {.kind = SCHEMA_DURATION, .min_m
     X("tls", "cert", config_type_path, tls.cert, "")                                                                  \
     X("tls", "key", config_type_path, tls.key, "")                                                                    \
     X("tls", "crl", config_type_path, tls.crl, "")                                                                    \
-    X("log", "level", type_log_level, log_level, "info")                                                              \
+    X("log", "level", config_type_log_level, log_level, "info")                                                       \
     X("log", "journal", config_type_bool, log_journal, "false")                                                       \
     X("raft", "heartbeat", type_heartbeat, heartbeat_ms, "100ms")                                                     \
     X("raft", "election", type_election, election_ms, "500ms")

@@ -70,6 +70,10 @@ const struct schema_type config_type_socket = {
 };
 const struct schema_type config_type_bool = {.kind = SCHEMA_BOOL};
 
+static const char *const log_levels[] = {"err", "warn", "info", "debug"};
+const struct schema_type config_type_log_level = {
+    .kind = SCHEMA_WORD, .choices = log_levels, .choices_n = ARRAY_LEN(log_levels)};
+
 int config_split_address(const char *address, char *host, size_t host_size, uint16_t *port)
 {
     return address_split(address, host, host_size, port);

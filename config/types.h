@@ -13,6 +13,7 @@ extern const struct schema_type config_type_address;
 extern const struct schema_type config_type_path;
 extern const struct schema_type config_type_socket;
 extern const struct schema_type config_type_bool;
+extern const struct schema_type config_type_log_level;
 
 /* True when both name the same host and port as far as the text shows (no resolver is asked). Both are valid. */
 bool config_address_equal(const char *a, const char *b);

@@ -60,7 +60,7 @@ static enum fsm_code server_state_check(struct fsm_apply *a, const struct fsm_cl
     if (c->state == SERVER_QUARANTINED && c->reason[0] == '\0') {
         return FSM_REFUSE(a, FSM_INVALID, "a quarantine needs a reason");
     }
-    return FSM_OK;
+    return c->state == SERVER_QUARANTINED ? FSM_OK : fsm_job_check_release(a, &cluster->servers[server]);
 }
 
 enum fsm_code fsm_apply_server_state(struct fsm_apply *a)
@@ -152,6 +152,7 @@ static enum fsm_code dispatch(struct fsm_apply *a)
     case CMD_SERVER_CHANGE: return fsm_apply_server_change(a);
     case CMD_MAINTENANCE: return fsm_apply_maintenance(a);
     case CMD_ACK: return fsm_apply_ack(a);
+    case CMD_JOB: return fsm_apply_job(a);
     case CMD_CHANNELS: return fsm_apply_channels(a);
     case CMD_RING: return fsm_apply_ring(a);
     case CMD_PLAN_BEGIN: return fsm_apply_plan_begin(a);

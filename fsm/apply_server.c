@@ -79,6 +79,7 @@ static enum fsm_code take_rebuilt(const struct change *x)
     if (x->server == x->cluster->master) {
         return FSM_REFUSE(x->a, FSM_UNSAFE, "%s is the master: fail over first", x->s->name);
     }
+    if (fsm_job_check_release(x->a, x->s) != FSM_OK) return FSM_UNSAFE;
     for (uint8_t i = 0; i < x->cluster->servers_n; i++) {
         if (i == x->server || x->cluster->servers[i].server_id != x->c->server_id) continue;
         return FSM_REFUSE(x->a, FSM_UNSAFE, "%s has the server_id of %s, whose transactions it would skip: give it one "

@@ -62,6 +62,7 @@ enum fsm_command_kind {
     CMD_ACK = 22,            /* An operator releases the brake after too many failovers. Since version 2. */
     CMD_CHANNELS = 23,       /* Declares channels between clusters, or changes them. Since version 2. */
     CMD_RING = 24,           /* A cluster leaves its ring or returns; a channel is removed. Since version 2. */
+    CMD_JOB = 25,            /* Begins, advances or ends the job of a server's agent. Since version 2. */
 };
 
 struct fsm_cluster_spec { /* The content of a cluster file. */
@@ -130,6 +131,26 @@ struct fsm_cmd_maintenance {
     char reason[FSM_REASON_SIZE];  /* ON, OFF */
     uint64_t counted;              /* ON, COUNT: cluster->counted, */
     uint64_t passed_ms;            /* and how long the proposer has known it, by its monotonic clock. */
+};
+
+/* CONFIRM: the agent has read the server's unit, as an operator does for CLUSTER_CONFIRM. */
+#define FSM_JOB_ACTS(X) X(BEGIN, begin) X(ADVANCE, advance) X(END, end) X(CONFIRM, confirm)
+#define FSM_ENUM_ITEM_fsm_job_act(id, text) JOB_ACT_##id,
+FSM_ENUM(fsm_job_act, FSM_JOB_ACTS);
+
+/* The fields mean what they do in struct fsm_job. Result value: the job's id. */
+struct fsm_cmd_job {
+    char cluster[FSM_NAME_SIZE];
+    char server[FSM_NAME_SIZE];
+    enum fsm_job_act act;
+    uint64_t token;            /* The server's job must still have it, else STALE. */
+    enum fsm_job_kind kind;    /* BEGIN */
+    enum fsm_job_step step;    /* ADVANCE */
+    enum fsm_plan_state state; /* END */
+    uint32_t flags, server_id, delay_s;
+    char peer[FSM_NAME_SIZE];
+    char backup[FSM_NAME_SIZE];
+    char text[FSM_TEXT_SIZE];
 };
 
 /* Result value: 1 when the brake was set. */
@@ -327,6 +348,7 @@ struct fsm_command {
         struct fsm_cmd_server_change server_change;
         struct fsm_cmd_maintenance maintenance;
         struct fsm_cmd_ack ack;
+        struct fsm_cmd_job job;
         struct fsm_cmd_channels channels;
         struct fsm_cmd_ring ring;
         struct fsm_cmd_plan_begin plan_begin;

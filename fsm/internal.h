@@ -116,6 +116,10 @@ void fsm_brake_count(struct fsm_apply *a, struct fsm_cluster *cluster);
 /* CLUSTER_PAUSE of a cluster that is in maintenance. */
 enum fsm_code fsm_maintenance_pause(struct fsm_apply *a, struct fsm_cluster *cluster);
 
+/* --- jobs of agents (job.c) --- */
+/* Refuses to make a member of a server whose data is being replaced (S8). */
+enum fsm_code fsm_job_check_release(struct fsm_apply *a, const struct fsm_server *server);
+
 /* --- channels between clusters (channel.c, ring.c) --- */
 /* Refuses a PLAN_BEGIN that would open a cluster before it is back in its ring. */
 enum fsm_code fsm_ring_check(struct fsm_apply *a, const struct fsm_cluster *cluster);
@@ -153,6 +157,7 @@ enum fsm_code fsm_apply_server_state(struct fsm_apply *a);
 enum fsm_code fsm_apply_server_change(struct fsm_apply *a);
 enum fsm_code fsm_apply_maintenance(struct fsm_apply *a);
 enum fsm_code fsm_apply_ack(struct fsm_apply *a);
+enum fsm_code fsm_apply_job(struct fsm_apply *a);
 enum fsm_code fsm_apply_channels(struct fsm_apply *a);
 enum fsm_code fsm_apply_ring(struct fsm_apply *a);
 enum fsm_code fsm_apply_plan_begin(struct fsm_apply *a);

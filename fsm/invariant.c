@@ -2,6 +2,7 @@
 #include <string.h>
 
 #include "fsm/apply.h"
+#include "fsm/job.h"
 #include "fsm/kind_parts.h"
 #include "fsm/salvage.h"
 #include "fsm/version.h"
@@ -27,6 +28,8 @@ static const char *check_server(const struct fsm_cluster *cluster, uint8_t i)
     HOLDS(s->leaving <= FSM_LEAVE_ALL && (s->leaving == 0 || i != cluster->master), "only a replica is being removed");
     HOLDS(s->window.phase != WINDOW_ON || s->maintenance, "a server whose window is on is left alone (S7)");
     HOLDS((s->stray_ackers & ~(fsm_set_all(cluster) & ~FSM_BIT(i))) == 0, "stray ackers are other servers");
+    HOLDS(IS_TEXT(s->job.peer) && IS_TEXT(s->job.backup) && IS_TEXT(s->job.text), "a job's texts end");
+    HOLDS(!fsm_job_holds(&s->job) || s->state != SERVER_MEMBER, "the data of a member is not replaced (S8)");
     HOLDS(fsm_server_find(cluster, s->name) == i, "names of servers are unique");
     return NULL;
 }

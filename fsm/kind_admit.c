@@ -15,7 +15,7 @@ static enum fsm_code check(struct fsm_apply *a, const struct fsm_cluster *cluste
         return FSM_REFUSE(a, FSM_INVALID, "admit: %s is not a new server of %s", fsm_server_name(cluster, c->from),
                           cluster->name);
     }
-    return FSM_OK;
+    return fsm_job_check_release(a, &cluster->servers[c->from]);
 }
 
 static void describe(const struct fsm_cluster *cluster, const struct fsm_plan *plan, struct text *text)

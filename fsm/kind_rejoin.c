@@ -31,6 +31,7 @@ static enum fsm_code check(struct fsm_apply *a, const struct fsm_cluster *cluste
         return FSM_REFUSE(a, FSM_INVALID, "rejoin: %s is not a quarantined server of %s",
                           fsm_server_name(cluster, c->from), cluster->name);
     }
+    if (fsm_job_check_release(a, &cluster->servers[c->from]) != FSM_OK) return FSM_UNSAFE;
     if (fsm_rejoin_is_listed(cluster, c->from, false)) {
         return FSM_REFUSE(a, FSM_UNSAFE, "rejoin: %s belongs to a reign that has not ended",
                           fsm_server_name(cluster, c->from));

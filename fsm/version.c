@@ -27,6 +27,7 @@ uint32_t fsm_kind_needs(uint32_t kind)
     case CMD_SERVER_CHANGE:
     case CMD_MAINTENANCE:
     case CMD_ACK:
+    case CMD_JOB:
     case CMD_CHANNELS:
     case CMD_RING:
     case CMD_SALVAGE:

@@ -9,7 +9,8 @@
 #include "lib/log.h"
 
 static const char *const protocol_names[] = {
-    [FRAME_RAFT] = "raft", [FRAME_PEER] = "peer", [FRAME_CLIENT] = "client"};
+    [FRAME_RAFT] = "raft", [FRAME_PEER] = "peer", [FRAME_CLIENT] = "client", [FRAME_AGENT] = "agent",
+    [FRAME_COPY] = "copy"};
 
 const char *conn_name(const struct conn *conn)
 {

@@ -28,6 +28,7 @@ static const struct alpn {
     {FRAME_PEER, "regent-peer/1", 1u << TLS_MANAGER, "managers only"},
     {FRAME_CLIENT, "regent-client/1", 1u << TLS_OPERATOR | 1u << TLS_MANAGER, "operators and managers only"},
     {FRAME_AGENT, "regent-agent/1", 1u << TLS_AGENT, "agents only"},
+    {FRAME_COPY, "regent-copy/1", 1u << TLS_AGENT, "agents only"},
 };
 
 const char *tls_role_name(enum tls_role role)
@@ -207,10 +208,11 @@ int tls_identity_of(X509 *cert, struct tls_identity *id, struct err *e)
 int tls_may_speak(const struct tls_identity *id, enum frame_protocol protocol, bool has_called, struct err *e)
 {
     const struct alpn *a = alpn_of(protocol);
+    enum tls_role callee = protocol == FRAME_COPY ? TLS_AGENT : TLS_MANAGER;
 
-    if (!has_called && id->role == TLS_MANAGER) return 0;
+    if (!has_called && id->role == callee) return 0;
     if (!has_called)
-        return err_set(e, -EACCES, "it is no manager but %s %s", tls_role_name(id->role), id->name);
+        return err_set(e, -EACCES, "it is no %s but %s %s", tls_role_name(callee), tls_role_name(id->role), id->name);
     if ((a->roles & 1u << id->role) != 0) return 0;
     return err_set(e, -EACCES, "wrong role: %s %s asked for protocol %s, which is for %s", tls_role_name(id->role),
                    id->name, a->name, a->who);

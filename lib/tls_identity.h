@@ -23,8 +23,8 @@ bool tls_name_is_valid(const char *name);
  * role, more than one, a manager without id. */
 int tls_identity_of(X509 *cert, struct tls_identity *id, struct err *e) MUST_CHECK;
 
-/* Checks whether 'id' may use 'protocol'. 'has_called': it is the side that connected; the other is always a manager.
- * Returns 0, or -EACCES with the reason in 'e'. */
+/* Checks whether 'id' may use 'protocol'. 'has_called': it is the side that connected; the other is a manager, or
+ * for a copy an agent. Returns 0, or -EACCES with the reason in 'e'. */
 int tls_may_speak(const struct tls_identity *id, enum frame_protocol protocol, bool has_called,
                   struct err *e) MUST_CHECK;
 

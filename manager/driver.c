@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "lib/base/mark.h"
+#include "plan/jobs.h"
 #include "plan/ring_graph.h"
 
 enum {
@@ -21,6 +22,8 @@ struct driver_cluster {
     struct driver *owner;
     uint8_t cluster;
     bool proposing;
+    bool proposing_job;   /* Jobs have their own proposal, so that no plan waits for one. */
+    struct mono job_held_until;
     uint64_t removals; /* Of the cluster, as last seen. */
     struct mono due_at;
     struct mono held_until; /* A command was refused: no decision before this, even if something changes. */
@@ -49,6 +52,7 @@ struct driver {
     uint64_t counted[FSM_CLUSTERS_MAX]; /* Of each cluster, as last seen, */
     struct mono counted_at[FSM_CLUSTERS_MAX]; /* and since when. */
     struct driver_cluster *clusters[FSM_CLUSTERS_MAX];
+    struct plan_update job_update; /* Scratch. */
 };
 
 struct driver *driver_new(const struct ports *ports, struct observe *observe, struct execute *execute)
@@ -113,6 +117,28 @@ static void propose(struct driver *d, struct driver_cluster *dc, struct fsm_comm
     if (dc->proposing) return;
     MARK(driver_proposal_refused);
     dc->due_at = mono_add_ms(d->ports->clock.now(d->ports->ctx), DRIVER_REFUSED_MS);
+}
+
+static void job_proposed(void *arg, int status, const struct fsm_result *result)
+{
+    struct driver_cluster *dc = arg;
+    const struct ports *ports = dc->owner->ports;
+    struct mono now = ports->clock.now(ports->ctx);
+    dc->proposing_job = false;
+    if (status != 0 || result->code != FSM_OK) dc->job_held_until = mono_add_ms(now, DRIVER_ROUND_MS);
+    dc->owner->poked[dc->cluster] = true;
+    ports->clock.wake_at(ports->ctx, now);
+}
+
+static void decide_jobs(struct driver *d, struct driver_cluster *dc, const struct plan_input *input, struct mono now)
+{
+    struct fsm_command *command = &d->job_update.command;
+    if (dc->proposing_job || mono_before(now, dc->job_held_until) || !jobs_are_used(input)) return;
+    jobs_step(input, &d->job_update);
+    if (!d->job_update.propose) return;
+    command->id = driver_request_id(d);
+    command->time = input->wall;
+    dc->proposing_job = d->ports->consensus.propose(d->ports->ctx, command, job_proposed, dc) == 0;
 }
 
 /* A verdict that begins no plan is reported as an event, so that `regent events` shows why nothing was done. */
@@ -203,6 +229,7 @@ static bool fill_input(struct driver *d, struct driver_cluster *dc, struct plan_
     follow_count(d, in->state, dc->cluster, now);
     in->uncounted_ms = d->counted[dc->cluster] != 0 ? (uint64_t)mono_since_ms(now, d->counted_at[dc->cluster]) : 0;
     in->wall = d->ports->clock.wall(d->ports->ctx);
+    if (d->ports->agents.hosts) d->ports->agents.hosts(d->ports->ctx, dc->cluster, in->hosts);
     /* The view is read last: if the process is frozen before this line, observations look older than they are, never
      * younger than the outcomes. */
     in->view = observe_view(d->observe, dc->cluster);
@@ -250,6 +277,7 @@ static void cluster_round(struct driver *d, uint8_t c, bool may_act, struct mono
         }
         for (uint8_t i = 0; i < dc->update.verbs_n; i++) /* There are none with a command: work_propose(). */
             execute_verb(d->execute, &dc->update.verbs[i]);
+        decide_jobs(d, dc, &input, now);
     }
     if (!dc->proposing) d->ports->clock.wake_at(d->ports->ctx, dc->due_at);
 }

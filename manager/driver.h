@@ -2,7 +2,7 @@
  *
  * Its only interfaces are manager/ports.h, manager/observe.h and manager/execute.h. Happy path: an observation, an
  * outcome or the replicated state changed, or a wake time passed; plan_step() decides; its command is proposed, or its
- * verbs go to the executor. Failure modes:
+ * verbs go to the executor. jobs_step() then decides about the agents. Failure modes:
  * - The outcome of a proposal is unknown: the replicated state is read again, and the planner decides again. Commands
  *   name the token and step that they end, so if the first one was committed, a repeated one is stale.
  * - This manager is deposed: verbs are cancelled, and their outcomes forgotten.

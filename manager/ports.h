@@ -10,6 +10,7 @@
 #include "lib/base/mtime.h"
 #include "mysql/accounts.h"
 #include "mysql/result.h"
+#include "plan/host.h"
 #include "plan/view.h"
 
 /* Kinds of session with a server; each has its own thread and session. */
@@ -71,12 +72,18 @@ struct ports_peers {
     void (*push)(void *ctx, uint8_t cluster, const struct view_manager *mine, uint8_t servers_n, struct mono as_of);
 };
 
+struct ports_agents {
+    /* Fills '[FSM_SERVERS_MAX]' with the agents of a cluster's servers, borrowed until the next round. May be NULL. */
+    void (*hosts)(void *ctx, uint8_t cluster, const struct host_view **hosts);
+};
+
 struct ports {
     void *ctx;
     struct ports_clock clock;
     struct ports_consensus consensus;
     struct ports_servers servers;
     struct ports_peers peers;
+    struct ports_agents agents;
 };
 
 #endif

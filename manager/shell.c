@@ -98,6 +98,7 @@ static void shell_round(struct shell *s)
     s->applied = false;
     round_run(&(struct round){s->observe, s->driver, s->execute, s->hand_over}, has_applied);
     accounts_run(s->accounts);
+    agents_run(s->agents);
     int64_t wait_ms = members_run(s->members, &status);
     if (wait_ms >= 0) s->ports.clock.wake_at(s, mono_add_ms(clock_mono(), wait_ms));
     if (status.established) shell_upgrade(s, &status);
@@ -149,6 +150,7 @@ void shell_stop(struct shell *s)
     uv_unref((uv_handle_t *)&s->last_resort);
     if (s->listen) listen_stop(s->listen);
     if (s->clients) clients_stop(s->clients);
+    if (s->agents) agents_stop(s->agents);
     if (s->peers) peers_stop(s->peers);
     if (s->execute) execute_cancel_all(s->execute);
     if (s->accounts) accounts_stop(s->accounts);
@@ -245,11 +247,12 @@ static int start_modules(struct shell *s, struct err *e)
     if (s->observe) s->accounts = accounts_new(&s->loop, &s->ports, s->observe);
     if (s->observe && s->execute) s->driver = driver_new(&s->ports, s->observe, s->execute);
     s->clients = clients_new(s->consensus, &clients_hooks);
+    s->agents = agents_new(&s->ports, &(struct agents_hooks){s, shell_changed, shell_input, shell_leader});
     s->hand_over = hand_over_new(s->consensus, s->observe, s->driver);
     s->members = members_new(s->consensus, s->config->election_ms);
     s->upgrade = upgrade_new(&s->ports);
     bool has_servers = s->sessions && s->accounts && s->driver, has_group = s->peers && s->members && s->upgrade;
-    if (has_servers && has_group && s->clients && s->hand_over) return 0;
+    if (has_servers && has_group && s->clients && s->agents && s->hand_over) return 0;
     return err_set(e, -ENOMEM, "out of memory");
 }
 
@@ -278,6 +281,7 @@ static void free_all(struct shell *s)
     accounts_free(s->accounts);
     if (s->observe) observe_free(s->observe);
     clients_free(s->clients);
+    agents_free(s->agents);
     members_free(s->members);
     hand_over_free(s->hand_over);
     upgrade_free(s->upgrade);

@@ -141,6 +141,39 @@ static void push(void *ctx, uint8_t cluster, const struct view_manager *mine, ui
     if (declared->servers_n == servers_n) peers_push(s->peers, declared, mine, as_of);
 }
 
+/* --- agents ----------------------------------------------------------------------------------------------------- */
+
+static void hosts(void *ctx, uint8_t cluster, const struct host_view **out)
+{
+    struct shell *s = ctx;
+    agents_hosts(s->agents, cluster, out);
+}
+
+static const struct host_view *agent_at(void *ctx, unsigned i)
+{
+    struct shell *s = ctx;
+    return agents_at(s->agents, i);
+}
+
+static void want_positions(void *ctx)
+{
+    struct shell *s = ctx;
+    agents_want_positions(s->agents);
+}
+
+bool shell_input(void *arg, uint8_t cluster, struct plan_input *input)
+{
+    struct shell *s = arg;
+    return driver_input(s->driver, cluster, input);
+}
+
+void shell_leader(void *arg, char address[FSM_ADDRESS_SIZE])
+{
+    struct raft_node_status status;
+    shell_status(arg, &status);
+    (void)text_copy(address, FSM_ADDRESS_SIZE, status.leader_id != 0 ? status.leader_address : "");
+}
+
 void shell_fill_ports(struct shell *s)
 {
     s->ports = (struct ports){
@@ -149,6 +182,7 @@ void shell_fill_ports(struct shell *s)
         .consensus = {is_established, state_of, propose},
         .servers = {query, drop, replication_account, own_accounts},
         .peers = {managers, push},
+        .agents = {hosts},
     };
 }
 
@@ -242,6 +276,8 @@ void shell_world(void *arg, struct answer_world *world)
     world->plan_input = plan_input;
     world->reads_account = sessions_reads_account;
     world->store_account = credentials_store;
+    world->agent_at = agent_at;
+    world->want_positions = want_positions;
 }
 
 void shell_applied(void *arg)
@@ -272,7 +308,8 @@ void shell_accept(void *arg, enum frame_protocol protocol, struct conn *conn)
     case FRAME_RAFT: raft_node_accept(consensus_node(s->consensus), conn); return;
     case FRAME_PEER: peers_accept(s->peers, conn); return;
     case FRAME_CLIENT: clients_accept(s->clients, conn); return;
-    case FRAME_AGENT: conn_refuse(conn, CONN_REFUSED_BYTES, "this version does not support agents"); return;
+    case FRAME_AGENT: agents_accept(s->agents, conn); return;
+    case FRAME_COPY: conn_refuse(conn, CONN_REFUSED_BYTES, "it asks for a copy, and this is no agent"); return;
     }
     MUST_NOT_REACH();
 }

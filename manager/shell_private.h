@@ -12,6 +12,7 @@
 #include "lib/base/text.h"
 #include "lib/clock.h"
 #include "manager/accounts.h"
+#include "manager/agents.h"
 #include "manager/driver.h"
 #include "manager/hand_over.h"
 #include "manager/listen.h"
@@ -42,6 +43,7 @@ struct shell {
     struct execute *execute;
     struct driver *driver;
     struct clients *clients;
+    struct agents *agents;
     struct members *members;
     struct hand_over *hand_over;
     struct raft_node_identity identity;
@@ -82,6 +84,8 @@ void shell_observed(void *arg, const struct proto_observation *observation);
 void shell_digest(void *arg, uint64_t id, const struct agreement_digest *digest);
 void shell_leader_connected(void *arg);
 void shell_changed(void *arg, uint8_t cluster);
+bool shell_input(void *arg, uint8_t cluster, struct plan_input *input);
+void shell_leader(void *arg, char address[FSM_ADDRESS_SIZE]);
 void shell_world(void *arg, struct answer_world *world);
 void shell_applied(void *arg);
 void shell_woken(void *arg);

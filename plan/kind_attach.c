@@ -8,6 +8,7 @@
  * Failure modes: the master was lost together with the backup: PREPARE notices, and A is unchanged. The replica does
  * not attach: the plan fails; a lossless cluster tries the next replica, a prefer-lossless one degrades. A declared
  * backup that comes and goes waits longer each time before it gets its place back. */
+#include "fsm/job.h"
 #include "fsm/kind.h"
 #include "lib/base/mark.h"
 #include "lib/base/mutant.h"
@@ -76,12 +77,15 @@ static bool is_backup_unlisted(const struct work *w)
 /* The best replica of 'among' to become the backup; FSM_SERVER_NONE: none can. */
 static uint8_t choose_backup(const struct work *w, fsm_set among)
 {
-    fsm_set except = ~among | (is_backup_unlisted(w) ? 0 : fsm_set_one(w->cluster->backup));
+    fsm_set except = ~among | (is_backup_unlisted(w) ? 0 : fsm_set_one(w->cluster->backup)), copying = 0;
     for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
         if (fsm_set_has(except, i)) continue;
         if (!is_fit(w, i) || repair_pauses(w, PLAN_ATTACH, i, RETRY_MS, true)) except |= FSM_BIT(i);
+        const struct fsm_job *job = &w->cluster->servers[i].job;
+        if (fsm_job_runs(job) && (job->kind == JOB_DONATE || job->kind == JOB_BACKUP)) copying |= FSM_BIT(i);
     }
-    return choose_acker(w, w->cluster->master, except);
+    uint8_t idle = choose_acker(w, w->cluster->master, except | copying); /* An acker has to give its copy up. */
+    return idle != FSM_SERVER_NONE ? idle : choose_acker(w, w->cluster->master, except);
 }
 
 bool attach_has_successor(const struct work *w, uint8_t server)

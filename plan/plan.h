@@ -10,6 +10,7 @@
 #include "fsm/command.h"
 #include "lib/base/text.h"
 #include "plan/diagnose.h"
+#include "plan/host.h"
 #include "plan/verb.h"
 #include "plan/view.h"
 
@@ -19,6 +20,7 @@ struct plan_input {
     const struct view *view;
     const struct verb_outcome *outcomes; /* [FSM_SERVERS_MAX], for this cluster. */
     const struct view *others[FSM_CLUSTERS_MAX]; /* Of the clusters of its ring, by place; NULL: not observed. */
+    const struct host_view *hosts[FSM_SERVERS_MAX]; /* By server; NULL: no agent has reported to this leader. */
     int64_t step_ms;                     /* How long this leader has driven the current step of the running plan, */
     int64_t try_ms;                      /* and since the step last began: ESTABLISH begins again for each acker. */
     int64_t led_ms;                      /* How long it has led. */

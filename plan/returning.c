@@ -15,6 +15,7 @@
 #include "plan/errant.h"
 #include "plan/evidence.h"
 #include "plan/filter.h"
+#include "plan/jobs.h"
 #include "plan/overrun.h"
 #include "plan/passing.h"
 #include "plan/position.h"
@@ -25,10 +26,16 @@
 static const char being_rebuilt[] = "it is being rebuilt: it becomes a member when it replicates from the master, has "
                                     "its former server_id, and no table regent.fence";
 
+bool returning_is_being_rebuilt(const struct fsm_server *server)
+{
+    return server->state == SERVER_QUARANTINED && text_equal(server->reason, being_rebuilt);
+}
+
 bool returning_is_back(const struct work *w, uint8_t server)
 {
     const struct fsm_server *s = &w->cluster->servers[server];
     if (server == w->cluster->master || !fsm_server_is_replaced(s) || s->maintenance) return false;
+    if (fsm_job_holds(&s->job)) return false;
     if (s->identity[0] == '\0' || !evidence_reached(w->cluster, w->in->view, server)) return false;
     const struct view_facts *f = &evidence_self(w->in->view, server)->facts;
     return text_equal(f->identity, s->identity) && f->supported && f->read_only && f->wait_sessions == 0 &&
@@ -67,6 +74,15 @@ const char *returning_doubt(const struct returning *r)
         return "its commits have waited for too few ackers";
     }
     return has_run_on && !r->facts->source_on ? "its commits have stopped waiting for an acker" : NULL;
+}
+
+const struct fsm_plan *returning_find_lossless_end(const struct work *w, uint8_t server)
+{
+    static const struct view_facts down = {.started_s = UINT64_MAX};
+    struct returning r = {.server = server, .facts = &down};
+    find_plans(w, &r);
+    if (r.end == NULL || r.end->kind != PLAN_FAILOVER || fsm_position_is_name(r.end->target)) return NULL;
+    return returning_doubt(&r) == NULL && r.end->target[0] != '\0' ? r.end : NULL;
 }
 
 /* The gravest obstacle counts; of equal ones the first. */
@@ -380,7 +396,7 @@ bool plan_operator_rebuild(const struct plan_input *input, uint8_t server, struc
 static bool is_rebuilt(const struct work *w, uint8_t server)
 {
     const struct fsm_server *s = &w->cluster->servers[server];
-    if (s->state != SERVER_QUARANTINED || s->maintenance || !text_equal(s->reason, being_rebuilt)) return false;
+    if (!returning_is_being_rebuilt(s) || s->maintenance || jobs_hold(w->in, server)) return false;
     const struct view_facts *f = &evidence_self(w->in->view, server)->facts;
     const struct view_channel *ch = evidence_channel_from(w->cluster, f, w->cluster->master);
     char why[FSM_TEXT_SIZE];

@@ -33,6 +33,10 @@ bool returning_is_back(const struct work *w, uint8_t server);
 void returning_judge(const struct work *w, uint8_t server, struct returning *r);
 /* Why the reign does not prove that the tail was never acknowledged; NULL: it does. Needs r->end. */
 const char *returning_doubt(const struct returning *r);
+/* For a server that is down: its failover, if that leaves no such doubt; else NULL. */
+const struct fsm_plan *returning_find_lossless_end(const struct work *w, uint8_t server);
+/* True when it is quarantined for its rebuild, by an operator or by its agent. */
+bool returning_is_being_rebuilt(const struct fsm_server *server);
 /* Appends the obstacle, and the command that decides. */
 void returning_explain(const struct work *w, const struct returning *r, struct text *t);
 /* Fills the beginning of its plan. */

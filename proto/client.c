@@ -10,6 +10,7 @@
 #include "proto/channel.h"
 #include "proto/client.pb-c.h"
 #include "proto/fields.h"
+#include "proto/job.h"
 
 /* Requests are small: a limit far below that of a frame also limits the memory that an unknown client can make us
  * allocate. */
@@ -34,7 +35,7 @@ bool client_request_changes(const struct client_request *r)
     if (r->op == CLIENT_FAILOVER || r->op == CLIENT_SWITCHOVER || r->op == CLIENT_ADOPT) return !r->dry_run;
     if (client_op_changes_ring(r->op)) return !r->dry_run;
     if (r->op == CLIENT_SERVER_CHANGE || client_op_is_maintenance(r->op)) return true;
-    if (r->op == CLIENT_SERVER_REJOIN || r->op == CLIENT_SERVER_REBUILD) return true;
+    if (r->op == CLIENT_SERVER_REJOIN || r->op == CLIENT_SERVER_REBUILD || r->op == CLIENT_JOB) return true;
     return r->op == CLIENT_PLAN_ABORT || r->op == CLIENT_CLUSTER_SET || r->op == CLIENT_NOTE ||
            r->op == CLIENT_CLUSTER_PAUSE || r->op == CLIENT_CLUSTER_RESUME || r->op == CLIENT_TOKEN_REVOKE ||
            r->op == CLIENT_SERVER_TRUST || r->op == CLIENT_CLUSTER_REMOVE || r->op == CLIENT_CLUSTER_CONFIRM ||
@@ -100,6 +101,7 @@ int client_request_encode(const struct client_request *r, void **data, size_t *s
     Regent__Client__Member member = REGENT__CLIENT__MEMBER__INIT;
     Regent__Client__Account account = account_to_message(&r->account);
     struct channels_message channels;
+    Regent__Command__Job job = job_message(&r->job);
 
     m.op = (uint32_t)r->op;
     m.client = r->id.client;
@@ -122,6 +124,7 @@ int client_request_encode(const struct client_request *r, void **data, size_t *s
     m.policy = (uint32_t)r->policy;
     m.anyway = r->anyway;
     if (r->op == CLIENT_CHANNEL_SET) m.channels = channels_write(&channels, &r->channels);
+    if (r->op == CLIENT_JOB) m.job = &job;
     if (r->op == CLIENT_ACCOUNT_STORE) m.account = &account;
     if (r->op == CLIENT_CLUSTER_SET) {
         spec_to_message(&r->spec, &spec, servers, pointers);
@@ -217,6 +220,15 @@ static int ring_from_message(struct client_request *r, const Regent__Client__Req
     return f.code != 0 ? -EPROTO : 0;
 }
 
+static int job_from_message(struct client_request *r, const Regent__Client__Request *m, struct err *e)
+{
+    struct fields f = {.e = e, .what = "request"};
+    if ((m->job != NULL) != (r->op == CLIENT_JOB))
+        return err_set(e, -EPROTO, "request: a job belongs to JOB and to nothing else");
+    if (m->job != NULL && fields_message(&f, "job", &m->job->base)) job_decode(&f, m->job, &r->job);
+    return f.code != 0 ? -EPROTO : 0;
+}
+
 static int request_from_message(struct client_request *r, const Regent__Client__Request *m, struct err *e)
 {
     /* Fields of a newer client must not be ignored silently. */
@@ -245,7 +257,7 @@ static int request_from_message(struct client_request *r, const Regent__Client__
         return err_set(e, -EPROTO, "request: a member belongs to requests about members and to nothing else");
     if ((m->account != NULL) != (r->op == CLIENT_ACCOUNT_STORE))
         return err_set(e, -EPROTO, "request: an account belongs to ACCOUNT_STORE and to nothing else");
-    if (ring_from_message(r, m, e) != 0) return -EPROTO;
+    if (ring_from_message(r, m, e) != 0 || job_from_message(r, m, e) != 0) return -EPROTO;
     if (m->account != NULL) return account_from_message(&r->account, m->account, e);
     if (m->member != NULL) return member_from_message(r, m->member, e);
     return m->spec != NULL ? spec_from_message(&r->spec, m->spec, e) : 0;

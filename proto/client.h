@@ -12,7 +12,8 @@
     X(TOKEN_REVOKE) X(SERVER_TRUST) X(CLUSTER_REMOVE) X(CLUSTER_CONFIRM) X(ACCOUNT_STORE) X(SERVER_CHANGE)            \
     X(SERVER_REJOIN) X(SERVER_REBUILD) X(SALVAGE_LIST) X(SALVAGE_SHOW) X(SWITCHOVER)                                   \
     X(MAINTENANCE_ON) X(MAINTENANCE_OFF) X(ACK) X(ADOPT)                                                              \
-    X(CHANNEL_LIST) X(CHANNEL_SET) X(CHANNEL_REMOVE) X(CHANNEL_HEAL) X(CHANNEL_RETURN)
+    X(CHANNEL_LIST) X(CHANNEL_SET) X(CHANNEL_REMOVE) X(CHANNEL_HEAL) X(CHANNEL_RETURN)                                \
+    X(AGENT_LIST) X(JOB)
 
 enum client_op {
     CLIENT_none = 0,
@@ -67,7 +68,10 @@ struct client_request {
     /* CHANNEL_*: 'number' as for SERVER_CHANGE. REMOVE: the channel's name is 'server'. HEAL takes 'accept_loss'. */
     struct fsm_cmd_channels channels; /* CHANNEL_SET; without any, a dry run checks the declared ones. */
     enum fsm_policy policy;           /* CHANNEL_RETURN */
-    bool anyway;                      /* CHANNEL_HEAL */
+    bool anyway;                      /* CHANNEL_HEAL, JOB */
+    /* JOB: BEGIN with kind, flags, peer and backup, or END; the leader fills in the rest. Without 'server' it chooses
+     * one for a backup. AGENT_LIST with 'follow': the agents read the positions in their binary logs. */
+    struct fsm_cmd_job job;
 };
 
 static inline bool client_op_is_maintenance(enum client_op op)

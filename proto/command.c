@@ -8,6 +8,7 @@
 #include "proto/command.pb-c.h"
 #include "proto/convert.h"
 #include "proto/fields.h"
+#include "proto/job.h"
 #include "proto/long_texts.h"
 #include "proto/maintenance.h"
 #include "proto/salvage.h"
@@ -324,6 +325,7 @@ int proto_command_encode(const struct fsm_command *command, void **data, size_t 
     case CMD_SERVER_STATE: return encode_server_state(&m, &command->u.server_state, data, size);
     case CMD_SERVER_CHANGE: return encode_server_change(&m, &command->u.server_change, data, size);
     case CMD_MAINTENANCE: return maintenance_encode(&m, &command->u.maintenance, data, size);
+    case CMD_JOB: return job_encode(&m, &command->u.job, data, size);
     case CMD_ACK: return ack_encode(&m, &command->u.ack, data, size);
     case CMD_CHANNELS: return channels_encode(&m, &command->u.channels, data, size);
     case CMD_RING: return ring_encode(&m, &command->u.ring, data, size);
@@ -537,6 +539,7 @@ static const ProtobufCMessage *find_body(struct fields *f, const command_message
         [CMD_SERVER_STATE] = (const ProtobufCMessage *)m->server_state,
         [CMD_SERVER_CHANGE] = (const ProtobufCMessage *)m->server_change,
         [CMD_MAINTENANCE] = (const ProtobufCMessage *)m->maintenance,
+        [CMD_JOB] = (const ProtobufCMessage *)m->job,
         [CMD_ACK] = (const ProtobufCMessage *)m->ack,
         [CMD_CHANNELS] = (const ProtobufCMessage *)m->channels,
         [CMD_RING] = (const ProtobufCMessage *)m->ring,
@@ -577,6 +580,7 @@ static void decode_body(struct fields *f, const command_message *m, struct fsm_c
     case CMD_SERVER_STATE: decode_server_state(f, m->server_state, &command->u.server_state); return;
     case CMD_SERVER_CHANGE: decode_server_change(f, m->server_change, &command->u.server_change); return;
     case CMD_MAINTENANCE: maintenance_decode(f, m->maintenance, &command->u.maintenance); return;
+    case CMD_JOB: job_decode(f, m->job, &command->u.job); return;
     case CMD_ACK: FIELDS_TEXT(f, m->ack->cluster, command->u.ack.cluster); return;
     case CMD_CHANNELS: channels_read(f, m->channels, &command->u.channels); return;
     case CMD_RING: ring_decode(f, m->ring, &command->u.ring); return;

@@ -5,6 +5,7 @@
 #include <inttypes.h>
 #include <string.h>
 
+#include "fsm/job.h"
 #include "lib/base/text.h"
 #include "proto/command.pb-c.h"
 #include "proto/convert.h"
@@ -23,6 +24,8 @@ NAME_OF(fsm_fence)
 NAME_OF(fsm_member_role)
 NAME_OF(fsm_positioning)
 NAME_OF(fsm_absence)
+NAME_OF(fsm_job_kind)
+NAME_OF(fsm_job_step)
 
 #define ITEM(id, text) #text,
 #define ACT_OF(name, LIST)                                                                                            \
@@ -35,6 +38,7 @@ ACT_OF(member, FSM_MEMBER_ACTS)
 ACT_OF(server, FSM_SERVER_ACTS)
 ACT_OF(maintenance, FSM_MAINTENANCE_ACTS)
 ACT_OF(ring, FSM_RING_ACTS)
+ACT_OF(job, FSM_JOB_ACTS)
 
 /* Numbers that mean something else than their value. */
 static const struct meaning {
@@ -48,6 +52,10 @@ static const struct meaning {
     {"ServerState", "state", 0, fsm_server_state_of},
     {"ServerChange", "act", 0, server_act_of},
     {"Maintenance", "act", 0, maintenance_act_of},
+    {"Job", "act", 0, job_act_of},
+    {"Job", "kind", 0, fsm_job_kind_of},
+    {"Job", "step", 0, fsm_job_step_of},
+    {"Job", "state", 0, fsm_plan_state_of},
     {"ChannelSpec", "position", 0, fsm_positioning_of},
     {"Ring", "act", 0, ring_act_of},
     {"Ring", "was", 0, fsm_absence_of},

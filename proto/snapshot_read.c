@@ -4,6 +4,7 @@
 #include "fsm/command.h"
 #include "fsm/version.h"
 #include "proto/channel.h"
+#include "proto/job.h"
 #include "proto/long_texts.h"
 #include "proto/maintenance.h"
 #include "proto/salvage.h"
@@ -57,6 +58,7 @@ static void read_server(struct fields *f, const Regent__Snapshot__Server *m, str
     s->server_id = m->server_id;
     s->maintenance = m->maintenance;
     window_read(f, m->window, &s->window);
+    job_read(f, m->job, &s->job);
     s->has_moved = m->has_moved;
     s->ends_by_kill = m->ends_by_kill;
     s->leaving = m->leaving;

@@ -5,6 +5,7 @@
 #include "fsm/positions.h"
 #include "lib/base/mutant.h"
 #include "proto/channel.h"
+#include "proto/job.h"
 #include "proto/long_texts.h"
 #include "proto/maintenance.h"
 #include "proto/salvage.h"
@@ -119,6 +120,7 @@ static int write_cluster(const struct writer *w, uint32_t slot)
     struct long_texts texts = {.n = 0};
     Regent__Snapshot__Server servers[FSM_SERVERS_MAX], *server_pointers[FSM_SERVERS_MAX];
     Regent__Snapshot__Window windows[FSM_SERVERS_MAX], window;
+    Regent__Snapshot__Job jobs[FSM_SERVERS_MAX];
     Regent__Snapshot__Reign reigns[FSM_REIGNS_MAX], *reign_pointers[FSM_REIGNS_MAX];
     struct channel_records channels;
 
@@ -131,6 +133,7 @@ static int write_cluster(const struct writer *w, uint32_t slot)
     for (uint8_t i = 0; i < c->servers_n; i++) {
         fill_server(&servers[i], &c->servers[i]);
         servers[i].window = window_write(&windows[i], &c->servers[i].window);
+        servers[i].job = job_write(&jobs[i], &c->servers[i].job);
         server_pointers[i] = &servers[i];
     }
     m.n_servers = c->servers_n;

@@ -447,6 +447,9 @@ static enum answer_kind answer_rejoin(const struct answer_world *w, const struct
         return say(a, CLIENT_FAILED, "%s has seen nothing of cluster %s yet; ask again in a second", w->node->name,
                    cluster->name);
     text_addf(&t, "%s: ", r->server);
+    if (r->op == CLIENT_SERVER_REBUILD && input.hosts[server] != NULL && input.hosts[server]->is_connected)
+        return say(a, CLIENT_REFUSED, "%s has an agent, which does all steps: regent server rebuild %s %s", r->server,
+                   cluster->name, r->server);
     if (r->op == CLIENT_SERVER_REBUILD ? plan_operator_rebuild(&input, server, command, &t)
                                        : plan_operator_rejoin(&input, server, r->accept_loss, command, &t))
         return ANSWER_PROPOSE;
@@ -564,6 +567,15 @@ static enum answer_kind answer_ring(const struct answer_world *w, const struct c
     return names_cluster && find_cluster(w, r, a) == NULL ? ANSWER_NOW : answer_channel(w, r, command, a);
 }
 
+static enum answer_kind answer_named_job(const struct answer_world *w, const struct client_request *r,
+                                         struct fsm_command *command, struct client_answer *a)
+{
+    const struct fsm_cluster *cluster = find_cluster(w, r, a);
+    bool may_choose = r->job.act == JOB_ACT_BEGIN && r->job.kind == JOB_BACKUP && r->server[0] == '\0';
+    if (cluster == NULL || (!may_choose && find_server(cluster, r, a) == FSM_SERVER_NONE)) return ANSWER_NOW;
+    return answer_job(w, r, command, a);
+}
+
 /* A new group leaves its first version a moment after its first election; client/ask.c waits for that. */
 static bool awaits_version(const struct answer_world *w, const struct fsm_command *command, struct client_answer *a)
 {
@@ -597,6 +609,8 @@ static enum answer_kind answer_change(const struct answer_world *w, const struct
         kind = answer_abort(w, r, command, a);
     } else if (r->op == CLIENT_SERVER_CHANGE) {
         kind = find_cluster(w, r, a) != NULL ? answer_server(w, r, command, a) : ANSWER_NOW;
+    } else if (r->op == CLIENT_JOB) {
+        kind = answer_named_job(w, r, command, a);
     } else if (client_op_is_maintenance(r->op)) {
         kind = answer_maintenance(w, r, command, a);
     } else if (client_op_changes_ring(r->op)) {
@@ -631,6 +645,8 @@ static void say_applied(const struct client_request *r, const struct fsm_result 
         say(a, CLIENT_OK, "adoption in %s began: plan %" PRIu64, r->cluster, result->value);
     else if (r->op == CLIENT_SERVER_REJOIN)
         say(a, CLIENT_OK, "rejoin of %s began: plan %" PRIu64, r->server, result->value);
+    else if (r->op == CLIENT_JOB)
+        say(a, CLIENT_OK, "job %" PRIu64 " %s", result->value, r->job.act == JOB_ACT_END ? "is cancelled" : "began");
     else if (r->op == CLIENT_PLAN_ABORT)
         say(a, CLIENT_OK, "plan %" PRIu64 " is aborted", token);
     else if (r->op == CLIENT_CLUSTER_REMOVE)
@@ -752,6 +768,9 @@ static enum answer_kind answer_read(const struct answer_world *w, const struct c
     case CLIENT_CLUSTER_SHOW: return answer_declaration(w, r, a);
     case CLIENT_MEMBER_TRANSFER: return answer_member_transfer(w, r, a, next_index);
     case CLIENT_CHANNEL_LIST: return give(w, a, answer_channel_list(w));
+    case CLIENT_AGENT_LIST:
+        if (r->cluster[0] != '\0' && find_cluster(w, r, a) == NULL) return ANSWER_NOW;
+        return give(w, a, answer_agent_list(w, r));
     case CLIENT_ADOPT: /* These and the next are dry runs. */
     case CLIENT_SWITCHOVER:
     case CLIENT_FAILOVER: return answer_failover(w, r, &unused, a);
@@ -778,6 +797,7 @@ static enum answer_kind answer_read(const struct answer_world *w, const struct c
     case CLIENT_SERVER_TRUST:
     case CLIENT_CLUSTER_REMOVE:
     case CLIENT_CLUSTER_CONFIRM:
+    case CLIENT_JOB:
     case CLIENT_ACCOUNT_STORE:
     case CLIENT_none:
     case CLIENT_OPS_N: break;

@@ -31,6 +31,9 @@ struct answer_world {
     bool (*reads_account)(const char *defaults_file, const char *group, struct err *e);
     /* Keeps an account on the disk of this manager. Returns 0, or negative errno: -EEXIST when it has another one. */
     int (*store_account)(const struct client_account *account, struct err *e);
+    /* As agents_at() and agents_want_positions() of manager/agents.h. */
+    const struct host_view *(*agent_at)(void *ctx, unsigned i);
+    void (*want_positions)(void *ctx);
 };
 
 enum answer_kind { ANSWER_NOW = 0, ANSWER_PROPOSE, ANSWER_FOLLOW, ANSWER_TRANSFER };

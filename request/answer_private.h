@@ -16,6 +16,11 @@ void answer_server_applied(const struct answer_world *w, const struct client_req
 bool answer_awaits_reading(const struct answer_world *w, const struct client_request *r, struct plan_input *input,
                            struct client_answer *a);
 
+/* answer_job.c. The cluster and the server that a request names exist. */
+json_t *answer_agent_list(const struct answer_world *w, const struct client_request *r);
+enum answer_kind answer_job(const struct answer_world *w, const struct client_request *r, struct fsm_command *command,
+                            struct client_answer *a);
+
 /* answer_channel.c. The cluster that a request names exists. */
 json_t *answer_channel_list(const struct answer_world *w);
 enum answer_kind answer_channel(const struct answer_world *w, const struct client_request *r,

@@ -289,6 +289,7 @@ static json_t *status_server(const struct report_cluster *c, uint8_t i)
     put(out, "acker", json_boolean(fsm_set_has(fsm_reign_awaited(c->cluster, reign), i)));
     bool attached = facts != NULL && (i == c->cluster->master ? facts->source_on : facts->replica_on);
     put(out, "semi_sync", facts != NULL ? json_boolean(attached) : json_null());
+    report_add_agent(out, c->cluster, i, c->input);
     return out;
 }
 

@@ -11,6 +11,7 @@
 #include "fsm/salvage.h"
 #include "fsm/state.h"
 #include "plan/diagnose.h"
+#include "plan/host.h"
 #include "plan/view.h"
 #include "proto/hello.h"
 #include "raft/node.h"
@@ -131,5 +132,11 @@ json_t *report_versions(const struct report_node *node);
 /* The declaration in the keys of a cluster file, and the committed state: {cluster, flavour, durability, credentials,
  * detect, servers, epoch, master, version}. */
 json_t *report_declaration(const struct fsm_cluster *cluster);
+
+/* report_agent.c. Adds "job" to the JSON of a server that has had one, and "agent" when one has reported. 'input' may
+ * be NULL. */
+void report_add_agent(json_t *to, const struct fsm_cluster *cluster, uint8_t server, const struct plan_input *input);
+/* An agent whose server is not declared. */
+json_t *report_stray_agent(const struct host_view *host);
 
 #endif

@@ -22,14 +22,17 @@
     X(KILL_AFTER, "kill-after", "TIME", "wait so long for long transactions, DDL and locks, then end their sessions") \
     X(ACCEPT_LOSS, "accept-loss", NULL,                                                                               \
       "continue without a proof that no acknowledged write is lost; the possible loss is reported")                   \
-    X(DISCARD, "discard", NULL, "undo its saved transactions although a client may have received OK for them")        \
+    X(DISCARD, "discard", NULL,                                                                                       \
+      "rejoin: undo its saved transactions although a client may have received OK for them; for a copy: delete the "  \
+      "old data first, where both do not fit")                                                                        \
     X(REBUILD, "rebuild", NULL, "print the steps of a rebuild, and quarantine the server until they are done")        \
     X(POLICY, "policy", "NAME", "for transactions that a cluster had not sent: hold (the default), merge or discard") \
     X(YES, "yes", NULL, "do not ask for confirmation")                                                                \
     X(DIR, "dir", "DIR", "directory of the CA, /etc/regent/pki unless given; a new one for init (regent-group), demo") \
     X(KEEP, "keep", NULL, "leave the demo running, to try commands on it")                                            \
     X(FLAVOUR, "flavour", "NAME", "the servers of the demo: mariadb (the default) or mysql")                          \
-    X(HOST, "host", "HOST", "host name or address for the certificate; repeat it, or separate several with commas")   \
+    X(HOST, "host", "HOST",                                                                                           \
+      "host name or address for the certificate; repeat it, or separate several with commas; -h of the old scripts")  \
     X(ID, "id", "N", "Raft id of the manager; by default the next one that this CA has not used")                     \
     X(DAYS, "days", "N", "how long it is valid; default 397 days, for a CA 3650")                                     \
     X(TTL, "ttl", "TIME", "how long the token can be used: 90s, 30m, 1h (the default) to 30d")                         \
@@ -47,6 +50,13 @@
     X(SQL, "sql", NULL, "print the statements, run nothing")                                                          \
     X(APPLY, "apply", NULL, "run the statements on the master, as an administrator whose login is asked for")         \
     X(WRITE, "write", "FILE", "write the cluster file there, unless it exists")                                        \
+    X(FROM, "from", "SERVER", "the donor of the copy, instead of the one that the leader would choose")               \
+    X(DUMP, "dump", NULL, "copy by a dump, although the files would fit")                                             \
+    X(NAME, "name", "NAME", "of the backup; by default the time in UTC")                                              \
+    X(ALL, "all", NULL, "-a of the old scripts; for status: ping each host, and list the servers as up or down")      \
+    X(MASTER, "master", "HOST", "-m of the old scripts: the master or the backup")                                    \
+    X(SLAVE, "slave", "HOST", "-s of the old scripts: the server that replicates from it")                            \
+    X(CLUSTER, "cluster", "NAME", "for the old scripts, where several clusters have a server of that name")           \
     X(CONNECT, "connect", "ADDR",                                                                                     \
       "manager to talk to: HOST:PORT, or the path of its socket; several with commas; any member finds the leader")   \
     X(TLS_DIR, "tls-dir", "DIR",                                                                                      \
@@ -84,12 +94,17 @@ enum option {
 #define OPTS_HEAL (OPTION_BIT(DRY_RUN) | OPTION_BIT(ACCEPT_LOSS) | OPTION_BIT(ANYWAY))
 #define OPTS_RETURN (OPTION_BIT(DRY_RUN) | OPTION_BIT(POLICY))
 #define OPTS_REJOIN (OPTION_BIT(DISCARD) | OPTION_BIT(REBUILD))
+#define OPTS_COPY (OPTION_BIT(FROM) | OPTION_BIT(DUMP) | OPTION_BIT(DISCARD) | OPTION_BIT(ANYWAY))
+#define OPTS_HOST (OPTION_BIT(HOST) | OPTION_BIT(CLUSTER))
+#define OPTS_PAIR (OPTION_BIT(MASTER) | OPTION_BIT(SLAVE) | OPTION_BIT(CLUSTER))
+#define OPTS_ALL (OPTION_BIT(ALL) | OPTION_BIT(CLUSTER))
 #define OPTS_FAILOVER (OPTION_BIT(TO) | OPTION_BIT(DRY_RUN) | OPTION_BIT(ACCEPT_LOSS) | OPTION_BIT(YES))
 #define OPTS_SWITCHOVER (OPTION_BIT(TO) | OPTION_BIT(KILL_AFTER) | OPTION_BIT(DRY_RUN) | OPTION_BIT(YES))
 
 /* X(function, words, arguments, least and most of them, options, summary, more for the man page) */
 #define COMMANDS(X)                                                                                                   \
-    X(run_status, "status", "[CLUSTER]", 0, 1, 0, "show every cluster: state, master, servers, problems",             \
+    X(run_status, "status", "[CLUSTER]", 0, 1, OPTION_BIT(ALL),                                                       \
+      "show every cluster: state, master, servers, problems",                                                         \
       "The state of a cluster is ok, degraded (it works, something is missing), stalled (commits wait for an "        \
       "acker), failing_over, no_master, paused or quarantined (an operator is needed). Without a leader the answer "  \
       "is what one manager remembers: it is marked as stale and the exit code is 3.")                                 \
@@ -225,6 +240,39 @@ enum option {
     X(run_server_rejoin, "server rejoin", "CLUSTER SERVER", 2, 2, OPTS_REJOIN, "make a former master a replica",      \
       "For one that does not return by itself; status says which option it needs. Transactions that only it has are " \
       "saved before they are undone. Refused (exit code 5) when they must stay.")                                     \
+    X(run_server_add, "server add", "CLUSTER SERVER ADDR", 3, 3, OPTS_COPY, "make a replica of a host with an agent", \
+      "The host needs only the agent and the server's package. It gets a copy of a donor, and follows the master. "   \
+      "Refused (exit code 5) without --anyway when it has databases. See docs/agent.md.")                             \
+    X(run_server_rebuild, "server rebuild", "CLUSTER SERVER", 2, 2, OPTS_COPY, "give a replica new data, by its agent",\
+      "The old data is moved aside until the copy replicates, and stays if it may have transactions of its own. The " \
+      "managers continue when the command is interrupted.")                                                           \
+    X(run_server_stop, "server stop", "CLUSTER SERVER", 2, 2, OPTION_BIT(KILL_AFTER), "stop mysqld, by its agent",    \
+      "The server goes into maintenance for 30 days: an acker is replaced first, a master is switched over.")         \
+    X(run_server_start, "server start", "CLUSTER SERVER", 2, 2, 0, "start mysqld, by its agent",                      \
+      "Ends the maintenance that server stop has begun, and waits until the server follows the master.")              \
+    X(run_server_restart, "server restart", "CLUSTER SERVER", 2, 2, OPTION_BIT(KILL_AFTER),                           \
+      "stop mysqld, and start it", "")                                                                                \
+    X(run_server_cancel, "server cancel", "CLUSTER SERVER", 2, 2, 0, "end the running job of a server's agent",       \
+      "Refused (exit code 5) while the agent replaces the data. After a cancelled rebuild none begins by itself for " \
+      "24 hours.")                                                                                                    \
+    X(run_agent_list, "agent list", "[CLUSTER]", 0, 1, 0, "list the agents: mysqld, disk, clock, job, problems", "")  \
+    X(run_backup_take, "backup take", "CLUSTER [SERVER]", 1, 2, OPTION_BIT(NAME), "back up a replica that is no acker",\
+      "The backup stays on that host, in its agent's backup_dir.")                                                    \
+    X(run_backup_list, "backup list", "[CLUSTER]", 0, 1, 0, "list the backups that the agents have",                  \
+      "The newest 32 of each. With --json as agent list.")                                                            \
+    X(run_backup_restore, "backup restore", "CLUSTER SERVER NAME", 3, 3, OPTION_BIT(DISCARD) | OPTION_BIT(ANYWAY),    \
+      "rebuild a replica from a backup on its host",                                                                  \
+      "As server rebuild. The replica then catches up, so the master must still have its binary logs since then.")    \
+    X(run_repl_status, "repl-status", "", 0, 0, OPTS_ALL, "old script: each replica with files, offsets and lag",     \
+      "This and the next commands also run under their names with .sh. See docs/scripts.md.")                         \
+    X(run_start_repl, "start-repl", "", 0, 0, OPTS_PAIR, "old script: let -s HOST replicate from -m HOST again", "")  \
+    X(run_stop_repl, "stop-repl", "", 0, 0, OPTS_PAIR, "old script: stop the replication from -m HOST to -s HOST", "")\
+    X(run_failover_repl, "failover-repl", "", 0, 0, OPTS_ALL | OPTION_BIT(MASTER),                                    \
+      "old script: make -m HOST the master of all", "")                                                               \
+    X(run_start_mysqld, "start-mysqld", "", 0, 0, OPTS_HOST, "old script: as server start, for -h HOST", "")          \
+    X(run_stop_mysqld, "stop-mysqld", "", 0, 0, OPTS_HOST, "old script: as server stop, for -h HOST", "")             \
+    X(run_start_slave, "start-slave", "", 0, 0, OPTS_HOST, "old script: as start-mysqld, but not for the master", "") \
+    X(run_stop_slave, "stop-slave", "", 0, 0, OPTS_HOST, "old script: as stop-mysqld, but not for the master", "")    \
     X(run_ring_status, "ring status", "", 0, 0, 0, "draw the channels between clusters, with the lag of each",        \
       "With --json as channel list. See docs/channels.md.")                                                           \
     X(run_channel_check, "channel check", "[FILE]", 0, 1, 0, "check the servers for a channel file, or all channels", \
@@ -295,6 +343,8 @@ struct cli {
     uint64_t id, days;
     uint64_t ttl_s; /* 0: not given. */
     bool discard, rebuild;
+    const char *from, *name, *master, *slave, *cluster;
+    bool dump, all;
     enum fsm_policy policy;
     bool json, follow, dry_run, accept_loss, yes, survivor, anyway, sql, apply, untested, drop_schema;
 };
@@ -321,6 +371,7 @@ extern const struct option_text option_texts[OPTIONS_N];
 #define X(function, ...) command_fn function;
 COMMANDS(X)
 #undef X
+command_fn run_host_status; /* status --all */
 
 /* Parses argv into '*cli'. Returns CLIENT_OK; or CLIENT_USAGE after writing the error, and a suggestion, to stderr.
  * '*done' true: help or the man page was printed, exit 0. */

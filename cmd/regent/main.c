@@ -99,6 +99,13 @@ static enum client_code take_option(struct cli *cli, enum option option, const c
     case OPTION_GONE: cli->gone = true; break;
     case OPTION_IN_PLACE: cli->in_place = true; break;
     case OPTION_REASON: cli->reason = value; break;
+    case OPTION_FROM: cli->from = value; break;
+    case OPTION_DUMP: cli->dump = true; break;
+    case OPTION_NAME: cli->name = value; break;
+    case OPTION_ALL: cli->all = true; break;
+    case OPTION_MASTER: cli->master = value; break;
+    case OPTION_SLAVE: cli->slave = value; break;
+    case OPTION_CLUSTER: cli->cluster = value; break;
     case OPTION_FOR: return take_time(&cli->for_s, "for", value);
     case OPTION_WRITE: cli->write = value; break;
     case OPTION_DATA_DIR: cli->data_dir = value; break;
@@ -150,6 +157,46 @@ static enum client_code parse_option(struct cli *cli, struct words *words, int a
     }
     words->options |= OPTION_SET(o);
     return take_option(cli, (enum option)o, value);
+}
+
+/* The option that a short one of the old scripts stands for; else -1. Their -h is a host, when one follows. */
+static int find_short(const struct words *words, const char *word, bool has_next)
+{
+    static const struct {
+        const char *word;
+        enum option option;
+    } shorts[] = {{"-a", OPTION_ALL}, {"-m", OPTION_MASTER}, {"-s", OPTION_SLAVE}, {"-h", OPTION_HOST}};
+    bool is_script = words->n == 1 && strchr(words->list[0], '-') != NULL;
+    for (unsigned i = 0; words->n > 0 && i < ARRAY_LEN(shorts); i++) {
+        if (strcmp(word, shorts[i].word) != 0) continue;
+        if (shorts[i].option == OPTION_ALL || (is_script && (has_next || shorts[i].option != OPTION_HOST)))
+            return (int)shorts[i].option;
+    }
+    return -1;
+}
+
+static enum client_code parse_short(struct cli *cli, struct words *words, int argc, char **argv, int *i)
+{
+    int o = find_short(words, argv[*i], *i + 1 < argc);
+    if (o < 0 && strcmp(argv[*i], "-h") != 0) return usage(NULL, "there is no option %s", argv[*i]);
+    if (o < 0) o = OPTION_HELP;
+    bool has_value = option_texts[o].argument != NULL;
+    if (has_value && *i + 1 >= argc) return usage(NULL, "%s wants a value: %s", argv[*i], option_texts[o].argument);
+    words->options |= OPTION_SET(o);
+    return take_option(cli, (enum option)o, has_value ? argv[++*i] : "");
+}
+
+/* Under the name stop-repl.sh, this program is `regent stop-repl`. */
+static void take_script_name(struct words *words, const char *program)
+{
+    static char name[32];
+    const char *slash = strrchr(program, '/'), *base = slash != NULL ? slash + 1 : program;
+    size_t len = strlen(base);
+    if (len <= 3 || len >= sizeof name || strcmp(base + len - 3, ".sh") != 0) return;
+    memcpy(name, base, len - 3);
+    for (unsigned i = 0; i < commands_n && words->n == 0; i++)
+        if (text_equal(commands[i].words, name)) words->list[words->n++] = name;
+    if (text_equal(name, "status")) words->options |= OPTION_BIT(ALL);
 }
 
 /* How many of the words name 'command': 0 when they do not. */
@@ -223,12 +270,13 @@ enum client_code parse_command_line(struct cli *cli, int argc, char **argv, bool
     *done = false;
     memset(cli, 0, sizeof(*cli));
     take_environment(cli);
+    if (argc > 0) take_script_name(&words, argv[0]);
+    cli->all = (words.options & OPTION_BIT(ALL)) != 0;
     for (int i = 1; i < argc; i++) {
         enum client_code code = CLIENT_OK;
         if (!only_words && strcmp(argv[i], "--") == 0) only_words = true;
-        else if (!only_words && strcmp(argv[i], "-h") == 0) words.options |= OPTION_BIT(HELP);
         else if (!only_words && strncmp(argv[i], "--", 2) == 0) code = parse_option(cli, &words, argc, argv, &i);
-        else if (!only_words && argv[i][0] == '-') code = usage(NULL, "there is no option %s", argv[i]);
+        else if (!only_words && argv[i][0] == '-') code = parse_short(cli, &words, argc, argv, &i);
         else if (words.n < ARRAY_LEN(words.list)) words.list[words.n++] = argv[i];
         if (code != CLIENT_OK) return code;
     }

@@ -7,6 +7,8 @@
 #include <stdbool.h>
 #include <stdio.h>
 
+#include "lib/base/text.h"
+
 struct style {
     FILE *out;
     bool colour;
@@ -39,6 +41,16 @@ void render_channel(const struct style *s, json_t *channel);
 /* The parts of a dry run of `regent channel`. */
 void render_ring_findings(const struct style *s, json_t *dry);
 void render_ring_steps(const struct style *s, json_t *dry, bool with_sql);
+/* The answer of `regent --json agent list`. */
+void render_agents(const struct style *s, json_t *agents);
+void render_backups(const struct style *s, json_t *agents);
+/* The job and the problems of one server of that answer, or of a status. */
+void render_agent_lines(const struct style *s, json_t *server, const char *name);
+/* Appends a job with its step and, behind a comma, its progress. */
+void describe_job(json_t *job, struct text *t);
+/* A status as the old scripts repl-status and status print it. */
+void render_repl_status(const struct style *s, json_t *status);
+void render_host_status(const struct style *s, json_t *status);
 
 /* ---- for the renderers ---- */
 

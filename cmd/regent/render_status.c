@@ -187,6 +187,7 @@ static void render_cluster(const struct style *s, json_t *cluster)
     }
     table_print(s, t, 2);
     render_reasons(s, servers);
+    json_array_foreach(servers, i, server) render_agent_lines(s, server, field(server, "name"));
     render_other_channels(s, servers);
     render_advice(s, cluster);
 }

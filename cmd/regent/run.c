@@ -138,6 +138,7 @@ static enum client_code read_cluster(const struct cli *cli, enum client_op op, s
 
 enum client_code run_status(const struct cli *cli)
 {
+    if (cli->all) return run_host_status(cli);
     return read_cluster(cli, CLIENT_STATUS, show_status);
 }
 

@@ -36,6 +36,9 @@
     X(brake_skipped, "S7", "a fourth master in 30 minutes is replaced without an operator")                            \
     X(in_place_replaced, "S7", "a master that restarts in maintenance is replaced")                                    \
     X(maintenance_at_once, "S7", "an acker is handed to the operator before it has left A")                            \
+    X(swaps_member, "FSM S8", "an agent replaces the data of a server that may still be promoted")                     \
+    X(deletes_own_rows, "S5", "old data is deleted although it may have transactions of its own")                      \
+    X(cleans_early, "S5", "the old data of a rebuilt server is deleted before the new one replicates")                 \
     X(demote_unseen, "S5 L2", "a replaced master is not quarantined, whatever it alone has")                           \
     X(rejoin_ahead, "S5", "a former master becomes a member although it is ahead of its successor")                    \
     X(undo_acknowledged, "S5", "the tail of a reign that was not lossless is undone")                                  \

@@ -22,6 +22,7 @@ static const struct accounts_grant needed[] = {
 static const struct accounts_grant further[] = {
     {SURVEY_CONTROL, "DROP", "regent.*"},
     {SURVEY_CONTROL, "CREATE USER, BINLOG_ADMIN /*!80300 , TRANSACTION_GTID_TAG */", "*.*"},
+    {SURVEY_REPLICATION, "BACKUP_ADMIN", "*.*"},
 };
 
 /* No name of this privilege is valid in all versions, and `--sql` does not know the version. */

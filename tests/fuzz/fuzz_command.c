@@ -62,6 +62,9 @@ static bool texts_end(const struct fsm_command *c)
     case CMD_RING:
         return FUZZ_IS_TEXT(c->u.ring.cluster) && FUZZ_IS_TEXT(c->u.ring.name) && FUZZ_IS_TEXT(c->u.ring.uuid) &&
                FUZZ_IS_TEXT(c->u.ring.due) && FUZZ_IS_TEXT(c->u.ring.evidence);
+    case CMD_JOB:
+        return FUZZ_IS_TEXT(c->u.job.cluster) && FUZZ_IS_TEXT(c->u.job.server) && FUZZ_IS_TEXT(c->u.job.peer) &&
+               FUZZ_IS_TEXT(c->u.job.backup) && FUZZ_IS_TEXT(c->u.job.text);
     case CMD_ACK: return FUZZ_IS_TEXT(c->u.ack.cluster);
     case CMD_PLAN_END: return FUZZ_IS_TEXT(c->u.plan_end.reason);
     case CMD_CLUSTER_PAUSE: return FUZZ_IS_TEXT(c->u.cluster_pause.cluster);

@@ -45,6 +45,8 @@ MAY_INCLUDE = {
     "manager": ["lib/", "fsm/", "plan/", "proto/", "mysql/", "raft/", "config/", "group/", "request/", "manager/"],
     "cmd": ["lib/", "fsm/", "plan/", "proto/", "mysql/", "raft/", "config/", "group/", "request/", "manager/",
             "client/", "cmd/"],
+    "agent": ["lib/", "fsm/", "plan/host.h", "proto/agent.h", "mysql/local.h", "config/", "client/wire.h", "agent/"],
+    "cmd/regent-agent": ["lib/", "config/", "agent/"],
     "cmd/regent-sim": ["lib/", "sim/"],
     "sim": ["lib/", "gtid/", "fsm/", "plan/", "proto/", "mysql/", "raft/", "config/", "group/", "request/", "manager/",
             "sim/"],
@@ -77,7 +79,7 @@ PURE_LIBC = re.compile(r"^(mem(cpy|move|set|cmp|chr|mem)"
 SANITIZER = re.compile(r"^(__asan|__ubsan|__sanitizer|__lsan|__tsan|__odr_asan)")
 
 FOLDERS = ("lib", "gtid", "fsm", "plan", "proto", "client", "mysql", "raft", "config", "group", "request", "manager",
-           "cmd", "sim", "tests")
+           "agent", "cmd", "sim", "tests")
 
 
 class Findings:

@@ -120,6 +120,30 @@ static void fill_ring(struct fsm_cmd_ring *c)
     FILL(c->evidence);
 }
 
+static void fill_job(struct fsm_cmd_job *c)
+{
+    c->act = JOB_ACT_CONFIRM;
+    c->token = UINT64_MAX;
+    c->kind = JOB_BACKUP;
+    c->step = JOB_STEP_CLEAN;
+    c->state = PLAN_STATE_ABORTED;
+    c->flags = JOB_FLAGS;
+    c->server_id = UINT32_MAX;
+    c->delay_s = UINT32_MAX - 1;
+    FILL(c->cluster);
+    FILL(c->server);
+    FILL(c->peer);
+    FILL(c->backup);
+    FILL(c->text);
+}
+
+static void fill_token(struct fsm_cmd_token *c)
+{
+    FILL(c->name);
+    FILL(c->address);
+    c->expires.us = INT64_MIN;
+}
+
 /* The fullest command of a kind. */
 static void fill_command(struct fsm_command *c, enum fsm_command_kind kind)
 {
@@ -178,16 +202,12 @@ static void fill_command(struct fsm_command *c, enum fsm_command_kind kind)
     case CMD_MAINTENANCE: memcpy(&c->u.maintenance, &maintenance, sizeof(maintenance)); return;
     case CMD_CHANNELS: fill_channels(&c->u.channels); return;
     case CMD_RING: fill_ring(&c->u.ring); return;
+    case CMD_JOB: fill_job(&c->u.job); return;
     case CMD_ACK: FILL(c->u.ack.cluster); return;
     case CMD_CLUSTER_REMOVE: FILL(c->u.cluster_remove.cluster); return;
     case CMD_CLUSTER_CONFIRM: FILL(c->u.cluster_confirm.cluster); return;
     case CMD_MEMBER: fill_member(&c->u.member); return;
-    case CMD_TOKEN:
-        FILL(c->u.token.name);
-        FILL(c->u.token.address);
-        memset(c->u.token.hash, 0, sizeof(c->u.token.hash));
-        c->u.token.expires.us = INT64_MIN;
-        return;
+    case CMD_TOKEN: fill_token(&c->u.token); return;
     case CMD_NONE: return;
     }
 }

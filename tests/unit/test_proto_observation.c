@@ -145,9 +145,9 @@ static void no_field_was_added_without_its_bytes(void **arg)
     assert_int_equal(sizeof(struct view_channel), 1952);
     assert_int_equal(sizeof(struct view_facts), 11512);
     assert_int_equal(sizeof(struct view_observation), 12288);
-    assert_int_equal(sizeof(struct fsm_server), 744);
+    assert_int_equal(sizeof(struct fsm_server), 1192);
     assert_int_equal(sizeof(struct fsm_reign), 688);
-    assert_int_equal(sizeof(struct fsm_cluster), 19376);
+    assert_int_equal(sizeof(struct fsm_cluster), 26544);
     assert_int_equal(sizeof(struct fsm_plan), 20328);
     assert_int_equal(sizeof(struct fsm_event), 1944);
     assert_int_equal(sizeof(struct fsm_dedup), 40);

@@ -1,0 +1,125 @@
+/* The agent's loop: agent.h. One thread; all that may take long runs in a process of its own. */
+#include "agent/agent.h"
+
+#include <errno.h>
+#include <signal.h>
+#include <string.h>
+#include <sys/mman.h>
+#include <sys/prctl.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include "agent/agent_private.h"
+#include "lib/address.h"
+#include "lib/base/text.h"
+#include "lib/file.h"
+#include "lib/log.h"
+#include "lib/notify.h"
+
+enum { PATIENCE_MS = 1000 };
+
+static volatile sig_atomic_t is_stopping;
+static int lock = -1;
+
+static void on_signal(int number)
+{
+    (void)number;
+    is_stopping = 1;
+}
+
+pid_t agent_fork(struct agent *a)
+{
+    pid_t parent = getpid(), pid = fork();
+    if (pid > 0) (void)setpgid(pid, pid);
+    if (pid != 0) return pid;
+    if (prctl(PR_SET_PDEATHSIG, SIGKILL) != 0 || getppid() != parent || setpgid(0, 0) != 0) _exit(1);
+    signal(SIGTERM, SIG_DFL);
+    signal(SIGINT, SIG_DFL);
+    line_close(&a->line);
+    close(lock);
+    return 0;
+}
+
+static struct tls *open_tls(const struct agent_config *config, struct err *e)
+{
+    struct tls *tls = tls_open(&config->tls, e);
+    if (tls == NULL) return NULL;
+    const struct tls_identity *self = tls_self(tls);
+    const char *both = PATH("%s.%s", config->cluster, config->server);
+    if (self->role == TLS_AGENT && (text_equal(self->name, config->server) || text_equal(self->name, both))) return tls;
+    (void)err_set(e, -EACCES, "%s is not the certificate of the agent of %s: make one with `regent pki issue agent %s`",
+                  config->tls.cert, config->server, config->server);
+    tls_close(tls);
+    return NULL;
+}
+
+int agent_check(const struct agent_config *config, FILE *out, struct err *e)
+{
+    static struct site site;
+    static struct host_gauges gauges;
+    struct tls *tls = open_tls(config, e);
+    tls_close(tls);
+    if (tls == NULL || site_read(&site, config, e) != 0) return e->code;
+    bool runs = mysqld_find(&site).pid != 0;
+    mysqld_check_unit(&site, &gauges);
+    fprintf(out, "mysqld: %s %s, run by %s; it %s\ndata: %s\noption file: %s\n", site.program, site.version,
+            config->runs_mysqld ? "the agent" : site.unit, runs ? "runs" : "does not run", site.datadir,
+            site.option_file);
+    if (gauges.problem[0] != '\0') fprintf(out, "advice: %s\n", gauges.problem);
+    return runs ? site_sql(&site, "DO 0", NULL, e) : 0;
+}
+
+static int start(struct agent *a, struct err *e)
+{
+    const struct agent_config *c = a->config;
+    char host[FSM_ADDRESS_SIZE];
+    uint16_t port;
+    a->tls = open_tls(c, e);
+    if (a->tls == NULL || site_read(&a->site, c, e) != 0 || file_make_dirs(c->state_dir, 0700, e) != 0) return e->code;
+    lock = file_lock(PATH("%s/lock", c->state_dir), e);
+    if (lock < 0 || orders_load(a, e) != 0) return e->code;
+    a->shared = mmap(NULL, sizeof(*a->shared), PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
+    if (a->shared == MAP_FAILED) return err_errno(e, -errno, "cannot map memory");
+    MUST(address_split(c->listen, host, sizeof host, &port) == 0);
+    (void)TEXT_COPY(a->report.cluster, c->cluster);
+    (void)TEXT_COPY(a->report.server, c->server);
+    (void)TEXT_COPY(a->report.program, REGENT_VERSION);
+    a->report.may_rebuild = c->auto_rebuild;
+    a->report.copy_port = port;
+    (void)prctl(PR_SET_CHILD_SUBREAPER, 1); /* So that a mysqld that it has started is reaped at once. */
+    watch_refresh(a);
+    return 0;
+}
+
+static void reap(struct agent *a)
+{
+    int status;
+    for (pid_t pid; (pid = waitpid(-1, &status, WNOHANG)) > 0;) {
+        if (pid == a->worker) orders_ended(a, status);
+        else watch_ended(a, pid, status);
+    }
+}
+
+int agent_run(const struct agent_config *config, struct err *e)
+{
+    static struct agent a;
+    a.config = config;
+    line_init(&a.line, PATIENCE_MS);
+    signal(SIGPIPE, SIG_IGN);
+    signal(SIGTERM, on_signal);
+    signal(SIGINT, on_signal);
+    int rv = start(&a, e);
+    if (rv == 0) {
+        log_info("agent.start", "cluster=%s mysqld=%s data=%s", config->cluster, a.site.version, a.site.datadir);
+        (void)notify_send("READY=1");
+    }
+    while (rv == 0 && !is_stopping) {
+        reap(&a);
+        watch_run(&a);
+        leader_run(&a);
+    }
+    orders_cancel(&a);
+    line_close(&a.line);
+    tls_close(a.tls);
+    return rv;
+}

@@ -1,0 +1,147 @@
+/* Manifests: manifest.h. */
+#include "agent/manifest.h"
+
+#include <errno.h>
+#include <glob.h>
+#include <jansson.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "lib/base/text.h"
+#include "lib/clock.h"
+#include "lib/file.h"
+
+/* Texts go into statements, options and command lines, so they have no other characters. */
+#define PLAIN "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._-+~,;"
+
+#define NUMBER(name) {#name, offsetof(struct manifest, name), 0}
+#define TEXT(name) {#name, offsetof(struct manifest, name), sizeof(((struct manifest *)0)->name)}
+
+static const struct field {
+    const char *name;
+    size_t offset, text_size; /* 0: a number. */
+} fields[] = {
+    NUMBER(job),       TEXT(cluster),  TEXT(version),     NUMBER(bytes),            NUMBER(time_us),
+    NUMBER(checksum),  NUMBER(is_dump), NUMBER(page_size), NUMBER(lower_case_names), TEXT(charset),
+    TEXT(collation),   TEXT(plugins),  TEXT(option_plugins), TEXT(position),
+};
+
+char *manifest_print(const struct manifest *m)
+{
+    json_t *json = json_object();
+    for (unsigned i = 0; i < ARRAY_LEN(fields); i++) {
+        const char *at = (const char *)m + fields[i].offset;
+        json_int_t number = 0;
+        if (fields[i].text_size == 0) memcpy(&number, at, sizeof number);
+        (void)json_object_set_new(json, fields[i].name, fields[i].text_size ? json_string(at) : json_integer(number));
+    }
+    char *text = json_dumps(json, JSON_INDENT(2));
+    json_decref(json);
+    MUST(text != NULL);
+    return text;
+}
+
+static bool take_field(struct manifest *m, const struct field *f, json_t *value)
+{
+    json_int_t number = json_integer_value(value);
+    const char *text = json_string_value(value);
+    if (f->text_size == 0) memcpy((char *)m + f->offset, &number, sizeof number);
+    if (f->text_size == 0) return json_is_integer(value) && number >= 0 && number < (json_int_t)1 << 61;
+    return text != NULL && text[strspn(text, PLAIN)] == '\0' && text_copy((char *)m + f->offset, f->text_size, text);
+}
+
+int manifest_parse(struct manifest *m, const char *text, size_t size, struct err *e)
+{
+    json_t *json = json_loadb(text, size, 0, NULL);
+    int rv = 0;
+    memset(m, 0, sizeof(*m));
+    for (unsigned i = 0; rv == 0 && i < ARRAY_LEN(fields); i++) {
+        if (take_field(m, &fields[i], json_object_get(json, fields[i].name))) continue;
+        rv = err_set(e, -EINVAL, "the manifest has no valid \"%s\"", fields[i].name);
+    }
+    json_decref(json);
+    return rv;
+}
+
+int manifest_write(const struct manifest *m, const char *path, struct err *e)
+{
+    char *text = manifest_print(m);
+    int rv = file_write_atomic(path, text, strlen(text), 0644, e);
+    free(text);
+    return rv;
+}
+
+int manifest_read(struct manifest *m, const char *path, struct err *e)
+{
+    char *text;
+    size_t size;
+    int rv = file_read(path, MANIFEST_SIZE, &text, &size, e);
+    if (rv != 0) return rv;
+    rv = manifest_parse(m, text, size, e);
+    free(text);
+    return rv == 0 ? 0 : err_wrap(e, rv, "%s", path);
+}
+
+/* mariadb-backup puts such a table into the data directory, and keeps the link: mysqld then finds two files, and opens
+ * neither. MySQL's CLONE keeps the path, and fails where that file exists. */
+static int check_linked_tables(const struct site *site, struct err *e)
+{
+    glob_t links = {0};
+    int rv = 0;
+    if (site->is_mariadb && glob(PATH("%s/*/*.isl", site->datadir), 0, NULL, &links) == 0) {
+        rv = err_set(e, -ENOTSUP, "a table with DATA DIRECTORY cannot be copied (%.120s): create it again without that "
+                                  "clause, or copy the server by hand", links.gl_pathv[0] + strlen(site->datadir) + 1);
+    }
+    globfree(&links);
+    return rv;
+}
+
+int manifest_of_server(struct manifest *m, const struct site *site, struct err *e)
+{
+#define LIBRARIES "(SELECT GROUP_CONCAT(DISTINCT PLUGIN_LIBRARY SEPARATOR ';') FROM information_schema.PLUGINS"
+    static const char sql[] =
+        "SELECT VERSION() AS version, @@innodb_page_size AS page_size, @@lower_case_table_names AS lower_case, "
+        "@@global.character_set_server AS charset, @@global.collation_server AS collation_name, " LIBRARIES ") AS "
+        "plugins, " LIBRARIES " WHERE PLUGIN_LIBRARY LIKE 'semisync%' AND CAST(PLUGIN_NAME AS BINARY) NOT IN (SELECT "
+        "CAST(name AS BINARY) FROM mysql.plugin)) AS option_plugins";
+    struct local_row row;
+    int rv = site_sql(site, sql, &row, e);
+    memset(m, 0, sizeof(*m));
+    (void)TEXT_COPY(m->cluster, site->config->cluster);
+    (void)TEXT_COPY(m->version, local_cell(&row, "version"));
+    (void)text_to_u64(local_cell(&row, "page_size"), &m->page_size);
+    (void)text_to_u64(local_cell(&row, "lower_case"), &m->lower_case_names);
+    (void)TEXT_COPY(m->charset, local_cell(&row, "charset"));
+    (void)TEXT_COPY(m->collation, local_cell(&row, "collation_name"));
+    (void)TEXT_COPY(m->plugins, local_cell(&row, "plugins"));
+    (void)TEXT_COPY(m->option_plugins, local_cell(&row, "option_plugins"));
+    local_row_fini(&row);
+    m->version[strspn(m->version, PLAIN)] = '\0';
+    m->time_us = (uint64_t)clock_wall().us;
+    m->bytes = tree_bytes(site->datadir, true);
+    return rv != 0 ? rv : check_linked_tables(site, e);
+}
+
+int manifest_read_position(struct manifest *m, const char *dir, struct err *e)
+{
+    const char *newer = PATH("%s/mariadb_backup_binlog_info", dir), *older = PATH("%s/xtrabackup_binlog_info", dir);
+    char *text;
+    size_t size;
+    int rv = file_read(tree_exists(newer) ? newer : older, MANIFEST_SIZE, &text, &size, e);
+    if (rv != 0) return err_wrap(e, rv, "the copy has no GTID position");
+    char *position = strrchr(text, '\t'); /* Behind file and offset. */
+    if (position != NULL) position[1 + strspn(position + 1, "0123456789-,")] = '\0';
+    if (position == NULL || strchr(position, '-') == NULL || !TEXT_COPY(m->position, position + 1)) {
+        rv = err_set(e, -EINVAL, "the copy has no GTID position");
+    }
+    free(text);
+    return rv;
+}
+
+bool manifest_fits(const struct manifest *m, const struct site *site)
+{
+    unsigned release = site_parse_release(m->version);
+    /* MySQL clones between the patch levels of a series since 8.0.37. */
+    if (!site->is_mariadb && (release < 80037 || site->release < 80037)) return release == site->release;
+    return release / 100 == site->release / 100;
+}

@@ -1,0 +1,38 @@
+/* What a copy of a server's data is: as its donor offers it, and as a file beside it once it is complete. JSON. */
+#ifndef REGENT_AGENT_MANIFEST_H
+#define REGENT_AGENT_MANIFEST_H
+
+#include "agent/site.h"
+
+enum { MANIFEST_SIZE = 64 << 10, MANIFEST_POSITION_SIZE = 32 << 10 };
+
+struct manifest {
+    uint64_t job; /* Its id. */
+    char cluster[FSM_NAME_SIZE];
+    char version[VIEW_VERSION_SIZE]; /* Of the server that the data comes from. */
+    uint64_t bytes;                  /* Of the data. */
+    uint64_t time_us;
+    uint64_t checksum; /* Of a backup: tree_checksum(). */
+    uint64_t is_dump;
+    /* Settings that the data depends on. */
+    uint64_t page_size, lower_case_names;
+    char charset[64], collation[64];
+    char plugins[512];        /* MySQL: all libraries that are loaded, with ';' between them, */
+    char option_plugins[512]; /* and those of semi-sync that its options load. */
+    char position[MANIFEST_POSITION_SIZE]; /* MariaDB: its GTID position. MySQL has it in the data. */
+};
+
+/* Describes the data of the running server. Fails when a copy of it would not work. */
+int manifest_of_server(struct manifest *m, const struct site *site, struct err *e) MUST_CHECK;
+/* Takes the position from a directory that mariadb-backup has filled. */
+int manifest_read_position(struct manifest *m, const char *dir, struct err *e) MUST_CHECK;
+/* True when files of that version fit the installed server; else it takes a dump. */
+bool manifest_fits(const struct manifest *m, const struct site *site);
+
+/* The text is malloc'd. */
+char *manifest_print(const struct manifest *m);
+int manifest_parse(struct manifest *m, const char *text, size_t size, struct err *e) MUST_CHECK;
+int manifest_write(const struct manifest *m, const char *path, struct err *e) MUST_CHECK;
+int manifest_read(struct manifest *m, const char *path, struct err *e) MUST_CHECK;
+
+#endif

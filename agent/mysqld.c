@@ -1,0 +1,287 @@
+/* The process of mysqld: mysqld.h. */
+#include "agent/mysqld.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <pwd.h>
+#include <signal.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/mman.h>
+#include <sys/socket.h>
+#include <sys/stat.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include "client/wire.h"
+#include "lib/base/text.h"
+#include "lib/clock.h"
+#include "lib/file.h"
+
+enum { POLL_US = 20000, KILL_MS = 60000, STAT_THREADS = 20, STAT_STARTED = 22 };
+
+/* --- finding it --- */
+
+static uint64_t read_number(const char *text, unsigned skipped_n)
+{
+    for (; text != NULL && skipped_n > 0; skipped_n--) text = strchr(text + 1, ' ');
+    return text != NULL ? strtoull(text, NULL, 10) : 0;
+}
+
+static bool read_text(const char *path, char *to, size_t size)
+{
+    int fd = open(path, O_RDONLY | O_CLOEXEC);
+    ssize_t n = fd >= 0 ? read(fd, to, size - 1) : -1;
+    if (fd >= 0) close(fd);
+    to[n > 0 ? n : 0] = '\0';
+    return n > 0;
+}
+
+/* A killed process keeps its ports and locks until its last thread has ended. */
+static struct mysqld process_of(pid_t pid)
+{
+    char stat[1024];
+    if (pid <= 0 || !read_text(PATH("/proc/%d/stat", (int)pid), stat, sizeof stat)) return (struct mysqld){0};
+    const char *name_end = strrchr(stat, ')'); /* The second field. */
+    if (name_end == NULL) return (struct mysqld){0};
+    bool has_ended = name_end[2] == 'Z' && read_number(name_end, STAT_THREADS - 2) <= 1;
+    return has_ended ? (struct mysqld){0} : (struct mysqld){pid, read_number(name_end, STAT_STARTED - 2)};
+}
+
+bool mysqld_runs(struct mysqld process)
+{
+    struct mysqld now = process_of(process.pid);
+    return now.pid != 0 && now.started == process.started;
+}
+
+/* Start times count from the boot. */
+static void describe(struct mysqld process, char to[128])
+{
+    char boot[64];
+    (void)read_text("/proc/sys/kernel/random/boot_id", boot, sizeof boot);
+    snprintf(to, 128, "%d %llu %s", (int)process.pid, (unsigned long long)process.started, boot);
+}
+
+static struct mysqld find_own(const struct site *site)
+{
+    char noted[128], now[128];
+    if (!read_text(PATH("%s/mysqld.pid", site->config->state_dir), noted, sizeof noted)) return (struct mysqld){0};
+    struct mysqld process = process_of((pid_t)read_number(noted, 0));
+    describe(process, now);
+    return text_equal(noted, now) ? process : (struct mysqld){0};
+}
+
+static void add_systemctl(const struct site *site, struct tool *t, const char *verb)
+{
+    tool_add(t, "systemctl");
+    tool_add(t, "%s", verb);
+    tool_add(t, "%s", site->unit);
+}
+
+static int show_unit(const struct site *site, char *to, size_t size, struct err *e)
+{
+    struct tool t = {0};
+    add_systemctl(site, &t, "show");
+    tool_add(&t, "--property=MainPID,ActiveState,SubState,LoadState,KillSignal,Restart");
+    return tool_read(&t, to, size, e);
+}
+
+static struct mysqld find_in_unit(const struct site *site)
+{
+    char said[512];
+    const char *pid = show_unit(site, said, sizeof said, NULL) == 0 ? strstr(said, "MainPID=") : NULL;
+    if (pid == NULL) return (struct mysqld){0};
+    struct mysqld process = process_of((pid_t)read_number(pid + strlen("MainPID="), 0));
+    if (process.pid == 0 && strstr(said, "SubState=start") != NULL) process.pid = -1;
+    return process;
+}
+
+static struct mysqld find_at_socket(const struct site *site)
+{
+    struct wire wire;
+    struct ucred peer = {0};
+    socklen_t size = sizeof peer;
+    wire_init(&wire);
+    if (wire_open_unix(&wire, site->login.socket, mono_add_ms(clock_mono(), 200), NULL) == 0) {
+        (void)getsockopt(wire.fd, SOL_SOCKET, SO_PEERCRED, &peer, &size);
+    }
+    wire_close(&wire);
+    return process_of(peer.pid > 1 ? peer.pid : 0); /* 1: systemd holds the socket. */
+}
+
+struct mysqld mysqld_find(const struct site *site)
+{
+    struct mysqld process = site->config->runs_mysqld ? find_own(site) : find_in_unit(site);
+    return process.pid != 0 ? process : find_at_socket(site);
+}
+
+/* --- starting --- */
+
+static _Noreturn void become_mysqld(const struct site *site, int log)
+{
+    struct tool t = {0};
+    char noted[128];
+    const struct passwd *user = getpwuid(site->owner.uid);
+    tool_add(&t, "%s", site->program);
+    site_add_defaults(site, &t);
+    if (geteuid() == 0 && user != NULL) tool_add(&t, "--user=%s", user->pw_name);
+    describe(process_of(getpid()), noted);
+    /* First, so that an agent that starts now finds it. */
+    int rv = file_write_atomic(PATH("%s/mysqld.pid", site->config->state_dir), noted, strlen(noted), 0644, NULL);
+    signal(SIGPIPE, SIG_DFL);
+    unsetenv("NOTIFY_SOCKET");
+    if (rv == 0 && setsid() >= 0 && dup2(log, 1) == 1 && dup2(log, 2) == 2) execv(t.words[0], t.words);
+    dprintf(log, "[ERROR] cannot run %s: %s\n", site->program, strerror(rv != 0 ? -rv : errno));
+    _exit(1);
+}
+
+/* A refused login is an answer, too. */
+static bool answers(const struct site *site)
+{
+    return local_run(&site->login, &(struct local_request){.sql = "DO 0", .timeout_s = 5}, NULL, NULL) != -ECONNREFUSED;
+}
+
+static bool await_answer(const struct site *site, struct mysqld process)
+{
+    while (!answers(site)) {
+        (void)usleep(POLL_US);
+        if (process.pid < 0) process = mysqld_find(site);
+        if (process.pid >= 0 && !mysqld_runs(process)) return false;
+    }
+    return true;
+}
+
+/* MySQL takes a killed process that its parent has not reaped for one that runs. */
+static void remove_stale_lock(const struct site *site)
+{
+    const char *lock = PATH("%s.lock", site->login.socket);
+    char holder[32];
+    if (read_text(lock, holder, sizeof holder) && process_of((pid_t)read_number(holder, 0)).pid == 0)
+        (void)unlink(lock);
+}
+
+static bool start_own(const struct site *site, int log)
+{
+    remove_stale_lock(site);
+    pid_t pid = fork();
+    if (pid == 0) become_mysqld(site, log);
+    if (pid < 0) return false;
+    bool is_up = await_answer(site, process_of(pid));
+    if (!is_up) (void)waitpid(pid, NULL, 0);
+    return is_up;
+}
+
+static bool start_unit(const struct site *site, int log)
+{
+    struct tool reset = {0}, start = {0}, journal = {.out = log};
+    struct err e = {0};
+    long long began_s = clock_wall().us / 1000000;
+    add_systemctl(site, &reset, "reset-failed"); /* The leader paces the starts, not the unit's limit. */
+    (void)!tool_run(&reset, 10, NULL);
+    add_systemctl(site, &start, "start");
+    if (tool_run(&start, 0, &e) == 0 && await_answer(site, mysqld_find(site))) return true;
+    tool_add(&journal, "journalctl");
+    tool_add(&journal, "--unit=%s", site->unit);
+    tool_add(&journal, "--since=@%lld", began_s);
+    tool_add(&journal, "--output=cat");
+    (void)!tool_run(&journal, 10, NULL);
+    dprintf(log, "%s\n", e.text);
+    return false;
+}
+
+static int open_error_log(const struct site *site)
+{
+    const char *name = site_option(site, "log_error");
+    if (name == NULL || name[0] == '\0' || strlen(name) >= FSM_PATH_SIZE) return -1;
+    return open(name[0] == '/' ? name : PATH("%s/%s", site->datadir, name), O_RDONLY | O_NOFOLLOW | O_CLOEXEC);
+}
+
+static off_t size_of(int fd)
+{
+    return fd >= 0 ? lseek(fd, 0, SEEK_END) : 0;
+}
+
+int mysqld_start(const struct site *site, struct err *e)
+{
+    const char *own_log = PATH("%s/mysqld.log", site->config->state_dir);
+    struct mysqld process = mysqld_find(site);
+    char said[ERR_TEXT_SIZE] = "";
+    if (process.pid != 0 && await_answer(site, process)) return 0;
+    int log = site->config->runs_mysqld ? open(own_log, O_RDWR | O_CREAT | O_APPEND | O_CLOEXEC, 0640)
+                                        : memfd_create("journal", MFD_CLOEXEC);
+    if (log < 0) return err_errno(e, -errno, "cannot write %s", own_log);
+    int errors = open_error_log(site);
+    off_t log_from = size_of(log), errors_from = size_of(errors);
+    bool is_up = site->config->runs_mysqld ? start_own(site, log) : start_unit(site, log);
+    if (errors < 0) errors = open_error_log(site);
+    if (size_of(errors) > errors_from) tool_find_error(errors, errors_from, said);
+    else tool_find_error(log, log_from, said);
+    if (errors >= 0) close(errors);
+    close(log);
+    return is_up ? 0 : err_set(e, -EIO, "mysqld does not start: %s", said);
+}
+
+/* --- ending --- */
+
+static void await_end(struct mysqld process, struct mono deadline)
+{
+    while (mysqld_runs(process) && (!mono_is_set(deadline) || mono_before(clock_mono(), deadline))) {
+        (void)usleep(POLL_US);
+    }
+    if (process.pid > 0) (void)waitpid(process.pid, NULL, WNOHANG);
+}
+
+/* Also cancels a restart that the unit has planned. */
+static int stop_unit(const struct site *site, struct err *e)
+{
+    struct tool t = {0};
+    if (site->config->runs_mysqld) return 0;
+    add_systemctl(site, &t, "stop");
+    return tool_run(&t, 0, e);
+}
+
+int mysqld_kill(const struct site *site, struct err *e)
+{
+    struct mysqld process = mysqld_find(site);
+    if (process.pid > 0) (void)kill(process.pid, SIGKILL);
+    await_end(process, mono_add_ms(clock_mono(), KILL_MS));
+    int rv = stop_unit(site, e);
+    if (rv != 0 || mysqld_find(site).pid == 0) return rv;
+    return err_set(e, -EBUSY, "mysqld has not ended after SIGKILL: its storage hangs, or another program restarts it");
+}
+
+int mysqld_stop(const struct site *site, struct err *e)
+{
+    struct mysqld process = mysqld_find(site);
+    struct local_row row;
+    if (process.pid <= 0) return stop_unit(site, e);
+    int rv = site_sql(site, "SHOW GLOBAL STATUS LIKE 'Rpl_semi_sync_%_wait_sessions'", &row, e);
+    bool has_waiters = strtoul(local_cell(&row, "Value"), NULL, 10) > 0;
+    local_row_fini(&row);
+    if (has_waiters) return mysqld_kill(site, e);
+    if (rv != 0) return err_wrap(e, rv, "mysqld was not stopped");
+    (void)kill(process.pid, SIGTERM); /* Not by its unit, which may send SIGKILL. */
+    await_end(process, MONO_NEVER);
+    return stop_unit(site, e);
+}
+
+/* --- its unit --- */
+
+void mysqld_check_unit(const struct site *site, struct host_gauges *g)
+{
+    char said[512];
+    struct err e = {0};
+    struct text t = TEXT_ON(g->problem);
+    g->ends_by_kill = false;
+    if (site->config->runs_mysqld) return;
+    if (show_unit(site, said, sizeof said, &e) != 0) {
+        text_addf(&t, "its unit cannot be read (%.100s): without systemd set mysqld.run_by: agent", e.text);
+    } else if (strstr(said, "LoadState=loaded\n") == NULL) {
+        text_addf(&t, "the unit %s is missing or masked, so mysqld cannot be started: set mysqld.unit", site->unit);
+    } else if (strstr(said, "KillSignal=9\n") != NULL && strstr(said, "Restart=no\n") != NULL) {
+        g->ends_by_kill = true;
+    } else {
+        text_addf(&t, "its unit may end a master gently while commits wait, or restart it in its failover: systemctl "
+                      "edit %s, and add KillSignal=SIGKILL and Restart=no under [Service]", site->unit);
+    }
+}

@@ -1,0 +1,28 @@
+/* The process of mysqld: finds, starts and ends it, through systemd or directly. It never ends with the agent. */
+#ifndef REGENT_AGENT_MYSQLD_H
+#define REGENT_AGENT_MYSQLD_H
+
+#include "agent/site.h"
+
+/* A process. Its start time tells it from a later one with the same id. */
+struct mysqld {
+    pid_t pid; /* 0: none; -1: systemd is about to start one. */
+    uint64_t started;
+};
+
+/* Also finds one that was started by hand, once it has its socket. */
+struct mysqld mysqld_find(const struct site *site);
+/* True while that process runs. Cheap. */
+bool mysqld_runs(struct mysqld process);
+
+/* Starts it unless it runs, and waits until it answers or has ended: a crash recovery may take hours. */
+int mysqld_start(const struct site *site, struct err *e) MUST_CHECK;
+/* A clean shutdown; SIGKILL while commits wait for an acker, since MySQL would answer them with OK. */
+int mysqld_stop(const struct site *site, struct err *e) MUST_CHECK;
+/* SIGKILL, and waits for its end. */
+int mysqld_kill(const struct site *site, struct err *e) MUST_CHECK;
+
+/* Reads the kill and restart settings of its unit into '*g'. */
+void mysqld_check_unit(const struct site *site, struct host_gauges *g);
+
+#endif

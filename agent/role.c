@@ -1,0 +1,167 @@
+/* The option file of the role: role.h. */
+#include "agent/role.h"
+
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+#include <strings.h>
+#include <unistd.h>
+
+#include "lib/base/text.h"
+#include "lib/file.h"
+#include "lib/log.h"
+#include "lib/text_file.h"
+
+enum { TEMPLATE_MAX = 32 << 10, FILE_SIZE = 96 << 10 };
+
+enum { MARIADB = 1, MYSQL_OLD = 2, MYSQL_NEW = 4, MYSQL = 6, ALL = 7 }; /* OLD and NEW: its words. */
+
+/* docs/servers.md has the reasons. "loose": a plugin's option, and a MySQL has the old plugins or the new ones. */
+static const struct setting {
+    const char *key, *value;
+    unsigned servers;
+    bool is_vital; /* A start without it could give two masters. */
+} settings[] = {
+    {"read_only", "1", ALL, true},
+    {"super_read_only", "1", MYSQL, true},
+    {"skip_slave_start", "1", MARIADB | MYSQL_OLD, true},
+    {"skip_replica_start", "1", MYSQL_NEW, true},
+    {"rpl_semi_sync_slave_enabled", "0", ALL, true},
+    {"rpl_semi_sync_replica_enabled", "0", MYSQL_NEW, true},
+    {"rpl_semi_sync_master_enabled", "0", ALL, false},
+    {"rpl_semi_sync_source_enabled", "0", MYSQL_NEW, false},
+    {"rpl_semi_sync_master_timeout", "4294967295", ALL, false},
+    {"rpl_semi_sync_source_timeout", "4294967295", MYSQL_NEW, false},
+    {"rpl_semi_sync_master_wait_point", "AFTER_SYNC", MARIADB, false},
+    {"rpl_semi_sync_master_wait_no_slave", "1", MARIADB, false},
+    {"rpl_semi_sync_slave_kill_conn_timeout", "1", MARIADB, false},
+    {"sync_binlog", "1", ALL, false},
+    {"innodb_flush_log_at_trx_commit", "1", ALL, false},
+    {"sync_relay_log", "1", ALL, false},
+    {"relay_log_recovery", "0", MYSQL, false},
+    {"log_slave_updates", "1", MARIADB, false},
+    {"gtid_strict_mode", "1", MARIADB, false},
+    {"gtid_mode", "ON", MYSQL, false},
+    {"enforce_gtid_consistency", "ON", MYSQL, false},
+};
+
+static bool applies(const struct site *site, const struct setting *s)
+{
+    return (s->servers & (site->is_mariadb ? MARIADB : site_has_new_words(site) ? MYSQL_NEW : MYSQL_OLD)) != 0;
+}
+
+static const char *as_number(const char *value)
+{
+    if (value[0] == '\0' || strcasecmp(value, "ON") == 0 || strcasecmp(value, "TRUE") == 0) return "1";
+    return strcasecmp(value, "OFF") == 0 || strcasecmp(value, "FALSE") == 0 ? "0" : value;
+}
+
+bool role_has_problem(const struct site *site, bool all, struct err *e)
+{
+    for (unsigned i = 0; i < ARRAY_LEN(settings); i++) {
+        const struct setting *s = &settings[i];
+        const char *value = site_option(site, s->key);
+        if (!applies(site, s) || (!all && !s->is_vital)) continue;
+        if (value != NULL && strcasecmp(as_number(value), as_number(s->value)) == 0) continue;
+        (void)err_set(e, -EINVAL, "mysqld would not start with %s = %s: it must read %s, and as its last option file",
+                      s->key, s->value, site->option_file);
+        return true;
+    }
+    return false;
+}
+
+/* A missing file is an empty one. */
+static int add_file(struct text *t, const char *path, struct err *e)
+{
+    char *data;
+    size_t size;
+    if (!tree_exists(path)) return 0;
+    int rv = text_file_read(path, TEMPLATE_MAX, &data, &size, e);
+    if (rv != 0) return rv;
+    text_addf(t, "\n# From %s\n[mysqld]\n%s\n", path, data);
+    free(data);
+    return 0;
+}
+
+static int compose(const struct site *site, bool is_master, const char *once, struct text *t, struct err *e)
+{
+    const char *template = PATH("%s/my.cnf.%s", site->config->templates, is_master ? "master" : "slave");
+    text_addf(t, "# Written by regent-agent, again at each change of the role. Put your settings into %s.\n", template);
+    int rv = add_file(t, PATH("%s/host.cnf", site->config->state_dir), e);
+    if (rv == 0) rv = add_file(t, template, e);
+    text_add(t, "\n# Every start is closed, silent and durable: only Regent opens a server.\n[mysqld]\n");
+    for (unsigned i = 0; i < ARRAY_LEN(settings); i++) {
+        const struct setting *s = &settings[i];
+        bool is_loose = !site->is_mariadb && strncmp(s->key, "rpl_", 4) == 0;
+        if (applies(site, s)) text_addf(t, "%s%s = %s\n", is_loose ? "loose_" : "", s->key, s->value);
+    }
+    if (once != NULL) text_addf(t, "\n# For one start.\n%s", once);
+    else if (role_is_blocked(site)) text_add(t, "\n# The data is incomplete.\ndatadir = " SITE_NO_DATADIR "\n");
+    return rv;
+}
+
+static int write_unless_same(const struct site *site, const struct text *t, struct err *e)
+{
+    char *old = NULL;
+    size_t size = 0;
+    int rv = tree_exists(site->option_file) ? file_read(site->option_file, FILE_SIZE, &old, &size, e) : 0;
+    bool is_same = old != NULL && text_equal(old, t->base);
+    /* The first old file was the operator's, and stays. */
+    const char *first = PATH("%s.original", site->option_file), *last = PATH("%s.previous", site->option_file);
+    if (rv == 0 && old != NULL && !is_same) {
+        bool is_ours = strstr(old, "# Written by regent-agent") == old;
+        rv = file_write_atomic(is_ours || tree_exists(first) ? last : first, old, size, 0600, e);
+    }
+    free(old);
+    if (rv != 0 || is_same) return rv;
+    log_info("agent.option_file", "path=%s", site->option_file);
+    return file_write_atomic(site->option_file, t->base, t->len, 0644, e);
+}
+
+int role_place(struct site *site, bool is_master, const char *once, struct err *e)
+{
+    static char content[FILE_SIZE];
+    struct text t = TEXT_ON(content);
+    int rv = compose(site, is_master, once, &t, e);
+    MUST(!t.cut);
+    if (rv == 0) rv = write_unless_same(site, &t, e);
+    return rv != 0 ? err_wrap(e, rv, "the option file was not placed") : site_read(site, site->config, e);
+}
+
+bool role_is_blocked(const struct site *site)
+{
+    return tree_exists(PATH("%s/incomplete", site->config->state_dir));
+}
+
+int role_block(struct site *site, struct err *e)
+{
+    const char *mark = PATH("%s/incomplete", site->config->state_dir);
+    bool was_blocked = role_is_blocked(site);
+    int rv = file_write_atomic(mark, "", 0, 0600, e);
+    if (rv == 0) rv = role_place(site, false, NULL, e);
+    const char *datadir = site_option(site, "datadir");
+    if (rv == 0 && datadir != NULL && text_equal(datadir, SITE_NO_DATADIR)) return 0;
+    if (!was_blocked) (void)!role_unblock(site, NULL);
+    return rv != 0 ? rv : err_set(e, -EINVAL, "mysqld must read %s as its last option file", site->option_file);
+}
+
+int role_unblock(struct site *site, struct err *e)
+{
+    int rv = tree_remove(PATH("%s/incomplete", site->config->state_dir), e);
+    if (rv == 0) rv = tree_sync(site->config->state_dir, e);
+    return rv != 0 ? rv : role_place(site, false, NULL, e);
+}
+
+int role_add_lines(const struct site *site, const char *lines, struct err *e)
+{
+    static char content[TEMPLATE_MAX];
+    const char *path = PATH("%s/host.cnf", site->config->state_dir);
+    struct text t = TEXT_ON(content);
+    char *old = NULL;
+    size_t size;
+    if (lines[0] == '\0') return 0;
+    int rv = tree_exists(path) ? file_read(path, TEMPLATE_MAX, &old, &size, e) : 0;
+    text_addf(&t, "%s%s", old != NULL ? old : "", lines);
+    free(old);
+    return rv != 0 ? rv : file_write_atomic(path, t.base, t.len, 0644, e);
+}

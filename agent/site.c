@@ -1,0 +1,198 @@
+/* The installed server: site.h. */
+#include "agent/site.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <pwd.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "lib/base/text.h"
+
+enum { SQL_S = 120 };
+
+unsigned site_parse_release(const char *version)
+{
+    unsigned release = 0;
+    for (unsigned i = 0; i < 3; i++) {
+        char *end;
+        release = release * 100 + (unsigned)(strtoul(version, &end, 10) % 100);
+        version = *end == '.' ? end + 1 : end;
+    }
+    return release;
+}
+
+bool site_has_new_words(const struct site *site)
+{
+    return !site->is_mariadb && site->release >= 80026;
+}
+
+static int read_version(struct site *s, struct err *e)
+{
+    const struct agent_config *c = s->config;
+    struct tool t = {0};
+    char said[1024];
+    const char *usual = access("/usr/sbin/mariadbd", X_OK) == 0 ? "/usr/sbin/mariadbd" : "/usr/sbin/mysqld";
+    (void)TEXT_COPY(s->program, c->program[0] != '\0' ? c->program : usual);
+    tool_add(&t, "%s", s->program);
+    tool_add(&t, "--no-defaults");
+    tool_add(&t, "--version");
+    int rv = tool_read(&t, said, sizeof said, e);
+    char *version = strstr(said, " Ver ");
+    if (rv != 0 || version == NULL) {
+        return err_set(e, -ENOENT, "%s is no database server: install the server's package, or set mysqld.program",
+                       s->program);
+    }
+    version += strlen(" Ver ");
+    version[strcspn(version, " \n")] = '\0';
+    (void)TEXT_COPY(s->version, version);
+    s->release = site_parse_release(version);
+    s->is_mariadb = strstr(version, "MariaDB") != NULL;
+    (void)TEXT_COPY(s->unit, c->unit[0] != '\0' ? c->unit : s->is_mariadb ? "mariadb.service" : "mysql.service");
+    usual = s->is_mariadb ? "/etc/mysql/mariadb.conf.d/zz-regent.cnf" : "/etc/mysql/mysql.conf.d/zz-regent.cnf";
+    (void)TEXT_COPY(s->option_file, c->option_file[0] != '\0' ? c->option_file : usual);
+    return 0;
+}
+
+/* From "--loose-log-bin=a b --skip-networking " to "log_bin=a b", "skip_networking". */
+static void split_options(char *options)
+{
+    const char *from = strstr(options, "\n--");
+    char *to = options;
+    while (from != NULL) {
+        from += strlen(" --");
+        const char *next = strstr(from, " --"), *end = next != NULL ? next : from + strlen(from);
+        bool is_key = true;
+        if (strncmp(from, "loose", 5) == 0 && (from[5] == '-' || from[5] == '_')) from += 6;
+        while (end > from && (end[-1] == ' ' || end[-1] == '\n')) end--;
+        for (; from < end; from++) {
+            is_key &= *from != '=';
+            *to++ = (char)(is_key && *from == '-' ? '_' : *from);
+        }
+        if (to > options && to[-1] != '\0') *to++ = '\0';
+        from = next;
+    }
+    *to = '\0';
+}
+
+static int read_options(struct site *s, struct err *e)
+{
+    struct tool t = {0};
+    tool_add(&t, "%s", s->program);
+    site_add_defaults(s, &t);
+    tool_add(&t, "--print-defaults");
+    int rv = tool_read(&t, s->options, sizeof(s->options) - 1, e);
+    if (rv == 0 && strlen(s->options) == sizeof(s->options) - 2) rv = err_set(e, -E2BIG, "they have over 64 KiB");
+    if (rv != 0) s->options[0] = '\0';
+    split_options(s->options);
+    return rv == 0 ? 0 : err_wrap(e, rv, "cannot read the option files of mysqld");
+}
+
+static const char *find_option(const struct site *site, const char *key, const char *except)
+{
+    const char *found = NULL;
+    size_t len = strlen(key);
+    for (const char *option = site->options; *option != '\0'; option += strlen(option) + 1) {
+        if (strncmp(option, key, len) != 0 || (option[len] != '=' && option[len] != '\0')) continue;
+        const char *value = option + len + (option[len] == '=');
+        if (except == NULL || !text_equal(value, except)) found = value;
+    }
+    return found;
+}
+
+const char *site_option(const struct site *site, const char *key)
+{
+    return find_option(site, key, NULL);
+}
+
+bool site_mentions(const struct site *site, const char *text)
+{
+    for (const char *option = site->options; *option != '\0'; option += strlen(option) + 1) {
+        if (strstr(option, text) != NULL) return true;
+    }
+    return false;
+}
+
+bool site_log_base(const struct site *site, const char *key, struct path *base)
+{
+    const char *value = site_option(site, key);
+    if (value == NULL || value[0] == '\0' || strlen(value) >= FSM_PATH_SIZE) return false;
+    if (value[0] == '/') (void)path_fill(base, "%s", value);
+    else (void)path_fill(base, "%s/%s", site->datadir, value);
+    char *dot = strchr(strrchr(base->text, '/'), '.'); /* mysqld drops an extension. */
+    if (dot != NULL) *dot = '\0';
+    return true;
+}
+
+/* Nothing can be renamed out of a mount point. */
+static bool is_mount_point(const char *path)
+{
+    struct statx own, above;
+    if (statx(AT_FDCWD, path, 0, 0, &own) != 0 || statx(AT_FDCWD, PATH("%s/..", path), 0, 0, &above) != 0) return false;
+    bool is_other_device = own.stx_dev_major != above.stx_dev_major || own.stx_dev_minor != above.stx_dev_minor;
+    return is_other_device || (own.stx_attributes & STATX_ATTR_MOUNT_ROOT) != 0;
+}
+
+static int find_directories(struct site *s, struct err *e)
+{
+    const char *named = find_option(s, "datadir", SITE_NO_DATADIR), *user = site_option(s, "user");
+    struct stat st;
+    if (named == NULL) named = "/var/lib/mysql";
+    char *real = realpath(named, NULL);
+    bool fits = TEXT_COPY(s->datadir, real != NULL ? real : named);
+    free(real);
+    for (size_t len = strlen(s->datadir); len > 0 && s->datadir[len - 1] == '/';) s->datadir[--len] = '\0';
+    if (!fits || named[0] != '/' || s->datadir[0] == '\0') {
+        return err_set(e, -EINVAL, "the datadir of mysqld must be an absolute path of at most 255 characters");
+    }
+    snprintf(s->work, sizeof(s->work), "%s%s.regent", s->datadir, is_mount_point(s->datadir) ? "/" : "");
+    const struct passwd *account = getpwnam(user != NULL ? user : "mysql");
+    s->owner = (struct tool_owner){geteuid(), getegid()};
+    if (geteuid() != 0) return 0;
+    if (account != NULL) s->owner = (struct tool_owner){account->pw_uid, account->pw_gid};
+    if (user == NULL && stat(s->datadir, &st) == 0 && st.st_uid != 0) {
+        s->owner = (struct tool_owner){st.st_uid, st.st_gid};
+    }
+    return 0;
+}
+
+int site_read(struct site *site, const struct agent_config *config, struct err *e)
+{
+    site->config = config;
+    int rv = read_version(site, e);
+    if (rv == 0) rv = read_options(site, e);
+    if (rv == 0) rv = find_directories(site, e);
+    if (rv != 0) return rv;
+    const char *socket = site_option(site, "socket");
+    site->login = (struct local_login){.user = "root"};
+    (void)TEXT_COPY(site->login.socket, socket != NULL ? socket : "/run/mysqld/mysqld.sock");
+    return config->login[0] != '\0' ? local_login_read(&site->login, config->login, e) : 0;
+}
+
+void site_add_program(const struct site *site, struct tool *t, const char *name)
+{
+    int dir_len = (int)(strrchr(site->program, '/') - site->program);
+    const char *beside = PATH("%.*s/%s", dir_len, site->program, name);
+    const char *above = PATH("%.*s/../bin/%s", dir_len, site->program, name);
+    tool_add(t, "%s", access(beside, X_OK) == 0 ? beside : access(above, X_OK) == 0 ? above : name);
+}
+
+void site_add_defaults(const struct site *site, struct tool *t)
+{
+    if (site->config->defaults_file[0] != '\0') tool_add(t, "--defaults-file=%s", site->config->defaults_file);
+}
+
+void site_add_login(const struct local_login *login, struct tool *t)
+{
+    tool_add(t, "--host=localhost");
+    tool_add(t, "--socket=%s", login->socket);
+    tool_add(t, "--user=%s", login->user);
+    t->password = login->password;
+}
+
+int site_sql(const struct site *site, const char *sql, struct local_row *row, struct err *e)
+{
+    return local_run(&site->login, &(struct local_request){.sql = sql, .timeout_s = SQL_S}, row, e);
+}

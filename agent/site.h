@@ -1,0 +1,56 @@
+/* The installed server: its version, its options, its directories. mysqld itself says which options it would get, so
+ * all its rules for option files hold. */
+#ifndef REGENT_AGENT_SITE_H
+#define REGENT_AGENT_SITE_H
+
+#include "agent/tree.h"
+#include "config/agent.h"
+#include "mysql/local.h"
+#include "plan/host.h"
+
+/* In place of the data directory, while that must not be started. */
+#define SITE_NO_DATADIR "/nonexistent/regent-agent-is-replacing-the-data"
+
+enum { SITE_OPTIONS_SIZE = 64 << 10 };
+
+struct site {
+    const struct agent_config *config;
+    char program[FSM_PATH_SIZE];
+    char unit[FSM_NAME_SIZE];
+    char option_file[FSM_PATH_SIZE];
+    char version[VIEW_VERSION_SIZE];
+    unsigned release; /* 80033 for 8.0.33. */
+    bool is_mariadb;
+    char datadir[FSM_PATH_SIZE];
+    char work[FSM_PATH_SIZE + 16]; /* For copies and old data: beside datadir, or in it when it is a mount point. */
+    struct tool_owner owner;       /* Of datadir. */
+    struct local_login login;
+    char options[SITE_OPTIONS_SIZE]; /* "key=value" each, one behind the other with its NUL; then an empty one. */
+};
+
+/* Finds the server and reads its options. Call it again to see changes. */
+int site_read(struct site *site, const struct agent_config *config, struct err *e) MUST_CHECK;
+
+/* The value that counts; "" for an option without a value; NULL: no file has it. 'key' has underscores. */
+const char *site_option(const struct site *site, const char *key);
+/* True when any option has this text. */
+bool site_mentions(const struct site *site, const char *text);
+/* The base name of the binary or the relay logs, by the option 'key'. False: no file names them. */
+bool site_log_base(const struct site *site, const char *key, struct path *base);
+
+/* "10.11.19-MariaDB" is 101119. */
+unsigned site_parse_release(const char *version);
+/* True for a MySQL that says source and replica. */
+bool site_has_new_words(const struct site *site);
+
+/* Adds a program of the server's packages: the one beside mysqld or in ../bin, else that in PATH. */
+void site_add_program(const struct site *site, struct tool *t, const char *name);
+/* Adds --defaults-file, if there is one. It must be the first option. */
+void site_add_defaults(const struct site *site, struct tool *t);
+/* Adds what a client needs to log in. */
+void site_add_login(const struct local_login *login, struct tool *t);
+
+/* Runs statements on the server, as local_run(). */
+int site_sql(const struct site *site, const char *sql, struct local_row *row, struct err *e) MUST_CHECK;
+
+#endif

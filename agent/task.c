@@ -1,0 +1,86 @@
+/* From an order to its step, and what the steps share: task.h. */
+#include "agent/task.h"
+
+#include <errno.h>
+#include <stdarg.h>
+#include <sys/statvfs.h>
+
+#include "agent/mysqld.h"
+#include "lib/clock.h"
+
+enum { SPARE_BYTES = 128 << 20, SPARE_PERCENT = 10, ESTIMATE_AFTER_MS = 500 };
+
+int task_refuse(const struct task *task, struct err *e, const char *format, ...)
+{
+    va_list args;
+    va_start(args, format);
+    vsnprintf(e->text, sizeof(e->text), format, args);
+    va_end(args);
+    task->result->is_final = true;
+    return e->code = -EPERM;
+}
+
+void task_say(const struct task *task, const char *format, ...)
+{
+    va_list args;
+    va_start(args, format);
+    vsnprintf(task->result->text, sizeof(task->result->text), format, args);
+    va_end(args);
+}
+
+void task_progress(const struct task *task, uint64_t done_bytes)
+{
+    struct host_progress *p = &task->result->progress;
+    int64_t ms = mono_since_ms(clock_mono(), task->began);
+    p->done_bytes = done_bytes;
+    if (p->total_bytes < done_bytes) p->total_bytes = done_bytes; /* The total is an estimate. */
+    if (ms < ESTIMATE_AFTER_MS || done_bytes == 0) return;
+    p->left_s = 1 + (uint64_t)((double)(p->total_bytes - done_bytes) / (double)done_bytes * (double)ms / 1000);
+}
+
+int task_check_space(const struct task *task, const char *dir, uint64_t bytes, uint64_t freed_bytes, struct err *e)
+{
+    struct statvfs disk;
+    if (statvfs(dir, &disk) != 0) return err_errno(e, -errno, "cannot read the free space of %s", dir);
+    unsigned long long needed = bytes + bytes / 100 * SPARE_PERCENT + SPARE_BYTES;
+    unsigned long long room = (unsigned long long)disk.f_bavail * disk.f_frsize + freed_bytes;
+    if (room >= needed) return 0;
+    bool may_discard = task->order->kind == JOB_REBUILD && freed_bytes == 0 &&
+                       room + tree_bytes(task->site->datadir, false) >= needed;
+    return task_refuse(task, e, "the copy needs %llu MB, and %s has %llu MB: make room%s", needed / 1000000, dir,
+                       room / 1000000, may_discard ? ", or rebuild with --discard, which deletes the old data first"
+                                                   : "");
+}
+
+static int rebuild(struct task *task, struct err *e)
+{
+    switch (task->order->step) {
+    case JOB_STEP_RUN: return task_foresee(task, e);
+    case JOB_STEP_DISCARD: return task_discard(task, e);
+    case JOB_STEP_COPY: return task_copy(task, e);
+    case JOB_STEP_SWAP: return task_swap(task, e);
+    case JOB_STEP_FOLLOW: return task_follow(task, e);
+    case JOB_STEP_CLEAN: return task_clean(task, e);
+    case fsm_job_step_none:
+    case fsm_job_step_count: break;
+    }
+    return task_refuse(task, e, "the order has no step");
+}
+
+int task_run(struct task *task, struct err *e)
+{
+    int rv = site_read(task->site, task->site->config, e);
+    if (rv != 0) return rv;
+    task->began = clock_mono();
+    switch (task->order->kind) {
+    case JOB_START: return task_start(task, e);
+    case JOB_STOP: return mysqld_stop(task->site, e);
+    case JOB_PAUSE: return task_pause(task, e);
+    case JOB_REBUILD: return rebuild(task, e);
+    case JOB_DONATE: return task_donate(task, e);
+    case JOB_BACKUP: return task_backup(task, e);
+    case fsm_job_kind_none:
+    case fsm_job_kind_count: break;
+    }
+    return task_refuse(task, e, "the order has no job");
+}

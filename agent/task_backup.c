@@ -1,0 +1,102 @@
+/* Backups: BACKUP_DIR/NAME has the file manifest and the directory data, on which a mysqld can start. A backup gets its
+ * name when it is complete. */
+#include <errno.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "agent/copy.h"
+#include "lib/base/text.h"
+
+enum { POLL_US = 200000 };
+
+struct watch {
+    const struct task *task;
+    const char *dir;
+};
+
+static void note_size(void *arg)
+{
+    const struct watch *w = arg;
+    task_progress(w->task, tree_bytes(w->dir, true));
+}
+
+static int take_mariadb(const struct task *task, struct manifest *m, const char *dir, struct err *e)
+{
+    struct tool t = {0};
+    copy_add_backup_tool(task->site, &t);
+    tool_add(&t, "--target-dir=%s", dir);
+    int rv = tool_start(&t, e);
+    for (; rv == 0 && !tool_has_ended(&t); (void)usleep(POLL_US)) note_size(&(struct watch){task, dir});
+    if (rv == 0) rv = tool_wait(&t, 0, e);
+    if (rv == 0) rv = copy_prepare(task->site, dir, NULL, e);
+    return rv != 0 ? rv : manifest_read_position(m, dir, e);
+}
+
+static int take_mysql(const struct task *task, const char *dir, struct err *e)
+{
+    char sql[2 * PATH_SIZE + 64];
+    struct text t = TEXT_ON(sql);
+    struct watch watch = {task, dir};
+    text_add(&t, "CLONE LOCAL DATA DIRECTORY = ");
+    text_add_sql(&t, dir);
+    int rv = copy_install_clone(task->site, e);
+    return rv != 0 ? rv : local_run(&task->site->login, &(struct local_request){sql, 0, note_size, &watch}, NULL, e);
+}
+
+/* The name goes into a path. */
+static int check_name(const struct task *task, struct err *e)
+{
+    const char *name = task->order->backup;
+    if (name[0] != '\0' && name[0] != '.' && strchr(name, '/') == NULL) return 0;
+    return task_refuse(task, e, "no such name of a backup");
+}
+
+int task_backup(struct task *task, struct err *e)
+{
+    static struct manifest m;
+    const struct site *site = task->site;
+    const char *all = site->config->backup_dir, *done = PATH("%s/%s", all, task->order->backup);
+    const char *partial = PATH("%s/.partial-%s-%s", all, site->config->cluster, site->config->server);
+    const char *data = PATH("%s/data", partial);
+    if (check_name(task, e) != 0) return e->code;
+    task_say(task, "%s", done);
+    if (manifest_read(&m, PATH("%s/manifest", done), NULL) == 0 && m.job == task->order->id) return 0;
+    if (tree_exists(done)) return task_refuse(task, e, "%s exists", done);
+    int rv = tree_make(all, &site->owner, e);
+    if (rv == 0) rv = tree_remove(partial, e);
+    if (rv == 0) rv = manifest_of_server(&m, site, e);
+    if (rv == 0) rv = task_check_space(task, all, m.bytes, 0, e);
+    if (rv == 0) rv = tree_make(partial, &site->owner, e);
+    m.job = task->order->id;
+    task->result->progress.total_bytes = m.bytes;
+    if (rv == 0) rv = site->is_mariadb ? take_mariadb(task, &m, data, e) : take_mysql(task, data, e);
+    m.bytes = tree_bytes(data, false);
+    if (rv == 0) rv = tree_checksum(data, &m.checksum, e);
+    if (rv == 0) rv = tree_sync(data, e);
+    if (rv == 0) rv = manifest_write(&m, PATH("%s/manifest", partial), e);
+    if (rv == 0 && rename(partial, done) != 0) rv = err_errno(e, -errno, "cannot create %s", done);
+    if (rv != 0) (void)!tree_remove(partial, NULL);
+    return rv != 0 ? rv : tree_sync(done, e);
+}
+
+int copy_find_backup(const struct task *task, struct manifest *m, struct err *e)
+{
+    const struct agent_config *config = task->site->config;
+    const char *dir = PATH("%s/%s", config->backup_dir, task->order->backup);
+    struct err why = {0};
+    if (check_name(task, e) != 0) return e->code;
+    if (!tree_exists(dir)) return task_refuse(task, e, "its host has no backup %s: copy it there", dir);
+    if (manifest_read(m, PATH("%s/manifest", dir), &why) != 0) return task_refuse(task, e, "%s", why.text);
+    if (text_equal(m->cluster, config->cluster)) return 0;
+    return task_refuse(task, e, "%s is a backup of the cluster %s", dir, m->cluster);
+}
+
+int copy_restore(struct task *task, const struct manifest *m, const char *to, struct err *e)
+{
+    const char *from = PATH("%s/%s/data", task->site->config->backup_dir, task->order->backup);
+    uint64_t checksum = 0;
+    int rv = tree_copy(from, to, &task->site->owner, e);
+    if (rv == 0) rv = tree_checksum(to, &checksum, e);
+    if (rv != 0 || checksum == m->checksum) return rv;
+    return task_refuse(task, e, "%s has changed since the backup was taken: its checksum differs", from);
+}

@@ -1,0 +1,147 @@
+/* COPY: fills WORK/new, from a donor or from a backup. WORK/manifest says that it is complete. The server is not
+ * touched. See copy.h. */
+#include <errno.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "agent/copy.h"
+#include "agent/role.h"
+#include "lib/address.h"
+#include "lib/base/text.h"
+#include "lib/clock.h"
+
+enum { DIAL_MS = 3000, DIALING_MS = 10000, REDIAL_US = 50000 };
+
+/* The donor gets its order at the same time, and may not listen yet. */
+static int dial(const struct task *task, struct line *line, struct err *e)
+{
+    struct mono deadline = mono_add_ms(clock_mono(), DIALING_MS);
+    char host[FSM_ADDRESS_SIZE];
+    uint16_t port;
+    if (address_split(task->order->peer_address, host, sizeof host, &port) != 0)
+        return task_refuse(task, e, "no donor");
+    const char *address = PATH(strchr(host, ':') != NULL ? "[%s]:%u" : "%s:%u", host, task->order->peer_port);
+    while (line_dial(line, task->tls, address, FRAME_COPY, e) != 0) {
+        if (!mono_before(clock_mono(), deadline)) {
+            return err_wrap(e, e->code, "the agent of %s cannot be reached (its copy.listen, a firewall)",
+                            task->order->peer);
+        }
+        (void)usleep(REDIAL_US);
+    }
+    line->patience_ms = COPY_SILENT_MS;
+    if (copy_is_peer(task, line)) return 0;
+    return err_set(e, -EACCES, "%s is the agent %s, not that of %s", address, line->peer.name, task->order->peer);
+}
+
+static int ask_donor(const struct task *task, struct line *line, struct manifest *m, struct err *e)
+{
+    static char body[MANIFEST_SIZE];
+    struct frame_header h = {.body_size = sizeof body};
+    int rv = dial(task, line, e);
+    if (rv != 0) return rv;
+    rv = line_send(line, &(struct frame_header){.type = COPY_ASK, .request = task->order->id}, NULL, e);
+    if (rv == 0) rv = line_receive(line, COPY_SILENT_MS, &h, body, e);
+    if (rv != 0) return err_wrap(e, rv, "the donor %s was lost", task->order->peer);
+    if (h.type == COPY_ERROR) return err_set(e, -EIO, "on %s: %.*s", task->order->peer, (int)h.body_size, body);
+    return manifest_parse(m, body, h.body_size, e);
+}
+
+static int check_tool(const struct task *task, const char *name, struct err *e)
+{
+    struct tool t = {0};
+    site_add_program(task->site, &t, name);
+    tool_add(&t, "--version");
+    if (tool_run(&t, 10, e) != -ENOEXEC) return 0;
+    return task_refuse(task, e, "%s is not installed on its host: install it, also on the donor", name);
+}
+
+/* A copy has these files in its own directory, and mysqld would take the old ones. */
+static int check_layout(const struct task *task, struct err *e)
+{
+    static const char *const keys[] = {"innodb_data_home_dir", "innodb_log_group_home_dir", "innodb_undo_directory",
+                                       "aria_log_dir_path", "innodb_doublewrite_dir", "innodb_directories"};
+    size_t len = strlen(task->site->datadir);
+    for (unsigned i = 0; i < ARRAY_LEN(keys); i++) {
+        const char *dir = site_option(task->site, keys[i]);
+        if (dir == NULL || dir[strspn(dir, "./")] == '\0') continue;
+        if (strncmp(dir, task->site->datadir, len) == 0 && dir[len + strspn(dir + len, "/")] == '\0') continue;
+        return task_refuse(task, e, "its option %s names another directory than datadir: remove it, or rebuild the "
+                                    "server by hand", keys[i]);
+    }
+    return 0;
+}
+
+/* Gets the manifest, and checks all that can be checked before the first byte. */
+static int begin(struct task *task, struct line *line, struct manifest *m, uint64_t freed_bytes, struct err *e)
+{
+    struct site *site = task->site;
+    bool is_restore = task->order->backup[0] != '\0';
+    int rv = check_layout(task, e);
+    if (rv == 0) rv = tree_make(site->datadir, &site->owner, e);
+    if (rv == 0) rv = tree_make(site->work, &site->owner, e);
+    if (rv == 0) rv = tree_remove(PATH("%s/manifest", site->work), e);
+    if (rv == 0) rv = tree_remove(PATH("%s/new", site->work), e);
+    if (rv == 0 && role_has_problem(site, false, e)) rv = task_refuse(task, e, "%s", PATH("%s", e->text));
+    if (rv == 0) rv = is_restore ? copy_find_backup(task, m, e) : ask_donor(task, line, m, e);
+    if (rv != 0) return rv;
+    if (site_parse_release(m->version) / 100 > site->release / 100 || (is_restore && !manifest_fits(m, site))) {
+        return task_refuse(task, e, "the data is of version %s, and this host has %s: install that version", m->version,
+                           site->version);
+    }
+    m->job = task->order->id;
+    m->is_dump = !is_restore && ((task->order->flags & JOB_BY_DUMP) != 0 || !manifest_fits(m, site));
+    if (site->is_mariadb && !is_restore) rv = check_tool(task, m->is_dump ? "mariadb-install-db" : "mariadb-backup", e);
+    return rv != 0 ? rv : task_check_space(task, site->work, m->bytes, freed_bytes, e);
+}
+
+int task_foresee(struct task *task, struct err *e)
+{
+    static struct manifest m;
+    struct line line;
+    line_init(&line, DIAL_MS);
+    int rv = begin(task, &line, &m, 1 + tree_bytes(task->site->datadir, false), e);
+    line_close(&line);
+    return rv;
+}
+
+static int receive_files(struct task *task, struct line *line, struct manifest *m, const char *to, struct err *e)
+{
+    const struct site *site = task->site;
+    struct tool t = {.owner = &site->owner};
+    site_add_program(site, &t, "mbstream");
+    tool_add(&t, "--extract");
+    tool_add(&t, "--directory=%s", to);
+    int rv = tree_make(to, &site->owner, e), fd = rv == 0 ? tool_start_piped(&t, true, e) : rv;
+    if (fd < 0) return fd;
+    rv = copy_receive(task, line, COPY_SEND_FILES, fd, e);
+    close(fd);
+    if (rv == 0 || rv == -EPIPE) rv = tool_wait(&t, 0, e) != 0 ? -EIO : rv;
+    tool_kill(&t);
+    if (rv == 0) rv = copy_prepare(site, to, &site->owner, e);
+    return rv != 0 ? rv : manifest_read_position(m, to, e);
+}
+
+static int fill(struct task *task, struct line *line, struct manifest *m, const char *to, struct err *e)
+{
+    if (task->order->backup[0] != '\0') return copy_restore(task, m, to, e);
+    if (m->is_dump) return copy_dump(task, line, m, to, e);
+    if (task->site->is_mariadb) return receive_files(task, line, m, to, e);
+    line_close(line);
+    return copy_clone(task, m, to, e);
+}
+
+int task_copy(struct task *task, struct err *e)
+{
+    static struct manifest m;
+    const char *to = PATH("%s/new", task->site->work), *manifest = PATH("%s/manifest", task->site->work);
+    struct line line;
+    if (manifest_read(&m, manifest, NULL) == 0 && m.job == task->order->id) return 0;
+    line_init(&line, DIAL_MS);
+    int rv = begin(task, &line, &m, 0, e);
+    task->result->progress.total_bytes = m.bytes;
+    if (rv == 0) rv = fill(task, &line, &m, to, e);
+    line_close(&line);
+    if (rv == 0) rv = tree_remove(PATH("%s/.regent", to), e); /* The donor's. */
+    if (rv == 0) rv = tree_sync(to, e);
+    return rv != 0 ? rv : manifest_write(&m, manifest, e);
+}

@@ -1,0 +1,118 @@
+/* START: mysqld starts with the option file of its role. S5.
+ *
+ * A replaced MariaDB master may start as a replica: its crash recovery then cuts the binary log at the first
+ * transaction that the engine has not committed. The files are copied before that. The cut also takes transactions that
+ * were acknowledged, and that a replica would skip as its own; so they are fetched from the new master under another
+ * server_id, up to where that one began. If any of this fails, the server runs as after a plain start, and plan REJOIN
+ * judges what it has. */
+#include <errno.h>
+#include <glob.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+
+#include "agent/mysqld.h"
+#include "agent/role.h"
+#include "agent/task.h"
+#include "lib/base/text.h"
+#include "lib/log.h"
+
+enum { LOGS_SAVED = 2, FETCH_S = 60, SQL_SIZE = 4 * FSM_GTID_SIZE };
+
+static int start_with(const struct task *task, const char *once, struct err *e)
+{
+    int rv = role_place(task->site, task->order->is_master, once, e);
+    if (rv == 0 && role_has_problem(task->site, false, e)) rv = e->code;
+    if (rv == 0) rv = mysqld_start(task->site, e);
+    if (once != NULL && role_place(task->site, task->order->is_master, NULL, rv == 0 ? e : NULL) != 0) return -EIO;
+    return rv;
+}
+
+/* Recovery begins at the last checkpoint, which is in the last file, or for a moment after a rotation in the one
+ * before. */
+static int save_logs(const struct site *site, const char *dir, struct err *e)
+{
+    struct path base;
+    glob_t logs = {0};
+    if (tree_exists(dir)) return 0;
+    if (!site_log_base(site, "log_bin", &base)) (void)path_fill(&base, "%s/*-bin", site->datadir);
+    const char *partial = PATH("%s.new", dir);
+    int rv = tree_make(partial, &site->owner, e);
+    if (rv == 0 && glob(PATH("%s.[0-9]*[0-9]", base.text), 0, NULL, &logs) != 0) {
+        rv = err_set(e, -ENOENT, "there are no binary logs at %s", base.text);
+    }
+    for (size_t i = logs.gl_pathc, n = 0; rv == 0 && i > 0 && n < LOGS_SAVED; i--) {
+        const char *log = logs.gl_pathv[i - 1];
+        if (strstr(strrchr(log, '/'), "relay") != NULL) continue;
+        rv = tree_copy(log, PATH("%s%s", partial, strrchr(log, '/')), &site->owner, e);
+        n++;
+    }
+    globfree(&logs);
+    if (rv == 0) rv = tree_sync(partial, e);
+    if (rv == 0 && rename(partial, dir) != 0) rv = err_errno(e, -errno, "cannot create %s", dir);
+    if (rv != 0) (void)!tree_remove(partial, NULL);
+    return rv != 0 ? rv : tree_sync(dir, e);
+}
+
+static bool was_cut(const struct site *site, const char *dir)
+{
+    struct path base;
+    glob_t saved = {0};
+    bool is_cut = glob(PATH("%s/*", dir), 0, NULL, &saved) != 0;
+    if (!site_log_base(site, "log_bin", &base)) (void)path_fill(&base, "%s/x", site->datadir);
+    *strrchr(base.text, '/') = '\0';
+    for (size_t i = 0; i < saved.gl_pathc; i++) {
+        struct stat before, now;
+        is_cut |= stat(saved.gl_pathv[i], &before) != 0 ||
+                  stat(PATH("%s%s", base.text, strrchr(saved.gl_pathv[i], '/')), &now) != 0 ||
+                  now.st_size < before.st_size;
+    }
+    globfree(&saved);
+    return is_cut;
+}
+
+static int fetch_own(const struct task *task, struct err *e)
+{
+    char sql[SQL_SIZE], target[2 * FSM_GTID_SIZE + 3];
+    struct text t = TEXT_ON(target);
+    struct local_row row;
+    text_add_sql(&t, task->order->target);
+    snprintf(sql, sizeof sql, "STOP SLAVE; SET GLOBAL gtid_slave_pos = @@gtid_binlog_pos; "
+                              "SELECT MASTER_GTID_WAIT(%s, 0) AS lacks", target);
+    int rv = site_sql(task->site, sql, &row, e);
+    bool lacks = !text_equal(local_cell(&row, "lacks"), "0");
+    local_row_fini(&row);
+    if (rv != 0 || !lacks) return rv;
+    rv = task_change_source(task, e);
+    t = TEXT_ON(sql);
+    text_addf(&t, "SET GLOBAL server_id = %u; START SLAVE UNTIL master_gtid_pos = %s; DO MASTER_GTID_WAIT(%s, %d)",
+              (unsigned)(UINT32_MAX - task->order->id % 65536), target, target, FETCH_S);
+    return rv != 0 ? rv : site_sql(task->site, sql, NULL, e);
+}
+
+static int drop_tail(const struct task *task, struct err *e)
+{
+    struct site *site = task->site;
+    const char *dir = PATH("%s/tail-%llu", site->config->state_dir, (unsigned long long)task->order->id);
+    const char *id = site_option(site, "server_id");
+    char restore[128];
+    struct err problem = {0};
+    snprintf(restore, sizeof restore, "STOP SLAVE; RESET SLAVE ALL; SET GLOBAL server_id = %lu",
+             id != NULL ? strtoul(id, NULL, 10) : 1);
+    bool runs = mysqld_find(site).pid != 0;
+    if (runs && !tree_exists(dir)) return start_with(task, NULL, e);
+    int rv = save_logs(site, dir, &problem);
+    if (rv == 0) rv = start_with(task, "init_rpl_role = SLAVE\n", &problem);
+    if (rv != 0 && start_with(task, NULL, e) != 0) return e->code;
+    if (rv != 0) log_warn("agent.tail_kept", "text=\"%s\"", problem.text);
+    if (!tree_exists(dir) || !was_cut(site, dir)) return tree_remove(dir, e);
+    if (fetch_own(task, &problem) != 0) log_warn("agent.fetch_failed", "text=\"%s\"", problem.text);
+    task_say(task, "it has dropped the commits that no acker has; its binary log as it was is in %s", dir);
+    return site_sql(site, restore, NULL, e);
+}
+
+int task_start(struct task *task, struct err *e)
+{
+    if (role_is_blocked(task->site)) return task_refuse(task, e, "its data is incomplete: regent server rebuild");
+    return (task->order->flags & JOB_DROPS_TAIL) != 0 ? drop_tail(task, e) : start_with(task, NULL, e);
+}

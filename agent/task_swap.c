@@ -1,0 +1,248 @@
+/* SWAP, DISCARD and CLEAN: the only steps that touch a server's data. S5, S8.
+ *
+ * A data directory is often a mount point, so its entries are moved one by one. All that time its start is blocked
+ * (agent/role.h). The first start on the copy has no network: the copy still has the identity and the scheduled events
+ * of its donor. */
+#include <errno.h>
+#include <glob.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "agent/gauges.h"
+#include "agent/manifest.h"
+#include "agent/mysqld.h"
+#include "agent/role.h"
+#include "agent/task.h"
+#include "lib/address.h"
+#include "lib/base/text.h"
+#include "lib/file.h"
+
+enum { EVENTS_MAX = 100000 };
+
+static const char *const log_options[] = {"log_bin", "log_bin_index", "relay_log", "relay_log_index"};
+
+#define OLD(task) PATH("%s/old-%llu", (task)->site->work, (unsigned long long)(task)->order->id)
+
+/* The directory and the name of logs outside of the data directory. False: they are inside. */
+static bool find_outside(const struct site *site, const char *option, struct path *dir, const char **name)
+{
+    size_t len = strlen(site->datadir);
+    if (!site_log_base(site, option, dir)) return false;
+    char *slash = strrchr(dir->text, '/');
+    bool is_inside = strncmp(dir->text, site->datadir, len) == 0 && dir->text[len] == '/';
+    *slash = '\0';
+    *name = slash + 1;
+    return !is_inside;
+}
+
+#define OLD_LOGS(task, dir) PATH("%s/regent-old-%llu", (dir).text, (unsigned long long)(task)->order->id)
+
+/* Files of this host that no copy has: MySQL's keys and its SET PERSIST, the marks of Debian's package. */
+static int carry_over(const struct task *task, struct err *e)
+{
+    static const char *const patterns[] = {"*.pem", "mysqld-auto.cnf", "debian-*.flag", "*_upgrade_info"};
+    const char *kept = PATH("%s/kept", task->site->work);
+    glob_t files = {0};
+    int rv = tree_make(kept, &task->site->owner, e);
+    for (unsigned i = 0; i < ARRAY_LEN(patterns); i++) {
+        (void)glob(PATH("%s/%s", task->site->datadir, patterns[i]), i > 0 ? GLOB_APPEND : 0, NULL, &files);
+    }
+    for (size_t i = 0; rv == 0 && i < files.gl_pathc; i++) {
+        rv = tree_copy(files.gl_pathv[i], PATH("%s%s", kept, strrchr(files.gl_pathv[i], '/')), &task->site->owner, e);
+    }
+    globfree(&files);
+    return rv != 0 ? rv : tree_sync(kept, e);
+}
+
+static int move_aside(const struct task *task, struct err *e)
+{
+    struct site *site = task->site;
+    const char *mark = PATH("%s/moved-%llu", site->work, (unsigned long long)task->order->id);
+    int rv = role_block(site, e);
+    if (rv == 0) rv = mysqld_kill(site, e);
+    if (rv != 0 || tree_exists(mark)) return rv;
+    rv = carry_over(task, e);
+    if (rv == 0) rv = tree_make(OLD(task), &site->owner, e);
+    if (rv == 0) rv = tree_move(site->datadir, "*", OLD(task), e);
+    for (unsigned i = 0; rv == 0 && i < ARRAY_LEN(log_options); i++) {
+        struct path dir;
+        const char *name;
+        if (!find_outside(site, log_options[i], &dir, &name) || !tree_exists(dir.text)) continue;
+        rv = tree_make(OLD_LOGS(task, dir), &site->owner, e);
+        if (rv == 0) rv = tree_move(dir.text, PATH("%s.[0-9]*", name), OLD_LOGS(task, dir), e);
+        if (rv == 0) rv = tree_move(dir.text, PATH("%s.index", name), OLD_LOGS(task, dir), e);
+        if (rv == 0) rv = tree_move(dir.text, PATH("%s.state", name), OLD_LOGS(task, dir), e);
+        if (rv == 0) rv = tree_sync(dir.text, e);
+    }
+    if (rv == 0) rv = tree_sync(site->work, e);
+    return rv != 0 ? rv : file_write_atomic(mark, "", 0, 0600, e);
+}
+
+static int remove_old(const struct task *task, struct err *e)
+{
+    int rv = tree_remove(OLD(task), e);
+    for (unsigned i = 0; rv == 0 && i < ARRAY_LEN(log_options); i++) {
+        struct path dir;
+        const char *name;
+        if (find_outside(task->site, log_options[i], &dir, &name)) rv = tree_remove(OLD_LOGS(task, dir), e);
+    }
+    return rv;
+}
+
+int task_discard(struct task *task, struct err *e)
+{
+    int rv = move_aside(task, e);
+    return rv != 0 ? rv : remove_old(task, e);
+}
+
+/* --- the copy comes in --- */
+
+static int move_in(const struct site *site, struct err *e)
+{
+    const char *dirs[] = {PATH("%s/new", site->work), PATH("%s/kept", site->work)};
+    int rv = 0;
+    for (unsigned i = 0; rv == 0 && i < ARRAY_LEN(dirs); i++) {
+        if (tree_exists(dirs[i])) rv = tree_move(dirs[i], "*", site->datadir, e);
+        if (rv == 0) rv = tree_remove(dirs[i], e);
+    }
+    for (unsigned i = 0; rv == 0 && i < ARRAY_LEN(log_options); i++) {
+        struct path base;
+        if (!site_log_base(site, log_options[i], &base)) continue;
+        *strrchr(base.text, '/') = '\0';
+        if (base.text[0] != '\0') rv = tree_make(base.text, &site->owner, e);
+    }
+    return rv != 0 ? rv : tree_sync(site->datadir, e);
+}
+
+static bool is_loopback(const char *host)
+{
+    return strchr(host, ',') == NULL &&
+           (strncmp(host, "127.", 4) == 0 || text_equal(host, "localhost") || text_equal(host, "::1"));
+}
+
+/* A host with nothing but the server's package lacks these. */
+static int complete_options(const struct task *task, const struct manifest *m, struct err *e)
+{
+    const struct site *site = task->site;
+    const char *bound = site_option(site, "bind_address"), *id = site_option(site, "server_id");
+    char lines[2048], host[FSM_ADDRESS_SIZE], number[16];
+    struct text t = TEXT_ON(lines);
+    uint16_t port;
+    snprintf(number, sizeof number, "%u", task->order->server_id);
+    if (id == NULL || !text_equal(id, number)) text_addf(&t, "server_id = %s\n", number);
+    if (site->is_mariadb && site_option(site, "log_bin") == NULL) text_add(&t, "log_bin = binlog\n");
+    if (site->is_mariadb && site_option(site, "binlog_format") == NULL) text_add(&t, "binlog_format = ROW\n");
+    if (site_option(site, "relay_log") == NULL) text_add(&t, "relay_log = relay\n");
+    if (address_split(task->order->address, host, sizeof host, &port) == 0) {
+        if (bound != NULL && is_loopback(bound) && !is_loopback(host)) {
+            text_addf(&t, "bind_address = %s,%s\n", bound, host);
+        }
+        if (site_option(site, "report_host") == NULL) text_addf(&t, "report_host = %s\n", host);
+    }
+    if (m->option_plugins[0] != '\0' && !site_mentions(site, "semisync_")) {
+        text_addf(&t, "plugin_load_add = \"%s\"\n", m->option_plugins);
+    }
+    if (m->lower_case_names != 0 && site_option(site, "lower_case_table_names") == NULL) {
+        text_addf(&t, "lower_case_table_names = %llu\n", (unsigned long long)m->lower_case_names);
+    }
+    if (m->page_size != 16384 && site_option(site, "innodb_page_size") == NULL) {
+        text_addf(&t, "innodb_page_size = %llu\n", (unsigned long long)m->page_size);
+    }
+    return role_add_lines(site, lines, e);
+}
+
+/* A copy of a master would run them a second time. */
+static int park_mysql_events(const struct site *site, struct err *e)
+{
+    static const char format[] =
+        "SET sql_log_bin = 0; SET @sql = (SELECT CONCAT('ALTER DEFINER = ', QUOTE(LEFT(DEFINER, CHAR_LENGTH(DEFINER) - "
+        "CHAR_LENGTH(SUBSTRING_INDEX(DEFINER, '@', -1)) - 1)), '@', QUOTE(SUBSTRING_INDEX(DEFINER, '@', -1)), "
+        "' EVENT `', REPLACE(EVENT_SCHEMA, '`', '``'), '`.`', REPLACE(EVENT_NAME, '`', '``'), '` DISABLE ON %s') FROM "
+        "information_schema.EVENTS WHERE STATUS = 'ENABLED' LIMIT 1); SELECT @sql AS next";
+    char sql[sizeof format + 16];
+    snprintf(sql, sizeof sql, format, site->release >= 80200 ? "REPLICA" : "SLAVE");
+    for (unsigned i = 0; i < EVENTS_MAX; i++) {
+        struct local_row row;
+        int rv = site_sql(site, sql, &row, e);
+        bool is_left = local_cell(&row, "next")[0] != '\0';
+        char alter[2048];
+        snprintf(alter, sizeof alter, "SET sql_log_bin = 0; %s", local_cell(&row, "next"));
+        local_row_fini(&row);
+        if (rv == 0 && is_left) rv = site_sql(site, alter, NULL, e);
+        if (rv != 0 || !is_left) return rv;
+    }
+    return err_set(e, -E2BIG, "it has over %d scheduled events", EVENTS_MAX);
+}
+
+static int make_own(const struct site *site, const struct manifest *m, struct err *e)
+{
+    static char sql[2 * MANIFEST_POSITION_SIZE + 512];
+    struct text t = TEXT_ON(sql);
+    if (!site->is_mariadb) text_add(&t, "SET GLOBAL super_read_only = 0; ");
+    text_addf(&t, "SET sql_log_bin = 0; DROP TABLE IF EXISTS regent.fence; RESET %s ALL",
+              site_has_new_words(site) ? "REPLICA" : "SLAVE");
+    if (site->is_mariadb) {
+        text_addf(&t, "; UPDATE mysql.event SET status = 'SLAVESIDE_DISABLED' WHERE status = 'ENABLED'; RESET MASTER; "
+                      "SET GLOBAL gtid_binlog_state = '%s'; SET GLOBAL gtid_slave_pos = '%s'", m->position,
+                  m->position);
+    }
+    int rv = site_sql(site, sql, NULL, e);
+    return rv != 0 || site->is_mariadb ? rv : park_mysql_events(site, e);
+}
+
+static int upgrade_mariadb(const struct site *site, struct err *e)
+{
+    struct tool t = {0};
+    site_add_program(site, &t, "mariadb-upgrade");
+    tool_add(&t, "--no-defaults");
+    site_add_login(&site->login, &t);
+    tool_add(&t, "--force");
+    tool_add(&t, "--upgrade-system-tables");
+    return tool_run(&t, 0, e);
+}
+
+static int start_hidden(const struct task *task, const struct manifest *m, struct err *e)
+{
+    struct site *site = task->site;
+    bool is_older = m->is_dump && !manifest_fits(m, site); /* The dump has brought its system tables. */
+    const char *once = PATH("skip_networking\nevent_scheduler = OFF\n%s",
+                            is_older && !site->is_mariadb ? "upgrade = FORCE\n" : "");
+    int rv = complete_options(task, m, e);
+    if (rv == 0) rv = role_place(site, false, once, e);
+    if (rv == 0) rv = mysqld_start(site, e);
+    if (rv == 0 && is_older && site->is_mariadb) rv = upgrade_mariadb(site, e);
+    if (rv == 0) rv = make_own(site, m, e);
+    if (rv == 0) rv = mysqld_stop(site, e);
+    if (rv == 0) return role_unblock(site, e);
+    (void)!role_block(site, NULL);
+    (void)!mysqld_kill(site, NULL);
+    return rv;
+}
+
+int task_swap(struct task *task, struct err *e)
+{
+    static struct manifest m;
+    const struct site *site = task->site;
+    if (manifest_read(&m, PATH("%s/manifest", site->work), e) != 0 || m.job != task->order->id) {
+        return err_set(e, -ENOENT, "the copy in %s is gone", site->work);
+    }
+    int rv = move_aside(task, e);
+    if (rv == 0) rv = move_in(site, e);
+    if (rv == 0) rv = start_hidden(task, &m, e);
+    if (rv == 0 || !tree_exists(OLD(task))) return rv;
+    return task_refuse(task, e, "%s; the old data is in %s", PATH("%.160s", e->text), OLD(task));
+}
+
+int task_clean(struct task *task, struct err *e)
+{
+    const struct site *site = task->site;
+    bool keeps = (task->order->flags & JOB_KEEPS_OLD) != 0 && gauges_has_data(OLD(task));
+    int rv = keeps ? 0 : remove_old(task, e);
+    if (rv == 0) rv = tree_remove(PATH("%s/manifest", site->work), e);
+    if (rv == 0) rv = tree_remove(PATH("%s/moved-%llu", site->work, (unsigned long long)task->order->id), e);
+    (void)rmdir(site->work); /* Unless it has old data. */
+    if (keeps)
+        task_say(task, "its old data may have transactions of its own: it stays in %s until you delete it", OLD(task));
+    else task_say(task, "it replicates, and its old data is deleted");
+    return rv;
+}

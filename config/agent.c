@@ -1,0 +1,104 @@
+/* agent.yaml: its keys. */
+#include "config/agent.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "config/types.h"
+#include "lib/base/text.h"
+
+enum { LIMIT_DIGITS_MAX = 6 };
+
+/* "100MB/s"; 0 for any other text. */
+static uint64_t parse_limit(const char *text)
+{
+    size_t digits_n = strspn(text, "0123456789");
+    if (digits_n > LIMIT_DIGITS_MAX || !text_equal(text + digits_n, "MB/s")) return 0;
+    return strtoull(text, NULL, 10) * 1000000;
+}
+
+static bool limit_is_right(const char *text)
+{
+    return text_equal(text, "none") || parse_limit(text) > 0;
+}
+
+static bool unit_is_right(const char *text)
+{
+    size_t len = strlen(text);
+    return len > 0 && len < FSM_NAME_SIZE && text[0] != '-' && strcspn(text, " \t\n/?[*") == len;
+}
+
+static const char *const runners[] = {"systemd", "agent"};
+static const struct schema_type type_runner = {.kind = SCHEMA_EITHER, .choices = runners, .choices_n = 2};
+static const struct schema_type type_limit = {
+    .kind = SCHEMA_TEXT, .expected = "none, or megabytes a second, like 100MB/s", .check = limit_is_right};
+static const struct schema_type type_unit = {
+    .kind = SCHEMA_TEXT, .expected = "the name of one unit, like mariadb.service", .check = unit_is_right};
+
+/* section, key, type, destination, default (NULL: required; "": may be left out) */
+#define AGENT_KEYS(X)                                                                                                 \
+    X("", "cluster", config_type_name, cluster, NULL)                                                                 \
+    X("", "server", config_type_name, server, NULL)                                                                   \
+    X("", "state_dir", config_type_path, state_dir, "/var/lib/regent-agent")                                          \
+    X("", "backup_dir", config_type_path, backup_dir, "/var/backups/regent")                                          \
+    X("", "auto_rebuild", config_type_bool, auto_rebuild, "true")                                                     \
+    X("tls", "ca", config_type_path, tls.ca, NULL)                                                                    \
+    X("tls", "cert", config_type_path, tls.cert, NULL)                                                                \
+    X("tls", "key", config_type_path, tls.key, NULL)                                                                  \
+    X("tls", "crl", config_type_path, tls.crl, "")                                                                    \
+    X("mysqld", "run_by", type_runner, runs_mysqld, "systemd")                                                        \
+    X("mysqld", "unit", type_unit, unit, "")                                                                          \
+    X("mysqld", "program", config_type_path, program, "")                                                             \
+    X("mysqld", "defaults_file", config_type_path, defaults_file, "")                                                 \
+    X("mysqld", "option_file", config_type_path, option_file, "")                                                     \
+    X("mysqld", "templates", config_type_path, templates, "/etc/regent")                                              \
+    X("mysqld", "login", config_type_path, login, "")                                                                 \
+    X("copy", "listen", config_type_address, listen, "0.0.0.0:7402")                                                  \
+    X("copy", "limit", type_limit, limit, "none")                                                                     \
+    X("log", "level", config_type_log_level, log_level, "info")                                                       \
+    X("log", "journal", config_type_bool, log_journal, "false")
+
+#define ROW(STRUCT, section, key, type, member, fallback)                                                             \
+    {section, key, &type, offsetof(STRUCT, member), sizeof(((STRUCT *)0)->member), fallback},
+#define AGENT_ROW(...) ROW(struct agent_config, __VA_ARGS__)
+
+static const struct schema_key agent_keys[] = {AGENT_KEYS(AGENT_ROW)};
+static const struct schema_key member_keys[] = {
+    ROW(struct config_member, "", "name", config_type_name, name, NULL)
+    ROW(struct config_member, "", "address", config_type_address, address, NULL)};
+
+static const struct schema_list group_list = {
+    .key = "group",
+    .keys = member_keys,
+    .keys_n = ARRAY_LEN(member_keys),
+    .offset = offsetof(struct agent_config, group),
+    .item_size = sizeof(struct config_member),
+    .count_offset = offsetof(struct agent_config, group_n),
+    .count_size = sizeof(unsigned),
+    .max = CONFIG_GROUP_MAX,
+};
+
+static const struct schema agent_schema = {.keys = agent_keys, .keys_n = ARRAY_LEN(agent_keys), .list = &group_list};
+
+int config_read_agent(struct agent_config *config, const char *path, struct err *e)
+{
+    struct yaml_file file;
+    int rv = yaml_file_read(&file, path, e);
+
+    if (rv != 0) return rv;
+    memset(config, 0, sizeof *config);
+    rv = schema_read(&agent_schema, &file, config, e);
+    if (rv == 0) rv = config_check_unique(&file, "group", e);
+    yaml_file_free(&file);
+    return rv;
+}
+
+void config_print_agent(const struct agent_config *config, FILE *out)
+{
+    schema_print(&agent_schema, config, out);
+}
+
+uint64_t config_agent_limit(const struct agent_config *config)
+{
+    return parse_limit(config->limit);
+}

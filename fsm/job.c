@@ -1,0 +1,254 @@
+/* JOB: begins, advances and ends the job of a server's agent: job.h. PURE. S3, S5, S8.
+ *
+ * Each change gives the job a greater token, and an agent refuses an older one. A rebuild copies beside the old data,
+ * and may be given up at any moment. Its step SWAP is committed only for a server that no plan can choose. */
+#include "fsm/job.h"
+
+#include <string.h>
+
+#include "fsm/internal.h"
+#include "fsm/salvage.h"
+#include "lib/base/mutant.h"
+
+enum { AGAIN_US = 600000000 }; /* A job of the same kind within this time counts as a further try. */
+
+struct change {
+    struct fsm_apply *a;
+    const struct fsm_cmd_job *c;
+    struct fsm_cluster *cluster;
+    uint8_t server;
+    struct fsm_job *job;
+};
+
+#define ITEM(id, text) #text,
+
+const char *fsm_job_kind_name(enum fsm_job_kind v)
+{
+    static const char *const names[] = {"none", FSM_JOB_KINDS(ITEM)};
+    return (size_t)v < ARRAY_LEN(names) ? names[v] : "?";
+}
+
+const char *fsm_job_step_name(enum fsm_job_step v)
+{
+    static const char *const names[] = {"none", FSM_JOB_STEPS(ITEM)};
+    return (size_t)v < ARRAY_LEN(names) ? names[v] : "?";
+}
+
+bool fsm_is_last_acker(const struct fsm_cluster *cluster, uint8_t server)
+{
+    const struct fsm_reign *reign = fsm_reign_current(cluster);
+    fsm_set awaited = fsm_reign_awaited(cluster, reign);
+    return fsm_set_has(awaited, server) && fsm_set_count(awaited) <= reign->k;
+}
+
+const char *fsm_job_problem(const struct fsm_cluster *cluster, uint8_t server, enum fsm_job_kind kind)
+{
+    const struct fsm_server *s = &cluster->servers[server];
+    bool is_acker = fsm_set_has(fsm_reign_awaited(cluster, fsm_reign_current(cluster)), server);
+
+    if (cluster->epoch == 0) return "its cluster is not enrolled yet";
+    if (kind == JOB_START) return NULL;
+    if (kind == JOB_STOP || kind == JOB_PAUSE) {
+        bool is_left = s->maintenance || s->window.is_in_place || fsm_window_runs(&cluster->window);
+        return is_left ? NULL : "it is not in maintenance: regent maintenance on";
+    }
+    if (s->maintenance) return "it is in maintenance: end that first";
+    if (kind == JOB_REBUILD) return server == cluster->master ? "it is the master: regent switchover first" : NULL;
+    if (s->state != SERVER_MEMBER) return "it is no member, so its data may differ";
+    if (kind == JOB_DONATE) return fsm_is_last_acker(cluster, server) ? "commits wait for its acknowledgement" : NULL;
+    return server == cluster->master || is_acker ? "it is the master or an acker, and a backup would delay commits"
+                                                 : NULL;
+}
+
+static enum fsm_code record(const struct change *x, const char *kind, const char *what)
+{
+    char buffer[FSM_TEXT_SIZE];
+    struct text text = TEXT_ON(buffer);
+
+    x->job->token = fsm_token_at(x->a->state, x->a->index);
+    x->job->changed = x->a->command->time;
+    x->a->result->value = x->job->id;
+    if (x->job->kind == JOB_DONATE) return FSM_OK; /* The events of the rebuild name it. */
+    text_addf(&text, "%s of %s %s%s%s", fsm_job_kind_name(x->job->kind), x->c->server, what,
+              x->c->text[0] != '\0' ? ": " : "", x->c->text);
+    fsm_event_add(x->a, &(struct fsm_note){x->cluster, kind, buffer, ""});
+    return FSM_OK;
+}
+
+/* --- begin --- */
+
+static enum fsm_code check_free(const struct change *x, uint8_t server, enum fsm_job_kind kind)
+{
+    const struct fsm_server *s = &x->cluster->servers[server];
+    const char *problem = fsm_job_problem(x->cluster, server, kind);
+
+    if (problem != NULL) return FSM_REFUSE(x->a, FSM_UNSAFE, "%s: %s", s->name, problem);
+    if (!fsm_job_runs(&s->job)) return FSM_OK;
+    return FSM_REFUSE(x->a, FSM_STALE, "%s has a job already (%s): wait for its end, or regent server cancel %s %s",
+                      s->name, fsm_job_kind_name(s->job.kind), x->cluster->name, s->name);
+}
+
+static enum fsm_code check_aside(const struct change *x)
+{
+    bool is_aside = x->cluster->servers[x->server].state != SERVER_MEMBER && x->server != x->cluster->master;
+
+    if (!is_aside && !MUTANT(swaps_member)) {
+        return FSM_REFUSE(x->a, FSM_UNSAFE, "%s is a member, so its data stays", x->c->server);
+    }
+    return x->cluster->plan == 0 ? FSM_OK : FSM_REFUSE(x->a, FSM_BUSY, "a plan runs on %s", x->cluster->name);
+}
+
+static enum fsm_code check_begin(const struct change *x, uint8_t donor)
+{
+    const struct fsm_cmd_job *c = x->c;
+    bool needs_donor = c->kind == JOB_REBUILD && c->backup[0] == '\0';
+
+    if (c->kind == fsm_job_kind_none || c->kind == JOB_DONATE || (c->flags & ~(uint32_t)JOB_FLAGS) != 0) {
+        return FSM_REFUSE(x->a, FSM_INVALID, "no such job");
+    }
+    if ((c->kind == JOB_BACKUP || c->backup[0] != '\0') && !fsm_name_is_valid(c->backup)) {
+        return FSM_REFUSE(x->a, FSM_INVALID, "\"%s\" is not a name: letters and digits, inside also . _ -", c->backup);
+    }
+    enum fsm_code code = check_free(x, x->server, c->kind);
+    if (code == FSM_OK && c->token != x->job->token) {
+        return FSM_REFUSE(x->a, FSM_STALE, "%s has had another job meanwhile: try again", c->server);
+    }
+    if (code == FSM_OK && (c->flags & JOB_DROPS_TAIL) != 0) {
+        bool is_replaced = fsm_server_is_replaced(&x->cluster->servers[x->server]) && x->cluster->plan == 0;
+        if (!is_replaced) return FSM_REFUSE(x->a, FSM_UNSAFE, "%s is no master that was replaced", c->server);
+    }
+    if (code != FSM_OK || !needs_donor) return code;
+    if (donor == FSM_SERVER_NONE || donor == x->server) {
+        return FSM_REFUSE(x->a, FSM_INVALID, "a rebuild of %s needs another server as its donor", c->server);
+    }
+    return check_free(x, donor, JOB_DONATE);
+}
+
+static enum fsm_code begin(const struct change *x)
+{
+    const struct fsm_cmd_job *c = x->c;
+    struct fsm_job *job = x->job;
+    uint8_t donor = fsm_server_find(x->cluster, c->peer);
+    enum fsm_code code = check_begin(x, donor);
+
+    if (code != FSM_OK) return code;
+    bool is_recent = (uint64_t)x->a->command->time.us - (uint64_t)job->changed.us < AGAIN_US;
+    bool is_again = (c->flags & JOB_BY_OPERATOR) == 0 && job->kind == c->kind && is_recent;
+    is_again |= (c->flags & JOB_IS_RETRY) != 0;
+    job->tries_n = is_again ? job->tries_n + 1 : 1;
+    job->failures_n = is_again && job->state == PLAN_STATE_FAILED ? job->failures_n : 0;
+    job->id = fsm_token_at(x->a->state, x->a->index);
+    job->kind = c->kind;
+    job->step = c->kind == JOB_REBUILD ? JOB_STEP_COPY : JOB_STEP_RUN;
+    if (c->kind == JOB_REBUILD && (c->flags & JOB_DISCARDS) != 0) job->step = JOB_STEP_RUN;
+    job->state = PLAN_STATE_RUNNING;
+    job->flags = c->flags;
+    job->server_id = c->server_id;
+    job->delay_s = c->delay_s;
+    FSM_TEXT_SET(job->peer, c->peer);
+    FSM_TEXT_SET(job->backup, c->backup);
+    FSM_TEXT_SET(job->text, c->text);
+    (void)record(x, "job.begin", "begins");
+    if (c->kind != JOB_REBUILD || c->backup[0] != '\0') return FSM_OK;
+
+    struct fsm_job *given = &x->cluster->servers[donor].job;
+    struct wall rebuilt = given->rebuilt;
+    memset(given, 0, sizeof(*given));
+    given->rebuilt = rebuilt;
+    given->token = given->id = job->id;
+    given->kind = JOB_DONATE;
+    given->step = JOB_STEP_RUN;
+    given->state = PLAN_STATE_RUNNING;
+    given->changed = job->changed;
+    FSM_TEXT_SET(given->peer, c->server);
+    return FSM_OK;
+}
+
+/* --- advance and end --- */
+
+static bool is_next(const struct fsm_job *job, enum fsm_job_step next)
+{
+    if (job->kind != JOB_REBUILD) return false;
+    if (job->step == JOB_STEP_FOLLOW && next == JOB_STEP_FOLLOW) return true; /* Another master. */
+    return next == job->step + 1;
+}
+
+static enum fsm_code advance(const struct change *x)
+{
+    char what[FSM_NAME_SIZE];
+    struct text text = TEXT_ON(what);
+    enum fsm_job_step next = x->c->step;
+
+    if (!is_next(x->job, next)) return FSM_REFUSE(x->a, FSM_INVALID, "the job has no such next step");
+    enum fsm_code code = next == JOB_STEP_DISCARD || next == JOB_STEP_SWAP ? check_aside(x) : FSM_OK;
+    if (code != FSM_OK) return code;
+    if (next == JOB_STEP_FOLLOW && x->cluster->servers[x->server].state == SERVER_MEMBER && !MUTANT(swaps_member)) {
+        return FSM_REFUSE(x->a, FSM_STALE, "%s is a member: only plans change its channel", x->c->server);
+    }
+    if (next == JOB_STEP_CLEAN && x->cluster->servers[x->server].state != SERVER_MEMBER && !MUTANT(cleans_early)) {
+        return FSM_REFUSE(x->a, FSM_UNSAFE, "%s is no member yet, so its old data stays", x->c->server);
+    }
+    if (next == JOB_STEP_SWAP) x->job->rebuilt = x->a->command->time;
+    if (next == JOB_STEP_FOLLOW) FSM_TEXT_SET(x->job->peer, fsm_server_name(x->cluster, x->cluster->master));
+    x->job->step = next;
+    text_addf(&text, "is at step %s", fsm_job_step_name(next));
+    return record(x, "job.step", what);
+}
+
+static enum fsm_code end(const struct change *x)
+{
+    enum fsm_plan_state state = x->c->state;
+
+    if (state != PLAN_STATE_FINISHED && state != PLAN_STATE_FAILED && state != PLAN_STATE_ABORTED) {
+        return FSM_REFUSE(x->a, FSM_INVALID, "a job ends as finished, failed or aborted");
+    }
+    if (state == PLAN_STATE_ABORTED && fsm_job_holds(x->job)) {
+        return FSM_REFUSE(x->a, FSM_UNSAFE, "the agent of %s is replacing its data: wait, or start the agent if it "
+                          "does not run", x->c->server);
+    }
+    x->job->state = state;
+    x->job->flags |= x->c->flags & JOB_IS_FINAL;
+    bool is_given_up = (x->job->flags & JOB_IS_FINAL) != 0 || (x->c->flags & JOB_BY_OPERATOR) != 0;
+    if (x->job->kind == JOB_REBUILD && is_given_up) x->job->rebuilt = x->a->command->time;
+    x->job->failures_n = state == PLAN_STATE_FAILED ? x->job->failures_n + 1 : 0;
+    FSM_TEXT_SET(x->job->text, x->c->text);
+    if (state == PLAN_STATE_FINISHED) return record(x, "job.finished", "is done");
+    return state == PLAN_STATE_FAILED ? record(x, "job.failed", "failed") : record(x, "job.aborted", "is cancelled");
+}
+
+static enum fsm_code confirm(const struct change *x)
+{
+    struct fsm_server *s = &x->cluster->servers[x->server];
+    char buffer[FSM_TEXT_SIZE];
+    struct text text = TEXT_ON(buffer);
+
+    s->ends_by_kill = true;
+    text_addf(&text, "the agent of %s has found KillSignal=SIGKILL and Restart=no in its unit", s->name);
+    fsm_event_add(x->a, &(struct fsm_note){x->cluster, "unit.confirmed", buffer, ""});
+    return FSM_OK;
+}
+
+enum fsm_code fsm_apply_job(struct fsm_apply *a)
+{
+    const struct fsm_cmd_job *c = &a->command->u.job;
+    struct change x = {.a = a, .c = c, .cluster = fsm_apply_cluster(a, c->cluster)};
+
+    if (x.cluster == NULL) return FSM_NOT_FOUND;
+    x.server = fsm_server_find(x.cluster, c->server);
+    if (x.server == FSM_SERVER_NONE) {
+        return FSM_REFUSE(a, FSM_NOT_FOUND, "cluster %s has no server \"%s\"", c->cluster, c->server);
+    }
+    x.job = &x.cluster->servers[x.server].job;
+    if (c->act == JOB_ACT_BEGIN) return begin(&x);
+    if (c->act == JOB_ACT_CONFIRM) return confirm(&x);
+    if (c->act != JOB_ACT_ADVANCE && c->act != JOB_ACT_END) return FSM_REFUSE(a, FSM_INVALID, "no such change");
+    if (!fsm_job_runs(x.job)) return FSM_REFUSE(a, FSM_STALE, "no job runs on %s", c->server);
+    if (c->token != x.job->token) return FSM_REFUSE(a, FSM_STALE, "the job of %s has moved on: try again", c->server);
+    return c->act == JOB_ACT_ADVANCE ? advance(&x) : end(&x);
+}
+
+enum fsm_code fsm_job_check_release(struct fsm_apply *a, const struct fsm_server *server)
+{
+    if (!fsm_job_holds(&server->job)) return FSM_OK;
+    return FSM_REFUSE(a, FSM_UNSAFE, "the agent of %s is replacing its data: wait until it has ended", server->name);
+}

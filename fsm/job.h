@@ -1,0 +1,40 @@
+/* Jobs: what the agent of one server is to do. PURE. Since version 2.
+ *
+ * A server has one job at a time, and keeps the last one that has ended. Jobs run beside the plans of their cluster, so
+ * a failover never waits for one. */
+#ifndef REGENT_FSM_JOB_H
+#define REGENT_FSM_JOB_H
+
+#include "fsm/command.h"
+
+/* Names as operators see them. */
+const char *fsm_job_kind_name(enum fsm_job_kind v);
+const char *fsm_job_step_name(enum fsm_job_step v);
+
+static inline bool fsm_job_runs(const struct fsm_job *job)
+{
+    return job->state == PLAN_STATE_RUNNING;
+}
+
+/* True while the job has asked a donor for a copy. */
+static inline bool fsm_job_has_donor(const struct fsm_job *job)
+{
+    return fsm_job_runs(job) && job->kind == JOB_REBUILD && job->backup[0] == '\0' &&
+           job->step <= JOB_STEP_COPY;
+}
+
+/* True while the agent may replace or cut the server's data at any moment: it must not become a member (S8). */
+static inline bool fsm_job_holds(const struct fsm_job *job)
+{
+    if (!fsm_job_runs(job)) return false;
+    if (job->kind == JOB_START) return (job->flags & JOB_DROPS_TAIL) != 0;
+    return job->kind == JOB_REBUILD && (job->step == JOB_STEP_DISCARD || job->step == JOB_STEP_SWAP);
+}
+
+/* True when commits would lack an acknowledgement without 'server'. */
+bool fsm_is_last_acker(const struct fsm_cluster *cluster, uint8_t server);
+
+/* Why 'server' cannot get a job of 'kind', by the state alone: a static text, or NULL. */
+const char *fsm_job_problem(const struct fsm_cluster *cluster, uint8_t server, enum fsm_job_kind kind);
+
+#endif

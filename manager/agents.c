@@ -1,0 +1,255 @@
+/* The leader's connections with agents: agents.h. */
+#include "manager/agents.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "lib/stream.h"
+#include "plan/evidence.h"
+#include "plan/jobs.h"
+#include "proto/agent.h"
+
+enum {
+    AGENTS_MAX = FSM_CLUSTERS_MAX * FSM_SERVERS_MAX + 64,
+    IDLE_MS = 10000,     /* An agent reports every second. */
+    REPLACED_MS = 3000,  /* After so long a silence another connection may report for the server. */
+    POSITIONS_MS = 3000,
+};
+
+struct agent {
+    struct agents *owner;
+    struct stream *stream; /* NULL: closed. Its last report stays while its server is declared. */
+    uint64_t number;       /* Of the last report; 0: there was none. */
+    bool is_due;           /* That report is not answered yet. */
+    struct mono heard_at, down_at, sampled_at;
+    int64_t sampled_lag_ms;
+    struct host_view view;
+};
+
+struct agents {
+    const struct ports *ports;
+    struct agents_hooks hooks;
+    struct agent *all[AGENTS_MAX];
+    unsigned all_n;
+    uint64_t index; /* Of the state from which the last orders were made. */
+    struct mono positions_until;
+    bool is_stopping;
+};
+
+struct agents *agents_new(const struct ports *ports, const struct agents_hooks *hooks)
+{
+    struct agents *a = calloc(1, sizeof *a);
+    if (!a) return NULL;
+    a->ports = ports;
+    a->hooks = *hooks;
+    return a;
+}
+
+static struct mono now_of(const struct agents *a)
+{
+    return a->ports->clock.now(a->ports->ctx);
+}
+
+static const struct fsm_state *state_of(const struct agents *a)
+{
+    return a->ports->consensus.state(a->ports->ctx);
+}
+
+static const struct host_view *view_of(struct agent *agent, struct mono now)
+{
+    agent->view.is_connected = agent->stream != NULL;
+    agent->view.age_ms = mono_since_ms(now, agent->heard_at);
+    agent->view.down_ms = agent->view.report.is_running ? 0 : mono_since_ms(now, agent->down_at);
+    return &agent->view;
+}
+
+void agents_hosts(struct agents *agents, uint8_t cluster, const struct host_view **hosts)
+{
+    const struct fsm_cluster *c = &state_of(agents)->clusters[cluster];
+    for (unsigned i = 0; i < agents->all_n; i++) {
+        struct agent *agent = agents->all[i];
+        if (agent->number == 0 || !text_equal(agent->view.report.cluster, c->name)) continue;
+        uint8_t server = fsm_server_find(c, agent->view.report.server);
+        if (server != FSM_SERVER_NONE) hosts[server] = view_of(agent, now_of(agents));
+    }
+}
+
+const struct host_view *agents_at(struct agents *agents, unsigned i)
+{
+    for (unsigned at = 0; at < agents->all_n; at++) {
+        if (agents->all[at]->number != 0 && i-- == 0) return view_of(agents->all[at], now_of(agents));
+    }
+    return NULL;
+}
+
+void agents_want_positions(struct agents *agents)
+{
+    if (!mono_before(now_of(agents), agents->positions_until)) agents->index = 0; /* All get their orders again. */
+    agents->positions_until = mono_add_ms(now_of(agents), POSITIONS_MS);
+    agents->ports->clock.wake_at(agents->ports->ctx, now_of(agents));
+}
+
+/* --- reports ---------------------------------------------------------------------------------------------------- */
+
+static bool is_named(const struct tls_identity *who, const struct host_report *r)
+{
+    char both[2 * FSM_NAME_SIZE];
+    snprintf(both, sizeof both, "%s.%s", r->cluster, r->server);
+    return text_equal(who->name, r->server) || text_equal(who->name, both);
+}
+
+/* Takes the place of an earlier connection for the same server. False: that one still reports. */
+static bool take_place(struct agent *agent, const struct host_report *r)
+{
+    struct agents *a = agent->owner;
+    for (unsigned i = 0; i < a->all_n; i++) {
+        struct agent *other = a->all[i];
+        const struct host_report *o = &other->view.report;
+        if (other->number == 0 || !text_equal(o->cluster, r->cluster) || !text_equal(o->server, r->server)) continue;
+        if (other->stream && mono_since_ms(now_of(a), other->heard_at) < REPLACED_MS) return false;
+        if (other->stream) stream_close(other->stream);
+        other->number = 0;
+    }
+    return true;
+}
+
+static void take_report(struct agent *agent, uint64_t number, const struct host_report *r)
+{
+    struct agents *a = agent->owner;
+    const struct host_report *last = &agent->view.report;
+    const struct fsm_cluster *cluster = fsm_cluster_find(state_of(a), r->cluster);
+    bool is_first = agent->number == 0;
+    bool has_news = is_first || last->is_running != r->is_running || last->token != r->token || last->state != r->state;
+    agent->heard_at = now_of(a);
+    if (is_first || last->is_running) agent->down_at = agent->heard_at;
+    agent->view.clock_ms = (r->time.us - a->ports->clock.wall(a->ports->ctx).us) / 1000;
+    agent->view.report = *r;
+    agent->number = number;
+    agent->is_due = true;
+    if (cluster != NULL && has_news) a->hooks.changed(a->hooks.arg, fsm_cluster_index(state_of(a), cluster));
+}
+
+static void on_frame(void *arg, struct stream *stream, const struct frame_header *header, const uint8_t *body)
+{
+    struct agent *agent = arg;
+    struct conn *conn = stream_conn(stream);
+    const struct host_report *last = &agent->view.report;
+    struct host_report r;
+    struct err e = {.text = "no report"};
+    if (header->type != AGENT_FRAME_REPORT || header->request == 0 ||
+        agent_report_decode(&r, body, header->body_size, &e) != 0) {
+        conn_refuse(conn, CONN_REFUSED_BYTES, "%s", e.text);
+    } else if (!is_named(conn_identity(conn), &r)) {
+        conn_refuse(conn, CONN_REFUSED_ID, "it reports for another server than its certificate names");
+    } else if (agent->number != 0 && (!text_equal(last->cluster, r.cluster) || !text_equal(last->server, r.server))) {
+        conn_refuse(conn, CONN_REFUSED_ID, "it reports for two servers");
+    } else if (agent->number == 0 && !take_place(agent, &r)) {
+        conn_refuse(conn, CONN_REFUSED_ID, "another agent reports for that server");
+    } else {
+        take_report(agent, header->request, &r);
+    }
+}
+
+static void on_closed(void *arg, struct stream *stream, const char *why)
+{
+    (void)stream;
+    (void)why;
+    ((struct agent *)arg)->stream = NULL;
+}
+
+void agents_accept(struct agents *agents, struct conn *conn)
+{
+    struct agent *agent = agents->all_n < AGENTS_MAX && !agents->is_stopping ? calloc(1, sizeof *agent) : NULL;
+    if (!agent) {
+        conn_refuse(conn, CONN_REFUSED_LIMIT, "%d agents are connected", AGENTS_MAX);
+        return;
+    }
+    agent->owner = agents;
+    agents->all[agents->all_n++] = agent;
+    agent->stream = stream_take(conn, on_frame, on_closed, agent);
+    if (agent->stream) stream_set_idle(agent->stream, IDLE_MS);
+}
+
+/* --- orders ----------------------------------------------------------------------------------------------------- */
+
+static void sample_lag(struct agent *agent, const struct view_observation *o)
+{
+    struct mono now = now_of(agent->owner);
+    int64_t lag_ms = o->outcome == VIEW_OK && o->facts.channels_n > 0 ? o->facts.channels[0].lag_ms : -1;
+    bool has_sample = mono_is_set(agent->sampled_at) && lag_ms >= 0;
+    if (has_sample && mono_since_ms(now, agent->sampled_at) < HOST_GAIN_MS) return;
+    agent->view.gain_ms = has_sample ? agent->sampled_lag_ms - lag_ms : 0;
+    agent->sampled_at = lag_ms >= 0 ? now : MONO_NEVER;
+    agent->sampled_lag_ms = lag_ms;
+}
+
+static void make_order(struct agent *agent, struct host_order *order)
+{
+    struct agents *a = agent->owner;
+    const struct fsm_cluster *c = fsm_cluster_find(state_of(a), agent->view.report.cluster);
+    uint8_t server = c != NULL ? fsm_server_find(c, agent->view.report.server) : FSM_SERVER_NONE;
+    const char *user, *password;
+    struct plan_input input;
+    if (server == FSM_SERVER_NONE || !a->hooks.input(a->hooks.arg, fsm_cluster_index(state_of(a), c), &input)) return;
+    sample_lag(agent, evidence_self(input.view, server));
+    jobs_order(&input, server, order);
+    order->wants_positions = mono_before(now_of(a), a->positions_until);
+    if (!order->needs_account) return;
+    /* Without it the job fails, and says why. */
+    if (!a->ports->servers.replication_account(a->ports->ctx, input.cluster, &user, &password)) return;
+    TEXT_COPY(order->user, user);
+    TEXT_COPY(order->password, password);
+}
+
+static void send_order(struct agent *agent, bool leads)
+{
+    struct host_order order = {.is_redirect = !leads};
+    void *data = NULL;
+    size_t size = 0;
+    if (leads) make_order(agent, &order);
+    else agent->owner->hooks.leader(agent->owner->hooks.arg, order.leader);
+    agent->is_due = false;
+    int rc = agent_order_encode(&order, &data, &size);
+    struct frame_header header = {.body_size = (uint32_t)size, .type = AGENT_FRAME_ORDER, .request = agent->number};
+    if (rc != 0 || stream_send(agent->stream, &header, data) != 0) stream_close(agent->stream);
+    explicit_bzero(&order, sizeof order);
+    if (data) explicit_bzero(data, size);
+    free(data);
+}
+
+static bool is_kept(const struct agent *agent, bool leads)
+{
+    if (agent->stream) return true;
+    const struct fsm_cluster *c = fsm_cluster_find(state_of(agent->owner), agent->view.report.cluster);
+    return leads && agent->number != 0 && c && fsm_server_find(c, agent->view.report.server) != FSM_SERVER_NONE;
+}
+
+void agents_run(struct agents *agents)
+{
+    uint64_t term, index = state_of(agents)->index;
+    bool leads = agents->ports->consensus.is_established(agents->ports->ctx, &term);
+    bool has_changed = index != agents->index;
+    agents->index = index;
+    for (unsigned i = agents->all_n; i-- > 0;) {
+        struct agent *agent = agents->all[i];
+        if (agent->stream && agent->number != 0 && (agent->is_due || has_changed)) send_order(agent, leads);
+        if (is_kept(agent, leads)) continue;
+        free(agent);
+        agents->all[i] = agents->all[--agents->all_n];
+    }
+}
+
+void agents_stop(struct agents *agents)
+{
+    agents->is_stopping = true;
+    for (unsigned i = 0; i < agents->all_n; i++)
+        if (agents->all[i]->stream) stream_close(agents->all[i]->stream);
+}
+
+void agents_free(struct agents *agents)
+{
+    if (!agents) return;
+    for (unsigned i = 0; i < agents->all_n; i++) free(agents->all[i]);
+    free(agents);
+}

@@ -1,0 +1,41 @@
+/* The leader's connections with agents: keeps their reports, and sends their orders.
+ *
+ * Happy path: a report is answered with the order of its server, and a changed order is sent at once. Failure modes:
+ * - This manager does not lead: the agent is sent to the leader.
+ * - The certificate does not have the name of the server, or the bytes are no report: refused.
+ * - A second agent reports for the same server: refused while the first one reports.
+ * Loop thread only. */
+#ifndef REGENT_MANAGER_AGENTS_H
+#define REGENT_MANAGER_AGENTS_H
+
+#include "manager/ports.h"
+#include "plan/plan.h"
+
+struct agents;
+struct conn;
+
+struct agents_hooks {
+    void *arg;
+    void (*changed)(void *arg, uint8_t cluster);                         /* A report has news. */
+    bool (*input)(void *arg, uint8_t cluster, struct plan_input *input); /* As driver_input(). */
+    void (*leader)(void *arg, char address[FSM_ADDRESS_SIZE]);           /* Empty: none is known. */
+};
+
+/* Borrows 'ports', copies 'hooks'. NULL when memory is out. */
+struct agents *agents_new(const struct ports *ports, const struct agents_hooks *hooks);
+/* Takes an accepted connection that speaks FRAME_AGENT. */
+void agents_accept(struct agents *agents, struct conn *conn);
+/* Once a round, after the driver. */
+void agents_run(struct agents *agents);
+/* As in struct ports_agents. */
+void agents_hosts(struct agents *agents, uint8_t cluster, const struct host_view **hosts);
+/* The agents one by one, also those of no declared server: NULL behind the last. Borrowed until the next round. */
+const struct host_view *agents_at(struct agents *agents, unsigned i);
+/* Lets all agents read their servers' positions for some seconds. */
+void agents_want_positions(struct agents *agents);
+/* Closes all connections. */
+void agents_stop(struct agents *agents);
+/* After the loop has closed them. */
+void agents_free(struct agents *agents);
+
+#endif

@@ -1,0 +1,99 @@
+/* Between the leader and the agent of one server: its report, and its order. PURE data.
+ *
+ * Like observations, reports are not replicated. An order is made of the committed state alone, and is sent again and
+ * again; the agent does the step of each token once. */
+#ifndef REGENT_PLAN_HOST_H
+#define REGENT_PLAN_HOST_H
+
+#include "fsm/job.h"
+#include "plan/view.h"
+
+enum { HOST_BACKUPS_MAX = 32, HOST_PASSWORD_SIZE = 256 };
+
+struct host_backup {
+    char name[FSM_NAME_SIZE];
+    struct wall time;
+    uint64_t bytes;
+};
+
+/* Files and offsets, for `regent repl-status`. Read only while an order asks for them. */
+struct host_positions {
+    char log[FSM_NAME_SIZE]; /* Its own binary log; empty: not read. */
+    uint64_t log_pos;
+    char source_log[FSM_NAME_SIZE];
+    uint64_t received_pos, executed_pos;
+};
+
+/* Measured apart from the agent's loop, because a disk may hang. */
+struct host_gauges {
+    uint64_t free_bytes, disk_bytes; /* Of the data directory's file system; 0: not measured. */
+    uint64_t data_bytes;             /* Without binary and relay logs. */
+    uint64_t sync_us;                /* Of the last small write there, or so far of one that hangs. */
+    bool has_data;                   /* It has a database of users. */
+    bool ends_by_kill;               /* Its unit has KillSignal=SIGKILL and Restart=no. */
+    uint32_t server_id;              /* By its option files; 0: they have none. */
+    char problem[FSM_TEXT_SIZE];     /* With its unit or its option files, and what to do. */
+    struct host_positions positions;
+    uint32_t backups_n;
+    struct host_backup backups[HOST_BACKUPS_MAX]; /* The newest, first. */
+};
+
+struct host_progress {
+    uint64_t done_bytes, total_bytes;
+    uint64_t left_s; /* 0: not known. */
+};
+
+struct host_report {
+    char cluster[FSM_NAME_SIZE];
+    char server[FSM_NAME_SIZE];
+    char program[FSM_NAME_SIZE];     /* The agent's version. */
+    char version[VIEW_VERSION_SIZE]; /* Of the installed mysqld. */
+    char unit[FSM_NAME_SIZE];        /* Empty: the agent runs mysqld itself. */
+    char option_file[FSM_PATH_SIZE];
+    struct wall time;
+    bool is_running;  /* There is a process of mysqld. */
+    bool may_rebuild; /* Without an operator's command. */
+    uint32_t copy_port;
+    uint64_t token;            /* The greatest that it has taken, */
+    enum fsm_plan_state state; /* and how that step went; none: there was nothing to do. */
+    bool is_final;             /* A retry would fail too. */
+    char text[FSM_TEXT_SIZE];  /* Its result, or its error. */
+    struct host_progress progress;
+    struct host_gauges gauges;
+};
+
+/* An agent that has reported to this leader. */
+struct host_view {
+    bool is_connected;
+    int64_t age_ms;   /* Of the report. */
+    int64_t down_ms;  /* For how long it has reported no mysqld. */
+    int64_t clock_ms; /* Its wall clock is so far ahead of the leader's. */
+    int64_t gain_ms;  /* By how much its server's lag shrank in the last HOST_GAIN_MS; 0: not known. */
+    struct host_report report;
+};
+
+enum { HOST_GAIN_MS = 60000 };
+
+struct host_order {
+    bool is_redirect;              /* This manager does not lead. Only 'leader' is set, or empty. */
+    char leader[FSM_ADDRESS_SIZE];
+    enum fsm_flavour flavour;      /* None: the server is no part of an enrolled cluster, and nothing else is set. */
+    bool is_master;
+    bool wants_positions;
+    char address[FSM_ADDRESS_SIZE]; /* As declared. */
+    uint64_t token;                 /* 0: no order now. */
+    uint64_t id;
+    enum fsm_job_kind kind; /* None: the job has ended, and work on it stops. */
+    enum fsm_job_step step;
+    uint32_t flags, server_id, delay_s;
+    char peer[FSM_NAME_SIZE];
+    char peer_address[FSM_ADDRESS_SIZE]; /* Of its mysqld. */
+    uint32_t peer_port;                  /* Where the donor's agent listens. */
+    char backup[FSM_NAME_SIZE];
+    char target[FSM_GTID_SIZE]; /* JOB_DROPS_TAIL: where its successor began. */
+    bool needs_account;         /* The next two are the replication account. Never logged. */
+    char user[VIEW_USER_SIZE];
+    char password[HOST_PASSWORD_SIZE];
+};
+
+#endif

@@ -1,0 +1,333 @@
+/* Rebuilds: when a server needs new data, which server gives it, and the steps. PURE. L2, S5, S8.
+ *
+ * Happy path: COPY fills a new directory while the server stays as it is. Then it is quarantined, and SWAP moves its
+ * data aside. FOLLOW makes it a replica; plans take it back as a member; CLEAN deletes the old data, unless that may
+ * have transactions of its own.
+ * Failure modes: the donor is lost, or is needed as the last acker: the job fails, and is tried twice more, from the
+ * start. The server recovers during the copy: the job is cancelled. The master changes: FOLLOW is repeated. */
+#include "plan/jobs_private.h"
+
+#include <string.h>
+
+#include "fsm/salvage.h"
+#include "lib/base/mark.h"
+#include "lib/base/mutant.h"
+#include "plan/choose.h"
+#include "plan/errant.h"
+#include "plan/evidence.h"
+#include "plan/filter.h"
+#include "plan/passing.h"
+#include "plan/position.h"
+#include "plan/repair.h"
+#include "plan/returning.h"
+
+enum {
+    STARTS_MAX = 4,          /* So many fail before the data counts as damaged. */
+    RETRY_MS = 1000,         /* After the first failure; then it doubles. */
+    FOLLOW_AGAIN_MS = 3000,
+    REST_MS = 86400000,      /* Between two automatic rebuilds: a cause that returns needs an operator. */
+    LAG_MIN_MS = 600000,     /* A shorter lag is always left to the applier. */
+    COPY_BYTES_MS = 50000,   /* The assumed speed of a copy: 50 MB/s. */
+    RESTART_MS = 60000,
+};
+
+static const struct view_facts *facts_of(const struct work *w, uint8_t server)
+{
+    return &evidence_self(w->in->view, server)->facts;
+}
+
+static const struct view_channel *feed_of(const struct work *w, uint8_t server)
+{
+    if (!fsm_set_has(choose_reached(w), server)) return NULL;
+    return evidence_feed(w->cluster, facts_of(w, server));
+}
+
+/* --- causes --- */
+
+/* A row, a table or a column is missing, or is there already; or the GTIDs are out of order. */
+static bool is_divergence(uint32_t error)
+{
+    static const uint32_t errors[] = {1007, 1008, 1032, 1049, 1050, 1051, 1054, 1060, 1062, 1091, 1146, 1950};
+    for (unsigned i = 0; i < ARRAY_LEN(errors); i++) {
+        if (errors[i] == error) return true;
+    }
+    return false;
+}
+
+/* The master refuses a replica that is ahead of it with the same error; that one may have the last copy of a write. */
+static bool is_purged(const struct work *w, uint8_t server, const struct view_channel *ch)
+{
+    const struct view_facts *f = facts_of(w, server);
+    if (ch->io != VIEW_IO_NO || !passing_source_refuses(ch->io_errno) || choose_is_errant(w, f->binlog)) return false;
+    return position_contains(w->cluster->flavour, facts_of(w, w->cluster->master)->binlog, f->executed);
+}
+
+/* Only after a restart: a replica that lags by its load would lag again. */
+static bool is_copy_faster(const struct work *w, uint8_t server, const struct view_channel *ch)
+{
+    const struct host_view *host = w->in->hosts[server];
+    const struct fsm_job *job = &w->cluster->servers[server].job;
+    bool was_restarted = job->kind == JOB_START || job->kind == JOB_REBUILD;
+    if (!was_restarted || !ch->applier || ch->lag_ms < LAG_MIN_MS || host->gain_ms <= 0) return false;
+    uint64_t copy_ms = RESTART_MS + host->report.gauges.data_bytes / COPY_BYTES_MS;
+    return (uint64_t)(ch->lag_ms / host->gain_ms) > 2 * copy_ms / HOST_GAIN_MS;
+}
+
+static const char *find_cause_of_quarantined(const struct work *w, uint8_t server)
+{
+    struct returning r;
+    if (errant_is_quarantined(&w->cluster->servers[server])) return "it has transactions that its master never had";
+    if (!returning_is_back(w, server)) return NULL;
+    returning_judge(w, server, &r);
+    return r.needs == RETURNING_REBUILD && !r.is_to_save ? "it cannot become a replica with its data" : NULL;
+}
+
+const char *rebuild_find_cause(const struct work *w, uint8_t server, uint32_t *flags)
+{
+    const struct fsm_server *s = &w->cluster->servers[server];
+    const struct view_channel *ch = feed_of(w, server);
+    if (server == w->cluster->master || s->identity[0] == '\0' || !follow_has_master(w)) return NULL;
+    if (s->state == SERVER_MEMBER && ch != NULL) {
+        if (is_purged(w, server, ch)) return "the binary logs that it needs are gone";
+        if (is_copy_faster(w, server, ch)) return "a copy is faster than catching up";
+    }
+    if (!MUTANT(deletes_own_rows)) *flags |= JOB_KEEPS_OLD;
+    if (s->job.kind == JOB_START && s->job.failures_n >= STARTS_MAX && !w->in->hosts[server]->report.is_running) {
+        return "its mysqld does not start";
+    }
+    if (s->state == SERVER_QUARANTINED) return find_cause_of_quarantined(w, server);
+    return ch != NULL && !ch->applier && is_divergence(ch->sql_errno) ? "its data differs from the master's" : NULL;
+}
+
+const char *rebuild_find_hindrance(const struct work *w, uint8_t server)
+{
+    const struct view_facts *f = facts_of(w, server);
+    if (!w->in->hosts[server]->report.may_rebuild) return "its agent has auto_rebuild: false";
+    if (jobs_since_ms(w, w->cluster->servers[server].job.rebuilt) < REST_MS) {
+        return "it had a rebuild in the last 24 hours";
+    }
+    if (f->channels_n > 0 && f->channels[0].delay_s > 0)
+        return "it is a delayed replica, whose old data is its purpose";
+    if (f->outside_n > 0) return "it has a channel from outside of the cluster, which a rebuild drops";
+    return filter_problem(w, server) != NULL ? "it leaves data out, and would do so again" : NULL;
+}
+
+/* --- the donor --- */
+
+const char *rebuild_source_problem(const struct work *w, uint8_t server)
+{
+    const struct view_channel *ch = feed_of(w, server);
+    const struct host_report *r = jobs_agent(w, server);
+    if (r == NULL) return "it has no agent: see regent agent list";
+    if (!r->is_running || !fsm_set_has(choose_reached(w), server)) return "it does not answer";
+    if (server == w->cluster->master) return NULL;
+    if (ch == NULL || ch->io != VIEW_IO_YES || !ch->applier) return "it does not follow the master";
+    if (ch->delay_s > 0) return "it is a delayed replica";
+    if (choose_is_errant(w, facts_of(w, server)->binlog)) return "it has a transaction that is not its master's";
+    return filter_problem(w, server);
+}
+
+/* The lower the better; 0: it is no donor. */
+static unsigned rank_donor(const struct work *w, uint8_t server)
+{
+    const struct fsm_reign *reign = fsm_reign_current(w->cluster);
+    if (fsm_job_problem(w->cluster, server, JOB_DONATE) != NULL || rebuild_source_problem(w, server) != NULL) return 0;
+    if (fsm_server_steps_down(&w->cluster->servers[server])) return 0;
+    if (server == w->cluster->master) return 9;
+    unsigned rank = fsm_job_runs(&w->cluster->servers[server].job) ? 5 : 1;
+    if (!fsm_set_has(fsm_reign_awaited(w->cluster, reign), server)) return rank + (server == w->cluster->backup);
+    /* A listed acker may be dead. */
+    unsigned attached_n = 0;
+    for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
+        attached_n += i != server && fsm_set_has(reign->ackers, i) && repair_is_attached(w, i);
+    }
+    return attached_n >= reign->k ? rank + 2 : 0;
+}
+
+static uint8_t choose_donor(const struct work *w, uint8_t server)
+{
+    uint8_t best = FSM_SERVER_NONE;
+    unsigned best_rank = 0;
+    for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
+        unsigned rank = i != server ? rank_donor(w, i) : 0;
+        if (rank == 0 || (best_rank != 0 && rank >= best_rank)) continue;
+        best = i;
+        best_rank = rank;
+    }
+    return best;
+}
+
+const char *rebuild_find_donor_problem(const struct work *w, uint8_t server)
+{
+    const struct fsm_job *job = &w->cluster->servers[server].job;
+    uint8_t donor = fsm_server_find(w->cluster, job->peer);
+    if (donor == FSM_SERVER_NONE) return "its donor was renamed or removed";
+    const struct fsm_job *given = &w->cluster->servers[donor].job;
+    if (given->id != job->id) return "its donor has another job";
+    return fsm_job_runs(given) ? NULL : "its donor has given up: see regent agent list";
+}
+
+/* --- beginning --- */
+
+static bool is_id_taken(const struct fsm_state *state, const struct fsm_server *own, uint32_t id)
+{
+    for (unsigned c = 0; c < FSM_CLUSTERS_MAX; c++) {
+        for (uint8_t i = 0; state->clusters[c].used && i < state->clusters[c].servers_n; i++) {
+            const struct fsm_server *s = &state->clusters[c].servers[i];
+            if (s != own && (s->server_id == id || s->job.server_id == id)) return true;
+        }
+    }
+    return false;
+}
+
+/* Unique in the whole group, because clusters may be linked later. 1 is the default of both flavours. */
+static uint32_t choose_server_id(const struct work *w, uint8_t server)
+{
+    const struct fsm_server *s = &w->cluster->servers[server];
+    uint32_t id = jobs_agent(w, server)->gauges.server_id;
+    if (s->server_id != 0) return s->server_id;
+    if (id > 1 && !is_id_taken(w->in->state, s, id)) return id;
+    for (id = 1001; is_id_taken(w->in->state, s, id);) id++;
+    return id;
+}
+
+const char *rebuild_prepare(const struct work *w, uint8_t server, struct fsm_cmd_job *job)
+{
+    const struct view_facts *f = facts_of(w, server);
+    bool is_needed = repair_is_attached(w, server) && fsm_is_last_acker(w->cluster, server);
+    if (!follow_has_master(w)) return "the leader reads no open master, so a failover may need its data";
+    if (is_needed && !attach_has_successor(w, server)) {
+        return "commits wait for it, and no other replica could acknowledge: add one first";
+    }
+    job->kind = JOB_REBUILD;
+    job->server_id = choose_server_id(w, server);
+    job->delay_s = f->channels_n > 0 ? f->channels[0].delay_s : 0;
+    if (job->backup[0] != '\0') return NULL;
+    uint8_t donor = job->peer[0] != '\0' ? fsm_server_find(w->cluster, job->peer) : choose_donor(w, server);
+    if (job->peer[0] != '\0' && (donor == FSM_SERVER_NONE || donor == server || rank_donor(w, donor) == 0)) {
+        return "that donor must be another member with an agent, which follows the master and is not its last acker";
+    }
+    if (donor == FSM_SERVER_NONE) return "there is no donor: the master, or a replica beside the acker, needs an agent";
+    if (fsm_job_runs(&w->cluster->servers[donor].job)) return "its donor has another job: see regent agent list";
+    (void)TEXT_COPY(job->peer, work_name(w, donor));
+    return NULL;
+}
+
+/* A plan restarts receivers and changes the ackers, so a donor may look unfit, or become the last acker. */
+static bool is_calm(const struct work *w, uint8_t server)
+{
+    return w->plan == NULL && work_is_read_since(w, w->cluster->master) &&
+           (!evidence_reached(w->cluster, w->in->view, server) || work_is_read_since(w, server));
+}
+
+bool rebuild_begin(struct work *w, uint8_t server)
+{
+    const struct fsm_server *s = &w->cluster->servers[server];
+    struct fsm_cmd_job job = {0};
+    const char *cause = "the last try has failed";
+    if (fsm_job_problem(w->cluster, server, JOB_REBUILD) != NULL || !is_calm(w, server)) return false;
+    if (jobs_retries(s)) {
+        if (jobs_since_ms(w, s->job.changed) < (int64_t)RETRY_MS << (s->job.failures_n & 7)) return true;
+        job.flags = s->job.flags | JOB_IS_RETRY;
+        (void)TEXT_COPY(job.backup, s->job.backup);
+    } else {
+        cause = rebuild_find_cause(w, server, &job.flags);
+        if (cause == NULL || rebuild_find_hindrance(w, server) != NULL) return false;
+    }
+    if (rebuild_prepare(w, server, &job) != NULL) return false;
+    MARK(job_rebuilds);
+    struct fsm_cmd_job *c = jobs_propose(w, server, JOB_ACT_BEGIN);
+    c->kind = job.kind;
+    c->flags = job.flags;
+    c->server_id = job.server_id;
+    c->delay_s = jobs_retries(s) ? s->job.delay_s : job.delay_s;
+    (void)TEXT_COPY(c->peer, job.peer);
+    (void)TEXT_COPY(c->backup, job.backup);
+    struct text text = TEXT_ON(c->text);
+    text_addf(&text, "%s; the data comes from %s%s", cause, job.peer, job.backup);
+    return true;
+}
+
+/* --- steps --- */
+
+static void advance(struct work *w, uint8_t server, enum fsm_job_step next)
+{
+    jobs_propose(w, server, JOB_ACT_ADVANCE)->step = next;
+}
+
+static void give_up(struct work *w, uint8_t server, enum fsm_plan_state state, const char *why)
+{
+    struct fsm_cmd_job *c = jobs_propose(w, server, JOB_ACT_END);
+    c->state = state;
+    c->flags = w->cluster->servers[server].job.failures_n >= 2 ? JOB_IS_FINAL : 0;
+    (void)TEXT_COPY(c->text, why);
+}
+
+/* An operator has repaired it meanwhile, or it has caught up. */
+static bool has_recovered(const struct work *w, uint8_t server)
+{
+    const struct fsm_server *s = &w->cluster->servers[server];
+    return (s->job.flags & JOB_BY_OPERATOR) == 0 && s->state == SERVER_MEMBER && feed_of(w, server) != NULL &&
+           feed_of(w, server)->io == VIEW_IO_YES && repair_has_no_lag(facts_of(w, server));
+}
+
+/* The next step takes the server's data away: first it leaves the candidates, then the ackers. */
+static void set_aside(struct work *w, uint8_t server, enum fsm_job_step next)
+{
+    const struct fsm_server *s = &w->cluster->servers[server];
+    const struct view_facts *f = facts_of(w, server);
+    bool is_listed = fsm_set_has(fsm_reign_awaited(w->cluster, fsm_reign_current(w->cluster)), server);
+    bool acknowledges = is_listed && repair_receiver(w, server) != NULL && f->replica_on;
+    char why[FSM_TEXT_SIZE];
+    struct text t = TEXT_ON(why);
+    if (!is_calm(w, server) || !follow_has_master(w) || w->cluster->paused) return;
+    if (has_recovered(w, server)) {
+        give_up(w, server, PLAN_STATE_ABORTED, "it replicates again");
+    } else if (s->identity[0] != '\0' && !returning_is_being_rebuilt(s) && !MUTANT(swaps_member)) {
+        if (acknowledges && fsm_is_last_acker(w->cluster, server) && !attach_has_successor(w, server)) return;
+        memset(&w->update->command, 0, sizeof(w->update->command));
+        w->update->propose = plan_operator_rebuild(w->in, server, &w->update->command, &t);
+    } else if (!acknowledges || MUTANT(swaps_member)) {
+        MARK(job_swaps);
+        advance(w, server, next);
+    }
+}
+
+static void await_member(struct work *w, uint8_t server)
+{
+    const struct fsm_server *s = &w->cluster->servers[server];
+    const struct view_observation *o = evidence_self(w->in->view, server);
+    const struct view_channel *ch = o->facts.channels_n > 0 ? &o->facts.channels[0] : NULL;
+    int64_t since_ms = jobs_since_ms(w, s->job.changed);
+    bool is_read = evidence_reached(w->cluster, w->in->view, server);
+    if (s->state == SERVER_MEMBER || MUTANT(cleans_early)) {
+        advance(w, server, JOB_STEP_CLEAN);
+    } else if (w->plan != NULL || !follow_has_master(w) || server == w->cluster->master) {
+        return;
+    } else if (!text_equal(s->job.peer, work_name(w, w->cluster->master))) {
+        MARK(job_follows_again);
+        advance(w, server, JOB_STEP_FOLLOW);
+    } else if (since_ms < FOLLOW_AGAIN_MS) {
+        return;
+    } else if (is_read && ch != NULL && (ch->sql_errno != 0 || passing_source_refuses(ch->io_errno))) {
+        give_up(w, server, PLAN_STATE_FAILED, ch->error);
+    } else if (is_read && choose_is_errant(w, o->facts.binlog)) {
+        give_up(w, server, PLAN_STATE_FAILED, "the copy has transactions that the master lacks");
+    } else if (!jobs_agent(w, server)->is_running || (is_read && (ch == NULL || ch->io == VIEW_IO_NO))) {
+        advance(w, server, JOB_STEP_FOLLOW); /* It has crashed. */
+    }
+}
+
+void rebuild_advance(struct work *w, uint8_t server)
+{
+    switch (w->cluster->servers[server].job.step) {
+    case JOB_STEP_RUN: set_aside(w, server, JOB_STEP_DISCARD); return;
+    case JOB_STEP_DISCARD: advance(w, server, JOB_STEP_COPY); return;
+    case JOB_STEP_COPY: set_aside(w, server, JOB_STEP_SWAP); return;
+    case JOB_STEP_SWAP: advance(w, server, JOB_STEP_FOLLOW); return;
+    case JOB_STEP_FOLLOW: await_member(w, server); return;
+    case JOB_STEP_CLEAN:
+    case fsm_job_step_none:
+    case fsm_job_step_count: return;
+    }
+}

@@ -1,0 +1,18 @@
+/* The agents' protocol, over frames of lib/frame.h. An agent numbers its reports. An order carries the number of the
+ * last report that the leader had read, so the agent can tell how old it is. */
+#ifndef REGENT_PROTO_AGENT_H
+#define REGENT_PROTO_AGENT_H
+
+#include "lib/base/err.h"
+#include "plan/host.h"
+
+enum { AGENT_FRAME_REPORT = 1, AGENT_FRAME_ORDER = 2, AGENT_MESSAGE_MAX = 16 << 10 };
+
+/* Encoders: '*data' is malloc'd, the caller frees it; -ENOMEM. Decoders take hostile bytes: negative errno with a text,
+ * and the output is all zero. */
+int agent_report_encode(const struct host_report *r, void **data, size_t *size) MUST_CHECK;
+int agent_report_decode(struct host_report *r, const void *data, size_t size, struct err *e) MUST_CHECK;
+int agent_order_encode(const struct host_order *o, void **data, size_t *size) MUST_CHECK;
+int agent_order_decode(struct host_order *o, const void *data, size_t size, struct err *e) MUST_CHECK;
+
+#endif

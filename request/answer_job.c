@@ -1,0 +1,70 @@
+/* Requests about agents and their jobs. No sockets. */
+#include <stdlib.h>
+
+#include "plan/jobs.h"
+#include "request/answer_private.h"
+
+enum { GREETED_MS = 1500 }; /* So long the agents may need to find a new leader. */
+
+static json_t *list_entry(const struct answer_world *w, const struct fsm_cluster *cluster, uint8_t server)
+{
+    struct plan_input input = {0};
+    const char *next;
+    bool is_seen = w->plan_input(w->ctx, fsm_cluster_index(w->state, cluster), &input, &next);
+    json_t *out = json_pack("{s:s, s:s, s:b, s:b}", "cluster", cluster->name, "server", cluster->servers[server].name,
+                            "declared", 1, "enrolled", cluster->servers[server].identity[0] != '\0');
+    report_add_agent(out, cluster, server, is_seen ? &input : NULL);
+    return out;
+}
+
+json_t *answer_agent_list(const struct answer_world *w, const struct client_request *r)
+{
+    json_t *list = json_array();
+    const struct host_view *host;
+    if (r->follow) w->want_positions(w->ctx);
+    for (unsigned c = 0; c < FSM_CLUSTERS_MAX; c++) {
+        const struct fsm_cluster *cluster = &w->state->clusters[c];
+        if (!cluster->used || (r->cluster[0] != '\0' && !text_equal(r->cluster, cluster->name))) continue;
+        for (uint8_t i = 0; i < cluster->servers_n; i++)
+            MUST(json_array_append_new(list, list_entry(w, cluster, i)) == 0);
+    }
+    for (unsigned i = 0; (host = w->agent_at(w->ctx, i)) != NULL; i++) {
+        const struct fsm_cluster *cluster = fsm_cluster_find(w->state, host->report.cluster);
+        if (r->cluster[0] != '\0' && !text_equal(r->cluster, host->report.cluster)) continue;
+        if (cluster != NULL && fsm_server_find(cluster, host->report.server) != FSM_SERVER_NONE) continue;
+        MUST(json_array_append_new(list, report_stray_agent(host)) == 0);
+    }
+    return json_pack("{s:o}", "servers", list);
+}
+
+static enum answer_kind ask_again(struct client_answer *a, const char *cluster)
+{
+    attach(a, json_pack("{s:s}", "result", fsm_code_name(FSM_BUSY)));
+    return say(a, CLIENT_REFUSED, "nothing was changed: plans run on %s, or its servers are not read yet; see `regent "
+                                  "status`, and try again", cluster);
+}
+
+enum answer_kind answer_job(const struct answer_world *w, const struct client_request *r, struct fsm_command *command,
+                            struct client_answer *a)
+{
+    const struct fsm_cluster *cluster = fsm_cluster_find(w->state, r->cluster);
+    struct fsm_cmd_job *job = &command->u.job;
+    struct client_request read = *r;
+    struct plan_input input;
+    if (r->job.act != JOB_ACT_BEGIN && r->job.act != JOB_ACT_END)
+        return say(a, CLIENT_FAILED, "only the leader advances a job");
+    bool judges_servers = r->job.act == JOB_ACT_BEGIN && (r->job.kind == JOB_REBUILD || r->job.kind == JOB_BACKUP);
+    if (!judges_servers || r->server[0] == '\0') read.number = 0;
+    if (answer_awaits_reading(w, &read, &input, a)) return ANSWER_NOW;
+    if (input.led_ms < GREETED_MS || (judges_servers && cluster->plan != 0)) return ask_again(a, cluster->name);
+    command->kind = CMD_JOB;
+    *job = r->job;
+    TEXT_COPY(job->cluster, r->cluster);
+    TEXT_COPY(job->server, r->server);
+    struct plan_update *scratch = calloc(1, sizeof(*scratch));
+    MUST(scratch != NULL);
+    enum fsm_code code = jobs_judge(&input, r->anyway, job, scratch);
+    if (code != FSM_OK) answer_refuse(a, code, scratch->why);
+    free(scratch);
+    return code == FSM_OK ? ANSWER_PROPOSE : ANSWER_NOW;
+}

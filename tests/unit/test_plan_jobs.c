@@ -1,0 +1,270 @@
+/* The leader's decisions about the jobs of agents (plan/jobs*.c), and what the state machine refuses (fsm/job.c). */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include <cmocka.h>
+
+#include "plan/jobs.h"
+#include "plan_world.h"
+#include "proto/convert.h"
+
+enum { DB1, DB2, DB3, DB4, SERVERS_N };
+
+static struct world *w;
+static struct host_view hosts[SERVERS_N];
+static int64_t lag_ms; /* Of db4. */
+
+static struct fsm_job *job_of(uint8_t server)
+{
+    return &world_cluster(w)->servers[server].job;
+}
+
+static int setup(void **state)
+{
+    (void)state;
+    w = world_begin(SERVERS_N, DURABILITY_LOSSLESS);
+    w->state->version = 2;
+    w->state->version_since = w->state->index;
+    lag_ms = 0;
+    for (uint8_t i = 0; i < SERVERS_N; i++) {
+        hosts[i] =
+            (struct host_view){.is_connected = true, .report = {.version = "10.11-MariaDB", .may_rebuild = true}};
+    }
+    return 0;
+}
+
+/* Whatever a test leaves is in a snapshot. */
+static int teardown(void **state)
+{
+    struct fsm_state *back = malloc(sizeof(*back));
+    void *data;
+    size_t size;
+    (void)state;
+    assert_int_equal(proto_snapshot_encode(w->state, &data, &size), 0);
+    assert_int_equal(proto_snapshot_decode(back, data, size, NULL), 0);
+    for (uint8_t i = 0; i < SERVERS_N; i++) {
+        assert_memory_equal(&back->clusters[0].servers[i].job, job_of(i), sizeof(struct fsm_job));
+    }
+    free(data);
+    free(back);
+    return world_end_clean(w);
+}
+
+static void run(int64_t ms)
+{
+    for (int64_t end = w->now + ms; w->now < end;) {
+        struct plan_input in;
+        struct verb_outcome outcomes[FSM_SERVERS_MAX];
+        world_tick(w);
+        world_input(w, &in, outcomes);
+        for (uint8_t i = 0; i < SERVERS_N; i++) {
+            hosts[i].report.is_running = w->servers[i].alive;
+            hosts[i].down_ms = w->servers[i].alive ? 0 : w->now - w->servers[i].down_at;
+            in.hosts[i] = &hosts[i];
+        }
+        w->view->managers[w->view->self].servers[DB4].facts.channels[0].lag_ms = lag_ms;
+        jobs_step(&in, w->update);
+        if (w->update->propose) (void)world_propose(w, &w->update->command);
+    }
+}
+
+/* The agent reports how its step went. */
+static void report(uint8_t server, enum fsm_plan_state state)
+{
+    hosts[server].report.token = job_of(server)->token;
+    hosts[server].report.state = state;
+    run(WORLD_TICK_MS);
+    hosts[server].report.token = fsm_job_runs(job_of(server)) ? hosts[server].report.token : job_of(server)->token;
+}
+
+static void kill_server(uint8_t server)
+{
+    w->servers[server].alive = false;
+    w->servers[server].down_at = w->now;
+}
+
+static int64_t await_job(uint8_t server, enum fsm_job_kind kind)
+{
+    int64_t began = w->now;
+    while (!fsm_job_runs(job_of(server)) && w->now - began < 100000) run(WORLD_TICK_MS);
+    assert_true(fsm_job_runs(job_of(server)));
+    assert_int_equal(job_of(server)->kind, kind);
+    return w->now - began;
+}
+
+static void diverge(uint8_t server)
+{
+    w->servers[server].applier = false;
+    w->servers[server].sql_errno = 1062;
+}
+
+static enum fsm_code ask(uint8_t server, struct fsm_cmd_job job)
+{
+    static struct fsm_command c;
+    c = (struct fsm_command){.kind = CMD_JOB, .time.us = w->now * 1000, .u.job = job};
+    (void)TEXT_COPY(c.u.job.cluster, "shop");
+    (void)TEXT_COPY(c.u.job.server, world_name(w, server));
+    if (job.token == 0) c.u.job.token = job_of(server)->token;
+    enum fsm_code code = world_propose(w, &c);
+    w->refused_n -= code != FSM_OK;
+    return code;
+}
+
+static void pauses_between_starts_double_and_a_rebuild_follows(void **state)
+{
+    (void)state;
+    kill_server(DB4);
+    assert_in_range(await_job(DB4, JOB_START), 0, 500);
+    for (int64_t pause_ms = 500; pause_ms <= 2000; pause_ms *= 2) {
+        report(DB4, PLAN_STATE_FAILED);
+        assert_in_range(await_job(DB4, JOB_START), pause_ms, pause_ms + 2 * WORLD_TICK_MS);
+    }
+    report(DB4, PLAN_STATE_FAILED);
+    (void)await_job(DB4, JOB_REBUILD);
+    assert_true(job_of(DB4)->flags & JOB_KEEPS_OLD);
+}
+
+static void a_paused_cluster_gets_no_job(void **state)
+{
+    (void)state;
+    world_cluster(w)->paused = true;
+    kill_server(DB4);
+    diverge(DB3);
+    run(10000);
+    assert_int_equal(job_of(DB3)->id | job_of(DB4)->id, 0);
+}
+
+static void a_dead_master_is_started_only_after_its_failover(void **state)
+{
+    (void)state;
+    kill_server(DB1);
+    (void)await_job(DB1, JOB_START);
+    assert_int_equal(world_cluster(w)->master, DB2);
+}
+
+static void the_donor_is_a_replica_then_the_master_and_never_the_last_acker(void **state)
+{
+    (void)state;
+    diverge(DB4);
+    (void)await_job(DB4, JOB_REBUILD);
+    assert_string_equal(job_of(DB4)->peer, "db3");
+    hosts[DB3].is_connected = false;
+    report(DB4, PLAN_STATE_FAILED);
+    (void)await_job(DB4, JOB_REBUILD);
+    assert_string_equal(job_of(DB4)->peer, "db1");
+    hosts[DB1].is_connected = false;
+    report(DB4, PLAN_STATE_FAILED);
+    run(20000);
+    assert_false(fsm_job_runs(job_of(DB4)));
+    assert_int_equal(ask(DB4, (struct fsm_cmd_job){.act = JOB_ACT_BEGIN, .kind = JOB_REBUILD, .peer = "db2"}),
+                     FSM_UNSAFE);
+}
+
+static void a_new_acker_is_not_the_donor(void **state)
+{
+    (void)state;
+    assert_int_equal(ask(DB2, (struct fsm_cmd_job){.act = JOB_ACT_BEGIN, .kind = JOB_REBUILD, .peer = "db3"}), FSM_OK);
+    kill_server(DB2);
+    run(5000);
+    assert_int_equal(world_cluster(w)->reigns[0].ackers & ~FSM_BIT(DB2), FSM_BIT(DB4));
+    assert_true(fsm_job_runs(job_of(DB3)));
+}
+
+static void a_rebuild_is_tried_three_times(void **state)
+{
+    (void)state;
+    diverge(DB4);
+    for (int i = 0; i < 3; i++) {
+        (void)await_job(DB4, JOB_REBUILD);
+        report(DB4, PLAN_STATE_FAILED);
+    }
+    run(60000);
+    assert_int_equal(job_of(DB4)->state, PLAN_STATE_FAILED);
+    assert_int_equal(job_of(DB4)->tries_n, 3);
+}
+
+static void some_servers_are_rebuilt_only_on_command(void **state)
+{
+    (void)state;
+    w->servers[DB4].delay_s = 3600;
+    hosts[DB3].report.may_rebuild = false;
+    diverge(DB3);
+    diverge(DB4);
+    run(10000);
+    assert_int_equal(job_of(DB3)->id | job_of(DB4)->id, 0);
+}
+
+static void a_copy_replaces_catching_up_when_it_is_faster(void **state)
+{
+    (void)state;
+    kill_server(DB4);
+    (void)await_job(DB4, JOB_START);
+    world_restart_and_forget(&w->servers[DB4]);
+    report(DB4, PLAN_STATE_FINISHED);
+    lag_ms = 3600000;
+    hosts[DB4].gain_ms = 60000;                        /* An hour to catch up, */
+    hosts[DB4].report.gauges.data_bytes = 100000000000; /* and 34 minutes to copy. */
+    run(10000);
+    assert_int_equal(job_of(DB4)->kind, JOB_START);
+    hosts[DB4].report.gauges.data_bytes /= 2;
+    (void)await_job(DB4, JOB_REBUILD);
+    assert_non_null(strstr(job_of(DB4)->text, "a copy is faster"));
+    assert_false(job_of(DB4)->flags & JOB_KEEPS_OLD);
+}
+
+static void data_is_swapped_only_in_quarantine(void **state)
+{
+    const struct fsm_cmd_job swap = {.act = JOB_ACT_ADVANCE, .step = JOB_STEP_SWAP};
+    (void)state;
+    diverge(DB4);
+    (void)await_job(DB4, JOB_REBUILD);
+    uint64_t first = job_of(DB4)->token;
+    assert_int_equal(ask(DB4, swap), FSM_UNSAFE);
+    report(DB4, PLAN_STATE_FINISHED);
+    run(5000);
+    assert_int_equal(job_of(DB4)->step, JOB_STEP_SWAP);
+    assert_int_equal(world_cluster(w)->servers[DB4].state, SERVER_QUARANTINED);
+    assert_int_equal(ask(DB4, (struct fsm_cmd_job){.act = JOB_ACT_END, .state = PLAN_STATE_ABORTED}), FSM_UNSAFE);
+    assert_int_equal(ask(DB4, (struct fsm_cmd_job){.act = JOB_ACT_ADVANCE, .step = JOB_STEP_FOLLOW, .token = first}),
+                     FSM_STALE);
+
+    /* Only the agent can finish a swap, however long it is away. */
+    hosts[DB4].is_connected = false;
+    hosts[DB4].age_ms = 60000;
+    run(30000);
+    assert_true(fsm_job_runs(job_of(DB4)));
+}
+
+static void jobs_that_would_hurt_the_master_are_refused(void **state)
+{
+    struct fsm_cmd_job job = {.act = JOB_ACT_BEGIN, .peer = "db3", .backup = "b"};
+    const enum fsm_job_kind kinds[] = {JOB_STOP, JOB_PAUSE, JOB_REBUILD, JOB_BACKUP};
+    (void)state;
+    for (unsigned i = 0; i < ARRAY_LEN(kinds); i++) {
+        job.kind = kinds[i];
+        assert_int_equal(ask(DB1, job), FSM_UNSAFE);
+    }
+    assert_int_equal(ask(DB1, (struct fsm_cmd_job){.act = JOB_ACT_BEGIN, .kind = JOB_START, .flags = JOB_DROPS_TAIL}),
+                     FSM_UNSAFE);
+}
+
+#define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        TEST(pauses_between_starts_double_and_a_rebuild_follows),
+        TEST(a_paused_cluster_gets_no_job),
+        TEST(a_dead_master_is_started_only_after_its_failover),
+        TEST(the_donor_is_a_replica_then_the_master_and_never_the_last_acker),
+        TEST(a_rebuild_is_tried_three_times),
+        TEST(a_new_acker_is_not_the_donor),
+        TEST(some_servers_are_rebuilt_only_on_command),
+        TEST(a_copy_replaces_catching_up_when_it_is_faster),
+        TEST(data_is_swapped_only_in_quarantine),
+        TEST(jobs_that_would_hurt_the_master_are_refused),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
