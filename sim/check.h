@@ -33,6 +33,11 @@ uint8_t check_acker(const struct check *check, const struct site *site);
 bool check_meddle(struct check *check, struct site *site, const struct mysqld *stranger);
 /* An operator has just opened 'server': it must have all rows, and stay open from now on. */
 void check_promoted(struct check *check, struct site *site, uint8_t server);
+/* An agent is about to cut the binary log of 'server' after 'target'; to replace its data (true: that has the last copy
+ * of an acknowledged write); to delete that old data. */
+void check_agent_cuts(struct check *check, struct site *site, uint8_t server, const char *target);
+bool check_agent_swaps(struct check *check, struct site *site, uint8_t server);
+void check_agent_deletes(struct check *check, struct site *site, uint8_t server, bool has_own_rows);
 /* Before the first fault: the declared clusters are enrolled, and acknowledge as their durability requires (L1). */
 void check_calm(struct check *check);
 /* At the end of a trial: clients get OK again (L1). */

@@ -541,7 +541,15 @@ static void check_place(struct check_site *cs, const struct fsm_cluster *c, uint
 {
     const struct fsm_server *s = &c->servers[server];
     const char *how = has_open_master(cs, c) && c->plan == 0 && is_up(cs, server) ? find_astray(cs, c, server) : NULL;
-    if (s->state == SERVER_QUARANTINED && !errant_is_quarantined(s) && !says_what_to_do(s->reason))
+    bool is_told = errant_is_quarantined(s) || says_what_to_do(s->reason) || s->job.kind == JOB_REBUILD;
+    /* The last acker waits for a successor, and a donor for its receiver. */
+    bool is_due = fsm_job_runs(&s->job) && s->job.kind != JOB_DONATE && !fsm_is_last_acker(c, server) &&
+                  has_open_master(cs, c) && cs->site->world->options.heals_all;
+    if (lasts(cs, &cs->job_since_us[server], is_due && cs->job_token[server] == s->job.token, PLACE_US))
+        world_break(cs->site->world, WORLD_LIVENESS, "L2: the %s of %s stays at step %s",
+                    fsm_job_kind_name(s->job.kind), name_of(cs, server), fsm_job_step_name(s->job.step));
+    cs->job_token[server] = s->job.token;
+    if (s->state == SERVER_QUARANTINED && !is_told)
         world_break(cs->site->world, WORLD_LIVENESS, "L2: %s is quarantined, and not told what to do: %s",
                     name_of(cs, server), s->reason);
     if (lasts(cs, &cs->astray_since_us[server], how != NULL, PLACE_US))

@@ -71,10 +71,13 @@ struct check_site {
     bool was_master[CLUSTER_SERVERS_MAX]; /* By a commit, and no replica since. */
     char saved[CLUSTER_SERVERS_MAX][FSM_GTID_SIZE]; /* The end of its newest whole salvage, by a commit. */
     bool is_out[CLUSTER_SERVERS_MAX];     /* Quarantined, by a commit. */
+    bool has_returned[CLUSTER_SERVERS_MAX]; /* It has been a member since its agent last replaced its data. */
     int64_t step_since_us; /* L3: the running plan stands at its step since. */
     /* L1, L2: since when commits wait, there is no open master, a server is out of its place; 0: it is not so. */
     int64_t stalled_since_us, no_master_since_us, astray_since_us[CLUSTER_SERVERS_MAX];
     uint64_t live_epoch;
+    uint64_t job_token[CLUSTER_SERVERS_MAX]; /* L2: the job of a server has had it since. */
+    int64_t job_since_us[CLUSTER_SERVERS_MAX];
 };
 
 struct check {

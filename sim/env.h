@@ -153,7 +153,7 @@ void sim_trace(struct sim *sim, sim_node node, const char *format, ...) REGENT_P
         if (sim_tracing(sim)) sim_trace((sim), (node), __VA_ARGS__);                                                   \
     } while (0)
 
-/* --- for sim/net.c only ------------------------------------------------------------------------------------------ */
+/* --- for sim/net.c, and for what stands in for a network --------------------------------------------------------- */
 
 struct net;
 /* The world's network. */

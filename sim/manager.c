@@ -11,6 +11,7 @@
 #include "lib/base/text.h"
 #include "lib/clock.h"
 #include "manager/round.h"
+#include "sim/agent.h"
 #include "sim/check.h"
 #include "sim/world.h"
 
@@ -266,6 +267,12 @@ static void port_push(void *ctx, uint8_t cluster, const struct view_manager *min
     peers_send(ctx, cluster, mine, servers_n, as_of);
 }
 
+static void port_hosts(void *ctx, uint8_t cluster, const struct host_view **hosts)
+{
+    struct manager *m = ctx;
+    if (m->world->agents) sim_agents_hosts(m->world->agents, m, cluster, hosts);
+}
+
 static void fill_ports(struct manager *m)
 {
     m->ports = (struct ports){
@@ -274,6 +281,7 @@ static void fill_ports(struct manager *m)
         .consensus = {port_established, port_state, port_propose},
         .servers = {port_query, port_drop, port_account, port_own_accounts},
         .peers = {port_managers, port_push},
+        .agents = {port_hosts},
     };
 }
 

@@ -271,15 +271,20 @@ struct mysqld_options *mysqld_file(struct mysqld *m)
     return &m->file;
 }
 
-void mysqld_set_up_replica(struct mysqld *m, const struct mysqld *source, bool is_acker)
+void mysqld_declare_channel(struct mysqld *m, const struct mysqld *source)
 {
     struct channel *c = &m->channel;
-    MUST(!c->exists && m->log.n == 0);
     *c = (struct channel){.exists = true, .gtid = true, .port = source->file.port, .heartbeat_us = 250 * SIM_MS,
                           .retry_s = 1, .source = source->node, .relay = {.space = 256}};
     (void)TEXT_COPY(c->host, source->name);
     (void)TEXT_COPY(c->user, WIRE_USER_REPLICATION);
     (void)TEXT_COPY(c->password, WIRE_PASSWORD);
+}
+
+void mysqld_set_up_replica(struct mysqld *m, const struct mysqld *source, bool is_acker)
+{
+    MUST(!m->channel.exists && m->log.n == 0);
+    mysqld_declare_channel(m, source);
     for (size_t i = 0; i < source->log.n; i++) {
         struct mysqld_trx t = source->log.e[i].t;
         t.flags = F_APPLIED | F_ENGINE;

@@ -113,6 +113,20 @@ void mysqld_purge(struct mysqld *m, uint64_t keep_n);
 /* Reports to 'source', in the name of 'acker', how far the acker has received its binlog (FACTS.md SS-21). */
 void mysqld_acknowledge(struct mysqld *source, const struct mysqld *acker);
 
+/* --- by its agent (mysqld_copy.c) ------------------------------------------------------------------------------- */
+
+struct mysqld_copy;
+
+/* The committed data of a running server. Never NULL; mysqld_copy_free() accepts NULL. */
+struct mysqld_copy *mysqld_copy_new(const struct mysqld *donor);
+void mysqld_copy_free(struct mysqld_copy *copy);
+/* Kills the server, and gives it that data, without identity and channel. */
+void mysqld_take_copy(struct mysqld *m, const struct mysqld_copy *copy);
+/* The running server gets a channel from 'source', and starts it. */
+void mysqld_follow_copy(struct mysqld *m, const struct mysqld *source);
+/* The dead server loses what it has after 'target', unless its engine has committed some of that. */
+void mysqld_drop_tail(struct mysqld *m, const char *target);
+
 /* --- for the checkers (true at this instant, at no cost to the server) ------------------------------------- */
 
 enum mysqld_trx_kind { MYSQLD_TRX_WRITE = 1, MYSQLD_TRX_REIGN, MYSQLD_TRX_SCHEMA };

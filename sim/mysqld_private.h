@@ -423,6 +423,9 @@ struct channel {
     struct relay relay;    /* On disk. */
 };
 
+/* mysqld.c. In place of its channel, which has no relay log. */
+void mysqld_declare_channel(struct mysqld *m, const struct mysqld *source);
+
 /* Statements; 0 or the error number. Those that take time end with session_wake(). */
 unsigned replica_change(struct session *s, const struct program *p, uint32_t first, uint32_t n);
 unsigned replica_start_threads(struct mysqld *m, bool io, bool sql);

@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "lib/base/text.h"
+#include "sim/agent.h"
 #include "sim/check.h"
 #include "sim/nemesis.h"
 #include "sim/site.h"
@@ -156,6 +157,7 @@ struct world *world_new(const struct world_options *options)
     for (unsigned i = 0; i < w->sites_n; i++) site_init(&w->sites[i], w, i);
     w->check = check_new(w);
     w->nemesis = nemesis_new(w);
+    if (options->has_agents) w->agents = sim_agents_new(w);
     sim_trace_on(w->sim, options->is_traced);
     sim_set_after_event(w->sim, after_event, w);
     return w;
@@ -167,6 +169,7 @@ void world_free(struct world *world)
     sim_free(world->sim);
     for (unsigned i = 0; i < world->managers_n; i++) manager_free(&world->managers[i]);
     nemesis_free(world->nemesis);
+    sim_agents_free(world->agents);
     check_free(world->check);
     free(world);
     the_world = NULL;

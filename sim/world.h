@@ -24,6 +24,7 @@ struct world_options {
     unsigned faults_n; /* Of the world that is minimised. */
     bool has_plots;    /* Faults at moments chosen against a rule, too (nemesis_plot.c, nemesis_strike.c). */
     bool has_foreign;  /* As in struct mysqld_options. */
+    bool has_agents;   /* sim/agent.h */
     bool heals_all;    /* Every manager and server heals, not only a core. */
     bool checks_live;  /* L1 to L3 in the liveness phase, too. */
     int pretended;     /* Each seed ends so, before its first fault: an enum world_verdict, or WORLD_CRASH; 0: not. */
@@ -39,6 +40,7 @@ struct world_stats {
 
 struct check;
 struct nemesis;
+struct agents;
 struct client;
 
 /* A cluster of the world. */
@@ -70,6 +72,7 @@ struct world {
     struct site sites[CLUSTERS_MAX];
     struct check *check;
     struct nemesis *nemesis;
+    struct agents *agents; /* NULL: there are none. */
     struct world_stats stats;
     enum world_verdict verdict;
     char broken[512]; /* First rule that was broken, with its number. */

@@ -18,6 +18,7 @@ import time
 ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 BINARY = os.path.join(ROOT, "build", "mutants", "regent-sim")
 FOLDER = os.path.join(ROOT, "sim", "mutants")
+OF_AGENTS = ("swaps_member", "deletes_own_rows", "cleans_early")  # Only worlds with agents have these.
 TRIES = 5  # Seeds that break a property, before a mutant counts as not found.
 
 
@@ -79,12 +80,14 @@ def main():
     parser.add_argument("names", nargs="*")
     o = parser.parse_args()
     o.world = ["--flavour", o.flavour] if o.flavour else []
+    flavour_only = o.world
     missing = []
     print("| mutant | what is broken | property | seeds | seconds | found as |\n|---|---|---|---|---|---|")
     for name, properties, text in mutants(o.binary):
         if o.names and name not in o.names:
             continue
         began = time.monotonic()
+        o.world = flavour_only + (["--agents", "--heal-all"] if name in OF_AGENTS else [])
         found, passed = look(o, name, properties)
         seconds = time.monotonic() - began
         if found and o.keep:
