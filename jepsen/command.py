@@ -85,7 +85,7 @@ def _make_run(o: argparse.Namespace, out: Path) -> None:
     (out / "log").mkdir(parents=True)
     with Scene("jepsen", flavour=o.local or "mariadb") as scene:
         say(f"seed {o.seed}: {len(base.SERVERS)} servers and {len(base.MANAGERS)} managers start in {scene.dir}")
-        settings = scene, o.durability, o.mutant, "clock" in o.nemesis
+        settings = scene, o.durability, o.mutant, "clock" in o.nemesis, bool(set(o.nemesis) & set(schedule.OF_AGENTS))
         lab = HostsLab(*settings) if o.hosts else LocalLab(*settings)
         try:
             lab.start()

@@ -11,7 +11,7 @@ import time
 from jepsen.clients import WORKLOADS
 from jepsen.lab.base import find_faketime
 from jepsen.nemesis import namespaces
-from jepsen.nemesis.schedule import NEMESES, SOAK
+from jepsen.nemesis.schedule import NEMESES, OF_AGENTS, SOAK
 from jepsen.stage.scene import FLAVOURS, Failure, binary
 
 TIME_MAX_S, CYCLES_MAX = 6 * 3600, 2000  # Binary logs and the history are kept in memory.
@@ -53,8 +53,8 @@ def _parser() -> argparse.ArgumentParser:
     place.add_argument("--hosts", action="store_true", help="run on whole hosts with systemd, in containers")
     place.add_argument("--check", metavar="DIR", help="judge an earlier run again")
     p.add_argument("--workload", choices=list(WORKLOADS), default="append", help="default: append")
-    p.add_argument("--nemesis", type=_nemeses, metavar="FAULT,...", help=f"default: all of {', '.join(NEMESES)}; "
-                   "the last needs --hosts")
+    p.add_argument("--nemesis", type=_nemeses, metavar="FAULT,...", help=f"of {', '.join(NEMESES)}; the last needs "
+                   f"--hosts. Default: all but {' and '.join(OF_AGENTS)}, which give each server an agent")
     length = p.add_mutually_exclusive_group()
     length.add_argument("--time", type=_seconds, default="10m", help="how long faults begin; default: 10m")
     length.add_argument("--cycles", type=_cycles, metavar="N", help="a soak: N single faults, even over the roles")
@@ -71,7 +71,7 @@ def parse(arguments: list[str]) -> argparse.Namespace:
     parser = _parser()
     o = parser.parse_args(arguments)
     possible = [name for name in NEMESES if (o.hosts if name == "power" else not o.cycles or name in SOAK)]
-    o.nemesis = o.nemesis or possible
+    o.nemesis = o.nemesis or [name for name in possible if name not in OF_AGENTS]
     for name in o.nemesis:
         if name not in possible:
             parser.error("the fault power needs --hosts" if name == "power" else
@@ -94,6 +94,8 @@ def check_machine(o: argparse.Namespace) -> None:
     missing = {package for program, package in programs.items() if not shutil.which(program)}
     if o.local and "clock" in o.nemesis and not find_faketime():
         missing.add("libfaketime")
+    if o.local == "mariadb" and "agent" in o.nemesis and not shutil.which("mariadb-backup"):
+        missing.add("mariadb-backup")
     if o.local == "mysql" and importlib.util.find_spec("cryptography") is None:
         missing.add("python3-cryptography")
     if missing:

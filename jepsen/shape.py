@@ -61,6 +61,15 @@ def _check_managers(lab: Lab, index: int) -> None:
         raise Trouble(f"only these managers vote and keep up: {', '.join(voters)}")
 
 
+def _check_agents(cluster: dict[str, Any]) -> None:
+    for server in cluster["servers"]:
+        job = server.get("job") or {}
+        if not (server.get("agent") or {}).get("connected"):
+            raise Trouble(f"the agent of {server['name']} does not report")
+        if job.get("state") == "running" or job.get("retries"):
+            raise Trouble(f"the {job['kind']} of {server['name']} has not ended: {job['text']}")
+
+
 def find_roles(lab: Lab) -> dict[str, list[str]]:
     """The hosts of each role. Raises Trouble unless all are in their places."""
     status = json.loads(ask(lab, "status"))
@@ -74,6 +83,8 @@ def find_roles(lab: Lab) -> dict[str, list[str]]:
         raise Trouble(f"the backup {backup} is not the one proven acker: the ackers are {cluster['ackers']}")
     if backup != (SERVERS[0] if master == SERVERS[1] else SERVERS[1]):
         raise Trouble(f"{backup} still stands in as the backup of {master}")
+    if lab.has_agents:
+        _check_agents(cluster)
     _check_servers(lab, master)
     _check_managers(lab, status["index"])
     return {"master": [master], "backup": [backup], "replica": [s for s in SERVERS if s not in (master, backup)],

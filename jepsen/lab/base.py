@@ -28,6 +28,10 @@ class Host(abc.ABC):
     def signal(self, number: int) -> None:
         """Signals the program at once, if it runs."""
 
+    @abc.abstractmethod
+    def signal_agent(self, number: int) -> None:
+        """The same for the agent of a server, in a lab with agents."""
+
     def limit_disk(self, is_limited: bool) -> None:
         """Shrinks the disk before it is filled, where filling all of it would cost memory."""
 
@@ -45,11 +49,13 @@ class Lab(abc.ABC):
     account: tuple[str, str]  # User and password of the clients: SELECT, INSERT, UPDATE, DELETE in the schema.
     versions: str
 
-    def __init__(self, scene: Scene, durability: str, mutant: str | None, fakes_clocks: bool) -> None:
+    def __init__(self, scene: Scene, durability: str, mutant: str | None, fakes_clocks: bool,
+                 has_agents: bool = False) -> None:
         self.scene = scene
         self.durability = durability
         self.mutant = mutant  # REGENT_MUTANT for the managers.
         self.fakes_clocks = fakes_clocks
+        self.has_agents = has_agents  # Then only the managers and agents start a server that has ended.
 
     @abc.abstractmethod
     def start(self) -> None:

@@ -8,7 +8,7 @@ from pathlib import Path
 from typing import Any
 
 from jepsen.lab import base
-from jepsen.lab.hosts_site import MARIADB, REGENTD, SWITCHES, Site, WholeHost
+from jepsen.lab.hosts_site import AGENT_UNIT, MARIADB, REGENTD, SWITCHES, Site, WholeHost
 from jepsen.nemesis.namespaces import run_tool
 from jepsen.stage.cluster import Cluster
 from jepsen.stage.pki import Pki
@@ -28,6 +28,7 @@ StartLimitIntervalSec=0
 Restart=always
 RestartSec={base.RESTART_S}
 """
+LEFT_TO_AGENT = "[Service]\nKillSignal=SIGKILL\nRestart=no\n"
 NOTE_END = f"ExecStopPost=+/bin/sh -c 'echo $$EXIT_CODE $$EXIT_STATUS, $$SERVICE_RESULT >>{ENDS}'\n"
 
 
@@ -68,14 +69,16 @@ class PackagedServer(Server):
 
 
 class HostsLab(base.Lab):
-    def __init__(self, scene: Scene, durability: str, mutant: str | None, fakes_clocks: bool) -> None:
-        super().__init__(scene, durability, mutant, fakes_clocks)
+    def __init__(self, scene: Scene, durability: str, mutant: str | None, fakes_clocks: bool,
+                 has_agents: bool = False) -> None:
+        super().__init__(scene, durability, mutant, fakes_clocks, has_agents)
         self._hosts: dict[str, WholeHost] = {}
         self._ends_seen_n = dict.fromkeys(base.MANAGERS, 0)
 
     def start(self) -> None:
-        site = Site(self.scene)
-        site.call("base", site.suite, "mariadb-server", "libfaketime", *packages_for(binary("regentd")), seconds=1800)
+        site = self.site = Site(self.scene)
+        site.call("base", site.suite, "mariadb-server", "mariadb-backup", "libfaketime",
+                  *packages_for(binary("regentd")), seconds=1800)
         for number, name in enumerate(base.SERVERS + base.MANAGERS, 1):
             self._hosts[name] = WholeHost(site, name, number, MARIADB if name in base.SERVERS else REGENTD)
             self._write_drop_in(self._hosts[name])
@@ -84,16 +87,18 @@ class HostsLab(base.Lab):
         site.enter()
         self._start_servers()
         self._start_managers()
-        self._must("cluster", "add", self._cluster.file(
+        self._must("cluster", "add", self.cluster.file(
             self.durability, f"{base.TIMEOUT_MS}ms", write_timeout=f"{base.WRITE_TIMEOUT_MS}ms",
             defaults_file=f"{ETC}/my.cnf"))
-        self.versions = f"{self._must('version').splitlines()[0]}, {self._cluster.master.value('VERSION()')}"
+        for name in base.SERVERS if self.has_agents else ():
+            self.start_agent(self._hosts[name])
+        self.versions = f"{self._must('version').splitlines()[0]}, {self.cluster.master.value('VERSION()')}"
 
     def _write_drop_in(self, host: WholeHost) -> None:
         host.put(binary("stall.so"), STALL_LIBRARY)
         faketime = base.find_faketime(host.path("/")) if self.fakes_clocks else None
         variables = base.preload_variables(SWITCHES, STALL_LIBRARY, faketime)
-        text = RESTARTS
+        text = LEFT_TO_AGENT if self.has_agents and host.service is MARIADB else RESTARTS
         if host.service is REGENTD:
             text += NOTE_END
             variables |= {"REGENT_MUTANT": self.mutant} if self.mutant else {}
@@ -101,7 +106,7 @@ class HostsLab(base.Lab):
         host.write(f"/etc/systemd/system/{host.service.unit}.d/lab.conf", text)
 
     def _start_servers(self) -> None:
-        cluster = self._cluster = Cluster(self.scene, base.CLUSTER, servers_n=0)
+        cluster = self.cluster = Cluster(self.scene, base.CLUSTER, servers_n=0)
         cluster.servers = [PackagedServer(self._hosts[name], n) for n, name in enumerate(base.SERVERS, 1)]
         cluster.give_own_accounts()
         cluster.start()
@@ -119,7 +124,7 @@ class HostsLab(base.Lab):
         for number, name in enumerate(base.MANAGERS, 1):
             host = self._hosts[name]
             host.put(binary("regentd"), "/usr/sbin/regentd", 0o755)
-            host.put(self._cluster.defaults_file, f"{ETC}/my.cnf", 0o600)
+            host.put(self.cluster.defaults_file, f"{ETC}/my.cnf", 0o600)
             host.write(f"/etc/systemd/system/{REGENTD.unit}", unit)
             host.power_on()
             host.run("useradd", "--system", "--user-group", "regent")
@@ -129,12 +134,27 @@ class HostsLab(base.Lab):
         # Until the leader has heard of all, the group runs at its first version, which refuses our cluster.
         wait_for("the managers form a group", 30, lambda: "version.raised" in self.regent("--json", "events")[1], 0.1)
 
-    def _configure(self, host: WholeHost, member_id: int, more: str = "") -> None:
-        cert, key = self._pki.issue("manager", host.name, "--id", str(member_id), "--host", host.address)
+    def start_agent(self, host: WholeHost) -> None:
+        """As docs/agent.md says."""
+        unit = Path(ROOT, "deploy", f"{AGENT_UNIT}.in").read_text().replace("@sbindir@", "/usr/sbin")
+        members = json.dumps([{"name": name, "address": address} for name, address in self._addresses.items()])
+        tls = self._put_certificates(host, "agent")
+        host.put(binary("regent-agent"), "/usr/sbin/regent-agent", 0o755)
+        host.write(f"/etc/systemd/system/{AGENT_UNIT}", unit)
+        host.write(f"{ETC}/agent.yaml", f"cluster: {base.CLUSTER}\nserver: {host.name}\ngroup: {members}\ntls: {tls}\n")
+        host.run("regent-agent", "--check")
+        host.run("systemctl", "enable", "--now", AGENT_UNIT)
+
+    def _put_certificates(self, host: WholeHost, role: str, *options: str) -> str:
+        """Returns the value of the key tls."""
+        cert, key = self._pki.issue(role, host.name, *options)
         files = {"ca": f"{self._pki.dir}/ca.crt", "crl": f"{self._pki.dir}/crl.pem", "cert": cert, "key": key}
         for kind, source in files.items():
             host.put(source, f"{ETC}/{kind}.pem", 0o600)
-        tls = json.dumps({kind: f"{ETC}/{kind}.pem" for kind in files})
+        return json.dumps({kind: f"{ETC}/{kind}.pem" for kind in files})
+
+    def _configure(self, host: WholeHost, member_id: int, more: str = "") -> None:
+        tls = self._put_certificates(host, "manager", "--id", str(member_id), "--host", host.address)
         host.write(f"{ETC}/regentd.yaml", f"node: {host.name}\nlisten: {self._addresses[host.name]}\n"
                                           f"data_dir: {REGENTD.data}\ntls: {tls}\n{more}")
         host.run("chown", "-R", "regent:", ETC, REGENTD.data)
@@ -155,7 +175,7 @@ class HostsLab(base.Lab):
         return done.returncode, done.stdout, done.stderr
 
     def sql(self, server: str, *statements: str) -> list[dict[str, Any]]:
-        return self._cluster.server(server).sql(*statements)
+        return self.cluster.server(server).sql(*statements)
 
     def join_anew(self, manager: str) -> None:
         host = self._hosts[manager]

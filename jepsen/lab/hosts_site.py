@@ -30,6 +30,7 @@ class Service:
 
 MARIADB = Service("mariadb.service", "mariadbd", 3306, "/var/lib/mysql", 3072)
 REGENTD = Service("regentd.service", "regentd", 7401, "/var/lib/regent", 256)
+AGENT_UNIT = "regent-agent.service"
 
 
 class Site:
@@ -121,13 +122,19 @@ class WholeHost(base.Host):
         return self._site.call("run", self.name, *argv)
 
     def signal(self, number: int) -> None:
+        self._signal(self.service.unit, self.service.program, number)
+
+    def signal_agent(self, number: int) -> None:
+        self._signal(AGENT_UNIT, "regent-agent", number)
+
+    def _signal(self, unit: str, program: str, number: int) -> None:
         """Not by systemctl: it is too slow for faults that hit two hosts at once."""
         pids = set()
         for group in tail(self._dir / "cgroups").splitlines():
-            for file in glob.glob(f"{glob.escape(group)}/**/{self.service.unit}/cgroup.procs", recursive=True):
+            for file in glob.glob(f"{glob.escape(group)}/**/{unit}/cgroup.procs", recursive=True):
                 pids.update(tail(file, 1000).split())
         for pid in pids:
-            if tail(f"/proc/{pid}/comm").strip() == self.service.program:
+            if tail(f"/proc/{pid}/comm").strip() == program:
                 with contextlib.suppress(ProcessLookupError):
                     os.kill(int(pid), number)
 
@@ -143,4 +150,5 @@ class WholeHost(base.Host):
         """What its service, and systemd about it, said in all boots."""
         with open(path, "wb") as log:
             subprocess.run(["journalctl", "--directory", self.path("/var/log/journal"), "--unit", self.service.unit,
-                            "--output=short-iso-precise", "--utc", "--no-hostname"], stdout=log, stderr=log)
+                            "--unit", AGENT_UNIT, "--output=short-iso-precise", "--utc", "--no-hostname"],
+                           stdout=log, stderr=log)

@@ -14,6 +14,7 @@ from jepsen.lab import base
 from jepsen.nemesis import membership, namespaces
 from jepsen.nemesis.namespaces import run_tool
 from jepsen.stage import servers
+from jepsen.stage.agents import Agent, Agents
 from jepsen.stage.cluster import Cluster
 from jepsen.stage.managers import Group
 from jepsen.stage.scene import Scene, binary, tail
@@ -24,6 +25,7 @@ DISK_SIZE = "25%"  # Of the memory; only what is written counts.
 
 class LocalHost(base.Host):
     program: Any  # A Server or a Manager.
+    agent: Agent | None = None
 
     def __init__(self, scene: Scene, name: str, number: int) -> None:
         self.name, self.address = name, f"{NETWORK}{number}"
@@ -42,6 +44,10 @@ class LocalHost(base.Host):
 
     def signal(self, number: int) -> None:
         self.program.process.send_signal(number)
+
+    def signal_agent(self, number: int) -> None:
+        if self.agent is not None:
+            self.agent.process.send_signal(number)
 
     def limit_disk(self, is_limited: bool) -> None:
         size = shutil.disk_usage(self.disk).used + (32 << 20) if is_limited else DISK_SIZE
@@ -62,6 +68,11 @@ class LocalLab(base.Lab):
         self._start_managers()
         self._group.add_cluster(cluster.file(self.durability, f"{base.TIMEOUT_MS}ms",
                                              write_timeout=f"{base.WRITE_TIMEOUT_MS}ms"))
+        if self.has_agents:
+            agents = Agents(self._group, cluster.servers)
+            agents.start()
+            for name, agent in agents.items():
+                self._hosts[name].agent = agent
         self.account = cluster.secrets["writer"], cluster.secrets["writer_password"]
         self.versions = f"{self.regent('version')[1].splitlines()[0]}, {servers.title(self.scene.flavour)}"
 
@@ -96,17 +107,18 @@ class LocalLab(base.Lab):
 
     def supervise(self) -> None:
         for host in self._hosts.values():
-            if host.program.is_running():
+            program = host.agent or host.program
+            if program.is_running():
                 host.ended_s = None
             elif host.ended_s is None:
                 host.ended_s = time.monotonic()
-                code = self.scene.end(host.program.process)
-                if host.name in base.MANAGERS and code not in (0, -signal.SIGKILL):
-                    last_words = tail(self.scene.log_path(host.name), 1).strip()
-                    self._crashes.append((host.name, f"exit code {code}: {last_words}"))
+                code = self.scene.end(program.process)
+                if program.name not in base.SERVERS and code not in (0, -signal.SIGKILL):
+                    last_words = tail(self.scene.log_path(program.name), 1).strip()
+                    self._crashes.append((program.name, f"exit code {code}: {last_words}"))
             elif time.monotonic() >= host.ended_s + base.RESTART_S:
                 host.ended_s = None
-                host.program.start()
+                program.start()
 
     def regent(self, *arguments: str, seconds: float = 15) -> tuple[int, str, str]:
         addresses = ",".join(manager.address for manager in self._group.managers)
@@ -130,6 +142,6 @@ class LocalLab(base.Lab):
         return found
 
     def save_logs(self, directory: str) -> None:
-        for name in base.SERVERS + base.MANAGERS:
+        for name in (*base.SERVERS, *base.MANAGERS, *(f"agent-{server}" for server in base.SERVERS)):
             with contextlib.suppress(FileNotFoundError):
                 shutil.copy(self.scene.log_path(name), directory)

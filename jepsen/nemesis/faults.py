@@ -6,6 +6,7 @@ import time
 
 from jepsen.stage import outage
 import pymysql
+from jepsen.stage.agents import Agents
 from jepsen.stage.cluster import TABLE, Cluster, Writer
 from jepsen.stage.managers import Group
 from jepsen.nemesis.namespaces import CELL_ADDRESS, WORLD_ADDRESS
@@ -23,6 +24,7 @@ class Stage:
         self.group = Group(scene, host=host, cells=cells)
         self.say = say
         self.writer = None
+        self.agents = None
         self.fault_us = None
         self.fault_wall = None
         self.killed_leader = None
@@ -39,6 +41,14 @@ class Stage:
         status = self.group.wait_ok(self.cluster.master.name)
         self.say(f"cluster {self.cluster.name} is enrolled: epoch {status['epoch']}, master {status['master']}, "
                  f"backup {status['backup']}, acknowledged by {', '.join(status['ackers'])}")
+
+    def add_agents(self, **config):
+        """After set_up(). 'config': as for Agent.write_config()."""
+        self.agents = Agents(self.group, self.cluster.servers, self.cluster.name)
+        for agent in self.agents.values():
+            agent.write_config(**config)
+        self.agents.start()
+        return self.agents
 
     def write(self, rows, seconds=60):
         """Starts the writer if it does not run, and waits for 'rows' more acknowledged rows."""
@@ -95,7 +105,7 @@ class Stage:
         lines += [_sessions(server) for server in self.cluster.servers]
         for process in self.group.managers + self.cluster.servers:
             lines.append(f"-- end of {process.name}'s log\n{tail(self.scene.log_path(process.name), 12)}")
-        return "".join(lines)
+        return "".join(lines) + (self.agents.describe() if self.agents else "")
 
     def replicas(self):
         return self.cluster.servers[2:]

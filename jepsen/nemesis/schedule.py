@@ -2,7 +2,7 @@
 import random
 from typing import Callable, Iterator, NamedTuple, Sequence, TypeVar
 
-from jepsen.nemesis import disk, network, operator, process
+from jepsen.nemesis import agent, disk, network, operator, process
 from jepsen.nemesis.target import ROLES, SERVER_ROLES, Act, Target
 
 T = TypeVar("T")
@@ -31,9 +31,12 @@ NEMESES = {
     "leader": Nemesis(["leader"], [process.kill, process.stop, process.pause, process.kill_with_master]),
     "switchover": Nemesis(["backup", "backup", "replica"], [operator.switch_over], may_overlap=False),
     "member": Nemesis(["leader", "manager"], [operator.transfer, operator.demote, operator.replace], may_overlap=False),
+    "agent": Nemesis(("replica", *SERVER_ROLES), [agent.kill, agent.pause, agent.kill_in_rebuild], may_overlap=False),
+    "host": Nemesis(MOSTLY_MASTER, [agent.kill_with_server]),
     "power": Nemesis(ANY, [process.cut_power]),
 }
 SOAK = ("kill", "pause", "partition", "one-way", "slow-net")  # They suit every role.
+OF_AGENTS = ("agent", "host")  # With one of these, each server has an agent.
 
 
 class Draw(NamedTuple):

@@ -18,8 +18,8 @@ from jepsen.stage.scene import Failure, binary, tail, wait_for
 # What a sanitizer finds ends the process at once, so that the test sees it; leaks are looked for at a clean exit.
 # Freed memory is watched until 16 MB more are freed, some 10 s in a manager at work; with the default of 256 MB a
 # manager takes ever new pages, and half as much processor again.
-_SANITIZERS = {"ASAN_OPTIONS": "abort_on_error=1:detect_leaks=1:quarantine_size_mb=16",
-               "UBSAN_OPTIONS": "print_stacktrace=1"}
+SANITIZERS = {"ASAN_OPTIONS": "abort_on_error=1:detect_leaks=1:quarantine_size_mb=16",
+              "UBSAN_OPTIONS": "print_stacktrace=1"}
 
 
 made_pki = None  # A path where many scenes find the certificates of a group; the first one puts them there.
@@ -71,7 +71,7 @@ class Manager:
     def run(self, *options, seconds=15):
         """Runs regentd until it ends by itself; returns exit code and output. Fails when it keeps running."""
         child = self.scene.spawn(self.name + "-once", [binary(self.program), *options, "--config", self.config],
-                                 env=_SANITIZERS, netns=self.netns)
+                                 env=SANITIZERS, netns=self.netns)
         try:
             child.wait(seconds)
         except subprocess.TimeoutExpired:
@@ -86,7 +86,7 @@ class Manager:
 
     def start(self):
         self.process = self.scene.spawn(self.name, [binary(self.program), "--config", self.config],
-                                        env={**_SANITIZERS, **self.variables}, netns=self.netns)
+                                        env={**SANITIZERS, **self.variables}, netns=self.netns)
 
     def is_running(self):
         return self.process is not None and self.process.poll() is None
@@ -164,7 +164,7 @@ class Group:
 
     def environment(self):
         """What `regent` needs to talk to this group."""
-        return {**_SANITIZERS, **({"REGENT_TLS_DIR": self.pki.tls_dir()} if self.pki else {})}
+        return {**SANITIZERS, **({"REGENT_TLS_DIR": self.pki.tls_dir()} if self.pki else {})}
 
     def regent(self, *arguments, manager=None, seconds=15, check=True, program=None):
         """Runs `regent` against a manager (any running one). Returns (exit code, stdout, stderr); with 'check' a code

@@ -128,6 +128,22 @@ def client():
     return shutil.which("mysql", path=os.path.dirname(program())) or "mysql"
 
 
+def tools():
+    """A directory that has mysqldump."""
+    beside = os.path.dirname(program())
+    if shutil.which("mysqldump", path=beside) or not os.path.isdir(f"{beside}/root"):
+        return beside
+
+    def write_starter(path):  # As fetch-mysql does for the client.
+        os.makedirs(path + ".new", exist_ok=True)
+        with open(f"{beside}/mysql") as client_starter, open(f"{path}.new/mysqldump", "w") as f:
+            f.write(client_starter.read().replace("${0%/*}", beside).replace("bin/mysql", "bin/mysqldump"))
+        os.chmod(f"{path}.new/mysqldump", 0o755)
+        os.rename(path + ".new", path)
+
+    return cache.kept("debian-mysqldump", write_starter)
+
+
 def _fetch(path):
     print(f"No MySQL is installed: unpacking Debian's into {path} (once, 400 MB).", file=sys.stderr, flush=True)
     script = os.path.join(os.path.dirname(os.path.abspath(__file__)), "fetch-mysql")

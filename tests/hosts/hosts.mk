@@ -1,5 +1,5 @@
 # make test-hosts: the package on three whole hosts with systemd (test_hosts.py), and the failure harness on seven
-# (test_lab.py). Part of `make test-full`.
+# (test_lab.py), also with agents (test_agents.py). Part of `make test-full`.
 #
 #   make test-hosts DEB=FILE [SUITE=trixie]     a package that is built already, perhaps for the other release
 

@@ -119,3 +119,13 @@ def test_run_with_power_cuts(scene):
     results = json.loads(Path(scene.path("out/results.json")).read_text())
     assert results["ok_n"] > 0 and results["lost_n"] == 0
     assert {figures["nemesis"] for figures in results["figures"] if figures["repaired_n"]} == {"power"}
+
+
+@pytest.mark.parametrize("place", ["--hosts", "--local=mariadb"])
+def test_run_with_agents(scene, place):
+    run = scene.spawn("run", [RUN[0], place, "--nemesis", "agent,host", "--time", "60s", "--seed", "1", "--out",
+                              scene.path("out")], env={"REGENT_TEST_DIR": scene.dir})
+    assert run.wait(600) == 0, said(scene)
+    results = json.loads(Path(scene.path("out/results.json")).read_text())
+    assert results["ok_n"] > 0 and results["lost_n"] == 0
+    assert "is killed with its agent" in said(scene) and "the agent of" in said(scene)

@@ -1,0 +1,72 @@
+"""A rebuild's copy beside the bare tool, in turns, on the same servers: part of `make bench-repair`.
+
+The bare tool of MariaDB is mariadb-backup, piped into mbstream without a network, then --prepare. That of MySQL is
+CLONE from the donor into a directory, by a server that runs already. The figure of Regent is the time between the
+commits that begin its steps copy and swap.
+"""
+import datetime
+import shutil
+import statistics
+import subprocess
+import time
+
+from failover import note
+from jepsen.nemesis.faults import Stage
+from jepsen.stage.scene import Scene, tail
+
+TURNS, SHARE_MIN, AGENT_MAX_MB = 3, 0.8, 15
+
+
+def copy_bare(stage, donor, receiver):
+    to = stage.scene.path("bare")
+    began = time.monotonic()
+    if stage.scene.flavour == "mariadb":
+        subprocess.run(["bash", "-ec", 'set -o pipefail; mkdir "$1"; mariadb-backup --defaults-file="$0" -uroot '
+                        '--backup --stream=xbstream --target-dir="$1" | mbstream -x -C "$1"; mariadb-backup '
+                        '--no-defaults --prepare --target-dir="$1"', donor.config, to], check=True, capture_output=True)
+    else:
+        secrets = stage.cluster.secrets
+        with receiver.connect(timeout=600) as connection, connection.cursor() as cursor:
+            cursor.execute("SET GLOBAL clone_valid_donor_list = %s", donor.address)
+            cursor.execute("CLONE INSTANCE FROM %s@%s:%s IDENTIFIED BY %s DATA DIRECTORY = %s REQUIRE SSL",
+                           (secrets["replication"], donor.host, donor.port, secrets["replication_password"], to))
+    seconds = time.monotonic() - began
+    shutil.rmtree(to)
+    return seconds
+
+
+def copy_by_agents(stage, donor, receiver):
+    stage.group.regent("server", "rebuild", "shop", receiver.name, "--from", donor.name, seconds=900)
+    events = stage.group.events()
+    began, swapped = ([datetime.datetime.fromisoformat(event["time"]) for event in events if words in event["text"]][-1]
+                      for words in (f"rebuild of {receiver.name} begins", "at step swap"))
+    stage.wait_whole(stage.cluster.master, stage.cluster.backup)
+    return (swapped - began).total_seconds()
+
+
+def fill(stage, megabytes):
+    stage.cluster.master.sql("CREATE TABLE shop.blobs (id INT PRIMARY KEY, b LONGBLOB)")
+    for i in range(megabytes):
+        stage.cluster.master.sql(f"INSERT INTO shop.blobs VALUES ({i}, REPEAT(RANDOM_BYTES(1000), 1000))")
+        stage.cluster.wait_caught_up(stage.cluster.master, stage.cluster.servers[1:])
+
+
+def compare(megabytes):
+    """Prints the figures. False when one is over its bound."""
+    with Scene("bench") as scene:
+        stage = Stage(scene)
+        _, _, donor, receiver = stage.cluster.servers
+        stage.set_up()
+        stage.add_agents()
+        fill(stage, megabytes)
+        # The agents go first: they load the plugin of CLONE.
+        turns = [(copy_by_agents(stage, donor, receiver), copy_bare(stage, donor, receiver)) for _ in range(TURNS)]
+        peak_mb = max(int(tail(f"/proc/{agent.process.pid}/status", 100).partition("VmHWM:")[2].split()[0])
+                      for agent in stage.agents.values()) * 1024 / 1e6
+    own_s, bare_s = (statistics.median(column) for column in zip(*turns))
+    print(f"provisioning {scene.flavour} megabytes={megabytes} agents_s={own_s:.1f} bare_s={bare_s:.1f} "
+          f"share={bare_s / own_s:.2f}\nagent peak_mb={peak_mb:.1f}")
+    is_good = bare_s / own_s >= SHARE_MIN and peak_mb <= AGENT_MAX_MB
+    if not is_good:
+        note(f"  the share must be {SHARE_MIN} at least, and the agent {AGENT_MAX_MB} MB at most")
+    return is_good

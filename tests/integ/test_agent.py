@@ -1,0 +1,361 @@
+"""Agents restart, rebuild, add and back up servers. They run mysqld themselves here; tests/hosts has systemd."""
+import glob
+import json
+import os
+import shutil
+import subprocess
+
+import pytest
+
+from jepsen.nemesis.faults import Stage
+from jepsen.stage.agents import Agent
+from jepsen.stage.scene import binary, wait_for
+from jepsen.stage.servers import Server
+
+pytestmark = pytest.mark.both_in_full
+
+SECONDS = 240  # For a rebuild: MySQL starts three times.
+
+
+def set_up(scene, servers_n=3, durability="lossless", **config):
+    stage = Stage(scene, servers_n=servers_n)
+    stage.cluster.give_own_accounts()
+    stage.set_up(durability=durability)
+    stage.add_agents(**config)
+    stage.write(20)
+    stage.wait_whole(stage.cluster.master, stage.cluster.backup)
+    return stage
+
+
+def regent(stage, *words, code=0):
+    got, out, err = stage.group.regent(*words, check=False, seconds=SECONDS)
+    assert got == code, out + err
+    return out + err
+
+
+def fill(stage, megabytes):
+    stage.cluster.master.type("CREATE TABLE shop.blobs (id INT PRIMARY KEY, b LONGBLOB)",
+                              *(f"INSERT INTO shop.blobs VALUES ({i}, REPEAT('x', 1000000))" for i in range(megabytes)))
+    stage.cluster.wait_caught_up(stage.cluster.master, stage.cluster.servers[1:])
+
+
+def wait_rebuilt(stage, server):
+    return stage.agents.wait_job(server.name, "the rebuild ends", seconds=SECONDS, condition=lambda job: (
+        job["kind"] == "rebuild" and job["state"] != "running" and not job["retries"]))
+
+
+def finish(stage, master=None, backup=None):
+    """The cluster is whole, no row is lost, and all servers have the same ones."""
+    master = master or stage.cluster.master
+    stage.wait_whole(master, backup or stage.cluster.backup, 90)
+    stage.write(10)
+    assert stage.finish_under(master) == []
+    assert len({s.value("CONCAT(COUNT(*), '/', SUM(seq)) FROM shop.writes") for s in stage.cluster.servers}) == 1
+    for agent in stage.agents.values():
+        agent.stop()
+
+
+def events(stage, kind):
+    return [event["text"] for event in stage.group.events() if event["kind"] == kind]
+
+
+@pytest.mark.both
+def test_killed_servers_come_back(scene):
+    stage = set_up(scene)
+    master, backup, replica = stage.cluster.servers
+    scene.write(f"{stage.agents[replica.name].dir}/my.cnf.slave", "[mysqld]\nmax_connections = 77\nread_only = 0\n")
+    for server in (replica, backup):
+        stage.agents[server.name].mysqld.kill()
+        stage.write(20)
+        stage.agents.wait_job(server.name, "it is started", lambda job: job["state"] == "finished")
+        stage.wait_whole(master, backup, 60)
+    assert (replica.value("@@max_connections"), replica.is_writable()) == (77, False)
+    assert "my.cnf.master" in open(stage.agents[master.name].option_file).readline()
+
+    stage.agents[master.name].mysqld.kill()
+    stage.wait_whole(backup, master, 90)
+    assert "my.cnf.master" in open(stage.agents[backup.name].option_file).readline()
+    assert "my.cnf.slave" in open(stage.agents[backup.name].option_file + ".previous").readline()
+    finish(stage, backup, master)
+
+
+@pytest.mark.mariadb
+def test_replaced_master_drops_the_tail_that_no_acker_has(scene):
+    stage = set_up(scene)
+    master, backup, replica = stage.cluster.servers
+    stage.writer.stop()
+    stage.cluster.wait_caught_up(master, [backup, replica])
+    with stage.group.paused():
+        for server in (backup, replica):
+            server.sql("STOP SLAVE IO_THREAD")
+        before = master.position()
+        # A statement, which no plan could undo.
+        scene.spawn("waiter", ["mariadb", "--no-defaults", "-uroot", "-S", master.socket, "-e",
+                               "SET binlog_format = STATEMENT; INSERT INTO shop.writes VALUES (999999, 0, 'tail')"])
+        wait_for("the commit waits", 10, lambda: master.position() != before)
+        wait_for("the commit is durable", 10, lambda: master.status("Rpl_semi_sync_master_wait_sessions") == "1")
+        stage.agents[master.name].mysqld.kill()
+    stage.wait_whole(backup, master, 60)
+    assert master.value("COUNT(*) FROM shop.writes WHERE seq = 999999") == 0
+    assert (master.value("@@server_id"), stage.agents[master.name].old_data()) == (master.server_id, [])
+    saved = events(stage, "job.finished")[0].rpartition(" ")[2]
+    assert any(b"999999, 0, 'tail'" in open(path, "rb").read() for path in glob.glob(saved + "/*"))
+    assert stage.finish_under(backup) == []
+
+
+def test_all_servers_come_back_after_a_power_cut(scene):
+    stage = set_up(scene)
+    for agent in stage.agents.values():
+        agent.kill()
+    with stage.group.paused():
+        for agent in stage.agents.values():
+            agent.mysqld.kill()
+    stage.agents.start()
+    status = stage.group.wait_cluster(lambda c: c["state"] == "ok" and len(c["ackers"]) == 1 and not c["plan"],
+                                      "the cluster is back", 120)
+    stage.write(20)
+    assert stage.finish_under(stage.cluster.server(status["master"])) == []
+
+
+@pytest.mark.both
+def test_replica_whose_logs_are_gone_is_rebuilt_from_the_master(scene):
+    """The other replica is the last acker. The copy has an event that is to run on the master alone."""
+    stage = set_up(scene)
+    master, backup, replica = stage.cluster.servers
+    master.sql("CREATE EVENT shop.nightly ON SCHEDULE EVERY 1 DAY DO DELETE FROM shop.writes WHERE seq = 0")
+    regent(stage, "server", "stop", "shop", replica.name)
+    assert not replica.is_running()
+    stage.write(20)
+
+    def purge():
+        master.sql("FLUSH LOCAL BINARY LOGS", "PURGE BINARY LOGS BEFORE NOW() + INTERVAL 1 DAY")
+        return master.sql("SHOW BINARY LOGS")[0]["Log_name"] != "binlog.000001"
+
+    wait_for("the master purges its first log", 20, purge, 0.2)
+    regent(stage, "server", "start", "shop", replica.name)
+    assert wait_rebuilt(stage, replica)["state"] == "finished"
+    assert f"logs that it needs are gone; the data comes from {master.name}" in events(stage, "job.begin")[-1]
+    assert not os.path.exists(replica.data + ".regent")
+    assert replica.value("STATUS FROM information_schema.EVENTS").endswith("SIDE_DISABLED")
+    finish(stage)
+
+
+def test_diverged_replica_is_rebuilt_from_a_replica_and_its_data_kept(scene):
+    stage = set_up(scene, servers_n=4)
+    master, _, donor, replica = stage.cluster.servers
+    replica.force("INSERT INTO shop.writes VALUES (999999, 0, 'own')", logged=False)
+    master.sql("INSERT INTO shop.writes VALUES (999999, 0, 'master')")
+    job = wait_rebuilt(stage, replica)
+    assert f"differs from the master's; the data comes from {donor.name}" in events(stage, "job.begin")[-1]
+    old, = stage.agents[replica.name].old_data()
+    assert job["state"] == "finished" and old in job["text"] and os.path.exists(f"{old}/shop/writes.ibd")
+    assert replica.value("server FROM shop.writes WHERE seq = 999999") == "master"
+
+    # A cause that returns needs an operator.
+    replica.force("DELETE FROM shop.writes WHERE seq = 999999", logged=False)
+    master.sql("DELETE FROM shop.writes WHERE seq = 999999")
+    wait_for("status says why", 20, lambda: "it had a rebuild in the last 24 hours" in regent(stage, "status"))
+    assert "rebuild done" in regent(stage, "server", "rebuild", "shop", replica.name, "--from", master.name)
+    finish(stage)
+
+
+def test_server_that_does_not_start_is_rebuilt(scene):
+    stage = set_up(scene)
+    replica = stage.cluster.servers[2]
+    with stage.group.paused():
+        stage.agents[replica.name].mysqld.kill()
+        with open(f"{replica.data}/ibdata1", "r+b") as f:
+            f.write(b"damaged" * 20000)
+    assert wait_rebuilt(stage, replica)["state"] == "finished"
+    failures = events(stage, "job.failed")
+    assert len(failures) == 4 and all("mysqld does not start: [ERROR]" in text for text in failures)
+    finish(stage)
+
+
+def add_bare_host(stage, name="db9"):
+    """It has an empty data directory, and an option file without a word on replication."""
+    server = Server(stage.scene, name, 0)
+    shutil.rmtree(server.data)
+    left_out = ("server_id", "log_bin", "relay_log", "sync_", "read_only", "super_", "skip_slave", "skip_replica",
+                "gtid", "enforce", "log_slave", "rpl_", "plugin_load", "binlog_format", "report_")
+    lines = [line for line in open(server.config) if not line.startswith(left_out)]
+    stage.scene.write(server.config, "".join(lines))
+    stage.agents[name] = Agent(stage.group, server)
+    stage.cluster.servers.append(server)
+    return server
+
+
+@pytest.mark.parametrize("way", [pytest.param((), marks=pytest.mark.both), ("--dump",)], ids=["files", "dump"])
+def test_bare_host_is_added(scene, way):
+    stage = Stage(scene, servers_n=2)
+    stage.set_up()
+    stage.add_agents()
+    new = add_bare_host(stage)
+    os.mkdir(f"{stage.cluster.master.data}/lost+found")
+    stage.write(20)
+    words = ("server", "add", "shop", new.name, new.address, *way)
+    assert "no agent reports for db9" in regent(stage, *words, code=5)
+    stage.agents[new.name].start()
+    stage.agents.wait_connected()
+    assert "not declared" in regent(stage, "agent", "list")
+    assert "rebuild done" in regent(stage, *words)
+    assert new.value("@@server_id") == 1001
+    assert not way or not os.path.exists(f"{new.data}/lost+found")
+    assert "is a server of shop already" in regent(stage, *words, code=5)
+    stage.group.confirm_units()
+    stage.wait_whole(stage.cluster.master, stage.cluster.backup)
+    regent(stage, "switchover", "shop", "--to", new.name, "--yes")
+    stage.write(20)
+    stage.cluster.wait_followers(new, stage.cluster.servers[:2])
+    assert stage.finish_under(new) == []
+
+
+def begin_slow_rebuild(stage, server):
+    process = stage.scene.spawn("rebuild", [binary("regent"), "--connect",
+                                            ",".join(m.address for m in stage.group.managers), "server", "rebuild",
+                                            "shop", server.name], env=stage.group.environment())
+    wait_copying(stage, server)
+    return process
+
+
+def wait_copying(stage, server, after=0):
+    return stage.agents.wait_job(server.name, "the copy is under way", lambda job: (
+        job["id"] > after and job["step"] == "copy" and 0 < job["done_bytes"] < job["total_bytes"] * 0.8))
+
+
+def test_rebuild_outlives_leader_agent_and_donor(scene):
+    stage = set_up(scene, servers_n=4, limit="20MB/s")
+    _, _, donor, replica = stage.cluster.servers
+    fill(stage, 80)
+    command = begin_slow_rebuild(stage, replica)
+    first = stage.agents.wait_job(replica.name, "the time left is known", lambda job: job["left_s"] > 0)
+    stage.agents[donor.name].mysqld.kill()
+    wait_copying(stage, replica, after=first["id"])
+    stage.agents[replica.name].kill()
+    assert replica.slave()["Slave_SQL_Running"] == "Yes"  # A copy does not touch it.
+    stage.agents[replica.name].start()
+    leader = stage.group.wait_leader()
+    leader.kill()
+    leader.process.wait()
+    leader.start()
+
+    # In the middle of the swap nothing starts it.
+    marker = f"{stage.agents[replica.name].dir}/state/incomplete"
+    wait_for("the swap begins", SECONDS, lambda: os.path.exists(marker) and not replica.is_running(), 0.002)
+    stage.agents[replica.name].kill()
+    if "nonexistent" in open(stage.agents[replica.name].option_file).read():
+        started = subprocess.run([replica.dialect.program(), f"--defaults-file={replica.config}"], timeout=60,
+                                 capture_output=True, text=True)
+        assert started.returncode != 0 and "regent-agent-is-replacing-the-data" in started.stderr
+    assert "replacing its data" in regent(stage, "server", "cancel", "shop", replica.name, code=5)
+    stage.agents[replica.name].start()
+    assert command.wait(SECONDS) == 0
+    assert replica.value("COUNT(*) FROM shop.blobs") == 80
+    finish(stage)
+
+
+def test_failover_does_not_wait_for_a_copy(scene):
+    """The donor becomes the acker of the new master, so the copy begins again from another server."""
+    stage = set_up(scene, servers_n=4, limit="20MB/s")
+    master, backup, donor, replica = stage.cluster.servers
+    fill(stage, 60)
+    command = begin_slow_rebuild(stage, replica)
+    stage.agents[master.name].mysqld.kill()
+    stage.group.wait_cluster(lambda c: c["master"] == backup.name, "the master is replaced")
+    stage.write(10)
+    assert not any("rebuild" in text for text in events(stage, "job.finished"))
+    assert command.wait(SECONDS) == 0
+    finish(stage, backup, master)
+
+
+@pytest.mark.both
+def test_backup_is_taken_and_restored(scene):
+    stage = set_up(scene)
+    master, backup, replica = stage.cluster.servers
+    for server in (master, backup):
+        assert "a backup would delay commits" in regent(stage, "backup", "take", "shop", server.name, code=5)
+    assert "is not a name" in regent(stage, "backup", "take", "shop", "--name", "../x", code=1)
+    taken = json.loads(regent(stage, "--json", "backup", "take", "shop", "--name", "monday"))
+    assert (taken["server"], taken["state"]) == (replica.name, "finished")
+    assert "monday" in regent(stage, "backup", "list")
+    assert "a backup of that name" in regent(stage, "backup", "take", "shop", "--name", "monday", code=5)
+    assert "has no backup" in regent(stage, "backup", "restore", "shop", replica.name, "friday", code=1)
+
+    directory = stage.agents[replica.name].backup_dir
+    shutil.copytree(f"{directory}/monday", f"{directory}/damaged")
+    with open(f"{directory}/damaged/data/shop/writes.ibd", "r+b") as f:
+        f.seek(20000)
+        f.write(b"rot")
+    assert "checksum differs" in regent(stage, "backup", "restore", "shop", replica.name, "damaged", code=1)
+    stage.wait_whole(master, backup)
+    stage.write(20)
+    regent(stage, "backup", "restore", "shop", replica.name, "monday")
+    finish(stage)
+
+
+@pytest.mark.mariadb
+def test_operator_decides_where_both_do_not_fit(scene, own_mounts):
+    """The data directory is a mount point, and the binary logs are elsewhere."""
+    stage = Stage(scene, servers_n=3)
+    replica = stage.cluster.servers[2]
+    logs = scene.path("logs")
+    os.mkdir(logs)
+    replica.append_option(f"log_bin={logs}/mysql-bin.log")
+    shutil.move(replica.data, replica.data + ".template")
+    os.mkdir(replica.data)
+    subprocess.run(["mount", "-t", "tmpfs", "-o", "size=330M", "none", replica.data], check=True)
+    scene.at_close(lambda: subprocess.run(["umount", "-l", replica.data]))
+    shutil.copytree(replica.data + ".template", replica.data, dirs_exist_ok=True)
+    stage.set_up(durability="lossless")
+    stage.add_agents()
+    fill(stage, 100)
+    stage.write(10)
+    words = ("server", "rebuild", "shop", replica.name)
+    assert "or rebuild with --discard" in regent(stage, *words, code=1)
+    stage.wait_whole(stage.cluster.master, stage.cluster.backup)
+    regent(stage, *words, "--discard")
+    assert replica.value("COUNT(*) FROM shop.blobs") == 100
+    assert ".regent" not in os.listdir(replica.data) and not glob.glob(f"{logs}/regent-old-*")
+    finish(stage)
+
+
+@pytest.mark.mariadb
+def test_table_outside_of_the_data_directory_is_not_copied(scene):
+    """A donor that the operator has named is not replaced by another."""
+    stage = set_up(scene)
+    master, backup, replica = stage.cluster.servers
+    for server in (master, replica):
+        server.force(f"CREATE TABLE shop.far (id INT PRIMARY KEY) DATA DIRECTORY = '{server.data}.tmp'", logged=False)
+    for words in ("backup", "take", "shop"), ("server", "rebuild", "shop", replica.name, "--from", master.name):
+        assert "DATA DIRECTORY cannot be copied (shop/far.isl)" in regent(stage, *words, code=1)
+    assert len(events(stage, "job.failed")) == 2
+    finish(stage)
+
+
+@pytest.mark.mariadb
+def test_agent_restarts_without_a_cost_and_keeps_its_token(scene):
+    stage = set_up(scene)
+    master, backup, replica = stage.cluster.servers
+    regent(stage, "server", "restart", "shop", replica.name)
+    pids = [server.pid for server in stage.cluster.servers]
+    for agent in stage.agents.values():
+        agent.stop()
+    assert "has no agent" in regent(stage, "server", "stop", "shop", replica.name, code=5)
+    stage.agents.start()
+    assert [server.pid for server in stage.cluster.servers] == pids
+    stage.wait_whole(master, backup)
+
+    # A token of other managers is greater than all of ours.
+    agent = stage.agents[replica.name]
+    agent.stop()
+    scene.write(f"{agent.dir}/state/job", f"{1 << 50} 0 0\n")
+    agent.start()
+    wait_for("status says so", 20, lambda: "a token of another group" in regent(stage, "status"))
+    assert "a token of another group" in regent(stage, "server", "rebuild", "shop", replica.name, code=5)
+
+    # The certificate names the server.
+    agent.stop()
+    agent.write_config(server=master.name)
+    refused = subprocess.run([binary("regent-agent"), "--config", agent.config], capture_output=True, text=True)
+    assert refused.returncode == 1 and f"is not the certificate of the agent of {master.name}" in refused.stderr
+    assert stage.finish_undisturbed() == []
