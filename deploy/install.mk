@@ -11,16 +11,22 @@ docdir = $(datadir)/doc/regent
 bashdir = $(datadir)/bash-completion/completions
 zshdir = $(datadir)/zsh/site-functions
 systemddir = $(prefix)/lib
+scriptdir = $(datadir)/regent/scripts
 # Not to be set: regent finds it from its own place.
 override demodir = $(abspath $(bindir)/../libexec/regent)
 
-PAGES := $(B)/regent.1 $(B)/regentd.8 $(B)/regentd.yaml.5 $(B)/regent-cluster.yaml.5 docs/regent-jepsen.1
+PAGES := $(B)/regent.1 $(B)/regentd.8 $(B)/regentd.yaml.5 $(B)/regent-cluster.yaml.5 docs/regent-jepsen.1 \
+    docs/regent-agent.8 $(B)/regent-agent.yaml.5
+UNITS := $(B)/regentd.service $(B)/regent-agent.service
+# Links to regent, which acts by the name that it is called by (docs/scripts.md).
+OLD_SCRIPTS := $(addsuffix .sh,status repl-status start-repl stop-repl failover-repl start-mysqld stop-mysqld \
+    start-slave stop-slave)
 COMPLETIONS := $(B)/regent.bash $(B)/regent.zsh
 EXAMPLES := $(wildcard docs/*.example)
 # The demo makes its accounts by the page. It has a copy, for documentation may be compressed or left out.
 DEMO_FILES := $(wildcard demo/*.py) $(B)/tests/tools/writer docs/accounts.md
 HARNESS_SCRIPTS := jepsen/run jepsen/lab/host jepsen/stage/fetch-mysql
-HARNESS_FILES := $(HARNESS_SCRIPTS) deploy/regentd.service.in \
+HARNESS_FILES := $(HARNESS_SCRIPTS) $(wildcard deploy/*.service.in) \
     $(wildcard jepsen/*.py jepsen/*/*.py $(addprefix jepsen/report/*.,js css html))
 
 .PHONY: install uninstall
@@ -38,37 +44,47 @@ $(B)/regent-cluster.yaml.5: deploy/config-page docs/config.md docs/cluster.yaml.
 	$(call short,MAN)$< regent-cluster.yaml 'Cluster files' 'declaration of a cluster for Regent' $(VERSION) \
 	    $(lastword $^) >$@
 
+$(B)/regent-agent.yaml.5: deploy/config-page docs/config.md docs/agent.yaml.example
+	@mkdir -p $(@D)
+	$(call short,MAN)$< regent-agent.yaml agent.yaml 'configuration of an agent of Regent' $(VERSION) $(lastword $^) >$@
+
 $(COMPLETIONS): $(B)/regent.%: $(B)/regent
 	$(call short,GEN)$< --completion $* >$@
 
-# Made anew each time: where regentd will be is known only now.
-.PHONY: $(B)/regentd.service
-$(B)/regentd.service: deploy/regentd.service.in
+# Made anew each time: where the programs will be is known only now.
+.PHONY: $(UNITS)
+$(UNITS): $(B)/%: deploy/%.in
 	$(call short,GEN)sed 's|@sbindir@|$(sbindir)|' $< >$@
 
 # SOURCE:TARGET of all that is installed: `install` and `uninstall` read the same list.
 INSTALLED = $(B)/regent:$(bindir)/regent $(B)/regentd:$(sbindir)/regentd \
+    $(B)/regent-agent:$(sbindir)/regent-agent \
     $(foreach p,$(PAGES),$(p):$(mandir)/man$(subst .,,$(suffix $(p)))/$(notdir $(p))) \
     $(B)/regent.bash:$(bashdir)/regent $(B)/regent.zsh:$(zshdir)/_regent \
-    $(B)/regentd.service:$(systemddir)/systemd/system/regentd.service \
+    $(foreach u,$(UNITS),$(u):$(systemddir)/systemd/system/$(notdir $(u))) \
     deploy/regent.sysusers:$(systemddir)/sysusers.d/regent.conf \
     deploy/regent.tmpfiles:$(systemddir)/tmpfiles.d/regent.conf \
     $(foreach f,$(DEMO_FILES) $(B)/stall.so,$(f):$(demodir)/$(notdir $(f))) \
     $(foreach f,$(HARNESS_FILES),$(f):$(demodir)/$(f)) \
     $(foreach e,$(EXAMPLES),$(e):$(docdir)/examples/$(notdir $(e:.example=))) \
     $(foreach d,$(wildcard docs/*.md),$(d):$(docdir)/$(notdir $(d)))
-PROGRAMS := $(B)/regent $(B)/regentd $(B)/tests/tools/writer $(B)/stall.so $(HARNESS_SCRIPTS)
+PROGRAMS := $(B)/regent $(B)/regentd $(B)/regent-agent $(B)/tests/tools/writer $(B)/stall.so $(HARNESS_SCRIPTS)
 
-install: build $(PAGES) $(COMPLETIONS) $(B)/regentd.service
+install: build $(PAGES) $(COMPLETIONS) $(UNITS)
 	@set -e; for pair in $(INSTALLED); do \
 	    from=$${pair%%:*}; mode=644; case " $(PROGRAMS) " in *" $$from "*) mode=755 ;; esac; \
 	    install -D -m $$mode "$$from" "$(DESTDIR)$${pair#*:}"; done
-	@ln -sfr "$(DESTDIR)$(bindir)/regent" "$(DESTDIR)$(sbindir)/regentd" "$(DESTDIR)$(demodir)"
+	@ln -sfr "$(DESTDIR)$(bindir)/regent" "$(DESTDIR)$(sbindir)/regentd" "$(DESTDIR)$(sbindir)/regent-agent" \
+	    "$(DESTDIR)$(demodir)"
+	@set -e; install -d "$(DESTDIR)$(scriptdir)"; for name in $(OLD_SCRIPTS); do \
+	    ln -sfr "$(DESTDIR)$(bindir)/regent" "$(DESTDIR)$(scriptdir)/$$name"; done
 	@ln -sfr "$(DESTDIR)$(demodir)/jepsen/run" "$(DESTDIR)$(bindir)/regent-jepsen"
 
 # Configuration, data and the user stay: they are not of `install`.
 uninstall:
 	@set -e; for pair in $(INSTALLED); do rm -f "$(DESTDIR)$${pair#*:}"; done
-	@rm -f "$(DESTDIR)$(demodir)/regent" "$(DESTDIR)$(demodir)/regentd" "$(DESTDIR)$(bindir)/regent-jepsen"
+	@rm -f $(foreach p,regent regentd regent-agent,"$(DESTDIR)$(demodir)/$(p)") "$(DESTDIR)$(bindir)/regent-jepsen"
+	@rm -f $(foreach s,$(OLD_SCRIPTS),"$(DESTDIR)$(scriptdir)/$(s)")
+	@rmdir "$(DESTDIR)$(scriptdir)" "$(DESTDIR)$(datadir)/regent" 2>/dev/null || true
 	@find "$(DESTDIR)$(demodir)" -type d -empty -delete 2>/dev/null || true
 	@rmdir "$(DESTDIR)$(docdir)/examples" "$(DESTDIR)$(docdir)" 2>/dev/null || true

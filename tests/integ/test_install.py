@@ -30,6 +30,8 @@ def test_install_and_uninstall(tmp_path):
                  "bin/regent-jepsen", "share/man/man1/regent-jepsen.1", "libexec/regent/deploy/regentd.service.in",
                  "share/bash-completion/completions/regent", "share/zsh/site-functions/_regent",
                  "lib/systemd/system/regentd.service", "lib/sysusers.d/regent.conf", "lib/tmpfiles.d/regent.conf",
+                 "sbin/regent-agent", "lib/systemd/system/regent-agent.service", "share/man/man8/regent-agent.8",
+                 "share/man/man5/regent-agent.yaml.5", "share/doc/regent/examples/agent.yaml",
                  "share/doc/regent/examples/regentd.yaml", "share/doc/regent/examples/cluster.yaml"):
         assert "usr/" + path in there
     assert not [path for path in there if "test" in path or "sim" in path]
@@ -41,6 +43,10 @@ def test_install_and_uninstall(tmp_path):
         assert f"\n.TP\n\\fB{key}\\fR\n" in page
     assert "`" not in page and "](" not in page
     assert os.access(tmp_path / "usr/libexec/regent/jepsen/lab/host", os.X_OK)
+    scripts = list((tmp_path / "usr/share/regent/scripts").iterdir())
+    assert len(scripts) == 9
+    for script in scripts:
+        assert f"regent {script.stem}" in subprocess.check_output([script, "--help"], text=True)
     make("uninstall", tmp_path)
     assert files(tmp_path) == set() and not list(tmp_path.rglob("regent*"))
 
