@@ -12,18 +12,24 @@ import time
 
 from failover import note
 from jepsen.nemesis.faults import Stage
-from jepsen.stage.scene import Scene, tail
+from jepsen.stage.scene import Failure, Scene, tail
 
 TURNS, SHARE_MIN, AGENT_MAX_MB = 3, 0.8, 15
+BARE_MARIADB = """set -o pipefail; mkdir "$1"
+mariadb-backup --defaults-file="$0" --host=localhost --socket="$2" --user=root --datadir="$3" --backup \\
+    --stream=xbstream --target-dir="$1" | mbstream -x -C "$1"
+mariadb-backup --no-defaults --prepare --use-memory=256M --target-dir="$1"
+"""
 
 
 def copy_bare(stage, donor, receiver):
     to = stage.scene.path("bare")
     began = time.monotonic()
     if stage.scene.flavour == "mariadb":
-        subprocess.run(["bash", "-ec", 'set -o pipefail; mkdir "$1"; mariadb-backup --defaults-file="$0" -uroot '
-                        '--backup --stream=xbstream --target-dir="$1" | mbstream -x -C "$1"; mariadb-backup '
-                        '--no-defaults --prepare --target-dir="$1"', donor.config, to], check=True, capture_output=True)
+        done = subprocess.run(["bash", "-ec", BARE_MARIADB, donor.config, to, donor.socket, donor.data],
+                              capture_output=True, text=True)
+        if done.returncode != 0:
+            raise Failure(f"the bare tool has failed: {done.stderr[-1000:]}")
     else:
         secrets = stage.cluster.secrets
         with receiver.connect(timeout=600) as connection, connection.cursor() as cursor:
