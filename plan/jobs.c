@@ -122,6 +122,9 @@ static const char *find_obstacle(const struct work *w, uint8_t server)
     if (is_away(w, server)) return "its agent is away: see regent agent list";
     if (job->kind == JOB_START || (job->kind == JOB_REBUILD && job->step > JOB_STEP_SWAP)) return NULL;
     if (is_wanted && job->kind != JOB_REBUILD) return "a new master needs it";
+    /* CLONE would wait five minutes for its donor, which is not started while it has this job. */
+    const struct host_report *r = jobs_agent(w, server);
+    if (job->kind == JOB_DONATE && r != NULL && !r->is_running) return "its mysqld has ended";
     const char *problem = fsm_job_problem(w->cluster, server, job->kind);
     return problem == NULL && fsm_job_has_donor(job) ? rebuild_find_donor_problem(w, server) : problem;
 }

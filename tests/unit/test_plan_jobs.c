@@ -172,6 +172,17 @@ static void a_new_acker_is_not_the_donor(void **state)
     assert_true(fsm_job_runs(job_of(DB3)));
 }
 
+static void a_donor_that_dies_is_started_and_replaced(void **state)
+{
+    (void)state;
+    diverge(DB4);
+    (void)await_job(DB4, JOB_REBUILD);
+    kill_server(DB3);
+    run(5000);
+    assert_int_equal(job_of(DB3)->kind, JOB_START);
+    assert_string_equal(job_of(DB4)->peer, "db1");
+}
+
 static void a_rebuild_is_tried_three_times(void **state)
 {
     (void)state;
@@ -261,6 +272,7 @@ int main(void)
         TEST(the_donor_is_a_replica_then_the_master_and_never_the_last_acker),
         TEST(a_rebuild_is_tried_three_times),
         TEST(a_new_acker_is_not_the_donor),
+        TEST(a_donor_that_dies_is_started_and_replaced),
         TEST(some_servers_are_rebuilt_only_on_command),
         TEST(a_copy_replaces_catching_up_when_it_is_faster),
         TEST(data_is_swapped_only_in_quarantine),
