@@ -234,12 +234,15 @@ static bool is_preparing(struct db_reader *in, uint32_t r)
 /* The channel's own text only says that a worker has failed. The worker's names the cause, behind its position. */
 static void read_worker_error(const struct db_result *result, struct view_channel *channel)
 {
+    enum { EARLIER_WORKER_FAILED = 3030 }; /* The channel may show this consequence in place of the cause. */
     struct db_reader in = db_reader_of(result, "worker_channel");
 
     for (uint32_t r = 0; in.set != NULL && r < in.set->rows_n; r++) {
         if (!db_is_name(db_text(&in, r, "worker_channel"), channel->name)) continue;
         const char *error = db_text(&in, r, "worker_error"), *cause = strstr(error, "; ");
-        bool is_same = db_read_u32(&in, r, "worker_errno") == channel->sql_errno;
+        uint32_t number = db_read_u32(&in, r, "worker_errno");
+        if (channel->sql_errno == EARLIER_WORKER_FAILED && number != 0) channel->sql_errno = number;
+        bool is_same = number == channel->sql_errno;
         if (is_same && begins(error, "Worker ") && cause != NULL) (void)TEXT_COPY(channel->error, cause + 2);
     }
 }
