@@ -152,6 +152,8 @@ def test_diverged_replica_is_rebuilt_from_a_replica_and_its_data_kept(scene):
     assert replica.value("server FROM shop.writes WHERE seq = 999999") == "master"
 
     # A cause that returns needs an operator.
+    stage.wait_whole(master, stage.cluster.backup, 90)
+    stage.cluster.wait_caught_up(master, [replica], SECONDS)
     replica.force("DELETE FROM shop.writes WHERE seq = 999999", logged=False)
     master.sql("DELETE FROM shop.writes WHERE seq = 999999")
     wait_for("status says why", 20, lambda: "it had a rebuild in the last 24 hours" in regent(stage, "status"))
