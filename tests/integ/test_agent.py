@@ -9,7 +9,7 @@ import pytest
 
 from jepsen.nemesis.faults import Stage
 from jepsen.stage.agents import Agent
-from jepsen.stage.scene import binary, wait_for
+from jepsen.stage.scene import binary, tail, wait_for
 from jepsen.stage.servers import Server
 
 pytestmark = pytest.mark.both_in_full
@@ -59,6 +59,11 @@ def events(stage, kind):
     return [event["text"] for event in stage.group.events() if event["kind"] == kind]
 
 
+def wait_role(stage, server, role):
+    wait_for(f"{server.name} has the option file of a {role}", 20,
+             lambda: f"my.cnf.{role}" in tail(stage.agents[server.name].option_file, 1000))
+
+
 @pytest.mark.both
 def test_killed_servers_come_back(scene):
     stage = set_up(scene)
@@ -70,11 +75,11 @@ def test_killed_servers_come_back(scene):
         stage.agents.wait_job(server.name, "it is started", lambda job: job["state"] == "finished")
         stage.wait_whole(master, backup, 60)
     assert (replica.value("@@max_connections"), replica.is_writable()) == (77, False)
-    assert "my.cnf.master" in open(stage.agents[master.name].option_file).readline()
+    wait_role(stage, master, "master")
 
     stage.agents[master.name].mysqld.kill()
     stage.wait_whole(backup, master, 90)
-    assert "my.cnf.master" in open(stage.agents[backup.name].option_file).readline()
+    wait_role(stage, backup, "master")
     assert "my.cnf.slave" in open(stage.agents[backup.name].option_file + ".previous").readline()
     finish(stage, backup, master)
 
@@ -282,7 +287,7 @@ def test_backup_is_taken_and_restored(scene):
     assert "is not a name" in regent(stage, "backup", "take", "shop", "--name", "../x", code=1)
     taken = json.loads(regent(stage, "--json", "backup", "take", "shop", "--name", "monday"))
     assert (taken["server"], taken["state"]) == (replica.name, "finished")
-    assert "monday" in regent(stage, "backup", "list")
+    wait_for("the agent lists it", 20, lambda: "monday" in regent(stage, "backup", "list"), 0.1)
     assert "a backup of that name" in regent(stage, "backup", "take", "shop", "--name", "monday", code=5)
     assert "has no backup" in regent(stage, "backup", "restore", "shop", replica.name, "friday", code=1)
 

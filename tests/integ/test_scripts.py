@@ -2,6 +2,7 @@
 import os
 import re
 import subprocess
+import time
 
 import pytest
 
@@ -46,7 +47,10 @@ def test_old_runbook(scene):
     stage.cluster.wait_followers(backup, [replica])
 
     def check(line):
-        assert plain(run(stage, line)) == plain(golden.pop(line))
+        expected, deadline = plain(golden.pop(line)), time.monotonic() + 30
+        while (printed := plain(run(stage, line))) != expected and "status" in line and time.monotonic() < deadline:
+            time.sleep(0.2)  # A server or an agent may not have been read yet.
+        assert printed == expected
 
     check("repl-status.sh")
     check("stop-repl.sh -m db2 -s db3")
@@ -74,6 +78,7 @@ def test_old_runbook(scene):
     assert "db1: down" in run(stage, "status.sh -a")
     run(stage, "start-mysqld.sh -h db1")
     stage.wait_whole(backup, master, 60)
+    stage.cluster.wait_caught_up(backup, [master, replica])
     check("failover-repl.sh -m db1 -a")
     stage.wait_whole(master, backup)
     check("repl-status.sh -a")
