@@ -62,6 +62,7 @@ def test_the_manual_has_the_same_statements(scene):
     for name in own:
         expected += [f"CREATE USER '{name}'@'%' IDENTIFIED BY '{passwords[name]}'",
                      f"GRANT REPLICATION SLAVE ON *.* TO '{name}'@'%'"]
+        expected += [f"GRANT BACKUP_ADMIN ON *.* TO '{name}'@'%'"] if scene.flavour == "mysql" else []
     assert printed == expected and len(set(passwords.values())) == 3 + len(own)
     for name, password in passwords.items():
         assert f"--   user = {name}\n--   password = {password}\n" in done.stdout

@@ -7,14 +7,14 @@ import time
 
 import pytest
 
-from jepsen.stage.managers import _SANITIZERS
+from jepsen.stage.managers import SANITIZERS
 from jepsen.nemesis.membership import members
 from jepsen.stage.scene import binary, wait_for
 
 
 def recover(manager, answer):
     done = subprocess.run([binary("regent"), "recover", "--data-dir", manager.data_dir, "--survivor"], input=answer,
-                          capture_output=True, text=True, timeout=60, env={**os.environ, **_SANITIZERS})
+                          capture_output=True, text=True, timeout=60, env={**os.environ, **SANITIZERS})
     return done.returncode, done.stdout, done.stderr
 
 
@@ -104,7 +104,7 @@ def test_only_its_owner_recovers_a_directory(scene):
     os.mkdir(path, 0o700)
     os.chown(path, 65534, 65534)
     done = subprocess.run([binary("regent"), "recover", "--data-dir", path, "--survivor"], input="", text=True,
-                          capture_output=True, timeout=60, env={**os.environ, **_SANITIZERS})
+                          capture_output=True, timeout=60, env={**os.environ, **SANITIZERS})
     assert done.returncode == 1 and "belongs to the user nobody (65534)" in done.stderr
     assert os.listdir(path) == []
 
