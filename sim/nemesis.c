@@ -284,6 +284,12 @@ static void next_fault(void *arg)
     sim_after(n->sim, SIM_WORLD, pause_us, next_fault, n);
 }
 
+bool nemesis_has_dealt_enough(const struct nemesis *nemesis)
+{
+    enum { FAULTS_MIN = 5 };
+    return nemesis->world->stats.faults >= FAULTS_MIN || nemesis->number >= FAULTS_MIN;
+}
+
 struct nemesis *nemesis_new(struct world *world)
 {
     struct nemesis *n = calloc(1, sizeof *n);

@@ -214,6 +214,9 @@ static bool live(struct world *w)
     nemesis_start(w->nemesis);
     int64_t storm_us = rng_between(&w->rng, 60, 180) * SIM_S;
     if (!run_until(w, sim_now_us(w->sim) + storm_us)) return false;
+    for (; !nemesis_has_dealt_enough(w->nemesis); storm_us += SIM_S) { /* A short storm with long pauses. */
+        if (!run_until(w, sim_now_us(w->sim) + SIM_S)) return false;
+    }
     w->is_healing = true;
     nemesis_heal(w->nemesis);
     if (!converge(w, start_us + storm_us + 75 * SIM_S)) return false;
