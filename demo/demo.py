@@ -41,6 +41,8 @@ import ring_demo  # noqa: E402
 
 DIRECTORY_MAX = 90  # Bytes: the path of a socket in it may have 107.
 ROWS = int(os.environ.get("DEMO_ROWS") or 500)  # Acknowledged before the fault, and again after it.
+SWITCHOVER_TRIES = 4  # All servers share this machine, and one that gets no processor makes a step late.
+UNDONE = "no switchover:"
 FAULT_TEXT = {"kill": "SIGKILL to the master's mysqld ({master})",
               "freeze": "SIGSTOP to the master's mysqld ({master})",
               "leader+kill": "SIGKILL to the master's mysqld ({master}) and to the leading manager ({leader})"}
@@ -195,8 +197,15 @@ def play(stage: Stage, kind: str) -> bool:
 
 def switch_back(stage: Stage, timeline: Timeline) -> None:
     cluster = stage.cluster
-    print(f"\n  regent switchover {cluster.name}", flush=True)
-    stage.group.regent("switchover", cluster.name, "--yes")
+    for tries_left in reversed(range(SWITCHOVER_TRIES)):
+        print(f"\n  regent switchover {cluster.name}", flush=True)
+        code, out, err = stage.group.regent("switchover", cluster.name, "--yes", seconds=30, check=False)
+        if code == 0:
+            break
+        if UNDONE not in err or tries_left == 0:
+            raise Failure(f"regent switchover ended with {code}:\n{out}{err}")
+        print(f"  {err.strip()}\n  Regent undoes a switchover that would keep writes waiting; the demo repeats it.")
+        timeline.until("the cluster is whole again", 30, lambda: is_whole(stage, cluster.master.name))
     stage.write(ROWS // 10)
     timeline.until(f"{cluster.backup.name} is the backup", 30, lambda: is_whole(stage, cluster.backup.name))
     timeline.poll()

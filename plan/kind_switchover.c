@@ -151,7 +151,11 @@ static void add_culprit(const struct work *w, struct text *t)
 {
     uint8_t server = find_culprit(w, false);
     if (server == FSM_SERVER_NONE) text_addf(t, "%s does not keep up with the master", work_name(w, w->plan->to));
-    else text_addf(t, "%s: %s", work_name(w, server), repair_error(w, server, w->in->outcomes[server].kind));
+    else if (has_failed(last_outcome(w, server)))
+        text_addf(t, "%s: %s", work_name(w, server), repair_error(w, server, w->in->outcomes[server].kind));
+    else
+        text_addf(t, "%s was too slow at step %s; try again when it has less load", work_name(w, server),
+                  fsm_step_name(w->plan->step));
 }
 
 static void give_up(struct work *w)
