@@ -6,6 +6,7 @@
  * missing; ENROL finds more that is missing (a privilege, a line of the option file): the plan fails with that reason
  * and is repeated after five minutes, or when an operator declares the server again. */
 #include "lib/base/mark.h"
+#include "plan/admit.h"
 #include "plan/advice.h"
 #include "plan/enrolled.h"
 #include "plan/evidence.h"
@@ -17,6 +18,7 @@
 /* Between two plans for a server that ENROL refused. What was missing may stay so for days, and the group remembers a
  * limited number of plans, failovers among them. */
 enum { REFUSED_AGAIN_MS = 300000 };
+enum { ADJUST_LAG_MS = 2000 };
 
 /* By the state, since the other server may be down: a replacement often gets the option file of a dead one. */
 static const char *twin_problem(const struct work *w, uint8_t server, const struct view_facts *f)
@@ -32,6 +34,13 @@ static const char *twin_problem(const struct work *w, uint8_t server, const stru
     return NULL;
 }
 
+/* A plan would only wait for it, fail, and pause for minutes. */
+static bool catches_up(const struct work *w, uint8_t server, const struct view_facts *f)
+{
+    return f->channels_n > 0 && f->channels[0].lag_ms > ADJUST_LAG_MS &&
+           admit_first(w, ADMIT_OF_CHANNEL, server, w->cluster->master) != NULL;
+}
+
 /* Why it is not ready; NULL: it is. */
 static const char *find_problem(const struct work *w, uint8_t server)
 {
@@ -39,6 +48,10 @@ static const char *find_problem(const struct work *w, uint8_t server)
     const char *problem = enrolled_problem(w, server, w->cluster->master);
     if (problem == NULL) problem = twin_problem(w, server, f);
     if (problem == NULL) problem = filter_problem(w, server);
+    if (problem == NULL && catches_up(w, server, f)) {
+        return "it lags, and Regent gives its channel GTID and heartbeats only when it has caught up (docs/servers.md "
+               "has the statements, for a delayed replica)";
+    }
     if (problem == NULL && proof_may_acknowledge(w, f, w->cluster->master)) {
         return ADVICE_END_ACKS(f, "it would acknowledge beside the acker: ", "");
     }

@@ -12,7 +12,7 @@
  * receiver stays stopped. Status says what to do then. */
 #include "mysql/mariadb/verbs.h"
 
-enum { STAGE_CHANGED = 1u << 2 };
+enum { STAGE_CHANGED = 1u << 2, CHANGE_MS = 3000 };
 
 /* While it is true, the applier or one of its workers still executes. */
 #define APPLIES                                                                                                       \
@@ -52,6 +52,8 @@ enum verb_next maria_adjust(struct script *s)
     if (!script_contains(s, facts->executed, s->run->verb.target)) {
         return script_poll(s, "its GTID position (gtid_slave_pos) to reach that of the master");
     }
+    /* Past the deadline the guards would refuse to start the receiver again. */
+    if (s->run->left_ms < CHANGE_MS) return script_poll(s, "its applier, and too little time was left after that");
     s->run->stage |= STAGE_CHANGED;
     return change_channel(s, channel->name);
 }

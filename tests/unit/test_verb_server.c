@@ -784,10 +784,13 @@ static void test_enrol_adjusts_the_channel(void **state)
     v.deadline_ms = 300;
     rig_refuse(DB3, &v, "GTID position");
     TEXT_COPY(v.target, rig_sql(DB1, "SELECT @@gtid_binlog_pos"));
-    v.deadline_ms = 5000;
     session_begin(&blocker, DB3, "root", "");
     assert_int_equal(session_run(&blocker, "LOCK TABLES t.t READ")->status, DB_OK);
     insert_rows(DB1, 2);
+    v.deadline_ms = 1900; /* It would pass while the receiver is stopped. */
+    rig_refuse(DB3, &v, "too little time");
+    assert_string_not_equal(rig_channel(DB3, "Slave_IO_Running"), "No");
+    v.deadline_ms = 8000;
     rig_refuse(DB3, &v, "its applier takes long");
     assert_string_equal(rig_channel(DB3, "Using_Gtid"), "No");
     assert_string_not_equal(rig_channel(DB3, "Slave_IO_Running"), "No");
