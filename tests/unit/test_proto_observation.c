@@ -143,8 +143,8 @@ static void no_field_was_added_without_its_bytes(void **arg)
 {
     (void)arg;
     assert_int_equal(sizeof(struct view_channel), 1952);
-    assert_int_equal(sizeof(struct view_facts), 11512);
-    assert_int_equal(sizeof(struct view_observation), 12288);
+    assert_int_equal(sizeof(struct view_facts), 11520);
+    assert_int_equal(sizeof(struct view_observation), 12296);
     assert_int_equal(sizeof(struct fsm_server), 1192);
     assert_int_equal(sizeof(struct fsm_reign), 688);
     assert_int_equal(sizeof(struct fsm_cluster), 26544);
