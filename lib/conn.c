@@ -88,7 +88,9 @@ void conn_close(struct conn *conn, const char *why)
 void conn_fail(struct conn *conn, enum conn_refusal kind, const char *why)
 {
     if (conn->closing) return;
-    if (conn->accepted && !conn->settled) conn_note_refused(conn, kind, why);
+    /* Proxies check a port by connecting to it, and browsers connect in advance. */
+    bool is_usual = conn->net->is_public && !conn->admitted && kind != CONN_REFUSED_TLS;
+    if (conn->accepted && !conn->settled && !is_usual) conn_note_refused(conn, kind, why);
     conn_close(conn, why);
 }
 
@@ -170,6 +172,11 @@ void conn_net_check(struct conn_net *net)
     }
 }
 
+void conn_net_close(struct conn_net *net, const char *why)
+{
+    for (struct conn *c = net->list; c != NULL; c = c->next) conn_close(c, why);
+}
+
 void conn_net_renew(struct conn_net *net)
 {
     for (struct conn *c = net->list, *next; c != NULL; c = next) {
@@ -183,7 +190,7 @@ void conn_net_renew(struct conn_net *net)
 
 static bool is_plain_greeting(const struct conn *conn)
 {
-    return conn->state == CONN_GREETING && conn->ssl == NULL;
+    return conn->state == CONN_GREETING && conn->ssl == NULL && !conn->net->is_public;
 }
 
 /* Without TLS only the preamble is read first: the bytes after it belong to the next owner. */
@@ -219,6 +226,13 @@ static void on_read_end(struct conn *conn, ssize_t n)
     conn_fail(conn, CONN_REFUSED_END, why);
 }
 
+/* A public port in plaintext has no handshake: its first bytes make it ready. */
+static void on_plain(struct conn *conn, size_t n)
+{
+    if (conn->state == CONN_GREETING) conn_become_ready(conn);
+    if (!conn->closing) conn->hooks.bytes(conn->hooks.arg, conn, read_buffer, n);
+}
+
 static void on_read(uv_stream_t *stream, ssize_t n, const uv_buf_t *buf)
 {
     struct conn *conn = stream->data;
@@ -227,7 +241,7 @@ static void on_read(uv_stream_t *stream, ssize_t n, const uv_buf_t *buf)
     if (n < 0) on_read_end(conn, n);
     else if (is_plain_greeting(conn)) on_preamble(conn, (size_t)n);
     else if (conn->ssl != NULL) conn_tls_input(conn, read_buffer, (size_t)n);
-    else conn->hooks.bytes(conn->hooks.arg, conn, read_buffer, (size_t)n);
+    else on_plain(conn, (size_t)n);
 }
 
 void conn_start_reading(struct conn *conn)
@@ -403,7 +417,7 @@ void conn_become_ready(struct conn *conn)
 {
     conn->state = CONN_READY;
     conn->born_ms = uv_now(conn->net->loop);
-    if (conn->protocol == FRAME_CLIENT) conn_set_user_timeout(conn, CLIENT_USER_TIMEOUT_MS);
+    if (conn->protocol == FRAME_CLIENT || conn->net->is_public) conn_set_user_timeout(conn, CLIENT_USER_TIMEOUT_MS);
     conn->hooks.ready(conn->hooks.arg, conn);
 }
 
@@ -422,7 +436,7 @@ void conn_greet(struct conn *conn, uv_stream_t *stream)
     conn->handles_n++;
     conn->state = CONN_GREETING;
     tune(conn);
-    bool encrypted = conn->net->tls != NULL && !conn->local;
+    bool encrypted = (conn->net->tls != NULL && !conn->local) || conn->net->public_tls != NULL;
     if (encrypted && conn_tls_begin(conn) != 0) {
         conn_close(conn, "out of memory");
         return;
@@ -440,9 +454,10 @@ static bool note_peer(struct conn *conn, uv_stream_t *stream)
     int size = sizeof *sa;
     (void)TEXT_COPY(conn->peer, "the local socket");
     if (conn->local) return true;
-    if (uv_tcp_getpeername((uv_tcp_t *)stream, (struct sockaddr *)sa, &size) != 0) return conn->net->tls != NULL;
+    bool is_open = conn->net->tls != NULL || conn->net->is_public;
+    if (uv_tcp_getpeername((uv_tcp_t *)stream, (struct sockaddr *)sa, &size) != 0) return is_open;
     conn_sockaddr_print(sa, conn->peer, sizeof conn->peer);
-    return conn->net->tls != NULL || address_is_loopback((const struct sockaddr *)sa);
+    return is_open || address_is_loopback((const struct sockaddr *)sa);
 }
 
 struct conn *conn_accept(struct conn_net *net, struct uv_stream_s *stream, bool local, const struct conn_hooks *hooks)
@@ -460,8 +475,7 @@ struct conn *conn_accept(struct conn_net *net, struct uv_stream_s *stream, bool 
     return conn;
 }
 
-/* --- peer
- * ---------------------------------------------------------------------------------------------------------- */
+/* --- peer --------------------------------------------------------------------------------------------------------- */
 
 const struct tls_identity *conn_identity(const struct conn *conn)
 {
@@ -471,6 +485,11 @@ const struct tls_identity *conn_identity(const struct conn *conn)
 enum frame_protocol conn_protocol(const struct conn *conn)
 {
     return conn->protocol;
+}
+
+bool conn_common_name(const struct conn *conn, char name[TLS_COMMON_NAME_SIZE])
+{
+    return conn->ssl != NULL && tls_public_client(conn->ssl, name);
 }
 
 struct mono conn_begun(const struct conn *conn)

@@ -32,6 +32,7 @@
 #include "lib/refusal_log.h"
 #include "lib/frame.h"
 #include "lib/tls.h"
+#include "lib/tls_public.h"
 
 struct uv_loop_s;
 struct uv_stream_s;
@@ -52,6 +53,9 @@ enum {
 struct conn_net {
     struct uv_loop_s *loop;
     struct tls *tls;   /* Borrowed. NULL: TCP in the clear, with loopback addresses only. */
+    /* It accepts programs of others, from any address: there is no preamble and no ALPN, and 'tls' is NULL. */
+    bool is_public;
+    struct tls_public *public_tls; /* Borrowed. NULL: a public port is plaintext. */
     struct conn *list; /* All that are not ended. */
     struct conn_pace pace; /* Addresses that failed: their next handshakes are paced. */
     struct refusal_log refusals; /* Those that were logged last. */
@@ -96,6 +100,9 @@ void conn_net_init(struct conn_net *net, struct uv_loop_s *loop, struct tls *tls
 /* Checks all connections again: ends those whose certificate has expired or was revoked since (tls_check_again()),
  * calls 'old' of those that are too old. For a timer and after tls_reload(). */
 void conn_net_check(struct conn_net *net);
+
+/* conn_close() of all connections. */
+void conn_net_close(struct conn_net *net, const char *why);
 
 /* Our own certificate was replaced: calls 'old' of all connections that we dialled. */
 void conn_net_renew(struct conn_net *net);
@@ -143,6 +150,8 @@ void conn_set_user_timeout(struct conn *conn, int ms);
 /* Once ready. Plaintext: role TLS_NO_ROLE. */
 const struct tls_identity *conn_identity(const struct conn *conn);
 enum frame_protocol conn_protocol(const struct conn *conn);
+/* On a public port: the common name of the client's verified certificate. False: it has shown none. */
+bool conn_common_name(const struct conn *conn, char name[TLS_COMMON_NAME_SIZE]);
 /* The time at which it was accepted, or dialled: before anything was read. */
 struct mono conn_begun(const struct conn *conn);
 struct uv_loop_s *conn_loop(const struct conn *conn);

@@ -20,10 +20,15 @@
 
 enum { RECORD_SIZE_MAX = CONN_PIECE_SIZE + 1024 };
 
+static SSL *make_ssl(const struct conn *conn)
+{
+    if (conn->net->is_public) return tls_public_accept_new(conn->net->public_tls);
+    return conn->accepted ? tls_accept_new(conn->net->tls) : tls_connect_new(conn->net->tls, conn->protocol);
+}
+
 int conn_tls_begin(struct conn *conn)
 {
-    struct tls *tls = conn->net->tls;
-    SSL *ssl = conn->accepted ? tls_accept_new(tls) : tls_connect_new(tls, conn->protocol);
+    SSL *ssl = make_ssl(conn);
     BIO *in = BIO_new(BIO_s_mem()), *out = BIO_new(BIO_s_mem());
     if (ssl == NULL || in == NULL || out == NULL) {
         SSL_free(ssl);
@@ -67,7 +72,8 @@ static void send_last(struct conn *conn)
 static void fail(struct conn *conn)
 {
     struct err e = {0};
-    (void)tls_why(conn->ssl, &e);
+    if (conn->net->is_public) tls_public_why(conn->ssl, &e);
+    else (void)tls_why(conn->ssl, &e);
     send_last(conn); /* The alert. */
     conn_fail(conn, CONN_REFUSED_TLS, e.text);
 }
@@ -83,6 +89,10 @@ static void shake_hands(struct conn *conn)
         return;
     }
     if (flush(conn) != 0 || rc != 1) return;
+    if (conn->net->is_public) {
+        conn_become_ready(conn);
+        return;
+    }
     enum frame_protocol agreed;
     if (tls_peer(conn->ssl, &conn->identity, &agreed, &e) != 0) {
         conn_fail(conn, CONN_REFUSED_TLS, e.text);

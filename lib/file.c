@@ -204,3 +204,22 @@ int file_check_owner(const char *dir, struct err *e)
                    "or regentd can not read what is written there; nothing was changed",
                    dir, name, (unsigned)st.st_uid, name);
 }
+
+struct file_look file_look_at(const char *path)
+{
+    struct stat st;
+
+    if (path[0] == '\0' || stat(path, &st) != 0) return (struct file_look){0};
+    return (struct file_look){.device = st.st_dev,
+                              .inode = st.st_ino,
+                              .size = (uint64_t)st.st_size,
+                              .changed_ns = st.st_ctim.tv_sec * INT64_C(1000000000) + st.st_ctim.tv_nsec};
+}
+
+bool file_has_changed(const char *path, struct file_look *look)
+{
+    struct file_look before = *look;
+
+    *look = file_look_at(path);
+    return memcmp(&before, look, sizeof before) != 0;
+}

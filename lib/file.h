@@ -2,7 +2,9 @@
 #ifndef REGENT_FILE_H
 #define REGENT_FILE_H
 
+#include <stdbool.h>
 #include <stddef.h>
+#include <stdint.h>
 #include <sys/types.h>
 
 #include "lib/base/err.h"
@@ -13,6 +15,16 @@ int file_write_atomic(const char *path, const void *data, size_t size, mode_t mo
 
 /* Reads a whole file of at most 'max' bytes into malloc'd memory with a NUL behind. The caller frees '*data'. */
 int file_read(const char *path, size_t max, char **data, size_t *size, struct err *e) MUST_CHECK;
+
+/* The result of stat(): enough to see that a file was replaced or rewritten. All zero: there is none. */
+struct file_look {
+    uint64_t device, inode, size;
+    int64_t changed_ns;
+};
+/* 'path' may be empty. */
+struct file_look file_look_at(const char *path);
+/* Looks again. True when the file differs from '*look', which is then updated. */
+bool file_has_changed(const char *path, struct file_look *look);
 
 /* Creates 'path' and its missing parents (mode for the last). Existing directories are fine. */
 int file_make_dirs(const char *path, mode_t mode, struct err *e) MUST_CHECK;

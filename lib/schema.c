@@ -72,12 +72,12 @@ void schema_print_duration(uint32_t ms, char *to)
     else text_addf(&t, "%ums", ms);
 }
 
-static bool parse_duration(const struct schema_type *type, const char *text, uint32_t *ms)
+bool schema_parse_duration(const char *text, uint64_t *ms)
 {
     static const struct {
         const char *unit;
         uint64_t ms;
-    } units[] = {{"ms", 1}, {"s", 1000}, {"m", 60000}};
+    } units[] = {{"ms", 1}, {"s", 1000}, {"m", 60000}, {"h", 3600000}, {"d", 86400000}};
     size_t digits_n = strspn(text, "0123456789");
     char digits[12];
     uint64_t value, each = 0;
@@ -90,8 +90,15 @@ static bool parse_duration(const struct schema_type *type, const char *text, uin
         if (text_equal(text + digits_n, units[i].unit)) each = units[i].ms;
     }
     if (each == 0) return false;
-    value *= each; /* At most 11 digits: no overflow. */
-    if (value < type->min_ms || value > type->max_ms) return false;
+    *ms = value * each; /* At most 11 digits: no overflow. */
+    return true;
+}
+
+static bool parse_duration(const struct schema_type *type, const char *text, uint32_t *ms)
+{
+    uint64_t value;
+
+    if (!schema_parse_duration(text, &value) || value < type->min_ms || value > type->max_ms) return false;
     *ms = (uint32_t)value;
     return true;
 }
@@ -200,7 +207,10 @@ static unsigned level_names(const struct reader *r, const struct level *level, c
             names[n++] = section;
         }
     }
-    if (level->root && r->schema->list != NULL) names[n++] = r->schema->list->key;
+    for (const struct schema_list *list = r->schema->list; level->root && list != NULL; list = list->next) {
+        MUST(n < NAMES_MAX);
+        names[n++] = list->key;
+    }
     return n;
 }
 
@@ -345,6 +355,8 @@ static int read_list(struct reader *r, const struct schema_list *list, char *to)
         return FAIL(r, r->file->root->line, "key \"%s\" is missing, expected a list of 1 to %u entries", list->key,
                     list->max);
     }
+    bool is_empty = node->kind == YAML_KIND_TEXT ? node->text[0] == '\0' : node->children_n == 0;
+    if (is_empty && list->may_be_empty) return 0;
     if (node->kind != YAML_KIND_LIST || node->children_n == 0) {
         return FAIL(r, node->line, "%s is %s, expected a list of 1 to %u entries", list->key,
                     node->kind == YAML_KIND_LIST ? "empty" : "no list", list->max);
@@ -378,6 +390,8 @@ int schema_read(const struct schema *schema, const struct yaml_file *file, void 
     root.line = file->root->line;
     rv = read_level(&r, &root);
     if (rv == 0) rv = read_sections(&r, to);
-    if (rv == 0 && schema->list != NULL) rv = read_list(&r, schema->list, to);
+    for (const struct schema_list *list = schema->list; rv == 0 && list != NULL; list = list->next) {
+        rv = read_list(&r, list, to);
+    }
     return rv;
 }

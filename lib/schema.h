@@ -1,6 +1,6 @@
 /* Binds a YAML file to a struct by a table, and prints the struct in normal form by the same table.
  *
- * A file has keys at its root, sections (one map each) and at most one list of maps:
+ * A file has keys at its root, sections (one map each) and lists of maps:
  *
  *     node: m1                                  root key "node"
  *     raft: {heartbeat: 100ms}                  key "heartbeat" of section "raft"
@@ -53,6 +53,8 @@ struct schema_list {
     size_t count_offset, count_size; /* Of the number of entries; 1 or 4 bytes. */
     unsigned max;                    /* Entries; at least one is required, */
     bool optional;                   /* or none at all. */
+    bool may_be_empty;               /* Its key may stand without entries. */
+    const struct schema_list *next;  /* Another list of the same file; may be NULL. */
 };
 
 struct schema {
@@ -68,6 +70,9 @@ int schema_read(const struct schema *schema, const struct yaml_file *file, void 
 /* Prints the struct at 'from' as YAML with all defaults. Empty optional text is left out, and so is a section
  * that has nothing else. */
 void schema_print(const struct schema *schema, const void *from, FILE *out);
+
+/* Reads "500ms", "1s" or "2m", and also "1h" and "7d". False for any other text. */
+bool schema_parse_duration(const char *text, uint64_t *ms);
 
 /* Writes 'ms' as a duration in its largest whole unit ("500ms", "1s") into 'to' of at least 16 bytes. */
 void schema_print_duration(uint32_t ms, char *to);

@@ -117,5 +117,5 @@ void schema_print(const struct schema *schema, const void *from, FILE *out)
             (void)fputc('\n', out);
         }
     }
-    if (schema->list != NULL) print_list(schema->list, from, out);
+    for (const struct schema_list *list = schema->list; list != NULL; list = list->next) print_list(list, from, out);
 }

@@ -11,7 +11,6 @@
 #include <pthread.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/stat.h>
 
 #include <openssl/err.h>
 #include <openssl/ssl.h>
@@ -19,6 +18,7 @@
 
 #include "lib/base/text.h"
 #include "lib/clock.h"
+#include "lib/file.h"
 #include "lib/log.h"
 #include "lib/tls_private.h"
 
@@ -31,16 +31,10 @@ enum {
     CERT_LIST_MAX = 32 << 10, /* Bytes of certificates that a peer may send. */
 };
 
-/* The result of stat(): enough to see that a file was replaced or rewritten. */
-struct look {
-    uint64_t device, inode, size;
-    int64_t changed_ns; /* 0: there is none. */
-};
-
 struct tls {
     struct tls_files files;
     struct tls_set *set;
-    struct look looks[FILES_N]; /* Before the last reading. */
+    struct file_look looks[FILES_N]; /* Before the last reading. */
     struct mono retry_at;       /* Set while the last reload failed. */
     struct mono crl_warned, expiry_warned;
 };
@@ -173,23 +167,12 @@ SSL_CTX *tls__context_new(struct tls_set *set, bool is_accepting, struct err *e)
     return NULL;
 }
 
-static struct look look_at(const char *path)
+static void look_at_all(const struct tls_files *files, struct file_look looks[FILES_N])
 {
-    struct stat st;
-
-    if (path[0] == '\0' || stat(path, &st) != 0) return (struct look){0};
-    return (struct look){.device = st.st_dev,
-                         .inode = st.st_ino,
-                         .size = (uint64_t)st.st_size,
-                         .changed_ns = st.st_ctim.tv_sec * INT64_C(1000000000) + st.st_ctim.tv_nsec};
-}
-
-static void look_at_all(const struct tls_files *files, struct look looks[FILES_N])
-{
-    looks[0] = look_at(files->ca);
-    looks[1] = look_at(files->cert);
-    looks[2] = look_at(files->key);
-    looks[3] = look_at(files->crl);
+    looks[0] = file_look_at(files->ca);
+    looks[1] = file_look_at(files->cert);
+    looks[2] = file_look_at(files->key);
+    looks[3] = file_look_at(files->crl);
 }
 
 struct tls *tls_open(const struct tls_files *files, struct err *e)
@@ -264,7 +247,7 @@ static void warn_of_dates(struct tls *t, struct mono now)
 
 bool tls_files_changed(struct tls *t)
 {
-    struct look looks[FILES_N];
+    struct file_look looks[FILES_N];
     struct mono now = clock_mono();
 
     warn_of_dates(t, now);

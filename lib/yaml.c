@@ -283,26 +283,50 @@ static int build(struct builder *b, const char *text, size_t size)
     return rv;
 }
 
-int yaml_file_read(struct yaml_file *file, const char *path, struct err *e)
+static int refuse_size(const char *path, struct err *e)
+{
+    (void)yaml_file_error(e, path, 1, "the file is too large, expected at most %d bytes", YAML_FILE_MAX);
+    return -EFBIG;
+}
+
+/* Frees 'text'. */
+static int take_text(struct yaml_file *file, char *text, size_t size, struct err *e)
 {
     struct builder b = {.file = file, .e = e};
+    int rv;
+
+    file->nodes = calloc(YAML_NODES_MAX, sizeof *file->nodes);
+    rv = file->nodes == NULL ? err_errno(e, -ENOMEM, "read %s", file->path) : yaml_text_clean(file->path, text, e);
+    if (rv == 0) rv = build(&b, text, size);
+    free(text);
+    if (rv != 0) yaml_file_free(file);
+    return rv;
+}
+
+int yaml_file_read(struct yaml_file *file, const char *path, struct err *e)
+{
     char *text;
     size_t size;
     int rv;
 
     *file = (struct yaml_file){.path = path};
     rv = text_file_read(path, YAML_FILE_MAX, &text, &size, e);
-    if (rv == -EFBIG) {
-        (void)yaml_file_error(e, path, 1, "the file is too large, expected at most %d bytes", YAML_FILE_MAX);
-        return rv;
-    }
-    if (rv != 0) return rv;
-    file->nodes = calloc(YAML_NODES_MAX, sizeof *file->nodes);
-    rv = file->nodes == NULL ? err_errno(e, -ENOMEM, "read %s", path) : yaml_text_clean(path, text, e);
-    if (rv == 0) rv = build(&b, text, size);
-    free(text);
-    if (rv != 0) yaml_file_free(file);
-    return rv;
+    if (rv == -EFBIG) return refuse_size(path, e);
+    return rv == 0 ? take_text(file, text, size, e) : rv;
+}
+
+int yaml_file_parse(struct yaml_file *file, const char *name, const char *content, struct err *e)
+{
+    size_t size = strlen(content);
+    char *text;
+    int rv;
+
+    *file = (struct yaml_file){.path = name};
+    if (size > YAML_FILE_MAX) return refuse_size(name, e);
+    text = strdup(content);
+    if (text == NULL) return err_errno(e, -ENOMEM, "read %s", name);
+    rv = text_file_decode(name, &text, &size, e);
+    return rv == 0 ? take_text(file, text, size, e) : rv;
 }
 
 void yaml_file_free(struct yaml_file *file)

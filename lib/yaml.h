@@ -39,6 +39,9 @@ struct yaml_file {
  * wrong, with 'e' one line "PATH:LINE: what is wrong, what is expected". After an error there is nothing to free. */
 int yaml_file_read(struct yaml_file *file, const char *path, struct err *e) MUST_CHECK;
 
+/* The same for the content of a file that came by another way. 'name' stands for its path. */
+int yaml_file_parse(struct yaml_file *file, const char *name, const char *content, struct err *e) MUST_CHECK;
+
 /* Frees the tree. */
 void yaml_file_free(struct yaml_file *file);
 

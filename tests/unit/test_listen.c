@@ -1,4 +1,4 @@
-/* The listener and framed streams: what strangers may do to a manager's sockets (manager/listen.h,
+/* The listener and framed streams: what strangers may do to a manager's sockets (lib/listen.h,
  * lib/stream.h). */
 #include <setjmp.h>
 #include <stdarg.h>
@@ -22,7 +22,7 @@
 #include "lib/base/text.h"
 #include "lib/clock.h"
 #include "lib/stream.h"
-#include "manager/listen.h"
+#include "lib/listen.h"
 #include "tests/unit/free_port.h"
 
 static uv_loop_t loop;

@@ -1,5 +1,5 @@
 /* Listener: listen.h. */
-#include "manager/listen.h"
+#include "lib/listen.h"
 
 #include <errno.h>
 #include <netdb.h>
@@ -187,7 +187,7 @@ static int bind_tcp(struct listen *l, const char *address, struct err *e)
         return err_set(e, -EINVAL, "listen address '%s': the host has no address here (DNS, /etc/hosts); 0.0.0.0 and "
                        "[::] are all addresses of this host", address);
     int rc = open_tcp(&l->tcp, (struct sockaddr *)&to);
-    if (rc == -EADDRINUSE)
+    if (rc == -EADDRINUSE && !l->net->is_public)
         return err_set(e, rc, "listen address %s is taken by another process: stop it (ss -ltnp shows it) or give this"
                               " node another port, in its 'listen' and in the 'group' of all managers", address);
     if (rc != 0) return err_set(e, rc, "cannot listen on %s: %s", address, uv_strerror(rc));
