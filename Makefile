@@ -1,6 +1,6 @@
 # Regent. `make demo` shows it, `make test` proves it; both install what they need (`make deps`).
 #
-#   make            build build/regentd, build/regent and build/regent-agent
+#   make            build regentd, regent, regent-agent and regent-notify in build/
 #   make SAN=1      the same with ASan, UBSan and invariant checks, in build/asan
 #   make CC=clang   with clang
 #   make V=1        print the commands, not one short line a file
@@ -15,6 +15,7 @@
 #   make model      the protocol, searched exhaustively within bounds (tests/model/README.md)
 #   make demo       the main job, live (README.md); make bench-failover [SCENARIO=...] [RUNS=n]
 #   make demo-ring, bench-ring, test-channels       channels between clusters (docs/channels.md)
+#   make demo-haproxy, bench-api                    a writer behind HAProxy; the cost of streams and checks
 #   FLAVOUR=mysql   for the demos, bench-failover, bench-switchover, bench-ring and soak
 
 FLAVOUR ?= mariadb
@@ -51,9 +52,10 @@ LDFLAGS += -fsanitize=address,undefined
 else
 ALL_CFLAGS += $(HARDEN)
 endif
-LDLIBS = $(PKG_LIBS) -lz -lm
+LDLIBS = $(PKG_LIBS) -lhttp_parser -lz -lm
 
-PARTS := lib/base lib gtid fsm plan proto client mysql mysql/verbs mysql/mariadb mysql/mysql raft config group manager request
+PARTS := lib/base lib gtid fsm plan proto client mysql mysql/verbs mysql/mariadb mysql/mysql raft config group manager \
+    request monitor hook api
 SRCS := $(foreach p,$(PARTS),$(wildcard $(p)/*.c))
 PROTOS := $(wildcard proto/*.proto)
 GEN_C := $(PROTOS:%.proto=$(B)/gen/%.pb-c.c)
@@ -64,17 +66,19 @@ LIB := $(B)/libregent.a
 CLI_OBJS := $(patsubst %.c,$(B)/obj/%.o,$(wildcard cmd/regent/*.c))
 DAEMON_OBJS := $(patsubst %.c,$(B)/obj/%.o,$(wildcard cmd/regentd/*.c))
 AGENT_OBJS := $(patsubst %.c,$(B)/obj/%.o,$(wildcard agent/*.c cmd/regent-agent/*.c))
+NOTIFY_OBJS := $(patsubst %.c,$(B)/obj/%.o,$(wildcard cmd/regent-notify/*.c))
 UNIT := $(patsubst tests/unit/%.c,$(B)/tests/unit/%,$(wildcard tests/unit/test_*.c))
 TOOLS := $(patsubst tests/tools/%.c,$(B)/tests/tools/%,$(wildcard tests/tools/*.c))
 TOOL_LIBS := $(shell pkg-config --libs libmariadb 2>/dev/null)
 
 .PHONY: all build lib deps test test-full unit unit_bins golden integ compat tidy tools demo demo-stop bench-failover clean
-.PHONY: demo-ring test-channels
+.PHONY: demo-ring demo-haproxy test-channels
 .SECONDARY:
 .DELETE_ON_ERROR:
 
 all: build
-build: $(B)/regentd $(B)/regent $(B)/regent-agent $(B)/regent.1 $(B)/regent-demo.py $(B)/tests/tools/writer
+build: $(B)/regentd $(B)/regent $(B)/regent-agent $(B)/regent-notify $(B)/regent.1
+build: $(B)/regent-demo.py $(B)/tests/tools/writer
 lib: $(LIB)
 tools: $(TOOLS)
 
@@ -107,6 +111,10 @@ $(B)/regent: $(CLI_OBJS) $(LIB)
 # It runs on every database host, so it loads only the libraries that it uses.
 $(B)/regent-agent: $(AGENT_OBJS) $(LIB)
 	$(call short,LINK)$(CC) $(ALL_CFLAGS) $(LDFLAGS) -o $@ $(AGENT_OBJS) $(LIB) -Wl,--as-needed $(LDLIBS)
+
+# A program of its own, so that no manager loads libcurl, or waits for a mail server.
+$(B)/regent-notify: $(NOTIFY_OBJS) $(LIB)
+	$(call short,LINK)$(CC) $(ALL_CFLAGS) $(LDFLAGS) -o $@ $(NOTIFY_OBJS) $(LIB) -Wl,--as-needed $(LDLIBS) -lcurl
 
 # Where `regent demo` of a build looks for its script.
 $(B)/regent-demo.py:
@@ -181,6 +189,9 @@ demo: deps
 demo-ring:
 	@$(MAKE) --no-print-directory demo DEMO_FAULT=ring
 
+demo-haproxy:
+	@$(MAKE) --no-print-directory demo DEMO_FAULT=haproxy
+
 demo-stop:
 	@$(B)/regent demo stop '$(DIR)'
 
@@ -194,4 +205,5 @@ include $(wildcard deploy/*.mk tests/*/*.mk sim/*.mk jepsen/*.mk)
 clean:
 	rm -rf build
 
--include $(OBJS:.o=.d) $(CLI_OBJS:.o=.d) $(DAEMON_OBJS:.o=.d) $(AGENT_OBJS:.o=.d) $(UNIT:%=%.d)
+-include $(OBJS:.o=.d) $(CLI_OBJS:.o=.d) $(DAEMON_OBJS:.o=.d) $(AGENT_OBJS:.o=.d) $(NOTIFY_OBJS:.o=.d) \
+    $(UNIT:%=%.d)

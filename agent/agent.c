@@ -57,6 +57,7 @@ int agent_check(const struct agent_config *config, FILE *out, struct err *e)
 {
     static struct site site;
     static struct host_gauges gauges;
+    struct vip vip;
     struct tls *tls = open_tls(config, e);
     tls_close(tls);
     if (tls == NULL || site_read(&site, config, e) != 0) return e->code;
@@ -66,6 +67,8 @@ int agent_check(const struct agent_config *config, FILE *out, struct err *e)
             config->runs_mysqld ? "the agent" : site.unit, runs ? "runs" : "does not run", site.datadir,
             site.option_file);
     if (gauges.problem[0] != '\0') fprintf(out, "advice: %s\n", gauges.problem);
+    if (config->vip_address[0] != '\0' && vip_init(&vip, config, e) != 0) return e->code;
+    if (config->vip_address[0] != '\0') fprintf(out, "virtual IP: %s on %s\n", vip.text, vip.interface);
     return runs ? site_sql(&site, "DO 0", NULL, e) : 0;
 }
 
@@ -86,6 +89,8 @@ static int start(struct agent *a, struct err *e)
     (void)TEXT_COPY(a->report.program, REGENT_VERSION);
     a->report.may_rebuild = c->auto_rebuild;
     a->report.copy_port = port;
+    a->report.has_vip = c->vip_address[0] != '\0';
+    if (a->report.has_vip && vip_init(&a->vip, c, e) != 0) return e->code;
     (void)prctl(PR_SET_CHILD_SUBREAPER, 1); /* So that a mysqld that it has started is reaped at once. */
     watch_refresh(a);
     return 0;
@@ -96,6 +101,7 @@ static void reap(struct agent *a)
     int status;
     for (pid_t pid; (pid = waitpid(-1, &status, WNOHANG)) > 0;) {
         if (pid == a->worker) orders_ended(a, status);
+        else if (pid == a->keeper) a->keeper = 0;
         else watch_ended(a, pid, status);
     }
 }
@@ -116,6 +122,7 @@ int agent_run(const struct agent_config *config, struct err *e)
     while (rv == 0 && !is_stopping) {
         reap(&a);
         watch_run(&a);
+        traffic_run(&a);
         leader_run(&a);
     }
     orders_cancel(&a);

@@ -1,12 +1,19 @@
-/* Shared by the parts of the agent's loop: agent.c, leader.c, orders.c and watch.c. */
+/* Shared by the parts of the agent's loop: agent.c, leader.c, orders.c, traffic.c and watch.c. */
 #ifndef REGENT_AGENT_AGENT_PRIVATE_H
 #define REGENT_AGENT_AGENT_PRIVATE_H
 
 #include "agent/line.h"
 #include "agent/mysqld.h"
 #include "agent/task.h"
+#include "agent/vip.h"
 
 enum { AGENT_TICK_MS = 20, AGENT_REPORTS_KEPT = 64 };
+
+/* The commits of a master, at the last look without a leader. */
+struct vip_look {
+    uint64_t waiting_n, acknowledged_n;
+    unsigned stalled_n; /* Looks in a row that found none acknowledged. */
+};
 
 /* Memory that the agent's processes share. The loop reads a part when the process that fills it has ended; only the
  * progress earlier. */
@@ -14,6 +21,7 @@ struct shared {
     struct task_result result;
     struct host_gauges gauges;
     struct host_positions positions;
+    struct vip_look vip_look;
 };
 
 struct agent {
@@ -36,6 +44,13 @@ struct agent {
     pid_t worker;
     bool is_placed; /* The option file is that of the order's role. */
     struct err place_error;
+    /* traffic.c */
+    struct vip vip;
+    enum traffic_answer writes; /* As last acted on. */
+    struct mono vip_at, vip_until;
+    unsigned vip_renewals_n;
+    struct err vip_error;
+    pid_t keeper;
     /* watch.c */
     struct mysqld mysqld;
     struct mono find_at, site_at, disk_at, files_at, positions_at, gauging_since;
@@ -54,6 +69,9 @@ int orders_load(struct agent *a, struct err *e) MUST_CHECK;
 void orders_take(struct agent *a, const struct host_order *order);
 void orders_ended(struct agent *a, int status); /* The worker has ended. */
 void orders_cancel(struct agent *a);
+
+/* traffic.c: once in a turn. */
+void traffic_run(struct agent *a);
 
 /* watch.c */
 void watch_run(struct agent *a);

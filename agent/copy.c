@@ -17,7 +17,7 @@ bool copy_is_peer(const struct task *task, const struct line *line)
 void copy_keep_limit(const struct task *task, uint64_t bytes)
 {
     uint64_t limit = config_agent_limit(task->site->config);
-    int64_t early_ms = limit > 0 ? (int64_t)(bytes / (limit / 1000)) - mono_since_ms(clock_mono(), task->began) : 0;
+    int64_t early_ms = limit >= 1000 ? (int64_t)(bytes / (limit / 1000)) - mono_since_ms(clock_mono(), task->began) : 0;
     if (early_ms > 0) (void)usleep((useconds_t)early_ms * 1000);
 }
 

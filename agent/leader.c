@@ -51,7 +51,9 @@ static void report(struct agent *a)
     a->report.time = clock_wall();
     a->report.progress = a->worker != 0 ? a->shared->result.progress : (struct host_progress){0};
     a->sent_at[++a->number % AGENT_REPORTS_KEPT] = clock_mono();
-    int rv = agent_report_encode(&a->report, &data, &size);
+    struct host_report sent = a->report;
+    if (a->vip_error.code != 0) (void)TEXT_COPY(sent.gauges.problem, a->vip_error.text);
+    int rv = agent_report_encode(&sent, &data, &size);
     if (rv == 0) {
         const struct frame_header h = {.type = AGENT_FRAME_REPORT, .body_size = (uint32_t)size, .request = a->number};
         rv = line_send(&a->line, &h, data, &e);

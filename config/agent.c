@@ -1,6 +1,7 @@
 /* agent.yaml: its keys. */
 #include "config/agent.h"
 
+#include <arpa/inet.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -28,12 +29,28 @@ static bool unit_is_right(const char *text)
     return len > 0 && len < FSM_NAME_SIZE && text[0] != '-' && strcspn(text, " \t\n/?[*") == len;
 }
 
+static bool vip_is_right(const char *text)
+{
+    struct in_addr address;
+    return inet_pton(AF_INET, text, &address) == 1 && address.s_addr != 0 && ntohl(address.s_addr) >> 24 != 127 &&
+           ntohl(address.s_addr) >> 24 < 224;
+}
+
+static bool interface_is_right(const char *text)
+{
+    return text[0] != '-' && strpbrk(text, " \t\n/:") == NULL;
+}
+
 static const char *const runners[] = {"systemd", "agent"};
 static const struct schema_type type_runner = {.kind = SCHEMA_EITHER, .choices = runners, .choices_n = 2};
 static const struct schema_type type_limit = {
     .kind = SCHEMA_TEXT, .expected = "none, or megabytes a second, like 100MB/s", .check = limit_is_right};
 static const struct schema_type type_unit = {
     .kind = SCHEMA_TEXT, .expected = "the name of one unit, like mariadb.service", .check = unit_is_right};
+static const struct schema_type type_vip = {
+    .kind = SCHEMA_TEXT, .expected = "an IPv4 address without a prefix, like 10.0.0.100", .check = vip_is_right};
+static const struct schema_type type_interface = {
+    .kind = SCHEMA_TEXT, .expected = "the name of an interface, like eth0", .check = interface_is_right};
 
 /* section, key, type, destination, default (NULL: required; "": may be left out) */
 #define AGENT_KEYS(X)                                                                                                 \
@@ -55,6 +72,8 @@ static const struct schema_type type_unit = {
     X("mysqld", "login", config_type_path, login, "")                                                                 \
     X("copy", "listen", config_type_address, listen, "0.0.0.0:7402")                                                  \
     X("copy", "limit", type_limit, limit, "none")                                                                     \
+    X("vip", "address", type_vip, vip_address, "")                                                                    \
+    X("vip", "interface", type_interface, vip_interface, "")                                                          \
     X("log", "level", config_type_log_level, log_level, "info")                                                       \
     X("log", "journal", config_type_bool, log_journal, "false")
 
@@ -89,6 +108,9 @@ int config_read_agent(struct agent_config *config, const char *path, struct err 
     memset(config, 0, sizeof *config);
     rv = schema_read(&agent_schema, &file, config, e);
     if (rv == 0) rv = config_check_unique(&file, "group", e);
+    if (rv == 0 && config->vip_interface[0] != '\0' && config->vip_address[0] == '\0') {
+        rv = yaml_file_error(e, path, config_line_of(&file, "vip", "interface"), "key \"vip.address\" is missing");
+    }
     yaml_file_free(&file);
     return rv;
 }

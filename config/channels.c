@@ -70,16 +70,14 @@ static const struct schema_list entry_list = {
 
 static const struct schema file_schema = {.keys = file_keys, .keys_n = ARRAY_LEN(file_keys), .list = &entry_list};
 
-int config_read_channels(struct fsm_cmd_channels *to, const char *path, struct err *e)
+/* Frees the tree of 'file'. */
+static int take_channels(struct fsm_cmd_channels *to, struct yaml_file *file, struct err *e)
 {
-    struct yaml_file file;
     struct channel_file read = {0};
-    int rv = yaml_file_read(&file, path, e);
+    int rv = schema_read(&file_schema, file, &read, e);
 
-    if (rv != 0) return rv;
-    rv = schema_read(&file_schema, &file, &read, e);
-    if (rv == 0) rv = config_check_unique(&file, "channels", e);
-    yaml_file_free(&file);
+    if (rv == 0) rv = config_check_unique(file, "channels", e);
+    yaml_file_free(file);
     memset(to, 0, sizeof *to);
     for (; rv == 0 && to->specs_n < read.entries_n; to->specs_n++) {
         struct fsm_channel_spec *spec = &to->specs[to->specs_n];
@@ -89,4 +87,20 @@ int config_read_channels(struct fsm_cmd_channels *to, const char *path, struct e
         spec->asks = read.asks;
     }
     return rv;
+}
+
+int config_read_channels(struct fsm_cmd_channels *to, const char *path, struct err *e)
+{
+    struct yaml_file file;
+    int rv = yaml_file_read(&file, path, e);
+
+    return rv == 0 ? take_channels(to, &file, e) : rv;
+}
+
+int config_parse_channels(struct fsm_cmd_channels *to, const char *content, struct err *e)
+{
+    struct yaml_file file;
+    int rv = yaml_file_parse(&file, "file", content, e);
+
+    return rv == 0 ? take_channels(to, &file, e) : rv;
 }

@@ -130,24 +130,39 @@ static int check_acks(const struct fsm_cluster_spec *s, const struct yaml_file *
                            expected);
 }
 
+/* Frees the tree of 'file'. */
+static int take_cluster(struct fsm_cluster_spec *to, struct yaml_file *file, struct err *e)
+{
+    int rv;
+
+    memset(to, 0, sizeof *to); /* Padding too: equal files give equal bytes. */
+    rv = schema_read(&spec_schema, file, to, e);
+    if (rv == 0) rv = config_check_unique(file, "servers", e);
+    if (rv == 0) rv = check_single(to, file, ROLE_MASTER, e);
+    if (rv == 0) rv = check_single(to, file, ROLE_BACKUP, e);
+    if (rv == 0) rv = check_detect(to, file, e);
+    if (rv == 0) rv = check_unfenced(to, file, e);
+    if (rv == 0) rv = check_acks(to, file, e);
+    if (to->acks_n == 1) to->acks_n = 0;
+    if (to->write_timeout_ms == FSM_WRITE_TIMEOUT_MS) to->write_timeout_ms = 0;
+    yaml_file_free(file);
+    return rv;
+}
+
 int config_read_cluster(struct fsm_cluster_spec *to, const char *path, struct err *e)
 {
     struct yaml_file file;
     int rv = yaml_file_read(&file, path, e);
 
-    if (rv != 0) return rv;
-    memset(to, 0, sizeof *to); /* Padding too: equal files give equal bytes. */
-    rv = schema_read(&spec_schema, &file, to, e);
-    if (rv == 0) rv = config_check_unique(&file, "servers", e);
-    if (rv == 0) rv = check_single(to, &file, ROLE_MASTER, e);
-    if (rv == 0) rv = check_single(to, &file, ROLE_BACKUP, e);
-    if (rv == 0) rv = check_detect(to, &file, e);
-    if (rv == 0) rv = check_unfenced(to, &file, e);
-    if (rv == 0) rv = check_acks(to, &file, e);
-    if (to->acks_n == 1) to->acks_n = 0;
-    if (to->write_timeout_ms == FSM_WRITE_TIMEOUT_MS) to->write_timeout_ms = 0;
-    yaml_file_free(&file);
-    return rv;
+    return rv == 0 ? take_cluster(to, &file, e) : rv;
+}
+
+int config_parse_cluster(struct fsm_cluster_spec *to, const char *content, struct err *e)
+{
+    struct yaml_file file;
+    int rv = yaml_file_parse(&file, "file", content, e);
+
+    return rv == 0 ? take_cluster(to, &file, e) : rv;
 }
 
 void config_print_cluster(const struct fsm_cluster_spec *from, FILE *out)

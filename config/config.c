@@ -13,6 +13,9 @@
 static const struct schema_type type_heartbeat = {.kind = SCHEMA_DURATION, .min_ms = 10, .max_ms = 10000};
 static const struct schema_type type_election = {.kind = SCHEMA_DURATION, .min_ms = 50, .max_ms = 60000};
 
+static const struct schema_type type_alarm_after = {.kind = SCHEMA_DURATION, .min_ms = 1000, .max_ms = 3600000};
+static const struct schema_type type_alarm_lag = {.kind = SCHEMA_DURATION, .min_ms = 1000, .max_ms = 86400000};
+
 /* section, key, type, destination, default (NULL: required; "": may be left out) */
 #define CONFIG_KEYS(X)                                                                                                \
     X("", "node", config_type_name, node, NULL)                                                                       \
@@ -27,7 +30,17 @@ static const struct schema_type type_election = {.kind = SCHEMA_DURATION, .min_m
     X("log", "level", config_type_log_level, log_level, "info")                                                       \
     X("log", "journal", config_type_bool, log_journal, "false")                                                       \
     X("raft", "heartbeat", type_heartbeat, heartbeat_ms, "100ms")                                                     \
-    X("raft", "election", type_election, election_ms, "500ms")
+    X("raft", "election", type_election, election_ms, "500ms")                                                        \
+    X("http", "listen", config_type_address, http.listen, "")                                                         \
+    X("http", "users", config_type_path, http.users, "")                                                              \
+    X("http", "cert", config_type_path, http.tls.cert, "")                                                            \
+    X("http", "key", config_type_path, http.tls.key, "")                                                              \
+    X("http", "client_ca", config_type_path, http.tls.client_ca, "")                                                  \
+    X("http", "client_crl", config_type_path, http.tls.client_crl, "")                                                \
+    X("http", "plain", config_type_address, http.plain, "")                                                           \
+    X("http", "agent_check", config_type_address, http.agent_check, "")                                               \
+    X("alarms", "after", type_alarm_after, alarm_after_ms, "10s")                                                     \
+    X("alarms", "lag", type_alarm_lag, alarm_lag_ms, "5m")
 
 #define MEMBER_KEYS(X)                                                                                                \
     X("", "name", config_type_name, name, NULL)                                                                       \
@@ -52,6 +65,7 @@ static const struct schema_list group_list = {
     .count_size = sizeof(unsigned),
     .max = CONFIG_GROUP_MAX,
     .optional = true, /* Only first members need it. */
+    .next = &config_hook_list,
 };
 
 static const struct schema config_schema = {.keys = config_keys, .keys_n = ARRAY_LEN(config_keys), .list = &group_list};
@@ -191,6 +205,8 @@ int config_read(struct config *config, const char *path, struct err *e)
     if (rv == 0) rv = check_tls(config, &file, e);
     if (rv == 0) rv = check_plaintext(config, &file, e);
     if (rv == 0) rv = check_raft(config, &file, e);
+    if (rv == 0) rv = config_check_http(config, &file, e);
+    if (rv == 0) rv = config_check_hooks(config, &file, e);
     yaml_file_free(&file);
     return rv;
 }

@@ -8,12 +8,40 @@
 #include "fsm/command.h"
 #include "lib/base/err.h"
 #include "lib/tls.h"
+#include "lib/tls_public.h"
 
-enum { CONFIG_GROUP_MAX = 7 };
+enum { CONFIG_GROUP_MAX = 7, CONFIG_HOOKS_MAX = 16, CONFIG_RUN_SIZE = 512, CONFIG_RUN_WORDS_MAX = 32 };
 
 struct config_member {
     char name[FSM_NAME_SIZE];
     char address[FSM_ADDRESS_SIZE];
+};
+
+/* An empty text: there is none. */
+struct config_http {
+    char listen[FSM_ADDRESS_SIZE];      /* API, metrics and checks. */
+    char plain[FSM_ADDRESS_SIZE];       /* Metrics and checks, without TLS and login. */
+    char agent_check[FSM_ADDRESS_SIZE]; /* HAProxy's protocol of that name. */
+    struct tls_public_files tls;        /* Without 'cert': those of the manager. */
+    char users[FSM_PATH_SIZE];
+};
+
+enum config_point {
+    POINT_PRE_FAILOVER = 1,
+    POINT_POST_FAILOVER,
+    POINT_PRE_SWITCHOVER,
+    POINT_POST_SWITCHOVER,
+    POINT_ALARM,
+};
+
+enum config_veto { VETO_NEVER = 1, VETO_AUTOMATIC, VETO_ALWAYS };
+
+struct config_hook {
+    char name[FSM_NAME_SIZE];
+    enum config_point point;
+    char run[CONFIG_RUN_SIZE]; /* An absolute path and arguments, with blanks between them. */
+    uint32_t timeout_ms, retry_ms;
+    enum config_veto veto;
 };
 
 struct config {
@@ -29,12 +57,21 @@ struct config {
     bool log_journal;
     uint32_t heartbeat_ms;          /* raft: {heartbeat: 100ms, election: 500ms} */
     uint32_t election_ms;
+    struct config_http http;
+    uint32_t alarm_after_ms; /* A cause has to last, or to be over, for so long. */
+    uint32_t alarm_lag_ms;
+    unsigned hooks_n;
+    struct config_hook hooks[CONFIG_HOOKS_MAX];
 };
 
 /* Reads and checks a file. Every error is one line "FILE:LINE: what is wrong, what is expected, did you mean". */
 int config_read(struct config *config, const char *path, struct err *e) MUST_CHECK;
 /* Where the others reach this node: its address in 'group', else where it listens. */
 const char *config_own_address(const struct config *config);
+/* "pre-failover", ... */
+const char *config_point_name(enum config_point point);
+/* The files with which the API speaks TLS. Without 'cert' it is plaintext. */
+struct tls_public_files config_http_files(const struct config *config);
 /* Prints in normal form, with defaults. */
 void config_print(const struct config *config, FILE *out);
 /* Reads a cluster file. Defaults: durability prefer-lossless, detect {probe: 500ms, timeout: 1s}, group "regent". */
@@ -42,6 +79,9 @@ int config_read_cluster(struct fsm_cluster_spec *spec, const char *path, struct 
 void config_print_cluster(const struct fsm_cluster_spec *spec, FILE *out);
 /* Reads a channel file; its cluster_timeout and on_cluster_lost go into each channel. */
 int config_read_channels(struct fsm_cmd_channels *channels, const char *path, struct err *e) MUST_CHECK;
+/* As these two, for the content of such a file. */
+int config_parse_cluster(struct fsm_cluster_spec *spec, const char *content, struct err *e) MUST_CHECK;
+int config_parse_channels(struct fsm_cmd_channels *channels, const char *content, struct err *e) MUST_CHECK;
 
 /* Splits "host:port" ("[::1]:7401" too). Returns 0 or -EINVAL. */
 int config_split_address(const char *address, char *host, size_t host_size, uint16_t *port) MUST_CHECK;

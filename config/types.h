@@ -15,6 +15,12 @@ extern const struct schema_type config_type_socket;
 extern const struct schema_type config_type_bool;
 extern const struct schema_type config_type_log_level;
 
+/* The parts of regentd.yaml that have files of their own: hooks.c and http.c. */
+struct config;
+extern const struct schema_list config_hook_list;
+int config_check_hooks(const struct config *config, const struct yaml_file *file, struct err *e) MUST_CHECK;
+int config_check_http(const struct config *config, const struct yaml_file *file, struct err *e) MUST_CHECK;
+
 /* True when both name the same host and port as far as the text shows (no resolver is asked). Both are valid. */
 bool config_address_equal(const char *a, const char *b);
 

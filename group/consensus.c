@@ -18,6 +18,7 @@ struct proposal {
     struct consensus *owner;
     struct proposal *next;
     struct fsm_request_id id;
+    struct mono began;
     bool applied;
     struct fsm_result result;
     port_proposed_fn *done;
@@ -215,6 +216,7 @@ static void on_proposed(void *arg, int status, uint64_t index)
     /* A failed node applies nothing any more: the next leader's state shows whether the command took effect. */
     if (status == 0 && c->failed && !p->applied) status = -EIO;
     MUST(status != 0 || p->applied);
+    if (status == 0 && c->hooks.committed != NULL) c->hooks.committed(c->hooks.arg, clock_mono().us - p->began.us);
     p->done(p->arg, status, &p->result);
     free(p);
 }
@@ -228,7 +230,7 @@ int consensus_propose(struct consensus *consensus, const struct fsm_command *com
     if (!p) return -ENOMEM;
     int rc = proto_command_encode(command, &data, &size);
     if (rc == 0) {
-        *p = (struct proposal){.owner = consensus, .id = command->id, .done = done, .arg = arg};
+        *p = (struct proposal){.owner = consensus, .id = command->id, .began = clock_mono(), .done = done, .arg = arg};
         rc = raft_node_propose(consensus->node, data, size, on_proposed, p);
     }
     if (rc != 0) {

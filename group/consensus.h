@@ -19,6 +19,7 @@ struct consensus_hooks {
     void (*applied)(void *arg); /* The replicated state changed. */
     void (*wake)(void *arg);
     void (*fatal)(void *arg, const char *text);
+    void (*committed)(void *arg, int64_t took_us); /* A proposal of this manager was applied. May be NULL. */
 };
 
 /* Makes the state and starts the node. Copies 'hooks'. NULL with the operator's text in 'e'. */

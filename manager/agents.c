@@ -22,6 +22,7 @@ struct agent {
     struct stream *stream; /* NULL: closed. Its last report stays while its server is declared. */
     uint64_t number;       /* Of the last report; 0: there was none. */
     bool is_due;           /* That report is not answered yet. */
+    enum traffic_answer writes; /* As in its last order. */
     struct mono heard_at, down_at, sampled_at;
     int64_t sampled_lag_ms;
     struct host_view view;
@@ -34,6 +35,7 @@ struct agents {
     unsigned all_n;
     uint64_t index; /* Of the state from which the last orders were made. */
     struct mono positions_until;
+    bool poked[FSM_CLUSTERS_MAX];
     bool is_stopping;
 };
 
@@ -184,6 +186,31 @@ static void sample_lag(struct agent *agent, const struct view_observation *o)
     agent->sampled_lag_ms = lag_ms;
 }
 
+static enum traffic_answer judge_writes(const struct plan_input *input, uint8_t server)
+{
+    const struct fsm_cluster *c = &input->state->clusters[input->cluster];
+    return traffic_judge(&(struct traffic_question){input->state, c, input->view, true, server, TRAFFIC_PRIMARY, -1})
+        .answer;
+}
+
+/* A probe, not a commit, shows that the new master is open. */
+static bool has_vip_news(const struct agent *agent)
+{
+    struct agents *a = agent->owner;
+    const struct host_report *r = &agent->view.report;
+    const struct fsm_cluster *c = r->has_vip ? fsm_cluster_find(state_of(a), r->cluster) : NULL;
+    uint8_t server = c != NULL ? fsm_server_find(c, r->server) : FSM_SERVER_NONE;
+    struct plan_input input;
+    if (server == FSM_SERVER_NONE || !a->poked[fsm_cluster_index(state_of(a), c)]) return false;
+    return a->hooks.input(a->hooks.arg, fsm_cluster_index(state_of(a), c), &input) &&
+           judge_writes(&input, server) != agent->writes;
+}
+
+void agents_poke(struct agents *agents, uint8_t cluster)
+{
+    agents->poked[cluster] = true;
+}
+
 static void make_order(struct agent *agent, struct host_order *order)
 {
     struct agents *a = agent->owner;
@@ -194,6 +221,7 @@ static void make_order(struct agent *agent, struct host_order *order)
     if (server == FSM_SERVER_NONE || !a->hooks.input(a->hooks.arg, fsm_cluster_index(state_of(a), c), &input)) return;
     sample_lag(agent, evidence_self(input.view, server));
     jobs_order(&input, server, order);
+    if (agent->view.report.has_vip) order->writes = judge_writes(&input, server);
     order->wants_positions = mono_before(now_of(a), a->positions_until);
     if (!order->needs_account) return;
     /* Without it the job fails, and says why. */
@@ -209,6 +237,7 @@ static void send_order(struct agent *agent, bool leads)
     size_t size = 0;
     if (leads) make_order(agent, &order);
     else agent->owner->hooks.leader(agent->owner->hooks.arg, order.leader);
+    agent->writes = order.writes;
     agent->is_due = false;
     int rc = agent_order_encode(&order, &data, &size);
     struct frame_header header = {.body_size = (uint32_t)size, .type = AGENT_FRAME_ORDER, .request = agent->number};
@@ -233,11 +262,13 @@ void agents_run(struct agents *agents)
     agents->index = index;
     for (unsigned i = agents->all_n; i-- > 0;) {
         struct agent *agent = agents->all[i];
-        if (agent->stream && agent->number != 0 && (agent->is_due || has_changed)) send_order(agent, leads);
+        bool is_due = agent->is_due || has_changed || (leads && has_vip_news(agent));
+        if (agent->stream && agent->number != 0 && is_due) send_order(agent, leads);
         if (is_kept(agent, leads)) continue;
         free(agent);
         agents->all[i] = agents->all[--agents->all_n];
     }
+    memset(agents->poked, 0, sizeof agents->poked);
 }
 
 void agents_stop(struct agents *agents)

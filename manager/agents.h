@@ -27,6 +27,8 @@ struct agents *agents_new(const struct ports *ports, const struct agents_hooks *
 void agents_accept(struct agents *agents, struct conn *conn);
 /* Once a round, after the driver. */
 void agents_run(struct agents *agents);
+/* The observations of a cluster have changed: its virtual IP may have to move. */
+void agents_poke(struct agents *agents, uint8_t cluster);
 /* As in struct ports_agents. */
 void agents_hosts(struct agents *agents, uint8_t cluster, const struct host_view **hosts);
 /* The agents one by one, also those of no declared server: NULL behind the last. Borrowed until the next round. */

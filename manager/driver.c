@@ -250,6 +250,17 @@ static void follow_removals(struct driver *d, struct driver_cluster *dc)
     dc->removals = removals;
 }
 
+/* Takes the planner's command back while a hook runs, or has vetoed it. */
+static void ask_gate(struct driver *d, struct plan_update *update)
+{
+    char buffer[sizeof update->why];
+    struct text why = TEXT_ON(buffer);
+    if (!update->propose || !d->ports->gate || d->ports->gate(d->ports->ctx, &update->command, &why) == GATE_OPEN)
+        return;
+    update->propose = false;
+    TEXT_COPY(update->why, buffer);
+}
+
 static void cluster_round(struct driver *d, uint8_t c, bool may_act, struct mono now)
 {
     struct driver_cluster *dc = cluster_of(d, c);
@@ -267,6 +278,7 @@ static void cluster_round(struct driver *d, uint8_t c, bool may_act, struct mono
     if (fill_input(d, dc, &input, now)) {
         input.may_act = may_act;
         plan_step(&input, &dc->update);
+        ask_gate(d, &dc->update);
         observe_suspect(d->observe, c, dc->update.diagnosis.suspicious);
         if (dc->update.wake_ms > 0 && dc->update.wake_ms < DRIVER_ROUND_MS)
             dc->due_at = mono_add_ms(now, dc->update.wake_ms);

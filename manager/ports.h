@@ -10,6 +10,7 @@
 #include "lib/base/mtime.h"
 #include "mysql/accounts.h"
 #include "mysql/result.h"
+#include "plan/gate.h"
 #include "plan/host.h"
 #include "plan/view.h"
 
@@ -84,6 +85,7 @@ struct ports {
     struct ports_servers servers;
     struct ports_peers peers;
     struct ports_agents agents;
+    gate_fn *gate; /* May be NULL. */
 };
 
 #endif

@@ -83,6 +83,7 @@ static void compare_states(struct shell *s)
 static void shell_round(struct shell *s)
 {
     struct raft_node_status status;
+    struct mono due_at = mono_earlier(s->wake_at, clock_mono());
     s->wake_at = MONO_NEVER;
     s->in_round = true;
     raft_node_run(consensus_node(s->consensus));
@@ -103,6 +104,9 @@ static void shell_round(struct shell *s)
     if (wait_ms >= 0) s->ports.clock.wake_at(s, mono_add_ms(clock_mono(), wait_ms));
     if (status.established) shell_upgrade(s, &status);
     clients_run(s->clients);
+    shell_outside_run(s, &status);
+    struct mono now = clock_mono();
+    tally_stall(&s->tally, now, now.us - due_at.us);
     s->in_round = false;
     shell_arm(s);
     service_turned(&s->service);
@@ -150,6 +154,7 @@ void shell_stop(struct shell *s)
     uv_unref((uv_handle_t *)&s->last_resort);
     if (s->listen) listen_stop(s->listen);
     if (s->clients) clients_stop(s->clients);
+    if (s->api) api_stop(s->api);
     if (s->agents) agents_stop(s->agents);
     if (s->peers) peers_stop(s->peers);
     if (s->execute) execute_cancel_all(s->execute);
@@ -259,7 +264,7 @@ static int start_modules(struct shell *s, struct err *e)
 static int start_all(struct shell *s, struct err *e)
 {
     struct raft_node_config node;
-    struct consensus_hooks hooks = {s, shell_applied, shell_woken, shell_fatal};
+    struct consensus_hooks hooks = {s, shell_applied, shell_woken, shell_fatal, shell_committed};
     fill_node_config(s->config, &node);
     node.net = &s->net;
     int rc = shell_tls_open(s, e);
@@ -271,11 +276,13 @@ static int start_all(struct shell *s, struct err *e)
     if (!s->consensus) return e->code;
     recovery_init(&s->recovery, s->consensus, &s->identity);
     rc = start_modules(s, e);
+    if (rc == 0) rc = shell_outside_start(s, e);
     return rc == 0 ? listen_open(s->listen, shell_accept, s, e) : rc;
 }
 
 static void free_all(struct shell *s)
 {
+    shell_outside_free(s);
     if (s->driver) driver_free(s->driver);
     if (s->execute) execute_free(s->execute);
     accounts_free(s->accounts);
@@ -296,6 +303,7 @@ int shell_run(const struct config *config, struct err *e)
     s->config = config;
     credentials_init(config->data_dir);
     signal(SIGPIPE, SIG_IGN);
+    signal(SIGCHLD, SIG_DFL); /* If it came ignored, the exit codes of hooks would be lost. */
     int rc = uv_loop_init(&s->loop);
     if (rc != 0) {
         free(s);

@@ -16,4 +16,7 @@ int shell_run(const struct config *config, struct err *e) MUST_CHECK;
 /* Initialises the empty data directory of this node for the group of 'config'. */
 int shell_bootstrap(const struct config *config, struct err *e) MUST_CHECK;
 
+/* Checks the files that the configuration names for the API and the hooks. */
+int shell_check(const struct config *config, struct err *e) MUST_CHECK;
+
 #endif

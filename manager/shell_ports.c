@@ -101,6 +101,7 @@ static void fill_node(struct shell *s, struct report_node *node)
     report_node_fill(node, &status, s->config);
     report_node_name(node, consensus_state(s->consensus));
     node->last_index = status.last_index;
+    node->commit_index = status.commit_index;
     node->group = s->identity.group_id;
     TEXT_COPY(node->group_name, s->identity.group_name);
     node->live_ms = members_live_ms(s->config->election_ms);
@@ -143,9 +144,9 @@ static void push(void *ctx, uint8_t cluster, const struct view_manager *mine, ui
 
 /* --- agents ----------------------------------------------------------------------------------------------------- */
 
-static void hosts(void *ctx, uint8_t cluster, const struct host_view **out)
+void shell_hosts(void *arg, uint8_t cluster, const struct host_view **out)
 {
-    struct shell *s = ctx;
+    struct shell *s = arg;
     agents_hosts(s->agents, cluster, out);
 }
 
@@ -182,7 +183,8 @@ void shell_fill_ports(struct shell *s)
         .consensus = {is_established, state_of, propose},
         .servers = {query, drop, replication_account, own_accounts},
         .peers = {managers, push},
-        .agents = {hosts},
+        .agents = {shell_hosts},
+        .gate = shell_gate,
     };
 }
 
@@ -222,6 +224,7 @@ void shell_changed(void *arg, uint8_t cluster)
 {
     struct shell *s = arg;
     if (s->driver) driver_poke(s->driver, cluster);
+    if (s->agents) agents_poke(s->agents, cluster);
     shell_wake(s);
 }
 
@@ -278,6 +281,9 @@ void shell_world(void *arg, struct answer_world *world)
     world->store_account = credentials_store;
     world->agent_at = agent_at;
     world->want_positions = want_positions;
+    world->gate = shell_gate;
+    world->alarms = shell_alarms;
+    world->history = shell_history;
 }
 
 void shell_applied(void *arg)

@@ -1,14 +1,17 @@
-/* Private to shell.c, shell_ports.c and shell_tls.c. */
+/* Private to shell.c, shell_outside.c, shell_ports.c and shell_tls.c. */
 #ifndef REGENT_MANAGER_SHELL_PRIVATE_H
 #define REGENT_MANAGER_SHELL_PRIVATE_H
 
 #include <uv.h>
 
+#include "api/api.h"
 #include "group/consensus.h"
 #include "group/members.h"
 #include "group/peers.h"
 #include "group/recovery.h"
 #include "group/upgrade.h"
+#include "hook/deliveries.h"
+#include "hook/gates.h"
 #include "lib/base/text.h"
 #include "lib/clock.h"
 #include "lib/listen.h"
@@ -20,6 +23,9 @@
 #include "manager/sessions.h"
 #include "manager/shell.h"
 #include "manager/sweep.h"
+#include "monitor/alarms.h"
+#include "monitor/sampler.h"
+#include "monitor/tally.h"
 #include "request/clients.h"
 
 struct shell {
@@ -44,6 +50,12 @@ struct shell {
     struct driver *driver;
     struct clients *clients;
     struct agents *agents;
+    struct api *api;
+    struct alarms *alarms;
+    struct gates *gates;
+    struct deliveries *deliveries;
+    struct sampler sampler;
+    struct tally tally;
     struct members *members;
     struct hand_over *hand_over;
     struct raft_node_identity identity;
@@ -77,6 +89,11 @@ void shell_tls_init(struct shell *s);
 int shell_tls_open(struct shell *s, struct err *e) MUST_CHECK;
 void shell_tls_stop(struct shell *s);
 
+/* API, alarms, history and hooks (shell_outside.c). They are freed after the loop has ended. */
+int shell_outside_start(struct shell *s, struct err *e) MUST_CHECK;
+void shell_outside_run(struct shell *s, const struct raft_node_status *status);
+void shell_outside_free(struct shell *s);
+
 /* Hooks of the modules. */
 const struct fsm_state *shell_state(void *arg);
 void shell_hangup(void *arg, uint8_t cluster, uint8_t server, enum port_session session);
@@ -88,6 +105,11 @@ bool shell_input(void *arg, uint8_t cluster, struct plan_input *input);
 void shell_leader(void *arg, char address[FSM_ADDRESS_SIZE]);
 void shell_world(void *arg, struct answer_world *world);
 void shell_applied(void *arg);
+void shell_committed(void *arg, int64_t took_us);
+void shell_hosts(void *arg, uint8_t cluster, const struct host_view **out);
+gate_fn shell_gate;
+json_t *shell_alarms(void *arg);
+json_t *shell_history(void *arg, const char *cluster, const char *server);
 void shell_woken(void *arg);
 void shell_fatal(void *arg, const char *text);
 void shell_accept(void *arg, enum frame_protocol protocol, struct conn *conn);

@@ -18,6 +18,13 @@ bool brake_refuses(struct work *w)
     return brake != BRAKE_NONE;
 }
 
+/* Notes, alarms and hooks tell of a cluster, and change nothing in it. */
+static bool is_aside(const struct fsm_event *e)
+{
+    return text_equal(e->kind, "note") || strncmp(e->kind, "alarm.", strlen("alarm.")) == 0 ||
+           strncmp(e->kind, "hook.", strlen("hook.")) == 0;
+}
+
 /* A refusal is repeated in every round. It is news again only after something else has happened to the cluster. */
 static bool is_recorded(const struct work *w)
 {
@@ -25,7 +32,7 @@ static bool is_recorded(const struct work *w)
     uint64_t kept = state->events_n < FSM_EVENTS_MAX ? state->events_n : FSM_EVENTS_MAX;
     for (uint64_t i = 1; i <= kept; i++) {
         const struct fsm_event *e = &state->events[(state->events_n - i) % FSM_EVENTS_MAX];
-        if (!text_equal(e->cluster, w->cluster->name) || text_equal(e->kind, "note")) continue;
+        if (!text_equal(e->cluster, w->cluster->name) || is_aside(e)) continue;
         return text_equal(e->kind, refused) && text_equal(e->text, w->update->why);
     }
     return false;

@@ -369,3 +369,15 @@ bool errant_report(const struct fsm_state *state, const struct fsm_cluster *clus
     add_ways(&w, server, t);
     return true;
 }
+
+uint64_t errant_count(const struct fsm_state *state, const struct fsm_cluster *cluster, const struct view *view,
+                      uint8_t server)
+{
+    const struct plan_input in = {.state = state, .cluster = fsm_cluster_index(state, cluster), .view = view};
+    const struct work w = {.in = &in, .cluster = cluster};
+    struct gtid_set errant;
+    char unused[1];
+    struct text t = TEXT_ON(unused);
+    if (!errant_report(state, cluster, view, server, &t)) return 0;
+    return find_any(&w, choose_received(&w, server), &errant) ? gtid_set_count(&errant) : 0;
+}

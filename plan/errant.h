@@ -31,6 +31,10 @@ const char *errant_reason(const struct work *w, fsm_set servers);
 /* True when it was quarantined for ERRANT_REASON. */
 bool errant_is_quarantined(const struct fsm_server *server);
 
+/* How many 'server' is known to have. */
+uint64_t errant_count(const struct fsm_state *state, const struct fsm_cluster *cluster, const struct view *view,
+                      uint8_t server);
+
 /* For status: appends those of 'server' and the ways out. False when it is not known to have any. */
 bool errant_report(const struct fsm_state *state, const struct fsm_cluster *cluster, const struct view *view,
                    uint8_t server, struct text *t);

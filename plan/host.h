@@ -6,6 +6,7 @@
 #define REGENT_PLAN_HOST_H
 
 #include "fsm/job.h"
+#include "plan/traffic.h"
 #include "plan/view.h"
 
 enum { HOST_BACKUPS_MAX = 32, HOST_PASSWORD_SIZE = 256 };
@@ -53,6 +54,8 @@ struct host_report {
     struct wall time;
     bool is_running;  /* There is a process of mysqld. */
     bool may_rebuild; /* Without an operator's command. */
+    bool has_vip;         /* It is to hold a virtual IP while its server takes the writes, */
+    uint32_t vip_left_ms; /* and holds it for so long, unless it renews it. */
     uint32_t copy_port;
     uint64_t token;            /* The greatest that it has taken, */
     enum fsm_plan_state state; /* and how that step went; none: there was nothing to do. */
@@ -80,6 +83,7 @@ struct host_order {
     enum fsm_flavour flavour;      /* None: the server is no part of an enrolled cluster, and nothing else is set. */
     bool is_master;
     bool wants_positions;
+    enum traffic_answer writes;     /* Whether clients may write to its server; only for an agent with a virtual IP. */
     char address[FSM_ADDRESS_SIZE]; /* As declared. */
     uint64_t token;                 /* 0: no order now. */
     uint64_t id;

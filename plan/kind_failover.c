@@ -10,6 +10,7 @@
 #include "plan/choose.h"
 #include "plan/evidence.h"
 #include "plan/failover.h"
+#include "plan/gate.h"
 #include "plan/kind.h"
 
 /* --- its beginning --- */
@@ -28,7 +29,7 @@ void failover_propose(struct work *w, uint8_t to, uint8_t acker)
     b->from = w->cluster->master;
     b->to = to;
     b->acker = acker;
-    (void)TEXT_COPY(b->verdict, d->acts ? diagnosis_name(d->row) : "open-successor");
+    (void)TEXT_COPY(b->verdict, d->acts ? diagnosis_name(d->row) : GATE_OPEN_SUCCESSOR);
     diagnose_describe(w->cluster, w->in->view, d);
     (void)TEXT_COPY(b->evidence, d->evidence);
     if (to == b->from) {

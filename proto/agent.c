@@ -61,6 +61,8 @@ int agent_report_encode(const struct host_report *r, void **data, size_t *size)
     m.time_us = r->time.us;
     m.is_running = r->is_running;
     m.may_rebuild = r->may_rebuild;
+    m.has_vip = r->has_vip;
+    m.vip_left_ms = r->vip_left_ms;
     m.copy_port = r->copy_port;
     m.token = r->token;
     m.state = (uint32_t)r->state;
@@ -106,6 +108,8 @@ static void read_report(struct fields *f, const Regent__Agent__Report *m, struct
     r->time.us = (int64_t)read_size(f, (uint64_t)m->time_us);
     r->is_running = m->is_running != 0;
     r->may_rebuild = m->may_rebuild != 0;
+    r->has_vip = m->has_vip != 0;
+    r->vip_left_ms = m->vip_left_ms;
     r->copy_port = fields_below(f, "port", m->copy_port, UINT16_MAX + 1);
     r->token = m->token;
     r->state = FIELDS_ENUM(f, m->state, fsm_plan_state);
@@ -139,6 +143,7 @@ int agent_order_encode(const struct host_order *o, void **data, size_t *size)
     m.flavour = (uint32_t)o->flavour;
     m.is_master = o->is_master;
     m.wants_positions = o->wants_positions;
+    m.writes = (uint32_t)o->writes;
     m.address = fields_bytes(o->address);
     m.token = o->token;
     m.id = o->id;
@@ -164,6 +169,7 @@ static void read_order(struct fields *f, const Regent__Agent__Order *m, struct h
     o->flavour = FIELDS_ENUM(f, m->flavour, fsm_flavour);
     o->is_master = m->is_master != 0;
     o->wants_positions = m->wants_positions != 0;
+    o->writes = (enum traffic_answer)fields_below(f, "writes", m->writes, TRAFFIC_ANSWERS_N);
     FIELDS_TEXT(f, m->address, o->address);
     o->token = m->token;
     o->id = m->id;

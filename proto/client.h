@@ -13,7 +13,7 @@
     X(SERVER_REJOIN) X(SERVER_REBUILD) X(SALVAGE_LIST) X(SALVAGE_SHOW) X(SWITCHOVER)                                   \
     X(MAINTENANCE_ON) X(MAINTENANCE_OFF) X(ACK) X(ADOPT)                                                              \
     X(CHANNEL_LIST) X(CHANNEL_SET) X(CHANNEL_REMOVE) X(CHANNEL_HEAL) X(CHANNEL_RETURN)                                \
-    X(AGENT_LIST) X(JOB)
+    X(AGENT_LIST) X(JOB) X(ALARM_LIST) X(HISTORY)
 
 enum client_op {
     CLIENT_none = 0,
@@ -109,7 +109,8 @@ struct client_answer {
     char *json;                  /* malloc'd, NUL-terminated, or NULL; the holder frees it (client_answer_fini). */
 };
 
-enum { CLIENT_FRAME_REQUEST = 1, CLIENT_FRAME_ANSWER = 2 };
+/* FORWARDED: a request that a manager makes for a client of its API. */
+enum { CLIENT_FRAME_REQUEST = 1, CLIENT_FRAME_ANSWER = 2, CLIENT_FRAME_FORWARDED = 3 };
 
 /* Encoders: '*data' is malloc'd, the caller frees it. -ENOMEM; -EMSGSIZE for an answer that no frame could hold. On
  * failure '*data' is NULL. Decoders take hostile bytes: -EPROTO with a text, and the output is all zero. */

@@ -252,6 +252,7 @@ void raft_node_status(const struct raft_node *node, struct raft_node_status *out
     memset(out, 0, sizeof *out);
     out->role = role_of((struct raft_node *)node);
     out->id = node->config.id;
+    out->commit_index = raft_commit_index(r);
     out->applied_index = node->applied_index;
     out->disk_full = node->disk_full;
     if (node->closing) return;

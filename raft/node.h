@@ -144,7 +144,7 @@ enum raft_node_role { RAFT_NODE_FOLLOWER, RAFT_NODE_CANDIDATE, RAFT_NODE_LEADER,
 struct raft_node_status {
     enum raft_node_role role;
     bool established; /* Leader, and a barrier of this term has been applied: only then it may act. */
-    uint64_t id, term, last_index, applied_index;
+    uint64_t id, term, last_index, commit_index, applied_index;
     uint64_t leader_id; /* 0: unknown. */
     char leader_address[128];
     unsigned members_n;

@@ -10,11 +10,11 @@
 #include "fsm/kind.h"
 #include "lib/frame.h"
 #include "plan/adopt.h"
-#include "plan/foresee.h"
 #include "plan/unit.h"
 #include "request/answer_member.h"
 #include "request/answer_private.h"
 #include "request/maintenance.h"
+#include "request/seen.h"
 
 /* Events of one answer: few enough that even texts full of control characters (six bytes each in JSON) fit a frame. */
 enum { EVENTS_PAGE = 200, DRY_SIZE = 4096, JSON_MAX = FRAME_BODY_MAX - 8192 };
@@ -96,59 +96,12 @@ static bool input_of(const struct answer_world *w, const struct fsm_cluster *clu
 
 /* ---- reads ---- */
 
-/* One cluster of a status: report and the diagnosis it points at. */
-struct seen {
-    struct report_cluster report;
-    struct diagnosis diagnosis;
-    struct foresight foresight;
-    struct plan_input input;
-};
-
 /* NULL: this manager has none. */
 static const struct view *view_of(const struct answer_world *w, const struct fsm_cluster *cluster)
 {
     struct plan_input input;
     const char *next;
     return input_of(w, cluster, &input, &next) ? input.view : NULL;
-}
-
-/* Copies only the part of a view that the cluster uses: it has room for many more servers. */
-static struct view *copy_view(const struct view *view, uint8_t servers_n)
-{
-    struct view *copy = calloc(1, sizeof(*copy));
-    MUST(copy != NULL);
-    copy->managers_n = view->managers_n;
-    copy->self = view->self;
-    for (uint8_t m = 0; m < view->managers_n; m++) {
-        copy->managers[m].heard = view->managers[m].heard;
-        copy->managers[m].id = view->managers[m].id;
-        memcpy(copy->managers[m].name, view->managers[m].name, sizeof(copy->managers[m].name));
-        memcpy(copy->managers[m].servers, view->managers[m].servers, servers_n * sizeof(copy->managers[m].servers[0]));
-    }
-    return copy;
-}
-
-static void foresee(const struct plan_input *input, const struct fsm_cluster *cluster, struct foresight *out)
-{
-    struct view *view = copy_view(input->view, cluster->servers_n);
-    struct plan_update *update = calloc(1, sizeof(*update));
-    MUST(update != NULL);
-    plan_foresee(input, view, update, out);
-    free(update);
-    free(view);
-}
-
-static void see(const struct answer_world *w, const struct fsm_cluster *cluster, struct seen *out)
-{
-    const char *next;
-    out->report = (struct report_cluster){.state = w->state, .cluster = cluster};
-    if (!input_of(w, cluster, &out->input, &next)) return;
-    diagnose(cluster, out->input.view, &out->diagnosis);
-    out->report.input = &out->input;
-    out->report.view = out->input.view;
-    out->report.diagnosis = &out->diagnosis;
-    foresee(&out->input, cluster, &out->foresight);
-    out->report.foresight = &out->foresight;
 }
 
 static enum answer_kind answer_status(const struct answer_world *w, const struct client_request *r,
@@ -162,7 +115,7 @@ static enum answer_kind answer_status(const struct answer_world *w, const struct
     for (unsigned i = 0; i < FSM_CLUSTERS_MAX; i++) {
         const struct fsm_cluster *cluster = &w->state->clusters[i];
         if (!cluster->used || (r->cluster[0] != '\0' && !text_equal(r->cluster, cluster->name))) continue;
-        see(w, cluster, &seen[n]);
+        seen_fill(w, cluster, &seen[n]);
         reports[n] = seen[n].report;
         n++;
     }
@@ -305,6 +258,21 @@ static enum answer_kind answer_declaration(const struct answer_world *w, const s
 {
     const struct fsm_cluster *cluster = find_cluster(w, r, a);
     return cluster == NULL ? ANSWER_NOW : give(w, a, report_declaration(cluster));
+}
+
+/* Only a leader knows them, and an empty list from another manager would mean that all is well. */
+static enum answer_kind answer_alarms(const struct answer_world *w, struct client_answer *a)
+{
+    if (w->node->established) return give(w, a, json_pack("{s:o}", "alarms", w->alarms(w->ctx)));
+    return say(a, CLIENT_NO_LEADER, "%s knows no leader, so the alarms are not known", w->node->name);
+}
+
+static enum answer_kind answer_history(const struct answer_world *w, const struct client_request *r,
+                                       struct client_answer *a)
+{
+    const struct fsm_cluster *cluster = find_cluster(w, r, a);
+    if (cluster == NULL || find_server(cluster, r, a) == FSM_SERVER_NONE) return ANSWER_NOW;
+    return give(w, a, w->history(w->ctx, r->cluster, r->server));
 }
 
 static enum answer_kind answer_version(const struct answer_world *w, struct client_answer *a)
@@ -588,6 +556,24 @@ static bool awaits_version(const struct answer_world *w, const struct fsm_comman
     return true;
 }
 
+/* A client repeats its request while a hook runs. */
+static bool is_held_by_hook(const struct answer_world *w, const struct client_request *r,
+                            const struct fsm_command *command, struct client_answer *a)
+{
+    char buffer[sizeof a->text];
+    struct text why = TEXT_ON(buffer);
+    enum gate_answer gate = w->gate != NULL ? w->gate(w->ctx, command, &why) : GATE_OPEN;
+    if (gate == GATE_OPEN) return false;
+    say(a, CLIENT_REFUSED, "nothing was changed: %s", buffer);
+    if (gate == GATE_VETOED) {
+        attach(a, json_pack("{s:s}", "result", fsm_code_name(FSM_UNSAFE)));
+        return true;
+    }
+    attach(a, json_pack("{s:s, s:b}", "result", fsm_code_name(FSM_BUSY), "awaits_hook", 1));
+    offer_retry(w, r, a);
+    return true;
+}
+
 static enum answer_kind answer_change(const struct answer_world *w, const struct client_request *r,
                                       struct fsm_command *command, struct client_answer *a)
 {
@@ -631,7 +617,8 @@ static enum answer_kind answer_change(const struct answer_world *w, const struct
     if (command->kind == CMD_PLAN_BEGIN) command->u.plan_begin.removals = find_cluster(w, r, a)->removals;
     command->id = r->id;
     command->time = w->wall;
-    return kind == ANSWER_PROPOSE && awaits_version(w, command, a) ? ANSWER_NOW : kind;
+    if (kind != ANSWER_PROPOSE) return kind;
+    return awaits_version(w, command, a) || is_held_by_hook(w, r, command, a) ? ANSWER_NOW : kind;
 }
 
 static void say_applied(const struct client_request *r, const struct fsm_result *result, struct client_answer *a)
@@ -768,6 +755,8 @@ static enum answer_kind answer_read(const struct answer_world *w, const struct c
     case CLIENT_CLUSTER_SHOW: return answer_declaration(w, r, a);
     case CLIENT_MEMBER_TRANSFER: return answer_member_transfer(w, r, a, next_index);
     case CLIENT_CHANNEL_LIST: return give(w, a, answer_channel_list(w));
+    case CLIENT_ALARM_LIST: return answer_alarms(w, a);
+    case CLIENT_HISTORY: return answer_history(w, r, a);
     case CLIENT_AGENT_LIST:
         if (r->cluster[0] != '\0' && find_cluster(w, r, a) == NULL) return ANSWER_NOW;
         return give(w, a, answer_agent_list(w, r));

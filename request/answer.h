@@ -15,6 +15,7 @@
 #ifndef REGENT_REQUEST_ANSWER_H
 #define REGENT_REQUEST_ANSWER_H
 
+#include "plan/gate.h"
 #include "plan/plan.h"
 #include "proto/client.h"
 #include "request/report.h"
@@ -34,6 +35,10 @@ struct answer_world {
     /* As agents_at() and agents_want_positions() of manager/agents.h. */
     const struct host_view *(*agent_at)(void *ctx, unsigned i);
     void (*want_positions)(void *ctx);
+    gate_fn *gate; /* May be NULL. */
+    /* The open alarms as a new array, and the history of a declared server as a new object. */
+    json_t *(*alarms)(void *ctx);
+    json_t *(*history)(void *ctx, const char *cluster, const char *server);
 };
 
 enum answer_kind { ANSWER_NOW = 0, ANSWER_PROPOSE, ANSWER_FOLLOW, ANSWER_TRANSFER };

@@ -92,14 +92,16 @@ static void begin(struct client *client)
 }
 
 /* Operators may request everything, and so may clients on the Unix socket, or on this host without TLS. Another manager
- * may only request what it needs to join. */
-static bool may_ask(const struct client *client, const struct client_request *request)
+ * may only request what it needs to join; a member, which could write the log anyway, also forwards for its API. */
+static bool may_ask(const struct client *client, const struct client_request *request, bool is_forwarded)
 {
     const struct tls_identity *who = conn_identity(stream_conn(client->stream));
+    const struct fsm_member *member = fsm_member_find(consensus_state(client->owner->serve.consensus), who->id);
     switch (who->role) {
     case TLS_NO_ROLE:
     case TLS_OPERATOR: return true;
     case TLS_MANAGER:
+        if (is_forwarded) return member != NULL && request->op != CLIENT_ACCOUNT_STORE;
         /* The other managers would refuse a certificate without the id of the token. */
         return request->op == CLIENT_VERSION || (request->op == CLIENT_MEMBER_JOIN && request->number == who->id);
     case TLS_AGENT: return false;
@@ -130,9 +132,11 @@ static void on_frame(void *arg, struct stream *stream, const struct frame_header
         return;
     }
     client->frame_request = header->request;
-    int rc = header->type == CLIENT_FRAME_REQUEST ? client_request_decode(request, body, header->body_size, &e)
-                                                  : err_set(&e, -EPROTO, "not a request");
-    if (rc == 0 && may_ask(client, request)) {
+    bool is_forwarded = header->type == CLIENT_FRAME_FORWARDED;
+    int rc = header->type == CLIENT_FRAME_REQUEST || is_forwarded
+                 ? client_request_decode(request, body, header->body_size, &e)
+                 : err_set(&e, -EPROTO, "not a request");
+    if (rc == 0 && may_ask(client, request, is_forwarded)) {
         begin(client);
         return;
     }

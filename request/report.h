@@ -50,7 +50,7 @@ struct report_node {
     bool established;         /* raft_node_status.established: answers are the group's, not a follower's memory. */
     unsigned members_n;
     struct raft_node_member members[RAFT_NODE_MEMBERS_MAX]; /* The voters, with names. */
-    uint64_t last_index, group;
+    uint64_t last_index, commit_index, group;
     char group_name[64];
     int64_t live_ms; /* A manager that was heard within this time is live. */
     unsigned peers_n;

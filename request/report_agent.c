@@ -35,14 +35,16 @@ static json_t *agent_of(const struct host_view *host, const char *problems)
 {
     const struct host_report *r = &host->report;
     const struct host_gauges *g = &r->gauges;
-    return json_pack("{s:o, s:o, s:b, s:I, s:o, s:o, s:b, s:b, s:I, s:I, s:I, s:I, s:I, s:o, s:o, s:o}", "unit",
+    bool holds_vip = (int64_t)r->vip_left_ms > host->age_ms;
+    return json_pack("{s:o, s:o, s:b, s:I, s:o, s:o, s:b, s:b, s:I, s:I, s:I, s:I, s:I, s:o, s:o, s:o, s:o}", "unit",
                      report_string(r->unit), "option_file", report_string(r->option_file), "connected",
                      host->is_connected, "age_ms", (json_int_t)host->age_ms, "version", report_string(r->program),
                      "mysqld_version", report_string(r->version), "mysqld_runs", r->is_running, "has_data",
                      g->has_data, "free_bytes", (json_int_t)g->free_bytes, "disk_bytes", (json_int_t)g->disk_bytes,
                      "data_bytes", (json_int_t)g->data_bytes, "sync_us", (json_int_t)g->sync_us, "clock_ms",
                      (json_int_t)host->clock_ms, "problems", report_lines(problems), "backups", backups_of(g),
-                     "positions", positions_of(&g->positions));
+                     "positions", positions_of(&g->positions), "holds_vip",
+                     r->has_vip ? json_boolean(holds_vip) : json_null());
 }
 
 static json_t *job_of(const struct fsm_server *s, const struct host_view *host)

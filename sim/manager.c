@@ -393,7 +393,7 @@ static const struct fsm_state *sessions_state(void *arg)
 static bool start_modules(struct manager *m)
 {
     struct sessions_hooks sessions_hooks = {m, sessions_state, on_hangup};
-    struct consensus_hooks hooks = {m, on_applied, on_wake, on_fatal};
+    struct consensus_hooks hooks = {m, on_applied, on_wake, on_fatal, NULL};
     struct err e = {0};
     m->consensus = consensus_start(loop_of(m), &m->config, &hooks, &e);
     if (!m->consensus) {

@@ -64,6 +64,7 @@
     X(JSON, "json", NULL, "print JSON, whose shape is stable, instead of text")                                       \
     X(HELP, "help", NULL, "print help, of one command when one is named")                                             \
     X(MAN, "man", NULL, "print the manual page (roff) and exit")                                                      \
+    X(OPENAPI, "openapi", NULL, "print the description of the HTTP API (OpenAPI, as YAML) and exit")                  \
     X(COMPLETION, "completion", "SHELL", "print the completion script of bash or zsh and exit")
 
 enum option {
@@ -77,7 +78,7 @@ enum option {
 #define OPTION_BIT(id) OPTION_SET(OPTION_##id)
 #define OPTIONS_GLOBAL                                                                                                \
     (OPTION_BIT(CONNECT) | OPTION_BIT(TLS_DIR) | OPTION_BIT(JSON) | OPTION_BIT(HELP) | OPTION_BIT(MAN) |              \
-     OPTION_BIT(COMPLETION))
+     OPTION_BIT(OPENAPI) | OPTION_BIT(COMPLETION))
 
 #define OPTS_EVENTS (OPTION_BIT(FOLLOW) | OPTION_BIT(LAST))
 #define OPTS_ISSUE (OPTION_BIT(DIR) | OPTION_BIT(HOST) | OPTION_BIT(ID) | OPTION_BIT(DAYS))
@@ -114,6 +115,10 @@ enum option {
       "With --json one object a line.")                                                                               \
     X(run_explain, "explain", "CLUSTER", 1, 1, 0, "show the verdict on the master, why, and what would change it",    \
       "")                                                                                                             \
+    X(run_alarm_list, "alarm list", "", 0, 0, 0, "list the open alarms",                                              \
+      "An alarm is raised when its cause has lasted for 10 s, and is resolved when that is over. See docs/hooks.md.") \
+    X(run_history, "history", "CLUSTER SERVER", 2, 2, 0, "show 24 hours of lag, commits, connections, free space",    \
+      "By the hour; with --json by the minute. Free space needs an agent.")                                           \
     X(run_switchover, "switchover", "CLUSTER", 1, 1, OPTS_SWITCHOVER, "hand over from a working master to a replica", \
       "Writes wait for some milliseconds, and the old master becomes a replica. Long transactions, DDL and locks "    \
       "are listed and refused. Exit code 5 when the old master stays, open as before. Without a terminal it needs "   \
@@ -215,6 +220,8 @@ enum option {
       "which close the connections of revoked certificates within seconds, without a restart.")                       \
     X(run_pki_show, "pki show", "", 0, 0, OPTION_BIT(DIR), "list what was issued, with the days left",                \
       "Warns of certificates that end within 30 days.")                                                               \
+    X(run_api_token, "api token", "NAME ROLE", 2, 2, 0, "make a token for a user of the HTTP API",                    \
+      "ROLE is viewer, operator or admin. Prints the token, and the line for the file of users. See docs/api.md.")    \
     X(run_log_dump, "log dump", "DIR", 1, 1, 0, "print the log of a stopped manager, one line an entry",               \
       "DIR is its data_dir; no manager may run on it. The snapshot that its state begins with comes first, the node "  \
       "last. With --json one object a line. Damage is reported, with exit code 1, after all that can be read.")       \
@@ -231,7 +238,7 @@ enum option {
       "An acker is replaced and made unable to acknowledge first. Refused (exit code 5) for the master, and when no " \
       "acker would be left. Waits for the end; after 30 s the exit code is 4, and the removal continues.")            \
     X(run_server_rename, "server rename", "CLUSTER SERVER NAME", 3, 3, 0, "give a server another name",               \
-      "Rename the group of its own replication account in the credentials file too.")                                 \
+      "Rename the group of its own replication account in the credentials file too, and the checks of proxies.")      \
     X(run_server_move, "server move", "CLUSTER SERVER ADDR", 3, 3, 0, "give a server another address",                \
       "It keeps its identity, and its replicas are repointed. For the master, pause the cluster first.")              \
     X(run_server_trust, "server trust", "CLUSTER SERVER", 2, 2, 0, "lift the quarantine of a server",                 \
@@ -310,7 +317,7 @@ enum option {
       "show a failover, live",                                                                                        \
       "Starts three managers, four database servers and a writer in a new directory, lets the master fail and "       \
       "return, switches back to it, and counts the lost rows. FAULT is kill (the default), freeze or leader+kill; "   \
-      "with ring, a ring of three clusters loses one and takes it back. "                                             \
+      "with ring, a ring of three clusters loses one and takes it back; with haproxy, the writer is behind HAProxy. " \
       "It needs no root, touches no other server, and leaves nothing behind; after --keep, demo stop DIR ends it. "   \
       "Where --flavour mysql finds no MySQL, it unpacks Debian's into ~/.cache/regent-tests, and that stays.")        \
     X(run_version, "version", "", 0, 0, 0, "show the version of this program and of the manager it reaches", "")
@@ -381,6 +388,8 @@ enum client_code parse_command_line(struct cli *cli, int argc, char **argv, bool
 void print_help(FILE *out);
 void print_command_help(FILE *out, const struct command *command);
 void print_man(FILE *out);
+/* openapi.c */
+void print_openapi(FILE *out);
 /* completion.c: false when 'shell' is not supported. */
 bool print_completion(FILE *out, const char *shell);
 /* The word of commands or options that is most similar to 'word', if it is similar enough; else NULL. */

@@ -123,6 +123,7 @@ static enum client_code take_option(struct cli *cli, enum option option, const c
         break;
     case OPTION_HELP:
     case OPTION_MAN:
+    case OPTION_OPENAPI:
     case OPTIONS_N: break;
     }
     return CLIENT_OK;
@@ -283,6 +284,11 @@ enum client_code parse_command_line(struct cli *cli, int argc, char **argv, bool
     if (cli->completion != NULL) {
         *done = print_completion(stdout, cli->completion);
         return *done ? CLIENT_OK : usage(NULL, "--completion knows bash and zsh, not \"%s\"", cli->completion);
+    }
+    if ((words.options & OPTION_BIT(OPENAPI)) != 0) {
+        *done = true;
+        print_openapi(stdout);
+        return CLIENT_OK;
     }
     if ((words.options & OPTION_BIT(MAN)) != 0 || ((words.options & OPTION_BIT(HELP)) != 0 && words.n == 0)) {
         *done = true;

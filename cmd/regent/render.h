@@ -48,6 +48,9 @@ void render_backups(const struct style *s, json_t *agents);
 void render_agent_lines(const struct style *s, json_t *server, const char *name);
 /* Appends a job with its step and, behind a comma, its progress. */
 void describe_job(json_t *job, struct text *t);
+/* The answers of `regent --json alarm list` and `history`. */
+void render_alarms(const struct style *s, json_t *alarms);
+void render_history(const struct style *s, json_t *history);
 /* A status as the old scripts repl-status and status print it. */
 void render_repl_status(const struct style *s, json_t *status);
 void render_host_status(const struct style *s, json_t *status);

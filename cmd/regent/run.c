@@ -128,6 +128,18 @@ static void show_declaration(const struct style *s, json_t *json, const struct c
     if (!render_declaration(s, json)) fputs("regent: the manager's answer is no declaration\n", stderr);
 }
 
+static void show_alarms(const struct style *s, json_t *json, const struct cli *cli)
+{
+    (void)cli;
+    render_alarms(s, json);
+}
+
+static void show_history(const struct style *s, json_t *json, const struct cli *cli)
+{
+    (void)cli;
+    render_history(s, json);
+}
+
 /* A read of a cluster, or of all. */
 static enum client_code read_cluster(const struct cli *cli, enum client_op op, show_fn *show)
 {
@@ -150,6 +162,18 @@ enum client_code run_topology(const struct cli *cli)
 enum client_code run_explain(const struct cli *cli)
 {
     return read_cluster(cli, CLIENT_EXPLAIN, show_explain);
+}
+
+enum client_code run_alarm_list(const struct cli *cli)
+{
+    return ask_and_show(cli, &(struct client_request){.op = CLIENT_ALARM_LIST}, show_alarms);
+}
+
+enum client_code run_history(const struct cli *cli)
+{
+    struct client_request r = {.op = CLIENT_HISTORY};
+    if (!take_name(r.cluster, cli->args[0]) || !take_name(r.server, cli->args[1])) return CLIENT_USAGE;
+    return ask_and_show(cli, &r, show_history);
 }
 
 enum client_code run_plan_list(const struct cli *cli)
@@ -192,9 +216,15 @@ enum client_code ask_between_plans(struct asker *k, struct client_request *r, st
 {
     enum { PATIENCE_MS = 5000, POLL_US = 100000 };
     struct mono began = clock_mono();
+    bool has_told = false;
     while (asker_ask(k, r, false, a) == CLIENT_REFUSED && mono_since_ms(clock_mono(), began) < PATIENCE_MS) {
         json_t *json = a->json != NULL ? json_loads(a->json, 0, NULL) : NULL;
         uint64_t epoch = (uint64_t)json_integer_value(json_object_get(json, "retry_epoch"));
+        if (json_is_true(json_object_get(json, "awaits_hook"))) { /* It has a time limit of its own. */
+            if (!has_told) fprintf(stderr, "regent: waiting for the hooks\n");
+            has_told = true;
+            began = clock_mono();
+        }
         json_decref(json);
         if (epoch == 0) break;
         if (r->number == 0) r->number = epoch;

@@ -169,6 +169,8 @@ static void fill_config(struct group *g, unsigned i)
     (void)TEXT_COPY(c->log_level, "info");
     c->heartbeat_ms = 100;
     c->election_ms = 500;
+    c->alarm_after_ms = 10000;
+    c->alarm_lag_ms = 300000;
 }
 
 /* What regentd would refuse is refused here. */

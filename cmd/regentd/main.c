@@ -88,7 +88,7 @@ static int check(const char *path)
 {
     struct config config;
     struct err e = {0};
-    if (config_read(&config, path, &e) != 0) return fail(&e);
+    if (config_read(&config, path, &e) != 0 || shell_check(&config, &e) != 0) return fail(&e);
     printf("%s: ok\n", path);
     return 0;
 }

@@ -42,9 +42,14 @@ MAY_INCLUDE = {
     "config": ["lib/", "fsm/", "config/"],
     "group": ["lib/", "fsm/", "proto/", "raft/", "manager/ports.h", "group/"],
     "request": ["lib/", "fsm/", "plan/", "proto/", "mysql/outline.h", "raft/", "config/", "group/", "request/"],
-    "manager": ["lib/", "fsm/", "plan/", "proto/", "mysql/", "raft/", "config/", "group/", "request/", "manager/"],
+    "monitor": ["lib/", "fsm/", "plan/", "config/", "group/", "request/", "monitor/"],
+    "hook": ["lib/", "fsm/", "plan/", "config/", "group/", "monitor/", "hook/"],
+    "api": ["lib/", "fsm/", "plan/traffic.h", "plan/view.h", "proto/", "config/", "request/", "api/"],
+    "manager": ["lib/", "fsm/", "plan/", "proto/", "mysql/", "raft/", "config/", "group/", "request/", "monitor/",
+                "hook/", "api/", "manager/"],
     "cmd": ["lib/", "fsm/", "plan/", "proto/", "mysql/", "raft/", "config/", "group/", "request/", "manager/",
-            "client/", "cmd/"],
+            "client/", "api/routes.h", "api/users.h", "cmd/"],
+    "cmd/regent-notify": ["lib/", "cmd/regent-notify/"],
     "agent": ["lib/", "fsm/", "plan/host.h", "proto/agent.h", "mysql/local.h", "config/", "client/wire.h", "agent/"],
     "cmd/regent-agent": ["lib/", "config/", "agent/"],
     "cmd/regent-sim": ["lib/", "sim/"],
@@ -79,7 +84,7 @@ PURE_LIBC = re.compile(r"^(mem(cpy|move|set|cmp|chr|mem)"
 SANITIZER = re.compile(r"^(__asan|__ubsan|__sanitizer|__lsan|__tsan|__odr_asan)")
 
 FOLDERS = ("lib", "gtid", "fsm", "plan", "proto", "client", "mysql", "raft", "config", "group", "request", "manager",
-           "agent", "cmd", "sim", "tests")
+           "monitor", "hook", "api", "agent", "cmd", "sim", "tests")
 
 
 class Findings:

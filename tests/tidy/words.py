@@ -8,7 +8,7 @@ import os
 import re
 
 FOLDERS = ("fsm", "plan", "group", "request", "config", "gtid", "raft", "lib", "proto", "client", "cmd", "sim",
-           "mysql", "manager", "agent")
+           "mysql", "manager", "monitor", "hook", "api", "agent")
 PAGES = ("README.md", "docs/*.md", "sim/*.md", "raft/*.md")
 
 # Word: what to write instead.

@@ -15,7 +15,7 @@ static void consensus_applied(void *arg)
 
 static struct raft_node *consensus_member_start(struct member *m, struct err *e)
 {
-    const struct consensus_hooks hooks = {m, consensus_applied, hook_wake, hook_fatal};
+    const struct consensus_hooks hooks = {m, consensus_applied, hook_wake, hook_fatal, NULL};
     struct consensus *c = consensus_start(&m->f->loop, &m->config, &hooks, e);
     m->owner = c;
     return c != NULL ? consensus_node(c) : NULL;

@@ -1,0 +1,234 @@
+/* Commands of the API: call.h. */
+#include "api/call.h"
+
+#include <string.h>
+
+#include "lib/base/text.h"
+#include "lib/clock.h"
+
+enum {
+    POLL_MS = 50,
+    RETRY_MS = 100,
+    REPAIR_MS = 5000,   /* For a plan that is in the way. */
+    READING_MS = 30000, /* For a new probe of a server, and for its preparation. */
+    PLAN_MS = 120000,
+    STAGE_SEQS = 1 << 20, /* Request ids of one stage. */
+};
+
+static const char *text_at(json_t *object, const char *key)
+{
+    const char *text = json_string_value(json_object_get(object, key));
+    return text != NULL ? text : "";
+}
+
+static uint64_t number_at(json_t *object, const char *key)
+{
+    return (uint64_t)json_integer_value(json_object_get(object, key));
+}
+
+static int64_t stage_ms(const struct call *c)
+{
+    return mono_since_ms(clock_mono(), c->stage_at);
+}
+
+/* --- ends --- */
+
+static void succeed(struct call *c, enum http_status status, json_t *json)
+{
+    c->stage = STAGE_DONE;
+    c->status = status;
+    c->body = json_incref(json);
+}
+
+static enum http_status status_of(enum client_code code, const char *text)
+{
+    static const char *const missing[] = {"no cluster \"", "no plan ", "has no server \"", "has no member \""};
+    if (code == CLIENT_REFUSED) return HTTP_STATUS_CONFLICT;
+    if (code == CLIENT_NO_LEADER) return HTTP_STATUS_SERVICE_UNAVAILABLE;
+    if (code == CLIENT_UNKNOWN) return HTTP_STATUS_GATEWAY_TIMEOUT;
+    if (code == CLIENT_USAGE) return HTTP_STATUS_BAD_GATEWAY; /* The leader is of an older version. */
+    for (unsigned i = 0; i < ARRAY_LEN(missing); i++)
+        if (strstr(text, missing[i]) != NULL) return HTTP_STATUS_NOT_FOUND;
+    return HTTP_STATUS_UNPROCESSABLE_ENTITY;
+}
+
+static void fail(struct call *c, enum client_code code, const char *text, json_t *json)
+{
+    succeed(c, status_of(code, text), json);
+    MUST(json_object_set_new(json, "error", report_string(text)) == 0);
+}
+
+/* --- requests --- */
+
+/* Each stage has ids of its own, so a repeated call gets the first result of each of its changes. */
+static struct client_request *enter(struct call *c, enum call_stage stage, enum client_op op)
+{
+    struct client_request *r = &c->ask.call.request;
+    const struct fsm_request_id id = {.client = r->id.client, .seq = (uint64_t)stage * STAGE_SEQS + 1};
+    memset(r, 0, sizeof *r);
+    r->op = op;
+    r->id = id;
+    (void)TEXT_COPY(r->cluster, text_at(c->result, "cluster"));
+    c->stage = stage;
+    c->stage_at = c->retrying_since = clock_mono();
+    ask_begin(&c->ask, 0);
+    return r;
+}
+
+/* True for a request that is judged by a probe younger than itself. */
+static bool needs_reading(enum client_op op)
+{
+    return op == CLIENT_SERVER_CHANGE || op == CLIENT_SERVER_TRUST || op == CLIENT_JOB ||
+           client_op_is_maintenance(op) || client_op_changes_ring(op);
+}
+
+void call_begin(struct call *c, uint64_t client)
+{
+    struct client_request *r = enter(c, STAGE_REQUEST, c->order.request.op);
+    *r = c->order.request;
+    r->id = (struct fsm_request_id){.client = client, .seq = 1};
+    if (needs_reading(r->op)) r->number = 1;
+}
+
+/* Repeats a request that has come too early. False: its answer is final. */
+static bool retry(struct call *c, json_t *json)
+{
+    struct client_request *r = &c->ask.call.request;
+    bool awaits_reading = needs_reading(r->op) && text_equal(text_at(json, "result"), fsm_code_name(FSM_BUSY));
+    bool awaits_repair = number_at(json, "retry_epoch") != 0 || json_is_true(json_object_get(json, "awaits_version"));
+    if (json_is_true(json_object_get(json, "awaits_hook"))) c->retrying_since = clock_mono();
+    int64_t waited_ms = mono_since_ms(clock_mono(), c->retrying_since);
+    if (awaits_reading ? waited_ms > READING_MS : !awaits_repair || waited_ms > REPAIR_MS) return false;
+    if (needs_reading(r->op)) r->number = (uint64_t)stage_ms(c) + RETRY_MS;
+    else if (r->number == 0) r->number = number_at(json, "retry_epoch");
+    /* A refusal in the log has used up its id. Else the id stays, so that a repeated call comes to the same one. */
+    if (json_object_get(json, "repeated") != NULL) r->id.seq++;
+    ask_begin(&c->ask, RETRY_MS);
+    return true;
+}
+
+static void follow_plan(struct call *c, json_t *begun)
+{
+    enter(c, STAGE_PLAN, CLIENT_PLAN_SHOW)->number = number_at(begun, "token");
+}
+
+static void take_result(struct call *c, json_t *json)
+{
+    enum route_end end = c->order.request.dry_run ? END_AT_ONCE : c->route->end;
+    c->result = json_incref(json);
+    if (end == END_AT_ONCE) succeed(c, HTTP_STATUS_OK, json);
+    else if (end == END_ACCEPTED || !c->order.waits) succeed(c, HTTP_STATUS_ACCEPTED, json);
+    else if (end == END_OF_PLAN) follow_plan(c, json);
+    else (void)enter(c, STAGE_PREPARATION, CLIENT_STATUS);
+}
+
+/* --- maintenance --- */
+
+/* A master that stays must not keep its maintenance. */
+static void withdraw(struct call *c, const char *why)
+{
+    char buffer[REPORT_TEXT_SIZE];
+    struct text t = TEXT_ON(buffer);
+    struct client_request *r = enter(c, STAGE_WITHDRAWAL, CLIENT_MAINTENANCE_OFF);
+    (void)TEXT_COPY(r->server, text_at(c->result, "server"));
+    (void)TEXT_COPY(r->text, "its switchover did not succeed");
+    text_addf(&t, "%s may still be the master, so do not stop it: %s", r->server, why);
+    json_decref(c->result);
+    c->result = json_pack("{s:s, s:o}", "result", fsm_code_name(FSM_UNSAFE), "error", report_string(buffer));
+}
+
+static json_t *find_subject(json_t *cluster, const char *name)
+{
+    json_t *server;
+    size_t i;
+    json_array_foreach(json_object_get(cluster, "servers"), i, server)
+    {
+        if (text_equal(text_at(server, "name"), name)) return server;
+    }
+    return name[0] == '\0' ? cluster : NULL;
+}
+
+static void take_status(struct call *c, json_t *status)
+{
+    const char *server = text_at(c->result, "server");
+    json_t *cluster = json_array_get(json_object_get(status, "clusters"), 0);
+    json_t *window = json_object_get(find_subject(cluster, server), "maintenance");
+    const char *phase = text_at(window, "phase");
+    MUST(json_object_set(c->result, "maintenance", window != NULL ? window : json_null()) == 0);
+    if (text_equal(phase, "on")) {
+        succeed(c, HTTP_STATUS_OK, c->result);
+    } else if (!text_equal(phase, "preparing")) {
+        fail(c, CLIENT_FAILED, "the maintenance has ended already, so stop no server: see the events", c->result);
+    } else if (text_equal(text_at(cluster, "master"), server) && !c->has_switched) {
+        c->has_switched = true;
+        enter(c, STAGE_SWITCHOVER, CLIENT_SWITCHOVER)->kill_after_s = c->order.kill_after_s;
+    } else if (stage_ms(c) > READING_MS) {
+        fail(c, CLIENT_UNKNOWN, text_at(window, "text"), c->result);
+    } else {
+        ask_begin(&c->ask, RETRY_MS);
+    }
+}
+
+/* --- plans --- */
+
+static void take_plan(struct call *c, json_t *plan)
+{
+    bool is_finished = text_equal(text_at(plan, "state"), "finished");
+    if (text_equal(text_at(plan, "state"), "running")) {
+        if (stage_ms(c) < PLAN_MS + (int64_t)c->order.kill_after_s * 4000) ask_begin(&c->ask, POLL_MS);
+        else fail(c, CLIENT_UNKNOWN, "the plan has not ended yet, and the managers continue it", plan);
+    } else if (c->has_switched && is_finished) {
+        (void)enter(c, STAGE_PREPARATION, CLIENT_STATUS);
+    } else if (c->has_switched) {
+        withdraw(c, text_at(plan, "reason"));
+    } else if (is_finished) {
+        succeed(c, HTTP_STATUS_OK, plan);
+    } else {
+        fail(c, json_is_true(json_object_get(plan, "undone")) ? CLIENT_REFUSED : CLIENT_FAILED,
+             text_at(plan, "reason"), plan);
+    }
+}
+
+static void take_failure(struct call *c, const struct client_answer *a, json_t *json)
+{
+    if (c->stage == STAGE_REQUEST) fail(c, a->code, a->text, json);
+    else if (c->stage == STAGE_SWITCHOVER && a->code != CLIENT_UNKNOWN) withdraw(c, a->text);
+    else fail(c, CLIENT_UNKNOWN, "the change has begun, but no leader tells how it has ended", c->result);
+}
+
+static void take_answer(struct call *c, const struct client_answer *a, json_t *json)
+{
+    if (a->code != CLIENT_OK && retry(c, json)) return;
+    if (c->stage == STAGE_WITHDRAWAL) succeed(c, HTTP_STATUS_CONFLICT, c->result);
+    else if (a->code != CLIENT_OK) take_failure(c, a, json);
+    else if (c->stage == STAGE_REQUEST) take_result(c, json);
+    else if (c->stage == STAGE_SWITCHOVER) follow_plan(c, json);
+    else if (c->stage == STAGE_PLAN) take_plan(c, json);
+    else take_status(c, json);
+}
+
+struct mono call_run(struct call *c)
+{
+    ask_run(&c->ask);
+    if (c->ask.is_answered && c->stage != STAGE_DONE) {
+        struct client_answer a = c->ask.answer;
+        json_t *json = a.json != NULL ? json_loads(a.json, 0, NULL) : NULL;
+        c->ask.answer.json = NULL;
+        if (!json_is_object(json)) {
+            json_decref(json);
+            json = json_object();
+        }
+        take_answer(c, &a, json);
+        json_decref(json);
+        client_answer_fini(&a);
+    }
+    return c->stage == STAGE_DONE || c->ask.is_running ? MONO_NEVER : c->ask.due_at;
+}
+
+void call_fini(struct call *c)
+{
+    MUST(!c->ask.is_running);
+    client_answer_fini(&c->ask.answer);
+    json_decref(c->result);
+    json_decref(c->body);
+}

@@ -1,0 +1,165 @@
+/* regent-notify, a ready hook: sends the message on its stdin as a mail, or to a webhook. It tries once; exit code 75
+ * asks the manager for a retry. */
+#include <getopt.h>
+#include <stdarg.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "cmd/regent-notify/notify.h"
+#include "lib/base/text.h"
+#include "lib/text_file.h"
+
+enum { TIMEOUT_MS = 8000, FILE_MAX = 16 << 10 }; /* Within the default timeout of a hook. */
+
+static const char HELP[] =
+    "Usage: regent-notify mail --to ADDRESS[,ADDRESS...] --from ADDRESS [OPTION...]\n"
+    "       regent-notify webhook --url URL | --url-file FILE [OPTION...]\n"
+    "Sends the message that a manager of Regent gives to a hook. See hooks.md in the documentation.\n\n"
+    "mail:\n"
+    "  --server URL        smtp://HOST[:PORT] or smtps://HOST[:PORT]; default smtp://localhost\n"
+    "  --starttls          require TLS with smtp://\n"
+    "  --login-file FILE   one line USER:PASSWORD; requires TLS\n"
+    "webhook:\n"
+    "  --url-file FILE     for a URL that is a secret\n"
+    "  --header-file FILE  headers, one a line, such as Authorization: Bearer ...\n"
+    "  --slack             send only {\"text\": ...}, as Slack and Mattermost want it\n"
+    "both:\n"
+    "  --ca-file FILE      trust this CA instead of those of the system\n"
+    "  --critical          pass over alarms that are warnings\n"
+    "  --test              send a test message, and read none\n\n"
+    "Exit codes: 0 sent, 1 refused for good, 2 wrong command line, 75 try again later.\n";
+
+static char transfer_error[CURL_ERROR_SIZE];
+
+enum notify_exit notify_fail(enum notify_exit code, const char *format, ...)
+{
+    va_list args;
+    fputs("regent-notify: ", stderr);
+    va_start(args, format);
+    vfprintf(stderr, format, args);
+    va_end(args);
+    fputc('\n', stderr);
+    return code;
+}
+
+const char *notify_field(json_t *message, const char *key)
+{
+    const char *text = json_string_value(json_object_get(message, key));
+    return text != NULL ? text : "";
+}
+
+const char *notify_title(json_t *message)
+{
+    static const char *const keys[] = {"cluster", "server", "manager", "severity", "cause", "state", "kind", "result"};
+    static char title[200];
+    struct text t = TEXT_ON(title);
+    for (unsigned i = 0; i < ARRAY_LEN(keys); i++) {
+        const char *word = notify_field(message, keys[i]);
+        if (word[0] != '\0') text_addf(&t, "%s%s", t.len > 0 ? " " : "", word);
+    }
+    for (char *p = title; *p != '\0'; p++)
+        if (*p < ' ' || *p > '~' || *p == '=') *p = '?'; /* "=?" would begin an encoded word in a mail. */
+    return title;
+}
+
+char *notify_read(const char *path)
+{
+    struct err e = {0};
+    char *text;
+    size_t size;
+    if (text_file_read(path, FILE_MAX, &text, &size, &e) != 0) {
+        (void)notify_fail(NOTIFY_FAILED, "%s", e.text);
+        return NULL;
+    }
+    while (size > 0 && text[size - 1] == '\n') text[--size] = '\0';
+    return text;
+}
+
+CURLcode notify_perform(CURL *curl, const char *url, long *status)
+{
+    CURLcode code = curl_easy_setopt(curl, CURLOPT_URL, url);
+    if (code == CURLE_OK) code = curl_easy_perform(curl);
+    *status = 0;
+    (void)curl_easy_getinfo(curl, CURLINFO_RESPONSE_CODE, status);
+    return code;
+}
+
+enum notify_exit notify_explain(CURLcode code)
+{
+    bool is_lasting = code == CURLE_UNSUPPORTED_PROTOCOL || code == CURLE_URL_MALFORMAT ||
+                      code == CURLE_USE_SSL_FAILED || code == CURLE_PEER_FAILED_VERIFICATION ||
+                      code == CURLE_SSL_CACERT_BADFILE;
+    return notify_fail(is_lasting ? NOTIFY_FAILED : NOTIFY_RETRY, "%s",
+                       transfer_error[0] != '\0' ? transfer_error : curl_easy_strerror(code));
+}
+
+/* False after an error of getopt. */
+static bool read_options(int argc, char **argv, struct notify_options *o)
+{
+    const struct {
+        const char *name, **text;
+        bool *flag;
+    } known[] = {
+        {"to", &o->to, NULL},           {"from", &o->from, NULL},
+        {"server", &o->server, NULL},   {"login-file", &o->login_file, NULL},
+        {"url", &o->url, NULL},         {"url-file", &o->url_file, NULL},
+        {"ca-file", &o->ca_file, NULL}, {"header-file", &o->header_file, NULL},
+        {"slack", NULL, &o->slack},     {"starttls", NULL, &o->starttls},
+        {"test", NULL, &o->test},       {"critical", NULL, &o->critical},
+    };
+    struct option table[ARRAY_LEN(known) + 1] = {0};
+    int at = 0, c;
+    for (unsigned i = 0; i < ARRAY_LEN(known); i++)
+        table[i] = (struct option){known[i].name, known[i].text != NULL ? required_argument : no_argument, NULL, 0};
+    while ((c = getopt_long(argc, argv, "", table, &at)) == 0) {
+        if (known[at].flag != NULL) *known[at].flag = true;
+        else if (*known[at].text != NULL) return notify_fail(NOTIFY_USAGE, "--%s is given twice", known[at].name) == 0;
+        else *known[at].text = optarg;
+    }
+    return c == -1;
+}
+
+static json_t *read_message(const struct notify_options *o)
+{
+    if (o->test) return json_pack("{s:s, s:s}", "kind", "test", "text", "This is a test of regent-notify.");
+    json_t *message = isatty(STDIN_FILENO) ? NULL : json_loadf(stdin, 0, NULL);
+    if (json_is_object(message)) return message;
+    json_decref(message);
+    return NULL;
+}
+
+static enum notify_exit send_message(bool is_mail, const struct notify_options *o, json_t *message)
+{
+    if (o->critical && text_equal(notify_field(message, "severity"), "warning")) return NOTIFY_SENT;
+    CURL *curl = curl_easy_init();
+    if (curl == NULL) return notify_fail(NOTIFY_RETRY, "libcurl does not start");
+    (void)curl_easy_setopt(curl, CURLOPT_ERRORBUFFER, transfer_error);
+    (void)curl_easy_setopt(curl, CURLOPT_TIMEOUT_MS, (long)TIMEOUT_MS);
+    (void)curl_easy_setopt(curl, CURLOPT_PROTOCOLS_STR, is_mail ? "smtp,smtps" : "http,https");
+    if (o->ca_file != NULL) (void)curl_easy_setopt(curl, CURLOPT_CAINFO, o->ca_file);
+    if (o->ca_file != NULL) (void)curl_easy_setopt(curl, CURLOPT_CAPATH, NULL);
+    enum notify_exit code = is_mail ? notify_mail(curl, o, message) : notify_webhook(curl, o, message);
+    curl_easy_cleanup(curl);
+    curl_global_cleanup();
+    return code;
+}
+
+int main(int argc, char **argv)
+{
+    struct notify_options o = {0};
+    for (int i = 1; i < argc; i++)
+        if (text_equal(argv[i], "--help")) return fputs(HELP, stdout) < 0;
+    if (!read_options(argc, argv, &o)) return NOTIFY_USAGE;
+    if (optind != argc - 1 || (!text_equal(argv[optind], "mail") && !text_equal(argv[optind], "webhook")))
+        return (int)notify_fail(NOTIFY_USAGE, "give one of mail and webhook, and options: see regent-notify --help");
+    bool is_mail = text_equal(argv[optind], "mail");
+    bool has_mail_option = o.to || o.from || o.server || o.login_file || o.starttls;
+    if (is_mail ? o.url || o.url_file || o.header_file || o.slack : has_mail_option)
+        return (int)notify_fail(NOTIFY_USAGE, "an option is not for %s: see regent-notify --help", argv[optind]);
+    json_t *message = read_message(&o);
+    if (message == NULL) return (int)notify_fail(NOTIFY_USAGE, "stdin has no message of a manager: try --test");
+    enum notify_exit code = send_message(is_mail, &o, message);
+    json_decref(message);
+    return (int)code;
+}

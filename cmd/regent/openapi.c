@@ -1,0 +1,138 @@
+/* regent --openapi: the description of the HTTP API, from its routes and the texts of the commands. */
+#include <stdlib.h>
+#include <string.h>
+
+#include "api/routes.h"
+#include "cmd/regent/commands.h"
+#include "lib/base/text.h"
+
+static const char HEAD[] =
+    "# Made by `regent --openapi`.\n"
+    "openapi: 3.0.3\n"
+    "info:\n"
+    "  title: Regent\n"
+    "  version: \"" REGENT_VERSION "\"\n"
+    "  description: The commands of `regent`, on every manager. api.md has the rules, regent.md the JSON.\n"
+    "security:\n"
+    "  - token: []\n"
+    "components:\n"
+    "  securitySchemes:\n"
+    "    token: {type: http, scheme: bearer, description: A client certificate may take its place.}\n"
+    "  parameters:\n"
+    "    key:\n"
+    "      name: Idempotency-Key\n"
+    "      in: header\n"
+    "      description: Required for a change, not for a dry run. A request that is repeated with it is done once.\n"
+    "      schema: {type: string, minLength: 1, maxLength: 128}\n"
+    "  responses:\n"
+    "    done:\n"
+    "      description: What `regent --json` prints.\n"
+    "      content: {application/json: {schema: {type: object}}}\n"
+    "    begun:\n"
+    "      description: The change is recorded, and the managers carry it out.\n"
+    "      content: {application/json: {schema: {type: object}}}\n"
+    "    events:\n"
+    "      description: One event a message; with follow=false a page of them.\n"
+    "      content: {text/event-stream: {schema: {type: string}}, application/json: {schema: {type: object}}}\n"
+    "    failure:\n"
+    "      description: 409 is a refusal by a safety rule, 503 means no leader, 504 an unknown outcome.\n"
+    "      content:\n"
+    "        application/json: {schema: {type: object, required: [error], properties: {error: {type: string}}}}\n"
+    "paths:\n";
+
+/* A string of JSON is one of YAML too. */
+static void print_quoted(FILE *out, const char *s)
+{
+    json_t *json = json_string(s);
+    MUST(json != NULL && json_dumpf(json, out, JSON_ENCODE_ANY) == 0);
+    json_decref(json);
+}
+
+static const struct command *find_command(const struct route *route)
+{
+    for (unsigned i = 0; i < commands_n; i++)
+        if (text_equal(commands[i].words, route->words)) return &commands[i];
+    MUST_NOT_REACH();
+}
+
+static const char *describe(const struct param_text *p)
+{
+    char name[32];
+    if (p->text != NULL) return p->text;
+    (void)TEXT_COPY(name, p->name);
+    for (char *line; (line = strchr(name, '_')) != NULL;) *line = '-';
+    for (unsigned o = 0; o < OPTIONS_N; o++)
+        if (text_equal(option_texts[o].name, name)) return option_texts[o].text;
+    MUST_NOT_REACH();
+}
+
+static void print_schema(FILE *out, const struct param_text *p)
+{
+    static const char *const types[] = {
+        [TYPE_NAME] = "string, minLength: 1, maxLength: 63", [TYPE_TEXT] = "string, minLength: 1",
+        [TYPE_NUMBER] = "integer, format: int64, minimum: 0", [TYPE_TIME] = "string, pattern: \"^[0-9]+[smhd]$\"",
+        [TYPE_FLAG] = "boolean"};
+    fprintf(out, "{type: %s, description: ", types[p->type]);
+    print_quoted(out, describe(p));
+    fputs("}\n", out);
+}
+
+static void print_query(FILE *out, const struct route *route)
+{
+    if ((route->needs | route->takes) != 0) fputs("      parameters:\n", out);
+    for (unsigned p = 0; p < PARAMS_N; p++) {
+        if (((route->needs | route->takes) >> p & 1) == 0) continue;
+        fprintf(out, "        - name: %s\n          in: query\n          required: %s\n          schema: ",
+                params[p].name, (route->needs >> p & 1) != 0 ? "true" : "false");
+        print_schema(out, &params[p]);
+    }
+}
+
+static void print_body(FILE *out, const struct route *route)
+{
+    const char *before = "              required: [";
+    fputs("      parameters: [{$ref: \"#/components/parameters/key\"}]\n      requestBody:\n        required: true\n"
+          "        content:\n          application/json:\n            schema:\n              type: object\n"
+          "              additionalProperties: false\n", out);
+    for (unsigned p = 0; p < PARAMS_N; p++) {
+        if ((route->needs >> p & 1) == 0) continue;
+        fprintf(out, "%s%s", before, params[p].name);
+        before = ", ";
+    }
+    fprintf(out, "%s              properties:\n", route->needs != 0 ? "]\n" : "");
+    for (unsigned p = 0; p < PARAMS_N; p++) {
+        if (((route->needs | route->takes) >> p & 1) == 0) continue;
+        fprintf(out, "                %s: ", params[p].name);
+        print_schema(out, &params[p]);
+    }
+}
+
+static void print_response(FILE *out, const char *status, const char *name)
+{
+    fprintf(out, "        %s: {$ref: \"#/components/responses/%s\"}\n", status, name);
+}
+
+static void print_route(FILE *out, const struct route *route)
+{
+    char path[64], id[64];
+    struct text t = TEXT_ON(path);
+    route_add_path(route, &t);
+    (void)TEXT_COPY(id, route->words);
+    for (char *blank; (blank = strchr(id, ' ')) != NULL;) *blank = '_';
+    fprintf(out, "  %s:\n    %s:\n      operationId: %s\n      x-role: %s\n      summary: ", path,
+            route_is_post(route) ? "post" : "get", id, config_role_name(route->role));
+    print_quoted(out, find_command(route)->summary);
+    fputc('\n', out);
+    if (route_is_post(route)) print_body(out, route);
+    else print_query(out, route);
+    fputs("      responses:\n", out);
+    print_response(out, "\"200\"", route->op == CLIENT_EVENTS ? "events" : "done");
+    if (route->end == END_ACCEPTED || route->end == END_OF_PLAN) print_response(out, "\"202\"", "begun");
+    print_response(out, "default", "failure");
+}
+
+void print_openapi(FILE *out)
+{
+    fputs(HEAD, out);
+    for (unsigned i = 0; i < routes_n; i++) print_route(out, &routes[i]);
+}

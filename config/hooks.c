@@ -1,0 +1,81 @@
+/* The list `hooks` of regentd.yaml. */
+#include <string.h>
+
+#include "config/config.h"
+#include "config/types.h"
+#include "lib/base/text.h"
+
+/* Characters that mean something to a shell are refused, so that no operator believes that one reads the line. */
+static bool run_is_right(const char *s)
+{
+    unsigned words_n = 0;
+
+    for (const char *p = s; *p != '\0'; p++) {
+        if ((unsigned char)*p < 0x20 || strchr("|;<>$`\"'\\", *p) != NULL) return false;
+        words_n += *p != ' ' && (p == s || p[-1] == ' ');
+    }
+    return s[0] == '/' && words_n <= CONFIG_RUN_WORDS_MAX && strstr(s, " &") == NULL;
+}
+
+static const char *const points[] = {"pre-failover", "post-failover", "pre-switchover", "post-switchover", "alarm"};
+static const char *const vetoes[] = {"never", "automatic", "always"};
+
+static const struct schema_type type_point = {.kind = SCHEMA_ENUM, .choices = points, .choices_n = ARRAY_LEN(points)};
+static const struct schema_type type_veto = {.kind = SCHEMA_ENUM, .choices = vetoes, .choices_n = ARRAY_LEN(vetoes)};
+static const struct schema_type type_timeout = {.kind = SCHEMA_DURATION, .min_ms = 100, .max_ms = 600000};
+static const struct schema_type type_retry = {.kind = SCHEMA_DURATION, .min_ms = 0, .max_ms = 86400000};
+static const struct schema_type type_run = {
+    .kind = SCHEMA_TEXT,
+    .expected = "the absolute path of a program and its arguments, at most 32 words and 511 bytes. No shell reads "
+                "them: put quotes, variables and pipes into a script",
+    .check = run_is_right};
+
+#define ROW(key, type, member, fallback)                                                                              \
+    {"", key, &type, offsetof(struct config_hook, member), sizeof(((struct config_hook *)0)->member), fallback}
+
+static const struct schema_key hook_keys[] = {
+    ROW("name", config_type_name, name, NULL),
+    ROW("at", type_point, point, NULL),
+    ROW("run", type_run, run, NULL),
+    ROW("timeout", type_timeout, timeout_ms, "10s"),
+    ROW("retry", type_retry, retry_ms, "60m"),
+    ROW("veto", type_veto, veto, "never"),
+};
+
+const struct schema_list config_hook_list = {
+    .key = "hooks",
+    .keys = hook_keys,
+    .keys_n = ARRAY_LEN(hook_keys),
+    .offset = offsetof(struct config, hooks),
+    .item_size = sizeof(struct config_hook),
+    .count_offset = offsetof(struct config, hooks_n),
+    .count_size = sizeof(unsigned),
+    .max = CONFIG_HOOKS_MAX,
+    .optional = true,
+    .may_be_empty = true,
+};
+
+const char *config_point_name(enum config_point point)
+{
+    MUST(point >= POINT_PRE_FAILOVER && point <= POINT_ALARM);
+    return points[point - 1];
+}
+
+int config_check_hooks(const struct config *config, const struct yaml_file *file, struct err *e)
+{
+    for (unsigned i = 0; i < config->hooks_n; i++) {
+        const struct config_hook *hook = &config->hooks[i];
+        unsigned line = yaml_node_child(yaml_node_find(file->root, "hooks"), i)->line;
+
+        if (hook->veto == VETO_NEVER || hook->point == POINT_PRE_FAILOVER) continue;
+        if (hook->point != POINT_PRE_SWITCHOVER) {
+            return yaml_file_error(e, file->path, line, "hook %s has a veto at %s, expected only at pre-failover or "
+                                   "pre-switchover", hook->name, config_point_name(hook->point));
+        }
+        if (hook->veto == VETO_AUTOMATIC) {
+            return yaml_file_error(e, file->path, line, "hook %s has the veto \"automatic\", expected always or never: "
+                                   "only an operator begins a switchover", hook->name);
+        }
+    }
+    return config_check_unique(file, "hooks", e);
+}

@@ -1,0 +1,156 @@
+/* Where clients may be sent: traffic.h. PURE. */
+#include "plan/traffic.h"
+
+#include "fsm/kind.h"
+#include "plan/evidence.h"
+#include "plan/position.h"
+
+static struct traffic_verdict verdict(enum traffic_answer answer, const char *why)
+{
+    return (struct traffic_verdict){answer, why};
+}
+
+/* The newest facts; NULL: no manager that this one hears has read the server lately. */
+static const struct view_facts *facts_of(const struct traffic_question *q, uint8_t server)
+{
+    const struct view_observation *o = q->view != NULL ? evidence_asked_last(q->cluster, q->view, server) : NULL;
+    return o != NULL ? &o->facts : NULL;
+}
+
+static bool is_unreached(const struct traffic_question *q, uint8_t server)
+{
+    return q->view != NULL && evidence_fails(q->cluster, evidence_self(q->view, server)) && facts_of(q, server) == NULL;
+}
+
+/* The running plan that moves the master, or NULL. */
+static const struct fsm_plan *find_move(const struct traffic_question *q)
+{
+    const struct fsm_plan *plan = q->cluster->plan != 0 ? fsm_plan_find(q->state, q->cluster->plan) : NULL;
+    return plan != NULL && fsm_plan_moves_master(plan) ? plan : NULL;
+}
+
+static bool is_opening(const struct traffic_question *q)
+{
+    return find_move(q) != NULL && find_move(q)->step == STEP_OPEN;
+}
+
+/* From the commit of OPEN on, the old master is fenced. A follower learns of the next commit only with the entry after
+ * it, which may come seconds after the candidate has opened. */
+static uint8_t find_master(const struct traffic_question *q)
+{
+    return is_opening(q) ? find_move(q)->to : q->cluster->master;
+}
+
+/* True when the server is open in a reign that this manager has not heard of. */
+static bool has_newer_reign(const struct traffic_question *q, uint8_t server)
+{
+    const struct view_facts *f = facts_of(q, server);
+    uint64_t epoch = 0;
+    if (f == NULL || f->read_only) return false;
+    for (const char *p = f->reigns; *p >= '0' && *p <= '9'; p++) epoch = epoch * 10 + (uint64_t)(*p - '0');
+    return epoch > q->cluster->epoch;
+}
+
+/* The way from this manager may be all that is broken, so the replicas are its witnesses. */
+static struct traffic_verdict judge_unreached_master(const struct traffic_question *q)
+{
+    bool has_witness = false;
+    for (uint8_t i = 0; i < q->cluster->servers_n; i++) {
+        const struct view_facts *f = facts_of(q, i);
+        const struct view_channel *channel = f != NULL ? evidence_channel_from(q->cluster, f, q->server) : NULL;
+        if (channel != NULL && channel->io == VIEW_IO_YES) return verdict(TRAFFIC_YES, "master");
+        has_witness |= channel != NULL;
+    }
+    if (has_witness) return verdict(TRAFFIC_NO, "master, but neither this manager nor a replica reaches it");
+    return q->has_leader ? verdict(TRAFFIC_YES, "master")
+                         : verdict(TRAFFIC_UNSURE, "this manager has no leader, and does not reach the servers");
+}
+
+static struct traffic_verdict judge_primary(const struct traffic_question *q)
+{
+    const struct view_facts *f = facts_of(q, q->server);
+    if (q->server != find_master(q)) {
+        return has_newer_reign(q, q->server) ? verdict(TRAFFIC_UNSURE, "it may be a master that this manager has not "
+                                                                       "heard of")
+                                             : verdict(TRAFFIC_NO, "not the master");
+    }
+    for (uint8_t i = 0; !q->has_leader && i < q->cluster->servers_n; i++) {
+        if (i != q->server && has_newer_reign(q, i)) return verdict(TRAFFIC_NO, "other managers have replaced it");
+    }
+    if (f != NULL && evidence_is_foreign(q->cluster, q->server, f)) {
+        return verdict(TRAFFIC_NO, "another server answers at its address");
+    }
+    if (f != NULL) return f->read_only ? verdict(TRAFFIC_NO, "master, but read-only") : verdict(TRAFFIC_YES, "master");
+    if (is_opening(q)) return verdict(TRAFFIC_NO, "not open yet");
+    if (is_unreached(q, q->server)) return judge_unreached_master(q);
+    /* It is not probed yet, or refuses only this manager, as with too many connections. */
+    bool is_alive = q->view != NULL && view_outcome_is_alive(evidence_self(q->view, q->server)->outcome);
+    return q->has_leader || is_alive ? verdict(TRAFFIC_YES, "master") : verdict(TRAFFIC_UNSURE, "not probed yet");
+}
+
+/* True while replicas are without a source through no fault of theirs. They miss nothing then, or not for long. */
+static bool is_between_masters(const struct traffic_question *q)
+{
+    uint8_t master = find_master(q);
+    return find_move(q) != NULL || (master != FSM_SERVER_NONE && is_unreached(q, master));
+}
+
+static struct traffic_verdict judge_replication(const struct traffic_question *q, const struct view_facts *f)
+{
+    const struct view_channel *channel = &f->channels[0];
+    if (f->channels_n == 0) return verdict(TRAFFIC_NO, "it does not replicate");
+    if (channel->sql_errno != 0) return verdict(TRAFFIC_NO, "its applier has an error");
+    if (channel->delay_s > 0 && q->lag_max_ms < (int64_t)channel->delay_s * 1000) {
+        return verdict(TRAFFIC_NO, "a delayed replica");
+    }
+    if (channel->io == VIEW_IO_YES && channel->applier && channel->lag_ms >= 0) {
+        bool lags = q->lag_max_ms >= 0 && channel->lag_ms > q->lag_max_ms;
+        return lags ? verdict(TRAFFIC_NO, "it lags") : verdict(TRAFFIC_YES, "replica");
+    }
+    if (!is_between_masters(q)) return verdict(TRAFFIC_NO, "its replication is stopped");
+    bool has_all = position_contains(q->cluster->flavour, f->executed, channel->received);
+    return q->lag_max_ms < 0 || has_all ? verdict(TRAFFIC_YES, "replica") : verdict(TRAFFIC_NO, "it lags");
+}
+
+static struct traffic_verdict judge_health(const struct traffic_question *q)
+{
+    if (facts_of(q, q->server) != NULL) return verdict(TRAFFIC_YES, "it answers");
+    if (is_unreached(q, q->server)) return verdict(TRAFFIC_NO, "it does not answer this manager");
+    return verdict(TRAFFIC_UNSURE, "this manager cannot read it");
+}
+
+static struct traffic_verdict judge_replica(const struct traffic_question *q)
+{
+    const struct fsm_server *s = &q->cluster->servers[q->server];
+    const struct view_facts *f = facts_of(q, q->server);
+    if (q->server == find_master(q)) return verdict(TRAFFIC_NO, "master");
+    if (s->state != SERVER_MEMBER) return verdict(TRAFFIC_NO, fsm_server_state_name(s->state));
+    if (s->leaving != 0) return verdict(TRAFFIC_NO, "it is being removed");
+    if (fsm_window_runs(&s->window)) return verdict(TRAFFIC_NO, "in maintenance");
+    if (s->job.kind == JOB_REBUILD && s->job.state == PLAN_STATE_RUNNING) return verdict(TRAFFIC_NO, "it is rebuilt");
+    if (f == NULL) return judge_health(q);
+    if (evidence_is_foreign(q->cluster, q->server, f)) {
+        return verdict(TRAFFIC_NO, "another server answers at its address");
+    }
+    return f->read_only ? judge_replication(q, f) : verdict(TRAFFIC_NO, "it accepts writes");
+}
+
+struct traffic_verdict traffic_judge(const struct traffic_question *q)
+{
+    MUST(q->server < q->cluster->servers_n);
+    if (q->cluster->epoch == 0 && q->kind != TRAFFIC_HEALTH) {
+        return verdict(TRAFFIC_UNSURE, "its cluster is not enrolled yet");
+    }
+    fsm_set ackers = fsm_reign_awaited(q->cluster, fsm_reign_current(q->cluster));
+    switch (q->kind) {
+    case TRAFFIC_PRIMARY: return judge_primary(q);
+    case TRAFFIC_REPLICA: return judge_replica(q);
+    case TRAFFIC_READ_ONLY: return q->server == find_master(q) ? judge_primary(q) : judge_replica(q);
+    case TRAFFIC_SYNCHRONOUS:
+        return fsm_set_has(ackers, q->server) ? judge_replica(q) : verdict(TRAFFIC_NO, "no acker");
+    case TRAFFIC_ASYNCHRONOUS:
+        return fsm_set_has(ackers, q->server) ? verdict(TRAFFIC_NO, "an acker") : judge_replica(q);
+    case TRAFFIC_HEALTH: return judge_health(q);
+    }
+    MUST_NOT_REACH();
+}

@@ -1,0 +1,45 @@
+/* One cluster as this manager sees it: seen.h. */
+#include "request/seen.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+/* Copies only the part of a view that the cluster uses: it has room for many more servers. */
+static struct view *copy_view(const struct view *view, uint8_t servers_n)
+{
+    struct view *copy = calloc(1, sizeof(*copy));
+    MUST(copy != NULL);
+    copy->managers_n = view->managers_n;
+    copy->self = view->self;
+    for (uint8_t m = 0; m < view->managers_n; m++) {
+        copy->managers[m].heard = view->managers[m].heard;
+        copy->managers[m].id = view->managers[m].id;
+        memcpy(copy->managers[m].name, view->managers[m].name, sizeof(copy->managers[m].name));
+        memcpy(copy->managers[m].servers, view->managers[m].servers, servers_n * sizeof(copy->managers[m].servers[0]));
+    }
+    return copy;
+}
+
+static void foresee(const struct plan_input *input, const struct fsm_cluster *cluster, struct foresight *out)
+{
+    struct view *view = copy_view(input->view, cluster->servers_n);
+    struct plan_update *update = calloc(1, sizeof(*update));
+    MUST(update != NULL);
+    plan_foresee(input, view, update, out);
+    free(update);
+    free(view);
+}
+
+void seen_fill(const struct answer_world *w, const struct fsm_cluster *cluster, struct seen *out)
+{
+    const char *next = NULL;
+    *out = (struct seen){.report = {.state = w->state, .cluster = cluster}};
+    if (!w->plan_input(w->ctx, fsm_cluster_index(w->state, cluster), &out->input, &next)) return;
+    if (out->input.view == NULL) return;
+    diagnose(cluster, out->input.view, &out->diagnosis);
+    out->report.input = &out->input;
+    out->report.view = out->input.view;
+    out->report.diagnosis = &out->diagnosis;
+    foresee(&out->input, cluster, &out->foresight);
+    out->report.foresight = &out->foresight;
+}

@@ -1,0 +1,130 @@
+/* Where clients may be sent (plan/traffic.c), at every moment of a move, and by a manager that knows too little. */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include <cmocka.h>
+
+#include "plan/traffic.h"
+#include "plan_world.h"
+
+enum { DB1, DB2, DB3, SERVERS_N };
+
+static struct world *w;
+
+static int setup(void **state)
+{
+    (void)state;
+    w = world_begin(SERVERS_N, DURABILITY_LOSSLESS);
+    w->state->version = 2;
+    w->state->version_since = w->state->index;
+    return 0;
+}
+
+static int teardown(void **state)
+{
+    (void)state;
+    return world_end_clean(w);
+}
+
+static enum traffic_answer judge(uint8_t server, enum traffic_kind kind, int64_t lag_max_ms)
+{
+    return traffic_judge(
+               &(struct traffic_question){w->state, world_cluster(w), w->view, true, server, kind, lag_max_ms})
+        .answer;
+}
+
+static enum traffic_answer judge_alone(uint8_t server)
+{
+    return traffic_judge(&(struct traffic_question){w->state, world_cluster(w), w->view, false, server, TRAFFIC_PRIMARY,
+                                                    -1}).answer;
+}
+
+static struct view_observation *own(uint8_t server)
+{
+    return &w->view->managers[w->view->self].servers[server];
+}
+
+static void hear_no_other_manager(void)
+{
+    for (uint8_t m = 0; m < w->view->managers_n; m++) w->view->managers[m].heard = m == w->view->self;
+}
+
+static void new_master_passes_only_when_open_and_alone(void **state)
+{
+    (void)state;
+    assert_int_equal(judge(DB1, TRAFFIC_PRIMARY, -1), TRAFFIC_YES);
+    w->servers[DB1].frozen = true;
+    w->servers[DB1].down_at = w->now;
+    for (int64_t end = w->now + 15000; w->now < end;) {
+        world_tick(w);
+        world_round(w);
+        bool passes = judge(DB2, TRAFFIC_PRIMARY, -1) == TRAFFIC_YES;
+        assert_false(passes && (w->servers[DB2].read_only || judge(DB1, TRAFFIC_PRIMARY, -1) != TRAFFIC_NO));
+        assert_int_equal(judge(DB3, TRAFFIC_PRIMARY, -1), TRAFFIC_NO);
+        assert_int_equal(judge(DB3, TRAFFIC_REPLICA, 1000), TRAFFIC_YES);
+    }
+    assert_int_equal(judge(DB2, TRAFFIC_PRIMARY, -1), TRAFFIC_YES);
+    w->servers[DB1].frozen = false;
+    world_look(w);
+    assert_false(own(DB1)->facts.read_only);
+    assert_int_equal(judge(DB1, TRAFFIC_READ_ONLY, -1), TRAFFIC_NO);
+}
+
+static void replicas_witness_for_a_manager_that_is_cut_off(void **state)
+{
+    (void)state;
+    hear_no_other_manager();
+    world_fail(own(DB1), VIEW_TIMED_OUT, 5000, 0);
+    assert_int_equal(judge_alone(DB1), TRAFFIC_YES);
+    own(DB2)->facts.channels[0].io = own(DB3)->facts.channels[0].io = VIEW_IO_CONNECTING;
+    assert_int_equal(judge_alone(DB1), TRAFFIC_NO);
+    world_fail(own(DB2), VIEW_TIMED_OUT, 5000, 0);
+    world_fail(own(DB3), VIEW_TIMED_OUT, 5000, 0);
+    assert_int_equal(judge_alone(DB1), TRAFFIC_UNSURE);
+    assert_int_equal(judge(DB1, TRAFFIC_PRIMARY, -1), TRAFFIC_YES);
+    own(DB1)->outcome = VIEW_TOO_MANY;
+    assert_int_equal(judge_alone(DB1), TRAFFIC_YES);
+}
+
+static void manager_that_missed_a_failover_names_no_master(void **state)
+{
+    (void)state;
+    hear_no_other_manager();
+    own(DB2)->facts.read_only = false; /* By an operator's mistake. */
+    assert_int_equal(judge_alone(DB1), TRAFFIC_YES);
+    assert_int_equal(judge_alone(DB2), TRAFFIC_NO);
+    (void)TEXT_COPY(own(DB2)->facts.reigns, "12,1");
+    assert_int_equal(judge_alone(DB1), TRAFFIC_NO);
+    assert_int_equal(judge_alone(DB2), TRAFFIC_UNSURE);
+}
+
+static void replica_is_judged_by_lag_and_delay(void **state)
+{
+    struct view_channel *channel = &own(DB3)->facts.channels[0];
+    (void)state;
+    hear_no_other_manager();
+    channel->lag_ms = 11000;
+    assert_int_equal(judge(DB3, TRAFFIC_REPLICA, -1), TRAFFIC_YES);
+    assert_int_equal(judge(DB3, TRAFFIC_REPLICA, 11000), TRAFFIC_YES);
+    assert_int_equal(judge(DB3, TRAFFIC_REPLICA, 10000), TRAFFIC_NO);
+    channel->lag_ms = 0;
+    channel->delay_s = 3600;
+    assert_int_equal(judge(DB3, TRAFFIC_REPLICA, -1), TRAFFIC_NO);
+    channel->delay_s = 0;
+    channel->io = VIEW_IO_CONNECTING;
+    assert_int_equal(judge(DB3, TRAFFIC_REPLICA, -1), TRAFFIC_NO);
+    assert_int_equal(judge(DB3, TRAFFIC_HEALTH, -1), TRAFFIC_YES);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test_setup_teardown(new_master_passes_only_when_open_and_alone, setup, teardown),
+        cmocka_unit_test_setup_teardown(replicas_witness_for_a_manager_that_is_cut_off, setup, teardown),
+        cmocka_unit_test_setup_teardown(manager_that_missed_a_failover_names_no_master, setup, teardown),
+        cmocka_unit_test_setup_teardown(replica_is_judged_by_lag_and_delay, setup, teardown),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
