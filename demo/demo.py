@@ -31,12 +31,13 @@ if sys.argv[4:5] != ["stop"]:
     needs.require(flavour=sys.argv[3])  # Before the modules that import what may be missing.
 
 from jepsen.stage import cluster as cluster_module  # noqa: E402
-from jepsen.stage import mysql, outage, servers  # noqa: E402
+from jepsen.stage import mysql, outage, packaged, servers  # noqa: E402
 from jepsen.nemesis.faults import FAULTS, Stage  # noqa: E402
 from jepsen.stage.managers import Follow  # noqa: E402
 from jepsen.stage.ring import Ring  # noqa: E402
 from jepsen.stage.scene import FLAVOURS, Failure, Interrupted, Scene  # noqa: E402
 from jepsen.stage.scene import binary, install_signal_handlers, wait_for  # noqa: E402
+import haproxy_demo  # noqa: E402
 import ring_demo  # noqa: E402
 
 DIRECTORY_MAX = 90  # Bytes: the path of a socket in it may have 107.
@@ -151,6 +152,19 @@ def run_ring(scene: Scene) -> None:
         raise
 
 
+def run_haproxy(scene: Scene) -> bool:
+    packaged.command("haproxy")  # One that has to be fetched is kept.
+    find_files(scene)
+    say(f"starting servers ({servers.title(scene.flavour)}) and managers in {scene.dir}")
+    stage = Stage(scene, servers_n=3, say=say)
+    keep_others_out(scene, stage.cluster.servers)
+    try:
+        return haproxy_demo.play(stage, say, lambda: switch_over(stage))
+    except Failure:
+        print(stage.describe(), file=sys.stderr)
+        raise
+
+
 def play(stage: Stage, kind: str) -> bool:
     """Returns whether all went as it must."""
     cluster = stage.cluster
@@ -195,17 +209,22 @@ def play(stage: Stage, kind: str) -> bool:
     return report(stage, outage_ms)
 
 
-def switch_back(stage: Stage, timeline: Timeline) -> None:
-    cluster = stage.cluster
+def switch_over(stage: Stage) -> None:
+    name = stage.cluster.name
     for tries_left in reversed(range(SWITCHOVER_TRIES)):
-        print(f"\n  regent switchover {cluster.name}", flush=True)
-        code, out, err = stage.group.regent("switchover", cluster.name, "--yes", seconds=30, check=False)
+        print(f"\n  regent switchover {name}", flush=True)
+        code, out, err = stage.group.regent("switchover", name, "--yes", seconds=30, check=False)
         if code == 0:
-            break
+            return
         if UNDONE not in err or tries_left == 0:
             raise Failure(f"regent switchover ended with {code}:\n{out}{err}")
         print(f"  {err.strip()}\n  Regent undoes a switchover that would keep writes waiting; the demo repeats it.")
-        timeline.until("the cluster is whole again", 30, lambda: is_whole(stage, cluster.master.name))
+        stage.group.wait_cluster(lambda c: c["state"] == "ok" and not c["plan"], "the cluster is whole again", 30)
+
+
+def switch_back(stage: Stage, timeline: Timeline) -> None:
+    cluster = stage.cluster
+    switch_over(stage)
     stage.write(ROWS // 10)
     timeline.until(f"{cluster.backup.name} is the backup", 30, lambda: is_whole(stage, cluster.backup.name))
     timeline.poll()
@@ -279,6 +298,8 @@ def perform(kind: str, flavour: str, directory: str, report_ready: Callable[[], 
             if kind == "ring":
                 run_ring(scene)
                 return 0
+            if kind == "haproxy":
+                return 0 if run_haproxy(scene) else 1
             stage, good = run_demo(scene, kind)
             if report_ready is None or not good:
                 return 0 if good else 1
@@ -355,10 +376,10 @@ def main(ending: str, directory: str, flavour: str, *words: str) -> int:
     if words[:1] == ("stop",):
         return stop(words[1]) if len(words) == 2 and words[1] else usage("`stop` wants the directory of the demo")
     kind = " ".join(words) or "kill"
-    if kind not in (*FAULTS, "ring"):
-        return usage(f'there is no fault "{kind}"; there are {", ".join(FAULTS)}, ring')
-    if kind == "ring" and ending == "keep":
-        return usage("--keep is not for the ring")
+    if kind not in (*FAULTS, "ring", "haproxy"):
+        return usage(f'there is no fault "{kind}"; there are {", ".join(FAULTS)}, ring, haproxy')
+    if kind not in FAULTS and ending == "keep":
+        return usage(f"--keep is not for the {kind} demo")
     if flavour not in FLAVOURS:
         return usage(f'there is no flavour "{flavour}"; there are {", ".join(FLAVOURS)}')
     if directory and os.path.exists(directory):

@@ -16,17 +16,19 @@ scriptdir = $(datadir)/regent/scripts
 override demodir = $(abspath $(bindir)/../libexec/regent)
 
 PAGES := $(B)/regent.1 $(B)/regentd.8 $(B)/regentd.yaml.5 $(B)/regent-cluster.yaml.5 docs/regent-jepsen.1 \
-    docs/regent-agent.8 $(B)/regent-agent.yaml.5
+    docs/regent-notify.1 docs/regent-agent.8 $(B)/regent-agent.yaml.5
 UNITS := $(B)/regentd.service $(B)/regent-agent.service
 # Links to regent, which acts by the name that it is called by (docs/scripts.md).
 OLD_SCRIPTS := $(addsuffix .sh,status repl-status start-repl stop-repl failover-repl start-mysqld stop-mysqld \
     start-slave stop-slave)
 COMPLETIONS := $(B)/regent.bash $(B)/regent.zsh
 EXAMPLES := $(wildcard docs/*.example)
+CONNECTIONS := $(filter-out %_test.yml, \
+    $(wildcard $(patsubst %,deploy/%/*,haproxy proxysql mysqlrouter prometheus grafana)))
 # The demo makes its accounts by the page. It has a copy, for documentation may be compressed or left out.
 DEMO_FILES := $(wildcard demo/*.py) $(B)/tests/tools/writer docs/accounts.md
 HARNESS_SCRIPTS := jepsen/run jepsen/lab/host jepsen/stage/fetch-mysql
-HARNESS_FILES := $(HARNESS_SCRIPTS) $(wildcard deploy/*.service.in) \
+HARNESS_FILES := $(HARNESS_SCRIPTS) $(wildcard deploy/*.service.in deploy/haproxy/*) \
     $(wildcard jepsen/*.py jepsen/*/*.py $(addprefix jepsen/report/*.,js css html))
 
 .PHONY: install uninstall
@@ -58,7 +60,7 @@ $(UNITS): $(B)/%: deploy/%.in
 
 # SOURCE:TARGET of all that is installed: `install` and `uninstall` read the same list.
 INSTALLED = $(B)/regent:$(bindir)/regent $(B)/regentd:$(sbindir)/regentd \
-    $(B)/regent-agent:$(sbindir)/regent-agent \
+    $(B)/regent-agent:$(sbindir)/regent-agent $(B)/regent-notify:$(bindir)/regent-notify \
     $(foreach p,$(PAGES),$(p):$(mandir)/man$(subst .,,$(suffix $(p)))/$(notdir $(p))) \
     $(B)/regent.bash:$(bashdir)/regent $(B)/regent.zsh:$(zshdir)/_regent \
     $(foreach u,$(UNITS),$(u):$(systemddir)/systemd/system/$(notdir $(u))) \
@@ -67,8 +69,10 @@ INSTALLED = $(B)/regent:$(bindir)/regent $(B)/regentd:$(sbindir)/regentd \
     $(foreach f,$(DEMO_FILES) $(B)/stall.so,$(f):$(demodir)/$(notdir $(f))) \
     $(foreach f,$(HARNESS_FILES),$(f):$(demodir)/$(f)) \
     $(foreach e,$(EXAMPLES),$(e):$(docdir)/examples/$(notdir $(e:.example=))) \
-    $(foreach d,$(wildcard docs/*.md),$(d):$(docdir)/$(notdir $(d)))
-PROGRAMS := $(B)/regent $(B)/regentd $(B)/regent-agent $(B)/tests/tools/writer $(B)/stall.so $(HARNESS_SCRIPTS)
+    $(foreach c,$(CONNECTIONS),$(c):$(docdir)/examples/$(c:deploy/%=%)) \
+    $(foreach d,$(wildcard docs/*.md) docs/openapi.yaml,$(d):$(docdir)/$(notdir $(d)))
+PROGRAMS := $(B)/regent $(B)/regentd $(B)/regent-agent $(B)/regent-notify $(B)/tests/tools/writer $(B)/stall.so \
+    $(HARNESS_SCRIPTS)
 
 install: build $(PAGES) $(COMPLETIONS) $(UNITS)
 	@set -e; for pair in $(INSTALLED); do \
@@ -87,4 +91,4 @@ uninstall:
 	@rm -f $(foreach s,$(OLD_SCRIPTS),"$(DESTDIR)$(scriptdir)/$(s)")
 	@rmdir "$(DESTDIR)$(scriptdir)" "$(DESTDIR)$(datadir)/regent" 2>/dev/null || true
 	@find "$(DESTDIR)$(demodir)" -type d -empty -delete 2>/dev/null || true
-	@rmdir "$(DESTDIR)$(docdir)/examples" "$(DESTDIR)$(docdir)" 2>/dev/null || true
+	@find "$(DESTDIR)$(docdir)" -type d -empty -delete 2>/dev/null || true

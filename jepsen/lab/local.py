@@ -31,16 +31,23 @@ class LocalHost(base.Host):
         self.name, self.address = name, f"{NETWORK}{number}"
         self.disk, self.switches = scene.path(name), scene.path(name + ".switches")
         self.ended_s: float | None = None
-        self.fd = namespaces.new_namespace()
+        self.fd = self.wire(name, self.address)
         self.netns = f"/proc/{os.getpid()}/fd/{self.fd}"
-        run_tool(["ip", "-batch", "-"], input=f"link add {name} type veth peer name eth0 netns {self.netns}\n"
-                                              f"link set {name} master lan up\n")
-        run_tool(["nsenter", f"--net={self.netns}", "ip", "-batch", "-"],
-                 input=f"link set lo up\naddress add {self.address}/24 dev eth0\nlink set eth0 up\n")
         os.mkdir(self.switches)
         os.mkdir(self.disk)
         run_tool(["mount", "-t", "tmpfs", "-o", f"size={DISK_SIZE},mode=700", "tmpfs", self.disk])
         scene.at_close(lambda: run_tool(["umount", "-l", self.disk]))
+
+    @staticmethod
+    def wire(name: str, address: str) -> int:
+        """A new namespace whose eth0 is on the bridge."""
+        fd: int = namespaces.new_namespace()
+        netns = f"/proc/{os.getpid()}/fd/{fd}"
+        run_tool(["ip", "-batch", "-"], input=f"link add {name} type veth peer name eth0 netns {netns}\n"
+                                              f"link set {name} master lan up\n")
+        run_tool(["nsenter", f"--net={netns}", "ip", "-batch", "-"],
+                 input=f"link set lo up\naddress add {address}/24 dev eth0\nlink set eth0 up\n")
+        return fd
 
     def signal(self, number: int) -> None:
         self.program.process.send_signal(number)

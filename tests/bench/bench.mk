@@ -36,3 +36,8 @@ bench-switchover: deps
 bench-ring: deps
 	@$(MAKE) --no-print-directory -j2 build tools
 	@$(TEST_ENV) FLAVOUR='$(FLAVOUR)' RUNS='$(RUNS)' $(PYTHON) tests/bench/ring.py
+
+.PHONY: bench-api
+bench-api: deps
+	@$(MAKE) --no-print-directory -j2 build tools
+	@$(TEST_ENV) RUNS='$(RUNS)' $(PYTHON) tests/bench/api.py

@@ -1,0 +1,96 @@
+# Alerts for Regent. All managers are scraped, and a rule folds them into one alert, which stays when the leader changes.
+
+groups:
+  - name: regent-managers
+    rules:
+      - alert: RegentNoLeader
+        expr: max by (job) (up{job=~"regent.*"}) unless on (job) (regent_raft_is_leader == 1)
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "The managers of {{ $labels.job }} have no leader, so no master is replaced"
+          action: "Start a majority of the managers, or repair the network between them."
+      - alert: RegentManagerDown
+        expr: up{job=~"regent.*"} == 0 or regent_raft_has_leader == 0
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: "The manager at {{ $labels.instance }} is down, or cut off from the others"
+          action: "See regent member list, and the journal of regentd there."
+      - alert: RegentManagerStalls
+        expr: regent_loop_stall_seconds_max > 0.5
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "The manager at {{ $labels.instance }} stalls, so failovers are late"
+          action: "Check its host for swapping and for a lack of CPU."
+      - alert: RegentCertificateEnds
+        expr: regent_certificate_expiry_timestamp_seconds - time() < 30 * 86400
+        labels: {severity: warning}
+        annotations:
+          summary: "The certificate of the manager at {{ $labels.instance }} ends within 30 days"
+          action: "Run regent pki renew, and copy the new files to its host."
+
+  - name: regent-clusters
+    rules:
+      - alert: RegentNoWrites
+        expr: max by (job, cluster) (regent_cluster_writable) == 0
+        for: 30s
+        labels: {severity: critical}
+        annotations:
+          summary: "The cluster {{ $labels.cluster }} takes no writes"
+          action: "See regent explain {{ $labels.cluster }}."
+      - alert: RegentMasterReplaced
+        expr: >
+          max by (job, cluster) (increase(regent_failover_total{kind="failover", result="finished"}[10m])) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "The master of {{ $labels.cluster }} was replaced"
+          action: "See regent events {{ $labels.cluster }} for the cause."
+      - alert: RegentNoFailover
+        expr: max by (job, cluster) (regent_cluster_failover_possible) == 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "The master of {{ $labels.cluster }} would not be replaced if it failed now"
+          action: "See regent status {{ $labels.cluster }}."
+      - alert: RegentNotLossless
+        expr: max by (job, cluster) (regent_cluster_lossless) == 0
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: "A failover of {{ $labels.cluster }} may lose acknowledged writes"
+          action: "Bring a replica back; see regent status {{ $labels.cluster }}."
+
+  - name: regent-servers
+    rules:
+      - alert: RegentServerUnhealthy
+        expr: >
+          max by (job, cluster, server) (regent_instance_healthy) == 0
+          unless on (job, cluster, server) regent_instance_maintenance == 1
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: "The server {{ $labels.server }} of {{ $labels.cluster }} has a problem"
+          action: "See regent status {{ $labels.cluster }}."
+      - alert: RegentReplicaLags
+        expr: min by (job, cluster, server) (regent_instance_lag_seconds - regent_instance_delay_seconds) > 300
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "The replica {{ $labels.server }} of {{ $labels.cluster }} is more than 5 minutes behind"
+          action: "SHOW PROCESSLIST there shows what its applier does."
+      - alert: RegentErrantTransactions
+        expr: max by (job, cluster, server) (regent_errant_transactions) > 0
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "The replica {{ $labels.server }} of {{ $labels.cluster }} has transactions of its own"
+          action: "regent status {{ $labels.cluster }} lists them, and the ways out."
+      - alert: RegentDiskFills
+        expr: min by (job, cluster, server) (regent_instance_disk_free_bytes / regent_instance_disk_size_bytes) < 0.1
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "The disk of {{ $labels.server }} of {{ $labels.cluster }} has less than 10 % free"
+          action: "Add space, or delete files that are not the server's."

@@ -1,0 +1,331 @@
+"""The HTTP API, the checks and the metrics, as other programs meet them."""
+import json
+import os
+import re
+import socket
+import ssl
+import subprocess
+
+import jsonschema
+import pytest
+import yaml
+from jepsen.nemesis.faults import Stage
+from jepsen.stage import packaged
+from jepsen.stage.cluster import ROOT
+from jepsen.stage.managers import Group
+from jepsen.stage.outside import Api
+from jepsen.stage.scene import binary, wait_for
+
+OPENAPI_SCHEMA = "/usr/share/openapi-specification/schemas/v3.0/schema.json"
+# The commands that the API does not have. They need files or servers beside `regent`, show secrets or rows, or repeat
+# another command.
+NOT_IN_API = ("topology|token |member (add|replace|set-address)|cluster (check|accounts|remove)|init|pki |api token|"
+              "log |server (add|stop|start|restart)|backup list|\\w+-\\w+$|ring status|channel (check|show)|"
+              "salvage (show|export)|state |recover|demo|version")
+
+
+def regent(*words):
+    return subprocess.run([binary("regent"), *words], capture_output=True, text=True, check=True).stdout
+
+
+def promtool(*words, **more):
+    done = subprocess.run([*packaged.command("promtool", "promtool", "prometheus"), *words], capture_output=True,
+                          text=True, **more)
+    assert done.returncode == 0, done.stdout + done.stderr
+
+
+def sides(group):
+    """The leader, and a follower."""
+    leader = group.wait_leader()
+    return leader, next(m for m in group.running() if m is not leader)
+
+
+def next_message(stream):
+    message = {}
+    while (line := stream.readline().decode()) != "\n" or not message:
+        assert line, "the stream has ended"
+        key, _, value = line.rstrip("\n").partition(": ")
+        if value:
+            message[key] = json.loads(value) if key == "data" else value
+    return message
+
+
+def next_note(stream):
+    while (message := next_message(stream))["data"].get("kind") != "note":
+        pass
+    return message
+
+
+@pytest.fixture
+def api(scene):
+    """Of managers without a cluster."""
+    group = Group(scene, tls=True)
+    ca = os.path.join(group.pki.dir, "ca.crt")
+    made = Api(group, http={"client_ca": ca, "client_crl": os.path.join(group.pki.dir, "crl.pem")})
+    group.start()
+    yield made
+    group.stop()
+
+
+def test_openapi_is_valid_and_has_each_command():
+    with open(os.path.join(ROOT, "docs", "openapi.yaml")) as f, open(OPENAPI_SCHEMA) as schema:
+        text = f.read()
+        assert text == regent("--openapi"), "regent --openapi > docs/openapi.yaml"
+        jsonschema.validate(yaml.safe_load(text), json.load(schema))
+    with open(os.path.join(ROOT, "cmd", "regent", "commands.h")) as f:
+        commands = re.findall(r'X\(run_\w+, "([^"]+)"', f.read())
+    offered = {path.removeprefix("/v1/").replace("/", " ") for path in yaml.safe_load(text)["paths"]}
+    assert offered == {words for words in commands if not re.match(NOT_IN_API, words)}
+
+
+def test_each_path_has_its_role_method_and_parameters(api):
+    follower = sides(api.group)[1]
+    below = {"viewer": None, "operator": "viewer", "admin": "operator"}
+    for path, methods in yaml.safe_load(regent("--openapi"))["paths"].items():
+        (method, operation), = methods.items()
+        role, body = operation["x-role"], {} if method == "post" else None
+        assert api.ask(follower, path, body, below[role])[0] == (403 if below[role] else 401), path
+        assert api.ask(follower, path, None if method == "post" else {})[0] == 405, path
+        status, said = api.ask(follower, path, {"dryrun": True}, role) if method == "post" else \
+            api.ask(follower, path + "?dryrun=true", None, role)
+        schema = operation.get("requestBody", {}).get("content", {}).get("application/json", {}).get("schema", {})
+        names = [*schema.get("properties", ())] or [p["name"] for p in operation.get("parameters", ())]
+        assert status == 400 and said["error"].endswith("it takes " + (", ".join(names) or "none")), (path, said)
+
+
+def test_logins(api):
+    leader, follower = sides(api.group)
+    assert api.ask(follower, "/v1/status", role="nobody") == (401, {"error": "no user has this token"})
+    assert api.plain(follower, "/v1/status")[0] == 404
+    assert api.ask(follower, "/readiness", role=None)[0] == 200 and api.ask(follower, "/metrics", role=None)[0] == 401
+
+    def by_certificate():
+        context = ssl.create_default_context(cafile=os.path.join(api.group.pki.dir, "ca.crt"))
+        context.load_cert_chain(*api.group.pki.files("operator"))
+        connection = api.connect(follower, context)
+        try:
+            connection.request("GET", "/v1/status")
+            return connection.getresponse().status
+        except OSError:
+            return "refused"
+
+    assert by_certificate() == 401
+    made = json.loads(regent("--json", "api", "token", "anna", "viewer"))
+    stream = api.stream(follower)
+    api.write_users(("admin",), "  - {name: op, role: viewer, certificate: operator}\n"
+                                f"  - {{name: anna, role: viewer, token_sha256: {made['token_sha256']}}}\n")
+    wait_for("the new users count", 10, lambda: by_certificate() == 200)
+    assert api.ask(follower, "/v1/status", role=None, Authorization=f"bearer {made['token']}")[0] == 200
+    assert api.ask(follower, "/v1/status", role="viewer")[0] == 401
+    with pytest.raises(Exception, match="IncompleteRead"):  # The stream of a user that is gone ends.
+        stream.read()
+
+    api.scene.write("users.yaml", "users:\n  - {name: anna, role: root}\n")
+    wait_for("the wrong file is logged", 10, lambda: follower.lines("api.users .*users.yaml:2: .*stay in force"))
+    assert by_certificate() == 200
+    api.group.pki.issue("operator", "other")
+    api.group.pki.revoke("operator")
+    wait_for("the revoked certificate is refused", 10, lambda: by_certificate() == "refused")
+    api.scene.write("users.yaml", "users:\n")
+    wait_for("the last user is gone", 10, lambda: api.ask(leader, "/v1/status")[0] == 401)
+
+
+def test_change_is_done_once_and_stream_outlasts_the_leader(api):
+    leader, follower = sides(api.group)
+    text = 'first\n\ndata: {"kind": "note"}\r\nSet-Cookie: <b>ü</b>'
+    stream = api.stream(follower)
+    assert stream.getheader("Content-Type") == "text/event-stream"
+    assert next_message(stream) == {"event": "leader", "data": {"leader": leader.name}}
+    status, first = api.ask(follower, "/v1/note", {"text": text}, "operator", Idempotency_Key="k")
+    assert (status, first["repeated"]) == (200, False)
+    seen = next_note(stream)
+    assert seen["data"] == api.group.events()[-1] and seen["data"]["text"] == text
+
+    leader.kill()
+    leader.process.wait()
+    status, again = api.ask(follower, "/v1/note", {"text": text}, "operator", Idempotency_Key="k")
+    assert (status, again) == (200, {**first, "repeated": True})
+    assert not api.ask(follower, "/v1/note", {"text": "second"}, "operator", Idempotency_Key="k")[1]["repeated"]
+    assert next_note(stream)["data"]["text"] == "second"
+    other = next(m for m in api.group.running() if m is not follower)
+    assert next_note(api.stream(other, Last_Event_ID=seen["id"]))["data"]["text"] == "second"
+    assert next_note(api.stream(other, "?since=0"))["data"]["text"] == text
+    assert api.ask(other, "/v1/events?follow=false")[1]["events"] == api.group.events()
+    assert follower.lines('event=api.change user=operator command="note" .*status=200')
+
+    other.stop()
+    wait_for("the last manager has no leader", 15, lambda: api.plain(follower, "/readiness")[0] == 503)
+    status, said = api.ask(follower, "/v1/note", {"text": "third"})
+    assert status == 503 and "nothing was done" in said["error"]
+    status, said = api.ask(follower, "/v1/status")
+    assert (status, said["stale"]) == (503, True)
+
+
+def test_wrong_requests_get_their_cause(api):
+    leader, follower = sides(api.group)
+    for body, headers, status, words in [
+            ({"text": "x"}, {"Idempotency_Key": None}, 400, "wants the header Idempotency-Key"),
+            ({"text": "x"}, {"Content_Type": "text/plain"}, 415, "application/json"),
+            (b"{text: x}", {}, 400, "no JSON object"), (b'{"text": "a", "text": "b"}', {}, 400, "duplicate"),
+            (b'{"text": "a\\u0000b"}', {}, 400, "no JSON object"), (b"[" * 5000, {}, 400, "no JSON object"),
+            ({}, {}, 400, 'wants the parameter "text"'), ({"text": 7}, {}, 400, '"text" wants a text'),
+            ({"text": "x" * 256}, {}, 400, "at most 255 bytes"), ({"text": "x", "cluster": ""}, {}, 400, "a name"),
+            ({"text": "x", "cluster": "shop"}, {}, 404, 'no cluster "shop"'),
+            ({"text": "x" * 200000}, {}, 413, "128 KiB"), ({"text": "x"}, {"Idempotency_Key": "k" * 600}, 431, "511")]:
+        got, said = api.ask(follower, "/v1/note", body, **headers)
+        assert got == status and words in said["error"], (body, said)
+    assert "file:2: " in api.ask(follower, "/v1/cluster/add", {"file": "cluster: a\nflavor: mysql\n"})[1]["error"]
+    assert api.ask(follower, "/v1/status?cluster=%zz")[0] == api.ask(follower, "/v1/status?cluster=%ff")[0] == 400
+    assert api.ask(follower, "/v1/status?" + "x" * 3000)[0] == 414
+    assert api.ask(follower, "/v1/events?cluster=none")[0] == api.ask(follower, "/v2/status")[0] == 404
+    assert "400 Bad Request" in api.send(follower, "plain", b"\x00\xff\r\n\r\n")
+    assert api.send(follower, "plain", b"GET /liveness HTTP/1.1\r\n\r\n" * 50).count("HTTP/1.1 200") == 1
+    assert api.send(follower, "plain", b"HEAD /liveness HTTP/1.0\r\n\r\n").endswith("\r\n\r\n")
+    assert api.send(follower, "agent_check", b"db1\n").startswith("down #agent-send wants CLUSTER/SERVER")
+    assert "like 10s" in api.plain(follower, "/replica?server=db1&lag=16MB")[1]
+    assert not [e for e in api.group.events() if e["kind"] == "note"]
+
+    streams = [api.stream(leader) for _ in range(129)]
+    assert [s.status for s in streams] == [200] * 128 + [429]
+    crowd = [socket.create_connection(("127.0.0.1", api.ports[follower.name]["listen"])) for _ in range(140)]
+    assert api.plain(follower, "/readiness")[0] == 200
+    for s in crowd:
+        s.close()
+
+
+def test_wrong_files_end_the_start_with_their_cause(scene):
+    group = Group(scene, managers_n=1, tls=True)
+    api, manager = Api(group), group.managers[0]
+    manager.bootstrap()
+    taken = socket.create_server(("127.0.0.1", 0))
+    listen = {"listen": f"127.0.0.1:{scene.ports.take()}", "users": api.users}
+    for http, words in [({**listen, "users": "/no/users.yaml"}, "http.users: .*/no/users.yaml"),
+                        ({**listen, "cert": api.users, "key": api.users}, "is not a certificate in PEM"),
+                        ({**listen, "cert": group.pki.files("m1")[0], "key": group.pki.files("operator")[1]},
+                         "is not the key of that certificate"),
+                        ({"listen": listen["listen"]}, '"http.users" is missing'),
+                        ({"plain": f"127.0.0.1:{taken.getsockname()[1]}"}, "http.plain: .*already in use")]:
+        manager.write_config(http=json.dumps(http))
+        code, said = manager.run()
+        assert code == 1 and re.search(words, said), said
+    manager.write_config(tls=None, insecure_loopback="true", http=json.dumps({**listen, "listen": "192.0.2.1:7403"}))
+    assert "tokens must not cross a network" in manager.run()[1]
+
+
+def without_ages(value):
+    if isinstance(value, dict):
+        return {k: without_ages(v) for k, v in value.items() if k not in ("index", "contact_ms", "match_index", "lag",
+                                                                          "evidence", "next")}
+    return [without_ages(v) for v in value] if isinstance(value, list) else value
+
+
+def metrics_of(api, manager):
+    status, text = api.plain(manager, "/metrics")
+    assert status == 200
+    return text, {name: float(value) for name, value in re.findall(r"^(\w\S*) (\S+)$", text, re.M)}
+
+
+def wait_checks(api, path, *names):
+    def passing():
+        return {(m.name, s) for m in api.group.running() for s in ("db1", "db2", "db3")
+                if api.plain(m, f"{path}server={s}", "OPTIONS")[0] == 200}
+
+    wait_for(lambda: f"{path} passes for {names}, not {passing()}", 20,
+             lambda: passing() == {(m.name, s) for m in api.group.running() for s in names})
+
+
+def move(api, manager, path, body):
+    """Repeats a switchover that a loaded machine has undone."""
+    def attempt():
+        status, said = api.ask(manager, path, body, "operator")
+        return (status, said) if "too slow" not in said.get("error", "") else None
+
+    return wait_for(f"{path} is not too slow", 120, attempt)
+
+
+@pytest.mark.both_in_full
+def test_cluster_is_run_by_the_api(scene):
+    stage = Stage(scene, servers_n=3)
+    api, group, (db1, db2, db3) = Api(stage.group), stage.group, stage.cluster.servers
+    stage.cluster.start()
+    group.start()
+    leader, follower = sides(group)
+    with open(stage.cluster.file(timeout="3s")) as f:
+        assert api.ask(follower, "/v1/cluster/add", {"file": f.read()})[0] == 200
+    assert api.ask(follower, "/v1/cluster/confirm", {"cluster": "shop"})[0] == 200
+    group.wait_ok("db1")
+    for path, words in [("status", ()), ("explain?cluster=shop", ("shop",)), ("plan/list", ()), ("member/list", ()),
+                        ("cluster/show?cluster=shop", ("shop",)), ("agent/list", ()), ("channel/list", ()),
+                        ("salvage/list", ()), ("alarm/list", ())]:
+        command = path.partition("?")[0].split("/")
+        wait_for(f"/v1/{path} equals regent --json", 10, lambda: without_ages(api.ask(follower, f"/v1/{path}")[1]) ==
+                 without_ages(json.loads(group.regent("--json", *command, *words)[1])))
+    wait_checks(api, "/primary?", "db1")
+    wait_checks(api, "/replica?lag=10s&", "db2", "db3")
+    wait_checks(api, "/sync?", "db2")
+    wait_checks(api, "/async?", "db3")
+    wait_checks(api, "/?", "db1")
+
+    stage.write(50)
+    status, dry = api.ask(follower, "/v1/switchover", {"cluster": "shop", "dry_run": True}, Idempotency_Key=None)
+    assert status == 200 and dry["dry_run"] and group.status_now()["master"] == "db1"
+    assert api.ask(follower, "/v1/switchover", {"cluster": "shop", "epoch": 99})[0] == 409
+    status, plan = move(api, follower, "/v1/switchover", {"cluster": "shop", "to": "db2", "epoch": dry["epoch"]})
+    assert (status, plan) == (200, json.loads(group.regent("--json", "plan", "show", str(plan["token"]))[1]))
+    group.wait_ok("db2")
+    wait_checks(api, "/primary?", "db2")
+
+    work = {"cluster": "shop", "server": "db2", "reason": "kernel"}
+    lock = db2.connect(timeout=60).cursor()
+    lock.execute("LOCK TABLES mysql.help_topic WRITE")
+    status, said = api.ask(follower, "/v1/maintenance/on", work, "operator")
+    assert status == 409 and "do not stop it" in said["error"], said
+    lock.connection.close()
+    group.wait_ok("db2")
+    status, said = move(api, follower, "/v1/maintenance/on", work)
+    assert (status, said["maintenance"]["phase"]) == (200, "on") and group.status_now()["master"] == "db1"
+    wait_checks(api, "/read-only?", "db1", "db3")
+    assert api.ask(follower, "/v1/maintenance/off", {"cluster": "shop", "server": "db2"})[0] == 202
+    group.wait_ok("db1")
+    assert stage.finish_under(db1) == []
+
+    leader, follower = sides(group)
+    text, values = metrics_of(api, leader)
+    promtool("check", "metrics", input=text)
+    assert values['regent_failover_total{cluster="shop",kind="switchover",result="finished"}'] == 2
+    assert values['regent_failover_duration_seconds_count{kind="switchover",phase="total"}'] == 2
+    assert values['regent_fence_total{method="closed",result="confirmed"}'] == 2
+    assert values['regent_instance_role{cluster="shop",server="db1",role="master"}'] == 1
+    assert values['regent_cluster_writable{cluster="shop"}'] == values["regent_raft_is_leader"] == 1
+    assert values["regent_raft_apply_duration_seconds_count"] > 0
+    assert "regent_cluster_state" not in metrics_of(api, follower)[0]
+    families = set(re.findall(r"^# TYPE (\S+)", text, re.M))
+    for path in ("deploy/prometheus/alerts.yml", "deploy/grafana/regent.json", "docs/monitoring.md"):
+        with open(os.path.join(ROOT, path)) as f:
+            named = {name.removesuffix("_bucket") for name in re.findall(r"regent_\w+", f.read())}
+        assert named == families if path.endswith(".md") else named <= families, path
+
+    def history(manager):
+        said = api.ask(manager, "/v1/history?cluster=shop&server=db3")[1]
+        return sum(n or 0 for n in said["commits"]), max(n or 0 for n in said["connections"])
+
+    wait_for("the history has the commits and the probes' sessions", 10,
+             lambda: history(follower)[0] >= 50 and history(follower)[1] >= 3)
+    group.stop()
+    for manager in group.managers:
+        manager.start()
+    group.wait_ok("db1")
+    assert history(follower)[0] >= 50 and "COMMITS" in group.regent("history", "shop", "db3")[1]
+    assert metrics_of(api, leader)[1]['regent_fence_total{method="closed",result="confirmed"}'] == 0
+    group.stop()
+
+
+def test_rules_and_board_pass_promtool(tmp_path):
+    directory = os.path.join(ROOT, "deploy", "prometheus")
+    promtool("check", "config", "prometheus.yml", cwd=directory)
+    promtool("test", "rules", "alerts_test.yml", cwd=directory)
+    with open(os.path.join(ROOT, "deploy", "grafana", "regent.json")) as f:
+        queries = [target["expr"] for panel in json.load(f)["panels"] for target in panel["targets"]]
+    rules = [{"record": f"panel{i}", "expr": q.replace("$__rate_interval", "1m")} for i, q in enumerate(queries)]
+    (tmp_path / "board.yml").write_text(yaml.dump({"groups": [{"name": "board", "rules": rules}]}))
+    promtool("check", "rules", tmp_path / "board.yml")

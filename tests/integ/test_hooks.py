@@ -1,0 +1,300 @@
+"""Hooks run at their points, within their time, and once for a cause. regent-notify sends mails and webhooks."""
+import email
+import email.policy
+import http.server
+import json
+import os
+import socketserver
+import subprocess
+import threading
+
+import pytest
+from jepsen.nemesis.faults import Stage
+from jepsen.stage.agents import is_alive
+from jepsen.stage.managers import Group
+from jepsen.stage.scene import binary, wait_for
+
+NOTIFY = "regent-notify"
+
+
+class Hooks:
+    """Scripts that note each run, and then do what the file NAME.do says."""
+
+    def __init__(self, group):
+        self.group, self.scene, self.all = group, group.scene, []
+
+    def add(self, name, at, **more):
+        path = self.scene.path(name)
+        self.scene.write(name, f"#!/bin/sh\ncat >>{path}.runs\nenv >{path}.env\nls /proc/self/fd >{path}.fds\n"
+                               f"[ ! -e {path}.do ] || . {path}.do\n", 0o755)
+        self.all.append({"name": name, "at": at, "run": path, **more})
+
+    def configure(self, **other):
+        for manager in self.group.managers:
+            manager.write_config(hooks=json.dumps(self.all), **other)
+
+    def let(self, name, script):
+        os.rename(self.scene.write("do.new", script), self.scene.path(name + ".do"))
+
+    def read(self, name):
+        with open(self.scene.path(name), "a+") as f:
+            f.seek(0)
+            return f.read()
+
+    def runs(self, name):
+        return [json.loads(line) for line in self.read(name + ".runs").splitlines(True) if line.endswith("\n")]
+
+    def wait(self, name, condition):
+        return wait_for(lambda: f"a run of {name}; there are {self.runs(name)}", 40,
+                        lambda: next(filter(condition, self.runs(name)), None))
+
+    def wait_event(self, kind, words):
+        wait_for(f"an event {kind}: {words}", 30,
+                 lambda: any(e["kind"] == kind and words in e["text"] for e in self.group.events()), 0.2)
+
+
+def test_hooks_around_a_failover(scene):
+    stage = Stage(scene, servers_n=3)
+    group, hooks = stage.group, Hooks(stage.group)
+    hooks.add("slow", "pre-failover", timeout="3s", veto="always")
+    hooks.add("powerless", "pre-failover")
+    hooks.add("guard", "pre-failover", veto="automatic")
+    hooks.add("dns", "post-failover", timeout="60s")
+    hooks.all.append({"name": "gone", "at": "post-failover", "run": "/no/such/program"})
+    hooks.configure(alarms="{after: 1s}")
+    hooks.let("slow", f"sleep 600 & echo $! >>{scene.path('child')}; wait")
+    hooks.let("powerless", "exit 1")
+    hooks.let("guard", "yes | head -c 1000000; echo \"the other site's turn\" >&2; exit 1")
+    hooks.let("dns", "sleep 600")
+    assert "hook gone: cannot execute /no/such/program" in subprocess.run(
+        [binary("regentd"), "--check", group.managers[0].config], capture_output=True, text=True).stderr
+    stage.set_up()
+    stage.write(10)
+    stage.fault("kill")
+
+    hooks.wait_event("hook.veto", "guard vetoes (exit code 1: the other site's turn)")
+    hooks.wait_event("hook.failed", "slow has failed, which is no veto: killed after its timeout of 3s")
+    hooks.wait_event("hook.failed", "powerless has failed, which is no veto: exit code 1")
+    assert not is_alive(int(hooks.read("child").split()[0]))
+    assert hooks.runs("guard")[0].items() >= {"cluster": "shop", "old_master": "db1", "candidate": "db2",
+                                              "by_operator": False, "at": "pre-failover"}.items()
+    wait_for("explain names the hook", 20,
+             lambda: "guard vetoes" in json.loads(group.regent("--json", "explain", "shop")[1])["next"])
+    assert group.status_now()["epoch"] == 1 and not hooks.runs("dns")
+
+    group.regent("failover", "shop", "--yes", seconds=60)
+    first = hooks.wait("dns", bool)
+    assert first.items() >= {"result": "done", "master": "db2", "master_port": stage.cluster.backup.port}.items()
+    wait_for("the hook has begun", 10, lambda: hooks.read("dns.fds"))
+    assert "REGENT_MASTER=db2\n" in hooks.read("dns.env") and "ASAN_OPTIONS" not in hooks.read("dns.env")
+    assert hooks.read("dns.fds").split() == ["0", "1", "2", "3"]
+    hooks.wait_event("hook.failed", "cannot execute /no/such/program")
+    wait_for("that is an alarm", 20, lambda: "warning hook shop: a hook has failed" in group.regent("alarm", "list")[1])
+
+    hooks.let("dns", "exit 75")  # The next leader runs what the last one has not finished, and retries.
+    group.regent("member", "transfer")
+    wait_for("the hook is retried", 20, lambda: len(hooks.runs("dns")) >= 3)
+    hooks.let("dns", "exit 0")
+    hooks.wait_event("hook.done", f"dns at post-failover of shop, for plan {first['plan']}")
+    runs = hooks.runs("dns")
+    assert runs[-1]["sender"] != first["sender"] and runs[-1]["plan"] == first["plan"]
+    group.regent("member", "transfer")
+    group.regent("note", "the next leader has looked at the plans")
+    stage.write(50)
+    assert hooks.runs("dns") == runs and stage.finish_under(stage.cluster.backup) == []
+    group.stop()
+
+
+def test_hooks_around_a_switchover_and_a_veto_that_ends(scene):
+    stage = Stage(scene, servers_n=3)
+    group, hooks = stage.group, Hooks(stage.group)
+    hooks.add("drain", "pre-switchover", veto="always", timeout="20s")
+    hooks.add("undrain", "post-switchover")
+    hooks.add("guard", "pre-failover", veto="always")
+    hooks.configure()
+    hooks.let("drain", "echo a backup runs; exit 1")
+    hooks.let("guard", "exit 1")
+    stage.set_up(timeout="3s")
+    group.regent("switchover", "shop", "--dry-run")
+    assert not hooks.runs("drain")
+    code, _, err = group.regent("switchover", "shop", "--yes", check=False)
+    assert code == 5 and "drain vetoes (exit code 1: a backup runs)" in err
+
+    hooks.let("drain", "exit 0")
+    lock = stage.cluster.master.connect(timeout=60).cursor()
+    lock.execute("LOCK TABLES shop.writes WRITE")
+    assert group.regent("switchover", "shop", "--yes", check=False, seconds=60)[0] == 5
+    assert hooks.wait("undrain", bool).items() >= {"result": "failed", "master": "db1", "candidate": "db2"}.items()
+    lock.connection.close()
+    hooks.let("drain", "sleep 6")  # Longer than the command waits for a repair.
+    group.regent("switchover", "shop", "--yes", seconds=60)
+    assert hooks.wait("undrain", lambda run: run["result"] == "done")["master"] == "db2"
+    assert len(hooks.runs("drain")) == 3
+
+    group.wait_ok("db2")
+    stage.cluster.backup.kill()
+    hooks.wait_event("hook.veto", "guard vetoes")
+    assert group.regent("failover", "shop", "--yes", check=False)[0] == 5
+    hooks.let("guard", "exit 0")
+    group.wait_cluster(lambda c: c["master"] != "db2", "the hook is asked again", 40)
+
+
+def test_alarm_comes_once_and_is_resolved(scene):
+    stage = Stage(scene, servers_n=3)
+    group, hooks, (db1, db2, db3) = stage.group, Hooks(stage.group), stage.cluster.servers
+    hooks.add("pager", "alarm")
+    hooks.configure(alarms="{after: 3s}")
+    stage.set_up(timeout="3s")
+
+    def states(alarm):
+        return [run["state"] for run in hooks.runs("pager") if run["id"] == alarm]
+
+    def wait_states(alarm, *wanted):
+        wait_for(lambda: f"{alarm}: {wanted}; the hook has {hooks.runs('pager')}", 40,
+                 lambda: states(alarm) == list(wanted))
+        if alarm.startswith("no_leader"):
+            return
+        # Else a leader that ends now may leave the run unrecorded, and the next one repeats it.
+        index = max(e["index"] for e in group.events() if e["kind"].startswith("alarm.") and alarm in e["text"])
+        hooks.wait_event("hook.done", f"for event {index}:")
+
+    db3.kill()
+    wait_states("server shop/db3", "raised")
+    assert hooks.wait("pager", lambda run: run["server"] == "db3")["severity"] == "warning"
+    leader = group.wait_leader()
+    leader.stop()
+    wait_states(f"manager {leader.name}", "raised")
+    assert "warning server shop/db3: db3: down" in group.regent("alarm", "list")[1]
+    leader.start()
+    db3.start()
+    wait_states("server shop/db3", "raised", "resolved")
+    wait_states(f"manager {leader.name}", "raised", "resolved")
+
+    group.regent("cluster", "pause", "shop")
+    wait_states("at_risk shop", "raised")
+    before = len(hooks.runs("pager"))
+    db1.kill()
+    wait_states("no_writes shop", "raised")
+    assert [run["severity"] for run in hooks.runs("pager")[before:]
+            if run["cluster"] and run["state"] == "raised"] == ["critical"]  # None for the replicas.
+
+    first, second, last = group.managers
+    earlier = states("no_leader m3")  # Of an election on a loaded machine.
+    first.stop()
+    second.stop()
+    wait_states("no_leader m3", *earlier, "raised")
+    first.start()
+    wait_states("no_leader m3", *earlier, "raised", "resolved")
+    assert states("no_writes shop") == ["raised"]
+    kinds = [e["kind"] for e in group.events() if not e["kind"].startswith(("alarm.", "hook."))]
+    assert ("brake.refused", "brake.refused") not in zip(kinds, kinds[1:])  # An alarm does not make it news again.
+    group.stop()
+
+
+@pytest.mark.parametrize("script", ["#!/usr/bin/env bash\r\ntrue\r\n", "true\n", "#!/no/python\n", ""])
+def test_check_finds_a_script_that_cannot_run(scene, script):
+    manager = Group(scene, managers_n=1).managers[0]
+    manager.write_config(hooks=json.dumps([{"name": "a", "at": "alarm", "run": scene.write("a", script, 0o755)}]))
+    done = subprocess.run([binary("regentd"), "--check", manager.config], capture_output=True, text=True)
+    assert done.returncode == 1 and "its first line must be #!" in done.stderr
+    manager.write_config(hooks="")  # All are commented out.
+    subprocess.run([binary("regentd"), "--check", manager.config], capture_output=True, check=True)
+
+
+# --- regent-notify ---
+
+class Receiver:
+    """A server of this test that answers with 'codes' in turn, and then accepts."""
+
+    def __init__(self, scene, handler, *codes):
+        self.server = socketserver.ThreadingTCPServer(("127.0.0.1", 0), handler)
+        self.server.codes, self.server.got = list(codes), []
+        self.got, self.port = self.server.got, self.server.server_address[1]
+        threading.Thread(target=self.server.serve_forever, args=(0.05,), daemon=True).start()
+        scene.at_close(self.close)
+
+    def close(self):
+        self.server.shutdown()
+        self.server.server_close()
+
+
+class Smtp(socketserver.StreamRequestHandler):
+    def handle(self):
+        self.wfile.write(b"220 test\r\n")
+        while (line := self.rfile.readline()) and not line.startswith(b"QUIT"):
+            code = self.server.codes.pop(0) if line.startswith(b"RCPT") and self.server.codes else 250
+            if line.startswith(b"DATA"):
+                self.wfile.write(b"354 send\r\n")
+                lines = (text.removeprefix(b".") for text in iter(self.rfile.readline, b".\r\n"))
+                self.server.got.append(email.message_from_bytes(b"".join(lines), policy=email.policy.default))
+            self.wfile.write(b"%d said\r\n" % code)
+
+
+class Web(http.server.BaseHTTPRequestHandler):
+    def do_POST(self):
+        body = json.loads(self.rfile.read(int(self.headers["Content-Length"])))
+        code = self.server.codes.pop(0) if self.server.codes else 200
+        if code == 200:
+            self.server.got.append((self.headers, body))
+        self.send_response(code)
+        self.end_headers()
+
+    def log_message(self, *_):
+        pass
+
+
+HOSTILE = {"cluster": "shop\r\nBcc: x@example.com", "severity": "warning", "state": "raised",
+           "text": "é\r\n.\r\nRCPT TO:<x@example.com>\n<!channel> @all ```" + "x" * 1200}
+
+
+def notify(*words, message=HOSTILE):
+    done = subprocess.run([binary(NOTIFY), *words], input=json.dumps(message), capture_output=True, text=True,
+                          env={"no_proxy": "*"})
+    return done.returncode, done.stderr
+
+
+def test_mail_keeps_text_in_its_body(scene):
+    smtp = Receiver(scene, Smtp, 451, 550)
+    mail = ("mail", "--server", f"smtp://127.0.0.1:{smtp.port}", "--from", "regent@example.com", "--to")
+    assert [notify(*mail, "dba@example.com")[0] for _ in range(3)] == [75, 1, 0]
+    got, = smtp.got
+    assert "Bcc" not in got and got["To"] == "dba@example.com" and got["Subject"].endswith("warning raised")
+    assert HOSTILE["text"].replace("\r", "") in got.get_body().get_content().replace("\r", "")
+    assert notify(*mail, "dba@example.com", "--critical")[0] == 0 and len(smtp.got) == 1
+    smtp.server.codes += [250, 550]
+    code, said = notify(*mail, "dba@example.com,left@example.com")
+    assert code == 1 and "sent, but not to all: 550" in said and len(smtp.got) == 2
+    code, said = notify(*mail, "a@example.com", "--login-file", scene.write("login", "user:secret\n"))
+    assert code == 1 and "STARTTLS" in said  # The password is not sent in the clear.
+    assert notify(*mail, "a@example.com\r\nBcc: b@example.com")[0] == notify(*mail, "dba")[0] == 2
+    smtp.close()
+    assert notify(*mail, "a@example.com,b@example.com", "--test")[0] == 75
+
+
+@pytest.mark.parametrize("code, ends_with", [(503, 75), (429, 75), (404, 1), (302, 1)])
+def test_webhook(scene, code, ends_with):
+    web = Receiver(scene, Web, code)
+    words = ("webhook", "--url-file", scene.write("url", f"http://127.0.0.1:{web.port}/secret\r\n"))
+    result, said = notify(*words)
+    assert result == ends_with and str(code) in said and "secret" not in said
+    assert notify(*words, "--header-file", scene.write("headers", "Authorization: Bearer t\n"))[0] == 0
+    assert notify(*words, "--slack")[0] == 0
+    (headers, body), (_, chat) = web.got
+    assert (headers["Authorization"], body) == ("Bearer t", HOSTILE)
+    assert "<!channel>" not in chat["text"] and "@all" not in chat["text"] and chat["text"].count("```") == 2
+    assert notify("webhook", "--url", "file:///dev/null")[0] == notify(*words, message=[])[0] == 2
+
+
+def test_manager_retries_a_webhook(scene):
+    web, group = Receiver(scene, Web, 503, 503), Group(scene)
+    hooks = Hooks(group)
+    hooks.all.append({"name": "chat", "at": "alarm",
+                      "run": f"{binary(NOTIFY)} webhook --url http://127.0.0.1:{web.port}/?a=1&b=2"})
+    hooks.configure(alarms="{after: 3s}")
+    for manager in group.managers:
+        manager.variables["no_proxy"] = "*"
+    leader = group.start()
+    lost = next(m for m in group.managers if m is not leader)
+    lost.kill()
+    wait_for("the alarm arrives", 60, lambda: any(body["id"] == f"manager {lost.name}" for _, body in web.got))
+    assert not web.server.codes

@@ -1,0 +1,160 @@
+"""Clients follow the master: behind a real HAProxy with the files of deploy/haproxy, and by a virtual IP."""
+import json
+import os
+import re
+import signal
+import subprocess
+import time
+import types
+
+import pytest
+from jepsen.lab.local import NETWORK, LocalHost
+from jepsen.nemesis import namespaces
+from jepsen.nemesis.faults import Stage
+from jepsen.nemesis.namespaces import run_tool
+from jepsen.stage import outage
+from jepsen.stage.cluster import Writer
+from jepsen.stage.outside import Api, Haproxy
+from jepsen.stage.scene import binary, wait_for
+
+VIP = NETWORK + "100"
+LIFETIME_S = 5
+
+
+def write(writer, rows=20):
+    goal = writer.acknowledged_n() + rows
+    wait_for(f"the writer gets {rows} rows acknowledged", 60, lambda: writer.acknowledged_n() >= goal)
+
+
+def stays(what, seconds, condition):
+    end = time.monotonic() + seconds
+    while time.monotonic() < end:
+        assert condition(), what
+        time.sleep(0.05)
+
+
+@pytest.mark.both_in_full
+def test_demo_has_a_writer_behind_haproxy(flavour, tmp_path):
+    done = subprocess.run([binary("regent"), "demo", "haproxy", "--flavour", flavour, "--dir", tmp_path / "demo"],
+                          capture_output=True, text=True, env={**os.environ, "DEMO_KILLS": "1"}, timeout=400)
+    assert done.returncode == 0, done.stdout + done.stderr
+    assert len(re.findall(r"(SIGKILL|SIGSTOP|switchover).*ms behind it", done.stdout)) == 3
+    assert done.stdout.endswith("lost: 0\n") and not os.listdir(tmp_path)
+
+
+def test_lost_managers_take_no_master_offline(scene):
+    stage = Stage(scene, servers_n=3)
+    api, group, (db1, db2, db3) = Api(stage.group), stage.group, stage.cluster.servers
+    stage.set_up(timeout="3s")
+    by_agent, by_http = proxies = [Haproxy(api, stage.cluster, name) for name in ("agent-check", "http-check")]
+    for proxy in proxies:
+        proxy.wait_up("writes", "db1")
+        proxy.wait_up("reads", "db2", "db3")
+    group.regent("server", "rename", "shop", "db1", "main")
+    for manager in group.managers:
+        assert not api.send(manager, "agent_check", f"shop/db1/primary?address={db1.address}\n".encode()).count("down")
+    group.regent("server", "rename", "shop", "main", "db1")
+    db3.sql("STOP SLAVE SQL_THREAD")
+    for proxy in proxies:
+        proxy.wait_up("reads", "db2")
+    db3.sql("START SLAVE")
+    stage.writer = Writer(stage.cluster, only=by_http)
+    write(stage.writer)
+
+    m1, m2, m3 = group.managers
+    m1.stop()  # It misses the failover.
+    group.wait_ok("db1")
+    db1.kill()
+    for proxy in proxies:
+        proxy.wait_up("writes", "db2")
+    write(stage.writer)
+    group.wait_cluster(lambda c: not c["plan"], "the failover ends")
+
+    m2.kill()
+    wait_for("m3 has no leader", 15, lambda: api.plain(m3, "/readiness")[0] == 503)
+    stays("db2 takes the writes", 2, lambda: by_agent.up("writes") == by_http.up("writes") == ["db2"])
+    status, said = api.plain(m3, "/primary?server=db2")
+    assert status == 200 and json.loads(said)["stale"]
+    write(stage.writer)
+    assert stage.finish_under(db2) == []
+
+    m3.kill()
+    m1.start()
+    wait_for("m1 runs", 15, lambda: m1.lines("regentd.start")[1:])
+    assert api.send(m1, "agent_check", b"shop/db2/primary\n").startswith("#")
+    stays("db2 takes the writes", 3, lambda: by_agent.up("writes") == ["db2"])
+
+
+@pytest.fixture
+def lan(scene):
+    """A stage whose servers and agents have a network namespace each."""
+    if reason := namespaces.missing():
+        pytest.skip(reason)
+    with namespaces.World():
+        run_tool(["ip", "-batch", "-"],
+                 input=f"link add lan type bridge\naddress add {NETWORK}254/24 dev lan\nlink set lan up\n")
+        stage = Stage(scene, host=NETWORK + "254", servers_n=3)
+        for number, server in enumerate(stage.cluster.servers, 1):
+            server.move_into(f"{NETWORK}{number}", fd := LocalHost.wire(server.name, f"{NETWORK}{number}"))
+            server.append_option("bind_address=0.0.0.0")
+            scene.at_close(lambda fd=fd: os.close(fd))
+        yield stage
+
+
+def inside(server, *argv):
+    return subprocess.run(["nsenter", f"--net=/proc/{os.getpid()}/fd/{server.netns}", *argv], capture_output=True,
+                          text=True)
+
+
+@pytest.mark.both_in_full
+def test_virtual_ip_follows_the_master(lan):
+    group, servers = lan.group, lan.cluster.servers
+    db1, db2, db3 = servers
+    lan.set_up(durability="lossless", timeout="3s")
+    agents = lan.add_agents(vip=json.dumps({"address": VIP}))
+
+    def holders():
+        return [s.name for s in servers if inside(s, "ip", "address", "show", "to", VIP).stdout]
+
+    def wait_holders(*names, seconds=20):
+        wait_for(lambda: f"{names} have the address, not {holders()}\n{agents.describe()}", seconds,
+                 lambda: holders() == list(names), 0.05)
+
+    wait_holders("db1")
+    wait_for("the leader knows it", 10, lambda: [e["agent"]["holds_vip"] for e in agents.listed().values()] ==
+             [True, False, False])
+    # Each server has a port of its own, so only the address leads the writer to one.
+    lan.writer = Writer(lan.cluster, only=types.SimpleNamespace(address=",".join(f"{VIP}:{s.port}" for s in servers)))
+    write(lan.writer)
+    agents["db1"].stop()
+    agents["db1"].start()
+    stays("a restart of the agent costs nothing", 2, lambda: holders() == ["db1"])
+
+    agents["db1"].process.send_signal(signal.SIGSTOP)
+    db1.freeze()
+    wait_holders("db2", seconds=LIFETIME_S + 30)  # The kernel takes it from a frozen host.
+    write(lan.writer)
+    db1.thaw()
+    agents["db1"].process.send_signal(signal.SIGCONT)
+    group.wait_ok("db2", 90)
+    assert holders() == ["db2"]
+
+    for manager in group.managers:
+        manager.kill()
+    stays("the master keeps it without managers", LIFETIME_S + 3, lambda: holders() == ["db2"])
+    write(lan.writer)
+    for replica in (db1, db3):  # As managers beyond a partition would fence it.
+        replica.sql("STOP SLAVE IO_THREAD")
+    wait_holders()
+    assert "no commit is acknowledged" in agents["db2"].log()
+    lan.writer.stop()
+    secrets = lan.cluster.secrets
+    assert not outage.lost(outage.read(lan.writer.record), db2, secrets["writer"], secrets["writer_password"],
+                           "shop.writes")
+
+    for vip, words in [({"address": db3.host}, "an address of this host already"),
+                       ({"address": "192.0.2.1"}, "name vip.interface"), ({"address": VIP + "/24"}, "without a prefix"),
+                       ({"address": VIP, "interface": "eth7"}, "no interface eth7")]:
+        agents["db3"].write_config(vip=json.dumps(vip))
+        done = inside(db3, binary("regent-agent"), "--check", "--config", agents["db3"].config)
+        assert done.returncode == 1 and words in done.stderr, done.stderr
