@@ -62,7 +62,9 @@ def run(is_loaded: bool) -> tuple[float, float]:
         for stream in streams:
             while b'"kind":"plan.begin"' not in (line := stream.readline()):
                 assert line, "a stream has ended"
-        assert not is_loaded or checker.is_alive(), "a check has failed"
+        if is_loaded:
+            assert checker.is_alive(), "a check has failed"
+            checker.kill()
         outage_ms, _, lost = stage.finish()
         assert not lost
         return percent, outage_ms

@@ -143,6 +143,24 @@ def test_watchdog_restarts_a_manager_that_hangs(group):
     assert [name for name in ADDRESSES if service(name, "MainPID") != pids[name]] == [hung]
 
 
+def test_hooks_and_ports_work_in_the_sandbox(group):
+    """The manager's own port stands in for a webhook, and refuses the POST."""
+    shell("m1", """cd /etc/regent; cp -p regentd.yaml regentd.before
+printf '#!/bin/sh\\nregent-notify webhook --url http://127.0.0.1:7404/liveness\\n' >/usr/local/bin/page
+chmod 755 /usr/local/bin/page
+echo 'http: {plain: 127.0.0.1:7404}' >>regentd.yaml; sed -i 's/after: 10s/after: 1s/' regentd.yaml
+echo 'hooks: [{name: page, at: alarm, run: /usr/local/bin/page}]' >>regentd.yaml
+systemctl restart regentd""")
+    for name in ("m2", "m3"):
+        shell(name, "systemctl stop regentd")
+    wait_for(lambda: "the hook runs\n" + shell("m1", "journalctl -n 15 -u regentd"), 30,
+             lambda: "the webhook answers with status 405" in shell("m1", "journalctl -u regentd"), 0.5)
+    shell("m1", "mv /etc/regent/regentd.before /etc/regent/regentd.yaml")
+    for name in ADDRESSES:
+        shell(name, "systemctl restart regentd")
+    wait_whole()
+
+
 def next_version(package, directory):
     """The same programs as a newer package. Programs of different versions meet in tests/compat."""
     output("dpkg-deb", "-R", package, directory / "tree")
