@@ -180,6 +180,15 @@ class Group:
                           f"{done.stdout}{done.stderr}")
         return done.returncode, done.stdout, done.stderr
 
+    def switch_over(self, name="shop", *options):
+        """Repeats a switchover that Regent has undone because a server got no processor for a step."""
+        for _ in range(4):
+            code, out, err = self.regent("switchover", name, "--yes", *options, seconds=90, check=False)
+            if "was too slow" not in err:
+                break
+        if code != 0:
+            raise Failure(f"regent switchover {name}: exit {code}\n{out}{err}")
+
     def status(self, manager=None, program=None):
         """`regent --json status` as a dict, or None when no manager answers with one."""
         for m in [manager] if manager else self.running():

@@ -213,7 +213,7 @@ def test_bare_host_is_added(scene, way):
     stage.wait_whole(stage.cluster.master, stage.cluster.backup)
     stage.writer.stop()  # On a busy machine the new server would not catch up with it.
     stage.cluster.wait_caught_up(stage.cluster.master, stage.cluster.servers[1:], SECONDS)
-    regent(stage, "switchover", "shop", "--to", new.name, "--yes")
+    stage.group.switch_over("shop", "--to", new.name)
     new.sql("INSERT INTO shop.writes VALUES (999999, 0, 'new')")
     stage.cluster.wait_followers(new, stage.cluster.servers[:2])
     stage.cluster.wait_caught_up(new, stage.cluster.servers[:2])

@@ -112,7 +112,7 @@ def test_channels_follow_the_failover_and_the_switchover_of_a_gateway(scene):
     ring.wait_whole()
     assert links_of(west.master) == []
 
-    ring.regent("switchover", "west", "--to", "west1", "--yes")
+    ring.group.switch_over("west", "--to", "west1")
     ring.wait_whole()
     assert [links_of(server) for server in west.servers] == [["regent-east-west"], [], []]
     finish(ring)

@@ -50,7 +50,7 @@ def test_kernel_updates_as_documented(stage):
 
     # A switchover leaves a replica in maintenance below the old master.
     maintenance(stage, "on", "db3")
-    stage.group.regent("switchover", "shop", "--yes", seconds=90)
+    stage.group.switch_over()
     stage.write(10)
     assert db3.slave()["Master_Port"] == db1.port
     maintenance(stage, "off", "db3")

@@ -271,7 +271,7 @@ def test_scheduler_runs_again_after_super_read_only(pair):
         before = old.value("COUNT(*) FROM shop.ticks")
     pair.wait_whole(old, new, 60)
     wait_for("the event runs again", 20, lambda: old.value("COUNT(*) FROM shop.ticks") > before + 3)
-    pair.group.regent("switchover", "shop", "--yes", seconds=60)
+    pair.group.switch_over()
     pair.wait_whole(new, old)
     wait_for("the event runs on the new master", 20, lambda: old.value("COUNT(*) FROM shop.ticks WHERE server = 2"))
     assert old.value("STATUS FROM information_schema.EVENTS").endswith("SIDE_DISABLED")
@@ -319,7 +319,7 @@ def test_required_tls_needs_no_ca(pair):
     for manager in pair.group.managers:
         manager.start()
     pair.wait_whole(old, new)
-    pair.group.regent("switchover", "shop", "--yes", seconds=60)
+    pair.group.switch_over()
     pair.wait_whole(new, old)
 
 
