@@ -1,4 +1,5 @@
 """The HTTP API, the checks and the metrics, as other programs meet them."""
+import glob
 import json
 import os
 import re
@@ -10,13 +11,14 @@ import jsonschema
 import pytest
 import yaml
 from jepsen.nemesis.faults import Stage
-from jepsen.stage import packaged
+from jepsen.stage import packaged, pki
 from jepsen.stage.cluster import ROOT
 from jepsen.stage.managers import Group
 from jepsen.stage.outside import Api
 from jepsen.stage.scene import binary, wait_for
+from talk import FORWARDED, Talk
 
-OPENAPI_SCHEMA = "/usr/share/openapi-specification/schemas/v3.0/schema.json"
+OPENAPI_SCHEMA = "/usr/share/openapi-specification/schemas/v3.0/schema.*"  # JSON in Debian 12, YAML in 13.
 # The commands that the API does not have. They need files or servers beside `regent`, show secrets or rows, or repeat
 # another command.
 NOT_IN_API = ("topology|token |member (add|replace|set-address)|cluster (check|accounts|remove)|init|pki |api token|"
@@ -68,10 +70,10 @@ def api(scene):
 
 
 def test_openapi_is_valid_and_has_each_command():
-    with open(os.path.join(ROOT, "docs", "openapi.yaml")) as f, open(OPENAPI_SCHEMA) as schema:
+    with open(os.path.join(ROOT, "docs", "openapi.yaml")) as f, open(min(glob.glob(OPENAPI_SCHEMA))) as schema:
         text = f.read()
         assert text == regent("--openapi"), "regent --openapi > docs/openapi.yaml"
-        jsonschema.validate(yaml.safe_load(text), json.load(schema))
+        jsonschema.validate(yaml.safe_load(text), yaml.safe_load(schema))
     with open(os.path.join(ROOT, "cmd", "regent", "commands.h")) as f:
         commands = re.findall(r'X\(run_\w+, "([^"]+)"', f.read())
     offered = {path.removeprefix("/v1/").replace("/", " ") for path in yaml.safe_load(text)["paths"]}
@@ -128,6 +130,14 @@ def test_logins(api):
     wait_for("the revoked certificate is refused", 10, lambda: by_certificate() == "refused")
     api.scene.write("users.yaml", "users:\n")
     wait_for("the last user is gone", 10, lambda: api.ask(leader, "/v1/status")[0] == 401)
+
+
+def test_only_a_member_may_forward(api):
+    leader, follower = sides(api.group)
+    api.group.pki.issue("manager", "m9", "--id", "9")
+    for name, code in ((follower.name, 0), ("m9", 5)):
+        with pki.connect(leader.address, api.group.pki.files(name), pki.CLIENT) as stream:
+            assert Talk(stream).ask("status", frame=FORWARDED)[0] == code
 
 
 def test_change_is_done_once_and_stream_outlasts_the_leader(api):

@@ -13,6 +13,7 @@ from jepsen.nemesis.faults import Stage
 from jepsen.stage.agents import is_alive
 from jepsen.stage.managers import Group
 from jepsen.stage.scene import binary, wait_for
+from talk import Talk
 
 NOTIFY = "regent-notify"
 
@@ -285,7 +286,7 @@ def test_webhook(scene, code, ends_with):
     assert notify("webhook", "--url", "file:///dev/null")[0] == notify(*words, message=[])[0] == 2
 
 
-def test_manager_retries_a_webhook(scene):
+def test_webhook_is_retried_and_its_alarm_outlasts_the_kept_events(scene):
     web, group = Receiver(scene, Web, 503, 503), Group(scene)
     hooks = Hooks(group)
     hooks.all.append({"name": "chat", "at": "alarm",
@@ -296,5 +297,18 @@ def test_manager_retries_a_webhook(scene):
     leader = group.start()
     lost = next(m for m in group.managers if m is not leader)
     lost.kill()
-    wait_for("the alarm arrives", 60, lambda: any(body["id"] == f"manager {lost.name}" for _, body in web.got))
+
+    def states():
+        return [body["state"] for _, body in web.got if body["id"] == f"manager {lost.name}"]
+
+    wait_for("the alarm arrives", 60, states)
     assert not web.server.codes
+    talk = Talk.unix(group.wait_leader().socket)
+    for _ in range(1100):
+        talk.note("filler")
+    talk.close()
+    assert {e["kind"] for e in group.events()} >= {"alarm.open"}
+    group.regent("member", "transfer")
+    lost.start()
+    wait_for("the next leader resolves it", 60, lambda: states()[1:])
+    assert states() == ["raised", "resolved"]

@@ -110,6 +110,7 @@ def inside(server, *argv):
 def test_virtual_ip_follows_the_master(lan):
     group, servers = lan.group, lan.cluster.servers
     db1, db2, db3 = servers
+    api = Api(group)
     lan.set_up(durability="lossless", timeout="3s")
     agents = lan.add_agents(vip=json.dumps({"address": VIP}))
 
@@ -123,6 +124,13 @@ def test_virtual_ip_follows_the_master(lan):
     wait_holders("db1")
     wait_for("the leader knows it", 10, lambda: [e["agent"]["holds_vip"] for e in agents.listed().values()] ==
              [True, False, False])
+    leader = group.wait_leader()
+    assert re.search(r'^regent_lease_remaining_seconds{.*"db1"} [1-5]', api.plain(leader, "/metrics")[1], re.M)
+    wait_for("the history has the agent's free space", 20,
+             lambda: any(api.ask(leader, "/v1/history?cluster=shop&server=db3")[1]["free_mb"]))
+    assert api.ask(leader, "/v1/backup/take", {"cluster": "shop", "server": "db3", "backup": "first"})[0] == 202
+    assert agents.wait_job("db3", "the backup ends", lambda job: job["state"] != "running")["state"] == "finished"
+    group.wait_ok("db1")
     # Each server has a port of its own, so only the address leads the writer to one.
     lan.writer = Writer(lan.cluster, only=types.SimpleNamespace(address=",".join(f"{VIP}:{s.port}" for s in servers)))
     write(lan.writer)

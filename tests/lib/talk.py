@@ -15,7 +15,7 @@ from jepsen.stage.scene import Failure
 OPS = {"status": 1, "member_list": 8, "version": 11, "note": 12}
 OK, REDIRECT = 0, 64
 _HEADER = struct.Struct("<IHHQ")
-_REQUEST, _ANSWER = 1, 2
+_REQUEST, _ANSWER, FORWARDED = 1, 2, 3
 _BODY_MAX = 4 << 20
 
 
@@ -96,13 +96,13 @@ class Talk:
             data += piece
         return data
 
-    def ask(self, op, **fields):
+    def ask(self, op, frame=_REQUEST, **fields):
         """Sends a request and returns the answer's (code, text, index, JSON as bytes)."""
         numbers = {"client": 2, "seq": 3, "cluster": 4, "since": 13, "text": 14}
         ordered = sorted(fields, key=lambda name: numbers[name])
         body = _field(1, OPS[op]) + b"".join(_field(numbers[name], fields[name]) for name in ordered)
         self._request += 1
-        self.stream.sendall(frame_header(len(body), request=self._request) + body)
+        self.stream.sendall(frame_header(len(body), frame, self._request) + body)
         size, kind, _, request = _HEADER.unpack(self._receive(_HEADER.size))
         if kind != _ANSWER or request != self._request or size > _BODY_MAX:
             raise Failure(f"this is no answer: type {kind}, request {request}, {size} bytes")
