@@ -1,17 +1,20 @@
 """Hooks run at their points, within their time, and once for a cause. regent-notify sends mails and webhooks."""
+import base64
 import email
 import email.policy
 import http.server
 import json
 import os
 import socketserver
+import ssl
 import subprocess
 import threading
 
 import pytest
 from jepsen.nemesis.faults import Stage
 from jepsen.stage.agents import is_alive
-from jepsen.stage.managers import Group
+from jepsen.stage.cluster import Cluster
+from jepsen.stage.managers import Group, pki_of
 from jepsen.stage.scene import binary, wait_for
 from talk import Talk
 
@@ -192,6 +195,28 @@ def test_alarm_comes_once_and_is_resolved(scene):
     group.stop()
 
 
+@pytest.mark.only_in_full
+@pytest.mark.mariadb
+def test_full_queue_is_logged_and_the_manager_keeps_working(scene):
+    group = Group(scene, managers_n=1)
+    hooks = Hooks(group)
+    for i in range(16):
+        hooks.add(f"hung{i}", "alarm", timeout="5m")
+        hooks.let(f"hung{i}", "sleep 600")
+    hooks.configure(alarms="{after: 1s}")
+    leader, cluster = group.start(), Cluster(scene)
+    for i in range(33):  # Each is an alarm that is raised and resolved: 16 * 66 runs.
+        servers = [(f"db{k}", f"127.0.0.1:{scene.ports.take()}", role) for k, role in enumerate(("master", "backup"))]
+        group.regent("cluster", "add", cluster.file(name=f"c{i}", servers=servers, probe="5s", timeout="30s"))
+    wait_for("all are raised", 60, lambda: sum(e["kind"] == "alarm.raised" for e in group.events()) == 33, 0.5)
+    assert not leader.lines("hook.full")
+    for i in range(33):
+        group.regent("cluster", "remove", f"c{i}")
+    wait_for("the queue is full", 60, lambda: leader.lines("hook.full .*1024 runs of hooks wait"))
+    group.regent("note", "it still answers")
+    group.stop()
+
+
 @pytest.mark.parametrize("script", ["#!/usr/bin/env bash\r\ntrue\r\n", "true\n", "#!/no/python\n", ""])
 def test_check_finds_a_script_that_cannot_run(scene, script):
     manager = Group(scene, managers_n=1).managers[0]
@@ -220,8 +245,13 @@ class Receiver:
 
 
 class Smtp(socketserver.StreamRequestHandler):
-    def handle(self):
+    def greet(self):
         self.wfile.write(b"220 test\r\n")
+        return True
+
+    def handle(self):
+        if not self.greet():
+            return
         while (line := self.rfile.readline()) and not line.startswith(b"QUIT"):
             code = self.server.codes.pop(0) if line.startswith(b"RCPT") and self.server.codes else 250
             if line.startswith(b"DATA"):
@@ -229,6 +259,30 @@ class Smtp(socketserver.StreamRequestHandler):
                 lines = (text.removeprefix(b".") for text in iter(self.rfile.readline, b".\r\n"))
                 self.server.got.append(email.message_from_bytes(b"".join(lines), policy=email.policy.default))
             self.wfile.write(b"%d said\r\n" % code)
+
+
+class Submission(Smtp):
+    """As a provider's port 587: TLS, then a login, then mails."""
+
+    def answer(self, reply):
+        line = self.rfile.readline()
+        self.wfile.write(reply)
+        return line
+
+    def greet(self):
+        super().greet()
+        self.answer(b"250-test\r\n250 STARTTLS\r\n")
+        self.answer(b"220 ready\r\n")
+        try:
+            self.request = self.server.tls.wrap_socket(self.request, server_side=True)
+            self.setup()
+            self.answer(b"250-test\r\n250 AUTH PLAIN\r\n")
+            self.answer(b"334 \r\n")
+            is_right = base64.b64decode(self.rfile.readline()) == b"\0regent@example.com\0p%40ss: word"
+            self.wfile.write(b"235 welcome\r\n" if is_right else b"535 wrong password\r\n")
+        except OSError:  # The client does not trust the certificate.
+            return False
+        return is_right
 
 
 class Web(http.server.BaseHTTPRequestHandler):
@@ -270,6 +324,24 @@ def test_mail_keeps_text_in_its_body(scene):
     assert notify(*mail, "a@example.com\r\nBcc: b@example.com")[0] == notify(*mail, "dba")[0] == 2
     smtp.close()
     assert notify(*mail, "a@example.com,b@example.com", "--test")[0] == 75
+
+
+def test_mail_with_tls_and_login(scene):
+    smtp, pki = Receiver(scene, Submission), pki_of(scene)
+    smtp.server.tls = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+    smtp.server.tls.load_cert_chain(*pki.files("m1"))
+    trust = ("--ca-file", os.path.join(pki.dir, "ca.crt"))
+
+    def mail(password, *more):
+        return notify("mail", "--server", f"smtp://127.0.0.1:{smtp.port}", "--from", "regent@example.com", "--to",
+                      "dba@example.com", "--login-file", scene.write("login", f"regent@example.com:{password}\r\n"),
+                      *more)
+
+    code, said = mail("p%40ss: word")
+    assert code == 1 and "certificate" in said
+    code, said = mail("guess", *trust)
+    assert code == 1 and "535 wrong password" in said and not smtp.got
+    assert mail("p%40ss: word", *trust) == (0, "") and len(smtp.got) == 1
 
 
 @pytest.mark.parametrize("code, ends_with", [(503, 75), (429, 75), (404, 1), (302, 1)])
