@@ -11,7 +11,8 @@ enum {
     RETRY_MS = 100,
     REPAIR_MS = 5000,   /* For a plan that is in the way. */
     READING_MS = 30000, /* For a new probe of a server, and for its preparation. */
-    PLAN_MS = 120000,
+    AGENT_MS = 3000,    /* After an election the agents need a moment. */
+    PLAN_MS = 120000,   /* Also for a job. */
     STAGE_SEQS = 1 << 20, /* Request ids of one stage. */
 };
 
@@ -68,7 +69,7 @@ static struct client_request *enter(struct call *c, enum call_stage stage, enum 
     memset(r, 0, sizeof *r);
     r->op = op;
     r->id = id;
-    (void)TEXT_COPY(r->cluster, text_at(c->result, "cluster"));
+    (void)TEXT_COPY(r->cluster, c->order.request.cluster);
     c->stage = stage;
     c->stage_at = c->retrying_since = clock_mono();
     ask_begin(&c->ask, 0);
@@ -82,12 +83,25 @@ static bool needs_reading(enum client_op op)
            client_op_is_maintenance(op) || client_op_changes_ring(op);
 }
 
-void call_begin(struct call *c, uint64_t client)
+static void submit(struct call *c)
 {
     struct client_request *r = enter(c, STAGE_REQUEST, c->order.request.op);
+    const struct fsm_request_id id = r->id;
     *r = c->order.request;
-    r->id = (struct fsm_request_id){.client = client, .seq = 1};
+    r->id = id;
     if (needs_reading(r->op)) r->number = 1;
+}
+
+static bool is_job(const struct call *c, enum fsm_job_kind kind)
+{
+    return c->order.request.op == CLIENT_JOB && c->order.request.job.kind == kind;
+}
+
+void call_begin(struct call *c, uint64_t client)
+{
+    c->ask.call.request.id.client = client;
+    if (is_job(c, JOB_STOP)) (void)enter(c, STAGE_INSPECTION, CLIENT_STATUS);
+    else submit(c);
 }
 
 /* Repeats a request that has come too early. False: its answer is final. */
@@ -115,24 +129,34 @@ static void follow_plan(struct call *c, json_t *begun)
 static void take_result(struct call *c, json_t *json)
 {
     enum route_end end = c->order.request.dry_run ? END_AT_ONCE : c->route->end;
+    if (c->stage == STAGE_MAINTENANCE) end = END_OF_PREPARATION;
+    json_decref(c->result);
     c->result = json_incref(json);
     if (end == END_AT_ONCE) succeed(c, HTTP_STATUS_OK, json);
     else if (end == END_ACCEPTED || !c->order.waits) succeed(c, HTTP_STATUS_ACCEPTED, json);
     else if (end == END_OF_PLAN) follow_plan(c, json);
-    else (void)enter(c, STAGE_PREPARATION, CLIENT_STATUS);
+    else (void)enter(c, end == END_OF_JOB ? STAGE_JOB : STAGE_PREPARATION, CLIENT_STATUS);
 }
 
 /* --- maintenance --- */
+
+static struct client_request *change_maintenance(struct call *c, enum call_stage stage, enum client_op op,
+                                                 const char *reason)
+{
+    struct client_request *r = enter(c, stage, op);
+    (void)TEXT_COPY(r->server, c->order.request.server);
+    (void)TEXT_COPY(r->text, reason);
+    r->number = stage != STAGE_WITHDRAWAL; /* A master that has stayed needs no new reading. */
+    return r;
+}
 
 /* A master that stays must not keep its maintenance. */
 static void withdraw(struct call *c, const char *why)
 {
     char buffer[REPORT_TEXT_SIZE];
     struct text t = TEXT_ON(buffer);
-    struct client_request *r = enter(c, STAGE_WITHDRAWAL, CLIENT_MAINTENANCE_OFF);
-    (void)TEXT_COPY(r->server, text_at(c->result, "server"));
-    (void)TEXT_COPY(r->text, "its switchover did not succeed");
-    text_addf(&t, "%s may still be the master, so do not stop it: %s", r->server, why);
+    (void)change_maintenance(c, STAGE_WITHDRAWAL, CLIENT_MAINTENANCE_OFF, "its switchover did not succeed");
+    text_addf(&t, "%s may still be the master, so do not stop it: %s", c->order.request.server, why);
     json_decref(c->result);
     c->result = json_pack("{s:s, s:o}", "result", fsm_code_name(FSM_UNSAFE), "error", report_string(buffer));
 }
@@ -148,15 +172,15 @@ static json_t *find_subject(json_t *cluster, const char *name)
     return name[0] == '\0' ? cluster : NULL;
 }
 
-static void take_status(struct call *c, json_t *status)
+static void take_preparation(struct call *c, json_t *cluster)
 {
-    const char *server = text_at(c->result, "server");
-    json_t *cluster = json_array_get(json_object_get(status, "clusters"), 0);
+    const char *server = c->order.request.server;
     json_t *window = json_object_get(find_subject(cluster, server), "maintenance");
     const char *phase = text_at(window, "phase");
     MUST(json_object_set(c->result, "maintenance", window != NULL ? window : json_null()) == 0);
     if (text_equal(phase, "on")) {
-        succeed(c, HTTP_STATUS_OK, c->result);
+        if (is_job(c, JOB_STOP)) submit(c);
+        else succeed(c, HTTP_STATUS_OK, c->result);
     } else if (!text_equal(phase, "preparing")) {
         fail(c, CLIENT_FAILED, "the maintenance has ended already, so stop no server: see the events", c->result);
     } else if (text_equal(text_at(cluster, "master"), server) && !c->has_switched) {
@@ -166,6 +190,82 @@ static void take_status(struct call *c, json_t *status)
         fail(c, CLIENT_UNKNOWN, text_at(window, "text"), c->result);
     } else {
         ask_begin(&c->ask, RETRY_MS);
+    }
+}
+
+/* --- jobs --- */
+
+static bool is_taken(json_t *window)
+{
+    return json_is_object(window) && !text_equal(text_at(window, "phase"), "returning");
+}
+
+/* The agent is looked for before the server gives up its duties. */
+static void take_inspection(struct call *c, json_t *cluster)
+{
+    char buffer[REPORT_TEXT_SIZE];
+    struct text t = TEXT_ON(buffer);
+    json_t *server = find_subject(cluster, c->order.request.server), *window = json_object_get(server, "maintenance");
+    bool has_agent = json_is_true(json_object_get(json_object_get(server, "agent"), "connected"));
+    bool is_in_place = is_taken(window) && json_is_true(json_object_get(window, "in_place"));
+    bool is_left = text_equal(text_at(window, "phase"), "on") || is_in_place ||
+                   json_is_object(json_object_get(cluster, "maintenance"));
+    if (server == NULL || (has_agent && is_left)) {
+        submit(c); /* The leader says which servers there are. */
+    } else if (has_agent) {
+        change_maintenance(c, STAGE_MAINTENANCE, CLIENT_MAINTENANCE_ON, CLIENT_STOPPED_BY "server stop")->for_s =
+            FSM_WINDOW_MAX_S;
+    } else if (stage_ms(c) < AGENT_MS) {
+        ask_begin(&c->ask, RETRY_MS);
+    } else {
+        text_addf(&t, "%s has no agent: start regent-agent on its host", c->order.request.server);
+        c->result = json_object();
+        fail(c, CLIENT_REFUSED, buffer, c->result);
+    }
+}
+
+/* A job keeps its kind through its retries, which have greater ids. The leader may have chosen the server. */
+static json_t *find_worker(const struct call *c, json_t *cluster)
+{
+    const struct client_request *r = &c->order.request;
+    uint64_t first = number_at(c->result, "token");
+    json_t *server;
+    size_t i;
+    json_array_foreach(json_object_get(cluster, "servers"), i, server)
+    {
+        json_t *job = json_object_get(server, "job");
+        uint64_t id = number_at(job, "id");
+        if (!text_equal(text_at(job, "kind"), fsm_job_kind_name(r->job.kind))) continue;
+        if (id == first || (id > first && text_equal(text_at(server, "name"), r->server))) return server;
+    }
+    return NULL;
+}
+
+static bool was_stopped(json_t *server)
+{
+    json_t *window = json_object_get(server, "maintenance");
+    return is_taken(window) && strncmp(text_at(window, "reason"), CLIENT_STOPPED_BY, strlen(CLIENT_STOPPED_BY)) == 0;
+}
+
+static void take_job(struct call *c, json_t *cluster)
+{
+    json_t *server = find_worker(c, cluster), *job = json_object_get(server, "job");
+    if (server == NULL) {
+        fail(c, CLIENT_FAILED, "the job has ended, and another one has begun: the events have its result", c->result);
+        return;
+    }
+    MUST(json_object_set(job, "server", json_object_get(server, "name")) == 0);
+    if (text_equal(text_at(job, "state"), "running") || json_is_true(json_object_get(job, "retries"))) {
+        if (stage_ms(c) < PLAN_MS) ask_begin(&c->ask, RETRY_MS);
+        else fail(c, CLIENT_UNKNOWN, "the job has not ended yet, and the managers continue it", job);
+    } else if (!text_equal(text_at(job, "state"), "finished")) {
+        fail(c, CLIENT_FAILED, text_at(job, "text"), job);
+    } else if (is_job(c, JOB_START) && was_stopped(server)) {
+        json_decref(c->result);
+        c->result = json_incref(job);
+        (void)change_maintenance(c, STAGE_RETURN, CLIENT_MAINTENANCE_OFF, "");
+    } else {
+        succeed(c, HTTP_STATUS_OK, job);
     }
 }
 
@@ -191,20 +291,25 @@ static void take_plan(struct call *c, json_t *plan)
 
 static void take_failure(struct call *c, const struct client_answer *a, json_t *json)
 {
-    if (c->stage == STAGE_REQUEST) fail(c, a->code, a->text, json);
+    bool has_begun = c->stage != STAGE_REQUEST && c->stage != STAGE_INSPECTION && c->stage != STAGE_MAINTENANCE;
+    if (!has_begun || c->stage == STAGE_RETURN) fail(c, a->code, a->text, json);
     else if (c->stage == STAGE_SWITCHOVER && a->code != CLIENT_UNKNOWN) withdraw(c, a->text);
     else fail(c, CLIENT_UNKNOWN, "the change has begun, but no leader tells how it has ended", c->result);
 }
 
 static void take_answer(struct call *c, const struct client_answer *a, json_t *json)
 {
+    json_t *cluster = json_array_get(json_object_get(json, "clusters"), 0); /* Of a status. */
     if (a->code != CLIENT_OK && retry(c, json)) return;
     if (c->stage == STAGE_WITHDRAWAL) succeed(c, HTTP_STATUS_CONFLICT, c->result);
     else if (a->code != CLIENT_OK) take_failure(c, a, json);
-    else if (c->stage == STAGE_REQUEST) take_result(c, json);
+    else if (c->stage == STAGE_REQUEST || c->stage == STAGE_MAINTENANCE) take_result(c, json);
     else if (c->stage == STAGE_SWITCHOVER) follow_plan(c, json);
     else if (c->stage == STAGE_PLAN) take_plan(c, json);
-    else take_status(c, json);
+    else if (c->stage == STAGE_PREPARATION) take_preparation(c, cluster);
+    else if (c->stage == STAGE_INSPECTION) take_inspection(c, cluster);
+    else if (c->stage == STAGE_JOB) take_job(c, cluster);
+    else succeed(c, HTTP_STATUS_OK, c->result);
 }
 
 struct mono call_run(struct call *c)

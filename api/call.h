@@ -1,5 +1,5 @@
 /* One command that came by the API, from its request to its result. It does what `regent` does for that command: waits
- * while a repair or a hook is in the way, follows a plan, switches a master over for its maintenance.
+ * while a repair or a hook is in the way, follows a plan or a job, switches a master over for its maintenance.
  *
  * A call runs to its end even if its client has left. */
 #ifndef REGENT_API_CALL_H
@@ -16,6 +16,10 @@ enum call_stage {
     STAGE_PREPARATION, /* Its server gives up its duties. */
     STAGE_SWITCHOVER,  /* Of a master that goes into maintenance. */
     STAGE_WITHDRAWAL,  /* That has failed: the maintenance is ended. */
+    STAGE_INSPECTION,  /* Of a server that is to stop: its agent, and its maintenance. */
+    STAGE_MAINTENANCE, /* That is asked for. */
+    STAGE_JOB,         /* An agent works. */
+    STAGE_RETURN,      /* Of a server that was started: the maintenance of its stop is ended. */
     STAGE_DONE,
 };
 
@@ -27,7 +31,7 @@ struct call {
     struct mono stage_at;
     struct mono retrying_since;
     bool has_switched;
-    json_t *result; /* Of the first request. */
+    json_t *result; /* Of the last change. */
     /* With STAGE_DONE. */
     enum http_status status;
     json_t *body;

@@ -18,7 +18,7 @@ const struct param_text params[PARAMS_N] = {
 #define P(id) (UINT32_C(1) << PARAM_##id)
 #define BOTH (P(CLUSTER) | P(SERVER))
 #define MOVE (P(DRY_RUN) | P(EPOCH) | P(WAIT))
-#define COPY (P(DISCARD) | P(ANYWAY))
+#define COPY (P(DISCARD) | P(ANYWAY) | P(WAIT))
 
 const struct route routes[] = {
     {"status", USER_VIEWER, CLIENT_STATUS, 0, P(CLUSTER), END_AT_ONCE, 0},
@@ -46,10 +46,12 @@ const struct route routes[] = {
     {"cluster pause", USER_OPERATOR, CLIENT_CLUSTER_PAUSE, P(CLUSTER), 0, END_AT_ONCE, 0},
     {"cluster resume", USER_OPERATOR, CLIENT_CLUSTER_RESUME, P(CLUSTER), 0, END_AT_ONCE, 0},
     {"server rejoin", USER_OPERATOR, CLIENT_SERVER_REJOIN, BOTH, P(DISCARD) | P(WAIT), END_OF_PLAN, 0},
-    {"server rebuild", USER_OPERATOR, CLIENT_JOB, BOTH, COPY | P(FROM) | P(DUMP), END_ACCEPTED, JOB_REBUILD},
+    {"server rebuild", USER_OPERATOR, CLIENT_JOB, BOTH, COPY | P(FROM) | P(DUMP), END_OF_JOB, JOB_REBUILD},
+    {"server stop", USER_OPERATOR, CLIENT_JOB, BOTH, P(KILL_AFTER), END_OF_JOB, JOB_STOP},
+    {"server start", USER_OPERATOR, CLIENT_JOB, BOTH, 0, END_OF_JOB, JOB_START},
     {"server cancel", USER_OPERATOR, CLIENT_JOB, BOTH, 0, END_AT_ONCE, fsm_job_kind_none},
-    {"backup take", USER_OPERATOR, CLIENT_JOB, P(CLUSTER) | P(BACKUP), P(SERVER), END_ACCEPTED, JOB_BACKUP},
-    {"backup restore", USER_OPERATOR, CLIENT_JOB, BOTH | P(BACKUP), COPY, END_ACCEPTED, JOB_REBUILD},
+    {"backup take", USER_OPERATOR, CLIENT_JOB, P(CLUSTER) | P(BACKUP), P(SERVER) | P(WAIT), END_OF_JOB, JOB_BACKUP},
+    {"backup restore", USER_OPERATOR, CLIENT_JOB, BOTH | P(BACKUP), COPY, END_OF_JOB, JOB_REBUILD},
     {"channel heal", USER_OPERATOR, CLIENT_CHANNEL_HEAL, P(CLUSTER), P(DRY_RUN) | P(ACCEPT_LOSS) | P(ANYWAY),
      END_ACCEPTED, 0},
     {"channel return", USER_OPERATOR, CLIENT_CHANNEL_RETURN, P(CLUSTER), P(DRY_RUN) | P(POLICY), END_ACCEPTED, 0},

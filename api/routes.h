@@ -61,6 +61,7 @@ enum route_end {
     END_AT_ONCE,
     END_ACCEPTED, /* The managers continue, so the status is 202. */
     END_OF_PLAN,
+    END_OF_JOB,
     END_OF_PREPARATION, /* Until the server, or the cluster, is in maintenance. */
 };
 

@@ -440,6 +440,7 @@ paths:
               properties:
                 cluster: {type: string, minLength: 1, maxLength: 63, description: "the name of the cluster"}
                 server: {type: string, minLength: 1, maxLength: 63, description: "the name of the server"}
+                wait: {type: boolean, description: "false: answer with 202 once the change has begun"}
                 from: {type: string, minLength: 1, maxLength: 63, description: "the donor of the copy, instead of the one that the leader would choose"}
                 discard: {type: boolean, description: "rejoin: undo its saved transactions although a client may have received OK for them; for a copy: delete the old data first, where both do not fit"}
                 dump: {type: boolean, description: "copy by a dump, although the files would fit"}
@@ -447,6 +448,47 @@ paths:
       responses:
         "200": {$ref: "#/components/responses/done"}
         "202": {$ref: "#/components/responses/begun"}
+        default: {$ref: "#/components/responses/failure"}
+  /v1/server/stop:
+    post:
+      operationId: server_stop
+      x-role: operator
+      summary: "stop mysqld, by its agent"
+      parameters: [{$ref: "#/components/parameters/key"}]
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              additionalProperties: false
+              required: [cluster, server]
+              properties:
+                cluster: {type: string, minLength: 1, maxLength: 63, description: "the name of the cluster"}
+                server: {type: string, minLength: 1, maxLength: 63, description: "the name of the server"}
+                kill_after: {type: string, pattern: "^[0-9]+[smhd]$", description: "wait so long for long transactions, DDL and locks, then end their sessions"}
+      responses:
+        "200": {$ref: "#/components/responses/done"}
+        default: {$ref: "#/components/responses/failure"}
+  /v1/server/start:
+    post:
+      operationId: server_start
+      x-role: operator
+      summary: "start mysqld, by its agent"
+      parameters: [{$ref: "#/components/parameters/key"}]
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              additionalProperties: false
+              required: [cluster, server]
+              properties:
+                cluster: {type: string, minLength: 1, maxLength: 63, description: "the name of the cluster"}
+                server: {type: string, minLength: 1, maxLength: 63, description: "the name of the server"}
+      responses:
+        "200": {$ref: "#/components/responses/done"}
         default: {$ref: "#/components/responses/failure"}
   /v1/server/cancel:
     post:
@@ -486,6 +528,7 @@ paths:
                 cluster: {type: string, minLength: 1, maxLength: 63, description: "the name of the cluster"}
                 server: {type: string, minLength: 1, maxLength: 63, description: "the name of the server"}
                 backup: {type: string, minLength: 1, maxLength: 63, description: "the name of the backup"}
+                wait: {type: boolean, description: "false: answer with 202 once the change has begun"}
       responses:
         "200": {$ref: "#/components/responses/done"}
         "202": {$ref: "#/components/responses/begun"}
@@ -508,6 +551,7 @@ paths:
                 cluster: {type: string, minLength: 1, maxLength: 63, description: "the name of the cluster"}
                 server: {type: string, minLength: 1, maxLength: 63, description: "the name of the server"}
                 backup: {type: string, minLength: 1, maxLength: 63, description: "the name of the backup"}
+                wait: {type: boolean, description: "false: answer with 202 once the change has begun"}
                 discard: {type: boolean, description: "rejoin: undo its saved transactions although a client may have received OK for them; for a copy: delete the old data first, where both do not fit"}
                 anyway: {type: boolean, description: "continue although Regent advises against it; its refusal says what that means"}
       responses:

@@ -74,6 +74,9 @@ struct client_request {
     struct fsm_cmd_job job;
 };
 
+/* The reason of a maintenance begins so when `server stop` has begun it, and `server start` may end it. */
+#define CLIENT_STOPPED_BY "stopped by regent "
+
 static inline bool client_op_is_maintenance(enum client_op op)
 {
     return op == CLIENT_MAINTENANCE_ON || op == CLIENT_MAINTENANCE_OFF || op == CLIENT_ACK;

@@ -10,8 +10,6 @@
 
 enum { POLL_US = 100000, PROGRESS_MS = 2000, PATIENCE_MS = 60000, AGENT_MS = 3000 };
 
-#define STOPPED_BY "stopped by regent "
-
 bool target_open(struct target *t, const struct cli *cli, const char *cluster, const char *server)
 {
     *t = (struct target){.cli = cli, .is_quiet = cli->json};
@@ -203,7 +201,7 @@ enum client_code target_stop(struct target *t, enum fsm_job_kind kind)
     char reason[FSM_REASON_SIZE];
     enum client_code code = check_agent(t);
     if (code != CLIENT_OK) return code;
-    snprintf(reason, sizeof reason, STOPPED_BY "%s", t->cli->command->words);
+    snprintf(reason, sizeof reason, CLIENT_STOPPED_BY "%s", t->cli->command->words);
     bool is_left = text_equal(field(window_of(t), "phase"), "on") || field_is_true(window_of(t), "in_place") ||
                    json_is_object(json_object_get(target_cluster(t), "maintenance"));
     if (!is_left) code = change_maintenance(t, run_maintenance_on, reason);
@@ -232,8 +230,8 @@ enum client_code target_resume(struct target *t, bool is_forced)
     enum client_code code = target_read(t);
     if (code != CLIENT_OK || (window_of(t) == NULL && !is_forced)) return code;
     if (window_of(t) == NULL) {
-        code = change_maintenance(t, run_maintenance_on, STOPPED_BY "for a moment, to start it");
-    } else if (strncmp(field(window_of(t), "reason"), STOPPED_BY, strlen(STOPPED_BY)) != 0) {
+        code = change_maintenance(t, run_maintenance_on, CLIENT_STOPPED_BY "for a moment, to start it");
+    } else if (strncmp(field(window_of(t), "reason"), CLIENT_STOPPED_BY, strlen(CLIENT_STOPPED_BY)) != 0) {
         fprintf(stderr, "regent: %s stays in an operator's maintenance: regent maintenance off %s %s\n", t->server,
                 t->cluster, t->server);
         return is_forced ? CLIENT_REFUSED : CLIENT_OK;

@@ -127,7 +127,7 @@ static void print_route(FILE *out, const struct route *route)
     else print_query(out, route);
     fputs("      responses:\n", out);
     print_response(out, "\"200\"", route->op == CLIENT_EVENTS ? "events" : "done");
-    if (route->end == END_ACCEPTED || route->end == END_OF_PLAN) print_response(out, "\"202\"", "begun");
+    if (route->end == END_ACCEPTED || (route->takes >> PARAM_WAIT & 1) != 0) print_response(out, "\"202\"", "begun");
     print_response(out, "default", "failure");
 }
 

@@ -9,6 +9,7 @@ import pytest
 
 from jepsen.nemesis.faults import Stage
 from jepsen.stage.agents import Agent
+from jepsen.stage.outside import Api
 from jepsen.stage.scene import binary, tail, wait_for
 from jepsen.stage.servers import Server
 
@@ -300,6 +301,44 @@ def test_backup_is_taken_and_restored(scene):
     stage.wait_whole(master, backup)
     stage.write(20)
     regent(stage, "backup", "restore", "shop", replica.name, "monday")
+    finish(stage)
+
+
+def test_jobs_by_the_api(scene):
+    stage = Stage(scene, servers_n=3)
+    api, (master, backup, replica) = Api(stage.group), stage.cluster.servers
+    stage.cluster.give_own_accounts()
+    stage.set_up(durability="lossless")
+
+    def ask(path, server=None, key=None, **more):
+        body = {"cluster": "shop", **({"server": server} if server else {}), **more}
+        return api.ask(stage.group.managers[0], f"/v1/{path}", body, "operator",
+                       **({"Idempotency_Key": key} if key else {}))
+
+    assert ask("server/stop", "db2") == (409, {"error": "db2 has no agent: start regent-agent on its host"})
+    assert ask("server/stop", "db9")[0] == 404 and not events(stage, "maintenance.asked")
+    stage.add_agents()
+    stage.write(20)
+    stage.wait_whole(master, backup)
+
+    status, job = ask("server/stop", "db2", "first")
+    assert (status, job["state"], backup.is_running()) == (200, "finished", False), job
+    assert ask("server/stop", "db2", "first")[1]["id"] == job["id"] and len(events(stage, "maintenance.asked")) == 1
+    stage.write(20)
+    status, job = ask("server/start", "db2")
+    assert (status, job["kind"], job["state"]) == (200, "start", "finished"), job
+    stage.wait_whole(master, backup, 60)
+    assert ask("server/stop", "db2", "first")[0] == 422 and backup.is_running()  # A late repeat stops nothing.
+
+    status, job = ask("backup/take", backup="monday")
+    assert status == 200 and job == {**stage.group.status_now()["servers"][2]["job"], "server": "db3"}, job
+    wait_for("the agent lists it", 20, lambda: "monday" in regent(stage, "backup", "list"), 0.1)
+    os.remove(f"{stage.agents['db3'].backup_dir}/monday/data/shop/writes.ibd")
+    status, job = ask("backup/restore", "db3", backup="monday")
+    assert (status, job["state"], job["error"]) == (422, "failed", job["text"]), job
+    stage.wait_whole(master, backup, 60)
+    assert ask("server/rebuild", "db3", wait=False)[0] == 202
+    assert wait_rebuilt(stage, replica)["state"] == "finished"
     finish(stage)
 
 

@@ -8,6 +8,7 @@ import re
 import pytest
 
 from jepsen.stage.managers import Follow
+from jepsen.stage.outside import Api
 from jepsen.stage.ring import MESH, RING, TABLE, Ring
 from jepsen.stage.scene import binary, wait_for
 
@@ -243,6 +244,37 @@ def test_with_ask_the_ring_stays_open_until_an_operator_heals_it(scene):
     ring.regent("channel", "heal", "east")
     ring.write(9, SURVIVORS)
     ring.check(SURVIVORS)
+
+
+@pytest.mark.only_in_full
+def test_a_ring_is_run_by_the_api(scene):
+    ring = Ring(scene)
+    api = Api(ring.group)
+    ring.start()
+
+    def ask(command, **body):
+        return api.ask(ring.group.managers[0], f"/v1/channel/{command}", body)[0]
+
+    with open(ring.file(cluster_timeout="2s", on_cluster_lost="ask")) as f:
+        text = f.read()
+    assert ask("add", file=text, dry_run=True) == 200 and not ring.status()
+    assert ask("add", file=text) == 202
+    ring.wait_whole()
+    ring.start_writers()
+    assert ask("heal", cluster="east") == 409
+    rows = lose_east_with_north_behind(ring, "west-north")
+    on_link(ring, "west-north", "START")
+    ring.wait_states({"east": "silent"})
+    assert ask("heal", cluster="east") == 202
+    ring.wait_states(HEALED)
+    ring.restart("east")
+    ring.group.wait_cluster(lambda c: "regent channel return east" in c["text"], "east waits", name="east")
+    assert ask("return", cluster="east", policy="merge") == 202
+    ring.wait_states({"east": "in"}, 120)
+    ring.wait_whole()
+    assert rows <= ring.check()
+    assert ask("remove", channel="north-east") == 202
+    wait_for("the link is dropped", 30, lambda: not links_of(ring.master("east")))
 
 
 @pytest.mark.only_in_full

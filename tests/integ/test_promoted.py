@@ -3,6 +3,7 @@ import json
 
 import pytest
 from jepsen.nemesis.faults import Stage
+from jepsen.stage.outside import Api
 
 pytestmark = pytest.mark.both_in_full
 
@@ -83,5 +84,33 @@ def test_promoted_in_a_pause_beside_a_dead_master(scene):
     adopt(stage, new, "db2", "--accept-loss")
     stage.group.wait_cluster(lambda c: "regent salvage show" in c["servers"][0]["reason"], "its last write is saved")
     stage.group.regent("server", "rejoin", "shop", "db1", "--discard", seconds=40)
+    wait_whole(stage, new)
+    assert stage.finish_under(new) == []
+
+
+@pytest.mark.only_in_full
+@pytest.mark.mariadb
+def test_adopt_and_rejoin_by_the_api(scene):
+    stage = Stage(scene, servers_n=3)
+    api, (old, new, replica) = Api(stage.group), stage.cluster.servers
+    stage.set_up()
+
+    def ask(path, **more):
+        return api.ask(stage.group.managers[0], f"/v1/{path}", {"cluster": "shop", **more}, "operator")
+
+    assert ask("cluster/pause")[0] == 200
+    for server in (new, replica):
+        server.sql("STOP SLAVE")
+    old.sql("SET GLOBAL rpl_semi_sync_master_enabled = 0", "INSERT INTO shop.writes VALUES (99999999, 1, 'alone')",
+            "SET GLOBAL read_only = 1")
+    new.sql("RESET SLAVE ALL", "SET GLOBAL read_only = 0")
+    wait_seen(stage, "db1 is read-only")
+    assert ask("cluster/resume")[0] == 200 and ask("adopt", server="db2")[0] == 409
+    status, plan = ask("adopt", server="db2", accept_loss=True)
+    assert (status, plan["kind"], plan["state"]) == (200, "adopt", "finished"), plan
+    stage.group.wait_cluster(lambda c: "regent salvage show" in c["servers"][0]["reason"], "its last write is saved")
+    assert ask("server/rejoin", server="db1")[0] == 409
+    status, plan = ask("server/rejoin", server="db1", discard=True)
+    assert (status, plan["kind"], plan["state"]) == (200, "rejoin", "finished"), plan
     wait_whole(stage, new)
     assert stage.finish_under(new) == []
