@@ -6,10 +6,9 @@
 #include "lib/clock.h"
 
 static const struct {
-    const char *name, *severity;
-    bool is_of_manager;
+    const char *name, *severity, *subject;
 } causes[ALARM_CAUSES_N] = {
-#define X(id, name, severity, is_of_manager) {name, severity, is_of_manager},
+#define X(id, name, severity, subject) {name, severity, subject},
     ALARM_CAUSES(X)
 #undef X
 };
@@ -56,28 +55,32 @@ bool alarm_read(const struct fsm_event *event, struct alarm *a)
     *a = (struct alarm){.time = event->time};
     while (a->cause < ALARM_CAUSES_N && !text_equal(causes[a->cause].name, cause)) a->cause++;
     if (a->cause == ALARM_CAUSES_N) return false;
-    if (!causes[a->cause].is_of_manager) (void)TEXT_COPY(a->cluster, strsep(&subject, "/"));
+    if (!text_equal(causes[a->cause].subject, "manager")) (void)TEXT_COPY(a->cluster, strsep(&subject, "/"));
     if (subject != NULL) (void)TEXT_COPY(a->name, subject);
     (void)TEXT_COPY(a->text, event->evidence[0] != '\0' ? event->evidence : rest + (rest[0] == ' '));
     return true;
 }
 
-static json_t *name_or_null(const char *name, bool counts)
+static json_t *name_or_null(const char *name)
 {
-    return counts && name[0] != '\0' ? report_string(name) : json_null();
+    return name[0] != '\0' ? report_string(name) : json_null();
+}
+
+static json_t *name_of(const struct alarm *a, const char *subject)
+{
+    return name_or_null(text_equal(causes[a->cause].subject, subject) ? a->name : "");
 }
 
 json_t *alarm_json(const struct alarm *a)
 {
     char id[3 * FSM_NAME_SIZE], time[32];
     struct text t = TEXT_ON(id);
-    bool is_of_manager = causes[a->cause].is_of_manager;
     add_id(a, &t);
     clock_print(a->time, time);
-    json_t *json = json_pack("{s:o, s:s, s:s, s:o, s:o, s:o, s:s, s:o}", "id", report_string(id), "severity",
+    json_t *json = json_pack("{s:o, s:s, s:s, s:o, s:o, s:o, s:o, s:s, s:o}", "id", report_string(id), "severity",
                              causes[a->cause].severity, "cause", causes[a->cause].name, "cluster",
-                             name_or_null(a->cluster, true), "server", name_or_null(a->name, !is_of_manager), "manager",
-                             name_or_null(a->name, is_of_manager), "time", time, "text", report_string(a->text));
+                             name_or_null(a->cluster), "server", name_of(a, "server"), "channel", name_of(a, "channel"),
+                             "manager", name_of(a, "manager"), "time", time, "text", report_string(a->text));
     MUST(json != NULL);
     return json;
 }

@@ -5,21 +5,22 @@
 #include "fsm/command.h"
 #include "request/report.h"
 
-/* X(id, name, severity, whether its subject is a manager) */
+/* X(id, name, severity, what its name is of) */
 #define ALARM_CAUSES(X)                                                                                               \
-    X(NO_WRITES, "no_writes", "critical", false)                                                                      \
-    X(AT_RISK, "at_risk", "warning", false)                                                                           \
-    X(DEGRADED, "degraded", "warning", false)                                                                         \
-    X(SERVER, "server", "warning", false)                                                                             \
-    X(LAG, "lag", "warning", false)                                                                                   \
-    X(DISK, "disk", "warning", false)                                                                                 \
-    X(HOOK, "hook", "warning", false)                                                                                 \
-    X(MANAGER, "manager", "warning", true)                                                                            \
-    X(CERTIFICATE, "certificate", "warning", true)                                                                    \
-    X(NO_LEADER, "no_leader", "critical", true)
+    X(NO_WRITES, "no_writes", "critical", "cluster")                                                                  \
+    X(AT_RISK, "at_risk", "warning", "cluster")                                                                       \
+    X(DEGRADED, "degraded", "warning", "cluster")                                                                     \
+    X(SERVER, "server", "warning", "server")                                                                          \
+    X(LAG, "lag", "warning", "server")                                                                                \
+    X(DISK, "disk", "warning", "server")                                                                              \
+    X(CHANNEL, "channel", "warning", "channel")                                                                       \
+    X(HOOK, "hook", "warning", "cluster")                                                                             \
+    X(MANAGER, "manager", "warning", "manager")                                                                       \
+    X(CERTIFICATE, "certificate", "warning", "manager")                                                               \
+    X(NO_LEADER, "no_leader", "critical", "manager")
 
 enum alarm_cause {
-#define X(id, name, severity, is_of_manager) ALARM_##id,
+#define X(id, name, severity, subject) ALARM_##id,
     ALARM_CAUSES(X)
 #undef X
     ALARM_CAUSES_N
@@ -33,7 +34,7 @@ enum alarm_cause {
 struct alarm {
     enum alarm_cause cause;
     char cluster[FSM_NAME_SIZE]; /* Empty: it is about the managers. */
-    char name[FSM_NAME_SIZE];    /* Of the server or the manager; empty: the whole cluster. */
+    char name[FSM_NAME_SIZE];    /* Of the server, channel or manager; empty: the whole cluster. */
     char text[REPORT_TEXT_SIZE];
     struct wall time; /* When it was raised; of an event, the time of that. */
 };
@@ -48,7 +49,7 @@ bool alarm_is_same(const struct alarm *a, const struct alarm *b);
 void alarm_write(const struct alarm *alarm, struct fsm_cmd_event *event);
 /* False when the event is none of an alarm. */
 bool alarm_read(const struct fsm_event *event, struct alarm *alarm);
-/* {id, severity, cause, cluster, server, manager, time, text} */
+/* {id, severity, cause, cluster, server, channel, manager, time, text} */
 json_t *alarm_json(const struct alarm *alarm);
 
 #endif

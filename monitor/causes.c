@@ -4,6 +4,7 @@
 #include <stdarg.h>
 
 #include "fsm/kind.h"
+#include "plan/channels.h"
 #include "plan/foresee.h"
 
 enum { DISK_FREE_PERCENT = 10, CERTIFICATE_DAYS = 30, DAY_S = 86400, HOOK_S = 3600, SILENT_MS = 2000 };
@@ -50,6 +51,23 @@ static void find_disk(struct search *s, const struct report_cluster *c, uint8_t 
     found(s, ALARM_DISK, name, "%s has %llu MB left on the disk of its data, less than %d %%: commits hang when it is "
           "full. Add space, or delete files that are not the server's", name,
           (unsigned long long)host->report.gauges.free_bytes / 1000000, DISK_FREE_PERCENT);
+}
+
+/* Each on its own: the state of the cluster names only its first problem, and other alarms hide that. */
+static void find_channels(struct search *s, const struct report_cluster *c)
+{
+    for (uint8_t i = 0; i < c->cluster->channels_n; i++) {
+        const char *name = c->cluster->channels[i].spec.name;
+        struct channel_report r;
+        channel_report(c->input, &c->cluster->channels[i], &r);
+        if (!r.is_well) {
+            found(s, ALARM_CHANNEL, name, "channel %s: %s: %s", name, r.state, r.problem);
+        } else if (r.lag_ms > s->causes->lag_ms) {
+            found(s, ALARM_CHANNEL, name, "channel %s is %lld s behind: %s has old data of other clusters. SHOW "
+                  "PROCESSLIST on its master shows what the applier does", name, (long long)r.lag_ms / 1000,
+                  s->cluster);
+        }
+    }
 }
 
 /* Returns whether an operator has taken a server out. */
@@ -131,6 +149,7 @@ bool causes_of_cluster(const struct causes *causes, const struct report_cluster 
         return false;
     }
     find_failed_hook(&s, c);
+    find_channels(&s, c);
     if (find_servers(&s, c)) return true;
     find_risk(&s, c);
     if (s.found_n == 0 && state != REPORT_OK) found(&s, ALARM_DEGRADED, "", "%s", buffer);

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 
 #include "monitor/causes.h"
+#include "plan/channels.h"
 #include "plan/errant.h"
 #include "plan/evidence.h"
 #include "plan/position.h"
@@ -286,6 +287,35 @@ static void put_clusters(FILE *out, const struct seen *all, unsigned n)
     }
 }
 
+static double is_well(const struct channel_report *r)
+{
+    return r->is_well;
+}
+
+static double channel_lag_s(const struct channel_report *r)
+{
+    return r->lag_ms >= 0 ? (double)r->lag_ms / 1000 : NAN;
+}
+
+static void put_channels(FILE *out, const struct report_cluster *c, const char *name,
+                         double (*value)(const struct channel_report *r))
+{
+    for (uint8_t i = 0; c->input != NULL && i < c->cluster->channels_n; i++) {
+        const struct fsm_channel *channel = &c->cluster->channels[i];
+        struct channel_report report;
+        channel_report(c->input, channel, &report);
+        put(out, name, LABELS("cluster", c->cluster->name, "channel", channel->spec.name), value(&report));
+    }
+}
+
+static void put_rings(FILE *out, const struct seen *all, unsigned n)
+{
+    put_family(out, "channel_healthy", "gauge", "1 when the channel into this cluster is ok.");
+    for (unsigned i = 0; i < n; i++) put_channels(out, &all[i].report, "channel_healthy", is_well);
+    put_family(out, "channel_lag_seconds", "gauge", "How far this cluster is behind the source of that channel.");
+    for (unsigned i = 0; i < n; i++) put_channels(out, &all[i].report, "channel_lag_seconds", channel_lag_s);
+}
+
 static void put_alarms(FILE *out, const struct alarms *alarms)
 {
     const struct alarm *a;
@@ -308,6 +338,7 @@ void metrics_write(const struct answer_world *w, const struct tally *tally, cons
     put_servers(out, all, n, w->node->established);
     if (w->node->established) {
         put_clusters(out, all, n);
+        put_rings(out, all, n);
         put_alarms(out, alarms);
     }
     free(all);

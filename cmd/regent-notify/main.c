@@ -51,7 +51,8 @@ const char *notify_field(json_t *message, const char *key)
 
 const char *notify_title(json_t *message)
 {
-    static const char *const keys[] = {"cluster", "server", "manager", "severity", "cause", "state", "kind", "result"};
+    static const char *const keys[] = {"cluster", "server", "channel", "manager", "severity",
+                                       "cause",   "state",  "kind",    "result"};
     static char title[200];
     struct text t = TEXT_ON(title);
     for (unsigned i = 0; i < ARRAY_LEN(keys); i++) {

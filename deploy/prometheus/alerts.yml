@@ -61,6 +61,13 @@ groups:
         annotations:
           summary: "A failover of {{ $labels.cluster }} may lose acknowledged writes"
           action: "Bring a replica back; see regent status {{ $labels.cluster }}."
+      - alert: RegentChannelUnhealthy
+        expr: max by (job, cluster, channel) (regent_channel_healthy) == 0
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: "The channel {{ $labels.channel }} into {{ $labels.cluster }} has a problem"
+          action: "See regent ring status."
 
   - name: regent-servers
     rules:

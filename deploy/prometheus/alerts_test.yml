@@ -40,6 +40,7 @@ tests:
       - {series: 'regent_cluster_writable{job="regent", instance="m2", cluster="shop"}', values: _x9 0x10}
       - {series: 'regent_cluster_failover_possible{job="regent", cluster="shop"}', values: 0x20}
       - {series: 'regent_cluster_lossless{job="regent", cluster="shop"}', values: 0x20}
+      - {series: 'regent_channel_healthy{job="regent", cluster="shop", channel="east-shop"}', values: 0x20}
       - {series: 'regent_failover_total{job="regent", instance="m1", cluster="shop", kind="failover", result="finished"}',
          values: 0x5 1x14}
       - {series: 'regent_failover_total{job="regent", instance="m2", cluster="shop", kind="failover", result="finished"}',
@@ -60,6 +61,7 @@ tests:
           - {labels: '{alertname="RegentMasterReplaced"}', value: 1}
           - {labels: '{alertname="RegentNoFailover"}', value: 1}
           - {labels: '{alertname="RegentNotLossless"}', value: 1}
+          - {labels: '{alertname="RegentChannelUnhealthy"}', value: 1}
           - {labels: '{alertname="RegentServerUnhealthy"}', value: 1}
           - {labels: '{alertname="RegentReplicaLags"}', value: 1}
           - {labels: '{alertname="RegentErrantTransactions"}', value: 1}

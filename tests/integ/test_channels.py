@@ -249,7 +249,7 @@ def test_with_ask_the_ring_stays_open_until_an_operator_heals_it(scene):
 @pytest.mark.only_in_full
 def test_a_ring_is_run_by_the_api(scene):
     ring = Ring(scene)
-    api = Api(ring.group)
+    api = Api(ring.group, alarms={"after": "1s", "lag": "3s"})
     ring.start()
 
     def ask(command, **body):
@@ -262,6 +262,27 @@ def test_a_ring_is_run_by_the_api(scene):
     ring.wait_whole()
     ring.start_writers()
     assert ask("heal", cluster="east") == 409
+
+    def alarms():
+        return {a["channel"]: a["text"] for a in api.ask(ring.group.managers[0], "/v1/alarm/list")[1]["alarms"]
+                if a["cause"] == "channel"}
+
+    ring.regent("maintenance", "on", "north", "north2", "--reason", "must not hide the channel")
+    hold_back(ring, "west-north")
+    wait_for("the channel raises an alarm", 30, lambda: "stopped by hand" in alarms().get("west-north", ""))
+    metrics = api.plain(ring.group.wait_leader(), "/metrics")[1]
+    assert 'regent_channel_healthy{cluster="north",channel="west-north"} 0' in metrics
+    assert 'regent_channel_lag_seconds{cluster="west",channel="east-west"} ' in metrics
+    on_link(ring, "west-north", "START")
+    ring.begin("maintenance", "off", "north", "north2")
+    ring.wait_whole()
+    wait_for("it is resolved", 30, lambda: not alarms())
+
+    lock = ring.master("north").connect(timeout=60).cursor()
+    lock.execute(f"LOCK TABLES {TABLE} READ")
+    wait_for("its lag raises one", 60, lambda: " s behind" in alarms().get("west-north", ""))
+    lock.connection.close()
+
     rows = lose_east_with_north_behind(ring, "west-north")
     on_link(ring, "west-north", "START")
     ring.wait_states({"east": "silent"})
