@@ -9,10 +9,10 @@
 enum {
     POLL_MS = 50,
     RETRY_MS = 100,
-    REPAIR_MS = 5000,   /* For a plan that is in the way. */
-    READING_MS = 30000, /* For a new probe of a server, and for its preparation. */
-    AGENT_MS = 3000,    /* After an election the agents need a moment. */
-    PLAN_MS = 120000,   /* Also for a job. */
+    REPAIR_MS = 5000,     /* For a plan that is in the way. */
+    READING_MS = 30000,   /* For a new probe of a server, and for its preparation. */
+    AGENT_MS = 3000,      /* After an election the agents need a moment. */
+    PLAN_MS = 120000,     /* Also for a job. */
     STAGE_SEQS = 1 << 20, /* Request ids of one stage. */
 };
 

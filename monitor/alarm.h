@@ -5,7 +5,7 @@
 #include "fsm/command.h"
 #include "request/report.h"
 
-/* X(id, name, severity, what its name is of) */
+/* X(id, name, severity, the kind of its subject) */
 #define ALARM_CAUSES(X)                                                                                               \
     X(NO_WRITES, "no_writes", "critical", "cluster")                                                                  \
     X(AT_RISK, "at_risk", "warning", "cluster")                                                                       \

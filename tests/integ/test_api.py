@@ -256,7 +256,7 @@ def move(api, manager, path, body):
 @pytest.mark.both_in_full
 def test_cluster_is_run_by_the_api(scene):
     stage = Stage(scene, servers_n=3)
-    api, group, (db1, db2, db3) = Api(stage.group), stage.group, stage.cluster.servers
+    api, group, (db1, db2, _) = Api(stage.group), stage.group, stage.cluster.servers
     stage.cluster.start()
     group.start()
     leader, follower = sides(group)

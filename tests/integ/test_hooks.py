@@ -145,7 +145,7 @@ def test_hooks_around_a_switchover_and_a_veto_that_ends(scene):
 
 def test_alarm_comes_once_and_is_resolved(scene):
     stage = Stage(scene, servers_n=3)
-    group, hooks, (db1, db2, db3) = stage.group, Hooks(stage.group), stage.cluster.servers
+    group, hooks, (db1, _, db3) = stage.group, Hooks(stage.group), stage.cluster.servers
     hooks.add("pager", "alarm")
     hooks.configure(alarms="{after: 3s}")
     stage.set_up(timeout="3s")
