@@ -128,7 +128,7 @@ def test_virtual_ip_follows_the_master(lan):
     assert re.search(r'^regent_lease_remaining_seconds{.*"db1"} [1-5]', api.plain(leader, "/metrics")[1], re.M)
     wait_for("the history has the agent's free space", 20,
              lambda: any(api.ask(leader, "/v1/history?cluster=shop&server=db3")[1]["free_mb"]))
-    assert api.ask(leader, "/v1/backup/take", {"cluster": "shop", "server": "db3", "backup": "first"})[0] == 202
+    assert api.ask(leader, "/v1/backup/take", {"cluster": "shop", "server": "db3", "backup": "first"})[0] == 200
     assert agents.wait_job("db3", "the backup ends", lambda job: job["state"] != "running")["state"] == "finished"
     group.wait_ok("db1")
     # Each server has a port of its own, so only the address leads the writer to one.
