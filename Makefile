@@ -15,6 +15,7 @@
 #   make model      the protocol, searched exhaustively within bounds (tests/model/README.md)
 #   make demo       the main job, live (README.md); make bench-failover [SCENARIO=...] [RUNS=n]
 #   make demo-ring, bench-ring, test-channels       channels between clusters (docs/channels.md)
+#   make demo-ring FLAVOUR=ndb, bench-ndb, test-ndb  the same for NDB; they need NDB_HOME (docs/ndb.md)
 #   make demo-haproxy, bench-api                    a writer behind HAProxy; the cost of streams and checks
 #   FLAVOUR=mysql   for the demos, bench-failover, bench-switchover, bench-ring and soak
 
@@ -54,8 +55,8 @@ ALL_CFLAGS += $(HARDEN)
 endif
 LDLIBS = $(PKG_LIBS) -lhttp_parser -lz -lm
 
-PARTS := lib/base lib gtid fsm plan proto client mysql mysql/verbs mysql/mariadb mysql/mysql raft config group manager \
-    request monitor hook api
+PARTS := lib/base lib gtid fsm plan plan/ndb proto client mysql mysql/verbs mysql/mariadb mysql/mysql mysql/ndb raft \
+    config group manager request monitor hook api
 SRCS := $(foreach p,$(PARTS),$(wildcard $(p)/*.c))
 PROTOS := $(wildcard proto/*.proto)
 GEN_C := $(PROTOS:%.proto=$(B)/gen/%.pb-c.c)
@@ -72,7 +73,7 @@ TOOLS := $(patsubst tests/tools/%.c,$(B)/tests/tools/%,$(wildcard tests/tools/*.
 TOOL_LIBS := $(shell pkg-config --libs libmariadb 2>/dev/null)
 
 .PHONY: all build lib deps test test-full unit unit_bins golden integ compat tidy tools demo demo-stop bench-failover clean
-.PHONY: demo-ring demo-haproxy test-channels
+.PHONY: demo-ring demo-haproxy test-channels test-ndb
 .SECONDARY:
 .DELETE_ON_ERROR:
 
@@ -166,7 +167,7 @@ test-full: deps
 	$(test_builds)
 	@STORM_ROUNDS=30 tests/run --build build unit
 	@tests/run --build build/clang unit
-	@$(RUN_TESTS) --on-disk --flavour mariadb,mysql
+	@$(RUN_TESTS) --on-disk --flavour mariadb,mysql,ndb
 	@$(MAKE) --no-print-directory sim-compilers
 	@$(MAKE) --no-print-directory sim-marks
 	@$(MAKE) --no-print-directory test-hosts
@@ -181,6 +182,10 @@ unit golden integ compat tidy: deps
 test-channels: deps
 	$(test_builds)
 	@$(RUN_TESTS) --flavour mariadb,mysql --workers 1 -k test_channels.py integ
+
+test-ndb: deps
+	$(test_builds)
+	@$(RUN_TESTS) --flavour ndb ndb
 
 demo: deps
 	@$(MAKE) --no-print-directory -j2 build

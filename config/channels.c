@@ -7,23 +7,17 @@
 #include "lib/schema.h"
 #include "lib/yaml.h"
 
-struct entry {
-    struct fsm_channel_spec spec;
-    char sink[FSM_NAME_SIZE];
-};
-
 struct channel_file {
     uint32_t timeout_ms;
     bool asks;
     uint8_t entries_n;
-    struct entry entries[FSM_CHANNEL_SPECS_MAX];
+    struct fsm_channel_spec entries[FSM_CHANNEL_SPECS_MAX];
 };
 
 #define NAME_OF(id, text) #text,
 static const char *const positions[] = {FSM_POSITIONINGS(NAME_OF)};
 #undef NAME_OF
 static const char *const reactions[] = {"heal", "ask"};
-static const char *const sinks[] = {"master"};
 
 static const struct schema_type type_name = {
     .kind = SCHEMA_TEXT,
@@ -31,11 +25,6 @@ static const struct schema_type type_name = {
     .check = fsm_channel_name_is_valid};
 static const struct schema_type type_position = {
     .kind = SCHEMA_ENUM, .choices = positions, .choices_n = ARRAY_LEN(positions)};
-static const struct schema_type type_sink = {
-    .kind = SCHEMA_WORD,
-    .expected = "master: any other server would have transactions that its master lacks",
-    .choices = sinks,
-    .choices_n = ARRAY_LEN(sinks)};
 static const struct schema_type type_reaction = {.kind = SCHEMA_EITHER, .choices = reactions, .choices_n = 2};
 static const struct schema_type type_timeout = {
     .kind = SCHEMA_DURATION, .min_ms = FSM_LOST_MIN_MS, .max_ms = FSM_LOST_MAX_MS};
@@ -49,12 +38,12 @@ static const struct schema_key file_keys[] = {
 };
 
 static const struct schema_key entry_keys[] = {
-    ROW(entry, "name", type_name, spec.name, NULL),
-    ROW(entry, "from", config_type_name, spec.from, NULL),
-    ROW(entry, "to", config_type_name, spec.to, NULL),
-    ROW(entry, "position", type_position, spec.position, "gtid"),
-    ROW(entry, "source", config_type_name, spec.source, FSM_SOURCE_ACKER),
-    ROW(entry, "sink", type_sink, sink, "master"),
+    ROW(fsm_channel_spec, "name", type_name, name, NULL),
+    ROW(fsm_channel_spec, "from", config_type_name, from, NULL),
+    ROW(fsm_channel_spec, "to", config_type_name, to, NULL),
+    ROW(fsm_channel_spec, "position", type_position, position, "gtid"),
+    ROW(fsm_channel_spec, "source", config_type_name, source, ""),
+    ROW(fsm_channel_spec, "sink", config_type_name, sink, ""),
 };
 
 static const struct schema_list entry_list = {
@@ -62,13 +51,27 @@ static const struct schema_list entry_list = {
     .keys = entry_keys,
     .keys_n = ARRAY_LEN(entry_keys),
     .offset = offsetof(struct channel_file, entries),
-    .item_size = sizeof(struct entry),
+    .item_size = sizeof(struct fsm_channel_spec),
     .count_offset = offsetof(struct channel_file, entries_n),
     .count_size = sizeof(uint8_t),
     .max = FSM_CHANNEL_SPECS_MAX,
 };
 
 static const struct schema file_schema = {.keys = file_keys, .keys_n = ARRAY_LEN(file_keys), .list = &entry_list};
+
+/* The defaults of both ends depend on the position. */
+static int settle_ends(struct fsm_channel_spec *spec, const struct yaml_file *file, unsigned at, struct err *e)
+{
+    bool is_ndb = spec->position == POSITIONING_EPOCH;
+
+    if (spec->source[0] == '\0') (void)TEXT_COPY(spec->source, is_ndb ? FSM_END_ANY : FSM_SOURCE_ACKER);
+    if (is_ndb && spec->sink[0] == '\0') (void)TEXT_COPY(spec->sink, FSM_END_ANY);
+    if (!is_ndb && text_equal(spec->sink, "master")) memset(spec->sink, 0, sizeof spec->sink);
+    if (is_ndb || spec->sink[0] == '\0') return 0;
+    const struct yaml_node *sink = yaml_node_find(yaml_node_child(yaml_node_find(file->root, "channels"), at), "sink");
+    return yaml_file_error(e, file->path, sink->line, "sink is \"%s\", expected master: any other server would have "
+                           "transactions that its master lacks (NDB needs position: epoch)", spec->sink);
+}
 
 /* Frees the tree of 'file'. */
 static int take_channels(struct fsm_cmd_channels *to, struct yaml_file *file, struct err *e)
@@ -77,12 +80,13 @@ static int take_channels(struct fsm_cmd_channels *to, struct yaml_file *file, st
     int rv = schema_read(&file_schema, file, &read, e);
 
     if (rv == 0) rv = config_check_unique(file, "channels", e);
+    for (uint8_t i = 0; rv == 0 && i < read.entries_n; i++) rv = settle_ends(&read.entries[i], file, i, e);
     yaml_file_free(file);
     memset(to, 0, sizeof *to);
     for (; rv == 0 && to->specs_n < read.entries_n; to->specs_n++) {
         struct fsm_channel_spec *spec = &to->specs[to->specs_n];
 
-        *spec = read.entries[to->specs_n].spec;
+        *spec = read.entries[to->specs_n];
         spec->timeout_ms = read.timeout_ms;
         spec->asks = read.asks;
     }

@@ -1,9 +1,8 @@
-/* Cluster files: an operator's declaration of one cluster.
- *
- * A file declares the intention; the manager decides whether this version can manage it (flavour). */
+/* Cluster files: an operator's declaration of one cluster. */
 #include <errno.h>
 #include <string.h>
 
+#include "config/cluster_ndb.h"
 #include "config/config.h"
 #include "config/types.h"
 #include "lib/base/text.h"
@@ -22,13 +21,10 @@ static const struct schema_type type_flavour = {
     .kind = SCHEMA_ENUM, .choices = flavours, .choices_n = ARRAY_LEN(flavours)};
 static const struct schema_type type_durability = {
     .kind = SCHEMA_ENUM, .choices = durabilities, .choices_n = ARRAY_LEN(durabilities)};
-static const struct schema_type type_role = {.kind = SCHEMA_ENUM, .choices = roles, .choices_n = ARRAY_LEN(roles)};
+static const struct schema_type type_role = {.kind = SCHEMA_ENUM, .choices = roles, .choices_n = ROLE_REPLICA};
 static const struct schema_type type_acks = {
     .kind = SCHEMA_ENUM, .expected = "a number from 1 to 7", .choices = counts, .choices_n = ARRAY_LEN(counts)};
 static const struct schema_type type_source = {.kind = SCHEMA_EITHER, .choices = sources, .choices_n = 2};
-static const struct schema_type type_probe = {.kind = SCHEMA_DURATION, .min_ms = 20, .max_ms = 60000};
-/* Not below 1 s: followers hear a heartbeat each 250 ms, and silence is judged by four of them (docs/design.md). */
-static const struct schema_type type_timeout = {.kind = SCHEMA_DURATION, .min_ms = 1000, .max_ms = 600000};
 static const struct schema_type type_write_timeout = {
     .kind = SCHEMA_DURATION, .min_ms = FSM_WRITE_TIMEOUT_MIN_MS, .max_ms = FSM_WRITE_TIMEOUT_MAX_MS};
 
@@ -42,8 +38,8 @@ static const struct schema_type type_write_timeout = {
     X("", "allow_unfenced", config_type_bool, allow_unfenced, "false")                                                \
     X("credentials", "defaults_file", config_type_path, defaults_file, NULL)                                          \
     X("credentials", "group", config_type_name, group, "regent")                                                      \
-    X("detect", "probe", type_probe, probe_ms, "500ms")                                                               \
-    X("detect", "timeout", type_timeout, timeout_ms, "1s")                                                            \
+    X("detect", "probe", config_type_probe, probe_ms, "500ms")                                                        \
+    X("detect", "timeout", config_type_timeout, timeout_ms, "1s")                                                     \
     X("detect", "write_timeout", type_write_timeout, write_timeout_ms, "30s")
 
 #define SERVER_KEYS(X)                                                                                                \
@@ -136,9 +132,9 @@ static int take_cluster(struct fsm_cluster_spec *to, struct yaml_file *file, str
     int rv;
 
     memset(to, 0, sizeof *to); /* Padding too: equal files give equal bytes. */
-    rv = schema_read(&spec_schema, file, to, e);
+    rv = config_is_ndb(file) ? config_take_ndb(to, file, e) : schema_read(&spec_schema, file, to, e);
     if (rv == 0) rv = config_check_unique(file, "servers", e);
-    if (rv == 0) rv = check_single(to, file, ROLE_MASTER, e);
+    if (rv == 0 && to->flavour != FLAVOUR_NDB) rv = check_single(to, file, ROLE_MASTER, e);
     if (rv == 0) rv = check_single(to, file, ROLE_BACKUP, e);
     if (rv == 0) rv = check_detect(to, file, e);
     if (rv == 0) rv = check_unfenced(to, file, e);
@@ -171,5 +167,6 @@ void config_print_cluster(const struct fsm_cluster_spec *from, FILE *out)
 
     shown.acks_n = fsm_acks(from->acks_n);
     shown.write_timeout_ms = fsm_write_timeout_ms(from->write_timeout_ms);
-    schema_print(&spec_schema, &shown, out);
+    if (from->flavour == FLAVOUR_NDB) config_print_ndb(from, out);
+    else schema_print(&spec_schema, &shown, out);
 }

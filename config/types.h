@@ -14,6 +14,7 @@ extern const struct schema_type config_type_path;
 extern const struct schema_type config_type_socket;
 extern const struct schema_type config_type_bool;
 extern const struct schema_type config_type_log_level;
+extern const struct schema_type config_type_probe, config_type_timeout;
 
 /* The parts of regentd.yaml that have files of their own: hooks.c and http.c. */
 struct config;

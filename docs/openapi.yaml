@@ -441,7 +441,7 @@ paths:
                 cluster: {type: string, minLength: 1, maxLength: 63, description: "the name of the cluster"}
                 server: {type: string, minLength: 1, maxLength: 63, description: "the name of the server"}
                 wait: {type: boolean, description: "false: answer with 202 once the change has begun"}
-                from: {type: string, minLength: 1, maxLength: 63, description: "the donor of the copy, instead of the one that the leader would choose"}
+                from: {type: string, minLength: 1, maxLength: 63, description: "the donor of the copy, instead of the leader's choice; for seed: the source cluster"}
                 discard: {type: boolean, description: "rejoin: undo its saved transactions although a client may have received OK for them; for a copy: delete the old data first, where both do not fit"}
                 dump: {type: boolean, description: "copy by a dump, although the files would fit"}
                 anyway: {type: boolean, description: "continue although Regent advises against it; its refusal says what that means"}

@@ -64,6 +64,8 @@ static enum fsm_code check_servers(struct fsm_apply *a, const struct fsm_cluster
 {
     unsigned masters = 0;
     unsigned backups = 0;
+    unsigned sql_n = 0;
+    struct text why = TEXT_ON(a->result->text);
 
     if (spec->servers_n < 1 || spec->servers_n > FSM_SERVERS_MAX) {
         return FSM_REFUSE(a, FSM_INVALID, "a cluster has 1 to %d servers, not %d", FSM_SERVERS_MAX, spec->servers_n);
@@ -73,7 +75,12 @@ static enum fsm_code check_servers(struct fsm_apply *a, const struct fsm_cluster
         if (code != FSM_OK) return code;
         masters += spec->servers[i].role == ROLE_MASTER;
         backups += spec->servers[i].role == ROLE_BACKUP;
+        sql_n += spec->servers[i].role == ROLE_SQL;
     }
+    if (spec->flavour == FLAVOUR_NDB && sql_n == spec->servers_n) {
+        return fsm_nodes_are_valid(&spec->nodes, &why) ? FSM_OK : FSM_INVALID;
+    }
+    if (sql_n + spec->nodes.n > 0) return FSM_REFUSE(a, FSM_INVALID, "only NDB has nodes, and it has no roles");
     if (masters != 1) return FSM_REFUSE(a, FSM_INVALID, "a cluster declares one master, not %u", masters);
     if (backups > 1) return FSM_REFUSE(a, FSM_INVALID, "a cluster declares at most one backup, not %u", backups);
     return FSM_OK;
@@ -168,6 +175,7 @@ static enum fsm_code create(struct fsm_apply *a, const struct fsm_cluster_spec *
     cluster->backup = FSM_SERVER_NONE;
     set_settings(a, cluster, spec);
     for (uint8_t i = 0; i < spec->servers_n; i++) add_server(cluster, spec, i);
+    (void)fsm_nodes_set(&cluster->nodes, &spec->nodes);
     text_addf(&text, "cluster %s is declared with %d servers", cluster->name, cluster->servers_n);
     fsm_event_add(a, &(struct fsm_note){cluster, "cluster.add", buffer, ""});
     return FSM_OK;
@@ -229,6 +237,7 @@ static enum fsm_code change(struct fsm_apply *a, const struct fsm_cluster_spec *
     code = check_change(a, cluster, spec);
     if (code != FSM_OK) return code;
     bool is_same = is_in_force(cluster, spec), has_new_roles = false;
+    if (fsm_nodes_set(&cluster->nodes, &spec->nodes)) is_same = false;
     set_settings(a, cluster, spec);
     for (uint8_t i = 0; i < spec->servers_n; i++) {
         uint8_t at = fsm_server_find(cluster, spec->servers[i].name);

@@ -25,8 +25,10 @@ static enum fsm_code check_begin(struct fsm_apply *a, const struct fsm_cluster *
     }
     if (fsm_brake_check(a, cluster) != FSM_OK || fsm_ring_check(a, cluster) != FSM_OK) return FSM_UNSAFE;
     kind = fsm_kind_find(c->kind);
-    if (kind != NULL) return kind->check(a, cluster);
-    return FSM_REFUSE(a, FSM_INVALID, "no such kind of plan");
+    if (kind == NULL) return FSM_REFUSE(a, FSM_INVALID, "no such kind of plan");
+    if (kind->is_for_ndb == (cluster->flavour == FLAVOUR_NDB)) return kind->check(a, cluster);
+    return FSM_REFUSE(a, FSM_INVALID, "a cluster of flavour %s has no plan %s", fsm_flavour_name(cluster->flavour),
+                      fsm_plan_kind_name(c->kind));
 }
 
 /* A replaced master can rejoin only by the findings of its failover, however many plans have run since. One
@@ -110,6 +112,7 @@ enum fsm_code fsm_apply_plan_begin(struct fsm_apply *a)
     FSM_TEXT_SET(plan->link.channel, c->link.channel);
     FSM_TEXT_SET(plan->link.source.cluster, c->link.source.cluster);
     plan->link.source.server_id = c->link.source.server_id;
+    plan->link.route = c->link.route;
     FSM_TEXT_SET(plan->verdict, c->verdict);
     fill_kind(plan, cluster, c);
     plan->started = a->command->time;

@@ -62,8 +62,30 @@ static enum fsm_code check_end(const struct fsm_state *state, const char *name, 
 
     if (cluster == NULL)
         return REFUSE(why, FSM_NOT_FOUND, "there is no cluster \"%s\": regent cluster add first", name);
-    if (cluster->epoch == 0) return REFUSE(why, FSM_INVALID, "%s is not enrolled yet: see regent status", name);
-    return FSM_OK;
+    if (fsm_cluster_is_managed(cluster)) return FSM_OK;
+    return REFUSE(why, FSM_INVALID, "%s is not enrolled yet: see regent status", name);
+}
+
+static enum fsm_code check_servers(const struct fsm_cluster *from, const struct fsm_cluster *to,
+                                   const struct fsm_channel_spec *s, struct text *why)
+{
+    bool is_ndb = from->flavour == FLAVOUR_NDB;
+    bool is_role = is_ndb ? text_equal(s->source, FSM_END_ANY)
+                          : text_equal(s->source, FSM_SOURCE_ACKER) || text_equal(s->source, FSM_SOURCE_MASTER);
+
+    if (s->position != (is_ndb ? POSITIONING_EPOCH : POSITIONING_GTID)) {
+        return REFUSE(why, FSM_INVALID, "clusters of flavour %s need position: %s", fsm_flavour_name(from->flavour),
+                      is_ndb ? "epoch" : "gtid");
+    }
+    if (!is_role && fsm_server_find(from, s->source) == FSM_SERVER_NONE) {
+        return REFUSE(why, FSM_NOT_FOUND, "its source \"%s\" is neither %s nor a server of %s", s->source,
+                      is_ndb ? "any" : "acker, master,", s->from);
+    }
+    if (is_ndb ? text_equal(s->sink, FSM_END_ANY) || fsm_server_find(to, s->sink) != FSM_SERVER_NONE
+               : s->sink[0] == '\0') {
+        return FSM_OK;
+    }
+    return REFUSE(why, FSM_NOT_FOUND, "its sink \"%s\" is neither any nor an SQL node of %s", s->sink, s->to);
 }
 
 static enum fsm_code check_spec(const struct fsm_state *state, const struct fsm_channel_spec *s, struct text *why)
@@ -73,21 +95,14 @@ static enum fsm_code check_spec(const struct fsm_state *state, const struct fsm_
     if (code == FSM_OK) code = check_end(state, s->to, why);
     if (code != FSM_OK) return code;
     const struct fsm_cluster *from = fsm_cluster_find(state, s->from), *to = fsm_cluster_find(state, s->to);
-    bool is_role = text_equal(s->source, FSM_SOURCE_ACKER) || text_equal(s->source, FSM_SOURCE_MASTER);
     if (!fsm_channel_name_is_valid(s->name)) return REFUSE(why, FSM_INVALID, "that is no name for a channel");
     if (from == to) return REFUSE(why, FSM_INVALID, "it leads from %s to itself", s->from);
     if (from->flavour != to->flavour) {
         return REFUSE(why, FSM_INVALID, "%s is %s and %s is %s: their GTIDs do not fit together", s->from,
                       fsm_flavour_name(from->flavour), s->to, fsm_flavour_name(to->flavour));
     }
-    if (s->position != POSITIONING_GTID) {
-        return REFUSE(why, FSM_INVALID, "position %s is not supported by this version; gtid is",
-                      fsm_positioning_name(s->position));
-    }
-    if (!is_role && fsm_server_find(from, s->source) == FSM_SERVER_NONE) {
-        return REFUSE(why, FSM_NOT_FOUND, "its source \"%s\" is neither acker, master, nor a server of %s", s->source,
-                      s->from);
-    }
+    code = check_servers(from, to, s, why);
+    if (code != FSM_OK) return code;
     if (s->timeout_ms >= FSM_LOST_MIN_MS && s->timeout_ms <= FSM_LOST_MAX_MS) return FSM_OK;
     return REFUSE(why, FSM_INVALID, "cluster_timeout is out of its range");
 }
@@ -173,7 +188,10 @@ static bool declare(struct fsm_apply *a, const struct fsm_channel_spec *s)
 
     if (channel == NULL) channel = &to->channels[to->channels_n++];
     struct fsm_channel_spec *kept = &channel->spec;
-    if (text_equal(kept->source, s->source) && kept->timeout_ms == s->timeout_ms && kept->asks == s->asks) return false;
+    bool has_same_ends = text_equal(kept->source, s->source) && text_equal(kept->sink, s->sink);
+    if (has_same_ends && kept->timeout_ms == s->timeout_ms && kept->asks == s->asks) return false;
+    if (!has_same_ends) channel->route.ids_mark = 0; /* A channel of NDB moves only when it is set up again. */
+    FSM_TEXT_SET(kept->sink, s->sink);
     FSM_TEXT_SET(kept->name, s->name);
     FSM_TEXT_SET(kept->from, s->from);
     FSM_TEXT_SET(kept->to, s->to);
@@ -223,6 +241,16 @@ void fsm_channel_delete(struct fsm_apply *a, struct fsm_cluster *to, struct fsm_
     memset(last, 0, sizeof(*last));
 }
 
+void fsm_channel_cut(struct fsm_channel *channel)
+{
+    struct fsm_route *route = &channel->route;
+
+    memset(&channel->source, 0, sizeof(channel->source));
+    channel->linked_s = 0;
+    route->sink_id = route->ids_mark = 0;
+    route->carries = route->fetches = route->due = route->until = 0;
+}
+
 enum fsm_code fsm_channels_check_removal(struct fsm_apply *a, const struct fsm_cluster *cluster)
 {
     const struct fsm_channel *channel = find_any(a->state, cluster);
@@ -235,9 +263,11 @@ enum fsm_code fsm_channels_check_removal(struct fsm_apply *a, const struct fsm_c
 const char *fsm_channels_invariant(const struct fsm_state *state, const struct fsm_cluster *cluster)
 {
     bool is_plain = cluster->channels_n == 0 && cluster->ring.absence == fsm_absence_none;
+    uint64_t carried = 0;
 
     HOLDS(cluster->channels_n <= FSM_CHANNELS_MAX, "the list of channels has its size");
-    HOLDS(is_plain || (state->version >= 2 && cluster->epoch != 0), "only an enrolled cluster is part of a ring");
+    HOLDS(is_plain || (state->version >= 2 && fsm_cluster_is_managed(cluster)),
+          "only an enrolled cluster is part of a ring");
     for (const struct fsm_channel *ch = cluster->channels; ch < cluster->channels + cluster->channels_n; ch++) {
         const struct fsm_cluster *from = fsm_cluster_find(state, ch->spec.from);
         const struct fsm_cluster *source = fsm_cluster_find(state, ch->source.cluster);
@@ -245,9 +275,13 @@ const char *fsm_channels_invariant(const struct fsm_state *state, const struct f
         HOLDS(fsm_channel_name_is_valid(ch->spec.name), "a channel has a name");
         HOLDS(fsm_channel_find(state, ch->spec.name, NULL) == ch, "names of channels are unique");
         HOLDS(text_equal(ch->spec.to, cluster->name), "a channel is kept in the cluster that it leads to");
-        HOLDS(from != NULL && from != cluster && from->epoch != 0, "a channel comes from another enrolled cluster");
-        HOLDS(ch->source.server_id == 0 ? ch->source.cluster[0] == '\0' : source != NULL && source->epoch != 0,
+        HOLDS(from != NULL && from != cluster && fsm_cluster_is_managed(from),
+              "a channel comes from another enrolled cluster");
+        HOLDS(ch->source.server_id == 0 ? ch->source.cluster[0] == '\0'
+                                        : source != NULL && fsm_cluster_is_managed(source),
               "the source of a channel is none, or of an enrolled cluster");
+        HOLDS((ch->route.carries & carried) == 0, "the updates of a cluster arrive on one channel (N1)");
+        carried |= ch->route.carries;
     }
     return NULL;
 }

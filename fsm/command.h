@@ -8,6 +8,7 @@
 #define REGENT_FSM_COMMAND_H
 
 #include "fsm/state.h"
+#include "lib/base/text.h"
 
 /* Result codes. A refusal changes only the dedup window. */
 #define FSM_CODES(X)                                                                                                  \
@@ -84,7 +85,11 @@ struct fsm_cluster_spec { /* The content of a cluster file. */
         char address[FSM_ADDRESS_SIZE];
         enum fsm_role role;
     } servers[FSM_SERVERS_MAX];
+    struct fsm_nodes nodes;
 };
+
+/* False: 'why' names the node and its problem. */
+bool fsm_nodes_are_valid(const struct fsm_nodes *nodes, struct text *why);
 
 /* Why the cluster cannot have its 'acks_n': a static text that completes "expected ...", or NULL. */
 const char *fsm_spec_acks_problem(const struct fsm_cluster_spec *spec);
@@ -199,7 +204,7 @@ struct fsm_cmd_plan_begin {
     bool accept_loss;
     bool by_operator;
     uint32_t kill_after_s; /* SWITCHOVER. Since version 2. */
-    struct fsm_link link;  /* LINK. Since version 2. */
+    struct fsm_link link;  /* LINK, ROUTE. Since version 2. */
     char verdict[FSM_NAME_SIZE];
     char evidence[FSM_EVIDENCE_SIZE];
 };
@@ -228,6 +233,7 @@ struct fsm_cmd_plan_step {
                                             plan->acker it is not lossless. OPEN back to ESTABLISH: of the new
                                             acker. 0: not known. */
     uint64_t no_tx;                      /* End of VERIFY, of ESTABLISH: the master's counter. */
+    struct fsm_route route;              /* ROUTE. End of REVOKE: has, has_at. Of REPOINT: until. Since version 2. */
     fsm_set set_aside; /* Servers that the step leaves behind: they become QUARANTINED with 'reason'. */
     char reason[FSM_TEXT_SIZE];
     char evidence[FSM_EVIDENCE_SIZE];

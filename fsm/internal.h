@@ -127,6 +127,8 @@ enum fsm_code fsm_ring_check(struct fsm_apply *a, const struct fsm_cluster *clus
 enum fsm_code fsm_channels_check_removal(struct fsm_apply *a, const struct fsm_cluster *cluster);
 enum fsm_code fsm_channel_remove(struct fsm_apply *a, const char *name);
 void fsm_channel_delete(struct fsm_apply *a, struct fsm_cluster *to, struct fsm_channel *channel);
+/* Leaves it without source and sink. */
+void fsm_channel_cut(struct fsm_channel *channel);
 void fsm_ring_set(struct fsm_apply *a, struct fsm_cluster *cluster, enum fsm_absence absence, const char *evidence);
 const char *fsm_channels_invariant(const struct fsm_state *state, const struct fsm_cluster *cluster);
 
@@ -142,6 +144,8 @@ void fsm_strays_list(struct fsm_cluster *cluster, const struct fsm_plan *plan);
 bool fsm_name_is_valid(const char *name);
 /* host:port */
 bool fsm_address_is_valid(const char *address);
+/* Returns whether they have changed. */
+bool fsm_nodes_set(struct fsm_nodes *to, const struct fsm_nodes *from);
 /* Checks the invariants of members and tokens: returns NULL, or the broken rule. */
 const char *fsm_members_invariant(const struct fsm_state *state);
 

@@ -132,6 +132,7 @@ static const char *check_cluster(const struct fsm_state *state, const struct fsm
           "a cluster has flavour and durability");
     HOLDS(cluster->servers_n >= 1 && cluster->servers_n <= FSM_SERVERS_MAX, "a cluster has servers");
     HOLDS(cluster->acks_n <= FSM_ACKS_MAX, "the declared k is within its limit");
+    HOLDS(cluster->nodes.n <= FSM_NODES_MAX, "the list of nodes has its size");
     HOLDS(cluster->version <= state->index, "a declaration is not newer than the state");
     HOLDS(cluster->epoch <= cluster->epoch_used, "epochs are given in order");
     HOLDS(cluster->window.phase == fsm_window_phase_none || (cluster->window.phase == WINDOW_ON && cluster->paused),

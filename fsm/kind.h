@@ -43,6 +43,7 @@ struct fsm_kind_step {
 
 struct fsm_kind {
     uint32_t version; /* The first format version that has it. */
+    bool is_for_ndb;  /* NDB clusters have these kinds, and no others. */
     uint8_t locks;    /* enum fsm_lock */
     uint8_t servers;  /* enum fsm_plan_server: those that it has, out of the command that begins it. */
     bool has_epoch;   /* It begins a reign, and so takes an epoch of its own. */
@@ -87,14 +88,17 @@ bool fsm_plan_holds_reigns(const struct fsm_plan *plan);
 bool fsm_plan_switches_back(const struct fsm_plan *plan);
 /* The verdict of a plan REOPEN that only attaches the ackers of a cluster that is catching up with its ring. */
 #define FSM_STAYS_CLOSED "stays-closed"
-/* The verdict of a plan LINK that drops the link of a channel, and deletes the channel. */
+/* The verdict of a plan LINK or ROUTE that drops the link of a channel, and deletes the channel. */
 #define FSM_CHANNEL_REMOVED "channel-removed"
+/* The verdict of a plan ROUTE that cuts a channel which has fetched what was due of a lost cluster. */
+#define FSM_CAUGHT_UP "caught-up"
 /* A switchover between its freeze and the opening of the new master. */
 bool fsm_plan_holds_writes(const struct fsm_plan *plan);
 /* The row of 'step', or NULL: the kind has no such step (DONE has no row). */
 const struct fsm_kind_step *fsm_kind_step(const struct fsm_kind *kind, enum fsm_step step);
 
 extern const struct fsm_kind fsm_kind_reopen, fsm_kind_adopt, fsm_kind_count, fsm_kind_link, fsm_kind_discard;
+extern const struct fsm_kind fsm_kind_enlist, fsm_kind_route;
 extern const struct fsm_kind fsm_kind_enrol, fsm_kind_failover, fsm_kind_close, fsm_kind_follow, fsm_kind_degrade,
     fsm_kind_protect, fsm_kind_admit, fsm_kind_rejoin, fsm_kind_tune;
 extern const struct fsm_kind fsm_kind_attach, fsm_kind_detach, fsm_kind_account, fsm_kind_shape, fsm_kind_switchover;

@@ -2,8 +2,6 @@
  *
  * REVOKE stops its receiver on the master; its end records what was received, and commits the next source. REPOINT sets
  * the link up there. Without a channel the plan drops the links of a server that is not the master. */
-#include <string.h>
-
 #include "fsm/channel.h"
 #include "fsm/kind_parts.h"
 
@@ -79,8 +77,7 @@ static void enact_revoke(const struct fsm_step_context *s)
         return;
     }
     FSM_TEXT_SET(channel->received, s->c->target);
-    memset(&channel->source, 0, sizeof(channel->source));
-    channel->linked_s = 0;
+    fsm_channel_cut(channel);
     if (s->c->next != STEP_REPOINT) return;
     channel->epoch++;
     FSM_TEXT_SET(channel->source.cluster, s->plan->link.source.cluster);

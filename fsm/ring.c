@@ -22,8 +22,8 @@ void fsm_ring_set(struct fsm_apply *a, struct fsm_cluster *cluster, enum fsm_abs
     cluster->ring.is_undoing = false;
     if (absence == fsm_absence_none) memset(&cluster->ring, 0, sizeof(cluster->ring));
     for (uint8_t i = 0; absence == ABSENCE_LOST && i < cluster->channels_n; i++) {
-        memset(&cluster->channels[i].source, 0, sizeof(cluster->channels[i].source));
-        cluster->channels[i].linked_s = 0;
+        fsm_channel_cut(&cluster->channels[i]);
+        cluster->channels[i].route.has = cluster->channels[i].route.has_at = 0; /* NDB may return without them. */
     }
     text_addf(&text, "%s %s", cluster->name, notes[absence].text);
     fsm_event_add(a, &(struct fsm_note){cluster, notes[absence].kind, buffer, evidence});
@@ -55,7 +55,7 @@ static enum fsm_code move(struct fsm_apply *a, struct fsm_cluster *cluster)
         return FSM_REFUSE(a, FSM_BUSY, "plan %llu runs on %s", (unsigned long long)cluster->plan, cluster->name);
     }
     if (!stays_lost) fsm_ring_set(a, cluster, c->absence, c->evidence);
-    if (c->was == ABSENCE_LOST) FSM_TEXT_SET(cluster->ring.due, c->due);
+    if (c->was == ABSENCE_LOST || c->due[0] != '\0') FSM_TEXT_SET(cluster->ring.due, c->due);
     if (c->absence != ABSENCE_LOST) return FSM_OK;
     cluster->ring.may_drop = c->may_drop;
     cluster->ring.may_mix = c->may_mix;

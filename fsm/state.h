@@ -38,6 +38,8 @@ enum {
     FSM_PIECE_SIZE = 128,         /* Of a field with a piece as base64, or with its name (lib/longtext.h). */
     FSM_CHANNELS_MAX = 4,         /* Channels from other clusters into one cluster. */
     FSM_UUID_SIZE = 37,
+    FSM_NODES_MAX = 64,           /* Data and management nodes of one NDB cluster. */
+    FSM_NODE_ID_MAX = 255,
 };
 
 /* Tokens of generation g are below (g + 1) times this: fsm_token_at(). */
@@ -51,7 +53,9 @@ enum {
 /* Each enum comes from one list, so that name, text and parse agree. NONE is 0 and never valid in state. */
 #define FSM_FLAVOURS(X) X(MARIADB, mariadb) X(MYSQL, mysql) X(NDB, ndb)
 #define FSM_DURABILITIES(X) X(LOSSLESS, lossless) X(PREFER_LOSSLESS, prefer-lossless) X(ASYNC, async)
-#define FSM_ROLES(X) X(MASTER, master) X(BACKUP, backup) X(REPLICA, replica)
+/* SQL: every server of an NDB cluster. Since version 2. */
+#define FSM_ROLES(X) X(MASTER, master) X(BACKUP, backup) X(REPLICA, replica) X(SQL, sql)
+#define FSM_NODE_ROLES(X) X(DATA, data) X(MANAGEMENT, management)
 
 /* NEW: declared, not yet enrolled, never written to. MEMBER: enrolled and trusted. QUARANTINED: never chosen; its
  * receiver is stopped when it is an acker of a listed reign (A8), it is closed when it is open, else it is not touched;
@@ -66,12 +70,13 @@ enum {
  * TUNE: correct a setting of a member. REOPEN: open a restarted master in its epoch.
  * SWITCHOVER: a working master hands over. ADOPT: a server that was promoted by hand becomes master.
  * COUNT: change how many acknowledgements a commit waits for. LINK: give a channel between clusters another source.
- * DISCARD: undo what a lost cluster had not sent. */
+ * DISCARD: undo what a lost cluster had not sent. NDB clusters have only the last two kinds. ENLIST: an SQL node
+ * becomes a member, or writes a pulse. ROUTE: as LINK. */
 #define FSM_PLAN_KINDS(X)                                                                                             \
     X(ENROL, enrol) X(FAILOVER, failover) X(CLOSE, close) X(FOLLOW, follow) X(DEGRADE, degrade) X(PROTECT, protect) \
     X(ADMIT, admit) X(REJOIN, rejoin) X(ATTACH, attach) X(DETACH, detach) X(ACCOUNT, account) X(SHAPE, shape)         \
     X(TUNE, tune) X(REOPEN, reopen) X(SWITCHOVER, switchover) X(ADOPT, adopt) X(COUNT, count) X(LINK, link)           \
-    X(DISCARD, discard)
+    X(DISCARD, discard) X(ENLIST, enlist) X(ROUTE, route)
 
 /* Steps of all kinds of plan, in the order in which a plan walks through those that it has.
  * ENROL: PREPARE, VERIFY, DONE.  FAILOVER: REVOKE, APPLY, [CATCH_UP], PROMOTE, ESTABLISH, OPEN, REPOINT, DONE.
@@ -79,7 +84,8 @@ enum {
  * REJOIN: PREPARE, [APPLY], REPOINT, DONE.  ADOPT: REVOKE, REPOINT, DONE.  COUNT: ESTABLISH, DONE.
  * ATTACH: PREPARE, ESTABLISH, DONE.  DETACH: REVOKE, CATCH_UP, DONE.  ACCOUNT: PREPARE, REPOINT, DONE.
  * SHAPE: REVOKE, REPOINT, DONE.  TUNE: PREPARE, DONE.  REOPEN: REVOKE, PROMOTE, ESTABLISH, OPEN, DONE.
- * LINK: REVOKE, [REPOINT], DONE.  DISCARD: SHUT, [PREPARE, CATCH_UP], APPLY, REPOINT, DONE.
+ * LINK, ROUTE: REVOKE, [REPOINT], DONE.  DISCARD: SHUT, [PREPARE, CATCH_UP], APPLY, REPOINT, DONE.
+ * ENLIST: PREPARE, DONE.
  * SWITCHOVER, in an order of its own: VERIFY, PREPARE, FREEZE, PROMOTE, then OPEN, REPOINT, DONE, or UNDO. */
 #define FSM_STEPS(X)                                                                                                   \
     X(PREPARE, prepare)     /* install regent's schema, give each server its identity */                             \
@@ -108,7 +114,7 @@ enum {
  * GONE: the intended role while it is being removed; then the row is deleted, and its id is never used again. */
 #define FSM_MEMBER_ROLES(X) X(JOINING, joining) X(STANDBY, standby) X(VOTER, voter) X(GONE, gone)
 
-/* How a channel between clusters finds its place in a source. EPOCH is NDB's way, and is refused. */
+/* How a channel between clusters finds its place in a source. EPOCH is NDB's way. */
 #define FSM_POSITIONINGS(X) X(GTID, gtid) X(EPOCH, epoch)
 
 /* The stages of a cluster that is out of its ring, in their order; none: it takes part. LOST: its readers have other
@@ -122,6 +128,7 @@ enum {
 #define FSM_ENUM_ITEM_fsm_flavour(id, text) FLAVOUR_##id,
 #define FSM_ENUM_ITEM_fsm_durability(id, text) DURABILITY_##id,
 #define FSM_ENUM_ITEM_fsm_role(id, text) ROLE_##id,
+#define FSM_ENUM_ITEM_fsm_node_role(id, text) NODE_##id,
 #define FSM_ENUM_ITEM_fsm_server_state(id, text) SERVER_##id,
 #define FSM_ENUM_ITEM_fsm_plan_kind(id, text) PLAN_##id,
 #define FSM_ENUM_ITEM_fsm_step(id, text) STEP_##id,
@@ -134,6 +141,7 @@ enum {
 FSM_ENUM(fsm_flavour, FSM_FLAVOURS);
 FSM_ENUM(fsm_durability, FSM_DURABILITIES);
 FSM_ENUM(fsm_role, FSM_ROLES);
+FSM_ENUM(fsm_node_role, FSM_NODE_ROLES);
 FSM_ENUM(fsm_server_state, FSM_SERVER_STATES);
 FSM_ENUM(fsm_plan_kind, FSM_PLAN_KINDS);
 FSM_ENUM(fsm_step, FSM_STEPS);
@@ -147,6 +155,7 @@ FSM_ENUM(fsm_absence, FSM_ABSENCES);
 const char *fsm_flavour_name(enum fsm_flavour v);
 const char *fsm_durability_name(enum fsm_durability v);
 const char *fsm_role_name(enum fsm_role v);
+const char *fsm_node_role_name(enum fsm_node_role v);
 const char *fsm_server_state_name(enum fsm_server_state v);
 const char *fsm_plan_kind_name(enum fsm_plan_kind v);
 const char *fsm_step_name(enum fsm_step v);
@@ -159,6 +168,7 @@ const char *fsm_absence_name(enum fsm_absence v);
 enum fsm_flavour fsm_flavour_parse(const char *name);
 enum fsm_durability fsm_durability_parse(const char *name);
 enum fsm_role fsm_role_parse(const char *name);
+enum fsm_node_role fsm_node_role_parse(const char *name);
 
 /* Set of servers of one cluster: bit i is servers[i]. */
 typedef uint32_t fsm_set;
@@ -316,12 +326,24 @@ struct fsm_finding {
     char executed[FSM_GTID_SIZE];
 };
 
+/* The nodes of an NDB cluster beside its SQL nodes. Regent only watches them. Since version 2. */
+struct fsm_nodes {
+    uint8_t n;
+    struct fsm_node {
+        char name[FSM_NAME_SIZE];
+        char address[FSM_ADDRESS_SIZE]; /* Of a management node. */
+        enum fsm_node_role role;
+        uint32_t id; /* NodeId */
+    } list[FSM_NODES_MAX];
+};
+
 /* A channel between two clusters, as its file declares it. Since version 2, as all about channels. */
 struct fsm_channel_spec {
     char name[FSM_NAME_SIZE];
     char from[FSM_NAME_SIZE], to[FSM_NAME_SIZE];
     enum fsm_positioning position;
-    char source[FSM_NAME_SIZE]; /* "acker", "master", or a server of 'from'. */
+    char source[FSM_NAME_SIZE]; /* "acker", "master", or a server of 'from'. NDB: "any", or the preferred one. */
+    char sink[FSM_NAME_SIZE];   /* NDB: "any", or the preferred server of 'to'. Empty: the master. */
     uint32_t timeout_ms;        /* 'from' is lost after so long. */
     bool asks;                  /* Only an operator declares 'from' lost. */
 };
@@ -330,6 +352,20 @@ struct fsm_channel_spec {
 struct fsm_source {
     char cluster[FSM_NAME_SIZE]; /* The declared one; another one while that is out of the ring. */
     uint32_t server_id;
+};
+
+/* What only a channel between NDB clusters has. Sets of clusters have a bit for each place in the state. Epochs are
+ * NDB's, and each cluster counts its own. A plan has the route that it aims at, and a step what it has found. */
+struct fsm_route {
+    uint32_t sink_id;  /* The SQL node that receives; 0: the channel is cut. */
+    uint32_t ids_mark; /* A hash of the ring's server ids, from which its ignore list was made. */
+    uint64_t carries;  /* The clusters whose updates it lets through (N1). */
+    uint64_t fetches;  /* The lost cluster that it catches up with, */
+    uint64_t due;      /* up to this epoch of that cluster, */
+    uint64_t until;    /* which this epoch of the source has. */
+    uint64_t carried, carried_from; /* 'carries' and the source cluster when it was last set up; 0: it never was. */
+    uint64_t has;    /* While spec.from is out of the ring: the last of its epochs that this cluster has (N2). */
+    uint64_t has_at; /* An epoch of this cluster by which all of them were applied; 0: 'has' is not known. */
 };
 
 /* A channel, kept in the cluster that it leads to. Its source is committed before a receiver points there, and is
@@ -341,6 +377,7 @@ struct fsm_channel {
     struct fsm_source source;
     uint64_t linked_s;            /* The incarnation of the master on which it was set up; 0: that is not done. */
     char received[FSM_GTID_SIZE]; /* All that the master had, relay log included, when the channel was last cut. */
+    struct fsm_route route;
 };
 
 /* A cluster's part in its ring; all zero: it takes part. */
@@ -353,10 +390,11 @@ struct fsm_ring {
     char due[FSM_GTID_SIZE]; /* What the other clusters had written when its return began. */
 };
 
-/* The work of a plan LINK. */
+/* The work of a plan LINK or ROUTE. */
 struct fsm_link {
     char channel[FSM_NAME_SIZE]; /* Empty: the links of a server that is not the master are dropped. */
     struct fsm_source source;    /* The one to come. */
+    struct fsm_route route;      /* ROUTE. Its 'has' is the sink's epoch of that source when the plan began. */
 };
 
 struct fsm_plan {
@@ -372,7 +410,7 @@ struct fsm_plan {
     fsm_set partners; /* Further ackers of the reign to come, where k is above 1. Since version 2. */
     uint8_t k;        /* COUNT: the k to come. ENROL: that of the master, if above 1. Since version 2. */
     uint8_t holder; /* Server to catch up from; FSM_SERVER_NONE if none. */
-    struct fsm_link link; /* LINK. Since version 2. */
+    struct fsm_link link; /* LINK, ROUTE. Since version 2. */
     uint64_t epoch; /* Of the reign to come (FAILOVER, ENROL); of the current one (CLOSE, FOLLOW). */
     enum fsm_fence fence;
     bool accept_loss;   /* By an operator's request: promotion without proof is allowed and reported. */
@@ -417,6 +455,7 @@ struct fsm_cluster {
     bool untested_version; /* Servers may have a version that Regent was never run with. Since version 2. */
     uint8_t servers_n;
     struct fsm_server servers[FSM_SERVERS_MAX];
+    struct fsm_nodes nodes;
     uint8_t master; /* Index; FSM_SERVER_NONE before enrolment. */
     uint8_t backup; /* Promoted first; FSM_SERVER_NONE if there is none. */
     uint64_t epoch; /* Of the current reign; 0 before enrolment. Never falls. */
@@ -431,6 +470,12 @@ struct fsm_cluster {
     uint64_t plan; /* Token of the running plan, or 0. */
     uint64_t version; /* Raft index of the last change of the declaration. */
 };
+
+/* An NDB cluster has no master and no epoch: its SQL nodes become members one by one. */
+static inline bool fsm_cluster_is_managed(const struct fsm_cluster *cluster)
+{
+    return cluster->epoch != 0 || cluster->flavour == FLAVOUR_NDB;
+}
 
 /* The declared k. The default is stored as 0, which version 1 can hold. */
 static inline uint8_t fsm_acks(uint32_t stored_n)
@@ -462,7 +507,7 @@ static inline bool fsm_awaits_confirmation(const struct fsm_cluster *cluster)
  * has to confirm that its unit ends it by SIGKILL, and does not start it again. */
 static inline bool fsm_fences_by_acks(const struct fsm_cluster *cluster, uint8_t server)
 {
-    return cluster->flavour == FLAVOUR_MARIADB || cluster->servers[server].ends_by_kill;
+    return cluster->flavour != FLAVOUR_MYSQL || cluster->servers[server].ends_by_kill;
 }
 
 /* True when a failover or a switchover began and did not finish: it may have left the master closed. */

@@ -42,6 +42,14 @@ static void note_name(void *needed, const char *field)
     if (fsm_position_is_name(field)) *(uint32_t *)needed = FSM_VERSION_LONG_TEXTS;
 }
 
+static bool has_ndb_parts(const struct fsm_cluster_spec *spec)
+{
+    for (uint8_t i = 0; i < spec->servers_n && i < FSM_SERVERS_MAX; i++) {
+        if (spec->servers[i].role == ROLE_SQL) return true;
+    }
+    return spec->nodes.n != 0;
+}
+
 /* The version that has added the plan, or a field, of a command whose kind is older. */
 static uint32_t content_needs(const struct fsm_command *command)
 {
@@ -55,6 +63,8 @@ static uint32_t content_needs(const struct fsm_command *command)
     if (command->kind == CMD_PLAN_BEGIN && (command->u.plan_begin.partners | command->u.plan_begin.k) != 0) return 2;
     if (command->kind == CMD_PLAN_STEP && command->u.plan_step.partners != 0) return 2;
     if (command->kind == CMD_CLUSTER_SET && command->u.cluster_set.spec.flavour == FLAVOUR_MYSQL) return 2;
+    if (command->kind == CMD_CLUSTER_SET && has_ndb_parts(&command->u.cluster_set.spec)) return 2;
+    if (command->kind == CMD_PLAN_STEP && fsm_route_is_set(&command->u.plan_step.route)) return 2;
     if (command->kind == CMD_PLAN_STEP && command->u.plan_step.boots_open != 0) return 2;
     if (command->kind == CMD_PLAN_BEGIN && command->u.plan_begin.removals != 0) return 2;
     if (command->kind == CMD_PLAN_BEGIN && command->u.plan_begin.kill_after_s != 0) return 2;

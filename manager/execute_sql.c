@@ -16,6 +16,8 @@ struct sql_party {
     struct verb_run *run; /* NULL: no verb runs. */
     enum port_session session;
     bool waiting;      /* A statement is outstanding. */
+    bool at_source;    /* The last one went to this server of another cluster: */
+    uint8_t source_cluster, source_server;
     bool send;         /* run->sql is to be sent in this round. */
     bool send_aside;   /* The same, in the second session. */
     bool aside_open;   /* This run has used the second session, which is dropped when the run ends. */
@@ -69,7 +71,9 @@ static void drop_aside(struct sql_party *s)
 /* Drops the session, and the answer to an outstanding statement. */
 static void drop_session(struct sql_party *s)
 {
+    const struct ports *p = s->task->ports;
     s->cancelled = s->waiting;
+    if (s->waiting && s->at_source) p->servers.drop(p->ctx, s->source_cluster, s->source_server, PORT_REIGN);
     if (s->session == PORT_CONTROL) s->lock_token = 0;
     drop(s, s->session);
 }
@@ -139,7 +143,7 @@ static void advance(struct sql_party *s, const struct db_result *result)
     s->run->left_ms = left > 0 ? (uint32_t)left : 0;
     enum verb_next next = verb_next(s->run, result);
     if (s->session == PORT_CONTROL) s->lock_token = s->run->locked ? s->task->verb.token : 0;
-    s->send = next == VERB_SEND;
+    s->send = next == VERB_SEND || next == VERB_SEND_TO_SOURCE;
     s->send_aside = next == VERB_SEND_SECOND_SESSION;
     if (next == VERB_END) {
         MUST(s->run->outcome.state != VERB_STATE_RUNNING && s->run->outcome.state != VERB_STATE_IDLE);
@@ -159,7 +163,8 @@ static void sql_begin(void *self)
     MUST(s->run);
     s->session = verb->kind == VERB_REIGN_ROW ? PORT_REIGN : PORT_CONTROL;
     s->sent_n = 0;
-    uint8_t source_cluster = verb->kind == VERB_LINK ? verb->source_cluster : s->task->cluster;
+    bool is_link = verb->kind == VERB_LINK || verb->kind == VERB_ROUTE;
+    uint8_t source_cluster = is_link ? verb->source_cluster : s->task->cluster;
     if (!p->servers.replication_account(p->ctx, source_cluster, &user, &password)) {
         fail(s, VERB_STATE_FAILED, "this manager cannot read the replication account from the option file: see its "
              "log");
@@ -215,8 +220,14 @@ static void send_statement(struct sql_party *s, struct mono now)
     char error[VIEW_ERROR_SIZE] = "";
     struct port_request request = {task->cluster, task->server, s->session, s->run->sql, (uint32_t)left, answered, s,
                                    error};
+    s->at_source = s->run->asks_source;
+    if (s->at_source) {
+        request.cluster = s->source_cluster = task->verb.source_cluster;
+        request.server = s->source_server = task->verb.route.source_server;
+        request.session = PORT_REIGN; /* An SQL node has no other use for it. */
+    }
     int rc = task->ports->servers.query(task->ports->ctx, &request);
-    if (rc == -EBUSY) { /* A dropped session has not ended yet. */
+    if (rc == -EBUSY) { /* A dropped session has not ended yet, or another sink asks that source. */
         MARK(verb_session_busy);
         s->send = true;
         s->wake_at = mono_add_ms(now, 5);

@@ -135,6 +135,7 @@ static int64_t note_hung(struct observe_server *s, const struct view_facts *was,
 /* True when a decision may depend on the difference between two probes. */
 static bool facts_differ(const struct view_facts *a, const struct view_facts *b)
 {
+    if (a->ndb.has_epoch_in_file != b->ndb.has_epoch_in_file) return true;
     if (a->set != b->set || a->read_only != b->read_only || a->source_clients != b->source_clients) return true;
     if (a->source_on != b->source_on || a->replica_on != b->replica_on || a->channels_n != b->channels_n) return true;
     if (a->token != b->token || a->started_s != b->started_s || a->wait_sessions != b->wait_sessions) return true;
@@ -270,8 +271,8 @@ static int64_t pause_ms(const struct observe_server *s, enum view_outcome outcom
     const struct observe *o = s->owner;
     const struct fsm_cluster *declared = &o->ports->consensus.state(o->ports->ctx)->clusters[s->cluster];
     int64_t ms = observe_period_ms(o->clusters[s->cluster], s->ended_at);
-    bool is_costly = declared->flavour == FLAVOUR_MYSQL && outcome == VIEW_OK && declared->plan != 0;
-    return is_costly && ms < OBSERVE_IN_PLAN_MS ? OBSERVE_IN_PLAN_MS : ms;
+    bool is_costly = declared->flavour == FLAVOUR_NDB || (declared->flavour == FLAVOUR_MYSQL && declared->plan != 0);
+    return is_costly && outcome == VIEW_OK && ms < OBSERVE_IN_PLAN_MS ? OBSERVE_IN_PLAN_MS : ms;
 }
 
 static void probe_answered(void *arg, const struct db_result *result)

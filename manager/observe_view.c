@@ -214,7 +214,7 @@ void observe_set_outside(const struct observe *o, const struct observe_cluster *
                          struct view_facts *facts)
 {
     const struct fsm_cluster *declared = &o->ports->consensus.state(o->ports->ctx)->clusters[cl->cluster];
-    if (declared->used && declared->version == cl->version) {
+    if (declared->used && declared->version == cl->version && cl->flavour != FLAVOUR_NDB) {
         outside_set_apart(declared, &cl->view.managers[m], server, facts);
     }
 }

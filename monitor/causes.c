@@ -35,7 +35,7 @@ static void find_lag(struct search *s, const struct report_cluster *c, uint8_t s
 {
     const struct view_facts *f = report_facts(c->view, server);
     const char *name = c->cluster->servers[server].name;
-    if (server == c->cluster->master || f == NULL || f->channels_n == 0) return;
+    if (server == c->cluster->master || f == NULL || f->channels_n == 0 || c->cluster->flavour == FLAVOUR_NDB) return;
     int64_t lag_ms = f->channels[0].lag_ms - (int64_t)f->channels[0].delay_s * 1000;
     if (lag_ms <= s->causes->lag_ms) return;
     found(s, ALARM_LAG, name, "%s is %lld s behind: its readers get old data, and a failover to it would take long. "
@@ -64,7 +64,7 @@ static void find_channels(struct search *s, const struct report_cluster *c)
             found(s, ALARM_CHANNEL, name, "channel %s: %s: %s", name, r.state, r.problem);
         } else if (r.lag_ms > s->causes->lag_ms) {
             found(s, ALARM_CHANNEL, name, "channel %s is %lld s behind: %s has old data of other clusters. SHOW "
-                  "PROCESSLIST on its master shows what the applier does", name, (long long)r.lag_ms / 1000,
+                  "PROCESSLIST on its sink shows what the applier does", name, (long long)r.lag_ms / 1000,
                   s->cluster);
         }
     }
@@ -86,6 +86,17 @@ static bool find_servers(struct search *s, const struct report_cluster *c)
         else found(s, ALARM_SERVER, server->name, "%s: %s: %s", server->name, health, buffer);
     }
     return has_work;
+}
+
+static void find_nodes(struct search *s, const struct report_cluster *c)
+{
+    for (uint8_t i = 0; i < c->cluster->nodes.n; i++) {
+        const struct fsm_node *node = &c->cluster->nodes.list[i];
+        char buffer[REPORT_TEXT_SIZE];
+        struct text why = TEXT_ON(buffer);
+        if (!text_equal(report_node_health(c, node, &why), "down")) continue;
+        found(s, ALARM_SERVER, node->name, "%s: down: %s", node->name, buffer);
+    }
 }
 
 static void find_risk(struct search *s, const struct report_cluster *c)
@@ -136,7 +147,7 @@ bool causes_of_cluster(const struct causes *causes, const struct report_cluster 
     struct text why = TEXT_ON(buffer);
     if (!causes_are_judged(c)) return false;
     enum report_state state = report_cluster_state(c, &why);
-    if (c->cluster->epoch == 0) {
+    if (!fsm_cluster_is_managed(c->cluster)) {
         found(&s, ALARM_DEGRADED, "", "%s", buffer);
         return true;
     }
@@ -150,6 +161,7 @@ bool causes_of_cluster(const struct causes *causes, const struct report_cluster 
     }
     find_failed_hook(&s, c);
     find_channels(&s, c);
+    find_nodes(&s, c);
     if (find_servers(&s, c)) return true;
     find_risk(&s, c);
     if (s.found_n == 0 && state != REPORT_OK) found(&s, ALARM_DEGRADED, "", "%s", buffer);

@@ -175,7 +175,7 @@ static double is_healthy(const struct server *s)
 static double errant_n(const struct server *s)
 {
     const struct report_cluster *c = s->c;
-    return c->cluster->flavour == FLAVOUR_MARIADB ? NAN : (double)errant_count(c->state, c->cluster, c->view, s->i);
+    return c->cluster->flavour != FLAVOUR_MYSQL ? NAN : (double)errant_count(c->state, c->cluster, c->view, s->i);
 }
 
 static double free_bytes(const struct server *s)
@@ -228,8 +228,9 @@ static void put_server_metric(FILE *out, unsigned metric, const struct report_cl
 
 static void put_roles(FILE *out, const struct fsm_cluster *c)
 {
+    bool is_ndb = c->flavour == FLAVOUR_NDB;
     for (const struct fsm_server *s = c->servers; s < c->servers + c->servers_n; s++) {
-        for (enum fsm_role role = ROLE_MASTER; role < fsm_role_count; role++)
+        for (enum fsm_role role = is_ndb ? ROLE_SQL : ROLE_MASTER; role <= (is_ndb ? ROLE_SQL : ROLE_REPLICA); role++)
             put(out, "instance_role", LABELS("cluster", c->name, "server", s->name, "role", fsm_role_name(role)),
                 s->role == role);
     }

@@ -15,7 +15,7 @@ bool script_may_act(struct script *s)
     const struct view_facts *facts = s->facts;
     bool is_same_plan = facts->token == run->verb.token;
     bool is_stale = facts->token > run->verb.token || (is_same_plan && run->stored_term > run->verb.term);
-    bool is_enrolled = run->verb.kind != VERB_ENROL;
+    bool is_enrolled = !verb_enrols(run->verb.kind);
 
     if (is_stale && !MUTANT(ignore_token)) {
         script_fail_stale(s);

@@ -39,8 +39,10 @@ static enum verb_next refuse(struct verb_run *run, const struct db_result *resul
 enum verb_next verb_next(struct verb_run *run, const struct db_result *result)
 {
     const struct flavour *module = flavour_find(run->flavour);
+    enum verb_next next = module != NULL ? script_next(module->dialect, run, result) : refuse(run, result);
 
-    return module != NULL ? script_next(module->dialect, run, result) : refuse(run, result);
+    run->asks_source = next == VERB_SEND_TO_SOURCE;
+    return next;
 }
 
 void verb_outline(enum fsm_flavour flavour, const struct verb *verb, const struct view_facts *facts, struct text *sql)

@@ -17,6 +17,7 @@
 #include "mysql/accounts.h"
 #include "mysql/mariadb/run.h"
 #include "mysql/mysql/run.h"
+#include "mysql/ndb/run.h"
 #include "mysql/result.h"
 #include "plan/verb.h"
 
@@ -28,6 +29,7 @@ enum verb_next {
      * for the effect on the server. A statement that still runs in that session is dropped first. When the statement
      * fails, code and text go to run->aside_code and run->aside_error. */
     VERB_SEND_SECOND_SESSION,
+    VERB_SEND_TO_SOURCE, /* As VERB_SEND, to the server of verb.route. It only reads, and needs no guard. */
     VERB_WAIT,      /* Call again in run->wait_ms without a result (polling with a deadline). */
     VERB_END,       /* run->outcome is complete: DONE or FAILED. */
 };
@@ -41,7 +43,7 @@ struct verb_run {
     bool locked;   /* In and out: this session holds regent.control under verb.token (the takeover was done). */
     uint32_t left_ms; /* In, before each call: time left until the verb's deadline. */
     struct mono sent_at; /* In, with a result: when its statement was sent. */
-    /* From here to 'mysql': only for the scripts. */
+    /* From here to 'ndb': only for the scripts. */
     unsigned phase;        /* The request whose result is awaited. */
     unsigned stage;        /* Bits: actions of the script that were sent. */
     unsigned polls;
@@ -54,7 +56,9 @@ struct verb_run {
     char tail_end[FSM_GTID_SIZE]; /* FETCH_TAIL: the end of the binary log when the tail was requested. */
     struct mariadb_run mariadb; /* Further state: one member for each module. */
     struct mysql_run mysql;
+    struct ndb_run ndb;
     uint32_t wait_ms;
+    bool asks_source; /* The last request was VERB_SEND_TO_SOURCE. */
     char sql[VERB_SQL_SIZE];
     bool secret; /* sql holds a password: never log it. */
     /* In: why the statement in the second session failed; "": it has not failed yet. aside_code: 0 without a number. */

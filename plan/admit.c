@@ -37,6 +37,7 @@ const char *admit_unread_advice(enum fsm_flavour flavour, enum view_outcome outc
     case VIEW_LOGIN_REFUSED: return "correct user and password in the credentials file, or the account's grants";
     case VIEW_TOO_MANY:
         return flavour == FLAVOUR_MARIADB ? "raise max_connections, or set extra_port" : "raise max_connections";
+    case VIEW_DETACHED:
     case VIEW_FAILED: return "see the error";
     case VIEW_UNSUPPORTED: return "install a supported version";
     case VIEW_OK:

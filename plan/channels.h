@@ -12,6 +12,7 @@ struct channel_report {
     const char *state;  /* A static word: docs/channels.md. */
     bool is_well;
     const char *source; /* The server that it reads; "": none. Borrowed from the state. */
+    const char *sink;   /* The server that reads. Likewise. */
     int64_t lag_ms;     /* -1: not known. */
     int64_t behind;     /* Transactions of its source cluster that the sink has not executed; -1: not known. */
     char problem[3 * FSM_TEXT_SIZE];
@@ -22,9 +23,16 @@ void channel_report(const struct plan_input *in, const struct fsm_channel *chann
 /* True when in->cluster is out of its ring, or waits for an operator's verdict on that; 't' gets what to do. */
 bool ring_report(const struct plan_input *in, struct text *t);
 
-/* Calls 'each' with the verbs that the master of in->cluster would get for its links. */
+/* Calls 'each' with the verbs that the servers of in->cluster would get for their links. */
 void ring_preview(const struct plan_input *in, void (*each)(void *arg, const struct verb *, const struct view_facts *),
                   void *arg);
+
+/* --- ndb/report.c --- */
+
+/* For a data or management node of in->cluster, as its SQL nodes see it. */
+bool ring_node_works(const struct plan_input *in, const struct fsm_node *node, bool *is_known);
+/* Why Regent does not use the SQL node with these facts, and what to do: a static text, or NULL. */
+const char *ring_sql_node_obstacle(const struct plan_input *in, uint8_t server, const struct view_facts *facts);
 
 /* --- ring_operator.c --- */
 
@@ -38,6 +46,10 @@ enum fsm_code ring_operator_return(const struct plan_input *in, enum fsm_policy 
 
 /* A doubt refuses a new channel unless the operator insists. */
 enum ring_level { RING_ADVICE, RING_DOUBT, RING_REFUSAL };
+
+/* The point of a finding, and its repair. */
+#define RING_NO_INDEX "index"
+#define RING_CREATE_INDEX "CREATE INDEX orig_lookup ON mysql.ndb_binlog_index (orig_server_id, orig_epoch)"
 
 struct ring_finding {
     enum ring_level level;

@@ -443,6 +443,8 @@ void diagnose_verdict(const struct fsm_cluster *cluster, const struct view *view
         out->suspicious = t.fails > 0 || has_lost_receiver(cluster, view) || has_lost_acker(cluster, view);
     } else if (cluster->paused) {
         out->row = DIAGNOSIS_PAUSED;
+    } else if (cluster->flavour == FLAVOUR_NDB) { /* It has no master to judge. */
+        out->row = DIAGNOSIS_OK;
     }
     mark_row(out->row);
     out->acts = row_acts(out->row) || sick_is_due(cluster, view, out->row);
@@ -452,6 +454,7 @@ void diagnose_describe(const struct fsm_cluster *cluster, const struct view *vie
 {
     struct text evidence = TEXT_ON(out->evidence);
     struct text change = TEXT_ON(out->change);
+    if (cluster->flavour == FLAVOUR_NDB) return;
     diagnosis_evidence(cluster, view, is_enrolled(cluster) ? cluster->master : declared_master(cluster), &evidence);
     diagnosis_change(cluster, view, out->row, &change);
 }
@@ -481,6 +484,7 @@ static const char *unread_trouble(const struct view_observation *o)
     case VIEW_TOO_MANY: return "too many connections";
     case VIEW_UNSUPPORTED: return "version not supported";
     case VIEW_UNREACHABLE: return "host unknown or unreachable";
+    case VIEW_DETACHED:
     case VIEW_OK:
     case VIEW_REFUSED:
     case VIEW_TIMED_OUT:

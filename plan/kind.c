@@ -19,6 +19,7 @@ const struct plan_kind *plan_kind_find(enum fsm_plan_kind kind)
         [PLAN_ATTACH] = &plan_kind_attach, [PLAN_DETACH] = &plan_kind_detach,     [PLAN_ACCOUNT] = &plan_kind_account,
         [PLAN_SHAPE] = &plan_kind_shape,   [PLAN_SWITCHOVER] = &plan_kind_switchover,
         [PLAN_LINK] = &plan_kind_link,     [PLAN_DISCARD] = &plan_kind_discard,
+        [PLAN_ENLIST] = &plan_kind_enlist, [PLAN_ROUTE] = &plan_kind_route,
     };
     return (int)kind >= 0 && (int)kind < (int)fsm_plan_kind_count ? kinds[kind] : NULL;
 }

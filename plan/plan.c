@@ -15,11 +15,11 @@
 #include "plan/filter.h"
 #include "plan/kind.h"
 #include "plan/maintenance.h"
+#include "plan/ndb/ndb.h"
 #include "plan/overrun.h"
 #include "plan/promoted.h"
 #include "plan/proof.h"
 #include "plan/restarted.h"
-#include "plan/ring.h"
 #include "plan/sick.h"
 #include "plan/switchover.h"
 
@@ -81,7 +81,7 @@ static void carry_on(struct work *w)
                  work_name(w, stale), (unsigned long long)w->plan->token);
         return;
     }
-    if (report_ended(w) || promoted_holds(w)) return;
+    if (report_ended(w) || (w->cluster->flavour != FLAVOUR_NDB && promoted_holds(w))) return;
     const struct plan_kind *kind = plan_kind_find(w->plan->kind);
     if (kind != NULL) {
         kind->step(w);
@@ -126,6 +126,15 @@ static void begin(struct work *w)
     }
 }
 
+static void begin_ndb(struct work *w)
+{
+    if (w->cluster->paused) {
+        brake_name(w, fsm_brake_find(w->cluster));
+    } else if (!ring_lose(w) && !route_begin(w) && !enlist_begin(w) && !ndb_return(w) && !enlist_begin_pulse(w)) {
+        WORK_WHY(w, "its SQL nodes and channels are watched");
+    }
+}
+
 /* Not all of it: it is large, and work_propose() and work_ask() clear what they hand out. */
 static void clear(struct plan_update *update)
 {
@@ -158,6 +167,8 @@ void plan_step(const struct plan_input *input, struct plan_update *update)
         WORK_WHY(&w, "the clock of this round is in doubt: this manager observes and does not act");
     } else if (w.plan != NULL) {
         carry_on(&w);
+    } else if (cluster->flavour == FLAVOUR_NDB) {
+        begin_ndb(&w);
     } else {
         if (!promoted_holds(&w)) begin(&w);
         restarted_begin_anyway(&w);

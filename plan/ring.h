@@ -70,6 +70,8 @@ void collect_add_missed(const struct work *w, char evidence[FSM_EVIDENCE_SIZE]);
 
 /* --- ring_lost.c, ring_return.c --- */
 
+/* Fills the zeroed command that moves w's cluster to that stage. */
+struct fsm_cmd_ring *ring_move(const struct work *w, enum fsm_absence to, struct fsm_command *command);
 /* Proposes that w's cluster is lost, when it is, and the file says heal. True when it proposed. */
 bool ring_lose(struct work *w);
 /* True when all evidence for that is there, but for its duration if 'timeout_ms' is 0. 't' gets the evidence, or what

@@ -1,10 +1,9 @@
 /* What is wrong with the servers of a cluster as a part of a ring, and the line that repairs it: channels.h. PURE. */
 #include "plan/advice.h"
-#include "plan/channels.h"
 #include "plan/choose.h"
 #include "plan/evidence.h"
+#include "plan/ndb/ndb.h"
 #include "plan/position.h"
-#include "plan/ring.h"
 
 struct checking {
     const struct work *w;
@@ -280,6 +279,10 @@ void ring_check(const struct plan_input *in, void (*each)(void *arg, const struc
     c.others = ring_around(in->state, in->cluster) & ~RING_BIT(in->cluster);
     /* Channels can be declared around a cluster that is lost. */
     if (w.cluster->ring.absence == ABSENCE_LOST && ring_master(&w, in->cluster) == NULL) return;
+    if (w.cluster->flavour == FLAVOUR_NDB) {
+        ndb_check(&w, each, arg);
+        return;
+    }
     for (c.server = 0; c.server < w.cluster->servers_n; c.server++) {
         if (w.cluster->servers[c.server].state != SERVER_MEMBER) continue;
         c.facts = facts_of(&c, in->cluster, c.server);

@@ -3,7 +3,7 @@
  * As for a master (S6), the managers alone are not believed: a reader that still receives from the cluster vetoes it.
  * And managers that reach no cluster of the ring are cut off themselves. */
 #include "plan/evidence.h"
-#include "plan/ring.h"
+#include "plan/ndb/ndb.h"
 
 /* True when a majority of the managers, and every one that is heard, has failed on all servers for so long. */
 static bool is_unreached(const struct work *w, uint32_t for_ms)
@@ -21,20 +21,37 @@ static bool is_unreached(const struct work *w, uint32_t for_ms)
     return heard_n >= evidence_majority(view);
 }
 
+/* The facts of a server of that cluster that the leader reads; NULL: it reads none. */
+static const struct view_facts *read_any(const struct work *w, uint8_t cluster)
+{
+    return w->cluster->flavour == FLAVOUR_NDB ? ndb_newest(w, cluster, 0) : ring_master(w, cluster);
+}
+
+/* An SQL node without data nodes still sends heartbeats. */
+static bool is_detached(const struct work *w, const struct fsm_channel *channel)
+{
+    uint8_t source = fsm_server_with_id(w->cluster, channel->source.server_id);
+    return source != FSM_SERVER_NONE && evidence_self(w->in->view, source)->outcome == VIEW_DETACHED;
+}
+
 /* False when this reader receives from w's cluster, or may. */
 static bool has_lost_source(const struct work *w, uint8_t reader, const struct fsm_channel *channel, struct text *t)
 {
-    const char *name = w->in->state->clusters[reader].name;
-    const struct view_facts *master = ring_master(w, reader);
-    const struct view_channel *link = ring_link(master, channel);
+    const struct fsm_cluster *to = &w->in->state->clusters[reader];
+    bool is_ndb = to->flavour == FLAVOUR_NDB;
+    const struct view_facts *sink = is_ndb ? ndb_facts(w, reader, ndb_sink(to, channel)) : ring_master(w, reader);
+    const struct view_channel *link = is_ndb ? view_find_default(sink) : ring_link(sink, channel);
     struct ring_other room;
     const struct work *other = ring_other(w, reader, &room);
-    if (master == NULL && other != NULL && is_unreached(other, 0)) return true;
-    if (master == NULL) text_addf(t, "%s: its master cannot be read, and may still receive\n", name);
-    else if (link != NULL && link->io == VIEW_IO_YES)
-        text_addf(t, "%s: channel %s still receives\n", name, channel->spec.name);
-    else text_addf(t, "%s: channel %s receives nothing\n", name, channel->spec.name);
-    return master != NULL && (link == NULL || link->io != VIEW_IO_YES);
+    if (sink == NULL && other != NULL && is_unreached(other, 0)) return true;
+    if (sink == NULL && other != NULL && is_ndb && ndb_is_gone(other, ndb_sink(to, channel))) return true;
+    if (sink == NULL) {
+        text_addf(t, "%s: its %s cannot be read, and may still receive\n", to->name, is_ndb ? "sink" : "master");
+        return false;
+    }
+    bool receives = link != NULL && link->io == VIEW_IO_YES && !is_detached(w, channel);
+    text_addf(t, "%s: channel %s %s\n", to->name, channel->spec.name, receives ? "still receives" : "receives nothing");
+    return !receives;
 }
 
 bool ring_is_lost(const struct work *w, uint32_t timeout_ms, struct text *t)
@@ -50,7 +67,7 @@ bool ring_is_lost(const struct work *w, uint32_t timeout_ms, struct text *t)
     for (uint8_t c = 0; c < FSM_CLUSTERS_MAX; c++) {
         const struct fsm_cluster *to = &state->clusters[c];
         if (!ring_has(others, c) || !fsm_cluster_reads(to)) continue;
-        has_survivor |= ring_master(w, c) != NULL;
+        has_survivor |= read_any(w, c) != NULL;
         for (const struct fsm_channel *ch = to->channels; ch < to->channels + to->channels_n; ch++) {
             if (text_equal(ch->source.cluster, w->cluster->name)) is_lost &= has_lost_source(w, c, ch, t);
         }
@@ -65,7 +82,7 @@ bool ring_has_timed_out(const struct work *w, bool *asks, struct text *t)
     const struct fsm_state *state = w->in->state;
     uint32_t timeout_ms = 0;
     *asks = false;
-    if (w->cluster->epoch == 0 || !is_unreached(w, FSM_LOST_MIN_MS)) return false;
+    if (!fsm_cluster_is_managed(w->cluster) || !is_unreached(w, FSM_LOST_MIN_MS)) return false;
     for (const struct fsm_cluster *to = state->clusters; to < state->clusters + FSM_CLUSTERS_MAX; to++) {
         for (const struct fsm_channel *ch = to->channels; ch < to->channels + to->channels_n; ch++) {
             if (ch->is_leaving || !text_equal(ch->spec.from, w->cluster->name)) continue;
@@ -83,12 +100,7 @@ bool ring_lose(struct work *w)
     struct text t = TEXT_ON(evidence);
     bool asks;
     if (ring->absence == ABSENCE_LOST || ring->is_undoing || !ring_has_timed_out(w, &asks, &t) || asks) return false;
-    struct fsm_cmd_ring *c = &work_propose(w, CMD_RING)->u.ring;
-    c->act = RING_ACT_MOVE;
-    c->was = ring->absence;
-    c->absence = ABSENCE_LOST;
-    (void)TEXT_COPY(c->cluster, w->cluster->name);
-    (void)TEXT_COPY(c->evidence, evidence);
+    (void)TEXT_COPY(ring_move(w, ABSENCE_LOST, work_propose(w, CMD_RING))->evidence, evidence);
     WORK_WHY(w, "%s is lost to its ring", w->cluster->name);
     return true;
 }

@@ -1,14 +1,13 @@
 /* An operator's regent channel heal and regent channel return: channels.h. PURE. R3, R4. */
 #include <inttypes.h>
 
-#include "plan/channels.h"
+#include "plan/ndb/ndb.h"
 #include "plan/position.h"
 #include "plan/restarted.h"
-#include "plan/ring.h"
 
 #define REFUSE(t, code, ...) (text_addf((t), __VA_ARGS__), (enum fsm_code)(code))
 
-static struct fsm_cmd_ring *move(const struct work *w, enum fsm_absence to, struct fsm_command *command)
+struct fsm_cmd_ring *ring_move(const struct work *w, enum fsm_absence to, struct fsm_command *command)
 {
     struct fsm_cmd_ring *c = &command->u.ring;
     command->kind = CMD_RING;
@@ -32,7 +31,7 @@ enum fsm_code ring_operator_heal(const struct plan_input *in, bool may_drop, boo
     }
     if (may_drop) text_add(&evidence, "an operator accepts the loss of relay logs with its updates\n");
     if (may_mix) text_add(&evidence, "an operator lets survivors fetch updates that they are not declared to get\n");
-    struct fsm_cmd_ring *c = move(&w, ABSENCE_LOST, command);
+    struct fsm_cmd_ring *c = ring_move(&w, ABSENCE_LOST, command);
     c->may_drop = may_drop || (c->was == ABSENCE_LOST && w.cluster->ring.may_drop);
     c->may_mix = may_mix || (c->was == ABSENCE_LOST && w.cluster->ring.may_mix);
     (void)TEXT_COPY(c->evidence, buffer);
@@ -101,6 +100,7 @@ enum fsm_code ring_operator_return(const struct plan_input *in, enum fsm_policy 
     if (w.cluster->ring.absence != ABSENCE_LOST) {
         return REFUSE(t, FSM_STALE, "%s is returning already: see regent ring status", name);
     }
+    if (w.cluster->flavour == FLAVOUR_NDB) return ndb_operator_return(&w, policy, command, t);
     if (master == NULL) {
         return REFUSE(t, FSM_UNSAFE, "its master %s cannot be read: start it; if it is gone for good, regent failover "
                                      "%s first, which opens the new master", work_name(&w, w.cluster->master), name);
@@ -118,7 +118,7 @@ enum fsm_code ring_operator_return(const struct plan_input *in, enum fsm_policy 
         return REFUSE(t, FSM_UNSAFE, "%s is out of the ring too, and may have those transactions: return it first, or "
                                      "use --policy merge", in->state->clusters[c].name);
     }
-    struct fsm_cmd_ring *c = move(&w, discards ? ABSENCE_DISCARDING : ABSENCE_CATCHING_UP, command);
+    struct fsm_cmd_ring *c = ring_move(&w, discards ? ABSENCE_DISCARDING : ABSENCE_CATCHING_UP, command);
     struct text evidence = TEXT_ON(c->evidence);
     find_due(&w, c->due);
     add_steps(&w, unsent_n, discards, &evidence);

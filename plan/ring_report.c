@@ -1,8 +1,7 @@
 /* The state of a channel in one word, with what to do: channels.h. PURE. */
 #include "plan/advice.h"
-#include "plan/channels.h"
+#include "plan/ndb/ndb.h"
 #include "plan/position.h"
-#include "plan/ring.h"
 
 static void measure(const struct work *w, const struct fsm_channel *channel, struct channel_report *report)
 {
@@ -99,6 +98,11 @@ void channel_report(const struct plan_input *in, const struct fsm_channel *chann
 {
     const struct work w = {.in = in, .cluster = &in->state->clusters[in->cluster]};
     *report = (struct channel_report){.source = "", .lag_ms = -1, .behind = -1};
+    if (w.cluster->flavour == FLAVOUR_NDB) {
+        ndb_channel_report(&w, channel, report);
+        return;
+    }
+    report->sink = work_name(&w, w.cluster->master);
     struct text t = TEXT_ON(report->problem);
     const char *trouble = judge(&w, channel, &t);
     report->is_well = trouble == NULL;
@@ -114,7 +118,7 @@ bool ring_report(const struct plan_input *in, struct text *t)
     bool asks;
     if (w.cluster->ring.absence != fsm_absence_none) {
         text_add(t, w.cluster->ring.absence == ABSENCE_LOST ? "lost to its ring; " : "returns to its ring; ");
-        ring_add_return(&w, t);
+        (w.cluster->flavour == FLAVOUR_NDB ? ndb_add_return : ring_add_return)(&w, t);
         return true;
     }
     if (in->view == NULL || !ring_has_timed_out(&w, &asks, &unused) || !asks) return false;
@@ -139,9 +143,10 @@ void ring_preview(const struct plan_input *in, void (*each)(void *arg, const str
 {
     const struct work w = {.in = in, .cluster = &in->state->clusters[in->cluster]};
     const struct view_facts *master = ring_master(&w, in->cluster);
+    if (w.cluster->flavour == FLAVOUR_NDB && in->view != NULL) ndb_preview(&w, each, arg);
     for (uint8_t i = 0; master != NULL && i < w.cluster->channels_n; i++) {
         const struct fsm_channel *channel = &w.cluster->channels[i];
-        struct verb verb = {.kind = channel->is_leaving ? VERB_UNLINK : VERB_CUT};
+        struct verb verb = {.kind = channel->is_leaving ? VERB_UNLINK : VERB_CUT, .server = w.cluster->master};
         struct link_choice choice;
         link_choose(&w, channel, &choice);
         if (choice.verdict == NULL) continue;

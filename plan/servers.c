@@ -27,10 +27,11 @@ static struct work work_of(const struct plan_input *input)
 bool servers_are_read(const struct plan_input *input, uint8_t server, int64_t since_ms)
 {
     const struct work w = work_of(input);
-    const struct view_observation *best = evidence_best(w.cluster, input->view, server);
     for (uint8_t i = 0; i < w.cluster->servers_n; i++) {
         if (!evidence_is_after(evidence_self(input->view, i), since_ms)) return false;
     }
+    if (w.cluster->flavour == FLAVOUR_NDB) return true;
+    const struct view_observation *best = evidence_best(w.cluster, input->view, server);
     if (best != NULL && !evidence_is_after(best, since_ms)) return false;
     return since_ms >= SEEMS_AHEAD_MS || !ahead_seems(&w, server) || ahead_of_master(&w, server);
 }

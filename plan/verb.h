@@ -41,7 +41,10 @@
     X(REJOIN, rejoin)        /* a former master: back to 'target'; then a plain replica of 'source', if any */       \
     X(CUT, cut)              /* stop the receiver of 'link', and read how much it has received */                     \
     X(LINK, link)            /* point 'link' at 'source', a server of another cluster; until it is connected */       \
-    X(UNLINK, unlink)        /* drop 'link', or all links */
+    X(UNLINK, unlink)        /* drop 'link', or all links */                                                          \
+    X(ENLIST, enlist)        /* an SQL node: as ENROL; then it writes a pulse (N4) */                                 \
+    X(UNROUTE, unroute)      /* an SQL node: drop its link */                                                         \
+    X(ROUTE, route)          /* an SQL node: find its position on 'source', and receive from there (N3) */
 
 enum verb_kind {
     VERB_none = 0,
@@ -53,6 +56,45 @@ enum verb_kind {
 
 /* "revoke", "reign_row", ...; "none" for VERB_none; "?" outside the enum. */
 const char *verb_name(enum verb_kind kind);
+
+/* True when its server may have no fence row yet. */
+static inline bool verb_enrols(enum verb_kind kind)
+{
+    return kind == VERB_ENROL || kind == VERB_ENLIST;
+}
+
+enum { VERB_ORIGINS_MAX = 8 }; /* Clusters of one ring of NDB. */
+
+/* A cluster of the ring, as an origin of updates. */
+struct verb_origin {
+    char name[FSM_NAME_SIZE];
+    uint8_t ids_n;
+    uint32_t ids[FSM_SERVERS_MAX];
+    bool is_carried; /* Else the link ignores its ids. */
+    bool is_new;     /* It is carried, and came by another route before. */
+    bool is_fetched; /* It is lost, and the link catches up with it. */
+    uint64_t has;    /* Its last epoch on the sink; 0: as ndb_apply_status says. */
+};
+
+/* For ROUTE and UNROUTE. */
+struct verb_route {
+    uint8_t origins_n;
+    struct verb_origin origins[VERB_ORIGINS_MAX];
+    uint8_t source;        /* The origin that is read, */
+    uint8_t source_server; /* and its SQL node. */
+    uint32_t source_id;
+    bool may_be_fresh;  /* The channel has never run. Without a position it begins at the end of the log, */
+    uint64_t seeded_at; /* or behind this epoch. */
+    uint64_t due;       /* Of the origin that is fetched. */
+    uint64_t logged_by; /* The source's cluster had applied that by this epoch. */
+    bool only_fetches;  /* The sink is not to get the source's own updates, */
+    bool may_mix;       /* but for those in between. */
+    bool passes_gap;    /* The link stays, and continues behind the gap at which it has stopped. */
+    bool drains;        /* UNROUTE: the relay log is executed first. */
+};
+
+/* Begins the error of a ROUTE that needs 'may_mix'. */
+#define VERB_WOULD_MIX "it would also send"
 
 struct verb {
     enum verb_kind kind;
@@ -71,7 +113,8 @@ struct verb {
     char master_name[FSM_NAME_SIZE]; /* REIGN_ROW */
     char account[VIEW_USER_SIZE];  /* LOCK_OUT, UNLOCK. FOLLOW: a channel with another account is set up again. */
     char link[FSM_NAME_SIZE];      /* CUT, LINK, UNLINK: the whole name of a link. */
-    uint8_t source_cluster;        /* LINK: its replication account logs in. */
+    uint8_t source_cluster;        /* LINK, ROUTE: its replication account logs in. */
+    struct verb_route route;
     bool is_mixed;                 /* FETCH_TAIL, UNDO: transactions of other clusters may lie among the tail. */
     bool is_async;                 /* PROMOTE: no semi-sync, no acker. LINK, UNLINK: the closed server has none. */
     bool is_acker;                 /* FOLLOW: replica flag on. FREEZE: it will follow while it is locked. */
@@ -131,6 +174,7 @@ struct verb_outcome {
     bool stuck;     /* REVOKE, DONE: its applier has stopped, so the rest of what it received stays in its relay log. */
     bool stale;     /* FAILED because the server holds a greater token: this leader is the stale one (S3). */
     bool boots_open; /* ENROL, DONE: its option files lack read_only. */
+    uint64_t until, incarnation; /* ROUTE, DONE: as in struct fsm_route and struct view_ndb. */
     struct fsm_tail tail; /* FETCH_TAIL, DONE: the tail, and its bytes as in struct fsm_salvage. */
     char pieces[FSM_PIECES_MAX][FSM_PIECE_SIZE];
     char error[FSM_TEXT_SIZE];

@@ -27,6 +27,7 @@ enum {
 
 /* MariaDB's error of a receiver; plan/passing.h knows those of both flavours. */
 enum { VIEW_ACCOUNT_LOCKED = 4151 };
+enum { VIEW_LOST_EVENTS = 13119 }; /* An applier has met a gap in the binary log of an SQL node. */
 #define VIEW_WAITS_FOR_SPACE "Waiting for someone to free space" /* State of a session or an applier. */
 
 /* How the last attempt of a manager to probe a server ended. */
@@ -40,7 +41,8 @@ enum { VIEW_ACCOUNT_LOCKED = 4151 };
     X(LOGIN_REFUSED, "login refused")        /* 1044, 1045, 1698, TLS refused: alive, an alarm, not death */          \
     X(TOO_MANY, "too many connections")      /* 1040, 1203: alive */                                                  \
     X(FAILED, "query failed")                /* answered with an error: alive */                                      \
-    X(UNSUPPORTED, "version not supported")
+    X(UNSUPPORTED, "version not supported")                                                                           \
+    X(DETACHED, "no data nodes")             /* An SQL node of NDB answers, and can do nothing: dead */
 
 enum view_outcome {
 #define X(id, text) VIEW_##id,
@@ -140,6 +142,41 @@ struct view_ring {
     uint32_t increment, offset; /* auto_increment_... */
 };
 
+enum { VIEW_NDB_IDS_MAX = 48 };
+/* This row of ndb_apply_status has the cluster's own epoch at which its seeding ended. */
+#define VIEW_NDB_SEED_ID UINT32_MAX
+
+/* Facts of an SQL node and its NDB cluster. In this manager's own view only. */
+struct view_ndb {
+    uint64_t incarnation; /* It changes with each start, and each time that the data nodes return. */
+    uint64_t epoch;       /* No transaction of this SQL node is in a later one. */
+    uint64_t logged;      /* The last epoch in its binary log; 0: none. */
+    bool has_epoch_in_file; /* That is in the current file. A gap always ends a file. */
+    bool logs, logs_orig, logs_status, clears_status; /* ndb_log_bin, _orig, _apply_status; ndb_clear_apply_status */
+    bool starts_replica, has_gtid;
+    bool skips_ddl, skips_all; /* replica_skip_errors */
+    bool has_index;            /* On the origins in ndb_binlog_index. */
+    bool has_tables;           /* The cluster has NDB tables of applications. */
+    uint8_t nodes[FSM_NODE_ID_MAX / 8 + 1]; /* A bit for each node that works. */
+    uint8_t attached_n;                     /* 0: not known. */
+    uint32_t attached[VIEW_NDB_IDS_MAX];    /* Server ids of the SQL nodes that the data nodes serve. */
+    uint8_t applied_n;                      /* Rows of ndb_apply_status. */
+    uint32_t applied_ids[VIEW_NDB_IDS_MAX];
+    uint64_t applied[VIEW_NDB_IDS_MAX];
+};
+
+/* The last epoch that was applied of the cluster whose SQL nodes have these ids; 0: none. */
+static inline uint64_t view_ndb_applied(const struct view_ndb *ndb, const uint32_t *ids, unsigned ids_n)
+{
+    uint64_t last = 0;
+    for (unsigned row = 0; row < ndb->applied_n; row++) {
+        for (unsigned i = 0; i < ids_n; i++) {
+            if (ndb->applied_ids[row] == ids[i] && ndb->applied[row] > last) last = ndb->applied[row];
+        }
+    }
+    return last;
+}
+
 /* A server's report of itself: the result of one probe. */
 struct view_facts {
     bool set;
@@ -191,6 +228,7 @@ struct view_facts {
     uint32_t sessions_n;   /* All its sessions. In this manager's own view only. */
     struct view_mysql mysql;
     struct view_ring ring;
+    struct view_ndb ndb;
     struct view_commits commits;
     struct view_events events;
     char reigns[VIEW_REIGNS_SIZE]; /* Newest epochs of which it has the reign row: "12,9,3". */
@@ -240,6 +278,15 @@ static inline const struct view_channel *view_find_link(const struct view_facts 
 static inline const struct view_channel *view_first_link(const struct view_facts *facts)
 {
     return view_find_link(facts, NULL);
+}
+
+/* The channel without a name, which is the link of an SQL node. NULL: there is none, or 'facts' is NULL. */
+static inline const struct view_channel *view_find_default(const struct view_facts *facts)
+{
+    for (unsigned i = 0; facts != NULL && i < (unsigned)facts->channels_n + facts->outside_n; i++) {
+        if (i < VIEW_CHANNELS_MAX && facts->channels[i].name[0] == '\0') return &facts->channels[i];
+    }
+    return NULL;
 }
 
 enum { VIEW_NET_TIMEOUT_S = 4 }; /* The longest slave_net_timeout that Regent leaves as it is. */

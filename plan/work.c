@@ -48,7 +48,10 @@ static uint32_t deadline_ms(enum fsm_flavour flavour, enum verb_kind kind)
     case VERB_FREEZE: return 5000;
     case VERB_CUT:
     case VERB_LINK: return 3000;
+    case VERB_UNROUTE:
     case VERB_UNLINK: return 5000;
+    case VERB_ENLIST:
+    case VERB_ROUTE: return 20000; /* A table is created; a table without an index is searched. */
     case VERB_none:
     case VERB_KINDS_N: break;
     }

@@ -11,6 +11,7 @@ static Regent__Command__ChannelSpec *write_spec(Regent__Command__ChannelSpec *m,
     m->to = fields_bytes(s->to);
     m->position = (uint32_t)s->position;
     m->source = fields_bytes(s->source);
+    m->sink = fields_bytes(s->sink);
     m->timeout_ms = s->timeout_ms;
     m->asks = s->asks;
     return m;
@@ -24,6 +25,7 @@ static void read_spec(struct fields *f, const Regent__Command__ChannelSpec *m, s
     FIELDS_TEXT(f, m->to, s->to);
     s->position = FIELDS_ENUM(f, m->position, fsm_positioning);
     FIELDS_TEXT(f, m->source, s->source);
+    FIELDS_TEXT(f, m->sink, s->sink);
     s->timeout_ms = m->timeout_ms;
     s->asks = m->asks != 0;
 }
@@ -103,6 +105,7 @@ void cluster_channels_write(Regent__Snapshot__Cluster *m, struct channel_records
         to->source_id = from->source.server_id;
         to->linked_s = from->linked_s;
         to->received = fields_bytes(from->received);
+        to->route = ndb_route_write(&room->routes[i], &from->route);
     }
     m->n_channels = c->channels_n;
     m->channels = room->pointers;
@@ -112,6 +115,7 @@ void cluster_channels_write(Regent__Snapshot__Cluster *m, struct channel_records
     m->may_mix = c->ring.may_mix;
     m->due = fields_bytes(c->ring.due);
     m->is_undoing = c->ring.is_undoing;
+    m->nodes = nodes_write(&room->nodes, &c->nodes);
 }
 
 void cluster_channels_read(struct fields *f, const Regent__Snapshot__Cluster *m, struct fsm_cluster *c)
@@ -129,6 +133,7 @@ void cluster_channels_read(struct fields *f, const Regent__Snapshot__Cluster *m,
         to->source.server_id = from->source_id;
         to->linked_s = from->linked_s;
         FIELDS_POSITION(f, from->received, to->received);
+        ndb_route_read(f, from->route, &to->route);
     }
     c->ring.absence = FIELDS_ENUM(f, m->absence, fsm_absence);
     c->ring.since = m->absent_since;
@@ -136,4 +141,5 @@ void cluster_channels_read(struct fields *f, const Regent__Snapshot__Cluster *m,
     c->ring.may_mix = m->may_mix != 0;
     FIELDS_POSITION(f, m->due, c->ring.due);
     c->ring.is_undoing = m->is_undoing != 0;
+    nodes_read(f, m->nodes, &c->nodes);
 }

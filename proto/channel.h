@@ -4,6 +4,7 @@
 
 #include "fsm/command.h"
 #include "proto/command.pb-c.h"
+#include "proto/ndb.h"
 #include "proto/snapshot_record.h"
 
 /* The beginning of a plan and its record have the fields of a struct fsm_link under the same names. */
@@ -19,6 +20,7 @@
         FIELDS_TEXT(f, (m)->channel, (link)->channel);                                                                \
         FIELDS_TEXT(f, (m)->source_cluster, (link)->source.cluster);                                                  \
         (link)->source.server_id = (m)->source_id;                                                                    \
+        ndb_route_read(f, (m)->route, &(link)->route);                                                                \
     } while (0)
 
 /* Room for the parts of a message. Each borrows the texts of the struct that it was written from. */
@@ -30,6 +32,8 @@ struct channels_message {
 struct channel_records {
     Regent__Snapshot__Channel channels[FSM_CHANNELS_MAX], *pointers[FSM_CHANNELS_MAX];
     Regent__Command__ChannelSpec specs[FSM_CHANNELS_MAX];
+    Regent__Command__Route routes[FSM_CHANNELS_MAX];
+    struct nodes_message nodes;
 };
 
 /* The content of a channel file, for a command or a request. */
@@ -41,7 +45,7 @@ int channels_encode(const Regent__Command__Command *m, const struct fsm_cmd_chan
 int ring_encode(const Regent__Command__Command *m, const struct fsm_cmd_ring *c, void **data, size_t *size);
 void ring_decode(struct fields *f, const Regent__Command__Ring *m, struct fsm_cmd_ring *c);
 
-/* The channels of a cluster, and its part in the ring. */
+/* The channels of a cluster, its part in the ring, and its NDB nodes. */
 void cluster_channels_write(Regent__Snapshot__Cluster *m, struct channel_records *room, const struct fsm_cluster *c);
 void cluster_channels_read(struct fields *f, const Regent__Snapshot__Cluster *m, struct fsm_cluster *c);
 

@@ -101,6 +101,7 @@ int client_request_encode(const struct client_request *r, void **data, size_t *s
     Regent__Client__Member member = REGENT__CLIENT__MEMBER__INIT;
     Regent__Client__Account account = account_to_message(&r->account);
     struct channels_message channels;
+    struct nodes_message nodes;
     Regent__Command__Job job = job_message(&r->job);
 
     m.op = (uint32_t)r->op;
@@ -128,6 +129,7 @@ int client_request_encode(const struct client_request *r, void **data, size_t *s
     if (r->op == CLIENT_ACCOUNT_STORE) m.account = &account;
     if (r->op == CLIENT_CLUSTER_SET) {
         spec_to_message(&r->spec, &spec, servers, pointers);
+        spec.nodes = nodes_write(&nodes, &r->spec.nodes);
         m.spec = &spec;
     }
     if (has_member(r->op)) {
@@ -171,7 +173,9 @@ static int spec_from_message(struct fsm_cluster_spec *s, const Regent__Client__S
             return err_set(e, -EPROTO, "server %u: unknown role %u", i, from->role);
         s->servers[i].role = (enum fsm_role)from->role;
     }
-    return 0;
+    struct fields f = {.e = e, .what = "cluster"};
+    nodes_read(&f, m->nodes, &s->nodes);
+    return f.code;
 }
 
 /* Exactly 'want' bytes, or none when 'want' is 0. */

@@ -24,6 +24,7 @@ static int encode_cluster_set(command_message *m, const struct fsm_cmd_cluster_s
     Regent__Command__ClusterSet body = REGENT__COMMAND__CLUSTER_SET__INIT;
     Regent__Command__ClusterSet__Server servers[FSM_SERVERS_MAX];
     Regent__Command__ClusterSet__Server *pointers[FSM_SERVERS_MAX];
+    struct nodes_message nodes;
 
     MUST(spec->servers_n <= FSM_SERVERS_MAX);
     for (uint8_t i = 0; i < spec->servers_n; i++) {
@@ -48,6 +49,7 @@ static int encode_cluster_set(command_message *m, const struct fsm_cmd_cluster_s
     body.allow_unfenced = spec->allow_unfenced;
     body.replicas_from_backup = spec->replicas_from_backup;
     body.untested_version = spec->untested_version;
+    body.nodes = nodes_write(&nodes, &spec->nodes);
     m->cluster_set = &body;
     return fields_pack(&m->base, data, size);
 }
@@ -81,6 +83,7 @@ static int encode_server_change(command_message *m, const struct fsm_cmd_server_
 static int encode_plan_begin(command_message *m, const struct fsm_cmd_plan_begin *c, void **data, size_t *size)
 {
     Regent__Command__PlanBegin body = REGENT__COMMAND__PLAN_BEGIN__INIT;
+    Regent__Command__Route route;
 
     body.cluster = fields_bytes(c->cluster);
     body.kind = (uint32_t)c->kind;
@@ -89,6 +92,7 @@ static int encode_plan_begin(command_message *m, const struct fsm_cmd_plan_begin
     body.kill_after_s = c->kill_after_s;
     body.k = c->k;
     LINK_PUT(&body, &c->link);
+    body.route = ndb_route_write(&route, &c->link.route);
     body.from = c->from;
     body.to = c->to;
     body.acker = c->acker;
@@ -137,6 +141,7 @@ static void fill_parts(struct step_parts *parts, const struct fsm_cmd_plan_step 
 static int encode_plan_step(command_message *m, const struct fsm_cmd_plan_step *c, void **data, size_t *size)
 {
     Regent__Command__PlanStep body = REGENT__COMMAND__PLAN_STEP__INIT;
+    Regent__Command__Route route;
     struct step_parts parts;
 
     fill_parts(&parts, c);
@@ -161,6 +166,7 @@ static int encode_plan_step(command_message *m, const struct fsm_cmd_plan_step *
     body.n_started_s = fields_started_n(c->started_s);
     body.started_s = (uint64_t *)(uintptr_t)c->started_s; /* Borrowed; packing does not change it. */
     body.no_tx = c->no_tx;
+    body.route = ndb_route_write(&route, &c->route);
     m->plan_step = &body;
     return fields_pack(&m->base, data, size);
 }
@@ -374,6 +380,7 @@ static void decode_cluster_set(struct fields *f, const Regent__Command__ClusterS
     spec->allow_unfenced = m->allow_unfenced;
     spec->replicas_from_backup = m->replicas_from_backup;
     spec->untested_version = m->untested_version;
+    nodes_read(f, m->nodes, &spec->nodes);
 }
 
 static void decode_server_state(struct fields *f, const Regent__Command__ServerState *m, struct fsm_cmd_server_state *c)
@@ -467,6 +474,7 @@ static void decode_plan_step(struct fields *f, const Regent__Command__PlanStep *
     decode_identities(f, m, c);
     c->set_aside = fields_set(f, "set_aside", m->set_aside);
     c->boots_open = fields_set(f, "boots_open", m->boots_open);
+    ndb_route_read(f, m->route, &c->route);
     FIELDS_TEXT(f, m->reason, c->reason);
     FIELDS_TEXT(f, m->evidence, c->evidence);
     fields_started(f, m->started_s, m->n_started_s, c->started_s);

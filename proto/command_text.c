@@ -24,6 +24,7 @@ NAME_OF(fsm_fence)
 NAME_OF(fsm_member_role)
 NAME_OF(fsm_positioning)
 NAME_OF(fsm_absence)
+NAME_OF(fsm_node_role)
 NAME_OF(fsm_job_kind)
 NAME_OF(fsm_job_step)
 
@@ -49,6 +50,7 @@ static const struct meaning {
     {"ClusterSet", "flavour", 0, fsm_flavour_of},
     {"ClusterSet", "durability", 0, fsm_durability_of},
     {"ClusterSet.Server", "role", 0, fsm_role_of},
+    {"Node", "role", 0, fsm_node_role_of},
     {"ServerState", "state", 0, fsm_server_state_of},
     {"ServerChange", "act", 0, server_act_of},
     {"Maintenance", "act", 0, maintenance_act_of},

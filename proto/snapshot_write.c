@@ -205,11 +205,13 @@ static int write_plan(const struct writer *w, uint32_t slot)
     Regent__Snapshot__Reign past[FSM_REIGNS_MAX], *past_pointers[FSM_REIGNS_MAX];
     Regent__Snapshot__Finding found[FSM_SERVERS_MAX], *found_pointers[FSM_SERVERS_MAX];
     int64_t step_at[fsm_step_count];
+    Regent__Command__Route route;
 
     if (p->token == 0) return 0;
     MUST(p->ended_reigns_n <= FSM_REIGNS_MAX);
     m.slot = slot;
     fill_plan(&m, p);
+    m.route = ndb_route_write(&route, &p->link.route);
     for (uint8_t i = 0; i < p->ended_reigns_n; i++) {
         fill_reign(&past[i], &p->ended_reigns[i]);
         past_pointers[i] = &past[i];

@@ -505,13 +505,11 @@ static enum answer_kind answer_confirm(const struct answer_world *w, const struc
 static bool would_be_blind(const struct answer_world *w, const struct fsm_cluster_spec *spec, struct err *e)
 {
     const struct fsm_cluster *now = fsm_cluster_find(w->state, spec->name);
-    if (now == NULL || now->epoch == 0) return false;
+    if (now == NULL || !fsm_cluster_is_managed(now)) return false;
     if (text_equal(now->defaults_file, spec->defaults_file) && text_equal(now->group, spec->group)) return false;
     return !w->reads_account(spec->defaults_file, spec->group, e);
 }
 
-/* The log may hold clusters that only a later version supports; this version must not accept one that it cannot
- * manage. */
 static enum answer_kind answer_declare(const struct answer_world *w, const struct client_request *r,
                                        struct fsm_command *command, struct client_answer *a)
 {
@@ -519,9 +517,9 @@ static enum answer_kind answer_declare(const struct answer_world *w, const struc
     if (would_be_blind(w, &r->spec, &e))
         return say(a, CLIENT_FAILED, "cluster %s was not changed: %s could not log in to its servers: %s; each manager "
                                      "needs the file at this path", r->spec.name, w->node->name, e.text);
-    if (r->spec.flavour == FLAVOUR_NDB)
-        return say(a, CLIENT_FAILED, "cluster %s was not declared: flavour %s is not supported by this version;"
-                   " mariadb and mysql are", r->spec.name, fsm_flavour_name(r->spec.flavour));
+    if (r->spec.flavour == FLAVOUR_NDB && r->spec.servers_n > 0 && r->spec.servers[0].role != ROLE_SQL)
+        return say(a, CLIENT_FAILED, "cluster %s was not declared: the SQL nodes of NDB have no roles; upgrade this "
+                                     "client", r->spec.name);
     command->kind = CMD_CLUSTER_SET;
     command->u.cluster_set.spec = r->spec;
     command->u.cluster_set.create = r->create;
@@ -794,6 +792,21 @@ static enum answer_kind answer_read(const struct answer_world *w, const struct c
     return say(a, CLIENT_FAILED, "this version (%s) does not know the request", REGENT_VERSION);
 }
 
+/* What is about masters and replicas has no meaning there. */
+static bool is_not_for_ndb(const struct answer_world *w, const struct client_request *r, struct client_answer *a)
+{
+    static const enum client_op ops[] = {CLIENT_FAILOVER, CLIENT_SWITCHOVER, CLIENT_ADOPT, CLIENT_SERVER_TRUST,
+                                         CLIENT_SERVER_REJOIN, CLIENT_SERVER_REBUILD, CLIENT_JOB, CLIENT_EXPLAIN,
+                                         CLIENT_MAINTENANCE_ON, CLIENT_MAINTENANCE_OFF, CLIENT_CLUSTER_CONFIRM};
+    const struct fsm_cluster *cluster = fsm_cluster_find(w->state, r->cluster);
+    bool is_not = r->op == CLIENT_SERVER_CHANGE && r->act != SERVER_ACT_MOVE;
+    for (size_t i = 0; i < ARRAY_LEN(ops); i++) is_not |= r->op == ops[i];
+    if (!is_not || cluster == NULL || cluster->flavour != FLAVOUR_NDB) return false;
+    say(a, CLIENT_FAILED, "%s is an NDB cluster, and this command is for clusters with a master: Regent watches its "
+                          "nodes and moves its channels; see docs/ndb.md and `regent ring status`", cluster->name);
+    return true;
+}
+
 enum answer_kind answer_request(const struct answer_world *w, const struct client_request *r,
                                 struct fsm_command *command, struct client_answer *a, uint64_t *next_index)
 {
@@ -807,5 +820,6 @@ enum answer_kind answer_request(const struct answer_world *w, const struct clien
         answer_not_leader(w, a);
         return ANSWER_NOW;
     }
+    if (is_not_for_ndb(w, r, a)) return ANSWER_NOW;
     return is_change ? answer_change(w, r, command, a) : answer_read(w, r, a, next_index);
 }

@@ -49,10 +49,11 @@ static json_t *describe_channel(const struct plan_input *in, const struct fsm_ch
     channel_report(in, channel, &r);
     return json_pack("{s:s, s:s, s:s, s:s, s:s, s:s, s:I, s:s, s:I, s:s, s:s, s:s, s:s, s:o, s:o, s:o}",
                      "name", s->name, "from", s->from, "to", s->to, "position", fsm_positioning_name(s->position),
-                     "source", s->source, "sink", "master", "cluster_timeout_ms", (json_int_t)s->timeout_ms,
+                     "source", s->source, "sink", s->sink[0] != '\0' ? s->sink : "master",
+                     "cluster_timeout_ms", (json_int_t)s->timeout_ms,
                      "on_cluster_lost", s->asks ? "ask" : "heal", "epoch", (json_int_t)channel->epoch,
                      "state", r.state, "source_cluster", channel->source.cluster, "source_server", r.source,
-                     "sink_server", master_of(&in->state->clusters[in->cluster]), "lag_ms", number_or_null(r.lag_ms),
+                     "sink_server", r.sink, "lag_ms", number_or_null(r.lag_ms),
                      "behind", number_or_null(r.behind), "problem", report_string(r.problem));
 }
 
@@ -92,9 +93,9 @@ struct trial {
     ring_set concerned;
     json_t *findings;
     enum ring_level worst;
-    enum fsm_flavour flavour; /* Of the server whose statements are written */
-    struct text sql;          /* to here. */
-    char steps[STEPS_SIZE];   /* Or the reason of a refusal. */
+    json_t *sql;                      /* The statements, by server, */
+    const struct fsm_server *written; /* and the last of these. */
+    char steps[STEPS_SIZE];           /* Or the reason of a refusal. */
 };
 
 static enum fsm_code try_command(struct trial *t, const struct fsm_command *command)
@@ -169,27 +170,33 @@ static enum fsm_code try_move(struct trial *t, const struct client_request *r, s
     return code;
 }
 
+/* The verbs of one server follow each other. */
 static void add_verb(void *arg, const struct verb *verb, const struct view_facts *facts)
 {
     struct trial *t = arg;
-    verb_outline(t->flavour, verb, facts, &t->sql);
+    const struct fsm_cluster *cluster = &t->after->clusters[t->in.cluster];
+    const struct fsm_server *server = &cluster->servers[verb->server];
+    char buffer[STEPS_SIZE];
+    struct text sql = TEXT_ON(buffer);
+    verb_outline(cluster->flavour, verb, facts, &sql);
+    if (sql.len == 0) return;
+    if (server != t->written) {
+        json_t *one = json_pack("{s:s, s:s, s:[]}", "cluster", cluster->name, "server", server->name, "statements");
+        MUST(json_array_append_new(t->sql, one) == 0);
+    }
+    t->written = server;
+    json_t *lines = report_lines(buffer), *last = json_array_get(t->sql, json_array_size(t->sql) - 1);
+    MUST(json_array_extend(json_object_get(last, "statements"), lines) == 0);
+    json_decref(lines);
 }
 
 static json_t *list_statements(struct trial *t)
 {
-    json_t *list = json_array();
+    t->sql = json_array();
     for (uint8_t c = 0; c < FSM_CLUSTERS_MAX; c++) {
-        const struct fsm_cluster *cluster = &t->after->clusters[c];
-        char buffer[STEPS_SIZE];
-        t->sql = TEXT_ON(buffer);
-        t->flavour = cluster->flavour;
         if (ring_has(t->concerned, c)) ring_preview(turn_to(&t->in, c), add_verb, t);
-        if (t->sql.len == 0) continue;
-        json_t *one = json_pack("{s:s, s:s, s:o}", "cluster", cluster->name, "server", master_of(cluster), "statements",
-                                report_lines(buffer));
-        MUST(json_array_append_new(list, one) == 0);
     }
-    return list;
+    return t->sql;
 }
 
 /* An operator has often changed or started a server a moment before. */

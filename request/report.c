@@ -308,6 +308,7 @@ static json_t *plan_brief(const struct fsm_plan *plan)
 static json_t *possible_loss(const struct report_cluster *c)
 {
     struct plan_loss loss;
+    if (c->cluster->flavour == FLAVOUR_NDB) return json_null();
     plan_possible_loss(c->cluster, c->view, &loss);
     if (!loss.is_possible) return json_null();
     json_t *out = json_object();
@@ -360,6 +361,7 @@ static json_t *status_cluster(const struct report_cluster *c)
     json_t *servers = json_array();
     for (uint8_t i = 0; i < cluster->servers_n; i++) push(servers, status_server(c, i));
     put(out, "servers", servers);
+    if (cluster->flavour == FLAVOUR_NDB) put(out, "nodes", report_nodes(cluster, c));
     put(out, "advice", report_advice(c));
     return out;
 }
@@ -606,6 +608,7 @@ json_t *report_declaration(const struct fsm_cluster *c)
         push(servers, server);
     }
     put(out, "servers", servers);
+    if (c->flavour == FLAVOUR_NDB) put(out, "nodes", report_nodes(c, NULL));
     put_number(out, "epoch", c->epoch);
     put_name(out, "master", server_name(c, c->master));
     put_number(out, "version", c->version);

@@ -22,6 +22,7 @@
     X(QUARANTINED, quarantined)   /* the master, or the declared one, is quarantined: an operator is needed */        \
     X(PROMOTED, promoted_by_hand) /* another server was promoted by hand: an operator is needed */                    \
     X(NO_MASTER, no_master)       /* no server accepts writes: not enrolled yet, or the master is gone */             \
+    X(DOWN, down)                 /* NDB: no SQL node works */                                                        \
     X(STALLED, stalled)           /* commits wait, and no acknowledgement comes */                                    \
     X(UNUSABLE, unusable)         /* commits hang because of the master's own disk, or a lock */                      \
     X(PAUSED, paused)             /* an operator paused it; the master answers */                                     \
@@ -138,5 +139,14 @@ json_t *report_declaration(const struct fsm_cluster *cluster);
 void report_add_agent(json_t *to, const struct fsm_cluster *cluster, uint8_t server, const struct plan_input *input);
 /* An agent whose server is not declared. */
 json_t *report_stray_agent(const struct host_view *host);
+
+/* report_ndb.c. As report_server_health(): for an SQL node that answers, and for a data or management node. */
+const char *report_sql_node_health(const struct report_cluster *c, uint8_t server, const struct view_facts *facts,
+                                   struct text *text);
+const char *report_node_health(const struct report_cluster *c, const struct fsm_node *node, struct text *text);
+/* Those nodes as they are declared; with 'c', which may be NULL, also their health. */
+json_t *report_nodes(const struct fsm_cluster *cluster, const struct report_cluster *c);
+/* True when no SQL node works; 'text' says so. */
+bool report_ndb_is_down(const struct report_cluster *c, struct text *text);
 
 #endif

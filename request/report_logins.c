@@ -64,6 +64,7 @@ json_t *report_advice(const struct report_cluster *c)
                         "(root@localhost is, for logins by TCP), put skip_name_resolve=1 into the option file; it "
                         "takes effect at the next restart");
     }
+    if (c->cluster->flavour == FLAVOUR_NDB) return report_lines(buffer);
     advise_own_accounts(c, &text);
     json_t *lines = report_lines(buffer);
     advise_heartbeats(c, lines);

@@ -40,7 +40,7 @@ const char *report_state_name(enum report_state state)
 static const struct view_observation *best_observation(const struct view *view, uint8_t server)
 {
     const struct view_observation *own = NULL;
-    if (view == NULL) return NULL;
+    if (view == NULL || server >= FSM_SERVERS_MAX) return NULL; /* A cluster may have no master. */
     if (view->self < VIEW_MANAGERS_MAX) own = &view->managers[view->self].servers[server];
     if (own != NULL && own->outcome == VIEW_OK) return own;
     for (uint8_t m = 0; m < view->managers_n && m < VIEW_MANAGERS_MAX; m++) {
@@ -85,13 +85,14 @@ static const char *health_without_facts(const struct report_cluster *c, const st
             /* Unlogged, because nothing is replicated if the replication account has expired, too. */
             text_addf(text, ": on each server SET sql_log_bin = 0, then ALTER USER ... IDENTIFIED BY (its password) "
                             "PASSWORD EXPIRE NEVER for the accounts in %s", c->cluster->defaults_file);
-            if (c->cluster->flavour != FLAVOUR_MARIADB) text_add(text, "; lift super_read_only for that");
+            if (c->cluster->flavour == FLAVOUR_MYSQL) text_add(text, "; lift super_read_only for that");
             return "login-refused";
         }
         text_addf(text, ": check group [%s] of %s on the managers", c->cluster->group, c->cluster->defaults_file);
         return "login-refused";
     case VIEW_TOO_MANY: return "too-many-connections";
     case VIEW_UNSUPPORTED: return "unsupported";
+    case VIEW_DETACHED: return "no-data-nodes";
     case VIEW_NONE:
     case VIEW_OK:
     case VIEW_FAILED:
@@ -201,6 +202,7 @@ static const char *health_of_staying(const struct report_cluster *c, uint8_t ser
     if (s->maintenance || (server == c->cluster->master && fsm_is_in_place(c->cluster))) return "maintenance";
     const struct view_facts *facts = report_facts(c->view, server);
     if (facts == NULL) return health_without_facts(c, best_observation(c->view, server), text);
+    if (c->cluster->flavour == FLAVOUR_NDB) return report_sql_node_health(c, server, facts, text);
     if (s->state == SERVER_NEW) {
         size_t before = text->len;
         plan_report_waiting(c->state, fsm_cluster_index(c->state, c->cluster), c->view, server, text);
@@ -441,6 +443,16 @@ static void find_servers(const struct report_cluster *c, struct findings *f)
     }
 }
 
+static void find_nodes(const struct report_cluster *c, struct findings *f)
+{
+    for (uint8_t i = 0; i < c->cluster->nodes.n; i++) {
+        char buffer[REPORT_TEXT_SIZE];
+        struct text why = TEXT_ON(buffer);
+        const struct fsm_node *node = &c->cluster->nodes.list[i];
+        if (text_equal(report_node_health(c, node, &why), "down")) found(f, node->name, buffer);
+    }
+}
+
 /* An operator switched semi-sync on: Regent leaves it as it is. */
 static void find_unwanted_semi_sync(const struct report_cluster *c, struct findings *f)
 {
@@ -503,6 +515,7 @@ static void find_all(const struct report_cluster *c, struct findings *f)
     }
     find_unconfirmed(c->cluster, f);
     find_servers(c, f);
+    find_nodes(c, f);
     find_reign(c, f);
     find_channels(c, f);
     find_unwanted_semi_sync(c, f);
@@ -572,6 +585,18 @@ static void add_outlook(const struct report_cluster *c, struct text *text)
     sick_add_outlook(c->cluster, c->view, text);
 }
 
+static enum report_state state_of_ndb(const struct report_cluster *c, struct text *text)
+{
+    char buffer[REPORT_TEXT_SIZE];
+    struct text ring = TEXT_ON(buffer);
+    bool is_down = report_ndb_is_down(c, text), is_out = c->input != NULL && ring_report(c->input, &ring);
+    if (is_out) text_addf(text, "%s%s", is_down ? "; " : "", buffer);
+    if (is_down || is_out) return is_down ? REPORT_DOWN : REPORT_DEGRADED;
+    if (!c->cluster->paused) return is_degraded(c, text) ? REPORT_DEGRADED : REPORT_OK;
+    text_add(text, "paused by an operator: the channels into it are not moved");
+    return REPORT_PAUSED;
+}
+
 enum report_state report_cluster_state(const struct report_cluster *c, struct text *text)
 {
     const struct fsm_cluster *cluster = c->cluster;
@@ -598,6 +623,7 @@ enum report_state report_cluster_state(const struct report_cluster *c, struct te
         promoted_report(cluster, c->view, text);
         return REPORT_PROMOTED;
     }
+    if (cluster->flavour == FLAVOUR_NDB) return state_of_ndb(c, text);
     if (c->input != NULL && ring_report(c->input, text)) {
         const struct view_facts *facts = report_facts(c->view, cluster->master);
         return facts != NULL && !facts->read_only ? REPORT_DEGRADED : REPORT_NO_MASTER;

@@ -28,9 +28,10 @@
     X(REBUILD, "rebuild", NULL, "print the steps of a rebuild, and quarantine the server until they are done")        \
     X(POLICY, "policy", "NAME", "for transactions that a cluster had not sent: hold (the default), merge or discard") \
     X(YES, "yes", NULL, "do not ask for confirmation")                                                                \
-    X(DIR, "dir", "DIR", "directory of the CA, /etc/regent/pki unless given; a new one for init (regent-group), demo") \
+    X(DIR, "dir", "DIR",                                                                                               \
+      "directory of the CA, /etc/regent/pki unless given; a new one for init (regent-group), demo; of NDB's backups") \
     X(KEEP, "keep", NULL, "leave the demo running, to try commands on it")                                            \
-    X(FLAVOUR, "flavour", "NAME", "the servers of the demo: mariadb (the default) or mysql")                          \
+    X(FLAVOUR, "flavour", "NAME", "the servers of the demo: mariadb (the default), mysql, or for the ring ndb")      \
     X(HOST, "host", "HOST",                                                                                           \
       "host name or address for the certificate; repeat it, or separate several with commas; -h of the old scripts")  \
     X(ID, "id", "N", "Raft id of the manager; by default the next one that this CA has not used")                     \
@@ -50,7 +51,9 @@
     X(SQL, "sql", NULL, "print the statements, run nothing")                                                          \
     X(APPLY, "apply", NULL, "run the statements on the master, as an administrator whose login is asked for")         \
     X(WRITE, "write", "FILE", "write the cluster file there, unless it exists")                                        \
-    X(FROM, "from", "SERVER", "the donor of the copy, instead of the one that the leader would choose")               \
+    X(FROM, "from", "NAME", "the donor of the copy, instead of the leader's choice; for seed: the source cluster")    \
+    X(BACKUP, "backup", "N", "restore this backup of NDB, and take no new one")                                       \
+    X(CREATE_INDEX, "create-index", NULL, "NDB: create the index on ndb_binlog_index, and show what it saves")        \
     X(DUMP, "dump", NULL, "copy by a dump, although the files would fit")                                             \
     X(NAME, "name", "NAME", "of the backup; by default the time in UTC")                                              \
     X(ALL, "all", NULL, "-a of the old scripts; for status: ping each host, and list the servers as up or down")      \
@@ -92,6 +95,8 @@ enum option {
 #define OPTS_ACCOUNTS (OPTION_BIT(SQL) | OPTION_BIT(APPLY) | OPTION_BIT(CREDENTIALS))
 #define OPTS_ADOPT (OPTION_BIT(DRY_RUN) | OPTION_BIT(ACCEPT_LOSS) | OPTION_BIT(YES))
 #define OPTS_CHANNELS (OPTION_BIT(DRY_RUN) | OPTION_BIT(ANYWAY))
+#define OPTS_INDEX (OPTION_BIT(CREATE_INDEX) | OPTION_BIT(CREDENTIALS))
+#define OPTS_SEED (OPTION_BIT(FROM) | OPTION_BIT(DIR) | OPTION_BIT(CREDENTIALS) | OPTION_BIT(BACKUP))
 #define OPTS_HEAL (OPTION_BIT(DRY_RUN) | OPTION_BIT(ACCEPT_LOSS) | OPTION_BIT(ANYWAY))
 #define OPTS_RETURN (OPTION_BIT(DRY_RUN) | OPTION_BIT(POLICY))
 #define OPTS_REJOIN (OPTION_BIT(DISCARD) | OPTION_BIT(REBUILD))
@@ -282,9 +287,13 @@ enum option {
     X(run_stop_slave, "stop-slave", "", 0, 0, OPTS_HOST, "old script: as stop-mysqld, but not for the master", "")    \
     X(run_ring_status, "ring status", "", 0, 0, 0, "draw the channels between clusters, with the lag of each",        \
       "With --json as channel list. See docs/channels.md.")                                                           \
-    X(run_channel_check, "channel check", "[FILE]", 0, 1, 0, "check the servers for a channel file, or all channels", \
-      "Changes nothing. Each point comes with the statement or the option that repairs it. Exit code 5 when one "     \
-      "refuses a new channel.")                                                                                       \
+    X(run_channel_check, "channel check", "[FILE]", 0, 1, OPTS_INDEX,                                                 \
+      "check the servers for a channel file, or all channels",                                                        \
+      "Changes nothing, unless --create-index is given. Each point comes with the statement or the option that "      \
+      "repairs it. Exit code 5 when one refuses a new channel.")                                                      \
+    X(run_channel_seed, "channel seed", "CLUSTER", 1, 1, OPTS_SEED, "fill an empty NDB cluster from another one",     \
+      "Takes a backup of the cluster --from, finds its files below --dir, and restores them with ndb_restore; a "     \
+      "channel then continues there. --credentials names an administrator of both. See docs/ndb.md.")                 \
     X(run_channel_add, "channel add", "FILE", 1, 1, OPTS_CHANNELS, "declare channels between clusters by their file", \
       "Does what `channel check` does first, and waits until the channels run. --anyway links clusters that share no " \
       "transaction: each executes the whole binary log of its source.")                                               \
@@ -347,11 +356,11 @@ struct cli {
     const char *credentials, *write;
     const char *hosts[16]; /* Each perhaps several, with commas. */
     unsigned hosts_n;
-    uint64_t id, days;
+    uint64_t id, days, backup;
     uint64_t ttl_s; /* 0: not given. */
     bool discard, rebuild;
     const char *from, *name, *master, *slave, *cluster;
-    bool dump, all;
+    bool dump, all, create_index;
     enum fsm_policy policy;
     bool json, follow, dry_run, accept_loss, yes, survivor, anyway, sql, apply, untested, drop_schema;
 };

@@ -22,6 +22,20 @@ static bool read_servers(json_t *servers, struct fsm_cluster_spec *spec)
     return true;
 }
 
+static bool read_nodes(json_t *list, struct fsm_nodes *nodes)
+{
+    for (; nodes->n < json_array_size(list) && nodes->n < FSM_NODES_MAX; nodes->n++) {
+        json_t *from = json_array_get(list, nodes->n);
+        struct fsm_node *node = &nodes->list[nodes->n];
+        json_int_t id = json_integer_value(json_object_get(from, "id"));
+        node->role = fsm_node_role_parse(field(from, "role"));
+        node->id = id > 0 && id <= FSM_NODE_ID_MAX ? (uint32_t)id : 0;
+        if (!TEXT_COPY(node->name, field(from, "name")) || !TEXT_COPY(node->address, field(from, "address")))
+            return false;
+    }
+    return nodes->n == json_array_size(list);
+}
+
 static bool read_ms(json_t *object, const char *key, uint32_t *ms)
 {
     json_int_t value = json_integer_value(json_object_get(object, key));
@@ -47,6 +61,7 @@ bool declaration_read(json_t *declaration, struct fsm_cluster_spec *spec)
            TEXT_COPY(spec->defaults_file, field(credentials, "defaults_file")) &&
            TEXT_COPY(spec->group, field(credentials, "group")) && read_ms(detect, "probe_ms", &spec->probe_ms) &&
            read_ms(detect, "timeout_ms", &spec->timeout_ms) &&
+           read_nodes(json_object_get(declaration, "nodes"), &spec->nodes) &&
            read_servers(json_object_get(declaration, "servers"), spec);
 }
 
@@ -67,6 +82,7 @@ void declaration_apply(const struct fsm_cluster_spec *spec, struct fsm_cluster *
     cluster->timeout_ms = spec->timeout_ms;
     cluster->write_timeout_ms = spec->write_timeout_ms;
     cluster->acks_n = spec->acks_n;
+    cluster->nodes = spec->nodes;
     cluster->servers_n = spec->servers_n;
     for (uint8_t i = 0; i < spec->servers_n; i++) {
         (void)TEXT_COPY(cluster->servers[i].name, spec->servers[i].name);

@@ -41,7 +41,8 @@ int query_run(const struct query *query, struct err *e)
     endpoint.init_sql = flavour_find(query->flavour)->session_settings;
     r->conn = db_open(&r->loop, &endpoint, NULL, NULL, e);
     explicit_bzero(&endpoint, sizeof endpoint);
-    if (r->conn != NULL) MUST(db_query(r->conn, query->sql, ANSWER_MS, answered, r) == 0);
+    uint32_t patience_ms = query->patience_ms != 0 ? query->patience_ms : ANSWER_MS;
+    if (r->conn != NULL) MUST(db_query(r->conn, query->sql, patience_ms, answered, r) == 0);
     (void)uv_run(&r->loop, UV_RUN_DEFAULT);
     if (uv_loop_close(&r->loop) == 0) free(r); /* Else a thread still uses it, until this program ends. */
     return e->code;

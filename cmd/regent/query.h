@@ -11,6 +11,7 @@ struct query {
     const char *sql;
     bool (*read)(void *arg, const struct db_result *result); /* False: not the expected shape. May be NULL. */
     void *arg;
+    uint32_t patience_ms; /* 0: 20 s. */
 };
 
 /* Returns 0, or negative errno with the server's text. */

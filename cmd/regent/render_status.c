@@ -144,6 +144,31 @@ void render_brakes(const struct style *s, json_t *cluster, const char *indent, c
     }
 }
 
+static bool is_ndb(json_t *cluster)
+{
+    return strcmp(field(cluster, "flavour"), "ndb") == 0;
+}
+
+/* Its SQL nodes, then the other nodes. The channels have their own table. */
+static void render_nodes(const struct style *s, json_t *cluster)
+{
+    static const char *const columns[] = {"NODE", "ADDRESS", "ROLE", "STATE", "READS", ">LAG ms", NULL};
+    json_t *all = json_copy(field_array(cluster, "servers")), *node;
+    struct libscols_table *t = table_new(s, columns);
+    size_t i;
+    (void)json_array_extend(all, field_array(cluster, "nodes"));
+    json_array_foreach(all, i, node)
+    {
+        struct libscols_line *line =
+            table_line(t, NULL, (const char *const[]){field(node, "name"), field(node, "address"), field(node, "role"),
+                                                      word_of(node), field(node, "source"), lag_of(node), NULL});
+        colour_cell(s, line, 3, word_of(node));
+    }
+    table_print(s, t, 2);
+    render_reasons(s, all);
+    json_decref(all);
+}
+
 static void render_cluster_head(const struct style *s, json_t *cluster)
 {
     const char *state = field(cluster, "state");
@@ -154,6 +179,7 @@ static void render_cluster_head(const struct style *s, json_t *cluster)
         put_safe(s->out, text);
     }
     fputc('\n', s->out);
+    if (is_ndb(cluster)) return;
     bool is_lossless = field_is_true(cluster, "lossless");
     fprintf(s->out, "  epoch %s, master %s, backup %s, %s: %s%s%s, acknowledged by ", field(cluster, "epoch"),
             or_none(field(cluster, "master")), or_none(field(cluster, "backup")), field(cluster, "durability"),
@@ -175,6 +201,11 @@ static void render_cluster(const struct style *s, json_t *cluster)
     json_t *servers = field_array(cluster, "servers"), *server;
     size_t i;
     render_cluster_head(s, cluster);
+    if (is_ndb(cluster)) {
+        render_nodes(s, cluster);
+        render_advice(s, cluster);
+        return;
+    }
     struct libscols_table *t = table_new(s, columns);
     json_array_foreach(servers, i, server)
     {
@@ -293,6 +324,9 @@ void render_topology(const struct style *s, json_t *status, const char *name)
     size_t i;
     if (field_is_true(status, "stale")) render_head(s, status);
     json_array_foreach(clusters, i, cluster)
-        if (name == NULL || strcmp(name, field(cluster, "name")) == 0) render_tree(s, cluster);
+    {
+        if (name != NULL && strcmp(name, field(cluster, "name")) != 0) continue;
+        (is_ndb(cluster) ? render_cluster : render_tree)(s, cluster);
+    }
     if (json_array_size(clusters) == 0) fputs("No cluster is declared yet: `regent cluster add FILE`.\n", s->out);
 }

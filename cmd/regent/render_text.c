@@ -138,7 +138,7 @@ static enum hue hue_of(const char *word)
                                          "ends soon", "waiting", "detour", "catching-up", "cut", "leaving"};
     static const char *const red[] = {"stalled", "unusable", "no_master", "quarantined", "down", "unreachable",
                                       "login-refused", "failing", "unsupported", "broken", "read-only", "writable",
-                                      "failed", "expired", "promoted_by_hand", "blocked"};
+                                      "failed", "expired", "promoted_by_hand", "blocked", "no-data-nodes"};
     for (size_t i = 0; i < ARRAY_LEN(green); i++)
         if (strcmp(word, green[i]) == 0) return GREEN;
     for (size_t i = 0; i < ARRAY_LEN(yellow); i++)

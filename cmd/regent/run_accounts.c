@@ -21,7 +21,6 @@
 #include "lib/base/text.h"
 #include "lib/file.h"
 #include "mysql/accounts.h"
-#include "mysql/flavour.h"
 
 enum { PASSWORD_LEN = 28, ACCOUNTS_MAX = SURVEY_ACCOUNTS_N + FSM_SERVERS_MAX, FILE_SIZE = 512 * ACCOUNTS_MAX };
 
@@ -59,7 +58,8 @@ static void list_groups(struct job *job)
         text_addf(&name, "%s%s", job->spec.group, suffixes[i]);
     }
     job->accounts_n = SURVEY_ACCOUNTS_N;
-    for (uint8_t i = 0; job->spec.servers_n >= 3 && i < job->spec.servers_n; i++) {
+    bool has_ackers = job->spec.flavour != FLAVOUR_NDB;
+    for (uint8_t i = 0; has_ackers && job->spec.servers_n >= 3 && i < job->spec.servers_n; i++) {
         accounts_replication_group(job->groups[job->accounts_n++], job->spec.group, job->spec.servers[i].name);
     }
 }
@@ -205,7 +205,7 @@ static int create(struct job *job, struct db_endpoint *admin, struct err *e)
     int rv = find_master(job, admin, &address, e);
     if (rv == 0) rv = config_split_address(address, admin->host, sizeof admin->host, &admin->port);
     accounts_write_question(job->accounts, job->accounts_n, &t);
-    if (rv == 0) rv = query_run(&(struct query){job->spec.flavour, admin, sql, read_accounts, job}, e);
+    if (rv == 0) rv = query_run(&(struct query){job->spec.flavour, admin, sql, read_accounts, job, 0}, e);
     for (unsigned i = 0; i < job->accounts_n && rv == 0; i++) {
         const struct account *a = &job->accounts[i];
         if (!a->exists || !job->is_drawn[i]) continue;
@@ -217,7 +217,7 @@ static int create(struct job *job, struct db_endpoint *admin, struct err *e)
     t = TEXT_ON(sql);
     accounts_write(job->spec.flavour, job->accounts, job->accounts_n, &t);
     MUST(!t.cut);
-    if (rv == 0 && t.len > 0) rv = query_run(&(struct query){job->spec.flavour, admin, sql, NULL, NULL}, e);
+    if (rv == 0 && t.len > 0) rv = query_run(&(struct query){job->spec.flavour, admin, sql, NULL, NULL, 0}, e);
     explicit_bzero(sql, sizeof sql);
     return rv;
 }
@@ -257,7 +257,8 @@ static void print_sql(const struct job *job)
                "%s",
                job->spec.defaults_file, file);
     }
-    printf("-- On the master:\n%s", sql);
+    bool is_ndb = job->spec.flavour == FLAVOUR_NDB;
+    printf("-- On %s\n%s", is_ndb ? "each SQL node:\nSET sql_log_bin = 0;" : "the master:", sql);
     explicit_bzero(sql, sizeof sql);
     explicit_bzero(file, sizeof file);
 }
@@ -272,8 +273,9 @@ enum client_code run_cluster_accounts(const struct cli *cli)
         return CLIENT_USAGE;
     }
     int rv = config_read_cluster(&job.spec, cli->args[0], &e);
-    if (rv == 0 && flavour_find(job.spec.flavour) == NULL) {
-        rv = err_set(&e, -EINVAL, "this version of Regent does not manage the flavour of %s", cli->args[0]);
+    if (rv == 0 && job.spec.flavour == FLAVOUR_NDB && cli->apply) {
+        rv = err_set(&e, -EINVAL, "an NDB cluster has no master from which accounts replicate: run the statements of "
+                                  "--sql on each SQL node");
     }
     if (rv == 0) rv = take_accounts(&job, &e);
     if (rv == 0 && cli->apply) code = apply(&job, cli, &e);

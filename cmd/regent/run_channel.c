@@ -7,6 +7,7 @@
 
 #include "cmd/regent/render.h"
 #include "cmd/regent/run.h"
+#include "cmd/regent/sql_nodes.h"
 #include "config/config.h"
 #include "lib/base/text.h"
 #include "lib/clock.h"
@@ -170,6 +171,21 @@ static enum client_code change(const struct cli *cli, struct client_request *r)
     return code;
 }
 
+/* A first check says which SQL nodes lack it. If that fails, the second one reports why. */
+static enum client_code create_indexes(const struct cli *cli, struct client_request *r)
+{
+    struct client_answer a;
+    struct asker k;
+    if (!start_asker(cli, &k)) return CLIENT_USAGE;
+    (void)ask_after_reading(&k, r, &a);
+    asker_fini(&k);
+    json_t *json = a.json != NULL ? answer_json(&a) : NULL;
+    enum client_code code = sql_nodes_create_indexes(cli, field_array(json, "findings"));
+    json_decref(json);
+    client_answer_fini(&a);
+    return code;
+}
+
 static enum client_code declare(const struct cli *cli, bool create, bool is_check)
 {
     struct client_request r = {.op = CLIENT_CHANNEL_SET, .dry_run = is_check};
@@ -179,7 +195,8 @@ static enum client_code declare(const struct cli *cli, bool create, bool is_chec
         return CLIENT_FAILED;
     }
     r.channels.create = create;
-    enum client_code code = change(cli, &r);
+    enum client_code code = cli->create_index ? create_indexes(cli, &r) : CLIENT_OK;
+    if (code == CLIENT_OK) code = change(cli, &r);
     if (code == CLIENT_OK && is_check && !cli->json) puts("The check refuses nothing.");
     return code;
 }

@@ -16,7 +16,6 @@
 #include "config/config.h"
 #include "config/types.h"
 #include "lib/base/text.h"
-#include "mysql/flavour.h"
 #include "plan/unit.h"
 #include "request/report.h"
 
@@ -126,7 +125,7 @@ static int look_at_file(const struct cli *cli, struct report *r, struct looked *
     static struct db_endpoint reader; /* Holds a secret. */
     const char *own = r->spec.defaults_file, *path = cli->credentials != NULL ? cli->credentials : own;
 
-    if (flavour_find(r->spec.flavour) == NULL) r->why = "this version of Regent does not manage their flavour";
+    if (r->spec.flavour == FLAVOUR_NDB) r->why = "for NDB that is done by regent status and regent channel check";
     else if (cli->credentials == NULL && access(path, F_OK) != 0) r->why = "their credentials are not on this host";
     if (r->why != NULL) return 0;
     int rv = read_credentials(&reader, path, r->spec.group, e);
@@ -281,6 +280,7 @@ bool check_before_add(const struct cli *cli, const struct fsm_cluster_spec *spec
     struct style s = {.out = stderr};
     struct err e = {0};
 
+    if (spec->flavour == FLAVOUR_NDB) return false; /* It has no failover. */
     if (look_at_file(cli, &r, &looked, &e) != 0) r.why = e.text;
     else if (looked != NULL && looked->read_n == 0) r.why = "none answers this host";
     if (r.why != NULL) fprintf(stderr, "regent: the managers examine the servers; this host does not: %s\n", r.why);

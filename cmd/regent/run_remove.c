@@ -58,7 +58,7 @@ static bool read_former(void *arg, const struct db_result *result)
 
 static int run_part(struct job *job, enum release_part part, struct err *e)
 {
-    struct query query = {job->spec.flavour, &job->account, write_part(job, part), NULL, job};
+    struct query query = {job->spec.flavour, &job->account, write_part(job, part), NULL, job, 0};
     if (part == RELEASE_ASK) query.read = read_former;
     return query_run(&query, e);
 }
@@ -152,6 +152,7 @@ static json_t *release_all(struct job *job, json_t *cluster)
 {
     json_t *reports = json_array();
     db_library_init();
+    if (job->spec.flavour == FLAVOUR_NDB) return reports; /* Regent has changed no setting there for good. */
     release_those(job, cluster, true, reports);
     release_those(job, cluster, false, reports);
     return reports;
@@ -220,6 +221,9 @@ enum client_code run_cluster_remove(const struct cli *cli)
         code = print_failure(&a);
     } else if (!declaration_read(declaration, &job.spec) || flavour_find(job.spec.flavour) == NULL) {
         fputs("regent: this program does not understand the cluster's declaration: upgrade it\n", stderr);
+    } else if (job.spec.flavour == FLAVOUR_NDB && cli->drop_schema) {
+        fputs("regent: nothing is removed: --drop-schema is not for NDB. Leave it out, and then run on one SQL node: "
+              "SET sql_log_bin = 0; DROP DATABASE regent;\n", stderr);
     } else if (read_account(&job, &job.obstacle) != 0 && cli->credentials != NULL) {
         fprintf(stderr, "regent: nothing is removed: %s\n", job.obstacle.text);
     } else {

@@ -46,18 +46,18 @@ void my_start_applier(struct script *s, const char *channel)
 
 /* The diagnosis judges by missing heartbeats, so they are frequent. Since 8.1 a receiver gives up after ten tries by
  * default; these last a year. Without TLS, caching_sha2_password needs the source's public key. */
-static void end_change(struct script *s, const char *channel, bool has_gtid)
+void my_end_change(struct script *s, const char *channel, bool keeps_positioning)
 {
     const char *source = words_for(s->facts, WORD_SOURCE);
 
-    if (!has_gtid) text_addf(&s->sql, " %s_AUTO_POSITION=1,", source);
+    if (!keeps_positioning) text_addf(&s->sql, " %s_AUTO_POSITION=1,", source);
     text_addf(&s->sql, " %s_HEARTBEAT_PERIOD=0.25, %s_CONNECT_RETRY=1, %s_RETRY_COUNT=31536000, GET_%s_PUBLIC_KEY=1",
               source, source, source, source);
     end_statement(&s->sql, channel);
 }
 
 /* A new channel has no TLS settings that could stay. It uses TLS if its server offers TLS itself. */
-static void begin_change(struct script *s, const char *user, const char *password, bool is_new)
+void my_begin_change(struct script *s, const char *user, const char *password, bool is_new)
 {
     bool offers_tls = my_status(s, "Ssl_server_not_after")[0] != '\0';
     const char *source = words_for(s->facts, WORD_SOURCE);
@@ -79,8 +79,8 @@ void my_change_source(struct script *s, const char *channel, const char *user, c
         script_guard(s);
         text_add(&s->sql, "SET @regent_lifted = 1;\n" MY_RESTORE);
     }
-    begin_change(s, user, password, s->facts->channels_n == 0);
-    end_change(s, channel, s->facts->channels_n > 0 && s->facts->channels[0].gtid);
+    my_begin_change(s, user, password, s->facts->channels_n == 0);
+    my_end_change(s, channel, s->facts->channels_n > 0 && s->facts->channels[0].gtid);
 }
 
 void my_stop_link(struct script *s, const struct view_channel *link)
@@ -96,8 +96,8 @@ void my_point_link(struct script *s, const struct view_channel *link)
     const char *name = s->run->verb.link;
 
     if (link != NULL && !link->gtid) my_stop_link(s, link);
-    begin_change(s, s->run->repl_user, s->run->repl_password, link == NULL);
-    end_change(s, name, link != NULL && link->gtid);
+    my_begin_change(s, s->run->repl_user, s->run->repl_password, link == NULL);
+    my_end_change(s, name, link != NULL && link->gtid);
     my_on_channel(s, "START", name, "");
 }
 
@@ -109,7 +109,7 @@ static enum verb_next change_channel(struct script *s, const struct view_channel
     my_on_channel(s, "STOP", channel->name, channel->gtid ? "IO_THREAD" : "");
     script_guard(s);
     text_addf(&s->sql, "%s TO", words_for(s->facts, WORD_CHANGE_SOURCE));
-    end_change(s, channel->name, channel->gtid);
+    my_end_change(s, channel->name, channel->gtid);
     if (s->facts->net_timeout_s > VIEW_NET_TIMEOUT_S) script_set_net_timeout(s); /* A receiver reads it as it starts. */
     my_on_channel(s, "START", channel->name, "");
     return script_send(s);

@@ -4,7 +4,7 @@
 #include "mysql/mysql/module.h"
 #include "mysql/mysql/verbs.h"
 
-static void add_guard(struct script *s, bool is_taken, const char *lock)
+void my_guard(struct script *s, bool is_taken, const char *lock)
 {
     const struct verb_run *run = s->run;
 
@@ -17,7 +17,7 @@ static void add_guard(struct script *s, bool is_taken, const char *lock)
     text_addf(&s->sql, ", %d);\n", (int)is_taken);
 }
 
-static void signal_unless(struct script *s, const char *condition, int code)
+void my_signal_unless(struct script *s, const char *condition, int code)
 {
     text_addf(&s->sql, "CALL regent.require_1(%s, %d, 'regent: refused');\n", condition, code);
 }
@@ -30,13 +30,13 @@ static void need(struct script *s, const char *privileges)
               GUARD_GRANTS);
 }
 
-static void kill_sessions(struct script *s, const char *where)
+void my_kill(struct script *s, const char *where)
 {
     text_addf(&s->sql, "CALL regent.end_sessions_1((SELECT GROUP_CONCAT(ID) FROM information_schema.PROCESSLIST WHERE"
                        " ID <> CONNECTION_ID() AND %s));\n", where);
 }
 
-static void store(struct script *s)
+void my_store(struct script *s)
 {
     const struct verb *verb = &s->run->verb;
 
@@ -99,11 +99,11 @@ const struct dialect dialect_mysql = {
     .write_probe = probe_mysql_write_for_verb,
     .takes_answer = takes_answer,
     .install_guards = my_install,
-    .guard = add_guard,
-    .signal_unless = signal_unless,
+    .guard = my_guard,
+    .signal_unless = my_signal_unless,
     .need = need,
-    .kill = kill_sessions,
-    .store = store,
+    .kill = my_kill,
+    .store = my_store,
     .on_channel = my_on_channel,
     .start_applier = my_start_applier,
     .change_source = my_change_source,

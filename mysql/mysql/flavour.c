@@ -6,7 +6,7 @@ enum { OLDEST = 80019, FIRST_UNTESTED = 100000 };
 
 /* ROLLBACK ends a transaction that init_connect may have begun. MariaDB skips the comment, so that a server of the
  * wrong flavour gets as far as its version. */
-static const char session_settings[] =
+const char my_session_settings[] =
     "ROLLBACK AND NO CHAIN NO RELEASE;\n"
     "SET SESSION TRANSACTION ISOLATION LEVEL REPEATABLE READ, READ WRITE;\n"
     MY_SET_NAMES
@@ -32,7 +32,7 @@ static bool supports(const char *version, struct text *error)
 }
 
 const struct flavour flavour_mysql = {
-    .session_settings = session_settings,
+    .session_settings = my_session_settings,
     .supports = supports,
     .is_untested = is_untested,
     .write_probe = probe_mysql_write,

@@ -1,4 +1,4 @@
-/* The members of MySQL's dialect (mysql/verbs/dialect.h), and what they share. PURE. Private to mysql/mysql/. */
+/* The members of MySQL's dialect (mysql/verbs/dialect.h), and what they share. PURE. For mysql/mysql/ and ndb/. */
 #ifndef REGENT_MYSQL_MYSQL_VERBS_H
 #define REGENT_MYSQL_MYSQL_VERBS_H
 
@@ -25,6 +25,12 @@ script_fn my_event_answered, my_acknowledge_answered; /* Without facts. */
 /* A status variable in the last probe; "": the server has none of that name. */
 const char *my_status(const struct script *s, const char *name);
 
+/* dialect.c */
+void my_guard(struct script *s, bool is_taken, const char *lock);
+void my_signal_unless(struct script *s, const char *condition, int code);
+void my_kill(struct script *s, const char *where);
+void my_store(struct script *s);
+
 /* holder.c */
 void my_search_holder(struct text *sql, bool is_own);
 
@@ -36,6 +42,9 @@ void my_start_applier(struct script *s, const char *channel);
 void my_change_source(struct script *s, const char *channel, const char *user, const char *password);
 void my_point_link(struct script *s, const struct view_channel *link);
 void my_stop_link(struct script *s, const struct view_channel *link);
+/* The two halves of a CHANGE to the verb's source. Options between them end with a comma. */
+void my_begin_change(struct script *s, const char *user, const char *password, bool is_new);
+void my_end_change(struct script *s, const char *channel, bool keeps_positioning);
 
 /* positions.c */
 enum script_place my_place(const struct view_facts *facts, const char *target);

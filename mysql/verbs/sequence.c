@@ -243,7 +243,7 @@ static enum verb_next decide(struct script *s)
     if (taken) run->locked = true;
     bool is_ours = run->locked && script_is_stored(s) && facts->fence_epoch >= run->verb.epoch;
     /* ENROL takes the lock itself, since there may be no fence row yet. REIGN_ROW has a session of its own (S3). */
-    bool needs_lock = kind != VERB_ENROL && kind != VERB_REIGN_ROW;
+    bool needs_lock = !verb_enrols(kind) && kind != VERB_REIGN_ROW;
     if (needs_lock && !is_ours) return taken ? retake(s) : take_over(s);
     run->phase = PHASE_SCRIPT;
     return scripts[kind] != NULL ? scripts[kind](s) : s->dialect->scripts[kind](s);
@@ -266,7 +266,7 @@ enum verb_next script_next(const struct dialect *dialect, struct verb_run *run, 
     s.sql = TEXT_ON(run->sql);
     s.error = TEXT_ON(run->outcome.error);
     run->secret = false;
-    if (result->connected || result->session_lost) run->locked = false;
+    if ((result->connected || result->session_lost) && !run->asks_source) run->locked = false;
     if (result->status == DB_LOST || result->status == DB_TIMED_OUT || result->status == DB_CANCELED) {
         return end_unknown(run, result);
     }

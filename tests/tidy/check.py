@@ -62,9 +62,10 @@ PORTABLE_MAY_NOT = ["mysql/db", "raft/", "lib/log.h", "lib/clock.h", "lib/file.h
 # The module of a flavour is behind mysql/flavour.h. The simulated server is a MariaDB, and knows its words.
 FLAVOUR_FOLDER = re.compile(r"mysql/(?!verbs/)\w+/")
 SEES_FLAVOURS = re.compile(r"mysql/(flavour\.c|verb\.h)$|sim/mysqld")
+BUILDS_ON = {"mysql/mysql/": ("mysql/ndb/",)}  # An SQL node of NDB is a MySQL server.
 # A switch over kinds of plans, or a comparison that relies on the order of steps.
 KNOWS_KINDS = re.compile(r"\bcase PLAN_(?!STATE_)\w+| [<>]=? STEP_\w+|\bSTEP_\w+ [<>]=? ")
-KIND_FILES = re.compile(r"(fsm|plan)/kind_(?!parts)")
+KIND_FILES = re.compile(r"(fsm|plan|plan/ndb)/kind_(?!parts)")
 # System headers that belong to one place.
 OWNED_HEADERS = [
     (re.compile(r"^raft(\.h|/)"), ["raft/", "sim/"], "only raft/ (and the simulator) sees libraft"),
@@ -282,7 +283,8 @@ def check_includes(path, text, found):
             if folder and not own_folder and not header.startswith(tuple(MAY_INCLUDE[folder])):
                 found.add(path, line, "include", f"{folder}/ may not include {header}")
             module = FLAVOUR_FOLDER.match(header)
-            if module and not path.startswith(module.group()) and not SEES_FLAVOURS.match(path):
+            is_own = module and path.startswith((module.group(), *BUILDS_ON.get(module.group(), ())))
+            if module and not is_own and not SEES_FLAVOURS.match(path):
                 found.add(path, line, "include", f"{header}: of one flavour; use mysql/flavour.h, probe.h or verb.h")
             if PORTABLE.search(path) and header.startswith(tuple(PORTABLE_MAY_NOT)):
                 found.add(path, line, "include", f"{header}: the simulator links this file; use manager/ports.h")

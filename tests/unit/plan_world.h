@@ -482,6 +482,9 @@ static inline const char *world_act(struct world *w, uint8_t i, const struct ver
     case VERB_UNLOCK: return "!the servers of this world share one account";
     case VERB_CUT:
     case VERB_LINK:
+    case VERB_ENLIST:
+    case VERB_UNROUTE:
+    case VERB_ROUTE:
     case VERB_UNLINK: return "!this world has one cluster";
     case VERB_none:
     case VERB_TUNE:

@@ -338,9 +338,11 @@ static void abort_and_set_are_proposed(void **state)
     a->request.create = true;
     strcpy(a->request.spec.name, "bank");
     a->request.spec.flavour = FLAVOUR_NDB;
+    a->request.spec.servers_n = 1; /* As the first release declares it. */
+    a->request.spec.servers[0].role = ROLE_MASTER;
     assert_int_equal(ask(a, CLIENT_CLUSTER_SET, ""), ANSWER_NOW);
     assert_int_equal(a->answer.code, CLIENT_FAILED);
-    assert_non_null(strstr(a->answer.text, "flavour ndb is not supported"));
+    assert_non_null(strstr(a->answer.text, "the SQL nodes of NDB have no roles"));
     a->request.spec.flavour = FLAVOUR_MARIADB;
     assert_int_equal(ask(a, CLIENT_CLUSTER_SET, ""), ANSWER_PROPOSE);
     assert_int_equal(a->command.kind, CMD_CLUSTER_SET);

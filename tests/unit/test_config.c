@@ -326,7 +326,7 @@ static void clusters_of_every_flavour_are_well_formed(void **state)
     const struct {
         const char *text;
         enum fsm_flavour flavour;
-    } rows[] = {{"mariadb", FLAVOUR_MARIADB}, {"mysql", FLAVOUR_MYSQL}, {"ndb", FLAVOUR_NDB}};
+    } rows[] = {{"mariadb", FLAVOUR_MARIADB}, {"mysql", FLAVOUR_MYSQL}}; /* NDB: test_ndb.c */
 
     (void)state;
     for (size_t i = 0; i < ARRAY_LEN(rows); i++) {

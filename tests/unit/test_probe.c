@@ -207,7 +207,7 @@ static void test_versions(void **state)
     result.code = 1193;
     assert_int_equal(probe_read(FLAVOUR_MARIADB, &result, &facts, &error), VIEW_UNSUPPORTED);
     assert_int_equal(probe_read(FLAVOUR_NDB, &result, &facts, &error), VIEW_UNSUPPORTED);
-    assert_non_null(strstr(why, "flavour ndb is not supported"));
+    assert_non_null(strstr(why, "which is not MySQL NDB Cluster"));
 }
 
 /* Every set missing, empty, or the whole cut: FAILED, and the facts are not set. */
@@ -339,7 +339,7 @@ static void test_text_fits(void **state)
     assert_false(text.cut);
     text = TEXT_ON(sql);
     probe_write(FLAVOUR_NDB, &text);
-    assert_null(strstr(sql, "@@GLOBAL"));
+    assert_false(text.cut);
 }
 
 int main(void)

@@ -143,17 +143,17 @@ static void no_field_was_added_without_its_bytes(void **arg)
 {
     (void)arg;
     assert_int_equal(sizeof(struct view_channel), 1952);
-    assert_int_equal(sizeof(struct view_facts), 11520);
-    assert_int_equal(sizeof(struct view_observation), 12296);
+    assert_int_equal(sizeof(struct view_facts), 12360);
+    assert_int_equal(sizeof(struct view_observation), 13136);
     assert_int_equal(sizeof(struct fsm_server), 1192);
     assert_int_equal(sizeof(struct fsm_reign), 688);
-    assert_int_equal(sizeof(struct fsm_cluster), 26544);
-    assert_int_equal(sizeof(struct fsm_plan), 20328);
+    assert_int_equal(sizeof(struct fsm_cluster), 39888);
+    assert_int_equal(sizeof(struct fsm_plan), 20400);
     assert_int_equal(sizeof(struct fsm_event), 1944);
     assert_int_equal(sizeof(struct fsm_dedup), 40);
-    assert_int_equal(sizeof(struct fsm_cmd_plan_step), 19976);
-    assert_int_equal(sizeof(struct fsm_cmd_plan_begin), 1840);
-    assert_int_equal(sizeof(struct fsm_cluster_spec), 3552);
+    assert_int_equal(sizeof(struct fsm_cmd_plan_step), 20048);
+    assert_int_equal(sizeof(struct fsm_cmd_plan_begin), 1912);
+    assert_int_equal(sizeof(struct fsm_cluster_spec), 16356);
 }
 
 static void damaged_observations_never_pass_unchecked(void **arg)

@@ -39,7 +39,7 @@ static size_t at(const char *what)
 static void test_older_term_of_the_same_plan_is_stale(void **state)
 {
     (void)state;
-    for (int kind = VERB_none + 1; kind < VERB_KINDS_N; kind++) {
+    for (int kind = VERB_none + 1; kind < VERB_ENLIST; kind++) { /* The others are for NDB. */
         struct verb v = a_verb((enum verb_kind)kind);
         reset_model();
         as_revoked();
@@ -110,7 +110,7 @@ static void test_session_counts_only_with_token_term_and_epoch(void **state)
 static void test_another_identity_is_left_alone(void **state)
 {
     (void)state;
-    for (int kind = VERB_none + 1; kind < VERB_KINDS_N; kind++) {
+    for (int kind = VERB_none + 1; kind < VERB_ENLIST; kind++) { /* The others are for NDB. */
         struct verb v = a_verb((enum verb_kind)kind);
         if (kind == VERB_ENROL) continue;
         as_revoked();

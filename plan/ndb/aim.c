@@ -1,0 +1,81 @@
+/* What a channel is to carry while clusters are out of the ring: ndb.h. PURE. N1, N2.
+ *
+ * Each reader of a lost cluster commits the last epoch that it has of it. A reader that has less than another one
+ * fetches the rest on the channel that brings the updates of that other one, since an SQL node cannot send the one
+ * without the other. If there is no such channel, the channel from the lost cluster does it, and is then cut. */
+#include "plan/ndb/ndb.h"
+
+struct aiming {
+    const struct work *w;
+    const struct fsm_state *state;
+    uint8_t at; /* Of the channel in its cluster. */
+    struct ring_routes routes;
+    ring_set live[FSM_CHANNELS_MAX], declared[FSM_CHANNELS_MAX], absent;
+};
+
+const struct fsm_channel *ndb_channel_from(const struct fsm_state *state, uint8_t to, uint8_t from)
+{
+    const struct fsm_cluster *cluster = to < FSM_CLUSTERS_MAX ? &state->clusters[to] : NULL;
+    for (uint8_t i = 0; cluster != NULL && i < cluster->channels_n; i++) {
+        if (text_equal(cluster->channels[i].spec.from, state->clusters[from].name)) return &cluster->channels[i];
+    }
+    return NULL;
+}
+
+/* What a survivor has committed to have of 'lost'; 0: nothing, or it is no reader of it. */
+static uint64_t remains(const struct aiming *a, uint8_t survivor, uint8_t lost)
+{
+    const struct fsm_channel *channel = ndb_channel_from(a->state, survivor, lost);
+    return channel != NULL && !ring_has(a->absent, survivor) ? channel->route.has : 0;
+}
+
+static uint8_t find_donor(const struct aiming *a, uint8_t lost, ring_set among)
+{
+    uint8_t best = RING_NONE;
+    uint64_t most = ndb_channel_from(a->state, a->w->in->cluster, lost)->route.has;
+    for (uint8_t c = 0; c < FSM_CLUSTERS_MAX; c++) {
+        if (!ring_has(among, c) || remains(a, c, lost) <= most) continue;
+        most = remains(a, c, lost);
+        best = c;
+    }
+    return best;
+}
+
+/* True when this channel is the one that fetches from 'lost' now; then '*aim' has its source and what is due. */
+static bool fetches(const struct aiming *a, uint8_t lost, bool is_its_channel, struct ndb_aim *aim)
+{
+    uint8_t sink = a->w->in->cluster, feeder = a->routes.feeders[sink][a->at];
+    uint8_t near = find_donor(a, lost, a->routes.reads[sink]), best = find_donor(a, lost, ~(ring_set)0);
+    if (best == RING_NONE) return false;
+    aim->due = remains(a, near != RING_NONE ? near : best, lost);
+    if (near != RING_NONE) return near == feeder;
+    if (!is_its_channel || ring_has(ring_reaching(&a->routes, sink), best)) return false;
+    aim->cluster = best;
+    aim->carries = RING_BIT(best);
+    aim->only_fetches = true;
+    return true;
+}
+
+struct ndb_aim ndb_aim(const struct work *w, const struct fsm_channel *channel)
+{
+    struct aiming a = {.w = w, .state = w->in->state, .at = (uint8_t)(channel - w->cluster->channels)};
+    ring_route(a.state, &a.routes);
+    ndb_carries(&a.routes, w->in->cluster, a.live);
+    ndb_carries_declared(a.state, w->in->cluster, a.declared);
+    for (uint8_t c = 0; c < FSM_CLUSTERS_MAX; c++) {
+        if (!fsm_cluster_feeds(&a.state->clusters[c])) a.absent |= RING_BIT(c);
+    }
+    struct ndb_aim usual = {.cluster = a.routes.feeders[w->in->cluster][a.at], .carries = a.live[a.at]};
+    /* What a lost cluster has sent may still be on its way. */
+    if (usual.cluster == ring_place(a.state, channel->spec.from)) usual.carries |= a.declared[a.at] & a.absent;
+    for (uint8_t i = 0; i < w->cluster->channels_n; i++) {
+        const struct fsm_channel *orphan = &w->cluster->channels[i];
+        uint8_t lost = ring_place(a.state, orphan->spec.from);
+        struct ndb_aim aim = usual;
+        if (!ring_has(a.absent, lost) || orphan->route.has == 0 || !fetches(&a, lost, i == a.at, &aim)) continue;
+        aim.fetches = RING_BIT(lost);
+        aim.carries |= aim.fetches | (a.declared[i] & a.absent);
+        return aim;
+    }
+    return usual;
+}

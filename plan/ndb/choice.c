@@ -1,0 +1,325 @@
+/* The next plan ROUTE of a channel: whether it needs one, and which SQL nodes become its ends. ndb.h. PURE. N1, N3.
+ *
+ * A channel that works stays where it is. After a failure the pairs of source and sink take turns, the one that was
+ * tried longest ago first. A gap or an echo is a failure of one log, so each source is tried once at that epoch. */
+#include "fsm/kind.h"
+#include "plan/evidence.h"
+#include "plan/ndb/ndb.h"
+
+struct choosing {
+    const struct work *w;
+    const struct fsm_channel *channel;
+    struct ndb_choice *choice;
+    struct text problem;
+    struct ndb_shape shape;
+    struct ndb_aim aim;
+    uint8_t sink, cluster, source;   /* As committed; RING_NONE: none. */
+    const struct view_facts *facts;  /* Of that sink; NULL: it is not read. */
+    const struct view_channel *link; /* Its link, or NULL. */
+};
+
+static const struct fsm_cluster *cluster_at(const struct choosing *c, uint8_t place)
+{
+    return &c->w->in->state->clusters[place];
+}
+
+const struct fsm_plan *ndb_plan_before(const struct work *w, const char *channel, uint64_t token)
+{
+    const struct fsm_plan *newest = NULL;
+    for (const struct fsm_plan *p = w->in->state->plans; p < w->in->state->plans + FSM_PLANS_MAX; p++) {
+        if (p->token == 0 || p->token >= token || p->cluster != w->in->cluster || p->kind != PLAN_ROUTE) continue;
+        if (text_equal(p->link.channel, channel) && (newest == NULL || p->token > newest->token)) newest = p;
+    }
+    return newest;
+}
+
+bool ndb_is_retry(const char *verdict)
+{
+    static const char *const verdicts[] = {"retry",       "link-changed", "gap",          "echo",
+                                           "source-down", "link-failed",  NDB_PASSES_GAP, NDB_LEFTOVER};
+    for (size_t i = 0; i < ARRAY_LEN(verdicts); i++) {
+        if (text_equal(verdicts[i], verdict)) return true;
+    }
+    return false;
+}
+
+/* --- the ends --- */
+
+static bool can_send(const struct choosing *c, uint8_t server)
+{
+    const struct view_facts *f = ndb_facts(c->w, c->aim.cluster, server);
+    bool forwards = c->aim.carries != RING_BIT(c->aim.cluster);
+    if (f == NULL || !f->ndb.logs || f->ndb.logged == 0 || f->ndb.has_gtid) return false;
+    if (!f->log_replica_updates) return !forwards && !f->ndb.logs_status;
+    return !forwards || (f->ndb.logs_orig && (f->ndb.logs_status || !c->shape.has_indirect));
+}
+
+static bool can_receive(const struct choosing *c, uint8_t server)
+{
+    const struct fsm_cluster *to = c->w->cluster;
+    const struct view_facts *f = ndb_facts(c->w, c->w->in->cluster, server);
+    const struct view_channel *link = view_find_default(f);
+    if (f == NULL || f->ndb.has_gtid || f->ndb.skips_all) return false;
+    for (const struct fsm_channel *other = to->channels; other < to->channels + to->channels_n; other++) {
+        if (ndb_sink(to, other) == server) return other == c->channel;
+    }
+    ring_set ring = ring_around(c->w->in->state, c->w->in->cluster);
+    bool is_idle = link != NULL && link->io == VIEW_IO_NO && !link->applier;
+    return link == NULL || (is_idle && ndb_link_source(c->w->in->state, link, ring) != RING_NONE);
+}
+
+/* True when another cluster has read that SQL node since the sink's position, so that its log may have echoes. */
+static bool was_read_by_others(const struct choosing *c, uint8_t source)
+{
+    uint32_t id = cluster_at(c, c->aim.cluster)->servers[source].server_id;
+    bool is_usual = ring_has(c->channel->route.carried_from, c->aim.cluster) && fsm_cluster_feeds(c->w->cluster);
+    for (uint8_t place = 0; !is_usual && place < FSM_CLUSTERS_MAX; place++) {
+        bool is_carried = place != c->aim.cluster && ring_has(c->aim.carries, place);
+        const struct view_facts *f = is_carried ? ndb_newest(c->w, place, 0) : NULL;
+        uint64_t read = f != NULL ? view_ndb_applied(&f->ndb, &id, 1) : 0;
+        if (read != 0 && read >= c->choice->link.route.has) return true;
+    }
+    return false;
+}
+
+/* The sink counts more, so that a failure changes the source first. */
+static unsigned rank_of(const struct choosing *c, uint8_t sink, uint8_t source)
+{
+    const struct fsm_cluster *to = c->w->cluster, *from = cluster_at(c, c->aim.cluster);
+    const struct fsm_channel_spec *spec = &c->channel->spec;
+    bool is_wanted = false, is_oldest = true;
+    for (const struct fsm_channel *other = to->channels; other < to->channels + to->channels_n; other++) {
+        is_wanted |= other != c->channel && text_equal(other->spec.sink, to->servers[sink].name);
+    }
+    for (uint8_t i = 0; i < from->servers_n; i++) { /* Its log has the fewest gaps. */
+        uint64_t started_s = ndb_facts(c->w, c->aim.cluster, source)->started_s;
+        is_oldest &= !can_send(c, i) || ndb_facts(c->w, c->aim.cluster, i)->started_s + 60 > started_s;
+    }
+    bool is_named = text_equal(spec->from, from->name) && text_equal(spec->source, from->servers[source].name);
+    const bool merits[] = {text_equal(spec->sink, to->servers[sink].name), sink == c->sink, !is_wanted,
+                           sink == c->channel - to->channels, !was_read_by_others(c, source), is_named,
+                           c->cluster == c->aim.cluster && source == c->source, is_oldest};
+    unsigned rank = 0;
+    for (size_t i = 0; i < ARRAY_LEN(merits); i++) rank = 2 * rank + merits[i];
+    return rank;
+}
+
+/* The token of the last plan for these ends, or 0. With 'at_gap': for that source, at the present epoch. */
+static uint64_t last_tried(const struct choosing *c, uint8_t sink, uint8_t source, bool at_gap)
+{
+    const struct fsm_plan *p = ndb_plan_before(c->w, c->channel->spec.name, UINT64_MAX);
+    if (c->cluster == c->aim.cluster && source == c->source && (at_gap || sink == c->sink)) return UINT64_MAX;
+    for (; p != NULL; p = ndb_plan_before(c->w, c->channel->spec.name, p->token)) {
+        bool is_same = at_gap ? p->link.route.has == c->choice->link.route.has : p->to == sink;
+        if (is_same && p->link.source.server_id == cluster_at(c, c->aim.cluster)->servers[source].server_id) break;
+    }
+    return p != NULL ? p->token : 0;
+}
+
+static void take_ends(struct choosing *c, uint8_t sink, uint8_t source)
+{
+    c->choice->to = sink;
+    c->choice->link.source.server_id = cluster_at(c, c->aim.cluster)->servers[source].server_id;
+    (void)TEXT_COPY(c->choice->link.source.cluster, cluster_at(c, c->aim.cluster)->name);
+}
+
+static bool choose_ends(struct choosing *c, const char *verdict, bool at_gap)
+{
+    uint64_t best_tried = UINT64_MAX;
+    unsigned best_rank = 0;
+    for (uint8_t sink = 0; sink < c->w->cluster->servers_n; sink++) {
+        for (uint8_t source = 0; source < FSM_SERVERS_MAX; source++) {
+            if (!can_send(c, source) || !can_receive(c, sink)) continue;
+            uint64_t tried = ndb_is_retry(verdict) ? last_tried(c, sink, source, at_gap) : 0;
+            unsigned rank = rank_of(c, sink, source) + 1;
+            if ((at_gap && tried != 0) || tried > best_tried || (tried == best_tried && rank <= best_rank)) continue;
+            best_tried = tried;
+            best_rank = rank;
+            take_ends(c, sink, source);
+        }
+    }
+    return best_rank != 0;
+}
+
+static void explain_ends(struct choosing *c)
+{
+    bool has_sink = false;
+    for (uint8_t i = 0; i < c->w->cluster->servers_n; i++) has_sink |= can_receive(c, i);
+    text_addf(&c->problem, "no SQL node of %s %s: see regent status and regent channel check",
+              has_sink ? cluster_at(c, c->aim.cluster)->name : c->w->cluster->name,
+              has_sink ? "answers and logs all that this channel needs" : "answers and is free to receive");
+}
+
+/* --- whether it needs a plan --- */
+
+static bool has_route(const struct choosing *c)
+{
+    const struct fsm_route *route = &c->channel->route;
+    return c->cluster == c->aim.cluster && route->carries == c->aim.carries && route->fetches == c->aim.fetches &&
+           route->due == c->aim.due && route->ids_mark == c->choice->link.route.ids_mark;
+}
+
+static bool is_source_down(const struct choosing *c)
+{
+    const struct view_observation *o = ndb_observed(c->w, c->cluster, c->source);
+    const struct fsm_cluster *from = cluster_at(c, c->cluster);
+    if (o == NULL || ndb_facts(c->w, c->cluster, c->source) != NULL) return o != NULL && !can_send(c, c->source);
+    if (o->outcome == VIEW_FAILED) return o->ok_age_ms >= from->timeout_ms; /* So NDB answers while it reconnects. */
+    bool is_sure = o->outcome == VIEW_REFUSED || o->outcome == VIEW_DETACHED || o->failing_ms >= from->timeout_ms;
+    return evidence_fails(from, o) && is_sure;
+}
+
+static bool reads_its_source(const struct choosing *c)
+{
+    char host[FSM_ADDRESS_SIZE];
+    uint16_t port;
+    (void)evidence_address(cluster_at(c, c->cluster)->servers[c->source].address, host, &port);
+    return c->link != NULL && c->link->source_port == port && text_equal(c->link->source_host, host);
+}
+
+/* NULL: it is as it should be, or an operator's matter. */
+static const char *find_verdict(struct choosing *c)
+{
+    if (c->sink == FSM_SERVER_NONE) return c->aim.fetches != 0 ? "catch-up" : "no-link";
+    if (c->facts == NULL) return "sink-gone";
+    if (!has_route(c)) return c->aim.fetches != 0 ? "catch-up" : "route-changed";
+    if (c->channel->linked_s != 0 && c->channel->linked_s != c->facts->ndb.incarnation) return "sink-restarted";
+    if (c->channel->linked_s == 0) return "retry";
+    if (!reads_its_source(c)) return "link-changed";
+    if (c->link->sql_errno == VIEW_LOST_EVENTS) return "gap";
+    if (c->link->sql_errno != 0) return ndb_is_echo(c->link) ? "echo" : NULL;
+    if (is_source_down(c)) return "source-down";
+    return c->link->io != VIEW_IO_YES && c->link->io_errno != 0 ? "link-failed" : NULL;
+}
+
+static void stop_at_gap(struct choosing *c)
+{
+    const struct fsm_cluster *from = cluster_at(c, c->cluster);
+    if (ndb_is_echo(c->link)) {
+        text_addf(&c->problem, "another cluster has read %s of %s, whose log therefore has its own epochs twice, and "
+                               "no other SQL node can send: start one that was not read, or seed %s as a new cluster",
+                  from->servers[c->source].name, from->name, c->w->cluster->name);
+        return;
+    }
+    if (from->ring.absence == ABSENCE_OPENING && ndb_newest(c->w, c->cluster, 0) != NULL) { /* An operator knows. */
+        c->choice->verdict = NDB_PASSES_GAP;
+        c->choice->from = FSM_SERVER_NONE;
+        take_ends(c, c->sink, c->source);
+        return;
+    }
+    text_addf(&c->problem, "no SQL node of %s that answers has logged what came after epoch ", from->name);
+    ndb_add_epoch(&c->problem, c->choice->link.route.has);
+    text_addf(&c->problem, ": each was down for a time. Start one that ran then, or seed %s again. If nothing was "
+                           "written in that time, or may be lost, run on %s: SET GLOBAL sql_replica_skip_counter = 1; "
+                           "START REPLICA", c->w->cluster->name, work_name(c->w, c->sink));
+}
+
+/* With it a source logs the epochs of other clusters, also where this channel ignores their rows. */
+static bool is_misled(struct choosing *c)
+{
+    for (uint8_t place = 0; c->shape.is_mesh && place < FSM_CLUSTERS_MAX; place++) {
+        for (uint8_t i = 0; ring_has(c->shape.relays, place) && i < FSM_SERVERS_MAX; i++) {
+            const struct view_facts *f = ndb_facts(c->w, place, i);
+            if (f == NULL || !f->ndb.logs_status) continue;
+            text_addf(&c->problem, "%s has ndb_log_apply_status on, so positions may be ahead of the rows, and the "
+                                   "channel is not moved: see regent channel check",
+                      cluster_at(c, place)->servers[i].name);
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Returns true when the channel is to be cut, or has to wait for another one. */
+static bool yields(struct choosing *c)
+{
+    const struct fsm_cluster *to = c->w->cluster;
+    ring_set held = 0;
+    for (const struct fsm_channel *other = to->channels; other < to->channels + to->channels_n; other++) {
+        held |= other != c->channel ? other->route.carries : 0;
+    }
+    if (c->aim.cluster != RING_NONE && (held & c->aim.carries) == 0) return false;
+    if ((c->channel->route.carries & ~c->aim.carries) != 0) c->choice->verdict = "no-route";
+    return true;
+}
+
+static void choose_route(struct choosing *c)
+{
+    struct fsm_route *route = &c->choice->link.route;
+    c->aim = ndb_aim(c->w, c->channel);
+    if (yields(c)) return;
+    *route = (struct fsm_route){.ids_mark = ndb_ids_mark(c->w->in->state, c->w->in->cluster), .carries = c->aim.carries,
+                                .fetches = c->aim.fetches, .due = c->aim.due,
+                                .has = ndb_has(c->w, ndb_newest(c->w, c->w->in->cluster, 0), c->aim.cluster)};
+    const char *verdict = find_verdict(c);
+    if (verdict == NULL || is_misled(c)) return;
+    bool at_gap = text_equal(verdict, "gap") || text_equal(verdict, "echo");
+    if (at_gap) route->has = ndb_has(c->w, c->facts, c->cluster);
+    if (choose_ends(c, verdict, at_gap)) c->choice->verdict = verdict;
+    else if (at_gap) stop_at_gap(c);
+    else if (!text_equal(verdict, "source-down") || c->link->io != VIEW_IO_YES) explain_ends(c);
+}
+
+/* N2: what a lost cluster has sent is executed, and counted, before the channel reads another one. */
+static bool settles(struct choosing *c)
+{
+    const struct fsm_cluster *from = fsm_cluster_find(c->w->in->state, c->channel->spec.from);
+    const struct fsm_cluster *lost = c->cluster != RING_NONE ? cluster_at(c, c->cluster) : NULL;
+    if (lost != NULL && fsm_cluster_feeds(lost)) lost = NULL;
+    if (lost == NULL && (fsm_cluster_feeds(from) || c->channel->route.has_at != 0)) return false;
+    bool is_stuck = c->link != NULL && c->link->sql_errno != 0 && c->link->sql_errno != VIEW_LOST_EVENTS;
+    if (lost != NULL && is_stuck && !lost->ring.may_drop) {
+        text_addf(&c->problem, "its applier has stopped with error %u (%s), and its relay log may have the last copy "
+                               "of updates of %s: remove the cause and START REPLICA SQL_THREAD on %s, or give them up "
+                               "with regent channel heal %s --accept-loss", c->link->sql_errno, c->link->error,
+                  lost->name, work_name(c->w, c->sink), lost->name);
+    } else if (ndb_newest(c->w, c->w->in->cluster, 0) != NULL && !is_misled(c)) {
+        c->choice->verdict = NDB_SOURCE_LOST;
+    }
+    return true;
+}
+
+static bool has_caught_up(const struct choosing *c)
+{
+    const struct fsm_route *route = &c->channel->route;
+    return route->fetches != 0 && c->facts != NULL && c->channel->linked_s == c->facts->ndb.incarnation &&
+           ndb_has(c->w, c->facts, c->cluster) >= route->until;
+}
+
+/* True when nothing else can be decided. Its applier would continue in the relay log when its data nodes return, though
+ * they may return with less than it has executed. */
+static bool awaits_sink(struct choosing *c)
+{
+    const struct view_observation *o = ndb_observed(c->w, c->w->in->cluster, c->sink);
+    if (o == NULL || c->facts != NULL) return false;
+    if (o->outcome == VIEW_DETACHED) {
+        c->choice->verdict = "sink-detached";
+        return true;
+    }
+    c->choice->from = FSM_SERVER_NONE;
+    if (ndb_is_gone(c->w, c->sink) || evidence_ok(c->w->cluster, o)) return false;
+    if (!evidence_fails(c->w->cluster, o) || ndb_newest(c->w, c->w->in->cluster, 0) == NULL) return true;
+    text_addf(&c->problem, "its sink %s does not answer, but the data nodes still serve it, so it may still apply: "
+                           "bring it back or stop it", work_name(c->w, c->sink));
+    return true;
+}
+
+void ndb_choose(const struct work *w, const struct fsm_channel *channel, struct ndb_choice *choice)
+{
+    uint8_t sink = ndb_sink(w->cluster, channel);
+    *choice = (struct ndb_choice){.from = sink, .to = FSM_SERVER_NONE};
+    struct choosing c = {.w = w, .channel = channel, .choice = choice, .problem = TEXT_ON(choice->problem),
+                         .shape = ndb_shape(w->in->state, w->in->cluster), .sink = sink,
+                         .cluster = ring_place(w->in->state, channel->source.cluster), .source = FSM_SERVER_NONE,
+                         .facts = ndb_facts(w, w->in->cluster, sink)};
+    c.link = view_find_default(c.facts);
+    if (c.cluster != RING_NONE) c.source = fsm_server_with_id(cluster_at(&c, c.cluster), channel->source.server_id);
+    (void)TEXT_COPY(choice->link.channel, channel->spec.name);
+    bool is_down = ndb_newest(w, w->in->cluster, 0) == NULL && choice->from != FSM_SERVER_NONE &&
+                   ndb_observed(w, w->in->cluster, sink)->outcome == VIEW_REFUSED;
+    if (channel->is_leaving && is_down) choice->from = FSM_SERVER_NONE;
+    else if (awaits_sink(&c)) return;
+    if (channel->is_leaving) choice->verdict = FSM_CHANNEL_REMOVED;
+    else if (has_caught_up(&c)) choice->verdict = FSM_CAUGHT_UP;
+    else if (!settles(&c)) choose_route(&c);
+}

@@ -1,0 +1,264 @@
+/* ROUTE: a channel between NDB clusters gets the route that choice.c chooses. PURE. N1 to N3.
+ *
+ * Happy path: REVOKE drops the link of the old sink, after it has executed what a lost source has sent; REPOINT lets
+ * the new sink find its position and receive. Failure modes: a server does not answer, or the source's log does not
+ * reach back: the plan fails, and the next one takes other ends, after a pause that doubles. */
+#include "fsm/kind.h"
+#include "plan/evidence.h"
+#include "plan/kind.h"
+#include "plan/ndb/ndb.h"
+#include "plan/repair.h"
+
+enum {
+    GIVE_UP_MS = 6000,
+    DRAIN_MS = 60000,
+    LEFTOVER_MS = 2500, /* Its server may be frozen, and the channels wait meanwhile. */
+    AGAIN_MS = 250,
+    FREE_TRIES = 3,
+    DOUBLINGS_MAX = 8, /* A minute. The group remembers a limited number of plans. */
+    LATELY_MS = 600000,
+};
+
+/* --- its beginning --- */
+
+static bool is_retry(const struct fsm_plan *p)
+{
+    return p->state != PLAN_STATE_FINISHED || ndb_is_retry(p->verdict);
+}
+
+/* An operator's decision counts at once. */
+static bool is_allowed_now(const struct work *w, const struct fsm_plan *failed)
+{
+    for (uint8_t c = 0; c < FSM_CLUSTERS_MAX && strstr(failed->reason, VERB_WOULD_MIX) != NULL; c++) {
+        if (ring_has(failed->link.route.fetches, c) && w->in->state->clusters[c].ring.may_mix) return true;
+    }
+    return false;
+}
+
+static bool pauses(struct work *w, const struct ndb_choice *choice)
+{
+    const struct fsm_plan *newest = ndb_plan_before(w, choice->link.channel, UINT64_MAX);
+    unsigned n = 0;
+    if (newest == NULL || (!ndb_is_retry(choice->verdict) && newest->state == PLAN_STATE_FINISHED)) return false;
+    if (newest->link.route.carries != choice->link.route.carries || is_allowed_now(w, newest)) return false;
+    for (const struct fsm_plan *p = newest; p != NULL && n < FREE_TRIES + DOUBLINGS_MAX; n++) {
+        if (!is_retry(p) || work_since_ms(w, p) >= LATELY_MS) break;
+        p = ndb_plan_before(w, choice->link.channel, p->token);
+    }
+    work_look_again(w);
+    return n >= FREE_TRIES && work_since_ms(w, newest) < (int64_t)AGAIN_MS << (n - FREE_TRIES);
+}
+
+static bool propose(struct work *w, const struct ndb_choice *choice)
+{
+    bool is_read = choice->from == FSM_SERVER_NONE || work_is_read_since(w, choice->from);
+    if (!is_read) w->update->wake_ms = WORK_WAKE_MS;
+    if (!is_read) w->update->diagnosis.suspicious = true;
+    if (!is_read || pauses(w, choice)) return false;
+    struct fsm_cmd_plan_begin *b = work_begin(w, PLAN_ROUTE);
+    b->from = choice->from;
+    b->to = choice->to;
+    b->link = choice->link;
+    (void)TEXT_COPY(b->verdict, choice->verdict);
+    WORK_WHY(w, "a link of %s is changed (%s)", w->cluster->name, choice->verdict);
+    return true;
+}
+
+/* Its last facts count while it has lost its data nodes, and probes fail or hang there: its applier must be gone when
+ * they return. */
+static const struct view_channel *find_link(const struct work *w, uint8_t server)
+{
+    const struct view_observation *o = ndb_observed(w, w->in->cluster, server);
+    if (o->outcome != VIEW_DETACHED && o->outcome != VIEW_FAILED && o->outcome != VIEW_TIMED_OUT) {
+        return view_find_default(ndb_facts(w, w->in->cluster, server));
+    }
+    for (const struct fsm_plan *p = w->in->state->plans; p < w->in->state->plans + FSM_PLANS_MAX; p++) {
+        bool has_dropped = p->kind == PLAN_ROUTE && p->state == PLAN_STATE_FINISHED && p->from == server;
+        if (has_dropped && p->cluster == w->in->cluster && work_since_ms(w, p) <= o->ok_age_ms) return NULL;
+    }
+    return w->cluster->servers[server].state == SERVER_MEMBER ? view_find_default(&o->facts) : NULL;
+}
+
+/* A former sink that is back, or a channel that was set up by hand: it would apply updates a second time. */
+static bool has_leftover(const struct work *w, uint8_t server)
+{
+    const struct view_channel *link = find_link(w, server);
+    for (uint8_t i = 0; i < w->cluster->channels_n; i++) {
+        if (ndb_sink(w->cluster, &w->cluster->channels[i]) == server) return false;
+    }
+    return ndb_link_source(w->in->state, link, ring_upstream(w->in->state, w->in->cluster)) != RING_NONE;
+}
+
+/* The first server with such a link that the leader reads, or that it does not; FSM_SERVER_NONE: there is none. */
+static uint8_t find_leftover(const struct work *w, bool is_read)
+{
+    for (uint8_t i = 0; w->cluster->channels_n > 0 && i < w->cluster->servers_n; i++) {
+        if (has_leftover(w, i) && (ndb_facts(w, w->in->cluster, i) != NULL) == is_read) return i;
+    }
+    return FSM_SERVER_NONE;
+}
+
+bool route_begin(struct work *w)
+{
+    struct ndb_choice drop = {.verdict = NDB_LEFTOVER, .from = find_leftover(w, true), .to = FSM_SERVER_NONE};
+    if (drop.from != FSM_SERVER_NONE) return propose(w, &drop); /* No link begins beside it. */
+    for (uint8_t i = 0; fsm_cluster_reads(w->cluster) && i < w->cluster->channels_n; i++) {
+        struct ndb_choice choice;
+        ndb_choose(w, &w->cluster->channels[i], &choice);
+        if (choice.verdict != NULL && propose(w, &choice)) return true;
+        w->update->diagnosis.suspicious |= w->cluster->channels[i].route.fetches != 0; /* Its end is awaited. */
+    }
+    drop.from = find_leftover(w, false);
+    return drop.from != FSM_SERVER_NONE && propose(w, &drop);
+}
+
+/* --- its verbs --- */
+
+static void fill_origin(const struct work *w, const struct fsm_channel *channel, const struct fsm_link *link,
+                        uint8_t place, struct verb_origin *o)
+{
+    const struct fsm_cluster *cluster = &w->in->state->clusters[place];
+    const struct fsm_channel *own = ndb_channel_from(w->in->state, w->in->cluster, place);
+    bool is_same_source = ring_has(channel->route.carried_from, ring_place(w->in->state, link->source.cluster));
+    (void)TEXT_COPY(o->name, cluster->name);
+    for (uint8_t i = 0; i < cluster->servers_n; i++) {
+        if (cluster->servers[i].server_id != 0) o->ids[o->ids_n++] = cluster->servers[i].server_id;
+    }
+    o->is_carried = ring_has(link->route.carries, place);
+    o->is_fetched = ring_has(link->route.fetches, place);
+    o->has = own != NULL ? own->route.has : 0;
+    /* Of a lost cluster that is not fetched the link takes what still comes, and no more. */
+    bool is_known = is_same_source && ring_has(channel->route.carried, place) && o->has == 0;
+    o->is_new = o->is_fetched || (o->is_carried && !is_known && fsm_cluster_feeds(cluster));
+}
+
+void ndb_fill_route(const struct work *w, const struct fsm_channel *channel, const struct fsm_link *link,
+                    struct verb *verb)
+{
+    const struct fsm_state *state = w->in->state;
+    struct verb_route *route = &verb->route;
+    uint8_t from = ring_place(state, link->source.cluster);
+    ring_set ring = ring_around(state, w->in->cluster);
+    const struct view_facts *source = ndb_newest(w, from, 0);
+    const uint32_t seed_id = VIEW_NDB_SEED_ID;
+    route->source_server = fsm_server_with_id(&state->clusters[from], link->source.server_id);
+    route->source_id = link->source.server_id;
+    ring_source(w, verb, from, route->source_server);
+    for (uint8_t c = 0; c < FSM_CLUSTERS_MAX && route->origins_n < VERB_ORIGINS_MAX; c++) {
+        if (!ring_has(ring, c)) continue;
+        if (c == from) route->source = route->origins_n;
+        fill_origin(w, channel, link, c, &route->origins[route->origins_n++]);
+        if (!ring_has(link->route.fetches, c)) continue;
+        const struct fsm_channel *donor = ndb_channel_from(state, from, c);
+        if (donor != NULL) route->logged_by = donor->route.has_at;
+        route->may_mix = state->clusters[c].ring.may_mix;
+    }
+    route->due = link->route.due;
+    route->only_fetches = link->route.fetches != 0 && !ring_has(ring_upstream(state, w->in->cluster), from);
+    route->may_be_fresh = channel->route.carried == 0 && text_equal(channel->spec.from, link->source.cluster);
+    route->seeded_at = source != NULL ? view_ndb_applied(&source->ndb, &seed_id, 1) : 0;
+}
+
+/* --- its steps --- */
+
+static void give_up(struct work *w, uint8_t server, const char *why)
+{
+    const struct fsm_plan *plan = w->plan;
+    const struct fsm_cluster *from = fsm_cluster_find(w->in->state, plan->link.source.cluster);
+    uint8_t source = from != NULL ? fsm_server_with_id(from, plan->link.source.server_id) : FSM_SERVER_NONE;
+    struct text reason = work_fail(w);
+    if (plan->step == STEP_REPOINT && source != FSM_SERVER_NONE)
+        text_addf(&reason, "%s cannot read %s: %s", work_name(w, server), from->servers[source].name, why);
+    else text_addf(&reason, "the link of %s is not dropped: %s", work_name(w, server), why);
+}
+
+static bool drains(const struct work *w, const struct fsm_channel *channel)
+{
+    const struct fsm_cluster *from = channel != NULL ? fsm_cluster_find(w->in->state, channel->source.cluster) : NULL;
+    const struct view_channel *link = view_find_default(ndb_facts(w, w->in->cluster, w->plan->from));
+    if (from == NULL || !text_equal(w->plan->verdict, NDB_SOURCE_LOST) || fsm_cluster_feeds(from)) return false;
+    return !from->ring.may_drop || (link != NULL && link->sql_errno == 0);
+}
+
+/* Returns how long ago the old link was gone; -1: it is not yet. */
+static int64_t drop(struct work *w, const struct fsm_channel *channel)
+{
+    uint8_t server = w->plan->from;
+    const struct verb_outcome *o = work_outcome(w, server, VERB_UNROUTE);
+    if (server == FSM_SERVER_NONE) return w->in->step_ms;
+    if (work_is_done(w, server, VERB_UNROUTE)) return o->age_ms;
+    WORK_WHY(w, "dropping the link of %s (%s)", work_name(w, server), repair_error(w, server, VERB_UNROUTE));
+    bool is_refused = ndb_observed(w, w->in->cluster, server)->outcome == VIEW_REFUSED;
+    int64_t patience_ms = channel == NULL ? LEFTOVER_MS : o != NULL && o->busy ? DRAIN_MS : GIVE_UP_MS;
+    if (is_refused || work_step_ms(w) >= patience_ms) {
+        give_up(w, server, repair_error(w, server, VERB_UNROUTE));
+        return -1;
+    }
+    struct verb *v = work_ask(w, server, VERB_UNROUTE);
+    if (v != NULL) v->route.drains = drains(w, channel);
+    return -1;
+}
+
+static void revoke(struct work *w, const struct fsm_channel *channel)
+{
+    const struct fsm_cluster *from = fsm_cluster_find(w->in->state, w->plan->link.source.cluster);
+    bool counts = text_equal(w->plan->verdict, NDB_SOURCE_LOST) || text_equal(w->plan->verdict, FSM_CAUGHT_UP);
+    int64_t dropped_ms = drop(w, channel);
+    if (dropped_ms < 0) return;
+    const struct view_facts *facts = dropped_ms > 0 ? ndb_newest(w, w->in->cluster, dropped_ms) : NULL;
+    const struct view_observation *sink = ndb_observed(w, w->in->cluster, w->plan->from);
+    if (counts && (facts == NULL || (sink != NULL && !evidence_is_after(sink, dropped_ms)))) {
+        if (dropped_ms >= GIVE_UP_MS) give_up(w, w->plan->from, "no SQL node says what was applied");
+        return;
+    }
+    bool is_due = channel != NULL && !channel->is_leaving && from != NULL && fsm_cluster_feeds(from);
+    struct fsm_cmd_plan_step *step = work_advance(w, is_due ? STEP_REPOINT : STEP_DONE);
+    if (!counts || channel == NULL) return;
+    struct text evidence = TEXT_ON(step->evidence);
+    step->route.has = ndb_has(w, facts, ring_place(w->in->state, channel->spec.from));
+    step->route.has_at = ndb_epoch(w, w->in->cluster) != 0 ? ndb_epoch(w, w->in->cluster) : 1;
+    text_addf(&evidence, "%s has applied %s up to epoch ", w->cluster->name, channel->spec.from);
+    ndb_add_epoch(&evidence, step->route.has);
+}
+
+static void point(struct work *w, const struct fsm_channel *channel)
+{
+    const struct fsm_link *link = &w->plan->link;
+    uint8_t server = w->plan->to, cluster = ring_place(w->in->state, link->source.cluster);
+    const struct fsm_cluster *from = &w->in->state->clusters[cluster];
+    const struct view_observation *source = ndb_observed(w, cluster, fsm_server_with_id(from, link->source.server_id));
+    const struct verb_outcome *o = work_outcome(w, server, VERB_ROUTE);
+    if (work_is_done(w, server, VERB_ROUTE)) {
+        struct fsm_cmd_plan_step *step = work_advance(w, STEP_DONE);
+        step->started_s[server] = o->incarnation;
+        step->route.until = o->until;
+        return;
+    }
+    WORK_WHY(w, "pointing the link of %s (%s)", work_name(w, server), repair_error(w, server, VERB_ROUTE));
+    bool is_down = source != NULL && evidence_fails(from, source) && source->failing_ms >= from->timeout_ms;
+    bool is_late = work_step_ms(w) >= GIVE_UP_MS && (o == NULL || o->state != VERB_STATE_RUNNING);
+    if (is_down || !fsm_cluster_feeds(from) || ndb_is_gone(w, server)) {
+        give_up(w, server, "one of them is down");
+    } else if (is_late || (o != NULL && o->state == VERB_STATE_FAILED)) {
+        give_up(w, server, repair_error(w, server, VERB_ROUTE));
+    } else if (ndb_newest(w, cluster, 0) != NULL) { /* A new leader has to read the source first. */
+        struct verb *v = work_ask(w, server, VERB_ROUTE);
+        if (v != NULL) ndb_fill_route(w, channel, link, v);
+        if (v != NULL) v->route.passes_gap = text_equal(w->plan->verdict, NDB_PASSES_GAP);
+    }
+}
+
+static void step(struct work *w)
+{
+    const struct fsm_channel *channel = fsm_channel_find(w->in->state, w->plan->link.channel, NULL);
+    if (w->plan->step == STEP_REVOKE) revoke(w, channel);
+    else point(w, channel);
+}
+
+static fsm_set servers(const struct fsm_cluster *cluster, const struct fsm_plan *plan)
+{
+    (void)cluster;
+    return fsm_set_one(plan->step == STEP_REVOKE ? plan->from : plan->to);
+}
+
+const struct plan_kind plan_kind_route = {.step = step, .servers = servers};

@@ -1,0 +1,376 @@
+/* Channels between NDB clusters: who carries what, the choice of ends, and the search for a position. Real servers:
+ * tests/integ/test_ndb.py. */
+#include <stdio.h>
+
+#include "config/config.h"
+#include "fsm/kind.h"
+#include "mysql/ndb/module.h"
+#include "plan/ndb/ndb.h"
+#include "tests/unit/proto_fixture.h"
+
+enum { CLUSTERS_N = 4 };
+
+static struct fixture *x;
+static struct view *views[CLUSTERS_N];
+static struct plan_input in;
+static struct work w;
+
+static struct view_observation *seen(uint8_t cluster, uint8_t server)
+{
+    return &views[cluster]->managers[0].servers[server];
+}
+
+static const struct work *at(uint8_t cluster)
+{
+    in = (struct plan_input){.state = x->state, .cluster = cluster, .view = views[cluster]};
+    for (uint8_t c = 0; c < CLUSTERS_N; c++) in.others[c] = views[c];
+    w = (struct work){.in = &in, .cluster = &x->state->clusters[cluster]};
+    return &w;
+}
+
+/* The command passes its encoding, and the state a snapshot. */
+static enum fsm_code apply(void)
+{
+    static struct fsm_command decoded;
+    static struct fsm_state restored;
+    struct err e = {0};
+    void *data;
+    size_t size;
+    x->command.id.client = 7;
+    assert_int_equal(proto_command_encode(&x->command, &data, &size), 0);
+    assert_int_equal(proto_command_decode(&decoded, data, size, &e), 0);
+    free(data);
+    assert_memory_equal(&decoded.u, &x->command.u, sizeof(decoded.u));
+    enum fsm_code code = fixture_apply(x);
+    assert_int_equal(proto_snapshot_encode(x->state, &data, &size), 0);
+    assert_int_equal(proto_snapshot_decode(&restored, data, size, &e), 0);
+    free(data);
+    assert_memory_equal(restored.clusters, x->state->clusters, CLUSTERS_N * sizeof(restored.clusters[0]));
+    assert_memory_equal(restored.plans, x->state->plans, sizeof(restored.plans));
+    return code;
+}
+
+static void add_cluster(uint8_t c)
+{
+    char file[512];
+    struct err e = {0};
+    snprintf(file, sizeof(file), "cluster: %c\nflavour: ndb\ncredentials: {defaults_file: /f}\n"
+             "servers: [{name: s1, address: 'h:%u1'}, {name: s2, address: 'h:%u2'}]\n"
+             "nodes: [{name: d, role: data, id: 2}]\n", 'a' + c, c + 1u, c + 1u);
+    x->command.kind = CMD_CLUSTER_SET;
+    x->command.u.cluster_set.create = true;
+    assert_int_equal(config_parse_cluster(&x->command.u.cluster_set.spec, file, &e), 0);
+    assert_int_equal(apply(), FSM_OK);
+    views[c] = calloc(1, sizeof(*views[c]));
+    views[c]->managers_n = 1;
+    for (uint8_t i = 0; i < 2; i++) {
+        struct fsm_server *s = &x->state->clusters[c].servers[i];
+        s->state = SERVER_MEMBER;
+        s->identity[0] = 'i';
+        s->server_id = 10u * (c + 1u) + i + 1;
+        seen(c, i)->outcome = VIEW_OK;
+        seen(c, i)->facts = (struct view_facts){
+            .set = true, .identity = "i", .server_id = s->server_id, .log_replica_updates = true,
+            .ndb = {.incarnation = 1, .logged = 5, .logs = true, .logs_orig = true, .attached_n = 2,
+                    .attached = {10u * (c + 1u) + 1, 10u * (c + 1u) + 2}}};
+    }
+}
+
+/* 'arrows': "ab bc". */
+static void set_up_ring(const char *arrows, bool logs_status)
+{
+    x->state->version = 2;
+    x->state->version_since = x->state->index = x->index = 1;
+    for (uint8_t c = 0; c < CLUSTERS_N; c++) add_cluster(c);
+    for (unsigned i = 0; i < 2 * CLUSTERS_N; i++) seen((uint8_t)(i / 2), i % 2)->facts.ndb.logs_status = logs_status;
+    for (const char *a = arrows; a < arrows + strlen(arrows); a += 3) {
+        x->command.u.channels.specs[x->command.u.channels.specs_n++] = (struct fsm_channel_spec){
+            .name = {a[0], a[1]}, .from = {a[0]}, .to = {a[1]}, .position = POSITIONING_EPOCH, .source = FSM_END_ANY,
+            .sink = FSM_END_ANY, .timeout_ms = 2000};
+    }
+    x->command.kind = CMD_CHANNELS;
+    assert_int_equal(apply(), FSM_OK);
+}
+
+static int tear_down(void **state)
+{
+    for (uint8_t c = 0; c < CLUSTERS_N; c++) free(views[c]);
+    memset(views, 0, sizeof(views));
+    return fixture_teardown(state);
+}
+
+static int set_up(void **state)
+{
+    int rv = fixture_setup(state);
+    x = *state;
+    return rv;
+}
+
+static struct ndb_choice choose(const char *name)
+{
+    const struct fsm_cluster *to;
+    const struct fsm_channel *channel = fsm_channel_find(x->state, name, &to);
+    struct ndb_choice choice;
+    ndb_choose(at(fsm_cluster_index(x->state, to)), channel, &choice);
+    return choice;
+}
+
+static enum fsm_code step(enum fsm_step done, enum fsm_step next, uint64_t has)
+{
+    x->command.kind = CMD_PLAN_STEP;
+    x->command.u.plan_step.token = w.cluster->plan;
+    x->command.u.plan_step.done = done;
+    x->command.u.plan_step.next = next;
+    x->command.u.plan_step.started_s[0] = x->command.u.plan_step.started_s[1] = 1;
+    x->command.u.plan_step.route = (struct fsm_route){.has = has, .has_at = has != 0, .until = 70};
+    return apply();
+}
+
+static void begin(const struct ndb_choice *choice)
+{
+    struct fsm_cmd_plan_begin *b = &x->command.u.plan_begin;
+    x->command.kind = CMD_PLAN_BEGIN;
+    b->kind = PLAN_ROUTE;
+    b->from = choice->from;
+    b->to = choice->to;
+    b->link = choice->link;
+    (void)TEXT_COPY(b->cluster, w.cluster->name);
+    (void)TEXT_COPY(b->verdict, choice->verdict);
+    assert_int_equal(apply(), FSM_OK);
+}
+
+/* Lets the next plan of a channel happen. 'has': what its sink then has of a lost source. */
+static struct ndb_choice route(const char *name, const char *verdict, uint64_t has)
+{
+    struct ndb_choice choice = choose(name);
+    assert_string_equal(choice.verdict != NULL ? choice.verdict : choice.problem, verdict);
+    begin(&choice);
+    if (choice.from != FSM_SERVER_NONE) seen(in.cluster, choice.from)->facts.channels_n = 0;
+    assert_int_equal(step(STEP_REVOKE, choice.to != FSM_SERVER_NONE ? STEP_REPOINT : STEP_DONE, has), FSM_OK);
+    if (choice.to == FSM_SERVER_NONE) return choice;
+    struct view_facts *f = &seen(in.cluster, choice.to)->facts;
+    f->channels_n = 1;
+    f->channels[0] = (struct view_channel){.source_host = "h", .source_port = (uint16_t)choice.link.source.server_id,
+                                           .io = VIEW_IO_YES, .applier = true};
+    assert_int_equal(step(STEP_REPOINT, STEP_DONE, 0), FSM_OK);
+    return choice;
+}
+
+static void lose(const char *name)
+{
+    x->command.kind = CMD_RING;
+    x->command.u.ring.act = RING_ACT_MOVE;
+    x->command.u.ring.absence = ABSENCE_LOST;
+    (void)TEXT_COPY(x->command.u.ring.cluster, name);
+    assert_int_equal(apply(), FSM_OK);
+}
+
+static void applied(uint8_t cluster, uint32_t id, uint64_t epoch)
+{
+    for (uint8_t i = 0; i < 2; i++) {
+        struct view_ndb *ndb = &seen(cluster, i)->facts.ndb;
+        ndb->applied_ids[ndb->applied_n] = id;
+        ndb->applied[ndb->applied_n++] = epoch;
+    }
+}
+
+/* --- the planner --- */
+
+static void shapes_are_recognised(void **state)
+{
+    static const struct { const char *arrows; bool is_mesh, has_indirect, has_echo; } rows[] = {
+        {"ab ba", false, false, false},       {"ab bc ca", false, true, false},
+        {"ab bc bd", false, true, false},     {"ab ac bc", true, false, false},
+        {"ab ba bc cb", false, true, true},   {"ab bc ca ad", false, true, true},
+        {"ab bc cd da ac", true, true, true}, {"ab ba ac ca bc cb", true, false, false},
+    };
+    for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
+        set_up_ring(rows[i].arrows, false);
+        struct ndb_shape shape = ndb_shape(x->state, 0);
+        if (shape.is_mesh != rows[i].is_mesh || shape.has_indirect != rows[i].has_indirect ||
+            (!shape.is_mesh && shape.has_echo != rows[i].has_echo)) {
+            fail_msg("%s", rows[i].arrows);
+        }
+        assert_int_equal(tear_down(state) + set_up(state), 0);
+    }
+}
+
+static void a_ring_passes_on_what_a_lost_cluster_has_sent_and_lets_nothing_circulate(void **state)
+{
+    (void)state;
+    set_up_ring("ab bc cd da", true);
+    assert_int_equal(route("ab", "no-link", 0).link.route.carries, 0xd);
+    assert_int_equal(route("bc", "no-link", 0).link.route.carries, 0xb);
+    lose("a");
+    route("ab", NDB_SOURCE_LOST, 100);
+    struct ndb_choice detour = route("ab", "no-link", 0);
+    assert_string_equal(detour.link.source.cluster, "d");
+    assert_int_equal(detour.link.route.carries, 0xc);
+    assert_null(choose("bc").verdict);
+}
+
+static void the_reader_that_is_behind_fetches_once(void **state)
+{
+    (void)state;
+    set_up_ring("ab ac bc", false);
+    route("ab", "no-link", 0);
+    assert_int_equal(route("ac", "no-link", 0).link.route.carries, 0x1);
+    assert_int_equal(route("bc", "no-link", 0).link.route.carries, 0x2);
+    lose("a");
+    route("ac", NDB_SOURCE_LOST, 60);
+    assert_null(choose("bc").verdict); /* b has not counted yet. */
+    route("ab", NDB_SOURCE_LOST, 100);
+    struct fsm_route fetch = route("bc", "catch-up", 0).link.route;
+    assert_true(fetch.carries == 0x3 && fetch.fetches == 0x1 && fetch.due == 100);
+    applied(2, 22, 69);
+    assert_null(choose("bc").verdict);
+    applied(2, 21, 70);
+    route("bc", FSM_CAUGHT_UP, 1);
+    assert_int_equal(fsm_channel_find(x->state, "ac", NULL)->route.has, 100);
+    assert_int_equal(route("bc", "no-link", 0).link.route.carries, 0x2);
+    assert_true(choose("ab").verdict == NULL && choose("ac").verdict == NULL && choose("bc").verdict == NULL);
+}
+
+static void the_state_refuses_a_second_route_and_other_plans(void **state)
+{
+    (void)state;
+    set_up_ring("ab ac bc", false);
+    struct ndb_choice first = route("ac", "no-link", 0), second = choose("bc");
+    second.link.route.carries |= first.link.route.carries;
+    begin(&second);
+    assert_int_equal(step(STEP_REVOKE, STEP_REPOINT, 0), FSM_UNSAFE);
+    for (enum fsm_plan_kind kind = PLAN_ENROL; kind < PLAN_ENLIST; kind++) {
+        x->command.kind = CMD_PLAN_BEGIN;
+        x->command.u.plan_begin.kind = kind;
+        (void)TEXT_COPY(x->command.u.plan_begin.cluster, "a");
+        assert_int_equal(apply(), FSM_INVALID);
+    }
+}
+
+static void a_sink_is_replaced_only_when_the_data_nodes_have_dropped_it(void **state)
+{
+    (void)state;
+    set_up_ring("ab", false);
+    assert_int_equal(route("ab", "no-link", 0).to, 0);
+    seen(1, 0)->outcome = VIEW_REFUSED;
+    seen(1, 0)->failing_ms = 5000;
+    assert_non_null(strstr(choose("ab").problem, "may still apply"));
+    seen(1, 1)->facts.ndb.attached[0] = 22;
+    assert_int_equal(route("ab", "sink-gone", 0).to, 1);
+}
+
+static void each_source_is_tried_once_at_a_gap(void **state)
+{
+    (void)state;
+    set_up_ring("ab", false);
+    assert_int_equal(route("ab", "no-link", 0).link.source.server_id, 11);
+    applied(1, 11, 40);
+    for (uint32_t id = 12; id >= 11; id--) {
+        seen(1, 0)->facts.channels[0].sql_errno = VIEW_LOST_EVENTS;
+        assert_int_equal(route("ab", "gap", 0).link.source.server_id, id);
+    }
+    seen(1, 0)->facts.channels[0].sql_errno = VIEW_LOST_EVENTS;
+    assert_null(choose("ab").verdict);
+    assert_non_null(strstr(choose("ab").problem, "after epoch 0/40"));
+    applied(1, 11, 41);
+    route("ab", "gap", 0);
+}
+
+static void a_mesh_with_forwarded_epochs_is_not_moved(void **state)
+{
+    (void)state;
+    set_up_ring("ab ac bc", false);
+    route("ac", "no-link", 0);
+    seen(1, 1)->facts.ndb.logs_status = true;
+    seen(0, 0)->outcome = VIEW_REFUSED;
+    assert_null(choose("ac").verdict);
+    assert_non_null(strstr(choose("ac").problem, "ndb_log_apply_status"));
+}
+
+/* --- the position --- */
+
+/* Gives the source's answer to the first question, for a sink that has epoch 500 of the source and 60 of a new origin.
+ * 'cells': own, needed, known, last, newest, by. */
+static enum verb_next answer(struct verb_run *run, bool is_fetched, const char *const *cells, const char *handled)
+{
+    static const char *const names[] = {"own_0", "needed_1", "known_1", "last_1", "newest_1", "by_0"};
+    static struct view_facts facts = {.ndb = {.applied_n = 3, .applied_ids = {21, 22, 11}, .applied = {400, 500, 60}}};
+    struct db_result result = {.sets_n = 3, .sets = {{1, 6, names, cells, 0},
+                                                     {1, 1, (const char *[]){"id_0"}, (const char *[]){"21"}, 0},
+                                                     {1, 1, (const char *[]){"Status"}, &handled, 0}}};
+    enum verb_next next;
+    memset(run, 0, sizeof(*run));
+    run->verb.route = (struct verb_route){
+        .origins_n = 2, .source_id = 21, .due = 100, .logged_by = 600,
+        .origins = {{"b", 2, {21, 22}, true, false, false, 0}, {"a", 2, {11, 12}, true, true, is_fetched, 0}}};
+    struct script s = {.run = run, .facts = &facts, .result = &result, .sql = TEXT_ON(run->sql),
+                       .error = TEXT_ON(run->outcome.error)};
+    assert_int_equal(ndb_find_position(&s), VERB_SEND_TO_SOURCE);
+    assert_non_null(strstr(run->sql, "epoch <= 500"));
+    assert_non_null(strstr(run->sql, "IN (11, 12) AND orig_epoch > 60"));
+    s.sql = TEXT_ON(run->sql);
+    assert_true(ndb_takes_answer(&s, &next));
+    return next;
+}
+
+static void the_link_begins_behind_an_epoch_that_the_sink_has(void **state)
+{
+    static const char logged[] = "latest_epoch=601, latest_handled_binlog_epoch=600";
+    static const struct { bool is_fetched; const char *cells[6]; uint64_t start, until; } rows[] = {
+        {false, {"500", "501", "300"}, 500, 0},                     /* What it lacks is still to come. */
+        {false, {"500", NULL, NULL}, 500, 0},                       /* It lacks nothing. */
+        {false, {"500", "500", "300"}, 300, 0},                     /* It lacks a part of its own last epoch. */
+        {true, {"500", "501", "300", "550", "100"}, 300, 550},      /* Statements may lie in between. */
+        {true, {"200", "301", "300", "550", "100"}, 200, 550},      /* The source's own updates lag more. */
+        {true, {"500", "301", "300", "550", "99", "590"}, 300, 590}, /* The last epoch has no row. */
+    };
+    static struct verb_run run;
+    (void)state;
+    for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
+        assert_int_equal(answer(&run, rows[i].is_fetched, rows[i].cells, logged), VERB_SEND_TO_SOURCE);
+        assert_int_equal(run.ndb.start, rows[i].start);
+        assert_int_equal(run.ndb.until, rows[i].until);
+    }
+    assert_int_equal(answer(&run, true, rows[3].cells, "latest_handled_binlog_epoch=599"), VERB_WAIT);
+    assert_int_equal(answer(&run, true, (const char *[6]){"500", "301", NULL, "550", "100"}, logged), VERB_END);
+    assert_string_equal(run.outcome.error, "its binary log does not reach back to epoch 0/60 of a");
+    assert_int_equal(answer(&run, false, (const char *[6]){NULL}, logged), VERB_END);
+    assert_string_equal(run.outcome.error, "its binary log does not reach back to epoch 0/500 of b");
+}
+
+static void bad_files_get_one_clear_error(void **state)
+{
+    static const char *const rows[][2] = {
+        {"servers: [{name: a, address: 'h:1', role: master}]\nnodes: [{name: d, role: data, id: 2}]", "servers.role"},
+        {"servers: [{name: a, address: 'h:1'}]", "nodes"},
+        {"servers: [{name: a, address: 'h:1'}]\nnodes: [{name: d, role: data, id: 256}]", "from 1 to 255"},
+        {"servers: [{name: a, address: 'h:1'}]\nnodes: [{name: m, role: management, id: 1}]", "needs its address"},
+        {"servers: [{name: a, address: 'h:1'}]\nnodes: [{name: d, role: data, id: 2}, {name: e, role: data, id: 2}]",
+         "the id of another node"},
+    };
+    (void)state;
+    for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
+        char file[512];
+        struct err e = {0};
+        snprintf(file, sizeof(file), "cluster: c\nflavour: ndb\ncredentials: {defaults_file: /f}\n%s\n", rows[i][0]);
+        assert_int_not_equal(config_parse_cluster(&x->command.u.cluster_set.spec, file, &e), 0);
+        if (strstr(e.text, rows[i][1]) == NULL) fail_msg("%s", e.text);
+    }
+}
+
+int main(void)
+{
+#define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
+    const struct CMUnitTest tests[] = {
+        TEST(shapes_are_recognised),
+        TEST(a_ring_passes_on_what_a_lost_cluster_has_sent_and_lets_nothing_circulate),
+        TEST(the_reader_that_is_behind_fetches_once),
+        TEST(the_state_refuses_a_second_route_and_other_plans),
+        TEST(a_sink_is_replaced_only_when_the_data_nodes_have_dropped_it),
+        TEST(each_source_is_tried_once_at_a_gap),
+        TEST(a_mesh_with_forwarded_epochs_is_not_moved),
+        TEST(the_link_begins_behind_an_epoch_that_the_sink_has),
+        TEST(bad_files_get_one_clear_error),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
