@@ -31,13 +31,15 @@ if sys.argv[4:5] != ["stop"]:
     needs.require(flavour=sys.argv[3])  # Before the modules that import what may be missing.
 
 from jepsen.stage import cluster as cluster_module  # noqa: E402
-from jepsen.stage import mysql, outage, packaged, servers  # noqa: E402
+from jepsen.stage import mysql, ndb, outage, packaged, servers  # noqa: E402
 from jepsen.nemesis.faults import FAULTS, Stage  # noqa: E402
 from jepsen.stage.managers import Follow  # noqa: E402
+from jepsen.stage.ndb_ring import NdbRing  # noqa: E402
 from jepsen.stage.ring import Ring  # noqa: E402
 from jepsen.stage.scene import FLAVOURS, Failure, Interrupted, Scene  # noqa: E402
 from jepsen.stage.scene import binary, install_signal_handlers, wait_for  # noqa: E402
 import haproxy_demo  # noqa: E402
+import ndb_demo  # noqa: E402
 import ring_demo  # noqa: E402
 
 DIRECTORY_MAX = 90  # Bytes: the path of a socket in it may have 107.
@@ -119,7 +121,7 @@ def find_files(scene: Scene) -> None:
 def keep_others_out(scene: Scene, all_servers: list[servers.Server]) -> None:
     """The servers' root has no password, and can write files as we can. So it comes in by our directory alone."""
     os.chmod(scene.dir, 0o700)
-    if scene.flavour == "mysql":  # It has root@localhost only.
+    if scene.flavour != "mariadb":  # It has root@localhost only.
         return
     path = scene.write("init.sql", "SET sql_log_bin = 0;\n"
                        "DELETE FROM mysql.global_priv WHERE user = 'root' AND host <> 'localhost';\n"
@@ -142,11 +144,16 @@ def run_demo(scene: Scene, kind: str) -> tuple[Stage, bool]:
 
 def run_ring(scene: Scene) -> None:
     find_files(scene)
-    say(f"starting six servers ({servers.title(scene.flavour)}) and three managers in {scene.dir}")
-    ring = Ring(scene)
+    is_ndb = scene.flavour == "ndb"
+    what = f"three clusters ({ndb.title()})" if is_ndb else f"six servers ({servers.title(scene.flavour)})"
+    say(f"starting {what} and three managers in {scene.dir}")
+    ring = NdbRing(scene) if is_ndb else Ring(scene)
     keep_others_out(scene, ring.servers())
     try:
-        ring_demo.play(ring, say)
+        if isinstance(ring, NdbRing):
+            ndb_demo.play(ring, say)
+        else:
+            ring_demo.play(ring, say)
     except Failure:
         print(ring.describe(), file=sys.stderr)
         raise
@@ -380,8 +387,8 @@ def main(ending: str, directory: str, flavour: str, *words: str) -> int:
         return usage(f'there is no fault "{kind}"; there are {", ".join(FAULTS)}, ring, haproxy')
     if kind not in FAULTS and ending == "keep":
         return usage(f"--keep is not for the {kind} demo")
-    if flavour not in FLAVOURS:
-        return usage(f'there is no flavour "{flavour}"; there are {", ".join(FLAVOURS)}')
+    if flavour not in FLAVOURS and (flavour, kind) != ("ndb", "ring"):
+        return usage(f'there is no flavour "{flavour}"; there are {", ".join(FLAVOURS)}, and for the ring ndb')
     if directory and os.path.exists(directory):
         return usage(f"{directory} exists; the directory of the demo is made new and removed at the end")
     if directory and len(os.fsencode(os.path.abspath(directory))) > DIRECTORY_MAX:

@@ -14,7 +14,7 @@ def require(flavour: str) -> None:
                if not shutil.which(name, path=PROGRAM_PATH)}
     if importlib.util.find_spec("pymysql") is None:
         missing["PyMySQL"] = "python3-pymysql"
-    if flavour == "mysql" and importlib.util.find_spec("cryptography") is None:  # For caching_sha2_password.
+    if flavour in ("mysql", "ndb") and importlib.util.find_spec("cryptography") is None:  # For caching_sha2_password.
         missing["Python's cryptography"] = "python3-cryptography"
     if missing:
         sys.exit(f"regent: the demo needs {', '.join(missing)}. As root:\n"

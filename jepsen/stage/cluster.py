@@ -2,6 +2,7 @@
 acknowledges (semi-sync, AFTER_SYNC), replicas (GTID). And the questions that tests ask of the servers themselves.
 """
 import os
+import re
 import secrets
 import signal
 
@@ -28,7 +29,7 @@ def documented_accounts(secrets_of, manual=ACCOUNTS, flavour="mariadb"):
     """The statements of docs/accounts.md, with passwords: what the manual says is what the tests run under.
     'secrets_of': name of an account -> its password."""
     with open(manual) as f:
-        section = f.read().split("\n## MySQL\n")[flavour == "mysql"]
+        section = re.split(r"\n## (?:MySQL|NDB)\n", f.read())[("mariadb", "mysql", "ndb").index(flavour)]
     sql = " ".join(line.strip() for line in section.splitlines() if line.startswith("    "))
     statements = [s.strip() for s in sql.split(";") if s.strip()]
     for name, password in secrets_of.items():

@@ -77,9 +77,8 @@ class Ring:
         self.clusters = {name: Cluster(scene, name, servers_n, number=i + 1) for i, name in enumerate(names)}
         self.writers = {}
         self._bursts = 0
-        first = self.clusters[names[0]]
         for number, cluster in enumerate(self.clusters.values(), 1):
-            cluster.secrets = first.secrets
+            cluster.secrets = self[names[0]].secrets
             cluster.write_defaults("my.cnf")
             for server in cluster.servers:
                 server.append_option(f"auto_increment_increment={len(names)}\nauto_increment_offset={number}")
@@ -146,11 +145,11 @@ class Ring:
 
     # Faults and load.
 
-    def start_writers(self):
-        for name, cluster in self.clusters.items():
-            self.writers[name] = RingWriter(cluster)
+    def start_writers(self, names=None):
+        for name in names or self.clusters:
+            self.writers[name] = RingWriter(self[name])
             self.writers[name].start()
-        self.write(3)
+        self.write(3, names)
 
     def write(self, statements, names=None):
         """Waits until the writers of these clusters have so many more statements acknowledged."""

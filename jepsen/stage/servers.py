@@ -33,11 +33,13 @@ def title(flavour):
     return f"{DIALECTS[flavour].TITLE} {version(flavour).split('-')[0]}"
 
 
-def template(flavour):
+def template(flavour, dialect=None):
     """Path of an initialised, never started data directory."""
-    key = hashlib.sha256(f"{version(flavour)} {os.geteuid()} 1".encode()).hexdigest()[:8]
-    return cache.kept(f"{flavour}-{version(flavour).split('-')[0]}-{key}",
-                      lambda path: _make_template(DIALECTS[flavour].initialiser(), path))
+    dialect = dialect or DIALECTS[flavour]
+    release = version_of(dialect.program())
+    key = hashlib.sha256(f"{release} {os.geteuid()} 1".encode()).hexdigest()[:8]
+    return cache.kept(f"{flavour}-{release.split('-')[0]}-{key}",
+                      lambda path: _make_template(dialect.initialiser(), path))
 
 
 def _make_template(command, path):
@@ -59,9 +61,9 @@ def with_old_columns(channel):
 
 
 class Server:
-    def __init__(self, scene, name, server_id, host="127.0.0.1"):
+    def __init__(self, scene, name, server_id, host="127.0.0.1", dialect=None):
         self.scene = scene
-        self.dialect = DIALECTS[scene.flavour]
+        self.dialect = dialect or DIALECTS[scene.flavour]
         self.name = name
         self.server_id = server_id
         self.host = host
@@ -72,7 +74,7 @@ class Server:
         self.process = None
         self.env = None  # More variables for its process.
         self.netns = None
-        subprocess.run(["cp", "-a", "--sparse=always", "-T", template(scene.flavour), self.data], check=True)
+        subprocess.run(["cp", "-a", "--sparse=always", "-T", template(scene.flavour, dialect), self.data], check=True)
         temporary = scene.path(name + ".tmp")
         os.makedirs(temporary)  # Of its own: a server that starts deletes the temporary tables of others in its tmpdir.
         user = "user=root\n" if os.geteuid() == 0 else ""

@@ -37,6 +37,11 @@ bench-ring: deps
 	@$(MAKE) --no-print-directory -j2 build tools
 	@$(TEST_ENV) FLAVOUR='$(FLAVOUR)' RUNS='$(RUNS)' $(PYTHON) tests/bench/ring.py
 
+.PHONY: bench-ndb
+bench-ndb: deps
+	@$(MAKE) --no-print-directory -j2 build
+	@$(TEST_ENV) RUNS='$(RUNS)' $(PYTHON) tests/bench/ndb.py
+
 .PHONY: bench-api
 bench-api: deps
 	@$(MAKE) --no-print-directory -j2 build tools

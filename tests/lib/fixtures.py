@@ -1,18 +1,20 @@
 """Fixtures of every suite that pytest runs; a conftest.py imports them.
 
-A test runs on MariaDB unless one of MARKS, on it or on its module, says otherwise. REGENT_TEST_FLAVOUR=mariadb, mysql
-or mariadb,mysql runs all tests that are written for these flavours, as `make test-full` does.
+A test runs on MariaDB unless one of MARKS, on it or on its module, says otherwise. REGENT_TEST_FLAVOUR=mariadb, or a
+list such as mariadb,mysql,ndb, runs all tests that are written for these flavours, as `make test-full` does. Tests of
+NDB are skipped only where NDB_HOME is not set.
 """
 import os
 import signal
 
-from jepsen.stage import managers, servers
+from jepsen.stage import managers, ndb, servers
 import pytest
 from jepsen.stage.scene import FLAVOURS, Scene
 
 # Name: the flavours that the test is written for, and those of them that `make test` runs.
 MARKS = {"both": (FLAVOURS, FLAVOURS), "both_in_full": (FLAVOURS, ("mariadb",)), "only_in_full": (FLAVOURS, ()),
-         "mariadb": (("mariadb",), ("mariadb",)), "mysql": (("mysql",), ("mysql",)), "mysql_in_full": (("mysql",), ())}
+         "mariadb": (("mariadb",), ("mariadb",)), "mysql": (("mysql",), ("mysql",)), "mysql_in_full": (("mysql",), ()),
+         "ndb": (("ndb",), ("ndb",)), "ndb_in_full": (("ndb",), ())}
 
 
 def pytest_configure(config):
@@ -23,8 +25,8 @@ def pytest_configure(config):
         signal.signal(number, end)
     for name, (written_for, quick) in MARKS.items():
         config.addinivalue_line("markers", f"{name}: written for {written_for}; `make test` runs it on {quick}")
-    for name in set(_asked_flavours()) - set(FLAVOURS):
-        raise pytest.UsageError(f"REGENT_TEST_FLAVOUR: no flavour '{name}'; there are {', '.join(FLAVOURS)}")
+    for name in set(_asked_flavours()) - {*FLAVOURS, "ndb"}:
+        raise pytest.UsageError(f"REGENT_TEST_FLAVOUR: no flavour '{name}'; there are {', '.join(FLAVOURS)}, ndb")
 
 
 def _asked_flavours():
@@ -39,7 +41,7 @@ def _marks_of(node):
 
 def pytest_generate_tests(metafunc):
     written_for = _marks_of(metafunc.definition)[0][0]
-    if "mysql" in written_for:
+    if written_for != ("mariadb",):
         metafunc.parametrize("flavour", written_for, indirect=True, scope="module")
 
 
@@ -55,7 +57,12 @@ def pytest_collection_modifyitems(items):
 @pytest.fixture(scope="module", autouse=True)
 def flavour(request):
     name = getattr(request, "param", "mariadb")
-    servers.template(name)  # Now, for the test may enter a namespace from which nothing can be fetched.
+    if name != "ndb":
+        servers.template(name)  # Now, for the test may enter a namespace from which nothing can be fetched.
+    elif os.environ.get("NDB_HOME"):
+        ndb.prepare()
+    else:
+        pytest.skip(ndb.HOW)
     return name
 
 
