@@ -241,6 +241,8 @@ static void note_attempt(struct observe *o, struct observe_server *s, enum view_
         s->took_ms = mine->took_ms;
         keep_unlogged(s, &mine->facts, facts);
         uint32_t clients_ms = note_clients(s, &mine->facts, facts, now);
+        const struct view_ndb *ndb = &mine->facts.ndb;
+        facts->ndb.ends_loose = ndb->has_more && facts->ndb.has_more && ndb->logged == facts->ndb.logged;
         mine->facts = *facts;
         mine->facts.mysql.clients_ms = clients_ms;
         mine->facts.stalled_ms = stalled_ms;

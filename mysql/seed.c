@@ -13,7 +13,8 @@ const char seed_survey_question[] =
     "SELECT @@GLOBAL.server_id AS server_id, @@GLOBAL.ndb_metadata_check AS checks, @@GLOBAL.ndb_metadata_sync AS"
     " syncs, (SELECT COUNT(*) FROM ndbinfo.dict_obj_info WHERE type = 2 AND fq_name NOT LIKE '%/NDB$%' AND"
     " " IS_OF_APPLICATION("SUBSTRING_INDEX(fq_name, '/', 1)") ") AS tables_n, (SELECT COUNT(*)" KNOWN_TABLES ") AS"
-    " known_n, (SELECT COUNT(*) FROM ndbinfo.nodes WHERE CAST(status AS BINARY) = 'STARTED') AS started_n;\n"
+    " known_n, (SELECT COUNT(*) FROM ndbinfo.nodes WHERE CAST(status AS BINARY) = 'STARTED') AS"
+    " started_n, @@GLOBAL.ndb_log_bin AND @@GLOBAL.gtid_mode = 'OFF' AS can_send;\n"
     "SELECT node_id FROM ndbinfo.config_nodes WHERE CAST(node_type AS BINARY) = 'NDB';\n"
     "SELECT CONCAT('CREATE DATABASE IF NOT EXISTS ', " QUOTED ", ' COLLATE ', DEFAULT_COLLATION_NAME) AS creation,"
     " CONCAT('SHOW TABLES FROM ', " QUOTED ") AS listing FROM information_schema.SCHEMATA WHERE SCHEMA_NAME IN (SELECT"
@@ -34,6 +35,7 @@ bool seed_survey_read(void *arg, const struct db_result *result)
     s->tables_n = db_read_u32(&in, 0, "tables_n");
     s->known_n = db_read_u32(&in, 0, "known_n");
     s->started_n = db_read_u32(&in, 0, "started_n");
+    s->can_send = facts_is_on(db_text(&in, 0, "can_send"));
     s->has_link = link.set->rows_n > 0;
     s->data_nodes_n = nodes.set->rows_n;
     for (uint32_t r = 0; r < nodes.set->rows_n && r < SEED_DATA_NODES_MAX; r++) {

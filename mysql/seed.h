@@ -14,6 +14,7 @@ struct seed_survey {
     uint32_t tables_n;    /* NDB tables of applications, by the data nodes, */
     uint32_t known_n;     /* and those that this SQL node knows. */
     bool has_link;
+    bool can_send;        /* ndb_log_bin is on, and gtid_mode off. */
     bool checks_metadata; /* ndb_metadata_check */
     bool is_syncing;      /* ndb_metadata_sync */
     unsigned data_nodes_n, started_n;

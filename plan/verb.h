@@ -93,8 +93,9 @@ struct verb_route {
     bool drains;        /* UNROUTE: the relay log is executed first. */
 };
 
-/* Begins the error of a ROUTE that needs 'may_mix'. */
+/* These begin the errors of a ROUTE that needs 'may_mix', and of one whose source has purged its position. */
 #define VERB_WOULD_MIX "it would also send"
+#define VERB_LOG_TOO_SHORT "its binary log does not reach back"
 
 struct verb {
     enum verb_kind kind;

@@ -152,6 +152,8 @@ struct view_ndb {
     uint64_t epoch;       /* No transaction of this SQL node is in a later one. */
     uint64_t logged;      /* The last epoch in its binary log; 0: none. */
     bool has_epoch_in_file; /* That is in the current file. A gap always ends a file. */
+    bool has_more;          /* Something follows it in the log: a statement, or the next epoch. */
+    bool ends_loose;        /* That was so in two probes, with no new epoch: it is a statement. */
     bool logs, logs_orig, logs_status, clears_status; /* ndb_log_bin, _orig, _apply_status; ndb_clear_apply_status */
     bool starts_replica, has_gtid;
     bool skips_ddl, skips_all; /* replica_skip_errors */

@@ -26,7 +26,7 @@ const char *report_node_health(const struct report_cluster *c, const struct fsm_
     bool is_known = false;
     if (c->input != NULL && ring_node_works(c->input, node, &is_known)) return "ok";
     if (!is_known) text_add(text, "no SQL node can be asked about it");
-    else if (node->role == NODE_DATA) text_add(text, "it has not started, so its data has fewer copies: start it");
+    else if (node->role == NODE_DATA) text_add(text, "it is down or still starting, so its data has fewer copies");
     else text_add(text, "it is not connected to the data nodes, so no node can start, and none arbitrates: start it");
     return is_known ? "down" : "unknown";
 }

@@ -14,6 +14,7 @@
 #include "lib/base/text.h"
 
 enum { ARGUMENTS_MAX = 16, LINE_SIZE = 512, CONNECT_SIZE = 4 * FSM_ADDRESS_SIZE + 32, DEPTH_MAX = 6 };
+enum { SLOT_TRIES = 40, SLOT_PAUSE_US = 500000 };
 
 /* What is kept of a program's output. */
 struct said {
@@ -128,7 +129,6 @@ int ndb_tools_restore(const struct fsm_cluster_spec *cluster, const struct ndb_p
     char connect[CONNECT_SIZE], node[FSM_NAME_SIZE], backup[FSM_NAME_SIZE], path[PATH_MAX + FSM_NAME_SIZE];
     const char *argv[ARGUMENTS_MAX] = {"ndb_restore", "--no-defaults", connect, "--connect-retries=1", node, backup,
                                        path, "--no-binlog", "--exclude-databases=regent"};
-    struct said said = {0};
     size_t n = 0;
     (void)write_connect(cluster, connect);
     (void)snprintf(node, sizeof node, "--nodeid=%u", part->node);
@@ -139,5 +139,13 @@ int ndb_tools_restore(const struct fsm_cluster_spec *cluster, const struct ndb_p
         MUST(n + 1 < ARGUMENTS_MAX);
         argv[n++] = *options;
     }
-    return run(argv, &said, e);
+    /* The slot of the run before this one is free only a moment later. Without a slot nothing was restored. */
+    for (unsigned tries = 1;; tries++) {
+        struct said said = {0};
+        struct err cause = {0};
+        int rv = run(argv, &said, &cause);
+        if (rv == 0) return 0;
+        if (tries == SLOT_TRIES || strstr(said.error, "alloc node id") == NULL) return err_set(e, rv, "%s", cause.text);
+        (void)usleep(SLOT_PAUSE_US);
+    }
 }

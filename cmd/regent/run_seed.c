@@ -61,6 +61,10 @@ static int check_target(struct seeding *s)
             return err_set(&s->e, -EBUSY, "%s has %u NDB tables, and only an empty cluster is seeded: if they are not "
                            "needed, drop them, with sql_log_bin = 0", s->target.spec.name, s->found.tables_n);
         }
+        if (!s->found.can_send) {
+            return err_set(&s->e, -EBUSY, "%s needs ndb_log_bin = ON and gtid_mode = OFF first: its binary log has to "
+                           "begin with the seeding", s->target.spec.servers[i].name);
+        }
         if (!s->found.has_link) continue;
         return err_set(&s->e, -EBUSY, "%s has a link, which would apply rows during the restore: regent channel remove "
                        "it, or RESET REPLICA ALL there", s->target.spec.servers[i].name);

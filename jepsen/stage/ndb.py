@@ -73,7 +73,6 @@ NodeId=11
 [mysqld]
 NodeId=12
 [api]
-[api]
 """
 
 

@@ -100,7 +100,7 @@ static enum verb_next refuse(struct script *s, unsigned k)
         return script_fail(s, NDB_STATUS " has no epoch of %s, so the place to continue is not known",
                            s->run->verb.route.origins[k].name);
     }
-    return script_fail(s, "its binary log does not reach back to epoch %llu/%llu of %s", U64(epoch >> 32),
+    return script_fail(s, VERB_LOG_TOO_SHORT " to epoch %llu/%llu of %s", U64(epoch >> 32),
                        U64(epoch & UINT32_MAX), s->run->verb.route.origins[k].name);
 }
 

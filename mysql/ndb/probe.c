@@ -18,6 +18,7 @@ static const char ask_settings[] =
     " @@GLOBAL.gtid_mode <> 'OFF' AS has_gtid, @@GLOBAL.replica_skip_errors AS skipped,"
     " (SELECT MAX(epoch) FROM " NDB_INDEX ") AS logged,"
     " (SELECT SUBSTRING_INDEX(next_file, '/', -1) FROM " NDB_INDEX " ORDER BY epoch DESC LIMIT 1) AS logged_in,"
+    " (SELECT next_position FROM " NDB_INDEX " ORDER BY epoch DESC LIMIT 1) AS logged_to,"
     " EXISTS (SELECT 1 FROM information_schema.STATISTICS WHERE TABLE_SCHEMA = 'mysql' AND TABLE_NAME ="
     " 'ndb_binlog_index' AND COLUMN_NAME = 'orig_server_id' AND SEQ_IN_INDEX = 1) AS has_index,"
     " EXISTS (SELECT 1 FROM ndbinfo.dict_obj_info WHERE type = 2 AND SUBSTRING_INDEX(fq_name, '/', 1) NOT IN"
@@ -116,6 +117,7 @@ static void read_settings(const struct db_result *result, struct view_facts *fac
     ndb->skips_ddl = strstr(skipped, "1050") != NULL;
     ndb->logged = db_read_u64(&in, 0, "logged", 0);
     ndb->has_epoch_in_file = ndb->logged != 0 && text_equal(db_text(&in, 0, "logged_in"), db_text(&end, 0, "File"));
+    ndb->has_more = db_read_u64(&end, 0, "Position", 0) > db_read_u64(&in, 0, "logged_to", 0);
     ndb->has_index = facts_is_on(db_text(&in, 0, "has_index"));
     ndb->has_tables = facts_is_on(db_text(&in, 0, "has_tables"));
 }

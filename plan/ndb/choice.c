@@ -192,15 +192,33 @@ static const char *find_verdict(struct choosing *c)
     return c->link->io != VIEW_IO_YES && c->link->io_errno != 0 ? "link-failed" : NULL;
 }
 
+/* All logs have a gap. That of the SQL node that has run longest ends first, so it is the one to be passed. */
+static bool takes_shortest_gap(struct choosing *c)
+{
+    const struct view_facts *best = ndb_facts(c->w, c->cluster, c->source);
+    for (uint8_t i = 0; i < FSM_SERVERS_MAX; i++) {
+        const struct view_facts *f = can_send(c, i) ? ndb_facts(c->w, c->cluster, i) : NULL;
+        if (f == NULL) continue;
+        const struct fsm_plan *tried = fsm_plan_find(c->w->in->state, last_tried(c, c->sink, i, true));
+        if (tried == NULL || tried->state != PLAN_STATE_FINISHED) continue;
+        if (best != NULL && f->started_s >= best->started_s) continue;
+        best = f;
+        take_ends(c, c->sink, i);
+        c->choice->verdict = "gap";
+    }
+    return c->choice->verdict != NULL;
+}
+
 static void stop_at_gap(struct choosing *c)
 {
     const struct fsm_cluster *from = cluster_at(c, c->cluster);
     if (ndb_is_echo(c->link)) {
         text_addf(&c->problem, "another cluster has read %s of %s, whose log therefore has its own epochs twice, and "
-                               "no other SQL node can send: start one that was not read, or seed %s as a new cluster",
+                               "no other SQL node can send: start one that was not read, or replace %s (docs/ndb.md)",
                   from->servers[c->source].name, from->name, c->w->cluster->name);
         return;
     }
+    if (takes_shortest_gap(c)) return;
     if (from->ring.absence == ABSENCE_OPENING && ndb_newest(c->w, c->cluster, 0) != NULL) { /* An operator knows. */
         c->choice->verdict = NDB_PASSES_GAP;
         c->choice->from = FSM_SERVER_NONE;
@@ -209,9 +227,10 @@ static void stop_at_gap(struct choosing *c)
     }
     text_addf(&c->problem, "no SQL node of %s that answers has logged what came after epoch ", from->name);
     ndb_add_epoch(&c->problem, c->choice->link.route.has);
-    text_addf(&c->problem, ": each was down for a time. Start one that ran then, or seed %s again. If nothing was "
-                           "written in that time, or may be lost, run on %s: SET GLOBAL sql_replica_skip_counter = 1; "
-                           "START REPLICA", c->w->cluster->name, work_name(c->w, c->sink));
+    text_addf(&c->problem, ": each was down for a time, %s the shortest. Start one that ran then, or replace %s "
+                           "(docs/ndb.md). If nothing was written there or passed on in that time, or that may be "
+                           "lost, run on %s: SET GLOBAL sql_replica_skip_counter = 1; START REPLICA",
+              from->servers[c->source].name, c->w->cluster->name, work_name(c->w, c->sink));
 }
 
 /* With it a source logs the epochs of other clusters, also where this channel ignores their rows. */

@@ -1,7 +1,8 @@
 /* ENLIST: an SQL node becomes a member, or writes a pulse. PURE. N4.
  *
  * A pulse is one row in an NDB table, and so an epoch in the log of every SQL node. A link can only begin behind an
- * epoch, and an idle cluster logs none: without a pulse no reader would ever get past the restart of an SQL node. */
+ * epoch, and an idle cluster logs none: without a pulse no reader would ever get past the restart of an SQL node,
+ * and a channel that moves would repeat the statements since the last epoch, however long ago they ran. */
 #include "plan/evidence.h"
 #include "plan/kind.h"
 #include "plan/ndb/ndb.h"
@@ -60,6 +61,7 @@ static bool is_unknown_downstream(const struct work *w)
 static const char *find_need(const struct work *w, const struct view_facts *facts)
 {
     if (!facts->ndb.has_epoch_in_file) return "no-epoch-logged";
+    if (facts->ndb.ends_loose) return "statement-logged";
     bool is_opening = w->cluster->ring.absence == ABSENCE_OPENING;
     if (is_opening && facts->ndb.logged <= ndb_return_due(w->cluster)) return "returns";
     return is_unknown_downstream(w) ? "no-position-downstream" : NULL;

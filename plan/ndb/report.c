@@ -7,8 +7,8 @@ static const char *judge_link(const struct work *w, const struct fsm_channel *ch
 {
     const char *sink = work_name(w, ndb_sink(w->cluster, channel));
     if (link->sql_errno != 0) {
-        text_addf(t, "its applier has stopped with error %u (%s); Regent skips nothing: remove the cause, then START "
-                     "REPLICA on %s", link->sql_errno, link->error, sink);
+        text_addf(t, "its applier has stopped with error %u (%s); Regent skips nothing: remove the cause "
+                     "(docs/ndb.md), then START REPLICA on %s", link->sql_errno, link->error, sink);
         return "broken";
     }
     if (link->io == VIEW_IO_CONNECTING) text_add(t, "its receiver is not connected yet");
@@ -38,6 +38,10 @@ static const char *judge_change(const struct work *w, const struct fsm_channel *
     }
     if (strstr(last->reason, VERB_WOULD_MIX) == NULL) {
         text_addf(t, "%s; Regent retries with each pair of SQL nodes", last->reason);
+        if (strstr(last->reason, VERB_LOG_TOO_SHORT) != NULL) {
+            text_addf(t, ". If none has that epoch, %s cannot get what it lacks: replace it (docs/ndb.md)",
+                      w->cluster->name);
+        }
         return "broken";
     }
     text_addf(t, "%s has updates of %s that %s lacks, and %s. To take them all: regent channel heal %s --anyway",

@@ -351,15 +351,38 @@ def test_gaps_are_bridged_by_the_other_sql_node_or_reported(scene):
         ring.wait_whole()
 
     # Both at once: no log can prove that nothing was written.
-    for server in ring["east"].servers:
+    late, early = ring["east"].servers
+    for server in (late, early):
         server.stop()
+    early.start()
+    early.wait_ready()
+    rows, seen_n = ring.epochs("east", 3), len(ring.group.events())
     ring.restart("east")
-    rows = ring.epochs("east", 3)
-    advice = wait_problem(ring, "east-west", "blocked", r"run on (\w+): (.*)")
+    wait_for("both are tried", 90, lambda: any("reads east1" in e["text"] for e in ring.group.events()[seen_n:]), 0.1)
+    advice = wait_problem(ring, "east-west", "blocked", r"east2 the shortest.* run on (\w+): (.*)")
     assert not rows & ring.rows(sink)
     ring["west"].server(advice[1]).type(advice[2])
     wait_for("west has the rows", 60, lambda: ring.has("west", rows))
     ring.wait_whole()
+
+
+def test_a_channel_that_moves_does_not_swap_two_tables_back(scene):
+    ring = NdbRing(scene, ("east", "west"))
+    ring.start()
+    ring.link(PAIR[:1])
+    source, sink = ring.ends("east-west")
+    source.sql(f"CREATE TABLE shop.other LIKE {TABLE}")
+    rows = ring.epochs("east", 1)
+    wait_for("west has the row", 60, lambda: ring.has("west", rows))
+    source.sql(f"RENAME TABLE {TABLE} TO shop.aside, shop.other TO {TABLE}, shop.aside TO shop.other")
+    swapped = source.sql("SHOW BINARY LOG STATUS")[0]["Position"]
+    wait_for("west has an epoch behind the statement", 60, lambda: sink.value(
+        f"end_pos FROM mysql.ndb_apply_status WHERE server_id = {source.server_id}") > swapped, 0.1)
+    source.kill()
+    wait_moved(ring, "east-west", "source_server", source)
+    later = ring.epochs("east", 1)
+    wait_for("west has the next row", 60, lambda: ring.has("west", later))
+    assert ring.rows(sink) == later and sink.value("COUNT(*) FROM shop.other") == len(rows)
 
 
 def test_a_sink_that_the_data_nodes_still_serve_is_not_replaced(scene):

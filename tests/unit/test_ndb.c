@@ -272,6 +272,10 @@ static void each_source_is_tried_once_at_a_gap(void **state)
     seen(1, 0)->facts.channels[0].sql_errno = VIEW_LOST_EVENTS;
     assert_null(choose("ab").verdict);
     assert_non_null(strstr(choose("ab").problem, "after epoch 0/40"));
+    seen(0, 0)->facts.started_s = 30;
+    assert_int_equal(route("ab", "gap", 0).link.source.server_id, 12); /* It was back first. */
+    seen(1, 0)->facts.channels[0].sql_errno = VIEW_LOST_EVENTS;
+    assert_non_null(strstr(choose("ab").problem, "s2 the shortest"));
     applied(1, 11, 41);
     route("ab", "gap", 0);
 }
