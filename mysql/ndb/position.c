@@ -15,10 +15,11 @@ void ndb_add_ids(struct text *sql, const struct verb_origin *origin)
     for (uint8_t i = 0; i < origin->ids_n; i++) text_addf(sql, "%s%u", i > 0 ? ", " : "", origin->ids[i]);
 }
 
-/* The rows of the epochs in which the source has logged updates of 'origin', through whichever of its SQL nodes. */
-static void add_rows_of(struct text *sql, const struct verb_origin *origin)
+/* The rows of the epochs in which the source has logged updates of 'origin', through whichever of its SQL nodes.
+ * 'is_backwards': the last one is wanted, which is near; the optimizer would sort them all. */
+static void add_rows_of(struct text *sql, const struct verb_origin *origin, bool is_backwards)
 {
-    text_add(sql, " FROM " NDB_INDEX " WHERE orig_server_id IN (");
+    text_addf(sql, " FROM " NDB_INDEX "%s WHERE orig_server_id IN (", is_backwards ? " FORCE INDEX (PRIMARY)" : "");
     ndb_add_ids(sql, origin);
     text_add(sql, ")");
 }
@@ -55,15 +56,15 @@ static void add_origin(struct script *s, unsigned k)
     const struct verb_origin *origin = &s->run->verb.route.origins[k];
 
     text_add(&s->sql, "SET @needed = (SELECT MIN(epoch + 0)"); /* Else the optimizer may walk the primary key. */
-    add_rows_of(&s->sql, origin);
+    add_rows_of(&s->sql, origin, false);
     text_addf(&s->sql, " AND orig_epoch > %llu);\nSELECT @needed AS needed_%u, (SELECT epoch",
               U64(s->run->ndb.has[k]), k);
-    add_rows_of(&s->sql, origin);
+    add_rows_of(&s->sql, origin, true);
     text_addf(&s->sql, " AND epoch < IFNULL(@needed, ~0) ORDER BY epoch DESC LIMIT 1) AS known_%u;\n", k);
     if (!origin->is_fetched) return;
     text_addf(&s->sql, "SELECT epoch AS last_%u, orig_epoch AS newest_%u", k, k);
-    add_rows_of(&s->sql, origin);
-    text_add(&s->sql, " ORDER BY epoch DESC, orig_epoch DESC LIMIT 1;\n");
+    add_rows_of(&s->sql, origin, true);
+    text_add(&s->sql, " ORDER BY epoch DESC LIMIT 1;\n");
 }
 
 static bool is_fresh(const struct verb_run *run)
@@ -159,8 +160,8 @@ static enum verb_next ask_place(struct script *s)
     for (unsigned k = 0; k < route->origins_n; k++) {
         if (!is_searched(route, k)) continue;
         text_addf(&s->sql, "SELECT orig_epoch AS base_%u", k);
-        add_rows_of(&s->sql, &route->origins[k]);
-        text_addf(&s->sql, " AND epoch <= %llu ORDER BY epoch DESC, orig_epoch DESC LIMIT 1;\n", U64(ndb->start));
+        add_rows_of(&s->sql, &route->origins[k], true);
+        text_addf(&s->sql, " AND epoch <= %llu ORDER BY epoch DESC LIMIT 1;\n", U64(ndb->start));
     }
     if (route->only_fetches) {
         text_addf(&s->sql, "SELECT " PLACE " WHERE epoch = %llu LIMIT 1;\n", "end", "end",

@@ -60,7 +60,7 @@ def lose_east(ring):
     if not ring.has("north", rows):
         raise Failure("north lacks rows that west has")
     asked = donor.sql("SELECT query_time FROM mysql.slow_log WHERE user_host LIKE 'regent-control%' AND sql_text LIKE "
-                      "'%ndb_binlog_index%' AND start_time < NOW(6)")
+                      "'%ndb_binlog_index%'")
     if not asked:
         raise Failure(f"the slow log of {donor.name} has no search for a position")
     return catch_up_ms, sum(row["query_time"].total_seconds() for row in asked) * 1000
