@@ -198,6 +198,10 @@ def test_the_middle_cluster_is_lost_then_the_last_one(scene):
     ring.take_back("west")
     wait_same(ring, "east", ("east", "west", "north"))
 
+    # Else north would return from a checkpoint before the gap of west, and rightly stop there.
+    passed = ring.master("north").binlog_epochs()["latest_epoch"] >> 32
+    wait_for("north has written a checkpoint", 30,
+             lambda: ring.master("north").binlog_epochs()["latest_epoch"] >> 32 > passed + 2)
     ring.kill("north")  # No cluster reads it, so there is nothing to heal.
     ring.group.wait_cluster(lambda c: c["state"] == "down", "north is down", 30, "north")
     ring.write(6, ["east"])
@@ -393,9 +397,14 @@ def test_a_sink_that_the_data_nodes_still_serve_is_not_replaced(scene):
     wait_moved(ring, "east-west", "sink_server", sink)  # The data nodes miss its heartbeats.
     ring.write(6, ["east"])
     sink.thaw()
-    wait_for("its link is dropped", 90, lambda: not sink.slave())
-    sink.kill()  # It does not find its data nodes again.
+    # It does not find its data nodes again, and STOP REPLICA waits a minute or more for a worker that wants them.
+    wait_for("its link is being stopped", 60, lambda: not sink.slave() or sink.sql(
+        "SELECT 1 FROM information_schema.PROCESSLIST WHERE INFO LIKE 'STOP REPLICA FOR%'"))
+    assert sink.slave().get("Slave_IO_Running", "No") == "No"
+    sink.kill()
     sink.process.wait()
+    ring.restart("west")
+    wait_for("its link is dropped", 90, lambda: not sink.slave())
     wait_same(ring, "east", ("east", "west"))
 
 
