@@ -78,7 +78,8 @@ void db_greeting_end(void);
 
 /* The last handshake that failed although the server is alive (db_session.c). */
 struct db_broken {
-    uint64_t pause_ms; /* 0: no handshake failed. */
+    bool was_lost;     /* The server cut one login off; the next was tried without a pause. */
+    uint64_t pause_ms; /* 0: logins are not paced. */
     uint64_t until_ns; /* No login is tried before this. */
     unsigned code;
     char error[DB_ERROR_SIZE];

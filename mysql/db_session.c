@@ -158,6 +158,11 @@ static MYSQL *log_in(struct db_conn *conn, bool is_stranger, struct db_greeting 
 static void note_broken(struct db_conn *conn, const struct db_result *result)
 {
     struct db_broken *broken = &conn->broken;
+    /* A fence kills all clients, also a login under way. A pause after that would hide a sound server. */
+    if (result->code == CR_SERVER_LOST && !broken->was_lost && broken->pause_ms == 0) {
+        broken->was_lost = true;
+        return;
+    }
     broken->pause_ms = broken->pause_ms == 0 ? BROKEN_MIN_MS : broken->pause_ms * 2;
     if (broken->pause_ms > BROKEN_MAX_MS) broken->pause_ms = BROKEN_MAX_MS;
     broken->until_ns = uv_hrtime() + broken->pause_ms * 1000000;

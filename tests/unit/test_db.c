@@ -749,6 +749,32 @@ static void errors_before_login(void **state)
     }
 }
 
+/* A fence kills every client, also a login of ours that is under way: the next request must try a login again. */
+static void one_lost_login_is_not_paced(void **state)
+{
+    (void)state;
+    struct answer a;
+    struct speaker s = {.says = "\x40\0\0\0\x0a", .bytes = 5};
+    struct db_endpoint e = endpoint_of(0);
+    s.fd = listen_silently(&e.port, 8);
+    s.poll.data = &s;
+    uv_poll_init(&loop, &s.poll, s.fd);
+    uv_poll_start(&s.poll, UV_READABLE, say_and_close);
+    struct db_conn *conn = open_endpoint(&e);
+    ask(conn, "SELECT 1", 10000, &a);
+    assert_int_equal(a.status, DB_ERROR);
+    assert_int_equal(a.code, 2013);
+    /* A paced request repeats the stored error; only a login finds this other one, a protocol that is too old. */
+    s.says = "\x03\0\0\0\x09" "1";
+    s.bytes = 7;
+    ask(conn, "SELECT 1", 10000, &a);
+    assert_int_equal(a.code, 2007);
+    close_and_wait(conn);
+    uv_close((uv_handle_t *)&s.poll, NULL);
+    uv_run(&loop, UV_RUN_NOWAIT);
+    close(s.fd);
+}
+
 /* While a server stands still one connection waits for it, however many requests are given up: each connection that
  * ends before the login counts there, and after max_connect_errors it would block this host. */
 static void one_connection_waits(void **state)
@@ -909,7 +935,7 @@ int main(int argc, char **argv)
         TEST(session_killed),     TEST(drop_while_running),
         TEST(close_while_running), TEST(thousand_queries),
         TEST(blackhole),          TEST(full_backlog),
-        TEST(hung_up_in_handshake), TEST(errors_before_login),
+        TEST(hung_up_in_handshake), TEST(errors_before_login), TEST(one_lost_login_is_not_paced),
         TEST(one_connection_waits), TEST(bounds),
         TEST(affected_rows),      TEST(file_descriptors),
     };
