@@ -291,6 +291,24 @@ static void a_mesh_with_forwarded_epochs_is_not_moved(void **state)
     assert_non_null(strstr(choose("ac").problem, "ndb_log_apply_status"));
 }
 
+static void count_forwarding(void *arg, const struct ring_finding *finding)
+{
+    if (finding->level == RING_REFUSAL && strcmp(finding->option, "ndb_log_apply_status = OFF") == 0) ++*(int *)arg;
+}
+
+static void the_check_refuses_forwarded_epochs_in_a_mesh(void **state)
+{
+    (void)state;
+    int refusals_n = 0;
+    set_up_ring("ab ac bc", false);
+    seen(1, 1)->facts.log_replica_updates = true;
+    ndb_check(at(1), count_forwarding, &refusals_n);
+    assert_int_equal(refusals_n, 0);
+    seen(1, 1)->facts.ndb.logs_status = true;
+    ndb_check(at(1), count_forwarding, &refusals_n);
+    assert_int_equal(refusals_n, 1);
+}
+
 /* --- the position --- */
 
 /* Gives the source's answer to the first question, for a sink that has epoch 500 of the source and 60 of a new origin.
@@ -373,6 +391,7 @@ int main(void)
         TEST(a_sink_is_replaced_only_when_the_data_nodes_have_dropped_it),
         TEST(each_source_is_tried_once_at_a_gap),
         TEST(a_mesh_with_forwarded_epochs_is_not_moved),
+        TEST(the_check_refuses_forwarded_epochs_in_a_mesh),
         TEST(the_link_begins_behind_an_epoch_that_the_sink_has),
         TEST(bad_files_get_one_clear_error),
     };
