@@ -5,14 +5,6 @@
 #include "fsm/channel.h"
 #include "fsm/kind_parts.h"
 
-static struct fsm_channel *channel_of(const struct fsm_step_context *s)
-{
-    for (uint8_t i = 0; i < s->cluster->channels_n; i++) {
-        if (text_equal(s->cluster->channels[i].spec.name, s->plan->link.channel)) return &s->cluster->channels[i];
-    }
-    return NULL;
-}
-
 static enum fsm_code check(struct fsm_apply *a, const struct fsm_cluster *cluster)
 {
     const struct fsm_cmd_plan_begin *c = &a->command->u.plan_begin;
@@ -53,7 +45,7 @@ static enum fsm_code check_revoke(const struct fsm_step_context *s)
 {
     const struct fsm_source *source = &s->plan->link.source;
     const struct fsm_cluster *from = fsm_cluster_find(s->a->state, source->cluster);
-    const struct fsm_channel *channel = channel_of(s);
+    const struct fsm_channel *channel = fsm_step_channel(s);
 
     if (s->c->next != STEP_REPOINT) return FSM_OK;
     if (channel == NULL || channel->is_leaving || from == NULL || from == s->cluster || from->epoch == 0) {
@@ -69,7 +61,7 @@ static enum fsm_code check_revoke(const struct fsm_step_context *s)
 
 static void enact_revoke(const struct fsm_step_context *s)
 {
-    struct fsm_channel *channel = channel_of(s);
+    struct fsm_channel *channel = fsm_step_channel(s);
 
     if (channel == NULL) return;
     if (channel->is_leaving && text_equal(s->plan->verdict, FSM_CHANNEL_REMOVED)) {
@@ -86,14 +78,14 @@ static void enact_revoke(const struct fsm_step_context *s)
 
 static void enact_repoint(const struct fsm_step_context *s)
 {
-    struct fsm_channel *channel = channel_of(s);
+    struct fsm_channel *channel = fsm_step_channel(s);
 
     if (channel != NULL) channel->linked_s = s->c->started_s[s->plan->from];
 }
 
 static void describe_step(const struct fsm_step_context *s, struct text *text)
 {
-    const struct fsm_channel *channel = channel_of(s);
+    const struct fsm_channel *channel = fsm_step_channel(s);
 
     if (channel == NULL) return;
     const struct fsm_cluster *from = fsm_cluster_find(s->a->state, channel->source.cluster);

@@ -183,3 +183,11 @@ void fsm_describe_master(const struct fsm_step_context *s, struct text *text)
               (unsigned long long)s->plan->epoch);
     fsm_describe_proof(s, text);
 }
+
+struct fsm_channel *fsm_step_channel(const struct fsm_step_context *s)
+{
+    for (uint8_t i = 0; i < s->cluster->channels_n; i++) {
+        if (text_equal(s->cluster->channels[i].spec.name, s->plan->link.channel)) return &s->cluster->channels[i];
+    }
+    return NULL;
+}

@@ -27,6 +27,8 @@ enum fsm_code fsm_check_partners(struct fsm_apply *a, const struct fsm_cluster *
 void fsm_note_lowered(struct fsm_apply *a, const struct fsm_cluster *cluster, const struct fsm_reign *reign);
 
 /* --- its steps --- */
+/* The channel that a LINK or ROUTE plan moves; NULL when it has none. */
+struct fsm_channel *fsm_step_channel(const struct fsm_step_context *s);
 /* The acker that the command names may acknowledge for 'to'. */
 enum fsm_code fsm_check_acker(const struct fsm_step_context *s, uint8_t to);
 /* Refuses because the servers in 'taken' may still acknowledge for a given-up reign. */
