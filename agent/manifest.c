@@ -140,8 +140,5 @@ int manifest_read_position(struct manifest *m, const char *dir, struct err *e)
 
 bool manifest_fits(const struct manifest *m, const struct site *site)
 {
-    unsigned release = site_parse_release(m->version);
-    /* MySQL clones between the patch levels of a series since 8.0.37. */
-    if (!site->is_mariadb && (release < 80037 || site->release < 80037)) return release == site->release;
-    return release / 100 == site->release / 100;
+    return host_files_fit(site->is_mariadb, host_release(m->version), site->release);
 }

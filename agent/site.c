@@ -13,17 +13,6 @@
 
 enum { SQL_S = 120 };
 
-unsigned site_parse_release(const char *version)
-{
-    unsigned release = 0;
-    for (unsigned i = 0; i < 3; i++) {
-        char *end;
-        release = release * 100 + (unsigned)(strtoul(version, &end, 10) % 100);
-        version = *end == '.' ? end + 1 : end;
-    }
-    return release;
-}
-
 bool site_has_new_words(const struct site *site)
 {
     return !site->is_mariadb && site->release >= 80026;
@@ -48,7 +37,7 @@ static int read_version(struct site *s, struct err *e)
     version += strlen(" Ver ");
     version[strcspn(version, " \n")] = '\0';
     (void)TEXT_COPY(s->version, version);
-    s->release = site_parse_release(version);
+    s->release = host_release(version);
     s->is_mariadb = strstr(version, "MariaDB") != NULL;
     (void)TEXT_COPY(s->unit, c->unit[0] != '\0' ? c->unit : s->is_mariadb ? "mariadb.service" : "mysql.service");
     usual = s->is_mariadb ? "/etc/mysql/mariadb.conf.d/zz-regent.cnf" : "/etc/mysql/mysql.conf.d/zz-regent.cnf";

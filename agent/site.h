@@ -38,8 +38,6 @@ bool site_mentions(const struct site *site, const char *text);
 /* The base name of the binary or the relay logs, by the option 'key'. False: no file names them. */
 bool site_log_base(const struct site *site, const char *key, struct path *base);
 
-/* "10.11.19-MariaDB" is 101119. */
-unsigned site_parse_release(const char *version);
 /* True for a MySQL that says source and replica. */
 bool site_has_new_words(const struct site *site);
 

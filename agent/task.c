@@ -8,7 +8,7 @@
 #include "agent/mysqld.h"
 #include "lib/clock.h"
 
-enum { SPARE_BYTES = 128 << 20, SPARE_PERCENT = 10, ESTIMATE_AFTER_MS = 500 };
+enum { ESTIMATE_AFTER_MS = 500 };
 
 int task_refuse(const struct task *task, struct err *e, const char *format, ...)
 {
@@ -42,7 +42,7 @@ int task_check_space(const struct task *task, const char *dir, uint64_t bytes, u
 {
     struct statvfs disk;
     if (statvfs(dir, &disk) != 0) return err_errno(e, -errno, "cannot read the free space of %s", dir);
-    unsigned long long needed = bytes + bytes / 100 * SPARE_PERCENT + SPARE_BYTES;
+    unsigned long long needed = host_copy_needs(bytes);
     unsigned long long room = (unsigned long long)disk.f_bavail * disk.f_frsize + freed_bytes;
     if (room >= needed) return 0;
     bool may_discard = task->order->kind == JOB_REBUILD && freed_bytes == 0 &&

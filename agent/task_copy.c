@@ -84,7 +84,7 @@ static int begin(struct task *task, struct line *line, struct manifest *m, uint6
     if (rv == 0 && role_has_problem(site, false, e)) rv = task_refuse(task, e, "%s", PATH("%s", e->text));
     if (rv == 0) rv = is_restore ? copy_find_backup(task, m, e) : ask_donor(task, line, m, e);
     if (rv != 0) return rv;
-    if (site_parse_release(m->version) / 100 > site->release / 100 || (is_restore && !manifest_fits(m, site))) {
+    if (host_release(m->version) / 100 > site->release / 100 || (is_restore && !manifest_fits(m, site))) {
         return task_refuse(task, e, "the data is of version %s, and this host has %s: install that version", m->version,
                            site->version);
     }

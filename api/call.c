@@ -79,17 +79,23 @@ static struct client_request *enter(struct call *c, enum call_stage stage, enum 
 /* True for a request that is judged by a probe younger than itself. */
 static bool needs_reading(enum client_op op)
 {
-    return op == CLIENT_SERVER_CHANGE || op == CLIENT_SERVER_TRUST || op == CLIENT_JOB ||
+    return op == CLIENT_SERVER_CHANGE || op == CLIENT_SERVER_TRUST || op == CLIENT_JOB || op == CLIENT_SERVER_ADD ||
            client_op_is_maintenance(op) || client_op_changes_ring(op);
+}
+
+static void submit_as(struct call *c, enum call_stage stage, enum client_op op)
+{
+    struct client_request *r = enter(c, stage, op);
+    const struct fsm_request_id id = r->id;
+    *r = c->order.request;
+    r->op = op;
+    r->id = id;
+    if (needs_reading(op)) r->number = 1;
 }
 
 static void submit(struct call *c)
 {
-    struct client_request *r = enter(c, STAGE_REQUEST, c->order.request.op);
-    const struct fsm_request_id id = r->id;
-    *r = c->order.request;
-    r->id = id;
-    if (needs_reading(r->op)) r->number = 1;
+    submit_as(c, STAGE_REQUEST, c->order.request.op);
 }
 
 static bool is_job(const struct call *c, enum fsm_job_kind kind)
@@ -99,8 +105,10 @@ static bool is_job(const struct call *c, enum fsm_job_kind kind)
 
 void call_begin(struct call *c, uint64_t client)
 {
+    const struct client_request *r = &c->order.request;
     c->ask.call.request.id.client = client;
     if (is_job(c, JOB_STOP)) (void)enter(c, STAGE_INSPECTION, CLIENT_STATUS);
+    else if (r->op == CLIENT_SERVER_ADD && !r->dry_run) submit_as(c, STAGE_DECLARATION, r->op);
     else submit(c);
 }
 
@@ -269,6 +277,23 @@ static void take_job(struct call *c, json_t *cluster)
     }
 }
 
+static void take_declaration(struct call *c)
+{
+    c->has_declared = true;
+    submit_as(c, STAGE_REQUEST, CLIENT_JOB);
+}
+
+/* 409 and 503 would say that nothing has changed. */
+static void fail_declared(struct call *c, const struct client_answer *a, json_t *json)
+{
+    char buffer[2 * sizeof a->text];
+    struct text t = TEXT_ON(buffer);
+    bool is_unknown = a->code == CLIENT_UNKNOWN || a->code == CLIENT_NO_LEADER;
+    text_addf(&t, "%s stays declared, so repeat the request, or remove the server; about its copy: %s",
+              c->order.request.server, a->text);
+    fail(c, is_unknown ? CLIENT_UNKNOWN : CLIENT_FAILED, buffer, json);
+}
+
 /* --- plans --- */
 
 static void take_plan(struct call *c, json_t *plan)
@@ -291,8 +316,10 @@ static void take_plan(struct call *c, json_t *plan)
 
 static void take_failure(struct call *c, const struct client_answer *a, json_t *json)
 {
-    bool has_begun = c->stage != STAGE_REQUEST && c->stage != STAGE_INSPECTION && c->stage != STAGE_MAINTENANCE;
-    if (!has_begun || c->stage == STAGE_RETURN) fail(c, a->code, a->text, json);
+    bool has_begun = c->stage != STAGE_REQUEST && c->stage != STAGE_INSPECTION && c->stage != STAGE_MAINTENANCE &&
+                     c->stage != STAGE_DECLARATION;
+    if (!has_begun && c->has_declared) fail_declared(c, a, json);
+    else if (!has_begun || c->stage == STAGE_RETURN) fail(c, a->code, a->text, json);
     else if (c->stage == STAGE_SWITCHOVER && a->code != CLIENT_UNKNOWN) withdraw(c, a->text);
     else fail(c, CLIENT_UNKNOWN, "the change has begun, but no leader tells how it has ended", c->result);
 }
@@ -304,6 +331,7 @@ static void take_answer(struct call *c, const struct client_answer *a, json_t *j
     if (c->stage == STAGE_WITHDRAWAL) succeed(c, HTTP_STATUS_CONFLICT, c->result);
     else if (a->code != CLIENT_OK) take_failure(c, a, json);
     else if (c->stage == STAGE_REQUEST || c->stage == STAGE_MAINTENANCE) take_result(c, json);
+    else if (c->stage == STAGE_DECLARATION) take_declaration(c);
     else if (c->stage == STAGE_SWITCHOVER) follow_plan(c, json);
     else if (c->stage == STAGE_PLAN) take_plan(c, json);
     else if (c->stage == STAGE_PREPARATION) take_preparation(c, cluster);

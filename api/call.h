@@ -20,6 +20,7 @@ enum call_stage {
     STAGE_MAINTENANCE, /* That is asked for. */
     STAGE_JOB,         /* An agent works. */
     STAGE_RETURN,      /* Of a server that was started: the maintenance of its stop is ended. */
+    STAGE_DECLARATION, /* Of a server that is added; its rebuild is the request. */
     STAGE_DONE,
 };
 
@@ -30,7 +31,7 @@ struct call {
     enum call_stage stage;
     struct mono stage_at;
     struct mono retrying_since;
-    bool has_switched;
+    bool has_switched, has_declared;
     json_t *result; /* Of the last change. */
     /* With STAGE_DONE. */
     enum http_status status;

@@ -19,10 +19,12 @@ const struct param_text params[PARAMS_N] = {
 #define BOTH (P(CLUSTER) | P(SERVER))
 #define MOVE (P(DRY_RUN) | P(EPOCH) | P(WAIT))
 #define COPY (P(DISCARD) | P(ANYWAY) | P(WAIT))
+#define DONOR (P(FROM) | P(DUMP))
 
 const struct route routes[] = {
     {"status", USER_VIEWER, CLIENT_STATUS, 0, P(CLUSTER), END_AT_ONCE, 0},
     {"explain", USER_VIEWER, CLIENT_EXPLAIN, P(CLUSTER), 0, END_AT_ONCE, 0},
+    {"actions", USER_VIEWER, CLIENT_ACTIONS, P(CLUSTER), 0, END_AT_ONCE, 0},
     {"events", USER_VIEWER, CLIENT_EVENTS, 0, P(CLUSTER) | P(SINCE) | P(FOLLOW), END_AT_ONCE, 0},
     {"alarm list", USER_VIEWER, CLIENT_ALARM_LIST, 0, 0, END_AT_ONCE, 0},
     {"history", USER_VIEWER, CLIENT_HISTORY, BOTH, 0, END_AT_ONCE, 0},
@@ -39,14 +41,15 @@ const struct route routes[] = {
     {"adopt", USER_OPERATOR, CLIENT_ADOPT, P(CLUSTER), MOVE | P(SERVER) | P(ACCEPT_LOSS), END_OF_PLAN, 0},
     {"plan abort", USER_OPERATOR, CLIENT_PLAN_ABORT, P(TOKEN), 0, END_AT_ONCE, 0},
     {"maintenance on", USER_OPERATOR, CLIENT_MAINTENANCE_ON, P(CLUSTER) | P(REASON),
-     P(SERVER) | P(FOR) | P(IN_PLACE) | P(KILL_AFTER), END_OF_PREPARATION, 0},
-    {"maintenance off", USER_OPERATOR, CLIENT_MAINTENANCE_OFF, P(CLUSTER), P(SERVER) | P(REASON), END_ACCEPTED, 0},
+     P(SERVER) | P(FOR) | P(IN_PLACE) | P(KILL_AFTER) | P(DRY_RUN), END_OF_PREPARATION, 0},
+    {"maintenance off", USER_OPERATOR, CLIENT_MAINTENANCE_OFF, P(CLUSTER), P(SERVER) | P(REASON) | P(DRY_RUN),
+     END_ACCEPTED, 0},
     {"ack", USER_OPERATOR, CLIENT_ACK, P(CLUSTER), 0, END_AT_ONCE, 0},
     {"note", USER_OPERATOR, CLIENT_NOTE, P(TEXT), P(CLUSTER), END_AT_ONCE, 0},
     {"cluster pause", USER_OPERATOR, CLIENT_CLUSTER_PAUSE, P(CLUSTER), 0, END_AT_ONCE, 0},
     {"cluster resume", USER_OPERATOR, CLIENT_CLUSTER_RESUME, P(CLUSTER), 0, END_AT_ONCE, 0},
-    {"server rejoin", USER_OPERATOR, CLIENT_SERVER_REJOIN, BOTH, P(DISCARD) | P(WAIT), END_OF_PLAN, 0},
-    {"server rebuild", USER_OPERATOR, CLIENT_JOB, BOTH, COPY | P(FROM) | P(DUMP), END_OF_JOB, JOB_REBUILD},
+    {"server rejoin", USER_OPERATOR, CLIENT_SERVER_REJOIN, BOTH, P(DISCARD) | P(WAIT) | P(DRY_RUN), END_OF_PLAN, 0},
+    {"server rebuild", USER_OPERATOR, CLIENT_JOB, BOTH, COPY | DONOR | P(DRY_RUN), END_OF_JOB, JOB_REBUILD},
     {"server stop", USER_OPERATOR, CLIENT_JOB, BOTH, P(KILL_AFTER), END_OF_JOB, JOB_STOP},
     {"server start", USER_OPERATOR, CLIENT_JOB, BOTH, 0, END_OF_JOB, JOB_START},
     {"server cancel", USER_OPERATOR, CLIENT_JOB, BOTH, 0, END_AT_ONCE, fsm_job_kind_none},
@@ -60,6 +63,8 @@ const struct route routes[] = {
     {"cluster apply", USER_ADMIN, CLIENT_CLUSTER_SET, P(FILE), P(UNTESTED), END_AT_ONCE, false},
     {"cluster confirm", USER_ADMIN, CLIENT_CLUSTER_CONFIRM, P(CLUSTER), 0, END_AT_ONCE, 0},
     {"server trust", USER_ADMIN, CLIENT_SERVER_TRUST, BOTH, 0, END_AT_ONCE, 0},
+    {"server add", USER_ADMIN, CLIENT_SERVER_ADD, BOTH | P(ADDRESS), DONOR | P(ANYWAY) | P(WAIT) | P(DRY_RUN),
+     END_OF_JOB, JOB_REBUILD},
     {"server enrol", USER_ADMIN, CLIENT_SERVER_CHANGE, BOTH, P(ADDRESS), END_AT_ONCE, SERVER_ACT_ENROL},
     {"server remove", USER_ADMIN, CLIENT_SERVER_CHANGE, BOTH, P(GONE) | P(ANYWAY), END_ACCEPTED, SERVER_ACT_LEAVE},
     {"server rename", USER_ADMIN, CLIENT_SERVER_CHANGE, BOTH | P(NAME), 0, END_AT_ONCE, SERVER_ACT_RENAME},
@@ -196,14 +201,14 @@ static int take(struct route_order *order, enum param p, const struct value *v, 
 static void take_variant(const struct route *route, struct route_order *order)
 {
     struct client_request *r = &order->request;
-    if (r->op == CLIENT_SWITCHOVER) r->kill_after_s = order->kill_after_s;
+    if (r->op == CLIENT_SWITCHOVER || r->op == CLIENT_MAINTENANCE_ON) r->kill_after_s = order->kill_after_s;
     if (r->op == CLIENT_MAINTENANCE_ON && r->for_s == 0) r->for_s = MAINTENANCE_S;
     if (r->op == CLIENT_CLUSTER_SET) r->create = route->variant != 0;
     if (r->op == CLIENT_CHANNEL_SET) r->channels.create = route->variant != 0;
     if (r->op == CLIENT_MEMBER_SET) r->member.role = (enum fsm_member_role)route->variant;
     if (r->op == CLIENT_SERVER_CHANGE) r->act = (enum fsm_server_act)route->variant;
     if (r->op == CLIENT_SERVER_CHANGE && r->act == SERVER_ACT_LEAVE) r->leaving |= FSM_LEAVE_ASKED;
-    if (r->op != CLIENT_JOB) return;
+    if (r->op != CLIENT_JOB && r->op != CLIENT_SERVER_ADD) return;
     r->job.kind = (enum fsm_job_kind)route->variant;
     r->job.act = r->job.kind != fsm_job_kind_none ? JOB_ACT_BEGIN : JOB_ACT_END;
 }

@@ -30,6 +30,24 @@ components:
       content:
         application/json: {schema: {type: object, required: [error], properties: {error: {type: string}}}}
 paths:
+  /v1/whoami:
+    get:
+      operationId: whoami
+      x-role: viewer
+      summary: "show the user, its role, and the manager that answers"
+      responses:
+        "200":
+          description: Also without a leader.
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [user, role, manager]
+                properties:
+                  user: {type: string}
+                  role: {type: string, enum: [viewer, operator, admin]}
+                  manager: {type: string}
+        default: {$ref: "#/components/responses/failure"}
   /v1/status:
     get:
       operationId: status
@@ -48,6 +66,19 @@ paths:
       operationId: explain
       x-role: viewer
       summary: "show the verdict on the master, why, and what would change it"
+      parameters:
+        - name: cluster
+          in: query
+          required: true
+          schema: {type: string, minLength: 1, maxLength: 63, description: "the name of the cluster"}
+      responses:
+        "200": {$ref: "#/components/responses/done"}
+        default: {$ref: "#/components/responses/failure"}
+  /v1/actions:
+    get:
+      operationId: actions
+      x-role: viewer
+      summary: "list what can be done now, and why not the rest"
       parameters:
         - name: cluster
           in: query
@@ -297,6 +328,7 @@ paths:
                 reason: {type: string, minLength: 1, description: "why; other operators see it in the status and the events"}
                 for: {type: string, pattern: "^[0-9]+[smhd]$", description: "how long the maintenance lasts: 90s, 30m, 1h (the default) to 30d"}
                 kill_after: {type: string, pattern: "^[0-9]+[smhd]$", description: "wait so long for long transactions, DDL and locks, then end their sessions"}
+                dry_run: {type: boolean, description: "show what would be done, change nothing"}
                 in_place: {type: boolean, description: "a master stays master, and is not replaced while it restarts"}
       responses:
         "200": {$ref: "#/components/responses/done"}
@@ -319,6 +351,7 @@ paths:
                 cluster: {type: string, minLength: 1, maxLength: 63, description: "the name of the cluster"}
                 server: {type: string, minLength: 1, maxLength: 63, description: "the name of the server"}
                 reason: {type: string, minLength: 1, description: "why; other operators see it in the status and the events"}
+                dry_run: {type: boolean, description: "show what would be done, change nothing"}
       responses:
         "200": {$ref: "#/components/responses/done"}
         "202": {$ref: "#/components/responses/begun"}
@@ -418,6 +451,7 @@ paths:
                 cluster: {type: string, minLength: 1, maxLength: 63, description: "the name of the cluster"}
                 server: {type: string, minLength: 1, maxLength: 63, description: "the name of the server"}
                 wait: {type: boolean, description: "false: answer with 202 once the change has begun"}
+                dry_run: {type: boolean, description: "show what would be done, change nothing"}
                 discard: {type: boolean, description: "rejoin: undo its saved transactions although a client may have received OK for them; for a copy: delete the old data first, where both do not fit"}
       responses:
         "200": {$ref: "#/components/responses/done"}
@@ -442,6 +476,7 @@ paths:
                 server: {type: string, minLength: 1, maxLength: 63, description: "the name of the server"}
                 wait: {type: boolean, description: "false: answer with 202 once the change has begun"}
                 from: {type: string, minLength: 1, maxLength: 63, description: "the donor of the copy, instead of the leader's choice; for seed: the source cluster"}
+                dry_run: {type: boolean, description: "show what would be done, change nothing"}
                 discard: {type: boolean, description: "rejoin: undo its saved transactions although a client may have received OK for them; for a copy: delete the old data first, where both do not fit"}
                 dump: {type: boolean, description: "copy by a dump, although the files would fit"}
                 anyway: {type: boolean, description: "continue although Regent advises against it; its refusal says what that means"}
@@ -681,6 +716,33 @@ paths:
                 server: {type: string, minLength: 1, maxLength: 63, description: "the name of the server"}
       responses:
         "200": {$ref: "#/components/responses/done"}
+        default: {$ref: "#/components/responses/failure"}
+  /v1/server/add:
+    post:
+      operationId: server_add
+      x-role: admin
+      summary: "make a replica of a host with an agent"
+      parameters: [{$ref: "#/components/parameters/key"}]
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              additionalProperties: false
+              required: [cluster, server, address]
+              properties:
+                cluster: {type: string, minLength: 1, maxLength: 63, description: "the name of the cluster"}
+                server: {type: string, minLength: 1, maxLength: 63, description: "the name of the server"}
+                address: {type: string, minLength: 1, description: "HOST:PORT"}
+                wait: {type: boolean, description: "false: answer with 202 once the change has begun"}
+                from: {type: string, minLength: 1, maxLength: 63, description: "the donor of the copy, instead of the leader's choice; for seed: the source cluster"}
+                dry_run: {type: boolean, description: "show what would be done, change nothing"}
+                dump: {type: boolean, description: "copy by a dump, although the files would fit"}
+                anyway: {type: boolean, description: "continue although Regent advises against it; its refusal says what that means"}
+      responses:
+        "200": {$ref: "#/components/responses/done"}
+        "202": {$ref: "#/components/responses/begun"}
         default: {$ref: "#/components/responses/failure"}
   /v1/server/enrol:
     post:

@@ -204,6 +204,14 @@ void fsm_apply(struct fsm_state *state, uint64_t index, const struct fsm_command
 #endif
 }
 
+void fsm_try(struct fsm_state *copy, const struct fsm_command *command, struct fsm_result *result)
+{
+    struct fsm_apply a = {.state = copy, .index = copy->index + 1, .command = command, .result = result};
+
+    memset(result, 0, sizeof(*result));
+    result->code = dispatch(&a);
+}
+
 void fsm_skip(struct fsm_state *state, uint64_t index)
 {
     MUST(index > state->index);

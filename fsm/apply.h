@@ -19,6 +19,10 @@ bool fsm_command_is_beyond(const struct fsm_state *state, const struct fsm_comma
  * version. Borrows all. */
 void fsm_apply(struct fsm_state *state, uint64_t index, const struct fsm_command *command, struct fsm_result *result);
 
+/* For dry runs: applies 'command' to 'copy' as if it came next. The index stays and no request id is remembered, so the
+ * copy needs neither events nor ids. */
+void fsm_try(struct fsm_state *copy, const struct fsm_command *command, struct fsm_result *result);
+
 /* The entry of 'id' in the window of remembered requests, or NULL. Borrowed from 'state'. */
 const struct fsm_dedup *fsm_dedup_find(const struct fsm_state *state, struct fsm_request_id id);
 

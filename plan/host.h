@@ -100,4 +100,11 @@ struct host_order {
     char password[HOST_PASSWORD_SIZE];
 };
 
+/* The number of a version: 101106 for "10.11.6-MariaDB". */
+unsigned host_release(const char *version);
+/* True when a server can start on the files of another one; else it needs a dump. */
+bool host_files_fit(bool is_mariadb, unsigned from_release, unsigned to_release);
+/* The free space that a copy of so much data needs. */
+uint64_t host_copy_needs(uint64_t data_bytes);
+
 #endif

@@ -52,6 +52,7 @@ static const char *judge_begin(const struct work *w, uint8_t server, bool anyway
 {
     const struct host_view *host = w->in->hosts[server];
     const char *problem = fsm_job_problem(w->cluster, server, job->kind);
+    if (job->kind == JOB_REBUILD && server == w->cluster->master) return problem; /* No agent would help. */
     if (host != NULL && jobs_agent_problem(w, server) != NULL) return jobs_agent_problem(w, server);
     if (jobs_agent(w, server) == NULL) return "it has no agent: start regent-agent on its host; see regent agent list";
     if (problem != NULL || fsm_job_runs(&w->cluster->servers[server].job)) return problem;

@@ -101,6 +101,13 @@ bool attach_has_successor(const struct work *w, uint8_t server)
     return choose_acker(w, w->cluster->master, except) != FSM_SERVER_NONE;
 }
 
+uint8_t attach_find_successor(const struct work *w, uint8_t server)
+{
+    fsm_set listed = fsm_reign_current(w->cluster)->ackers, others = ~FSM_BIT(server);
+    uint8_t next = ackers_are_several(w) ? FSM_SERVER_NONE : choose_backup(w, listed & others);
+    return next != FSM_SERVER_NONE ? next : choose_backup(w, ~listed & others);
+}
+
 static bool is_backup_lost(const struct work *w)
 {
     uint8_t backup = w->cluster->backup;

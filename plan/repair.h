@@ -44,6 +44,8 @@ bool shape_begin(struct work *w);
 bool attach_is_urgent(const struct work *w);
 /* True when the replicas other than 'server' that are fit to acknowledge are k, and one at least. */
 bool attach_has_successor(const struct work *w, uint8_t server);
+/* The replica that would take the place of 'server' as backup or acker; FSM_SERVER_NONE: none. */
+uint8_t attach_find_successor(const struct work *w, uint8_t server);
 /* True when the declaration makes 'server' the backup rather than 'other'. */
 bool attach_has_claim(const struct work *w, uint8_t server, uint8_t other);
 /* True when the leader can make 'server' unable to acknowledge. */

@@ -30,12 +30,19 @@ static bool has_member(enum client_op op)
     return op == CLIENT_TOKEN_CREATE || op == CLIENT_MEMBER_SET || op == CLIENT_MEMBER_JOIN;
 }
 
+static bool has_job(enum client_op op)
+{
+    return op == CLIENT_JOB || op == CLIENT_SERVER_ADD;
+}
+
 bool client_request_changes(const struct client_request *r)
 {
     if (r->op == CLIENT_FAILOVER || r->op == CLIENT_SWITCHOVER || r->op == CLIENT_ADOPT) return !r->dry_run;
     if (client_op_changes_ring(r->op)) return !r->dry_run;
-    if (r->op == CLIENT_SERVER_CHANGE || client_op_is_maintenance(r->op)) return true;
-    if (r->op == CLIENT_SERVER_REJOIN || r->op == CLIENT_SERVER_REBUILD || r->op == CLIENT_JOB) return true;
+    if (r->op == CLIENT_SERVER_CHANGE || r->op == CLIENT_ACK) return true;
+    /* A leader that lacks these dry runs refuses them: it does not know the operation, or misses the request's id. */
+    if (client_op_is_maintenance(r->op) || has_job(r->op)) return !r->dry_run;
+    if (r->op == CLIENT_SERVER_REJOIN || r->op == CLIENT_SERVER_REBUILD) return !r->dry_run;
     return r->op == CLIENT_PLAN_ABORT || r->op == CLIENT_CLUSTER_SET || r->op == CLIENT_NOTE ||
            r->op == CLIENT_CLUSTER_PAUSE || r->op == CLIENT_CLUSTER_RESUME || r->op == CLIENT_TOKEN_REVOKE ||
            r->op == CLIENT_SERVER_TRUST || r->op == CLIENT_CLUSTER_REMOVE || r->op == CLIENT_CLUSTER_CONFIRM ||
@@ -125,7 +132,7 @@ int client_request_encode(const struct client_request *r, void **data, size_t *s
     m.policy = (uint32_t)r->policy;
     m.anyway = r->anyway;
     if (r->op == CLIENT_CHANNEL_SET) m.channels = channels_write(&channels, &r->channels);
-    if (r->op == CLIENT_JOB) m.job = &job;
+    if (has_job(r->op)) m.job = &job;
     if (r->op == CLIENT_ACCOUNT_STORE) m.account = &account;
     if (r->op == CLIENT_CLUSTER_SET) {
         spec_to_message(&r->spec, &spec, servers, pointers);
@@ -227,8 +234,8 @@ static int ring_from_message(struct client_request *r, const Regent__Client__Req
 static int job_from_message(struct client_request *r, const Regent__Client__Request *m, struct err *e)
 {
     struct fields f = {.e = e, .what = "request"};
-    if ((m->job != NULL) != (r->op == CLIENT_JOB))
-        return err_set(e, -EPROTO, "request: a job belongs to JOB and to nothing else");
+    if ((m->job != NULL) != has_job(r->op))
+        return err_set(e, -EPROTO, "request: a job belongs to JOB and SERVER_ADD, and to nothing else");
     if (m->job != NULL && fields_message(&f, "job", &m->job->base)) job_decode(&f, m->job, &r->job);
     return f.code != 0 ? -EPROTO : 0;
 }

@@ -13,7 +13,7 @@
     X(SERVER_REJOIN) X(SERVER_REBUILD) X(SALVAGE_LIST) X(SALVAGE_SHOW) X(SWITCHOVER)                                   \
     X(MAINTENANCE_ON) X(MAINTENANCE_OFF) X(ACK) X(ADOPT)                                                              \
     X(CHANNEL_LIST) X(CHANNEL_SET) X(CHANNEL_REMOVE) X(CHANNEL_HEAL) X(CHANNEL_RETURN)                                \
-    X(AGENT_LIST) X(JOB) X(ALARM_LIST) X(HISTORY)
+    X(AGENT_LIST) X(JOB) X(ALARM_LIST) X(HISTORY) X(ACTIONS) X(SERVER_ADD)
 
 enum client_op {
     CLIENT_none = 0,
@@ -70,7 +70,8 @@ struct client_request {
     enum fsm_policy policy;           /* CHANNEL_RETURN */
     bool anyway;                      /* CHANNEL_HEAL, JOB */
     /* JOB: BEGIN with kind, flags, peer and backup, or END; the leader fills in the rest. Without 'server' it chooses
-     * one for a backup. AGENT_LIST with 'follow': the agents read the positions in their binary logs. */
+     * one for a backup. AGENT_LIST with 'follow': the agents read the positions in their binary logs.
+     * SERVER_ADD, with the address in 'text', declares a server if that rebuild can follow; the client asks for it. */
     struct fsm_cmd_job job;
 };
 
@@ -86,6 +87,11 @@ static inline bool client_op_changes_ring(enum client_op op)
 {
     return op == CLIENT_CHANNEL_SET || op == CLIENT_CHANNEL_REMOVE || op == CLIENT_CHANNEL_HEAL ||
            op == CLIENT_CHANNEL_RETURN;
+}
+
+static inline bool client_request_rebuilds(const struct client_request *r)
+{
+    return r->op == CLIENT_JOB && r->job.act == JOB_ACT_BEGIN && r->job.kind == JOB_REBUILD;
 }
 
 /* True for a request that changes something: it needs an id, and only the leader takes it. */

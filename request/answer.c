@@ -58,7 +58,7 @@ void answer_not_leader(const struct answer_world *w, struct client_answer *a)
 
 /* ---- finding what a request names ---- */
 
-static const struct fsm_cluster *find_cluster(const struct answer_world *w, const struct client_request *r,
+const struct fsm_cluster *answer_find_cluster(const struct answer_world *w, const struct client_request *r,
                                               struct client_answer *a)
 {
     const struct fsm_cluster *cluster = fsm_cluster_find(w->state, r->cluster);
@@ -107,7 +107,7 @@ static const struct view *view_of(const struct answer_world *w, const struct fsm
 static enum answer_kind answer_status(const struct answer_world *w, const struct client_request *r,
                                       struct client_answer *a)
 {
-    if (r->cluster[0] != '\0' && find_cluster(w, r, a) == NULL) return ANSWER_NOW;
+    if (r->cluster[0] != '\0' && answer_find_cluster(w, r, a) == NULL) return ANSWER_NOW;
     struct seen *seen = calloc(FSM_CLUSTERS_MAX, sizeof(*seen));
     struct report_cluster *reports = calloc(FSM_CLUSTERS_MAX, sizeof(*reports));
     MUST(seen != NULL && reports != NULL);
@@ -128,7 +128,7 @@ static enum answer_kind answer_status(const struct answer_world *w, const struct
 static enum answer_kind answer_explain(const struct answer_world *w, const struct client_request *r,
                                        struct client_answer *a)
 {
-    const struct fsm_cluster *cluster = find_cluster(w, r, a);
+    const struct fsm_cluster *cluster = answer_find_cluster(w, r, a);
     if (cluster == NULL) return ANSWER_NOW;
     struct plan_input input;
     struct diagnosis diagnosis;
@@ -193,7 +193,7 @@ bool answer_events_since(const struct answer_world *w, const struct client_reque
 static enum answer_kind answer_events(const struct answer_world *w, const struct client_request *r,
                                       struct client_answer *a, uint64_t *next_index)
 {
-    if (r->cluster[0] != '\0' && find_cluster(w, r, a) == NULL) return ANSWER_NOW;
+    if (r->cluster[0] != '\0' && answer_find_cluster(w, r, a) == NULL) return ANSWER_NOW;
     json_t *list = json_array();
     bool more;
     *next_index = r->number;
@@ -218,7 +218,7 @@ static enum answer_kind answer_plans(const struct answer_world *w, const struct 
                                      struct client_answer *a)
 {
     const struct fsm_cluster *cluster = NULL;
-    if (r->cluster[0] != '\0' && (cluster = find_cluster(w, r, a)) == NULL) return ANSWER_NOW;
+    if (r->cluster[0] != '\0' && (cluster = answer_find_cluster(w, r, a)) == NULL) return ANSWER_NOW;
     return give(w, a, report_plans(w->state, cluster));
 }
 
@@ -239,7 +239,7 @@ static enum answer_kind answer_salvages(const struct answer_world *w, const stru
         if (r->cluster[0] != '\0' && !text_equal(r->cluster, s->cluster)) continue;
         MUST(json_array_append_new(list, report_salvage(s, false)) == 0);
     }
-    if (json_array_size(list) > 0 || r->cluster[0] == '\0' || find_cluster(w, r, a) != NULL)
+    if (json_array_size(list) > 0 || r->cluster[0] == '\0' || answer_find_cluster(w, r, a) != NULL)
         return give(w, a, json_pack("{s:o}", "salvages", list));
     json_decref(list);
     return ANSWER_NOW;
@@ -256,7 +256,7 @@ static enum answer_kind answer_salvage(const struct answer_world *w, const struc
 static enum answer_kind answer_declaration(const struct answer_world *w, const struct client_request *r,
                                            struct client_answer *a)
 {
-    const struct fsm_cluster *cluster = find_cluster(w, r, a);
+    const struct fsm_cluster *cluster = answer_find_cluster(w, r, a);
     return cluster == NULL ? ANSWER_NOW : give(w, a, report_declaration(cluster));
 }
 
@@ -270,7 +270,7 @@ static enum answer_kind answer_alarms(const struct answer_world *w, struct clien
 static enum answer_kind answer_history(const struct answer_world *w, const struct client_request *r,
                                        struct client_answer *a)
 {
-    const struct fsm_cluster *cluster = find_cluster(w, r, a);
+    const struct fsm_cluster *cluster = answer_find_cluster(w, r, a);
     if (cluster == NULL || find_server(cluster, r, a) == FSM_SERVER_NONE) return ANSWER_NOW;
     return give(w, a, w->history(w->ctx, r->cluster, r->server));
 }
@@ -293,50 +293,12 @@ static enum answer_kind answer_account(const struct answer_world *w, const struc
 
 /* ---- changes ---- */
 
-static enum client_code code_of(enum fsm_code code)
-{
-    switch (code) {
-    case FSM_OK: return CLIENT_OK;
-    case FSM_UNSAFE:
-    case FSM_BUSY:
-    case FSM_STALE: return CLIENT_REFUSED;
-    case FSM_EXPIRED: return CLIENT_EXPIRED;
-    case FSM_NOT_FOUND:
-    case FSM_EXISTS:
-    case FSM_INVALID:
-    case FSM_FULL:
-    case FSM_UNKNOWN:
-    case FSM_CODES_N: break;
-    }
-    return CLIENT_FAILED;
-}
-
-void answer_refuse(struct client_answer *a, enum fsm_code code, const char *text)
-{
-    if (text[0] == '\0') say(a, code_of(code), "%s", fsm_code_text(code));
-    else if (code == FSM_UNSAFE) say(a, code_of(code), "%s: %s", fsm_code_text(code), text);
-    else say(a, code_of(code), "%s", text);
-}
-
-/* Regent's own repairs are short, so the client waits for them, but not for a plan that moves the master. It sends the
- * epoch back: a command that was meant for one master must not hit its successor. */
-static void offer_retry(const struct answer_world *w, const struct client_request *r, struct client_answer *a)
-{
-    const struct fsm_cluster *c = fsm_cluster_find(w->state, r->op == CLIENT_CLUSTER_SET ? r->spec.name : r->cluster);
-    const struct fsm_plan *plan = c != NULL ? fsm_plan_find(w->state, c->plan) : NULL;
-    if (c == NULL || (plan != NULL && fsm_plan_moves_master(plan))) return;
-    json_t *json = a->json != NULL ? json_loads(a->json, 0, NULL) : json_object();
-    MUST(json_object_set_new(json, "retry_epoch", json_integer((json_int_t)c->epoch)) == 0);
-    free(a->json);
-    attach(a, json);
-}
-
 static enum answer_kind answer_dry(struct client_answer *a, enum fsm_code code, const char *dry)
 {
     json_t *json = json_pack("{s:b, s:s, s:o}", "dry_run", 1, "result", fsm_code_name(code), "steps",
                              report_lines(dry));
     attach(a, json);
-    return say(a, code_of(code), "%s", code == FSM_OK ? "" : fsm_code_text(code));
+    return say(a, answer_code_of(code), "%s", code == FSM_OK ? "" : fsm_code_text(code));
 }
 
 static enum fsm_code judge_move(const struct plan_input *input, const struct client_request *r, uint8_t to,
@@ -350,7 +312,7 @@ static enum fsm_code judge_move(const struct plan_input *input, const struct cli
 static enum answer_kind answer_failover(const struct answer_world *w, const struct client_request *r,
                                         struct fsm_command *command, struct client_answer *a)
 {
-    const struct fsm_cluster *cluster = find_cluster(w, r, a);
+    const struct fsm_cluster *cluster = answer_find_cluster(w, r, a);
     if (cluster == NULL) return ANSWER_NOW;
     if (r->number != 0 && r->number != cluster->epoch)
         return say(a, CLIENT_REFUSED, "the master of %s has changed meanwhile: see `regent status`", cluster->name);
@@ -374,14 +336,14 @@ static enum answer_kind answer_failover(const struct answer_world *w, const stru
     }
     /* A script adopts before the next probe has shown its promotion. */
     bool is_early = r->op == CLIENT_ADOPT && code == FSM_UNSAFE && !adopt_is_seen(cluster, input.view);
-    if (code == FSM_BUSY || is_early) offer_retry(w, r, a);
+    if (code == FSM_BUSY || is_early) answer_offer_retry(w, r, a);
     return ANSWER_NOW;
 }
 
 static enum answer_kind answer_trust(const struct answer_world *w, const struct client_request *r,
                                      struct fsm_command *command, struct client_answer *a)
 {
-    const struct fsm_cluster *cluster = find_cluster(w, r, a);
+    const struct fsm_cluster *cluster = answer_find_cluster(w, r, a);
     if (cluster == NULL) return ANSWER_NOW;
     uint8_t server = find_server(cluster, r, a);
     if (server == FSM_SERVER_NONE) return ANSWER_NOW;
@@ -404,7 +366,7 @@ static enum answer_kind answer_trust(const struct answer_world *w, const struct 
 static enum answer_kind answer_rejoin(const struct answer_world *w, const struct client_request *r,
                                       struct fsm_command *command, struct client_answer *a)
 {
-    const struct fsm_cluster *cluster = find_cluster(w, r, a);
+    const struct fsm_cluster *cluster = answer_find_cluster(w, r, a);
     uint8_t server = cluster != NULL ? find_server(cluster, r, a) : FSM_SERVER_NONE;
     if (server == FSM_SERVER_NONE) return ANSWER_NOW;
     struct plan_input input;
@@ -455,7 +417,7 @@ static enum answer_kind answer_note(const struct answer_world *w, const struct c
                                     struct fsm_command *command, struct client_answer *a)
 {
     if (r->text[0] == '\0') return say(a, CLIENT_FAILED, "a note needs a text");
-    if (r->cluster[0] != '\0' && find_cluster(w, r, a) == NULL) return ANSWER_NOW;
+    if (r->cluster[0] != '\0' && answer_find_cluster(w, r, a) == NULL) return ANSWER_NOW;
     command->kind = CMD_EVENT;
     TEXT_COPY(command->u.event.cluster, r->cluster);
     TEXT_COPY(command->u.event.kind, "note");
@@ -466,7 +428,7 @@ static enum answer_kind answer_note(const struct answer_world *w, const struct c
 static enum answer_kind answer_pause(const struct answer_world *w, const struct client_request *r,
                                      struct fsm_command *command, struct client_answer *a)
 {
-    if (find_cluster(w, r, a) == NULL) return ANSWER_NOW;
+    if (answer_find_cluster(w, r, a) == NULL) return ANSWER_NOW;
     command->kind = CMD_CLUSTER_PAUSE;
     TEXT_COPY(command->u.cluster_pause.cluster, r->cluster);
     command->u.cluster_pause.paused = r->op == CLIENT_CLUSTER_PAUSE;
@@ -476,7 +438,7 @@ static enum answer_kind answer_pause(const struct answer_world *w, const struct 
 static enum answer_kind answer_remove(const struct answer_world *w, const struct client_request *r,
                                       struct fsm_command *command, struct client_answer *a)
 {
-    if (find_cluster(w, r, a) == NULL) return ANSWER_NOW;
+    if (answer_find_cluster(w, r, a) == NULL) return ANSWER_NOW;
     command->kind = CMD_CLUSTER_REMOVE;
     TEXT_COPY(command->u.cluster_remove.cluster, r->cluster);
     return ANSWER_PROPOSE;
@@ -485,7 +447,7 @@ static enum answer_kind answer_remove(const struct answer_world *w, const struct
 static enum answer_kind answer_confirm(const struct answer_world *w, const struct client_request *r,
                                        struct fsm_command *command, struct client_answer *a)
 {
-    const struct fsm_cluster *cluster = find_cluster(w, r, a);
+    const struct fsm_cluster *cluster = answer_find_cluster(w, r, a);
     char why[FSM_TEXT_SIZE];
     struct text t = TEXT_ON(why);
     if (cluster == NULL) return ANSWER_NOW;
@@ -530,13 +492,13 @@ static enum answer_kind answer_ring(const struct answer_world *w, const struct c
                                     struct fsm_command *command, struct client_answer *a)
 {
     bool names_cluster = r->op == CLIENT_CHANNEL_HEAL || r->op == CLIENT_CHANNEL_RETURN;
-    return names_cluster && find_cluster(w, r, a) == NULL ? ANSWER_NOW : answer_channel(w, r, command, a);
+    return names_cluster && answer_find_cluster(w, r, a) == NULL ? ANSWER_NOW : answer_channel(w, r, command, a);
 }
 
 static enum answer_kind answer_named_job(const struct answer_world *w, const struct client_request *r,
                                          struct fsm_command *command, struct client_answer *a)
 {
-    const struct fsm_cluster *cluster = find_cluster(w, r, a);
+    const struct fsm_cluster *cluster = answer_find_cluster(w, r, a);
     bool may_choose = r->job.act == JOB_ACT_BEGIN && r->job.kind == JOB_BACKUP && r->server[0] == '\0';
     if (cluster == NULL || (!may_choose && find_server(cluster, r, a) == FSM_SERVER_NONE)) return ANSWER_NOW;
     return answer_job(w, r, command, a);
@@ -549,7 +511,7 @@ static bool awaits_version(const struct answer_world *w, const struct fsm_comman
     if (needed <= w->state->version) return false;
     struct text text = TEXT_ON(a->text);
     if (!report_awaited_version(w->node, w->state, needed, &text)) return false;
-    a->code = code_of(FSM_UNKNOWN);
+    a->code = answer_code_of(FSM_UNKNOWN);
     attach(a, json_pack("{s:s, s:b}", "result", fsm_code_name(FSM_UNKNOWN), "awaits_version", 1));
     return true;
 }
@@ -568,19 +530,13 @@ static bool is_held_by_hook(const struct answer_world *w, const struct client_re
         return true;
     }
     attach(a, json_pack("{s:s, s:b}", "result", fsm_code_name(FSM_BUSY), "awaits_hook", 1));
-    offer_retry(w, r, a);
+    answer_offer_retry(w, r, a);
     return true;
 }
 
-static enum answer_kind answer_change(const struct answer_world *w, const struct client_request *r,
-                                      struct fsm_command *command, struct client_answer *a)
+enum answer_kind answer_judge(const struct answer_world *w, const struct client_request *r,
+                              struct fsm_command *command, struct client_answer *a)
 {
-    struct fsm_result before;
-    if (r->id.client == 0) return say(a, CLIENT_FAILED, "the request has no id: it could not be repeated safely");
-    if (find_repeated(w->state, r->id, &before)) {
-        answer_result(w, r, 0, &before, a);
-        return ANSWER_NOW;
-    }
     memset(command, 0, sizeof(*command));
     enum answer_kind kind = ANSWER_PROPOSE;
     if (r->op == CLIENT_FAILOVER || r->op == CLIENT_SWITCHOVER || r->op == CLIENT_ADOPT) {
@@ -592,7 +548,9 @@ static enum answer_kind answer_change(const struct answer_world *w, const struct
     } else if (r->op == CLIENT_PLAN_ABORT) {
         kind = answer_abort(w, r, command, a);
     } else if (r->op == CLIENT_SERVER_CHANGE) {
-        kind = find_cluster(w, r, a) != NULL ? answer_server(w, r, command, a) : ANSWER_NOW;
+        kind = answer_find_cluster(w, r, a) != NULL ? answer_server(w, r, command, a) : ANSWER_NOW;
+    } else if (r->op == CLIENT_SERVER_ADD) {
+        kind = answer_add(w, r, command, a);
     } else if (r->op == CLIENT_JOB) {
         kind = answer_named_job(w, r, command, a);
     } else if (client_op_is_maintenance(r->op)) {
@@ -612,11 +570,23 @@ static enum answer_kind answer_change(const struct answer_world *w, const struct
     } else {
         kind = answer_declare(w, r, command, a);
     }
-    if (command->kind == CMD_PLAN_BEGIN) command->u.plan_begin.removals = find_cluster(w, r, a)->removals;
+    if (command->kind == CMD_PLAN_BEGIN) command->u.plan_begin.removals = answer_find_cluster(w, r, a)->removals;
     command->id = r->id;
     command->time = w->wall;
-    if (kind != ANSWER_PROPOSE) return kind;
-    return awaits_version(w, command, a) || is_held_by_hook(w, r, command, a) ? ANSWER_NOW : kind;
+    return kind == ANSWER_PROPOSE && awaits_version(w, command, a) ? ANSWER_NOW : kind;
+}
+
+static enum answer_kind answer_change(const struct answer_world *w, const struct client_request *r,
+                                      struct fsm_command *command, struct client_answer *a)
+{
+    struct fsm_result before;
+    if (r->id.client == 0) return say(a, CLIENT_FAILED, "the request has no id: it could not be repeated safely");
+    if (find_repeated(w->state, r->id, &before)) {
+        answer_result(w, r, 0, &before, a);
+        return ANSWER_NOW;
+    }
+    enum answer_kind kind = answer_judge(w, r, command, a);
+    return kind == ANSWER_PROPOSE && is_held_by_hook(w, r, command, a) ? ANSWER_NOW : kind;
 }
 
 static void say_applied(const struct client_request *r, const struct fsm_result *result, struct client_answer *a)
@@ -655,7 +625,7 @@ static void say_applied(const struct client_request *r, const struct fsm_result 
 
 static void say_confirmed(const struct answer_world *w, const struct client_request *r, struct client_answer *a)
 {
-    const struct fsm_cluster *cluster = find_cluster(w, r, a);
+    const struct fsm_cluster *cluster = answer_find_cluster(w, r, a);
     if (cluster == NULL) return;
     say(a, CLIENT_OK, "confirmed: every server of %s has %s in its option file%s, so a failover needs no command",
         r->cluster, unit_boot_lines(cluster->flavour),
@@ -665,7 +635,7 @@ static void say_confirmed(const struct answer_world *w, const struct client_requ
 /* The answer to a command that may have brought a new host. */
 static void add_units(const struct answer_world *w, const struct client_request *r, struct client_answer *a)
 {
-    if (r->op != CLIENT_CLUSTER_SET && r->op != CLIENT_SERVER_CHANGE) return;
+    if (r->op != CLIENT_CLUSTER_SET && r->op != CLIENT_SERVER_CHANGE && r->op != CLIENT_SERVER_ADD) return;
     const struct fsm_cluster *c = fsm_cluster_find(w->state, r->op == CLIENT_CLUSTER_SET ? r->spec.name : r->cluster);
     if (c == NULL || unit_unconfirmed(c) == 0) return;
     size_t length = strlen(a->text);
@@ -676,7 +646,7 @@ static void add_units(const struct answer_world *w, const struct client_request 
 
 static void say_rebuild(const struct answer_world *w, const struct client_request *r, struct client_answer *a)
 {
-    const struct fsm_cluster *cluster = find_cluster(w, r, a);
+    const struct fsm_cluster *cluster = answer_find_cluster(w, r, a);
     if (cluster == NULL) return;
     char steps[2 * sizeof(a->text)]; /* With long host names only the JSON has room for all. */
     struct text t = TEXT_ON(steps);
@@ -714,7 +684,7 @@ void answer_result(const struct answer_world *w, const struct client_request *r,
         answer_member_applied(w, r, result, a);
         return;
     }
-    if (result->code == FSM_OK && r->op == CLIENT_SERVER_CHANGE)
+    if (result->code == FSM_OK && (r->op == CLIENT_SERVER_CHANGE || r->op == CLIENT_SERVER_ADD))
         answer_server_applied(w, r, a);
     else if (result->code == FSM_OK && client_op_changes_ring(r->op))
         answer_channel_applied(r, a);
@@ -732,7 +702,7 @@ void answer_result(const struct answer_world *w, const struct client_request *r,
     if (r->op == CLIENT_CLUSTER_SET && !r->create && cluster != NULL)
         MUST(json_object_set_new(json, "not_done", not_done_list(cluster, view_of(w, cluster), &r->spec)) == 0);
     attach(a, json);
-    if (result->code == FSM_BUSY) offer_retry(w, r, a);
+    if (result->code == FSM_BUSY) answer_offer_retry(w, r, a);
 }
 
 /* ---- entry ---- */
@@ -755,8 +725,9 @@ static enum answer_kind answer_read(const struct answer_world *w, const struct c
     case CLIENT_CHANNEL_LIST: return give(w, a, answer_channel_list(w));
     case CLIENT_ALARM_LIST: return answer_alarms(w, a);
     case CLIENT_HISTORY: return answer_history(w, r, a);
+    case CLIENT_ACTIONS: return answer_actions(w, r, a);
     case CLIENT_AGENT_LIST:
-        if (r->cluster[0] != '\0' && find_cluster(w, r, a) == NULL) return ANSWER_NOW;
+        if (r->cluster[0] != '\0' && answer_find_cluster(w, r, a) == NULL) return ANSWER_NOW;
         return give(w, a, answer_agent_list(w, r));
     case CLIENT_ADOPT: /* These and the next are dry runs. */
     case CLIENT_SWITCHOVER:
@@ -765,6 +736,12 @@ static enum answer_kind answer_read(const struct answer_world *w, const struct c
     case CLIENT_CHANNEL_REMOVE:
     case CLIENT_CHANNEL_HEAL:
     case CLIENT_CHANNEL_RETURN: return answer_ring(w, r, &unused, a);
+    case CLIENT_MAINTENANCE_ON:
+    case CLIENT_MAINTENANCE_OFF:
+    case CLIENT_SERVER_REJOIN:
+    case CLIENT_SERVER_REBUILD:
+    case CLIENT_SERVER_ADD:
+    case CLIENT_JOB: return answer_dry_run(w, r, a);
     case CLIENT_VERSION:
     case CLIENT_PLAN_ABORT:
     case CLIENT_CLUSTER_SET:
@@ -772,19 +749,14 @@ static enum answer_kind answer_read(const struct answer_world *w, const struct c
     case CLIENT_CLUSTER_PAUSE:
     case CLIENT_CLUSTER_RESUME:
     case CLIENT_SERVER_CHANGE:
-    case CLIENT_MAINTENANCE_ON:
-    case CLIENT_MAINTENANCE_OFF:
     case CLIENT_ACK:
     case CLIENT_TOKEN_CREATE:
     case CLIENT_TOKEN_REVOKE:
     case CLIENT_MEMBER_SET:
     case CLIENT_MEMBER_JOIN:
-    case CLIENT_SERVER_REJOIN:
-    case CLIENT_SERVER_REBUILD:
     case CLIENT_SERVER_TRUST:
     case CLIENT_CLUSTER_REMOVE:
     case CLIENT_CLUSTER_CONFIRM:
-    case CLIENT_JOB:
     case CLIENT_ACCOUNT_STORE:
     case CLIENT_none:
     case CLIENT_OPS_N: break;
@@ -793,11 +765,12 @@ static enum answer_kind answer_read(const struct answer_world *w, const struct c
 }
 
 /* What is about masters and replicas has no meaning there. */
-static bool is_not_for_ndb(const struct answer_world *w, const struct client_request *r, struct client_answer *a)
+bool answer_is_not_for_ndb(const struct answer_world *w, const struct client_request *r, struct client_answer *a)
 {
     static const enum client_op ops[] = {CLIENT_FAILOVER, CLIENT_SWITCHOVER, CLIENT_ADOPT, CLIENT_SERVER_TRUST,
                                          CLIENT_SERVER_REJOIN, CLIENT_SERVER_REBUILD, CLIENT_JOB, CLIENT_EXPLAIN,
-                                         CLIENT_MAINTENANCE_ON, CLIENT_MAINTENANCE_OFF, CLIENT_CLUSTER_CONFIRM};
+                                         CLIENT_MAINTENANCE_ON, CLIENT_MAINTENANCE_OFF, CLIENT_CLUSTER_CONFIRM,
+                                         CLIENT_SERVER_ADD};
     const struct fsm_cluster *cluster = fsm_cluster_find(w->state, r->cluster);
     bool is_not = r->op == CLIENT_SERVER_CHANGE && r->act != SERVER_ACT_MOVE;
     for (size_t i = 0; i < ARRAY_LEN(ops); i++) is_not |= r->op == ops[i];
@@ -820,6 +793,6 @@ enum answer_kind answer_request(const struct answer_world *w, const struct clien
         answer_not_leader(w, a);
         return ANSWER_NOW;
     }
-    if (is_not_for_ndb(w, r, a)) return ANSWER_NOW;
+    if (answer_is_not_for_ndb(w, r, a)) return ANSWER_NOW;
     return is_change ? answer_change(w, r, command, a) : answer_read(w, r, a, next_index);
 }

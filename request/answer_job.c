@@ -4,8 +4,6 @@
 #include "plan/jobs.h"
 #include "request/answer_private.h"
 
-enum { GREETED_MS = 1500 }; /* So long the agents may need to find a new leader. */
-
 static json_t *list_entry(const struct answer_world *w, const struct fsm_cluster *cluster, uint8_t server)
 {
     struct plan_input input = {0};
@@ -56,7 +54,7 @@ enum answer_kind answer_job(const struct answer_world *w, const struct client_re
     bool judges_servers = r->job.act == JOB_ACT_BEGIN && (r->job.kind == JOB_REBUILD || r->job.kind == JOB_BACKUP);
     if (!judges_servers || r->server[0] == '\0') read.number = 0;
     if (answer_awaits_reading(w, &read, &input, a)) return ANSWER_NOW;
-    if (input.led_ms < GREETED_MS || (judges_servers && cluster->plan != 0)) return ask_again(a, cluster->name);
+    if (input.led_ms < ANSWER_GREETED_MS || (judges_servers && cluster->plan != 0)) return ask_again(a, cluster->name);
     command->kind = CMD_JOB;
     *job = r->job;
     TEXT_COPY(job->cluster, r->cluster);

@@ -4,8 +4,7 @@
 #include "request/answer_private.h"
 #include "request/maintenance.h"
 
-/* A single name means a cluster, or else the only server that has it. Fills in both names. NULL: '*a' says why not. */
-static const struct fsm_cluster *resolve(const struct fsm_state *state, struct client_request *r,
+const struct fsm_cluster *answer_resolve(const struct fsm_state *state, struct client_request *r,
                                          struct client_answer *a)
 {
     const struct fsm_cluster *found = fsm_cluster_find(state, r->cluster);
@@ -53,7 +52,7 @@ enum answer_kind answer_maintenance(const struct answer_world *w, const struct c
                                     struct fsm_command *command, struct client_answer *a)
 {
     struct client_request named = *r;
-    const struct fsm_cluster *cluster = resolve(w->state, &named, a);
+    const struct fsm_cluster *cluster = answer_resolve(w->state, &named, a);
     if (cluster == NULL) return ANSWER_NOW;
     if (r->op == CLIENT_ACK) {
         command->kind = CMD_ACK;
@@ -95,7 +94,7 @@ void answer_maintenance_applied(const struct answer_world *w, const struct clien
                                 const struct fsm_result *result, struct client_answer *a)
 {
     struct client_request named = *r;
-    const struct fsm_cluster *cluster = resolve(w->state, &named, a);
+    const struct fsm_cluster *cluster = answer_resolve(w->state, &named, a);
     if (cluster == NULL) return;
     struct text t = TEXT_ON(a->text);
     const char *server = named.server[0] != '\0' ? named.server : NULL;

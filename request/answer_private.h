@@ -7,6 +7,25 @@
 
 #include "request/answer.h"
 
+enum { ANSWER_GREETED_MS = 1500 }; /* So long the agents may need to find a new leader. */
+
+/* answer.c. NULL: '*a' says that there is none. */
+const struct fsm_cluster *answer_find_cluster(const struct answer_world *w, const struct client_request *r,
+                                              struct client_answer *a);
+/* True when the request has no meaning for its cluster; '*a' says so. */
+bool answer_is_not_for_ndb(const struct answer_world *w, const struct client_request *r, struct client_answer *a);
+/* Makes the command of a change, or refuses it. Neither hooks nor the rules of the state are asked. */
+enum answer_kind answer_judge(const struct answer_world *w, const struct client_request *r,
+                              struct fsm_command *command, struct client_answer *a);
+
+/* answer_dry.c */
+enum answer_kind answer_dry_run(const struct answer_world *w, const struct client_request *r, struct client_answer *a);
+enum answer_kind answer_add(const struct answer_world *w, const struct client_request *r, struct fsm_command *command,
+                            struct client_answer *a);
+
+/* answer_actions.c */
+enum answer_kind answer_actions(const struct answer_world *w, const struct client_request *r, struct client_answer *a);
+
 /* answer_server.c. The cluster of the request exists. */
 enum answer_kind answer_server(const struct answer_world *w, const struct client_request *r,
                                struct fsm_command *command, struct client_answer *a);
@@ -27,8 +46,14 @@ enum answer_kind answer_channel(const struct answer_world *w, const struct clien
                                 struct fsm_command *command, struct client_answer *a);
 void answer_channel_applied(const struct client_request *r, struct client_answer *a);
 
+/* answer_refusal.c */
+enum client_code answer_code_of(enum fsm_code code);
 /* The text of the FSM or the plan, or the meaning of the code. A refusal by a safety rule always says so. */
 void answer_refuse(struct client_answer *a, enum fsm_code code, const char *text);
+/* The text of a refusal without the words that only say that it is one. Borrowed from '*a'. */
+const char *answer_reason(const struct client_answer *a);
+/* Lets the client repeat a request that a short plan has held up. */
+void answer_offer_retry(const struct answer_world *w, const struct client_request *r, struct client_answer *a);
 
 static inline enum answer_kind say(struct client_answer *a, enum client_code code, const char *format, ...)
     REGENT_PRINTF(3, 4);

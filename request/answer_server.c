@@ -61,7 +61,7 @@ void answer_server_applied(const struct answer_world *w, const struct client_req
 {
     const struct fsm_cluster *cluster = fsm_cluster_find(w->state, r->cluster);
     const char *group = cluster != NULL ? cluster->group : "regent";
-    if (r->act == SERVER_ACT_ENROL)
+    if (r->act == SERVER_ACT_ENROL || r->op == CLIENT_SERVER_ADD)
         say(a, CLIENT_OK, "%s is declared in %s; keep it in the cluster file. Its own replication account is read from "
             "[%s-replication-%s] of each manager's credentials file (`regent cluster accounts`); without one it "
             "cannot be locked out when it is lost.", r->server, r->cluster, group, r->server);

@@ -4,6 +4,10 @@
 
 #include "request/answer.h"
 
+/* A single name means a cluster, or else the only server that has it. Fills in both names. NULL: '*a' says why not. */
+const struct fsm_cluster *answer_resolve(const struct fsm_state *state, struct client_request *r,
+                                         struct client_answer *a);
+
 /* As answer_request(), for the operations of client_op_is_maintenance(). */
 enum answer_kind answer_maintenance(const struct answer_world *w, const struct client_request *r,
                                     struct fsm_command *command, struct client_answer *a);

@@ -86,7 +86,8 @@ enum option {
 #define OPTS_EVENTS (OPTION_BIT(FOLLOW) | OPTION_BIT(LAST))
 #define OPTS_ISSUE (OPTION_BIT(DIR) | OPTION_BIT(HOST) | OPTION_BIT(ID) | OPTION_BIT(DAYS))
 #define OPTS_LEAVE (OPTION_BIT(GONE) | OPTION_BIT(ANYWAY))
-#define OPTS_MAINTENANCE (OPTION_BIT(FOR) | OPTION_BIT(REASON) | OPTION_BIT(IN_PLACE) | OPTION_BIT(KILL_AFTER))
+#define OPTS_WINDOW (OPTION_BIT(REASON) | OPTION_BIT(DRY_RUN))
+#define OPTS_MAINTENANCE (OPTS_WINDOW | OPTION_BIT(FOR) | OPTION_BIT(IN_PLACE) | OPTION_BIT(KILL_AFTER))
 #define OPTS_RENEW (OPTION_BIT(DIR) | OPTION_BIT(DAYS))
 #define OPTS_RECOVER (OPTION_BIT(DATA_DIR) | OPTION_BIT(SURVIVOR))
 #define OPTS_CHECK (OPTION_BIT(CREDENTIALS) | OPTION_BIT(WRITE) | OPTION_BIT(UNTESTED))
@@ -99,8 +100,9 @@ enum option {
 #define OPTS_SEED (OPTION_BIT(FROM) | OPTION_BIT(DIR) | OPTION_BIT(CREDENTIALS) | OPTION_BIT(BACKUP))
 #define OPTS_HEAL (OPTION_BIT(DRY_RUN) | OPTION_BIT(ACCEPT_LOSS) | OPTION_BIT(ANYWAY))
 #define OPTS_RETURN (OPTION_BIT(DRY_RUN) | OPTION_BIT(POLICY))
-#define OPTS_REJOIN (OPTION_BIT(DISCARD) | OPTION_BIT(REBUILD))
+#define OPTS_REJOIN (OPTION_BIT(DISCARD) | OPTION_BIT(REBUILD) | OPTION_BIT(DRY_RUN))
 #define OPTS_COPY (OPTION_BIT(FROM) | OPTION_BIT(DUMP) | OPTION_BIT(DISCARD) | OPTION_BIT(ANYWAY))
+#define OPTS_FILL (OPTS_COPY | OPTION_BIT(DRY_RUN))
 #define OPTS_HOST (OPTION_BIT(HOST) | OPTION_BIT(CLUSTER))
 #define OPTS_PAIR (OPTION_BIT(MASTER) | OPTION_BIT(SLAVE) | OPTION_BIT(CLUSTER))
 #define OPTS_ALL (OPTION_BIT(ALL) | OPTION_BIT(CLUSTER))
@@ -120,6 +122,8 @@ enum option {
       "With --json one object a line.")                                                                               \
     X(run_explain, "explain", "CLUSTER", 1, 1, 0, "show the verdict on the master, why, and what would change it",    \
       "")                                                                                                             \
+    X(run_actions, "actions", "CLUSTER", 1, 1, 0, "list what can be done now, and why not the rest",                  \
+      "Judged like the commands themselves, by the last readings. Hooks are not asked.")                              \
     X(run_alarm_list, "alarm list", "", 0, 0, 0, "list the open alarms",                                              \
       "An alarm is raised when its cause has lasted for 10 s, and is resolved when that is over. See docs/hooks.md.") \
     X(run_history, "history", "CLUSTER SERVER", 2, 2, 0, "show 24 hours of lag, commits, connections, free space",    \
@@ -143,7 +147,7 @@ enum option {
       "take a server, or a whole cluster, to work on it",                                                              \
       "Needs --reason. NAME is a cluster or a server. An acker is replaced first, a master is switched over. With "    \
       "exit code 0 the server may be stopped. Repeat the command to prolong the time. See docs/maintenance.md.")       \
-    X(run_maintenance_off, "maintenance off", "[CLUSTER] NAME", 1, 2, OPTION_BIT(REASON),                              \
+    X(run_maintenance_off, "maintenance off", "[CLUSTER] NAME", 1, 2, OPTS_WINDOW,                                     \
       "give a server, or a whole cluster, back to Regent",                                                             \
       "Waits until it works again; after 30 s the exit code is 4, and the command can be repeated.")                   \
     X(run_ack, "ack", "CLUSTER", 1, 1, 0, "release the brake after three failovers in 30 minutes",                     \
@@ -252,10 +256,10 @@ enum option {
     X(run_server_rejoin, "server rejoin", "CLUSTER SERVER", 2, 2, OPTS_REJOIN, "make a former master a replica",      \
       "For one that does not return by itself; status says which option it needs. Transactions that only it has are " \
       "saved before they are undone. Refused (exit code 5) when they must stay.")                                     \
-    X(run_server_add, "server add", "CLUSTER SERVER ADDR", 3, 3, OPTS_COPY, "make a replica of a host with an agent", \
+    X(run_server_add, "server add", "CLUSTER SERVER ADDR", 3, 3, OPTS_FILL, "make a replica of a host with an agent", \
       "The host needs only the agent and the server's package. It gets a copy of a donor, and follows the master. "   \
       "Refused (exit code 5) without --anyway when it has databases. See docs/agent.md.")                             \
-    X(run_server_rebuild, "server rebuild", "CLUSTER SERVER", 2, 2, OPTS_COPY, "give a replica new data, by its agent",\
+    X(run_server_rebuild, "server rebuild", "CLUSTER SERVER", 2, 2, OPTS_FILL, "give a replica new data, by its agent",\
       "The old data is moved aside until the copy replicates, and stays if it may have transactions of its own. The " \
       "managers continue when the command is interrupted.")                                                           \
     X(run_server_stop, "server stop", "CLUSTER SERVER", 2, 2, OPTION_BIT(KILL_AFTER), "stop mysqld, by its agent",    \

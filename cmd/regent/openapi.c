@@ -38,7 +38,25 @@ static const char HEAD[] =
     "      description: 409 is a refusal by a safety rule, 503 means no leader, 504 an unknown outcome.\n"
     "      content:\n"
     "        application/json: {schema: {type: object, required: [error], properties: {error: {type: string}}}}\n"
-    "paths:\n";
+    "paths:\n"
+    "  /v1/whoami:\n"
+    "    get:\n"
+    "      operationId: whoami\n"
+    "      x-role: viewer\n"
+    "      summary: \"show the user, its role, and the manager that answers\"\n"
+    "      responses:\n"
+    "        \"200\":\n"
+    "          description: Also without a leader.\n"
+    "          content:\n"
+    "            application/json:\n"
+    "              schema:\n"
+    "                type: object\n"
+    "                required: [user, role, manager]\n"
+    "                properties:\n"
+    "                  user: {type: string}\n"
+    "                  role: {type: string, enum: [viewer, operator, admin]}\n"
+    "                  manager: {type: string}\n"
+    "        default: {$ref: \"#/components/responses/failure\"}\n";
 
 /* A string of JSON is one of YAML too. */
 static void print_quoted(FILE *out, const char *s)

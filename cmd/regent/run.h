@@ -33,6 +33,9 @@ json_t *ask_about(struct asker *k, enum client_op op, const char *cluster, struc
  * when not. Returns the exit code. */
 enum client_code ask_change(const struct cli *cli, struct client_request *r);
 
+/* Sends the request as a dry run, and prints its steps, or with --json its JSON. Returns the exit code. */
+enum client_code show_dry_run(const struct cli *cli, struct client_request *r);
+
 /* Copies a name of the command line into a field of a request. False after reporting that it is too long. */
 bool take_name(char to[FSM_NAME_SIZE], const char *name);
 

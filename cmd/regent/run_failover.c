@@ -234,6 +234,7 @@ enum client_code run_server_rejoin(const struct cli *cli)
         fputs("regent: give either --discard or --rebuild\n", stderr);
         return CLIENT_USAGE;
     }
+    if (cli->dry_run) return show_dry_run(cli, &r);
     if (cli->rebuild) return ask_change(cli, &r);
     if (!start_asker(cli, &k)) return CLIENT_USAGE;
     enum client_code code = begin(cli, &k, &r, &token);

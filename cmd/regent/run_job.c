@@ -85,17 +85,28 @@ enum client_code run_server_cancel(const struct cli *cli)
 
 /* --- data --- */
 
-static enum client_code rebuild_from(struct target *t, const char *backup)
+/* The request for the copy that the command line describes. False after an error on stderr. */
+static bool take_copy(const struct target *t, const char *backup, struct client_request *r)
 {
-    struct fsm_cmd_job job = {.kind = JOB_REBUILD};
-    if (!take_name(job.peer, t->cli->from) || !take_name(job.backup, backup)) return CLIENT_USAGE;
+    *r = (struct client_request){.op = CLIENT_JOB, .anyway = t->cli->anyway};
+    r->job = (struct fsm_cmd_job){.act = JOB_ACT_BEGIN, .kind = JOB_REBUILD};
+    (void)TEXT_COPY(r->cluster, t->cluster);
+    (void)TEXT_COPY(r->server, t->server);
+    if (!take_name(r->job.peer, t->cli->from) || !take_name(r->job.backup, backup)) return false;
     if (backup != NULL && backup[0] == '\0') {
         fputs("regent: the name of the backup is empty\n", stderr);
-        return CLIENT_USAGE;
+        return false;
     }
-    if (t->cli->discard) job.flags |= JOB_DISCARDS;
-    if (t->cli->dump) job.flags |= JOB_BY_DUMP;
-    return target_run(t, &job);
+    if (t->cli->discard) r->job.flags |= JOB_DISCARDS;
+    if (t->cli->dump) r->job.flags |= JOB_BY_DUMP;
+    return true;
+}
+
+static enum client_code rebuild_from(struct target *t, const char *backup)
+{
+    struct client_request r;
+    if (!take_copy(t, backup, &r)) return CLIENT_USAGE;
+    return t->cli->dry_run ? show_dry_run(t->cli, &r) : target_run(t, &r.job);
 }
 
 static enum client_code rebuild(struct target *t)
@@ -108,39 +119,26 @@ static enum client_code restore(struct target *t)
     return rebuild_from(t, t->cli->args[2]);
 }
 
-/* Before the server is declared, so that a refusal leaves nothing behind. */
-static enum client_code check_new_host(struct target *t)
+static enum client_code declare(struct target *t, struct client_request *r)
 {
     struct client_answer a;
-    json_t *all = ask_about(&t->asker, CLIENT_AGENT_LIST, t->cluster, &a), *entry, *found = NULL;
-    size_t i;
-    if (all == NULL) return a.code == CLIENT_OK ? CLIENT_FAILED : print_failure(&a);
-    json_array_foreach(field_array(all, "servers"), i, entry)
-        if (text_equal(field(entry, "server"), t->server)) found = entry;
-    json_t *agent = json_object_get(found, "agent");
-    enum client_code code = CLIENT_REFUSED;
-    if (field_is_true(found, "enrolled")) {
-        fprintf(stderr, "regent: %s is a server of %s already: regent server rebuild gives it new data\n", t->server,
-                t->cluster);
-    } else if (!field_is_true(agent, "connected")) {
-        fprintf(stderr, "regent: no agent reports for %s: on its host, start regent-agent with `cluster: %s` and "
-                        "`server: %s` (docs/agent.md)\n", t->server, t->cluster, t->server);
-    } else if (field_is_true(agent, "has_data") && !t->cli->anyway && json_object_get(found, "job") == NULL) {
-        fprintf(stderr, "regent: the host of %s has databases, which the copy would replace: with --anyway they are "
-                        "moved aside, and kept\n", t->server);
-    } else {
-        code = CLIENT_OK;
-    }
-    json_decref(all);
+    if (ask_after_reading(&t->asker, r, &a) == CLIENT_OK) fprintf(stderr, "%s\n", a.text);
+    enum client_code code = print_failure(&a);
+    client_answer_fini(&a);
     return code;
 }
 
 static enum client_code add(struct target *t)
 {
-    struct cli declaration = *t->cli;
-    declaration.json = false;
-    enum client_code code = check_new_host(t);
-    if (code == CLIENT_OK) code = run_aside(run_server_enrol, &declaration);
+    struct client_request r;
+    if (!take_copy(t, NULL, &r)) return CLIENT_USAGE;
+    r.op = CLIENT_SERVER_ADD;
+    if (!TEXT_COPY(r.text, t->cli->args[2])) {
+        fprintf(stderr, "regent: \"%.40s...\" is too long\n", t->cli->args[2]);
+        return CLIENT_USAGE;
+    }
+    if (t->cli->dry_run) return show_dry_run(t->cli, &r);
+    enum client_code code = declare(t, &r);
     if (code != CLIENT_OK) return code;
     code = rebuild(t);
     if (code == CLIENT_OK || code == CLIENT_UNKNOWN) return code;

@@ -188,6 +188,8 @@ static enum client_code run(const struct cli *cli, enum client_op op, enum clien
         fprintf(stderr, "regent: --reason has at most %d bytes\n", FSM_REASON_SIZE - 1);
         return CLIENT_USAGE;
     }
+    r->kill_after_s = (uint32_t)cli->kill_after_s;
+    if (cli->dry_run) return show_dry_run(cli, r);
     if (!start_asker(cli, &j.asker)) return CLIENT_USAGE;
     enum client_code code = send_request(&j);
     if (code == CLIENT_OK) code = follow(&j);

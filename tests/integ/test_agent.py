@@ -221,6 +221,51 @@ def test_bare_host_is_added(scene, way):
     assert stage.finish_under(new) == []
 
 
+def test_server_is_added_and_rebuilt_by_the_api_as_its_dry_run_says(scene):
+    stage = Stage(scene, servers_n=2)
+    api = Api(stage.group)
+    stage.set_up()
+    stage.add_agents()
+    new = add_bare_host(stage)
+    stage.write(20)
+    body = {"cluster": "shop", "server": new.name, "address": new.address}
+
+    def ask(path, given, role="admin", **headers):
+        return api.ask(stage.group.managers[0], f"/v1/server/{path}", given, role, **headers)
+
+    def can_add():
+        listed = api.ask(stage.group.managers[0], "/v1/actions?cluster=shop")[1]["actions"]
+        return next(action["possible"] for action in listed if action["command"] == "server add")
+
+    status, dry = ask("add", {**body, "dry_run": True}, Idempotency_Key=None)
+    assert status == 409 and "no agent reports for db9" in dry["error"] and not can_add(), dry
+    assert ask("add", body) == (409, {"error": dry["error"]}) and ask("add", body, "operator")[0] == 403
+    stage.agents[new.name].start()
+    wait_for("a server can be added", 30, can_add)
+    assert ask("add", {**body, "from": "db2"})[0] == 409
+    status, dry = ask("add", {**body, "dry_run": True}, Idempotency_Key=None)
+    assert status == 200 and "from db1, the master" in dry["steps"][1], dry
+    assert dry["steps"][0] in regent(stage, "server", "add", "shop", new.name, new.address, "--dry-run")
+    assert len(stage.group.status_now()["servers"]) == 2 and not events(stage, "job.begin")
+
+    status, begun = ask("add", {**body, "wait": False}, Idempotency_Key="first")
+    assert status == 202, begun
+    assert wait_rebuilt(stage, new)["state"] == "finished" and "comes from db1" in events(stage, "job.begin")[0]
+    status, job = ask("add", body, Idempotency_Key="first")
+    assert (status, job["id"]) == (200, begun["token"]), job
+    assert ask("add", body)[0] == 409
+    stage.group.confirm_units()
+    stage.wait_whole(stage.cluster.master, stage.cluster.backup)
+
+    body = {"cluster": "shop", "server": "db2"}
+    status, dry = ask("rebuild", {**body, "dry_run": True}, Idempotency_Key=None)
+    assert status == 200 and "from db9" in dry["steps"][0] and len(events(stage, "job.begin")) == 1, dry
+    assert dry["steps"][-1] in regent(stage, "server", "rebuild", "shop", "db2", "--dry-run")
+    assert ask("rebuild", {**body, "wait": False})[0] == 202 and "comes from db9" in events(stage, "job.begin")[1]
+    assert wait_rebuilt(stage, stage.cluster.backup)["state"] == "finished"
+    finish(stage)
+
+
 def begin_slow_rebuild(stage, server):
     process = stage.scene.spawn("rebuild", [binary("regent"), "--connect",
                                             ",".join(m.address for m in stage.group.managers), "server", "rebuild",
@@ -360,6 +405,9 @@ def test_operator_decides_where_both_do_not_fit(scene, own_mounts):
     fill(stage, 100)
     stage.write(10)
     words = ("server", "rebuild", "shop", replica.name)
+    wait_for("the dry run foresees the lack of space", 60, lambda: "or rebuild with --discard" in
+             stage.group.regent(*words, "--dry-run", check=False)[2])
+    assert "is deleted first" in regent(stage, *words, "--discard", "--dry-run")
     assert "or rebuild with --discard" in regent(stage, *words, code=1)
     stage.wait_whole(stage.cluster.master, stage.cluster.backup)
     regent(stage, *words, "--discard")

@@ -22,7 +22,7 @@ OPENAPI_SCHEMA = "/usr/share/openapi-specification/schemas/v3.0/schema.*"  # JSO
 # The commands that the API does not have. They need files or servers beside `regent`, show secrets or rows, or repeat
 # another command.
 NOT_IN_API = ("topology|token |member (add|replace|set-address)|cluster (check|accounts|remove)|init|pki |api token|"
-              "log |server (add|restart)|backup list|\\w+-\\w+$|ring status|channel (check|show|seed)|"
+              "log |server restart|backup list|\\w+-\\w+$|ring status|channel (check|show|seed)|"
               "salvage (show|export)|state |recover|demo|version")
 
 
@@ -77,13 +77,15 @@ def test_openapi_is_valid_and_has_each_command():
     with open(os.path.join(ROOT, "cmd", "regent", "commands.h")) as f:
         commands = re.findall(r'X\(run_\w+, "([^"]+)"', f.read())
     offered = {path.removeprefix("/v1/").replace("/", " ") for path in yaml.safe_load(text)["paths"]}
-    assert offered == {words for words in commands if not re.match(NOT_IN_API, words)}
+    assert offered == {words for words in commands if not re.match(NOT_IN_API, words)} | {"whoami"}
 
 
 def test_each_path_has_its_role_method_and_parameters(api):
     follower = sides(api.group)[1]
     below = {"viewer": None, "operator": "viewer", "admin": "operator"}
     for path, methods in yaml.safe_load(regent("--openapi"))["paths"].items():
+        if path == "/v1/whoami":  # It is no command.
+            continue
         (method, operation), = methods.items()
         role, body = operation["x-role"], {} if method == "post" else None
         assert api.ask(follower, path, body, below[role])[0] == (403 if below[role] else 401), path
@@ -328,6 +330,45 @@ def test_cluster_is_run_by_the_api(scene):
     assert history(follower)[0] >= 50 and "COMMITS" in group.regent("history", "shop", "db3")[1]
     assert metrics_of(api, leader)[1]['regent_fence_total{method="closed",result="confirmed"}'] == 0
     group.stop()
+
+
+def test_maintenance_does_what_its_dry_run_says(scene):
+    stage = Stage(scene, servers_n=3)
+    api, group = Api(stage.group), stage.group
+    stage.set_up(durability="lossless")
+    follower = sides(group)[1]
+
+    def ask(way, server, **more):
+        body = {"cluster": "shop", "server": server, "reason": "kernel", **more}
+        return api.ask(follower, f"/v1/maintenance/{way}", body, "operator",
+                       **({"Idempotency_Key": None} if more else {}))
+
+    def action(command, server):
+        listed = api.ask(follower, "/v1/actions?cluster=shop", role="viewer")[1]["actions"]
+        return next(a for a in listed if (a["command"], a["server"]) == (command, server))
+
+    status, dry = ask("on", "db2", dry_run=True)
+    assert (status, dry) == (200, {"dry_run": True, "result": "ok", "steps": [
+        "db3 replaces db2 as the acker", "db2 is in maintenance for 1 h: it may be stopped"]})
+    assert dry["steps"][0] in group.regent("maintenance", "on", "db2", "--reason", "kernel", "--dry-run")[1]
+    assert "db2 takes over" in ask("on", "db1", dry_run=True)[1]["steps"][0]
+    assert ask("on", "db9", dry_run=True)[0] == 404 and api.ask(follower, "/v1/actions?cluster=x")[0] == 404
+    assert action("maintenance off", "db2") == {"command": "maintenance off", "server": "db2", "possible": False,
+                                                "reason": "db2 is not in maintenance"}
+    assert "db2 is not in maintenance" in group.regent("actions", "shop")[1]
+    assert not [event for event in group.events() if event["kind"].startswith("maintenance.")]
+
+    assert ask("on", "db2")[0] == 200 and group.status_now()["ackers"] == ["db3"]
+    status, dry = ask("on", "db3", dry_run=True)
+    assert status == 409 and "all commits would wait" in dry["error"], dry
+    assert ask("on", "db3") == (409, {"result": "unsafe", "error": dry["error"]})
+    reason = dry["error"].removeprefix("refused by a safety rule: ")
+    wait_for("the list has the same reason", 10, lambda: action("maintenance on", "db3")["reason"] == reason)
+    assert action("maintenance off", "db2")["possible"]
+    assert "db2 follows db1" in ask("off", "db2", dry_run=True)[1]["steps"][1]
+    assert "db2 follows db1" in group.regent("maintenance", "off", "db2", "--dry-run")[1]
+    assert group.status_now()["servers"][1]["maintenance"]["phase"] == "on"
+    assert ask("off", "db2")[0] == 202
 
 
 def test_rules_and_board_pass_promtool(tmp_path):

@@ -187,6 +187,12 @@ def test_operator_discards(stage):
     restart_and_write(old, "FLUSH LOCAL BINARY LOGS", "INSERT INTO shop.stock VALUES (2, 0, REPEAT('abcdefg', 140000))")
     assert "regent server rejoin shop db1 --discard" in wait_reason(stage, old, "may have received OK")
     assert rejoin(stage, old)[0] == 5
+    assert rejoin(stage, old, "--dry-run") == rejoin(stage, old)
+    wait_for("the rejoin needs --discard", 20, lambda: any(
+        (a["command"], a["server"], a["possible"], a.get("needs")) == ("server rejoin", "db1", False, "discard")
+        for a in ask(stage, "actions", "shop")["actions"]))
+    code, steps = rejoin(stage, old, "--discard", "--dry-run")
+    assert code == 0 and "1 transaction that only db1 has is saved" in steps and "LOSS ACCEPTED" in steps, steps
     assert rejoin(stage, old, "--discard", "--rebuild")[0] == 2
     code, said = rejoin(stage, old, "--discard")
     assert code == 1 and f"GRANT {replay}" in said

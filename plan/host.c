@@ -1,0 +1,28 @@
+/* The rules of a copy, which the agent follows and the leader foresees: host.h. PURE. */
+#include "plan/host.h"
+
+enum { SPARE_PERCENT = 10, SPARE_BYTES = 128 << 20 };
+
+unsigned host_release(const char *version)
+{
+    unsigned release = 0;
+    for (int part = 0; part < 3; part++) {
+        unsigned n = 0;
+        for (; *version >= '0' && *version <= '9'; version++) n = (n * 10 + (unsigned)(*version - '0')) % 100;
+        release = release * 100 + n;
+        if (*version == '.') version++;
+    }
+    return release;
+}
+
+bool host_files_fit(bool is_mariadb, unsigned from_release, unsigned to_release)
+{
+    /* MySQL clones between the patch levels of a series since 8.0.37. */
+    if (!is_mariadb && (from_release < 80037 || to_release < 80037)) return from_release == to_release;
+    return from_release / 100 == to_release / 100;
+}
+
+uint64_t host_copy_needs(uint64_t data_bytes)
+{
+    return data_bytes + data_bytes / 100 * SPARE_PERCENT + SPARE_BYTES;
+}

@@ -1,0 +1,85 @@
+/* The dry runs of maintenance, rejoin, rebuild and add; and the first half of a real add. No sockets. */
+#include <stdlib.h>
+
+#include "plan/preview.h"
+#include "request/answer_private.h"
+#include "request/maintenance.h"
+#include "request/trial.h"
+
+enum { STEPS_SIZE = 4096 };
+
+static void describe(struct trial *t, const struct client_request *r, struct text *steps)
+{
+    const struct fsm_command *c = &t->command;
+    const struct plan_input after = trial_input(t);
+    if (r->op == CLIENT_MAINTENANCE_ON) {
+        preview_maintenance_on(&t->input, &c->u.maintenance, &t->move, &t->scratch, steps);
+    } else if (r->op == CLIENT_MAINTENANCE_OFF) {
+        preview_maintenance_off(&t->input, &c->u.maintenance, steps);
+    } else if (r->op == CLIENT_SERVER_REJOIN) {
+        preview_rejoin(&t->input, &c->u.plan_begin, steps);
+    } else if (r->op == CLIENT_SERVER_REBUILD) {
+        text_addf(steps, "%s is quarantined until you have done these steps:\n", r->server);
+        plan_report_rebuild(t->cluster, t->input.view, r->server, steps);
+    } else if (r->op == CLIENT_SERVER_ADD) {
+        text_addf(steps, "%s is declared in %s at %s; add it to the cluster file too\n", r->server, r->cluster,
+                  r->text);
+        preview_rebuild(&after, &c->u.job, &t->scratch, steps);
+    } else {
+        preview_rebuild(&t->input, &c->u.job, &t->scratch, steps);
+    }
+}
+
+/* Keeps the keys of a refusal, by which a client knows that it is to ask again. */
+static enum answer_kind give_steps(struct client_answer *a, const char *steps)
+{
+    enum fsm_code code = a->code == CLIENT_OK ? FSM_OK : a->code == CLIENT_REFUSED ? FSM_UNSAFE : FSM_INVALID;
+    json_t *json = json_pack("{s:b, s:s, s:o}", "dry_run", 1, "result", fsm_code_name(code), "steps",
+                             report_lines(steps));
+    if (a->json != NULL) MUST(json_object_update_new(json, json_loads(a->json, 0, NULL)) == 0);
+    free(a->json);
+    attach(a, json);
+    return ANSWER_NOW;
+}
+
+/* A new server has no reading to wait for, so that of the master stands in. */
+static bool add_awaits_reading(const struct answer_world *w, const struct client_request *r,
+                               const struct fsm_cluster *cluster, struct client_answer *a)
+{
+    struct client_request read = *r;
+    struct plan_input input;
+    if (r->op != CLIENT_SERVER_ADD || cluster->master >= cluster->servers_n) return false;
+    (void)TEXT_COPY(read.server, cluster->servers[cluster->master].name);
+    return answer_awaits_reading(w, &read, &input, a);
+}
+
+enum answer_kind answer_dry_run(const struct answer_world *w, const struct client_request *r, struct client_answer *a)
+{
+    struct client_request named = *r;
+    char buffer[STEPS_SIZE];
+    struct text steps = TEXT_ON(buffer);
+    if (r->op == CLIENT_JOB && !client_request_rebuilds(r)) return say(a, CLIENT_FAILED, "this job has no dry run");
+    const struct fsm_cluster *cluster =
+        client_op_is_maintenance(r->op) ? answer_resolve(w->state, &named, a) : answer_find_cluster(w, r, a);
+    if (cluster == NULL || add_awaits_reading(w, r, cluster, a)) return give_steps(a, "");
+    struct trial *t = trial_new(w, cluster);
+    if (trial_run(t, r, a)) describe(t, r, &steps);
+    trial_free(t);
+    return give_steps(a, buffer);
+}
+
+/* The rebuild is tried out before the server is declared, so that a refusal leaves nothing behind. */
+enum answer_kind answer_add(const struct answer_world *w, const struct client_request *r, struct fsm_command *command,
+                            struct client_answer *a)
+{
+    const struct fsm_cluster *cluster = answer_find_cluster(w, r, a);
+    if (cluster == NULL || add_awaits_reading(w, r, cluster, a)) return ANSWER_NOW;
+    struct trial *t = trial_new(w, cluster);
+    bool is_possible = trial_run(t, r, a);
+    trial_free(t);
+    if (!is_possible) return ANSWER_NOW;
+    struct client_request enrol = *r;
+    enrol.act = SERVER_ACT_ENROL;
+    enrol.number = 0;
+    return answer_server(w, &enrol, command, a);
+}
