@@ -44,8 +44,7 @@ bool preview_copy_fits(const struct plan_input *input, const struct fsm_cmd_job 
     if (has_room(&c, 0) || (job->flags & JOB_DISCARDS) != 0) return true;
     text_addf(why, "the copy needs %llu MB, and %s has %llu MB free: make room", megabytes(c.needed_bytes), job->server,
               megabytes(c.to->gauges.free_bytes));
-    if (has_room(&c, c.to->gauges.data_bytes))
-        text_add(why, ", or rebuild with --discard, which deletes the old data first");
+    if (c.to->gauges.has_data) text_add(why, ", or rebuild with --discard, which deletes the old data first");
     return false;
 }
 
@@ -84,6 +83,8 @@ void preview_rebuild(const struct plan_input *input, const struct fsm_cmd_job *j
     const struct work w = jobs_work(input, scratch);
     const struct copy c = copy_of(input, job);
     bool discards = (job->flags & JOB_DISCARDS) != 0;
+    bool is_bare = !c.to->gauges.has_data && w.cluster->servers[c.server].identity[0] == '\0';
+    bool has_old = !discards && !is_bare;
     if (discards) {
         add_leave(&w, c.server, t);
         text_addf(t, "LOSS ACCEPTED: the old data of %s (%llu MB) is deleted first, and it is down until a copy has "
@@ -92,11 +93,11 @@ void preview_rebuild(const struct plan_input *input, const struct fsm_cmd_job *j
     add_copy(&w, &c, job, t);
     if (!discards) add_leave(&w, c.server, t);
     text_addf(t, "%s starts on the copy, with server_id %u%s\n", job->server, job->server_id,
-              discards ? "" : "; its old data is moved aside");
+              has_old ? "; its old data is moved aside" : "");
     text_addf(t, "%s replicates from %s", job->server, work_name(&w, w.cluster->master));
     if (job->delay_s > 0) text_addf(t, ", delayed by %u s", job->delay_s);
     text_add(t, ", and becomes a member\n");
-    if (discards) return;
+    if (!has_old) return;
     text_addf(t, "the old data (%llu MB) %s\n", megabytes(c.to->gauges.data_bytes),
               (job->flags & JOB_KEEPS_OLD) != 0 ? "is kept until you delete it: it may have transactions of its own"
                                                 : "is deleted");

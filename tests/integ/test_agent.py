@@ -401,11 +401,11 @@ def test_operator_decides_where_both_do_not_fit(scene, own_mounts):
     scene.at_close(lambda: subprocess.run(["umount", "-l", replica.data]))
     shutil.copytree(replica.data + ".template", replica.data, dirs_exist_ok=True)
     stage.set_up(durability="lossless")
-    stage.add_agents()
     fill(stage, 100)
+    stage.add_agents()  # They measure the data now, and then once a minute.
     stage.write(10)
     words = ("server", "rebuild", "shop", replica.name)
-    wait_for("the dry run foresees the lack of space", 60, lambda: "or rebuild with --discard" in
+    wait_for("the dry run foresees the lack of space", 20, lambda: "or rebuild with --discard" in
              stage.group.regent(*words, "--dry-run", check=False)[2])
     assert "is deleted first" in regent(stage, *words, "--discard", "--dry-run")
     assert "or rebuild with --discard" in regent(stage, *words, code=1)

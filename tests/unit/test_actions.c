@@ -253,6 +253,8 @@ static void add_is_checked_before_it_declares(void **state)
     assert_both_refused(r, "make room");
     assert_action("server add", "", "make room", "");
     hosts[STRAY].report.gauges.free_bytes = 900 * MB;
+    assert_step(r, "db5 replicates from db1");
+    assert_null(strstr(answer.json, "old data"));
     hosts[STRAY].report.gauges.has_data = true;
     assert_both_refused(r, "has databases");
     assert_int_equal(shop->servers_n, 4);
@@ -260,6 +262,7 @@ static void add_is_checked_before_it_declares(void **state)
     r.anyway = true;
     assert_step(r, "db5 is declared in shop at 127.0.0.1:3315");
     assert_has(answer.json, "with server_id 1001");
+    assert_has(answer.json, "the old data (500 MB) is kept");
     assert_action("server add", "", "", "");
     assert_int_equal(real(r), CLIENT_OK);
     assert_string_equal(shop->servers[STRAY].address, "127.0.0.1:3315");
