@@ -24,6 +24,7 @@ struct config_http {
     char agent_check[FSM_ADDRESS_SIZE]; /* HAProxy's protocol of that name. */
     struct tls_public_files tls;        /* Without 'cert': those of the manager. */
     char users[FSM_PATH_SIZE];
+    bool insecure_loopback; /* 'listen' has no TLS, though the managers have. */
 };
 
 enum config_point {

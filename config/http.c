@@ -11,7 +11,7 @@ struct tls_public_files config_http_files(const struct config *config)
 {
     struct tls_public_files files = config->http.tls;
 
-    if (files.cert[0] != '\0') return files;
+    if (files.cert[0] != '\0' || config->http.insecure_loopback) return files;
     (void)TEXT_COPY(files.cert, config->tls.cert);
     (void)TEXT_COPY(files.key, config->tls.key);
     return files;
@@ -31,6 +31,12 @@ int config_check_http(const struct config *config, const struct yaml_file *file,
         {"client_ca", h->tls.client_ca, "cert", h->tls.cert[0] != '\0' ? h->tls.cert : config->tls.cert},
     };
 
+    bool has_tls = h->tls.cert[0] != '\0' || h->tls.client_ca[0] != '\0';
+    if (h->insecure_loopback && (has_tls || !config_address_is_loopback(h->listen))) {
+        return yaml_file_error(e, file->path, config_line_of(file, "http", "insecure_loopback"),
+                               "http.insecure_loopback is true, expected only with a loopback address in http.listen, "
+                               "and without http.cert and http.client_ca");
+    }
     for (size_t i = 0; i < ARRAY_LEN(needs); i++) {
         if (needs[i].value[0] == '\0' || needs[i].needed[0] != '\0') continue;
         return yaml_file_error(e, file->path, config_line_of(file, "http", needs[i].key),

@@ -84,8 +84,6 @@ def test_each_path_has_its_role_method_and_parameters(api):
     follower = sides(api.group)[1]
     below = {"viewer": None, "operator": "viewer", "admin": "operator"}
     for path, methods in yaml.safe_load(regent("--openapi"))["paths"].items():
-        if path == "/v1/whoami":  # It is no command.
-            continue
         (method, operation), = methods.items()
         role, body = operation["x-role"], {} if method == "post" else None
         assert api.ask(follower, path, body, below[role])[0] == (403 if below[role] else 401), path
@@ -216,6 +214,8 @@ def test_wrong_files_end_the_start_with_their_cause(scene):
                         ({**listen, "cert": group.pki.files("m1")[0], "key": group.pki.files("operator")[1]},
                          "is not the key of that certificate"),
                         ({"listen": listen["listen"]}, '"http.users" is missing'),
+                        ({**listen, "listen": "0.0.0.0:7403", "insecure_loopback": True}, "only with a loopback"),
+                        ({**listen, "client_ca": api.users, "insecure_loopback": True}, "without http.cert and"),
                         ({"plain": f"127.0.0.1:{taken.getsockname()[1]}"}, "http.plain: .*already in use")]:
         manager.write_config(http=json.dumps(http))
         code, said = manager.run()
