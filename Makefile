@@ -17,6 +17,7 @@
 #   make demo-ring, bench-ring, test-channels       channels between clusters (docs/channels.md)
 #   make demo-ring FLAVOUR=ndb, bench-ndb, test-ndb  the same for NDB; they need NDB_HOME (docs/ndb.md)
 #   make demo-haproxy, bench-api                    a writer behind HAProxy; the cost of streams and checks
+#   make web, bench-web                             the dashboard (web/web.mk)
 #   FLAVOUR=mysql   for the demos, bench-failover, bench-switchover, bench-ring and soak
 
 FLAVOUR ?= mariadb
@@ -98,6 +99,8 @@ $(B)/obj/gen/%.o: $(B)/gen/%.c | $(GEN_H)
 $(B)/obj/%.o: %.c | $(GEN_H)
 	@mkdir -p $(@D)
 	$(call short,CC)$(CC) $(CPPFLAGS) $(ALL_CFLAGS) $(PKG_CFLAGS) -MMD -MP -c -o $@ $<
+
+$(B)/obj/api/pages.o: $(wildcard web/dist/*)
 
 $(LIB): $(OBJS)
 	@rm -f $@
@@ -205,7 +208,7 @@ bench-failover: deps
 	@$(TEST_ENV) FLAVOUR='$(FLAVOUR)' SCENARIO='$(SCENARIO)' RUNS='$(RUNS)' $(PYTHON) tests/bench/failover.py
 
 # Targets of the larger parts lie beside them.
-include $(wildcard deploy/*.mk tests/*/*.mk sim/*.mk jepsen/*.mk)
+include $(wildcard deploy/*.mk tests/*/*.mk sim/*.mk jepsen/*.mk web/*.mk)
 
 clean:
 	rm -rf build

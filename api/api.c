@@ -138,6 +138,7 @@ void api_free(struct api *api)
     if (api == NULL) return;
     while (api->calls_n > 0) free_call(api, 0);
     tls_public_close(api->ports[API_PORT_MAIN].net.public_tls);
+    pages_fini(&api->pages);
     free(api);
 }
 

@@ -54,6 +54,19 @@ static void send_metrics(struct api_client *client, const struct http_request *r
     free(text);
 }
 
+static void send_user(struct api_client *client, const struct config_user *user, const struct http_request *r)
+{
+    if (r->method != HTTP_GET) {
+        http_refuse(client->http, HTTP_STATUS_METHOD_NOT_ALLOWED, "Allow: GET", "%s wants GET", r->path);
+    } else if (r->query[0] != '\0') {
+        http_refuse(client->http, HTTP_STATUS_BAD_REQUEST, NULL, "`whoami` has no parameters; it takes none");
+    } else {
+        http_send_json(client->http, HTTP_STATUS_OK, NULL,
+                       json_pack("{s:s, s:s, s:s}", "user", user->name, "role", config_role_name(user->role),
+                                 "manager", api_of(client)->config->node));
+    }
+}
+
 /* --- commands --- */
 
 /* A page of another site cannot make a browser send this type, with the certificate of its user. */
@@ -197,10 +210,13 @@ void api_dispatch(struct api_client *client, const struct http_request *r)
     if (client->port == &api->ports[API_PORT_PLAIN]) {
         if (is_metrics) send_metrics(client, r);
         else http_refuse(client->http, HTTP_STATUS_NOT_FOUND, NULL, "this port has /metrics, and checks such as "
-                         "/primary and /replica; the API is at http.listen");
+                         "/primary and /replica; the API and the dashboard are at http.listen");
         return;
     }
+    if (pages_answer(&api->pages, client->http, r)) return;
     const struct config_user *user = log_in(client, r);
-    if (user != NULL && is_metrics) send_metrics(client, r);
-    else if (user != NULL) dispatch_command(client, user, r);
+    if (user == NULL) return;
+    if (is_metrics) send_metrics(client, r);
+    else if (text_equal(r->path, "/v1/whoami")) send_user(client, user, r);
+    else dispatch_command(client, user, r);
 }

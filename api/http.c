@@ -53,8 +53,8 @@ static void add_head(const struct http *h, const struct http_response *r, struct
 {
     text_addf(head, "HTTP/1.1 %d %s\r\nContent-Type: %s\r\nConnection: %s\r\n", (int)r->status,
               http_status_str(r->status), r->type, h->is_last ? "close" : "keep-alive");
-    text_add(head, "Cache-Control: no-store\r\nX-Content-Type-Options: nosniff\r\n"
-                   "Content-Security-Policy: default-src 'none'; frame-ancestors 'none'\r\n");
+    text_addf(head, "Cache-Control: no-store\r\nX-Content-Type-Options: nosniff\r\nContent-Security-Policy: %s\r\n",
+              r->policy != NULL ? r->policy : "default-src 'none'; frame-ancestors 'none'");
     if (r->header != NULL) text_addf(head, "%s\r\n", r->header);
 }
 
@@ -89,7 +89,7 @@ void http_send_json(struct http *h, enum http_status status, const char *header,
     json_decref(json);
     size_t len = strlen(text);
     text[len] = '\n';
-    http_send(h, &(struct http_response){status, "application/json", header, text, len + 1});
+    http_send(h, &(struct http_response){status, "application/json", header, text, len + 1, NULL});
     free(text);
 }
 

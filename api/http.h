@@ -22,7 +22,8 @@ enum {
 /* The headers that we read. */
 #define HTTP_HEADERS(X)                                                                                               \
     X(AUTHORIZATION, "Authorization") X(CONTENT_TYPE, "Content-Type") X(EXPECT, "Expect")                             \
-    X(IDEMPOTENCY_KEY, "Idempotency-Key") X(LAST_EVENT_ID, "Last-Event-ID") X(HAPROXY, "X-Haproxy-Server-State")
+    X(IDEMPOTENCY_KEY, "Idempotency-Key") X(LAST_EVENT_ID, "Last-Event-ID") X(HAPROXY, "X-Haproxy-Server-State")    \
+    X(ACCEPT_ENCODING, "Accept-Encoding")
 
 enum http_header {
 #define X(id, name) HEADER_##id,
@@ -46,6 +47,7 @@ struct http_response {
     const char *header; /* One more line, without its end, and never with text of users. May be NULL. */
     const char *body;
     size_t body_size;
+    const char *policy; /* What a browser may load for this body. NULL: nothing. */
 };
 
 struct http;

@@ -8,7 +8,7 @@ deb:
 	@[ "$$(dpkg-parsechangelog -S Version)" = $(VERSION) ] || \
 	    { echo "deb: debian/changelog is not of version $(VERSION)" >&2; exit 1; }
 	@rm -rf build/deb && mkdir -p build/deb/regent
-	@tar -c --exclude=./build --exclude=./.git . | tar -x -C build/deb/regent
+	@tar -c --exclude=./build --exclude=./.git --exclude=node_modules . | tar -x -C build/deb/regent
 	@cd build/deb/regent && env -u MAKEFLAGS -u MAKELEVEL CC='$(CC)' dpkg-buildpackage -b -us -uc -j2 >../log 2>&1 || \
 	    { tail -n 20 ../log >&2; exit 1; }
 	@rm -rf build/deb/regent

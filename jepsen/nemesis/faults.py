@@ -1,16 +1,18 @@
 """The scene that demo, bench and tests share: three managers, a cluster, a writer, one fault, and what came of it."""
 import datetime
 import json
+import shutil
 import subprocess
 import time
 
 from jepsen.stage import outage
 import pymysql
-from jepsen.stage.agents import Agents
+from jepsen.stage.agents import Agent, Agents
 from jepsen.stage.cluster import TABLE, Cluster, Writer
 from jepsen.stage.managers import Group
 from jepsen.nemesis.namespaces import CELL_ADDRESS, WORLD_ADDRESS
 from jepsen.stage.scene import Failure, tail, wait_for
+from jepsen.stage.servers import Server
 
 FAULTS = ("kill", "freeze", "leader+kill")
 
@@ -49,6 +51,18 @@ class Stage:
             agent.write_config(**config)
         self.agents.start()
         return self.agents
+
+    def add_bare_host(self, name="db9"):
+        """After add_agents(). It has no data, an option file without a word on replication, and an agent to start."""
+        server = Server(self.scene, name, 0)
+        shutil.rmtree(server.data)
+        left_out = ("server_id", "log_bin", "relay_log", "sync_", "read_only", "super_", "skip_slave", "skip_replica",
+                    "gtid", "enforce", "log_slave", "rpl_", "plugin_load", "binlog_format", "report_")
+        with open(server.config) as f:
+            self.scene.write(server.config, "".join([line for line in f if not line.startswith(left_out)]))
+        self.agents[name] = Agent(self.group, server)
+        self.cluster.servers.append(server)
+        return server
 
     def write(self, rows, seconds=60):
         """Starts the writer if it does not run, and waits for 'rows' more acknowledged rows."""

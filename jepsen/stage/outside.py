@@ -5,6 +5,7 @@ import http.client
 import json
 import os
 import re
+import secrets
 import socket
 import ssl
 import uuid
@@ -17,20 +18,22 @@ from jepsen.stage.scene import tail, wait_for
 
 EXAMPLES = os.path.join(os.path.dirname(os.path.realpath(__file__)), "../../deploy/haproxy")
 ROLES = ("viewer", "operator", "admin")
+SECRET = secrets.token_hex(12)  # Other users of this machine reach the ports of a demo.
 
 
 def token_of(role: str) -> str:
-    return f"token-of-{role}"
+    return f"{role}-{SECRET}"
 
 
 class Api:
     """Gives each manager the three ports, and a user for each role. Before the managers start."""
 
-    def __init__(self, group: Group, http: dict[str, str] | None = None, **other: Any) -> None:
+    def __init__(self, group: Group, http: dict[str, Any] | None = None, **other: Any) -> None:
         self.group, self.scene = group, group.scene
         self.ports = {m.name: {key: self.scene.ports.take() for key in ("listen", "plain", "agent_check")}
                       for m in group.managers}
         self.users = self.write_users()
+        self.scheme = "http" if (http or {}).get("insecure_loopback") else "https"
         self.context = ssl.create_default_context(cafile=os.path.join(group.pki.dir, "ca.crt"))
         for m in group.managers:
             addresses = {key: f"127.0.0.1:{port}" for key, port in self.ports[m.name].items()}
@@ -42,6 +45,10 @@ class Api:
                         f"{hashlib.sha256(token_of(role).encode()).hexdigest()}}}\n" for role in roles)
         os.rename(self.scene.write("users.new", f"users:\n{lines}{more}"), self.scene.path("users.yaml"))
         return str(self.scene.path("users.yaml"))
+
+    def url(self, manager: Manager) -> str:
+        """Of the dashboard."""
+        return f"{self.scheme}://127.0.0.1:{self.ports[manager.name]['listen']}/"
 
     def connect(self, manager: Manager, context: ssl.SSLContext | None = None) -> http.client.HTTPSConnection:
         return http.client.HTTPSConnection("127.0.0.1", self.ports[manager.name]["listen"], timeout=90,

@@ -8,10 +8,8 @@ import subprocess
 import pytest
 
 from jepsen.nemesis.faults import Stage
-from jepsen.stage.agents import Agent
 from jepsen.stage.outside import Api
 from jepsen.stage.scene import binary, tail, wait_for
-from jepsen.stage.servers import Server
 
 pytestmark = pytest.mark.both_in_full
 
@@ -180,25 +178,12 @@ def test_server_that_does_not_start_is_rebuilt(scene):
     finish(stage)
 
 
-def add_bare_host(stage, name="db9"):
-    """It has an empty data directory, and an option file without a word on replication."""
-    server = Server(stage.scene, name, 0)
-    shutil.rmtree(server.data)
-    left_out = ("server_id", "log_bin", "relay_log", "sync_", "read_only", "super_", "skip_slave", "skip_replica",
-                "gtid", "enforce", "log_slave", "rpl_", "plugin_load", "binlog_format", "report_")
-    lines = [line for line in open(server.config) if not line.startswith(left_out)]
-    stage.scene.write(server.config, "".join(lines))
-    stage.agents[name] = Agent(stage.group, server)
-    stage.cluster.servers.append(server)
-    return server
-
-
 @pytest.mark.parametrize("way", [pytest.param((), marks=pytest.mark.both), ("--dump",)], ids=["files", "dump"])
 def test_bare_host_is_added(scene, way):
     stage = Stage(scene, servers_n=2)
     stage.set_up()
     stage.add_agents()
-    new = add_bare_host(stage)
+    new = stage.add_bare_host()
     os.mkdir(f"{stage.cluster.master.data}/lost+found")
     stage.write(20)
     words = ("server", "add", "shop", new.name, new.address, *way)
@@ -226,7 +211,7 @@ def test_server_is_added_and_rebuilt_by_the_api_as_its_dry_run_says(scene):
     api = Api(stage.group)
     stage.set_up()
     stage.add_agents()
-    new = add_bare_host(stage)
+    new = stage.add_bare_host()
     stage.write(20)
     body = {"cluster": "shop", "server": new.name, "address": new.address}
 

@@ -1,0 +1,326 @@
+"""The dashboard in a real browser, on real servers.
+
+Each page that a test looks at is checked for barriers, in both themes and at the width of a phone. With
+REGENT_TEST_PICTURES=DIR these views are also kept as pictures.
+"""
+import gzip
+import os
+import re
+
+import pytest
+from browser_page import IS_POSSIBLE, WEB, Page
+from jepsen.nemesis.faults import Stage
+from jepsen.stage.managers import Group
+from jepsen.stage.outside import Api, token_of
+from jepsen.stage.ring import Ring
+from jepsen.stage.scene import wait_for
+
+needs_browser = pytest.mark.skipif(not IS_POSSIBLE, reason="no chromium or web/node_modules ('make deps-web')")
+COMPRESSED_MAX = 60_000
+VIEWS = (("dark", 1280), ("light", 360), ("light", 1280))
+MARKUP = "<img src=x onerror=alert(1)> & <b>bold</b>"
+
+
+def look(page, name):
+    for theme, width in VIEWS:
+        page.emulateMedia(colorScheme=theme)
+        page.setViewportSize(width=width, height=800)
+        if directory := os.environ.get("REGENT_TEST_PICTURES"):
+            is_page = page.locator("dialog").count() == 0
+            page.screenshot(path=f"{directory}/{name}-{theme}-{width}.png", fullPage=is_page)
+        assert page.barriers() == [], (name, theme, width)
+    assert page.problems() == []
+
+
+def set_up(scene, servers_n=3):
+    stage = Stage(scene, servers_n=servers_n)
+    api = Api(stage.group, alarms={"after": "1s"})
+    stage.cluster.give_own_accounts()
+    stage.set_up()
+    stage.write(20)
+    stage.wait_whole(stage.cluster.master, stage.cluster.backup)
+    return stage, api, Page(scene)
+
+
+def follower_of(group):
+    leader = group.wait_leader()
+    return next(m for m in group.running() if m is not leader)
+
+
+def begin(page, label, panel="What can be done with the cluster"):
+    """Playwright waits until the button is not disabled."""
+    page.locator("section").filter(hasText=panel).getByRole("button", name=label, exact=True).click()
+
+
+def confirm(page, label):
+    """Repeats a dry run that has met a short repair. Returns the outcome."""
+    def is_allowed():
+        page.locator("dialog .steps, dialog .note.bad").first().waitFor()
+        return page.button("Check again").count() == 0 or page.button("Check again").click()
+
+    wait_for(lambda: f"the dry run allows it:\n{page.innerText('dialog')}", 30, is_allowed, 0.5)
+    page.button(f"{label} now").click()
+    page.see(re.compile("Done|did not succeed|Failed|not known"), "dialog [role=status]")
+    return page.innerText("dialog [role=status]")
+
+
+def why_not(page, label, text):
+    page.see(text, f".action:has(button[aria-disabled=true]:text-is('{label}'))")
+
+
+def test_files(scene):
+    group = Group(scene, tls=True)
+    api = Api(group)
+    manager = group.start()
+
+    def fetch(path, method="GET", **headers):
+        connection = api.connect(manager)
+        connection.request(method, path, headers={k.replace("_", "-"): v for k, v in headers.items()})
+        response = connection.getresponse()
+        return response, response.read()
+
+    size = 0
+    for name in os.listdir(f"{WEB}/dist"):
+        path = "/" + name.removesuffix("index.html")
+        with open(f"{WEB}/dist/{name}", "rb") as f:
+            content = f.read()
+        response, packed = fetch(path, Accept_Encoding="br, gzip;q=0.5")
+        assert gzip.decompress(packed) == content == fetch(path)[1] == fetch(path, Accept_Encoding="gzip;q=0")[1]
+        policy = response.headers["Content-Security-Policy"]
+        assert set(re.findall(r"'(.*?)'", policy)) == {"none", "self", "script"} and not re.search("[:*]", policy)
+        assert policy.startswith("default-src 'none'") and "frame-ancestors 'none'" in policy
+        size += len(packed)
+    assert size <= COMPRESSED_MAX
+    assert fetch("/app.js", "POST")[0].status == 405 and fetch("/../web/src/main.tsx")[0].status == 401
+    assert api.plain(manager, "/app.js")[0] == 404
+    assert api.ask(manager, "/v1/whoami", role="viewer") == (200, {"user": "viewer", "role": "viewer",
+                                                                   "manager": manager.name})
+    group.stop()
+
+
+@needs_browser
+def test_switchover_by_a_click(scene):
+    stage, api, page = set_up(scene)
+    old, new = stage.cluster.master, stage.cluster.backup
+    page.goto(api.url(follower_of(stage.group)))
+    page.getByLabel("Token").fill("guessed")
+    page.button("Log in").click()
+    page.see("No user has this token", "[role=alert]")
+    look(page, "login")
+
+    page.log_in(page.url(), "viewer")
+    page.getByRole("link", name="shop").click()
+    page.see("Failover is possible now. db2 would take over. No acknowledged write would be lost")
+    page.see("acknowledges commits", "[aria-label='Replicas of db1'] .node:has-text('db2')")
+    why_not(page, "Switch over", "This needs the role operator")
+    page.button("Switch over").click(force=True)
+    assert page.locator("dialog").count() == 0
+    page.button("Log out").click()
+
+    page.log_in(api.url(follower_of(stage.group)), "operator")
+    page.visit("/clusters/shop/db1")
+    why_not(page, "Switch over to db1", "master")
+    page.see("Commits a minute")
+    look(page, "cluster")
+
+    # By the keyboard alone; Escape leaves all as it was.
+    page.see("The working master hands over")
+    wait_for("Tab reaches the button", 30, lambda: page.keyboard.press("Tab") or page.evaluate(
+        "document.activeElement.textContent") == "Switch over")
+    page.keyboard.press("Enter")
+    page.see("db2 takes over from db1", "dialog")
+    page.getByText("SQL for each server").click()
+    page.see("SET GLOBAL read_only = 0", "dialog")
+    look(page, "dry-run")
+    page.keyboard.press("Escape")
+    assert page.evaluate("document.activeElement.textContent") == "Switch over"
+    assert stage.group.status_now()["epoch"] == 1
+
+    page.loseAnswers(1)
+    for _ in range(4):  # Regent undoes it when a server gets no processor for a step.
+        begin(page, "Switch over")
+        if "was too slow" not in (outcome := confirm(page, "Switch over")):
+            break
+        page.button("Close").click()
+    assert "Done. db2 is the master" in outcome
+    page.see("The new master takes writes", "dialog .timeline")
+    look(page, "progress")
+    page.button("Close").click()
+    page.see("db1", "[aria-label='Replicas of db2']")
+    assert stage.wait_whole(new, old)["epoch"] >= 2 and new.value("@@read_only") == 0
+    plans = api.ask(stage.group.running()[0], "/v1/plan/list")[1]["plans"]
+    assert [p["to"] for p in plans if (p["kind"], p["state"]) == ("switchover", "finished")] == ["db2"]
+
+    # A dry run is for the master that it has seen.
+    begin(page, "Switch over")
+    page.see("db1 takes over from db2", "dialog")
+    stage.group.switch_over("shop", "--to", "db3")
+    assert "has changed meanwhile" in confirm(page, "Switch over")
+    stage.write(10)
+    assert stage.finish_under(stage.cluster.servers[2]) == []
+
+    api.write_users(("viewer",))
+    page.see("Your login is no longer valid")
+    assert token_of("operator") not in page.evaluate("JSON.stringify([sessionStorage, localStorage, document.cookie])")
+
+
+@needs_browser
+def test_incident_is_told_live_through_a_change_of_the_leader(scene):
+    stage, api, page = set_up(scene)
+    old, new = stage.cluster.master, stage.cluster.backup
+    serving = follower_of(stage.group)
+    page.log_in(api.url(serving), "operator")
+    page.see("1 cluster with 3 servers: all ok")
+    page.evaluate("window.isFirstLoad = true")
+    stage.fault("leader+kill")
+    stage.wait_replaced()
+    page.see("db1: quarantined", ".card")
+    page.see("server shop/db1", "section:has(h2:text-is('Alarms'))")
+    look(page, "clusters")
+    page.getByRole("link", name="Failover from db1 to db2").click()
+    page.see("the master db1 refused connections", ".story")
+    page.see("No acknowledged write was lost", ".story")
+    page.see(re.compile("Left to do.*db1 is quarantined"), ".story")
+    page.see(re.compile(r"m\d -> db1: refused"), ".timeline pre")
+
+    stage.killed_leader.process.wait()
+    page.visit("/managers")
+    page.see("2 of 3 voters at work. If one more is lost")
+    page.see(re.compile(r"in \d+ days"), "tr:has-text('serves this page')")
+    look(page, "managers")
+    page.visit("/clusters/shop/db1")
+    page.see("Not seen replicating from the master")
+    why_not(page, "Rebuild", "agent")
+    look(page, "cluster-degraded")
+
+    stage.killed_leader.start()
+    old.process.wait()
+    old.start()
+    stage.wait_whole(new, old, 60)
+    page.getByRole("link", name="Failover from db1 to db2").click()
+    page.see("db1 is a member again", ".story")
+    page.see(re.compile("Left to do.*Nothing"), ".story")
+    look(page, "incident")
+    stage.group.regent("note", MARKUP)
+    page.visit("/events")
+    page.see(MARKUP, "td")
+    assert page.locator("td", hasText="failover").filter(hasText="in place of db1").count() == 1  # None twice.
+    look(page, "events")
+
+    page.visit("/clusters/shop")
+    others = [m for m in stage.group.managers if m is not serving]
+    for manager in others:
+        manager.stop()
+    page.see(f"The manager {serving.name} knows no leader", "[role=alert]")
+    assert "Failover is possible now" not in page.innerText("main")
+    look(page, "no-leader")
+    serving.stop()
+    page.see(f"The manager {serving.name} does not answer", "[role=alert]")
+    for manager in stage.group.managers:
+        manager.start()
+    page.locator(".outage .note").waitFor(state="detached")
+    begin(page, "Fail over")
+    assert "Done. db1 is the master" in confirm(page, "Fail over")
+    assert page.evaluate("window.isFirstLoad") and page.problems() == []
+    stage.wait_whole(old, new, 60)
+    assert stage.finish_under(old) == []
+
+
+@needs_browser
+def test_maintenance_add_and_rebuild(scene):
+    stage, api, page = set_up(scene)
+    stage.writer.stop()
+    stage.add_agents(limit="4MB/s")
+    page.log_in(api.url(follower_of(stage.group)), "admin")
+    page.visit("/clusters/shop/db3")
+    begin(page, "Begin maintenance", "Server db3")
+    assert page.button("Begin maintenance now").isDisabled()
+    page.getByLabel("Reason").fill(MARKUP)
+    assert "Done" in confirm(page, "Begin maintenance")
+    page.button("Close").click()
+    assert stage.group.status_now()["servers"][2]["maintenance"]["reason"] == MARKUP
+    why_not(page, "Switch over to db3", "maintenance")
+    begin(page, "End maintenance", "Server db3")
+    assert "Done" in confirm(page, "End maintenance")
+    page.button("Close").click()
+
+    page.getByRole("link", name="Scale").click()
+    page.see("No host waits")
+    new = stage.add_bare_host()
+    stage.agents[new.name].start()
+    page.see("db9 for shop")
+    look(page, "scale")
+    page.button("Add server").click()
+    page.getByLabel("Address").fill("db9.example")
+    page.see("is no address", "dialog")
+    page.getByLabel("Address").fill(f" {new.address} ")
+    page.see("db3", "dialog .steps")
+    look(page, "add")
+    page.button("Add server now").click()
+    page.see("Copying the data from db3", "dialog")
+    page.button("Close").click()
+    page.see("Copying the data", "tr:has-text('db9')")
+    page.see("Done", "tr:has-text('db9')")
+    stage.cluster.wait_followers(stage.cluster.master, [new])
+
+    page.getByRole("link", name="Host Management").click()
+    page.see("4 hosts, 4 with an agent at work")
+    page.see(re.compile(r"version \d.*connected.* free of "), "tr:has-text('db9')")
+    look(page, "hosts")
+    page.getByRole("link", name="db3").click()
+    stage.cluster.servers[2].sql("SET sql_log_bin = 0", "CREATE DATABASE stray")
+    begin(page, "Rebuild", "Server db3")
+    assert "Done" in confirm(page, "Rebuild")
+    assert not stage.cluster.servers[2].sql("SHOW DATABASES LIKE 'stray'")
+    page.button("Close").click()
+    page.getByRole("link", name="Incidents", exact=True).click()
+    page.see("over", "tr:has-text('Maintenance of db3')")
+    look(page, "incidents")
+
+
+@needs_browser
+def test_rejoin_that_discards_needs_the_name(scene):
+    stage, api, page = set_up(scene)
+    old, new = stage.cluster.master, stage.cluster.backup
+    page.log_in(api.url(follower_of(stage.group)), "operator")
+    stage.fault("kill")
+    stage.wait_replaced()
+    page.visit("/clusters/shop/db1")
+    why_not(page, "Rejoin", "db1")
+    with stage.group.paused():
+        old.process.wait()
+        old.start()
+        old.wait_ready()
+        old.sql("SET GLOBAL rpl_semi_sync_master_enabled = 0", "INSERT INTO shop.writes VALUES (999999, 0, 'late')")
+    page.see("Only with a loss", ".action:has-text('Rejoin')")
+    begin(page, "Rejoin", "Server db1")
+    page.see("Not possible", "dialog")
+    page.getByLabel("Also undo").check()
+    page.locator("dialog .steps").waitFor()
+    assert page.button("Rejoin now").isDisabled()
+    look(page, "loss")
+    page.getByLabel("type the name of the cluster").fill("shop")
+    assert "Done" in confirm(page, "Rejoin")
+    stage.wait_whole(new, old, 60)
+    assert old.value("COUNT(*) FROM shop.writes WHERE seq = 999999") == 0
+
+
+@needs_browser
+def test_ring_is_drawn_with_its_detour(scene):
+    ring = Ring(scene)
+    api = Api(ring.group)
+    ring.start()
+    ring.link(cluster_timeout="2s")
+    page = Page(scene)
+    page.log_in(api.url(follower_of(ring.group)), "viewer")
+    page.see("Channels between east, west, north")
+    wait_for("three arcs", 30, lambda: page.locator(".arrow.good[d*=A]").count() == 3)
+    look(page, "ring")
+    ring.kill("west")
+    page.see("detour", "tr:has-text('west-north')")
+    page.see("lost", ".ring .stop:has-text('west')")
+    assert page.locator(".arrow.warn[d*=L]").count() == 1
+    page.see("No failover begins now", ".card:has(h2:text-is('west'))")
+    look(page, "ring-healed")
+    page.getByRole("link", name="west was lost to its ring").click()
+    page.see("regent channel return", ".story")

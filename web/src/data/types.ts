@@ -1,0 +1,194 @@
+// The answers of the API, as far as the dashboard reads them (docs/regent.md, "JSON").
+
+export type Role = "viewer" | "operator" | "admin";
+
+export interface User {
+    user: string;
+    role: Role;
+    manager: string;
+}
+
+export interface Maintenance {
+    phase: "preparing" | "on" | "returning";
+    text: string;
+}
+
+export interface Job {
+    id: number;
+    kind: string;
+    step: string;
+    state: string;
+    retries: boolean;
+    peer: string;
+    text: string;
+    changed: string;
+    done_bytes: number;
+    total_bytes: number;
+    left_s: number;
+}
+
+export interface Agent {
+    connected: boolean;
+    age_ms: number;
+    version: string;
+    mysqld_version: string;
+    mysqld_runs: boolean;
+    has_data: boolean;
+    free_bytes: number;
+    disk_bytes: number;
+    data_bytes: number;
+    sync_us: number;
+    clock_ms: number;
+    problems: string[];
+    backups: { name: string; time: string; bytes: number }[];
+    holds_vip: boolean | null;
+}
+
+export interface Server {
+    name: string;
+    address: string;
+    role: string;
+    health: string;
+    reason: string;
+    maintenance: Maintenance | null;
+    lag_ms: number | null;
+    gtid: string | null;
+    read_only: boolean | null;
+    version: string | null;
+    source: string | null;
+    receiver: string | null;
+    applier: string | null;
+    other_channels: { name: string; source: string }[];
+    acker: boolean;
+    semi_sync: boolean | null;
+    job?: Job;
+    agent?: Agent;
+}
+
+export interface Cluster {
+    name: string;
+    state: string;
+    text: string;
+    epoch: number;
+    master: string | null;
+    flavour: string;
+    durability: string;
+    lossless: boolean;
+    brakes: { name: string; text: string }[];
+    ackers: string[];
+    acks: number;
+    possible_loss: { server: string | null; transactions: number | null } | null;
+    failover: { possible: boolean; to: string | null; reason: string } | null;
+    plan: { token: number; kind: string; step: string } | null;
+    servers: Server[];
+    nodes?: { name: string; role: string; address: string; health: string; reason: string }[];
+    advice: string[];
+}
+
+export interface Status {
+    leader: string | null;
+    term: number;
+    index: number;
+    stale: boolean;
+    clusters: Cluster[];
+}
+
+export interface Explanation {
+    means: string;
+    evidence: string[];
+    change: string;
+    next: string;
+}
+
+export interface LogEvent {
+    index: number;
+    time: string;
+    cluster: string | null;
+    kind: string;
+    text: string;
+    evidence: string;
+}
+
+export interface Alarm {
+    id: string;
+    severity: string;
+    cluster: string | null;
+    manager: string | null;
+    time: string;
+    text: string;
+}
+
+export interface Channel {
+    name: string;
+    from: string;
+    to: string;
+    state: string;
+    source_cluster: string;
+    source_server: string;
+    sink_server: string;
+    lag_ms: number | null;
+    problem: string;
+}
+
+export interface Channels {
+    clusters: { name: string; master: string; state: string; problem: string }[];
+    channels: Channel[];
+}
+
+export interface Member {
+    name: string;
+    address: string;
+    leader: boolean;
+    role: string;
+    want: string;
+    lag: number | null;
+    contact_ms: number | null;
+    version: string | null;
+    certificate_expires: string | null;
+}
+
+export interface Members {
+    group: string;
+    group_version: number;
+    members: Member[];
+    tokens: { name: string; address: string; expires: string }[];
+}
+
+export interface Host {
+    cluster: string;
+    server: string;
+    declared: boolean;
+    agent?: Agent;
+}
+
+export interface History {
+    server: string;
+    start: string;
+    step_s: number;
+    lag_ms: (number | null)[];
+    commits: (number | null)[];
+}
+
+export interface Plan {
+    state: string;
+    step: string;
+    to: string | null;
+    took_ms: number | null;
+    reason: string;
+    details?: string[];
+}
+
+export interface Action {
+    command: string;
+    server: string | null;
+    possible: boolean;
+    reason: string;
+    needs?: string;
+}
+
+export interface DryRun {
+    steps?: string[];
+    epoch?: number;
+    candidates?: { server: string; rank: number | null; reason: string }[];
+    sql?: { server: string; statements: string[] }[];
+}

@@ -1,0 +1,109 @@
+// Regent's terms, explained for a reader who does not know them.
+
+export type Tone = "good" | "warn" | "bad" | "busy" | "plain";
+
+function table<T>(rows: Record<string, T>): Map<string, T> {
+    return new Map(Object.entries(rows));
+}
+
+const TONES = table<Tone>({
+    ok: "good",
+    in: "good",
+    finished: "good",
+    failing_over: "busy",
+    running: "busy",
+    new: "busy",
+    applying: "busy",
+    waiting: "busy",
+    "catching-up": "busy",
+    catching_up: "busy",
+    opening: "busy",
+    discarding: "busy",
+    leaving: "busy",
+    degraded: "warn",
+    paused: "warn",
+    attention: "warn",
+    maintenance: "warn",
+    stopped: "warn",
+    detour: "warn",
+    warning: "warn",
+    aborted: "warn",
+    unknown: "plain",
+});
+
+/** Of the state of a cluster, server, channel or job. A word that is not known needs a look. */
+export function toneOf(state: string): Tone {
+    return TONES.get(state) ?? "bad";
+}
+
+export const FLAVOURS = table({ mariadb: "MariaDB", mysql: "MySQL", ndb: "NDB" });
+
+export const FAULTS = table({
+    gone: "refused connections: its process was gone",
+    silent: "answered no manager, and sent nothing to any replica",
+    restarted: "came back read-only from a restart",
+    unusable: "answered, but could not commit",
+});
+
+export const FENCES = table({
+    "acks-revoked": "its ackers stopped receiving, so it could confirm no further commit to a client",
+    closed: "it was read-only without clients, or its process was gone",
+});
+
+export const PLANS = table({
+    failover: "Failover",
+    switchover: "Switchover",
+    reopen: "The restarted master is opened again",
+    adopt: "A server that was promoted by hand is adopted",
+    close: "The old master is closed for clients",
+    follow: "A replica is connected again",
+    degrade: "The master goes on without an acker",
+    protect: "Commits wait for an acker again",
+    attach: "A replica becomes an acker",
+    detach: "A replica stops acknowledging",
+    rejoin: "The old master becomes a replica",
+    admit: "A server becomes a member",
+    enrol: "The cluster is taken under management",
+    account: "A replica gets its own account",
+    shape: "A replica gets another source",
+    count: "The number of acknowledgements is changed",
+    tune: "Settings are restored",
+    link: "A channel between clusters is moved",
+    route: "A channel between clusters is moved",
+    discard: "Writes that were not sent are saved and undone",
+    enlist: "An SQL node becomes a member",
+});
+
+/** By "KIND STEP": what was true when the step had ended. */
+export const STEPS = table({
+    "failover revoke": "The old master is fenced, and the replicas are compared",
+    "failover apply": "The successor has executed all that it had received",
+    "failover catch_up": "The successor has fetched the rest from another replica",
+    "failover promote": "The successor has stopped replicating",
+    "failover establish": "The successor is ready, with its ackers if it has any",
+    "failover open": "The new master takes writes",
+    "failover repoint": "The replicas follow the new master",
+    "switchover verify": "No long transaction or lock is in the way",
+    "switchover prepare": "The replicas are ready for the change",
+    "switchover freeze": "Writes are held, and the successor has them all",
+    "switchover promote": "The successor has stopped replicating",
+    "switchover open": "The new master takes writes",
+    "switchover repoint": "All servers follow the new master",
+    "rejoin prepare": "Its binary log is compared with that of the master",
+    "rejoin apply": "Writes that it alone had are undone",
+    "rejoin repoint": "The old master replicates",
+    "attach prepare": "The replica may acknowledge",
+    "attach establish": "The replica acknowledges",
+    "detach revoke": "The replica no longer acknowledges",
+    "detach catch_up": "The other ackers have all that it had acknowledged",
+    "follow repoint": "The replica receives again",
+    "switchover undo": "The old master takes writes again",
+});
+
+export const JOB_STEPS = table({
+    discard: "Deleting the old data",
+    copy: "Copying the data",
+    swap: "Starting on the copy",
+    follow: "Catching up with the master",
+    clean: "Cleaning up",
+});

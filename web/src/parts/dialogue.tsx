@@ -1,0 +1,152 @@
+// A change as a dialogue: its options and their dry run first, then its progress.
+import { type ComponentChildren, createContext } from "preact";
+import { useEffect, useRef, useState } from "preact/hooks";
+import { type Answer, type Params, post } from "../data/api";
+import { useChange } from "../data/change";
+import { useLive } from "../data/live";
+import type { DryRun } from "../data/types";
+import { type Operation, OPERATIONS } from "../logic/operations";
+import { Note } from "./basics";
+import { DryRunView } from "./dry_run";
+import { Field } from "./field";
+import { Progress } from "./progress";
+
+/** After a key, until the dry run is asked for. */
+const TYPING_MS = 300;
+
+export interface Request {
+    command: string;
+    cluster: string;
+    server: string | null;
+}
+
+export const OpenDialogue = createContext<(request: Request) => void>(() => undefined);
+
+function paramsOf({ cluster, server }: Request, operation: Operation, options: Params): Params {
+    const given = Object.entries(options).map(([name, value]) => [
+        name,
+        typeof value === "string" ? value.trim() : value,
+    ]);
+    const named = server !== null && operation.target === undefined ? { server } : {};
+    return { cluster, ...named, ...Object.fromEntries(given.filter(([, value]) => value !== "" && value !== false)) };
+}
+
+/** The dry run of exactly these parameters; undefined until it has come. */
+function useDryRun(command: string, params: Params | null, round: number): Answer<DryRun> | undefined {
+    const key = JSON.stringify([params, round]);
+    const [last, setLast] = useState<{ key: string; answer: Answer<DryRun> }>();
+    useEffect(() => {
+        let isOver = false;
+        const timer = setTimeout(async () => {
+            const answer = params && (await post<DryRun>(command, { ...params, dry_run: true }));
+            if (answer && !isOver) setLast({ key, answer });
+        }, TYPING_MS);
+        return () => {
+            isOver = true;
+            clearTimeout(timer);
+        };
+    }, [key]);
+    return last?.key === key ? last.answer : undefined;
+}
+
+/** The change is refused if the master, or the successor, is no longer the one that the user has seen. */
+function pinned(command: string, dryRun: DryRun | undefined): Params {
+    const best = dryRun?.candidates?.find((candidate) => candidate.rank === 1);
+    if (dryRun?.epoch === undefined || OPERATIONS[command]!.target === undefined) return {};
+    return { epoch: dryRun.epoch, ...(command === "switchover" && best && { to: best.server }) };
+}
+
+function Form({ request, send, close }: { request: Request; send: (params: Params) => void; close: () => void }) {
+    const operation = OPERATIONS[request.command]!;
+    const { outage } = useLive();
+    const [options, setOptions] = useState<Params>(operation.target && request.server ? { to: request.server } : {});
+    const [typed, setTyped] = useState("");
+    const [round, setRound] = useState(0);
+    const params = paramsOf(request, operation, options);
+    const missing = operation.options.find((option) => option.type === "text" && !(option.name in params));
+    const dryRun = useDryRun(request.command, operation.hasDryRun && !missing ? params : null, round);
+    const loses = operation.options.some((option) => option.loses && option.name in params);
+    const isReady = outage === "" && (!operation.hasDryRun || dryRun?.isOk) && (!loses || typed === request.cluster);
+    const waits = operation.end === "plan" || operation.end === "job" ? { wait: false } : undefined;
+    const confirm = () => isReady && send({ ...pinned(request.command, dryRun?.body), ...params, ...waits });
+    return (
+        <>
+            <p>{operation.purpose}</p>
+            <div class="fields">
+                {operation.options.map((option) => (
+                    <Field
+                        key={option.name}
+                        option={option}
+                        request={request}
+                        value={options[option.name]}
+                        set={(value) => setOptions({ ...options, [option.name]: value })}
+                    />
+                ))}
+            </div>
+            {operation.hasDryRun && <DryRunView answer={dryRun} missing={missing?.label} />}
+            {outage !== "" && <Note tone="bad">{outage}</Note>}
+            {loses && (
+                <label class="field">
+                    This can lose data. To go on, type the name of the cluster
+                    <input value={typed} autocomplete="off" onInput={(e) => setTyped(e.currentTarget.value)} />
+                </label>
+            )}
+            <footer>
+                <button onClick={close}>Cancel</button>
+                {dryRun?.isOk === false && <button onClick={() => setRound(round + 1)}>Check again</button>}
+                <button class={operation.isHarsh || loses ? "harsh" : "primary"} disabled={!isReady} onClick={confirm}>
+                    {operation.label} now
+                </button>
+            </footer>
+        </>
+    );
+}
+
+function Dialogue({ request, onClose }: { request: Request; onClose: () => void }) {
+    const { status } = useLive();
+    const element = useRef<HTMLDialogElement>(null);
+    const heading = useRef<HTMLHeadingElement>(null);
+    const since = useRef(0);
+    const [change, send] = useChange(request.command);
+    const operation = OPERATIONS[request.command]!;
+    const close = () => element.current?.close();
+    const isAsking = change.phase === "none";
+    if (isAsking) since.current = status.index;
+    useEffect(() => element.current?.showModal(), []);
+    // Never on a button: a key that is held must not confirm.
+    useEffect(() => heading.current?.focus(), [isAsking]);
+    const subject = request.server === null || operation.target ? "" : `${request.server} of `;
+    return (
+        <dialog ref={element} onClose={onClose} aria-labelledby="dialogue">
+            <h2 id="dialogue" ref={heading} tabIndex={-1}>
+                {operation.label}: {subject}
+                {request.cluster}
+            </h2>
+            {isAsking ? (
+                <Form request={request} send={send} close={close} />
+            ) : (
+                <>
+                    <Progress request={request} change={change} since={since.current} />
+                    <footer>
+                        <span class="faint">Closing this window stops nothing.</span>
+                        {change.phase === "unknown" && <button onClick={() => send({})}>Ask again</button>}
+                        <button class="primary" onClick={close}>
+                            Close
+                        </button>
+                    </footer>
+                </>
+            )}
+        </dialog>
+    );
+}
+
+/** Above the pages, so that a dialogue outlasts the button that has opened it. */
+export function Dialogues({ children }: { children: ComponentChildren }) {
+    const [request, setRequest] = useState<Request | null>(null);
+    return (
+        <OpenDialogue.Provider value={setRequest}>
+            {children}
+            {request && <Dialogue request={request} onClose={() => setRequest(null)} />}
+        </OpenDialogue.Provider>
+    );
+}

@@ -1,0 +1,67 @@
+// What a change would do, or why it is refused.
+import type { Answer } from "../data/api";
+import type { DryRun } from "../data/types";
+import { count, sentence } from "../logic/format";
+import { Note, Table } from "./basics";
+
+function Step({ text }: { text: string }) {
+    if (/^(WARNING|LOSS ACCEPTED)/.test(text)) return <li class="bad">{text}</li>;
+    const [, name, rest] = /^([a-z_]+): (.*)/s.exec(text) ?? [];
+    return (
+        <li>
+            {name === undefined ? (
+                text
+            ) : (
+                <>
+                    <strong>{name}:</strong> {rest}
+                </>
+            )}
+        </li>
+    );
+}
+
+function Details({ candidates, sql }: DryRun) {
+    const rows = candidates?.map((c) => ({ key: c.server, cells: [c.server, c.rank ?? "none", c.reason] })) ?? [];
+    return (
+        <>
+            {rows.length > 0 && (
+                <details>
+                    <summary>{count(rows.length, "candidate")}</summary>
+                    <Table columns={["Server", "Rank", "Why"]} rows={rows} />
+                </details>
+            )}
+            {sql !== undefined && sql.length > 0 && (
+                <details>
+                    <summary>SQL for each server</summary>
+                    <pre>{sql.map((one) => [`-- ${one.server}`, ...one.statements].join("\n")).join("\n\n")}</pre>
+                </details>
+            )}
+        </>
+    );
+}
+
+/** 'missing': the label of a field that has to be filled first. */
+export function DryRunView({ answer, missing }: { answer?: Answer<DryRun>; missing?: string }) {
+    const steps = answer?.body.steps ?? [];
+    return (
+        <section class="dry-run">
+            <h3>Dry run: nothing has changed yet</h3>
+            <div aria-live="polite">
+                {answer === undefined && <p class="faint">{missing ? `Fill in "${missing}" to see it.` : "Asking…"}</p>}
+                {answer?.isOk === false && (
+                    <Note tone="bad">
+                        <strong>Not possible.</strong> {sentence(steps.join("; ") || answer.error)}
+                    </Note>
+                )}
+                {answer?.isOk && (
+                    <ul class="steps">
+                        {steps.map((text, i) => (
+                            <Step key={i} text={text} />
+                        ))}
+                    </ul>
+                )}
+            </div>
+            <Details {...answer?.body} />
+        </section>
+    );
+}

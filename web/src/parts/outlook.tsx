@@ -1,0 +1,69 @@
+// What would happen if the master failed now, and why.
+import { urlOf } from "../data/api";
+import { useQuery } from "../data/query";
+import type { Cluster, Explanation } from "../data/types";
+import { count, sentence } from "../logic/format";
+import { type Tone, toneOf } from "../logic/words";
+import { Facts, Pending } from "./basics";
+
+export interface Outlook {
+    tone: Tone;
+    headline: string;
+    text: string;
+}
+
+function protection(cluster: Cluster): string {
+    const loss = cluster.possible_loss;
+    if (loss === null) {
+        const who = cluster.ackers.length > cluster.acks ? `${cluster.acks} of ` : "";
+        return `No acknowledged write would be lost: each commit waits for ${who}${cluster.ackers.join(", ")}.`;
+    }
+    const why =
+        cluster.durability === "async"
+            ? "The cluster is asynchronous"
+            : "The ackers are not proven to have every commit";
+    return loss.transactions === null
+        ? `${why}, and the positions of the replicas are not known.`
+        : `${why}: ${loss.server} lacks ${count(loss.transactions, "transaction")}, and may lack later ones.`;
+}
+
+export function outlookOf(cluster: Cluster, outage: string): Outlook {
+    const { failover, plan } = cluster;
+    if (outage !== "") return { tone: "plain", headline: "Not known whether a failover is possible", text: outage };
+    if (cluster.flavour === "ndb") {
+        return { tone: "plain", headline: "NDB has no master", text: "Regent moves its channels between SQL nodes." };
+    }
+    if (failover === null && plan !== null) {
+        const text = `Plan ${plan.token} (${plan.kind}) is at step ${plan.step}.`;
+        return { tone: "busy", headline: "A plan runs", text };
+    }
+    if (failover === null && toneOf(cluster.state) === "bad") {
+        return { tone: "bad", headline: "No failover begins now", text: "" };
+    }
+    if (failover === null) return { tone: "plain", headline: "Not known whether a failover is possible", text: "" };
+    if (!failover.possible)
+        return { tone: "bad", headline: "No failover is possible now", text: sentence(failover.reason) };
+    const headline = cluster.possible_loss === null ? "Failover is possible now" : "A failover now may lose writes";
+    return {
+        tone: cluster.possible_loss === null ? "good" : "warn",
+        headline,
+        text: `${failover.to} would take over. ${protection(cluster)}`,
+    };
+}
+
+/** What the managers see of the master now. */
+export function Evidence({ cluster }: { cluster: string }) {
+    const query = useQuery<Explanation>(urlOf("explain", { cluster }), 2000);
+    if (query.data === undefined) return <Pending query={query} />;
+    const { means, evidence, change, next } = query.data;
+    return (
+        <Facts
+            rows={[
+                ["Verdict", means],
+                ["Evidence", evidence.length > 0 && <pre>{evidence.join("\n")}</pre>],
+                ["It changes with", change],
+                ["Next", next],
+            ]}
+        />
+    );
+}

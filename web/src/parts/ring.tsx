@@ -1,0 +1,122 @@
+// Clusters that replicate to each other, on a circle, with a table that says the same.
+import { urlOf } from "../data/api";
+import { useQuery } from "../data/query";
+import type { Channel, Channels } from "../data/types";
+import { duration, linkTo } from "../logic/format";
+import { Circle, NODE_RADIUS, type Ring, ringsOf } from "../logic/rings";
+import { toneOf } from "../logic/words";
+import { Note, Panel, State, Table } from "./basics";
+
+const TONES = ["good", "warn", "bad", "busy", "plain"];
+
+function isDetour(channel: Channel): boolean {
+    return channel.source_cluster !== "" && channel.source_cluster !== channel.from;
+}
+
+function shorten(name: string): string {
+    return name.length > 10 ? `${name.slice(0, 9)}…` : name;
+}
+
+function Drawing({ ring, clusters }: { ring: Ring; clusters: Channels["clusters"] }) {
+    const circle = new Circle(ring.clusters.length);
+    const half = circle.radius + NODE_RADIUS + 4;
+    const arrow = (from: string, to: string, tone: string, isIdle: boolean) =>
+        ring.clusters.includes(from) && (
+            <path
+                class={`arrow ${tone} ${isIdle ? "idle" : ""}`}
+                marker-end={`url(#head-${tone})`}
+                d={circle.arrow(ring.clusters.indexOf(from), ring.clusters.indexOf(to))}
+            />
+        );
+    return (
+        <svg
+            class="ring"
+            viewBox={`${-half} ${-half} ${2 * half} ${2 * half}`}
+            role="img"
+            aria-label={`The channels between ${ring.clusters.join(", ")}; the table lists them`}
+        >
+            {TONES.map((tone) => (
+                <marker
+                    key={tone}
+                    id={`head-${tone}`}
+                    class={tone}
+                    viewBox="0 0 10 10"
+                    refX="8"
+                    refY="5"
+                    orient="auto"
+                    markerWidth="4.5"
+                    markerHeight="4.5"
+                >
+                    <path d="M0 0 10 5 0 10z" />
+                </marker>
+            ))}
+            {ring.channels.map((c) => (
+                <g key={c.name}>
+                    {arrow(c.from, c.to, isDetour(c) ? "plain" : toneOf(c.state), c.state !== "ok")}
+                    {isDetour(c) && arrow(c.source_cluster, c.to, toneOf(c.state), false)}
+                </g>
+            ))}
+            {ring.clusters.map((name, place) => {
+                const { state, master } = clusters.find((c) => c.name === name) ?? { state: "unknown", master: "" };
+                const detail = state === "in" ? master : state.replace("_", " ");
+                return (
+                    <g key={name} class={`stop ${toneOf(state)}`} transform={`translate(${circle.centre(place)})`}>
+                        <circle r={NODE_RADIUS}>
+                            <title>{name}</title>
+                        </circle>
+                        <text y={detail === "" ? 5 : -1}>{shorten(name)}</text>
+                        <text y="15" class="detail">
+                            {shorten(detail)}
+                        </text>
+                    </g>
+                );
+            })}
+        </svg>
+    );
+}
+
+function ChannelTable({ channels }: { channels: Channel[] }) {
+    const cluster = (name: string) => <a href={linkTo("clusters", name)}>{name}</a>;
+    const rows = channels.map((c) => ({
+        key: c.name,
+        cells: [
+            <>
+                {cluster(c.from)} → {cluster(c.to)}
+                <div class="faint">{c.name}</div>
+            </>,
+            <>
+                <State state={c.state} />
+                <div>{c.problem}</div>
+            </>,
+            c.source_server && `${c.source_server}${isDetour(c) ? ` of ${c.source_cluster}` : ""} → ${c.sink_server}`,
+            c.lag_ms !== null && duration(c.lag_ms),
+        ],
+    }));
+    return <Table columns={["Channel", "State", "Servers", "Lag"]} rows={rows} />;
+}
+
+/** All rings, or that of one cluster. */
+export function Rings({ only }: { only?: string }) {
+    const { data } = useQuery<Channels>(urlOf("channel list"), 2000);
+    const rings = ringsOf(data?.channels ?? []).filter((ring) => only === undefined || ring.clusters.includes(only));
+    return (
+        <>
+            {data &&
+                rings.map((ring) => (
+                    <Panel key={ring.clusters[0]} title={`Channels between ${ring.clusters.join(", ")}`}>
+                        {data.clusters
+                            .filter((c) => c.problem !== "" && ring.clusters.includes(c.name))
+                            .map((c) => (
+                                <Note key={c.name} tone={toneOf(c.state)}>
+                                    <strong>{c.name}:</strong> {c.problem}
+                                </Note>
+                            ))}
+                        <div class="beside">
+                            <Drawing ring={ring} clusters={data.clusters} />
+                            <ChannelTable channels={ring.channels} />
+                        </div>
+                    </Panel>
+                ))}
+        </>
+    );
+}

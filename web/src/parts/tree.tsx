@@ -1,0 +1,103 @@
+// The servers of a cluster as a tree: each below the one from which it replicates.
+import type { Cluster, Server } from "../data/types";
+import { duration, linkTo } from "../logic/format";
+import { toneOf } from "../logic/words";
+import { Badge, State } from "./basics";
+
+interface Branch {
+    server: Server;
+    followers: Branch[];
+}
+
+/** The master's tree first; then one for each server that does not reach it, also through a loop of sources. */
+function branchesOf(cluster: Cluster): Branch[] {
+    const left = new Set(cluster.servers);
+    const grow = (server: Server): Branch[] => {
+        if (!left.delete(server)) return [];
+        const followers = cluster.servers.filter((s) => s.source === server.name);
+        return [{ server, followers: followers.sort((a, b) => Number(b.acker) - Number(a.acker)).flatMap(grow) }];
+    };
+    const rank = (s: Server) =>
+        s.name === cluster.master ? 0 : cluster.servers.some((o) => o.name === s.source) ? 2 : 1;
+    return cluster.servers.toSorted((a, b) => rank(a) - rank(b)).flatMap(grow);
+}
+
+function replication(server: Server, cluster: Cluster): string {
+    if (server.read_only === null) return "cannot be read";
+    if (cluster.flavour === "ndb") return server.read_only ? "read-only" : "takes writes";
+    if (server.name === cluster.master) {
+        return `${server.read_only ? "read-only" : "takes writes"} · semi-sync ${server.semi_sync ? "on" : "off"}`;
+    }
+    const lag = server.lag_ms === null ? "lag unknown" : `lag ${duration(server.lag_ms)}`;
+    return `${lag} · ${server.semi_sync ? "semi-sync" : "asynchronous"}`;
+}
+
+function Node({ server, cluster, chosen }: { server: Server; cluster: Cluster; chosen: string }) {
+    return (
+        <a
+            class={`node ${toneOf(server.health)}`}
+            href={linkTo("clusters", cluster.name, server.name)}
+            aria-current={server.name === chosen ? "true" : undefined}
+        >
+            <span class="line">
+                <strong>{server.name}</strong> <span class={`role ${server.role}`}>{server.role}</span>{" "}
+                <State state={server.health} />
+            </span>
+            <span class="faint">{server.address}</span>
+            <span>{replication(server, cluster)}</span>
+            {server.acker && (
+                <span>
+                    <Badge tone={server.semi_sync ? "busy" : "warn"}>
+                        {server.semi_sync ? "acknowledges commits" : "acker, not attached"}
+                    </Badge>
+                </span>
+            )}
+            {server.job?.state === "running" && (
+                <span>
+                    <Badge tone="busy">{server.job.kind} runs</Badge>
+                </span>
+            )}
+        </a>
+    );
+}
+
+function linkClass(server: Server): string {
+    if (server.receiver !== "running" || server.applier !== "running") return "broken";
+    return server.acker ? "acker" : "";
+}
+
+function Limb({ branch, ...rest }: { branch: Branch; cluster: Cluster; chosen: string }) {
+    return (
+        <li class={linkClass(branch.server)}>
+            <Node server={branch.server} {...rest} />
+            {branch.followers.length > 0 && (
+                <ul aria-label={`Replicas of ${branch.server.name}`}>
+                    {branch.followers.map((follower) => (
+                        <Limb key={follower.server.name} branch={follower} {...rest} />
+                    ))}
+                </ul>
+            )}
+        </li>
+    );
+}
+
+export function Tree({ cluster, chosen }: { cluster: Cluster; chosen: string }) {
+    const branches = branchesOf(cluster);
+    const attached = cluster.flavour === "ndb" ? [] : branches.filter((b) => b.server.name === cluster.master);
+    const apart = branches.filter((b) => !attached.includes(b));
+    const list = (some: Branch[], shape: string) =>
+        some.length > 0 && (
+            <ul class={`tree ${shape}`}>
+                {some.map((branch) => (
+                    <Limb key={branch.server.name} branch={branch} cluster={cluster} chosen={chosen} />
+                ))}
+            </ul>
+        );
+    return (
+        <>
+            {list(attached, "")}
+            {attached.length > 0 && apart.length > 0 && <h3>Not seen replicating from the master</h3>}
+            {list(apart, "apart")}
+        </>
+    );
+}
