@@ -33,8 +33,9 @@ if sys.argv[4:5] != ["stop"]:
 from jepsen.stage import cluster as cluster_module  # noqa: E402
 from jepsen.stage import mysql, ndb, outage, packaged, servers  # noqa: E402
 from jepsen.nemesis.faults import FAULTS, Stage  # noqa: E402
-from jepsen.stage.managers import Follow  # noqa: E402
+from jepsen.stage.managers import Follow, Manager  # noqa: E402
 from jepsen.stage.ndb_ring import NdbRing  # noqa: E402
+from jepsen.stage.outside import Api, token_of  # noqa: E402
 from jepsen.stage.ring import Ring  # noqa: E402
 from jepsen.stage.scene import FLAVOURS, Failure, Interrupted, Scene  # noqa: E402
 from jepsen.stage.scene import binary, install_signal_handlers, wait_for  # noqa: E402
@@ -130,13 +131,19 @@ def keep_others_out(scene: Scene, all_servers: list[servers.Server]) -> None:
         server.append_option(f"init_file={path}")
 
 
-def run_demo(scene: Scene, kind: str) -> tuple[Stage, bool]:
+def dashboard_of(api: Api, running: list[Manager]) -> str:
+    return f"{' or '.join(api.url(manager) for manager in running)}, with the token {token_of('admin')}"
+
+
+def run_demo(scene: Scene, kind: str) -> tuple[Stage, Api, bool]:
     find_files(scene)
     say(f"starting servers ({servers.title(scene.flavour)}) and managers in {scene.dir}")
     stage = Stage(scene, say=say)
     keep_others_out(scene, stage.cluster.servers)
+    api = Api(stage.group, http={"insecure_loopback": True})  # A browser would warn of the demo's CA.
+    say(f"dashboard: {dashboard_of(api, stage.group.managers)}")
     try:
-        return stage, play(stage, kind)
+        return stage, api, play(stage, kind)
     except Failure:
         print(stage.describe(), file=sys.stderr)
         raise
@@ -267,10 +274,21 @@ def report(stage: Stage, outage_ms: float) -> bool:
     return not lost and before >= ROWS and after >= ROWS
 
 
-def write_env(stage: Stage) -> None:
+def add_hosts(stage: Stage) -> servers.Server:
+    """Agents, and a spare host, so that all pages of the dashboard have something to do. Returns the spare."""
+    stage.add_agents()
+    spare: servers.Server = stage.add_bare_host("db5")
+    stage.cluster.servers.remove(spare)
+    stage.agents[spare.name].start()
+    stage.agents.wait_connected()
+    return spare
+
+
+def write_env(stage: Stage, api: Api, spare: servers.Server) -> None:
     live = stage.group.running()
     tls_dir = stage.group.pki.tls_dir() if stage.group.pki else ""
-    lines = [f"REGENT_CONNECT={live[0].address}", f"REGENT_TLS_DIR={tls_dir}", f"DEMO_PID={os.getpid()}"]
+    lines = [f"REGENT_CONNECT={live[0].address}", f"REGENT_TLS_DIR={tls_dir}", f"DEMO_PID={os.getpid()}",
+             f"DASHBOARD={api.url(live[0])}", f"DASHBOARD_TOKEN={token_of('admin')}"]
     for m in stage.group.managers:
         lines += [f"{m.name.upper()}_ADDRESS={m.address}", f"{m.name.upper()}_PID={m.process.pid}"]
     for s in stage.cluster.servers:
@@ -284,6 +302,8 @@ def write_env(stage: Stage) -> None:
           f"  {regent} status\n"
           f"  {regent} explain {stage.cluster.name}\n"
           f"  {client} --no-defaults -uroot -S {stage.cluster.master.socket}\n"
+          f"Dashboard: {dashboard_of(api, live)}\n"
+          f"  Agents now restart servers that you kill. On Scale you can add {spare.name}, at {spare.address}.\n"
           f"To end it: {regent} demo stop {stage.scene.dir}", flush=True)
 
 
@@ -307,10 +327,10 @@ def perform(kind: str, flavour: str, directory: str, report_ready: Callable[[], 
                 return 0
             if kind == "haproxy":
                 return 0 if run_haproxy(scene) else 1
-            stage, good = run_demo(scene, kind)
+            stage, api, good = run_demo(scene, kind)
             if report_ready is None or not good:
                 return 0 if good else 1
-            write_env(stage)
+            write_env(stage, api, add_hosts(stage))
             keep_running(stage, report_ready)
     except (Failure, OSError) as e:
         print(f"demo: {e}", file=sys.stderr)

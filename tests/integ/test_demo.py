@@ -1,8 +1,10 @@
 """The demo leaves no process and no file: at its end, after `demo stop`, after Ctrl-C."""
+import json
 import os
 import re
 import signal
 import subprocess
+import urllib.request
 
 import pymysql
 import pytest
@@ -48,6 +50,12 @@ def test_demo_kept_and_stopped(tmp_path, flavour):
                                 capture_output=True, text=True, env={**os.environ, **env})
         assert regent.returncode == 0, regent.stderr
         assert len(processes_of(directory)) >= 3 + 3
+        assert f"Dashboard: {env['DASHBOARD']}" in output and f"token {env['DASHBOARD_TOKEN']}" in output, output
+        browser = urllib.request.build_opener(urllib.request.ProxyHandler({}))
+        assert b"<title>Regent</title>" in browser.open(env["DASHBOARD"]).read()
+        browser.addheaders = [("Authorization", f"Bearer {env['DASHBOARD_TOKEN']}")]
+        hosts = json.load(browser.open(env["DASHBOARD"] + "v1/agent/list"))["servers"]
+        assert [host["server"] for host in hosts if host["agent"]["connected"] and not host["declared"]] == ["db5"]
         assert os.stat(directory).st_mode & 0o077 == 0
         # MySQL gives an unknown account a random method of login, which may be one that it lacks.
         with pytest.raises(pymysql.OperationalError, match="Access denied|Plugin .* is not loaded"):
