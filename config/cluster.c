@@ -45,7 +45,8 @@ static const struct schema_type type_write_timeout = {
 #define SERVER_KEYS(X)                                                                                                \
     X("", "name", config_type_name, name, NULL)                                                                       \
     X("", "address", config_type_address, address, NULL)                                                              \
-    X("", "role", type_role, role, NULL)
+    X("", "role", type_role, role, NULL)                                                                              \
+    X("", "device", config_type_name, device, "")
 
 #define AT(member) offsetof(struct fsm_cluster_spec, member)
 #define SIZE_OF(member) sizeof(((struct fsm_cluster_spec *)0)->member)

@@ -22,6 +22,7 @@ static const struct schema_type type_alarm_lag = {.kind = SCHEMA_DURATION, .min_
     X("", "listen", config_type_address, listen, NULL)                                                                \
     X("", "data_dir", config_type_path, data_dir, NULL)                                                               \
     X("", "socket", config_type_socket, socket, "")                                                                   \
+    X("", "devices_dir", config_type_path, devices_dir, "/etc/regent/devices")                                        \
     X("", "insecure_loopback", config_type_bool, insecure_loopback, "false")                                          \
     X("tls", "ca", config_type_path, tls.ca, "")                                                                      \
     X("tls", "cert", config_type_path, tls.cert, "")                                                                  \

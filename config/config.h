@@ -50,6 +50,7 @@ struct config {
     char listen[FSM_ADDRESS_SIZE];  /* host:port; with TLS the host may be 0.0.0.0 or [::] */
     char data_dir[FSM_PATH_SIZE];
     char socket[FSM_PATH_SIZE];     /* Empty: none. */
+    char devices_dir[FSM_PATH_SIZE]; /* config/device.h */
     unsigned group_n;
     struct config_member group[CONFIG_GROUP_MAX]; /* First members; contains 'node'. */
     struct tls_files tls;           /* Empty 'ca': no TLS. */

@@ -40,7 +40,7 @@ static uint8_t spec_find(const struct fsm_cluster_spec *spec, const char *name)
 
 static enum fsm_code check_server(struct fsm_apply *a, const struct fsm_cluster_spec *spec, uint8_t i)
 {
-    const char *name = spec->servers[i].name;
+    const char *name = spec->servers[i].name, *device = spec->servers[i].device;
 
     if (!fsm_name_is_valid(name)) return FSM_REFUSE(a, FSM_INVALID, "server %d: \"%s\" is not a name", i + 1, name);
     if (!fsm_address_is_valid(spec->servers[i].address)) {
@@ -49,7 +49,14 @@ static enum fsm_code check_server(struct fsm_apply *a, const struct fsm_cluster_
     if (spec->servers[i].role <= fsm_role_none || spec->servers[i].role >= fsm_role_count) {
         return FSM_REFUSE(a, FSM_INVALID, "server %s: no such role", name);
     }
+    if (device[0] != '\0' && (!fsm_name_is_valid(device) || spec->flavour == FLAVOUR_NDB)) {
+        return FSM_REFUSE(a, FSM_INVALID, "server %s: \"%s\" cannot be its device", name, device);
+    }
     for (uint8_t j = 0; j < i; j++) {
+        if (device[0] != '\0' && text_equal(spec->servers[j].device, device)) {
+            return FSM_REFUSE(a, FSM_INVALID, "servers %s and %s have the same device %s, which would power off a "
+                              "master together with its successor", spec->servers[j].name, name, device);
+        }
         if (text_equal(spec->servers[j].name, name)) {
             return FSM_REFUSE(a, FSM_INVALID, "server %s is declared twice", name);
         }
@@ -147,6 +154,7 @@ static void add_server(struct fsm_cluster *cluster, const struct fsm_cluster_spe
     memset(s, 0, sizeof(*s));
     FSM_TEXT_SET(s->name, spec->servers[i].name);
     FSM_TEXT_SET(s->address, spec->servers[i].address);
+    FSM_TEXT_SET(s->device, spec->servers[i].device);
     s->declared = spec->servers[i].role;
     s->role = cluster->epoch == 0 ? s->declared : ROLE_REPLICA;
     s->state = SERVER_NEW;
@@ -212,6 +220,7 @@ static bool is_in_force(const struct fsm_cluster *cluster, const struct fsm_clus
         uint8_t at = fsm_server_find(cluster, spec->servers[i].name);
 
         if (at == FSM_SERVER_NONE || !text_equal(cluster->servers[at].address, spec->servers[i].address)) return false;
+        if (!text_equal(cluster->servers[at].device, spec->servers[i].device)) return false;
         if (cluster->epoch == 0 && cluster->servers[at].declared != spec->servers[i].role) return false;
         if ((cluster->servers[at].declared == ROLE_REPLICA) != (spec->servers[i].role == ROLE_REPLICA)) return false;
     }
@@ -248,6 +257,7 @@ static enum fsm_code change(struct fsm_apply *a, const struct fsm_cluster_spec *
         }
         cluster->servers[at].ends_by_kill &= text_equal(cluster->servers[at].address, spec->servers[i].address);
         FSM_TEXT_SET(cluster->servers[at].address, spec->servers[i].address);
+        FSM_TEXT_SET(cluster->servers[at].device, spec->servers[i].device);
         has_new_roles |= cluster->servers[at].declared != spec->servers[i].role;
         cluster->servers[at].declared = spec->servers[i].role;
         if (cluster->epoch == 0) cluster->servers[at].role = spec->servers[i].role;

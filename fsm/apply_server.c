@@ -144,6 +144,11 @@ static enum fsm_code move(const struct change *x)
     FSM_TEXT_SET(x->s->address, x->c->to);
     x->s->has_moved = true;
     x->s->ends_by_kill = false;
+    if (x->s->device[0] != '\0') {
+        (void)RECORD(x, "device.dropped", "%s has no device any more, since %s may power off its former host: regent "
+                     "cluster apply gives it one", x->s->name, x->s->device);
+        FSM_TEXT_SET(x->s->device, "");
+    }
     redeclare(x);
     return FSM_OK;
 }

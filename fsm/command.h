@@ -84,6 +84,7 @@ struct fsm_cluster_spec { /* The content of a cluster file. */
         char name[FSM_NAME_SIZE];
         char address[FSM_ADDRESS_SIZE];
         enum fsm_role role;
+        char device[FSM_NAME_SIZE]; /* May be empty. Since version 2. */
     } servers[FSM_SERVERS_MAX];
     struct fsm_nodes nodes;
 };

@@ -279,6 +279,7 @@ struct fsm_server {
     bool ends_by_kill;              /* For fsm_fences_by_acks(). Since version 2. */
     uint32_t leaving;               /* FSM_LEAVE_*; 0: it stays. Since version 2. */
     char uuid[FSM_UUID_SIZE];       /* MySQL's server_uuid, once its cluster has a channel. Since version 2. */
+    char device[FSM_NAME_SIZE];     /* It powers off the host (F4); empty: there is none. Since version 2. */
     struct fsm_job job;
 };
 

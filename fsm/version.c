@@ -50,6 +50,14 @@ static bool has_ndb_parts(const struct fsm_cluster_spec *spec)
     return spec->nodes.n != 0;
 }
 
+static bool has_devices(const struct fsm_cluster_spec *spec)
+{
+    for (uint8_t i = 0; i < spec->servers_n && i < FSM_SERVERS_MAX; i++) {
+        if (spec->servers[i].device[0] != '\0') return true;
+    }
+    return false;
+}
+
 /* The version that has added the plan, or a field, of a command whose kind is older. */
 static uint32_t content_needs(const struct fsm_command *command)
 {
@@ -64,6 +72,7 @@ static uint32_t content_needs(const struct fsm_command *command)
     if (command->kind == CMD_PLAN_STEP && command->u.plan_step.partners != 0) return 2;
     if (command->kind == CMD_CLUSTER_SET && command->u.cluster_set.spec.flavour == FLAVOUR_MYSQL) return 2;
     if (command->kind == CMD_CLUSTER_SET && has_ndb_parts(&command->u.cluster_set.spec)) return 2;
+    if (command->kind == CMD_CLUSTER_SET && has_devices(&command->u.cluster_set.spec)) return 2;
     if (command->kind == CMD_PLAN_STEP && fsm_route_is_set(&command->u.plan_step.route)) return 2;
     if (command->kind == CMD_PLAN_STEP && command->u.plan_step.boots_open != 0) return 2;
     if (command->kind == CMD_PLAN_BEGIN && command->u.plan_begin.removals != 0) return 2;

@@ -1,4 +1,4 @@
-/* The process of a hook: process.h. posix_spawn(), because a fork of the manager would stall its loop. */
+/* The process of a hook or a device: process.h. posix_spawn(), because a fork of the manager would stall its loop. */
 #include "hook/process.h"
 
 #include <ctype.h>
@@ -99,12 +99,10 @@ static void fill_variables(struct variables *v, json_t *message)
 }
 
 /* A file, not a pipe: a program need not read it. Returns a descriptor, or -1. */
-static int make_input(json_t *message)
+static int make_input(const char *text)
 {
     int fd = memfd_create("message", MFD_CLOEXEC);
-    char *text = json_dumps(message, JSON_COMPACT);
     bool is_written = fd >= 0 && text != NULL && dprintf(fd, "%s\n", text) > 0 && lseek(fd, 0, SEEK_SET) == 0;
-    free(text);
     if (!is_written && fd >= 0) close(fd);
     return is_written ? fd : -1;
 }
@@ -131,26 +129,42 @@ static int spawn(pid_t *pid, const struct words *w, const struct variables *v, i
     return rv;
 }
 
-void process_start(struct process *p, const struct config_hook *hook, json_t *message)
+/* 'message' goes into its environment, and may be NULL. */
+static void start(struct process *p, const struct words *words, const char *input, json_t *message)
 {
     struct variables variables = {0};
-    struct words words;
-    int ends[2] = {-1, -1}, in = make_input(message);
-    *p = (struct process){.exit_code = PROCESS_NO_EXIT, .timeout_ms = hook->timeout_ms};
-    split(hook->run, &words);
+    int ends[2] = {-1, -1}, in = make_input(input);
     fill_variables(&variables, message);
     bool is_ready = in >= 0 && pipe2(ends, O_CLOEXEC) == 0 && fcntl(ends[0], F_SETFL, O_NONBLOCK) == 0;
-    int rv = is_ready ? spawn(&p->pid, &words, &variables, in, ends[1]) : errno;
+    int rv = is_ready ? spawn(&p->pid, words, &variables, in, ends[1]) : errno;
     if (in >= 0) close(in);
     if (ends[1] >= 0) close(ends[1]);
     p->output = ends[0];
-    p->deadline = mono_add_ms(clock_mono(), hook->timeout_ms);
+    p->deadline = mono_add_ms(clock_mono(), p->timeout_ms);
     if (is_ready && rv == 0) return;
     if (ends[0] >= 0) close(ends[0]);
     p->pid = 0;
-    bool is_script = rv == ENOEXEC || (rv == ENOENT && access(words.text, F_OK) == 0);
+    bool is_script = rv == ENOEXEC || (rv == ENOENT && access(words->text, F_OK) == 0);
     struct text result = TEXT_ON(p->result);
-    text_addf(&result, "cannot execute %s: %s", words.text, is_script ? NO_SCRIPT : strerror(rv));
+    text_addf(&result, "cannot execute %s: %s", words->text, is_script ? NO_SCRIPT : strerror(rv));
+}
+
+void process_start(struct process *p, const struct config_hook *hook, json_t *message)
+{
+    struct words words;
+    char *input = json_dumps(message, JSON_COMPACT);
+    *p = (struct process){.exit_code = PROCESS_NO_EXIT, .timeout_ms = hook->timeout_ms};
+    split(hook->run, &words);
+    start(p, &words, input, message);
+    free(input);
+}
+
+void process_start_plain(struct process *p, const char *program, const char *input, uint32_t timeout_ms)
+{
+    struct words words = {.all = {words.text}};
+    *p = (struct process){.exit_code = PROCESS_NO_EXIT, .timeout_ms = timeout_ms};
+    (void)TEXT_COPY(words.text, program);
+    start(p, &words, input, NULL);
 }
 
 /* --- ending --- */
@@ -163,7 +177,11 @@ static void read_output(struct process *p)
     size_t len = strlen(p->line);
     for (ssize_t i = 0; i < n; i++) {
         bool is_end = buffer[i] == '\n' || buffer[i] == '\r';
-        if (p->is_line_over && !is_end) len = 0;
+        if (p->is_line_over && !is_end) {
+            memcpy(p->line_before, p->line, len);
+            p->line_before[len] = '\0';
+            len = 0;
+        }
         p->is_line_over = is_end;
         if (!is_end && len < sizeof p->line - 1) p->line[len++] = (unsigned char)buffer[i] < ' ' ? ' ' : buffer[i];
     }

@@ -1,4 +1,4 @@
-/* One run of a hook's program: its message on stdin and in its environment, in a process group of its own.
+/* One run of the program of a hook or a device: its message on stdin, in a process group of its own.
  *
  * The whole group is killed when the program has ended, or its time is over. Nothing here blocks: the owner polls. */
 #ifndef REGENT_HOOK_PROCESS_H
@@ -24,7 +24,7 @@ struct process {
     uint32_t timeout_ms;
     bool is_late;
     bool is_line_over;
-    char line[200]; /* The last one of its output. */
+    char line[200], line_before[200]; /* The last ones of its output. */
     /* When it has ended. */
     int exit_code;
     char result[FSM_TEXT_SIZE + 128]; /* "exit code 1: its last line" */
@@ -32,6 +32,8 @@ struct process {
 
 /* Starts it. When that fails, it has ended already. */
 void process_start(struct process *process, const struct config_hook *hook, json_t *message);
+/* The same for a program without arguments that reads 'input', which may be secret. */
+void process_start_plain(struct process *process, const char *program, const char *input, uint32_t timeout_ms);
 /* True when it has ended. */
 bool process_poll(struct process *process);
 /* Kills it; process_poll() then finds its end. */

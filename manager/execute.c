@@ -11,8 +11,8 @@
 
 enum { EXECUTE_PAUSE_MIN_MS = 20, EXECUTE_PAUSE_MAX_MS = 500 };
 
-enum { PARTY_SQL = 0, PARTIES_N };
-static const struct party *const parties[PARTIES_N] = {[PARTY_SQL] = &party_sql};
+enum { PARTY_SQL = 0, PARTY_DEVICE, PARTIES_N };
+static const struct party *const parties[PARTIES_N] = {[PARTY_SQL] = &party_sql, [PARTY_DEVICE] = &party_device};
 
 /* One server's slot: the verb that runs there, or the outcome of the last one. */
 struct verb_slot {
@@ -149,7 +149,7 @@ static void slot_begin(struct verb_slot *s, const struct verb *verb)
     s->outcome->state = VERB_STATE_RUNNING;
     s->outcome->stale = false;
     *busy_of(s) |= FSM_BIT(s->task.server);
-    s->party = PARTY_SQL; /* For every kind of verb. */
+    s->party = verb->kind == VERB_POWER_OFF ? PARTY_DEVICE : PARTY_SQL;
     parties[s->party]->begin(s->selves[s->party]);
 }
 

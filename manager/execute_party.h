@@ -1,8 +1,8 @@
 /* Parties: the ways to perform a verb. Each server has a slot in the executor (manager/execute.c), which uses them.
  *
  * The slot knows which verb is wanted, its deadline, its outcome, and when it is retried. The party performs the verb:
- * this version has one, which uses SQL sessions with the server (manager/execute_sql.c). execute.c has the list of
- * parties, and chooses one when a verb begins. A slot runs one verb at a time. */
+ * by SQL sessions with the server (manager/execute_sql.c), or by its device (manager/execute_device.c). execute.c has
+ * the list of parties, and chooses one when a verb begins. A slot runs one verb at a time. */
 #ifndef REGENT_MANAGER_EXECUTE_PARTY_H
 #define REGENT_MANAGER_EXECUTE_PARTY_H
 
@@ -51,5 +51,7 @@ extern const struct party party_sql;
 /* To be called when the idle control session with the server has ended, and the user lock with it. 'self' belongs to
  * party_sql. */
 void party_sql_hangup(void *self);
+/* Performs POWER_OFF. */
+extern const struct party party_device;
 
 #endif

@@ -452,6 +452,16 @@ void observe_note_accounts(struct observe *observe, uint8_t cluster, uint8_t ser
     mine->refuses_control = is_control;
 }
 
+void observe_note_device(struct observe *observe, uint8_t cluster, uint8_t server, const struct view_device *device)
+{
+    struct observe_cluster *cl = observe->clusters[cluster];
+    if (!cl || server >= cl->servers_n) return;
+    struct view_device *kept = &cl->view.managers[cl->view.self].servers[server].device;
+    if (kept->shares_host == device->shares_host && text_equal(kept->error, device->error)) return;
+    *kept = *device;
+    note_change(observe, cluster);
+}
+
 void observe_note_reading(struct observe *observe, uint8_t cluster, uint8_t server, const struct view_reading *reading)
 {
     struct observe_cluster *cl = observe->clusters[cluster];

@@ -44,6 +44,9 @@ void observe_push_all(struct observe *observe);
 void observe_note_accounts(struct observe *observe, uint8_t cluster, uint8_t server, const char *refused,
                            bool is_control);
 
+/* Keeps what this manager knows of a server's device, and tells the leader. */
+void observe_note_device(struct observe *observe, uint8_t cluster, uint8_t server, const struct view_device *device);
+
 /* Takes the facts that a verb read at its end, unless it read none or newer ones are known. They stay in the view
  * until the next verb has read the server, or the declaration changes, which it cannot while a plan runs. */
 void observe_note_reading(struct observe *observe, uint8_t cluster, uint8_t server, const struct view_reading *reading);

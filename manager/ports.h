@@ -12,6 +12,7 @@
 #include "mysql/result.h"
 #include "plan/gate.h"
 #include "plan/host.h"
+#include "plan/verb.h"
 #include "plan/view.h"
 
 /* Kinds of session with a server; each has its own thread and session. */
@@ -78,6 +79,15 @@ struct ports_agents {
     void (*hosts)(void *ctx, uint8_t cluster, const struct host_view **hosts);
 };
 
+/* One power-off at a time in each cluster. All NULL: this manager has no devices. */
+struct ports_devices {
+    void (*begin)(void *ctx, const struct verb *verb);
+    /* RUNNING, DONE, FAILED or UNKNOWN. After the end 'result' says what the device has answered. */
+    enum verb_state (*state)(void *ctx, uint8_t cluster, struct text *result);
+    /* Kills the device's program. What that has sent may still act. */
+    void (*cancel)(void *ctx, uint8_t cluster);
+};
+
 struct ports {
     void *ctx;
     struct ports_clock clock;
@@ -85,6 +95,7 @@ struct ports {
     struct ports_servers servers;
     struct ports_peers peers;
     struct ports_agents agents;
+    struct ports_devices devices;
     gate_fn *gate; /* May be NULL. */
 };
 

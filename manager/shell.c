@@ -99,6 +99,8 @@ static void shell_round(struct shell *s)
     s->applied = false;
     round_run(&(struct round){s->observe, s->driver, s->execute, s->hand_over}, has_applied);
     accounts_run(s->accounts);
+    device_checks_run(s->device_checks);
+    devices_run(s->devices);
     agents_run(s->agents);
     int64_t wait_ms = members_run(s->members, &status);
     if (wait_ms >= 0) s->ports.clock.wake_at(s, mono_add_ms(clock_mono(), wait_ms));
@@ -250,6 +252,8 @@ static int start_modules(struct shell *s, struct err *e)
     s->observe = observe_new(&s->ports, shell_changed, s);
     s->execute = execute_new(&s->ports, s->observe, shell_changed, s);
     if (s->observe) s->accounts = accounts_new(&s->loop, &s->ports, s->observe);
+    s->device_checks = device_checks_new(s->config, &s->ports, s->observe);
+    s->devices = devices_new(s->config, &s->ports, s->device_checks);
     if (s->observe && s->execute) s->driver = driver_new(&s->ports, s->observe, s->execute);
     s->clients = clients_new(s->consensus, &clients_hooks);
     s->agents = agents_new(&s->ports, &(struct agents_hooks){s, shell_changed, shell_input, shell_leader});
@@ -286,6 +290,8 @@ static void free_all(struct shell *s)
     if (s->driver) driver_free(s->driver);
     if (s->execute) execute_free(s->execute);
     accounts_free(s->accounts);
+    devices_free(s->devices);
+    device_checks_free(s->device_checks);
     if (s->observe) observe_free(s->observe);
     clients_free(s->clients);
     agents_free(s->agents);

@@ -175,6 +175,23 @@ void shell_leader(void *arg, char address[FSM_ADDRESS_SIZE])
     (void)text_copy(address, FSM_ADDRESS_SIZE, status.leader_id != 0 ? status.leader_address : "");
 }
 
+/* --- devices ---------------------------------------------------------------------------------------------------- */
+
+static void begin_power_off(void *ctx, const struct verb *verb)
+{
+    devices_begin(((struct shell *)ctx)->devices, verb);
+}
+
+static enum verb_state power_off_state(void *ctx, uint8_t cluster, struct text *result)
+{
+    return devices_state(((struct shell *)ctx)->devices, cluster, result);
+}
+
+static void cancel_power_off(void *ctx, uint8_t cluster)
+{
+    devices_cancel(((struct shell *)ctx)->devices, cluster);
+}
+
 void shell_fill_ports(struct shell *s)
 {
     s->ports = (struct ports){
@@ -184,6 +201,7 @@ void shell_fill_ports(struct shell *s)
         .servers = {query, drop, replication_account, own_accounts},
         .peers = {managers, push},
         .agents = {shell_hosts},
+        .devices = {begin_power_off, power_off_state, cancel_power_off},
         .gate = shell_gate,
     };
 }

@@ -17,6 +17,8 @@
 #include "lib/listen.h"
 #include "manager/accounts.h"
 #include "manager/agents.h"
+#include "manager/device_checks.h"
+#include "manager/devices.h"
 #include "manager/driver.h"
 #include "manager/hand_over.h"
 #include "manager/service.h"
@@ -46,6 +48,8 @@ struct shell {
     struct peers *peers;
     struct observe *observe;
     struct accounts *accounts;
+    struct device_checks *device_checks;
+    struct devices *devices;
     struct execute *execute;
     struct driver *driver;
     struct clients *clients;

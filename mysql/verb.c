@@ -9,7 +9,7 @@
 void verb_begin(struct verb_run *run, const struct verb *verb, enum fsm_flavour flavour, const char *repl_user,
                 const char *repl_password)
 {
-    MUST(verb->kind > VERB_none && verb->kind < VERB_KINDS_N);
+    MUST(verb->kind > VERB_none && (int)verb->kind < VERB_SQL_KINDS_N);
     *run = (struct verb_run){
         .verb = *verb,
         .flavour = flavour,

@@ -44,7 +44,8 @@
     X(UNLINK, unlink)        /* drop 'link', or all links */                                                          \
     X(ENLIST, enlist)        /* an SQL node: as ENROL; then it writes a pulse (N4) */                                 \
     X(UNROUTE, unroute)      /* an SQL node: drop its link */                                                         \
-    X(ROUTE, route)          /* an SQL node: find its position on 'source', and receive from there (N3) */
+    X(ROUTE, route)          /* an SQL node: find its position on 'source', and receive from there (N3) */            \
+    X(POWER_OFF, power_off)  /* by the server's device, until that says off (F4). The last one: it needs no SQL */
 
 enum verb_kind {
     VERB_none = 0,
@@ -52,6 +53,11 @@ enum verb_kind {
     VERB_KINDS(X)
 #undef X
     VERB_KINDS_N
+};
+
+enum {
+    VERB_SQL_KINDS_N = VERB_POWER_OFF,
+    VERB_DEVICE_MAX_MS = 300000, /* The longest time limit of a device: for `off`, for asking, for the last answer. */
 };
 
 /* "revoke", "reign_row", ...; "none" for VERB_none; "?" outside the enum. */

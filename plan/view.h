@@ -312,6 +312,12 @@ static inline uint32_t view_deadline_ms(uint32_t timeout_ms)
     return timeout_ms / 2 < 100 ? 100 : timeout_ms / 2;
 }
 
+/* What a manager knows of the device that powers off a server (F4). */
+struct view_device {
+    char error[FSM_TEXT_SIZE]; /* Why it cannot use the device; "": it can, or has not tried yet. */
+    bool shares_host;          /* The device would power off this manager too. */
+};
+
 /* One manager's view of one server. Ages are as of the moment of use: the receiver of a pushed observation adds the
  * time since it arrived. */
 struct view_observation {
@@ -329,6 +335,7 @@ struct view_observation {
     char accounts[VIEW_ACCOUNTS_SIZE]; /* Accounts that a failover needs and the server refuses (manager/accounts.h); of
                                        this manager's own observations only. */
     bool refuses_control;           /* The control account is among them. */
+    struct view_device device;
     struct view_facts facts; /* Of the last OK probe (facts.set false: none yet). */
 };
 

@@ -52,6 +52,7 @@ static uint32_t deadline_ms(enum fsm_flavour flavour, enum verb_kind kind)
     case VERB_UNLINK: return 5000;
     case VERB_ENLIST:
     case VERB_ROUTE: return 20000; /* A table is created; a table without an index is searched. */
+    case VERB_POWER_OFF: return 3 * VERB_DEVICE_MAX_MS + WORK_GIVE_UP_MS; /* Its device has a limit of its own. */
     case VERB_none:
     case VERB_KINDS_N: break;
     }

@@ -70,6 +70,7 @@ static void spec_to_message(const struct fsm_cluster_spec *s, Regent__Client__Sp
         servers[i].name = fields_bytes(s->servers[i].name);
         servers[i].address = fields_bytes(s->servers[i].address);
         servers[i].role = (uint32_t)s->servers[i].role;
+        servers[i].device = fields_bytes(s->servers[i].device);
         pointers[i] = &servers[i];
     }
     m->n_servers = s->servers_n;
@@ -176,6 +177,8 @@ static int spec_from_message(struct fsm_cluster_spec *s, const Regent__Client__S
         if (!bytes_to(s->servers[i].name, sizeof(s->servers[i].name), &from->name) ||
             !bytes_to(s->servers[i].address, sizeof(s->servers[i].address), &from->address))
             return err_set(e, -EPROTO, "server %u: malformed name or address", i);
+        if (!bytes_to(s->servers[i].device, sizeof(s->servers[i].device), &from->device))
+            return err_set(e, -EPROTO, "server %u: malformed device", i);
         if (from->role == 0 || from->role >= fsm_role_count)
             return err_set(e, -EPROTO, "server %u: unknown role %u", i, from->role);
         s->servers[i].role = (enum fsm_role)from->role;

@@ -32,6 +32,7 @@ static int encode_cluster_set(command_message *m, const struct fsm_cmd_cluster_s
         servers[i].name = fields_bytes(spec->servers[i].name);
         servers[i].address = fields_bytes(spec->servers[i].address);
         servers[i].role = (uint32_t)spec->servers[i].role;
+        servers[i].device = fields_bytes(spec->servers[i].device);
         pointers[i] = &servers[i];
     }
     body.name = fields_bytes(spec->name);
@@ -374,6 +375,7 @@ static void decode_cluster_set(struct fields *f, const Regent__Command__ClusterS
         if (!fields_message(f, "server", &m->servers[i]->base)) return;
         FIELDS_TEXT(f, m->servers[i]->name, spec->servers[i].name);
         FIELDS_TEXT(f, m->servers[i]->address, spec->servers[i].address);
+        FIELDS_TEXT(f, m->servers[i]->device, spec->servers[i].device);
         spec->servers[i].role = FIELDS_ENUM(f, m->servers[i]->role, fsm_role);
     }
     c->create = m->create;

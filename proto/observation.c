@@ -173,6 +173,8 @@ static void fill_server(struct parts *p, const char *name, const struct view_obs
     m->failing_ms = o->failing_ms;
     m->took_ms = o->took_ms;
     m->error = fields_bytes(o->error);
+    m->device_error = fields_bytes(o->device.error);
+    m->shares_host = o->device.shares_host;
     if (!o->facts.set) return;
     fill_facts(p, &o->facts);
     m->facts = &p->facts;
@@ -354,6 +356,8 @@ static void read_server(struct fields *f, const Regent__Observation__Server *m, 
     o->refused_span_ms = read_ms(m->refused_span_ms);
     o->failing_ms = read_ms(m->failing_ms);
     FIELDS_TEXT(f, m->error, o->error);
+    FIELDS_TEXT(f, m->device_error, o->device.error);
+    o->device.shares_host = m->shares_host;
     if (m->facts != NULL) read_facts(f, m->facts, &o->facts);
 }
 

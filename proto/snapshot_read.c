@@ -64,6 +64,7 @@ static void read_server(struct fields *f, const Regent__Snapshot__Server *m, str
     s->leaving = m->leaving;
     s->stray_ackers = m->stray_ackers;
     FIELDS_TEXT(f, m->uuid, s->uuid);
+    FIELDS_TEXT(f, m->device, s->device);
 }
 
 static void fill_cluster(struct fields *f, const Regent__Snapshot__Cluster *m, struct fsm_cluster *c)

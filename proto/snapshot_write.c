@@ -50,6 +50,7 @@ static void fill_server(Regent__Snapshot__Server *m, const struct fsm_server *s)
     m->leaving = s->leaving;
     m->stray_ackers = s->stray_ackers;
     m->uuid = fields_bytes(s->uuid);
+    m->device = fields_bytes(s->device);
 }
 
 /* 'm' borrows the numbers of 'r', which protobuf-c does not change. */

@@ -605,6 +605,7 @@ json_t *report_declaration(const struct fsm_cluster *c)
         put_string(server, "name", c->servers[i].name);
         put_string(server, "address", c->servers[i].address);
         put_string(server, "role", fsm_role_name(c->servers[i].declared));
+        if (c->servers[i].device[0] != '\0') put_string(server, "device", c->servers[i].device);
         push(servers, server);
     }
     put(out, "servers", servers);

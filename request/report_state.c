@@ -168,6 +168,20 @@ static bool add_refused_accounts(const struct report_cluster *c, uint8_t server,
     return true;
 }
 
+/* Any manager may lead when the device is needed, and any server may be master by then. */
+static bool add_unusable_device(const struct report_cluster *c, uint8_t server, struct text *text)
+{
+    for (uint8_t m = 0; c->view != NULL && m < c->view->managers_n && m < VIEW_MANAGERS_MAX; m++) {
+        const struct view_manager *manager = &c->view->managers[m];
+        const char *error = manager->servers[server].device.error;
+        if ((!manager->heard && m != c->view->self) || error[0] == '\0') continue;
+        text_addf(text, "manager %s cannot use its device %s (%s): correct that, and try it there with regentd "
+                        "--test-devices", manager->name, c->cluster->servers[server].device, error);
+        return true;
+    }
+    return false;
+}
+
 /* Warns of an applier that runs but has executed nothing for STANDING_MS, though the server received more: a failover
  * to it would wait. Such a server has no error. */
 static void add_idle_applier(const struct report_cluster *c, uint8_t server, struct text *text)
@@ -227,6 +241,7 @@ static const char *health_of_staying(const struct report_cluster *c, uint8_t ser
     if (!is_ok || more != NULL) add_stopped(c, server, text);
     if (!is_ok || more != NULL) return is_ok ? "attention" : health;
     if (report_refused_manager(c, server, text) || add_refused_accounts(c, server, text)) return "attention";
+    if (add_unusable_device(c, server, text)) return "attention";
     size_t before = text->len;
     add_idle_applier(c, server, text);
     outside_add_trouble(facts, text);

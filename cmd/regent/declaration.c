@@ -16,6 +16,7 @@ static bool read_servers(json_t *servers, struct fsm_cluster_spec *spec)
         spec->servers[i].role = fsm_role_parse(field(from, "role"));
         if (!TEXT_COPY(spec->servers[i].name, field(from, "name")) ||
             !TEXT_COPY(spec->servers[i].address, field(from, "address")) ||
+            !TEXT_COPY(spec->servers[i].device, field(from, "device")) ||
             spec->servers[i].role == fsm_role_none)
             return false;
     }

@@ -7,6 +7,7 @@
 
 #include "cmd/regentd/join.h"
 #include "cmd/regentd/options.h"
+#include "cmd/regentd/test_devices.h"
 #include "config/config.h"
 #include "lib/base/mutant.h"
 #include "lib/file.h"
@@ -19,6 +20,7 @@ enum { EXIT_REMOVED = 3 };
 enum option_id {
     OPTION_CONFIG = 256,
     OPTION_CHECK,
+    OPTION_TEST_DEVICES,
     OPTION_PRINT,
     OPTION_BOOTSTRAP,
     OPTION_JOIN,
@@ -39,7 +41,7 @@ static const struct option OPTION_TABLE[] = {
 struct arguments {
     const char *config, *check;
     struct join_options join;
-    bool print, bootstrap, version, man, help;
+    bool test_devices, print, bootstrap, version, man, help;
 };
 
 /* Returns false after a usage error, which getopt or this function has reported. */
@@ -53,6 +55,7 @@ static bool read_arguments(int argc, char **argv, struct arguments *a)
         switch ((enum option_id)(OPTION_CONFIG + at)) {
         case OPTION_CONFIG: a->config = optarg; break;
         case OPTION_CHECK: a->check = optarg; break;
+        case OPTION_TEST_DEVICES: a->test_devices = true; break;
         case OPTION_PRINT: a->print = true; break;
         case OPTION_BOOTSTRAP: a->bootstrap = true; break;
         case OPTION_JOIN: a->join.addresses = optarg; break;
@@ -70,6 +73,10 @@ static bool read_arguments(int argc, char **argv, struct arguments *a)
     if ((a->join.token_file || a->join.standby || a->join.addresses) &&
         (!a->join.addresses || !a->join.token_file || !a->config || a->print || a->bootstrap)) {
         fputs("regentd: --join ADDR and --token-file FILE go together, with --config FILE\n", stderr);
+        return false;
+    }
+    if (a->test_devices && (!a->config || a->print || a->bootstrap || a->join.addresses)) {
+        fputs("regentd: --test-devices goes with --config FILE alone\n", stderr);
         return false;
     }
     if (a->version || a->man || a->help || (a->check && !a->config && !a->print && !a->bootstrap)) return true;
@@ -144,6 +151,7 @@ int main(int argc, char **argv)
     }
     if (a.check) return check(a.check);
     if (config_read(&config, a.config, &e) != 0) return fail(&e);
+    if (a.test_devices) return test_devices(&config);
     if (a.print) {
         config_print(&config, stdout);
         return 0;

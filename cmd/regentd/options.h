@@ -9,6 +9,7 @@
 #define OPTIONS(X)                                                                                                    \
     X(config, required_argument, "FILE", "run the manager of this configuration in the foreground")                   \
     X(check, required_argument, "FILE", "check a configuration file and exit")                                        \
+    X(test-devices, no_argument, "", "with --config: ask each fence device for its status, and exit")                 \
     X(print-config, no_argument, "", "with --config: print it in normal form, with defaults, and exit")               \
     X(bootstrap, no_argument, "", "with --config: initialise the empty data directory of this first member and exit") \
     X(join, required_argument, "ADDR", "with --config: join the group of the managers at ADDR[,ADDR...], then run")   \

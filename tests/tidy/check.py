@@ -49,6 +49,8 @@ MAY_INCLUDE = {
                 "hook/", "api/", "manager/"],
     "cmd": ["lib/", "fsm/", "plan/", "proto/", "mysql/", "raft/", "config/", "group/", "request/", "manager/",
             "client/", "api/routes.h", "api/users.h", "cmd/"],
+    "cmd/regentd": ["lib/", "fsm/", "proto/", "raft/", "config/", "manager/", "client/", "hook/device.h",
+                    "cmd/regentd/"],
     "cmd/regent-notify": ["lib/", "cmd/regent-notify/"],
     "agent": ["lib/", "fsm/", "plan/host.h", "proto/agent.h", "mysql/local.h", "config/", "client/wire.h", "agent/"],
     "cmd/regent-agent": ["lib/", "config/", "agent/"],

@@ -486,6 +486,7 @@ static inline const char *world_act(struct world *w, uint8_t i, const struct ver
     case VERB_UNROUTE:
     case VERB_ROUTE:
     case VERB_UNLINK: return "!this world has one cluster";
+    case VERB_POWER_OFF: return "!this world has no devices";
     case VERB_none:
     case VERB_TUNE:
     case VERB_KINDS_N: break;

@@ -60,6 +60,31 @@ static void remove_server(struct fixture *x, const char *server, uint32_t leavin
     assert_snapshot_is_equal(x);
 }
 
+static struct fixture *give_devices(struct fixture *x, const char *of_db3, const char *of_db4)
+{
+    struct fsm_cluster_spec *spec = fixture_spec(x, false);
+    (void)TEXT_COPY(spec->servers[DB3].device, of_db3);
+    (void)TEXT_COPY(spec->servers[DB4].device, of_db4);
+    return x;
+}
+
+static void device_belongs_to_one_server_and_one_address(void **arg)
+{
+    struct fixture *x = *arg;
+    fixture_enrolled(x);
+    fixture_refused(give_devices(x, "bmc-3", ""), FSM_UNKNOWN, "needs version 2");
+    raise_version(x);
+    fixture_refused(give_devices(x, "../bmc", ""), FSM_INVALID, "cannot be its device");
+    fixture_refused(give_devices(x, "bmc", "bmc"), FSM_INVALID, "the same device");
+    fixture_ok(give_devices(x, "bmc-3", "bmc-4"));
+    assert_string_equal(fixture_last_event(x)->kind, "cluster.apply");
+    assert_snapshot_is_equal(x);
+    fixture_ok(change(x, SERVER_ACT_MOVE, "db3", "elsewhere:3306"));
+    assert_string_equal(fixture_last_event(x)->kind, "device.dropped");
+    assert_string_equal(fixture_shop(x)->servers[DB3].device, "");
+    assert_string_equal(fixture_shop(x)->servers[DB4].device, "bmc-4");
+}
+
 static void changes_need_an_enrolled_idle_cluster(void **arg)
 {
     struct fixture *x = *arg;
@@ -200,6 +225,7 @@ int main(void)
         FSM_TEST(removed_server_frees_its_place),
         FSM_TEST(only_a_rebuilt_server_leaves_quarantine_by_enrol),
         FSM_TEST(name_and_address_change_and_identity_stays),
+        FSM_TEST(device_belongs_to_one_server_and_one_address),
         FSM_TEST(acker_is_deleted_only_when_gone_and_replaced),
         FSM_TEST(servers_of_other_reigns_stay),
         FSM_TEST(given_up_reign_ends_with_its_master),

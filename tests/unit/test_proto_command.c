@@ -26,6 +26,7 @@ static void fill_cluster_set(struct fsm_cmd_cluster_set *c)
     for (int i = 0; i < FSM_SERVERS_MAX; i++) {
         FILL(c->spec.servers[i].name);
         FILL(c->spec.servers[i].address);
+        FILL(c->spec.servers[i].device);
         c->spec.servers[i].role = ROLE_REPLICA;
     }
     c->create = true;

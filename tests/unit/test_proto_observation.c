@@ -87,6 +87,8 @@ static void fill_observation(struct proto_observation *o)
         v->refused_span_ms = 20;
         v->failing_ms = 30;
         FILL(v->error);
+        FILL(v->device.error);
+        v->device.shares_host = true;
         if (i != 5) fill_facts(&v->facts);
     }
 }
@@ -144,16 +146,16 @@ static void no_field_was_added_without_its_bytes(void **arg)
     (void)arg;
     assert_int_equal(sizeof(struct view_channel), 1952);
     assert_int_equal(sizeof(struct view_facts), 12368);
-    assert_int_equal(sizeof(struct view_observation), 13144);
-    assert_int_equal(sizeof(struct fsm_server), 1192);
+    assert_int_equal(sizeof(struct view_observation), 13400);
+    assert_int_equal(sizeof(struct fsm_server), 1256);
     assert_int_equal(sizeof(struct fsm_reign), 688);
-    assert_int_equal(sizeof(struct fsm_cluster), 39888);
+    assert_int_equal(sizeof(struct fsm_cluster), 40912);
     assert_int_equal(sizeof(struct fsm_plan), 20400);
     assert_int_equal(sizeof(struct fsm_event), 1944);
     assert_int_equal(sizeof(struct fsm_dedup), 40);
     assert_int_equal(sizeof(struct fsm_cmd_plan_step), 20048);
     assert_int_equal(sizeof(struct fsm_cmd_plan_begin), 1912);
-    assert_int_equal(sizeof(struct fsm_cluster_spec), 16356);
+    assert_int_equal(sizeof(struct fsm_cluster_spec), 17380);
 }
 
 static void damaged_observations_never_pass_unchecked(void **arg)

@@ -133,7 +133,7 @@ static void test_stale_token_changes_nothing(void **state)
     rig_do(DB2, &v);
     session_end(&DB2->control);
     DB2->locked = false;
-    for (int round = 0; round < 2 * (VERB_KINDS_N - 1); round++) {
+    for (int round = 0; round < 2 * (VERB_SQL_KINDS_N - 1); round++) {
         bool is_old_plan = round % 2 == 0;
         v = rig_verb((enum verb_kind)(VERB_none + 1 + round / 2), DB2, is_old_plan ? RIG_TOKEN - 1 : RIG_TOKEN);
         if (!is_old_plan) v.term = RIG_TERM - 1;

@@ -118,7 +118,7 @@ static void test_stale_token_changes_nothing(void **state)
     snprintf(before, sizeof(before), "%s", state_of(DB2));
     session_end(&DB2->control);
     DB2->locked = false;
-    for (int round = 0; round < 2 * (VERB_KINDS_N - 1); round++) {
+    for (int round = 0; round < 2 * (VERB_SQL_KINDS_N - 1); round++) {
         /* An older plan; then the same one under an older leader. */
         bool is_old_plan = round % 2 == 0;
         v = rig_verb((enum verb_kind)(VERB_none + 1 + round / 2), DB2, is_old_plan ? RIG_TOKEN - 1 : RIG_TOKEN);
