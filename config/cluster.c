@@ -5,6 +5,7 @@
 #include "config/cluster_ndb.h"
 #include "config/config.h"
 #include "config/types.h"
+#include "fsm/fencing.h"
 #include "lib/base/text.h"
 #include "lib/schema.h"
 #include "lib/yaml.h"
@@ -28,6 +29,14 @@ static const struct schema_type type_source = {.kind = SCHEMA_EITHER, .choices =
 static const struct schema_type type_write_timeout = {
     .kind = SCHEMA_DURATION, .min_ms = FSM_WRITE_TIMEOUT_MIN_MS, .max_ms = FSM_WRITE_TIMEOUT_MAX_MS};
 
+static const char *const lease_modes[] = {"failsafe", "strict"};
+static const struct schema_type type_lease_mode = {.kind = SCHEMA_EITHER, .choices = lease_modes, .choices_n = 2};
+static const struct schema_type type_lease = {
+    .kind = SCHEMA_DURATION, .min_ms = FSM_LEASE_MIN_MS, .max_ms = FSM_LEASE_MAX_MS};
+static const struct schema_type type_layers = {.kind = SCHEMA_OMITTED, .choices = fsm_fence_layers,
+                                               .choices_n = FSM_LAYERS_N,
+                                               .expected = "some of [acks, lease, device] (closed always suffices)"};
+
 /* section, key, type, destination, default (NULL: required) */
 #define SPEC_KEYS(X)                                                                                                  \
     X("", "cluster", config_type_name, name, NULL)                                                                    \
@@ -40,7 +49,11 @@ static const struct schema_type type_write_timeout = {
     X("credentials", "group", config_type_name, group, "regent")                                                      \
     X("detect", "probe", config_type_probe, probe_ms, "500ms")                                                        \
     X("detect", "timeout", config_type_timeout, timeout_ms, "1s")                                                     \
-    X("detect", "write_timeout", type_write_timeout, write_timeout_ms, "30s")
+    X("detect", "write_timeout", type_write_timeout, write_timeout_ms, "30s")                                         \
+    X("fence", "suffice", type_layers, fence.ruled_out, "")                                                           \
+    X("fence", "lease", type_lease, fence.lease_ms, "")                                                               \
+    X("fence", "lease_mode", type_lease_mode, fence.is_strict, "")                                                    \
+    X("fence", "assume_no_pause", config_type_bool, fence.assumes_no_pause, "")
 
 #define SERVER_KEYS(X)                                                                                                \
     X("", "name", config_type_name, name, NULL)                                                                       \
@@ -127,6 +140,13 @@ static int check_acks(const struct fsm_cluster_spec *s, const struct yaml_file *
                            expected);
 }
 
+static int check_fence(const struct fsm_cluster_spec *s, const struct yaml_file *file, struct err *e)
+{
+    const char *problem = fsm_fence_policy_problem(&s->fence);
+
+    return problem == NULL ? 0 : yaml_file_error(e, file->path, config_line_of(file, NULL, "fence"), "%s", problem);
+}
+
 /* Frees the tree of 'file'. */
 static int take_cluster(struct fsm_cluster_spec *to, struct yaml_file *file, struct err *e)
 {
@@ -140,6 +160,7 @@ static int take_cluster(struct fsm_cluster_spec *to, struct yaml_file *file, str
     if (rv == 0) rv = check_detect(to, file, e);
     if (rv == 0) rv = check_unfenced(to, file, e);
     if (rv == 0) rv = check_acks(to, file, e);
+    if (rv == 0) rv = check_fence(to, file, e);
     if (to->acks_n == 1) to->acks_n = 0;
     if (to->write_timeout_ms == FSM_WRITE_TIMEOUT_MS) to->write_timeout_ms = 0;
     yaml_file_free(file);

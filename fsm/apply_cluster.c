@@ -3,6 +3,7 @@
  * A declaration states what an operator wants; it never changes the current master, epochs or reigns. */
 #include <string.h>
 
+#include "fsm/fencing.h"
 #include "fsm/internal.h"
 
 enum { PERIOD_MIN_MS = 10, PERIOD_MAX_MS = 600000 };
@@ -123,6 +124,9 @@ static enum fsm_code check_spec(struct fsm_apply *a, const struct fsm_cluster_sp
         return FSM_REFUSE(a, FSM_INVALID, "cluster %s: write_timeout is %d ms to %d ms", spec->name,
                           FSM_WRITE_TIMEOUT_MIN_MS, FSM_WRITE_TIMEOUT_MAX_MS);
     }
+    if (fsm_fence_policy_problem(&spec->fence) != NULL) {
+        return FSM_REFUSE(a, FSM_INVALID, "cluster %s: %s", spec->name, fsm_fence_policy_problem(&spec->fence));
+    }
     if (fsm_spec_acks_problem(spec) != NULL) {
         return FSM_REFUSE(a, FSM_INVALID, "cluster %s: ackers is %u, expected %s", spec->name, spec->acks_n,
                           fsm_spec_acks_problem(spec));
@@ -142,6 +146,10 @@ static void set_settings(struct fsm_apply *a, struct fsm_cluster *cluster, const
     cluster->timeout_ms = spec->timeout_ms;
     cluster->write_timeout_ms = spec->write_timeout_ms;
     cluster->acks_n = spec->acks_n;
+    cluster->fence.ruled_out = spec->fence.ruled_out; /* One by one: equal states have equal padding. */
+    cluster->fence.lease_ms = spec->fence.lease_ms;
+    cluster->fence.is_strict = spec->fence.is_strict;
+    cluster->fence.assumes_no_pause = spec->fence.assumes_no_pause;
     cluster->version = a->index;
 }
 
@@ -226,6 +234,7 @@ static bool is_in_force(const struct fsm_cluster *cluster, const struct fsm_clus
     }
     return cluster->durability == spec->durability && cluster->allow_unfenced == spec->allow_unfenced &&
            cluster->write_timeout_ms == spec->write_timeout_ms && cluster->acks_n == spec->acks_n &&
+           fsm_fence_policy_equal(&cluster->fence, &spec->fence) &&
            (cluster->untested_version || !spec->untested_version) && text_equal(cluster->group, spec->group) &&
            text_equal(cluster->defaults_file, spec->defaults_file) && cluster->probe_ms == spec->probe_ms &&
            cluster->timeout_ms == spec->timeout_ms && cluster->replicas_from_backup == spec->replicas_from_backup;

@@ -120,6 +120,9 @@ enum fsm_code fsm_apply_plan_begin(struct fsm_apply *a)
     cluster->plan = plan->token;
     a->result->value = plan->token;
     note_begin(a, cluster, plan);
+    /* The host of a master that is opened again may have rebooted, and so lost the rules of its lease. */
+    bool replaces = plan->kind == PLAN_FAILOVER && plan->to != plan->from;
+    if (fsm_kind_of(plan)->moves_mode && !replaces) fsm_lease_ask_again(a, cluster);
     if (fsm_kind_of(plan)->begin != NULL) fsm_kind_of(plan)->begin(a, cluster, plan);
     return FSM_OK;
 }

@@ -64,6 +64,7 @@ enum fsm_command_kind {
     CMD_CHANNELS = 23,       /* Declares channels between clusters, or changes them. Since version 2. */
     CMD_RING = 24,           /* A cluster leaves its ring or returns; a channel is removed. Since version 2. */
     CMD_JOB = 25,            /* Begins, advances or ends the job of a server's agent. Since version 2. */
+    CMD_LEASE = 27,          /* Changes the lease of a master. Since version 2. */
 };
 
 struct fsm_cluster_spec { /* The content of a cluster file. */
@@ -79,6 +80,7 @@ struct fsm_cluster_spec { /* The content of a cluster file. */
     uint32_t probe_ms;
     uint32_t timeout_ms;
     uint32_t write_timeout_ms; /* 0: the default. Since version 2. */
+    struct fsm_fence_policy fence;
     uint8_t servers_n;
     struct {
         char name[FSM_NAME_SIZE];
@@ -337,6 +339,19 @@ struct fsm_cmd_recovered {
     uint64_t generation; /* One more than the state's, else STALE. */
 };
 
+#define FSM_LEASE_ACTS(X) X(ASK, ask) X(HOLD, hold) X(END, end) X(DROP, drop)
+#define FSM_ENUM_ITEM_fsm_lease_act(id, text) LEASE_ACT_##id,
+FSM_ENUM(fsm_lease_act, FSM_LEASE_ACTS);
+const char *fsm_lease_act_name(enum fsm_lease_act v); /* As fsm_step_name(). */
+
+struct fsm_cmd_lease {
+    char cluster[FSM_NAME_SIZE];
+    enum fsm_lease_act act;
+    uint64_t epoch, token;           /* Must be those of the cluster and its lease, else STALE. */
+    uint64_t removals;               /* ASK: likewise. */
+    uint64_t ports[FSM_SERVERS_MAX]; /* ASK: as in struct fsm_lease. */
+};
+
 struct fsm_cmd_salvage {
     uint64_t token; /* Of a plan REJOIN or DISCARD at step PREPARE. */
     struct fsm_tail tail;
@@ -356,6 +371,7 @@ struct fsm_command {
         struct fsm_cmd_maintenance maintenance;
         struct fsm_cmd_ack ack;
         struct fsm_cmd_job job;
+        struct fsm_cmd_lease lease;
         struct fsm_cmd_channels channels;
         struct fsm_cmd_ring ring;
         struct fsm_cmd_plan_begin plan_begin;

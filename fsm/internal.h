@@ -161,6 +161,13 @@ enum fsm_code fsm_apply_server_state(struct fsm_apply *a);
 enum fsm_code fsm_apply_server_change(struct fsm_apply *a);
 enum fsm_code fsm_apply_maintenance(struct fsm_apply *a);
 enum fsm_code fsm_apply_ack(struct fsm_apply *a);
+
+/* fencing.c */
+enum fsm_code fsm_apply_lease(struct fsm_apply *a);
+/* The lease does not count until the agent has reported it again. */
+void fsm_lease_ask_again(const struct fsm_apply *a, struct fsm_cluster *cluster);
+/* Before the epoch changes: a master that a failover has not closed loses its lease, and so its process. */
+void fsm_lease_replace(struct fsm_cluster *cluster, enum fsm_fence fence);
 enum fsm_code fsm_apply_job(struct fsm_apply *a);
 enum fsm_code fsm_apply_channels(struct fsm_apply *a);
 enum fsm_code fsm_apply_ring(struct fsm_apply *a);

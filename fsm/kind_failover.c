@@ -298,6 +298,7 @@ static void enact_open_done(const struct fsm_step_context *s)
     char buffer[FSM_TEXT_SIZE];
     struct text text = TEXT_ON(buffer);
 
+    fsm_lease_replace(s->cluster, s->plan->fence);
     s->cluster->master = s->plan->to;
     s->cluster->backup = s->plan->acker;
     s->cluster->epoch = s->plan->epoch;

@@ -82,6 +82,8 @@ void fsm_server_delete(struct fsm_state *state, struct fsm_cluster *cluster, uin
     CLOSE_GAP(cluster->servers, server);
     cluster->servers_n--;
     cluster->removals++;
+    if (cluster->lease.ports[server] != 0) cluster->lease.phase = fsm_lease_phase_none; /* The leader asks again. */
+    CLOSE_GAP(cluster->lease.ports, server);
     cluster->master = place_without(cluster->master, server);
     cluster->backup = place_without(cluster->backup, server);
     cluster->boots_open = set_without(cluster->boots_open, server);

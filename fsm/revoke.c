@@ -2,6 +2,7 @@
  *
  * This check makes a failover safe, or refuses it. A3, A4, A8, F1, F2: docs/design.md. */
 #include "lib/base/mutant.h"
+#include "fsm/fencing.h"
 #include "fsm/kind_parts.h"
 
 static fsm_set found_set(const struct fsm_cmd_plan_step *c)
@@ -29,6 +30,10 @@ bool fsm_revoke_is_proven(const struct fsm_step_context *s, const struct fsm_rei
         if (!fsm_fences_by_acks(s->cluster, reign->master)) return false;
         return reign->k <= ackers && fsm_set_count(found) >= ackers - reign->k + 1;
     }
+    /* Stopped from outside (F3, F4). In a lossless reign its ackers must still prove what was acknowledged. */
+    if (fsm_fence_stops(s->c->fence) && reign->master == s->plan->from && !reign->lossless) {
+        return s->cluster->durability == DURABILITY_ASYNC || s->cluster->allow_unfenced;
+    }
     /* A server that lost its received position proves nothing. But a reign that was never open has acknowledged
      * nothing: it is enough that its ackers are stopped. */
     fsm_set revoked = reign->opened ? s->c->revoked & found_set(s->c) : s->c->revoked;
@@ -52,6 +57,13 @@ static enum fsm_code check_fences(const struct fsm_step_context *s)
     if (s->plan->accept_loss && s->plan->by_operator) return FSM_OK;
     if (s->c->fence == fsm_fence_none && !MUTANT(open_unfenced)) {
         return FSM_REFUSE(s->a, FSM_UNSAFE, "no fence layer is confirmed");
+    }
+    if (!fsm_fence_suffices(s->cluster, s->c->fence)) {
+        return FSM_REFUSE(s->a, FSM_UNSAFE, "the fence %s does not suffice in %s", fsm_fence_name(s->c->fence),
+                          s->cluster->name);
+    }
+    if (s->c->fence == FENCE_F3_LEASE && fsm_lease_phase(s->cluster) != LEASE_ENDED) {
+        return FSM_REFUSE(s->a, FSM_UNSAFE, "the lease of the master is not ended");
     }
     for (uint8_t i = 0; i < s->cluster->reigns_n; i++) {
         const struct fsm_reign *reign = &s->cluster->reigns[i];

@@ -108,7 +108,9 @@ enum {
 #define FSM_FENCES(X)                                                                                                  \
     X(F1_ACKS_REVOKED, acks-revoked) /* F1 */                                                                         \
     X(F2_CLOSED, closed)             /* F2: it is read-only without clients, or its process is gone */                \
-    X(UNFENCED, unfenced)            /* none: the cluster file allows that. Since version 2 */
+    X(UNFENCED, unfenced)            /* none: the cluster file allows that. From here on: since version 2 */          \
+    X(F3_LEASE, lease)               /* F3: the lease of its host has run out */                                      \
+    X(F4_DEVICE, device)             /* F4: a device has switched its host off */
 
 /* A manager's place in the Raft group. JOINING: admitted, not in the configuration yet. STANDBY: has the log, no vote.
  * GONE: the intended role while it is being removed; then the row is deleted, and its id is never used again. */
@@ -431,6 +433,32 @@ struct fsm_plan {
     char reason[FSM_TEXT_SIZE];         /* Why it failed or was aborted; what to do. */
 };
 
+enum { FSM_LAYER_ACKS = 1, FSM_LAYER_LEASE = 2, FSM_LAYER_DEVICE = 4, FSM_LAYERS_N = 3 };
+enum { FSM_LEASE_MIN_MS = 2000, FSM_LEASE_MAX_MS = 300000 };
+
+/* The key `fence` of a cluster file (fsm/fencing.h); all zero: the default. Since version 2. */
+struct fsm_fence_policy {
+    uint32_t ruled_out; /* FSM_LAYER_*: those that do not suffice. */
+    uint32_t lease_ms;  /* 0: the master has no lease. */
+    bool is_strict;     /* Only a leader renews it. */
+    bool assumes_no_pause;
+};
+
+#define FSM_LEASE_PHASES(X) X(ASKED, asked) X(HELD, held) X(ENDED, ended)
+#define FSM_ENUM_ITEM_fsm_lease_phase(id, text) LEASE_##id,
+FSM_ENUM(fsm_lease_phase, FSM_LEASE_PHASES);
+const char *fsm_lease_phase_name(enum fsm_lease_phase v); /* As fsm_step_name(). */
+
+/* The newest lease (fsm/fencing.h); all zero: there never was one. Since version 2. */
+struct fsm_lease {
+    enum fsm_lease_phase phase; /* Read it by fsm_lease_phase(). */
+    uint64_t epoch;             /* Of the master that has it. */
+    uint64_t token;             /* fsm_token_at() of the command that has asked for it. */
+    uint64_t ended;             /* No lease up to this token is confirmed any more. Never falls. */
+    uint32_t length_ms;
+    uint64_t ports[FSM_SERVERS_MAX]; /* Where the agents of its confirmers listen; 0: that server is none. */
+};
+
 struct fsm_cluster {
     bool used;
     char name[FSM_NAME_SIZE];
@@ -468,6 +496,8 @@ struct fsm_cluster {
     uint8_t channels_n;
     struct fsm_channel channels[FSM_CHANNELS_MAX]; /* From other clusters. */
     struct fsm_ring ring;
+    struct fsm_fence_policy fence;
+    struct fsm_lease lease;
     uint64_t plan; /* Token of the running plan, or 0. */
     uint64_t version; /* Raft index of the last change of the declaration. */
 };

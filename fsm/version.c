@@ -3,6 +3,7 @@
 
 #include "fsm/apply.h"
 #include "fsm/channel.h"
+#include "fsm/fencing.h"
 #include "fsm/internal.h"
 #include "fsm/kind.h"
 #include "fsm/positions.h"
@@ -28,6 +29,7 @@ uint32_t fsm_kind_needs(uint32_t kind)
     case CMD_MAINTENANCE:
     case CMD_ACK:
     case CMD_JOB:
+    case CMD_LEASE:
     case CMD_CHANNELS:
     case CMD_RING:
     case CMD_SALVAGE:
@@ -69,6 +71,8 @@ static uint32_t content_needs(const struct fsm_command *command)
     if (command->kind == CMD_CLUSTER_SET && command->u.cluster_set.spec.untested_version) return 2;
     if (command->kind == CMD_CLUSTER_SET && command->u.cluster_set.spec.acks_n != 0) return 2;
     if (command->kind == CMD_PLAN_BEGIN && (command->u.plan_begin.partners | command->u.plan_begin.k) != 0) return 2;
+    if (command->kind == CMD_CLUSTER_SET && fsm_fence_policy_is_set(&command->u.cluster_set.spec.fence)) return 2;
+    if (command->kind == CMD_PLAN_STEP && fsm_fence_stops(command->u.plan_step.fence)) return 2;
     if (command->kind == CMD_PLAN_STEP && command->u.plan_step.partners != 0) return 2;
     if (command->kind == CMD_CLUSTER_SET && command->u.cluster_set.spec.flavour == FLAVOUR_MYSQL) return 2;
     if (command->kind == CMD_CLUSTER_SET && has_ndb_parts(&command->u.cluster_set.spec)) return 2;

@@ -141,6 +141,10 @@ static bool parse_value(const struct schema_key *key, const char *text, void *to
         *(bool *)to = text_equal(text, "true");
         return true;
     case SCHEMA_DURATION: return parse_duration(type, text, to);
+    case SCHEMA_OMITTED:
+        choice = find_choice(type, text);
+        *(uint32_t *)to = ((1u << type->choices_n) - 1) & ~(1u << choice);
+        return choice < type->choices_n;
     }
     MUST_NOT_REACH();
 }
@@ -166,6 +170,19 @@ static void make_label(const struct level *level, const char *key, char *label)
     text_addf(&t, "%.30s%s%.30s", level->label, level->label[0] == '\0' ? "" : ".", key);
 }
 
+/* Returns the first item that is wrong, or NULL. */
+static const struct yaml_node *parse_choices(const struct schema_key *key, const struct yaml_node *list, void *to)
+{
+    uint32_t omitted = UINT32_MAX, one = 0;
+
+    for (const struct yaml_node *item = list->first; item != NULL; item = item->next) {
+        if (item->kind != YAML_KIND_TEXT || !parse_value(key, item->text, &one)) return item;
+        omitted &= one;
+    }
+    memcpy(to, &omitted, sizeof omitted);
+    return NULL;
+}
+
 static int read_value(struct reader *r, const struct level *level, const struct schema_key *key,
                       const struct yaml_node *node)
 {
@@ -174,6 +191,10 @@ static int read_value(struct reader *r, const struct level *level, const struct 
 
     make_label(level, key->key, label);
     text_add(&t, label);
+    if (key->type->kind == SCHEMA_OMITTED && node->kind == YAML_KIND_LIST && node->first != NULL) {
+        node = parse_choices(key, node, level->base + key->offset);
+        if (node == NULL) return 0;
+    }
     if (node->kind != YAML_KIND_TEXT) {
         text_add(&t, node->kind == YAML_KIND_MAP ? " is a map" : " is a list");
     } else if (node->text[0] == '\0') {

@@ -26,6 +26,7 @@ enum schema_kind {
     SCHEMA_EITHER,   /* bool: false for the first of two 'choices', true for the second. */
     SCHEMA_BOOL,     /* bool; "true" or "false". */
     SCHEMA_DURATION, /* uint32_t in ms; "500ms", "1s", "2m", between 'min_ms' and 'max_ms'. */
+    SCHEMA_OMITTED,  /* uint32_t; a list of some 'choices'. Bit i is set when number i is not in it. */
 };
 
 struct schema_type {
@@ -42,7 +43,7 @@ struct schema_key {
     const char *key;
     const struct schema_type *type;
     size_t offset, size;  /* Of the destination in the struct, in bytes. */
-    const char *fallback; /* Default, as a file would have it; "": text stays empty; NULL: required. */
+    const char *fallback; /* Default, as a file would have it; "": it stays empty or zero; NULL: required. */
 };
 
 struct schema_list {

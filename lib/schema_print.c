@@ -29,6 +29,19 @@ static void print_text(const char *s, FILE *out)
     (void)fputc('"', out);
 }
 
+static void print_choices(const struct schema_type *type, uint32_t omitted, FILE *out)
+{
+    const char *before = "";
+
+    (void)fputc('[', out);
+    for (unsigned i = 0; i < type->choices_n; i++) {
+        if ((omitted >> i & 1) != 0) continue;
+        (void)fprintf(out, "%s%s", before, type->choices[i]);
+        before = ", ";
+    }
+    (void)fputc(']', out);
+}
+
 static void print_value(const struct schema_key *key, const char *from, FILE *out)
 {
     const struct schema_type *type = key->type;
@@ -46,6 +59,10 @@ static void print_value(const struct schema_key *key, const char *from, FILE *ou
         return;
     case SCHEMA_EITHER: (void)fputs(type->choices[*(const bool *)from], out); return;
     case SCHEMA_BOOL: (void)fputs(*(const bool *)from ? "true" : "false", out); return;
+    case SCHEMA_OMITTED:
+        memcpy(&choice, from, sizeof choice);
+        print_choices(type, choice, out);
+        return;
     case SCHEMA_DURATION:
         memcpy(&ms, from, sizeof ms);
         schema_print_duration(ms, duration);
@@ -57,7 +74,11 @@ static void print_value(const struct schema_key *key, const char *from, FILE *ou
 
 static bool is_left_out(const struct schema_key *key, const char *from)
 {
-    return key->type->kind == SCHEMA_TEXT && from[key->offset] == '\0';
+    if (key->type->kind == SCHEMA_TEXT) return from[key->offset] == '\0';
+    for (size_t i = 0; i < key->size; i++) {
+        if (from[key->offset + i] != 0) return false;
+    }
+    return key->fallback != NULL && key->fallback[0] == '\0';
 }
 
 /* "{a: 1, b: 2}": the keys of one section or list entry. */

@@ -32,6 +32,9 @@ struct driver_cluster {
     struct mono step_at; /* Since then this leader drives that step. */
     int64_t committed_us; /* When the step was last committed, by the clock of the leader at that time. */
     struct mono try_at;  /* Since then this leader knows that commit. */
+    uint64_t lease_token; /* As last seen, */
+    enum fsm_lease_phase lease_phase;
+    struct mono lease_at; /* and since when. */
     enum diagnosis_row row, reported; /* The current verdict, and the last one that was reported. */
     struct mono row_at, reported_at;
     struct plan_update update;
@@ -208,6 +211,14 @@ static void follow_step(struct driver_cluster *dc, const struct fsm_state *state
     dc->committed_us = committed_us;
 }
 
+static int64_t follow_lease(struct driver_cluster *dc, const struct fsm_lease *lease, struct mono now)
+{
+    if (lease->token != dc->lease_token || lease->phase != dc->lease_phase) dc->lease_at = now;
+    dc->lease_token = lease->token;
+    dc->lease_phase = lease->phase;
+    return lease->token != 0 ? mono_since_ms(now, dc->lease_at) : 0;
+}
+
 /* Followers measure the time of maintenance too, so that a change of the leader does not prolong it. */
 static void follow_count(struct driver *d, const struct fsm_state *state, uint8_t c, struct mono now)
 {
@@ -226,6 +237,7 @@ static bool fill_input(struct driver *d, struct driver_cluster *dc, struct plan_
     in->step_ms = dc->token ? mono_since_ms(now, dc->step_at) : 0;
     in->try_ms = dc->token ? mono_since_ms(now, dc->try_at) : 0;
     in->led_ms = mono_is_set(d->led_at) ? mono_since_ms(now, d->led_at) : 0;
+    in->lease_ms = follow_lease(dc, &in->state->clusters[dc->cluster].lease, now);
     follow_count(d, in->state, dc->cluster, now);
     in->uncounted_ms = d->counted[dc->cluster] != 0 ? (uint64_t)mono_since_ms(now, d->counted_at[dc->cluster]) : 0;
     in->wall = d->ports->clock.wall(d->ports->ctx);

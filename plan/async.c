@@ -1,16 +1,13 @@
 /* Replacing a master whose commits no acker proves: plan/async.h. PURE. */
 #include "plan/async.h"
 
+#include "fsm/fencing.h"
 #include "lib/base/mark.h"
 #include "plan/choose.h"
 #include "plan/evidence.h"
 #include "plan/position.h"
 #include "plan/sick.h"
-
-enum {
-    FROZEN_MS = 300, /* Of no answer before the first refusal: then the process was there, and did not run. */
-    ENDING_MS = 500, /* For a server that is stopped to end its sessions. */
-};
+#include "plan/stop.h"
 
 bool async_is_unprotected(const struct fsm_cluster *cluster)
 {
@@ -27,28 +24,14 @@ static bool has_unproven(const struct fsm_cluster *cluster)
     return reign != NULL && !reign->lossless && cluster->durability != DURABILITY_LOSSLESS;
 }
 
-/* True when the master was frozen, and refuses connections since a moment ago: a server that is stopped closes its port
- * first, and may answer the clients that are still connected. The receivers, which else are the last to lose it, had
- * lost it before. */
-static bool may_have_sessions(const struct work *w)
-{
-    for (uint8_t m = 0; m < w->in->view->managers_n; m++) {
-        const struct view_observation *o = &w->in->view->managers[m].servers[w->cluster->master];
-        if (!evidence_heard(w->in->view, m) || o->outcome != VIEW_REFUSED) continue;
-        int64_t refused_ms = o->refused_span_ms + o->age_ms;
-        if (o->failing_ms - refused_ms >= FROZEN_MS && refused_ms < ENDING_MS) return true;
-    }
-    return false;
-}
-
 enum fsm_fence async_fence(const struct work *w)
 {
     const struct fsm_cluster *c = w->cluster;
     if (!async_is_unprotected(c)) return fsm_fence_none;
-    /* A paused cluster counts too: the pause keeps plans from beginning, not from continuing. */
+    if (stop_is_gone(w)) return FENCE_F2_CLOSED;
     enum diagnosis_row row = choose_row(w, c->master, c->epoch);
-    if (row == DIAGNOSIS_GONE) return may_have_sessions(w) ? fsm_fence_none : FENCE_F2_CLOSED;
-    bool is_lost = row == DIAGNOSIS_SILENT || sick_is_due(c, w->in->view, row);
+    bool is_refusing = row == DIAGNOSIS_GONE && fsm_lease_phase(c) != fsm_lease_phase_none;
+    bool is_lost = row == DIAGNOSIS_SILENT || is_refusing || sick_is_due(c, w->in->view, row);
     return is_lost && c->allow_unfenced ? FENCE_UNFENCED : fsm_fence_none;
 }
 
@@ -100,7 +83,9 @@ void async_add_last_seen(const struct work *w, struct fsm_cmd_plan_step *step, s
     uint8_t from = w->plan->from;
     const struct view_observation *seen = last_read(w->cluster, w->in->view, from);
     text_addf(evidence, "%s: %s, ", work_name(w, from),
-              step->fence == FENCE_UNFENCED ? "not fenced, it may still answer clients" : "its process is gone");
+              step->fence == FENCE_UNFENCED   ? "not fenced, it may still answer clients"
+              : fsm_fence_stops(step->fence) ? "stopped"
+                                              : "its process is gone");
     if (seen == NULL) {
         text_add(evidence, "no manager knows its last position\n");
         return;

@@ -13,6 +13,8 @@
  * | prefer-lossless, not proven | only with allow_unfenced        | only with allow_unfenced: it may run on,  |
  * | async                       | replaced, the loss is reported  | still answering OK to its clients         |
  *
+ * A lease or a device stops a silent one (stop.h), where the table allows its replacement at all.
+ *
  * Failure modes: the process comes back during the failover: it is closed before the new master opens (F2); it comes
  * back open later: a plan CLOSE closes it. Transactions that only it has stay there, in quarantine. */
 #ifndef REGENT_PLAN_ASYNC_H

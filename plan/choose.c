@@ -1,6 +1,7 @@
 /* Choices among the servers of a cluster: candidate, acker, proof. PURE. */
 #include "plan/choose.h"
 
+#include "fsm/fencing.h"
 #include "lib/base/mark.h"
 #include "lib/base/mutant.h"
 #include "plan/advice.h"
@@ -12,6 +13,7 @@
 #include "plan/position.h"
 #include "plan/ring.h"
 #include "plan/sick.h"
+#include "plan/stop.h"
 #include "plan/unit.h"
 
 static const struct view_facts *facts_of(const struct work *w, uint8_t server)
@@ -348,6 +350,12 @@ bool choose_reads_ackers(const struct work *w)
     return true;
 }
 
+/* Alone, or with the layer that the cluster file wants besides. */
+static bool may_rest_on_acks(const struct work *w)
+{
+    return fsm_fence_suffices(w->cluster, FENCE_F1_ACKS_REVOKED) || stop_is_gone(w) || stop_is_possible(w);
+}
+
 bool choose_is_provable(const struct work *w, uint8_t to, bool may_close, struct text *t)
 {
     fsm_set reached = may_close ? choose_reached(w) : read_lately(w, choose_reached(w));
@@ -359,8 +367,10 @@ bool choose_is_provable(const struct work *w, uint8_t to, bool may_close, struct
         if (MUTANT(open_unfenced)) continue;
         if (may_close && choose_master_proves(w, r)) continue;
         if (r->master == w->cluster->master && async_fence(w) != fsm_fence_none) continue;
-        if (fsm_reign_is_revoked(w->cluster, r, reached, started_s)) continue;
-        add_unproven(w, r, reached, t);
+        if (r->master == w->cluster->master && async_is_unprotected(w->cluster) && stop_is_possible(w)) continue;
+        if (!fsm_reign_is_revoked(w->cluster, r, reached, started_s)) add_unproven(w, r, reached, t);
+        else if (r->master == w->cluster->master && !may_rest_on_acks(w)) stop_add_advice(w->cluster, t);
+        else continue;
         return false;
     }
     return to == w->cluster->master || collect_is_possible(w, t);

@@ -79,7 +79,13 @@ void plan_foresee(const struct plan_input *input, struct view *view, struct plan
     *foresight = (struct foresight){.to = FSM_SERVER_NONE};
     if (cluster->epoch == 0 || cluster->plan != 0 || cluster->master >= cluster->servers_n) return;
     bool is_alive = evidence_ok(cluster, evidence_self(view, cluster->master));
+    struct host_view host;
     if (is_alive) imagine(cluster, view);
+    if (is_alive && input->hosts[cluster->master] != NULL) {
+        host = *input->hosts[cluster->master];
+        host.report.is_running = false;
+        now.hosts[cluster->master] = &host;
+    }
     now.view = view;
     now.may_act = true;
     now.led_ms = LED_MS;

@@ -1,6 +1,8 @@
 /* The rules of a copy, which the agent follows and the leader foresees: host.h. PURE. */
 #include "plan/host.h"
 
+#include "lib/base/mutant.h"
+
 enum { SPARE_PERCENT = 10, SPARE_BYTES = 128 << 20 };
 
 unsigned host_release(const char *version)
@@ -25,4 +27,10 @@ bool host_files_fit(bool is_mariadb, unsigned from_release, unsigned to_release)
 uint64_t host_copy_needs(uint64_t data_bytes)
 {
     return data_bytes + data_bytes / 100 * SPARE_PERCENT + SPARE_BYTES;
+}
+
+bool host_lease_is_confirmed(const struct host_lease *lease, uint32_t agreed_n)
+{
+    /* Without a confirmer a leader would have no agent to tell that the lease has ended. */
+    return (lease->confirmers_n > 0 || MUTANT(failsafe_empty)) && agreed_n == lease->confirmers_n;
 }

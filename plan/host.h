@@ -57,6 +57,10 @@ struct host_report {
     bool has_vip;         /* It is to hold a virtual IP while its server takes the writes, */
     uint32_t vip_left_ms; /* and holds it for so long, unless it renews it. */
     uint32_t copy_port;
+    uint32_t lease_port;  /* Where it confirms the lease of a master; 0: it does not. */
+    uint64_t lease_token; /* Of the lease that its kernel enforces; 0: none. */
+    uint64_t lease_ended; /* It has stored that it confirms no lease up to this token. */
+    char lease_problem[FSM_TEXT_SIZE];
     uint64_t token;            /* The greatest that it has taken, */
     enum fsm_plan_state state; /* and how that step went; none: there was nothing to do. */
     bool is_final;             /* A retry would fail too. */
@@ -70,6 +74,7 @@ struct host_view {
     bool is_connected;
     int64_t age_ms;   /* Of the report. */
     int64_t down_ms;  /* For how long it has reported no mysqld. */
+    int64_t ended_ms; /* For how long it has reported this lease_ended. */
     int64_t clock_ms; /* Its wall clock is so far ahead of the leader's. */
     int64_t gain_ms;  /* By how much its server's lag shrank in the last HOST_GAIN_MS; 0: not known. */
     struct host_report report;
@@ -83,6 +88,9 @@ struct host_order {
     enum fsm_flavour flavour;      /* None: the server is no part of an enrolled cluster, and nothing else is set. */
     bool is_master;
     bool wants_positions;
+    bool has_leases;      /* The masters of its cluster have one, so it is to confirm them, */
+    uint64_t lease_ended; /* but not up to this token. */
+    uint64_t lease_token; /* Its server is to have this lease; 0: none. */
     enum traffic_answer writes;     /* Whether clients may write to its server; only for an agent with a virtual IP. */
     char address[FSM_ADDRESS_SIZE]; /* As declared. */
     uint64_t token;                 /* 0: no order now. */
@@ -99,6 +107,36 @@ struct host_order {
     char user[VIEW_USER_SIZE];
     char password[HOST_PASSWORD_SIZE];
 };
+
+/* An agent asks the leader for the lease of its server, and the confirmers when no leader answers (F3). */
+struct host_lease_request {
+    char cluster[FSM_NAME_SIZE];
+    char server[FSM_NAME_SIZE];
+    uint64_t token; /* Of the lease that it has; 0: none. */
+};
+
+enum host_lease_verdict {
+    HOST_LEASE_UNKNOWN, /* This manager does not lead. */
+    HOST_LEASE_GRANTED,
+    HOST_LEASE_REFUSED, /* mysqld is to be ended. */
+    HOST_LEASE_LIFTED,  /* It may run without a lease. */
+    HOST_LEASE_VERDICTS_N,
+};
+
+struct host_lease {
+    enum host_lease_verdict verdict;
+    char leader[FSM_ADDRESS_SIZE]; /* UNKNOWN: the manager to ask; may be empty. */
+    uint64_t token;
+    uint32_t length_ms;
+    uint32_t confirmers_n;
+    struct host_confirmer {
+        char name[FSM_NAME_SIZE];
+        char address[FSM_ADDRESS_SIZE];
+    } confirmers[FSM_SERVERS_MAX];
+};
+
+/* True when a lease is renewed without a leader, because so many of its confirmers have agreed. */
+bool host_lease_is_confirmed(const struct host_lease *lease, uint32_t agreed_n);
 
 /* The number of a version: 101106 for "10.11.6-MariaDB". */
 unsigned host_release(const char *version);

@@ -13,6 +13,7 @@
 #include "fsm/salvage.h"
 #include "lib/base/mark.h"
 #include "plan/evidence.h"
+#include "plan/lease.h"
 #include "plan/returning.h"
 
 enum {
@@ -41,9 +42,10 @@ const char *jobs_agent_problem(const struct work *w, uint8_t server)
 {
     const struct fsm_server *s = &w->cluster->servers[server];
     const struct host_report *r = &w->in->hosts[server]->report;
-    if (r->token > fsm_token_at(w->in->state, w->in->state->index)) {
-        return "its agent holds a token of another group of managers: stop that group and the agent, delete the file "
-               "job in the agent's state_dir, and start it again";
+    uint64_t newest = fsm_token_at(w->in->state, w->in->state->index);
+    if (r->token > newest || r->lease_ended > newest) {
+        return "its agent holds a token of another group of managers: stop that group and the agent, delete the files "
+               "job and lease-ended in the agent's state_dir, and start it again";
     }
     if (s->server_id != 0 && r->gauges.server_id != 0 && r->gauges.server_id != s->server_id) {
         return "the option files that its agent reads have another server_id: correct them, or mysqld.defaults_file";
@@ -226,12 +228,13 @@ bool jobs_are_used(const struct plan_input *input)
     for (uint8_t i = 0; cluster->epoch != 0 && input->state->version >= 2 && i < cluster->servers_n; i++) {
         if (input->hosts[i] != NULL || fsm_job_runs(&cluster->servers[i].job)) return true;
     }
-    return false;
+    return cluster->lease.phase != fsm_lease_phase_none;
 }
 
 void jobs_step(const struct plan_input *input, struct plan_update *update)
 {
     struct work w = jobs_work(input, update);
+    if (input->may_act) lease_step(&w);
     for (uint8_t i = 0; input->may_act && !update->propose && i < w.cluster->servers_n; i++) {
         if (fsm_job_runs(&w.cluster->servers[i].job)) carry_on(&w, i);
         else begin(&w, i);

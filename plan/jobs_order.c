@@ -3,6 +3,8 @@
 
 #include <string.h>
 
+#include "fsm/fencing.h"
+
 static void add_peer(const struct work *w, uint8_t peer, struct host_order *order)
 {
     (void)TEXT_COPY(order->peer, work_name(w, peer));
@@ -39,6 +41,10 @@ void jobs_order(const struct plan_input *input, uint8_t server, struct host_orde
     if (w.cluster->epoch == 0 || input->hosts[server] == NULL || jobs_agent_problem(&w, server) != NULL) return;
     order->flavour = w.cluster->flavour;
     order->is_master = server == w.cluster->master;
+    order->has_leases = w.cluster->fence.lease_ms != 0;
+    order->lease_ended = w.cluster->lease.ended;
+    enum fsm_lease_phase phase = order->is_master ? fsm_lease_phase(w.cluster) : fsm_lease_phase_none;
+    if (phase == LEASE_ASKED || phase == LEASE_HELD) order->lease_token = w.cluster->lease.token;
     (void)TEXT_COPY(order->address, s->address);
     order->token = s->job.token;
     order->id = s->job.id;

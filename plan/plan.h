@@ -24,6 +24,7 @@ struct plan_input {
     int64_t step_ms;                     /* How long this leader has driven the current step of the running plan, */
     int64_t try_ms;                      /* and since the step last began: ESTABLISH begins again for each acker. */
     int64_t led_ms;                      /* How long it has led. */
+    int64_t lease_ms;                    /* How long it has known the present token and phase of the lease. */
     uint64_t uncounted_ms;               /* How long this manager has known the present cluster->counted. */
     struct wall wall;                    /* For the commands' time. */
     bool may_act; /* False in a round of clock doubt (docs/design.md): diagnose, do not act. */

@@ -67,7 +67,7 @@ const char *returning_doubt(const struct returning *r)
         if (end->ended_reigns[i].master == r->server) reign = &end->ended_reigns[i];
     }
     if (reign == NULL || !reign->lossless) return "its reign was not proven lossless";
-    bool is_fenced = end->fence == FENCE_F1_ACKS_REVOKED || end->fence == FENCE_F2_CLOSED;
+    bool is_fenced = end->fence != fsm_fence_none && end->fence != FENCE_UNFENCED;
     if (!is_fenced || end->accept_loss || end->unproven != 0) return "its failover accepted a loss";
     bool has_run_on = r->facts->started_s == reign->started_s[r->server];
     if (has_run_on && proof_count_problem(r->facts, reign->k) != NULL) {

@@ -12,6 +12,7 @@
  * contradict (a server with transactions that no acker has is quarantined). */
 #include <string.h>
 
+#include "fsm/fencing.h"
 #include "fsm/kind.h"
 #include "lib/base/mark.h"
 #include "lib/base/mutant.h"
@@ -25,6 +26,7 @@
 #include "plan/outside.h"
 #include "plan/position.h"
 #include "plan/sick.h"
+#include "plan/stop.h"
 #include "plan/unit.h"
 
 enum {
@@ -49,6 +51,7 @@ struct revoke {
     fsm_set unsaved; /* Those of them whose relay log could not be executed: it may be the last copy. */
     uint64_t started_s[FSM_SERVERS_MAX]; /* Their incarnations. */
     bool is_closed;  /* The old master is closed. */
+    struct stop stop; /* Of the old master, from outside. */
     int64_t last_ms; /* Age of the youngest outcome that is needed. */
     struct fsm_finding found[FSM_SERVERS_MAX];
     char target[FSM_GTID_SIZE];
@@ -292,6 +295,13 @@ static void find_all(const struct work *w, struct revoke *r)
     if (r->is_closed && o->age_ms < r->last_ms) r->last_ms = o->age_ms;
 }
 
+/* Where the cluster file does not let stopped ackers suffice. */
+static enum fsm_fence fence_besides_acks(const struct work *w, const struct revoke *r)
+{
+    if (r->is_closed || stop_is_gone(w)) return FENCE_F2_CLOSED;
+    return r->stop.fence;
+}
+
 /* The fence on which a promotion of 'to' would rest; none: not proven (yet). */
 static enum fsm_fence fence_of(const struct work *w, const struct revoke *r, uint8_t to)
 {
@@ -304,7 +314,8 @@ static enum fsm_fence fence_of(const struct work *w, const struct revoke *r, uin
         fsm_set stopped = reign->opened ? 0 : r->stopped;
         if (fsm_reign_is_revoked(w->cluster, reign, r->done | stopped, r->started_s)) continue;
         if (!r->is_closed && reign->master == old_master(w)) {
-            fence = async_fence(w);
+            bool is_stopped = r->stop.fence != fsm_fence_none && async_is_unprotected(w->cluster);
+            fence = is_stopped ? r->stop.fence : async_fence(w);
             if (fence == fsm_fence_none) return fence;
             continue;
         }
@@ -312,7 +323,7 @@ static enum fsm_fence fence_of(const struct work *w, const struct revoke *r, uin
         MARK(revoke_fence_closed);
         fence = FENCE_F2_CLOSED;
     }
-    if (to != old_master(w)) return fence;
+    if (to != old_master(w)) return fsm_fence_suffices(w->cluster, fence) ? fence : fence_besides_acks(w, r);
     /* The old master holds all that it acknowledged (A4), and continues once it is known to be closed. */
     const struct fsm_reign *own = fsm_reign_current(w->cluster);
     return r->is_closed && own != NULL && choose_master_proves(w, own) ? FENCE_F2_CLOSED : fsm_fence_none;
@@ -488,8 +499,9 @@ static void add_evidence(const struct work *w, const struct revoke *r, struct fs
         text_addf(&t, "%s: received %s, executed %s\n", work_name(w, i), gtid_brief(f->received, r->target).text,
                   gtid_brief(f->executed, r->target).text);
     }
-    bool is_by_absence = step->fence == FENCE_F2_CLOSED || step->fence == FENCE_UNFENCED;
-    if (is_by_absence && !r->is_closed) async_add_last_seen(w, step, &t);
+    if (r->stop.said[0] != '\0') text_addf(&t, "%s: %s\n", work_name(w, old_master(w)), r->stop.said);
+    bool is_by_absence = step->fence != FENCE_F1_ACKS_REVOKED && step->fence != fsm_fence_none;
+    if (is_by_absence && !r->is_closed && async_is_unprotected(w->cluster)) async_add_last_seen(w, step, &t);
     if (step->set_aside == 0) return;
     struct text reason = TEXT_ON(step->reason);
     if (w->cluster->flavour != FLAVOUR_MARIADB && (step->set_aside & ~r->errant) == 0) {
@@ -589,6 +601,11 @@ static void add_missing(const struct work *w, const struct revoke *r, struct tex
 static void give_up(struct work *w, const struct revoke *r, uint8_t to)
 {
     struct text reason = work_fail(w);
+    if (r->stop.said[0] != '\0') {
+        text_addf(&reason, "%s was not stopped: %s. Or stop its host, then regent failover %s --accept-loss",
+                  work_name(w, old_master(w)), r->stop.said, w->cluster->name);
+        return;
+    }
     if (!r->is_closed && !w->plan->accept_loss && unit_prevents_fence(w->cluster, fsm_reign_current(w->cluster))) {
         unit_add_unfenced(w->cluster, old_master(w), &reason);
         return;
@@ -655,6 +672,20 @@ static bool waits_for_salvage(const struct work *w, const struct revoke *r)
     return salvaging(w, r) != 0 && (w->plan->by_operator || work_step_ms(w) < SALVAGE_MS);
 }
 
+/* Stops the old master from outside, but only when that alone is missing: it is never killed for a failover that could
+ * not continue. True while that takes. */
+static bool is_stopping(struct work *w, struct revoke *r, uint8_t to)
+{
+    if (r->is_closed || to == FSM_SERVER_NONE || !stop_is_possible(w)) return false;
+    if (fence_of(w, r, to) != fsm_fence_none && fence_of(w, r, to) != FENCE_UNFENCED) return false;
+    if (can_be_closed(w) && work_step_ms(w) < OTHERS_MS) return true;
+    r->stop.fence = FENCE_F3_LEASE; /* As any other layer. */
+    bool would_continue = fence_of(w, r, to) != fsm_fence_none && is_ready(w, r, to);
+    r->stop.fence = fsm_fence_none;
+    if (would_continue) stop_step(w, &r->stop);
+    return r->stop.state == STOP_PENDING;
+}
+
 void revoke_step(struct work *w)
 {
     struct revoke r = {.ackers = choose_ackers(w->cluster)};
@@ -674,7 +705,10 @@ void revoke_step(struct work *w)
     ask_followers(w, &r);
     find_all(w, &r);
     uint8_t to = candidate(w, &r);
-    if (is_ready(w, &r, to)) {
+    if (is_stopping(w, &r, to)) {
+        const char *doing = r.stop.said[0] != '\0' ? r.stop.said : "it is being closed";
+        WORK_WHY(w, "stopping %s: %s", work_name(w, old_master(w)), doing);
+    } else if (is_ready(w, &r, to)) {
         end_revoke(w, &r, to);
     } else if (work_step_ms(w) >= WORK_GIVE_UP_MS && !waits_for_salvage(w, &r)) {
         give_up(w, &r, to);

@@ -134,11 +134,12 @@ void sick_add_outlook(const struct fsm_cluster *cluster, const struct view *view
 {
     const struct view_observation *o = evidence_best(cluster, view, cluster->master);
     const struct fsm_reign *reign = fsm_reign_current(cluster);
+    bool can_do_without = cluster->allow_unfenced || cluster->fence.assumes_no_pause;
     if (o == NULL || o->facts.commits.pending_n == 0) {
         text_add(t, "Regent replaces it only when commits queue for its disk, never for a lock");
     } else if (unit_prevents_fence(cluster, reign)) {
         unit_add_advice(cluster, t);
-    } else if (reign != NULL && !reign->lossless && !(async_is_unprotected(cluster) && cluster->allow_unfenced)) {
+    } else if (reign != NULL && !reign->lossless && !(async_is_unprotected(cluster) && can_do_without)) {
         text_addf(t, "it cannot be closed, and no acker can fence it: repair its disk, or stop its host, then regent "
                      "failover %s --accept-loss", cluster->name);
     } else {

@@ -9,6 +9,7 @@
 #include "lib/frame.h"
 #include "proto/channel.h"
 #include "proto/client.pb-c.h"
+#include "proto/fencing.h"
 #include "proto/fields.h"
 #include "proto/job.h"
 
@@ -110,6 +111,7 @@ int client_request_encode(const struct client_request *r, void **data, size_t *s
     Regent__Client__Account account = account_to_message(&r->account);
     struct channels_message channels;
     struct nodes_message nodes;
+    Regent__Command__FencePolicy fence;
     Regent__Command__Job job = job_message(&r->job);
 
     m.op = (uint32_t)r->op;
@@ -138,6 +140,7 @@ int client_request_encode(const struct client_request *r, void **data, size_t *s
     if (r->op == CLIENT_CLUSTER_SET) {
         spec_to_message(&r->spec, &spec, servers, pointers);
         spec.nodes = nodes_write(&nodes, &r->spec.nodes);
+        spec.fence = policy_write(&fence, &r->spec.fence);
         m.spec = &spec;
     }
     if (has_member(r->op)) {
@@ -185,6 +188,7 @@ static int spec_from_message(struct fsm_cluster_spec *s, const Regent__Client__S
     }
     struct fields f = {.e = e, .what = "cluster"};
     nodes_read(&f, m->nodes, &s->nodes);
+    policy_read(&f, m->fence, &s->fence);
     return f.code;
 }
 

@@ -7,6 +7,7 @@
 #include "proto/channel.h"
 #include "proto/command.pb-c.h"
 #include "proto/convert.h"
+#include "proto/fencing.h"
 #include "proto/fields.h"
 #include "proto/job.h"
 #include "proto/long_texts.h"
@@ -25,6 +26,7 @@ static int encode_cluster_set(command_message *m, const struct fsm_cmd_cluster_s
     Regent__Command__ClusterSet__Server servers[FSM_SERVERS_MAX];
     Regent__Command__ClusterSet__Server *pointers[FSM_SERVERS_MAX];
     struct nodes_message nodes;
+    Regent__Command__FencePolicy fence;
 
     MUST(spec->servers_n <= FSM_SERVERS_MAX);
     for (uint8_t i = 0; i < spec->servers_n; i++) {
@@ -51,6 +53,7 @@ static int encode_cluster_set(command_message *m, const struct fsm_cmd_cluster_s
     body.replicas_from_backup = spec->replicas_from_backup;
     body.untested_version = spec->untested_version;
     body.nodes = nodes_write(&nodes, &spec->nodes);
+    body.fence = policy_write(&fence, &spec->fence);
     m->cluster_set = &body;
     return fields_pack(&m->base, data, size);
 }
@@ -333,6 +336,7 @@ int proto_command_encode(const struct fsm_command *command, void **data, size_t 
     case CMD_SERVER_CHANGE: return encode_server_change(&m, &command->u.server_change, data, size);
     case CMD_MAINTENANCE: return maintenance_encode(&m, &command->u.maintenance, data, size);
     case CMD_JOB: return job_encode(&m, &command->u.job, data, size);
+    case CMD_LEASE: return lease_encode(&m, &command->u.lease, data, size);
     case CMD_ACK: return ack_encode(&m, &command->u.ack, data, size);
     case CMD_CHANNELS: return channels_encode(&m, &command->u.channels, data, size);
     case CMD_RING: return ring_encode(&m, &command->u.ring, data, size);
@@ -383,6 +387,7 @@ static void decode_cluster_set(struct fields *f, const Regent__Command__ClusterS
     spec->replicas_from_backup = m->replicas_from_backup;
     spec->untested_version = m->untested_version;
     nodes_read(f, m->nodes, &spec->nodes);
+    policy_read(f, m->fence, &spec->fence);
 }
 
 static void decode_server_state(struct fields *f, const Regent__Command__ServerState *m, struct fsm_cmd_server_state *c)
@@ -550,6 +555,7 @@ static const ProtobufCMessage *find_body(struct fields *f, const command_message
         [CMD_SERVER_CHANGE] = (const ProtobufCMessage *)m->server_change,
         [CMD_MAINTENANCE] = (const ProtobufCMessage *)m->maintenance,
         [CMD_JOB] = (const ProtobufCMessage *)m->job,
+        [CMD_LEASE] = (const ProtobufCMessage *)m->lease,
         [CMD_ACK] = (const ProtobufCMessage *)m->ack,
         [CMD_CHANNELS] = (const ProtobufCMessage *)m->channels,
         [CMD_RING] = (const ProtobufCMessage *)m->ring,
@@ -591,6 +597,7 @@ static void decode_body(struct fields *f, const command_message *m, struct fsm_c
     case CMD_SERVER_CHANGE: decode_server_change(f, m->server_change, &command->u.server_change); return;
     case CMD_MAINTENANCE: maintenance_decode(f, m->maintenance, &command->u.maintenance); return;
     case CMD_JOB: job_decode(f, m->job, &command->u.job); return;
+    case CMD_LEASE: lease_decode(f, m->lease, &command->u.lease); return;
     case CMD_ACK: FIELDS_TEXT(f, m->ack->cluster, command->u.ack.cluster); return;
     case CMD_CHANNELS: channels_read(f, m->channels, &command->u.channels); return;
     case CMD_RING: ring_decode(f, m->ring, &command->u.ring); return;

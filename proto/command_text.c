@@ -27,6 +27,7 @@ NAME_OF(fsm_absence)
 NAME_OF(fsm_node_role)
 NAME_OF(fsm_job_kind)
 NAME_OF(fsm_job_step)
+NAME_OF(fsm_lease_act)
 
 #define ITEM(id, text) #text,
 #define ACT_OF(name, LIST)                                                                                            \
@@ -54,6 +55,7 @@ static const struct meaning {
     {"ServerState", "state", 0, fsm_server_state_of},
     {"ServerChange", "act", 0, server_act_of},
     {"Maintenance", "act", 0, maintenance_act_of},
+    {"Lease", "act", 0, fsm_lease_act_of},
     {"Job", "act", 0, job_act_of},
     {"Job", "kind", 0, fsm_job_kind_of},
     {"Job", "step", 0, fsm_job_step_of},

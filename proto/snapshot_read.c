@@ -4,6 +4,7 @@
 #include "fsm/command.h"
 #include "fsm/version.h"
 #include "proto/channel.h"
+#include "proto/fencing.h"
 #include "proto/job.h"
 #include "proto/long_texts.h"
 #include "proto/maintenance.h"
@@ -81,6 +82,8 @@ static void fill_cluster(struct fields *f, const Regent__Snapshot__Cluster *m, s
     c->acks_n = m->acks_n;
     c->paused = m->paused;
     window_read(f, m->window, &c->window);
+    policy_read(f, m->fence, &c->fence);
+    lease_read(f, m->lease, &c->lease);
     c->stays_paused = m->stays_paused;
     c->counted = m->counted;
     c->replaced_at[0].us = m->replaced_last_us;

@@ -5,6 +5,7 @@
 #include "fsm/positions.h"
 #include "lib/base/mutant.h"
 #include "proto/channel.h"
+#include "proto/fencing.h"
 #include "proto/job.h"
 #include "proto/long_texts.h"
 #include "proto/maintenance.h"
@@ -124,6 +125,8 @@ static int write_cluster(const struct writer *w, uint32_t slot)
     Regent__Snapshot__Job jobs[FSM_SERVERS_MAX];
     Regent__Snapshot__Reign reigns[FSM_REIGNS_MAX], *reign_pointers[FSM_REIGNS_MAX];
     struct channel_records channels;
+    Regent__Command__FencePolicy fence;
+    Regent__Snapshot__Lease lease;
 
     if (!c->used) return 0;
     MUST(c->servers_n <= FSM_SERVERS_MAX && c->reigns_n <= FSM_REIGNS_MAX);
@@ -131,6 +134,8 @@ static int write_cluster(const struct writer *w, uint32_t slot)
     fill_cluster(&m, c);
     cluster_channels_write(&m, &channels, c);
     m.window = window_write(&window, &c->window);
+    m.fence = policy_write(&fence, &c->fence);
+    m.lease = lease_write(&lease, &c->lease);
     for (uint8_t i = 0; i < c->servers_n; i++) {
         fill_server(&servers[i], &c->servers[i]);
         servers[i].window = window_write(&windows[i], &c->servers[i].window);

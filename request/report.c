@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "fsm/brake.h"
+#include "fsm/fencing.h"
 #include "fsm/kind.h"
 #include "lib/clock.h"
 #include "lib/longtext.h"
@@ -362,6 +363,7 @@ static json_t *status_cluster(const struct report_cluster *c)
     for (uint8_t i = 0; i < cluster->servers_n; i++) push(servers, status_server(c, i));
     put(out, "servers", servers);
     if (cluster->flavour == FLAVOUR_NDB) put(out, "nodes", report_nodes(cluster, c));
+    if (cluster->fence.lease_ms != 0) put(out, "lease", report_lease(cluster));
     put(out, "advice", report_advice(c));
     return out;
 }
@@ -599,6 +601,7 @@ json_t *report_declaration(const struct fsm_cluster *c)
     put_number(detect, "timeout_ms", c->timeout_ms);
     put_number(detect, "write_timeout_ms", fsm_write_timeout_ms(c->write_timeout_ms));
     put(out, "detect", detect);
+    if (fsm_fence_policy_is_set(&c->fence)) put(out, "fence", report_fence_policy(&c->fence));
     json_t *servers = json_array();
     for (uint8_t i = 0; i < c->servers_n; i++) {
         json_t *server = json_object();

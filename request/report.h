@@ -149,4 +149,8 @@ json_t *report_nodes(const struct fsm_cluster *cluster, const struct report_clus
 /* True when no SQL node works; 'text' says so. */
 bool report_ndb_is_down(const struct report_cluster *c, struct text *text);
 
+/* report_fencing.c: the key `fence` of a declaration; and the lease of the master. */
+json_t *report_fence_policy(const struct fsm_fence_policy *policy);
+json_t *report_lease(const struct fsm_cluster *cluster);
+
 #endif

@@ -13,6 +13,7 @@
 #include "plan/channels.h"
 #include "plan/errant.h"
 #include "plan/foresee.h"
+#include "plan/lease.h"
 #include "plan/outside.h"
 #include "plan/promoted.h"
 #include "plan/restarted.h"
@@ -496,6 +497,14 @@ static void find_units(const struct fsm_cluster *cluster, struct findings *f)
     if (unit_unconfirmed(cluster) != 0 && f->n++ == 0) unit_add_advice(cluster, f->text);
 }
 
+static void find_lease(const struct report_cluster *c, struct findings *f)
+{
+    char line[REPORT_TEXT_SIZE];
+    struct text t = TEXT_ON(line);
+    if (c->input != NULL) lease_report(c->input, &t);
+    if (t.len > 0) found(f, name_of(c->cluster, c->cluster->master), line);
+}
+
 /* A setting that a restart has lost would show only after the next failover. */
 static void add_ring_finding(void *arg, const struct ring_finding *finding)
 {
@@ -532,6 +541,7 @@ static void find_all(const struct report_cluster *c, struct findings *f)
     find_servers(c, f);
     find_nodes(c, f);
     find_reign(c, f);
+    find_lease(c, f);
     find_channels(c, f);
     find_unwanted_semi_sync(c, f);
     find_units(c->cluster, f);

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "cmd/regent/render.h"
+#include "fsm/fencing.h"
 #include "lib/base/text.h"
 
 static bool read_servers(json_t *servers, struct fsm_cluster_spec *spec)
@@ -44,6 +45,23 @@ static bool read_ms(json_t *object, const char *key, uint32_t *ms)
     return *ms != 0;
 }
 
+static void read_fence(json_t *fence, struct fsm_fence_policy *policy)
+{
+    json_t *layer;
+    size_t at;
+    if (fence == NULL) return;
+    policy->ruled_out = (1u << FSM_LAYERS_N) - 1;
+    json_array_foreach(json_object_get(fence, "suffice"), at, layer)
+    {
+        for (unsigned i = 0; json_is_string(layer) && i < FSM_LAYERS_N; i++) {
+            if (text_equal(json_string_value(layer), fsm_fence_layers[i])) policy->ruled_out &= ~(1u << i);
+        }
+    }
+    (void)read_ms(fence, "lease_ms", &policy->lease_ms);
+    policy->is_strict = text_equal(field(fence, "lease_mode"), "strict");
+    policy->assumes_no_pause = field_is_true(fence, "assume_no_pause");
+}
+
 bool declaration_read(json_t *declaration, struct fsm_cluster_spec *spec)
 {
     json_t *credentials = json_object_get(declaration, "credentials"), *detect = json_object_get(declaration, "detect");
@@ -53,6 +71,7 @@ bool declaration_read(json_t *declaration, struct fsm_cluster_spec *spec)
     spec->allow_unfenced = field_is_true(declaration, "allow_unfenced"); /* Older managers do not send it. */
     spec->replicas_from_backup = text_equal(field(declaration, "replicas_from"), "backup");
     spec->untested_version = field_is_true(declaration, "untested_version");
+    read_fence(json_object_get(declaration, "fence"), &spec->fence);
     (void)read_ms(detect, "write_timeout_ms", &spec->write_timeout_ms);
     if (spec->write_timeout_ms == FSM_WRITE_TIMEOUT_MS) spec->write_timeout_ms = 0;
     json_int_t acks_n = json_integer_value(json_object_get(declaration, "ackers"));
@@ -83,6 +102,7 @@ void declaration_apply(const struct fsm_cluster_spec *spec, struct fsm_cluster *
     cluster->timeout_ms = spec->timeout_ms;
     cluster->write_timeout_ms = spec->write_timeout_ms;
     cluster->acks_n = spec->acks_n;
+    cluster->fence = spec->fence;
     cluster->nodes = spec->nodes;
     cluster->servers_n = spec->servers_n;
     for (uint8_t i = 0; i < spec->servers_n; i++) {

@@ -131,6 +131,20 @@ static void render_failover(const struct style *s, json_t *cluster)
     fputc('\n', s->out);
 }
 
+static void render_lease(const struct style *s, json_t *cluster)
+{
+    json_t *lease = json_object_get(cluster, "lease"), *name;
+    size_t i;
+    if (lease == NULL) return;
+    fprintf(s->out, "  lease: %s, %s ms", field(lease, "state"), field(lease, "length_ms"));
+    json_array_foreach(field_array(lease, "confirmers"), i, name)
+    {
+        fputs(i == 0 ? ", without a leader confirmed by " : " and ", s->out);
+        put_safe(s->out, json_is_string(name) ? json_string_value(name) : "?");
+    }
+    fputs(field_is_true(lease, "assume_no_pause") ? "; assumed: its host is never paused\n" : "\n", s->out);
+}
+
 void render_brakes(const struct style *s, json_t *cluster, const char *indent, const char *shown)
 {
     json_t *brake;
@@ -190,6 +204,7 @@ static void render_cluster_head(const struct style *s, json_t *cluster)
     render_failover(s, cluster);
     render_brakes(s, cluster, "  ", field(json_object_get(cluster, "failover"), "reason"));
     render_possible_loss(s, cluster);
+    render_lease(s, cluster);
     json_t *plan = json_object_get(cluster, "plan");
     if (json_is_object(plan))
         fprintf(s->out, "  plan %s: %s, step %s\n", field(plan, "token"), field(plan, "kind"), field(plan, "step"));

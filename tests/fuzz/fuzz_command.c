@@ -65,6 +65,7 @@ static bool texts_end(const struct fsm_command *c)
     case CMD_JOB:
         return FUZZ_IS_TEXT(c->u.job.cluster) && FUZZ_IS_TEXT(c->u.job.server) && FUZZ_IS_TEXT(c->u.job.peer) &&
                FUZZ_IS_TEXT(c->u.job.backup) && FUZZ_IS_TEXT(c->u.job.text);
+    case CMD_LEASE: return FUZZ_IS_TEXT(c->u.lease.cluster);
     case CMD_ACK: return FUZZ_IS_TEXT(c->u.ack.cluster);
     case CMD_PLAN_END: return FUZZ_IS_TEXT(c->u.plan_end.reason);
     case CMD_CLUSTER_PAUSE: return FUZZ_IS_TEXT(c->u.cluster_pause.cluster);

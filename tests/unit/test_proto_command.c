@@ -20,7 +20,8 @@ static void fill_cluster_set(struct fsm_cmd_cluster_set *c)
     FILL(c->spec.group);
     c->spec.probe_ms = UINT32_MAX;
     c->spec.timeout_ms = 1;
-    c->spec.write_timeout_ms = c->spec.acks_n = 2;
+    c->spec.write_timeout_ms = c->spec.acks_n = c->spec.fence.ruled_out = c->spec.fence.lease_ms = 2;
+    c->spec.fence.is_strict = c->spec.fence.assumes_no_pause = true;
     c->spec.untested_version = true;
     c->spec.servers_n = FSM_SERVERS_MAX;
     for (int i = 0; i < FSM_SERVERS_MAX; i++) {
@@ -121,6 +122,13 @@ static void fill_ring(struct fsm_cmd_ring *c)
     FILL(c->evidence);
 }
 
+static void fill_lease(struct fsm_cmd_lease *c)
+{
+    FILL(c->cluster);
+    c->act = LEASE_ACT_DROP;
+    c->epoch = c->token = c->removals = c->ports[3] = UINT64_MAX;
+}
+
 static void fill_job(struct fsm_cmd_job *c)
 {
     c->act = JOB_ACT_CONFIRM;
@@ -204,6 +212,7 @@ static void fill_command(struct fsm_command *c, enum fsm_command_kind kind)
     case CMD_CHANNELS: fill_channels(&c->u.channels); return;
     case CMD_RING: fill_ring(&c->u.ring); return;
     case CMD_JOB: fill_job(&c->u.job); return;
+    case CMD_LEASE: fill_lease(&c->u.lease); return;
     case CMD_ACK: FILL(c->u.ack.cluster); return;
     case CMD_CLUSTER_REMOVE: FILL(c->u.cluster_remove.cluster); return;
     case CMD_CLUSTER_CONFIRM: FILL(c->u.cluster_confirm.cluster); return;

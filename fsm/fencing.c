@@ -1,0 +1,168 @@
+/* The policy for fencing, and the lease: fencing.h. PURE. F3. */
+#include "fsm/fencing.h"
+
+#include <string.h>
+
+#include "fsm/internal.h"
+#include "fsm/kind.h"
+
+const char *const fsm_fence_layers[FSM_LAYERS_N] = {"acks", "lease", "device"};
+
+#define ITEM(id, text) #text,
+
+const char *fsm_lease_phase_name(enum fsm_lease_phase v)
+{
+    static const char *const names[] = {"none", FSM_LEASE_PHASES(ITEM)};
+    return (size_t)v < ARRAY_LEN(names) ? names[v] : "none";
+}
+
+const char *fsm_lease_act_name(enum fsm_lease_act v)
+{
+    static const char *const names[] = {"none", FSM_LEASE_ACTS(ITEM)};
+    return (size_t)v < ARRAY_LEN(names) ? names[v] : "none";
+}
+
+/* --- the policy --- */
+
+bool fsm_fence_suffices(const struct fsm_cluster *cluster, enum fsm_fence fence)
+{
+    uint32_t layer = fence == FENCE_F1_ACKS_REVOKED ? FSM_LAYER_ACKS
+                     : fence == FENCE_F3_LEASE      ? FSM_LAYER_LEASE
+                     : fence == FENCE_F4_DEVICE     ? FSM_LAYER_DEVICE
+                                                    : 0;
+    return (cluster->fence.ruled_out & layer) == 0;
+}
+
+bool fsm_fence_stops(enum fsm_fence fence)
+{
+    return fence == FENCE_F3_LEASE || fence == FENCE_F4_DEVICE;
+}
+
+bool fsm_fence_policy_equal(const struct fsm_fence_policy *a, const struct fsm_fence_policy *b)
+{
+    return a->ruled_out == b->ruled_out && a->lease_ms == b->lease_ms && a->is_strict == b->is_strict &&
+           a->assumes_no_pause == b->assumes_no_pause;
+}
+
+bool fsm_fence_policy_is_set(const struct fsm_fence_policy *policy)
+{
+    return !fsm_fence_policy_equal(policy, &(struct fsm_fence_policy){0});
+}
+
+static bool is_length(uint32_t ms)
+{
+    return ms >= FSM_LEASE_MIN_MS && ms <= FSM_LEASE_MAX_MS;
+}
+
+const char *fsm_fence_policy_problem(const struct fsm_fence_policy *p)
+{
+    if (p->ruled_out >= (1u << FSM_LAYERS_N) - 1) return "fence.suffice names no layer";
+    if (p->lease_ms != 0) return is_length(p->lease_ms) ? NULL : "fence.lease is 2 s to 5 min";
+    if (p->is_strict || p->assumes_no_pause) return "fence.lease_mode and fence.assume_no_pause need fence.lease";
+    bool needs_lease = p->ruled_out == (FSM_LAYER_ACKS | FSM_LAYER_DEVICE);
+    return needs_lease ? "fence.suffice names only the lease, which needs fence.lease" : NULL;
+}
+
+/* --- the lease --- */
+
+enum fsm_lease_phase fsm_lease_phase(const struct fsm_cluster *cluster)
+{
+    return cluster->lease.epoch == cluster->epoch ? cluster->lease.phase : fsm_lease_phase_none;
+}
+
+static fsm_set with_port(const uint64_t ports[FSM_SERVERS_MAX])
+{
+    fsm_set servers = 0;
+
+    for (uint8_t i = 0; i < FSM_SERVERS_MAX; i++) {
+        if (ports[i] != 0) servers |= FSM_BIT(i);
+    }
+    return servers;
+}
+
+fsm_set fsm_lease_confirmers(const struct fsm_lease *lease)
+{
+    return with_port(lease->ports);
+}
+
+void fsm_lease_ask_again(const struct fsm_apply *a, struct fsm_cluster *cluster)
+{
+    if (fsm_lease_phase(cluster) == fsm_lease_phase_none) return;
+    cluster->lease.phase = LEASE_ASKED;
+    cluster->lease.token = fsm_token_at(a->state, a->index);
+}
+
+void fsm_lease_replace(struct fsm_cluster *cluster, enum fsm_fence fence)
+{
+    if (fence != FENCE_F2_CLOSED && fsm_lease_phase(cluster) != fsm_lease_phase_none) {
+        cluster->lease.ended = cluster->lease.token;
+    }
+}
+
+static void note(struct fsm_apply *a, const struct fsm_cluster *cluster, const char *kind, const char *what)
+{
+    char buffer[FSM_TEXT_SIZE];
+    struct text text = TEXT_ON(buffer);
+
+    text_addf(&text, "the lease of %s %s", fsm_server_name(cluster, cluster->master), what);
+    if (cluster->lease.phase == LEASE_HELD) {
+        text_addf(&text, ": %u ms; without a leader it is ", cluster->lease.length_ms);
+        text_add(&text, fsm_lease_confirmers(&cluster->lease) != 0 ? "confirmed by " : "not renewed");
+        if (fsm_lease_confirmers(&cluster->lease) != 0) {
+            fsm_text_servers(&text, a->state, cluster, fsm_lease_confirmers(&cluster->lease));
+        }
+    }
+    fsm_event_add(a, &(struct fsm_note){cluster, kind, buffer, ""});
+}
+
+static enum fsm_code ask(struct fsm_apply *a, struct fsm_cluster *cluster, const struct fsm_cmd_lease *c)
+{
+    const struct fsm_fence_policy *policy = &cluster->fence;
+    fsm_set confirmers = with_port(c->ports);
+
+    if (policy->lease_ms == 0 || (confirmers == 0) != policy->is_strict || c->removals != cluster->removals) {
+        return FSM_REFUSE(a, FSM_STALE, "the declaration of %s has changed", cluster->name);
+    }
+    if ((confirmers & ~fsm_set_all(cluster)) != 0 || fsm_set_has(confirmers, cluster->master)) {
+        return FSM_REFUSE(a, FSM_INVALID, "a confirmer of the lease is no follower");
+    }
+    cluster->lease.phase = LEASE_ASKED;
+    cluster->lease.epoch = cluster->epoch;
+    cluster->lease.token = fsm_token_at(a->state, a->index);
+    cluster->lease.length_ms = policy->lease_ms;
+    memcpy(cluster->lease.ports, c->ports, sizeof(c->ports));
+    return FSM_OK;
+}
+
+enum fsm_code fsm_apply_lease(struct fsm_apply *a)
+{
+    const struct fsm_cmd_lease *c = &a->command->u.lease;
+    struct fsm_cluster *cluster = fsm_apply_cluster(a, c->cluster);
+
+    if (cluster == NULL) return FSM_NOT_FOUND;
+    const struct fsm_plan *plan = fsm_plan_find(a->state, cluster->plan);
+    enum fsm_lease_phase phase = fsm_lease_phase(cluster);
+    bool is_replacing = plan != NULL && plan->kind == PLAN_FAILOVER && plan->step == STEP_REVOKE;
+    if (cluster->epoch == 0 || c->epoch != cluster->epoch || c->token != cluster->lease.token) {
+        return FSM_REFUSE(a, FSM_STALE, "the master of %s, or its lease, has changed", cluster->name);
+    }
+    if (c->act == LEASE_ACT_END && phase == LEASE_HELD && is_replacing) {
+        cluster->lease.phase = LEASE_ENDED;
+        cluster->lease.ended = cluster->lease.token;
+        note(a, cluster, "lease.ended", "is not renewed any more: its host closes its ports, and ends mysqld");
+        return FSM_OK;
+    }
+    if (plan != NULL && fsm_kind_of(plan)->moves_mode) return FSM_REFUSE(a, FSM_BUSY, "a plan opens or closes servers");
+    if (c->act == LEASE_ACT_ASK) return ask(a, cluster, c);
+    if (c->act == LEASE_ACT_HOLD && phase == LEASE_ASKED) {
+        cluster->lease.phase = LEASE_HELD;
+        note(a, cluster, "lease.held", "is enforced by its host");
+    } else if (c->act == LEASE_ACT_DROP && phase != fsm_lease_phase_none) {
+        cluster->lease.phase = fsm_lease_phase_none;
+        note(a, cluster, "lease.dropped", "is lifted");
+    } else {
+        return FSM_REFUSE(a, FSM_INVALID, "the lease is %s, so it cannot %s", fsm_lease_phase_name(phase),
+                          fsm_lease_act_name(c->act));
+    }
+    return FSM_OK;
+}
