@@ -227,6 +227,31 @@ def test_incident_is_told_live_through_a_change_of_the_leader(scene):
 
 
 @needs_browser
+def test_master_that_is_not_replaced_is_an_incident(scene):
+    stage, api, page = set_up(scene)
+    stage.writer.stop()
+    page.log_in(api.url(follower_of(stage.group)), "operator")
+    page.getByRole("link", name="shop").click()
+    begin(page, "Switch over")
+    page.see("db2 takes over from db1", "dialog")
+    page.goBack()
+    page.locator("dialog").waitFor(state="detached")
+
+    with stage.group.paused():
+        for server in stage.cluster.servers:
+            server.process.kill()
+            server.process.wait()
+    page.see("not over", "tr:has-text('Trouble with the master db1')")
+    page.getByRole("link", name="Trouble with the master db1").click()
+    page.see("the master db1 answered no manager", ".story")
+    look(page, "trouble")
+    for server in stage.cluster.servers:
+        server.start()
+    page.see(re.compile(r"db\d took writes as the master"), ".story")
+    page.see(re.compile("Left to do.*Nothing"), ".story")
+
+
+@needs_browser
 def test_maintenance_add_and_rebuild(scene):
     stage, api, page = set_up(scene)
     stage.writer.stop()
@@ -320,7 +345,8 @@ def test_ring_is_drawn_with_its_detour(scene):
     page.see("detour", "tr:has-text('west-north')")
     page.see("lost", ".ring .stop:has-text('west')")
     assert page.locator(".arrow.warn[d*=L]").count() == 1
-    page.see("No failover begins now", ".card:has(h2:text-is('west'))")
+    page.see("No failover begins now", ".card:has(h2 a:text-is('west'))")
     look(page, "ring-healed")
+    assert page.getByRole("link", name="Trouble with the master").count() == 0  # One fault is one incident.
     page.getByRole("link", name="west was lost to its ring").click()
     page.see("regent channel return", ".story")

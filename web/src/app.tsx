@@ -142,7 +142,7 @@ function Dashboard({ user, logOut }: { user: User; logOut: () => void }) {
             </div>
             <main ref={main} tabIndex={-1} class={outage !== "" ? "stale" : ""}>
                 <p role="status" class="unseen">
-                    {trouble.join("; ") || (status.data && "All clusters are ok")}
+                    {trouble.join("; ") || (status.data && outage === "" && "All clusters are ok")}
                 </p>
                 {status.data === undefined ? (
                     <p class="faint">Reading the status…</p>

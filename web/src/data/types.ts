@@ -69,6 +69,7 @@ export interface Cluster {
     name: string;
     state: string;
     text: string;
+    verdict: string | null;
     epoch: number;
     master: string | null;
     flavour: string;

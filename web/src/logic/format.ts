@@ -45,6 +45,13 @@ export function sentence(text: string): string {
     return text === "" || /[.!?]$/.test(text) ? text : `${text}.`;
 }
 
+/** Without the domain, where all servers have the same one: "db1.eu.example.com" is "db1". */
+export function shortName(name: string, servers: { name: string }[]): string {
+    const domainOf = (full: string) => /^[^.]+(\.[a-z].*\..*)$/i.exec(full)?.[1];
+    const domain = domainOf(name);
+    return domain !== undefined && servers.every((s) => domainOf(s.name) === domain) ? name.split(".")[0]! : name;
+}
+
 export function hostOf(address: string): string {
     return address.replace(/:\d+$/, "");
 }

@@ -1,8 +1,9 @@
 // Sorts the events into incidents: a cause, and all that was done about it, however much later.
 //
 // The texts of events are part of the replicated state, so every manager has the same, and they can be read here.
-import type { LogEvent } from "../data/types";
+import type { Cluster, LogEvent } from "../data/types";
 import { between } from "./format";
+import { FAULTS } from "./words";
 
 /** Other events belong to an incident when they follow its last one within this time. */
 const NEAR_MS = 60_000;
@@ -14,6 +15,8 @@ export interface Incident {
     events: LogEvent[];
     /** What is not over yet, by subject, with the event that began it. */
     open: Map<string, LogEvent>;
+    /** The trouble of its master has ended, but no event says when. */
+    isEndUnknown?: boolean;
 }
 
 export interface PlanText {
@@ -36,6 +39,34 @@ export function jobOf(event: LogEvent): { kind: string; server: string } | undef
 
 export function firstWord(event: LogEvent): string {
     return event.text.split(" ")[0]!;
+}
+
+/** The server that an event is about. */
+export function serverOf(event: LogEvent): string | undefined {
+    if (/^(server|maintenance)\./.test(event.kind)) return firstWord(event);
+    if (event.kind.startsWith("alarm.")) return /^\S+ \w+ [^\s/]+\/([^\s:]+)/.exec(event.text)?.[1];
+    return planOf(event)?.server ?? jobOf(event)?.server;
+}
+
+/** How long the probes of the master had failed at this event; 0: those of most managers had not. */
+export function silenceMs(event: LogEvent): number {
+    if (!movesMaster(event) && troubleOf(event) === undefined) return 0;
+    const probes = event.evidence.split("\n").filter((line) => line.includes(" -> "));
+    const spans = probes.flatMap((line) => /no answer for (\d+) ms/.exec(line)?.[1] ?? []).map(Number);
+    return spans.length > probes.length / 2 ? Math.min(...spans) : 0;
+}
+
+/** The verdict, if the event says that the master does not work and that no plan begins. */
+export function troubleOf(event: LogEvent): string | undefined {
+    const refused = event.kind === "brake.refused" ? /^verdict: (\S+)/.exec(event.evidence)?.[1] : undefined;
+    const verdict = event.kind === "verdict" ? event.text.split(":")[0] : refused;
+    return FAULTS.has(verdict ?? "") ? verdict : undefined;
+}
+
+export function opensMaster(event: LogEvent): boolean {
+    return (
+        MOVES.has(planOf(event)?.kind ?? "") && (event.kind === "plan.done" || event.text.includes(": open is done"))
+    );
 }
 
 const BEGINS = new Set([
@@ -71,6 +102,7 @@ const REPAIRS = new Set(["degrade", "follow", "close", "rejoin", "attach", "tune
 /** Events of one subject belong together. */
 function subjectOf(event: LogEvent): string {
     const family = event.kind.split(".")[0]!;
+    if (family === "verdict" || troubleOf(event) !== undefined) return "master";
     if (family === "plan") return `plan ${planOf(event)?.token}`;
     if (family === "job") return `job ${jobOf(event)?.server}`;
     if (family === "alarm") return `alarm ${/^\S+ ([^:]+)/.exec(event.text)?.[1]}`;
@@ -83,6 +115,8 @@ export function movesMaster(event: LogEvent): boolean {
 }
 
 function isCause(event: LogEvent): boolean {
+    if (troubleOf(event) !== undefined) return true;
+    if (/^epoch 1 of \S+ begins without an acker/.test(event.text)) return false; // So begins many an enrolment.
     if (event.kind === "plan.begin") return movesMaster(event) || REPAIRS.has(planOf(event)?.kind ?? "");
     if (event.kind === "job.begin") return !["backup", "donate"].includes(jobOf(event)?.kind ?? "");
     return BEGINS.has(event.kind) || ["plan.failed", "job.failed", "hook.veto", "brake.refused"].includes(event.kind);
@@ -95,6 +129,29 @@ function expectsMove(incident: Incident): boolean {
     return [...incident.open.values()].some((e) => ["maintenance.asked", "alarm.raised"].includes(e.kind));
 }
 
+const isMoving = (incident: Incident) => [...incident.open.values()].some(movesMaster);
+
+/** A cluster that is lost to its ring has no verdicts: its return ends the incident. */
+function endsTrouble(event: LogEvent): boolean {
+    return (
+        opensMaster(event) || event.kind === "ring.lost" || (event.kind === "verdict" && event.text.startsWith("ok:"))
+    );
+}
+
+/** False if the master has answered between the two events. */
+function isSameTrouble(before: LogEvent, event: LogEvent): boolean {
+    if (silenceMs(before) === 0 || between(before.time, event.time) < NEAR_MS) return true;
+    return silenceMs(event) >= between(before.time, event.time);
+}
+
+/** An incident that is over takes only what tidies up after it, and further work on its own servers. */
+function isSequel(incident: Incident, event: LogEvent): boolean {
+    if (!isCause(event)) return /^(plan|job|server|maintenance|reign|salvage|hook|ring)\./.test(event.kind);
+    const server = serverOf(event);
+    if (server === undefined) return false;
+    return incident.events.some((e) => serverOf(e) === server || e.text.includes(`in place of ${server};`));
+}
+
 /** The incidents of one cluster. */
 class Sorter {
     private owners = new Map<string, Incident>();
@@ -102,19 +159,28 @@ class Sorter {
 
     constructor(private all: Incident[]) {}
 
+    private near(event: LogEvent): Incident | undefined {
+        const { recent } = this;
+        return recent && between(recent.events.at(-1)!.time, event.time) < NEAR_MS ? recent : undefined;
+    }
+
     private find(event: LogEvent): Incident | undefined {
-        const server = planOf(event)?.server ?? jobOf(event)?.server;
-        const isNear = this.recent !== undefined && between(this.recent.events.at(-1)!.time, event.time) < NEAR_MS;
-        const near = isNear ? this.recent : undefined;
-        if (movesMaster(event)) return near !== undefined && expectsMove(near) ? near : undefined;
+        const near = this.near(event);
+        if (movesMaster(event) || troubleOf(event) !== undefined) {
+            const isAwaited = near !== undefined && (expectsMove(near) || isMoving(near));
+            return this.owners.get("master") ?? (isAwaited ? near : undefined);
+        }
         if (event.kind === "server.quarantined" && this.recent?.events.at(-1)?.index === event.index) return near;
-        const owner = this.owners.get(subjectOf(event)) ?? this.owners.get(`server ${server}`);
+        const server = planOf(event)?.server ?? jobOf(event)?.server;
+        const subjects = [subjectOf(event), `server ${server}`, `maintenance ${server}`];
+        const owner = subjects.map((subject) => this.owners.get(subject)).find(Boolean);
         if (owner !== undefined) return owner;
+        if (event.kind === "ring.lost") return this.owners.get("master");
         if (planOf(event)?.kind === "protect") return this.owners.get("reign") ?? near;
-        const isNewMatter =
-            ["maintenance.asked", "maintenance.on", "ring.lost"].includes(event.kind) ||
-            (event.kind === "job.begin" && event.text.includes("operator") && near?.open.size === 0);
-        return isNewMatter ? undefined : near;
+        if (near === undefined || ["maintenance.asked", "maintenance.on"].includes(event.kind)) return;
+        if (near.open.size > 0) return near;
+        const isOrder = event.kind === "job.begin" && event.text.includes("operator");
+        return !isOrder && isSequel(near, event) ? near : undefined;
     }
 
     private end(subject: string): void {
@@ -122,7 +188,41 @@ class Sorter {
         this.owners.delete(subject);
     }
 
+    private begin(subject: string, incident: Incident, event: LogEvent): void {
+        this.end(subject);
+        this.owners.set(subject, incident);
+        incident.open.set(subject, event);
+    }
+
+    /** The log lacks the verdict "ok" after a brake, and after a change of the leader. */
+    private endPastTrouble(event: LogEvent): void {
+        const owner = this.owners.get("master");
+        if (owner === undefined || isSameTrouble(owner.open.get("master")!, event)) return;
+        owner.isEndUnknown = true;
+        this.end("master");
+    }
+
+    private rename(event: LogEvent): void {
+        const [old, , , name] = event.text.split(" ");
+        for (const family of ["server", "maintenance", "job"]) {
+            const owner = this.owners.get(`${family} ${old}`);
+            if (owner !== undefined) this.begin(`${family} ${name}`, owner, owner.open.get(`${family} ${old}`)!);
+            this.end(`${family} ${old}`);
+        }
+    }
+
+    private endAll(event: LogEvent): void {
+        for (const incident of new Set(this.owners.values())) {
+            incident.events.push(event);
+            incident.isEndUnknown ||= incident.open.has("master");
+            incident.open.clear();
+        }
+        this.owners.clear();
+    }
+
     add(event: LogEvent): void {
+        if (event.kind === "cluster.remove") return this.endAll(event);
+        if (movesMaster(event) || troubleOf(event) !== undefined) this.endPastTrouble(event);
         let incident = this.find(event);
         if (incident === undefined && !isCause(event)) return;
         if (incident === undefined) {
@@ -132,14 +232,22 @@ class Sorter {
         incident.events.push(event);
         this.recent = incident;
         const subject = subjectOf(event);
-        if (BEGINS.has(event.kind) || ENDS.has(event.kind)) this.end(subject);
+        if (ENDS.has(event.kind)) this.end(subject);
+        if (endsTrouble(event)) this.end("master");
         if (planOf(event) !== undefined && event.text.includes("; lossless since")) this.end("reign");
         if (event.kind === "maintenance.off" && firstWord(event) === event.cluster) this.end(subject);
-        if (event.kind === "server.removed") this.end(`maintenance ${firstWord(event)}`);
-        if (!BEGINS.has(event.kind)) return;
-        this.owners.set(subject, incident);
-        incident.open.set(subject, event);
+        if (event.kind === "server.removed")
+            ["maintenance", "job"].forEach((f) => this.end(`${f} ${firstWord(event)}`));
+        if (event.kind === "server.renamed") this.rename(event);
+        if (BEGINS.has(event.kind) || troubleOf(event) !== undefined) this.begin(subject, incident, event);
     }
+}
+
+/** Without a trouble of the master that the status no longer shows. */
+export function asOfNow(incident: Incident, cluster: Pick<Cluster, "verdict"> | undefined): Incident {
+    if (!incident.open.has("master") || cluster?.verdict !== "ok") return incident;
+    const open = new Map([...incident.open].filter(([subject]) => subject !== "master"));
+    return { ...incident, open, isEndUnknown: true };
 }
 
 const sorted = new WeakMap<LogEvent[], Incident[]>();

@@ -1,7 +1,17 @@
 // An incident in a few sentences: the fault, the repair, the data, and what is left. Each rests on an event.
 import type { LogEvent } from "../data/types";
 import { between, duration, moment, sentence } from "./format";
-import { firstWord, type Incident, jobOf, movesMaster, planOf } from "./incidents";
+import {
+    firstWord,
+    type Incident,
+    jobOf,
+    movesMaster,
+    opensMaster,
+    planOf,
+    serverOf,
+    silenceMs,
+    troubleOf,
+} from "./incidents";
 import { FAULTS, FENCES, PLANS, STEPS, type Tone } from "./words";
 
 export interface Paragraph {
@@ -40,20 +50,18 @@ function movesOf(incident: Incident): Move[] {
     return incident.events.filter(movesMaster).map((begin) => moveAt(incident, begin));
 }
 
-const opening = (move: Move) => move.events.find((e) => /: open is done/.test(e.text) || e.kind === "plan.done");
+const opening = (move: Move) => move.events.find(opensMaster);
 const failure = (move: Move) => move.events.find((e) => e.kind === "plan.failed" || e.kind === "plan.aborted");
 const byOperator = (event: LogEvent) => event.text.includes("asked for by an operator");
 
-/** How long the probes of all managers had failed at the decision; 0: not known. */
-export function silenceMs(event: LogEvent): number {
-    if (!movesMaster(event)) return 0;
-    const spans = [...event.evidence.matchAll(/no answer for (\d+) ms/g)].map((found) => Number(found[1]));
-    return spans.length > 0 ? Math.min(...spans) : 0;
-}
+/** The master that the managers have probed. */
+const probed = (event: LogEvent) => / -> ([^\s:]+):/.exec(event.evidence)?.[1] ?? "";
+
+const failedAt = (event: LogEvent) => Date.parse(event.time) - silenceMs(event);
 
 /** Where the time line begins. */
 export function startOf(incident: Incident): number {
-    return Date.parse(incident.events[0]!.time) - silenceMs(incident.events[0]!);
+    return failedAt(incident.events[0]!);
 }
 
 export function titleOf(incident: Incident): string {
@@ -61,46 +69,84 @@ export function titleOf(incident: Incident): string {
     const first = incident.events[0]!;
     const job = jobOf(first);
     if (first.kind.startsWith("maintenance.")) return `Maintenance of ${firstWord(first)}`;
+    if (incident.events.some((e) => e.kind === "ring.lost")) return `${incident.cluster} was lost to its ring`;
     if (move?.kind === "adopt") return `${move.to} was promoted by hand`;
     if (move !== undefined && move.from === move.to) return `The master ${move.to} was opened again`;
     if (move !== undefined) return `${PLANS.get(move.kind)} from ${move.from} to ${move.to}`;
+    if (troubleOf(first) !== undefined) return `Trouble with the master ${probed(first)}`;
     if (job !== undefined) return `${job.kind[0]!.toUpperCase()}${job.kind.slice(1)} of ${job.server}`;
-    if (first.kind === "ring.lost") return `${incident.cluster} was lost to its ring`;
     if (first.kind === "server.quarantined") return `${firstWord(first)} was quarantined`;
     if (first.kind === "alarm.raised") return `Alarm: ${/^\S+ ([^:]+)/.exec(first.text)?.[1]}`;
+    if (planOf(first)?.kind === "follow") return `${serverOf(first)} was connected again`;
     return PLANS.get(planOf(first)?.kind ?? "") ?? first.text.replace(/[:;].*/, "");
 }
 
-/** The failure of a plan or job that no later one of its kind has made good. */
-function lastFailure(incident: Incident): LogEvent | undefined {
+/** The failure of a plan or job that nothing has made good: a later one of its kind, or the return of its server. */
+function lastFailure({ events }: Incident): LogEvent | undefined {
     const kindOf = (e: LogEvent) => planOf(e)?.kind ?? jobOf(e)?.kind;
-    return incident.events.findLast(
+    const beginOf = (e: LogEvent) => events.find((b) => b.kind === "plan.begin" && b.index === planOf(e)?.token) ?? e;
+    const makesGood = (later: LogEvent, e: LogEvent) =>
+        /^server\.(cleared|removed)$/.test(later.kind)
+            ? serverOf(later) === serverOf(beginOf(e))
+            : later.kind === "cluster.remove" || (/\.(done|finished)$/.test(later.kind) && kindOf(later) === kindOf(e));
+    return events.findLast(
         (e, i) =>
-            /^(plan|job)\.(failed|aborted)$/.test(e.kind) &&
-            !incident.events
-                .slice(i)
-                .some((later) => /\.(done|finished)$/.test(later.kind) && kindOf(later) === kindOf(e)),
+            /^(plan|job)\.(failed|aborted)$/.test(e.kind) && !events.slice(i).some((later) => makesGood(later, e)),
     );
 }
 
 const isLoss = (event: LogEvent) => planOf(event) !== undefined && event.text.includes("writes may be lost");
 
 export function outcomeOf(incident: Incident): { text: string; tone: Tone } {
-    if (incident.events.some(isLoss)) return { text: "writes may be lost", tone: "bad" };
+    if (incident.events.some(isLoss)) {
+        return { text: `${incident.open.size > 0 ? "not over" : "over"}, writes may be lost`, tone: "bad" };
+    }
     if ([...incident.open.keys()].some((s) => /^(plan|job) /.test(s))) return { text: "under way", tone: "busy" };
-    if (incident.open.size > 0) return { text: "not over", tone: "warn" };
+    if (incident.open.size > 0) return { text: "not over", tone: incident.open.has("master") ? "bad" : "warn" };
     return lastFailure(incident) !== undefined
         ? { text: "with a failure", tone: "warn" }
         : { text: "over", tone: "good" };
 }
 
+/** Each trouble of the master that began no plan, with its own time. */
+function troubles(incident: Incident): string[] {
+    const all = incident.events.filter((e) => troubleOf(e) !== undefined);
+    return all
+        .filter((e, i) => i === 0 || e.text !== all[i - 1]!.text)
+        .map((e) => {
+            const held = e.kind === "brake.refused" ? ` Regent was not allowed to act: ${sentence(e.text)}` : "";
+            return `On ${moment(failedAt(e))} the master ${probed(e)} ${FAULTS.get(troubleOf(e)!)}.${held}`;
+        });
+}
+
+function decision(move: Move, isFaultTold: boolean): string {
+    const { begin, from } = move;
+    const silence = silenceMs(begin);
+    if (byOperator(begin)) {
+        const master = silence > 0 ? `${from} had not answered for ${duration(silence)}` : `was ${from}`;
+        return `On ${moment(begin.time)} an operator asked for this ${move.kind}. The master ${master}.`;
+    }
+    const fault = `the master ${from} ${FAULTS.get(move.verdict) ?? `had the verdict ${move.verdict}`}`;
+    if (isFaultTold) return `On ${moment(begin.time)} Regent acted, because ${fault}.`;
+    const took = silence > 0 ? ` Regent had enough evidence after ${duration(silence)}.` : "";
+    return `On ${moment(failedAt(begin))} ${fault}.${took}`;
+}
+
 function cause(incident: Incident, move: Move | undefined): string {
     const first = incident.events[0]!;
-    const at = `On ${moment(startOf(incident))}`;
-    if (move?.begin !== first) return `${at}: ${sentence(plainText(first))}`;
-    if (byOperator(first)) return `${at} an operator asked for this ${move.kind}. The master was ${move.from}.`;
-    const took = silenceMs(first) > 0 ? ` Regent had enough evidence after ${duration(silenceMs(first))}.` : "";
-    return `${at} the master ${move.from} ${FAULTS.get(move.verdict) ?? `had the verdict ${move.verdict}`}.${took}`;
+    const isOfMaster = movesMaster(first) || troubleOf(first) !== undefined;
+    const fault = troubles(incident);
+    const why = first.text.endsWith("; verdict replica-restarted") ? `${serverOf(first)} is back from a restart. ` : "";
+    const other = isOfMaster ? [] : [`On ${moment(first.time)}: ${why}${sentence(plainText(first))}`];
+    const isRoutine = !isOfMaster && move?.kind === "switchover";
+    const decided = move === undefined || isRoutine ? [] : [decision(move, fault.length > 0)];
+    const isDownUnknown = move?.verdict === "restarted" && !incident.events.some((e) => silenceMs(e) > 0);
+    return [
+        ...other,
+        ...fault,
+        ...decided,
+        ...(isDownUnknown ? ["The log does not say how long it was down."] : []),
+    ].join(" ");
 }
 
 function repair(first: Move, last: Move): string {
@@ -108,7 +154,7 @@ function repair(first: Move, last: Move): string {
     const failed = failure(last);
     if (opened === undefined) return failed !== undefined ? sentence(failed.text) : `The ${last.kind} is under way.`;
     const fence = FENCES.get(/; fence ([\w-]+)/.exec(last.events.map((e) => e.text).join("\n"))?.[1] ?? "");
-    const silence = byOperator(first.begin) ? 0 : silenceMs(first.begin);
+    const silence = silenceMs(first.begin);
     const took = duration(between(first.begin.time, opened.time) + silence);
     const since = silence > 0 ? `after the managers had lost ${first.from}` : "after the decision";
     const fenced =
@@ -116,11 +162,26 @@ function repair(first: Move, last: Move): string {
     return `${last.to} took writes as the master ${took} ${since}.${fenced}`;
 }
 
+/** Where the writes are that may be lost. */
+function whereabouts({ events }: Incident, move: Move): string {
+    const renamed = events.find((e) => e.kind === "server.renamed" && firstWord(e) === move.from);
+    const name = renamed?.text.split(" ")[3] ?? move.from;
+    const isBack = events.some((e) => e.kind === "server.cleared" && [move.from, name].includes(firstWord(e)));
+    if (!isBack) return ` Keep the data directory of ${name}: it may have the only copy.`;
+    const rejoins = events.filter((e) => planOf(e)?.kind === "rejoin");
+    const isUntouched = !rejoins.some(byOperator) && !events.some((e) => /^(salvage|job)\./.test(e.kind));
+    return rejoins.length > 0 && isUntouched
+        ? ` When ${name} returned, its binary log had nothing that ${move.to} lacked.`
+        : "";
+}
+
 /** No promise is made without the event that proves it. */
 function data(incident: Incident, move: Move): Paragraph[] {
     const label = "The data";
     const loss = incident.events.find(isLoss);
-    const saved = incident.events.filter((e) => e.kind.startsWith("salvage.")).map((e) => ` ${sentence(e.text)}`);
+    const saved = incident.events
+        .filter((e) => e.kind.startsWith("salvage."))
+        .map((e) => ` ${sentence(e.text.replace(/^the /, "The "))}`);
     if (loss !== undefined) {
         const why = loss.text.includes("NOT PROVEN")
             ? "an operator accepted a failover without proof"
@@ -129,9 +190,7 @@ function data(incident: Incident, move: Move): Paragraph[] {
             {
                 label,
                 tone: "bad",
-                text:
-                    `Acknowledged writes may be lost: ${why}. Keep the data directory of ` +
-                    `${move.from}: it may have the only copy.${saved.join("")}`,
+                text: `Acknowledged writes may be lost: ${why}.${whereabouts(incident, move)}${saved.join("")}`,
             },
         ];
     }
@@ -145,28 +204,43 @@ function data(incident: Incident, move: Move): Paragraph[] {
         move.kind === "switchover"
             ? `Nothing was lost: ${move.to} had every transaction of ${move.from}.`
             : `No acknowledged write was lost: ${move.to} had all that the ackers had received.`;
-    return [{ label, tone: "good", text: text + saved.join("") }];
+    const rest = saved.length > 0 ? ` There were also commits for which no client had got OK.${saved.join("")}` : "";
+    return [{ label, tone: "good", text: text + rest }];
 }
+
+const ENDINGS = new Set([
+    "server.cleared",
+    "server.removed",
+    "server.renamed",
+    "cluster.remove",
+    "ring.returned",
+    "maintenance.back",
+    "job.finished",
+    "reign.proven",
+]);
 
 function afterwards(incident: Incident): Paragraph[] {
     const told = incident.events
         .slice(1)
-        .filter(
-            (e) =>
-                /^(server\.(cleared|removed)|ring\.returned|maintenance\.back|job\.finished|reign\.proven)$/.test(
-                    e.kind,
-                ) ||
-                (e.kind === "plan.done" && e.text.includes("is the backup")),
-        );
+        .filter((e) => ENDINGS.has(e.kind) || (e.kind === "plan.done" && e.text.includes("is the backup")));
     const text = told.map((e) => sentence(e.kind === "job.finished" ? `The ${e.text}` : plainText(e))).join(" ");
     return told.length > 0 ? [{ label: "Afterwards", text }] : [];
 }
 
 function left(incident: Incident): Paragraph {
+    const first = incident.events[0]!;
     const failed = lastFailure(incident);
-    const texts = [...incident.open.values(), ...(failed ? [failed] : [])].map((e) => sentence(e.text));
+    const texts = [...incident.open.values(), ...(failed ? [failed] : [])].map((e) =>
+        troubleOf(e) === undefined
+            ? sentence(e.text)
+            : `Look at the master ${probed(e)}: it was not seen to work again.`,
+    );
     const took = duration(Date.parse(incident.events.at(-1)!.time) - startOf(incident));
-    if (texts.length === 0) return { label: "Left to do", tone: "good", text: `Nothing. It was over after ${took}.` };
+    // The fault that a repair or a job answers may be much older than its first event.
+    const isRepair = /^(plan|job)\./.test(first.kind) && !movesMaster(first);
+    const span = isRepair ? `The work took ${took}` : `It was over after ${took}`;
+    const end = incident.isEndUnknown ? "The log does not say when it ended" : span;
+    if (texts.length === 0) return { label: "Left to do", tone: "good", text: `Nothing. ${end}.` };
     return { label: "Left to do", tone: "warn", text: texts.join(" ") };
 }
 

@@ -38,11 +38,18 @@ export function toneOf(state: string): Tone {
 
 export const FLAVOURS = table({ mariadb: "MariaDB", mysql: "MySQL", ndb: "NDB" });
 
+/** By verdict: what was wrong with the master. */
 export const FAULTS = table({
     gone: "refused connections: its process was gone",
     silent: "answered no manager, and sent nothing to any replica",
     restarted: "came back read-only from a restart",
     unusable: "answered, but could not commit",
+    waiting: "answered no manager, but its replicas did not confirm that it was dead",
+    blocked: "could not commit, because no replica acknowledged",
+    closed: "was found read-only, made so by hand",
+    alarm: "answered, but not properly",
+    "receivers-alive": "could not be reached by the managers, while its replicas still heard it",
+    "promoted-by-hand": "was replaced by hand, with a server that waits for regent adopt",
 });
 
 export const FENCES = table({

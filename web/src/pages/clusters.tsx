@@ -2,7 +2,7 @@
 import { useState } from "preact/hooks";
 import { useLive } from "../data/live";
 import type { Cluster } from "../data/types";
-import { count, duration, linkTo } from "../logic/format";
+import { count, duration, linkTo, shortName } from "../logic/format";
 import { FLAVOURS, toneOf } from "../logic/words";
 import { Alarms } from "../parts/alarms";
 import { Facts, Heading, Note, State } from "../parts/basics";
@@ -19,6 +19,7 @@ function urgency(cluster: Cluster): number {
 
 function Card({ cluster }: { cluster: Cluster }) {
     const outlook = outlookOf(cluster, useLive().outage);
+    const short = (name: string) => shortName(name, cluster.servers);
     const lags = cluster.servers.flatMap((s) => (s.name === cluster.master ? [] : (s.lag_ms ?? [])));
     return (
         <li class={`panel card ${toneOf(cluster.state)}`}>
@@ -32,15 +33,15 @@ function Card({ cluster }: { cluster: Cluster }) {
             <ul class="servers" aria-label="Servers">
                 {cluster.servers.map((s) => (
                     <li key={s.name} class={`badge ${toneOf(s.health)}`}>
-                        {s.name}
+                        {short(s.name)}
                         <span class={s.health === "ok" ? "unseen" : ""}>: {s.health}</span>
                     </li>
                 ))}
             </ul>
             <Facts
                 rows={[
-                    ["Master", cluster.master],
-                    ["Ackers", cluster.master !== null && (cluster.ackers.join(", ") || "none")],
+                    ["Master", cluster.master && short(cluster.master)],
+                    ["Ackers", cluster.master !== null && (cluster.ackers.map(short).join(", ") || "none")],
                     ["Highest lag", lags.length > 0 && duration(Math.max(...lags))],
                     [
                         "Type",

@@ -1,12 +1,18 @@
 // The incidents: their list, and one of them from the fault to the repair.
 import { useLive } from "../data/live";
 import { linkTo } from "../logic/format";
-import { type Incident, incidentsOf } from "../logic/incidents";
-import { outcomeOf, silenceMs, startOf, storyOf, titleOf } from "../logic/story";
+import { asOfNow, type Incident, incidentsOf, silenceMs } from "../logic/incidents";
+import { outcomeOf, startOf, storyOf, titleOf } from "../logic/story";
 import { Badge, Heading, Missing, Moment, Panel, State, Table } from "../parts/basics";
 import { Timeline } from "../parts/timeline";
 
 const RECENT_N = 5;
+
+function useIncidents(): Incident[] {
+    const { events, status } = useLive();
+    const clusters = new Map(status.stale ? [] : status.clusters.map((c) => [c.name, c]));
+    return incidentsOf(events).map((incident) => asOfNow(incident, clusters.get(incident.cluster)));
+}
 
 function Outcome({ incident }: { incident: Incident }) {
     const { text, tone } = outcomeOf(incident);
@@ -28,7 +34,7 @@ function List({ incidents }: { incidents: Incident[] }) {
 }
 
 export function RecentIncidents({ cluster }: { cluster?: string }) {
-    const incidents = incidentsOf(useLive().events).filter((one) => cluster === undefined || one.cluster === cluster);
+    const incidents = useIncidents().filter((one) => cluster === undefined || one.cluster === cluster);
     return (
         <Panel title="Recent incidents" aside={<a href={linkTo("incidents")}>All incidents</a>}>
             <List incidents={incidents.slice(0, RECENT_N)} />
@@ -38,6 +44,7 @@ export function RecentIncidents({ cluster }: { cluster?: string }) {
 
 export function IncidentsPage() {
     const { events } = useLive();
+    const incidents = useIncidents();
     return (
         <>
             <Heading title="Incidents">
@@ -50,7 +57,7 @@ export function IncidentsPage() {
                 .
             </Heading>
             <section class="panel">
-                <List incidents={incidentsOf(events)} />
+                <List incidents={incidents} />
             </section>
         </>
     );
@@ -58,7 +65,7 @@ export function IncidentsPage() {
 
 export function IncidentPage({ id }: { id: number }) {
     const { events, status } = useLive();
-    const incident = incidentsOf(events).find((one) => one.id === id);
+    const incident = useIncidents().find((one) => one.id === id);
     if (incident === undefined && events.length === 0) return <p class="faint">Reading the events…</p>;
     if (incident === undefined) return <Missing>Incident {id} is not among the events that the managers keep.</Missing>;
     const cluster = status.clusters.find((c) => c.name === incident.cluster);

@@ -113,6 +113,11 @@ function Dialogue({ request, onClose }: { request: Request; onClose: () => void 
     const isAsking = change.phase === "none";
     if (isAsking) since.current = status.index;
     useEffect(() => element.current?.showModal(), []);
+    // After "back" it would stand before the page of another cluster.
+    useEffect(() => {
+        addEventListener("hashchange", close);
+        return () => removeEventListener("hashchange", close);
+    }, []);
     // Never on a button: a key that is held must not confirm.
     useEffect(() => heading.current?.focus(), [isAsking]);
     const subject = request.server === null || operation.target ? "" : `${request.server} of `;

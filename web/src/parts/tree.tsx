@@ -1,6 +1,6 @@
 // The servers of a cluster as a tree: each below the one from which it replicates.
 import type { Cluster, Server } from "../data/types";
-import { duration, linkTo } from "../logic/format";
+import { duration, linkTo, shortName } from "../logic/format";
 import { toneOf } from "../logic/words";
 import { Badge, State } from "./basics";
 
@@ -40,8 +40,8 @@ function Node({ server, cluster, chosen }: { server: Server; cluster: Cluster; c
             aria-current={server.name === chosen ? "true" : undefined}
         >
             <span class="line">
-                <strong>{server.name}</strong> <span class={`role ${server.role}`}>{server.role}</span>{" "}
-                <State state={server.health} />
+                <strong title={server.name}>{shortName(server.name, cluster.servers)}</strong>{" "}
+                <span class={`role ${server.role}`}>{server.role}</span> <State state={server.health} />
             </span>
             <span class="faint">{server.address}</span>
             <span>{replication(server, cluster)}</span>

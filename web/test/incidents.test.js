@@ -1,0 +1,101 @@
+// Incidents and their stories, from the events of real runs.
+//
+// three-clusters: shop; an async cluster; and one with long names that loses its ackers and then its master.
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { logic, recorded } from "./logic.js";
+
+const EVENTS = recorded("three-clusters");
+const pay = (n) => `mariadb-pay-0${n}.eu-west-1.prod.example-corp.internal`;
+const until = (index) => EVENTS.filter((event) => event.index <= index);
+const find = (id, events = EVENTS) => logic.incidentsOf(events).find((incident) => incident.id === id);
+
+function told(incident) {
+    const paragraphs = logic.storyOf(incident).map(({ label, text }) => [label, text]);
+    return { title: logic.titleOf(incident), state: logic.outcomeOf(incident).text, ...Object.fromEntries(paragraphs) };
+}
+
+test("each fault and each planned change is one incident, and an enrolment is none", () => {
+    const ids = logic.incidentsOf(EVENTS).map((incident) => incident.id);
+    assert.deepEqual(ids.toReversed(), [103, 115, 138, 222, 363, 417, 497, 532, 616, 688, 695, 699, 720, 735, 756]);
+});
+
+test("a dead master that is not replaced is an incident that is not over", () => {
+    const story = told(find(532, until(585)));
+    assert.equal(story.title, `Trouble with the master ${pay(1)}`);
+    assert.equal(story.state, "not over");
+    assert.match(story["What happened"], /no replica acknowledged.*answered no manager/);
+});
+
+test("a failover on command has the time of the command, and counts from the fault", () => {
+    const story = told(find(532, until(640)));
+    assert.match(story["What happened"], /08:26:06 UTC an operator asked .* had not answered for 23 s\.$/);
+    assert.match(story["What Regent did"], /26 s after the managers had lost/);
+    assert.equal(story.state, "not over, writes may be lost");
+    assert.match(story["The data"], /Keep the data directory/);
+});
+
+test("a master that a brake keeps is in trouble until the status says otherwise", () => {
+    const incident = find(756);
+    assert.match(told(incident)["What happened"], /not allowed to act: brake too-many-failovers/);
+    assert.equal(told(logic.asOfNow(incident, { verdict: "silent" })).state, "not over");
+    const story = told(logic.asOfNow(incident, { verdict: "ok" }));
+    assert.equal(story["Left to do"], "Nothing. The log does not say when it ended.");
+});
+
+test("a trouble without an end in the log does not take the failover of another day", () => {
+    const later = (e) => ({ ...e, index: e.index + 1000, time: e.time.replace("-26T", "-27T") });
+    const events = [...EVENTS, ...EVENTS.filter((e) => e.index === 720).map(later)];
+    assert.equal(find(756, events).events.length, 1);
+    assert.equal(told(find(756, events)).state, "over");
+    assert.equal(find(1720, events).events.length, 1);
+});
+
+test("an incident that is over takes no fault of another server, and no pause", () => {
+    assert.equal(told(find(417))["Left to do"], "Nothing. It was over after 11 s.");
+    assert.equal(told(find(115))["Left to do"], "Nothing. It was over after 64 s.");
+    assert.equal(told(find(497)).title, `${pay(4)} was connected again`);
+    assert.match(told(find(497))["Left to do"], /The work took/);
+});
+
+test("the probes of one manager do not date a fault", () => {
+    assert.match(told(find(616))["What happened"], /^On 26 Dec, 08:26:11 .* does not say how long it was down/);
+});
+
+test("a server that is renamed, and a cluster that is removed, leave nothing open", () => {
+    assert.equal(find(720, until(728)).open.size, 1);
+    assert.equal(find(720).open.size, 0);
+    assert.equal(find(532, until(756)).open.size, 1);
+    assert.equal(find(532).open.size, 0);
+});
+
+test("nobody is told to keep the data of a server that has returned", () => {
+    assert.match(told(find(115, until(346)))["The data"], /Keep the data directory of db1/);
+    assert.doesNotMatch(told(find(115))["The data"], /Keep/);
+    assert.match(told(find(115))["The data"], /had nothing that db10 lacked/);
+    assert.doesNotMatch(told(find(532))["The data"], /Keep|had nothing/);
+});
+
+test("a failed rejoin is made good by any return of its server", () => {
+    const cleared = EVENTS.find((e) => e.index > 629 && e.kind === "server.cleared" && e.text.startsWith(pay(1)));
+    assert.match(told(find(532, until(640)))["Left to do"], /rejoin 627 failed/);
+    assert.doesNotMatch(told(find(532, [...until(640), cleared]))["Left to do"], /rejoin 627 failed/);
+});
+
+test("no event makes a story say nonsense, whichever are missing before or after it", () => {
+    const parts = EVENTS.flatMap((_, i) => [EVENTS.slice(i), EVENTS.slice(0, i)]);
+    for (const incident of parts.flatMap(logic.incidentsOf)) {
+        assert.doesNotMatch(Object.values(told(incident)).join(" "), /undefined|NaN| {2}/);
+    }
+});
+
+test("only a domain that all servers share is left out", () => {
+    const short = (...names) =>
+        logic.shortName(
+            names[0],
+            names.map((name) => ({ name })),
+        );
+    assert.equal(short(pay(1), pay(2)), "mariadb-pay-01");
+    assert.equal(short("db.eu.example.com", "db.us.example.com"), "db.eu.example.com");
+    assert.equal(short("10.0.0.1", "11.0.0.1"), "10.0.0.1");
+});
