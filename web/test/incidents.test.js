@@ -99,3 +99,9 @@ test("only a domain that all servers share is left out", () => {
     assert.equal(short("db.eu.example.com", "db.us.example.com"), "db.eu.example.com");
     assert.equal(short("10.0.0.1", "11.0.0.1"), "10.0.0.1");
 });
+
+test("a server that is added does not prolong an incident that is over", () => {
+    const text = "db5 at 127.0.0.1:19514 is to become a member";
+    const added = { ...find(363).events.at(-1), time: "2026-12-26T08:25:35Z", kind: "server.declared", text };
+    assert.equal(told(find(363, [...until(408), added]))["Left to do"], "Nothing. It was over after 6.6 s.");
+});

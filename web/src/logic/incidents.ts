@@ -146,7 +146,7 @@ function isSameTrouble(before: LogEvent, event: LogEvent): boolean {
 
 /** An incident that is over takes only what tidies up after it, and further work on its own servers. */
 function isSequel(incident: Incident, event: LogEvent): boolean {
-    if (!isCause(event)) return /^(plan|job|server|maintenance|reign|salvage|hook|ring)\./.test(event.kind);
+    if (!isCause(event)) return /^(plan|job|maintenance|reign|salvage|hook|ring)\./.test(event.kind);
     const server = serverOf(event);
     if (server === undefined) return false;
     return incident.events.some((e) => serverOf(e) === server || e.text.includes(`in place of ${server};`));
