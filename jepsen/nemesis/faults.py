@@ -77,8 +77,7 @@ class Stage:
         """Does it, and notes when. Regent is told nothing."""
         if kind == "leader+kill":
             self.killed_leader = self.group.wait_leader()
-        self.fault_us = time.monotonic_ns() // 1000
-        self.fault_wall = time.time()
+        self.note_fault()
         if kind == "freeze":
             self.cluster.master.freeze()
             return
@@ -87,6 +86,10 @@ class Stage:
         if self.killed_leader is not None:
             self.killed_leader.kill()
         self.cluster.master.kill()
+
+    def note_fault(self):
+        self.fault_us = time.monotonic_ns() // 1000
+        self.fault_wall = time.time()
 
     def since_fault_ms(self, iso_time):
         at = datetime.datetime.fromisoformat(iso_time.replace("Z", "+00:00"))

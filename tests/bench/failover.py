@@ -10,14 +10,18 @@ after, and the row of the diagnosis that says why the master was left alone.
 
 Each run has servers, managers and directory of its own, with durable settings, and a writer with at least ROWS (500)
 acknowledged rows before the fault and after it. Exit 1 when a row was lost, a figure is over its bound, or a master was
-replaced without need. What goes on is said on stderr.
+replaced without need. In "agents+..." each server has an agent, and a network namespace. What goes on is said on
+stderr.
 """
+import json
 import os
+import random
 import sys
 import time
 
 sys.path[:0] = [os.path.abspath(os.path.join(__file__, "../../..", folder)) for folder in ("", "tests/lib")]
 
+from jepsen.lab.lan import LanStage  # noqa: E402
 from jepsen.nemesis import namespaces  # noqa: E402
 from jepsen.nemesis.faults import Stage, run_manager_cut, run_sql_stopped  # noqa: E402
 from jepsen.stage import servers  # noqa: E402
@@ -28,8 +32,11 @@ FAULTS = {  # scenario: (bound of p50, bound of max) in ms; None: no bound.
     "kill": (350 if FLAVOUR == "mysql" else 400, 1000),
     "leader+kill": (None, 2000),
     "freeze": (None, None),
+    "agents+freeze": (1300, None),  # detect.timeout and 300 ms.
+    "agents+cut": (1300, None),
 }
 FALSE_ALARMS = ("manager-cut", "leader-cut", "sql-stopped-one", "sql-stopped-all")
+PROBE_S = 0.5
 GAP_BOUND_MS = 200
 ROWS = int(os.environ.get("ROWS") or 500)
 SECONDS = float(os.environ.get("ALARM_SECONDS") or 30)
@@ -51,33 +58,48 @@ def figures(scenario, outages, lost):
             f" p50={percentile(outages, 50):.0f} p99={percentile(outages, 99):.0f} max={max(outages):.0f} lost={lost}")
 
 
+def steps(stage):
+    """Where the time went: when the failover began, had revoked, and had opened the new master."""
+    events = [json.loads(line) for line in stage.group.regent("--json", "events")[1].splitlines()]
+    marks = {"begun": "begins: ", "revoked": "revoke is done", "open": "open is done"}
+    times = {name: [stage.since_fault_ms(e["time"]) for e in events
+                    if e["text"].startswith("failover ") and mark in e["text"]] for name, mark in marks.items()}
+    return ", ".join(f"{name} at {min(ms):.0f}" for name, ms in times.items() if ms)
+
+
 def run_fault(scenario):
-    """One run: (outage_ms, lost rows)."""
+    """One run: (outage_ms, lost rows, its steps)."""
+    fault = scenario.removeprefix("agents+")
     with Scene("bench", flavour=FLAVOUR) as scene:
-        stage = Stage(scene)
+        stage = Stage(scene) if fault == scenario else LanStage(scene)
         try:
             stage.set_up()
+            if fault != scenario:
+                stage.add_agents()
             stage.write(ROWS)
-            stage.fault(scenario)
+            if fault != scenario:  # Else it would come at the same moment between two probes in every run.
+                time.sleep(random.uniform(0, PROBE_S))
+            stage.fault(fault)
             stage.write(ROWS)
             stage.wait_replaced()
-            if scenario == "freeze":
+            if fault in ("freeze", "cut"):
                 stage.thaw()
             outage_ms, _, lost = stage.finish()
         except Failure:
             note(stage.describe())
             raise
-        return outage_ms, len(lost)
+        return outage_ms, len(lost), steps(stage)
 
 
 def bench_fault(scenario, runs):
     outages, lost = [], 0
     for i in range(runs):
         start = time.monotonic()
-        outage_ms, lost_now = run_fault(scenario)
+        outage_ms, lost_now, where = run_fault(scenario)
         outages.append(outage_ms)
         lost += lost_now
-        note(f"  {scenario} {i + 1}/{runs}: {outage_ms:.0f} ms, lost {lost_now} ({time.monotonic() - start:.0f} s)")
+        note(f"  {scenario} {i + 1}/{runs}: {outage_ms:.0f} ms, lost {lost_now}; {where}"
+             f" ({time.monotonic() - start:.0f} s)")
     print(figures(scenario, outages, lost), flush=True)
     p50_bound, max_bound = FAULTS[scenario]
     good = lost == 0
