@@ -277,7 +277,7 @@ static int64_t pause_ms(const struct observe_server *s, enum view_outcome outcom
     return is_costly && outcome == VIEW_OK && ms < OBSERVE_IN_PLAN_MS ? OBSERVE_IN_PLAN_MS : ms;
 }
 
-static void probe_answered(void *arg, const struct db_result *result)
+void observe_probe_answered(void *arg, const struct db_result *result)
 {
     struct observe_server *s = arg;
     struct observe *o = s->owner;
@@ -384,7 +384,8 @@ static void probe_start(struct observe *o, struct observe_server *s, struct mono
     uint32_t deadline_ms = view_deadline_ms(cl->timeout_ms);
     sql = with_name(o, s->cluster, sql);
     char error[VIEW_ERROR_SIZE] = "";
-    struct port_request request = {s->cluster, s->server, PORT_PROBE, sql, deadline_ms, probe_answered, s, error};
+    struct port_request request = {
+        s->cluster, s->server, PORT_PROBE, sql, deadline_ms, observe_probe_answered, s, error};
     int rc = o->ports->servers.query(o->ports->ctx, &request);
     if (rc == 0) {
         s->running = true;
@@ -505,6 +506,7 @@ static void cluster_run(struct observe *o, struct observe_cluster *cl, const str
         if (!mono_before(now, s->due_at)) probe_start(o, s, now);
         if (!s->running) next = mono_earlier(next, s->due_at);
     }
+    if (!is_held) next = mono_earlier(next, observe_ping(cl, now));
     if (mono_is_set(next)) o->ports->clock.wake_at(o->ports->ctx, next);
     observe_push(o, cl, now);
 }

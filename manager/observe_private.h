@@ -1,4 +1,4 @@
-/* Private to observe.c and observe_view.c. */
+/* Private to observe.c, observe_view.c and observe_ping.c. */
 #ifndef REGENT_MANAGER_OBSERVE_PRIVATE_H
 #define REGENT_MANAGER_OBSERVE_PRIVATE_H
 
@@ -23,7 +23,8 @@ enum {
 struct observe_server {
     struct observe *owner;
     uint8_t cluster, server;
-    bool running; /* A probe is outstanding. */
+    bool running;   /* A probe is outstanding, */
+    bool is_pinged; /* or only a ping. */
     struct mono due_at, started_at, ended_at, ok_at, alive_at, failing_since, refused_first;
     uint64_t mark[VIEW_CHANNELS_MAX];
     struct mono mark_at[VIEW_CHANNELS_MAX];
@@ -41,6 +42,8 @@ struct observe_server {
     struct mono moved_at;      /* The executed position was seen to change, or was seen first. */
     int64_t took_ms; /* Duration of the last probe with a complete answer. */
     struct mono binlog_asked_at; /* The question of probe_write_binlog() was sent to this incarnation. */
+    struct mono pinged_at;       /* The last ping was answered, or else sent. */
+    int64_t ping_took_ms;
 };
 
 /* Ages of a pushed observation as of its arrival. */
@@ -66,6 +69,7 @@ struct observe_cluster {
     bool dirty;    /* To be pushed in this round. */
     bool pushable; /* A probe has ended since the last push. */
     struct mono fast_until, pushed_at;
+    struct mono late_at;    /* An answer of the master was last found to be late. */
     uint64_t held_for;      /* The last plan that held the writes, */
     struct mono held_until; /* and until when probes wait for it. */
     struct observe_server servers[FSM_SERVERS_MAX];
@@ -90,6 +94,10 @@ struct observe {
 
 /* Probe period of a cluster at this moment, in ms. */
 int64_t observe_period_ms(const struct observe_cluster *cl, struct mono now);
+/* Takes the answer to a probe, or the failure of a ping. 'arg' is the struct observe_server. */
+void observe_probe_answered(void *arg, const struct db_result *result);
+/* Once a round, after the probes. Returns when the next round is needed; MONO_NEVER: no matter. */
+struct mono observe_ping(struct observe_cluster *cl, struct mono now);
 /* True while a probe of the cluster is outstanding. */
 bool observe_is_running(const struct observe_cluster *cl);
 /* Begins to observe a declared cluster. Returns NULL when memory is out (retried in the next round). */

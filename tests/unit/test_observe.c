@@ -445,6 +445,83 @@ static void a_changed_declaration_is_observed_anew(void **state)
     }
 }
 
+static const struct db_result PONG = {.status = DB_OK};
+
+static void run_after(int64_t ms)
+{
+    fake_pass(f, ms);
+    observe_run(o);
+}
+
+/* All three are read; the master is open. */
+static void probe_healthy_cluster(void)
+{
+    struct answer_server a = answer_replica();
+    struct db_result result;
+    a.channels_n = 0;
+    a.read_only = "0";
+    answer_make(&a, &result);
+    observe_run(o);
+    assert_true(fake_fail(f, 0, PORT_PROBE, result));
+    answer_replica_probe(1);
+    answer_replica_probe(2);
+}
+
+static void only_the_master_is_pinged_and_an_answer_is_no_evidence(void **state)
+{
+    (void)state;
+    probe_healthy_cluster();
+    unsigned changes_before_n = changes_n;
+    for (unsigned i = 1; i <= 4; i++) {
+        run_after(99);
+        assert_int_equal(fake_open(f, 0, PORT_PROBE), 0);
+        run_after(1);
+        assert_true(fake_fail(f, 0, PORT_PROBE, PONG));
+        assert_int_equal(mine(0)->age_ms, 100 * i);
+    }
+    assert_int_equal(f->requests_n, 3 + 4);
+    assert_int_equal(changes_n, changes_before_n);
+    run_after(100);
+    assert_int_equal(f->requests_n, 3 + 4 + 3);
+    assert_non_null(strstr(f->requests[3 + 4].sql, "VERSION()"));
+}
+
+static void silence_counts_from_the_ping_without_an_answer(void **state)
+{
+    (void)state;
+    probe_healthy_cluster();
+    run_after(100);
+    run_after(14);
+    assert_int_equal(fake_open(f, 1, PORT_PROBE), 0);
+    run_after(1);
+    assert_int_equal(f->wake_at.us, f->now.us);
+    run_after(0);
+    answer_replica_probe(1);
+    answer_replica_probe(2);
+    run_after(300);
+    run_after(0);
+    assert_int_equal(fake_sent(f, 1, PORT_PROBE), 2); /* Once, however long the answer is awaited. */
+    assert_int_equal(mine(0)->outcome, VIEW_OK);
+    fake_pass(f, 185);
+    assert_true(fake_fail(f, 0, PORT_PROBE, FAKE_TIMED_OUT));
+    assert_int_equal(mine(0)->outcome, VIEW_TIMED_OUT);
+    assert_int_equal(mine(0)->failing_ms, 500); /* S6: not since its last answer. */
+}
+
+static void a_distant_master_is_not_always_late(void **state)
+{
+    (void)state;
+    probe_healthy_cluster();
+    run_after(100);
+    fake_pass(f, 40);
+    assert_true(fake_fail(f, 0, PORT_PROBE, PONG));
+    run_after(100);
+    run_after(60);
+    run_after(0);
+    assert_int_equal(fake_open(f, 0, PORT_PROBE), 1);
+    assert_int_equal(fake_sent(f, 1, PORT_PROBE), 1);
+}
+
 int main(void)
 {
 #define T(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
@@ -469,6 +546,9 @@ int main(void)
         T(changes_are_pushed_at_once_and_the_rest_once_a_period),
         T(pushed_ages_count_from_the_time_of_their_round),
         T(a_changed_declaration_is_observed_anew),
+        T(only_the_master_is_pinged_and_an_answer_is_no_evidence),
+        T(silence_counts_from_the_ping_without_an_answer),
+        T(a_distant_master_is_not_always_late),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
