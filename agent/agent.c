@@ -61,12 +61,14 @@ int agent_check(const struct agent_config *config, FILE *out, struct err *e)
     struct tls *tls = open_tls(config, e);
     tls_close(tls);
     if (tls == NULL || site_read(&site, config, e) != 0) return e->code;
-    bool runs = mysqld_find(&site).pid != 0;
+    pid_t mysqld = mysqld_find(&site).pid;
+    bool runs = mysqld != 0;
     mysqld_check_unit(&site, &gauges);
     fprintf(out, "mysqld: %s %s, run by %s; it %s\ndata: %s\noption file: %s\n", site.program, site.version,
             config->runs_mysqld ? "the agent" : site.unit, runs ? "runs" : "does not run", site.datadir,
             site.option_file);
     if (gauges.problem[0] != '\0') fprintf(out, "advice: %s\n", gauges.problem);
+    if (site.is_mariadb && mysqld > 0) reject_check(config, mysqld, out);
     if (config->vip_address[0] != '\0' && vip_init(&vip, config, e) != 0) return e->code;
     if (config->vip_address[0] != '\0') fprintf(out, "virtual IP: %s on %s\n", vip.text, vip.interface);
     return runs ? site_sql(&site, "DO 0", NULL, e) : 0;
@@ -102,6 +104,7 @@ static void reap(struct agent *a)
     for (pid_t pid; (pid = waitpid(-1, &status, WNOHANG)) > 0;) {
         if (pid == a->worker) orders_ended(a, status);
         else if (pid == a->keeper) a->keeper = 0;
+        else if (pid == a->reject.pid) reject_ended(a, status);
         else watch_ended(a, pid, status);
     }
 }
@@ -121,11 +124,13 @@ int agent_run(const struct agent_config *config, struct err *e)
     }
     while (rv == 0 && !is_stopping) {
         reap(&a);
+        reject_run(&a);
         watch_run(&a);
         traffic_run(&a);
         leader_run(&a);
     }
     orders_cancel(&a);
+    reject_stop(&a);
     line_close(&a.line);
     tls_close(a.tls);
     return rv;

@@ -4,6 +4,7 @@
 
 #include "agent/line.h"
 #include "agent/mysqld.h"
+#include "agent/reject.h"
 #include "agent/task.h"
 #include "agent/vip.h"
 
@@ -51,6 +52,7 @@ struct agent {
     unsigned vip_renewals_n;
     struct err vip_error;
     pid_t keeper;
+    struct reject reject;
     /* watch.c */
     struct mysqld mysqld;
     struct mono find_at, site_at, disk_at, files_at, positions_at, gauging_since;

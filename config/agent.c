@@ -59,6 +59,7 @@ static const struct schema_type type_interface = {
     X("", "state_dir", config_type_path, state_dir, "/var/lib/regent-agent")                                          \
     X("", "backup_dir", config_type_path, backup_dir, "/var/backups/regent")                                          \
     X("", "auto_rebuild", config_type_bool, auto_rebuild, "true")                                                     \
+    X("", "reject_silent_master", config_type_bool, reject_silent_master, "true")                                     \
     X("tls", "ca", config_type_path, tls.ca, NULL)                                                                    \
     X("tls", "cert", config_type_path, tls.cert, NULL)                                                                \
     X("tls", "key", config_type_path, tls.key, NULL)                                                                  \

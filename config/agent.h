@@ -13,6 +13,7 @@ struct agent_config {
     char state_dir[FSM_PATH_SIZE];
     char backup_dir[FSM_PATH_SIZE];
     bool auto_rebuild;
+    bool reject_silent_master;
     /* mysqld. An empty text has a default that depends on the installed server. */
     bool runs_mysqld; /* Else systemd does. */
     char unit[FSM_NAME_SIZE];

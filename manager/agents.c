@@ -8,6 +8,7 @@
 #include "lib/stream.h"
 #include "plan/evidence.h"
 #include "plan/jobs.h"
+#include "plan/reject.h"
 #include "proto/agent.h"
 
 enum {
@@ -23,7 +24,7 @@ struct agent {
     uint64_t number;       /* Of the last report; 0: there was none. */
     bool is_due;           /* That report is not answered yet. */
     enum traffic_answer writes; /* As in its last order. */
-    struct mono heard_at, down_at, sampled_at;
+    struct mono heard_at, down_at, sampled_at, reject_at;
     int64_t sampled_lag_ms;
     struct host_view view;
 };
@@ -63,6 +64,7 @@ static const struct host_view *view_of(struct agent *agent, struct mono now)
     agent->view.is_connected = agent->stream != NULL;
     agent->view.age_ms = mono_since_ms(now, agent->heard_at);
     agent->view.down_ms = agent->view.report.is_running ? 0 : mono_since_ms(now, agent->down_at);
+    agent->view.reject_ms = agent->view.reject_token != 0 ? mono_since_ms(now, agent->reject_at) : 0;
     return &agent->view;
 }
 
@@ -123,6 +125,7 @@ static void take_report(struct agent *agent, uint64_t number, const struct host_
     const struct fsm_cluster *cluster = fsm_cluster_find(state_of(a), r->cluster);
     bool is_first = agent->number == 0;
     bool has_news = is_first || last->is_running != r->is_running || last->token != r->token || last->state != r->state;
+    has_news |= last->reject_token != r->reject_token;
     agent->heard_at = now_of(a);
     if (is_first || last->is_running) agent->down_at = agent->heard_at;
     agent->view.clock_ms = (r->time.us - a->ports->clock.wall(a->ports->ctx).us) / 1000;
@@ -206,6 +209,27 @@ static bool has_vip_news(const struct agent *agent)
            judge_writes(&input, server) != agent->writes;
 }
 
+/* The token of the failover that waits for this agent to reject connections; 0: none does. */
+static uint64_t awaiting_token(const struct agent *agent)
+{
+    struct agents *a = agent->owner;
+    const struct host_report *r = &agent->view.report;
+    const struct fsm_cluster *c = r->can_reject ? fsm_cluster_find(state_of(a), r->cluster) : NULL;
+    uint8_t server = c != NULL && c->plan != 0 ? fsm_server_find(c, r->server) : FSM_SERVER_NONE;
+    if (server == FSM_SERVER_NONE) return 0;
+    return fsm_set_has(a->hooks.rejecting(a->hooks.arg, fsm_cluster_index(state_of(a), c)), server) ? c->plan : 0;
+}
+
+/* The failover's wait begins here, so it ends whatever becomes of the order. True: the order is due. */
+static bool begin_reject(struct agent *agent)
+{
+    uint64_t token = awaiting_token(agent);
+    if (token == 0 || token == agent->view.reject_token) return false;
+    agent->view.reject_token = token;
+    agent->reject_at = now_of(agent->owner);
+    return true;
+}
+
 void agents_poke(struct agents *agents, uint8_t cluster)
 {
     agents->poked[cluster] = true;
@@ -221,6 +245,7 @@ static void make_order(struct agent *agent, struct host_order *order)
     if (server == FSM_SERVER_NONE || !a->hooks.input(a->hooks.arg, fsm_cluster_index(state_of(a), c), &input)) return;
     sample_lag(agent, evidence_self(input.view, server));
     jobs_order(&input, server, order);
+    if (awaiting_token(agent) != 0) reject_order(&input, server, order);
     if (agent->view.report.has_vip) order->writes = judge_writes(&input, server);
     order->wants_positions = mono_before(now_of(a), a->positions_until);
     if (!order->needs_account) return;
@@ -263,6 +288,7 @@ void agents_run(struct agents *agents)
     for (unsigned i = agents->all_n; i-- > 0;) {
         struct agent *agent = agents->all[i];
         bool is_due = agent->is_due || has_changed || (leads && has_vip_news(agent));
+        is_due |= leads && begin_reject(agent);
         if (agent->stream && agent->number != 0 && is_due) send_order(agent, leads);
         if (is_kept(agent, leads)) continue;
         free(agent);

@@ -256,7 +256,8 @@ static int start_modules(struct shell *s, struct err *e)
     s->devices = devices_new(s->config, &s->ports, s->device_checks);
     if (s->observe && s->execute) s->driver = driver_new(&s->ports, s->observe, s->execute);
     s->clients = clients_new(s->consensus, &clients_hooks);
-    s->agents = agents_new(&s->ports, &(struct agents_hooks){s, shell_changed, shell_input, shell_leader});
+    const struct agents_hooks agents_hooks = {s, shell_changed, shell_input, shell_leader, shell_rejecting};
+    s->agents = agents_new(&s->ports, &agents_hooks);
     s->hand_over = hand_over_new(s->consensus, s->observe, s->driver);
     s->members = members_new(s->consensus, s->config->election_ms);
     s->upgrade = upgrade_new(&s->ports);

@@ -168,6 +168,13 @@ bool shell_input(void *arg, uint8_t cluster, struct plan_input *input)
     return driver_input(s->driver, cluster, input);
 }
 
+fsm_set shell_rejecting(void *arg, uint8_t cluster)
+{
+    const struct shell *s = arg;
+    const struct plan_update *update = driver_update(s->driver, cluster);
+    return update ? update->rejecting : 0;
+}
+
 void shell_leader(void *arg, char address[FSM_ADDRESS_SIZE])
 {
     struct raft_node_status status;

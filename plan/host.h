@@ -56,6 +56,8 @@ struct host_report {
     bool may_rebuild; /* Without an operator's command. */
     bool has_vip;         /* It is to hold a virtual IP while its server takes the writes, */
     uint32_t vip_left_ms; /* and holds it for so long, unless it renews it. */
+    bool can_reject;       /* Connections to a silent master (plan/reject.h). */
+    uint64_t reject_token; /* Of the last failover for which it has done that, or has tried to. */
     uint32_t copy_port;
     uint32_t lease_port;  /* Where it confirms the lease of a master; 0: it does not. */
     uint64_t lease_token; /* Of the lease that its kernel enforces; 0: none. */
@@ -77,10 +79,13 @@ struct host_view {
     int64_t ended_ms; /* For how long it has reported this lease_ended. */
     int64_t clock_ms; /* Its wall clock is so far ahead of the leader's. */
     int64_t gain_ms;  /* By how much its server's lag shrank in the last HOST_GAIN_MS; 0: not known. */
+    uint64_t reject_token; /* Of the last order to reject, */
+    int64_t reject_ms;     /* and how long ago that was first sent. */
     struct host_report report;
 };
 
 enum { HOST_GAIN_MS = 60000 };
+enum { HOST_REJECT_WAIT_MS = 100 }; /* A failover waits so long for an agent, from its order to reject. */
 
 struct host_order {
     bool is_redirect;              /* This manager does not lead. Only 'leader' is set, or empty. */
@@ -93,6 +98,9 @@ struct host_order {
     uint64_t lease_token; /* Its server is to have this lease; 0: none. */
     enum traffic_answer writes;     /* Whether clients may write to its server; only for an agent with a virtual IP. */
     char address[FSM_ADDRESS_SIZE]; /* As declared. */
+    uint64_t reject_token;          /* Of the failover that awaits it; 0: no connection is to be rejected. */
+    char reject_host[FSM_ADDRESS_SIZE];
+    uint32_t reject_port;
     uint64_t token;                 /* 0: no order now. */
     uint64_t id;
     enum fsm_job_kind kind; /* None: the job has ended, and work on it stops. */

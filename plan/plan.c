@@ -141,6 +141,7 @@ static void clear(struct plan_update *update)
     update->propose = false;
     update->command.kind = CMD_NONE;
     update->verbs_n = 0;
+    update->rejecting = 0;
     update->wake_ms = 0;
     update->why[0] = '\0';
     update->diagnosis = (struct diagnosis){.row = DIAGNOSIS_NOT_ENROLLED};

@@ -36,6 +36,7 @@ struct plan_update {
     struct fsm_command command; /* id is filled by the shell. */
     uint8_t verbs_n;
     struct verb verbs[FSM_SERVERS_MAX];
+    fsm_set rejecting; /* Servers whose agents are to get reject_order() now. */
     int64_t wake_ms; /* At the latest; 0: the usual round. */
     struct diagnosis diagnosis;
     char why[FSM_TEXT_SIZE]; /* Why nothing (or this) is done. */

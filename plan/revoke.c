@@ -25,6 +25,7 @@
 #include "plan/filter.h"
 #include "plan/outside.h"
 #include "plan/position.h"
+#include "plan/reject.h"
 #include "plan/sick.h"
 #include "plan/stop.h"
 #include "plan/unit.h"
@@ -143,6 +144,7 @@ static void ask_followers(struct work *w, struct revoke *r)
         if (i == old_master(w) || s->identity[0] == '\0') continue;
         if (!fsm_set_has(r->ackers, i) && !is_optional) continue;
         r->asked |= FSM_BIT(i);
+        if (!fsm_set_has(r->asked, old_master(w)) && reject_is_awaited(w, i)) continue;
         (void)work_ask(w, i, next_verb(w, i));
     }
 }

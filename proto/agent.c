@@ -63,6 +63,8 @@ int agent_report_encode(const struct host_report *r, void **data, size_t *size)
     m.may_rebuild = r->may_rebuild;
     m.has_vip = r->has_vip;
     m.vip_left_ms = r->vip_left_ms;
+    m.can_reject = r->can_reject;
+    m.reject_token = r->reject_token;
     m.copy_port = r->copy_port;
     m.token = r->token;
     m.state = (uint32_t)r->state;
@@ -110,6 +112,8 @@ static void read_report(struct fields *f, const Regent__Agent__Report *m, struct
     r->may_rebuild = m->may_rebuild != 0;
     r->has_vip = m->has_vip != 0;
     r->vip_left_ms = m->vip_left_ms;
+    r->can_reject = m->can_reject != 0;
+    r->reject_token = m->reject_token;
     r->copy_port = fields_below(f, "port", m->copy_port, UINT16_MAX + 1);
     r->token = m->token;
     r->state = FIELDS_ENUM(f, m->state, fsm_plan_state);
@@ -145,6 +149,9 @@ int agent_order_encode(const struct host_order *o, void **data, size_t *size)
     m.wants_positions = o->wants_positions;
     m.writes = (uint32_t)o->writes;
     m.address = fields_bytes(o->address);
+    m.reject_token = o->reject_token;
+    m.reject_host = fields_bytes(o->reject_host);
+    m.reject_port = o->reject_port;
     m.token = o->token;
     m.id = o->id;
     m.kind = (uint32_t)o->kind;
@@ -171,6 +178,9 @@ static void read_order(struct fields *f, const Regent__Agent__Order *m, struct h
     o->wants_positions = m->wants_positions != 0;
     o->writes = (enum traffic_answer)fields_below(f, "writes", m->writes, TRAFFIC_ANSWERS_N);
     FIELDS_TEXT(f, m->address, o->address);
+    o->reject_token = m->reject_token;
+    FIELDS_TEXT(f, m->reject_host, o->reject_host);
+    o->reject_port = fields_below(f, "port", m->reject_port, UINT16_MAX + 1);
     o->token = m->token;
     o->id = m->id;
     o->kind = FIELDS_ENUM(f, m->kind, fsm_job_kind);

@@ -10,6 +10,7 @@
 #include <cmocka.h>
 
 #include "plan/failover.h"
+#include "plan/reject.h"
 #include "tests/unit/handmade.h"
 
 enum { DB1 = 0, DB2 = 1, DB3 = 2, DB4 = 3 };
@@ -20,6 +21,7 @@ static struct fsm_cluster *cluster;
 static struct fsm_plan *plan;
 static struct plan_update update;
 static int64_t step_ms;
+static struct host_view agent; /* Of each server; it counts while it is connected. */
 
 static int setup(void **state)
 {
@@ -33,6 +35,7 @@ static int setup(void **state)
     plan->epoch = 9;
     handmade_fails(h, DB1, VIEW_REFUSED);
     step_ms = 0;
+    agent = (struct host_view){0};
     return 0;
 }
 
@@ -103,6 +106,7 @@ static void decide(void)
                             .step_ms = step_ms, .try_ms = step_ms, .may_act = true,
                             .wall = {HANDMADE_TIME + step_ms * 1000}};
     struct work w = {.in = &in, .cluster = cluster, .plan = plan, .update = &update};
+    for (uint8_t i = 0; agent.is_connected && i < cluster->servers_n; i++) in.hosts[i] = &agent;
     memset(&update, 0, sizeof(update));
     revoke_step(&w);
 }
@@ -678,6 +682,61 @@ static void a_follower_with_a_stranger_transaction_is_no_candidate(void **state)
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
 
+static void master_is_silent_and_agents_can_reject(void)
+{
+    handmade_fails(h, DB1, VIEW_TIMED_OUT);
+    agent = (struct host_view){.is_connected = true, .report = {.version = "10.11.14-MariaDB", .can_reject = true}};
+}
+
+static void the_acker_of_a_silent_master_is_stopped_when_its_agent_rejects(void **state)
+{
+    (void)state;
+    struct host_order order = {0};
+    master_is_silent_and_agents_can_reject();
+    agent.report.reject_token = agent.reject_token = 60; /* Of an earlier failover. */
+    agent.reject_ms = 60000;
+    assert_int_equal(asked(DB2), VERB_none);
+    assert_int_equal(asked(DB3), VERB_REVOKE);
+    assert_int_equal(update.rejecting, FSM_BIT(DB2));
+    reject_order(&(struct plan_input){.state = &h->state, .view = &h->view}, DB2, &order);
+    assert_int_equal(order.reject_token, 117);
+    assert_string_equal(order.reject_host, "127.0.0.1");
+    assert_int_equal(order.reject_port, 3311);
+    agent.report.reject_token = 117;
+    assert_int_equal(asked(DB2), VERB_REVOKE);
+    assert_int_equal(update.rejecting, 0);
+}
+
+static void an_agent_is_awaited_for_100_ms(void **state)
+{
+    (void)state;
+    master_is_silent_and_agents_can_reject();
+    agent.reject_token = 117;
+    agent.reject_ms = 99;
+    assert_int_equal(asked(DB2), VERB_none);
+    agent.reject_ms = 100;
+    assert_int_equal(asked(DB2), VERB_REVOKE);
+}
+
+static void no_agent_is_awaited_where_it_would_not_help(void **state)
+{
+    (void)state;
+    master_is_silent_and_agents_can_reject();
+    agent.report.can_reject = false;
+    assert_int_equal(asked(DB2), VERB_REVOKE);
+
+    master_is_silent_and_agents_can_reject();
+    handmade_fails(h, DB1, VIEW_REFUSED);
+    assert_int_equal(asked(DB2), VERB_REVOKE);
+
+    master_returns(); /* It is closed, and may be fetched from. */
+    assert_int_equal(asked(DB2), VERB_REVOKE);
+
+    master_is_silent_and_agents_can_reject();
+    says(DB2, VERB_REVOKE, VERB_STATE_FAILED, SOON_MS);
+    assert_int_equal(asked(DB2), VERB_REVOKE);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -708,6 +767,9 @@ int main(void)
         TEST(who_has_forgotten_can_give_what_it_executed),
         TEST(a_restarted_one_executes_its_relay_log_and_is_asked_again),
         TEST(no_loss_is_accepted_while_a_relay_log_is_executed),
+        TEST(the_acker_of_a_silent_master_is_stopped_when_its_agent_rejects),
+        TEST(an_agent_is_awaited_for_100_ms),
+        TEST(no_agent_is_awaited_where_it_would_not_help),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,0 +1,20 @@
+/* Lets the ackers of a silent master stop their receivers at once. PURE.
+ *
+ * Before a MariaDB acker stops its receiver, it connects to its master to end the other side, and waits a second for a
+ * master that is frozen or cut off. So its agent first makes its host reject that connection (agent/reject.c). Only new
+ * connections are rejected, and no proof rests on it: a failover is the same without it, but slower. */
+#ifndef REGENT_PLAN_REJECT_H
+#define REGENT_PLAN_REJECT_H
+
+#include "plan/plan.h"
+
+struct work;
+
+/* In the step REVOKE of a failover whose old master is not asked to close. True while the receiver of 'server' is not
+ * to be stopped yet; the server is then in 'rejecting' of the update. */
+bool reject_is_awaited(struct work *w, uint8_t server);
+
+/* Adds it to the order of a server that is in 'rejecting'. */
+void reject_order(const struct plan_input *input, uint8_t server, struct host_order *order);
+
+#endif
