@@ -45,8 +45,7 @@ static struct tls *open_tls(const struct agent_config *config, struct err *e)
     struct tls *tls = tls_open(&config->tls, e);
     if (tls == NULL) return NULL;
     const struct tls_identity *self = tls_self(tls);
-    const char *both = PATH("%s.%s", config->cluster, config->server);
-    if (self->role == TLS_AGENT && (text_equal(self->name, config->server) || text_equal(self->name, both))) return tls;
+    if (self->role == TLS_AGENT && host_is_named(self->name, config->cluster, config->server)) return tls;
     (void)err_set(e, -EACCES, "%s is not the certificate of the agent of %s: make one with `regent pki issue agent %s`",
                   config->tls.cert, config->server, config->server);
     tls_close(tls);
@@ -82,7 +81,7 @@ static int start(struct agent *a, struct err *e)
     a->tls = open_tls(c, e);
     if (a->tls == NULL || site_read(&a->site, c, e) != 0 || file_make_dirs(c->state_dir, 0700, e) != 0) return e->code;
     lock = file_lock(PATH("%s/lock", c->state_dir), e);
-    if (lock < 0 || orders_load(a, e) != 0) return e->code;
+    if (lock < 0 || orders_load(a, e) != 0 || lease_load(a, e) != 0) return e->code;
     a->shared = mmap(NULL, sizeof(*a->shared), PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
     if (a->shared == MAP_FAILED) return err_errno(e, -errno, "cannot map memory");
     MUST(address_split(c->listen, host, sizeof host, &port) == 0);
@@ -94,6 +93,7 @@ static int start(struct agent *a, struct err *e)
     a->report.has_vip = c->vip_address[0] != '\0';
     if (a->report.has_vip && vip_init(&a->vip, c, e) != 0) return e->code;
     (void)prctl(PR_SET_CHILD_SUBREAPER, 1); /* So that a mysqld that it has started is reaped at once. */
+    lease_run(a); /* First: the lease of the last agent is running out. */
     watch_refresh(a);
     return 0;
 }
@@ -105,7 +105,7 @@ static void reap(struct agent *a)
         if (pid == a->worker) orders_ended(a, status);
         else if (pid == a->keeper) a->keeper = 0;
         else if (pid == a->reject.pid) reject_ended(a, status);
-        else watch_ended(a, pid, status);
+        else if (!lease_ended(a, pid)) watch_ended(a, pid, status);
     }
 }
 
@@ -125,6 +125,7 @@ int agent_run(const struct agent_config *config, struct err *e)
     while (rv == 0 && !is_stopping) {
         reap(&a);
         reject_run(&a);
+        lease_run(&a);
         watch_run(&a);
         traffic_run(&a);
         leader_run(&a);

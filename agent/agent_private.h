@@ -1,4 +1,4 @@
-/* Shared by the parts of the agent's loop: agent.c, leader.c, orders.c, traffic.c and watch.c. */
+/* Shared by the parts of the agent's loop: agent.c, leader.c, lease*.c, orders.c, traffic.c and watch.c. */
 #ifndef REGENT_AGENT_AGENT_PRIVATE_H
 #define REGENT_AGENT_AGENT_PRIVATE_H
 
@@ -16,6 +16,20 @@ struct vip_look {
     unsigned stalled_n; /* Looks in a row that found none acknowledged. */
 };
 
+/* Between the loop and the holder of the lease, while both run. */
+struct lease_shared {
+    _Atomic uint64_t wanted; /* The token that the last order has named. */
+    _Atomic uint64_t token;  /* That the kernel enforces. */
+    char problem[FSM_TEXT_SIZE];
+};
+
+struct lease_processes {
+    bool is_used, confirms;
+    pid_t holder, confirmer;
+    struct mono start_at;
+    struct err error;
+};
+
 /* Memory that the agent's processes share. The loop reads a part when the process that fills it has ended; only the
  * progress earlier. */
 struct shared {
@@ -23,6 +37,7 @@ struct shared {
     struct host_gauges gauges;
     struct host_positions positions;
     struct vip_look vip_look;
+    struct lease_shared lease;
 };
 
 struct agent {
@@ -40,6 +55,8 @@ struct agent {
     struct mono dial_at, heard_at, complained_at;
     uint64_t number; /* Of the last report. */
     struct mono sent_at[AGENT_REPORTS_KEPT];
+    /* lease.c */
+    struct lease_processes lease;
     /* orders.c */
     struct host_order order; /* The last one, without its password. */
     pid_t worker;
@@ -65,6 +82,22 @@ pid_t agent_fork(struct agent *a);
 
 /* leader.c: one turn of the loop; waits up to AGENT_TICK_MS. */
 void leader_run(struct agent *a);
+
+/* lease.c */
+int lease_load(struct agent *a, struct err *e) MUST_CHECK;
+void lease_take(struct agent *a, const struct host_order *order);
+void lease_run(struct agent *a);              /* Once in a turn. */
+bool lease_ended(struct agent *a, pid_t pid); /* True when that process was one of its own. */
+/* The greatest token of a lease that is not confirmed any more. */
+int lease_read_ended(const struct agent_config *config, uint64_t *ended, struct err *e) MUST_CHECK;
+
+/* lease_holder.c: the whole life of that process. */
+_Noreturn void lease_hold(struct agent *a);
+
+/* lease_confirm.c: likewise, with its listening socket. */
+_Noreturn void lease_confirm_serve(struct agent *a, int port);
+/* Asks the confirmers one after the other, until one does not agree; then 'e' says why. Returns how many did. */
+uint32_t lease_confirm_ask(struct agent *a, const struct host_lease *lease, int64_t patience_ms, struct err *e);
 
 /* orders.c */
 int orders_load(struct agent *a, struct err *e) MUST_CHECK;

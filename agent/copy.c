@@ -10,8 +10,7 @@
 
 bool copy_is_peer(const struct task *task, const struct line *line)
 {
-    return text_equal(line->peer.name, task->order->peer) ||
-           text_equal(line->peer.name, PATH("%s.%s", task->site->config->cluster, task->order->peer));
+    return host_is_named(line->peer.name, task->site->config->cluster, task->order->peer);
 }
 
 void copy_keep_limit(const struct task *task, uint64_t bytes)

@@ -80,6 +80,7 @@ static void take(struct agent *a, const struct frame_header *h, const void *body
     } else if (is_young(a, h->request)) {
         if (!a->is_led) log_info("agent.connected", "leader=%s", a->line.peer.name);
         a->is_led = true;
+        lease_take(a, &order);
         orders_take(a, &order);
         a->heard_at = clock_mono();
     }

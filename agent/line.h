@@ -19,6 +19,9 @@ static inline bool line_is_open(const struct line *line)
     return line->wire.fd >= 0;
 }
 
+/* Returns a listening socket, or negative errno. 'key': of that address in agent.yaml. */
+int line_listen(const char *address, const char *key, struct err *e) MUST_CHECK;
+
 /* These close the line when they fail. */
 int line_dial(struct line *line, struct tls *tls, const char *address, enum frame_protocol protocol,
               struct err *e) MUST_CHECK;

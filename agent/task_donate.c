@@ -1,6 +1,5 @@
 /* DONATE: serves one receiver, until the leader ends the job. The port is open only meanwhile. See copy.h. */
 #include <errno.h>
-#include <netdb.h>
 #include <poll.h>
 #include <stdlib.h>
 #include <string.h>
@@ -8,31 +7,10 @@
 #include <unistd.h>
 
 #include "agent/copy.h"
-#include "lib/address.h"
 #include "lib/clock.h"
 #include "lib/log.h"
 
 enum { HANDSHAKE_MS = 3000, QUIET_MS = 1000, STALLED_MS = 600000 };
-
-static int open_port(const char *address, struct err *e)
-{
-    const struct addrinfo hints = {.ai_socktype = SOCK_STREAM, .ai_flags = AI_PASSIVE};
-    struct addrinfo *found;
-    char host[FSM_ADDRESS_SIZE];
-    uint16_t port;
-    int one = 1;
-    MUST(address_split(address, host, sizeof host, &port) == 0);
-    if (getaddrinfo(host, PATH("%u", port), &hints, &found) != 0) {
-        return err_set(e, -EINVAL, "copy.listen %s is no address of this host", address);
-    }
-    int fd = socket(found->ai_family, SOCK_STREAM | SOCK_CLOEXEC, 0);
-    bool listens = fd >= 0 && setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &one, sizeof one) == 0 &&
-                   bind(fd, found->ai_addr, found->ai_addrlen) == 0 && listen(fd, 8) == 0;
-    int rv = listens ? fd : err_errno(e, -errno, "cannot listen on %s (copy.listen)", address);
-    if (!listens && fd >= 0) close(fd);
-    freeaddrinfo(found);
-    return rv;
-}
 
 static void add_dump_tool(const struct site *site, struct tool *t)
 {
@@ -109,7 +87,7 @@ static int serve(struct task *task, struct line *line, struct err *e)
 
 int task_donate(struct task *task, struct err *e)
 {
-    int port = open_port(task->site->config->listen, e);
+    int port = line_listen(task->site->config->listen, "copy.listen", e);
     while (port >= 0) {
         struct line line;
         int fd = accept4(port, NULL, NULL, SOCK_NONBLOCK | SOCK_CLOEXEC);

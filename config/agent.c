@@ -73,6 +73,7 @@ static const struct schema_type type_interface = {
     X("mysqld", "login", config_type_path, login, "")                                                                 \
     X("copy", "listen", config_type_address, listen, "0.0.0.0:7402")                                                  \
     X("copy", "limit", type_limit, limit, "none")                                                                     \
+    X("lease", "listen", config_type_address, lease_listen, "0.0.0.0:7406")                                           \
     X("vip", "address", type_vip, vip_address, "")                                                                    \
     X("vip", "interface", type_interface, vip_interface, "")                                                          \
     X("log", "level", config_type_log_level, log_level, "info")                                                       \

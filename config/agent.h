@@ -25,6 +25,7 @@ struct agent_config {
     /* copy */
     char listen[FSM_ADDRESS_SIZE];
     char limit[24];
+    char lease_listen[FSM_ADDRESS_SIZE];
     char vip_address[16]; /* IPv4; empty: none. */
     char vip_interface[16];
     char log_level[16];

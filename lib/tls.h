@@ -74,7 +74,7 @@ const struct tls_identity *tls_self(const struct tls *t);
 SSL *tls_accept_new(struct tls *t) MUST_CHECK;
 
 /* One connection to be made, in connect state, that will speak 'protocol'. The other side must be a manager, or
- * for FRAME_COPY an agent. Otherwise as above. */
+ * for FRAME_COPY and FRAME_CONFIRM an agent. Otherwise as above. */
 SSL *tls_connect_new(struct tls *t, enum frame_protocol protocol) MUST_CHECK;
 
 /* After the handshake: gives the other side's identity and the agreed protocol. Returns 0, or -EACCES with 'e' filled

@@ -28,7 +28,9 @@ static const struct alpn {
     {FRAME_PEER, "regent-peer/1", 1u << TLS_MANAGER, "managers only"},
     {FRAME_CLIENT, "regent-client/1", 1u << TLS_OPERATOR | 1u << TLS_MANAGER, "operators and managers only"},
     {FRAME_AGENT, "regent-agent/1", 1u << TLS_AGENT, "agents only"},
+    {FRAME_LEASE, "regent-lease/1", 1u << TLS_AGENT, "agents only"},
     {FRAME_COPY, "regent-copy/1", 1u << TLS_AGENT, "agents only"},
+    {FRAME_CONFIRM, "regent-confirm/1", 1u << TLS_AGENT, "agents only"},
 };
 
 const char *tls_role_name(enum tls_role role)
@@ -208,7 +210,7 @@ int tls_identity_of(X509 *cert, struct tls_identity *id, struct err *e)
 int tls_may_speak(const struct tls_identity *id, enum frame_protocol protocol, bool has_called, struct err *e)
 {
     const struct alpn *a = alpn_of(protocol);
-    enum tls_role callee = protocol == FRAME_COPY ? TLS_AGENT : TLS_MANAGER;
+    enum tls_role callee = protocol == FRAME_COPY || protocol == FRAME_CONFIRM ? TLS_AGENT : TLS_MANAGER;
 
     if (!has_called && id->role == callee) return 0;
     if (!has_called)

@@ -1,7 +1,6 @@
 /* The leader's connections with agents: agents.h. */
 #include "manager/agents.h"
 
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -24,7 +23,7 @@ struct agent {
     uint64_t number;       /* Of the last report; 0: there was none. */
     bool is_due;           /* That report is not answered yet. */
     enum traffic_answer writes; /* As in its last order. */
-    struct mono heard_at, down_at, sampled_at, reject_at;
+    struct mono heard_at, down_at, ended_at, sampled_at, reject_at;
     int64_t sampled_lag_ms;
     struct host_view view;
 };
@@ -65,6 +64,7 @@ static const struct host_view *view_of(struct agent *agent, struct mono now)
     agent->view.age_ms = mono_since_ms(now, agent->heard_at);
     agent->view.down_ms = agent->view.report.is_running ? 0 : mono_since_ms(now, agent->down_at);
     agent->view.reject_ms = agent->view.reject_token != 0 ? mono_since_ms(now, agent->reject_at) : 0;
+    agent->view.ended_ms = mono_since_ms(now, agent->ended_at);
     return &agent->view;
 }
 
@@ -96,13 +96,6 @@ void agents_want_positions(struct agents *agents)
 
 /* --- reports ---------------------------------------------------------------------------------------------------- */
 
-static bool is_named(const struct tls_identity *who, const struct host_report *r)
-{
-    char both[2 * FSM_NAME_SIZE];
-    snprintf(both, sizeof both, "%s.%s", r->cluster, r->server);
-    return text_equal(who->name, r->server) || text_equal(who->name, both);
-}
-
 /* Takes the place of an earlier connection for the same server. False: that one still reports. */
 static bool take_place(struct agent *agent, const struct host_report *r)
 {
@@ -126,7 +119,10 @@ static void take_report(struct agent *agent, uint64_t number, const struct host_
     bool is_first = agent->number == 0;
     bool has_news = is_first || last->is_running != r->is_running || last->token != r->token || last->state != r->state;
     has_news |= last->reject_token != r->reject_token;
+    bool has_ended = is_first || last->lease_ended != r->lease_ended;
+    has_news |= has_ended || last->lease_token != r->lease_token;
     agent->heard_at = now_of(a);
+    if (has_ended) agent->ended_at = agent->heard_at;
     if (is_first || last->is_running) agent->down_at = agent->heard_at;
     agent->view.clock_ms = (r->time.us - a->ports->clock.wall(a->ports->ctx).us) / 1000;
     agent->view.report = *r;
@@ -145,7 +141,7 @@ static void on_frame(void *arg, struct stream *stream, const struct frame_header
     if (header->type != AGENT_FRAME_REPORT || header->request == 0 ||
         agent_report_decode(&r, body, header->body_size, &e) != 0) {
         conn_refuse(conn, CONN_REFUSED_BYTES, "%s", e.text);
-    } else if (!is_named(conn_identity(conn), &r)) {
+    } else if (!host_is_named(conn_identity(conn)->name, r.cluster, r.server)) {
         conn_refuse(conn, CONN_REFUSED_ID, "it reports for another server than its certificate names");
     } else if (agent->number != 0 && (!text_equal(last->cluster, r.cluster) || !text_equal(last->server, r.server))) {
         conn_refuse(conn, CONN_REFUSED_ID, "it reports for two servers");

@@ -158,6 +158,7 @@ void shell_stop(struct shell *s)
     if (s->clients) clients_stop(s->clients);
     if (s->api) api_stop(s->api);
     if (s->agents) agents_stop(s->agents);
+    if (s->leases) leases_stop(s->leases);
     if (s->peers) peers_stop(s->peers);
     if (s->execute) execute_cancel_all(s->execute);
     if (s->accounts) accounts_stop(s->accounts);
@@ -258,11 +259,12 @@ static int start_modules(struct shell *s, struct err *e)
     s->clients = clients_new(s->consensus, &clients_hooks);
     const struct agents_hooks agents_hooks = {s, shell_changed, shell_input, shell_leader, shell_rejecting};
     s->agents = agents_new(&s->ports, &agents_hooks);
+    s->leases = leases_new(s->consensus);
     s->hand_over = hand_over_new(s->consensus, s->observe, s->driver);
     s->members = members_new(s->consensus, s->config->election_ms);
     s->upgrade = upgrade_new(&s->ports);
     bool has_servers = s->sessions && s->accounts && s->driver, has_group = s->peers && s->members && s->upgrade;
-    if (has_servers && has_group && s->clients && s->agents && s->hand_over) return 0;
+    if (has_servers && has_group && s->clients && s->agents && s->leases && s->hand_over) return 0;
     return err_set(e, -ENOMEM, "out of memory");
 }
 
@@ -296,6 +298,7 @@ static void free_all(struct shell *s)
     if (s->observe) observe_free(s->observe);
     clients_free(s->clients);
     agents_free(s->agents);
+    leases_free(s->leases);
     members_free(s->members);
     hand_over_free(s->hand_over);
     upgrade_free(s->upgrade);

@@ -21,6 +21,7 @@
 #include "manager/devices.h"
 #include "manager/driver.h"
 #include "manager/hand_over.h"
+#include "manager/leases.h"
 #include "manager/service.h"
 #include "manager/sessions.h"
 #include "manager/shell.h"
@@ -54,6 +55,7 @@ struct shell {
     struct driver *driver;
     struct clients *clients;
     struct agents *agents;
+    struct leases *leases;
     struct api *api;
     struct alarms *alarms;
     struct gates *gates;

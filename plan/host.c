@@ -2,6 +2,7 @@
 #include "plan/host.h"
 
 #include "lib/base/mutant.h"
+#include "lib/base/text.h"
 
 enum { SPARE_PERCENT = 10, SPARE_BYTES = 128 << 20 };
 
@@ -33,4 +34,12 @@ bool host_lease_is_confirmed(const struct host_lease *lease, uint32_t agreed_n)
 {
     /* Without a confirmer a leader would have no agent to tell that the lease has ended. */
     return (lease->confirmers_n > 0 || MUTANT(failsafe_empty)) && agreed_n == lease->confirmers_n;
+}
+
+bool host_is_named(const char *name, const char *cluster, const char *server)
+{
+    char both[2 * FSM_NAME_SIZE];
+    struct text t = TEXT_ON(both);
+    text_addf(&t, "%s.%s", cluster, server);
+    return text_equal(name, server) || text_equal(name, both);
 }

@@ -146,6 +146,9 @@ struct host_lease {
 /* True when a lease is renewed without a leader, because so many of its confirmers have agreed. */
 bool host_lease_is_confirmed(const struct host_lease *lease, uint32_t agreed_n);
 
+/* True when a certificate of this name is that of the server's agent: SERVER, or CLUSTER.SERVER. */
+bool host_is_named(const char *name, const char *cluster, const char *server);
+
 /* The number of a version: 101106 for "10.11.6-MariaDB". */
 unsigned host_release(const char *version);
 /* True when a server can start on the files of another one; else it needs a dump. */

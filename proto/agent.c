@@ -66,6 +66,10 @@ int agent_report_encode(const struct host_report *r, void **data, size_t *size)
     m.can_reject = r->can_reject;
     m.reject_token = r->reject_token;
     m.copy_port = r->copy_port;
+    m.lease_port = r->lease_port;
+    m.lease_token = r->lease_token;
+    m.lease_ended = r->lease_ended;
+    m.lease_problem = fields_bytes(r->lease_problem);
     m.token = r->token;
     m.state = (uint32_t)r->state;
     m.is_final = r->is_final;
@@ -115,6 +119,10 @@ static void read_report(struct fields *f, const Regent__Agent__Report *m, struct
     r->can_reject = m->can_reject != 0;
     r->reject_token = m->reject_token;
     r->copy_port = fields_below(f, "port", m->copy_port, UINT16_MAX + 1);
+    r->lease_port = fields_below(f, "port", m->lease_port, UINT16_MAX + 1);
+    r->lease_token = m->lease_token;
+    r->lease_ended = m->lease_ended;
+    FIELDS_TEXT(f, m->lease_problem, r->lease_problem);
     r->token = m->token;
     r->state = FIELDS_ENUM(f, m->state, fsm_plan_state);
     r->is_final = m->is_final != 0;
@@ -148,6 +156,9 @@ int agent_order_encode(const struct host_order *o, void **data, size_t *size)
     m.is_master = o->is_master;
     m.wants_positions = o->wants_positions;
     m.writes = (uint32_t)o->writes;
+    m.has_leases = o->has_leases;
+    m.lease_token = o->lease_token;
+    m.lease_ended = o->lease_ended;
     m.address = fields_bytes(o->address);
     m.reject_token = o->reject_token;
     m.reject_host = fields_bytes(o->reject_host);
@@ -181,6 +192,9 @@ static void read_order(struct fields *f, const Regent__Agent__Order *m, struct h
     o->reject_token = m->reject_token;
     FIELDS_TEXT(f, m->reject_host, o->reject_host);
     o->reject_port = fields_below(f, "port", m->reject_port, UINT16_MAX + 1);
+    o->has_leases = m->has_leases != 0;
+    o->lease_token = m->lease_token;
+    o->lease_ended = m->lease_ended;
     o->token = m->token;
     o->id = m->id;
     o->kind = FIELDS_ENUM(f, m->kind, fsm_job_kind);

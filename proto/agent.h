@@ -7,6 +7,7 @@
 #include "plan/host.h"
 
 enum { AGENT_FRAME_REPORT = 1, AGENT_FRAME_ORDER = 2, AGENT_MESSAGE_MAX = 16 << 10 };
+enum { LEASE_FRAME_REQUEST = 1, LEASE_FRAME_ANSWER = 2 }; /* On a connection of their own, one request at a time. */
 
 /* Encoders: '*data' is malloc'd, the caller frees it; -ENOMEM. Decoders take hostile bytes: negative errno with a text,
  * and the output is all zero. */
@@ -14,5 +15,9 @@ int agent_report_encode(const struct host_report *r, void **data, size_t *size) 
 int agent_report_decode(struct host_report *r, const void *data, size_t size, struct err *e) MUST_CHECK;
 int agent_order_encode(const struct host_order *o, void **data, size_t *size) MUST_CHECK;
 int agent_order_decode(struct host_order *o, const void *data, size_t size, struct err *e) MUST_CHECK;
+int agent_lease_request_encode(const struct host_lease_request *r, void **data, size_t *size) MUST_CHECK;
+int agent_lease_request_decode(struct host_lease_request *r, const void *data, size_t size, struct err *e) MUST_CHECK;
+int agent_lease_encode(const struct host_lease *lease, void **data, size_t *size) MUST_CHECK;
+int agent_lease_decode(struct host_lease *lease, const void *data, size_t size, struct err *e) MUST_CHECK;
 
 #endif

@@ -77,7 +77,7 @@ class HostsLab(base.Lab):
 
     def start(self) -> None:
         site = self.site = Site(self.scene)
-        site.call("base", site.suite, "mariadb-server", "mariadb-backup", "libfaketime",
+        site.call("base", site.suite, "mariadb-server", "mariadb-backup", "libfaketime", "nftables",
                   *packages_for(binary("regentd")), seconds=1800)
         for number, name in enumerate(base.SERVERS + base.MANAGERS, 1):
             self._hosts[name] = WholeHost(site, name, number, MARIADB if name in base.SERVERS else REGENTD)
@@ -102,8 +102,10 @@ class HostsLab(base.Lab):
         if host.service is REGENTD:
             text += NOTE_END
             variables |= {"REGENT_MUTANT": self.mutant} if self.mutant else {}
-        text += "".join(f"Environment={json.dumps(f'{name}={value}')}\n" for name, value in variables.items())
-        host.write(f"/etc/systemd/system/{host.service.unit}.d/lab.conf", text)
+        environment = "".join(f"Environment={json.dumps(f'{name}={value}')}\n" for name, value in variables.items())
+        host.write(f"/etc/systemd/system/{host.service.unit}.d/lab.conf", text + environment)
+        if self.fakes_clocks and host.service is MARIADB:
+            host.write(f"/etc/systemd/system/{AGENT_UNIT}.d/lab.conf", f"[Service]\n{environment}")
 
     def _start_servers(self) -> None:
         cluster = self.cluster = Cluster(self.scene, base.CLUSTER, servers_n=0)

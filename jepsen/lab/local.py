@@ -71,7 +71,7 @@ class LocalLab(base.Lab):
         self._hosts = {name: LocalHost(self.scene, name, i + 1) for i, name in enumerate(base.SERVERS + base.MANAGERS)}
         self.hosts = dict(self._hosts)
         self._crashes: list[tuple[str, str]] = []
-        cluster = self._start_servers()
+        cluster = self.cluster = self._start_servers()
         self._start_managers()
         self._group.add_cluster(cluster.file(self.durability, f"{base.TIMEOUT_MS}ms",
                                              write_timeout=f"{base.WRITE_TIMEOUT_MS}ms"))

@@ -57,7 +57,7 @@ class Agent:
         self.backup_dir = f"{self.dir}/backups"
         self.config = f"{self.dir}/agent.yaml"
         self.process: Any = None
-        self._port = self.scene.ports.take()
+        self._port, self.lease_port = self.scene.ports.take(), self.scene.ports.take()
         os.makedirs(f"{self.dir}/conf.d")
         server.append_option(f"!includedir {self.dir}/conf.d")
         self.mysqld = server.process = Process(server.process, f"{self.dir}/state/mysqld.pid")
@@ -71,6 +71,7 @@ class Agent:
                 "group": json.dumps([{"name": m.name, "address": m.address} for m in self.group.managers]),
                 "state_dir": f"{self.dir}/state", "backup_dir": self.backup_dir,
                 "copy": json.dumps({"listen": f"{self.server.host}:{self._port}", "limit": limit}),
+                "lease": json.dumps({"listen": f"{self.server.host}:{self.lease_port}"}),
                 "mysqld": json.dumps({"run_by": "agent", "program": self.server.dialect.program(),
                                       "defaults_file": self.server.config, "option_file": self.option_file,
                                       "templates": self.dir}), **other}

@@ -1,5 +1,6 @@
 # make test-hosts: the package on three whole hosts with systemd (test_hosts.py), and the failure harness on seven
-# (test_lab.py), also with agents (test_agents.py). Part of `make test-full`.
+# (test_lab.py), also with agents (test_agents.py) and leases (tests/integ/test_lease.py).
+# Part of `make test-full`.
 #
 #   make test-hosts DEB=FILE [SUITE=trixie]     a package that is built already, perhaps for the other release
 
@@ -11,5 +12,7 @@ test-hosts:
 	    $(MAKE) --no-print-directory -j2 build && \
 	    $(if $(DEB),,$(MAKE) --no-print-directory deb &&) \
 	    $(TEST_ENV) DEB="$(or $(DEB),$$(ls build/deb/regent_*.deb))" SUITE='$(SUITE)' \
-	        $(PYTHON) -m pytest -v -x -p no:cacheprovider tests/hosts; \
+	        $(PYTHON) -m pytest -v -x -p no:cacheprovider tests/hosts && \
+	    $(TEST_ENV) REGENT_TEST_LAB=hosts REGENT_TEST_FLAVOUR=mariadb \
+	        $(PYTHON) -m pytest -v -x -rP -p no:cacheprovider tests/integ/test_lease.py; \
 	else echo "SKIPPED test-hosts: the package, its service and power cuts were NOT tested. $$why"; fi

@@ -1,0 +1,109 @@
+/* The rules of a lease: guard.h. */
+#include "agent/guard.h"
+
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "agent/nft.h"
+#include "agent/ports.h"
+#include "lib/base/text.h"
+
+enum { SCRIPT_SIZE = 4096, LISTING_SIZE = 8192 };
+
+/* Each script begins with them, because a reload of the firewall may have removed all. */
+static void add_parts(const struct guard *g, struct text *t)
+{
+    text_addf(t, "add table inet %s\n", g->table);
+    for (unsigned i = 0; i < 2; i++)
+        text_addf(t, "add set inet %s timer%u { type nf_proto; flags timeout; }\n", g->table, i);
+}
+
+static uint64_t number_after(const char *text, const char *word)
+{
+    const char *at = strstr(text, word);
+    return at != NULL ? strtoull(at + strlen(word), NULL, 10) : 0;
+}
+
+static int read_kernel(struct guard *g, bool *is_open, struct err *e)
+{
+    char script[SCRIPT_SIZE], said[LISTING_SIZE];
+    struct text t = TEXT_ON(script);
+    add_parts(g, &t);
+    int rv = nft_run(script, e);
+    if (rv == 0) rv = nft_read(PATH("list table inet %s", g->table), said, sizeof said, e);
+    if (rv != 0) return rv;
+    if (number_after(said, "\"token ") == 0) return 0;
+    g->token = number_after(said, "\"token ");
+    g->process = (struct mysqld){(pid_t)number_after(said, " pid "), number_after(said, " started ")};
+    g->timer = number_after(said, "@timer") != 0;
+    const char *set = strstr(said, PATH("set timer%u {", g->timer));
+    const char *element = set != NULL ? strstr(set, "expires") : NULL;
+    *is_open = element != NULL && element < strchr(set, '}');
+    return 0;
+}
+
+int guard_find(struct guard *g, const struct agent_config *config, bool *is_open, struct err *e)
+{
+    memset(g, 0, sizeof(*g));
+    *is_open = false;
+    snprintf(g->table, sizeof g->table, "regent_lease_%s_%s", config->cluster, config->server);
+    int rv = read_kernel(g, is_open, e);
+    return rv != 0 || g->token != 0 ? rv : guard_remove(g, e);
+}
+
+int guard_start_timer(struct guard *g, uint32_t length_ms, struct err *e)
+{
+    char script[SCRIPT_SIZE];
+    struct text t = TEXT_ON(script);
+    bool is_open;
+    /* To start the timer that is in use would prolong the lease. */
+    if (g->is_unsure && read_kernel(g, &is_open, e) != 0) return e->code;
+    g->is_unsure = false;
+    add_parts(g, &t);
+    text_addf(&t, "flush set inet %s timer%u\n", g->table, !g->timer);
+    text_addf(&t, "add element inet %s timer%u { ipv4 timeout %ums, ipv6 timeout %ums }", g->table, !g->timer,
+              length_ms, length_ms);
+    return nft_run(script, e);
+}
+
+/* The comment lets the next agent continue. Resets get out, or clients would hang and not be refused. */
+static void add_rules(const struct guard *g, uint64_t token, struct text *t)
+{
+    static const char *const hooks[] = {"input", "output"};
+    for (unsigned i = 0; i < ARRAY_LEN(hooks); i++) {
+        text_addf(t, "add chain inet %s %s { type filter hook %s priority -10; }\n", g->table, hooks[i], hooks[i]);
+        text_addf(t, "flush chain inet %s %s\n", g->table, hooks[i]);
+    }
+    text_addf(t, "add rule inet %s input tcp dport { %s } meta nfproto != @timer%u reject with tcp reset "
+                 "comment \"token %llu pid %d started %llu\"\n", g->table, g->ports, !g->timer,
+              (unsigned long long)token, (int)g->process.pid, (unsigned long long)g->process.started);
+    text_addf(t, "add rule inet %s output tcp sport { %s } tcp flags & rst == 0 meta nfproto != @timer%u drop",
+              g->table, g->ports, !g->timer);
+}
+
+int guard_switch(struct guard *g, uint64_t token, struct err *e)
+{
+    char script[SCRIPT_SIZE];
+    struct text t = TEXT_ON(script);
+    if ((token != g->token || g->ports[0] == '\0') && ports_read(g->process.pid, g->ports, sizeof g->ports, e) != 0)
+        return e->code;
+    add_rules(g, token, &t);
+    MUST(!t.cut);
+    int rv = nft_run(script, e);
+    g->is_unsure = rv != 0;
+    if (rv != 0) return rv;
+    g->token = token;
+    g->timer = !g->timer;
+    return 0;
+}
+
+int guard_remove(struct guard *g, struct err *e)
+{
+    int rv = nft_run(PATH("add table inet %s\ndelete table inet %s", g->table, g->table), e);
+    if (rv != 0) return rv;
+    g->token = 0;
+    g->timer = 0;
+    g->ports[0] = '\0';
+    return 0;
+}

@@ -1,0 +1,100 @@
+/* Names that are remembered: lookup.h. */
+#include "agent/lookup.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <netdb.h>
+#include <poll.h>
+#include <signal.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include "fsm/state.h"
+#include "lib/address.h"
+#include "lib/base/text.h"
+#include "lib/clock.h"
+
+enum { NAMES_MAX = 64, NUMBERS_MAX = 4, NUMBER_SIZE = 80, KEPT_MS = 60000, PAUSE_MS = 2000 };
+
+struct numbers {
+    unsigned n;
+    char all[NUMBERS_MAX][NUMBER_SIZE]; /* HOST:PORT */
+};
+
+static struct name {
+    char address[FSM_ADDRESS_SIZE];
+    struct mono tried_at;
+    struct numbers numbers;
+} names[NAMES_MAX];
+static unsigned names_n;
+static struct mono looked_at;
+
+static bool resolve(const char *address, int flags, struct numbers *found)
+{
+    const struct addrinfo hints = {.ai_socktype = SOCK_STREAM, .ai_flags = flags};
+    struct addrinfo *list;
+    char host[FSM_ADDRESS_SIZE], number[NUMBER_SIZE - 10];
+    uint16_t port;
+    memset(found, 0, sizeof(*found));
+    if (address_split(address, host, sizeof host, &port) != 0 || getaddrinfo(host, NULL, &hints, &list) != 0)
+        return false;
+    for (const struct addrinfo *a = list; a != NULL && found->n < NUMBERS_MAX; a = a->ai_next) {
+        if (getnameinfo(a->ai_addr, a->ai_addrlen, number, sizeof number, NULL, 0, NI_NUMERICHOST) != 0) continue;
+        snprintf(found->all[found->n++], NUMBER_SIZE, a->ai_family == AF_INET6 ? "[%s]:%u" : "%s:%u", number, port);
+    }
+    freeaddrinfo(list);
+    return found->n > 0;
+}
+
+/* In a process of its own, since getaddrinfo() has no deadline. The old numbers stay when it fails. */
+static void look_up(struct name *name, int64_t patience_ms)
+{
+    struct numbers found;
+    int ends[2];
+    if (pipe2(ends, O_CLOEXEC) != 0) return;
+    pid_t pid = fork();
+    if (pid == 0) _exit(!resolve(name->address, 0, &found) || write(ends[1], &found, sizeof found) < 0);
+    close(ends[1]);
+    bool has_come = pid > 0 && poll(&(struct pollfd){.fd = ends[0], .events = POLLIN}, 1, (int)patience_ms) > 0;
+    if (has_come && read(ends[0], &found, sizeof found) == (ssize_t)sizeof found) name->numbers = found;
+    close(ends[0]);
+    if (pid > 0) (void)kill(pid, SIGKILL);
+    if (pid > 0) (void)waitpid(pid, NULL, 0);
+    name->tried_at = looked_at = clock_mono();
+}
+
+static struct name *find_name(const char *address, int64_t patience_ms)
+{
+    struct name *name = names;
+    struct mono now = clock_mono();
+    while (name < names + NAMES_MAX && !text_equal(name->address, address)) name++;
+    if (name == names + NAMES_MAX) {
+        name = &names[names_n++ % NAMES_MAX];
+        memset(name, 0, sizeof(*name));
+        (void)TEXT_COPY(name->address, address);
+    }
+    struct numbers literal;
+    bool is_due = mono_since_ms(now, name->tried_at) > KEPT_MS && mono_since_ms(now, looked_at) > PAUSE_MS;
+    if (resolve(address, AI_NUMERICHOST, &literal)) name->numbers = literal;
+    else if (name->numbers.n == 0 || is_due) look_up(name, patience_ms);
+    return name;
+}
+
+int lookup_dial(struct line *line, struct tls *tls, const char *address, enum frame_protocol protocol, struct err *e)
+{
+    struct numbers *numbers = &find_name(address, line->patience_ms)->numbers;
+    struct mono deadline = mono_add_ms(clock_mono(), line->patience_ms);
+    int rv = err_set(e, -EHOSTUNREACH, "%s: the name is not found", address);
+    for (unsigned i = 0; rv != 0 && i < numbers->n && mono_before(clock_mono(), deadline); i++) {
+        rv = line_dial(line, tls, numbers->all[0], protocol, e);
+        if (rv == 0) break;
+        /* The next attempt begins with another one. */
+        char failed[NUMBER_SIZE];
+        memcpy(failed, numbers->all[0], NUMBER_SIZE);
+        memmove(numbers->all[0], numbers->all[1], (size_t)(numbers->n - 1) * NUMBER_SIZE);
+        memcpy(numbers->all[numbers->n - 1], failed, NUMBER_SIZE);
+    }
+    return rv;
+}

@@ -1,0 +1,317 @@
+"""A host that is cut off fences itself before its successor opens, and lost managers stop no healthy master. F3.
+
+Each host is a network namespace. With REGENT_TEST_LAB=hosts, as in `make test-hosts`, it is a whole one with systemd.
+Clients reach every host all the time.
+"""
+import contextlib
+import glob
+import json
+import os
+import signal
+import socket
+import subprocess
+import threading
+import time
+
+import pymysql
+import pytest
+from jepsen.lab import base
+from jepsen.lab.hosts import HostsLab
+from jepsen.lab.local import LocalLab
+from jepsen.nemesis import namespaces
+from jepsen.stage import outage
+from jepsen.stage.cluster import TABLE, Writer
+from jepsen.stage.scene import tail, wait_for
+
+ON_HOSTS = os.environ.get("REGENT_TEST_LAB") == "hosts"
+LEASE_S = 4
+FULL = pytest.mark.only_in_full
+
+
+class Witness(threading.Thread):
+    """A client that keeps its session, and notes when the server has answered as one that takes writes."""
+
+    def __init__(self, cluster, server):
+        super().__init__(daemon=True)
+        self._login = {"host": server.host, "port": server.port, "user": cluster.secrets["writer"],
+                       "password": cluster.secrets["writer_password"], "connect_timeout": 1, "read_timeout": 120}
+        self._ends = threading.Event()
+        self.first_s = self.last_s = None
+        self._session = None
+        cluster.scene.at_close(self._end)
+        self.start()
+
+    def _end(self):
+        self._ends.set()
+        with contextlib.suppress(AttributeError, OSError):
+            self._session._sock.shutdown(socket.SHUT_RDWR)  # It may wait for a host that drops its packets.
+        self.join(5)
+
+    def run(self):
+        while not self._ends.wait(0.05):
+            with contextlib.suppress(pymysql.MySQLError, OSError), pymysql.connect(**self._login) as self._session:
+                cursor = self._session.cursor()
+                while not self._ends.wait(0.02):
+                    asked_s = time.monotonic()  # It was open at some moment after this, and before now.
+                    if cursor.execute("SELECT 1 FROM DUAL WHERE NOT @@read_only"):
+                        self.first_s, self.last_s = self.first_s or time.monotonic(), asked_s
+
+
+class Site:
+    def __init__(self, scene, durability, lease_s=LEASE_S, more="assume_no_pause: true", fakes_clocks=False):
+        if reason := namespaces.missing():
+            pytest.skip(reason)
+        self.lab = (HostsLab if ON_HOSTS else LocalLab)(scene, durability, None, fakes_clocks, has_agents=True)
+        self.lab.start()
+        self.cluster, self.hosts = self.lab.cluster, self.lab.hosts
+        if durability == "async":
+            self.cluster.master.sql("SET GLOBAL rpl_semi_sync_master_enabled = 0")
+            self.cluster.backup.sql("SET GLOBAL rpl_semi_sync_slave_enabled = 0", "STOP SLAVE IO_THREAD",
+                                    "START SLAVE IO_THREAD")
+        self.wait("the cluster is whole", lambda c: c["state"] == "ok" and not c["plan"])
+        declared = tail(scene.path("shop.yaml"), 100) + f"fence: {{lease: {lease_s}s, {more}}}\n"
+        self.regent("cluster", "apply", scene.write("leased.yaml", declared))
+        self.writer = Writer(self.cluster)
+        self.witnesses = {server.name: Witness(self.cluster, server) for server in self.cluster.servers}
+
+    def regent(self, *words):
+        code, out, err = self.lab.regent(*words, seconds=60)
+        assert code == 0, out + err
+        return out
+
+    def wait(self, what, condition, seconds=60):
+        seen = [None]
+
+        def look():
+            code, out, _ = self.lab.regent("--json", "status")
+            seen[0] = json.loads(out)["clusters"][0] if code == 0 else None
+            return seen[0] and condition(seen[0])
+
+        wait_for(lambda: f"{what}: {seen[0]}\n{self.lab.regent('events')[1]}", seconds, look, 0.1)
+        return seen[0]
+
+    def wait_held(self):
+        held = self.wait("the lease is held", lambda c: c["lease"]["state"] == "held" and c["state"] == "ok")
+        self.write()
+        return held
+
+    def write(self):
+        before_n = self.writer.acknowledged_n()
+        wait_for("the writer works", 60, lambda: self.writer.acknowledged_n() > before_n + 10)
+
+    def nft(self, name, script):
+        return subprocess.check_output(["nsenter", f"--net={self.hosts[name].netns}", "nft", script], text=True)
+
+    @contextlib.contextmanager
+    def dropping(self, name, others, condition=""):
+        peers = ", ".join(self.hosts[other].address for other in others if other != name)
+        self.nft(name, f"table ip cut {{ chain a {{ type filter hook input priority 0; ip saddr {{ {peers} }} "
+                       f"{condition} drop; }}; chain b {{ type filter hook output priority 0; ip daddr {{ {peers} }} "
+                       f"{condition} drop; }}; }}")
+        yield
+        self.nft(name, "delete table ip cut")
+
+    def pids(self, name, *programs):
+        """The processes of these programs on that host, or all of them."""
+        found, network = [], os.stat(self.hosts[name].netns).st_ino
+        for path in glob.glob("/proc/[0-9]*"):
+            with contextlib.suppress(OSError):
+                is_wanted = not programs or tail(f"{path}/comm").strip() in programs
+                if is_wanted and os.stat(f"{path}/ns/net").st_ino == network:
+                    found.append(int(path.removeprefix("/proc/")))
+        return found
+
+    def mysqld(self, name):
+        return self.pids(name, "mariadbd", "mysqld")
+
+    def service(self, name, verb):
+        """Stops or starts the manager or the agent of a host. A stop is a SIGKILL."""
+        host = self.hosts[name]
+        unit = "regentd" if name in base.MANAGERS else "regent-agent"
+        if ON_HOSTS:
+            kill = f"systemctl kill --signal=KILL --kill-who=main {unit}; " if verb == "stop" else ""
+            host.run("sh", "-c", f"{kill}systemctl {verb} {unit}")
+        elif verb == "stop":
+            self.lab.scene.end((host.agent or host.program).process)
+        else:
+            (host.agent or host.program).start()
+
+    def wait_replaced(self, old="db1"):
+        """Returns the failover, once the old master is known to have been closed before the new one opened."""
+        new = self.wait("another server is master", lambda c: c["master"] != old and not c["plan"])["master"]
+        wait_for(f"{new} takes writes", 30, lambda: self.witnesses[new].first_s)
+        self.check_one_master(old, new)
+        plans = json.loads(self.regent("--json", "plan", "list"))["plans"]
+        token = next(p["token"] for p in plans if (p["kind"], p["state"]) == ("failover", "finished"))
+        return json.loads(self.regent("--json", "plan", "show", str(token)))
+
+    def check_one_master(self, old, new):
+        opened_s, address = self.witnesses[new].first_s, self.cluster.server(old).address
+        assert self.witnesses[old].last_s < opened_s
+        late = [row for row in outage.acknowledged(outage.read(self.writer.record))
+                if row[2] == address and row[1] > opened_s * 1e6]
+        assert late == []
+
+    def check_nothing_lost(self, master):
+        self.write()
+        self.writer.stop()
+        secrets = self.cluster.secrets
+        assert outage.lost(outage.read(self.writer.record), self.cluster.server(master), secrets["writer"],
+                           secrets["writer_password"], TABLE) == []
+
+    def watch_master(self, seconds):
+        """db1 takes writes all that time."""
+        process, until_s = self.mysqld("db1"), time.monotonic() + seconds
+        while time.monotonic() < until_s:
+            self.write()
+            assert self.mysqld("db1") == process
+
+
+def send(pids, number):
+    for pid in pids:
+        with contextlib.suppress(ProcessLookupError):
+            os.kill(pid, number)
+
+
+def set_clocks(site, **offsets):
+    """As libfaketime reads them: "+3600", or "+0 x2" for a clock that runs twice as fast."""
+    for name, offset in offsets.items():
+        path = os.path.join(site.hosts[name].switches, "clock")
+        os.replace(site.lab.scene.write(path + ".new", offset + "\n"), path)
+
+
+@pytest.mark.both_in_full
+@pytest.mark.parametrize("durability, more, has_wrong_clocks", [
+    ("async", "assume_no_pause: true", False),
+    ("lossless", "assume_no_pause: true, suffice: [lease]", False),
+    pytest.param("async", "assume_no_pause: true, lease_mode: strict", False, marks=FULL),
+    pytest.param("async", "assume_no_pause: true", True, marks=FULL)])
+def test_host_that_is_cut_off_closes_before_the_promotion(scene, durability, more, has_wrong_clocks):
+    site = Site(scene, durability, more=more, fakes_clocks=has_wrong_clocks)
+    confirmers = site.wait_held()["lease"]["confirmers"]
+    assert confirmers == ([] if "strict" in more else ["db2", "db3", "db4"] if durability == "async" else ["db2"])
+    if has_wrong_clocks:
+        set_clocks(site, db1="+86400 x3", db2="-3600")
+        site.watch_master(2 * LEASE_S)
+    with site.dropping("db1", site.hosts):
+        cut_s = time.monotonic()
+        if has_wrong_clocks:
+            set_clocks(site, db1="-86400 x0.1", m1="+600 x5", m2="+600 x5", m3="+600 x5")
+        plan = site.wait_replaced()
+        closed_s, opened_s = site.witnesses["db1"].last_s - cut_s, site.witnesses[plan["to"]].first_s - cut_s
+        print(f"lease={LEASE_S} s closed={closed_s:.2f} s promoted={opened_s:.2f} s")
+        assert plan["fence"] == "lease" and closed_s <= LEASE_S + 0.5
+        assert "assumed: its host was not paused" in site.regent("events")
+        wait_for("its agent has ended mysqld", 30, lambda: not site.mysqld("db1"))
+    wait_for("db1 starts again", 60, lambda: site.mysqld("db1"))
+    site.wait("db1 is read-only", lambda c: c["servers"][0]["read_only"])
+    site.check_one_master("db1", plan["to"])
+    if durability == "lossless":
+        site.wait_held()
+        site.check_nothing_lost(plan["to"])
+
+
+def test_lost_managers_stop_no_healthy_master(scene):
+    lease_s = 8  # The agent is restarted within it.
+    site = Site(scene, "lossless", lease_s)
+    epoch = site.wait_held()["epoch"]
+    with site.dropping("db1", base.MANAGERS):
+        site.watch_master(lease_s + 2)
+    site.wait_held()
+    for name in "m1", "m2":
+        site.service(name, "stop")
+    for name in "db2", "db1":
+        site.service(name, "stop")
+        site.service(name, "start")
+    site.watch_master(60 if ON_HOSTS else lease_s + 2)
+    for name in "m1", "m2":
+        site.service(name, "start")
+    assert site.wait_held()["epoch"] == epoch
+    site.check_nothing_lost("db1")
+
+
+@FULL
+def test_strict_lease_ends_with_the_managers(scene):
+    site = Site(scene, "lossless", more="lease_mode: strict")
+    site.wait_held()
+    for name in "m1", "m2":
+        site.service(name, "stop")
+    wait_for("the agent ends mysqld", 30, lambda: not site.mysqld("db1"))
+    for name in "m1", "m2":
+        site.service(name, "start")
+    site.check_nothing_lost(site.wait_held()["master"])
+
+
+@pytest.mark.parametrize("fault", ["agent killed", pytest.param("agent frozen", marks=FULL), "host frozen"])
+def test_kernel_fences_without_the_agent(scene, fault):
+    # A host that refuses connections is not paused, so only a silent one needs that assumption.
+    site = Site(scene, "async", more=f"assume_no_pause: {'true' if fault == 'host frozen' else 'false'}")
+    site.wait_held()
+    process = site.mysqld("db1")
+    frozen = {"agent frozen": site.pids("db1", "regent-agent"), "host frozen": site.pids("db1")}.get(fault, [])
+    scene.at_close(lambda: send(frozen, signal.SIGCONT))
+    if frozen:
+        send(frozen, signal.SIGSTOP)
+    else:
+        site.service("db1", "stop")
+    plan = site.wait_replaced()
+    assert plan["fence"] == "lease" and site.mysqld("db1") == process
+    # First mysqld alone, which finds the queries that have waited in its sockets.
+    send(process, signal.SIGCONT)
+    site.write()
+    site.check_one_master("db1", plan["to"])
+    if frozen:
+        send(frozen, signal.SIGCONT)
+    else:
+        site.service("db1", "start")
+    wait_for("the agent ends mysqld", 30, lambda: site.mysqld("db1") != process)
+    site.wait("db1 is back, read-only", lambda c: c["servers"][0]["read_only"])
+    site.check_one_master("db1", plan["to"])
+
+
+@FULL
+def test_frozen_mysqld_is_ended_by_its_agent(scene):
+    site = Site(scene, "async", lease_s=120)
+    site.wait_held()
+    send(site.mysqld("db1"), signal.SIGSTOP)
+    assert site.wait_replaced()["fence"] == "closed"  # Long before the lease could have run out.
+
+
+@FULL
+def test_silent_host_that_may_be_paused_is_not_replaced(scene):
+    site = Site(scene, "async", more="assume_no_pause: false")
+    site.wait_held()
+    with site.dropping("db1", site.hosts):
+        wait_for("its agent ends mysqld", 30, lambda: not site.mysqld("db1"))
+        status = site.wait("status says why", lambda c: "nothing proves that it stopped" in c["text"])
+        assert status["master"] == "db1" and not status["failover"]["possible"]
+
+
+def test_lease_follows_the_operator(scene):
+    site = Site(scene, "lossless")
+    site.wait_held()
+    process = site.mysqld("db1")
+    assert "lease: held, 4000 ms, without a leader confirmed by db2; assumed" in site.regent("status")
+    assert "fence: {lease: 4s, assume_no_pause: true}" in site.regent("cluster", "show", "shop")
+
+    # The next master does not reach the agent that is to confirm its lease.
+    with site.dropping("db2", ["db1"], f"tcp dport {7406 if ON_HOSTS else site.hosts['db1'].agent.lease_port}"):
+        wait_for("a switchover is fast enough", 60, lambda: site.lab.regent("switchover", "shop", "--yes")[0] == 0)
+        site.wait("status says so", lambda c: "db2" in c["text"] and "the agent of db1 does not confirm" in c["text"])
+    assert site.wait_held()["master"] == "db2"
+
+    site.regent("cluster", "pause", "shop")
+    wait_for("the rules are gone", 30, lambda: "lease" not in site.nft("db1", "list tables")
+             + site.nft("db2", "list tables"))
+    site.service("db2", "stop")
+    until_s = time.monotonic() + LEASE_S + 1
+    while time.monotonic() < until_s:
+        site.write()
+    site.regent("cluster", "resume", "shop")
+    site.wait("status says so", lambda c: "agent" in c["text"] and c["lease"]["state"] == "none")
+    site.service("db2", "start")
+    assert site.wait_held()["master"] == "db2" and site.mysqld("db1") == process
+
+    site.nft("db2", "flush ruleset")  # As a reload of the firewall does.
+    wait_for("the rules are back", 30, lambda: "reject" in site.nft("db2", "list ruleset"))
+    site.check_nothing_lost("db2")
