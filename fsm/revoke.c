@@ -65,6 +65,9 @@ static enum fsm_code check_fences(const struct fsm_step_context *s)
     if (s->c->fence == FENCE_F3_LEASE && fsm_lease_phase(s->cluster) != LEASE_ENDED) {
         return FSM_REFUSE(s->a, FSM_UNSAFE, "the lease of the master is not ended");
     }
+    if (s->c->fence == FENCE_F4_DEVICE && s->cluster->servers[s->plan->from].device[0] == '\0') {
+        return FSM_REFUSE(s->a, FSM_UNSAFE, "%s has no device", fsm_server_name(s->cluster, s->plan->from));
+    }
     for (uint8_t i = 0; i < s->cluster->reigns_n; i++) {
         const struct fsm_reign *reign = &s->cluster->reigns[i];
 

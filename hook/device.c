@@ -66,7 +66,7 @@ static void take_end(struct device_run *run)
     guard_stop(&run->guard);
     run->says_off = p->exit_code == DEVICE_EXIT_OFF && text_equal(p->line, "Status: OFF");
     text_addf(&result, "%.*s", (int)strcspn(p->result, ":"), p->result); /* Without its line. */
-    bool is_hint = strncmp(p->line, "Please use '-h'", 15) == 0; /* It follows the error. */
+    bool is_hint = strstr(p->line, "Please use '-h'") != NULL; /* It follows the error. */
     const char *line = is_hint ? p->line_before : p->line;
     if (line[0] != '\0' && run->device.program[0] != '\0') {
         text_add(&result, ": ");

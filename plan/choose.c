@@ -14,6 +14,7 @@
 #include "plan/ring.h"
 #include "plan/sick.h"
 #include "plan/stop.h"
+#include "plan/stop_device.h"
 #include "plan/unit.h"
 
 static const struct view_facts *facts_of(const struct work *w, uint8_t server)
@@ -298,9 +299,11 @@ static void add_unproven(const struct work *w, const struct fsm_reign *r, fsm_se
 {
     const char *master = work_name(w, r->master);
     fsm_set missing = r->ackers & ~reached;
+    bool is_unprotected = r->master == w->cluster->master && async_is_unprotected(w->cluster);
+    if (is_unprotected && device_add_obstacle(w->cluster, w->in->view, t)) return;
     if (r->master == w->cluster->master && !r->lossless && sick_cannot_close(w->cluster, w->in->view, r->master)) {
         sick_add_outlook(w->cluster, w->in->view, t);
-    } else if (r->master == w->cluster->master && async_is_unprotected(w->cluster)) {
+    } else if (is_unprotected) {
         plan_report_silent(w->cluster, t);
     } else if (unit_prevents_fence(w->cluster, r)) {
         unit_add_unfenced(w->cluster, r->master, t);
@@ -369,8 +372,8 @@ bool choose_is_provable(const struct work *w, uint8_t to, bool may_close, struct
         if (r->master == w->cluster->master && async_fence(w) != fsm_fence_none) continue;
         if (r->master == w->cluster->master && async_is_unprotected(w->cluster) && stop_is_possible(w)) continue;
         if (!fsm_reign_is_revoked(w->cluster, r, reached, started_s)) add_unproven(w, r, reached, t);
-        else if (r->master == w->cluster->master && !may_rest_on_acks(w)) stop_add_advice(w->cluster, t);
-        else continue;
+        else if (r->master != w->cluster->master || may_rest_on_acks(w)) continue;
+        else if (!device_add_obstacle(w->cluster, w->in->view, t)) stop_add_advice(w->cluster, t);
         return false;
     }
     return to == w->cluster->master || collect_is_possible(w, t);

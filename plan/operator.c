@@ -6,6 +6,7 @@
 #include "plan/choose.h"
 #include "plan/evidence.h"
 #include "plan/promoted.h"
+#include "plan/stop_device.h"
 #include "plan/work.h"
 
 struct failover_request {
@@ -122,6 +123,10 @@ static void describe(const struct work *w, const struct failover_request *reques
     work_names(dry, w->cluster, choose_ackers(w->cluster));
     text_add(dry, " and of all other followers, read what they received\n");
     describe_restarted(w, dry);
+    if (device_is_needed(w->cluster)) {
+        text_addf(dry, "device: %s POWERS OFF the host of %s, unless that server answers or its process has ended\n",
+                  w->cluster->servers[w->cluster->master].device, from);
+    }
     if (!request->is_proven) text_addf(dry, "LOSS ACCEPTED: %s\n", request->missing);
     text_addf(dry, "apply: %s executes all that was received; it fetches the rest from a server that has it\n",
               to);

@@ -53,6 +53,7 @@ struct revoke {
     uint64_t started_s[FSM_SERVERS_MAX]; /* Their incarnations. */
     bool is_closed;  /* The old master is closed. */
     struct stop stop; /* Of the old master, from outside. */
+    bool is_spared;   /* It is not stopped, since no server could send the target. */
     int64_t last_ms; /* Age of the youngest outcome that is needed. */
     struct fsm_finding found[FSM_SERVERS_MAX];
     char target[FSM_GTID_SIZE];
@@ -564,16 +565,21 @@ static void fail_diverged(struct work *w, const struct revoke *r)
               w->cluster->name);
 }
 
+static void wait_for_target(struct work *w, const struct revoke *r)
+{
+    bool may_be_closed = !r->is_closed && can_be_closed(w) && work_step_ms(w) < WORK_GIVE_UP_MS;
+    if (may_be_closed) WORK_WHY(w, "waiting for the position of %s, which is read after it is closed",
+                                work_name(w, old_master(w)));
+    else if (!is_restarting_applier(w, r)) fail_diverged(w, r);
+}
+
 /* Ends the step: all evidence is there. */
 static void end_revoke(struct work *w, struct revoke *r, uint8_t to)
 {
     enum fsm_fence fence = fence_of(w, r, to);
     uint8_t holder;
     if (!choose_target(w, r, fence, to, &holder)) {
-        bool may_be_closed = !r->is_closed && can_be_closed(w) && work_step_ms(w) < WORK_GIVE_UP_MS;
-        if (may_be_closed) WORK_WHY(w, "waiting for the position of %s, which is read after it is closed",
-                                    work_name(w, old_master(w)));
-        else if (!is_restarting_applier(w, r)) fail_diverged(w, r);
+        wait_for_target(w, r);
         return;
     }
     struct fsm_cmd_plan_step *step = work_advance(w, STEP_APPLY);
@@ -684,7 +690,9 @@ static bool is_stopping(struct work *w, struct revoke *r, uint8_t to)
     r->stop.fence = FENCE_F3_LEASE; /* As any other layer. */
     bool would_continue = fence_of(w, r, to) != fsm_fence_none && is_ready(w, r, to);
     r->stop.fence = fsm_fence_none;
-    if (would_continue) stop_step(w, &r->stop);
+    uint8_t holder;
+    r->is_spared = would_continue && !choose_target(w, r, FENCE_F3_LEASE, to, &holder);
+    if (would_continue && !r->is_spared) stop_step(w, &r->stop);
     return r->stop.state == STOP_PENDING;
 }
 
@@ -710,6 +718,8 @@ void revoke_step(struct work *w)
     if (is_stopping(w, &r, to)) {
         const char *doing = r.stop.said[0] != '\0' ? r.stop.said : "it is being closed";
         WORK_WHY(w, "stopping %s: %s", work_name(w, old_master(w)), doing);
+    } else if (r.is_spared) {
+        wait_for_target(w, &r);
     } else if (is_ready(w, &r, to)) {
         end_revoke(w, &r, to);
     } else if (work_step_ms(w) >= WORK_GIVE_UP_MS && !waits_for_salvage(w, &r)) {

@@ -10,6 +10,7 @@
 #include "lib/base/mutant.h"
 #include "plan/async.h"
 #include "plan/evidence.h"
+#include "plan/stop_device.h"
 #include "plan/unit.h"
 #include "plan/work.h"
 
@@ -134,7 +135,7 @@ void sick_add_outlook(const struct fsm_cluster *cluster, const struct view *view
 {
     const struct view_observation *o = evidence_best(cluster, view, cluster->master);
     const struct fsm_reign *reign = fsm_reign_current(cluster);
-    bool can_do_without = cluster->allow_unfenced || cluster->fence.assumes_no_pause;
+    bool can_do_without = cluster->allow_unfenced || cluster->fence.assumes_no_pause || device_is_needed(cluster);
     if (o == NULL || o->facts.commits.pending_n == 0) {
         text_add(t, "Regent replaces it only when commits queue for its disk, never for a lock");
     } else if (unit_prevents_fence(cluster, reign)) {

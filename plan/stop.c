@@ -11,7 +11,7 @@ enum {
     REPORT_MS = 1500, /* An agent reports every second. */
 };
 
-static const struct stop_layer *const layers[] = {&stop_by_lease};
+static const struct stop_layer *const layers[] = {&stop_by_lease, &stop_by_device};
 
 static bool is_usable(const struct work *w, const struct stop_layer *layer)
 {

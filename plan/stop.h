@@ -18,7 +18,7 @@ struct stop_layer {
     enum stop_state (*step)(struct work *w, struct text *said);
 };
 
-extern const struct stop_layer stop_by_lease;
+extern const struct stop_layer stop_by_lease, stop_by_device;
 
 struct stop {
     enum stop_state state;

@@ -19,6 +19,7 @@
 #include "plan/restarted.h"
 #include "plan/servers.h"
 #include "plan/sick.h"
+#include "plan/stop_device.h"
 #include "plan/unit.h"
 #include "request/maintenance.h"
 
@@ -169,20 +170,6 @@ static bool add_refused_accounts(const struct report_cluster *c, uint8_t server,
     return true;
 }
 
-/* Any manager may lead when the device is needed, and any server may be master by then. */
-static bool add_unusable_device(const struct report_cluster *c, uint8_t server, struct text *text)
-{
-    for (uint8_t m = 0; c->view != NULL && m < c->view->managers_n && m < VIEW_MANAGERS_MAX; m++) {
-        const struct view_manager *manager = &c->view->managers[m];
-        const char *error = manager->servers[server].device.error;
-        if ((!manager->heard && m != c->view->self) || error[0] == '\0') continue;
-        text_addf(text, "manager %s cannot use its device %s (%s): correct that, and try it there with regentd "
-                        "--test-devices", manager->name, c->cluster->servers[server].device, error);
-        return true;
-    }
-    return false;
-}
-
 /* Warns of an applier that runs but has executed nothing for STANDING_MS, though the server received more: a failover
  * to it would wait. Such a server has no error. */
 static void add_idle_applier(const struct report_cluster *c, uint8_t server, struct text *text)
@@ -242,7 +229,7 @@ static const char *health_of_staying(const struct report_cluster *c, uint8_t ser
     if (!is_ok || more != NULL) add_stopped(c, server, text);
     if (!is_ok || more != NULL) return is_ok ? "attention" : health;
     if (report_refused_manager(c, server, text) || add_refused_accounts(c, server, text)) return "attention";
-    if (add_unusable_device(c, server, text)) return "attention";
+    if (device_add_trouble(c->cluster, c->view, server, text)) return "attention";
     size_t before = text->len;
     add_idle_applier(c, server, text);
     outside_add_trouble(facts, text);
@@ -340,11 +327,12 @@ static bool is_seen_closed(const struct report_cluster *c)
     return o->outcome == VIEW_OK && o->facts.set && o->facts.read_only;
 }
 
-static void add_silent(const struct fsm_cluster *cluster, struct text *text)
+static void add_silent(const struct report_cluster *c, struct text *text)
 {
-    char buffer[FSM_TEXT_SIZE];
+    char buffer[REPORT_TEXT_SIZE];
     struct text why = TEXT_ON(buffer);
-    plan_report_silent(cluster, &why);
+    if (device_is_needed(c->cluster)) (void)device_add_obstacle(c->cluster, c->view, &why);
+    else plan_report_silent(c->cluster, &why);
     if (why.len > 0) text_addf(text, "; %s", buffer);
 }
 
@@ -380,7 +368,7 @@ static bool has_no_master(const struct report_cluster *c, struct text *text)
         text_addf(text, "%s: %s", name, diagnosis_text(row));
         if (row == DIAGNOSIS_CLOSED) text_addf(text, "; it stays so until %s", c->diagnosis->change);
         if (row == DIAGNOSIS_RESTARTED) restarted_report(c->state, fsm_cluster_index(c->state, cluster), c->view, text);
-        if (row == DIAGNOSIS_SILENT) add_silent(cluster, text);
+        if (row == DIAGNOSIS_SILENT) add_silent(c, text);
         if (!is_closed && unit_prevents_fence(cluster, fsm_reign_current(cluster))) {
             text_add(text, "; ");
             unit_add_unfenced(cluster, cluster->master, text);

@@ -75,6 +75,10 @@ struct world {
     uint64_t token;
     enum fsm_step step;
     uint64_t random;
+    unsigned offs_n;       /* Tries of POWER_OFF. */
+    int64_t off_ms;        /* Each takes so long, */
+    const char *off_error; /* and fails so; NULL: it is done. */
+    bool is_off_elsewhere; /* It hits another host. */
     unsigned refused_n; /* Proposals that the fsm refused. */
     char broken[FSM_TEXT_SIZE]; /* First rule that was broken; empty: none. */
     FILE *out;          /* Transcript, or NULL. */
@@ -486,7 +490,7 @@ static inline const char *world_act(struct world *w, uint8_t i, const struct ver
     case VERB_UNROUTE:
     case VERB_ROUTE:
     case VERB_UNLINK: return "!this world has one cluster";
-    case VERB_POWER_OFF: return "!this world has no devices";
+    case VERB_POWER_OFF:
     case VERB_none:
     case VERB_TUNE:
     case VERB_KINDS_N: break;
@@ -524,12 +528,25 @@ static inline void world_end(struct world *w, struct world_verb *wv, enum verb_s
               wv->outcome.stale ? "stale: " : "", error);
 }
 
+/* A host without power is as silent as a frozen one. */
+static inline void world_power_off(struct world *w, struct world_verb *wv)
+{
+    struct world_server *s = &w->servers[wv->verb.server];
+    if (w->now - wv->began < w->off_ms) return;
+    world_end(w, wv, w->off_error != NULL ? VERB_STATE_FAILED : VERB_STATE_DONE, w->off_error ? w->off_error : "");
+    if (w->off_error != NULL || w->is_off_elsewhere || s->frozen) return;
+    s->frozen = true;
+    s->down_at = w->now;
+}
+
 static inline void world_verb_run(struct world *w, struct world_verb *wv)
 {
     struct world_server *s = &w->servers[wv->verb.server];
     if (w->now < wv->due) return;
     bool is_late = w->now - wv->began >= wv->verb.deadline_ms;
-    if (!s->alive || s->cut[w->view->self]) {
+    if (wv->verb.kind == VERB_POWER_OFF) {
+        world_power_off(w, wv);
+    } else if (!s->alive || s->cut[w->view->self]) {
         world_end(w, wv, VERB_STATE_FAILED, "connection refused");
     } else if (s->frozen) {
         if (is_late) world_end(w, wv, VERB_STATE_UNKNOWN, "deadline passed");
@@ -581,7 +598,7 @@ static inline void world_ask(struct world *w, const struct verb *v)
     wv->outcome.token = v->token;
     wv->outcome.step = v->step;
     wv->outcome.state = VERB_STATE_RUNNING;
-    wv->outcome.attempts = 1;
+    wv->outcome.attempts = v->kind == VERB_POWER_OFF ? ++w->offs_n : 1;
 }
 
 /* --- the leader --- */
