@@ -165,6 +165,7 @@ test: deps
 # Also: release and clang builds, unit tests of both, servers on a disk, every test on all its flavours,
 # the simulator's bytes from four builds, its marks in 2,000 seeds, the package on whole hosts, a bench with a few runs.
 test-full: deps
+	@deploy/deps --also fence-agents
 	@$(MAKE) --no-print-directory -j2 B=build CC=gcc build tools unit_bins
 	@$(MAKE) --no-print-directory -j2 SAN=1 B=build/clang CC=clang build tools unit_bins
 	$(test_builds)
