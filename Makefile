@@ -57,7 +57,7 @@ endif
 LDLIBS = $(PKG_LIBS) -lhttp_parser -lz -lm
 
 PARTS := lib/base lib gtid fsm plan plan/ndb proto client mysql mysql/verbs mysql/mariadb mysql/mysql mysql/ndb raft \
-    config group manager request monitor hook api
+    config group manager request monitor hook api verify
 SRCS := $(foreach p,$(PARTS),$(wildcard $(p)/*.c))
 PROTOS := $(wildcard proto/*.proto)
 GEN_C := $(PROTOS:%.proto=$(B)/gen/%.pb-c.c)

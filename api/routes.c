@@ -55,6 +55,8 @@ const struct route routes[] = {
     {"server cancel", USER_OPERATOR, CLIENT_JOB, BOTH, 0, END_AT_ONCE, fsm_job_kind_none},
     {"backup take", USER_OPERATOR, CLIENT_JOB, P(CLUSTER) | P(BACKUP), P(SERVER) | P(WAIT), END_OF_JOB, JOB_BACKUP},
     {"backup restore", USER_OPERATOR, CLIENT_JOB, BOTH | P(BACKUP), COPY, END_OF_JOB, JOB_REBUILD},
+    {"verify", USER_OPERATOR, CLIENT_VERIFY, P(CLUSTER), P(TABLE) | P(REPAIR), END_ACCEPTED, 0},
+    {"verification cancel", USER_OPERATOR, CLIENT_VERIFY_CANCEL, P(CLUSTER), 0, END_AT_ONCE, 0},
     {"channel heal", USER_OPERATOR, CLIENT_CHANNEL_HEAL, P(CLUSTER), P(DRY_RUN) | P(ACCEPT_LOSS) | P(ANYWAY),
      END_ACCEPTED, 0},
     {"channel return", USER_OPERATOR, CLIENT_CHANNEL_RETURN, P(CLUSTER), P(DRY_RUN) | P(POLICY), END_ACCEPTED, 0},
@@ -165,6 +167,7 @@ static int take(struct route_order *order, enum param p, const struct value *v, 
     case PARAM_FROM: return take_text(r->job.peer, sizeof r->job.peer, p, v->text, e);
     case PARAM_NAME:
     case PARAM_ADDRESS:
+    case PARAM_TABLE:
     case PARAM_TEXT: return take_text(r->text, sizeof r->text, p, v->text, e);
     case PARAM_REASON: return take_text(r->text, FSM_REASON_SIZE, p, v->text, e);
     case PARAM_POLICY: return take_policy(r, v->text, e);
@@ -185,6 +188,7 @@ static int take(struct route_order *order, enum param p, const struct value *v, 
         else r->accept_loss = is_on;
         break;
     case PARAM_DUMP: r->job.flags |= is_on ? JOB_BY_DUMP : 0; break;
+    case PARAM_REPAIR: r->repairs = is_on; break;
     case PARAM_IN_PLACE: r->in_place = is_on; break;
     case PARAM_GONE: r->leaving |= is_on ? FSM_LEAVE_GONE : 0; break;
     case PARAM_ANYWAY:

@@ -24,6 +24,7 @@ enum param_type { TYPE_NAME, TYPE_TEXT, TYPE_NUMBER, TYPE_TIME, TYPE_FLAG };
     X(TOKEN, "token", NUMBER, "the number of the plan")                                                               \
     X(TEXT, "text", TEXT, "the note")                                                                                 \
     X(FILE, "file", TEXT, "the content of the file")                                                                  \
+    X(TABLE, "table", TEXT, NULL)                                                                                     \
     X(EPOCH, "epoch", NUMBER, "refuse unless the cluster still has this epoch, which the dry run has named")          \
     X(SINCE, "since", NUMBER, "begin with the events of this index")                                                  \
     X(FOLLOW, "follow", FLAG, "true (the default): a stream of server-sent events; false: one page of events")        \
@@ -37,6 +38,7 @@ enum param_type { TYPE_NAME, TYPE_TEXT, TYPE_NUMBER, TYPE_TIME, TYPE_FLAG };
     X(DRY_RUN, "dry_run", FLAG, NULL)                                                                                 \
     X(ACCEPT_LOSS, "accept_loss", FLAG, NULL)                                                                         \
     X(DISCARD, "discard", FLAG, NULL)                                                                                 \
+    X(REPAIR, "repair", FLAG, NULL)                                                                                   \
     X(DUMP, "dump", FLAG, NULL)                                                                                       \
     X(IN_PLACE, "in_place", FLAG, NULL)                                                                               \
     X(GONE, "gone", FLAG, NULL)                                                                                       \

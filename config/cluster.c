@@ -6,6 +6,7 @@
 #include "config/config.h"
 #include "config/types.h"
 #include "fsm/fencing.h"
+#include "fsm/verify.h"
 #include "lib/base/text.h"
 #include "lib/schema.h"
 #include "lib/yaml.h"
@@ -16,6 +17,7 @@ static const char *const durabilities[] = {FSM_DURABILITIES(NAME_OF)};
 static const char *const roles[] = {FSM_ROLES(NAME_OF)};
 #undef NAME_OF
 static const char *const sources[] = {"master", "backup"};
+static const char *const remedies[] = {FSM_REMEDY_NAMES};
 static const char *const counts[FSM_ACKS_MAX] = {"1", "2", "3", "4", "5", "6", "7"};
 
 static const struct schema_type type_flavour = {
@@ -26,6 +28,9 @@ static const struct schema_type type_role = {.kind = SCHEMA_ENUM, .choices = rol
 static const struct schema_type type_acks = {
     .kind = SCHEMA_ENUM, .expected = "a number from 1 to 7", .choices = counts, .choices_n = ARRAY_LEN(counts)};
 static const struct schema_type type_source = {.kind = SCHEMA_EITHER, .choices = sources, .choices_n = 2};
+static const struct schema_type type_every = {.kind = SCHEMA_DURATION, .max_ms = FSM_VERIFY_EVERY_MAX_MS};
+static const struct schema_type type_remedy = {
+    .kind = SCHEMA_ENUM, .choices = remedies, .choices_n = ARRAY_LEN(remedies)};
 static const struct schema_type type_write_timeout = {
     .kind = SCHEMA_DURATION, .min_ms = FSM_WRITE_TIMEOUT_MIN_MS, .max_ms = FSM_WRITE_TIMEOUT_MAX_MS};
 
@@ -53,7 +58,9 @@ static const struct schema_type type_layers = {.kind = SCHEMA_OMITTED, .choices 
     X("fence", "suffice", type_layers, fence.ruled_out, "")                                                           \
     X("fence", "lease", type_lease, fence.lease_ms, "")                                                               \
     X("fence", "lease_mode", type_lease_mode, fence.is_strict, "")                                                    \
-    X("fence", "assume_no_pause", config_type_bool, fence.assumes_no_pause, "")
+    X("fence", "assume_no_pause", config_type_bool, fence.assumes_no_pause, "")                                       \
+    X("verify", "every", type_every, verify.every_ms, "0s")                                                           \
+    X("verify", "policy", type_remedy, verify.policy, "report")
 
 #define SERVER_KEYS(X)                                                                                                \
     X("", "name", config_type_name, name, NULL)                                                                       \
@@ -162,6 +169,7 @@ static int take_cluster(struct fsm_cluster_spec *to, struct yaml_file *file, str
     if (rv == 0) rv = check_acks(to, file, e);
     if (rv == 0) rv = check_fence(to, file, e);
     if (to->acks_n == 1) to->acks_n = 0;
+    if (to->verify.policy > 0) to->verify.policy--; /* The schema counts from 1. */
     if (to->write_timeout_ms == FSM_WRITE_TIMEOUT_MS) to->write_timeout_ms = 0;
     yaml_file_free(file);
     return rv;
@@ -188,6 +196,7 @@ void config_print_cluster(const struct fsm_cluster_spec *from, FILE *out)
     struct fsm_cluster_spec shown = *from;
 
     shown.acks_n = fsm_acks(from->acks_n);
+    shown.verify.policy++;
     shown.write_timeout_ms = fsm_write_timeout_ms(from->write_timeout_ms);
     if (from->flavour == FLAVOUR_NDB) config_print_ndb(from, out);
     else schema_print(&spec_schema, &shown, out);

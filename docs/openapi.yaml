@@ -593,6 +593,47 @@ paths:
         "200": {$ref: "#/components/responses/done"}
         "202": {$ref: "#/components/responses/begun"}
         default: {$ref: "#/components/responses/failure"}
+  /v1/verify:
+    post:
+      operationId: verify
+      x-role: operator
+      summary: "compare the data of the replicas with the master's"
+      parameters: [{$ref: "#/components/parameters/key"}]
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              additionalProperties: false
+              required: [cluster]
+              properties:
+                cluster: {type: string, minLength: 1, maxLength: 63, description: "the name of the cluster"}
+                table: {type: string, minLength: 1, description: "only this table: DATABASE.TABLE, or TABLE for that of each database"}
+                repair: {type: boolean, description: "give the replicas the master's rows where theirs differ, whatever the policy"}
+      responses:
+        "200": {$ref: "#/components/responses/done"}
+        "202": {$ref: "#/components/responses/begun"}
+        default: {$ref: "#/components/responses/failure"}
+  /v1/verification/cancel:
+    post:
+      operationId: verification_cancel
+      x-role: operator
+      summary: "end the running verification"
+      parameters: [{$ref: "#/components/parameters/key"}]
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              additionalProperties: false
+              required: [cluster]
+              properties:
+                cluster: {type: string, minLength: 1, maxLength: 63, description: "the name of the cluster"}
+      responses:
+        "200": {$ref: "#/components/responses/done"}
+        default: {$ref: "#/components/responses/failure"}
   /v1/channel/heal:
     post:
       operationId: channel_heal

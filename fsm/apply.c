@@ -154,6 +154,7 @@ static enum fsm_code dispatch(struct fsm_apply *a)
     case CMD_ACK: return fsm_apply_ack(a);
     case CMD_JOB: return fsm_apply_job(a);
     case CMD_LEASE: return fsm_apply_lease(a);
+    case CMD_VERIFY: return fsm_apply_verify(a);
     case CMD_CHANNELS: return fsm_apply_channels(a);
     case CMD_RING: return fsm_apply_ring(a);
     case CMD_PLAN_BEGIN: return fsm_apply_plan_begin(a);

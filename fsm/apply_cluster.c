@@ -150,6 +150,7 @@ static void set_settings(struct fsm_apply *a, struct fsm_cluster *cluster, const
     cluster->fence.lease_ms = spec->fence.lease_ms;
     cluster->fence.is_strict = spec->fence.is_strict;
     cluster->fence.assumes_no_pause = spec->fence.assumes_no_pause;
+    cluster->verify_spec = spec->verify;
     cluster->version = a->index;
 }
 
@@ -232,6 +233,8 @@ static bool is_in_force(const struct fsm_cluster *cluster, const struct fsm_clus
         if (cluster->epoch == 0 && cluster->servers[at].declared != spec->servers[i].role) return false;
         if ((cluster->servers[at].declared == ROLE_REPLICA) != (spec->servers[i].role == ROLE_REPLICA)) return false;
     }
+    if (cluster->verify_spec.every_ms != spec->verify.every_ms) return false;
+    if (cluster->verify_spec.policy != spec->verify.policy) return false;
     return cluster->durability == spec->durability && cluster->allow_unfenced == spec->allow_unfenced &&
            cluster->write_timeout_ms == spec->write_timeout_ms && cluster->acks_n == spec->acks_n &&
            fsm_fence_policy_equal(&cluster->fence, &spec->fence) &&

@@ -65,6 +65,7 @@ enum fsm_command_kind {
     CMD_RING = 24,           /* A cluster leaves its ring or returns; a channel is removed. Since version 2. */
     CMD_JOB = 25,            /* Begins, advances or ends the job of a server's agent. Since version 2. */
     CMD_LEASE = 27,          /* Changes the lease of a master. Since version 2. */
+    CMD_VERIFY = 35,         /* Begins or ends a comparison of the servers' data. Since version 2. */
 };
 
 struct fsm_cluster_spec { /* The content of a cluster file. */
@@ -81,6 +82,7 @@ struct fsm_cluster_spec { /* The content of a cluster file. */
     uint32_t timeout_ms;
     uint32_t write_timeout_ms; /* 0: the default. Since version 2. */
     struct fsm_fence_policy fence;
+    struct fsm_verify_spec verify;
     uint8_t servers_n;
     struct {
         char name[FSM_NAME_SIZE];
@@ -159,6 +161,28 @@ struct fsm_cmd_job {
     char peer[FSM_NAME_SIZE];
     char backup[FSM_NAME_SIZE];
     char text[FSM_TEXT_SIZE];
+};
+
+/* FOUND: the differences are recorded before a repair changes a row (S5). */
+#define FSM_VERIFY_ACTS(X) X(BEGIN, begin) X(FOUND, found) X(END, end) X(CANCEL, cancel)
+#define FSM_ENUM_ITEM_fsm_verify_act(id, text) VERIFY_ACT_##id,
+FSM_ENUM(fsm_verify_act, FSM_VERIFY_ACTS);
+
+/* The fields mean what they do in struct fsm_verify. Result value: its id. */
+struct fsm_cmd_verify {
+    char cluster[FSM_NAME_SIZE];
+    enum fsm_verify_act act;
+    bool is_scheduled, repairs; /* BEGIN */
+    char table[FSM_TEXT_SIZE];  /* BEGIN */
+    uint64_t id, epoch;         /* FOUND and END, as the rest. STALE when the cluster has others. */
+    enum fsm_verify_state state;
+    char text[FSM_TEXT_SIZE];
+    char report[FSM_REPORT_SIZE];
+    uint8_t servers_n; /* Those about which there is news. */
+    struct {
+        char name[FSM_NAME_SIZE];
+        struct fsm_difference difference;
+    } servers[FSM_SERVERS_MAX];
 };
 
 /* Result value: 1 when the brake was set. */
@@ -372,6 +396,7 @@ struct fsm_command {
         struct fsm_cmd_ack ack;
         struct fsm_cmd_job job;
         struct fsm_cmd_lease lease;
+        struct fsm_cmd_verify verify;
         struct fsm_cmd_channels channels;
         struct fsm_cmd_ring ring;
         struct fsm_cmd_plan_begin plan_begin;

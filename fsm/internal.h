@@ -120,6 +120,10 @@ enum fsm_code fsm_maintenance_pause(struct fsm_apply *a, struct fsm_cluster *clu
 /* Refuses to make a member of a server whose data is being replaced (S8). */
 enum fsm_code fsm_job_check_release(struct fsm_apply *a, const struct fsm_server *server);
 
+/* --- verifications (verify.c) --- */
+/* Records it when the server that has just become master is known to differ. */
+void fsm_verify_note_promoted(struct fsm_apply *a, const struct fsm_cluster *cluster);
+
 /* --- channels between clusters (channel.c, ring.c) --- */
 /* Refuses a PLAN_BEGIN that would open a cluster before it is back in its ring. */
 enum fsm_code fsm_ring_check(struct fsm_apply *a, const struct fsm_cluster *cluster);
@@ -169,6 +173,7 @@ void fsm_lease_ask_again(const struct fsm_apply *a, struct fsm_cluster *cluster)
 /* Before the epoch changes: a master that a failover has not closed loses its lease, and so its process. */
 void fsm_lease_replace(struct fsm_cluster *cluster, enum fsm_fence fence);
 enum fsm_code fsm_apply_job(struct fsm_apply *a);
+enum fsm_code fsm_apply_verify(struct fsm_apply *a);
 enum fsm_code fsm_apply_channels(struct fsm_apply *a);
 enum fsm_code fsm_apply_ring(struct fsm_apply *a);
 enum fsm_code fsm_apply_plan_begin(struct fsm_apply *a);

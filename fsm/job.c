@@ -178,6 +178,7 @@ static enum fsm_code advance(const struct change *x)
     char what[FSM_NAME_SIZE];
     struct text text = TEXT_ON(what);
     enum fsm_job_step next = x->c->step;
+    struct fsm_difference *difference = &x->cluster->servers[x->server].difference;
 
     if (!is_next(x->job, next)) return FSM_REFUSE(x->a, FSM_INVALID, "the job has no such next step");
     enum fsm_code code = next == JOB_STEP_DISCARD || next == JOB_STEP_SWAP ? check_aside(x) : FSM_OK;
@@ -189,6 +190,7 @@ static enum fsm_code advance(const struct change *x)
         return FSM_REFUSE(x->a, FSM_UNSAFE, "%s is no member yet, so its old data stays", x->c->server);
     }
     if (next == JOB_STEP_SWAP) x->job->rebuilt = x->a->command->time;
+    if (x->job->step == JOB_STEP_SWAP) memset(difference, 0, sizeof(*difference)); /* It has other data now. */
     if (next == JOB_STEP_FOLLOW) FSM_TEXT_SET(x->job->peer, fsm_server_name(x->cluster, x->cluster->master));
     x->job->step = next;
     text_addf(&text, "is at step %s", fsm_job_step_name(next));

@@ -68,6 +68,7 @@ static void enact_revoke(const struct fsm_step_context *s)
     cluster->master = plan->to;
     cluster->backup = plan->acker;
     cluster->epoch = plan->epoch;
+    fsm_verify_note_promoted(s->a, cluster);
     fsm_reign_begin(s, FSM_SERVER_NONE);
     fsm_strays_list(cluster, plan);
     cluster->reigns[0].opened = true;

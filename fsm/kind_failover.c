@@ -302,6 +302,7 @@ static void enact_open_done(const struct fsm_step_context *s)
     s->cluster->master = s->plan->to;
     s->cluster->backup = s->plan->acker;
     s->cluster->epoch = s->plan->epoch;
+    if (s->plan->from != s->plan->to) fsm_verify_note_promoted(s->a, s->cluster);
     keep_given_up(s, epoch_before);
     describe_replaced(s, &text);
     if (s->plan->from != s->plan->to && !MUTANT(demote_unseen)) {

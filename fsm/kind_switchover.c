@@ -93,6 +93,7 @@ static void begin_open(const struct fsm_step_context *s)
     s->cluster->master = plan->to;
     s->cluster->backup = plan->acker;
     s->cluster->epoch = plan->epoch;
+    fsm_verify_note_promoted(s->a, s->cluster);
     fsm_roles_set(s->cluster);
 }
 

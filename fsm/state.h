@@ -265,6 +265,44 @@ struct fsm_job {
     char text[FSM_TEXT_SIZE];   /* Why it began; after its end, the result. */
 };
 
+/* What a verification does about a replica whose data differs. The default is 0, which version 1 can hold. */
+enum fsm_remedy { REMEDY_REPORT = 0, REMEDY_REPAIR, REMEDY_REBUILD, fsm_remedy_count };
+
+/* The key "verify" of a cluster file. Since version 2, as all about verifications (fsm/verify.h). */
+struct fsm_verify_spec {
+    uint32_t every_ms; /* 0: on command only. */
+    enum fsm_remedy policy;
+};
+
+/* INCOMPLETE: nothing differs, and a table or a replica was left out. */
+#define FSM_VERIFY_STATES(X)                                                                                          \
+    X(RUNNING, running) X(SAME, same) X(DIFFERS, differs) X(REPAIRED, repaired) X(INCOMPLETE, incomplete)             \
+    X(FAILED, failed) X(CANCELLED, cancelled)
+#define FSM_ENUM_ITEM_fsm_verify_state(id, text) VERIFY_##id,
+FSM_ENUM(fsm_verify_state, FSM_VERIFY_STATES);
+
+enum { FSM_REPORT_SIZE = 8192 };
+
+/* The running or the last verification of a cluster; all zero: it has had none. */
+struct fsm_verify {
+    uint64_t id; /* fsm_token_at() of its beginning. */
+    enum fsm_verify_state state;
+    bool is_scheduled;
+    bool repairs; /* By an operator's request, whatever the policy. */
+    struct wall began, ended;
+    struct wall all_ended;        /* Of the last one that was about all tables: the schedule counts from it. */
+    char table[FSM_TEXT_SIZE];    /* Empty: all. */
+    char text[FSM_TEXT_SIZE];     /* Its result in a sentence, */
+    char report[FSM_REPORT_SIZE]; /* and in full, as JSON. The state only keeps it. */
+};
+
+/* What verifications know against the data of a server; all zero: nothing. */
+struct fsm_difference {
+    bool is_found;
+    bool needs_rebuild;        /* By the policy. */
+    char table[FSM_TEXT_SIZE]; /* Empty: several. */
+};
+
 struct fsm_server {
     char name[FSM_NAME_SIZE];
     char address[FSM_ADDRESS_SIZE]; /* host:port, as declared. */
@@ -283,6 +321,7 @@ struct fsm_server {
     char uuid[FSM_UUID_SIZE];       /* MySQL's server_uuid, once its cluster has a channel. Since version 2. */
     char device[FSM_NAME_SIZE];     /* It powers off the host (F4); empty: there is none. Since version 2. */
     struct fsm_job job;
+    struct fsm_difference difference;
 };
 
 /* True when it is to give up its duties, and gets no new ones. */
@@ -498,6 +537,8 @@ struct fsm_cluster {
     struct fsm_ring ring;
     struct fsm_fence_policy fence;
     struct fsm_lease lease;
+    struct fsm_verify_spec verify_spec;
+    struct fsm_verify verify;
     uint64_t plan; /* Token of the running plan, or 0. */
     uint64_t version; /* Raft index of the last change of the declaration. */
 };

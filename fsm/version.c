@@ -7,6 +7,7 @@
 #include "fsm/internal.h"
 #include "fsm/kind.h"
 #include "fsm/positions.h"
+#include "fsm/verify.h"
 
 uint32_t fsm_kind_needs(uint32_t kind)
 {
@@ -30,6 +31,7 @@ uint32_t fsm_kind_needs(uint32_t kind)
     case CMD_ACK:
     case CMD_JOB:
     case CMD_LEASE:
+    case CMD_VERIFY:
     case CMD_CHANNELS:
     case CMD_RING:
     case CMD_SALVAGE:
@@ -70,6 +72,7 @@ static uint32_t content_needs(const struct fsm_command *command)
     if (command->kind == CMD_CLUSTER_SET && command->u.cluster_set.spec.write_timeout_ms != 0) return 2;
     if (command->kind == CMD_CLUSTER_SET && command->u.cluster_set.spec.untested_version) return 2;
     if (command->kind == CMD_CLUSTER_SET && command->u.cluster_set.spec.acks_n != 0) return 2;
+    if (command->kind == CMD_CLUSTER_SET && fsm_verify_is_declared(&command->u.cluster_set.spec.verify)) return 2;
     if (command->kind == CMD_PLAN_BEGIN && (command->u.plan_begin.partners | command->u.plan_begin.k) != 0) return 2;
     if (command->kind == CMD_CLUSTER_SET && fsm_fence_policy_is_set(&command->u.cluster_set.spec.fence)) return 2;
     if (command->kind == CMD_PLAN_STEP && fsm_fence_stops(command->u.plan_step.fence)) return 2;

@@ -102,6 +102,7 @@ static void shell_round(struct shell *s)
     device_checks_run(s->device_checks);
     devices_run(s->devices);
     agents_run(s->agents);
+    verifier_run(s->verifier);
     int64_t wait_ms = members_run(s->members, &status);
     if (wait_ms >= 0) s->ports.clock.wake_at(s, mono_add_ms(clock_mono(), wait_ms));
     if (status.established) shell_upgrade(s, &status);
@@ -263,8 +264,9 @@ static int start_modules(struct shell *s, struct err *e)
     s->hand_over = hand_over_new(s->consensus, s->observe, s->driver);
     s->members = members_new(s->consensus, s->config->election_ms);
     s->upgrade = upgrade_new(&s->ports);
+    s->verifier = verifier_new(&s->ports, shell_input, s);
     bool has_servers = s->sessions && s->accounts && s->driver, has_group = s->peers && s->members && s->upgrade;
-    if (has_servers && has_group && s->clients && s->agents && s->leases && s->hand_over) return 0;
+    if (has_servers && has_group && s->clients && s->agents && s->leases && s->hand_over && s->verifier) return 0;
     return err_set(e, -ENOMEM, "out of memory");
 }
 
@@ -299,6 +301,7 @@ static void free_all(struct shell *s)
     clients_free(s->clients);
     agents_free(s->agents);
     leases_free(s->leases);
+    verifier_free(s->verifier);
     members_free(s->members);
     hand_over_free(s->hand_over);
     upgrade_free(s->upgrade);

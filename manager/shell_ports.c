@@ -291,6 +291,12 @@ void shell_upgrade(struct shell *s, const struct raft_node_status *status)
     upgrade_run(s->upgrade, &view);
 }
 
+static const char *verify_progress(void *ctx, uint8_t cluster)
+{
+    struct shell *s = ctx;
+    return verifier_progress(s->verifier, cluster);
+}
+
 void shell_world(void *arg, struct answer_world *world)
 {
     struct shell *s = arg;
@@ -309,6 +315,7 @@ void shell_world(void *arg, struct answer_world *world)
     world->gate = shell_gate;
     world->alarms = shell_alarms;
     world->history = shell_history;
+    world->verify_progress = verify_progress;
 }
 
 void shell_applied(void *arg)

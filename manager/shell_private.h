@@ -26,6 +26,7 @@
 #include "manager/sessions.h"
 #include "manager/shell.h"
 #include "manager/sweep.h"
+#include "manager/verifier.h"
 #include "monitor/alarms.h"
 #include "monitor/sampler.h"
 #include "monitor/tally.h"
@@ -56,6 +57,7 @@ struct shell {
     struct clients *clients;
     struct agents *agents;
     struct leases *leases;
+    struct verifier *verifier;
     struct api *api;
     struct alarms *alarms;
     struct gates *gates;

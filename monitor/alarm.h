@@ -15,6 +15,7 @@
     X(DISK, "disk", "warning", "server")                                                                              \
     X(CHANNEL, "channel", "warning", "channel")                                                                       \
     X(HOOK, "hook", "warning", "cluster")                                                                             \
+    X(VERIFY, "verify", "warning", "cluster")                                                                         \
     X(MANAGER, "manager", "warning", "manager")                                                                       \
     X(CERTIFICATE, "certificate", "warning", "manager")                                                               \
     X(NO_LEADER, "no_leader", "critical", "manager")

@@ -125,6 +125,16 @@ static void find_failed_hook(const struct search *of_cluster, const struct repor
     }
 }
 
+/* No operator waits for the result of a scheduled run. Differences are alarms of their servers. */
+static void find_failed_verification(const struct search *of_cluster, const struct fsm_cluster *cluster)
+{
+    struct search s = *of_cluster; /* It explains no state of the cluster. */
+    const struct fsm_verify *v = &cluster->verify;
+    if (!v->is_scheduled || v->state != VERIFY_FAILED || cluster->verify_spec.every_ms == 0) return;
+    found(&s, ALARM_VERIFY, "", "the scheduled verification has failed: %s; then: regent verify %s", v->text,
+          s.cluster);
+}
+
 /* True while a plan moves the master, and clients can write. */
 static bool moves_while_open(const struct report_cluster *c)
 {
@@ -160,6 +170,7 @@ bool causes_of_cluster(const struct causes *causes, const struct report_cluster 
         return false;
     }
     find_failed_hook(&s, c);
+    find_failed_verification(&s, c->cluster);
     find_channels(&s, c);
     find_nodes(&s, c);
     if (find_servers(&s, c)) return true;

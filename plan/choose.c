@@ -211,6 +211,23 @@ static bool is_better(const struct work *w, uint8_t server, uint8_t than, fsm_se
     return is_acker != than_is ? is_acker : has_more(w, server, than);
 }
 
+/* A server whose data differs gives way to a sound one, unless that would first have to catch up for long. */
+static uint8_t avoid_difference(const struct work *w, uint8_t chosen, fsm_set among)
+{
+    enum { BEHIND_MAX = 10000 }; /* Transactions. */
+    if (chosen == FSM_SERVER_NONE || !w->cluster->servers[chosen].difference.is_found) return chosen;
+    uint8_t best = FSM_SERVER_NONE;
+    for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
+        if (!fsm_set_has(among, i) || w->cluster->servers[i].difference.is_found) continue;
+        if (choose_problem(w, i) != NULL || has_failed(w, i)) continue;
+        if (async_is_unprotected(w->cluster) && has_more(w, chosen, i)) continue;
+        uint64_t behind_n = position_lacks(w->cluster->flavour, facts_of(w, i)->executed, choose_received(w, chosen));
+        if (behind_n > BEHIND_MAX) continue;
+        if (best == FSM_SERVER_NONE || is_better(w, i, best, choose_ackers(w->cluster))) best = i;
+    }
+    return best != FSM_SERVER_NONE ? best : chosen;
+}
+
 uint8_t choose_candidate(const struct work *w, uint8_t prefer, fsm_set among)
 {
     fsm_set ackers = choose_ackers(w->cluster);
@@ -219,13 +236,15 @@ uint8_t choose_candidate(const struct work *w, uint8_t prefer, fsm_set among)
         return fsm_set_has(among, open) && choose_problem(w, open) == NULL ? open : FSM_SERVER_NONE;
     }
     bool is_preferred = fsm_set_has(among, prefer) && choose_problem(w, prefer) == NULL;
-    if (is_preferred && !has_failed(w, prefer) && !async_is_unprotected(w->cluster)) return prefer;
+    if (is_preferred && !has_failed(w, prefer) && !async_is_unprotected(w->cluster)) {
+        return avoid_difference(w, prefer, among);
+    }
     if (is_preferred) best = prefer;
     for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
         if (!fsm_set_has(among, i) || choose_problem(w, i) != NULL) continue;
         if (best == FSM_SERVER_NONE || is_better(w, i, best, ackers)) best = i;
     }
-    return best;
+    return avoid_difference(w, best, among);
 }
 
 static bool can_acknowledge(const struct work *w, uint8_t server, uint8_t to)

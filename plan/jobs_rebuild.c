@@ -20,6 +20,7 @@
 #include "plan/position.h"
 #include "plan/repair.h"
 #include "plan/returning.h"
+#include "plan/verify.h"
 
 enum {
     STARTS_MAX = 4,          /* So many fail before the data counts as damaged. */
@@ -95,6 +96,7 @@ const char *rebuild_find_cause(const struct work *w, uint8_t server, uint32_t *f
     if (s->job.kind == JOB_START && s->job.failures_n >= STARTS_MAX && !w->in->hosts[server]->report.is_running) {
         return "its mysqld does not start";
     }
+    if (verify_wants_rebuild(w->cluster, server)) return "a verification has found that its data differs";
     if (s->state == SERVER_QUARANTINED) return find_cause_of_quarantined(w, server);
     return ch != NULL && !ch->applier && is_divergence(ch->sql_errno) ? "its data differs from the master's" : NULL;
 }
@@ -122,6 +124,7 @@ const char *rebuild_source_problem(const struct work *w, uint8_t server)
     if (!r->is_running || !fsm_set_has(choose_reached(w), server)) return "it does not answer";
     if (server == w->cluster->master) return NULL;
     if (ch == NULL || ch->io != VIEW_IO_YES || !ch->applier) return "it does not follow the master";
+    if (w->cluster->servers[server].difference.is_found) return "its data differs from the master's";
     if (ch->delay_s > 0) return "it is a delayed replica";
     if (choose_is_errant(w, facts_of(w, server)->binlog)) return "it has a transaction that is not its master's";
     return filter_problem(w, server);
@@ -267,6 +270,7 @@ static void give_up(struct work *w, uint8_t server, enum fsm_plan_state state, c
 static bool has_recovered(const struct work *w, uint8_t server)
 {
     const struct fsm_server *s = &w->cluster->servers[server];
+    if (verify_wants_rebuild(w->cluster, server)) return false;
     return (s->job.flags & JOB_BY_OPERATOR) == 0 && s->state == SERVER_MEMBER && feed_of(w, server) != NULL &&
            feed_of(w, server)->io == VIEW_IO_YES && repair_has_no_lag(facts_of(w, server));
 }

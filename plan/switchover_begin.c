@@ -12,6 +12,7 @@
 #include "plan/repair.h"
 #include "plan/sick.h"
 #include "plan/switchover.h"
+#include "plan/verify.h"
 
 static const struct view_facts *facts_of(const struct work *w, uint8_t server)
 {
@@ -198,6 +199,7 @@ static void describe(const struct work *w, const struct fsm_cmd_plan_begin *b, s
     const char *from = work_name(w, b->from), *to = work_name(w, b->to), *acker = work_name(w, b->acker);
     text_addf(dry, "%s: %s takes over from %s, epoch %llu becomes %llu\n", b->cluster, to, from,
               (unsigned long long)b->epoch, (unsigned long long)w->cluster->epoch_used + 1);
+    verify_warn_of_promotion(w->cluster, b->to, dry);
     text_addf(dry, "verify: %s keeps up; look for long transactions, DDL and locks on %s; ", to, from);
     if (b->kill_after_s > 0) text_addf(dry, "wait %u s for them, then end their sessions\n", b->kill_after_s);
     else text_add(dry, "list them and stop if there are any\n");

@@ -41,6 +41,7 @@ bool client_request_changes(const struct client_request *r)
     if (r->op == CLIENT_FAILOVER || r->op == CLIENT_SWITCHOVER || r->op == CLIENT_ADOPT) return !r->dry_run;
     if (client_op_changes_ring(r->op)) return !r->dry_run;
     if (r->op == CLIENT_SERVER_CHANGE || r->op == CLIENT_ACK) return true;
+    if (r->op == CLIENT_VERIFY || r->op == CLIENT_VERIFY_CANCEL) return true;
     /* A leader that lacks these dry runs refuses them: it does not know the operation, or misses the request's id. */
     if (client_op_is_maintenance(r->op) || has_job(r->op)) return !r->dry_run;
     if (r->op == CLIENT_SERVER_REJOIN || r->op == CLIENT_SERVER_REBUILD) return !r->dry_run;
@@ -65,6 +66,8 @@ static void spec_to_message(const struct fsm_cluster_spec *s, Regent__Client__Sp
     m->timeout_ms = s->timeout_ms;
     m->write_timeout_ms = s->write_timeout_ms;
     m->acks_n = s->acks_n;
+    m->verify_every_ms = s->verify.every_ms;
+    m->verify_policy = (uint32_t)s->verify.policy;
     MUST(s->servers_n <= FSM_SERVERS_MAX);
     for (uint8_t i = 0; i < s->servers_n; i++) {
         regent__client__server__init(&servers[i]);
@@ -124,6 +127,7 @@ int client_request_encode(const struct client_request *r, void **data, size_t *s
     m.leaving = r->leaving;
     m.for_s = r->for_s;
     m.in_place = r->in_place;
+    m.repairs = r->repairs;
     m.follow = r->follow;
     m.dry_run = r->dry_run;
     m.accept_loss = r->accept_loss;
@@ -187,6 +191,7 @@ static int spec_from_message(struct fsm_cluster_spec *s, const Regent__Client__S
         s->servers[i].role = (enum fsm_role)from->role;
     }
     struct fields f = {.e = e, .what = "cluster"};
+    s->verify = (struct fsm_verify_spec){m->verify_every_ms, FIELDS_ENUM(&f, m->verify_policy, fsm_remedy)};
     nodes_read(&f, m->nodes, &s->nodes);
     policy_read(&f, m->fence, &s->fence);
     return f.code;
@@ -262,6 +267,7 @@ static int request_from_message(struct client_request *r, const Regent__Client__
     r->leaving = m->leaving;
     r->for_s = m->for_s;
     r->in_place = m->in_place != 0;
+    r->repairs = m->repairs != 0;
     r->follow = m->follow != 0;
     r->dry_run = m->dry_run != 0;
     r->accept_loss = m->accept_loss != 0;

@@ -13,7 +13,8 @@
     X(SERVER_REJOIN) X(SERVER_REBUILD) X(SALVAGE_LIST) X(SALVAGE_SHOW) X(SWITCHOVER)                                   \
     X(MAINTENANCE_ON) X(MAINTENANCE_OFF) X(ACK) X(ADOPT)                                                              \
     X(CHANNEL_LIST) X(CHANNEL_SET) X(CHANNEL_REMOVE) X(CHANNEL_HEAL) X(CHANNEL_RETURN)                                \
-    X(AGENT_LIST) X(JOB) X(ALARM_LIST) X(HISTORY) X(ACTIONS) X(SERVER_ADD)
+    X(AGENT_LIST) X(JOB) X(ALARM_LIST) X(HISTORY) X(ACTIONS) X(SERVER_ADD)                                             \
+    X(VERIFY) X(VERIFY_SHOW) X(VERIFY_CANCEL)
 
 enum client_op {
     CLIENT_none = 0,
@@ -59,6 +60,7 @@ struct client_request {
     uint32_t for_s;          /* MAINTENANCE_ON, with its reason in 'text' and 'number' as for SERVER_CHANGE. Without
                                 'server', 'cluster' may name a server; also for MAINTENANCE_OFF. */
     bool in_place;           /* MAINTENANCE_ON */
+    bool repairs;            /* VERIFY, with the table or nothing in 'text'. */
     bool follow;          /* EVENTS: keep sending. */
     bool dry_run, accept_loss, create, stale_ok;
     struct fsm_cluster_spec spec; /* CLUSTER_SET */

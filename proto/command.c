@@ -13,6 +13,7 @@
 #include "proto/long_texts.h"
 #include "proto/maintenance.h"
 #include "proto/salvage.h"
+#include "proto/verify.h"
 
 
 typedef Regent__Command__Command command_message;
@@ -46,6 +47,8 @@ static int encode_cluster_set(command_message *m, const struct fsm_cmd_cluster_s
     body.timeout_ms = spec->timeout_ms;
     body.write_timeout_ms = spec->write_timeout_ms;
     body.acks_n = spec->acks_n;
+    body.verify_every_ms = spec->verify.every_ms;
+    body.verify_policy = (uint32_t)spec->verify.policy;
     body.n_servers = spec->servers_n;
     body.servers = pointers;
     body.create = c->create;
@@ -337,6 +340,7 @@ int proto_command_encode(const struct fsm_command *command, void **data, size_t 
     case CMD_MAINTENANCE: return maintenance_encode(&m, &command->u.maintenance, data, size);
     case CMD_JOB: return job_encode(&m, &command->u.job, data, size);
     case CMD_LEASE: return lease_encode(&m, &command->u.lease, data, size);
+    case CMD_VERIFY: return verify_encode(&m, &command->u.verify, data, size);
     case CMD_ACK: return ack_encode(&m, &command->u.ack, data, size);
     case CMD_CHANNELS: return channels_encode(&m, &command->u.channels, data, size);
     case CMD_RING: return ring_encode(&m, &command->u.ring, data, size);
@@ -374,6 +378,7 @@ static void decode_cluster_set(struct fields *f, const Regent__Command__ClusterS
     spec->timeout_ms = m->timeout_ms;
     spec->write_timeout_ms = m->write_timeout_ms;
     spec->acks_n = m->acks_n;
+    spec->verify = (struct fsm_verify_spec){m->verify_every_ms, FIELDS_ENUM(f, m->verify_policy, fsm_remedy)};
     spec->servers_n = (uint8_t)fields_count(f, "servers", m->n_servers, FSM_SERVERS_MAX);
     for (uint8_t i = 0; i < spec->servers_n; i++) {
         if (!fields_message(f, "server", &m->servers[i]->base)) return;
@@ -556,6 +561,7 @@ static const ProtobufCMessage *find_body(struct fields *f, const command_message
         [CMD_MAINTENANCE] = (const ProtobufCMessage *)m->maintenance,
         [CMD_JOB] = (const ProtobufCMessage *)m->job,
         [CMD_LEASE] = (const ProtobufCMessage *)m->lease,
+        [CMD_VERIFY] = (const ProtobufCMessage *)m->verify,
         [CMD_ACK] = (const ProtobufCMessage *)m->ack,
         [CMD_CHANNELS] = (const ProtobufCMessage *)m->channels,
         [CMD_RING] = (const ProtobufCMessage *)m->ring,
@@ -598,6 +604,7 @@ static void decode_body(struct fields *f, const command_message *m, struct fsm_c
     case CMD_MAINTENANCE: maintenance_decode(f, m->maintenance, &command->u.maintenance); return;
     case CMD_JOB: job_decode(f, m->job, &command->u.job); return;
     case CMD_LEASE: lease_decode(f, m->lease, &command->u.lease); return;
+    case CMD_VERIFY: verify_decode(f, m->verify, &command->u.verify); return;
     case CMD_ACK: FIELDS_TEXT(f, m->ack->cluster, command->u.ack.cluster); return;
     case CMD_CHANNELS: channels_read(f, m->channels, &command->u.channels); return;
     case CMD_RING: ring_decode(f, m->ring, &command->u.ring); return;

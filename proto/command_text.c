@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "fsm/job.h"
+#include "fsm/verify.h"
 #include "lib/base/text.h"
 #include "proto/command.pb-c.h"
 #include "proto/convert.h"
@@ -28,6 +29,7 @@ NAME_OF(fsm_node_role)
 NAME_OF(fsm_job_kind)
 NAME_OF(fsm_job_step)
 NAME_OF(fsm_lease_act)
+NAME_OF(fsm_verify_state)
 
 #define ITEM(id, text) #text,
 #define ACT_OF(name, LIST)                                                                                            \
@@ -41,6 +43,7 @@ ACT_OF(server, FSM_SERVER_ACTS)
 ACT_OF(maintenance, FSM_MAINTENANCE_ACTS)
 ACT_OF(ring, FSM_RING_ACTS)
 ACT_OF(job, FSM_JOB_ACTS)
+ACT_OF(verify, FSM_VERIFY_ACTS)
 
 /* Numbers that mean something else than their value. */
 static const struct meaning {
@@ -60,6 +63,8 @@ static const struct meaning {
     {"Job", "kind", 0, fsm_job_kind_of},
     {"Job", "step", 0, fsm_job_step_of},
     {"Job", "state", 0, fsm_plan_state_of},
+    {"Verify", "act", 0, verify_act_of},
+    {"Verify", "state", 0, fsm_verify_state_of},
     {"ChannelSpec", "position", 0, fsm_positioning_of},
     {"Ring", "act", 0, ring_act_of},
     {"Ring", "was", 0, fsm_absence_of},

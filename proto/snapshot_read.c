@@ -10,6 +10,7 @@
 #include "proto/maintenance.h"
 #include "proto/salvage.h"
 #include "proto/snapshot_record.h"
+#include "proto/verify.h"
 
 enum { RECORD_SIZE_MAX = 4 << 20 };
 
@@ -60,6 +61,7 @@ static void read_server(struct fields *f, const Regent__Snapshot__Server *m, str
     s->maintenance = m->maintenance;
     window_read(f, m->window, &s->window);
     job_read(f, m->job, &s->job);
+    difference_read(f, m->difference, &s->difference);
     s->has_moved = m->has_moved;
     s->ends_by_kill = m->ends_by_kill;
     s->leaving = m->leaving;
@@ -80,6 +82,8 @@ static void fill_cluster(struct fields *f, const Regent__Snapshot__Cluster *m, s
     c->timeout_ms = m->timeout_ms;
     c->write_timeout_ms = m->write_timeout_ms;
     c->acks_n = m->acks_n;
+    c->verify_spec = (struct fsm_verify_spec){m->verify_every_ms, FIELDS_ENUM(f, m->verify_policy, fsm_remedy)};
+    verify_read(f, m->verify, &c->verify);
     c->paused = m->paused;
     window_read(f, m->window, &c->window);
     policy_read(f, m->fence, &c->fence);

@@ -11,6 +11,7 @@
 #include "proto/maintenance.h"
 #include "proto/salvage.h"
 #include "proto/snapshot_record.h"
+#include "proto/verify.h"
 
 struct writer {
     const struct fsm_state *state;
@@ -84,6 +85,8 @@ static void fill_cluster(Regent__Snapshot__Cluster *m, const struct fsm_cluster 
     m->timeout_ms = c->timeout_ms;
     m->write_timeout_ms = c->write_timeout_ms;
     m->acks_n = c->acks_n;
+    m->verify_every_ms = c->verify_spec.every_ms;
+    m->verify_policy = (uint32_t)c->verify_spec.policy;
     m->paused = c->paused;
     m->stays_paused = c->stays_paused;
     m->counted = c->counted;
@@ -123,6 +126,8 @@ static int write_cluster(const struct writer *w, uint32_t slot)
     Regent__Snapshot__Server servers[FSM_SERVERS_MAX], *server_pointers[FSM_SERVERS_MAX];
     Regent__Snapshot__Window windows[FSM_SERVERS_MAX], window;
     Regent__Snapshot__Job jobs[FSM_SERVERS_MAX];
+    Regent__Command__Difference differences[FSM_SERVERS_MAX];
+    Regent__Snapshot__Verify verify;
     Regent__Snapshot__Reign reigns[FSM_REIGNS_MAX], *reign_pointers[FSM_REIGNS_MAX];
     struct channel_records channels;
     Regent__Command__FencePolicy fence;
@@ -136,10 +141,12 @@ static int write_cluster(const struct writer *w, uint32_t slot)
     m.window = window_write(&window, &c->window);
     m.fence = policy_write(&fence, &c->fence);
     m.lease = lease_write(&lease, &c->lease);
+    m.verify = verify_write(&verify, &c->verify);
     for (uint8_t i = 0; i < c->servers_n; i++) {
         fill_server(&servers[i], &c->servers[i]);
         servers[i].window = window_write(&windows[i], &c->servers[i].window);
         servers[i].job = job_write(&jobs[i], &c->servers[i].job);
+        servers[i].difference = difference_write(&differences[i], &c->servers[i].difference);
         server_pointers[i] = &servers[i];
     }
     m.n_servers = c->servers_n;

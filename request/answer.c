@@ -553,6 +553,8 @@ enum answer_kind answer_judge(const struct answer_world *w, const struct client_
         kind = answer_add(w, r, command, a);
     } else if (r->op == CLIENT_JOB) {
         kind = answer_named_job(w, r, command, a);
+    } else if (r->op == CLIENT_VERIFY || r->op == CLIENT_VERIFY_CANCEL) {
+        kind = answer_verify(w, r, command, a);
     } else if (client_op_is_maintenance(r->op)) {
         kind = answer_maintenance(w, r, command, a);
     } else if (client_op_changes_ring(r->op)) {
@@ -602,6 +604,9 @@ static void say_applied(const struct client_request *r, const struct fsm_result 
         say(a, CLIENT_OK, "rejoin of %s began: plan %" PRIu64, r->server, result->value);
     else if (r->op == CLIENT_JOB)
         say(a, CLIENT_OK, "job %" PRIu64 " %s", result->value, r->job.act == JOB_ACT_END ? "is cancelled" : "began");
+    else if (r->op == CLIENT_VERIFY || r->op == CLIENT_VERIFY_CANCEL)
+        say(a, CLIENT_OK, "verification %" PRIu64 " %s", result->value,
+            r->op == CLIENT_VERIFY ? "began" : "is cancelled");
     else if (r->op == CLIENT_PLAN_ABORT)
         say(a, CLIENT_OK, "plan %" PRIu64 " is aborted", token);
     else if (r->op == CLIENT_CLUSTER_REMOVE)
@@ -725,6 +730,8 @@ static enum answer_kind answer_read(const struct answer_world *w, const struct c
     case CLIENT_CHANNEL_LIST: return give(w, a, answer_channel_list(w));
     case CLIENT_ALARM_LIST: return answer_alarms(w, a);
     case CLIENT_HISTORY: return answer_history(w, r, a);
+    case CLIENT_VERIFY_SHOW:
+        return answer_find_cluster(w, r, a) != NULL ? give(w, a, answer_verification(w, r)) : ANSWER_NOW;
     case CLIENT_ACTIONS: return answer_actions(w, r, a);
     case CLIENT_AGENT_LIST:
         if (r->cluster[0] != '\0' && answer_find_cluster(w, r, a) == NULL) return ANSWER_NOW;
@@ -750,6 +757,8 @@ static enum answer_kind answer_read(const struct answer_world *w, const struct c
     case CLIENT_CLUSTER_RESUME:
     case CLIENT_SERVER_CHANGE:
     case CLIENT_ACK:
+    case CLIENT_VERIFY:
+    case CLIENT_VERIFY_CANCEL:
     case CLIENT_TOKEN_CREATE:
     case CLIENT_TOKEN_REVOKE:
     case CLIENT_MEMBER_SET:
@@ -770,7 +779,7 @@ bool answer_is_not_for_ndb(const struct answer_world *w, const struct client_req
     static const enum client_op ops[] = {CLIENT_FAILOVER, CLIENT_SWITCHOVER, CLIENT_ADOPT, CLIENT_SERVER_TRUST,
                                          CLIENT_SERVER_REJOIN, CLIENT_SERVER_REBUILD, CLIENT_JOB, CLIENT_EXPLAIN,
                                          CLIENT_MAINTENANCE_ON, CLIENT_MAINTENANCE_OFF, CLIENT_CLUSTER_CONFIRM,
-                                         CLIENT_SERVER_ADD};
+                                         CLIENT_SERVER_ADD, CLIENT_VERIFY};
     const struct fsm_cluster *cluster = fsm_cluster_find(w->state, r->cluster);
     bool is_not = r->op == CLIENT_SERVER_CHANGE && r->act != SERVER_ACT_MOVE;
     for (size_t i = 0; i < ARRAY_LEN(ops); i++) is_not |= r->op == ops[i];

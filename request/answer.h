@@ -39,6 +39,8 @@ struct answer_world {
     /* The open alarms as a new array, and the history of a declared server as a new object. */
     json_t *(*alarms)(void *ctx);
     json_t *(*history)(void *ctx, const char *cluster, const char *server);
+    /* What the running verification of a cluster does now; borrowed. */
+    const char *(*verify_progress)(void *ctx, uint8_t cluster);
 };
 
 enum answer_kind { ANSWER_NOW = 0, ANSWER_PROPOSE, ANSWER_FOLLOW, ANSWER_TRANSFER };

@@ -40,6 +40,11 @@ json_t *answer_agent_list(const struct answer_world *w, const struct client_requ
 enum answer_kind answer_job(const struct answer_world *w, const struct client_request *r, struct fsm_command *command,
                             struct client_answer *a);
 
+/* answer_verify.c. For the first, the cluster exists. */
+json_t *answer_verification(const struct answer_world *w, const struct client_request *r);
+enum answer_kind answer_verify(const struct answer_world *w, const struct client_request *r,
+                               struct fsm_command *command, struct client_answer *a);
+
 /* answer_channel.c. The cluster that a request names exists. */
 json_t *answer_channel_list(const struct answer_world *w);
 enum answer_kind answer_channel(const struct answer_world *w, const struct client_request *r,

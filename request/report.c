@@ -7,6 +7,7 @@
 #include "fsm/brake.h"
 #include "fsm/fencing.h"
 #include "fsm/kind.h"
+#include "fsm/verify.h"
 #include "lib/clock.h"
 #include "lib/longtext.h"
 #include "plan/foresee.h"
@@ -285,6 +286,7 @@ static json_t *status_server(const struct report_cluster *c, uint8_t i)
     put_string(out, "health", health);
     put_string(out, "reason", buffer);
     put(out, "maintenance", maintenance(c, i, &s->window));
+    put(out, "differs", json_boolean(s->difference.is_found));
     put_facts(out, c->cluster, i, facts);
     put(out, "other_channels", other_channels(c, facts));
     put(out, "acker", json_boolean(fsm_set_has(fsm_reign_awaited(c->cluster, reign), i)));
@@ -357,6 +359,7 @@ static json_t *status_cluster(const struct report_cluster *c)
     put_number(out, "acks", fsm_reign_awaited(cluster, reign) != 0 ? reign->k : 0);
     put(out, "possible_loss", possible_loss(c));
     put(out, "failover", failover_now(c));
+    put(out, "verification", report_verification(cluster, false));
     put(out, "plan", plan_brief(cluster->plan != 0 ? fsm_plan_find(c->state, cluster->plan) : NULL));
     put_name(out, "verdict", c->diagnosis != NULL ? diagnosis_name(c->diagnosis->row) : NULL);
     json_t *servers = json_array();
@@ -602,6 +605,8 @@ json_t *report_declaration(const struct fsm_cluster *c)
     put_number(detect, "write_timeout_ms", fsm_write_timeout_ms(c->write_timeout_ms));
     put(out, "detect", detect);
     if (fsm_fence_policy_is_set(&c->fence)) put(out, "fence", report_fence_policy(&c->fence));
+    put(out, "verify", json_pack("{s:I, s:s}", "every_ms", (json_int_t)c->verify_spec.every_ms, "policy",
+                                 fsm_remedy_name(c->verify_spec.policy)));
     json_t *servers = json_array();
     for (uint8_t i = 0; i < c->servers_n; i++) {
         json_t *server = json_object();

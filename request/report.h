@@ -140,6 +140,11 @@ void report_add_agent(json_t *to, const struct fsm_cluster *cluster, uint8_t ser
 /* An agent whose server is not declared. */
 json_t *report_stray_agent(const struct host_view *host);
 
+/* report_verify.c. The running or the last verification, or null; 'whole': with its report. */
+json_t *report_verification(const struct fsm_cluster *cluster, bool whole);
+/* Appends what is known against the data of a server, and what to do. False: nothing. */
+bool report_difference(const struct report_cluster *c, uint8_t server, struct text *text);
+
 /* report_ndb.c. As report_server_health(): for an SQL node that answers, and for a data or management node. */
 const char *report_sql_node_health(const struct report_cluster *c, uint8_t server, const struct view_facts *facts,
                                    struct text *text);

@@ -56,6 +56,8 @@
     X(CREATE_INDEX, "create-index", NULL, "NDB: create the index on ndb_binlog_index, and show what it saves")        \
     X(DUMP, "dump", NULL, "copy by a dump, although the files would fit")                                             \
     X(NAME, "name", "NAME", "of the backup; by default the time in UTC")                                              \
+    X(TABLE, "table", "TABLE", "only this table: DATABASE.TABLE, or TABLE for that of each database")                 \
+    X(REPAIR, "repair", NULL, "give the replicas the master's rows where theirs differ, whatever the policy")         \
     X(ALL, "all", NULL, "-a of the old scripts; for status: ping each host, and list the servers as up or down")      \
     X(MASTER, "master", "HOST", "-m of the old scripts: the master or the backup")                                    \
     X(SLAVE, "slave", "HOST", "-s of the old scripts: the server that replicates from it")                            \
@@ -313,6 +315,12 @@ enum option {
     X(run_channel_return, "channel return", "CLUSTER", 1, 1, OPTS_RETURN, "take a lost cluster back into its ring",   \
       "It catches up, its readers return to it, and it opens last. Transactions that it had not sent hold it back "   \
       "(exit code 5), unless --policy merges or discards them; discarded ones are saved as a salvage.")               \
+    X(run_verify, "verify", "CLUSTER", 1, 1, OPTION_BIT(TABLE) | OPTION_BIT(REPAIR),                                  \
+      "compare the data of the replicas with the master's",                                                           \
+      "Names the rows that differ, while the cluster works. Exit code 1 when differences remain, 4 when none was "    \
+      "found but something was left out. The leader continues when the command is interrupted. See docs/verify.md.")  \
+    X(run_verification_show, "verification show", "CLUSTER", 1, 1, 0, "show the running or the last verification", "")\
+    X(run_verification_cancel, "verification cancel", "CLUSTER", 1, 1, 0, "end the running verification", "")         \
     X(run_salvage_list, "salvage list", "[CLUSTER]", 0, 1, 0, "list the saved transactions of former masters",        \
       "The managers keep the youngest 32 salvages: 1 MiB each at most, and 4 MiB together.")                          \
     X(run_salvage_show, "salvage show", "ID", 1, 1, 0, "print saved transactions as SQL, with the changed rows", "")  \
@@ -365,6 +373,8 @@ struct cli {
     bool discard, rebuild;
     const char *from, *name, *master, *slave, *cluster;
     bool dump, all, create_index;
+    const char *table;
+    bool repair;
     enum fsm_policy policy;
     bool json, follow, dry_run, accept_loss, yes, survivor, anyway, sql, apply, untested, drop_schema;
 };

@@ -5,6 +5,7 @@
 
 #include "cmd/regent/render.h"
 #include "fsm/fencing.h"
+#include "fsm/verify.h"
 #include "lib/base/text.h"
 
 static bool read_servers(json_t *servers, struct fsm_cluster_spec *spec)
@@ -74,6 +75,8 @@ bool declaration_read(json_t *declaration, struct fsm_cluster_spec *spec)
     read_fence(json_object_get(declaration, "fence"), &spec->fence);
     (void)read_ms(detect, "write_timeout_ms", &spec->write_timeout_ms);
     if (spec->write_timeout_ms == FSM_WRITE_TIMEOUT_MS) spec->write_timeout_ms = 0;
+    (void)read_ms(json_object_get(declaration, "verify"), "every_ms", &spec->verify.every_ms);
+    spec->verify.policy = fsm_remedy_parse(field(json_object_get(declaration, "verify"), "policy"));
     json_int_t acks_n = json_integer_value(json_object_get(declaration, "ackers"));
     spec->acks_n = acks_n > 1 && acks_n <= FSM_ACKS_MAX ? (uint32_t)acks_n : 0;
     return spec->flavour != fsm_flavour_none && spec->durability != fsm_durability_none &&
@@ -103,6 +106,7 @@ void declaration_apply(const struct fsm_cluster_spec *spec, struct fsm_cluster *
     cluster->write_timeout_ms = spec->write_timeout_ms;
     cluster->acks_n = spec->acks_n;
     cluster->fence = spec->fence;
+    cluster->verify_spec = spec->verify;
     cluster->nodes = spec->nodes;
     cluster->servers_n = spec->servers_n;
     for (uint8_t i = 0; i < spec->servers_n; i++) {

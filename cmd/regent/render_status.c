@@ -183,6 +183,18 @@ static void render_nodes(const struct style *s, json_t *cluster)
     json_decref(all);
 }
 
+static void render_verification_line(const struct style *s, json_t *v)
+{
+    if (!json_is_object(v)) return;
+    if (json_is_null(json_object_get(v, "ended"))) {
+        fprintf(s->out, "  a verification runs since %.19s\n", short_time(field(v, "began")));
+        return;
+    }
+    fprintf(s->out, "  verification of %.19s: %s: ", short_time(field(v, "ended")), field(v, "state"));
+    put_safe(s->out, field(v, "text"));
+    fputc('\n', s->out);
+}
+
 static void render_cluster_head(const struct style *s, json_t *cluster)
 {
     const char *state = field(cluster, "state");
@@ -205,6 +217,7 @@ static void render_cluster_head(const struct style *s, json_t *cluster)
     render_brakes(s, cluster, "  ", field(json_object_get(cluster, "failover"), "reason"));
     render_possible_loss(s, cluster);
     render_lease(s, cluster);
+    render_verification_line(s, json_object_get(cluster, "verification"));
     json_t *plan = json_object_get(cluster, "plan");
     if (json_is_object(plan))
         fprintf(s->out, "  plan %s: %s, step %s\n", field(plan, "token"), field(plan, "kind"), field(plan, "step"));

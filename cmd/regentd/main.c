@@ -13,6 +13,7 @@
 #include "lib/file.h"
 #include "lib/log.h"
 #include "manager/shell.h"
+#include "verify/worker.h"
 
 /* As a service: regentd.service knows that a restart would be useless. Others know 1 for every failure. */
 enum { EXIT_REMOVED = 3 };
@@ -136,6 +137,7 @@ int main(int argc, char **argv)
     static struct config config;
     struct arguments a = {0};
     struct err e = {0};
+    if (argc == 2 && strcmp(argv[1], WORKER_ARGUMENT) == 0) worker_main();
     if (!read_arguments(argc, argv, &a) || !choose_mutant()) return 2;
     if (a.help) {
         print_help(stdout);

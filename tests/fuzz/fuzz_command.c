@@ -67,6 +67,9 @@ static bool texts_end(const struct fsm_command *c)
                FUZZ_IS_TEXT(c->u.job.backup) && FUZZ_IS_TEXT(c->u.job.text);
     case CMD_LEASE: return FUZZ_IS_TEXT(c->u.lease.cluster);
     case CMD_ACK: return FUZZ_IS_TEXT(c->u.ack.cluster);
+    case CMD_VERIFY:
+        return FUZZ_IS_TEXT(c->u.verify.cluster) && FUZZ_IS_TEXT(c->u.verify.table) &&
+               FUZZ_IS_TEXT(c->u.verify.text) && FUZZ_IS_TEXT(c->u.verify.report);
     case CMD_PLAN_END: return FUZZ_IS_TEXT(c->u.plan_end.reason);
     case CMD_CLUSTER_PAUSE: return FUZZ_IS_TEXT(c->u.cluster_pause.cluster);
     case CMD_SALVAGE: return FUZZ_IS_TEXT(c->u.salvage.piece) && FUZZ_IS_TEXT(c->u.salvage.tail.until);

@@ -44,13 +44,14 @@ MAY_INCLUDE = {
     "request": ["lib/", "fsm/", "plan/", "proto/", "mysql/outline.h", "raft/", "config/", "group/", "request/"],
     "monitor": ["lib/", "fsm/", "plan/", "config/", "group/", "request/", "monitor/"],
     "hook": ["lib/", "fsm/", "plan/", "config/", "group/", "monitor/", "hook/"],
+    "verify": ["lib/", "fsm/", "mysql/", "verify/"],
     "api": ["lib/", "fsm/", "plan/traffic.h", "plan/view.h", "proto/", "config/", "request/", "api/"],
     "manager": ["lib/", "fsm/", "plan/", "proto/", "mysql/", "raft/", "config/", "group/", "request/", "monitor/",
-                "hook/", "api/", "manager/"],
+                "hook/", "api/", "verify/worker.h", "manager/"],
     "cmd": ["lib/", "fsm/", "plan/", "proto/", "mysql/", "raft/", "config/", "group/", "request/", "manager/",
             "client/", "api/routes.h", "api/users.h", "cmd/"],
     "cmd/regentd": ["lib/", "fsm/", "proto/", "raft/", "config/", "manager/", "client/", "hook/device.h",
-                    "cmd/regentd/"],
+                    "verify/worker.h", "cmd/regentd/"],
     "cmd/regent-notify": ["lib/", "cmd/regent-notify/"],
     "agent": ["lib/", "fsm/", "plan/host.h", "proto/agent.h", "mysql/local.h", "config/", "client/wire.h", "agent/"],
     "cmd/regent-agent": ["lib/", "config/", "agent/"],
@@ -87,7 +88,7 @@ PURE_LIBC = re.compile(r"^(mem(cpy|move|set|cmp|chr|mem)"
 SANITIZER = re.compile(r"^(__asan|__ubsan|__sanitizer|__lsan|__tsan|__odr_asan)")
 
 FOLDERS = ("lib", "gtid", "fsm", "plan", "proto", "client", "mysql", "raft", "config", "group", "request", "manager",
-           "monitor", "hook", "api", "agent", "cmd", "sim", "tests")
+           "monitor", "hook", "api", "verify", "agent", "cmd", "sim", "tests")
 
 
 class Findings:

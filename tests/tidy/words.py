@@ -8,7 +8,7 @@ import os
 import re
 
 FOLDERS = ("fsm", "plan", "group", "request", "config", "gtid", "raft", "lib", "proto", "client", "cmd", "sim",
-           "mysql", "manager", "monitor", "hook", "api", "agent")
+           "mysql", "manager", "monitor", "hook", "api", "agent", "verify")
 PAGES = ("README.md", "docs/*.md", "sim/*.md", "raft/*.md")
 
 # Word: what to write instead.

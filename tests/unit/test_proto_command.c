@@ -22,6 +22,7 @@ static void fill_cluster_set(struct fsm_cmd_cluster_set *c)
     c->spec.timeout_ms = 1;
     c->spec.write_timeout_ms = c->spec.acks_n = c->spec.fence.ruled_out = c->spec.fence.lease_ms = 2;
     c->spec.fence.is_strict = c->spec.fence.assumes_no_pause = true;
+    c->spec.verify = (struct fsm_verify_spec){UINT32_MAX, REMEDY_REBUILD};
     c->spec.untested_version = true;
     c->spec.servers_n = FSM_SERVERS_MAX;
     for (int i = 0; i < FSM_SERVERS_MAX; i++) {
@@ -154,8 +155,28 @@ static void fill_token(struct fsm_cmd_token *c)
 }
 
 /* The fullest command of a kind. */
+static void fill_verify(struct fsm_cmd_verify *c)
+{
+    FILL(c->cluster);
+    FILL(c->table);
+    FILL(c->text);
+    FILL(c->report);
+    c->act = VERIFY_ACT_CANCEL;
+    c->state = VERIFY_CANCELLED;
+    c->is_scheduled = c->repairs = true;
+    c->id = c->epoch = UINT64_MAX;
+    c->servers_n = FSM_SERVERS_MAX;
+    for (unsigned i = 0; i < FSM_SERVERS_MAX; i++) {
+        FILL(c->servers[i].name);
+        FILL(c->servers[i].difference.table);
+        c->servers[i].difference.is_found = i % 2 == 0;
+        c->servers[i].difference.needs_rebuild = i % 4 == 0;
+    }
+}
+
 static void fill_command(struct fsm_command *c, enum fsm_command_kind kind)
 {
+    /* tidy: long-switch */
     memset(c, 0, sizeof(*c));
     c->id = (struct fsm_request_id){UINT64_MAX, UINT64_MAX - 1, UINT64_MAX - 2};
     c->time.us = -5;
@@ -213,6 +234,7 @@ static void fill_command(struct fsm_command *c, enum fsm_command_kind kind)
     case CMD_RING: fill_ring(&c->u.ring); return;
     case CMD_JOB: fill_job(&c->u.job); return;
     case CMD_LEASE: fill_lease(&c->u.lease); return;
+    case CMD_VERIFY: fill_verify(&c->u.verify); return;
     case CMD_ACK: FILL(c->u.ack.cluster); return;
     case CMD_CLUSTER_REMOVE: FILL(c->u.cluster_remove.cluster); return;
     case CMD_CLUSTER_CONFIRM: FILL(c->u.cluster_confirm.cluster); return;

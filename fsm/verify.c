@@ -1,0 +1,139 @@
+/* VERIFY: begins and ends a verification, and marks the servers that differ: verify.h. PURE.
+ *
+ * A result counts only in the epoch in which it was found: what was compared with a replaced master proves nothing. */
+#include "fsm/verify.h"
+
+#include <string.h>
+
+#include "fsm/internal.h"
+
+#define ITEM(id, text) #text,
+static const char *const states[] = {"none", FSM_VERIFY_STATES(ITEM)};
+static const char *const remedies[] = {FSM_REMEDY_NAMES};
+
+const char *fsm_verify_state_name(enum fsm_verify_state v)
+{
+    return (size_t)v < ARRAY_LEN(states) ? states[v] : "?";
+}
+
+const char *fsm_remedy_name(enum fsm_remedy v)
+{
+    return (size_t)v < ARRAY_LEN(remedies) ? remedies[v] : "?";
+}
+
+static unsigned find_name(const char *const *names, unsigned names_n, const char *name)
+{
+    for (unsigned i = 0; i < names_n; i++) {
+        if (text_equal(names[i], name)) return i;
+    }
+    return 0;
+}
+
+enum fsm_verify_state fsm_verify_state_parse(const char *name)
+{
+    return (enum fsm_verify_state)find_name(states, ARRAY_LEN(states), name);
+}
+
+enum fsm_remedy fsm_remedy_parse(const char *name)
+{
+    return (enum fsm_remedy)find_name(remedies, ARRAY_LEN(remedies), name);
+}
+
+static enum fsm_code begin(struct fsm_apply *a, struct fsm_cluster *cluster)
+{
+    const struct fsm_cmd_verify *c = &a->command->u.verify;
+    struct fsm_verify *v = &cluster->verify;
+    struct wall all_ended = v->all_ended;
+    char buffer[FSM_TEXT_SIZE];
+    struct text text = TEXT_ON(buffer);
+
+    if (cluster->epoch == 0) return FSM_REFUSE(a, FSM_INVALID, "%s is not enrolled yet", cluster->name);
+    if (v->state == VERIFY_RUNNING) {
+        return FSM_REFUSE(a, FSM_STALE, "a verification of %s runs already: wait, or regent verification cancel %s",
+                          cluster->name, cluster->name);
+    }
+    memset(v, 0, sizeof(*v));
+    a->result->value = v->id = fsm_token_at(a->state, a->index);
+    v->state = VERIFY_RUNNING;
+    v->is_scheduled = c->is_scheduled;
+    v->repairs = c->repairs;
+    v->began = a->command->time;
+    v->all_ended = all_ended;
+    FSM_TEXT_SET(v->table, c->table);
+    text_addf(&text, "%s verification%s begins: %s", c->is_scheduled ? "the scheduled" : "a",
+              c->repairs ? " with repair" : "", c->table[0] != '\0' ? c->table : "all tables");
+    fsm_event_add(a, &(struct fsm_note){cluster, "verify.begin", buffer, ""});
+    return FSM_OK;
+}
+
+static void end(struct fsm_apply *a, struct fsm_cluster *cluster, enum fsm_verify_state state, const char *why)
+{
+    struct fsm_verify *v = &cluster->verify;
+    char kind[FSM_NAME_SIZE];
+    struct text text = TEXT_ON(kind);
+
+    v->state = state;
+    v->ended = a->command->time;
+    if (v->table[0] == '\0') v->all_ended = v->ended;
+    FSM_TEXT_SET(v->text, why);
+    text_addf(&text, "verify.%s", fsm_verify_state_name(state));
+    fsm_event_add(a, &(struct fsm_note){cluster, kind, why, ""});
+}
+
+static void mark(struct fsm_cluster *cluster, const char *name, const struct fsm_difference *news)
+{
+    uint8_t server = fsm_server_find(cluster, name);
+
+    if (server == FSM_SERVER_NONE) return; /* It was removed meanwhile. */
+    struct fsm_difference *known = &cluster->servers[server].difference;
+    known->is_found = news->is_found;
+    known->needs_rebuild = news->is_found && news->needs_rebuild;
+    FSM_TEXT_SET(known->table, news->is_found ? news->table : "");
+}
+
+static enum fsm_code take_result(struct fsm_apply *a, struct fsm_cluster *cluster)
+{
+    const struct fsm_cmd_verify *c = &a->command->u.verify;
+    bool is_end = c->act == VERIFY_ACT_END;
+
+    if (c->id != cluster->verify.id || c->epoch != cluster->epoch) {
+        return FSM_REFUSE(a, FSM_STALE, "%s has another verification, or another master", cluster->name);
+    }
+    if (is_end && (c->state == fsm_verify_state_none || c->state == VERIFY_RUNNING)) {
+        return FSM_REFUSE(a, FSM_INVALID, "the end of a verification needs a result");
+    }
+    for (uint8_t i = 0; i < c->servers_n; i++) mark(cluster, c->servers[i].name, &c->servers[i].difference);
+    FSM_TEXT_SET(cluster->verify.report, c->report);
+    if (is_end) end(a, cluster, c->state, c->text);
+    else fsm_event_add(a, &(struct fsm_note){cluster, "verify.found", c->text, ""});
+    return FSM_OK;
+}
+
+enum fsm_code fsm_apply_verify(struct fsm_apply *a)
+{
+    const struct fsm_cmd_verify *c = &a->command->u.verify;
+    struct fsm_cluster *cluster = fsm_apply_cluster(a, c->cluster);
+
+    if (cluster == NULL) return FSM_NOT_FOUND;
+    if (c->act == fsm_verify_act_none) return FSM_REFUSE(a, FSM_INVALID, "no such change");
+    if (c->act == VERIFY_ACT_BEGIN) return begin(a, cluster);
+    if (cluster->verify.state != VERIFY_RUNNING) {
+        return FSM_REFUSE(a, FSM_NOT_FOUND, "no verification of %s runs", cluster->name);
+    }
+    if (c->act != VERIFY_ACT_CANCEL) return take_result(a, cluster);
+    a->result->value = cluster->verify.id;
+    end(a, cluster, VERIFY_CANCELLED, "an operator has cancelled the verification");
+    return FSM_OK;
+}
+
+void fsm_verify_note_promoted(struct fsm_apply *a, const struct fsm_cluster *cluster)
+{
+    const struct fsm_server *master = &cluster->servers[cluster->master];
+    char buffer[FSM_TEXT_SIZE];
+    struct text text = TEXT_ON(buffer);
+
+    if (!master->difference.is_found) return;
+    text_addf(&text, "%s is master although its data differed from its predecessor's: see regent status; in %s",
+              master->name, fsm_difference_place(&master->difference));
+    fsm_event_add(a, &(struct fsm_note){cluster, "verify.promoted", buffer, ""});
+}

@@ -1,0 +1,26 @@
+/* Verifications, on the leader: begins the scheduled ones, and keeps a worker (verify/worker.h) for each that runs.
+ *
+ * Happy path: the state has a running verification; a worker compares, and its result is committed. Failure modes: a
+ * plan moves the master, the leadership is lost, or the run is cancelled: the worker is killed, and a run that is still
+ * committed begins again, on this leader or the next. Nothing here blocks. Loop thread only. */
+#ifndef REGENT_MANAGER_VERIFIER_H
+#define REGENT_MANAGER_VERIFIER_H
+
+#include "manager/ports.h"
+#include "plan/plan.h"
+
+struct verifier;
+
+/* As driver_input(). */
+typedef bool verifier_input_fn(void *arg, uint8_t cluster, struct plan_input *input);
+
+/* Borrows 'ports'. NULL when memory is out. */
+struct verifier *verifier_new(const struct ports *ports, verifier_input_fn *input, void *arg);
+/* Once a round. */
+void verifier_run(struct verifier *verifier);
+/* What the running verification of a cluster does now. Borrowed until the next round. */
+const char *verifier_progress(const struct verifier *verifier, uint8_t cluster);
+/* Kills the workers. After the loop has ended; NULL is accepted. */
+void verifier_free(struct verifier *verifier);
+
+#endif

@@ -1,0 +1,33 @@
+/* The process of a verification's worker, and the lines that pass between it and the leader (verify/worker.h). Nothing
+ * here blocks. Private to manager/verifier.c. */
+#ifndef REGENT_MANAGER_VERIFIER_CHILD_H
+#define REGENT_MANAGER_VERIFIER_CHILD_H
+
+#include <jansson.h>
+#include <sys/types.h>
+
+#include "fsm/command.h"
+#include "lib/base/err.h"
+#include "plan/plan.h"
+#include "verify/worker.h"
+
+/* All zero: there is none. */
+struct child {
+    pid_t pid;
+    int fd;        /* Closed once it is killed. */
+    bool is_killed;
+    bool is_lost;  /* It has ended by itself, or does not keep to the protocol. */
+    size_t used;
+    char line[WORKER_LINE_SIZE];
+};
+
+/* Starts it with the order for the running verification of that cluster. */
+int child_start(struct child *c, const struct plan_input *input, struct err *e) MUST_CHECK;
+/* Its next line, to be released; NULL: there is none yet. */
+json_t *child_read(struct child *c);
+/* Releases 'line'. */
+void child_write(struct child *c, json_t *line);
+/* Kills it. True once it is gone, and '*c' is free for the next one. */
+bool child_end(struct child *c, bool may_wait);
+
+#endif

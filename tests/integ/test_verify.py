@@ -1,0 +1,540 @@
+"""regent verify on real servers: what differs is named exactly, nothing else is, and a repair changes only that."""
+import contextlib
+import json
+import os
+import random
+import re
+import signal
+import threading
+import time
+
+import pymysql
+import pytest
+
+from jepsen.nemesis.faults import Stage
+from jepsen.stage.scene import ROOT, Scene, wait_for
+
+pytestmark = pytest.mark.only_in_full
+
+with open(os.path.join(ROOT, "docs", "verify.md")) as manual:
+    TO_READ, TO_REPAIR = re.findall(r"^    (GRANT .*);$", manual.read(), re.M)
+
+
+class Lab:
+    """Three enrolled servers. Each test has the database `lab` for itself."""
+
+    def __init__(self, scene, grants=(TO_READ, TO_REPAIR), **file):
+        self.stage = Stage(scene, servers_n=3)
+        self.cluster, self.group, self.file = self.stage.cluster, self.stage.group, file
+        self.cluster.give_own_accounts()
+        self.stage.set_up(**file)
+        self.master, self.db2, self.db3 = self.cluster.servers
+        self.is_mariadb = scene.flavour == "mariadb"
+        self.master.type(*grants, "CREATE DATABASE lab")
+
+    def run(self, *statements):
+        """On the master, and then on all replicas."""
+        self.master.type("USE lab", "SET sql_mode = '', time_zone = '+00:00'", *statements)
+        self.cluster.wait_caught_up(self.master, [s for s in self.cluster.running() if s is not self.master])
+
+    def fill(self, table="t", rows_n=3000):
+        self.run(f"CREATE TABLE {table} (id INT PRIMARY KEY, v VARCHAR(40))",
+                 f"INSERT INTO {table} VALUES " + ",".join(f"({2 * i}, 'v{i}')" for i in range(1, rows_n + 1)))
+
+    def damage(self, server, *statements):
+        with self.group.paused():
+            server.force("USE lab", "SET foreign_key_checks = 0, sql_mode = '', time_zone = '+00:00'", *statements,
+                         logged=False)
+
+    def declare(self, verify):
+        path = self.cluster.file(**self.file)
+        with open(path, "a") as f:
+            f.write(f"verify: {verify}\n")
+        self.group.regent("cluster", "apply", path)
+
+    def verify(self, *options, code=0):
+        got, out, err = self.group.regent("--json", "verify", "shop", *options, check=False, seconds=150)
+        assert got == code, out + err
+        return json.loads(out)["verification"]
+
+    def shown(self):
+        return json.loads(self.group.regent("--json", "verification", "show", "shop")[1])["verification"]
+
+    def wait_shown(self, what, condition, seconds=60):
+        return wait_for(lambda: f"{what}: {self.shown()}", seconds,
+                        lambda: (v := self.shown()) and condition(v) and v, pause=0.1)
+
+    def begin(self, *options):
+        """The command in the background; finish() gives its exit code and its result."""
+        result = []
+        thread = threading.Thread(target=lambda: result.extend(
+            self.group.regent("--json", "verify", "shop", *options, check=False, seconds=150)))
+        thread.start()
+
+        def finish():
+            thread.join()
+            assert result[1], result
+            return result[0], json.loads(result[1])["verification"]
+        return finish
+
+    def server(self, name):
+        return next(s for s in self.group.status_now()["servers"] if s["name"] == name)
+
+    def events(self, kind):
+        return [event["text"] for event in self.group.events() if event["kind"] == kind]
+
+    @contextlib.contextmanager
+    def held_up(self, server):
+        """Its applier waits for a lock, so it lags without any error."""
+        self.run("CREATE TABLE IF NOT EXISTS gate (id INT AUTO_INCREMENT PRIMARY KEY)")
+        with server.connect(timeout=30) as session, session.cursor() as cursor:
+            cursor.execute("LOCK TABLES lab.gate READ")
+            self.master.sql("INSERT INTO lab.gate VALUES ()")
+            yield
+
+
+@pytest.fixture(scope="module")
+def shared(flavour):
+    with Scene("verify", flavour=flavour) as scene:
+        lab = Lab(scene)
+        yield lab
+        lab.group.stop()
+
+
+@pytest.fixture
+def lab(shared):
+    yield shared
+    shared.master.type("DROP DATABASE lab", "CREATE DATABASE lab")
+    shared.verify()
+    shared.group.wait_ok("db1")
+
+
+def found(result):
+    return sorted((d["server"], d["table"], d["kind"], d["from"], d["to"]) for d in result["differences"])
+
+
+def rows_of(server, table):
+    with server.connect(use_unicode=False, conv={}) as session, session.cursor() as cursor:
+        cursor.execute("SET time_zone = '+00:00'")
+        cursor.execute(f"SELECT * FROM lab.{table}")
+        return sorted(repr(row) for row in cursor.fetchall())
+
+
+def damage_three(lab, server):
+    lab.damage(server, "UPDATE t SET v = 'other' WHERE id = 10", "DELETE FROM t WHERE id = 2500",
+               "INSERT INTO t VALUES (4001, 'own')")
+    return [(server.name, "lab.t", kind, key, key) for kind, key in (("changed", "10"), ("extra", "4001"),
+                                                                     ("missing", "2500"))]
+
+
+@pytest.mark.both
+def test_three_rows_are_named_and_repaired(lab):
+    lab.fill()
+    assert lab.verify()["rows"] == 3000
+    before, positions = rows_of(lab.master, "t"), [s.position() for s in lab.cluster.servers]
+    expected = damage_three(lab, lab.db3)
+    damaged = rows_of(lab.db3, "t")
+    result = lab.verify(code=1)
+    assert (result["state"], found(result), result["left_out"]) == ("differs", expected, [])
+    assert rows_of(lab.db3, "t") == damaged, "the default policy only reports"
+    assert "db3: lab.t: 1 missing row: id = 2500" in lab.group.regent("verification", "show", "shop")[1]
+    assert lab.events("verify.differs")[-1] == "db3 has 3 differences, in lab.t"
+    assert [lab.server(name)["differs"] for name in ("db1", "db2", "db3")] == [False, False, True]
+    assert "its data differs from the master's, in lab.t" in lab.group.regent("status")[1]
+    assert lab.verify("--table", "shop.writes")["tables"] == 1
+    assert lab.server("db3")["health"] == "attention", "another table says nothing about that one"
+
+    result = lab.verify("--table", "t", "--repair")
+    assert (result["state"], found(result)) == ("repaired", expected)
+    assert rows_of(lab.db3, "t") == before and not lab.server("db3")["differs"]
+    assert lab.events("verify.found")[-1] == "db3 has 3 differences, in lab.t"
+    assert [s.position() for s in lab.cluster.servers] == positions, "nothing has reached a binary log"
+    assert lab.is_mariadb or lab.db3.value("@@super_read_only") == 1
+    saved = lab.db3.sql(f"SELECT undo_sql FROM regent.replaced WHERE verification = {result['id']} ORDER BY id DESC")
+    lab.damage(lab.db3, *(statement for row in saved for statement in row["undo_sql"].split(";\n") if statement))
+    assert rows_of(lab.db3, "t") == damaged, "the saved rows are the old ones"
+
+
+class Load:
+    """Clients that keep a few rows hot, flip them back and forth, and insert and delete; also in tables that cannot be
+    locked."""
+
+    STATEMENTS = ("UPDATE lab.t SET v = IF(v = 'a', 'b', 'a') WHERE id = {hot}",
+                  "UPDATE lab.t SET v = 'n{n}' WHERE id = {any}",
+                  "INSERT IGNORE INTO lab.t VALUES ({hot} + 1, 'x')", "DELETE FROM lab.t WHERE id = {hot} + 1",
+                  "INSERT INTO lab.log VALUES ({n})", "UPDATE lab.plain SET v = 1 - v")
+
+    def __init__(self, lab):
+        lab.run("CREATE TABLE log (n INT)", "CREATE TABLE plain (id INT PRIMARY KEY, v INT) ENGINE=MyISAM",
+                "INSERT INTO plain VALUES (1, 0)")
+        self.master, self.is_over, self.errors, self.took_s = lab.master, False, [], []
+        self.threads = [threading.Thread(target=self.write) for _ in range(3)]
+
+    def write(self):
+        try:
+            with self.master.connect(timeout=30) as session, session.cursor() as cursor:
+                while not self.is_over:
+                    began = time.monotonic()
+                    cursor.execute(random.choice(self.STATEMENTS).format(
+                        hot=random.choice((20, 22, 3000)), any=2 * random.randrange(20, 1200), n=len(self.took_s)))
+                    self.took_s.append(time.monotonic() - began)
+                    time.sleep(0.002)
+        except pymysql.MySQLError as e:
+            self.errors.append(e)
+
+    def __enter__(self):
+        for thread in self.threads:
+            thread.start()
+        return self
+
+    def __exit__(self, *_):
+        self.is_over = True
+        for thread in self.threads:
+            thread.join()
+
+
+@pytest.mark.both_in_full
+def test_no_false_alarm_under_load_and_a_repair_in_the_middle_of_it(lab):
+    lab.fill()
+    with Load(lab) as load:
+        for _ in range(8):
+            assert lab.verify("--table", "lab.t")["state"] == "same"
+            assert lab.verify("--table", "lab.log")["state"] == "same"
+        assert not lab.begin("--table", "lab.plain")()[1]["differences"]
+        expected = damage_three(lab, lab.db2)
+        assert found(lab.verify("--table", "lab.t", code=1)) == expected
+        assert found(lab.verify("--table", "lab.t", "--repair")) == expected
+    assert not load.errors and len(load.took_s) > 500 and max(load.took_s) < 1.5, max(load.took_s)
+    assert lab.verify()["state"] == "same"
+    assert rows_of(lab.db2, "t") == rows_of(lab.master, "t")
+
+
+def test_a_hot_row_that_differs_is_found_and_repaired(lab):
+    """Only its counter is logged, so the other column stays wrong while the row changes all the time."""
+    lab.run("CREATE TABLE t (id INT PRIMARY KEY, n INT, v INT)", "INSERT INTO t VALUES (1, 0, 0), (2, 0, 0)")
+    lab.damage(lab.db3, "UPDATE t SET v = 1 WHERE id = 2")
+    load = Load(lab)
+    load.STATEMENTS = ("UPDATE lab.t SET n = n + 1",)
+    lab.master.sql("SET GLOBAL binlog_row_image = MINIMAL")
+    try:
+        with load:
+            assert found(lab.verify("--table", "lab.t", "--repair")) == [("db3", "lab.t", "changed", "2", "2")]
+    finally:
+        lab.master.sql("SET GLOBAL binlog_row_image = FULL")
+    lab.run()
+    assert not load.errors and rows_of(lab.db3, "t") == rows_of(lab.master, "t")
+
+
+# A column, the master's value, and the replica's.
+VALUES = [("VARCHAR(9)", "NULL", "''"), ("VARCHAR(9)", "'a'", "'A'"), ("VARCHAR(9)", "'a'", "'a '"),
+          ("VARCHAR(9)", "'N'", "NULL"), ("INT", "NULL", "0"), ("INT(5) ZEROFILL", "7", "8"),
+          ("TEXT CHARSET latin1", "X'E481'", "X'E48D'"), ("VARCHAR(9) CHARSET utf16", "'ä'", "'a'"),
+          ("TEXT CHARSET utf8mb4", "'😀'", "'😁'"), ("FLOAT", "1.0000001", "1.0000002"), ("FLOAT(9,2)", "1.1", "1.2"),
+          ("DOUBLE", "0.30000000000000004e0", "0.3e0"), ("DOUBLE", "-1.5e-300", "1e300"),
+          ("DECIMAL(65,30)", "1.000000000000000000000000000001", "1"), ("BIT(64)", "~0", "~1"), ("BIT(1)", "0", "1"),
+          ("BIGINT UNSIGNED", "~0", "~1"), ("BLOB", "X'00FF27'", "X'00FF'"), ("BINARY(3)", "X'00'", "X'20'"),
+          ("LONGBLOB", "REPEAT('x', 200000)", "CONCAT(REPEAT('x', 199999), 'y')"),
+          ("JSON", """'{"a": "ü", "b": [1.5]}'""", """'{"a": "u", "b": [1.5]}'"""), ("JSON", "'null'", "NULL"),
+          ("TIMESTAMP(6) NULL", "'2025-10-26 00:30:00.000001'", "'2025-10-26 01:30:00.000001'"),
+          ("DATETIME", "'0000-00-00'", "'2020-01-01'"), ("TIME(3)", "'-01:00:00.001'", "'01:00:00.001'"),
+          ("YEAR", "0", "2000"), ("ENUM('2', '1')", "'1'", "'2'"), ("SET('a', 'b')", "'a,b'", "''"),
+          ("POINT", "POINT(1, 2)", "POINT(2, 1)"), ("INT INVISIBLE", "1", "2")]
+
+
+def test_each_type_of_column(lab):
+    """Row i differs in column i alone. The replica has another time zone, which is no difference."""
+    values = VALUES + ([("UUID", "UUID()", "UUID()"), ("INET6", "'::1'", "'::2'")] if lab.is_mariadb else
+                       [("VECTOR(1)", "X'0000803F'", "X'00000040'")] if lab.master.value("@@version") >= "9" else [])
+    lab.run("CREATE TABLE t (id INT AUTO_INCREMENT PRIMARY KEY, twice INT AS (c4 * 2) STORED, once INT AS (c4) VIRTUAL,"
+            " changed TIMESTAMP NOT NULL DEFAULT '2001-01-01' ON UPDATE CURRENT_TIMESTAMP, "
+            + ", ".join(f"c{i} {column}" for i, (column, _, _) in enumerate(values)) + ")",
+            "SET sql_mode = 'NO_AUTO_VALUE_ON_ZERO'",
+            *(f"INSERT INTO t (id, c{i}) VALUES ({i}, {value})" for i, (_, value, _) in enumerate(values)))
+    lab.db3.sql("SET GLOBAL time_zone = '+05:30'")
+    assert lab.verify()["state"] == "same"
+    lab.damage(lab.db3, *(f"UPDATE t SET c{i} = {value}, changed = changed WHERE id = {i}"
+                          for i, (_, _, value) in enumerate(values)))
+    assert found(lab.verify("--repair")) == [("db3", "lab.t", "changed", "0", str(len(values) - 1))]
+    assert rows_of(lab.db3, "t") == rows_of(lab.master, "t")
+    assert lab.verify()["state"] == "same"
+
+
+# The columns of a table, the values of row i, and how row 700 is named.
+KEYS = [("a VARCHAR(20) CHARSET latin1 COLLATE latin1_german2_ci, b INT, PRIMARY KEY (a, b)",
+         lambda i: f"'{('ä', 'AF', 'ad', 'Z')[i % 4]}', {i}", "X'E4', 700"),
+        ("a VARCHAR(20) COLLATE utf8mb4_bin PRIMARY KEY", lambda i: f"'{'aÄ'[i % 2]}\\\\''{i}'", "'a\\\\''700'"),
+        ("a BINARY(16) PRIMARY KEY", lambda i: f"X'{i * 93:04x}{0:028x}'", f"X'FE4C{0:028x}'"),
+        ("a ENUM('z', 'a', 'm'), b INT, PRIMARY KEY (a, b)", lambda i: f"{i % 3 + 1}, {-i}", "2, -700"),
+        ("a FLOAT PRIMARY KEY", lambda i: f"{i / 7 + 0.1}", "100.0999984741211"),
+        ("a BIT(12) PRIMARY KEY", lambda i: f"{i}", "700"),
+        ("a DATE, b TIME(1), c TIMESTAMP, PRIMARY KEY (a, b DESC, c)",
+         lambda i: f"'2020-01-0{i % 2 + 1}', SEC_TO_TIME({i % 5}), FROM_UNIXTIME({i + 1})",
+         "'2020-01-01', '00:00:00.0', '1970-01-01 00:11:41'"),
+        ("a BIGINT UNSIGNED NOT NULL UNIQUE", lambda i: f"{2 ** 64 - 1 - i}", str(2 ** 64 - 701))]
+
+
+def test_each_type_of_key_and_odd_names(lab):
+    names = ["t", "T", "a b", "a.b", "x`; DROP TABLE t; --", "it's\\", "größe%s", "select"]
+    quoted = ["`" + name.replace("`", "``") + "`" for name in names]
+    for table, (columns, row, _) in zip(quoted, KEYS):
+        lab.run(f"CREATE TABLE {table} (`v``%` INT, {columns}) CHARSET utf8mb4",
+                f"INSERT INTO {table} VALUES " + ",".join(f"({i}, {row(i)})" for i in range(701)))
+    assert lab.verify()["rows"] == 701 * len(KEYS), "the chunks neither overlap nor leave a gap"
+    lab.damage(lab.db3, *(f"UPDATE {table} SET `v``%` = -1 WHERE `v``%` = 700" for table in quoted))
+    assert found(lab.verify("--repair")) == sorted(("db3", f"lab.{name}", "changed", key, key)
+                                                   for name, (_, _, key) in zip(names, KEYS))
+    assert all(rows_of(lab.db3, table) == rows_of(lab.master, table) for table in quoted)
+    assert lab.verify("--table", "lab.a.b")["rows"] == 701
+
+
+def test_differences_that_simple_checksums_miss(lab):
+    lab.run("CREATE TABLE moved (id INT PRIMARY KEY, a TEXT, b VARCHAR(9))", "INSERT INTO moved VALUES (1, 'a,', 'b')",
+            "CREATE TABLE swapped (id INT PRIMARY KEY, u INT UNIQUE)", "INSERT INTO swapped VALUES (1, 2), (2, 1)",
+            "CREATE TABLE twice (a INT)", "INSERT INTO twice VALUES (1), (1), (3)",
+            "CREATE TABLE letter (a VARCHAR(9) PRIMARY KEY)", "INSERT INTO letter VALUES ('a')",
+            "CREATE TABLE none (id INT PRIMARY KEY)")
+    lab.damage(lab.db3, "UPDATE moved SET a = 'a', b = ',b'", "UPDATE swapped SET u = u + 9",
+               "UPDATE swapped SET u = id", "UPDATE twice SET a = 2 WHERE a = 1", "UPDATE letter SET a = 'A'",
+               "INSERT INTO none VALUES (-5), (7)")
+    assert [d[1:] for d in found(lab.verify("--repair"))] == [
+        ("lab.letter", "extra", "'A'", "'A'"), ("lab.letter", "missing", "'a'", "'a'"),
+        ("lab.moved", "changed", "1", "1"), ("lab.none", "extra", "-5", "7"), ("lab.swapped", "changed", "1", "2"),
+        ("lab.twice", "content", None, None)]
+    assert all(rows_of(lab.db3, t) == rows_of(lab.master, t) for t in ("moved", "swapped", "twice", "letter", "none"))
+
+
+def test_many_rows_differ(lab):
+    lab.fill("t")
+    lab.run("CREATE TABLE u (id INT PRIMARY KEY, v VARCHAR(40))", "CREATE TABLE many LIKE u",
+            "INSERT INTO many VALUES " + ",".join(f"({i}, '')" for i in range(600)))
+    lab.damage(lab.db3, "INSERT INTO u SELECT * FROM t", "DELETE FROM t WHERE id BETWEEN 400 AND 1600",
+               "DELETE FROM many WHERE id % 2 = 0")
+    result = lab.verify("--table", "many", code=1)
+    assert result["differences_n"] == 300 and 20 < len(result["differences"]) < 300
+    assert f"and {300 - len(result['differences'])} more" in lab.group.regent("verification", "show", "shop")[1]
+    assert lab.verify("--table", "many", "--repair")["servers"][1]["repaired"] == 300
+    result = lab.verify("--repair", code=1)
+    assert found(result) == [("db3", "lab.t", "missing", "400", "1600"), ("db3", "lab.u", "extra", "2", "2000")]
+    assert result["notes"] == ["lab.u on db3 was not repaired: too many rows differ: rebuild the server"]
+    assert "1,000 rows differ" in result["left_out"][0]["reason"]
+    assert rows_of(lab.db3, "t") == rows_of(lab.master, "t") and len(rows_of(lab.db3, "u")) == 3000
+
+
+def test_a_repair_neither_cascades_nor_runs_triggers(lab):
+    lab.run("CREATE TABLE parent (id INT PRIMARY KEY, v INT)", "INSERT INTO parent VALUES (1, 1)",
+            "CREATE TABLE child (id INT PRIMARY KEY, FOREIGN KEY (id) REFERENCES parent (id) ON DELETE CASCADE)",
+            "INSERT INTO child VALUES (1)", "CREATE TABLE audited LIKE parent", "INSERT INTO audited VALUES (1, 1)",
+            "CREATE TABLE audit (id INT)", "CREATE TABLE plain (id INT PRIMARY KEY, v INT) ENGINE=MyISAM",
+            "CREATE TRIGGER note AFTER DELETE ON audited FOR EACH ROW INSERT INTO audit VALUES (OLD.id)",
+            "INSERT INTO plain VALUES (1, 1)", "CREATE TABLE big (id INT PRIMARY KEY, v LONGBLOB)",
+            "INSERT INTO big VALUES (1, 1), (2, REPEAT('x', 2000000))", "CREATE TABLE fleeting (id INT) ENGINE=MEMORY")
+    lab.damage(lab.db3, *(f"UPDATE {table} SET v = 2" for table in ("parent", "audited", "plain", "big")))
+    result = lab.verify("--repair", code=1)
+    assert [(d["table"], d["from"]) for d in result["differences"] if d["repaired"]] == [
+        ("lab.big", "1"), ("lab.parent", "1")]
+    for note, words in zip(result["notes"], ("its triggers would run", "too large", "cannot roll"), strict=True):
+        assert words in note
+    assert [(x["table"], "MEMORY" in x["reason"]) for x in result["left_out"]] == [("lab.fleeting", True)]
+    assert (len(rows_of(lab.db3, "child")), rows_of(lab.db3, "audit")) == (1, [])
+    assert [lab.db3.value(f"(SELECT v FROM lab.{table})") for table in ("audited", "plain")] == [2, 2]
+
+
+def test_tables_that_are_missing_or_defined_otherwise(lab):
+    lab.run(*(f"CREATE TABLE {name} (id INT PRIMARY KEY, v VARCHAR(9))" for name in ("gone", "wider", "keyless")),
+            "CREATE VIEW a_view AS SELECT 1")
+    lab.damage(lab.db3, "DROP TABLE gone", "ALTER TABLE wider MODIFY v VARCHAR(10)", "CREATE TABLE own (id INT)",
+               "ALTER TABLE keyless DROP PRIMARY KEY")
+    result = lab.verify("--repair", code=1)
+    assert [d[1:3] for d in found(result)] == [("lab.gone", "missing_table"), ("lab.keyless", "definition"),
+                                               ("lab.own", "extra_table"), ("lab.wider", "definition")]
+    said = lab.group.regent("verification", "show", "shop")[1]
+    assert re.search(r"lab.wider: the definition differs: column v varchar\(10\).*the master has column v varchar\(9",
+                     said) and "Regent changes no definition" in said
+    assert "in several tables" in lab.server("db3")["reason"]
+
+
+def test_ddl_meanwhile_is_no_difference(lab):
+    lab.fill()
+    load = Load(lab)
+    load.STATEMENTS = ("CREATE TABLE IF NOT EXISTS lab.brief (id INT)", "DROP TABLE IF EXISTS lab.brief",
+                       "ALTER TABLE lab.t MODIFY v VARCHAR(41)", "ALTER TABLE lab.t MODIFY v VARCHAR(42)",
+                       "DO SLEEP(.1)")
+    load.threads = load.threads[:1]
+    with load:
+        results = [lab.begin()()[1] for _ in range(5)]
+    assert not load.errors and [r["differences"] for r in results] == [[]] * 5
+    assert {r["state"] for r in results} <= {"same", "incomplete"}
+
+
+@pytest.mark.parametrize("change, back, reason", [
+    ("CHANGE MASTER TO master_delay=100", "CHANGE MASTER TO master_delay=0", "it is a delayed replica"),
+    (None, None, "it does not follow the master")])
+def test_a_replica_that_cannot_be_compared_is_left_out(lab, change, back, reason):
+    lab.fill(rows_n=5)
+    with lab.group.paused():
+        lab.db3.sql("STOP SLAVE", *([change, "START SLAVE"] if change else []))
+        lab.master.sql("DELETE FROM lab.t")
+        lab.group.wait_cluster(lambda c: change or c["servers"][2]["applier"] == "stopped", "db3 is seen stopped")
+        wait_for("db3 is left out", 30, lambda: lab.verify(code=4)["left_out"] == [
+            {"server": "db3", "table": None, "reason": reason}])
+        lab.db3.sql("STOP SLAVE", *([back] if back else []), "START SLAVE")
+
+
+def test_lag_holds_a_run_up_and_it_can_be_cancelled(lab):
+    lab.fill(rows_n=5)
+    with lab.held_up(lab.db3):
+        finish = lab.begin()
+        lab.wait_shown("it waits", lambda v: v["text"] == "waits for db3, which lags")
+        code, _, said = lab.group.regent("verify", "shop", check=False)
+        assert code == 5 and "runs already" in said
+        assert "a verification runs since" in lab.group.regent("status")[1]
+        lab.group.regent("verification", "cancel", "shop")
+        code, result = finish()
+        assert (code, result["state"]) == (1, "cancelled")
+        assert lab.group.regent("verification", "cancel", "shop", check=False)[0] == 1
+        finish = lab.begin()
+        lab.wait_shown("it waits", lambda v: v["text"] == "waits for db3, which lags")
+        os.kill(worker_of(lab), signal.SIGKILL)
+        code, result = finish()
+        assert code == 1 and "its process on the leader has ended" in result["text"]
+        finish = lab.begin()
+        lab.wait_shown("it waits", lambda v: v["text"] == "waits for db3, which lags")
+    assert finish()[0] == 0
+
+
+def worker_of(lab):
+    pid = lab.group.wait_leader().process.pid
+    with open(f"/proc/{pid}/task/{pid}/children") as f:
+        (worker,) = f.read().split()
+    return int(worker)
+
+
+def test_a_row_that_a_client_keeps_locked_is_not_judged(lab):
+    lab.fill(rows_n=5)
+    lab.damage(lab.db3, "UPDATE t SET v = '' WHERE id = 2")
+    lab.verify(code=1)
+    with lab.master.connect(timeout=60) as session, session.cursor() as cursor:
+        cursor.execute("BEGIN")
+        cursor.execute("SELECT * FROM lab.t WHERE id = 2 FOR UPDATE")
+        result = lab.verify(code=4)
+    assert "Lock wait timeout" in result["left_out"][0]["reason"] and lab.server("db3")["differs"]
+
+
+def test_a_newer_token_refuses_the_repair(lab):
+    """S3: as if another leader had taken the server."""
+    lab.fill(rows_n=5)
+    lab.damage(lab.db3, "UPDATE t SET v = '' WHERE id = 2")
+    for column in ("token", "term"):
+        lab.damage(lab.db3, f"UPDATE regent.fence SET {column} = {column} + 1000000")
+        with lab.group.paused():
+            result = lab.verify("--repair", code=1)
+        lab.damage(lab.db3, f"UPDATE regent.fence SET {column} = {column} - 1000000")
+        assert "another leader has taken the server" in result["notes"][0]
+        assert lab.db3.value("(SELECT v FROM lab.t WHERE id = 2)") == ""
+
+
+@pytest.mark.both_in_full
+def test_wrong_requests(lab):
+    assert "no server has a table lab.t' OR 1" in lab.verify("--table", "lab.t' OR 1", code=1)["text"]
+    for words, code, said in ((["nowhere"], 1, "no cluster"), (["shop", "--table", ""], 2, "DATABASE.TABLE"),
+                              (["shop", "--table", "x" * 300], 2, "at most"),
+                              (["shop", "--table", b"\xff"], 1, "UTF-8")):
+        got = lab.group.regent("verify", *words, check=False)
+        assert got[0] == code and said in got[2], got
+
+
+@pytest.mark.both_in_full
+def test_grants_schedule_policy_and_alarms(scene):
+    lab = Lab(scene, grants=())
+    lab.fill(rows_n=2100)
+    assert "never verified" in lab.group.regent("verification", "show", "shop")[1]
+    damage_three(lab, lab.db3)
+    lab.declare("{every: 1s, policy: repair}")
+    assert "verify: {every: 1s, policy: repair}" in lab.group.regent("cluster", "show", "shop")[1]
+    lab.wait_shown("the grant is named", lambda v: v["scheduled"] and v["state"] == "failed" and TO_READ in v["text"])
+    lab.run(TO_READ)
+    lab.wait_shown("the other grant is named", lambda v: v["state"] == "differs" and TO_REPAIR in v["notes"][0])
+    lab.run(TO_REPAIR)
+    wait_for("db3 is repaired", 30, lambda: lab.events("verify.repaired"))
+    assert rows_of(lab.db3, "t") == rows_of(lab.master, "t")
+
+    lab.master.sql("UPDATE lab.t SET v = 'unlogged' WHERE id = 2", logged=False)
+    result = lab.wait_shown("both differ", lambda v: v["state"] == "differs" and len(v["differences"]) == 2)
+    assert "the master may be the one that was changed" in result["notes"][0]
+    assert [s.value("(SELECT v FROM lab.t WHERE id = 2)") for s in (lab.db2, lab.db3)] == ["v1", "v1"]
+    wait_for("an alarm names db3", 30,
+             lambda: "db3: attention: its data differs" in lab.group.regent("alarm", "list")[1])
+    lab.group.stop()
+
+
+def test_a_failed_scheduled_run_is_an_alarm(scene):
+    lab = Lab(scene, grants=())
+    lab.declare("{every: 1h}")
+    wait_for("the alarm", 30, lambda: "scheduled verification has failed" in lab.group.regent("alarm", "list")[1])
+    lab.run(TO_READ)
+    lab.verify()
+    wait_for("its end", 30, lambda: "verification" not in lab.group.regent("alarm", "list")[1])
+    assert len(lab.events("verify.begin")) == 2
+
+
+def test_leader_and_master_die_in_the_middle(scene):
+    """The run is begun again by the next leader, with the next master. The replicas follow the backup."""
+    lab = Lab(scene, replicas_from="backup")
+    lab.fill()
+    lab.cluster.wait_followers(lab.db2, [lab.db3])
+    expected = damage_three(lab, lab.db3)
+    assert found(lab.verify(code=1)) == expected
+    lab.stage.write(10)
+    with lab.held_up(lab.db3):
+        finish = lab.begin()
+        lab.wait_shown("it waits", lambda v: v["text"] == "waits for db3, which lags")
+        worker = worker_of(lab)
+        lab.stage.fault("leader+kill")
+    wait_for("db2 takes writes", 20, lab.db2.is_writable)
+    code, result = finish()
+    assert (code, result["master"], found(result)) == (1, "db2", expected)
+    assert [x["server"] for x in result["left_out"]] == ["db1"]
+    assert not os.path.exists(f"/proc/{worker}/fd/0")
+
+
+def test_a_backup_that_differs_is_not_promoted_silently(scene):
+    lab = Lab(scene)
+    lab.fill()
+    damage_three(lab, lab.db2)
+    lab.verify(code=1)
+    assert lab.group.status_now()["failover"]["to"] == "db3"
+    for command in ("failover", "switchover"):
+        assert "DATA DIFFERS: db2" in lab.group.regent(command, "shop", "--to", "db2", "--dry-run")[1]
+    lab.stage.write(10)
+    lab.master.kill()
+    wait_for("db3 takes writes", 20, lab.db3.is_writable)
+    lab.stage.write(10)
+    lab.master.start()
+    lab.group.wait_cluster(lambda c: c["servers"][0]["health"] == "ok" and c["lossless"], "db1 is back", 60)
+    assert not lab.events("verify.promoted")
+
+    lab.group.switch_over("shop", "--to", "db2")
+    assert "db2 is master although its data differed" in lab.events("verify.promoted")[0]
+    assert "it was promoted although its data differed" in lab.server("db2")["reason"]
+    lab.declare("{policy: repair}")
+    result = lab.verify(code=1)
+    assert {d["server"] for d in result["differences"] if not d["repaired"]} == {"db1", "db3"}
+    assert "the master's own data differed" in result["notes"][0]
+    assert lab.verify("--repair")["state"] == "repaired"
+    lab.group.wait_ok("db2")
+
+
+def test_policy_rebuild(scene):
+    lab = Lab(scene)
+    agents = lab.stage.add_agents()
+    lab.fill()
+    damage_three(lab, lab.db3)
+    lab.declare("{policy: rebuild}")
+    lab.verify(code=1)
+    job = agents.wait_job("db3", "the rebuild ends", seconds=240,
+                          condition=lambda job: job["kind"] == "rebuild" and job["state"] != "running")
+    assert job["state"] == "finished" and len(agents["db3"].old_data()) == 1
+    lab.group.wait_ok("db1")
+    assert lab.verify()["state"] == "same"
+    for agent in agents.values():
+        agent.stop()

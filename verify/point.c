@@ -1,0 +1,107 @@
+/* One point of the replicated history: run.h.
+ *
+ * No transaction can change a row while the master holds a shared lock on it, and all that have changed it are in the
+ * position that is read under the lock. So a replica that has reached that position must have the same row, however far
+ * it is ahead. Nothing is written for that, and no applier is stopped.
+ *
+ * Failure modes: the replica takes too long: the locks are given up. The worker is frozen or cut off: the master ends
+ * the idle session after a second. */
+#include <stdlib.h>
+#include <string.h>
+
+#include "lib/clock.h"
+#include "verify/run.h"
+
+enum {
+    LAG_MS = 600000, /* The longest wait for a replica that follows. */
+    LOCKED_WAIT_MS = 200,
+    LOCKED_DEADLINE_MS = 400,
+    FAILURES_MAX = 3,
+};
+
+/* MySQL releases the locks of a transaction a moment before its GTID moves from the owned to the executed ones. */
+bool point_read(struct run *run)
+{
+    struct session *s = &run->servers[0].session;
+    bool is_read = run->flavour == FLAVOUR_MARIADB
+                       ? session_askf(s, "SELECT @@GLOBAL.gtid_binlog_pos")
+                       : session_askf(s, "SET @owned = @@GLOBAL.gtid_owned; SELECT CONCAT_WS(',',"
+                                         " @@GLOBAL.gtid_executed, NULLIF(REGEXP_REPLACE(@owned, '#[0-9]+', ''), ''))");
+    if (!is_read) return run_blame(run, &run->servers[0]);
+    free(run->position);
+    run->position = strdup(session_cell(s, 0, 0));
+    MUST(run->position != NULL);
+    return true;
+}
+
+static bool has_reached(const struct run *run, struct session *s, unsigned wait_ms, uint32_t deadline_ms)
+{
+    struct text sql = session_sql();
+    text_add(&sql, run->flavour == FLAVOUR_MARIADB ? "SELECT MASTER_GTID_WAIT("
+                                                   : "SELECT WAIT_FOR_EXECUTED_GTID_SET(");
+    text_add_sql(&sql, run->position);
+    text_addf(&sql, ", %u.%03u)", wait_ms / 1000, wait_ms % 1000);
+    session_send(s, &sql, deadline_ms);
+    return session_await(s) && text_equal(session_cell(s, 0, 0), "0");
+}
+
+bool point_await(struct run *run, struct server *replica)
+{
+    struct session *s = &replica->session;
+    struct mono began = clock_mono();
+    struct permit permit;
+    unsigned failures_n = 0;
+    while (!replica->is_out) {
+        if (has_reached(run, s, 1000, SESSION_DEADLINE_MS)) return true;
+        leader_progress("waits for %s, which lags", replica->name);
+        if (!leader_ask(replica, false, &permit)) {
+            result_leave_server(run, replica, permit.problem);
+        } else if (mono_since_ms(clock_mono(), began) > LAG_MS) {
+            result_leave_server(run, replica, "it lags by more than 10 minutes");
+        } else if (!s->is_ok && ++failures_n == FAILURES_MAX) {
+            result_leave_server(run, replica, s->error);
+        } else if (!s->is_ok) {
+            run_pause_ms(1000); /* The leader's next probe shows what has become of it. */
+        }
+    }
+    return run_blame(run, replica);
+}
+
+/* It waits for a lock only while it holds no other, so it is no cause of a client's deadlock. */
+bool point_lock(struct run *run, const struct table *t, const struct scope *scope, select_fn *select)
+{
+    struct text sql = session_sql();
+    text_add(&sql, "SET SESSION wait_timeout = 1; BEGIN; ");
+    select(t, scope, &sql);
+    text_add(&sql, run->flavour == FLAVOUR_MARIADB ? " LOCK IN SHARE MODE" : " FOR SHARE");
+    if (t->index == NULL || scope->keys_n > 1) text_add(&sql, " NOWAIT");
+    return session_ask(&run->servers[0].session, &sql) || run_blame(run, &run->servers[0]);
+}
+
+static bool has_locks(struct run *run)
+{
+    struct session *s = &run->servers[0].session;
+    if (s->is_ok && s->is_fresh) (void)session_fail(s, "the session that held the locks has ended");
+    return s->is_ok || run_blame(run, &run->servers[0]);
+}
+
+bool point_join(struct run *run, struct server *replica)
+{
+    struct session *s = &replica->session;
+    if (!point_read(run) || !has_locks(run)) return false;
+    if (has_reached(run, s, LOCKED_WAIT_MS, LOCKED_DEADLINE_MS)) return true;
+    if (s->is_ok) (void)session_fail(s, "it lags, and rows are locked on the master for 0.2 s at most");
+    return run_blame(run, replica);
+}
+
+bool point_unlock(struct run *run)
+{
+    struct session *s = &run->servers[0].session, before = *s;
+    (void)session_askf(s, "ROLLBACK; SET SESSION wait_timeout = 600");
+    if (!s->is_ok) session_drop(s);
+    if (before.is_ok) return has_locks(run);
+    (void)session_fail(s, before.error); /* The first failure explains more. */
+    s->code = before.code;
+    s->is_too_much = before.is_too_much;
+    return run_blame(run, &run->servers[0]);
+}

@@ -1,0 +1,45 @@
+/* A session of the worker with one server. Its requests block, each up to its deadline. */
+#ifndef REGENT_VERIFY_SESSION_H
+#define REGENT_VERIFY_SESSION_H
+
+#include "lib/arena.h"
+#include "lib/base/text.h"
+#include "mysql/db.h"
+
+enum { SESSION_DEADLINE_MS = 5000 }; /* More than the limit of a statement on the server. */
+
+struct session {
+    struct db_conn *conn;
+    bool is_busy;
+    /* Of the last request. */
+    bool is_ok;
+    bool is_fresh;    /* It went to a new connection: the locks of the one before are gone. */
+    bool is_too_much; /* It has failed for the size of the request or the answer, or for the time that it took. */
+    unsigned code;
+    char error[DB_ERROR_SIZE];
+    uint32_t rows_n; /* Of its last statement that has returned rows. */
+    uint16_t columns_n;
+    const char **cells;
+    struct arena arena;
+};
+
+/* Connects at the first request. Keeps endpoint->init_sql. */
+void session_open(struct session *s, const struct db_endpoint *endpoint);
+/* The next request connects again. The server rolls back what was open. */
+void session_drop(struct session *s);
+
+/* An empty text for a request. There is one buffer, which the next call takes back. */
+struct text session_sql(void);
+/* Several sessions may have a request under way. */
+void session_send(struct session *s, const struct text *sql, uint32_t deadline_ms);
+/* Each returns s->is_ok. */
+bool session_await(struct session *s);
+bool session_ask(struct session *s, const struct text *sql);
+bool session_askf(struct session *s, const char *format, ...) REGENT_PRINTF(2, 3);
+/* Lets the last request count as failed. Returns false. */
+bool session_fail(struct session *s, const char *why);
+
+/* "" for NULL, and beyond the result. Valid until the next request of that session. */
+const char *session_cell(const struct session *s, uint32_t row, uint16_t column);
+
+#endif

@@ -1,0 +1,148 @@
+/* Reads the definition of a table from information_schema: table.h. */
+#include "verify/table.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+/* Without what differs between the versions of a flavour: display widths, comments, the old name of utf8mb3. */
+#define TYPE_TEXT                                                                                                     \
+    "CONCAT_WS(' ', REGEXP_REPLACE(REGEXP_REPLACE(COLUMN_TYPE, 'int[(][0-9]+[)]', 'int'), ' ?/[*].*[*]/', ''),"        \
+    " REPLACE(COLLATION_NAME, 'utf8_', 'utf8mb3_'), IF(IS_NULLABLE = 'NO', 'NOT NULL', NULL))"
+
+static const char *keep(struct table *t, const char *text)
+{
+    size_t size = strlen(text) + 1;
+    return memcpy(arena_alloc(&t->arena, size), text, size);
+}
+
+static bool ask_about(struct session *s, const struct table *t, const char *select, const char *rest)
+{
+    struct text sql = session_sql();
+    text_addf(&sql, "%s WHERE TABLE_SCHEMA = ", select);
+    text_add_sql(&sql, t->schema);
+    text_add(&sql, " AND TABLE_NAME = ");
+    text_add_sql(&sql, t->name);
+    text_add(&sql, rest);
+    return session_ask(s, &sql);
+}
+
+static void add_line(struct table *t, const struct text *line)
+{
+    MUST(json_array_append_new(t->definition, json_string_nocheck(line->base)) == 0);
+}
+
+static bool is_among(const char *word, const char *words)
+{
+    size_t len = strlen(word);
+    for (const char *p = words; len > 0 && (p = strstr(p, word)) != NULL; p += len)
+        if (p[-1] == ' ' && p[len] == ' ') return true;
+    return false;
+}
+
+/* ENUM and SET sort by their numbers. Times, JSON and MariaDB's UUID and INET types are read as they print. */
+static enum column_kind kind_of(const char *type, const char *charset)
+{
+    if (is_among(type, " tinyint smallint mediumint int bigint decimal year ")) return COLUMN_NUMBER;
+    if (is_among(type, " float double ")) return COLUMN_FLOAT;
+    if (is_among(type, " bit enum set ")) return COLUMN_BITS;
+    if (is_among(type, " date time datetime timestamp json uuid inet4 inet6 ")) return COLUMN_PRINTED;
+    return charset[0] != '\0' ? COLUMN_TEXT : COLUMN_BYTES;
+}
+
+static bool read_columns(struct session *s, struct table *t)
+{
+    if (!ask_about(s, t, "SELECT COLUMN_NAME, DATA_TYPE, CHARACTER_SET_NAME, IFNULL(GENERATION_EXPRESSION, '') <> '', "
+                   TYPE_TEXT " FROM information_schema.COLUMNS", " ORDER BY ORDINAL_POSITION")) return false;
+    t->columns = arena_alloc(&t->arena, (s->rows_n + 1) * sizeof *t->columns);
+    for (; t->columns_n < s->rows_n; t->columns_n++) {
+        uint32_t row = t->columns_n;
+        const char *type = session_cell(s, row, 1), *charset = session_cell(s, row, 2);
+        struct column *c = &t->columns[row];
+        if (charset[strspn(charset, "abcdefghijklmnopqrstuvwxyz0123456789")] != '\0')
+            return session_fail(s, "a column has an unknown character set");
+        *c = (struct column){.name = keep(t, session_cell(s, row, 0)), .kind = kind_of(type, charset)};
+        c->charset = c->kind == COLUMN_PRINTED ? "utf8mb4" : keep(t, charset);
+        c->is_long = text_equal(type, "json") || ((c->kind == COLUMN_TEXT || c->kind == COLUMN_BYTES) &&
+                                                  !is_among(type, " char varchar binary varbinary "));
+        c->is_generated = text_equal(session_cell(s, row, 3), "1");
+        struct text line = session_sql();
+        text_addf(&line, "column %s %s%s", c->name, session_cell(s, row, 4), c->is_generated ? " generated" : "");
+        add_line(t, &line);
+    }
+    return true;
+}
+
+static const struct column *find_column(const struct table *t, const char *name)
+{
+    for (unsigned i = 0; i < t->columns_n; i++)
+        if (text_equal(t->columns[i].name, name)) return &t->columns[i];
+    return NULL;
+}
+
+/* Takes the index whose parts begin at '*row' if it can serve as the key, and moves behind it. */
+static void try_index(const struct session *s, struct table *t, uint32_t *row)
+{
+    const char *index = session_cell(s, *row, 0);
+    bool is_usable = true;
+    for (; *row < s->rows_n && text_equal(session_cell(s, *row, 0), index); ++*row) {
+        const struct column *c = find_column(t, session_cell(s, *row, 1));
+        if (c == NULL && t->is_versioned) continue; /* The hidden end of a row's time. */
+        is_usable &= c != NULL && text_equal(session_cell(s, *row, 3), "1") && t->key_n < TABLE_KEY_PARTS_MAX;
+        if (is_usable) t->key[t->key_n++] = (struct key_part){c, text_equal(session_cell(s, *row, 2), "D")};
+    }
+    if (is_usable && t->key_n > 0) t->index = keep(t, index);
+    else t->key_n = 0;
+}
+
+static bool read_key(struct session *s, struct table *t)
+{
+    if (!ask_about(s, t, "SELECT INDEX_NAME, COLUMN_NAME, COLLATION, SUB_PART IS NULL AND NULLABLE <> 'YES' AND"
+                   " INDEX_TYPE = 'BTREE' FROM information_schema.STATISTICS",
+                   " AND NON_UNIQUE = 0 ORDER BY INDEX_NAME <> 'PRIMARY', INDEX_NAME, SEQ_IN_INDEX")) return false;
+    for (uint32_t row = 0; row < s->rows_n && t->index == NULL;) try_index(s, t, &row);
+    struct text line = session_sql();
+    if (t->index == NULL) text_add(&line, "no key");
+    else text_addf(&line, "key %s on ", t->index);
+    table_show_key_names(t, &line);
+    add_line(t, &line);
+    return true;
+}
+
+static bool read_all(struct session *s, struct table *t)
+{
+    if (!ask_about(s, t, "SELECT ENGINE, TABLE_TYPE, TABLE_COMMENT FROM information_schema.TABLES",
+                   " AND TABLE_TYPE IN ('BASE TABLE', 'SYSTEM VERSIONED')")) return false;
+    if (s->rows_n == 0) return true;
+    /* The comment then has the server's error. */
+    if (session_cell(s, 0, 0)[0] == '\0') return session_fail(s, session_cell(s, 0, 2));
+    t->engine = keep(t, session_cell(s, 0, 0));
+    t->is_versioned = text_equal(session_cell(s, 0, 1), "SYSTEM VERSIONED");
+    struct text line = session_sql();
+    text_addf(&line, "engine %s%s", t->engine, t->is_versioned ? " with system versioning" : "");
+    add_line(t, &line);
+    if (!read_columns(s, t)) return false;
+    return t->columns_n > 0 ? read_key(s, t) : session_fail(s, "its columns cannot be read");
+}
+
+struct table *table_read(struct session *s, const char *schema, const char *name)
+{
+    struct table *t = calloc(1, sizeof *t);
+    MUST(t != NULL);
+    struct text label = TEXT_ON(t->label);
+    text_addf(&label, "%s.%s", schema, name);
+    t->schema = schema;
+    t->name = name;
+    t->engine = "";
+    t->definition = json_array();
+    if (read_all(s, t)) return t;
+    table_free(t);
+    return NULL;
+}
+
+void table_free(struct table *t)
+{
+    if (t == NULL) return;
+    json_decref(t->definition);
+    arena_free(&t->arena);
+    free(t);
+}

@@ -1,0 +1,138 @@
+/* The worker's process: reads its order, examines the servers, compares, repairs, and reports. worker.h. */
+#include "verify/worker.h"
+
+#include <signal.h>
+#include <stdio.h>
+#include <sys/prctl.h>
+#include <unistd.h>
+
+#include "fsm/verify.h"
+#include "lib/address.h"
+#include "mysql/flavour.h"
+#include "mysql/survey_sql.h"
+#include "verify/run.h"
+
+enum { CONNECT_MS = 3000, TRIES_MAX = 3 };
+
+static const char *text_at(json_t *object, const char *key)
+{
+    const char *text = json_string_value(json_object_get(object, key));
+    return text != NULL ? text : "";
+}
+
+static void read_account(json_t *account, struct db_endpoint *to)
+{
+    *to = (struct db_endpoint){.connect_timeout_ms = CONNECT_MS, .program = "regent-verify"};
+    (void)TEXT_COPY(to->user, text_at(account, "user"));
+    (void)TEXT_COPY(to->tls_ca, text_at(account, "tls_ca"));
+    (void)TEXT_COPY(to->tls_cert, text_at(account, "tls_cert"));
+    (void)TEXT_COPY(to->tls_key, text_at(account, "tls_key"));
+    to->tls_verify_host = json_is_true(json_object_get(account, "tls_verify_host"));
+    json_t *bytes = json_object_get(account, "password");
+    for (size_t i = 0; i < json_array_size(bytes) && i + 1 < sizeof to->password; i++)
+        to->password[i] = (char)json_integer_value(json_array_get(bytes, i));
+}
+
+/* A statement holds a metadata lock, behind which a client's DDL would queue all others: so none runs for long. */
+static const char *session_settings(enum fsm_flavour flavour)
+{
+    static char settings[1536];
+    struct text text = TEXT_ON(settings);
+    text_addf(&text, "%s;\nSET SESSION sql_mode = 'NO_AUTO_VALUE_ON_ZERO,ALLOW_INVALID_DATES', sql_auto_is_null = 0,"
+                     " lock_wait_timeout = 1, innodb_lock_wait_timeout = 1, %s",
+              flavour_find(flavour)->session_settings,
+              flavour == FLAVOUR_MARIADB ? "max_statement_time = 2" : "max_execution_time = 2000");
+    MUST(!text.cut);
+    return settings;
+}
+
+static void read_server(struct run *run, json_t *order, json_t *given)
+{
+    struct server *s = &run->servers[run->servers_n++];
+    s->name = text_at(given, "name");
+    s->identity = text_at(given, "identity");
+    s->differed = json_is_true(json_object_get(given, "differs"));
+    s->differed_in = text_at(given, "differs_in");
+    read_account(json_object_get(order, "probe"), &s->endpoint);
+    MUST(address_split(text_at(given, "address"), s->endpoint.host, sizeof s->endpoint.host, &s->endpoint.port) == 0);
+    s->endpoint.init_sql = session_settings(run->flavour);
+    session_open(&s->session, &s->endpoint);
+    if (text_at(given, "problem")[0] != '\0') result_leave_server(run, s, text_at(given, "problem"));
+}
+
+/* The run borrows the texts of the order. */
+static void read_order(struct run *run, json_t *order)
+{
+    json_t *servers = json_object_get(order, "servers");
+    run->id = (uint64_t)json_integer_value(json_object_get(order, "id"));
+    run->flavour = fsm_flavour_parse(text_at(order, "flavour"));
+    run->only = text_at(order, "table");
+    run->remedy = fsm_remedy_parse(text_at(order, "remedy"));
+    run->is_by_operator = json_is_true(json_object_get(order, "by_operator"));
+    run->hindrance = json_string_value(json_object_get(order, "hindrance"));
+    run->left_out = json_array();
+    run->notes = json_array();
+    read_account(json_object_get(order, "control"), &run->control);
+    MUST(json_array_size(servers) >= 1 && json_array_size(servers) <= FSM_SERVERS_MAX);
+    for (size_t i = 0; i < json_array_size(servers); i++) read_server(run, order, json_array_get(servers, i));
+}
+
+/* An account that may not read a table does not see it, and all would seem to be the same. */
+static bool examine(struct server *server)
+{
+    struct session *s = &server->session;
+    struct permit permit;
+    char why[FSM_TEXT_SIZE];
+    struct text text = TEXT_ON(why);
+    for (unsigned tries_n = 1; !session_askf(s, "SELECT identity, " SURVEY_HAS("SELECT") ", " SURVEY_ACCOUNT
+                                                " FROM regent.fence"); tries_n++) {
+        if (tries_n == TRIES_MAX) return false;
+        run_pause_ms(500);
+        if (!leader_ask(server, false, &permit)) return session_fail(s, permit.problem);
+    }
+    if (!text_equal(session_cell(s, 0, 0), server->identity)) return session_fail(s, "another server answers there");
+    text_addf(&text, "the probe account may not read the data; run on the master: GRANT SELECT ON *.* TO %s",
+              session_cell(s, 0, 2));
+    return text_equal(session_cell(s, 0, 1), "1") || session_fail(s, why);
+}
+
+static bool examine_all(struct run *run)
+{
+    struct text failure = TEXT_ON(run->failure);
+    if (!examine(run->servers) || !point_read(run)) {
+        text_addf(&failure, "%s: %s", run->servers[0].name, run->servers[0].session.error);
+        return false;
+    }
+    FOR_REPLICAS(r, run) {
+        if (!point_await(run, r)) continue;
+        session_drop(&r->session); /* A grant that has just arrived counts from the next login. */
+        if (!examine(r)) result_leave_server(run, r, r->session.error);
+    }
+    return true;
+}
+
+static void commit(const struct run *run, bool is_final)
+{
+    leader_write(summary_line(run, is_final));
+    json_decref(leader_read());
+}
+
+_Noreturn void worker_main(void)
+{
+    static struct run run;
+    bool differs = false;
+    (void)prctl(PR_SET_PDEATHSIG, SIGKILL);
+    (void)prctl(PR_SET_NAME, "regent-verify");
+    (void)signal(SIGPIPE, SIG_IGN);
+    db_library_init();
+    read_order(&run, leader_read());
+    if (examine_all(&run)) catalog_compare(&run);
+    FOR_REPLICAS(r, &run) differs |= r->differences_n > 0;
+    if (differs && run.remedy == REMEDY_REPAIR) {
+        commit(&run, false);
+        repair_all(&run);
+    }
+    for (unsigned i = 0; i < run.servers_n; i++) session_drop(&run.servers[i].session);
+    commit(&run, true);
+    _exit(0); /* The threads of the sessions are not waited for: one may hang on a frozen server. */
+}
