@@ -29,6 +29,7 @@
  * Failure modes: the master must be replaced (it ends at once); the server is lost, or does not attach in time: the
  * plan fails and says why, and the next one for this server begins after a back-off that doubles. Other servers do not
  * wait for it. */
+#include "fsm/kind.h"
 #include "lib/base/mark.h"
 #include "lib/base/mutant.h"
 #include "plan/ackers.h"
@@ -204,7 +205,12 @@ static bool was_passed_over(const struct work *w, uint8_t server)
 {
     const struct view_facts *f = facts_of(w, server);
     const struct view_channel *ch = only_channel(f);
-    if (evidence_feed(w->cluster, f) == ch) return false;
+    if (evidence_feed(w->cluster, f) == ch) {
+        /* The old master of a switchover may be the backup now, from which replicas are to receive. */
+        const struct fsm_plan *p = fsm_plan_find(w->in->state, f->token);
+        return p != NULL && p->cluster == w->in->cluster && fsm_plan_moves_master(p) && ch->io == VIEW_IO_NO &&
+               p->from == w->cluster->backup && evidence_channel_from(w->cluster, f, p->from) == ch;
+    }
     for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
         bool is_source = i != server && evidence_channel_from(w->cluster, f, i) == ch;
         if (is_source) return ch->io == VIEW_IO_NO || w->cluster->servers[i].state != SERVER_MEMBER;
@@ -216,7 +222,8 @@ static bool was_passed_over(const struct work *w, uint8_t server)
 static bool has_backlog(const struct fsm_cluster *cluster, const struct view_facts *f)
 {
     const struct view_channel *ch = only_channel(f);
-    if (ch == NULL || evidence_feed(cluster, f) == ch) return false;
+    if (ch == NULL || evidence_channel_from(cluster, f, cluster->master) == ch) return false;
+    if (evidence_feed(cluster, f) == ch && (ch->io != VIEW_IO_NO || !ch->applier)) return false;
     return !position_contains(cluster->flavour, f->executed, ch->received);
 }
 

@@ -218,6 +218,7 @@ static void put_facts(json_t *object, const struct fsm_cluster *c, uint8_t serve
         put(object, "applier", json_null());
         return;
     }
+    if (channel->delay_s > 0) put_number(object, "delay_s", channel->delay_s);
     put_source(object, c, channel);
     put_string(object, "receiver", receiver_name(channel->io));
     put_string(object, "applier", channel->applier ? "running" : "stopped");

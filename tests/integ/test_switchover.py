@@ -252,3 +252,18 @@ def test_old_master_cannot_attach(scene):
     stage.write(10)
     assert statuses(old)["e"][0] == "DISABLED"
     assert stage.finish_undisturbed() == []
+
+
+def test_delayed_replica_below_the_backup_follows_again(stage):
+    """Its source, the old master, is the backup afterwards, so its channel looks as it should."""
+    db1, db2, db3 = set_up(stage, replicas_from="backup")
+    with stage.group.paused():
+        stage.cluster.attach(db3, db1, acker=False)
+        db3.sql("STOP SLAVE", "CHANGE MASTER TO MASTER_DELAY = 6", "START SLAVE")
+        stage.group.wait_cluster(lambda c: c["servers"][2].get("delay_s") == 6 and c["servers"][2]["lag_ms"],
+                                 "db3 is seen to lag")
+    stage.group.switch_over()
+    stage.write(10)
+    status = stage.group.wait_cluster(lambda c: c["state"] == "ok" and not c["plan"], "db3 follows again", 60)
+    assert (status["servers"][2]["receiver"], status["servers"][2]["delay_s"]) == ("running", 6)
+    assert stage.finish_under(db2) == []
