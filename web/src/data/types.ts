@@ -52,6 +52,8 @@ export interface Server {
     reason: string;
     maintenance: Maintenance | null;
     lag_ms: number | null;
+    /** The part of the lag that is meant. */
+    delay_s?: number;
     gtid: string | null;
     read_only: boolean | null;
     version: string | null;
@@ -83,6 +85,7 @@ export interface Cluster {
     plan: { token: number; kind: string; step: string } | null;
     servers: Server[];
     nodes?: { name: string; role: string; address: string; health: string; reason: string }[];
+    lease?: { state: string; length_ms: number };
     advice: string[];
 }
 

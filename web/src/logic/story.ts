@@ -198,7 +198,7 @@ function data(incident: Incident, move: Move): Paragraph[] {
     const isProven =
         move.kind === "switchover"
             ? has(/both servers are at/)
-            : move.kind === "failover" && has(/; fence (acks-revoked|closed),/);
+            : move.kind === "failover" && has(/; fence (acks-revoked|closed|lease|device),/);
     if (!isProven || opening(move) === undefined) return [];
     const text =
         move.kind === "switchover"

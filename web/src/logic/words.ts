@@ -55,6 +55,8 @@ export const FAULTS = table({
 export const FENCES = table({
     "acks-revoked": "its ackers stopped receiving, so it could confirm no further commit to a client",
     closed: "it was read-only without clients, or its process was gone",
+    lease: "its lease had run out, so its host had closed its ports",
+    device: "a device had switched its host off",
 });
 
 export const PLANS = table({

@@ -103,6 +103,7 @@ export function ClusterPage({ name, chosen }: { name: string; chosen?: string })
             <Heading title={cluster.name} badge={<State state={cluster.state} />}>
                 {FLAVOURS.get(cluster.flavour)}
                 {cluster.flavour !== "ndb" && ` · ${cluster.durability} · epoch ${cluster.epoch}`}
+                {cluster.lease && ` · lease of ${duration(cluster.lease.length_ms)}: ${cluster.lease.state}`}
             </Heading>
             <Findings cluster={cluster} />
             <div class="columns">

@@ -20,7 +20,7 @@ function urgency(cluster: Cluster): number {
 function Card({ cluster }: { cluster: Cluster }) {
     const outlook = outlookOf(cluster, useLive().outage);
     const short = (name: string) => shortName(name, cluster.servers);
-    const lags = cluster.servers.flatMap((s) => (s.name === cluster.master ? [] : (s.lag_ms ?? [])));
+    const lags = cluster.servers.flatMap((s) => (s.name === cluster.master || s.delay_s ? [] : (s.lag_ms ?? [])));
     return (
         <li class={`panel card ${toneOf(cluster.state)}`}>
             <header>

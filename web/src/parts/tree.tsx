@@ -29,6 +29,7 @@ function replication(server: Server, cluster: Cluster): string {
         return `${server.read_only ? "read-only" : "takes writes"} · semi-sync ${server.semi_sync ? "on" : "off"}`;
     }
     const lag = server.lag_ms === null ? "lag unknown" : `lag ${duration(server.lag_ms)}`;
+    if (server.delay_s) return `${lag} · delayed by ${duration(server.delay_s * 1000)}`;
     return `${lag} · ${server.semi_sync ? "semi-sync" : "asynchronous"}`;
 }
 
