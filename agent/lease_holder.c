@@ -247,7 +247,7 @@ static void take_over(struct holder *h)
     struct err e = {0};
     bool is_open;
     while (guard_find(&h->guard, h->a->config, &is_open, &e) != 0) {
-        set_problem(h, PATH("nftables cannot be used, for which the agent must be root: %s", e.text));
+        set_problem(h, PATH("the agent cannot use nftables, which needs root with CAP_NET_ADMIN: %s", e.text));
         (void)usleep(PATIENCE_MS * 1000);
     }
     set_problem(h, "");

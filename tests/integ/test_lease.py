@@ -7,6 +7,7 @@ import contextlib
 import glob
 import json
 import os
+import re
 import signal
 import socket
 import subprocess
@@ -122,7 +123,9 @@ class Site:
         return found
 
     def mysqld(self, name):
-        return self.pids(name, "mariadbd", "mysqld")
+        """Not the one that the agent runs for a moment, to read the options."""
+        return [pid for pid in self.pids(name, "mariadbd", "mysqld")
+                if not re.search("--(print-defaults|version|help)", tail(f"/proc/{pid}/cmdline"))]
 
     def service(self, name, verb):
         """Stops or starts the manager or the agent of a host. A stop is a SIGKILL."""
@@ -203,6 +206,7 @@ def test_host_that_is_cut_off_closes_before_the_promotion(scene, durability, mor
         assert plan["fence"] == "lease" and closed_s <= LEASE_S + 0.5
         assert "assumed: its host was not paused" in site.regent("events")
         wait_for("its agent has ended mysqld", 30, lambda: not site.mysqld("db1"))
+    set_clocks(site, db1="+0")  # Yesterday its certificate was not valid.
     wait_for("db1 starts again", 60, lambda: site.mysqld("db1"))
     site.wait("db1 is read-only", lambda c: c["servers"][0]["read_only"])
     site.check_one_master("db1", plan["to"])
