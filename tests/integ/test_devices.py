@@ -173,7 +173,8 @@ def test_frozen_async_master_is_powered_off(scene):
 
 
 @pytest.mark.both_in_full
-def test_policy_waits_for_the_device_across_leaders(scene):
+@pytest.mark.parametrize("number", [signal.SIGKILL, pytest.param(signal.SIGTERM, marks=in_full)])
+def test_policy_waits_for_the_device_across_leaders(scene, number):
     lab = Lab(scene, "lossless", suffice="device")
     lab.device.behave("waits")
     leader = lab.group.wait_leader()
@@ -181,7 +182,7 @@ def test_policy_waits_for_the_device_across_leaders(scene):
     first = lab.device.wait_off()
     with open(f"/proc/{first}/cmdline") as f, open(f"/proc/{first}/environ") as g:
         assert "s3cret" not in f.read() + g.read()
-    scene.end(leader.process)
+    assert scene.end(leader.process, number) in (0, -signal.SIGKILL)
     wait_for("the program of the dead leader is killed", 5, lambda: not runs(first))
     lab.device.wait_off(2)
     assert runs(lab.db1.pid) and not lab.db2.is_writable()
@@ -213,7 +214,7 @@ def test_slow_device_outlasts_the_limit_of_a_step(scene):
 @pytest.mark.parametrize("mode, words", [
     ("hangs", "killed after its timeout of 1s"), ("fails", "the login with <password> is denied"),
     ("lies", "off reported success, but status says on"), ("is-called-wrongly", "off: exit code 2"),
-    (None, "cannot execute /nonexistent/fence")])
+    ("is-mute", "but status: killed after"), (None, "cannot execute /nonexistent/fence")])
 def test_failure_of_the_device_is_no_fence(scene, mode, words):
     lab = Lab(scene, more="time_limit=1s")
     if mode:
@@ -232,11 +233,17 @@ def test_failure_of_the_device_is_no_fence(scene, mode, words):
 
 
 @in_full
-def test_device_that_fails_since_its_host_is_off(scene):
-    lab = Lab(scene)
+def test_host_that_was_off_already_is_fenced_and_returns(scene):
+    lab = Lab(scene, "lossless", suffice="device")
     lab.device.behave("was-off-already")
     lab.db1.freeze()
     lab.wait_replaced()
+    lab.db1.start()
+    lab.device.pid = lab.db1.pid
+    lab.device.write()
+    lab.group.wait_ok("db2", 60)
+    lab.cluster.wait_followers(lab.db2, [lab.db1, lab.db3])
+    assert len(lab.device.calls("off")) == 1
 
 
 @in_full
