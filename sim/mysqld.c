@@ -517,7 +517,7 @@ bool mysqld_can_follow(const struct mysqld *m, const struct mysqld *source)
 
 int64_t mysqld_heard_us(const struct mysqld *m)
 {
-    return m->channel.heard_us;
+    return m->channel.arrived_us;
 }
 
 uint64_t mysqld_started_s(const struct mysqld *m)

@@ -414,7 +414,8 @@ struct channel {
     bool was_semi;         /* The flag when the receiver was started: its end is reported to the source. */
     sim_node source;       /* Where it is set to. */
     struct sim_stream *stream, *killer;
-    int64_t heard_us;
+    int64_t heard_us;   /* Or the last attempt to connect: slave_net_timeout counts from it. */
+    int64_t arrived_us; /* Or the start of the receiver. */
     unsigned kill_replies_n;
     sim_event timer, retry, stopped, apply, sync;
     size_t index, sync_index, sync_n; /* Received last; what the fsync that runs will cover (as relay.synced). */

@@ -266,7 +266,7 @@ static void on_received(void *arg, struct sim_blob *blob)
     struct mysqld *m = arg;
     struct channel *c = &m->channel;
     const struct wire_head *head = (const struct wire_head *)blob;
-    c->heard_us = sim_now_us(m->sim);
+    c->heard_us = c->arrived_us = sim_now_us(m->sim);
     if (c->is_stopping) return; /* Its loop was left. */
     if (head->kind == WIRE_REPLY) {
         take_login_reply(m, (const struct wire_reply *)blob);
@@ -438,6 +438,7 @@ unsigned replica_start_threads(struct mysqld *m, bool io, bool sql)
         c->io_error[0] = '\0';
         c->tries_n = 0;
         c->was_semi = m->replica_flag;
+        m->channel.arrived_us = sim_now_us(m->sim);
         connect_source(m);
     }
     if (sql && !c->sql) {
