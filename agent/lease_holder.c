@@ -236,7 +236,8 @@ static void renew(struct holder *h)
     if (answer.verdict == HOST_LEASE_GRANTED) is_well = take_grant(h, &answer, began, &e);
     else if (answer.verdict == HOST_LEASE_UNKNOWN) is_well = take_confirmations(h, began, &e);
     else if (answer.verdict == HOST_LEASE_REFUSED) end_mysqld(h, "the leader has ended its lease");
-    else (void)lift(h, "the leader has lifted it");
+    /* Ports that were closed stay so: a leader that knows of no lease may have taken mysqld for dead. */
+    else if (!has_run_out(h)) (void)lift(h, "the leader has lifted it");
     if (answer.verdict == HOST_LEASE_UNKNOWN && h->lease.token != 0) h->length_ms = h->lease.length_ms;
     if (answer.verdict <= HOST_LEASE_GRANTED) set_problem(h, is_well ? h->unconfirmed.text : e.text);
     if (!is_well) h->due_at = mono_add_ms(clock_mono(), is_guarded(h) ? RETRY_MS : UNGUARDED_RETRY_MS);

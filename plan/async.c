@@ -30,7 +30,7 @@ enum fsm_fence async_fence(const struct work *w)
     if (!async_is_unprotected(c)) return fsm_fence_none;
     if (stop_is_gone(w)) return FENCE_F2_CLOSED;
     enum diagnosis_row row = choose_row(w, c->master, c->epoch);
-    bool is_refusing = row == DIAGNOSIS_GONE && fsm_lease_phase(c) != fsm_lease_phase_none;
+    bool is_refusing = row == DIAGNOSIS_GONE && stop_may_have_lease(w);
     bool is_lost = row == DIAGNOSIS_SILENT || is_refusing || sick_is_due(c, w->in->view, row);
     return is_lost && c->allow_unfenced ? FENCE_UNFENCED : fsm_fence_none;
 }

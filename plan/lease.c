@@ -57,13 +57,15 @@ static void ask_if_changed(struct work *w)
     enum fsm_lease_phase phase = fsm_lease_phase(c);
     uint64_t ports[FSM_SERVERS_MAX] = {0};
     fsm_set confirmers = choose_confirmers(w);
-    if (w->update->diagnosis.row != DIAGNOSIS_OK || w->in->hosts[c->master]->age_ms > REPORT_MS) return;
+    if (w->update->diagnosis.row != DIAGNOSIS_OK) return;
     if (confirmers == 0 && !c->fence.is_strict) return;
     for (uint8_t i = 0; i < c->servers_n; i++) {
         if (fsm_set_has(confirmers, i)) ports[i] = w->in->hosts[i]->report.lease_port;
     }
     bool has_other_ports = memcmp(ports, c->lease.ports, sizeof ports) != 0 && w->in->led_ms > GREETED_MS;
-    bool runs = phase == LEASE_ASKED || phase == LEASE_HELD;
+    /* A host that has rebooted has lost its rules, and not only a plan may have opened its mysqld again. */
+    bool is_enforced = w->in->hosts[c->master]->report.lease_token == c->lease.token;
+    bool runs = phase == LEASE_ASKED || (phase == LEASE_HELD && is_enforced);
     if (runs && c->lease.length_ms == c->fence.lease_ms && !has_other_ports) return;
     struct fsm_cmd_lease *asked = propose(w, LEASE_ACT_ASK);
     asked->removals = c->removals;
@@ -79,7 +81,7 @@ void lease_step(struct work *w)
         return;
     }
     const struct host_report *r = jobs_agent(w, c->master);
-    if (r == NULL || !r->is_running) return;
+    if (r == NULL || !r->is_running || w->in->hosts[c->master]->age_ms > REPORT_MS) return;
     if (fsm_lease_phase(c) == LEASE_ASKED && r->lease_token == c->lease.token) (void)propose(w, LEASE_ACT_HOLD);
     else ask_if_changed(w);
 }
@@ -103,7 +105,9 @@ void lease_answer(const struct fsm_state *state, const struct host_lease_request
     answer->verdict = HOST_LEASE_LIFTED;
     if (c == NULL) return;
     enum fsm_lease_phase phase = fsm_lease_phase(c);
-    if ((phase != LEASE_ASKED && phase != LEASE_HELD) || fsm_server_find(c, request->server) != c->master) {
+    bool is_master = fsm_server_find(c, request->server) == c->master;
+    if (is_master && phase == fsm_lease_phase_none) return; /* No failover rests on the end of its lease. */
+    if (!is_master || phase == LEASE_ENDED) {
         if (request->token != 0 && request->token <= c->lease.ended) answer->verdict = HOST_LEASE_REFUSED;
         return;
     }

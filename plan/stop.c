@@ -59,12 +59,18 @@ static bool may_have_sessions(const struct work *w)
     return false;
 }
 
+bool stop_may_have_lease(const struct work *w)
+{
+    const struct host_view *host = w->in->hosts[w->cluster->master];
+    return fsm_lease_phase(w->cluster) != fsm_lease_phase_none || (host != NULL && host->report.lease_token != 0);
+}
+
 bool stop_is_gone(const struct work *w)
 {
     const struct host_view *host = w->in->hosts[w->cluster->master];
     /* A paused cluster counts too: the pause keeps plans from beginning, not from continuing. */
     if (choose_row(w, w->cluster->master, w->cluster->epoch) != DIAGNOSIS_GONE) return false;
-    if (fsm_lease_phase(w->cluster) == fsm_lease_phase_none) return !may_have_sessions(w);
+    if (!stop_may_have_lease(w)) return !may_have_sessions(w);
     /* A host whose lease has run out refuses connections too, and a late renewal may open its ports again. */
     return host != NULL && host->age_ms < REPORT_MS && !host->report.is_running;
 }

@@ -30,6 +30,8 @@ struct stop {
 bool stop_is_possible(const struct work *w);
 /* One round of these layers. */
 void stop_step(struct work *w, struct stop *stop);
+/* True when the host of the master may close its ports: also when its agent has not heard that the lease is lifted. */
+bool stop_may_have_lease(const struct work *w);
 /* True when the process of the master is known to have ended, which closes it (F2). */
 bool stop_is_gone(const struct work *w);
 /* Appends why stopped ackers are not enough here, and what to do. */
