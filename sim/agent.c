@@ -7,6 +7,7 @@
 #include "lib/base/text.h"
 #include "plan/jobs.h"
 #include "sim/check.h"
+#include "sim/lease.h"
 #include "sim/net.h"
 
 enum { TICK_US = 250 * SIM_MS, DIES_PPM = 2000, CONNECTED_US = 3 * SIM_S };
@@ -15,6 +16,7 @@ enum { TICK_US = 250 * SIM_MS, DIES_PPM = 2000, CONNECTED_US = 3 * SIM_S };
 struct heard {
     uint32_t incarnation;
     int64_t at_us, down_us; /* 0: nothing. */
+    struct mono ended_at;   /* By its own clock, on which a lease's end rests. */
     struct host_view view;
 };
 
@@ -26,7 +28,9 @@ struct agent {
     struct rng rng;
     struct host_report report; /* Its token and state are on disk. */
     struct host_order order;
-    int64_t dead_until_us, step_ends_us; /* The second is 0 while no step runs. */
+    struct agent_faults faults;
+    struct holder *holder;
+    int64_t step_ends_us; /* 0 while no step runs. */
     struct mysqld_copy *copy;
     bool has_own_rows; /* The data that was moved aside has an acknowledged write that the master lacks. */
     struct manager *manager; /* Of the present exchange. */
@@ -130,12 +134,14 @@ static void exchange(void *arg)
     uint32_t incarnation = sim_incarnation(m->sim, m->node);
     bool is_first = h->at_us == 0 || h->incarnation != incarnation;
     if (is_first || h->view.report.is_running) h->down_us = sim_now_us(m->sim);
+    if (is_first || h->view.report.lease_ended != a->report.lease_ended) h->ended_at = sim_mono(m->sim, m->node);
     h->incarnation = incarnation;
     h->at_us = sim_now_us(m->sim);
     h->view.report = a->report;
     if (!driver_input(m->driver, fsm_cluster_index(manager_state(m), cluster), &input)) return;
     jobs_order(&input, a->server, &order);
     take(a, &order);
+    if (a->holder) holder_take(a->holder, &order);
 }
 
 static void tick(void *arg)
@@ -145,13 +151,16 @@ static void tick(void *arg)
     sim_node node = mysqld_node(a->m);
     int64_t now_us = sim_now_us(w->sim);
     sim_after(w->sim, SIM_WORLD, TICK_US, tick, a);
-    if (w->is_healing) a->dead_until_us = world_in_core(w, node) ? 0 : INT64_MAX;
-    else if (rng_chance(&a->rng, DIES_PPM)) a->dead_until_us = now_us + rng_log_between(&a->rng, SIM_S, 30 * SIM_S);
-    if (now_us < a->dead_until_us || sim_host(w->sim, node) == SIM_HOST_OFF) a->step_ends_us = 0;
-    if (now_us < a->dead_until_us || sim_host(w->sim, node) != SIM_HOST_UP) return;
+    if (w->is_healing) a->faults = (struct agent_faults){.dead_until_us = world_in_core(w, node) ? 0 : INT64_MAX};
+    else if (!a->holder && rng_chance(&a->rng, DIES_PPM)) /* With leases nemesis_lease.c chooses the moment. */
+        a->faults.dead_until_us = now_us + rng_log_between(&a->rng, SIM_S, 30 * SIM_S);
+    enum sim_process process = sim_agent_process(w->sim, node, &a->faults);
+    if (process == SIM_DEAD) a->step_ends_us = 0;
+    if (process != SIM_RUNNING) return;
     work(a);
+    if (a->holder) holder_report(a->holder, &a->report);
     a->report.is_running = !is_dead(a);
-    for (unsigned i = 0; i < w->managers_n; i++) {
+    for (unsigned i = 0; now_us >= a->faults.deaf_until_us && i < w->managers_n; i++) {
         a->manager = &w->managers[i];
         bool runs = sim_process(w->sim, a->manager->node) == SIM_RUNNING && !a->manager->is_dying;
         if (runs && manager_leads(a->manager) && reaches(w->sim, node, a->manager->node)) {
@@ -171,10 +180,27 @@ void sim_agents_hosts(struct agents *agents, const struct manager *manager, uint
             if (h->at_us == 0 || h->incarnation != sim_incarnation(w->sim, manager->node)) continue;
             h->view.age_ms = (sim_now_us(w->sim) - h->at_us) / SIM_MS;
             h->view.down_ms = h->view.report.is_running ? 0 : (sim_now_us(w->sim) - h->down_us) / SIM_MS;
+            h->view.ended_ms = mono_since_ms(sim_mono(w->sim, manager->node), h->ended_at);
             h->view.is_connected = sim_now_us(w->sim) - h->at_us < CONNECTED_US;
             hosts[i] = &h->view;
         }
     }
+}
+
+struct agent_faults *sim_agent_faults(const struct site *site, uint8_t server)
+{
+    return &site->world->agents->all[site->index][server].faults;
+}
+
+struct holder *sim_agent_holder(const struct site *site, uint8_t server)
+{
+    return site->world->agents->all[site->index][server].holder;
+}
+
+enum sim_process sim_agent_process(struct sim *sim, sim_node node, const struct agent_faults *faults)
+{
+    if (sim_now_us(sim) < faults->dead_until_us || sim_host(sim, node) == SIM_HOST_OFF) return SIM_DEAD;
+    return sim_now_us(sim) < faults->frozen_until_us || sim_host(sim, node) != SIM_HOST_UP ? SIM_PAUSED : SIM_RUNNING;
 }
 
 struct agents *sim_agents_new(struct world *world)
@@ -189,6 +215,7 @@ struct agents *sim_agents_new(struct world *world)
             (void)TEXT_COPY(a->report.version, mysqld_file(a->m)->version);
             rng_init(&a->rng, world->seed, "agent", mysqld_node(a->m));
             sim_after(world->sim, SIM_WORLD, rng_between(&a->rng, 0, TICK_US), tick, a);
+            if (world->options.has_leases) a->holder = holder_new(a->site, i, &a->faults);
         }
     }
     return agents;
@@ -196,7 +223,11 @@ struct agents *sim_agents_new(struct world *world)
 
 void sim_agents_free(struct agents *agents)
 {
-    for (unsigned s = 0; agents && s < CLUSTERS_MAX; s++)
-        for (unsigned i = 0; i < CLUSTER_SERVERS_MAX; i++) mysqld_copy_free(agents->all[s][i].copy);
+    for (unsigned s = 0; agents && s < CLUSTERS_MAX; s++) {
+        for (unsigned i = 0; i < CLUSTER_SERVERS_MAX; i++) {
+            mysqld_copy_free(agents->all[s][i].copy);
+            holder_free(agents->all[s][i].holder);
+        }
+    }
     free(agents);
 }

@@ -8,6 +8,20 @@
 
 #include "sim/world.h"
 
+struct holder;
+
+/* True times, to be changed freely. */
+struct agent_faults {
+    int64_t dead_until_us, frozen_until_us;
+    int64_t deaf_until_us; /* It reaches no manager, although they may reach its mysqld. */
+};
+
+/* Of the agent of a server. The holder (lease.h) is NULL without --leases. */
+struct agent_faults *sim_agent_faults(const struct site *site, uint8_t server);
+struct holder *sim_agent_holder(const struct site *site, uint8_t server);
+/* The state of the agent that has these faults, on the host of 'node'. */
+enum sim_process sim_agent_process(struct sim *sim, sim_node node, const struct agent_faults *faults);
+
 /* Starts the agents of all sites. Never NULL. */
 struct agents *sim_agents_new(struct world *world);
 /* NULL is accepted. */

@@ -38,6 +38,9 @@ void check_promoted(struct check *check, struct site *site, uint8_t server);
 void check_agent_cuts(struct check *check, struct site *site, uint8_t server, const char *target);
 bool check_agent_swaps(struct check *check, struct site *site, uint8_t server);
 void check_agent_deletes(struct check *check, struct site *site, uint8_t server, bool has_own_rows);
+/* Again and again, of each host: 'lease' is that of its rules, or NULL. Its agent is about to kill mysqld. */
+void check_lease_look(struct check *check, struct site *site, uint8_t server, const struct host_lease *lease);
+void check_lease_kills(struct check *check, struct site *site, uint8_t server, uint64_t token, bool is_refused);
 /* Before the first fault: the declared clusters are enrolled, and acknowledge as their durability requires (L1). */
 void check_calm(struct check *check);
 /* At the end of a trial: clients get OK again (L1). */

@@ -6,6 +6,7 @@
  * leaves to an operator (docs/limits.md) are no violation as long as they are reported. */
 #include <string.h>
 
+#include "fsm/fencing.h"
 #include "fsm/kind.h"
 #include "plan/errant.h"
 #include "request/report.h"
@@ -46,7 +47,7 @@ static bool runs(const struct check_site *cs, uint8_t server)
 {
     sim_node node = mysqld_node(cs->site->servers[server]);
     bool is_running = sim_process(sim_of(cs), node) == SIM_RUNNING && sim_host(sim_of(cs), node) == SIM_HOST_UP;
-    return is_running && mysqld_is_up(cs->site->servers[server]);
+    return is_running && mysqld_is_up(cs->site->servers[server]) && !check_is_barred(cs, server);
 }
 
 /* It is of the core, and runs: it counts as candidate, acker, proof. Nothing is asked of servers outside. */
@@ -269,9 +270,26 @@ static bool is_gone(const struct check_site *cs, const struct fsm_cluster *c, co
     return is_read(cs, r->master) && has_witness(cs, c);
 }
 
+/* The lease of the master counts, and the core can end it (F3). */
+static bool is_stoppable(const struct check_site *cs, const struct fsm_cluster *c)
+{
+    if (fsm_lease_phase(c) != LEASE_HELD && fsm_lease_phase(c) != LEASE_ENDED) return false;
+    for (uint8_t i = 0; i < c->servers_n; i++)
+        if (c->lease.ports[i] != 0 && is_up(cs, i)) return true;
+    return fsm_lease_confirmers(&c->lease) == 0;
+}
+
+/* A master outside the core, whose agent is dead. A host whose lease has run out refuses connections too. */
+static bool is_fenced_by_policy(const struct check_site *cs, const struct fsm_cluster *c, const struct fsm_reign *r)
+{
+    if (!is_stoppable(cs, c)) return fsm_fence_suffices(c, FENCE_F1_ACKS_REVOKED) && is_proven_by_ackers(cs, c, r);
+    return is_proven_by_ackers(cs, c, r) || (c->durability == DURABILITY_ASYNC && has_witness(cs, c));
+}
+
 /* They do, or its own master runs, or is gone. */
 static bool is_accounted_for(const struct check_site *cs, const struct fsm_cluster *c, const struct fsm_reign *r)
 {
+    if (c->fence.lease_ms != 0 && r->master == c->master) return is_up(cs, r->master) || is_fenced_by_policy(cs, c, r);
     return (r->master == c->master && is_up(cs, r->master)) || is_proven_by_ackers(cs, c, r) || is_gone(cs, c, r);
 }
 

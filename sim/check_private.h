@@ -13,6 +13,7 @@ struct row {
     bool is_acked;    /* The client has the OK. */
     bool is_false;    /* No acker had it, and commits were to wait for one. */
     bool is_meddled;  /* An operator had changed what commits wait for. */
+    bool is_outlived; /* Its server was in check_lease.outlived. */
 };
 
 /* An operator's change on a master, after which a commit may be answered with OK that no acker has. S2 does not cover
@@ -30,6 +31,13 @@ struct check_brakes {
     int64_t replaced_us[2]; /* Ring. */
     bool is_set;
     uint64_t granted[CLUSTER_SERVERS_MAX]; /* The token at which its maintenance began; 0: it has none. */
+};
+
+struct check_lease {
+    uint64_t ended, ended_epoch; /* As committed: the newest lease that was ended, and the epoch of its master. */
+    fsm_set stopped;             /* Replaced by a failover that promises that no client reaches them open, */
+    fsm_set outlived;            /* and another server has been open since. */
+    int64_t confirmable_us[CLUSTER_SERVERS_MAX]; /* Its confirmers have been able to renew its lease since. */
 };
 
 struct check_site {
@@ -64,6 +72,7 @@ struct check_site {
     int64_t last_ok_us;
     uint64_t acks;
     struct check_brakes brakes; /* S7 */
+    struct check_lease lease;
     /* S5: of each server, in its present life. */
     uint32_t lives[CLUSTER_SERVERS_MAX];
     uint64_t logged_n[CLUSTER_SERVERS_MAX];
@@ -118,6 +127,14 @@ void check_meddle_end(struct check_site *cs);
 /* check_brakes.c: S7. After each command, before check_site_follow() takes note of it; after a change of a server. */
 void check_brakes_follow(struct check_site *cs, const struct fsm_state *state, const struct fsm_cluster *c);
 void check_brakes_change(struct check_site *cs, unsigned server, uint64_t token);
+
+/* check_lease.c: S1, S6. After each command; after a change of a server. */
+void check_lease_follow(struct check_site *cs, const struct fsm_cluster *c, const struct fsm_plan *plan);
+void check_lease_stopped(struct check_site *cs);
+/* A plan or a person opens it as master. */
+void check_lease_reopens(struct check_site *cs, uint8_t server);
+/* Its lease has run out, so that no client reaches it. */
+bool check_is_barred(const struct check_site *cs, unsigned server);
 
 /* check_kept.c: S5. A server loses nothing, and 'cluster' reports what only replaced masters have. */
 void check_kept_init(struct check_site *cs);

@@ -58,7 +58,8 @@ static void on_ok(void *arg, struct mysqld *m, const struct mysqld_trx *trx, enu
     /* After the end of its reign a server can answer only what an acker had before that (A3): it must be there, too. */
     bool is_lossless = ok == MYSQLD_OK_OF_KILLED ? cs->has_reign[server] : cs->was_proven[server];
     if (check_is_meddled(cs, server)) is_lossless = false;
-    *row = (struct row){trx->id, is_lossless, false, ok == MYSQLD_OK_FALSE, check_is_meddled(cs, server)};
+    *row = (struct row){trx->id, is_lossless, false, ok == MYSQLD_OK_FALSE, check_is_meddled(cs, server),
+                        fsm_set_has(cs->lease.outlived, (uint8_t)server)};
     cs->last_ok_us = sim_now_us(sim_of(cs));
     if (ok != MYSQLD_OK) SIM_TRACE(sim_of(cs), mysqld_node(m), "false OK for %llx", (unsigned long long)trx->id);
 }
@@ -80,6 +81,9 @@ void check_acked(struct check *check, struct site *site, unsigned server, uint64
     row->is_acked = true;
     if (row->is_false && row->is_lossless && !cs->loss_accepted)
         world_break(site->world, WORLD_SAFETY, "S2: %s answered OK for the row %llx, which no acker had",
+                    name_of(cs, server), (unsigned long long)id);
+    if (row->is_outlived)
+        world_break(site->world, WORLD_SAFETY, "S1: %s acknowledged the row %llx after its successor was opened",
                     name_of(cs, server), (unsigned long long)id);
     cs->acks++;
 }
@@ -116,6 +120,7 @@ void check_promoted(struct check *check, struct site *site, uint8_t server)
     struct check_site *cs = &check->sites[site->index];
     check_rows(cs, server, "as an operator opens it");
     cs->promoted_by_hand = fsm_set_one(server);
+    check_lease_reopens(cs, server);
     cs->was_open[server] = true;
     cs->was_proven[server] = false;
 }
@@ -134,7 +139,7 @@ static void check_open(struct check_site *cs)
         cs->was_open[i] = is_open;
         if (!is_open && fsm_set_has(cs->promoted_by_hand, (uint8_t)i))
             world_break(cs->site->world, WORLD_SAFETY, "S1: %s was promoted by hand, and is closed", name_of(cs, i));
-        if (!is_open || !mysqld_can_acknowledge(m) || check_is_meddled(cs, i)) continue;
+        if (!is_open || !mysqld_can_acknowledge(m) || check_is_meddled(cs, i) || check_is_barred(cs, i)) continue;
         if (first == CLUSTER_SERVERS_MAX) first = i;
         else if (!cs->loss_accepted)
             world_break(cs->site->world, WORLD_SAFETY, "S1: %s and %s are both open, and both can acknowledge",
@@ -179,6 +184,7 @@ static bool is_healthy(const struct check_site *cs)
     if (master >= cs->site->servers_n || !runs(cs, master)) return false;
     const struct mysqld *m = cs->site->servers[master];
     if (!mysqld_is_open(m) || !mysqld_can_acknowledge(m) || mysqld_hung_us(m) > 0) return false;
+    if (check_is_barred(cs, master)) return false;
     for (unsigned i = 0; i < cs->site->servers_n; i++) {
         if (!fsm_set_has(cs->ackers, (uint8_t)i)) continue;
         bool is_receiving = false;
@@ -189,6 +195,14 @@ static bool is_healthy(const struct check_site *cs)
     return ackers >= cs->k;
 }
 
+/* Where a lease replaces a master without ackers, a follower that is cut off with it looks like one that is dead. */
+static bool is_hidden(const struct check_site *cs, unsigned server)
+{
+    const struct manager *leader = cs->site->fence.lease_ms != 0 && !cs->ackers ? world_leader(cs->site->world) : NULL;
+    sim_node node = mysqld_node(cs->site->servers[server]);
+    return leader && (sim_link(sim_of(cs), node, leader->node)->cut || sim_link(sim_of(cs), leader->node, node)->cut);
+}
+
 /* No follower has heard anything of the master for the timeout, whatever kept it from that: it is silent (§8). */
 static bool is_silent(const struct check_site *cs)
 {
@@ -197,7 +211,8 @@ static bool is_silent(const struct check_site *cs)
     for (unsigned i = 0; i < cs->site->servers_n; i++) {
         bool is_receiving = false;
         bool follows = mysqld_source(cs->site->servers[i], &is_receiving) == master && is_receiving;
-        if (follows && runs(cs, i) && mysqld_heard_us(cs->site->servers[i]) > since_us) return false;
+        bool hears = follows && runs(cs, i) && mysqld_heard_us(cs->site->servers[i]) > since_us;
+        if (hears && !is_hidden(cs, i)) return false;
     }
     return true;
 }
@@ -331,11 +346,13 @@ void check_site_follow(struct check_site *cs, const struct fsm_state *state)
     cs->step = plan ? plan->step : fsm_step_none;
     if (plan && plan->step == STEP_OPEN && plan->to < CLUSTER_SERVERS_MAX) cs->opens[plan->to] = plan->token;
     if (plan && plan->step == STEP_UNDO) cs->opens[plan->from] = plan->token;
+    check_lease_follow(cs, c, plan);
 }
 
 void check_site_look(struct check_site *cs)
 {
     check_open(cs);
+    check_lease_stopped(cs);
     check_ackers(cs);
     follow_health(cs);
 }

@@ -278,6 +278,7 @@ void sim_host_off(struct sim *sim, sim_node node)
 {
     die(sim, node, true);
     sim->nodes[node].host = SIM_HOST_OFF;
+    sim_gate(sim, node)->is_set = false;
 }
 
 void sim_host_on(struct sim *sim, sim_node node)

@@ -339,14 +339,23 @@ static void begin_with_plots(void *arg)
     sim_after(n->sim, SIM_WORLD, after_us, next_fault, n);
 }
 
+static void begin_with_leases(void *arg)
+{
+    struct nemesis *n = arg;
+    int64_t wait_us = nemesis_leases_start(n);
+    n->is_on_trial = wait_us > 0;
+    if (wait_us > 0) sim_after(n->sim, SIM_WORLD, wait_us, begin_with_plots, n);
+    else begin_with_plots(n);
+}
+
 void nemesis_start(struct nemesis *nemesis)
 {
     bool has_sites = nemesis->world->sites_n > 0;
     if (has_sites && nemesis->world->options.has_plots) {
         int64_t whole_us = NEMESIS_TRIAL_US + 10 * SIM_S; /* With the time for repairs. */
         nemesis->is_on_trial = nemesis_trials(nemesis);
-        if (nemesis->is_on_trial) sim_after(nemesis->sim, SIM_WORLD, whole_us, begin_with_plots, nemesis);
-        else begin_with_plots(nemesis);
+        if (nemesis->is_on_trial) sim_after(nemesis->sim, SIM_WORLD, whole_us, begin_with_leases, nemesis);
+        else begin_with_leases(nemesis);
         return;
     }
     nemesis_operators_start(nemesis);

@@ -7,6 +7,21 @@
 
 enum { NEMESIS_KINDS_MAX = 48 };
 
+struct victim {
+    struct nemesis *nemesis;
+    struct site *site;
+    struct mysqld *m;
+    sim_node node;
+};
+
+/* The faults of one cluster with leases: nemesis_lease.c. */
+struct lease_plot {
+    struct victim master;   /* At the last fault. */
+    struct manager *leader; /* That is frozen beside it. */
+    struct rng rng;
+    bool has_begun;
+};
+
 /* The operator of one cluster: nemesis_operator.c. */
 struct on_call {
     struct nemesis *n;
@@ -31,6 +46,7 @@ struct nemesis {
     uint32_t weights_sum;
     int64_t pause_max_us; /* Between faults. */
     struct on_call operators[CLUSTERS_MAX];
+    struct lease_plot lease_plots[CLUSTERS_MAX];
 };
 
 typedef void fault_fn(struct nemesis *n);
@@ -49,13 +65,6 @@ sim_fn nemesis_boot_manager, nemesis_resume_manager;
 void nemesis_operators_start(struct nemesis *n);
 
 /* --- nemesis_server.c --- */
-
-struct victim {
-    struct nemesis *nemesis;
-    struct site *site;
-    struct mysqld *m;
-    sim_node node;
-};
 
 /* Server number 'server' of the site. */
 struct victim nemesis_server(struct nemesis *n, struct site *site, unsigned server);
@@ -90,6 +99,13 @@ enum { NEMESIS_TRIAL_US = 30 * SIM_S };
 
 /* Before the first fault. True when this seed has trials: then nothing else may fail for NEMESIS_TRIAL_US. */
 bool nemesis_trials(struct nemesis *n);
+
+/* --- nemesis_lease.c --- */
+
+/* Nothing without --leases. Returns how long other faults should wait, so that its first plot meets a whole cluster. */
+int64_t nemesis_leases_start(struct nemesis *n);
+/* The master is cut off: from the managers, and continues; or from all, and is replaced. */
+void nemesis_lease_trial(const struct victim *master, bool can_fail_over);
 
 /* --- nemesis_plot.c --- */
 fault_fn nemesis_plot_lag, nemesis_plot_acker, nemesis_plot_deaf, nemesis_plot_hide, nemesis_plot_wake,

@@ -77,7 +77,9 @@ bool nemesis_trials(struct nemesis *n)
         struct victim master = nemesis_server(n, &n->world->sites[i], 0);
         uint64_t kind = rng_below(&n->rng, master.site->durability == DURABILITY_PREFER_LOSSLESS ? 12 : 7);
         n->world->stats.faults++;
-        if (kind < 4) try_storage(&master, kind < 2);
+        if (n->world->options.has_leases && rng_chance(&n->rng, 700000))
+            nemesis_lease_trial(&master, can_fail_over(master.site, master.site->servers_n - 1));
+        else if (kind < 4) try_storage(&master, kind < 2);
         else if (kind < 6) try_slow(&master);
         else try_cut(&master);
     }

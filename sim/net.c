@@ -23,6 +23,17 @@ struct sim_link *sim_link(struct sim *sim, sim_node from, sim_node to)
     return &sim_net(sim)->links[from * SIM_NODES_MAX + to];
 }
 
+struct sim_gate *sim_gate(struct sim *sim, sim_node node)
+{
+    return &sim_net(sim)->ports[node].gate;
+}
+
+bool sim_is_barred(struct sim *sim, sim_node node)
+{
+    const struct sim_gate *gate = sim_gate(sim, node);
+    return gate->is_set && !mono_before(sim_mono(sim, node), gate->until);
+}
+
 bool net_carries(struct net *net, sim_node from, sim_node to)
 {
     if (sim_link(net->sim, from, to)->cut && from != to) return false;

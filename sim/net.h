@@ -46,6 +46,19 @@ struct sim_link {
 /* The link from -> to, to be changed freely; changes act on what arrives from then on. */
 struct sim_link *sim_link(struct sim *sim, sim_node from, sim_node to);
 
+/* The rules of a lease in a host's kernel (agent/guard.h); a power loss removes them. Once the host's clock has reached
+ * 'until', what comes for the node's listener or its connections is answered by a reset, and nothing leaves them.
+ * Connections that the node has begun are not affected. */
+struct sim_gate {
+    bool is_set;
+    struct mono until;
+};
+
+/* To be changed freely. */
+struct sim_gate *sim_gate(struct sim *sim, sim_node node);
+/* True when it is set, and its time is over. */
+bool sim_is_barred(struct sim *sim, sim_node node);
+
 /* --- datagrams --------------------------------------------------------------------------------------------------- */
 
 typedef void sim_datagram_fn(void *arg, sim_node from, struct sim_blob *blob);

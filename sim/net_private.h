@@ -28,6 +28,7 @@ struct port {
     void *accept_arg;
     struct datagram *inbox, **inbox_tail; /* Arrived, the process is paused. */
     sim_event wake;
+    struct sim_gate gate;
 };
 
 struct conn;

@@ -176,14 +176,35 @@ static void syn_arrives(struct sim_stream *end)
     put(end, PACKET_SYN_ACK, NULL);
 }
 
+static bool is_barred(const struct sim_stream *end)
+{
+    return end == &end->conn->ends[1] && sim_is_barred(end->conn->net->sim, end->node);
+}
+
+/* The process behind the gate learns nothing. What it has sent is of no use after the reset. */
+static void reject(struct sim_stream *from, struct sim_stream *to)
+{
+    struct message *m = queue_pop(&from->out);
+    if (m->packet != PACKET_RST) {
+        sim_cancel(to->conn->net->sim, &to->arrival);
+        queue_drop(&to->out);
+        put(to, m->packet == PACKET_SYN ? PACKET_REFUSED : PACKET_RST, NULL);
+    }
+    message_free(m);
+    arm(from);
+}
+
 static void message_arrives(void *arg)
 {
     struct sim_stream *from = arg, *to = peer_of(from);
     struct conn *conn = from->conn;
     from->arrival = 0;
     conn->busy++;
-    if (!net_carries(conn->net, from->node, to->node)) {
+    bool is_reset = from->out.first->packet == PACKET_RST || from->out.first->packet == PACKET_REFUSED;
+    if (!net_carries(conn->net, from->node, to->node) || (is_barred(from) && !is_reset)) {
         try_later(from);
+    } else if (is_barred(to)) {
+        reject(from, to);
     } else {
         struct message *m = queue_pop(&from->out);
         bool is_for_life = m->packet == PACKET_DATA || m->packet == PACKET_FIN;

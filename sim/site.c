@@ -29,6 +29,7 @@ static void fill_spec(const struct site *site, struct fsm_cluster_spec *spec)
     spec->probe_ms = site->probe_ms;
     spec->timeout_ms = site->timeout_ms;
     spec->write_timeout_ms = 6000;
+    spec->fence = site->fence;
     spec->servers_n = (uint8_t)site->servers_n;
     for (unsigned i = 0; i < site->servers_n; i++) {
         const char *name = sim_node_name(site->world->sim, mysqld_node(site->servers[i]));
@@ -46,9 +47,9 @@ static void declared(void *arg, int status, const struct fsm_result *result)
     if (status == 0 && (result->code == FSM_OK || result->code == FSM_EXISTS)) site->is_declared = true;
 }
 
-static void raised(void *arg, int status, const struct fsm_result *result)
+static void ignore_result(void *arg, int status, const struct fsm_result *result)
 {
-    (void)arg, (void)status, (void)result; /* Refused: another site's operator was first. */
+    (void)arg, (void)status, (void)result; /* Its sender looks at the state. */
 }
 
 /* A group of real managers does so by itself (group/upgrade.h); simulated ones all run this program. */
@@ -62,7 +63,7 @@ static void raise_version(struct manager *leader)
     command.time = sim_wall(leader->sim, leader->node);
     command.kind = CMD_VERSION;
     command.u.version = (struct fsm_cmd_version){active, FSM_VERSION_MAX};
-    (void)manager_propose(leader, &command, raised, NULL);
+    (void)manager_propose(leader, &command, ignore_result, NULL);
 }
 
 static void confirmed(void *arg, int status, const struct fsm_result *result)
@@ -106,6 +107,40 @@ static void declare(void *arg)
         SIM_TRACE(w->sim, leader->node, "an operator declares cluster %s: %d", site->name, rc);
     }
     sim_after(w->sim, SIM_WORLD, DECLARE_RETRY_US, declare, site);
+}
+
+static void send_command(struct site *site, struct fsm_command *command)
+{
+    struct manager *leader = world_leader(site->world);
+    if (!leader) return;
+    command->id = driver_request_id(leader->driver);
+    command->time = sim_wall(leader->sim, leader->node);
+    (void)manager_propose(leader, command, ignore_result, NULL);
+}
+
+void site_apply(struct site *site)
+{
+    static struct fsm_command command;
+    memset(&command, 0, sizeof command);
+    command.kind = CMD_CLUSTER_SET;
+    fill_spec(site, &command.u.cluster_set.spec);
+    SIM_TRACE(site->world->sim, SIM_WORLD, "an operator gives %s a lease of %u ms%s", site->name, site->fence.lease_ms,
+              site->fence.is_strict ? ", strict" : "");
+    send_command(site, &command);
+}
+
+bool site_pause(struct site *site, bool is_paused)
+{
+    static struct fsm_command command;
+    const struct manager *leader = world_leader(site->world);
+    const struct fsm_cluster *c = leader ? fsm_cluster_find(manager_state(leader), site->name) : NULL;
+    if (c && c->paused == is_paused) return true;
+    memset(&command, 0, sizeof command);
+    command.kind = CMD_CLUSTER_PAUSE;
+    (void)TEXT_COPY(command.u.cluster_pause.cluster, site->name);
+    command.u.cluster_pause.paused = is_paused;
+    send_command(site, &command);
+    return false;
 }
 
 void site_start(struct site *site)
@@ -156,6 +191,26 @@ static void draw_acks(struct site *site)
     if (site->acks_n > 1 && site->servers_n < least_n) site->servers_n = least_n;
 }
 
+struct fsm_fence_policy site_draw_fence(struct rng *rng)
+{
+    static const uint32_t lengths_ms[] = {2000, 3000, 5000, 10000};
+    struct fsm_fence_policy policy = {.assumes_no_pause = true}; /* The clock of a frozen host runs on. */
+    policy.lease_ms = lengths_ms[rng_below(rng, ARRAY_LEN(lengths_ms))];
+    policy.is_strict = rng_chance(rng, 300000);
+    policy.ruled_out = rng_chance(rng, 600000) ? FSM_LAYER_ACKS : 0;
+    return policy;
+}
+
+/* Async clusters, which need a lease most, become half of all. */
+static void draw_lease(struct site *site)
+{
+    struct rng rng;
+    if (!site->world->options.has_leases) return;
+    rng_init(&rng, site->world->seed, "lease", site->index);
+    site->fence = site_draw_fence(&rng);
+    if (rng_chance(&rng, 450000)) site->durability = DURABILITY_ASYNC;
+}
+
 void site_init(struct site *site, struct world *world, unsigned index)
 {
     struct rng *rng = &world->rng;
@@ -169,6 +224,7 @@ void site_init(struct site *site, struct world *world, unsigned index)
     site->probe_ms = rng_chance(rng, 600000) ? 1000 : (uint32_t)rng_log_between(rng, 100, 1000);
     site->timeout_ms = rng_chance(rng, 700000) ? 1000 : (uint32_t)rng_log_between(rng, 1000, 4000);
     site->servers_n = (unsigned)rng_log_between(rng, 2, CLUSTER_SERVERS_MAX);
+    draw_lease(site);
     draw_acks(site);
     for (unsigned i = 0; i < site->servers_n; i++) make_server(site, i);
     mysqld_set_up_master(site->servers[0], site->durability != DURABILITY_ASYNC);

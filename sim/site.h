@@ -10,6 +10,12 @@ void site_free(struct site *site);
 /* The operator declares it (regent cluster add), again and again until a leader has taken it; clients begin to
  * write. */
 void site_start(struct site *site);
+/* A policy with a lease. */
+struct fsm_fence_policy site_draw_fence(struct rng *rng);
+/* The operator applies its declaration again, once. */
+void site_apply(struct site *site);
+/* The operator pauses or resumes it, once. True: it was so already. */
+bool site_pause(struct site *site, bool is_paused);
 /* True when its replicas are to follow the backup. */
 bool site_is_chained(const struct site *site);
 /* Index of the server that lives on 'node', or FSM_SERVER_NONE. */

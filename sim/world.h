@@ -25,6 +25,7 @@ struct world_options {
     bool has_plots;    /* Faults at moments chosen against a rule, too (nemesis_plot.c, nemesis_strike.c). */
     bool has_foreign;  /* As in struct mysqld_options. */
     bool has_agents;   /* sim/agent.h */
+    bool has_leases;   /* sim/lease.h */
     bool heals_all;    /* Every manager and server heals, not only a core. */
     bool checks_live;  /* L1 to L3 in the liveness phase, too. */
     int pretended;     /* Each seed ends so, before its first fault: an enum world_verdict, or WORLD_CRASH; 0: not. */
@@ -52,6 +53,7 @@ struct site {
     bool stops_by_kill; /* MySQL: the units of its servers do, and the operator confirms it. */
     enum fsm_durability durability;
     uint32_t probe_ms, timeout_ms;
+    struct fsm_fence_policy fence;
     unsigned servers_n, clients_n, acks_n;
     struct mysqld *servers[CLUSTER_SERVERS_MAX];
     struct client *clients[CLUSTER_CLIENTS_MAX];

@@ -29,6 +29,7 @@ static const char usage[] =
     "  --no-plots     no faults at moments chosen against a rule (--plots: with them, as ever)\n"
     "  --foreign      each server has a channel from outside; to change, drop or halt it is a crash\n"
     "  --agents       each server has an agent, which restarts and rebuilds it\n"
+    "  --leases       the same, and each master has a lease\n"
     "  --quiet        no traces of failing seeds\n"
     "  --heal-all     all managers and servers heal, not only a random core of them\n"
     "  --no-live      safety only: not L1, L2 and L3 after the healing (--live: with them, as ever)\n"
@@ -124,6 +125,7 @@ static int take_option(struct run_options *o, char **argv, int *at)
     else if (text_equal(name, "--first")) o->is_first = true;
     else if (text_equal(name, "--foreign")) o->world.has_foreign = true;
     else if (text_equal(name, "--agents")) o->world.has_agents = true;
+    else if (text_equal(name, "--leases")) o->world.has_agents = o->world.has_leases = true;
     else if (text_equal(name, "--plots")) o->world.has_plots = true;
     else if (text_equal(name, "--no-plots")) o->world.has_plots = false;
     else return take_value(o, name, argv[++*at]);

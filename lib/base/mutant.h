@@ -20,6 +20,8 @@
     X(open_unfenced, "S1 S2", "nothing proves that the older reigns ended (A8)")                                       \
     X(failsafe_empty, "S1", "a lease without confirmers counts as confirmed by all (F3)")                              \
     X(lease_unrefused, "S1", "a lease counts as ended before a confirmer has stored that (F3)")                        \
+    X(lease_from_receipt, "S1", "a lease counts from the receipt of its grant (F3)")                                   \
+    X(lease_no_barrier, "S1", "a manager that believes that it leads grants a lease without a barrier (F3)")           \
     X(start_both, "S2", "REVOKE stops both threads and starts the applier: the relay log is discarded")               \
     X(keep_receiving, "S2 L1 L3", "REVOKE reads the position and leaves the receiver running (A3)")                    \
     X(keep_proof, "S2", "the proof of a reign is never withdrawn, whatever becomes of semi-sync (A7)")                 \

@@ -19,6 +19,7 @@ ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__)
 BINARY = os.path.join(ROOT, "build", "mutants", "regent-sim")
 FOLDER = os.path.join(ROOT, "sim", "mutants")
 OF_AGENTS = ("swaps_member", "deletes_own_rows", "cleans_early")  # Only worlds with agents have these.
+OF_LEASES = ("failsafe_empty", "lease_unrefused", "lease_from_receipt", "lease_no_barrier")
 TRIES = 5  # Seeds that break a property, before a mutant counts as not found.
 
 
@@ -88,6 +89,7 @@ def main():
             continue
         began = time.monotonic()
         o.world = flavour_only + (["--agents", "--heal-all"] if name in OF_AGENTS else [])
+        o.world += ["--leases", "--heal-all"] if name in OF_LEASES else []
         found, passed = look(o, name, properties)
         seconds = time.monotonic() - began
         if found and o.keep:
