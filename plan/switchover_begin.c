@@ -47,7 +47,9 @@ uint8_t switchover_choose(const struct work *w, fsm_set among)
     for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
         if (switchover_problem(w, i) != NULL) among &= ~FSM_BIT(i);
     }
-    return fsm_set_has(among, w->cluster->backup) ? w->cluster->backup : choose_candidate(w, FSM_SERVER_NONE, among);
+    uint8_t backup = w->cluster->backup;
+    if (!fsm_set_has(among, backup)) return choose_candidate(w, FSM_SERVER_NONE, among);
+    return w->cluster->servers[backup].difference.is_found ? choose_candidate(w, backup, among) : backup;
 }
 
 /* Servers that would not acknowledge at once. */
