@@ -19,19 +19,28 @@ enum {
     FAILURES_MAX = 3,
 };
 
-/* MySQL releases the locks of a transaction a moment before its GTID moves from the owned to the executed ones. */
-bool point_read(struct run *run)
+/* MySQL releases the locks of a transaction a moment before its GTID moves from the owned to the executed ones. It
+ * prints each owned one with "#SESSION", and no comma before the next UUID. */
+#define MYSQL_WITH_OWNED                                                                                              \
+    "SET @owned = @@GLOBAL.gtid_owned; SELECT CONCAT(@@GLOBAL.gtid_executed, REGEXP_REPLACE(REGEXP_REPLACE(@owned,"   \
+    " '[0-9a-f]{8}-([0-9a-f]{4}-){3}[0-9a-f]{12}', ',$0'), '#[0-9]+', ''))"
+
+/* An owned transaction may take long, or be rolled back: only an exact position waits for it. */
+static bool read_position(struct run *run, bool is_exact)
 {
     struct session *s = &run->servers[0].session;
-    bool is_read = run->flavour == FLAVOUR_MARIADB
-                       ? session_askf(s, "SELECT @@GLOBAL.gtid_binlog_pos")
-                       : session_askf(s, "SET @owned = @@GLOBAL.gtid_owned; SELECT CONCAT_WS(',',"
-                                         " @@GLOBAL.gtid_executed, NULLIF(REGEXP_REPLACE(@owned, '#[0-9]+', ''), ''))");
-    if (!is_read) return run_blame(run, &run->servers[0]);
+    const char *of_mysql = is_exact ? MYSQL_WITH_OWNED : "SELECT @@GLOBAL.gtid_executed";
+    if (!session_askf(s, "%s", run->flavour == FLAVOUR_MARIADB ? "SELECT @@GLOBAL.gtid_binlog_pos" : of_mysql))
+        return run_blame(run, &run->servers[0]);
     free(run->position);
     run->position = strdup(session_cell(s, 0, 0));
     MUST(run->position != NULL);
     return true;
+}
+
+bool point_read(struct run *run)
+{
+    return read_position(run, false);
 }
 
 static bool has_reached(const struct run *run, struct session *s, unsigned wait_ms, uint32_t deadline_ms)
@@ -88,7 +97,7 @@ static bool has_locks(struct run *run)
 bool point_join(struct run *run, struct server *replica)
 {
     struct session *s = &replica->session;
-    if (!point_read(run) || !has_locks(run)) return false;
+    if (!read_position(run, true) || !has_locks(run)) return false;
     if (has_reached(run, s, LOCKED_WAIT_MS, LOCKED_DEADLINE_MS)) return true;
     if (s->is_ok) (void)session_fail(s, "it lags, and rows are locked on the master for 0.2 s at most");
     return run_blame(run, replica);

@@ -115,7 +115,7 @@ json_t *leader_string(const char *text);
 
 /* --- point.c: one point of the replicated history, on the master and on a replica --- */
 
-/* Reads run->position: all that the master has committed, or is committing. */
+/* Reads run->position: all that the master has committed. */
 bool point_read(struct run *run);
 /* Waits until the replica has executed that. One that will not is taken out of the run. */
 bool point_await(struct run *run, struct server *replica);
