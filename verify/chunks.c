@@ -12,7 +12,7 @@
 #include "verify/run.h"
 
 enum {
-    ROWS_FIRST = 250,
+    ROWS_FIRST = 250, /* Fewer only after a failure: a server that scans for each chunk would never finish. */
     ROWS_LISTED_MAX = 1000,
     ROWS_MAX = 64000,
     QUICK_MS = 50, /* A chunk that took less is doubled, */
@@ -120,7 +120,7 @@ static void advance(struct walk *w)
     }
     w->run->rows_n += w->rows_n[0];
     if (w->took_ms < QUICK_MS && 2 * w->size_rows <= (has_differed ? ROWS_LISTED_MAX : ROWS_MAX)) w->size_rows *= 2;
-    if (w->took_ms > SLOW_MS && w->size_rows > 1) w->size_rows /= 2;
+    if (w->took_ms > SLOW_MS && w->size_rows > ROWS_FIRST) w->size_rows /= 2;
     free(w->after);
     w->after = w->until;
     w->until = NULL;

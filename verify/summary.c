@@ -173,7 +173,10 @@ static enum fsm_verify_state describe(const struct run *run, struct text *text)
         state = rest.n > 0 || state == VERIFY_DIFFERS ? VERIFY_DIFFERS : VERIFY_REPAIRED;
     }
     if (state == VERIFY_SAME && same_n == 0) {
+        json_t *first = json_array_get(run->left_out, 0);
+        const char *name = json_string_value(json_object_get(first, "server"));
         text_add(text, "no replica could be compared");
+        if (name != NULL) text_addf(text, "; %s: %s", name, json_string_value(json_object_get(first, "reason")));
         return VERIFY_FAILED;
     }
     if (state == VERIFY_SAME) {
@@ -181,7 +184,8 @@ static enum fsm_verify_state describe(const struct run *run, struct text *text)
                   run->tables_n == 1 ? "" : "s", (unsigned long long)run->rows_n);
     }
     if (run->left_out_n == 0) return state;
-    text_addf(text, "; left out: %llu of the tables and replicas", (unsigned long long)run->left_out_n);
+    text_addf(text, "; %llu %s left out", (unsigned long long)run->left_out_n,
+              run->left_out_n == 1 ? "table or replica was" : "tables or replicas were");
     return state == VERIFY_DIFFERS ? state : VERIFY_INCOMPLETE;
 }
 

@@ -49,6 +49,13 @@ static enum column_kind kind_of(const char *type, const char *charset)
     return charset[0] != '\0' ? COLUMN_TEXT : COLUMN_BYTES;
 }
 
+static unsigned count_choices(const char *type_text)
+{
+    unsigned n = 1;
+    for (const char *p = type_text; (p = strstr(p, "','")) != NULL; p++) n++;
+    return n;
+}
+
 static bool read_columns(struct session *s, struct table *t)
 {
     if (!ask_about(s, t, "SELECT COLUMN_NAME, DATA_TYPE, CHARACTER_SET_NAME, IFNULL(GENERATION_EXPRESSION, '') <> '', "
@@ -64,6 +71,7 @@ static bool read_columns(struct session *s, struct table *t)
         c->charset = c->kind == COLUMN_PRINTED ? "utf8mb4" : keep(t, charset);
         c->is_long = text_equal(type, "json") || ((c->kind == COLUMN_TEXT || c->kind == COLUMN_BYTES) &&
                                                   !is_among(type, " char varchar binary varbinary "));
+        c->choices_n = text_equal(type, "enum") ? count_choices(session_cell(s, row, 4)) : 0;
         c->is_generated = text_equal(session_cell(s, row, 3), "1");
         struct text line = session_sql();
         text_addf(&line, "column %s %s%s", c->name, session_cell(s, row, 4), c->is_generated ? " generated" : "");
@@ -98,7 +106,8 @@ static bool read_key(struct session *s, struct table *t)
 {
     if (!ask_about(s, t, "SELECT INDEX_NAME, COLUMN_NAME, COLLATION, SUB_PART IS NULL AND NULLABLE <> 'YES' AND"
                    " INDEX_TYPE = 'BTREE' FROM information_schema.STATISTICS",
-                   " AND NON_UNIQUE = 0 ORDER BY INDEX_NAME <> 'PRIMARY', INDEX_NAME, SEQ_IN_INDEX")) return false;
+                   " AND NON_UNIQUE = 0 /*!80000 AND IS_VISIBLE = 'YES' */ /*M! AND IGNORED = 'NO' */"
+                   " ORDER BY INDEX_NAME <> 'PRIMARY', INDEX_NAME, SEQ_IN_INDEX")) return false;
     for (uint32_t row = 0; row < s->rows_n && t->index == NULL;) try_index(s, t, &row);
     struct text line = session_sql();
     if (t->index == NULL) text_add(&line, "no key");

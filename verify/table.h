@@ -18,6 +18,7 @@ struct column {
     const char *name;
     const char *charset; /* COLUMN_TEXT and COLUMN_PRINTED. */
     enum column_kind kind;
+    unsigned choices_n; /* Of an ENUM, or some more; else 0. */
     bool is_long;      /* Its hex might exceed max_allowed_packet. */
     bool is_generated; /* Neither compared nor written. */
 };

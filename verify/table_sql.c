@@ -83,14 +83,30 @@ static const char *add_literal(const struct column *c, const char *token, struct
 
 /* --- conditions --- */
 
+/* An index on an ENUM serves only equality: with < or > each chunk would read the whole table. */
+static void add_choices(const struct column *c, const char *token, const char *sign, struct text *sql)
+{
+    unsigned long limit = strtoul(token, NULL, 10);
+    unsigned listed_n = 0;
+    for (unsigned long i = 0; i <= c->choices_n; i++) {
+        if (i == limit ? sign[1] != '=' : (i > limit) != (sign[0] == '>')) continue;
+        text_addf(sql, "%s%lu", listed_n++ == 0 ? " IN (" : ", ", i);
+    }
+    text_add(sql, listed_n > 0 ? ")" : " = 0 AND FALSE");
+}
+
 /* The parts before 'last' are equal to those of the key, and that one compares by 'sign'. */
 static void add_prefix(const struct table *t, const char *key, unsigned last, const char *sign, struct text *sql)
 {
     text_add(sql, "(");
     for (unsigned i = 0; i <= last; i++) {
         add_quoted(sql, t->key[i].column->name);
-        text_addf(sql, " %s ", i < last ? "=" : sign);
-        key = add_literal(t->key[i].column, key, sql);
+        if (i == last && sign[0] != '=' && t->key[i].column->choices_n > 0) {
+            add_choices(t->key[i].column, key, sign, sql);
+        } else {
+            text_addf(sql, " %s ", i < last ? "=" : sign);
+            key = add_literal(t->key[i].column, key, sql);
+        }
         text_add(sql, i < last ? " AND " : ")");
     }
 }

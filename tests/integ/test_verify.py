@@ -12,6 +12,8 @@ import pymysql
 import pytest
 
 from jepsen.nemesis.faults import Stage
+from jepsen.stage.outside import Api
+from jepsen.stage.ring import TABLE as RING_TABLE, Ring
 from jepsen.stage.scene import ROOT, Scene, wait_for
 
 pytestmark = pytest.mark.only_in_full
@@ -53,7 +55,7 @@ class Lab:
         self.group.regent("cluster", "apply", path)
 
     def verify(self, *options, code=0):
-        got, out, err = self.group.regent("--json", "verify", "shop", *options, check=False, seconds=150)
+        got, out, err = self.group.regent("--json", "verify", "shop", *options, check=False, seconds=90)
         assert got == code, out + err
         return json.loads(out)["verification"]
 
@@ -68,7 +70,7 @@ class Lab:
         """The command in the background; finish() gives its exit code and its result."""
         result = []
         thread = threading.Thread(target=lambda: result.extend(
-            self.group.regent("--json", "verify", "shop", *options, check=False, seconds=150)))
+            self.group.regent("--json", "verify", "shop", *options, check=False, seconds=90)))
         thread.start()
 
         def finish():
@@ -287,6 +289,72 @@ def test_each_type_of_key_and_odd_names(lab):
     assert lab.verify("--table", "lab.a.b")["rows"] == 701
 
 
+def test_large_tables_are_read_once(lab):
+    """Also along an ENUM, whose order is not that of its names. Without a key so many rows are not locked."""
+    lab.fill("seed", 200)
+    numbers = "FROM (SELECT a.id * 200 + b.id AS i FROM seed a, seed b) AS numbers"
+    lab.run("CREATE TABLE t (a ENUM('z', 'a', 'm'), id INT, PRIMARY KEY (a, id))", "CREATE TABLE keyless (id INT)",
+            f"INSERT INTO t SELECT i % 3 + 1, i {numbers}", f"INSERT INTO keyless SELECT i {numbers}")
+    before = int(lab.master.status("Handler_read_next"))
+    assert lab.verify("--table", "t")["rows"] == 40000
+    assert int(lab.master.status("Handler_read_next")) - before < 3 * 40000
+    lab.damage(lab.db3, "DELETE FROM t WHERE id = 70000", "UPDATE keyless SET id = 1 WHERE id = 70000")
+    result = lab.verify("--repair", code=1)
+    assert [(d["table"], d["kind"], d["from"], d["repaired"]) for d in result["differences"]] == [
+        ("lab.keyless", "content", None, False), ("lab.t", "missing", "2, 70000", True)]
+    assert "too large" in result["notes"][0]
+
+
+def test_a_table_without_a_key_that_takes_too_long_is_left_out(lab):
+    lab.fill("seed", 1000)
+    lab.run("CREATE TABLE t (" + ", ".join(f"c{i} TEXT DEFAULT ('x')" for i in range(40)) + ", id INT)")
+    while not (result := lab.begin("--table", "t")()[1])["left_out"]:
+        assert result["rows"] < 3000000
+        lab.run("INSERT INTO t (id) SELECT a.id FROM seed a, seed b WHERE b.id <= 200")
+    assert "it has no key, and cannot be read in 2 s" in result["left_out"][0]["reason"]
+
+
+def test_tables_of_special_kinds(lab):
+    """With the key by which a row is named, and whether it is repaired."""
+    kinds = {"parts": ("(id INT PRIMARY KEY, v INT) PARTITION BY HASH (id) PARTITIONS 3", "2", True),
+             "prefix": ("(id TEXT NOT NULL, v INT, UNIQUE KEY (id(3)))", None, True),
+             "nullable": ("(id INT UNIQUE, v INT)", None, True),
+             "hidden": ("(id INT NOT NULL, v INT NOT NULL, UNIQUE z (id), UNIQUE a (v) "
+                        + ("IGNORED)" if lab.is_mariadb else "INVISIBLE)"), "2", True)}
+    if lab.is_mariadb:
+        kinds |= {"history": ("(id INT PRIMARY KEY, v INT) WITH SYSTEM VERSIONING", "2", False),
+                  "aria": ("(id INT PRIMARY KEY, v INT) ENGINE=Aria", "2", False),
+                  "hashed": ("(id TEXT NOT NULL UNIQUE, v INT)", None, True),
+                  "packed": ("(id INT PRIMARY KEY, v TEXT COMPRESSED)", "2", True)}
+    else:
+        kinds |= {"functional": ("(id INT NOT NULL, v INT, UNIQUE ((id + 1)))", None, True)}
+    for name, (definition, _, _) in kinds.items():
+        lab.run(f"CREATE TABLE {name} {definition}", f"INSERT INTO {name} VALUES (1, 1), (2, 2), (3, 3)",
+                f"UPDATE {name} SET v = 5 WHERE id = 3")
+    assert lab.verify()["state"] == "same"
+    lab.damage(lab.db3, *(f"UPDATE {name} SET v = 9 WHERE id = 2" for name in kinds))
+    result = lab.verify("--repair", code=int(lab.is_mariadb))
+    assert {d["table"]: (d["from"], d["repaired"]) for d in result["differences"]} == {
+        f"lab.{name}": (key, is_repaired) for name, (_, key, is_repaired) in kinds.items()}
+
+
+def test_more_tables_than_one_answer_lists(lab):
+    lab.run(*(f"CREATE TABLE t{i} (id INT PRIMARY KEY) ENGINE=MyISAM" for i in range(1100)))
+    lab.damage(lab.db3, "DROP TABLE t999")
+    result = lab.verify(code=1)
+    assert (result["tables"], found(result)) == (1101, [("db3", "lab.t999", "missing_table", None, None)])
+
+
+def test_a_unique_value_in_the_way_stops_the_repair(lab):
+    """The row that holds it is in a later batch."""
+    lab.run("CREATE TABLE t (id INT PRIMARY KEY, u INT UNIQUE)",
+            "INSERT INTO t VALUES " + ",".join(f"({i}, {i})" for i in range(1, 41)))
+    lab.damage(lab.db3, "UPDATE t SET u = -u", "UPDATE t SET u = 41 + u")
+    damaged = rows_of(lab.db3, "t")
+    assert "Duplicate entry" in lab.verify("--repair", code=1)["notes"][0]
+    assert rows_of(lab.db3, "t") == damaged
+
+
 def test_differences_that_simple_checksums_miss(lab):
     lab.run("CREATE TABLE moved (id INT PRIMARY KEY, a TEXT, b VARCHAR(9))", "INSERT INTO moved VALUES (1, 'a,', 'b')",
             "CREATE TABLE swapped (id INT PRIMARY KEY, u INT UNIQUE)", "INSERT INTO swapped VALUES (1, 2), (2, 1)",
@@ -394,7 +462,7 @@ def test_lag_holds_a_run_up_and_it_can_be_cancelled(lab):
         assert lab.group.regent("verification", "cancel", "shop", check=False)[0] == 1
         finish = lab.begin()
         lab.wait_shown("it waits", lambda v: v["text"] == "waits for db3, which lags")
-        os.kill(worker_of(lab), signal.SIGKILL)
+        os.kill(*workers_of(lab), signal.SIGKILL)
         code, result = finish()
         assert code == 1 and "its process on the leader has ended" in result["text"]
         finish = lab.begin()
@@ -402,11 +470,12 @@ def test_lag_holds_a_run_up_and_it_can_be_cancelled(lab):
     assert finish()[0] == 0
 
 
-def worker_of(lab):
-    pid = lab.group.wait_leader().process.pid
-    with open(f"/proc/{pid}/task/{pid}/children") as f:
-        (worker,) = f.read().split()
-    return int(worker)
+def workers_of(lab):
+    workers = []
+    for pid in (manager.process.pid for manager in lab.group.running()):
+        with open(f"/proc/{pid}/task/{pid}/children") as f:
+            workers += map(int, f.read().split())
+    return workers
 
 
 def test_a_row_that_a_client_keeps_locked_is_not_judged(lab):
@@ -418,6 +487,69 @@ def test_a_row_that_a_client_keeps_locked_is_not_judged(lab):
         cursor.execute("SELECT * FROM lab.t WHERE id = 2 FOR UPDATE")
         result = lab.verify(code=4)
     assert "Lock wait timeout" in result["left_out"][0]["reason"] and lab.server("db3")["differs"]
+
+
+@pytest.mark.mysql_in_full
+def test_transactions_of_other_sources_that_are_under_way(lab):
+    """As on the master of a ring. Only a look under locks waits for them."""
+    lab.fill(rows_n=5)
+    with lab.master.connect(timeout=60) as one, lab.master.connect(timeout=60) as other:
+        for session, digit in ((one, "1"), (other, "2")):
+            session.cursor().execute(f"SET gtid_next = '{digit * 8}-0000-0000-0000-000000000000:7'")
+        assert lab.verify()["state"] == "same"
+        lab.damage(lab.db3, "DELETE FROM t")
+        assert "it lags" in lab.verify(code=4)["left_out"][0]["reason"]
+    assert found(lab.verify(code=1)) == [("db3", "lab.t", "missing", "2", "10")]
+
+
+def holds_locks(server):
+    with server.connect() as session, session.cursor() as cursor:
+        try:
+            cursor.execute("SELECT SUM(id) FROM lab.t FORCE INDEX (PRIMARY) FOR UPDATE NOWAIT")
+        except pymysql.MySQLError as e:
+            assert e.args[0] in (1205, 3572), e
+            return True
+    return False
+
+
+def freeze_worker_when(lab, condition):
+    def freeze():
+        os.kill(worker, signal.SIGSTOP)
+        if condition():
+            return True
+        os.kill(worker, signal.SIGCONT)
+        return False
+    worker = wait_for("a worker runs", 20, lambda: workers_of(lab), pause=0.001)[0]
+    wait_for("the worker is caught at it", 30, freeze, pause=0.002)
+    return worker
+
+
+def scatter(lab):
+    lab.fill(rows_n=1900)
+    lab.run("ALTER TABLE t ADD n INT")
+    lab.damage(lab.db3, "UPDATE t SET v = '' WHERE id % 4 = 0")
+
+
+def test_a_frozen_worker_does_not_hold_up_the_master(lab):
+    scatter(lab)
+    finish = lab.begin()
+    worker = freeze_worker_when(lab, lambda: holds_locks(lab.master))
+    began = time.monotonic()
+    lab.master.sql("DELETE FROM lab.t WHERE id % 4 = 0")
+    assert time.monotonic() - began < 2.5
+    os.kill(worker, signal.SIGCONT)
+    assert {d["kind"] for d in finish()[1]["differences"]} <= {"changed"}, "lost locks prove nothing"
+
+
+def test_a_frozen_repair_overwrites_no_newer_row(lab):
+    scatter(lab)
+    finish = lab.begin("--repair")
+    wait_for("the repair begins", 30, lambda: lab.shown()["differences"])
+    worker = freeze_worker_when(lab, lambda: holds_locks(lab.master))
+    lab.run("UPDATE t SET n = 1")
+    os.kill(worker, signal.SIGCONT)
+    finish()
+    assert rows_of(lab.db3, "t") == rows_of(lab.master, "t")
 
 
 def test_a_newer_token_refuses_the_repair(lab):
@@ -488,7 +620,7 @@ def test_leader_and_master_die_in_the_middle(scene):
     with lab.held_up(lab.db3):
         finish = lab.begin()
         lab.wait_shown("it waits", lambda v: v["text"] == "waits for db3, which lags")
-        worker = worker_of(lab)
+        (worker,) = workers_of(lab)
         lab.stage.fault("leader+kill")
     wait_for("db2 takes writes", 20, lab.db2.is_writable)
     code, result = finish()
@@ -505,6 +637,7 @@ def test_a_backup_that_differs_is_not_promoted_silently(scene):
     assert lab.group.status_now()["failover"]["to"] == "db3"
     for command in ("failover", "switchover"):
         assert "DATA DIFFERS: db2" in lab.group.regent(command, "shop", "--to", "db2", "--dry-run")[1]
+    assert "db3 takes over from db1" in lab.group.regent("switchover", "shop", "--dry-run")[1]
     lab.stage.write(10)
     lab.master.kill()
     wait_for("db3 takes writes", 20, lab.db3.is_writable)
@@ -538,3 +671,64 @@ def test_policy_rebuild(scene):
     assert lab.verify()["state"] == "same"
     for agent in agents.values():
         agent.stop()
+
+
+def test_the_master_dies_in_the_middle_of_a_repair(scene):
+    """Of its backup, which is needed at once."""
+    lab = Lab(scene)
+    lab.fill(rows_n=1900)
+    lab.damage(lab.db2, "UPDATE t SET v = '' WHERE id % 4 = 0")
+    lab.stage.write(10)
+    finish = lab.begin("--repair")
+    wait_for("the repair begins", 30, lambda: (lab.shown() or {}).get("differences"))
+    freeze_worker_when(lab, lambda: holds_locks(lab.master))
+    lab.master.kill()
+    lab.stage.write(10, seconds=10)
+    code, result = finish()
+    assert (code, result["master"], result["servers"][1]["state"]) == (4, "db3", "repaired")
+    assert rows_of(lab.db2, "t") == rows_of(lab.db3, "t") and not lab.events("verify.promoted")
+    assert lab.stage.finish_under(lab.db3) == []
+
+
+def test_a_replica_freezes_and_the_master_stays_away(scene):
+    lab = Lab(scene)
+    lab.fill()
+    with lab.held_up(lab.db3):
+        finish = lab.begin()
+        lab.wait_shown("it waits", lambda v: v["text"] == "waits for db3, which lags")
+        lab.db3.freeze()
+        code, result = finish()
+        lab.db3.thaw()
+    assert (code, result["left_out"][0]["reason"]) == (4, "the leader cannot reach it")
+    lab.group.regent("cluster", "pause", "shop")
+    for server in (lab.db2, lab.db3):
+        server.sql("STOP SLAVE SQL_THREAD")
+    lab.master.sql("DELETE FROM lab.t")
+    assert lab.verify(code=1)["text"] == "no replica could be compared; db2: it does not follow the master"
+    lab.master.kill()
+    lab.group.wait_cluster(lambda c: c["state"] == "no_master", "the master is missed")
+    assert "for a minute the master did not answer" in lab.verify(code=1)["text"]
+
+
+def test_a_ring_with_three_writers_over_the_api(scene):
+    ring = Ring(scene)
+    api = Api(ring.group)
+    ring.start()
+    ring.link()
+    ring.master("east").type(TO_READ, TO_REPAIR)
+    ring.start_writers()
+    ring.write(12)
+
+    def verify(name, **more):
+        manager = ring.group.managers[0]
+        assert api.ask(manager, "/v1/verify", {"cluster": name, **more}, "operator")[0] == 202
+        return wait_for("its end", 60, lambda: (v := api.ask(manager, f"/v1/status?cluster={name}")[1]["clusters"][0][
+            "verification"])["ended"] and v["state"], pause=0.1)
+
+    assert [verify(name) for name in 2 * list(ring.clusters)] == 6 * ["same"]
+    with ring.group.paused("west"):
+        ring["west"].backup.force(f"INSERT INTO {RING_TABLE} VALUES ('own', 1, 0)", logged=False)
+    assert [verify(name) for name in ring.clusters] == ["same", "differs", "same"]
+    assert verify("west", table=RING_TABLE, repair=True) == "repaired"
+    ring.write(6)
+    ring.stop_writers()
