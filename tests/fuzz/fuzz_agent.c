@@ -1,4 +1,4 @@
-/* Fuzz: what agents and the leader tell each other. The same bytes are read as a report, and as an order. */
+/* Fuzz: what agents and the leader tell each other. The same bytes are read as each of their messages. */
 #include "proto/agent.h"
 #include "tests/fuzz/fuzz.h"
 
@@ -40,10 +40,48 @@ static bool run_order(const uint8_t *data, size_t size)
     return true;
 }
 
+static bool run_lease_request(const uint8_t *data, size_t size)
+{
+    static struct host_lease_request r, again;
+    struct err e = {0};
+    void *bytes;
+    size_t n;
+
+    if (agent_lease_request_decode(&r, data, size, &e) != 0) {
+        MUST(e.text[0] != '\0' && fuzz_is_zero(&r, sizeof(r)));
+        return false;
+    }
+    MUST(FUZZ_IS_TEXT(r.cluster) && FUZZ_IS_TEXT(r.server));
+    MUST(agent_lease_request_encode(&r, &bytes, &n) == 0 && agent_lease_request_decode(&again, bytes, n, NULL) == 0);
+    MUST(memcmp(&r, &again, sizeof(r)) == 0);
+    free(bytes);
+    return true;
+}
+
+static bool run_lease(const uint8_t *data, size_t size)
+{
+    static struct host_lease lease, again;
+    struct err e = {0};
+    void *bytes;
+    size_t n;
+
+    if (agent_lease_decode(&lease, data, size, &e) != 0) {
+        MUST(e.text[0] != '\0' && fuzz_is_zero(&lease, sizeof(lease)));
+        return false;
+    }
+    MUST(FUZZ_IS_TEXT(lease.leader) && lease.confirmers_n <= FSM_SERVERS_MAX && lease.length_ms <= FSM_LEASE_MAX_MS);
+    MUST(lease.verdict != HOST_LEASE_GRANTED || (lease.token != 0 && lease.length_ms >= FSM_LEASE_MIN_MS));
+    MUST(agent_lease_encode(&lease, &bytes, &n) == 0 && agent_lease_decode(&again, bytes, n, NULL) == 0);
+    MUST(memcmp(&lease, &again, sizeof(lease)) == 0);
+    free(bytes);
+    return true;
+}
+
 static bool run(const uint8_t *data, size_t size)
 {
-    bool is_report = run_report(data, size);
-    return run_order(data, size) || is_report;
+    bool is_report = run_report(data, size), is_order = run_order(data, size);
+    bool is_request = run_lease_request(data, size);
+    return run_lease(data, size) || is_report || is_order || is_request;
 }
 
 static void seed(void)
@@ -55,9 +93,15 @@ static void seed(void)
     static const struct host_order o = {
         .flavour = FLAVOUR_MARIADB, .token = 9, .id = 7, .kind = JOB_REBUILD, .step = JOB_STEP_COPY, .peer = "db4",
         .peer_address = "db4:3306", .peer_port = 7402, .needs_account = true, .user = "repl", .password = "secret"};
+    static const struct host_lease lease = {.verdict = HOST_LEASE_GRANTED, .token = 9, .length_ms = 5000,
+                                            .confirmers_n = 1, .confirmers = {{"db2", "db2:7406"}}};
     void *bytes;
     size_t n;
 
+    MUST(agent_lease_encode(&lease, &bytes, &n) == 0);
+    fuzz_put_owned(bytes, n);
+    MUST(agent_lease_request_encode(&(struct host_lease_request){"shop", "db1", 9}, &bytes, &n) == 0);
+    fuzz_put_owned(bytes, n);
     MUST(agent_report_encode(&r, &bytes, &n) == 0);
     fuzz_put_owned(bytes, n);
     MUST(agent_order_encode(&o, &bytes, &n) == 0);
