@@ -42,7 +42,7 @@ function Details({ candidates, sql }: DryRun) {
 
 /** 'missing': the label of a field that has to be filled first. */
 export function DryRunView({ answer, missing }: { answer?: Answer<DryRun>; missing?: string }) {
-    const steps = answer?.body.steps ?? [];
+    const steps = answer?.body.steps?.filter((text) => !text.startsWith("refused: ")) ?? [];
     return (
         <section class="dry-run">
             <h3>Dry run: nothing has changed yet</h3>
