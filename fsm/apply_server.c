@@ -127,6 +127,8 @@ static enum fsm_code give_name(const struct change *x)
         FSM_TEXT_SET(s->server, x->c->to);
     }
     FSM_TEXT_SET(x->s->name, x->c->to);
+    /* Its agent is no longer known as that of the master, so it is told to remove the rules of its lease. */
+    if (x->server == x->cluster->master) fsm_lease_ask_again(x->a, x->cluster);
     redeclare(x);
     return RECORD(x, "server.renamed", "%s is called %s now", x->c->server, x->s->name);
 }

@@ -1,6 +1,7 @@
 /* An operator's failover: checked like the leader's own, and described before it begins (--dry-run). PURE. */
 #include <string.h>
 
+#include "fsm/fencing.h"
 #include "lib/base/mark.h"
 #include "plan/ackers.h"
 #include "plan/choose.h"
@@ -125,6 +126,10 @@ static void describe(const struct work *w, const struct failover_request *reques
     work_names(dry, w->cluster, choose_ackers(w->cluster));
     text_add(dry, " and of all other followers, read what they received\n");
     describe_restarted(w, dry);
+    if (!is_reached && fsm_lease_phase(w->cluster) == LEASE_HELD) {
+        text_addf(dry, "lease: that of %s is not renewed, so its agent ends mysqld; where stopped ackers are not "
+                       "enough, the failover waits for its %u ms\n", from, w->cluster->lease.length_ms);
+    }
     if (device_is_needed(w->cluster)) {
         text_addf(dry, "device: %s POWERS OFF the host of %s, unless that server answers or its process has ended\n",
                   w->cluster->servers[w->cluster->master].device, from);

@@ -588,6 +588,35 @@ static void a_wrong_policy_is_explained(void **state)
     }
 }
 
+/* Its agent still asks under the old name, and so removes its rules. */
+static void the_lease_of_a_renamed_master_does_not_count(void **state)
+{
+    struct fsm_command rename = {.kind = CMD_SERVER_CHANGE};
+    (void)state;
+    begin_held(DURABILITY_ASYNC);
+    rename.u.server_change =
+        (struct fsm_cmd_server_change){.cluster = "shop", .server = "db1", .act = SERVER_ACT_RENAME, .to = "main"};
+    assert_int_equal(world_propose(w, &rename), FSM_OK);
+    assert_int_equal(answer("db1", hosts[DB1].report.lease_token)->verdict, HOST_LEASE_LIFTED);
+    assert_int_equal(fsm_lease_phase(c), LEASE_ASKED);
+}
+
+static void a_dry_run_names_the_lease(void **state)
+{
+    static struct fsm_command command;
+    struct plan_input in;
+    char buffer[4096];
+    struct text dry = TEXT_ON(buffer);
+    (void)state;
+    begin_held(DURABILITY_ASYNC);
+    lose_master(false);
+    w->now += LONG_MS;
+    world_look(w);
+    input(&in);
+    assert_int_equal(plan_operator_failover(&in, FSM_SERVER_NONE, false, &command, &dry), FSM_OK);
+    assert_non_null(strstr(buffer, "lease: that of db1 is not renewed"));
+}
+
 #define IN_WORLD(test) cmocka_unit_test_teardown(test, end)
 
 int main(void)
@@ -616,6 +645,8 @@ int main(void)
         IN_WORLD(closed_ports_of_a_lifted_lease_are_no_dead_process),
         IN_WORLD(status_says_why_there_is_no_lease),
         IN_WORLD(status_says_what_puts_it_at_risk),
+        IN_WORLD(the_lease_of_a_renamed_master_does_not_count),
+        IN_WORLD(a_dry_run_names_the_lease),
         cmocka_unit_test(the_file_gives_the_policy),
         cmocka_unit_test(a_wrong_policy_is_explained),
     };
