@@ -148,8 +148,9 @@ static void plot_deposed(struct lease_plot *p)
 {
     struct sim *sim = p->master.nemesis->sim;
     int64_t for_us = long_us(p), asleep_us = length_us(p->master.site) * rng_between(&p->rng, 20, 60) / 100;
-    p->leader = world_leader(p->master.site->world);
-    if (!p->leader) return;
+    struct manager *leader = world_leader(p->master.site->world);
+    if (!leader) return;
+    p->leader = leader;
     SIM_TRACE(sim, p->leader->node, "FAULT paused beside the master");
     cut_off(&p->master, UINT64_C(1) << p->leader->node, for_us);
     p->leader->is_held = true;
