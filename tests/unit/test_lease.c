@@ -8,6 +8,7 @@
 
 #include "config/config.h"
 #include "fsm/fencing.h"
+#include "fsm/internal.h"
 #include "plan/jobs.h"
 #include "plan/lease.h"
 #include "proto/convert.h"
@@ -271,6 +272,15 @@ static void a_switchover_ends_no_lease(void **state)
     assert_int_equal(world_propose(w, &command), FSM_OK);
     assert_int_equal(fsm_lease_phase(c), LEASE_ASKED);
     assert_int_equal(answer("db1", token)->verdict, HOST_LEASE_GRANTED);
+}
+
+static void the_removal_of_a_confirmer_voids_it(void **state)
+{
+    (void)state;
+    begin_held(DURABILITY_ASYNC);
+    fsm_server_delete(w->state, c, DB3);
+    assert_int_equal(fsm_lease_phase(c), fsm_lease_phase_none);
+    assert_int_equal(fsm_lease_confirmers(&c->lease), FSM_BIT(DB2));
 }
 
 /* --- refusals of the state --- */
@@ -630,6 +640,7 @@ int main(void)
         IN_WORLD(a_pause_lifts_it),
         IN_WORLD(a_restarted_master_needs_a_new_lease),
         IN_WORLD(a_switchover_ends_no_lease),
+        IN_WORLD(the_removal_of_a_confirmer_voids_it),
         IN_WORLD(the_state_refuses_stale_and_wrong_commands),
         IN_WORLD(a_failover_that_waits_for_the_lease_keeps_it_ended),
         IN_WORLD(the_state_refuses_a_fence_that_does_not_count),
