@@ -195,10 +195,11 @@ static bool is_healthy(const struct check_site *cs)
     return ackers >= cs->k;
 }
 
-/* Where a lease replaces a master without ackers, a follower that is cut off with it looks like one that is dead. */
+/* Where a lease replaces an async master, a follower that is cut off with it looks like one that is dead. */
 static bool is_hidden(const struct check_site *cs, unsigned server)
 {
-    const struct manager *leader = cs->site->fence.lease_ms != 0 && !cs->ackers ? world_leader(cs->site->world) : NULL;
+    if (cs->site->fence.lease_ms == 0 || cs->site->durability != DURABILITY_ASYNC) return false;
+    const struct manager *leader = world_leader(cs->site->world);
     sim_node node = mysqld_node(cs->site->servers[server]);
     return leader && (sim_link(sim_of(cs), node, leader->node)->cut || sim_link(sim_of(cs), leader->node, node)->cut);
 }
