@@ -163,22 +163,24 @@ class Load:
 
     STATEMENTS = ("UPDATE lab.t SET v = IF(v = 'a', 'b', 'a') WHERE id = {hot}",
                   "UPDATE lab.t SET v = 'n{n}' WHERE id = {any}",
-                  "INSERT IGNORE INTO lab.t VALUES ({hot} + 1, 'x')", "DELETE FROM lab.t WHERE id = {hot} + 1",
+                  "INSERT IGNORE INTO lab.t VALUES ({own}, 'x')", "DELETE FROM lab.t WHERE id = {own}",
                   "INSERT INTO lab.log VALUES ({n})", "UPDATE lab.plain SET v = 1 - v")
 
     def __init__(self, lab):
         lab.run("CREATE TABLE log (n INT)", "CREATE TABLE plain (id INT PRIMARY KEY, v INT) ENGINE=MyISAM",
                 "INSERT INTO plain VALUES (1, 0)")
         self.master, self.is_over, self.errors, self.took_s = lab.master, False, [], []
-        self.threads = [threading.Thread(target=self.write) for _ in range(3)]
+        self.threads = [threading.Thread(target=self.write, args=(own,)) for own in (21, 1001, 3001)]
 
-    def write(self):
+    def write(self, own):
+        """Clients that insert and delete one key would deadlock among themselves."""
         try:
             with self.master.connect(timeout=30) as session, session.cursor() as cursor:
                 while not self.is_over:
                     began = time.monotonic()
                     cursor.execute(random.choice(self.STATEMENTS).format(
-                        hot=random.choice((20, 22, 3000)), any=2 * random.randrange(20, 1200), n=len(self.took_s)))
+                        hot=random.choice((20, 22, 3000)), any=2 * random.randrange(20, 1200), own=own,
+                        n=len(self.took_s)))
                     self.took_s.append(time.monotonic() - began)
                     time.sleep(0.002)
         except pymysql.MySQLError as e:
@@ -575,7 +577,6 @@ def test_wrong_requests(lab):
         assert got[0] == code and said in got[2], got
 
 
-@pytest.mark.both_in_full
 def test_grants_schedule_policy_and_alarms(scene):
     lab = Lab(scene, grants=())
     lab.fill(rows_n=2100)
