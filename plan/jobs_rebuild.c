@@ -63,6 +63,15 @@ static bool is_purged(const struct work *w, uint8_t server, const struct view_ch
     return position_contains(w->cluster->flavour, facts_of(w, w->cluster->master)->binlog, f->executed);
 }
 
+/* MariaDB's numbers do not show it: the master's may have passed those of transactions that an earlier master sent to
+ * this replica alone. */
+static bool may_have_more(const struct work *w, uint8_t server)
+{
+    uint32_t master_id = w->cluster->servers[w->cluster->master].server_id;
+    return w->cluster->flavour == FLAVOUR_MARIADB &&
+           !position_is_own(FLAVOUR_MARIADB, facts_of(w, server)->executed, "", master_id);
+}
+
 /* Only after a restart: a replica that lags by its load would lag again. */
 static bool is_copy_faster(const struct work *w, uint8_t server, const struct view_channel *ch)
 {
@@ -89,7 +98,10 @@ const char *rebuild_find_cause(const struct work *w, uint8_t server, uint32_t *f
     const struct view_channel *ch = feed_of(w, server);
     if (server == w->cluster->master || s->identity[0] == '\0' || !follow_has_master(w)) return NULL;
     if (s->state == SERVER_MEMBER && ch != NULL) {
-        if (is_purged(w, server, ch)) return "the binary logs that it needs are gone";
+        if (is_purged(w, server, ch)) {
+            if (may_have_more(w, server)) *flags |= JOB_KEEPS_OLD;
+            return "the binary logs that it needs are gone";
+        }
         if (is_copy_faster(w, server, ch)) return "a copy is faster than catching up";
     }
     if (!MUTANT(deletes_own_rows)) *flags |= JOB_KEEPS_OLD;
