@@ -9,7 +9,7 @@
 #include "agent/ports.h"
 #include "lib/base/text.h"
 
-enum { SCRIPT_SIZE = 4096, LISTING_SIZE = 8192 };
+enum { SCRIPT_SIZE = 4096, LISTING_SIZE = 8192, RESET_S = 10 };
 
 /* Each script begins with them, because a reload of the firewall may have removed all. */
 static void add_parts(const struct guard *g, struct text *t)
@@ -37,6 +37,11 @@ static int read_kernel(struct guard *g, bool *is_open, struct err *e)
     g->token = number_after(said, "\"token ");
     g->process = (struct mysqld){(pid_t)number_after(said, " pid "), number_after(said, " started ")};
     g->timer = number_after(said, "@timer") != 0;
+    const char *ports = strstr(said, "dport ");
+    if (ports != NULL) {
+        ports += strspn(ports, "dport {");
+        snprintf(g->ports, sizeof g->ports, "%.*s", (int)strspn(ports, "0123456789-, "), ports);
+    }
     const char *set = strstr(said, PATH("set timer%u {", g->timer));
     const char *element = set != NULL ? strstr(set, "expires") : NULL;
     *is_open = element != NULL && element < strchr(set, '}');
@@ -96,6 +101,24 @@ int guard_switch(struct guard *g, uint64_t token, struct err *e)
     g->token = token;
     g->timer = !g->timer;
     return 0;
+}
+
+int guard_reset_connections(const struct guard *g, struct err *e)
+{
+    char filter[8 * GUARD_PORTS_SIZE];
+    struct text t = TEXT_ON(filter);
+    struct tool ss = {0};
+    for (char *at = (char *)g->ports; *at >= '0' && *at <= '9'; at += strspn(at, ", ")) {
+        unsigned long first = strtoul(at, &at, 10), last = *at == '-' ? strtoul(at + 1, &at, 10) : first;
+        text_addf(&t, "%s( sport >= :%lu and sport <= :%lu )", t.len > 0 ? " or " : "", first, last);
+    }
+    if (t.len == 0 || t.cut) return err_set(e, -EINVAL, "its ports are not known");
+    tool_add(&ss, "ss");
+    tool_add(&ss, "--kill");
+    tool_add(&ss, "--tcp");
+    tool_add(&ss, "--numeric");
+    tool_add(&ss, "%s", filter);
+    return tool_run(&ss, RESET_S, e);
 }
 
 int guard_remove(struct guard *g, struct err *e)

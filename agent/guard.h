@@ -25,6 +25,8 @@ int guard_find(struct guard *guard, const struct agent_config *config, bool *is_
 int guard_start_timer(struct guard *guard, uint32_t length_ms, struct err *e) MUST_CHECK;
 /* Switches the rules to that timer, for guard->process. */
 int guard_switch(struct guard *guard, uint64_t token, struct err *e) MUST_CHECK;
+/* Ends the connections at its ports. Those of a process that is gone still send what it had written, such as an OK. */
+int guard_reset_connections(const struct guard *guard, struct err *e) MUST_CHECK;
 /* Removes rules and timers, which opens the ports. */
 int guard_remove(struct guard *guard, struct err *e) MUST_CHECK;
 

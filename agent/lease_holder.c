@@ -155,6 +155,13 @@ static bool lift(struct holder *h, const char *why)
     return true;
 }
 
+static void reset_connections(const struct holder *h)
+{
+    struct err e = {0};
+    if (guard_reset_connections(&h->guard, &e) == 0) return;
+    log_warn("agent.lease", "text=\"clients of the ended mysqld may still get its last answers: %s\"", e.text);
+}
+
 static bool has_run_out(const struct holder *h)
 {
     return is_guarded(h) && !mono_before(clock_mono(), h->until);
@@ -270,6 +277,7 @@ _Noreturn void lease_hold(struct agent *a)
         bool is_due = wanted != h.wanted || !mono_before(clock_mono(), h.due_at);
         h.wanted = wanted;
         if (is_guarded(&h) && !mysqld_runs(h.guard.process)) {
+            if (has_run_out(&h) || h.is_killed) reset_connections(&h);
             if (!lift(&h, "mysqld has ended")) (void)usleep(PATIENCE_MS * 1000);
         } else if (has_run_out(&h) || h.is_killed) {
             end_mysqld(&h, "its lease has run out");

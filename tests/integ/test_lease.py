@@ -3,6 +3,7 @@
 Each host is a network namespace. With REGENT_TEST_LAB=hosts, as in `make test-hosts`, it is a whole one with systemd.
 Clients reach every host all the time.
 """
+import concurrent.futures
 import contextlib
 import glob
 import json
@@ -271,6 +272,23 @@ def test_kernel_fences_without_the_agent(scene, fault):
     wait_for("the agent ends mysqld", 30, lambda: site.mysqld("db1") != process)
     site.wait("db1 is back, read-only", lambda c: c["servers"][0]["read_only"])
     site.check_one_master("db1", plan["to"])
+
+
+@FULL
+def test_answer_behind_closed_ports_never_arrives(scene):
+    """The socket of a killed process would send it once the ports are open again."""
+    site = Site(scene, "async")
+    site.wait_held()
+    secrets = site.cluster.secrets
+    session = site.cluster.master.connect(secrets["writer"], secrets["writer_password"], tcp=True, timeout=60)
+    with concurrent.futures.ThreadPoolExecutor() as pool:
+        site.service("db1", "stop")
+        commit = pool.submit(session.query, f"INSERT INTO {TABLE} VALUES (999999, SLEEP({LEASE_S + 1}), 'late')")
+        site.wait_replaced()
+        wait_for("db1 commits it", 30, lambda: site.cluster.master.value(f"COUNT(*) FROM {TABLE} WHERE seq = 999999"))
+        site.service("db1", "start")
+        with pytest.raises(pymysql.OperationalError):
+            commit.result()
 
 
 @FULL
