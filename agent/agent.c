@@ -3,6 +3,7 @@
 
 #include <errno.h>
 #include <signal.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
 #include <sys/prctl.h>
@@ -117,10 +118,15 @@ int agent_run(const struct agent_config *config, struct err *e)
     signal(SIGPIPE, SIG_IGN);
     signal(SIGTERM, on_signal);
     signal(SIGINT, on_signal);
+    /* Not for the tools: systemctl would write to it, and systemd complain each time. */
+    char supervisor[PATH_MAX] = "";
+    if (getenv("NOTIFY_SOCKET") != NULL) (void)TEXT_COPY(supervisor, getenv("NOTIFY_SOCKET"));
+    (void)unsetenv("NOTIFY_SOCKET");
     int rv = start(&a, e);
     if (rv == 0) {
         log_info("agent.start", "cluster=%s mysqld=%s data=%s", config->cluster, a.site.version, a.site.datadir);
-        (void)notify_send("READY=1");
+        if (supervisor[0] != '\0' && setenv("NOTIFY_SOCKET", supervisor, 1) == 0) (void)notify_send("READY=1");
+        (void)unsetenv("NOTIFY_SOCKET");
     }
     while (rv == 0 && !is_stopping) {
         reap(&a);
@@ -130,6 +136,7 @@ int agent_run(const struct agent_config *config, struct err *e)
         traffic_run(&a);
         leader_run(&a);
     }
+    if (rv == 0) lease_stop(&a);
     orders_cancel(&a);
     reject_stop(&a);
     line_close(&a.line);

@@ -20,6 +20,7 @@ struct vip_look {
 struct lease_shared {
     _Atomic uint64_t wanted; /* The token that the last order has named. */
     _Atomic uint64_t token;  /* That the kernel enforces. */
+    _Atomic bool is_leaving; /* Set by a loop that ends; cleared by the holder after one more round. */
     char problem[FSM_TEXT_SIZE];
 };
 
@@ -87,6 +88,7 @@ void leader_run(struct agent *a);
 int lease_load(struct agent *a, struct err *e) MUST_CHECK;
 void lease_take(struct agent *a, const struct host_order *order);
 void lease_run(struct agent *a);              /* Once in a turn. */
+void lease_stop(struct agent *a);             /* Waits for a last renewal, or for the lease to be lifted. */
 bool lease_ended(struct agent *a, pid_t pid); /* True when that process was one of its own. */
 /* The greatest token of a lease that is not confirmed any more. */
 int lease_read_ended(const struct agent_config *config, uint64_t *ended, struct err *e) MUST_CHECK;

@@ -20,7 +20,9 @@ static void hang_up(struct agent *a, const char *why)
     struct mono now = clock_mono();
     bool is_due = a->is_led || mono_since_ms(now, a->complained_at) > COMPLAIN_MS || !mono_is_set(a->complained_at);
     if (why != NULL && is_due) {
-        log_warn("agent.no_leader", "text=\"%s; mysqld is left as it is until a leader answers\"", why);
+        log_warn("agent.no_leader", "text=\"%s; %s\"", why,
+                 a->report.lease_token != 0 ? "mysqld is ended if its lease runs out"
+                                            : "mysqld is left as it is until a leader answers");
         a->complained_at = now;
     }
     line_close(&a->line);

@@ -16,7 +16,7 @@
 #include "lib/file.h"
 #include "lib/log.h"
 
-enum { RETRY_MS = 1000, NUMBER_SIZE = 32 };
+enum { RETRY_MS = 1000, LEAVE_MS = 2000, NUMBER_SIZE = 32 };
 
 #define ENDED_PATH(config) PATH("%s/lease-ended", (config)->state_dir)
 
@@ -114,6 +114,20 @@ void lease_run(struct agent *a)
     /* The holder may be writing it; then the next report has it whole. */
     memcpy(a->report.lease_problem, shared->problem, sizeof(a->report.lease_problem) - 1);
     if (a->report.lease_problem[0] == '\0') (void)TEXT_COPY(a->report.lease_problem, a->lease.error.text);
+}
+
+/* The leader may have lifted the lease a moment ago. Rules that stayed would close a paused master. */
+void lease_stop(struct agent *a)
+{
+    struct mono until = mono_add_ms(clock_mono(), LEAVE_MS);
+    struct lease_shared *shared = &a->shared->lease;
+    if (a->lease.holder == 0) return;
+    shared->is_leaving = true;
+    while (shared->is_leaving && mono_before(clock_mono(), until)) (void)usleep(AGENT_TICK_MS * 1000);
+    if (shared->token != 0) {
+        log_warn("agent.lease", "text=\"the agent stops while mysqld has a lease: unless it is started again before "
+                                "that runs out, the ports of mysqld are closed\"");
+    }
 }
 
 bool lease_ended(struct agent *a, pid_t pid)

@@ -29,6 +29,8 @@ enum {
 };
 
 #define LEASE_PATH(h) PATH("%s/lease", (h)->a->config->state_dir)
+#define GUARDED_PATH(h) PATH("%s/lease-guards", (h)->a->config->state_dir) /* Names the process of that lease. */
+#define PROCESS_TEXT(p) PATH("%d %llu\n", (int)(p).pid, (unsigned long long)(p).started)
 
 struct holder {
     struct agent *a;
@@ -117,7 +119,11 @@ static void store(const struct holder *h)
     size_t size;
     struct err e = {0};
     if (agent_lease_encode(&h->lease, &data, &size) != 0) return;
-    if (file_write_atomic(LEASE_PATH(h), data, size, 0600, &e) != 0) log_warn("agent.lease", "text=\"%s\"", e.text);
+    const char *process = PROCESS_TEXT(h->guard.process);
+    if (file_write_atomic(LEASE_PATH(h), data, size, 0600, &e) != 0 ||
+        file_write_atomic(GUARDED_PATH(h), process, strlen(process), 0600, &e) != 0) {
+        log_warn("agent.lease", "text=\"%s\"", e.text);
+    }
     free(data);
 }
 
@@ -126,7 +132,8 @@ static void load(struct holder *h)
     char *data;
     size_t size;
     if (file_read(LEASE_PATH(h), AGENT_MESSAGE_MAX, &data, &size, NULL) != 0) return;
-    if (agent_lease_decode(&h->lease, data, size, NULL) != 0 || h->lease.token != h->guard.token) {
+    bool is_read = agent_lease_decode(&h->lease, data, size, NULL) == 0;
+    if (!is_read || (is_guarded(h) && h->lease.token != h->guard.token)) {
         memset(&h->lease, 0, sizeof(h->lease));
     }
     h->length_ms = h->lease.length_ms;
@@ -148,6 +155,7 @@ static bool lift(struct holder *h, const char *why)
     bool is_removed = guard_remove(&h->guard, &e) == 0;
     set_problem(h, e.text);
     if (!is_removed) return false;
+    (void)unlink(GUARDED_PATH(h));
     if (was_guarded) log_info("agent.lease", "text=\"the lease is over, and the ports are open: %s\"", why);
     line_close(&h->line);
     memset(&h->lease, 0, sizeof(h->lease));
@@ -224,7 +232,8 @@ static bool take_confirmations(struct holder *h, struct mono began, struct err *
     return enforce(h, &h->lease, began, e);
 }
 
-static void renew(struct holder *h)
+/* True when the lease has its whole length again. */
+static bool renew(struct holder *h)
 {
     struct host_lease answer;
     struct err e = {0};
@@ -233,13 +242,15 @@ static void renew(struct holder *h)
     if (h->length_ms != 0 && guard_start_timer(&h->guard, h->length_ms, &e) != 0) {
         set_problem(h, e.text);
         h->due_at = mono_add_ms(began, UNGUARDED_RETRY_MS);
-        return;
+        return false;
     }
     ask_leader(h, &answer, &e);
     if (answer.verdict == HOST_LEASE_GRANTED && answer.length_ms != h->length_ms) {
         h->length_ms = answer.length_ms; /* The timer has another length, so the next round follows at once. */
-        return;
+        h->due_at = began;
+        return false;
     }
+    if (answer.verdict == HOST_LEASE_UNKNOWN) (void)err_wrap(&e, e.code, "no leader grants the lease");
     if (answer.verdict == HOST_LEASE_GRANTED) is_well = take_grant(h, &answer, began, &e);
     else if (answer.verdict == HOST_LEASE_UNKNOWN) is_well = take_confirmations(h, began, &e);
     else if (answer.verdict == HOST_LEASE_REFUSED) end_mysqld(h, "the leader has ended its lease");
@@ -248,6 +259,24 @@ static void renew(struct holder *h)
     if (answer.verdict == HOST_LEASE_UNKNOWN && h->lease.token != 0) h->length_ms = h->lease.length_ms;
     if (answer.verdict <= HOST_LEASE_GRANTED) set_problem(h, is_well ? h->unconfirmed.text : e.text);
     if (!is_well) h->due_at = mono_add_ms(clock_mono(), is_guarded(h) ? RETRY_MS : UNGUARDED_RETRY_MS);
+    return is_well;
+}
+
+/* A reload of the firewall has removed the rules while no agent could put them back. A failover may count on that
+ * lease, so this mysqld gets a renewal soon, or is ended. */
+static void take_over_without_rules(struct holder *h)
+{
+    char *noted;
+    size_t size;
+    if (file_read(GUARDED_PATH(h), AGENT_MESSAGE_MAX, &noted, &size, NULL) != 0) return;
+    struct mysqld process = mysqld_find(&h->a->site);
+    if (text_equal(noted, PROCESS_TEXT(process))) load(h);
+    free(noted);
+    if (h->lease.token == 0) return;
+    log_warn("agent.lease", "text=\"the rules of the lease are gone, as after a reload of the firewall\"");
+    h->guard.token = h->lease.token;
+    h->guard.process = process;
+    h->until = mono_add_ms(clock_mono(), h->length_ms / 2);
 }
 
 static void take_over(struct holder *h)
@@ -260,7 +289,10 @@ static void take_over(struct holder *h)
     }
     set_problem(h, "");
     h->a->shared->lease.token = h->guard.token;
-    if (!is_guarded(h)) return;
+    if (!is_guarded(h)) {
+        take_over_without_rules(h);
+        return;
+    }
     load(h);
     /* The kernel knows the true end, and may close the ports before this. */
     h->until = mono_add_ms(clock_mono(), !is_open ? 0 : h->length_ms != 0 ? h->length_ms : FSM_LEASE_MAX_MS);
@@ -274,17 +306,21 @@ _Noreturn void lease_hold(struct agent *a)
     take_over(&h);
     for (;; (void)usleep(AGENT_TICK_MS * 1000)) {
         uint64_t wanted = a->shared->lease.wanted;
-        bool is_due = wanted != h.wanted || !mono_before(clock_mono(), h.due_at);
+        bool is_last = a->shared->lease.is_leaving, is_renewed = false;
+        bool is_due = is_last || wanted != h.wanted || !mono_before(clock_mono(), h.due_at);
         h.wanted = wanted;
         if (is_guarded(&h) && !mysqld_runs(h.guard.process)) {
             if (has_run_out(&h) || h.is_killed) reset_connections(&h);
             if (!lift(&h, "mysqld has ended")) (void)usleep(PATIENCE_MS * 1000);
         } else if (has_run_out(&h) || h.is_killed) {
             end_mysqld(&h, "its lease has run out");
-        } else if (is_due && (is_guarded(&h) || wanted != 0)) {
-            renew(&h);
+        } else if (is_due && (is_guarded(&h) || (wanted != 0 && !is_last))) {
+            is_renewed = renew(&h);
         } else if (!is_guarded(&h) && wanted == 0) {
             set_problem(&h, "");
         }
+        if (is_last && (is_renewed || !is_guarded(&h))) break;
     }
+    a->shared->lease.is_leaving = false;
+    for (;;) (void)pause(); /* It ends with the loop. */
 }

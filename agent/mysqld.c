@@ -129,7 +129,6 @@ static _Noreturn void become_mysqld(const struct site *site, int log)
     /* First, so that an agent that starts now finds it. */
     int rv = file_write_atomic(PATH("%s/mysqld.pid", site->config->state_dir), noted, strlen(noted), 0644, NULL);
     signal(SIGPIPE, SIG_DFL);
-    unsetenv("NOTIFY_SOCKET");
     if (rv == 0 && setsid() >= 0 && dup2(log, 1) == 1 && dup2(log, 2) == 2) execv(t.words[0], t.words);
     dprintf(log, "[ERROR] cannot run %s: %s\n", site->program, strerror(rv != 0 ? -rv : errno));
     _exit(1);

@@ -63,7 +63,7 @@ static bool shares_network(pid_t pid)
 int ports_read(pid_t pid, char *to, size_t size, struct err *e)
 {
     static struct listeners listeners;
-    char list[PORTS_SIZE];
+    char list[PORTS_SIZE] = "";
     struct text t = TEXT_ON(list);
     if (!shares_network(pid)) return err_set(e, -EXDEV, "mysqld is not in the network namespace of its agent");
     listeners.n = 0;
@@ -73,7 +73,8 @@ int ports_read(pid_t pid, char *to, size_t size, struct err *e)
     if (descriptors == NULL) return err_errno(e, -errno, "cannot read the sockets of mysqld");
     for (const struct dirent *d; (d = readdir(descriptors)) != NULL;) {
         unsigned long port = port_of(&listeners, descriptors, d->d_name);
-        if (port != 0) text_addf(&t, "%s%lu", t.len > 0 ? ", " : "", port);
+        bool is_listed = strstr(PATH(" %s,", list), PATH(" %lu,", port)) != NULL; /* For IPv4 and for IPv6. */
+        if (port != 0 && !is_listed) text_addf(&t, "%s%lu", t.len > 0 ? ", " : "", port);
     }
     (void)closedir(descriptors);
     if (t.len == 0) return err_set(e, -ENOENT, "mysqld listens on no TCP port");

@@ -367,7 +367,8 @@ static json_t *status_cluster(const struct report_cluster *c)
     for (uint8_t i = 0; i < cluster->servers_n; i++) push(servers, status_server(c, i));
     put(out, "servers", servers);
     if (cluster->flavour == FLAVOUR_NDB) put(out, "nodes", report_nodes(cluster, c));
-    if (cluster->fence.lease_ms != 0) put(out, "lease", report_lease(cluster));
+    if (cluster->fence.lease_ms != 0 || fsm_lease_phase(cluster) != fsm_lease_phase_none)
+        put(out, "lease", report_lease(cluster));
     put(out, "advice", report_advice(c));
     return out;
 }

@@ -300,7 +300,8 @@ static enum client_code change_cluster(const struct cli *cli, enum client_op op)
 
 enum client_code run_cluster_pause(const struct cli *cli)
 {
-    return change_cluster(cli, CLIENT_CLUSTER_PAUSE);
+    enum client_code code = change_cluster(cli, CLIENT_CLUSTER_PAUSE);
+    return code == CLIENT_OK ? await_lifted_lease(cli, cli->args[0]) : code;
 }
 
 enum client_code run_cluster_confirm(const struct cli *cli)

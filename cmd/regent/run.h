@@ -43,6 +43,9 @@ bool take_name(char to[FSM_NAME_SIZE], const char *name);
  * stderr, when one hinders a failover, the cluster is not declared yet, and a person at a terminal declares it. */
 bool check_before_add(const struct cli *cli, const struct fsm_cluster_spec *spec);
 
+/* Waits until the master of a paused cluster has no lease. */
+enum client_code await_lifted_lease(const struct cli *cli, const char *cluster);
+
 /* Switches 'cluster' over without a question, with the options --to and --kill-after, and follows the plan. */
 enum client_code switch_over(const struct cli *cli, const char *cluster);
 

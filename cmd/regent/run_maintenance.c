@@ -1,4 +1,4 @@
-/* regent maintenance on and off, and regent ack.
+/* regent maintenance on and off, regent cluster pause's wait for the lease, and regent ack.
  *
  * Scripts rely on exit code 0: after `on` the server may be stopped, after `off` it works again. So both commands read
  * the status until that is true. If it takes too long they end with exit code 4, and the managers continue. */
@@ -87,6 +87,27 @@ static enum client_code await(struct job *j, enum client_code (*judge)(const str
 
 /* --- on --- */
 
+/* From then on an agent that is stopped removes the rules of its lease. */
+static enum client_code judge_lifted(const struct job *j, struct text *why)
+{
+    const char *master = field(cluster_of(j), "master");
+    const char *state = field(json_object_get(cluster_of(j), "lease"), "state");
+    if (j->request.server[0] != '\0' && !text_equal(j->request.server, master)) return CLIENT_OK;
+    if (!text_equal(state, "asked") && !text_equal(state, "held")) return CLIENT_OK;
+    text_addf(why, "the lease of %s is not lifted yet, so do not stop its agent: see `regent status`", master);
+    return CLIENT_UNKNOWN;
+}
+
+enum client_code await_lifted_lease(const struct cli *cli, const char *cluster)
+{
+    struct job j = {.cli = cli};
+    if (!take_name(j.request.cluster, cluster) || !start_asker(cli, &j.asker)) return CLIENT_USAGE;
+    enum client_code code = await(&j, judge_lifted);
+    json_decref(j.status);
+    asker_fini(&j.asker);
+    return code;
+}
+
 static enum client_code judge_granted(const struct job *j, struct text *why)
 {
     json_t *subject = subject_of(j);
@@ -95,6 +116,7 @@ static enum client_code judge_granted(const struct job *j, struct text *why)
         text_add(why, "the maintenance has ended already, so stop no server: see `regent events`");
         return CLIENT_FAILED;
     }
+    if (is_on && judge_lifted(j, why) != CLIENT_OK) return CLIENT_UNKNOWN;
     text_addf(why, "%s is %s", field(subject, "name"), window_field(subject, "text"));
     return is_on ? CLIENT_OK : CLIENT_UNKNOWN;
 }

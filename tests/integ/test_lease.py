@@ -337,3 +337,54 @@ def test_lease_follows_the_operator(scene):
     site.nft("db2", "flush ruleset")  # As a reload of the firewall does.
     wait_for("the rules are back", 30, lambda: "reject" in site.nft("db2", "list ruleset"))
     site.check_nothing_lost("db2")
+
+
+@pytest.mark.parametrize("words", [
+    "cluster pause shop",
+    pytest.param("maintenance on shop --reason work", marks=FULL),
+    pytest.param("maintenance on db1 --in-place --reason work", marks=FULL),
+    pytest.param("cluster remove shop", marks=FULL)])
+def test_agent_may_be_stopped_when_the_command_has_returned(scene, words):
+    site = Site(scene, "async", lease_s=300)
+    site.wait_held()
+    agent = site.hosts["db1"].agent
+    loop = site.pids("db1", "regent-agent")[:1] if ON_HOSTS else [agent.process.pid]
+    scene.at_close(lambda: send(loop, signal.SIGCONT))
+    if not ON_HOSTS:
+        send(loop, signal.SIGSTOP)  # So it gets no order that tells it.
+    site.regent(*words.split())
+    if ON_HOSTS:
+        site.hosts["db1"].run("systemctl", "stop", "regent-agent")
+    else:
+        send(loop, signal.SIGTERM)
+        send(loop, signal.SIGCONT)
+    wait_for("the agent has ended", 30, lambda: not site.pids("db1", "regent-agent"))
+    assert "lease" not in site.nft("db1", "list tables")
+    site.write()
+
+
+@FULL
+def test_shorter_lease_needs_no_renewal_of_the_long_one(scene):
+    site = Site(scene, "async", lease_s=300)
+    site.wait_held()
+    site.regent("cluster", "apply", scene.write("short.yaml", tail(scene.path("leased.yaml"), 100).replace(
+        "lease: 300s", "lease: 8s")))
+    site.wait("it is held", lambda c: (c["lease"]["state"], c["lease"]["length_ms"]) == ("held", 8000), 20)
+
+
+@FULL
+def test_next_agent_knows_the_lease_whose_rules_were_flushed(scene):
+    site = Site(scene, "async", lease_s=8)
+    site.wait_held()
+    process = site.mysqld("db1")
+    site.service("db1", "stop")
+    site.nft("db1", "flush ruleset")
+    site.service("db1", "start")
+    site.watch_master(8)
+    site.wait_held()
+
+    site.service("db1", "stop")
+    site.nft("db1", "flush ruleset")
+    with site.dropping("db1", site.hosts):
+        site.service("db1", "start")
+        wait_for("its agent ends mysqld", 30, lambda: site.mysqld("db1") != process)
