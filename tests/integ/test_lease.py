@@ -124,9 +124,9 @@ class Site:
         return found
 
     def mysqld(self, name):
-        """Not the one that the agent runs for a moment, to read the options."""
+        """Not the one that the agent runs for a moment, to read the options; it may just have ended."""
         return [pid for pid in self.pids(name, "mariadbd", "mysqld")
-                if not re.search("--(print-defaults|version|help)", tail(f"/proc/{pid}/cmdline"))]
+                if not re.search(r"--(print-defaults|version|help)|\A\Z", tail(f"/proc/{pid}/cmdline"))]
 
     def service(self, name, verb):
         """Stops or starts the manager or the agent of a host. A stop is a SIGKILL."""
