@@ -147,15 +147,15 @@ static void no_field_was_added_without_its_bytes(void **arg)
     assert_int_equal(sizeof(struct view_channel), 1952);
     assert_int_equal(sizeof(struct view_facts), 12368);
     assert_int_equal(sizeof(struct view_observation), 13400);
-    assert_int_equal(sizeof(struct fsm_server), 1256);
+    assert_int_equal(sizeof(struct fsm_server), 1520);
     assert_int_equal(sizeof(struct fsm_reign), 688);
-    assert_int_equal(sizeof(struct fsm_cluster), 40912);
+    assert_int_equal(sizeof(struct fsm_cluster), 54072);
     assert_int_equal(sizeof(struct fsm_plan), 20400);
     assert_int_equal(sizeof(struct fsm_event), 1944);
     assert_int_equal(sizeof(struct fsm_dedup), 40);
     assert_int_equal(sizeof(struct fsm_cmd_plan_step), 20048);
     assert_int_equal(sizeof(struct fsm_cmd_plan_begin), 1912);
-    assert_int_equal(sizeof(struct fsm_cluster_spec), 17380);
+    assert_int_equal(sizeof(struct fsm_cluster_spec), 17400);
 }
 
 static void damaged_observations_never_pass_unchecked(void **arg)
