@@ -65,6 +65,7 @@ class Site:
             pytest.skip(reason)
         self.lab = (HostsLab if ON_HOSTS else LocalLab)(scene, durability, None, fakes_clocks, has_agents=True)
         self.lab.start()
+        self._is_strict = "strict" in more
         self.cluster, self.hosts = self.lab.cluster, self.lab.hosts
         if durability == "async":
             self.cluster.master.sql("SET GLOBAL rpl_semi_sync_master_enabled = 0")
@@ -93,7 +94,13 @@ class Site:
         return seen[0]
 
     def wait_held(self):
-        held = self.wait("the lease is held", lambda c: c["lease"]["state"] == "held" and c["state"] == "ok")
+        """The first lease is confirmed by the agents that listen by then; this waits for the final ones."""
+        def is_held(c):
+            others = [s["name"] for s in c["servers"] if s["name"] != c["master"]]
+            confirmers = [] if self._is_strict else c["ackers"] or others
+            return (c["state"], c["lease"]["state"], c["lease"]["confirmers"]) == ("ok", "held", confirmers)
+
+        held = self.wait("the lease is held", is_held)
         self.write()
         return held
 
@@ -192,8 +199,7 @@ def set_clocks(site, **offsets):
     pytest.param("async", "assume_no_pause: true", True, marks=FULL)])
 def test_host_that_is_cut_off_closes_before_the_promotion(scene, durability, more, has_wrong_clocks):
     site = Site(scene, durability, more=more, fakes_clocks=has_wrong_clocks)
-    confirmers = site.wait_held()["lease"]["confirmers"]
-    assert confirmers == ([] if "strict" in more else ["db2", "db3", "db4"] if durability == "async" else ["db2"])
+    site.wait_held()
     if has_wrong_clocks:
         set_clocks(site, db1="+86400 x3", db2="-3600")
         site.watch_master(2 * LEASE_S)
