@@ -111,7 +111,8 @@ static enum client_code real(struct client_request r)
     static struct fsm_command command;
     struct fsm_result result;
     uint64_t next;
-    r.id = (struct fsm_request_id){.client = 7, .seq = ++seq, .since = h->state.index};
+    seq++;
+    r.id = (struct fsm_request_id){.client = 7, .seq = seq, .since = h->state.index};
     client_answer_fini(&answer);
     if (answer_request(&h->world, &r, &command, &answer, &next) != ANSWER_PROPOSE) return answer.code;
     fsm_apply(&h->state, h->state.index + 1, &command, &result);
