@@ -40,9 +40,11 @@ bool report_difference(const struct report_cluster *c, uint8_t server, struct te
                   fsm_difference_place(d), cluster->name);
         return true;
     }
-    text_addf(text, "its data differs from the master's, in %s: regent verification show %s; ",
-              fsm_difference_place(d), cluster->name);
+    /* Only the last result is kept. */
+    bool is_listed = cluster->verify.state == VERIFY_DIFFERS && cluster->verify.table[0] == '\0';
+    text_addf(text, "its data differs from the master's, in %s: regent %s %s names the rows; ",
+              fsm_difference_place(d), is_listed ? "verification show" : "verify", cluster->name);
     if (verify_wants_rebuild(cluster, server)) text_add(text, "the policy asks its agent for a rebuild");
-    else text_addf(text, "then regent verify %s --repair, or rebuild it", cluster->name);
+    else text_addf(text, "if the master is right: regent verify %s --repair, or rebuild it", cluster->name);
     return true;
 }

@@ -54,17 +54,33 @@ static bool list_tables(const struct run *run, struct session *s, json_t *tables
 
 /* --- definitions --- */
 
+static bool has_line(const struct table *t, const char *line)
+{
+    for (size_t i = 0; i < json_array_size(t->definition); i++)
+        if (text_equal(json_string_value(json_array_get(t->definition, i)), line)) return true;
+    return false;
+}
+
+/* The first line that differs. */
+static void add_definitions(const struct table *ours, const struct table *theirs, struct text *text)
+{
+    size_t i = 0;
+    while (json_equal(json_array_get(ours->definition, i), json_array_get(theirs->definition, i))) i++;
+    const char *our = json_string_value(json_array_get(ours->definition, i));
+    const char *their = json_string_value(json_array_get(theirs->definition, i));
+    if (has_line(theirs, our) && !has_line(ours, their)) text_addf(text, "%.100s, which the master lacks", their);
+    else if (has_line(ours, their) && !has_line(theirs, our)) text_addf(text, "it lacks %.100s", our);
+    else text_addf(text, "%.100s, the master has %.100s", their, our);
+}
+
 static void record(struct run *run, struct server *replica, const struct table *ours, const struct table *theirs)
 {
     struct difference d = {.table = ours, .kind = DIFFERENCE_DEFINITION};
     char buffer[FSM_TEXT_SIZE];
     struct text text = TEXT_ON(buffer);
-    size_t i = 0;
-    while (json_equal(json_array_get(ours->definition, i), json_array_get(theirs->definition, i))) i++;
     if (!table_exists(theirs)) d.kind = DIFFERENCE_NO_TABLE;
     else if (!table_exists(ours)) d.kind = DIFFERENCE_EXTRA_TABLE;
-    else text_addf(&text, "%.100s, the master has %.100s", json_string_value(json_array_get(theirs->definition, i)),
-                   json_string_value(json_array_get(ours->definition, i)));
+    else add_definitions(ours, theirs, &text);
     result_add(run, replica, d, buffer);
     replica->is_in_table = false;
 }
@@ -119,17 +135,20 @@ static bool compare_once(struct run *run, const struct table *t)
     return true;
 }
 
-/* When all replicas differ, the master may be the one that is wrong. */
+/* The master may be the server that is wrong, unless it and the replicas that agree outnumber those that differ. A
+ * replica that was left out confirms nothing. A pair has no third server to ask. */
 static void judge_master(struct run *run)
 {
-    unsigned differing_n = 0, same_n = 0;
+    unsigned differing_n = 0, same_n = 1;
     FOR_REPLICAS(r, run) {
         differing_n += r->table_found_n > 0;
         same_n += r->table_found_n == 0 && r->is_in_table;
     }
-    if (differing_n < 2 || same_n > 0 || run->is_by_operator || run->remedy == REMEDY_REPORT) return;
+    if (same_n > differing_n || run->servers_n == 2 || run->is_by_operator) return;
+    run->doubt = "too few replicas agree with the master in one table, so the master may be the one that was changed";
+    if (run->remedy == REMEDY_REPORT) return;
     run->remedy = REMEDY_REPORT;
-    run->hindrance = "all replicas differ in one table, so the master may be the one that was changed";
+    run->hindrance = run->doubt;
 }
 
 static void compare_table(struct run *run, const char *schema, const char *name)
@@ -176,7 +195,8 @@ void catalog_compare(struct run *run)
         if (!r->is_out && !list_tables(run, &r->session, run->tables)) result_leave_server(run, r, r->session.error);
     }
     if (run->only[0] != '\0' && json_object_size(run->tables) == 0)
-        text_addf(&failure, "no server has a table %s: name it as DATABASE.TABLE, without quotes", run->only);
+        text_addf(&failure, "no server has a table %s: name it as DATABASE.TABLE, without quotes. Views and the "
+                            "server's own schemas are not compared", run->only);
     json_object_foreach(run->tables, id, names)
     {
         if (!has_replica(run)) return;

@@ -34,7 +34,8 @@ struct repair {
     struct permit permit;
     json_t *checksums;       /* The master's. */
     char why[FSM_TEXT_SIZE]; /* Of the last failure, */
-    bool is_final;           /* which another try would meet again. */
+    bool is_final;           /* which another try would meet again, */
+    bool needs_rebuild;      /* and whose text, a server's, does not say what to do. */
     char insert[SAVED_SIZE], undo[SAVED_SIZE];
 };
 
@@ -42,6 +43,7 @@ static bool refuse(struct repair *x, const char *why)
 {
     (void)TEXT_COPY(x->why, why);
     x->is_final = true;
+    x->needs_rebuild = false;
     return false;
 }
 
@@ -50,6 +52,7 @@ static bool fail(struct repair *x, const struct session *s)
     (void)TEXT_COPY(x->why, s->code == GUARD_REFUSES ? "a plan or another leader has taken the server, or it is open"
                                                      : s->error);
     x->is_final = s->is_too_much || s->code == DUPLICATE;
+    x->needs_rebuild = x->is_final;
     return false;
 }
 
@@ -247,7 +250,11 @@ static void repair_server(struct repair *x)
         x->t = r->differences[first].table;
         while (last + 1 < r->differences_n && r->differences[last + 1].table == x->t) last++;
         if (repair_table(x, &r->differences[first], &r->differences[last])) continue;
-        result_note(x->run, "%s on %s was not repaired: %s", x->t->label, r->name, x->why);
+        bool is_begun = false;
+        for (unsigned i = first; i <= last; i++) is_begun |= r->differences[i].is_repaired;
+        result_note(x->run, "%s on %s was %s: %s%s", x->t->label, r->name,
+                    is_begun ? "repaired only in part" : "not repaired", x->why,
+                    x->needs_rebuild ? ": rebuild the server" : "");
     }
 }
 

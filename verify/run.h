@@ -63,6 +63,7 @@ struct run {
     enum fsm_remedy remedy;
     bool is_by_operator;   /* The remedy is not the policy's. */
     const char *hindrance; /* Why the policy is not followed; NULL: it is. */
+    const char *doubt;     /* Why the master's data may be the wrong one; NULL: no reason is known. */
     struct db_endpoint control;
     unsigned servers_n;
     struct server servers[FSM_SERVERS_MAX]; /* The master first. */

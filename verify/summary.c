@@ -101,6 +101,8 @@ static json_t *report(const struct run *run)
     }
     if (run->hindrance != NULL && ranges_n > 0)
         MUST(json_array_append_new(notes, json_sprintf("the policy is not followed: %s", run->hindrance)) == 0);
+    else if (run->doubt != NULL && ranges_n > 0)
+        MUST(json_array_append_new(notes, json_sprintf("look at the rows before a repair: %s", run->doubt)) == 0);
     json_t *out = json_pack("{s:s, s:I, s:I, s:o, s:o, s:I, s:o, s:I, s:o}", "master", run->servers[0].name, "tables",
                             (json_int_t)run->tables_n, "rows", (json_int_t)run->rows_n, "servers", servers,
                             "differences", ranges, "differences_n", ranges_n, "left_out", json_copy(run->left_out),

@@ -75,6 +75,8 @@ static void read_order(struct run *run, json_t *order)
     read_account(json_object_get(order, "control"), &run->control);
     MUST(json_array_size(servers) >= 1 && json_array_size(servers) <= FSM_SERVERS_MAX);
     for (size_t i = 0; i < json_array_size(servers); i++) read_server(run, order, json_array_get(servers, i));
+    if (run->servers[0].differed && !run->is_by_operator)
+        run->doubt = "the master's own data differed when it was a replica";
 }
 
 /* An account that may not read a table does not see it, and all would seem to be the same. */

@@ -101,7 +101,10 @@ static enum client_code take_option(struct cli *cli, enum option option, const c
     case OPTION_REASON: cli->reason = value; break;
     case OPTION_FROM: cli->from = value; break;
     case OPTION_DUMP: cli->dump = true; break;
-    case OPTION_TABLE: cli->table = value; break;
+    case OPTION_TABLE:
+        if (cli->table != NULL) return usage(NULL, "--table is given twice: a run compares one table, or all");
+        cli->table = value;
+        break;
     case OPTION_REPAIR: cli->repair = true; break;
     case OPTION_CREATE_INDEX: cli->create_index = true; break;
     case OPTION_BACKUP: return take_number(&cli->backup, "backup", value, UINT32_MAX);

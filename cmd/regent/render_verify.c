@@ -63,8 +63,16 @@ static void render_list(const struct style *s, json_t *list, json_t *all_n, void
     if (more_n > 0) fprintf(s->out, "  and %lld more; --table narrows the run\n", (long long)more_n);
 }
 
+/* The advice must not repair more than the operator has seen. A name that a shell would change is left to them. */
+static const char *table_in_advice(const char *table)
+{
+    static const char plain[] = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_.-";
+    return table[strspn(table, plain)] == '\0' ? table : "DATABASE.TABLE";
+}
+
 static void render_advice_on_servers(const struct style *s, const char *cluster, json_t *v)
 {
+    const char *table = table_in_advice(field(v, "table"));
     json_t *server;
     size_t i;
     json_array_foreach(field_array(v, "servers"), i, server)
@@ -73,8 +81,8 @@ static void render_advice_on_servers(const struct style *s, const char *cluster,
         if (json_integer_value(json_object_get(server, "repaired")) > 0)
             fprintf(s->out, "The old rows of %s are saved in its table regent.replaced.\n", name);
         if (!text_equal(field(server, "state"), "differs") || text_equal(field(v, "state"), "running")) continue;
-        fprintf(s->out, "If %s has the right data: regent verify %s --repair, or regent server rebuild %s %s\n",
-                field(v, "master"), cluster, cluster, name);
+        fprintf(s->out, "If %s has the right data: regent verify %s%s%s --repair, or regent server rebuild %s %s\n",
+                field(v, "master"), cluster, table[0] != '\0' ? " --table " : "", table, cluster, name);
     }
 }
 

@@ -145,6 +145,9 @@ def test_three_rows_are_named_and_repaired(lab):
     assert "its data differs from the master's, in lab.t" in lab.group.regent("status")[1]
     assert lab.verify("--table", "shop.writes")["tables"] == 1
     assert lab.server("db3")["health"] == "attention", "another table says nothing about that one"
+    assert "regent verify shop names the rows" in lab.server("db3")["reason"], "the last result does not"
+    assert "regent verify shop --table t --repair," in lab.group.regent("verify", "shop", "--table", "t",
+                                                                        check=False)[1]
 
     result = lab.verify("--table", "t", "--repair")
     assert (result["state"], found(result)) == ("repaired", expected)
@@ -353,7 +356,7 @@ def test_a_unique_value_in_the_way_stops_the_repair(lab):
             "INSERT INTO t VALUES " + ",".join(f"({i}, {i})" for i in range(1, 41)))
     lab.damage(lab.db3, "UPDATE t SET u = -u", "UPDATE t SET u = 41 + u")
     damaged = rows_of(lab.db3, "t")
-    assert "Duplicate entry" in lab.verify("--repair", code=1)["notes"][0]
+    assert re.search("Duplicate entry.*: rebuild the server", lab.verify("--repair", code=1)["notes"][0])
     assert rows_of(lab.db3, "t") == damaged
 
 
@@ -568,10 +571,34 @@ def test_a_newer_token_refuses_the_repair(lab):
 
 
 @pytest.mark.both_in_full
+def test_a_column_more_or_less_is_named(lab):
+    lab.run("CREATE TABLE t (id INT PRIMARY KEY, v INT)", "CREATE TABLE u LIKE t")
+    lab.damage(lab.db3, "ALTER TABLE t ADD b INT", "ALTER TABLE u DROP v")
+    assert [d["text"] for d in lab.verify(code=1)["differences"]] == [
+        "column b int, which the master lacks", "it lacks column v int"]
+
+
+def test_a_policy_does_not_spread_the_loss_of_a_row_on_the_master(scene):
+    """Not one replica after the other, either, while the second one is left out."""
+    lab = Lab(scene)
+    lab.fill(rows_n=10)
+    lab.master.sql("DELETE FROM lab.t WHERE id = 2", logged=False)
+    assert "look at the rows before a repair" in lab.verify(code=1)["notes"][0]
+    lab.declare("{policy: repair}")
+    lab.group.regent("maintenance", "on", "shop", "db3", "--reason", "patch")
+    assert "the master may be the one that was changed" in lab.verify(code=1)["notes"][0]
+    assert [len(rows_of(s, "t")) for s in (lab.db2, lab.db3)] == [10, 10]
+    lab.group.regent("maintenance", "off", "shop", "db3")
+    lab.master.sql("INSERT INTO lab.t VALUES (2, 'v1')", logged=False)
+    assert lab.verify()["state"] == "same"
+    lab.group.wait_ok("db1")
+
+
 def test_wrong_requests(lab):
     assert "no server has a table lab.t' OR 1" in lab.verify("--table", "lab.t' OR 1", code=1)["text"]
     for words, code, said in ((["nowhere"], 1, "no cluster"), (["shop", "--table", ""], 2, "DATABASE.TABLE"),
                               (["shop", "--table", "x" * 300], 2, "at most"),
+                              (["shop", "--table", "t", "--table", "u"], 2, "twice"),
                               (["shop", "--table", b"\xff"], 1, "UTF-8")):
         got = lab.group.regent("verify", *words, check=False)
         assert got[0] == code and said in got[2], got
