@@ -39,6 +39,12 @@ void events_hand_over(const struct work *w, struct verb *clear)
     if (find_origin(w) != w->plan->to) (void)TEXT_COPY(clear->events_off, old->off);
 }
 
+bool events_are_parked(const struct view *view, uint8_t server)
+{
+    const struct view_events *newest = last_read(view, server);
+    return evidence_self(view, server)->facts.events.parked_n > 0 || (newest != NULL && newest->parked_n > 0);
+}
+
 bool events_are_unread(const struct work *w)
 {
     const struct view_events *old = last_read(w->in->view, w->plan->from);

@@ -5,6 +5,7 @@
 #include "plan/ackers.h"
 #include "plan/advice.h"
 #include "plan/choose.h"
+#include "plan/events.h"
 #include "plan/evidence.h"
 #include "plan/outside.h"
 #include "plan/position.h"
@@ -88,7 +89,7 @@ static const char *master_problem(const struct work *w)
                "set it up on the new master";
     }
     if (f->unlogged.filters[0] != '\0') return "does not log all data (binlog_do_db, binlog_ignore_db)";
-    if (f->events.parked_n > 0) {
+    if (events_are_parked(w->in->view, w->cluster->master)) {
         return ADVICE(f, "has ", ADVICE_PARKED,
                       " events, which would begin to run: ALTER EVENT ... ENABLE or DISABLE them");
     }

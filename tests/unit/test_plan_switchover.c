@@ -222,6 +222,13 @@ static void refusals_name_their_cause(void **state)
     assert_refused(NEW, "db1 is read-only");
     seen[OLD].outcome = VIEW_REFUSED;
     assert_refused(NEW, "db1 does not answer");
+    /* Another manager has read the master after the leader: regent status shows that reading. */
+    struct view_observation *newer = &w->view->managers[(w->view->self + 1) % w->view->managers_n].servers[OLD];
+    seen[OLD].ok_age_ms = 10;
+    newer->ok_age_ms = 0;
+    newer->facts.events.known = true;
+    newer->facts.events.parked_n = 1;
+    assert_refused(NEW, "events, which would begin to run");
     seen[OLD].facts.outside_n = 1;
     assert_refused(NEW, "from outside of the cluster");
     seen[NEW].outcome = VIEW_REFUSED;
