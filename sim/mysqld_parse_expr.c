@@ -295,6 +295,7 @@ static void parse_call(struct parser *x)
 {
     static const struct { const char *name; enum call call; } calls[] = {
         {"CONNECTION_ID", CALL_CONNECTION_ID}, {"IS_USED_LOCK", CALL_IS_USED_LOCK}, {"GET_LOCK", CALL_GET_LOCK},
+        {"RELEASE_ALL_LOCKS", CALL_RELEASE_ALL_LOCKS},
         {"RELEASE_LOCK", CALL_RELEASE_LOCK}, {"IFNULL", CALL_IFNULL}, {"GREATEST", CALL_GREATEST},
         {"VERSION", CALL_VERSION}, {"CURRENT_USER", CALL_CURRENT_USER}, {"CONCAT", CALL_CONCAT}, {"LEFT", CALL_LEFT},
         {"LENGTH", CALL_LENGTH}, {"SUBSTRING", CALL_SUBSTRING}, {"SUBSTRING_INDEX", CALL_SUBSTRING_INDEX}};

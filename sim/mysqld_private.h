@@ -264,6 +264,7 @@ struct session *session_find(struct mysqld *m, uint64_t id);
  * woken. */
 bool lock_take(struct session *s, const char *name);
 void lock_release(struct session *s, const char *name);
+void lock_release_all(struct session *s);
 const struct session *lock_owner(struct mysqld *m, const char *name); /* NULL: it is free. */
 /* A session that runs no statement and whose peer is gone ends. */
 void session_end(struct session *s);

@@ -229,6 +229,7 @@ enum outcome perform_call(struct session *s, enum call call, unsigned n)
     case CALL_IS_USED_LOCK: result = used_lock(s, v[0].text); break;
     case CALL_GET_LOCK: return get_lock(s, v, n);
     case CALL_RELEASE_LOCK: result = give_lock(s, v[0].text); break;
+    case CALL_RELEASE_ALL_LOCKS: lock_release_all(s); break; /* Nothing reads the count. */
     case CALL_IFNULL: result = v[0].kind == VALUE_NULL ? v[1] : v[0]; break;
     case CALL_GREATEST: result = greatest(v); break;
     case CALL_VERSION: result = text_value(s->m->now.version); break;

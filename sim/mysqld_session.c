@@ -71,9 +71,14 @@ void lock_release(struct session *s, const char *name)
     lock_release_at(s, lock_find(s->m, name));
 }
 
-static void locks_release(struct session *s)
+void lock_release_all(struct session *s)
 {
     for (unsigned i = 0; i < USER_LOCKS_MAX; i++) lock_release_at(s, i);
+}
+
+static void locks_release(struct session *s)
+{
+    lock_release_all(s);
     if (s->m->read_locker != s) return;
     s->m->read_locker = NULL;
     for (struct session *other = s->m->sessions; other; other = other->next)

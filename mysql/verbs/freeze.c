@@ -44,13 +44,18 @@ static enum verb_next fail_restarted(struct script *s)
 }
 
 /* A source searches the current file of its binary log for the position of a replica that attaches: some 3 s for 1 GB.
- * That must not happen while writes wait. */
+ * That must not happen while writes wait.
+ *
+ * The statement waits behind a commit that lacks its acknowledgement, and no KILL ends that wait. So the session gives
+ * its lock back first, as often as it has taken it: the plan that releases such commits needs it. A late rotation
+ * harms no other leader. */
 enum verb_next script_rotate(struct script *s)
 {
     if (!script_once(s, STAGE_SENT)) return script_done(s);
     script_block(s);
     script_guard(s);
-    text_add(&s->sql, "FLUSH NO_WRITE_TO_BINLOG BINARY LOGS;\n");
+    text_add(&s->sql, "SET @released = RELEASE_ALL_LOCKS();\nFLUSH NO_WRITE_TO_BINLOG BINARY LOGS;\n");
+    s->run->locked = false;
     return script_send(s);
 }
 

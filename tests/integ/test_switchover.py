@@ -254,6 +254,28 @@ def test_old_master_cannot_attach(scene):
     assert stage.finish_undisturbed() == []
 
 
+@pytest.mark.mariadb
+def test_rotation_behind_waiting_commits_does_not_keep_them_waiting(stage, background):
+    """FLUSH BINARY LOGS waits behind them, and outlives a KILL. Its session must not hold the control lock."""
+    db1, db2, _ = set_up(stage, timeout="8s")  # The switchover must begin before the commits count as stalled.
+    db1.sql("CREATE TABLE shop.behind (n INT)")
+
+    def count(condition):
+        return db1.value(f"(SELECT COUNT(*) FROM information_schema.PROCESSLIST WHERE {condition})")
+
+    db2.freeze()
+    wait_for("a commit waits", 5, lambda: count("STATE LIKE 'Waiting for semi-sync%'"))
+    background(db1.sql, "INSERT INTO shop.behind VALUES (1)")
+    asked = background(switch, stage, "--to", "db3", check=False)
+    wait_for("the rotation waits", 10, lambda: count("INFO LIKE 'FLUSH%'"))
+    stage.write(10, seconds=30)
+    code, out, err = asked.result()
+    assert code == 5 and "db1 stays master" in out + err
+    db2.thaw()
+    stage.group.wait_cluster(lambda c: c["state"] == "ok" and not c["plan"], "db2 is back")
+    assert stage.finish_undisturbed() == []
+
+
 def test_delayed_replica_below_the_backup_follows_again(stage):
     """Its source, the old master, is the backup afterwards, so its channel looks as it should."""
     db1, db2, db3 = set_up(stage, replicas_from="backup")
