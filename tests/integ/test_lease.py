@@ -132,7 +132,9 @@ class Site:
 
     def mysqld(self, name):
         """Not the one that the agent runs for a moment, to read the options; it may just have ended."""
-        return [pid for pid in self.pids(name, "mariadbd", "mysqld")
+        # A MySQL that is unpacked and not installed runs under the name of its loader.
+        loaded = [pid for pid in self.pids(name, "ld-linux-x86-64") if "/mysqld\0" in tail(f"/proc/{pid}/cmdline")]
+        return [pid for pid in self.pids(name, "mariadbd", "mysqld") + loaded
                 if not re.search(r"--(print-defaults|version|help)|\A\Z", tail(f"/proc/{pid}/cmdline"))]
 
     def service(self, name, verb):
