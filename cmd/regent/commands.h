@@ -61,7 +61,12 @@
     X(ALL, "all", NULL, "-a of the old scripts; for status: ping each host, and list the servers as up or down")      \
     X(MASTER, "master", "HOST", "-m of the old scripts: the master or the backup")                                    \
     X(SLAVE, "slave", "HOST", "-s of the old scripts: the server that replicates from it")                            \
-    X(CLUSTER, "cluster", "NAME", "for the old scripts, where several clusters have a server of that name")           \
+    X(CLUSTER, "cluster", "NAME", "the cluster of a new host; for old scripts, where two have a server of one name")  \
+    X(MAIL, "mail", "ADDRESS", "also send the package there, as an attachment; several with commas")                  \
+    X(MAIL_FROM, "mail-from", "ADDRESS", "the sender of that mail; by default its first receiver")                    \
+    X(MAIL_SERVER, "mail-server", "URL", "smtp://HOST[:PORT] or smtps://HOST[:PORT]; by default smtp://localhost")    \
+    X(DEB, "deb", "FILE", "the Debian package of Regent to install on the hosts")                                     \
+    X(SSH, "ssh", "COMMAND", "how to log in to a host, like 'ssh -l admin -i KEY'; a user other than root needs sudo")\
     X(CONNECT, "connect", "ADDR",                                                                                     \
       "manager to talk to: HOST:PORT, or the path of its socket; several with commas; any member finds the leader")   \
     X(TLS_DIR, "tls-dir", "DIR",                                                                                      \
@@ -109,6 +114,10 @@ enum option {
 #define OPTS_PAIR (OPTION_BIT(MASTER) | OPTION_BIT(SLAVE) | OPTION_BIT(CLUSTER))
 #define OPTS_ALL (OPTION_BIT(ALL) | OPTION_BIT(CLUSTER))
 #define OPTS_FAILOVER (OPTION_BIT(TO) | OPTION_BIT(DRY_RUN) | OPTION_BIT(ACCEPT_LOSS) | OPTION_BIT(YES))
+#define OPTS_CONFIGURE (OPTION_BIT(DIR) | OPTION_BIT(MAIL) | OPTION_BIT(MAIL_FROM) | OPTION_BIT(MAIL_SERVER))
+#define OPTS_REMOTE (OPTION_BIT(SSH) | OPTION_BIT(DRY_RUN))
+#define OPTS_DEPLOY (OPTS_REMOTE | OPTION_BIT(DEB))
+#define OPTS_HOST_ADD (OPTS_DEPLOY | OPTION_BIT(CLUSTER) | OPTION_BIT(DIR))
 #define OPTS_SWITCHOVER (OPTION_BIT(TO) | OPTION_BIT(KILL_AFTER) | OPTION_BIT(DRY_RUN) | OPTION_BIT(YES))
 
 /* X(function, words, arguments, least and most of them, options, summary, more for the man page) */
@@ -334,6 +343,20 @@ enum option {
       "On the host of the one manager that is left, while it does not run: regent recover --data-dir DIR --survivor. "\
       "It asks for the id of the old group, keeps a copy of the directory, and gives the group a new id; the old "    \
       "managers and the new group refuse each other. All clusters come up paused. Read docs/recover.md first.")       \
+    X(run_configure, "configure", "[ANSWERS]", 0, 1, OPTS_CONFIGURE, "write the deployment package of a new cluster", \
+      "Asks for the hosts, the size of the database, memory, workload, flavour and version, or reads them from the "  \
+      "file ANSWERS. The package is a new directory, CLUSTER-deployment, without secrets. See docs/deploy.md.")       \
+    X(run_deploy, "deploy", "PACKAGE", 1, 1, OPTS_DEPLOY, "make a verified cluster of bare hosts, over SSH",          \
+      "PACKAGE is the directory that configure wrote. Repeat the command after any interruption: it continues, and "  \
+      "never initialises a host that has data (exit code 5). --dry-run only checks the hosts.")                       \
+    X(run_verify_deployment, "verify-deployment", "CLUSTER", 1, 1, 0, "test that a cluster is set up properly",       \
+      "Roles, replication, a written row, semi-sync, refused writes on replicas, ids, versions, and the dry run of a "\
+      "failover. Run it as root on the host of a manager. Exit code 1 when a test fails.")                            \
+    X(run_host_add, "host add", "[NAME=]HOST", 1, 1, OPTS_HOST_ADD, "install the server and the agent on a new host", \
+      "Over SSH, like on the hosts that the cluster has. server add then makes a replica of it. See docs/deploy.md.") \
+    X(run_upgrade, "upgrade", "FILE", 1, 1, OPTS_REMOTE, "take all managers and agents to a new package, over SSH",   \
+      "One host after the other, the leader last of the managers. It checks the group and the clusters after each, "  \
+      "and stops at the first doubt; repeat the command to continue. See docs/upgrade.md.")                           \
     X(run_demo, "demo", "[FAULT | stop DIR]", 0, 2, OPTION_BIT(KEEP) | OPTION_BIT(DIR) | OPTION_BIT(FLAVOUR),         \
       "show a failover, live",                                                                                        \
       "Starts three managers, four database servers and a writer in a new directory, lets the master fail and "       \
@@ -375,6 +398,7 @@ struct cli {
     bool dump, all, create_index;
     const char *table;
     bool repair;
+    const char *mail, *mail_from, *mail_server, *deb, *ssh;
     enum fsm_policy policy;
     bool json, follow, dry_run, accept_loss, yes, survivor, anyway, sql, apply, untested, drop_schema;
 };

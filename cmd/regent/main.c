@@ -113,6 +113,11 @@ static enum client_code take_option(struct cli *cli, enum option option, const c
     case OPTION_MASTER: cli->master = value; break;
     case OPTION_SLAVE: cli->slave = value; break;
     case OPTION_CLUSTER: cli->cluster = value; break;
+    case OPTION_MAIL: cli->mail = value; break;
+    case OPTION_MAIL_FROM: cli->mail_from = value; break;
+    case OPTION_MAIL_SERVER: cli->mail_server = value; break;
+    case OPTION_DEB: cli->deb = value; break;
+    case OPTION_SSH: cli->ssh = value; break;
     case OPTION_FOR: return take_time(&cli->for_s, "for", value);
     case OPTION_WRITE: cli->write = value; break;
     case OPTION_DATA_DIR: cli->data_dir = value; break;
