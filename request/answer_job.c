@@ -4,6 +4,11 @@
 #include "plan/jobs.h"
 #include "request/answer_private.h"
 
+enum {
+    RETURN_MS = 4000,   /* From the last report of an agent, which reports every second, until it is connected again. */
+    NEW_HOST_MS = 3000, /* The same from the beginning of a command, for an agent of which the leader keeps nothing. */
+};
+
 static json_t *list_entry(const struct answer_world *w, const struct fsm_cluster *cluster, uint8_t server)
 {
     struct plan_input input = {0};
@@ -42,6 +47,35 @@ static enum answer_kind ask_again(struct client_answer *a, const char *cluster)
                                   "status`, and try again", cluster);
 }
 
+static bool ask_again_for_agent(struct client_answer *a, const char *server)
+{
+    attach(a, json_pack("{s:s}", "result", fsm_code_name(FSM_BUSY)));
+    say(a, CLIENT_REFUSED, "nothing was changed: the agent of %s is not connected at this moment; try again", server);
+    return true;
+}
+
+bool answer_awaits_new_agent(const struct client_request *r, struct client_answer *a)
+{
+    return r->number != 0 && r->number < NEW_HOST_MS && ask_again_for_agent(a, r->server);
+}
+
+/* An agent connects again when its certificates or the CRL change, and when it is restarted. Without it the job would
+ * be refused, or get a worse donor. 'needs_all': the leader chooses among the servers. */
+static bool awaits_agent(const struct plan_input *input, const struct client_request *r, bool needs_all,
+                         struct client_answer *a)
+{
+    const struct fsm_cluster *cluster = &input->state->clusters[input->cluster];
+    for (uint8_t i = 0; i < cluster->servers_n; i++) {
+        const struct fsm_server *s = &cluster->servers[i];
+        const struct host_view *host = input->hosts[i];
+        bool is_named = text_equal(s->name, r->server);
+        if (host == NULL && is_named && s->identity[0] == '\0' && answer_awaits_new_agent(r, a)) return true;
+        if (host == NULL || host->is_connected || host->age_ms >= RETURN_MS) continue;
+        if (is_named || needs_all) return ask_again_for_agent(a, s->name);
+    }
+    return false;
+}
+
 enum answer_kind answer_job(const struct answer_world *w, const struct client_request *r, struct fsm_command *command,
                             struct client_answer *a)
 {
@@ -55,6 +89,7 @@ enum answer_kind answer_job(const struct answer_world *w, const struct client_re
     if (!judges_servers || r->server[0] == '\0') read.number = 0;
     if (answer_awaits_reading(w, &read, &input, a)) return ANSWER_NOW;
     if (input.led_ms < ANSWER_GREETED_MS || (judges_servers && cluster->plan != 0)) return ask_again(a, cluster->name);
+    if (r->job.act == JOB_ACT_BEGIN && awaits_agent(&input, r, judges_servers, a)) return ANSWER_NOW;
     command->kind = CMD_JOB;
     *job = r->job;
     TEXT_COPY(job->cluster, r->cluster);

@@ -39,6 +39,8 @@ bool answer_awaits_reading(const struct answer_world *w, const struct client_req
 json_t *answer_agent_list(const struct answer_world *w, const struct client_request *r);
 enum answer_kind answer_job(const struct answer_world *w, const struct client_request *r, struct fsm_command *command,
                             struct client_answer *a);
+/* For a new host whose agent is not connected. True while the command is young: '*a' then lets the client retry. */
+bool answer_awaits_new_agent(const struct client_request *r, struct client_answer *a);
 
 /* answer_verify.c. For the first, the cluster exists. */
 json_t *answer_verification(const struct answer_world *w, const struct client_request *r);

@@ -150,6 +150,7 @@ static bool try_add(struct trial *t, const struct client_request *r, struct clie
     step.number = 0;
     if (!try_one(t, &step, &t->command, a)) return false;
     const struct host_view *host = find_agent(t->real, r);
+    if (host == NULL && answer_awaits_new_agent(r, a)) return false;
     if (host == NULL && t->input.led_ms >= ANSWER_GREETED_MS) {
         say(a, CLIENT_REFUSED, "no agent reports for %s: on its host, start regent-agent with `cluster: %s` and "
                                "`server: %s` (docs/agent.md)", r->server, r->cluster, r->server);

@@ -4,6 +4,7 @@ import json
 import os
 import shutil
 import subprocess
+from concurrent.futures import ThreadPoolExecutor, wait
 
 import pytest
 
@@ -176,6 +177,23 @@ def test_server_that_does_not_start_is_rebuilt(scene):
     failures = events(stage, "job.failed")
     assert len(failures) == 4 and all("mysqld does not start: [ERROR]" in text for text in failures)
     finish(stage)
+
+
+@pytest.mark.only_in_full
+def test_add_waits_for_an_agent_that_connects_again(scene):
+    stage = Stage(scene, servers_n=2)
+    stage.set_up()
+    agents = stage.add_agents()
+    new = stage.add_bare_host()
+    agents[new.name].start()
+    for name in ("db1", new.name):  # The only donor; a host that the leader forgets at once.
+        agents.wait_connected()
+        agents[name].stop()
+        with ThreadPoolExecutor() as pool:
+            add = pool.submit(regent, stage, "server", "add", "shop", new.name, new.address, "--dry-run")
+            wait([add], timeout=1)
+            agents[name].start()
+            assert "db9 is declared" in add.result()
 
 
 @pytest.mark.parametrize("way", [pytest.param((), marks=pytest.mark.both), ("--dump",)], ids=["files", "dump"])

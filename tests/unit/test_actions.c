@@ -269,6 +269,35 @@ static void add_is_checked_before_it_declares(void **state)
     assert_string_equal(shop->servers[STRAY].address, "127.0.0.1:3315");
 }
 
+static void assert_to_be_repeated(struct client_request r)
+{
+    assert_int_equal(dry(r), CLIENT_REFUSED);
+    assert_has(answer.json, "\"result\":\"busy\"");
+    assert_int_equal(real(r), CLIENT_REFUSED);
+    assert_has(answer.json, "\"result\":\"busy\"");
+}
+
+/* Agents connect again when a file of their certificates changes: each `regent pki issue` writes the CRL. */
+static void agent_between_two_connections_is_waited_for(void **state)
+{
+    (void)state;
+    struct client_request add = request(CLIENT_SERVER_ADD, "db5");
+    for (unsigned i = DB1; i <= DB4; i++) hosts[i].is_connected = false, hosts[i].age_ms = 1200;
+    assert_to_be_repeated(add);
+    assert_to_be_repeated(request(CLIENT_JOB, "db4"));
+    for (unsigned i = DB1; i <= DB4; i++) hosts[i].age_ms = 6000;
+    assert_both_refused(add, "there is no donor");
+    assert_both_refused(request(CLIENT_JOB, "db4"), "it has no agent");
+
+    for (unsigned i = DB1; i <= DB4; i++) hosts[i].is_connected = true, hosts[i].age_ms = 0;
+    hosts[STRAY].is_connected = false;
+    add.number = 2000;
+    assert_to_be_repeated(add);
+    add.number = 4000;
+    assert_both_refused(add, "no agent reports for db5");
+    assert_int_equal(shop->servers_n, 4);
+}
+
 static void actions_of_a_healthy_cluster(void **state)
 {
     (void)state;
@@ -346,6 +375,7 @@ int main(void)
         TEST(rules_of_the_state_refuse),
         TEST(rebuild_names_donor_method_and_space),
         TEST(add_is_checked_before_it_declares),
+        TEST(agent_between_two_connections_is_waited_for),
         TEST(actions_of_a_healthy_cluster),
         TEST(failover_names_its_option),
         TEST(ndb_can_only_pause),
