@@ -57,7 +57,7 @@ endif
 LDLIBS = $(PKG_LIBS) -lhttp_parser -lz -lm
 
 PARTS := lib/base lib gtid fsm plan plan/ndb proto client mysql mysql/verbs mysql/mariadb mysql/mysql mysql/ndb raft \
-    config group manager request monitor hook api verify
+    config group manager request monitor hook api verify configure
 SRCS := $(foreach p,$(PARTS),$(wildcard $(p)/*.c))
 PROTOS := $(wildcard proto/*.proto)
 GEN_C := $(PROTOS:%.proto=$(B)/gen/%.pb-c.c)
@@ -101,6 +101,7 @@ $(B)/obj/%.o: %.c | $(GEN_H)
 	$(call short,CC)$(CC) $(CPPFLAGS) $(ALL_CFLAGS) $(PKG_CFLAGS) -MMD -MP -c -o $@ $<
 
 $(B)/obj/api/pages.o: $(wildcard web/dist/*)
+$(B)/obj/configure/script.o: $(wildcard deploy/script/*)
 
 $(LIB): $(OBJS)
 	@rm -f $@

@@ -1,4 +1,4 @@
-/* Types of values in our configuration files, and checks for all kinds of file. Private to config/. */
+/* Types of values in our configuration files, and checks for all kinds of file. Private to config/ and configure/. */
 #ifndef REGENT_CONFIG_TYPES_H
 #define REGENT_CONFIG_TYPES_H
 

@@ -29,6 +29,9 @@ bool file_has_changed(const char *path, struct file_look *look);
 /* Creates 'path' and its missing parents (mode for the last). Existing directories are fine. */
 int file_make_dirs(const char *path, mode_t mode, struct err *e) MUST_CHECK;
 
+/* Removes a directory of our own making with all that is in it, as far as that works. Follows no link. */
+void file_remove_tree(const char *path);
+
 /* Opens (creating) and locks 'path' for this process: returns the fd (keep it open), -EBUSY when another holds it. */
 int file_lock(const char *path, struct err *e) MUST_CHECK;
 

@@ -73,6 +73,14 @@ static curl_mime *make_body(CURL *curl, json_t *message)
     return body;
 }
 
+static enum notify_exit attach(curl_mime *body, const char *path)
+{
+    curl_mimepart *part = curl_mime_addpart(body);
+    if (curl_mime_filedata(part, path) != CURLE_OK) return notify_fail(NOTIFY_FAILED, "cannot read %s", path);
+    (void)curl_mime_encoder(part, "base64");
+    return NOTIFY_SENT;
+}
+
 static enum notify_exit log_in(CURL *curl, const char *path)
 {
     char *login = notify_read(path);
@@ -127,7 +135,8 @@ enum notify_exit notify_mail(CURL *curl, const struct notify_options *o, json_t 
     (void)curl_easy_setopt(curl, CURLOPT_MAIL_RCPT, recipients);
     (void)curl_easy_setopt(curl, CURLOPT_HTTPHEADER, headers);
     (void)curl_easy_setopt(curl, CURLOPT_MIMEPOST, body);
-    enum notify_exit code = transfer(curl, o);
+    enum notify_exit code = o->attach != NULL ? attach(body, o->attach) : NOTIFY_SENT;
+    if (code == NOTIFY_SENT) code = transfer(curl, o);
     curl_mime_free(body);
     curl_slist_free_all(headers);
     curl_slist_free_all(recipients);

@@ -20,6 +20,7 @@ static const char HELP[] =
     "  --server URL        smtp://HOST[:PORT] or smtps://HOST[:PORT]; default smtp://localhost\n"
     "  --starttls          require TLS with smtp://\n"
     "  --login-file FILE   one line USER:PASSWORD; requires TLS\n"
+    "  --attach FILE       send this file along\n"
     "webhook:\n"
     "  --url-file FILE     for a URL that is a secret\n"
     "  --header-file FILE  headers, one a line, such as Authorization: Bearer ...\n"
@@ -108,6 +109,7 @@ static bool read_options(int argc, char **argv, struct notify_options *o)
         {"ca-file", &o->ca_file, NULL}, {"header-file", &o->header_file, NULL},
         {"slack", NULL, &o->slack},     {"starttls", NULL, &o->starttls},
         {"test", NULL, &o->test},       {"critical", NULL, &o->critical},
+        {"attach", &o->attach, NULL},
     };
     struct option table[ARRAY_LEN(known) + 1] = {0};
     int at = 0, c;
@@ -155,7 +157,7 @@ int main(int argc, char **argv)
     if (optind != argc - 1 || (!text_equal(argv[optind], "mail") && !text_equal(argv[optind], "webhook")))
         return (int)notify_fail(NOTIFY_USAGE, "give one of mail and webhook, and options: see regent-notify --help");
     bool is_mail = text_equal(argv[optind], "mail");
-    bool has_mail_option = o.to || o.from || o.server || o.login_file || o.starttls;
+    bool has_mail_option = o.to || o.from || o.server || o.login_file || o.starttls || o.attach;
     if (is_mail ? o.url || o.url_file || o.header_file || o.slack : has_mail_option)
         return (int)notify_fail(NOTIFY_USAGE, "an option is not for %s: see regent-notify --help", argv[optind]);
     json_t *message = read_message(&o);

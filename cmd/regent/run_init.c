@@ -6,7 +6,6 @@
  * exists, and is left alone; what an interrupted command left in DIR.new is named. */
 #include <errno.h>
 #include <fcntl.h>
-#include <ftw.h>
 #include <limits.h>
 #include <spawn.h>
 #include <stdlib.h>
@@ -15,6 +14,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "cmd/regent/program.h"
 #include "cmd/regent/run.h"
 #include "config/config.h"
 #include "lib/address.h"
@@ -238,14 +238,6 @@ static int write_certificates(const struct group *g, const char *pki, int64_t no
     return rv;
 }
 
-static int remove_one(const char *path, const struct stat *status, int type, struct FTW *at)
-{
-    (void)status;
-    (void)type;
-    (void)at;
-    return remove(path);
-}
-
 static int write_all(struct group *g, const struct cli *cli, struct err *e)
 {
     int64_t now_s = clock_wall().us / 1000000;
@@ -258,7 +250,7 @@ static int write_all(struct group *g, const struct cli *cli, struct err *e)
     for (unsigned i = 0; i < g->config.group_n; i++) remove_key(g, g->config.group[i].name);
     remove_key(g, "operator");
     if (rv == 0 && rename(g->work, g->dir) != 0) rv = err_errno(e, -errno, "rename %s", g->work);
-    if (rv != 0) (void)nftw(g->work, remove_one, 8, FTW_DEPTH | FTW_PHYS);
+    if (rv != 0) file_remove_tree(g->work);
     return rv;
 }
 
@@ -284,20 +276,6 @@ static int take_directory(struct group *g, const struct cli *cli, struct err *e)
 
 /* --- on this machine --- */
 
-/* regentd lies beside regent in a build, and in the search path or an sbin once it is installed. */
-static void find_regentd(char path[PATH_MAX])
-{
-    ssize_t n = readlink("/proc/self/exe", path, PATH_MAX - 1);
-    path[n > 0 ? n : 0] = '\0';
-    char *slash = strrchr(path, '/');
-    static const char *const places[] = {"/regentd", "/../sbin/regentd"};
-    for (size_t i = 0; slash != NULL && i < ARRAY_LEN(places); i++) {
-        (void)text_copy(slash, (size_t)(PATH_MAX - (slash - path)), places[i]);
-        if (access(path, X_OK) == 0) return;
-    }
-    (void)text_copy(path, PATH_MAX, "regentd");
-}
-
 static int bootstrap(const char *regentd, const char *config, struct err *e)
 {
     extern char **environ;
@@ -319,7 +297,7 @@ static int start_here(const struct group *g, bool is_quiet, struct err *e)
 {
     char regentd[PATH_MAX], config[PATH_MAX];
     int rv = 0;
-    find_regentd(regentd);
+    program_find("regentd", regentd);
     if (!is_quiet) puts("\nAll managers are of this machine. Start each in a terminal or service of its own:\n");
     for (unsigned i = 0; i < g->config.group_n && rv == 0; i++) {
         struct text t = TEXT_ON(config);

@@ -23,7 +23,7 @@ OPENAPI_SCHEMA = "/usr/share/openapi-specification/schemas/v3.0/schema.*"  # JSO
 # another command.
 NOT_IN_API = ("topology|token |member (add|replace|set-address)|cluster (check|accounts|remove)|init|pki |api token|"
               "log |server restart|backup list|\\w+-\\w+$|ring status|channel (check|show|seed)|"
-              "salvage (show|export)|verification show|state |recover|demo|version")
+              "salvage (show|export)|verification show|state |recover|demo|version|deploy|upgrade")
 
 
 def regent(*words):

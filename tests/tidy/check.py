@@ -45,11 +45,12 @@ MAY_INCLUDE = {
     "monitor": ["lib/", "fsm/", "plan/", "config/", "group/", "request/", "monitor/"],
     "hook": ["lib/", "fsm/", "plan/", "config/", "group/", "monitor/", "hook/"],
     "verify": ["lib/", "fsm/", "mysql/", "verify/"],
-    "api": ["lib/", "fsm/", "plan/traffic.h", "plan/view.h", "proto/", "config/", "request/", "api/"],
+    "configure": ["lib/", "fsm/", "config/", "configure/"],
+    "api": ["lib/", "fsm/", "plan/traffic.h", "plan/view.h", "proto/", "config/", "configure/", "request/", "api/"],
     "manager": ["lib/", "fsm/", "plan/", "proto/", "mysql/", "raft/", "config/", "group/", "request/", "monitor/",
                 "hook/", "api/", "verify/worker.h", "manager/"],
     "cmd": ["lib/", "fsm/", "plan/", "proto/", "mysql/", "raft/", "config/", "group/", "request/", "manager/",
-            "client/", "api/routes.h", "api/users.h", "cmd/"],
+            "client/", "configure/", "api/routes.h", "api/users.h", "cmd/"],
     "cmd/regentd": ["lib/", "fsm/", "proto/", "raft/", "config/", "manager/", "client/", "hook/device.h",
                     "verify/worker.h", "cmd/regentd/"],
     "cmd/regent-notify": ["lib/", "cmd/regent-notify/"],
@@ -88,7 +89,7 @@ PURE_LIBC = re.compile(r"^(mem(cpy|move|set|cmp|chr|mem)"
 SANITIZER = re.compile(r"^(__asan|__ubsan|__sanitizer|__lsan|__tsan|__odr_asan)")
 
 FOLDERS = ("lib", "gtid", "fsm", "plan", "proto", "client", "mysql", "raft", "config", "group", "request", "manager",
-           "monitor", "hook", "api", "verify", "agent", "cmd", "sim", "tests")
+           "monitor", "hook", "api", "verify", "configure", "agent", "cmd", "sim", "tests")
 
 
 class Findings:
@@ -108,7 +109,8 @@ def c_files(root):
 
 
 def script_files(root):
-    for pattern in ("tests/**/*.py", "tests/run", ".ci/run", "deploy/*", "demo/*.py", "jepsen/**/*.py"):
+    for pattern in ("tests/**/*.py", "tests/run", ".ci/run", "deploy/*", "deploy/script/*", "demo/*.py",
+                    "jepsen/**/*.py"):
         for path in glob.glob(os.path.join(root, pattern), recursive=True):
             if os.path.isfile(path):
                 yield os.path.relpath(path, root)
@@ -126,8 +128,8 @@ def blank(match):
 
 def code_of(text):
     """C text without comments, contents of literals, and preprocessor lines."""
-    text = re.sub(r"/\*.*?\*/|//[^\n]*", blank, text, flags=re.S)
-    text = re.sub(r'"(?:\\.|[^"\\\n])*"|\'(?:\\.|[^\'\\\n])*\'', lambda m: '"' + blank(m)[2:] + '"', text)
+    text = re.sub(r'/\*.*?\*/|//[^\n]*|"(?:\\.|[^"\\\n])*"|\'(?:\\.|[^\'\\\n])*\'',
+                  lambda m: blank(m) if m[0][0] == "/" else '"' + blank(m)[2:] + '"', text, flags=re.S)
     return re.sub(r"^[ \t]*#(?:[^\n]*\\\n)*[^\n]*", blank, text, flags=re.M)
 
 

@@ -1,0 +1,216 @@
+# --- A deployment: its steps, in their order. ---
+
+PACKAGE=$(dirname "$0")
+FIRST=${MANAGERS[0]} # It has the CA, and draws the passwords.
+
+on_ca() {
+    on "$FIRST" "$@"
+}
+
+# On a host: a server is initialised only where nothing was before.
+check_data() {
+    if is_marked owner; then check_no_databases; else check_bare; fi
+}
+
+check_new_ports() {
+    check_ports
+}
+
+check_package() {
+    local file files=(cluster.yaml hosts.txt) host
+    for host in "${SERVERS[@]}"; do files+=("$host/server.cnf" "$host/agent.yaml"); done
+    for host in "${MANAGERS[@]}"; do files+=("$host/regentd.yaml"); done
+    for file in "${files[@]}"; do
+        [ -r "$PACKAGE/$file" ] || stop 2 "the package lacks $PACKAGE/$file: make it again from its answers.yaml"
+    done
+    for file in "$PACKAGE"/regent_*.deb; do [ -n "$DEB" ] || [ ! -e "$file" ] || DEB=$file; done
+}
+
+check_tree() { # HOST
+    local program
+    [ "$FLAVOUR" = mysql ] && ! has "$1" initialised || return 0
+    for program in bin/mysqld usr/sbin/mysqld root/usr/sbin/mysqld; do
+        [ ! -x "$SERVER_TREE/$program" ] || return 0
+    done
+    fail "it needs MySQL, and $SERVER_TREE on this machine has neither bin/mysqld nor usr/sbin/mysqld"
+}
+
+# A host that was set up again must not get its old place back as if nothing had happened.
+check_history() { # HOST
+    if is_among "$1" "${MANAGERS[@]}" && any_has group-started && ! has "$1" bootstrapped; then
+        refuse "its manager has no data, and the group has run: it must join, by regent member replace (members.md)"
+    fi
+    if is_among "$1" "${SERVERS[@]}" && any_has managed && ! has "$1" initialised; then
+        refuse "it has no server, and the cluster has run: use regent host add $1=$(address_of "$1")"
+    fi
+}
+
+check_fit() {
+    compare_hosts "$1"
+    check_history "$1"
+    ! is_among "$1" "${SERVERS[@]}" || check_tree "$1"
+    has "$1" regent || has "$1" regent-in-apt || [ -n "$DEB" ] ||
+        fail "it needs the Debian package of Regent: name the file with --deb (\`make deb\` builds it)"
+}
+
+begin_port_test() { on "$1" host_begin_port_test; }
+test_ports() { on "$1" host_test_ports 2>"$WORK/$1.closed" || true; }
+end_port_test() {
+    on "$1" host_end_port_test
+    [ ! -s "$WORK/$1.closed" ] || ! grep 'cannot connect' "$WORK/$1.closed" >&2
+}
+
+step_preflight() {
+    each check_host "${HOSTS[@]}"
+    each check_fit "${HOSTS[@]}"
+    ! any_has managed || return 0
+    each begin_port_test "${HOSTS[@]}"
+    each test_ports "${HOSTS[@]}"
+    each end_port_test "${HOSTS[@]}"
+}
+
+install_host() {
+    send_deb "$1"
+    if [ "$FLAVOUR" = mysql ] && is_among "$1" "${SERVERS[@]}" && ! has "$1" initialised; then
+        tar -c -f - -C "$SERVER_TREE" . | send "$1" tree.tar
+    fi
+    on "$1" host_install
+}
+
+step_install() {
+    each install_host "${HOSTS[@]}"
+}
+
+render() {
+    send "$1" server.cnf <"$PACKAGE/$1/server.cnf"
+    on "$1" host_render
+}
+
+step_render() {
+    tr -d '\r' <"$PACKAGE/hosts.txt" >"$WORK/hosts"
+    each write_names "${HOSTS[@]}"
+    each render "${SERVERS[@]}"
+}
+
+initialise() { on "$1" host_initialise; }
+step_initialise() { each initialise "${SERVERS[@]}"; }
+
+# Once Regent has had the cluster, the master may be another than the package says.
+is_left_to_regent() {
+    any_has managed && echo "    left to Regent, which has the cluster"
+}
+
+start() { on "$1" host_start; }
+
+step_start() {
+    ! is_left_to_regent || return 0
+    each start "${SERVERS[@]}"
+}
+
+draw_passwords() {
+    send "$1" cluster.yaml <"$PACKAGE/cluster.yaml"
+    on "$1" host_draw_passwords
+}
+
+create_accounts() {
+    on "$1" host_open_master
+    on "$FIRST" host_print_accounts | send "$1" accounts.sql
+    on "$1" host_create_accounts
+}
+
+share_passwords() {
+    on "$FIRST" cat "$ACCOUNTS" | send "$1" my.cnf
+    on "$1" host_take_passwords
+}
+
+step_accounts() {
+    ! is_left_to_regent || return 0
+    each draw_passwords "$FIRST"
+    each share_passwords "${MANAGERS[@]:1}"
+    each create_accounts "$MASTER"
+}
+
+follow() {
+    local position
+    [ "$1" != "$MASTER" ] || return 0
+    position=$(on "$MASTER" host_print_position)
+    on "$FIRST" host_print_replication "$1" | send "$1" replication
+    on "$1" host_follow "$position"
+}
+
+step_replication() {
+    ! is_left_to_regent || return 0
+    each follow "${SERVERS[@]}"
+}
+
+acknowledge() { on "$1" host_acknowledge; }
+wait_for_acker() { on "$1" host_wait_for_acker; }
+
+step_semi_sync() {
+    [ "$DURABILITY" != async ] && ! is_left_to_regent || return 0
+    each acknowledge "$BACKUP"
+    each wait_for_acker "$MASTER"
+}
+
+# A CA that the user has taken to a safer place is not made again.
+make_ca() {
+    any_has manager-certificate || on "$1" host_make_ca
+    on "$1" host_make_admin
+}
+
+prepare_manager() {
+    if ! has "$1" manager-certificate; then certify "$1" manager; fi
+    on "$FIRST" cat "$ETC/users.yaml" | send "$1" users.yaml
+    send "$1" regentd.yaml <"$PACKAGE/$1/regentd.yaml"
+    on "$1" host_prepare_manager
+}
+
+start_manager() { on "$1" host_start_manager; }
+
+step_managers() {
+    each make_ca "$FIRST"
+    each prepare_manager "${MANAGERS[@]}"
+    each start_manager "${MANAGERS[@]}"
+}
+
+start_agent() {
+    if ! has "$1" agent-certificate; then certify "$1" agent; fi
+    send "$1" agent.yaml <"$PACKAGE/$1/agent.yaml"
+    on "$1" host_start_agent
+}
+
+step_agents() { each start_agent "${SERVERS[@]}"; }
+
+declare_cluster() {
+    send "$1" cluster.yaml <"$PACKAGE/cluster.yaml"
+    on "$1" host_declare
+}
+
+mark_managed() { on "$1" host_mark managed; }
+
+step_enrol() {
+    each declare_cluster "$FIRST"
+    each mark_managed "${HOSTS[@]}"
+}
+
+step_verify() {
+    on "$FIRST" regent verify-deployment "$CLUSTER" 2>&1 | sed 's/^./    &/' || exit 1
+}
+
+lead() {
+    local first
+    check_package
+    run_steps preflight install render initialise start accounts replication semi-sync managers agents enrol verify
+    first=$(address_of "$FIRST")
+    cat <<END
+
+The cluster $CLUSTER is deployed and verified, in $SECONDS s.
+
+    its state        regent status, as root on one of: ${MANAGERS[*]}
+    SQL              $CLIENT, as root on the master's host; create the accounts of your applications there
+    the dashboard    https://$(with_port "$first" 7403)/, with the token in $ETC/admin.token on $FIRST
+    the CA           $PKI on $FIRST is its only copy: back it up, and keep it secret
+
+Applications find the master of the moment through a proxy or a virtual IP: see traffic.md.
+END
+}

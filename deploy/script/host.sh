@@ -1,0 +1,115 @@
+# --- On a host, as root: what all its functions share. ---
+
+# The marks in STATE say what must never be done again:
+#   owner          "CLUSTER HOST": the host was bare when this deployment took it
+#   initialised    the data directory is whole, and from then on the user's
+#   bootstrapped   its manager has a data directory
+#   group-started  the managers have run, so a manager that loses its data must join as a new one
+#   managed        Regent has had the cluster, so the roles of the package may be those of the past
+STATE=/var/lib/regent-deploy
+INBOX=$STATE/inbox
+LOG=/var/log/regent-deploy.log
+ETC=/etc/regent
+TREE=/opt/regent-mysql
+KEPT_DEB=/var/cache/regent/regent.deb
+
+if [ "$FLAVOUR" = mysql ]; then
+    UNIT=mysql.service CLIENT=mysql OPTION_FILE=/etc/mysql/mysql.conf.d/90-regent.cnf
+else
+    UNIT=mariadb.service CLIENT=mariadb OPTION_FILE=/etc/mysql/mariadb.conf.d/90-regent.cnf
+fi
+
+note() {
+    echo "note: $*" >&2
+}
+
+fail() {
+    echo "$*" >&2
+    exit 1
+}
+
+refuse() {
+    echo "$*" >&2
+    exit "$REFUSED"
+}
+
+# The output goes to the log, where a lost connection does not break it off.
+logged() {
+    local code=0 from
+    echo "$(date -u '+%F %T') $*" >>"$LOG"
+    from=$(($(wc -c <"$LOG") + 1))
+    "$@" >>"$LOG" 2>&1 9>&- || code=$?
+    [ $code = 0 ] || { tail -c +$from "$LOG" | tail -n 12 && echo "$1 has failed; $LOG has its output"; } >&2
+    return $((code != 0))
+}
+
+await() { # SECONDS COMMAND...
+    local end=$((SECONDS + $1))
+    until "${@:2}" >/dev/null 2>&1; do
+        [ $SECONDS -lt $end ] || return 1
+        sleep 0.3
+    done
+}
+
+fail_with_journal() { # UNIT TEXT
+    journalctl -q -o cat -n 8 -u "$1" >&2 || true
+    fail "$2; see journalctl -u $1"
+}
+
+is_marked() {
+    [ -e $STATE/"$1" ]
+}
+
+# What the mark speaks of is on the disk before it.
+host_mark() {
+    ! is_marked "$1" || return 0
+    sync
+    write_file "$STATE/$1" 644 <<<"${2:-}"
+}
+
+write_file() { # PATH MODE [OWNER]: whole or not at all
+    mkdir -p "${1%/*}"
+    (umask 077 && cat >"$1.new")
+    chown "${3:-root}:" "$1.new"
+    chmod "$2" "$1.new"
+    sync "$1.new"
+    mv "$1.new" "$1"
+    sync "${1%/*}"
+}
+
+# A file of the package replaces what an earlier run has written, and never what the user has changed on the host.
+place() { # NAME PATH
+    local last=$STATE/placed/$1
+    if [ -e "$2" ] && ! cmp -s "$2" "$last" && ! cmp -s "$2" "$INBOX/$1"; then
+        note "$2 was changed on the host, and stays as it is"
+        rm "$INBOX/$1"
+        return
+    fi
+    if ! cmp -s "$2" "$INBOX/$1"; then
+        [ ! -e "$2" ] || note "$2 has changed; that takes effect when its service starts the next time"
+        write_file "$2" 644 <"$INBOX/$1"
+    fi
+    write_file "$last" 644 <"$INBOX/$1"
+    rm "$INBOX/$1"
+}
+
+has_server() {
+    is_among "$HOST" "${SERVERS[@]}"
+}
+
+has_manager() {
+    is_among "$HOST" "${MANAGERS[@]}"
+}
+
+host_main() { # HOST FUNCTION WORD...
+    HOST=$1
+    export PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin
+    unset REGENT_CONNECT REGENT_TLS_DIR
+    umask 022
+    cd /
+    printf '\n%s\n' "$BEGIN"
+    # A function of an interrupted run may still work.
+    exec 9>/run/regent-deploy.lock
+    flock -w 900 9 || fail "another deployment has worked there for 15 minutes: see fuser /run/regent-deploy.lock"
+    "${@:2}"
+}

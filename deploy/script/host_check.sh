@@ -1,0 +1,178 @@
+# --- On a host: the preflight. It prints facts, reports all problems at once, and changes nothing. ---
+
+WORST=0
+
+problem() {
+    echo "$*" >&2
+    [ $WORST != 0 ] || WORST=1
+}
+
+danger() {
+    echo "$*" >&2
+    WORST=$REFUSED
+}
+
+is_installed() {
+    [ "$(dpkg-query -W -f '${db:Status-Status}' "$1" 2>/dev/null)" = installed ]
+}
+
+is_listening() {
+    awk -v port="$(printf ':%04X$' "$1")" '$4 == "0A" && $2 ~ port { found = 1 } END { exit !found }' /proc/net/tcp*
+}
+
+check_system() {
+    local ID='' VERSION_ID='' PRETTY_NAME=unknown mark
+    # shellcheck disable=SC1091
+    . /etc/os-release
+    case "$ID $VERSION_ID" in
+    'debian 12' | 'debian 13') ;;
+    *) fail "its system is $PRETTY_NAME, expected Debian 12 or 13" ;;
+    esac
+    [ -d /run/systemd/system ] || fail "it does not run systemd"
+    echo "system Debian $VERSION_ID on $(dpkg --print-architecture)"
+    echo "identity $(cat /proc/sys/kernel/random/boot_id) $(readlink /proc/self/ns/net)"
+    if is_installed regent; then echo regent; elif [ -n "$(candidate_of regent)" ]; then echo regent-in-apt; fi
+    [ ! -e $ETC/tls/"$HOST".crt ] || echo manager-certificate
+    [ ! -e "$ETC/agent-tls/$CLUSTER.$HOST.crt" ] || echo agent-certificate
+    ! is_enrolled || echo managed
+    for mark in initialised bootstrapped group-started managed; do ! is_marked $mark || echo $mark; done
+}
+
+check_owner() {
+    local file
+    if is_marked owner; then
+        [ "$(cat $STATE/owner)" = "$CLUSTER $HOST" ] ||
+            refuse "it was deployed as \"$(cat $STATE/owner)\" (cluster and host), not as \"$CLUSTER $HOST\""
+        return 0
+    fi
+    for file in $ETC/regentd.yaml $ETC/agent.yaml /var/lib/regent/*; do
+        [ ! -e "$file" ] || refuse "it has $file, so Regent was set up there by hand, and stays as it is"
+    done
+}
+
+entries_of() { # DIRECTORY: but for what a new file system or Debian's package leaves there
+    [ ! -d "$1" ] || find "$1/" -mindepth 1 -maxdepth 1 ! -name lost+found ! -name 'debian-*.flag' -printf '%f\n' | sort
+}
+
+databases_in() {
+    local entry
+    entries_of "$1" | while read -r entry; do
+        case $entry in mysql | sys | performance_schema | '#innodb_'*) continue ;; esac
+        [ ! -d "$1/$entry" ] || echo "$entry"
+    done | paste -s -d ' '
+}
+
+# Installing the package would start a server on the usual directories, and upgrade what is in them.
+data_directories() {
+    { echo "$DATA_DIR" && echo /var/lib/mysql && echo /var/lib/mariadb &&
+        { grep -rhs '^ *datadir *=' /etc/mysql /etc/my.cnf || true; } | sed 's/.*= *//; s/ *#.*//'; } | sort -u
+}
+
+check_no_databases() {
+    local dir
+    for dir in $(data_directories); do
+        [ -z "$(databases_in "$dir")" ] || danger "$dir holds data ($(databases_in "$dir")), which is never \
+initialised over. To keep it, adopt the servers instead (adopt.md); else stop the server, and move the directory away"
+    done
+}
+
+check_bare() {
+    local dir
+    check_no_databases
+    [ $WORST != "$REFUSED" ] || return 0
+    for dir in $(data_directories); do
+        [ -z "$(entries_of "$dir")" ] || danger "$dir is not empty, and is never initialised over: it may hold \
+accounts or logs. If nothing there is needed: systemctl stop $UNIT; mv $dir $dir.old"
+    done
+    [ $WORST = "$REFUSED" ] || ! grep -qsx 'mysqld\|mariadbd' /proc/[0-9]*/comm ||
+        danger "a database server runs there, and the installation would disturb it"
+}
+
+check_room() {
+    local dir=$DATA_DIR free_mb memory_mb
+    while [ ! -d "$dir" ]; do dir=$(dirname "$dir"); done
+    free_mb=$(df -m --output=avail "$dir" | tail -n 1 | tr -d ' ')
+    memory_mb=$(awk '$1 == "MemTotal:" { print int($2 / 1024) }' /proc/meminfo)
+    if [ "$free_mb" -lt "$DISK_MB" ]; then
+        problem "$dir has $free_mb MB free, and the data with its logs needs $DISK_MB MB"
+    elif [ "$free_mb" -lt $((2 * DISK_MB)) ]; then
+        note "$dir has $free_mb MB free: enough for the data, but not for a rebuild that keeps the old data meanwhile"
+    fi
+    # The kernel keeps some of the memory for itself.
+    [ "$memory_mb" -ge $((MEMORY_MB * 85 / 100)) ] ||
+        problem "it has $memory_mb MB of memory, and the sizes of the server are made for $MEMORY_MB MB"
+}
+
+own_ports() {
+    ! has_server || echo "$PORT" 7402
+    ! has_manager || echo 7401 7403
+}
+
+check_ports() {
+    local port
+    host_end_port_test
+    for port in $(own_ports); do
+        ! is_listening "$port" || problem "another program listens at port $port: see ss -ltnp"
+    done
+}
+
+check_names() {
+    local i name address other
+    for i in "${!HOSTS[@]}"; do
+        name=${HOSTS[i]} address=${ADDRESSES[i]}
+        if ! is_ip "$address"; then
+            getent ahosts "$address" >/dev/null || problem "it does not find the name $address: give an IP address"
+            continue
+        fi
+        other=$(grep -v '# regent$' /etc/hosts | sed 's/#.*//' | awk -v name="$name" -v own="$address" \
+            '$1 != own && $1 !~ /^(127\.|::1$)/ { for (i = 2; i <= NF; i++) if ($i == name) print $1 }' || true)
+        [ -z "$other" ] || note "/etc/hosts gives $name another address, ${other//$'\n'/ }; that line stays"
+    done
+}
+
+host_check() {
+    check_system
+    check_owner
+    if has_server && ! is_marked initialised; then
+        check_data
+        check_room
+    fi
+    [ $WORST = "$REFUSED" ] || is_marked owner || check_new_ports
+    check_names
+    return $WORST
+}
+
+# --- A firewall is found before the installation: each host listens for a moment, and the others connect. ---
+
+host_begin_port_test() {
+    local port
+    host_end_port_test
+    for port in $(own_ports); do
+        is_listening "$port" || systemd-run -q --collect --unit "regent-port-test-$port" -p RuntimeMaxSec=120 \
+            systemd-socket-activate --accept --listen "$port" true
+        await 10 is_listening "$port" || fail "no program can listen at port $port"
+    done
+}
+
+host_end_port_test() {
+    systemctl stop 'regent-port-test-*'
+}
+
+can_connect() { # HOST PORT
+    # shellcheck disable=SC2016
+    timeout 4 bash -c ': </dev/tcp/"$0"/"$1"' "$(address_of "$1")" "$2" 2>/dev/null ||
+        echo "it cannot connect to $1 at $(with_port "$(address_of "$1")" "$2"): check the address, and open the port"
+}
+
+host_test_ports() {
+    local other closed
+    closed=$(
+        for other in "${SERVERS[@]}"; do
+            can_connect "$other" "$PORT" &
+            ! has_server || can_connect "$other" 7402 &
+        done
+        for other in "${MANAGERS[@]}"; do can_connect "$other" 7401 & done
+        wait
+    )
+    [ -z "$closed" ] || fail "$(sort <<<"$closed")"
+}

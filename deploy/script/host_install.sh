@@ -1,0 +1,179 @@
+# --- On a host: packages, units, names. ---
+
+export DEBIAN_FRONTEND=noninteractive NEEDRESTART_SUSPEND=1 # No question, and no restart of other services.
+
+apt_get() {
+    logged apt-get -q -y -o DPkg::Lock::Timeout=600 -o Dpkg::Use-Pty=0 -o Dpkg::Options::=--force-confdef \
+        -o Dpkg::Options::=--force-confold --no-install-recommends --no-remove "$@"
+}
+
+candidate_of() {
+    apt-cache policy "$1" | awk '$1 == "Candidate:" && $2 != "(none)" { print $2 }'
+}
+
+# With a source that does not answer, the others may still have all that is needed.
+update_lists() {
+    apt_get update 2>/dev/null || true
+    if ! grep -qx 'VERSION_ID="12"' /etc/os-release || [ -n "$(candidate_of libraft0)" ]; then return 0; fi
+    note "Debian 12 has libraft in its backports only: /etc/apt/sources.list.d/regent-backports.list adds them"
+    write_file /etc/apt/sources.list.d/regent-backports.list 644 \
+        <<<'deb http://deb.debian.org/debian bookworm-backports main'
+    apt_get update 2>/dev/null || true
+}
+
+missing_packages() {
+    local package
+    for package in regent $(! has_server || server_packages); do is_installed "$package" || echo "$package"; done
+}
+
+server_packages() {
+    echo nftables
+    [ "$FLAVOUR" = mysql ] || echo mariadb-server mariadb-client mariadb-backup
+}
+
+check_series() { # VERSION WHERE
+    case ${1#*:} in "$SERIES".*) return ;; esac
+    fail "$2 has version ${1:-none} of the server, and the cluster is to have $SERIES"
+}
+
+take_deb() {
+    [ "$(dpkg-deb -f "$INBOX/regent.deb" Package 2>/dev/null)" = regent ] ||
+        fail "the file of --deb is not the package regent, or is damaged"
+    write_file $KEPT_DEB 644 <"$INBOX/regent.deb" # `regent host add` takes it from there.
+    rm "$INBOX/regent.deb"
+}
+
+install_packages() {
+    local packages
+    mapfile -t packages < <(missing_packages)
+    [ ${#packages[@]} -gt 0 ] || return 0
+    [ -z "$(dpkg --audit)" ] || logged dpkg --configure -a 2>/dev/null || true # After an interruption.
+    update_lists
+    [ -z "$(dpkg --audit)" ] || apt_get --fix-broken install
+    ! is_among mariadb-server "${packages[@]}" || check_series "$(candidate_of mariadb-server)" apt
+    if [ "${packages[0]}" = regent ] && [ -e "$INBOX/regent.deb" ]; then
+        take_deb
+        packages[0]=$KEPT_DEB
+    elif [ "${packages[0]}" = regent ] && [ -z "$(candidate_of regent)" ]; then
+        fail "apt has no package regent: name its file with --deb"
+    fi
+    apt_get install "${packages[@]}" ||
+        fail "the host must reach a mirror of Debian, and Regent's package must be made for its release"
+}
+
+# docs/servers.md says why. Until the data directory is whole, neither the package nor a boot starts the server.
+prepare_unit() {
+    local dir=/etc/systemd/system/$UNIT.d
+    [ -e "$dir/regent.conf" ] || write_file "$dir/regent.conf" 644 <<END
+[Service]
+# On SIGTERM commits that wait for an acker would end without one.
+KillSignal=SIGKILL
+# The agent starts the server, once the managers know which is master.
+Restart=no
+END
+    is_marked initialised || write_file "$dir/regent-wait.conf" 644 <<END
+[Unit]
+ConditionPathExists=$STATE/initialised
+END
+    systemctl daemon-reload
+}
+
+host_install() {
+    host_mark owner "$CLUSTER $HOST"
+    ! has_server || prepare_unit
+    install_packages
+    ! has_server || check_server
+}
+
+check_server() {
+    [ ! -e "$INBOX/tree.tar" ] || install_tree
+    check_series "$(server_version)" "$(server_program)"
+}
+
+server_program() {
+    command -v "$([ "$FLAVOUR" = mysql ] && echo mysqld || echo mariadbd)" || fail "it has no server of $FLAVOUR"
+}
+
+server_version() {
+    "$(server_program)" --no-defaults --version | sed -n 's/.* Ver \([0-9.]*\).*/\1/p'
+}
+
+# --- MySQL from a tree: Oracle's archive, or Debian's packages unpacked with their libraries. ---
+
+write_starter() { # PATH BASE [OPTION]
+    local name=${1##*/} program loader
+    program=$(find "$2/bin" "$2/sbin" -maxdepth 1 -name "$name" 2>/dev/null | sed -n 1p || true)
+    loader=$(find "$2/lib" -type f -name 'ld*.so.[0-9]' | sed -n 1p)
+    [ -n "$program" ] || return 0
+    write_file "$1" 755 <<END
+#!/bin/sh
+export MYSQL_UNIX_PORT=/run/mysqld/mysqld.sock
+exec ${loader:+$loader --library-path ${loader%/*}} $program "\$@" ${3:-}
+END
+}
+
+unpack_tree() {
+    rm -rf $TREE # No server has run from it yet.
+    mkdir -p $TREE
+    tar -x --no-same-owner -f "$INBOX/tree.tar" -C $TREE
+    chmod -R a+rX,go-w $TREE
+    rm "$INBOX/tree.tar"
+}
+
+install_tree() {
+    local base name said
+    unpack_tree
+    for base in $TREE/root/usr $TREE/usr $TREE; do
+        [ ! -x "$base/sbin/mysqld" ] && [ ! -x "$base/bin/mysqld" ] || break
+    done
+    write_starter /usr/local/sbin/mysqld "$base" "--basedir=$base"
+    for name in mysql mysqldump mysqlbinlog mysqladmin; do write_starter /usr/local/bin/$name "$base"; done
+    for name in mysqld mysql; do
+        said=$($name --no-defaults --version 2>&1) || fail "$name of the tree does not run: $said"
+    done
+    getent passwd mysql >/dev/null || useradd --system --user-group --home /nonexistent --shell /bin/false mysql
+    [ -e /etc/mysql/mysqld.cnf ] || write_file /etc/mysql/mysqld.cnf 644 <<END
+[mysqld]
+user = mysql
+!includedir ${OPTION_FILE%/*}/
+END
+    [ -e /etc/systemd/system/$UNIT ] || write_file /etc/systemd/system/$UNIT 644 <<END
+[Unit]
+Description=MySQL server
+After=network.target
+
+[Service]
+Type=exec
+User=mysql
+ExecStart=/usr/local/sbin/mysqld --defaults-file=/etc/mysql/mysqld.cnf
+RuntimeDirectory=mysqld
+LimitNOFILE=65536
+
+[Install]
+WantedBy=multi-user.target
+END
+    systemctl daemon-reload
+}
+
+# --- /etc/hosts: Regent's lines end with "# regent", and no other line is touched. ---
+
+is_in_dns() { # ADDRESS NAME
+    { timeout 3 getent -s dns ahosts "$2" || true; } | awk -v own="$1" '$1 == own { found = 1 } END { exit !found }'
+}
+
+host_write_names() {
+    local address name lines
+    lines=$(cat /etc/hosts)
+    while read -r address name _; do
+        case $address in '' | '#'*) continue ;; esac
+        ! grep -qxF "$address $name # regent" <<<"$lines" || continue
+        lines=$(grep -v " $name # regent\$" <<<"$lines" || true)
+        is_in_dns "$address" "$name" || lines+=$'\n'"$address $name # regent"
+    done <"$INBOX/hosts"
+    rm "$INBOX/hosts"
+    [ "$lines" != "$(cat /etc/hosts)" ] || return 0
+    # A container has it as a mount point, which cannot be replaced.
+    if mountpoint -q /etc/hosts; then echo "$lines" >/etc/hosts; else write_file /etc/hosts 644 <<<"$lines"; fi
+    ! grep -qs 'manage_etc_hosts' /etc/hosts ||
+        note "cloud-init writes /etc/hosts anew at each boot: add Regent's lines to its template"
+}

@@ -1,0 +1,146 @@
+# --- On a host: certificates, passwords, manager and agent. ---
+
+PKI=$ETC/pki
+ACCOUNTS=$ETC/my.cnf
+
+# --- the CA ---
+
+host_make_ca() {
+    [ ! -d $PKI ] || return 0
+    rm -rf $PKI.new
+    logged regent pki init "$CLUSTER" --dir $PKI.new
+    sync
+    mv $PKI.new $PKI
+}
+
+certificate_name() { # ROLE HOST
+    case $1 in manager) echo "$2" ;; agent) echo "$CLUSTER.$2" ;; esac
+}
+
+# A key that still lies beside the CA has not reached its host.
+issue() { # ROLE NAME [OPTION...]
+    if [ ! -e "$PKI/$2.crt" ]; then
+        regent pki issue "$@" --dir "$PKI" >&2
+    elif [ ! -e "$PKI/$2.key" ]; then
+        regent pki renew "$2" --dir "$PKI" >&2
+    fi
+}
+
+# Prints an archive of the files. A manager's id is its place in the group.
+host_issue() { # ROLE HOST
+    local name i files=(ca.crt crl.pem)
+    [ -e "$PKI/ca.key" ] || fail "the key of the CA is not in $PKI, and $2 needs a certificate: put the CA back there"
+    name=$(certificate_name "$@")
+    if [ "$1" = agent ]; then
+        issue agent "$name"
+    else
+        for i in "${!MANAGERS[@]}"; do [ "${MANAGERS[i]}" != "$2" ] || break; done
+        issue manager "$name" --id $((i + 1)) --host "$(address_of "$2"),$2"
+        issue operator operator
+        files+=(operator.key operator.crt)
+    fi
+    tar -c -f - -C "$PKI" "${files[@]}" "$name.key" "$name.crt"
+}
+
+host_forget_key() { # ROLE HOST
+    rm -f "$PKI/$(certificate_name "$@").key"
+}
+
+host_take_certificate() { # ROLE
+    local dir=$ETC/agent-tls owner=root
+    [ "$1" = agent ] || dir=$ETC/tls owner=regent
+    rm -rf "$dir.new"
+    mkdir -m 755 "$dir.new"
+    tar -x --no-same-owner -f "$INBOX/$1.tar" -C "$dir.new"
+    chown -R $owner: "$dir.new"
+    rm "$INBOX/$1.tar"
+    sync
+    mv -T "$dir.new" "$dir"
+}
+
+# --- passwords ---
+
+# Adds those that the file lacks. regent draws them, and prints them as comments before its statements.
+host_draw_passwords() {
+    local drawn
+    drawn=$(regent cluster accounts "$INBOX/cluster.yaml" --sql | sed -n 's/^--   //p')
+    [ -z "$drawn" ] || { cat $ACCOUNTS 2>/dev/null || true; echo "$drawn"; } | write_file $ACCOUNTS 600 regent
+}
+
+host_print_accounts() {
+    regent cluster accounts "$INBOX/cluster.yaml" --sql
+}
+
+host_take_passwords() {
+    write_file $ACCOUNTS 600 regent <"$INBOX/my.cnf"
+    rm "$INBOX/my.cnf"
+}
+
+# User and password, a line each: those of that server's own account, if it has one.
+host_print_replication() { # SERVER
+    local group=[regent-replication-$1]
+    grep -qxF "$group" $ACCOUNTS || group='[regent-replication]'
+    awk -v group="$group" '/^\[/ { within = $0 == group; next } within && NF == 3 { print $3 }' $ACCOUNTS
+}
+
+host_make_admin() {
+    local token
+    [ ! -e $ETC/users.yaml ] || return 0
+    token=$(regent api token admin admin 2>/dev/null)
+    write_file $ETC/admin.token 600 <<<"$token"
+    write_file $ETC/users.yaml 644 <<END
+users:
+  - {name: admin, role: admin, token_sha256: $(printf %s "$token" | sha256sum | cut -d ' ' -f 1)}
+END
+}
+
+# --- manager ---
+
+host_prepare_manager() {
+    place regentd.yaml $ETC/regentd.yaml
+    [ -e $ETC/users.yaml ] || write_file $ETC/users.yaml 644 <"$INBOX/users.yaml"
+    rm "$INBOX/users.yaml"
+    logged runuser -u regent -- regentd --check $ETC/regentd.yaml
+    ! is_marked bootstrapped || return 0
+    systemctl stop regentd
+    find /var/lib/regent -mindepth 1 ! -name lost+found -delete # Of a bootstrap that was interrupted.
+    logged runuser -u regent -- regentd --config $ETC/regentd.yaml --bootstrap
+    host_mark bootstrapped
+}
+
+start_service() {
+    logged systemctl enable "$1"
+    systemctl start "$1" 2>/dev/null || fail_with_journal "$1" "$1 does not start"
+}
+
+host_start_manager() {
+    host_mark group-started
+    start_service regentd
+    await 60 regent member list || fail_with_journal regentd "the managers elect no leader"
+}
+
+# --- agent ---
+
+host_start_agent() {
+    place agent.yaml $ETC/agent.yaml
+    logged regent-agent --check
+    start_service regent-agent
+}
+
+# --- cluster ---
+
+is_declared() {
+    regent cluster show "$CLUSTER" >/dev/null 2>&1
+}
+
+has_master() {
+    regent --json status "$CLUSTER" | grep '^ *"master": "'
+}
+
+# The deployment has written the option files and units itself, so it can vouch for them.
+host_declare() {
+    is_declared || logged regent cluster add "$INBOX/cluster.yaml"
+    rm "$INBOX/cluster.yaml"
+    await 60 has_master || { regent status "$CLUSTER" >&2; fail "Regent does not take the cluster"; }
+    is_marked managed || logged regent cluster confirm "$CLUSTER"
+}

@@ -1,0 +1,135 @@
+# --- From the machine that deploys to the hosts. This part keeps to bash 3.2, for macOS. ---
+#
+# The script sends itself: `on HOST FUNCTION` runs one of its functions host_* there, as root. Secrets travel in pipes,
+# never on a command line.
+
+REFUSED=5                     # The exit code of a safety rule, as of regent.
+BEGIN='--- regent begins ---' # What a login script prints before this line is dropped.
+SELF=$0
+FOUND=(env) # With the variables that were found on other hosts.
+
+quote() {
+    local word
+    for word in "$@"; do printf "'%s' " "$(printf '%s' "$word" | sed "s/'/'\\\\''/g")"; done
+}
+
+is_among() { # WORD WORD...
+    local word
+    for word in "${@:2}"; do [ "$word" != "$1" ] || return 0; done
+    return 1
+}
+
+is_ip() {
+    case $1 in *:*) ;; *[!0-9.]*) return 1 ;; esac
+}
+
+address_of() {
+    local i
+    for i in "${!HOSTS[@]}"; do [ "${HOSTS[i]}" != "$1" ] || echo "${ADDRESSES[i]}"; done
+}
+
+with_port() { # ADDRESS PORT
+    case $1 in *:*) echo "[$1]:$2" ;; *) echo "$1:$2" ;; esac
+}
+
+# Root needs no key for its own host.
+is_here() {
+    local address
+    [ "$(id -u)" = 0 ] && command -v ip >/dev/null || return 1
+    address=$1
+    is_ip "$1" || address=$(getent ahosts "$1" | awk 'NR == 1 { print $1 }')
+    case $address in 127.*) return 0 ;; esac # Debian gives its own name the address 127.0.1.1.
+    ip -o address | awk -v own="$address/" 'index($4, own) == 1 { found = 1 } END { exit !found }'
+}
+
+# ssh takes the first value of an option, so the user's come first.
+prepare_ssh() { # COMMAND
+    WORK=$(mktemp -d /tmp/regent.XXXXXX)
+    trap close_ssh EXIT
+    trap 'exit 1' HUP INT TERM
+    eval "SSH=(${1:-${REGENT_SSH:-ssh}})" && command -v "${SSH[0]}" >/dev/null ||
+        stop 2 "there is no program for \"${1:-${REGENT_SSH:-ssh}}\": install openssh-client, or correct --ssh"
+    SSH+=(-T -o BatchMode=yes -o ConnectTimeout=15 -o ServerAliveInterval=15 -o ControlMaster=auto
+        -o ControlPersist=120 -o "ControlPath=$WORK/ssh-%C")
+}
+
+close_ssh() {
+    local socket
+    for socket in "$WORK"/ssh-*; do
+        [ ! -S "$socket" ] || "${SSH[0]}" -O exit -S "$socket" none 2>/dev/null || true
+    done
+    report_stop
+    rm -rf "$WORK"
+}
+
+run() { # HOST WORD...: as root, with our input
+    local address
+    address=$(address_of "$1")
+    if is_here "$address"; then
+        "${@:2}"
+    else
+        # shellcheck disable=SC2016
+        "${SSH[@]}" -- "$address" "$(quote sh -c '[ "$(id -u)" != 0 ] || exec "$@"; exec sudo -n -- "$@"' sh "${@:2}")"
+    fi
+}
+
+on() { # HOST FUNCTION WORD...
+    local line
+    run "$1" "${FOUND[@]}" bash -s -- --on-host "$@" <"$SELF" | {
+        while read -r line && [ "$line" != "$BEGIN" ]; do :; done
+        cat
+    }
+}
+
+send() { # HOST NAME: our input becomes that file in the inbox of the host
+    # shellcheck disable=SC2016
+    run "$1" sh -ec 'umask 077; mkdir -p "$1"; cat >"$1/$2.$$"; mv "$1/$2.$$" "$1/$2"' sh "$INBOX" "$2" >/dev/null
+}
+
+# Runs FUNCTION HOST for all hosts at once, and waits for all: a host that fails does not interrupt the others.
+each() { # FUNCTION HOST...
+    local function=$1 host pids=() i=0 code worst=0
+    shift
+    for host in "$@"; do
+        "$function" "$host" 2>"$WORK/$host.errors" </dev/null &
+        pids+=($!)
+    done
+    for host in "$@"; do
+        code=0
+        wait "${pids[i]}" || code=$?
+        i=$((i + 1))
+        report_host "$host" $code
+        [ $code = 0 ] || [ $worst = $REFUSED ] || worst=$((code == REFUSED ? REFUSED : 1))
+    done
+    return $worst
+}
+
+report_host() { # HOST CODE
+    local errors=$WORK/$1.errors
+    if [ "$2" = 0 ]; then
+        sed -n "s/^note: /    $1: /p" "$errors"
+        return
+    fi
+    tr -d '\r' <"$errors" | sed -e 's/^note: //' -e "s/^/    $1: /" >&2
+    if grep -q 'Host key verification failed' "$errors"; then
+        echo "    $1: log in once by hand, and compare its key: ssh $(address_of "$1")"
+    elif grep -q 'sudo: \|exec: sudo' "$errors"; then
+        echo "    $1: the user of SSH must be root, or have sudo without a password"
+    elif [ "$2" = 255 ]; then
+        echo "    $1: no session by SSH with $(address_of "$1"). It needs a key; --ssh names user, port and key"
+    fi >&2
+}
+
+# --- What the hosts have said of themselves in the preflight. ---
+
+fact() { # HOST NAME: prints the value, and fails when there is none
+    awk -v name="$2" '$1 == name { found = 1; $1 = ""; print substr($0, 2) } END { exit !found }' "$WORK/$1.facts"
+}
+
+has() { # HOST NAME
+    fact "$1" "$2" >/dev/null
+}
+
+any_has() { # NAME
+    cat "$WORK"/*.facts | awk -v name="$1" '$1 == name { found = 1 } END { exit !found }'
+}

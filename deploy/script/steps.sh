@@ -1,0 +1,120 @@
+# --- The steps, their progress, and those that a deployment and a new host have in common. ---
+
+STEPS=()
+STEP_AT=-1 # The one that runs.
+DEB=
+DRY_RUN=
+
+stop() { # CODE TEXT
+    echo "regent: $2" >&2
+    exit "$1"
+}
+
+# Each step is a function step_NAME, and can be repeated.
+run_steps() {
+    local name began
+    STEPS=("$@")
+    for STEP_AT in "${!STEPS[@]}"; do
+        name=${STEPS[STEP_AT]}
+        began=$SECONDS
+        printf '[%2d done, %2d left] %s\n' "$STEP_AT" $((${#STEPS[@]} - STEP_AT - 1)) "$name"
+        "step_${name//-/_}"
+        echo "    done, $((SECONDS - began)) s"
+        [ -z "$DRY_RUN" ] || break
+    done
+    STEP_AT=-1
+    [ -n "$DRY_RUN" ] || return 0
+    echo "The hosts are ready, and nothing was changed. The further steps are: ${STEPS[*]:1}"
+    exit 0
+}
+
+report_stop() {
+    if [ "$STEP_AT" = 0 ]; then
+        echo "regent: stopped in the preflight; nothing was changed. Correct the above, and repeat the command."
+    elif [ "$STEP_AT" -gt 0 ]; then
+        echo "regent: stopped in the step ${STEPS[STEP_AT]}. Repeat the command to continue."
+        echo "    done: ${STEPS[*]:0:STEP_AT}"
+        echo "    left: ${STEPS[*]:STEP_AT}"
+    fi >&2
+}
+
+take_options() {
+    local ssh=''
+    while [ $# -gt 0 ]; do
+        case $1,$# in
+        --dry-run,*) DRY_RUN=1 ;;
+        --deb=*) DEB=${1#*=} ;;
+        --ssh=*) ssh=${1#*=} ;;
+        --deb,1 | --ssh,1) stop 2 "$1 wants a value" ;;
+        --deb,*) DEB=$2 && shift ;;
+        --ssh,*) ssh=$2 && shift ;;
+        *) stop 2 "there is no option $1. Usage: bash deploy.sh [--deb FILE] [--ssh COMMAND] [--dry-run]" ;;
+        esac
+        shift
+    done
+    [ -z "$DEB" ] || [ "$(head -c 7 "$DEB" 2>/dev/null)" = '!<arch>' ] ||
+        stop 2 "$DEB cannot be read, or is no Debian package: --deb wants regent_VERSION_ARCHITECTURE.deb"
+    prepare_ssh "$ssh"
+}
+
+# --- preflight ---
+
+# The host's time lies between our two readings, so its clock is ahead of ours by at least and at most so much.
+check_host() {
+    local before now
+    on "$1" host_check >"$WORK/$1.facts"
+    before=$(date +%s)
+    now=$(on "$1" date +%s)
+    printf 'ahead-least %d\nahead-most %d\n' $((now - $(date +%s))) $((now - before)) >>"$WORK/$1.facts"
+}
+
+compare_hosts() { # HOST, with all those before it
+    local other
+    for other in "${HOSTS[@]}"; do
+        [ "$other" != "$1" ] || break
+        [ "$(fact "$1" identity)" != "$(fact "$other" identity)" ] || fail "its address leads to the host of $other"
+        [ "$(fact "$1" system)" = "$(fact "$other" system)" ] ||
+            fail "it has $(fact "$1" system), and $other has $(fact "$other" system): all need the same"
+    done
+    compare_clocks "$1" "${HOSTS[0]}"
+}
+
+compare_clocks() { # HOST OTHER
+    local off_s=$(($(fact "$1" ahead-least) - $(fact "$2" ahead-most)))
+    [ $off_s -gt 0 ] || off_s=$(($(fact "$2" ahead-least) - $(fact "$1" ahead-most)))
+    [ $off_s -le 2 ] || fail "its clock is $off_s s from that of $2, so certificates may be refused and the times of \
+events mislead: set up NTP (apt install systemd-timesyncd)"
+}
+
+# --- install ---
+
+send_deb() { # HOST
+    has "$1" regent || [ -z "$DEB" ] || send "$1" regent.deb <"$DEB"
+}
+
+# --- certificates ---
+
+# The key is made beside the CA, and deleted there when its host has it.
+certify() { # HOST ROLE
+    on_ca host_issue "$2" "$1" | send "$1" "$2.tar"
+    on "$1" host_take_certificate "$2"
+    on_ca host_forget_key "$2" "$1"
+}
+
+# --- names ---
+
+write_names() {
+    send "$1" hosts <"$WORK/hosts"
+    on "$1" host_write_names
+}
+
+main() {
+    set -eu -o pipefail
+    export LC_ALL=C
+    if [ "${1:-}" = --on-host ]; then
+        host_main "${@:2}" </dev/null
+    else
+        take_options "$@"
+        lead
+    fi
+}
