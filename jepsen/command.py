@@ -50,20 +50,20 @@ def _rounds(o: argparse.Namespace, runner: Runner) -> Iterator[list[schedule.Dra
 
 def _save_state(lab: base.Lab, path: Path) -> None:
     with path.open("w") as f, contextlib.suppress(subprocess.TimeoutExpired):
-        for command in (["status"], ["explain", base.CLUSTER], ["member", "list"], ["events"]):
+        for command in (["status"], ["explain", lab.cluster_name], ["member", "list"], ["events"]):
             print("$ regent", *command, "\n" + "".join(lab.regent(*command, seconds=5)[1:]), file=f)
 
 
 def _play(o: argparse.Namespace, lab: base.Lab, out: Path) -> None:
     workload = WORKLOADS[o.workload](o.seed)
-    lab.sql(base.SERVERS[0], *workload.schema())
+    lab.prepare_master(*workload.schema(lab.account))
     run = Run(command=options.repeat(o), started=datetime.datetime.now().astimezone().isoformat(timespec="seconds"),
-              flavour=lab.scene.flavour, versions=lab.versions, workload=o.workload, durability=o.durability,
-              seed=o.seed, timeout_ms=base.TIMEOUT_MS, write_timeout_ms=base.WRITE_TIMEOUT_MS,
-              judges_speed=not o.cycles, ended_ns=0, servers=list(base.SERVERS), faults=[], events=[],
+              flavour=lab.scene.flavour, versions=lab.versions, workload=o.workload, durability=lab.durability,
+              seed=o.seed, timeout_ms=lab.timeout_ms, write_timeout_ms=lab.write_timeout_ms,
+              judges_speed=not o.cycles, ended_ns=0, servers=list(lab.servers), faults=[], events=[],
               shape_trouble=[], crashes=[], aborted="")
     log = history.History(str(out / "history.edn"))
-    clients = Clients(workload, log, {s: (lab.hosts[s].address, lab.hosts[s].port) for s in base.SERVERS}, lab.account)
+    clients = Clients(workload, log, {name: (s.address, s.port) for name, s in lab.servers.items()}, lab.account)
     runner = Runner(lab, run, log, clients)
     try:
         runner.play(_rounds(o, runner))

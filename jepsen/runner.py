@@ -13,10 +13,10 @@ from typing import Callable, Iterable
 from jepsen import output, shape
 from jepsen.clients import Clients
 from jepsen.history import History
-from jepsen.lab.base import CLUSTER, SERVERS, Host, Lab
+from jepsen.lab.base import Host, Lab
 from jepsen.nemesis.process import CLOCK_JUMPS_S
 from jepsen.nemesis.schedule import Draw
-from jepsen.nemesis.target import Act, Target
+from jepsen.nemesis.target import SERVER_ROLES, Act, Target
 from jepsen.record import Event, Fault, Run
 
 REPAIR_S = 120  # MariaDB looks for free space once a minute.
@@ -26,8 +26,8 @@ class Runner:
     def __init__(self, lab: Lab, run: Run, history: History, clients: Clients) -> None:
         self.lab, self.run, self.history, self.clients = lab, run, history, clients
         self.roles: dict[str, list[str]] = {}
-        self._wall_s = time.time() - self.now_s()  # When the history began.
-        self._event_index = 0
+        self._wall_s = time.time() + lab.clock_ahead_s - self.now_s()  # When the history began.
+        self._event_index = lab.old_index
         self._may_end: set[str] = set()
 
     def now_s(self) -> float:
@@ -98,7 +98,8 @@ class Runner:
     def play_round(self, draws: list[Draw]) -> bool:
         """True when it was repaired."""
         dice = random.Random(draws[0].seed + 1)
-        cast = {role: self.lab.hosts[dice.choice(names)] for role, names in self.roles.items()}
+        cast = {role: (self.lab.servers if role in SERVER_ROLES else self.lab.managers)[dice.choice(names)]
+                for role, names in self.roles.items()}
         active = []
         for draw in draws:
             self.sleep_until(self.now_s() + draw.after_s)
@@ -114,11 +115,14 @@ class Runner:
         self.say(f"    NOT repaired within {REPAIR_S} s: {trouble}" if trouble else
                  f"    repaired: master {self.roles['master'][0]}, backup {self.roles['backup'][0]}")
         self.collect()
+        if not trouble:
+            self.lab.note_repair()
         return not trouble
 
     def _switch_back(self) -> None:
-        if shape.find_roles(self.lab)["master"] != [SERVERS[0]]:
-            shape.ask(self.lab, "switchover", CLUSTER, "--to", SERVERS[0], "--yes")
+        declared = next(iter(self.lab.servers))
+        if shape.find_roles(self.lab)["master"] != [declared]:
+            shape.ask(self.lab, "switchover", self.lab.cluster_name, "--to", declared, "--yes")
 
     def play(self, rounds: Iterable[list[Draw]]) -> None:
         self.clients.start()

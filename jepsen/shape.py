@@ -5,7 +5,7 @@ from typing import Any
 
 import pymysql
 
-from jepsen.lab.base import CLUSTER, MANAGERS, SERVERS, Lab
+from jepsen.lab.base import Lab
 from jepsen.stage.servers import DIALECTS, with_old_columns
 
 CONTACT_MS = 500  # A leader hears of its followers more often.
@@ -36,7 +36,7 @@ def _check_replica(lab: Lab, name: str, master: str, position: str) -> None:
     dialect = DIALECTS[lab.scene.flavour]
     channels = [(c["Master_Host"], c["Slave_IO_Running"], c["Slave_SQL_Running"])
                 for c in map(with_old_columns, _query(lab, name, dialect.CHANNELS))]
-    if channels != [(lab.hosts[master].address, "Yes", "Yes")]:
+    if [(lab.servers[master].is_called(source), *threads) for source, *threads in channels] != [(True, "Yes", "Yes")]:
         raise Trouble(f"{name} does not follow {master}: its source, receiver and applier are {channels}")
     row = _query(lab, name, f"SELECT @@{dialect.CLOSED} AS closed,"
                             f" {dialect.WAIT_FOR_POSITION}('{position}', 0.1) AS behind")[0]
@@ -48,7 +48,7 @@ def _check_servers(lab: Lab, master: str) -> None:
     row = _query(lab, master, f"SELECT @@read_only AS closed, {DIALECTS[lab.scene.flavour].POSITION} AS position")[0]
     if row["closed"]:
         raise Trouble(f"the master {master} is read-only")
-    for name in SERVERS:
+    for name in lab.servers:
         if name != master:
             _check_replica(lab, name, master, row["position"])
 
@@ -57,7 +57,7 @@ def _check_managers(lab: Lab, index: int) -> None:
     """Their lag says nothing: the question adds an entry to the log, and is answered as soon as a majority has it."""
     voters = [m["name"] for m in json.loads(ask(lab, "member", "list"))["members"] if m["role"] == "voter"
               and m["contact_ms"] is not None and m["contact_ms"] < CONTACT_MS and (m["match_index"] or 0) >= index]
-    if sorted(voters) != list(MANAGERS):
+    if sorted(voters) != sorted(lab.managers):
         raise Trouble(f"only these managers vote and keep up: {', '.join(voters)}")
 
 
@@ -75,29 +75,30 @@ def find_roles(lab: Lab) -> dict[str, list[str]]:
     status = json.loads(ask(lab, "status"))
     cluster = status["clusters"][0]
     if cluster["brakes"]:
-        ask(lab, "ack", CLUSTER)  # The only help that Regent gets: it stops after three failovers in 30 minutes.
+        ask(lab, "ack", lab.cluster_name)  # Regent's only help: it stops after three failovers in 30 minutes.
     if cluster["state"] != "ok" or cluster["plan"] or status["stale"]:
         raise Trouble(f"the cluster is {cluster['state']}: {cluster['text']}")
     master, backup = cluster["master"], cluster["backup"]
     if cluster["ackers"] != [backup] or not cluster["lossless"]:
         raise Trouble(f"the backup {backup} is not the one proven acker: the ackers are {cluster['ackers']}")
-    if backup != (SERVERS[0] if master == SERVERS[1] else SERVERS[1]):
+    first, second, *_ = lab.servers
+    if backup != (first if master == second else second):
         raise Trouble(f"{backup} still stands in as the backup of {master}")
     if lab.has_agents:
         _check_agents(cluster)
     _check_servers(lab, master)
     _check_managers(lab, status["index"])
-    return {"master": [master], "backup": [backup], "replica": [s for s in SERVERS if s not in (master, backup)],
-            "leader": [status["leader"]], "manager": [m for m in MANAGERS if m != status["leader"]]}
+    return {"master": [master], "backup": [backup], "replica": [s for s in lab.servers if s not in (master, backup)],
+            "leader": [status["leader"]], "manager": [m for m in lab.managers if m != status["leader"]]}
 
 
 def check_declared(lab: Lab) -> None:
     """After the clients have stopped: the first master and backup, and the same rows on every server."""
-    master = find_roles(lab)["master"][0]
-    if master != SERVERS[0]:
-        raise Trouble(f"the master is {master}, and not {SERVERS[0]} as declared")
-    for row in _query(lab, SERVERS[0], f"SHOW TABLES FROM {CLUSTER}"):
-        table = f"{CLUSTER}.{row.popitem()[1]}"
-        sums = {name: _query(lab, name, f"CHECKSUM TABLE {table}")[0]["Checksum"] for name in SERVERS}
+    master, declared = find_roles(lab)["master"][0], next(iter(lab.servers))
+    if master != declared:
+        raise Trouble(f"the master is {master}, and not {declared} as declared")
+    for row in _query(lab, declared, f"SHOW TABLES FROM {lab.account.database}"):
+        table = f"{lab.account.database}.{row.popitem()[1]}"
+        sums = {name: _query(lab, name, f"CHECKSUM TABLE {table}")[0]["Checksum"] for name in lab.servers}
         if len(set(sums.values())) > 1:
             raise Trouble(f"the servers have different rows in {table}; its checksums: {sums}")

@@ -7,6 +7,7 @@ from jepsen.clients.append import Append
 from jepsen.clients.bank import Bank
 from jepsen.clients.client import TIMEOUT_MAX_S, Client
 from jepsen.clients.route import Route
+from jepsen.clients.session import Account
 from jepsen.clients.workload import Request, Workload
 from jepsen.history import History
 
@@ -24,7 +25,7 @@ FINAL_RETRY_S = 0.05
 
 class Clients:
     def __init__(self, workload: Workload, history: History, servers: dict[str, tuple[str, int]],
-                 account: tuple[str, str]) -> None:
+                 account: Account) -> None:
         self._workload = workload
         self._history = history
         self._servers = servers

@@ -5,6 +5,7 @@ A transfer that is lost as a whole keeps the total too, so each one appends an e
 import random
 from collections.abc import Iterator
 
+from jepsen.clients.session import Account
 from jepsen.clients.workload import Request, Workload, append_sql, mark_sql
 from jepsen.record import OPENING_BALANCES
 
@@ -13,15 +14,15 @@ READ_SHARE = 0.4
 
 
 def read_balances(client: int, final: bool = False) -> Request:
-    return Request("read", None, ["SELECT id, balance FROM shop.accounts ORDER BY id", mark_sql(client)],
+    return Request("read", None, ["SELECT id, balance FROM accounts ORDER BY id", mark_sql(client)],
                    lambda answers: {account: balance for account, balance in answers[0]}, final)
 
 
 class Bank(Workload):
-    def schema(self) -> list[str]:
-        return [*super().schema(),
-                "CREATE TABLE shop.accounts (id INT PRIMARY KEY, balance BIGINT NOT NULL) ENGINE=InnoDB",
-                "INSERT INTO shop.accounts VALUES " + ", ".join(map(str, OPENING_BALANCES.items()))]
+    def schema(self, account: Account) -> list[str]:
+        return [*super().schema(account),
+                "CREATE TABLE accounts (id INT PRIMARY KEY, balance BIGINT NOT NULL) ENGINE=InnoDB",
+                "INSERT INTO accounts VALUES " + ", ".join(map(str, OPENING_BALANCES.items()))]
 
     def contend(self, client: int, dice: random.Random) -> Request:
         if dice.random() < READ_SHARE:
@@ -29,7 +30,7 @@ class Bank(Workload):
         payer, payee = dice.sample(list(OPENING_BALANCES), 2)
         amount = dice.randint(1, AMOUNT_MAX)
         page, entry = self.own.take(client)
-        updates = [f"UPDATE shop.accounts SET balance=balance{change:+} WHERE id={account}"
+        updates = [f"UPDATE accounts SET balance=balance{change:+} WHERE id={account}"
                    for account, change in sorted([(payer, -amount), (payee, amount)])]
         return Request("transfer", {"from": payer, "to": payee, "amount": amount, "page": page, "entry": entry},
                        [*updates, append_sql(page, entry)])

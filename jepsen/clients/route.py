@@ -5,7 +5,7 @@ Each server is watched by a thread of its own, so a silent one does not delay th
 import threading
 import time
 
-from jepsen.clients.session import EPOCH, RETRY_MS, TROUBLE, Session
+from jepsen.clients.session import EPOCH, RETRY_MS, TROUBLE, Account, Session
 
 IDLE_S = 1.0  # Between two looks while no client searches: the connection is ready when one does.
 FRESH_S = 0.1
@@ -13,7 +13,7 @@ TIMEOUT_S = 2.0
 
 
 class Route:
-    def __init__(self, servers: dict[str, tuple[str, int]], account: tuple[str, str]) -> None:
+    def __init__(self, servers: dict[str, tuple[str, int]], account: Account) -> None:
         self.servers = servers
         self.account = account
         self._open: dict[str, tuple[float, int]] = {}  # When a server was seen open, and in which epoch.

@@ -4,7 +4,7 @@ import select
 import socket
 import time
 from collections.abc import Callable, Sequence
-from typing import Any
+from typing import Any, NamedTuple
 
 import pymysql
 from pymysql.constants import CLIENT
@@ -19,6 +19,12 @@ SETTINGS = ["SET SESSION TRANSACTION ISOLATION LEVEL SERIALIZABLE", "SET autocom
 # The epoch of an open server (the first reign has no row), or NULL. It is asked before the transaction begins: inside,
 # SERIALIZABLE would lock the end of the table, and a waiting commit would hold up the row of the next reign.
 EPOCH = "SELECT IF(@@read_only, NULL, IFNULL((SELECT epoch FROM regent.reign ORDER BY id DESC LIMIT 1), 1)) e"
+
+
+class Account(NamedTuple):
+    user: str
+    password: str
+    database: str  # The only one in which the clients write.
 
 
 class Line(socket.socket):
@@ -38,12 +44,13 @@ class Line(socket.socket):
 
 
 class Session:
-    def __init__(self, place: tuple[str, int], account: tuple[str, str], gives_up: Callable[[float], bool]) -> None:
+    def __init__(self, place: tuple[str, int], account: Account, gives_up: Callable[[float], bool]) -> None:
         self._line = Line(fileno=socket.create_connection(place, CONNECT_TIMEOUT_S).detach())
         self._line.gives_up = gives_up
         self._line.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
-        self._connection = pymysql.connect(host=place[0], port=place[1], user=account[0], password=account[1],
-                                           autocommit=None, client_flag=CLIENT.MULTI_STATEMENTS, defer_connect=True)
+        self._connection = pymysql.connect(host=place[0], port=place[1], user=account.user, password=account.password,
+                                           database=account.database, autocommit=None,
+                                           client_flag=CLIENT.MULTI_STATEMENTS, defer_connect=True)
         try:
             self._connection.connect(self._line)
             self.ask(SETTINGS)

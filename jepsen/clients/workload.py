@@ -6,10 +6,10 @@ from collections.abc import Callable, Iterator
 from dataclasses import dataclass
 from typing import Any
 
-from jepsen.clients.session import Rows
+from jepsen.clients.session import Account, Rows
 
 # Even keys have one writer, odd keys are contended. In one table, the gap locks of readers would stall the former.
-TABLES = ("shop.own", "shop.lists")
+TABLES = ("own", "lists")
 OWN, SHARED = 0, 1
 LIST_LENGTH_MAX = 32  # The binary log has the whole row, twice, for each append.
 FINAL_KEYS_MAX = 100  # In one transaction.
@@ -30,7 +30,7 @@ def append_sql(key: int, number: int) -> str:
 
 def mark_sql(client: int) -> str:
     """A write for a transaction that only reads: a stale master answers reads, but gets no commit acknowledged."""
-    return f"INSERT INTO shop.marks VALUES({client},1) ON DUPLICATE KEY UPDATE n=n+1"
+    return f"INSERT INTO marks VALUES({client},1) ON DUPLICATE KEY UPDATE n=n+1"
 
 
 def numbers(text: str | None) -> list[int] | None:
@@ -75,12 +75,14 @@ class Workload(abc.ABC):
         self.own = Keys(OWN)
         self.shared = Keys(SHARED)
 
-    def schema(self) -> list[str]:
-        return [*(f"CREATE TABLE {table} (k BIGINT PRIMARY KEY, v VARCHAR(255) NOT NULL) ENGINE=InnoDB"
+    def schema(self, account: Account) -> list[str]:
+        pattern = account.database.replace("_", r"\_")  # In a grant, _ stands for any character.
+        return [f"USE {account.database}",
+                *(f"CREATE TABLE {table} (k BIGINT PRIMARY KEY, v VARCHAR(255) NOT NULL) ENGINE=InnoDB"
                   for table in TABLES),
-                "CREATE TABLE shop.marks (client INT PRIMARY KEY, n BIGINT NOT NULL) ENGINE=InnoDB",
-                "GRANT SELECT, INSERT, UPDATE ON shop.* TO shop_writer@'%'",
-                "GRANT SELECT ON regent.* TO shop_writer@'%'"]  # The table may come later, with the enrolment.
+                "CREATE TABLE marks (client INT PRIMARY KEY, n BIGINT NOT NULL) ENGINE=InnoDB",
+                f"GRANT SELECT, INSERT, UPDATE ON `{pattern}`.* TO {account.user}@'%'",
+                f"GRANT SELECT ON regent.* TO {account.user}@'%'"]  # The table may come later, with the enrolment.
 
     def pace(self, client: int) -> Request:
         """A write that waits for no other client."""

@@ -1,10 +1,13 @@
-"""What the faults and the runner need of a lab: four servers and three managers, each on a host of its own."""
+"""What the faults and the runner need of a lab. One that the harness builds has the hosts that are named here."""
 import abc
+import contextlib
 import glob
 import os
 from signal import SIGTERM
-from typing import Any
+from typing import Any, Iterator
 
+from jepsen.clients.session import Account
+from jepsen.nemesis.namespaces import run_tool
 from jepsen.stage.scene import Scene
 
 CLUSTER = "shop"  # Also the schema of the clients.
@@ -24,6 +27,15 @@ class Host(abc.ABC):
     switches: str  # The directory of preload_variables(), not on that disk.
     stop_signal: int = SIGTERM  # KillSignal of its unit.
 
+    @property
+    def addresses(self) -> frozenset[str]:
+        """All by which the other hosts may reach it. Programs that share a machine have the same."""
+        return frozenset([self.address])
+
+    def is_called(self, source: str) -> bool:
+        """Whether a replica with this source follows it."""
+        return source == self.address
+
     @abc.abstractmethod
     def signal(self, number: int) -> None:
         """Signals the program at once, if it runs."""
@@ -31,6 +43,23 @@ class Host(abc.ABC):
     @abc.abstractmethod
     def signal_agent(self, number: int) -> None:
         """The same for the agent of a server, in a lab with agents."""
+
+    def _on_network(self, *argv: str) -> None:
+        run_tool(["nsenter", f"--net={self.netns}", *argv])
+
+    @contextlib.contextmanager
+    def filtering(self, table: str, chains: str) -> Iterator[None]:
+        """Meanwhile it has these chains of nftables."""
+        self._on_network("nft", f"table inet {table} {{ {chains} }}")
+        yield
+        self._on_network("nft", f"delete table inet {table}")
+
+    @contextlib.contextmanager
+    def sending_slowly(self, rate_kbit: int) -> Iterator[None]:
+        """By a queue: many kernels of virtual machines have no netem."""
+        self._on_network(*f"tc qdisc add dev eth0 root tbf rate {rate_kbit}kbit burst 3kb latency 400ms".split())
+        yield
+        self._on_network(*"tc qdisc delete dev eth0 root".split())
 
     def limit_disk(self, is_limited: bool) -> None:
         """Shrinks the disk before it is filled, where filling all of it would cost memory."""
@@ -46,8 +75,13 @@ class Host(abc.ABC):
 class Lab(abc.ABC):
     """It ends with its scene. All methods are for the main thread."""
     hosts: dict[str, Host]
-    account: tuple[str, str]  # User and password of the clients: SELECT, INSERT, UPDATE, DELETE in the schema.
+    account: Account  # Of the clients.
     versions: str
+    cluster_name = CLUSTER
+    timeout_ms, write_timeout_ms = TIMEOUT_MS, WRITE_TIMEOUT_MS
+    may_rebuild = True  # A fault may replace the data of a replica.
+    old_index = 0  # The events up to it are of the time before the run.
+    clock_ahead_s = 0.0  # Of the managers, against ours.
 
     def __init__(self, scene: Scene, durability: str, mutant: str | None, fakes_clocks: bool,
                  has_agents: bool = False) -> None:
@@ -56,6 +90,23 @@ class Lab(abc.ABC):
         self.mutant = mutant  # REGENT_MUTANT for the managers.
         self.fakes_clocks = fakes_clocks
         self.has_agents = has_agents  # Then only the managers and agents start a server that has ended.
+
+    @property
+    def servers(self) -> dict[str, Host]:
+        """The declared master, the declared backup, the replicas."""
+        return {name: self.hosts[name] for name in SERVERS}
+
+    @property
+    def managers(self) -> dict[str, Host]:
+        """One may have the name of a server."""
+        return {name: self.hosts[name] for name in MANAGERS}
+
+    def prepare_master(self, *statements: str) -> None:
+        """After start(), before the first fault."""
+        self.sql(SERVERS[0], *statements)
+
+    def note_repair(self) -> None:
+        """The cluster is whole again after a round."""
 
     @abc.abstractmethod
     def start(self) -> None:

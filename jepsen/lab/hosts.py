@@ -7,6 +7,7 @@ import subprocess
 from pathlib import Path
 from typing import Any
 
+from jepsen.clients.session import Account
 from jepsen.lab import base
 from jepsen.lab.hosts_site import AGENT_UNIT, MARIADB, REGENTD, SWITCHES, Site, WholeHost
 from jepsen.nemesis.namespaces import run_tool
@@ -112,8 +113,8 @@ class HostsLab(base.Lab):
         cluster.servers = [PackagedServer(self._hosts[name], n) for n, name in enumerate(base.SERVERS, 1)]
         cluster.give_own_accounts()
         cluster.start()
-        self.account = cluster.secrets["writer"], cluster.secrets["writer_password"]
-        cluster.master.sql(f"GRANT UPDATE, DELETE ON {base.CLUSTER}.* TO {self.account[0]}@'%'")
+        self.account = Account(cluster.secrets["writer"], cluster.secrets["writer_password"], base.CLUSTER)
+        cluster.master.sql(f"GRANT UPDATE, DELETE ON {base.CLUSTER}.* TO {self.account.user}@'%'")
         cluster.wait_caught_up(cluster.master, cluster.servers[1:])
         for name in base.SERVERS:  # A server is not seconds old when its power fails.
             self._hosts[name].drive.sync()

@@ -10,6 +10,7 @@ import subprocess
 import time
 from typing import Any
 
+from jepsen.clients.session import Account
 from jepsen.lab import base
 from jepsen.nemesis import membership, namespaces
 from jepsen.nemesis.namespaces import run_tool
@@ -80,7 +81,7 @@ class LocalLab(base.Lab):
             agents.start()
             for name, agent in agents.items():
                 self._hosts[name].agent = agent
-        self.account = cluster.secrets["writer"], cluster.secrets["writer_password"]
+        self.account = Account(cluster.secrets["writer"], cluster.secrets["writer_password"], base.CLUSTER)
         self.versions = f"{self.regent('version')[1].splitlines()[0]}, {servers.title(self.scene.flavour)}"
 
     def _place(self, program: Any) -> dict[str, str]:

@@ -3,7 +3,7 @@ import contextlib
 import signal
 import subprocess
 
-from jepsen.lab.base import CLUSTER, RESTART_S
+from jepsen.lab.base import RESTART_S
 from jepsen.nemesis.target import Act, Hit, Target
 
 
@@ -20,11 +20,11 @@ def pause(t: Target) -> Act:
 
 def kill_in_rebuild(t: Target) -> Act:
     """Of a replica. The rebuild continues without its command."""
-    if t.role != "replica":
+    if t.role != "replica" or not t.lab.may_rebuild:
         yield from kill(t)
         return
     with contextlib.suppress(subprocess.TimeoutExpired):
-        t.lab.regent("server", "rebuild", CLUSTER, t.host.name, seconds=t.dice.uniform(0.5, 6))
+        t.lab.regent("server", "rebuild", t.lab.cluster_name, t.host.name, seconds=t.dice.uniform(0.5, 6))
     t.host.signal_agent(signal.SIGKILL)
     yield Hit(f"the agent of {t} is killed in a rebuild", "none", RESTART_S)
 

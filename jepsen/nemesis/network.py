@@ -1,64 +1,75 @@
 """Faults of the network. Clients still reach every host, so they meet a master that does not know it is replaced."""
 import contextlib
-from typing import Iterable, Iterator
+from typing import Iterable
 
-from jepsen.lab.base import MANAGERS, SERVERS, Host
-from jepsen.nemesis.namespaces import run_tool
-from jepsen.nemesis.target import Act, Hit, Target
-
-
-def _inside(host: Host, *argv: str) -> None:
-    run_tool(["nsenter", f"--net={host.netns}", *argv])
+from jepsen.lab.base import Host
+from jepsen.nemesis.target import SERVER_ROLES, Act, Hit, Target
 
 
-@contextlib.contextmanager
-def _dropping(t: Target, hosts: list[Host], others: Iterable[str], hooks: Iterable[str] = ("input", "output"),
-              condition: str = "") -> Iterator[None]:
-    """Drops packets between these hosts and the others. The table has the victim's name, so two faults can overlap."""
-    peers = ", ".join(t.lab.hosts[name].address for name in others if t.lab.hosts[name] not in hosts)
+def _all(t: Target) -> list[Host]:
+    return [*t.lab.servers.values(), *t.lab.managers.values()]
+
+
+def _machines(t: Target, hosts: Iterable[Host]) -> str:
+    """Such as "db1+m1, db4"."""
+    return ", ".join(dict.fromkeys("+".join(dict.fromkeys(h.name for h in _all(t) if h.address in host.addresses))
+                                   for host in hosts))
+
+
+def rules(side: str, addresses: Iterable[str], condition: str) -> str:
+    """They drop packets from (saddr) or to (daddr) these addresses."""
+    families = {"ip": sorted(a for a in addresses if ":" not in a), "ip6": sorted(a for a in addresses if ":" in a)}
+    return "".join(f"{family} {side} {{ {', '.join(some)} }} {condition} drop; "
+                   for family, some in families.items() if some)
+
+
+def _drop(t: Target, hit: Hit, hosts: list[Host], others: Iterable[Host], hooks: Iterable[str] = ("input", "output"),
+          condition: str = "") -> Act:
+    """Drops packets between these hosts and the others. The table has the victim's role, so faults can overlap."""
+    inside = {host.addresses: host for host in hosts}
+    peers = [other for other in others if other.addresses not in inside]
+    addresses = {address for peer in peers for address in peer.addresses}
     side = {"input": "saddr", "output": "daddr"}
     chains = "".join(f"chain {hook} {{ type filter hook {hook} priority 0; "
-                     f"ip {side[hook]} {{ {peers} }} {condition} drop; }}; " for hook in hooks)
-    for host in hosts:
-        _inside(host, "nft", f"table ip fault_{t.host.name} {{ {chains} }}")
-    yield
-    for host in hosts:
-        _inside(host, "nft", f"delete table ip fault_{t.host.name}")
+                     f"{rules(side[hook], addresses, condition)}}}; " for hook in hooks)
+    if len({host.addresses for host in _all(t)}) < len(_all(t)):  # Then it hits more than its budget allows for.
+        hit = hit._replace(text=f"{hit.text} (whole hosts: {_machines(t, hosts)} against {_machines(t, peers)})",
+                           effect="other")
+    with contextlib.ExitStack() as stack:
+        for host in inside.values():
+            stack.enter_context(host.filtering(f"fault_{t.role}", chains))
+        yield hit
 
 
 def isolate(t: Target) -> Act:
-    with _dropping(t, [t.host], t.lab.hosts):
-        yield t.silence(f"{t} is cut off from all other hosts")
+    return _drop(t, t.silence(f"{t} is cut off from all other hosts"), [t.host], _all(t))
 
 
 def cut_from_managers(t: Target) -> Act:
-    with _dropping(t, [t.host], MANAGERS):
-        yield t.silence(f"{t} is cut off from the managers")._replace(effect="none")
+    hit = t.silence(f"{t} is cut off from the managers")._replace(effect="none")
+    return _drop(t, hit, [t.host], t.lab.managers.values())
 
 
 def cut_from_servers(t: Target) -> Act:
-    with _dropping(t, [t.host], SERVERS):
-        yield Hit(f"{t} is cut off from the servers", t.effect("other", "other"), t.dice.uniform(4, 10))
+    hit = Hit(f"{t} is cut off from the servers", t.effect("other", "other"), t.dice.uniform(4, 10))
+    return _drop(t, hit, [t.host], t.lab.servers.values())
 
 
 def split(t: Target) -> Act:
-    partner = "master" if t.host.name in MANAGERS else "leader"
-    with _dropping(t, [t.host, t.cast[partner]], t.lab.hosts):
-        yield Hit(f"{t} and {t.cast[partner].name} ({partner}) are cut off from the other hosts", "other",
-                  t.dice.uniform(4, 8))
+    partner = "leader" if t.role in SERVER_ROLES else "master"
+    hit = Hit(f"{t} and {t.cast[partner].name} ({partner}) are cut off from the other hosts", "other",
+              t.dice.uniform(4, 8))
+    return _drop(t, hit, [t.host, t.cast[partner]], _all(t))
 
 
 def cut_one_way(t: Target) -> Act:
     hook, words = t.dice.choice([("input", "receives nothing from"), ("output", "can send nothing to")])
-    with _dropping(t, [t.host], t.lab.hosts, [hook]):
-        yield t.silence(f"{t} {words} the other hosts")
+    return _drop(t, t.silence(f"{t} {words} the other hosts"), [t.host], _all(t), [hook])
 
 
 def slow_down(t: Target) -> Act:
-    """By a queue and by losses: many kernels of virtual machines have no netem."""
     rate_kbit, loss_percent = t.dice.choice([256, 1000]), t.dice.choice([2, 10, 25])
-    _inside(t.host, *f"tc qdisc add dev eth0 root tbf rate {rate_kbit}kbit burst 3kb latency 400ms".split())
-    with _dropping(t, [t.host], t.lab.hosts, ["input"], f"numgen random mod 100 < {loss_percent}"):
-        yield Hit(f"{t} sends {rate_kbit} kbit/s, and loses {loss_percent} % of its packets",
-                  t.effect("other", "other"), t.dice.uniform(4, 8))
-    _inside(t.host, *"tc qdisc delete dev eth0 root".split())
+    hit = Hit(f"{t} sends {rate_kbit} kbit/s, and loses {loss_percent} % of its packets", t.effect("other", "other"),
+              t.dice.uniform(4, 8))
+    with t.host.sending_slowly(rate_kbit):
+        yield from _drop(t, hit, [t.host], _all(t), ["input"], f"numgen random mod 100 < {loss_percent}")

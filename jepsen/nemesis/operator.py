@@ -1,5 +1,4 @@
 """What an operator does to a cluster at work."""
-from jepsen.lab.base import CLUSTER
 from jepsen.nemesis.target import Act, Hit, Target
 from jepsen.stage.scene import Failure
 
@@ -13,7 +12,7 @@ def _order(t: Target, *arguments: str) -> None:
 
 
 def switch_over(t: Target) -> Act:
-    _order(t, "switchover", CLUSTER, "--to", t.host.name, "--yes")
+    _order(t, "switchover", t.lab.cluster_name, "--to", t.host.name, "--yes")
     yield Hit(f"switchover to {t}", "switchover", 0)
 
 

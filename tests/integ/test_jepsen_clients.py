@@ -5,6 +5,7 @@ import jepsen.clients
 from jepsen import history
 from jepsen.check import judge
 from jepsen.clients import WORKLOADS, Clients
+from jepsen.clients.session import Account
 from jepsen.stage.cluster import Cluster
 from jepsen.stage.scene import wait_for
 
@@ -19,13 +20,13 @@ class Shop:
         self.cluster = Cluster(scene, servers_n=2)
         self.cluster.start()
         self.db1, self.db2 = self.cluster.servers
+        account = Account("shop_writer", self.cluster.secrets["writer_password"], "shop")
         work = WORKLOADS[workload](1)
-        self.db1.sql(*work.schema(), "CREATE DATABASE regent",
+        self.db1.sql(*work.schema(account), "CREATE DATABASE regent",
                      "CREATE TABLE regent.reign (id SERIAL PRIMARY KEY, epoch BIGINT UNSIGNED NOT NULL)")
         self.cluster.wait_caught_up(self.db1, [self.db2])
         self.history = history.History(self.path)
-        self.clients = Clients(work, self.history, {s.name: (s.host, s.port) for s in self.cluster.servers},
-                               ("shop_writer", self.cluster.secrets["writer_password"]))
+        self.clients = Clients(work, self.history, {s.name: (s.host, s.port) for s in self.cluster.servers}, account)
 
     def __enter__(self):
         self.clients.start()
