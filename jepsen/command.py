@@ -4,6 +4,7 @@ import contextlib
 import datetime
 import itertools
 import json
+import shutil
 import signal
 import subprocess
 import sys
@@ -16,9 +17,10 @@ import pymysql
 from jepsen import history, options, summary
 from jepsen.check import judge
 from jepsen.clients import WORKLOADS, Clients
-from jepsen.lab import base
+from jepsen.lab import base, remote_file
 from jepsen.lab.hosts import HostsLab
 from jepsen.lab.local import LocalLab
+from jepsen.lab.remote import RemoteLab
 from jepsen.nemesis import schedule
 from jepsen.output import say
 from jepsen.record import Op, Run
@@ -49,7 +51,7 @@ def _rounds(o: argparse.Namespace, runner: Runner) -> Iterator[list[schedule.Dra
 
 
 def _save_state(lab: base.Lab, path: Path) -> None:
-    with path.open("w") as f, contextlib.suppress(subprocess.TimeoutExpired):
+    with path.open("w") as f, contextlib.suppress(subprocess.TimeoutExpired, Failure):
         for command in (["status"], ["explain", lab.cluster_name], ["member", "list"], ["events"]):
             print("$ regent", *command, "\n" + "".join(lab.regent(*command, seconds=5)[1:]), file=f)
 
@@ -71,22 +73,40 @@ def _play(o: argparse.Namespace, lab: base.Lab, out: Path) -> None:
         run["aborted"] = str(e)
     finally:
         clients.stop()
-    runner.collect()
+    try:
+        runner.collect()
+    except Failure as e:  # A host that is out of reach must not cost the record.
+        run["aborted"] = run["aborted"] or str(e)
     run["ended_ns"] = log.now_ns()
     log.close()
     (out / "run.json").write_text(json.dumps(run, indent=1) + "\n")
     _save_state(lab, out / "log" / "regent.txt")
 
 
+def _own_lab(o: argparse.Namespace, scene: Scene) -> base.Lab:
+    say(f"seed {o.seed}: {len(base.SERVERS)} servers and {len(base.MANAGERS)} managers start in {scene.dir}")
+    settings = scene, o.durability, o.mutant, "clock" in o.nemesis, bool(set(o.nemesis) & set(schedule.OF_AGENTS))
+    return HostsLab(*settings) if o.hosts else LocalLab(*settings)
+
+
+def _remote_lab(o: argparse.Namespace, scene: Scene) -> base.Lab:
+    file = remote_file.read(o.cluster)
+    if not shutil.which(file.ssh[0]):
+        raise Failure(f"there is no program {file.ssh[0]}: apt install openssh-client, or change 'ssh' in {file.path}")
+    lab = RemoteLab(scene, file)
+    say(f"seed {o.seed}: all hosts of {file.cluster} are marked; servers {', '.join(lab.servers)}; managers "
+        f"{', '.join(lab.managers)}\nNOT tested over SSH: {', '.join(schedule.NOT_OVER_SSH)}")
+    return lab
+
+
 def _make_run(o: argparse.Namespace, out: Path) -> None:
-    options.check_machine(o)
+    if o.cluster is None:
+        options.check_machine(o)
     if out.exists() and any(out.iterdir()):
         raise Failure(f"{out} is not empty: name a new directory with --out")
-    (out / "log").mkdir(parents=True)
     with Scene("jepsen", flavour=o.local or "mariadb") as scene:
-        say(f"seed {o.seed}: {len(base.SERVERS)} servers and {len(base.MANAGERS)} managers start in {scene.dir}")
-        settings = scene, o.durability, o.mutant, "clock" in o.nemesis, bool(set(o.nemesis) & set(schedule.OF_AGENTS))
-        lab = HostsLab(*settings) if o.hosts else LocalLab(*settings)
+        lab = _own_lab(o, scene) if o.cluster is None else _remote_lab(o, scene)
+        (out / "log").mkdir(parents=True)  # Only now: the same command works again after a refusal.
         try:
             lab.start()
             _play(o, lab, out)

@@ -4,6 +4,7 @@ import importlib.util
 import os
 import random
 import re
+import shlex
 import shutil
 import subprocess
 import time
@@ -11,7 +12,7 @@ import time
 from jepsen.clients import WORKLOADS
 from jepsen.lab.base import find_faketime
 from jepsen.nemesis import namespaces
-from jepsen.nemesis.schedule import NEMESES, OF_AGENTS, SOAK
+from jepsen.nemesis.schedule import NEMESES, NOT_OVER_SSH, OF_AGENTS, SOAK
 from jepsen.stage.scene import FLAVOURS, Failure, binary
 
 TIME_MAX_S, CYCLES_MAX = 6 * 3600, 2000  # Binary logs and the history are kept in memory.
@@ -44,32 +45,47 @@ def _nemeses(text: str) -> list[str]:
 def _parser() -> argparse.ArgumentParser:
     p = argparse.ArgumentParser(
         prog="regent-jepsen", allow_abbrev=False,
-        description="Starts a cluster of its own with three managers, hits it with faults while clients write, checks "
-                    "what the clients saw, and writes a report.",
+        description="Starts a cluster of its own with three managers, or takes one on marked hosts; hits it with "
+                    "faults while clients write, checks what the clients saw, and writes a report.",
         epilog="exit codes: 0 passed; 1 a promise was broken; 2 no verdict, or a wrong command line; 3 safe and "
                "repaired, but slower than the budget")
     place = p.add_mutually_exclusive_group(required=True)
     place.add_argument("--local", choices=FLAVOURS, help="run in network namespaces on this machine")
     place.add_argument("--hosts", action="store_true", help="run on whole hosts with systemd, in containers")
+    place.add_argument("--cluster", metavar="FILE", help="run over SSH on a cluster of yours whose hosts all have a "
+                       "marker; FILE has the keys cluster, hosts and ssh")
     place.add_argument("--check", metavar="DIR", help="judge an earlier run again")
     p.add_argument("--workload", choices=list(WORKLOADS), default="append", help="default: append")
     p.add_argument("--nemesis", type=_nemeses, metavar="FAULT,...", help=f"of {', '.join(NEMESES)}; the last needs "
-                   f"--hosts. Default: all but {' and '.join(OF_AGENTS)}, which give each server an agent")
+                   f"--hosts. Default: all but {' and '.join(OF_AGENTS)}, which give each server an agent; "
+                   f"with --cluster all but {', '.join(NOT_OVER_SSH)}")
     length = p.add_mutually_exclusive_group()
     length.add_argument("--time", type=_seconds, default="10m", help="how long faults begin; default: 10m")
     length.add_argument("--cycles", type=_cycles, metavar="N", help="a soak: N single faults, even over the roles")
     p.add_argument("--seed", type=int, default=random.randrange(1 << 31), metavar="N", help="repeats a schedule")
-    p.add_argument("--durability", choices=["lossless", "prefer-lossless"], default="lossless",
-                   help="default: lossless")
+    p.add_argument("--durability", choices=["lossless", "prefer-lossless"], help="default: lossless")
     p.add_argument("--mutant", metavar="NAME", help="take a rule out of the managers; needs a build with mutants")
     p.add_argument("--out", metavar="DIR", default=time.strftime("regent-jepsen-%Y%m%d-%H%M%S"),
                    help="a new directory for report, history and logs; default: regent-jepsen-DATE-TIME")
     return p
 
 
+def _fit_cluster(parser: argparse.ArgumentParser, o: argparse.Namespace) -> None:
+    if o.durability is not None or o.mutant is not None:
+        parser.error(f"--{'durability' if o.durability else 'mutant'} is not for --cluster, which takes the cluster "
+                     "as it is")
+    for name in o.nemesis or ():
+        if name in NOT_OVER_SSH:
+            parser.error(f"the fault {name} is not for --cluster: {NOT_OVER_SSH[name]}; use --hosts for it")
+    o.nemesis = o.nemesis or [name for name in (SOAK if o.cycles else NEMESES) if name not in NOT_OVER_SSH]
+
+
 def parse(arguments: list[str]) -> argparse.Namespace:
     parser = _parser()
     o = parser.parse_args(arguments)
+    if o.cluster is not None:
+        _fit_cluster(parser, o)
+    o.durability = o.durability or "lossless"
     possible = [name for name in NEMESES if (o.hosts if name == "power" else not o.cycles or name in SOAK)]
     o.nemesis = o.nemesis or [name for name in possible if name not in OF_AGENTS]
     for name in o.nemesis:
@@ -81,8 +97,9 @@ def parse(arguments: list[str]) -> argparse.Namespace:
 
 def repeat(o: argparse.Namespace) -> str:
     """The command with the same schedule."""
-    return (f"regent-jepsen {'--hosts' if o.hosts else '--local ' + o.local} --workload {o.workload} --durability "
-            f"{o.durability} --nemesis {','.join(o.nemesis)} "
+    place = "--hosts" if o.hosts else f"--local {o.local}" if o.local else f"--cluster {shlex.quote(o.cluster)}"
+    durability = "" if o.cluster else f" --durability {o.durability}"
+    return (f"regent-jepsen {place} --workload {o.workload}{durability} --nemesis {','.join(o.nemesis)} "
             + (f"--cycles {o.cycles}" if o.cycles else f"--time {o.time}s")
             + f" --seed {o.seed}" + (f" --mutant {o.mutant}" if o.mutant else ""))
 

@@ -19,6 +19,7 @@ from jepsen.stage.servers import Server
 
 # Paths on the hosts.
 ETC = "/etc/regent"
+SOCKET = "/run/regent/regentd.sock"
 STALL_LIBRARY = "/usr/local/lib/stall.so"
 ENDS = "/var/log/regentd.ends"  # A line for each end of regentd.
 
@@ -159,7 +160,7 @@ class HostsLab(base.Lab):
     def _configure(self, host: WholeHost, member_id: int, more: str = "") -> None:
         tls = self._put_certificates(host, "manager", "--id", str(member_id), "--host", host.address)
         host.write(f"{ETC}/regentd.yaml", f"node: {host.name}\nlisten: {self._addresses[host.name]}\n"
-                                          f"data_dir: {REGENTD.data}\ntls: {tls}\n{more}")
+                                          f"data_dir: {REGENTD.data}\nsocket: {SOCKET}\ntls: {tls}\n{more}")
         host.run("chown", "-R", "regent:", ETC, REGENTD.data)
 
     def _must(self, *arguments: str) -> str:

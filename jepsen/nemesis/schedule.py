@@ -37,6 +37,13 @@ NEMESES = {
 }
 SOAK = ("kill", "pause", "partition", "one-way", "slow-net")  # They suit every role.
 OF_AGENTS = ("agent", "host")  # With one of these, each server has an agent.
+NOT_OVER_SSH = {  # And why.
+    "clock": "it would move the clock of every program on the host",
+    "disk-full": "it would fill a disk that other programs use",
+    "slow-disk": "it needs a library inside the server",
+    "member": "a manager that was removed cannot return by itself",
+    "power": "a host cannot switch itself on again",
+}
 
 
 class Draw(NamedTuple):
