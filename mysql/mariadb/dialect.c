@@ -1,5 +1,6 @@
 /* MariaDB's dialect: a request is one anonymous compound statement, with the guards written out in it. PURE. */
 #include "lib/base/mutant.h"
+#include "mysql/checkup.h"
 #include "mysql/mariadb/mariadb.h"
 #include "mysql/mariadb/verbs.h"
 
@@ -98,8 +99,9 @@ const struct dialect dialect_mariadb = {
     .sessions = {
         .is_client = MARIADB_CLIENTS,
         .is_dump = "COMMAND = 'Binlog Dump'",
-        /* The end of a committing session would answer OK to its group without an ack (sim/FACTS.md SS-6). */
-        .is_control = DIALECT_SAME_USER,
+        /* The end of a committing session would answer OK to its group without an ack (sim/FACTS.md SS-6). That of
+         * `regent verify-deployment` commits among the clients, so CLOSE ends it like theirs. */
+        .is_control = DIALECT_SAME_USER " AND ID <> IFNULL(IS_USED_LOCK('" CHECKUP_LOCK "'), 0)",
         .is_not_committing = "IFNULL(STATE, '') NOT IN ('Commit', 'Waiting for semi-sync ACK from slave')",
         .is_frozen = "STATE = 'Waiting for backup lock'",
         .is_slow = "TIME_MS >= 100",

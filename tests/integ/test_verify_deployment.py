@@ -213,3 +213,23 @@ def test_mysql_that_logs_statements(scene):
     for _ in range(2):
         passes(stage)
     assert [server.value(ROWS) for server in stage.cluster.servers] == ["1/2"] * 2
+
+
+@pytest.mark.mariadb
+def test_row_that_leads_a_commit_group_is_not_killed_first(scene):
+    """MariaDB answers OK to the others of a group whose leader is killed, though no acker has their writes."""
+    stage = Stage(scene, servers_n=3)
+    stage.set_up(durability="lossless")
+    master, backup, replica = stage.cluster.servers
+    passes(stage)
+    master.sql("SET GLOBAL binlog_commit_wait_count = 2, binlog_commit_wait_usec = 30000000")
+    with stage.group.paused(), ThreadPoolExecutor() as pool:
+        run = pool.submit(verify, stage)
+        wait_for("the row waits for a second commit", 20, lambda: master.value(WRITES + " AND STATE = 'Commit'"))
+        for server in (backup, replica):
+            server.sql("STOP SLAVE IO_THREAD")
+        client = pool.submit(master.type, "INSERT INTO shop.writes VALUES (1, 0, 'client')")
+        wait_for("the group waits", 20, lambda: master.status("Rpl_semi_sync_master_wait_sessions") == "1")
+        stage.group.regent("failover", "shop", "--yes", seconds=60)
+        assert client.exception() is not None or backup.value("COUNT(*) FROM shop.writes") == 1, "a write is lost"
+        run.result()
