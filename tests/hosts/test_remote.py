@@ -15,6 +15,7 @@ from jepsen import shape  # noqa: E402
 from jepsen.lab import base  # noqa: E402
 from jepsen.lab.hosts import HostsLab, packages_for  # noqa: E402
 from jepsen.lab.hosts_site import Site  # noqa: E402
+from jepsen.lab.remote import REMOVAL  # noqa: E402
 from jepsen.lab.remote_faults import LASTS_MAX_S  # noqa: E402
 from jepsen.lab.remote_ssh import MARKER  # noqa: E402
 from jepsen.stage.scene import ROOT, Scene, binary, tail, wait_for  # noqa: E402
@@ -175,6 +176,15 @@ def test_hosts_heal_after_the_harness_is_killed(lab, tmp_path, nemesis, trace):
     said = Run(lab, tmp_path / "next").ends_with(2)
     assert "another run is at work, or one was killed" in said
     remove_as_told(lab, said)
+    assert_nothing_is_left(lab)
+
+
+def test_manager_that_was_shut_down_returns_without_the_harness(lab, tmp_path):
+    run = Run(lab, tmp_path, "--nemesis", "leader", "--seed", "2")
+    run.wait_said("(leader) is shut down")
+    lab.scene.end(run.process, signal.SIGKILL)
+    wait_for(lambda: f"the hosts undo:\n{traces(lab)}", 10, lambda: not traces(lab), 0.5)
+    lab.sql(wait_master(lab), *REMOVAL)
     assert_nothing_is_left(lab)
 
 
