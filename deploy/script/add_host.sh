@@ -1,1 +1,214 @@
-# --- A new host. ---
+# --- A new host, NEW: it is made like MODEL, a host of the cluster. `regent server add` then gives it the data. ---
+
+OTHERS=()
+
+on_ca() {
+    if [ -z "$CA_DIR" ]; then
+        on "$KEEPER" "$@"
+    else
+        (PKI=$CA_DIR PATH=$(dirname "$REGENT"):$PATH && "$@")
+    fi
+}
+
+# --- on the hosts ---
+
+# The empty data directory of a fresh package does no harm: nothing is initialised here.
+check_data() {
+    check_no_databases
+}
+
+check_new_ports() {
+    ! is_listening 7402 || problem "another program listens at port 7402: see ss -ltnp"
+}
+
+server_option() {
+    local defaults
+    defaults=$(sed -n 's/.*defaults_file: *\([^ ,}#]*\).*/--defaults-file=\1/p' $ETC/agent.yaml)
+    "$(server_program)" ${defaults:+"$defaults"} --print-defaults | tr ' ' '\n' | sed -n "s/^--$1=//p" | tail -n 1
+}
+
+host_describe() {
+    local dir pool
+    dir=$(server_option datadir) pool=$(server_option innodb_buffer_pool_size)
+    check_system
+    echo "series $(server_version | cut -d . -f 1,2)"
+    echo "data-dir ${dir:=/var/lib/mysql}"
+    echo "disk-mb $({ du -sm "$dir/" 2>/dev/null || true; } | awk '{ print int($1 * 1.1) + 128 }')"
+    echo "memory-mb $(($(numfmt --from=iec "${pool:-0}" 2>/dev/null || echo 0) / 1048576 + 512))"
+    [ ! -e "$OPTION_FILE" ] || echo option-file
+    [ ! -e $KEPT_DEB ] || echo kept-deb
+    [ ! -d $TREE ] || echo tree
+    [ ! -e $STATE/placed/server.cnf ] || echo deployed
+}
+
+# All but what is the model's own.
+host_print_agent_settings() {
+    awk '/^[^ #-]/ { is_own = /^(cluster|server|group|tls):/ } !is_own && !/^#/' $ETC/agent.yaml |
+        sed "s/\\b$(address_of "$MODEL" | sed 's/\./\\./g')\\b/$(address_of "$NEW")/"
+}
+
+# The agent chooses a free server_id, and writes report_host.
+host_print_option_file() {
+    echo "# $NEW of the cluster $CLUSTER: the settings of $MODEL."
+    sed -E '1{/^#/d}; /^ *(server[_-]id|report[_-]host) *=/d' "$OPTION_FILE"
+}
+
+host_print_templates() {
+    find $ETC -maxdepth 1 \( -name my.cnf.master -o -name my.cnf.slave \) -printf '%f\n' | tar -c -f - -C $ETC -T -
+}
+
+host_prepare_server() {
+    tar -x --skip-old-files -f "$INBOX/templates.tar" -C $ETC
+    rm "$INBOX/templates.tar"
+    [ ! -e "$INBOX/server.cnf" ] || host_render
+    make_data_directory
+    host_mark managed
+    host_release_server
+}
+
+# --- the steps ---
+
+describe_model() {
+    on "$1" host_describe >"$WORK/$1.facts"
+}
+
+find_ca() {
+    local manager
+    for manager in "${MANAGERS[@]}"; do
+        if on "$manager" test -e "$PKI/ca.key" 2>/dev/null; then
+            KEEPER=$manager
+            return 0
+        fi
+    done
+    return 1
+}
+
+check_fit() {
+    [ "$(fact "$1" identity)" != "$(fact "$MODEL" identity)" ] || fail "its address leads to the host of $MODEL"
+    compare_clocks "$1" "$MODEL"
+    ! has "$1" regent && ! has "$1" regent-in-apt && [ -z "$DEB" ] || return 0
+    has "$MODEL" kept-deb && [ "$(fact "$1" system)" = "$(fact "$MODEL" system)" ] ||
+        fail "it needs Regent's package for $(fact "$1" system): name the file with --deb"
+}
+
+step_preflight() {
+    local host
+    for host in "${HOSTS[@]}"; do [ "$host" = "$NEW" ] || OTHERS+=("$host"); done
+    each describe_model "$MODEL"
+    each read_clock "$MODEL"
+    FOUND+=("SERIES=$(fact "$MODEL" series)" "DATA_DIR=$(fact "$MODEL" data-dir)")
+    FOUND+=("DISK_MB=$(fact "$MODEL" disk-mb)" "MEMORY_MB=$(fact "$MODEL" memory-mb)")
+    each check_host "$NEW"
+    each check_fit "$NEW"
+    [ -z "$CA_DIR" ] || [ -r "$CA_DIR/ca.key" ] || stop 2 "$CA_DIR has no readable ca.key: --dir wants the CA"
+    [ -n "$CA_DIR" ] || find_ca || has "$NEW" agent-certificate ||
+        stop 1 "no manager that answers by SSH has the CA in $PKI: name its directory on this machine with --dir"
+}
+
+install_host() {
+    send_deb "$1"
+    if ! has "$1" regent && [ -z "$DEB" ] && has "$MODEL" kept-deb; then
+        on "$MODEL" cat $KEPT_DEB | send "$1" regent.deb
+    fi
+    if ! has "$1" initialised && has "$MODEL" tree; then
+        on "$MODEL" tar -c -f - -C $TREE . | send "$1" tree.tar
+    fi
+    on "$1" host_install
+}
+
+step_install() {
+    each install_host "$NEW"
+}
+
+render() {
+    if has "$1" initialised; then return 0; fi
+    if has "$MODEL" option-file; then
+        on "$MODEL" host_print_option_file | send "$1" server.cnf
+    else
+        note "$MODEL has no $OPTION_FILE to copy: put your sizes into an option file there"
+    fi
+    on "$MODEL" host_print_templates | send "$1" templates.tar
+    on "$1" host_prepare_server
+}
+
+step_render() {
+    each render "$NEW"
+}
+
+# A host that is down must not keep its replacement out. Its own process keeps `set -e`.
+try() { # HOST FUNCTION
+    local code=0
+    "$2" "$1" 2>"$WORK/$1.tried" &
+    wait $! || code=$?
+    [ $code = 0 ] || note "left out; repeat this command when it is back ($(tail -n 1 "$WORK/$1.tried" | tr -d '\r'))"
+}
+
+try_names() { try "$1" write_names; }
+
+# The model's lines also name hosts that were added, and have no server yet.
+step_names() {
+    local address name
+    on "$MODEL" sed -n 's/ # regent$//p' /etc/hosts | awk -v new="$NEW" '$2 != new' >"$WORK/hosts"
+    while read -r address name; do
+        is_among "$address" "${ADDRESSES[@]}" || is_among "$name" "${HOSTS[@]}" ||
+            HOSTS+=("$name") ADDRESSES+=("$address") OTHERS+=("$name")
+    done <"$WORK/hosts"
+    ! is_ip "$(address_of "$NEW")" || echo "$(address_of "$NEW") $NEW" >>"$WORK/hosts"
+    each write_names "$NEW"
+    each try_names "${OTHERS[@]}"
+}
+
+print_cluster_file() {
+    local server role
+    printf 'cluster: %s\nflavour: %s\ncredentials: {defaults_file: %s}\nservers:\n' "$CLUSTER" "$FLAVOUR" "$ACCOUNTS"
+    for server in "${SERVERS[@]}"; do
+        if [ "$server" = "$MASTER" ]; then role=master; else role=replica; fi
+        echo "  - {name: $server, address: '$(with_port "$(address_of "$server")" "$PORT")', role: $role}"
+    done
+}
+
+create_account() {
+    print_cluster_file | send "$KEEPER" cluster.yaml
+    on "$KEEPER" test -s "$ACCOUNTS" || fail "the passwords of Regent are not in $ACCOUNTS on $KEEPER"
+    on "$KEEPER" host_draw_passwords
+    on "$KEEPER" host_print_accounts | grep '^CREATE USER\|^GRANT REPLICATION SLAVE ON\|^GRANT BACKUP_ADMIN ON' |
+        send "$1" accounts.sql
+    on "$1" host_create_accounts
+}
+
+try_passwords() { try "$1" share_passwords; }
+
+# With an account of its own a lost acker can be locked out. Only a deployment is known to let root in for that.
+step_account() {
+    if ! has "$MODEL" deployed; then
+        echo "    $NEW will use the shared account: regent cluster accounts gives it its own (accounts.md)"
+        return 0
+    fi
+    each create_account "$MASTER"
+    each try_passwords "${MANAGERS[@]}"
+}
+
+print_agent_file() {
+    local tls=$ETC/agent-tls name
+    name=$(certificate_name agent "$NEW")
+    # shellcheck disable=SC2016
+    printf '# /etc/regent/agent.yaml. See `man regent-agent.yaml`.\ncluster: %s\nserver: %s\ngroup:\n' "$CLUSTER" "$NEW"
+    printf '  - %s\n' "${GROUP[@]}"
+    printf 'tls:\n  ca: %s\n  cert: %s\n  key: %s\n  crl: %s\n' "$tls/ca.crt" "$tls/$name.crt" "$tls/$name.key" \
+        "$tls/crl.pem"
+    on "$MODEL" host_print_agent_settings
+}
+
+start_agent() {
+    if ! has "$1" agent-certificate; then certify "$1" agent; fi
+    if ! has "$1" agent-file; then print_agent_file | send "$1" agent.yaml; fi
+    on "$1" host_start_agent
+}
+
+step_agent() {
+    each start_agent "$NEW"
+}
+
+lead() {
+    run_steps preflight install render names account agent
+}

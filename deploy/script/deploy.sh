@@ -1,10 +1,9 @@
 # --- A deployment: its steps, in their order. ---
 
 PACKAGE=$(dirname "$0")
-FIRST=${MANAGERS[0]} # It has the CA, and draws the passwords.
 
 on_ca() {
-    on "$FIRST" "$@"
+    on "$KEEPER" "$@"
 }
 
 # On a host: a server is initialised only where nothing was before.
@@ -114,19 +113,14 @@ draw_passwords() {
 
 create_accounts() {
     on "$1" host_open_master
-    on "$FIRST" host_print_accounts | send "$1" accounts.sql
+    on "$KEEPER" host_print_accounts | send "$1" accounts.sql
     on "$1" host_create_accounts
-}
-
-share_passwords() {
-    on "$FIRST" cat "$ACCOUNTS" | send "$1" my.cnf
-    on "$1" host_take_passwords
 }
 
 step_accounts() {
     ! is_left_to_regent || return 0
-    each draw_passwords "$FIRST"
-    each share_passwords "${MANAGERS[@]:1}"
+    each draw_passwords "$KEEPER"
+    each share_passwords "${MANAGERS[@]}"
     each create_accounts "$MASTER"
 }
 
@@ -134,7 +128,7 @@ follow() {
     local position
     [ "$1" != "$MASTER" ] || return 0
     position=$(on "$MASTER" host_print_position)
-    on "$FIRST" host_print_replication "$1" | send "$1" replication
+    on "$KEEPER" host_print_replication "$1" | send "$1" replication
     on "$1" host_follow "$position"
 }
 
@@ -160,7 +154,7 @@ make_ca() {
 
 prepare_manager() {
     if ! has "$1" manager-certificate; then certify "$1" manager; fi
-    on "$FIRST" cat "$ETC/users.yaml" | send "$1" users.yaml
+    on "$KEEPER" cat "$ETC/users.yaml" | send "$1" users.yaml
     send "$1" regentd.yaml <"$PACKAGE/$1/regentd.yaml"
     on "$1" host_prepare_manager
 }
@@ -168,7 +162,7 @@ prepare_manager() {
 start_manager() { on "$1" host_start_manager; }
 
 step_managers() {
-    each make_ca "$FIRST"
+    each make_ca "$KEEPER"
     each prepare_manager "${MANAGERS[@]}"
     each start_manager "${MANAGERS[@]}"
 }
@@ -189,27 +183,27 @@ declare_cluster() {
 mark_managed() { on "$1" host_mark managed; }
 
 step_enrol() {
-    each declare_cluster "$FIRST"
+    each declare_cluster "$KEEPER"
     each mark_managed "${HOSTS[@]}"
 }
 
 step_verify() {
-    on "$FIRST" regent verify-deployment "$CLUSTER" 2>&1 | sed 's/^./    &/' || exit 1
+    on "$KEEPER" regent verify-deployment "$CLUSTER" 2>&1 | sed 's/^./    &/' || exit 1
 }
 
 lead() {
     local first
     check_package
     run_steps preflight install render initialise start accounts replication semi-sync managers agents enrol verify
-    first=$(address_of "$FIRST")
+    first=$(address_of "$KEEPER")
     cat <<END
 
 The cluster $CLUSTER is deployed and verified, in $SECONDS s.
 
     its state        regent status, as root on one of: ${MANAGERS[*]}
     SQL              $CLIENT, as root on the master's host; create the accounts of your applications there
-    the dashboard    https://$(with_port "$first" 7403)/, with the token in $ETC/admin.token on $FIRST
-    the CA           $PKI on $FIRST is its only copy: back it up, and keep it secret
+    the dashboard    https://$(with_port "$first" 7403)/, with the token in $ETC/admin.token on $KEEPER
+    the CA           $PKI on $KEEPER is its only copy: back it up, and keep it secret
 
 Applications find the master of the moment through a proxy or a virtual IP: see traffic.md.
 END

@@ -34,6 +34,7 @@ check_system() {
     if is_installed regent; then echo regent; elif [ -n "$(candidate_of regent)" ]; then echo regent-in-apt; fi
     [ ! -e $ETC/tls/"$HOST".crt ] || echo manager-certificate
     [ ! -e "$ETC/agent-tls/$CLUSTER.$HOST.crt" ] || echo agent-certificate
+    [ ! -e $ETC/agent.yaml ] || echo agent-file
     ! is_enrolled || echo managed
     for mark in initialised bootstrapped group-started managed; do ! is_marked $mark || echo $mark; done
 }

@@ -71,8 +71,12 @@ host_print_accounts() {
     regent cluster accounts "$INBOX/cluster.yaml" --sql
 }
 
+# Groups are added, and none is replaced: the manager may be using it.
 host_take_passwords() {
-    write_file $ACCOUNTS 600 regent <"$INBOX/my.cnf"
+    local own
+    own=$(cat $ACCOUNTS 2>/dev/null || true)
+    own=$own awk 'BEGIN { if (ENVIRON["own"] != "") print ENVIRON["own"] }
+        /^\[/ { is_new = !index(ENVIRON["own"], $0) } is_new' "$INBOX/my.cnf" | write_file $ACCOUNTS 600 regent
     rm "$INBOX/my.cnf"
 }
 
@@ -102,6 +106,7 @@ host_prepare_manager() {
     rm "$INBOX/users.yaml"
     logged runuser -u regent -- regentd --check $ETC/regentd.yaml
     ! is_marked bootstrapped || return 0
+    ! is_marked managed || refuse "its manager was not set up by this deployment, and stays as it is"
     systemctl stop regentd
     find /var/lib/regent -mindepth 1 ! -name lost+found -delete # Of a bootstrap that was interrupted.
     logged runuser -u regent -- regentd --config $ETC/regentd.yaml --bootstrap
@@ -122,7 +127,7 @@ host_start_manager() {
 # --- agent ---
 
 host_start_agent() {
-    place agent.yaml $ETC/agent.yaml
+    [ ! -e "$INBOX/agent.yaml" ] || place agent.yaml $ETC/agent.yaml
     logged regent-agent --check
     start_service regent-agent
 }

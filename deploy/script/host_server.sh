@@ -2,7 +2,7 @@
 
 # From then on only Regent opens a server or changes a channel.
 is_enrolled() {
-    is_marked managed || [ -d "$DATA_DIR/regent" ]
+    is_marked managed || [ -d "${DATA_DIR:-/var/lib/mysql}/regent" ]
 }
 
 # The statements are its input.

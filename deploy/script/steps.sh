@@ -4,6 +4,7 @@ STEPS=()
 STEP_AT=-1 # The one that runs.
 DEB=
 DRY_RUN=
+KEEPER=${MANAGERS[0]} # The manager that has the CA, and draws the passwords.
 
 stop() { # CODE TEXT
     echo "regent: $2" >&2
@@ -60,12 +61,16 @@ take_options() {
 # --- preflight ---
 
 # The host's time lies between our two readings, so its clock is ahead of ours by at least and at most so much.
-check_host() {
+read_clock() {
     local before now
-    on "$1" host_check >"$WORK/$1.facts"
     before=$(date +%s)
     now=$(on "$1" date +%s)
     printf 'ahead-least %d\nahead-most %d\n' $((now - $(date +%s))) $((now - before)) >>"$WORK/$1.facts"
+}
+
+check_host() {
+    on "$1" host_check >"$WORK/$1.facts"
+    read_clock "$1"
 }
 
 compare_hosts() { # HOST, with all those before it
@@ -92,13 +97,19 @@ send_deb() { # HOST
     has "$1" regent || [ -z "$DEB" ] || send "$1" regent.deb <"$DEB"
 }
 
-# --- certificates ---
+# --- certificates and passwords ---
 
 # The key is made beside the CA, and deleted there when its host has it.
 certify() { # HOST ROLE
     on_ca host_issue "$2" "$1" | send "$1" "$2.tar"
     on "$1" host_take_certificate "$2"
     on_ca host_forget_key "$2" "$1"
+}
+
+share_passwords() {
+    [ "$1" != "$KEEPER" ] || return 0
+    on "$KEEPER" cat "$ACCOUNTS" | send "$1" my.cnf
+    on "$1" host_take_passwords
 }
 
 # --- names ---
