@@ -17,6 +17,7 @@
 #   make demo-ring, bench-ring, test-channels       channels between clusters (docs/channels.md)
 #   make demo-ring FLAVOUR=ndb, bench-ndb, test-ndb  the same for NDB; they need NDB_HOME (docs/ndb.md)
 #   make demo-haproxy, bench-api                    a writer behind HAProxy; the cost of streams and checks
+#   make demo-deploy                                five bare hosts become a verified cluster (deploy/demo.mk)
 #   make web, bench-web                             the dashboard (web/web.mk)
 #   FLAVOUR=mysql   for the demos, bench-failover, bench-switchover, bench-ring and soak
 
