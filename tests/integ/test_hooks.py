@@ -1,14 +1,10 @@
 """Hooks run at their points, within their time, and once for a cause. regent-notify sends mails and webhooks."""
 import base64
-import email
-import email.policy
 import http.server
 import json
 import os
-import socketserver
 import ssl
 import subprocess
-import threading
 
 import pytest
 from jepsen.nemesis.faults import Stage
@@ -16,6 +12,7 @@ from jepsen.stage.agents import is_alive
 from jepsen.stage.cluster import Cluster
 from jepsen.stage.managers import Group, pki_of
 from jepsen.stage.scene import binary, wait_for
+from receivers import Receiver, Smtp
 from talk import Talk
 
 NOTIFY = "regent-notify"
@@ -228,38 +225,6 @@ def test_check_finds_a_script_that_cannot_run(scene, script):
 
 
 # --- regent-notify ---
-
-class Receiver:
-    """A server of this test that answers with 'codes' in turn, and then accepts."""
-
-    def __init__(self, scene, handler, *codes):
-        self.server = socketserver.ThreadingTCPServer(("127.0.0.1", 0), handler)
-        self.server.codes, self.server.got = list(codes), []
-        self.got, self.port = self.server.got, self.server.server_address[1]
-        threading.Thread(target=self.server.serve_forever, args=(0.05,), daemon=True).start()
-        scene.at_close(self.close)
-
-    def close(self):
-        self.server.shutdown()
-        self.server.server_close()
-
-
-class Smtp(socketserver.StreamRequestHandler):
-    def greet(self):
-        self.wfile.write(b"220 test\r\n")
-        return True
-
-    def handle(self):
-        if not self.greet():
-            return
-        while (line := self.rfile.readline()) and not line.startswith(b"QUIT"):
-            code = self.server.codes.pop(0) if line.startswith(b"RCPT") and self.server.codes else 250
-            if line.startswith(b"DATA"):
-                self.wfile.write(b"354 send\r\n")
-                lines = (text.removeprefix(b".") for text in iter(self.rfile.readline, b".\r\n"))
-                self.server.got.append(email.message_from_bytes(b"".join(lines), policy=email.policy.default))
-            self.wfile.write(b"%d said\r\n" % code)
-
 
 class Submission(Smtp):
     """As a provider's port 587: TLS, then a login, then mails."""

@@ -1,0 +1,219 @@
+"""`regent deploy` and `regent host add` on hosts that have nothing but Debian and sshd. `make test-hosts`.
+
+The tests of one flavour share their hosts, and follow each other as the life of a cluster does.
+"""
+import json
+import os
+import random
+import signal
+import subprocess
+import sys
+import time
+from pathlib import Path
+
+import pytest
+
+sys.path.insert(0, os.path.abspath(os.path.join(__file__, "../../..")))
+
+from demo.deploy.bare_hosts import FIVE_HOSTS, Application, BareHosts  # noqa: E402
+from jepsen.stage.scene import Scene, binary, tail, wait_for  # noqa: E402
+
+SERVERS = ["db1", "db2", "db3", "db4"]
+STEPS = "preflight install render initialise start accounts replication semi-sync managers agents enrol verify".split()
+DATA_DIR, PORT = "/srv/shop/data", 3310
+THREE_HOSTS = (("db1", "master, manager: true"), ("db2", "backup, manager: true"), ("ops", "manager"))
+
+
+def configure(hosts, name, answers):
+    package = hosts.scene.path(name)
+    subprocess.run([binary("regent"), "configure", hosts.scene.write(name + ".yaml", answers), "--dir", package],
+                   check=True, stdout=subprocess.DEVNULL)
+    return package
+
+
+def finished(argv, code):
+    done = subprocess.run(argv, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True,
+                          timeout=900)
+    assert done.returncode == code, done.stdout
+    return done.stdout
+
+
+def deploy(hosts, package, *options, code=0):
+    return finished([*hosts.deploy_command(package), *options], code)
+
+
+def boot_for_admin(hosts, name):
+    """As at many providers: root may not log in, and the login script of the user talks."""
+    hosts.boot(name)
+    hosts.shell(name, "useradd -m -s /bin/bash admin; mv .ssh /home/admin; chown -R admin: /home/admin/.ssh; "
+                      "echo 'admin ALL=(ALL) NOPASSWD: ALL' >/etc/sudoers.d/admin; "
+                      "echo 'printf \"Welcome\\nback\"; umask 077' >/home/admin/.bashrc")
+
+
+def host_add(hosts, *words, code=0):
+    """From the operator's machine, with a copy of the operator's certificate."""
+    tls = f"{hosts.site.dir}/ops/root/etc/regent/tls"
+    return finished([binary("regent"), "--connect", hosts.addresses["ops"] + ":7401", "--tls-dir", tls, "host", "add",
+                     *words, "--ssh", hosts.ssh], code)
+
+
+def wait_verified(hosts):
+    assert "shop is verified" in hosts.shell("ops", "regent verify-deployment shop || regent verify-deployment shop")
+
+
+@pytest.fixture(scope="class")
+def hosts():
+    with Scene("deploy") as scene:
+        hosts = BareHosts(scene, os.environ.get("SUITE", ""), os.environ["DEB"])
+        yield hosts
+
+
+class TestMariadb:
+    @pytest.fixture(scope="class")
+    def answers(self, hosts):
+        hosts.enter()
+        hosts.ssh = hosts.ssh.replace("-l root", "-l admin")
+        for name, _ in FIVE_HOSTS:
+            boot_for_admin(hosts, name)
+        return hosts.answers(more=f"durability: lossless\nport: {PORT}\ndata_dir: {DATA_DIR}\n")
+
+    @pytest.fixture(scope="class")
+    def package(self, hosts, answers):
+        return configure(hosts, "package", answers)
+
+    @pytest.mark.parametrize("fault, repair, code, said", [
+        (f"mkdir -p {DATA_DIR}/orders", "rm -r /srv/shop", 5, f"{DATA_DIR} holds data (orders)"),
+        ("mkdir /var/lib/mysql; touch /var/lib/mysql/ibdata1", "rm -r /var/lib/mysql", 5, "is not empty"),
+        ("mkdir /etc/regent; touch /etc/regent/regentd.yaml", "rm -r /etc/regent", 5, "set up there by hand"),
+        ("mkdir /var/lib/regent-deploy; echo crm db3 >/var/lib/regent-deploy/owner", "rm -r /var/lib/regent-deploy", 5,
+         'deployed as "crm db3"'),
+        (f"systemd-run -u other systemd-socket-activate -a -l {PORT} true", "systemctl stop other", 1,
+         f"listens at port {PORT}"),
+        ("ip rule add dport 7401 prohibit", "ip rule del dport 7401 prohibit", 1, "cannot connect to ops"),
+        ("printf '#!/bin/sh\\nexec /bin/date -d +1min $*\\n' >/usr/local/bin/date; chmod 755 /usr/local/bin/date",
+         "rm /usr/local/bin/date", 1, "its clock is "),
+        ("sed -i s/^ID=debian/ID=ubuntu/ /usr/lib/os-release", "sed -i s/^ID=ubuntu/ID=debian/ /usr/lib/os-release", 1,
+         "expected Debian 12 or 13"),
+        ("mv /etc/sudoers.d/admin .", "mv admin /etc/sudoers.d", 1, "sudo without a password"),
+        ("mv /home/admin/.ssh .", "mv .ssh /home/admin", 1, "no session by SSH with 10.77.0.3"),
+    ], ids=["data", "files", "by-hand", "other-cluster", "port", "firewall", "clock", "system", "sudo", "key"])
+    def test_preflight_names_the_host_and_changes_nothing(self, hosts, package, fault, repair, code, said):
+        hosts.shell("db3", fault)
+        try:
+            lines = deploy(hosts, package, code=code).splitlines()
+        finally:
+            hosts.shell("db3", repair)
+        assert any(line.startswith("    db3: ") and said in line for line in lines), lines
+        assert "nothing was changed" in lines[-1]
+        assert hosts.shell("db1", "ls -d /var/lib/regent* /etc/regent /etc/mysql 2>/dev/null || true") == ""
+
+    @pytest.mark.parametrize("old, new, said", [
+        ("memory: 2GB", "memory: 60TB", "of memory, and the sizes"), ("100MB", "900TB", "and the data with its logs"),
+        ("10.77.0.4,", "db4.invalid,", "db4: no session by SSH")])
+    def test_answers_that_do_not_fit_the_hosts(self, hosts, answers, old, new, said):
+        assert said in deploy(hosts, configure(hosts, new.split()[-1], answers.replace(old, new)), code=1)
+
+    def test_dry_run(self, hosts, package):
+        assert "The hosts are ready" in deploy(hosts, package, "--dry-run")
+        assert hosts.shell("db1", "ls -d /var/lib/regent* 2>/dev/null || true") == ""
+
+    def test_interrupted_in_each_step(self, hosts, package):
+        """The command is killed, and every second time all hosts lose their power, too."""
+        seed = int(os.environ.get("SEED") or 1)
+        draw = random.Random(seed)
+        for number, step in enumerate(["install", *STEPS[1:-1]], seed):
+            log = hosts.scene.log_path(f"deploy-{number}")
+            command = hosts.scene.spawn(f"deploy-{number}", hosts.deploy_command(package))
+            wait_for(step, 600, lambda: f"left] {step}\n" in tail(log, 100) or command.poll() is not None)
+            assert command.poll() is None, tail(log, 100)
+            time.sleep(draw.uniform(0, 20 if step == "install" else 1))
+            hosts.scene.end(command, signal.SIGKILL)
+            for name in hosts.addresses if number % 2 else ():
+                hosts.site.call("kill", name)
+            for name in hosts.addresses if number % 2 else ():
+                hosts.boot(name)
+        assert "shop is verified" in deploy(hosts, package)
+
+    def test_what_the_hosts_have(self, hosts, package):
+        assert hosts.sql("db1", "SELECT @@datadir, @@port, @@innodb_buffer_pool_size >> 20") == \
+            f"{DATA_DIR}/\t{PORT}\t128"
+        assert hosts.shell("db4", "getent hosts ops").split() == ["10.77.0.5", "ops"]
+        assert hosts.shell("ops", "grep -c '# regent$' /etc/hosts; ls /usr/sbin/mariadbd 2>/dev/null || true") == "5"
+        assert "denied" in hosts.shell("db1", "runuser -u nobody -- mariadb -u root -e 'DO 1' 2>&1 || true")
+        assert hosts.shell("db3", "cd /etc/regent/pki; ls *.key").split() == ["ca.key", "operator.key"]
+        secrets = hosts.shell("db3", "sed -n 's/^password = //p' /etc/regent/my.cnf; cat /etc/regent/admin.token")
+        for name in hosts.addresses:
+            open_to_all = "find /etc /var/lib/regent-deploy /var/log /run -type f -perm -o=r -size -9M"
+            assert hosts.shell(name, f"{open_to_all} -exec grep -lF '{secrets}' {{}} + || true") == ""
+        assert not any(secret in file.read_text() for secret in secrets.split()
+                       for file in Path(package).rglob("*") if file.is_file())
+
+    def test_repeated_after_a_failover(self, hosts, package):
+        hosts.application = application = Application(hosts, "db1", SERVERS, PORT)
+        application.write(50)
+        hosts.shell("db1", "kill -KILL $(systemctl show -P MainPID mariadb)")
+        wait_for("db1 is back", 120, lambda: hosts.status()["backup"] == "db1", 0.5)
+        option_file = "/etc/mysql/mariadb.conf.d/90-regent.cnf"
+        hosts.shell("db3", f"echo 'long_query_time = 1' >>{option_file}")
+        for name in "db3", "db4":
+            with open(f"{package}/{name}/server.cnf", "a") as file:
+                file.write("long_query_time = 2\n")
+        pids = [hosts.shell(name, "pgrep 'mariadbd|regentd|regent-agent'") for name in hosts.addresses]
+        said = deploy(hosts, package)
+        assert f"db3: {option_file} was changed on the host" in said and f"db4: {option_file} has changed" in said
+        assert [hosts.shell(name, f"tail -n 1 {option_file}")[-1] for name in ("db3", "db4")] == ["1", "2"]
+        assert pids == [hosts.shell(name, "pgrep 'mariadbd|regentd|regent-agent'") for name in hosts.addresses]
+        assert [hosts.sql(name, "SELECT @@read_only + 0") for name in SERVERS] == ["1", "0", "1", "1"]
+
+    def test_host_is_added_while_another_is_down(self, hosts):
+        boot_for_admin(hosts, "db5")
+        word = "db5=" + hosts.addresses["db5"]
+        assert "needs another name and address" in host_add(hosts, "db5=10.77.0.1", code=5)
+        hosts.shell("db5", "mkdir -p /var/lib/mysql/orders")
+        assert "holds data (orders)" in host_add(hosts, word, code=5)
+        hosts.shell("db5", "rm -r /var/lib/mysql")
+        hosts.site.call("kill", "db4")
+        wait_for("db4 is lost", 60, lambda: "db4: agent" in hosts.shell("ops", "regent status || true"), 0.5)
+        assert "db4: left out" in host_add(hosts, word)
+        hosts.boot("db4")
+        command = host_add(hosts, word).splitlines()[-1]
+        assert all(hosts.shell(name, "grep -c ' db5 # regent$' /etc/hosts") == "1" for name in hosts.addresses)
+        assert "rebuild done" in hosts.shell("ops", command)
+        wait_verified(hosts)
+        assert hosts.sql("db5", "SELECT @@innodb_buffer_pool_size >> 20, @@server_id") == "128\t1001"
+        wait_for("db5 has its own account", 60, lambda: "replication-db5" in hosts.sql("db5", "SHOW SLAVE STATUS"), 1)
+
+    def test_host_that_has_lost_its_disk(self, hosts, package):
+        hosts.site.call("down", "db1")
+        boot_for_admin(hosts, "db1")
+        assert "use regent host add db1=10.77.0.1" in deploy(hosts, package, code=5)
+        command = host_add(hosts, "db1=10.77.0.1").splitlines()[-1]
+        hosts.shell("ops", f"{command} || regent agent list | grep 'db1.*rebuild'")
+        wait_for("db1 is back", 180, lambda: hosts.status()["state"] == "ok", 1)
+        wait_verified(hosts)
+        hosts.application.write(50)
+        assert hosts.application.finish("db2") == []
+
+    def test_manager_that_has_lost_its_disk_is_not_bootstrapped(self, hosts, package):
+        hosts.site.call("down", "ops")
+        boot_for_admin(hosts, "ops")
+        assert "ops: its manager has no data" in deploy(hosts, package, code=5)
+
+
+class TestMysql:
+    def test_three_hosts_and_a_fourth(self, hosts):
+        hosts.use_mysql(os.environ.get("TREE", ""))
+        hosts.enter()
+        for name in "db1", "db2", "ops", "db3":
+            hosts.boot(name)
+        package = configure(hosts, "package", hosts.answers(THREE_HOSTS))
+        said = finished(["bash", f"{package}/deploy.sh", "--deb", hosts.deb, "--ssh", hosts.ssh], 0)
+        assert "shop is verified" in said
+        assert "denied" in hosts.shell("db1", "runuser -u nobody -- mysql -u root -e 'DO 1' 2>&1 || true")
+        application = Application(hosts, "db1", ["db1", "db2"])
+        command = host_add(hosts, "db3=" + hosts.addresses["db3"]).splitlines()[-1]
+        assert "rebuild done" in hosts.shell("ops", command)
+        wait_verified(hosts)
+        application.write(50)
+        assert application.finish("db1") == []
+        assert len(json.loads(hosts.shell("ops", "regent --json agent list"))["servers"]) == 3
