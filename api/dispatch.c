@@ -6,6 +6,7 @@
 #include <strings.h>
 
 #include "api/api_private.h"
+#include "api/configure.h"
 #include "lib/log.h"
 
 enum { KEY_MAX = 128 };
@@ -171,6 +172,22 @@ static int begin_command(struct api_client *client, const struct config_user *us
     return rv;
 }
 
+static const char *text_of(json_t *given, enum param p)
+{
+    return json_string_value(json_object_get(given, params[p].name));
+}
+
+static int answer_own(struct api_client *client, const struct route *route, const struct http_request *r,
+                      struct err *e)
+{
+    json_t *given = read_body(r, e);
+    if (given == NULL) return e->code;
+    int rv = route_check(route, given, e);
+    if (rv == 0) configure_answer(client->http, text_of(given, PARAM_FILE));
+    json_decref(given);
+    return rv;
+}
+
 static void refuse(struct http *http, int rv, const struct err *e)
 {
     if (rv == -EAGAIN) http_refuse(http, HTTP_STATUS_TOO_MANY_REQUESTS, "Retry-After: 1", "%s", e->text);
@@ -181,10 +198,9 @@ static void refuse(struct http *http, int rv, const struct err *e)
 
 static void dispatch_command(struct api_client *client, const struct config_user *user, const struct http_request *r)
 {
-    const struct route *route = route_find(r->path);
+    const struct route *own = route_find_own(r->path), *route = own != NULL ? own : route_find(r->path);
     struct http *http = client->http;
     struct err e = {0};
-    int rv;
     if (route == NULL) {
         http_refuse(http, HTTP_STATUS_NOT_FOUND, NULL, "there is no path %.100s; `regent --openapi` lists all",
                     r->path);
@@ -195,8 +211,9 @@ static void dispatch_command(struct api_client *client, const struct config_user
         log_limited(LOG_LEVEL_WARN, "api.refused", "user=%s command=\"%s\"", user->name, route->words);
         http_refuse(http, HTTP_STATUS_FORBIDDEN, NULL, "`%s` needs the role %s, and %s has the role %s", route->words,
                     config_role_name(route->role), user->name, config_role_name(user->role));
-    } else if ((rv = begin_command(client, user, route, r, &e)) != 0) {
-        refuse(http, rv, &e);
+    } else {
+        int rv = own != NULL ? answer_own(client, route, r, &e) : begin_command(client, user, route, r, &e);
+        if (rv != 0) refuse(http, rv, &e);
     }
 }
 

@@ -82,6 +82,11 @@ const struct route routes[] = {
 };
 const unsigned routes_n = ARRAY_LEN(routes);
 
+const struct route own_routes[OWN_ROUTES_N] = {
+    /* It changes nothing, but packing takes milliseconds of the manager's loop. */
+    [OWN_CONFIGURE] = {.words = "configure", .role = USER_OPERATOR, .needs = P(FILE)},
+};
+
 void route_add_path(const struct route *route, struct text *t)
 {
     size_t len = strcspn(route->words, " ");
@@ -89,15 +94,25 @@ void route_add_path(const struct route *route, struct text *t)
     if (route->words[len] != '\0') text_addf(t, "/%s", route->words + len + 1);
 }
 
-const struct route *route_find(const char *path)
+static const struct route *find(const struct route *all, unsigned all_n, const char *path)
 {
-    for (unsigned i = 0; i < routes_n; i++) {
+    for (unsigned i = 0; i < all_n; i++) {
         char own[64];
         struct text t = TEXT_ON(own);
-        route_add_path(&routes[i], &t);
-        if (text_equal(own, path)) return &routes[i];
+        route_add_path(&all[i], &t);
+        if (text_equal(own, path)) return &all[i];
     }
     return NULL;
+}
+
+const struct route *route_find(const char *path)
+{
+    return find(routes, routes_n, path);
+}
+
+const struct route *route_find_own(const char *path)
+{
+    return find(own_routes, OWN_ROUTES_N, path);
 }
 
 /* --- values --- */
@@ -243,21 +258,30 @@ static int check_names(const struct route *route, json_t *given, struct err *e)
     return 0;
 }
 
-int route_read(const struct route *route, json_t *given, struct route_order *order, struct err *e)
+int route_check(const struct route *route, json_t *given, struct err *e)
 {
-    memset(order, 0, sizeof *order);
-    order->request.op = route->op;
-    order->request.follow = route->op == CLIENT_EVENTS;
-    order->waits = true;
     if (check_names(route, given, e) != 0) return -EINVAL;
     for (enum param p = 0; p < PARAMS_N; p++) {
         json_t *json = json_object_get(given, params[p].name);
         struct value v = {0};
         if (json == NULL && has(route->needs, p))
             return err_set(e, -EINVAL, "`%s` wants the parameter \"%s\"", route->words, params[p].name);
-        if (json == NULL) continue;
-        if (!read_value(params[p].type, json, &v)) return refuse_value(p, e);
-        if (take(order, p, &v, e) != 0) return -EINVAL;
+        if (json != NULL && !read_value(params[p].type, json, &v)) return refuse_value(p, e);
+    }
+    return 0;
+}
+
+int route_read(const struct route *route, json_t *given, struct route_order *order, struct err *e)
+{
+    memset(order, 0, sizeof *order);
+    order->request.op = route->op;
+    order->request.follow = route->op == CLIENT_EVENTS;
+    order->waits = true;
+    if (route_check(route, given, e) != 0) return -EINVAL;
+    for (enum param p = 0; p < PARAMS_N; p++) {
+        json_t *json = json_object_get(given, params[p].name);
+        struct value v = {0};
+        if (json != NULL && read_value(params[p].type, json, &v) && take(order, p, &v, e) != 0) return -EINVAL;
     }
     take_variant(route, order);
     return 0;

@@ -67,6 +67,9 @@ enum route_end {
     END_OF_PREPARATION, /* Until the server, or the cluster, is in maintenance. */
 };
 
+/* The commands that a manager answers by itself. They become no request, and have no 'op'. */
+enum route_own { OWN_CONFIGURE, OWN_ROUTES_N };
+
 struct route {
     const char *words; /* Of the command. The path is /v1/ and these, with a slash between them. */
     enum config_role role; /* Viewers GET; all else is POST. */
@@ -79,6 +82,7 @@ struct route {
 extern const struct param_text params[PARAMS_N];
 extern const struct route routes[];
 extern const unsigned routes_n;
+extern const struct route own_routes[OWN_ROUTES_N];
 
 /* What a client asks for. */
 struct route_order {
@@ -89,6 +93,8 @@ struct route_order {
 
 /* The route of a path, or NULL. */
 const struct route *route_find(const char *path);
+/* The same among own_routes. */
+const struct route *route_find_own(const char *path);
 /* Appends its path. */
 void route_add_path(const struct route *route, struct text *t);
 
@@ -97,6 +103,8 @@ static inline bool route_is_post(const struct route *route)
     return route->role != USER_VIEWER;
 }
 
+/* Only checks the names and types of the parameters; fails as route_read(). */
+int route_check(const struct route *route, json_t *given, struct err *e) MUST_CHECK;
 /* Fills '*order' from an object of parameters. Those of a query are strings, whatever their type. -EINVAL: 'e' names
  * the parameter that is unknown, missing or wrong. */
 int route_read(const struct route *route, json_t *given, struct route_order *order, struct err *e) MUST_CHECK;

@@ -25,6 +25,19 @@ components:
     events:
       description: One event a message; with follow=false a page of them.
       content: {text/event-stream: {schema: {type: string}}, application/json: {schema: {type: object}}}
+    package:
+      description: The files of the package, and all of them as NAME.tar.gz.
+      content:
+        application/json:
+          schema:
+            type: object
+            required: [name, files, archive]
+            properties:
+              name: {type: string}
+              files:
+                type: array
+                items: {type: object, properties: {name: {type: string}, text: {type: string}}}
+              archive: {type: string, format: byte}
     failure:
       description: 409 is a refusal by a safety rule, 503 means no leader, 504 an unknown outcome.
       content:
@@ -1014,4 +1027,22 @@ paths:
                 member: {type: string, minLength: 1, maxLength: 63, description: "the name of the manager"}
       responses:
         "200": {$ref: "#/components/responses/done"}
+        default: {$ref: "#/components/responses/failure"}
+  /v1/configure:
+    post:
+      operationId: configure
+      x-role: operator
+      summary: "write the deployment package of a new cluster"
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              additionalProperties: false
+              required: [file]
+              properties:
+                file: {type: string, minLength: 1, description: "the content of the file"}
+      responses:
+        "200": {$ref: "#/components/responses/package"}
         default: {$ref: "#/components/responses/failure"}

@@ -34,6 +34,19 @@ static const char HEAD[] =
     "    events:\n"
     "      description: One event a message; with follow=false a page of them.\n"
     "      content: {text/event-stream: {schema: {type: string}}, application/json: {schema: {type: object}}}\n"
+    "    package:\n"
+    "      description: The files of the package, and all of them as NAME.tar.gz.\n"
+    "      content:\n"
+    "        application/json:\n"
+    "          schema:\n"
+    "            type: object\n"
+    "            required: [name, files, archive]\n"
+    "            properties:\n"
+    "              name: {type: string}\n"
+    "              files:\n"
+    "                type: array\n"
+    "                items: {type: object, properties: {name: {type: string}, text: {type: string}}}\n"
+    "              archive: {type: string, format: byte}\n"
     "    failure:\n"
     "      description: 409 is a refusal by a safety rule, 503 means no leader, 504 an unknown outcome.\n"
     "      content:\n"
@@ -109,7 +122,9 @@ static void print_query(FILE *out, const struct route *route)
 static void print_body(FILE *out, const struct route *route)
 {
     const char *before = "              required: [";
-    fputs("      parameters: [{$ref: \"#/components/parameters/key\"}]\n      requestBody:\n        required: true\n"
+    if (route != &own_routes[OWN_CONFIGURE])
+        fputs("      parameters: [{$ref: \"#/components/parameters/key\"}]\n", out);
+    fputs("      requestBody:\n        required: true\n"
           "        content:\n          application/json:\n            schema:\n              type: object\n"
           "              additionalProperties: false\n", out);
     for (unsigned p = 0; p < PARAMS_N; p++) {
@@ -130,7 +145,7 @@ static void print_response(FILE *out, const char *status, const char *name)
     fprintf(out, "        %s: {$ref: \"#/components/responses/%s\"}\n", status, name);
 }
 
-static void print_route(FILE *out, const struct route *route)
+static void print_request(FILE *out, const struct route *route)
 {
     char path[64], id[64];
     struct text t = TEXT_ON(path);
@@ -144,6 +159,18 @@ static void print_route(FILE *out, const struct route *route)
     if (route_is_post(route)) print_body(out, route);
     else print_query(out, route);
     fputs("      responses:\n", out);
+}
+
+static void print_own_route(FILE *out, enum route_own own)
+{
+    print_request(out, &own_routes[own]);
+    print_response(out, "\"200\"", "package");
+    print_response(out, "default", "failure");
+}
+
+static void print_route(FILE *out, const struct route *route)
+{
+    print_request(out, route);
     print_response(out, "\"200\"", route->op == CLIENT_EVENTS ? "events" : "done");
     if (route->end == END_ACCEPTED || (route->takes >> PARAM_WAIT & 1) != 0) print_response(out, "\"202\"", "begun");
     print_response(out, "default", "failure");
@@ -153,4 +180,5 @@ void print_openapi(FILE *out)
 {
     fputs(HEAD, out);
     for (unsigned i = 0; i < routes_n; i++) print_route(out, &routes[i]);
+    for (enum route_own own = 0; own < OWN_ROUTES_N; own++) print_own_route(out, own);
 }

@@ -95,6 +95,20 @@ def test_each_path_has_its_role_method_and_parameters(api):
         assert status == 400 and said["error"].endswith("it takes " + (", ".join(names) or "none")), (path, said)
 
 
+def test_configure_needs_no_leader_and_no_key(api):
+    first, *others = api.group.running()
+    for manager in others:
+        manager.stop()
+    with open(os.path.join(ROOT, "docs", "answers.yaml.example")) as f:
+        answers = f.read()
+    status, made = api.ask(first, "/v1/configure", {"file": answers}, "operator", Idempotency_Key=None)
+    assert (status, made["name"], made["files"][0]["name"]) == (200, "shop-deployment", "README.txt")
+    status, said = api.ask(first, "/v1/configure", {"file": answers.replace("16GB", "x" + "ü" * 40)})
+    assert (status, said["line"]) == (400, 6) and said["error"].startswith("answers:6: memory is")
+    for wrong in (7, "", "#" * 70_000):
+        assert api.ask(first, "/v1/configure", {"file": wrong})[0] == 400
+
+
 def test_logins(api):
     leader, follower = sides(api.group)
     assert api.ask(follower, "/v1/status", role="nobody") == (401, {"error": "no user has this token"})
