@@ -5,7 +5,10 @@ REGENT_TEST_PICTURES=DIR these views are also kept as pictures.
 """
 import gzip
 import os
+import pathlib
 import re
+import subprocess
+import tarfile
 
 import pytest
 from browser_page import IS_POSSIBLE, WEB, Page
@@ -13,7 +16,7 @@ from jepsen.nemesis.faults import Stage
 from jepsen.stage.managers import Group
 from jepsen.stage.outside import Api, token_of
 from jepsen.stage.ring import Ring
-from jepsen.stage.scene import wait_for
+from jepsen.stage.scene import binary, wait_for
 
 needs_browser = pytest.mark.skipif(not IS_POSSIBLE, reason="no chromium or web/node_modules ('make deps-web')")
 COMPRESSED_MAX = 60_000
@@ -350,3 +353,92 @@ def test_ring_is_drawn_with_its_detour(scene):
     assert page.getByRole("link", name="Trouble with the master").count() == 0  # One fault is one incident.
     page.getByRole("link", name="west was lost to its ring").click()
     page.see("regent channel return", ".story")
+
+
+ANSWERS = """\
+cluster: shop
+flavour: mysql
+version: 8.4
+server_tree: '/opt/"my" sql\\n #ü: {😀}'
+database_size: 50GB
+memory: 16GB
+workload: write-heavy
+durability: lossless
+port: 3307
+data_dir: /srv/mysql
+hosts:
+  - {name: db1, address: 10.0.0.1, role: master}
+  - {name: db2, address: 'fd00::2', role: backup, manager: true}
+  - {name: db4, address: db4.example.org, role: replica, manager: true}
+  - {name: ops, address: 10.0.0.5, role: manager}
+"""
+
+
+def files_of_command(scene):
+    """As {name in the archive: (mode, content)}."""
+    made = pathlib.Path(scene.path("shop-deployment"))
+    subprocess.run([binary("regent"), "configure", scene.write("answers.yaml", ANSWERS), "--dir", made], check=True)
+    return {str(path.relative_to(made.parent)): (path.stat().st_mode & 0o777, path.read_bytes())
+            for path in made.rglob("*") if path.is_file()}
+
+
+def host_field(page, row, label):
+    return page.getByRole("group", name=f"Host {row}").getByLabel(label, exact=True)
+
+
+def refused(page, text, focus):
+    """The mistake is told where the keyboard goes on: at its field, or for several fields by itself."""
+    page.button("Make the package").click()
+    page.see(text, f"{focus} .mistake")
+    page.locator(f"{focus} :focus").waitFor()
+
+
+@needs_browser
+def test_wizard_makes_the_package_of_the_command(scene):
+    group = Group(scene, tls=True)
+    api = Api(group)
+    page = Page(scene)
+    page.log_in(api.url(group.start()), "operator")
+    page.getByRole("link", name="New Cluster").click()
+    refused(page, "This has no value, expected at most 31 letters", ".field:has(#cluster)")
+    page.getByLabel("Name of the cluster").fill('a"\u2028port: "1')
+    refused(page, 'This is "a"', ".field:has(#cluster)")
+    for label, choice in (("Flavour", "mysql"), ("Workload", "write-heavy"), ("Durability", "lossless")):
+        page.getByLabel(label).selectOption(choice)
+    for label, text in (("Name of the cluster", " shop "), ("Directory of MySQL", '/opt/"my" sql\\n #ü: {😀}'),
+                        ("Size of the database", "50GB"), ("Memory", "16GB"), ("Port", "3307"),
+                        ("Data directory", "/srv/mysql")):
+        page.getByLabel(label, exact=True).fill(text)
+    for name in ("db4", "ops"):
+        page.button("One more host").click()
+        page.locator(".host input:focus").fill(name)
+    page.button("Remove host 3").click()
+    for row, address in enumerate(("10.0.0.1", "fd00::2", MARKUP, "10.0.0.1"), 1):
+        host_field(page, row, "Address").fill(address)
+    refused(page, MARKUP, "[aria-label='Host 3'] .field:nth-child(2)")
+    look(page, "wizard")
+    host_field(page, 3, "Address").fill("db4.example.org")
+    refused(page, "This is 11.8, expected 8.0", ".field:has(#version)")
+    page.getByLabel("Version").fill("8.4")
+    refused(page, "ops has the address of db1", "[aria-label='Host 4']")
+    host_field(page, 4, "Address").fill("10.0.0.5")
+    host_field(page, 4, "Role").selectOption("manager")
+    host_field(page, 1, "Runs a manager").uncheck()
+    refused(page, "number of managers is 2", "section:has(.host) >")
+    host_field(page, 3, "Runs a manager").check()
+
+    page.getByRole("link", name="Events").click()
+    page.goBack()
+    page.getByLabel("Memory").press("Enter")
+    page.see("regent deploy shop-deployment --deb FILE", "pre")
+    page.see(re.compile("innodb_buffer_pool_size = .* of 16GB of memory"), ".reasoned")
+    page.locator(".download:focus").waitFor()
+    assert page.downloadTo(str(scene.path("got.tar.gz"))) == "shop-deployment.tar.gz"
+    with tarfile.open(scene.path("got.tar.gz")) as archive:
+        assert {m.name: (m.mode, archive.extractfile(m).read()) for m in archive} == files_of_command(scene)
+    look(page, "package")
+    page.getByLabel("File", exact=True).selectOption("cluster.yaml")
+    page.see("'[fd00::2]:3307'", ".file")
+    page.getByLabel("Memory").fill("32GB")
+    page.locator(".download").waitFor(state="detached")  # It would be the package of other answers.
+    group.stop()

@@ -9,6 +9,7 @@ import { clock, linkTo } from "./logic/format";
 import { toneOf } from "./logic/words";
 import { ClusterPage } from "./pages/cluster";
 import { ClustersPage } from "./pages/clusters";
+import { ConfigurePage } from "./pages/configure";
 import { EventsPage } from "./pages/events";
 import { HostsPage } from "./pages/hosts";
 import { IncidentPage, IncidentsPage } from "./pages/incidents";
@@ -26,6 +27,7 @@ const PAGES = [
     ["hosts", "Host Management"],
     ["scale", "Scale"],
     ["managers", "Managers"],
+    ["configure", "New Cluster"],
 ] as const;
 
 function readPath(): string[] {
@@ -54,6 +56,7 @@ function Page({ path: [page, name, server] }: { path: string[] }) {
     if (page === "hosts") return <HostsPage />;
     if (page === "scale") return <ScalePage />;
     if (page === "managers") return <ManagersPage />;
+    if (page === "configure") return <ConfigurePage />;
     return <Missing>There is no such page.</Missing>;
 }
 

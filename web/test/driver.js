@@ -51,6 +51,13 @@ const extras = {
         return isWide ? [...found, "it is wider than its window"] : found;
     },
 
+    /** Presses Enter on what has the focus, and keeps the download that this begins. Returns its name. */
+    async downloadTo(path) {
+        const [download] = await Promise.all([page.waitForEvent("download"), page.keyboard.press("Enter")]);
+        await download.saveAs(path);
+        return download.suggestedFilename();
+    },
+
     /** The managers get the next changes, but their answers are lost. */
     async loseAnswers(n) {
         await page.route("**/v1/**", async (route) => {

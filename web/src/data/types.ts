@@ -196,3 +196,10 @@ export interface DryRun {
     candidates?: { server: string; rank: number | null; reason: string }[];
     sql?: { server: string; statements: string[] }[];
 }
+
+export interface Package {
+    name: string;
+    files: { name: string; text: string }[];
+    /** The .tar.gz, in base64. */
+    archive: string;
+}
