@@ -11,7 +11,7 @@ import time
 
 sys.path.insert(0, os.path.abspath(os.path.join(__file__, "../../..")))
 
-from demo.deploy.bare_hosts import FIVE_HOSTS, Application, BareHosts  # noqa: E402
+from bare_hosts import FIVE_HOSTS, Application, BareHosts  # noqa: E402
 from jepsen.stage import outage  # noqa: E402
 from jepsen.stage.scene import Failure, Interrupted, Scene, binary, install_signal_handlers, wait_for  # noqa: E402
 

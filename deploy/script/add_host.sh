@@ -17,8 +17,10 @@ check_data() {
     check_no_databases
 }
 
+check_answers() { :; }
+
 check_new_ports() {
-    ! is_listening 7402 || problem "another program listens at port 7402: see ss -ltnp"
+    check_port 7402
 }
 
 server_option() {
@@ -63,7 +65,8 @@ host_prepare_server() {
     [ ! -e "$INBOX/server.cnf" ] || host_render
     make_data_directory
     host_mark managed
-    host_release_server
+    host_mark initialised
+    release_server
 }
 
 # --- the steps ---

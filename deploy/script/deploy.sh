@@ -11,8 +11,27 @@ check_data() {
     if is_marked owner; then check_no_databases; else check_bare; fi
 }
 
+check_unchanged() { # MARK NOW
+    local before
+    before=$(cat "$STATE/$1" 2>/dev/null || true)
+    [ -z "$before" ] || [ "$before" = "$2" ] ||
+        danger "it was set up with \"$before\", and the answers now say \"$2\": a deployment cannot change that"
+}
+
+check_answers() {
+    check_unchanged initialised "$(! has_server || describe_server)"
+    check_unchanged bootstrapped "$(! has_manager || describe_group)"
+}
+
 check_new_ports() {
-    check_ports
+    local port
+    host_end_port_test
+    for port in $(own_ports); do check_port "$port"; done
+}
+
+# As an editor of Windows may have saved it: with a byte order mark, and carriage returns.
+read_file() {
+    tr -d '\r' <"$PACKAGE/$1" | awk 'NR == 1 { sub(/^\357\273\277/, "") } { print }'
 }
 
 check_package() {
@@ -81,12 +100,12 @@ step_install() {
 }
 
 render() {
-    send "$1" server.cnf <"$PACKAGE/$1/server.cnf"
+    read_file "$1/server.cnf" | send "$1" server.cnf
     on "$1" host_render
 }
 
 step_render() {
-    tr -d '\r' <"$PACKAGE/hosts.txt" >"$WORK/hosts"
+    read_file hosts.txt >"$WORK/hosts"
     each write_names "${HOSTS[@]}"
     each render "${SERVERS[@]}"
 }
@@ -107,7 +126,7 @@ step_start() {
 }
 
 draw_passwords() {
-    send "$1" cluster.yaml <"$PACKAGE/cluster.yaml"
+    read_file "cluster.yaml" | send "$1" cluster.yaml
     on "$1" host_draw_passwords
 }
 
@@ -155,7 +174,7 @@ make_ca() {
 prepare_manager() {
     if ! has "$1" manager-certificate; then certify "$1" manager; fi
     on "$KEEPER" cat "$ETC/users.yaml" | send "$1" users.yaml
-    send "$1" regentd.yaml <"$PACKAGE/$1/regentd.yaml"
+    read_file "$1/regentd.yaml" | send "$1" regentd.yaml
     on "$1" host_prepare_manager
 }
 
@@ -169,14 +188,14 @@ step_managers() {
 
 start_agent() {
     if ! has "$1" agent-certificate; then certify "$1" agent; fi
-    send "$1" agent.yaml <"$PACKAGE/$1/agent.yaml"
+    read_file "$1/agent.yaml" | send "$1" agent.yaml
     on "$1" host_start_agent
 }
 
 step_agents() { each start_agent "${SERVERS[@]}"; }
 
 declare_cluster() {
-    send "$1" cluster.yaml <"$PACKAGE/cluster.yaml"
+    read_file "cluster.yaml" | send "$1" cluster.yaml
     on "$1" host_declare
 }
 

@@ -2,8 +2,8 @@
 
 # The marks in STATE say what must never be done again:
 #   owner          "CLUSTER HOST": the host was bare when this deployment took it
-#   initialised    the data directory is whole, and from then on the user's
-#   bootstrapped   its manager has a data directory
+#   initialised    the data directory is whole, and from then on the user's; it names the answers that must stay
+#   bootstrapped   its manager has a data directory; it names the group
 #   group-started  the managers have run, so a manager that loses its data must join as a new one
 #   managed        Regent has had the cluster, so the roles of the package may be those of the past
 STATE=/var/lib/regent-deploy
@@ -39,8 +39,11 @@ logged() {
     echo "$(date -u '+%F %T') $*" >>"$LOG"
     from=$(($(wc -c <"$LOG") + 1))
     "$@" >>"$LOG" 2>&1 9>&- || code=$?
-    [ $code = 0 ] || { tail -c +$from "$LOG" | tail -n 12 && echo "$1 has failed; $LOG has its output"; } >&2
-    return $((code != 0))
+    [ $code != 0 ] || return 0
+    # The server's tools print pages of advice after their error.
+    { tail -c +$from "$LOG" | grep -m 6 '\[ERROR\]' || tail -c +$from "$LOG" | tail -n 12; } >&2
+    echo "$1 has failed; $LOG has its output" >&2
+    return 1
 }
 
 await() { # SECONDS COMMAND...
@@ -91,6 +94,21 @@ place() { # NAME PATH
     fi
     write_file "$last" 644 <"$INBOX/$1"
     rm "$INBOX/$1"
+}
+
+# A wrong file of the package must not replace one that works.
+check_file() { # NAME COMMAND...
+    local said
+    said=$(cd "$INBOX" && "${@:2}" 2>&1 >/dev/null) ||
+        fail "$(grep -F '[ERROR]' <<<"$said" || echo "$said")"$'\n'"correct $HOST/$1 in the package"
+}
+
+place_in() { # WORD...: that of this host, from 1
+    local word place=1
+    for word in "$@"; do
+        [ "$word" != "$HOST" ] || echo $place
+        place=$((place + 1))
+    done
 }
 
 has_server() {

@@ -109,12 +109,8 @@ own_ports() {
     ! has_manager || echo 7401 7403
 }
 
-check_ports() {
-    local port
-    host_end_port_test
-    for port in $(own_ports); do
-        ! is_listening "$port" || problem "another program listens at port $port: see ss -ltnp"
-    done
+check_port() {
+    ! is_listening "$1" || problem "another program listens at port $1: see ss -ltnp"
 }
 
 check_names() {
@@ -131,9 +127,11 @@ check_names() {
     done
 }
 
+# check_answers, check_data and check_new_ports differ between a deployment and a new host.
 host_check() {
     check_system
     check_owner
+    check_answers
     if has_server && ! is_marked initialised; then
         check_data
         check_room

@@ -28,14 +28,13 @@ issue() { # ROLE NAME [OPTION...]
 
 # Prints an archive of the files. A manager's id is its place in the group.
 host_issue() { # ROLE HOST
-    local name i files=(ca.crt crl.pem)
+    local name files=(ca.crt crl.pem)
     [ -e "$PKI/ca.key" ] || fail "the key of the CA is not in $PKI, and $2 needs a certificate: put the CA back there"
     name=$(certificate_name "$@")
     if [ "$1" = agent ]; then
         issue agent "$name"
     else
-        for i in "${!MANAGERS[@]}"; do [ "${MANAGERS[i]}" != "$2" ] || break; done
-        issue manager "$name" --id $((i + 1)) --host "$(address_of "$2"),$2"
+        issue manager "$name" --id "$(HOST=$2 place_in "${MANAGERS[@]}")" --host "$(address_of "$2"),$2"
         issue operator operator
         files+=(operator.key operator.crt)
     fi
@@ -100,17 +99,22 @@ END
 
 # --- manager ---
 
+describe_group() {
+    local manager
+    for manager in "${MANAGERS[@]}"; do echo "$manager=$(address_of "$manager")"; done | paste -s -d ' '
+}
+
 host_prepare_manager() {
-    place regentd.yaml $ETC/regentd.yaml
     [ -e $ETC/users.yaml ] || write_file $ETC/users.yaml 644 <"$INBOX/users.yaml"
     rm "$INBOX/users.yaml"
-    logged runuser -u regent -- regentd --check $ETC/regentd.yaml
+    check_file regentd.yaml regentd --check regentd.yaml
+    place regentd.yaml $ETC/regentd.yaml
     ! is_marked bootstrapped || return 0
     ! is_marked managed || refuse "its manager was not set up by this deployment, and stays as it is"
     systemctl stop regentd
     find /var/lib/regent -mindepth 1 ! -name lost+found -delete # Of a bootstrap that was interrupted.
     logged runuser -u regent -- regentd --config $ETC/regentd.yaml --bootstrap
-    host_mark bootstrapped
+    host_mark bootstrapped "$(describe_group)"
 }
 
 start_service() {
@@ -127,8 +131,10 @@ host_start_manager() {
 # --- agent ---
 
 host_start_agent() {
-    [ ! -e "$INBOX/agent.yaml" ] || place agent.yaml $ETC/agent.yaml
-    logged regent-agent --check
+    if [ -e "$INBOX/agent.yaml" ]; then
+        check_file agent.yaml regent-agent --config agent.yaml --check
+        place agent.yaml $ETC/agent.yaml
+    fi
     start_service regent-agent
 }
 

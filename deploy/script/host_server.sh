@@ -23,7 +23,25 @@ channel() { # FIELD, as a pattern
     sql --vertical <<<'SHOW REPLICA STATUS' | sed -En "s/^ *($1): //p"
 }
 
+# Neither opens a port or touches the data.
+try_options() {
+    local dir code=0
+    dir=$(mktemp -d)
+    if [ "$FLAVOUR" = mysql ]; then
+        mysqld --defaults-file="$INBOX/server.cnf" --datadir="$dir" --validate-config || code=$?
+    else
+        mariadbd --defaults-file="$INBOX/server.cnf" --datadir="$dir" --help --verbose || code=$?
+    fi
+    rm -r "$dir"
+    return $code
+}
+
+describe_server() {
+    echo "place $(place_in "${HOSTS[@]}") in the list, address $(address_of "$HOST"), port $PORT, data_dir $DATA_DIR"
+}
+
 host_render() {
+    check_file server.cnf try_options
     place server.cnf "$OPTION_FILE"
 }
 
@@ -58,11 +76,11 @@ host_initialise() {
                 --disable-log-bin
         fi
     fi
-    host_release_server
+    host_mark initialised "$(describe_server)"
+    release_server
 }
 
-host_release_server() {
-    host_mark initialised
+release_server() {
     rm -f "/etc/systemd/system/$UNIT.d/regent-wait.conf"
     systemctl daemon-reload
     logged systemctl enable "$UNIT"

@@ -13,9 +13,9 @@ from pathlib import Path
 
 import pytest
 
-sys.path.insert(0, os.path.abspath(os.path.join(__file__, "../../..")))
+sys.path[:0] = [os.path.abspath(os.path.join(__file__, "../../..", folder)) for folder in ("", "demo/deploy")]
 
-from demo.deploy.bare_hosts import FIVE_HOSTS, Application, BareHosts  # noqa: E402
+from bare_hosts import FIVE_HOSTS, Application, BareHosts  # noqa: E402
 from jepsen.stage.scene import Scene, binary, tail, wait_for  # noqa: E402
 
 SERVERS = ["db1", "db2", "db3", "db4"]
@@ -164,6 +164,20 @@ class TestMariadb:
         assert [hosts.shell(name, f"tail -n 1 {option_file}")[-1] for name in ("db3", "db4")] == ["1", "2"]
         assert pids == [hosts.shell(name, "pgrep 'mariadbd|regentd|regent-agent'") for name in hosts.addresses]
         assert [hosts.sql(name, "SELECT @@read_only + 0") for name in SERVERS] == ["1", "0", "1", "1"]
+
+    def test_mistakes_do_not_reach_a_cluster_that_works(self, hosts, package, answers):
+        said = deploy(hosts, configure(hosts, "moved", answers.replace(DATA_DIR, "/srv/other")), code=5)
+        assert "db1: it was set up with" in said and "data_dir /srv/other" in said
+        for name, line, complaint in (("server.cnf", "innodb_bufer_pool_size = 1G", "unknown variable"),
+                                      ("regentd.yaml", "alarm: {after: 1s}", "alarm"), ("agent.yaml", "vip: 1", "vip")):
+            file = Path(package, "db4", name)
+            right = file.read_text()
+            file.write_text(right + line + "\n")
+            said = deploy(hosts, package, code=1)
+            assert complaint in said and f"correct db4/{name} in the package" in said
+            assert hosts.shell("db4", f"grep -rlF '{line}' /etc/mysql /etc/regent || true") == ""
+            file.write_text("\ufeff" + right, newline="\r\n")  # As Notepad saves it.
+        assert "db4:" not in deploy(hosts, package)
 
     def test_host_is_added_while_another_is_down(self, hosts):
         boot_for_admin(hosts, "db5")
