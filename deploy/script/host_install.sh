@@ -76,6 +76,8 @@ END
 ConditionPathExists=$STATE/initialised
 END
     systemctl daemon-reload
+    # From the next boot on it would hold port 3306, whatever the option file says, and accept for a dead server.
+    [ "$FLAVOUR" = mysql ] || logged systemctl mask --now mariadb.socket
 }
 
 host_install() {
