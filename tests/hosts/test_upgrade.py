@@ -9,6 +9,7 @@ import json
 import os
 import re
 import shutil
+import signal
 import subprocess
 import sys
 import time
@@ -163,12 +164,15 @@ class Fleet:
         self.regent("cluster", "apply", self.scene.write("leased.yaml", leased))
         self.has_agents = True
 
-    def regent(self, *words, code=0):
-        """Today's command, outside of the hosts. Returns its exit code and all that it has printed."""
+    def command(self, *words):
+        """Today's command, outside of the hosts."""
         connect = ",".join(member["address"] for member in self._members)
-        done = subprocess.run([binary("regent"), "--connect", connect, "--tls-dir", self._pki.tls_dir(), *words],
-                              stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True,
-                              timeout=600)
+        return [binary("regent"), "--connect", connect, "--tls-dir", self._pki.tls_dir(), *words]
+
+    def regent(self, *words, code=0):
+        """Returns its exit code and all that it has printed."""
+        done = subprocess.run(self.command(*words), stdin=subprocess.DEVNULL, stdout=subprocess.PIPE,
+                              stderr=subprocess.STDOUT, text=True, timeout=600)
         assert code in (None, done.returncode), done.stdout
         return done.returncode, done.stdout
 
@@ -315,6 +319,21 @@ def test_master_outlives_an_agent_that_does_not_come_back(leased):
              lambda: outage.acknowledged(outage.read(leased.writer.record))[-1][1] > after_the_lease_us, 0.5)
 
     leased.shell("db1", f"rm {drop_in}; systemctl daemon-reload")
+    assert leased.order_in(leased.upgrade(package)) == ["db1", "db2", "db4"]
+    leased.check_runs(package)
+    leased.wait_cluster("whole", is_whole)
+
+
+def test_ctrl_c_while_apt_works_on_the_masters_host(leased):
+    package, log = leased.pack(), Path(leased.hosts["db1"].path(f"{CACHE}/upgrade.log"))
+    log.unlink(missing_ok=True)
+    child = leased.scene.spawn("upgrade", leased.command("upgrade", package, "--ssh", leased.ssh))
+    wait_for("apt begins on db1", 300, log.exists)
+    os.killpg(child.pid, signal.SIGINT)  # With its ssh, as a terminal does it.
+    assert child.wait(10) == -signal.SIGINT
+    leased.shell("db1", f"flock {CACHE}/upgrade.lock true")
+    assert leased.versions()["db1"] == leased.versions()["db3"] != leased.versions()["db2"]
+
     assert leased.order_in(leased.upgrade(package)) == ["db1", "db2", "db4"]
     leased.check_runs(package)
     leased.wait_cluster("whole", is_whole)
