@@ -92,6 +92,7 @@ struct api *api_new(const struct config *config, struct consensus *consensus, st
     api->serve.consensus = consensus;
     api->serve.hooks = hooks->serve;
     api->forward.net = net;
+    api->host_add.socket = config->http.host_add;
     for (struct api_port *port = api->ports; port < api->ports + API_PORTS_N; port++) {
         port->api = api;
         conn_net_init(&port->net, net->loop, NULL);
@@ -138,6 +139,7 @@ void api_free(struct api *api)
     if (api == NULL) return;
     while (api->calls_n > 0) free_call(api, 0);
     tls_public_close(api->ports[API_PORT_MAIN].net.public_tls);
+    host_add_fini(&api->host_add);
     pages_fini(&api->pages);
     free(api);
 }
@@ -198,7 +200,7 @@ static void run_streams(struct api *api)
 struct mono api_run(struct api *api)
 {
     if (api->ports[API_PORT_MAIN].listen == NULL) return MONO_NEVER;
-    struct mono now = clock_mono(), next = run_calls(api);
+    struct mono now = clock_mono(), next = mono_earlier(run_calls(api), host_add_run(&api->host_add));
     if (!mono_before(now, api->files_at)) {
         api->files_at = mono_add_ms(now, FILES_MS);
         refresh_files(api);

@@ -5,6 +5,7 @@
 #include "api/api.h"
 #include "api/call.h"
 #include "api/events.h"
+#include "api/host_add.h"
 #include "api/pages.h"
 #include "api/users.h"
 #include "lib/listen.h"
@@ -43,6 +44,7 @@ struct api {
     struct forward forward;
     struct users users;
     struct pages pages;
+    struct host_add host_add;
     struct api_port ports[API_PORTS_N];
     struct api_client *clients;
     struct api_call *calls[API_CALLS_MAX];

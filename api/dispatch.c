@@ -7,6 +7,7 @@
 
 #include "api/api_private.h"
 #include "api/configure.h"
+#include "lib/clock.h"
 #include "lib/log.h"
 
 enum { KEY_MAX = 128 };
@@ -177,13 +178,29 @@ static const char *text_of(json_t *given, enum param p)
     return json_string_value(json_object_get(given, params[p].name));
 }
 
-static int answer_own(struct api_client *client, const struct route *route, const struct http_request *r,
-                      struct err *e)
+static int begin_host_add(struct api_client *client, const struct config_user *user, const struct http_request *r,
+                          json_t *given, struct err *e)
 {
-    json_t *given = read_body(r, e);
+    struct host_add *host_add = &api_of(client)->host_add;
+    struct host_request request = {.is_dry = route_flag(given, PARAM_DRY_RUN)};
+    const char *key = r->headers[HEADER_IDEMPOTENCY_KEY];
+    if (host_request_take(&request, text_of(given, PARAM_CLUSTER), text_of(given, PARAM_HOST), e) != 0) return e->code;
+    if (!request.is_dry && check_key(key, e) != 0) return e->code;
+    uint64_t id = request.is_dry ? clock_random() : make_id(user, &own_routes[OWN_HOST_ADD], key, given);
+    if (host_add_begin(host_add, &request, user->name, id, e) != 0) return e->code;
+    http_send_json(client->http, HTTP_STATUS_ACCEPTED, NULL, host_add_report(host_add));
+    return 0;
+}
+
+static int answer_own(struct api_client *client, const struct config_user *user, const struct route *route,
+                      const struct http_request *r, struct err *e)
+{
+    json_t *given = route_is_post(route) ? read_body(r, e) : http_read_query(r->query, e);
     if (given == NULL) return e->code;
     int rv = route_check(route, given, e);
-    if (rv == 0) configure_answer(client->http, text_of(given, PARAM_FILE));
+    if (rv == 0 && route == &own_routes[OWN_CONFIGURE]) configure_answer(client->http, text_of(given, PARAM_FILE));
+    else if (rv == 0 && route == &own_routes[OWN_HOST_ADD]) rv = begin_host_add(client, user, r, given, e);
+    else if (rv == 0) http_send_json(client->http, HTTP_STATUS_OK, NULL, host_add_report(&api_of(client)->host_add));
     json_decref(given);
     return rv;
 }
@@ -192,6 +209,7 @@ static void refuse(struct http *http, int rv, const struct err *e)
 {
     if (rv == -EAGAIN) http_refuse(http, HTTP_STATUS_TOO_MANY_REQUESTS, "Retry-After: 1", "%s", e->text);
     else if (rv == -ENOENT) http_refuse(http, HTTP_STATUS_NOT_FOUND, NULL, "%s", e->text);
+    else if (rv == -EBUSY) http_refuse(http, HTTP_STATUS_CONFLICT, NULL, "%s", e->text);
     else if (rv == -EPROTOTYPE) http_refuse(http, HTTP_STATUS_UNSUPPORTED_MEDIA_TYPE, NULL, "%s", e->text);
     else http_refuse(http, HTTP_STATUS_BAD_REQUEST, NULL, "%s", e->text);
 }
@@ -212,7 +230,7 @@ static void dispatch_command(struct api_client *client, const struct config_user
         http_refuse(http, HTTP_STATUS_FORBIDDEN, NULL, "`%s` needs the role %s, and %s has the role %s", route->words,
                     config_role_name(route->role), user->name, config_role_name(user->role));
     } else {
-        int rv = own != NULL ? answer_own(client, route, r, &e) : begin_command(client, user, route, r, &e);
+        int rv = own != NULL ? answer_own(client, user, route, r, &e) : begin_command(client, user, route, r, &e);
         if (rv != 0) refuse(http, rv, &e);
     }
 }

@@ -85,6 +85,8 @@ const unsigned routes_n = ARRAY_LEN(routes);
 const struct route own_routes[OWN_ROUTES_N] = {
     /* It changes nothing, but packing takes milliseconds of the manager's loop. */
     [OWN_CONFIGURE] = {.words = "configure", .role = USER_OPERATOR, .needs = P(FILE)},
+    [OWN_HOST_ADD] = {.words = "host add", .role = USER_ADMIN, .needs = P(CLUSTER) | P(HOST), .takes = P(DRY_RUN)},
+    [OWN_HOST_PROGRESS] = {.words = "host progress", .role = USER_ADMIN},
 };
 
 void route_add_path(const struct route *route, struct text *t)
@@ -211,6 +213,7 @@ static int take(struct route_order *order, enum param p, const struct value *v, 
         else r->anyway = is_on;
         break;
     case PARAM_UNTESTED: r->spec.untested_version = is_on; break;
+    case PARAM_HOST:
     case PARAMS_N: break;
     }
     return 0;
@@ -269,6 +272,12 @@ int route_check(const struct route *route, json_t *given, struct err *e)
         if (json != NULL && !read_value(params[p].type, json, &v)) return refuse_value(p, e);
     }
     return 0;
+}
+
+bool route_flag(json_t *given, enum param p)
+{
+    struct value v = {0};
+    return read_value(TYPE_FLAG, json_object_get(given, params[p].name), &v) && v.number != 0;
 }
 
 int route_read(const struct route *route, json_t *given, struct route_order *order, struct err *e)

@@ -21,6 +21,7 @@ enum param_type { TYPE_NAME, TYPE_TEXT, TYPE_NUMBER, TYPE_TIME, TYPE_FLAG };
     X(BACKUP, "backup", NAME, "the name of the backup")                                                               \
     X(NAME, "name", NAME, "the new name")                                                                             \
     X(ADDRESS, "address", TEXT, "HOST:PORT")                                                                          \
+    X(HOST, "host", TEXT, "NAME=ADDRESS of the new host, or its name in DNS")                                         \
     X(TOKEN, "token", NUMBER, "the number of the plan")                                                               \
     X(TEXT, "text", TEXT, "the note")                                                                                 \
     X(FILE, "file", TEXT, "the content of the file")                                                                  \
@@ -68,11 +69,11 @@ enum route_end {
 };
 
 /* The commands that a manager answers by itself. They become no request, and have no 'op'. */
-enum route_own { OWN_CONFIGURE, OWN_ROUTES_N };
+enum route_own { OWN_CONFIGURE, OWN_HOST_ADD, OWN_HOST_PROGRESS, OWN_ROUTES_N };
 
 struct route {
     const char *words; /* Of the command. The path is /v1/ and these, with a slash between them. */
-    enum config_role role; /* Viewers GET; all else is POST. */
+    enum config_role role; /* Viewers GET; what needs more is a POST, but for `host progress`. */
     enum client_op op;
     uint32_t needs, takes; /* Bits of enum param: required, and optional. */
     enum route_end end;
@@ -100,11 +101,13 @@ void route_add_path(const struct route *route, struct text *t);
 
 static inline bool route_is_post(const struct route *route)
 {
-    return route->role != USER_VIEWER;
+    return route->role != USER_VIEWER && route != &own_routes[OWN_HOST_PROGRESS];
 }
 
 /* Only checks the names and types of the parameters; fails as route_read(). */
 int route_check(const struct route *route, json_t *given, struct err *e) MUST_CHECK;
+/* Of parameters that were checked. False when it is not given. */
+bool route_flag(json_t *given, enum param p);
 /* Fills '*order' from an object of parameters. Those of a query are strings, whatever their type. -EINVAL: 'e' names
  * the parameter that is unknown, missing or wrong. */
 int route_read(const struct route *route, json_t *given, struct route_order *order, struct err *e) MUST_CHECK;

@@ -24,6 +24,7 @@ struct config_http {
     char agent_check[FSM_ADDRESS_SIZE]; /* HAProxy's protocol of that name. */
     struct tls_public_files tls;        /* Without 'cert': those of the manager. */
     char users[FSM_PATH_SIZE];
+    char host_add[FSM_PATH_SIZE]; /* The socket of regent-host-add. */
     bool insecure_loopback; /* 'listen' has no TLS, though the managers have. */
 };
 

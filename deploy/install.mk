@@ -17,7 +17,7 @@ override demodir = $(abspath $(bindir)/../libexec/regent)
 
 PAGES := $(B)/regent.1 $(B)/regentd.8 $(B)/regentd.yaml.5 $(B)/regent-cluster.yaml.5 docs/regent-jepsen.1 \
     docs/regent-notify.1 docs/regent-agent.8 $(B)/regent-agent.yaml.5
-UNITS := $(B)/regentd.service $(B)/regent-agent.service
+UNITS := $(B)/regentd.service $(B)/regent-agent.service $(B)/regent-host-add.socket $(B)/regent-host-add@.service
 # Links to regent, which acts by the name that it is called by (docs/scripts.md).
 OLD_SCRIPTS := $(addsuffix .sh,status repl-status start-repl stop-repl failover-repl start-mysqld stop-mysqld \
     start-slave stop-slave)
@@ -28,7 +28,8 @@ CONNECTIONS := $(filter-out %_test.yml, \
 # The demo makes its accounts by the page. It has a copy, for documentation may be compressed or left out.
 DEMO_FILES := $(wildcard demo/*.py) $(B)/tests/tools/writer docs/accounts.md
 HARNESS_SCRIPTS := jepsen/run jepsen/lab/host jepsen/stage/fetch-mysql jepsen/stage/build-ndb
-HARNESS_FILES := $(HARNESS_SCRIPTS) $(wildcard deploy/*.service.in deploy/haproxy/*) \
+HARNESS_FILES := $(HARNESS_SCRIPTS) deploy/regentd.service.in deploy/regent-agent.service.in \
+    $(wildcard deploy/haproxy/*) \
     $(wildcard jepsen/*.py jepsen/*/*.py $(addprefix jepsen/report/*.,js css html))
 
 .PHONY: install uninstall
@@ -56,7 +57,7 @@ $(COMPLETIONS): $(B)/regent.%: $(B)/regent
 # Made anew each time: where the programs will be is known only now.
 .PHONY: $(UNITS)
 $(UNITS): $(B)/%: deploy/%.in
-	$(call short,GEN)sed 's|@sbindir@|$(sbindir)|' $< >$@
+	$(call short,GEN)sed $(foreach d,sbindir bindir demodir docdir,-e 's|@$(d)@|$($(d))|') $< >$@
 
 # SOURCE:TARGET of all that is installed: `install` and `uninstall` read the same list.
 INSTALLED = $(B)/regent:$(bindir)/regent $(B)/regentd:$(sbindir)/regentd \
@@ -66,13 +67,13 @@ INSTALLED = $(B)/regent:$(bindir)/regent $(B)/regentd:$(sbindir)/regentd \
     $(foreach u,$(UNITS),$(u):$(systemddir)/systemd/system/$(notdir $(u))) \
     deploy/regent.sysusers:$(systemddir)/sysusers.d/regent.conf \
     deploy/regent.tmpfiles:$(systemddir)/tmpfiles.d/regent.conf \
-    $(foreach f,$(DEMO_FILES) $(B)/stall.so,$(f):$(demodir)/$(notdir $(f))) \
+    $(foreach f,$(DEMO_FILES) $(B)/stall.so $(B)/regent-host-add,$(f):$(demodir)/$(notdir $(f))) \
     $(foreach f,$(HARNESS_FILES),$(f):$(demodir)/$(f)) \
     $(foreach e,$(EXAMPLES),$(e):$(docdir)/examples/$(notdir $(e:.example=))) \
     $(foreach c,$(CONNECTIONS),$(c):$(docdir)/examples/$(c:deploy/%=%)) \
     $(foreach d,$(wildcard docs/*.md) docs/openapi.yaml,$(d):$(docdir)/$(notdir $(d)))
 PROGRAMS := $(B)/regent $(B)/regentd $(B)/regent-agent $(B)/regent-notify $(B)/tests/tools/writer $(B)/stall.so \
-    $(HARNESS_SCRIPTS)
+    $(B)/regent-host-add $(HARNESS_SCRIPTS)
 
 install: build $(PAGES) $(COMPLETIONS) $(UNITS)
 	@set -e; for pair in $(INSTALLED); do \

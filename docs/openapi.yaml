@@ -38,6 +38,14 @@ components:
                 type: array
                 items: {type: object, properties: {name: {type: string}, text: {type: string}}}
               archive: {type: string, format: byte}
+    host:
+      description: Whether this manager can add a host, and its last run.
+      content:
+        application/json:
+          schema:
+            type: object
+            required: [possible, reason, run]
+            properties: {possible: {type: boolean}, reason: {type: string}, run: {type: object, nullable: true}}
     failure:
       description: 409 is a refusal by a safety rule, 503 means no leader, 504 an unknown outcome.
       content:
@@ -1045,4 +1053,33 @@ paths:
                 file: {type: string, minLength: 1, description: "the content of the file"}
       responses:
         "200": {$ref: "#/components/responses/package"}
+        default: {$ref: "#/components/responses/failure"}
+  /v1/host/add:
+    post:
+      operationId: host_add
+      x-role: admin
+      summary: "install the server and the agent on a new host"
+      parameters: [{$ref: "#/components/parameters/key"}]
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              additionalProperties: false
+              required: [cluster, host]
+              properties:
+                cluster: {type: string, minLength: 1, maxLength: 63, description: "the name of the cluster"}
+                host: {type: string, minLength: 1, description: "NAME=ADDRESS of the new host, or its name in DNS"}
+                dry_run: {type: boolean, description: "show what would be done, change nothing"}
+      responses:
+        "202": {$ref: "#/components/responses/host"}
+        default: {$ref: "#/components/responses/failure"}
+  /v1/host/progress:
+    get:
+      operationId: host_progress
+      x-role: admin
+      summary: "show what the last `host add` of this manager has printed"
+      responses:
+        "200": {$ref: "#/components/responses/host"}
         default: {$ref: "#/components/responses/failure"}

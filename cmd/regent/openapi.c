@@ -47,6 +47,14 @@ static const char HEAD[] =
     "                type: array\n"
     "                items: {type: object, properties: {name: {type: string}, text: {type: string}}}\n"
     "              archive: {type: string, format: byte}\n"
+    "    host:\n"
+    "      description: Whether this manager can add a host, and its last run.\n"
+    "      content:\n"
+    "        application/json:\n"
+    "          schema:\n"
+    "            type: object\n"
+    "            required: [possible, reason, run]\n"
+    "            properties: {possible: {type: boolean}, reason: {type: string}, run: {type: object, nullable: true}}\n"
     "    failure:\n"
     "      description: 409 is a refusal by a safety rule, 503 means no leader, 504 an unknown outcome.\n"
     "      content:\n"
@@ -79,10 +87,11 @@ static void print_quoted(FILE *out, const char *s)
     json_decref(json);
 }
 
-static const struct command *find_command(const struct route *route)
+static const char *summary_of(const struct route *route)
 {
+    if (route == &own_routes[OWN_HOST_PROGRESS]) return "show what the last `host add` of this manager has printed";
     for (unsigned i = 0; i < commands_n; i++)
-        if (text_equal(commands[i].words, route->words)) return &commands[i];
+        if (text_equal(commands[i].words, route->words)) return commands[i].summary;
     MUST_NOT_REACH();
 }
 
@@ -154,7 +163,7 @@ static void print_request(FILE *out, const struct route *route)
     for (char *blank; (blank = strchr(id, ' ')) != NULL;) *blank = '_';
     fprintf(out, "  %s:\n    %s:\n      operationId: %s\n      x-role: %s\n      summary: ", path,
             route_is_post(route) ? "post" : "get", id, config_role_name(route->role));
-    print_quoted(out, find_command(route)->summary);
+    print_quoted(out, summary_of(route));
     fputc('\n', out);
     if (route_is_post(route)) print_body(out, route);
     else print_query(out, route);
@@ -164,7 +173,7 @@ static void print_request(FILE *out, const struct route *route)
 static void print_own_route(FILE *out, enum route_own own)
 {
     print_request(out, &own_routes[own]);
-    print_response(out, "\"200\"", "package");
+    print_response(out, own == OWN_HOST_ADD ? "\"202\"" : "\"200\"", own == OWN_CONFIGURE ? "package" : "host");
     print_response(out, "default", "failure");
 }
 

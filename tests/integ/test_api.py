@@ -10,6 +10,7 @@ import subprocess
 import jsonschema
 import pytest
 import yaml
+from host_add_socket import HostAddSocket
 from jepsen.nemesis.faults import Stage
 from jepsen.stage import packaged, pki
 from jepsen.stage.cluster import ROOT
@@ -77,7 +78,7 @@ def test_openapi_is_valid_and_has_each_command():
     with open(os.path.join(ROOT, "cmd", "regent", "commands.h")) as f:
         commands = re.findall(r'X\(run_\w+, "([^"]+)"', f.read())
     offered = {path.removeprefix("/v1/").replace("/", " ") for path in yaml.safe_load(text)["paths"]}
-    assert offered == {words for words in commands if not re.match(NOT_IN_API, words)} | {"whoami"}
+    assert offered == {words for words in commands if not re.match(NOT_IN_API, words)} | {"whoami", "host progress"}
 
 
 def test_each_path_has_its_role_method_and_parameters(api):
@@ -107,6 +108,60 @@ def test_configure_needs_no_leader_and_no_key(api):
     assert (status, said["line"]) == (400, 6) and said["error"].startswith("answers:6: memory is")
     for wrong in (7, "", "#" * 70_000):
         assert api.ask(first, "/v1/configure", {"file": wrong})[0] == 400
+
+
+def test_host_add_service_runs_only_its_command_and_not_for_ever(scene):
+    service = HostAddSocket(scene)
+    service.switch_on()
+    for wrong in (b"", b"add shop\n", b"remove shop db5\n", b"add shop db5", b"add shop db5\nadd shop db6\n",
+                  b"add shop db5 --dir /tmp\n", b"add shop --ssh=db5\n", b"add --json db5\n", b"add shop db5\0x\n",
+                  b"add shop db5=127.0.0.1\n", b"add shop a;b\n", b"add shop " + b"a" * 2000 + b"\n"):
+        said, code = service.ask(wrong)
+        assert code == 2 and said.startswith("regent-host-add: "), wrong
+    assert service.calls() == []
+    assert service.ask(b"check shop full=fd00::5\n") == ("[ 0 done,  5 left] preflight\n"
+                                                         "    full: it has <b>data</b>???\n", 5)
+    assert service.calls() == ["host add full=fd00::5 --cluster shop --dry-run"]
+    service.limit_s = 2
+    said, code = service.ask(b"add shop stuck=10.0.0.5\n")
+    assert code == 1 and "ended after 2 s" in said
+    with open(scene.path("host-add.child")) as f:
+        child = f.read().strip()
+    wait_for("its child is gone, too", 10, lambda: not os.path.exists(f"/proc/{child}/cwd"))
+
+
+def test_host_is_added_once_and_outlasts_the_manager(scene):
+    service, group = HostAddSocket(scene), Group(scene, tls=True)
+    api = Api(group, http={"host_add": service.path})
+    group.start()
+    first, second, _ = group.managers
+
+    def add(manager, host, key="k"):
+        return api.ask(manager, "/v1/host/add", {"cluster": "shop", "host": host}, Idempotency_Key=key)
+
+    def ended(manager):
+        return wait_for("the run ends", 30, lambda: (run := api.ask(manager, "/v1/host/progress")[1]["run"])["state"]
+                        != "running" and run)
+
+    assert add(first, "db5=10.0.0.5") == (409, {"error": "regent-host-add.socket is off on the host of this manager"})
+    service.switch_on()
+    assert add(first, "db5=10.0.0.5", None)[0] == add(first, "db5\nadd shop db6")[0] == add(first, "10.0.0.5")[0] == 400
+    assert add(first, "loud=10.0.0.5")[0] == 202
+    run = ended(first)
+    assert run["exit_code"] == 0 and run["cut"] and len(run["output"]) <= 32768 and run["output"].endswith("\n30000\n")
+
+    status, begun = add(first, "db5=10.0.0.5")
+    assert status == 202 and add(first, "db5=10.0.0.5")[1]["run"]["id"] == begun["run"]["id"]
+    assert add(first, "db6=10.0.0.6")[0] == 409
+    assert first.lines('api.change user=admin command="host add" cluster="shop" host="db5=10.0.0.5"')
+    wait_for("the command runs", 30, lambda: len(service.calls()) == 2)
+    first.stop()
+    assert add(second, "db6=10.0.0.6")[0] == 202
+    run = ended(second)
+    assert run["exit_code"] == 5 and "another host is being added" in run["output"]
+    service.let_end()
+    wait_for("the command ends", 30, lambda: service.calls()[1:] == ["host add db5=10.0.0.5 --cluster shop", "ended"])
+    group.stop()
 
 
 def test_logins(api):

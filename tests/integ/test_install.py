@@ -38,6 +38,10 @@ def test_install_and_uninstall(tmp_path):
     unit = (tmp_path / "usr/lib/systemd/system/regentd.service").read_text()
     assert "\nExecStart=/usr/sbin/regentd --config /etc/regent/regentd.yaml" in unit
     assert "dir@" not in unit
+    unit = (tmp_path / "usr/lib/systemd/system/regent-host-add@.service").read_text()
+    assert "\nExecStart=/usr/libexec/regent/regent-host-add /usr/bin/regent " in unit and "dir@" not in unit
+    assert os.access(tmp_path / "usr/libexec/regent/regent-host-add", os.X_OK)
+    assert "\nSocketMode=0600\n" in (tmp_path / "usr/lib/systemd/system/regent-host-add.socket").read_text()
     page = (tmp_path / "usr/share/man/man5/regentd.yaml.5").read_text()
     for key in ("data_dir", "tls.crl", "raft.election"):
         assert f"\n.TP\n\\fB{key}\\fR\n" in page

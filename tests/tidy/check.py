@@ -53,6 +53,7 @@ MAY_INCLUDE = {
             "client/", "configure/", "api/routes.h", "api/users.h", "cmd/"],
     "cmd/regentd": ["lib/", "fsm/", "proto/", "raft/", "config/", "manager/", "client/", "hook/device.h",
                     "verify/worker.h", "cmd/regentd/"],
+    "cmd/regent-host-add": ["lib/", "proto/client.h", "api/host_request.h"],
     "cmd/regent-notify": ["lib/", "cmd/regent-notify/"],
     "agent": ["lib/", "fsm/", "plan/host.h", "proto/agent.h", "mysql/local.h", "config/", "client/wire.h", "agent/"],
     "cmd/regent-agent": ["lib/", "config/", "agent/"],
