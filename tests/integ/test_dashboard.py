@@ -12,6 +12,7 @@ import tarfile
 
 import pytest
 from browser_page import IS_POSSIBLE, WEB, Page
+from host_add_socket import HostAddSocket
 from jepsen.nemesis.faults import Stage
 from jepsen.stage.managers import Group
 from jepsen.stage.outside import Api, token_of
@@ -441,4 +442,57 @@ def test_wizard_makes_the_package_of_the_command(scene):
     page.see("'[fd00::2]:3307'", ".file")
     page.getByLabel("Memory").fill("32GB")
     page.locator(".download").waitFor(state="detached")  # It would be the package of other answers.
+    group.stop()
+
+
+@needs_browser
+def test_host_is_added_by_the_service(scene):
+    service, group = HostAddSocket(scene), Group(scene, tls=True)
+    api = Api(group, http={"host_add": service.path})
+    manager = group.start()
+    servers = ", ".join(f"{{name: db{i}, address: '127.0.0.1:{scene.ports.take()}', role: {role}}}"
+                        for i, role in enumerate(("master", "backup"), 1))
+    login = scene.write("my.cnf", "[client]\nuser=regent\npassword=unused\n", 0o600)
+    declaration = f"cluster: shop\nflavour: mariadb\ncredentials: {{defaults_file: {login}}}\nservers: [{servers}]\n"
+    assert api.ask(manager, "/v1/cluster/add", {"file": declaration})[0] == 200
+    page = Page(scene)
+    page.log_in(api.url(manager) + "#/hosts", "operator")
+    why_not(page, "Add host", "This needs the role admin")
+    page.button("Log out").click()
+    page.log_in(page.url(), "admin")
+    why_not(page, "Add host", "regent-host-add.socket is off")
+    page.see("regent host add NAME=ADDRESS --cluster shop", "pre")
+    look(page, "add-host-off")
+
+    service.switch_on()
+    page.button("Add host").click()
+    for name, address, said in (("db5", "a b", "expected an IP address"), ("full", "10.0.0.5", "it has <b>data</b>")):
+        page.getByLabel("Name").fill(name)
+        page.getByLabel("Address").fill(address)
+        page.keyboard.press("Enter")
+        page.see(said, "dialog:has(.note.bad)")
+        assert page.button("Add host now").isDisabled()
+    page.getByLabel("Name").fill("db5")
+    page.button("Check").click()
+    page.see("db5 can be added", "dialog")
+    look(page, "add-host-checked")
+    page.getByLabel("Name").fill("db6")
+    assert page.button("Add host now").isDisabled()  # A dry run is for the host that it has seen.
+    page.getByLabel("Name").fill("db5")
+    page.loseAnswers(1)
+    page.button("Add host now").click()
+    page.see("does not answer", "dialog [role=alert]")
+    page.button("Add host now").click()
+    page.see("[ 1 done, 4 left] install", "dialog:has(progress) pre")
+    look(page, "add-host-progress")
+
+    page.reload()
+    why_not(page, "Add host", "One host at a time")
+    page.button("Show progress").click()
+    service.let_end()
+    page.see("Done. db5 has its server and its agent", "dialog")
+    page.locator("dialog").getByRole("link", name="Scale").click()
+    page.see("Hosts that can be added")
+    command = "host add db5=10.0.0.5 --cluster shop"
+    assert service.calls()[1:] == [f"{command} --dry-run", command, "ended"]
     group.stop()

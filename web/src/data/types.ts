@@ -203,3 +203,22 @@ export interface Package {
     /** The .tar.gz, in base64. */
     archive: string;
 }
+
+export interface HostRun {
+    id: string;
+    user: string;
+    cluster: string;
+    host: string;
+    dry_run: boolean;
+    state: "running" | "ended" | "unknown";
+    exit_code: number | null;
+    output: string;
+    /** The beginning of the output is missing. */
+    cut: boolean;
+}
+
+export interface HostProgress {
+    possible: boolean;
+    reason: string;
+    run: HostRun | null;
+}

@@ -4,6 +4,7 @@ import { useLive } from "../data/live";
 import { type Query, useQuery } from "../data/query";
 import type { Agent, Host, Server } from "../data/types";
 import { count, duration, hostOf, linkTo, shortVersion, size } from "../logic/format";
+import { AddHost } from "../parts/add_host";
 import { Badge, Heading, Moment, Note, Panel, Pending, type Row, State, Table } from "../parts/basics";
 
 /** As the alarm `disk`. */
@@ -129,6 +130,9 @@ export function HostsPage() {
                     />
                 )}
             </section>
+            <Panel title="A new host">
+                <AddHost />
+            </Panel>
             <Backups hosts={hosts} />
         </>
     );

@@ -72,6 +72,10 @@ export function ScalePage() {
                 <Copies />
             </Panel>
             <Panel title="Prepare a host">
+                <p>
+                    <a href={linkTo("hosts")}>Host Management</a> and <code>regent host add</code> do it over SSH. By
+                    hand:
+                </p>
                 <ol class="steps">
                     <li>Install the packages of the database server and of Regent there.</li>
                     <li>

@@ -9,6 +9,7 @@ import { type Operation, OPERATIONS } from "../logic/operations";
 import { Note } from "./basics";
 import { DryRunView } from "./dry_run";
 import { Field } from "./field";
+import { Modal } from "./modal";
 import { Progress } from "./progress";
 
 /** After a key, until the dry run is asked for. */
@@ -104,44 +105,31 @@ function Form({ request, send, close }: { request: Request; send: (params: Param
 
 function Dialogue({ request, onClose }: { request: Request; onClose: () => void }) {
     const { status } = useLive();
-    const element = useRef<HTMLDialogElement>(null);
-    const heading = useRef<HTMLHeadingElement>(null);
     const since = useRef(0);
     const [change, send] = useChange(request.command);
     const operation = OPERATIONS[request.command]!;
-    const close = () => element.current?.close();
     const isAsking = change.phase === "none";
     if (isAsking) since.current = status.index;
-    useEffect(() => element.current?.showModal(), []);
-    // After "back" it would stand before the page of another cluster.
-    useEffect(() => {
-        addEventListener("hashchange", close);
-        return () => removeEventListener("hashchange", close);
-    }, []);
-    // Never on a button: a key that is held must not confirm.
-    useEffect(() => heading.current?.focus(), [isAsking]);
     const subject = request.server === null || operation.target ? "" : `${request.server} of `;
     return (
-        <dialog ref={element} onClose={onClose} aria-labelledby="dialogue">
-            <h2 id="dialogue" ref={heading} tabIndex={-1}>
-                {operation.label}: {subject}
-                {request.cluster}
-            </h2>
-            {isAsking ? (
-                <Form request={request} send={send} close={close} />
-            ) : (
-                <>
-                    <Progress request={request} change={change} since={since.current} />
-                    <footer>
-                        <span class="faint">Closing this window stops nothing.</span>
-                        {change.phase === "unknown" && <button onClick={() => send({})}>Ask again</button>}
-                        <button class="primary" onClick={close}>
-                            Close
-                        </button>
-                    </footer>
-                </>
-            )}
-        </dialog>
+        <Modal title={`${operation.label}: ${subject}${request.cluster}`} phase={isAsking} onClose={onClose}>
+            {(close) =>
+                isAsking ? (
+                    <Form request={request} send={send} close={close} />
+                ) : (
+                    <>
+                        <Progress request={request} change={change} since={since.current} />
+                        <footer>
+                            <span class="faint">Closing this window stops nothing.</span>
+                            {change.phase === "unknown" && <button onClick={() => send({})}>Ask again</button>}
+                            <button class="primary" onClick={close}>
+                                Close
+                            </button>
+                        </footer>
+                    </>
+                )
+            }
+        </Modal>
     );
 }
 
