@@ -389,17 +389,12 @@ def host_field(page, row, label):
 
 def refused(page, text, focus):
     """The mistake is told where the keyboard goes on: at its field, or for several fields by itself."""
-    page.button("Make the package").click()
+    page.button("Make the package").press("Enter")
     page.see(text, f"{focus} .mistake")
     page.locator(f"{focus} :focus").waitFor()
 
 
-@needs_browser
-def test_wizard_makes_the_package_of_the_command(scene):
-    group = Group(scene, tls=True)
-    api = Api(group)
-    page = Page(scene)
-    page.log_in(api.url(group.start()), "operator")
+def wizard_makes_the_package_of_the_command(scene, page):
     page.getByRole("link", name="New Cluster").click()
     refused(page, "This has no value, expected at most 31 letters", ".field:has(#cluster)")
     page.getByLabel("Name of the cluster").fill('a"\u2028port: "1')
@@ -442,24 +437,9 @@ def test_wizard_makes_the_package_of_the_command(scene):
     page.see("'[fd00::2]:3307'", ".file")
     page.getByLabel("Memory").fill("32GB")
     page.locator(".download").waitFor(state="detached")  # It would be the package of other answers.
-    group.stop()
 
 
-@needs_browser
-def test_host_is_added_by_the_service(scene):
-    service, group = HostAddSocket(scene), Group(scene, tls=True)
-    api = Api(group, http={"host_add": service.path})
-    manager = group.start()
-    servers = ", ".join(f"{{name: db{i}, address: '127.0.0.1:{scene.ports.take()}', role: {role}}}"
-                        for i, role in enumerate(("master", "backup"), 1))
-    login = scene.write("my.cnf", "[client]\nuser=regent\npassword=unused\n", 0o600)
-    declaration = f"cluster: shop\nflavour: mariadb\ncredentials: {{defaults_file: {login}}}\nservers: [{servers}]\n"
-    assert api.ask(manager, "/v1/cluster/add", {"file": declaration})[0] == 200
-    page = Page(scene)
-    page.log_in(api.url(manager) + "#/hosts", "operator")
-    why_not(page, "Add host", "This needs the role admin")
-    page.button("Log out").click()
-    page.log_in(page.url(), "admin")
+def host_is_added_by_the_service(service, page):
     why_not(page, "Add host", "regent-host-add.socket is off")
     page.see("regent host add NAME=ADDRESS --cluster shop", "pre")
     look(page, "add-host-off")
@@ -495,4 +475,25 @@ def test_host_is_added_by_the_service(scene):
     page.see("Hosts that can be added")
     command = "host add db5=10.0.0.5 --cluster shop"
     assert service.calls()[1:] == [f"{command} --dry-run", command, "ended"]
+
+
+@needs_browser
+def test_wizard_and_new_host(scene):
+    """In one browser, whose start costs much."""
+    service, group = HostAddSocket(scene), Group(scene, tls=True)
+    api = Api(group, http={"host_add": service.path})
+    manager = group.start()
+    servers = ", ".join(f"{{name: db{i}, address: '127.0.0.1:{scene.ports.take()}', role: {role}}}"
+                        for i, role in enumerate(("master", "backup"), 1))
+    login = scene.write("my.cnf", "[client]\nuser=regent\npassword=unused\n", 0o600)
+    declaration = f"cluster: shop\nflavour: mariadb\ncredentials: {{defaults_file: {login}}}\nservers: [{servers}]\n"
+    assert api.ask(manager, "/v1/cluster/add", {"file": declaration})[0] == 200
+    page = Page(scene)
+    page.log_in(api.url(manager), "operator")
+    wizard_makes_the_package_of_the_command(scene, page)
+    page.visit("/hosts")
+    why_not(page, "Add host", "This needs the role admin")
+    page.button("Log out").click()
+    page.log_in(page.url(), "admin")
+    host_is_added_by_the_service(service, page)
     group.stop()

@@ -40,7 +40,7 @@ const extras = {
 
     /** What hinders a screen reader or weak eyes, by axe; and a page that is wider than its window. */
     async barriers() {
-        await page.evaluate(axe.source);
+        if (!(await page.evaluate(() => "axe" in window))) await page.evaluate(axe.source);
         const { violations } = await page.evaluate(() => window.axe.run({ preload: false }));
         const isWide = await page.evaluate(() =>
             [document.documentElement, ...document.querySelectorAll("dialog")].some(
