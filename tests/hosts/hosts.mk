@@ -1,5 +1,6 @@
 # make test-hosts: the package on three whole hosts with systemd (test_hosts.py), and the failure harness on seven
 # (test_lab.py), also with agents (test_agents.py) and leases (tests/integ/test_lease.py).
+# Over SSH: deployment (test_deploy.py), upgrade (test_upgrade.py), and the harness (test_remote.py).
 # Part of `make test-full`.
 #
 #   make test-hosts DEB=FILE [SUITE=trixie]     a package that is built already, perhaps for the other release
@@ -7,7 +8,7 @@
 .PHONY: test-hosts
 
 test-hosts:
-	@[ "$$(id -u)" != 0 ] || deploy/deps --also debootstrap systemd-container e2fsprogs
+	@[ "$$(id -u)" != 0 ] || deploy/deps --also debootstrap systemd-container e2fsprogs openssh-client
 	@if why=$$(jepsen/lab/host check 2>&1); then \
 	    $(MAKE) --no-print-directory -j2 build && \
 	    $(if $(DEB),,$(MAKE) --no-print-directory deb &&) \
