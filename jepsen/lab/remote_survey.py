@@ -13,8 +13,8 @@ from jepsen.lab.remote_ssh import Machine, Unmarked, how_to_mark
 from jepsen.stage.scene import FLAVOURS, Failure
 
 LOOK = """\
-for program in systemd-run journalctl nft ip timeout getent; do
-    command -v $program >/dev/null || { echo "$program is missing; install it" >&2; exit 1; }
+for need in systemd-run:systemd nft:nftables ip:iproute2 timeout:coreutils; do
+    command -v "${need%:*}" >/dev/null || { echo "${need%:*} is missing: apt install ${need#*:}" >&2; exit 1; }
 done
 nft list tables >/dev/null
 echo "${1%% *}"

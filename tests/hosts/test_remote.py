@@ -11,6 +11,7 @@ import pytest
 
 sys.path.insert(0, os.path.abspath(os.path.join(__file__, "../../..")))
 
+from demo.deploy.bare_hosts import FIVE_HOSTS, BareHosts  # noqa: E402
 from jepsen import shape  # noqa: E402
 from jepsen.lab import base  # noqa: E402
 from jepsen.lab.hosts import HostsLab, packages_for  # noqa: E402
@@ -23,8 +24,8 @@ from jepsen.stage.scene import ROOT, Scene, binary, tail, wait_for  # noqa: E402
 SUDO_HOSTS = ("db2", "m2")  # The others let root in.
 ONE_ON_MASTER = ("--cycles", "1", "--seed", "2")
 # What a fault leaves on a host.
-TRACES = ("nft list tables | grep jepsen; systemctl list-units --all --plain --no-legend 'regent-jepsen-*'; "
-          "ps -eo stat,comm | grep '^T'; true")
+TRACES = ("nft list tables | sed -n /jepsen/p; systemctl list-units --all --plain --no-legend 'regent-jepsen-*'; "
+          "ps -eo stat,comm | sed -n /^T/p")
 PAST_FAULTS = "journalctl | grep 'regent-jepsen-.*service'; true"
 OWN = ("SELECT schema_name FROM information_schema.schemata WHERE schema_name LIKE '%jepsen%' "
        "UNION ALL SELECT user FROM mysql.user WHERE user LIKE '%jepsen%'")
@@ -92,9 +93,9 @@ def wait_master(lab):
 
 
 class Run:
-    def __init__(self, lab, directory, *arguments, hosts=None):
+    def __init__(self, lab, directory, *arguments, hosts=None, ssh="ssh -F ssh.conf"):
         file, self.out, self._log = directory / "cluster.yaml", directory / "out", lab.scene.log_path("run")
-        file.write_text(f"cluster: shop\nhosts: [{', '.join(hosts or lab.hosts)}]\nssh: ssh -F ssh.conf\n")
+        file.write_text(f"cluster: shop\nhosts: [{', '.join(hosts or lab.hosts)}]\nssh: {ssh}\n")
         Path(self._log).unlink(missing_ok=True)
         self.process = lab.scene.spawn("run", [os.path.join(ROOT, "jepsen/run"), "--cluster", file, "--out", self.out,
                                                *arguments], env={"REGENT_TEST_DIR": lab.scene.dir})
@@ -104,6 +105,15 @@ class Run:
 
     def wait_said(self, words):
         wait_for(lambda: f"the run says '{words}':\n{self.said()}", 120, lambda: words in self.said())
+
+    def passes_each_fault(self):
+        """Each of the ten comes once before any comes again."""
+        wait_for(self.said, 900, lambda: self.said().count(" repaired: ") >= 10 or self.process.poll() is not None, 0.2)
+        self.process.send_signal(signal.SIGINT)
+        print(self.ends_with(0, 3))  # This machine may be too busy for the budgets.
+        results = json.loads((self.out / "results.json").read_text())
+        assert results["ok_n"] > 0 and results["lost_n"] == 0 and len(results["masters"]) > 1
+        assert len({figures["nemesis"] for figures in results["figures"] if figures["repaired_n"]}) == 10
 
     def ends_with(self, *codes):
         assert self.process.wait(600) in codes and "Traceback" not in self.said(), self.said()
@@ -127,16 +137,33 @@ def state(lab):
              for host in lab.hosts.values()])
 
 
+@pytest.mark.parametrize("flavour", ["mariadb", "mysql"])
+def test_hosts_of_regent_deploy(tmp_path, flavour):
+    """Two managers share their hosts with servers, and their names. First: the shared lab leaves no way to a mirror."""
+    with Scene("remote") as scene:
+        hosts = BareHosts(scene, os.environ.get("SUITE", ""), os.environ["DEB"])
+        if flavour == "mysql":
+            hosts.use_mysql(os.environ.get("TREE", ""))
+        hosts.enter()
+        for name, _ in FIVE_HOSTS:
+            hosts.boot(name)
+            hosts.shell(name, f"echo shop >{MARKER}")
+        package, answers = scene.path("package"), scene.write("answers.yaml", hosts.answers())
+        subprocess.run([binary("regent"), "configure", answers, "--dir", package], check=True)
+        subprocess.run(hosts.deploy_command(package), stdin=subprocess.DEVNULL, check=True, timeout=900)
+        hosts.shell("ops", "apt-get -y --no-install-recommends install nftables")  # Only a server brings it.
+        run = Run(hosts, tmp_path, "--seed", "3", hosts=hosts.addresses.values(), ssh=hosts.ssh)
+        run.passes_each_fault()
+        assert " (whole hosts: " in run.said()
+        assert [hosts.shell(name, TRACES) for name in hosts.addresses] == [""] * 5 and hosts.sql("db1", OWN) == ""
+        assert "shop is verified" in hosts.shell("ops", "regent verify-deployment shop")
+
+
 def test_one_round_of_each_fault(lab, tmp_path):
     run = Run(lab, tmp_path, "--seed", "3", "--workload", "bank")
-    wait_for(run.said, 600, lambda: run.said().count("repaired") >= 10 or run.process.poll() is not None, 0.2)
-    run.process.send_signal(signal.SIGINT)
-    said = run.ends_with(0, 3)  # This machine may be too busy for the budgets.
-    print(said)
-    assert "NOT tested over SSH: clock, disk-full, slow-disk, member, power" in said
-    results, record = (json.loads((run.out / name).read_text()) for name in ("results.json", "run.json"))
-    assert results["ok_n"] > 0 and results["lost_n"] == 0 and len(results["masters"]) > 1
-    assert len({figures["nemesis"] for figures in results["figures"] if figures["repaired_n"]}) == 10
+    run.passes_each_fault()
+    assert "NOT tested over SSH: clock, disk-full, slow-disk, member, power" in run.said()
+    record = json.loads((run.out / "run.json").read_text())
     assert record["events"] and all(-1e9 < event["time_ns"] < record["ended_ns"] for event in record["events"])
     assert "regentd" in (run.out / "log/m2.log").read_text() and (run.out / "report.html").exists()
     assert_nothing_is_left(lab)
