@@ -32,8 +32,8 @@ void accounts_write(enum fsm_flavour flavour, const struct account *accounts, un
         if (accounts[i].exists) continue;
         text_add(sql, "CREATE USER ");
         text_add_sql(sql, accounts[i].user);
-        text_add(sql, "@'%' IDENTIFIED BY ");
-        text_add_sql(sql, accounts[i].password);
+        text_add(sql, accounts[i].hash[0] != '\0' ? "@'%' IDENTIFIED BY PASSWORD " : "@'%' IDENTIFIED BY ");
+        text_add_sql(sql, accounts[i].hash[0] != '\0' ? accounts[i].hash : accounts[i].password);
         text_add(sql, ";\n");
         module->write_grants(&accounts[i], i < SURVEY_ACCOUNTS_N ? (enum survey_account)i : SURVEY_REPLICATION, sql);
     }

@@ -8,10 +8,13 @@
 
 enum { ACCOUNTS_SQL_SIZE = 32768, ACCOUNTS_USER_SIZE = 128, ACCOUNTS_PASSWORD_SIZE = 256 };
 
+enum { ACCOUNTS_HASH_SIZE = 42 };
+
 struct account {
     char user[ACCOUNTS_USER_SIZE];
     char password[ACCOUNTS_PASSWORD_SIZE];
-    bool exists; /* Nothing is written for it. */
+    char hash[ACCOUNTS_HASH_SIZE]; /* "", or what MariaDB stores for the password: that is then written instead. */
+    bool exists;                   /* Nothing is written for it. */
 };
 
 enum { ACCOUNTS_GROUP_SIZE = 2 * FSM_NAME_SIZE + 16 };

@@ -6,6 +6,7 @@
  * changed, for the managers may be using it. */
 #include <errno.h>
 #include <fcntl.h>
+#include <openssl/sha.h>
 #include <pwd.h>
 #include <stdlib.h>
 #include <string.h>
@@ -197,6 +198,45 @@ static bool read_accounts(void *arg, const struct db_result *result)
     return accounts_read(result, job->accounts, job->accounts_n);
 }
 
+/* That of mysql_native_password. */
+static void hash_password(struct account *a)
+{
+    unsigned char once[SHA_DIGEST_LENGTH], twice[SHA_DIGEST_LENGTH];
+    struct text t = TEXT_ON(a->hash);
+    MUST(SHA1((const unsigned char *)a->password, strlen(a->password), once) != NULL);
+    MUST(SHA1(once, sizeof once, twice) != NULL);
+    explicit_bzero(once, sizeof once);
+    text_add(&t, "*");
+    for (size_t i = 0; i < sizeof twice; i++) text_addf(&t, "%02X", twice[i]);
+}
+
+static int run_statements(const struct job *job, struct db_endpoint *admin, struct err *e)
+{
+    static char sql[ACCOUNTS_SQL_SIZE];
+    struct text t = TEXT_ON(sql);
+    accounts_write(job->spec.flavour, job->accounts, job->accounts_n, &t);
+    MUST(!t.cut);
+    int rv = t.len > 0 ? query_run(&(struct query){job->spec.flavour, admin, sql, NULL, NULL, 0}, e) : 0;
+    explicit_bzero(sql, sizeof sql);
+    return rv;
+}
+
+/* MariaDB writes CREATE USER into its binary log as it came, where every account that monitors it can read. With a
+ * plugin that validates passwords it refuses a hash. */
+static int create_accounts(struct job *job, struct db_endpoint *admin, struct err *e)
+{
+    for (unsigned i = 0; job->spec.flavour == FLAVOUR_MARIADB && i < job->accounts_n; i++) {
+        hash_password(&job->accounts[i]);
+    }
+    int rv = run_statements(job, admin, e);
+    if (rv == 0 || strstr(e->text, "strict-password-validation") == NULL) return rv;
+    fputs("regent: the master takes no hash of a password (strict_password_validation), so its binary log will have "
+          "the passwords, for all accounts with BINLOG MONITOR\n", stderr);
+    for (unsigned i = 0; i < job->accounts_n; i++) job->accounts[i].hash[0] = '\0';
+    *e = (struct err){0};
+    return run_statements(job, admin, e);
+}
+
 static int create(struct job *job, struct db_endpoint *admin, struct err *e)
 {
     static char sql[ACCOUNTS_SQL_SIZE];
@@ -214,12 +254,7 @@ static int create(struct job *job, struct db_endpoint *admin, struct err *e)
                        job->spec.defaults_file);
     }
     if (rv == 0) rv = job->is_new ? save_option_file(job, e) : extend_option_file(job, e);
-    t = TEXT_ON(sql);
-    accounts_write(job->spec.flavour, job->accounts, job->accounts_n, &t);
-    MUST(!t.cut);
-    if (rv == 0 && t.len > 0) rv = query_run(&(struct query){job->spec.flavour, admin, sql, NULL, NULL, 0}, e);
-    explicit_bzero(sql, sizeof sql);
-    return rv;
+    return rv != 0 ? rv : create_accounts(job, admin, e);
 }
 
 /* --- the command --- */

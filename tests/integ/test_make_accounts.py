@@ -3,6 +3,7 @@ import os
 import re
 import stat
 import subprocess
+from pathlib import Path
 import termios
 
 import pytest
@@ -89,6 +90,9 @@ def test_from_no_account_to_a_managed_cluster(scene, bare):
     assert done.returncode == 0, done.stderr
     assert stat.S_IMODE(os.stat(bare.defaults_file).st_mode) == 0o600
     assert "No manager got the passwords" in done.stdout
+    logged = b"".join(file.read_bytes() for file in Path(bare.master.data).glob("binlog.0*"))
+    assert b"regent-control" in logged
+    assert not [p for p in re.findall(rb"password = (.*)", Path(bare.defaults_file).read_bytes()) if p in logged]
     wait_for("the backup has the accounts", 10,
              lambda: bare.backup.value("(SELECT COUNT(*) FROM mysql.user WHERE User LIKE 'regent%')") == 3)
     again = accounts(bare.file(), "--apply", "--credentials", credentials)
