@@ -7,6 +7,7 @@
 enum {
     RETURN_MS = 4000,   /* From the last report of an agent, which reports every second, until it is connected again. */
     NEW_HOST_MS = 3000, /* The same from the beginning of a command, for an agent of which the leader keeps nothing. */
+    START_MS = 4500,    /* From the beginning of a command: for so long it waits for the end of a start. */
 };
 
 static json_t *list_entry(const struct answer_world *w, const struct fsm_cluster *cluster, uint8_t server)
@@ -76,6 +77,16 @@ static bool awaits_agent(const struct plan_input *input, const struct client_req
     return false;
 }
 
+/* The managers try again and again to start a server that has no usable data, which is when it is to be rebuilt. */
+static bool awaits_start(const struct fsm_cluster *cluster, const struct client_request *r)
+{
+    if (r->job.kind != JOB_REBUILD || r->number == 0 || r->number >= START_MS) return false;
+    for (const struct fsm_server *s = cluster->servers; s < cluster->servers + cluster->servers_n; s++) {
+        if (text_equal(s->name, r->server)) return s->job.kind == JOB_START && fsm_job_runs(&s->job);
+    }
+    return false;
+}
+
 enum answer_kind answer_job(const struct answer_world *w, const struct client_request *r, struct fsm_command *command,
                             struct client_answer *a)
 {
@@ -90,6 +101,7 @@ enum answer_kind answer_job(const struct answer_world *w, const struct client_re
     if (answer_awaits_reading(w, &read, &input, a)) return ANSWER_NOW;
     if (input.led_ms < ANSWER_GREETED_MS || (judges_servers && cluster->plan != 0)) return ask_again(a, cluster->name);
     if (r->job.act == JOB_ACT_BEGIN && awaits_agent(&input, r, judges_servers, a)) return ANSWER_NOW;
+    if (judges_servers && awaits_start(cluster, r)) return ask_again(a, cluster->name);
     command->kind = CMD_JOB;
     *job = r->job;
     TEXT_COPY(job->cluster, r->cluster);

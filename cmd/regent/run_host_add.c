@@ -183,7 +183,8 @@ static int await_agent(struct addition *a, struct err *e)
     }
     printf("\n%s is ready, and its agent reports. ", h->name);
     if (a->is_declared) {
-        printf("If its server has no data yet:\n\n    regent server rebuild %s %s\n", cluster, h->name);
+        printf("If its server has no data yet, and `regent agent list` shows no rebuild of it:\n\n"
+               "    regent server rebuild %s %s\n", cluster, h->name);
     } else {
         printf(strchr(h->address, ':') != NULL ? "To make it a replica:\n\n    regent server add %s %s '[%s]:%u'\n"
                                                : "To make it a replica:\n\n    regent server add %s %s %s:%u\n",

@@ -298,6 +298,20 @@ static void agent_between_two_connections_is_waited_for(void **state)
     assert_int_equal(shop->servers_n, 4);
 }
 
+/* A host that was replaced has no data, so the managers keep starting its server. */
+static void rebuild_waits_for_the_end_of_a_start(void **state)
+{
+    (void)state;
+    struct client_request rebuild = request(CLIENT_JOB, "db4");
+    assert_int_equal(real(rebuild), CLIENT_OK);
+    shop->servers[DB4].job.kind = JOB_START;
+    rebuild.number = 2000;
+    assert_int_equal(real(rebuild), CLIENT_REFUSED);
+    assert_has(answer.json, "\"result\":\"busy\"");
+    rebuild.number = 4800;
+    assert_both_refused(rebuild, "db4 has a job already (start)");
+}
+
 static void actions_of_a_healthy_cluster(void **state)
 {
     (void)state;
@@ -376,6 +390,7 @@ int main(void)
         TEST(rebuild_names_donor_method_and_space),
         TEST(add_is_checked_before_it_declares),
         TEST(agent_between_two_connections_is_waited_for),
+        TEST(rebuild_waits_for_the_end_of_a_start),
         TEST(actions_of_a_healthy_cluster),
         TEST(failover_names_its_option),
         TEST(ndb_can_only_pause),
