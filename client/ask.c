@@ -228,8 +228,9 @@ static enum client_code give_up(const struct asker *k, const struct attempt *t, 
     text_addf(&text, "%s: %s.", is_refused ? "No manager was asked, because of certificates" : "No manager answers",
               t->error.text);
     if (addresses_n(k) > 1) text_addf(&text, " All %u addresses were tried.", addresses_n(k));
-    if (!is_refused) text_add(&text, " Is regentd running there? Choose another address with --connect or "
-                                     "REGENT_CONNECT.");
+    if (t->error.code == -EACCES) text_add(&text, " Its socket is for root and the group regent: use sudo.");
+    else if (!is_refused) text_add(&text, " Is regentd running there? Choose another address with --connect or "
+                                          "REGENT_CONNECT.");
     return a->code;
 }
 
