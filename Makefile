@@ -1,6 +1,6 @@
 # Regent. `make demo` shows it, `make test` proves it; both install what they need (`make deps`).
 #
-#   make            build regentd, regent, regent-agent and regent-notify in build/
+#   make            build regentd, regent, regent-agent, regent-notify and regent-host-add in build/
 #   make SAN=1      the same with ASan, UBSan and invariant checks, in build/asan
 #   make CC=clang   with clang
 #   make V=1        print the commands, not one short line a file

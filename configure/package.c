@@ -30,7 +30,8 @@ static void print_readme(const struct answers *a, FILE *out)
           "    firewall.txt         the ports that must be open\n"
           "    deploy.sh            the script; it needs bash, ssh and tar\n\n"
           "You may change sizes and add settings in the files of the hosts. For other hosts, ports or directories,\n"
-          "change the answers. No file holds a secret: keys and passwords are made on the hosts.\n", out);
+          "change the answers, before you deploy. No file holds a secret: keys and passwords are made on the hosts.\n",
+          out);
 }
 
 static void print_hosts(const struct answers *a, FILE *out)
@@ -98,8 +99,9 @@ static void print_script(const struct answers *a, FILE *out)
     const struct sizes sizes = sizes_of(a);
     const char *addresses[ANSWERS_HOSTS_MAX];
     for (unsigned i = 0; i < a->hosts_n; i++) addresses[i] = a->hosts[i].address;
-    fputs("#!/usr/bin/env bash\n# Deploys the files beside it: see README.txt. The values follow from answers.yaml.\n",
-          out);
+    fputs("#!/usr/bin/env bash\n# Deploys the files beside it: see README.txt. The values follow from answers.yaml.\n"
+          "[[ $(head -n 1 \"${BASH_SOURCE[0]:-/dev/null}\" 2>&-) != *$'\\r' ]] || # This line works with them, too.\n"
+          "    { echo \"regent: $0 has the line ends of Windows: unpack the package again\" >&2; exit 2; } #\n", out);
     script_print_variable(out, "CLUSTER", a->cluster);
     script_print_variable(out, "FLAVOUR", a->is_mysql ? "mysql" : "mariadb");
     script_print_variable(out, "SERIES", a->version);

@@ -29,7 +29,7 @@
     X(POLICY, "policy", "NAME", "for transactions that a cluster had not sent: hold (the default), merge or discard") \
     X(YES, "yes", NULL, "do not ask for confirmation")                                                                \
     X(DIR, "dir", "DIR",                                                                                               \
-      "directory of the CA, /etc/regent/pki unless given; a new one for init (regent-group), demo; of NDB's backups") \
+      "a new directory for init (regent-group), configure, demo; that of the CA (/etc/regent/pki), of NDB's backups") \
     X(KEEP, "keep", NULL, "leave the demo running, to try commands on it")                                            \
     X(FLAVOUR, "flavour", "NAME", "the servers of the demo: mariadb (the default), mysql, or for the ring ndb")      \
     X(HOST, "host", "HOST",                                                                                           \

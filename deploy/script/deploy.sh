@@ -78,7 +78,29 @@ end_port_test() {
     [ ! -s "$WORK/$1.closed" ] || ! grep 'cannot connect' "$WORK/$1.closed" >&2
 }
 
+# The lock ends a minute after our last sign of life, if our end is not seen before.
+hold_lock() {
+    exec 8>/run/regent-deploy.run
+    flock -w 8 8 || { echo busy && return; }
+    echo held
+    while read -r -t 60; do :; done
+}
+
+# Two deployments at once would each issue certificates, and stop each other's replication.
+take_lock() {
+    local holder
+    { while kill -0 $$ && echo; do sleep 2; done |
+        run "$KEEPER" bash -c "$(declare -f hold_lock); hold_lock"; } >"$WORK/lock" 2>/dev/null </dev/null &
+    holder=$!
+    until grep -q 'held$' "$WORK/lock"; do
+        ! grep -q 'busy$' "$WORK/lock" || stop "$REFUSED" "another deployment of these hosts runs: wait for its end"
+        kill -0 $holder 2>/dev/null || return 0 # The preflight will say why there is no session.
+        sleep 0.2
+    done
+}
+
 step_preflight() {
+    take_lock
     each check_host "${HOSTS[@]}"
     each check_fit "${HOSTS[@]}"
     ! any_has managed || return 0

@@ -22,13 +22,9 @@ update_lists() {
 }
 
 missing_packages() {
-    local package
-    for package in regent $(! has_server || server_packages); do is_installed "$package" || echo "$package"; done
-}
-
-server_packages() {
-    echo nftables
-    [ "$FLAVOUR" = mysql ] || echo mariadb-server mariadb-client mariadb-backup
+    local package packages=(regent nftables)
+    ! has_server || [ "$FLAVOUR" = mysql ] || packages+=(mariadb-server mariadb-client mariadb-backup)
+    for package in "${packages[@]}"; do is_installed "$package" || echo "$package"; done
 }
 
 check_series() { # VERSION WHERE

@@ -150,7 +150,13 @@ has_master() {
 
 # The deployment has written the option files and units itself, so it can vouch for them.
 host_declare() {
-    is_declared || logged regent cluster add "$INBOX/cluster.yaml"
+    local declared=$STATE/placed/cluster.yaml
+    if ! is_declared; then
+        write_file "$declared" 644 <"$INBOX/cluster.yaml"
+        logged regent cluster add "$declared"
+    fi
+    cmp -s "$declared" "$INBOX/cluster.yaml" || note "cluster.yaml of the package has changed, and is NOT applied, for \
+its roles may be those of the past: give regent cluster apply the edited output of regent cluster show $CLUSTER"
     rm "$INBOX/cluster.yaml"
     await 60 has_master || { regent status "$CLUSTER" >&2; fail "Regent does not take the cluster"; }
     is_marked managed || logged regent cluster confirm "$CLUSTER"

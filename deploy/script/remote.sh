@@ -47,8 +47,9 @@ prepare_ssh() { # COMMAND
     WORK=$(mktemp -d /tmp/regent.XXXXXX)
     trap close_ssh EXIT
     trap 'exit 1' HUP INT TERM
-    eval "SSH=(${1:-${REGENT_SSH:-ssh}})" && command -v "${SSH[0]}" >/dev/null ||
-        stop 2 "there is no program for \"${1:-${REGENT_SSH:-ssh}}\": install openssh-client, or correct --ssh"
+    SSH_COMMAND=${1:-${REGENT_SSH:-ssh}}
+    eval "SSH=($SSH_COMMAND)" && command -v "${SSH[0]}" >/dev/null ||
+        stop 2 "there is no program for \"$SSH_COMMAND\": install openssh-client, or correct --ssh"
     SSH+=(-T -o BatchMode=yes -o ConnectTimeout=15 -o ServerAliveInterval=15 -o ControlMaster=auto
         -o ControlPersist=120 -o "ControlPath=$WORK/ssh-%C")
 }
@@ -112,7 +113,7 @@ report_host() { # HOST CODE
     fi
     tr -d '\r' <"$errors" | sed -e 's/^note: //' -e "s/^/    $1: /" >&2
     if grep -q 'Host key verification failed' "$errors"; then
-        echo "    $1: log in once by hand, and compare its key: ssh $(address_of "$1")"
+        echo "    $1: log in once by hand, and compare its key: $SSH_COMMAND $(address_of "$1")"
     elif grep -q 'sudo: \|exec: sudo' "$errors"; then
         echo "    $1: the user of SSH must be root, or have sudo without a password"
     elif [ "$2" = 255 ]; then

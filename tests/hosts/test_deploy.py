@@ -142,6 +142,8 @@ class TestMariadb:
         assert "denied" in hosts.shell("db1", "runuser -u nobody -- mariadb -u root -e 'DO 1' 2>&1 || true")
         assert hosts.shell("db3", "cd /etc/regent/pki; ls *.key").split() == ["ca.key", "operator.key"]
         secrets = hosts.shell("db3", "sed -n 's/^password = //p' /etc/regent/my.cnf; cat /etc/regent/admin.token")
+        logged = hosts.shell("db1", f"mariadb-binlog {DATA_DIR}/binlog.0*")
+        assert "CREATE USER" in logged and not any(secret in logged for secret in secrets.split())
         for name in hosts.addresses:
             open_to_all = "find /etc /var/lib/regent-deploy /var/log /run -type f -perm -o=r -size -9M"
             assert hosts.shell(name, f"{open_to_all} -exec grep -lF '{secrets}' {{}} + || true") == ""
@@ -178,6 +180,16 @@ class TestMariadb:
             assert hosts.shell("db4", f"grep -rlF '{line}' /etc/mysql /etc/regent || true") == ""
             file.write_text("\ufeff" + right, newline="\r\n")  # As Notepad saves it.
         assert "db4:" not in deploy(hosts, package)
+        said = deploy(hosts, configure(hosts, "async", answers.replace("lossless", "async")))
+        assert "cluster.yaml of the package has changed, and is NOT applied" in said
+
+    def test_second_deployment_at_once_is_refused(self, hosts, package):
+        first, log = hosts.scene.spawn("first", hosts.deploy_command(package)), hosts.scene.log_path("first")
+        wait_for("the first one installs", 120, lambda: "left] install" in tail(log))
+        first.send_signal(signal.SIGSTOP)
+        assert "another deployment of these hosts runs" in deploy(hosts, package, code=5)
+        first.send_signal(signal.SIGCONT)
+        assert first.wait(600) == 0, tail(log)
 
     def test_host_is_added_while_another_is_down(self, hosts):
         boot_for_admin(hosts, "db5")
@@ -202,7 +214,8 @@ class TestMariadb:
         boot_for_admin(hosts, "db1")
         assert "use regent host add db1=10.77.0.1" in deploy(hosts, package, code=5)
         command = host_add(hosts, "db1=10.77.0.1").splitlines()[-1]
-        hosts.shell("ops", f"{command} || regent agent list | grep 'db1.*rebuild'")
+        said = hosts.shell("ops", f"{command} 2>&1 || true")
+        assert "rebuild done" in said or "has a job already (rebuild)" in said
         wait_for("db1 is back", 180, lambda: hosts.status()["state"] == "ok", 1)
         wait_verified(hosts)
         hosts.application.write(50)

@@ -151,7 +151,6 @@ def test_hosts_of_regent_deploy(tmp_path, flavour):
         package, answers = scene.path("package"), scene.write("answers.yaml", hosts.answers())
         subprocess.run([binary("regent"), "configure", answers, "--dir", package], check=True)
         subprocess.run(hosts.deploy_command(package), stdin=subprocess.DEVNULL, check=True, timeout=900)
-        hosts.shell("ops", "apt-get -y --no-install-recommends install nftables")  # Only a server brings it.
         run = Run(hosts, tmp_path, "--seed", "3", hosts=hosts.addresses.values(), ssh=hosts.ssh)
         run.passes_each_fault()
         assert " (whole hosts: " in run.said()

@@ -144,4 +144,7 @@ def test_deploy_refuses_before_it_logs_in(scene):
                         (["package", "--ssh", ssh], "lacks package/db2/agent.yaml")):
         done = regent(scene, "deploy", *words)
         assert done.returncode == 2 and said in done.stderr, done.stderr
+    script = Path(scene.path("package/deploy.sh"))
+    script.write_text(script.read_text(), newline="\r\n")
+    assert regent(scene, "deploy", "package", "--ssh", ssh).stderr.endswith("Windows: unpack the package again\n")
     assert not os.path.exists(scene.path("called"))
