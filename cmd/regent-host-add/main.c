@@ -75,7 +75,7 @@ static pid_t start(const char *regent, const struct host_request *r, int output,
 /* False: nothing has come. */
 static bool pass_on(int output, int wait_ms)
 {
-    char text[4096];
+    char text[4096] = "";
     if (poll(&(struct pollfd){.fd = output, .events = POLLIN}, 1, wait_ms) <= 0) return false;
     ssize_t n = read(output, text, sizeof text);
     if (n > 0) tell(text, (size_t)n);
@@ -135,7 +135,7 @@ int main(int argc, char **argv)
     }
     int code = serve(argv[1], argv[2], (unsigned)limit_s, &e);
     if (code < 0) {
-        char line[ERR_TEXT_SIZE + 32];
+        char line[ERR_TEXT_SIZE + 32] = "";
         tell(line, (size_t)snprintf(line, sizeof line, "regent-host-add: %s\n", e.text));
         code = code == -EINVAL ? CLIENT_USAGE : code == -EBUSY ? CLIENT_REFUSED : CLIENT_FAILED;
     }
