@@ -58,7 +58,7 @@ check_history() { # HOST
     if is_among "$1" "${MANAGERS[@]}" && any_has group-started && ! has "$1" bootstrapped; then
         refuse "its manager has no data, and the group has run: it must join, by regent member replace (members.md)"
     fi
-    if is_among "$1" "${SERVERS[@]}" && any_has managed && ! has "$1" initialised; then
+    if is_among "$1" "${SERVERS[@]}" && any_has enrolled && ! has "$1" initialised; then
         refuse "it has no server, and the cluster has run: use regent host add $1=$(address_of "$1")"
     fi
 }
@@ -89,6 +89,7 @@ hold_lock() {
 # Two deployments at once would each issue certificates, and stop each other's replication.
 take_lock() {
     local holder
+    : >"$WORK/lock"
     { while kill -0 $$ && echo; do sleep 2; done |
         run "$KEEPER" bash -c "$(declare -f hold_lock); hold_lock"; } >"$WORK/lock" 2>/dev/null </dev/null &
     holder=$!
@@ -103,7 +104,7 @@ step_preflight() {
     take_lock
     each check_host "${HOSTS[@]}"
     each check_fit "${HOSTS[@]}"
-    ! any_has managed || return 0
+    ! any_has enrolled || return 0
     each begin_port_test "${HOSTS[@]}"
     each test_ports "${HOSTS[@]}"
     each end_port_test "${HOSTS[@]}"
@@ -137,7 +138,12 @@ step_initialise() { each initialise "${SERVERS[@]}"; }
 
 # Once Regent has had the cluster, the master may be another than the package says.
 is_left_to_regent() {
-    any_has managed && echo "    left to Regent, which has the cluster"
+    any_has enrolled || return 1
+    if ! any_has managed && on "$KEEPER" host_awaits_enrolment 2>/dev/null; then
+        FOUND=(env ENROLMENT=awaited)
+        return 1
+    fi
+    echo "    left to Regent, which has the cluster"
 }
 
 start() { on "$1" host_start; }

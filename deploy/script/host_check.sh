@@ -35,7 +35,7 @@ check_system() {
     [ ! -e $ETC/tls/"$HOST".crt ] || echo manager-certificate
     [ ! -e "$ETC/agent-tls/$CLUSTER.$HOST.crt" ] || echo agent-certificate
     [ ! -e $ETC/agent.yaml ] || echo agent-file
-    ! is_enrolled || echo managed
+    ! is_enrolled || echo enrolled
     for mark in initialised bootstrapped group-started managed; do ! is_marked $mark || echo $mark; done
 }
 

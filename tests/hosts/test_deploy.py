@@ -126,11 +126,14 @@ class TestMariadb:
             command = hosts.scene.spawn(f"deploy-{number}", hosts.deploy_command(package))
             wait_for(step, 600, lambda: f"left] {step}\n" in tail(log, 100) or command.poll() is not None)
             assert command.poll() is None, tail(log, 100)
-            time.sleep(draw.uniform(0, 20 if step == "install" else 1))
+            if step == "enrol":  # In the middle of Regent's own work.
+                wait_for("the master gets the schema", 60, Path(hosts.site.dir, f"db1/root{DATA_DIR}/regent").exists)
+            else:
+                time.sleep(draw.uniform(0, 20 if step == "install" else 1))
             hosts.scene.end(command, signal.SIGKILL)
-            for name in hosts.addresses if number % 2 else ():
+            for name in hosts.addresses if number % 2 or step == "enrol" else ():
                 hosts.site.call("kill", name)
-            for name in hosts.addresses if number % 2 else ():
+            for name in hosts.addresses if number % 2 or step == "enrol" else ():
                 hosts.boot(name)
         assert "shop is verified" in deploy(hosts, package)
 
