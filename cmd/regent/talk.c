@@ -22,7 +22,10 @@ struct lines {
     unsigned open_n;
     uint32_t answer_ms;
     bool has_late; /* A request has timed out. */
+    struct lines *next_left;
 };
+
+static struct lines *left_behind; /* Threads use them until this program ends. */
 
 static void proceed(void *arg, const struct db_result *answer)
 {
@@ -68,5 +71,10 @@ void talks_run(enum fsm_flavour flavour, const struct talk *talks, unsigned n, u
         begin(&all->list[i], flavour);
     }
     (void)uv_run(&all->loop, UV_RUN_DEFAULT);
-    if (uv_loop_close(&all->loop) == 0) free(all); /* Else a thread still uses it, until this program ends. */
+    if (uv_loop_close(&all->loop) == 0) {
+        free(all);
+        return;
+    }
+    all->next_left = left_behind;
+    left_behind = all;
 }
