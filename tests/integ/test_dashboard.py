@@ -292,7 +292,7 @@ def test_maintenance_add_and_rebuild(scene):
     page.see("Done", "tr:has-text('db9')")
     stage.cluster.wait_followers(stage.cluster.master, [new])
 
-    page.getByRole("link", name="Host Management").click()
+    page.getByLabel("Pages").getByRole("link", name="Host Management").click()
     page.see("4 hosts, 4 with an agent at work")
     page.see(re.compile(r"version \d.*connected.* free of "), "tr:has-text('db9')")
     look(page, "hosts")
