@@ -80,15 +80,16 @@ static int take_servers(struct addition *a, struct err *e)
         a->is_declared |= text_equal(h->name, new->name);
         if (text_equal(h->name, new->name)) continue;
         a->hosts_n++;
-        if (!field_is_true(json_object_get(server, "agent"), "connected")) continue;
+        bool works = text_equal(field(server, "state"), "ok");
+        if (!works || !field_is_true(json_object_get(server, "agent"), "connected")) continue;
         if (a->model != NULL && text_equal(h->name, field(a->cluster, "master"))) continue;
         a->model = h->name;
         a->port = port;
     }
     a->servers_n = a->hosts_n;
     if (a->model != NULL) return 0;
-    return err_set(e, -ENOENT, "no other host of %s has an agent that reports, so the new one has no model, and would "
-                               "get no data: see `regent agent list`, and agent.md", field(a->cluster, "name"));
+    return err_set(e, -ENOENT, "no other server of %s is ok and has an agent, so the new host has no model, and would "
+                               "get no data: see `regent status`, and agent.md", field(a->cluster, "name"));
 }
 
 /* A manager whose name is also that of another host goes by its address. */

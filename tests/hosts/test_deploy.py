@@ -21,6 +21,7 @@ from jepsen.stage.scene import Scene, binary, tail, wait_for  # noqa: E402
 SERVERS = ["db1", "db2", "db3", "db4"]
 STEPS = "preflight install render initialise start accounts replication semi-sync managers agents enrol verify".split()
 DATA_DIR, PORT = "/srv/shop/data", 3310
+MAIN_PIDS = "systemctl show -P MainPID mariadb regentd regent-agent"
 THREE_HOSTS = (("db1", "master, manager: true"), ("db2", "backup, manager: true"), ("ops", "manager"))
 
 
@@ -138,6 +139,7 @@ class TestMariadb:
         assert "shop is verified" in deploy(hosts, package)
 
     def test_what_the_hosts_have(self, hosts, package):
+        deploy(hosts, package)  # So that the tests from here on can be run without those above.
         assert hosts.sql("db1", "SELECT @@datadir, @@port, @@innodb_buffer_pool_size >> 20") == \
             f"{DATA_DIR}/\t{PORT}\t128"
         assert hosts.shell("db4", "getent hosts ops").split() == ["10.77.0.5", "ops"]
@@ -163,11 +165,11 @@ class TestMariadb:
         for name in "db3", "db4":
             with open(f"{package}/{name}/server.cnf", "a") as file:
                 file.write("long_query_time = 2\n")
-        pids = [hosts.shell(name, "pgrep 'mariadbd|regentd|regent-agent'") for name in hosts.addresses]
+        pids = [hosts.shell(name, MAIN_PIDS) for name in hosts.addresses]
         said = deploy(hosts, package)
         assert f"db3: {option_file} was changed on the host" in said and f"db4: {option_file} has changed" in said
         assert [hosts.shell(name, f"tail -n 1 {option_file}")[-1] for name in ("db3", "db4")] == ["1", "2"]
-        assert pids == [hosts.shell(name, "pgrep 'mariadbd|regentd|regent-agent'") for name in hosts.addresses]
+        assert pids == [hosts.shell(name, MAIN_PIDS) for name in hosts.addresses]
         assert [hosts.sql(name, "SELECT @@read_only + 0") for name in SERVERS] == ["1", "0", "1", "1"]
 
     def test_mistakes_do_not_reach_a_cluster_that_works(self, hosts, package, answers):
@@ -202,7 +204,7 @@ class TestMariadb:
         assert "holds data (orders)" in host_add(hosts, word, code=5)
         hosts.shell("db5", "rm -r /var/lib/mysql")
         hosts.site.call("kill", "db4")
-        wait_for("db4 is lost", 60, lambda: "db4: agent" in hosts.shell("ops", "regent status || true"), 0.5)
+        wait_for("db4 is lost", 60, lambda: "db4: unreachable" in hosts.shell("ops", "regent status || true"), 0.5)
         assert "db4: left out" in host_add(hosts, word)
         hosts.boot("db4")
         command = host_add(hosts, word).splitlines()[-1]
