@@ -80,7 +80,7 @@ static int take_servers(struct addition *a, struct err *e)
         a->is_declared |= text_equal(h->name, new->name);
         if (text_equal(h->name, new->name)) continue;
         a->hosts_n++;
-        bool works = text_equal(field(server, "state"), "ok");
+        bool works = text_equal(field(server, "health"), "ok");
         if (!works || !field_is_true(json_object_get(server, "agent"), "connected")) continue;
         if (a->model != NULL && text_equal(h->name, field(a->cluster, "master"))) continue;
         a->model = h->name;
