@@ -17,7 +17,7 @@
 #include "lib/base/text.h"
 #include "lib/clock.h"
 
-enum { HOSTS_MAX = FSM_SERVERS_MAX + FSM_MEMBERS_MAX + 1, REPORT_MS = 30000, POLL_US = 200000 };
+enum { HOSTS_MAX = FSM_SERVERS_MAX + FSM_MEMBERS_MAX + 1, MODEL_MS = 15000, REPORT_MS = 30000, POLL_US = 200000 };
 
 struct addition {
     struct asker asker;
@@ -58,7 +58,6 @@ static struct answers_host *find_host(struct addition *a, const char *name, cons
 static int take_new_host(struct addition *a, const char *word, struct err *e)
 {
     if (answers_is_ip(word)) return err_set(e, -EINVAL, "the host needs a name, too, like db5=%s", word);
-    a->hosts_n = 1;
     return answers_take_host(&a->hosts[0], word, "", e);
 }
 
@@ -67,6 +66,7 @@ static int take_servers(struct addition *a, struct err *e)
 {
     const struct answers_host *new = &a->hosts[0];
     json_t *servers = field_array(a->cluster, "servers");
+    a->hosts_n = 1;
     for (size_t i = 0; i < json_array_size(servers) && i < FSM_SERVERS_MAX; i++) {
         json_t *server = json_array_get(servers, i);
         struct answers_host *h = &a->hosts[a->hosts_n];
@@ -194,11 +194,28 @@ static int await_agent(struct addition *a, struct err *e)
     return 0;
 }
 
+/* The agents need some seconds to find a new leader. */
+static int await_model(struct addition *a, struct err *e)
+{
+    struct mono end = mono_add_ms(clock_mono(), MODEL_MS);
+    int rv;
+    while ((rv = take_servers(a, e)) == -ENOENT && mono_before(clock_mono(), end)) {
+        struct client_answer answer;
+        (void)usleep(POLL_US);
+        json_t *status = ask_about(&a->asker, CLIENT_STATUS, field(a->cluster, "name"), &answer);
+        if (status == NULL) continue;
+        json_decref(a->status);
+        a->status = status;
+        a->cluster = json_array_get(field_array(status, "clusters"), 0);
+    }
+    return rv;
+}
+
 static enum client_code add(struct addition *a, const struct cli *cli)
 {
     struct err e = {0};
     int rv = choose_cluster(a, &e);
-    if (rv == 0) rv = take_servers(a, &e);
+    if (rv == 0) rv = await_model(a, &e);
     if (rv == 0) rv = run_script(a, cli, &e);
     if (rv > 0) return rv == CLIENT_REFUSED || rv == CLIENT_USAGE ? (enum client_code)rv : CLIENT_FAILED;
     if (rv == 0 && !cli->dry_run) rv = await_agent(a, &e);
