@@ -210,7 +210,7 @@ const char *rebuild_prepare(const struct work *w, uint8_t server, struct fsm_cmd
 {
     const struct view_facts *f = facts_of(w, server);
     bool is_needed = repair_is_attached(w, server) && fsm_is_last_acker(w->cluster, server);
-    if (!follow_has_master(w)) return "the leader reads no open master, so a failover may need its data";
+    if (!follow_has_master(w)) return JOBS_NO_OPEN_MASTER;
     if (is_needed && !attach_has_successor(w, server)) {
         return "commits wait for it, and no other replica could acknowledge: add one first";
     }

@@ -1,5 +1,6 @@
 /* Requests about agents and their jobs. No sockets. */
 #include <stdlib.h>
+#include <string.h>
 
 #include "plan/jobs.h"
 #include "request/answer_private.h"
@@ -7,7 +8,7 @@
 enum {
     RETURN_MS = 4000,   /* From the last report of an agent, which reports every second, until it is connected again. */
     NEW_HOST_MS = 3000, /* The same from the beginning of a command, for an agent of which the leader keeps nothing. */
-    START_MS = 4500,    /* From the beginning of a command: for so long it waits for the end of a start. */
+    PASSING_MS = 4500,  /* From the beginning of a command: for so long it waits for a hindrance that may pass. */
 };
 
 static json_t *list_entry(const struct answer_world *w, const struct fsm_cluster *cluster, uint8_t server)
@@ -77,10 +78,15 @@ static bool awaits_agent(const struct plan_input *input, const struct client_req
     return false;
 }
 
+static bool is_young(const struct client_request *r)
+{
+    return r->number != 0 && r->number < PASSING_MS;
+}
+
 /* The managers try again and again to start a server that has no usable data, which is when it is to be rebuilt. */
 static bool awaits_start(const struct fsm_cluster *cluster, const struct client_request *r)
 {
-    if (r->job.kind != JOB_REBUILD || r->number == 0 || r->number >= START_MS) return false;
+    if (r->job.kind != JOB_REBUILD || !is_young(r)) return false;
     for (const struct fsm_server *s = cluster->servers; s < cluster->servers + cluster->servers_n; s++) {
         if (text_equal(s->name, r->server)) return s->job.kind == JOB_START && fsm_job_runs(&s->job);
     }
@@ -109,7 +115,9 @@ enum answer_kind answer_job(const struct answer_world *w, const struct client_re
     struct plan_update *scratch = calloc(1, sizeof(*scratch));
     MUST(scratch != NULL);
     enum fsm_code code = jobs_judge(&input, r->anyway, job, scratch);
-    if (code != FSM_OK) answer_refuse(a, code, scratch->why);
+    bool may_pass = code != FSM_OK && is_young(r) && strstr(scratch->why, JOBS_NO_OPEN_MASTER) != NULL;
+    if (may_pass) (void)ask_again(a, cluster->name);
+    else if (code != FSM_OK) answer_refuse(a, code, scratch->why);
     free(scratch);
     return code == FSM_OK ? ANSWER_PROPOSE : ANSWER_NOW;
 }

@@ -312,6 +312,19 @@ static void rebuild_waits_for_the_end_of_a_start(void **state)
     assert_both_refused(rebuild, "db4 has a job already (start)");
 }
 
+/* As right after `server add` has declared the server: the managers then begin to observe anew. */
+static void rebuild_waits_for_an_open_master(void **state)
+{
+    (void)state;
+    struct client_request rebuild = request(CLIENT_JOB, "db4");
+    lose(DB1);
+    rebuild.number = 2000;
+    assert_int_not_equal(real(rebuild), CLIENT_OK);
+    assert_has(answer.json, "\"result\":\"busy\"");
+    rebuild.number = 4800;
+    assert_both_refused(rebuild, "the leader reads no open master");
+}
+
 static void actions_of_a_healthy_cluster(void **state)
 {
     (void)state;
@@ -391,6 +404,7 @@ int main(void)
         TEST(add_is_checked_before_it_declares),
         TEST(agent_between_two_connections_is_waited_for),
         TEST(rebuild_waits_for_the_end_of_a_start),
+        TEST(rebuild_waits_for_an_open_master),
         TEST(actions_of_a_healthy_cluster),
         TEST(failover_names_its_option),
         TEST(ndb_can_only_pause),
