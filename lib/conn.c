@@ -19,6 +19,7 @@
 #include "lib/base/text.h"
 #include "lib/clock.h"
 #include "lib/conn_private.h"
+#include "lib/thread_buffer.h"
 
 enum {
     KEEPALIVE_S = 1, /* Silence before the first probe, then between probes; given up after the second. */
@@ -34,7 +35,7 @@ struct queued {
 };
 
 /* libuv fills this buffer and passes it on at once, so one buffer serves all connections of a thread. */
-static _Thread_local uint8_t read_buffer[CONN_READ_SIZE];
+static _Thread_local uint8_t *read_buffer;
 
 /* --- life --------------------------------------------------------------------------------------------------------- */
 
@@ -200,7 +201,7 @@ static void on_alloc(uv_handle_t *handle, size_t suggested, uv_buf_t *buf)
     (void)suggested;
     if (is_plain_greeting(conn)) *buf = uv_buf_init((char *)conn->preamble + conn->have,
                                                     (unsigned)(sizeof conn->preamble - conn->have));
-    else *buf = uv_buf_init((char *)read_buffer, sizeof read_buffer);
+    else *buf = uv_buf_init((char *)thread_buffer(&read_buffer, CONN_READ_SIZE), CONN_READ_SIZE);
 }
 
 static void on_preamble(struct conn *conn, size_t n)
@@ -371,14 +372,14 @@ static size_t gather(const struct iovec *parts, unsigned parts_n, size_t offset,
 
 int conn_writev(struct conn *conn, const struct iovec *parts, unsigned parts_n)
 {
-    static _Thread_local uint8_t piece[CONN_PIECE_SIZE];
+    static _Thread_local uint8_t *piece;
     size_t size = 0, done = 0;
     int rc = 0;
     if (conn->closing || conn->finishing || conn->state != CONN_READY) return -EPIPE;
     for (unsigned i = 0; i < parts_n; i++) size += parts[i].iov_len;
     if (conn_queued(conn) + size > CONN_QUEUE_MAX) return close_unread(conn);
     while (rc == 0 && done < size) {
-        size_t n = gather(parts, parts_n, done, piece, sizeof piece);
+        size_t n = gather(parts, parts_n, done, thread_buffer(&piece, CONN_PIECE_SIZE), CONN_PIECE_SIZE);
         rc = conn->ssl != NULL ? conn_tls_write(conn, piece, n) : conn_raw_write(conn, piece, n);
         done += n;
     }

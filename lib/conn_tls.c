@@ -17,6 +17,7 @@
 #include <string.h>
 
 #include "lib/conn_private.h"
+#include "lib/thread_buffer.h"
 
 enum { RECORD_SIZE_MAX = CONN_PIECE_SIZE + 1024 };
 
@@ -51,10 +52,11 @@ void conn_tls_free(struct conn *conn)
 /* Writes the output of OpenSSL. */
 static int flush(struct conn *conn)
 {
-    static _Thread_local uint8_t record[RECORD_SIZE_MAX];
+    static _Thread_local uint8_t *own;
+    uint8_t *record = thread_buffer(&own, RECORD_SIZE_MAX);
     BIO *out = SSL_get_wbio(conn->ssl);
     int n, rc = 0;
-    while (rc == 0 && !conn->closing && (n = BIO_read(out, record, sizeof record)) > 0)
+    while (rc == 0 && !conn->closing && (n = BIO_read(out, record, RECORD_SIZE_MAX)) > 0)
         rc = conn_raw_write(conn, record, (size_t)n);
     return rc;
 }
@@ -109,9 +111,10 @@ static void shake_hands(struct conn *conn)
 /* One record at most. False when there is nothing more for now. */
 static bool read_some(struct conn *conn)
 {
-    static _Thread_local uint8_t plain[CONN_PIECE_SIZE];
+    static _Thread_local uint8_t *own;
+    uint8_t *plain = thread_buffer(&own, CONN_PIECE_SIZE);
     ERR_clear_error();
-    int n = SSL_read(conn->ssl, plain, sizeof plain);
+    int n = SSL_read(conn->ssl, plain, CONN_PIECE_SIZE);
     if (n > 0) {
         conn->hooks.bytes(conn->hooks.arg, conn, plain, (size_t)n);
         return true;

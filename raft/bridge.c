@@ -7,6 +7,7 @@
 #include <unistd.h>
 
 #include "lib/base/must.h"
+#include "lib/thread_buffer.h"
 
 enum {
     BRIDGE_READ_SIZE = 64 << 10,
@@ -21,7 +22,7 @@ struct queued {
     uint8_t data[];
 };
 
-static _Thread_local uint8_t read_buffer[BRIDGE_READ_SIZE];
+static _Thread_local uint8_t *read_buffer;
 
 static void bridge_unref(struct bridge *b)
 {
@@ -53,7 +54,7 @@ static void on_alloc(uv_handle_t *handle, size_t suggested, uv_buf_t *buf)
 {
     (void)handle;
     (void)suggested;
-    *buf = uv_buf_init((char *)read_buffer, sizeof read_buffer);
+    *buf = uv_buf_init((char *)thread_buffer(&read_buffer, BRIDGE_READ_SIZE), BRIDGE_READ_SIZE);
 }
 
 static void libraft_left(struct bridge *b)
