@@ -178,14 +178,18 @@ static enum fsm_code create(struct fsm_apply *a, const struct fsm_cluster_spec *
     if (fsm_cluster_find(a->state, spec->name) != NULL) {
         return FSM_REFUSE(a, FSM_EXISTS, "cluster %s exists: use apply to change it", spec->name);
     }
-    for (size_t i = 0; i < FSM_CLUSTERS_MAX && cluster == NULL; i++) {
+    int most = a->state->version < 2 ? FSM_BLOCK_PLACES : FSM_CLUSTERS_MAX;
+    for (int i = 0; i < most && cluster == NULL; i++) {
         if (!a->state->clusters[i].used) cluster = &a->state->clusters[i];
     }
-    if (cluster == NULL) {
-        return FSM_REFUSE(a, FSM_FULL, "the group has %d clusters already: that is the limit", FSM_CLUSTERS_MAX);
+    if (cluster == NULL) return FSM_REFUSE(a, FSM_FULL, "the group has %d clusters already: that is the limit", most);
+    if (spec->flavour == FLAVOUR_NDB && cluster >= a->state->clusters + FSM_RING_PLACES) {
+        return FSM_REFUSE(a, FSM_FULL, "only the first %d clusters of a group can be of NDB: use another group",
+                          FSM_RING_PLACES);
     }
     memset(cluster, 0, sizeof(*cluster));
     cluster->used = true;
+    a->state->last_block = fsm_find_last_block(a->state);
     FSM_TEXT_SET(cluster->name, spec->name);
     cluster->flavour = spec->flavour;
     cluster->master = FSM_SERVER_NONE;
@@ -337,10 +341,11 @@ enum fsm_code fsm_apply_cluster_remove(struct fsm_apply *a)
     fsm_event_add(a, &(struct fsm_note){cluster, "cluster.remove", "the cluster is no longer managed", ""});
     a->result->value = fsm_token_at(a->state, a->index); /* The settings of its servers are restored under it (S3). */
     /* Its plans name it by its place, which the next cluster gets. */
-    for (size_t i = 0; i < FSM_PLANS_MAX; i++) {
+    for (size_t i = 0; i < fsm_plans_end(a->state); i++) {
         struct fsm_plan *plan = &a->state->plans[i];
         if (plan->token != 0 && plan->cluster == cluster - a->state->clusters) memset(plan, 0, sizeof(*plan));
     }
     memset(cluster, 0, sizeof(*cluster));
+    a->state->last_block = fsm_find_last_block(a->state);
     return FSM_OK;
 }

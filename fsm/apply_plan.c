@@ -42,12 +42,14 @@ static bool is_still_needed(const struct fsm_state *state, const struct fsm_plan
 
 /* The oldest slot that holds no running plan, and in the first round none that is still needed. There always is one:
  * each cluster runs at most one plan. */
-static struct fsm_plan *take_slot(struct fsm_state *state)
+static struct fsm_plan *take_slot(struct fsm_state *state, uint8_t cluster)
 {
-    for (size_t i = 0; i < 2 * FSM_PLANS_MAX; i++) {
-        struct fsm_plan *plan = &state->plans[state->plans_next];
+    uint32_t *next = &state->plans_next[cluster / FSM_BLOCK_PLACES];
 
-        state->plans_next = (state->plans_next + 1) % FSM_PLANS_MAX;
+    for (size_t i = 0; i < 2 * FSM_PLANS_MAX; i++) {
+        struct fsm_plan *plan = &state->plans[fsm_plans_begin(cluster) + *next];
+
+        *next = (*next + 1) % FSM_PLANS_MAX;
         if (plan->token != 0 && i < FSM_PLANS_MAX && is_still_needed(state, plan)) continue;
         if (plan->token == 0 || plan->state != PLAN_STATE_RUNNING) {
             memset(plan, 0, sizeof(*plan));
@@ -101,7 +103,7 @@ enum fsm_code fsm_apply_plan_begin(struct fsm_apply *a)
     if (cluster == NULL) return FSM_NOT_FOUND;
     code = check_begin(a, cluster);
     if (code != FSM_OK) return code;
-    plan = take_slot(a->state);
+    plan = take_slot(a->state, fsm_cluster_index(a->state, cluster));
     plan->token = fsm_token_at(a->state, a->index);
     plan->kind = c->kind;
     plan->state = PLAN_STATE_RUNNING;

@@ -18,7 +18,7 @@ bool fsm_channel_name_is_valid(const char *name)
 const struct fsm_channel *fsm_channel_find(const struct fsm_state *state, const char *name,
                                            const struct fsm_cluster **to)
 {
-    for (const struct fsm_cluster *c = state->clusters; c < state->clusters + FSM_CLUSTERS_MAX; c++) {
+    for (const struct fsm_cluster *c = state->clusters; c < state->clusters + FSM_RING_PLACES; c++) {
         for (uint8_t i = 0; i < c->channels_n; i++) {
             if (!text_equal(c->channels[i].spec.name, name)) continue;
             if (to != NULL) *to = c;
@@ -31,7 +31,7 @@ const struct fsm_channel *fsm_channel_find(const struct fsm_state *state, const 
 static const struct fsm_channel *find_any(const struct fsm_state *state, const struct fsm_cluster *cluster)
 {
     if (cluster->channels_n > 0) return &cluster->channels[0];
-    for (const struct fsm_cluster *c = state->clusters; c < state->clusters + FSM_CLUSTERS_MAX; c++) {
+    for (const struct fsm_cluster *c = state->clusters; c < state->clusters + FSM_RING_PLACES; c++) {
         for (const struct fsm_channel *ch = c->channels; ch < c->channels + c->channels_n; ch++) {
             if (text_equal(ch->spec.from, cluster->name) || text_equal(ch->source.cluster, cluster->name)) return ch;
         }
@@ -62,6 +62,10 @@ static enum fsm_code check_end(const struct fsm_state *state, const char *name, 
 
     if (cluster == NULL)
         return REFUSE(why, FSM_NOT_FOUND, "there is no cluster \"%s\": regent cluster add first", name);
+    if (cluster >= state->clusters + FSM_RING_PLACES) {
+        return REFUSE(why, FSM_FULL, "only the first %d clusters of a group can have channels, and %s is a later one: "
+                      "see docs/limits.md", FSM_RING_PLACES, name);
+    }
     if (fsm_cluster_is_managed(cluster)) return FSM_OK;
     return REFUSE(why, FSM_INVALID, "%s is not enrolled yet: see regent status", name);
 }

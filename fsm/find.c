@@ -5,7 +5,7 @@
 
 const struct fsm_cluster *fsm_cluster_find(const struct fsm_state *state, const char *name)
 {
-    for (size_t i = 0; i < FSM_CLUSTERS_MAX; i++) {
+    for (size_t i = 0; i < fsm_places_end(state); i++) {
         const struct fsm_cluster *cluster = &state->clusters[i];
         if (cluster->used && text_equal(cluster->name, name)) return cluster;
     }
@@ -29,17 +29,36 @@ uint8_t fsm_server_find(const struct fsm_cluster *cluster, const char *name)
 const struct fsm_plan *fsm_plan_find(const struct fsm_state *state, uint64_t token)
 {
     if (token == 0) return NULL;
-    for (size_t i = 0; i < FSM_PLANS_MAX; i++) {
+    for (size_t i = 0; i < fsm_plans_end(state); i++) {
         if (state->plans[i].token == token) return &state->plans[i];
     }
     return NULL;
 }
 
+const struct fsm_plan *fsm_plan_running(const struct fsm_state *state, uint8_t cluster)
+{
+    const struct fsm_plan *plans = fsm_plans_of(state, cluster);
+    uint64_t token = state->clusters[cluster].plan;
+
+    for (const struct fsm_plan *p = plans; token != 0 && p < plans + FSM_PLANS_MAX; p++) {
+        if (p->token == token) return p;
+    }
+    return NULL;
+}
+
+uint8_t fsm_find_last_block(const struct fsm_state *state)
+{
+    unsigned place = FSM_CLUSTERS_MAX - 1;
+
+    while (place >= FSM_BLOCK_PLACES && !state->clusters[place].used) place--;
+    return (uint8_t)(place / FSM_BLOCK_PLACES);
+}
+
 const struct fsm_plan *fsm_plan_failed_fetch(const struct fsm_state *state, uint8_t cluster, uint8_t server)
 {
-    const struct fsm_plan *newest = NULL;
+    const struct fsm_plan *plans = fsm_plans_of(state, cluster), *newest = NULL;
 
-    for (const struct fsm_plan *p = state->plans; p < state->plans + FSM_PLANS_MAX; p++) {
+    for (const struct fsm_plan *p = plans; p < plans + FSM_PLANS_MAX; p++) {
         if (p->token == 0 || p->cluster != cluster || p->kind != PLAN_FAILOVER || p->to != server) continue;
         if (p->state == PLAN_STATE_RUNNING || p->step != STEP_CATCH_UP || p->holder == FSM_SERVER_NONE) continue;
         if (p->epoch > state->clusters[cluster].epoch && (newest == NULL || p->token > newest->token)) newest = p;

@@ -95,6 +95,8 @@ static const char *check_plan(const struct fsm_state *state, const struct fsm_pl
     HOLDS(plan->token <= fsm_token_at(state, state->index) && plan->token % FSM_TOKEN_STEP <= state->index,
           "a plan is not newer than the state");
     HOLDS(plan->cluster < FSM_CLUSTERS_MAX && cluster->used, "a plan has a cluster");
+    HOLDS(plan->cluster / FSM_BLOCK_PLACES == (plan - state->plans) / FSM_PLANS_MAX,
+          "a plan is in the block of its cluster");
     HOLDS(IN_ENUM(plan->kind, fsm_plan_kind) && IN_ENUM(plan->state, fsm_plan_state), "a plan has kind and state");
     const struct fsm_kind *kind = fsm_kind_of(plan);
     HOLDS(plan->step == STEP_DONE || fsm_kind_step(kind, plan->step) != NULL, "a plan's step is one of its kind");
@@ -195,11 +197,15 @@ const char *fsm_invariant(const struct fsm_state *state)
     HOLDS((state->version > FSM_VERSION_FIRST) == (state->version_since > 0) && state->version_since <= state->index,
           "a command raised the active version");
     HOLDS(state->generation <= FSM_GENERATIONS_MAX && state->index < FSM_TOKEN_STEP, "tokens fit");
-    HOLDS(state->plans_next < FSM_PLANS_MAX, "the ring of plans has its shape");
-    for (size_t i = 0; i < FSM_CLUSTERS_MAX && broken == NULL; i++) {
+    HOLDS(state->last_block == fsm_find_last_block(state), "the last block of clusters is known");
+    HOLDS(state->version >= 2 || state->last_block == 0, "version 1 has one block of clusters");
+    for (size_t i = 0; i < FSM_BLOCKS_MAX; i++) {
+        HOLDS(state->plans_next[i] < FSM_PLANS_MAX, "the ring of plans has its shape");
+    }
+    for (size_t i = 0; i < fsm_places_end(state) && broken == NULL; i++) {
         if (state->clusters[i].used) broken = check_cluster(state, &state->clusters[i]);
     }
-    for (size_t i = 0; i < FSM_PLANS_MAX && broken == NULL; i++) {
+    for (size_t i = 0; i < fsm_plans_end(state) && broken == NULL; i++) {
         if (state->plans[i].token != 0) broken = check_plan(state, &state->plans[i]);
     }
     return broken;

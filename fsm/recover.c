@@ -95,7 +95,7 @@ enum fsm_code fsm_apply_recovered(struct fsm_apply *a)
               fsm_phrase(a->state, PHRASE_RECOVERED), a->state->members[0].name, (unsigned long long)c->generation,
               (unsigned long long)c->group_id);
     fsm_event_add(a, &(struct fsm_note){NULL, "group.recovered", buffer, ""});
-    for (size_t i = 0; i < FSM_CLUSTERS_MAX; i++) {
+    for (size_t i = 0; i < fsm_places_end(a->state); i++) {
         if (a->state->clusters[i].used) doubt_cluster(a, &a->state->clusters[i]);
     }
     return FSM_OK;

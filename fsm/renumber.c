@@ -91,7 +91,7 @@ void fsm_server_delete(struct fsm_state *state, struct fsm_cluster *cluster, uin
         cluster->servers[i].stray_ackers = set_without(cluster->servers[i].stray_ackers, server);
     }
     for (uint8_t i = 0; i < cluster->reigns_n; i++) renumber_reign(&cluster->reigns[i], server);
-    for (size_t i = 0; i < FSM_PLANS_MAX; i++) {
+    for (size_t i = 0; i < fsm_plans_end(state); i++) {
         struct fsm_plan *plan = &state->plans[i];
 
         if (plan->token != 0 && plan->cluster == fsm_cluster_index(state, cluster)) renumber_plan(plan, server);

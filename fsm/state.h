@@ -13,12 +13,18 @@
 #include "lib/base/must.h"
 
 enum {
-    FSM_CLUSTERS_MAX = 64,
+    FSM_CLUSTERS_MAX = 255, /* A cluster's place is a byte, and 255 stands for none. */
+    /* Places come in blocks, each with its own plans, so that the work for one cluster does not grow with the group.
+     * Version 1 has only the first block. */
+    FSM_BLOCK_PLACES = 64,
+    FSM_BLOCKS_MAX = 4,
+    FSM_RING_PLACES = FSM_BLOCK_PLACES, /* Only clusters of the first block can have channels. */
     FSM_SERVERS_MAX = 16,   /* Servers of one cluster. */
     FSM_ACKS_MAX = 7,       /* Acknowledgements that a commit waits for: k. */
     FSM_REIGNS_MAX = 4,     /* Reigns of one cluster that may still acknowledge (A8). */
     FSM_EVENTS_MAX = 1024,  /* Youngest events kept. */
-    FSM_PLANS_MAX = 128,    /* Youngest plans kept (ended ones as history). */
+    FSM_PLANS_MAX = 128,    /* Youngest plans kept of each block (ended ones as history). */
+    FSM_ALL_PLANS_MAX = FSM_BLOCKS_MAX * FSM_PLANS_MAX,
     FSM_DEDUP_MAX = 2048,   /* Youngest request ids kept. */
     FSM_NAME_SIZE = 64,
     FSM_ADDRESS_SIZE = 128, /* host:port */
@@ -661,8 +667,10 @@ struct fsm_state {
     uint64_t generation;    /* How often the group was recovered from one survivor (fsm/recover.c). */
     uint64_t version_since; /* Index of the command that raised it; 0: never raised. */
     struct fsm_cluster clusters[FSM_CLUSTERS_MAX];
-    struct fsm_plan plans[FSM_PLANS_MAX]; /* Ring: plans_next is overwritten next, never a running one. */
-    uint32_t plans_next;
+    uint8_t last_block; /* No later one has a cluster. */
+    /* A ring for each block: its plans_next is overwritten next, never a running one. */
+    struct fsm_plan plans[FSM_ALL_PLANS_MAX];
+    uint32_t plans_next[FSM_BLOCKS_MAX];
     struct fsm_event events[FSM_EVENTS_MAX]; /* Ring. */
     uint64_t events_n;                       /* Ever recorded; newest at (events_n - 1) % MAX. */
     struct fsm_dedup dedup[FSM_DEDUP_MAX];   /* Ring. */
@@ -686,6 +694,36 @@ const struct fsm_cluster *fsm_cluster_find(const struct fsm_state *state, const 
 uint8_t fsm_cluster_index(const struct fsm_state *state, const struct fsm_cluster *cluster);
 uint8_t fsm_server_find(const struct fsm_cluster *cluster, const char *name);
 const struct fsm_plan *fsm_plan_find(const struct fsm_state *state, uint64_t token);
+/* The running plan of the cluster at that place, or NULL. */
+const struct fsm_plan *fsm_plan_running(const struct fsm_state *state, uint8_t cluster);
+/* The value that 'last_block' must have. */
+uint8_t fsm_find_last_block(const struct fsm_state *state);
+
+/* No cluster has this place, or a later one. */
+static inline unsigned fsm_places_end(const struct fsm_state *state)
+{
+    return state->last_block == FSM_BLOCKS_MAX - 1 ? FSM_CLUSTERS_MAX : (state->last_block + 1u) * FSM_BLOCK_PLACES;
+}
+
+/* The same for plans. */
+static inline unsigned fsm_plans_end(const struct fsm_state *state)
+{
+    return (state->last_block + 1u) * FSM_PLANS_MAX;
+}
+
+/* Where the FSM_PLANS_MAX slots begin that have the plans of the cluster at that place, among those of others. */
+static inline unsigned fsm_plans_begin(uint8_t cluster)
+{
+    return cluster / (unsigned)FSM_BLOCK_PLACES * FSM_PLANS_MAX;
+}
+
+/* The first of these slots. */
+static inline const struct fsm_plan *fsm_plans_of(const struct fsm_state *state, uint8_t cluster)
+{
+    return &state->plans[fsm_plans_begin(cluster)];
+}
+
+/* These finders, too, return NULL when there is none. */
 const struct fsm_member *fsm_member_find(const struct fsm_state *state, uint64_t id);
 const struct fsm_member *fsm_member_named(const struct fsm_state *state, const char *name);
 const struct fsm_token *fsm_token_find(const struct fsm_state *state, uint64_t id);

@@ -37,7 +37,7 @@ struct deliveries {
     bool led;
     uint64_t term;
     uint64_t index, events_n;     /* How far the state was searched, */
-    uint64_t plans[FSM_PLANS_MAX]; /* and the tokens that were found. */
+    uint64_t plans[FSM_ALL_PLANS_MAX]; /* and the tokens that were found. */
     struct delivery *all[QUEUE_MAX]; /* In the order of their causes. */
     unsigned all_n, running_n;
     bool had_leader, is_alone; /* 'is_alone': the alarm no_leader is open. */
@@ -150,7 +150,7 @@ static void offer(struct deliveries *d, enum config_point point, uint64_t cause,
 /* The new master is open when the step REPOINT begins, which may take seconds. */
 static void find_plans(struct deliveries *d, const struct fsm_state *state)
 {
-    for (unsigned i = 0; i < FSM_PLANS_MAX; i++) {
+    for (unsigned i = 0; i < fsm_plans_end(state); i++) {
         const struct fsm_plan *plan = &state->plans[i];
         struct wall time = plan->step_at[STEP_REPOINT].us != 0 ? plan->step_at[STEP_REPOINT] : plan->ended;
         if (plan->token == d->plans[i] || plan->token == 0 || time.us == 0 || !fsm_plan_moves_master(plan)) continue;

@@ -15,8 +15,8 @@ void sweep_run(const struct fsm_state *state, const struct observe *observe, con
 {
     longtext_allow(state->version >= FSM_VERSION_LONG_TEXTS);
     if (!longtext_is_due()) return;
-    for (size_t i = 0; i < FSM_CLUSTERS_MAX; i++) fsm_cluster_positions(&state->clusters[i], mark, NULL);
-    for (size_t i = 0; i < FSM_PLANS_MAX; i++) fsm_plan_positions(&state->plans[i], mark, NULL);
+    for (size_t i = 0; i < fsm_places_end(state); i++) fsm_cluster_positions(&state->clusters[i], mark, NULL);
+    for (size_t i = 0; i < fsm_plans_end(state); i++) fsm_plan_positions(&state->plans[i], mark, NULL);
     for (size_t i = 0; i < state->salvages_n; i++) {
         fsm_tail_positions(&state->salvages[i].tail, mark, NULL);
         for (size_t p = 0; p < state->salvages[i].pieces_n; p++) longtext_mark(state->salvages[i].pieces[p]);

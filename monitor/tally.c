@@ -62,7 +62,7 @@ void tally_plans(struct tally *t, const struct fsm_state *state)
         memset(&t->clusters[i], 0, sizeof t->clusters[i]);
         (void)TEXT_COPY(t->clusters[i].name, state->clusters[i].name);
     }
-    for (unsigned i = 0; i < FSM_PLANS_MAX; i++) {
+    for (unsigned i = 0; i < fsm_plans_end(state); i++) {
         const struct fsm_plan *plan = &state->plans[i];
         if (plan->token == t->counted[i] || plan->token == 0 || plan->state == PLAN_STATE_RUNNING) continue;
         t->counted[i] = plan->token;

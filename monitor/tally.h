@@ -24,7 +24,7 @@ struct tally_cluster {
 struct tally {
     struct wall started;
     uint64_t index;                  /* Of the state that was counted last. */
-    uint64_t counted[FSM_PLANS_MAX]; /* Tokens. */
+    uint64_t counted[FSM_ALL_PLANS_MAX]; /* Tokens. */
     struct tally_cluster clusters[FSM_CLUSTERS_MAX];
     struct tally_histogram steps[TALLY_MOVES_N][fsm_step_count]; /* At fsm_step_none: until the new master is open. */
     uint64_t fences_n[fsm_fence_count];                          /* At fsm_fence_none: the step revoke has failed. */

@@ -75,7 +75,7 @@ static const char *judge_plugins(const struct judged *j)
 static const char *judge_owner(const struct judged *j)
 {
     const struct plan_input *in = j->w->in;
-    for (uint8_t c = 0; c < FSM_CLUSTERS_MAX; c++) {
+    for (uint8_t c = 0; c < fsm_places_end(in->state); c++) {
         const struct fsm_cluster *other = &in->state->clusters[c];
         if (!other->used || c == in->cluster || j->f->identity[0] == '\0') continue;
         for (uint8_t i = 0; i < other->servers_n; i++) {

@@ -30,7 +30,7 @@ bool collect_is_possible(const struct work *w, struct text *t)
 {
     const struct fsm_state *state = w->in->state;
     uint32_t master_id = w->cluster->servers[w->cluster->master].server_id;
-    for (uint8_t c = 0; c < FSM_CLUSTERS_MAX; c++) {
+    for (uint8_t c = 0; c < FSM_RING_PLACES; c++) {
         const struct fsm_cluster *to = &state->clusters[c];
         for (const struct fsm_channel *ch = to->channels; ch < to->channels + to->channels_n; ch++) {
             if (ch->source.server_id != master_id || !text_equal(ch->source.cluster, w->cluster->name)) continue;
@@ -65,7 +65,7 @@ static bool find_reader(const struct work *w, struct reader *r)
     const struct fsm_state *state = w->in->state;
     ring_set ring = ring_around(state, w->in->cluster) & ~RING_BIT(w->in->cluster);
     r->channel = NULL;
-    for (uint8_t c = 0; ring != 0 && c < FSM_CLUSTERS_MAX; c++) {
+    for (uint8_t c = 0; ring != 0 && c < FSM_RING_PLACES; c++) {
         const struct fsm_cluster *to = &state->clusters[c];
         if (!ring_has(ring, c) || !fsm_cluster_reads(to)) continue;
         for (const struct fsm_channel *ch = to->channels; ch < to->channels + to->channels_n; ch++) {

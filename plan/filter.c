@@ -82,7 +82,7 @@ bool filter_lacks_reign(const struct work *w, const struct view_facts *f, uint64
 static bool lacks_own_reign(const struct work *w, uint8_t server, const struct view_facts *f)
 {
     for (unsigned i = 0; i < FSM_PLANS_MAX; i++) {
-        const struct fsm_plan *p = &w->in->state->plans[i];
+        const struct fsm_plan *p = &work_plans(w)[i];
         bool is_own = p->token != 0 && p->cluster == w->in->cluster && fsm_plan_moves_master(p) && p->to == server;
         if (is_own && filter_lacks_reign(w, f, p->epoch)) return true;
     }

@@ -134,7 +134,7 @@ uint8_t plan_hand_over_to_begin(const struct plan_input *in, struct view *scratc
 bool plan_hand_over_hurts(const struct fsm_state *state, uint8_t cluster, const struct view *view, uint8_t to)
 {
     const struct fsm_cluster *c = &state->clusters[cluster];
-    const struct fsm_plan *plan = fsm_plan_find(state, c->plan);
+    const struct fsm_plan *plan = fsm_plan_running(state, cluster);
     if (plan == NULL || plan->state != PLAN_STATE_RUNNING || to >= view->managers_n) return false;
     fsm_set servers = needed(c, plan);
     for (uint8_t i = 0; i < c->servers_n; i++) {
@@ -149,7 +149,7 @@ bool plan_hand_over_hurts(const struct fsm_state *state, uint8_t cluster, const 
 uint8_t plan_hand_over(const struct fsm_state *state, uint8_t cluster, const struct view *view, bool *is_urgent)
 {
     const struct fsm_cluster *c = &state->clusters[cluster];
-    const struct fsm_plan *plan = fsm_plan_find(state, c->plan);
+    const struct fsm_plan *plan = fsm_plan_running(state, cluster);
 
     *is_urgent = false;
     if (plan == NULL || plan->state != PLAN_STATE_RUNNING) return better_placed(c, view);

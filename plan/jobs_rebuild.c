@@ -186,7 +186,7 @@ const char *rebuild_find_donor_problem(const struct work *w, uint8_t server)
 
 static bool is_id_taken(const struct fsm_state *state, const struct fsm_server *own, uint32_t id)
 {
-    for (unsigned c = 0; c < FSM_CLUSTERS_MAX; c++) {
+    for (unsigned c = 0; c < fsm_places_end(state); c++) {
         for (uint8_t i = 0; state->clusters[c].used && i < state->clusters[c].servers_n; i++) {
             const struct fsm_server *s = &state->clusters[c].servers[i];
             if (s != own && (s->server_id == id || s->job.server_id == id)) return true;

@@ -69,7 +69,7 @@ static const struct fsm_plan *find_refusal(const struct work *w, uint8_t server)
 {
     const struct fsm_plan *newest = NULL;
     for (unsigned i = 0; i < FSM_PLANS_MAX; i++) {
-        const struct fsm_plan *p = &w->in->state->plans[i];
+        const struct fsm_plan *p = &work_plans(w)[i];
         bool is_one = p->token != 0 && p->cluster == w->in->cluster && p->kind == PLAN_ADMIT && p->from == server;
         if (is_one && (newest == NULL || p->token > newest->token)) newest = p;
     }

@@ -27,7 +27,7 @@ static const struct fsm_plan *find_attachment(const struct work *w, uint8_t serv
 {
     const struct fsm_plan *newest = NULL;
     for (unsigned i = 0; i < FSM_PLANS_MAX; i++) {
-        const struct fsm_plan *p = &w->in->state->plans[i];
+        const struct fsm_plan *p = &work_plans(w)[i];
         if (p->token == 0 || p->cluster != w->in->cluster) continue;
         bool is_one = fsm_set_has(fsm_plan_ackers(p), server) ||
                       (fsm_plan_moves_master(p) && p->epoch == w->cluster->epoch);

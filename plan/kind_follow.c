@@ -321,7 +321,7 @@ static const struct fsm_plan *ended_before(const struct work *w, uint8_t server,
 {
     const struct fsm_plan *newest = NULL;
     for (unsigned i = 0; i < FSM_PLANS_MAX; i++) {
-        const struct fsm_plan *p = &w->in->state->plans[i];
+        const struct fsm_plan *p = &work_plans(w)[i];
         if (p->token == 0 || p->token >= before || p->cluster != w->in->cluster || p->kind != PLAN_FOLLOW) continue;
         if (p->from != server || p->state == PLAN_STATE_RUNNING) continue;
         if (newest == NULL || p->token > newest->token) newest = p;

@@ -66,7 +66,7 @@ bool protect_is_pausing(const struct work *w)
     int64_t pause_ms = PAUSE_MS;
     unsigned n = 0;
     for (unsigned i = 0; i < FSM_PLANS_MAX; i++) {
-        const struct fsm_plan *p = &w->in->state->plans[i];
+        const struct fsm_plan *p = &work_plans(w)[i];
         if (p->token == 0 || p->cluster != w->in->cluster || p->state == PLAN_STATE_RUNNING) continue;
         if (p->kind != PLAN_DEGRADE && !text_equal(p->verdict, COUNT_ACKERS_LOST)) continue;
         if (last == NULL || p->token > last->token) last = p;

@@ -31,7 +31,7 @@ static uint8_t find_donor(const struct choosing *c, uint8_t lost, ring_set reach
     uint64_t most = 0;
     ring_received(c->w->cluster, c->master, has);
     for (unsigned pass = 0; pass < 2; pass++) {
-        for (uint8_t i = 0; i < FSM_CLUSTERS_MAX; i++) {
+        for (uint8_t i = 0; i < FSM_RING_PLACES; i++) {
             bool is_due =
                 ring_has(ring, i) && fsm_cluster_feeds(&state->clusters[i]) && ring_has(reaching, i) == (pass == 0);
             const struct view_facts *f = is_due ? ring_master(c->w, i) : NULL;
@@ -171,7 +171,7 @@ static bool may_refetch(const struct choosing *c)
     const struct fsm_state *state = c->w->in->state;
     ring_set ring = ring_around(state, c->w->in->cluster), lost = 0;
     char known[FSM_GTID_SIZE] = "", its[FSM_GTID_SIZE];
-    for (uint8_t i = 0; c->link != NULL && i < FSM_CLUSTERS_MAX; i++) {
+    for (uint8_t i = 0; c->link != NULL && i < FSM_RING_PLACES; i++) {
         const struct fsm_cluster *cluster = &state->clusters[i];
         if (!ring_has(ring, i)) continue;
         if (!fsm_cluster_feeds(cluster) && !cluster->ring.may_drop && i != c->w->in->cluster) lost |= RING_BIT(i);
@@ -195,7 +195,7 @@ static const char *find_lost(const struct choosing *c)
     const struct fsm_state *state = c->w->in->state;
     ring_set upstream = ring_upstream(state, c->w->in->cluster);
     const struct fsm_cluster *from = fsm_cluster_find(state, c->channel->spec.from);
-    for (uint8_t i = 0; fsm_cluster_feeds(from) && i < FSM_CLUSTERS_MAX; i++) {
+    for (uint8_t i = 0; fsm_cluster_feeds(from) && i < FSM_RING_PLACES; i++) {
         if (ring_has(upstream, i)) from = &state->clusters[i];
     }
     return from->name;

@@ -46,7 +46,7 @@ const struct fsm_plan *overrun_find(const struct work *w, uint8_t server)
     if (w->in->state->version < 2 || f->channels_n != 1) return NULL;
     /* Its channel is set up again, which would end a delay. */
     if (!f->read_only || f->outside_n > 0 || f->channels[0].delay_s > 0) return NULL;
-    for (const struct fsm_plan *p = w->in->state->plans; p < w->in->state->plans + FSM_PLANS_MAX; p++) {
+    for (const struct fsm_plan *p = work_plans(w); p < work_plans(w) + FSM_PLANS_MAX; p++) {
         if (!has_replaced(w, p) || is_fed(w, f, p)) continue;
         if ((first == NULL || p->token < first->token) && is_past(w, f, p)) first = p;
     }
@@ -120,7 +120,7 @@ static bool set_aside_for_good(struct work *w, uint8_t server)
     const struct view_facts *f = facts_of(w, server);
     if (w->cluster->flavour != FLAVOUR_MYSQL || w->in->state->salvages_n == 0 || f->reigns[0] == '\0') return false;
     if (server == w->cluster->master || !fsm_set_has(choose_reached(w), server)) return false;
-    for (const struct fsm_plan *p = w->in->state->plans; p < w->in->state->plans + FSM_PLANS_MAX; p++) {
+    for (const struct fsm_plan *p = work_plans(w); p < work_plans(w) + FSM_PLANS_MAX; p++) {
         if (!has_skipped(w, f, p) || !work_is_read_since(w, server)) continue;
         struct text reason = text_on(quarantine(w, server), FSM_TEXT_SIZE);
         text_addf(&reason, "it has transactions that were undone on %s, and has skipped new ones with the same GTIDs: "
@@ -135,7 +135,7 @@ static bool set_aside_for_good(struct work *w, uint8_t server)
 /* The new transactions come after the target of that promotion, so a server without the target has the old ones. */
 static const struct fsm_plan *find_reuse(const struct work *w, uint8_t server)
 {
-    for (const struct fsm_plan *p = w->in->state->plans; p < w->in->state->plans + FSM_PLANS_MAX; p++) {
+    for (const struct fsm_plan *p = work_plans(w); p < work_plans(w) + FSM_PLANS_MAX; p++) {
         if (!has_reused(w, facts_of(w, server)->executed, p)) continue;
         if (!position_contains(FLAVOUR_MYSQL, facts_of(w, w->cluster->master)->binlog, p->target)) continue;
         if (!position_contains(FLAVOUR_MYSQL, choose_received(w, server), p->target)) return p;
@@ -180,7 +180,7 @@ const struct fsm_plan *overrun_recall(const struct work *w, uint8_t server)
 {
     char reason[FSM_TEXT_SIZE];
     if (!fsm_server_has_overrun(&w->cluster->servers[server])) return NULL;
-    for (const struct fsm_plan *p = w->in->state->plans; p < w->in->state->plans + FSM_PLANS_MAX; p++) {
+    for (const struct fsm_plan *p = work_plans(w); p < work_plans(w) + FSM_PLANS_MAX; p++) {
         if (!has_replaced(w, p)) continue;
         write_reason(p, reason);
         if (text_equal(reason, w->cluster->servers[server].reason)) return p;

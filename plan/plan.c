@@ -157,7 +157,7 @@ void plan_step(const struct plan_input *input, struct plan_update *update)
         WORK_WHY(&w, "no such cluster");
         return;
     }
-    if (cluster->plan != 0) w.plan = fsm_plan_find(input->state, cluster->plan);
+    w.plan = fsm_plan_running(input->state, input->cluster);
     diagnose_verdict(cluster, input->view, &update->diagnosis);
     if (input->state->version < 2 && is_master_read(update->diagnosis.row)) update->diagnosis.acts = false;
     if (w.plan != NULL) update->diagnosis.suspicious = true; /* Its steps wait for the next probes. */

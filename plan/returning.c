@@ -45,7 +45,7 @@ bool returning_is_back(const struct work *w, uint8_t server)
 static void find_plans(const struct work *w, struct returning *r)
 {
     for (unsigned i = 0; i < FSM_PLANS_MAX; i++) {
-        const struct fsm_plan *p = &w->in->state->plans[i];
+        const struct fsm_plan *p = &work_plans(w)[i];
         if (p->token == 0 || p->cluster != w->in->cluster || p->from != r->server) continue;
         bool has_opened = p->kind == PLAN_FAILOVER && (p->step == STEP_REPOINT || p->step == STEP_DONE);
         if (p->kind == PLAN_SWITCHOVER || p->kind == PLAN_ADOPT) has_opened = p->ended_reigns_n > 0;

@@ -70,7 +70,7 @@ static unsigned rank_of(const struct checking *c, uint8_t place)
 static uint32_t free_id(const struct checking *c)
 {
     uint32_t most = 0;
-    for (uint8_t i = 0; i < FSM_CLUSTERS_MAX; i++) {
+    for (uint8_t i = 0; i < FSM_RING_PLACES; i++) {
         for (uint8_t s = 0; s < cluster_at(c, i)->servers_n; s++) {
             if (cluster_at(c, i)->servers[s].server_id > most) most = cluster_at(c, i)->servers[s].server_id;
         }
@@ -102,7 +102,7 @@ static uint32_t due_domain(const struct checking *c, const struct fsm_cluster **
     const struct view_facts *master = ring_master(c->w, c->w->in->cluster);
     uint32_t most = 0, domain = (master != NULL ? master : c->facts)->ring.domain;
     *twin = NULL;
-    for (uint8_t i = 0; i < FSM_CLUSTERS_MAX; i++) {
+    for (uint8_t i = 0; i < FSM_RING_PLACES; i++) {
         const struct view_facts *its = ring_has(c->others, i) ? ring_master(c->w, i) : NULL;
         if (its != NULL && its->ring.domain > most) most = its->ring.domain;
         if (its != NULL && its->ring.domain == domain && is_earlier(c, i)) *twin = cluster_at(c, i);
@@ -170,8 +170,8 @@ static bool do_keys_meet(const struct view_ring *a, const struct view_ring *b)
 
 static void check_keys(struct checking *c)
 {
-    unsigned step = rank_of(c, FSM_CLUSTERS_MAX) - 1, offset = rank_of(c, c->w->in->cluster);
-    for (uint8_t i = 0; i < FSM_CLUSTERS_MAX; i++) {
+    unsigned step = rank_of(c, FSM_RING_PLACES) - 1, offset = rank_of(c, c->w->in->cluster);
+    for (uint8_t i = 0; i < FSM_RING_PLACES; i++) {
         const struct view_facts *its = ring_has(c->others, i) ? ring_master(c->w, i) : NULL;
         bool is_as_advised = c->facts->ring.increment == step && c->facts->ring.offset == offset;
         if (its == NULL || is_as_advised || !do_keys_meet(&c->facts->ring, &its->ring)) continue;
@@ -196,7 +196,7 @@ static void check_by_hand(struct checking *c)
         struct text quoted = TEXT_ON(name);
         text_add_sql(&quoted, channel->name);
         n += !view_is_link(channel);
-        for (uint8_t i = 0; !view_is_link(channel) && i < FSM_CLUSTERS_MAX; i++) {
+        for (uint8_t i = 0; !view_is_link(channel) && i < FSM_RING_PLACES; i++) {
             if (!ring_has(c->others, i)) continue;
             if (fsm_server_with_id(cluster_at(c, i), channel->source_server_id) == FSM_SERVER_NONE) continue;
             struct text sql = TEXT_ON(c->finding.sql);
@@ -261,7 +261,7 @@ static void check_server(struct checking *c)
         REPORT(c, is_master ? RING_REFUSAL : RING_ADVICE, "unread", "it cannot be read, so it is not checked");
         return;
     }
-    for (uint8_t i = 0; i < FSM_CLUSTERS_MAX; i++) {
+    for (uint8_t i = 0; i < FSM_RING_PLACES; i++) {
         if (is_earlier(c, i)) check_identity(c, i);
     }
     if (c->w->cluster->flavour == FLAVOUR_MARIADB) check_domain(c);

@@ -10,10 +10,10 @@ uint8_t ring_place(const struct fsm_state *state, const char *name)
 }
 
 /* Fills, for each cluster, those that its channels are declared to come from. False: the group has no channel. */
-static bool declare(const struct fsm_state *state, ring_set reads[FSM_CLUSTERS_MAX])
+static bool declare(const struct fsm_state *state, ring_set reads[FSM_RING_PLACES])
 {
     bool has_any = false;
-    for (uint8_t c = 0; c < FSM_CLUSTERS_MAX; c++) {
+    for (uint8_t c = 0; c < FSM_RING_PLACES; c++) {
         reads[c] = 0;
         for (uint8_t i = 0; i < state->clusters[c].channels_n; i++) {
             reads[c] |= RING_BIT(ring_place(state, state->clusters[c].channels[i].spec.from));
@@ -24,12 +24,12 @@ static bool declare(const struct fsm_state *state, ring_set reads[FSM_CLUSTERS_M
 }
 
 /* The clusters that 'start' reads, and those that these read, as far as they are in 'through'. */
-static ring_set follow(const ring_set reads[FSM_CLUSTERS_MAX], uint8_t start, ring_set through)
+static ring_set follow(const ring_set reads[FSM_RING_PLACES], uint8_t start, ring_set through)
 {
     ring_set found = reads[start];
     for (ring_set before = 0; found != before;) {
         before = found;
-        for (uint8_t c = 0; c < FSM_CLUSTERS_MAX; c++) {
+        for (uint8_t c = 0; c < FSM_RING_PLACES; c++) {
             if (ring_has(before & through, c)) found |= reads[c];
         }
     }
@@ -38,10 +38,10 @@ static ring_set follow(const ring_set reads[FSM_CLUSTERS_MAX], uint8_t start, ri
 
 ring_set ring_around(const struct fsm_state *state, uint8_t cluster)
 {
-    ring_set reads[FSM_CLUSTERS_MAX];
-    if (!declare(state, reads)) return RING_BIT(cluster);
-    for (uint8_t c = 0; c < FSM_CLUSTERS_MAX; c++) {
-        for (uint8_t other = 0; reads[c] != 0 && other < FSM_CLUSTERS_MAX; other++) {
+    ring_set reads[FSM_RING_PLACES];
+    if (cluster >= FSM_RING_PLACES || !declare(state, reads)) return RING_BIT(cluster);
+    for (uint8_t c = 0; c < FSM_RING_PLACES; c++) {
+        for (uint8_t other = 0; reads[c] != 0 && other < FSM_RING_PLACES; other++) {
             if (ring_has(reads[c], other)) reads[other] |= RING_BIT(c);
         }
     }
@@ -50,7 +50,7 @@ ring_set ring_around(const struct fsm_state *state, uint8_t cluster)
 
 ring_set ring_upstream(const struct fsm_state *state, uint8_t cluster)
 {
-    ring_set reads[FSM_CLUSTERS_MAX];
+    ring_set reads[FSM_RING_PLACES];
     if (state->clusters[cluster].channels_n == 0 || !declare(state, reads)) return 0;
     return follow(reads, cluster, ~(ring_set)0) & ~RING_BIT(cluster);
 }
@@ -58,7 +58,7 @@ ring_set ring_upstream(const struct fsm_state *state, uint8_t cluster)
 ring_set ring_downstream(const struct fsm_state *state, uint8_t cluster)
 {
     ring_set readers = 0;
-    for (uint8_t c = 0; c < FSM_CLUSTERS_MAX; c++) {
+    for (uint8_t c = 0; c < FSM_RING_PLACES; c++) {
         if (ring_has(ring_upstream(state, c), cluster)) readers |= RING_BIT(c);
     }
     return readers;
@@ -67,7 +67,7 @@ ring_set ring_downstream(const struct fsm_state *state, uint8_t cluster)
 static ring_set find_absent(const struct fsm_state *state)
 {
     ring_set absent = 0;
-    for (uint8_t c = 0; c < FSM_CLUSTERS_MAX; c++) {
+    for (uint8_t c = 0; c < FSM_RING_PLACES; c++) {
         if (!fsm_cluster_feeds(&state->clusters[c])) absent |= RING_BIT(c);
     }
     return absent;
@@ -96,8 +96,8 @@ static uint8_t choose_detour(const struct ring_routes *routes, uint8_t sink, rin
 {
     uint8_t best = RING_NONE;
     unsigned most = 0;
-    for (unsigned step = 1; step < FSM_CLUSTERS_MAX; step++) {
-        uint8_t c = (uint8_t)((sink + step) % FSM_CLUSTERS_MAX);
+    for (unsigned step = 1; step < FSM_RING_PLACES; step++) {
+        uint8_t c = (uint8_t)((sink + step) % FSM_RING_PLACES);
         unsigned n = ring_has(wanted, c) ? count((ring_reaching(routes, c) | RING_BIT(c)) & wanted) : 0;
         if (n <= most) continue;
         most = n;
@@ -116,7 +116,7 @@ static void route(struct ring_routes *routes, uint8_t sink, uint8_t channel, uin
 static void route_cluster(const struct fsm_state *state, struct ring_routes *routes, uint8_t sink, bool is_detour)
 {
     const struct fsm_cluster *cluster = &state->clusters[sink];
-    ring_set absent = find_absent(state), declared[FSM_CLUSTERS_MAX];
+    ring_set absent = find_absent(state), declared[FSM_RING_PLACES];
     for (uint8_t i = 0; fsm_cluster_reads(cluster) && i < cluster->channels_n; i++) {
         uint8_t from = ring_place(state, cluster->channels[i].spec.from);
         if (cluster->channels[i].is_leaving || ring_has(absent, from) != is_detour) continue;
@@ -133,7 +133,7 @@ void ring_route(const struct fsm_state *state, struct ring_routes *routes)
     memset(routes->feeders, RING_NONE, sizeof(routes->feeders));
     memset(routes->reads, 0, sizeof(routes->reads));
     for (unsigned pass = 0; pass < 2; pass++) {
-        for (uint8_t c = 0; c < FSM_CLUSTERS_MAX; c++) {
+        for (uint8_t c = 0; c < FSM_RING_PLACES; c++) {
             if (state->clusters[c].channels_n > 0) route_cluster(state, routes, c, pass == 1);
         }
     }

@@ -7,19 +7,19 @@
 
 /* Set of clusters: bit i is state->clusters[i]. */
 typedef uint64_t ring_set;
-_Static_assert(FSM_CLUSTERS_MAX <= 64, "a ring_set has a bit for each cluster");
-#define RING_BIT(i) ((ring_set)1 << (i))
+_Static_assert(FSM_RING_PLACES <= 64, "a ring_set has a bit for each cluster that can have channels");
+#define RING_BIT(i) ((i) < FSM_RING_PLACES ? (ring_set)1 << (i) % FSM_RING_PLACES : 0)
 #define RING_NONE ((uint8_t)0xff)
 
 static inline bool ring_has(ring_set set, uint8_t cluster)
 {
-    return cluster < FSM_CLUSTERS_MAX && (set & RING_BIT(cluster)) != 0;
+    return (set & RING_BIT(cluster)) != 0;
 }
 
 /* The place of the cluster with that name, or RING_NONE. */
 uint8_t ring_place(const struct fsm_state *state, const char *name);
 
-/* The cluster itself, and all that channels connect with it, in any direction. */
+/* The cluster itself, and all that channels connect with it, in any direction. Empty for one that can have none. */
 ring_set ring_around(const struct fsm_state *state, uint8_t cluster);
 /* The other clusters whose updates it is declared to get, directly or through others. */
 ring_set ring_upstream(const struct fsm_state *state, uint8_t cluster);

@@ -64,7 +64,7 @@ bool ring_is_lost(const struct work *w, uint32_t timeout_ms, struct text *t)
         return false;
     }
     text_addf(t, "%s: no server answers any manager\n", w->cluster->name);
-    for (uint8_t c = 0; c < FSM_CLUSTERS_MAX; c++) {
+    for (uint8_t c = 0; c < FSM_RING_PLACES; c++) {
         const struct fsm_cluster *to = &state->clusters[c];
         if (!ring_has(others, c) || !fsm_cluster_reads(to)) continue;
         has_survivor |= read_any(w, c) != NULL;
@@ -83,7 +83,7 @@ bool ring_has_timed_out(const struct work *w, bool *asks, struct text *t)
     uint32_t timeout_ms = 0;
     *asks = false;
     if (!fsm_cluster_is_managed(w->cluster) || !is_unreached(w, FSM_LOST_MIN_MS)) return false;
-    for (const struct fsm_cluster *to = state->clusters; to < state->clusters + FSM_CLUSTERS_MAX; to++) {
+    for (const struct fsm_cluster *to = state->clusters; to < state->clusters + FSM_RING_PLACES; to++) {
         for (const struct fsm_channel *ch = to->channels; ch < to->channels + to->channels_n; ch++) {
             if (ch->is_leaving || !text_equal(ch->spec.from, w->cluster->name)) continue;
             timeout_ms = ch->spec.timeout_ms > timeout_ms ? ch->spec.timeout_ms : timeout_ms;

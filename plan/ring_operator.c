@@ -79,7 +79,7 @@ static enum fsm_code judge_master(const struct work *w, const struct view_facts 
 static void find_due(const struct work *w, char due[FSM_GTID_SIZE])
 {
     ring_set upstream = ring_upstream(w->in->state, w->in->cluster);
-    for (uint8_t c = 0; c < FSM_CLUSTERS_MAX; c++) {
+    for (uint8_t c = 0; c < FSM_RING_PLACES; c++) {
         bool is_due = ring_has(upstream, c) && fsm_cluster_feeds(&w->in->state->clusters[c]);
         const struct view_facts *master = is_due ? ring_master(w, c) : NULL;
         char part[FSM_GTID_SIZE];
@@ -113,7 +113,7 @@ enum fsm_code ring_operator_return(const struct plan_input *in, enum fsm_policy 
     uint64_t unsent_n = readers != 0 ? position_lacks(w.cluster->flavour, kept, master->binlog) : 0;
     if (unsent_n > 0 && policy == POLICY_HOLD) return hold(&w, unsent_n, master->binlog, kept, t);
     bool discards = unsent_n > 0 && policy == POLICY_DISCARD;
-    for (uint8_t c = 0; discards && c < FSM_CLUSTERS_MAX; c++) {
+    for (uint8_t c = 0; discards && c < FSM_RING_PLACES; c++) {
         if (!ring_has(readers, c) || fsm_cluster_reads(&in->state->clusters[c])) continue;
         return REFUSE(t, FSM_UNSAFE, "%s is out of the ring too, and may have those transactions: return it first, or "
                                      "use --policy merge", in->state->clusters[c].name);

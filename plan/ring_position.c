@@ -4,7 +4,7 @@
 
 static enum fsm_flavour flavour_of(const struct fsm_state *state, ring_set clusters)
 {
-    for (uint8_t c = 0; c < FSM_CLUSTERS_MAX; c++) {
+    for (uint8_t c = 0; c < FSM_RING_PLACES; c++) {
         if (ring_has(clusters, c)) return state->clusters[c].flavour;
     }
     return fsm_flavour_none;
@@ -12,7 +12,7 @@ static enum fsm_flavour flavour_of(const struct fsm_state *state, ring_set clust
 
 static bool is_author(const struct fsm_state *state, ring_set clusters, uint32_t server_id)
 {
-    for (uint8_t c = 0; c < FSM_CLUSTERS_MAX; c++) {
+    for (uint8_t c = 0; c < FSM_RING_PLACES; c++) {
         if (ring_has(clusters, c) && fsm_server_with_id(&state->clusters[c], server_id) != FSM_SERVER_NONE) return true;
     }
     return false;
@@ -36,7 +36,7 @@ static bool divide_set(const struct fsm_state *state, ring_set clusters, bool ke
 {
     struct gtid_set rest, other;
     if (gtid_set_parse(&rest, position) != 0) return false;
-    for (uint8_t c = 0; c < FSM_CLUSTERS_MAX; c++) {
+    for (uint8_t c = 0; c < FSM_RING_PLACES; c++) {
         for (uint8_t i = 0; ring_has(clusters, c) && i < state->clusters[c].servers_n; i++) {
             gtid_set_first_of(&other, state->clusters[c].servers[i].uuid);
             gtid_set_drop_uuids(&rest, &other);

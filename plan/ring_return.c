@@ -18,7 +18,7 @@ const char *ring_sent(const struct work *w, const char *binlog, char kept[FSM_GT
     ring_set own = RING_BIT(w->in->cluster), readers = ring_downstream(state, w->in->cluster);
     char has[FSM_GTID_SIZE], part[FSM_GTID_SIZE];
     bool is_read = ring_rest(state, own, binlog, kept);
-    for (uint8_t c = 0; c < FSM_CLUSTERS_MAX; c++) {
+    for (uint8_t c = 0; c < FSM_RING_PLACES; c++) {
         const struct fsm_cluster *to = &state->clusters[c];
         if (!ring_has(readers, c) || !fsm_cluster_reads(to)) continue;
         const struct view_facts *master = ring_master(w, c);
@@ -69,7 +69,7 @@ static const struct fsm_channel *find_lagging(const struct work *w)
 static const struct fsm_channel *find_away(const struct work *w)
 {
     const struct fsm_state *state = w->in->state;
-    for (const struct fsm_cluster *to = state->clusters; to < state->clusters + FSM_CLUSTERS_MAX; to++) {
+    for (const struct fsm_cluster *to = state->clusters; to < state->clusters + FSM_RING_PLACES; to++) {
         for (const struct fsm_channel *ch = to->channels; fsm_cluster_reads(to) && ch < to->channels + to->channels_n;
              ch++) {
             if (ch->is_leaving || !text_equal(ch->spec.from, w->cluster->name)) continue;

@@ -128,7 +128,7 @@ const struct fsm_plan *work_demotion(const struct work *w, uint8_t server)
 {
     const struct fsm_plan *newest = NULL;
     for (unsigned i = 0; i < FSM_PLANS_MAX; i++) {
-        const struct fsm_plan *p = &w->in->state->plans[i];
+        const struct fsm_plan *p = &work_plans(w)[i];
         if (p->token == 0 || p->cluster != w->in->cluster || p->from != server || p->ended_reigns_n == 0) continue;
         if (newest == NULL || p->token > newest->token) newest = p;
     }
@@ -202,7 +202,7 @@ const struct fsm_plan *work_newest_ended(const struct work *w, enum fsm_plan_kin
 {
     const struct fsm_plan *newest = NULL;
     for (unsigned i = 0; i < FSM_PLANS_MAX; i++) {
-        const struct fsm_plan *p = &w->in->state->plans[i];
+        const struct fsm_plan *p = &work_plans(w)[i];
         if (p->token == 0 || p->cluster != w->in->cluster || p->state == PLAN_STATE_RUNNING) continue;
         if (kind != fsm_plan_kind_none && p->kind != kind) continue;
         if (newest == NULL || p->token > newest->token) newest = p;

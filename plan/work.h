@@ -83,6 +83,13 @@ void work_names(struct text *t, const struct fsm_cluster *cluster, fsm_set serve
 /* Name of a server, or "none". */
 const char *work_name(const struct work *w, uint8_t server);
 
+/* FSM_PLANS_MAX slots that have the plans of this cluster, among those of others. */
+static inline const struct fsm_plan *work_plans(const struct work *w)
+{
+    return fsm_plans_of(w->in->state, w->in->cluster);
+}
+
+
 /* FSM_OK, or why an operator can begin no plan at all; 'dry' gets the text. */
 enum fsm_code operator_check_cluster(const struct work *w, struct text *dry);
 

@@ -20,7 +20,10 @@ static void read_head(struct snapshot_reader *r, const Regent__Snapshot__Head *m
     if (r->has_head) fields_fail(&r->f, -EPROTO, "the head", "is there twice");
     r->has_head = true;
     r->state->index = m->index;
-    r->state->plans_next = fields_below(&r->f, "plans_next", m->plans_next, FSM_PLANS_MAX);
+    r->state->plans_next[0] = fields_below(&r->f, "plans_next", m->plans_next, FSM_PLANS_MAX);
+    for (size_t i = 0; i < fields_count(&r->f, "blocks", m->n_later_plans_next, FSM_BLOCKS_MAX - 1); i++) {
+        r->state->plans_next[i + 1] = fields_below(&r->f, "plans_next", m->later_plans_next[i], FSM_PLANS_MAX);
+    }
     r->state->events_n = m->events_n;
     r->state->dedup_n = m->dedup_n;
     r->state->dedup_floor = m->dedup_floor;
@@ -173,7 +176,7 @@ static void read_found(struct fields *f, const Regent__Snapshot__Plan *m, struct
 static void read_plan(struct snapshot_reader *r, const Regent__Snapshot__Plan *m)
 {
     struct fields *f = &r->f;
-    struct fsm_plan *p = &r->state->plans[fields_below(f, "plan's slot", m->slot, FSM_PLANS_MAX)];
+    struct fsm_plan *p = &r->state->plans[fields_below(f, "plan's slot", m->slot, FSM_ALL_PLANS_MAX)];
     size_t steps = fields_count(f, "times of steps", m->n_step_at_us, ARRAY_LEN(p->step_at));
 
     if (!fields_message(f, "plan", &m->base)) return;
@@ -298,6 +301,10 @@ void snapshot_read_end(struct snapshot_reader *r)
     uint64_t events = r->state->events_n < FSM_EVENTS_MAX ? r->state->events_n : FSM_EVENTS_MAX;
     uint64_t dedup = r->state->dedup_n < FSM_DEDUP_MAX ? r->state->dedup_n : FSM_DEDUP_MAX;
 
+    r->state->last_block = fsm_find_last_block(r->state);
+    for (unsigned i = fsm_plans_end(r->state); i < FSM_ALL_PLANS_MAX; i++) {
+        if (r->state->plans[i].token != 0) fields_fail(&r->f, -EPROTO, "plan", "is in a block without clusters");
+    }
     if (!r->has_head) fields_fail(&r->f, -EPROTO, "the head", "is missing");
     if (r->events != events) fields_fail(&r->f, -EPROTO, "events", "are missing");
     if (r->dedup != dedup) fields_fail(&r->f, -EPROTO, "request ids", "are missing");

@@ -23,9 +23,15 @@ static int write_head(const struct writer *w)
 {
     Regent__Snapshot__Record record = REGENT__SNAPSHOT__RECORD__INIT;
     Regent__Snapshot__Head m = REGENT__SNAPSHOT__HEAD__INIT;
+    uint32_t later[FSM_BLOCKS_MAX - 1];
 
     m.index = w->state->index;
-    m.plans_next = w->state->plans_next;
+    m.plans_next = w->state->plans_next[0];
+    m.later_plans_next = later;
+    for (size_t i = 0; i < ARRAY_LEN(later); i++) {
+        later[i] = w->state->plans_next[i + 1];
+        if (later[i] != 0) m.n_later_plans_next = i + 1;
+    }
     m.events_n = w->state->events_n;
     m.dedup_n = MUTANT(dedup_lost) ? 0 : w->state->dedup_n;
     m.dedup_floor = MUTANT(dedup_lost) ? 0 : w->state->dedup_floor;
@@ -337,8 +343,8 @@ int snapshot_write_records(const struct fsm_state *state, int (*add)(void *arg, 
     uint64_t dedup = MUTANT(dedup_lost) ? 0 : kept(state->dedup_n, FSM_DEDUP_MAX);
     int rc = write_head(&w);
 
-    for (uint32_t i = 0; i < FSM_CLUSTERS_MAX && rc == 0; i++) rc = write_cluster(&w, i);
-    for (uint32_t i = 0; i < FSM_PLANS_MAX && rc == 0; i++) rc = write_plan(&w, i);
+    for (uint32_t i = 0; i < fsm_places_end(state) && rc == 0; i++) rc = write_cluster(&w, i);
+    for (uint32_t i = 0; i < fsm_plans_end(state) && rc == 0; i++) rc = write_plan(&w, i);
     if (rc == 0) rc = write_members(&w);
     for (uint32_t i = 0; i < state->salvages_n && rc == 0; i++) rc = salvage_write(&state->salvages[i], add, arg);
     for (uint64_t i = state->events_n - events; i < state->events_n && rc == 0; i++) {

@@ -14,7 +14,7 @@ enum { STEPS_SIZE = 4096 };
 static void take_views(const struct answer_world *w, struct plan_input *in)
 {
     *in = (struct plan_input){.state = w->state, .wall = w->wall};
-    for (uint8_t c = 0; c < FSM_CLUSTERS_MAX; c++) {
+    for (uint8_t c = 0; c < FSM_RING_PLACES; c++) {
         struct plan_input its = {0};
         const char *next = NULL;
         if (!w->state->clusters[c].used || !w->plan_input(w->ctx, c, &its, &next)) continue;
@@ -73,7 +73,7 @@ json_t *answer_channel_list(const struct answer_world *w)
     struct plan_input in;
     json_t *clusters = json_array(), *channels = json_array();
     take_views(w, &in);
-    for (uint8_t c = 0; c < FSM_CLUSTERS_MAX; c++) {
+    for (uint8_t c = 0; c < FSM_RING_PLACES; c++) {
         const struct fsm_cluster *cluster = &w->state->clusters[c];
         if (!cluster->used) continue;
         if (cluster->ring.absence == fsm_absence_none && !fsm_cluster_is_linked(w->state, cluster)) continue;
@@ -133,10 +133,10 @@ static enum fsm_code try_declaration(struct trial *t, const struct client_reques
     if (code != FSM_OK) return code;
     for (uint8_t i = 0; i < c->specs_n; i++)
         t->concerned |= ring_around(t->after, ring_place(t->after, c->specs[i].to));
-    for (uint8_t i = 0; i < FSM_CLUSTERS_MAX; i++) {
+    for (uint8_t i = 0; i < FSM_RING_PLACES; i++) {
         if (c->specs_n == 0 && t->after->clusters[i].channels_n > 0) t->concerned |= ring_around(t->after, i);
     }
-    for (uint8_t i = 0; i < FSM_CLUSTERS_MAX; i++) {
+    for (uint8_t i = 0; i < FSM_RING_PLACES; i++) {
         if (ring_has(t->concerned, i)) ring_check(turn_to(&t->in, i), add_finding, t);
     }
     if (!has_new || t->worst < (r->anyway ? RING_REFUSAL : RING_DOUBT)) return FSM_OK;
@@ -193,7 +193,7 @@ static void add_verb(void *arg, const struct verb *verb, const struct view_facts
 static json_t *list_statements(struct trial *t)
 {
     t->sql = json_array();
-    for (uint8_t c = 0; c < FSM_CLUSTERS_MAX; c++) {
+    for (uint8_t c = 0; c < FSM_RING_PLACES; c++) {
         if (ring_has(t->concerned, c)) ring_preview(turn_to(&t->in, c), add_verb, t);
     }
     return t->sql;
@@ -203,7 +203,7 @@ static json_t *list_statements(struct trial *t)
 static bool is_read(struct trial *t, const struct client_request *r)
 {
     int64_t since_ms = r->number < INT32_MAX ? (int64_t)r->number : INT32_MAX;
-    for (uint8_t c = 0; since_ms != 0 && c < FSM_CLUSTERS_MAX; c++) {
+    for (uint8_t c = 0; since_ms != 0 && c < FSM_RING_PLACES; c++) {
         if (!ring_has(t->concerned, c)) continue;
         if (turn_to(&t->in, c)->view == NULL) return false;
         if (!servers_are_read(&t->in, t->after->clusters[c].master, since_ms)) return false;

@@ -565,7 +565,7 @@ json_t *report_plan(const struct fsm_state *state, const struct fsm_plan *plan, 
 static const struct fsm_plan *plan_before(const struct fsm_state *state, uint64_t below, unsigned slot)
 {
     const struct fsm_plan *best = NULL;
-    for (unsigned i = 0; i < FSM_PLANS_MAX; i++) {
+    for (unsigned i = 0; i < fsm_plans_end(state); i++) {
         const struct fsm_plan *p = &state->plans[i];
         if (p->token == 0 || (below != 0 && p->token >= below)) continue;
         if (slot != FSM_CLUSTERS_MAX && p->cluster != slot) continue;

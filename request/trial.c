@@ -27,7 +27,8 @@ static struct fsm_state *copy_state(const struct fsm_state *state)
     copy->version = state->version;
     copy->version_since = state->version_since;
     copy->generation = state->generation;
-    for (unsigned i = 0; i < FSM_CLUSTERS_MAX; i++) {
+    copy->last_block = state->last_block;
+    for (unsigned i = 0; i < fsm_places_end(state); i++) {
         if (state->clusters[i].used) copy->clusters[i] = state->clusters[i];
     }
     copy->salvages_n = state->salvages_n;
@@ -63,10 +64,10 @@ static void rewind_copy(struct trial *t)
 {
     const struct fsm_state *state = t->real->state;
     t->copy->clusters[t->input.cluster] = *t->cluster;
-    for (unsigned i = 0; i < FSM_PLANS_MAX; i++) {
+    for (unsigned i = fsm_plans_begin(t->input.cluster); i < fsm_plans_begin(t->input.cluster) + FSM_PLANS_MAX; i++) {
         if (t->copy->plans[i].token != state->plans[i].token) t->copy->plans[i] = state->plans[i];
     }
-    t->copy->plans_next = state->plans_next;
+    memcpy(t->copy->plans_next, state->plans_next, sizeof(state->plans_next));
     t->copy->events_n = 0;
 }
 

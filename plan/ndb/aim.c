@@ -33,7 +33,7 @@ static uint8_t find_donor(const struct aiming *a, uint8_t lost, ring_set among)
 {
     uint8_t best = RING_NONE;
     uint64_t most = ndb_channel_from(a->state, a->w->in->cluster, lost)->route.has;
-    for (uint8_t c = 0; c < FSM_CLUSTERS_MAX; c++) {
+    for (uint8_t c = 0; c < FSM_RING_PLACES; c++) {
         if (!ring_has(among, c) || remains(a, c, lost) <= most) continue;
         most = remains(a, c, lost);
         best = c;
@@ -62,7 +62,7 @@ struct ndb_aim ndb_aim(const struct work *w, const struct fsm_channel *channel)
     ring_route(a.state, &a.routes);
     ndb_carries(&a.routes, w->in->cluster, a.live);
     ndb_carries_declared(a.state, w->in->cluster, a.declared);
-    for (uint8_t c = 0; c < FSM_CLUSTERS_MAX; c++) {
+    for (uint8_t c = 0; c < FSM_RING_PLACES; c++) {
         if (!fsm_cluster_feeds(&a.state->clusters[c])) a.absent |= RING_BIT(c);
     }
     struct ndb_aim usual = {.cluster = a.routes.feeders[w->in->cluster][a.at], .carries = a.live[a.at]};

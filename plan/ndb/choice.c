@@ -73,7 +73,7 @@ static bool was_read_by_others(const struct choosing *c, uint8_t source)
 {
     uint32_t id = cluster_at(c, c->aim.cluster)->servers[source].server_id;
     bool is_usual = ring_has(c->channel->route.carried_from, c->aim.cluster) && fsm_cluster_feeds(c->w->cluster);
-    for (uint8_t place = 0; !is_usual && place < FSM_CLUSTERS_MAX; place++) {
+    for (uint8_t place = 0; !is_usual && place < FSM_RING_PLACES; place++) {
         bool is_carried = place != c->aim.cluster && ring_has(c->aim.carries, place);
         const struct view_facts *f = is_carried ? ndb_newest(c->w, place, 0) : NULL;
         uint64_t read = f != NULL ? view_ndb_applied(&f->ndb, &id, 1) : 0;
@@ -236,7 +236,7 @@ static void stop_at_gap(struct choosing *c)
 /* With it a source logs the epochs of other clusters, also where this channel ignores their rows. */
 static bool is_misled(struct choosing *c)
 {
-    for (uint8_t place = 0; c->shape.is_mesh && place < FSM_CLUSTERS_MAX; place++) {
+    for (uint8_t place = 0; c->shape.is_mesh && place < FSM_RING_PLACES; place++) {
         for (uint8_t i = 0; ring_has(c->shape.relays, place) && i < FSM_SERVERS_MAX; i++) {
             const struct view_facts *f = ndb_facts(c->w, place, i);
             if (f == NULL || !f->ndb.logs_status) continue;

@@ -10,7 +10,7 @@ static void declare(const struct fsm_state *state, struct ring_routes *routes)
 {
     memset(routes->feeders, RING_NONE, sizeof(routes->feeders));
     memset(routes->reads, 0, sizeof(routes->reads));
-    for (uint8_t c = 0; c < FSM_CLUSTERS_MAX; c++) {
+    for (uint8_t c = 0; c < FSM_RING_PLACES; c++) {
         for (uint8_t i = 0; i < state->clusters[c].channels_n; i++) {
             if (state->clusters[c].channels[i].is_leaving) continue;
             routes->feeders[c][i] = ring_place(state, state->clusters[c].channels[i].spec.from);
@@ -22,7 +22,7 @@ static void declare(const struct fsm_state *state, struct ring_routes *routes)
 static ring_set read_by(const struct ring_routes *routes, ring_set readers)
 {
     ring_set read = 0;
-    for (uint8_t c = 0; c < FSM_CLUSTERS_MAX; c++) read |= ring_has(readers, c) ? routes->reads[c] : 0;
+    for (uint8_t c = 0; c < FSM_RING_PLACES; c++) read |= ring_has(readers, c) ? routes->reads[c] : 0;
     return read;
 }
 
@@ -54,7 +54,7 @@ struct ndb_shape ndb_shape(const struct fsm_state *state, uint8_t cluster)
     struct ndb_shape shape = {0};
     struct ring_routes routes;
     declare(state, &routes);
-    for (uint8_t c = 0; c < FSM_CLUSTERS_MAX; c++) {
+    for (uint8_t c = 0; c < FSM_RING_PLACES; c++) {
         ring_set carries[FSM_CHANNELS_MAX];
         if (!ring_has(ring, c)) continue;
         shape.clusters_n++;
@@ -74,7 +74,7 @@ uint32_t ndb_ids_mark(const struct fsm_state *state, uint8_t cluster)
 {
     ring_set ring = ring_around(state, cluster);
     uint64_t hash = 2166136261u; /* FNV-1a */
-    for (uint8_t c = 0; c < FSM_CLUSTERS_MAX; c++) {
+    for (uint8_t c = 0; c < FSM_RING_PLACES; c++) {
         for (uint8_t i = 0; ring_has(ring, c) && i < state->clusters[c].servers_n; i++) {
             uint32_t id = state->clusters[c].servers[i].server_id;
             if (id != 0) hash = (hash ^ id) * 16777619u & UINT32_MAX;

@@ -29,7 +29,7 @@ static bool is_retry(const struct fsm_plan *p)
 /* An operator's decision counts at once. */
 static bool is_allowed_now(const struct work *w, const struct fsm_plan *failed)
 {
-    for (uint8_t c = 0; c < FSM_CLUSTERS_MAX && strstr(failed->reason, VERB_WOULD_MIX) != NULL; c++) {
+    for (uint8_t c = 0; c < FSM_RING_PLACES && strstr(failed->reason, VERB_WOULD_MIX) != NULL; c++) {
         if (ring_has(failed->link.route.fetches, c) && w->in->state->clusters[c].ring.may_mix) return true;
     }
     return false;
@@ -144,7 +144,7 @@ void ndb_fill_route(const struct work *w, const struct fsm_channel *channel, con
     route->source_server = fsm_server_with_id(&state->clusters[from], link->source.server_id);
     route->source_id = link->source.server_id;
     ring_source(w, verb, from, route->source_server);
-    for (uint8_t c = 0; c < FSM_CLUSTERS_MAX && route->origins_n < VERB_ORIGINS_MAX; c++) {
+    for (uint8_t c = 0; c < FSM_RING_PLACES && route->origins_n < VERB_ORIGINS_MAX; c++) {
         if (!ring_has(ring, c)) continue;
         if (c == from) route->source = route->origins_n;
         fill_origin(w, channel, link, c, &route->origins[route->origins_n++]);

@@ -20,7 +20,7 @@ static const char *judge_link(const struct work *w, const struct fsm_channel *ch
 
 static const char *lost_name(const struct work *w, ring_set fetches)
 {
-    for (uint8_t c = 0; c < FSM_CLUSTERS_MAX; c++) {
+    for (uint8_t c = 0; c < FSM_RING_PLACES; c++) {
         if (ring_has(fetches, c)) return w->in->state->clusters[c].name;
     }
     return "";
@@ -63,7 +63,7 @@ static const char *judge_cut(const struct work *w, const struct fsm_channel *cha
 static const char *judge_positions(const struct work *w, const struct fsm_channel *channel,
                                    const struct view_facts *sink, struct text *t)
 {
-    for (uint8_t c = 0; c < FSM_CLUSTERS_MAX; c++) {
+    for (uint8_t c = 0; c < FSM_RING_PLACES; c++) {
         if (!ring_has(channel->route.carries, c) || ndb_has(w, sink, c) != 0) continue;
         if (!fsm_cluster_feeds(&w->in->state->clusters[c])) continue;
         text_addf(t, "it has brought no epoch of %s yet", w->in->state->clusters[c].name);

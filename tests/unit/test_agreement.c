@@ -294,7 +294,7 @@ static void test_cost_of_a_digest(void **state)
             memset(s->plans[i].found[k].executed, 'g', 100);
         }
     }
-    for (unsigned i = 0; i < FSM_CLUSTERS_MAX; i++) {
+    for (unsigned i = 0; i < FSM_BLOCK_PLACES; i++) {
         s->clusters[i].used = true;
         s->clusters[i].servers_n = FSM_SERVERS_MAX;
         for (unsigned k = 0; k < FSM_SERVERS_MAX; k++) memset(s->clusters[i].servers[k].reason, 'r', 100);

@@ -93,7 +93,7 @@ static void clusters_are_limited(void **arg)
 {
     struct fixture *x = *arg;
 
-    for (int i = 0; i < FSM_CLUSTERS_MAX; i++) {
+    for (int i = 0; i < FSM_BLOCK_PLACES; i++) {
         struct text t = TEXT_ON(fixture_spec(x, true)->name);
         text_addf(&t, "c%d", i);
         fixture_ok(x);

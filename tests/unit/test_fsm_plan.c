@@ -544,7 +544,7 @@ static void broken_states_are_noticed(void **arg)
     BREAKS(x, c->master = 9, "are servers");
     BREAKS(x, c->servers_n = 17, "has servers");
     BREAKS(x, x->state->plans[0].step = STEP_SHUT, "one of its kind");
-    BREAKS(x, x->state->plans_next = FSM_PLANS_MAX, "ring of plans");
+    BREAKS(x, x->state->plans_next[0] = FSM_PLANS_MAX, "ring of plans");
     BREAKS(x, x->state->events[0].index = 99, "in order");
     BREAKS(x, x->state->dedup[0].client = 0, "its shape");
     BREAKS(x, x->state->dedup[0].code = 99, "remembered result");

@@ -319,7 +319,7 @@ static void apply_to_both(struct run *r, struct fsm_result *result)
 
 static bool is_any_unfenced(const struct run *r)
 {
-    for (unsigned i = 0; i < FSM_CLUSTERS_MAX; i++) {
+    for (unsigned i = 0; i < fsm_places_end(r->state); i++) {
         const struct fsm_cluster *c = &r->state->clusters[i];
         for (uint8_t j = 0; j < c->reigns_n; j++) {
             if (c->reigns[j].loss_accepted) return true;
