@@ -66,6 +66,12 @@ static struct mono now_of(const struct accounts *a)
     return a->ports->clock.now(a->ports->ctx);
 }
 
+/* A login costs as much as some probes, so a large group tries more rarely. */
+static int64_t again_ms(const struct accounts *a)
+{
+    return AGAIN_MS * (a->ports->consensus.state(a->ports->ctx)->last_block + INT64_C(1));
+}
+
 /* Keeps the result of a try, and gives the refusals of both accounts to the observation. */
 static void note(struct accounts *a, uint8_t c, uint8_t server, uint8_t kind, const char *refusal)
 {
@@ -73,7 +79,7 @@ static void note(struct accounts *a, uint8_t c, uint8_t server, uint8_t kind, co
     struct text t = TEXT_ON(all);
     struct check *checks = a->checks[c][server];
     (void)TEXT_COPY(checks[kind].refusal, refusal);
-    checks[kind].due_at = mono_add_ms(now_of(a), refusal[0] != '\0' ? REFUSED_AGAIN_MS : AGAIN_MS);
+    checks[kind].due_at = mono_add_ms(now_of(a), refusal[0] != '\0' ? REFUSED_AGAIN_MS : again_ms(a));
     for (uint8_t k = 0; k < KINDS_N; k++) {
         if (checks[k].refusal[0] == '\0') continue;
         text_addf(&t, "%sthe %s account is refused (%s)", t.len > 0 ? "; " : "", kinds[k].name, checks[k].refusal);
@@ -158,7 +164,8 @@ void accounts_run(struct accounts *accounts)
     a->is_over = false;
     if (a->conn || a->stopping || is_early) return;
     a->look_at = mono_add_ms(now_of(a), LOOK_MS);
-    for (uint8_t c = 0; c < FSM_CLUSTERS_MAX && !a->conn; c++) run_cluster(a, c);
+    unsigned first = a->cluster, end = fsm_places_end(a->ports->consensus.state(a->ports->ctx));
+    for (unsigned i = 0; i < end && !a->conn; i++) run_cluster(a, (uint8_t)((first + i) % end));
 }
 
 void accounts_stop(struct accounts *accounts)

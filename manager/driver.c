@@ -51,7 +51,11 @@ struct driver {
     uint64_t seq;
     struct mono ran_at;
     struct wall ran_wall;
+    uint64_t index, events_n; /* Of the state, as last seen. */
     bool poked[FSM_CLUSTERS_MAX];
+    /* Unless it is poked, or the state changes, a round before this time has nothing to do for the cluster, and does
+     * not touch its memory. MONO_NEVER: it waits for a proposal, or there is none. */
+    struct mono rests_until[FSM_CLUSTERS_MAX];
     uint64_t counted[FSM_CLUSTERS_MAX]; /* Of each cluster, as last seen, */
     struct mono counted_at[FSM_CLUSTERS_MAX]; /* and since when. */
     struct driver_cluster *clusters[FSM_CLUSTERS_MAX];
@@ -87,6 +91,21 @@ void driver_poke_all(struct driver *driver)
     for (uint8_t c = 0; c < FSM_CLUSTERS_MAX; c++) driver->poked[c] = true;
 }
 
+/* Clusters that can have channels depend on each other. A later one hears of its own proposals, and an operator's
+ * command leaves an event; whatever else changes, it sees within DRIVER_ROUND_MS. */
+void driver_note_applied(struct driver *driver)
+{
+    const struct fsm_state *state = driver->ports->consensus.state(driver->ports->ctx);
+    memset(driver->poked, true, FSM_RING_PLACES);
+    bool has_missed = state->events_n - driver->events_n > FSM_EVENTS_MAX;
+    if (has_missed) driver_poke_all(driver);
+    for (uint64_t n = driver->events_n; !has_missed && state->last_block > 0 && n < state->events_n; n++) {
+        const struct fsm_cluster *cluster = fsm_cluster_find(state, state->events[n % FSM_EVENTS_MAX].cluster);
+        if (cluster != NULL) driver_poke(driver, fsm_cluster_index(state, cluster));
+    }
+    driver->events_n = state->events_n;
+}
+
 struct fsm_request_id driver_request_id(struct driver *driver)
 {
     const struct fsm_state *state = driver->ports->consensus.state(driver->ports->ctx);
@@ -109,6 +128,7 @@ static void proposed(void *arg, int status, const struct fsm_result *result)
     dc->proposing = false;
     if (is_refused) dc->due_at = dc->held_until = mono_add_ms(now, DRIVER_REFUSED_MS);
     else dc->owner->poked[dc->cluster] = true;
+    dc->owner->rests_until[dc->cluster] = now;
     ports->clock.wake_at(ports->ctx, is_refused ? dc->due_at : now);
 }
 
@@ -188,7 +208,7 @@ static struct driver_cluster *cluster_of(struct driver *d, uint8_t c)
 {
     if (d->clusters[c]) return d->clusters[c];
     struct driver_cluster *dc = calloc(1, sizeof *dc);
-    MUST(dc); /* One of at most 64; a leader without memory must not pretend to watch. */
+    MUST(dc); /* A leader without memory must not pretend to watch. */
     dc->owner = d;
     dc->cluster = c;
     dc->row = dc->reported = DIAGNOSIS_OK;
@@ -198,8 +218,7 @@ static struct driver_cluster *cluster_of(struct driver *d, uint8_t c)
 
 static void follow_step(struct driver_cluster *dc, const struct fsm_state *state, struct mono now)
 {
-    const struct fsm_cluster *cluster = &state->clusters[dc->cluster];
-    const struct fsm_plan *plan = cluster->plan ? fsm_plan_find(state, cluster->plan) : NULL;
+    const struct fsm_plan *plan = fsm_plan_running(state, dc->cluster);
     uint64_t token = plan ? plan->token : 0;
     enum fsm_step step = plan ? plan->step : 0;
     int64_t committed_us = plan ? plan->step_at[step].us : 0;
@@ -247,7 +266,7 @@ static bool fill_input(struct driver *d, struct driver_cluster *dc, struct plan_
     in->view = observe_view(d->observe, dc->cluster);
     if (!in->view) return false;
     ring_set others = ring_around(in->state, dc->cluster) & ~RING_BIT(dc->cluster);
-    for (uint8_t c = 0; others != 0 && c < FSM_CLUSTERS_MAX; c++)
+    for (uint8_t c = 0; others != 0 && c < FSM_RING_PLACES; c++)
         if (ring_has(others, c)) in->others[c] = observe_view(d->observe, c);
     for (uint8_t i = 0; i < FSM_SERVERS_MAX; i++)
         for (unsigned k = 0; k < 2; k++) in->random[i][k] = d->ports->clock.random(d->ports->ctx);
@@ -273,17 +292,15 @@ static void ask_gate(struct driver *d, struct plan_update *update)
     TEXT_COPY(update->why, buffer);
 }
 
-static void cluster_round(struct driver *d, uint8_t c, bool may_act, struct mono now)
+/* Returns when the next round is needed; MONO_NEVER: when its proposal has ended. */
+static struct mono cluster_round(struct driver *d, uint8_t c, bool may_act, struct mono now)
 {
     struct driver_cluster *dc = cluster_of(d, c);
     follow_removals(d, dc);
-    if (dc->proposing) return;
+    if (dc->proposing) return MONO_NEVER;
     bool is_held = mono_is_set(dc->held_until) && mono_before(now, dc->held_until);
     bool due = (d->poked[c] || !mono_before(now, dc->due_at)) && !is_held;
-    if (!due) {
-        d->ports->clock.wake_at(d->ports->ctx, is_held ? dc->held_until : dc->due_at);
-        return;
-    }
+    if (!due) return is_held ? dc->held_until : dc->due_at;
     d->poked[c] = false;
     dc->due_at = mono_add_ms(now, DRIVER_ROUND_MS);
     struct plan_input input;
@@ -303,7 +320,7 @@ static void cluster_round(struct driver *d, uint8_t c, bool may_act, struct mono
             execute_verb(d->execute, &dc->update.verbs[i]);
         decide_jobs(d, dc, &input, now);
     }
-    if (!dc->proposing) d->ports->clock.wake_at(d->ports->ctx, dc->due_at);
+    return dc->proposing ? MONO_NEVER : dc->due_at;
 }
 
 /* False when the clocks cannot be trusted in this round. */
@@ -359,7 +376,7 @@ static void take_leadership(struct driver *d, struct mono now)
     d->led_at = now;
     const struct fsm_state *state = d->ports->consensus.state(d->ports->ctx);
     for (uint8_t c = 0; c < FSM_CLUSTERS_MAX; c++) {
-        const struct fsm_plan *plan = fsm_plan_find(state, state->clusters[c].plan);
+        const struct fsm_plan *plan = fsm_plan_running(state, c);
         if (plan) mark_resumed(plan->step);
         if (d->clusters[c]) d->clusters[c]->token = 0;
     }
@@ -377,13 +394,21 @@ void driver_run(struct driver *driver)
     if (leads && (!d->led || term != d->term)) take_leadership(d, now);
     d->led = leads;
     d->term = term;
-    d->ports->clock.wake_at(d->ports->ctx, mono_add_ms(now, DRIVER_ROUND_MS));
+    struct mono next = mono_add_ms(now, DRIVER_ROUND_MS);
     const struct fsm_state *state = d->ports->consensus.state(d->ports->ctx);
-    for (uint8_t c = 0; c < FSM_CLUSTERS_MAX; c++) {
-        if (!state->clusters[c].used) continue;
-        follow_count(d, state, c, now);
-        if (leads) cluster_round(d, c, may_act, now);
+    bool has_changed = state->index != d->index;
+    d->index = state->index;
+    for (uint8_t c = 0; (leads || has_changed) && c < fsm_places_end(state); c++) {
+        struct mono *rest = &d->rests_until[c];
+        if (has_changed || d->poked[c] || (mono_is_set(*rest) && !mono_before(now, *rest))) {
+            bool is_used = state->clusters[c].used;
+            if (is_used) follow_count(d, state, c, now);
+            else d->poked[c] = false;
+            *rest = is_used && leads ? cluster_round(d, c, may_act, now) : MONO_NEVER;
+        }
+        if (leads) next = mono_earlier(next, *rest);
     }
+    d->ports->clock.wake_at(d->ports->ctx, next);
 }
 
 const struct plan_update *driver_update(const struct driver *driver, uint8_t cluster)

@@ -28,6 +28,8 @@ void driver_run(struct driver *driver);
 /* Makes the driver decide about a cluster in the next round, because something changed. */
 void driver_poke(struct driver *driver, uint8_t cluster);
 void driver_poke_all(struct driver *driver);
+/* Commands were applied: pokes the clusters that they may concern. */
+void driver_note_applied(struct driver *driver);
 
 /* The planner's last decision about a cluster; NULL when this manager does not lead. Borrowed until the next round. */
 const struct plan_update *driver_update(const struct driver *driver, uint8_t cluster);

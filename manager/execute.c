@@ -27,7 +27,8 @@ struct verb_slot {
 struct cluster_slots {
     struct verb_slot slots[FSM_SERVERS_MAX];
     struct verb_outcome outcomes[FSM_SERVERS_MAX]; /* Read by the planner. */
-    fsm_set busy; /* Servers where a verb runs. */
+    uint8_t slots_n; /* The later ones have never had a verb, and their memory is not touched. */
+    fsm_set busy;    /* Servers where a verb runs. */
 };
 
 struct execute {
@@ -36,6 +37,7 @@ struct execute {
     execute_changed_fn *changed;
     void *changed_arg;
     struct cluster_slots *clusters[FSM_CLUSTERS_MAX];
+    unsigned places_end; /* No later cluster has slots. */
 };
 
 struct execute *execute_new(const struct ports *ports, struct observe *observe, execute_changed_fn *changed, void *arg)
@@ -51,7 +53,7 @@ struct execute *execute_new(const struct ports *ports, struct observe *observe, 
 
 static void slots_free(struct cluster_slots *slots)
 {
-    for (uint8_t i = 0; slots && i < FSM_SERVERS_MAX; i++)
+    for (uint8_t i = 0; slots && i < slots->slots_n; i++)
         for (uint8_t p = 0; p < PARTIES_N; p++) parties[p]->free(slots->slots[i].selves[p]);
     free(slots);
 }
@@ -113,12 +115,9 @@ static struct cluster_slots *slots_of(struct execute *x, uint8_t cluster)
     MUST(cluster < FSM_CLUSTERS_MAX);
     if (x->clusters[cluster]) return x->clusters[cluster];
     struct cluster_slots *slots = calloc(1, sizeof *slots);
-    MUST(slots); /* At most 64 are needed, and without one the manager could not act. */
-    for (uint8_t i = 0; i < FSM_SERVERS_MAX; i++) {
-        slots->slots[i].outcome = &slots->outcomes[i];
-        slot_init(&slots->slots[i], x, cluster, i);
-    }
+    MUST(slots); /* Without them the manager could not act. */
     x->clusters[cluster] = slots;
+    if (cluster >= x->places_end) x->places_end = cluster + 1u;
     return slots;
 }
 
@@ -165,7 +164,12 @@ static bool is_pausing(const struct verb_slot *s, struct mono now)
 void execute_verb(struct execute *execute, const struct verb *verb)
 {
     MUST(verb->server < FSM_SERVERS_MAX && verb->kind != VERB_none);
-    struct verb_slot *s = &slots_of(execute, verb->cluster)->slots[verb->server];
+    struct cluster_slots *slots = slots_of(execute, verb->cluster);
+    for (; slots->slots_n <= verb->server; slots->slots_n++) {
+        slots->slots[slots->slots_n].outcome = &slots->outcomes[slots->slots_n];
+        slot_init(&slots->slots[slots->slots_n], execute, verb->cluster, slots->slots_n);
+    }
+    struct verb_slot *s = &slots->slots[verb->server];
     bool same = verb_is_same(&s->task.verb, verb);
     if (slot_is_busy(s) && same) return;
     if (slot_is_busy(s)) {
@@ -186,9 +190,9 @@ void execute_verb(struct execute *execute, const struct verb *verb)
 void execute_run(struct execute *execute)
 {
     struct mono now = now_of(execute);
-    for (uint8_t c = 0; c < FSM_CLUSTERS_MAX; c++) {
+    for (uint8_t c = 0; c < execute->places_end; c++) {
         struct cluster_slots *slots = execute->clusters[c];
-        for (uint8_t i = 0; slots && slots->busy != 0 && i < FSM_SERVERS_MAX; i++) {
+        for (uint8_t i = 0; slots && slots->busy != 0 && i < slots->slots_n; i++) {
             const struct verb_slot *s = &slots->slots[i];
             if (slot_is_busy(s)) parties[s->party]->run(s->selves[s->party], now);
         }
@@ -197,7 +201,8 @@ void execute_run(struct execute *execute)
 
 void execute_hangup(struct execute *execute, uint8_t cluster, uint8_t server)
 {
-    if (execute->clusters[cluster]) party_sql_hangup(execute->clusters[cluster]->slots[server].selves[PARTY_SQL]);
+    const struct cluster_slots *slots = execute->clusters[cluster];
+    if (slots && server < slots->slots_n) party_sql_hangup(slots->slots[server].selves[PARTY_SQL]);
 }
 
 static void slot_forget(struct verb_slot *s)
@@ -210,8 +215,8 @@ static void slot_forget(struct verb_slot *s)
 
 void execute_cancel_cluster(struct execute *execute, uint8_t cluster)
 {
-    if (!execute->clusters[cluster]) return;
-    for (uint8_t i = 0; i < FSM_SERVERS_MAX; i++) slot_forget(&execute->clusters[cluster]->slots[i]);
+    struct cluster_slots *slots = execute->clusters[cluster];
+    for (uint8_t i = 0; slots && i < slots->slots_n; i++) slot_forget(&slots->slots[i]);
 }
 
 void execute_cancel_all(struct execute *execute)
@@ -223,7 +228,7 @@ const struct verb_outcome *execute_outcomes(struct execute *execute, uint8_t clu
 {
     struct cluster_slots *slots = slots_of(execute, cluster);
     struct mono now = now_of(execute);
-    for (uint8_t i = 0; i < FSM_SERVERS_MAX; i++) {
+    for (uint8_t i = 0; i < slots->slots_n; i++) {
         const struct verb_slot *s = &slots->slots[i];
         s->outcome->age_ms = slot_is_busy(s) ? mono_since_ms(now, s->task.began_at)
                              : mono_is_set(s->ended_at) ? mono_since_ms(now, s->ended_at) : 0;
@@ -234,7 +239,7 @@ const struct verb_outcome *execute_outcomes(struct execute *execute, uint8_t clu
 void execute_positions(const struct execute *execute, fsm_position_fn *each, void *arg)
 {
     for (uint8_t c = 0; c < FSM_CLUSTERS_MAX; c++) {
-        for (uint8_t i = 0; execute->clusters[c] && i < FSM_SERVERS_MAX; i++) {
+        for (uint8_t i = 0; execute->clusters[c] && i < execute->clusters[c]->slots_n; i++) {
             const struct verb_slot *s = &execute->clusters[c]->slots[i];
             each(arg, s->task.verb.target);
             each(arg, s->task.verb.until);

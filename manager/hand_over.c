@@ -8,12 +8,14 @@
 #include "lib/log.h"
 #include "plan/hand_over.h"
 
+enum { CLUSTERS_PER_MS = 8 }; /* A group with more is not searched in every round. */
+
 struct hand_over {
     struct consensus *consensus;
     struct observe *observe;
     struct driver *driver;
     uint64_t term;
-    struct mono not_before, led_since;
+    struct mono not_before, led_since, search_at;
     struct mono due_since[FSM_CLUSTERS_MAX]; /* Since then another manager is the better leader for the cluster. */
     bool busy;
     struct mono asked_at[FSM_CLUSTERS_MAX]; /* Last search of who_would_begin(), */
@@ -57,7 +59,7 @@ static void hand_over_to(struct hand_over *h, const struct fsm_cluster *cluster,
 static bool hurts_another(struct hand_over *h, uint8_t cluster, uint8_t to)
 {
     const struct fsm_state *state = consensus_state(h->consensus);
-    for (uint8_t c = 0; c < FSM_CLUSTERS_MAX; c++) {
+    for (uint8_t c = 0; c < fsm_places_end(state); c++) {
         if (c == cluster || !state->clusters[c].used || state->clusters[c].plan == 0) continue;
         const struct view *view = observe_view(h->observe, c);
         if (view && plan_hand_over_hurts(state, c, view, to)) return true;
@@ -120,13 +122,17 @@ void hand_over_run(struct hand_over *hand_over)
     uint64_t term;
     if (h->busy || mono_before(clock_mono(), h->not_before) || !consensus_is_established(h->consensus, &term)) return;
     follow_term(h, term);
-    for (uint8_t c = 0; c < FSM_CLUSTERS_MAX && !h->busy; c++) {
+    if (mono_before(clock_mono(), h->search_at)) return;
+    unsigned clusters_n = 0;
+    for (uint8_t c = 0; c < fsm_places_end(state) && !h->busy; c++) {
         bool is_urgent = false;
+        clusters_n += state->clusters[c].used;
         uint8_t to = better_leader(h, c, &is_urgent);
         if (!is_due(h, c, to, is_urgent)) continue;
         const struct view *view = observe_view(h->observe, c);
         hand_over_to(h, &state->clusters[c], &view->managers[to]);
     }
+    h->search_at = mono_add_ms(clock_mono(), clusters_n / CLUSTERS_PER_MS);
 }
 
 void hand_over_free(struct hand_over *hand_over)

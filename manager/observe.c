@@ -42,6 +42,7 @@ static struct mono now_of(const struct observe *o)
 static void note_change(struct observe *o, uint8_t c)
 {
     o->clusters[c]->dirty = true;
+    observe_end_rest(o, c);
     o->changed(o->changed_arg, c);
 }
 
@@ -182,6 +183,7 @@ static void note_unknown(struct observe *o, struct observe_server *s, const char
     TEXT_COPY(mine->error, why);
     s->failing_since = s->refused_first = MONO_NEVER;
     cl->pushable = true;
+    observe_end_rest(o, s->cluster);
 }
 
 /* True when the server has closed the probe session, accepts new connections, and does not greet. A server that
@@ -266,13 +268,27 @@ static enum view_outcome read_answer(const struct observe_server *s, const struc
     return VIEW_UNSUPPORTED;
 }
 
+/* The probe period of a server. When many masters fail at once, as in a rack, fast probes of all their clusters would
+ * take the time that the failovers need. The first refusals decide, and cost little. */
+static int64_t period_ms(const struct observe_server *s, struct mono now)
+{
+    const struct observe_cluster *cl = s->owner->clusters[s->cluster];
+    unsigned refused_n = cl->view.managers[cl->view.self].servers[s->server].refused_n;
+    if (!cl->suspicious && !cl->suspected_by_leader) return cl->probe_ms;
+    int64_t slow = cl->probe_ms < OBSERVE_SLOW_MS ? cl->probe_ms : OBSERVE_SLOW_MS;
+    int64_t own = mono_before(now, cl->fast_until) ? OBSERVE_FAST_MS : slow;
+    int64_t shared = refused_n == 1 ? 0 : (int64_t)s->owner->suspicious_n * OBSERVE_SHARE_MS;
+    if (shared > cl->probe_ms) shared = cl->probe_ms;
+    return own > shared ? own : shared;
+}
+
 /* A probe costs MySQL some milliseconds, so at the fast rate the managers would slow down the plan that they wait for.
  * Its verbs read what it needs. */
 static int64_t pause_ms(const struct observe_server *s, enum view_outcome outcome)
 {
     const struct observe *o = s->owner;
     const struct fsm_cluster *declared = &o->ports->consensus.state(o->ports->ctx)->clusters[s->cluster];
-    int64_t ms = observe_period_ms(o->clusters[s->cluster], s->ended_at);
+    int64_t ms = period_ms(s, s->ended_at);
     bool is_costly = declared->flavour == FLAVOUR_NDB || (declared->flavour == FLAVOUR_MYSQL && declared->plan != 0);
     return is_costly && outcome == VIEW_OK && ms < OBSERVE_IN_PLAN_MS ? OBSERVE_IN_PLAN_MS : ms;
 }
@@ -282,6 +298,7 @@ void observe_probe_answered(void *arg, const struct db_result *result)
     struct observe_server *s = arg;
     struct observe *o = s->owner;
     s->running = false;
+    observe_end_rest(o, s->cluster);
     struct observe_cluster *cl = o->clusters[s->cluster];
     if (result->status == DB_CANCELED) {
         MARK(probe_dropped);
@@ -290,7 +307,7 @@ void observe_probe_answered(void *arg, const struct db_result *result)
     if (waits_for_names(o, s, result)) {
         MARK(probe_waits_for_names);
         note_unknown(o, s, result->error);
-        s->due_at = mono_add_ms(now_of(o), observe_period_ms(cl, now_of(o)));
+        s->due_at = mono_add_ms(now_of(o), period_ms(s, now_of(o)));
         o->ports->clock.wake_at(o->ports->ctx, s->due_at);
         return;
     }
@@ -404,19 +421,13 @@ void observe_hangup(struct observe *observe, uint8_t cluster, uint8_t server)
     if (s->running) return; /* The running probe will show it. */
     s->started_at = now_of(observe);
     MARK(probe_hangup);
+    observe_end_rest(observe, cluster);
     note_attempt(observe, s, VIEW_LOST, "the server closed the idle session", NULL);
     s->due_at = s->ended_at;
     observe->ports->clock.wake_at(observe->ports->ctx, s->due_at);
 }
 
 /* --- rounds ---------------------------------------------------------------------------------------------------- */
-
-int64_t observe_period_ms(const struct observe_cluster *cl, struct mono now)
-{
-    if (!cl->suspicious && !cl->suspected_by_leader) return cl->probe_ms;
-    int64_t slow = cl->probe_ms < OBSERVE_SLOW_MS ? cl->probe_ms : OBSERVE_SLOW_MS;
-    return mono_before(now, cl->fast_until) ? OBSERVE_FAST_MS : slow;
-}
 
 /* True when this manager's own observations call for faster probes. The verdict is the leader's (plan/diagnose.c). */
 static bool looks_suspicious(const struct observe_cluster *cl)
@@ -477,6 +488,7 @@ void observe_suspect(struct observe *observe, uint8_t cluster, bool suspicious)
     if (!cl || cl->suspected_by_leader == suspicious) return;
     bool was = cl->suspicious || cl->suspected_by_leader;
     cl->suspected_by_leader = suspicious;
+    observe_end_rest(observe, cluster);
     struct mono now = now_of(observe);
     if (!was && suspicious) {
         cl->fast_until = mono_add_ms(now, OBSERVE_FAST_FOR_MS);
@@ -497,6 +509,8 @@ static bool hold_probes(struct observe_cluster *cl, const struct fsm_plan *plan,
 
 static void cluster_run(struct observe *o, struct observe_cluster *cl, const struct fsm_plan *plan, struct mono now)
 {
+    struct observe_rest *rest = &o->rests[cl->cluster];
+    rest->until = mono_add_ms(now, OBSERVE_REST_MS);
     update_suspicion(cl, now);
     bool is_held = hold_probes(cl, plan, now);
     struct mono next = is_held ? cl->held_until : MONO_NEVER;
@@ -507,8 +521,11 @@ static void cluster_run(struct observe *o, struct observe_cluster *cl, const str
         if (!s->running) next = mono_earlier(next, s->due_at);
     }
     if (!is_held) next = mono_earlier(next, observe_ping(cl, now));
-    if (mono_is_set(next)) o->ports->clock.wake_at(o->ports->ctx, next);
+    rest->wake_at = next;
+    rest->is_suspicious = cl->suspicious || cl->suspected_by_leader;
     observe_push(o, cl, now);
+    if (cl->pushable) next = mono_earlier(next, mono_add_ms(cl->pushed_at, cl->probe_ms));
+    if (mono_is_set(rest->until)) rest->until = mono_earlier(rest->until, next);
 }
 
 /* Follows the declaration: begins, ends or restarts the observation of a cluster that was added, removed or changed. */
@@ -533,18 +550,40 @@ static void follow_declaration(struct observe *o, uint8_t c, const struct fsm_cl
     observe_cluster_follow(o->clusters[c], declared, group);
 }
 
+static void look_at(struct observe *o, const struct fsm_state *state, uint8_t c, struct mono now)
+{
+    o->rests[c] = (struct observe_rest){0};
+    follow_declaration(o, c, &state->clusters[c], &o->group);
+    struct observe_cluster *cl = o->clusters[c];
+    if (cl && cl->version == state->clusters[c].version) cluster_run(o, cl, fsm_plan_running(state, c), now);
+    else if (!cl && !state->clusters[c].used) o->rests[c].until = mono_add_ms(now, OBSERVE_REST_MS);
+}
+
+/* True when the state or the managers have changed since the last round. */
+static bool follow_group(struct observe *o, const struct fsm_state *state)
+{
+    struct observe_managers group;
+    memset(&group, 0, sizeof group);
+    observe_managers(o, &group);
+    bool has_changed = state->index != o->index || memcmp(&group, &o->group, sizeof group) != 0;
+    if (has_changed) memcpy(&o->group, &group, sizeof group);
+    o->index = state->index;
+    if (o->places_end < fsm_places_end(state)) o->places_end = fsm_places_end(state);
+    return has_changed;
+}
+
 void observe_run(struct observe *observe)
 {
     const struct fsm_state *state = observe->ports->consensus.state(observe->ports->ctx);
-    struct mono now = now_of(observe);
-    struct observe_managers group = {.n = 0};
-    for (uint8_t c = 0; c < FSM_CLUSTERS_MAX; c++) {
-        if (!state->clusters[c].used && !observe->clusters[c]) continue;
-        if (group.n == 0) observe_managers(observe, &group);
-        follow_declaration(observe, c, &state->clusters[c], &group);
-        struct observe_cluster *cl = observe->clusters[c];
-        if (!cl || cl->version != state->clusters[c].version) continue;
-        uint64_t plan = state->clusters[c].plan;
-        cluster_run(observe, cl, plan != 0 ? fsm_plan_find(state, plan) : NULL, now);
+    struct mono now = now_of(observe), next = MONO_NEVER;
+    bool has_changed = follow_group(observe, state);
+    unsigned suspicious_n = 0;
+    for (uint8_t c = 0; c < observe->places_end; c++) {
+        const struct observe_rest *rest = &observe->rests[c];
+        if (has_changed || !mono_before(now, rest->until)) look_at(observe, state, c, now);
+        next = mono_earlier(next, rest->wake_at);
+        suspicious_n += rest->is_suspicious;
     }
+    observe->suspicious_n = suspicious_n;
+    if (mono_is_set(next)) observe->ports->clock.wake_at(observe->ports->ctx, next);
 }

@@ -26,6 +26,7 @@ static void answered(void *arg, const struct db_result *result)
         return;
     }
     s->running = false;
+    observe_end_rest(s->owner, s->cluster);
     s->pinged_at = ports->clock.now(ports->ctx);
     s->ping_took_ms = mono_since_ms(s->pinged_at, s->started_at);
     if (result->connected) s->due_at = s->pinged_at; /* It may have been restarted. */
@@ -46,6 +47,7 @@ static struct mono ping(struct observe_cluster *cl, struct observe_server *s, st
         s->cluster, s->server, PORT_PROBE, "SELECT 1", view_deadline_ms(cl->timeout_ms), answered, s, error};
     s->started_at = s->pinged_at = now;
     s->running = s->is_pinged = ports->servers.query(ports->ctx, &request) == 0;
+    if (!s->running) observe_end_rest(s->owner, s->cluster);
     return MONO_NEVER;
 }
 

@@ -10,12 +10,14 @@
 
 enum {
     OBSERVE_FAST_MS = 20,        /* Probe period of a suspicious cluster: docs/design.md, "refused twice, 20 ms". */
+    OBSERVE_SHARE_MS = 4,        /* That period is at least this for each cluster that is suspicious. */
     OBSERVE_IN_PLAN_MS = 100,    /* Of its MySQL servers while a plan runs. */
     OBSERVE_SLOW_MS = 200,       /* The same when it stays suspicious for long. */
     OBSERVE_HOLD_MS = 100,       /* How long probes wait for a switchover that holds the writes. */
     OBSERVE_FAST_FOR_MS = 10000, /* How long a suspicious cluster is probed at the fast rate. */
     OBSERVE_NAMES_MS = 30000,    /* A server's wait for its name servers: two tries of 5 s at each of three. */
     OBSERVE_BINLOG_MS = 60000,   /* Between two questions about the binary log, while there is no answer. */
+    OBSERVE_REST_MS = 1000,      /* Longest time for which rounds pass over a cluster. */
     OBSERVE_REPORT_MS = 100,     /* Least transit time of a report (group/report_delay.h counts the rest). */
     VIEW_HEARD_MS = 2000,        /* A manager without a report for this time (and four probe periods) is not heard. */
 };
@@ -79,11 +81,23 @@ struct observe_cluster {
     struct view view;
 };
 
+/* Most rounds have nothing to do for a cluster. This is kept apart from it, so that they do not touch its memory. */
+struct observe_rest {
+    struct mono until;   /* MONO_NEVER: the next round looks at the cluster. */
+    struct mono wake_at; /* When a round is needed for it; MONO_NEVER: an answer brings one. */
+    bool is_suspicious;
+};
+
 struct observe {
     const struct ports *ports;
     observe_changed_fn *changed;
     void *changed_arg;
     struct observe_cluster *clusters[FSM_CLUSTERS_MAX];
+    unsigned places_end; /* No later cluster was ever observed. */
+    struct observe_rest rests[FSM_CLUSTERS_MAX];
+    unsigned suspicious_n;
+    uint64_t index;                /* Of the state, */
+    struct observe_managers group; /* and the managers, on which these rest. */
     struct view_facts scratch;
     char sql[PROBE_SQL_SIZE]; /* Empty, or the probe of 'sql_flavour'. */
     char binlog_sql[PROBE_SQL_SIZE]; /* The same with the question of probe_write_binlog(). */
@@ -92,8 +106,12 @@ struct observe {
     enum fsm_flavour sql_flavour;
 };
 
-/* Probe period of a cluster at this moment, in ms. */
-int64_t observe_period_ms(const struct observe_cluster *cl, struct mono now);
+/* To be called when something has changed that a round acts on. */
+static inline void observe_end_rest(struct observe *o, uint8_t cluster)
+{
+    o->rests[cluster].until = MONO_NEVER;
+}
+
 /* Takes the answer to a probe, or the failure of a ping. 'arg' is the struct observe_server. */
 void observe_probe_answered(void *arg, const struct db_result *result);
 /* Once a round, after the probes. Returns when the next round is needed; MONO_NEVER: no matter. */

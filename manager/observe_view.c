@@ -38,8 +38,7 @@ struct observe_cluster *observe_cluster_new(struct observe *o, uint8_t c, const 
         cl->servers[i] = (struct observe_server){.owner = o, .cluster = c, .server = i, .due_at = now};
         TEXT_COPY(cl->names[i], declared->servers[i].name);
     }
-    for (uint8_t m = 0; m < VIEW_MANAGERS_MAX; m++) manager_clear(cl, m);
-    return cl;
+    return cl; /* follow_managers() clears the entries of each manager: memory of the others is never touched. */
 }
 
 void observe_managers(struct observe *o, struct observe_managers *group)
@@ -192,8 +191,10 @@ void observe_push(struct observe *o, struct observe_cluster *cl, struct mono now
 
 void observe_push_all(struct observe *observe)
 {
-    for (uint8_t c = 0; c < FSM_CLUSTERS_MAX; c++)
+    for (uint8_t c = 0; c < observe->places_end; c++) {
         if (observe->clusters[c]) observe->clusters[c]->dirty = true;
+        observe_end_rest(observe, c);
+    }
 }
 
 static struct observe_cluster *cluster_by_name(struct observe *o, const char *name)

@@ -3,7 +3,7 @@
 
 void round_run(const struct round *round, bool has_applied)
 {
-    if (has_applied) driver_poke_all(round->driver);
+    if (has_applied) driver_note_applied(round->driver);
     observe_run(round->observe);
     driver_run(round->driver);
     execute_run(round->execute);

@@ -18,6 +18,8 @@ enum {
 };
 
 /* Of one cluster; made at its first verification. */
+enum { SEARCH_MS = 100 };
+
 struct task {
     struct verifier *owner;
     uint8_t cluster;
@@ -36,6 +38,8 @@ struct verifier {
     verifier_input_fn *input;
     void *arg;
     struct task *tasks[FSM_CLUSTERS_MAX];
+    uint64_t index;        /* Of the state at the last search for a verification that is due, */
+    struct mono search_at; /* and the time of the next one. */
     struct fsm_command command;
 };
 
@@ -284,7 +288,12 @@ void verifier_run(struct verifier *v)
     struct wall wall = p->clock.wall(p->ctx);
     uint64_t term = 0;
     if (!p->consensus.is_established(p->ctx, &term)) term = 0;
+    struct mono now = p->clock.now(p->ctx);
+    bool searches = state->index != v->index || !mono_before(now, v->search_at);
+    if (searches) v->search_at = mono_add_ms(now, SEARCH_MS);
+    v->index = state->index;
     for (uint8_t i = 0; i < FSM_CLUSTERS_MAX; i++) {
+        if (!searches && v->tasks[i] == NULL) continue;
         const struct fsm_cluster *c = &state->clusters[i];
         bool leads = term != 0 && c->used, is_due = leads && verify_is_due(c, wall);
         if (v->tasks[i] == NULL && (is_due || (leads && c->verify.state == VERIFY_RUNNING))) {

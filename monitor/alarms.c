@@ -81,7 +81,7 @@ static unsigned find(const struct alarms *a, const struct alarm *alarm)
 /* NULL: there is no room. The last places are kept for what is critical. */
 static struct entry *find_or_add(struct alarms *a, const struct alarm *alarm)
 {
-    unsigned i = find(a, alarm), room = alarm->cause == ALARM_NO_WRITES ? ALARMS_MAX : ALARMS_MAX - FSM_CLUSTERS_MAX;
+    unsigned i = find(a, alarm), room = alarm->cause == ALARM_NO_WRITES ? ALARMS_MAX : ALARMS_MAX - FSM_BLOCK_PLACES;
     if (i < a->all_n) return a->all[i];
     struct entry *e = a->all_n < room ? calloc(1, sizeof *e) : NULL;
     if (e == NULL) {
@@ -160,8 +160,8 @@ static void search_next(struct alarms *a)
 {
     const struct fsm_state *state = consensus_state(a->consensus);
     unsigned next = GROUP;
-    for (unsigned slot = 0; slot < GROUP; slot++)
-        if (state->clusters[slot].used && mono_before(a->due_at[slot], a->due_at[next])) next = slot;
+    for (unsigned slot = 0; slot < fsm_places_end(state); slot++)
+        if (mono_before(a->due_at[slot], a->due_at[next]) && state->clusters[slot].used) next = slot;
     if (mono_before(clock_mono(), a->due_at[next])) return;
     a->due_at[next] = mono_add_ms(clock_mono(), PERIOD_MS);
     search(a, next);

@@ -30,6 +30,7 @@ struct server {
 struct history {
     struct server *all[SERVERS_MAX];
     unsigned all_n;
+    unsigned sampled; /* The last one that got a sample: they come in the same order each time. */
 };
 
 struct history *history_new(void)
@@ -43,13 +44,21 @@ void history_free(struct history *h)
     free(h);
 }
 
+/* Its place; h->all_n when there is none. */
+static unsigned find_place(const struct history *h, const char *cluster, const char *server)
+{
+    for (unsigned n = 1; n <= h->all_n; n++) {
+        unsigned i = (h->sampled + n) % h->all_n;
+        const struct stored *s = &h->all[i]->stored;
+        if (text_equal(s->server, server) && text_equal(s->cluster, cluster)) return i;
+    }
+    return h->all_n;
+}
+
 static struct server *find(const struct history *h, const char *cluster, const char *server)
 {
-    for (unsigned i = 0; i < h->all_n; i++) {
-        const struct stored *s = &h->all[i]->stored;
-        if (text_equal(s->server, server) && text_equal(s->cluster, cluster)) return h->all[i];
-    }
-    return NULL;
+    unsigned i = find_place(h, cluster, server);
+    return i < h->all_n ? h->all[i] : NULL;
 }
 
 static struct server *add_server(struct history *h)
@@ -93,8 +102,9 @@ void history_add(struct history *h, const char *cluster, const char *server, str
                  const struct history_sample *sample)
 {
     if (now.us / MINUTE_US < HISTORY_MINUTES) return; /* The clock is not set yet. */
-    struct server *s = find(h, cluster, server);
-    if (s == NULL && (s = add_server(h)) == NULL) return;
+    h->sampled = find_place(h, cluster, server);
+    struct server *s = h->sampled < h->all_n ? h->all[h->sampled] : add_server(h);
+    if (s == NULL) return;
     (void)TEXT_COPY(s->stored.cluster, cluster);
     (void)TEXT_COPY(s->stored.server, server);
     uint32_t *values = enter_minute(&s->stored, now.us / MINUTE_US);

@@ -31,6 +31,10 @@ void db_library_init(void)
     MUST(mysql_library_init(0, NULL, NULL) == 0);
     /* The threads are many and small: glibc's default of 8 malloc arenas per core would cost more memory than they. */
     (void)mallopt(M_ARENA_MAX, 2);
+    /* Tables for a cluster have room for all its possible servers. In pages of their own the unused part costs nothing;
+     * left to itself, glibc soon takes them from the heap, and fills them with zeros. */
+    (void)mallopt(M_MMAP_THRESHOLD, 64 << 10);
+    (void)mallopt(M_TRIM_THRESHOLD, 1 << 20);
 }
 
 void db_library_end(void)

@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/resource.h>
 #include <unistd.h>
 
 #include "cmd/regentd/join.h"
@@ -132,6 +133,16 @@ static bool choose_mutant(void)
 #endif
 }
 
+/* The usual limit of 1,024 is reached with some hundred servers. The unit of systemd raises it itself. */
+static void allow_more_files(void)
+{
+    enum { FILES_N = 65536 };
+    struct rlimit limit;
+    if (getrlimit(RLIMIT_NOFILE, &limit) != 0 || limit.rlim_cur >= FILES_N) return;
+    limit.rlim_cur = limit.rlim_max < FILES_N ? limit.rlim_max : FILES_N;
+    (void)setrlimit(RLIMIT_NOFILE, &limit);
+}
+
 int main(int argc, char **argv)
 {
     static struct config config;
@@ -163,6 +174,7 @@ int main(int argc, char **argv)
     if (a.bootstrap) return bootstrap(&config);
     if (a.join.addresses && join(&config, &a.join, &e) != 0) return fail(&e);
     size_pool();
+    allow_more_files();
     log_init((enum log_level)log_level_parse(config.log_level), config.log_journal, config.node);
     if (shell_run(&config, &e) == 0) return 0;
     log_err("regentd.failed", "text=\"%s\"", e.text);
