@@ -209,6 +209,11 @@ bool sim_step(struct sim *sim, int64_t until_us)
     return false;
 }
 
+int64_t sim_next_us(const struct sim *sim)
+{
+    return sim->heap_n > 0 ? sim->heap[0].at_us : INT64_MAX;
+}
+
 void sim_set_after_event(struct sim *sim, sim_fn *fn, void *arg)
 {
     sim->after_event = fn;

@@ -83,6 +83,8 @@ sim_event sim_after(struct sim *sim, sim_node node, int64_t delay_us, sim_fn *fn
 void sim_cancel(struct sim *sim, sim_event *event);
 /* Runs the earliest event that is due until 'until_us'. False: there was none, and it is 'until_us' now. */
 bool sim_step(struct sim *sim, int64_t until_us);
+/* When the earliest event is due; INT64_MAX: there is none. */
+int64_t sim_next_us(const struct sim *sim);
 /* Called after each event (the checks). */
 void sim_set_after_event(struct sim *sim, sim_fn *fn, void *arg);
 /* True when the present (or last) event ran code of a node of 'set', or its process began or ended in it. */

@@ -46,3 +46,16 @@ bench-ndb: deps
 bench-api: deps
 	@$(MAKE) --no-print-directory -j2 build tools
 	@$(TEST_ENV) RUNS='$(RUNS)' $(PYTHON) tests/bench/api.py
+
+# Simulated servers behind TCP. Like the simulator, they take the place of parts of the library.
+ENDPOINTS_OBJS := $(patsubst %.c,$(B)/obj/%.o,$(wildcard tests/tools/endpoints/*.c sim/*.c))
+$(B)/tests/tools/endpoints: $(ENDPOINTS_OBJS) $(LIB)
+	@mkdir -p $(@D)
+	$(call short,LINK)$(CC) $(ALL_CFLAGS) $(LDFLAGS) -o $@ $^ $(LDLIBS)
+-include $(ENDPOINTS_OBJS:.o=.d)
+unit_bins: $(B)/tests/tools/endpoints
+
+.PHONY: bench-scale
+bench-scale: deps
+	@$(MAKE) --no-print-directory -j2 B=build build build/tests/tools/endpoints build/tests/bench/commit
+	@$(TEST_ENV) REGENT_BUILD=$(abspath build) CLUSTERS='$(CLUSTERS)' $(PYTHON) tests/bench/scale.py

@@ -62,6 +62,17 @@ def elections(manager):
                 for at, term in LEADS.findall(f.read())]
 
 
+def cpu_seconds(manager):
+    with open(f"/proc/{manager.process.pid}/stat") as f:
+        fields = f.read().rsplit(")", 1)[1].split()
+    return (int(fields[11]) + int(fields[12])) / os.sysconf("SC_CLK_TCK")
+
+
+def rss_mb(manager):
+    with open(f"/proc/{manager.process.pid}/status") as f:
+        return next(int(line.split()[1]) for line in f if line.startswith("VmRSS:")) / 1024
+
+
 def load():
     return f"load={os.getloadavg()[0]:.1f}"
 
