@@ -10,7 +10,7 @@
 #   make test-hosts the package on three hosts with systemd (tests/hosts)
 #   make fuzz T=60, fuzz-selftest, fuzz-corpus     libFuzzer on every decoder (tests/fuzz)
 #   make lint, tsan                                 static analysis; data races of mysql/ (tests/lint)
-#   make bench, bench-stress, bench-repair, bench-switchover    measured figures (tests/bench/bench.mk)
+#   make bench, bench-stress, bench-repair, bench-switchover, bench-scale    measured figures (tests/bench/bench.mk)
 #   make soak, jepsen-mutant                        faults on real servers (jepsen/jepsen.mk)
 #   make model      the protocol, searched exhaustively within bounds (tests/model/README.md)
 #   make demo       the main job, live (README.md); make bench-failover [SCENARIO=...] [RUNS=n]
@@ -208,7 +208,8 @@ demo-stop:
 
 bench-failover: deps
 	@$(MAKE) --no-print-directory -j2 build tools
-	@$(TEST_ENV) FLAVOUR='$(FLAVOUR)' SCENARIO='$(SCENARIO)' RUNS='$(RUNS)' $(PYTHON) tests/bench/failover.py
+	@$(TEST_ENV) FLAVOUR='$(FLAVOUR)' SCENARIO='$(SCENARIO)' RUNS='$(RUNS)' PHASES='$(PHASES)' \
+	    $(PYTHON) tests/bench/failover.py
 
 # Targets of the larger parts lie beside them.
 include $(wildcard deploy/*.mk tests/*/*.mk sim/*.mk jepsen/*.mk web/*.mk)

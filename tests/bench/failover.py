@@ -1,10 +1,11 @@
 #!/usr/bin/python3
 """How long writes stop when the master fails, and that they do not stop when it does not.
 
-    make bench-failover [FLAVOUR=mysql] [SCENARIO=kill,leader+kill,...] [RUNS=10]
+    make bench-failover [FLAVOUR=mysql] [SCENARIO=kill,leader+kill,...] [RUNS=10] [PHASES=1]
 
 Prints one line a scenario:
     SCENARIO FLAVOUR runs=N outage_ms min= p50= p99= max= lost=N
+With PHASES=1 a second one has the median of each phase, from the fault to the first acknowledged write.
 A false-alarm scenario (ALARM_SECONDS, default 30, with the writer running) has a second line: the epoch before and
 after, and the row of the diagnosis that says why the master was left alone.
 
@@ -16,6 +17,7 @@ stderr.
 import json
 import os
 import random
+import re
 import sys
 import time
 
@@ -24,7 +26,7 @@ sys.path[:0] = [os.path.abspath(os.path.join(__file__, "../../..", folder)) for 
 from jepsen.lab.lan import LanStage  # noqa: E402
 from jepsen.nemesis import namespaces  # noqa: E402
 from jepsen.nemesis.faults import Stage, run_manager_cut, run_sql_stopped  # noqa: E402
-from jepsen.stage import servers  # noqa: E402
+from jepsen.stage import outage, servers  # noqa: E402
 from jepsen.stage.scene import FLAVOURS, Failure, Interrupted, Scene, install_signal_handlers  # noqa: E402
 
 FLAVOUR = os.environ.get("FLAVOUR") or "mariadb"
@@ -58,17 +60,25 @@ def figures(scenario, outages, lost):
             f" p50={percentile(outages, 50):.0f} p99={percentile(outages, 99):.0f} max={max(outages):.0f} lost={lost}")
 
 
-def steps(stage):
-    """Where the time went: when the failover began, had revoked, and had opened the new master."""
-    events = [json.loads(line) for line in stage.group.regent("--json", "events")[1].splitlines()]
-    marks = {"begun": "begins: ", "revoked": "revoke is done", "open": "open is done"}
-    times = {name: [stage.since_fault_ms(e["time"]) for e in events
-                    if e["text"].startswith("failover ") and mark in e["text"]] for name, mark in marks.items()}
-    return ", ".join(f"{name} at {min(ms):.0f}" for name, ms in times.items() if ms)
+def phases(stage):
+    """Where the time went, in ms: until the failover began, each of its steps up to `open`, until the first write."""
+    ends = {}
+    for event in map(json.loads, stage.group.regent("--json", "events")[1].splitlines()):
+        found = re.match(r"failover \d+(?: begins: |: (\w+) is done)", event["text"])
+        if found and "open" not in ends:
+            ends.setdefault(found[1] or "detect", stage.since_fault_ms(event["time"]))
+    rows = outage.acknowledged(outage.read(stage.writer.record))
+    first_us = next(row[1] for row in rows if row[1] > stage.fault_us and row[2] != stage.cluster.master.address)
+    ends["first_write"] = (first_us - stage.fault_us) / 1000
+    return {name: end - begin for (name, end), begin in zip(ends.items(), [0, *ends.values()])}
+
+
+def describe(took):
+    return " ".join(f"{name}={ms:.0f}" for name, ms in took.items())
 
 
 def run_fault(scenario):
-    """One run: (outage_ms, lost rows, its steps)."""
+    """One run: (outage_ms, lost rows, its phases)."""
     fault = scenario.removeprefix("agents+")
     with Scene("bench", flavour=FLAVOUR) as scene:
         stage = Stage(scene) if fault == scenario else LanStage(scene)
@@ -88,19 +98,23 @@ def run_fault(scenario):
         except Failure:
             note(stage.describe())
             raise
-        return outage_ms, len(lost), steps(stage)
+        return outage_ms, len(lost), phases(stage)
 
 
 def bench_fault(scenario, runs):
-    outages, lost = [], 0
+    outages, lost, took = [], 0, {}
     for i in range(runs):
         start = time.monotonic()
         outage_ms, lost_now, where = run_fault(scenario)
         outages.append(outage_ms)
         lost += lost_now
-        note(f"  {scenario} {i + 1}/{runs}: {outage_ms:.0f} ms, lost {lost_now}; {where}"
+        for name, ms in where.items():
+            took.setdefault(name, []).append(ms)
+        note(f"  {scenario} {i + 1}/{runs}: {outage_ms:.0f} ms, lost {lost_now}; {describe(where)}"
              f" ({time.monotonic() - start:.0f} s)")
     print(figures(scenario, outages, lost), flush=True)
+    if os.environ.get("PHASES") == "1":
+        print("    phases_ms p50", describe({name: percentile(ms, 50) for name, ms in took.items()}), flush=True)
     p50_bound, max_bound = FAULTS[scenario]
     good = lost == 0
     for name, value, bound in (("p50", percentile(outages, 50), p50_bound), ("max", max(outages), max_bound)):

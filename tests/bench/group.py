@@ -2,7 +2,8 @@
 """Figures of a group of three managers on this machine: `make bench` (tests/bench/bench.mk).
 
     commit_ms p50= p99=         a note asked of the leader by one client on one connection, from the question to the
-                                answer (tests/bench/commit.c says what lies between), one after the other, 5 ms apart
+                                answer (tests/bench/commit.c says what lies between), one after the other, 5 ms apart;
+                                beside it an fdatasync of the same disk
     election_ms p50= max=       from SIGKILL of the leader to the moment at which another manager has applied the first
                                 entry of its own term (event raft.leader in its log); default timers; the killed one
                                 comes back and catches up before the next run
@@ -19,26 +20,42 @@ sys.path[:0] = [os.path.abspath(os.path.join(__file__, "../../..", folder)) for 
 
 from jepsen.stage.cluster import Cluster  # noqa: E402
 from jepsen.stage.managers import Group  # noqa: E402
-from measure import commits, elections, has_tls, load, note, number, over, percentile  # noqa: E402
+from measure import commits, cpu_seconds, elections, has_tls, load, note, number, over, percentile, rss_mb  # noqa: E402
 from jepsen.stage.scene import Failure, Interrupted, Scene, install_signal_handlers, wait_for  # noqa: E402
 
 COMMITS, PERIOD_MS = number("N", 2000), 5
 RUNS = number("RUNS", 20)
 IDLE_SECONDS = number("IDLE_SECONDS", 60)
 SETTLE_SECONDS = 10
-BOUNDS = {"commit p50": 1.5, "commit p99": 15, "election p50": 700, "cpu": 1, "rss": 40, "dir": 8}
+BOUNDS = {"commit p50": 1.5, "commit p99": 15, "commit ratio": 3, "election p50": 700, "cpu": 1, "rss": 40, "dir": 8}
+
+
+def sync_ms(path):
+    """The median of a small write and its fdatasync, in a file that has its size already, as a segment of the log."""
+    fd = os.open(path, os.O_WRONLY | os.O_CREAT)
+    os.posix_fallocate(fd, 0, 500 * 4096)
+    took = []
+    for _ in range(500):
+        time.sleep(PERIOD_MS / 1000)
+        began = time.perf_counter()
+        os.write(fd, bytes(4096))
+        os.fdatasync(fd)
+        took.append((time.perf_counter() - began) * 1000)
+    os.close(fd)
+    return percentile(took, 50)
 
 
 def bench_commit():
     with Scene("bench") as scene:
         group = Group(scene)
         took = commits(scene, group, group.start(), COMMITS, PERIOD_MS)
-        tls = has_tls(group)
+        tls, floor_ms = has_tls(group), sync_ms(scene.path("sync"))
         group.stop()
     p50, p99 = percentile(took, 50), percentile(took, 99)
-    print(f"commit_ms p50={p50:.2f} p99={p99:.2f} max={max(took):.2f} n={len(took)} tls={int(tls)} {load()}",
-          flush=True)
-    return not over("commit p50", p50, BOUNDS["commit p50"]) | over("commit p99", p99, BOUNDS["commit p99"])
+    print(f"commit_ms p50={p50:.2f} p99={p99:.2f} max={max(took):.2f} n={len(took)} tls={int(tls)} "
+          f"fdatasync_ms={floor_ms:.2f} ratio={p50 / floor_ms:.1f} {load()}", flush=True)
+    found = {"commit p50": p50, "commit p99": p99, "commit ratio": p50 / floor_ms}
+    return not any([over(name, value, BOUNDS[name]) for name, value in found.items()])
 
 
 def elect_once(group):
@@ -80,17 +97,6 @@ def bench_election():
     print(f"election_ms p50={p50:.0f} max={max(took):.0f} min={min(took):.0f} runs={len(took)}"
           f" tls={int(has_tls(group))} {load()}", flush=True)
     return not over("election p50", p50, BOUNDS["election p50"])
-
-
-def cpu_seconds(manager):
-    with open(f"/proc/{manager.process.pid}/stat") as f:
-        fields = f.read().rsplit(")", 1)[1].split()
-    return (int(fields[11]) + int(fields[12])) / os.sysconf("SC_CLK_TCK")
-
-
-def rss_mb(manager):
-    with open(f"/proc/{manager.process.pid}/status") as f:
-        return next(int(line.split()[1]) for line in f if line.startswith("VmRSS:")) / 1024
 
 
 def dir_mb(path):
