@@ -312,7 +312,7 @@ static void rebuild_waits_for_the_end_of_a_start(void **state)
     assert_both_refused(rebuild, "db4 has a job already (start)");
 }
 
-/* As right after `server add` has declared the server: the managers then begin to observe anew. */
+/* As right after `server add` has declared the server: the managers then restart their observation. */
 static void rebuild_waits_for_an_open_master(void **state)
 {
     (void)state;

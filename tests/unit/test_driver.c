@@ -397,7 +397,7 @@ static void test_follower_measures_maintenance_too(void **state)
     struct plan_input input;
     f->established = false;
     round_of(500);
-    f->state->clusters[0].counted = 3;
+    f->state->clusters[0].counted = ++f->state->index;
     round_of(500);
     round_of(700);
     f->established = true;
