@@ -290,7 +290,8 @@ def test_two_clusters_without_log_replica_updates_lose_sources_and_sinks(scene):
         ring.restart(lost.name[:-1])
         ring.wait_whole()
         ring.check()
-    assert [bool(server.slave()) for server in ring["west"].servers].count(True) == 1
+    wait_for("the returned sink has dropped its link", 30,
+             lambda: [bool(server.slave()) for server in ring["west"].servers].count(True) == 1)
 
     ring["east"].kill_node("management")
     east = ring.group.wait_cluster(lambda c: c["state"] == "degraded", "east is degraded", 60, "east")
