@@ -38,7 +38,7 @@ static const struct schema_type type_alarm_lag = {.kind = SCHEMA_DURATION, .min_
     X("http", "key", config_type_path, http.tls.key, "")                                                              \
     X("http", "client_ca", config_type_path, http.tls.client_ca, "")                                                  \
     X("http", "client_crl", config_type_path, http.tls.client_crl, "")                                                \
-    X("http", "insecure_loopback", config_type_bool, http.insecure_loopback, "false")                                 \
+    X("http", "insecure_loopback", config_type_bool, http.insecure_loopback, "")                                      \
     X("http", "host_add", config_type_path, http.host_add, "/run/regent-host-add.sock")                               \
     X("http", "plain", config_type_address, http.plain, "")                                                           \
     X("http", "agent_check", config_type_address, http.agent_check, "")                                               \

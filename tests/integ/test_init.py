@@ -25,6 +25,7 @@ def test_several_hosts(scene):
             text = f.read()
         assert f"listen: {address}" in text or f'listen: "{address}"' in text, text
         assert f"/etc/regent/tls/{name}.key" in text and "data_dir: /var/lib/regent\n" in text
+        assert "http" not in text  # The manual lets users add that key.
         tls = os.path.join(top, name, "tls")
         assert sorted(os.listdir(tls)) == sorted(["ca.crt", "crl.pem", f"{name}.crt", f"{name}.key", "operator.crt",
                                                   "operator.key"])
