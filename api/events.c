@@ -26,7 +26,7 @@ void events_end(struct events_pass *pass)
 
 static const struct fsm_event *event_at(const struct events_pass *pass, uint64_t number)
 {
-    return &pass->state->events[number % FSM_EVENTS_MAX];
+    return fsm_event_at(pass->state, number);
 }
 
 static bool is_wanted(const struct events_stream *s, const struct fsm_event *event)
@@ -61,7 +61,7 @@ static bool ends_index(const struct events_pass *pass, const struct events_strea
 
 static void add_events(struct events_pass *pass, struct events_stream *s, struct text *t)
 {
-    uint64_t end = pass->state->events_n, first = end > FSM_EVENTS_MAX ? end - FSM_EVENTS_MAX : 0;
+    uint64_t end = pass->state->events_n, first = fsm_events_first(pass->state);
     if (s->next < first) {
         if (event_at(pass, first)->index > s->from_index && s->from_index > 0) text_add(t, "event: gap\ndata: {}\n\n");
         s->next = first;

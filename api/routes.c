@@ -4,6 +4,7 @@
 #include <errno.h>
 #include <string.h>
 
+#include "fsm/limits.h"
 #include "lib/base/text.h"
 #include "lib/schema.h"
 
@@ -15,11 +16,12 @@ const struct param_text params[PARAMS_N] = {
 #undef X
 };
 
-#define P(id) (UINT32_C(1) << PARAM_##id)
+#define P(id) (UINT64_C(1) << PARAM_##id)
 #define BOTH (P(CLUSTER) | P(SERVER))
 #define MOVE (P(DRY_RUN) | P(EPOCH) | P(WAIT))
 #define COPY (P(DISCARD) | P(ANYWAY) | P(WAIT))
 #define DONOR (P(FROM) | P(DUMP))
+#define LIMITS (P(CLUSTERS) | P(SERVERS) | P(EVENTS) | P(PLANS))
 
 const struct route routes[] = {
     {"status", USER_VIEWER, CLIENT_STATUS, 0, P(CLUSTER), END_AT_ONCE, 0},
@@ -35,6 +37,7 @@ const struct route routes[] = {
     {"agent list", USER_VIEWER, CLIENT_AGENT_LIST, 0, P(CLUSTER), END_AT_ONCE, 0},
     {"channel list", USER_VIEWER, CLIENT_CHANNEL_LIST, 0, 0, END_AT_ONCE, 0},
     {"salvage list", USER_VIEWER, CLIENT_SALVAGE_LIST, 0, P(CLUSTER), END_AT_ONCE, 0},
+    {"limits show", USER_VIEWER, CLIENT_LIMITS, 0, 0, END_AT_ONCE, 0},
 
     {"switchover", USER_OPERATOR, CLIENT_SWITCHOVER, P(CLUSTER), MOVE | P(TO) | P(KILL_AFTER), END_OF_PLAN, 0},
     {"failover", USER_OPERATOR, CLIENT_FAILOVER, P(CLUSTER), MOVE | P(TO) | P(ACCEPT_LOSS), END_OF_PLAN, 0},
@@ -74,6 +77,7 @@ const struct route routes[] = {
     {"channel add", USER_ADMIN, CLIENT_CHANNEL_SET, P(FILE), P(DRY_RUN) | P(ANYWAY), END_ACCEPTED, true},
     {"channel apply", USER_ADMIN, CLIENT_CHANNEL_SET, P(FILE), P(DRY_RUN) | P(ANYWAY), END_ACCEPTED, false},
     {"channel remove", USER_ADMIN, CLIENT_CHANNEL_REMOVE, P(CHANNEL), P(DRY_RUN), END_ACCEPTED, 0},
+    {"limits set", USER_ADMIN, CLIENT_LIMITS_SET, 0, LIMITS, END_AT_ONCE, 0},
     {"member promote", USER_ADMIN, CLIENT_MEMBER_SET, P(MEMBER), 0, END_ACCEPTED, MEMBER_VOTER},
     {"member demote", USER_ADMIN, CLIENT_MEMBER_SET, P(MEMBER), 0, END_ACCEPTED, MEMBER_STANDBY},
     {"member remove", USER_ADMIN, CLIENT_MEMBER_SET, P(MEMBER), 0, END_ACCEPTED, MEMBER_GONE},
@@ -124,6 +128,17 @@ struct value {
     uint64_t number; /* Also of a flag; a time in seconds. */
 };
 
+static bool read_limit(json_t *json, struct value *v)
+{
+    char number[24];
+    struct text t = TEXT_ON(number);
+    uint32_t value = 0;
+    text_addf(&t, "%lld", (long long)json_integer_value(json));
+    bool is_limit = fsm_limit_parse(v->text != NULL ? v->text : number, &value);
+    v->number = value;
+    return is_limit;
+}
+
 static bool read_value(enum param_type type, json_t *json, struct value *v)
 {
     const char *s = v->text = json_string_value(json);
@@ -141,6 +156,7 @@ static bool read_value(enum param_type type, json_t *json, struct value *v)
     case TYPE_FLAG:
         v->number = s != NULL ? text_equal(s, "true") : json_is_true(json);
         return s != NULL ? v->number != 0 || text_equal(s, "false") : json_is_boolean(json);
+    case TYPE_LIMIT: return read_limit(json, v);
     }
     MUST_NOT_REACH();
 }
@@ -152,7 +168,8 @@ static int refuse_value(enum param p, struct err *e)
                                            [TYPE_NUMBER] = "a whole number",
                                            [TYPE_TIME] =
                                                "a time like \"90s\", \"30m\", \"1h\" or \"7d\", from 1s to 30d",
-                                           [TYPE_FLAG] = "true or false"};
+                                           [TYPE_FLAG] = "true or false",
+                                           [TYPE_LIMIT] = "a whole number from 1 to its ceiling, or \"default\""};
     return err_set(e, -EINVAL, "\"%s\" wants %s", params[p].name, expected[params[p].type]);
 }
 
@@ -213,6 +230,10 @@ static int take(struct route_order *order, enum param p, const struct value *v, 
         else r->anyway = is_on;
         break;
     case PARAM_UNTESTED: r->spec.untested_version = is_on; break;
+    case PARAM_CLUSTERS: r->limits.values[LIMIT_CLUSTERS] = (uint32_t)v->number; break;
+    case PARAM_SERVERS: r->limits.values[LIMIT_SERVERS] = (uint32_t)v->number; break;
+    case PARAM_EVENTS: r->limits.values[LIMIT_EVENTS] = (uint32_t)v->number; break;
+    case PARAM_PLANS: r->limits.values[LIMIT_PLANS] = (uint32_t)v->number; break;
     case PARAM_HOST:
     case PARAMS_N: break;
     }
@@ -235,7 +256,7 @@ static void take_variant(const struct route *route, struct route_order *order)
     r->job.act = r->job.kind != fsm_job_kind_none ? JOB_ACT_BEGIN : JOB_ACT_END;
 }
 
-static bool has(uint32_t set, unsigned p)
+static bool has(uint64_t set, unsigned p)
 {
     return (set >> p & 1) != 0;
 }
@@ -245,7 +266,7 @@ static int check_names(const struct route *route, json_t *given, struct err *e)
 {
     char names[256];
     struct text known = TEXT_ON(names);
-    uint32_t all = route->needs | route->takes;
+    uint64_t all = route->needs | route->takes;
     const char *key;
     json_t *value;
     for (unsigned p = 0; p < PARAMS_N; p++)

@@ -10,7 +10,7 @@
 #include "lib/base/text.h"
 #include "proto/client.h"
 
-enum param_type { TYPE_NAME, TYPE_TEXT, TYPE_NUMBER, TYPE_TIME, TYPE_FLAG };
+enum param_type { TYPE_NAME, TYPE_TEXT, TYPE_NUMBER, TYPE_TIME, TYPE_FLAG, TYPE_LIMIT };
 
 /* X(id, name, type, description; NULL: that of the option of this name) */
 #define PARAMS(X)                                                                                                     \
@@ -44,7 +44,11 @@ enum param_type { TYPE_NAME, TYPE_TEXT, TYPE_NUMBER, TYPE_TIME, TYPE_FLAG };
     X(IN_PLACE, "in_place", FLAG, NULL)                                                                               \
     X(GONE, "gone", FLAG, NULL)                                                                                       \
     X(ANYWAY, "anyway", FLAG, NULL)                                                                                   \
-    X(UNTESTED, "untested_version", FLAG, NULL)
+    X(UNTESTED, "untested_version", FLAG, NULL)                                                                       \
+    X(CLUSTERS, "clusters", LIMIT, "the most clusters of the group")                                                  \
+    X(SERVERS, "servers", LIMIT, "the most servers of each cluster")                                                  \
+    X(EVENTS, "events", LIMIT, "how many events are kept")                                                            \
+    X(PLANS, "plans", LIMIT, "how many plans are kept for each 64 clusters")
 
 enum param {
 #define X(id, name, type, text) PARAM_##id,
@@ -75,7 +79,7 @@ struct route {
     const char *words; /* Of the command. The path is /v1/ and these, with a slash between them. */
     enum config_role role; /* Viewers GET; what needs more is a POST, but for `host progress`. */
     enum client_op op;
-    uint32_t needs, takes; /* Bits of enum param: required, and optional. */
+    uint64_t needs, takes; /* Bits of enum param: required, and optional. */
     enum route_end end;
     int variant; /* By 'op': the act on a server, the kind of job, the role of a member, or 'create'. */
 };

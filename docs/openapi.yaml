@@ -235,6 +235,14 @@ paths:
       responses:
         "200": {$ref: "#/components/responses/done"}
         default: {$ref: "#/components/responses/failure"}
+  /v1/limits/show:
+    get:
+      operationId: limits_show
+      x-role: viewer
+      summary: "show the limits of the group, and how much of each is used"
+      responses:
+        "200": {$ref: "#/components/responses/done"}
+        default: {$ref: "#/components/responses/failure"}
   /v1/switchover:
     post:
       operationId: switchover
@@ -956,6 +964,27 @@ paths:
       responses:
         "200": {$ref: "#/components/responses/done"}
         "202": {$ref: "#/components/responses/begun"}
+        default: {$ref: "#/components/responses/failure"}
+  /v1/limits/set:
+    post:
+      operationId: limits_set
+      x-role: admin
+      summary: "change limits of the group, on all managers at once"
+      parameters: [{$ref: "#/components/parameters/key"}]
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              additionalProperties: false
+              properties:
+                clusters: {oneOf: [{type: integer, minimum: 1}, {type: string, enum: [default]}], description: "the most clusters of the group"}
+                servers: {oneOf: [{type: integer, minimum: 1}, {type: string, enum: [default]}], description: "the most servers of each cluster"}
+                events: {oneOf: [{type: integer, minimum: 1}, {type: string, enum: [default]}], description: "how many events are kept"}
+                plans: {oneOf: [{type: integer, minimum: 1}, {type: string, enum: [default]}], description: "how many plans are kept for each 64 clusters"}
+      responses:
+        "200": {$ref: "#/components/responses/done"}
         default: {$ref: "#/components/responses/failure"}
   /v1/member/promote:
     post:

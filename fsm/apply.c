@@ -152,6 +152,7 @@ static enum fsm_code dispatch(struct fsm_apply *a)
     case CMD_SERVER_CHANGE: return fsm_apply_server_change(a);
     case CMD_MAINTENANCE: return fsm_apply_maintenance(a);
     case CMD_ACK: return fsm_apply_ack(a);
+    case CMD_LIMITS: return fsm_apply_limits(a);
     case CMD_JOB: return fsm_apply_job(a);
     case CMD_LEASE: return fsm_apply_lease(a);
     case CMD_VERIFY: return fsm_apply_verify(a);

@@ -171,23 +171,21 @@ static void add_server(struct fsm_cluster *cluster, const struct fsm_cluster_spe
 
 static enum fsm_code create(struct fsm_apply *a, const struct fsm_cluster_spec *spec)
 {
-    struct fsm_cluster *cluster = NULL;
+    unsigned place = 0;
     char buffer[FSM_TEXT_SIZE];
     struct text text = TEXT_ON(buffer);
 
     if (fsm_cluster_find(a->state, spec->name) != NULL) {
         return FSM_REFUSE(a, FSM_EXISTS, "cluster %s exists: use apply to change it", spec->name);
     }
-    int most = a->state->version < 2 ? FSM_BLOCK_PLACES : FSM_CLUSTERS_MAX;
-    for (int i = 0; i < most && cluster == NULL; i++) {
-        if (!a->state->clusters[i].used) cluster = &a->state->clusters[i];
-    }
-    if (cluster == NULL) return FSM_REFUSE(a, FSM_FULL, "the group has %d clusters already: that is the limit", most);
-    if (spec->flavour == FLAVOUR_NDB && cluster >= a->state->clusters + FSM_RING_PLACES) {
+    while (place < FSM_CLUSTERS_MAX && a->state->clusters[place].used) place++;
+    if (fsm_limits_check_cluster(a, place) != FSM_OK) return FSM_FULL;
+    if (spec->flavour == FLAVOUR_NDB && place >= FSM_RING_PLACES) {
         return FSM_REFUSE(a, FSM_FULL, "only the first %d clusters of a group can be of NDB: use another group",
                           FSM_RING_PLACES);
     }
-    memset(cluster, 0, sizeof(*cluster));
+    /* A free place is all zero, and clearing it would make the room of all its servers resident. */
+    struct fsm_cluster *cluster = &a->state->clusters[place];
     cluster->used = true;
     a->state->last_block = fsm_find_last_block(a->state);
     FSM_TEXT_SET(cluster->name, spec->name);
@@ -292,6 +290,7 @@ enum fsm_code fsm_apply_cluster_set(struct fsm_apply *a)
     const struct fsm_cmd_cluster_set *c = &a->command->u.cluster_set;
     enum fsm_code code = check_spec(a, &c->spec);
 
+    if (code == FSM_OK) code = fsm_limits_check_servers(a, c->spec.name, c->spec.servers_n);
     if (code != FSM_OK) return code;
     return c->create ? create(a, &c->spec) : change(a, &c->spec);
 }

@@ -52,7 +52,7 @@ static struct fsm_plan *take_slot(struct fsm_state *state, uint8_t cluster)
         *next = (*next + 1) % FSM_PLANS_MAX;
         if (plan->token != 0 && i < FSM_PLANS_MAX && is_still_needed(state, plan)) continue;
         if (plan->token == 0 || plan->state != PLAN_STATE_RUNNING) {
-            memset(plan, 0, sizeof(*plan));
+            if (plan->token != 0) memset(plan, 0, sizeof(*plan));
             return plan;
         }
     }
@@ -121,6 +121,7 @@ enum fsm_code fsm_apply_plan_begin(struct fsm_apply *a)
     plan->step_at[plan->step] = a->command->time;
     cluster->plan = plan->token;
     a->result->value = plan->token;
+    fsm_limits_drop_plans(a->state, plan->cluster / FSM_BLOCK_PLACES);
     note_begin(a, cluster, plan);
     /* The host of a master that is opened again may have rebooted, and so lost the rules of its lease. */
     bool replaces = plan->kind == PLAN_FAILOVER && plan->to != plan->from;

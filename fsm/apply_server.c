@@ -58,11 +58,8 @@ static enum fsm_code add(const struct change *x)
     enum fsm_code code = check_name(x, x->c->server);
 
     if (code == FSM_OK) code = check_address(x);
+    if (code == FSM_OK) code = fsm_limits_check_servers(x->a, x->cluster->name, x->cluster->servers_n + 1u);
     if (code != FSM_OK) return code;
-    if (x->cluster->servers_n == FSM_SERVERS_MAX) {
-        return FSM_REFUSE(x->a, FSM_FULL, "%s has %d servers, which is the limit: regent server remove frees a place",
-                          x->cluster->name, FSM_SERVERS_MAX);
-    }
     struct fsm_server *s = &x->cluster->servers[x->cluster->servers_n++];
     FSM_TEXT_SET(s->name, x->c->server);
     FSM_TEXT_SET(s->address, x->c->to);

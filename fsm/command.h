@@ -65,6 +65,7 @@ enum fsm_command_kind {
     CMD_RING = 24,           /* A cluster leaves its ring or returns; a channel is removed. Since version 2. */
     CMD_JOB = 25,            /* Begins, advances or ends the job of a server's agent. Since version 2. */
     CMD_LEASE = 27,          /* Changes the lease of a master. Since version 2. */
+    CMD_LIMITS = 28,         /* Changes limits of the group: fsm/limits.h. Since version 2. */
     CMD_VERIFY = 35,         /* Begins or ends a comparison of the servers' data. Since version 2. */
 };
 
@@ -383,6 +384,13 @@ struct fsm_cmd_salvage {
     char piece[FSM_PIECE_SIZE];
 };
 
+#define FSM_LIMIT_DEFAULT UINT32_MAX
+
+/* Without any value it only gives the events the room that their default asks for. */
+struct fsm_cmd_limits {
+    uint32_t values[FSM_LIMITS_N]; /* 0: it stays. FSM_LIMIT_DEFAULT: it is no longer set. */
+};
+
 struct fsm_command {
     struct fsm_request_id id;
     struct wall time; /* Proposer's wall clock: the FSM reads no clock. */
@@ -413,6 +421,7 @@ struct fsm_command {
         struct fsm_cmd_digest digest;
         struct fsm_cmd_recovered recovered;
         struct fsm_cmd_salvage salvage;
+        struct fsm_cmd_limits limits;
     } u;
 };
 

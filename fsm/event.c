@@ -14,7 +14,7 @@ void fsm_text_set(char *to, size_t size, const char *s)
 
 void fsm_event_add(struct fsm_apply *a, const struct fsm_note *note)
 {
-    struct fsm_event *event = &a->state->events[a->state->events_n % FSM_EVENTS_MAX];
+    struct fsm_event *event = &a->state->events[fsm_event_slot(a->state, a->state->events_n)];
 
     memset(event, 0, sizeof(*event));
     event->index = a->index;
@@ -27,6 +27,48 @@ void fsm_event_add(struct fsm_apply *a, const struct fsm_note *note)
     FSM_TEXT_SET(event->text, note->text);
     FSM_TEXT_SET(event->evidence, note->evidence);
     a->state->events_n++;
+}
+
+uint64_t fsm_events_from(const struct fsm_state *state, uint64_t index)
+{
+    uint64_t low = fsm_events_first(state), high = state->events_n;
+
+    while (low < high) {
+        uint64_t middle = low + (high - low) / 2;
+
+        if (fsm_event_at(state, middle)->index < index) low = middle + 1;
+        else high = middle;
+    }
+    return low;
+}
+
+static void reverse(struct fsm_event *events, uint32_t n)
+{
+    for (uint32_t i = 0; i < n / 2; i++) {
+        struct fsm_event held;
+
+        memcpy(&held, &events[i], sizeof(held));
+        memcpy(&events[i], &events[n - 1 - i], sizeof(held));
+        memcpy(&events[n - 1 - i], &held, sizeof(held));
+    }
+}
+
+/* The oldest event that stays gets the first slot, so that only slots are written that were in use. */
+void fsm_events_resize(struct fsm_state *state, uint32_t room)
+{
+    uint32_t used_n = (uint32_t)(state->events_n - fsm_events_first(state));
+    uint32_t kept_n = used_n < room ? used_n : room;
+    uint32_t oldest = fsm_event_slot(state, state->events_n - kept_n);
+
+    if (room == fsm_events_room(state)) return;
+    if (oldest != 0) { /* Three reversals turn the ring without a second one. */
+        reverse(state->events, oldest);
+        reverse(state->events + oldest, used_n - oldest);
+        reverse(state->events, used_n);
+    }
+    memset(state->events + kept_n, 0, (used_n - kept_n) * sizeof(state->events[0]));
+    state->events_base = state->events_n - kept_n;
+    state->events_room = room != FSM_EVENTS_MIN ? room : 0;
 }
 
 const char *fsm_server_name(const struct fsm_cluster *cluster, uint8_t server)

@@ -166,6 +166,18 @@ enum fsm_code fsm_apply_server_change(struct fsm_apply *a);
 enum fsm_code fsm_apply_maintenance(struct fsm_apply *a);
 enum fsm_code fsm_apply_ack(struct fsm_apply *a);
 
+/* event.c. Keeps the youngest events that fit. */
+void fsm_events_resize(struct fsm_state *state, uint32_t room);
+
+/* limits.c */
+enum fsm_code fsm_apply_limits(struct fsm_apply *a);
+/* FSM_OK, or FULL with a text: for one more cluster, at the first free place, and for a cluster of so many servers. */
+enum fsm_code fsm_limits_check_cluster(struct fsm_apply *a, unsigned place);
+enum fsm_code fsm_limits_check_servers(struct fsm_apply *a, const char *cluster, uint32_t servers_n);
+/* Drops the plans of a block that are beyond the limit. */
+void fsm_limits_drop_plans(struct fsm_state *state, unsigned block);
+const char *fsm_limits_invariant(const struct fsm_state *state);
+
 /* fencing.c */
 enum fsm_code fsm_apply_lease(struct fsm_apply *a);
 /* The lease does not count until the agent has reported it again. */

@@ -156,11 +156,13 @@ static const char *check_cluster(const struct fsm_state *state, const struct fsm
 
 static const char *check_events(const struct fsm_state *state)
 {
-    uint64_t kept = state->events_n < FSM_EVENTS_MAX ? state->events_n : FSM_EVENTS_MAX;
     uint64_t newer = state->index;
 
-    for (uint64_t i = 1; i <= kept; i++) {
-        const struct fsm_event *event = &state->events[(state->events_n - i) % FSM_EVENTS_MAX];
+    HOLDS(state->events_room == 0 || (state->events_room > FSM_EVENTS_MIN && state->events_room <= FSM_EVENTS_CEILING),
+          "the ring of events has its size");
+    HOLDS(state->events_base <= state->events_n, "the ring of events begins with one that was recorded");
+    for (uint64_t n = state->events_n, first = fsm_events_first(state); n > first; n--) {
+        const struct fsm_event *event = fsm_event_at(state, n - 1);
 
         HOLDS(event->index <= newer && event->index > 0, "events are in order");
         HOLDS(IS_TEXT(event->cluster) && IS_TEXT(event->kind) && IS_TEXT(event->text) && IS_TEXT(event->evidence),
@@ -208,5 +210,5 @@ const char *fsm_invariant(const struct fsm_state *state)
     for (size_t i = 0; i < fsm_plans_end(state) && broken == NULL; i++) {
         if (state->plans[i].token != 0) broken = check_plan(state, &state->plans[i]);
     }
-    return broken;
+    return broken != NULL ? broken : fsm_limits_invariant(state);
 }

@@ -22,7 +22,8 @@ enum {
     FSM_SERVERS_MAX = 16,   /* Servers of one cluster. */
     FSM_ACKS_MAX = 7,       /* Acknowledgements that a commit waits for: k. */
     FSM_REIGNS_MAX = 4,     /* Reigns of one cluster that may still acknowledge (A8). */
-    FSM_EVENTS_MAX = 1024,  /* Youngest events kept. */
+    FSM_EVENTS_MIN = 1024,  /* Youngest events kept: at least, and in version 1, */
+    FSM_EVENTS_CEILING = 16384, /* and at most. */
     FSM_PLANS_MAX = 128,    /* Youngest plans kept of each block (ended ones as history). */
     FSM_ALL_PLANS_MAX = FSM_BLOCKS_MAX * FSM_PLANS_MAX,
     FSM_DEDUP_MAX = 2048,   /* Youngest request ids kept. */
@@ -661,6 +662,9 @@ struct fsm_salvage {
     char pieces[FSM_PIECES_MAX][FSM_PIECE_SIZE];
 };
 
+/* The limits that operators can set: fsm/limits.h. Since version 2. */
+enum fsm_limit { LIMIT_CLUSTERS, LIMIT_SERVERS, LIMIT_EVENTS, LIMIT_PLANS, FSM_LIMITS_N };
+
 struct fsm_state {
     uint64_t index; /* Last applied. */
     uint32_t version;       /* The active version of commands and snapshots: fsm/version.h. */
@@ -671,8 +675,6 @@ struct fsm_state {
     /* A ring for each block: its plans_next is overwritten next, never a running one. */
     struct fsm_plan plans[FSM_ALL_PLANS_MAX];
     uint32_t plans_next[FSM_BLOCKS_MAX];
-    struct fsm_event events[FSM_EVENTS_MAX]; /* Ring. */
-    uint64_t events_n;                       /* Ever recorded; newest at (events_n - 1) % MAX. */
     struct fsm_dedup dedup[FSM_DEDUP_MAX];   /* Ring. */
     uint64_t dedup_n;
     uint64_t dedup_floor; /* Raft index of the youngest request id that has left the ring; 0: none has. */
@@ -683,7 +685,46 @@ struct fsm_state {
     struct fsm_token tokens[FSM_TOKENS_MAX]; /* By id. */
     uint32_t salvages_n;
     struct fsm_salvage salvages[FSM_SALVAGES_MAX]; /* By id. */
+    uint32_t limits[FSM_LIMITS_N]; /* As operators have set them; 0: the default. */
+    uint32_t events_room; /* For fsm_events_room(). This and the next: since version 2. */
+    uint64_t events_base; /* The number of the event that got the first slot when the room last changed. */
+    uint64_t events_n;    /* Ever recorded. They are numbered from 0. */
+    struct fsm_event events[FSM_EVENTS_CEILING]; /* A ring, for fsm_event_at(). It stays last: fsm_state_size(). */
 };
+
+/* Slots in the ring of events. The smallest ring is stored as 0, which version 1 can hold. */
+static inline uint32_t fsm_events_room(const struct fsm_state *state)
+{
+    return state->events_room != 0 ? state->events_room : FSM_EVENTS_MIN;
+}
+
+/* The number of the oldest event that is kept; events_n while there is none. It never falls. */
+static inline uint64_t fsm_events_first(const struct fsm_state *state)
+{
+    uint32_t room = fsm_events_room(state);
+
+    return state->events_n - state->events_base > room ? state->events_n - room : state->events_base;
+}
+
+static inline uint32_t fsm_event_slot(const struct fsm_state *state, uint64_t number)
+{
+    return (uint32_t)((number - state->events_base) % fsm_events_room(state));
+}
+
+/* The event with a number from fsm_events_first() to events_n - 1. The next command may move it. */
+static inline const struct fsm_event *fsm_event_at(const struct fsm_state *state, uint64_t number)
+{
+    return &state->events[fsm_event_slot(state, number)];
+}
+
+/* The number of the oldest kept event of that Raft index or a later one; events_n when there is none. */
+uint64_t fsm_events_from(const struct fsm_state *state, uint64_t index);
+
+/* All bytes of the state behind so many are zero. */
+static inline size_t fsm_state_size(const struct fsm_state *state)
+{
+    return offsetof(struct fsm_state, events) + fsm_events_room(state) * sizeof(struct fsm_event);
+}
 
 /* The token of a plan that a command at 'index' begins: greater than all earlier tokens, including those of earlier
  * generations of the group, which may have continued beyond this state. */

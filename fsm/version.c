@@ -29,6 +29,7 @@ uint32_t fsm_kind_needs(uint32_t kind)
     case CMD_SERVER_CHANGE:
     case CMD_MAINTENANCE:
     case CMD_ACK:
+    case CMD_LIMITS:
     case CMD_JOB:
     case CMD_LEASE:
     case CMD_VERIFY:

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "fsm/apply.h"
+#include "fsm/limits.h"
 #include "fsm/version.h"
 #include "lib/base/mutant.h"
 #include "lib/base/text.h"
@@ -32,8 +33,9 @@ struct consensus {
     struct proposal *proposals;
     struct consensus_hooks hooks;
     struct agreement agreement;
-    struct fsm_request_id id; /* Of the last digest that was proposed. */
-    bool proposing;           /* A digest. */
+    struct fsm_request_id id; /* Of the last command that consensus_run() has proposed. */
+    bool proposing;           /* Such a command. */
+    uint64_t room_index;      /* The state of this index had enough room for events. */
     bool failed;              /* No entry is applied and no snapshot taken any more. */
     char data_dir[FSM_PATH_SIZE];
 };
@@ -245,7 +247,7 @@ int consensus_propose(struct consensus *consensus, const struct fsm_command *com
     return 0;
 }
 
-static void on_digest_proposed(void *arg, int status, uint64_t index)
+static void on_own_proposed(void *arg, int status, uint64_t index)
 {
     struct consensus *c = arg;
     (void)status; /* Lost or not: consensus_run() proposes it again until it has been applied. */
@@ -253,7 +255,8 @@ static void on_digest_proposed(void *arg, int status, uint64_t index)
     c->proposing = false;
 }
 
-static void propose_digest(struct consensus *c, const struct fsm_cmd_digest *digest)
+/* 'digest' NULL: proposes the default room for events. */
+static void propose_own(struct consensus *c, const struct fsm_cmd_digest *digest)
 {
     struct fsm_command *command = calloc(1, sizeof *command);
     void *data = NULL;
@@ -263,12 +266,19 @@ static void propose_digest(struct consensus *c, const struct fsm_cmd_digest *dig
     c->id.since = c->state->index;
     command->id = c->id;
     command->time = clock_wall();
-    command->kind = CMD_DIGEST;
-    command->u.digest = *digest;
+    command->kind = digest != NULL ? CMD_DIGEST : CMD_LIMITS;
+    if (digest != NULL) command->u.digest = *digest;
     if (proto_command_encode(command, &data, &size) == 0)
-        c->proposing = raft_node_propose(c->node, data, size, on_digest_proposed, c) == 0;
+        c->proposing = raft_node_propose(c->node, data, size, on_own_proposed, c) == 0;
     free(data);
     free(command);
+}
+
+static bool events_need_room(struct consensus *c)
+{
+    if (c->room_index != c->state->index && fsm_events_need_room(c->state)) return true;
+    c->room_index = c->state->index;
+    return false;
 }
 
 void consensus_run(struct consensus *consensus)
@@ -276,10 +286,13 @@ void consensus_run(struct consensus *consensus)
     struct raft_node_status status;
     struct agreement_digest own;
     struct fsm_cmd_digest digest;
-    if (consensus->failed || consensus->proposing || !agreement_own(&consensus->agreement, &own)) return;
+    if (consensus->failed || consensus->proposing) return;
+    bool needs_room = events_need_room(consensus);
+    if (!needs_room && !agreement_own(&consensus->agreement, &own)) return;
     raft_node_status(consensus->node, &status);
     if (status.role != RAFT_NODE_LEADER || !status.established) return;
-    if (agreement_majority(&consensus->agreement, &status, &digest)) propose_digest(consensus, &digest);
+    if (needs_room) propose_own(consensus, NULL);
+    else if (agreement_majority(&consensus->agreement, &status, &digest)) propose_own(consensus, &digest);
 }
 
 bool consensus_digest(const struct consensus *consensus, struct agreement_digest *out)

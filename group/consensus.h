@@ -32,7 +32,7 @@ int consensus_propose(struct consensus *consensus, const struct fsm_command *com
                       void *arg) MUST_CHECK;
 /* True while this manager is leader and has applied a barrier of its term. */
 bool consensus_is_established(const struct consensus *consensus, uint64_t *term);
-/* Once a round, after raft_node_run(): the leader proposes the digest of a majority. */
+/* Once a round, after raft_node_run(): the leader proposes the digest of a majority, and more room for events. */
 void consensus_run(struct consensus *consensus);
 /* The newest digest of this manager's state that has to be reported to the leader; false: none. */
 bool consensus_digest(const struct consensus *consensus, struct agreement_digest *out);

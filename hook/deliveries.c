@@ -83,8 +83,8 @@ static bool is_recorded(const struct fsm_state *state, const struct delivery *ca
     char start[FSM_TEXT_SIZE];
     struct text t = TEXT_ON(start);
     add_start(cause->hook, cause->cluster, &t);
-    for (uint64_t i = 0; i < state->events_n && i < FSM_EVENTS_MAX; i++) {
-        const struct fsm_event *e = &state->events[i];
+    for (uint64_t n = fsm_events_from(state, cause->cause % FSM_TOKEN_STEP); n < state->events_n; n++) {
+        const struct fsm_event *e = fsm_event_at(state, n);
         if (strncmp(e->kind, "hook.", strlen("hook.")) != 0 || strncmp(e->text, start, t.len) != 0) continue;
         if (strtoull(e->text + t.len, NULL, 10) >= cause->cause) return true;
     }
@@ -162,9 +162,9 @@ static void find_plans(struct deliveries *d, const struct fsm_state *state)
 
 static void find_alarms(struct deliveries *d, const struct fsm_state *state)
 {
-    if (state->events_n - d->events_n > FSM_EVENTS_MAX) d->events_n = state->events_n - FSM_EVENTS_MAX;
+    if (d->events_n < fsm_events_first(state)) d->events_n = fsm_events_first(state);
     for (; d->events_n < state->events_n; d->events_n++) {
-        const struct fsm_event *event = &state->events[d->events_n % FSM_EVENTS_MAX];
+        const struct fsm_event *event = fsm_event_at(state, d->events_n);
         struct alarm alarm;
         if (text_equal(event->kind, ALARM_OPEN) || !alarm_read(event, &alarm)) continue;
         offer(d, POINT_ALARM, event->index, event->time, message_alarm(&alarm, text_equal(event->kind, ALARM_RAISED)));

@@ -97,10 +97,10 @@ void driver_note_applied(struct driver *driver)
 {
     const struct fsm_state *state = driver->ports->consensus.state(driver->ports->ctx);
     memset(driver->poked, true, FSM_RING_PLACES);
-    bool has_missed = state->events_n - driver->events_n > FSM_EVENTS_MAX;
+    bool has_missed = driver->events_n < fsm_events_first(state) || driver->events_n > state->events_n;
     if (has_missed) driver_poke_all(driver);
     for (uint64_t n = driver->events_n; !has_missed && state->last_block > 0 && n < state->events_n; n++) {
-        const struct fsm_cluster *cluster = fsm_cluster_find(state, state->events[n % FSM_EVENTS_MAX].cluster);
+        const struct fsm_cluster *cluster = fsm_cluster_find(state, fsm_event_at(state, n)->cluster);
         if (cluster != NULL) driver_poke(driver, fsm_cluster_index(state, cluster));
     }
     driver->events_n = state->events_n;

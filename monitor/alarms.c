@@ -13,7 +13,7 @@
 enum {
     PERIOD_MS = 1000,
     GROUP = FSM_CLUSTERS_MAX, /* In place of a cluster. */
-    RENEW_AFTER_EVENTS = FSM_EVENTS_MAX - ALARMS_MAX - 64,
+    RENEW_AHEAD_EVENTS = ALARMS_MAX + 64, /* So long before its event would be dropped, an alarm gets a new one. */
 };
 
 struct entry {
@@ -96,9 +96,8 @@ static struct entry *find_or_add(struct alarms *a, const struct alarm *alarm)
 static void take_over(struct alarms *a)
 {
     const struct fsm_state *state = consensus_state(a->consensus);
-    uint64_t first = state->events_n > FSM_EVENTS_MAX ? state->events_n - FSM_EVENTS_MAX : 0;
-    for (uint64_t n = first; a->records && n < state->events_n; n++) {
-        const struct fsm_event *event = &state->events[n % FSM_EVENTS_MAX];
+    for (uint64_t n = fsm_events_first(state); a->records && n < state->events_n; n++) {
+        const struct fsm_event *event = fsm_event_at(state, n);
         struct alarm alarm;
         struct entry *e = alarm_read(event, &alarm) ? find_or_add(a, &alarm) : NULL;
         if (e == NULL) continue;
@@ -184,11 +183,14 @@ static void on_recorded(void *arg, int status, const struct fsm_result *result)
 
 static void record_next(struct alarms *a)
 {
-    uint64_t events_n = consensus_state(a->consensus)->events_n;
+    const struct fsm_state *state = consensus_state(a->consensus);
+    uint64_t events_n = state->events_n;
     if (!a->records || a->is_recording || mono_before(clock_mono(), a->held_until)) return;
     for (unsigned i = 0; i < a->all_n; i++) {
         const struct entry *e = a->all[i];
-        if (e->is_open == e->is_recorded && (!e->is_open || events_n - e->events_n < RENEW_AFTER_EVENTS)) continue;
+        bool is_kept = e->events_n >= fsm_events_first(state) &&
+                       events_n - e->events_n < fsm_events_room(state) - RENEW_AHEAD_EVENTS;
+        if (e->is_open == e->is_recorded && (!e->is_open || is_kept)) continue;
         struct fsm_cmd_event event = {0};
         (void)TEXT_COPY(event.kind, !e->is_open ? ALARM_RESOLVED : e->is_recorded ? ALARM_OPEN : ALARM_RAISED);
         (void)TEXT_COPY(event.cluster, e->alarm.cluster);

@@ -115,8 +115,8 @@ static void find_failed_hook(const struct search *of_cluster, const struct repor
 {
     struct search s = *of_cluster; /* It explains no state of the cluster. */
     const struct fsm_state *state = c->state;
-    for (uint64_t i = 1; i <= state->events_n && i <= FSM_EVENTS_MAX; i++) {
-        const struct fsm_event *e = &state->events[(state->events_n - i) % FSM_EVENTS_MAX];
+    for (uint64_t n = state->events_n, first = fsm_events_first(state); n > first; n--) {
+        const struct fsm_event *e = fsm_event_at(state, n - 1);
         if (c->input->wall.us - e->time.us > HOOK_S * INT64_C(1000000)) return;
         if (!text_equal(e->kind, "hook.failed") || !text_equal(e->cluster, s.cluster)) continue;
         if (strstr(e->text, " at alarm of ") != NULL) continue; /* That alarm would fail too, and be the next. */

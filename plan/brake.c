@@ -29,9 +29,8 @@ static bool is_aside(const struct fsm_event *e)
 static bool is_recorded(const struct work *w)
 {
     const struct fsm_state *state = w->in->state;
-    uint64_t kept = state->events_n < FSM_EVENTS_MAX ? state->events_n : FSM_EVENTS_MAX;
-    for (uint64_t i = 1; i <= kept; i++) {
-        const struct fsm_event *e = &state->events[(state->events_n - i) % FSM_EVENTS_MAX];
+    for (uint64_t n = state->events_n, first = fsm_events_first(state); n > first; n--) {
+        const struct fsm_event *e = fsm_event_at(state, n - 1);
         if (!text_equal(e->cluster, w->cluster->name) || is_aside(e)) continue;
         return text_equal(e->kind, refused) && text_equal(e->text, w->update->why);
     }

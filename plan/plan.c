@@ -36,9 +36,8 @@ static uint8_t stale_server(const struct work *w)
 static bool is_reported(const struct work *w, const char *text)
 {
     const struct fsm_state *state = w->in->state;
-    uint64_t kept = state->events_n < FSM_EVENTS_MAX ? state->events_n : FSM_EVENTS_MAX;
-    for (uint64_t i = 1; i <= kept; i++) {
-        const struct fsm_event *e = &state->events[(state->events_n - i) % FSM_EVENTS_MAX];
+    for (uint64_t n = state->events_n, first = fsm_events_first(state); n > first; n--) {
+        const struct fsm_event *e = fsm_event_at(state, n - 1);
         if (text_equal(e->kind, "session.ended") && text_equal(e->text, text)) return true;
     }
     return false;

@@ -12,6 +12,7 @@
 #include "proto/fencing.h"
 #include "proto/fields.h"
 #include "proto/job.h"
+#include "proto/limits.h"
 
 /* Requests are small: a limit far below that of a frame also limits the memory that an unknown client can make us
  * allocate. */
@@ -40,7 +41,7 @@ bool client_request_changes(const struct client_request *r)
 {
     if (r->op == CLIENT_FAILOVER || r->op == CLIENT_SWITCHOVER || r->op == CLIENT_ADOPT) return !r->dry_run;
     if (client_op_changes_ring(r->op)) return !r->dry_run;
-    if (r->op == CLIENT_SERVER_CHANGE || r->op == CLIENT_ACK) return true;
+    if (r->op == CLIENT_SERVER_CHANGE || r->op == CLIENT_ACK || r->op == CLIENT_LIMITS_SET) return true;
     if (r->op == CLIENT_VERIFY || r->op == CLIENT_VERIFY_CANCEL) return true;
     /* A leader that lacks these dry runs refuses them: it does not know the operation, or misses the request's id. */
     if (client_op_is_maintenance(r->op) || has_job(r->op)) return !r->dry_run;
@@ -116,6 +117,7 @@ int client_request_encode(const struct client_request *r, void **data, size_t *s
     struct nodes_message nodes;
     Regent__Command__FencePolicy fence;
     Regent__Command__Job job = job_message(&r->job);
+    Regent__Command__Limits limits = limits_message(r->limits.values);
 
     m.op = (uint32_t)r->op;
     m.client = r->id.client;
@@ -140,6 +142,7 @@ int client_request_encode(const struct client_request *r, void **data, size_t *s
     m.anyway = r->anyway;
     if (r->op == CLIENT_CHANNEL_SET) m.channels = channels_write(&channels, &r->channels);
     if (has_job(r->op)) m.job = &job;
+    if (r->op == CLIENT_LIMITS_SET) m.limits = &limits;
     if (r->op == CLIENT_ACCOUNT_STORE) m.account = &account;
     if (r->op == CLIENT_CLUSTER_SET) {
         spec_to_message(&r->spec, &spec, servers, pointers);
@@ -252,6 +255,15 @@ static int job_from_message(struct client_request *r, const Regent__Client__Requ
     return f.code != 0 ? -EPROTO : 0;
 }
 
+static int limits_from_message(struct client_request *r, const Regent__Client__Request *m, struct err *e)
+{
+    struct fields f = {.e = e, .what = "request"};
+    if ((m->limits != NULL) != (r->op == CLIENT_LIMITS_SET))
+        return err_set(e, -EPROTO, "request: limits belong to LIMITS_SET and to nothing else");
+    limits_read(&f, m->limits, r->limits.values);
+    return f.code != 0 ? -EPROTO : 0;
+}
+
 static int request_from_message(struct client_request *r, const Regent__Client__Request *m, struct err *e)
 {
     /* Fields of a newer client must not be ignored silently. */
@@ -282,6 +294,7 @@ static int request_from_message(struct client_request *r, const Regent__Client__
     if ((m->account != NULL) != (r->op == CLIENT_ACCOUNT_STORE))
         return err_set(e, -EPROTO, "request: an account belongs to ACCOUNT_STORE and to nothing else");
     if (ring_from_message(r, m, e) != 0 || job_from_message(r, m, e) != 0) return -EPROTO;
+    if (limits_from_message(r, m, e) != 0) return -EPROTO;
     if (m->account != NULL) return account_from_message(&r->account, m->account, e);
     if (m->member != NULL) return member_from_message(r, m->member, e);
     return m->spec != NULL ? spec_from_message(&r->spec, m->spec, e) : 0;

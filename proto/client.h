@@ -14,7 +14,7 @@
     X(MAINTENANCE_ON) X(MAINTENANCE_OFF) X(ACK) X(ADOPT)                                                              \
     X(CHANNEL_LIST) X(CHANNEL_SET) X(CHANNEL_REMOVE) X(CHANNEL_HEAL) X(CHANNEL_RETURN)                                \
     X(AGENT_LIST) X(JOB) X(ALARM_LIST) X(HISTORY) X(ACTIONS) X(SERVER_ADD)                                             \
-    X(VERIFY) X(VERIFY_SHOW) X(VERIFY_CANCEL)
+    X(VERIFY) X(VERIFY_SHOW) X(VERIFY_CANCEL) X(LIMITS) X(LIMITS_SET)
 
 enum client_op {
     CLIENT_none = 0,
@@ -75,6 +75,7 @@ struct client_request {
      * one for a backup. AGENT_LIST with 'follow': the agents read the positions in their binary logs.
      * SERVER_ADD, with the address in 'text', declares a server if that rebuild can follow; the client asks for it. */
     struct fsm_cmd_job job;
+    struct fsm_cmd_limits limits; /* LIMITS_SET */
 };
 
 /* The reason of a maintenance begins so when `server stop` has begun it, and `server start` may end it. */

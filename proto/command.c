@@ -10,6 +10,7 @@
 #include "proto/fencing.h"
 #include "proto/fields.h"
 #include "proto/job.h"
+#include "proto/limits.h"
 #include "proto/long_texts.h"
 #include "proto/maintenance.h"
 #include "proto/salvage.h"
@@ -341,6 +342,7 @@ int proto_command_encode(const struct fsm_command *command, void **data, size_t 
     case CMD_JOB: return job_encode(&m, &command->u.job, data, size);
     case CMD_LEASE: return lease_encode(&m, &command->u.lease, data, size);
     case CMD_VERIFY: return verify_encode(&m, &command->u.verify, data, size);
+    case CMD_LIMITS: return limits_encode(&m, &command->u.limits, data, size);
     case CMD_ACK: return ack_encode(&m, &command->u.ack, data, size);
     case CMD_CHANNELS: return channels_encode(&m, &command->u.channels, data, size);
     case CMD_RING: return ring_encode(&m, &command->u.ring, data, size);
@@ -562,6 +564,7 @@ static const ProtobufCMessage *find_body(struct fields *f, const command_message
         [CMD_JOB] = (const ProtobufCMessage *)m->job,
         [CMD_LEASE] = (const ProtobufCMessage *)m->lease,
         [CMD_VERIFY] = (const ProtobufCMessage *)m->verify,
+        [CMD_LIMITS] = (const ProtobufCMessage *)m->limits,
         [CMD_ACK] = (const ProtobufCMessage *)m->ack,
         [CMD_CHANNELS] = (const ProtobufCMessage *)m->channels,
         [CMD_RING] = (const ProtobufCMessage *)m->ring,
@@ -605,6 +608,7 @@ static void decode_body(struct fields *f, const command_message *m, struct fsm_c
     case CMD_JOB: job_decode(f, m->job, &command->u.job); return;
     case CMD_LEASE: lease_decode(f, m->lease, &command->u.lease); return;
     case CMD_VERIFY: verify_decode(f, m->verify, &command->u.verify); return;
+    case CMD_LIMITS: limits_read(f, m->limits, command->u.limits.values); return;
     case CMD_ACK: FIELDS_TEXT(f, m->ack->cluster, command->u.ack.cluster); return;
     case CMD_CHANNELS: channels_read(f, m->channels, &command->u.channels); return;
     case CMD_RING: ring_decode(f, m->ring, &command->u.ring); return;

@@ -177,6 +177,8 @@ int proto_snapshot_decode_zeroed(struct fsm_state *state, const void *data, size
     /* At last the invariants of the state: a state that no sequence of commands could create is refused. */
     broken = r.f.code == 0 ? fsm_invariant(state) : NULL;
     if (broken != NULL) fields_fail(&r.f, -EPROTO, "broken rule:", broken);
-    if (r.f.code != 0) fsm_init(state);
+    if (r.f.code == 0) return 0;
+    memset(state, 0, fsm_state_size(state));
+    fsm_init_zeroed(state);
     return r.f.code;
 }

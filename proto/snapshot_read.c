@@ -6,6 +6,7 @@
 #include "proto/channel.h"
 #include "proto/fencing.h"
 #include "proto/job.h"
+#include "proto/limits.h"
 #include "proto/long_texts.h"
 #include "proto/maintenance.h"
 #include "proto/salvage.h"
@@ -24,6 +25,9 @@ static void read_head(struct snapshot_reader *r, const Regent__Snapshot__Head *m
     for (size_t i = 0; i < fields_count(&r->f, "blocks", m->n_later_plans_next, FSM_BLOCKS_MAX - 1); i++) {
         r->state->plans_next[i + 1] = fields_below(&r->f, "plans_next", m->later_plans_next[i], FSM_PLANS_MAX);
     }
+    limits_read(&r->f, m->limits, r->state->limits);
+    r->state->events_room = fields_below(&r->f, "room of events", m->events_room, FSM_EVENTS_CEILING + 1);
+    r->state->events_base = m->events_base;
     r->state->events_n = m->events_n;
     r->state->dedup_n = m->dedup_n;
     r->state->dedup_floor = m->dedup_floor;
@@ -228,8 +232,8 @@ static void read_members(struct snapshot_reader *r, const Regent__Snapshot__Memb
 static void read_event(struct snapshot_reader *r, const Regent__Snapshot__Event *m)
 {
     uint64_t n = r->state->events_n;
-    uint64_t first = n < FSM_EVENTS_MAX ? 0 : n - FSM_EVENTS_MAX;
-    struct fsm_event *event = &r->state->events[(first + r->events) % FSM_EVENTS_MAX];
+    uint64_t first = fsm_events_first(r->state);
+    struct fsm_event *event = &r->state->events[fsm_event_slot(r->state, first + r->events)];
 
     if (!fields_message(&r->f, "event", &m->base)) return;
     if (r->events++ >= n - first) {
@@ -298,7 +302,7 @@ void snapshot_read_record(struct snapshot_reader *r, const uint8_t *data, size_t
 
 void snapshot_read_end(struct snapshot_reader *r)
 {
-    uint64_t events = r->state->events_n < FSM_EVENTS_MAX ? r->state->events_n : FSM_EVENTS_MAX;
+    uint64_t events = r->state->events_n - fsm_events_first(r->state);
     uint64_t dedup = r->state->dedup_n < FSM_DEDUP_MAX ? r->state->dedup_n : FSM_DEDUP_MAX;
 
     r->state->last_block = fsm_find_last_block(r->state);

@@ -7,6 +7,7 @@
 #include "proto/channel.h"
 #include "proto/fencing.h"
 #include "proto/job.h"
+#include "proto/limits.h"
 #include "proto/long_texts.h"
 #include "proto/maintenance.h"
 #include "proto/salvage.h"
@@ -23,6 +24,7 @@ static int write_head(const struct writer *w)
 {
     Regent__Snapshot__Record record = REGENT__SNAPSHOT__RECORD__INIT;
     Regent__Snapshot__Head m = REGENT__SNAPSHOT__HEAD__INIT;
+    Regent__Command__Limits limits = limits_message(w->state->limits);
     uint32_t later[FSM_BLOCKS_MAX - 1];
 
     m.index = w->state->index;
@@ -32,6 +34,9 @@ static int write_head(const struct writer *w)
         later[i] = w->state->plans_next[i + 1];
         if (later[i] != 0) m.n_later_plans_next = i + 1;
     }
+    if (protobuf_c_message_get_packed_size(&limits.base) > 0) m.limits = &limits;
+    m.events_room = w->state->events_room;
+    m.events_base = w->state->events_base;
     m.events_n = w->state->events_n;
     m.dedup_n = MUTANT(dedup_lost) ? 0 : w->state->dedup_n;
     m.dedup_floor = MUTANT(dedup_lost) ? 0 : w->state->dedup_floor;
@@ -339,7 +344,6 @@ int snapshot_write_records(const struct fsm_state *state, int (*add)(void *arg, 
                            void *arg)
 {
     struct writer w = {state, add, arg};
-    uint64_t events = kept(state->events_n, FSM_EVENTS_MAX);
     uint64_t dedup = MUTANT(dedup_lost) ? 0 : kept(state->dedup_n, FSM_DEDUP_MAX);
     int rc = write_head(&w);
 
@@ -347,8 +351,8 @@ int snapshot_write_records(const struct fsm_state *state, int (*add)(void *arg, 
     for (uint32_t i = 0; i < fsm_plans_end(state) && rc == 0; i++) rc = write_plan(&w, i);
     if (rc == 0) rc = write_members(&w);
     for (uint32_t i = 0; i < state->salvages_n && rc == 0; i++) rc = salvage_write(&state->salvages[i], add, arg);
-    for (uint64_t i = state->events_n - events; i < state->events_n && rc == 0; i++) {
-        rc = write_event(&w, &state->events[i % FSM_EVENTS_MAX]);
+    for (uint64_t i = fsm_events_first(state); i < state->events_n && rc == 0; i++) {
+        rc = write_event(&w, fsm_event_at(state, i));
     }
     for (uint64_t i = state->dedup_n - dedup; i < state->dedup_n && rc == 0; i++) {
         rc = write_dedup(&w, &state->dedup[i % FSM_DEDUP_MAX]);

@@ -8,6 +8,7 @@
 
 #include "fsm/apply.h"
 #include "fsm/kind.h"
+#include "fsm/limits.h"
 #include "lib/frame.h"
 #include "plan/adopt.h"
 #include "plan/unit.h"
@@ -146,13 +147,10 @@ static unsigned collect_events(const struct answer_world *w, const struct client
                                json_t *list, bool *more)
 {
     const struct fsm_state *s = w->state;
-    uint64_t first = s->events_n > FSM_EVENTS_MAX ? s->events_n - FSM_EVENTS_MAX : 0;
-    uint64_t from = *next_index;
     unsigned n = 0;
     *more = false;
-    for (uint64_t i = first; i < s->events_n; i++) {
-        const struct fsm_event *event = &s->events[i % FSM_EVENTS_MAX];
-        if (event->index < from) continue;
+    for (uint64_t i = fsm_events_from(s, *next_index); i < s->events_n; i++) {
+        const struct fsm_event *event = fsm_event_at(s, i);
         if (r->cluster[0] != '\0' && !text_equal(event->cluster, r->cluster)) continue;
         if (n >= EVENTS_PAGE && event->index >= *next_index) {
             *more = true;
@@ -209,8 +207,8 @@ static const struct fsm_plan *find_plan(const struct answer_world *w, const stru
 {
     const struct fsm_plan *plan = r->number != 0 ? fsm_plan_find(w->state, r->number) : NULL;
     if (plan == NULL)
-        say(a, CLIENT_FAILED, "no plan %" PRIu64 "; the last %d plans are kept: `regent plan list`", r->number,
-            FSM_PLANS_MAX);
+        say(a, CLIENT_FAILED, "no plan %" PRIu64 "; the last %u plans are kept: `regent plan list`", r->number,
+            fsm_limit(w->state, LIMIT_PLANS));
     return plan;
 }
 
@@ -567,6 +565,8 @@ enum answer_kind answer_judge(const struct answer_world *w, const struct client_
         kind = answer_remove(w, r, command, a);
     } else if (r->op == CLIENT_CLUSTER_CONFIRM) {
         kind = answer_confirm(w, r, command, a);
+    } else if (r->op == CLIENT_LIMITS_SET) {
+        kind = answer_limits_set(r, command, a);
     } else if (r->op == CLIENT_NOTE) {
         kind = answer_note(w, r, command, a);
     } else {
@@ -685,6 +685,10 @@ void answer_result(const struct answer_world *w, const struct client_request *r,
         answer_maintenance_applied(w, r, result, a);
         return;
     }
+    if (result->code == FSM_OK && r->op == CLIENT_LIMITS_SET) {
+        answer_limits_applied(w, r, a);
+        return;
+    }
     if (result->code == FSM_OK && answer_is_member(r->op)) {
         answer_member_applied(w, r, result, a);
         return;
@@ -728,6 +732,7 @@ static enum answer_kind answer_read(const struct answer_world *w, const struct c
     case CLIENT_CLUSTER_SHOW: return answer_declaration(w, r, a);
     case CLIENT_MEMBER_TRANSFER: return answer_member_transfer(w, r, a, next_index);
     case CLIENT_CHANNEL_LIST: return give(w, a, answer_channel_list(w));
+    case CLIENT_LIMITS: return give(w, a, answer_limits(w->state));
     case CLIENT_ALARM_LIST: return answer_alarms(w, a);
     case CLIENT_HISTORY: return answer_history(w, r, a);
     case CLIENT_VERIFY_SHOW:
@@ -757,6 +762,7 @@ static enum answer_kind answer_read(const struct answer_world *w, const struct c
     case CLIENT_CLUSTER_RESUME:
     case CLIENT_SERVER_CHANGE:
     case CLIENT_ACK:
+    case CLIENT_LIMITS_SET:
     case CLIENT_VERIFY:
     case CLIENT_VERIFY_CANCEL:
     case CLIENT_TOKEN_CREATE:

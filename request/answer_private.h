@@ -53,6 +53,12 @@ enum answer_kind answer_channel(const struct answer_world *w, const struct clien
                                 struct fsm_command *command, struct client_answer *a);
 void answer_channel_applied(const struct client_request *r, struct client_answer *a);
 
+/* answer_limits.c */
+json_t *answer_limits(const struct fsm_state *state);
+enum answer_kind answer_limits_set(const struct client_request *r, struct fsm_command *command,
+                                   struct client_answer *a);
+void answer_limits_applied(const struct answer_world *w, const struct client_request *r, struct client_answer *a);
+
 /* answer_refusal.c */
 enum client_code answer_code_of(enum fsm_code code);
 /* The text of the FSM or the plan, or the meaning of the code. A refusal by a safety rule always says so. */

@@ -518,8 +518,8 @@ static const char *step_evidence(const struct fsm_state *state, const struct fsm
     char start[FSM_NAME_SIZE];
     struct text t = TEXT_ON(start);
     text_addf(&t, "%s %llu: ", fsm_plan_kind_name(plan->kind), (unsigned long long)plan->token);
-    for (uint64_t i = 0; i < state->events_n && i < FSM_EVENTS_MAX; i++) {
-        const struct fsm_event *e = &state->events[i];
+    for (uint64_t n = fsm_events_from(state, plan->token % FSM_TOKEN_STEP); n < state->events_n; n++) {
+        const struct fsm_event *e = fsm_event_at(state, n);
         if (strncmp(e->text, start, t.len) == 0 && e->evidence[0] != '\0') return e->evidence;
     }
     return "";

@@ -18,6 +18,17 @@ static bool give_input(void *ctx, uint8_t cluster, struct plan_input *out, const
     return out->view != NULL;
 }
 
+/* Leaves out what is zero, as 'to' is: the room for servers and nodes that a cluster does not have costs no memory. */
+static void copy_written(void *to, const void *from, size_t size)
+{
+    static const char zeros[512];
+    for (size_t at = 0; at < size; at += sizeof zeros) {
+        const char *piece = (const char *)from + at;
+        size_t piece_size = size - at < sizeof zeros ? size - at : sizeof zeros;
+        if (memcmp(piece, zeros, piece_size) != 0) memcpy((char *)to + at, piece, piece_size);
+    }
+}
+
 /* A state has megabytes, and most of them are never used. */
 static struct fsm_state *copy_state(const struct fsm_state *state)
 {
@@ -28,8 +39,9 @@ static struct fsm_state *copy_state(const struct fsm_state *state)
     copy->version_since = state->version_since;
     copy->generation = state->generation;
     copy->last_block = state->last_block;
+    memcpy(copy->limits, state->limits, sizeof copy->limits);
     for (unsigned i = 0; i < fsm_places_end(state); i++) {
-        if (state->clusters[i].used) copy->clusters[i] = state->clusters[i];
+        if (state->clusters[i].used) copy_written(&copy->clusters[i], &state->clusters[i], sizeof copy->clusters[i]);
     }
     copy->salvages_n = state->salvages_n;
     memcpy(copy->salvages, state->salvages, state->salvages_n * sizeof(state->salvages[0]));

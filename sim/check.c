@@ -81,7 +81,7 @@ static uint64_t digest_of(const struct fsm_state *state)
     h = check_fold(h, state->events_n);
     h = check_fold(h, state->dedup_n);
     if (state->events_n > 0) {
-        const struct fsm_event *e = &state->events[(state->events_n - 1) % FSM_EVENTS_MAX];
+        const struct fsm_event *e = fsm_event_at(state, state->events_n - 1);
         h = check_fold(h, e->index);
         h = check_fold_text(h, e->kind);
         h = check_fold_text(h, e->text);
@@ -159,7 +159,7 @@ void check_applied(struct check *check, const struct manager *manager)
     if (state->index <= check->newest) return;
     check->newest = state->index;
     if (sim_tracing(check->world->sim) && state->events_n > 0) {
-        const struct fsm_event *e = &state->events[(state->events_n - 1) % FSM_EVENTS_MAX];
+        const struct fsm_event *e = fsm_event_at(state, state->events_n - 1);
         bool is_new = e->index == state->index;
         bool has_evidence = is_new && e->evidence[0] != '\0';
         if (is_new) sim_trace(check->world->sim, manager->node, "%s %s: %s", e->cluster, e->kind, e->text);

@@ -46,7 +46,7 @@ static void follow_server(struct check_site *cs, const struct fsm_state *state, 
 
 void check_brakes_follow(struct check_site *cs, const struct fsm_state *state, const struct fsm_cluster *c)
 {
-    const struct fsm_event *e = &state->events[(state->events_n - 1) % FSM_EVENTS_MAX];
+    const struct fsm_event *e = fsm_event_at(state, state->events_n - 1);
     const struct fsm_plan *before = fsm_plan_find(state, cs->plan), *plan = fsm_plan_find(state, c->plan);
     if (e->index == state->index && text_equal(e->cluster, c->name) && text_equal(e->kind, "brake.released")) {
         cs->brakes.replaced_n = 0;

@@ -165,6 +165,11 @@ enum option {
       "Until then only an operator replaces the master. If it is lost already, its failover begins at once.")          \
     X(run_note, "note", "[CLUSTER] TEXT", 1, 2, 0, "write a note into the events of a cluster or the group",           \
       "For readers of the events: what was done, and by which operator.")                                             \
+    X(run_limits_show, "limits show", "", 0, 0, 0, "show the limits of the group, and how much of each is used",      \
+      "LOWEST and CEILING are the values between which each can be set now. See docs/limits.md.")                     \
+    X(run_limits_set, "limits set", "NAME=VALUE...", 1, 4, 0, "change limits of the group, on all managers at once",  \
+      "NAME is clusters, servers (of each cluster), events or plans (the youngest that are kept); VALUE is a number " \
+      "or default. A lower limit of events or plans drops the oldest at once. If one value is refused, none is set.") \
     X(run_member_list, "member list", "", 0, 0, 0, "list the managers of the group",                                  \
       "Which managers vote and which are standbys, how far each is behind the leader and when it was last heard. "    \
       "Match index, lag and last contact are known to the leader alone.")                                             \

@@ -133,6 +133,7 @@ static const char *part_of(const struct fsm_state *a, const struct fsm_state *b)
                                                                             : b->clusters[i].name);
         return text;
     }
+    if (memcmp(a->limits, b->limits, sizeof a->limits) != 0) return "the limits";
     if (memcmp(a->plans, b->plans, sizeof a->plans) != 0) return "the list of plans";
     if (a->events_n != b->events_n || memcmp(a->events, b->events, sizeof a->events) != 0) return "the list of events";
     if (a->dedup_n != b->dedup_n || memcmp(a->dedup, b->dedup, sizeof a->dedup) != 0) return "the list of request ids";

@@ -112,7 +112,9 @@ static void print_schema(FILE *out, const struct param_text *p)
         [TYPE_NAME] = "string, minLength: 1, maxLength: 63", [TYPE_TEXT] = "string, minLength: 1",
         [TYPE_NUMBER] = "integer, format: int64, minimum: 0", [TYPE_TIME] = "string, pattern: \"^[0-9]+[smhd]$\"",
         [TYPE_FLAG] = "boolean"};
-    fprintf(out, "{type: %s, description: ", types[p->type]);
+    if (p->type == TYPE_LIMIT) fputs("{oneOf: [{type: integer, minimum: 1}, {type: string, enum: [default]}]", out);
+    else fprintf(out, "{type: %s", types[p->type]);
+    fputs(", description: ", out);
     print_quoted(out, describe(p));
     fputs("}\n", out);
 }

@@ -51,6 +51,8 @@ void describe_job(json_t *job, struct text *t);
 /* The answers of `regent --json alarm list` and `history`. */
 void render_alarms(const struct style *s, json_t *alarms);
 void render_history(const struct style *s, json_t *history);
+/* The answer of `regent --json limits show`. */
+void render_limits(const struct style *s, json_t *limits);
 /* The answer of `regent --json verification show`. */
 void render_verification(const struct style *s, json_t *verification);
 /* A status as the old scripts repl-status and status print it. */

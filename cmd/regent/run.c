@@ -134,6 +134,12 @@ static void show_alarms(const struct style *s, json_t *json, const struct cli *c
     render_alarms(s, json);
 }
 
+static void show_limits(const struct style *s, json_t *json, const struct cli *cli)
+{
+    (void)cli;
+    render_limits(s, json);
+}
+
 static void show_history(const struct style *s, json_t *json, const struct cli *cli)
 {
     (void)cli;
@@ -167,6 +173,11 @@ enum client_code run_explain(const struct cli *cli)
 enum client_code run_alarm_list(const struct cli *cli)
 {
     return ask_and_show(cli, &(struct client_request){.op = CLIENT_ALARM_LIST}, show_alarms);
+}
+
+enum client_code run_limits_show(const struct cli *cli)
+{
+    return ask_and_show(cli, &(struct client_request){.op = CLIENT_LIMITS}, show_limits);
 }
 
 enum client_code run_history(const struct cli *cli)

@@ -66,6 +66,7 @@ static bool texts_end(const struct fsm_command *c)
         return FUZZ_IS_TEXT(c->u.job.cluster) && FUZZ_IS_TEXT(c->u.job.server) && FUZZ_IS_TEXT(c->u.job.peer) &&
                FUZZ_IS_TEXT(c->u.job.backup) && FUZZ_IS_TEXT(c->u.job.text);
     case CMD_LEASE: return FUZZ_IS_TEXT(c->u.lease.cluster);
+    case CMD_LIMITS: return true;
     case CMD_ACK: return FUZZ_IS_TEXT(c->u.ack.cluster);
     case CMD_VERIFY:
         return FUZZ_IS_TEXT(c->u.verify.cluster) && FUZZ_IS_TEXT(c->u.verify.table) &&

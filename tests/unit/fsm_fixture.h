@@ -31,7 +31,7 @@ static inline int fixture_setup(void **arg)
     struct fixture *x = calloc(1, sizeof(*x));
 
     x->state = malloc(sizeof(*x->state));
-    x->before = malloc(sizeof(*x->before));
+    x->before = calloc(1, sizeof(*x->before));
     memset(x->state, 0xa5, sizeof(*x->state)); /* fsm_init() must clear padding, too. */
     fsm_init(x->state);
     *arg = x;
@@ -55,7 +55,7 @@ static inline bool fixture_is_unchanged(struct fixture *x)
     x->before->dedup_n = x->state->dedup_n;
     x->before->dedup_floor = x->state->dedup_floor;
     memcpy(x->before->dedup, x->state->dedup, sizeof(x->state->dedup));
-    return memcmp(x->before, x->state, sizeof(*x->state)) == 0;
+    return memcmp(x->before, x->state, fsm_state_size(x->state)) == 0;
 }
 
 /* Applies x->command under the next index and request id. */
@@ -66,7 +66,7 @@ static inline enum fsm_code fixture_apply(struct fixture *x)
     x->index++;
     x->command.id = (struct fsm_request_id){7, ++x->seq, x->state->index};
     x->command.time.us = (int64_t)x->index * 1000;
-    memcpy(x->before, x->state, sizeof(*x->state));
+    memcpy(x->before, x->state, fsm_state_size(x->state));
     fsm_apply(x->state, x->index, &x->command, &x->result);
     assert_int_equal(x->state->index, x->index);
     assert_int_equal(x->result.index, x->index);
@@ -127,14 +127,14 @@ static inline const struct fsm_plan *fixture_plan(const struct fixture *x)
 static inline const struct fsm_event *fixture_last_event(const struct fixture *x)
 {
     assert_true(x->state->events_n > 0);
-    return &x->state->events[(x->state->events_n - 1) % FSM_EVENTS_MAX];
+    return &x->state->events[(x->state->events_n - 1) % FSM_EVENTS_MIN];
 }
 
 /* The newest event of 'kind', or NULL. */
 static inline const struct fsm_event *fixture_event(const struct fixture *x, const char *kind)
 {
-    for (uint64_t i = 1; i <= x->state->events_n && i <= FSM_EVENTS_MAX; i++) {
-        const struct fsm_event *event = &x->state->events[(x->state->events_n - i) % FSM_EVENTS_MAX];
+    for (uint64_t i = 1; i <= x->state->events_n && i <= FSM_EVENTS_MIN; i++) {
+        const struct fsm_event *event = &x->state->events[(x->state->events_n - i) % FSM_EVENTS_MIN];
         if (text_equal(event->kind, kind)) return event;
     }
     return NULL;

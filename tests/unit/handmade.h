@@ -198,7 +198,7 @@ static inline struct fsm_plan *handmade_plan(struct handmade *h, enum fsm_plan_s
 
 static inline void handmade_event(struct handmade *h, uint64_t index, const char *cluster, const char *text)
 {
-    struct fsm_event *e = &h->state.events[h->state.events_n++ % FSM_EVENTS_MAX];
+    struct fsm_event *e = &h->state.events[h->state.events_n++ % FSM_EVENTS_MIN];
     *e = (struct fsm_event){.index = index, .time = {HANDMADE_TIME}, .epoch = 1, .kind = "plan.step"};
     TEXT_COPY(e->cluster, cluster);
     TEXT_COPY(e->text, text);

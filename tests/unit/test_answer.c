@@ -472,8 +472,8 @@ static void pages_are_whole(void **state)
     char nasty[FSM_TEXT_SIZE];
     memset(nasty, '\x01', sizeof(nasty) - 1); /* Six bytes each in JSON. */
     nasty[sizeof(nasty) - 1] = '\0';
-    for (uint64_t i = 0; i < FSM_EVENTS_MAX + 100; i++) handmade_event(a->h, 1000 + i / 3, "shop", nasty);
-    for (size_t i = 0; i < FSM_EVENTS_MAX; i++)
+    for (uint64_t i = 0; i < FSM_EVENTS_MIN + 100; i++) handmade_event(a->h, 1000 + i / 3, "shop", nasty);
+    for (size_t i = 0; i < FSM_EVENTS_MIN; i++)
         memset(a->h->state.events[i].evidence, '\x02', sizeof(a->h->state.events[i].evidence) - 1);
     bool more = true;
     while (more) {
@@ -485,7 +485,7 @@ static void pages_are_whole(void **state)
         a->request.number = (uint64_t)json_integer_value(json_object_get(a->json, "next"));
         assert_true(++pages < 20);
     }
-    assert_int_equal(sum, FSM_EVENTS_MAX);
+    assert_int_equal(sum, FSM_EVENTS_MIN);
     assert_true(pages > 1);
 }
 

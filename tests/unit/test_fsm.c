@@ -428,15 +428,15 @@ static void events_are_bounded(void **arg)
     set_event(x, "shop", "tick");
     fixture_ok(x);
     first = x->state->events_n - 1; /* Its slot is used again, for an event of the group. */
-    for (int i = 0; i < FSM_EVENTS_MAX; i++) {
+    for (int i = 0; i < FSM_EVENTS_MIN; i++) {
         set_event(x, "", "tick");
         x->index++;
         x->command.id = (struct fsm_request_id){9, (uint64_t)i + 1, x->index - 1};
         fsm_apply(x->state, x->index, &x->command, &x->result);
     }
-    assert_int_equal(x->state->events_n, FSM_EVENTS_MAX + first + 1);
+    assert_int_equal(x->state->events_n, FSM_EVENTS_MIN + first + 1);
     assert_int_equal(x->state->events[first].index, x->index);
-    assert_int_equal(x->state->events[first + 1].index, x->index - FSM_EVENTS_MAX + 1);
+    assert_int_equal(x->state->events[first + 1].index, x->index - FSM_EVENTS_MIN + 1);
     assert_string_equal(x->state->events[first].cluster, "");
     assert_int_equal(x->state->events[first].epoch, 0);
     assert_null(fsm_invariant(x->state));

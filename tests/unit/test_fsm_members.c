@@ -62,7 +62,7 @@ static enum fsm_code act(struct fixture *x, enum fsm_member_act which, uint64_t 
 
 static const char *last_event(const struct fixture *x)
 {
-    return x->state->events[(x->state->events_n - 1) % FSM_EVENTS_MAX].kind;
+    return x->state->events[(x->state->events_n - 1) % FSM_EVENTS_MIN].kind;
 }
 
 static void the_first_members_are_recorded_once(void **arg)

@@ -390,7 +390,7 @@ static void check_coverage(const struct run *r)
     assert_true(r->loss_accepted > 100);
     assert_true(r->repeats > 100);
     assert_true(r->epochs[0] > 20);
-    assert_true(r->state->events_n > FSM_EVENTS_MAX);
+    assert_true(r->state->events_n > FSM_EVENTS_MIN);
     assert_true(r->state->dedup_n > FSM_DEDUP_MAX);
 }
 

@@ -222,7 +222,7 @@ static void sessions_ended_for_their_locks_are_events(void **state)
     assert_true(update.propose);
     assert_int_equal(update.command.kind, CMD_EVENT);
     assert_string_equal(update.command.u.event.text, "db2: ended session 7");
-    struct fsm_event *e = &h->state.events[h->state.events_n++ % FSM_EVENTS_MAX];
+    struct fsm_event *e = &h->state.events[h->state.events_n++ % FSM_EVENTS_MIN];
     TEXT_COPY(e->kind, update.command.u.event.kind);
     TEXT_COPY(e->text, update.command.u.event.text);
     plan_step(&in, &update);

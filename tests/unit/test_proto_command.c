@@ -235,6 +235,7 @@ static void fill_command(struct fsm_command *c, enum fsm_command_kind kind)
     case CMD_JOB: fill_job(&c->u.job); return;
     case CMD_LEASE: fill_lease(&c->u.lease); return;
     case CMD_VERIFY: fill_verify(&c->u.verify); return;
+    case CMD_LIMITS: c->u.limits = (struct fsm_cmd_limits){{200, 8, FSM_LIMIT_DEFAULT, 100}}; return;
     case CMD_ACK: FILL(c->u.ack.cluster); return;
     case CMD_CLUSTER_REMOVE: FILL(c->u.cluster_remove.cluster); return;
     case CMD_CLUSTER_CONFIRM: FILL(c->u.cluster_confirm.cluster); return;
