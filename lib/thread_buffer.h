@@ -1,5 +1,5 @@
 /* Large buffers of which each thread with a loop needs its own. As thread-local arrays they would be part of every
- * thread, and a manager has one for each session with a server. */
+ * thread, and a manager may have one for each session with a server. */
 #ifndef REGENT_THREAD_BUFFER_H
 #define REGENT_THREAD_BUFFER_H
 

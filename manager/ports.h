@@ -15,7 +15,7 @@
 #include "plan/verb.h"
 #include "plan/view.h"
 
-/* Kinds of session with a server; each has its own thread and session. */
+/* Kinds of session with a server; each has its own connection. */
 enum port_session { PORT_PROBE = 0, PORT_CONTROL, PORT_REIGN, PORT_SESSIONS_N };
 
 struct ports_clock {

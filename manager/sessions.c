@@ -203,6 +203,9 @@ static void note_login(struct link *l, const struct db_result *result)
 {
     const struct fsm_state *state = l->owner->hooks.state(l->owner->hooks.arg);
     const struct fsm_cluster *cluster = &state->clusters[l->cluster];
+    if (result->status == DB_CANCELED && result->code != 0)
+        log_limited(LOG_LEVEL_ERR, "session.failed", "cluster=%s server=%s text=\"%s\"", cluster->name,
+                    cluster->servers[l->server].name, result->error);
     if (result->status != DB_ERROR || !result->session_lost) return;
     log_limited(LOG_LEVEL_WARN, "login.failed", "cluster=%s server=%s code=%u text=\"%s\"", cluster->name,
                 cluster->servers[l->server].name, result->code, result->error);

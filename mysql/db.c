@@ -1,18 +1,20 @@
 /* The loop's part of a connection: requests, deadlines, the watch for a closed session, and the shutdown.
  *
- * The happy path of a request: db_query() puts a job, signals the thread, starts the timer; the thread puts the reply
- * and wakes 'async'; take_reply() calls 'done', and the idle session is watched again. Failure modes:
+ * The happy path of a request: db_query() starts the timer and the job. The loop sends SQL on a plain session itself,
+ * and reads the answer when the watch wakes it. For all else it lends the session to a thread of the pool. end_job()
+ * then calls 'done'. Failure modes:
  * - The timer fires: the job is abandoned and the socket shut down (give_up()), 'done' gets DB_TIMED_OUT at once. The
  *   timer fires first at the connect timeout: a request whose server accepted the connection but does not greet ends
  *   then.
  * - db_drop(), db_close(): the same, but 'done' gets DB_CANCELED from the timer, which is set to 0 ms, since a callback
  *   is never made from inside a call.
- * - The watched socket becomes readable while no request is outstanding: that is not an answer, whatever the server
- *   sent. The session is dropped and 'on_hangup' called.
- * The shutdown: db_close() sets must_quit; the thread closes its session and sets has_exited; on_async() joins it
- * (which does not block any more) and closes the handles; the last close callback frees the memory. */
+ * - The watched socket becomes readable while no job runs: that is not an answer, whatever the server sent. The session
+ *   is dropped and 'on_hangup' called.
+ * The shutdown: db_close() sets must_quit; when the session has ended, the timer closes the handles; the last close
+ * callback frees the memory. */
 #include "mysql/db_impl.h"
 
+#include <errmsg.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <stdlib.h>
@@ -22,19 +24,13 @@
 
 #include "lib/base/text.h"
 
-#if defined(__SANITIZE_ADDRESS__) || defined(__SANITIZE_THREAD__)
-#define IS_SANITIZED 1
-#elif defined(__has_feature)
-#if __has_feature(address_sanitizer) || __has_feature(thread_sanitizer)
-#define IS_SANITIZED 1
-#endif
-#endif
+enum {
+    NO_THREAD_MS = 100, /* A request without a thread ends after this pause, since its caller may repeat it at once. */
+    LAST_READS_N = 64,  /* At the deadline: more than DB_BYTES_MAX. */
+};
 
-#ifdef IS_SANITIZED
-enum { STACK_BYTES = 2 << 20 }; /* Sanitizers make frames several times larger. */
-#else
-enum { STACK_BYTES = 256 << 10 };
-#endif
+static void on_timer(uv_timer_t *timer);
+static void on_socket(uv_poll_t *poll, int status, int events);
 
 static void on_closed(struct db_conn *conn)
 {
@@ -42,7 +38,6 @@ static void on_closed(struct db_conn *conn)
     void (*closed)(void *arg) = conn->closed;
     void *closed_arg = conn->closed_arg;
     uv_mutex_destroy(&conn->mutex);
-    uv_cond_destroy(&conn->wake);
     explicit_bzero(&conn->endpoint, sizeof(conn->endpoint));
     free(conn);
     if (closed != NULL) closed(closed_arg);
@@ -61,94 +56,104 @@ static void on_watch_closed(uv_handle_t *handle)
     on_closed(conn);
 }
 
-/* Stops watching. The duplicate is closed at once, so that the server sees the end of a dropped session. */
-static void unwatch(struct db_conn *conn)
-{
-    struct db_watch *watch = conn->watch;
-    if (watch == NULL) return;
-    conn->watch = NULL;
-    uv_close((uv_handle_t *)&watch->poll, on_watch_closed);
-    (void)close(watch->fd);
-}
+/* --- the session --- */
 
-static void on_readable(uv_poll_t *poll, int status, int events)
-{
-    (void)status; /* An error of the socket ends the session like a close by the server. */
-    (void)events;
-    struct db_watch *watch = poll->data;
-    struct db_conn *conn = watch->conn;
-    uv_mutex_lock(&conn->mutex);
-    bool is_ours = db_is_resting(conn) && conn->serial == watch->serial;
-    if (is_ours) {
-        conn->must_drop = true;
-        uv_cond_signal(&conn->wake);
-    }
-    uv_mutex_unlock(&conn->mutex);
-    unwatch(conn);
-    if (is_ours && conn->on_hangup != NULL) conn->on_hangup(conn->on_hangup_arg);
-}
-
-/* Starts to watch 'fd', a duplicate that it takes over. libuv makes the socket non-blocking, and the duplicate shares
- * that flag with the client library's socket. The flag is restored, since the library's behaviour with a non-blocking
- * socket under TLS differs by version. */
-static void watch_fd(struct db_conn *conn, int fd, uint64_t serial)
+/* libuv makes the socket non-blocking, and the duplicate shares that flag with the client library's socket. The flag is
+ * restored, since the library's behaviour with a non-blocking socket under TLS differs by version. */
+static void begin_watch(struct db_conn *conn)
 {
     struct db_watch *watch = calloc(1, sizeof(*watch));
     MUST(watch != NULL);
-    int flags = fcntl(fd, F_GETFL);
-    if (flags < 0 || uv_poll_init(conn->loop, &watch->poll, fd) != 0) {
-        (void)close(fd);
+    int flags = fcntl(conn->fd, F_GETFL);
+    if (flags < 0 || uv_poll_init(conn->loop, &watch->poll, conn->fd) != 0) {
         free(watch);
         return;
     }
-    (void)fcntl(fd, F_SETFL, flags);
+    (void)fcntl(conn->fd, F_SETFL, flags);
     watch->conn = conn;
-    watch->fd = fd;
-    watch->serial = serial;
     watch->poll.data = watch;
     conn->watch = watch;
     conn->handles_n++;
 }
 
-/* Ends the watch of a session that has ended, and watches the current session while it is idle. */
-static void refresh_watch(struct db_conn *conn)
+/* Each change costs system calls, so the watch of a plain session runs on from request to request. */
+static void watch_for(struct db_conn *conn, int events)
 {
-    uv_mutex_lock(&conn->mutex);
-    bool is_stale = conn->watch != NULL && (conn->fd < 0 || conn->serial != conn->watch->serial);
-    bool must_watch = conn->done == NULL && db_is_resting(conn);
-    bool is_new = must_watch && (conn->watch == NULL || is_stale);
-    uint64_t serial = conn->serial;
-    int fd = is_new ? fcntl(conn->fd, F_DUPFD_CLOEXEC, 0) : -1;
-    uv_mutex_unlock(&conn->mutex);
-    if (is_stale) unwatch(conn);
-    if (fd >= 0) watch_fd(conn, fd, serial);
-    if (must_watch && conn->watch != NULL) {
-        MUST(uv_poll_start(&conn->watch->poll, UV_READABLE | UV_DISCONNECT, on_readable) == 0);
+    struct db_watch *watch = conn->watch;
+    if (watch == NULL || watch->events == events) return;
+    watch->events = events;
+    MUST((events != 0 ? uv_poll_start(&watch->poll, events, on_socket) : uv_poll_stop(&watch->poll)) == 0);
+}
+
+static void on_returned(void *arg);
+
+/* False: there is no thread. */
+static bool lend(struct db_conn *conn)
+{
+    watch_for(conn, 0);
+    conn->is_lent = db_pool_run(conn->pool, db_thread_work, on_returned, conn) == 0;
+    return conn->is_lent;
+}
+
+/* Under TLS the goodbye goes through the client library, which may block. */
+static void end_session(struct db_conn *conn)
+{
+    int fd = conn->fd;
+    conn->fd = -1;
+    conn->must_drop = false;
+    if (conn->watch != NULL) uv_close((uv_handle_t *)&conn->watch->poll, on_watch_closed);
+    conn->watch = NULL;
+    if (conn->session.is_plain) {
+        db_exchange_quit(fd);
+        db_session_close(&conn->session);
+    } else if (conn->session.mysql != NULL && !lend(conn)) {
+        (void)shutdown(fd, SHUT_RDWR);
+        db_session_close(&conn->session);
     }
+    if (fd >= 0) (void)close(fd);
 }
 
-/* Must be called with the mutex held. True when hung_max sessions hang, so that the end of this one is waited for. */
-static bool must_wait_for_hung(struct db_conn *conn)
+/* --- jobs --- */
+
+static void cancel(struct db_conn *conn, uint64_t in_ms)
 {
-    if (conn->endpoint.hung_max == 0 || conn->running == NULL || conn->fd < 0) return false;
-    if (!conn->running->abandoned) conn->hung_n++;
-    return conn->hung_n >= conn->endpoint.hung_max;
+    conn->is_canceled = conn->done != NULL;
+    if (conn->is_canceled) MUST(uv_timer_start(&conn->timer, on_timer, in_ms, 0) == 0);
 }
 
-/* Must be called with the mutex held. Abandons the outstanding job. 'must_drop': ends the session, too, also when it
- * is only now being made. 'must_end': does not wait for the session's statement. */
-static void give_up(struct db_conn *conn, bool must_drop, bool must_end)
+static void send_job(struct db_conn *conn)
 {
-    db_job_free(conn->next);
+    watch_for(conn, db_exchange_send(conn->running, conn->fd) ? UV_READABLE : UV_READABLE | UV_WRITABLE);
+}
+
+static void begin_job(struct db_conn *conn)
+{
+    struct db_job *job = conn->running = conn->next;
     conn->next = NULL;
-    db_reply_free(conn->reply); /* The loop may not have been woken for it yet. */
-    conn->reply = NULL;
-    if (conn->running != NULL) {
-        conn->running->abandoned = true;
-        if (conn->fd >= 0 && must_end) (void)shutdown(conn->fd, SHUT_RDWR);
+    job->reply = db_reply_new();
+    if (conn->session.is_plain && conn->watch != NULL && db_exchange_can_run(job)) {
+        job->reply->result.connected = conn->session.fresh;
+        conn->session.fresh = false;
+        send_job(conn);
+    } else if (!lend(conn)) {
+        db_job_free(job);
+        conn->running = NULL;
+        conn->lacks_thread = true;
+        end_session(conn);
+        cancel(conn, NO_THREAD_MS);
     }
-    if (must_drop || conn->fd >= 0) conn->must_drop = true;
-    uv_cond_signal(&conn->wake);
+}
+
+/* Does the next thing, unless the session is in use. Makes no callback. */
+static void advance(struct db_conn *conn)
+{
+    if (conn->is_lent || conn->running != NULL) return;
+    if (conn->must_drop) end_session(conn);
+    if (conn->is_lent) return;
+    if (conn->fd >= 0 && conn->watch == NULL) begin_watch(conn);
+    if (conn->must_quit) MUST(uv_timer_start(&conn->timer, on_timer, 0, 0) == 0);
+    else if (conn->next != NULL) begin_job(conn);
+    else watch_for(conn, UV_READABLE);
 }
 
 /* Ends the outstanding request. 'done' may call db_close(), so afterwards 'conn' lives only as long as its handles. */
@@ -156,7 +161,7 @@ static void finish(struct db_conn *conn, const struct db_result *result)
 {
     db_done_fn *done = conn->done;
     conn->done = NULL;
-    conn->is_canceled = false;
+    conn->is_canceled = conn->lacks_thread = false;
     (void)uv_timer_stop(&conn->timer);
     done(conn->done_arg, result);
 }
@@ -164,7 +169,8 @@ static void finish(struct db_conn *conn, const struct db_result *result)
 static void finish_canceled(struct db_conn *conn)
 {
     struct db_result result = {.status = DB_CANCELED, .session_lost = true};
-    (void)TEXT_COPY(result.error, "canceled");
+    result.code = conn->lacks_thread ? CR_OUT_OF_MEMORY : 0;
+    (void)TEXT_COPY(result.error, conn->lacks_thread ? "this process cannot start another thread" : "canceled");
     finish(conn, &result);
 }
 
@@ -177,95 +183,120 @@ static void finish_late(struct db_conn *conn, bool is_mute)
     finish(conn, &result);
 }
 
-/* Calls 'done' when the thread has put a reply. A canceled request does not get its reply: it was canceled before. */
-static void take_reply(struct db_conn *conn)
+/* The reply is complete. */
+static void end_job(struct db_conn *conn)
 {
-    uv_mutex_lock(&conn->mutex);
-    struct db_reply *reply = conn->reply;
-    conn->reply = NULL;
-    uv_mutex_unlock(&conn->mutex);
-    if (reply != NULL) conn->hung_n = 0;
-    if (reply != NULL && conn->done != NULL && !conn->is_canceled) finish(conn, &reply->result);
-    db_reply_free(reply);
+    struct db_job *job = conn->running;
+    conn->running = NULL;
+    if (job->reply->result.session_lost) conn->must_drop = true;
+    if (!job->abandoned) {
+        conn->hung_n = 0;
+        finish(conn, &job->reply->result);
+    }
+    db_job_free(job);
+    advance(conn);
 }
 
-static void on_timer(uv_timer_t *timer)
+static void on_returned(void *arg)
 {
-    struct db_conn *conn = timer->data;
-    if (!conn->is_canceled) take_reply(conn); /* The reply may have arrived in the same loop turn. */
-    if (conn->done == NULL || uv_is_active((uv_handle_t *)timer)) return;
-    if (conn->is_canceled) {
-        finish_canceled(conn);
+    struct db_conn *conn = arg;
+    conn->is_lent = false;
+    if (conn->running != NULL) end_job(conn);
+    else advance(conn);
+}
+
+static void on_socket(uv_poll_t *poll, int status, int events)
+{
+    struct db_watch *watch = poll->data;
+    struct db_conn *conn = watch->conn;
+    if (status < 0) watch->events = 0; /* libuv has stopped it. What has arrived before the error can still be read. */
+    if (conn->running == NULL) {
+        conn->must_drop = true;
+        advance(conn);
+        if (conn->on_hangup != NULL) conn->on_hangup(conn->on_hangup_arg);
         return;
     }
+    if (status < 0 || (events & UV_WRITABLE) != 0) send_job(conn);
+    if (db_exchange_receive(conn->running, conn->fd, 1)) end_job(conn);
+}
+
+/* --- deadlines --- */
+
+/* Must be called with the mutex held. True when hung_max sessions hang, so that the end of this one is waited for. */
+static bool must_wait_for_hung(struct db_conn *conn)
+{
+    if (conn->endpoint.hung_max == 0 || conn->running == NULL || conn->fd < 0) return false;
+    if (!conn->running->abandoned) conn->hung_n++;
+    return conn->hung_n >= conn->endpoint.hung_max;
+}
+
+/* Must be called with the mutex held, and advance() after that. Abandons the outstanding job. 'must_drop': ends the
+ * session, too, also when it is only now being made. 'must_end': does not wait for the session's statement. */
+static void give_up(struct db_conn *conn, bool must_drop, bool must_end)
+{
+    db_job_free(conn->next);
+    conn->next = NULL;
+    if (must_drop || conn->fd >= 0) conn->must_drop = true;
+    if (conn->running == NULL) return;
+    conn->running->abandoned = true;
+    if (conn->fd < 0 || !must_end) return;
+    (void)shutdown(conn->fd, SHUT_RDWR);
+    if (conn->is_lent) return;
+    db_job_free(conn->running);
+    conn->running = NULL;
+}
+
+static void on_deadline(struct db_conn *conn)
+{
+    /* The answer may have arrived while the loop was busy. */
+    if (conn->is_lent) db_pool_collect(conn->pool);
+    else if (conn->running != NULL && db_exchange_receive(conn->running, conn->fd, LAST_READS_N)) end_job(conn);
+    if (conn->done == NULL || uv_is_active((uv_handle_t *)&conn->timer)) return;
     uv_mutex_lock(&conn->mutex);
     bool is_mute = conn->is_mute, is_late = is_mute || conn->rest_ms == 0;
     if (is_late) give_up(conn, false, !must_wait_for_hung(conn));
     uv_mutex_unlock(&conn->mutex);
     if (!is_late) {
-        MUST(uv_timer_start(timer, on_timer, conn->rest_ms, 0) == 0);
+        MUST(uv_timer_start(&conn->timer, on_timer, conn->rest_ms, 0) == 0);
         conn->rest_ms = 0;
         return;
     }
+    advance(conn);
     finish_late(conn, is_mute);
-    if (!conn->is_closing) refresh_watch(conn);
 }
 
-static void close_handles(struct db_conn *conn)
+static void on_timer(uv_timer_t *timer)
 {
-    conn->is_joined = true;
-    MUST(uv_thread_join(&conn->thread) == 0);
-    if (conn->done != NULL) finish_canceled(conn);
-    unwatch(conn);
-    uv_close((uv_handle_t *)&conn->async, on_handle_closed);
+    struct db_conn *conn = timer->data;
+    if (conn->is_canceled) finish_canceled(conn);
+    else if (conn->done != NULL) on_deadline(conn);
+    if (!conn->must_quit || conn->is_lent || conn->done != NULL) return;
     uv_close((uv_handle_t *)&conn->timer, on_handle_closed);
+    db_pool_leave(conn->pool);
 }
 
-static void on_async(uv_async_t *async)
-{
-    struct db_conn *conn = async->data;
-    take_reply(conn);
-    uv_mutex_lock(&conn->mutex);
-    bool has_exited = conn->has_exited;
-    uv_mutex_unlock(&conn->mutex);
-    if (has_exited && !conn->is_joined) {
-        close_handles(conn);
-    } else if (!conn->is_closing) {
-        refresh_watch(conn);
-    }
-}
+/* --- calls --- */
 
 struct db_conn *db_open(struct uv_loop_s *loop, const struct db_endpoint *endpoint, db_hangup_fn *on_hangup, void *arg,
                         struct err *e)
 {
+    struct db_pool *pool;
+    int rv = db_pool_join(loop, &pool);
+    if (rv != 0) {
+        (void)err_errno(e, rv, "handle for %s:%u", endpoint->host, endpoint->port);
+        return NULL;
+    }
     struct db_conn *conn = calloc(1, sizeof(*conn));
     MUST(conn != NULL);
     conn->endpoint = *endpoint;
     conn->loop = loop;
+    conn->pool = pool;
     conn->on_hangup = on_hangup;
     conn->on_hangup_arg = arg;
     conn->fd = -1;
-    conn->handles_n = 2;
-    MUST(uv_mutex_init(&conn->mutex) == 0);
-    MUST(uv_cond_init(&conn->wake) == 0);
-    int rv = uv_async_init(loop, &conn->async, on_async);
-    if (rv != 0) {
-        (void)err_errno(e, rv, "handle for %s:%u", endpoint->host, endpoint->port);
-        conn->handles_n = 1;
-        on_closed(conn);
-        return NULL;
-    }
-    MUST(uv_timer_init(loop, &conn->timer) == 0);
+    conn->handles_n = 1;
+    MUST(uv_mutex_init(&conn->mutex) == 0 && uv_timer_init(loop, &conn->timer) == 0);
     conn->timer.data = conn;
-    conn->async.data = conn;
-    uv_thread_options_t options = {.flags = UV_THREAD_HAS_STACK_SIZE, .stack_size = STACK_BYTES};
-    rv = uv_thread_create_ex(&conn->thread, &options, db_thread_main, conn);
-    if (rv != 0) {
-        (void)err_errno(e, rv, "start of a thread for %s:%u", endpoint->host, endpoint->port);
-        uv_close((uv_handle_t *)&conn->async, on_handle_closed);
-        uv_close((uv_handle_t *)&conn->timer, on_handle_closed);
-        return NULL;
-    }
     return conn;
 }
 
@@ -279,55 +310,39 @@ static uint64_t turn_ms(const uv_loop_t *loop)
 
 int db_query(struct db_conn *conn, const char *sql, uint32_t deadline_ms, db_done_fn *done, void *arg)
 {
-    MUST(!conn->is_closing && done != NULL);
+    MUST(!conn->must_quit && done != NULL);
     if (conn->done != NULL) return -EBUSY;
-    struct db_job *job = calloc(1, sizeof(*job));
-    MUST(job != NULL);
-    job->sql = strdup(sql);
-    MUST(job->sql != NULL);
     conn->done = done;
     conn->done_arg = arg;
-    if (conn->watch != NULL) (void)uv_poll_stop(&conn->watch->poll);
     uint32_t connect_ms = conn->endpoint.connect_timeout_ms;
     uint32_t first_ms = deadline_ms < connect_ms ? deadline_ms : connect_ms;
     conn->rest_ms = deadline_ms - first_ms;
     MUST(uv_timer_start(&conn->timer, on_timer, first_ms + turn_ms(conn->loop), 0) == 0);
-    uv_mutex_lock(&conn->mutex);
     MUST(conn->next == NULL);
-    conn->next = job;
-    uv_cond_signal(&conn->wake);
-    uv_mutex_unlock(&conn->mutex);
+    conn->next = db_job_new(sql);
+    advance(conn);
     return 0;
 }
 
-/* Cancels the outstanding request, if any; 'done' is called in the next loop turn. */
-static void cancel(struct db_conn *conn)
+static void drop(struct db_conn *conn, bool must_quit)
 {
-    if (conn->done == NULL) return;
-    conn->is_canceled = true;
-    MUST(uv_timer_start(&conn->timer, on_timer, 0, 0) == 0);
+    MUST(!conn->must_quit);
+    uv_mutex_lock(&conn->mutex);
+    conn->must_quit = must_quit;
+    give_up(conn, true, true);
+    uv_mutex_unlock(&conn->mutex);
+    cancel(conn, 0);
+    advance(conn);
 }
 
 void db_drop(struct db_conn *conn)
 {
-    MUST(!conn->is_closing);
-    uv_mutex_lock(&conn->mutex);
-    give_up(conn, true, true);
-    uv_mutex_unlock(&conn->mutex);
-    unwatch(conn);
-    cancel(conn);
+    drop(conn, false);
 }
 
 void db_close(struct db_conn *conn, void (*closed)(void *arg), void *arg)
 {
-    MUST(!conn->is_closing);
-    conn->is_closing = true;
     conn->closed = closed;
     conn->closed_arg = arg;
-    uv_mutex_lock(&conn->mutex);
-    conn->must_quit = true;
-    give_up(conn, false, true);
-    uv_mutex_unlock(&conn->mutex);
-    unwatch(conn);
-    cancel(conn);
+    drop(conn, true);
 }

@@ -1,19 +1,22 @@
 /* Connections to database servers: the only interface to the client library.
  *
  * Nothing outside mysql/ includes <mysql.h>. One db_conn is one session with one server for one kind of work (probe,
- * control, reign). It has its own small-stack thread, since libmariadb's non-blocking API blocks under TLS
- * (ecosystem.md §3). All functions below are called on the loop thread only; results come back on the loop thread.
+ * control, reign). libmariadb's non-blocking API blocks under TLS, so the library runs in threads (mysql/db_pool.h):
+ * for the login, and for requests under TLS. SQL on an established plain session needs neither. All functions below are
+ * called on the loop thread only; results come back on the loop thread.
  *
- * The happy path of a request: db_query() copies the text and wakes the thread; the thread connects if there is no
- * session, runs the text, copies all results and wakes the loop; the loop calls 'done' once. Failure modes:
- * - The deadline passes: the loop shuts the session's socket down, 'done' gets DB_TIMED_OUT at once, and the thread
- *   ends the session. During a connect there is no socket to shut down yet: 'done' is called nevertheless, and the
- *   thread's late result is dropped. New requests wait for the thread or end with DB_TIMED_OUT at their own deadline;
- *   that may last as long as the server is frozen (db_greeting.c).
+ * The happy path of a request: db_query() copies the text; a thread connects if there is no session; the text is sent
+ * and all results are copied; the loop calls 'done' once. Failure modes:
+ * - The deadline passes: the loop shuts the session's socket down, 'done' gets DB_TIMED_OUT at once, and the session
+ *   ends. During a connect there is no socket to shut down yet: 'done' is called nevertheless, and the thread's late
+ *   result is dropped. New requests wait for the thread or end with DB_TIMED_OUT at their own deadline; that may last
+ *   as long as the server is frozen (db_greeting.c).
  * - Statements hang: while a statement waits for a lock or a full disk, its server does not notice that the client has
  *   disconnected, so each new session would hang there, too. After 'hung_max' hung sessions in a row no new one is
  *   made until the last one has ended; requests end with DB_TIMED_OUT meanwhile.
  * - The server closes an idle session: 'on_hangup' is called once, within a loop turn (the socket is watched).
+ * - No thread can be started: the request ends with DB_CANCELED and an error number, since that says nothing about the
+ *   server.
  * - db_close() is called: a running request ends with DB_CANCELED. */
 #ifndef REGENT_MYSQL_DB_H
 #define REGENT_MYSQL_DB_H
@@ -56,8 +59,8 @@ void db_library_end(void);
 typedef void db_done_fn(void *arg, const struct db_result *result);
 typedef void db_hangup_fn(void *arg);
 
-/* Starts a connection's thread, which connects at the first request. Copies 'endpoint'. Keeps 'loop' and 'arg'.
- * Returns NULL with errno text in 'e' when no thread or handle can be created. */
+/* Makes a connection, which connects at the first request. Copies 'endpoint'. Keeps 'loop' and 'arg'.
+ * Returns NULL with errno text in 'e' when no handle can be created. */
 struct db_conn *db_open(struct uv_loop_s *loop, const struct db_endpoint *endpoint, db_hangup_fn *on_hangup, void *arg,
                         struct err *e);
 
@@ -68,7 +71,7 @@ int db_query(struct db_conn *conn, const char *sql, uint32_t deadline_ms, db_don
 /* Drops the session, if any (the next request connects again). An outstanding request ends with DB_CANCELED. */
 void db_drop(struct db_conn *conn);
 
-/* Ends thread and handles, then frees the memory and calls 'closed' (may be NULL) once on the loop. */
+/* Ends session and handles, then frees the memory and calls 'closed' (may be NULL) once on the loop. */
 void db_close(struct db_conn *conn, void (*closed)(void *arg), void *arg);
 
 #endif

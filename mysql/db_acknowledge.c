@@ -1,4 +1,4 @@
-/* Performs an acknowledgement in the name of an acker: mysql/acknowledge.h. In a connection's thread; blocks.
+/* Performs an acknowledgement in the name of an acker: mysql/acknowledge.h. In a thread of the pool; blocks.
  *
  * Happy path: the session changes to the replication account, declares itself a semi-sync replica, and requests the
  * binary log from the position on. As soon as the master begins to send, it has taken the acknowledgement, and the

@@ -1,4 +1,4 @@
-/* Waits for the server during a connect, and reads its first packet. In a connection's thread; blocks.
+/* Waits for the server during a connect, and reads its first packet. In a thread of the pool; blocks.
  *
  * The client library does not report why a connect failed: a refused connect and a missing route have the same error
  * number (2002). With TLS, so has every error that the server sends before the handshake: too many connections (1040),

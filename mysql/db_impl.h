@@ -1,39 +1,34 @@
-/* Private to the connections to servers: what the loop's part (db.c), the thread's part (db_thread.c) and the client
- * library's part (db_session.c, db_greeting.c) share.
+/* Private to the connections to servers: what the loop's part (db.c, db_exchange.c), the threads' part (db_thread.c)
+ * and the client library's part (db_session.c, db_greeting.c, db_run.c) share.
  *
- * Ownership: fields under 'mutex' belong to both sides; 'loop side' fields only to the loop thread; the session and its
- * MYSQL only to the connection's thread. The loop may shutdown(2) the published fd, always with the mutex held. The
- * thread takes the fd back under the mutex before it closes it, so the loop never shuts down a reused fd number. */
+ * Ownership: a connection's session belongs to the loop, unless it is lent to a thread. Fields under 'mutex' belong to
+ * both sides. The loop uses a duplicate of the session's socket, which only the loop closes: the client library closes
+ * its own at any error, and the number may be reused at once. */
 #ifndef REGENT_MYSQL_DB_IMPL_H
 #define REGENT_MYSQL_DB_IMPL_H
 
 #include <uv.h>
 
-#include "lib/arena.h"
 #include "mysql/db.h"
+#include "mysql/db_packets.h"
+#include "mysql/db_pool.h"
 
-/* A result together with the memory that its names and cells live in. */
-struct db_reply {
-    struct db_result result;
-    struct arena arena; /* Holds what 'result' points to. */
-    size_t bytes;       /* Counted against DB_BYTES_MAX. */
-};
-
-/* Never NULL. */
-struct db_reply *db_reply_new(void);
-/* NULL is accepted. */
-void db_reply_free(struct db_reply *reply);
+enum { DB_QUERY_HEAD = DB_PACKET_HEAD + 1 }; /* With the command. */
 
 struct db_job {
-    char *sql;
-    bool abandoned; /* The request has ended: the reply is dropped. */
+    bool abandoned;            /* The request has ended: the reply is dropped. Under the connection's mutex. */
+    struct db_reply *reply;    /* NULL: it has not begun. */
+    size_t size, sent;         /* Of 'packet'. */
+    struct db_packets packets; /* The answer, while the loop reads it. */
+    char packet[];             /* DB_QUERY_HEAD bytes, the text and a NUL. */
 };
 
-/* The client library's part: one MYSQL, used only by the thread. */
+/* The client library's part: one MYSQL. */
 struct db_session {
     struct st_mysql *mysql; /* NULL: no session. */
     const struct db_endpoint *endpoint; /* Borrowed. */
     bool fresh;             /* No result of this session has been handed over yet. */
+    bool is_plain;          /* Without TLS: the loop itself can send SQL and read the answer. */
 };
 
 /* Connects. Returns true with a session, or false with status, code and error of 'result' set. Blocks; long, when a
@@ -57,8 +52,8 @@ struct st_mysql *db_session_second(const struct db_session *session, const char 
                                    unsigned timeout_s);
 /* Puts the last error of 'mysql' into the result. */
 void db_reply_error(struct db_result *result, struct st_mysql *mysql);
-/* True when the error number is the client library's own, false when a server sent it. */
-bool db_is_client_error(unsigned code);
+/* False for the two requests that are more than SQL. */
+bool db_is_sql(const char *request);
 /* Closes the session, if any. */
 void db_session_close(struct db_session *session);
 
@@ -85,64 +80,69 @@ struct db_broken {
     char error[DB_ERROR_SIZE];
 };
 
-/* The hang-up watch of one session: the loop polls a duplicate of its fd while the session is idle. */
+/* The loop's watch of one session: for the answer, and for the end of the idle session. */
 struct db_watch {
     uv_poll_t poll;
     struct db_conn *conn;
-    int fd;          /* Duplicate; closed together with the watch. */
-    uint64_t serial; /* Of the session that it watches. */
+    int events; /* That it waits for; 0: it is stopped. */
 };
 
 struct db_conn {
-    struct db_endpoint endpoint; /* Read-only while the thread lives. */
+    struct db_endpoint endpoint; /* The loop changes nothing in it. */
 
-    /* Thread side. */
-    unsigned mute_n; /* Connects in a row that were given up because the server did not greet. */
+    /* The thread's while 'is_lent', else the loop's. */
+    struct db_session session;
+    struct db_job *running; /* Has begun, in a thread or on the loop. NULL while 'is_lent': the session is closed. */
+    unsigned mute_n;        /* Connects in a row that were given up because the server did not greet. */
     struct db_broken broken;
 
     /* Loop side. */
     uv_loop_t *loop;
-    uv_async_t async;
-    uv_timer_t timer; /* Deadline of the outstanding request, or 0 ms for one that is already decided. */
-    unsigned hung_n;  /* Sessions given up in a row while they ran a statement. */
-    uint32_t rest_ms; /* Time between the connect timeout, at which the timer fires first, and the deadline. */
-    uv_thread_t thread;
+    struct db_pool *pool;
+    bool is_lent;
+    struct db_job *next; /* Waits for the end of an abandoned job, or of a session. */
+    uv_timer_t timer;    /* Deadline of the outstanding request, or 0 ms for one that is already decided. */
+    unsigned hung_n;     /* Sessions given up in a row while they ran a statement. */
+    uint32_t rest_ms;    /* Time between the connect timeout, at which the timer fires first, and the deadline. */
     struct db_watch *watch; /* NULL: no session is known to the loop. */
     db_hangup_fn *on_hangup;
     void *on_hangup_arg;
     db_done_fn *done; /* NULL: no request is outstanding. */
     void *done_arg;
-    bool is_canceled; /* The outstanding request ends with DB_CANCELED, even if a reply arrives. */
-    bool is_closing;
-    bool is_joined;
+    bool is_canceled;   /* The outstanding request ends with DB_CANCELED, */
+    bool lacks_thread;  /* and this is why. */
     unsigned handles_n; /* Handles that libuv still knows; the memory is freed at 0. */
     void (*closed)(void *arg);
     void *closed_arg;
 
-    /* Both sides, under 'mutex'. */
+    /* Both sides. Each field has one writer at a time, which holds 'mutex' while 'is_lent'. */
     uv_mutex_t mutex;
-    uv_cond_t wake;         /* Signalled when next, must_drop or must_quit was set. */
-    struct db_job *next;    /* Waits for the thread. */
-    struct db_job *running; /* In the thread's hands. */
-    struct db_reply *reply; /* Waits for the loop. */
-    int fd;                 /* Published socket of the session; -1: none, or still connecting. */
-    uint64_t serial;        /* Of the session behind 'fd'; counts up. */
-    bool is_mute;           /* During a connect: the server has accepted the connection, and does not greet. */
+    int fd;       /* Duplicate of the session's socket; -1: none, or still connecting. Set by the thread. */
+    bool is_mute; /* During a connect: the server has accepted the connection, and does not greet. */
     bool must_drop;
-    bool must_quit;
-    bool has_exited; /* The thread is about to return: uv_thread_join() does not block. */
+    bool must_quit; /* db_close() was called. */
 };
 
-/* The thread's part; 'arg' is the struct db_conn. Returns after must_quit was set. */
-void db_thread_main(void *arg);
+/* A thread's part; 'arg' is the struct db_conn. Runs conn->running, or closes the session when there is none. */
+void db_thread_work(void *arg);
 
-/* Frees a job; NULL is accepted. */
+/* Copies the text. Never NULL. */
+struct db_job *db_job_new(const char *request);
+/* NULL is accepted. */
 void db_job_free(struct db_job *job);
 
-/* Must be called with the mutex held. True: the session is established, unused, and not about to be ended. */
-static inline bool db_is_resting(const struct db_conn *conn)
+static inline const char *db_job_text(const struct db_job *job)
 {
-    return conn->fd >= 0 && conn->next == NULL && conn->running == NULL && !conn->must_drop && !conn->must_quit;
+    return job->packet + DB_QUERY_HEAD;
 }
+
+/* A request on a plain session (db_exchange.c). None of these blocks. */
+bool db_exchange_can_run(const struct db_job *job);
+/* Sends as much as the socket takes. True: there is nothing more to send. */
+bool db_exchange_send(struct db_job *job, int fd);
+/* Reads up to 'reads_n' times what has arrived. True: job->reply is complete. */
+bool db_exchange_receive(struct db_job *job, int fd, unsigned reads_n);
+/* Tells the server that the session ends. Afterwards db_session_close() does not block. */
+void db_exchange_quit(int fd);
 
 #endif

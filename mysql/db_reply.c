@@ -1,20 +1,15 @@
-/* Runs one or several statements on a session and copies the server's answer. In a connection's thread.
- *
- * Rows are read one by one and not buffered by the library. So a result beyond the bounds of mysql/result.h costs time
- * (until the request's deadline) but no memory: the rest is read and discarded, and 'cut' is set. */
-#include "mysql/acknowledge.h"
-#include "mysql/db_impl.h"
+/* The answer of a server: db_reply.h. */
+#include "mysql/db_reply.h"
 
-#include <mysql.h>
+#include <errmsg.h>
 #include <mysqld_error.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "lib/base/text.h"
-#include "mysql/undo.h"
 
 enum {
-    ROWS_FIRST = 16, /* Initial room of a set, in rows; doubles. */
+    ROWS_FIRST = 2, /* Initial room of a set, in rows; doubles. */
     MYSQL_SESSION_WAS_KILLED = 3169, /* This and the next are error numbers of MySQL 8, not in MariaDB's header. */
     MYSQL_CLIENT_INTERACTION_TIMEOUT = 4031,
 };
@@ -58,79 +53,61 @@ static const char *copy_text(struct db_reply *reply, const char *text, size_t le
     return copy;
 }
 
-static void copy_names(struct db_reply *reply, struct db_set *set, MYSQL_RES *rows)
+void db_reply_begin_set(struct db_reply *reply, size_t columns_n)
 {
-    unsigned columns_n = mysql_num_fields(rows);
     if (columns_n > DB_COLUMNS_MAX) {
         columns_n = DB_COLUMNS_MAX;
         reply->result.cut = true;
     }
-    const char **names = arena_alloc(&reply->arena, columns_n * sizeof(*names));
-    const MYSQL_FIELD *fields = mysql_fetch_fields(rows);
-    for (unsigned c = 0; c < columns_n; c++) {
-        names[c] = copy_text(reply, fields[c].name, strlen(fields[c].name));
-        if (names[c] == NULL) names[c] = "";
-    }
-    set->columns_n = (uint16_t)columns_n;
-    set->names = names;
+    /* Nothing is kept of a set for which the result has no room, so that endless sets cost no memory. */
+    if (reply->result.cut && reply->result.sets_n == DB_SETS_MAX) columns_n = 0;
+    reply->names = arena_alloc(&reply->arena, columns_n * sizeof(*reply->names));
+    reply->cells = NULL;
+    reply->room_rows = 0;
+    reply->set = (struct db_set){.columns_n = (uint16_t)columns_n, .names = reply->names};
 }
 
-/* Makes room for one more row. The array that was outgrown stays in the reply's memory until the reply is freed. */
-static const char **grow(struct db_reply *reply, const char **cells, const struct db_set *set, uint32_t *room_rows)
+void db_reply_name(struct db_reply *reply, size_t column, const char *text, size_t length)
 {
-    if (set->rows_n < *room_rows) return cells;
-    uint32_t rows = *room_rows == 0 ? ROWS_FIRST : *room_rows * 2;
-    const char **larger = arena_alloc(&reply->arena, (size_t)rows * set->columns_n * sizeof(*larger));
-    if (cells != NULL) memcpy(larger, cells, (size_t)set->rows_n * set->columns_n * sizeof(*larger));
-    *room_rows = rows;
-    return larger;
+    if (column >= reply->set.columns_n) return;
+    const char *name = copy_text(reply, text, strnlen(text, length));
+    reply->names[column] = name != NULL ? name : "";
 }
 
-static void copy_row(struct db_reply *reply, const char **cells, MYSQL_ROW row, const unsigned long *lengths,
-                     unsigned columns_n)
+/* The array that was outgrown stays in the reply's memory until the reply is freed. */
+static void grow(struct db_reply *reply)
 {
-    for (unsigned c = 0; c < columns_n; c++) {
-        if (row[c] != NULL) {
-            cells[c] = copy_text(reply, row[c], lengths[c]);
-        } else {
-            cells[c] = NULL;
-            (void)take_bytes(reply, 1); /* So that rows of NULLs are bounded, too. */
-        }
-    }
+    size_t row_bytes = reply->set.columns_n * sizeof(*reply->cells);
+    reply->room_rows = reply->room_rows == 0 ? ROWS_FIRST : reply->room_rows * 2;
+    const char **larger = arena_alloc(&reply->arena, reply->room_rows * row_bytes);
+    if (reply->cells != NULL) memcpy(larger, reply->cells, reply->set.rows_n * row_bytes);
+    reply->set.cells = reply->cells = larger;
 }
 
-/* Copies the rows of one set into '*set'. Beyond the bounds, reads the remaining rows without a copy. */
-static void copy_rows(struct db_reply *reply, struct db_set *set, MYSQL_RES *rows)
+bool db_reply_begin_row(struct db_reply *reply)
 {
-    uint32_t room_rows = 0;
-    const char **cells = NULL;
-    copy_names(reply, set, rows);
-    for (MYSQL_ROW row = mysql_fetch_row(rows); row != NULL; row = mysql_fetch_row(rows)) {
-        if (set->rows_n == DB_ROWS_MAX) reply->result.cut = true;
-        if (reply->result.cut) continue;
-        cells = grow(reply, cells, set, &room_rows);
-        copy_row(reply, cells + (size_t)set->rows_n * set->columns_n, row, mysql_fetch_lengths(rows), set->columns_n);
-        set->rows_n++;
-    }
-    set->cells = cells;
-}
-
-/* Copies the result that the server sends now. Returns false when the server sent an error instead. */
-static bool copy_set(struct db_reply *reply, MYSQL *mysql)
-{
-    struct db_set set = {0};
-    MYSQL_RES *rows = mysql_use_result(mysql);
-    if (rows != NULL) {
-        copy_rows(reply, &set, rows);
-        bool is_whole = mysql_errno(mysql) == 0;
-        mysql_free_result(rows);
-        if (!is_whole) return false;
-    } else {
-        if (mysql_errno(mysql) != 0) return false;
-        set.affected = mysql_affected_rows(mysql);
-    }
-    db_result_add(&reply->result, &set);
+    if (reply->set.rows_n == DB_ROWS_MAX) reply->result.cut = true;
+    if (reply->result.cut) return false;
+    if (reply->set.rows_n == reply->room_rows) grow(reply);
+    reply->set.rows_n++;
     return true;
+}
+
+void db_reply_cell(struct db_reply *reply, size_t column, const char *text, size_t length)
+{
+    size_t at = (size_t)(reply->set.rows_n - 1) * reply->set.columns_n + column;
+    reply->cells[at] = text != NULL ? copy_text(reply, text, length) : NULL;
+    if (text == NULL) (void)take_bytes(reply, 1); /* So that rows of NULLs are bounded, too. */
+}
+
+void db_reply_end_set(struct db_reply *reply)
+{
+    if (reply->set.columns_n > 0) db_result_add(&reply->result, &reply->set);
+}
+
+bool db_is_client_error(unsigned code)
+{
+    return (code >= CR_MIN_ERROR && code <= 2999) || (code >= 5000 && code <= 5999);
 }
 
 static bool ends_session(unsigned code)
@@ -140,30 +117,11 @@ static bool ends_session(unsigned code)
 }
 
 /* An error number of the client library means that the session broke, so the outcome of the statement is unknown. */
-void db_reply_error(struct db_result *result, MYSQL *mysql)
+void db_result_fail(struct db_result *result, unsigned code, const char *text)
 {
-    result->code = mysql_errno(mysql);
-    bool is_broken = result->code == 0 || db_is_client_error(result->code);
+    bool is_broken = code == 0 || db_is_client_error(code);
+    result->code = code;
     result->status = is_broken ? DB_LOST : DB_ERROR;
-    result->session_lost = is_broken || ends_session(result->code);
-    (void)TEXT_COPY(result->error, mysql_error(mysql));
-}
-
-void db_session_run(struct db_session *session, const char *sql, struct db_reply *reply)
-{
-    MYSQL *mysql = session->mysql;
-    struct acknowledge acknowledge;
-    if (acknowledge_read(sql, &acknowledge)) {
-        db_session_acknowledge(session, &acknowledge, reply);
-        return;
-    }
-    struct undo undo;
-    if (undo_read(sql, &undo)) {
-        db_session_undo(session, &undo, reply);
-        return;
-    }
-    bool is_good = mysql_real_query(mysql, sql, strlen(sql)) == 0 && copy_set(reply, mysql);
-    /* mysql_next_result() returns -1 at the end, but also after some errors: only mysql_more_results() is reliable. */
-    while (is_good && mysql_more_results(mysql)) is_good = mysql_next_result(mysql) == 0 && copy_set(reply, mysql);
-    if (!is_good) db_reply_error(&reply->result, mysql);
+    result->session_lost = is_broken || ends_session(code);
+    (void)TEXT_COPY(result->error, text);
 }

@@ -1,4 +1,4 @@
-/* One session of the client library: options, connect, and why a connect failed. In a connection's thread; blocks.
+/* One session of the client library: options, connect, and why a connect failed. In a thread of the pool; blocks.
  *
  * The reason of a failed connect comes from db_greeting.c, which explains why the library's own error does not do. */
 #include "mysql/db_impl.h"
@@ -29,7 +29,7 @@ static const char *const AUTH_PLUGINS = "mysql_native_password,client_ed25519,ca
 void db_library_init(void)
 {
     MUST(mysql_library_init(0, NULL, NULL) == 0);
-    /* The threads are many and small: glibc's default of 8 malloc arenas per core would cost more memory than they. */
+    /* Threads may be many: glibc's default of 8 malloc arenas per core would cost more memory than they do. */
     (void)mallopt(M_ARENA_MAX, 2);
     /* Tables for a cluster have room for all its possible servers. In pages of their own the unused part costs nothing;
      * left to itself, glibc soon takes them from the heap, and fills them with zeros. */
@@ -89,11 +89,6 @@ static void set_options(MYSQL *mysql, const struct db_endpoint *endpoint, bool i
         MUST(mysql_optionsv(mysql, MYSQL_OPT_CONNECT_ATTR_ADD, "program_name", endpoint->program) == 0);
     }
     set_tls(mysql, endpoint, is_stranger);
-}
-
-bool db_is_client_error(unsigned code)
-{
-    return (code >= CR_MIN_ERROR && code <= 2999) || (code >= 5000 && code <= 5999);
 }
 
 /* Status of a connect that the client library ended. A server that sent something is alive, also when it then closed
@@ -199,6 +194,15 @@ static void keep_alive(int fd)
     (void)setsockopt(fd, IPPROTO_TCP, TCP_KEEPCNT, &probes_n, sizeof(probes_n));
 }
 
+/* A later library may agree with the server on packets that db_packets.c does not know. */
+static bool is_plain(MYSQL *mysql)
+{
+    const unsigned long no_eof = 1ul << 24, optional_names = 1ul << 25, zstd = 1ul << 26, attributes = 1ul << 27;
+    unsigned long agreed = mysql->client_flag & mysql->server_capabilities;
+    if ((agreed & (CLIENT_COMPRESS | no_eof | optional_names | zstd | attributes)) != 0) return false;
+    return (agreed & CLIENT_PROTOCOL_41) != 0 && mysql_get_ssl_cipher(mysql) == NULL;
+}
+
 bool db_session_connect(struct db_session *session, struct db_conn *conn, struct db_result *result)
 {
     struct db_greeting greeting;
@@ -218,6 +222,7 @@ bool db_session_connect(struct db_session *session, struct db_conn *conn, struct
     else conn->broken = (struct db_broken){0};
     if (mysql == NULL) return false;
     *session = (struct db_session){.mysql = mysql, .endpoint = &conn->endpoint, .fresh = true};
+    session->is_plain = is_plain(mysql);
     keep_alive(db_session_fd(session));
     /* The library does not set this flag (ecosystem.md §3), and child processes must not inherit the session. */
     (void)fcntl(db_session_fd(session), F_SETFD, FD_CLOEXEC);

@@ -1,4 +1,4 @@
-/* Fetches or undoes the tail of a server's binary log: mysql/undo.h. In a connection's thread; blocks.
+/* Fetches or undoes the tail of a server's binary log: mysql/undo.h. In a thread of the pool; blocks.
  *
  * Happy path: the request's SQL, its guard, passes; the tail is fetched; one transaction replays the reversed events,
  * keeps the tail in regent.undone, passes the guard again, and commits. Failure modes:

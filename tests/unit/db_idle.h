@@ -7,11 +7,8 @@
 /* True when a session is established and no request is outstanding. */
 static inline bool db_is_idle(const struct db_conn *conn)
 {
-    struct db_conn *c = (struct db_conn *)conn; /* The mutex is not part of what is const. */
-    uv_mutex_lock(&c->mutex);
-    bool is_idle = conn->done == NULL && db_is_resting(conn);
-    uv_mutex_unlock(&c->mutex);
-    return is_idle;
+    if (conn->done != NULL || conn->is_lent) return false;
+    return conn->fd >= 0 && conn->running == NULL && !conn->must_drop;
 }
 
 #endif
