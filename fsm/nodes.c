@@ -35,7 +35,7 @@ bool fsm_nodes_set(struct fsm_nodes *to, const struct fsm_nodes *from)
 {
     struct fsm_nodes before = *to;
 
-    memset(to, 0, sizeof(*to));
+    if (to->n > 0) memset(to, 0, sizeof(*to)); /* Room that was never written costs no memory. */
     for (; to->n < from->n; to->n++) {
         struct fsm_node *node = &to->list[to->n];
 

@@ -25,10 +25,10 @@ bool replay_can(const struct log_image *image, unsigned source, uint64_t index)
 
 int replay_begin(const struct log_image *image, unsigned source, struct fsm_state *state, struct err *e)
 {
-    fsm_init(state);
+    fsm_init_zeroed(state);
     if (source == REPLAY_EMPTY) return 0;
     const struct log_snapshot *s = &image->snapshots[source];
-    int rc = proto_snapshot_decode(state, s->data, s->size, e);
+    int rc = proto_snapshot_decode_zeroed(state, s->data, s->size, e);
     if (rc == 0) return 0;
     (void)err_wrap(e, rc, "%s", s->name);
     return rc == -EPROTO ? -EBADMSG : rc;

@@ -15,7 +15,8 @@ enum { REPLAY_EMPTY = LOG_SNAPSHOTS_MAX };
 bool replay_can(const struct log_image *image, unsigned source, uint64_t index);
 /* Log index that 'source' stands for; 0 for REPLAY_EMPTY. */
 uint64_t replay_index(const struct log_image *image, unsigned source);
-/* Sets '*state' to what 'source' holds. Returns 0; -EBADMSG (damaged), -ENOTSUP (of a newer version), with a text. */
+/* Sets '*state', which is all zero, to what 'source' holds. Returns 0; -EBADMSG (damaged), -ENOTSUP (of a newer
+ * version), with a text. */
 int replay_begin(const struct log_image *image, unsigned source, struct fsm_state *state, struct err *e) MUST_CHECK;
 /* Applies one entry, as a manager would: commands of a newer version are refused by the state, other kinds of entries
  * change nothing. 'command' is room to decode into. 'result' (may be NULL) is for commands. -EBADMSG: no command. */

@@ -18,7 +18,10 @@ enum { RECORD_SIZE_MAX = 4 << 20 };
 static void read_head(struct snapshot_reader *r, const Regent__Snapshot__Head *m)
 {
     if (!fields_message(&r->f, "the head", &m->base)) return;
-    if (r->has_head) fields_fail(&r->f, -EPROTO, "the head", "is there twice");
+    if (r->has_head) { /* It must not change the room in which events were put. */
+        fields_fail(&r->f, -EPROTO, "the head", "is there twice");
+        return;
+    }
     r->has_head = true;
     r->state->index = m->index;
     r->state->plans_next[0] = fields_below(&r->f, "plans_next", m->plans_next, FSM_PLANS_MAX);

@@ -175,7 +175,7 @@ static unsigned make_states(struct check *c, const struct log_dir *d, uint64_t i
         char from[300];
         struct err e = {0};
         if (!replay_can(d->image, source, index)) continue;
-        struct fsm_state *state = malloc(sizeof *state);
+        struct fsm_state *state = calloc(1, sizeof *state);
         MUST(state != NULL);
         name_source(from, sizeof from, d, source);
         if (replay_to(d->image, source, index, state, &e) != 0) {

@@ -226,7 +226,7 @@ static void dump_snapshot(struct dump *d, const struct log_snapshot *s)
 {
     char digest[LOG_DIGEST_TEXT_SIZE] = "-";
     struct err e = {0};
-    struct fsm_state *state = malloc(sizeof *state);
+    struct fsm_state *state = calloc(1, sizeof *state);
     if (state != NULL && replay_begin(d->dir->image, d->dir->image->snapshots_n - 1, state, &e) == 0) {
         (void)log_state_digest(state, digest);
     }
@@ -271,7 +271,7 @@ static void begin_state(struct dump *d)
     for (unsigned i = 0; i <= image->snapshots_n; i++) {
         unsigned source = i == image->snapshots_n ? REPLAY_EMPTY : i;
         if (source == REPLAY_EMPTY ? before != 0 : !replay_can(image, source, log_last_index(image))) continue;
-        d->state = malloc(sizeof *d->state);
+        d->state = calloc(1, sizeof *d->state);
         if (d->state != NULL && replay_begin(image, source, d->state, &e) == 0) return;
         free(d->state);
         d->state = NULL;

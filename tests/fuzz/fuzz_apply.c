@@ -19,7 +19,8 @@ static void check_snapshot(const struct fsm_state *state)
     size_t n;
 
     MUST(proto_snapshot_encode(state, &bytes, &n) == 0);
-    MUST(proto_snapshot_decode(&restored, bytes, n, &e) == 0);
+    memset(&restored, 0, fsm_state_size(&restored));
+    MUST(proto_snapshot_decode_zeroed(&restored, bytes, n, &e) == 0);
     MUST(memcmp(state, &restored, sizeof(restored)) == 0);
     free(bytes);
 }
@@ -31,7 +32,8 @@ static bool run(const uint8_t *data, size_t size)
     struct fsm_result result;
     unsigned applied = 0;
 
-    fsm_init(&state);
+    memset(&state, 0, fsm_state_size(&state));
+    fsm_init_zeroed(&state);
     for (uint64_t index = 1; size >= 2 && index <= COMMANDS_MAX; index++) {
         size_t n = (size_t)fuzz_take(&data, &size);
 

@@ -29,7 +29,8 @@ static bool check(const uint8_t *data, size_t size)
     struct err e = {0};
     void *bytes, *bytes2;
     size_t n, n2;
-    int rv = proto_snapshot_decode(&state, data, size, &e);
+    memset(&state, 0, fsm_state_size(&state));
+    int rv = proto_snapshot_decode_zeroed(&state, data, size, &e);
 
     MUST(rv == 0 || rv == -EPROTO || rv == -ENOTSUP);
     if (rv != 0) {
@@ -38,7 +39,8 @@ static bool check(const uint8_t *data, size_t size)
     }
     MUST(fsm_invariant(&state) == NULL);
     MUST(proto_snapshot_encode(&state, &bytes, &n) == 0);
-    MUST(proto_snapshot_decode(&again, bytes, n, NULL) == 0);
+    memset(&again, 0, fsm_state_size(&again));
+    MUST(proto_snapshot_decode_zeroed(&again, bytes, n, NULL) == 0);
     MUST(memcmp(&state, &again, sizeof(state)) == 0);
     MUST(proto_snapshot_encode(&again, &bytes2, &n2) == 0);
     MUST(n == n2 && memcmp(bytes, bytes2, n) == 0);

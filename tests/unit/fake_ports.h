@@ -162,9 +162,9 @@ static inline struct fake *fake_new(void)
     struct fake *f = calloc(1, sizeof *f);
     MUST(f);
     f->requests = calloc(FAKE_REQUESTS_MAX, sizeof *f->requests);
-    f->state = malloc(sizeof *f->state);
+    f->state = calloc(1, sizeof *f->state);
     MUST(f->requests && f->state);
-    fsm_init(f->state);
+    fsm_init_zeroed(f->state);
     fake_cluster(f->state);
     f->now = (struct mono){1000000};
     f->wall = (struct wall){1700000000000000};

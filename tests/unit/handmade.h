@@ -137,7 +137,7 @@ static inline struct handmade *handmade_new(void)
 {
     struct handmade *h = calloc(1, sizeof(*h));
     MUST(h != NULL);
-    fsm_init(&h->state);
+    fsm_init_zeroed(&h->state);
     h->state.index = 120;
     handmade_cluster(h);
     handmade_view(h);

@@ -744,7 +744,7 @@ static inline struct world *world_new(FILE *out)
     w->out = out;
     w->now = WORLD_START_MS;
     w->random = 88172645463325252u;
-    fsm_init(w->state);
+    fsm_init_zeroed(w->state);
     w->view->managers_n = WORLD_MANAGERS;
     for (uint8_t m = 0; m < WORLD_MANAGERS; m++) {
         w->view->managers[m].heard = true;

@@ -181,7 +181,8 @@ static inline void world_open(struct world *w, unsigned n, uint64_t seed)
         struct world_member *m = &w->members[i];
 
         *m = (struct world_member){.w = w, .i = i, .state = &states[i]};
-        fsm_init(m->state);
+        memset(m->state, 0, fsm_state_size(m->state));
+        fsm_init_zeroed(m->state);
         m->fsm = (struct raft_fsm){.version = 1, .data = m, .apply = world_apply, .snapshot = world_snapshot,
                                    .restore = world_restore};
         MUST(raft_fixture_grow(&w->fixture, &m->fsm) == 0);

@@ -428,7 +428,7 @@ static void check_snapshot(struct walk *w)
 
     assert_int_equal(proto_snapshot_encode(w->x->state, &data, &size), 0);
     if (proto_snapshot_decode(w->x->before, data, size, &e) != 0) fail_msg("%s", e.text);
-    assert_memory_equal(w->x->before, w->x->state, sizeof(*w->x->state));
+    assert_true(memcmp(w->x->before, w->x->state, sizeof(*w->x->state)) == 0);
     free(data);
 }
 
