@@ -28,6 +28,7 @@ struct entry {
 
 struct alarms {
     const struct config *config;
+    uint64_t read_n, quiet_from; /* Events that were read, and the number of the one after the last failed hook. */
     struct consensus *consensus;
     struct serve_hooks hooks;
     bool records, led;
@@ -130,14 +131,24 @@ static void update(const struct alarms *a, struct entry *e, bool is_present, con
               e->alarm.name, e->alarm.text);
 }
 
+/* Else the search of each cluster would read all events of the last hour, and a large group keeps thousands. */
+static uint64_t count_quiet_events(struct alarms *a, const struct fsm_state *state)
+{
+    if (a->read_n < fsm_events_first(state)) a->read_n = fsm_events_first(state);
+    for (; a->read_n < state->events_n; a->read_n++) {
+        if (text_equal(fsm_event_at(state, a->read_n)->kind, "hook.failed")) a->quiet_from = a->read_n + 1;
+    }
+    return a->quiet_from < state->events_n ? state->events_n - a->quiet_from : 0;
+}
+
 /* The search of the group also ends the alarms of clusters that were removed. */
 static void search(struct alarms *a, unsigned slot)
 {
-    const struct causes causes = {a->config->alarm_lag_ms, on_found, a};
     struct answer_world w = {0};
     struct seen seen;
     bool is_complete = true;
     a->hooks.world(a->hooks.arg, &w);
+    const struct causes causes = {a->config->alarm_lag_ms, on_found, a, count_quiet_events(a, w.state)};
     const struct fsm_cluster *cluster = slot != GROUP ? &w.state->clusters[slot] : NULL;
     if (cluster != NULL) {
         seen_fill(&w, cluster, &seen);

@@ -115,7 +115,7 @@ static void find_failed_hook(const struct search *of_cluster, const struct repor
 {
     struct search s = *of_cluster; /* It explains no state of the cluster. */
     const struct fsm_state *state = c->state;
-    for (uint64_t n = state->events_n, first = fsm_events_first(state); n > first; n--) {
+    for (uint64_t n = state->events_n - s.causes->quiet_events_n, first = fsm_events_first(state); n > first; n--) {
         const struct fsm_event *e = fsm_event_at(state, n - 1);
         if (c->input->wall.us - e->time.us > HOOK_S * INT64_C(1000000)) return;
         if (!text_equal(e->kind, "hook.failed") || !text_equal(e->cluster, s.cluster)) continue;

@@ -9,6 +9,7 @@ struct causes {
     uint32_t lag_ms; /* The limit. */
     void (*found)(void *arg, const struct alarm *alarm);
     void *arg;
+    uint64_t quiet_events_n; /* So many of the youngest events are known to tell of no failed hook. */
 };
 
 /* False while the state of a cluster tells of no fault: an operator works on it, or moves its master. */
