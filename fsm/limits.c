@@ -7,7 +7,7 @@
 #include "fsm/kind_parts.h"
 
 enum {
-    /* A failover, the new backup and the return of the old master write about 20, with their alarms. */
+    /* A failover writes 8. The rest is for the return of the old master, repairs of replicas, alarms and hooks. */
     EVENTS_PER_CLUSTER = 32,
     /* The planner counts ended plans to pause between its tries, so no cluster gets fewer than in a full block. */
     PLANS_PER_CLUSTER = FSM_PLANS_MAX / FSM_BLOCK_PLACES,

@@ -89,6 +89,9 @@ def test_rolling_upgrade_with_failovers(mixed):
     mixed.fail_over(m2, [old, NEW, old])
     mixed.replace(m1, NEW)
     assert says(mixed.group, m2)["group_version"] == 1
+    hand_to(mixed.group, m2)
+    code, _, said = mixed.group.regent("limits", "set", "events=2048", manager=m2, check=False)
+    assert code == 1 and "version 2" in said, said
     mixed.replace(m3, NEW)
     newest = says(mixed.group, m2)["speaks"][1]
     assert newest > 1

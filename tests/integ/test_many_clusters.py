@@ -14,6 +14,9 @@ def test_cluster_beyond_the_first_block(scene):
     group.start()
     fleet = Fleet(group, 66, probe_ms=5000)
     fleet.declare()
+    events = next(row for row in json.loads(group.regent("--json", "limits", "show")[1])["limits"]
+                  if row["name"] == "events")
+    assert (events["value"], events["default"]) == (3072, True)
     fleet.kill(63, 66)
     plans = json.loads(group.regent("--json", "plan", "list", "c66")[1])["plans"]
     assert [plan["kind"] for plan in plans if plan["kind"] in ("failover", "enrol")] == ["failover", "enrol"]

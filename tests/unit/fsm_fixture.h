@@ -127,14 +127,14 @@ static inline const struct fsm_plan *fixture_plan(const struct fixture *x)
 static inline const struct fsm_event *fixture_last_event(const struct fixture *x)
 {
     assert_true(x->state->events_n > 0);
-    return &x->state->events[(x->state->events_n - 1) % FSM_EVENTS_MIN];
+    return fsm_event_at(x->state, x->state->events_n - 1);
 }
 
 /* The newest event of 'kind', or NULL. */
 static inline const struct fsm_event *fixture_event(const struct fixture *x, const char *kind)
 {
-    for (uint64_t i = 1; i <= x->state->events_n && i <= FSM_EVENTS_MIN; i++) {
-        const struct fsm_event *event = &x->state->events[(x->state->events_n - i) % FSM_EVENTS_MIN];
+    for (uint64_t n = x->state->events_n; n > fsm_events_first(x->state); n--) {
+        const struct fsm_event *event = fsm_event_at(x->state, n - 1);
         if (text_equal(event->kind, kind)) return event;
     }
     return NULL;

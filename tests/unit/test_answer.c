@@ -66,6 +66,17 @@ static const char *text_at(json_t *json, const char *key)
     return text != NULL ? text : "(null)";
 }
 
+static void status_does_not_grow_with_the_limits(void **state)
+{
+    struct asked *a = *state;
+    ask(a, CLIENT_STATUS, "");
+    size_t len = strlen(a->answer.json);
+    a->h->state.limits[LIMIT_SERVERS] = FSM_SERVERS_MAX;
+    a->h->state.limits[LIMIT_EVENTS] = a->h->state.events_room = FSM_EVENTS_CEILING;
+    ask(a, CLIENT_STATUS, "");
+    assert_int_equal(strlen(a->answer.json), len);
+}
+
 static void leader_answers_reads(void **state)
 {
     struct asked *a = *state;
@@ -519,6 +530,7 @@ int main(void)
         TEST(events_from_an_index),
         TEST(follow_goes_on_from_the_last),
         TEST(pages_are_whole),
+        TEST(status_does_not_grow_with_the_limits),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
