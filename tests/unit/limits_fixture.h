@@ -8,10 +8,12 @@
 #include "proto/convert.h"
 #include "tests/unit/fsm_fixture.h"
 
+/* Not by fsm_apply(), which in test builds checks all events after each of thousands. */
 static inline void quickly(struct fixture *x)
 {
     x->command.id = (struct fsm_request_id){7, ++x->seq, x->state->index};
-    fsm_apply(x->state, ++x->index, &x->command, &x->result);
+    fsm_try(x->state, &x->command, &x->result);
+    fsm_skip(x->state, ++x->index);
     if (x->result.code != FSM_OK) fail_msg("%s", x->result.text);
     memset(&x->command, 0, sizeof x->command);
 }
