@@ -17,6 +17,19 @@ static size_t find_tail(const struct log *log, const char *after)
     return n;
 }
 
+/* MariaDB sends no log from a position whose number it has given to another transaction (GT-4). */
+static bool is_diverged(const struct log *log, const char *after)
+{
+    struct pos pos;
+    MUST(pos_parse(&pos, after));
+    for (size_t i = 0; i < log->n; i++) {
+        const struct mysqld_trx *t = &log->e[i].t;
+        const struct gtid_domain *last = pos_find(&pos, t->domain);
+        if (last && last->seq == t->seq && last->server != t->server && log_find(log, last) == SIZE_MAX) return true;
+    }
+    return false;
+}
+
 /* MySQL names the tail itself. Returns NULL, or why it cannot be undone. */
 static const char *find_tail_of_set(const struct log *log, const char *gtids, size_t *first)
 {
@@ -68,6 +81,11 @@ void undo_perform(struct session *s, const struct undo *u)
     struct log *log = &m->log;
     size_t first = undo_is_mysql(u) ? 0 : find_tail(log, u->after);
     const char *obstacle = undo_is_mysql(u) ? find_tail_of_set(log, u->gtids, &first) : NULL;
+    if (!undo_is_mysql(u) && is_diverged(log, u->after)) {
+        s->frame.error = 1236;
+        (void)TEXT_COPY(s->frame.error_text, "the GTID to start from is not in the master's binlog");
+        return;
+    }
     if (u->only_fetches) {
         fetch(s, first, obstacle);
         return;
