@@ -8,6 +8,7 @@
 #include "fsm/kind.h"
 #include "lib/base/mark.h"
 #include "mysql/probe.h"
+#include "plan/diagnose.h"
 #include "plan/position.h"
 
 struct observe *observe_new(const struct ports *ports, observe_changed_fn *changed, void *arg)
@@ -269,15 +270,14 @@ static enum view_outcome read_answer(const struct observe_server *s, const struc
 }
 
 /* The probe period of a server. When many masters fail at once, as in a rack, fast probes of all their clusters would
- * take the time that the failovers need. The first refusals decide, and cost little. */
+ * take the time that the failovers need. The probes that decide do not wait for it: hurry_verdict(). */
 static int64_t period_ms(const struct observe_server *s, struct mono now)
 {
     const struct observe_cluster *cl = s->owner->clusters[s->cluster];
-    unsigned refused_n = cl->view.managers[cl->view.self].servers[s->server].refused_n;
     if (!cl->suspicious && !cl->suspected_by_leader) return cl->probe_ms;
     int64_t slow = cl->probe_ms < OBSERVE_SLOW_MS ? cl->probe_ms : OBSERVE_SLOW_MS;
     int64_t own = mono_before(now, cl->fast_until) ? OBSERVE_FAST_MS : slow;
-    int64_t shared = refused_n == 1 ? 0 : (int64_t)s->owner->suspicious_n * OBSERVE_SHARE_MS;
+    int64_t shared = (int64_t)s->owner->suspicious_n * OBSERVE_SHARE_MS;
     if (shared > cl->probe_ms) shared = cl->probe_ms;
     return own > shared ? own : shared;
 }
@@ -497,14 +497,45 @@ void observe_suspect(struct observe *observe, uint8_t cluster, bool suspicious)
     }
 }
 
-/* A frozen master looks suspicious, and the fast probes of all managers would compete with the statements that end the
- * freeze. A switchover that takes longer is in trouble, and is observed again. */
-static bool hold_probes(struct observe_cluster *cl, const struct fsm_plan *plan, struct mono now)
+/* After the master's first refusal, brings forward the probes that the verdict "gone" needs: of the master again, and
+ * at the leader of the replicas, which testify only by a probe that began after the refusals of a majority. */
+static void hurry_verdict(const struct observe *o, struct observe_cluster *cl, struct mono now)
 {
-    if (plan == NULL || !fsm_plan_holds_writes(plan)) return false;
+    if (cl->master >= cl->servers_n) return;
+    struct observe_server *master = &cl->servers[cl->master];
+    if (!mono_is_set(master->refused_first)) {
+        /* A dying process may close its port last: till then connections are accepted, and cut off. */
+        bool is_new = mono_is_set(master->failing_since) &&
+                      mono_since_ms(master->ended_at, master->failing_since) < DIAGNOSE_REFUSED_MS;
+        if (is_new) master->due_at = mono_earlier(master->due_at, mono_add_ms(master->ended_at, 1));
+        return;
+    }
+    struct mono soon = mono_add_ms(master->refused_first, DIAGNOSE_ALL_REFUSED_MS);
+    struct mono late = mono_add_ms(master->refused_first, DIAGNOSE_REFUSED_MS);
+    if (mono_before(master->ended_at, late))
+        master->due_at = mono_earlier(master->due_at, mono_before(master->ended_at, soon) ? soon : late);
+    bool has_time = mono_before(now, late) && o->suspicious_n * OBSERVE_SHARE_MS <= OBSERVE_FAST_MS;
+    for (uint8_t i = 0; cl->suspected_by_leader && i < cl->servers_n; i++) {
+        struct observe_server *s = &cl->servers[i];
+        if (s == master || cl->view.managers[cl->view.self].servers[i].outcome != VIEW_OK) continue;
+        if (mono_before(s->started_at, soon)) s->due_at = mono_earlier(s->due_at, soon);
+        else if (has_time) s->due_at = mono_earlier(s->due_at, mono_add_ms(s->ended_at, DIAGNOSE_ALL_REFUSED_MS));
+    }
+}
+
+/* The servers whose probes wait, because they would compete with the statements that clients wait for. A switchover
+ * needs no probes while it holds the writes, and the failover of a dead master needs only that master's. A plan that
+ * takes longer is in trouble, and is observed again. */
+static fsm_set hold_probes(struct observe_cluster *cl, const struct fsm_plan *plan, struct mono now)
+{
+    if (plan == NULL) return 0;
+    bool is_replacing = plan->kind == PLAN_FAILOVER && plan->step != STEP_REPOINT &&
+                        cl->view.managers[cl->view.self].servers[plan->from].outcome == VIEW_REFUSED;
+    if (!is_replacing && !fsm_plan_holds_writes(plan)) return 0;
     if (cl->held_for != plan->token) cl->held_until = mono_add_ms(now, OBSERVE_HOLD_MS);
     cl->held_for = plan->token;
-    return mono_before(now, cl->held_until);
+    if (!mono_before(now, cl->held_until)) return 0;
+    return is_replacing ? ~fsm_set_one(plan->from) : ~(fsm_set)0;
 }
 
 static void cluster_run(struct observe *o, struct observe_cluster *cl, const struct fsm_plan *plan, struct mono now)
@@ -512,15 +543,16 @@ static void cluster_run(struct observe *o, struct observe_cluster *cl, const str
     struct observe_rest *rest = &o->rests[cl->cluster];
     rest->until = mono_add_ms(now, OBSERVE_REST_MS);
     update_suspicion(cl, now);
-    bool is_held = hold_probes(cl, plan, now);
-    struct mono next = is_held ? cl->held_until : MONO_NEVER;
-    for (uint8_t i = 0; i < cl->servers_n && !is_held; i++) {
+    if (plan == NULL) hurry_verdict(o, cl, now);
+    fsm_set held = hold_probes(cl, plan, now);
+    struct mono next = held != 0 ? cl->held_until : MONO_NEVER;
+    for (uint8_t i = 0; i < cl->servers_n; i++) {
         struct observe_server *s = &cl->servers[i];
-        if (s->running) continue;
+        if (s->running || fsm_set_has(held, i)) continue;
         if (!mono_before(now, s->due_at)) probe_start(o, s, now);
         if (!s->running) next = mono_earlier(next, s->due_at);
     }
-    if (!is_held) next = mono_earlier(next, observe_ping(cl, now));
+    if (held == 0) next = mono_earlier(next, observe_ping(cl, now));
     rest->wake_at = next;
     rest->is_suspicious = cl->suspicious || cl->suspected_by_leader;
     observe_push(o, cl, now);

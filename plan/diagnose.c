@@ -15,7 +15,6 @@
 #include "plan/sick.h"
 
 enum {
-    REFUSED_SPAN_MS = 20,
     REFUSED_N = 2,
     /* An acknowledgement takes a round trip and one fsync. After this time without one, from a lost acker, none will
      * come. */
@@ -31,7 +30,7 @@ struct tally {
     unsigned read_only; /* Read it, and it was read-only. */
     unsigned restarted; /* The same, and in another incarnation than the one that the reign rests on. */
     unsigned fails;     /* Got no answer. */
-    unsigned refused;   /* Refused twice, far enough apart. */
+    unsigned refused;   /* Refused twice, far enough apart: refused_span_ms(). */
     unsigned silent;    /* No answer for the timeout. */
     int64_t refused_since_ms;   /* How long ago a majority had been refused for the first time. */
     int64_t newest_alive_ms;    /* Age of the newest answer, which it may have given till then; INT64_MAX: none. */
@@ -59,9 +58,21 @@ static int64_t nth_oldest(int64_t *ages, unsigned n, unsigned need)
     return ages[need - 1];
 }
 
-static bool is_refused(const struct view_observation *o)
+static bool is_refused(const struct fsm_cluster *cluster, const struct view_observation *o, int64_t span_ms)
 {
-    return o->outcome == VIEW_REFUSED && o->refused_n >= REFUSED_N && o->refused_span_ms >= REFUSED_SPAN_MS;
+    if (!evidence_fails(cluster, o)) return false;
+    return o->outcome == VIEW_REFUSED && o->refused_n >= REFUSED_N && o->refused_span_ms >= span_ms;
+}
+
+/* Time between the refusals that count. A majority waits for a manager that might contradict it. When all managers of
+ * the group agree, no such report is left to wait for. */
+static int64_t refused_span_ms(const struct fsm_cluster *cluster, const struct view *view)
+{
+    for (uint8_t m = 0; m < view->managers_n; m++) {
+        const struct view_observation *o = &view->managers[m].servers[cluster->master];
+        if (!evidence_heard(view, m) || !is_refused(cluster, o, DIAGNOSE_ALL_REFUSED_MS)) return DIAGNOSE_REFUSED_MS;
+    }
+    return view->managers_n > 1 ? DIAGNOSE_ALL_REFUSED_MS : DIAGNOSE_REFUSED_MS;
 }
 
 /* True when the master runs in another incarnation than the recorded one, or when none was recorded. */
@@ -104,14 +115,14 @@ static unsigned needed(const struct tally *t)
 
 static void tally_master(struct tally *t, const struct fsm_cluster *cluster, const struct view *view)
 {
-    int64_t refused[VIEW_MANAGERS_MAX];
+    int64_t refused[VIEW_MANAGERS_MAX], span_ms = refused_span_ms(cluster, view);
     *t = (struct tally){.majority = evidence_majority(view), .newest_alive_ms = INT64_MAX};
     for (uint8_t m = 0; m < view->managers_n; m++) {
         const struct view_observation *o = &view->managers[m].servers[cluster->master];
         if (!evidence_heard(view, m)) continue;
         t->heard++;
         count(t, cluster, o);
-        if (evidence_fails(cluster, o) && is_refused(o)) refused[t->refused++] = o->age_ms + o->refused_span_ms;
+        if (is_refused(cluster, o, span_ms)) refused[t->refused++] = o->age_ms + o->refused_span_ms;
     }
     t->refused_since_ms = nth_oldest(refused, t->refused, needed(t));
     const struct view_observation *best = evidence_best(cluster, view, cluster->master);

@@ -5,6 +5,9 @@
 #include "lib/base/text.h"
 #include "plan/view.h"
 
+/* A master is gone when a majority of the managers was refused twice, so far apart; or all of them. */
+enum { DIAGNOSE_REFUSED_MS = 20, DIAGNOSE_ALL_REFUSED_MS = 3 };
+
 /* Rows in the order in which they are tried; the first that matches is the verdict.
  * X(id, name, acts, what it means) -- 'acts': the verdict calls for a plan. BLOCKED and UNUSABLE do so only when
  * they last (plan/sick.h). */

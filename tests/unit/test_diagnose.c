@@ -397,6 +397,25 @@ static void test_gone_needs_two_refusals_apart(void **state)
     killed();
     seen(M1, DB1)->refused_span_ms = 19;
     seen(M2, DB1)->refused_span_ms = 19;
+    seen(M3, DB1)->refused_n = 1;
+    assert_row(WAITING);
+}
+
+static void test_gone_comes_sooner_when_all_managers_are_refused(void **state)
+{
+    (void)state;
+    for (uint8_t m = 0; m < WORLD_MANAGERS; m++) refuse(m, 2, 3);
+    receivers(VIEW_IO_CONNECTING, 30, 0);
+    assert_row(GONE);
+    receiver(DB3, VIEW_IO_YES, 5, 0);
+    assert_row(RECEIVERS_ALIVE);
+    receivers(VIEW_IO_CONNECTING, 30, 0);
+    refuse(M3, 2, 2);
+    assert_row(WAITING);
+    time_out(M3, 500);
+    assert_row(WAITING);
+    refuse(M3, 2, 3);
+    w->view->managers[M3].heard = false;
     assert_row(WAITING);
 }
 
@@ -720,6 +739,7 @@ int main(void)
         T(test_another_server_is_an_alarm),
         T(test_alarm), T(test_minority), T(test_receivers_alive), T(test_waiting), T(test_blind), T(test_paused),
         T(test_gone_needs_a_majority), T(test_gone_needs_two_refusals_apart), T(test_one_receiver_vetoes),
+        T(test_gone_comes_sooner_when_all_managers_are_refused),
         T(test_follower_read_before_the_refusals_is_no_proof), T(test_unreadable_follower_does_not_veto),
         T(test_newer_answer_contradicts), T(test_old_attempts_count_for_nothing), T(test_silent_needs_the_timeout),
         T(test_heartbeat_vetoes), T(test_silence_must_be_seen_now), T(test_silent_with_lost_connections),

@@ -70,7 +70,19 @@ static void a_killed_probe_is_repeated_at_once(void **state)
     assert_int_equal(fake_open(f, 1, PORT_PROBE), 1);
 }
 
-static void a_hangup_is_followed_by_two_refusals_20_ms_apart(void **state)
+/* Not earlier. The probe is refused. */
+static void assert_master_is_probed_in(int64_t ms)
+{
+    observe_run(o);
+    fake_pass(f, ms - 1);
+    observe_run(o);
+    assert_int_equal(fake_open(f, 0, PORT_PROBE), 0);
+    fake_pass(f, 1);
+    observe_run(o);
+    assert_true(fake_fail(f, 0, PORT_PROBE, FAKE_REFUSED));
+}
+
+static void a_refusal_is_repeated_after_3_and_after_20_ms(void **state)
 {
     (void)state;
     observe_run(o);
@@ -85,16 +97,39 @@ static void a_hangup_is_followed_by_two_refusals_20_ms_apart(void **state)
     fake_fail(f, 0, PORT_PROBE, FAKE_REFUSED);
     assert_int_equal(mine(0)->refused_n, 1);
     observe_run(o);
-    fake_pass(f, 19);
+    assert_master_is_probed_in(3);
+    assert_int_equal(mine(0)->refused_span_ms, 3);
+    assert_master_is_probed_in(17);
+    assert_int_equal(mine(0)->refused_n, 3);
+    assert_int_equal(mine(0)->refused_span_ms, 20);
+    assert_int_equal(mine(0)->failing_ms, 21);
+    assert_master_is_probed_in(20);
+}
+
+static void a_dying_master_that_still_accepts_is_probed_again_soon(void **state)
+{
+    (void)state;
     observe_run(o);
-    assert_int_equal(fake_open(f, 0, PORT_PROBE), 0); /* Not before 20 ms. */
+    fake_fail(f, 0, PORT_PROBE, (struct db_result){.status = DB_UNREACHABLE, .session_lost = true});
+    assert_master_is_probed_in(1);
+}
+
+static void replicas_are_not_probed_while_a_dead_master_is_replaced(void **state)
+{
+    (void)state;
+    observe_run(o);
+    fake_fail(f, 0, PORT_PROBE, FAKE_REFUSED);
+    fake_fail(f, 1, PORT_PROBE, FAKE_FULL);
+    f->state->plans[0] = (struct fsm_plan){
+        .token = 11, .kind = PLAN_FAILOVER, .state = PLAN_STATE_RUNNING, .step = STEP_REVOKE, .from = 0, .to = 1};
+    f->state->clusters[0].plan = f->state->index = 11;
+    assert_master_is_probed_in(20);
+    fake_pass(f, 79);
+    observe_run(o);
+    assert_int_equal(fake_open(f, 1, PORT_PROBE), 0);
     fake_pass(f, 1);
     observe_run(o);
-    assert_int_equal(fake_open(f, 0, PORT_PROBE), 1);
-    fake_fail(f, 0, PORT_PROBE, FAKE_REFUSED);
-    assert_int_equal(mine(0)->refused_n, 2);
-    assert_true(mine(0)->refused_span_ms >= 20);
-    assert_int_equal(mine(0)->failing_ms, 21);
+    assert_int_equal(fake_open(f, 1, PORT_PROBE), 1); /* The plan is slow, so it may need them. */
 }
 
 static void an_answer_between_refusals_begins_the_count_anew(void **state)
@@ -528,7 +563,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         T(each_server_is_probed_once_a_period),
         T(a_killed_probe_is_repeated_at_once),
-        T(a_hangup_is_followed_by_two_refusals_20_ms_apart),
+        T(a_refusal_is_repeated_after_3_and_after_20_ms),
         T(an_answer_between_refusals_begins_the_count_anew),
         T(suspicion_probes_all_fast_and_not_for_ever),
         T(unreadable_credentials_are_neither_life_nor_death),
@@ -549,6 +584,8 @@ int main(void)
         T(only_the_master_is_pinged_and_an_answer_is_no_evidence),
         T(silence_counts_from_the_ping_without_an_answer),
         T(a_distant_master_is_not_always_late),
+        T(a_dying_master_that_still_accepts_is_probed_again_soon),
+        T(replicas_are_not_probed_while_a_dead_master_is_replaced),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
