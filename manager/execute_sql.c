@@ -11,6 +11,8 @@
 #include "manager/execute_party.h"
 #include "mysql/verb.h"
 
+enum { WARM_MS = 1000 };
+
 struct sql_party {
     const struct party_task *task;
     struct verb_run *run; /* NULL: no verb runs. */
@@ -153,6 +155,22 @@ static void advance(struct sql_party *s, const struct db_result *result)
     if (next == VERB_WAIT) s->wake_at = mono_add_ms(now, s->aside_answered ? 0 : s->run->wait_ms);
 }
 
+static void warmed(void *arg, const struct db_result *result)
+{
+    (void)arg;
+    (void)result; /* REIGN_ROW connects again, and reports what fails. */
+}
+
+/* Logs in for the reign row while the acker attaches. Not earlier: a takeover ends the other sessions. */
+static void warm_reign_session(const struct sql_party *s)
+{
+    const struct party_task *task = s->task;
+    char error[VIEW_ERROR_SIZE] = "";
+    struct port_request request = {task->cluster, task->server, PORT_REIGN, "SELECT 1", WARM_MS, warmed, NULL, error};
+    if (task->verb.kind != VERB_ATTACHED || task->verb.step != STEP_ESTABLISH || task->verb.k == 0) return;
+    if (s->run->locked) (void)task->ports->servers.query(task->ports->ctx, &request);
+}
+
 static void sql_begin(void *self)
 {
     struct sql_party *s = self;
@@ -173,6 +191,7 @@ static void sql_begin(void *self)
     verb_begin(s->run, verb, p->consensus.state(p->ctx)->clusters[s->task->cluster].flavour, user, password);
     s->run->own = p->servers.own_accounts(p->ctx, s->task->cluster);
     s->run->locked = s->session == PORT_CONTROL && s->lock_token == verb->token && verb->token != 0;
+    warm_reign_session(s);
     advance(s, NULL);
 }
 
