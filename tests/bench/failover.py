@@ -5,7 +5,10 @@
 
 Prints one line a scenario:
     SCENARIO FLAVOUR runs=N outage_ms min= p50= p99= max= lost=N
-With PHASES=1 a second one has the median of each phase, from the fault to the first acknowledged write.
+Where the master is killed, a second one counts from the kill to the first write of a client that waits at the backup:
+    first_write_ms p50= floor_ms p50= ratio=
+The floor is the same without managers (floor.py); such runs take turns with the others. In "chained+kill" the replicas
+follow the backup (replicas_from). With PHASES=1 a further line has the median of each phase.
 A false-alarm scenario (ALARM_SECONDS, default 30, with the writer running) has a second line: the epoch before and
 after, and the row of the diagnosis that says why the master was left alone.
 
@@ -23,6 +26,7 @@ import time
 
 sys.path[:0] = [os.path.abspath(os.path.join(__file__, "../../..", folder)) for folder in ("", "tests/lib")]
 
+from floor import EagerClient, floor_ms  # noqa: E402
 from jepsen.lab.lan import LanStage  # noqa: E402
 from jepsen.nemesis import namespaces  # noqa: E402
 from jepsen.nemesis.faults import Stage, run_manager_cut, run_sql_stopped  # noqa: E402
@@ -32,6 +36,7 @@ from jepsen.stage.scene import FLAVOURS, Failure, Interrupted, Scene, install_si
 FLAVOUR = os.environ.get("FLAVOUR") or "mariadb"
 FAULTS = {  # scenario: (bound of p50, bound of max) in ms; None: no bound.
     "kill": (350 if FLAVOUR == "mysql" else 400, 1000),
+    "chained+kill": (350 if FLAVOUR == "mysql" else 400, 1000),
     "leader+kill": (None, 2000),
     "freeze": (None, None),
     "agents+freeze": (1300, None),  # detect.timeout and 300 ms.
@@ -42,6 +47,19 @@ PROBE_S = 0.5
 GAP_BOUND_MS = 200
 ROWS = int(os.environ.get("ROWS") or 500)
 SECONDS = float(os.environ.get("ALARM_SECONDS") or 30)
+
+
+class ChainedStage(Stage):
+    """Its replicas follow the backup."""
+
+    def set_up(self):
+        super().set_up(replicas_from="backup")
+        self.cluster.wait_followers(self.cluster.backup, super().replicas())
+        self.wait_whole(self.cluster.master, self.cluster.backup)
+
+    def replicas(self):
+        """After the failover only the next backup follows the master."""
+        return self.cluster.servers[2:3]
 
 
 def note(text):
@@ -60,16 +78,14 @@ def figures(scenario, outages, lost):
             f" p50={percentile(outages, 50):.0f} p99={percentile(outages, 99):.0f} max={max(outages):.0f} lost={lost}")
 
 
-def phases(stage):
+def phases(stage, first_write_ms):
     """Where the time went, in ms: until the failover began, each of its steps up to `open`, until the first write."""
     ends = {}
     for event in map(json.loads, stage.group.regent("--json", "events")[1].splitlines()):
         found = re.match(r"failover \d+(?: begins: |: (\w+) is done)", event["text"])
         if found and "open" not in ends:
             ends.setdefault(found[1] or "detect", stage.since_fault_ms(event["time"]))
-    rows = outage.acknowledged(outage.read(stage.writer.record))
-    first_us = next(row[1] for row in rows if row[1] > stage.fault_us and row[2] != stage.cluster.master.address)
-    ends["first_write"] = (first_us - stage.fault_us) / 1000
+    ends["first_write"] = first_write_ms
     return {name: end - begin for (name, end), begin in zip(ends.items(), [0, *ends.values()])}
 
 
@@ -79,18 +95,20 @@ def describe(took):
 
 def run_fault(scenario):
     """One run: (outage_ms, lost rows, its phases)."""
-    fault = scenario.removeprefix("agents+")
+    setting = scenario.partition("+")[0]
+    fault = scenario.removeprefix("agents+").removeprefix("chained+")
     with Scene("bench", flavour=FLAVOUR) as scene:
-        stage = Stage(scene) if fault == scenario else LanStage(scene)
+        stage = {"agents": LanStage, "chained": ChainedStage}.get(setting, Stage)(scene)
         try:
             stage.set_up()
-            if fault != scenario:
+            if setting == "agents":
                 stage.add_agents()
+            client = EagerClient(stage.cluster)
             stage.write(ROWS)
-            if fault != scenario:  # Else it would come at the same moment between two probes in every run.
-                time.sleep(random.uniform(0, PROBE_S))
+            time.sleep(random.uniform(0, PROBE_S))  # Else it would come at the same moment between two probes.
             stage.fault(fault)
             stage.write(ROWS)
+            first_write_ms = client.first_write_ms(stage.fault_us)
             stage.wait_replaced()
             if fault in ("freeze", "cut"):
                 stage.thaw()
@@ -98,21 +116,28 @@ def run_fault(scenario):
         except Failure:
             note(stage.describe())
             raise
-        return outage_ms, len(lost), phases(stage)
+        return outage_ms, len(lost), phases(stage, first_write_ms)
 
 
 def bench_fault(scenario, runs):
-    outages, lost, took = [], 0, {}
+    outages, lost, took, firsts, floors = [], 0, {}, [], []
     for i in range(runs):
         start = time.monotonic()
         outage_ms, lost_now, where = run_fault(scenario)
         outages.append(outage_ms)
         lost += lost_now
+        firsts.append(sum(where.values()))
+        if scenario in ("kill", "chained+kill"):
+            with Scene("floor", flavour=FLAVOUR) as scene:
+                floors.append(floor_ms(scene, scenario != "kill", ROWS))
         for name, ms in where.items():
             took.setdefault(name, []).append(ms)
         note(f"  {scenario} {i + 1}/{runs}: {outage_ms:.0f} ms, lost {lost_now}; {describe(where)}"
              f" ({time.monotonic() - start:.0f} s)")
     print(figures(scenario, outages, lost), flush=True)
+    if floors:
+        first, floor = percentile(firsts, 50), percentile(floors, 50)
+        print(f"    first_write_ms p50={first:.0f} floor_ms p50={floor:.0f} ratio={first / floor:.2f}", flush=True)
     if os.environ.get("PHASES") == "1":
         print("    phases_ms p50", describe({name: percentile(ms, 50) for name, ms in took.items()}), flush=True)
     p50_bound, max_bound = FAULTS[scenario]

@@ -1,0 +1,92 @@
+"""The floor of a failover: what the servers' own statements take, without any manager.
+
+A script that is connected already waits until the killed master's socket closes. It then promotes the backup and
+attaches an acker, on both servers at once. It proves nothing, and records nothing.
+"""
+import contextlib
+import select
+import threading
+import time
+
+import pymysql
+from jepsen.stage import outage
+from jepsen.stage.cluster import TABLE, Cluster, Writer
+from jepsen.stage.scene import wait_for
+
+EAGER_TABLE = "shop.eager"
+ACKNOWLEDGE = "SET GLOBAL rpl_semi_sync_slave_enabled=1"
+
+
+class EagerClient:
+    """Asks the backup for a write every millisecond, so that its own search adds nothing to the time."""
+
+    def __init__(self, cluster):
+        cluster.master.sql(f"CREATE TABLE {EAGER_TABLE} LIKE {TABLE}")
+        cluster.wait_caught_up(cluster.master, [cluster.backup])
+        self.writer = Writer(cluster, "eager", period_ms=500, retry_ms=1, table=EAGER_TABLE, only=cluster.backup)
+
+    def first_write_ms(self, fault_us):
+        """From the fault to its first acknowledged row. Ends the client."""
+        wait_for("the backup takes a write", 30, self.writer.acknowledged_n)
+        self.writer.stop()
+        return (outage.acknowledged(outage.read(self.writer.record))[0][1] - fault_us) / 1000
+
+
+def _runner(server):
+    cursor = server.connect().cursor()
+
+    def run(*statements):
+        for statement in statements:
+            cursor.execute(server.dialect.worded(statement))
+        return cursor.fetchone()
+
+    return run
+
+
+def _promote(run, dialect):
+    run("STOP SLAVE IO_THREAD")
+    run(f"SELECT {dialect.WAIT_FOR_POSITION}('{run(dialect.CHANNELS)[dialect.RECEIVED]}', 5)", "STOP SLAVE",
+        "SET GLOBAL rpl_semi_sync_slave_enabled=0", "SET GLOBAL rpl_semi_sync_master_enabled=1",
+        "SET GLOBAL read_only=0")
+
+
+def _prepare_plain(cluster):
+    """Returns the function that attaches the acker."""
+    run = _runner(cluster.servers[2])
+    return lambda: run("STOP SLAVE", ACKNOWLEDGE, f"CHANGE MASTER TO master_port={cluster.backup.port}", "START SLAVE")
+
+
+def _prepare_chained(cluster):
+    """The same where it follows the backup. MariaDB would let it wait 100 ms for the end of its old connection."""
+    backup, acker, replica = cluster.servers[1:]
+    cluster.attach(acker, backup, acker=False)
+    dump = wait_for("the acker is attached", 10, lambda: backup.sql(
+        "SELECT ID FROM information_schema.PROCESSLIST WHERE COMMAND LIKE 'Binlog Dump%'"))[0]["ID"]
+    cluster.attach(replica, backup, acker=False)
+    at_acker, at_backup = _runner(acker), _runner(backup)
+
+    def attach():
+        at_acker("STOP SLAVE IO_THREAD")
+        with contextlib.suppress(pymysql.OperationalError):  # It may have ended by itself.
+            at_backup(f"KILL {dump}")
+        at_acker(ACKNOWLEDGE, "START SLAVE IO_THREAD")
+
+    return attach
+
+
+def floor_ms(scene, is_chained, rows):
+    """From the kill to the first acknowledged write. 'is_chained': the next acker follows the backup already."""
+    cluster = Cluster(scene)
+    cluster.start()
+    attach = _prepare_chained(cluster) if is_chained else _prepare_plain(cluster)
+    client, writer = EagerClient(cluster), Writer(cluster, only=cluster.master)
+    at_backup, watch = _runner(cluster.backup), cluster.master.connect()
+    wait_for(f"the writer has {rows} rows", 60, lambda: writer.acknowledged_n() >= rows)
+    attaching = threading.Thread(target=attach)
+    fault_us = time.monotonic_ns() // 1000
+    cluster.master.kill()
+    select.select([watch._sock], [], [], 10)
+    attaching.start()
+    _promote(at_backup, cluster.backup.dialect)
+    attaching.join()
+    return client.first_write_ms(fault_us)
