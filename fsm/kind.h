@@ -94,6 +94,11 @@ bool fsm_plan_switches_back(const struct fsm_plan *plan);
 #define FSM_CAUGHT_UP "caught-up"
 /* A switchover between its freeze and the opening of the new master. */
 bool fsm_plan_holds_writes(const struct fsm_plan *plan);
+/* The short cut of a failover whose candidate has executed all: one command ends REVOKE, and begins PROMOTE and
+ * ESTABLISH together. The plan is at ESTABLISH then. Since version 2. */
+bool fsm_step_is_short_cut(const struct fsm_cmd_plan_step *step);
+/* True when this failover went that way. */
+bool fsm_plan_took_short_cut(const struct fsm_plan *plan);
 /* The row of 'step', or NULL: the kind has no such step (DONE has no row). */
 const struct fsm_kind_step *fsm_kind_step(const struct fsm_kind *kind, enum fsm_step step);
 

@@ -2,7 +2,8 @@
  *
  * REVOKE ends every listed reign and chooses the candidate (fsm/revoke.c); APPLY and CATCH_UP give the candidate all
  * that was acknowledged (A4); PROMOTE lists its reign (A8); ESTABLISH proves that its acker acknowledges (A5); OPEN
- * lets clients write (S1); REPOINT lets the other replicas follow. */
+ * lets clients write (S1); REPOINT lets the other replicas follow. Clients wait for each commit, so where the candidate
+ * has all, the end of REVOKE lists its reign at once: the short cut. */
 #include "fsm/channel.h"
 #include "fsm/kind_parts.h"
 #include "lib/base/mutant.h"
@@ -46,7 +47,7 @@ static bool may_follow(const struct fsm_plan *plan, const struct fsm_cmd_plan_st
     enum fsm_step next = c->next;
 
     switch ((int)plan->step) {
-    case STEP_REVOKE: return next == STEP_APPLY;
+    case STEP_REVOKE: return next == STEP_APPLY || next == STEP_ESTABLISH;
     case STEP_APPLY: return next == (plan->holder == FSM_SERVER_NONE ? STEP_PROMOTE : STEP_CATCH_UP);
     case STEP_CATCH_UP: return next == STEP_PROMOTE;
     case STEP_PROMOTE: return next == STEP_ESTABLISH || (next == STEP_PROMOTE && c->target[0] != '\0');
@@ -64,11 +65,53 @@ static fsm_set revoke_needs(const struct fsm_step_context *s)
     return fsm_set_one(s->c->to) | fsm_set_one(s->c->holder) | fsm_set_one(s->c->acker);
 }
 
+bool fsm_step_is_short_cut(const struct fsm_cmd_plan_step *step)
+{
+    return step->done == STEP_REVOKE && step->next == STEP_ESTABLISH;
+}
+
+bool fsm_plan_took_short_cut(const struct fsm_plan *plan)
+{
+    return plan->kind == PLAN_FAILOVER && plan->step_at[STEP_APPLY].us == 0 && plan->step_at[STEP_PROMOTE].us != 0;
+}
+
+/* Only in the plain case, in which the skipped steps would have nothing to decide. */
+static enum fsm_code check_short_cut(const struct fsm_step_context *s)
+{
+    const struct fsm_cmd_plan_step *c = s->c;
+    const struct fsm_cluster *cluster = s->cluster;
+    bool is_fenced = cluster->reigns_n == 1 && fsm_revoke_is_proven(s, &cluster->reigns[0]);
+    bool has_all = c->holder == FSM_SERVER_NONE && text_equal(c->found[c->to].executed, c->target);
+
+    if (!is_fenced || !has_all || c->to == s->plan->from || c->acker == FSM_SERVER_NONE || c->set_aside != 0 ||
+        fsm_cluster_is_linked(s->a->state, cluster)) {
+        return FSM_REFUSE(s->a, FSM_UNSAFE, "%s needs the steps apply and promote", fsm_server_name(cluster, c->to));
+    }
+    return fsm_check_partners(s->a, cluster, c->to, c->acker, c->partners);
+}
+
 static enum fsm_code check_revoke(const struct fsm_step_context *s)
 {
     enum fsm_code code = fsm_check_acker(s, s->c->to);
 
-    return code == FSM_OK ? fsm_revoke_check(s) : code;
+    if (code == FSM_OK) code = fsm_revoke_check(s);
+    return code == FSM_OK && fsm_step_is_short_cut(s->c) ? check_short_cut(s) : code;
+}
+
+static void list_reign(const struct fsm_step_context *s)
+{
+    s->plan->acker = s->c->acker;
+    s->plan->partners = s->c->partners;
+    fsm_reign_begin(s, s->c->acker);
+    fsm_strays_list(s->cluster, s->plan);
+}
+
+static void enact_revoke(const struct fsm_step_context *s)
+{
+    fsm_revoke_enact(s);
+    if (!fsm_step_is_short_cut(s->c)) return;
+    s->plan->step_at[STEP_PROMOTE] = s->a->command->time;
+    list_reign(s);
 }
 
 static void describe_revoke(const struct fsm_step_context *s, struct text *text)
@@ -84,6 +127,10 @@ static void describe_revoke(const struct fsm_step_context *s, struct text *text)
     text_addf(text, "; candidate %s", fsm_server_name(s->cluster, plan->to));
     if (plan->holder != FSM_SERVER_NONE) {
         text_addf(text, " fetches the rest from %s", fsm_server_name(s->cluster, plan->holder));
+    }
+    if (fsm_step_is_short_cut(s->c)) {
+        text_add(text, " has executed all, and is promoted; acker ");
+        fsm_text_servers(text, s->a->state, s->cluster, fsm_plan_ackers(plan));
     }
     if (plan->fence == fsm_fence_none) {
         text_add(text, "; NOT PROVEN: acknowledged writes may be lost, an operator accepted that");
@@ -160,14 +207,8 @@ static void describe_promote(const struct fsm_step_context *s, struct text *text
 
 static void enact_promote(const struct fsm_step_context *s)
 {
-    if (s->c->next == STEP_PROMOTE) {
-        FSM_TEXT_SET(s->plan->target, s->c->target);
-        return;
-    }
-    s->plan->acker = s->c->acker;
-    s->plan->partners = s->c->partners;
-    fsm_reign_begin(s, s->c->acker);
-    fsm_strays_list(s->cluster, s->plan);
+    if (s->c->next == STEP_PROMOTE) FSM_TEXT_SET(s->plan->target, s->c->target);
+    else list_reign(s);
 }
 
 static fsm_set establish_needs(const struct fsm_step_context *s)
@@ -343,7 +384,7 @@ static void enact_repoint(const struct fsm_step_context *s)
 }
 
 static const struct fsm_kind_step steps[] = {
-    {STEP_REVOKE, revoke_needs, check_revoke, fsm_revoke_enact, describe_revoke},
+    {STEP_REVOKE, revoke_needs, check_revoke, enact_revoke, describe_revoke},
     {STEP_APPLY, apply_needs, NULL, NULL, NULL},
     {STEP_CATCH_UP, catch_up_needs, NULL, enact_catch_up, NULL},
     {STEP_PROMOTE, promote_needs, check_promote, enact_promote, describe_promote},

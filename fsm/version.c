@@ -78,6 +78,7 @@ static uint32_t content_needs(const struct fsm_command *command)
     if (command->kind == CMD_CLUSTER_SET && fsm_fence_policy_is_set(&command->u.cluster_set.spec.fence)) return 2;
     if (command->kind == CMD_PLAN_STEP && fsm_fence_stops(command->u.plan_step.fence)) return 2;
     if (command->kind == CMD_PLAN_STEP && command->u.plan_step.partners != 0) return 2;
+    if (command->kind == CMD_PLAN_STEP && fsm_step_is_short_cut(&command->u.plan_step)) return 2;
     if (command->kind == CMD_CLUSTER_SET && command->u.cluster_set.spec.flavour == FLAVOUR_MYSQL) return 2;
     if (command->kind == CMD_CLUSTER_SET && has_ndb_parts(&command->u.cluster_set.spec)) return 2;
     if (command->kind == CMD_CLUSTER_SET && has_devices(&command->u.cluster_set.spec)) return 2;

@@ -37,6 +37,8 @@ bool failover_fail_if_stuck(struct work *w, enum verb_kind kind);
 void failover_wait_for(struct work *w, uint8_t server, enum verb_kind kind);
 
 /* --- the acker (failover_establish.c) --- */
+/* Makes 'step', which ends REVOKE, a short cut (fsm/kind.h) if that is possible. */
+void failover_take_short_cut(const struct work *w, struct fsm_cmd_plan_step *step);
 /* Acknowledgements that commits on the new master wait for: one of each acker of the plan. */
 uint8_t failover_acks(const struct work *w);
 /* True when the receiver of 'server' is stopped, and it still executes what it received before. */

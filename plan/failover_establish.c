@@ -3,6 +3,8 @@
  * Failure modes: the acker does not attach (another acker is listed and tried, then none, unless the cluster is
  * lossless); the candidate was restarted (it must be promoted again); no acker ever reaches it (another candidate is
  * tried). */
+#include "fsm/channel.h"
+#include "fsm/kind.h"
 #include "lib/base/mark.h"
 #include "lib/base/mutant.h"
 #include "plan/ackers.h"
@@ -47,17 +49,34 @@ static uint8_t acker_now(const struct work *w)
     return choose_acker(w, w->plan->to, choose_given_up(w));
 }
 
+/* MariaDB keeps the connection of a stopped receiver until it has something to send, and lets that replica wait 100 ms
+ * when it connects again. Readers in other clusters are not stopped, and keep their connections. */
+static bool has_stopped_followers(const struct work *w)
+{
+    const struct fsm_cluster *c = w->cluster;
+    if (c->flavour != FLAVOUR_MARIADB || !c->replicas_from_backup || w->plan->to != c->backup) return false;
+    return !fsm_cluster_is_linked(w->in->state, c);
+}
+
+/* Asks for the verb PROMOTE. True when it is done. */
+static bool is_promoted(struct work *w)
+{
+    uint8_t to = w->plan->to;
+    struct verb *v = work_ask(w, to, VERB_PROMOTE);
+    work_target(v, w->plan->target);
+    if (v != NULL) {
+        v->is_async = w->cluster->durability == DURABILITY_ASYNC;
+        v->ends_dumps = has_stopped_followers(w);
+    }
+    if (work_is_done(w, to, VERB_PROMOTE)) return true;
+    if (!failover_fail_if_stuck(w, VERB_PROMOTE)) failover_wait_for(w, to, VERB_PROMOTE);
+    return false;
+}
+
 void failover_promote(struct work *w)
 {
     uint8_t to = w->plan->to;
-    if (collect_step(w)) return;
-    struct verb *v = work_ask(w, to, VERB_PROMOTE);
-    work_target(v, w->plan->target);
-    if (v != NULL) v->is_async = w->cluster->durability == DURABILITY_ASYNC;
-    if (!work_is_done(w, to, VERB_PROMOTE)) {
-        if (!failover_fail_if_stuck(w, VERB_PROMOTE)) failover_wait_for(w, to, VERB_PROMOTE);
-        return;
-    }
+    if (collect_step(w) || !is_promoted(w)) return;
     uint8_t acker = acker_now(w);
     fsm_set partners = ackers_choose_partners(w, to, acker, choose_given_up(w));
     if (fsm_set_count(fsm_set_one(acker) | partners) == fsm_acks(w->cluster->acks_n) || !needs_acker(w)) {
@@ -74,6 +93,42 @@ void failover_promote(struct work *w)
         MARK(promote_waits_for_acker);
         WORK_WHY(w, "%s is ready, but %s can acknowledge for it: bring one back", work_name(w, to), ackers_lack(w));
     }
+}
+
+/* --- the short cut --- */
+
+/* True when one proven reign ends, and the cluster has no channels. */
+static bool is_plain(const struct work *w, const struct fsm_cmd_plan_step *step)
+{
+    const struct fsm_cluster *c = w->cluster;
+    if (w->in->state->version < 2 || c->reigns_n != 1 || fsm_cluster_is_linked(w->in->state, c)) return false;
+    if (step->to == w->plan->from || step->set_aside != 0 || w->plan->accept_loss) return false;
+    return step->fence != fsm_fence_none && step->fence != FENCE_UNFENCED && !c->reigns[0].loss_accepted;
+}
+
+void failover_take_short_cut(const struct work *w, struct fsm_cmd_plan_step *step)
+{
+    const struct view_facts *f = &evidence_self(w->in->view, step->to)->facts;
+    char executed[FSM_GTID_SIZE] = ""; /* Written as the target is, not as the server does. */
+    bool is_read = position_add(w->cluster->flavour, executed, step->found[step->to].executed);
+    bool has_all = step->holder == FSM_SERVER_NONE && is_read && text_equal(executed, step->target);
+    bool is_replica = f->read_only && f->channels_n == 1 && f->outside_n == 0 && view_first_link(f) == NULL;
+    if (!is_plain(w, step) || !has_all || !is_replica || step->acker == FSM_SERVER_NONE) return;
+    fsm_set partners = ackers_choose_partners(w, step->to, step->acker, 0);
+    if (fsm_set_count(partners) + 1 != fsm_acks(w->cluster->acks_n)) return;
+    MARK(failover_short_cut);
+    (void)TEXT_COPY(step->found[step->to].executed, executed);
+    step->next = STEP_ESTABLISH;
+    step->partners = partners;
+}
+
+/* After a short cut ESTABLISH begins with the verb PROMOTE, so no acker attaches before it (A5). The later verbs on the
+ * candidate show that it was done. A new leader asks for it again. */
+static bool is_to_promote(const struct work *w)
+{
+    uint8_t to = w->plan->to;
+    if (!fsm_plan_took_short_cut(w->plan) || w->plan->step_at[STEP_OPEN].us != 0) return false;
+    return work_outcome(w, to, VERB_ATTACHED) == NULL && work_outcome(w, to, VERB_REIGN_ROW) == NULL;
 }
 
 /* --- the acker --- */
@@ -278,6 +333,7 @@ static void wait_for_acker(struct work *w, enum verb_kind kind)
 void failover_establish(struct work *w)
 {
     uint8_t to = w->plan->to;
+    if (is_to_promote(w) && !is_promoted(w)) return;
     /* The reign row is written once the acker was seen attached; the row's own acknowledgement is the proof. After a
      * refused row, the attached ackers are read again. */
     const struct verb_outcome *row = work_outcome(w, to, VERB_REIGN_ROW);

@@ -593,6 +593,7 @@ static void end_revoke(struct work *w, struct revoke *r, uint8_t to)
     memcpy(step->found, r->found, sizeof(step->found));
     (void)TEXT_COPY(step->target, r->target);
     add_evidence(w, r, step);
+    if (!has_written(w, to)) failover_take_short_cut(w, step);
 }
 
 /* --- the step --- */

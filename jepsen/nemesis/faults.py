@@ -73,6 +73,13 @@ class Stage:
                          f"(it has {self.writer.acknowledged_n() - start})",
                  seconds, lambda: self.writer.acknowledged_n() >= start + rows)
 
+    def hold_applier(self):
+        """Lets the backup receive rows that it cannot execute. Returns the session whose end releases them."""
+        session = self.cluster.backup.connect()
+        session.cursor().execute(f"LOCK TABLES {TABLE} READ")
+        self.write(5)
+        return session
+
     def fault(self, kind):
         """Does it, and notes when. Regent is told nothing."""
         if kind == "leader+kill":

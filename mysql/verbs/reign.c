@@ -64,6 +64,26 @@ static enum verb_next fail_ackers(struct script *s, const char *what)
     return script_failed(s);
 }
 
+/* Begins a request that ends the connections of the replicas. */
+static void block_ending_dumps(struct script *s)
+{
+    char where[(FSM_SERVERS_MAX + 2) * 2 * ACCOUNTS_USER_SIZE];
+    struct text text = TEXT_ON(where);
+
+    text_addf(&text, "%s AND USER IN (", s->dialect->sessions.is_dump);
+    text_add_sql(&text, s->run->repl_user);
+    for (unsigned i = 0; s->run->own != NULL && i < FSM_SERVERS_MAX; i++) {
+        if (s->run->own[i].user[0] == '\0') continue;
+        text_add(&text, ", ");
+        text_add_sql(&text, s->run->own[i].user);
+    }
+    text_add(&text, ")");
+    MUST(!text.cut);
+    script_block_killing(s);
+    script_guard(s);
+    script_kill(s, where);
+}
+
 /* --- PROMOTE --- */
 
 static bool is_source_set(const struct script *s)
@@ -74,7 +94,8 @@ static bool is_source_set(const struct script *s)
 
 static enum verb_next make_source(struct script *s)
 {
-    script_block(s);
+    if (s->run->verb.ends_dumps) block_ending_dumps(s);
+    else script_block(s);
     for (unsigned c = 0; c < script_channels(s->facts); c++) {
         script_on_channel(s, "STOP", s->facts->channels[c].name, "");
     }
@@ -141,21 +162,7 @@ bool script_must_cut_off(const struct script *s)
 
 enum verb_next script_cut_off(struct script *s)
 {
-    char where[(FSM_SERVERS_MAX + 2) * 2 * ACCOUNTS_USER_SIZE];
-    struct text text = TEXT_ON(where);
-
-    text_addf(&text, "%s AND USER IN (", s->dialect->sessions.is_dump);
-    text_add_sql(&text, s->run->repl_user);
-    for (unsigned i = 0; s->run->own != NULL && i < FSM_SERVERS_MAX; i++) {
-        if (s->run->own[i].user[0] == '\0') continue;
-        text_add(&text, ", ");
-        text_add_sql(&text, s->run->own[i].user);
-    }
-    text_add(&text, ")");
-    MUST(!text.cut);
-    script_block_killing(s);
-    script_guard(s);
-    script_kill(s, where);
+    block_ending_dumps(s);
     return script_send(s);
 }
 

@@ -1,4 +1,7 @@
 """The main job: the master fails, the backup takes over, every acknowledged row is there, one server is open."""
+import os
+import re
+import signal
 import threading
 import time
 
@@ -69,10 +72,21 @@ def assert_reign_rows(server, epoch, master):
     assert rows and rows[0]["epoch"] == epoch and rows[0]["master"] == master
 
 
-def test_fault_evidence_is_in_the_events(stage):
+@pytest.mark.parametrize("steps", [["apply", "promote", "establish", "open", "repoint"],
+                                   ["establish", "open", "repoint"]], ids=["backlog", "short-cut"])
+def test_fault_evidence_is_in_the_events(stage, steps):
     """The log alone explains the failover: a verdict with evidence, then the plan's steps in order."""
     stage.write(50)
-    stage.fault("kill")
+    if "apply" in steps:
+        with stage.hold_applier():
+            stage.fault("kill")
+            wait_for("step apply", 20, lambda: any("apply begins" in e["text"] for e in stage.group.events()))
+    else:
+        os.kill(stage.writer.process.pid, signal.SIGSTOP)
+        wait_for("all servers have the last row", 10,
+                 lambda: len({server.position() for server in stage.cluster.servers}) == 1)
+        stage.fault("kill")
+        os.kill(stage.writer.process.pid, signal.SIGCONT)
     stage.write(50)
     stage.wait_replaced()
     stage.writer.stop()
@@ -81,9 +95,7 @@ def test_fault_evidence_is_in_the_events(stage):
     begins = [e for e in events if e["kind"] == "plan.begin" and e["evidence"]]
     assert begins, texts
     assert "refused" in begins[-1]["evidence"]
-    said = " ".join(texts)
-    places = [said.rfind(f"{step} begins") for step in ("apply", "promote", "establish", "open", "repoint")]
-    assert -1 not in places and places == sorted(places), texts
+    assert re.findall(r"failover \d+: \w+ is done, (\w+) begins", " ".join(texts)) == steps, texts
 
 
 def test_candidate_catches_up(stage):

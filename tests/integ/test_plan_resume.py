@@ -20,11 +20,14 @@ def kill_leader_at(stage, step):
         if time.monotonic() > deadline:
             raise Failure("no event came from `regent events --follow`")
         time.sleep(0.02)
+    lock = stage.hold_applier() if step in ("apply", "promote") else None  # Else the failover takes its short cut.
     stage.fault("kill")
     deadline = time.monotonic() + 20
     while time.monotonic() < deadline:
         # The failover begins with its first step; later ones have an event of their own.
         for event in follow.take():
+            if lock and lock.open and "apply begins" in event["text"]:
+                lock.close()
             if event["kind"] == "plan.begin" if step == "revoke" else f"{step} begins" in event["text"]:
                 leader.kill()
                 leader.process.wait()

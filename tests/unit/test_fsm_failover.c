@@ -1,4 +1,5 @@
 /* Failover in the state machine: from the end of REVOKE to DONE, and plans that fail on the way. */
+#include "fsm/kind.h"
 #include "tests/unit/fsm_fixture.h"
 
 /* --- the end of REVOKE --- */
@@ -742,6 +743,72 @@ static void a_reopening_that_fails_keeps_its_ackers(void **arg)
     assert_false(reign->lossless);
 }
 
+/* --- the short cut --- */
+
+static void raise_version(struct fixture *x)
+{
+    x->command.kind = CMD_VERSION;
+    x->command.u.version = (struct fsm_cmd_version){.from = 1, .to = 2};
+    fixture_ok(x);
+}
+
+static struct fsm_cmd_plan_step *short_cut(struct fixture *x)
+{
+    struct fsm_cmd_plan_step *c = fixture_revoke(x, DB2, DB3);
+
+    c->next = STEP_ESTABLISH;
+    return c;
+}
+
+static void the_short_cut_ends_one_reign_and_lists_the_next(void **arg)
+{
+    struct fixture *x = *arg;
+
+    fixture_enrolled(x);
+    fixture_failover(x, DB2, DB3);
+    short_cut(x);
+    fixture_refused(x, FSM_UNKNOWN, "needs version 2");
+    raise_version(x);
+    short_cut(x);
+    fixture_ok(x);
+    assert_int_equal(fixture_plan(x)->step, STEP_ESTABLISH);
+    assert_true(fsm_plan_took_short_cut(fixture_plan(x)));
+    assert_int_equal(fixture_shop(x)->reigns_n, 1);
+    assert_int_equal(fixture_shop(x)->reigns[0].master, DB2);
+    assert_int_equal(fixture_shop(x)->reigns[0].ackers, FSM_BIT(DB3));
+    assert_false(fixture_shop(x)->reigns[0].opened);
+    fixture_end(x, PLAN_STATE_FAILED);
+    fixture_ok(x);
+    assert_int_equal(fixture_shop(x)->reigns_n, 2);
+    fixture_failover(x, DB2, DB3);
+    short_cut(x);
+    fixture_refused(x, FSM_UNSAFE, "needs the steps apply and promote");
+}
+
+static void the_short_cut_needs_a_fence_and_a_candidate_that_has_all(void **arg)
+{
+    struct fixture *x = *arg;
+    struct fsm_cmd_plan_step *c;
+
+    fixture_enrolled(x);
+    raise_version(x);
+    fixture_failover(x, DB2, DB3);
+    short_cut(x)->revoked = 0;
+    fixture_refused(x, FSM_UNSAFE, "revoke db2");
+    (void)TEXT_COPY(short_cut(x)->found[DB2].executed, "0-1-99");
+    fixture_refused(x, FSM_UNSAFE, "needs the steps apply and promote");
+    c = short_cut(x);
+    c->holder = DB4;
+    fixture_found(c, DB4, "0-1-100");
+    fixture_refused(x, FSM_UNSAFE, "needs the steps apply and promote");
+    short_cut(x)->acker = FSM_SERVER_NONE;
+    fixture_refused(x, FSM_UNSAFE, "needs the steps apply and promote");
+    short_cut(x)->set_aside = FSM_BIT(DB4);
+    fixture_refused(x, FSM_UNSAFE, "needs the steps apply and promote");
+    short_cut(x)->partners = FSM_BIT(DB4);
+    fixture_refused(x, FSM_INVALID, "cannot all acknowledge");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -776,6 +843,8 @@ int main(void)
         FSM_TEST(two_reigns_of_one_server_count_as_the_weaker),
         FSM_TEST(reigns_are_limited),
         FSM_TEST(a_failure_while_repointing_only_ends),
+        FSM_TEST(the_short_cut_ends_one_reign_and_lists_the_next),
+        FSM_TEST(the_short_cut_needs_a_fence_and_a_candidate_that_has_all),
     };
 
     return cmocka_run_group_tests_name("fsm_failover", tests, NULL, NULL);

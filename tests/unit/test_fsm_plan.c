@@ -279,7 +279,7 @@ static void steps_follow_their_order(void **arg)
         enum fsm_step step;
         unsigned legal;
     } rows[] = {
-        {STEP_REVOKE, 1u << STEP_APPLY},
+        {STEP_REVOKE, 1u << STEP_APPLY | 1u << STEP_ESTABLISH}, /* The short cut: test_fsm_failover.c. */
         {STEP_APPLY, 1u << STEP_PROMOTE},
         {STEP_PROMOTE, 1u << STEP_ESTABLISH},
         {STEP_ESTABLISH, 1u << STEP_ESTABLISH | 1u << STEP_OPEN},

@@ -665,6 +665,28 @@ static void a_replaced_acker_leaves_when_the_other_has_all(void **state)
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
 
+static void after_a_short_cut_no_acker_attaches_before_the_promotion(void **state)
+{
+    (void)state;
+    at_step(STEP_ESTABLISH);
+    plan->step_at[STEP_APPLY].us = 0;
+    plan->step_at[STEP_PROMOTE].us = HANDMADE_TIME;
+    assert_int_equal(kind_asked(DB2), VERB_PROMOTE);
+    assert_false(asked(DB2)->ends_dumps);
+    cluster->replicas_from_backup = true;
+    assert_true(asked(DB2)->ends_dumps);
+    assert_null(asked(DB3));
+    says(DB2, VERB_PROMOTE, VERB_STATE_FAILED, 1);
+    assert_null(asked(DB3));
+    says(DB2, VERB_PROMOTE, VERB_STATE_DONE, 1);
+    assert_int_equal(kind_asked(DB2), VERB_ATTACHED);
+    assert_int_equal(kind_asked(DB3), VERB_FOLLOW);
+    says(DB2, VERB_ATTACHED, VERB_STATE_DONE, 1);
+    assert_int_equal(kind_asked(DB2), VERB_REIGN_ROW);
+    says(DB2, VERB_PROMOTE, VERB_STATE_FAILED, 1)->diverged = true;
+    assert_fails();
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -693,6 +715,7 @@ int main(void)
         TEST(the_others_follow_as_plain_replicas),
         TEST(who_is_ahead_is_not_made_to_follow),
         TEST(a_replaced_acker_leaves_when_the_other_has_all),
+        TEST(after_a_short_cut_no_acker_attaches_before_the_promotion),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -737,6 +737,28 @@ static void no_agent_is_awaited_where_it_would_not_help(void **state)
     assert_int_equal(asked(DB2), VERB_REVOKE);
 }
 
+static enum fsm_step next_step(const char *executed, const char *received_by_db4)
+{
+    is_revoked(DB2, LATE_MS, "0-11-1234", executed);
+    is_revoked(DB3, LATE_MS, "0-11-1200", "0-11-1200");
+    is_revoked(DB4, LATE_MS, received_by_db4, received_by_db4);
+    decide();
+    assert_true(update.propose && update.command.kind == CMD_PLAN_STEP);
+    return update.command.u.plan_step.next;
+}
+
+static void a_candidate_that_has_executed_all_takes_the_short_cut(void **state)
+{
+    (void)state;
+    assert_int_equal(next_step("0-11-1234", "0-11-1234"), STEP_APPLY); /* In version 1. */
+    h->state.version = 2;
+    assert_int_equal(next_step("0-11-1234", "0-11-1234"), STEP_ESTABLISH);
+    assert_int_equal(next_step("0-11-1233", "0-11-1234"), STEP_APPLY);
+    assert_int_equal(next_step("0-11-1234", "0-11-1235"), STEP_APPLY);
+    assert_int_equal(next_step("7-11-5,0-11-1234", "0-11-1234"), STEP_ESTABLISH);
+    assert_string_equal(update.command.u.plan_step.found[DB2].executed, update.command.u.plan_step.target);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -770,6 +792,7 @@ int main(void)
         TEST(the_acker_of_a_silent_master_is_stopped_when_its_agent_rejects),
         TEST(an_agent_is_awaited_for_100_ms),
         TEST(no_agent_is_awaited_where_it_would_not_help),
+        TEST(a_candidate_that_has_executed_all_takes_the_short_cut),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
