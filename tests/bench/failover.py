@@ -30,7 +30,7 @@ from floor import EagerClient, floor_ms  # noqa: E402
 from jepsen.lab.lan import LanStage  # noqa: E402
 from jepsen.nemesis import namespaces  # noqa: E402
 from jepsen.nemesis.faults import Stage, run_manager_cut, run_sql_stopped  # noqa: E402
-from jepsen.stage import outage, servers  # noqa: E402
+from jepsen.stage import servers  # noqa: E402
 from jepsen.stage.scene import FLAVOURS, Failure, Interrupted, Scene, install_signal_handlers  # noqa: E402
 
 FLAVOUR = os.environ.get("FLAVOUR") or "mariadb"
