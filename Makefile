@@ -10,7 +10,7 @@
 #   make test-hosts the package on three hosts with systemd (tests/hosts)
 #   make fuzz T=60, fuzz-selftest, fuzz-corpus     libFuzzer on every decoder (tests/fuzz)
 #   make lint, tsan                                 static analysis; data races of mysql/ (tests/lint)
-#   make bench, bench-stress, bench-repair, bench-switchover, bench-scale    measured figures (tests/bench/bench.mk)
+#   make bench, bench-stress, bench-repair, bench-switchover, bench-scale, bench-regions  figures (tests/bench/bench.mk)
 #   make soak, jepsen-mutant                        faults on real servers (jepsen/jepsen.mk)
 #   make model      the protocol, searched exhaustively within bounds (tests/model/README.md)
 #   make demo       the main job, live (README.md); make bench-failover [SCENARIO=...] [RUNS=n]

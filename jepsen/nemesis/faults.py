@@ -20,10 +20,10 @@ FAULTS = ("kill", "freeze", "leader+kill")
 class Stage:
     """Managers that watch over an enrolled cluster, and a writer at work."""
 
-    def __init__(self, scene, host="127.0.0.1", cells=None, servers_n=4, say=lambda text: None):
+    def __init__(self, scene, host="127.0.0.1", cells=None, servers_n=4, say=lambda text: None, tls=None):
         self.scene = scene
         self.cluster = Cluster(scene, servers_n=servers_n, host=host)
-        self.group = Group(scene, host=host, cells=cells)
+        self.group = Group(scene, host=host, cells=cells, tls=tls)
         self.say = say
         self.writer = None
         self.agents = None

@@ -59,3 +59,8 @@ unit_bins: $(B)/tests/tools/endpoints
 bench-scale: deps
 	@$(MAKE) --no-print-directory -j2 B=build build build/tests/tools/endpoints build/tests/bench/commit
 	@$(TEST_ENV) REGENT_BUILD=$(abspath build) CLUSTERS='$(CLUSTERS)' $(PYTHON) tests/bench/scale.py
+
+.PHONY: bench-regions
+bench-regions: deps
+	@$(MAKE) --no-print-directory -j2 build tools
+	@$(TEST_ENV) $(PYTHON) tests/bench/regions.py
