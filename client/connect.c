@@ -11,6 +11,9 @@
 #include <unistd.h>
 
 #include "lib/base/text.h"
+#include "lib/round_trip.h"
+
+enum { ROUND_TRIPS = 4 }; /* A question and its answer, a commit in between, and one loss. */
 
 static const char no_dir[] = "without certificates regent connects only to managers on this machine (127.0.0.0/8, "
                              "::1). Name the directory with ca.crt, operator.crt and operator.key: --tls-dir or "
@@ -21,6 +24,7 @@ static void start_connection(struct link *l)
     wire_init(&l->wire);
     frame_reader_init(&l->reader);
     l->request = 0;
+    l->far_ms = 0;
     l->has_answered = l->is_plain_tcp = false;
 }
 
@@ -105,7 +109,8 @@ static int open_tcp(struct link *l, const char *address, struct mono deadline, s
     rv = wire_open_tcp(&l->wire, address, is_local, deadline, e);
     if (rv == -EACCES && is_local) return err_set(e, -EKEYREJECTED, "%s: %s", address, no_dir);
     if (rv != 0 || is_local) return rv;
-    rv = wire_start_tls(&l->wire, l->tls, deadline, e);
+    l->far_ms = ROUND_TRIPS * (int64_t)round_trip_allowance_ms(round_trip_ms(l->wire.fd));
+    rv = wire_start_tls(&l->wire, l->tls, mono_add_ms(deadline, l->far_ms), e);
     return rv == 0 ? 0 : err_wrap(e, rv, "%s", address);
 }
 
@@ -155,7 +160,7 @@ int link_receive(struct link *l, struct client_answer *a, struct mono deadline, 
     const uint8_t *body;
     memset(a, 0, sizeof(*a));
     while (frame_reader_peek(&l->reader, &h, &body) == 0) {
-        int rv = read_some(l, deadline, e);
+        int rv = read_some(l, mono_add_ms(deadline, l->far_ms), e);
         if (rv == 0) continue;
         return rv == -ETIMEDOUT ? err_wrap(e, rv, "waiting for the answer")
                                 : give_up(l, rv, "waiting for the answer", e);

@@ -18,6 +18,7 @@ struct link {
     char tls_dir[LINK_DIR_SIZE]; /* "": none. */
     struct tls_files tls_files;  /* In place of the directory; 'ca' empty: none. */
     struct tls *tls;             /* Opened with the first connection that needs it. */
+    int64_t far_ms;              /* Added to each deadline of this connection, for the distance to its manager. */
     bool is_plain_tcp;           /* This connection is neither TLS nor a Unix socket. */
     bool has_answered;           /* The manager has sent something. */
 };

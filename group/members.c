@@ -166,7 +166,6 @@ void members_next(const struct members_view *view, const struct raft_node_status
 
 struct members {
     struct consensus *consensus;
-    int64_t live_ms;
     bool busy; /* A proposal, a change or a hand-over is under way. */
     struct mono not_before;
     uint64_t term;         /* Led now, */
@@ -180,12 +179,11 @@ int64_t members_live_ms(uint32_t election_ms)
     return 2 * (int64_t)election_ms > MEMBERS_LIVE_MIN_MS ? 2 * (int64_t)election_ms : MEMBERS_LIVE_MIN_MS;
 }
 
-struct members *members_new(struct consensus *consensus, uint32_t election_ms)
+struct members *members_new(struct consensus *consensus)
 {
     struct members *m = calloc(1, sizeof *m);
     if (!m) return NULL;
     m->consensus = consensus;
-    m->live_ms = members_live_ms(election_ms);
     m->id.client = clock_random() | 1;
     m->not_before = clock_mono();
     return m;
@@ -260,12 +258,13 @@ int64_t members_run(struct members *members, const struct raft_node_status *stat
     if (!status->established || m->busy) return -1;
     int64_t left_ms = mono_since_ms(m->not_before, clock_mono());
     if (left_ms > 0) return left_ms;
-    struct members_view view = {.state = consensus_state(m->consensus), .peers = peers, .live_ms = m->live_ms};
+    struct members_view view = {.state = consensus_state(m->consensus), .peers = peers};
+    view.live_ms = members_live_ms(status->election_ms);
     view.peers_n = raft_node_peers(consensus_node(m->consensus), peers, &settled);
     if (!settled) return WAIT_MS;
     if (m->term != status->term) m->led_since = clock_mono();
     m->term = status->term;
-    view.is_new = mono_since_ms(clock_mono(), m->led_since) < m->live_ms;
+    view.is_new = mono_since_ms(clock_mono(), m->led_since) < view.live_ms;
     members_next(&view, status, &m->todo);
     do_it(m);
     if (m->busy) return -1;

@@ -56,7 +56,7 @@ struct members;
 int64_t members_live_ms(uint32_t election_ms);
 
 /* Borrows 'consensus'. NULL when memory is out. */
-struct members *members_new(struct consensus *consensus, uint32_t election_ms);
+struct members *members_new(struct consensus *consensus);
 /* Once a round. Returns in how many ms to call again; -1: only when something changes. */
 int64_t members_run(struct members *members, const struct raft_node_status *status);
 /* After the consensus has ended all proposals. */

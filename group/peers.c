@@ -315,6 +315,7 @@ static void in_frame(void *arg, struct stream *stream, const struct frame_header
     }
     if (!is_sender(p, stream, p->observation.manager_id)) return;
     p->observation.late_ms = late_ms(p, stream, p->observation.sent);
+    p->observation.round_trip_ms = conn_round_trip_ms(stream_conn(stream));
     p->hooks.received(p->hooks.arg, &p->observation);
 }
 

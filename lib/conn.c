@@ -19,6 +19,7 @@
 #include "lib/base/text.h"
 #include "lib/clock.h"
 #include "lib/conn_private.h"
+#include "lib/round_trip.h"
 #include "lib/thread_buffer.h"
 
 enum {
@@ -26,6 +27,8 @@ enum {
     KEEPALIVE_PROBES = 2,
     USER_TIMEOUT_MS = 2000,         /* Between managers: so that a healed network is used at once. */
     CLIENT_USER_TIMEOUT_MS = 30000, /* An operator may pause a client that follows events. */
+    DEADLINE_ROUND_TRIPS = 4,       /* Between regions: a question and its answer, and one loss. */
+    USER_TIMEOUT_ROUND_TRIPS = 8,   /* There TCP must be able to send a packet again as often as within a site. */
 };
 
 struct queued {
@@ -118,7 +121,7 @@ static void on_deadline(uv_timer_t *timer)
 static void start_deadline(struct conn *conn, uint64_t ms)
 {
     uv_update_time(conn->net->loop);
-    MUST(uv_timer_start(&conn->deadline, on_deadline, ms, 0) == 0);
+    MUST(uv_timer_start(&conn->deadline, on_deadline, ms + conn->far_ms, 0) == 0);
 }
 
 void conn_set_deadline(struct conn *conn, uint64_t ms, enum conn_refusal kind, const char *why)
@@ -394,6 +397,13 @@ int conn_write(struct conn *conn, const void *data, size_t size)
 
 /* --- greeting ----------------------------------------------------------------------------------------------------- */
 
+int64_t conn_round_trip_ms(const struct conn *conn)
+{
+    int fd = -1;
+    if (conn->closing || conn->stream == NULL || uv_fileno((uv_handle_t *)conn->stream, &fd) != 0) return -1;
+    return round_trip_ms(fd);
+}
+
 void conn_set_user_timeout(struct conn *conn, int ms)
 {
     int fd = -1;
@@ -411,7 +421,11 @@ static void tune(struct conn *conn)
     (void)uv_tcp_keepalive((uv_tcp_t *)conn->stream, 1, KEEPALIVE_S);
     (void)setsockopt(fd, IPPROTO_TCP, TCP_KEEPINTVL, &interval_s, sizeof interval_s);
     (void)setsockopt(fd, IPPROTO_TCP, TCP_KEEPCNT, &probes, sizeof probes);
-    conn_set_user_timeout(conn, USER_TIMEOUT_MS);
+    uint32_t trip_ms = round_trip_allowance_ms(round_trip_ms(fd));
+    conn_set_user_timeout(conn, (int)(USER_TIMEOUT_MS + USER_TIMEOUT_ROUND_TRIPS * trip_ms));
+    if (conn->accepted || trip_ms == 0) return;
+    conn->far_ms = DEADLINE_ROUND_TRIPS * trip_ms;
+    if (uv_is_active((uv_handle_t *)&conn->deadline)) start_deadline(conn, uv_timer_get_due_in(&conn->deadline));
 }
 
 void conn_become_ready(struct conn *conn)

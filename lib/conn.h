@@ -152,6 +152,8 @@ const struct tls_identity *conn_identity(const struct conn *conn);
 enum frame_protocol conn_protocol(const struct conn *conn);
 /* On a public port: the common name of the client's verified certificate. False: it has shown none. */
 bool conn_common_name(const struct conn *conn, char name[TLS_COMMON_NAME_SIZE]);
+/* As round_trip_ms() (lib/round_trip.h); -1 also when it is not connected. */
+int64_t conn_round_trip_ms(const struct conn *conn);
 /* The time at which it was accepted, or dialled: before anything was read. */
 struct mono conn_begun(const struct conn *conn);
 struct uv_loop_s *conn_loop(const struct conn *conn);

@@ -58,6 +58,7 @@ static void follow_managers(struct observe_cluster *cl, const struct observe_man
         if (v->id == manager->id && text_equal(v->name, manager->name)) continue;
         v->id = manager->id;
         TEXT_COPY(v->name, manager->name);
+        v->transit_ms = 0;
         cl->arrived[m] = MONO_NEVER;
         manager_clear(cl, m);
     }
@@ -204,11 +205,10 @@ static struct observe_cluster *cluster_by_name(struct observe *o, const char *na
     return declared ? o->clusters[fsm_cluster_index(state, declared)] : NULL;
 }
 
-/* Duration of another manager's probe, and of its report. A manager of an older version does not report the first. */
+/* Duration of another manager's probe. A manager of an older version does not report it. */
 static int64_t reported_took_ms(const struct observe_cluster *cl, const struct view_observation *report)
 {
-    int64_t took_ms = report->took_ms > 0 ? report->took_ms : view_deadline_ms(cl->timeout_ms);
-    return took_ms + OBSERVE_REPORT_MS;
+    return report->took_ms > 0 ? report->took_ms : view_deadline_ms(cl->timeout_ms);
 }
 
 void observe_set_outside(const struct observe *o, const struct observe_cluster *cl, uint8_t m, uint8_t server,
@@ -224,7 +224,7 @@ static void take_observation(struct observe_cluster *cl, uint8_t m, uint8_t i, c
 {
     struct observe_ages *a = &cl->ages[m][i];
     cl->view.managers[m].servers[i] = *report;
-    cl->view.managers[m].servers[i].took_ms = reported_took_ms(cl, report);
+    cl->view.managers[m].servers[i].took_ms = reported_took_ms(cl, report) + cl->view.managers[m].transit_ms;
     struct view_facts *facts = &cl->view.managers[m].servers[i].facts;
     facts->unmoved_ms = facts->held_up_ms = facts->unfed_ms = -1;
     *a = (struct observe_ages){report->age_ms,     report->ok_age_ms,      report->alive_age_ms,
@@ -249,6 +249,8 @@ void observe_receive(struct observe *observe, const struct proto_observation *re
     uint8_t m = 0;
     while (m < cl->view.managers_n && cl->view.managers[m].id != report->manager_id) m++;
     if (m == cl->view.managers_n || m == cl->view.self) return;
+    bool is_far = report->round_trip_ms > OBSERVE_REPORT_MS; /* One direction may take nearly all of it. */
+    cl->view.managers[m].transit_ms = is_far ? report->round_trip_ms : OBSERVE_REPORT_MS;
     for (uint8_t i = 0; i < cl->servers_n; i++) take_observation(cl, m, i, &report->servers[i]);
     for (uint8_t i = 0; i < cl->servers_n; i++) take_channels(observe, cl, m, i);
     cl->arrived[m] = mono_add_ms(now, -report->late_ms);

@@ -262,7 +262,7 @@ static int start_modules(struct shell *s, struct err *e)
     s->agents = agents_new(&s->ports, &agents_hooks);
     s->leases = leases_new(s->consensus);
     s->hand_over = hand_over_new(s->consensus, s->observe, s->driver);
-    s->members = members_new(s->consensus, s->config->election_ms);
+    s->members = members_new(s->consensus);
     s->upgrade = upgrade_new(&s->ports);
     s->verifier = verifier_new(&s->ports, shell_input, s);
     bool has_servers = s->sessions && s->accounts && s->driver, has_group = s->peers && s->members && s->upgrade;

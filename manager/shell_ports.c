@@ -104,7 +104,8 @@ static void fill_node(struct shell *s, struct report_node *node)
     node->commit_index = status.commit_index;
     node->group = s->identity.group_id;
     TEXT_COPY(node->group_name, s->identity.group_name);
-    node->live_ms = members_live_ms(s->config->election_ms);
+    node->live_ms = members_live_ms(status.election_ms);
+    node->election_ms = status.election_ms;
     node->peers_n = raft_node_peers(consensus_node(s->consensus), node->peers, &settled);
 }
 

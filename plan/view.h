@@ -343,6 +343,7 @@ struct view_manager {
     bool heard;      /* This manager's observations arrived within their validity. */
     uint64_t id;
     char name[FSM_NAME_SIZE];
+    int64_t transit_ms; /* The part of each took_ms that is allowed for the way of its report. */
     struct view_observation servers[FSM_SERVERS_MAX];
 };
 

@@ -47,6 +47,18 @@ void guard_closing(struct guard *g)
     g->closing = true;
 }
 
+/* The least time between two messages to a peer that libraft takes for lost. */
+static void pace_lost_peers(struct guard *g)
+{
+    raft_set_heartbeat_timeout(g->raft, g->round_trip_ms == 0 ? GUARD_TICK_MS : 0);
+}
+
+void guard_set_round_trip(struct guard *g, unsigned ms)
+{
+    g->round_trip_ms = ms;
+    pace_lost_peers(g);
+}
+
 /* A leader's tick treats peers that did not answer since the last tick as lost. So the tick runs once per heartbeat,
  * with a heartbeat timeout of 0, which makes it send to all peers, so that the next tick finds their answers. */
 static void run_tick(struct guard *g)
@@ -60,7 +72,7 @@ static void run_tick(struct guard *g)
     g->ticks = 0;
     raft_set_heartbeat_timeout(g->raft, 0);
     g->tick(&g->io);
-    raft_set_heartbeat_timeout(g->raft, GUARD_TICK_MS);
+    pace_lost_peers(g);
 }
 
 static void on_tick(struct raft_io *io)
@@ -83,11 +95,13 @@ static void drop_message(struct raft_message *m)
     }
 }
 
-/* True when this follower has not heard of its leader for the baseline election timeout. */
+/* True when this follower has not heard of its leader for the baseline election timeout; or has lost it, and
+ * only leaves the first turn to another voter. */
 static bool is_leader_silent(struct guard *g)
 {
     const struct raft *r = g->raft;
     if (raft_state(g->raft) != RAFT_FOLLOWER) return false;
+    if (g->round_trip_ms != 0 && r->election_timer_start == g->hurried_start) return true;
     return g->io.time(&g->io) >= r->election_timer_start + r->election_timeout - g->heartbeat_ms;
 }
 
@@ -98,15 +112,27 @@ static void note_contact(struct guard *g, raft_id id)
     for (struct guard_contact *c = g->contacts; c < g->contacts + GUARD_PEERS_MAX && to->id != id; c++) {
         if (c->id == id || c->at < to->at) to = c;
     }
-    *to = (struct guard_contact){id, g->io.time(&g->io)};
+    *to = (struct guard_contact){.id = id, .at = g->io.time(&g->io)};
+}
+
+static struct guard_contact *find_contact(struct guard *g, raft_id id)
+{
+    for (struct guard_contact *c = g->contacts; c < g->contacts + GUARD_PEERS_MAX; c++) {
+        if (c->id == id && id != 0) return c;
+    }
+    return NULL;
 }
 
 int64_t guard_contact_ms(struct guard *g, raft_id id)
 {
-    for (const struct guard_contact *c = g->contacts; c < g->contacts + GUARD_PEERS_MAX; c++) {
-        if (c->id == id && id != 0) return (int64_t)(g->io.time(&g->io) - c->at);
-    }
-    return -1;
+    const struct guard_contact *c = find_contact(g, id);
+    return c == NULL ? -1 : (int64_t)(g->io.time(&g->io) - c->at);
+}
+
+bool guard_hears(struct guard *g, raft_id id)
+{
+    const struct guard_contact *c = find_contact(g, id);
+    return c != NULL && !c->is_lost && g->io.time(&g->io) - c->at < 2 * (raft_time)g->heartbeat_ms;
 }
 
 /* guard.h says why. The entries that are cut off are in the same batch, which is freed as a whole. */
@@ -177,6 +203,7 @@ static void on_recv(struct raft_io *io, struct raft_message *m)
     }
     if (guard_is_late_vote(g->raft, m)) return;
     if (m->type == RAFT_REQUEST_VOTE && is_leader_silent(g)) m->request_vote.disrupt_leader = true;
+    if (m->type == RAFT_TIMEOUT_NOW) g->handed_term = m->timeout_now.term + 1;
     g->recv(io, m);
     (void)guard_note_lead(g->raft);
 }
@@ -282,14 +309,20 @@ static void on_nowhere(struct raft_io_send *req, int status)
     free(req);
 }
 
+/* A refused vote of term 0, which is older than that of every candidate. */
+void guard_touch(struct guard *g, raft_id id, const char *address)
+{
+    struct raft_message m = {.type = RAFT_REQUEST_VOTE_RESULT, .server_id = id, .server_address = address};
+    if (g->closing || guard_failed(g)) return;
+    struct raft_io_send *req = calloc(1, sizeof *req);
+    if (req != NULL && g->inner.send(&g->io, req, &m, on_nowhere) != 0) free(req);
+}
+
 /* A message for another address of the same peer makes libraft close its connection; it stays queued for nowhere until
  * the next real message, for the real address, replaces that connection too, and connects. */
 void guard_drop_connection(struct guard *g, raft_id id)
 {
-    struct raft_message m = {.type = RAFT_REQUEST_VOTE_RESULT, .server_id = id, .server_address = TRANSPORT_NOWHERE};
-    if (g->closing || guard_failed(g)) return;
-    struct raft_io_send *req = calloc(1, sizeof *req);
-    if (req != NULL && g->inner.send(&g->io, req, &m, on_nowhere) != 0) free(req);
+    guard_touch(g, id, TRANSPORT_NOWHERE);
 }
 
 const struct raft_message *guard_with_term(const struct raft *r, const struct raft_message *message,
@@ -327,20 +360,24 @@ static unsigned rank_without(const struct raft *r, raft_id lost)
     return rank;
 }
 
-/* Follower: the election timer runs out soon, as if the leader had been silent for that long. */
+/* Follower: the election timer runs out soon, as if the leader had been silent for that long. Between regions
+ * even the first one waits a little: the others may learn of the loss later, and would refuse. */
 static void hurry_election(struct guard *g, raft_id lost)
 {
     struct raft *r = g->raft;
     raft_time now = g->io.time(&g->io);
     if (raft_state(r) != RAFT_FOLLOWER || r->follower_state.current_leader.id != lost) return;
     unsigned timeout = r->follower_state.randomized_election_timeout;
-    unsigned wait = rank_without(r, lost) * 3 * GUARD_TICK_MS;
-    if (now > timeout) r->election_timer_start = now + wait - timeout;
+    unsigned wait = rank_without(r, lost) * (3 * GUARD_TICK_MS + 2 * g->round_trip_ms) + g->round_trip_ms / 4;
+    if (g->round_trip_ms != 0 && wait > timeout) wait = timeout; /* libraft's timer cannot begin in the future. */
+    if (now > timeout) g->hurried_start = r->election_timer_start = now + wait - timeout;
 }
 
 void guard_peer_lost(struct guard *g, raft_id id)
 {
     if (g->closing || guard_failed(g)) return;
+    struct guard_contact *contact = find_contact(g, id);
+    if (contact != NULL) contact->is_lost = true;
     guard_drop_connection(g, id);
     hurry_election(g, id);
 }

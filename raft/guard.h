@@ -39,6 +39,8 @@
  *   timeout has run out: the longer of two timeouts. Here non-leaders check it every GUARD_TICK_MS, and a vote is not
  *   refused for a leader that was silent for the election timeout less one heartbeat (Raft thesis 9.6: the baseline
  *   timeout).
+ * - Between regions (guard_set_round_trip()): with jitter a tick often finds no answer of a healthy peer, so there a
+ *   peer that is taken for lost gets each command at once, too. Elections after a lost leader allow for the round trip.
  * - Elections after a partition: guard_with_term(). */
 #ifndef REGENT_RAFT_GUARD_H
 #define REGENT_RAFT_GUARD_H
@@ -55,6 +57,7 @@ enum { GUARD_TICK_MS = 20, GUARD_PEERS_MAX = 16 };
 struct guard_contact {
     raft_id id; /* 0: unused. */
     raft_time at;
+    bool is_lost; /* Its connection has ended since. */
 };
 
 struct guard {
@@ -67,6 +70,9 @@ struct guard {
     struct raft_tracer tracer;
     raft_io_tick_cb tick;
     unsigned ticks, heartbeat_ms;
+    unsigned round_trip_ms;  /* The longest one to a voter; 0: within a site. */
+    raft_time hurried_start; /* libraft's election timer has this start while the lost leader is not heard again. */
+    uint64_t handed_term;    /* The last term for which a leader has handed over to this node. */
     raft_io_recv_cb recv;
     struct raft_io_snapshot_put put;      /* Ours, in place of put_req: at most one snapshot is written at a time. */
     struct raft_io_snapshot_put *put_req; /* libraft's. */
@@ -88,14 +94,23 @@ struct guard {
  * for lost. */
 void guard_wrap(struct guard *g, struct raft *raft, unsigned heartbeat_ms);
 
+/* 'ms': the longest round trip to a voter; 0: all are within one site. */
+void guard_set_round_trip(struct guard *g, unsigned ms);
+
+/* Makes libraft connect to a peer, and stay connected, by a message that every member ignores. */
+void guard_touch(struct guard *g, raft_id id, const char *address);
+
 /* The connection to a peer has ended: makes libraft drop it and connect again for its next message, and, when the peer
  * is our leader, makes the next election come soon: the first remaining voter at once, each further one three ticks
- * later, so that they do not split the vote. With pre-vote a false alarm changes nothing: the others still hear the
- * leader and refuse. */
+ * and two round trips later, so that they do not split the vote. With pre-vote a false alarm changes nothing: the
+ * others still hear the leader and refuse. */
 void guard_peer_lost(struct guard *g, raft_id id);
 
 /* Milliseconds since the last message of 'id' came; -1: none came yet. */
 int64_t guard_contact_ms(struct guard *g, raft_id id);
+
+/* True when 'id' has answered one of the last two heartbeats, and is still connected. */
+bool guard_hears(struct guard *g, raft_id id);
 
 /* Makes libraft close its connection to a peer and connect again for its next message. */
 void guard_drop_connection(struct guard *g, raft_id id);

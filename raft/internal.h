@@ -83,6 +83,17 @@ struct change {
     void *arg;
 };
 
+struct distance {
+    uint64_t id;
+    int64_t round_trip_ms; /* -1: never measured. */
+};
+
+struct distances {
+    uint64_t measured_at_ms; /* uv_now(). */
+    unsigned members_n;
+    struct distance members[RAFT_NODE_MEMBERS_MAX];
+};
+
 struct raft_node {
     struct uv_loop_s *loop;
     struct raft_node_config config;
@@ -105,6 +116,7 @@ struct raft_node {
     struct barriers barriers;
     struct transfer transfer;
     struct change change;
+    struct distances distances;
 
     uint64_t established_term, establishing_term; /* 0: none. */
     enum raft_state seen_state;                   /* The state at the last wake. */
@@ -144,6 +156,11 @@ void node_members_tick(struct raft_node *node);
 void node_deliver_change(struct raft_node *node);
 /* At the end of closing. */
 void node_drain_change(struct raft_node *node);
+
+/* node_distance.c */
+void node_distance_tick(struct raft_node *node);
+/* The last one that was measured; -1: none. */
+int64_t node_round_trip_ms(const struct raft_node *node, uint64_t id);
 
 /* bootstrap.c */
 typedef int bootstrap_fn(struct raft *r, const struct raft_configuration *c);

@@ -100,6 +100,7 @@ static void on_tick(void *arg)
     /* A barrier or a configuration was applied: no hook is called for it, but the index has grown. */
     bool moved = node->commits == NULL && node->applied_index != raft_last_applied(&node->raft);
     check_disk(node);
+    node_distance_tick(node);
     node_members_tick(node);
     node_transfer_tick(node);
     on_step(&node->raft);
@@ -255,11 +256,13 @@ void raft_node_status(const struct raft_node *node, struct raft_node_status *out
     out->commit_index = raft_commit_index(r);
     out->applied_index = node->applied_index;
     out->disk_full = node->disk_full;
+    out->election_ms = r->election_timeout;
     if (node->closing) return;
     if (node->commits == NULL) out->applied_index = raft_last_applied(r);
     out->term = RAFT_COMPAT_TERM(r);
     out->last_index = raft_last_index(r);
     out->established = out->role == RAFT_NODE_LEADER && node->established_term == out->term;
+    out->was_handed = out->role == RAFT_NODE_LEADER && node->guard.handed_term == out->term;
     raft_leader(r, &leader, &address);
     out->leader_id = leader;
     if (leader != 0 && address != NULL) (void)TEXT_COPY(out->leader_address, address);
@@ -287,7 +290,7 @@ static int config_check(struct raft_node *node, const struct raft_node_config *c
 {
     node->config = *config;
     default_u32(&node->config.heartbeat_ms, 100);
-    default_u32(&node->config.election_timeout_ms, 500);
+    default_u32(&node->config.election_timeout_ms, RAFT_NODE_ELECTION_MS);
     default_u32(&node->config.snapshot_threshold, 1024);
     default_u32(&node->config.snapshot_trailing, 2048);
     if (!TEXT_COPY(node->data_dir, config->data_dir) || config->data_dir[0] == '\0' || config->id == 0) {

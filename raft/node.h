@@ -19,6 +19,7 @@ struct conn_net;
 struct raft_node;
 
 enum { RAFT_NODE_MEMBERS_MAX = 7, RAFT_NODE_COMMAND_MAX = 2 << 20, RAFT_NODE_QUEUE_MAX = 1024 };
+enum { RAFT_NODE_ELECTION_MS = 500 }; /* The default, which alone grows with the distance between the voters. */
 
 struct raft_node_member {
     uint64_t id; /* Never 0, never reused. */
@@ -66,7 +67,7 @@ struct raft_node_config {
     uint64_t id;          /* With TLS, that of the certificate. */
     char address[128];
     uint32_t heartbeat_ms;          /* 0: 100. At least 20. */
-    uint32_t election_timeout_ms;   /* 0: 500. At least twice heartbeat_ms. */
+    uint32_t election_timeout_ms;   /* 0: RAFT_NODE_ELECTION_MS. At least twice heartbeat_ms. */
     uint32_t snapshot_threshold;    /* Entries; 0: 1024. */
     uint32_t snapshot_trailing;     /* Entries; 0: 2048 (libraft takes 0 for something else). */
 };
@@ -144,6 +145,8 @@ enum raft_node_role { RAFT_NODE_FOLLOWER, RAFT_NODE_CANDIDATE, RAFT_NODE_LEADER,
 struct raft_node_status {
     enum raft_node_role role;
     bool established; /* Leader, and a barrier of this term has been applied: only then it may act. */
+    bool was_handed;  /* Leader by a hand-over, not by an election of its own. */
+    uint32_t election_ms; /* The timeout in use. */
     uint64_t id, term, last_index, commit_index, applied_index;
     uint64_t leader_id; /* 0: unknown. */
     char leader_address[128];
@@ -162,6 +165,10 @@ bool raft_node_is_removed(const struct raft_node *node);
 /* The most used part of the status: true when this node is leader and established. '*term' is always set. */
 bool raft_node_is_established(const struct raft_node *node, uint64_t *term);
 
+/* True when a majority of the voters has just been heard, so that a proposal will probably be committed. No proof of
+ * leadership: that is a barrier. */
+bool raft_node_hears_majority(struct raft_node *node);
+
 /* Asks for an orderly hand-over of leadership to 'id' (0: the voter that answered and has most of the log). 'done' gets
  * 0 when another node is leader (that one, when 'id' was given), -ETIMEDOUT when not, after at most three election
  * timeouts. Proposals get -ENOTCONN meanwhile. Returns 0; -ENOTCONN not leader; -EBUSY one, or a change, is under way;
@@ -177,6 +184,7 @@ struct raft_node_peer {
     char address[128];    /* With which it was added. */
     uint64_t match_index; /* Leader: the last entry that it certainly has. Else 0. */
     int64_t contact_ms;   /* Since the last message of it came; 0: this node; -1: none came yet. */
+    int64_t round_trip_ms; /* From this node to it (lib/round_trip.h); -1: not known. */
 };
 
 /* Fills 'out' (RAFT_NODE_MEMBERS_MAX entries) with the whole configuration. Returns how many. '*settled' is true when

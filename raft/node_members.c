@@ -45,8 +45,22 @@ unsigned raft_node_peers(const struct raft_node *node, struct raft_node_peer *ou
         (void)TEXT_COPY(p->address, c->servers[i].address);
         if (raft_match_index(&n->raft, p->id, &match) == 0) p->match_index = match; /* Leaders only. */
         p->contact_ms = p->id == node->config.id ? 0 : guard_contact_ms(&n->guard, p->id);
+        p->round_trip_ms = p->id == node->config.id ? 0 : node_round_trip_ms(node, p->id);
     }
     return count;
+}
+
+bool raft_node_hears_majority(struct raft_node *node)
+{
+    const struct raft_configuration *c = &node->raft.configuration;
+    unsigned voters_n = 0, heard_n = 0;
+    if (node->closing) return false;
+    for (const struct raft_server *s = c->servers; s < c->servers + c->n; s++) {
+        if (s->role != RAFT_VOTER) continue;
+        voters_n++;
+        heard_n += s->id == node->config.id || guard_hears(&node->guard, s->id);
+    }
+    return heard_n > voters_n / 2;
 }
 
 static const struct raft_server *find_server(const struct raft_node *node, uint64_t id)
@@ -204,7 +218,7 @@ void node_transfer_tick(struct raft_node *node)
     if (!t->draining || node->closing) return;
     bool leads = raft_state(&node->raft) == RAFT_LEADER;
     if (leads) (void)raft_match_index(&node->raft, t->target, &match);
-    bool late = uv_now(node->loop) - t->since_ms > node->config.election_timeout_ms;
+    bool late = uv_now(node->loop) - t->since_ms > node->raft.election_timeout;
     if (leads && match == raft_last_index(&node->raft)) transfer_submit(node);
     else if (!leads || late) on_transferred(&t->req);
 }
@@ -217,7 +231,7 @@ static uint64_t choose_target(struct raft_node *node)
     unsigned n = raft_node_peers(node, peers, &settled);
     for (unsigned i = 0; i < n; i++) {
         const struct raft_node_peer *p = &peers[i];
-        bool hears = p->contact_ms >= 0 && p->contact_ms < (int64_t)node->config.election_timeout_ms;
+        bool hears = p->contact_ms >= 0 && p->contact_ms < (int64_t)node->raft.election_timeout;
         if (p->id == node->config.id || p->role != RAFT_NODE_VOTER || !hears) continue;
         if (best == NULL || p->match_index > best->match_index) best = p;
     }

@@ -91,6 +91,16 @@ void transport_drop_removed(struct transport *t)
     }
 }
 
+/* Only the side that sends continues to measure; the other one knows the round trip of the handshake. */
+int64_t transport_round_trip_ms(const struct transport *t, uint64_t id)
+{
+    const struct bridge *best = NULL;
+    for (const struct bridge *b = t->bridges; b != NULL; b = b->next) {
+        if (b->id == id && b->conn != NULL && (best == NULL || (b->dialled && !best->dialled))) best = b;
+    }
+    return best == NULL ? -1 : conn_round_trip_ms(best->conn);
+}
+
 uv_stream_t *transport_bridge(struct transport *t, struct conn *conn, uint64_t id, bool dialled)
 {
     const struct bridge_hooks hooks = {t, on_bridge_lost, on_bridge_ended};

@@ -53,6 +53,7 @@ struct report_node {
     struct raft_node_member members[RAFT_NODE_MEMBERS_MAX]; /* The voters, with names. */
     uint64_t last_index, commit_index, group;
     char group_name[64];
+    uint32_t election_ms;
     int64_t live_ms; /* A manager that was heard within this time is live. */
     unsigned peers_n;
     struct raft_node_peer peers[RAFT_NODE_MEMBERS_MAX]; /* The whole configuration. */

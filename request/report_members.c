@@ -68,6 +68,7 @@ static void put_seen(json_t *out, const struct report_node *node, uint64_t id)
     put(out, "match_index", knows ? json_integer((json_int_t)peer->match_index) : json_null());
     put(out, "lag", knows ? json_integer((json_int_t)lag) : json_null());
     put(out, "contact_ms", knows && peer->contact_ms >= 0 ? json_integer(peer->contact_ms) : json_null());
+    put(out, "round_trip_ms", knows && peer->round_trip_ms >= 0 ? json_integer(peer->round_trip_ms) : json_null());
     put(out, "version", id == node->id ? json_string(REGENT_VERSION) : json_null());
     put(out, "certificate_expires", json_null());
     const struct hello *hello = find_hello(node, id);
@@ -128,6 +129,7 @@ json_t *report_members(const struct report_node *node, const struct fsm_state *s
     char group[24];
     snprintf(group, sizeof group, "%016" PRIx64, node->group);
     put(out, "group", json_string(group));
+    put(out, "election_ms", json_integer(node->election_ms));
     for (uint8_t i = 0; i < state->members_n; i++)
         MUST(json_array_append_new(members, row_of(node, &state->members[i])) == 0);
     for (unsigned i = 0; state->members_n == 0 && i < node->members_n; i++)

@@ -111,6 +111,13 @@ void transport_drop_removed(struct transport *t)
     (void)t; /* Members do not change in a simulated group yet. */
 }
 
+int64_t transport_round_trip_ms(const struct transport *t, uint64_t id)
+{
+    (void)t;
+    (void)id;
+    return -1; /* No kernel measures it: the timers are those of one site, also on a slow network. */
+}
+
 /* --- raft/storage.h ----------------------------------------------------------------------------------------------- */
 
 int storage_path(char *to, const char *dir, const char *name, struct err *e)

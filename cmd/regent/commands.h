@@ -172,7 +172,7 @@ enum option {
       "or default. A lower limit of events or plans drops the oldest at once. If one value is refused, none is set.") \
     X(run_member_list, "member list", "", 0, 0, 0, "list the managers of the group",                                  \
       "Which managers vote and which are standbys, how far each is behind the leader and when it was last heard. "    \
-      "Match index, lag and last contact are known to the leader alone.")                                             \
+      "Match index, lag, last contact and round trip are known to the leader alone.")                                 \
     X(run_token_create, "token create", "NAME", 1, 1, OPTION_BIT(TTL),                                                \
       "reserve an id for a new manager, and print its token once",                                                    \
       "The token goes into a file that only regentd of that host can read: regentd --join ADDR --token-file FILE. "   \

@@ -185,8 +185,8 @@ static const char *known_day(json_t *object, const char *key)
 
 void render_members(const struct style *s, json_t *members)
 {
-    static const char *const columns[] = {">ID",  "NAME",        "ADDRESS", "ROLE",        ">MATCH",
-                                          ">LAG", ">HEARD (ms)", "VERSION", "CERTIFICATE", NULL};
+    static const char *const columns[] = {">ID",         "NAME",    "ADDRESS",     "ROLE", ">MATCH", ">LAG",
+                                          ">HEARD (ms)", "VERSION", "CERTIFICATE", ">ROUND TRIP (ms)", NULL};
     json_t *list = field_array(members, "members"), *m;
     size_t i;
     struct libscols_table *t = table_new(s, columns);
@@ -196,7 +196,8 @@ void render_members(const struct style *s, json_t *members)
         const char *role = is_stale ? "unknown" : field_is_true(m, "leader") ? "leader" : field(m, "role");
         table_line(t, NULL, (const char *const[]){field(m, "id"), field(m, "name"), field(m, "address"), role,
                                                   known(m, "match_index"), known(m, "lag"), known(m, "contact_ms"),
-                                                  known(m, "version"), known_day(m, "certificate_expires"), NULL});
+                                                  known(m, "version"), known_day(m, "certificate_expires"),
+                                                  known(m, "round_trip_ms"), NULL});
     }
     if (is_stale)
         fprintf(s->out, "NO LEADER: this is the last state that %s knows.\n", field(members, "from"));

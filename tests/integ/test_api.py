@@ -296,7 +296,8 @@ def test_wrong_files_end_the_start_with_their_cause(scene):
 def without_ages(value):
     if isinstance(value, dict):
         return {k: without_ages(v) for k, v in value.items() if k not in ("index", "contact_ms", "match_index", "lag",
-                                                                          "evidence", "next")}
+                                                                          "evidence", "next", "round_trip_ms",
+                                                                          "election_ms")}
     return [without_ages(v) for v in value] if isinstance(value, list) else value
 
 

@@ -251,6 +251,20 @@ static void reports_that_come_late_are_as_old_as_they_are(void **state)
     assert_false(observe_view(o, 0)->managers[1].heard);
 }
 
+/* The delay that all its reports have is not seen by the clocks. */
+static void a_far_manager_s_report_may_have_taken_a_round_trip(void **state)
+{
+    (void)state;
+    observe_run(o);
+    struct proto_observation *t = told_by(2);
+    t->servers[1].took_ms = 7;
+    observe_receive(o, t);
+    assert_int_equal(observe_view(o, 0)->managers[1].servers[1].took_ms, 107);
+    t->round_trip_ms = 300;
+    observe_receive(o, t);
+    assert_int_equal(observe_view(o, 0)->managers[1].servers[1].took_ms, 307);
+}
+
 static void answer_replica_probe(uint8_t server)
 {
     struct answer_server a = answer_replica();
@@ -570,6 +584,7 @@ int main(void)
         T(what_did_not_end_tells_nothing),
         T(reports_of_others_grow_old_as_a_whole),
         T(reports_that_come_late_are_as_old_as_they_are),
+        T(a_far_manager_s_report_may_have_taken_a_round_trip),
         T(slow_answers_make_nobody_deaf),
         T(a_server_that_looks_names_up_may_greet_late),
         T(commits_stand_still_while_the_count_does),

@@ -480,6 +480,45 @@ static void a_lost_leader_brings_the_election_near(void **state)
     assert_int_equal(hurried(PEER), NOW_MS);
 }
 
+/* The second voter leaves the first one the time for both rounds of its election, and votes for it meanwhile. */
+static void between_regions_the_voters_take_turns(void **state)
+{
+    struct raft_server servers[] = {{.id = PEER, .role = RAFT_VOTER}, {.id = OTHER, .role = RAFT_VOTER},
+                                    {.id = 1, .role = RAFT_VOTER}};
+    (void)state;
+    raft.id = 1;
+    raft.configuration.servers = servers;
+    raft.configuration.n = ARRAY_LEN(servers);
+    raft.follower_state.current_leader.id = PEER;
+    raft.follower_state.randomized_election_timeout = ELECTION_MS;
+    guard_set_round_trip(&guard, 200);
+    assert_int_equal(raft.heartbeat_timeout, 0);
+    assert_int_equal(hurried(PEER), NOW_MS - ELECTION_MS + 3 * GUARD_TICK_MS + 450);
+    assert_true(hears(of_peer(RAFT_REQUEST_VOTE)) && heard.request_vote.disrupt_leader);
+    raft.election_timer_start = NOW_MS; /* The leader is heard again. */
+    assert_true(hears(of_peer(RAFT_REQUEST_VOTE)) && !heard.request_vote.disrupt_leader);
+    guard_set_round_trip(&guard, 1000);
+    assert_int_equal(hurried(PEER), NOW_MS);
+    guard_set_round_trip(&guard, 0);
+    assert_int_equal(raft.heartbeat_timeout, GUARD_TICK_MS);
+}
+
+static void a_peer_is_heard_while_it_answers_and_is_connected(void **state)
+{
+    (void)state;
+    assert_false(guard_hears(&guard, PEER));
+    (void)hears(of_peer(RAFT_APPEND_ENTRIES_RESULT));
+    now_ms += 2 * HEARTBEAT_MS - 1;
+    assert_true(guard_hears(&guard, PEER));
+    now_ms++;
+    assert_false(guard_hears(&guard, PEER));
+    (void)hears(of_peer(RAFT_APPEND_ENTRIES_RESULT));
+    guard_peer_lost(&guard, PEER);
+    assert_false(guard_hears(&guard, PEER));
+    (void)hears(of_peer(RAFT_APPEND_ENTRIES_RESULT));
+    assert_true(guard_hears(&guard, PEER));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -497,6 +536,8 @@ int main(void)
         cmocka_unit_test_setup(a_leader_ticks_once_a_heartbeat, wrap),
         cmocka_unit_test_setup(contacts_are_of_the_last_message, wrap),
         cmocka_unit_test_setup(a_lost_leader_brings_the_election_near, wrap),
+        cmocka_unit_test_setup(between_regions_the_voters_take_turns, wrap),
+        cmocka_unit_test_setup(a_peer_is_heard_while_it_answers_and_is_connected, wrap),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

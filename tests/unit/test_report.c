@@ -445,6 +445,8 @@ static void other_shapes(void **unused)
     h->node.last_index = 120;
     h->node.peers_n = 1;
     h->node.peers[0] = (struct raft_node_peer){.id = 2, .role = RAFT_NODE_VOTER, .match_index = 117, .contact_ms = 33};
+    h->node.peers[0].round_trip_ms = 40;
+    h->node.election_ms = 660;
     expect_json(report_members(&h->node, &h->state), "tests/golden/report_members.json");
     expect_json(report_declaration(shop(h)), "tests/golden/report_declaration.json");
     free(h);
