@@ -23,10 +23,13 @@
 #include <unistd.h>
 
 #include "lib/base/text.h"
+#include "lib/round_trip.h"
 
 enum {
     NO_THREAD_MS = 100, /* A request without a thread ends after this pause, since its caller may repeat it at once. */
     LAST_READS_N = 64,  /* At the deadline: more than DB_BYTES_MAX. */
+    /* Settings, request, and one to spare: else each new session with a far server would be dropped half made. */
+    FRESH_TRIPS_N = 3,
 };
 
 static void on_timer(uv_timer_t *timer);
@@ -253,6 +256,10 @@ static void on_deadline(struct db_conn *conn)
     else if (conn->running != NULL && db_exchange_receive(conn->running, conn->fd, LAST_READS_N)) end_job(conn);
     if (conn->done == NULL || uv_is_active((uv_handle_t *)&conn->timer)) return;
     uv_mutex_lock(&conn->mutex);
+    if (conn->rest_ms == 0 && conn->fd >= 0) {
+        conn->rest_ms = conn->trips_n * round_trip_allowance_ms(round_trip_ms(conn->fd));
+        conn->trips_n = 0;
+    }
     bool is_mute = conn->is_mute, is_late = is_mute || conn->rest_ms == 0;
     if (is_late) give_up(conn, false, !must_wait_for_hung(conn));
     uv_mutex_unlock(&conn->mutex);
@@ -317,6 +324,7 @@ int db_query(struct db_conn *conn, const char *sql, uint32_t deadline_ms, db_don
     uint32_t connect_ms = conn->endpoint.connect_timeout_ms;
     uint32_t first_ms = deadline_ms < connect_ms ? deadline_ms : connect_ms;
     conn->rest_ms = deadline_ms - first_ms;
+    conn->trips_n = conn->watch == NULL ? FRESH_TRIPS_N : 1;
     MUST(uv_timer_start(&conn->timer, on_timer, first_ms + turn_ms(conn->loop), 0) == 0);
     MUST(conn->next == NULL);
     conn->next = db_job_new(sql);

@@ -104,6 +104,7 @@ struct db_conn {
     uv_timer_t timer;    /* Deadline of the outstanding request, or 0 ms for one that is already decided. */
     unsigned hung_n;     /* Sessions given up in a row while they ran a statement. */
     uint32_t rest_ms;    /* Time between the connect timeout, at which the timer fires first, and the deadline. */
+    unsigned trips_n;    /* Round trips that are still to be added to the deadline, if the server is far. */
     struct db_watch *watch; /* NULL: no session is known to the loop. */
     db_hangup_fn *on_hangup;
     void *on_hangup_arg;
