@@ -6,9 +6,12 @@
 
 #include "lib/clock.h"
 #include "lib/log.h"
+#include "lib/round_trip.h"
 #include "plan/hand_over.h"
+#include "plan/nearest.h"
 
 enum { CLUSTERS_PER_MS = 8 }; /* A group with more is not searched in every round. */
+enum { LAG_MAX = 32 };        /* Entries: so many are sent at once. */
 
 struct hand_over {
     struct consensus *consensus;
@@ -20,6 +23,8 @@ struct hand_over {
     bool busy;
     struct mono asked_at[FSM_CLUSTERS_MAX]; /* Last search of who_would_begin(), */
     uint8_t would[FSM_CLUSTERS_MAX];        /* and its result. */
+    struct mono measure_at, settle_at; /* Next look at the distances, and next decision. */
+    struct nearest nearest;
     struct view scratch;
     struct plan_update update;
 };
@@ -82,11 +87,21 @@ static bool is_due(struct hand_over *h, uint8_t cluster, uint8_t to, bool is_urg
     return has_led && mono_since_ms(now, *since) >= wait_ms;
 }
 
+static void compare_from(struct hand_over *h, struct mono at)
+{
+    memset(&h->nearest, 0, sizeof h->nearest);
+    h->measure_at = at;
+    h->settle_at = mono_add_ms(at, HAND_OVER_SETTLE_MS);
+}
+
 static void follow_term(struct hand_over *h, uint64_t term)
 {
     if (term == h->term) return;
     h->term = term;
     h->led_since = clock_mono();
+    struct raft_node_status status;
+    raft_node_status(consensus_node(h->consensus), &status);
+    compare_from(h, mono_add_ms(h->led_since, status.was_handed ? HAND_OVER_KEPT_MS : HAND_OVER_DUE_MS));
     memset(h->due_since, 0, sizeof h->due_since);
     memset(h->asked_at, 0, sizeof h->asked_at);
 }
@@ -115,6 +130,53 @@ static uint8_t better_leader(struct hand_over *h, uint8_t cluster, bool *is_urge
     return to < view->managers_n ? to : HAND_OVER_NONE;
 }
 
+/* Fills 'ids' with the voters that are in another region and keep up with the log. Returns how many. */
+static unsigned far_voters(struct hand_over *h, uint64_t ids[RAFT_NODE_MEMBERS_MAX])
+{
+    struct raft_node_peer peers[RAFT_NODE_MEMBERS_MAX];
+    bool is_settled;
+    unsigned peers_n = raft_node_peers(consensus_node(h->consensus), peers, &is_settled), n = 0;
+    for (const struct raft_node_peer *p = peers; p < peers + peers_n && is_settled; p++) {
+        bool keeps_up = p->match_index + LAG_MAX >= consensus_state(h->consensus)->index;
+        if (p->role == RAFT_NODE_VOTER && keeps_up && p->round_trip_ms >= ROUND_TRIP_FAR_MS) ids[n++] = p->id;
+    }
+    return n;
+}
+
+/* Returns false when a cluster needs its leader now. */
+static bool measure(struct hand_over *h)
+{
+    const struct fsm_state *state = consensus_state(h->consensus);
+    bool is_calm = true;
+    for (uint8_t c = 0; c < fsm_places_end(state); c++) {
+        const struct view *view = state->clusters[c].used ? observe_view(h->observe, c) : NULL;
+        if (!view) continue;
+        nearest_add(&h->nearest, &state->clusters[c], view);
+        is_calm = is_calm && nearest_is_calm(&state->clusters[c], view);
+    }
+    nearest_end_look(&h->nearest);
+    return is_calm;
+}
+
+static void settle(struct hand_over *h)
+{
+    uint64_t ids[RAFT_NODE_MEMBERS_MAX];
+    struct mono now = clock_mono();
+    if (h->busy || mono_before(now, h->measure_at)) return;
+    h->measure_at = mono_add_ms(now, HAND_OVER_LOOK_MS);
+    unsigned ids_n = far_voters(h, ids);
+    if (ids_n == 0) compare_from(h, h->measure_at);
+    if (ids_n == 0 || !measure(h) || mono_before(now, h->settle_at)) return;
+    const struct nearest_manager *to = nearest_choose(&h->nearest, ids, ids_n);
+    if (to) {
+        log_info("hand_over", "to=%s text=\"%s reads the masters and backups in %lld ms, this manager in %lld ms\"",
+                 to->name, to->name, (long long)to->least_ms, (long long)h->nearest.managers[h->nearest.self].least_ms);
+        h->busy = raft_node_transfer(consensus_node(h->consensus), to->id, on_handed_over, h) == 0;
+    }
+    /* A hand-over that fails has held up all commands for a while: it is not tried again soon. */
+    compare_from(h, mono_add_ms(now, h->busy ? HAND_OVER_KEPT_MS : 0));
+}
+
 void hand_over_run(struct hand_over *hand_over)
 {
     struct hand_over *h = hand_over;
@@ -132,6 +194,7 @@ void hand_over_run(struct hand_over *hand_over)
         const struct view *view = observe_view(h->observe, c);
         hand_over_to(h, &state->clusters[c], &view->managers[to]);
     }
+    settle(h);
     h->search_at = mono_add_ms(clock_mono(), clusters_n / CLUSTERS_PER_MS);
 }
 

@@ -7,7 +7,10 @@
  * - It can no longer reach the servers when it leads: the same rule applies to it.
  * - Two clusters need two different leaders, or a plan that only this manager could continue never ends: the managers
  *   lead by turns (HAND_OVER_TURN_MS).
- * Loop thread only. */
+ *
+ * Between regions the leadership also settles on the manager that is nearest to the servers (plan/nearest.h). A leader
+ * that was handed its office, for any reason, keeps it for HAND_OVER_KEPT_MS: an operator has had a reason, and two
+ * managers cannot pass it back and forth. Loop thread only. */
 #ifndef REGENT_MANAGER_HAND_OVER_H
 #define REGENT_MANAGER_HAND_OVER_H
 
@@ -21,6 +24,8 @@ enum {
     HAND_OVER_LOOK_MS = 500, /* Interval of who_would_begin(). */
     HAND_OVER_LED_MS = 6000, /* How long a new leader first tries to do the work itself. */
     HAND_OVER_TURN_MS = 15000, /* How long the plan of another cluster goes first that the other manager would stall. */
+    HAND_OVER_SETTLE_MS = 10000, /* For how long distances are compared before a decision. */
+    HAND_OVER_KEPT_MS = 600000,
 };
 
 struct hand_over;

@@ -1,5 +1,6 @@
 /* When a leader is better replaced in the middle of a plan. */
 #include "plan/hand_over.h"
+#include "plan/nearest.h"
 #include "tests/unit/handmade.h"
 
 #include <setjmp.h>
@@ -259,6 +260,89 @@ static void an_unfinished_failover_is_due(void **state)
     free(h);
 }
 
+/* --- between regions --- */
+
+/* The managers, this one first, read all servers in these times. */
+static void look(struct nearest *n, struct handmade *h, unsigned looks_n, const int64_t took_ms[3])
+{
+    assert_true(h->view.self == 0 && h->view.managers_n == 3);
+    for (uint8_t m = 0; m < 3; m++) {
+        struct view_manager *seen = &h->view.managers[m];
+        seen->id = m + 1u;
+        seen->transit_ms = m == 0 ? 0 : 100;
+        for (uint8_t i = 0; i < FSM_SERVERS_MAX; i++) seen->servers[i].took_ms = took_ms[m] + seen->transit_ms;
+    }
+    for (unsigned i = 0; i < looks_n; i++) {
+        nearest_add(n, &h->state.clusters[0], &h->view);
+        nearest_end_look(n);
+    }
+}
+
+static uint64_t nearest_id(const struct nearest *n)
+{
+    const struct nearest_manager *m = nearest_choose(n, (const uint64_t[]){2, 3}, 2);
+    return m == NULL ? 0 : m->id;
+}
+
+static void only_a_clearly_nearer_manager_is_chosen(void **state)
+{
+    static const struct { int64_t took_ms[3]; uint64_t id; } cases[] = {
+        {{151, 81, 1}, 3}, {{41, 1, 151}, 2}, {{1, 41, 81}, 0}, {{10, 1, 1}, 0}, {{90, 61, 90}, 0}, {{90, 60, 90}, 2}};
+    struct handmade *h = handmade_new();
+    (void)state;
+    for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
+        struct nearest n = {0};
+        look(&n, h, 9, cases[i].took_ms);
+        assert_int_equal(nearest_id(&n), 0);
+        look(&n, h, 1, cases[i].took_ms);
+        assert_int_equal(nearest_id(&n), cases[i].id);
+        assert_null(nearest_choose(&n, NULL, 0));
+    }
+    free(h);
+}
+
+static void slow_probes_are_no_distance(void **state)
+{
+    struct handmade *h = handmade_new();
+    struct nearest n = {0};
+    (void)state;
+    look(&n, h, 1, (const int64_t[]){1, 41, 81});
+    look(&n, h, 19, (const int64_t[]){400, 41, 81});
+    assert_int_equal(nearest_id(&n), 0);
+    free(h);
+}
+
+/* It would hand back for the first plan that needs that server. */
+static void the_nearest_must_reach_all_that_the_leader_reaches(void **state)
+{
+    struct handmade *h = handmade_new();
+    struct nearest n = {0};
+    (void)state;
+    lose(h, 2, 3, 10);
+    look(&n, h, 10, (const int64_t[]){151, 81, 1});
+    assert_int_equal(nearest_id(&n), 2);
+    memset(&n, 0, sizeof n);
+    lose(h, 0, 3, 10);
+    look(&n, h, 10, (const int64_t[]){151, 81, 1});
+    assert_int_equal(nearest_id(&n), 3);
+    free(h);
+}
+
+static void a_plan_or_a_lost_master_keeps_the_leader(void **state)
+{
+    struct handmade *h = failover();
+    struct fsm_cluster *c = &h->state.clusters[0];
+    (void)state;
+    assert_false(nearest_is_calm(c, &h->view));
+    c->plan = 0;
+    assert_true(nearest_is_calm(c, &h->view));
+    lose(h, h->view.self, c->master, 10);
+    assert_false(nearest_is_calm(c, &h->view));
+    c->paused = true;
+    assert_true(nearest_is_calm(c, &h->view));
+    free(h);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -273,6 +357,10 @@ int main(void)
         cmocka_unit_test(who_sees_the_master_judges_it),
         cmocka_unit_test(who_could_begin_is_better),
         cmocka_unit_test(an_unfinished_failover_is_due),
+        cmocka_unit_test(only_a_clearly_nearer_manager_is_chosen),
+        cmocka_unit_test(slow_probes_are_no_distance),
+        cmocka_unit_test(the_nearest_must_reach_all_that_the_leader_reaches),
+        cmocka_unit_test(a_plan_or_a_lost_master_keeps_the_leader),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
