@@ -25,6 +25,12 @@ bool answer_needs_barrier(const struct client_request *request)
     return request->op != CLIENT_VERSION && request->op != CLIENT_ACCOUNT_STORE && !request->stale_ok;
 }
 
+bool answer_is_plain_change(const struct client_request *request)
+{
+    enum client_op op = request->op;
+    return op == CLIENT_NOTE || op == CLIENT_CLUSTER_PAUSE || op == CLIENT_CLUSTER_RESUME || op == CLIENT_PLAN_ABORT;
+}
+
 /* As attach(). Code OK, or NO_LEADER when the answer is only from this node's memory. */
 static enum answer_kind give(const struct answer_world *w, struct client_answer *a, json_t *json)
 {

@@ -47,6 +47,9 @@ enum answer_kind { ANSWER_NOW = 0, ANSWER_PROPOSE, ANSWER_FOLLOW, ANSWER_TRANSFE
 
 /* True when the request needs a barrier before answer_request() on an established leader. */
 bool answer_needs_barrier(const struct client_request *request);
+/* True when its command is judged by the state machine alone, and answer_request() has no other effect. Then the commit
+ * of that command can take the place of the barrier; any other answer still needs one. */
+bool answer_is_plain_change(const struct client_request *request);
 
 /* '*answer' is initialised here, always; '*command' only for ANSWER_PROPOSE. '*next_index' (ANSWER_FOLLOW) is the
  * argument for answer_events_since(). Not an established leader: CLIENT_REDIRECT with the leader's address, or

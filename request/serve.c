@@ -30,6 +30,12 @@ static void on_transferred(void *arg, int status, uint64_t index)
     call->answered(call->arg, &answer, false);
 }
 
+static void propose(struct serve_call *call)
+{
+    int rc = consensus_propose(call->serve->consensus, &call->serve->command, on_result, call);
+    if (rc != 0) on_result(call, rc, &(struct fsm_result){0});
+}
+
 static void carry_out(struct serve_call *call)
 {
     struct serve *s = call->serve;
@@ -39,8 +45,7 @@ static void carry_out(struct serve_call *call)
     enum answer_kind kind = answer_request(&world, &call->request, &s->command, &answer, &call->next_index);
     if (kind == ANSWER_PROPOSE) {
         client_answer_fini(&answer);
-        int rc = consensus_propose(s->consensus, &s->command, on_result, call);
-        if (rc != 0) on_result(call, rc, &(struct fsm_result){0});
+        propose(call);
     } else if (kind == ANSWER_TRANSFER) {
         client_answer_fini(&answer);
         int rc = raft_node_transfer(consensus_node(s->consensus), call->next_index, on_transferred, call);
@@ -67,6 +72,22 @@ static void on_barrier(void *arg, int status, uint64_t index)
     call->answered(call->arg, &answer, false);
 }
 
+/* Saves a commit. Not on a leader that may be cut off: a barrier that fails tells the client that nothing was done, a
+ * proposal only that it is unknown. */
+static bool propose_at_once(struct serve_call *call)
+{
+    struct serve *s = call->serve;
+    struct answer_world world;
+    struct client_answer answer;
+    if (!answer_is_plain_change(&call->request)) return false;
+    if (!raft_node_hears_majority(consensus_node(s->consensus))) return false;
+    serve_world(s, &world);
+    enum answer_kind kind = answer_request(&world, &call->request, &s->command, &answer, &call->next_index);
+    client_answer_fini(&answer);
+    if (kind == ANSWER_PROPOSE) propose(call);
+    return kind == ANSWER_PROPOSE;
+}
+
 void serve_begin(struct serve_call *call)
 {
     uint64_t term;
@@ -75,6 +96,7 @@ void serve_begin(struct serve_call *call)
         carry_out(call);
         return;
     }
+    if (propose_at_once(call)) return;
     int rc = raft_node_barrier(consensus_node(consensus), on_barrier, call);
     if (rc != 0) on_barrier(call, rc, 0);
 }

@@ -429,6 +429,10 @@ static void barrier_where_the_group_is_asked(void **state)
     a->request.stale_ok = false;
     a->request.op = CLIENT_VERSION;
     assert_false(answer_needs_barrier(&a->request));
+    a->request.op = CLIENT_NOTE;
+    assert_true(answer_needs_barrier(&a->request) && answer_is_plain_change(&a->request));
+    a->request.op = CLIENT_FAILOVER; /* It rests on the leader's view, and starts hooks. */
+    assert_false(answer_is_plain_change(&a->request));
 }
 
 /* ---- events ---- */
