@@ -14,10 +14,12 @@
     quiet       elections and failovers while nothing fails, with jitter and loss
     election    from SIGKILL, and from SIGSTOP, of the leader until another one has applied its first entry
 
-extra_ms is also given in round trips: in those from the leader to its nearest majority, and in the longest of the
-group. The bound is three of the longest. Exit 1 when a figure is over its bound. What goes on is said on stderr.
+failover_ms: from the kill to the first write of a client that waits at the backup. What it has more than local is also
+given in round trips: in those from the leader to its nearest majority, and in the longest of the group. The bound is
+three of the longest. Exit 1 when a figure is over its bound. What goes on is said on stderr.
 """
 import os
+import random
 import signal
 import sys
 import time
@@ -26,6 +28,7 @@ sys.path[:0] = [os.path.abspath(os.path.join(__file__, "../../..", folder)) for 
 
 import three_regions  # noqa: E402
 from failover import describe, phases  # noqa: E402
+from floor import EagerClient  # noqa: E402
 from jepsen.nemesis.faults import Stage  # noqa: E402
 from jepsen.stage.scene import Failure, Interrupted, Scene, install_signal_handlers, wait_for  # noqa: E402
 from measure import elections, load, note, number, over, percentile  # noqa: E402
@@ -43,25 +46,27 @@ WARM_SECONDS = 2  # For a new leader to get the reports of the others.
 
 
 def kill_master(stage):
-    """(outage_ms, rows lost, phases)."""
+    """(failover_ms, rows lost, phases)."""
     try:
-        time.sleep(WARM_SECONDS)
+        client = EagerClient(stage.cluster)
+        time.sleep(WARM_SECONDS + random.random())  # At any moment between two probes.
         stage.write(ROWS)
         stage.fault("kill")
         stage.write(ROWS)
+        failover_ms = client.first_write_ms(stage.fault_us)
         stage.wait_replaced()
-        outage_ms, _, lost = stage.finish()
+        lost = stage.finish()[2]
     except Failure:
         note(stage.describe())
         raise
-    took = phases(stage)
-    note(f"  {outage_ms:.0f} ms, lost {len(lost)}; {describe(took)}")
-    return outage_ms, len(lost), took
+    took = phases(stage, failover_ms)
+    note(f"  {failover_ms:.0f} ms, lost {len(lost)}; {describe(took)}")
+    return failover_ms, len(lost), took
 
 
 def print_failovers(title, runs, more=""):
-    outages = [run[0] for run in runs]
-    print(f"{title} runs={len(runs)} outage_ms p50={percentile(outages, 50):.0f} max={max(outages):.0f}"
+    took = [run[0] for run in runs]
+    print(f"{title} runs={len(runs)} failover_ms p50={percentile(took, 50):.0f} max={max(took):.0f}"
           f" lost={sum(run[1] for run in runs)}{more}", flush=True)
     if os.environ.get("PHASES") == "1":
         print("    phases_ms p50", describe({name: percentile([run[2].get(name, 0) for run in runs], 50)
