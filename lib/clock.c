@@ -42,6 +42,15 @@ uint64_t clock_random(void)
     return value;
 }
 
+void clock_randoms(uint64_t *to, size_t n)
+{
+    ssize_t size = getrandom(to, n * sizeof *to, 0);
+
+    /* A signal may cut a long request short. */
+    for (size_t i = 0; i < n; i++)
+        if (size < (ssize_t)((i + 1) * sizeof *to) || to[i] == 0) to[i] = clock_random();
+}
+
 void clock_print(struct wall t, char *to)
 {
     int64_t s = t.us / 1000000, us = t.us % 1000000;

@@ -19,10 +19,15 @@ static struct wall clock_time(void *ctx)
     return clock_wall();
 }
 
+/* Each decision is offered 32 numbers, and a system call for each would cost more than the decision. */
 static uint64_t clock_draw(void *ctx)
 {
-    (void)ctx;
-    return clock_random();
+    struct shell *s = ctx;
+    if (s->randoms_n == 0) {
+        s->randoms_n = ARRAY_LEN(s->randoms);
+        clock_randoms(s->randoms, s->randoms_n);
+    }
+    return s->randoms[--s->randoms_n];
 }
 
 static void wake_at(void *ctx, struct mono at)

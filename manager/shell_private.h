@@ -71,6 +71,8 @@ struct shell {
     struct recovery recovery;
     struct report_node node; /* As of the last shell_world(). */
     struct mono wake_at;
+    uint64_t randoms[512];
+    size_t randoms_n; /* Not given out yet. */
     bool in_round, applied, stopping, fatal, removed;
     char fatal_text[ERR_TEXT_SIZE];
     uint64_t logged_term, logged_leader;
