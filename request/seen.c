@@ -1,14 +1,11 @@
 /* One cluster as this manager sees it: seen.h. */
 #include "request/seen.h"
 
-#include <stdlib.h>
 #include <string.h>
 
 /* Copies only the part of a view that the cluster uses: it has room for many more servers. */
-static struct view *copy_view(const struct view *view, uint8_t servers_n)
+static void copy_view(struct view *copy, const struct view *view, uint8_t servers_n)
 {
-    struct view *copy = calloc(1, sizeof(*copy));
-    MUST(copy != NULL);
     copy->managers_n = view->managers_n;
     copy->self = view->self;
     for (uint8_t m = 0; m < view->managers_n; m++) {
@@ -17,17 +14,15 @@ static struct view *copy_view(const struct view *view, uint8_t servers_n)
         memcpy(copy->managers[m].name, view->managers[m].name, sizeof(copy->managers[m].name));
         memcpy(copy->managers[m].servers, view->managers[m].servers, servers_n * sizeof(copy->managers[m].servers[0]));
     }
-    return copy;
 }
 
+/* Fresh memory for each cluster would cost more than all the rest of a status. Loop thread only. */
 static void foresee(const struct plan_input *input, const struct fsm_cluster *cluster, struct foresight *out)
 {
-    struct view *view = copy_view(input->view, cluster->servers_n);
-    struct plan_update *update = calloc(1, sizeof(*update));
-    MUST(update != NULL);
-    plan_foresee(input, view, update, out);
-    free(update);
-    free(view);
+    static struct view view;
+    static struct plan_update update;
+    copy_view(&view, input->view, cluster->servers_n);
+    plan_foresee(input, &view, &update, out);
 }
 
 void seen_fill(const struct answer_world *w, const struct fsm_cluster *cluster, struct seen *out)
