@@ -17,6 +17,7 @@
 
 enum {
     PACKET_BYTES_MAX = 16 << 20, /* Largest packet accepted from a server. */
+    BUFFER_BYTES = 2048,         /* Of the library for packets, at first. Most sessions use it only to log in. */
     BROKEN_MIN_MS = 500,         /* Pause after the first broken handshake; doubles, */
     BROKEN_MAX_MS = 300000,      /* up to this. */
 };
@@ -29,6 +30,10 @@ static const char *const AUTH_PLUGINS = "mysql_native_password,client_ed25519,ca
 void db_library_init(void)
 {
     MUST(mysql_library_init(0, NULL, NULL) == 0);
+    /* The library keeps this for the process, so it is set before there are threads. */
+    MYSQL *any = mysql_init(NULL);
+    MUST(any != NULL && mysql_optionsv(any, MYSQL_OPT_NET_BUFFER_LENGTH, &(size_t){BUFFER_BYTES}) == 0);
+    mysql_close(any);
     /* Threads may be many: glibc's default of 8 malloc arenas per core would cost more memory than they do. */
     (void)mallopt(M_ARENA_MAX, 2);
     /* Tables for a cluster have room for all its possible servers. In pages of their own the unused part costs nothing;
