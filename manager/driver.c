@@ -37,7 +37,7 @@ struct driver_cluster {
     struct mono lease_at; /* and since when. */
     enum diagnosis_row row, reported; /* The current verdict, and the last one that was reported. */
     struct mono row_at, reported_at;
-    struct plan_update update;
+    struct driver_decision decision;
 };
 
 struct driver {
@@ -59,7 +59,7 @@ struct driver {
     uint64_t counted[FSM_CLUSTERS_MAX]; /* Of each cluster, as last seen, */
     struct mono counted_at[FSM_CLUSTERS_MAX]; /* and since when. */
     struct driver_cluster *clusters[FSM_CLUSTERS_MAX];
-    struct plan_update job_update; /* Scratch. */
+    struct plan_update update, job_update; /* Scratch. */
 };
 
 struct driver *driver_new(const struct ports *ports, struct observe *observe, struct execute *execute)
@@ -167,11 +167,11 @@ static void decide_jobs(struct driver *d, struct driver_cluster *dc, const struc
 /* A verdict that begins no plan is reported as an event, so that `regent events` shows why nothing was done. */
 static bool verdict_is_due(struct driver_cluster *dc, struct mono now)
 {
-    if (dc->update.diagnosis.row != dc->row) {
-        dc->row = dc->update.diagnosis.row;
+    if (dc->decision.diagnosis.row != dc->row) {
+        dc->row = dc->decision.diagnosis.row;
         dc->row_at = now;
     }
-    if (dc->row == dc->reported || dc->update.diagnosis.acts) return false;
+    if (dc->row == dc->reported || dc->decision.diagnosis.acts) return false;
     if (mono_since_ms(now, dc->row_at) < DRIVER_VERDICT_HOLD_MS) return false;
     return !mono_is_set(dc->reported_at) || mono_since_ms(now, dc->reported_at) >= DRIVER_VERDICT_PAUSE_MS;
 }
@@ -185,7 +185,7 @@ static bool is_out_of_ring(const struct driver *d, const struct driver_cluster *
 static void report_verdict(struct driver *d, struct driver_cluster *dc, struct mono now)
 {
     const struct fsm_cluster *cluster = &d->ports->consensus.state(d->ports->ctx)->clusters[dc->cluster];
-    struct fsm_command *command = &dc->update.command;
+    struct fsm_command *command = &d->update.command;
     memset(command, 0, sizeof *command);
     command->kind = CMD_EVENT;
     struct fsm_cmd_event *event = &command->u.event;
@@ -195,8 +195,8 @@ static void report_verdict(struct driver *d, struct driver_cluster *dc, struct m
     text_addf(&text, "%s: %s", diagnosis_name(dc->row), diagnosis_text(dc->row));
     const struct view *view = observe_view(d->observe, dc->cluster);
     MUST(view); /* The verdict rests on it. */
-    diagnose_describe(cluster, view, &dc->update.diagnosis);
-    TEXT_COPY(event->evidence, dc->update.diagnosis.evidence);
+    diagnose_describe(cluster, view, &dc->decision.diagnosis);
+    TEXT_COPY(event->evidence, dc->decision.diagnosis.evidence);
     dc->reported = dc->row;
     dc->reported_at = now;
     propose(d, dc, command);
@@ -292,6 +292,13 @@ static void ask_gate(struct driver *d, struct plan_update *update)
     TEXT_COPY(update->why, buffer);
 }
 
+static void keep_decision(struct driver_decision *kept, const struct plan_update *update)
+{
+    kept->rejecting = update->rejecting;
+    kept->diagnosis = update->diagnosis;
+    TEXT_COPY(kept->why, update->why);
+}
+
 /* Returns when the next round is needed; MONO_NEVER: when its proposal has ended. */
 static struct mono cluster_round(struct driver *d, uint8_t c, bool may_act, struct mono now)
 {
@@ -306,18 +313,19 @@ static struct mono cluster_round(struct driver *d, uint8_t c, bool may_act, stru
     struct plan_input input;
     if (fill_input(d, dc, &input, now)) {
         input.may_act = may_act;
-        plan_step(&input, &dc->update);
-        ask_gate(d, &dc->update);
-        observe_suspect(d->observe, c, dc->update.diagnosis.suspicious);
-        if (dc->update.wake_ms > 0 && dc->update.wake_ms < DRIVER_ROUND_MS)
-            dc->due_at = mono_add_ms(now, dc->update.wake_ms);
-        if (dc->update.propose) {
-            propose(d, dc, &dc->update.command);
+        plan_step(&input, &d->update);
+        ask_gate(d, &d->update);
+        keep_decision(&dc->decision, &d->update);
+        observe_suspect(d->observe, c, dc->decision.diagnosis.suspicious);
+        if (d->update.wake_ms > 0 && d->update.wake_ms < DRIVER_ROUND_MS)
+            dc->due_at = mono_add_ms(now, d->update.wake_ms);
+        if (d->update.propose) {
+            propose(d, dc, &d->update.command);
         } else if (verdict_is_due(dc, now) && dc->token == 0 && !is_out_of_ring(d, dc)) {
             report_verdict(d, dc, now);
         }
-        for (uint8_t i = 0; i < dc->update.verbs_n; i++) /* There are none with a command: work_propose(). */
-            execute_verb(d->execute, &dc->update.verbs[i]);
+        for (uint8_t i = 0; i < d->update.verbs_n; i++) /* There are none with a command: work_propose(). */
+            execute_verb(d->execute, &d->update.verbs[i]);
         decide_jobs(d, dc, &input, now);
     }
     return dc->proposing ? MONO_NEVER : dc->due_at;
@@ -411,10 +419,10 @@ void driver_run(struct driver *driver)
     d->ports->clock.wake_at(d->ports->ctx, next);
 }
 
-const struct plan_update *driver_update(const struct driver *driver, uint8_t cluster)
+const struct driver_decision *driver_update(const struct driver *driver, uint8_t cluster)
 {
     if (!driver->led || cluster >= FSM_CLUSTERS_MAX || !driver->clusters[cluster]) return NULL;
-    return &driver->clusters[cluster]->update;
+    return &driver->clusters[cluster]->decision;
 }
 
 bool driver_input(struct driver *driver, uint8_t cluster, struct plan_input *input)

@@ -31,8 +31,15 @@ void driver_poke_all(struct driver *driver);
 /* Commands were applied: pokes the clusters that they may concern. */
 void driver_note_applied(struct driver *driver);
 
+/* What is kept of a struct plan_update when its command or its verbs are on their way. */
+struct driver_decision {
+    fsm_set rejecting;
+    struct diagnosis diagnosis;
+    char why[FSM_TEXT_SIZE];
+};
+
 /* The planner's last decision about a cluster; NULL when this manager does not lead. Borrowed until the next round. */
-const struct plan_update *driver_update(const struct driver *driver, uint8_t cluster);
+const struct driver_decision *driver_update(const struct driver *driver, uint8_t cluster);
 
 /* Fills the input that plan_step() would get for a cluster now. On a manager that does not lead it has only this
  * manager's observations. Borrowed until the next round. False when the cluster is not observed yet. */

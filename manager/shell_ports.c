@@ -177,7 +177,7 @@ bool shell_input(void *arg, uint8_t cluster, struct plan_input *input)
 fsm_set shell_rejecting(void *arg, uint8_t cluster)
 {
     const struct shell *s = arg;
-    const struct plan_update *update = driver_update(s->driver, cluster);
+    const struct driver_decision *update = driver_update(s->driver, cluster);
     return update ? update->rejecting : 0;
 }
 
@@ -262,7 +262,7 @@ void shell_changed(void *arg, uint8_t cluster)
 static bool plan_input(void *ctx, uint8_t cluster, struct plan_input *out, const char **next)
 {
     struct shell *s = ctx;
-    const struct plan_update *update = driver_update(s->driver, cluster);
+    const struct driver_decision *update = driver_update(s->driver, cluster);
     if (next) *next = update ? update->why : NULL;
     return driver_input(s->driver, cluster, out);
 }

@@ -116,7 +116,7 @@ static bool ask(const struct check_site *cs, struct word *word)
     *word = (struct word){.cluster = state ? fsm_cluster_find(state, cs->site->name) : NULL};
     if (!word->cluster) return false;
     uint8_t at = fsm_cluster_index(state, word->cluster);
-    const struct plan_update *update = driver_update(leader->driver, at);
+    const struct driver_decision *update = driver_update(leader->driver, at);
     const struct view *view = observe_view(leader->observe, at);
     if (!update || !view) return false;
     word->why = update->why;

@@ -115,7 +115,7 @@ static void trace_why(struct manager *m)
 {
     const struct fsm_state *state = manager_state(m);
     for (uint8_t c = 0; c < CLUSTERS_MAX; c++) {
-        const struct plan_update *update = state->clusters[c].used ? driver_update(m->driver, c) : NULL;
+        const struct driver_decision *update = state->clusters[c].used ? driver_update(m->driver, c) : NULL;
         if (!update || text_equal(update->why, m->logged_why[c])) continue;
         (void)TEXT_COPY(m->logged_why[c], update->why);
         sim_trace(m->sim, m->node, "%s: %s", state->clusters[c].name, update->why);
