@@ -53,6 +53,7 @@ struct driver {
     struct wall ran_wall;
     uint64_t index, events_n; /* Of the state, as last seen. */
     bool poked[FSM_CLUSTERS_MAX];
+    bool has_news[FSM_CLUSTERS_MAX]; /* For driver_take_news(). */
     /* Unless it is poked, or the state changes, a round before this time has nothing to do for the cluster, and does
      * not touch its memory. MONO_NEVER: it waits for a proposal, or there is none. */
     struct mono rests_until[FSM_CLUSTERS_MAX];
@@ -91,19 +92,38 @@ void driver_poke_all(struct driver *driver)
     for (uint8_t c = 0; c < FSM_CLUSTERS_MAX; c++) driver->poked[c] = true;
 }
 
-/* Clusters that can have channels depend on each other. A later one hears of its own proposals, and an operator's
- * command leaves an event; whatever else changes, it sees within DRIVER_ROUND_MS. */
+static void note_news(struct driver *d, uint8_t cluster)
+{
+    d->poked[cluster] = d->has_news[cluster] = true;
+}
+
+static bool has_channels(const struct fsm_state *state)
+{
+    for (uint8_t c = 0; c < FSM_RING_PLACES; c++)
+        if (state->clusters[c].channels_n > 0) return true;
+    return false;
+}
+
+/* Clusters with channels depend on each other. Any other one of a large group hears of its own proposals, and an
+ * operator's command leaves an event; whatever else changes, it sees within DRIVER_ROUND_MS. */
 void driver_note_applied(struct driver *driver)
 {
     const struct fsm_state *state = driver->ports->consensus.state(driver->ports->ctx);
-    memset(driver->poked, true, FSM_RING_PLACES);
     bool has_missed = driver->events_n < fsm_events_first(state) || driver->events_n > state->events_n;
-    if (has_missed) driver_poke_all(driver);
+    unsigned all_n = state->last_block == 0 || has_channels(state) ? FSM_RING_PLACES : 0;
+    for (uint8_t c = 0; c < (has_missed ? FSM_CLUSTERS_MAX : all_n); c++) note_news(driver, c);
     for (uint64_t n = driver->events_n; !has_missed && state->last_block > 0 && n < state->events_n; n++) {
         const struct fsm_cluster *cluster = fsm_cluster_find(state, fsm_event_at(state, n)->cluster);
-        if (cluster != NULL) driver_poke(driver, fsm_cluster_index(state, cluster));
+        if (cluster != NULL) note_news(driver, fsm_cluster_index(state, cluster));
     }
     driver->events_n = state->events_n;
+}
+
+bool driver_take_news(struct driver *driver, uint8_t cluster)
+{
+    bool has_news = driver->has_news[cluster];
+    driver->has_news[cluster] = false;
+    return has_news;
 }
 
 struct fsm_request_id driver_request_id(struct driver *driver)
@@ -127,7 +147,7 @@ static void proposed(void *arg, int status, const struct fsm_result *result)
     else if (result->code != FSM_OK) MARK(driver_command_refused);
     dc->proposing = false;
     if (is_refused) dc->due_at = dc->held_until = mono_add_ms(now, DRIVER_REFUSED_MS);
-    else dc->owner->poked[dc->cluster] = true;
+    else note_news(dc->owner, dc->cluster);
     dc->owner->rests_until[dc->cluster] = now;
     ports->clock.wake_at(ports->ctx, is_refused ? dc->due_at : now);
 }
@@ -149,7 +169,7 @@ static void job_proposed(void *arg, int status, const struct fsm_result *result)
     struct mono now = ports->clock.now(ports->ctx);
     dc->proposing_job = false;
     if (status != 0 || result->code != FSM_OK) dc->job_held_until = mono_add_ms(now, DRIVER_ROUND_MS);
-    dc->owner->poked[dc->cluster] = true;
+    note_news(dc->owner, dc->cluster);
     ports->clock.wake_at(ports->ctx, now);
 }
 

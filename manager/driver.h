@@ -30,6 +30,8 @@ void driver_poke(struct driver *driver, uint8_t cluster);
 void driver_poke_all(struct driver *driver);
 /* Commands were applied: pokes the clusters that they may concern. */
 void driver_note_applied(struct driver *driver);
+/* True when commands that may concern the cluster were applied since the last call. */
+bool driver_take_news(struct driver *driver, uint8_t cluster);
 
 /* What is kept of a struct plan_update when its command or its verbs are on their way. */
 struct driver_decision {
