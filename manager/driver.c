@@ -329,7 +329,7 @@ static struct mono cluster_round(struct driver *d, uint8_t c, bool may_act, stru
     bool due = (d->poked[c] || !mono_before(now, dc->due_at)) && !is_held;
     if (!due) return is_held ? dc->held_until : dc->due_at;
     d->poked[c] = false;
-    dc->due_at = mono_add_ms(now, DRIVER_ROUND_MS);
+    dc->due_at = observe_due_at(d->observe, now, DRIVER_ROUND_MS);
     struct plan_input input;
     if (fill_input(d, dc, &input, now)) {
         input.may_act = may_act;

@@ -320,7 +320,7 @@ void observe_probe_answered(void *arg, const struct db_result *result)
     enum view_outcome outcome = read_answer(s, result, facts, &error);
     if (outcome == VIEW_OK) observe_set_outside(o, cl, cl->view.self, s->server, facts);
     note_attempt(o, s, outcome, error_base, outcome == VIEW_OK ? facts : NULL);
-    s->due_at = mono_add_ms(s->ended_at, lost ? 0 : pause_ms(s, outcome));
+    s->due_at = observe_due_at(o, s->ended_at, lost ? 0 : pause_ms(s, outcome));
     o->ports->clock.wake_at(o->ports->ctx, s->due_at);
 }
 
@@ -556,7 +556,7 @@ static void cluster_run(struct observe *o, struct observe_cluster *cl, const str
     rest->wake_at = next;
     rest->is_suspicious = cl->suspicious || cl->suspected_by_leader;
     observe_push(o, cl, now);
-    if (cl->pushable) next = mono_earlier(next, mono_add_ms(cl->pushed_at, cl->probe_ms));
+    if (cl->pushable) next = mono_earlier(next, observe_due_at(o, cl->pushed_at, cl->probe_ms));
     if (mono_is_set(rest->until)) rest->until = mono_earlier(rest->until, next);
 }
 

@@ -30,6 +30,10 @@ void observe_free(struct observe *observe);
 /* One round: follows changed declarations, starts due probes, pushes changed observations, sets the next wake time. */
 void observe_run(struct observe *observe);
 
+/* When a routine with this period is due that was last done at 'from'. Waking up costs as much as a probe, so in a
+ * large group long periods end a little early, on a beat that they share. */
+struct mono observe_due_at(const struct observe *observe, struct mono from, int64_t period_ms);
+
 /* To be called when the idle probe session with a server has ended: probes the server at once. */
 void observe_hangup(struct observe *observe, uint8_t cluster, uint8_t server);
 

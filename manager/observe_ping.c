@@ -30,7 +30,7 @@ static void answered(void *arg, const struct db_result *result)
     s->pinged_at = ports->clock.now(ports->ctx);
     s->ping_took_ms = mono_since_ms(s->pinged_at, s->started_at);
     if (result->connected) s->due_at = s->pinged_at; /* It may have been restarted. */
-    struct mono next = mono_add_ms(s->pinged_at, period_ms(s->owner->clusters[s->cluster]));
+    struct mono next = observe_due_at(s->owner, s->pinged_at, period_ms(s->owner->clusters[s->cluster]));
     ports->clock.wake_at(ports->ctx, mono_earlier(s->due_at, next));
 }
 
@@ -39,7 +39,7 @@ static struct mono ping(struct observe_cluster *cl, struct observe_server *s, st
 {
     const struct ports *ports = s->owner->ports;
     struct mono last = mono_before(s->ended_at, s->pinged_at) ? s->pinged_at : s->ended_at;
-    struct mono due_at = mono_add_ms(last, period_ms(cl));
+    struct mono due_at = observe_due_at(s->owner, last, period_ms(cl));
     if (s->took_ms >= period_ms(cl) || !mono_before(due_at, s->due_at)) return MONO_NEVER;
     if (mono_before(now, due_at)) return due_at;
     char error[VIEW_ERROR_SIZE] = "";

@@ -18,6 +18,7 @@ enum {
     OBSERVE_NAMES_MS = 30000,    /* A server's wait for its name servers: two tries of 5 s at each of three. */
     OBSERVE_BINLOG_MS = 60000,   /* Between two questions about the binary log, while there is no answer. */
     OBSERVE_REST_MS = 1000,      /* Longest time for which rounds pass over a cluster. */
+    OBSERVE_BEAT_MS = 10,        /* See observe_due_at(). */
     OBSERVE_REPORT_MS = 100,     /* Least time allowed for the way of a report; group/report_delay.h adds delays. */
     VIEW_HEARD_MS = 2000,        /* A manager without a report for this time (and four probe periods) is not heard. */
 };

@@ -13,6 +13,14 @@ bool observe_is_running(const struct observe_cluster *cl)
     return false;
 }
 
+struct mono observe_due_at(const struct observe *observe, struct mono from, int64_t period_ms)
+{
+    struct mono at = mono_add_ms(from, period_ms);
+    bool is_large = observe->places_end > FSM_BLOCK_PLACES;
+    if (is_large && period_ms >= 10 * OBSERVE_BEAT_MS) at.us -= at.us % (OBSERVE_BEAT_MS * 1000);
+    return at;
+}
+
 /* Clears the observations of the declared servers; the other entries are unused. */
 static void manager_clear(struct observe_cluster *cl, uint8_t m)
 {
@@ -182,7 +190,7 @@ void observe_positions(const struct observe *observe, fsm_position_fn *each, voi
 
 void observe_push(struct observe *o, struct observe_cluster *cl, struct mono now)
 {
-    bool due = cl->pushable && mono_since_ms(now, cl->pushed_at) >= (int64_t)cl->probe_ms;
+    bool due = cl->pushable && !mono_before(now, observe_due_at(o, cl->pushed_at, cl->probe_ms));
     if (!cl->dirty && !due) return;
     cl->dirty = cl->pushable = false;
     cl->pushed_at = now;
