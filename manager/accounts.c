@@ -130,22 +130,26 @@ static bool try_account(struct accounts *a, uint8_t c, uint8_t server, uint8_t k
     return false;
 }
 
+static bool answers(const struct accounts *a, uint8_t c, uint8_t server)
+{
+    const struct view *view = observe_view(a->observe, c);
+    return view && view->managers[view->self].servers[server].outcome == VIEW_OK;
+}
+
 static void run_cluster(struct accounts *a, uint8_t c)
 {
     const struct fsm_cluster *cluster = cluster_of(a, c);
-    const struct view *view = cluster->used ? observe_view(a->observe, c) : NULL;
     struct mono now = now_of(a);
-    if (!view) return;
+    if (!cluster->used) return;
     if (a->versions[c] != cluster->version) {
         memset(a->checks[c], 0, sizeof a->checks[c]);
         a->versions[c] = cluster->version;
     }
-    for (uint8_t i = 0; i < cluster->servers_n && !a->conn; i++) {
-        if (view->managers[view->self].servers[i].outcome != VIEW_OK) continue;
-        for (uint8_t k = 0; k < KINDS_N && !a->conn; k++) {
+    for (uint8_t i = 0; i < cluster->servers_n; i++) {
+        for (uint8_t k = 0; k < KINDS_N; k++) {
             const struct check *check = &a->checks[c][i][k];
             bool is_due = !mono_is_set(check->due_at) || !mono_before(now, check->due_at);
-            if (is_due && try_account(a, c, i, k)) return;
+            if (is_due && answers(a, c, i) && try_account(a, c, i, k)) return;
         }
     }
 }

@@ -10,7 +10,7 @@
 #include "plan/hand_over.h"
 #include "plan/nearest.h"
 
-enum { CLUSTERS_PER_MS = 8 }; /* A group with more is not searched in every round. */
+enum { CLUSTERS_N = 8, CLUSTERS_MS = 4 }; /* For each so many clusters, so long a pause between two searches. */
 enum { LAG_MAX = 32 };        /* Entries: so many are sent at once. */
 
 struct hand_over {
@@ -195,7 +195,7 @@ void hand_over_run(struct hand_over *hand_over)
         hand_over_to(h, &state->clusters[c], &view->managers[to]);
     }
     settle(h);
-    h->search_at = mono_add_ms(clock_mono(), clusters_n / CLUSTERS_PER_MS);
+    h->search_at = mono_add_ms(clock_mono(), clusters_n / CLUSTERS_N * CLUSTERS_MS);
 }
 
 void hand_over_free(struct hand_over *hand_over)
