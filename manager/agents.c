@@ -15,6 +15,8 @@ enum {
     IDLE_MS = 10000,     /* An agent reports every second. */
     REPLACED_MS = 3000,  /* After so long a silence another connection may report for the server. */
     POSITIONS_MS = 3000,
+    SWEEP_MS = 1000,     /* Between two rounds that look at all agents. */
+    LISTS_N = 256,
 };
 
 struct agent {
@@ -26,6 +28,15 @@ struct agent {
     struct mono heard_at, down_at, ended_at, sampled_at, reject_at;
     int64_t sampled_lag_ms;
     struct host_view view;
+    struct list *list; /* NULL: it has not reported yet. */
+    struct agent *next;
+};
+
+/* The agents of the clusters whose names have one hash. Most rounds concern few of a thousand agents. */
+struct list {
+    struct agent *first;
+    bool is_due;   /* The next round looks at them, */
+    bool has_news; /* and sends all their orders again. */
 };
 
 struct agents {
@@ -34,7 +45,10 @@ struct agents {
     struct agent *all[AGENTS_MAX];
     unsigned all_n;
     uint64_t index; /* Of the state from which the last orders were made. */
-    struct mono positions_until;
+    bool led;
+    bool has_news;  /* For all agents. */
+    struct mono positions_until, sweep_at;
+    struct list lists[LISTS_N];
     bool poked[FSM_CLUSTERS_MAX];
     bool is_stopping;
 };
@@ -58,6 +72,29 @@ static const struct fsm_state *state_of(const struct agents *a)
     return a->ports->consensus.state(a->ports->ctx);
 }
 
+static struct list *list_of(struct agents *a, const char *cluster)
+{
+    uint32_t hash = 0;
+    for (; *cluster != '\0'; cluster++) hash = hash * 31 + (unsigned char)*cluster;
+    return &a->lists[hash % LISTS_N];
+}
+
+static void leave_list(struct agent *agent)
+{
+    if (agent->list == NULL) return;
+    struct agent **at = &agent->list->first;
+    while (*at != agent) at = &(*at)->next;
+    *at = agent->next;
+}
+
+static void join_list(struct agent *agent, const char *cluster)
+{
+    leave_list(agent);
+    agent->list = list_of(agent->owner, cluster);
+    agent->next = agent->list->first;
+    agent->list->first = agent;
+}
+
 static const struct host_view *view_of(struct agent *agent, struct mono now)
 {
     agent->view.is_connected = agent->stream != NULL;
@@ -71,8 +108,7 @@ static const struct host_view *view_of(struct agent *agent, struct mono now)
 void agents_hosts(struct agents *agents, uint8_t cluster, const struct host_view **hosts)
 {
     const struct fsm_cluster *c = &state_of(agents)->clusters[cluster];
-    for (unsigned i = 0; i < agents->all_n; i++) {
-        struct agent *agent = agents->all[i];
+    for (struct agent *agent = list_of(agents, c->name)->first; agent != NULL; agent = agent->next) {
         if (agent->number == 0 || !text_equal(agent->view.report.cluster, c->name)) continue;
         uint8_t server = fsm_server_find(c, agent->view.report.server);
         if (server != FSM_SERVER_NONE) hosts[server] = view_of(agent, now_of(agents));
@@ -89,7 +125,7 @@ const struct host_view *agents_at(struct agents *agents, unsigned i)
 
 void agents_want_positions(struct agents *agents)
 {
-    if (!mono_before(now_of(agents), agents->positions_until)) agents->index = 0; /* All get their orders again. */
+    if (!mono_before(now_of(agents), agents->positions_until)) agents->has_news = true;
     agents->positions_until = mono_add_ms(now_of(agents), POSITIONS_MS);
     agents->ports->clock.wake_at(agents->ports->ctx, now_of(agents));
 }
@@ -100,8 +136,7 @@ void agents_want_positions(struct agents *agents)
 static bool take_place(struct agent *agent, const struct host_report *r)
 {
     struct agents *a = agent->owner;
-    for (unsigned i = 0; i < a->all_n; i++) {
-        struct agent *other = a->all[i];
+    for (struct agent *other = list_of(a, r->cluster)->first; other != NULL; other = other->next) {
         const struct host_report *o = &other->view.report;
         if (other->number == 0 || !text_equal(o->cluster, r->cluster) || !text_equal(o->server, r->server)) continue;
         if (other->stream && mono_since_ms(now_of(a), other->heard_at) < REPLACED_MS) return false;
@@ -127,7 +162,8 @@ static void take_report(struct agent *agent, uint64_t number, const struct host_
     agent->view.clock_ms = (r->time.us - a->ports->clock.wall(a->ports->ctx).us) / 1000;
     agent->view.report = *r;
     agent->number = number;
-    agent->is_due = true;
+    if (is_first) join_list(agent, r->cluster);
+    agent->is_due = agent->list->is_due = true;
     if (cluster != NULL && has_news) a->hooks.changed(a->hooks.arg, fsm_cluster_index(state_of(a), cluster));
 }
 
@@ -156,7 +192,9 @@ static void on_closed(void *arg, struct stream *stream, const char *why)
 {
     (void)stream;
     (void)why;
-    ((struct agent *)arg)->stream = NULL;
+    struct agent *agent = arg;
+    agent->stream = NULL;
+    agent->owner->sweep_at = MONO_NEVER;
 }
 
 void agents_accept(struct agents *agents, struct conn *conn)
@@ -275,21 +313,55 @@ static bool is_kept(const struct agent *agent, bool leads)
     return leads && agent->number != 0 && c && fsm_server_find(c, agent->view.report.server) != FSM_SERVER_NONE;
 }
 
-void agents_run(struct agents *agents)
+static void mark_lists(struct agents *a)
 {
-    uint64_t term, index = state_of(agents)->index;
-    bool leads = agents->ports->consensus.is_established(agents->ports->ctx, &term);
-    bool has_changed = index != agents->index;
-    agents->index = index;
-    for (unsigned i = agents->all_n; i-- > 0;) {
-        struct agent *agent = agents->all[i];
-        bool is_due = agent->is_due || has_changed || (leads && has_vip_news(agent));
+    const struct fsm_state *state = state_of(a);
+    for (uint8_t c = 0; c < fsm_places_end(state); c++) {
+        bool has_news = a->hooks.take_news(a->hooks.arg, c);
+        if (!has_news && !a->poked[c] && state->clusters[c].plan == 0) continue;
+        struct list *list = list_of(a, state->clusters[c].name);
+        list->is_due = true;
+        list->has_news |= has_news;
+    }
+}
+
+static void run_list(struct list *list, bool leads, bool has_news)
+{
+    list->is_due = list->has_news = false;
+    for (struct agent *agent = list->first; agent != NULL; agent = agent->next) {
+        bool is_due = agent->is_due || has_news || (leads && has_vip_news(agent));
         is_due |= leads && begin_reject(agent);
         if (agent->stream && agent->number != 0 && is_due) send_order(agent, leads);
-        if (is_kept(agent, leads)) continue;
-        free(agent);
-        agents->all[i] = agents->all[--agents->all_n];
     }
+}
+
+static void sweep(struct agents *a, bool leads)
+{
+    a->sweep_at = mono_add_ms(now_of(a), SWEEP_MS);
+    for (unsigned i = a->all_n; i-- > 0;) {
+        struct agent *agent = a->all[i];
+        if (is_kept(agent, leads)) continue;
+        leave_list(agent);
+        free(agent);
+        a->all[i] = a->all[--a->all_n];
+    }
+}
+
+/* In a large group a commit concerns the agents of few clusters. What else it changes, the next report fetches. */
+void agents_run(struct agents *agents)
+{
+    const struct fsm_state *state = state_of(agents);
+    uint64_t term;
+    bool leads = agents->ports->consensus.is_established(agents->ports->ctx, &term);
+    bool has_news = agents->has_news || leads != agents->led;
+    has_news |= state->index != agents->index && state->last_block == 0;
+    agents->index = state->index;
+    agents->led = leads;
+    agents->has_news = false;
+    if (agents->all_n > 0) mark_lists(agents);
+    for (struct list *list = agents->lists; agents->all_n > 0 && list < agents->lists + LISTS_N; list++)
+        if (has_news || list->is_due) run_list(list, leads, has_news || list->has_news);
+    if (has_news || !mono_before(now_of(agents), agents->sweep_at)) sweep(agents, leads);
     memset(agents->poked, 0, sizeof agents->poked);
 }
 

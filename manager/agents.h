@@ -20,6 +20,7 @@ struct agents_hooks {
     bool (*input)(void *arg, uint8_t cluster, struct plan_input *input); /* As driver_input(). */
     void (*leader)(void *arg, char address[FSM_ADDRESS_SIZE]);           /* Empty: none is known. */
     fsm_set (*rejecting)(void *arg, uint8_t cluster);                    /* As in the planner's last update. */
+    bool (*take_news)(void *arg, uint8_t cluster);                       /* As driver_take_news(). */
 };
 
 /* Borrows 'ports', copies 'hooks'. NULL when memory is out. */

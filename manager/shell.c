@@ -258,7 +258,7 @@ static int start_modules(struct shell *s, struct err *e)
     s->devices = devices_new(s->config, &s->ports, s->device_checks);
     if (s->observe && s->execute) s->driver = driver_new(&s->ports, s->observe, s->execute);
     s->clients = clients_new(s->consensus, &clients_hooks);
-    const struct agents_hooks agents_hooks = {s, shell_changed, shell_input, shell_leader, shell_rejecting};
+    const struct agents_hooks agents_hooks = {s, shell_changed, shell_input, shell_leader, shell_rejecting, shell_news};
     s->agents = agents_new(&s->ports, &agents_hooks);
     s->leases = leases_new(s->consensus);
     s->hand_over = hand_over_new(s->consensus, s->observe, s->driver);

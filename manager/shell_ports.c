@@ -181,6 +181,12 @@ fsm_set shell_rejecting(void *arg, uint8_t cluster)
     return update ? update->rejecting : 0;
 }
 
+bool shell_news(void *arg, uint8_t cluster)
+{
+    struct shell *s = arg;
+    return driver_take_news(s->driver, cluster);
+}
+
 void shell_leader(void *arg, char address[FSM_ADDRESS_SIZE])
 {
     struct raft_node_status status;

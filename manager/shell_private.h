@@ -113,6 +113,7 @@ void shell_leader_connected(void *arg);
 void shell_changed(void *arg, uint8_t cluster);
 bool shell_input(void *arg, uint8_t cluster, struct plan_input *input);
 fsm_set shell_rejecting(void *arg, uint8_t cluster);
+bool shell_news(void *arg, uint8_t cluster);
 void shell_leader(void *arg, char address[FSM_ADDRESS_SIZE]);
 void shell_world(void *arg, struct answer_world *world);
 void shell_applied(void *arg);
