@@ -21,12 +21,13 @@ struct mono observe_due_at(const struct observe *observe, struct mono from, int6
     return at;
 }
 
-/* Clears the observations of the declared servers; the other entries are unused. */
-static void manager_clear(struct observe_cluster *cl, uint8_t m)
+/* Clears the observations of the declared servers; the other entries are unused. Pages that are not written cost no
+ * memory, and a follower never gets the observations of others. */
+static void manager_clear(struct observe_cluster *cl, uint8_t m, bool was_used)
 {
     for (uint8_t i = 0; i < cl->servers_n; i++) {
         struct view_observation *v = &cl->view.managers[m].servers[i];
-        memset(v, 0, sizeof *v);
+        if (was_used) memset(v, 0, sizeof *v);
         v->age_ms = v->ok_age_ms = v->alive_age_ms = -1;
     }
 }
@@ -64,11 +65,11 @@ static void follow_managers(struct observe_cluster *cl, const struct observe_man
         struct view_manager *v = &cl->view.managers[m];
         const struct port_manager *manager = &group->managers[m];
         if (v->id == manager->id && text_equal(v->name, manager->name)) continue;
+        manager_clear(cl, m, v->id != 0 || v->name[0] != '\0');
         v->id = manager->id;
         TEXT_COPY(v->name, manager->name);
         v->transit_ms = 0;
         cl->arrived[m] = MONO_NEVER;
-        manager_clear(cl, m);
     }
 }
 
