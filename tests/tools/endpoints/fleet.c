@@ -82,6 +82,10 @@ static void write_or_connect(void *arg)
     struct fleet_cluster *c = arg;
     char sql[64];
     c->client_timer = 0;
+    if (c->client == NULL && !mysqld_is_open(c->servers[c->client_at])) {
+        on_closed(c, SIM_CLOSED_BY_PEER); /* As after the attempt, which would take the managers' processors. */
+        return;
+    }
     if (c->client == NULL) {
         c->client = sim_connect(c->sim, c->outside, mysqld_node(c->servers[c->client_at]), &ops, c);
         return;

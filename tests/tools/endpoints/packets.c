@@ -10,15 +10,21 @@ enum { AUTOCOMMIT = 0x2, MORE_RESULTS = 0x8, UTF8MB4 = 45, VAR_STRING = 0xfd, NU
 /* Long password and flag, protocol 4.1, transactions, secure connection, several statements and results, plugins. */
 enum { CAPABILITIES = 0x1 | 0x4 | 0x200 | 0x2000 | 0x8000 | 0x10000 | 0x20000 | 0x80000 };
 
-void packets_add(struct packets *p, const void *data, size_t size)
+/* Returns where so many more bytes go. */
+static inline char *extend(struct packets *p, size_t size)
 {
     if (p->size + size > p->room) {
         p->room = 2 * (p->size + size);
         p->data = realloc(p->data, p->room);
         MUST(p->data != NULL);
     }
-    if (size > 0) memcpy(p->data + p->size, data, size);
     p->size += size;
+    return p->data + p->size - size;
+}
+
+void packets_add(struct packets *p, const void *data, size_t size)
+{
+    if (size > 0) memcpy(extend(p, size), data, size);
 }
 
 long packets_first_size(const struct packets *p)
@@ -29,11 +35,10 @@ long packets_first_size(const struct packets *p)
     return p->size >= PACKET_HEAD + size ? (long)size : -1;
 }
 
-static void add_number(struct packets *p, uint64_t value, size_t size)
+static inline void add_number(struct packets *p, uint64_t value, size_t size)
 {
-    unsigned char bytes[8];
-    for (size_t i = 0; i < size; i++) bytes[i] = (unsigned char)(value >> 8 * i);
-    packets_add(p, bytes, size);
+    char *to = extend(p, size);
+    for (size_t i = 0; i < size; i++) to[i] = (char)(value >> 8 * i);
 }
 
 static void add_length(struct packets *p, uint64_t value)
@@ -44,8 +49,9 @@ static void add_length(struct packets *p, uint64_t value)
 
 static void add_text(struct packets *p, const char *text)
 {
-    add_length(p, strlen(text));
-    packets_add(p, text, strlen(text));
+    size_t length = strlen(text);
+    add_length(p, length);
+    packets_add(p, text, length);
 }
 
 static void begin(struct packets *p)
@@ -98,15 +104,12 @@ static void add_end_of_rows(struct packets *p, unsigned status)
 
 static void add_column(struct packets *p, const char *name)
 {
+    static const char before[] = {3, 'd', 'e', 'f', 0, 0, 0}; /* No schema and no table. */
+    static const char behind[] = {0, 12, UTF8MB4, 0, 0, 4, 0, 0, (char)VAR_STRING, 0, 0, 0, 0, 0};
     begin(p);
-    add_text(p, "def");
-    add_number(p, 0, 3); /* No schema and no table. */
+    memcpy(extend(p, sizeof before), before, sizeof before);
     add_text(p, name);
-    add_text(p, "");
-    add_length(p, 12);
-    add_number(p, UTF8MB4, 2);
-    add_number(p, 1024, 4);
-    add_number(p, VAR_STRING, 6);
+    memcpy(extend(p, sizeof behind), behind, sizeof behind);
     end(p);
 }
 
