@@ -3,6 +3,7 @@ import datetime
 import os
 import re
 import sys
+import time
 
 from jepsen.stage.scene import Failure, binary, tail
 
@@ -63,9 +64,8 @@ def elections(manager):
 
 
 def cpu_seconds(manager):
-    with open(f"/proc/{manager.process.pid}/stat") as f:
-        fields = f.read().rsplit(")", 1)[1].split()
-    return (int(fields[11]) + int(fields[12])) / os.sysconf("SC_CLK_TCK")
+    """By the clock of its process (clock_getcpuclockid): /proc counts in steps of 10 ms."""
+    return time.clock_gettime(~manager.process.pid << 3 | 2)
 
 
 def rss_mb(manager):

@@ -49,6 +49,10 @@ class Fleet:
         wait_for(lambda: f"all clusters are ok: {len(others())} are not, as {others()[:1]}", seconds,
                  lambda: not others(), 0.5)
 
+    def wait_plans(self, seconds):
+        wait_for("no plan runs", seconds, lambda: not any(
+            c["plan"] for c in json.loads(self.group.regent("--json", "status")[1])["clusters"]), 0.5)
+
     def order(self, word, first, last):
         self.process.stdin.write(f"{word} {first} {last}\n")
         self.process.stdin.flush()
@@ -61,7 +65,7 @@ class Fleet:
 
         self.order("kill", first, last)
         wait_for(lambda: f"{last - first + 1} masters are replaced, not {len(back())}", seconds,
-                 lambda: len(back()) == last - first + 1, 0.1)
+                 lambda: len(back()) == last - first + 1, 0.02)
         if any(row[3] != "kept" for row in back()):
             raise Failure(f"acknowledged writes are lost: {back()}")
         return [int(row[2]) / 1000 for row in back()]
