@@ -422,6 +422,26 @@ static void a_verdict_without_a_plan_is_told_once(void **state)
     assert_in_range(told, 1, 2);
 }
 
+static void in_a_large_group_a_commit_is_news_for_its_cluster(void **state)
+{
+    (void)state;
+    round_of(1);
+    tell_death();
+    round_of(1);
+    commit();
+    assert_true(driver_take_news(d, 0));
+    f->state->last_block = 1;
+    driver_note_applied(d); /* The event of that commit. */
+    assert_true(driver_take_news(d, 0));
+    assert_false(driver_take_news(d, 1));
+    driver_note_applied(d);
+    assert_false(driver_take_news(d, 0));
+    f->state->clusters[1].channels_n = 1; /* Then it may be news for each that can have a channel. */
+    driver_note_applied(d);
+    assert_true(driver_take_news(d, 0));
+    assert_false(driver_take_news(d, FSM_RING_PLACES));
+}
+
 int main(void)
 {
 #define T(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
@@ -442,6 +462,7 @@ int main(void)
         T(a_step_grows_old_and_the_next_one_begins_anew),
         T(test_follower_measures_maintenance_too),
         T(a_verdict_without_a_plan_is_told_once),
+        T(in_a_large_group_a_commit_is_news_for_its_cluster),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -571,6 +571,21 @@ static void a_distant_master_is_not_always_late(void **state)
     assert_int_equal(fake_sent(f, 1, PORT_PROBE), 1);
 }
 
+static void a_large_group_probes_on_a_beat_and_never_late(void **state)
+{
+    (void)state;
+    f->state->last_block = 1;
+    observe_run(o);
+    fake_pass(f, 7);
+    assert_true(fake_fail(f, 2, PORT_PROBE, FAKE_FULL));
+    run_after(492);
+    assert_int_equal(fake_sent(f, 2, PORT_PROBE), 1);
+    run_after(1);
+    assert_int_equal(fake_sent(f, 2, PORT_PROBE), 2);
+    fake_pass(f, 3); /* The pause between two refusals is evidence, and is not shortened. */
+    assert_int_equal(mono_since_ms(observe_due_at(o, f->now, 20), f->now), 20);
+}
+
 int main(void)
 {
 #define T(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
@@ -601,6 +616,7 @@ int main(void)
         T(a_distant_master_is_not_always_late),
         T(a_dying_master_that_still_accepts_is_probed_again_soon),
         T(replicas_are_not_probed_while_a_dead_master_is_replaced),
+        T(a_large_group_probes_on_a_beat_and_never_late),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
