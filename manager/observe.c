@@ -167,6 +167,15 @@ static void note_failure_run(struct observe_server *s, struct view_observation *
     mine->refused_span_ms = mono_since_ms(now, s->refused_first);
 }
 
+void observe_note_refused(struct observe_server *s)
+{
+    struct observe_cluster *cl = s->owner->clusters[s->cluster];
+    s->ended_at = now_of(s->owner);
+    note_failure_run(s, &cl->view.managers[cl->view.self].servers[s->server], s->ended_at);
+    note_change(s->owner, s->cluster);
+    s->owner->ports->clock.wake_at(s->owner->ports->ctx, s->ended_at);
+}
+
 /* Duration of the attempt, rounded up. It is never 0, which in a report means that the duration is unknown. */
 static int64_t took_ms(const struct observe_server *s, struct mono now)
 {
@@ -553,6 +562,7 @@ static void cluster_run(struct observe *o, struct observe_cluster *cl, const str
         if (!s->running) next = mono_earlier(next, s->due_at);
     }
     if (held == 0) next = mono_earlier(next, observe_ping(cl, now));
+    if (plan == NULL) next = mono_earlier(next, observe_knock(cl, now));
     rest->wake_at = next;
     rest->is_suspicious = cl->suspicious || cl->suspected_by_leader;
     observe_push(o, cl, now);

@@ -1,4 +1,4 @@
-/* Private to observe.c, observe_view.c and observe_ping.c. */
+/* Private to the files manager/observe*.c. */
 #ifndef REGENT_MANAGER_OBSERVE_PRIVATE_H
 #define REGENT_MANAGER_OBSERVE_PRIVATE_H
 
@@ -28,6 +28,8 @@ struct observe_server {
     uint8_t cluster, server;
     bool running;   /* A probe is outstanding, */
     bool is_pinged; /* or only a ping. */
+    bool is_knocking;       /* A second connection is under way beside it (observe_knock.c), */
+    struct mono knocked_at; /* since then. */
     struct mono due_at, started_at, ended_at, ok_at, alive_at, failing_since, refused_first;
     uint64_t mark[VIEW_CHANNELS_MAX];
     struct mono mark_at[VIEW_CHANNELS_MAX];
@@ -117,6 +119,10 @@ static inline void observe_end_rest(struct observe *o, uint8_t cluster)
 void observe_probe_answered(void *arg, const struct db_result *result);
 /* Once a round, after the probes. Returns when the next round is needed; MONO_NEVER: no matter. */
 struct mono observe_ping(struct observe_cluster *cl, struct mono now);
+/* The same for the second connection to a far master. */
+struct mono observe_knock(struct observe_cluster *cl, struct mono now);
+/* Counts one more refusal, of a connection beside the probe. */
+void observe_note_refused(struct observe_server *s);
 /* True while a probe of the cluster is outstanding. */
 bool observe_is_running(const struct observe_cluster *cl);
 /* Begins to observe a declared cluster. Returns NULL when memory is out (retried in the next round). */

@@ -9,7 +9,7 @@
 bool observe_is_running(const struct observe_cluster *cl)
 {
     for (uint8_t i = 0; i < cl->servers_n; i++)
-        if (cl->servers[i].running) return true;
+        if (cl->servers[i].running || cl->servers[i].is_knocking) return true;
     return false;
 }
 

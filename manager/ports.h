@@ -16,7 +16,7 @@
 #include "plan/view.h"
 
 /* Kinds of session with a server; each has its own connection. */
-enum port_session { PORT_PROBE = 0, PORT_CONTROL, PORT_REIGN, PORT_SESSIONS_N };
+enum port_session { PORT_PROBE = 0, PORT_CONTROL, PORT_REIGN, PORT_KNOCK, PORT_SESSIONS_N };
 
 struct ports_clock {
     struct mono (*now)(void *ctx);

@@ -169,7 +169,8 @@ static int link_open(struct link *l, const struct fsm_cluster *cluster, char *er
     struct db_endpoint endpoint;
     struct err e;
     memset(&endpoint, 0, sizeof endpoint);
-    const char *suffix = l->session == PORT_PROBE && !l->limited ? "" : "-control";
+    bool is_probe = l->session == PORT_PROBE || l->session == PORT_KNOCK;
+    const char *suffix = is_probe && !l->limited ? "" : "-control";
     if (read_account(&endpoint, cluster, suffix, false, &e) != 0) {
         struct text cause = text_on(error, VIEW_ERROR_SIZE);
         text_add(&cause, e.text);
@@ -182,7 +183,7 @@ static int link_open(struct link *l, const struct fsm_cluster *cluster, char *er
     const struct flavour *flavour = flavour_find(cluster->flavour);
     if (flavour) endpoint.init_sql = flavour->session_settings;
     if (l->session == PORT_PROBE) endpoint.hung_max = HUNG_PROBES_MAX;
-    TEXT_COPY(endpoint.program, l->session == PORT_PROBE ? "regent-probe" : "regent-control");
+    TEXT_COPY(endpoint.program, is_probe ? "regent-probe" : "regent-control");
     l->conn = db_open(l->owner->loop, &endpoint, on_hangup, l, &e);
     l->opened_at = clock_mono();
     explicit_bzero(&endpoint, sizeof endpoint);

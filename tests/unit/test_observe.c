@@ -586,6 +586,56 @@ static void a_large_group_probes_on_a_beat_and_never_late(void **state)
     assert_int_equal(mono_since_ms(observe_due_at(o, f->now, 20), f->now), 20);
 }
 
+/* A master 80 ms away has ended the session; the next probe is under way, and 22 ms later a second connection. */
+static void knock_at_a_far_master(void)
+{
+    struct answer_server a = answer_replica();
+    struct db_result result;
+    answer_make(&a, &result);
+    observe_run(o);
+    fake_pass(f, 80);
+    assert_true(fake_fail(f, 0, PORT_PROBE, result));
+    observe_hangup(o, 0, 0);
+    run_after(0);
+    run_after(21);
+    assert_int_equal(fake_sent(f, 0, PORT_KNOCK), 0);
+    run_after(1);
+    run_after(58);
+    assert_int_equal(fake_sent(f, 0, PORT_KNOCK), 1);
+}
+
+static void a_far_master_refuses_twice_in_little_more_than_a_round_trip(void **state)
+{
+    (void)state;
+    knock_at_a_far_master();
+    assert_true(fake_fail(f, 0, PORT_PROBE, FAKE_REFUSED));
+    run_after(22);
+    assert_true(fake_fail(f, 0, PORT_KNOCK, FAKE_REFUSED));
+    assert_int_equal(mine(0)->refused_n, 2);
+    assert_int_equal(mine(0)->refused_span_ms, 22);
+    assert_int_equal(mine(0)->age_ms, 0);
+}
+
+static void a_second_connection_that_gets_in_is_ended(void **state)
+{
+    (void)state;
+    knock_at_a_far_master();
+    assert_true(fake_fail(f, 0, PORT_PROBE, FAKE_REFUSED));
+    assert_true(fake_fail(f, 0, PORT_KNOCK, PONG));
+    assert_int_equal(mine(0)->refused_n, 1);
+    assert_int_equal(f->drops[0].session, PORT_KNOCK);
+}
+
+static void a_second_connection_alone_is_no_evidence(void **state)
+{
+    (void)state;
+    knock_at_a_far_master();
+    assert_true(fake_fail(f, 0, PORT_PROBE, FAKE_FULL));
+    assert_true(fake_fail(f, 0, PORT_KNOCK, FAKE_REFUSED));
+    assert_int_equal(mine(0)->refused_n, 0);
+    assert_true(view_outcome_is_alive(mine(0)->outcome));
+}
+
 int main(void)
 {
 #define T(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
@@ -614,6 +664,9 @@ int main(void)
         T(only_the_master_is_pinged_and_an_answer_is_no_evidence),
         T(silence_counts_from_the_ping_without_an_answer),
         T(a_distant_master_is_not_always_late),
+        T(a_far_master_refuses_twice_in_little_more_than_a_round_trip),
+        T(a_second_connection_that_gets_in_is_ended),
+        T(a_second_connection_alone_is_no_evidence),
         T(a_dying_master_that_still_accepts_is_probed_again_soon),
         T(replicas_are_not_probed_while_a_dead_master_is_replaced),
         T(a_large_group_probes_on_a_beat_and_never_late),
