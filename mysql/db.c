@@ -74,6 +74,7 @@ static void begin_watch(struct db_conn *conn)
     }
     (void)fcntl(conn->fd, F_SETFL, flags);
     watch->conn = conn;
+    watch->far_ms = round_trip_allowance_ms(round_trip_ms(conn->fd));
     watch->poll.data = watch;
     conn->watch = watch;
     conn->handles_n++;
@@ -194,6 +195,7 @@ static void end_job(struct db_conn *conn)
     if (job->reply->result.session_lost) conn->must_drop = true;
     if (!job->abandoned) {
         conn->hung_n = 0;
+        job->reply->result.far_ms = conn->watch != NULL ? conn->watch->far_ms : 0;
         finish(conn, &job->reply->result);
     }
     db_job_free(job);

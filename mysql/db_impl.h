@@ -84,6 +84,7 @@ struct db_broken {
 struct db_watch {
     uv_poll_t poll;
     struct db_conn *conn;
+    uint32_t far_ms; /* As in db_result. */
     int events; /* That it waits for; 0: it is stopped. */
 };
 

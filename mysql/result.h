@@ -44,6 +44,7 @@ struct db_result {
     char error[DB_ERROR_SIZE]; /* For people; never to be parsed. */
     uint16_t sets_n; /* Sets of the statements that succeeded; with DB_ERROR: those before the failing one. */
     struct db_set sets[DB_SETS_MAX];
+    uint32_t far_ms; /* Round trip of the session if the server is in another region (lib/round_trip.h), else 0. */
 };
 
 /* Appends a set. A full result drops its sets without columns, since MySQL answers each guard and each statement with

@@ -276,14 +276,18 @@ static bool has_backlog(const struct work *w, uint8_t server)
     return f->unmoved_ms >= IDLE_MS && !position_contains(w->cluster->flavour, f->executed, choose_received(w, server));
 }
 
-static bool is_better_acker(const struct work *w, uint8_t server, uint8_t than)
+static bool is_better_acker(const struct work *w, uint8_t to, uint8_t server, uint8_t than)
 {
     bool is_healthy = is_healthy_acker(w, server), is_late = has_backlog(w, server);
     if (is_healthy != is_healthy_acker(w, than)) {
         MARK(choose_healthy_acker);
         return is_healthy;
     }
-    return is_late != has_backlog(w, than) ? !is_late : has_more(w, server, than);
+    if (is_late != has_backlog(w, than)) return !is_late;
+    /* Each commit would wait for a round trip to another region. */
+    bool is_far = to < w->cluster->servers_n && evidence_are_apart(w->in->view, to, server);
+    bool than_is_far = to < w->cluster->servers_n && evidence_are_apart(w->in->view, to, than);
+    return is_far != than_is_far ? !is_far : has_more(w, server, than);
 }
 
 uint8_t choose_acker(const struct work *w, uint8_t to, fsm_set except)
@@ -291,7 +295,7 @@ uint8_t choose_acker(const struct work *w, uint8_t to, fsm_set except)
     uint8_t best = FSM_SERVER_NONE;
     for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
         if (fsm_set_has(except, i) || !can_acknowledge(w, i, to)) continue;
-        if (best == FSM_SERVER_NONE || is_better_acker(w, i, best)) best = i;
+        if (best == FSM_SERVER_NONE || is_better_acker(w, to, i, best)) best = i;
     }
     return best;
 }

@@ -5,7 +5,7 @@
 
 #include "lib/base/text.h"
 
-enum { FRESH_SLACK_MS = 200 };
+enum { FRESH_SLACK_MS = 200, APART_MS = 10 };
 
 unsigned evidence_majority(const struct view *view)
 {
@@ -56,6 +56,12 @@ const struct view_observation *evidence_self(const struct view *view, uint8_t se
 bool evidence_reached(const struct fsm_cluster *cluster, const struct view *view, uint8_t server)
 {
     return server < cluster->servers_n && evidence_ok(cluster, evidence_self(view, server));
+}
+
+bool evidence_are_apart(const struct view *view, uint8_t a, uint8_t b)
+{
+    uint32_t a_ms = evidence_self(view, a)->far_ms, b_ms = evidence_self(view, b)->far_ms;
+    return (a_ms > b_ms ? a_ms - b_ms : b_ms - a_ms) >= APART_MS;
 }
 
 typedef int64_t time_fn(const struct view_observation *o);

@@ -32,6 +32,8 @@ bool evidence_heard(const struct view *view, uint8_t manager);
 const struct view_observation *evidence_self(const struct view *view, uint8_t server);
 /* True when the leader's newest attempt at 'server' brought facts. */
 bool evidence_reached(const struct fsm_cluster *cluster, const struct view *view, uint8_t server);
+/* True when this manager's round trips show that the two servers are in different regions. */
+bool evidence_are_apart(const struct view *view, uint8_t a, uint8_t b);
 
 /* The newest observation with facts of 'server' by any heard manager, or NULL when none is recent. 'best' takes the one
  * that was answered last; 'asked_last' the one that was requested last, which surely shows the newest state. */

@@ -32,6 +32,7 @@
 
 enum {
     OPTIONAL_MS = 300, /* For optional followers, after the required ones are done. */
+    OPTIONAL_TRIPS_N = 10, /* And so many round trips more for a far one. */
     DRAIN_MS = 500,    /* For the candidate to receive the end of a closed master. */
     OTHERS_MS = 2000,  /* For servers that may have executed what a stopped applier has only in its relay log. */
     SALVAGE_MS = 30000, /* For relay logs to be executed, in one plan that no operator asked for. */
@@ -659,6 +660,23 @@ static uint8_t candidate(const struct work *w, const struct revoke *r)
     return fsm_set_has(r->done & ~r->errant, to) && choose_problem(w, to) == NULL ? to : FSM_SERVER_NONE;
 }
 
+/* How long the optional followers in 'missing' are waited for. One in another region needs its round trips to log in
+ * and stop; that is worth it only when it has more than the candidate, and could not follow it otherwise. */
+static int64_t optional_ms(const struct work *w, const struct revoke *r, uint8_t to, fsm_set missing)
+{
+    int64_t longest_ms = 0;
+    for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
+        if (!fsm_set_has(missing, i)) continue;
+        const struct view_observation *own = evidence_self(w->in->view, i);
+        bool is_optional = i != old_master(w) && !fsm_set_has(r->ackers, i);
+        bool is_far = is_optional && evidence_are_apart(w->in->view, to, i);
+        if (is_far && position_contains(w->cluster->flavour, r->found[to].received, choose_received(w, i))) continue;
+        int64_t ms = OPTIONAL_MS + (is_far ? OPTIONAL_TRIPS_N * (int64_t)own->far_ms : 0);
+        if (ms > longest_ms) longest_ms = ms;
+    }
+    return longest_ms;
+}
+
 static bool is_ready(const struct work *w, const struct revoke *r, uint8_t to)
 {
     if (to == FSM_SERVER_NONE || r->suspect != 0 || is_taken(w, r, to)) return false;
@@ -671,7 +689,7 @@ static bool is_ready(const struct work *w, const struct revoke *r, uint8_t to)
     }
     fsm_set answered = r->done | (r->is_closed ? FSM_BIT(old_master(w)) : 0);
     if ((r->asked & ~answered) == 0) return true;
-    return (r->last_ms == INT64_MAX ? work_step_ms(w) : r->last_ms) >= OPTIONAL_MS;
+    return (r->last_ms == INT64_MAX ? work_step_ms(w) : r->last_ms) >= optional_ms(w, r, to, r->asked & ~answered);
 }
 
 /* Executing a relay log may take long. A plan that no operator asked for ends in between, and the next one continues:

@@ -328,6 +328,7 @@ struct view_observation {
     /* From the request of the last attempt to its end, rounded up; for another manager's observation until it arrived.
      * Facts may be this much older than age_ms (plan/evidence.h). */
     int64_t took_ms;
+    uint32_t far_ms;       /* Round trip to a server in another region, else 0. In this manager's own view only. */
     uint32_t refused_n;    /* REFUSED in a row, without another outcome between. */
     int64_t refused_span_ms; /* Between the first and the last of these. */
     int64_t failing_ms;    /* How long attempts have failed without an answer; 0 when the last one was answered. */

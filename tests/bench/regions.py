@@ -10,7 +10,7 @@
     near        the same with regions; the manager beside the servers leads
     far         another one was elected; the fault comes when the leadership has settled (settled_s)
     held        an operator has given the leadership to the farthest manager; no bound
-    replica     as near, and one replica is in the farthest region
+    replica     as near, and one replica is in the farthest region, from where it has to testify; no bound
     quiet       elections and failovers while nothing fails, with jitter and loss
     election    from SIGKILL, and from SIGSTOP, of the leader until another one has applied its first entry
 
@@ -112,7 +112,7 @@ def bench_failover(what, home, local_ms):
                     f" extra_ms={extra_ms:.0f} = {extra_ms / majority_ms:.1f} x majority {majority_ms}"
                     f" = {extra_ms / longest_ms:.1f} x longest {longest_ms}"
                     + (f" settled_s={settled_s:.0f}" if what == "far" else ""))
-    is_over = what != "held" and over(f"{what} in {home}: extra_ms", extra_ms, ROUND_TRIPS_BOUND * longest_ms)
+    is_over = what in ("near", "far") and over(f"{what} in {home}: extra_ms", extra_ms, ROUND_TRIPS_BOUND * longest_ms)
     return not is_over and not any(run[1] for run in runs)
 
 

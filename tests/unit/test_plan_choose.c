@@ -237,6 +237,18 @@ static void an_acker_with_a_backlog_comes_last(void **state)
     assert_int_equal(choose_acker(&w, DB2, FSM_BIT(DB4)), DB3);
 }
 
+static void an_acker_beside_the_master_comes_first(void **state)
+{
+    struct view_observation *seen = h->view.managers[0].servers;
+    (void)state;
+    has_received(DB3, "0-11-1240");
+    seen[DB3].far_ms = 150;
+    assert_int_equal(choose_acker(&w, DB2, 0), DB4);
+    assert_int_equal(choose_acker(&w, DB2, FSM_BIT(DB4)), DB3);
+    seen[DB2].far_ms = 148; /* It is the leader that is far. */
+    assert_int_equal(choose_acker(&w, DB2, 0), DB3);
+}
+
 /* --- whether a reign's end can be proven --- */
 
 static void ackers_must_have_been_read_a_moment_ago(void **state)
@@ -539,6 +551,7 @@ int main(void)
         TEST(a_healthy_acker_comes_before_who_has_more),
         TEST(a_delayed_replica_is_left_out),
         TEST(an_acker_with_a_backlog_comes_last),
+        TEST(an_acker_beside_the_master_comes_first),
         TEST(ackers_must_have_been_read_a_moment_ago),
         TEST(an_end_is_proven_by_ackers_or_by_closing),
         TEST(a_proof_is_an_acker_between_two_looks_at_the_master),

@@ -759,6 +759,24 @@ static void a_candidate_that_has_executed_all_takes_the_short_cut(void **state)
     assert_string_equal(update.command.u.plan_step.found[DB2].executed, update.command.u.plan_step.target);
 }
 
+static void a_far_replica_is_awaited_only_when_it_has_more(void **state)
+{
+    (void)state;
+    (void)is_revoked(DB2, SOON_MS, "0-11-1234", "0-11-1234");
+    (void)is_revoked(DB3, SOON_MS, "0-11-1234", "0-11-1234");
+    assert_waits();
+    h->view.managers[0].servers[DB4].far_ms = 150;
+    decide();
+    assert_true(update.propose && update.command.kind == CMD_PLAN_STEP);
+    HANDMADE_FACTS(h, DB4, TEXT_COPY(f->channels[0].received, "0-11-1235"));
+    h->outcomes[DB2].age_ms = h->outcomes[DB3].age_ms = 1799;
+    assert_waits();
+    h->outcomes[DB2].age_ms = h->outcomes[DB3].age_ms = 1800;
+    decide();
+    assert_true(update.propose && update.command.kind == CMD_PLAN_STEP);
+    assert_int_equal(update.command.u.plan_step.acker, DB3);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -791,6 +809,7 @@ int main(void)
         TEST(no_loss_is_accepted_while_a_relay_log_is_executed),
         TEST(the_acker_of_a_silent_master_is_stopped_when_its_agent_rejects),
         TEST(an_agent_is_awaited_for_100_ms),
+        TEST(a_far_replica_is_awaited_only_when_it_has_more),
         TEST(no_agent_is_awaited_where_it_would_not_help),
         TEST(a_candidate_that_has_executed_all_takes_the_short_cut),
     };
