@@ -182,6 +182,7 @@ static int link_open(struct link *l, const struct fsm_cluster *cluster, char *er
     endpoint.connect_timeout_ms = cluster->timeout_ms;
     const struct flavour *flavour = flavour_find(cluster->flavour);
     if (flavour) endpoint.init_sql = flavour->session_settings;
+    endpoint.is_light = l->session == PORT_PROBE;
     if (l->session == PORT_PROBE) endpoint.hung_max = HUNG_PROBES_MAX;
     TEXT_COPY(endpoint.program, is_probe ? "regent-probe" : "regent-control");
     l->conn = db_open(l->owner->loop, &endpoint, on_hangup, l, &e);

@@ -78,6 +78,7 @@ static void begin_watch(struct db_conn *conn)
     watch->poll.data = watch;
     conn->watch = watch;
     conn->handles_n++;
+    if (conn->endpoint.is_light && conn->session.is_plain) db_session_lighten(&conn->session);
 }
 
 /* Each change costs system calls, so the watch of a plain session runs on from request to request. */
@@ -139,13 +140,15 @@ static void begin_job(struct db_conn *conn)
         job->reply->result.connected = conn->session.fresh;
         conn->session.fresh = false;
         send_job(conn);
-    } else if (!lend(conn)) {
-        db_job_free(job);
-        conn->running = NULL;
-        conn->lacks_thread = true;
-        end_session(conn);
-        cancel(conn, NO_THREAD_MS);
+        return;
     }
+    if (conn->session.mysql == NULL) end_session(conn); /* The library cannot take a light session back. */
+    if (lend(conn)) return;
+    db_job_free(job);
+    conn->running = NULL;
+    conn->lacks_thread = true;
+    end_session(conn);
+    cancel(conn, NO_THREAD_MS);
 }
 
 /* Does the next thing, unless the session is in use. Makes no callback. */

@@ -43,6 +43,7 @@ struct db_endpoint {
     uint32_t connect_timeout_ms; /* Of the TCP connect. The greeting of a server that accepted it may take longer. */
     char program[64];            /* Connection attribute program_name. */
     unsigned hung_max;           /* See "Statements hang" above; 0: no limit. */
+    bool is_light;               /* Only for SQL of less than 1 MiB: a plain session then keeps only its socket. */
     const char *init_sql;        /* Static text run after each connect (session settings), or NULL. */
 };
 

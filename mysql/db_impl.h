@@ -25,7 +25,7 @@ struct db_job {
 
 /* The client library's part: one MYSQL. */
 struct db_session {
-    struct st_mysql *mysql; /* NULL: no session. */
+    struct st_mysql *mysql; /* NULL: no session, unless 'is_plain'. */
     const struct db_endpoint *endpoint; /* Borrowed. */
     bool fresh;             /* No result of this session has been handed over yet. */
     bool is_plain;          /* Without TLS: the loop itself can send SQL and read the answer. */
@@ -54,6 +54,8 @@ struct st_mysql *db_session_second(const struct db_session *session, const char 
 void db_reply_error(struct db_result *result, struct st_mysql *mysql);
 /* False for the two requests that are more than SQL. */
 bool db_is_sql(const char *request);
+/* Frees the client library's part of a plain session, which lives on in the duplicate of its socket. */
+void db_session_lighten(struct db_session *session);
 /* Closes the session, if any. */
 void db_session_close(struct db_session *session);
 

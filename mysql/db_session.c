@@ -12,6 +12,7 @@
 #include <netinet/tcp.h>
 #include <string.h>
 #include <sys/socket.h>
+#include <unistd.h>
 
 #include "lib/base/text.h"
 
@@ -248,6 +249,18 @@ MYSQL *db_session_second(const struct db_session *session, const char *user, con
 int db_session_fd(const struct db_session *session)
 {
     return session->mysql == NULL ? -1 : (int)mysql_get_socket(session->mysql);
+}
+
+/* The library holds 20 kB for each session. It always says goodbye, so it gets a socket that leads nowhere. */
+void db_session_lighten(struct db_session *session)
+{
+    int nowhere = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
+    if (nowhere < 0) return;
+    if (dup3(nowhere, db_session_fd(session), O_CLOEXEC) >= 0) {
+        mysql_close(session->mysql);
+        session->mysql = NULL;
+    }
+    (void)close(nowhere);
 }
 
 void db_session_close(struct db_session *session)

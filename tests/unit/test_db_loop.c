@@ -75,6 +75,28 @@ static void long_requests(void **state)
     assert_true(a.connected);
 }
 
+static void light_session(void **state)
+{
+    (void)state;
+    static char sql[2 << 20];
+    struct answer a;
+    struct db_endpoint e = endpoint_of(server->port);
+    e.is_light = true;
+    struct db_conn *conn = open_endpoint(&e);
+    ask(conn, "SET @v = 7", 5000, &a);
+    assert_null(conn->session.mysql);
+    ask(conn, "SELECT @v", 5000, &a);
+    assert_string_equal(a.first[0], "7");
+    assert_false(a.connected);
+    snprintf(sql, sizeof(sql), "SELECT '%*s' IS NULL", 1 << 20, "");
+    ask(conn, sql, 15000, &a);
+    assert_int_equal(a.status, DB_OK);
+    assert_true(a.connected);
+    assert_int_equal(hangups_n, 0);
+    mariadb_kill(server);
+    WAIT_FOR(hangups_n == 1);
+}
+
 /* The server has answered in time; that the loop looks late is not its fault. */
 static void answer_during_a_long_turn(void **state)
 {
@@ -121,6 +143,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         TEST(loop_reads_as_the_library),
         TEST(long_requests),
+        TEST(light_session),
         TEST(answer_during_a_long_turn),
         TEST(threads_come_and_go),
     };
