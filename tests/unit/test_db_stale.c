@@ -1,5 +1,5 @@
 /* A request never gets the answer to one that was dropped before it (mysql/db.c): the connection's thread may be
- * preempted between storing a reply and waking the loop. The thread is one of this test, which stops there. */
+ * preempted between storing a reply and waking the loop. Its work is that of this test, which stops there. */
 #include <semaphore.h>
 #include <setjmp.h>
 #include <stdarg.h>
@@ -8,60 +8,33 @@
 
 #include <cmocka.h>
 
-#include "mysql/db.c"
+#include "lib/base/text.h"
+#include "mysql/db_impl.h"
 
 static sem_t may_wake, is_stored;
 static struct db_conn *conn;
 static char answers[2][64];
 
-void db_reply_free(struct db_reply *reply)
+void db_thread_work(void *arg)
 {
-    free(reply);
-}
+    const struct db_job *job = ((struct db_conn *)arg)->running;
 
-void db_job_free(struct db_job *job)
-{
-    if (job != NULL) free(job->sql);
-    free(job);
-}
-
-static void answer_next(struct db_conn *c)
-{
-    struct db_reply *reply = calloc(1, sizeof(*reply));
-
-    assert_non_null(reply);
-    uv_mutex_lock(&c->mutex);
-    while (c->next == NULL) uv_cond_wait(&c->wake, &c->mutex);
-    struct db_job *job = c->next;
-    c->next = NULL;
-    (void)TEXT_COPY(reply->result.error, job->sql);
-    c->reply = reply;
-    uv_mutex_unlock(&c->mutex);
-    db_job_free(job);
-}
-
-void db_thread_main(void *arg)
-{
-    struct db_conn *c = arg;
-
-    answer_next(c);
+    (void)TEXT_COPY(job->reply->result.error, db_job_text(job));
+    if (!text_equal(db_job_text(job), "SELECT 1")) return;
     sem_post(&is_stored);
     sem_wait(&may_wake);
-    uv_async_send(&c->async);
-    uv_sleep(50); /* For the loop to look at the old reply, if it is still there. */
-    answer_next(c);
-    uv_async_send(&c->async);
 }
 
 static void take_second(void *arg, const struct db_result *result)
 {
     (void)TEXT_COPY(answers[1], result->error);
-    uv_stop(arg);
+    db_close(conn, NULL, NULL);
+    uv_close(arg, NULL);
 }
 
 static void ask_again(uv_timer_t *timer)
 {
-    assert_int_equal(db_query(conn, "SELECT 2", 5000, take_second, timer->loop), 0);
+    assert_int_equal(db_query(conn, "SELECT 2", 5000, take_second, timer), 0);
     sem_post(&may_wake);
 }
 
