@@ -28,8 +28,9 @@
 enum {
     NO_THREAD_MS = 100, /* A request without a thread ends after this pause, since its caller may repeat it at once. */
     LAST_READS_N = 64,  /* At the deadline: more than DB_BYTES_MAX. */
-    /* Settings, request, and one to spare: else each new session with a far server would be dropped half made. */
-    FRESH_TRIPS_N = 3,
+    /* Greeting, login, settings, request, and two to spare: else a far server would seem silent whenever a session is
+     * made, and that session would be dropped half made. */
+    FRESH_TRIPS_N = 6,
 };
 
 static void on_timer(uv_timer_t *timer);
@@ -254,6 +255,15 @@ static void give_up(struct db_conn *conn, bool must_drop, bool must_end)
     conn->running = NULL;
 }
 
+/* Must be called with the mutex held. True when the deadline is put off. A greeting takes only one round trip. */
+static bool allow_round_trip(struct db_conn *conn)
+{
+    if (conn->trip_ms == 0 || conn->trips_n == 0 || (conn->is_mute && conn->trips_n < FRESH_TRIPS_N)) return false;
+    conn->trips_n--;
+    if (conn->rest_ms == 0) conn->rest_ms = conn->trip_ms;
+    return true;
+}
+
 static void on_deadline(struct db_conn *conn)
 {
     /* The answer may have arrived while the loop was busy. */
@@ -261,11 +271,8 @@ static void on_deadline(struct db_conn *conn)
     else if (conn->running != NULL && db_exchange_receive(conn->running, conn->fd, LAST_READS_N)) end_job(conn);
     if (conn->done == NULL || uv_is_active((uv_handle_t *)&conn->timer)) return;
     uv_mutex_lock(&conn->mutex);
-    if (conn->rest_ms == 0 && conn->fd >= 0) {
-        conn->rest_ms = conn->trips_n * round_trip_allowance_ms(round_trip_ms(conn->fd));
-        conn->trips_n = 0;
-    }
     bool is_mute = conn->is_mute, is_late = is_mute || conn->rest_ms == 0;
+    if (is_late && allow_round_trip(conn)) is_late = false;
     if (is_late) give_up(conn, false, !must_wait_for_hung(conn));
     uv_mutex_unlock(&conn->mutex);
     if (!is_late) {

@@ -21,6 +21,7 @@
 #include <sys/socket.h>
 
 #include "lib/base/text.h"
+#include "lib/round_trip.h"
 #include "mysql/db_impl.h"
 
 enum {
@@ -45,6 +46,13 @@ static bool may_wait(struct db_conn *conn, bool is_mute)
     bool must_quit = conn->must_quit;
     uv_mutex_unlock(&conn->mutex);
     return !must_quit;
+}
+
+static void note_round_trip(struct db_conn *conn, int64_t ms)
+{
+    uv_mutex_lock(&conn->mutex);
+    conn->trip_ms = round_trip_allowance_ms(ms);
+    uv_mutex_unlock(&conn->mutex);
 }
 
 /* As poll() with one socket. */
@@ -93,6 +101,7 @@ static int await_greeting(int fd)
     struct db_conn *conn = greeting->conn;
     int error = 0;
     socklen_t size = sizeof(error);
+    note_round_trip(conn, -1); /* A host that does not answer gets no more time. */
     int n = wait_for(fd, POLLOUT, (int)conn->endpoint.connect_timeout_ms, false);
     if (n == 0) error = ETIMEDOUT;
     if (n < 0 || (n > 0 && getsockopt(fd, SOL_SOCKET, SO_ERROR, &error, &size) != 0)) error = errno;
@@ -101,6 +110,7 @@ static int await_greeting(int fd)
         errno = error;
         return -1;
     }
+    note_round_trip(conn, round_trip_ms(fd));
     n = wait_for(fd, POLLIN, patience_ms(conn), true);
     (void)may_wait(conn, false);
     greeting->is_accepted = n > 0;

@@ -123,6 +123,7 @@ struct db_conn {
     uv_mutex_t mutex;
     int fd;       /* Duplicate of the session's socket; -1: none, or still connecting. Set by the thread. */
     bool is_mute; /* During a connect: the server has accepted the connection, and does not greet. */
+    uint32_t trip_ms; /* Allowance for one round trip, from the last TCP connect on (lib/round_trip.h). */
     bool must_drop;
     bool must_quit; /* db_close() was called. */
 };
