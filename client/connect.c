@@ -133,12 +133,16 @@ int link_send(struct link *l, const struct client_request *r, struct mono deadli
     size_t size;
     int rv = client_request_encode(r, &body, &size);
     if (rv != 0) return err_errno(e, rv, "request");
-    uint8_t header[FRAME_HEADER_SIZE];
-    frame_header_write(header, &(struct frame_header){
-                                   .body_size = (uint32_t)size, .type = CLIENT_FRAME_REQUEST, .request = ++l->request});
-    rv = wire_send(&l->wire, header, sizeof(header), deadline, e);
-    if (rv == 0) rv = wire_send(&l->wire, body, size, deadline, e);
-    free(body);
+    uint8_t *frame = realloc(body, FRAME_HEADER_SIZE + size); /* In one piece: the manager is woken once. */
+    if (frame == NULL) {
+        free(body);
+        return err_errno(e, -ENOMEM, "request");
+    }
+    memmove(frame + FRAME_HEADER_SIZE, frame, size);
+    frame_header_write(frame, &(struct frame_header){
+                                  .body_size = (uint32_t)size, .type = CLIENT_FRAME_REQUEST, .request = ++l->request});
+    rv = wire_send(&l->wire, frame, FRAME_HEADER_SIZE + size, deadline, e);
+    free(frame);
     if (rv == 0) return 0;
     return give_up(l, rv, "the request", e);
 }
