@@ -17,6 +17,7 @@
 
 enum {
     ACKER_MS = 3000,       /* For an acker to attach, before the next one is tried. */
+    ACKER_TRIPS_N = 10,    /* And so many round trips more, when it is far from the leader. */
     ACKER_LOST_MS = 200,   /* The same when its process is known to be gone. */
     NO_ACKER_MS = 8000,    /* Before a reign begins without one, where that is allowed. */
     UNFOLLOWED_MS = 20000, /* Of ackers that fail to attach one after the other, until another candidate is tried. */
@@ -188,7 +189,9 @@ bool failover_replace_acker(struct work *w)
     uint8_t acker = awaited_acker(w);
     if (failover_acks(w) == 0) return false;
     bool is_hopeless = failover_is_refused(w, acker, VERB_FOLLOW);
-    bool is_late = work_step_ms(w) >= ACKER_MS || failover_is_lost(w, acker, ACKER_LOST_MS) || is_hopeless;
+    int64_t far_ms = acker < w->cluster->servers_n ? evidence_self(w->in->view, acker)->far_ms : 0;
+    int64_t limit_ms = ACKER_MS + ACKER_TRIPS_N * far_ms;
+    bool is_late = work_step_ms(w) >= limit_ms || failover_is_lost(w, acker, ACKER_LOST_MS) || is_hopeless;
     if (!is_late || !evidence_reached(w->cluster, w->in->view, w->plan->to)) return false;
 
     uint8_t next = next_acker(w, acker);

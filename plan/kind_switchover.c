@@ -153,6 +153,9 @@ static void add_culprit(const struct work *w, struct text *t)
     if (server == FSM_SERVER_NONE) text_addf(t, "%s does not keep up with the master", work_name(w, w->plan->to));
     else if (has_failed(last_outcome(w, server)))
         text_addf(t, "%s: %s", work_name(w, server), repair_error(w, server, w->in->outcomes[server].kind));
+    else if (evidence_self(w->in->view, server)->far_ms > 0)
+        text_addf(t, "%s is %u ms from the leader, too far for step %s: `regent member transfer` to a nearer manager",
+                  work_name(w, server), evidence_self(w->in->view, server)->far_ms, fsm_step_name(w->plan->step));
     else
         text_addf(t, "%s was too slow at step %s; try again when it has less load", work_name(w, server),
                   fsm_step_name(w->plan->step));
