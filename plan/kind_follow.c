@@ -35,6 +35,7 @@
 #include "plan/ackers.h"
 #include "plan/advice.h"
 #include "plan/choose.h"
+#include "plan/errant.h"
 #include "plan/evidence.h"
 #include "plan/fence.h"
 #include "plan/kind.h"
@@ -199,6 +200,19 @@ static bool has_given_up(const struct view_channel *ch)
     return ch->io == VIEW_IO_NO && ch->applier && passing_receiver_error(ch->io_errno);
 }
 
+/* True when its source was replaced as master by a plan that did not reach it, and is a member again. */
+static bool follows_returned_master(const struct work *w, uint8_t server)
+{
+    const struct view_facts *f = facts_of(w, server);
+    for (const struct fsm_plan *p = work_plans(w); p < work_plans(w) + FSM_PLANS_MAX; p++) {
+        if (p->token <= f->token || p->cluster != w->in->cluster || p->state != PLAN_STATE_FINISHED) continue;
+        if (!fsm_plan_moves_master(p) || p->from >= w->cluster->servers_n || p->from == w->cluster->master) continue;
+        bool is_member = w->cluster->servers[p->from].state == SERVER_MEMBER;
+        if (is_member && evidence_channel_from(w->cluster, f, p->from) == only_channel(f)) return true;
+    }
+    return false;
+}
+
 /* True when its source is a replaced master: a failover ended while the replica still applied, or could not be reached.
  * Not true for a replica that an operator made receive from another replica. */
 static bool was_passed_over(const struct work *w, uint8_t server)
@@ -213,9 +227,9 @@ static bool was_passed_over(const struct work *w, uint8_t server)
     }
     for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
         bool is_source = i != server && evidence_channel_from(w->cluster, f, i) == ch;
-        if (is_source) return ch->io == VIEW_IO_NO || w->cluster->servers[i].state != SERVER_MEMBER;
+        if (is_source && (ch->io == VIEW_IO_NO || w->cluster->servers[i].state != SERVER_MEMBER)) return true;
     }
-    return false;
+    return follows_returned_master(w, server);
 }
 
 /* True when it has not executed all that it received from an earlier master. */
@@ -239,6 +253,9 @@ static bool is_diverged(const struct work *w, uint8_t server)
     /* A replica that still receives may be ahead of an older reading of the master. */
     bool may_receive = has_old_address(w, f) || is_returning(w, server);
     if (may_receive && only_channel(f)->io == VIEW_IO_YES) return choose_is_errant(w, f->binlog);
+    if (only_channel(f)->io == VIEW_IO_YES && follows_returned_master(w, server)) {
+        return choose_is_errant(w, f->binlog) || errant_is_in(w, f->executed);
+    }
     if (!is_halted(w, f) && !position_contains(flavour, m->binlog, only_channel(f)->received)) return true;
     return !position_contains(flavour, m->binlog, f->executed) || !position_contains(flavour, f->executed, f->binlog) ||
            choose_is_errant(w, f->executed);

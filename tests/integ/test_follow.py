@@ -110,3 +110,18 @@ def test_receiver_stopped_by_hand_is_left_alone(stage):
     wait_following(stage, restarted)
     assert stopped.slave()["Slave_IO_Running"] == "No"
     stage.writer.stop()
+
+
+def test_replica_that_missed_the_failover_leaves_the_old_master(stage):
+    """It wakes up when its source is a member again, and connects to it as if nothing had happened."""
+    db1, db2, _, db4 = stage.cluster.servers
+    db4.freeze()
+    stage.fault("kill")
+    stage.group.wait_cluster(lambda c: c["master"] == "db2" and not c["plan"], "the failover has ended", 30)
+    db1.process.wait()
+    db1.start()
+    stage.group.wait_cluster(lambda c: c["backup"] == "db1", "db1 is a member again", 30)
+    stage.write(20)
+    db4.thaw()
+    stage.cluster.wait_followers(db2, [db4], 30)
+    assert stage.finish_under(db2) == []
