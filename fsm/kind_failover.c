@@ -120,7 +120,10 @@ static void describe_revoke(const struct fsm_step_context *s, struct text *text)
     bool may_lose = false;
 
     for (uint8_t i = 0; i < plan->ended_reigns_n; i++) {
-        may_lose = may_lose || (!plan->ended_reigns[i].lossless && plan->ended_reigns[i].epoch >= s->cluster->epoch);
+        const struct fsm_reign *ended = &plan->ended_reigns[i];
+        bool had_writes = ended->opened || s->a->state->version < 2;
+
+        may_lose = may_lose || (had_writes && !ended->lossless && ended->epoch >= s->cluster->epoch);
     }
     text_addf(text, "; fence %s, revoked ", fsm_fence_name(plan->fence));
     fsm_text_servers(text, s->a->state, s->cluster, plan->revoked);

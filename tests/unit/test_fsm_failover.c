@@ -783,6 +783,9 @@ static void the_short_cut_ends_one_reign_and_lists_the_next(void **arg)
     fixture_failover(x, DB2, DB3);
     short_cut(x);
     fixture_refused(x, FSM_UNSAFE, "needs the steps apply and promote");
+    fixture_revoke(x, DB2, DB3);
+    fixture_ok(x);
+    assert_null(strstr(fixture_last_event(x)->text, "may be lost")); /* The second reign was never open. */
 }
 
 static void the_short_cut_needs_a_fence_and_a_candidate_that_has_all(void **arg)
