@@ -33,6 +33,8 @@ static const struct schema_type type_remedy = {
     .kind = SCHEMA_ENUM, .choices = remedies, .choices_n = ARRAY_LEN(remedies)};
 static const struct schema_type type_write_timeout = {
     .kind = SCHEMA_DURATION, .min_ms = FSM_WRITE_TIMEOUT_MIN_MS, .max_ms = FSM_WRITE_TIMEOUT_MAX_MS};
+static const struct schema_type type_refused = {
+    .kind = SCHEMA_DURATION, .min_ms = FSM_REFUSED_MIN_MS, .max_ms = 600000};
 
 static const char *const lease_modes[] = {"failsafe", "strict"};
 static const struct schema_type type_lease_mode = {.kind = SCHEMA_EITHER, .choices = lease_modes, .choices_n = 2};
@@ -55,6 +57,7 @@ static const struct schema_type type_layers = {.kind = SCHEMA_OMITTED, .choices 
     X("detect", "probe", config_type_probe, probe_ms, "500ms")                                                        \
     X("detect", "timeout", config_type_timeout, timeout_ms, "1s")                                                     \
     X("detect", "write_timeout", type_write_timeout, write_timeout_ms, "30s")                                         \
+    X("detect", "refused", type_refused, refused_ms, "")                                                              \
     X("fence", "suffice", type_layers, fence.ruled_out, "")                                                           \
     X("fence", "lease", type_lease, fence.lease_ms, "")                                                               \
     X("fence", "lease_mode", type_lease_mode, fence.is_strict, "")                                                    \
@@ -121,9 +124,14 @@ static int check_detect(const struct fsm_cluster_spec *s, const struct yaml_file
 {
     char probe[16], timeout[16];
 
+    schema_print_duration(s->timeout_ms, timeout);
+    if (s->refused_ms > s->timeout_ms) {
+        return yaml_file_error(e, file->path, config_line_of(file, "detect", "refused"),
+                               "detect.refused is longer than detect.timeout (%s), after which the master counts as "
+                               "silent: raise that too", timeout);
+    }
     if (s->timeout_ms >= 2 * s->probe_ms) return 0;
     schema_print_duration(s->probe_ms, probe);
-    schema_print_duration(s->timeout_ms, timeout);
     return yaml_file_error(e, file->path, config_line_of(file, "detect", "timeout"),
                            "detect.timeout is %s, expected at least twice detect.probe (%s): one lost answer must not "
                            "count as silence", timeout, probe);

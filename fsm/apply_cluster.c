@@ -124,6 +124,9 @@ static enum fsm_code check_spec(struct fsm_apply *a, const struct fsm_cluster_sp
         return FSM_REFUSE(a, FSM_INVALID, "cluster %s: write_timeout is %d ms to %d ms", spec->name,
                           FSM_WRITE_TIMEOUT_MIN_MS, FSM_WRITE_TIMEOUT_MAX_MS);
     }
+    if (spec->refused_ms != 0 && (spec->refused_ms < FSM_REFUSED_MIN_MS || spec->refused_ms > spec->timeout_ms)) {
+        return FSM_REFUSE(a, FSM_INVALID, "cluster %s: refused is %d ms to timeout", spec->name, FSM_REFUSED_MIN_MS);
+    }
     if (fsm_fence_policy_problem(&spec->fence) != NULL) {
         return FSM_REFUSE(a, FSM_INVALID, "cluster %s: %s", spec->name, fsm_fence_policy_problem(&spec->fence));
     }
@@ -145,6 +148,7 @@ static void set_settings(struct fsm_apply *a, struct fsm_cluster *cluster, const
     cluster->probe_ms = spec->probe_ms;
     cluster->timeout_ms = spec->timeout_ms;
     cluster->write_timeout_ms = spec->write_timeout_ms;
+    cluster->refused_ms = spec->refused_ms;
     cluster->acks_n = spec->acks_n;
     cluster->fence.ruled_out = spec->fence.ruled_out; /* One by one: equal states have equal padding. */
     cluster->fence.lease_ms = spec->fence.lease_ms;
@@ -238,6 +242,7 @@ static bool is_in_force(const struct fsm_cluster *cluster, const struct fsm_clus
     if (cluster->verify_spec.every_ms != spec->verify.every_ms) return false;
     if (cluster->verify_spec.policy != spec->verify.policy) return false;
     return cluster->durability == spec->durability && cluster->allow_unfenced == spec->allow_unfenced &&
+           cluster->refused_ms == spec->refused_ms &&
            cluster->write_timeout_ms == spec->write_timeout_ms && cluster->acks_n == spec->acks_n &&
            fsm_fence_policy_equal(&cluster->fence, &spec->fence) &&
            (cluster->untested_version || !spec->untested_version) && text_equal(cluster->group, spec->group) &&

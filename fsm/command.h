@@ -82,6 +82,7 @@ struct fsm_cluster_spec { /* The content of a cluster file. */
     uint32_t probe_ms;
     uint32_t timeout_ms;
     uint32_t write_timeout_ms; /* 0: the default. Since version 2. */
+    uint32_t refused_ms;       /* Likewise. */
     struct fsm_fence_policy fence;
     struct fsm_verify_spec verify;
     uint8_t servers_n;

@@ -519,6 +519,7 @@ struct fsm_cluster {
     uint32_t probe_ms;   /* Probe period. */
     uint32_t timeout_ms; /* Silence before the verdict "silent". */
     uint32_t write_timeout_ms; /* For fsm_write_timeout_ms(). Since version 2. */
+    uint32_t refused_ms; /* Refusals before the verdict "gone"; 0: as soon as possible. Since version 2. */
     bool paused;         /* No plan begins automatically. */
     struct fsm_window window; /* It sets 'paused' while it runs. This and the next four: since version 2. */
     bool stays_paused;        /* The value of 'paused' after that window. */
@@ -569,6 +570,7 @@ static inline fsm_set fsm_plan_ackers(const struct fsm_plan *plan)
 }
 
 enum { FSM_WRITE_TIMEOUT_MS = 30000, FSM_WRITE_TIMEOUT_MIN_MS = 2000, FSM_WRITE_TIMEOUT_MAX_MS = 3600000 };
+enum { FSM_REFUSED_MIN_MS = 20 };
 
 /* How long commits may hang before their master is replaced. The default is stored as 0, which version 1 can hold. */
 static inline uint32_t fsm_write_timeout_ms(uint32_t stored_ms)

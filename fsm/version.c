@@ -71,6 +71,7 @@ static uint32_t content_needs(const struct fsm_command *command)
 
     if (command->kind == CMD_CLUSTER_SET && command->u.cluster_set.spec.replicas_from_backup) return 2;
     if (command->kind == CMD_CLUSTER_SET && command->u.cluster_set.spec.write_timeout_ms != 0) return 2;
+    if (command->kind == CMD_CLUSTER_SET && command->u.cluster_set.spec.refused_ms != 0) return 2;
     if (command->kind == CMD_CLUSTER_SET && command->u.cluster_set.spec.untested_version) return 2;
     if (command->kind == CMD_CLUSTER_SET && command->u.cluster_set.spec.acks_n != 0) return 2;
     if (command->kind == CMD_CLUSTER_SET && fsm_verify_is_declared(&command->u.cluster_set.spec.verify)) return 2;

@@ -68,6 +68,7 @@ static bool is_refused(const struct fsm_cluster *cluster, const struct view_obse
  * the group agree, no such report is left to wait for. */
 static int64_t refused_span_ms(const struct fsm_cluster *cluster, const struct view *view)
 {
+    if (cluster->refused_ms != 0) return cluster->refused_ms;
     for (uint8_t m = 0; m < view->managers_n; m++) {
         const struct view_observation *o = &view->managers[m].servers[cluster->master];
         if (!evidence_heard(view, m) || !is_refused(cluster, o, DIAGNOSE_ALL_REFUSED_MS)) return DIAGNOSE_REFUSED_MS;

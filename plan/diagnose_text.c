@@ -141,8 +141,9 @@ void diagnosis_change(const struct fsm_cluster *cluster, const struct view *view
     } else if (row == DIAGNOSIS_PROMOTED) {
         promoted_report_change(cluster, view, t);
     } else if (row == DIAGNOSIS_WAITING) {
-        text_addf(t, "two refusals 20 ms apart at %u managers, or no answer for %u ms; and a readable follower that "
-                     "has lost the master", evidence_majority(view), cluster->timeout_ms);
+        text_addf(t, "two refusals %u ms apart at %u managers, or no answer for %u ms; and a readable follower that "
+                     "has lost the master", cluster->refused_ms != 0 ? cluster->refused_ms : DIAGNOSE_REFUSED_MS,
+                  evidence_majority(view), cluster->timeout_ms);
     } else {
         text_addf(t, "%u of %u managers refused twice or without an answer for %u ms, and no reachable follower that "
                      "still hears the master", evidence_majority(view), view->managers_n, cluster->timeout_ms);

@@ -66,6 +66,7 @@ static void spec_to_message(const struct fsm_cluster_spec *s, Regent__Client__Sp
     m->probe_ms = s->probe_ms;
     m->timeout_ms = s->timeout_ms;
     m->write_timeout_ms = s->write_timeout_ms;
+    m->refused_ms = s->refused_ms;
     m->acks_n = s->acks_n;
     m->verify_every_ms = s->verify.every_ms;
     m->verify_policy = (uint32_t)s->verify.policy;
@@ -178,6 +179,7 @@ static int spec_from_message(struct fsm_cluster_spec *s, const Regent__Client__S
     s->probe_ms = m->probe_ms;
     s->timeout_ms = m->timeout_ms;
     s->write_timeout_ms = m->write_timeout_ms;
+    s->refused_ms = m->refused_ms;
     s->acks_n = m->acks_n;
     s->servers_n = (uint8_t)m->n_servers;
     for (uint8_t i = 0; i < s->servers_n; i++) {

@@ -605,6 +605,7 @@ json_t *report_declaration(const struct fsm_cluster *c)
     put_number(detect, "probe_ms", c->probe_ms);
     put_number(detect, "timeout_ms", c->timeout_ms);
     put_number(detect, "write_timeout_ms", fsm_write_timeout_ms(c->write_timeout_ms));
+    if (c->refused_ms != 0) put_number(detect, "refused_ms", c->refused_ms);
     put(out, "detect", detect);
     if (fsm_fence_policy_is_set(&c->fence)) put(out, "fence", report_fence_policy(&c->fence));
     put(out, "verify", json_pack("{s:I, s:s}", "every_ms", (json_int_t)c->verify_spec.every_ms, "policy",

@@ -134,7 +134,7 @@ class Cluster:
             wait_for(f"{server.name} reaches {position}", seconds, lambda s=server: s.has_applied(position))
 
     def file(self, durability="prefer-lossless", timeout="1s", probe="500ms", name=None, servers=None,
-             defaults_file=None, replicas_from=None, write_timeout=None, ackers=None):
+             defaults_file=None, replicas_from=None, write_timeout=None, ackers=None, refused=None):
         """Writes the cluster file of Regent and returns its path. 'servers': (name, address, role) instead of ours."""
         roles = ["master", "backup"] + ["replica"] * len(self.servers)
         servers = servers or [(s.name, s.address, role) for s, role in zip(self.servers, roles)]
@@ -142,6 +142,7 @@ class Cluster:
         lines += f"replicas_from: {replicas_from}\n" if replicas_from else ""
         lines += f"ackers: {ackers}\n" if ackers else ""
         more = f", write_timeout: {write_timeout}" if write_timeout else ""
+        more += f", refused: {refused}" if refused else ""
         return self.scene.write((name or self.name) + ".yaml", f"""\
 cluster: {name or self.name}
 flavour: {self.scene.flavour}

@@ -419,6 +419,17 @@ static void test_gone_comes_sooner_when_all_managers_are_refused(void **state)
     assert_row(WAITING);
 }
 
+static void test_gone_waits_as_long_as_the_cluster_file_says(void **state)
+{
+    (void)state;
+    w->state->clusters[0].refused_ms = 300;
+    for (uint8_t m = 0; m < WORLD_MANAGERS; m++) refuse(m, 15, 299);
+    receivers(VIEW_IO_CONNECTING, 310, 0);
+    assert_row(WAITING);
+    for (uint8_t m = M2; m <= M3; m++) refuse(m, 16, 300);
+    assert_row(GONE);
+}
+
 static void test_one_receiver_vetoes(void **state)
 {
     (void)state;
@@ -739,7 +750,7 @@ int main(void)
         T(test_another_server_is_an_alarm),
         T(test_alarm), T(test_minority), T(test_receivers_alive), T(test_waiting), T(test_blind), T(test_paused),
         T(test_gone_needs_a_majority), T(test_gone_needs_two_refusals_apart), T(test_one_receiver_vetoes),
-        T(test_gone_comes_sooner_when_all_managers_are_refused),
+        T(test_gone_comes_sooner_when_all_managers_are_refused), T(test_gone_waits_as_long_as_the_cluster_file_says),
         T(test_follower_read_before_the_refusals_is_no_proof), T(test_unreadable_follower_does_not_veto),
         T(test_newer_answer_contradicts), T(test_old_attempts_count_for_nothing), T(test_silent_needs_the_timeout),
         T(test_heartbeat_vetoes), T(test_silence_must_be_seen_now), T(test_silent_with_lost_connections),
