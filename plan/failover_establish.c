@@ -239,7 +239,10 @@ static void ask_acker(struct work *w, uint8_t acker)
     if (is_over || (r != NULL && r->state == VERB_STATE_RUNNING)) return;
     struct verb *follow = work_ask(w, acker, VERB_FOLLOW);
     work_source(w, follow, w->plan->to);
-    if (follow != NULL) follow->is_acker = true;
+    if (follow == NULL) return;
+    follow->is_acker = true;
+    /* Without this acker no client can write, so a report that locks it has to give way. */
+    follow->ends_locks = needs_acker(w) && next_acker(w, acker) == FSM_SERVER_NONE;
 }
 
 /* --- ESTABLISH --- */

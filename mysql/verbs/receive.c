@@ -272,7 +272,9 @@ static enum verb_next point(struct script *s, bool is_acker)
     }
     if (channel != NULL && channel->io != VIEW_IO_NO) return script_poll(s, "the receiver to stop");
     if (!script_has_all_received(s)) {
-        if (script_is_applying(facts)) return script_poll(s, "the applier to execute what was received");
+        const char *awaited = "the applier to execute what was received";
+        if (script_is_applying(facts) && is_acker && s->run->verb.ends_locks) return await_applier(s, awaited);
+        if (script_is_applying(facts)) return script_poll(s, awaited);
         if (can_continue(s) && script_once(s, STAGE_APPLIER)) return send_start_applier(s);
         bool is_at_source =
             s->run->verb.may_refetch && script_contains(s, s->run->verb.target, s->run->reading.received);

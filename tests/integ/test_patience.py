@@ -120,6 +120,35 @@ def test_job_locks_the_candidate(stage, lock):
     assert new.is_writable() and lost_rows(stage, new) == []
 
 
+def test_job_locks_the_only_acker(scene):
+    """Without it a lossless cluster cannot open. The first failover ends the lock, and promotes the backup."""
+    stage = Stage(scene, servers_n=3)
+    stage.set_up(durability="lossless")
+    stage.write(20)
+    job = stage.cluster.server("db3").connect(timeout=60)
+    job.cursor().execute("LOCK TABLES shop.writes READ")
+    stage.write(20)
+    stage.fault("kill")
+    new = wait_master(stage, ["db2"])
+    assert any(text.startswith("db3: ") for text in said(stage, "session.ended")), stage.describe()
+    assert not is_alive(job) and not said(stage, "plan.failed")
+    stage.write(20)
+    assert lost_rows(stage, new) == []
+
+
+def test_refusals_are_awaited_as_declared(scene):
+    """A proxy in front of the master may be restarted: detect.refused."""
+    stage = Stage(scene, servers_n=3)
+    stage.set_up(timeout="10s", refused="700ms")
+    assert "refused: 700ms" in stage.group.regent("cluster", "show", "shop")[1]
+    code, _, why = stage.group.regent("cluster", "apply", stage.cluster.file(refused="2s"), check=False)
+    assert code != 0 and "detect.refused is longer than detect.timeout (1s)" in why
+    stage.fault("kill")
+    wait_master(stage, ["db2"])
+    begin, = (e for e in stage.group.events() if e["kind"] == "plan.begin" and e["text"].startswith("failover"))
+    assert "verdict gone" in begin["text"] and stage.since_fault_ms(begin["time"]) >= 700
+
+
 def test_job_locks_the_master(stage):
     """An operator replaces a living master while a backup job holds a lock there."""
     old = stage.cluster.master
