@@ -508,6 +508,11 @@ static void describe_no_master(const struct work *w, struct text *t)
                   master);
         return;
     }
+    const struct view_observation *own = evidence_self(w->in->view, w->cluster->master);
+    if (own->outcome == VIEW_TOO_MANY || own->outcome == VIEW_LOGIN_REFUSED) { /* A failover would be wrong advice. */
+        text_addf(t, "it is left as it is until Regent can log in to %s again: repair that first", master);
+        return;
+    }
     bool is_mariadb = w->cluster->flavour == FLAVOUR_MARIADB;
     text_addf(t, "do not %s its replication while %s is away: %s would discard its relay log, which may be the last "
                  "copy of acknowledged transactions. Bring %s back, or regent failover %s --accept-loss, which "

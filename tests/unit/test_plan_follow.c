@@ -227,6 +227,19 @@ static void test_stranger_is_left_alone(void **state)
     assert_left_alone(DB3, "this manager cannot read both");
 }
 
+static void test_no_failover_is_advised_while_the_master_answers(void **state)
+{
+    (void)state;
+    char buffer[FSM_TEXT_SIZE] = "";
+    struct text t = TEXT_ON(buffer);
+    begin(DURABILITY_PREFER_LOSSLESS);
+    restart(DB3);
+    world_look(w);
+    for (uint8_t m = 0; m < WORLD_MANAGERS; m++) w->view->managers[m].servers[DB1].outcome = VIEW_TOO_MANY;
+    plan_report_stopped(w->state, 0, w->view, DB3, &t);
+    assert_non_null(strstr(buffer, "until Regent can log in to db1"));
+}
+
 static void test_maintenance_is_left_alone(void **state)
 {
     (void)state;
@@ -394,6 +407,7 @@ int main(void)
         T(test_token_of_a_plan_that_did_its_work), T(test_backlog_is_applied_first),
         T(test_who_was_away_follows_the_new_master), T(test_the_next_master_dies_too), T(test_receiver_that_gave_up),
         T(test_receiver_that_was_refused), T(test_chain_by_hand_is_left_alone),
+        T(test_no_failover_is_advised_while_the_master_answers),
     };
     return cmocka_run_group_tests_name("plan_follow", tests, NULL, NULL);
 }
