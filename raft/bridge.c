@@ -80,6 +80,18 @@ static void on_pipe_read(uv_stream_t *stream, ssize_t n, const uv_buf_t *buf)
     if (conn_is_full(b->conn)) (void)uv_read_stop(stream);
 }
 
+void bridge_flush(struct bridge *bridge)
+{
+    uv_handle_t *pipe = (uv_handle_t *)&bridge->pipe;
+    uv_buf_t buf;
+    int fd;
+    if (!bridge->dialled || bridge->left || bridge->conn == NULL || conn_is_full(bridge->conn)) return;
+    if (uv_fileno(pipe, &fd) != 0) return;
+    on_alloc(pipe, 0, &buf);
+    ssize_t n = read(fd, buf.base, buf.len);
+    if (n > 0) on_pipe_read((uv_stream_t *)pipe, n, &buf); /* An end or an error is left to the loop. */
+}
+
 static void on_drained(void *arg, struct conn *conn)
 {
     struct bridge *b = arg;

@@ -45,6 +45,9 @@ struct bridge {
 struct bridge *bridge_new(struct conn *conn, uint64_t id, bool dialled, const struct bridge_hooks *hooks,
                           uv_stream_t **out);
 
+/* Sends what libraft has written, without waiting for the loop. Calls no hook. */
+void bridge_flush(struct bridge *bridge);
+
 /* Ends both sides; 'ended' follows, 'lost' does not. */
 void bridge_close(struct bridge *bridge, const char *why);
 

@@ -250,6 +250,8 @@ struct append {
     struct raft_io_append req; /* First. */
     struct guard *g;
     struct raft_io_append *orig;
+    const struct raft_entry *entries; /* libraft keeps them until it is called back. */
+    unsigned entries_n;
     uint64_t index, term; /* Of its last entry. */
     unsigned cuts;
 };
@@ -264,26 +266,45 @@ static void on_append(struct raft_io_append *req, int status)
     orig->cb(orig, status);
 }
 
+static void begin_held_append(struct guard *g)
+{
+    struct append *a = g->held;
+    if (a == NULL) return;
+    g->held = NULL;
+    int rv = guard_failed(g) ? RAFT_IOERR : g->inner.append(&g->io, &a->req, a->entries, a->entries_n, on_append);
+    if (rv == 0) return;
+    free(a);
+    fail(g, "append to the log", rv);
+}
+
+void guard_hold_append(struct guard *g)
+{
+    g->holds_append = true;
+}
+
+void guard_release_append(struct guard *g)
+{
+    g->holds_append = false;
+    begin_held_append(g);
+}
+
 /* Never returns an error: libraft frees the entries twice when append or truncate fail. */
 static int io_append(struct raft_io *io, struct raft_io_append *req, const struct raft_entry entries[], unsigned n,
                      raft_io_append_cb cb)
 {
     struct guard *g = guard_of(io);
     req->cb = cb;
+    begin_held_append(g);
     if (guard_failed(g)) return 0;
-    struct append *a = calloc(1, sizeof *a);
-    int rv = a == NULL ? RAFT_NOMEM : 0;
-    if (rv == 0) {
-        *a = (struct append){.g = g, .orig = req, .index = g->append_next + n - 1, .cuts = g->cuts};
-        a->term = entries[n - 1].term;
-        rv = g->inner.append(io, &a->req, entries, n, on_append);
-    }
-    if (rv == 0) {
-        g->append_next += n;
+    g->held = calloc(1, sizeof *g->held);
+    if (g->held == NULL) {
+        fail(g, "append to the log", RAFT_NOMEM);
         return 0;
     }
-    free(a);
-    fail(g, "append to the log", rv);
+    *g->held = (struct append){.g = g, .orig = req, .entries = entries, .entries_n = n, .cuts = g->cuts,
+                               .index = g->append_next + n - 1, .term = entries[n - 1].term};
+    g->append_next += n;
+    if (!g->holds_append) begin_held_append(g);
     return 0;
 }
 
@@ -291,6 +312,7 @@ static int io_append(struct raft_io *io, struct raft_io_append *req, const struc
 static int io_truncate(struct raft_io *io, raft_index index)
 {
     struct guard *g = guard_of(io);
+    begin_held_append(g);
     if (guard_failed(g)) return 0;
     int rv = 0;
     if (index != g->append_next) {
@@ -406,6 +428,7 @@ static int io_snapshot_put(struct raft_io *io, unsigned trailing, struct raft_io
                            const struct raft_snapshot *snapshot, raft_io_snapshot_put_cb cb)
 {
     struct guard *g = guard_of(io);
+    begin_held_append(g);
     if (guard_failed(g)) return RAFT_IOERR;
     MUST(g->put_req == NULL);
     int rv = trailing == 0 ? begin_install(g, snapshot) : 0;

@@ -60,6 +60,8 @@ struct guard_contact {
     bool is_lost; /* Its connection has ended since. */
 };
 
+struct append;
+
 struct guard {
     struct raft_io io;    /* Used by libraft. */
     struct raft_io inner; /* The methods of raft_uv. */
@@ -67,6 +69,8 @@ struct guard {
     struct seal seal;
     uint64_t append_next; /* Index of the next entry that is appended. */
     unsigned cuts;        /* Counts truncations and installed snapshots: appends from before raise no seal. */
+    bool holds_append;    /* Until guard_release_append(): */
+    struct append *held;  /* this one, if any, has not begun. */
     struct raft_tracer tracer;
     raft_io_tick_cb tick;
     unsigned ticks, heartbeat_ms;
@@ -93,6 +97,12 @@ struct guard {
  * own heartbeat timeout must be set to GUARD_TICK_MS: it is the least time between two messages to a peer that is taken
  * for lost. */
 void guard_wrap(struct guard *g, struct raft *raft, unsigned heartbeat_ms);
+
+/* libraft begins a leader's write before it sends the entry, and the beginning alone takes half of the time of a fast
+ * disk. Between these two calls, around one call of libraft, an append waits. It counts only when it is durable, as
+ * ever, and every later use of the disk comes behind it. */
+void guard_hold_append(struct guard *g);
+void guard_release_append(struct guard *g);
 
 /* 'ms': the longest round trip to a voter; 0: all are within one site. */
 void guard_set_round_trip(struct guard *g, unsigned ms);

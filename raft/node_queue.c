@@ -153,10 +153,22 @@ static bool can_propose(struct raft_node *node)
            !node->transfer.draining;
 }
 
+/* The others write while this node does, so they get the entry first. Commands behind one that is under way leave
+ * together in the next turn of the loop, and share their writes. */
+static int apply_and_send(struct raft_node *node, struct proposal *p, struct raft_buffer *buf)
+{
+    bool is_alone = node->proposals_n == 0;
+    if (is_alone) guard_hold_append(&node->guard);
+    int rv = raft_apply(&node->raft, &p->req, buf, 1, on_applied);
+    if (is_alone) transport_flush(&node->transport);
+    guard_release_append(&node->guard);
+    return rv;
+}
+
 /* Gives the framed command to libraft. Returns 0 when 'done' will run, else as raft_node_propose(). */
 static int proposal_submit(struct raft_node *node, struct proposal *p, struct raft_buffer *buf)
 {
-    int rv = raft_apply(&node->raft, &p->req, buf, 1, on_applied);
+    int rv = apply_and_send(node, p, buf);
     if (rv == 0) return 0;
     if (rv == RAFT_NOTLEADER) {
         raft_free(buf->base);

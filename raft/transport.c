@@ -91,6 +91,11 @@ void transport_drop_removed(struct transport *t)
     }
 }
 
+void transport_flush(struct transport *t)
+{
+    for (struct bridge *b = t->bridges; b != NULL; b = b->next) bridge_flush(b);
+}
+
 /* Only the side that sends continues to measure; the other one knows the round trip of the handshake. */
 int64_t transport_round_trip_ms(const struct transport *t, uint64_t id)
 {

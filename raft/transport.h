@@ -93,6 +93,9 @@ void transport_accept(struct transport *t, struct conn *conn);
 /* Ends the connections of members that were removed since: when they connect again they get TRANSPORT_REMOVED. */
 void transport_drop_removed(struct transport *t);
 
+/* Sends now what libraft has written, and would leave in the next turn of the loop. */
+void transport_flush(struct transport *t);
+
 /* As round_trip_ms() of a connection with that member; -1: there is none. */
 int64_t transport_round_trip_ms(const struct transport *t, uint64_t id);
 

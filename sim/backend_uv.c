@@ -111,6 +111,11 @@ void transport_drop_removed(struct transport *t)
     (void)t; /* Members do not change in a simulated group yet. */
 }
 
+void transport_flush(struct transport *t)
+{
+    (void)t; /* Messages leave at once. */
+}
+
 int64_t transport_round_trip_ms(const struct transport *t, uint64_t id)
 {
     (void)t;
