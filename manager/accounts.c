@@ -1,6 +1,7 @@
 /* Checks the accounts that only a failover needs: accounts.h. */
 #include "manager/accounts.h"
 
+#include <errno.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -111,7 +112,7 @@ static bool try_account(struct accounts *a, uint8_t c, uint8_t server, uint8_t k
     text_addf(&name, "%s%s", cluster->group, kinds[kind].suffix);
     int rc = credentials_read(&endpoint, cluster->defaults_file, group, &e);
     if (rc != 0) { /* Without a control group the probe account is the control account, and every probe checks it. */
-        note(a, c, server, kind, kind == 0 ? "" : e.text);
+        note(a, c, server, kind, kind == 0 || rc == -EMFILE || rc == -ENFILE ? "" : e.text);
         return false;
     }
     rc = config_split_address(cluster->servers[server].address, endpoint.host, sizeof endpoint.host, &endpoint.port);

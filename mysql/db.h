@@ -16,7 +16,7 @@
  *   made until the last one has ended; requests end with DB_TIMED_OUT meanwhile.
  * - The server closes an idle session: 'on_hangup' is called once, within a loop turn (the socket is watched).
  * - No thread can be started: the request ends with DB_CANCELED and an error number, since that says nothing about the
- *   server.
+ *   server. The same when there is no file descriptor; the number is then DB_NO_FILES.
  * - db_close() is called: a running request ends with DB_CANCELED. */
 #ifndef REGENT_MYSQL_DB_H
 #define REGENT_MYSQL_DB_H
@@ -48,8 +48,8 @@ struct db_endpoint {
 };
 
 /* Fills user, password and TLS of '*to' from group 'group' of the option file 'path' (keys user, password, ssl-ca,
- * ssl-cert, ssl-key, ssl-verify-server-cert). Returns 0, or -ENOENT, -EACCES, -EINVAL with a text that names file,
- * line and key. Never logs a secret. */
+ * ssl-cert, ssl-key, ssl-verify-server-cert). Returns 0, or -ENOENT, -EACCES, -EMFILE, -ENFILE, -EINVAL with a text
+ * that names file, line and key. Never logs a secret. */
 int db_endpoint_read(struct db_endpoint *to, const char *path, const char *group, struct err *e) MUST_CHECK;
 
 /* Once per process, before the first db_open(). */

@@ -34,6 +34,8 @@ struct db_session {
 /* Connects. Returns true with a session, or false with status, code and error of 'result' set. Blocks; long, when a
  * server accepts the connection but does not greet (db_greeting.c). */
 bool db_session_connect(struct db_session *session, struct db_conn *conn, struct db_result *result);
+/* Ends a request for lack of a file descriptor. */
+void db_note_no_files(struct db_result *result);
 /* The session's socket; -1 without a session. */
 int db_session_fd(const struct db_session *session);
 /* Runs 'sql' and copies every result into 'reply', within the bounds of mysql/result.h. Blocks until the server has

@@ -128,8 +128,32 @@ static void say_why(struct db_result *result, const struct db_greeting *greeting
     }
 }
 
+void db_note_no_files(struct db_result *result)
+{
+    result->status = DB_CANCELED;
+    result->code = DB_NO_FILES;
+    (void)TEXT_COPY(result->error, "this process or its host has too many open files");
+}
+
+/* The library keeps no errno, and without a descriptor the lookup of a name or the reading of a CA fails in other
+ * words. So a failure that did not come from the network or the server is tested with a socket of our own. */
+static bool lacks_files(const struct db_greeting *greeting, unsigned code)
+{
+    if (code == CR_IPSOCK_ERROR || code == CR_SOCKET_CREATE_ERROR) return true;
+    bool is_tls = code == CR_SSL_CONNECTION_ERROR && greeting->code == 0;
+    if (greeting->error != 0 || (greeting->is_accepted && !is_tls)) return false;
+    int fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
+    if (fd < 0) return errno == EMFILE || errno == ENFILE;
+    (void)close(fd);
+    return false;
+}
+
 static void why_failed(struct db_result *result, const struct db_greeting *greeting, MYSQL *mysql)
 {
+    if (lacks_files(greeting, mysql_errno(mysql))) {
+        db_note_no_files(result);
+        return;
+    }
     result->code = greeting->code != 0 ? greeting->code : mysql_errno(mysql);
     result->status = db_is_client_error(result->code) ? status_of(greeting) : DB_ERROR;
     say_why(result, greeting, mysql_error(mysql));
@@ -180,6 +204,7 @@ static void look_in(struct db_conn *conn, struct db_result *result)
     struct db_greeting greeting;
     MYSQL *mysql = log_in(conn, true, &greeting, result);
     if (mysql != NULL) mysql_close(mysql);
+    if (result->status == DB_CANCELED) return;
     if (greeting.is_heard && greeting.code == 0) {
         result->status = DB_ERROR;
         result->code = conn->broken.code;
@@ -222,6 +247,7 @@ bool db_session_connect(struct db_session *session, struct db_conn *conn, struct
         *result = (struct db_result){0};
         mysql = log_in(conn, false, &greeting, result);
     }
+    if (mysql == NULL && result->status == DB_CANCELED) return false;
     if (mysql == NULL) conn->endpoint.tls_is_demanded = false; /* The server may come back without TLS. */
     bool is_broken = mysql == NULL && greeting.is_heard && db_is_client_error(result->code);
     if (is_broken) note_broken(conn, result);

@@ -9,7 +9,6 @@
  * - The session is lost: it is closed at once, and the next job connects again. */
 #include "mysql/db_impl.h"
 
-#include <errmsg.h>
 #include <fcntl.h>
 #include <sys/socket.h>
 
@@ -20,9 +19,7 @@ static bool publish(struct db_conn *conn, struct db_result *result)
 {
     int fd = fcntl(db_session_fd(&conn->session), F_DUPFD_CLOEXEC, 0);
     if (fd < 0) {
-        result->status = DB_ERROR; /* The server is alive. */
-        result->code = CR_SOCKET_CREATE_ERROR;
-        (void)TEXT_COPY(result->error, "this process has too many open files");
+        db_note_no_files(result);
         return false;
     }
     uv_mutex_lock(&conn->mutex);

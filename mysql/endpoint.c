@@ -41,7 +41,13 @@ static const char *const PASSED_OVER[] = {"host", "port", "socket", "protocol", 
 static int read_file(const char *path, char **data, size_t *size, struct err *e)
 {
     int fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK); /* Non-blocking: 'path' may name a FIFO. */
-    if (fd < 0) return err_errno(e, errno == EACCES || errno == ENOENT ? -errno : -EINVAL, "%s", path);
+    if (fd < 0) {
+        int error = errno;
+        (void)err_errno(e, -error, "%s", path);
+        if (error == EACCES || error == ENOENT || error == EMFILE || error == ENFILE) return -error;
+        if (e != NULL) e->code = -EINVAL;
+        return -EINVAL;
+    }
     struct stat st;
     MUST(fstat(fd, &st) == 0);
     if (!S_ISREG(st.st_mode) || st.st_size > FILE_BYTES_MAX) {

@@ -12,6 +12,7 @@ enum {
     DB_COLUMNS_MAX = 128,
     DB_BYTES_MAX = 1 << 20, /* Of one request, over all sets. */
     DB_ERROR_SIZE = 256,
+    DB_NO_FILES = 2001, /* Code of DB_CANCELED: this process had no file descriptor for the session. */
 };
 
 enum db_status {

@@ -1,6 +1,8 @@
 /* mysql/db.c on a real mariadbd: requests that the loop runs without a thread, and the pool for the others. */
 #include "tests/unit/db_fixture.h"
 
+#include <sys/resource.h>
+
 static void print_result(void *arg, const struct db_result *r)
 {
     FILE *out = arg;
@@ -138,6 +140,34 @@ static void threads_come_and_go(void **state)
     WAIT_FOR(threads_n() == before_n);
 }
 
+/* First there is no descriptor for the socket, then none for its duplicate. Neither is the server's fault. */
+static void no_files(void **state)
+{
+    (void)state;
+    struct answer a;
+    struct rlimit usual;
+    assert_int_equal(getrlimit(RLIMIT_NOFILE, &usual), 0);
+    ask(open_port(server->port), "SELECT 1", 15000, &a); /* The first login may read files. */
+    struct db_conn *conn = open_port(server->port);
+    for (rlim_t spare_n = 0; spare_n < 2; spare_n++) {
+        struct db_endpoint unread;
+        struct err e = {0};
+        int first_free = dup(2);
+        close(first_free);
+        assert_int_equal(setrlimit(RLIMIT_NOFILE, &(struct rlimit){(rlim_t)first_free + spare_n, usual.rlim_max}), 0);
+        int rc = db_endpoint_read(&unread, "/dev/null", "regent", &e);
+        ask(conn, "SELECT 1", 15000, &a);
+        assert_int_equal(setrlimit(RLIMIT_NOFILE, &usual), 0);
+        assert_int_equal(a.status, DB_CANCELED);
+        assert_int_equal(a.code, DB_NO_FILES);
+        if (spare_n > 0) continue;
+        assert_int_equal(rc, -EMFILE);
+        assert_string_equal(e.text, "/dev/null: Too many open files");
+    }
+    ask(conn, "SELECT 1", 15000, &a);
+    assert_int_equal(a.status, DB_OK);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -146,6 +176,7 @@ int main(void)
         TEST(light_session),
         TEST(answer_during_a_long_turn),
         TEST(threads_come_and_go),
+        TEST(no_files),
     };
     return cmocka_run_group_tests(tests, group_setup, group_teardown);
 }
