@@ -51,7 +51,7 @@ struct port_request {
 
 struct ports_servers {
     /* Sends a request to a server over the session of that kind, which can have one outstanding request. Returns 0;
-     * -EBUSY; -ENOENT when the cluster's credentials cannot be read. */
+     * -EBUSY; -ENOENT when the cluster's credentials cannot be read, or there is no open file for a probe. */
     int (*query)(void *ctx, const struct port_request *request);
     void (*drop)(void *ctx, uint8_t cluster, uint8_t server, enum port_session session);
     /* The replication account of the cluster; borrowed until the next call. False when it cannot be read. */

@@ -6,11 +6,13 @@
 #include <string.h>
 
 #include "config/config.h"
+#include "fsm/kind.h"
 #include "lib/base/mark.h"
 #include "lib/base/text.h"
 #include "lib/clock.h"
 #include "lib/log.h"
 #include "manager/credentials.h"
+#include "manager/file_budget.h"
 #include "mysql/db.h"
 #include "mysql/flavour.h"
 
@@ -18,6 +20,9 @@ enum {
     SESSIONS_REREAD_MS = 2000,   /* Shortest time between two reads of the option file after refused logins. */
     SESSIONS_ACCOUNT_MS = 10000, /* How long a replication account is used before it is read again. */
     HUNG_PROBES_MAX = 3,         /* Hung probe sessions per manager and server: a server has few connections. */
+    PLAN_IDLE_MS = 2000,         /* After this a session of a running plan may be closed to make room. */
+    SEARCH_MS = 20,              /* Pause after a search for an idle session that found none. */
+    FILES_WARN_MS = 60000,
 };
 
 struct link {
@@ -28,6 +33,9 @@ struct link {
     struct mono opened_at;
     bool refused;   /* The login was refused: read the option file again. */
     bool limited;   /* The server limits the probe account: probes use the control account. */
+    bool lacked_files; /* The system had no descriptor for the last request. */
+    unsigned asked_n;  /* Requests that have not ended. */
+    struct mono answered_at;
     port_answer_fn *done;
     void *arg;
 };
@@ -39,6 +47,7 @@ struct cluster_links {
     struct mono account_at;
     struct account own[FSM_SERVERS_MAX]; /* Those of single servers. */
     struct mono own_at;
+    unsigned claim_n; /* Sessions set aside for its plan that replaces the master. */
 };
 
 struct sessions {
@@ -46,6 +55,13 @@ struct sessions {
     struct sessions_hooks hooks;
     struct cluster_links *clusters[FSM_CLUSTERS_MAX];
     unsigned closing_n; /* Connections that have not ended yet. */
+    unsigned files_max; /* 0: no limit. */
+    struct file_budget budget;
+    uint64_t budget_index; /* Of the state that it was made for. */
+    unsigned controls_n;   /* Connections other than probes. */
+    unsigned claimed_n;    /* The sum of all claim_n. */
+    struct mono search_at;
+    struct log_limit files_log;
     bool stopping;
     void (*closed)(void *arg);
     void *closed_arg;
@@ -57,7 +73,14 @@ struct sessions *sessions_new(struct uv_loop_s *loop, const struct sessions_hook
     if (!s) return NULL;
     s->loop = loop;
     s->hooks = *hooks;
+    s->files_log = (struct log_limit){.burst = 1, .per_ms = FILES_WARN_MS};
     return s;
+}
+
+void sessions_limit_files(struct sessions *sessions, unsigned files_max)
+{
+    sessions->files_max = files_max;
+    sessions->budget_index = UINT64_MAX;
 }
 
 /* --- closing ---------------------------------------------------------------------------------------------------- */
@@ -87,6 +110,7 @@ static void link_close(struct link *l)
     struct db_conn *conn = l->conn;
     l->conn = NULL;
     l->refused = false;
+    if (l->session != PORT_PROBE) l->owner->controls_n--;
     l->owner->closing_n++;
     db_close(conn, conn_closed, l->owner);
 }
@@ -102,6 +126,112 @@ void sessions_stop(struct sessions *sessions, void (*closed)(void *arg), void *a
             for (int k = 0; k < PORT_SESSIONS_N; k++) link_close(&sessions->clusters[c]->links[i][k]);
     }
     sessions_end(sessions);
+}
+
+/* --- open files ------------------------------------------------------------------------------------------------- */
+
+static void warn_of_files(struct sessions *s, const char *what)
+{
+    if (!log_limit_pass(&s->files_log, "files.short")) return;
+    log_warn("files.short", "limit=%u need=%u servers=%u probed=%u text=\"%s: raise the limit of open files to 65536 "
+             "(LimitNOFILE in the unit of regentd, or ulimit -n), and restart this manager\"", s->files_max,
+             s->budget.need, s->budget.servers_n, s->budget.probed_n, what);
+}
+
+static bool is_urgent(const struct fsm_state *state, uint8_t c)
+{
+    const struct fsm_plan *plan = fsm_plan_running(state, c);
+    return plan != NULL && fsm_plan_moves_master(plan);
+}
+
+/* Also closes the sessions that the new budget does not count: of removed clusters, and probes beyond it. */
+static void follow_budget(struct sessions *s, const struct fsm_state *state)
+{
+    if (s->budget_index == state->index) return;
+    s->budget_index = state->index;
+    s->budget = file_budget_of(state, s->files_max);
+    for (uint8_t c = 0; c < FSM_CLUSTERS_MAX; c++) {
+        if (s->clusters[c] && s->clusters[c]->claim_n > 0 && !is_urgent(state, c)) {
+            s->claimed_n -= s->clusters[c]->claim_n;
+            s->clusters[c]->claim_n = 0;
+        }
+        bool is_removed = !state->clusters[c].used;
+        if (!s->clusters[c] || (!is_removed && c < s->budget.probed_end)) continue;
+        for (uint8_t i = 0; i < FSM_SERVERS_MAX; i++)
+            for (int k = 0; k < PORT_SESSIONS_N; k++)
+                if (is_removed || k == PORT_PROBE) link_close(&s->clusters[c]->links[i][k]);
+    }
+}
+
+/* False while a plan that replaces a master must wait for others. It gets room for all its sessions or for none: plans
+ * that each held some would wait for each other. */
+static bool claim(struct sessions *s, const struct fsm_state *state, uint8_t c)
+{
+    unsigned wanted_n = 2u * state->clusters[c].servers_n; /* PORT_CONTROL and PORT_REIGN. */
+    if (s->clusters[c]->claim_n > 0 || !is_urgent(state, c)) return true;
+    if (s->claimed_n > 0 && s->claimed_n + wanted_n > s->budget.urgent_max) return false;
+    s->clusters[c]->claim_n = wanted_n;
+    s->claimed_n += wanted_n;
+    return true;
+}
+
+/* The session that has been idle longest, apart from probes and those that a plan is using. NULL: none. */
+static struct link *find_idle(struct sessions *s, const struct fsm_state *state, struct mono now, bool has_priority)
+{
+    struct link *oldest = NULL;
+    for (uint8_t c = 0; c < FSM_CLUSTERS_MAX; c++) {
+        if (!s->clusters[c] || s->clusters[c]->claim_n > 0) continue;
+        int64_t idle_ms = state->clusters[c].plan != 0 && !has_priority ? PLAN_IDLE_MS : 0;
+        for (uint8_t i = 0; i < FSM_SERVERS_MAX; i++)
+            for (int k = PORT_PROBE + 1; k < PORT_SESSIONS_N; k++) {
+                struct link *l = &s->clusters[c]->links[i][k];
+                if (!l->conn || l->asked_n > 0 || mono_since_ms(now, l->answered_at) < idle_ms) continue;
+                if (!oldest || mono_before(l->answered_at, oldest->answered_at)) oldest = l;
+            }
+    }
+    return oldest;
+}
+
+/* True when one more session other than a probe may be opened for this cluster. */
+static bool make_room(struct sessions *s, const struct fsm_state *state, uint8_t c)
+{
+    bool has_priority = s->clusters[c]->claim_n > 0;
+    struct mono now = clock_mono();
+    while (s->controls_n >= (has_priority ? s->budget.urgent_max : s->budget.ordinary_max)) {
+        if (!has_priority && mono_is_set(s->search_at) && mono_before(now, s->search_at)) return false;
+        struct link *idle = find_idle(s, state, now, has_priority);
+        if (!idle) {
+            s->search_at = mono_add_ms(now, SEARCH_MS);
+            return false;
+        }
+        link_close(idle);
+        s->hooks.hangup(s->hooks.arg, idle->cluster, idle->server, idle->session); /* Its lock is gone. */
+    }
+    return true;
+}
+
+/* A probe is refused with -ENOENT, which makes its server unknown. Other requests wait for room: -EBUSY. */
+static int check_files(struct link *l, char *error)
+{
+    struct sessions *s = l->owner;
+    const struct fsm_state *state = s->hooks.state(s->hooks.arg);
+    if (s->files_max == 0) return 0;
+    follow_budget(s, state);
+    if (l->session != PORT_PROBE) {
+        if (claim(s, state, l->cluster) && (l->conn || make_room(s, state, l->cluster))) return 0;
+        if (s->budget.probed_n == s->budget.servers_n) warn_of_files(s, "plans wait for sessions with their servers");
+        return -EBUSY;
+    }
+    bool is_beyond = l->cluster >= s->budget.probed_end;
+    if (!is_beyond && !l->lacked_files) return 0;
+    l->lacked_files = false;
+    if (is_beyond)
+        warn_of_files(s, "the declared servers need more open files than this manager may have, so it does not probe "
+                         "the last clusters, and they cannot fail over");
+    struct text cause = text_on(error, VIEW_ERROR_SIZE);
+    text_addf(&cause, "not probed: this manager is short of open files (limit %u, its servers need %u): raise "
+              "LimitNOFILE", s->files_max, s->budget.need);
+    return -ENOENT;
 }
 
 /* --- opening ---------------------------------------------------------------------------------------------------- */
@@ -188,6 +318,7 @@ static int link_open(struct link *l, const struct fsm_cluster *cluster, char *er
     l->conn = db_open(l->owner->loop, &endpoint, on_hangup, l, &e);
     l->opened_at = clock_mono();
     explicit_bzero(&endpoint, sizeof endpoint);
+    if (l->conn && l->session != PORT_PROBE) l->owner->controls_n++;
     if (l->conn) return 0;
     log_limited(LOG_LEVEL_ERR, "session.failed", "cluster=%s server=%s text=\"%s\"", cluster->name,
                 cluster->servers[l->server].name, e.text);
@@ -205,7 +336,10 @@ static void note_login(struct link *l, const struct db_result *result)
 {
     const struct fsm_state *state = l->owner->hooks.state(l->owner->hooks.arg);
     const struct fsm_cluster *cluster = &state->clusters[l->cluster];
-    if (result->status == DB_CANCELED && result->code != 0)
+    l->lacked_files = result->status == DB_CANCELED && result->code == DB_NO_FILES;
+    if (l->lacked_files)
+        warn_of_files(l->owner, "this process or its host has too many open files, so servers cannot be reached");
+    else if (result->status == DB_CANCELED && result->code != 0)
         log_limited(LOG_LEVEL_ERR, "session.failed", "cluster=%s server=%s text=\"%s\"", cluster->name,
                     cluster->servers[l->server].name, result->error);
     if (result->status != DB_ERROR || !result->session_lost) return;
@@ -219,6 +353,8 @@ static void answered(void *arg, const struct db_result *result)
 {
     struct link *l = arg;
     port_answer_fn *done = l->done;
+    l->asked_n--;
+    if (l->owner->files_max != 0) l->answered_at = clock_mono();
     note_login(l, result);
     done(l->arg, result);
 }
@@ -235,15 +371,15 @@ int sessions_query(struct sessions *sessions, const struct port_request *request
         MARK(session_reads_account_again);
         link_close(l);
     }
-    if (!l->conn) {
-        int rc = link_open(l, declared, request->error);
-        if (rc != 0) return rc;
-    }
+    int rc = check_files(l, request->error);
+    if (rc == 0 && !l->conn) rc = link_open(l, declared, request->error);
+    if (rc != 0) return rc;
     port_answer_fn *old_done = l->done;
     void *old_arg = l->arg;
     l->done = request->done;
     l->arg = request->arg;
-    int rc = db_query(l->conn, request->sql, request->deadline_ms, answered, l);
+    rc = db_query(l->conn, request->sql, request->deadline_ms, answered, l);
+    l->asked_n += rc == 0;
     if (rc == 0) return 0;
     l->done = old_done;
     l->arg = old_arg;

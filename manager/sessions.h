@@ -6,6 +6,8 @@
  * - The server refuses the login: the file is read again, at most every 2 s, since an operator may have changed the
  *   password.
  * - The declaration changed: all connections of the cluster are closed and opened again.
+ * - Open files are short (file_budget.h): a probe gets -ENOENT. Another request gets the room of an idle session, which
+ *   is closed with a 'hangup', or else -EBUSY.
  * Loop thread only. */
 #ifndef REGENT_MANAGER_SESSIONS_H
 #define REGENT_MANAGER_SESSIONS_H
@@ -24,6 +26,9 @@ struct sessions_hooks {
 
 /* Copies 'hooks'; keeps 'loop'. NULL when memory is out. */
 struct sessions *sessions_new(struct uv_loop_s *loop, const struct sessions_hooks *hooks);
+
+/* Keeps the sessions within their part of so many open files. Without this call there is no bound. */
+void sessions_limit_files(struct sessions *sessions, unsigned files_max);
 
 /* As ports.servers. */
 int sessions_query(struct sessions *sessions, const struct port_request *request) MUST_CHECK;

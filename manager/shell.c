@@ -6,6 +6,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/resource.h>
 #include <unistd.h>
 
 #include "lib/log.h"
@@ -243,6 +244,13 @@ static int identify(struct shell *s, struct raft_node_config *node, struct err *
     return raft_node_move(node, e);
 }
 
+static unsigned files_max(void)
+{
+    struct rlimit limit;
+    MUST(getrlimit(RLIMIT_NOFILE, &limit) == 0);
+    return limit.rlim_cur < INT32_MAX ? (unsigned)limit.rlim_cur : INT32_MAX;
+}
+
 static int start_modules(struct shell *s, struct err *e)
 {
     struct sessions_hooks sessions_hooks = {s, shell_state, shell_hangup};
@@ -250,6 +258,7 @@ static int start_modules(struct shell *s, struct err *e)
     struct serve_hooks clients_hooks = {s, shell_world};
     shell_fill_ports(s);
     s->sessions = sessions_new(&s->loop, &sessions_hooks);
+    if (s->sessions) sessions_limit_files(s->sessions, files_max());
     s->peers = peers_new(&s->net, s->config->node, &peers_hooks);
     s->observe = observe_new(&s->ports, shell_changed, s);
     s->execute = execute_new(&s->ports, s->observe, shell_changed, s);

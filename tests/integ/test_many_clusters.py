@@ -1,10 +1,14 @@
 """A group with more clusters than its first block has places. Their servers are simulated: tests/tools/endpoints."""
+import contextlib
 import json
+import os
+import socket
 
 import pytest
 
 from fleet import Fleet
 from jepsen.stage.managers import Group
+from jepsen.stage.scene import binary, wait_for
 
 pytestmark = pytest.mark.mariadb
 
@@ -26,3 +30,30 @@ def test_cluster_beyond_the_first_block(scene):
     group.managers[0].start()
     group.wait_cluster(lambda cluster: cluster["master"] == "db2", "the manager knows the new master", name="c66")
     group.stop()
+
+
+def test_more_servers_than_open_files(scene):
+    """The first clusters fail over, although the silent servers of the others would take every descriptor."""
+    group = Group(scene, managers_n=1)
+    manager = group.managers[0]
+    manager.program = scene.write("limited", f'#!/bin/sh\nulimit -n 256\nexec {binary("regentd")} "$@"\n', 0o700)
+    group.start()
+    fleet = Fleet(group, 6)
+    fleet.declare()
+    port = scene.ports.take()
+    with contextlib.ExitStack() as sockets:
+        clusters = [fleet.declaration(n) for n in range(7, 65)]
+        for server in (server for cluster in clusters for server in cluster["servers"]):
+            host = server["address"].split(":")[0]
+            server["address"] = f"{host}:{port}"
+            sockets.enter_context(socket.create_server((host, port)))
+        state = json.dumps({"regent_state": 1, "clusters": clusters})
+        group.regent("state", "import", scene.write("silent.json", state), seconds=120)
+        wait_for("the manager warns", 60, lambda: manager.lines(r"event=files.short limit=256 .*LimitNOFILE"))
+        why = "not probed: this manager is short of open files (limit 256, its servers need 1280)"
+        wait_for("the last cluster is unknown", 60,
+                 lambda: why in group.regent("--json", "status", "c64", check=False)[1])
+        fleet.kill(1, 6)  # More than have room for their sessions at once.
+        assert len(os.listdir(f"/proc/{manager.process.pid}/fd")) < 192
+        assert not manager.lines("credentials.unreadable|raft.disk_failed|[Tt]oo many open files")
+        group.stop()
