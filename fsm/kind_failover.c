@@ -80,7 +80,7 @@ static enum fsm_code check_short_cut(const struct fsm_step_context *s)
 {
     const struct fsm_cmd_plan_step *c = s->c;
     const struct fsm_cluster *cluster = s->cluster;
-    bool is_fenced = cluster->reigns_n == 1 && fsm_revoke_is_proven(s, &cluster->reigns[0]);
+    bool is_fenced = cluster->reigns_n == 1 && (fsm_revoke_is_proven(s, &cluster->reigns[0]) || MUTANT(open_unfenced));
     bool has_all = c->holder == FSM_SERVER_NONE && text_equal(c->found[c->to].executed, c->target);
 
     if (!is_fenced || !has_all || c->to == s->plan->from || c->acker == FSM_SERVER_NONE || c->set_aside != 0 ||
