@@ -75,7 +75,7 @@ def print_failovers(title, runs, more=""):
 
 def bench_local():
     runs = []
-    for _ in range(RUNS):
+    for _ in range(max(RUNS, 3)):  # All other figures rest on this one.
         with Scene("bench") as scene:
             stage = Stage(scene, tls=True)
             stage.set_up()
