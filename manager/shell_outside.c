@@ -48,7 +48,7 @@ json_t *shell_alarms(void *arg)
     json_t *list = json_array();
     for (unsigned i = 0; (alarm = alarms_at(s->alarms, i)) != NULL; i++)
         MUST(json_array_append_new(list, alarm_json(alarm)) == 0);
-    return list;
+    return json_pack("{s:o, s:i}", "alarms", list, "waiting", (int)alarms_waiting(s->alarms, shell_state(s)));
 }
 
 json_t *shell_history(void *arg, const char *cluster, const char *server)

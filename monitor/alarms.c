@@ -36,6 +36,8 @@ struct alarms {
     struct mono due_at[GROUP + 1];
     struct entry *all[ALARMS_MAX];
     unsigned all_n;
+    unsigned waiting_n[GROUP + 1]; /* Causes that the last search of each found no room for, */
+    unsigned refused_n;            /* and the search that runs. */
     bool is_recording;
     struct mono held_until; /* After a record was refused. */
     struct entry sent;      /* What is being recorded. */
@@ -69,6 +71,14 @@ const struct alarm *alarms_at(const struct alarms *a, unsigned i)
     for (unsigned at = 0; at < a->all_n; at++)
         if (a->all[at]->is_open && i-- == 0) return &a->all[at]->alarm;
     return NULL;
+}
+
+unsigned alarms_waiting(const struct alarms *a, const struct fsm_state *state)
+{
+    unsigned n = a->waiting_n[GROUP];
+    for (unsigned slot = 0; slot < fsm_places_end(state); slot++)
+        if (state->clusters[slot].used) n += a->waiting_n[slot];
+    return n;
 }
 
 /* Its place; all_n: it has none. */
@@ -112,7 +122,9 @@ static void take_over(struct alarms *a)
 
 static void on_found(void *arg, const struct alarm *alarm)
 {
-    struct entry *e = find_or_add(arg, alarm);
+    struct alarms *a = arg;
+    struct entry *e = find_or_add(a, alarm);
+    a->refused_n += e == NULL;
     if (e == NULL) return;
     e->is_found = true;
     (void)TEXT_COPY(e->alarm.text, alarm->text);
@@ -150,12 +162,14 @@ static void search(struct alarms *a, unsigned slot)
     a->hooks.world(a->hooks.arg, &w);
     const struct causes causes = {a->config->alarm_lag_ms, on_found, a, count_quiet_events(a, w.state)};
     const struct fsm_cluster *cluster = slot != GROUP ? &w.state->clusters[slot] : NULL;
+    a->refused_n = 0;
     if (cluster != NULL) {
         seen_fill(&w, cluster, &seen);
         is_complete = causes_of_cluster(&causes, &seen.report);
     } else {
         causes_of_group(&causes, &w);
     }
+    a->waiting_n[slot] = a->refused_n;
     for (unsigned i = a->all_n; i-- > 0;) {
         struct entry *e = a->all[i];
         if (fsm_cluster_find(w.state, e->alarm.cluster) != cluster) continue;
@@ -219,6 +233,7 @@ void alarms_run(struct alarms *a, bool leads)
     (void)consensus_is_established(a->consensus, &term);
     bool is_same = a->led && leads && term == a->term;
     while (!is_same && a->all_n > 0) drop(a, a->all_n - 1);
+    if (!is_same && a->led) memset(a->waiting_n, 0, sizeof a->waiting_n);
     if (!is_same && leads) take_over(a);
     a->led = leads;
     a->term = term;

@@ -19,6 +19,8 @@ struct alarms *alarms_new(const struct config *config, struct consensus *consens
 void alarms_run(struct alarms *alarms, bool leads);
 /* The open ones, one by one: NULL behind the last. Borrowed until the next round. */
 const struct alarm *alarms_at(const struct alarms *alarms, unsigned i);
+/* How many causes raise no alarm, because there is no room for one. */
+unsigned alarms_waiting(const struct alarms *alarms, const struct fsm_state *state);
 /* After the consensus has ended all proposals. */
 void alarms_free(struct alarms *alarms);
 

@@ -267,7 +267,7 @@ static enum answer_kind answer_declaration(const struct answer_world *w, const s
 /* Only a leader knows them, and an empty list from another manager would mean that all is well. */
 static enum answer_kind answer_alarms(const struct answer_world *w, struct client_answer *a)
 {
-    if (w->node->established) return give(w, a, json_pack("{s:o}", "alarms", w->alarms(w->ctx)));
+    if (w->node->established) return give(w, a, w->alarms(w->ctx));
     return say(a, CLIENT_NO_LEADER, "%s knows no leader, so the alarms are not known", w->node->name);
 }
 

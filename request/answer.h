@@ -36,7 +36,7 @@ struct answer_world {
     const struct host_view *(*agent_at)(void *ctx, unsigned i);
     void (*want_positions)(void *ctx);
     gate_fn *gate; /* May be NULL. */
-    /* The open alarms as a new array, and the history of a declared server as a new object. */
+    /* The answer of `alarm list`, and the history of a declared server, as new objects. */
     json_t *(*alarms)(void *ctx);
     json_t *(*history)(void *ctx, const char *cluster, const char *server);
     /* What the running verification of a cluster does now; borrowed. */

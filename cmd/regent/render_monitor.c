@@ -17,6 +17,10 @@ void render_alarms(const struct style *s, json_t *answer)
         put_safe(s->out, field(alarm, "text"));
         fputc('\n', s->out);
     }
+    json_int_t waiting_n = json_integer_value(json_object_get(answer, "waiting"));
+    if (waiting_n > 0)
+        fprintf(s->out, "The list is full, and %lld more wait%s: no hook hears of them until others are resolved. "
+                "`regent status` shows all faults.\n", (long long)waiting_n, waiting_n == 1 ? "s" : "");
 }
 
 enum fold { FOLD_HIGHEST, FOLD_SUM, FOLD_LOWEST };
