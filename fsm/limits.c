@@ -132,6 +132,8 @@ static enum fsm_code refuse_more(struct fsm_apply *a, enum fsm_limit limit, uint
                                           : "regent server remove frees a place");
     } else if (a->state->version < 2) {
         text_add(&text, " until all managers are upgraded: see regent version");
+    } else if (limit == LIMIT_PLANS) { /* The least that would do is too little for the next cluster. */
+        text_addf(&text, ": raise it with `regent limits set plans=default` (%u)", rows[limit].ceiling);
     } else {
         text_addf(&text, ": raise it with `regent limits set %s=%u` (at most %u)", name, wanted_n, rows[limit].ceiling);
     }
@@ -187,6 +189,10 @@ static enum fsm_code check_value(struct fsm_apply *a, enum fsm_limit limit, uint
                           rows[limit].name, value, rows[limit].ceiling);
     }
     if (value >= lowest) return FSM_OK;
+    if (limit == LIMIT_PLANS && lowest > PLANS_MIN) {
+        return FSM_REFUSE(a, FSM_INVALID, "the limit \"plans\" cannot be below %u: %u clusters share it, and each "
+                          "needs room for %d plans", lowest, lowest / PLANS_PER_CLUSTER, PLANS_PER_CLUSTER);
+    }
     return FSM_REFUSE(a, FSM_INVALID, "the limit \"%s\" cannot be below %u: %s", rows[limit].name, lowest,
                       rows[limit].floor);
 }

@@ -45,6 +45,7 @@ static void values_lie_between_what_exists_and_the_ceiling(void **arg)
     fixture_refused(limit(x, LIMIT_SERVERS, 3), FSM_INVALID, "\"servers\" cannot be below 4");
     fixture_refused(limit(x, LIMIT_EVENTS, 1023), FSM_INVALID, "\"events\" cannot be below 1024");
     fixture_refused(limit(x, LIMIT_PLANS, 79), FSM_INVALID, "\"plans\" cannot be below 80");
+    fixture_refused(limit(x, LIMIT_PLANS, 79), FSM_INVALID, "40 clusters share it, and each needs room for 2 plans");
     for (enum fsm_limit i = 0; i < FSM_LIMITS_N; i++) {
         fixture_refused(limit(x, i, fsm_limit_ceiling(i) + 1), FSM_INVALID, "its ceiling");
         fixture_ok(limit(x, i, fsm_limit_ceiling(i)));
@@ -69,7 +70,7 @@ static void cluster_beyond_a_limit_is_refused(void **arg)
                                                   "raise it with `regent limits set clusters=2` (at most 255)");
     fixture_ok(limit(x, LIMIT_CLUSTERS, FSM_LIMIT_DEFAULT));
     grow_to(x, 32);
-    fixture_refused(further_cluster(x), FSM_FULL, "\"plans\" is 64: raise it with `regent limits set plans=66`");
+    fixture_refused(further_cluster(x), FSM_FULL, "\"plans\" is 64: raise it with `regent limits set plans=default`");
     fixture_ok(limit(x, LIMIT_PLANS, FSM_LIMIT_DEFAULT));
     grow_to(x, FSM_CLUSTERS_MAX);
     fixture_refused(further_cluster(x), FSM_FULL, "is 255, which is its ceiling: remove a cluster, or use another");
