@@ -82,8 +82,12 @@ def test_limits_are_reached_and_raised(api, scene):
     assert "`regent limits set servers=5`" in refused(group, 1, "server", "add", *fifth, "--dry-run")
     assert "cannot be below 2" in refused(group, 1, "limits", "set", "events=2048", "clusters=1")
     assert "ceiling" in refused(group, 1, "limits", "set", "events=16385")
-    for wrong in "events", "event=1", "=1", "events=", "events=0", "events=-1", "events=8k", "events=4294967295":
+    for wrong in "events", "event=1", "=1", "events=", "events=-1", "events=8k":
         assert wrong in refused(group, 2, "limits", "set", wrong)
+    for code, value in (2, "8k"), (1, 0), (1, 2**32 - 1), (1, 2**32 + 2000), (1, 2**64 + 2000):
+        said = refused(group, code, "limits", "set", f"events={value}")
+        assert f"events={value}" in said and "from 1024 to 16384" in said
+    assert "from 2 to 255" in refused(group, 1, "limits", "set", "clusters=0")
     assert "second time" in refused(group, 2, "limits", "set", "events=2000", "events=3000")
 
     follower = next(m for m in group.running() if m is not group.wait_leader())
