@@ -438,6 +438,8 @@ enum client_code parse_command_line(struct cli *cli, int argc, char **argv, bool
 
 /* help.c */
 void print_help(FILE *out);
+/* Lists the commands that begin with 'word'. False when there are none. */
+bool print_family_help(FILE *out, const char *word);
 void print_command_help(FILE *out, const struct command *command);
 void print_man(FILE *out);
 /* openapi.c */

@@ -50,15 +50,31 @@ static void print_synopsis(FILE *out, const struct command *c)
     }
 }
 
+static void print_summary(FILE *out, const struct command *command)
+{
+    char left[64];
+    snprintf(left, sizeof(left), "%s %s", command->words, command->args);
+    fprintf(out, "  %-22s %s\n", left, command->summary);
+}
+
+bool print_family_help(FILE *out, const char *word)
+{
+    unsigned n = 0;
+    size_t len = strlen(word);
+    for (unsigned i = 0; i < commands_n; i++) {
+        if (strncmp(commands[i].words, word, len) != 0 || commands[i].words[len] != ' ') continue;
+        if (n++ == 0) fprintf(out, "usage: regent %s COMMAND\n\ncommands:\n", word);
+        print_summary(out, &commands[i]);
+    }
+    if (n > 0) fprintf(out, "\n`regent %s COMMAND --help` explains one command.\n", word);
+    return n > 0;
+}
+
 void print_help(FILE *out)
 {
     fputs("usage: regent [--connect ADDR] [--json] COMMAND\n\n"
           "Talks to any manager (regentd) and finds the leader.\n\ncommands:\n", out);
-    for (unsigned i = 0; i < commands_n; i++) {
-        char left[64];
-        snprintf(left, sizeof(left), "%s %s", commands[i].words, commands[i].args);
-        fprintf(out, "  %-22s %s\n", left, commands[i].summary);
-    }
+    for (unsigned i = 0; i < commands_n; i++) print_summary(out, &commands[i]);
     fputs("\noptions:\n", out);
     for (unsigned o = 0; o < OPTIONS_N; o++)
         if ((OPTIONS_GLOBAL & OPTION_SET(o)) != 0) print_option(out, &option_texts[o]);

@@ -244,6 +244,15 @@ static enum client_code unknown_command(const struct words *words)
     return usage(NULL, "there is no command \"%s\"", words->list[0]);
 }
 
+/* True after it has answered `regent plan --help`. A word that is a command by itself has that command's help. */
+static bool help_with_family(const struct words *words)
+{
+    if (words->n != 1 || (words->options & OPTION_BIT(HELP)) == 0) return false;
+    for (unsigned i = 0; i < commands_n; i++)
+        if (words_matched(&commands[i], words) > 0) return false;
+    return print_family_help(stdout, words->list[0]);
+}
+
 /* The command that the words name gets the rest of them as arguments. */
 static enum client_code take_words(struct cli *cli, const struct words *words)
 {
@@ -265,6 +274,16 @@ static enum client_code take_words(struct cli *cli, const struct words *words)
     for (unsigned i = 0; i < n; i++) cli->args[i] = words->list[used + i];
     cli->args_n = n;
     return CLIENT_OK;
+}
+
+static enum client_code take_command(struct cli *cli, const struct words *words, bool *done)
+{
+    *done = help_with_family(words);
+    if (*done) return CLIENT_OK;
+    enum client_code code = take_words(cli, words);
+    *done = code == CLIENT_OK && (words->options & OPTION_BIT(HELP)) != 0;
+    if (*done) print_command_help(stdout, cli->command);
+    return code;
 }
 
 /* The defaults of the options --connect and --tls-dir. */
@@ -308,12 +327,7 @@ enum client_code parse_command_line(struct cli *cli, int argc, char **argv, bool
         return CLIENT_OK;
     }
     if (words.n == 0) return usage(NULL, "a command is missing; try `regent status`");
-    enum client_code code = take_words(cli, &words);
-    if (code == CLIENT_OK && (words.options & OPTION_BIT(HELP)) != 0) {
-        *done = true;
-        print_command_help(stdout, cli->command);
-    }
-    return code;
+    return take_command(cli, &words, done);
 }
 
 int main(int argc, char **argv)

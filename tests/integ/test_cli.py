@@ -188,6 +188,15 @@ def test_help_names_every_command_and_exit_code():
     assert manual.count("\n.TP\n") > 20
 
 
+def test_every_group_of_commands_has_help():
+    lines = regent("--help").stdout.split("commands:\n")[1].split("\n\n")[0].splitlines()
+    for word in {line.split()[0] for line in lines}:
+        done = regent(word, "--help")
+        assert done.returncode == OK and done.stdout.startswith("usage: regent " + word), done.stderr
+    listed = [line for line in regent("limits", "--help").stdout.splitlines() if line.startswith("  ")]
+    assert [line.split()[:2] for line in listed] == [["limits", "show"], ["limits", "set"]]
+
+
 def test_nobody_listens():
     with socket.socket() as s:
         s.bind(("127.0.0.1", 0))
