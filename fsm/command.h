@@ -437,6 +437,7 @@ struct fsm_result {
     uint64_t value;           /* PLAN_BEGIN: the plan's token. TOKEN, JOIN: the member's id. */
     bool repeated;            /* The id was seen before: nothing was applied now. */
     char text[FSM_TEXT_SIZE]; /* For an operator, when refused or without effect. Empty when repeated. */
+    uint32_t dropped_events_n, dropped_plans_n; /* By LIMITS. No part of the state, so 0 when repeated. */
 };
 
 #endif

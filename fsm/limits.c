@@ -209,9 +209,19 @@ static void set_value(struct fsm_state *state, enum fsm_limit limit, uint32_t va
     }
 }
 
+static uint32_t count_plans(const struct fsm_state *state)
+{
+    uint32_t n = 0;
+
+    for (unsigned block = 0; block <= state->last_block; block++) n += count_plans_after(state, block, 0);
+    return n;
+}
+
 enum fsm_code fsm_apply_limits(struct fsm_apply *a)
 {
     const uint32_t *values = a->command->u.limits.values;
+    uint64_t first_event = fsm_events_first(a->state);
+    uint32_t room = fsm_events_room(a->state), plans_n = count_plans(a->state);
     char buffer[FSM_TEXT_SIZE];
     struct text text = TEXT_ON(buffer);
 
@@ -227,6 +237,10 @@ enum fsm_code fsm_apply_limits(struct fsm_apply *a)
                   fsm_limit(a->state, limit), a->state->limits[limit] == 0 ? " (default)" : "");
     }
     if (text.len > 0) fsm_event_add(a, &(struct fsm_note){NULL, "limits.changed", buffer, ""});
+    if (fsm_events_room(a->state) < room) {
+        a->result->dropped_events_n = (uint32_t)(fsm_events_first(a->state) - first_event);
+    }
+    a->result->dropped_plans_n = plans_n - count_plans(a->state);
     return FSM_OK;
 }
 

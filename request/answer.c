@@ -692,7 +692,7 @@ void answer_result(const struct answer_world *w, const struct client_request *r,
         return;
     }
     if (result->code == FSM_OK && r->op == CLIENT_LIMITS_SET) {
-        answer_limits_applied(w, r, a);
+        answer_limits_applied(w, r, result, a);
         return;
     }
     if (result->code == FSM_OK && answer_is_member(r->op)) {

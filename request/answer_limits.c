@@ -26,7 +26,13 @@ enum answer_kind answer_limits_set(const struct client_request *r, struct fsm_co
     return say(a, CLIENT_FAILED, "no limit is named: there are clusters, servers, events and plans");
 }
 
-void answer_limits_applied(const struct answer_world *w, const struct client_request *r, struct client_answer *a)
+static void say_dropped(struct text *t, uint32_t n, const char *what)
+{
+    if (n > 0) text_addf(t, "; %u old %s%s dropped", n, what, n == 1 ? " was" : "s were");
+}
+
+void answer_limits_applied(const struct answer_world *w, const struct client_request *r,
+                           const struct fsm_result *result, struct client_answer *a)
 {
     struct text t = TEXT_ON(a->text);
     for (enum fsm_limit limit = 0; limit < FSM_LIMITS_N; limit++) {
@@ -34,5 +40,7 @@ void answer_limits_applied(const struct answer_world *w, const struct client_req
         text_addf(&t, "%s%s=%u%s", t.len == 0 ? "the group now has the limit " : ", ", fsm_limit_name(limit),
                   fsm_limit(w->state, limit), w->state->limits[limit] == 0 ? " (default)" : "");
     }
+    say_dropped(&t, result->dropped_events_n, "event");
+    say_dropped(&t, result->dropped_plans_n, "plan");
     attach(a, answer_limits(w->state));
 }

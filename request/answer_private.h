@@ -57,7 +57,8 @@ void answer_channel_applied(const struct client_request *r, struct client_answer
 json_t *answer_limits(const struct fsm_state *state);
 enum answer_kind answer_limits_set(const struct client_request *r, struct fsm_command *command,
                                    struct client_answer *a);
-void answer_limits_applied(const struct answer_world *w, const struct client_request *r, struct client_answer *a);
+void answer_limits_applied(const struct answer_world *w, const struct client_request *r,
+                           const struct fsm_result *result, struct client_answer *a);
 
 /* answer_refusal.c */
 enum client_code answer_code_of(enum fsm_code code);

@@ -121,7 +121,9 @@ def test_events_across_changes_of_their_limit(api):
     write_notes(api, 1100, 1100)
     assert group.events()[:1024] == kept and len(notes_of(group.events())) == 2124
 
-    group.regent("limits", "set", "events=1500", "plans=64")
+    before = group.events()
+    said = group.regent("limits", "set", "events=1500", "plans=64")[1]
+    assert said.endswith(f"plans=64; {len(before) + 1 - 1500} old events were dropped\n")  # The change is one, too.
     write_notes(api, 2200, 900)
     streamed += read_notes(stream, 2000)
     followed = []

@@ -170,6 +170,7 @@ static void oldest_plans_are_dropped_but_no_proof_and_none_that_runs(void **arg)
     uint64_t running = begin_enrolment(x, "c002");
     fail_enrolments(x, tokens, 100);
     fixture_ok(limit(x, LIMIT_PLANS, 64));
+    assert_int_equal(x->result.dropped_plans_n, 37);
     for (unsigned round = 0; round < 3; round++) {
         for (unsigned i = 0; i < 100; i++) assert_int_equal(fsm_plan_find(x->state, tokens[i]) != NULL, i >= 36);
         assert_non_null(fsm_plan_find(x->state, running));
