@@ -176,7 +176,10 @@ static bool yield_to_repair(struct work *w)
 {
     fsm_set needed = FSM_BIT(w->plan->to) | FSM_BIT(w->plan->acker) | fsm_reign_current(w->cluster)->ackers;
     enum diagnosis_row row = switchover_verdict(w);
-    bool is_closed = switchover_is_seen_closed(w) && !fsm_plan_switches_back(w->plan);
+    /* A new leader may have only old reports of the others, from when this master was a replica. */
+    bool is_read_open = evidence_reached(w->cluster, w->in->view, w->plan->from) &&
+                        !facts_of(w, w->plan->from)->read_only;
+    bool is_closed = switchover_is_seen_closed(w) && !is_read_open && !fsm_plan_switches_back(w->plan);
     if (switchover_has_lost_master(w) || is_closed || row == DIAGNOSIS_BLOCKED) {
         struct text reason = switchover_give_up(w);
         text_addf(&reason, "%s: %s", work_name(w, w->plan->from), diagnosis_text(row));

@@ -90,6 +90,28 @@ static void a_lost_replica_leaves_the_old_master_working_within_a_second(void **
     }
 }
 
+static bool gives_up(void)
+{
+    static struct verb_outcome outcomes[FSM_SERVERS_MAX];
+    static struct plan_update update;
+    struct plan_input in;
+    world_input(w, &in, outcomes);
+    plan_step(&in, &update);
+    return update.propose && update.command.kind == CMD_PLAN_STEP && update.command.u.plan_step.next == STEP_UNDO;
+}
+
+static void old_reports_of_a_closed_master_undo_nothing(void **state)
+{
+    (void)state;
+    set_up();
+    (void)run_until(STEP_PREPARE);
+    struct view *view = w->view;
+    for (uint8_t m = 0; m < WORLD_MANAGERS; m++) view->managers[m].servers[OLD].facts.read_only = m != view->self;
+    assert_false(gives_up());
+    view->managers[view->self].servers[OLD].facts.read_only = true;
+    assert_true(gives_up());
+}
+
 static void a_lost_old_master_is_replaced(void **state)
 {
     (void)state;
@@ -257,6 +279,7 @@ int main(void)
         TEST(the_state_refuses_an_unproven_opening_and_a_late_undo),
         TEST(an_acker_that_slept_through_a_failover_is_listed_when_its_master_returns),
         TEST(refusals_name_their_cause),
+        TEST(old_reports_of_a_closed_master_undo_nothing),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
