@@ -225,9 +225,11 @@ def play(stage: Stage, kind: str) -> bool:
 
 def switch_over(stage: Stage) -> None:
     name = stage.cluster.name
+    backup, words = stage.group.status_now(name)["backup"], ["switchover", name]
     for tries_left in reversed(range(SWITCHOVER_TRIES)):
-        print(f"\n  regent switchover {name}", flush=True)
-        code, out, err = stage.group.regent("switchover", name, "--yes", seconds=30, check=False)
+        print(f"\n  regent {' '.join(words)}", flush=True)
+        code, out, err = stage.group.regent(*words, "--yes", seconds=30, check=False)
+        words = ["switchover", name, "--to", backup]  # After an undo another server may be the backup.
         if code == 0:
             return
         if UNDONE not in err or tries_left == 0:
