@@ -33,6 +33,8 @@ uint8_t check_acker(const struct check *check, const struct site *site);
 bool check_meddle(struct check *check, struct site *site, const struct mysqld *stranger);
 /* An operator has just opened 'server': it must have all rows, and stay open from now on. */
 void check_promoted(struct check *check, struct site *site, uint8_t server);
+/* A person is about to write on a server that is not the master. */
+void check_before_errant(struct check *check, const struct site *site, const struct mysqld *m);
 /* An agent is about to cut the binary log of 'server' after 'target'; to replace its data (true: that has the last copy
  * of an acknowledged write); to delete that old data. */
 void check_agent_cuts(struct check *check, struct site *site, uint8_t server, const char *target);

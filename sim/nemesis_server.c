@@ -228,6 +228,7 @@ void nemesis_errant(struct nemesis *n)
     uint64_t id = UINT64_C(0xe0) << 40 | n->number;
     if (master < v.site->servers_n && v.m == v.site->servers[master]) return;
     SIM_TRACE(n->sim, v.node, "errant write");
+    check_before_errant(n->world->check, v.site, v.m);
     mysqld_write_errant(v.m, id);
 }
 
