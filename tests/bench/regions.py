@@ -117,7 +117,7 @@ def bench_failover(what, home, local_ms):
 
 
 def bench_quiet(home):
-    """The term shows every election, also one that nobody wins."""
+    """The term shows every election, including those without a winner."""
     with Scene("bench") as scene:
         stage = RegionStage(scene, home, ROUND_TRIPS_MS, JITTER_MS, LOSS_PPM)
         stage.set_up()
