@@ -46,7 +46,9 @@ static const char *check_reign(const struct fsm_cluster *cluster, const struct f
     HOLDS(!reign->lossless || (reign->k > 0 && reign->since[0] != '\0'), "a lossless reign has ackers and a start");
     HOLDS(IS_TEXT(reign->since), "a reign's text ends");
     for (uint8_t i = 0; i < FSM_SERVERS_MAX; i++) known += fsm_set_has(reign->ackers, i) && reign->started_s[i] != 0;
-    HOLDS(!reign->lossless || (reign->started_s[reign->master] != 0 && known >= reign->k),
+    /* The ackers of a given-up reign count in any incarnation, and those that were known may have left it. */
+    bool has_ackers = known >= reign->k || reign->loss_accepted;
+    HOLDS(!reign->lossless || (reign->started_s[reign->master] != 0 && has_ackers),
           "a proof knows the incarnations that it rests on (A4)");
     HOLDS(!reign->lossless || reign->opened, "only a reign that was opened is proven lossless");
     return NULL;
