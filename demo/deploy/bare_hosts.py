@@ -9,7 +9,7 @@ from typing import Any
 import pymysql
 
 from jepsen.lab.hosts_site import Site
-from jepsen.stage import mysql, outage
+from jepsen.stage import mysql_downloads, outage
 from jepsen.stage.cluster import WRITER, count_acknowledged
 from jepsen.stage.scene import Failure, Scene, binary, wait_for
 
@@ -38,7 +38,7 @@ class BareHosts:
 
     def use_mysql(self, tree: str = "") -> None:
         """Before enter(): without a tree, Debian's MySQL is fetched."""
-        tree = os.path.abspath(tree or os.path.dirname(mysql.program()))
+        tree = os.path.abspath(tree or os.path.dirname(mysql_downloads.from_debian()))
         program = next(p for p in (f"{tree}/mysqld", f"{tree}/bin/mysqld") if os.path.exists(p))
         series = ".".join(output(program, "--no-defaults", "--version").split(" Ver ")[1].split(".")[:2])
         self.product = f"flavour: mysql\nversion: {series}\nserver_tree: {tree}\n"

@@ -47,13 +47,16 @@ innodb_buffer_pool_size=16M
 innodb_log_file_size=8M
 key_buffer_size=1M
 aria_pagecache_buffer_size=1M
-performance_schema=0
 """
 
 
 def worded(text):
     """Tests are written in MariaDB's words."""
     return text
+
+
+def own_options(_scene, _name, _host):
+    return ""
 
 
 def program():

@@ -1,19 +1,19 @@
 """What the stage must know of MySQL, 8.0 to 9.x; mariadb.py has the same names.
 
-The server is the one that REGENT_TEST_MYSQLD names, else an installed one, else Debian's, unpacked into the cache.
+The server is the one that REGENT_TEST_MYSQLD names, by its path or its version; else an installed one; else 8.4 from
+conda-forge, where micromamba is present; else Debian's. mysql_downloads.py gets the last two.
 """
 import functools
 import os
 import re
 import shutil
 import signal
-import subprocess
-import sys
 
-from jepsen.stage import cache
+from jepsen.stage import cache, mysql_downloads
 from jepsen.stage.scene import Failure, installed, version_of
 
 TITLE = "MySQL"
+DEFAULT_VERSION = "8.4.2"
 OPTION_GROUP = "mysqld"
 ENVIRONMENT = {"MALLOC_ARENA_MAX": "2",  # Else each of its forty threads keeps memory of its own.
                "FAKETIME_FORCE_MONOTONIC_FIX": "0"}  # Else its timed waits spin under the harness's false clocks.
@@ -28,6 +28,8 @@ RECEIVED = "Retrieved_Gtid_Set"
 CLOSED = "super_read_only"
 
 # The blocks are those of mariadb.py. "loose": not all versions have it. Doublewrite stays on: SIGKILL can tear a page.
+# The X plugin and performance_schema stay as users have them: without them, faults of Regent go unseen. The
+# character set is the default of Oracle's builds; conda-forge's have another.
 SETTINGS = """\
 sync_binlog=1
 innodb_flush_log_at_trx_commit=1
@@ -46,8 +48,9 @@ rpl_semi_sync_master_wait_no_slave=1
 slave_net_timeout=4
 
 skip_name_resolve=1
+character_set_server=utf8mb4
+collation_server=utf8mb4_0900_ai_ci
 secure_file_priv=NULL
-loose_mysqlx=OFF
 max_connections=100
 table_open_cache=200
 table_open_cache_instances=1
@@ -65,17 +68,6 @@ innodb_use_native_aio=0
 innodb_read_io_threads=1
 innodb_write_io_threads=1
 innodb_purge_threads=1
-performance_schema_digests_size=0
-performance_schema_error_size=0
-performance_schema_accounts_size=0
-performance_schema_hosts_size=0
-performance_schema_users_size=0
-performance_schema_max_program_instances=0
-performance_schema_events_stages_history_long_size=0
-performance_schema_events_statements_history_size=0
-performance_schema_events_statements_history_long_size=0
-performance_schema_events_transactions_history_long_size=0
-performance_schema_events_waits_history_long_size=0
 """
 
 
@@ -107,21 +99,32 @@ def worded(text):
     return text
 
 
-@functools.lru_cache(maxsize=None)
+def own_options(scene, name, host):
+    """What would collide between two servers on one machine."""
+    return f"mysqlx_bind_address={host}\nmysqlx_port={scene.ports.take()}\nmysqlx_socket={scene.path(name + '.x')}\n"
+
+
 def release():
     """Such as (8, 0, 33)."""
     return tuple(int(number) for number in re.findall(r"\d+", version_of(program()))[:3])
 
 
-@functools.lru_cache(maxsize=None)
 def program():
-    named = os.environ.get("REGENT_TEST_MYSQLD")
+    return _program(os.environ.get("REGENT_TEST_MYSQLD", ""))
+
+
+@functools.lru_cache(maxsize=None)
+def _program(named):
+    if re.fullmatch(r"\d+\.\d+(\.\d+)?", named):
+        return mysql_downloads.from_conda_forge(named)
     found = shutil.which(named) if named else installed("mysqld")
     if found and "MariaDB" not in version_of(found):  # MariaDB installs a link of this name.
         return os.path.abspath(found)
     if named:
         raise Failure(f"REGENT_TEST_MYSQLD is '{named}', which is {'MariaDB' if found else 'no program'}")
-    return os.path.join(cache.kept("debian-mysql", _fetch), "mysqld")
+    if mysql_downloads.has_micromamba():
+        return mysql_downloads.from_conda_forge(DEFAULT_VERSION)
+    return mysql_downloads.from_debian()
 
 
 def client():
@@ -142,14 +145,6 @@ def tools():
         os.rename(path + ".new", path)
 
     return cache.kept("debian-mysqldump", write_starter)
-
-
-def _fetch(path):
-    print(f"No MySQL is installed: unpacking Debian's into {path} (once, 400 MB).", file=sys.stderr, flush=True)
-    script = os.path.join(os.path.dirname(os.path.abspath(__file__)), "fetch-mysql")
-    done = subprocess.run([script, path], capture_output=True, text=True)
-    if done.returncode != 0:
-        raise Failure(f"{done.stderr[-2000:]}Install MySQL 8.0 or newer, or name a mysqld in REGENT_TEST_MYSQLD.")
 
 
 def initialiser():

@@ -110,7 +110,8 @@ def _initialiser():
 # What servers.py asks of a flavour. Tests of NDB are written in today's words.
 DIALECT = types.SimpleNamespace(TITLE="MySQL NDB Cluster", OPTION_GROUP="mysqld", ENVIRONMENT=mysql.ENVIRONMENT,
                                 SETTINGS=SETTINGS, CHANNELS="SHOW REPLICA STATUS", CHANNEL_NAME="Channel_Name",
-                                program=program, initialiser=_initialiser, worded=lambda text: text)
+                                program=program, initialiser=_initialiser, worded=lambda text: text,
+                                own_options=mysql.own_options)
 
 
 def title():

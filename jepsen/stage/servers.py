@@ -37,7 +37,7 @@ def template(flavour, dialect=None):
     """Path of an initialised, never started data directory."""
     dialect = dialect or DIALECTS[flavour]
     release = version_of(dialect.program())
-    key = hashlib.sha256(f"{release} {os.geteuid()} 1".encode()).hexdigest()[:8]
+    key = hashlib.sha256(f"{release} {os.geteuid()} 2".encode()).hexdigest()[:8]
     return cache.kept(f"{flavour}-{release.split('-')[0]}-{key}",
                       lambda path: _make_template(dialect.initialiser(), path))
 
@@ -91,7 +91,7 @@ log_bin=binlog
 relay_log=relay
 report_host={host}
 report_port={self.port}
-{self.dialect.worded(self.dialect.SETTINGS)}""")
+{self.dialect.own_options(scene, name, host)}{self.dialect.worded(self.dialect.SETTINGS)}""")
 
     def append_option(self, line):
         """Adds a line to its option file, for the next start."""
@@ -101,7 +101,8 @@ report_port={self.port}
     def move_into(self, host, netns):
         """Before its first start: it runs in another network namespace, under that address."""
         self.host, self.address, self.netns = host, f"{host}:{self.port}", netns
-        self.append_option(f"bind_address={host}\nreport_host={host}")
+        self.append_option(f"bind_address={host}\nreport_host={host}\n"
+                           + self.dialect.own_options(self.scene, self.name, host))
 
     def start(self, *options):
         """Starts the process; wait_ready() says when it answers. 'options' are added to its command line."""
