@@ -13,7 +13,8 @@ from jepsen.stage.scene import FLAVOURS, Scene
 
 # Name: the flavours that the test is written for, and those of them that `make test` runs.
 MARKS = {"both": (FLAVOURS, FLAVOURS), "both_in_full": (FLAVOURS, ("mariadb",)), "only_in_full": (FLAVOURS, ()),
-         "mariadb": (("mariadb",), ("mariadb",)), "mysql": (("mysql",), ("mysql",)), "mysql_in_full": (("mysql",), ()),
+         "mariadb": (("mariadb",), ("mariadb",)), "mariadb_in_full": (("mariadb",), ()),
+         "mysql": (("mysql",), ("mysql",)), "mysql_in_full": (("mysql",), ()),
          "ndb": (("ndb",), ("ndb",)), "ndb_in_full": (("ndb",), ())}
 
 
