@@ -16,7 +16,7 @@ from fixtures import pytest_collection_modifyitems, pytest_configure, pytest_gen
 def released():
     """The module, with the programs built; skips where the history is cut off before that commit."""
     try:
-        release.program("regentd")
+        release.FIRST.built()
     except release.NotInHistory as e:
         pytest.skip(str(e))
-    return release
+    return release.FIRST

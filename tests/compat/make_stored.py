@@ -48,7 +48,7 @@ def abort_a_failover(stage):
     """One that an operator asked for and gave up, since its candidate had stopped answering."""
     candidate = stage.cluster.servers[2]
     candidate.freeze()
-    asked = stage.scene.spawn("failover", [released.program("regent"), "--connect", stage.group.leader().address,
+    asked = stage.scene.spawn("failover", [released.FIRST.program("regent"), "--connect", stage.group.leader().address,
                                            "failover", stage.cluster.name, "--yes", "--to", candidate.name])
     plan = wait_for(lambda: "the failover begins; regent says " + tail(stage.scene.log_path("failover")), 20,
                     lambda: next((p for p in plans(stage.group) if p["kind"] == "failover" and p["state"] == "running"),
@@ -84,7 +84,7 @@ def add_the_rest(stage):
     address = group.leader().address
 
     def note(i):
-        subprocess.run([released.program("regent"), "--connect", address, "note", cluster.name, f"note {i}"],
+        subprocess.run([released.FIRST.program("regent"), "--connect", address, "note", cluster.name, f"note {i}"],
                        check=True, stdout=subprocess.DEVNULL)
 
     with concurrent.futures.ThreadPoolExecutor(8) as pool:
@@ -103,11 +103,11 @@ def store(stage):
 
 def main():
     install_signal_handlers()
-    os.environ["REGENT_BUILD"] = os.path.dirname(released.program("regentd"))
+    os.environ["REGENT_BUILD"] = os.path.dirname(released.FIRST.program("regentd"))
     os.environ["REGENT_TEST_PLAINTEXT"] = "1"
     with Scene("stored") as scene:
         stage = Stage(scene, host=HOST)
-        stage.cluster.accounts = released.file("docs", "accounts.md")
+        stage.cluster.accounts = released.FIRST.file("docs", "accounts.md")
         try:
             live_a_little(stage)
             add_the_rest(stage)

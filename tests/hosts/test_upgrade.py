@@ -46,8 +46,8 @@ def replace(file, pattern, text):
 
 
 def make_first_release(tree):
-    shutil.copy(released.program("regentd"), tree / "usr/sbin/regentd")
-    shutil.copy(released.program("regent"), tree / "usr/bin/regent")
+    shutil.copy(released.FIRST.program("regentd"), tree / "usr/sbin/regentd")
+    shutil.copy(released.FIRST.program("regent"), tree / "usr/bin/regent")
     (tree / "usr/sbin/regent-agent").unlink()
     unit = next(tree.glob("**/system/regentd.service"))
     replace(unit, "^Type=notify", "Type=exec")
@@ -102,7 +102,7 @@ class Fleet:
 
     def _start_servers(self):
         self.cluster = Cluster(self.scene, servers_n=0)
-        self.cluster.accounts = released.file("docs", "accounts.md")
+        self.cluster.accounts = released.FIRST.file("docs", "accounts.md")
         for host in self.hosts.values():
             os.unlink(host.path("/etc/systemd/system/ssh.service"))
             host.write("/etc/systemd/system/mariadb.service.d/agent.conf", LEFT_TO_AGENT)

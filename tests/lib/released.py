@@ -1,87 +1,111 @@
-"""The first release, built from the history of this repository, for tests that new and old work together.
+#!/usr/bin/python3
+"""The releases, built from the history of this repository, for tests that new and old work together.
 
-It is built once per compiler and system, without sanitizers, and kept in the user's cache directory.
+Each is built once per compiler and system, and kept in the user's cache directory.
 
-    released.program("regentd")     # the path of a program of it
-    released.file("docs", "accounts.md")
+    released.SECOND.program("regentd")     # the path of a program of it
+    released.FIRST.file("docs", "accounts.md")
+
+Run as a program it builds them all, so that no test has to wait for that.
 """
-import fcntl
+import dataclasses
 import functools
 import hashlib
 import os
 import shutil
 import subprocess
+import sys
 
-from jepsen.stage.scene import ROOT, Failure
+sys.dont_write_bytecode = True
+sys.path.insert(0, os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__)))))
 
-COMMIT = "b1e501101e4653b12f21cd9900837aa069480714"
-PROGRAMS = ("regentd", "regent")
+from jepsen.stage import cache  # noqa: E402
+from jepsen.stage.scene import ROOT, Failure  # noqa: E402
+
+# The cheapest build. Without warnings a compiler that is newer than the release takes it too.
+MAKE = ("make", "-j2", "B=build", "CC=gcc", "CFLAGS=-O0 -pipe", "WARN=", "HARDEN=-fPIE")
+GIT = ("git", "-c", "safe.directory=*", "-C", ROOT)
 
 
 class NotInHistory(Exception):
     """The text says what to do."""
 
 
-def program(name):
-    return os.path.join(_built(), name)
+@dataclasses.dataclass(frozen=True)
+class Release:
+    commit: str
+    version: int  # The highest version of the format that it speaks.
+    programs: tuple[str, ...]
+
+    @property
+    def name(self) -> str:
+        return self.commit[:8]
+
+    def program(self, name: str) -> str:
+        return os.path.join(self.built(), name)
+
+    def file(self, *parts: str) -> str:
+        """A file of its source tree."""
+        return os.path.join(self.built(), "source", *parts)
+
+    def built(self) -> str:
+        """The directory with the programs and the source; makes it when it is not there."""
+        return str(cache.kept(f"release-{self.name}-{_system()}", self._build))
+
+    def _build(self, path: str) -> None:
+        new = path + ".new"
+        shutil.rmtree(new, ignore_errors=True)
+        source = os.path.join(new, "source")
+        self._extract(source)
+        # Nothing of the make that may run these tests: it would build with its sanitizers, into its directory.
+        env = {k: v for k, v in os.environ.items()
+               if k not in ("MAKEFLAGS", "MFLAGS", "MAKELEVEL", "MAKEOVERRIDES", "SAN", "CPPFLAGS", "LDFLAGS")}
+        done = subprocess.run([*MAKE, *(f"build/{name}" for name in self.programs)], cwd=source, env=env,
+                              capture_output=True, text=True)
+        if done.returncode != 0:
+            raise Failure(f"release {self.name} does not build ({source}):\n" + (done.stdout + done.stderr)[-3000:])
+        for name in self.programs:
+            os.rename(os.path.join(source, "build", name), os.path.join(new, name))
+        shutil.rmtree(os.path.join(source, "build"))
+        os.rename(new, path)
+
+    def _extract(self, to: str) -> None:
+        """The files of the commit, out of the repository that this checkout belongs to."""
+        if not shutil.which("git") or subprocess.run([*GIT, "cat-file", "-e", self.commit + "^{commit}"],
+                                                     capture_output=True).returncode != 0:
+            raise NotInHistory(f"commit {self.name}, a release, is not in the history of this checkout, so nothing "
+                               "shows that its files and programs go on working: run `git fetch --unshallow`, or "
+                               "test in a full clone")
+        os.makedirs(to)
+        with subprocess.Popen([*GIT, "archive", self.commit], stdout=subprocess.PIPE) as archive:
+            unpacked = subprocess.run(["tar", "-x", "-C", to], stdin=archive.stdout)
+        if archive.returncode != 0 or unpacked.returncode != 0:
+            raise Failure(f"git archive of {self.name} ended with {archive.returncode}, tar with {unpacked.returncode}")
 
 
-def file(*parts):
-    """A file of its source tree."""
-    return os.path.join(_built(), "source", *parts)
+FIRST = Release("b1e501101e4653b12f21cd9900837aa069480714", 1, ("regentd", "regent"))
+SECOND = Release("8a1a373c9cec38f7cf49d1a1b1fad18a5e2a6cb5", 2,
+                 ("regentd", "regent", "regent-agent", "regent-notify"))
+RELEASES = (FIRST, SECOND)
 
 
 @functools.lru_cache(maxsize=None)
-def _built():
-    """The directory with the programs and the source; makes it when it is not there."""
-    cache = os.environ.get("XDG_CACHE_HOME") or os.path.join(os.path.expanduser("~"), ".cache")
-    cache = os.path.join(cache, "regent", "compat")
-    path = os.path.join(cache, f"{COMMIT[:7]}-{_system()}")
-    if os.path.isdir(path):
-        return path
-    os.makedirs(cache, exist_ok=True)
-    with open(os.path.join(cache, "lock"), "w") as lock:
-        fcntl.flock(lock, fcntl.LOCK_EX)
-        if not os.path.isdir(path):
-            _build(path)
-    return path
-
-
-def _system():
+def _system() -> str:
     """A few characters that differ between compilers and between the systems whose libraries the programs need."""
     said = subprocess.run(["gcc", "--version"], capture_output=True, text=True, check=True).stdout.splitlines()[0]
     with open("/etc/os-release") as f:
         return hashlib.sha256((said + f.read()).encode()).hexdigest()[:8]
 
 
-def _build(path):
-    new = path + ".new"
-    shutil.rmtree(new, ignore_errors=True)
-    source = os.path.join(new, "source")
-    os.makedirs(source)
-    _extract(source)
-    # Nothing of the make that may run these tests: it would build with its sanitizers, into its directory.
-    env = {k: v for k, v in os.environ.items()
-           if k not in ("MAKEFLAGS", "MFLAGS", "MAKELEVEL", "MAKEOVERRIDES", "SAN", "B", "CC", "CFLAGS", "CPPFLAGS")}
-    done = subprocess.run(["make", "-j2", "CC=gcc", "B=build", "build"], cwd=source, env=env, capture_output=True,
-                          text=True)
-    if done.returncode != 0:
-        raise Failure(f"the first release does not build ({source}):\n" + (done.stdout + done.stderr)[-3000:])
-    for name in PROGRAMS:
-        os.rename(os.path.join(source, "build", name), os.path.join(new, name))
-    shutil.rmtree(os.path.join(source, "build"))
-    os.rename(new, path)
+def main() -> None:
+    for release in RELEASES:
+        try:
+            print(f"release {release.name}: {release.built()}", flush=True)
+        except NotInHistory as e:
+            print(f"skipped: {e}", flush=True)
+        except Failure as e:
+            sys.exit(str(e))
 
 
-def _extract(to):
-    """The files of the commit, out of the repository that this checkout belongs to."""
-    git = ["git", "-c", "safe.directory=*", "-C", ROOT]
-    known = subprocess.run([*git, "cat-file", "-e", COMMIT + "^{commit}"], capture_output=True, text=True)
-    if known.returncode != 0:
-        raise NotInHistory(f"commit {COMMIT[:7]}, the first release, is not in the history of this checkout, so "
-                           "nothing shows that its files and managers go on working: run `git fetch --unshallow`, or "
-                           "test in a full clone")
-    with subprocess.Popen([*git, "archive", COMMIT], stdout=subprocess.PIPE) as archive:
-        unpacked = subprocess.run(["tar", "-x", "-C", to], stdin=archive.stdout)
-    if archive.returncode != 0 or unpacked.returncode != 0:
-        raise Failure(f"git archive of {COMMIT[:7]} ended with {archive.returncode}, tar with {unpacked.returncode}")
+if __name__ == "__main__":
+    main()
