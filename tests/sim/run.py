@@ -1,18 +1,21 @@
 #!/usr/bin/python3
 """The simulator's part of `make test` (suite "sim" of tests/run).
 
-    tests/sim/run.py --build DIR [--asan DIR] [--mutants DIR] [--others DIR,...] [--seeds N] [NAME ...]
+    tests/sim/run.py [--quick | --full] [--build DIR] [--asan DIR] [--mutants DIR] [--others DIR,...] [NAME ...]
+
+--quick (make check) runs objects and exits, and needs only `make sim-builds`. --full (make test-full) runs more
+seeds. The result depends on the sources alone.
 
 objects: regent-sim links the very objects of libregent.a (all that it needs), and no file of sim/ defines a symbol of
 theirs.
 kept: the seeds of sim/seeds/. mutants: each is found by its kept seed; NAME.mysql is a second one, on MySQL.
 repeat: a seed gives the same bytes twice, and with the other builds. compilers: the whole trace of seeds with several
 clusters is the same, byte for byte, from every build of --others (make sim-compilers).
-fresh: N seeds of MariaDB, derived from the commit; two thirds in worlds that heal as a whole (liveness), the others in
+seeds: fixed seeds; two thirds in worlds that heal as a whole (liveness), the others in
 worlds that heal partly (safety); the shares that the simulator promises, and its speed. minimise: what is left of a
 failing seed fails alike. exits: a test for each exit code.
 foreign: failovers of both flavours leave the channels from outside of a cluster alone.
-marks: each is reached, or excused in sim/marks.txt. Those that the fresh seeds missed are sought in the seeds kept
+marks: each is reached, or excused in sim/marks.txt. Those that the fixed seeds missed are sought in the seeds kept
 there, then in 2,000 others (that no excuse is stale, and how often each mark is reached: make sim-marks).
 Prints "ok NAME" or "FAILED NAME" and what was said. Exit 0 only when nothing failed.
 """
@@ -35,6 +38,7 @@ PRODUCTION = ["fsm/*.c", "plan/*.c", "mysql/verb.c", "mysql/script.c", "mysql/pr
               "manager/execute*.c", "manager/observe*.c", "manager/sessions.c", "manager/hand_over.c",
               "group/consensus.c", "group/report_delay.c", "request/report_state.c", "raft/node*.c", "raft/guard.c",
               "raft/preflight.c", "proto/command.c", "proto/snapshot*.c", "proto/observation.c"]
+QUICK = ("objects", "exits")
 SEVERAL_CLUSTERS = (3, 4, 9, 12, 16, 18)
 CLOSING = ("shares:", "rates:", "speed:", "digest:", "sim:")
 PROMISES = {"failover": 60, "change": 30, "seconds": 120, "faults": 5, "writes": 10, "probes": 20}
@@ -158,30 +162,25 @@ def test_compilers(o):
     return "\n".join(problems)
 
 
-def first_seed():
-    _, commit = run(["git", "rev-parse", "HEAD"])
-    return int(commit.strip()[:12], 16) % 10**12
-
-
 def shares(output):
     text = re.search(r"shares: (\d+) % .* (\d+) % .*\nrates: \d+ events, (\d+) writes, (\d+) probes .* least (\d+) s, "
                      r"(\d+) faults", output)
     return dict(zip(("failover", "change", "writes", "probes", "seconds", "faults"), map(int, text.groups())))
 
 
-def test_fresh(o):
+def test_seeds(o):
     """Safety in all worlds, liveness in those that heal as a whole: make sim-soak looks at the others for long."""
-    partly = o.seeds // 3
-    problems = [run_fresh(o, first_seed(), o.seeds - partly, "--heal-all"),
-                run_fresh(o, first_seed() + o.seeds - partly, partly, "--no-live")]
+    seeds = 300 if o.full else 90
+    partly = seeds // 3
+    problems = [run_seeds(o, 1, seeds - partly, "--heal-all"), run_seeds(o, 1 + seeds - partly, partly, "--no-live")]
     return "\n".join(problem for problem in problems if problem)
 
 
-def run_fresh(o, begin, seeds, option):
+def run_seeds(o, begin, seeds, option):
     code, output = run([os.path.join(o.mutants, "regent-sim"), option, "--marks", "--from", str(begin), "--seeds",
                         str(seeds), "--flavour", "mariadb"], LONG_SECONDS)
     o.reached.update(re.findall(r"^mark (\w+) [1-9]", output, re.M))
-    print(f"sim: {option}, seeds from {begin} on, chosen by the commit", flush=True)
+    print(f"sim: {option}, seeds from {begin} on", flush=True)
     print("\n".join(line for line in output.splitlines() if line.startswith(CLOSING)), flush=True)
     if code != 0:
         return f"exit {code}\n" + re.sub(r"^mark .*\n", "", output, flags=re.M)
@@ -290,7 +289,7 @@ def test_exits(o):
 
 def test_marks(o):
     judge = os.path.join(ROOT, "tests", "sim", "marks.py")
-    code, output = run([judge, "--binary", os.path.join(o.mutants, "regent-sim"), "--begin", str(first_seed() % 2000),
+    code, output = run([judge, "--binary", os.path.join(o.mutants, "regent-sim"),
                         "--reached", *sorted(o.reached)], LONG_SECONDS)
     print(output if code == 0 else output.splitlines()[-1], flush=True)
     return output if code != 0 else ""
@@ -302,16 +301,19 @@ def main():
     parser.add_argument("--asan", default=os.path.join(ROOT, "build", "asan"))
     parser.add_argument("--mutants", default=os.path.join(ROOT, "build", "mutants"))
     parser.add_argument("--others", type=lambda text: text.split(","))
-    parser.add_argument("--seeds", type=int, default=300)
+    parser.add_argument("--quick", action="store_true")
+    parser.add_argument("--full", action="store_true")
     parser.add_argument("names", nargs="*")
     o = parser.parse_args()
-    o.reached = set()  # Marks of the fresh seeds.
+    o.reached = set()  # Marks of the fixed seeds.
     failed = 0
     for name, test in (("objects", test_objects), ("kept", test_kept), ("repeat", test_repeat),
                        ("compilers", test_compilers), ("exits", test_exits), ("minimise", test_minimise),
-                       ("foreign", test_foreign), ("mutants", test_mutants), ("fresh", test_fresh),
+                       ("foreign", test_foreign), ("mutants", test_mutants), ("seeds", test_seeds),
                        ("marks", test_marks)):
         if o.names and name not in o.names:
+            continue
+        if o.quick and name not in QUICK:
             continue
         if name == "compilers" and not o.others:
             continue
