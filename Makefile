@@ -35,7 +35,7 @@ short = $(if $(filter 1,$(V)),,@$(if $(is_silent),,printf '  %-5s %s\n' $(1) $@ 
 
 CC ?= cc
 PROTOC_C ?= protoc-c
-VERSION := 0.1.0
+VERSION := 0.2.0
 
 PKGS := libuv raft libmariadb libprotobuf-c yaml-0.1 jansson smartcols libssl libcrypto libzstd
 PKG_CFLAGS := $(shell pkg-config --cflags $(PKGS) 2>/dev/null)
@@ -100,6 +100,12 @@ $(B)/obj/gen/%.o: $(B)/gen/%.c | $(GEN_H)
 $(B)/obj/%.o: %.c | $(GEN_H)
 	@mkdir -p $(@D)
 	$(call short,CC)$(CC) $(CPPFLAGS) $(ALL_CFLAGS) $(PKG_CFLAGS) -MMD -MP -c -o $@ $<
+
+# What names the version is made again when that changes.
+.PHONY: new_version
+$(B)/gen/version: $(if $(filter $(VERSION),$(file <$(B)/gen/version)),,new_version)
+	@mkdir -p $(@D) && echo $(VERSION) >$@
+$(patsubst %.c,$(B)/obj/%.o,$(shell grep -l REGENT_VERSION $(SRCS) agent/*.c cmd/*/*.c)): $(B)/gen/version
 
 $(B)/obj/api/pages.o: $(wildcard web/dist/*)
 $(B)/obj/configure/script.o: $(wildcard deploy/script/*)

@@ -38,16 +38,16 @@ HARNESS_FILES := $(HARNESS_SCRIPTS) deploy/regentd.service.in deploy/regent-agen
 $(B)/regentd.8: $(B)/regentd
 	$(call short,MAN)$< --man >$@
 
-$(B)/regentd.yaml.5: deploy/config-page docs/config.md docs/regentd.yaml.example
+$(B)/regentd.yaml.5: deploy/config-page $(B)/gen/version docs/config.md docs/regentd.yaml.example
 	@mkdir -p $(@D)
 	$(call short,MAN)$< regentd.yaml regentd.yaml 'configuration of a manager of Regent' $(VERSION) $(lastword $^) >$@
 
-$(B)/regent-cluster.yaml.5: deploy/config-page docs/config.md docs/cluster.yaml.example
+$(B)/regent-cluster.yaml.5: deploy/config-page $(B)/gen/version docs/config.md docs/cluster.yaml.example
 	@mkdir -p $(@D)
 	$(call short,MAN)$< regent-cluster.yaml 'Cluster files' 'declaration of a cluster for Regent' $(VERSION) \
 	    $(lastword $^) >$@
 
-$(B)/regent-agent.yaml.5: deploy/config-page docs/config.md docs/agent.yaml.example
+$(B)/regent-agent.yaml.5: deploy/config-page $(B)/gen/version docs/config.md docs/agent.yaml.example
 	@mkdir -p $(@D)
 	$(call short,MAN)$< regent-agent.yaml agent.yaml 'configuration of an agent of Regent' $(VERSION) $(lastword $^) >$@
 

@@ -2,7 +2,7 @@
 openapi: 3.0.3
 info:
   title: Regent
-  version: "0.1.0"
+  version: "0.2.0"
   description: The commands of `regent`, on every manager. api.md has the rules, regent.md the JSON.
 security:
   - token: []

@@ -14,8 +14,8 @@
  *   changes it.
  * - Texts of events and reasons are state: a new wording needs a new version (fsm/phrase.h).
  *
- * The first release writes version 1. fsm_command_needs() lists the additions of version 2. tests/compat upgrades
- * groups of the first release. */
+ * Versions 1 and 2 are released and never change; fsm_command_needs() lists the additions of each later version.
+ * tests/compat replays what both releases have stored, and upgrades their groups. */
 #ifndef REGENT_FSM_VERSION_H
 #define REGENT_FSM_VERSION_H
 
