@@ -15,6 +15,7 @@
 #include "plan/evidence.h"
 #include "plan/kind.h"
 #include "plan/position.h"
+#include "plan/proof.h"
 #include "plan/protect.h"
 #include "plan/repair.h"
 
@@ -169,9 +170,12 @@ static void catch_up(struct work *w)
     const char *awaited = ackers_are_several(w) ? "another acker" : work_name(w, w->cluster->backup);
     fsm_set holders = find_successors(w) & ackers_having(w, w->plan->target);
     /* A reign without semi-sync promises nothing that the backup would have to take over (A7). */
-    if (fsm_set_count(holders) >= fsm_reign_current(w->cluster)->k) (void)work_advance(w, STEP_DONE);
-    else WORK_WHY(w, "waiting until %s has received %s", awaited,
-                  gtid_brief(w->plan->target, choose_received(w, w->cluster->backup)).text);
+    if (fsm_set_count(holders) < fsm_reign_current(w->cluster)->k) {
+        WORK_WHY(w, "waiting until %s has received %s", awaited,
+                 gtid_brief(w->plan->target, choose_received(w, w->cluster->backup)).text);
+    } else if (!proof_withdraw_before_leaving(w, w->plan->from)) {
+        (void)work_advance(w, STEP_DONE);
+    }
 }
 
 static const char *find_failure(const struct work *w)

@@ -616,6 +616,7 @@ static bool end_step(struct work *w)
         WORK_WHY(w, "%s follows; it leaves the ackers when the others have caught up", work_name(w, server));
         return true;
     }
+    if (has_left && proof_withdraw_before_leaving(w, server)) return true;
     if (has_left) MARK(follow_leaves_ackers);
     work_advance(w, STEP_DONE)->revoked = has_left ? FSM_BIT(server) : 0;
     return true;

@@ -383,6 +383,21 @@ bool proof_withdraw(struct work *w)
     return false;
 }
 
+/* An acker that is listed since an earlier reign has no incarnation in the proof, also after it was attached again. */
+bool proof_withdraw_before_leaving(struct work *w, uint8_t leaving)
+{
+    const struct fsm_reign *reign = fsm_reign_current(w->cluster);
+    if (reign == NULL || !reign->lossless) return false;
+    fsm_set known = fsm_reign_intact(reign, reign->started_s);
+    if (fsm_set_count(known & ~FSM_BIT(leaving)) >= reign->k) return false;
+    MARK(proof_acker_leaves);
+    struct text reason = TEXT_ON(propose_proof(w, false)->reason);
+    text_addf(&reason, "%s leaves the ackers, and the proof rests on it; Regent proves the reign again with the others",
+              work_name(w, leaving));
+    WORK_WHY(w, "%s leaves the ackers, and the proof rests on it", work_name(w, leaving));
+    return true;
+}
+
 /* The ackers for a new proof; none: no proof is due. Where k is above 1, k of them are enough, and a proof that has
  * outlasted the restart of one is renewed, so that this one counts again. */
 static fsm_set find_provers(const struct work *w, const struct fsm_reign *reign)

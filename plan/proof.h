@@ -41,6 +41,9 @@ bool proof_has_caught_up(const struct work *w, uint8_t master, fsm_set ackers, i
 
 /* Withdraws the proof of the current reign when what it rests on has changed: proposes, and returns true. */
 bool proof_withdraw(struct work *w);
+/* Withdraws it when it would know the incarnations of fewer than k ackers after 'leaving' has left A (A4): proposes,
+ * and returns true. The step that takes that server out comes in a later round. */
+bool proof_withdraw_before_leaving(struct work *w, uint8_t leaving);
 /* Proves the current reign (again) when all is well: proposes, and returns true. */
 bool proof_restore(struct work *w);
 

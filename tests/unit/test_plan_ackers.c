@@ -116,6 +116,55 @@ static void acker_leaves_when_the_backup_has_the_target(void **state)
     assert_true(reign()->lossless);
 }
 
+/* DB3 is in A without an incarnation, like one that an earlier reign of the master has left behind (fsm/strays.c). */
+static void begin_attaching_a_listed_acker(void)
+{
+    begin(DURABILITY_LOSSLESS);
+    world_cluster(w)->servers[DB2].declared = ROLE_REPLICA;
+    world_cluster(w)->servers[DB3].declared = ROLE_BACKUP;
+    (void)run_until(PLAN_ATTACH, STEP_PREPARE);
+    world_cluster(w)->reigns[0].ackers |= FSM_BIT(DB3);
+}
+
+static void assert_proven_again(uint8_t acker)
+{
+    unsigned withdrawn_n = 0;
+    for (uint64_t i = 0; i < w->state->events_n; i++) {
+        const struct fsm_event *e = fsm_event_at(w->state, i);
+        withdrawn_n += text_equal(e->kind, "reign.unproven") && strstr(e->text, "leaves the ackers") != NULL;
+    }
+    assert_int_equal(withdrawn_n, 1);
+    assert_int_equal(reign()->ackers, FSM_BIT(acker));
+    assert_true(reign()->lossless);
+    assert_int_equal(reign()->started_s[acker], w->servers[acker].started);
+}
+
+static void proof_is_withdrawn_before_its_only_known_acker_is_detached(void **state)
+{
+    (void)state;
+    begin_attaching_a_listed_acker();
+    (void)run_until(PLAN_DETACH, STEP_CATCH_UP);
+    assert_true(reign()->lossless);
+    world_run(w, 5000);
+    assert_proven_again(DB3);
+}
+
+static void proof_is_withdrawn_before_its_only_known_acker_follows_as_a_replica(void **state)
+{
+    (void)state;
+    begin_attaching_a_listed_acker();
+    (void)run_until(PLAN_ATTACH, STEP_ESTABLISH);
+    while (world_cluster(w)->plan != 0) world_tick(w);
+    static struct fsm_command c = {.kind = CMD_PLAN_BEGIN};
+    c.u.plan_begin = (struct fsm_cmd_plan_begin){
+        .cluster = "shop", .kind = PLAN_FOLLOW, .epoch = 1, .from = DB2, .to = DB1, .acker = FSM_SERVER_NONE};
+    assert_int_equal(world_propose(w, &c), FSM_OK);
+    while (world_cluster(w)->plan != 0) world_tick(w);
+    assert_int_equal(reign()->ackers, FSM_BIT(DB3));
+    world_run(w, 5000);
+    assert_proven_again(DB3);
+}
+
 /* The next leader's last reading of it is from before it got its own account. */
 static void next_leader_locks_a_lost_acker_out(void **state)
 {
@@ -228,6 +277,8 @@ int main(void)
         cmocka_unit_test_teardown(next_replica_is_tried_when_one_does_not_attach, teardown),
         cmocka_unit_test_teardown(master_lost_with_its_backup_leaves_the_ackers_alone, teardown),
         cmocka_unit_test_teardown(acker_leaves_when_the_backup_has_the_target, teardown),
+        cmocka_unit_test_teardown(proof_is_withdrawn_before_its_only_known_acker_is_detached, teardown),
+        cmocka_unit_test_teardown(proof_is_withdrawn_before_its_only_known_acker_follows_as_a_replica, teardown),
         cmocka_unit_test_teardown(next_leader_locks_a_lost_acker_out, teardown),
         cmocka_unit_test_teardown(only_acker_cannot_be_detached, teardown),
         cmocka_unit_test_teardown(repairs_do_not_delay_the_withdrawal_of_a_proof, teardown),
