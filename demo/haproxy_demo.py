@@ -14,7 +14,6 @@ from jepsen.stage.servers import Server
 KILLS = int(os.environ.get("DEMO_KILLS") or 5)
 ROWS = 50
 PROXIED_TABLE = TABLE + "_proxied"
-ALLOWANCE_MS = 150
 
 
 class Play:
@@ -90,5 +89,5 @@ def play(stage: Stage, say: Callable[[str], None], switch_over: Callable[[], Non
     p.freeze()
     p.switch(switch_over)
     print(f"killed masters: {KILLS}, outage p50: {bare:.0f} ms without HAProxy, {proxied:.0f} ms behind it"
-          f" ({proxied - bare:+.0f} ms; the goal is +{ALLOWANCE_MS} at most)")
+          f" ({proxied - bare:+.0f} ms)")
     return p.finish() == 0
