@@ -219,14 +219,15 @@ def brief(server):
 class Writer:
     """The writer (tests/tools/writer.c) at work on a cluster, and its record."""
 
-    def __init__(self, cluster, name="writer", period_ms=10, retry_ms=10, table=TABLE, only=None):
+    def __init__(self, cluster, name="writer", period_ms=10, retry_ms=10, table=TABLE, only=None, patience_ms=None):
+        patience = ["--timeout-ms", str(patience_ms), "--connect-ms", str(patience_ms)] if patience_ms else []
         self.scene = cluster.scene
         self.record = self.scene.path(name + ".record")
         servers = ",".join(s.address for s in ([only] if only else cluster.servers))
         self.process = self.scene.spawn(name, [
             binary(WRITER), "--servers", servers, "--defaults-file", cluster.defaults_file,
             "--group", "writer", "--record", self.record, "--table", table, "--period-ms", str(period_ms),
-            "--retry-ms", str(retry_ms)])
+            "--retry-ms", str(retry_ms), *patience])
 
     def acknowledged_n(self):
         if self.process.poll() is not None:

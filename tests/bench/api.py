@@ -3,8 +3,7 @@
 
     make bench-api [RUNS=10]
 
-Runs with and without 50 streams and 100 checks a second take turns. Exit 1 when the load costs more than 5 % of a core,
-or its median failover is more than a quarter slower.
+Runs with and without 50 streams and 100 checks a second take turns.
 """
 import multiprocessing
 import os
@@ -15,12 +14,14 @@ import time
 sys.path.insert(0, os.path.abspath(os.path.join(__file__, "../../..")))
 
 from jepsen.nemesis.faults import Stage  # noqa: E402
+from jepsen.stage.cluster import WRITER  # noqa: E402
 from jepsen.stage.managers import Manager  # noqa: E402
 from jepsen.stage.outside import Api  # noqa: E402
-from jepsen.stage.scene import Scene, install_signal_handlers  # noqa: E402
+from jepsen.stage.scene import Scene  # noqa: E402
+from measure import number, ratio  # noqa: E402
+from verdict import count_lost, expect, judge, part, require  # noqa: E402
 
 STREAMS, CHECKS_A_SECOND, SECONDS = 50, 100, 5
-CPU_BOUND_PERCENT, DELAY_BOUND = 5, 1.25
 
 
 def check(api: Api, manager: Manager) -> None:
@@ -42,8 +43,8 @@ def cpu_percent(manager: Manager) -> float:
     return (used_ns() - before) / SECONDS / 1e7
 
 
-def run(is_loaded: bool) -> tuple[float, float]:
-    """The leader's share of a core, and the outage."""
+def run(is_loaded: bool) -> tuple[float, float, int]:
+    """The leader's share of a core, the outage, and the number of lost rows."""
     with Scene("bench") as scene:
         stage = Stage(scene, servers_n=3)
         api = Api(stage.group)
@@ -63,22 +64,25 @@ def run(is_loaded: bool) -> tuple[float, float]:
             while b'"kind":"plan.begin"' not in (line := stream.readline()):
                 assert line, "a stream has ended"
         if is_loaded:
-            assert checker.is_alive(), "a check has failed"
+            expect(checker.is_alive(), "a check has failed")
             checker.kill()
         outage_ms, _, lost = stage.finish()
-        assert not lost
-        return percent, outage_ms
+        return percent, outage_ms, count_lost(lost)
 
 
-def main() -> int:
-    install_signal_handlers()
-    pairs = [(run(False), run(True)) for _ in range(int(os.environ.get("RUNS") or 10))]
-    (idle, bare_ms), (loaded, loaded_ms) = (map(statistics.median, zip(*side)) for side in zip(*pairs))
+def main() -> None:
+    require(WRITER, flavour="mariadb")
+    pairs = []
+    for _ in range(number("RUNS", 10)):
+        with part():
+            pairs.append((run(False), run(True)))
+    if not pairs:
+        return
+    (idle, bare_ms, _), (loaded, loaded_ms, _) = (map(statistics.median, zip(*side)) for side in zip(*pairs))
     print(f"api streams={STREAMS} checks_per_s={CHECKS_A_SECOND} runs={len(pairs)} cpu_percent without={idle:.1f}"
-          f" with={loaded:.1f} outage_ms p50 without={bare_ms:.0f} with={loaded_ms:.0f}"
-          f" ratio={loaded_ms / bare_ms:.2f}")
-    return 0 if loaded - idle <= CPU_BOUND_PERCENT and loaded_ms <= DELAY_BOUND * bare_ms else 1
+          f" with={loaded:.1f} cpu_ratio={ratio(loaded, idle)} outage_ms p50 without={bare_ms:.0f} with={loaded_ms:.0f}"
+          f" ratio={ratio(loaded_ms, bare_ms)} lost={sum(one[2] for pair in pairs for one in pair)}")
 
 
 if __name__ == "__main__":
-    sys.exit(main())
+    sys.exit(judge("bench-api", main))

@@ -6,8 +6,8 @@
 Three managers over mutual TLS, on one machine, commit small commands, one after the other: in each round NOTES without
 company, then NOTES while every row of tests/lib/bad_peers.py comes again and again, twice a second. Prints, as medians
 over the rounds, in ms:
-    bad_peers commit_p99_before= after= refused=N
-Exit 1 when the second is more than twice the first, or when the leader changed.
+    bad_peers commit_p99_before= after= ratio= refused=N
+An election is wrong (verdict.py).
 
 Bad peers live on other hosts. Here they would take turns with the managers on the same CPUs, and each handshake costs
 them more than it costs the manager. No priority helps: a kernel that preempts lazily lets even a SCHED_IDLE thread run
@@ -27,11 +27,11 @@ sys.path[:0] = [os.path.abspath(os.path.join(__file__, "../../..", folder)) for 
 from bad_peers import BadPeers, Load  # noqa: E402
 from jepsen.stage.managers import Group  # noqa: E402
 from jepsen.stage.pki import Pki  # noqa: E402
-from jepsen.stage.scene import Failure, Interrupted, Scene, install_signal_handlers  # noqa: E402
+from jepsen.stage.scene import Scene  # noqa: E402
+from measure import expect_same_term, number, ratio  # noqa: E402
 from talk import Talk, percentile  # noqa: E402
+from verdict import judge, part, require  # noqa: E402
 
-ROUNDS = int(os.environ.get("ROUNDS") or 5)
-NOTES = int(os.environ.get("NOTES") or 1000)
 IS_SHARED = os.environ.get("SHARED") == "1"
 
 
@@ -75,48 +75,43 @@ def cpus():
     return usable - {calmest}, {calmest}
 
 
-def run(scene):
-    """Medians of p99 before and among, and how many were refused."""
+def run(scene, rounds_n, notes_n):
+    """Yields for each round the p99 before and among, and how many were refused."""
     ours, theirs = cpus()
     os.sched_setaffinity(0, ours)  # The managers inherit it.
     group = Group(scene)
     leader = group.start()
-    term = group.status()["term"]
+    status = group.status()
     BadPeers(group.pki, Pki(scene, name="other", directory="other"))
     talk = Talk.unix(leader.socket)
-    calm, among, refused_n = [], [], 0
-    for _ in range(ROUNDS):
+    for _ in range(rounds_n):
         managers = [m.process.pid for m in group.managers]
         share = Share(*managers)
-        calm.append(percentile(talk.measure_notes(NOTES), 99))
+        calm = percentile(talk.measure_notes(notes_n), 99)
         said = share.of()
         load = Load(group.pki, [m.address for m in group.managers], theirs)
         share, bad = Share(*managers), Share(load.child.pid)
-        among.append(percentile(talk.measure_notes(NOTES), 99))
-        print(f"round: p99 {calm[-1]:.2f} ms, among bad peers {among[-1]:.2f} ms; CPU of the managers {said}, then "
+        among = percentile(talk.measure_notes(notes_n), 99)
+        print(f"round: p99 {calm:.2f} ms, among bad peers {among:.2f} ms; CPU of the managers {said}, then "
               f"{share.of()}, of the bad peers {bad.of()}", file=sys.stderr, flush=True)
-        refused_n += load.stop()
+        yield calm, among, load.stop()
     talk.close()
-    status = group.status()
-    if (status["leader"], status["term"]) != (leader.name, term):
-        raise Failure(f"the leader changed: term {term} to {status['term']}")
+    expect_same_term(group, status)
     group.stop()
-    return statistics.median(calm), statistics.median(among), refused_n
 
 
 def main():
-    install_signal_handlers()
-    try:
-        with Scene("bench") as scene:
-            before, after, refused_n = run(scene)
-    except Interrupted as e:
-        return 128 + e.number
-    except Failure as e:
-        print(f"bench: {e}", file=sys.stderr)
-        return 1
-    print(f"bad_peers commit_p99_before={before:.2f} after={after:.2f} refused={refused_n}", flush=True)
-    return 0 if after <= 2 * before else 1
+    require("tests/pki/make_cert")
+    rounds = []
+    with part(), Scene("bench") as scene:
+        for figures in run(scene, number("ROUNDS", 5), number("NOTES", 1000)):
+            rounds.append(figures)
+    if rounds:
+        calm, among, refused = zip(*rounds)
+        before, after = statistics.median(calm), statistics.median(among)
+        print(f"bad_peers commit_p99_before={before:.2f} after={after:.2f} ratio={ratio(after, before)}"
+              f" refused={sum(refused)}", flush=True)
 
 
 if __name__ == "__main__":
-    sys.exit(main())
+    sys.exit(judge("bench-bad-peers", main))

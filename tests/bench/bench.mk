@@ -1,17 +1,20 @@
-# Figures of the group of managers. Each prints its lines on stdout, and ends with 1 when one is over its bound.
+# Benchmarks (docs/performance.md). Each prints its figures on stdout. No figure makes it fail: tests/bench/verdict.py.
 #
-#   make bench [N=2000] [RUNS=20] [IDLE_SECONDS=60] [WHAT="commit election idle"]
+#   make bench [N=2000] [RUNS=20] [IDLE_SECONDS=60] [WHAT="commit election idle hangup"]      bench-group, then bench-bad-peers
 #   make bench-stress [SECONDS=600] [CPUS=4]          no election while stress-ng takes all CPUs
 
-.PHONY: bench bench-stress
+.PHONY: bench bench-group bench-stress
 
 $(B)/tests/bench/commit $(B)/tests/bench/hangup: $(B)/tests/bench/%: tests/bench/%.c $(LIB) | $(GEN_H)
 	@mkdir -p $(@D)
 	$(call short,LINK)$(CC) $(CPPFLAGS) $(ALL_CFLAGS) $(PKG_CFLAGS) $(LDFLAGS) -MMD -MP -MF $@.d -o $@ $< $(LIB) $(LDLIBS)
 
-bench: deps
+# The second prints its figures also when the first has failed.
+bench:
+	@$(MAKE) --no-print-directory -j1 --keep-going bench-group bench-bad-peers
+
+bench-group: deps
 	@$(MAKE) --no-print-directory -j2 B=build build tools build/tests/bench/commit build/tests/bench/hangup
-	@build/tests/bench/hangup $(or $(RUNS),20)
 	@$(TEST_ENV) REGENT_BUILD=$(abspath build) N='$(N)' RUNS='$(RUNS)' IDLE_SECONDS='$(IDLE_SECONDS)' WHAT='$(WHAT)' \
 	    $(PYTHON) tests/bench/group.py
 

@@ -1,7 +1,7 @@
 """The size of the dashboard and the time to its first paint: `make bench-web`.
 
 Chromium loads it from a follower, over TLS on loopback, with no cache. An empty answer of the same manager shows what
-the browser itself takes. Exit 1 when a bound is missed.
+the browser itself takes.
 """
 import os
 import statistics
@@ -12,12 +12,11 @@ sys.path[:0] = [ROOT, os.path.join(ROOT, "tests", "lib")]
 
 from jepsen.nemesis.faults import Stage  # noqa: E402
 from jepsen.stage.outside import Api  # noqa: E402
-from jepsen.stage.scene import Scene, install_signal_handlers  # noqa: E402
-from browser_page import Page  # noqa: E402
+from jepsen.stage.scene import Scene  # noqa: E402
+from browser_page import IS_POSSIBLE, Page  # noqa: E402
+from verdict import judge, require  # noqa: E402
 
 RUNS = 15
-PAINT_MAX_MS = 300
-BYTES_MAX = 60_000
 PAINT = """new Promise((done) => new PerformanceObserver((list) => list.getEntriesByName("first-contentful-paint")
     .forEach((entry) => done(entry.startTime))).observe({type: "paint", buffered: true}))"""
 STATUS = 'performance.getEntries().find((entry) => entry.name.endsWith("/v1/status")).responseEnd'
@@ -25,8 +24,8 @@ BYTES = """performance.getEntries().filter((entry) => entry.encodedBodySize && !
     .reduce((sum, entry) => sum + entry.encodedBodySize, 0)"""
 
 
-def main() -> int:
-    install_signal_handlers()
+def main() -> None:
+    require(flavour="mariadb", missing=None if IS_POSSIBLE else "no Chromium or no web/node_modules: make deps-web")
     with Scene("bench") as scene:
         stage = Stage(scene)
         api = Api(stage.group)
@@ -47,8 +46,7 @@ def main() -> int:
     paint, floor = statistics.median(paints), statistics.median(floors)
     print(f"dashboard runs={RUNS} bytes={size} first_paint_ms p50={paint:.0f} max={max(paints):.0f} "
           f"status_ms p50={statistics.median(statuses):.0f} empty_page_ms p50={floor:.0f} ratio={paint / floor:.1f}")
-    return 0 if paint <= PAINT_MAX_MS and size <= BYTES_MAX else 1
 
 
 if __name__ == "__main__":
-    sys.exit(main())
+    sys.exit(judge("bench-web", main))

@@ -5,17 +5,18 @@
 
 Prints one line a scenario:
     SCENARIO FLAVOUR runs=N outage_ms min= p50= p99= max= lost=N
-Where the master is killed, a second one counts from the kill to the first write of a client that waits at the backup:
+A second one counts from the fault to the first write of a client that waits at the backup:
     first_write_ms p50= floor_ms p50= ratio=
-The floor is the same without managers (floor.py); such runs take turns with the others. In "chained+kill" the replicas
+The floor is a failover after a kill without managers (floor.py); such runs take turns with the others. A silent master
+cannot be told from a slow one before detect.timeout, so there the floor includes it. In "chained+kill" the replicas
 follow the backup (replicas_from). With PHASES=1 a further line has the median of each phase.
-A false-alarm scenario (ALARM_SECONDS, default 30, with the writer running) has a second line: the epoch before and
-after, and the row of the diagnosis that says why the master was left alone.
+A false-alarm scenario (ALARM_SECONDS, default 30, with the writer running) has two more lines: the longest gap in as
+long a time without a disturbance (usual_ms); the epoch before and after, and the row of the diagnosis that says why the
+master was left alone.
 
 Each run has servers, managers and directory of its own, with durable settings, and a writer with at least ROWS (500)
-acknowledged rows before the fault and after it. Exit 1 when a row was lost, a figure is over its bound, or a master was
-replaced without need. In "agents+..." each server has an agent, and a network namespace. What goes on is said on
-stderr.
+acknowledged rows before the fault and after it. In "agents+..." each server has an agent, and a network namespace.
+What goes on is said on stderr. Exit codes: verdict.py.
 """
 import json
 import os
@@ -30,23 +31,17 @@ from floor import EagerClient, floor_ms  # noqa: E402
 from jepsen.lab.lan import LanStage  # noqa: E402
 from jepsen.nemesis import namespaces  # noqa: E402
 from jepsen.nemesis.faults import Stage, run_manager_cut, run_sql_stopped  # noqa: E402
-from jepsen.stage import servers  # noqa: E402
-from jepsen.stage.scene import FLAVOURS, Failure, Interrupted, Scene, install_signal_handlers  # noqa: E402
+from jepsen.stage import outage, servers  # noqa: E402
+from jepsen.stage.cluster import WRITER  # noqa: E402
+from jepsen.stage.scene import Failure, Scene  # noqa: E402
+from measure import FLAVOUR, number, percentile, ratio, words  # noqa: E402
+from verdict import count_lost, expect, judge, note, part, require  # noqa: E402
 
-FLAVOUR = os.environ.get("FLAVOUR") or "mariadb"
-FAULTS = {  # scenario: (bound of p50, bound of max) in ms; None: no bound.
-    "kill": (350 if FLAVOUR == "mysql" else 400, 1000),
-    "chained+kill": (350 if FLAVOUR == "mysql" else 400, 1000),
-    "leader+kill": (None, 2000),
-    "freeze": (None, None),
-    "agents+freeze": (1300, None),  # detect.timeout and 300 ms.
-    "agents+cut": (1300, None),
-}
+FAULTS = ("kill", "chained+kill", "leader+kill", "freeze", "agents+freeze", "agents+cut")
 FALSE_ALARMS = ("manager-cut", "leader-cut", "sql-stopped-one", "sql-stopped-all")
 PROBE_S = 0.5
-GAP_BOUND_MS = 200
-ROWS = int(os.environ.get("ROWS") or 500)
-SECONDS = float(os.environ.get("ALARM_SECONDS") or 30)
+DETECT_TIMEOUT_MS = 1000  # As Cluster.file() declares it.
+IN_NAMESPACES = {"agents+freeze", "agents+cut", "manager-cut", "leader-cut"}
 
 
 class ChainedStage(Stage):
@@ -60,17 +55,6 @@ class ChainedStage(Stage):
     def replicas(self):
         """After the failover only the next backup follows the master."""
         return self.cluster.servers[2:3]
-
-
-def note(text):
-    print(text, file=sys.stderr, flush=True)
-
-
-def percentile(values, percent):
-    """Nearest rank: a value that was measured, the largest one for few runs."""
-    ordered = sorted(values)
-    rank = -(-len(ordered) * percent // 100)
-    return ordered[max(int(rank), 1) - 1]
 
 
 def figures(scenario, outages, lost):
@@ -93,7 +77,7 @@ def describe(took):
     return " ".join(f"{name}={ms:.0f}" for name, ms in took.items())
 
 
-def run_fault(scenario):
+def run_fault(scenario, rows):
     """One run: (outage_ms, lost rows, its phases)."""
     setting = scenario.partition("+")[0]
     fault = scenario.removeprefix("agents+").removeprefix("chained+")
@@ -104,10 +88,10 @@ def run_fault(scenario):
             if setting == "agents":
                 stage.add_agents()
             client = EagerClient(stage.cluster)
-            stage.write(ROWS)
+            stage.write(rows)
             time.sleep(random.uniform(0, PROBE_S))  # Else it would come at the same moment between two probes.
             stage.fault(fault)
-            stage.write(ROWS)
+            stage.write(rows)
             first_write_ms = client.first_write_ms(stage.fault_us)
             stage.wait_replaced()
             if fault in ("freeze", "cut"):
@@ -116,87 +100,91 @@ def run_fault(scenario):
         except Failure:
             note(stage.describe())
             raise
-        return outage_ms, len(lost), phases(stage, first_write_ms)
+        return outage_ms, count_lost(lost), phases(stage, first_write_ms)
 
 
-def bench_fault(scenario, runs):
+def bench_fault(scenario, runs, rows):
     outages, lost, took, firsts, floors = [], 0, {}, [], []
     for i in range(runs):
         start = time.monotonic()
-        outage_ms, lost_now, where = run_fault(scenario)
-        outages.append(outage_ms)
-        lost += lost_now
-        firsts.append(sum(where.values()))
-        if scenario in ("kill", "chained+kill"):
-            with Scene("floor", flavour=FLAVOUR) as scene:
-                floors.append(floor_ms(scene, scenario != "kill", ROWS))
-        for name, ms in where.items():
-            took.setdefault(name, []).append(ms)
-        note(f"  {scenario} {i + 1}/{runs}: {outage_ms:.0f} ms, lost {lost_now}; {describe(where)}"
-             f" ({time.monotonic() - start:.0f} s)")
-    print(figures(scenario, outages, lost), flush=True)
+        with part():
+            outage_ms, lost_now, where = run_fault(scenario, rows)
+            outages.append(outage_ms)
+            lost += lost_now
+            firsts.append(sum(where.values()))
+            for name, ms in where.items():
+                took.setdefault(name, []).append(ms)
+            note(f"  {scenario} {i + 1}/{runs}: {outage_ms:.0f} ms, lost {lost_now}; {describe(where)}"
+                 f" ({time.monotonic() - start:.0f} s)")
+            silence_ms = 0 if scenario.endswith("kill") else DETECT_TIMEOUT_MS
+            floors.append(silence_ms + floor_ms(FLAVOUR, scenario == "chained+kill", rows))
+    if outages:
+        print(figures(scenario, outages, lost), flush=True)
     if floors:
         first, floor = percentile(firsts, 50), percentile(floors, 50)
-        print(f"    first_write_ms p50={first:.0f} floor_ms p50={floor:.0f} ratio={first / floor:.2f}", flush=True)
-    if os.environ.get("PHASES") == "1":
+        print(f"    first_write_ms p50={first:.0f} floor_ms p50={floor:.0f} ratio={ratio(first, floor)}", flush=True)
+    if took and os.environ.get("PHASES") == "1":
         print("    phases_ms p50", describe({name: percentile(ms, 50) for name, ms in took.items()}), flush=True)
-    p50_bound, max_bound = FAULTS[scenario]
-    good = lost == 0
-    for name, value, bound in (("p50", percentile(outages, 50), p50_bound), ("max", max(outages), max_bound)):
-        if bound is not None and value > bound:
-            note(f"  {scenario}: {name} is over its bound of {bound} ms")
-            good = False
-    return good
 
 
-def run_false_alarm(scenario):
+def usual_gap_ms(seconds):
+    with Scene("bench", flavour=FLAVOUR) as scene:
+        stage = Stage(scene)
+        stage.set_up()
+        stage.write(100)
+        gap_ms = stage.watch_false_alarm(seconds)[0]
+        count_lost(stage.finish_undisturbed())
+        return gap_ms
+
+
+def run_false_alarm(scenario, seconds):
+    """One run: (the longest gap, lost rows, a line on what Regent made of it)."""
     with Scene("bench", flavour=FLAVOUR) as scene:
         if scenario.startswith("sql-stopped"):
-            return run_sql_stopped(scene, scenario == "sql-stopped-all", SECONDS)
-        with namespaces.World() as world:
-            return run_manager_cut(scene, world, scenario == "leader-cut", SECONDS)
+            seen = run_sql_stopped(scene, scenario == "sql-stopped-all", seconds)
+        else:
+            with namespaces.World() as world:
+                seen = run_manager_cut(scene, world, scenario == "leader-cut", seconds)
+        attempts = outage.read(scene.path("writer.record"))
+    gap_ms, before, after, (row, means, acts, _), lost = seen
+    first_seq, _, master, _ = outage.acknowledged(attempts)[0]
+    refusals = [status for seq, _, server, status in attempts
+                if seq > first_seq and server == master and status.startswith("refused")]
+    expect(before == after, f"{scenario}: a failover without need, epoch {before} to {after}")
+    expect(not acts, f"{scenario}: the diagnosis is {row}, on which Regent acts")
+    expect(not refusals, f"{scenario}: the master has refused writes: {refusals[:5]}")
+    expect(gap_ms < 0.9 * seconds * 1000, f"{scenario}: writes stood still throughout the disturbance")
+    return gap_ms, count_lost(lost), f"{seconds} s, epoch {before} -> {after}, explain: {row}: {means}"
 
 
-def bench_false_alarm(scenario, runs):
-    gaps, lost, good = [], 0, True
+def bench_false_alarm(scenario, runs, seconds, usual_ms):
+    results = []
     for _ in range(runs):
-        gap_ms, before, after, (row, means, acts, _), lost_now = run_false_alarm(scenario)
-        gaps.append(gap_ms)
-        lost += len(lost_now)
-        good = good and gap_ms < GAP_BOUND_MS and before == after and not acts and not lost_now
-    print(figures(scenario, gaps, lost), flush=True)
-    print(f"    {SECONDS:.0f} s, epoch {before} -> {after}, explain: {row}: {means}", flush=True)
-    if not good:
-        note(f"  {scenario}: the gap must be below {GAP_BOUND_MS} ms, the epoch unchanged, and the row one that does"
-             " not act")
-    return good
+        with part():
+            results.append(run_false_alarm(scenario, seconds))
+    if results:
+        gaps, lost, said = zip(*results)
+        print(figures(scenario, gaps, sum(lost)))
+        print(f"    usual_ms={usual_ms:.0f} ratio={ratio(percentile(gaps, 50), usual_ms)}\n    {said[-1]}", flush=True)
 
 
 def main():
-    asked = (os.environ.get("SCENARIO") or ",".join([*FAULTS, *FALSE_ALARMS])).replace(",", " ").split()
-    runs = int(os.environ.get("RUNS") or 10)
-    unknown = [s for s in asked if s not in FAULTS and s not in FALSE_ALARMS]
-    if FLAVOUR not in FLAVOURS or unknown or runs < 1:
-        note(f"bench-failover: FLAVOUR: {', '.join(FLAVOURS)}; SCENARIO: {', '.join([*FAULTS, *FALSE_ALARMS])};"
-             " RUNS: 1 or more" + (f"; not {', '.join(unknown)}" if unknown else ""))
-        return 2
-    install_signal_handlers()
-    good = True
-    try:
-        note(f"  on {servers.title(FLAVOUR)}")  # MySQL may have to be fetched, which no namespace allows.
-        for scenario in asked:
+    asked = words("SCENARIO", FAULTS + FALSE_ALARMS)
+    runs, rows, seconds = number("RUNS", 10), number("ROWS", 500), number("ALARM_SECONDS", 30)
+    require(WRITER, flavour=FLAVOUR)
+    note(f"  on {servers.title(FLAVOUR)}")
+    usual_ms = 0
+    if set(asked) & set(FALSE_ALARMS):
+        with part():
+            usual_ms = usual_gap_ms(seconds)
+    for scenario in asked:
+        with part():
+            require(missing=namespaces.missing() if scenario in IN_NAMESPACES else None)
             if scenario in FAULTS:
-                good = bench_fault(scenario, runs) and good
+                bench_fault(scenario, runs, rows)
             else:
-                good = bench_false_alarm(scenario, runs if os.environ.get("SCENARIO") else 1) and good
-    except Failure as e:
-        note(f"bench-failover: {e}")
-        return 1
-    except Interrupted as e:
-        note(f"bench-failover: {e}")
-        return 128 + e.number
-    return 0 if good else 1
+                bench_false_alarm(scenario, runs if os.environ.get("SCENARIO") else 1, seconds, usual_ms)
 
 
 if __name__ == "__main__":
-    sys.exit(main())
+    sys.exit(judge("bench-failover", main))

@@ -11,7 +11,8 @@ import time
 import pymysql
 from jepsen.stage import outage
 from jepsen.stage.cluster import TABLE, Cluster, Writer
-from jepsen.stage.scene import wait_for
+from jepsen.stage.scene import Scene, wait_for
+from verdict import count_lost, expect, preparing
 
 EAGER_TABLE = "shop.eager"
 ACKNOWLEDGE = "SET GLOBAL rpl_semi_sync_slave_enabled=1"
@@ -21,6 +22,7 @@ class EagerClient:
     """Asks the backup for a write every millisecond, so that its own search adds nothing to the time."""
 
     def __init__(self, cluster):
+        self.cluster = cluster
         cluster.master.sql(f"CREATE TABLE {EAGER_TABLE} LIKE {TABLE}")
         cluster.wait_caught_up(cluster.master, [cluster.backup])
         self.writer = Writer(cluster, "eager", period_ms=500, retry_ms=1, table=EAGER_TABLE, only=cluster.backup)
@@ -29,7 +31,11 @@ class EagerClient:
         """From the fault to its first acknowledged row. Ends the client."""
         wait_for("the backup takes a write", 30, self.writer.acknowledged_n)
         self.writer.stop()
-        return (outage.acknowledged(outage.read(self.writer.record))[0][1] - fault_us) / 1000
+        rows, secrets = outage.read(self.writer.record), self.cluster.secrets
+        count_lost(outage.lost(rows, self.cluster.backup, secrets["writer"], secrets["writer_password"], EAGER_TABLE))
+        first_us = outage.acknowledged(rows)[0][1]
+        expect(first_us > fault_us, "the backup took a write before the master failed")
+        return (first_us - fault_us) / 1000
 
 
 def _runner(server):
@@ -74,8 +80,7 @@ def _prepare_chained(cluster):
     return attach
 
 
-def floor_ms(scene, is_chained, rows):
-    """From the kill to the first acknowledged write. 'is_chained': the next acker follows the backup already."""
+def _fail_over(scene, is_chained, rows):
     cluster = Cluster(scene)
     cluster.start()
     attach = _prepare_chained(cluster) if is_chained else _prepare_plain(cluster)
@@ -90,3 +95,23 @@ def floor_ms(scene, is_chained, rows):
     _promote(at_backup, cluster.backup.dialect)
     attaching.join()
     return client.first_write_ms(fault_us)
+
+
+def floor_ms(flavour, is_chained, rows):
+    """From the kill to the first acknowledged write. 'is_chained': the next acker follows the backup already."""
+    with preparing(), Scene("floor", flavour=flavour) as scene:
+        return _fail_over(scene, is_chained, rows)
+
+
+def acker_floor_ms():
+    """From the kill of the acker until a replica has taken its place and acknowledged a write."""
+    with preparing(), Scene("floor") as scene:
+        cluster = Cluster(scene, servers_n=3)
+        cluster.start()
+        at_master, at_replica = _runner(cluster.master), _runner(cluster.servers[2])
+        began = time.monotonic()
+        cluster.backup.kill()
+        cluster.backup.process.wait()
+        at_replica("STOP SLAVE IO_THREAD", ACKNOWLEDGE, "START SLAVE IO_THREAD")
+        at_master(f"INSERT INTO {TABLE} VALUES (1, 0, 'floor')")
+        return (time.monotonic() - began) * 1000

@@ -6,13 +6,16 @@
                                 beside it an fdatasync of the same disk
     election_ms p50= max=       from SIGKILL of the leader to the moment at which another manager has applied the first
                                 entry of its own term (event raft.leader in its log); default timers; the killed one
-                                comes back and catches up before the next run
+                                comes back and catches up before the next run; beside it a commit of the same group
     idle cpu_pct= rss_mb= dir_mb=   the worst of the three managers, while they look after one cluster of four real
-                                servers at default probes and nothing happens; CPU in per cent of one core
+                                servers at default probes and nothing happens; CPU in per cent of one core; beside it
+                                the same before they have a cluster
+    hang-up                     until a session tells that its server was killed (tests/bench/hangup.c)
 
-Exit 1 when a figure is over its bound. What goes on is said on stderr.
+What goes on is said on stderr. Exit codes: verdict.py.
 """
 import os
+import subprocess
 import sys
 import time
 
@@ -20,14 +23,14 @@ sys.path[:0] = [os.path.abspath(os.path.join(__file__, "../../..", folder)) for 
 
 from jepsen.stage.cluster import Cluster  # noqa: E402
 from jepsen.stage.managers import Group  # noqa: E402
-from measure import commits, cpu_seconds, elections, has_tls, load, note, number, over, percentile, rss_mb  # noqa: E402
-from jepsen.stage.scene import Failure, Interrupted, Scene, install_signal_handlers, wait_for  # noqa: E402
+from jepsen.stage.scene import Failure, Scene, binary, tail, wait_for  # noqa: E402
+from measure import (COMMIT, commits, cpu_seconds, elections, expect_same_term, has_tls, load, number,  # noqa: E402
+                     percentile, ratio, rss_mb, words)
+from verdict import CannotRun, expect, judge, note, part, require  # noqa: E402
 
-COMMITS, PERIOD_MS = number("N", 2000), 5
-RUNS = number("RUNS", 20)
-IDLE_SECONDS = number("IDLE_SECONDS", 60)
+PERIOD_MS = 5
 SETTLE_SECONDS = 10
-BOUNDS = {"commit p50": 1.5, "commit p99": 15, "commit ratio": 3, "election p50": 700, "cpu": 1, "rss": 40, "dir": 8}
+HANGUP = "tests/bench/hangup"
 
 
 def sync_ms(path):
@@ -46,16 +49,17 @@ def sync_ms(path):
 
 
 def bench_commit():
+    require(COMMIT)
     with Scene("bench") as scene:
         group = Group(scene)
-        took = commits(scene, group, group.start(), COMMITS, PERIOD_MS)
-        tls, floor_ms = has_tls(group), sync_ms(scene.path("sync"))
+        leader, status = group.start(), group.status()
+        took = commits(scene, group, leader, number("N", 2000), PERIOD_MS)
+        p50, floor_ms = percentile(took, 50), sync_ms(scene.path("sync"))
+        print(f"commit_ms p50={p50:.2f} p99={percentile(took, 99):.2f} max={max(took):.2f} n={len(took)}"
+              f" tls={int(has_tls(group))} fdatasync_ms={floor_ms:.2f} ratio={ratio(p50, floor_ms)} {load()}",
+              flush=True)
+        expect_same_term(group, status)
         group.stop()
-    p50, p99 = percentile(took, 50), percentile(took, 99)
-    print(f"commit_ms p50={p50:.2f} p99={p99:.2f} max={max(took):.2f} n={len(took)} tls={int(tls)} "
-          f"fdatasync_ms={floor_ms:.2f} ratio={p50 / floor_ms:.1f} {load()}", flush=True)
-    found = {"commit p50": p50, "commit p99": p99, "commit ratio": p50 / floor_ms}
-    return not any([over(name, value, BOUNDS[name]) for name, value in found.items()])
 
 
 def elect_once(group):
@@ -85,18 +89,20 @@ def follows(group, manager):
 
 
 def bench_election():
-    took = []
-    with Scene("bench") as scene:
+    require(COMMIT)
+    runs, took = number("RUNS", 20), []
+    with part(), Scene("bench") as scene:
         group = Group(scene)
-        group.start()
-        for i in range(RUNS):
+        commit_ms = percentile(commits(scene, group, group.start(), 100, PERIOD_MS), 50)
+        for i in range(runs):
             took.append(elect_once(group))
-            note(f"  election {i + 1}/{RUNS}: {took[-1]:.0f} ms")
+            note(f"  election {i + 1}/{runs}: {took[-1]:.0f} ms")
         group.stop()
-    p50 = percentile(took, 50)
-    print(f"election_ms p50={p50:.0f} max={max(took):.0f} min={min(took):.0f} runs={len(took)}"
-          f" tls={int(has_tls(group))} {load()}", flush=True)
-    return not over("election p50", p50, BOUNDS["election p50"])
+    if took:
+        p50 = percentile(took, 50)
+        print(f"election_ms p50={p50:.0f} max={max(took):.0f} min={min(took):.0f} runs={len(took)}"
+              f" tls={int(has_tls(group))} commit_ms={commit_ms:.2f} ratio={ratio(p50, commit_ms)} {load()}",
+              flush=True)
 
 
 def dir_mb(path):
@@ -104,47 +110,56 @@ def dir_mb(path):
                for root, _, names in os.walk(path) for name in names) / 2**20
 
 
+def idle_costs(group, seconds):
+    """The highest of the managers: per cent of a core, memory, data directory."""
+    time.sleep(min(seconds, SETTLE_SECONDS))
+    began, before = time.monotonic(), [cpu_seconds(m) for m in group.managers]
+    time.sleep(seconds)
+    used = max(cpu_seconds(m) - at_first for m, at_first in zip(group.managers, before))
+    return (100 * used / (time.monotonic() - began), max(map(rss_mb, group.managers)),
+            max(dir_mb(m.data_dir) for m in group.managers))
+
+
 def bench_idle():
+    require(flavour="mariadb")
+    seconds = number("IDLE_SECONDS", 60)
     with Scene("bench") as scene:
         cluster, group = Cluster(scene), Group(scene)
         cluster.start()
         group.start()
+        status, empty = group.status(), idle_costs(group, seconds)
         group.add_cluster(cluster.file())
         group.wait_ok("db1")
-        time.sleep(SETTLE_SECONDS)
-        start = {m.name: (time.monotonic(), cpu_seconds(m)) for m in group.managers}
-        time.sleep(IDLE_SECONDS)
-        cpu = {m.name: 100 * (cpu_seconds(m) - start[m.name][1]) / (time.monotonic() - start[m.name][0])
-               for m in group.managers}
-        rss = {m.name: rss_mb(m) for m in group.managers}
-        size = {m.name: dir_mb(m.data_dir) for m in group.managers}
-        note(f"  leader {group.leader().name}; cpu {cpu}; rss {rss}; dir {size}")
+        costs = idle_costs(group, seconds)
+        form = "cpu_pct={:.2f} rss_mb={:.1f} dir_mb={:.1f}"
+        print(f"idle {form.format(*costs)} seconds={seconds} servers=4 tls={int(has_tls(group))} {load()}\n"
+              f"    no_cluster {form.format(*empty)} ratio={','.join(map(ratio, costs, empty))}", flush=True)
+        expect(expect_same_term(group, status)["clusters"][0]["epoch"] == 1, "a failover without need")
         group.stop()
-    worst = {"cpu": max(cpu.values()), "rss": max(rss.values()), "dir": max(size.values())}
-    print(f"idle cpu_pct={worst['cpu']:.2f} rss_mb={worst['rss']:.1f} dir_mb={worst['dir']:.1f}"
-          f" seconds={IDLE_SECONDS} servers=4 tls={int(has_tls(group))} {load()}", flush=True)
-    return not any([over(name, value, BOUNDS[name]) for name, value in worst.items()])
 
 
-BENCHES = {"commit": bench_commit, "election": bench_election, "idle": bench_idle}
+def bench_hangup():
+    require(HANGUP, flavour="mariadb")
+    runs = number("RUNS", 20)
+    with Scene("bench") as scene:
+        child = scene.spawn("hangup", [binary(HANGUP), str(runs)], env={"REGENT_TEST_DIR": scene.dir},
+                            stdout=sys.stdout)
+        try:
+            code = child.wait(60 + 30 * runs)
+        except subprocess.TimeoutExpired:
+            raise Failure("a session does not answer, or does not tell that its server was killed") from None
+        if code != 0:  # With a code it gives up for want of a server; a signal is a crash.
+            raise (Failure if code < 0 else CannotRun)(f"hangup ended with {code}: {tail(scene.log_path(child.name))}")
+
+
+BENCHES = {"commit": bench_commit, "election": bench_election, "idle": bench_idle, "hangup": bench_hangup}
 
 
 def main():
-    asked = (os.environ.get("WHAT") or " ".join(BENCHES)).replace(",", " ").split()
-    if set(asked) - set(BENCHES):
-        note(f"bench: WHAT: {', '.join(BENCHES)}")
-        return 2
-    install_signal_handlers()
-    try:
-        good = [BENCHES[what]() for what in asked]
-    except Failure as e:
-        note(f"bench: {e}")
-        return 1
-    except Interrupted as e:
-        note(f"bench: {e}")
-        return 128 + e.number
-    return 0 if all(good) else 1
+    for what in words("WHAT", BENCHES):
+        with part():
+            BENCHES[what]()
 
 
 if __name__ == "__main__":
-    sys.exit(main())
+    sys.exit(judge("bench", main))

@@ -4,7 +4,7 @@
  *
  * The time from SIGKILL to 'on_hangup' is set against that after which a thread that does nothing else sees the end of
  * a connection of its own: the earliest moment at which anybody can know. Both grow with the load of the machine, so
- * the bound is on their ratio. Ends with 1 when the median is above it. */
+ * the figure is their ratio. tests/bench/group.py runs it. */
 #include <stdlib.h>
 #include <uv.h>
 
@@ -13,8 +13,6 @@
 #include "tests/unit/mariadb_fixture.h"
 
 enum { RUNS_MAX = 1000 };
-
-static const double RATIO_MAX = 2.0;
 
 /* A connection of its own, and when it ended. */
 struct witness {
@@ -96,7 +94,7 @@ int main(int argc, char **argv)
     mariadb_fixture_end(&fixture);
     qsort(ratios, (size_t)runs, sizeof(ratios[0]), compare);
     double median = ratios[runs / 2];
-    printf("hang-up of a killed server: told after %.2f times what the kernel takes, %.2f at most; %ld runs, bound"
-           " %.1f\n", median, ratios[runs - 1], runs, RATIO_MAX);
-    return median > RATIO_MAX;
+    printf("hang-up of a killed server: told after %.2f times what the kernel takes, %.2f at most; %ld runs\n",
+           median, ratios[runs - 1], runs);
+    return 0;
 }

@@ -10,7 +10,7 @@ killed. For each further run it returns.
     apply_ms     the floor: a sink that was held back applies as many epochs, without Regent
     position_ms  of that, the statements that Regent sends to west to find the position, by west's slow log
 
-Exit 1 when a figure is over its bound, or a row is lost.
+Exit codes: verdict.py.
 """
 import os
 import sys
@@ -18,13 +18,14 @@ import time
 
 sys.path[:0] = [os.path.abspath(os.path.join(__file__, "../../..", folder)) for folder in ("", "tests/lib")]
 
-from failover import note, percentile  # noqa: E402
+from jepsen.stage import ndb  # noqa: E402
 from jepsen.stage.ndb_ring import TRIANGLE, NdbRing  # noqa: E402
 from jepsen.stage.ring import TABLE  # noqa: E402
-from jepsen.stage.scene import Failure, Interrupted, Scene, install_signal_handlers, wait_for  # noqa: E402
+from jepsen.stage.scene import Failure, Scene, wait_for  # noqa: E402
+from measure import number, percentile, ratio  # noqa: E402
+from verdict import count_lost, judge, note, part, preparing, require  # noqa: E402
 
 LOGGED, BEHIND = 10000, 1000
-CATCH_UP_MS, POSITION_MS = 3000, 50
 
 
 def arrival(ring, name, rows):
@@ -52,18 +53,17 @@ def apply_ms(ring):
 
 
 def lose_east(ring):
-    """Returns catch_up_ms and position_ms."""
+    """Returns catch_up_ms, position_ms, and the number of rows that north lacks."""
     rows, donor = hold_north_back(ring)[1], ring.ends("west-north")[0]
     donor.sql("TRUNCATE mysql.slow_log", logged=False)
     ring.kill("east")
     catch_up_ms = (arrival(ring, "north", rows) - ring.time_of("ring.lost")) * 1000
-    if not ring.has("north", rows):
-        raise Failure("north lacks rows that west has")
+    lost_n = count_lost(sorted(rows - ring.rows(ring.master("north"))))
     asked = donor.sql("SELECT query_time FROM mysql.slow_log WHERE user_host LIKE 'regent-control%' AND sql_text LIKE "
                       "'%ndb_binlog_index%'")
     if not asked:
         raise Failure(f"the slow log of {donor.name} has no search for a position")
-    return catch_up_ms, sum(row["query_time"].total_seconds() for row in asked) * 1000
+    return catch_up_ms, sum(row["query_time"].total_seconds() for row in asked) * 1000, lost_n
 
 
 def measure(ring, runs):
@@ -85,20 +85,23 @@ def measure(ring, runs):
 
 
 def main():
-    install_signal_handlers()
-    try:
-        with Scene("bench", flavour="ndb") as scene:
-            ring = NdbRing(scene, options="ndb_log_apply_status=OFF", epoch_ms=10)
-            for server in ring["west"].servers:
-                server.append_option("slow_query_log=ON\nlong_query_time=0\nlog_output=TABLE")
-            catch_up, position, floor = zip(*measure(ring, int(os.environ.get("RUNS") or 3)))
-    except (Failure, Interrupted) as e:
-        note(f"bench-ndb: {e}")
-        return 1
-    print(f"ndb runs={len(catch_up)} behind={BEHIND} catch_up_ms p50={percentile(catch_up, 50):.0f} "
-          f"max={max(catch_up):.0f} apply_ms={floor[0]:.0f} logged={LOGGED} position_ms max={max(position):.1f} lost=0")
-    return int(max(catch_up) > CATCH_UP_MS or max(position) > POSITION_MS)
+    runs_n, runs = number("RUNS", 3), []
+    require()
+    with preparing():
+        ndb.prepare()
+    with part(), Scene("bench", flavour="ndb") as scene:
+        ring = NdbRing(scene, options="ndb_log_apply_status=OFF", epoch_ms=10)
+        for server in ring["west"].servers:
+            server.append_option("slow_query_log=ON\nlong_query_time=0\nlog_output=TABLE")
+        for figures in measure(ring, runs_n):
+            runs.append(figures)
+    if runs:
+        catch_up, position, lost, floor = zip(*runs)
+        p50 = percentile(catch_up, 50)
+        print(f"ndb runs={len(runs)} behind={BEHIND} catch_up_ms p50={p50:.0f} max={max(catch_up):.0f} "
+              f"apply_ms={floor[0]:.0f} ratio={ratio(p50, floor[0])} logged={LOGGED} "
+              f"position_ms max={max(position):.1f} lost={sum(lost)}")
 
 
 if __name__ == "__main__":
-    sys.exit(main())
+    sys.exit(judge("bench-ndb", main))

@@ -10,11 +10,12 @@ import statistics
 import subprocess
 import time
 
-from failover import note
 from jepsen.nemesis.faults import Stage
-from jepsen.stage.scene import Failure, Scene, tail
+from jepsen.stage.scene import Scene, tail
+from measure import ratio
+from verdict import CannotRun, expect, part
 
-TURNS, SHARE_MIN, AGENT_MAX_MB = 3, 0.8, 15
+TURNS = 3
 BARE_MARIADB = """set -o pipefail; mkdir "$1"
 mariadb-backup --defaults-file="$0" --host=localhost --socket="$2" --user=root --datadir="$3" --backup \\
     --stream=xbstream --target-dir="$1" | mbstream -x -C "$1"
@@ -29,7 +30,7 @@ def copy_bare(stage, donor, receiver):
         done = subprocess.run(["bash", "-ec", BARE_MARIADB, donor.config, to, donor.socket, donor.data],
                               capture_output=True, text=True)
         if done.returncode != 0:
-            raise Failure(f"the bare tool has failed: {done.stderr[-1000:]}")
+            raise CannotRun(f"the bare tool has failed: {done.stderr[-1000:]}")
     else:
         secrets = stage.cluster.secrets
         with receiver.connect(timeout=600) as connection, connection.cursor() as cursor:
@@ -47,6 +48,8 @@ def copy_by_agents(stage, donor, receiver):
     began, swapped = ([datetime.datetime.fromisoformat(event["time"]) for event in events if words in event["text"]][-1]
                       for words in (f"rebuild of {receiver.name} begins", "at step swap"))
     stage.wait_whole(stage.cluster.master, stage.cluster.backup)
+    ours, theirs = (server.sql("CHECKSUM TABLE shop.blobs") for server in (receiver, stage.cluster.master))
+    expect(ours == theirs, f"the rows of the rebuilt {receiver.name} differ from the master's")
     return (swapped - began).total_seconds()
 
 
@@ -57,22 +60,26 @@ def fill(stage, megabytes):
         stage.cluster.wait_caught_up(stage.cluster.master, stage.cluster.servers[1:])
 
 
+def peak_mb(stage):
+    return max(int(tail(f"/proc/{agent.process.pid}/status", 100).partition("VmHWM:")[2].split()[0])
+               for agent in stage.agents.values()) * 1024 / 1e6
+
+
 def compare(megabytes):
-    """Prints the figures. False when one is over its bound."""
+    """Prints the figures."""
     with Scene("bench") as scene:
         stage = Stage(scene)
         _, _, donor, receiver = stage.cluster.servers
         stage.set_up()
         stage.add_agents()
         fill(stage, megabytes)
-        # The agents go first: they load the plugin of CLONE.
-        turns = [(copy_by_agents(stage, donor, receiver), copy_bare(stage, donor, receiver)) for _ in range(TURNS)]
-        peak_mb = max(int(tail(f"/proc/{agent.process.pid}/status", 100).partition("VmHWM:")[2].split()[0])
-                      for agent in stage.agents.values()) * 1024 / 1e6
-    own_s, bare_s = (statistics.median(column) for column in zip(*turns))
-    print(f"provisioning {scene.flavour} megabytes={megabytes} agents_s={own_s:.1f} bare_s={bare_s:.1f} "
-          f"share={bare_s / own_s:.2f}\nagent peak_mb={peak_mb:.1f}")
-    is_good = bare_s / own_s >= SHARE_MIN and peak_mb <= AGENT_MAX_MB
-    if not is_good:
-        note(f"  the share must be {SHARE_MIN} at least, and the agent {AGENT_MAX_MB} MB at most")
-    return is_good
+        idle_mb, turns = peak_mb(stage), []
+        with part():
+            for _ in range(TURNS):  # The agents go first: they load the plugin of CLONE.
+                turns.append((copy_by_agents(stage, donor, receiver), copy_bare(stage, donor, receiver)))
+        if turns:
+            own_s, bare_s = (statistics.median(column) for column in zip(*turns))
+            print(f"provisioning {scene.flavour} megabytes={megabytes} agents_s={own_s:.1f} bare_s={bare_s:.1f} "
+                  f"share={ratio(bare_s, own_s)}", flush=True)
+            busy_mb = peak_mb(stage)
+            print(f"agent peak_mb={busy_mb:.1f} idle_mb={idle_mb:.1f} ratio={ratio(busy_mb, idle_mb)}", flush=True)

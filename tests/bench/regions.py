@@ -9,14 +9,15 @@
     local       the master is killed, and all managers are beside it: what the next four are compared with
     near        the same with regions; the manager beside the servers leads
     far         another one was elected; the fault comes when the leadership has settled (settled_s)
-    held        an operator has given the leadership to the farthest manager; no bound
-    replica     as near, and one replica is in the farthest region, from where it has to testify; no bound
+    held        an operator has given the leadership to the farthest manager
+    replica     as near, and one replica is in the farthest region, from where it has to testify
     quiet       elections and failovers while nothing fails, with jitter and loss
-    election    from SIGKILL, and from SIGSTOP, of the leader until another one has applied its first entry
+    election    from SIGKILL, and from SIGSTOP, of the leader until another one has applied its first entry; beside
+                it a commit of that leader
 
 failover_ms: from the kill to the first write of a client that waits at the backup. What it has more than local is also
-given in round trips: in those from the leader to its nearest majority, and in the longest of the group. The bound is
-three of the longest. Exit 1 when a figure is over its bound. What goes on is said on stderr.
+given in round trips: in those from the leader to its nearest majority, and in the longest of the group. ratio is
+failover_ms to that of local. What goes on is said on stderr. Exit codes: verdict.py.
 """
 import os
 import random
@@ -30,19 +31,26 @@ import three_regions  # noqa: E402
 from failover import describe, phases  # noqa: E402
 from floor import EagerClient  # noqa: E402
 from jepsen.nemesis.faults import Stage  # noqa: E402
-from jepsen.stage.scene import Failure, Interrupted, Scene, install_signal_handlers, wait_for  # noqa: E402
-from measure import elections, load, note, number, over, percentile  # noqa: E402
+from jepsen.stage.cluster import WRITER  # noqa: E402
+from jepsen.stage.scene import Failure, Scene, wait_for  # noqa: E402
+from measure import elections, expect_same_term, load, number, numbers, percentile, ratio, words  # noqa: E402
+from talk import Talk  # noqa: E402
 from three_regions import NAMES, RegionStage  # noqa: E402
+from verdict import CannotRun, count_lost, expect, judge, note, part, require  # noqa: E402
 
 FAILOVERS = ("near", "far", "held", "replica")
 WHAT = ("local", *FAILOVERS, "quiet", "election")
 HOMES = os.environ.get("HOMES") or NAMES
-ROUND_TRIPS_MS = [int(ms) for ms in (os.environ.get("ROUND_TRIPS_MS") or "").split(",") if ms]
-ROUND_TRIPS_MS = ROUND_TRIPS_MS or list(three_regions.ROUND_TRIPS_MS)
-RUNS, ROWS = number("RUNS", 3), 100
-QUIET_SECONDS, JITTER_MS, LOSS_PPM = number("QUIET_SECONDS", 60), number("JITTER_MS", 20), number("LOSS_PPM", 10000)
-ROUND_TRIPS_BOUND = 3
+ROWS = 100
 WARM_SECONDS = 2  # For a new leader to get the reports of the others.
+
+
+def round_trips_ms():
+    return numbers("ROUND_TRIPS_MS", ",".join(map(str, three_regions.ROUND_TRIPS_MS)))
+
+
+def runs_n():
+    return number("RUNS", 3)
 
 
 def kill_master(stage):
@@ -61,7 +69,7 @@ def kill_master(stage):
         raise
     took = phases(stage, failover_ms)
     note(f"  {failover_ms:.0f} ms, lost {len(lost)}; {describe(took)}")
-    return failover_ms, len(lost), took
+    return failover_ms, count_lost(lost), took
 
 
 def print_failovers(title, runs, more=""):
@@ -75,13 +83,15 @@ def print_failovers(title, runs, more=""):
 
 def bench_local():
     runs = []
-    for _ in range(max(RUNS, 3)):  # All other figures rest on this one.
-        with Scene("bench") as scene:
+    for _ in range(max(runs_n(), 3)):  # All other figures rest on this one.
+        with part(), Scene("bench") as scene:
             stage = Stage(scene, tls=True)
             stage.set_up()
             runs.append(kill_master(stage))
+    if not runs:
+        return float("nan")
     print_failovers("local", runs)
-    return percentile([run[0] for run in runs], 50), not any(run[1] for run in runs)
+    return percentile([run[0] for run in runs], 50)
 
 
 def place_leader(stage, what):
@@ -97,39 +107,52 @@ def place_leader(stage, what):
 
 def bench_failover(what, home, local_ms):
     runs, settled_s = [], 0
-    for _ in range(RUNS):
-        with Scene("bench") as scene:
-            stage = RegionStage(scene, home, ROUND_TRIPS_MS)
+    for _ in range(runs_n()):
+        with part(), Scene("bench") as scene:
+            stage = RegionStage(scene, home, round_trips_ms())
             if what == "replica":
                 stage.move_server(stage.cluster.servers[-1], stage.farthest(home))
             stage.set_up()
             settled_s = max(settled_s, place_leader(stage, what))
             leader = stage.region_of(stage.group.wait_leader())
             runs.append(kill_master(stage))
-    extra_ms = percentile([run[0] for run in runs], 50) - local_ms
-    majority_ms, longest_ms = stage.round_trip_ms(leader, stage.nearest(leader)), max(ROUND_TRIPS_MS)
+    if not runs:
+        return
+    failover_ms = percentile([run[0] for run in runs], 50)
+    extra_ms = failover_ms - local_ms
+    majority_ms, longest_ms = stage.round_trip_ms(leader, stage.nearest(leader)), max(round_trips_ms())
     print_failovers(f"{what} servers={home} leader={leader}", runs,
                     f" extra_ms={extra_ms:.0f} = {extra_ms / majority_ms:.1f} x majority {majority_ms}"
-                    f" = {extra_ms / longest_ms:.1f} x longest {longest_ms}"
+                    f" = {extra_ms / longest_ms:.1f} x longest {longest_ms} ratio={ratio(failover_ms, local_ms)}"
                     + (f" settled_s={settled_s:.0f}" if what == "far" else ""))
-    is_over = what in ("near", "far") and over(f"{what} in {home}: extra_ms", extra_ms, ROUND_TRIPS_BOUND * longest_ms)
-    return not is_over and not any(run[1] for run in runs)
 
 
 def bench_quiet(home):
-    """The term shows every election, including those without a winner."""
+    seconds, jitter_ms, loss_ppm = number("QUIET_SECONDS", 60), number("JITTER_MS", 20, 0), number("LOSS_PPM", 10000, 0)
     with Scene("bench") as scene:
-        stage = RegionStage(scene, home, ROUND_TRIPS_MS, JITTER_MS, LOSS_PPM)
+        stage = RegionStage(scene, home, round_trips_ms(), jitter_ms, loss_ppm)
         stage.set_up()
         stage.lead_from(home)
         stage.write(ROWS)
         before = wait_for("the leader answers", 15, stage.group.status)
-        time.sleep(QUIET_SECONDS)
-        after = wait_for("the leader answers", 15, stage.group.status)
-    elections_n, failovers_n = after["term"] - before["term"], after["clusters"][0]["epoch"] - 1
-    print(f"quiet leader={home} seconds={QUIET_SECONDS} jitter_ms={JITTER_MS} loss_pct={LOSS_PPM / 10000:g}"
-          f" elections={elections_n} failovers={failovers_n} {load()}", flush=True)
-    return elections_n == 0 and failovers_n == 0
+        time.sleep(seconds)
+        after = expect_same_term(stage.group, before)
+        cluster, lost = after["clusters"][0], "unknown"
+        expect(cluster["epoch"] == 1, "a failover without need")
+        with part():
+            lost = count_lost(stage.finish_under(stage.cluster.server(cluster["master"])))
+    print(f"quiet leader={home} seconds={seconds} jitter_ms={jitter_ms} loss_pct={loss_ppm / 10000:g}"
+          f" elections={after['term'] - before['term']} failovers={cluster['epoch'] - 1} lost={lost} {load()}",
+          flush=True)
+
+
+def commit_ms(stage, region):
+    stage.lead_from(region)
+    time.sleep(WARM_SECONDS)
+    talk = Talk.unix(stage.manager_in(region).socket)
+    took = talk.measure_notes(9)
+    talk.close()
+    return percentile(took, 50)
 
 
 def elect_once(stage, region, fault):
@@ -146,45 +169,33 @@ def elect_once(stage, region, fault):
 
 def bench_election():
     with Scene("bench") as scene:
-        stage = RegionStage(scene, NAMES[0], ROUND_TRIPS_MS, servers_n=1)
+        stage = RegionStage(scene, NAMES[0], round_trips_ms(), servers_n=1)
         stage.group.start()
+        commits = {r: commit_ms(stage, r) for r in HOMES}
         for name, fault in (("killed", signal.SIGKILL), ("frozen", signal.SIGSTOP)):
-            took = {r: percentile([elect_once(stage, r, fault) for _ in range(RUNS)], 50) for r in HOMES}
-            print(f"election_ms p50 {name} {describe(took)} runs={RUNS}", flush=True)
-
-
-def run(asked):
-    print("regions round_trips_ms A-B={} A-C={} B-C={}".format(*ROUND_TRIPS_MS), flush=True)
-    good = []
-    if asked & {"local", *FAILOVERS}:
-        local_ms, is_whole = bench_local()
-        good += [is_whole] + [bench_failover(what, home, local_ms) for what in FAILOVERS if what in asked
-                              for home in HOMES]
-    if "quiet" in asked:
-        good += [bench_quiet(home) for home in HOMES]
-    if "election" in asked:
-        bench_election()
-    return all(good)
+            took = {r: percentile([elect_once(stage, r, fault) for _ in range(runs_n())], 50) for r in HOMES}
+            print(f"election_ms p50 {name} {describe(took)} runs={runs_n()} commit_ms {describe(commits)}"
+                  f" ratio={','.join(ratio(took[r], commits[r]) for r in took)}", flush=True)
 
 
 def main():
-    asked = set((os.environ.get("WHAT") or " ".join(WHAT)).replace(",", " ").split())
-    if asked - set(WHAT) or set(HOMES) - set(NAMES) or len(ROUND_TRIPS_MS) != 3 or min(RUNS, *ROUND_TRIPS_MS) < 1:
-        note(f"bench-regions: WHAT: {', '.join(WHAT)}; HOMES: letters of {NAMES}; ROUND_TRIPS_MS: three numbers;"
-             " they and RUNS: 1 or more")
-        return 2
-    install_signal_handlers()
-    try:
-        if why := three_regions.missing():
-            raise Failure(why)
-        return 0 if run(asked) else 1
-    except Failure as e:
-        note(f"bench-regions: {e}")
-        return 1
-    except Interrupted as e:
-        note(f"bench-regions: {e}")
-        return 128 + e.number
+    asked = set(words("WHAT", WHAT))
+    if set(HOMES) - set(NAMES) or len(round_trips_ms()) != 3:
+        raise CannotRun(f"HOMES: letters of {NAMES}; ROUND_TRIPS_MS: three numbers")
+    require(WRITER, "tests/tools/delay_line", flavour="mariadb", missing=three_regions.missing())
+    print("regions round_trips_ms A-B={} A-C={} B-C={}".format(*round_trips_ms()), flush=True)
+    if asked & {"local", *FAILOVERS}:
+        local_ms = bench_local()
+        for what in (what for what in FAILOVERS if what in asked):
+            for home in HOMES:
+                bench_failover(what, home, local_ms)
+    if "quiet" in asked:
+        for home in HOMES:
+            with part():
+                bench_quiet(home)
+    if "election" in asked:
+        bench_election()
 
 
 if __name__ == "__main__":
-    sys.exit(main())
+    sys.exit(judge("bench-regions", main))

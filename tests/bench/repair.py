@@ -16,9 +16,10 @@ Then agents start the servers, and a replica with MEGABYTES (500) of data is reb
     replica-restarted  from its kill until it replicates
     backup-restarted   from its kill until it alone acknowledges
     provisioning       the speed of the step copy, as a share of the bare tool's (provision.py)
-    agent              its greatest resident memory
+    agent              its greatest resident memory, beside that before the first copy
 
-Exit 1 when a row was lost, or a figure is over its bound.
+floor_ms is, for the acker, its replacement without managers (floor.py); for the others, the time that a killed server
+needs from its start until it answers. Exit codes: verdict.py.
 """
 import os
 import sys
@@ -28,12 +29,12 @@ sys.path[:0] = [os.path.abspath(os.path.join(__file__, "../../..", folder)) for 
 
 from jepsen.stage import outage  # noqa: E402
 import provision  # noqa: E402
-from failover import note, percentile  # noqa: E402
+from floor import acker_floor_ms  # noqa: E402
 from jepsen.nemesis.faults import Stage  # noqa: E402
-from jepsen.stage.scene import Failure, Interrupted, Scene, install_signal_handlers, wait_for  # noqa: E402
-
-BOUNDS = {"acker-lost": (50, 600), "master-following": (100, 5000), "master-backup": (100, 5000),
-          "replica-restarted": (100, 5000), "backup-restarted": (100, 5000)}  # Percentile, ms.
+from jepsen.stage.cluster import WRITER  # noqa: E402
+from jepsen.stage.scene import Failure, Scene, wait_for  # noqa: E402
+from measure import number, percentile, ratio  # noqa: E402
+from verdict import count_lost, judge, note, part, require  # noqa: E402
 
 
 def since_ms(began):
@@ -62,10 +63,11 @@ def lose_master(stage):
     began = time.monotonic()
     old.start()
     old.wait_ready()
+    start_ms = since_ms(began)
     stage.cluster.wait_followers(new, [old])
     following_ms = since_ms(began)
     stage.wait_whole(new, old)
-    return {"master-following": following_ms, "master-backup": since_ms(began)}
+    return {"start": start_ms, "master-following": following_ms, "master-backup": since_ms(began)}
 
 
 def restart_by_agents(stage):
@@ -95,30 +97,30 @@ def run():
             stage.wait_whole(stage.cluster.master, stage.cluster.backup)
             stage.write(100)
             figures = {**lose_acker(stage), **lose_master(stage), **restart_by_agents(stage)}
-            return figures, len(stage.finish_under(stage.cluster.backup))
+            return figures, count_lost(stage.finish_under(stage.cluster.backup))
         except Failure:
             note(stage.describe())
             raise
 
 
 def main():
-    install_signal_handlers()
-    try:
-        runs = [run() for _ in range(max(1, int(os.environ.get("RUNS") or 10)))]
-        is_fast = provision.compare(int(os.environ.get("MEGABYTES") or 500))
-    except (Failure, Interrupted) as e:
-        note(f"bench-repair: {e}")
-        return 1
-    lost = sum(n for _, n in runs)
-    is_good = is_fast and lost == 0
-    for name in runs[0][0]:
-        ms = [figures[name] for figures, _ in runs]
-        print(f"{name} runs={len(ms)} ms min={min(ms):.0f} p50={percentile(ms, 50):.0f} max={max(ms):.0f} lost={lost}")
-        if name in BOUNDS and percentile(ms, BOUNDS[name][0]) > BOUNDS[name][1]:
-            note(f"  {name} is over its bound of {BOUNDS[name][1]} ms")
-            is_good = False
-    return 0 if is_good else 1
+    runs_n, megabytes = number("RUNS", 10), number("MEGABYTES", 500)
+    require(WRITER, "regent-agent", flavour="mariadb")
+    took, acker_floors, lost = {}, [], 0
+    for _ in range(runs_n):
+        with part():
+            acker_floors.append(acker_floor_ms())
+            figures, lost_now = run()
+            lost += lost_now
+            for name, ms in figures.items():
+                took.setdefault(name, []).append(ms)
+    starts = took.pop("start", [])
+    for name, ms in took.items():
+        p50, floor = percentile(ms, 50), percentile(acker_floors if name.startswith("acker") else starts, 50)
+        print(f"{name} runs={len(ms)} ms min={min(ms):.0f} p50={p50:.0f} max={max(ms):.0f} lost={lost}"
+              f" floor_ms={floor:.0f} ratio={ratio(p50, floor)}", flush=True)
+    provision.compare(megabytes)
 
 
 if __name__ == "__main__":
-    sys.exit(main())
+    sys.exit(judge("bench-repair", main))

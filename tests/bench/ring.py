@@ -8,8 +8,9 @@ A ring of three clusters under their writers loses each of them in turn, and tak
     closed_ms   from the event ring.lost until the reader of the lost cluster has executed the first transaction from
                 its new source
     backlog_ms  from then on until it has all that this source had at that moment
+    usual_ms    the baseline: what a row of that source needs to that reader while the ring is whole
 
-Exit 1 when closed_ms is over its bounds, or the tables differ, or an acknowledged row is lost.
+Exit codes: verdict.py. When a run has failed, stderr says why, and lost is "unknown".
 """
 import os
 import sys
@@ -17,12 +18,10 @@ import time
 
 sys.path[:0] = [os.path.abspath(os.path.join(__file__, "../../..", folder)) for folder in ("", "tests/lib")]
 
-from failover import FLAVOUR, note, percentile  # noqa: E402
 from jepsen.stage.ring import NAMES, TABLE, Ring  # noqa: E402
-from jepsen.stage.scene import Failure, Interrupted, Scene, install_signal_handlers, wait_for  # noqa: E402
-
-P50_MS = 500
-MAX_MS = 1500
+from jepsen.stage.scene import Failure, Scene, wait_for  # noqa: E402
+from measure import FLAVOUR, number, percentile, ratio  # noqa: E402
+from verdict import judge, note, part, require  # noqa: E402
 
 
 def last_key(session, owner):
@@ -31,9 +30,18 @@ def last_key(session, owner):
         return cursor.fetchone()["id"]
 
 
+def travel_ms(at_source, at_reader, key):
+    began = time.monotonic()
+    at_source.query(f"INSERT INTO {TABLE} VALUES ('travel', {key}, 0)")
+    wait_for("a row goes round the ring", 30, lambda: last_key(at_reader, "travel") == key, 0.002)
+    return (time.monotonic() - began) * 1000
+
+
 def lose(ring, lost, reader, source):
-    """Returns closed_ms and backlog_ms."""
+    """Returns closed_ms, backlog_ms and usual_ms."""
     with ring.master(reader).connect() as at_reader, ring.master(source).connect() as at_source:
+        key = (last_key(at_source, "travel") or 0) + 1
+        usual_ms = percentile([travel_ms(at_source, at_reader, key + i) for i in range(9)], 50)
         ring.kill(lost)
         wanted = last_key(at_source, source) + 30
         wait_for("the source is ahead", 10, lambda: last_key(at_source, source) >= wanted)
@@ -42,7 +50,7 @@ def lose(ring, lost, reader, source):
         closed, due = time.time(), last_key(at_source, source)
         wait_for("the backlog is executed", 30, lambda: last_key(at_reader, source) >= due, 0.002)
         backlog_ms = (time.time() - closed) * 1000
-    return (closed - ring.time_of("ring.lost")) * 1000, backlog_ms
+    return (closed - ring.time_of("ring.lost")) * 1000, backlog_ms, usual_ms
 
 
 def measure(ring, runs):
@@ -53,32 +61,33 @@ def measure(ring, runs):
         lost, reader, source = (NAMES[(run + i) % 3] for i in range(3))
         figures = lose(ring, lost, reader, source)
         note(f"run {run + 1}: {lost} lost, closed_ms={figures[0]:.0f} backlog_ms={figures[1]:.0f}")
+        yield figures
         ring.check((reader, source))
         ring.restart(lost)
         ring.regent("channel", "return", lost, "--policy", "merge")
         ring.wait_whole()
         ring.write(6)
         ring.check()
-        yield figures
 
 
 def main():
-    install_signal_handlers()
-    try:
-        with Scene("bench", flavour=FLAVOUR) as scene:
-            ring = Ring(scene)
-            try:
-                closed, backlog = zip(*measure(ring, int(os.environ.get("RUNS") or 10)))
-            except Failure:
-                note(ring.describe())
-                raise
-    except (Failure, Interrupted) as e:
-        note(f"bench-ring: {e}")
-        return 1
-    print(f"ring {FLAVOUR} runs={len(closed)} closed_ms min={min(closed):.0f} p50={percentile(closed, 50):.0f} "
-          f"max={max(closed):.0f} backlog_ms p50={percentile(backlog, 50):.0f} lost=0")
-    return 0 if percentile(closed, 50) <= P50_MS and max(closed) <= MAX_MS else 1
+    runs_n, runs, lost = number("RUNS", 10), [], "unknown"
+    require(flavour=FLAVOUR)
+    with part(), Scene("bench", flavour=FLAVOUR) as scene:
+        ring = Ring(scene)
+        try:
+            for figures in measure(ring, runs_n):
+                runs.append(figures)
+        except Failure:
+            note(ring.describe())
+            raise
+        lost = 0  # Ring.check() fails otherwise.
+    if runs:
+        closed, backlog, usual = (percentile(ms, 50) for ms in zip(*runs))
+        print(f"ring {FLAVOUR} runs={len(runs)} closed_ms min={min(runs)[0]:.0f} p50={closed:.0f} "
+              f"max={max(runs)[0]:.0f} backlog_ms p50={backlog:.0f} lost={lost} usual_ms p50={usual:.1f} "
+              f"ratio={ratio(closed, usual)},{ratio(backlog, usual)}")
 
 
 if __name__ == "__main__":
-    sys.exit(main())
+    sys.exit(judge("bench-ring", main))

@@ -1,12 +1,13 @@
 #!/usr/bin/python3
 """No election without need: three managers at default timers while stress-ng takes the CPUs. `make bench-stress`.
 
-    stress seconds= cpus= elections= term= commit_ms p50= p99= n=
+    stress seconds= cpus= elections= term= commit_ms p50= p99= n= calm_ms p50= ratio=
 
-elections: how often a manager began to lead in that time; 0 is the bound. A note is committed every 200 ms, so that the
-group is at work, and its times are printed without a bound. Exit 1 when there was an election or a commit failed.
+elections: how often a manager began to lead in that time. A note is committed every 200 ms, so that the group is at
+work; calm_ms is the same before stress-ng starts. An election, or a commit that fails, is wrong (verdict.py).
 """
 import os
+import shutil
 import signal
 import sys
 import time
@@ -14,67 +15,57 @@ import time
 sys.path[:0] = [os.path.abspath(os.path.join(__file__, "../../..", folder)) for folder in ("", "tests/lib")]
 
 from jepsen.stage.managers import Group  # noqa: E402
-from measure import elections, has_tls, load, note, number, percentile, read_commits, start_commits  # noqa: E402
-from jepsen.stage.scene import Failure, Interrupted, Scene, install_signal_handlers, tail  # noqa: E402
+from jepsen.stage.scene import Failure, Scene, tail  # noqa: E402
+from measure import (COMMIT, commits, elections, expect_same_term, has_tls, load, number, percentile,  # noqa: E402
+                     ratio, read_commits, start_commits)
+from verdict import CannotRun, judge, part, require, wrong  # noqa: E402
 
-SECONDS = number("STRESS_SECONDS", 600)
-CPUS = number("CPUS", 4)
 PERIOD_MS = 200
-SETTLE_SECONDS = 3
+CALM_N = 15
 
 
 def all_elections(group):
     return sorted(e for m in group.managers for e in elections(m))
 
 
-def watch(group, stress, client):
+def watch(group, stress, client, seconds):
     """Waits the time out; says each election at once."""
-    before = told = len(all_elections(group))
-    end = time.monotonic() + SECONDS
+    told = len(all_elections(group))
+    end = time.monotonic() + seconds
     while time.monotonic() < end:
         time.sleep(1)
         seen = all_elections(group)
         for at, term in seen[told:]:
-            note(f"  election: term {term} at {time.strftime('%H:%M:%S', time.localtime(at))}")
+            wrong(f"an election: term {term} at {time.strftime('%H:%M:%S', time.localtime(at))}")
         told = len(seen)
-        for child in (stress, client):
+        for child, error in ((client, Failure), (stress, CannotRun)):
             if child.poll() is not None:
-                raise Failure(f"{child.name} ended too early:\n" + tail(group.scene.log_path(child.name)))
-    return told - before
-
-
-def run():
-    with Scene("bench") as scene:
-        group = Group(scene)
-        leader = group.start()
-        time.sleep(SETTLE_SECONDS)
-        first = all_elections(group)[-1][1]
-        client, path = start_commits(scene, group, leader, 10**6, PERIOD_MS)
-        stress = scene.spawn("stress-ng", ["stress-ng", "--cpu", str(CPUS), "--timeout", str(SECONDS + 60)])
-        seen = watch(group, stress, client)
-        busy = load()
-        scene.end(stress, signal.SIGTERM)
-        scene.end(client)
-        took = read_commits(path)
-        last = all_elections(group)[-1][1]
-        group.stop()
-    print(f"stress seconds={SECONDS} cpus={CPUS} elections={seen} term={first}->{last}"
-          f" commit_ms p50={percentile(took, 50):.2f} p99={percentile(took, 99):.2f} n={len(took)}"
-          f" tls={int(has_tls(group))} {busy}", flush=True)
-    return 0 if seen == 0 and first == last else 1
+                raise error(f"{child.name} ended too early:\n" + tail(group.scene.log_path(child.name)))
 
 
 def main():
-    install_signal_handlers()
-    try:
-        return run()
-    except Failure as e:
-        note(f"bench-stress: {e}")
-        return 1
-    except Interrupted as e:
-        note(f"bench-stress: {e}")
-        return 128 + e.number
+    seconds, cpus = number("STRESS_SECONDS", 600, 6), number("CPUS", 4)  # The commit tool warms up for 4 s.
+    require(COMMIT, missing=None if shutil.which("stress-ng") else "stress-ng is not installed")
+    with Scene("bench") as scene:
+        group = Group(scene)
+        leader = group.start()
+        calm_ms = percentile(commits(scene, group, leader, CALM_N, PERIOD_MS), 50)
+        status, before = group.status(), all_elections(group)
+        client, path = start_commits(scene, group, leader, 10**6, PERIOD_MS, "commit-stress")
+        stress = scene.spawn("stress-ng", ["stress-ng", "--cpu", str(cpus), "--timeout", str(seconds + 60)])
+        with part():
+            watch(group, stress, client, seconds)
+        busy = load()
+        scene.end(stress, signal.SIGTERM)
+        scene.end(client)
+        took, after = read_commits(path), all_elections(group)
+        p50, p99 = (percentile(took or [float("nan")], percent) for percent in (50, 99))
+        print(f"stress seconds={seconds} cpus={cpus} elections={len(after) - len(before)}"
+              f" term={before[-1][1]}->{after[-1][1]} commit_ms p50={p50:.2f} p99={p99:.2f} n={len(took)}"
+              f" calm_ms p50={calm_ms:.2f} ratio={ratio(p50, calm_ms)} tls={int(has_tls(group))} {busy}", flush=True)
+        expect_same_term(group, status)
+        group.stop()
 
 
 if __name__ == "__main__":
-    sys.exit(main())
+    sys.exit(judge("bench-stress", main))

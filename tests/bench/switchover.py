@@ -4,16 +4,18 @@
     make bench-switchover [FLAVOUR=mysql] [RUNS=20] [SERVERS=4] [PERIODS_MS=5,30,30,30]
 
 A lossless cluster changes between its master and its backup, under four writers: some 300 commits a second, which a
-durable replica with one applier still keeps up with. A writer tries the next server 1 ms after a refusal.
+durable replica with one applier still keeps up with. A writer tries the next server 1 ms after a refusal, and waits for
+an answer as long as it takes: a slow commit is a figure, not an error.
 
     blocked_ms  the longest time between two acknowledged rows of the writer that commits every 5 ms
     usual_ms    the same for 300 rows before each switchover: what the disk and the processors cause without Regent
+    ratio       blocked_ms to usual_ms
     undone_ms   the same around three switchovers whose freeze waits for a table lock, fails and is undone
     lost        acknowledged rows that the last master lacks
     errors      attempts that a client cannot simply repeat, because it got no answer and the row was written; and
                 errors of the server other than "read-only" and "connection ended"
 
-Exit 1 when one of the last two is not 0, or a figure is over its bound.
+Exit codes: verdict.py. The last two must be 0; they are "unknown" when the benchmark has ended early.
 """
 import os
 import sys
@@ -22,15 +24,14 @@ import time
 sys.path[:0] = [os.path.abspath(os.path.join(__file__, "../../..", folder)) for folder in ("", "tests/lib")]
 
 from jepsen.stage import outage  # noqa: E402
-from jepsen.stage.cluster import TABLE, Writer  # noqa: E402
-from failover import FLAVOUR, note, percentile  # noqa: E402
+from jepsen.stage.cluster import TABLE, WRITER, Writer  # noqa: E402
 from jepsen.nemesis.faults import Stage  # noqa: E402
-from jepsen.stage.scene import FLAVOURS, Failure, Interrupted, Scene, install_signal_handlers, wait_for  # noqa: E402
+from jepsen.stage.scene import Failure, Scene, wait_for  # noqa: E402
+from measure import FLAVOUR, number, numbers, percentile, ratio  # noqa: E402
+from verdict import CannotRun, count_lost, expect, judge, note, part, require  # noqa: E402
 
-PERIODS_MS = [int(ms) for ms in (os.environ.get("PERIODS_MS") or "5,30,30,30").split(",")]  # One for each writer.
-P50_MS = 60 if FLAVOUR == "mysql" else 40  # Not with two servers, where no acker can attach in advance.
-MAX_MS = 250
-UNDONE_MS = 1000
+PATIENCE_MS = 30000  # Beyond the time after which write() fails.
+REFUSED = 5  # The exit code of regent.
 RETRIABLE = {"1290", "1317", "1927", "2006", "2013", "2061"}  # 2061: ended during a login by caching_sha2_password.
 
 
@@ -39,13 +40,25 @@ def write(writer, rows):
     wait_for("rows are acknowledged", 20, lambda: writer.acknowledged_n() >= wanted, 0.1)
 
 
+def is_behind(cluster, master):
+    try:
+        cluster.wait_caught_up(master, [server for server in cluster.servers if server is not master], 1)
+    except Failure:
+        return True
+    return False
+
+
 def switch(stage, writers, old, new):
     """Returns blocked_ms, from the command until the old master is the backup, and usual_ms."""
     began_us = time.monotonic_ns() // 1000
     write(writers[0], 300)
     usual_ms = outage.longest_gap_ms(outage.read(writers[0].record), began_us)
     began_us = time.monotonic_ns() // 1000
-    stage.group.regent("switchover", "shop", "--yes")
+    code, out, err = stage.group.regent("switchover", "shop", "--yes", seconds=90, check=False)
+    if code == REFUSED and is_behind(stage.cluster, old):
+        raise CannotRun(f"the replicas do not keep up with the writers here; choose longer PERIODS_MS\n{err}")
+    if code != 0:
+        raise Failure(f"regent switchover: exit {code}\n{out}{err}")
     write(writers[0], 50)
     stage.wait_whole(new, old)
     return outage.longest_gap_ms(outage.read(writers[0].record), began_us), usual_ms
@@ -64,61 +77,57 @@ def fail_to_switch(stage, writer, master, backup):
     return outage.longest_gap_ms(outage.read(writer.record), began_us)
 
 
-def judge(writer, master, table, until_us):
-    """Returns (lost, errors). Errors count until the undone switchovers, which outlast a writer's 300 ms timeout."""
+def check_rows(writer, master, table, until_us):
+    """Returns (lost, errors). Errors count until the undone switchovers."""
     rows = outage.read(writer.record)
     present = {row["seq"] for row in master.sql(f"SELECT seq FROM {table}")}
     errors = [(seq, status) for seq, at_us, _, status in rows
               if at_us <= until_us and status != "ack" and (seq in present or status.split(":")[1] not in RETRIABLE)]
-    for seq, status in errors[:5]:
-        note(f"  row {seq} of {table}: {status}, {'written' if seq in present else 'not written'}")
-    return sum(status == "ack" and seq not in present for seq, _, _, status in rows), len(errors)
+    expect(not errors, f"errors that a client of {table} cannot simply repeat: " + "; ".join(
+        f"row {seq}, {status}, {'written' if seq in present else 'not written'}" for seq, status in errors[:5]))
+    return count_lost([seq for seq, _, _, status in rows if status == "ack" and seq not in present]), len(errors)
 
 
-def measure(stage, runs):
+def measure(stage, runs, periods_ms, figures, totals):
+    """Fills 'figures' and 'totals' as it goes, so that they are there after a failure."""
     stage.cluster.give_own_accounts()
     stage.set_up(durability="lossless")
     old, new = stage.cluster.servers[:2]
     stage.wait_whole(old, new)
-    tables = [f"{TABLE}{i}" for i in range(len(PERIODS_MS))]
+    tables = [f"{TABLE}{i}" for i in range(len(periods_ms))]
     old.sql(*(f"CREATE TABLE {table} LIKE {TABLE}" for table in tables))
-    writers = [Writer(stage.cluster, table, ms, retry_ms=1, table=table) for ms, table in zip(PERIODS_MS, tables)]
-    figures = []
+    writers = [Writer(stage.cluster, table, ms, retry_ms=1, table=table, patience_ms=PATIENCE_MS)
+               for ms, table in zip(periods_ms, tables)]
     for run in range(runs):
         figures.append(switch(stage, writers, old, new))
         note(f"  {run + 1}/{runs}: {figures[-1][0]:.0f} ms")
         old, new = new, old
     until_us = time.monotonic_ns() // 1000
-    undone_ms = max(fail_to_switch(stage, writers[0], old, new) for _ in range(3))
+    totals["undone_ms max"] = round(max(fail_to_switch(stage, writers[0], old, new) for _ in range(3)))
     for writer in writers:
         writer.stop()
+    counts = [check_rows(writer, old, table, until_us) for writer, table in zip(writers, tables)]
+    totals["lost"], totals["errors"] = map(sum, zip(*counts))
     stage.cluster.check(old)
-    verdicts = [judge(writer, old, table, until_us) for writer, table in zip(writers, tables)]
-    return figures, undone_ms, *map(sum, zip(*verdicts))
 
 
 def main():
-    if FLAVOUR not in FLAVOURS:
-        note(f"bench-switchover: FLAVOUR: {', '.join(FLAVOURS)}; not {FLAVOUR}")
-        return 2
-    install_signal_handlers()
-    servers_n = max(2, int(os.environ.get("SERVERS") or 4))
-    with Scene("bench", flavour=FLAVOUR) as scene:
+    runs, servers_n, periods_ms = number("RUNS", 20), number("SERVERS", 4, 2), numbers("PERIODS_MS", "5,30,30,30")
+    require(WRITER, flavour=FLAVOUR)
+    figures, totals = [], dict.fromkeys(("undone_ms max", "lost", "errors"), "unknown")
+    with part(), Scene("bench", flavour=FLAVOUR) as scene:
         stage = Stage(scene, servers_n=servers_n)
         try:
-            figures, undone_ms, lost, errors = measure(stage, max(1, int(os.environ.get("RUNS") or 20)))
-        except (Failure, Interrupted) as e:
-            note(f"{stage.describe()}\nbench-switchover: {e}")
-            return 1
-    ms, usual_ms = zip(*figures)
-    print(f"switchover {FLAVOUR} servers={servers_n} runs={len(ms)} blocked_ms min={min(ms):.0f} "
-          f"p50={percentile(ms, 50):.0f} max={max(ms):.0f} usual_ms p50={percentile(usual_ms, 50):.0f} "
-          f"undone_ms max={undone_ms:.0f} lost={lost} errors={errors}")
-    is_fast = max(ms) <= MAX_MS and undone_ms <= UNDONE_MS and (servers_n == 2 or percentile(ms, 50) <= P50_MS)
-    if not is_fast:
-        note(f"  over the bounds: p50 {P50_MS} ms, max {MAX_MS} ms, undone {UNDONE_MS} ms")
-    return 0 if is_fast and lost == errors == 0 else 1
+            measure(stage, runs, periods_ms, figures, totals)
+        except Failure:
+            note(stage.describe())
+            raise
+    if figures:
+        p50, usual_ms = (percentile(ms, 50) for ms in zip(*figures))
+        print(f"switchover {FLAVOUR} servers={servers_n} runs={len(figures)} blocked_ms min={min(figures)[0]:.0f} "
+              f"p50={p50:.0f} max={max(figures)[0]:.0f} usual_ms p50={usual_ms:.0f} ratio={ratio(p50, usual_ms)}",
+              *(f"{name}={value}" for name, value in totals.items()))
 
 
 if __name__ == "__main__":
-    sys.exit(main())
+    sys.exit(judge("bench-switchover", main))

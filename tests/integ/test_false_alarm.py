@@ -6,7 +6,7 @@ from jepsen.stage.scene import wait_for
 pytestmark = pytest.mark.both_in_full
 
 SECONDS = 8
-GAP_BOUND_MS = 800  # The bench's bound is 200; these binaries have sanitizers.
+GAP_BOUND_MS = 800  # Generous: these binaries have sanitizers.
 
 
 def check(seen, expected="ok"):

@@ -59,6 +59,13 @@ class Fleet:
 
     def kill(self, first, last, seconds=60):
         """Kills these masters at once. Returns the outage of each in ms; none may have lost a write."""
+        outages_ms, losers = self.kill_and_compare(first, last, seconds)
+        if losers:
+            raise Failure(f"acknowledged writes are lost in {losers}")
+        return outages_ms
+
+    def kill_and_compare(self, first, last, seconds=60):
+        """Returns the outages, and the names of the clusters that have lost a write."""
         def back():
             rows = [line.split() for line in self._lines() if line.startswith("back ")]
             return [row for row in rows if len(row) == 4 and first <= int(row[1]) <= last]
@@ -66,6 +73,4 @@ class Fleet:
         self.order("kill", first, last)
         wait_for(lambda: f"{last - first + 1} masters are replaced, not {len(back())}", seconds,
                  lambda: len(back()) == last - first + 1, 0.02)
-        if any(row[3] != "kept" for row in back()):
-            raise Failure(f"acknowledged writes are lost: {back()}")
-        return [int(row[2]) / 1000 for row in back()]
+        return [int(row[2]) / 1000 for row in back()], [f"c{row[1]}" for row in back() if row[3] != "kept"]
