@@ -101,7 +101,8 @@ def worded(text):
 
 def own_options(scene, name, host):
     """What would collide between two servers on one machine."""
-    return f"mysqlx_bind_address={host}\nmysqlx_port={scene.ports.take()}\nmysqlx_socket={scene.path(name + '.x')}\n"
+    return (f"loose_mysqlx_bind_address={host}\nloose_mysqlx_port={scene.ports.take()}\n"  # NDB lacks the plugin.
+            f"loose_mysqlx_socket={scene.path(name + '.x')}\n")
 
 
 def release():
