@@ -28,6 +28,10 @@ def version(flavour):
     return version_of(DIALECTS[flavour].program())
 
 
+class NotStarted(Failure):
+    """A server has ended before it answered."""
+
+
 def title(flavour):
     """Such as "MySQL 8.4.2"."""
     return f"{DIALECTS[flavour].TITLE} {version(flavour).split('-')[0]}"
@@ -115,8 +119,8 @@ report_port={self.port}
     def wait_ready(self, seconds=90):
         def ready():
             if self.process.poll() is not None:
-                raise Failure(f"{self.name} ended with {self.process.returncode}:\n"
-                              + tail(self.scene.log_path(self.name)))
+                raise NotStarted(f"{self.name} ended with {self.process.returncode}:\n"
+                                 + tail(self.scene.log_path(self.name)))
             try:
                 self.connect().close()
                 return True

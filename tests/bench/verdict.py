@@ -49,10 +49,10 @@ def part() -> Iterator[None]:
     """A run or a scenario. Its failure is kept for the verdict, and the benchmark goes on behind it."""
     try:
         yield
+    except (CannotRun, servers.NotStarted) as e:
+        _not_run.append(str(e))
     except (Failure, AssertionError, subprocess.TimeoutExpired) as e:
         wrong(str(e) or traceback.format_exc())
-    except CannotRun as e:
-        _not_run.append(str(e))
     except Exception as e:
         traceback.print_exc()
         _not_run.append(repr(e))

@@ -11,6 +11,7 @@ BENCH = os.path.join(ROOT, "tests", "bench")
 PROGRAM = """
 import signal, subprocess, sys
 from jepsen.stage.scene import wait_for
+from jepsen.stage.servers import NotStarted
 from verdict import CannotRun, count_lost, judge, part, preparing, require
 
 def main():
@@ -36,6 +37,7 @@ def python(*arguments, **env):
     (["subprocess.run(['sleep', '60'], timeout=0.01)"], 1, "timed out"),
     (["require('no-such-tool')"], 2, "bench: cannot run: "),
     ([f"with preparing(): {NEVER}"], 2, "bench: cannot run: not within 0 s"),
+    (["raise NotStarted('db1 ended with 1')"], 2, "bench: cannot run: db1 ended with 1"),
     (["1 / 0"], 2, "bench: cannot run: ZeroDivisionError"),
     (["count_lost([7])", "raise CannotRun('no disk')"], 1, "bench: cannot run: no disk"),
 ])
