@@ -56,17 +56,20 @@ static bool skip_unread(struct parser *x)
 {
     bool is_write = mentions(x, "regent . former");
     bool is_read = mentions(x, "AS events_known") || mentions(x, "INTO epochs FROM regent . reign") ||
-                   mentions(x, "INTO applier FROM") || mentions(x, "AS worker_channel") ||
-                   mentions(x, "AS ring_increment");
+                   mentions(x, "INTO has_half FROM") || mentions(x, "INTO threads_n") || mentions(x, "DO SLEEP") ||
+                   mentions(x, "AS worker_channel") || mentions(x, "AS ring_increment");
     if (!is_write && !is_read) return false;
     if (is_write) emit(x, OP_DDL, DDL_UNREAD, 0, 0);
     parse_skip(x);
     return true;
 }
 
-/* "7 - COUNT(*) AS procedures_missing FROM ..." */
+/* "2 AS procedures_version, 7 - COUNT(*) AS procedures_missing FROM ..." */
 static void parse_missing(struct parser *x)
 {
+    emit(x, OP_LITERAL, 0, 0, parse_literal(x, TOKEN_NUMBER));
+    parse_expect_all(x, "AS procedures_version ,");
+    emit_one_cell(x, "procedures_version");
     emit(x, OP_LITERAL, 0, 0, parse_literal(x, TOKEN_NUMBER));
     parse_expect(x, "-");
     parse_subquery(x, false);

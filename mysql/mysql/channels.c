@@ -22,21 +22,38 @@ void my_add_on_channel(struct text *sql, const struct view_facts *facts, const c
     end_statement(sql, channel);
 }
 
+static void add_guarded(struct script *s, const char *action, const char *channel, const char *part)
+{
+    script_guard(s);
+    my_add_on_channel(&s->sql, s->facts, action, channel, part);
+}
+
+/* The receiver must be stopped. */
 static void end_half(struct script *s, const char *channel)
 {
     script_guard(s);
-    text_add(&s->sql, "CALL regent.end_half_1(");
+    text_add(&s->sql, "CALL regent.end_half_2(");
     text_add_sql(&s->sql, channel);
-    text_addf(&s->sql, ", %d);\n", s->facts->channels_n + s->facts->outside_n == 1);
+    text_addf(&s->sql, ", %d, ", s->facts->channels_n + s->facts->outside_n == 1);
+    my_add_deadline(s);
+    text_add(&s->sql, ");\n");
+}
+
+/* The relay log may end within a transaction. Only a connected receiver brings its rest, for which STOP waits. */
+static void prepare_stop(struct script *s, const char *name)
+{
+    for (unsigned c = 0; c < script_channels(s->facts); c++) {
+        const struct view_channel *channel = &s->facts->channels[c];
+        if (!text_equal(channel->name, name) || !channel->applier || channel->io == VIEW_IO_YES) continue;
+        if (channel->io != VIEW_IO_NO) add_guarded(s, "STOP", name, "IO_THREAD");
+        end_half(s, name);
+    }
 }
 
 void my_on_channel(struct script *s, const char *action, const char *channel, const char *part)
 {
-    bool stops_applier = text_equal(action, "STOP") && part[0] == '\0' && script_is_applying(s->facts);
-
-    if (stops_applier && !script_is_receiving(s->facts) && script_has_all_received(s)) end_half(s, channel);
-    script_guard(s);
-    my_add_on_channel(&s->sql, s->facts, action, channel, part);
+    if (text_equal(action, "STOP") && part[0] == '\0') prepare_stop(s, channel);
+    add_guarded(s, action, channel, part);
 }
 
 void my_start_applier(struct script *s, const char *channel)
@@ -86,8 +103,7 @@ void my_change_source(struct script *s, const char *channel, const char *user, c
 void my_stop_link(struct script *s, const struct view_channel *link)
 {
     if (link->applier) end_half(s, link->name);
-    script_guard(s);
-    my_add_on_channel(&s->sql, s->facts, "STOP", link->name, "");
+    add_guarded(s, "STOP", link->name, "");
 }
 
 /* MySQL has no way to leave the transactions of a server out, so verb.until limits nothing. */

@@ -4,6 +4,11 @@
 #include "mysql/mysql/module.h"
 #include "mysql/mysql/verbs.h"
 
+void my_add_deadline(struct script *s)
+{
+    text_addf(&s->sql, "%s + %u.%03u", s->run->clock, s->run->clock_left_ms / 1000, s->run->clock_left_ms % 1000);
+}
+
 void my_guard(struct script *s, bool is_taken, const char *lock)
 {
     const struct verb_run *run = s->run;
@@ -11,7 +16,9 @@ void my_guard(struct script *s, bool is_taken, const char *lock)
     text_addf(&s->sql, "CALL regent.guard_1(%llu, %llu, ", (unsigned long long)run->verb.token,
               (unsigned long long)run->verb.term);
     text_add_sql(&s->sql, run->verb.identity);
-    text_addf(&s->sql, ", %s + %u.%03u, ", run->clock, run->clock_left_ms / 1000, run->clock_left_ms % 1000);
+    text_add(&s->sql, ", ");
+    my_add_deadline(s);
+    text_add(&s->sql, ", ");
     if (lock != NULL && !MUTANT(no_lock)) text_add_sql(&s->sql, lock);
     else text_add(&s->sql, "NULL");
     text_addf(&s->sql, ", %d);\n", (int)is_taken);

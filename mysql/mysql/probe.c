@@ -247,6 +247,19 @@ static void read_worker_error(const struct db_result *result, struct view_channe
     }
 }
 
+/* An applier that was killed to roll back half a transaction (procedures.c) is stopped, not broken: when the plan
+ * failed after that, the next one may promote this server or let it follow. */
+static void forget_kill(const struct view_facts *facts, struct view_channel *channel)
+{
+    enum { INTERRUPTED = 1317, COORDINATOR_KILLED = 1756 };
+
+    if (channel->sql_errno != INTERRUPTED && channel->sql_errno != COORDINATOR_KILLED) return;
+    if (channel->io != VIEW_IO_NO || !channel->gtid) return;
+    if (!position_contains(FLAVOUR_MYSQL, facts->executed, channel->received)) return; /* A whole one has failed. */
+    channel->sql_errno = 0;
+    if (channel->io_errno == 0) channel->error[0] = '\0';
+}
+
 /* Retrieved_Gtid_Set has whole transactions only, but only those since the relay log was last emptied. */
 static bool read_channels(const struct db_result *result, struct view_facts *facts)
 {
@@ -266,6 +279,7 @@ static bool read_channels(const struct db_result *result, struct view_facts *fac
         if (channel->io == VIEW_IO_YES && is_preparing(&in, r)) channel->io = VIEW_IO_CONNECTING;
         read_heartbeats(result, channel);
         read_worker_error(result, channel);
+        forget_kill(facts, channel);
     }
     return true;
 }
@@ -275,7 +289,9 @@ static bool read_own_schema(const struct db_result *result, struct view_facts *f
     struct db_reader fence = db_reader_of(result, "fence_identity"), in = db_reader_of(result, "procedures_missing");
 
     if (fence.set == NULL || fence.set->rows_n == 0) return has_set(result, "fence_asked");
-    facts->mysql.lacks_guards = lacks_procedure(result) || db_read_u32(&in, 0, "procedures_missing") > 0;
+    struct db_reader version = db_reader_of(result, "procedures_version");
+    bool is_older = in.set != NULL && db_read_u32(&version, 0, "procedures_version") < MY_PROCEDURES_VERSION;
+    facts->mysql.lacks_guards = lacks_procedure(result) || is_older || db_read_u32(&in, 0, "procedures_missing") > 0;
     facts_read_reigns(result, facts->reigns);
     return facts_read_fence(result, facts) && facts_read_events(result, &facts->events);
 }

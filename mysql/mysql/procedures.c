@@ -4,6 +4,7 @@
  * never in the binary log. The number in a name is its version: a changed procedure gets a new one, so that managers of
  * two releases work side by side, and each installs what it misses. All but probe_1 run with the privileges of their
  * caller, so EXECUTE gives an account no power. */
+#include "mysql/mysql/module.h"
 #include "mysql/mysql/verbs.h"
 #include "mysql/probe.h"
 
@@ -39,15 +40,32 @@ static const struct procedure {
      "BEGIN DECLARE id BIGINT UNSIGNED; DECLARE place INT DEFAULT 1; DECLARE CONTINUE HANDLER FOR 1094 BEGIN END;"
      " WHILE place <= LENGTH(ids) DO SET id = SUBSTRING_INDEX(SUBSTRING(ids, place, 21), ',', 1);"
      " SET place = place + LENGTH(id) + 1; KILL CONNECTION id; END WHILE; END"},
-    /* When the source was lost in the middle of a transaction, STOP REPLICA waits a minute for the rest. A killed
-     * applier rolls it back at once. Without performance_schema the threads of several channels look alike. */
-    {"end_half_1",
-     "own_channel VARBINARY(192), is_alone BOOL" AS_CALLER
-     "BEGIN DECLARE applier BIGINT UNSIGNED; SELECT MAX(IFNULL(PROCESSLIST_ID, 0)) INTO applier FROM"
-     " performance_schema.replication_applier_status_by_coordinator LEFT JOIN performance_schema.threads USING"
-     " (THREAD_ID) WHERE CHANNEL_NAME = own_channel AND SERVICE_STATE = 'ON' AND PROCESSING_TRANSACTION <> '';"
-     " IF applier > 0 THEN CALL end_sessions_1(applier); ELSEIF applier = 0 AND is_alone THEN CALL end_sessions_1(("
-     "SELECT GROUP_CONCAT(ID) FROM information_schema.PROCESSLIST WHERE USER = 'system user')); END IF; END"},
+    /* For a channel whose receiver is stopped. When its relay log ends within a transaction, STOP REPLICA waits a
+     * minute for the rest, and no KILL ends that. An applier that is killed before rolls it back at once; but one that
+     * wakes up to both KILL and STOP waits all the same. So this returns only when it has ended, or at the deadline, at
+     * which the next guard refuses.
+     * - The receiver shows such a transaction also before the coordinator has read that far.
+     * - The worker that has it is killed too: it may wait for a lock, or have much of it still to execute.
+     * - Without performance_schema the threads have no ids, and those of several channels look alike. */
+    {"end_half_2",
+     "own_channel VARBINARY(192), is_alone BOOL, deadline DECIMAL(20, 6)" AS_CALLER
+     "BEGIN DECLARE has_half BOOL; DECLARE threads_n INT; DECLARE ids LONGBLOB;"
+     " SELECT MAX(QUEUEING_TRANSACTION <> '' OR PROCESSING_TRANSACTION <> '') INTO has_half FROM"
+     " performance_schema.replication_connection_status LEFT JOIN"
+     " performance_schema.replication_applier_status_by_coordinator USING (CHANNEL_NAME)"
+     " WHERE CHANNEL_NAME = own_channel;"
+     " WHILE has_half AND UNIX_TIMESTAMP(SYSDATE(6)) < deadline DO"
+     " SELECT COUNT(*), GROUP_CONCAT(PROCESSLIST_ID) INTO threads_n, ids FROM ("
+     "SELECT THREAD_ID FROM performance_schema.replication_applier_status_by_coordinator"
+     " WHERE CHANNEL_NAME = own_channel AND SERVICE_STATE = 'ON' UNION ALL"
+     " SELECT w.THREAD_ID FROM performance_schema.replication_applier_status_by_worker AS w JOIN"
+     " performance_schema.replication_connection_status USING (CHANNEL_NAME)"
+     " WHERE CHANNEL_NAME = own_channel AND w.SERVICE_STATE = 'ON' AND APPLYING_TRANSACTION = QUEUEING_TRANSACTION"
+     " AND APPLYING_TRANSACTION NOT IN ('', 'ANONYMOUS')) AS appliers"
+     " LEFT JOIN performance_schema.threads USING (THREAD_ID);"
+     " IF threads_n > 0 AND ids IS NULL AND is_alone THEN SET ids = (SELECT GROUP_CONCAT(ID) FROM"
+     " information_schema.PROCESSLIST WHERE USER = 'system user' AND COMMAND <> 'Daemon'); END IF;"
+     " SET has_half = ids IS NOT NULL; CALL end_sessions_1(ids); DO SLEEP(0.005); END WHILE; END"},
     {"lift_1",
      AS_CALLER "BEGIN SET @regent_lifted = @@GLOBAL.read_only AND @@GLOBAL.super_read_only;"
      " IF @regent_lifted THEN SET GLOBAL super_read_only = 0; END IF; END"},
@@ -90,7 +108,8 @@ static void add_make_reign(struct script *s)
               script_schema, script_reign_table);
 }
 
-/* It runs as the control account: the privilege to see events also allows to change them. */
+/* It runs as the control account: the privilege to see events also allows to change them. Its name stays while its
+ * answer only gains columns, since managers of all releases call it. */
 static void add_probe(struct script *s)
 {
     begin_procedure(s, "probe_1");
@@ -102,9 +121,9 @@ static void add_probe(struct script *s)
               " events_on, COUNT(IF(STATUS IN ('ENABLED', 'DISABLED'), NULL, 1)) AS events_parked, COUNT(IF(STATUS ="
               " 'DISABLED', 1, NULL)) AS events_off, IFNULL(GROUP_CONCAT(IF(STATUS = 'DISABLED', " MY_EVENT_KEY
               ", NULL)), '') AS events_off_set, @@GLOBAL.event_scheduler AS event_scheduler FROM"
-              " information_schema.EVENTS; SELECT epochs AS reign_epochs, %zu - COUNT(*) AS procedures_missing FROM"
-              " information_schema.ROUTINES WHERE ROUTINE_SCHEMA = 'regent' AND ROUTINE_NAME IN ('make_reign_1'",
-              ARRAY_LEN(procedures) + 1);
+              " information_schema.EVENTS; SELECT epochs AS reign_epochs, %d AS procedures_version, %zu - COUNT(*) AS"
+              " procedures_missing FROM information_schema.ROUTINES WHERE ROUTINE_SCHEMA = 'regent' AND ROUTINE_NAME IN"
+              " ('make_reign_1'", MY_PROCEDURES_VERSION, ARRAY_LEN(procedures) + 1);
     for (size_t i = 0; i < ARRAY_LEN(procedures); i++) text_addf(&s->sql, ", '%s'", procedures[i].name);
     text_add(&s->sql, "); SELECT CHANNEL_NAME AS worker_channel, LAST_ERROR_NUMBER AS worker_errno, LAST_ERROR_MESSAGE"
                       " AS worker_error FROM performance_schema.replication_applier_status_by_worker WHERE"

@@ -26,6 +26,7 @@ script_fn my_event_answered, my_acknowledge_answered; /* Without facts. */
 const char *my_status(const struct script *s, const char *name);
 
 /* dialect.c */
+void my_add_deadline(struct script *s); /* An expression: the verb's deadline by the server's clock. */
 void my_guard(struct script *s, bool is_taken, const char *lock);
 void my_signal_unless(struct script *s, const char *condition, int code);
 void my_kill(struct script *s, const char *where);

@@ -3,6 +3,7 @@
 Others: test_gtid_sets.py (errant transactions), test_sigterm.py, test_salvage.py (compressed transactions).
 """
 import concurrent.futures
+import contextlib
 import os
 
 import pymysql
@@ -191,23 +192,86 @@ def test_relay_log_recovery_proves_nothing(pair):
     assert pair.finish_under(master) == []
 
 
-@pytest.mark.mysql_in_full
-@pytest.mark.parametrize("option", ["performance_schema=1", "performance_schema=0"])
-def test_half_a_transaction_does_not_hold_up_the_promotion(trio, option):
-    """STOP REPLICA waits a minute for the rest of a transaction that a worker has begun."""
-    old, new, _ = set_up(trio, option)
-    old.sql("CREATE TABLE shop.big (n INT PRIMARY KEY, t TEXT)")
-    trio.write(20)
-    with concurrent.futures.ThreadPoolExecutor(1) as pool, trio.group.paused():
-        pool.submit(error_of, old.connect(timeout=120),
+SMALL_PACKETS = "slave_max_allowed_packet=32768"
+
+
+def set_up_for_a_half(stage, *options):
+    servers = set_up(stage, SMALL_PACKETS, *options)
+    servers[0].sql("CREATE TABLE shop.big (n INT PRIMARY KEY, b LONGBLOB)")
+    stage.write(20)
+    stage.cluster.wait_caught_up(servers[0], servers[1:])
+    return servers
+
+
+def lose_master_within_a_transaction(stage, meanwhile=lambda: None):
+    """Returns its GTID. The receivers stop before its last row, which is too long for SMALL_PACKETS. If it is
+    compressed, they stop behind the GTID."""
+    old, new = stage.cluster.servers[:2]
+    with concurrent.futures.ThreadPoolExecutor(1) as pool, stage.group.paused():
+        pool.submit(error_of, old.connect(timeout=60),
                     "INSERT INTO shop.big WITH RECURSIVE s (n) AS (SELECT 0 UNION ALL SELECT n + 1 FROM s WHERE n < 99)"
-                    " SELECT a.n * 100 + b.n, REPEAT('x', 6000) FROM s AS a, s AS b")
-        log = os.path.join(new.data, new.slave()["Relay_Log_File"])
-        wait_for("a part has arrived", 100, lambda: os.path.getsize(log) > 10 ** 6, 0.001)
-        trio.fault("kill")
-    trio.wait_replaced(25)
-    end_failover(trio)
-    assert new.value("COUNT(*) FROM shop.big") == 0
+                    " SELECT n, REPEAT(RANDOM_BYTES(1000), IF(n < 99, 1, 99)) FROM s")
+        wait_for("the receivers stop", 20, lambda: all(s.slave()["Last_IO_Errno"] for s in stage.cluster.servers[1:]))
+        stage.fault("kill")
+        half = new.value("QUEUEING_TRANSACTION FROM performance_schema.replication_connection_status")
+        assert half
+        meanwhile()
+    return half
+
+
+def assert_rolled_back(stage, half):
+    stage.wait_replaced(25)  # Less than the minute of STOP REPLICA.
+    end_failover(stage)
+    for server in stage.cluster.servers[1:]:
+        assert server.value("COUNT(*) FROM shop.big") == 0
+        assert not server.value(f"GTID_SUBSET('{half}', @@global.gtid_executed)")
+
+
+def let_killed_threads_wake_late(server):
+    """On one processor, and without preemption: a session gets to its next statement before a thread that it woke."""
+    processor = min(os.sched_getaffinity(0))
+    for thread in map(int, os.listdir(f"/proc/{server.pid}/task")):
+        with contextlib.suppress(ProcessLookupError):
+            os.sched_setaffinity(thread, {processor})
+            os.sched_setscheduler(thread, os.SCHED_BATCH, os.sched_param(0))
+
+
+@pytest.mark.mysql_in_full
+@pytest.mark.parametrize("option", [pytest.param("performance_schema=1", marks=pytest.mark.mysql),
+                                    "performance_schema=0", "slave_parallel_workers=1",
+                                    "loose_binlog_transaction_compression=1"])
+def test_half_a_transaction_does_not_hold_up_the_promotion(trio, option):
+    """STOP REPLICA waits a minute for the rest, also when the applier was killed and has not noticed that yet."""
+    _, new, _ = set_up_for_a_half(trio, option)
+    let_killed_threads_wake_late(new)
+    assert_rolled_back(trio, lose_master_within_a_transaction(trio))
+
+
+@pytest.mark.mysql_in_full
+def test_half_a_transaction_that_waits_for_a_lock(trio):
+    _, new, _ = set_up_for_a_half(trio)
+    with new.connect() as report:
+        report.query("BEGIN")
+        report.query("SELECT * FROM shop.big FOR SHARE")
+        assert_rolled_back(trio, lose_master_within_a_transaction(trio))
+
+
+@pytest.mark.mysql_in_full
+@pytest.mark.parametrize("is_locked", [False, True])
+def test_half_a_transaction_that_an_earlier_plan_rolled_back(trio, is_locked):
+    """Its applier shows an error then, which must not keep the server from being promoted."""
+    _, new, _ = set_up_for_a_half(trio, "slave_parallel_workers=2")
+
+    def end_half():
+        wait_for("a worker has it", 20, lambda: new.value("@@global.gtid_owned"))
+        new.sql("CALL regent.end_half_2('', 1, UNIX_TIMESTAMP() + 60)")
+        assert new.slave()["Last_SQL_Errno"]
+
+    with new.connect() as report:
+        if is_locked:
+            report.query("BEGIN")
+            report.query("SELECT * FROM shop.big FOR SHARE")
+        assert_rolled_back(trio, lose_master_within_a_transaction(trio, end_half))
 
 
 @pytest.mark.mysql_in_full

@@ -21,7 +21,7 @@ static struct server {
     const char *version, *source, *replica; /* The last two: in the names of its plugins. */
     const char *owned, *retrieved, *receiver, *applier;
     bool has_old_columns, is_master, is_open, is_new;
-    int waiting, x_sessions;
+    int waiting, x_sessions, applier_errno;
 } server;
 
 static struct db_result result;
@@ -69,10 +69,10 @@ static struct db_result *answer(void)
     add_set(9, "server_now|server_uuid|is_read_only|is_super_read_only|gtid_executed|gtid_mode|binlog_on|"
                "log_replica_updates|net_timeout|1100.5|" B "|%d|1|" A ":1-9,\n" B ":1-2|ON|1|1|60", !server.is_open);
     add_semi_sync();
-    add_set(6, "%s|Retrieved_Gtid_Set|Auto_Position|Channel_Name|db1|%s|%s|%s|1|it's",
+    add_set(7, "%s|Retrieved_Gtid_Set|Auto_Position|Channel_Name|Last_SQL_Errno|db1|%s|%s|%s|1|it's|%d",
             server.has_old_columns ? "Master_Host|Slave_IO_Running|Slave_SQL_Running"
                                    : "Source_Host|Replica_IO_Running|Replica_SQL_Running",
-            server.receiver, server.applier, server.retrieved);
+            server.receiver, server.applier, server.retrieved, server.applier_errno);
     if (server.is_master) result.sets[result.sets_n - 1].rows_n = 0;
     add_set(1, "fence_asked|1");
     if (!server.is_new) add_set(4, "fence_identity|fence_token|fence_epoch|fence_term|id-db2|10|2|1");
@@ -129,6 +129,35 @@ static void test_parts_that_a_server_may_lack(void **state)
     assert_int_equal(probe(failed(answer(), 1142)), VIEW_FAILED); /* It may be enrolled, and the account cannot see. */
     answer()->sets_n--;
     assert_int_equal(probe(failed(&result, 1146)), VIEW_FAILED);
+}
+
+static void test_procedures_of_an_older_release_are_replaced(void **state)
+{
+    (void)state;
+    answer();
+    add_set(2, "reign_epochs|procedures_missing||0");
+    assert_int_equal(probe(&result), VIEW_OK);
+    assert_true(facts.mysql.lacks_guards);
+    answer();
+    add_set(3, "reign_epochs|procedures_version|procedures_missing||2|0");
+    assert_int_equal(probe(&result), VIEW_OK);
+    assert_false(facts.mysql.lacks_guards);
+}
+
+static void test_killed_applier_is_broken_only_with_a_backlog(void **state)
+{
+    (void)state;
+    server.applier = "No";
+    server.applier_errno = 1756;
+    assert_int_equal(probe(answer()), VIEW_OK);
+    assert_int_equal(facts.channels[0].sql_errno, 0);
+    server.retrieved = A ":5-10";
+    assert_int_equal(probe(answer()), VIEW_OK);
+    assert_int_equal(facts.channels[0].sql_errno, 1756);
+    server.retrieved = A ":5-9";
+    server.applier_errno = 1062;
+    assert_int_equal(probe(answer()), VIEW_OK);
+    assert_int_equal(facts.channels[0].sql_errno, 1062);
 }
 
 static void test_versions(void **state)
@@ -241,6 +270,22 @@ static void test_relay_log_is_never_dropped(void **state)
     assert_true(run.outcome.stuck && run.outcome.state == VERB_STATE_FAILED);
 }
 
+/* Its source is gone, so the rest of a transaction would never come. */
+static void test_dropped_channel_does_not_wait_for_half_a_transaction(void **state)
+{
+    (void)state;
+    server.receiver = "Connecting";
+    server.retrieved = A ":5-12";
+    begin(VERB_CLEAR);
+    run.verb.may_refetch = true;
+    assert_int_equal(step(answer()), VERB_SEND);
+    const char *rest = strstr(run.sql, "STOP REPLICA IO_THREAD");
+    assert_non_null(rest);
+    rest = strstr(rest, "CALL regent.end_half_2(");
+    assert_non_null(rest);
+    assert_non_null(strstr(rest, "STOP REPLICA FOR CHANNEL"));
+}
+
 /* This server's count stays 1. */
 static void test_count_must_show(void **state)
 {
@@ -349,10 +394,13 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup(test_positions, reset),
         cmocka_unit_test_setup(test_parts_that_a_server_may_lack, reset),
+        cmocka_unit_test_setup(test_procedures_of_an_older_release_are_replaced, reset),
+        cmocka_unit_test_setup(test_killed_applier_is_broken_only_with_a_backlog, reset),
         cmocka_unit_test_setup(test_versions, reset),
         cmocka_unit_test_setup(test_close_acknowledges_only_without_clients, reset),
         cmocka_unit_test_setup(test_procedures_are_installed_once, reset),
         cmocka_unit_test_setup(test_relay_log_is_never_dropped, reset),
+        cmocka_unit_test_setup(test_dropped_channel_does_not_wait_for_half_a_transaction, reset),
         cmocka_unit_test_setup(test_count_must_show, reset),
         cmocka_unit_test_setup(test_enrolment_refuses_before_it_writes, reset),
         cmocka_unit_test_setup(test_golden_enrolment, reset),
