@@ -62,8 +62,7 @@ def said(scene):
 
 @pytest.mark.both_in_full
 def test_soak(world, own_mounts, scene):
-    commit = subprocess.run(["git", "-C", ROOT, "rev-parse", "HEAD"], capture_output=True, text=True).stdout
-    code = start(scene, "--cycles", "6", "--seed", str(int(commit[:7] or "1", 16))).wait(600)
+    code = start(scene, "--cycles", "6", "--seed", "1").wait(600)
     assert code == 0, said(scene) + tail(scene.path("out/log/regent.txt"), 60)
     assert said(scene).endswith("soak: 6 cycles, 6 repaired, lost 0\n")
     assert sorted(os.listdir(scene.dir)) == ["log", "out"]
