@@ -39,8 +39,8 @@ def assert_nothing_left(directory):
 def test_demo_kept_and_stopped(tmp_path, flavour):
     directory = str(tmp_path / "demo")
     demo = start(directory, "--keep", "--flavour", flavour)
-    output, _ = demo.communicate(timeout=120)
     try:
+        output, _ = demo.communicate(timeout=120)
         assert demo.returncode == 0, output
         assert re.search(r"^outage: \d+ ms\nacknowledged: \d+ rows, lost: 0$", output, re.M), output
         assert re.search(r"Topology after:.*ok, epoch 3.*db1 +master.*db2 +backup", output, re.S), output
