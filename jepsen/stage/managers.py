@@ -22,7 +22,22 @@ SANITIZERS = {"ASAN_OPTIONS": "abort_on_error=1:detect_leaks=1:quarantine_size_m
               "UBSAN_OPTIONS": "print_stacktrace=1"}
 
 
+TOO_SLOW = "was too slow"  # In what Regent says of a switchover that it has undone because a step took too long.
+SWITCHOVER_TRIES = 4
+
+repeated: list[str] = []  # An entry for each operation that had to be repeated; the tests report them.
 made_pki = None  # A path where many scenes find the certificates of a group; the first one puts them there.
+
+
+def repeat_slow_switchover(attempt):
+    """Regent undoes a switchover when a server gets no processor for a step. Returns what the last attempt() did."""
+    outcome = attempt()
+    for _ in range(SWITCHOVER_TRIES - 1):
+        if TOO_SLOW not in str(outcome):
+            break
+        repeated.append("switchover")
+        outcome = attempt()
+    return outcome
 
 
 def pki_of(scene):
@@ -181,11 +196,8 @@ class Group:
         return done.returncode, done.stdout, done.stderr
 
     def switch_over(self, name="shop", *options):
-        """Repeats a switchover that Regent has undone because a server got no processor for a step."""
-        for _ in range(4):
-            code, out, err = self.regent("switchover", name, "--yes", *options, seconds=90, check=False)
-            if "was too slow" not in err:
-                break
+        code, out, err = repeat_slow_switchover(
+            lambda: self.regent("switchover", name, "--yes", *options, seconds=90, check=False))
         if code != 0:
             raise Failure(f"regent switchover {name}: exit {code}\n{out}{err}")
 

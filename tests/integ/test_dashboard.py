@@ -14,7 +14,7 @@ import pytest
 from browser_page import IS_POSSIBLE, WEB, Page
 from host_add_socket import HostAddSocket
 from jepsen.nemesis.faults import Stage
-from jepsen.stage.managers import Group
+from jepsen.stage.managers import TOO_SLOW, Group, repeat_slow_switchover
 from jepsen.stage.outside import Api, token_of
 from jepsen.stage.ring import Ring
 from jepsen.stage.scene import binary, wait_for
@@ -141,12 +141,14 @@ def test_switchover_by_a_click(scene):
     assert stage.group.status_now()["epoch"] == 1
 
     page.loseAnswers(1)
-    for _ in range(4):  # Regent undoes it when a server gets no processor for a step.
+
+    def switch_over():
         begin(page, "Switch over")
-        if "was too slow" not in (outcome := confirm(page, "Switch over")):
-            break
-        page.button("Close").click()
-    assert "Done. db2 is the master" in outcome
+        if TOO_SLOW in (outcome := confirm(page, "Switch over")):
+            page.button("Close").click()
+        return outcome
+
+    assert "Done. db2 is the master" in repeat_slow_switchover(switch_over)
     page.see("The new master takes writes", "dialog .timeline")
     look(page, "progress")
     page.button("Close").click()
