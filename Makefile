@@ -6,11 +6,14 @@
 #   make V=1        print the commands, not one short line a file
 #   make B=DIR      build into DIR
 #   make install    PREFIX=/usr/local DESTDIR=; make uninstall (docs/install.md)
-#   make test       unit, golden, integration on real servers, tidy; `make test-full` also release and clang builds, bench
+#   make check      all tests that need no server, and the linters: for use after each small step
+#   make test       also the tests on real servers; `make test-full` also their variants, other builds, a benchmark
+#   make test-versions [MYSQL_VERSIONS="8.0.33 8.4.2"]   all tests of MySQL on each of these (needs micromamba)
+#   make hunt MINUTES=10                            fresh seeds of the simulator (sim/README.md)
 #   make test-hosts the package on three hosts with systemd (tests/hosts)
 #   make fuzz T=60, fuzz-selftest, fuzz-corpus     libFuzzer on every decoder (tests/fuzz)
 #   make lint, tsan                                 static analysis; data races of mysql/ (tests/lint)
-#   make bench, bench-stress, bench-repair, bench-switchover, bench-scale, bench-regions  figures (tests/bench/bench.mk)
+#   make bench, bench-repair, bench-switchover, bench-scale and others: figures (tests/bench/bench.mk)
 #   make soak, jepsen-mutant                        faults on real servers (jepsen/jepsen.mk)
 #   make model      the protocol, searched exhaustively within bounds (tests/model/README.md)
 #   make demo       the main job, live (README.md); make bench-failover [SCENARIO=...] [RUNS=n]
@@ -74,8 +77,8 @@ UNIT := $(patsubst tests/unit/%.c,$(B)/tests/unit/%,$(wildcard tests/unit/test_*
 TOOLS := $(patsubst tests/tools/%.c,$(B)/tests/tools/%,$(wildcard tests/tools/*.c))
 TOOL_LIBS := $(shell pkg-config --libs libmariadb 2>/dev/null)
 
-.PHONY: all build lib deps test test-full unit unit_bins golden integ compat tidy tools demo demo-stop bench-failover clean
-.PHONY: demo-ring demo-haproxy test-channels test-ndb
+.PHONY: all build lib deps check test test-full test-versions unit unit_bins golden sql integ compat tidy tools clean
+.PHONY: demo demo-stop bench-failover demo-ring demo-haproxy test-channels test-ndb
 .SECONDARY:
 .DELETE_ON_ERROR:
 
@@ -166,9 +169,24 @@ endef
 RUN_TESTS := tests/run --build build/asan --poll-client build/regent
 
 # 'deps' first: pkg-config is asked anew by the sub-make.
+check: deps
+	$(test_builds)
+	@$(MAKE) --no-print-directory sim-builds
+	@$(RUN_TESTS) --quick
+
 test: deps
 	$(test_builds)
+	@$(MAKE) --no-print-directory sim-builds
+	@$(TEST_ENV) $(PYTHON) tests/lib/released.py
 	@$(RUN_TESTS)
+
+# The oldest and a late 8.0, the long-term release, and the newest. It goes on after a version that fails.
+MYSQL_VERSIONS ?= 8.0.19 8.0.33 8.4.2 9.6.0
+test-versions: deps
+	$(test_builds)
+	@failed=; for version in $(MYSQL_VERSIONS); do \
+	    REGENT_TEST_MYSQLD=$$version $(RUN_TESTS) --flavour mysql --workers 2 integ || failed="$$failed $$version"; \
+	done; echo "test-versions: $(MYSQL_VERSIONS); failed:$${failed:- none}"; [ -z "$$failed" ]
 
 # Also: release and clang builds, unit tests of both, servers on a disk, every test on all its flavours,
 # the simulator's bytes from four builds, its marks in 2,000 seeds, the package on whole hosts, a bench with a few runs.
@@ -177,16 +195,18 @@ test-full: deps
 	@$(MAKE) --no-print-directory -j2 B=build CC=gcc build tools unit_bins
 	@$(MAKE) --no-print-directory -j2 SAN=1 B=build/clang CC=clang build tools unit_bins
 	$(test_builds)
-	@STORM_ROUNDS=30 tests/run --build build unit
-	@tests/run --build build/clang unit
-	@$(RUN_TESTS) --on-disk --flavour mariadb,mysql,ndb
+	@$(MAKE) --no-print-directory sim-builds
+	@$(TEST_ENV) $(PYTHON) tests/lib/released.py
+	@STORM_ROUNDS=30 tests/run --build build unit sql
+	@tests/run --build build/clang unit sql
+	@$(RUN_TESTS) --full --workers 3
 	@$(MAKE) --no-print-directory sim-compilers
 	@$(MAKE) --no-print-directory sim-marks
 	@$(MAKE) --no-print-directory test-hosts
 	@$(MAKE) --no-print-directory jepsen-mutant SEED=1
 	@$(TEST_ENV) REGENT_BUILD=$(abspath build) RUNS=3 ALARM_SECONDS=10 $(PYTHON) tests/bench/failover.py
 
-unit golden integ compat tidy: deps
+unit golden sql integ compat tidy: deps
 	$(test_builds)
 	@$(RUN_TESTS) $@
 

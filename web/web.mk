@@ -10,7 +10,7 @@ deps-web: deps-page
 	@if command -v npm >/dev/null && [ ! web/node_modules/.package-lock.json -nt web/package-lock.json ]; then \
 	    cd web && npm ci --ignore-scripts --no-audit --no-fund --loglevel=error; fi
 
-test test-full integ tidy: deps-web
+check test test-full integ tidy: deps-web
 
 web: deps-web
 	@cd web && npm run --silent build

@@ -3,6 +3,7 @@
 The server is the one that REGENT_TEST_MYSQLD names, by its path or its version; else an installed one; else 8.4 from
 conda-forge, where micromamba is present; else Debian's. mysql_downloads.py gets the last two.
 """
+import contextlib
 import functools
 import os
 import re
@@ -14,6 +15,7 @@ from jepsen.stage.scene import Failure, installed, version_of
 
 TITLE = "MySQL"
 DEFAULT_VERSION = "8.4.2"
+OLDER_VERSION, OLDER_FLAVOUR = "8.0.33", "mysql-8.0"  # The main tests run on it too, as if it were a flavour.
 OPTION_GROUP = "mysqld"
 ENVIRONMENT = {"MALLOC_ARENA_MAX": "2",  # Else each of its forty threads keeps memory of its own.
                "FAKETIME_FORCE_MONOTONIC_FIX": "0"}  # Else its timed waits spin under the harness's false clocks.
@@ -112,6 +114,17 @@ def release():
 
 def program():
     return _program(os.environ.get("REGENT_TEST_MYSQLD", ""))
+
+
+@contextlib.contextmanager
+def chosen(named):
+    """Meanwhile that is the MySQL of this process and of those that it starts."""
+    before = os.environ.get("REGENT_TEST_MYSQLD", "")
+    os.environ["REGENT_TEST_MYSQLD"] = named
+    try:
+        yield
+    finally:
+        os.environ["REGENT_TEST_MYSQLD"] = before
 
 
 @functools.lru_cache(maxsize=None)

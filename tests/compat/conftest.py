@@ -8,7 +8,7 @@ ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__)
 sys.path[:0] = [ROOT, os.path.join(ROOT, "tests", "lib")]
 
 import released as release  # noqa: E402
-from fixtures import flavour, scene, template  # noqa: E402, F401
+from fixtures import flavour, repeats, scene, template  # noqa: E402, F401
 from fixtures import pytest_collection_modifyitems, pytest_configure, pytest_generate_tests  # noqa: E402, F401
 
 

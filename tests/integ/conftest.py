@@ -11,7 +11,7 @@ sys.path[:0] = [ROOT, os.path.join(ROOT, "tests", "lib")]
 
 from jepsen.nemesis import namespaces  # noqa: E402
 from jepsen.nemesis.faults import Stage  # noqa: E402
-from fixtures import flavour, scene, template  # noqa: E402, F401
+from fixtures import flavour, repeats, scene, template  # noqa: E402, F401
 from fixtures import pytest_collection_modifyitems, pytest_configure, pytest_generate_tests  # noqa: E402, F401
 from jepsen.stage.managers import Group  # noqa: E402
 from jepsen.stage.ring import Ring  # noqa: E402

@@ -2,12 +2,13 @@
 
 A test runs on MariaDB unless one of MARKS, on it or on its module, says otherwise. REGENT_TEST_FLAVOUR=mariadb, or a
 list such as mariadb,mysql,ndb, runs all tests that are written for these flavours, as `make test-full` does. Tests of
-NDB are skipped only where NDB_HOME is not set.
+NDB are skipped only where NDB_HOME is not set, those on MySQL 8.0 only where there is no micromamba to fetch it.
 """
+import contextlib
 import os
 import signal
 
-from jepsen.stage import managers, ndb, servers
+from jepsen.stage import managers, mysql, mysql_downloads, ndb, servers
 import pytest
 from jepsen.stage.scene import FLAVOURS, Scene
 
@@ -18,6 +19,11 @@ MARKS = {"both": (FLAVOURS, FLAVOURS), "both_in_full": (FLAVOURS, ("mariadb",)),
          "ndb": (("ndb",), ("ndb",)), "ndb_in_full": (("ndb",), ())}
 
 
+def variant(*values, **more):
+    """A case of a test for both flavours that only `make test-full` runs."""
+    return pytest.param(*values, marks=pytest.mark.only_in_full, **more)
+
+
 def pytest_configure(config):
     def end(number, _frame):
         raise KeyboardInterrupt(f"signal {number}")
@@ -26,8 +32,11 @@ def pytest_configure(config):
         signal.signal(number, end)
     for name, (written_for, quick) in MARKS.items():
         config.addinivalue_line("markers", f"{name}: written for {written_for}; `make test` runs it on {quick}")
-    for name in set(_asked_flavours()) - {*FLAVOURS, "ndb"}:
-        raise pytest.UsageError(f"REGENT_TEST_FLAVOUR: no flavour '{name}'; there are {', '.join(FLAVOURS)}, ndb")
+    config.addinivalue_line("markers", "also_on_8_0: a main scenario, which runs on MySQL 8.0 too")
+    config.addinivalue_line("markers", "long: it begins first, so that no worker is left alone with it at the end")
+    known = (*FLAVOURS, mysql.OLDER_FLAVOUR, "ndb")
+    for name in set(_asked_flavours()) - set(known):
+        raise pytest.UsageError(f"REGENT_TEST_FLAVOUR: no flavour '{name}'; there are {', '.join(known)}")
 
 
 def _asked_flavours():
@@ -42,29 +51,48 @@ def _marks_of(node):
 
 def pytest_generate_tests(metafunc):
     written_for = _marks_of(metafunc.definition)[0][0]
+    if metafunc.definition.get_closest_marker("also_on_8_0"):
+        written_for += (mysql.OLDER_FLAVOUR,)
     if written_for != ("mariadb",):
         metafunc.parametrize("flavour", written_for, indirect=True, scope="module")
 
 
+@pytest.hookimpl(trylast=True)  # After pytest has brought the tests of one module and flavour together.
 def pytest_collection_modifyitems(items):
     def is_wanted(item):
         written_for, quick = _marks_of(item)[-1]  # The mark of a case outranks that of its function.
-        flavour = item.callspec.params.get("flavour", "mariadb") if hasattr(item, "callspec") else "mariadb"
-        return flavour in written_for and flavour in (_asked_flavours() or quick)
+        name = item.callspec.params.get("flavour", "mariadb") if hasattr(item, "callspec") else "mariadb"
+        flavour = "mysql" if name == mysql.OLDER_FLAVOUR else name
+        asked = _asked_flavours()
+        return flavour in written_for and (name in asked if asked else flavour in quick)
 
-    items[:] = filter(is_wanted, items)
+    items[:] = sorted(filter(is_wanted, items), key=lambda item: not item.get_closest_marker("long"))
 
 
 @pytest.fixture(scope="module", autouse=True)
 def flavour(request):
     name = getattr(request, "param", "mariadb")
-    if name != "ndb":
-        servers.template(name)  # Now, for the test may enter a namespace from which nothing can be fetched.
-    elif os.environ.get("NDB_HOME"):
-        ndb.prepare()
-    else:
-        pytest.skip(ndb.HOW)
-    return name
+    with contextlib.ExitStack() as stack:
+        if name == mysql.OLDER_FLAVOUR:
+            if not mysql_downloads.has_micromamba():
+                pytest.skip(f"MySQL {mysql.OLDER_VERSION} comes from conda-forge, and micromamba is not on the PATH")
+            stack.enter_context(mysql.chosen(mysql.OLDER_VERSION))
+            name = "mysql"
+        if name != "ndb":
+            servers.template(name)  # Now, for the test may enter a namespace from which nothing can be fetched.
+        elif os.environ.get("NDB_HOME"):
+            ndb.prepare()
+        else:
+            pytest.skip(ndb.HOW)
+        yield name
+
+
+@pytest.fixture(autouse=True)
+def repeats(request):
+    """Reports to tests/run what the library had to repeat."""
+    yield
+    request.node.user_properties += [("repeated", operation) for operation in managers.repeated]
+    managers.repeated.clear()
 
 
 @pytest.fixture(scope="session", autouse=True)

@@ -11,7 +11,7 @@
 deps-page: deps
 	@[ "$$(id -u)" != 0 ] || deploy/deps --also eslint node-typescript chromium
 
-test test-full integ tidy: deps-page
+check test test-full integ tidy: deps-page
 
 lint:
 	@deploy/deps --also clang-tidy cppcheck
