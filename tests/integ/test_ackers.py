@@ -7,6 +7,7 @@ import time
 
 import pymysql
 import pytest
+from fixtures import variant
 from jepsen.stage.cluster import TABLE
 from jepsen.nemesis.faults import Stage
 from jepsen.stage.managers import Follow
@@ -190,7 +191,7 @@ def test_three_failovers_five_seconds_apart(scene):
 STEPS = [("attach", " begins:"), ("attach", "establish begins"), ("detach", " begins:"), ("detach", "catch_up begins")]
 
 
-@pytest.mark.parametrize("fault", [signal.SIGKILL, signal.SIGSTOP], ids=["killed", "frozen"])
+@pytest.mark.parametrize("fault", [variant(signal.SIGKILL), signal.SIGSTOP], ids=["killed", "frozen"])
 def test_leader_is_lost_at_each_step(stage, fault):
     """The acker of the moment dies four times; each time the leader is lost at another step of its replacement."""
     stage.cluster.give_own_accounts()

@@ -8,6 +8,7 @@ from concurrent.futures import ThreadPoolExecutor, wait
 
 import pytest
 
+from fixtures import variant
 from jepsen.nemesis.faults import Stage
 from jepsen.stage.outside import Api
 from jepsen.stage.scene import binary, tail, wait_for
@@ -123,6 +124,7 @@ def test_all_servers_come_back_after_a_power_cut(scene):
 
 
 @pytest.mark.both
+@pytest.mark.also_on_8_0
 def test_replica_whose_logs_are_gone_is_rebuilt_from_the_master(scene):
     """The other replica is the last acker. The copy has an event that is to run on the master alone."""
     stage = set_up(scene)
@@ -196,7 +198,8 @@ def test_add_waits_for_an_agent_that_connects_again(scene):
             assert "db9 is declared" in add.result()
 
 
-@pytest.mark.parametrize("way", [pytest.param((), marks=pytest.mark.both), ("--dump",)], ids=["files", "dump"])
+@pytest.mark.parametrize("way", [pytest.param((), marks=pytest.mark.both), variant(("--dump",))],
+                         ids=["files", "dump"])
 def test_bare_host_is_added(scene, way):
     stage = Stage(scene, servers_n=2)
     stage.set_up()

@@ -6,6 +6,7 @@ import re
 import subprocess
 
 import pytest
+from fixtures import variant
 from jepsen.stage.cluster import TABLES, Cluster, documented_accounts
 from jepsen.stage.managers import Group
 from jepsen.stage.scene import binary, wait_for
@@ -77,7 +78,7 @@ def ordinary(scene):
     return cluster
 
 
-@pytest.mark.parametrize("durability", ["prefer-lossless", "lossless"])
+@pytest.mark.parametrize("durability", ["prefer-lossless", variant("lossless")])
 @pytest.mark.both_in_full
 def test_ordinary_cluster(scene, ordinary, terminal, durability):
     """Only a lossless cluster has to acknowledge before Regent comes; else Regent sees to it."""

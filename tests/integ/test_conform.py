@@ -11,6 +11,8 @@ import pytest
 import conform
 from jepsen.stage.scene import FLAVOURS, ROOT, Scene, binary
 
+pytestmark = pytest.mark.xdist_group("conform")  # One worker runs them all, on the same servers.
+
 
 @pytest.fixture(scope="module")
 def stand(flavour):

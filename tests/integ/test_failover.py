@@ -23,6 +23,7 @@ CONNECTED_S, PROTECTED_S = 5, 4
 
 @pytest.mark.parametrize("fault", ["kill", "freeze", "leader+kill"])
 @pytest.mark.both
+@pytest.mark.also_on_8_0
 def test_failover(stage, fault):
     old, new = stage.cluster.master, stage.cluster.backup
     epoch = stage.group.status_now()["epoch"]

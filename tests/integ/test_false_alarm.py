@@ -1,5 +1,6 @@
 """S6: a master that commits its clients' writes is not replaced. Short versions of the bench's false alarms."""
 import pytest
+from fixtures import variant
 from jepsen.nemesis.faults import Stage, run_all_managers_cut, run_manager_cut, run_sql_stopped
 from jepsen.stage.scene import wait_for
 
@@ -18,12 +19,12 @@ def check(seen, expected="ok"):
     assert lost == []
 
 
-@pytest.mark.parametrize("everywhere", [False, True], ids=["one", "all"])
+@pytest.mark.parametrize("everywhere", [variant(False), True], ids=["one", "all"])
 def test_sql_thread_stopped(scene, everywhere):
     check(run_sql_stopped(scene, everywhere, SECONDS))
 
 
-@pytest.mark.parametrize("leading", [False, True], ids=["follower", "leader"])
+@pytest.mark.parametrize("leading", [variant(False), True], ids=["follower", "leader"])
 def test_manager_cut_off_from_the_master(scene, world, leading):
     check(run_manager_cut(scene, world, leading, SECONDS))
 

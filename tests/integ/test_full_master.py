@@ -4,6 +4,7 @@ import subprocess
 import time
 
 import pytest
+from fixtures import variant
 from jepsen.stage.cluster import Cluster
 from jepsen.stage.managers import Group
 from sql import end_sessions
@@ -33,7 +34,7 @@ def use_tls(scene, cluster):
     return scene.write("tls.cnf", text, mode=0o600)
 
 
-@pytest.mark.parametrize("is_tls", [True, False], ids=["tls", "plain"])
+@pytest.mark.parametrize("is_tls", [True, variant(False)], ids=["tls", "plain"])
 def test_full_master_stays(scene, is_tls):
     cluster, group = Cluster(scene, servers_n=3), Group(scene)
     credentials = use_tls(scene, cluster) if is_tls else cluster.defaults_file

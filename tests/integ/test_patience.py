@@ -1,4 +1,5 @@
 """Slow is not broken: servers that are late, locked or cut off for long take part again by themselves."""
+from fixtures import variant
 from jepsen.stage import outage
 import pymysql
 import pytest
@@ -102,7 +103,7 @@ def is_alive(session):
         return False
 
 
-@pytest.mark.parametrize("lock", ["FLUSH TABLES WITH READ LOCK", "LOCK TABLES shop.writes READ"])
+@pytest.mark.parametrize("lock", ["FLUSH TABLES WITH READ LOCK", variant("LOCK TABLES shop.writes READ")])
 def test_job_locks_the_candidate(stage, lock):
     """A backup job holds a lock on the backup as the master dies: it is ended, nobody else, and that is told."""
     backup = stage.cluster.backup

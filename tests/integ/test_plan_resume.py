@@ -6,6 +6,7 @@ run to run; what must be true does not.
 import time
 
 import pytest
+from fixtures import variant
 from jepsen.stage.managers import Follow
 from jepsen.stage.scene import Failure
 
@@ -37,7 +38,8 @@ def kill_leader_at(stage, step):
     raise Failure(f"no event showed the step {step}")
 
 
-@pytest.mark.parametrize("step", ["revoke", "apply", "promote", "establish", "open", "repoint"])
+@pytest.mark.parametrize("step", ["revoke", variant("apply"), variant("promote"), "establish", "open",
+                                  variant("repoint")])
 def test_leader_killed_at(stage, step):
     epoch = stage.group.status_now()["epoch"]
     stage.write(100)

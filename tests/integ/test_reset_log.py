@@ -4,6 +4,7 @@ import time
 
 import pymysql
 import pytest
+from fixtures import variant
 from jepsen.nemesis.faults import Stage
 from jepsen.stage.scene import wait_for
 
@@ -58,7 +59,7 @@ def test_master_that_was_a_replica(scene):
     assert code == 5 and "quarantined" in said
 
 
-@pytest.mark.parametrize("durability", ["prefer-lossless", "lossless"])
+@pytest.mark.parametrize("durability", ["prefer-lossless", variant("lossless")])
 def test_replicas_ahead_of_a_reset_log_prove_nothing(scene, durability):
     stage = Stage(scene, servers_n=3)
     stage.set_up(durability=durability)

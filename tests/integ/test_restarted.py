@@ -23,6 +23,7 @@ def restart(stage, servers, meanwhile=lambda: None):
 
 
 @pytest.mark.both
+@pytest.mark.also_on_8_0
 def test_opened_twice_then_replaced(scene):
     stage = Stage(scene, servers_n=3)
     stage.set_up(durability="lossless")

@@ -12,6 +12,7 @@ import zlib
 
 import pymysql
 import pytest
+from fixtures import variant
 from jepsen.nemesis.faults import Stage
 from jepsen.stage.scene import wait_for
 from test_old_master_returns import commit_unanswered, is_mysql, server_of
@@ -110,7 +111,7 @@ def held_at(stage, old, step):
                     old.sql(f"KILL {row['Id']}")
 
 
-@pytest.mark.parametrize("fault", [signal.SIGKILL, signal.SIGSTOP], ids=["killed", "frozen"])
+@pytest.mark.parametrize("fault", [signal.SIGKILL, variant(signal.SIGSTOP)], ids=["killed", "frozen"])
 def test_leader_lost_at_each_step(stage, fault):
     managers = stage.group.managers
     for step in HOLDS:
@@ -287,7 +288,7 @@ def freeze_replica_with_the_tail(scene):
     return stage, old, late
 
 
-@pytest.mark.parametrize("restarts", [False, True], ids=["thawed", "restarted"])
+@pytest.mark.parametrize("restarts", [variant(False), True], ids=["thawed", "restarted"])
 def test_replica_with_the_tail_returns_after_the_old_master(scene, restarts):
     """Found by jepsen/run --workload bank --seed 3: a replica with the tail is frozen during the failover."""
     stage, old, late = freeze_replica_with_the_tail(scene)

@@ -39,6 +39,7 @@ def add_former_masters(master, n):
 
 
 @pytest.mark.mysql
+@pytest.mark.also_on_8_0
 def test_compressed_tail_behind_many_masters(stage):
     """The set is longer than any statement of Regent can be."""
     old, new = stage.cluster.master, stage.cluster.backup

@@ -9,6 +9,7 @@ import threading
 
 import pymysql
 import pytest
+from fixtures import variant
 from jepsen.stage.cluster import TABLE
 from jepsen.nemesis.faults import Stage
 from jepsen.stage.managers import Follow
@@ -83,6 +84,7 @@ def assert_as_announced(stage, command):
 
 
 @pytest.mark.both
+@pytest.mark.also_on_8_0
 def test_there_and_back(stage):
     for server in stage.cluster.servers:
         server.append_option("event_scheduler=ON")
@@ -189,7 +191,7 @@ def test_candidate_dies_during_the_freeze(stage, background):
 STEPS = [" begins,", "prepare begins", "freeze begins", "promote begins", "open begins", "repoint begins"]
 
 
-@pytest.mark.parametrize("fault", [signal.SIGKILL, signal.SIGSTOP], ids=["killed", "frozen"])
+@pytest.mark.parametrize("fault", [variant(signal.SIGKILL), signal.SIGSTOP], ids=["killed", "frozen"])
 def test_leader_is_lost_at_each_step(stage, background, fault):
     old, new, _ = set_up(stage)
     for words in STEPS:

@@ -16,7 +16,7 @@ from jepsen.stage.outside import Api
 from jepsen.stage.ring import TABLE as RING_TABLE, Ring
 from jepsen.stage.scene import ROOT, Scene, wait_for
 
-pytestmark = pytest.mark.only_in_full
+pytestmark = [pytest.mark.only_in_full, pytest.mark.xdist_group("verify")]  # One worker runs them, on the same servers.
 
 with open(os.path.join(ROOT, "docs", "verify.md")) as manual:
     TO_READ, TO_REPAIR = re.findall(r"^    (GRANT .*);$", manual.read(), re.M)
