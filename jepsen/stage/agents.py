@@ -57,6 +57,7 @@ class Agent:
         self.backup_dir = f"{self.dir}/backups"
         self.config = f"{self.dir}/agent.yaml"
         self.process: Any = None
+        self.program = "regent-agent"  # In the build directory, or a path.
         self._port, self.lease_port = self.scene.ports.take(), self.scene.ports.take()
         os.makedirs(f"{self.dir}/conf.d")
         server.append_option(f"!includedir {self.dir}/conf.d")
@@ -82,7 +83,7 @@ class Agent:
         env["ASAN_OPTIONS"] += ":verify_asan_link_order=0"  # A lab preloads libraries for mysqld.
         if self.server.dialect is mysql:
             env["PATH"] = f"{mysql.tools()}:{os.environ['PATH']}"
-        self.process = self.scene.spawn(self.name, [binary("regent-agent"), "--config", self.config], env=env,
+        self.process = self.scene.spawn(self.name, [binary(self.program), "--config", self.config], env=env,
                                         netns=self.server.netns)
 
     def kill(self) -> None:

@@ -1,14 +1,16 @@
-"""A group of the first release is upgraded manager by manager, and fails over at each stage: under an old leader with
-new followers, under a new leader with old followers, and when all are new. The servers were enrolled by the first
-release, with accounts that have what its manual grants and no more."""
+"""A group of a release is upgraded manager by manager, and fails over at each stage: under an old leader with new
+followers, under a new leader with old followers, and when all are new. The servers were enrolled by that release, with
+accounts that have what its manual grants and no more."""
 import json
 import subprocess
 
 from jepsen.stage import outage
 import pytest
+from each_release import each_release
 from jepsen.stage.cluster import TABLE
 from jepsen.nemesis.faults import Stage
 from jepsen.stage.scene import Failure, binary, wait_for
+from released import FIRST, SECOND
 from shape import missing
 from upgrade import LOG, hand_to, replace, says, wait_version
 
@@ -16,16 +18,24 @@ NEW = "regentd"
 
 
 class Mixed(Stage):
-    """Five servers, so that three masters in a row can die. 'old': the manager of the first release."""
+    """Five servers, so that three masters in a row can die. 'old': the manager of the release."""
 
-    def __init__(self, scene, released):
-        super().__init__(scene, servers_n=5)
-        self.old = released.program("regentd")
-        self.cluster.accounts = released.file("docs", "accounts.md")
-        self.group.client = released.program("regent")
+    def __init__(self, scene, release, servers_n=5):
+        super().__init__(scene, servers_n=servers_n)
+        self.release = release
+        self.old = release.program("regentd")
+        self.cluster.accounts = release.file("docs", "accounts.md")
+        self.group.client = release.program("regent")
         for m in self.group.managers:
             m.program = self.old
             m.write_config(log=LOG)
+
+    def set_up(self, **file):
+        self.cluster.start()
+        self.group.start()
+        wait_version(self.group, self.release.version)  # Else chance decides by which rules the cluster enrols.
+        self.group.add_cluster(self.cluster.file(**file))
+        self.group.wait_ok(self.cluster.master.name)
 
     def replace(self, manager, program):
         replace(self.group, manager, program)
@@ -66,8 +76,8 @@ class Mixed(Stage):
 
 
 @pytest.fixture
-def mixed(scene, released):
-    mixed = Mixed(scene, released)
+def mixed(scene, release):
+    mixed = Mixed(scene, release)
     try:
         mixed.set_up()
         yield mixed
@@ -76,7 +86,8 @@ def mixed(scene, released):
         raise
 
 
-def test_rolling_upgrade_with_failovers(mixed):
+@each_release(FIRST, in_full=(SECOND,))
+def test_rolling_upgrade_with_failovers(mixed, release):
     m1, m2, m3 = mixed.group.managers
     old = mixed.old
     mixed.replace(m2, NEW)
@@ -88,13 +99,13 @@ def test_rolling_upgrade_with_failovers(mixed):
     mixed.group.client = "regent"
     mixed.fail_over(m2, [old, NEW, old])
     mixed.replace(m1, NEW)
-    assert says(mixed.group, m2)["group_version"] == 1
+    assert says(mixed.group, m2)["group_version"] == release.version
     hand_to(mixed.group, m2)
     code, _, said = mixed.group.regent("limits", "set", "events=2048", manager=m2, check=False)
-    assert code == 1 and "version 2" in said, said
+    assert (code == 1 and "version 2" in said) if release is FIRST else code == 0, said
     mixed.replace(m3, NEW)
     newest = says(mixed.group, m2)["speaks"][1]
-    assert newest > 1
+    assert newest >= SECOND.version
     wait_version(mixed.group, newest)
     master = mixed.fail_over(m3, [NEW, NEW, NEW])
     mixed.check_rows(master)

@@ -1,30 +1,30 @@
-"""Data directories of the first release (make_stored.py), and all that it offered on the command line: both programs
+"""Data directories of each release (make_stored.py), and all that it offered on the command line: both programs
 run on copies of the same directories and are asked the same, by both versions of `regent`."""
 import json
 import os
 import socket
 import subprocess
-import tarfile
 
 import offers
 import pytest
+from each_release import each_release
 from jepsen.stage.managers import Group
 from jepsen.stage.scene import binary, wait_for
+from receivers import Receiver, Smtp
+from released import FIRST, SECOND
 from shape import differences, missing
+from stored import unpack
 from upgrade import says, wait_version
-
-ARCHIVE = os.path.join(os.path.dirname(os.path.abspath(__file__)), "stored.tar.xz")
 
 
 class Stored(Group):
     """Three managers on a copy of the stored directories, at the addresses that are in them."""
 
-    def __init__(self, scene, name, program, client):
+    def __init__(self, scene, release, name, program, client):
         super().__init__(scene, tls=False)
-        self.dir = scene.path(name)
+        self.release = release
+        self.dir = unpack(release, scene.path(name))
         self.client = client
-        with tarfile.open(ARCHIVE) as archive:
-            archive.extractall(self.dir)
         with open(os.path.join(self.dir, "about.json"), encoding="utf-8") as about:
             addresses = json.load(about)
         for m in self.managers:
@@ -32,14 +32,16 @@ class Stored(Group):
             m.address = addresses[m.name]
             m.data_dir = os.path.join(self.dir, m.name)
         for m in self.managers:
-            m.write_config()
+            # No alarm comes or goes between two plays.
+            m.write_config(alarms=None if release is FIRST else "{after: 60m}")
             m.start()
         self.wait_leader(30)
 
     def ask(self, call, client):
         """Exit code, JSON (a list of its lines if there are several) or None, and what was said."""
         addresses = ",".join(m.address for m in self.managers)
-        done = subprocess.run([client, "--connect", addresses, "--json", *call], capture_output=True, text=True,
+        form = [] if call[0] in offers.OLD_SCRIPTS else ["--json"]
+        done = subprocess.run([client, "--connect", addresses, *form, *call], capture_output=True, text=True,
                               stdin=subprocess.DEVNULL, timeout=30, check=False,
                               env={**os.environ, **self.environment()})
         lines = done.stdout.splitlines()
@@ -53,17 +55,18 @@ class Stored(Group):
         """All calls in order; 'call' -> what ask() returns."""
         export = self.scene.write("export.json", self.ask(["state", "export"], client)[2])
         plan = self.ask(["plan", "list"], client)[1]["plans"][0]["token"]
-        calls = offers.calls(offers.ONLINE, plan=plan, file=os.path.join(self.dir, "shop.yaml"), export=export)
+        calls = offers.calls(offers.of(offers.ONLINE, self.release), plan=plan, export=export,
+                             file=os.path.join(self.dir, "shop.yaml"), channels=os.path.join(self.dir, "channels.yaml"))
         return [(" ".join(call), *self.ask(call, client)) for call in calls]
 
 
 @pytest.fixture
-def alone():
+def alone(release):
     """The addresses are those of the archive, so one run at a time."""
     with socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM) as lock:
         def take():
             try:
-                lock.bind("\0regent-test-stored")
+                lock.bind(f"\0regent-test-stored-{release.name}")
                 return True
             except OSError:
                 return False
@@ -89,6 +92,18 @@ def events_until_stored(events):
     return [e for e in events if e["index"] <= last]
 
 
+def history_of_version_2(ask):
+    salvages = ask("salvage", "list")["salvages"]
+    declared = ("name", "from", "to", "position", "source", "sink", "cluster_timeout_ms", "on_cluster_lost", "epoch")
+    kept = {"salvages": [ask("salvage", "show", str(s["id"])) for s in salvages],
+            "channels": [{key: c[key] for key in declared} for c in ask("channel", "list")["channels"]],
+            "jobs": [s["job"] for s in ask("agent", "list")["servers"] if s.get("job")],
+            "limits": [(one["name"], one["value"]) for one in ask("limits", "show")["limits"] if not one["default"]],
+            "verification": ask("verification", "show", "shop")["verification"]}
+    assert all(kept.values()), kept
+    return kept
+
+
 def history(group, client):
     """What was decided before the directories were stored."""
     def ask(*call):
@@ -100,21 +115,23 @@ def history(group, client):
     clusters = [{"name": c["name"], "epoch": c["epoch"], "master": c["master"], "paused": c["paused"],
                  "servers": [(s["name"], s["address"], s["state"]) for s in c["servers"]]}
                 for c in ask("status")["clusters"]]
-    return {"plans": ask("plan", "list")["plans"], "tokens": ask("token", "list")["tokens"], "members": members,
+    return {**(history_of_version_2(ask) if group.release is not FIRST else {}),
+            "plans": ask("plan", "list")["plans"], "tokens": ask("token", "list")["tokens"], "members": members,
             "plan": [ask("plan", "show", str(p["token"])) for p in ask("plan", "list")["plans"]],
             "events": events_until_stored(ask("events")), "clusters": clusters,
             "shop": ask("cluster", "show", "shop"), "export": ask("state", "export")["clusters"]}
 
 
-def test_directories_and_commands(scene, released, alone):
-    old_client, new_client = released.program("regent"), binary("regent")
-    old = Stored(scene, "old", released.program("regentd"), old_client)
+@each_release()
+def test_directories_and_commands(scene, release, alone):
+    old_client, new_client = release.program("regent"), binary("regent")
+    old = Stored(scene, release, "old", release.program("regentd"), old_client)
     was = history(old, old_client)
     baseline = old.play(old_client)
     compare(baseline, old.play(new_client), "the new regent asks the old managers")
     old.stop()
 
-    new = Stored(scene, "new", "regentd", new_client)
+    new = Stored(scene, release, "new", "regentd", new_client)
     wrong = differences(was, history(new, new_client))
     assert not wrong, "\n".join(wrong)
     compare(baseline, new.play(new_client), "the new regent asks the new managers")
@@ -125,7 +142,7 @@ def test_directories_and_commands(scene, released, alone):
 def becomes_new(group):
     """When the standby that is away is out of the group, the active version rises; then all start again."""
     manager = group.managers[0]
-    assert says(group, manager)["group_version"] == 1
+    assert says(group, manager)["group_version"] == group.release.version
     group.regent("member", "remove", "m4")
     newest = says(group, manager)["speaks"][1]
     wait_version(group, newest)
@@ -137,22 +154,26 @@ def becomes_new(group):
     group.stop()
 
 
-def test_every_option_is_in_the_comparison(released):
-    assert offers.missing(released.program("regent")) == []
+@each_release()
+def test_every_option_is_in_the_comparison(release):
+    assert offers.missing(release) == []
 
 
-def test_offline_commands(scene, released):
+@each_release(SECOND, in_full=(FIRST,))
+def test_offline_commands(scene, release):
     """Those that ask no manager."""
-    with tarfile.open(ARCHIVE) as archive:
-        archive.extractall(scene.path("data"))
+    unpack(release, scene.path("data"))
+    smtp = Receiver(scene, Smtp)
     plays = []
-    for name, client in (("old", released.program("regent")), ("new", binary("regent"))):
-        calls = offers.calls(offers.OFFLINE, pki=scene.path("pki-" + name), data=scene.path("data", "m1"),
-                             none=offers.NONE)
+    for name, client in (("old", release.program("regent")), ("new", binary("regent"))):
+        calls = offers.calls(offers.of(offers.OFFLINE, release), pki=scene.path("pki-" + name),
+                             data=scene.path("data", "m1"), answers=release.file("docs", "answers.yaml.example"),
+                             smtp=f"smtp://127.0.0.1:{smtp.port}")
         play = []
         for call in calls:
             done = subprocess.run([client, *call], capture_output=True, text=True, errors="replace",
-                                  stdin=subprocess.DEVNULL, timeout=30, check=False)
+                                  stdin=subprocess.DEVNULL, timeout=30, check=False,
+                                  env={**os.environ, "REGENT_CONNECT": offers.NONE})
             play.append((" ".join(call), done.returncode, None, done.stdout + done.stderr))
         plays.append(play)
     compare(*plays, "commands without a manager")
