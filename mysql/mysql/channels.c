@@ -28,8 +28,7 @@ static void add_guarded(struct script *s, const char *action, const char *channe
     my_add_on_channel(&s->sql, s->facts, action, channel, part);
 }
 
-/* The receiver must be stopped. */
-static void end_half(struct script *s, const char *channel)
+void my_end_half(struct script *s, const char *channel)
 {
     script_guard(s);
     text_add(&s->sql, "CALL regent.end_half_2(");
@@ -46,7 +45,7 @@ static void prepare_stop(struct script *s, const char *name)
         const struct view_channel *channel = &s->facts->channels[c];
         if (!text_equal(channel->name, name) || !channel->applier || channel->io == VIEW_IO_YES) continue;
         if (channel->io != VIEW_IO_NO) add_guarded(s, "STOP", name, "IO_THREAD");
-        end_half(s, name);
+        my_end_half(s, name);
     }
 }
 
@@ -102,7 +101,7 @@ void my_change_source(struct script *s, const char *channel, const char *user, c
 
 void my_stop_link(struct script *s, const struct view_channel *link)
 {
-    if (link->applier) end_half(s, link->name);
+    if (link->applier) my_end_half(s, link->name);
     add_guarded(s, "STOP", link->name, "");
 }
 

@@ -116,6 +116,7 @@ const struct dialect dialect_mysql = {
     .change_source = my_change_source,
     .point_link = my_point_link,
     .stop_link = my_stop_link,
+    .end_half = my_end_half,
     .make_reign = make_reign,
     .keep_former = keep_former,
     .search_holder = my_search_holder,

@@ -39,6 +39,7 @@ void my_search_holder(struct text *sql, bool is_own);
 void my_add_on_channel(struct text *sql, const struct view_facts *facts, const char *action, const char *channel,
                        const char *part);
 void my_on_channel(struct script *s, const char *action, const char *channel, const char *part);
+void my_end_half(struct script *s, const char *channel);
 void my_start_applier(struct script *s, const char *channel);
 void my_change_source(struct script *s, const char *channel, const char *user, const char *password);
 void my_point_link(struct script *s, const struct view_channel *link);

@@ -51,6 +51,9 @@ struct dialect {
     /* Points the verb's link at its source, and starts it. 'link': NULL, or as it is, with its receiver stopped. */
     void (*point_link)(struct script *s, const struct view_channel *link);
     void (*stop_link)(struct script *s, const struct view_channel *link); /* Its receiver is stopped already. */
+    /* With the receiver stopped: if the relay log ends within a transaction, ends the applier, which rolls that back.
+     * May be NULL. */
+    void (*end_half)(struct script *s, const char *channel);
     void (*prepare_source)(struct script *s); /* PROMOTE, once replication is stopped. May be NULL. */
     void (*make_reign)(struct script *s);     /* Creates regent.reign if it is missing; logged if the session is. */
     /* Saves the settings 'names' ("'a', 'b'") in regent.former, with 'guard' before each statement. */

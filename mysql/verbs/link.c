@@ -9,7 +9,13 @@
 #include "plan/passing.h"
 #include "plan/position.h"
 
-enum { STAGE_STOPPED = 1u << 0, STAGE_APPLIER = 1u << 1, STAGE_SENT = 1u << 2, STAGE_NO_SOURCE = 1u << 3 };
+enum {
+    STAGE_STOPPED = 1u << 0,
+    STAGE_APPLIER = 1u << 1,
+    STAGE_SENT = 1u << 2,
+    STAGE_NO_SOURCE = 1u << 3,
+    STAGE_HALF = 1u << 4,
+};
 
 /* All that the server has executed, whichever server wrote it. */
 static const char *executed_of(const struct script *s)
@@ -65,12 +71,23 @@ static enum verb_next await_drain(struct script *s, const struct view_channel *l
 
 /* --- CUT --- */
 
+/* A link may stay cut for long. Half a transaction would keep its GTID and its rows from the clients, and from another
+ * link that brings the whole. */
+static enum verb_next end_half(struct script *s, const struct view_channel *link)
+{
+    script_block(s);
+    s->dialect->end_half(s, link->name);
+    return script_send(s);
+}
+
 enum verb_next script_cut(struct script *s)
 {
     const struct view_channel *link = view_find_link(s->facts, s->run->verb.link);
 
     if (link == NULL) return finish(s, NULL);
     if (link->io != VIEW_IO_NO) return stop_receiver(s, link);
+    bool may_have_half = s->dialect->end_half != NULL && link->applier && is_drained(s, link);
+    if (may_have_half && script_once(s, STAGE_HALF)) return end_half(s, link);
     bool may_apply = link->applier || (can_start_applier(s, link) && (s->run->stage & STAGE_APPLIER) == 0);
     bool is_patient = script_waited_ms(s) < s->run->verb.patience_ms;
     return !is_drained(s, link) && may_apply && is_patient ? await_drain(s, link) : finish(s, link);

@@ -10,6 +10,7 @@ import pymysql
 import pytest
 
 from jepsen.nemesis.faults import Stage
+from jepsen.stage.ring import MESH, Ring
 from jepsen.stage.scene import wait_for
 
 READ_ONLY, LOST = 1290, 2013
@@ -193,6 +194,8 @@ def test_relay_log_recovery_proves_nothing(pair):
 
 
 SMALL_PACKETS = "slave_max_allowed_packet=32768"
+BIG_INSERT = ("INSERT INTO shop.big WITH RECURSIVE s (n) AS (SELECT 0 UNION ALL SELECT n + 1 FROM s WHERE n < 99)"
+              " SELECT n, REPEAT(RANDOM_BYTES(1000), IF(n < 99, 1, 99)) FROM s")
 
 
 def set_up_for_a_half(stage, *options):
@@ -208,9 +211,7 @@ def lose_master_within_a_transaction(stage, meanwhile=lambda: None):
     compressed, they stop behind the GTID."""
     old, new = stage.cluster.servers[:2]
     with concurrent.futures.ThreadPoolExecutor(1) as pool, stage.group.paused():
-        pool.submit(error_of, old.connect(timeout=60),
-                    "INSERT INTO shop.big WITH RECURSIVE s (n) AS (SELECT 0 UNION ALL SELECT n + 1 FROM s WHERE n < 99)"
-                    " SELECT n, REPEAT(RANDOM_BYTES(1000), IF(n < 99, 1, 99)) FROM s")
+        pool.submit(error_of, old.connect(timeout=60), BIG_INSERT)
         wait_for("the receivers stop", 20, lambda: all(s.slave()["Last_IO_Errno"] for s in stage.cluster.servers[1:]))
         stage.fault("kill")
         half = new.value("QUEUEING_TRANSACTION FROM performance_schema.replication_connection_status")
@@ -393,3 +394,29 @@ def test_status_has_the_error_of_a_parallel_worker(pair):
     backup.force(insert(1), logged=False)
     master.sql(insert(1))
     pair.group.wait_cluster(lambda c: "shop.writes; Duplicate entry" in c["servers"][1]["reason"], "the cause is named")
+
+
+@pytest.mark.mysql_in_full
+def test_half_a_transaction_of_a_cut_channel_does_not_hold_up_the_whole(scene):
+    """Its worker owns the GTID and the rows, for which the other channel would wait for ever."""
+    ring = Ring(scene)
+    ring.start()
+    ring.link(MESH, cluster_timeout="2s")
+    east, north = ring["east"].master, ring["north"].master
+    east.sql("CREATE TABLE shop.big (n INT PRIMARY KEY, b LONGBLOB)")
+    ring["north"].wait_caught_up(east, [north])
+    cut, other = "SLAVE 'regent-east-north' IO_THREAD", "SLAVE 'regent-west-north' IO_THREAD"
+    north.sql(f"STOP {other}", f"STOP {cut}", f"SET GLOBAL {SMALL_PACKETS}", f"START {cut}")
+    wait_for("it connects", 20, lambda: "Waiting" in north.slave("regent-east-north")["Slave_IO_State"])
+    north.sql("SET GLOBAL slave_max_allowed_packet=DEFAULT")
+    east.sql(BIG_INSERT)
+    ring["west"].wait_caught_up(east, ring["west"].servers)
+    wait_for("north has begun it", 20,  # The table is renewed only after 0.1 s without a reader.
+             lambda: north.value("SUM(trx_rows_modified) > 50 FROM information_schema.INNODB_TRX"), 0.2)
+    ring.kill("east")
+    north.sql(f"START {other}")
+    ring.wait_states({"east": "lost", "east-north": "cut", "west-north": "ok"})
+    wait_for("north has it whole", 25, lambda: north.value("COUNT(*) FROM shop.big") == 100)
+    ring.restart("east")
+    ring.take_back("east")
+    ring.wait_states({f"{source}-{sink}": "ok" for source, sink in MESH})
