@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "fsm/internal.h"
+#include "fsm/invariant.h"
 #include "fsm/kind.h"
 #include "fsm/version.h"
 
@@ -178,6 +179,18 @@ static enum fsm_code dispatch(struct fsm_apply *a)
                       (int)a->command->kind);
 }
 
+#ifdef REGENT_CHECK_INVARIANTS
+static unsigned count_broken_clusters(const struct fsm_state *state)
+{
+    unsigned n = 0;
+
+    for (size_t i = 0; i < fsm_places_end(state); i++) {
+        n += state->clusters[i].used && fsm_cluster_invariant(state, &state->clusters[i]) != NULL;
+    }
+    return n;
+}
+#endif
+
 void fsm_apply(struct fsm_state *state, uint64_t index, const struct fsm_command *command, struct fsm_result *result)
 {
     struct fsm_apply a = {.state = state, .index = index, .command = command, .result = result};
@@ -200,10 +213,14 @@ void fsm_apply(struct fsm_state *state, uint64_t index, const struct fsm_command
                                   (unsigned long long)state->dedup_floor);
         return;
     }
+#ifdef REGENT_CHECK_INVARIANTS
+    unsigned broken_n = count_broken_clusters(state); /* A snapshot may have brought them; no command may add one. */
+#endif
     result->code = dispatch(&a);
     if (command->id.client != 0) fsm_dedup_add(state, command->id, result);
 #ifdef REGENT_CHECK_INVARIANTS
-    MUST(fsm_invariant(state) == NULL);
+    MUST(fsm_structure_problem(state) == NULL && fsm_group_invariant(state) == NULL);
+    MUST(count_broken_clusters(state) <= broken_n);
 #endif
 }
 

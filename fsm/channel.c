@@ -28,7 +28,7 @@ const struct fsm_channel *fsm_channel_find(const struct fsm_state *state, const 
     return NULL;
 }
 
-static const struct fsm_channel *find_any(const struct fsm_state *state, const struct fsm_cluster *cluster)
+const struct fsm_channel *fsm_channel_of(const struct fsm_state *state, const struct fsm_cluster *cluster)
 {
     if (cluster->channels_n > 0) return &cluster->channels[0];
     for (const struct fsm_cluster *c = state->clusters; c < state->clusters + FSM_RING_PLACES; c++) {
@@ -41,7 +41,7 @@ static const struct fsm_channel *find_any(const struct fsm_state *state, const s
 
 bool fsm_cluster_is_linked(const struct fsm_state *state, const struct fsm_cluster *cluster)
 {
-    return find_any(state, cluster) != NULL;
+    return fsm_channel_of(state, cluster) != NULL;
 }
 
 uint8_t fsm_server_with_id(const struct fsm_cluster *cluster, uint32_t server_id)
@@ -257,7 +257,7 @@ void fsm_channel_cut(struct fsm_channel *channel)
 
 enum fsm_code fsm_channels_check_removal(struct fsm_apply *a, const struct fsm_cluster *cluster)
 {
-    const struct fsm_channel *channel = find_any(a->state, cluster);
+    const struct fsm_channel *channel = fsm_channel_of(a->state, cluster);
 
     if (channel == NULL) return FSM_OK;
     return FSM_REFUSE(a, FSM_UNSAFE, "%s has channel %s: regent channel remove first", cluster->name,
@@ -269,20 +269,15 @@ const char *fsm_channels_invariant(const struct fsm_state *state, const struct f
     bool is_plain = cluster->channels_n == 0 && cluster->ring.absence == fsm_absence_none;
     uint64_t carried = 0;
 
-    HOLDS(cluster->channels_n <= FSM_CHANNELS_MAX, "the list of channels has its size");
     HOLDS(is_plain || (state->version >= 2 && fsm_cluster_is_managed(cluster)),
           "only an enrolled cluster is part of a ring");
     for (const struct fsm_channel *ch = cluster->channels; ch < cluster->channels + cluster->channels_n; ch++) {
         const struct fsm_cluster *from = fsm_cluster_find(state, ch->spec.from);
         const struct fsm_cluster *source = fsm_cluster_find(state, ch->source.cluster);
 
-        HOLDS(fsm_channel_name_is_valid(ch->spec.name), "a channel has a name");
-        HOLDS(fsm_channel_find(state, ch->spec.name, NULL) == ch, "names of channels are unique");
         HOLDS(text_equal(ch->spec.to, cluster->name), "a channel is kept in the cluster that it leads to");
-        HOLDS(from != NULL && from != cluster && fsm_cluster_is_managed(from),
-              "a channel comes from another enrolled cluster");
-        HOLDS(ch->source.server_id == 0 ? ch->source.cluster[0] == '\0'
-                                        : source != NULL && fsm_cluster_is_managed(source),
+        HOLDS(from != cluster && fsm_cluster_is_managed(from), "a channel comes from another enrolled cluster");
+        HOLDS(ch->source.server_id == 0 ? ch->source.cluster[0] == '\0' : fsm_cluster_is_managed(source),
               "the source of a channel is none, or of an enrolled cluster");
         HOLDS((ch->route.carries & carried) == 0, "the updates of a cluster arrive on one channel (N1)");
         carried |= ch->route.carries;

@@ -21,7 +21,9 @@ bool fsm_channel_name_is_valid(const char *name);
 /* The channel of that name, or NULL. '*to' (may be NULL) gets the cluster that it leads to. */
 const struct fsm_channel *fsm_channel_find(const struct fsm_state *state, const char *name,
                                            const struct fsm_cluster **to);
-/* True when a channel leads to the cluster or from it. */
+/* A channel that leads to the cluster or from it, or NULL. */
+const struct fsm_channel *fsm_channel_of(const struct fsm_state *state, const struct fsm_cluster *cluster);
+/* True when there is one. */
 bool fsm_cluster_is_linked(const struct fsm_state *state, const struct fsm_cluster *cluster);
 /* The place of the server with that id, or FSM_SERVER_NONE. */
 uint8_t fsm_server_with_id(const struct fsm_cluster *cluster, uint32_t server_id);

@@ -176,6 +176,7 @@ enum fsm_code fsm_limits_check_cluster(struct fsm_apply *a, unsigned place);
 enum fsm_code fsm_limits_check_servers(struct fsm_apply *a, const char *cluster, uint32_t servers_n);
 /* Drops the plans of a block that are beyond the limit. */
 void fsm_limits_drop_plans(struct fsm_state *state, unsigned block);
+const char *fsm_limits_structure_problem(const struct fsm_state *state);
 const char *fsm_limits_invariant(const struct fsm_state *state);
 
 /* fencing.c */

@@ -37,12 +37,6 @@ static void enact_prepare(const struct fsm_step_context *s)
     server->state = SERVER_MEMBER;
 }
 
-static const char *invariant(const struct fsm_cluster *cluster, const struct fsm_plan *plan)
-{
-    HOLDS(plan->from < cluster->servers_n, "a plan enlist has its server");
-    return NULL;
-}
-
 static const struct fsm_kind_step steps[] = {{STEP_PREPARE, NULL, check_prepare, enact_prepare, NULL}};
 
 const struct fsm_kind fsm_kind_enlist = {
@@ -54,5 +48,4 @@ const struct fsm_kind fsm_kind_enlist = {
     .steps_n = ARRAY_LEN(steps),
     .check = check,
     .describe = describe,
-    .invariant = invariant,
 };

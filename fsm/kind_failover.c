@@ -421,7 +421,6 @@ static const char *invariant(const struct fsm_cluster *cluster, const struct fsm
 {
     bool is_listed = plan->step >= STEP_ESTABLISH;
 
-    HOLDS(plan->from < cluster->servers_n && plan->to < cluster->servers_n, "a failover has its servers");
     HOLDS(plan->from != plan->to || plan->step == STEP_REVOKE || plan->fence == FENCE_F2_CLOSED,
           "a master resumes only after it was closed (A4, F2)");
     HOLDS(fsm_server_is(cluster, plan->to, SERVER_MEMBER), "a candidate is a member");

@@ -98,12 +98,6 @@ static void describe_step(const struct fsm_step_context *s, struct text *text)
               (unsigned long long)channel->epoch);
 }
 
-static const char *invariant(const struct fsm_cluster *cluster, const struct fsm_plan *plan)
-{
-    HOLDS(plan->from < cluster->servers_n, "a plan link has its server");
-    return NULL;
-}
-
 static const struct fsm_kind_step steps[] = {
     {STEP_REVOKE, NULL, check_revoke, enact_revoke, describe_step},
     {STEP_REPOINT, NULL, NULL, enact_repoint, describe_step},
@@ -118,5 +112,4 @@ const struct fsm_kind fsm_kind_link = {
     .check = check,
     .describe = describe,
     .may_follow = may_follow,
-    .invariant = invariant,
 };

@@ -169,8 +169,6 @@ static const char *invariant(const struct fsm_cluster *cluster, const struct fsm
 {
     bool has_moved = plan->step == STEP_OPEN || plan->step == STEP_REPOINT;
 
-    HOLDS(plan->from < cluster->servers_n && plan->to < cluster->servers_n && plan->acker < cluster->servers_n,
-          "a switchover has its servers");
     HOLDS(cluster->master == (has_moved ? plan->to : plan->from), "the master changes with the commit of open");
     HOLDS(!has_moved || cluster->reigns_n == 1, "a switchover ended the older reign (S1, A8)");
     return NULL;

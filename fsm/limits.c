@@ -244,17 +244,24 @@ enum fsm_code fsm_apply_limits(struct fsm_apply *a)
     return FSM_OK;
 }
 
+const char *fsm_limits_structure_problem(const struct fsm_state *state)
+{
+    for (enum fsm_limit limit = 0; limit < FSM_LIMITS_N; limit++) {
+        HOLDS(state->limits[limit] == 0 || state->version >= 2, "version 1 has no limits");
+        HOLDS(state->limits[limit] <= rows[limit].ceiling, "a limit is not above its ceiling");
+    }
+    HOLDS(state->version >= 2 || (state->events_room == 0 && state->events_base == 0), "version 1 has no limits");
+    return NULL;
+}
+
 const char *fsm_limits_invariant(const struct fsm_state *state)
 {
     for (enum fsm_limit limit = 0; limit < FSM_LIMITS_N; limit++) {
         uint32_t value = state->limits[limit];
 
-        HOLDS(value == 0 || state->version >= 2, "version 1 has no limits");
-        HOLDS(value == 0 || (value >= fsm_limit_lowest(state, limit) && value <= rows[limit].ceiling),
-              "a limit lies between what exists and its ceiling");
+        HOLDS(value == 0 || value >= fsm_limit_lowest(state, limit), "a limit is not below what exists");
     }
     HOLDS(state->limits[LIMIT_EVENTS] == 0 || state->limits[LIMIT_EVENTS] == fsm_events_room(state),
           "events have the room of their limit");
-    HOLDS(state->version >= 2 || (state->events_room == 0 && state->events_base == 0), "version 1 has no limits");
     return NULL;
 }

@@ -393,16 +393,12 @@ enum fsm_code fsm_apply_token(struct fsm_apply *a)
 
 /* --- what always holds --- */
 
-#define IS_TEXT(array) (memchr((array), '\0', sizeof(array)) != NULL)
-
 static const char *check_member(const struct fsm_state *state, uint8_t i)
 {
     const struct fsm_member *m = &state->members[i];
 
     HOLDS(m->id > 0 && m->id < state->members_next, "a member's id was given to it");
     HOLDS(i == 0 || state->members[i - 1].id < m->id, "members are in the order of their ids");
-    HOLDS(IS_TEXT(m->name) && m->name[0] != '\0' && IS_TEXT(m->address) && m->address[0] != '\0',
-          "a member has a name and an address");
     HOLDS(fsm_member_named(state, m->name) == m, "names of members are unique");
     HOLDS(m->role == MEMBER_JOINING || m->role == MEMBER_STANDBY || m->role == MEMBER_VOTER, "a member has a role");
     HOLDS(m->want == MEMBER_STANDBY || m->want == MEMBER_VOTER || m->want == MEMBER_GONE, "a member has an aim");
@@ -419,7 +415,6 @@ static const char *check_tokens(const struct fsm_state *state)
 
         HOLDS(t->id > 0 && t->id < state->members_next, "a token's id was given to it");
         HOLDS(i == 0 || state->tokens[i - 1].id < t->id, "tokens are in the order of their ids");
-        HOLDS(IS_TEXT(t->name) && t->name[0] != '\0' && IS_TEXT(t->address), "a token has a name");
         HOLDS(fsm_member_find(state, t->id) == NULL, "an id has one owner");
     }
     return NULL;
@@ -429,7 +424,6 @@ const char *fsm_members_invariant(const struct fsm_state *state)
 {
     unsigned voters = 0;
 
-    HOLDS(state->members_n <= FSM_MEMBERS_MAX && state->tokens_n <= FSM_TOKENS_MAX, "the members have their size");
     HOLDS(state->members_next > 0 || state->members_n + state->tokens_n == 0, "ids are given by the table");
     for (uint8_t i = 0; i < state->members_n; i++) {
         const char *broken = check_member(state, i);

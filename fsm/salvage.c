@@ -166,12 +166,10 @@ const char *fsm_salvage_invariant(const struct fsm_state *state)
 {
     uint64_t size = 0;
 
-    HOLDS(state->salvages_n <= (state->version >= 2 ? FSM_SALVAGES_MAX : 0), "the list of salvages has its shape");
     for (uint32_t i = 0; i < state->salvages_n; i++) {
         const struct fsm_salvage *s = &state->salvages[i];
         uint32_t pieces = fsm_tail_pieces(&s->tail);
 
-        HOLDS(s->pieces_n <= pieces && pieces <= FSM_PIECES_MAX, "a salvage has no more pieces than its size needs");
         HOLDS(!s->is_undone || (pieces > 0 && s->pieces_n == pieces), "only saved transactions are undone (S5)");
         size += s->tail.size;
     }

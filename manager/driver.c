@@ -5,7 +5,9 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "fsm/invariant.h"
 #include "lib/base/mark.h"
+#include "plan/broken.h"
 #include "plan/jobs.h"
 #include "plan/ring_graph.h"
 
@@ -37,6 +39,7 @@ struct driver_cluster {
     struct mono lease_at; /* and since when. */
     enum diagnosis_row row, reported; /* The current verdict, and the last one that was reported. */
     struct mono row_at, reported_at;
+    uint64_t checked_index; /* Of the state in which decision.broken was found. */
     struct driver_decision decision;
 };
 
@@ -177,7 +180,8 @@ static void decide_jobs(struct driver *d, struct driver_cluster *dc, const struc
 {
     struct fsm_command *command = &d->job_update.command;
     if (dc->proposing_job || mono_before(now, dc->job_held_until) || !jobs_are_used(input)) return;
-    jobs_step(input, &d->job_update);
+    if (dc->decision.broken != NULL) jobs_step_broken(input, &d->job_update);
+    else jobs_step(input, &d->job_update);
     if (!d->job_update.propose) return;
     command->id = driver_request_id(d);
     command->time = input->wall;
@@ -319,6 +323,14 @@ static void keep_decision(struct driver_decision *kept, const struct plan_update
     TEXT_COPY(kept->why, update->why);
 }
 
+/* Only those of a cluster that is decided about, and only after a command. */
+static void check_invariants(struct driver_cluster *dc, const struct fsm_state *state)
+{
+    if (dc->checked_index == state->index) return;
+    dc->checked_index = state->index;
+    dc->decision.broken = fsm_cluster_invariant(state, &state->clusters[dc->cluster]);
+}
+
 /* Returns when the next round is needed; MONO_NEVER: when its proposal has ended. */
 static struct mono cluster_round(struct driver *d, uint8_t c, bool may_act, struct mono now)
 {
@@ -333,7 +345,9 @@ static struct mono cluster_round(struct driver *d, uint8_t c, bool may_act, stru
     struct plan_input input;
     if (fill_input(d, dc, &input, now)) {
         input.may_act = may_act;
-        plan_step(&input, &d->update);
+        check_invariants(dc, input.state);
+        if (dc->decision.broken != NULL) plan_step_broken(&input, dc->decision.broken, &d->update);
+        else plan_step(&input, &d->update);
         ask_gate(d, &d->update);
         keep_decision(&dc->decision, &d->update);
         observe_suspect(d->observe, c, dc->decision.diagnosis.suspicious);

@@ -35,6 +35,7 @@ bool driver_take_news(struct driver *driver, uint8_t cluster);
 
 /* What is kept of a struct plan_update when its command or its verbs are on their way. */
 struct driver_decision {
+    const char *broken; /* The invariant that the cluster breaks (plan/broken.h), or NULL. Static. */
     fsm_set rejecting;
     struct diagnosis diagnosis;
     char why[FSM_TEXT_SIZE];

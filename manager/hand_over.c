@@ -59,13 +59,20 @@ static void hand_over_to(struct hand_over *h, const struct fsm_cluster *cluster,
     h->not_before = mono_add_ms(clock_mono(), HAND_OVER_PAUSE_MS);
 }
 
+/* No other leader would run its plans either. */
+static bool is_broken(const struct hand_over *h, uint8_t cluster)
+{
+    const struct driver_decision *decision = driver_update(h->driver, cluster);
+    return decision != NULL && decision->broken != NULL;
+}
+
 /* True when the manager 'to' could not continue the running plan of another cluster. 'to' is valid for all clusters,
  * since all views list the managers in the same order. */
 static bool hurts_another(struct hand_over *h, uint8_t cluster, uint8_t to)
 {
     const struct fsm_state *state = consensus_state(h->consensus);
     for (uint8_t c = 0; c < fsm_places_end(state); c++) {
-        if (c == cluster || !state->clusters[c].used || state->clusters[c].plan == 0) continue;
+        if (c == cluster || !state->clusters[c].used || state->clusters[c].plan == 0 || is_broken(h, c)) continue;
         const struct view *view = observe_view(h->observe, c);
         if (view && plan_hand_over_hurts(state, c, view, to)) return true;
     }
@@ -124,7 +131,7 @@ static uint8_t better_leader(struct hand_over *h, uint8_t cluster, bool *is_urge
 {
     const struct fsm_state *state = consensus_state(h->consensus);
     const struct view *view = state->clusters[cluster].used ? observe_view(h->observe, cluster) : NULL;
-    if (!view) return HAND_OVER_NONE;
+    if (!view || is_broken(h, cluster)) return HAND_OVER_NONE;
     uint8_t to = plan_hand_over(state, cluster, view, is_urgent);
     if (to == HAND_OVER_NONE && state->clusters[cluster].plan == 0) to = who_would_begin(h, cluster);
     return to < view->managers_n ? to : HAND_OVER_NONE;

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "fsm/invariant.h"
 #include "fsm/verify.h"
 #include "manager/verifier_child.h"
 #include "plan/verify.h"
@@ -217,7 +218,8 @@ static void carry_on(struct task *t)
     if (t->child.pid != 0) listen_to_worker(t);
     if (t->is_proposing || mono_before(now_of(t), t->propose_at)) return;
     bool has_work = t->child.pid == 0 || t->asked != NULL;
-    bool is_calm = has_work && t->owner->input(t->owner->arg, t->cluster, &input) && verify_is_calm(&input);
+    bool is_calm = has_work && t->owner->input(t->owner->arg, t->cluster, &input) && verify_is_calm(&input) &&
+                   fsm_cluster_invariant(input.state, cluster_of(t)) == NULL;
     if (is_calm || !has_work) t->calm_at = now_of(t);
     if (t->child.is_lost) {
         give_up(t, "its process on the leader has ended: see the leader's log, and try again");
@@ -295,7 +297,8 @@ void verifier_run(struct verifier *v)
     for (uint8_t i = 0; i < FSM_CLUSTERS_MAX; i++) {
         if (!searches && v->tasks[i] == NULL) continue;
         const struct fsm_cluster *c = &state->clusters[i];
-        bool leads = term != 0 && c->used, is_due = leads && verify_is_due(c, wall);
+        bool leads = term != 0 && c->used;
+        bool is_due = leads && verify_is_due(c, wall) && fsm_cluster_invariant(state, c) == NULL;
         if (v->tasks[i] == NULL && (is_due || (leads && c->verify.state == VERIFY_RUNNING))) {
             v->tasks[i] = calloc(1, sizeof(struct task));
             if (v->tasks[i] == NULL) continue;

@@ -3,6 +3,7 @@
 
 #include <stdarg.h>
 
+#include "fsm/invariant.h"
 #include "fsm/kind.h"
 #include "plan/channels.h"
 #include "plan/foresee.h"
@@ -144,6 +145,23 @@ static bool moves_while_open(const struct report_cluster *c)
     return plan->step == STEP_REPOINT || (plan->kind != PLAN_FAILOVER && master != NULL && !master->read_only);
 }
 
+/* Also in maintenance, whose end would change nothing. Returns as causes_of_cluster(). */
+static bool find_broken(struct search *s, const struct report_cluster *c)
+{
+    char buffer[REPORT_TEXT_SIZE];
+    struct text why = TEXT_ON(buffer);
+    enum report_state state = report_cluster_state(c, &why);
+    bool is_judged = causes_are_judged(c);
+    found(s, ALARM_AT_RISK, "", "%s", buffer);
+    if (is_judged && causes_stop_writes(state)) {
+        found(s, ALARM_NO_WRITES, "", "%s: %s", report_state_name(state), buffer);
+        return false;
+    }
+    if (!is_judged || c->diagnosis->row == DIAGNOSIS_BLIND) return false;
+    (void)find_servers(s, c);
+    return true;
+}
+
 bool causes_are_judged(const struct report_cluster *c)
 {
     return c->view != NULL && !fsm_window_runs(&c->cluster->window) && !fsm_is_in_place(c->cluster) &&
@@ -155,6 +173,7 @@ bool causes_of_cluster(const struct causes *causes, const struct report_cluster 
     struct search s = {.causes = causes, .cluster = c->cluster->name};
     char buffer[REPORT_TEXT_SIZE];
     struct text why = TEXT_ON(buffer);
+    if (c->broken != NULL) return find_broken(&s, c);
     if (!causes_are_judged(c)) return false;
     enum report_state state = report_cluster_state(c, &why);
     if (!fsm_cluster_is_managed(c->cluster)) {
@@ -201,6 +220,12 @@ static void find_certificate(struct search *s, const struct answer_world *w, con
 void causes_of_group(const struct causes *causes, const struct answer_world *w)
 {
     struct search s = {.causes = causes, .cluster = ""};
+    const char *rule = fsm_group_invariant(w->state);
+    if (rule != NULL) {
+        found(&s, ALARM_MANAGER, w->node->name, "by a fault of Regent the state of the group breaks the invariant "
+              "\"%s\"; the clusters are managed as before: keep a copy of a data directory (docs/limits.md, \"A "
+              "broken invariant\")", rule);
+    }
     for (const struct fsm_member *m = w->state->members; m < w->state->members + w->state->members_n; m++) {
         if (m->want == MEMBER_GONE) continue;
         find_silence(&s, w->node, m);

@@ -283,8 +283,8 @@ static void put_clusters(FILE *out, const struct seen *all, unsigned n)
     for (unsigned i = 0; i < n; i++) {
         const struct fsm_cluster *c = all[i].report.cluster;
         const struct fsm_reign *reign = fsm_reign_current(c);
-        if (c->durability != DURABILITY_ASYNC)
-            put(out, "cluster_lossless", LABELS("cluster", c->name), reign != NULL && reign->lossless);
+        bool is_lossless = reign != NULL && reign->lossless && all[i].report.broken == NULL;
+        if (c->durability != DURABILITY_ASYNC) put(out, "cluster_lossless", LABELS("cluster", c->name), is_lossless);
     }
 }
 

@@ -12,6 +12,7 @@
 #include "fsm/kind.h"
 #include "fsm/salvage.h"
 #include "lib/base/mark.h"
+#include "plan/broken.h"
 #include "plan/evidence.h"
 #include "plan/lease.h"
 #include "plan/returning.h"
@@ -239,4 +240,10 @@ void jobs_step(const struct plan_input *input, struct plan_update *update)
         if (fsm_job_runs(&w.cluster->servers[i].job)) carry_on(&w, i);
         else begin(&w, i);
     }
+}
+
+void jobs_step_broken(const struct plan_input *input, struct plan_update *update)
+{
+    struct work w = jobs_work(input, update);
+    if (input->may_act) lease_step(&w);
 }

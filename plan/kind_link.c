@@ -5,7 +5,9 @@
  * Failure modes: the backlog takes long, or the choice has changed: the plan ends with the channel cut, and a later one
  * points it; the source refuses: the plan fails, and is repeated after a pause that doubles; the cluster needs another
  * plan: this one ends at once. */
+#include "fsm/invariant.h"
 #include "fsm/kind.h"
+#include "plan/broken.h"
 #include "plan/choose.h"
 #include "plan/evidence.h"
 #include "plan/kind.h"
@@ -104,6 +106,17 @@ bool link_begin(struct work *w)
     return false;
 }
 
+bool link_begin_removal(struct work *w)
+{
+    for (uint8_t i = 0; i < w->cluster->channels_n && ring_master(w, w->in->cluster) != NULL; i++) {
+        struct fsm_link aim = {0};
+        (void)TEXT_COPY(aim.channel, w->cluster->channels[i].spec.name);
+        if (!w->cluster->channels[i].is_leaving) continue;
+        if (propose(w, w->cluster->master, &aim, FSM_CHANNEL_REMOVED)) return true;
+    }
+    return false;
+}
+
 /* --- its steps --- */
 
 static void give_up(struct work *w, const char *why)
@@ -113,6 +126,12 @@ static void give_up(struct work *w, const char *why)
     if (channel[0] == '\0')
         text_addf(&reason, "%s keeps its links; Regent retries: %s", work_name(w, w->plan->from), why);
     else text_addf(&reason, "channel %s is not changed; Regent retries: %s", channel, why);
+}
+
+/* False where no other plan would begin in its place. */
+static bool may_yield(const struct work *w)
+{
+    return w->cluster->ring.absence == fsm_absence_none && fsm_cluster_invariant(w->in->state, w->cluster) == NULL;
 }
 
 /* Asks for the verb, or ends the plan. Returns the verb to be filled, or NULL. */
@@ -125,7 +144,7 @@ static struct verb *ask(struct work *w, enum verb_kind kind)
         give_up(w, repair_error(w, server, kind));
         return NULL;
     }
-    if (w->cluster->ring.absence == fsm_absence_none && repair_yields(w)) return NULL;
+    if (may_yield(w) && repair_yields(w)) return NULL;
     struct verb *v = work_ask(w, server, kind);
     if (v == NULL) return NULL;
     if (w->plan->link.channel[0] != '\0') ring_link_name(w->plan->link.channel, v->link);

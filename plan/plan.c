@@ -6,9 +6,11 @@
 
 #include <string.h>
 
+#include "fsm/kind.h"
 #include "lib/base/mark.h"
 #include "plan/ahead.h"
 #include "plan/brake.h"
+#include "plan/broken.h"
 #include "plan/choose.h"
 #include "plan/errant.h"
 #include "plan/evidence.h"
@@ -175,4 +177,22 @@ void plan_step(const struct plan_input *input, struct plan_update *update)
         if (!update->propose && !brake_report(&w)) maintenance_step(&w);
     }
     if (update->command.kind == CMD_PLAN_BEGIN) update->command.u.plan_begin.removals = cluster->removals;
+}
+
+void plan_step_broken(const struct plan_input *input, const char *rule, struct plan_update *update)
+{
+    const struct fsm_cluster *cluster = &input->state->clusters[input->cluster];
+    struct work w = {.in = input, .cluster = cluster, .update = update};
+    struct text why = TEXT_ON(update->why);
+    clear(update);
+    broken_add_problem(rule, &why);
+    w.plan = fsm_plan_running(input->state, input->cluster);
+    diagnose_verdict(cluster, input->view, &update->diagnosis);
+    update->diagnosis.acts = update->diagnosis.suspicious = false;
+    if (!input->may_act) return;
+    if (w.plan != NULL) {
+        if (text_equal(w.plan->verdict, FSM_CHANNEL_REMOVED)) carry_on(&w);
+    } else if (cluster->flavour == FLAVOUR_NDB ? route_begin_removal(&w) : link_begin_removal(&w)) {
+        update->command.u.plan_begin.removals = cluster->removals;
+    }
 }

@@ -9,6 +9,7 @@
 #include <zlib.h>
 
 #include "fsm/apply.h"
+#include "fsm/invariant.h"
 #include "fsm/version.h"
 #include "lib/base/bound.h"
 #include "lib/base/bytes.h"
@@ -166,7 +167,7 @@ int proto_snapshot_decode(struct fsm_state *state, const void *data, size_t size
 int proto_snapshot_decode_zeroed(struct fsm_state *state, const void *data, size_t size, struct err *e)
 {
     struct snapshot_reader r = {.state = state, .f = {.e = e, .what = "snapshot"}};
-    const char *broken;
+    const char *problem;
     int rc;
 
     fsm_init_zeroed(state);
@@ -174,9 +175,9 @@ int proto_snapshot_decode_zeroed(struct fsm_state *state, const void *data, size
     if (rc != 0) return rc;
     state->version = bytes_u32((const uint8_t *)data + 8);
     read_records(&r, (const uint8_t *)data + HEADER_SIZE, size - HEADER_SIZE);
-    /* At last the invariants of the state: a state that no sequence of commands could create is refused. */
-    broken = r.f.code == 0 ? fsm_invariant(state) : NULL;
-    if (broken != NULL) fields_fail(&r.f, -EPROTO, "broken rule:", broken);
+    /* Only the structure. If the log has broken an invariant, all managers have that state, and none could start. */
+    problem = r.f.code == 0 ? fsm_structure_problem(state) : NULL;
+    if (problem != NULL) fields_fail(&r.f, -EPROTO, "broken rule:", problem);
     if (r.f.code == 0) return 0;
     memset(state, 0, fsm_state_size(state));
     fsm_init_zeroed(state);

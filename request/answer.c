@@ -7,10 +7,12 @@
 #include <string.h>
 
 #include "fsm/apply.h"
+#include "fsm/invariant.h"
 #include "fsm/kind.h"
 #include "fsm/limits.h"
 #include "lib/frame.h"
 #include "plan/adopt.h"
+#include "plan/broken.h"
 #include "plan/unit.h"
 #include "request/answer_member.h"
 #include "request/answer_private.h"
@@ -145,6 +147,8 @@ static enum answer_kind answer_explain(const struct answer_world *w, const struc
                    cluster->name);
     diagnose(cluster, input.view, &diagnosis);
     struct report_cluster c = {.state = w->state, .cluster = cluster, .view = input.view, .diagnosis = &diagnosis};
+    c.broken = fsm_cluster_invariant(w->state, cluster);
+    if (c.broken != NULL) diagnosis.acts = false;
     return give(w, a, report_explain(&c, next != NULL ? next : ""));
 }
 
@@ -394,10 +398,13 @@ static enum answer_kind answer_rejoin(const struct answer_world *w, const struct
 static enum answer_kind answer_abort(const struct answer_world *w, const struct client_request *r,
                                      struct fsm_command *command, struct client_answer *a)
 {
-    if (find_plan(w, r, a) == NULL) return ANSWER_NOW;
+    const struct fsm_plan *plan = find_plan(w, r, a);
+    if (plan == NULL) return ANSWER_NOW;
+    /* Late steps cannot be aborted, since they must continue; there they never would. Every step can fail. */
+    bool is_stuck = fsm_cluster_invariant(w->state, &w->state->clusters[plan->cluster]) != NULL;
     command->kind = CMD_PLAN_END;
     command->u.plan_end.token = r->number;
-    command->u.plan_end.state = PLAN_STATE_ABORTED;
+    command->u.plan_end.state = is_stuck ? PLAN_STATE_FAILED : PLAN_STATE_ABORTED;
     command->u.plan_end.by_operator = true;
     TEXT_COPY(command->u.plan_end.reason, "aborted by an operator");
     return ANSWER_PROPOSE;
@@ -538,10 +545,40 @@ static bool is_held_by_hook(const struct answer_world *w, const struct client_re
     return true;
 }
 
+/* Those that end something, or lead out. */
+static bool is_allowed_when_broken(const struct client_request *r)
+{
+    return r->op == CLIENT_PLAN_ABORT || r->op == CLIENT_CLUSTER_REMOVE || r->op == CLIENT_CLUSTER_PAUSE ||
+           r->op == CLIENT_CLUSTER_RESUME || r->op == CLIENT_CHANNEL_REMOVE || r->op == CLIENT_CHANNEL_HEAL ||
+           r->op == CLIENT_VERIFY_CANCEL || r->op == CLIENT_NOTE || (r->op == CLIENT_JOB && r->job.act == JOB_ACT_END);
+}
+
+/* The judges, and the rules of the state, rest on the invariants (plan/broken.h). */
+static bool is_refused_as_broken(const struct answer_world *w, const struct client_request *r, struct client_answer *a)
+{
+    const struct fsm_cluster *cluster = fsm_cluster_find(w->state, r->cluster);
+    if (is_allowed_when_broken(r)) return false;
+    if (r->op == CLIENT_CLUSTER_SET) cluster = r->create ? NULL : fsm_cluster_find(w->state, r->spec.name);
+    if (client_op_is_maintenance(r->op)) { /* It may name a server only. */
+        struct client_request named = *r;
+        struct client_answer unwanted = {0};
+        cluster = answer_resolve(w->state, &named, &unwanted);
+    }
+    const char *rule = cluster != NULL ? fsm_cluster_invariant(w->state, cluster) : NULL;
+    if (rule == NULL) return false;
+    char buffer[REPORT_TEXT_SIZE];
+    struct text why = TEXT_ON(buffer);
+    text_addf(&why, "%s: ", cluster->name);
+    broken_report(w->state, cluster, rule, &why);
+    answer_refuse(a, FSM_UNSAFE, buffer);
+    return true;
+}
+
 enum answer_kind answer_judge(const struct answer_world *w, const struct client_request *r,
                               struct fsm_command *command, struct client_answer *a)
 {
     memset(command, 0, sizeof(*command));
+    if (is_refused_as_broken(w, r, a)) return ANSWER_NOW;
     enum answer_kind kind = ANSWER_PROPOSE;
     if (r->op == CLIENT_FAILOVER || r->op == CLIENT_SWITCHOVER || r->op == CLIENT_ADOPT) {
         kind = answer_failover(w, r, command, a);

@@ -352,7 +352,7 @@ static json_t *status_cluster(const struct report_cluster *c)
     put_name(out, "backup", server_name(cluster, cluster->backup));
     put_string(out, "flavour", fsm_flavour_name(cluster->flavour));
     put_string(out, "durability", fsm_durability_name(cluster->durability));
-    put(out, "lossless", json_boolean(reign != NULL && reign->lossless && !is_bypassed));
+    put(out, "lossless", json_boolean(reign != NULL && reign->lossless && !is_bypassed && c->broken == NULL));
     put(out, "paused", json_boolean(cluster->paused));
     put(out, "maintenance", maintenance(c, FSM_SERVER_NONE, &cluster->window));
     put(out, "brakes", brakes(cluster));

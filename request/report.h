@@ -84,6 +84,7 @@ struct report_cluster {
     const struct diagnosis *diagnosis; /* NULL exactly when view is NULL. */
     const struct foresight *foresight; /* May be NULL. */
     const struct plan_input *input;    /* For its ring; may be NULL. */
+    const char *broken;                /* The invariant that it breaks (plan/broken.h), or NULL. */
 };
 
 /* PURE. The state to show; fills 'text' (empty only when the state is ok) with the problem, the server, and what

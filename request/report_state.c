@@ -10,6 +10,7 @@
 #include "fsm/channel.h"
 #include "fsm/kind.h"
 #include "plan/advice.h"
+#include "plan/broken.h"
 #include "plan/channels.h"
 #include "plan/errant.h"
 #include "plan/foresee.h"
@@ -254,8 +255,27 @@ static const char *health_with_window(const struct report_cluster *c, uint8_t se
     return strcmp(health, "ok") == 0 ? "attention" : health;
 }
 
+/* Only what is seen: no plan will repair anything, and the planner's reports rest on the invariants. */
+static const char *health_in_broken_cluster(const struct report_cluster *c, uint8_t server, struct text *text)
+{
+    const struct fsm_server *s = &c->cluster->servers[server];
+    const struct view_facts *facts = report_facts(c->view, server);
+    if (s->state == SERVER_QUARANTINED) {
+        text_add(text, s->reason);
+        return "quarantined";
+    }
+    if (s->maintenance) return "maintenance";
+    if (facts == NULL) return health_without_facts(c, best_observation(c->view, server), text);
+    if (c->cluster->flavour == FLAVOUR_NDB) return report_sql_node_health(c, server, facts, text);
+    if (server != c->cluster->master) return health_of_replica(facts, text);
+    if (!facts->read_only) return "ok";
+    text_add(text, "is master, but read-only");
+    return "read-only";
+}
+
 const char *report_server_health(const struct report_cluster *c, uint8_t server, struct text *text)
 {
+    if (c->broken != NULL) return health_in_broken_cluster(c, server, text);
     if (c->cluster->servers[server].leaving == 0) return health_with_window(c, server, text);
     servers_report_leaving(c->state, fsm_cluster_index(c->state, c->cluster), c->view, server, text);
     return "leaving";
@@ -611,10 +631,35 @@ static enum report_state state_of_ndb(const struct report_cluster *c, struct tex
     return REPORT_PAUSED;
 }
 
+/* Whether clients can write; else 'text' gets why not. */
+static enum report_state state_of_broken(const struct report_cluster *c, const struct fsm_plan *plan, struct text *text)
+{
+    enum diagnosis_row row = c->diagnosis != NULL ? c->diagnosis->row : DIAGNOSIS_BLIND;
+    if (c->cluster->flavour == FLAVOUR_NDB) return report_ndb_is_down(c, text) ? REPORT_DOWN : REPORT_DEGRADED;
+    if (plan != NULL && fsm_plan_holds_writes(plan)) {
+        text_add(text, "a switchover holds the writes back");
+        return REPORT_NO_MASTER;
+    }
+    bool is_lost = row == DIAGNOSIS_GONE || row == DIAGNOSIS_SILENT || row == DIAGNOSIS_RESTARTED ||
+                   row == DIAGNOSIS_CLOSED || row == DIAGNOSIS_NOT_ENROLLED;
+    if (!is_lost && row != DIAGNOSIS_BLOCKED && row != DIAGNOSIS_UNUSABLE && row != DIAGNOSIS_PROMOTED) {
+        return REPORT_DEGRADED;
+    }
+    text_add(text, diagnosis_text(row));
+    if (is_lost) return REPORT_NO_MASTER;
+    return row == DIAGNOSIS_BLOCKED ? REPORT_STALLED : row == DIAGNOSIS_UNUSABLE ? REPORT_UNUSABLE : REPORT_PROMOTED;
+}
+
 enum report_state report_cluster_state(const struct report_cluster *c, struct text *text)
 {
     const struct fsm_cluster *cluster = c->cluster;
     const struct fsm_plan *plan = cluster->plan != 0 ? fsm_plan_find(c->state, cluster->plan) : NULL;
+    if (c->broken != NULL) {
+        enum report_state state = state_of_broken(c, plan, text);
+        if (state != REPORT_DEGRADED) text_add(text, "; ");
+        broken_report(c->state, cluster, c->broken, text);
+        return state;
+    }
     if (plan != NULL && fsm_plan_moves_master(plan) && plan->state == PLAN_STATE_RUNNING) {
         if (plan->from == plan->to) {
             text_addf(text, "plan %" PRIu64 " opens %s again, now at step %s; `regent plan show %"

@@ -3,6 +3,8 @@
 
 #include <string.h>
 
+#include "fsm/invariant.h"
+
 /* Copies only the part of a view that the cluster uses: it has room for many more servers. */
 static void copy_view(struct view *copy, const struct view *view, uint8_t servers_n)
 {
@@ -25,16 +27,25 @@ static void foresee(const struct plan_input *input, const struct fsm_cluster *cl
     plan_foresee(input, &view, &update, out);
 }
 
+static void foresee_no_failover(const char *rule, struct foresight *out)
+{
+    *out = (struct foresight){.is_known = true, .to = FSM_SERVER_NONE};
+    struct text why = TEXT_ON(out->why);
+    text_addf(&why, "its state breaks the invariant \"%s\"", rule);
+}
+
 void seen_fill(const struct answer_world *w, const struct fsm_cluster *cluster, struct seen *out)
 {
     const char *next = NULL;
     *out = (struct seen){.report = {.state = w->state, .cluster = cluster}};
+    out->report.broken = fsm_cluster_invariant(w->state, cluster);
     if (!w->plan_input(w->ctx, fsm_cluster_index(w->state, cluster), &out->input, &next)) return;
     if (out->input.view == NULL) return;
     diagnose(cluster, out->input.view, &out->diagnosis);
     out->report.input = &out->input;
     out->report.view = out->input.view;
     out->report.diagnosis = &out->diagnosis;
-    foresee(&out->input, cluster, &out->foresight);
+    if (out->report.broken != NULL) foresee_no_failover(out->report.broken, &out->foresight);
+    else foresee(&out->input, cluster, &out->foresight);
     out->report.foresight = &out->foresight;
 }

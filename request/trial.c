@@ -81,6 +81,7 @@ static void rewind_copy(struct trial *t)
     }
     memcpy(t->copy->plans_next, state->plans_next, sizeof(state->plans_next));
     t->copy->events_n = 0;
+    t->copy->index = state->index;
 }
 
 bool trial_has_effect(const struct trial *t)
@@ -173,6 +174,7 @@ static bool try_add(struct trial *t, const struct client_request *r, struct clie
     step.op = CLIENT_JOB;
     step.job.act = JOB_ACT_BEGIN;
     step.job.kind = JOB_REBUILD;
+    t->copy->index++; /* That of the declaration, which must not be newer than the state. */
     t->world.state = t->copy;
     bool is_possible = try_one(t, &step, &t->command, a) && try_copy(t, a);
     t->world.state = t->real->state;

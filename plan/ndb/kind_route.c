@@ -4,6 +4,7 @@
  * the new sink find its position and receive. Failure modes: a server does not answer, or the source's log does not
  * reach back: the plan fails, and the next one takes other ends, after a pause that doubles. */
 #include "fsm/kind.h"
+#include "plan/broken.h"
 #include "plan/evidence.h"
 #include "plan/kind.h"
 #include "plan/ndb/ndb.h"
@@ -110,6 +111,17 @@ bool route_begin(struct work *w)
     }
     drop.from = find_leftover(w, false);
     return drop.from != FSM_SERVER_NONE && propose(w, &drop);
+}
+
+bool route_begin_removal(struct work *w)
+{
+    for (uint8_t i = 0; i < w->cluster->channels_n; i++) {
+        struct ndb_choice choice;
+        if (!w->cluster->channels[i].is_leaving) continue;
+        ndb_choose(w, &w->cluster->channels[i], &choice);
+        if (choice.verdict != NULL && propose(w, &choice)) return true;
+    }
+    return false;
 }
 
 /* --- its verbs --- */

@@ -1,10 +1,11 @@
 /* Fuzz: snapshots. Even first byte: the bytes as they came; odd: a body, to which a right header is made, since no
- * chance finds a CRC-32. What is decoded keeps the invariants and is the same after another round. */
+ * chance finds a CRC-32. What is decoded has its structure and is the same after another round. */
 #include <endian.h>
 #include <errno.h>
 #include <zlib.h>
 
 #include "fsm/apply.h"
+#include "fsm/invariant.h"
 #include "proto/convert.h"
 #include "tests/fuzz/commands.h"
 #include "tests/fuzz/fuzz.h"
@@ -37,7 +38,8 @@ static bool check(const uint8_t *data, size_t size)
         MUST(e.text[0] != '\0' && state.index == 0 && state.events_n == 0 && !state.clusters[0].used);
         return false;
     }
-    MUST(fsm_invariant(&state) == NULL);
+    MUST(fsm_structure_problem(&state) == NULL);
+    (void)fsm_invariant(&state); /* It reads nothing outside of the state. */
     MUST(proto_snapshot_encode(&state, &bytes, &n) == 0);
     memset(&again, 0, fsm_state_size(&again));
     MUST(proto_snapshot_decode_zeroed(&again, bytes, n, NULL) == 0);

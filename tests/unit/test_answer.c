@@ -54,6 +54,15 @@ static enum answer_kind ask(struct asked *a, enum client_op op, const char *clus
     return kind;
 }
 
+/* In a state that keeps the invariants: else every request would be refused. */
+static struct fsm_plan *begin_failover(struct asked *a)
+{
+    struct fsm_plan *plan = handmade_plan(a->h, PLAN_STATE_RUNNING, STEP_REVOKE);
+    a->h->state.clusters[0].epoch_used = plan->epoch;
+    assert_null(fsm_invariant(&a->h->state));
+    return plan;
+}
+
 static void not_leader(struct asked *a, uint64_t leader_id)
 {
     a->h->node.established = false;
@@ -80,7 +89,7 @@ static void status_does_not_grow_with_the_limits(void **state)
 static void leader_answers_reads(void **state)
 {
     struct asked *a = *state;
-    handmade_plan(a->h, PLAN_STATE_FINISHED, STEP_DONE);
+    handmade_plan(a->h, PLAN_STATE_FINISHED, STEP_DONE)->epoch = 1;
     a->request.number = 117;
     const enum client_op reads[] = {CLIENT_STATUS,    CLIENT_EVENTS,      CLIENT_EXPLAIN, CLIENT_PLAN_LIST,
                                     CLIENT_PLAN_SHOW, CLIENT_MEMBER_LIST, CLIENT_CLUSTER_SHOW};
@@ -246,7 +255,7 @@ static void unsafe_failover_is_refused(void **state)
 static void busy_cluster_refuses_a_failover(void **state)
 {
     struct asked *a = *state;
-    handmade_plan(a->h, PLAN_STATE_RUNNING, STEP_APPLY);
+    begin_failover(a);
     a->request.id.client = 77;
     ask(a, CLIENT_FAILOVER, "shop");
     assert_int_equal(a->answer.code, CLIENT_REFUSED);
@@ -258,12 +267,12 @@ static void failover_waits_for_a_repair_but_not_for_another_master(void **state)
 {
     struct asked *a = *state;
     struct fsm_cluster *cluster = &a->h->state.clusters[0];
-    handmade_plan(a->h, PLAN_STATE_RUNNING, STEP_REPOINT);
-    a->h->state.plans[0].kind = PLAN_FOLLOW;
+    *begin_failover(a) = (struct fsm_plan){.token = 117, .kind = PLAN_FOLLOW, .state = PLAN_STATE_RUNNING, .epoch = 1,
+                                           .step = STEP_REPOINT, .from = 1, .acker = 1, .holder = FSM_SERVER_NONE};
     a->request.id.client = 77;
     ask(a, CLIENT_FAILOVER, "shop");
     assert_int_equal(json_integer_value(json_object_get(a->json, "retry_epoch")), cluster->epoch);
-    a->request.number = cluster->epoch++;
+    a->request.number = cluster->epoch + 1;
     ask(a, CLIENT_FAILOVER, "shop");
     assert_non_null(strstr(a->answer.text, "has changed meanwhile"));
 }
@@ -278,7 +287,7 @@ static void remember(struct handmade *h, enum fsm_code code)
 static void repeated_request_gets_the_first_result(void **state)
 {
     struct asked *a = *state;
-    handmade_plan(a->h, PLAN_STATE_RUNNING, STEP_APPLY);
+    begin_failover(a);
     remember(a->h, FSM_OK);
     a->request.id = (struct fsm_request_id){.client = 77, .seq = 3};
     assert_int_equal(ask(a, CLIENT_FAILOVER, "shop"), ANSWER_NOW);
@@ -294,7 +303,7 @@ static void repeated_request_gets_the_first_result(void **state)
 static void expired_request_is_not_judged_anew(void **state)
 {
     struct asked *a = *state;
-    handmade_plan(a->h, PLAN_STATE_RUNNING, STEP_APPLY);
+    begin_failover(a);
     a->h->state.dedup_floor = 118;
     a->request.id = (struct fsm_request_id){.client = 77, .seq = 3, .since = 117};
     assert_int_equal(ask(a, CLIENT_FAILOVER, "shop"), ANSWER_NOW);
@@ -326,7 +335,7 @@ static void change_without_id_is_refused(void **state)
 {
     struct asked *a = *state;
     a->request.number = 117;
-    handmade_plan(a->h, PLAN_STATE_RUNNING, STEP_APPLY);
+    begin_failover(a);
     const enum client_op ops[] = {CLIENT_FAILOVER, CLIENT_PLAN_ABORT, CLIENT_CLUSTER_SET, CLIENT_NOTE};
     for (size_t i = 0; i < ARRAY_LEN(ops); i++) {
         assert_int_equal(ask(a, ops[i], "shop"), ANSWER_NOW);
@@ -340,7 +349,7 @@ static void abort_and_set_are_proposed(void **state)
     struct asked *a = *state;
     a->request.id = (struct fsm_request_id){.client = 77, .seq = 3};
     a->request.number = 117;
-    handmade_plan(a->h, PLAN_STATE_RUNNING, STEP_APPLY);
+    begin_failover(a);
     assert_int_equal(ask(a, CLIENT_PLAN_ABORT, ""), ANSWER_PROPOSE);
     assert_int_equal(a->command.kind, CMD_PLAN_END);
     assert_int_equal(a->command.u.plan_end.token, 117);

@@ -156,6 +156,22 @@ static void a_majority_that_saw_the_death_begins_a_failover(void **state)
     assert_int_equal(f->proposal.time.us, f->wall.us);
 }
 
+static void a_broken_invariant_stops_plans_while_it_lasts(void **state)
+{
+    (void)state;
+    f->state->clusters[0].reigns[0].opened = false;
+    round_of(1);
+    tell_death();
+    round_of(1);
+    assert_int_equal(f->proposals_n, 0);
+    assert_non_null(strstr(driver_update(d, 0)->why, "only a reign that was opened"));
+    f->state->clusters[0].reigns[0].opened = true;
+    f->state->index++;
+    driver_note_applied(d);
+    round_of(1);
+    assert_int_equal(f->proposals_n, 1);
+}
+
 static void nothing_else_happens_while_a_proposal_is_in_flight(void **state)
 {
     (void)state;
@@ -447,6 +463,7 @@ int main(void)
 #define T(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
     const struct CMUnitTest tests[] = {
         T(a_majority_that_saw_the_death_begins_a_failover),
+        T(a_broken_invariant_stops_plans_while_it_lasts),
         T(nothing_else_happens_while_a_proposal_is_in_flight),
         T(a_refused_proposal_is_not_repeated_at_once),
         T(what_the_group_refuses_is_proposed_again_after_a_pause),

@@ -195,6 +195,12 @@ static void assert_unreadable(struct fixture *x, const char *text)
     free(data);
 }
 
+static void assert_readable_but_broken(struct fixture *x, const char *text)
+{
+    assert_restores(x);
+    assert_non_null(strstr(fsm_invariant(x->state), text));
+}
+
 static void snapshot_with_impossible_limits_is_refused(void **arg)
 {
     struct fixture *x = *arg;
@@ -207,10 +213,12 @@ static void snapshot_with_impossible_limits_is_refused(void **arg)
     assert_unreadable(x, "version 1 has no limits");
     s->events_room = 0;
     upgraded(x)->state->limits[LIMIT_CLUSTERS] = 1;
-    assert_unreadable(x, "between what exists and its ceiling");
+    assert_readable_but_broken(x, "not below what exists");
+    s->limits[LIMIT_CLUSTERS] = FSM_CLUSTERS_MAX + 1;
+    assert_unreadable(x, "ceiling");
     s->limits[LIMIT_CLUSTERS] = 0;
     s->limits[LIMIT_EVENTS] = 2000;
-    assert_unreadable(x, "the room of their limit");
+    assert_readable_but_broken(x, "the room of their limit");
     s->events_room = 5;
     assert_unreadable(x, "the ring of events has its size");
     s->events_room = FSM_EVENTS_CEILING + 1;

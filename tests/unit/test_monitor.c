@@ -120,7 +120,8 @@ static void lag_disk_and_certificate_are_causes(void **state)
     struct host_view host = {.report.gauges = {.free_bytes = 100, .disk_bytes = 1000}};
     (void)state;
     h->state.members_n = 1;
-    h->state.members[0] = (struct fsm_member){.id = 1, .name = "m1", .want = MEMBER_VOTER};
+    h->state.members_next = 2;
+    h->state.members[0] = (struct fsm_member){.id = 1, .name = "m1", .role = MEMBER_VOTER, .want = MEMBER_VOTER};
     h->node.hellos_n = 1;
     h->node.hellos[0] = (struct hello){.manager_id = 1, .not_after_s = h->world.wall.us / 1000000 + 31 * 86400};
     channel->lag_ms = 3660000;
@@ -131,6 +132,7 @@ static void lag_disk_and_certificate_are_causes(void **state)
     h->node.hellos[0].not_after_s -= 2 * 86400;
     assert_string_equal(find_causes(h, &host), "disk db3;lag db4;certificate m1;");
     h->state.clusters[0].servers[3].window.phase = WINDOW_ON;
+    h->state.clusters[0].servers[3].maintenance = true;
     assert_string_equal(find_causes(h, NULL), "certificate m1;");
     free(h);
 }
