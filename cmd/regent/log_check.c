@@ -179,7 +179,8 @@ static unsigned make_states(struct check *c, const struct log_dir *d, uint64_t i
         MUST(state != NULL);
         name_source(from, sizeof from, d, source);
         if (replay_to(d->image, source, index, state, &e) != 0) {
-            differ(c, replay_index(d->image, source), "%s: %s", from, e.text);
+            uint64_t begin = replay_index(d->image, source);
+            differ(c, begin > 0 ? begin : 1, "%s: %s", from, e.text); /* Index 0 would say that nothing differs. */
             free(state);
             continue;
         }

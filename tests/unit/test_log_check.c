@@ -63,15 +63,15 @@ struct world {
     char digest[65];
 };
 
-/* Snapshots of 50 commands, a log behind them, all stopped and equal. */
-static struct world *world_new(void)
+/* Snapshots of 50 commands, so many entries of the log kept before them, all stopped and equal. */
+static struct world *world_new(unsigned kept_n)
 {
     struct world *w = calloc(1, sizeof *w);
     struct fixture *f = w->f = consensus_fixture_new(3);
     uint8_t hash[PROTO_DIGEST_SIZE];
     for (unsigned i = 0; i < 3; i++) {
         f->members[i].config.snapshot_threshold = 50;
-        f->members[i].config.snapshot_trailing = 100;
+        f->members[i].config.snapshot_trailing = kept_n;
     }
     fixture_start(f);
     fixture_elect(f);
@@ -93,7 +93,13 @@ static void stop_all(struct fixture *f)
 
 static int setup(void **state)
 {
-    *state = world_new();
+    *state = world_new(100);
+    return 0;
+}
+
+static int setup_whole_log(void **state)
+{
+    *state = world_new(1000);
     return 0;
 }
 
@@ -151,6 +157,20 @@ static bool change_segment(const char *dir, const char *name, const char *from, 
     return found != NULL;
 }
 
+static void change_entry(const struct member *m, const char *from, const char *to)
+{
+    char path[400];
+    bool changed = false;
+    (void)snprintf(path, sizeof path, "%.300s/raft", m->dir);
+    DIR *d = opendir(path);
+    assert_non_null(d);
+    for (struct dirent *entry = readdir(d); entry != NULL; entry = readdir(d)) {
+        if (entry->d_name[0] == '0') changed |= change_segment(m->dir, entry->d_name, from, to);
+    }
+    closedir(d);
+    assert_true(changed);
+}
+
 /* The index of the entry whose event says 'text'. */
 static uint64_t index_of(const struct log_image *image, const char *text)
 {
@@ -193,25 +213,34 @@ static void test_changed_entry_is_named(void **state)
     struct world *w = *state;
     struct member *m = &w->f->members[2];
     char expected[100];
-    bool changed = false;
     stop_all(w->f);
     struct log_image *image = read_image(m->dir);
     uint64_t index = index_of(image, "command 230");
     assert_true(index > 0);
     log_image_free(image);
-    DIR *d = opendir((snprintf(expected, sizeof expected, "%.80s/m3/raft", w->f->dir), expected));
-    assert_non_null(d);
-    for (struct dirent *entry = readdir(d); entry != NULL; entry = readdir(d)) {
-        if (entry->d_name[0] == '0') changed |= change_segment(m->dir, entry->d_name, "command 230", "COMMAND 230");
-    }
-    closedir(d);
-    assert_true(changed);
+    change_entry(m, "command 230", "COMMAND 230");
     assert_int_equal(check3(w->f), 1);
     print_message("%s", output);
     (void)snprintf(expected, sizeof expected, "differ at index %" PRIu64, index);
     assert_string_equal(last_line(), expected);
     assert_non_null(strstr(output, m->dir));
     assert_int_equal(regent("log check %s %s", w->f->members[0].dir, w->f->members[1].dir), 0);
+}
+
+/* The snapshot is good, and the entries before it make no state: here the length of a text is wrong. */
+static void test_log_that_fails_from_its_first_entry_is_named(void **state)
+{
+    struct world *w = *state;
+    struct member *m = &w->f->members[0];
+    stop_all(w->f);
+    assert_int_equal(regent("log check %s", m->dir), 0);
+    assert_non_null(strstr(output, "entries 1 to"));
+    assert_non_null(strstr(output, "snapshots"));
+    change_entry(m, "\012command 20", "\177command 20");
+    assert_int_equal(regent("log check %s", m->dir), 1);
+    print_message("%s", output);
+    assert_non_null(strstr(output, "from its first entry"));
+    assert_string_equal(last_line(), "differ at index 1");
 }
 
 static void test_changed_state_is_named(void **state)
@@ -342,6 +371,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(test_equal_logs_agree, setup, teardown),
         cmocka_unit_test_setup_teardown(test_running_node_is_left_alone, setup, teardown),
         cmocka_unit_test_setup_teardown(test_changed_entry_is_named, setup, teardown),
+        cmocka_unit_test_setup_teardown(test_log_that_fails_from_its_first_entry_is_named, setup_whole_log, teardown),
         cmocka_unit_test_setup_teardown(test_changed_state_is_named, setup, teardown),
         cmocka_unit_test_setup_teardown(test_uncommitted_end_is_no_difference, setup, teardown),
         cmocka_unit_test_setup_teardown(test_damage_is_told, setup, teardown),
