@@ -1,4 +1,5 @@
 """A released version of the format never changes: what is stored otherwise needs a new one (fsm/version.h)."""
+import glob
 import json
 import os
 import re
@@ -28,13 +29,15 @@ def read(*parts):
 
 @each_release()
 def test_the_stored_log_makes_the_same_state(scene, release):
-    """`log check` applies the log from its first entry, compares that state with the release's snapshots byte by byte,
-    and prints size and digest of the last one."""
-    data = [os.path.join(unpack(release, scene.path("data")), name) for name in ("m1", "m2", "m3")]
-    old, new = (output(program, "log", "check", *data) for program in (release.program("regent"), binary("regent")))
+    """`log check` prints size and digest of the last state: from the snapshot on, then from the first entry on."""
+    data = os.path.join(unpack(release, scene.path("data")), "m1")
+    old = output(release.program("regent"), "log", "check", data)
     assert re.search(r"entries 1 to \d+, snapshots? 1024", old), old
-    for figure in (r"state at index \d+: \d+ bytes", r"logs agree: \d+ entries, digest \w+"):
-        assert re.search(figure, old)[0] in new
+    figures = re.search(r"state at index \d+: \d+ bytes\nlogs agree: \d+ entries, digest \w+", old)[0]
+    assert figures in output(binary("regent"), "log", "check", data)
+    for snapshot in glob.glob(os.path.join(data, "raft", "snapshot-*")):
+        os.unlink(snapshot)
+    assert figures in output(binary("regent"), "log", "check", data)
 
 
 @each_release()
@@ -69,7 +72,7 @@ def test_fields_stay(release):
 
 def numbers_of(tree, scene):
     """Each constant of a named enum -> its value; not those that count the others."""
-    includes = "".join(f'#include "{header}"\n' for header in HEADERS)
+    includes = "".join(f"#include <{header}>\n" for header in HEADERS)  # With quotes gcc would take today's.
     gcc = ("gcc", "-x", "c", "-D_GNU_SOURCE", f"-I{tree}", "-")
     bodies = re.findall(r"\benum \w+ *\{(.*?)\}", output(*gcc, "-E", "-P", stdin=includes), re.S)
     names = [name for body in bodies for name in re.findall(r"(?:^|,)\s*(\w+)", body)
