@@ -4,7 +4,9 @@ Others: test_gtid_sets.py (errant transactions), test_sigterm.py, test_salvage.p
 """
 import concurrent.futures
 import contextlib
+import ctypes
 import os
+import time
 
 import pymysql
 import pytest
@@ -194,6 +196,8 @@ def test_relay_log_recovery_proves_nothing(pair):
 
 
 SMALL_PACKETS = "slave_max_allowed_packet=32768"
+COORDINATOR = ("FROM performance_schema.replication_applier_status_by_coordinator"
+               " JOIN performance_schema.threads USING (THREAD_ID)")
 BIG_INSERT = ("INSERT INTO shop.big WITH RECURSIVE s (n) AS (SELECT 0 UNION ALL SELECT n + 1 FROM s WHERE n < 99)"
               " SELECT n, REPEAT(RANDOM_BYTES(1000), IF(n < 99, 1, 99)) FROM s")
 
@@ -228,23 +232,52 @@ def assert_rolled_back(stage, half):
         assert not server.value(f"GTID_SUBSET('{half}', @@global.gtid_executed)")
 
 
-def let_killed_threads_wake_late(server):
-    """On one processor, and without preemption: a session gets to its next statement before a thread that it woke."""
-    processor = min(os.sched_getaffinity(0))
-    for thread in map(int, os.listdir(f"/proc/{server.pid}/task")):
-        with contextlib.suppress(ProcessLookupError):
-            os.sched_setaffinity(thread, {processor})
-            os.sched_setscheduler(thread, os.SCHED_BATCH, os.sched_param(0))
+@contextlib.contextmanager
+def suspended(thread):
+    """A signal would stop all threads of the process."""
+    seize, interrupt, detach, any_thread = 0x4206, 0x4207, 17, 0x40000000
+    ptrace = ctypes.CDLL(None, use_errno=True).ptrace
+    if ptrace(seize, thread, None, None) != 0:
+        pytest.skip(f"ptrace is not allowed here: {os.strerror(ctypes.get_errno())}")
+    try:
+        assert ptrace(interrupt, thread, None, None) == 0
+        os.waitpid(thread, any_thread)
+        yield
+    finally:
+        ptrace(detach, thread, None, None)
+
+
+def suspend_coordinator(server, until):
+    """Once it has assigned the half and is idle, so that it holds no mutex. 'until': an ExitStack."""
+    def try_once():
+        with contextlib.ExitStack() as stack:
+            stack.enter_context(suspended(thread))
+            is_idle = "has read all relay log" in server.value(f"PROCESSLIST_STATE {COORDINATOR}")
+            return is_idle and until.enter_context(stack.pop_all())
+
+    wait_for("it has begun the half", 20, lambda: server.value(f"PROCESSING_TRANSACTION {COORDINATOR}"))
+    thread = server.value(f"THREAD_OS_ID {COORDINATOR}")
+    wait_for("it is idle", 20, try_once)
+
+
+@pytest.mark.mysql
+def test_half_a_transaction_and_an_applier_that_wakes_late(trio):
+    """STOP REPLICA waits for the rest also when the coordinator was killed, and has not noticed that yet."""
+    _, new, _ = set_up_for_a_half(trio, "slave_parallel_workers=4")
+    listed = f"COMMAND FROM information_schema.PROCESSLIST WHERE ID = {new.value(f'PROCESSLIST_ID {COORDINATOR}')}"
+    with contextlib.ExitStack() as until:
+        half = lose_master_within_a_transaction(trio, lambda: suspend_coordinator(new, until))
+        wait_for("Regent kills it", 20, lambda: new.value(listed) == "Killed")
+        time.sleep(0.3)  # Time for a STOP REPLICA that must not come.
+    assert_rolled_back(trio, half)
 
 
 @pytest.mark.mysql_in_full
-@pytest.mark.parametrize("option", [pytest.param("performance_schema=1", marks=pytest.mark.mysql),
-                                    "performance_schema=0", "slave_parallel_workers=1",
+@pytest.mark.parametrize("option", ["performance_schema=1", "performance_schema=0", "slave_parallel_workers=1",
                                     "loose_binlog_transaction_compression=1"])
 def test_half_a_transaction_does_not_hold_up_the_promotion(trio, option):
-    """STOP REPLICA waits a minute for the rest, also when the applier was killed and has not noticed that yet."""
-    _, new, _ = set_up_for_a_half(trio, option)
-    let_killed_threads_wake_late(new)
+    """STOP REPLICA waits a minute for the rest of a transaction that the applier has begun."""
+    set_up_for_a_half(trio, option)
     assert_rolled_back(trio, lose_master_within_a_transaction(trio))
 
 
