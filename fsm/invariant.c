@@ -6,6 +6,7 @@
 #include "fsm/kind_parts.h"
 #include "fsm/salvage.h"
 #include "fsm/version.h"
+#include "lib/base/mark.h"
 
 static const char *check_server(const struct fsm_cluster *cluster, uint8_t i)
 {
@@ -32,6 +33,7 @@ static const char *check_reign(const struct fsm_cluster *cluster, const struct f
     for (uint8_t i = 0; i < FSM_SERVERS_MAX; i++) known += fsm_set_has(reign->ackers, i) && reign->started_s[i] != 0;
     /* The ackers of a given-up reign count in any incarnation, and those that were known may have left it. */
     bool has_ackers = known >= reign->k || reign->loss_accepted;
+    if (reign->lossless && has_ackers && known < reign->k) MARK(given_up_reign_lacks_ackers);
     HOLDS(!reign->lossless || (reign->started_s[reign->master] != 0 && has_ackers),
           "a proof knows the incarnations that it rests on (A4)");
     HOLDS(!reign->lossless || reign->opened, "only a reign that was opened is proven lossless");

@@ -3,6 +3,7 @@
  * A closed master (F2) needs no revoked acker. But such an acker still has its flag and its channel, and acknowledges
  * again when the same server is master once more. So it is a member of that reign's A from the start. */
 #include "fsm/internal.h"
+#include "lib/base/mark.h"
 
 void fsm_strays_note(struct fsm_cluster *cluster, const struct fsm_plan *plan)
 {
@@ -30,6 +31,8 @@ void fsm_strays_list(struct fsm_cluster *cluster, const struct fsm_plan *plan)
     for (uint8_t i = 0; i < cluster->servers_n; i++) {
         if (cluster->servers[i].maintenance) strays &= ~FSM_BIT(i);
     }
+    if (strays != 0) MARK(strays_listed);
+    if (strays != cluster->servers[plan->to].stray_ackers) MARK(strays_in_maintenance);
     fsm_reign_find(cluster, plan->epoch)->ackers |= strays;
     cluster->servers[plan->to].stray_ackers = 0;
 }

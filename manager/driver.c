@@ -248,6 +248,7 @@ static void follow_step(struct driver_cluster *dc, const struct fsm_state *state
     int64_t committed_us = plan ? plan->step_at[step].us : 0;
     bool is_same = token == dc->token && step == dc->step;
     if (!is_same) dc->step_at = now;
+    if (is_same && committed_us != dc->committed_us) MARK(driver_step_repeated);
     if (!is_same || committed_us != dc->committed_us) dc->try_at = now;
     dc->token = token;
     dc->step = step;

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "lib/base/mark.h"
 #include "lib/clock.h"
 #include "lib/log.h"
 #include "lib/round_trip.h"
@@ -91,6 +92,8 @@ static bool is_due(struct hand_over *h, uint8_t cluster, uint8_t to, bool is_urg
     int64_t wait_ms = is_urgent ? 0 : HAND_OVER_DUE_MS;
     if (hurts_another(h, cluster, to)) wait_ms = HAND_OVER_TURN_MS;
     bool has_led = is_urgent || mono_since_ms(now, h->led_since) >= HAND_OVER_LED_MS;
+    if (!has_led && mono_since_ms(now, *since) >= wait_ms) MARK(hand_over_leads_first);
+    if (mono_since_ms(now, *since) >= HAND_OVER_TURN_MS) MARK(hand_over_by_turns);
     return has_led && mono_since_ms(now, *since) >= wait_ms;
 }
 

@@ -47,6 +47,8 @@ bool choose_is_errant(const struct work *w, const char *position)
     if (reign == NULL || !reign->lossless) return false;
     for (const struct fsm_reign *r = c->reigns; r < c->reigns + c->reigns_n; r++) {
         /* The candidate of a switchover writes nothing before it is opened. */
+        if (r->is_prepared && position_is_own(c->flavour, position, "", c->servers[r->master].server_id))
+            MARK(choose_write_on_candidate);
         if (!r->is_prepared) authors.id[authors.n++] = c->servers[r->master].server_id;
     }
     return position_is_foreign(c->flavour, position, reign->since, &authors);
@@ -354,7 +356,7 @@ static void add_unproven(const struct work *w, const struct fsm_reign *r, fsm_se
 static fsm_set read_lately(const struct work *w, fsm_set servers)
 {
     fsm_set read = 0;
-    if (MUTANT(one_view)) return servers;
+    if (MUTANT(one_view) || MUTANT(acker_unread)) return servers;
     for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
         const struct view_observation *o = evidence_best(w->cluster, w->in->view, i);
         bool is_late = o == NULL || o->age_ms > (int64_t)w->cluster->timeout_ms / 4;
@@ -394,6 +396,8 @@ bool choose_is_provable(const struct work *w, uint8_t to, bool may_close, struct
         if (may_close && choose_master_proves(w, r)) continue;
         if (r->master == w->cluster->master && async_fence(w) != fsm_fence_none) continue;
         if (r->master == w->cluster->master && async_is_unprotected(w->cluster) && stop_is_possible(w)) continue;
+        if (r->ackers & choose_reached(w) & ~reached) MARK(unprovable_acker_read_long_ago);
+        if (!may_close && fsm_set_has(choose_reached(w), r->master)) MARK(choose_spares_answering_master);
         if (!fsm_reign_is_revoked(w->cluster, r, reached, started_s)) add_unproven(w, r, reached, t);
         else if (r->master != w->cluster->master || may_rest_on_acks(w)) continue;
         else if (!device_add_obstacle(w->cluster, w->in->view, t)) stop_add_advice(w->cluster, t);

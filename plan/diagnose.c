@@ -213,8 +213,10 @@ static enum witness witness_of_silence(const struct fsm_cluster *cluster, const 
     const struct view_observation *o = evidence_best(cluster, view, server);
     if (o == NULL) return WITNESS_NONE;
     if (o->age_ms > within_ms) return late_witness(cluster, view, server, within_ms);
-    if (silence_by(cluster, server, evidence_asked_last(cluster, view, server)) == WITNESS_HEARS) return WITNESS_HEARS;
-    return silence_by(cluster, server, o);
+    enum witness newest = silence_by(cluster, server, o);
+    if (silence_by(cluster, server, evidence_asked_last(cluster, view, server)) != WITNESS_HEARS) return newest;
+    if (newest != WITNESS_HEARS) MARK(witness_asked_later_hears);
+    return WITNESS_HEARS;
 }
 
 typedef enum witness witness_fn(const struct fsm_cluster *cluster, const struct view *view, uint8_t server,
@@ -285,6 +287,7 @@ static bool is_detached(const struct fsm_cluster *cluster, const struct view *vi
 {
     const struct view_observation *o = evidence_best(cluster, view, server);
     const struct view_channel *ch = o != NULL ? evidence_channel_from(cluster, &o->facts, cluster->master) : NULL;
+    if (ch != NULL && ch->io == VIEW_IO_YES && !o->facts.replica_on) MARK(diagnose_acker_is_plain);
     return o != NULL && (ch == NULL || ch->io != VIEW_IO_YES || !o->facts.replica_on);
 }
 

@@ -306,6 +306,8 @@ static int64_t unfollowed_ms(const struct work *w)
 {
     int64_t wall_ms = (w->in->wall.us - w->plan->step_at[STEP_PROMOTE].us) / 1000;
     bool is_own = w->in->led_ms > w->in->step_ms + OWN_MS;
+    if (is_own && w->plan->step_at[STEP_PROMOTE].us != 0 && wall_ms - w->in->step_ms > WORK_GIVE_UP_MS)
+        MARK(candidate_timed_by_own_clock);
     return is_own && w->in->step_ms < wall_ms ? w->in->step_ms : wall_ms;
 }
 

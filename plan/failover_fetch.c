@@ -149,6 +149,7 @@ void failover_catch_up(struct work *w)
         fail_past(w);
         return;
     }
+    if (failover_is_refused(w, to, VERB_CATCH_UP)) MARK(holder_has_purged);
     bool is_useless = is_holder_lost(w) || failover_is_refused(w, to, VERB_CATCH_UP);
     if (is_useless && !failover_is_lost(w, to, FAILOVER_LOST_MS)) {
         leave_holder(w);

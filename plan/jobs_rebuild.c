@@ -99,6 +99,7 @@ const char *rebuild_find_cause(const struct work *w, uint8_t server, uint32_t *f
     if (server == w->cluster->master || s->identity[0] == '\0' || !follow_has_master(w)) return NULL;
     if (s->state == SERVER_MEMBER && ch != NULL) {
         if (is_purged(w, server, ch)) {
+            if (may_have_more(w, server)) MARK(job_keeps_refused_data);
             if (may_have_more(w, server)) *flags |= JOB_KEEPS_OLD;
             return "the binary logs that it needs are gone";
         }

@@ -528,6 +528,7 @@ static void describe_without_backup(const struct work *w, const struct view_fact
     if (ch == NULL || ch->io != VIEW_IO_CONNECTING) return;
     if (evidence_channel_from(w->cluster, f, w->cluster->master) == ch) return;
     text_addf(t, "it follows the backup; when that one is lost, it is moved to %s", master);
+    if (!is_ours(w, w->cluster->master)) MARK(report_backup_lost_master_unread);
     if (!is_ours(w, w->cluster->master)) text_add(t, ", which this manager cannot read now: check the network");
 }
 

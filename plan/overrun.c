@@ -3,6 +3,7 @@
 
 #include "fsm/kind.h"
 #include "fsm/salvage.h"
+#include "lib/base/mark.h"
 #include "plan/choose.h"
 #include "plan/errant.h"
 #include "plan/evidence.h"
@@ -154,6 +155,7 @@ bool overrun_keep_out(struct work *w)
         struct text reason = text_on(quarantine(w, i), FSM_TEXT_SIZE);
         text_addf(&reason, "it has transactions that were undone on %s, and would skip new ones with the same GTIDs: "
                            "regent server rejoin %s %s --rebuild", work_name(w, p->to), w->cluster->name, s->name);
+        MARK(overrun_keeps_out);
         WORK_WHY(w, "%s would skip transactions of %s", s->name, work_name(w, p->to));
         return true;
     }

@@ -7,6 +7,7 @@
 #include "plan/promoted.h"
 
 #include "fsm/kind.h"
+#include "lib/base/mark.h"
 #include "lib/base/mutant.h"
 #include "plan/evidence.h"
 #include "plan/position.h"
@@ -131,6 +132,7 @@ bool promoted_holds(struct work *w)
     if (w->update->diagnosis.row != DIAGNOSIS_PROMOTED) return false;
     if (w->plan != NULL && !may_end(w->cluster, w->plan)) return false;
     fsm_set promoted = promoted_find(w->cluster, w->in->view);
+    if (w->plan != NULL && (promoted & find_outdated(w)) != 0) MARK(promoted_reading_outdated);
     if (w->plan != NULL) promoted &= ~find_opened(w->plan->ended_reigns, w->plan->ended_reigns_n) & ~find_outdated(w);
     if (promoted == 0) return false;
     struct text t = w->plan != NULL ? work_fail(w) : TEXT_ON(w->update->why);

@@ -387,7 +387,7 @@ bool proof_withdraw(struct work *w)
 bool proof_withdraw_before_leaving(struct work *w, uint8_t leaving)
 {
     const struct fsm_reign *reign = fsm_reign_current(w->cluster);
-    if (reign == NULL || !reign->lossless) return false;
+    if (reign == NULL || !reign->lossless || MUTANT(leaves_proven)) return false;
     fsm_set known = fsm_reign_intact(reign, reign->started_s);
     if (fsm_set_count(known & ~FSM_BIT(leaving)) >= reign->k) return false;
     MARK(proof_acker_leaves);

@@ -130,8 +130,10 @@ static bool has_flow(const struct work *w)
 static bool is_serving(const struct work *w)
 {
     const struct view_observation *o = young_sight(w, w->cluster->master);
+    if (o == NULL && fsm_set_count(receiving_ackers(w)) >= ackers_needed(w)) MARK(reconsider_acker_receives);
     if (o == NULL) return fsm_set_count(receiving_ackers(w)) >= ackers_needed(w);
     if (o->facts.read_only) return false;
+    if (!o->facts.source_on) MARK(reconsider_semi_sync_off);
     if (!o->facts.source_on) return true;
     return o->facts.source_clients >= ackers_needed(w) && (o->facts.wait_sessions == 0 || has_flow(w));
 }
@@ -205,6 +207,7 @@ bool failover_reconsider(struct work *w)
 
     unsigned k = ackers_needed(w);
     if (readers(w) >= evidence_majority(w->in->view) && fsm_set_count(receiving_ackers(w)) >= k) {
+        MARK(reconsider_master_works);
         end_unneeded(w);
     } else if (work_step_ms(w) < WAIT_MS) {
         WORK_WHY(w, "%s may work again (%s): probing it before anything is revoked",

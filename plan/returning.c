@@ -9,6 +9,7 @@
 #include "plan/returning.h"
 
 #include "fsm/positions.h"
+#include "lib/base/mark.h"
 #include "lib/base/mutant.h"
 #include "plan/advice.h"
 #include "plan/choose.h"
@@ -161,7 +162,8 @@ static void judge_data(const struct work *w, struct returning *r)
     if (!position_contains(flavour, position, r->base)) {
         hinder(r, RETURNING_REBUILD, "it lost transactions that it wrote as master, and a replica skips those with its "
                                      "own server_id", "");
-    } else if (is_target_lost(w, r)) {
+    } else if (is_target_lost(w, r) && !MUTANT(rejoins_with_lost)) {
+        MARK(rejoin_target_lost);
         hinder(r, RETURNING_REBUILD, "it has transactions that were lost with its successor", "");
     } else if (is_ahead_in_ring(w, r)) {
         hinder(r, RETURNING_SETTING, "it has transactions of other clusters that the master has not received yet; if "
@@ -200,10 +202,13 @@ static void judge_channel(const struct work *w, struct returning *r)
         hinder(r, RETURNING_REBUILD, "an operator has made it a replica already: regent server trust makes it a member",
                "");
     } else if (position_has_own(w->cluster->flavour, f->binlog, foreign, f)) {
+        MARK(rejoin_written_to);
         hinder(r, RETURNING_REBUILD, "it was written to after it became a replica", "");
-    } else if (errant_is_in(w, f->executed)) {
+    } else if (errant_is_in(w, f->executed) && !MUTANT(rejoins_with_tail)) {
+        MARK(rejoin_replicated_tail);
         hinder(r, RETURNING_REBUILD, "it has replicated transactions that the present master lacks", "");
-    } else if (has_received_a_tail(w, f)) {
+    } else if (has_received_a_tail(w, f) && !MUTANT(rejoins_with_tail)) {
+        MARK(rejoin_received_tail);
         hinder(r, RETURNING_REBUILD, "it has received transactions that were lost with its successor", "");
     } else if (passing_source_refuses(f->channels[0].io_errno)) {
         hinder(r, RETURNING_COMMAND, "the master refuses it as a replica: it lacks the last transaction of this "

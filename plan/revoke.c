@@ -316,6 +316,7 @@ static enum fsm_fence fence_of(const struct work *w, const struct revoke *r, uin
         if (MUTANT(open_unfenced)) continue;
         /* A reign that was never open has acknowledged nothing: it is enough that its ackers are stopped. */
         fsm_set stopped = reign->opened ? 0 : r->stopped;
+        if (stopped & reign->ackers) MARK(revoke_acker_forgot);
         if (fsm_reign_is_revoked(w->cluster, reign, r->done | stopped, r->started_s)) continue;
         if (!r->is_closed && reign->master == old_master(w)) {
             bool is_stopped = r->stop.fence != fsm_fence_none && async_is_unprotected(w->cluster);
@@ -473,6 +474,7 @@ static bool choose_target(const struct work *w, struct revoke *r, enum fsm_fence
     if (to == old_master(w)) sources &= ~find_ahead_by_hand(w, r, sources);
     for (uint8_t i = 0; to == old_master(w) && i < w->cluster->servers_n; i++) {
         if (!fsm_set_has(followers, i) || !has_fetched_too_much(w, r, i)) continue;
+        MARK(revoke_fetched_too_much);
         sources &= ~FSM_BIT(i);
         r->set_aside |= FSM_BIT(i);
     }

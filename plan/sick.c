@@ -7,6 +7,7 @@
 
 #include <string.h>
 
+#include "lib/base/mark.h"
 #include "lib/base/mutant.h"
 #include "plan/async.h"
 #include "plan/evidence.h"
@@ -100,7 +101,10 @@ bool sick_is_due(const struct fsm_cluster *cluster, const struct view *view, enu
 {
     unsigned majority = evidence_majority(view);
     if (row == DIAGNOSIS_UNUSABLE) return witnesses(cluster, view, cluster->master, is_overdue) >= majority;
-    if (row == DIAGNOSIS_BLOCKED && is_superseded(cluster)) return true;
+    if (row == DIAGNOSIS_BLOCKED && is_superseded(cluster)) {
+        MARK(sick_is_superseded);
+        return true;
+    }
     return row == DIAGNOSIS_BLOCKED && is_cut_off(cluster, view) &&
            witnesses(cluster, view, cluster->master, is_unacknowledged) >= majority;
 }

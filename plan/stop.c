@@ -2,6 +2,7 @@
 #include "plan/stop.h"
 
 #include "fsm/fencing.h"
+#include "lib/base/mark.h"
 #include "plan/choose.h"
 #include "plan/evidence.h"
 
@@ -54,7 +55,9 @@ static bool may_have_sessions(const struct work *w)
         const struct view_observation *o = &w->in->view->managers[m].servers[w->cluster->master];
         if (!evidence_heard(w->in->view, m) || o->outcome != VIEW_REFUSED) continue;
         int64_t refused_ms = o->refused_span_ms + o->age_ms;
-        if (o->failing_ms - refused_ms >= FROZEN_MS && refused_ms < ENDING_MS) return true;
+        if (o->failing_ms - refused_ms < FROZEN_MS || refused_ms >= ENDING_MS) continue;
+        MARK(stop_waits_for_sessions);
+        return true;
     }
     return false;
 }

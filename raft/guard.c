@@ -11,6 +11,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "lib/base/mark.h"
 #include "lib/base/mutant.h"
 #include "lib/base/text.h"
 #include "lib/log.h"
@@ -166,6 +167,7 @@ static void refuse_old_term(struct guard *g, const struct raft_message *m)
 bool guard_note_lead(struct raft *r)
 {
     if (raft_state(r) != RAFT_LEADER || RAFT_COMPAT_NOTED_STATE(r) == RAFT_LEADER) return false;
+    MARK(guard_notes_lead);
     RAFT_COMPAT_NOTED_STATE(r) = RAFT_LEADER;
     return true;
 }
@@ -197,11 +199,15 @@ static void on_recv(struct raft_io *io, struct raft_message *m)
         return;
     }
     if (!g->closing && is_of_old_term(g, m)) {
+        MARK(guard_old_term);
         refuse_old_term(g, m);
         drop_message(m);
         return;
     }
-    if (guard_is_late_vote(g->raft, m)) return;
+    if (guard_is_late_vote(g->raft, m)) {
+        if (raft_state(g->raft) == RAFT_FOLLOWER) MARK(guard_late_vote);
+        return;
+    }
     if (m->type == RAFT_REQUEST_VOTE && is_leader_silent(g)) m->request_vote.disrupt_leader = true;
     if (m->type == RAFT_TIMEOUT_NOW) g->handed_term = m->timeout_now.term + 1;
     g->recv(io, m);

@@ -6,6 +6,8 @@
 #include <inttypes.h>
 #include <string.h>
 
+#include "lib/base/mark.h"
+
 static int corrupt(const char *dir, const char *what, struct err *e)
 {
     return err_set(e, -EBADMSG, "the log under data_dir %s is corrupt (%s): move %s away and re-add this node to the "
@@ -18,6 +20,7 @@ static bool is_vote_kept(const struct log_image *image, const struct seal_state 
 {
     if (image->metadata_version == seal->version) return image->term == seal->term && image->vote == seal->vote;
     if (image->metadata_version != seal->version + 1) return false;
+    if (image->term == seal->term && image->vote == seal->vote) MARK(preflight_same_vote_again);
     if (image->term == seal->term) return seal->vote == 0 || image->vote == seal->vote;
     return image->term > seal->term && image->vote == 0;
 }

@@ -10,7 +10,7 @@
 #include "sim/lease.h"
 #include "sim/net.h"
 
-enum { TICK_US = 250 * SIM_MS, DIES_PPM = 2000, CONNECTED_US = 3 * SIM_S };
+enum { TICK_US = 250 * SIM_MS, CONNECTED_US = 3 * SIM_S };
 
 /* What one life of a manager has heard of an agent. */
 struct heard {
@@ -152,8 +152,6 @@ static void tick(void *arg)
     int64_t now_us = sim_now_us(w->sim);
     sim_after(w->sim, SIM_WORLD, TICK_US, tick, a);
     if (w->is_healing) a->faults = (struct agent_faults){.dead_until_us = world_in_core(w, node) ? 0 : INT64_MAX};
-    else if (!a->holder && rng_chance(&a->rng, DIES_PPM)) /* With leases nemesis_lease.c chooses the moment. */
-        a->faults.dead_until_us = now_us + rng_log_between(&a->rng, SIM_S, 30 * SIM_S);
     enum sim_process process = sim_agent_process(w->sim, node, &a->faults);
     if (process == SIM_DEAD) a->step_ends_us = 0;
     if (process != SIM_RUNNING) return;
@@ -213,7 +211,7 @@ struct agents *sim_agents_new(struct world *world)
             *a = (struct agent){.world = world, .site = &world->sites[s], .server = i, .m = world->sites[s].servers[i]};
             a->report.may_rebuild = true;
             (void)TEXT_COPY(a->report.version, mysqld_file(a->m)->version);
-            rng_init(&a->rng, world->seed, "agent", mysqld_node(a->m));
+            sim_node_rng(world->sim, mysqld_node(a->m), "agent", &a->rng);
             sim_after(world->sim, SIM_WORLD, rng_between(&a->rng, 0, TICK_US), tick, a);
             if (world->options.has_leases) a->holder = holder_new(a->site, i, &a->faults);
         }

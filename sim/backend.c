@@ -84,7 +84,7 @@ static int io_set_term(struct raft_io *io, raft_term term)
     struct backend *b = backend_of(io);
     if (b->is_dead) return 0;
     bool is_crash = crashes(b);
-    if (is_crash && rng_chance(&b->disk->rng, 500000)) return 0;
+    if (is_crash && rng_chance(&b->disk->crash_rng, 500000)) return 0;
     b->disk->term = term;
     b->disk->version++;
     b->disk->vote = 0;
@@ -97,7 +97,7 @@ static int io_set_vote(struct raft_io *io, raft_id id)
     struct backend *b = backend_of(io);
     if (b->is_dead) return 0;
     bool is_crash = crashes(b);
-    if (is_crash && rng_chance(&b->disk->rng, 500000)) return 0;
+    if (is_crash && rng_chance(&b->disk->crash_rng, 500000)) return 0;
     b->disk->vote = id;
     b->disk->version++;
     stall(b);
@@ -327,7 +327,7 @@ static raft_time io_time(struct raft_io *io)
 
 static int io_random(struct raft_io *io, int min, int max)
 {
-    return (int)rng_between(&backend_of(io)->manager->rng, min, max - 1);
+    return (int)rng_between(&backend_of(io)->manager->raft_rng, min, max - 1);
 }
 
 static int io_never(struct raft_io *io, const struct raft_configuration *conf)

@@ -8,6 +8,7 @@
 
 #include "fsm/fencing.h"
 #include "fsm/kind.h"
+#include "lib/base/mark.h"
 #include "plan/errant.h"
 #include "request/report.h"
 #include "sim/check_private.h"
@@ -310,8 +311,11 @@ static bool is_errant(const struct check_site *cs, const struct fsm_cluster *c, 
     static struct gtid_pos logged;
     if (c->flavour == FLAVOUR_MARIADB) return false;
     mysqld_binlog_pos(cs->site->servers[server], &logged);
-    for (unsigned i = 0; i < logged.n; i++)
-        if (!is_of_listed_master(cs, c, &logged.d[i])) return true;
+    for (unsigned i = 0; i < logged.n; i++) {
+        if (is_of_listed_master(cs, c, &logged.d[i])) continue;
+        MARK(sim_replica_is_errant);
+        return true;
+    }
     return false;
 }
 
@@ -562,7 +566,7 @@ static void check_place(struct check_site *cs, const struct fsm_cluster *c, uint
     bool is_told = errant_is_quarantined(s) || says_what_to_do(s->reason) || s->job.kind == JOB_REBUILD;
     /* The last acker waits for a successor, and a donor for its receiver. */
     bool is_due = fsm_job_runs(&s->job) && s->job.kind != JOB_DONATE && !fsm_is_last_acker(c, server) &&
-                  has_open_master(cs, c) && cs->site->world->options.heals_all;
+                  has_open_master(cs, c) && cs->site->world->is_all_healed;
     if (lasts(cs, &cs->job_since_us[server], is_due && cs->job_token[server] == s->job.token, PLACE_US))
         world_break(cs->site->world, WORLD_LIVENESS, "L2: the %s of %s stays at step %s",
                     fsm_job_kind_name(s->job.kind), name_of(cs, server), fsm_job_step_name(s->job.step));

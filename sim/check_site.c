@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "fsm/kind.h"
+#include "lib/base/mark.h"
 #include "lib/base/text.h"
 #include "sim/check_private.h"
 
@@ -343,7 +344,7 @@ void check_site_follow(struct check_site *cs, const struct fsm_state *state)
     if (c->plan != 0 && c->plan != cs->plan) follow_begin(cs, fsm_plan_find(state, c->plan));
     cs->plan = c->plan;
     const struct fsm_plan *plan = c->plan != 0 ? fsm_plan_find(state, c->plan) : NULL;
-    if (plan && fsm_plan_moves_master(plan) && plan->step != cs->step) world_note_step(cs->site->world, cs->site, plan);
+    if (plan && plan->step != cs->step) world_note_step(cs->site->world, cs->site, plan);
     cs->step = plan ? plan->step : fsm_step_none;
     if (plan && plan->step == STEP_OPEN && plan->to < CLUSTER_SERVERS_MAX) cs->opens[plan->to] = plan->token;
     if (plan && plan->step == STEP_UNDO) cs->opens[plan->from] = plan->token;
@@ -373,6 +374,7 @@ void check_site_end(struct check_site *cs)
 {
     for (unsigned i = 0; i < cs->site->servers_n; i++) check_kept(cs, i);
     check_meddle_end(cs);
+    if (cs->written != cs->master) MARK(sim_rows_on_lost_candidate);
     if (cs->written < cs->site->servers_n) check_rows(cs, cs->written, "at the end");
 }
 

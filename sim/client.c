@@ -10,6 +10,7 @@
 
 #include "lib/base/text.h"
 #include "sim/check.h"
+#include "sim/site.h"
 #include "sim/wire.h"
 
 enum client_stage { CLIENT_IDLE, CLIENT_CONNECTING, CLIENT_LOGIN, CLIENT_READY, CLIENT_WRITING };
@@ -126,12 +127,14 @@ struct client *client_new(struct site *site, unsigned index)
     MUST(c);
     c->site = site;
     c->sim = site->world->sim;
-    rng_init(&c->rng, site->world->seed, "client", site->index * 16 + index);
-    (void)snprintf(name, sizeof name, "%c-c%u", 'a' + (int)site->index, index + 1);
+    (void)snprintf(name, sizeof name, "%c-c%u", site->name[0], index + 1);
     c->node = sim_node_add(c->sim, name, &no_hooks);
-    c->next_id = ((uint64_t)site->index * 16 + index + 1) << 32 | 1;
-    c->think_us = rng_between(&c->rng, 50 * SIM_MS, 80 * SIM_MS) * site->clients_n;
-    c->patience_us = rng_log_between(&c->rng, 500 * SIM_MS, 10 * SIM_S);
+    sim_node_rng(c->sim, c->node, "client", &c->rng);
+    c->next_id = (uint64_t)site_id(site, index) << 32 | 1;
+    struct line *line = scenario_line(site->world->scenario, "client", name);
+    c->think_us = draw_time(line, "thinks", 50 * SIM_MS * (int64_t)site->clients_n,
+                            80 * SIM_MS * (int64_t)site->clients_n);
+    c->patience_us = draw_log_time(line, "waits", 500 * SIM_MS, 10 * SIM_S);
     sim_boot(c->sim, c->node);
     return c;
 }

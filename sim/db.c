@@ -39,8 +39,8 @@ int db_endpoint_read(struct db_endpoint *to, const char *path, const char *group
     if (world_credentials_missing(the_world)) return err_set(e, -EACCES, "option file cannot be read");
     bool is_control = strstr(group, "-control") != NULL, is_replication = strstr(group, "-replication") != NULL;
     const char *user = is_control ? WIRE_USER_CONTROL : is_replication ? WIRE_USER_REPLICATION : WIRE_USER_PROBE;
-    if (strstr(group, "-replication-") != NULL) { /* Of one server. A quarter of the worlds shares one account. */
-        if (the_world->seed % 4 == 0) return err_set(e, -ENOENT, "no such group");
+    if (strstr(group, "-replication-") != NULL) { /* Of one server. */
+        if (the_world->shares_account) return err_set(e, -ENOENT, "no such group");
         user = group;
     }
     (void)TEXT_COPY(to->user, user);

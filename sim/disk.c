@@ -48,6 +48,7 @@ void disk_init(struct disk *disk, uint64_t seed, unsigned index, const struct ra
     struct raft_buffer buf;
     memset(disk, 0, sizeof *disk);
     rng_init(&disk->rng, seed, "disk", index);
+    rng_init(&disk->crash_rng, seed, "disk crash", index);
     disk->writes_tail = &disk->writes;
     disk->first = 1;
     disk->term = 1;
@@ -159,7 +160,7 @@ void disk_crash(struct disk *disk, bool power_lost)
 {
     unsigned n = 0;
     for (const struct disk_write *w = disk->writes; w && !w->is_void; w = w->next) n++;
-    uint64_t done = rng_below(&disk->rng, n + 1u);
+    uint64_t done = rng_below(&disk->crash_rng, n + 1u);
     while (done-- > 0) apply_oldest(disk);
     while (disk->writes) {
         struct disk_write *write = disk->writes;
@@ -168,6 +169,6 @@ void disk_crash(struct disk *disk, bool power_lost)
     }
     disk->writes_tail = &disk->writes;
     disk->crash_in = 0;
-    bool is_forgotten = power_lost && rng_chance(&disk->rng, 500000);
+    bool is_forgotten = power_lost && rng_chance(&disk->crash_rng, 500000);
     if (is_forgotten) disk->seal = disk->seal_durable;
 }

@@ -54,7 +54,7 @@ struct disk {
     size_t n, room;
     struct disk_snapshot snapshot; /* index 0: none. */
     struct disk_write *writes, **writes_tail;
-    struct rng rng;
+    struct rng rng, crash_rng; /* How long writes take; what a crash loses. */
     uint32_t fsync_us, jitter_us, extra_us;
     bool is_full;
     unsigned crash_in; /* The n-th write from now ends the process; 0: none. */

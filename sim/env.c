@@ -304,7 +304,7 @@ struct sim *sim_new(uint64_t seed)
     sim->nodes_n = 1;
     (void)TEXT_COPY(sim->nodes[SIM_WORLD].name, "world");
     sim->nodes[SIM_WORLD].process = SIM_RUNNING;
-    sim->net = net_new(sim, seed);
+    sim->net = net_new(sim);
     return sim;
 }
 

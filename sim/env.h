@@ -130,6 +130,9 @@ void sim_host_thaw(struct sim *sim, sim_node node);
 void sim_host_off(struct sim *sim, sim_node node);
 void sim_host_on(struct sim *sim, sim_node node);
 
+/* The stream 'purpose' of a node. It depends on the node's name, so not on which other nodes there are. */
+void sim_node_rng(const struct sim *sim, sim_node node, const char *purpose, struct rng *rng);
+
 /* --- clocks of a host -------------------------------------------------------------------------------------------- */
 
 /* The clocks that the node's process reads. They run on while it is paused, frozen or off. */

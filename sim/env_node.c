@@ -23,6 +23,12 @@ uint64_t sim_seed(const struct sim *sim)
     return sim->seed;
 }
 
+void sim_node_rng(const struct sim *sim, sim_node node, const char *purpose, struct rng *rng)
+{
+    rng_init(rng, sim->seed, sim->nodes[node].name, 0);
+    rng_init(rng, rng_u64(rng), purpose, 0);
+}
+
 int64_t sim_now_us(const struct sim *sim)
 {
     return sim->now_us;

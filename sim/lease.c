@@ -413,7 +413,7 @@ struct holder *holder_new(struct site *site, uint8_t server, struct agent_faults
     h->server = server;
     h->node = mysqld_node(site->servers[server]);
     h->faults = faults;
-    rng_init(&h->rng, site->world->seed, "holder", h->node);
+    sim_node_rng(h->sim, h->node, "holder", &h->rng);
     sim_after(h->sim, SIM_WORLD, rng_between(&h->rng, 0, TICK_US), tick, h);
     return h;
 }

@@ -159,7 +159,7 @@ static struct wall port_wall(void *ctx)
 static uint64_t port_random(void *ctx)
 {
     struct manager *m = ctx;
-    return rng_u64(&m->rng);
+    return rng_u64(&m->driver_rng);
 }
 
 static void port_wake_at(void *ctx, struct mono at)
@@ -491,7 +491,9 @@ void manager_init(struct manager *manager, struct world *world, unsigned index)
     (void)snprintf(m->name, sizeof m->name, "m%u", index + 1);
     (void)snprintf(m->address, sizeof m->address, "m%u:4001", index + 1);
     m->node = sim_node_add(m->sim, m->name, &hooks);
-    rng_init(&m->rng, world->seed, "manager", index);
+    sim_node_rng(m->sim, m->node, "clock", &m->rng);
+    sim_node_rng(m->sim, m->node, "driver", &m->driver_rng);
+    sim_node_rng(m->sim, m->node, "raft", &m->raft_rng);
     m->config.data_dir = m->name;
     m->config.id = m->id;
     m->config.net = &m->net;

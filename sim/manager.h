@@ -43,7 +43,7 @@ struct manager {
     uint64_t id;
     char name[SIM_NAME_SIZE], address[MANAGER_ADDRESS_SIZE];
     struct disk disk;
-    struct rng rng; /* Of lib/clock.h and libraft. */
+    struct rng rng, driver_rng, raft_rng; /* Of lib/clock.h; of the driver; of libraft's timers. */
     struct raft_node_config config;
     struct conn_net net; /* Empty: no TLS; the connections are the simulator's. */
 

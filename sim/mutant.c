@@ -13,24 +13,28 @@ static const struct {
 #undef X
 };
 
-static unsigned chosen;
-
-bool mutant_choose(const char *name)
+/* 0: there is none. */
+static unsigned find(const char *name)
 {
-    for (unsigned i = 1; i < MUTANTS_N; i++) {
-        if (!text_equal(mutants[i].name, name)) continue;
-        chosen = i;
 #ifdef REGENT_MUTANTS
-        regent_mutant = i;
-        return true;
+    for (unsigned i = 1; i < MUTANTS_N; i++)
+        if (text_equal(mutants[i].name, name)) return i;
 #endif
-    }
-    return false;
+    (void)name;
+    return 0;
 }
 
-const char *mutant_chosen(void)
+bool mutant_exists(const char *name)
 {
-    return chosen ? mutants[chosen].name : NULL;
+    return find(name) != 0;
+}
+
+void mutant_choose(const char *name)
+{
+    MUST(mutant_exists(name));
+#ifdef REGENT_MUTANTS
+    regent_mutant = find(name);
+#endif
 }
 
 void mutant_list(FILE *out)

@@ -5,10 +5,10 @@
 #include <stdbool.h>
 #include <stdio.h>
 
-/* Breaks that rule from now on. False: no such mutant, or a build without mutants. */
-bool mutant_choose(const char *name);
-/* Its name; NULL: none is broken. */
-const char *mutant_chosen(void);
+/* False in a build without mutants. */
+bool mutant_exists(const char *name);
+/* Breaks that rule from now on. */
+void mutant_choose(const char *name);
 /* One line a mutant: its name, the property that must catch it, what is broken. */
 void mutant_list(FILE *out);
 

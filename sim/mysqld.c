@@ -31,12 +31,12 @@ sim_node node_of_host(struct sim *sim, const char *host)
 
 int64_t work_us(struct mysqld *m, int64_t low_us, int64_t high_us)
 {
-    return rng_between(&m->rng, low_us, high_us);
+    return rng_between(&m->work_rng, low_us, high_us);
 }
 
 int64_t fsync_us(struct mysqld *m)
 {
-    return (int64_t)m->now.fsync_us + m->slow_us + rng_between(&m->rng, 0, m->now.fsync_jitter_us);
+    return (int64_t)m->now.fsync_us + m->slow_us + rng_between(&m->disk_rng, 0, m->now.fsync_jitter_us);
 }
 
 void mysqld_changed(struct session *s)
@@ -67,7 +67,7 @@ static void lose_commits(struct mysqld *m)
     if (m->now.flush_log == 1) return;
     while (first > 0 && log->e[first - 1].at_us > since) first--;
     if (first == log->n) return;
-    first += (size_t)rng_below(&m->rng, log->n - first + 1);
+    first += (size_t)rng_below(&m->crash_rng, log->n - first + 1);
     for (size_t i = first; i < log->n; i++) log->e[i].t.flags = (uint8_t)((log->e[i].t.flags & ~F_APPLIED) | F_LOST);
 }
 
@@ -75,7 +75,7 @@ static void lose_power(struct mysqld *m)
 {
     struct log *log = &m->log;
     if (log->synced_n < log->n) {
-        size_t left = log->synced_n + (size_t)rng_below(&m->rng, log->n - log->synced_n + 1);
+        size_t left = log->synced_n + (size_t)rng_below(&m->crash_rng, log->n - log->synced_n + 1);
         log->n = left > log->purged_n ? left : log->purged_n;
     }
     lose_commits(m);
@@ -242,7 +242,9 @@ struct mysqld *mysqld_new(struct sim *sim, const char *name, const struct mysqld
     (void)TEXT_COPY(m->name, name);
     m->file = m->now = *options;
     m->node = sim_node_add(sim, name, &(struct sim_node_hooks){m, killed, glyph});
-    rng_init(&m->rng, sim_seed(sim), "mysqld", m->node);
+    sim_node_rng(sim, m->node, "work", &m->work_rng);
+    sim_node_rng(sim, m->node, "disk", &m->disk_rng);
+    sim_node_rng(sim, m->node, "crash", &m->crash_rng);
     m->next = servers;
     servers = m;
     return m;

@@ -448,7 +448,7 @@ struct mysqld {
     struct mysqld *next; /* Of all servers, of every world. */
     char name[SIM_NAME_SIZE];
     struct mysqld_options file, now; /* The option file; what was read at boot. */
-    struct rng rng;
+    struct rng work_rng, disk_rng, crash_rng; /* How long statements and fsyncs take; what a crash loses. */
 
     /* On disk. */
     struct log log;

@@ -583,7 +583,7 @@ void replica_free(struct mysqld *m, bool power_lost)
     if (power_lost && r->synced < r->dropped + r->n) {
         size_t unsynced = r->dropped + r->n - r->synced;
         if (unsynced > r->n) unsynced = r->n;
-        r->n -= (size_t)rng_below(&m->rng, unsynced + 1);
+        r->n -= (size_t)rng_below(&m->crash_rng, unsynced + 1);
         if (r->head > r->n) r->head = r->n;
     }
     r->synced = r->dropped + r->n;

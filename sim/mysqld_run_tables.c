@@ -1,6 +1,7 @@
 /* What a simulated server tells about itself: virtual tables, status, channels. See mysqld_program.h. */
 #include <string.h>
 
+#include "lib/base/mark.h"
 #include "sim/mysqld_program.h"
 
 /* --- tables ----------------------------------------------------------------------------------------------------- */
@@ -37,6 +38,7 @@ static struct value status_cell(const struct mysqld *m, uint32_t row, enum colum
     case STATUS_YES_TX: return number((int64_t)m->commits.yes_tx);
     case STATUS_REPLICA: return text_value(m->channel.io != IO_NO && is_semi ? "ON" : "OFF");
     case STATUS_UPTIME: /* Of a clock that was set back before the start, too: it wraps. */
+        if (sim_wall(m->sim, m->node).us / SIM_S < m->started_wall_s) MARK(sim_uptime_wraps);
         return (struct value){VALUE_UNSIGNED, 0, sim_wall(m->sim, m->node).us / SIM_S - m->started_wall_s, NULL};
     case STATUS_RUNNING: return number(running_n(m));
     case STATUS_N: break;

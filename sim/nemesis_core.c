@@ -1,5 +1,5 @@
-/* The healing: a random core becomes whole, and the rest stays broken. See nemesis.h.
- * With --heal-all the core is every manager and server.
+/* The healing: a core becomes whole, and the rest stays broken. See nemesis.h.
+ * Each node outside has a fault "stays"; with --heal-all none is drawn.
  *
  * The core is a majority of the managers and, of each cluster, any set of servers; clients belong to it. Its processes
  * run, its disks and clocks are well, and the links within it carry everything at once. The others stay as broken as
@@ -18,7 +18,7 @@ enum {
 
 struct healing {
     struct nemesis *n;
-    struct rng rng;
+    struct line *stays[SIM_NODES_MAX]; /* Of each node outside. */
     uint64_t core;  /* Managers and servers of it. */
     uint64_t peers; /* All managers and servers. */
 };
@@ -35,28 +35,57 @@ static bool is_in(uint64_t set, sim_node node)
 
 /* --- who ---------------------------------------------------------------------------------------------------------- */
 
-static void draw_managers(struct healing *h)
+static void add_stays(struct nemesis *n, sim_node node)
 {
-    struct world *w = h->n->world;
-    unsigned left = w->managers_n, wanted = (unsigned)rng_between(&h->rng, w->managers_n / 2 + 1, w->managers_n);
-    if (w->options.heals_all) wanted = left;
-    for (unsigned i = 0; i < w->managers_n; i++, left--) {
-        bool is_drawn = rng_below(&h->rng, left) < wanted;
-        h->peers |= bit(w->managers[i].node);
-        if (!is_drawn) continue;
-        h->core |= bit(w->managers[i].node);
-        wanted--;
+    (void)scenario_add(n->world->scenario, "fault stays on=healing who=%s", sim_node_name(n->sim, node));
+}
+
+static void draw_managers(struct nemesis *n)
+{
+    struct world *w = n->world;
+    struct rng rng;
+    rng_init(&rng, w->seed, "core", 0);
+    unsigned left = w->managers_n, wanted = (unsigned)rng_between(&rng, w->managers_n / 2 + 1, w->managers_n);
+    for (unsigned i = 0; !w->options.heals_all && i < w->managers_n; i++, left--) {
+        if (rng_below(&rng, left) < wanted) wanted--;
+        else add_stays(n, w->managers[i].node);
     }
 }
 
-static void draw_site(struct healing *h, const struct site *site)
+static void add_late(struct nemesis *n, const struct site *site, const char *name, int64_t after_s)
 {
-    bool is_whole = rng_chance(&h->rng, 250000) || h->n->world->options.heals_all;
-    for (unsigned i = 0; i < site->servers_n; i++) {
-        sim_node node = mysqld_node(site->servers[i]);
-        bool is_drawn = rng_chance(&h->rng, 700000);
-        h->peers |= bit(node);
-        if (is_whole || is_drawn) h->core |= bit(node);
+    (void)scenario_add(n->world->scenario, "fault %s on=healing delay=%llds cluster=%s", name, (long long)after_s,
+                       site->name);
+}
+
+static void draw_site(struct nemesis *n, const struct site *site)
+{
+    struct rng rng = nemesis_rng(site, "core");
+    bool is_whole = rng_chance(&rng, 250000) || n->world->options.heals_all;
+    for (unsigned i = 0; !is_whole && i < site->servers_n; i++)
+        if (rng_chance(&rng, 300000)) add_stays(n, mysqld_node(site->servers[i]));
+    if (!n->world->options.has_plots) return;
+    rng = nemesis_rng(site, "healed");
+    if (rng_chance(&rng, 150000)) add_late(n, site, "meddle-late", rng_between(&rng, 5, 20));
+    else if (rng_chance(&rng, 500000)) add_late(n, site, "restart-master", 35);
+    else if (rng_chance(&rng, 500000)) add_late(n, site, "promote-by-hand", 35);
+}
+
+static void find_core(struct healing *h)
+{
+    struct world *w = h->n->world;
+    uint64_t managers = nemesis_all_managers(h->n);
+    h->peers = managers;
+    for (const struct site *site = w->sites; site < w->sites + w->sites_n; site++)
+        for (unsigned i = 0; i < site->servers_n; i++) h->peers |= bit(mysqld_node(site->servers[i]));
+    h->core = h->peers;
+    for (struct line *line = w->scenario->lines; line < w->scenario->lines + w->scenario->lines_n; line++) {
+        if (!line_is(line, "fault stays")) continue;
+        sim_node node = nemesis_node(h->n, line, "who");
+        h->stays[node] = line;
+        h->core &= ~bit(node);
+        bool has_majority = (unsigned)__builtin_popcountll(h->core & managers) > w->managers_n / 2;
+        if (!has_majority || !is_in(h->peers, node)) line_refuse(line, "who", "a server, or a minority of managers");
     }
 }
 
@@ -107,12 +136,12 @@ static void heal_links(struct healing *h)
 
 /* --- outside ------------------------------------------------------------------------------------------------------ */
 
-enum way { WAY_BOTH, WAY_IN, WAY_OUT, WAYS_N };
+enum way { WAY_BOTH, WAY_IN, WAY_OUT };
 
 static void cut_off(struct healing *h, sim_node node, uint64_t from)
 {
     struct sim *sim = h->n->sim;
-    enum way way = (enum way)rng_below(&h->rng, WAYS_N);
+    enum way way = (enum way)draw_word(h->stays[node], "way", "both,in,out");
     SIM_TRACE(sim, node, "FAULT stays cut off from %llx (%d)", (unsigned long long)from, (int)way);
     for (sim_node other = 1; other < sim_nodes_n(sim); other++) {
         if (!is_in(from, other)) continue;
@@ -121,21 +150,11 @@ static void cut_off(struct healing *h, sim_node node, uint64_t from)
     }
 }
 
-static uint64_t some_of(struct healing *h, uint64_t set)
-{
-    uint64_t some = 0;
-    for (sim_node a = 1; a < sim_nodes_n(h->n->sim); a++) {
-        bool is_drawn = rng_chance(&h->rng, 500000);
-        if (is_in(set, a) && is_drawn) some |= bit(a);
-    }
-    return some;
-}
-
 static void lose(struct healing *h, sim_node node)
 {
     struct sim *sim = h->n->sim;
-    uint32_t loss_ppm = (uint32_t)rng_log_between(&h->rng, LOSS_MIN_PPM, LOSS_MAX_PPM);
-    uint32_t latency_us = (uint32_t)rng_log_between(&h->rng, LATENCY_US, 50 * SIM_MS);
+    uint32_t loss_ppm = (uint32_t)draw_log_number(h->stays[node], "loss_ppm", LOSS_MIN_PPM, LOSS_MAX_PPM);
+    uint32_t latency_us = (uint32_t)draw_log_number(h->stays[node], "latency_us", LATENCY_US, 50 * SIM_MS);
     SIM_TRACE(sim, node, "FAULT stays behind links that lose %u ppm", loss_ppm);
     for (sim_node other = 1; other < sim_nodes_n(sim); other++) {
         if (!is_in(h->core, other)) continue;
@@ -145,9 +164,10 @@ static void lose(struct healing *h, sim_node node)
     }
 }
 
-static void stop(struct healing *h, sim_node node, bool is_dead, bool is_host)
+static void stop(struct healing *h, sim_node node, bool is_dead)
 {
     struct sim *sim = h->n->sim;
+    bool is_host = draw_flag(h->stays[node], "host", 500000);
     SIM_TRACE(sim, node, "FAULT stays %s", is_dead ? "dead" : is_host ? "frozen" : "paused");
     if (is_dead && is_host) sim_host_off(sim, node);
     else if (is_dead) sim_kill(sim, node);
@@ -155,31 +175,27 @@ static void stop(struct healing *h, sim_node node, bool is_dead, bool is_host)
     else sim_pause(sim, node);
 }
 
-enum breaking { BREAK_DEAD, BREAK_STANDS_STILL, BREAK_CUT_ALL, BREAK_CUT_SOME, BREAK_LOSES, BREAK_DISK, BREAK_OTHER,
-                BREAKS_N };
+enum breaking { BREAK_DEAD, BREAK_STANDS_STILL, BREAK_CUT_ALL, BREAK_CUT_SOME, BREAK_LOSES, BREAK_DISK, BREAK_OTHER };
 
 /* Breaks 'node' by cuts, losses or its end; false: in another way, by the caller. */
 static bool break_node(struct healing *h, sim_node node, enum breaking how)
 {
-    bool is_host = rng_chance(&h->rng, 500000);
-    uint64_t some = some_of(h, h->core);
     switch (how) {
     case BREAK_DEAD:
-    case BREAK_STANDS_STILL: stop(h, node, how == BREAK_DEAD, is_host); return true;
+    case BREAK_STANDS_STILL: stop(h, node, how == BREAK_DEAD); return true;
     case BREAK_CUT_ALL: cut_off(h, node, h->core); return true;
-    case BREAK_CUT_SOME: cut_off(h, node, some); return true;
+    case BREAK_CUT_SOME: cut_off(h, node, nemesis_some(h->n, h->stays[node], "from", h->core, 500000)); return true;
     case BREAK_LOSES: lose(h, node); return true;
     case BREAK_DISK:
-    case BREAK_OTHER:
-    case BREAKS_N: break;
+    case BREAK_OTHER: break;
     }
     return false;
 }
 
 static void break_manager(struct healing *h, struct manager *m)
 {
-    enum breaking how = (enum breaking)rng_below(&h->rng, BREAKS_N);
-    uint32_t slow_us = (uint32_t)rng_log_between(&h->rng, 5 * SIM_MS, 2 * SIM_S);
+    struct line *fault = h->stays[m->node];
+    enum breaking how = (enum breaking)draw_word(fault, "how", "dead,still,cut,partly-cut,lossy,disk-full,disk-slow");
     if (how != BREAK_DEAD) heal_manager(m);
     if (break_node(h, m->node, how)) {
         m->is_held = sim_process(m->sim, m->node) == SIM_PAUSED;
@@ -187,19 +203,19 @@ static void break_manager(struct healing *h, struct manager *m)
     }
     SIM_TRACE(m->sim, m->node, "FAULT disk stays %s", how == BREAK_DISK ? "full" : "slow");
     if (how == BREAK_DISK) m->disk.is_full = true;
-    else m->disk.extra_us = slow_us;
+    else m->disk.extra_us = (uint32_t)draw_log_time(fault, "slower_by", 5 * SIM_MS, 2 * SIM_S);
 }
 
 static void break_server(struct healing *h, struct mysqld *m)
 {
     struct sim *sim = h->n->sim;
     sim_node node = mysqld_node(m);
-    enum breaking how = (enum breaking)rng_below(&h->rng, BREAKS_N);
-    uint32_t slow_us = (uint32_t)rng_log_between(&h->rng, 5 * SIM_MS, 1 * SIM_S);
+    struct line *fault = h->stays[node];
+    enum breaking how = (enum breaking)draw_word(fault, "how", "dead,still,cut,partly-cut,lossy,disk-slow,held");
     if (how != BREAK_DEAD) heal_server(sim, m);
     if (break_node(h, node, how)) return;
     SIM_TRACE(sim, node, "FAULT stays with %s", how == BREAK_DISK ? "a slow disk" : "its applier held");
-    if (how == BREAK_DISK) mysqld_slow_disk(m, slow_us);
+    if (how == BREAK_DISK) mysqld_slow_disk(m, (uint32_t)draw_log_time(fault, "slower_by", 5 * SIM_MS, 1 * SIM_S));
     else mysqld_hold_applier(m, true);
 }
 
@@ -213,6 +229,11 @@ static bool is_well(const struct healing *h, sim_node node)
     return true;
 }
 
+static bool breaks_anew(const struct healing *h, sim_node node)
+{
+    return is_well(h, node) || !draw_flag(h->stays[node], "as_it_is", 300000);
+}
+
 /* --- the whole ---------------------------------------------------------------------------------------------------- */
 
 static void heal_managers(struct healing *h)
@@ -220,9 +241,8 @@ static void heal_managers(struct healing *h)
     struct world *w = h->n->world;
     for (unsigned i = 0; i < w->managers_n; i++) {
         struct manager *m = &w->managers[i];
-        bool stays = rng_chance(&h->rng, 300000);
         if (is_in(h->core, m->node)) heal_manager(m);
-        else if (!stays || is_well(h, m->node)) break_manager(h, m);
+        else if (breaks_anew(h, m->node)) break_manager(h, m);
     }
 }
 
@@ -230,11 +250,9 @@ static void heal_site(struct healing *h, struct site *site)
 {
     for (unsigned i = 0; i < site->servers_n; i++) {
         sim_node node = mysqld_node(site->servers[i]);
-        bool stays = rng_chance(&h->rng, 300000);
         if (is_in(h->core, node)) heal_server(h->n->sim, site->servers[i]);
-        else if (!stays || is_well(h, node)) break_server(h, site->servers[i]);
+        else if (breaks_anew(h, node)) break_server(h, site->servers[i]);
     }
-    nemesis_meddle_healed(h->n, site);
 }
 
 void nemesis_heal(struct nemesis *nemesis)
@@ -242,13 +260,15 @@ void nemesis_heal(struct nemesis *nemesis)
     struct world *w = nemesis->world;
     struct healing h = {.n = nemesis};
     nemesis->is_over = true;
-    rng_init(&h.rng, w->seed, "core", 0);
-    draw_managers(&h);
-    for (unsigned i = 0; i < w->sites_n; i++) draw_site(&h, &w->sites[i]);
+    if (nemesis->is_drawing) draw_managers(nemesis);
+    for (unsigned i = 0; nemesis->is_drawing && i < w->sites_n; i++) draw_site(nemesis, &w->sites[i]);
+    find_core(&h);
     w->core = h.core;
+    w->is_all_healed = h.core == h.peers;
     SIM_TRACE(w->sim, SIM_WORLD, "the core heals: %llx of %llx", (unsigned long long)h.core,
               (unsigned long long)h.peers);
     heal_links(&h);
     heal_managers(&h);
     for (unsigned i = 0; i < w->sites_n; i++) heal_site(&h, &w->sites[i]);
+    nemesis_meet(nemesis, &(struct moment){"healing", NULL, NULL, FSM_SERVER_NONE, FSM_SERVER_NONE, FSM_SERVER_NONE});
 }

@@ -8,17 +8,10 @@
 
 enum { DRIFT_PPM = 9000 }; /* Of two hosts, one fast and one slow, together just below the 2 % that a leader allows. */
 
-static uint64_t all_managers(const struct world *w)
-{
-    uint64_t bits = 0;
-    for (unsigned i = 0; i < w->managers_n; i++) bits |= UINT64_C(1) << w->managers[i].node;
-    return bits;
-}
-
 /* From the managers and the other servers, but not from its clients or from 'but'. */
 static void cut_off(const struct victim *v, uint64_t but, int64_t for_us)
 {
-    uint64_t side = UINT64_C(1) << v->node | but, all = all_managers(v->site->world);
+    uint64_t side = UINT64_C(1) << v->node | but, all = nemesis_all_managers(v->nemesis);
     for (unsigned i = 0; i < v->site->servers_n; i++) all |= UINT64_C(1) << mysqld_node(v->site->servers[i]);
     nemesis_cut_both(v->nemesis, side, all & ~side, for_us);
 }
@@ -29,9 +22,9 @@ static int64_t length_us(const struct site *site)
 }
 
 /* Longer than a failover that waits for the lease. */
-static int64_t long_us(struct lease_plot *p)
+static int64_t long_us(const struct lease_plot *p, struct line *fault)
 {
-    return length_us(p->master.site) + rng_between(&p->rng, 3000, 12000) * SIM_MS;
+    return length_us(p->master.site) + draw_time(fault, "beyond_lease", 3 * SIM_S, 12 * SIM_S);
 }
 
 static int64_t in_us(const struct lease_plot *p, int64_t us)
@@ -46,19 +39,18 @@ static uint8_t server_of(const struct victim *v)
 
 /* --- single faults --- */
 
-static void trouble_agent(struct lease_plot *p)
+void nemesis_agent(struct nemesis *n)
 {
-    static const char *const names[] = {"is dead", "is frozen", "reaches no manager"};
-    struct site *site = p->master.site;
-    uint8_t any = (uint8_t)rng_below(&p->rng, site->servers_n);
-    uint8_t server = rng_chance(&p->rng, 500000) ? server_of(&p->master) : any;
-    struct agent_faults *f = sim_agent_faults(site, server);
+    struct site *site = nemesis_site(n);
+    if (!n->world->options.has_agents) line_refuse(n->fault, "the fault", "a world with agents");
+    struct rng rng = line_rng(n->fault, "who");
+    unsigned drawn = (unsigned)rng_below(&rng, site->servers_n);
+    if (n->world->options.has_leases && rng_chance(&rng, 500000)) drawn = check_master(n->world->check, site);
+    struct victim v = nemesis_who(n, site, "who", drawn);
+    struct agent_faults *f = sim_agent_faults(site, server_of(&v));
     int64_t *untils[] = {&f->dead_until_us, &f->frozen_until_us, &f->deaf_until_us};
-    uint64_t kind = rng_below(&p->rng, ARRAY_LEN(untils));
-    int64_t for_us = rng_log_between(&p->rng, 300 * SIM_MS, 20 * SIM_S);
-    SIM_TRACE(site->world->sim, mysqld_node(site->servers[server]), "FAULT its agent %s for %lld us", names[kind],
-              (long long)for_us);
-    *untils[kind] = in_us(p, for_us);
+    unsigned kind = draw_word(n->fault, "is", "dead,frozen,deaf");
+    *untils[kind] = sim_now_us(n->sim) + nemesis_time(n, "for", 300 * SIM_MS, 20 * SIM_S);
 }
 
 static void drift(struct lease_plot *p)
@@ -72,11 +64,8 @@ static void drift(struct lease_plot *p)
 
 static void change_policy(struct lease_plot *p)
 {
-    struct site *site = p->master.site;
-    struct fsm_fence_policy other = site_draw_fence(&p->rng);
-    site->fence.lease_ms = other.lease_ms;
-    site->fence.is_strict = other.is_strict;
-    site_apply(site);
+    site_take_lease(p->master.site, p->master.fault);
+    site_apply(p->master.site);
 }
 
 static void resume_cluster(void *arg)
@@ -90,29 +79,33 @@ static void freeze_agent(void *arg)
     struct lease_plot *p = arg;
     if (p->master.nemesis->is_over) return;
     SIM_TRACE(p->master.nemesis->sim, p->master.node, "FAULT its agent is frozen before it lifts the lease");
-    sim_agent_faults(p->master.site, server_of(&p->master))->frozen_until_us = in_us(p, long_us(p));
+    sim_agent_faults(p->master.site, server_of(&p->master))->frozen_until_us = in_us(p, long_us(p, p->waiting));
 }
 
 /* That lifts the lease. If the agent is frozen just then, the ports close although the managers know of no lease. */
 static void pause_cluster(struct lease_plot *p)
 {
     struct holder *holder = sim_agent_holder(p->master.site, server_of(&p->master));
-    if (rng_chance(&p->rng, 500000)) holder_watch(holder, HOLDER_IS_LIFTED, freeze_agent, p);
+    if (draw_flag(p->master.fault, "agent_freezes", 500000)) {
+        p->waiting = p->master.fault;
+        holder_watch(holder, HOLDER_IS_LIFTED, freeze_agent, p);
+    }
     (void)site_pause(p->master.site, true);
-    sim_after(p->master.nemesis->sim, SIM_WORLD, rng_between(&p->rng, 1000, 6000) * SIM_MS, resume_cluster, p);
+    int64_t for_us = draw_time(p->master.fault, "for", SIM_S, 6 * SIM_S);
+    sim_after(p->master.nemesis->sim, SIM_WORLD, for_us, resume_cluster, p);
 }
 
 /* --- plots --- */
 
 static void plot_cut(struct lease_plot *p)
 {
-    cut_off(&p->master, 0, long_us(p));
+    cut_off(&p->master, 0, long_us(p, p->master.fault));
 }
 
 /* The agents hear no leader, so they confirm the lease of a mysqld that is frozen, and wakes up later. */
 static void plot_deaf(struct lease_plot *p)
 {
-    int64_t for_us = long_us(p);
+    int64_t for_us = long_us(p, p->master.fault);
     SIM_TRACE(p->master.nemesis->sim, p->master.node, "FAULT is paused, and no agent reaches a manager");
     for (uint8_t i = 0; i < p->master.site->servers_n; i++)
         sim_agent_faults(p->master.site, i)->deaf_until_us = in_us(p, for_us);
@@ -125,14 +118,15 @@ static void hold_grant(void *arg)
     struct lease_plot *p = arg;
     if (p->master.nemesis->is_over) return;
     SIM_TRACE(p->master.nemesis->sim, p->master.node, "FAULT its agent is frozen with a grant in its socket");
-    int64_t for_us = length_us(p->master.site) * rng_between(&p->rng, 50, 90) / 100;
+    int64_t for_us = length_us(p->master.site) * draw_number(p->waiting, "frozen_percent", 50, 90) / 100;
     sim_agent_faults(p->master.site, server_of(&p->master))->frozen_until_us = in_us(p, for_us);
-    plot_cut(p);
+    cut_off(&p->master, 0, long_us(p, p->waiting));
 }
 
 /* A grant is read long after it was given. */
 static void plot_late(struct lease_plot *p)
 {
+    p->waiting = p->master.fault;
     holder_watch(sim_agent_holder(p->master.site, server_of(&p->master)), HOLDER_IS_GRANTED, hold_grant, p);
 }
 
@@ -147,7 +141,8 @@ static void wake_at_request(void *arg)
 static void plot_deposed(struct lease_plot *p)
 {
     struct sim *sim = p->master.nemesis->sim;
-    int64_t for_us = long_us(p), asleep_us = length_us(p->master.site) * rng_between(&p->rng, 20, 60) / 100;
+    int64_t for_us = long_us(p, p->master.fault);
+    int64_t asleep_us = length_us(p->master.site) * draw_number(p->master.fault, "asleep_percent", 20, 60) / 100;
     struct manager *leader = world_leader(p->master.site->world);
     if (!leader) return;
     p->leader = leader;
@@ -161,45 +156,25 @@ static void plot_deposed(struct lease_plot *p)
 
 static void lose_managers(struct lease_plot *p)
 {
-    struct world *w = p->master.site->world;
-    int64_t for_us = long_us(p);
+    struct nemesis *n = p->master.nemesis;
+    struct world *w = n->world;
+    int64_t for_us = long_us(p, p->master.fault);
     for (unsigned i = 0; i < w->managers_n; i++) {
         uint64_t one = UINT64_C(1) << w->managers[i].node;
-        nemesis_cut_both(p->master.nemesis, one, (all_managers(w) & ~one) | UINT64_C(1) << p->master.node, for_us);
+        nemesis_cut_both(n, one, (nemesis_all_managers(n) & ~one) | UINT64_C(1) << p->master.node, for_us);
     }
 }
 
-/* --- the mix --- */
-
-static void next_fault(void *arg)
+void nemesis_lease(struct nemesis *n)
 {
-    static void (*const faults[])(struct lease_plot *) = {
+    static void (*const kinds[])(struct lease_plot *) = {
         plot_cut, plot_deaf, plot_late, plot_deposed, lose_managers, drift, pause_cluster, change_policy,
-        trouble_agent, trouble_agent, trouble_agent,
     };
-    enum { PLOTS_N = 4 };
-    struct lease_plot *p = arg;
-    struct nemesis *n = p->master.nemesis;
-    if (n->is_over) return;
-    uint64_t kind = rng_below(&p->rng, p->has_begun ? ARRAY_LEN(faults) : PLOTS_N);
-    p->has_begun = true;
-    p->master = nemesis_server(n, p->master.site, check_master(n->world->check, p->master.site));
-    n->world->stats.faults++;
-    faults[kind](p);
-    sim_after(n->sim, SIM_WORLD, rng_log_between(&p->rng, SIM_S, 50 * SIM_S), next_fault, p);
-}
-
-int64_t nemesis_leases_start(struct nemesis *n)
-{
-    int64_t wait_us = 0;
-    for (unsigned i = 0; n->world->options.has_leases && i < n->world->sites_n; i++) {
-        struct lease_plot *p = &n->lease_plots[i];
-        p->master = nemesis_server(n, &n->world->sites[i], 0);
-        rng_init(&p->rng, n->world->seed, "lease faults", i);
-        if (rng_chance(&p->rng, 500000)) wait_us = length_us(p->master.site) + 5 * SIM_S;
-        sim_after(n->sim, SIM_WORLD, rng_between(&p->rng, 0, SIM_S), next_fault, p);
-    }
-    return wait_us;
+    struct site *site = nemesis_site(n);
+    struct lease_plot *p = &n->lease_plots[site->index];
+    if (!n->world->options.has_leases) line_refuse(n->fault, "the fault", "a world with leases");
+    p->master = nemesis_server(n, site, check_master(n->world->check, site));
+    kinds[draw_word(n->fault, "kind", NEMESIS_LEASE_PLOTS ",managers-lost,drift,pause,policy")](p);
 }
 
 /* --- trials --- */
@@ -228,8 +203,8 @@ void nemesis_lease_trial(const struct victim *master, bool can_fail_over)
     struct nemesis *n = master->nemesis;
     const struct site *site = master->site;
     int64_t judged_us = NEMESIS_TRIAL_US - SIM_S;
-    if (!site->fence.is_strict && rng_chance(&n->rng, 400000)) {
-        nemesis_cut_both(n, UINT64_C(1) << master->node, all_managers(n->world), NEMESIS_TRIAL_US);
+    if (!site->fence.is_strict && nemesis_flag(n, "only_managers", 400000)) {
+        nemesis_cut_both(n, UINT64_C(1) << master->node, nemesis_all_managers(n), NEMESIS_TRIAL_US);
         nemesis_later(master, judged_us, expect_same);
         return;
     }

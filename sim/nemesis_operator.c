@@ -4,12 +4,21 @@
  * restarts the server when it is granted, and ends it or lets it expire. In others one master after the other dies. */
 #include "plan/maintenance.h"
 #include "sim/nemesis_private.h"
+#include "sim/site.h"
 
 static void ignore_result(void *arg, int status, const struct fsm_result *result)
 {
     (void)arg;
     (void)status;
     (void)result;
+}
+
+/* As the leader knows it; NULL: none leads, or it is not enrolled. */
+static const struct fsm_cluster *find_cluster(const struct on_call *o)
+{
+    const struct manager *leader = world_leader(o->n->world);
+    const struct fsm_cluster *c = leader ? fsm_cluster_find(manager_state(leader), o->site->name) : NULL;
+    return c && c->epoch != 0 ? c : NULL;
 }
 
 /* The next look shows whether it has worked. */
@@ -38,7 +47,7 @@ static void ask_maintenance(struct on_call *o, enum fsm_maintenance_act act, con
     struct fsm_cmd_maintenance *c = &o->command.u.maintenance;
     o->command.kind = CMD_MAINTENANCE;
     *c = (struct fsm_cmd_maintenance){.act = act, .is_in_place = true, .reason = "kernel"};
-    c->for_s = (uint32_t)rng_between(&o->rng, 3, 20);
+    c->for_s = (uint32_t)draw_number(o->maintenance, "for_s", 3, 20);
     (void)TEXT_COPY(c->cluster, o->site->name);
     (void)TEXT_COPY(c->server, server);
     ask(o);
@@ -51,28 +60,51 @@ static void restart(struct on_call *o, uint8_t server, bool is_killed)
     SIM_TRACE(o->n->sim, v.node, "FAULT %s", is_killed ? "the next master dies" : "is stopped in maintenance");
     if (is_killed) sim_kill(o->n->sim, v.node);
     else mysqld_stop(v.m);
-    nemesis_later(&v, rng_between(&o->rng, 1000, 3000) * SIM_MS, nemesis_boot);
+    int64_t down_us = is_killed ? rng_between(&o->rng, 1000, 3000) * SIM_MS
+                                : draw_time(o->maintenance, "down_for", SIM_S, 3 * SIM_S);
+    nemesis_later(&v, down_us, nemesis_boot);
 }
 
-static void maintain(struct on_call *o, const struct fsm_cluster *c)
+/* The server whose window runs; servers_n: the whole cluster's; FSM_SERVER_NONE: none does. */
+static uint8_t find_window(const struct fsm_cluster *c)
 {
-    uint8_t any = (uint8_t)rng_below(&o->rng, c->servers_n);
-    for (uint8_t i = 0; i <= c->servers_n; i++) {
-        bool is_whole = i == c->servers_n;
-        const struct fsm_window *window = is_whole ? &c->window : &c->servers[i].window;
-        if (!fsm_window_runs(window)) continue;
-        if (o->n->is_over || rng_chance(&o->rng, 80000)) {
-            ask_maintenance(o, MAINTENANCE_OFF, is_whole ? "" : c->servers[i].name);
-        } else if (!o->has_restarted && (window->phase == WINDOW_ON || window->is_in_place)) {
-            o->has_restarted = true;
-            restart(o, is_whole ? any : i, false);
-        }
-        return;
+    for (uint8_t i = 0; i < c->servers_n; i++)
+        if (fsm_window_runs(&c->servers[i].window)) return i;
+    return fsm_window_runs(&c->window) ? c->servers_n : FSM_SERVER_NONE;
+}
+
+static void maintain(struct on_call *o, const struct fsm_cluster *c, uint8_t server)
+{
+    bool is_whole = server == c->servers_n;
+    const struct fsm_window *window = is_whole ? &c->window : &c->servers[server].window;
+    int64_t ends_us = o->asked_us + draw_time(o->maintenance, "ended_after", SIM_S, 25 * SIM_S);
+    if (o->n->is_over || sim_now_us(o->n->sim) >= ends_us) {
+        ask_maintenance(o, MAINTENANCE_OFF, is_whole ? "" : c->servers[server].name);
+    } else if (!o->has_restarted && (window->phase == WINDOW_ON || window->is_in_place)) {
+        o->has_restarted = true;
+        restart(o, is_whole ? o->server : server, false);
     }
+}
+
+void nemesis_maintenance(struct nemesis *n)
+{
+    struct site *site = nemesis_site(n);
+    struct on_call *o = &n->operators[site->index];
+    const struct fsm_cluster *c = find_cluster(o);
+    if (!c || find_window(c) != FSM_SERVER_NONE) return;
+    struct rng rng = line_rng(n->fault, "who");
+    unsigned drawn = (unsigned)rng_below(&rng, site->servers_n);
+    if (c->backup < c->servers_n && rng_chance(&rng, 400000)) drawn = c->backup;
+    o->maintenance = n->fault;
+    o->asked_us = sim_now_us(n->sim);
+    o->server = site_server_at(site, nemesis_who(n, site, "who", drawn).node);
     o->has_restarted = false;
-    if (o->n->is_over || !rng_chance(&o->rng, 200000)) return;
-    if (c->backup < c->servers_n && rng_chance(&o->rng, 400000)) any = c->backup;
-    ask_maintenance(o, MAINTENANCE_ON, rng_chance(&o->rng, 150000) ? "" : c->servers[any].name);
+    ask_maintenance(o, MAINTENANCE_ON, nemesis_flag(n, "whole_cluster", 150000) ? "" : c->servers[o->server].name);
+}
+
+void nemesis_kill_masters(struct nemesis *n)
+{
+    n->operators[nemesis_site(n)->index].kills_n = (unsigned)line_number(n->fault, "times", 1, 100, 6);
 }
 
 /* Each master dies when its cluster could replace it; the last one after the brake is set. */
@@ -92,16 +124,15 @@ static void kill_next(struct on_call *o, const struct fsm_cluster *c)
 static void look(void *arg)
 {
     struct on_call *o = arg;
-    const struct manager *leader = world_leader(o->n->world);
-    const struct fsm_cluster *c = leader ? fsm_cluster_find(manager_state(leader), o->site->name) : NULL;
+    const struct fsm_cluster *c = find_cluster(o);
     sim_after(o->n->sim, SIM_WORLD, SIM_S, look, o);
-    if (!c || c->epoch == 0) return;
+    if (!c) return;
     if (c->is_braked && (o->n->is_over || rng_chance(&o->rng, o->kills_n > 0 ? 50000 : 600000))) {
         o->command.kind = CMD_ACK;
         (void)TEXT_COPY(o->command.u.ack.cluster, c->name);
         ask(o);
-    } else if (o->maintains) {
-        maintain(o, c);
+    } else if (o->maintenance && find_window(c) != FSM_SERVER_NONE) {
+        maintain(o, c, find_window(c));
     } else if (o->kills_n > 0 && !o->n->is_over) {
         kill_next(o, c);
     }
@@ -113,10 +144,7 @@ void nemesis_operators_start(struct nemesis *n)
         struct on_call *o = &n->operators[i];
         o->n = n;
         o->site = &n->world->sites[i];
-        rng_init(&o->rng, n->world->seed, "operator", i);
-        uint64_t draw = n->world->options.has_plots ? rng_below(&o->rng, 100) : 100;
-        o->maintains = draw < 20;
-        o->kills_n = draw >= 20 && draw < 35 ? 6 : 0;
-        sim_after(n->sim, SIM_WORLD, 10 * SIM_S, look, o); /* After the opening plot. */
+        o->rng = nemesis_rng(o->site, "on call");
+        sim_after(n->sim, SIM_WORLD, SIM_S, look, o);
     }
 }

@@ -23,7 +23,7 @@ struct plot {
 static bool begin(struct nemesis *n, struct plot *p)
 {
     struct world *w = n->world;
-    struct site *site = &w->sites[rng_below(&n->rng, w->sites_n)];
+    struct site *site = nemesis_site(n);
     uint8_t master = check_master(w->check, site), acker = check_acker(w->check, site);
     *p = (struct plot){.n = n, .site = site};
     if (master >= site->servers_n) return false;
@@ -37,30 +37,20 @@ static uint64_t bit_of(const struct victim *v)
     return UINT64_C(1) << v->node;
 }
 
-/* Each manager with this chance. */
-static uint64_t some_managers(struct nemesis *n, uint32_t ppm)
-{
-    uint64_t bits = 0;
-    for (unsigned i = 0; i < n->world->managers_n; i++)
-        if (rng_chance(&n->rng, ppm)) bits |= UINT64_C(1) << n->world->managers[i].node;
-    return bits;
-}
-
-/* Replicas that are neither master nor acker, each with this chance. */
-static uint64_t some_replicas(const struct plot *p, uint32_t ppm)
+/* Replicas that are neither master nor acker. */
+static uint64_t all_replicas(const struct plot *p)
 {
     uint64_t bits = 0;
     for (unsigned i = 0; i < p->site->servers_n; i++) {
         struct victim v = nemesis_server(p->n, p->site, i);
-        bool is_in = rng_chance(&p->n->rng, ppm);
-        if (is_in && v.m != p->master.m && v.m != p->acker.m) bits |= bit_of(&v);
+        if (v.m != p->master.m && v.m != p->acker.m) bits |= bit_of(&v);
     }
     return bits;
 }
 
 /* --- losing a server ---------------------------------------------------------------------------------------------- */
 
-enum loss { LOSS_KILL, LOSS_POWER, LOSS_FREEZE, LOSS_CUT, LOSSES_N };
+enum loss { LOSS_KILL, LOSS_POWER, LOSS_FREEZE, LOSS_CUT };
 
 struct blow {
     struct victim v;
@@ -76,7 +66,6 @@ static void strike(void *arg)
     static const char *const names[] = {"is killed", "loses power", "is frozen", "is cut off"};
     if (!n->is_over) {
         SIM_TRACE(n->sim, b->v.node, "FAULT %s", names[b->loss]);
-        n->world->stats.faults++;
         if (b->loss == LOSS_KILL) sim_kill(n->sim, b->v.node);
         if (b->loss == LOSS_POWER) sim_host_off(n->sim, b->v.node);
         if (b->loss == LOSS_FREEZE) {
@@ -105,11 +94,11 @@ static void strike_later(const struct victim *v, enum loss loss, int64_t after_u
 static void lose_later(const struct victim *v, int64_t after_us)
 {
     struct nemesis *n = v->nemesis;
-    enum loss loss = (enum loss)rng_below(&n->rng, LOSSES_N);
-    int64_t for_us = nemesis_time(n, 500 * SIM_MS, 20 * SIM_S), back_us = nemesis_time(n, 100 * SIM_MS, 40 * SIM_S);
-    bool comes_back = rng_chance(&n->rng, 600000);
-    strike_later(v, loss, after_us, for_us);
-    if (comes_back) nemesis_later(v, after_us + back_us, nemesis_boot);
+    enum loss loss = (enum loss)draw_word(n->fault, "loss", "kill,power,freeze,cut");
+    bool is_dead = loss == LOSS_KILL || loss == LOSS_POWER;
+    strike_later(v, loss, after_us, is_dead ? 0 : nemesis_time(n, "lost_for", 500 * SIM_MS, 20 * SIM_S));
+    if (nemesis_flag(n, "returns", 600000))
+        nemesis_later(v, after_us + nemesis_time(n, "returns_after", 100 * SIM_MS, 40 * SIM_S), nemesis_boot);
 }
 
 static void hold_applier(const struct victim *v, int64_t for_us)
@@ -124,13 +113,14 @@ static void hold_applier(const struct victim *v, int64_t for_us)
 void nemesis_plot_lag(struct nemesis *n)
 {
     struct plot p;
-    int64_t after_us = nemesis_time(n, 100 * SIM_MS, 3 * SIM_S), more_us = nemesis_time(n, 300 * SIM_MS, 8 * SIM_S);
     if (!begin(n, &p) || !p.acker.m) return;
+    int64_t after_us = nemesis_time(n, "after", 100 * SIM_MS, 3 * SIM_S);
+    int64_t more_us = nemesis_time(n, "lag", 300 * SIM_MS, 8 * SIM_S);
+    uint64_t lagging = nemesis_some(n, n->fault, "also_lagging", all_replicas(&p), 400000);
     hold_applier(&p.acker, after_us + more_us);
     for (unsigned i = 0; i < p.site->servers_n; i++) {
         struct victim v = nemesis_server(n, p.site, i);
-        bool lags = rng_chance(&n->rng, 400000);
-        if (lags && v.m != p.master.m && v.m != p.acker.m) hold_applier(&v, after_us + more_us);
+        if (lagging & bit_of(&v)) hold_applier(&v, after_us + more_us);
     }
     lose_later(&p.master, after_us);
 }
@@ -138,10 +128,12 @@ void nemesis_plot_lag(struct nemesis *n)
 void nemesis_plot_acker(struct nemesis *n)
 {
     struct plot p;
-    int64_t hold_us = nemesis_time(n, 50 * SIM_MS, 2 * SIM_S), boot_us = nemesis_time(n, SIM_MS, 500 * SIM_MS);
-    int64_t master_us = hold_us + rng_between(&n->rng, -40, 800) * SIM_MS;
-    bool is_power = rng_chance(&n->rng, 400000), is_master_lost = rng_chance(&n->rng, 800000);
     if (!begin(n, &p) || !p.acker.m) return;
+    int64_t hold_us = nemesis_time(n, "after", 50 * SIM_MS, 2 * SIM_S);
+    int64_t boot_us = nemesis_time(n, "down_for", SIM_MS, 500 * SIM_MS);
+    int64_t master_us = hold_us + draw_number(n->fault, "master_later_ms", -40, 800) * SIM_MS;
+    bool is_power = nemesis_flag(n, "power", 400000);
+    bool is_master_lost = nemesis_flag(n, "master_lost", 800000);
     hold_applier(&p.acker, hold_us + 2 * SIM_S);
     strike_later(&p.acker, is_power ? LOSS_POWER : LOSS_KILL, hold_us, 0);
     nemesis_later(&p.acker, hold_us + boot_us, nemesis_boot);
@@ -152,13 +144,17 @@ void nemesis_plot_deaf(struct nemesis *n)
 {
     struct plot p;
     static const uint32_t chances[] = {1000000, 700000, 350000};
-    uint64_t managers = some_managers(n, chances[rng_below(&n->rng, ARRAY_LEN(chances))]);
-    uint64_t lost = some_managers(n, 250000);
-    bool is_one_way = rng_chance(&n->rng, 300000), are_replicas_deaf = rng_chance(&n->rng, 600000);
-    int64_t for_us = nemesis_time(n, 2 * SIM_S, 12 * SIM_S);
     if (!begin(n, &p)) return;
-    uint64_t master = bit_of(&p.master), replicas = some_replicas(&p, 800000);
-    if (!p.acker.m && are_replicas_deaf) replicas = some_replicas(&p, 1000000); /* It commits unheard. */
+    struct rng rng = line_rng(n->fault, "share");
+    uint32_t deaf_ppm = chances[rng_below(&rng, ARRAY_LEN(chances))];
+    uint64_t managers = nemesis_some(n, n->fault, "deaf", nemesis_all_managers(n), deaf_ppm);
+    uint64_t lost = nemesis_some(n, n->fault, "killed", nemesis_all_managers(n), 250000);
+    bool is_one_way = nemesis_flag(n, "one_way", 300000);
+    bool are_replicas_deaf = nemesis_flag(n, "replicas_too", 600000);
+    int64_t for_us = nemesis_time(n, "for", 2 * SIM_S, 12 * SIM_S);
+    uint32_t replica_ppm = p.acker.m ? 800000 : 1000000; /* Without an acker it commits unheard. */
+    uint64_t master = bit_of(&p.master);
+    uint64_t replicas = are_replicas_deaf ? nemesis_some(n, n->fault, "replicas", all_replicas(&p), replica_ppm) : 0;
     nemesis_cut(n, master, managers, for_us);
     if (!is_one_way) nemesis_cut(n, managers, master, for_us);
     if (are_replicas_deaf) nemesis_cut_both(n, master, replicas, for_us);
@@ -180,7 +176,7 @@ static void hide(void *arg)
 {
     struct hiding *h = arg;
     struct nemesis *n = h->acker.nemesis;
-    if (!n->is_over) nemesis_cut_both(n, bit_of(&h->acker), some_managers(n, 1000000), h->for_us);
+    if (!n->is_over) nemesis_cut_both(n, bit_of(&h->acker), nemesis_all_managers(n), h->for_us);
     free(h);
 }
 
@@ -189,15 +185,16 @@ static void hide(void *arg)
 void nemesis_plot_hide(struct nemesis *n)
 {
     struct plot p;
-    int64_t more_us = nemesis_time(n, 10 * SIM_MS, 3 * SIM_S), for_us = nemesis_time(n, 1 * SIM_S, 8 * SIM_S);
-    bool are_replicas_deaf = rng_chance(&n->rng, 800000);
+    int64_t more_us = nemesis_time(n, "acker_later", 10 * SIM_MS, 3 * SIM_S);
+    int64_t for_us = nemesis_time(n, "for", 1 * SIM_S, 8 * SIM_S);
+    bool are_replicas_deaf = nemesis_flag(n, "replicas_too", 800000);
     if (!begin(n, &p) || !p.acker.m) return;
     int64_t silent_us = p.site->timeout_ms * (int64_t)SIM_MS + more_us;
     struct hiding *h = malloc(sizeof *h);
     MUST(h);
     *h = (struct hiding){p.acker, for_us};
-    nemesis_cut_both(n, bit_of(&p.master), some_managers(n, 1000000), silent_us + for_us);
-    if (are_replicas_deaf) nemesis_cut_both(n, bit_of(&p.master), some_replicas(&p, 1000000), silent_us + for_us);
+    nemesis_cut_both(n, bit_of(&p.master), nemesis_all_managers(n), silent_us + for_us);
+    if (are_replicas_deaf) nemesis_cut_both(n, bit_of(&p.master), all_replicas(&p), silent_us + for_us);
     sim_after(n->sim, SIM_WORLD, silent_us, hide, h);
 }
 
@@ -205,7 +202,8 @@ void nemesis_plot_hide(struct nemesis *n)
 void nemesis_plot_alone(struct nemesis *n)
 {
     struct plot p;
-    int64_t after_us = nemesis_time(n, 500 * SIM_MS, 10 * SIM_S), for_us = nemesis_time(n, 3 * SIM_S, 20 * SIM_S);
+    int64_t after_us = nemesis_time(n, "after", 500 * SIM_MS, 10 * SIM_S);
+    int64_t for_us = nemesis_time(n, "for", 3 * SIM_S, 20 * SIM_S);
     if (!begin(n, &p) || !nemesis_meddle_with(&p.master)) return;
     strike_later(&p.master, LOSS_CUT, after_us, for_us);
 }
@@ -213,8 +211,10 @@ void nemesis_plot_alone(struct nemesis *n)
 void nemesis_plot_wake(struct nemesis *n)
 {
     struct plot p;
-    bool is_cut = rng_chance(&n->rng, 400000), is_again = rng_chance(&n->rng, 300000);
-    int64_t beyond_us = rng_between(&n->rng, -200, 1500) * SIM_MS, again_us = nemesis_time(n, SIM_MS, 2 * SIM_S);
+    bool is_cut = nemesis_flag(n, "cut", 400000);
+    bool is_again = nemesis_flag(n, "again", 300000);
+    int64_t beyond_us = draw_number(n->fault, "beyond_timeout_ms", -200, 1500) * SIM_MS;
+    int64_t again_us = is_again ? nemesis_time(n, "again_after", SIM_MS, 2 * SIM_S) : 0;
     if (!begin(n, &p)) return;
     int64_t for_us = p.site->timeout_ms * (int64_t)SIM_MS + beyond_us;
     strike_later(&p.master, is_cut ? LOSS_CUT : LOSS_FREEZE, 0, for_us);
@@ -224,12 +224,14 @@ void nemesis_plot_wake(struct nemesis *n)
 void nemesis_plot_split(struct nemesis *n)
 {
     struct plot p;
-    int64_t cut_us = nemesis_time(n, 100 * SIM_MS, 2 * SIM_S), more_us = nemesis_time(n, 1 * SIM_S, 8 * SIM_S);
-    uint64_t way = rng_below(&n->rng, 3);
-    uint32_t slow_us = (uint32_t)nemesis_time(n, 5 * SIM_MS, 300 * SIM_MS);
-    bool are_slow = rng_chance(&n->rng, 400000);
+    int64_t cut_us = nemesis_time(n, "after", 100 * SIM_MS, 2 * SIM_S);
+    int64_t more_us = nemesis_time(n, "for", 1 * SIM_S, 8 * SIM_S);
+    unsigned way = draw_word(n->fault, "acker", "broken,hidden,held");
+    bool are_slow = nemesis_flag(n, "slow", 400000);
+    uint32_t slow_us = are_slow ? (uint32_t)nemesis_time(n, "slower_by", 5 * SIM_MS, 300 * SIM_MS) : 0;
     if (!begin(n, &p) || !p.acker.m) return;
-    uint64_t replicas = some_replicas(&p, 900000), managers = some_managers(n, 1000000);
+    uint64_t replicas = nemesis_some(n, n->fault, "replicas", all_replicas(&p), 900000);
+    uint64_t managers = nemesis_all_managers(n);
     nemesis_cut_both(n, bit_of(&p.master), replicas, cut_us + more_us);
     lose_later(&p.master, cut_us);
     if (way == 0) mysqld_break_applier(p.acker.m, 1062);
@@ -248,16 +250,16 @@ void nemesis_plot_split(struct nemesis *n)
 static void operator_asks(void *arg)
 {
     struct victim *v = arg;
-    struct nemesis *n = v->nemesis;
-    if (!n->is_over) nemesis_ask_failover(n, v->site, FSM_SERVER_NONE);
+    if (!v->nemesis->is_over) nemesis_ask_failover(v, FSM_SERVER_NONE);
     free(v);
 }
 
 void nemesis_plot_wait(struct nemesis *n)
 {
     struct plot p;
-    int64_t wait_us = nemesis_time(n, 50 * SIM_MS, 1500 * SIM_MS), for_us = nemesis_time(n, 2 * SIM_S, 10 * SIM_S);
-    bool is_asked = rng_chance(&n->rng, 600000);
+    int64_t wait_us = nemesis_time(n, "after", 50 * SIM_MS, 1500 * SIM_MS);
+    int64_t for_us = nemesis_time(n, "for", 2 * SIM_S, 10 * SIM_S);
+    bool is_asked = nemesis_flag(n, "operator_asks", 600000);
     if (!begin(n, &p) || !p.acker.m) return;
     nemesis_cut_both(n, bit_of(&p.master), bit_of(&p.acker), for_us);
     if (is_asked) nemesis_later(&p.master, wait_us, operator_asks);

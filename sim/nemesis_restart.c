@@ -5,6 +5,7 @@
  * cluster that is whole. */
 #include <stdlib.h>
 
+#include "lib/base/mark.h"
 #include "plan/adopt.h"
 #include "sim/nemesis_private.h"
 
@@ -28,21 +29,19 @@ static bool is_whole(struct world *w, const struct site *site)
     return mysqld_follows(site->servers[c->backup], mysqld_node(site->servers[c->master]));
 }
 
-static void restart(void *arg)
+void nemesis_restart_master(struct nemesis *n)
 {
-    struct victim *v = arg;
-    struct nemesis *n = v->nemesis;
-    if (is_whole(n->world, v->site)) {
-        struct mysqld *m = v->site->servers[check_master(n->world->check, v->site)];
+    struct site *site = nemesis_site(n);
+    if (is_whole(n->world, site)) {
+        struct mysqld *m = site->servers[check_master(n->world->check, site)];
         /* The disk loses data only where another server can take over alone. */
-        bool loses = v->site->durability == DURABILITY_PREFER_LOSSLESS;
+        bool loses = site->durability == DURABILITY_PREFER_LOSSLESS;
         SIM_TRACE(n->sim, mysqld_node(m), "FAULT restarts at once%s", loses ? ", without its last writes" : "");
         sim_host_off(n->sim, mysqld_node(m));
         if (loses) mysqld_lose_writes(m, LOST_MAX);
         mysqld_file(m)->boot_ms = BOOT_MS;
         nemesis_start_server(n->sim, m);
     }
-    free(v);
 }
 
 static void on_adopted(void *arg, int status, const struct fsm_result *result)
@@ -88,11 +87,9 @@ static void expect_adopted(void *arg)
     free(v);
 }
 
-static void promote(void *arg)
+void nemesis_promote_by_hand(struct nemesis *n)
 {
-    struct victim v = *(struct victim *)arg;
-    struct nemesis *n = v.nemesis;
-    free(arg);
+    struct victim v = nemesis_server(n, nemesis_site(n), 0);
     if (!is_whole(n->world, v.site)) return;
     uint8_t backup = check_acker(n->world->check, v.site);
     struct mysqld *old = v.site->servers[check_master(n->world->check, v.site)];
@@ -104,14 +101,9 @@ static void promote(void *arg)
     nemesis_start_server(n->sim, old);
     for (int64_t s = 3; s <= 9; s += 3) nemesis_later(&v, s * SIM_S, adopt);
     /* SIGTERM may have answered the commits that the old master alone has: Regent rightly asks for --accept-loss. */
-    if (v.site->flavour == FLAVOUR_MYSQL && !v.site->stops_by_kill && !mysqld_has_all(v.m, old)) return;
+    if (v.site->flavour == FLAVOUR_MYSQL && !v.site->stops_by_kill && !mysqld_has_all(v.m, old)) {
+        MARK(sim_adoption_not_due);
+        return;
+    }
     nemesis_later(&v, 20 * (int64_t)SIM_S, expect_adopted);
-}
-
-void nemesis_restart_healed(struct nemesis *n, struct site *site)
-{
-    struct victim v = nemesis_server(n, site, 0);
-    if (!n->world->options.has_plots) return;
-    if (rng_chance(&n->rng, 500000)) nemesis_later(&v, 35 * (int64_t)SIM_S, restart);
-    else if (rng_chance(&n->rng, 500000)) nemesis_later(&v, 35 * (int64_t)SIM_S, promote);
 }

@@ -3,7 +3,6 @@
 #include <stdlib.h>
 
 #include "sim/nemesis_private.h"
-#include "sim/site.h"
 
 enum { JUDGED_US = NEMESIS_TRIAL_US - SIM_S, TWIN_US = 2 * SIM_S, SLOW_US = 4 * SIM_S };
 
@@ -34,7 +33,7 @@ static bool can_fail_over(const struct site *site, unsigned sound_n)
 static void hang(void *arg)
 {
     struct victim *v = arg;
-    mysqld_hang_log(v->m, NEMESIS_TRIAL_US, rng_chance(&v->nemesis->rng, 500000));
+    mysqld_hang_log(v->m, NEMESIS_TRIAL_US, draw_flag(v->fault, "full", 500000));
     free(v);
 }
 
@@ -43,7 +42,7 @@ static void try_storage(const struct victim *master, bool has_twin)
 {
     struct victim backup = nemesis_server(master->nemesis, master->site, 1);
     /* Replicas below the backup lack what it has not logged, and no server can send them that. */
-    bool is_starved = has_twin && site_is_chained(master->site);
+    bool is_starved = has_twin && master->site->is_chained;
     if (has_twin) nemesis_later(&backup, 0, hang);
     nemesis_later(master, has_twin ? TWIN_US : 0, hang);
     if (!is_starved && can_fail_over(master->site, master->site->servers_n - 1 - has_twin))
@@ -69,19 +68,17 @@ static void try_cut(const struct victim *master)
         nemesis_later(master, JUDGED_US, expect_writes);
 }
 
-bool nemesis_trials(struct nemesis *n)
+void nemesis_trial(struct nemesis *n)
 {
-    rng_init(&n->rng, n->world->seed, "trial", 0);
-    if (!rng_chance(&n->rng, 400000)) return false;
-    for (unsigned i = 0; i < n->world->sites_n; i++) {
-        struct victim master = nemesis_server(n, &n->world->sites[i], 0);
-        uint64_t kind = rng_below(&n->rng, master.site->durability == DURABILITY_PREFER_LOSSLESS ? 12 : 7);
-        n->world->stats.faults++;
-        if (n->world->options.has_leases && rng_chance(&n->rng, 700000))
-            nemesis_lease_trial(&master, can_fail_over(master.site, master.site->servers_n - 1));
-        else if (kind < 4) try_storage(&master, kind < 2);
-        else if (kind < 6) try_slow(&master);
-        else try_cut(&master);
-    }
-    return true;
+    enum { STORAGE, TWO_STORAGES, SLOW, CUT, LEASE };
+    struct victim master = nemesis_server(n, nemesis_site(n), 0);
+    struct rng rng = line_rng(n->fault, "kind");
+    uint64_t draw = rng_below(&rng, master.site->durability == DURABILITY_PREFER_LOSSLESS ? 12 : 7);
+    unsigned kind = draw < 6 ? (unsigned)draw / 2 : CUT;
+    if (n->world->options.has_leases && rng_chance(&rng, 700000)) kind = LEASE;
+    kind = line_word(n->fault, "kind", "storage,two-storages,slow,cut,lease", kind);
+    if (kind == LEASE) nemesis_lease_trial(&master, can_fail_over(master.site, master.site->servers_n - 1));
+    else if (kind == SLOW) try_slow(&master);
+    else if (kind == CUT) try_cut(&master);
+    else try_storage(&master, kind == TWO_STORAGES);
 }

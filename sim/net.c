@@ -40,10 +40,17 @@ bool net_carries(struct net *net, sim_node from, sim_node to)
     return sim_host(net->sim, from) == SIM_HOST_UP && sim_host(net->sim, to) == SIM_HOST_UP;
 }
 
+struct rng *net_rng(struct net *net, sim_node from, sim_node to)
+{
+    struct rng *rng = &net->rngs[from * SIM_NODES_MAX + to];
+    if ((rng->s[0] | rng->s[1]) == 0) sim_node_rng(net->sim, from, sim_node_name(net->sim, to), rng);
+    return rng;
+}
+
 int64_t net_latency(struct net *net, sim_node from, sim_node to)
 {
     const struct sim_link *link = sim_link(net->sim, from, to);
-    return link->latency_us + (int64_t)rng_below(&net->rng, link->jitter_us + 1u);
+    return link->latency_us + (int64_t)rng_below(net_rng(net, from, to), link->jitter_us + 1u);
 }
 
 /* --- datagrams ---------------------------------------------------------------------------------------------------- */
@@ -124,8 +131,8 @@ void sim_send(struct sim *sim, sim_node from, sim_node to, unsigned channel, str
     struct net *net = sim_net(sim);
     const struct sim_link *link = sim_link(sim, from, to);
     MUST(channel < NET_CHANNELS);
-    bool is_lost = rng_chance(&net->rng, link->loss_ppm) || link->cut;
-    bool is_doubled = rng_chance(&net->rng, link->dup_ppm);
+    bool is_lost = rng_chance(net_rng(net, from, to), link->loss_ppm) || link->cut;
+    bool is_doubled = rng_chance(net_rng(net, from, to), link->dup_ppm);
     if (is_lost) {
         sim_blob_unref(blob);
         return;
@@ -145,15 +152,15 @@ void sim_receive(struct sim *sim, sim_node node, unsigned channel, sim_datagram_
 
 /* --- life --------------------------------------------------------------------------------------------------------- */
 
-struct net *net_new(struct sim *sim, uint64_t seed)
+struct net *net_new(struct sim *sim)
 {
     struct net *net = calloc(1, sizeof *net);
     MUST(net);
     net->sim = sim;
-    rng_init(&net->rng, seed, "net", 0);
     size_t links_n = (size_t)SIM_NODES_MAX * SIM_NODES_MAX;
     net->links = calloc(links_n, sizeof *net->links);
-    MUST(net->links);
+    net->rngs = calloc(links_n, sizeof *net->rngs);
+    MUST(net->links && net->rngs);
     for (size_t i = 0; i < links_n; i++)
         net->links[i] = (struct sim_link){.latency_us = LATENCY_US, .jitter_us = JITTER_US};
     net->wire.next = net->wire.prev = &net->wire;
@@ -182,5 +189,6 @@ void net_free(struct net *net)
         datagram_free(d);
     }
     free(net->links);
+    free(net->rngs);
     free(net);
 }

@@ -108,7 +108,7 @@ sim_node sim_stream_peer(const struct sim_stream *stream);
 /* --- for sim/env.c only ------------------------------------------------------------------------------------------ */
 
 /* The network of a new world. Never NULL. */
-struct net *net_new(struct sim *sim, uint64_t seed);
+struct net *net_new(struct sim *sim);
 /* Drops all that is on the wire. */
 void net_free(struct net *net);
 /* The process of 'node' died; with 'silent' no peer notices. */

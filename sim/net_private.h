@@ -35,8 +35,8 @@ struct conn;
 
 struct net {
     struct sim *sim;
-    struct rng rng;
     struct sim_link *links; /* [NODES_MAX * NODES_MAX] */
+    struct rng *rngs;       /* One for each link; all zero before its first use. */
     struct port ports[SIM_NODES_MAX];
     struct datagram wire; /* Ring. */
     struct conn *conns;
@@ -44,6 +44,7 @@ struct net {
 
 /* True when what was sent from 'from' reaches the host of 'to' now. */
 bool net_carries(struct net *net, sim_node from, sim_node to);
+struct rng *net_rng(struct net *net, sim_node from, sim_node to);
 int64_t net_latency(struct net *net, sim_node from, sim_node to);
 void net_streams_died(struct net *net, sim_node node, bool silent);
 void net_streams_free(struct net *net);

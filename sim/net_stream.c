@@ -7,6 +7,8 @@
 
 #include <stdlib.h>
 
+#include "lib/base/mark.h"
+
 enum { RTO_MIN_US = 200 * SIM_MS, RTO_SHIFT_MAX = 5 }; /* 0.2 s doubling to 6.4 s (Linux: to 120 s). */
 
 enum packet { PACKET_SYN, PACKET_SYN_ACK, PACKET_REFUSED, PACKET_DATA, PACKET_FIN, PACKET_RST, PACKET_GIVEN_UP };
@@ -127,7 +129,8 @@ static void put(struct sim_stream *end, enum packet packet, struct sim_blob *blo
     *m = (struct message){.packet = packet, .blob = blob, .sent_us = sim_now_us(net->sim)};
     int64_t latency = net_latency(net, end->node, peer_of(end)->node);
     uint32_t loss_ppm = sim_link(net->sim, end->node, peer_of(end)->node)->loss_ppm;
-    for (unsigned i = 0; i < RTO_SHIFT_MAX && rng_chance(&net->rng, loss_ppm); i++) latency += RTO_MIN_US << i;
+    struct rng *rng = net_rng(net, end->node, peer_of(end)->node);
+    for (unsigned i = 0; i < RTO_SHIFT_MAX && rng_chance(rng, loss_ppm); i++) latency += RTO_MIN_US << i;
     m->arrive_us = m->sent_us + latency;
     if (m->arrive_us < end->last_arrive_us) m->arrive_us = end->last_arrive_us;
     end->last_arrive_us = m->arrive_us;
@@ -151,7 +154,7 @@ static void try_later(struct sim_stream *end)
         return;
     }
     int64_t rto = RTO_MIN_US << (m->tries < RTO_SHIFT_MAX ? m->tries : RTO_SHIFT_MAX);
-    int64_t extra = (int64_t)rng_below(&net->rng, (uint64_t)rto / 4);
+    int64_t extra = (int64_t)rng_below(net_rng(net, end->node, peer_of(end)->node), (uint64_t)rto / 4);
     m->tries++;
     m->arrive_us = now + rto + extra;
     arm(end);
@@ -383,6 +386,7 @@ static void connect_again(struct sim_stream *end)
 {
     struct message *m = calloc(1, sizeof *m);
     MUST(m);
+    MARK(sim_handshake_repeated);
     m->packet = PACKET_SYN;
     m->sent_us = sim_now_us(end->conn->net->sim);
     m->arrive_us = m->sent_us + RTO_MIN_US;

@@ -18,19 +18,10 @@
 #include <unistd.h>
 
 #include "lib/base/text.h"
-#include "sim/marks.h"
+#include "sim/minimise.h"
+#include "sim/mutant.h"
 
 enum { FAILURES_MAX = 256, TRACED_MAX = 3 };
-
-/* A child's report on a seed. */
-struct told {
-    uint64_t seed;
-    enum world_verdict verdict;
-    struct world_stats stats;
-    int64_t cpu_us; /* That the child took, user and system. */
-    char broken[256];
-    uint8_t marks[MARKS_MAX / 8]; /* Reached. */
-};
 
 struct job {
     pid_t pid;
@@ -40,25 +31,20 @@ struct job {
     size_t have;
 };
 
-struct failure {
-    uint64_t seed;
-    int code;
-    char broken[256];
-};
-
 struct run {
     const struct run_options *options;
     uint64_t next; /* The next seed to run. */
     time_t end_at; /* 0: no limit. */
     struct job jobs[RUN_JOBS_MAX];
-    struct failure failures[FAILURES_MAX];
+    struct told failures[FAILURES_MAX];
     unsigned failures_n;
     uint64_t done_n, violations_n, with_failover_n, with_change_n;
+    uint64_t by_code_n[RUN_CRASH + 1];
     struct world_stats sum;
     int64_t cpu_us;
     int64_t shortest_us;
     uint64_t fewest_faults;
-    uint64_t marks[MARKS_MAX]; /* Seeds that reached it. */
+    struct mark_sum marks[MARKS_MAX];
     int code;
 };
 
@@ -80,16 +66,18 @@ static void live(const struct run_options *o, uint64_t seed, struct told *told)
     (void)mallopt(M_MMAP_THRESHOLD, 1 << 18);
     (void)mallopt(M_TRIM_THRESHOLD, 1 << 30);
     memset(told, 0, sizeof *told);
-    options.seed = told->seed = seed;
+    told->seed = seed;
     options.is_traced = o->is_traced;
-    struct world *w = world_new(&options);
+    if (o->mutant) mutant_choose(o->mutant);
+    if (o->is_silent) MUST(freopen("/dev/null", "w", stderr) != NULL);
+    struct world *w = world_new(&options, o->scenario, seed);
     world_run(w);
-    told->verdict = w->verdict;
+    told->code = (int)w->verdict;
     told->stats = w->stats;
     (void)TEXT_COPY(told->broken, w->broken);
     world_free(w);
     told->cpu_us = own_cpu_us();
-    marks_read(told->marks);
+    marks_read(told->marks_s);
 }
 
 /* --- children ----------------------------------------------------------------------------------------------------- */
@@ -106,13 +94,10 @@ static void write_all(int fd, const void *data, size_t size)
     }
 }
 
-static bool start_job(struct run *r, struct job *job)
+static void start_job(const struct run_options *o, struct job *job, uint64_t seed)
 {
-    const struct run_options *o = r->options;
     int fds[2];
-    bool is_over = r->end_at != 0 ? time(NULL) >= r->end_at : r->next >= o->from + o->seeds;
-    if (is_over || (o->is_first && r->failures_n > 0)) return false;
-    job->seed = r->next++;
+    job->seed = seed;
     job->have = 0;
     fflush(stdout);
     MUST(pipe(fds) == 0);
@@ -128,18 +113,31 @@ static bool start_job(struct run *r, struct job *job)
     }
     close(fds[1]);
     job->fd = fds[0];
-    return true;
 }
 
-static void note_failure(struct run *r, uint64_t seed, int code, const char *broken)
+static void start_next(struct run *r, struct job *job)
+{
+    const struct run_options *o = r->options;
+    bool is_over = r->end_at != 0 ? time(NULL) >= r->end_at : r->next >= o->from + o->seeds;
+    if (is_over || r->code == RUN_USAGE || (o->is_first && r->failures_n > 0)) return;
+    start_job(o, job, r->next++);
+}
+
+/* The worst one first. */
+static int worse_of(int a, int b)
+{
+    static const int order[] = {RUN_USAGE, RUN_CRASH, RUN_SAFETY, RUN_LIVENESS};
+    for (unsigned i = 0; i < ARRAY_LEN(order); i++)
+        if (a == order[i] || b == order[i]) return order[i];
+    return RUN_OK;
+}
+
+static void note_failure(struct run *r, const struct told *t)
 {
     r->violations_n++;
-    if (r->code == RUN_OK || code == RUN_CRASH || (code == RUN_SAFETY && r->code == RUN_LIVENESS)) r->code = code;
-    if (r->failures_n == FAILURES_MAX) return;
-    struct failure *f = &r->failures[r->failures_n++];
-    f->seed = seed;
-    f->code = code;
-    (void)TEXT_COPY(f->broken, broken);
+    r->by_code_n[t->code]++;
+    r->code = worse_of(r->code, t->code);
+    if (r->failures_n < FAILURES_MAX) r->failures[r->failures_n++] = *t;
 }
 
 static void note_told(struct run *r, const struct told *t)
@@ -158,29 +156,32 @@ static void note_told(struct run *r, const struct told *t)
     r->with_change_n += s->leader_changed_in_plan;
     if (r->shortest_us == 0 || s->simulated_us < r->shortest_us) r->shortest_us = s->simulated_us;
     if (r->done_n == 1 || s->faults < r->fewest_faults) r->fewest_faults = s->faults;
-    for (unsigned i = 0; i < marks_n(); i++) r->marks[i] += t->marks[i / 8] >> (i % 8) & 1;
-    if (t->verdict != WORLD_OK) note_failure(r, t->seed, (int)t->verdict, t->broken);
+    marks_add(r->marks, t->seed, t->marks_s);
 }
 
-/* The child has ended. */
-static void end_job(struct run *r, struct job *job)
+/* True when the child has ended; then job->told is filled. */
+static bool read_job(struct job *job)
 {
     int status = 0;
+    ssize_t n = read(job->fd, (char *)&job->told + job->have, sizeof job->told - job->have);
+    if (n > 0) job->have += (size_t)n;
+    if ((n < 0 && errno == EINTR) || (n > 0 && job->have < sizeof job->told)) return false;
     close(job->fd);
     while (waitpid(job->pid, &status, 0) < 0 && errno == EINTR) {}
-    r->done_n++;
-    if (job->have == sizeof job->told) note_told(r, &job->told);
-    else note_failure(r, job->seed, RUN_CRASH, "crashed: the process ended");
     job->pid = 0;
-    (void)start_job(r, job);
+    if (job->have == sizeof job->told) return true;
+    bool is_refused = WIFEXITED(status) && WEXITSTATUS(status) == SCENARIO_REFUSED;
+    job->told = (struct told){.seed = job->seed, .code = is_refused ? RUN_USAGE : RUN_CRASH};
+    (void)TEXT_COPY(job->told.broken, is_refused ? "refused: the scenario is wrong" : "crashed: the process ended");
+    return true;
 }
 
-static void read_job(struct run *r, struct job *job)
+static void end_job(struct run *r, struct job *job)
 {
-    ssize_t n = read(job->fd, (char *)&job->told + job->have, sizeof job->told - job->have);
-    if (n < 0 && errno == EINTR) return;
-    if (n > 0) job->have += (size_t)n;
-    if (n <= 0 || job->have == sizeof job->told) end_job(r, job);
+    r->done_n++;
+    if (job->have == sizeof job->told) note_told(r, &job->told);
+    if (job->told.code != RUN_OK) note_failure(r, &job->told);
+    start_next(r, job);
 }
 
 static bool wait_for_jobs(struct run *r)
@@ -196,89 +197,44 @@ static bool wait_for_jobs(struct run *r)
     if (n == 0) return false;
     if (poll(fds, n, -1) < 0) return true;
     for (nfds_t i = 0; i < n; i++)
-        if (fds[i].revents != 0) read_job(r, jobs[i]);
+        if (fds[i].revents != 0 && read_job(jobs[i])) end_job(r, jobs[i]);
     return true;
 }
 
 /* --- failing seeds ------------------------------------------------------------------------------------------------ */
 
-/* Runs one seed in a child; its output goes where ours goes. Returns the verdict, or RUN_CRASH. */
-static int try_seed(const struct run_options *o, uint64_t seed, struct told *told)
+void run_one(const struct run_options *options, uint64_t seed, struct told *told)
 {
-    struct run r = {.options = o, .next = seed};
-    struct run_options one = *o;
-    one.from = seed;
-    one.seeds = 1;
-    r.options = &one;
-    MUST(start_job(&r, &r.jobs[0]));
-    one.seeds = 0; /* No next one. */
-    while (r.jobs[0].pid != 0) read_job(&r, &r.jobs[0]);
-    if (r.code == RUN_CRASH) return RUN_CRASH;
-    *told = r.jobs[0].told;
-    return (int)told->verdict;
+    struct job job;
+    start_job(options, &job, seed);
+    while (!read_job(&job)) {}
+    *told = job.told;
 }
 
-static bool fails_alike(const struct run_options *o, const struct failure *f)
+struct value run_rule(const struct told *told)
 {
+    struct value rule;
+    (void)snprintf(rule.text, sizeof rule.text, "%.*s", (int)strcspn(told->broken, ":"), told->broken);
+    return rule;
+}
+
+void run_show(const struct run_options *options, const struct told *failed)
+{
+    struct run_options traced = *options;
     struct told told;
-    memset(&told, 0, sizeof told);
-    int code = try_seed(o, f->seed, &told);
-    return code == f->code && (code == RUN_CRASH || strncmp(told.broken, f->broken, 3) == 0);
-}
-
-/* Leaves out faults 'at' .. 'at' + 'piece' - 1, when the seed breaks the same rule without them. True: they are out. */
-static bool leave_out(struct run_options *o, const struct failure *f, unsigned at, unsigned piece)
-{
-    struct run_options tried = *o;
-    bool is_change = false;
-    for (unsigned i = at; i < at + piece && i < NEMESIS_FAULTS_MAX; i++) {
-        is_change |= !tried.world.leave_out[i] && i < o->world.faults_n;
-        tried.world.leave_out[i] = true;
+    if (failed->code == RUN_USAGE) return;
+    if (options->is_minimised) {
+        minimise(options, failed, NULL);
+    } else if (!options->is_traced && !options->is_quiet) {
+        printf("--- trace of seed %llu: %s\n", (unsigned long long)failed->seed, failed->broken);
+        traced.is_traced = true;
+        run_one(&traced, failed->seed, &told);
     }
-    bool is_out = is_change && fails_alike(&tried, f);
-    if (is_out) *o = tried;
-    return is_out;
-}
-
-/* In ever smaller pieces, at last one by one until each that is left is needed. */
-static void minimise(struct run_options *o, const struct failure *f)
-{
-    unsigned left = 0;
-    bool is_done = false;
-    for (unsigned piece = NEMESIS_FAULTS_MAX / 2; !is_done; piece = piece > 1 ? piece / 2 : 1) {
-        bool is_less = false;
-        for (unsigned at = 0; at < NEMESIS_FAULTS_MAX; at += piece) is_less |= leave_out(o, f, at, piece);
-        is_done = piece == 1 && !is_less;
-    }
-    printf("minimised: seed %llu with the faults", (unsigned long long)f->seed);
-    for (unsigned i = 0; i < o->world.faults_n && i < NEMESIS_FAULTS_MAX; i++) {
-        if (o->world.leave_out[i]) continue;
-        printf("%s%u", left++ == 0 ? " " : ",", i);
-    }
-    printf("%s\n", left == 0 ? " none" : "");
-}
-
-static void show_failure(struct run *r, const struct failure *f)
-{
-    struct run_options o = *r->options;
-    struct told told;
-    memset(&told, 0, sizeof told);
-    o.is_traced = false;
-    if (o.is_minimised) {
-        o.world.faults_n = NEMESIS_FAULTS_MAX;
-        if (try_seed(&o, f->seed, &told) != RUN_CRASH) o.world.faults_n = (unsigned)told.stats.faults + 1;
-        /* It had failed before these came; and what is left must fail without them. */
-        for (unsigned i = o.world.faults_n; i < NEMESIS_FAULTS_MAX; i++) o.world.leave_out[i] = true;
-        minimise(&o, f);
-    }
-    printf("--- trace of seed %llu: %s\n", (unsigned long long)f->seed, f->broken);
-    o.is_traced = true;
-    (void)try_seed(&o, f->seed, &told);
 }
 
 static int compare_failures(const void *a, const void *b)
 {
-    const struct failure *x = a, *y = b;
+    const struct told *x = a, *y = b;
     return x->seed < y->seed ? -1 : x->seed > y->seed;
 }
 
@@ -288,8 +244,7 @@ static void tell(struct run *r)
     qsort(r->failures, r->failures_n, sizeof r->failures[0], compare_failures);
     for (unsigned i = 0; i < r->failures_n; i++)
         printf("FAILED seed %llu: %s\n", (unsigned long long)r->failures[i].seed, r->failures[i].broken);
-    for (unsigned i = 0; i < r->failures_n && i < TRACED_MAX && !o->is_traced && !o->is_quiet; i++)
-        show_failure(r, &r->failures[i]);
+    for (unsigned i = 0; i < r->failures_n && (i < TRACED_MAX || o->is_minimised); i++) run_show(o, &r->failures[i]);
     uint64_t n = r->done_n ? r->done_n : 1, seconds = (uint64_t)(r->sum.simulated_us / SIM_S);
     if (seconds == 0) seconds = 1;
     printf("shares: %llu %% of seeds hold a failover, %llu %% a leader change during a plan\n",
@@ -305,10 +260,14 @@ static void tell(struct run *r)
         fprintf(stderr, "speed: %lld simulated seconds a CPU second on one core\n",
                 (long long)(r->sum.simulated_us / r->cpu_us));
     printf("digest: %016llx\n", (unsigned long long)r->sum.digest);
-    printf("sim: %llu seeds, %llu simulated seconds, %llu failovers, %llu faults, %llu violations\n",
+    printf("sim: %llu seeds, %llu simulated seconds, %llu failovers, %llu faults, %llu violations",
            (unsigned long long)r->done_n, (unsigned long long)(r->sum.simulated_us / SIM_S),
            (unsigned long long)r->sum.failovers, (unsigned long long)r->sum.faults,
            (unsigned long long)r->violations_n);
+    if (r->violations_n > 0)
+        printf(": %llu of safety, %llu of liveness, %llu crashes", (unsigned long long)r->by_code_n[RUN_SAFETY],
+               (unsigned long long)r->by_code_n[RUN_LIVENESS], (unsigned long long)r->by_code_n[RUN_CRASH]);
+    putchar('\n');
 }
 
 int run_seeds(const struct run_options *options)
@@ -318,7 +277,7 @@ int run_seeds(const struct run_options *options)
     r->options = options;
     r->next = options->from;
     if (options->hours > 0) r->end_at = time(NULL) + (time_t)(options->hours * 3600);
-    for (unsigned i = 0; i < options->jobs; i++) (void)start_job(r, &r->jobs[i]);
+    for (unsigned i = 0; i < options->jobs; i++) start_next(r, &r->jobs[i]);
     while (wait_for_jobs(r)) {}
     tell(r);
     int code = r->code;

@@ -1,8 +1,8 @@
 # The simulator (sim/README.md).
 #
-#   make sim SEEDS=n        n seeds on all cores        make sim-soak HOURS=n   as many as fit into n hours
+#   make sim SEEDS=n        seeds 1 to n on all cores   make hunt MINUTES=n     fresh seeds; failures are minimised
 #   make sim-mutants        every mutant must be found  make MUTANTS=1 B=DIR    a build that has the mutants in it
-#   make sim-marks          every mark must be reached (sim/marks.txt); prints the table
+#   make sim-marks          how many seeds reach each mark; no excuse of sim/marks.txt may be stale
 #   make sim-compilers      gcc and clang, -O0 and -O2: the same traces
 
 SIM_SRCS := $(wildcard sim/*.c)
@@ -55,20 +55,23 @@ sim-compilers: deps
 	done
 	@tests/sim/run.py --others $(shell echo $(SIM_OTHERS) | tr ' ' ,) compilers
 
-.PHONY: sim sim-soak sim-mutants sim-marks sim-builds sim-compilers FORCE
+.PHONY: hunt sim sim-soak sim-mutants sim-marks sim-builds sim-compilers FORCE
 SEEDS ?= 300
 HOURS ?= 1
+MINUTES ?= 10
 sim: deps
 	@$(MAKE) --no-print-directory -j2 B=build build/regent-sim
 	@build/regent-sim --from 1 --seeds $(SEEDS)
-sim-soak: deps
-	@$(MAKE) --no-print-directory -j2 B=build build/regent-sim
-	@build/regent-sim --from $$(date +%s)000 --hours $(HOURS)
-# Every mutant anew; prints the table of sim/README.md. KEEP=1: writes the seeds that were found to sim/mutants/.
-MUTANT_SEEDS ?= 2000
-# Which marks 2,000 seeds reach, and how many seeds each (sim/README.md). Part of make test-full. KEEP=1: writes
-# the seeds that reach what few do to sim/marks.txt, from which make test takes them.
+# No part of any test: its seeds come from the clock. make names the simulator's exit code ("Error 3").
+hunt: deps
+	@$(MAKE) --no-print-directory -j2 B=build SAN=0 CC=gcc build/regent-sim
+	@build/regent-sim --from $$(date +%s)000 --minutes $(MINUTES) --mixed --minimise
+sim-soak: MINUTES = $(shell awk 'BEGIN { print $(HOURS) * 60 }')
+sim-soak: hunt
+# Part of make test-full. KEEP=1: each rare mark without a scenario gets one in sim/marks/.
 sim-marks: deps sim-builds
-	@tests/sim/marks.py --seeds 2000 --all $(if $(KEEP),--keep)
+	@tests/sim/marks.py --seeds 2000 $(if $(KEEP),--keep)
+# Searches drawn worlds for every mutant. KEEP=1: each one without a scenario gets one in sim/mutants/.
+MUTANT_SEEDS ?= 2000
 sim-mutants: deps sim-builds
 	@tests/sim/mutants.py --seeds $(MUTANT_SEEDS) $(if $(KEEP),--keep)

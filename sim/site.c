@@ -12,11 +12,6 @@ enum { DECLARE_RETRY_US = 100 * SIM_MS };
 
 /* --- declaring ---------------------------------------------------------------------------------------------------- */
 
-bool site_is_chained(const struct site *site)
-{
-    return (site->world->seed + site->index) % 7 == 0;
-}
-
 static void fill_spec(const struct site *site, struct fsm_cluster_spec *spec)
 {
     (void)TEXT_COPY(spec->name, site->name);
@@ -25,7 +20,7 @@ static void fill_spec(const struct site *site, struct fsm_cluster_spec *spec)
     spec->flavour = site->flavour;
     spec->durability = site->durability;
     spec->acks_n = site->acks_n > 1 ? site->acks_n : 0;
-    spec->replicas_from_backup = site_is_chained(site);
+    spec->replicas_from_backup = site->is_chained;
     spec->probe_ms = site->probe_ms;
     spec->timeout_ms = site->timeout_ms;
     spec->write_timeout_ms = 6000;
@@ -152,86 +147,100 @@ void site_start(struct site *site)
 
 /* --- making it ---------------------------------------------------------------------------------------------------- */
 
+unsigned site_id(const struct site *site, unsigned i)
+{
+    return (unsigned)(site->name[0] - 'a') * 16 + i + 1;
+}
+
 static void make_server(struct site *site, unsigned i)
 {
-    struct rng *rng = &site->world->rng;
-    struct mysqld_options options = mysqld_options_of(site->flavour, site->index * 16 + i + 1);
+    struct mysqld_options options = mysqld_options_of(site->flavour, site_id(site, i));
     char name[SIM_NAME_SIZE];
-    (void)snprintf(name, sizeof name, "%c%u", 'a' + (int)site->index, i + 1);
+    (void)snprintf(name, sizeof name, "%c%u", site->name[0], i + 1);
+    struct line *line = scenario_line(site->world->scenario, "server", name);
     options.stops_by_kill = site->stops_by_kill;
     options.has_foreign = site->world->options.has_foreign;
-    options.fsync_us = (uint32_t)rng_log_between(rng, 100, 3000);
+    options.fsync_us = (uint32_t)draw_log_number(line, "fsync_us", 100, 3000);
     options.fsync_jitter_us = options.fsync_us / 2;
-    options.boot_ms = (uint32_t)rng_log_between(rng, 200, 4000);
+    options.boot_ms = (uint32_t)draw_log_number(line, "boot_ms", 200, 4000);
     site->servers[i] = mysqld_new(site->world->sim, name, &options);
 }
 
-/* From a stream of its own: a seed is the same world with either flavour. */
-static void draw_flavour(struct site *site)
+static void take_flavour(struct site *site, struct line *line)
 {
     const struct world_options *options = &site->world->options;
-    struct rng rng;
-    rng_init(&rng, site->world->seed, "flavour", site->index);
-    site->flavour = rng_chance(&rng, 333333) ? FLAVOUR_MYSQL : FLAVOUR_MARIADB;
-    if (options->has_flavour) site->flavour = options->flavour;
-    site->stops_by_kill = site->flavour == FLAVOUR_MYSQL && rng_chance(&rng, 800000);
+    struct rng rng = line_rng(line, "flavour");
+    bool is_mysql = options->has_flavour ? options->flavour == FLAVOUR_MYSQL : rng_chance(&rng, 333333);
+    site->flavour = line_word(line, "flavour", "mariadb,mysql", is_mysql) == 1 ? FLAVOUR_MYSQL : FLAVOUR_MARIADB;
+    site->stops_by_kill = site->flavour == FLAVOUR_MYSQL && draw_flag(line, "stops_by_kill", 800000);
+}
+
+/* With leases async clusters, which need a lease most, become half of all. */
+static void take_durability(struct site *site, struct line *line)
+{
+    static const enum fsm_durability modes[] = {DURABILITY_LOSSLESS, DURABILITY_PREFER_LOSSLESS, DURABILITY_ASYNC};
+    struct rng rng = line_rng(line, "durability");
+    uint64_t tenth = rng_below(&rng, 10);
+    unsigned drawn = tenth < 6 ? 0 : tenth < 9 ? 1 : 2;
+    if (site->world->options.has_leases && rng_chance(&rng, 450000)) drawn = 2;
+    site->durability = modes[line_word(line, "durability", "lossless,prefer-lossless,async", drawn)];
 }
 
 /* A cluster with several ackers gets the servers that a failover needs. */
-static void draw_acks(struct site *site)
+static void take_sizes(struct site *site, struct line *line)
 {
     const struct world_options *options = &site->world->options;
-    struct rng rng;
-    rng_init(&rng, site->world->seed, "ackers", site->index);
-    site->acks_n = 1;
-    if (site->flavour != FLAVOUR_MYSQL || site->durability == DURABILITY_ASYNC) return;
-    if (!options->has_flavour && rng_chance(&rng, 250000)) site->acks_n = 2;
-    if (options->acks_n != 0) site->acks_n = options->acks_n;
-    unsigned least_n = site->acks_n + (site->durability == DURABILITY_LOSSLESS ? 2 : 1);
-    if (site->acks_n > 1 && site->servers_n < least_n) site->servers_n = least_n;
+    struct rng rng = line_rng(line, "ackers");
+    unsigned acks_n = !options->has_flavour && rng_chance(&rng, 250000) ? 2 : 1;
+    if (options->acks_n != 0) acks_n = options->acks_n;
+    bool has_choice = site->flavour == FLAVOUR_MYSQL && site->durability != DURABILITY_ASYNC;
+    site->acks_n = has_choice ? (unsigned)line_number(line, "ackers", 1, CLUSTER_SERVERS_MAX - 2, acks_n) : 1;
+    int64_t least_n = site->acks_n == 1 ? 2 : site->acks_n + (site->durability == DURABILITY_LOSSLESS ? 2 : 1);
+    rng = line_rng(line, "servers");
+    int64_t drawn_n = rng_log_between(&rng, 2, CLUSTER_SERVERS_MAX);
+    if (drawn_n < least_n) drawn_n = least_n;
+    site->servers_n = (unsigned)line_number(line, "servers", least_n, CLUSTER_SERVERS_MAX, drawn_n);
+    site->clients_n = (unsigned)draw_number(line, "clients", 1, CLUSTER_CLIENTS_MAX);
 }
 
-struct fsm_fence_policy site_draw_fence(struct rng *rng)
+/* A second, the default, with the chance 'usual_ppm'. */
+static uint32_t take_period_ms(struct line *line, const char *key, uint32_t usual_ppm, int64_t low_ms, int64_t high_ms)
+{
+    struct rng rng = line_rng(line, key);
+    int64_t drawn_ms = rng_chance(&rng, usual_ppm) ? 1000 : rng_log_between(&rng, low_ms, high_ms);
+    return (uint32_t)line_number(line, key, low_ms, high_ms, drawn_ms);
+}
+
+void site_take_lease(struct site *site, struct line *line)
 {
     static const uint32_t lengths_ms[] = {2000, 3000, 5000, 10000};
-    struct fsm_fence_policy policy = {.assumes_no_pause = true}; /* The clock of a frozen host runs on. */
-    policy.lease_ms = lengths_ms[rng_below(rng, ARRAY_LEN(lengths_ms))];
-    policy.is_strict = rng_chance(rng, 300000);
-    policy.ruled_out = rng_chance(rng, 600000) ? FSM_LAYER_ACKS : 0;
-    return policy;
+    site->fence.lease_ms = lengths_ms[draw_word(line, "lease", "2s,3s,5s,10s")];
+    site->fence.is_strict = draw_flag(line, "strict", 300000);
 }
 
-/* Async clusters, which need a lease most, become half of all. */
-static void draw_lease(struct site *site)
+void site_init(struct site *site, struct world *world, unsigned index, char letter)
 {
-    struct rng rng;
-    if (!site->world->options.has_leases) return;
-    rng_init(&rng, site->world->seed, "lease", site->index);
-    site->fence = site_draw_fence(&rng);
-    if (rng_chance(&rng, 450000)) site->durability = DURABILITY_ASYNC;
-}
-
-void site_init(struct site *site, struct world *world, unsigned index)
-{
-    struct rng *rng = &world->rng;
     memset(site, 0, sizeof *site);
     site->world = world;
     site->index = index;
-    (void)snprintf(site->name, sizeof site->name, "%c", 'a' + (int)index);
-    draw_flavour(site);
-    uint64_t policy = rng_below(rng, 10);
-    site->durability = policy < 6 ? DURABILITY_LOSSLESS : policy < 9 ? DURABILITY_PREFER_LOSSLESS : DURABILITY_ASYNC;
-    site->probe_ms = rng_chance(rng, 600000) ? 1000 : (uint32_t)rng_log_between(rng, 100, 1000);
-    site->timeout_ms = rng_chance(rng, 700000) ? 1000 : (uint32_t)rng_log_between(rng, 1000, 4000);
-    site->servers_n = (unsigned)rng_log_between(rng, 2, CLUSTER_SERVERS_MAX);
-    draw_lease(site);
-    draw_acks(site);
+    site->name[0] = letter;
+    struct line *line = scenario_line(world->scenario, "cluster", site->name);
+    take_flavour(site, line);
+    take_durability(site, line);
+    take_sizes(site, line);
+    site->is_chained = draw_flag(line, "chained", 143000);
+    site->probe_ms = take_period_ms(line, "probe_ms", 600000, 100, 1000);
+    site->timeout_ms = take_period_ms(line, "timeout_ms", 700000, 1000, 4000);
+    if (world->options.has_leases) {
+        site_take_lease(site, line);
+        site->fence.assumes_no_pause = true; /* The clock of a frozen host runs on. */
+        site->fence.ruled_out = draw_flag(line, "acks_suffice", 400000) ? 0 : FSM_LAYER_ACKS;
+    }
     for (unsigned i = 0; i < site->servers_n; i++) make_server(site, i);
     mysqld_set_up_master(site->servers[0], site->durability != DURABILITY_ASYNC);
     for (unsigned i = 1; i < site->servers_n; i++)
         mysqld_set_up_replica(site->servers[i], site->servers[0], i == 1 && site->durability != DURABILITY_ASYNC);
     for (unsigned i = 0; i < site->servers_n; i++) mysqld_start(site->servers[i]);
-    site->clients_n = (unsigned)rng_between(rng, 1, CLUSTER_CLIENTS_MAX);
     for (unsigned i = 0; i < site->clients_n; i++) site->clients[i] = client_new(site, i);
 }
 

@@ -9,8 +9,11 @@
 #include "lib/base/text.h"
 #include "sim/agent.h"
 #include "sim/check.h"
+#include "sim/marks.h"
 #include "sim/nemesis.h"
 #include "sim/site.h"
+
+enum { CALM_US = 15 * SIM_S, HEALED_US = 60 * SIM_S };
 
 struct world *the_world;
 
@@ -68,7 +71,7 @@ void world_note_proposal(struct world *world, struct manager *leader)
     if (world->nemesis) nemesis_propose(world->nemesis, leader);
 }
 
-void world_note_plan(struct world *world, const struct site *site)
+void world_note_plan(struct world *world, struct site *site)
 {
     if (world->nemesis) nemesis_strike(world->nemesis, site);
 }
@@ -108,20 +111,22 @@ void world_break(struct world *world, enum world_verdict verdict, const char *fo
 
 /* --- making it ---------------------------------------------------------------------------------------------------- */
 
-static void make_managers(struct world *w)
+static void make_managers(struct world *w, struct line *line)
 {
     struct raft_configuration first;
     raft_configuration_init(&first);
-    w->managers_n = rng_chance(&w->rng, 300000) ? 5 : 3;
+    struct rng rng = line_rng(line, "managers");
+    w->managers_n = line_word(line, "managers", "3,5", rng_chance(&rng, 300000)) == 1 ? 5 : 3;
     for (unsigned i = 0; i < w->managers_n; i++) manager_init(&w->managers[i], w, i);
     for (unsigned i = 0; i < w->managers_n; i++)
         MUST(raft_configuration_add(&first, w->managers[i].id, w->managers[i].address, RAFT_VOTER) == 0);
-    uint32_t threshold = (uint32_t)rng_log_between(&w->rng, 16, 2048);
-    uint32_t trailing = (uint32_t)rng_log_between(&w->rng, 1, 2048);
+    uint32_t threshold = (uint32_t)draw_log_number(line, "snapshot_threshold", 16, 2048);
+    uint32_t trailing = (uint32_t)draw_log_number(line, "snapshot_trailing", 1, 2048);
     for (unsigned i = 0; i < w->managers_n; i++) {
         struct manager *m = &w->managers[i];
         disk_init(&m->disk, w->seed, i, &first);
-        m->disk.fsync_us = (uint32_t)rng_log_between(&w->rng, 100, 4000);
+        struct line *own = scenario_line(w->scenario, "manager", m->name);
+        m->disk.fsync_us = (uint32_t)draw_log_number(own, "fsync_us", 100, 4000);
         m->disk.jitter_us = m->disk.fsync_us;
         m->config.snapshot_threshold = threshold;
         m->config.snapshot_trailing = trailing;
@@ -139,25 +144,62 @@ static void after_event(void *arg)
     check_after_event(((struct world *)arg)->check);
 }
 
-struct world *world_new(const struct world_options *options)
+/* The letters of the clusters: "a,c". One cluster is drawn more often than four. */
+static void make_sites(struct world *w, struct line *line)
+{
+    static const char *const drawn[CLUSTERS_MAX + 1] = {"none", "a", "a,b", "a,b,c", "a,b,c,d"};
+    struct rng rng = line_rng(line, "clusters");
+    int64_t drawn_n = w->options.sites_max;
+    for (unsigned i = 0; i < 2 && drawn_n > 0; i++) {
+        int64_t n = rng_log_between(&rng, 1, w->options.sites_max);
+        if (n < drawn_n) drawn_n = n;
+    }
+    struct value letters = line_text(line, "clusters", drawn[drawn_n]);
+    for (char name[2] = "a"; name[0] < 'a' + CLUSTERS_MAX; name[0]++) {
+        if (!list_has(letters.text, name)) continue;
+        site_init(&w->sites[w->sites_n], w, w->sites_n, name[0]);
+        w->sites_n++;
+    }
+    if (w->sites_n == 0 && !text_equal(letters.text, "none")) line_refuse(line, "clusters", "some of a,b,c,d, or none");
+}
+
+static void take_options(struct world_options *o, struct line *line)
+{
+    enum { NO_AGENTS, AGENTS, LEASES, KINDS_N };
+    struct rng rng = line_rng(line, "agents");
+    unsigned agents = o->has_leases ? LEASES : o->has_agents ? AGENTS : NO_AGENTS;
+    if (o->is_mixed) {
+        agents = (unsigned)rng_below(&rng, KINDS_N);
+        o->heals_all |= rng_chance(&rng, 500000);
+    }
+    agents = line_word(line, "agents", "no,yes,with-leases", agents);
+    o->has_agents = agents != NO_AGENTS;
+    o->has_leases = agents == LEASES;
+    o->has_foreign = line_flag(line, "foreign", o->has_foreign);
+    o->checks_live = line_flag(line, "liveness", o->checks_live);
+}
+
+struct world *world_new(const struct world_options *options, struct scenario *scenario, uint64_t seed)
 {
     struct world *w = calloc(1, sizeof *w);
     MUST(w);
     the_world = w;
     w->options = *options;
-    w->seed = options->seed;
-    w->sim = sim_new(w->seed);
-    rng_init(&w->rng, w->seed, "swarm", 0);
-    w->raft_datagrams = rng_chance(&w->rng, 300000);
-    make_managers(w);
-    for (unsigned i = 0; i < 2 && options->sites_max > 0; i++) { /* One cluster more often than four. */
-        unsigned drawn = (unsigned)rng_log_between(&w->rng, 1, options->sites_max);
-        if (w->sites_n == 0 || drawn < w->sites_n) w->sites_n = drawn;
-    }
-    for (unsigned i = 0; i < w->sites_n; i++) site_init(&w->sites[i], w, i);
+    w->seed = seed;
+    w->scenario = scenario;
+    w->sim = sim_new(seed);
+    w->faults_begin_us = sim_now_us(w->sim) + CALM_US;
+    scenario_begin(scenario, seed);
+    struct line *line = scenario_line(scenario, "world", NULL);
+    line_set(line, "seed", "%llu", (unsigned long long)seed);
+    take_options(&w->options, line);
+    w->raft_datagrams = draw_flag(line, "raft_datagrams", 300000);
+    w->shares_account = draw_flag(line, "shared_account", 250000);
+    make_managers(w, line);
+    make_sites(w, line);
     w->check = check_new(w);
     w->nemesis = nemesis_new(w);
-    if (options->has_agents) w->agents = sim_agents_new(w);
+    if (w->options.has_agents) w->agents = sim_agents_new(w);
     sim_trace_on(w->sim, options->is_traced);
     sim_set_after_event(w->sim, after_event, w);
     return w;
@@ -177,11 +219,32 @@ void world_free(struct world *world)
 
 /* --- its life ----------------------------------------------------------------------------------------------------- */
 
-/* False at a violation. */
+int64_t world_time_us(const struct world *world)
+{
+    return sim_now_us(world->sim) - world->faults_begin_us;
+}
+
+static bool is_over(const struct world *w)
+{
+    if (w->options.until_us != 0 && world_time_us(w) >= w->options.until_us) return true;
+    return w->verdict != WORLD_OK || (w->options.until_mark && marks_is_reached(w->options.until_mark));
+}
+
+static void note_marks(const struct world *w)
+{
+    marks_note((unsigned)((world_time_us(w) + CALM_US) / SIM_S));
+}
+
+/* False when the run is over. Once a second it notes the marks, and checks liveness. */
 static bool run_until(struct world *w, int64_t until_us)
 {
-    while (w->verdict == WORLD_OK && sim_step(w->sim, until_us)) {}
-    return w->verdict == WORLD_OK;
+    while (!is_over(w) && sim_now_us(w->sim) < until_us) {
+        int64_t next_us = sim_now_us(w->sim) + SIM_S;
+        while (w->verdict == WORLD_OK && sim_step(w->sim, next_us < until_us ? next_us : until_us)) {}
+        if (w->verdict == WORLD_OK && w->is_healing) check_live(w->check);
+        note_marks(w);
+    }
+    return !is_over(w);
 }
 
 /* For tests of what regent-sim does with a seed that fails. */
@@ -191,43 +254,29 @@ static void pretend(struct world *w)
     world_break(w, (enum world_verdict)w->options.pretended, "pretended: as --pretend asked for");
 }
 
-/* The liveness phase. */
-static bool converge(struct world *w, int64_t until_us)
+static void live(struct world *w)
 {
-    while (sim_now_us(w->sim) < until_us) {
-        int64_t next_us = sim_now_us(w->sim) + SIM_S;
-        if (!run_until(w, next_us < until_us ? next_us : until_us)) return false;
-        check_live(w->check);
+    for (unsigned i = 0; i < w->managers_n; i++) {
+        struct line *line = scenario_line(w->scenario, "manager", w->managers[i].name);
+        sim_after(w->sim, SIM_WORLD, draw_time(line, "boots", 0, 300 * SIM_MS), boot_manager, &w->managers[i]);
     }
-    return w->verdict == WORLD_OK;
-}
-
-static bool live(struct world *w)
-{
-    int64_t start_us = sim_now_us(w->sim);
-    for (unsigned i = 0; i < w->managers_n; i++)
-        sim_after(w->sim, SIM_WORLD, rng_between(&w->rng, 0, 300 * SIM_MS), boot_manager, &w->managers[i]);
     for (unsigned i = 0; i < w->sites_n; i++) site_start(&w->sites[i]);
-    if (!run_until(w, start_us + 15 * SIM_S)) return false;
+    if (!run_until(w, w->faults_begin_us)) return;
     check_calm(w->check);
     if (w->options.pretended != 0) pretend(w);
-    nemesis_start(w->nemesis);
-    int64_t storm_us = rng_between(&w->rng, 60, 180) * SIM_S;
-    if (!run_until(w, sim_now_us(w->sim) + storm_us)) return false;
-    for (; !nemesis_has_dealt_enough(w->nemesis); storm_us += SIM_S) { /* A short storm with long pauses. */
-        if (!run_until(w, sim_now_us(w->sim) + SIM_S)) return false;
-    }
+    int64_t heals_us = w->faults_begin_us + nemesis_start(w->nemesis);
+    if (!run_until(w, heals_us)) return;
     w->is_healing = true;
     nemesis_heal(w->nemesis);
-    if (!converge(w, start_us + storm_us + 75 * SIM_S)) return false;
-    check_end(w->check);
-    return w->verdict == WORLD_OK;
+    if (run_until(w, heals_us + HEALED_US)) check_end(w->check);
 }
 
 void world_run(struct world *world)
 {
     int64_t start_us = sim_now_us(world->sim);
-    (void)live(world);
+    live(world);
+    note_marks(world);
+    world->stats.ended_us = world_time_us(world);
     world->stats.simulated_us = sim_now_us(world->sim) - start_us;
     world->stats.events = sim_events_n(world->sim);
     world->stats.digest = sim_digest(world->sim);

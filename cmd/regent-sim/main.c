@@ -1,6 +1,7 @@
 /* regent-sim: runs the simulator (sim/) over seeds. See sim/README.md.
  *
  * The first line has seed and build, the last "sim: N seeds, N simulated seconds, N failovers, N faults, N violations".
+ * With a scenario that expects something, the last line says whether it came.
  * A seed that fails runs again with its trace. */
 #include <stdio.h>
 #include <stdlib.h>
@@ -9,20 +10,24 @@
 
 #include "lib/base/text.h"
 #include "sim/mutant.h"
+#include "sim/play.h"
 #include "sim/run.h"
 #include "sim_build.h"
 
 static const char usage[] =
     "regent-sim [--seed N] [--seeds N] [--from N] [--jobs N] [--trace] [--minimise] [--mutant NAME] [--hours H]\n"
+    "           [--play FILE] [--line TEXT]\n"
     "\n"
     "  --seed N       this one seed\n"
     "  --seeds N      so many seeds (default 1) from --from N (default 1)\n"
     "  --jobs N       processes (default: one a core)\n"
     "  --trace        one line an event, a column a node\n"
-    "  --minimise     leave out the faults that a failing seed does not need\n"
-    "  --only LIST    of the faults only these, by number (what --minimise prints)\n"
+    "  --minimise     print each failing seed as a scenario, without the faults and nodes that it does not need\n"
+    "  --play FILE    this scenario, from its own seed on; with a line \"expect\" until one of 100 does that\n"
+    "  --line TEXT    one more line of the scenario; seeds draw what it leaves open\n"
+    "  --until S      end each run S seconds after its faults have begun\n"
     "  --mutant NAME  with this rule broken (a build with MUTANTS=1); --mutants lists them\n"
-    "  --hours H      seeds until the time is up\n"
+    "  --hours H      seeds until the time is up; or --minutes M\n"
     "  --clusters N   at most N clusters (default 4); 0: managers alone\n"
     "  --flavour F    all clusters are mariadb, or mysql (default: the seed draws it for each)\n"
     "  --ackers K     commits on MySQL wait for K ackers (default: drawn; with --flavour: 1)\n"
@@ -30,13 +35,14 @@ static const char usage[] =
     "  --foreign      each server has a channel from outside; to change, drop or halt it is a crash\n"
     "  --agents       each server has an agent, which restarts and rebuilds it\n"
     "  --leases       the same, and each master has a lease\n"
+    "  --mixed        each seed draws whether it has agents or leases, and whether all heals\n"
     "  --quiet        no traces of failing seeds\n"
     "  --heal-all     all managers and servers heal, not only a random core of them\n"
     "  --no-live      safety only: not L1, L2 and L3 after the healing (--live: with them, as ever)\n"
-    "  --marks        how many seeds reached each mark (a build with MUTANTS=1)\n"
+    "  --marks        how many seeds reached each mark, and which ones soonest (a build with MUTANTS=1)\n"
     "  --first        end at the first seed that fails\n"
     "\n"
-    "exit: 0 ok, 1 safety, 2 usage, 3 liveness, 4 crash\n";
+    "exit: 0 ok, 1 safety, 2 usage, 3 liveness, 4 crash, 5 what the scenario expects did not come\n";
 
 static int fail_usage(const char *what, const char *value)
 {
@@ -44,33 +50,26 @@ static int fail_usage(const char *what, const char *value)
     return RUN_USAGE;
 }
 
-/* "3,17,20": all other faults are left out. */
-static bool read_only_list(struct run_options *o, const char *list)
-{
-    for (unsigned i = 0; i < NEMESIS_FAULTS_MAX; i++) o->world.leave_out[i] = true;
-    while (*list) {
-        char *end = NULL;
-        unsigned long number = strtoul(list, &end, 10);
-        if (end == list || number >= NEMESIS_FAULTS_MAX || (*end != ',' && *end != '\0')) return false;
-        o->world.leave_out[number] = false;
-        list = *end == ',' ? end + 1 : end;
-    }
-    return true;
-}
+static bool has_from;
 
 static bool set_number(struct run_options *o, const char *name, const char *value)
 {
     uint64_t n = 0;
-    if (text_equal(name, "--hours")) {
-        o->hours = strtod(value, NULL);
+    if (text_equal(name, "--hours") || text_equal(name, "--minutes")) {
+        o->hours = strtod(value, NULL) / (text_equal(name, "--minutes") ? 60 : 1);
         return o->hours > 0;
     }
     if (!text_to_u64(value, &n)) return false;
+    has_from |= text_equal(name, "--seed") || text_equal(name, "--from");
+    if (text_equal(name, "--until")) o->world.until_us = n < INT32_MAX ? (int64_t)n * SIM_S : 0;
     if (text_equal(name, "--seed")) {
         o->from = n;
         o->seeds = 1;
     }
-    if (text_equal(name, "--seeds")) o->seeds = n;
+    if (text_equal(name, "--seeds")) {
+        o->seeds = n;
+        return n > 0;
+    }
     if (text_equal(name, "--from")) o->from = n;
     if (text_equal(name, "--jobs")) o->jobs = n > RUN_JOBS_MAX ? RUN_JOBS_MAX : (unsigned)n;
     if (text_equal(name, "--pretend")) { /* Not for users: tests of the exit codes. */
@@ -88,7 +87,7 @@ static bool set_number(struct run_options *o, const char *name, const char *valu
 static bool is_number_option(const char *name)
 {
     static const char *const names[] = {"--seed", "--seeds", "--from", "--jobs", "--hours", "--clusters",
-                                        "--pretend", "--ackers"};
+                                        "--pretend", "--ackers", "--until", "--minutes"};
     for (size_t i = 0; i < ARRAY_LEN(names); i++)
         if (text_equal(name, names[i])) return true;
     return false;
@@ -105,8 +104,13 @@ static int take_value(struct run_options *o, const char *name, const char *value
 {
     if (!value) return fail_usage("unknown option, or its value is missing:", name);
     if (is_number_option(name)) return set_number(o, name, value) ? 0 : fail_usage("not a number for", name);
-    if (text_equal(name, "--only")) return read_only_list(o, value) ? 0 : fail_usage("not a list of faults:", value);
-    if (text_equal(name, "--mutant")) return mutant_choose(value) ? 0 : fail_usage("no such mutant here:", value);
+    if (text_equal(name, "--play")) return scenario_read(o->scenario, value) ? 0 : RUN_USAGE;
+    if (text_equal(name, "--line"))
+        return scenario_take(o->scenario, value) ? 0 : fail_usage("not a line of a scenario:", value);
+    if (text_equal(name, "--mutant")) {
+        o->mutant = value;
+        return mutant_exists(value) ? 0 : fail_usage("no such mutant here:", value);
+    }
     if (text_equal(name, "--flavour")) return set_flavour(o, value) ? 0 : fail_usage("no such flavour:", value);
     return fail_usage("unknown option", name);
 }
@@ -126,6 +130,7 @@ static int take_option(struct run_options *o, char **argv, int *at)
     else if (text_equal(name, "--foreign")) o->world.has_foreign = true;
     else if (text_equal(name, "--agents")) o->world.has_agents = true;
     else if (text_equal(name, "--leases")) o->world.has_agents = o->world.has_leases = true;
+    else if (text_equal(name, "--mixed")) o->world.is_mixed = true;
     else if (text_equal(name, "--plots")) o->world.has_plots = true;
     else if (text_equal(name, "--no-plots")) o->world.has_plots = false;
     else return take_value(o, name, argv[++*at]);
@@ -134,7 +139,8 @@ static int take_option(struct run_options *o, char **argv, int *at)
 
 int main(int argc, char **argv)
 {
-    struct run_options o = {.from = 1, .seeds = 1};
+    static struct scenario scenario;
+    struct run_options o = {.from = 1, .scenario = &scenario};
     o.world = (struct world_options){.sites_max = CLUSTERS_MAX, .has_plots = true, .checks_live = true};
     long cores = sysconf(_SC_NPROCESSORS_ONLN);
     o.jobs = cores > 0 && cores <= RUN_JOBS_MAX ? (unsigned)cores : 1;
@@ -150,10 +156,13 @@ int main(int argc, char **argv)
         int code = take_option(&o, argv, &i);
         if (code != 0) return code;
     }
+    const struct line *world = scenario_find(&scenario, "world"), *expect = scenario_find(&scenario, "expect");
+    if (!has_from && world && line_has(world, "seed") && !text_to_u64(line_get(world, "seed").text, &o.from))
+        line_refuse(world, "seed", "a number");
+    if (o.seeds == 0) o.seeds = expect ? PLAY_SEEDS : 1;
     if (o.is_traced) o.jobs = 1;
     printf("regent-sim %s: seed %llu", REGENT_VERSION, (unsigned long long)o.from);
     if (o.seeds > 1) printf(" to %llu", (unsigned long long)(o.from + o.seeds - 1));
-    printf(", build %s%s%s\n", REGENT_BUILD, mutant_chosen() ? ", mutant " : "",
-           mutant_chosen() ? mutant_chosen() : "");
-    return run_seeds(&o);
+    printf(", build %s%s%s\n", REGENT_BUILD, o.mutant ? ", mutant " : "", o.mutant ? o.mutant : "");
+    return expect ? play(&o, expect) : run_seeds(&o);
 }

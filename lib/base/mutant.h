@@ -61,6 +61,10 @@
     X(detach_unconfirmed, "S2", "a server leaves A without a confirmation that it acknowledges no more (A2)")          \
     X(undo_after_open, "S1", "a switchover opens its old master again after the point of no return")                  \
     X(undo_leaves_closed, "L1", "a switchover that fails leaves its master frozen")                                   \
+    X(acker_unread, "S6", "an acker that was read up to a second ago counts as one that can be stopped")               \
+    X(leaves_proven, "FSM", "a reign stays proven when the acker leaves on which its proof rests (A4)")                \
+    X(rejoins_with_lost, "S5", "a former master rejoins with transactions that were lost with its successor")          \
+    X(rejoins_with_tail, "S5", "a former master rejoins that has replicated the tail of its successor")                \
     X(lose_vote, "S4", "a vote is not written before it is given")                                                     \
     X(dedup_lost, "S4", "the dedup window is not in the snapshot")                                                     \
     X(dedup_half, "S4", "the dedup window knows requests by their number alone, of any client")                       \

@@ -14,6 +14,7 @@
  * not time out while sessions are killed. Its leader is deposed: the next leader ends the bar's session and takes its
  * user lock before it acts (script_take_lock()), so the bar can do nothing later (S3). */
 #include "gtid/gtid.h"
+#include "lib/base/mark.h"
 #include "lib/base/mutant.h"
 #include "mysql/mariadb/verbs.h"
 
@@ -143,6 +144,7 @@ static enum verb_next kill_behind_bar(struct script *s, bool is_patient)
     text_add(&s->sql, "SET bars = (SELECT COUNT(*) FROM information_schema.PROCESSLIST WHERE ID ="
                       " IS_USED_LOCK('regent.close') AND STATE = 'Waiting for backup lock');\n");
     text_addf(&s->sql, "SET waits = (SELECT COUNT(*) FROM information_schema.PROCESSLIST WHERE %s);\n", waits_for_ack);
+    if (!is_patient) MARK(close_spares_commits_on_disk);
     text_addf(&s->sql, "IF bars = 1%s THEN\n", is_patient ? " AND waits > 0" : no_commit_on_disk);
     text_add(&text, "ID <> IFNULL(IS_USED_LOCK('regent.close'), 0) AND ");
     add_writers(s, &text);

@@ -1,4 +1,5 @@
 /* The scripts' questions about the facts of a server. PURE. */
+#include "lib/base/mark.h"
 #include "mysql/verbs/verbs.h"
 #include "plan/position.h"
 
@@ -14,6 +15,7 @@ bool script_has_executed(const struct script *s)
 
 bool script_is_past(const struct script *s)
 {
+    if (s->dialect->place(s->facts, s->run->verb.target) == PLACE_PAST) MARK(verb_is_past_target);
     return s->dialect->place(s->facts, s->run->verb.target) == PLACE_PAST;
 }
 

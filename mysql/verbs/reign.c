@@ -3,6 +3,7 @@
  * Order (A5, S1): the server becomes a semi-sync source while it is read-only; an acker attaches; the reign row is
  * acknowledged; the server opens. Failure modes: a verb before OPEN fails: it can be repeated or left as it is, since
  * the server stays read-only; REIGN_ROW may wait for an ack for ever, so it has a session of its own. */
+#include "lib/base/mark.h"
 #include "lib/base/mutant.h"
 #include "mysql/verbs/verbs.h"
 #include "plan/position.h"
@@ -162,6 +163,7 @@ bool script_must_cut_off(const struct script *s)
 
 enum verb_next script_cut_off(struct script *s)
 {
+    MARK(verb_cuts_off_lost_ackers);
     block_ending_dumps(s);
     return script_send(s);
 }

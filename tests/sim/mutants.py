@@ -4,8 +4,9 @@
     tests/sim/mutants.py [--binary FILE] [--from N] [--seeds N] [--jobs N] [--flavour F] [--keep] [NAME ...]
 
 A mutant counts as found when one of the first N seeds breaks the property that lib/base/mutant.h names for it, and the
-same seed is clean without it. --keep writes that seed to sim/mutants/NAME, from which tests/sim/run.py takes it;
-with --flavour mysql to NAME.mysql. Without --flavour each cluster draws its own.
+same seed is clean without it. --keep minimises that seed into sim/mutants/NAME, unless the mutant has a scenario; with
+--flavour mysql into NAME.mysql. Without --flavour each cluster draws its own. A mutant that drawn worlds do not find is
+tried with its scenario.
 Exit 1 when a mutant was not found.
 """
 import argparse
@@ -14,6 +15,8 @@ import re
 import subprocess
 import sys
 import time
+
+import scenarios
 
 ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 BINARY = os.path.join(ROOT, "build", "mutants", "regent-sim")
@@ -65,9 +68,18 @@ def look(o, name, properties):
     return None, passed
 
 
-def keep(o, name, seed, words, properties):
-    with open(os.path.join(FOLDER, name + (".mysql" if o.flavour == "mysql" else "")), "w", encoding="utf-8") as f:
-        f.write(" ".join(["--seed", str(seed), *o.world]) + f"\n{properties}; found as {words}\n")
+def keep(o, name, seed, words):
+    path = os.path.join(FOLDER, name + (".mysql" if o.flavour == "mysql" else ""))
+    if os.path.exists(path) or (o.flavour != "mysql" and name in scenarios.all_expected("mutant")):
+        return
+    expect = f"expect mutant={name} rule={property_of(words)}"
+    print(scenarios.keep(o.binary, path, ["--line", expect, "--seed", str(seed), *o.world]), end="")
+
+
+def is_found_by_scenario(o, name):
+    paths = [path for folder in scenarios.FOLDERS for path in scenarios.files(folder)
+             if scenarios.expected(path).get("mutant") == name]
+    return bool(paths) and scenarios.simulate(o.binary, ["--play", paths[0]])[0] == 0
 
 
 def main():
@@ -93,11 +105,11 @@ def main():
         found, passed = look(o, name, properties)
         seconds = time.monotonic() - began
         if found and o.keep:
-            keep(o, name, found[0], found[1], properties)
-        if not found:
+            keep(o, name, found[0], found[1])
+        if not found and not is_found_by_scenario(o, name):
             missing.append(name)
         seeds = str(found[0] - o.first + 1) if found else f"> {o.seeds}"
-        words = found[1] if found else "; ".join(f"(seed {s}: {w})" for s, w in passed) or "NOT FOUND"
+        words = found[1] if found else "; ".join(f"(seed {s}: {w})" for s, w in passed) or "by no drawn seed"
         print(f"| {name} | {text} | {properties} | {seeds} | {seconds:.0f} | {words} |", flush=True)
     if missing:
         print("not found: " + ", ".join(missing))

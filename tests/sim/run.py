@@ -3,23 +3,24 @@
 
     tests/sim/run.py [--quick | --full] [--build DIR] [--asan DIR] [--mutants DIR] [--others DIR,...] [NAME ...]
 
---quick (make check) runs objects and exits, and needs only `make sim-builds`. --full (make test-full) runs more
-seeds. The result depends on the sources alone.
+--quick (make check) runs objects, exits and regressions, and needs only `make sim-builds`. --full (make test-full) runs
+more seeds. The result depends on the sources alone.
 
 objects: regent-sim links the very objects of libregent.a (all that it needs), and no file of sim/ defines a symbol of
 theirs.
-kept: the seeds of sim/seeds/. mutants: each is found by its kept seed; NAME.mysql is a second one, on MySQL.
+regressions: each scenario of sim/regressions/ reaches its mark, and breaks no rule.
+mutants: each has a scenario in which it breaks its property; NAME.mysql is a second one, on MySQL.
 repeat: a seed gives the same bytes twice, and with the other builds. compilers: the whole trace of seeds with several
 clusters is the same, byte for byte, from every build of --others (make sim-compilers).
-seeds: fixed seeds; two thirds in worlds that heal as a whole (liveness), the others in
-worlds that heal partly (safety); the shares that the simulator promises, and its speed. minimise: what is left of a
-failing seed fails alike. exits: a test for each exit code.
+seeds: fixed seeds of each kind of world; the shares that the simulator promises.
+minimise: what is left of a failing seed fails alike, and needs each of its faults. exits: each exit code, and refusals.
 foreign: failovers of both flavours leave the channels from outside of a cluster alone.
-marks: each is reached, or excused in sim/marks.txt. Those that the fixed seeds missed are sought in the seeds kept
-there, then in 2,000 others (that no excuse is stale, and how often each mark is reached: make sim-marks).
+marks: the scenarios of sim/marks/ reach theirs; each other one was reached by a test above, or is excused in
+sim/marks.txt (that no excuse is stale, and how often each mark is reached: make sim-marks).
 Prints "ok NAME" or "FAILED NAME" and what was said. Exit 0 only when nothing failed.
 """
 import argparse
+import collections
 import concurrent.futures
 import glob
 import hashlib
@@ -27,20 +28,32 @@ import os
 import re
 import subprocess
 import sys
+import tempfile
+
+import marks
+import scenarios
 
 ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 SECONDS = 600
 LONG_SECONDS = 2400
-AGAIN = 2000  # Seeds that are tried for a mutant whose kept seed finds it no longer.
 # Objects that must be the production ones, as source files.
 PRODUCTION = ["fsm/*.c", "plan/*.c", "mysql/verb.c", "mysql/script.c", "mysql/probe.c", "mysql/facts*.c", "gtid/*.c",
               "mysql/flavour.c", "mysql/*/*.c", "mysql/result.c", "manager/driver.c", "manager/round.c",
               "manager/execute*.c", "manager/observe*.c", "manager/sessions.c", "manager/hand_over.c",
               "group/consensus.c", "group/report_delay.c", "request/report_state.c", "raft/node*.c", "raft/guard.c",
               "raft/preflight.c", "proto/command.c", "proto/snapshot*.c", "proto/observation.c"]
-QUICK = ("objects", "exits")
-SEVERAL_CLUSTERS = (3, 4, 9, 12, 16, 18)
-CLOSING = ("shares:", "rates:", "speed:", "digest:", "sim:")
+QUICK = ("objects", "exits", "regressions")
+SEVERAL_CLUSTERS = (2, 4, 5, 7, 10, 11)
+# Worlds, the first seed, how many seeds in make test, and how many with --full. Liveness beside what stays broken is
+# left to the scenarios and to make hunt.
+SEEDS = (("--flavour mariadb --heal-all", 1, 10, 200),
+         ("--flavour mariadb --no-live", 201, 5, 100),
+         ("--flavour mysql --heal-all", 301, 4, 10),
+         ("--heal-all", 401, 2, 40),
+         ("--flavour mariadb --agents --heal-all", 501, 2, 5),
+         ("--flavour mariadb --leases --heal-all", 601, 4, 50),
+         ("--leases --no-live", 701, 3, 30))
+SMALL = ["--line", "world clusters=a managers=3 heals=25s"]
 PROMISES = {"failover": 60, "change": 30, "seconds": 120, "faults": 5, "writes": 10, "probes": 20}
 
 
@@ -92,25 +105,32 @@ def twins(path):
     return [p for p in same if p != path]
 
 
-def kept_seeds(folder):
-    for path in sorted(glob.glob(os.path.join(ROOT, "sim", folder, "*"))):
-        with open(path, encoding="utf-8") as f:
-            yield os.path.basename(path), f.readline().split()
-
-
 def on_all_cores(function, items):
     """What is said of each, without what is empty."""
     with concurrent.futures.ThreadPoolExecutor(os.cpu_count()) as pool:
         return "\n".join(said for said in pool.map(function, items) if said)
 
 
-def test_kept(o):
-    def live(kept):
-        name, args = kept
-        code, output = run([os.path.join(o.build, "regent-sim"), "--quiet", *args], LONG_SECONDS)
-        return f"{name} ({' '.join(args)}): exit {code}\n{output}" if code != 0 else ""
+def play_folder(o, folder):
+    def play(path):
+        name = os.path.relpath(path, ROOT)
+        if ("mutant" if folder == "mutants" else "mark") not in scenarios.expected(path):
+            return f"{name}: it expects nothing, so it tests nothing"
+        code, output = run([os.path.join(o.mutants, "regent-sim"), "--quiet", "--marks", "--play", path])
+        o.reached.append(marks.read_marks(output))
+        if code == 0:
+            others.append(int(re.search(r"after (\d+) others", output).group(1)))
+        return f"{name}: exit {code}\n{output}" if code != 0 else ""
 
-    return on_all_cores(live, kept_seeds("seeds"))
+    others = []  # Of each scenario, the seeds that missed.
+    problems = on_all_cores(play, scenarios.files(folder))
+    print(f"sim: {len(others)} scenarios of sim/{folder} as expected, {others.count(0)} with their first seed, "
+          f"all within {max(others, default=0) + 1}", flush=True)
+    return problems
+
+
+def test_regressions(o):
+    return play_folder(o, "regressions")
 
 
 def digest(output):
@@ -137,7 +157,8 @@ def difference(name, first, other_name, other):
 
 def test_repeat(o):
     problems = []
-    for seed, *options in ((2,), (5, "--flavour", "mysql"), (9,)):
+    worlds = [(2, *SMALL, "--flavour", "mariadb", "--leases"), (5, *SMALL, "--flavour", "mysql")]
+    for seed, *options in worlds + ([(2,), (5, "--flavour", "mysql"), (9,)] if o.full else []):
         first = trace_of(o.build, seed, *options)
         told = difference("first", first, "second", trace_of(o.build, seed, *options))
         if told:
@@ -169,115 +190,113 @@ def shares(output):
 
 
 def test_seeds(o):
-    """Safety in all worlds, liveness in those that heal as a whole: make sim-soak looks at the others for long."""
-    seeds = 300 if o.full else 90
-    partly = seeds // 3
-    problems = [run_seeds(o, 1, seeds - partly, "--heal-all"), run_seeds(o, 1 + seeds - partly, partly, "--no-live")]
-    return "\n".join(problem for problem in problems if problem)
-
-
-def run_seeds(o, begin, seeds, option):
-    code, output = run([os.path.join(o.mutants, "regent-sim"), option, "--marks", "--from", str(begin), "--seeds",
-                        str(seeds), "--flavour", "mariadb"], LONG_SECONDS)
-    o.reached.update(re.findall(r"^mark (\w+) [1-9]", output, re.M))
-    print(f"sim: {option}, seeds from {begin} on", flush=True)
-    print("\n".join(line for line in output.splitlines() if line.startswith(CLOSING)), flush=True)
-    if code != 0:
-        return f"exit {code}\n" + re.sub(r"^mark .*\n", "", output, flags=re.M)
-    found = shares(output)
-    return "\n".join(f"{k}: {found[k]}, promised {v}" for k, v in PROMISES.items() if found[k] < v)
+    problems, found = [], []
+    for world, first, few, many in SEEDS:
+        seeds = many if o.full else few
+        code, output = run([os.path.join(o.mutants, "regent-sim"), *world.split(), "--marks", "--quiet", "--from",
+                            str(first), "--seeds", str(seeds)], LONG_SECONDS)
+        o.reached.append(marks.read_marks(output))
+        print(f"{output.splitlines()[-1]} ({world}, from {first})", flush=True)
+        if code != 0:
+            problems.append(f"{world}: exit {code}\n" + re.sub(r"^mark .*\n", "", output, flags=re.M))
+        else:
+            found += [shares(output)] * seeds
+    for key, promised in PROMISES.items() if found else ():
+        values = [each[key] for each in found]
+        value = min(values) if key in ("seconds", "faults") else sum(values) // len(values)
+        if value < promised:
+            problems.append(f"{key}: {value}, promised {promised}")
+    return "\n".join(problems)
 
 
 def test_foreign(o):
     for flavour in ("mariadb", "mysql"):
-        code, output = run([os.path.join(o.build, "regent-sim"), "--foreign", "--no-live", "--quiet", "--seeds", "8",
-                            "--flavour", flavour])
+        code, output = run([os.path.join(o.build, "regent-sim"), "--foreign", "--no-live", "--quiet",
+                            "--flavour", flavour, "--seeds", "8",
+                            *([] if o.full else [*SMALL, "--until", "25"])])
         if code != 0 or shares(output)["failover"] == 0:
             return f"{flavour}: exit {code}, or no failover\n{output[-2000:]}"
     return ""
 
 
 def test_mutants(o):
-    binary = os.path.join(o.mutants, "regent-sim")
-    _, names = run([binary, "--mutants"])
-    kept = dict(kept_seeds("mutants"))
-    chosen = sorted({*(line.split("\t")[0] for line in names.splitlines()), *kept})
-    worlds = sorted({tuple(kept[name]) for name in chosen if name in kept})
-    return "\n".join(said for said in (on_all_cores(lambda args: live_without_mutant(binary, args), worlds),
-                                       on_all_cores(lambda name: find_mutant(binary, name, kept.get(name)), chosen))
-                     if said)
+    listed = run([os.path.join(o.mutants, "regent-sim"), "--mutants"])[1]
+    properties = {line.split("\t")[0]: line.split("\t")[1].split() for line in listed.splitlines()}
+    problems = [f"{name}: it has no scenario: make sim-mutants KEEP=1"
+                for name in sorted(set(properties) - scenarios.all_expected("mutant"))]
+    for path in scenarios.files("mutants") + scenarios.files("regressions"):
+        expected = scenarios.expected(path)
+        rules = set(expected.get("rule", "").split(","))
+        if "mutant" in expected and not rules <= set(properties.get(expected["mutant"], ())):
+            problems.append(f"{path}: lib/base/mutant.h names other properties for it")
+    return "\n".join(problems + [play_folder(o, "mutants")]).strip()
 
 
-def live_without_mutant(binary, args):
-    code, output = run([binary, "--quiet", *args])
-    return f"{' '.join(args)}: a mutant's seed fails without it\n{output}" if code != 0 else ""
-
-
-def find_mutant(binary, name, kept):
-    """What is wrong; "" when its seed, or another one, finds it. 'kept': the arguments of its seed, or None."""
-    output = ""
-    command = [binary, "--quiet", "--mutant", name.removesuffix(".mysql"), *(kept or [])]
-    if kept:
-        code, output = run(command)
-        if code in (1, 3):
-            return ""
-    # Any change of the product or of the faults may give a seed another world: then it is to be found anew.
-    code, again = run([*command, "--first", "--from", "1", "--seeds", str(AGAIN)], LONG_SECONDS)
-    if code not in (1, 3):
-        return f"{name}: not found by its seed, nor by {AGAIN} others (exit {code})\n{output}{again}"
-    print(f"note: mutant {name} has no kept seed that finds it: make sim-mutants KEEP=1", flush=True)
-    return ""
-
-
-def faults_left(text):
-    return 0 if text == "none" else len(text.split(","))
+def play_text(binary, text, *options):
+    with tempfile.NamedTemporaryFile("w", encoding="utf-8") as f:
+        f.write(text)
+        f.flush()
+        return run([binary, "--quiet", "--play", f.name, *options])
 
 
 def test_minimise(o):
-    """Of the first kept mutant: what --minimise leaves has fewer faults, and fails by the same rule."""
-    name, args = next(iter(kept_seeds("mutants")))
-    command = [os.path.join(o.mutants, "regent-sim"), "--mutant", name, *args]
-    code, output = run([*command, "--minimise"])
-    failed = re.search(r"^FAILED seed (\d+): (\w+)", output, re.M)
-    found = re.search(r"^minimised: seed (\d+) with the faults (.*)$", output, re.M)
-    if not failed or not found or failed.group(1) != found.group(1):
-        return f"{name}: exit {code}, and nothing was minimised\n{output[:2000]}"
-    if f"--- trace of seed {failed.group(1)}" not in output or "VIOLATION " + failed.group(2) not in output:
-        return f"{name}: the minimised seed did not run again with its trace"
-    left = found.group(2)
-    before = len(set(re.findall(r"FAULT (\d+): ", run([*command, "--trace"])[1])))
-    if faults_left(left) >= before:
-        return f"{name}: {before} faults before, {left} after"
-    only = [*command, "--only", "" if left == "none" else left, "--quiet"]
-    again, output = run(only)
-    rule = re.search(r"^FAILED seed \d+: (\w+)", output, re.M)
-    if again != code or not rule or rule.group(1) != failed.group(2):
-        return f"{name}: {' '.join(only)}: exit {again} instead of {code}\n{output}"
-    print(f"minimise: {name}: {before} faults, {faults_left(left)} left, {failed.group(2)}", flush=True)
-    return minimised_is_minimal(command, left, code)
+    binary = os.path.join(o.mutants, "regent-sim")
+    search = [binary, "--quiet", "--mutant", "begin_over", *SMALL, "--until", "25"]
+    code, output = run([*search, "--seeds", "100", "--first", "--jobs", "1", "--minimise"])
+    failed, scenario = re.search(r"^FAILED seed (\d+): (\w+)", output, re.M), scenarios.minimised(output)
+    if not failed or not scenario or f"expect mutant=begin_over rule={failed.group(2)}" not in scenario:
+        return f"exit {code}, and nothing was minimised\n{output[:2000]}"
+    before = run([*search, "--seed", failed.group(1), "--trace"])[1].count("FAULT: ")
+    faults = re.findall(r"^fault .*\n", scenario, re.M)
+    if not 0 < len(faults) <= before:
+        return f"{before} faults before, {len(faults)} after"
+    code, output = play_text(binary, scenario, "--seeds", "1")
+    if code != 0:
+        return f"what is left does not fail alike\n{scenario}{output}"
+    return "\n".join(f"this one is not needed: {fault}" for fault in faults
+                     if play_text(binary, scenario.replace(fault, ""), "--seeds", "1", "--until", "10")[0] != 5)
 
 
-def minimised_is_minimal(command, left, code):
-    """Without any one of what is left it does not fail so."""
-    faults = [] if left == "none" else left.split(",")
-    for fault in faults:
-        fewer = ",".join(f for f in faults if f != fault)
-        if run([*command, "--only", fewer, "--quiet"])[0] == code:
-            return f"fault {fault} of {left} is not needed"
-    return ""
+def exit_cases():
+    """Exit code, arguments, words of the output. Managers alone, since they are quick."""
+    alone = ["--seed", "2", "--clusters", "0"]
+    calm = ["--seed", "2", "--line", "world clusters=none managers=3 faults=listed heals=1s"]
+    cases = [(0, [*alone, "--quiet"], "0 violations")]
+    cases += [(2, args, what) for args, what in (
+        (["--nonsense", "1"], "unknown option --nonsense"), (["--seed"], "its value is missing: --seed"),
+        (["--seed", "x"], "not a number for --seed"), (["--mutant", "no-such"], "no such mutant here: no-such"),
+        (["--flavour", "x"], "no such flavour: x"), (["--play", "sim/no-such"], "cannot read sim/no-such"),
+        (["--play", "sim/marks.txt"], "not a line of a scenario"), (["--line", "x"], "not a line of a scenario: x"),
+        (["--line", "world seed=x"], "seed needs a number"), (["--line", "world managers=4"], "needs one of 3,5"),
+        (["--line", "world clusters=x"], "needs some of a,b,c,d"),
+        (["--line", "cluster a servers=9"], "servers needs a number from"),
+        (["--line", "world " + "x" * 500], "needs room in the line"))]
+    cases += [(2, [*calm, "--line", line], what) for line, what in (
+        ("expect", "needs a mark or a mutant"), ("expect mark=no_such", "needs a mark of this program"),
+        ("expect mutant=no_such", "needs a mutant of this program"), ("expect mutant=lose_vote", "rule needs"),
+        ("fault no-such at=0s", "needs a name from"), ("fault transfer at=soon", "at needs seconds"),
+        ("fault kill-manager at=0s who=m4", "needs a manager"), ("fault isolate at=0s who=x", "needs a node"),
+        ("fault blow at=0s", "needs a cluster"), ("fault part-managers at=0s", "on needs proposal"))]
+    cases += [(2, [*calm, "--line", "fault stays on=healing who=m1", "--line", "fault stays on=healing who=m2"],
+               "a minority of managers")]
+    cases += [(2, ["--line", "world clusters=a faults=listed heals=1s", "--line", line], what) for line, what in (
+        ("fault kill-server at=0s who=m1", "needs a server"), ("fault agent at=0s", "a world with agents"),
+        ("fault lease at=0s", "a world with leases"))]
+    cases += [(code, [*alone, "--pretend", str(code)], "FAILED seed 2: ") for code in (1, 3, 4)]
+    cases += [(code, [*alone, "--seeds", "2", "--pretend", str(code), "--quiet"], "2 violations: " + what)
+              for code, what in ((1, "2 of safety, 0 of liveness"), (3, "0 of safety, 2 of liveness"),
+                                 (4, "0 of safety, 0 of liveness, 2 crashes"))]
+    cases += [(4, [*alone, "--pretend", "4", "--minimise", "--quiet"], "has 0 faults left")]
+    cases += [(5, [*calm, "--line", f"expect {what}"], "FAILED: none of 1 seeds")
+              for what in ("mark=close_begins", "mutant=begin_over rule=L3")]
+    cases += [(1, [*calm, "--line", "expect mark=close_begins", "--pretend", "1"], "FAILED seed 2: ")]
+    return cases
 
 
 def test_exits(o):
-    binary = os.path.join(o.build, "regent-sim")
-    cases = [(0, ["--seed", "2", "--quiet"], "0 violations")]
-    cases += [(2, args, what) for args, what in (
-        (["--nonsense", "1"], "unknown option --nonsense"), (["--seed"], "its value is missing: --seed"),
-        (["--seed", "x"], "not a number for --seed"), (["--only", "1,x"], "not a list of faults: 1,x"),
-        (["--mutant", "no-such"], "no such mutant here: no-such"), (["--flavour", "x"], "no such flavour: x"))]
-    cases += [(code, ["--seed", "2", "--pretend", str(code)], "FAILED seed 2: ") for code in (1, 3, 4)]
-    cases += [(4, ["--from", "2", "--seeds", "3", "--pretend", "4", "--quiet"], "3 violations")]
+    binary = os.path.join(o.mutants, "regent-sim")
     problems = []
-    for wanted, args, what in cases:
+    for wanted, args, what in exit_cases():
         code, output = run([binary, *args])
         if code != wanted or what not in output:
             problems.append(f"{' '.join(args)}: exit {code} instead of {wanted}, or not \"{what}\"\n{output[-2000:]}")
@@ -288,11 +307,16 @@ def test_exits(o):
 
 
 def test_marks(o):
-    judge = os.path.join(ROOT, "tests", "sim", "marks.py")
-    code, output = run([judge, "--binary", os.path.join(o.mutants, "regent-sim"),
-                        "--reached", *sorted(o.reached)], LONG_SECONDS)
-    print(output if code == 0 else output.splitlines()[-1], flush=True)
-    return output if code != 0 else ""
+    marks.selftest()
+    problems = [play_folder(o, "marks")]
+    reached = collections.Counter()
+    for of_one in o.reached:
+        reached.update(of_one)
+    excuses, wrong = marks.read_excuses(scenarios.read(marks.EXCUSES))
+    kept = scenarios.all_expected("mark")
+    print(f"marks: {sum(count > 0 for count in reached.values())} of {len(reached)} reached, {len(kept)} by a scenario "
+          f"of their own, {len(excuses)} excused", flush=True)
+    return "\n".join(problems + wrong + marks.judge(reached, excuses, kept)).strip()
 
 
 def main():
@@ -305,9 +329,11 @@ def main():
     parser.add_argument("--full", action="store_true")
     parser.add_argument("names", nargs="*")
     o = parser.parse_args()
-    o.reached = set()  # Marks of the fixed seeds.
+    o.reached = []  # The marks of each run.
+    if "marks" in o.names:
+        o.names += ["regressions", "mutants", "seeds"]
     failed = 0
-    for name, test in (("objects", test_objects), ("kept", test_kept), ("repeat", test_repeat),
+    for name, test in (("objects", test_objects), ("regressions", test_regressions), ("repeat", test_repeat),
                        ("compilers", test_compilers), ("exits", test_exits), ("minimise", test_minimise),
                        ("foreign", test_foreign), ("mutants", test_mutants), ("seeds", test_seeds),
                        ("marks", test_marks)):
