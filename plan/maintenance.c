@@ -26,6 +26,17 @@ static const struct view_facts *facts_of(const struct work *w, uint8_t server)
 
 /* --- before the window --- */
 
+/* A6: in maintenance a stray acker is not listed when its former master is promoted again (fsm/strays.c). So it must
+ * have stopped before. One that refuses connections has: it starts with its flag off. */
+static bool may_acknowledge_as_stray(const struct work *w, uint8_t server)
+{
+    const struct view_observation *o = evidence_best(w->cluster, w->in->view, server);
+    fsm_set strays = 0;
+    for (uint8_t i = 0; i < w->cluster->servers_n; i++) strays |= w->cluster->servers[i].stray_ackers;
+    if (!fsm_set_has(strays, server)) return false;
+    return o != NULL ? o->facts.replica_on : evidence_self(w->in->view, server)->outcome != VIEW_REFUSED;
+}
+
 static bool is_acker(const struct work *w, uint8_t server)
 {
     return w->cluster->durability != DURABILITY_ASYNC && fsm_set_has(choose_ackers(w->cluster), server);
@@ -126,6 +137,10 @@ static const char *find_duty(const struct work *w, uint8_t server)
         return "no other replica can acknowledge now: repair one, or repeat the command to do without an acker";
     }
     if (is_acker(w, server)) return "it leaves the ackers first";
+    if (may_acknowledge_as_stray(w, server)) {
+        MARK(maintenance_waits_for_stray);
+        return "it may still acknowledge for a former master: bring it back, and Regent ends that; or stop its mysqld";
+    }
     if (has_followers(w, server)) return "a member still replicates from it, and must follow another server first";
     if (o == NULL || s->identity[0] == '\0' || !text_equal(o->facts.identity, s->identity)) return NULL;
     return o->facts.read_only ? NULL : "it is writable, and is closed first";
