@@ -24,6 +24,7 @@ struct fixture {
     struct fsm_result result;
     uint64_t index;
     uint64_t seq;
+    uint8_t last_block; /* The last block of clusters that was ever in use. */
 };
 
 static inline int fixture_setup(void **arg)
@@ -38,10 +39,58 @@ static inline int fixture_setup(void **arg)
     return 0;
 }
 
+/* Most of a state is blocks of clusters and plans that a test never uses. Copying them before each command would take
+ * most of its time, so they are left out there, and checked once at the end. */
+struct fixture_range {
+    size_t begin, end;
+};
+
+enum { FIXTURE_RANGES_N = 3 };
+
+static inline void fixture_ranges_in_use(struct fixture *x, struct fixture_range ranges[FIXTURE_RANGES_N])
+{
+    size_t blocks_n, places_n;
+
+    if (x->state->last_block > x->last_block) x->last_block = x->state->last_block;
+    blocks_n = x->last_block + 1u;
+    places_n = blocks_n == FSM_BLOCKS_MAX ? FSM_CLUSTERS_MAX : blocks_n * FSM_BLOCK_PLACES;
+    ranges[0].begin = 0;
+    ranges[0].end = offsetof(struct fsm_state, clusters) + places_n * sizeof(struct fsm_cluster);
+    ranges[1].begin = offsetof(struct fsm_state, last_block);
+    ranges[1].end = offsetof(struct fsm_state, plans) + blocks_n * FSM_PLANS_MAX * sizeof(struct fsm_plan);
+    ranges[2].begin = offsetof(struct fsm_state, plans_next);
+    ranges[2].end = fsm_state_size(x->state);
+}
+
+static inline void fixture_keep_before(struct fixture *x)
+{
+    struct fixture_range ranges[FIXTURE_RANGES_N];
+
+    fixture_ranges_in_use(x, ranges);
+    for (const struct fixture_range *r = ranges; r < ranges + FIXTURE_RANGES_N; r++) {
+        memcpy((char *)x->before + r->begin, (char *)x->state + r->begin, r->end - r->begin);
+    }
+}
+
+static inline void fixture_assert_rest_is_empty(struct fixture *x)
+{
+    struct fixture_range ranges[FIXTURE_RANGES_N];
+
+    fixture_ranges_in_use(x, ranges);
+    for (unsigned i = 1; i < FIXTURE_RANGES_N; i++) {
+        const char *rest = (char *)x->state + ranges[i - 1].end;
+        size_t size = ranges[i].begin - ranges[i - 1].end;
+
+        if (size == 0) continue;
+        if (rest[0] != 0 || memcmp(rest, rest + 1, size - 1) != 0) fail_msg("a block without clusters was changed");
+    }
+}
+
 static inline int fixture_teardown(void **arg)
 {
     struct fixture *x = *arg;
 
+    fixture_assert_rest_is_empty(x);
     free(x->state);
     free(x->before);
     free(x);
@@ -51,11 +100,17 @@ static inline int fixture_teardown(void **arg)
 /* Equal but for index and dedup window. */
 static inline bool fixture_is_unchanged(struct fixture *x)
 {
+    struct fixture_range ranges[FIXTURE_RANGES_N];
+
     x->before->index = x->state->index;
     x->before->dedup_n = x->state->dedup_n;
     x->before->dedup_floor = x->state->dedup_floor;
     memcpy(x->before->dedup, x->state->dedup, sizeof(x->state->dedup));
-    return memcmp(x->before, x->state, fsm_state_size(x->state)) == 0;
+    fixture_ranges_in_use(x, ranges);
+    for (const struct fixture_range *r = ranges; r < ranges + FIXTURE_RANGES_N; r++) {
+        if (memcmp((char *)x->before + r->begin, (char *)x->state + r->begin, r->end - r->begin) != 0) return false;
+    }
+    return true;
 }
 
 /* Applies x->command under the next index and request id. */
@@ -66,7 +121,7 @@ static inline enum fsm_code fixture_apply(struct fixture *x)
     x->index++;
     x->command.id = (struct fsm_request_id){7, ++x->seq, x->state->index};
     x->command.time.us = (int64_t)x->index * 1000;
-    memcpy(x->before, x->state, fsm_state_size(x->state));
+    fixture_keep_before(x);
     fsm_apply(x->state, x->index, &x->command, &x->result);
     assert_int_equal(x->state->index, x->index);
     assert_int_equal(x->result.index, x->index);

@@ -551,7 +551,7 @@ static void what_left_the_window_is_expired(void **arg)
     }
     assert_int_equal(x->state->events_n, events);
     x->before->index = x->state->index; /* Nothing else changed: no younger id was pushed out. */
-    assert_memory_equal(x->before, x->state, sizeof(*x->state));
+    assert_true(memcmp(x->before, x->state, sizeof(*x->state)) == 0);
 }
 
 /* Never seen, but made before the floor: nobody can tell it from one that was applied and forgotten. Made at the floor

@@ -248,7 +248,7 @@ static void a_removed_id_is_never_given_again(void **arg)
     /* Over a snapshot, too. */
     assert_int_equal(proto_snapshot_encode(x->state, &data, &size), 0);
     assert_int_equal(proto_snapshot_decode(x->before, data, size, &e), 0);
-    assert_memory_equal(x->before, x->state, sizeof(*x->state));
+    assert_true(memcmp(x->before, x->state, sizeof(*x->state)) == 0);
     free(data);
     assert_true(fsm_member_is_removed(x->before, 3));
     assert_int_equal(token(x, "m3", 1, 9000000), FSM_OK);

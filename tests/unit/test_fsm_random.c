@@ -364,11 +364,11 @@ static void restore_twin(struct run *r)
     void *data, *again;
     size_t size, again_size;
 
-    assert_memory_equal(r->state, r->twin, sizeof(*r->state));
+    assert_true(memcmp(r->state, r->twin, sizeof(*r->state)) == 0);
     assert_int_equal(proto_snapshot_encode(r->state, &data, &size), 0);
     memset(r->twin, 0x5a, sizeof(*r->twin));
     if (proto_snapshot_decode(r->twin, data, size, &e) != 0) fail_msg("%s", e.text);
-    assert_memory_equal(r->state, r->twin, sizeof(*r->state));
+    assert_true(memcmp(r->state, r->twin, sizeof(*r->state)) == 0);
     assert_int_equal(proto_snapshot_encode(r->twin, &again, &again_size), 0);
     assert_int_equal(size, again_size);
     assert_memory_equal(data, again, size);

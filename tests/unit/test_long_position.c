@@ -105,7 +105,7 @@ static void check_snapshot(struct fixture *x)
     assert_int_equal(proto_snapshot_encode(x->state, &data, &size), 0);
     longtext_sweep();
     if (proto_snapshot_decode(x->before, data, size, &e) != 0) fail_msg("%s", e.text);
-    assert_memory_equal(x->before, x->state, sizeof *x->state);
+    assert_true(memcmp(x->before, x->state, sizeof *x->state) == 0);
     free(data);
 }
 

@@ -46,7 +46,7 @@ static enum fsm_code apply(void)
     assert_int_equal(proto_snapshot_decode(&restored, data, size, &e), 0);
     free(data);
     assert_memory_equal(restored.clusters, x->state->clusters, CLUSTERS_N * sizeof(restored.clusters[0]));
-    assert_memory_equal(restored.plans, x->state->plans, sizeof(restored.plans));
+    assert_true(memcmp(restored.plans, x->state->plans, sizeof(restored.plans)) == 0);
     return code;
 }
 

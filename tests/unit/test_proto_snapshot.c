@@ -59,7 +59,7 @@ static void snapshots_round_trip(void **arg)
         data = encode_state(x, &size);
         memset(x->before, 0xa5, sizeof(*x->before));
         if (proto_snapshot_decode(x->before, data, size, &e) != 0) fail_msg("%s", e.text);
-        assert_memory_equal(x->before, x->state, sizeof(*x->state));
+        assert_true(memcmp(x->before, x->state, sizeof(*x->state)) == 0);
         assert_int_equal(proto_snapshot_encode(x->before, (void **)&again, &again_size), 0);
         assert_int_equal(again_size, size);
         assert_memory_equal(again, data, size);

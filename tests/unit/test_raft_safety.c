@@ -139,7 +139,7 @@ static void play_figure_8(unsigned disk_ms, unsigned cut_ms)
     check_safe();
     for (unsigned i = 0; i < 5; i++) assert_true(w.members[i].applied_n >= 1);
     for (unsigned i = 1; i < 5; i++) {
-        assert_memory_equal(w.members[0].state, w.members[i].state, sizeof(struct fsm_state));
+        assert_true(memcmp(w.members[0].state, w.members[i].state, sizeof(struct fsm_state)) == 0);
     }
     world_close(&w);
 }
