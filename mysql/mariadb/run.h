@@ -17,7 +17,7 @@ struct mariadb_relay_log {
     char open[FSM_NAME_SIZE];    /* Transaction whose end was not read yet; "": none. */
     bool is_open_single;         /* That transaction is one statement, without a COMMIT event. */
     char whole[FSM_GTID_SIZE];   /* Position up to the last whole transaction. */
-    char before[FSM_GTID_SIZE];  /* Executed position when the applier was started. */
+    char before[FSM_GTID_SIZE];  /* Executed position when first_file was found. */
 };
 
 struct mariadb_run {

@@ -111,6 +111,7 @@ static bool begin_transaction(struct script *s, const char *info, const char *fi
     log->is_open_single = gtid == info;
     if (log->first_file[0] != '\0' || script_contains(s, s->facts->executed, log->open)) return true;
     log->first_pos = pos;
+    (void)TEXT_COPY(log->before, s->facts->executed);
     return TEXT_COPY(log->first_file, file);
 }
 
@@ -208,7 +209,6 @@ static enum verb_next start_applier(struct script *s)
 {
     struct mariadb_relay_log *log = &s->run->mariadb.relay_log;
 
-    (void)TEXT_COPY(log->before, s->facts->executed);
     s->run->stage &= ~(unsigned)STAGE_STOPPED;
     script_block(s);
     script_guard(s);
@@ -261,13 +261,15 @@ static enum verb_next after_reading(struct script *s, const struct view_channel 
     struct mariadb_relay_log *log = &s->run->mariadb.relay_log;
     bool is_over = script_contains(s, s->facts->executed, log->whole);
 
-    if (!is_over && script_once(s, STAGE_STARTED)) return start_applier(s);
-    if (!is_over && !text_equal(log->before, s->facts->executed)) { /* The applier made progress: retry from there. */
+    /* The applier made progress, so the start is found again. That may show only later: a reading has the position
+     * from before the state of the applier. */
+    if (!is_over && !text_equal(log->before, s->facts->executed)) {
         s->run->stage &= ~(unsigned)STAGE_STARTED;
         *log = (struct mariadb_relay_log){0};
         (void)TEXT_COPY(log->channel, channel->name);
         return ask_page(s);
     }
+    if (!is_over && script_once(s, STAGE_STARTED)) return start_applier(s);
     if (!is_over && channel->sql_errno == HALF_AN_EVENT && script_once(s, STAGE_SERIAL)) {
         s->run->stage &= ~(unsigned)STAGE_STARTED;
         return set_serial(s);

@@ -86,6 +86,41 @@ static void test_half_a_transaction(void **state)
     check_salvaged("10");
 }
 
+static char old_position[32];
+static unsigned old_pages_n;
+
+/* The first time that the relay log is read, its pages come with a position that is one transaction old. */
+static void show_old_position(char *sql)
+{
+    static const char *const variables[] = {"@@GLOBAL.gtid_slave_pos", "@@GLOBAL.gtid_current_pos",
+                                            "@@GLOBAL.gtid_binlog_pos"};
+
+    if (strstr(sql, "SHOW RELAYLOG") == NULL) {
+        if (old_pages_n > 0) rig.alter = NULL;
+        return;
+    }
+    for (size_t i = 0; i < sizeof(variables) / sizeof(variables[0]); i++) {
+        char *at = strstr(sql, variables[i]);
+
+        assert_non_null(at);
+        memset(at, ' ', strlen(variables[i]));
+        memcpy(at, old_position, strlen(old_position));
+    }
+    old_pages_n++;
+}
+
+/* A reading has the position from before the state of the applier, so the last commits of one that has stopped may show
+ * only in the next reading. A start that was found with the old position would stop the applier with error 1950. */
+static void test_position_moves_after_the_start_was_found(void **state)
+{
+    (void)state;
+    lose_master("", 0);
+    TEXT_COPY(old_position, rig_sql(DB2, "SELECT CONCAT('''0-1-', SUBSTRING(@@gtid_slave_pos, 5) - 1, '''')"));
+    rig.alter = show_old_position;
+    check_salvaged("11");
+    assert_null(rig.alter);
+}
+
 static void test_transaction_without_end(void **state)
 {
     (void)state;
@@ -174,6 +209,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(test_nothing_was_left, rig_start_enrolled, rig_stop),
         cmocka_unit_test_setup_teardown(test_half_a_transaction, rig_start_enrolled, rig_stop),
+        cmocka_unit_test_setup_teardown(test_position_moves_after_the_start_was_found, rig_start_enrolled, rig_stop),
         cmocka_unit_test_setup_teardown(test_transaction_without_end, rig_start_enrolled, rig_stop),
         cmocka_unit_test_setup_teardown(test_keeps_what_cannot_be_executed, rig_start_enrolled, rig_stop),
         cmocka_unit_test_setup_teardown(test_many_domains, rig_start_enrolled, rig_stop),

@@ -64,6 +64,7 @@ static struct {
     double ms;               /* Of the last verb. */
     unsigned requests;
     unsigned refused;        /* Error number of the last session that could not be begun. */
+    void (*alter)(char *sql); /* If set, it may change each request of a verb. */
 } rig;
 
 /* The grants of docs/accounts.md, word for word. */
@@ -455,6 +456,7 @@ static inline struct rig_result rig_drive(struct session *c, struct rig_server *
         }
         TEXT_COPY(rig.sql, run->sql);
         rig.requests++;
+        if (rig.alter != NULL) rig.alter(run->sql);
         result = session_run(c, run->sql);
         c->result.connected = is_new;
     }
