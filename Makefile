@@ -161,10 +161,10 @@ unit_bins: $(UNIT)
 PYTHON := /usr/bin/python3
 TEST_ENV = PYTHONDONTWRITEBYTECODE=1 REGENT_BUILD=$(abspath $(B))
 
-# What the tests run on; and the client without sanitizers, for those that wait and ask it again and again.
+# What the tests run on; and two programs without sanitizers, for what each test repeats: its set-up, and polling.
 define test_builds
 @$(MAKE) --no-print-directory -j2 SAN=1 B=build/asan CC=gcc build tools unit_bins
-@$(MAKE) --no-print-directory -j2 SAN=0 B=build CC=gcc build/regent
+@$(MAKE) --no-print-directory -j2 SAN=0 B=build CC=gcc build/regent build/regentd
 endef
 RUN_TESTS := tests/run --build build/asan --poll-client build/regent
 

@@ -78,15 +78,15 @@ class Manager:
         text = "".join(f"{key}: {value}\n" for key, value in keys.items() if value is not None)
         self.scene.write(self.name + ".yaml", text + f"group: [{members}]\n")
 
-    def bootstrap(self):
-        code, output = self.run("--bootstrap")
+    def bootstrap(self, program=None):
+        code, output = self.run("--bootstrap", program=program)
         if code != 0:
             raise Failure(f"regentd --bootstrap of {self.name} ended with {code}:\n{output}")
 
-    def run(self, *options, seconds=15):
+    def run(self, *options, seconds=15, program=None):
         """Runs regentd until it ends by itself; returns exit code and output. Fails when it keeps running."""
-        child = self.scene.spawn(self.name + "-once", [binary(self.program), *options, "--config", self.config],
-                                 env=SANITIZERS, netns=self.netns)
+        argv = [program or binary(self.program), *options, "--config", self.config]
+        child = self.scene.spawn(self.name + "-once", argv, env=SANITIZERS, netns=self.netns)
         try:
             child.wait(seconds)
         except subprocess.TimeoutExpired:
@@ -162,8 +162,10 @@ class Group:
             manager.write_config()
 
     def start(self):
+        # Each test begins so, and a start with sanitizers costs more than the work. Manager.bootstrap() has them.
+        plain = self.poll_client() and os.path.join(os.path.dirname(self.poll_client()), "regentd")
         for manager in self.managers:
-            manager.bootstrap()
+            manager.bootstrap(plain if manager.program == "regentd" else None)
         for manager in self.managers:
             manager.start()
         leader = self.wait_leader()
