@@ -199,7 +199,7 @@ test-full: deps
 	@$(TEST_ENV) $(PYTHON) tests/lib/released.py
 	@STORM_ROUNDS=30 tests/run --build build unit sql
 	@tests/run --build build/clang unit sql
-	@$(RUN_TESTS) --full --workers 3
+	@$(RUN_TESTS) --full
 	@$(MAKE) --no-print-directory sim-compilers
 	@$(MAKE) --no-print-directory sim-marks
 	@$(MAKE) --no-print-directory test-hosts

@@ -33,7 +33,6 @@ def pytest_configure(config):
     for name, (written_for, quick) in MARKS.items():
         config.addinivalue_line("markers", f"{name}: written for {written_for}; `make test` runs it on {quick}")
     config.addinivalue_line("markers", "also_on_8_0: a main scenario, which runs on MySQL 8.0 too")
-    config.addinivalue_line("markers", "long: it begins first, so that no worker is left alone with it at the end")
     known = (*FLAVOURS, mysql.OLDER_FLAVOUR, "ndb")
     for name in set(_asked_flavours()) - set(known):
         raise pytest.UsageError(f"REGENT_TEST_FLAVOUR: no flavour '{name}'; there are {', '.join(known)}")
@@ -57,7 +56,6 @@ def pytest_generate_tests(metafunc):
         metafunc.parametrize("flavour", written_for, indirect=True, scope="module")
 
 
-@pytest.hookimpl(trylast=True)  # After pytest has brought the tests of one module and flavour together.
 def pytest_collection_modifyitems(items):
     def is_wanted(item):
         written_for, quick = _marks_of(item)[-1]  # The mark of a case outranks that of its function.
@@ -66,7 +64,7 @@ def pytest_collection_modifyitems(items):
         asked = _asked_flavours()
         return flavour in written_for and (name in asked if asked else flavour in quick)
 
-    items[:] = sorted(filter(is_wanted, items), key=lambda item: not item.get_closest_marker("long"))
+    items[:] = filter(is_wanted, items)
 
 
 @pytest.fixture(scope="module", autouse=True)
