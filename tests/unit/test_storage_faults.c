@@ -11,8 +11,10 @@
 #include <signal.h>
 
 #include "raft/log_read.h"
+#include "raft/seal.h"
+#include "tests/unit/rounds.h"
 
-enum { SEEDS = 100, BLOCK = 4096, NAMES_MAX = 64, COPY_MAX = 64 << 20 };
+enum { BLOCK = 4096, NAMES_MAX = 64, COPY_MAX = 64 << 20 };
 
 enum file_kind {
     FILE_NODE, FILE_SEAL, FILE_LOCK, FILE_METADATA_NEW, FILE_METADATA_OLD, FILE_SNAPSHOT, FILE_META, FILE_SNAPSHOT_OLD,
@@ -346,6 +348,20 @@ static void move_leader(struct world *w)
     fixture_elect(f);
 }
 
+/* Would an acknowledged entry be lost with the end of that log? Not when a snapshot has just covered all of it. */
+static bool is_end_needed(const char *dir)
+{
+    struct log_image *image = NULL;
+    struct seal_state seal;
+    struct err e = {0};
+    assert_int_equal(log_read(dir, &image, &e), 0);
+    assert_int_equal(seal_read(dir, &seal, &e), 0);
+    assert_non_null(log_newest(image));
+    bool is = seal.index == log_last_index(image) && log_newest(image)->index < seal.index;
+    log_image_free(image);
+    return is;
+}
+
 /* Snapshots, closed and open segments, several terms, a vote. */
 static void world_open(struct world *w, unsigned trailing)
 {
@@ -370,10 +386,15 @@ static void world_open(struct world *w, unsigned trailing)
     WAIT_UNTIL(f, states_are_settled(f));
     (void)snprintf(w->live, sizeof w->live, "%s/live", f->dir);
     (void)snprintf(w->stopped, sizeof w->stopped, "%s/stopped", f->dir);
-    fixture_turn_for(f, 200); /* A snapshot closes the segment of that time; what follows stays in an open one. */
-    commit_events(f, 8, &w->seq);
-    WAIT_UNTIL(f, states_are_settled(f));
-    copy_dir(w->victim->dir, w->live);
+    unsigned tries_n = 0;
+    do { /* Where the snapshots fall depends on how the entries were batched. */
+        assert_true(tries_n++ < 3);
+        fixture_turn_for(f, 200); /* A snapshot closes the segment of that time; what follows stays in an open one. */
+        commit_events(f, 8, &w->seq);
+        WAIT_UNTIL(f, states_are_settled(f));
+        fixture_turn_for(f, 200); /* No snapshot is being written during the copy. */
+        copy_dir(w->victim->dir, w->live);
+    } while (!is_end_needed(w->live));
     member_stop(w->victim);
     copy_dir(w->victim->dir, w->stopped);
 }
@@ -490,7 +511,7 @@ static void run_seeds(uint64_t first, unsigned trailing)
     if (one != NULL) {
         (void)run_seed(&w, strtoull(one, NULL, 10));
     } else {
-        while (w.started + w.refused < SEEDS) (void)run_seed(&w, seed++);
+        while (w.started + w.refused < rounds(50, 100)) (void)run_seed(&w, seed++);
         assert_true(w.started > 10 && w.refused > 10);
     }
     print_message("    %u started and caught up, %u refused, %d ms\n", w.started, w.refused, (int)(now_ms() - start));
@@ -500,13 +521,13 @@ static void run_seeds(uint64_t first, unsigned trailing)
     fixture_free(w.f);
 }
 
-static void test_100_seeds_with_a_long_log(void **state)
+static void test_seeds_with_a_long_log(void **state)
 {
     (void)state;
     run_seeds(1, 2048);
 }
 
-static void test_100_seeds_with_a_short_log(void **state)
+static void test_seeds_with_a_short_log(void **state)
 {
     (void)state;
     run_seeds(100001, 30);
@@ -518,8 +539,8 @@ int main(void)
     if (getenv("TEST_FILTER") != NULL) cmocka_set_test_filter(getenv("TEST_FILTER"));
     (void)signal(SIGPIPE, SIG_IGN);
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_100_seeds_with_a_long_log),
-        cmocka_unit_test(test_100_seeds_with_a_short_log),
+        cmocka_unit_test(test_seeds_with_a_long_log),
+        cmocka_unit_test(test_seeds_with_a_short_log),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
