@@ -197,8 +197,8 @@ test-full: deps
 	$(test_builds)
 	@$(MAKE) --no-print-directory sim-builds
 	@$(TEST_ENV) $(PYTHON) tests/lib/released.py
-	@STORM_ROUNDS=30 tests/run --build build unit sql
-	@tests/run --build build/clang unit sql
+	@STORM_ROUNDS=30 tests/run --full --build build unit sql
+	@tests/run --full --build build/clang unit sql
 	@$(RUN_TESTS) --full
 	@$(MAKE) --no-print-directory sim-compilers
 	@$(MAKE) --no-print-directory sim-marks

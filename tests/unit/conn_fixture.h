@@ -49,9 +49,23 @@ struct world {
     uint16_t port;
 };
 
-static inline uint8_t pattern(uint64_t at)
+/* Without sanitizers, which take seconds for the floods. memcmp() and conn_write() still check the bounds. */
+__attribute__((no_sanitize("address", "undefined"))) static void pattern(uint8_t *to, uint64_t at, size_t size)
 {
-    return (uint8_t)(at * 31 + (at >> 8) * 7 + (at >> 16));
+    for (uint64_t end = at + size; at < end; at++) *to++ = (uint8_t)(at * 31 + (at >> 8) * 7 + (at >> 16));
+}
+
+static inline bool is_pattern(const uint8_t *data, uint64_t at, size_t size)
+{
+    uint8_t expected[4096];
+
+    for (size_t done = 0; done < size; done += sizeof expected) {
+        size_t n = size - done < sizeof expected ? size - done : sizeof expected;
+
+        pattern(expected, at + done, n);
+        if (memcmp(data + done, expected, n) != 0) return false;
+    }
+    return true;
 }
 
 static void end_ready(void *arg, struct conn *conn)
@@ -68,8 +82,7 @@ static void end_bytes(void *arg, struct conn *conn, const uint8_t *data, size_t 
     struct end *end = arg;
     assert_true(end->ready);
     assert_int_equal(end->closed_n, 0);
-    for (size_t i = 0; i < size; i++)
-        if (data[i] != pattern(end->received + i)) end->is_in_order = false;
+    if (!is_pattern(data, end->received, size)) end->is_in_order = false;
     end->received += size;
     if (end->echoes) assert_int_equal(conn_write(conn, data, size), 0);
     if (end->act == ACT_CLOSE_BYTES) conn_close(conn, "by the test");

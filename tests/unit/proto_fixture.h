@@ -4,6 +4,7 @@
 
 #include <errno.h>
 #include <protobuf-c/protobuf-c.h>
+#include <string.h>
 
 #include "proto/convert.h"
 #include "tests/unit/fsm_fixture.h"
@@ -20,10 +21,8 @@ static inline bool all_zero(const void *data, size_t size)
 {
     const uint8_t *p = data;
 
-    for (size_t i = 0; i < size; i++) {
-        if (p[i] != 0) return false;
-    }
-    return true;
+    /* Each byte equals the next. A state has megabytes, and a loop under the sanitizers takes seconds for them. */
+    return size == 0 || (p[0] == 0 && memcmp(p, p + 1, size - 1) == 0);
 }
 
 static inline ProtobufCBinaryData bytes(const void *data, size_t size)

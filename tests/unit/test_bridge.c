@@ -96,7 +96,8 @@ static void make_message(struct rig *r)
     r->message[WIRE_PREAMBLE_SIZE + 32] = 1;                /* Count. */
     r->message[WIRE_PREAMBLE_SIZE + 48] = RAFT_COMMAND;
     r->message[WIRE_PREAMBLE_SIZE + 48 + 4 + 2] = ENTRY_SIZE >> 16;
-    for (size_t i = WIRE_PREAMBLE_SIZE + 64; i < MESSAGE_SIZE; i++) r->message[i] = pattern(i);
+    size_t body_at = WIRE_PREAMBLE_SIZE + 64;
+    pattern(r->message + body_at, body_at, MESSAGE_SIZE - body_at);
 }
 
 static void write_next(struct rig *r);

@@ -119,7 +119,9 @@ static void too_long_answer_is_not_encoded(void **state)
 static void assert_all_zero(const void *p, size_t size)
 {
     const unsigned char *bytes = p;
-    for (size_t i = 0; i < size; i++) assert_int_equal(bytes[i], 0);
+
+    assert_int_equal(bytes[0], 0);
+    assert_int_equal(memcmp(bytes, bytes + 1, size - 1), 0);
 }
 
 /* Decodes a copy of exactly 'size' bytes, so that ASan sees a read behind the end. What is refused leaves no trace;

@@ -30,7 +30,7 @@ static int write_pattern(struct conn *conn, uint64_t at, size_t size)
 {
     static uint8_t bytes[300000];
     assert_true(size <= sizeof bytes);
-    for (size_t i = 0; i < size; i++) bytes[i] = pattern(at + i);
+    pattern(bytes, at, size);
     return conn_write(conn, bytes, size);
 }
 

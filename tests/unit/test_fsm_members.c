@@ -1,6 +1,7 @@
 /* The table of members and tokens: who gets in, what is refused, and that no id is ever given twice. */
 #include "proto/convert.h"
 #include "tests/unit/fsm_fixture.h"
+#include "tests/unit/rounds.h"
 
 static struct fsm_cmd_member *member_command(struct fixture *x, enum fsm_member_act act, uint64_t id)
 {
@@ -318,7 +319,7 @@ static void limits_hold(void **arg)
 
 /* --- random walks --- */
 
-enum { COMMANDS = 6000, NAMES = 10 };
+enum { NAMES = 10 };
 
 struct walk {
     struct fixture *x;
@@ -436,9 +437,10 @@ static void random_walks_keep_the_rules(void **arg)
 {
     struct fixture *x = *arg;
     struct walk w = {.x = x, .random = 88172645463325252u};
+    unsigned commands_n = rounds(2000, 6000), often = commands_n / 120;
 
     first(x, 3);
-    for (unsigned i = 0; i < COMMANDS; i++) {
+    for (unsigned i = 0; i < commands_n; i++) {
         uint64_t next = x->state->members_next, before_n = x->state->members_n;
         enum fsm_command_kind kind;
         enum fsm_member_act which;
@@ -457,8 +459,8 @@ static void random_walks_keep_the_rules(void **arg)
         w.removed += x->state->members_n < before_n;
         if (i % 20 == 0) check_snapshot(&w);
     }
-    assert_true(w.tokens > 100 && w.removed > 50);
-    for (int i = MEMBER_ACT_JOIN; i < (int)fsm_member_act_count; i++) assert_true(w.acts[i] > 50);
+    assert_true(w.tokens > 2 * often && w.removed > often);
+    for (int i = MEMBER_ACT_JOIN; i < (int)fsm_member_act_count; i++) assert_true(w.acts[i] > often);
     for (int i = 0; i < (int)FSM_CODES_N; i++) {
         if (i == FSM_UNKNOWN || i == FSM_EXPIRED) continue; /* Of no command of members. */
         if (w.codes[i] == 0) fail_msg("code %s was never given", fsm_code_name((enum fsm_code)i));

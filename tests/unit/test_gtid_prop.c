@@ -16,11 +16,9 @@
 #include "gtid/gtid.h"
 #include "lib/clock.h"
 #include "tests/unit/gtid_equal.h"
+#include "tests/unit/rounds.h"
 
 enum {
-    SET_CASES = 60000,
-    POS_CASES = 60000,
-    HOSTILE_CASES = 200000,
     NAMES = 6,    /* uuid and tag pairs of the model. */
     NUMBERS = 40, /* Transactions 1 .. NUMBERS-1 of each. */
     DOMAINS = 8,
@@ -215,7 +213,7 @@ static void one_set_case(unsigned number)
 static void sets(void **state)
 {
     (void)state;
-    for (unsigned number = 0; number < SET_CASES; number++) {
+    for (unsigned number = 0, n = rounds(10000, 60000); number < n; number++) {
         begin_case(number);
         one_set_case(number);
     }
@@ -297,7 +295,7 @@ static void one_pos_case(unsigned number)
 static void positions(void **state)
 {
     (void)state;
-    for (unsigned number = 0; number < POS_CASES; number++) {
+    for (unsigned number = 0, n = rounds(10000, 60000); number < n; number++) {
         begin_case(number);
         one_pos_case(number);
     }
@@ -359,7 +357,7 @@ static void one_hostile_case(unsigned number)
 static void hostile(void **state)
 {
     (void)state;
-    for (unsigned number = 0; number < HOSTILE_CASES; number++) {
+    for (unsigned number = 0, n = rounds(40000, 200000); number < n; number++) {
         begin_case(number);
         one_hostile_case(number);
     }

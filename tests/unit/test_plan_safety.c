@@ -13,8 +13,9 @@
 #include <cmocka.h>
 
 #include "plan_world.h"
+#include "tests/unit/rounds.h"
 
-enum { VIEWS_N = 120000, SEEDS_N = 40, WALK_TICKS = 3000 };
+enum { WALK_TICKS = 3000 };
 
 static struct world *w;
 
@@ -115,7 +116,7 @@ static void test_no_false_failover(void **state)
     w = world_new(NULL);
     world_declare(w, 4, DURABILITY_PREFER_LOSSLESS);
     world_enrol(w);
-    while (healthy < VIEWS_N) {
+    while (healthy < rounds(30000, 120000)) {
         any_view();
         /* Where chance did not make the master healthy, make it so for most views: the others show that we can fail. */
         for (uint8_t m = 0; m < 2 && !chance(3); m++) {
@@ -320,7 +321,7 @@ static void test_random_walks(void **state)
 {
     (void)state;
     const char *more = getenv("PLAN_SEEDS");
-    uint64_t seeds = more != NULL ? strtoull(more, NULL, 10) : SEEDS_N;
+    uint64_t seeds = more != NULL ? strtoull(more, NULL, 10) : rounds(10, 40);
     failovers_n = opened_n = 0;
     for (uint64_t seed = 1; seed <= seeds; seed++) {
         walk(seed);

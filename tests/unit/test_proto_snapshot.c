@@ -5,6 +5,7 @@
 #include "fsm/invariant.h"
 #include "proto/snapshot.pb-c.h"
 #include "tests/unit/proto_fixture.h"
+#include "tests/unit/rounds.h"
 
 enum { HEADER = 24 };
 
@@ -119,12 +120,12 @@ static void damaged_snapshots_are_refused_or_safe_to_read(void **arg)
     struct fixture *x = *arg;
     uint8_t *data, *copy;
     size_t size;
-    unsigned passed = 0, broken = 0;
+    unsigned tried = 0, passed = 0, broken = 0;
 
     busy_state(x);
     data = encode_state(x, &size);
     copy = malloc(size);
-    for (size_t i = HEADER; i < size; i++) {
+    for (size_t i = HEADER; i < size; i += rounds(5, 1), tried++) {
         int rc;
 
         memcpy(copy, data, size);
@@ -137,7 +138,7 @@ static void damaged_snapshots_are_refused_or_safe_to_read(void **arg)
         broken += rc == 0 && fsm_invariant(x->before) != NULL;
     }
     assert_true(broken > 0 && broken < passed);
-    assert_true(passed > 0 && passed < size - HEADER);
+    assert_true(passed > 0 && passed < tried);
     free(copy);
     free(data);
 }

@@ -2,11 +2,11 @@
  *
  * test_figure_8_*: entries of old terms are not committed by counting (Raft paper, section 5.4.2, figure 8), as libraft
  * below 0.17.1 does; and member 0, two terms behind, can be elected (guard_with_term()).
- * test_seeds: 200 worlds with random faults; a seed that is repeated gives the same digest. REGENT_SEED=N runs one. */
+ * test_seeds: worlds with random faults; a seed that is repeated gives the same digest. REGENT_SEED=N runs one. */
 #include "tests/unit/raft_world.h"
+#include "tests/unit/rounds.h"
 
 enum {
-    SEEDS_N = 200,
     REPEAT_EVERY = 10, /* Each such seed is run twice. */
     STEPS = 3000,
     ELECT_MS = 60000, /* Virtual. */
@@ -294,7 +294,7 @@ static void test_seeds(void **state)
 {
     const char *only = getenv("REGENT_SEED");
     uint64_t first = only == NULL ? 1 : strtoull(only, NULL, 10);
-    uint64_t last = only == NULL ? SEEDS_N : first;
+    uint64_t last = only == NULL ? rounds(30, 200) : first;
     unsigned acknowledged_n = 0, repeated_n = 0;
 
     (void)state;
