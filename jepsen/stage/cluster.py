@@ -221,17 +221,19 @@ class Writer:
 
     def __init__(self, cluster, name="writer", period_ms=10, retry_ms=10, table=TABLE, only=None, patience_ms=None):
         patience = ["--timeout-ms", str(patience_ms), "--connect-ms", str(patience_ms)] if patience_ms else []
+        calm = ["--calm-period-ms", "50"] if os.environ.get("REGENT_TEST_CALM_WRITER") == "1" else []
         self.scene = cluster.scene
         self.record = self.scene.path(name + ".record")
         servers = ",".join(s.address for s in ([only] if only else cluster.servers))
         self.process = self.scene.spawn(name, [
             binary(WRITER), "--servers", servers, "--defaults-file", cluster.defaults_file,
             "--group", "writer", "--record", self.record, "--table", table, "--period-ms", str(period_ms),
-            "--retry-ms", str(retry_ms), *patience])
+            "--retry-ms", str(retry_ms), *patience, *calm])
 
     def acknowledged_n(self):
         if self.process.poll() is not None:
             raise Failure("the writer ended:\n" + tail(self.scene.log_path(self.process.name)))
+        self.process.send_signal(signal.SIGURG)  # Whoever counts the rows waits for more: no calm pace now.
         return count_acknowledged(self.record)
 
     def stop(self):

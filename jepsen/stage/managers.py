@@ -13,7 +13,7 @@ import subprocess
 import time
 
 from jepsen.stage.pki import Pki
-from jepsen.stage.scene import Failure, binary, tail, wait_for
+from jepsen.stage.scene import Failure, binary, is_polling, tail, wait_for
 
 # What a sanitizer finds ends the process at once, so that the test sees it; leaks are looked for at a clean exit.
 # Freed memory is watched until 16 MB more are freed, some 10 s in a manager at work; with the default of 256 MB a
@@ -189,7 +189,8 @@ class Group:
         others = [m for m in self.running() if m.netns is None] if manager is None else []
         manager = manager or self.running()[0]
         addresses = ",".join([manager.address, *(m.address for m in others if m is not manager)])
-        done = subprocess.run([program or binary(self.client), "--connect", addresses, *arguments], capture_output=True,
+        program = program or (is_polling.get() and self.poll_client()) or binary(self.client)
+        done = subprocess.run([program, "--connect", addresses, *arguments], capture_output=True,
                               text=True, timeout=seconds, env={**os.environ, **self.environment()},
                               preexec_fn=_enter(manager.netns))
         if check and done.returncode != 0:
@@ -255,13 +256,13 @@ class Group:
         return "".join(m.describe() for m in self.managers if m.process)
 
     def add_cluster(self, path, *options):
-        self.regent("cluster", "add", path, *options)
+        self.regent("cluster", "add", path, *options, program=self.poll_client())
         self.confirm_units(os.path.basename(path).removesuffix(".yaml"))
 
     def confirm_units(self, name="shop"):
         """MySQL's operator vouches that mysqld is ended by SIGKILL and is not restarted by itself."""
         if self.scene.flavour == "mysql":
-            self.regent("cluster", "confirm", name)
+            self.regent("cluster", "confirm", name, program=self.poll_client())
 
     def wait_cluster(self, condition, what, seconds=20, name="shop"):
         """Polls the cluster's status until condition(status) is true; returns that status."""

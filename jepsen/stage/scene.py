@@ -4,6 +4,7 @@ Every test, bench and demo runs in a scene. Processes are started with a parent-
 and ended by their ids. The directory is under /var/tmp (REGENT_TEST_DIR changes that), because /tmp may be a tmpfs,
 where the servers' fsync would cost nothing and the figures would be worth nothing.
 """
+import contextvars
 import ctypes
 import errno
 import functools
@@ -25,6 +26,7 @@ _random = random.Random(os.urandom(16))
 
 ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 FLAVOURS = ("mariadb", "mysql")
+is_polling = contextvars.ContextVar("is_polling", default=False)  # This thread is in a condition of wait_for().
 
 
 class Interrupted(BaseException):
@@ -84,7 +86,11 @@ def wait_for(what, seconds, condition, pause=0.02):
     began = time.monotonic()
     deadline = began + seconds
     while True:
-        value = condition()
+        before = is_polling.set(True)
+        try:
+            value = condition()
+        finally:
+            is_polling.reset(before)
         if value:
             return value
         if time.monotonic() >= deadline:

@@ -43,7 +43,7 @@ def test_survivor_makes_a_new_group(stage):
     survivor.stop()
     group.wait_leader()
     for _ in range(60):
-        group.regent("note", "shop", "the majority works on", manager=dead[0])
+        group.regent("note", "shop", "the majority works on", manager=dead[0], program=group.poll_client())
     for manager in dead:
         manager.kill()
         manager.process.wait()

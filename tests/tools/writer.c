@@ -2,11 +2,14 @@
  * Regent; it knows a list of servers and what they answer.
  *
  *   writer --servers H:P,H:P,... --defaults-file FILE --group NAME --record FILE --table DB.TABLE
- *          [--period-ms 10] [--retry-ms 10] [--timeout-ms 300] [--connect-ms 50]
+ *          [--period-ms 10] [--calm-period-ms N] [--retry-ms 10] [--timeout-ms 300] [--connect-ms 50]
  *
  * It inserts one row a commit, about every --period-ms, keeps to the server that accepts, and after an error tries the
  * next one --retry-ms later, with a new sequence number: a row whose answer did not come is unknown, and is never
  * written again. A row is acknowledged by the server's OK only.
+ *
+ * With --calm-period-ms it slows down to that period while nothing happens, which spares the servers of a test that
+ * waits. The start, each error and each SIGURG bring the full pace back for a second.
  *
  * The record has one line an attempt: "seq time_us server status". time_us is CLOCK_MONOTONIC when the answer came
  * or was given up; status is "ack", "refused:ERRNO" (the server said no), "failed:ERRNO" (no connection, so nothing was
@@ -48,6 +51,7 @@ struct writer {
     const char *table;
     int record_fd;
     int64_t period_us;
+    int64_t calm_period_us; /* 0: it never slows down. */
     int64_t retry_us;
     int64_t timeout_us;
     int64_t connect_us;
@@ -207,15 +211,25 @@ static bool attempt(const struct writer *w, struct server *s, uint64_t seq)
 
 static void run(struct writer *w)
 {
+    enum { FULL_PACE_US = 1000000 };
     unsigned at = 0;
-    int64_t next_us = now_us();
+    int64_t next_us = now_us(), calm_from_us = next_us + FULL_PACE_US;
+    sigset_t hurry;
+
+    /* Blocked, so that it interrupts no wait for a server. */
+    sigemptyset(&hurry);
+    sigaddset(&hurry, SIGURG);
+    sigprocmask(SIG_BLOCK, &hurry, NULL);
 
     for (uint64_t seq = 1; !stopped; seq++) {
         bool acknowledged = attempt(w, &w->servers[at], seq);
 
         if (!acknowledged)
             at = (at + 1) % w->servers_n;
-        next_us = acknowledged ? next_us + w->period_us : now_us() + w->retry_us;
+        if (!acknowledged || sigtimedwait(&hurry, NULL, &(struct timespec){0}) == SIGURG)
+            calm_from_us = now_us() + FULL_PACE_US;
+        bool is_calm = w->calm_period_us != 0 && now_us() >= calm_from_us;
+        next_us = acknowledged ? next_us + (is_calm ? w->calm_period_us : w->period_us) : now_us() + w->retry_us;
         if (next_us < now_us())
             next_us = now_us(); /* Late: no burst to catch up. */
         sleep_until(next_us);
@@ -250,6 +264,7 @@ static int parse_options(struct writer *w, int argc, char **argv)
     static const struct option options[] = {
         {"servers", required_argument, NULL, 's'},    {"defaults-file", required_argument, NULL, 'd'},
         {"group", required_argument, NULL, 'g'},      {"record", required_argument, NULL, 'r'},
+        {"calm-period-ms", required_argument, NULL, 'P'},
         {"table", required_argument, NULL, 't'},      {"period-ms", required_argument, NULL, 'p'},
         {"retry-ms", required_argument, NULL, 'y'},   {"timeout-ms", required_argument, NULL, 'o'},
         {"connect-ms", required_argument, NULL, 'c'}, {NULL, 0, NULL, 0},
@@ -263,6 +278,7 @@ static int parse_options(struct writer *w, int argc, char **argv)
         case 'd': w->defaults_file = optarg; break;
         case 'g': w->group = optarg; break;
         case 't': w->table = optarg; break;
+        case 'P': w->calm_period_us = milliseconds(optarg); break;
         case 'p': w->period_us = milliseconds(optarg); break;
         case 'y': w->retry_us = milliseconds(optarg); break;
         case 'o': w->timeout_us = milliseconds(optarg); break;
@@ -284,7 +300,7 @@ int main(int argc, char **argv)
 
     if (parse_options(&w, argc, argv) != 0) {
         fprintf(stderr, "usage: writer --servers H:P,.. --defaults-file F --group G --record F --table DB.TABLE"
-                        " [--period-ms N] [--retry-ms N] [--timeout-ms N] [--connect-ms N]\n");
+                        " [--period-ms N] [--calm-period-ms N] [--retry-ms N] [--timeout-ms N] [--connect-ms N]\n");
         return 2;
     }
     sigaction(SIGTERM, &action, NULL);
