@@ -94,6 +94,7 @@ def test_upgrade_of_managers_and_agents(stage):
 
 
 @each_release(in_full=(SECOND,))
+@pytest.mark.mariadb_in_full
 def test_copies_between_old_and_new_agents(stage):
     stage.upgrade_managers()
     for new in ("db1", "db3"):  # The donor, then the receiver.

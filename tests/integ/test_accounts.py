@@ -62,7 +62,7 @@ def test_expired_passwords_are_named(scene):
     group.wait_ok("db1", 60)
 
 
-@pytest.mark.both_in_full
+@pytest.mark.only_in_full
 def test_passwords_are_changed(scene):
     """All passwords at once, on the master and then in the credentials file: managers and replicas log in again."""
     stage = Stage(scene, servers_n=3)

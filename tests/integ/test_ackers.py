@@ -7,7 +7,6 @@ import time
 
 import pymysql
 import pytest
-from fixtures import variant
 from jepsen.stage.cluster import TABLE
 from jepsen.nemesis.faults import Stage
 from jepsen.stage.managers import Follow
@@ -62,7 +61,6 @@ def assert_never_unprotected(stage):
     assert "reign.degraded" not in [event["kind"] for event in stage.group.events()]
 
 
-@pytest.mark.both
 def test_new_acker_has_every_answered_commit(stage):
     """24 writers; the backup dies, then the master. The replica that stepped in is promoted, and lacks no row."""
     set_up_with_own_accounts(stage)
@@ -83,6 +81,7 @@ def test_new_acker_has_every_answered_commit(stage):
     assert set(crowd.answered) <= {row["seq"] for row in replica.sql(f"SELECT seq FROM {TABLE}")}
 
 
+@pytest.mark.only_in_full
 def test_frozen_acker_is_locked_out(stage):
     """It wakes up with its flag on, and cannot acknowledge before Regent has taken it back."""
     set_up_with_own_accounts(stage, durability="lossless")
@@ -104,6 +103,7 @@ def test_frozen_acker_is_locked_out(stage):
     assert stage.finish_undisturbed() == []
 
 
+@pytest.mark.only_in_full
 def test_shared_account(stage):
     """Writes continue, but the lost acker stays listed until it is back. One that was stopped by hand leaves."""
     stage.set_up(durability="lossless")
@@ -126,6 +126,7 @@ def test_shared_account(stage):
     assert stage.finish_undisturbed() == []
 
 
+@pytest.mark.only_in_full
 def test_running_cluster_gets_own_accounts(scene):
     """The advice of status is followed. The new accounts of two replicas are broken: they continue with the old one."""
     stage = Stage(scene)
@@ -167,6 +168,7 @@ def fail_over_after_ack(stage, master):
     return stage.cluster.server(status["master"])
 
 
+@pytest.mark.only_in_full
 def test_three_failovers_five_seconds_apart(scene):
     """A supervisor starts each old master after a second. The sleeps are the schedule of the faults."""
     stage = Stage(scene)
@@ -191,7 +193,8 @@ def test_three_failovers_five_seconds_apart(scene):
 STEPS = [("attach", " begins:"), ("attach", "establish begins"), ("detach", " begins:"), ("detach", "catch_up begins")]
 
 
-@pytest.mark.parametrize("fault", [variant(signal.SIGKILL), signal.SIGSTOP], ids=["killed", "frozen"])
+@pytest.mark.parametrize("fault", [signal.SIGKILL, signal.SIGSTOP], ids=["killed", "frozen"])
+@pytest.mark.only_in_full
 def test_leader_is_lost_at_each_step(stage, fault):
     """The acker of the moment dies four times; each time the leader is lost at another step of its replacement."""
     stage.cluster.give_own_accounts()

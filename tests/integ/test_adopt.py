@@ -147,7 +147,7 @@ def leave(reader, before):
     reader.stage.cluster.wait_caught_up(others[0], others[1:], 20)
 
 
-@pytest.mark.both
+@pytest.mark.both_in_full
 def test_the_page(scene, monkeypatch):
     monkeypatch.chdir(scene.dir)
     scene.write("admin.cnf", "[client]\nuser=admin\npassword=adm1n\n", 0o600)
@@ -203,6 +203,7 @@ def assert_apply_lists_differences(stage):
     assert apply((db1, "backup"), (db2, "master"), (db3, "replica")) == (0, ["db2 is master in the file"])
 
 
+@pytest.mark.mariadb_in_full
 def test_untested_versions_fail_over_on_command(scene):
     stage = Stage(scene, servers_n=3)
     cluster, group = stage.cluster, stage.group

@@ -116,6 +116,7 @@ def pair(scene):
         raise
 
 
+@pytest.mark.mariadb_in_full
 def test_last_copy_in_a_relay_log(pair):
     """Master and backup die together, and the backup comes back: what was acknowledged is in its relay log only."""
     stage, (master, acker, other) = pair, pair.cluster.servers

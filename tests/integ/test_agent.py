@@ -65,7 +65,6 @@ def wait_role(stage, server, role):
              lambda: f"my.cnf.{role}" in tail(stage.agents[server.name].option_file, 1000))
 
 
-@pytest.mark.both
 def test_killed_servers_come_back(scene):
     stage = set_up(scene)
     master, backup, replica = stage.cluster.servers
@@ -109,6 +108,7 @@ def test_replaced_master_drops_the_tail_that_no_acker_has(scene):
     assert stage.finish_under(backup) == []
 
 
+@pytest.mark.only_in_full
 def test_all_servers_come_back_after_a_power_cut(scene):
     stage = set_up(scene)
     for agent in stage.agents.values():
@@ -123,7 +123,6 @@ def test_all_servers_come_back_after_a_power_cut(scene):
     assert stage.finish_under(stage.cluster.server(status["master"])) == []
 
 
-@pytest.mark.both
 @pytest.mark.also_on_8_0
 def test_replica_whose_logs_are_gone_is_rebuilt_from_the_master(scene):
     """The other replica is the last acker. The copy has an event that is to run on the master alone."""
@@ -147,6 +146,7 @@ def test_replica_whose_logs_are_gone_is_rebuilt_from_the_master(scene):
     finish(stage)
 
 
+@pytest.mark.only_in_full
 def test_diverged_replica_is_rebuilt_from_a_replica_and_its_data_kept(scene):
     stage = set_up(scene, servers_n=4)
     master, _, donor, replica = stage.cluster.servers
@@ -168,6 +168,7 @@ def test_diverged_replica_is_rebuilt_from_a_replica_and_its_data_kept(scene):
     finish(stage)
 
 
+@pytest.mark.only_in_full
 def test_server_that_does_not_start_is_rebuilt(scene):
     stage = set_up(scene)
     replica = stage.cluster.servers[2]
@@ -227,6 +228,7 @@ def test_bare_host_is_added(scene, way):
     assert stage.finish_under(new) == []
 
 
+@pytest.mark.only_in_full
 def test_server_is_added_and_rebuilt_by_the_api_as_its_dry_run_says(scene):
     stage = Stage(scene, servers_n=2)
     api = Api(stage.group)
@@ -285,6 +287,7 @@ def wait_copying(stage, server, after=0):
         job["id"] > after and job["step"] == "copy" and 0 < job["done_bytes"] < job["total_bytes"] * 0.8))
 
 
+@pytest.mark.only_in_full
 def test_rebuild_outlives_leader_agent_and_donor(scene):
     stage = set_up(scene, servers_n=4, limit="20MB/s")
     _, _, donor, replica = stage.cluster.servers
@@ -316,6 +319,7 @@ def test_rebuild_outlives_leader_agent_and_donor(scene):
     finish(stage)
 
 
+@pytest.mark.only_in_full
 def test_failover_does_not_wait_for_a_copy(scene):
     """The donor becomes the acker of the new master, so the copy begins again from another server."""
     stage = set_up(scene, servers_n=4, limit="20MB/s")
@@ -330,7 +334,6 @@ def test_failover_does_not_wait_for_a_copy(scene):
     finish(stage, backup, master)
 
 
-@pytest.mark.both
 def test_backup_is_taken_and_restored(scene):
     stage = set_up(scene)
     master, backup, replica = stage.cluster.servers
@@ -355,6 +358,7 @@ def test_backup_is_taken_and_restored(scene):
     finish(stage)
 
 
+@pytest.mark.only_in_full
 def test_jobs_by_the_api(scene):
     stage = Stage(scene, servers_n=3)
     api, (master, backup, replica) = Api(stage.group), stage.cluster.servers
@@ -393,7 +397,7 @@ def test_jobs_by_the_api(scene):
     finish(stage)
 
 
-@pytest.mark.mariadb
+@pytest.mark.mariadb_in_full
 def test_operator_decides_where_both_do_not_fit(scene, own_mounts):
     """The data directory is a mount point, and the binary logs are elsewhere."""
     stage = Stage(scene, servers_n=3)
@@ -422,7 +426,7 @@ def test_operator_decides_where_both_do_not_fit(scene, own_mounts):
     finish(stage)
 
 
-@pytest.mark.mariadb
+@pytest.mark.mariadb_in_full
 def test_table_outside_of_the_data_directory_is_not_copied(scene):
     """A donor that the operator has named is not replaced by another."""
     stage = set_up(scene)
@@ -435,7 +439,7 @@ def test_table_outside_of_the_data_directory_is_not_copied(scene):
     finish(stage)
 
 
-@pytest.mark.mariadb
+@pytest.mark.mariadb_in_full
 def test_agent_restarts_without_a_cost_and_keeps_its_token(scene):
     stage = set_up(scene)
     master, backup, replica = stage.cluster.servers

@@ -397,6 +397,7 @@ def test_cluster_is_run_by_the_api(scene):
     group.stop()
 
 
+@pytest.mark.mariadb_in_full
 def test_maintenance_does_what_its_dry_run_says(scene):
     stage = Stage(scene, servers_n=3)
     api, group = Api(stage.group), stage.group

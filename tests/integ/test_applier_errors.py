@@ -32,6 +32,7 @@ def test_applier_that_a_lock_stopped(scene):
     stage.wait_replaced()
 
 
+@pytest.mark.only_in_full
 def test_advice_for_appliers_that_the_data_stopped(scene):
     """Both replicas have a row of their own, and the master dies: status names the cause, and its advice helps."""
     stage = Stage(scene, servers_n=3)

@@ -91,7 +91,6 @@ def test_gone_master_is_replaced(scene, number):
     lab.wait_closed()
 
 
-@pytest.mark.both
 def test_silent_master_is_replaced_when_allowed(scene):
     lab = Lab(scene)
     lab.db1.freeze()
@@ -108,6 +107,7 @@ def test_silent_master_is_replaced_when_allowed(scene):
     lab.wait_closed()
 
 
+@pytest.mark.only_in_full
 def test_replica_that_acknowledges_needlessly_is_kept(scene):
     """Semi-sync that is still on somewhere says nothing in a cluster whose commits wait for nobody."""
     lab = Lab(scene)

@@ -69,7 +69,7 @@ def links_of(server):
     return sorted(name for name in server.channels() if name)
 
 
-@pytest.mark.both
+@pytest.mark.both_in_full
 def test_a_ring_loses_a_cluster_heals_and_takes_it_back(scene):
     ring = running(scene)
     assert [ring.status()[f"{a}-{b}"]["source_server"] for a, b in RING] == ["east2", "west2", "north2"]
@@ -327,7 +327,7 @@ def test_the_next_leader_continues_a_heal_and_a_return(scene, kind, words):
     finish(ring)
 
 
-@pytest.mark.both_in_full
+@pytest.mark.only_in_full
 def test_check_names_each_fault_with_the_line_that_repairs_it(scene):
     ring = Ring(scene, ("east", "west"))
     ring.start()

@@ -32,7 +32,7 @@ def test_remove_and_add_again(scene):
     stage.group.wait_ok("db2", seconds=30)
 
 
-@pytest.mark.both_in_full
+@pytest.mark.only_in_full
 def test_former_acker_is_no_acker_after_the_next_add(scene):
     """It still has its semi-sync flag, and another backup is declared: Regent makes it a plain replica."""
     stage = Stage(scene, servers_n=3)

@@ -171,6 +171,7 @@ def test_switchover_by_a_click(scene):
 
 
 @needs_browser
+@pytest.mark.mariadb_in_full
 def test_incident_is_told_live_through_a_change_of_the_leader(scene):
     stage, api, page = set_up(scene)
     old, new = stage.cluster.master, stage.cluster.backup
@@ -233,6 +234,7 @@ def test_incident_is_told_live_through_a_change_of_the_leader(scene):
 
 
 @needs_browser
+@pytest.mark.mariadb_in_full
 def test_master_that_is_not_replaced_is_an_incident(scene):
     stage, api, page = set_up(scene)
     stage.writer.stop()
@@ -258,6 +260,7 @@ def test_master_that_is_not_replaced_is_an_incident(scene):
 
 
 @needs_browser
+@pytest.mark.mariadb_in_full
 def test_maintenance_add_and_rebuild(scene):
     stage, api, page = set_up(scene)
     stage.writer.stop()
@@ -310,6 +313,7 @@ def test_maintenance_add_and_rebuild(scene):
 
 
 @needs_browser
+@pytest.mark.mariadb_in_full
 def test_rejoin_that_discards_needs_the_name(scene):
     stage, api, page = set_up(scene)
     old, new = stage.cluster.master, stage.cluster.backup
@@ -337,6 +341,7 @@ def test_rejoin_that_discards_needs_the_name(scene):
 
 
 @needs_browser
+@pytest.mark.mariadb_in_full
 def test_ring_is_drawn_with_its_detour(scene):
     ring = Ring(scene)
     api = Api(ring.group)
@@ -480,6 +485,7 @@ def host_is_added_by_the_service(service, page):
 
 
 @needs_browser
+@pytest.mark.mariadb_in_full
 def test_wizard_and_new_host(scene):
     """In one browser, whose start costs much."""
     service, group = HostAddSocket(scene), Group(scene, tls=True)

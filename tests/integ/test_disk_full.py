@@ -54,6 +54,7 @@ def test_full_disk_of_the_master_is_reported(scene, small_disk):
              lambda: stage.group.status_now()["master"] == "db2")
 
 
+@pytest.mark.only_in_full
 def test_full_master_is_replaced_but_not_by_a_full_backup(scene, small_disk):
     stage = Stage(scene, servers_n=4)
     old, backup = stage.cluster.servers[:2]

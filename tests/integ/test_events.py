@@ -56,7 +56,6 @@ def character_sets(server):
                         " FROM information_schema.EVENTS")
 
 
-@pytest.mark.both
 def test_events_move_with_the_master(busy):
     old, new = busy.cluster.master, busy.cluster.backup
     busy.write(20)

@@ -24,7 +24,8 @@ def test_sql_thread_stopped(scene, everywhere):
     check(run_sql_stopped(scene, everywhere, SECONDS))
 
 
-@pytest.mark.parametrize("leading", [variant(False), True], ids=["follower", "leader"])
+@pytest.mark.parametrize("leading", [False, True], ids=["follower", "leader"])
+@pytest.mark.only_in_full
 def test_manager_cut_off_from_the_master(scene, world, leading):
     check(run_manager_cut(scene, world, leading, SECONDS))
 
@@ -34,7 +35,6 @@ def test_all_managers_cut_off_from_the_master(scene, world):
     check(run_all_managers_cut(scene, world, SECONDS), "receivers-alive")
 
 
-@pytest.mark.both
 def test_acker_lost(scene):
     """Commits of a lossless cluster wait for the acker that died. The master is healthy: it is not replaced, and stays
     the only one open."""

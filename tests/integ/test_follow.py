@@ -49,6 +49,7 @@ def check_undisturbed(stage, epoch):
     assert {row[2] for row in rows} == {stage.cluster.master.address}
 
 
+@pytest.mark.only_in_full
 def test_acker_restarted_under_load(lossless):
     """Commits wait for it, go on by themselves when it is attached again, and the reign is proven anew."""
     stage, acker = lossless, lossless.cluster.backup
@@ -66,7 +67,6 @@ def test_acker_restarted_under_load(lossless):
     check_undisturbed(stage, epoch)
 
 
-@pytest.mark.both
 def test_acker_restarted_then_the_master_lost(lossless):
     """The new proof is as good as the first one: the acker that was restarted is promoted, and nothing is lost."""
     stage, acker = lossless, lossless.cluster.backup
@@ -94,6 +94,7 @@ def test_replica_restarted(stage):
     check_undisturbed(stage, epoch)
 
 
+@pytest.mark.only_in_full
 def test_receiver_stopped_by_hand_is_left_alone(stage):
     """What an operator stopped is his: it is told, and not started. Nor is anything while the cluster is paused."""
     stopped, restarted = stage.replicas()
@@ -112,6 +113,7 @@ def test_receiver_stopped_by_hand_is_left_alone(stage):
     stage.writer.stop()
 
 
+@pytest.mark.only_in_full
 def test_replica_that_missed_the_failover_leaves_the_old_master(stage):
     """It wakes up when its source is a member again, and connects to it as if nothing had happened."""
     db1, db2, _, db4 = stage.cluster.servers

@@ -106,6 +106,7 @@ def test_hooks_around_a_failover(scene):
     group.stop()
 
 
+@pytest.mark.mariadb_in_full
 def test_hooks_around_a_switchover_and_a_veto_that_ends(scene):
     stage = Stage(scene, servers_n=3)
     group, hooks = stage.group, Hooks(stage.group)
@@ -140,6 +141,7 @@ def test_hooks_around_a_switchover_and_a_veto_that_ends(scene):
     group.wait_cluster(lambda c: c["master"] != "db2", "the hook is asked again", 40)
 
 
+@pytest.mark.mariadb_in_full
 def test_alarm_comes_once_and_is_resolved(scene):
     stage = Stage(scene, servers_n=3)
     group, hooks, (db1, _, db3) = stage.group, Hooks(stage.group), stage.cluster.servers

@@ -70,6 +70,7 @@ def test_installed_demo(scene):
     assert files(scene.dir) == before
 
 
+@pytest.mark.mariadb_in_full
 def test_installed_harness(scene, tmp_path):
     if reason := namespaces.missing():
         pytest.skip(reason)

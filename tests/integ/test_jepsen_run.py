@@ -60,7 +60,7 @@ def said(scene):
     return tail(scene.log_path("run"), 1000)
 
 
-@pytest.mark.both_in_full
+@pytest.mark.only_in_full
 def test_soak(world, own_mounts, scene):
     code = start(scene, "--cycles", "6", "--seed", "1").wait(600)
     assert code == 0, said(scene) + tail(scene.path("out/log/regent.txt"), 60)
@@ -89,6 +89,7 @@ def test_interrupted_run_has_a_verdict(world, own_mounts, scene):
         assert done.returncode == code and words in done.stdout + done.stderr
 
 
+@pytest.mark.mariadb_in_full
 def test_aborted_run_does_not_blame_regent(world, own_mounts, scene):
     run = start(scene, "--nemesis", "one-way", "--seed", "1")
     wait_for(lambda: said(scene), 120, lambda: "fault 1" in said(scene))

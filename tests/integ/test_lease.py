@@ -195,7 +195,7 @@ def set_clocks(site, **offsets):
 
 @pytest.mark.both_in_full
 @pytest.mark.parametrize("durability, more, has_wrong_clocks", [
-    ("async", "assume_no_pause: true", False),
+    pytest.param("async", "assume_no_pause: true", False, marks=FULL),
     ("lossless", "assume_no_pause: true, suffice: [lease]", False),
     pytest.param("async", "assume_no_pause: true, lease_mode: strict", False, marks=FULL),
     pytest.param("async", "assume_no_pause: true", True, marks=FULL)])
@@ -224,6 +224,7 @@ def test_host_that_is_cut_off_closes_before_the_promotion(scene, durability, mor
         site.check_nothing_lost(plan["to"])
 
 
+@pytest.mark.mariadb_in_full
 def test_lost_managers_stop_no_healthy_master(scene):
     lease_s = 8  # The agent is restarted within it.
     site = Site(scene, "lossless", lease_s)
@@ -255,7 +256,8 @@ def test_strict_lease_ends_with_the_managers(scene):
     site.check_nothing_lost(site.wait_held()["master"])
 
 
-@pytest.mark.parametrize("fault", ["agent killed", pytest.param("agent frozen", marks=FULL), "host frozen"])
+@pytest.mark.parametrize("fault", ["agent killed", "agent frozen", "host frozen"])
+@pytest.mark.mariadb_in_full
 def test_kernel_fences_without_the_agent(scene, fault):
     # A host that refuses connections is not paused, so only a silent one needs that assumption.
     site = Site(scene, "async", more=f"assume_no_pause: {'true' if fault == 'host frozen' else 'false'}")
@@ -317,6 +319,7 @@ def test_silent_host_that_may_be_paused_is_not_replaced(scene):
         assert status["master"] == "db1" and not status["failover"]["possible"]
 
 
+@pytest.mark.mariadb_in_full
 def test_lease_follows_the_operator(scene):
     site = Site(scene, "lossless")
     site.wait_held()
@@ -349,9 +352,10 @@ def test_lease_follows_the_operator(scene):
 
 @pytest.mark.parametrize("words", [
     "cluster pause shop",
-    pytest.param("maintenance on shop --reason work", marks=FULL),
-    pytest.param("maintenance on db1 --in-place --reason work", marks=FULL),
-    pytest.param("cluster remove shop", marks=FULL)])
+    "maintenance on shop --reason work",
+    "maintenance on db1 --in-place --reason work",
+    "cluster remove shop"])
+@pytest.mark.mariadb_in_full
 def test_agent_may_be_stopped_when_the_command_has_returned(scene, words):
     site = Site(scene, "async", lease_s=300)
     site.wait_held()

@@ -101,6 +101,7 @@ def test_limits_are_reached_and_raised(api, scene):
     group.regent("state", "import", third)
 
 
+@pytest.mark.mariadb_in_full
 def test_events_across_changes_of_their_limit(api):
     group = api.group
     follow, stream = Follow(group), api.stream(group.running()[0], "?since=0")
@@ -147,6 +148,7 @@ def test_events_across_changes_of_their_limit(api):
     assert notes_of(group.events())[-1400:] == streamed[-1400:]
 
 
+@pytest.mark.mariadb_in_full
 def test_open_alarm_outlasts_a_lower_limit_of_events(scene):
     def kinds():
         return [event["kind"] for event in group.events() if event["kind"].startswith("alarm.")]

@@ -52,6 +52,7 @@ def test_master_that_a_backup_locked(stage):
     stage.group.wait_ok("db1")
 
 
+@pytest.mark.only_in_full
 def test_long_transaction_keeps_protection(stage):
     """100,000 rows in one transaction: the acker needs seconds to receive them, and gets further all the time."""
     master = stage.cluster.master

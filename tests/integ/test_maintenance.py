@@ -30,6 +30,7 @@ def maintenance(stage, *arguments, code=0):
     return result[1] + result[2]
 
 
+@pytest.mark.only_in_full
 def test_kernel_updates_as_documented(stage):
     """The page's commands are run as they stand; a restart of the server takes the place of each reboot."""
     db1, db2, db3 = stage.cluster.servers

@@ -13,6 +13,7 @@ from jepsen.stage.scene import binary, wait_for
 pytestmark = pytest.mark.mariadb
 
 
+@pytest.mark.mariadb_in_full
 def test_cluster_beyond_the_first_block(scene):
     group = Group(scene, managers_n=1)
     group.start()

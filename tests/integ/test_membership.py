@@ -200,7 +200,7 @@ def witnesses(group):
     return {m.name for m in group.managers if any(line.split()[:1] == [m.name] for line in lines)}
 
 
-@pytest.mark.both_in_full
+@pytest.mark.only_in_full
 def test_verdicts_and_plans_while_the_group_changes(stage):
     """A standby's sight does not count, a new voter's does. Then leaders hand over again and again while one of them
     replaces a master: the plan is carried on from its step, and no write is lost."""
@@ -243,6 +243,7 @@ def test_verdicts_and_plans_while_the_group_changes(stage):
     stage.cluster.check(stage.cluster.backup, stage.replicas())
 
 
+@pytest.mark.mariadb_in_full
 def test_a_leader_cut_off_from_the_candidate_hands_over(scene, world):
     """The leader begins to replace the master and cannot reach the one to promote; another manager can, and leads."""
     cell = world.cell()

@@ -261,6 +261,7 @@ def suspend_coordinator(server, until):
 
 
 @pytest.mark.mysql
+@pytest.mark.also_on_8_0
 def test_half_a_transaction_and_an_applier_that_wakes_late(trio):
     """STOP REPLICA waits for the rest also when the coordinator was killed, and has not noticed that yet."""
     _, new, _ = set_up_for_a_half(trio, "slave_parallel_workers=4")

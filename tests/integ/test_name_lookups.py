@@ -51,6 +51,7 @@ def stage(scene, world, lookups):
     cell.close()
 
 
+@pytest.mark.only_in_full
 def test_frozen_master_does_not_block_the_managers(stage):
     """What was given up while it stood still counts when it wakes: it must still let Regent in, to be closed."""
     stage.write(20)
@@ -74,6 +75,7 @@ def test_silent_name_server_is_no_dead_master(stage, lookups):
     assert status["epoch"] == epoch and master.is_writable()
 
 
+@pytest.mark.only_in_full
 def test_blocked_leader_lets_another_one_act(stage):
     """The leader's host is blocked by the backup, which is to be the next master."""
     leader, backup = stage.group.managers[0], stage.cluster.backup

@@ -279,7 +279,6 @@ def test_a_stopped_applier_keeps_the_last_copy(scene):
 
 # --- an SQL node or a link is lost ---
 
-@pytest.mark.ndb
 def test_two_clusters_without_log_replica_updates_lose_sources_and_sinks(scene):
     ring = running(scene, PAIR, "log_replica_updates=OFF\nndb_log_orig=OFF\n" + DIRECT, cluster_timeout="1m")
     for end, key in ((0, "source_server"), (1, "sink_server")):
@@ -411,7 +410,6 @@ def test_a_sink_that_the_data_nodes_still_serve_is_not_replaced(scene):
 
 # --- check and seed ---
 
-@pytest.mark.ndb
 def test_check_refuses_with_the_repair_and_seed_fills_new_clusters(scene):
     ring = NdbRing(scene)
     ring["north"].servers[1].append_option("log_replica_updates=OFF")

@@ -116,6 +116,7 @@ def rows_of(server):
     return [server.sql(f"SELECT * FROM shop.{table} ORDER BY 1, 2") for table in ("kinds", "writes")]
 
 
+@pytest.mark.only_in_full
 def test_commits_that_were_released_by_hand_are_kept(stage):
     """Unseen by the managers, an operator switched semi-sync off: clients got OK. A restart hides that setting."""
     old, *replicas = stage.cluster.servers
@@ -167,6 +168,7 @@ def test_writes_that_nobody_received_are_undone(stage):
     assert ".678901), 2026, 1461, 2, 5, " in sql
 
 
+@pytest.mark.only_in_full
 def test_writes_after_a_restart_are_kept(stage):
     """The old master was opened by hand: its clients received OK. It stays out, and nothing is undone."""
     fail_over(stage)
@@ -179,6 +181,7 @@ def test_writes_after_a_restart_are_kept(stage):
     assert old.value("(SELECT COUNT(*) FROM shop.writes WHERE seq = 99999999)") == 1
 
 
+@pytest.mark.only_in_full
 def test_master_with_more_than_its_successor_stays_out(stage):
     """A new table that only it has cannot be undone: it stays closed and unchanged, and status says why."""
     old = stage.cluster.master
@@ -219,6 +222,7 @@ def test_reopened_old_master_is_closed(stage):
     assert lost == []
 
 
+@pytest.mark.only_in_full
 def test_replaced_master_follows_after_a_planned_exchange(stage):
     """It was closed while it ran, and is still a semi-sync source: it becomes a replica, and executes what it
     receives."""

@@ -1,5 +1,4 @@
 """Slow is not broken: servers that are late, locked or cut off for long take part again by themselves."""
-from fixtures import variant
 from jepsen.stage import outage
 import pymysql
 import pytest
@@ -48,6 +47,7 @@ def small(scene):
         raise
 
 
+@pytest.mark.only_in_full
 def test_report_holds_a_replica(stage):
     """A report locks a table on a replica while the master dies. It stays a member, and is there for the next time."""
     late = stage.cluster.servers[3]
@@ -103,7 +103,8 @@ def is_alive(session):
         return False
 
 
-@pytest.mark.parametrize("lock", ["FLUSH TABLES WITH READ LOCK", variant("LOCK TABLES shop.writes READ")])
+@pytest.mark.parametrize("lock", ["FLUSH TABLES WITH READ LOCK", "LOCK TABLES shop.writes READ"])
+@pytest.mark.only_in_full
 def test_job_locks_the_candidate(stage, lock):
     """A backup job holds a lock on the backup as the master dies: it is ended, nobody else, and that is told."""
     backup = stage.cluster.backup
@@ -150,6 +151,7 @@ def test_refusals_are_awaited_as_declared(scene):
     assert "verdict gone" in begin["text"] and stage.since_fault_ms(begin["time"]) >= 700
 
 
+@pytest.mark.only_in_full
 def test_job_locks_the_master(stage):
     """An operator replaces a living master while a backup job holds a lock there."""
     old = stage.cluster.master

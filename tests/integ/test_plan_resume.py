@@ -38,7 +38,7 @@ def kill_leader_at(stage, step):
     raise Failure(f"no event showed the step {step}")
 
 
-@pytest.mark.parametrize("step", ["revoke", variant("apply"), variant("promote"), "establish", "open",
+@pytest.mark.parametrize("step", ["revoke", variant("apply"), variant("promote"), "establish", variant("open"),
                                   variant("repoint")])
 def test_leader_killed_at(stage, step):
     epoch = stage.group.status_now()["epoch"]

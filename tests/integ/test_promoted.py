@@ -59,6 +59,7 @@ def test_promoted_while_the_managers_were_down(scene):
     assert stage.finish_under(new) == []
 
 
+@pytest.mark.only_in_full
 def test_promoted_in_a_pause_beside_a_dead_master(scene):
     stage = Stage(scene, servers_n=3)
     stage.set_up()

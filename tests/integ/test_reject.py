@@ -46,6 +46,7 @@ def test_only_the_ackers_host_rejects_and_nothing_stays(stage, fault):
     stage.wait_whole(db2, db1, 60)
 
 
+@pytest.mark.mariadb_in_full
 def test_a_frozen_agent_holds_no_failover_up(stage):
     agent = start_agents(stage)["db2"]
     os.kill(agent.process.pid, signal.SIGSTOP)

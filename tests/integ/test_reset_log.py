@@ -37,6 +37,7 @@ def server_status(stage, name):
     return next(s for s in stage.group.status_now()["servers"] if s["name"] == name)
 
 
+@pytest.mark.only_in_full
 def test_master_that_was_a_replica(scene):
     """The same on a promoted server, which has a position as replica, too; and no replica is promoted without loss."""
     stage = Stage(scene, servers_n=4)

@@ -22,7 +22,6 @@ def restart(stage, servers, meanwhile=lambda: None):
     stage.group.regent("cluster", "resume", "shop")
 
 
-@pytest.mark.both
 @pytest.mark.also_on_8_0
 def test_opened_twice_then_replaced(scene):
     stage = Stage(scene, servers_n=3)
@@ -41,6 +40,7 @@ def test_opened_twice_then_replaced(scene):
     assert stage.finish_under(backup) == []
 
 
+@pytest.mark.only_in_full
 def test_master_on_an_old_copy_of_its_disk_is_replaced(scene):
     stage = Stage(scene, servers_n=3)
     stage.set_up()

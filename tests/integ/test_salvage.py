@@ -12,7 +12,6 @@ import zlib
 
 import pymysql
 import pytest
-from fixtures import variant
 from jepsen.nemesis.faults import Stage
 from jepsen.stage.scene import wait_for
 from test_old_master_returns import commit_unanswered, is_mysql, server_of
@@ -111,7 +110,8 @@ def held_at(stage, old, step):
                     old.sql(f"KILL {row['Id']}")
 
 
-@pytest.mark.parametrize("fault", [signal.SIGKILL, variant(signal.SIGSTOP)], ids=["killed", "frozen"])
+@pytest.mark.parametrize("fault", [signal.SIGKILL, signal.SIGSTOP], ids=["killed", "frozen"])
+@pytest.mark.only_in_full
 def test_leader_lost_at_each_step(stage, fault):
     managers = stage.group.managers
     for step in HOLDS:
@@ -232,6 +232,7 @@ def rebuild(stage, old, master, steps):
     stage.group.regent("cluster", "resume", "shop")
 
 
+@pytest.mark.only_in_full
 def test_operator_rebuilds_a_member(stage):
     master, backup, _ = stage.cluster.servers
     code, steps = rejoin(stage, backup, "--rebuild")
@@ -246,6 +247,7 @@ def test_operator_rebuilds_a_member(stage):
     wait_whole(stage)
 
 
+@pytest.mark.only_in_full
 def test_operator_rebuilds(stage):
     """Tails that cannot be undone are saved, too; each further write gives a reason that comes before the last one."""
     old = stage.cluster.master
@@ -288,7 +290,8 @@ def freeze_replica_with_the_tail(scene):
     return stage, old, late
 
 
-@pytest.mark.parametrize("restarts", [variant(False), True], ids=["thawed", "restarted"])
+@pytest.mark.parametrize("restarts", [False, True], ids=["thawed", "restarted"])
+@pytest.mark.only_in_full
 def test_replica_with_the_tail_returns_after_the_old_master(scene, restarts):
     """Found by jepsen/run --workload bank --seed 3: a replica with the tail is frozen during the failover."""
     stage, old, late = freeze_replica_with_the_tail(scene)

@@ -38,7 +38,7 @@ def add_former_masters(master, n):
     master.sql(*(sql for gtid in gtids for sql in (f"SET gtid_next = '{gtid}'", "BEGIN", "COMMIT")))
 
 
-@pytest.mark.mysql
+@pytest.mark.mysql_in_full
 @pytest.mark.also_on_8_0
 def test_compressed_tail_behind_many_masters(stage):
     """The set is longer than any statement of Regent can be."""

@@ -44,6 +44,7 @@ def states(status):
     return {s["name"]: s["state"] for s in status["servers"]}
 
 
+@pytest.mark.only_in_full
 def test_ackers_are_removed(stage):
     """One alive, without a gap in the proof. Its successor dies: a new server ends the stall, --gone the rest."""
     db1, db2, db3 = stage.cluster.servers
@@ -91,6 +92,7 @@ def test_failovers_after_the_places_have_changed(stage):
     assert stage.finish_under(db3) == []
 
 
+@pytest.mark.only_in_full
 def test_moved_and_rebuilt(stage):
     """The master gets another address while it runs. A quarantined replica returns with another port and server_id."""
     db1, db2, db3 = stage.cluster.servers

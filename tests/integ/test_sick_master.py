@@ -80,6 +80,7 @@ def test_stalled_master_is_replaced_and_rejoins(three):
     assert not three.finish_under(new)
 
 
+@pytest.mark.only_in_full
 def test_stalled_master_without_a_fence_waits_for_the_operator(three):
     old = three.cluster.master
     three.cluster.start()
@@ -100,6 +101,7 @@ def test_stalled_master_without_a_fence_waits_for_the_operator(three):
     wait_for("the old master is closed", 30, lambda: is_closed(old, three.cluster.secrets["writer"]))
 
 
+@pytest.mark.only_in_full
 def test_stalled_acker_is_replaced_and_its_master_is_not(three):
     master, backup, other = three.cluster.servers
     three.cluster.start()
@@ -119,6 +121,7 @@ def test_stalled_acker_is_replaced_and_its_master_is_not(three):
     assert not three.finish_undisturbed()
 
 
+@pytest.mark.only_in_full
 def test_master_that_no_replica_reaches_is_replaced(world, scene):
     cell = world.cell()
     scene.at_close(cell.close)

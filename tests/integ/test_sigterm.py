@@ -59,6 +59,7 @@ def wait_refusal(group):
 
 @pytest.mark.mysql
 @pytest.mark.also_on_8_0
+@pytest.mark.on_8_0_in_full
 def test_answered_write_is_waited_for(terminated):
     stage, (db1, db2, _) = terminated, terminated.cluster.servers
     wait_refusal(stage.group)

@@ -109,6 +109,7 @@ def test_goes_on_without_its_backup_and_is_protected_again(prefers):
         raise Failure("not exactly one server is writable")
 
 
+@pytest.mark.only_in_full
 def test_another_one_acknowledges_while_the_backup_is_frozen(scene):
     """Commits wait for the other replica then, and for one of them alone when the backup is back."""
     stage = Stage(scene, servers_n=3)
@@ -128,6 +129,7 @@ def test_another_one_acknowledges_while_the_backup_is_frozen(scene):
                              "one of them acknowledges, proven", 30)
 
 
+@pytest.mark.only_in_full
 def test_full_relay_log_is_named(lossless):
     """The acker's applier was stopped by hand, and its relay log reaches its limit: the advice makes writes go on."""
     master, acker = lossless.cluster.servers

@@ -9,7 +9,6 @@ import threading
 
 import pymysql
 import pytest
-from fixtures import variant
 from jepsen.stage.cluster import TABLE
 from jepsen.nemesis.faults import Stage
 from jepsen.stage.managers import Follow
@@ -116,6 +115,7 @@ def test_there_and_back(stage):
     assert stage.finish_under(db2) == []
 
 
+@pytest.mark.only_in_full
 def test_work_in_the_way(stage, background, monkeypatch):
     monkeypatch.setenv("TZ", "JST-9")  # InnoDB gives the start of a transaction in the zone of its host.
     db1, db2, db3 = set_up(stage, timeout="1500ms")
@@ -191,7 +191,8 @@ def test_candidate_dies_during_the_freeze(stage, background):
 STEPS = [" begins,", "prepare begins", "freeze begins", "promote begins", "open begins", "repoint begins"]
 
 
-@pytest.mark.parametrize("fault", [variant(signal.SIGKILL), signal.SIGSTOP], ids=["killed", "frozen"])
+@pytest.mark.parametrize("fault", [signal.SIGKILL, signal.SIGSTOP], ids=["killed", "frozen"])
+@pytest.mark.only_in_full
 def test_leader_is_lost_at_each_step(stage, background, fault):
     old, new, _ = set_up(stage)
     for words in STEPS:
@@ -221,7 +222,7 @@ def has_channel(server):
         return bool(server.slave())
 
 
-@pytest.mark.mariadb  # MySQL has no domains.
+@pytest.mark.mariadb_in_full  # MySQL has no domains.
 def test_restored_server_with_an_idle_domain(stage):
     """The binary log of a restored server lacks the domains in which nothing was written since."""
     db1, db2, _ = set_up(stage)
@@ -278,6 +279,7 @@ def test_rotation_behind_waiting_commits_does_not_keep_them_waiting(stage, backg
     assert stage.finish_undisturbed() == []
 
 
+@pytest.mark.only_in_full
 def test_delayed_replica_below_the_backup_follows_again(stage):
     """Its source, the old master, is the backup afterwards, so its channel looks as it should."""
     db1, db2, db3 = set_up(stage, replicas_from="backup")

@@ -33,7 +33,7 @@ def stays(what, seconds, condition):
         time.sleep(0.05)
 
 
-@pytest.mark.both_in_full
+@pytest.mark.only_in_full
 def test_demo_has_a_writer_behind_haproxy(flavour, tmp_path):
     done = subprocess.run([binary("regent"), "demo", "haproxy", "--flavour", flavour, "--dir", tmp_path / "demo"],
                           capture_output=True, text=True, env={**os.environ, "DEMO_KILLS": "1"}, timeout=400)

@@ -129,7 +129,7 @@ def damage_three(lab, server):
                                                                      ("missing", "2500"))]
 
 
-@pytest.mark.both
+@pytest.mark.both_in_full
 def test_three_rows_are_named_and_repaired(lab):
     lab.fill()
     assert lab.verify()["rows"] == 3000

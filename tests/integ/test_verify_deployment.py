@@ -103,7 +103,7 @@ def check_lost_nodes(stage):
     assert "not tested" in failed["versions", "db3"]
 
 
-@pytest.mark.both
+@pytest.mark.both_in_full
 def test_healthy_cluster_passes_and_faults_are_named(scene):
     stage = Stage(scene, servers_n=3)
     stage.set_up()
@@ -118,7 +118,7 @@ def test_healthy_cluster_passes_and_faults_are_named(scene):
         check_lost_nodes(stage)
 
 
-@pytest.mark.both_in_full
+@pytest.mark.only_in_full
 def test_async_chain_with_a_delayed_replica_and_maintenance(scene):
     """The probe account is the control account, too, so read_only does not stop it."""
     stage = Stage(scene)
@@ -148,7 +148,7 @@ def test_async_chain_with_a_delayed_replica_and_maintenance(scene):
         assert "has not received" in failures(verify(stage))["row", "db3"]
 
 
-@pytest.mark.mariadb
+@pytest.mark.mariadb_in_full
 def test_old_version_lost_agent_and_hanging_commit(scene):
     stage = Stage(scene, servers_n=3)
     stage.set_up(durability="lossless")
@@ -215,7 +215,7 @@ def test_mysql_that_logs_statements(scene):
     assert [server.value(ROWS) for server in stage.cluster.servers] == ["1/2"] * 2
 
 
-@pytest.mark.mariadb
+@pytest.mark.mariadb_in_full
 def test_row_that_leads_a_commit_group_is_not_killed_first(scene):
     """MariaDB answers OK to the others of a group whose leader is killed, though no acker has their writes."""
     stage = Stage(scene, servers_n=3)

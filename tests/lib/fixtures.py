@@ -33,6 +33,7 @@ def pytest_configure(config):
     for name, (written_for, quick) in MARKS.items():
         config.addinivalue_line("markers", f"{name}: written for {written_for}; `make test` runs it on {quick}")
     config.addinivalue_line("markers", "also_on_8_0: a main scenario, which runs on MySQL 8.0 too")
+    config.addinivalue_line("markers", "on_8_0_in_full: beside also_on_8_0; `make test` leaves out that version")
     known = (*FLAVOURS, mysql.OLDER_FLAVOUR, "ndb")
     for name in set(_asked_flavours()) - set(known):
         raise pytest.UsageError(f"REGENT_TEST_FLAVOUR: no flavour '{name}'; there are {', '.join(known)}")
@@ -62,7 +63,8 @@ def pytest_collection_modifyitems(items):
         name = item.callspec.params.get("flavour", "mariadb") if hasattr(item, "callspec") else "mariadb"
         flavour = "mysql" if name == mysql.OLDER_FLAVOUR else name
         asked = _asked_flavours()
-        return flavour in written_for and (name in asked if asked else flavour in quick)
+        is_quick = flavour in quick and not (name == mysql.OLDER_FLAVOUR and item.get_closest_marker("on_8_0_in_full"))
+        return flavour in written_for and (name in asked if asked else is_quick)
 
     items[:] = filter(is_wanted, items)
 
