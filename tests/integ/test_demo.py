@@ -43,7 +43,9 @@ def test_demo_kept_and_stopped(tmp_path, flavour):
         output, _ = demo.communicate(timeout=120)
         assert demo.returncode == 0, output
         assert re.search(r"^outage: \d+ ms\nacknowledged: \d+ rows, lost: 0$", output, re.M), output
-        assert re.search(r"Topology after:.*ok, epoch 3.*db1 +master.*db2 +backup", output, re.S), output
+        after = re.search(r"Topology after:.*ok, epoch (\d+).*db1 +master.*db2 +backup", output, re.S)
+        undone_n = output.count("the demo repeats it")  # Each may have used up the number of an epoch.
+        assert after and 3 <= int(after[1]) <= 3 + undone_n, output
         with open(os.path.join(directory, "env")) as f:
             env = dict(line.strip().split("=", 1) for line in f)
         regent = subprocess.run([binary("regent"), "--json", "status"],
