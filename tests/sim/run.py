@@ -25,6 +25,7 @@ import concurrent.futures
 import glob
 import hashlib
 import os
+import pathlib
 import re
 import subprocess
 import sys
@@ -67,34 +68,43 @@ def sha(data):
     return hashlib.sha256(data).hexdigest()
 
 
-def defined(path):
-    """Global symbols that an object defines."""
-    out = subprocess.run(["nm", "--defined-only", "-g", path], stdout=subprocess.PIPE, text=True, check=True).stdout
-    return {line.split()[-1] for line in out.splitlines() if len(line.split()) == 3}
+def defined(paths):
+    """By file, the global symbols that it defines. In one call, for nm is slow to start."""
+    out = subprocess.run(["nm", "-A", "-P", "--defined-only", "-g", *paths], stdout=subprocess.PIPE, text=True,
+                         check=True).stdout
+    symbols = {path: set() for path in paths}
+    for line in out.splitlines():
+        path, symbol = line.rsplit(": ", 1)
+        symbols[path].add(symbol.split()[0])
+    return symbols
+
+
+def members(archive):
+    """By name, the hash of each member."""
+    with tempfile.TemporaryDirectory() as folder:
+        subprocess.run(["ar", "x", os.path.abspath(archive)], cwd=folder, check=True)
+        return {path.name: sha(path.read_bytes()) for path in pathlib.Path(folder).iterdir()}
 
 
 def test_objects(o):
     problems = []
-    archive = os.path.join(o.build, "libregent.a")
+    packed = members(os.path.join(o.build, "libregent.a"))
     with open(os.path.join(o.build, "regent-sim.map"), encoding="utf-8", errors="replace") as f:
         linked = set(re.findall(r"libregent\.a\(([\w.-]+\.o)\)", f.read()))
-    binary = defined(os.path.join(o.build, "regent-sim"))
-    ours = {}
-    for path in glob.glob(os.path.join(o.build, "obj", "sim", "*.o")):
-        for symbol in defined(path):
-            ours[symbol] = path
-    for source in sorted(s for p in PRODUCTION for s in glob.glob(os.path.join(ROOT, p))):
-        name = os.path.relpath(source, ROOT)[:-2] + ".o"
+    program = os.path.join(o.build, "regent-sim")
+    binary = defined([program])[program]
+    ours = {symbol: path for path, symbols in defined(glob.glob(os.path.join(o.build, "obj", "sim", "*.o"))).items()
+            for symbol in symbols}
+    names = sorted(os.path.relpath(s, ROOT)[:-2] + ".o" for p in PRODUCTION for s in glob.glob(os.path.join(ROOT, p)))
+    symbols_of = defined([os.path.join(o.build, "obj", name) for name in names])
+    for name in names:
         path = os.path.join(o.build, "obj", name)
         member = os.path.basename(name)
-        with open(path, "rb") as f:
-            built = sha(f.read())
-        packed = sha(subprocess.run(["ar", "p", archive, member], stdout=subprocess.PIPE, check=True).stdout)
-        if built != packed and not any(os.path.basename(p) == member for p in twins(path)):
+        if sha(pathlib.Path(path).read_bytes()) != packed.get(member) and not twins(path):
             problems.append(f"{name}: the archive holds another object")
-        if member not in linked and defined(path) & binary:
+        if member not in linked and symbols_of[path] & binary:
             problems.append(f"{name}: regent-sim has its symbols from elsewhere")
-        problems += [f"{name}: {ours[s]} defines {s}, too" for s in defined(path) & set(ours)]
+        problems += [f"{name}: {ours[s]} defines {s}, too" for s in symbols_of[path] & set(ours)]
     return "\n".join(problems)
 
 

@@ -319,20 +319,24 @@ def check_pure_includes(root, path, found):
                 found.add(path, line if current == path else 1, "pure", f"<{header}>{via} in a pure file")
 
 
-def symbols(object_path, defined):
-    """Names that an object defines, or those that it needs."""
+def symbols(objects, defined):
+    """By object, the names that it defines, or those that it needs. In one call, for nm is slow to start."""
     option = "--defined-only" if defined else "--undefined-only"
-    out = subprocess.run(["nm", "-P", option, object_path], capture_output=True, text=True, check=True).stdout
-    return {line.split()[0].split("@")[0] for line in out.splitlines() if line.strip()}
+    names = {path: set() for path in objects}
+    if objects:
+        out = subprocess.run(["nm", "-A", "-P", option, *objects], capture_output=True, text=True, check=True).stdout
+        for line in out.splitlines():
+            path, symbol = line.rsplit(": ", 1)
+            names[path].add(symbol.split()[0].split("@")[0])
+    return names
 
 
 def check_symbols(build, found):
     objects = sorted(glob.glob(os.path.join(build, "obj", "**", "*.o"), recursive=True))
     name_of = {o: os.path.relpath(o, os.path.join(build, "obj"))[:-2] + ".c" for o in objects}
-    pure_own = set()
-    for o in objects:
-        if name_of[o].startswith(("lib/base/", "fsm/", "plan/", "gtid/")):
-            pure_own |= symbols(o, defined=True)
+    pure_objects = [o for o in objects if name_of[o].startswith(("lib/base/", "fsm/", "plan/", "gtid/"))]
+    pure_own = set().union(*symbols(pure_objects, defined=True).values())
+    needed = symbols(objects, defined=False)
     checked = 0
     for o in objects:
         name = name_of[o]
@@ -340,7 +344,7 @@ def check_symbols(build, found):
         if not pure and not PORTABLE.search(name) and not PURE_PARSERS.search(name):
             continue
         checked += 1
-        for symbol in sorted(symbols(o, defined=False)):
+        for symbol in sorted(needed[o]):
             if IMPURE_SYMBOLS.match(symbol):
                 found.add(name, 1, "symbol", f"{symbol} is undefined in the object: not through the ports")
             elif pure and symbol not in pure_own and not PURE_LIBC.match(symbol) and not SANITIZER.match(symbol):
