@@ -151,7 +151,7 @@ static void snapshots_that_are_cut_off_are_refused(void **arg)
 
     busy_state(x);
     data = encode_state(x, &size);
-    for (size_t n = HEADER; n < size; n += 3) {
+    for (size_t n = HEADER; n < size; n += rounds(11, 3)) {
         uint8_t *exact = malloc(n);
 
         memcpy(exact, data, n);
