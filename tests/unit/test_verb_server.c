@@ -457,10 +457,14 @@ static void test_lost_replica_is_counted_no_more(void **state)
     v.k = 1;
     v.deadline_ms = 2000;
     rig_refuse(DB2, &v, "no other: 2 are");
+    char renewed[200];
+    snprintf(renewed, sizeof(renewed), "SELECT COUNT(*) = 1 AND MIN(ID) > %s FROM information_schema.PROCESSLIST"
+             " WHERE COMMAND = 'Binlog Dump'", rig_sql(DB2, "SELECT MAX(ID) FROM information_schema.PROCESSLIST"));
     v = rig_verb(VERB_ATTACHED, DB2, RIG_TOKEN); /* The short deadline only ends the refusal early. */
     v.k = 1;
     v.has_lost = true;
     rig_do(DB2, &v);
+    rig_await(DB2, renewed, "1"); /* Before that, a count of one may be the second connection that ends. */
     rig_await(DB2, clients, "1");
     v = rig_verb(VERB_OPEN, DB2, RIG_TOKEN);
     v.k = 1;
