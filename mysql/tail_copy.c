@@ -90,6 +90,15 @@ static void note_transaction(struct tail_copy *t, bool is_in_a_row)
     if (is_in_a_row) doubt(t, in_a_row);
 }
 
+/* MariaDB makes up a list of GTIDs when it has passed the transaction before the tail. From 11.4 on it also does so
+ * wherever its GTID index lets it begin, and hides the sign of a start. If that is the beginning of a file, the
+ * checkpoint that ends the file's header comes next, and no transaction was passed. */
+static void note_checkpoint(struct tail_copy *t)
+{
+    if (!t->has_checkpoint && t->transactions == 0) t->has_position = false;
+    t->has_checkpoint = true;
+}
+
 static void note_mariadb_gtid(struct tail_copy *t, const uint8_t *gtid, size_t size)
 {
     bool has_group = size > TAIL_GTID_FLAGS + sizeof(uint64_t) && (gtid[TAIL_GTID_FLAGS] & GTID_HAS_GROUP) != 0;
@@ -182,7 +191,8 @@ void tail_copy_add(struct tail_copy *t, const uint8_t *event, size_t size)
     case TAIL_COMPRESSED: take_compressed(t, &whole); return;
     case TAIL_GTID_LIST: t->has_position |= is_artificial; return;
     case TAIL_ROTATE: t->is_rotated |= !is_artificial; return;
-    case TAIL_CHECKPOINT: case TAIL_ENCRYPTION: case TAIL_PREVIOUS_GTIDS: return;
+    case TAIL_CHECKPOINT: note_checkpoint(t); return;
+    case TAIL_ENCRYPTION: case TAIL_PREVIOUS_GTIDS: return;
     case TAIL_HEARTBEAT: case TAIL_HEARTBEAT_2:
         if (t->is_mysql) note_left_out(t);
         return;

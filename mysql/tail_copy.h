@@ -21,6 +21,7 @@ struct tail_copy {
     uint32_t server_id;
     int checksum;             /* Algorithm of the format that was kept last; -1: none yet. */
     bool has_position;        /* The server has passed the transaction before the tail. */
+    bool has_checkpoint;      /* MariaDB has sent one. */
     bool is_restarted;
     bool is_foreign;          /* Another server wrote the transaction that is being copied. */
     uint32_t group, groups_n; /* MariaDB, of commits: the id of the last one (0: a single commit), and their number. */
