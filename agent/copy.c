@@ -59,7 +59,7 @@ void copy_add_backup_tool(const struct site *site, struct tool *t)
     site_add_defaults(site, t);
     tool_add(t, "--backup");
     tool_add(t, "--datadir=%s", site->datadir);
-    site_add_login(&site->login, t);
+    site_add_login(site, &site->login, t);
 }
 
 int copy_prepare(const struct site *site, const char *dir, const struct tool_owner *owner, struct err *e)

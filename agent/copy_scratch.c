@@ -164,7 +164,7 @@ static int load(struct task *task, struct scratch *s, struct line *line, int out
     struct tool client = {.out = output};
     site_add_program(task->site, &client, task->site->is_mariadb ? "mariadb" : "mysql");
     tool_add(&client, "--no-defaults");
-    site_add_login(&s->login, &client);
+    site_add_login(task->site, &s->login, &client);
     tool_add(&client, "--binary-mode");
     tool_add(&client, "--skip-column-names");
     tool_add(&client, "--max-allowed-packet=1G");

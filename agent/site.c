@@ -173,8 +173,10 @@ void site_add_defaults(const struct site *site, struct tool *t)
     if (site->config->defaults_file[0] != '\0') tool_add(t, "--defaults-file=%s", site->config->defaults_file);
 }
 
-void site_add_login(const struct local_login *login, struct tool *t)
+void site_add_login(const struct site *site, const struct local_login *login, struct tool *t)
 {
+    /* From 11.4 on they would refuse a server without TLS, even at its socket, where no certificate is needed. */
+    if (site->is_mariadb) tool_add(t, "--skip-ssl-verify-server-cert");
     tool_add(t, "--host=localhost");
     tool_add(t, "--socket=%s", login->socket);
     tool_add(t, "--user=%s", login->user);

@@ -46,7 +46,7 @@ void site_add_program(const struct site *site, struct tool *t, const char *name)
 /* Adds --defaults-file, if there is one. It must be the first option. */
 void site_add_defaults(const struct site *site, struct tool *t);
 /* Adds what a client needs to log in. */
-void site_add_login(const struct local_login *login, struct tool *t);
+void site_add_login(const struct site *site, const struct local_login *login, struct tool *t);
 
 /* Runs statements on the server, as local_run(). */
 int site_sql(const struct site *site, const char *sql, struct local_row *row, struct err *e) MUST_CHECK;

@@ -20,7 +20,7 @@ static void add_dump_tool(const struct site *site, struct tool *t)
                                           "--ignore-database=#mysql50#lost+found"};
     site_add_program(site, t, site->is_mariadb ? "mariadb-dump" : "mysqldump");
     tool_add(t, "--no-defaults");
-    site_add_login(&site->login, t);
+    site_add_login(site, &site->login, t);
     for (unsigned i = 0; i < ARRAY_LEN(both); i++) tool_add(t, "%s", both[i]);
     for (unsigned i = 0; site->is_mariadb && i < ARRAY_LEN(mariadb); i++) tool_add(t, "%s", mariadb[i]);
     if (!site->is_mariadb) tool_add(t, "--set-gtid-purged=ON");

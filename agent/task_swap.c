@@ -195,7 +195,7 @@ static int upgrade_mariadb(const struct site *site, struct err *e)
     struct tool t = {0};
     site_add_program(site, &t, "mariadb-upgrade");
     tool_add(&t, "--no-defaults");
-    site_add_login(&site->login, &t);
+    site_add_login(site, &site->login, &t);
     tool_add(&t, "--force");
     tool_add(&t, "--upgrade-system-tables");
     return tool_run(&t, 0, e);

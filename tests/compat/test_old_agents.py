@@ -17,6 +17,8 @@ class WithAgents(Mixed):
 
     def set_up(self):
         super().set_up(durability="lossless")
+        for server in self.cluster.servers:  # Else the released agent cannot copy from MariaDB 11.4 without TLS.
+            server.append_option(f"[client]\nssl_verify_server_cert=0\n[{server.dialect.OPTION_GROUP}]")
         self.agents = Agents(self.group, self.cluster.servers)
         for agent in self.agents.values():
             agent.program = self.release.program("regent-agent")

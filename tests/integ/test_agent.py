@@ -95,7 +95,7 @@ def test_replaced_master_drops_the_tail_that_no_acker_has(scene):
             server.sql("STOP SLAVE IO_THREAD")
         before = master.position()
         # A statement, which no plan could undo.
-        scene.spawn("waiter", ["mariadb", "--no-defaults", "-uroot", "-S", master.socket, "-e",
+        scene.spawn("waiter", ["mariadb", "--no-defaults", "--skip-ssl", "-uroot", "-S", master.socket, "-e",
                                "SET binlog_format = STATEMENT; INSERT INTO shop.writes VALUES (999999, 0, 'tail')"])
         wait_for("the commit waits", 10, lambda: master.position() != before)
         wait_for("the commit is durable", 10, lambda: master.status("Rpl_semi_sync_master_wait_sessions") == "1")
