@@ -15,11 +15,13 @@ static void add_backup(const struct donor *d, struct text *t)
                  "--prepare --target-dir=DIR\n"
                  "3. Copy DIR over; mariadb-backup --copy-back --target-dir=DIR; chown the files to mysql.\n"
                  "4. Start it with its own option file and event_scheduler=OFF. With the GTID position of "
-                 "DIR/*_binlog_info and the replication account of the credentials file, run there:\n"
+                 "DIR/*_binlog_info and the replication account of the credentials file, run there "
+                 "(with MASTER_SSL=0 if the servers have no TLS):\n"
                  "   SET sql_log_bin=0; DROP TABLE IF EXISTS regent.fence; RESET MASTER;\n"
                  "   SET GLOBAL gtid_binlog_state='POSITION'; SET GLOBAL gtid_slave_pos='POSITION';\n"
                  "   CHANGE MASTER TO MASTER_HOST='%s', MASTER_PORT=%u, MASTER_USER='USER', MASTER_PASSWORD='PASSWORD',"
-                 " MASTER_USE_GTID=slave_pos, MASTER_HEARTBEAT_PERIOD=0.25, MASTER_CONNECT_RETRY=1; START SLAVE;\n",
+                 " MASTER_SSL=1, MASTER_USE_GTID=slave_pos, MASTER_HEARTBEAT_PERIOD=0.25, MASTER_CONNECT_RETRY=1;"
+                 " START SLAVE;\n",
               d->name, d->host, d->port);
 }
 

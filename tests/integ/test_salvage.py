@@ -228,7 +228,8 @@ def rebuild(stage, old, master, steps):
     values = {"POSITION": position, "USER": secrets["replication"], "PASSWORD": secrets["replication_password"]}
     for name, value in values.items():
         sql = sql.replace(f"'{name}'", f"'{value}'")
-    old.sql(*sql.rstrip(";").split(";"))
+    assert "MASTER_SSL=0 if the servers have no TLS" in steps
+    old.sql(*sql.replace("MASTER_SSL=1", "MASTER_SSL=0").rstrip(";").split(";"))
     stage.group.regent("cluster", "resume", "shop")
 
 
