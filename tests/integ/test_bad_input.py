@@ -136,7 +136,8 @@ def test_wrong_master(scene, managers):
                           "status names the wrong role", 15)
 
 
-@pytest.mark.parametrize("other", [False, True], ids=["no-replica", "replica-of-another"])
+@pytest.mark.parametrize("other", [False, pytest.param(True, marks=pytest.mark.mariadb_in_full)],
+                         ids=["no-replica", "replica-of-another"])
 def test_not_a_replica_of_the_declared_master(scene, managers, other):
     cluster = Cluster(scene, servers_n=4)
     cluster.start()

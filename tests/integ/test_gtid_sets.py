@@ -57,7 +57,7 @@ def old_stage(scene, masters_n):
     return stage
 
 
-@pytest.mark.parametrize("masters_n", [pytest.param(40, marks=pytest.mark.mysql), 600])
+@pytest.mark.parametrize("masters_n", [40, 600])
 def test_long_history_through_failover_rejoin_and_switchover(old_stage, masters_n):
     stage, (db1, db2, _) = old_stage, old_stage.cluster.servers
     stage.wait_whole(db1, db2, 60)

@@ -55,6 +55,7 @@ def test_install_and_uninstall(tmp_path):
     assert files(tmp_path) == set() and not list(tmp_path.rglob("regent*"))
 
 
+@pytest.mark.mariadb_in_full
 def test_installed_demo(scene):
     """Outside the checkout, as a user without rights and without a home. It fails when a module is not installed."""
     os.chmod(scene.dir, 0o755)

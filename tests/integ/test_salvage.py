@@ -137,6 +137,7 @@ def test_leader_lost_at_each_step(stage, fault):
     finish(stage)
 
 
+@pytest.mark.only_in_full
 def test_failovers_in_a_row(stage):
     """A supervisor restarts each master a second after its death; the next one dies as soon as the cluster is whole."""
     for _ in range(3):
