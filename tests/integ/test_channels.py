@@ -1,6 +1,6 @@
 """Channels between three clusters of real servers, each with a master, a backup and a writer: docs/channels.md.
 
-`make test` runs the first test on both flavours and two more on MariaDB; `make test-channels` runs all on both.
+`make test` runs the first two tests on MariaDB; `make test-channels` runs all on both.
 """
 import json
 import re
