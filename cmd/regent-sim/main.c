@@ -46,8 +46,15 @@ static const char usage[] =
 
 static int fail_usage(const char *what, const char *value)
 {
-    fprintf(stderr, "regent-sim: %s %s\n%s", what, value, usage);
+    fprintf(stderr, "regent-sim: %s %s\nSee `regent-sim --help`.\n", what, value);
     return RUN_USAGE;
+}
+
+static int fail_number(const char *name, const char *value)
+{
+    char what[80];
+    (void)snprintf(what, sizeof(what), "not a number for %s, or none in its range:", name);
+    return fail_usage(what, value);
 }
 
 static bool has_from;
@@ -56,8 +63,9 @@ static bool set_number(struct run_options *o, const char *name, const char *valu
 {
     uint64_t n = 0;
     if (text_equal(name, "--hours") || text_equal(name, "--minutes")) {
-        o->hours = strtod(value, NULL) / (text_equal(name, "--minutes") ? 60 : 1);
-        return o->hours > 0;
+        char *end;
+        o->hours = strtod(value, &end) / (text_equal(name, "--minutes") ? 60 : 1);
+        return *end == '\0' && o->hours > 0;
     }
     if (!text_to_u64(value, &n)) return false;
     has_from |= text_equal(name, "--seed") || text_equal(name, "--from");
@@ -103,7 +111,7 @@ static bool set_flavour(struct run_options *o, const char *name)
 static int take_value(struct run_options *o, const char *name, const char *value)
 {
     if (!value) return fail_usage("unknown option, or its value is missing:", name);
-    if (is_number_option(name)) return set_number(o, name, value) ? 0 : fail_usage("not a number for", name);
+    if (is_number_option(name)) return set_number(o, name, value) ? 0 : fail_number(name, value);
     if (text_equal(name, "--play")) return scenario_read(o->scenario, value) ? 0 : RUN_USAGE;
     if (text_equal(name, "--line"))
         return scenario_take(o->scenario, value) ? 0 : fail_usage("not a line of a scenario:", value);

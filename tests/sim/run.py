@@ -274,6 +274,7 @@ def exit_cases():
     cases = [(0, [*alone, "--quiet"], "0 violations")]
     cases += [(2, args, what) for args, what in (
         (["--nonsense", "1"], "unknown option --nonsense"), (["--seed"], "its value is missing: --seed"),
+        (["--minutes", "1h"], "not a number for --minutes, or none in its range: 1h"),
         (["--seed", "x"], "not a number for --seed"), (["--mutant", "no-such"], "no such mutant here: no-such"),
         (["--flavour", "x"], "no such flavour: x"), (["--play", "sim/no-such"], "cannot read sim/no-such"),
         (["--play", "sim/marks.txt"], "not a line of a scenario"), (["--line", "x"], "not a line of a scenario: x"),
