@@ -9,7 +9,7 @@ from jepsen.stage import cache
 from jepsen.stage.scene import Failure
 
 CLIENTS = ("mysql", "mysqlbinlog", "mysqldump")
-OTHER_WAYS = "Install MySQL 8.0 or newer, or name a mysqld in REGENT_TEST_MYSQLD."
+OTHER_WAYS = "Install MySQL 8.0.19 or newer, or name a mysqld in REGENT_TEST_MYSQLD."
 
 
 def has_micromamba() -> bool:
@@ -34,11 +34,12 @@ def _create(version: str, path: str) -> None:
     print(f"Fetching MySQL {version} from conda-forge into {prefix} (once).", file=sys.stderr, flush=True)
     for unfinished in (prefix, starters):
         shutil.rmtree(unfinished, ignore_errors=True)
-    done = subprocess.run(["micromamba", "create", "--quiet", "--yes", "--prefix", prefix, "--override-channels",
+    done = subprocess.run(["micromamba", "create", "--yes", "--prefix", prefix, "--override-channels",
                            "--channel", "conda-forge", f"mysql-server={version}", f"mysql-client={version}"],
                           capture_output=True, text=True)
     if done.returncode != 0:
-        raise Failure(f"micromamba got no MySQL {version}:\n{(done.stdout + done.stderr)[-2000:]}\n{OTHER_WAYS}")
+        raise Failure(f"micromamba got no MySQL {version}:\n{(done.stderr or done.stdout)[-2000:]}\n"
+                      f"`micromamba search -c conda-forge mysql-server` lists the versions. {OTHER_WAYS}")
     os.makedirs(starters)
     for name in CLIENTS:
         os.symlink(f"{prefix}/bin/{name}", f"{starters}/{name}")
