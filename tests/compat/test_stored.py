@@ -57,7 +57,16 @@ class Stored(Group):
         plan = self.ask(["plan", "list"], client)[1]["plans"][0]["token"]
         calls = offers.calls(offers.of(offers.ONLINE, self.release), plan=plan, export=export,
                              file=os.path.join(self.dir, "shop.yaml"), channels=os.path.join(self.dir, "channels.yaml"))
-        return [(" ".join(call), *self.ask(call, client)) for call in calls]
+        return [(" ".join(call), *self.ask_when_ready(call, client)) for call in calls]
+
+    def ask_when_ready(self, call, client):
+        """After `member transfer` the new leader refuses what is about jobs, until its agents can have found it."""
+        def answer():
+            code, said, text = self.ask(call, client)
+            is_early = list(call[:2]) == ["server", "cancel"] and said and said.get("result") == "busy"
+            return not is_early and (code, said, text)
+
+        return wait_for(f"the leader takes `{' '.join(call)}`", 15, answer, 0.1)
 
 
 @pytest.fixture
