@@ -7,7 +7,7 @@ import subprocess
 import offers
 import yaml
 from each_release import each_release
-from jepsen.stage.scene import binary
+from jepsen.stage.scene import binary, wait_for
 from released import FIRST, SECOND
 from shape import differences
 
@@ -97,9 +97,14 @@ def test_a_ca_goes_on(scene, release):
     pki = ("--dir", scene.path("pki"))
     for call in ("init test", "issue manager m1 --id 1 --host 127.0.0.1", "issue operator ann", "revoke ann"):
         output(release.program("regent"), "pki", *call.split(), *pki)
-    shown = [json.loads(output(program, "--json", "pki", "show", *pki))
-             for program in (release.program("regent"), binary("regent"))]
-    assert differences(*shown) == []
+
+    def show_at_one_time():
+        """The days that are left of a certificate drop by one in the second after its issue."""
+        old, new, old_again = (json.loads(output(program, "--json", "pki", "show", *pki))
+                               for program in (release.program("regent"), binary("regent"), release.program("regent")))
+        return old == old_again and (old, new)
+
+    assert differences(*wait_for("the release shows the same twice", 10, show_at_one_time)) == []
     for call in ("renew m1", "issue operator bob", "revoke bob"):
         output(binary("regent"), "pki", *call.split(), *pki)
 
