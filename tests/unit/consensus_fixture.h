@@ -89,7 +89,15 @@ static inline void commit_events(struct fixture *f, unsigned n, uint64_t *seq)
     for (unsigned done = 0; done < n;) {
         unsigned sent = 0, before = f->acks + f->unknown + f->refused, acks = f->acks;
         struct member *leader = fixture_leader(f);
-        if (now_ms() > deadline) fail_msg("only %u of %u events committed", done, n);
+        if (now_ms() > deadline) {
+            for (const struct member *m = f->members; m < f->members + f->n; m++) {
+                print_message("member %" PRIu64 ": %s, term %" PRIu64 ", leader %" PRIu64 ", applied %" PRIu64
+                              " of %" PRIu64 " %s\n", m->config.id, m->node != NULL ? "runs" : "stopped",
+                              m->status.term, m->status.leader_id, m->status.applied_index, m->status.last_index,
+                              m->fatal);
+            }
+            fail_msg("only %u of %u events committed; in all %u unknown, %u refused", done, n, f->unknown, f->refused);
+        }
         for (; leader != NULL && sent < 64 && done + sent < n; sent++) {
             static struct fsm_command c;
             void *data = NULL;
