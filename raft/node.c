@@ -19,6 +19,7 @@
 
 #include "lib/base/text.h"
 #include "lib/log.h"
+#include "raft/election_seed.h"
 #include "raft/internal.h"
 
 void node_wake(struct raft_node *node)
@@ -310,6 +311,7 @@ static void set_options(struct raft_node *node)
     struct raft *r = &node->raft;
     const struct raft_node_config *c = &node->config;
     r->data = node;
+    seed_elections(r);
     r->tracer = NULL; /* libraft would format a text for each step and throw it away. */
     raft_set_heartbeat_timeout(r, GUARD_TICK_MS); /* The guard times the heartbeats. */
     raft_set_election_timeout(r, c->election_timeout_ms);

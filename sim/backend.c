@@ -4,6 +4,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "raft/election_seed.h"
+
 enum { BACKEND_CAPACITY_KB = 2048 };
 
 struct backend *backend_new(struct manager *manager)
@@ -328,6 +330,12 @@ static raft_time io_time(struct raft_io *io)
 static int io_random(struct raft_io *io, int min, int max)
 {
     return (int)rng_between(&backend_of(io)->manager->raft_rng, min, max - 1);
+}
+
+/* libraft has its seed from io_random(), and a run must repeat. */
+void seed_elections(struct raft *r)
+{
+    (void)r;
 }
 
 static int io_never(struct raft_io *io, const struct raft_configuration *conf)
