@@ -304,12 +304,11 @@ static void test_cost_of_a_digest(void **state)
     free(c);
 }
 
-int main(int argc, char **argv)
+int main(void)
 {
     log_init(LOG_LEVEL_ERR, false, "test");
     if (getenv("TEST_FILTER") != NULL) cmocka_set_test_filter(getenv("TEST_FILTER"));
     (void)signal(SIGPIPE, SIG_IGN);
-    if (argc > 1) cmocka_set_test_filter(argv[1]); /* One test by its name, "*" allowed. */
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_majority_decides),
         cmocka_unit_test(test_without_majority_nobody_stops),
