@@ -23,21 +23,11 @@ SANITIZERS = {"ASAN_OPTIONS": "abort_on_error=1:detect_leaks=1:quarantine_size_m
 
 
 TOO_SLOW = "was too slow"  # In what Regent says of a switchover that it has undone because a step took too long.
+NOT_OPENED = "has not opened"  # The same, if that step came after the point of no return.
 SWITCHOVER_TRIES = 4
 
 repeated: list[str] = []  # An entry for each operation that had to be repeated; the tests report them.
 made_pki = None  # A path where many scenes find the certificates of a group; the first one puts them there.
-
-
-def repeat_slow_switchover(attempt):
-    """Regent undoes a switchover when a server gets no processor for a step. Returns what the last attempt() did."""
-    outcome = attempt()
-    for _ in range(SWITCHOVER_TRIES - 1):
-        if TOO_SLOW not in str(outcome):
-            break
-        repeated.append("switchover")
-        outcome = attempt()
-    return outcome
 
 
 def pki_of(scene):
@@ -198,9 +188,26 @@ class Group:
                           f"{done.stdout}{done.stderr}")
         return done.returncode, done.stdout, done.stderr
 
+    def repeat_slow_switchover(self, attempt, name="shop"):
+        """Regent undoes a switchover when a server gets no processor for a step; after the point of no return a second
+        one leads back. Returns what the last attempt() did."""
+        def is_settled(cluster):
+            master = next(s for s in cluster["servers"] if s["name"] == cluster["master"])
+            return cluster["state"] == "ok" and not cluster["plan"] and not master["read_only"]
+
+        outcome = attempt()
+        for _ in range(SWITCHOVER_TRIES - 1):
+            if TOO_SLOW not in str(outcome):
+                break
+            repeated.append("switchover")
+            if NOT_OPENED in str(outcome):
+                self.wait_cluster(is_settled, f"a master is open again after {outcome}", 60, name)
+            outcome = attempt()
+        return outcome
+
     def switch_over(self, name="shop", *options):
-        code, out, err = repeat_slow_switchover(
-            lambda: self.regent("switchover", name, "--yes", *options, seconds=90, check=False))
+        code, out, err = self.repeat_slow_switchover(
+            lambda: self.regent("switchover", name, "--yes", *options, seconds=90, check=False), name)
         if code != 0:
             raise Failure(f"regent switchover {name}: exit {code}\n{out}{err}")
 

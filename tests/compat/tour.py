@@ -12,7 +12,6 @@ from typing import Any
 
 from jepsen.nemesis.faults import Stage
 from jepsen.stage.cluster import Cluster
-from jepsen.stage.managers import repeat_slow_switchover
 from jepsen.stage.outside import Api
 from jepsen.stage.scene import Failure, Scene, tail, wait_for
 from shape import missing
@@ -107,7 +106,7 @@ class Tour(Stage):
             path, _, body = line.partition(" ")
             status, said = self.api.ask(self.group.managers[0], path, json.loads(body) if body else None)
             return {f"status {status}": said}
-        code, out, _ = repeat_slow_switchover(
+        code, out, _ = self.group.repeat_slow_switchover(
             lambda: self.group.regent("--json", *line.split(), check=False, seconds=90))
         try:
             said = [json.loads(one) for one in out.splitlines()] if line.startswith("events") else json.loads(out)

@@ -14,7 +14,7 @@ from host_add_socket import HostAddSocket
 from jepsen.nemesis.faults import Stage
 from jepsen.stage import packaged, pki
 from jepsen.stage.cluster import ROOT
-from jepsen.stage.managers import Group, repeat_slow_switchover
+from jepsen.stage.managers import Group
 from jepsen.stage.outside import Api
 from jepsen.stage.scene import binary, wait_for
 from talk import FORWARDED, Talk
@@ -317,7 +317,7 @@ def wait_checks(api, path, *names):
 
 
 def move(api, manager, path, body):
-    return repeat_slow_switchover(lambda: api.ask(manager, path, body, "operator"))
+    return api.group.repeat_slow_switchover(lambda: api.ask(manager, path, body, "operator"))
 
 
 @pytest.mark.both_in_full

@@ -14,7 +14,7 @@ import pytest
 from browser_page import IS_POSSIBLE, WEB, Page
 from host_add_socket import HostAddSocket
 from jepsen.nemesis.faults import Stage
-from jepsen.stage.managers import TOO_SLOW, Group, repeat_slow_switchover
+from jepsen.stage.managers import TOO_SLOW, Group
 from jepsen.stage.outside import Api, token_of
 from jepsen.stage.ring import Ring
 from jepsen.stage.scene import binary, wait_for
@@ -148,7 +148,7 @@ def test_switchover_by_a_click(scene):
             page.button("Close").click()
         return outcome
 
-    assert "Done. db2 is the master" in repeat_slow_switchover(switch_over)
+    assert "Done. db2 is the master" in stage.group.repeat_slow_switchover(switch_over)
     page.see("The new master takes writes", "dialog .timeline")
     look(page, "progress")
     page.button("Close").click()
