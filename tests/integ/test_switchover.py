@@ -11,7 +11,7 @@ import pymysql
 import pytest
 from jepsen.stage.cluster import TABLE
 from jepsen.nemesis.faults import Stage
-from jepsen.stage.managers import Follow
+from jepsen.stage.managers import SWITCHOVER_TRIES, Follow, repeated
 from jepsen.stage.scene import wait_for
 from test_events import EVENTS, statuses
 
@@ -266,16 +266,28 @@ def test_rotation_behind_waiting_commits_does_not_keep_them_waiting(stage, backg
     def count(condition):
         return db1.value(f"(SELECT COUNT(*) FROM information_schema.PROCESSLIST WHERE {condition})")
 
-    db2.freeze()
-    wait_for("a commit waits", 5, lambda: count("STATE LIKE 'Waiting for semi-sync%'"))
-    background(db1.sql, "INSERT INTO shop.behind VALUES (1)")
-    asked = background(switch, stage, "--to", "db3", check=False)
-    wait_for("the rotation waits", 10, lambda: count("INFO LIKE 'FLUSH%'"))
-    stage.write(10, seconds=30)
-    code, out, err = asked.result()
-    assert code == 5 and "db1 stays master" in out + err
-    db2.thaw()
-    stage.group.wait_cluster(lambda c: c["state"] == "ok" and not c["plan"], "db2 is back")
+    def has_rotated_behind_commits():
+        """False on a busy machine: step verify came so late that it took the waiting commit for a long transaction."""
+        db2.freeze()
+        wait_for("a commit waits", 5, lambda: count("STATE LIKE 'Waiting for semi-sync%'"))
+        background(db1.sql, "INSERT INTO shop.behind VALUES (1)")
+        asked = background(switch, stage, "--to", "db3", check=False)
+        has_rotated = wait_for("the rotation waits, or the switchover ends", 30,
+                               lambda: [True] if count("INFO LIKE 'FLUSH%'") else asked.done() and [False])[0]
+        stage.write(10, seconds=30)
+        code, out, err = asked.result()
+        assert code == 5 and "db1 stays master" in out + err
+        assert has_rotated or "long transactions" in out + err
+        db2.thaw()
+        stage.group.wait_cluster(lambda c: (c["state"], c["ackers"], c["plan"]) == ("ok", ["db2"], None), "db2 is back")
+        return has_rotated
+
+    for _ in range(SWITCHOVER_TRIES):
+        if has_rotated_behind_commits():
+            break
+        repeated.append("switchover")
+    else:
+        pytest.fail("no switchover came as far as the rotation")
     assert stage.finish_undisturbed() == []
 
 
