@@ -29,10 +29,12 @@ struct fixture {
 
 static inline int fixture_setup(void **arg)
 {
+    /* One test runs at a time. Fresh pages for two states would take most of its time. */
+    static struct fsm_state state, before;
     struct fixture *x = calloc(1, sizeof(*x));
 
-    x->state = malloc(sizeof(*x->state));
-    x->before = calloc(1, sizeof(*x->before));
+    x->state = &state;
+    x->before = &before;
     memset(x->state, 0xa5, sizeof(*x->state)); /* fsm_init() must clear padding, too. */
     fsm_init(x->state);
     *arg = x;
@@ -91,8 +93,6 @@ static inline int fixture_teardown(void **arg)
     struct fixture *x = *arg;
 
     fixture_assert_rest_is_empty(x);
-    free(x->state);
-    free(x->before);
     free(x);
     return 0;
 }

@@ -102,12 +102,12 @@ static void begin_held(enum fsm_durability durability)
 /* Whatever a test leaves is in a snapshot. */
 static int end(void **state)
 {
-    struct fsm_state *back = malloc(sizeof(*back));
+    struct fsm_state *back = calloc(1, sizeof(*back));
     void *data;
     size_t size;
     (void)state;
     assert_int_equal(proto_snapshot_encode(w->state, &data, &size), 0);
-    assert_int_equal(proto_snapshot_decode(back, data, size, NULL), 0);
+    assert_int_equal(proto_snapshot_decode_zeroed(back, data, size, NULL), 0);
     assert_memory_equal(&back->clusters[0].lease, &c->lease, sizeof(c->lease));
     assert_true(fsm_fence_policy_equal(&back->clusters[0].fence, &c->fence));
     free(data);
