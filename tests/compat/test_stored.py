@@ -134,10 +134,11 @@ def history(group, client):
 @each_release()
 def test_directories_and_commands(scene, release, alone):
     old_client, new_client = release.program("regent"), binary("regent")
+    new_client_plain = os.environ.get("REGENT_POLL_CLIENT", new_client)  # One play with sanitizers is enough.
     old = Stored(scene, release, "old", release.program("regentd"), old_client)
     was = history(old, old_client)
     baseline = old.play(old_client)
-    compare(baseline, old.play(new_client), "the new regent asks the old managers")
+    compare(baseline, old.play(new_client_plain), "the new regent asks the old managers")
     old.stop()
 
     new = Stored(scene, release, "new", "regentd", new_client)

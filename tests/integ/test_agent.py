@@ -199,7 +199,7 @@ def test_add_waits_for_an_agent_that_connects_again(scene):
             assert "db9 is declared" in add.result()
 
 
-@pytest.mark.parametrize("way", [pytest.param((), marks=pytest.mark.both), variant(("--dump",))],
+@pytest.mark.parametrize("way", [pytest.param((), marks=pytest.mark.both_mysql_first), variant(("--dump",))],
                          ids=["files", "dump"])
 def test_bare_host_is_added(scene, way):
     stage = Stage(scene, servers_n=2)

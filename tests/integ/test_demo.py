@@ -35,7 +35,7 @@ def assert_nothing_left(directory):
     assert processes_of(directory) == []
 
 
-@pytest.mark.both_in_full
+@pytest.mark.only_in_full
 def test_demo_kept_and_stopped(tmp_path, flavour):
     directory = str(tmp_path / "demo")
     demo = start(directory, "--keep", "--flavour", flavour)

@@ -21,7 +21,7 @@ BOUND_MS = {"kill": 3000, "freeze": 8000, "leader+kill": 5000}
 CONNECTED_S, PROTECTED_S = 5, 4
 
 
-@pytest.mark.parametrize("fault", ["kill", pytest.param("freeze", marks=pytest.mark.on_8_0_in_full),
+@pytest.mark.parametrize("fault", ["kill", pytest.param("freeze", marks=pytest.mark.both_in_full),
                                    pytest.param("leader+kill", marks=pytest.mark.both_in_full)])
 @pytest.mark.both
 @pytest.mark.also_on_8_0

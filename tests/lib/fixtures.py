@@ -14,6 +14,7 @@ from jepsen.stage.scene import FLAVOURS, Scene
 
 # Name: the flavours that the test is written for, and those of them that `make test` runs.
 MARKS = {"both": (FLAVOURS, FLAVOURS), "both_in_full": (FLAVOURS, ("mariadb",)), "only_in_full": (FLAVOURS, ()),
+         "both_mysql_first": (FLAVOURS, ("mysql",)),
          "mariadb": (("mariadb",), ("mariadb",)), "mariadb_in_full": (("mariadb",), ()),
          "mysql": (("mysql",), ("mysql",)), "mysql_in_full": (("mysql",), ()),
          "ndb": (("ndb",), ("ndb",)), "ndb_in_full": (("ndb",), ())}
