@@ -26,7 +26,7 @@ static bool ask_page(const struct run *run, struct session *s, const char *after
     if (is_mariadb) text_addf(&sql, "SET STATEMENT max_statement_time = %d FOR SELECT", LIST_MS / 1000);
     else text_addf(&sql, "SELECT /*+ MAX_EXECUTION_TIME(%d) */", LIST_MS);
     text_add(&sql, " TABLE_SCHEMA, TABLE_NAME, CONCAT(HEX(TABLE_SCHEMA), '00', HEX(TABLE_NAME)) AS id FROM"
-                   " information_schema.TABLES WHERE TABLE_TYPE IN ('BASE TABLE', 'SYSTEM VERSIONED') AND"
+                   " information_schema.TABLES WHERE TABLE_TYPE IN " TABLE_TYPES " AND"
                    " CAST(TABLE_SCHEMA AS BINARY) NOT IN ('mysql', 'sys', 'performance_schema', 'information_schema',"
                    " 'regent') HAVING id > ");
     text_add_sql(&sql, after);
@@ -113,15 +113,6 @@ static bool compare_definition(struct run *run, struct server *replica, const st
 
 /* --- tables --- */
 
-/* The rows of the others are not on that server, or do not outlast its restart. */
-static bool is_stored(const struct table *t)
-{
-    static const char *const engines[] = {"InnoDB", "MyISAM", "Aria", "ROCKSDB", "ARCHIVE", "CSV"};
-    for (size_t i = 0; i < ARRAY_LEN(engines); i++)
-        if (text_equal(t->engine, engines[i])) return true;
-    return false;
-}
-
 static bool compare_once(struct run *run, const struct table *t)
 {
     char why[FSM_TEXT_SIZE];
@@ -129,7 +120,8 @@ static bool compare_once(struct run *run, const struct table *t)
     if (!point_read(run)) return false;
     FOR_REPLICAS(r, run) if (r->is_in_table && !compare_definition(run, r, t)) return false;
     if (!table_exists(t)) return true;
-    if (is_stored(t)) return chunks_compare(run, t);
+    if (t->is_sequence) return sequence_compare(run, t);
+    if (table_is_stored(t)) return chunks_compare(run, t);
     text_addf(&text, "the rows of the engine %s are not compared", t->engine);
     result_leave_table(run, run->servers, t->label, why, true);
     return true;

@@ -17,6 +17,7 @@ enum {
     LOCKED_WAIT_MS = 200,
     LOCKED_DEADLINE_MS = 400,
     FAILURES_MAX = 3,
+    TABLE_DENIED = 1142,
 };
 
 /* MySQL releases the locks of a transaction a moment before its GTID moves from the owned to the executed ones. It
@@ -79,12 +80,18 @@ bool point_await(struct run *run, struct server *replica)
 /* It waits for a lock only while it holds no other, so it is no cause of a client's deadlock. */
 bool point_lock(struct run *run, const struct table *t, const struct scope *scope, select_fn *select)
 {
+    struct session *s = &run->servers[0].session;
     struct text sql = session_sql();
     text_add(&sql, "SET SESSION wait_timeout = 1; BEGIN; ");
     select(t, scope, &sql);
     text_add(&sql, run->flavour == FLAVOUR_MARIADB ? " LOCK IN SHARE MODE" : " FOR SHARE");
     if (t->index == NULL || scope->keys_n > 1) text_add(&sql, " NOWAIT");
-    return session_ask(&run->servers[0].session, &sql) || run_blame(run, &run->servers[0]);
+    if (session_ask(s, &sql)) return true;
+    if (s->code == TABLE_DENIED) {
+        (void)session_fail(s, "before MySQL 8.0.22 the probe account needs a further privilege to confirm a "
+                              "difference: on the master, GRANT LOCK TABLES ON *.* to it");
+    }
+    return run_blame(run, &run->servers[0]);
 }
 
 static bool has_locks(struct run *run)

@@ -11,6 +11,7 @@
 #include <string.h>
 
 #include "mysql/survey_sql.h"
+#include "mysql/zoned.h"
 #include "verify/run.h"
 
 enum { TRIES_MAX = 5, LOCKED_DEADLINE_MS = 400, SAVED_SIZE = 2 << 20, GUARD_REFUSES = 1242, DUPLICATE = 1062 };
@@ -143,6 +144,20 @@ static bool check_table(struct repair *x)
     return x->control.rows_n == 0 || refuse(x, "its triggers would run, and change other rows: rebuild the server");
 }
 
+/* Nobody knows the time zone in which the master's row was written. */
+static bool check_zone(struct repair *x)
+{
+    char condition[2 * TABLE_NAME_SIZE + 64];
+    struct text text = TEXT_ON(condition), sql = session_sql();
+    text_add(&text, "TABLE_SCHEMA = ");
+    text_add_sql(&text, x->t->schema);
+    text_add(&text, " AND TABLE_NAME = ");
+    text_add_sql(&text, x->t->name);
+    zoned_add_select(condition, x->run->flavour == FLAVOUR_MYSQL, &sql);
+    if (!ask(x, &sql)) return false;
+    return x->control.rows_n == 0 || refuse(x, "a generated column depends on the time zone: rebuild the server");
+}
+
 static bool replace(struct repair *x)
 {
     struct text sql = session_sql();
@@ -169,7 +184,7 @@ static bool try_scope(struct repair *x)
     if (!point_read(x->run)) return fail(x, &x->run->servers[0].session);
     if (!point_await(x->run, x->replica)) return refuse(x, "it has stopped following the master");
     if (!leader_ask(x->replica, true, &x->permit)) return refuse(x, x->permit.problem);
-    bool is_done = prepare(x) && meet(x) && check_table(x) && replace(x);
+    bool is_done = prepare(x) && meet(x) && check_table(x) && check_zone(x) && replace(x);
     if (!session_askf(&x->control, "ROLLBACK; SET @regent_until = NULL, SESSION wait_timeout = 600%s",
                       x->run->flavour == FLAVOUR_MYSQL ? "; CALL regent.restore_1()" : "")) session_drop(&x->control);
     return is_done;
@@ -203,6 +218,7 @@ static bool repair_batch(struct repair *x, struct difference *const *rows, unsig
 static const char *find_problem(const struct difference *first, const struct difference *last)
 {
     if (first->kind > DIFFERENCE_CONTENT) return "Regent changes no definition: correct it, or rebuild the server";
+    if (first->table->is_sequence) return "it is a sequence: raise it on the master by SETVAL(), which replicates";
     if (last->has_more) return "too many rows differ: rebuild the server";
     if (!table_has_row_locks(first->table)) return "its engine cannot roll a repair back: rebuild the server";
     return first->table->is_versioned ? "a repair would falsify its history: rebuild the server" : NULL;

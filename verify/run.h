@@ -13,7 +13,7 @@ enum {
     RUN_BATCH_ROWS = 32,         /* Locked at once. */
 };
 
-/* Seen from the replica. CONTENT: rows of a table without a key. */
+/* Seen from the replica. CONTENT: rows of a table without a key, or the value of a sequence. */
 #define DIFFERENCE_KINDS(X)                                                                                           \
     X(EXTRA, extra) X(CHANGED, changed) X(MISSING, missing) X(CONTENT, content) X(NO_TABLE, missing_table)            \
     X(EXTRA_TABLE, extra_table) X(DEFINITION, definition)
@@ -129,7 +129,7 @@ bool point_join(struct run *run, struct server *replica);
 /* True when the locks were held until now. */
 bool point_unlock(struct run *run);
 
-/* --- catalog.c, chunks.c, rows.c, repair.c --- */
+/* --- catalog.c, chunks.c, rows.c, sequence.c, repair.c --- */
 
 /* Compares all tables of the order. A failure is in run->failure. */
 void catalog_compare(struct run *run);
@@ -139,6 +139,8 @@ bool chunks_compare(struct run *run, const struct table *t);
 bool rows_compare(struct run *run, const struct table *t, const struct scope *chunk, struct server *replica);
 /* The rows that a session has read by table_add_listing(), as a new object from key to checksum. */
 json_t *rows_take(const struct session *s);
+/* Compares a sequence on the replicas that are in the table. */
+bool sequence_compare(struct run *run, const struct table *t);
 void repair_all(struct run *run);
 
 /* --- result.c --- */

@@ -91,6 +91,12 @@ static void shorten(json_t *report)
     }
 }
 
+static json_t *never_compared(const struct run *run)
+{
+    return json_pack("[s, s, s, s, s, s, s, s*]", "accounts", "views", "routines", "triggers", "events", "indexes",
+                     "virtual columns", run->flavour == FLAVOUR_MARIADB ? "the history of versioned tables" : NULL);
+}
+
 static json_t *report(const struct run *run)
 {
     json_t *servers = json_array(), *ranges = json_array(), *notes = json_copy(run->notes);
@@ -107,6 +113,7 @@ static json_t *report(const struct run *run)
                             (json_int_t)run->tables_n, "rows", (json_int_t)run->rows_n, "servers", servers,
                             "differences", ranges, "differences_n", ranges_n, "left_out", json_copy(run->left_out),
                             "left_out_n", (json_int_t)run->left_out_n, "notes", notes);
+    MUST(json_object_set_new(out, "never_compared", never_compared(run)) == 0);
     shorten(out);
     return out;
 }

@@ -4,10 +4,16 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* Without what differs between the versions of a flavour: display widths, comments, the old name of utf8mb3. */
+/* Without what differs between the versions of a flavour: display widths, comments, the old name of utf8mb3. The names
+ * in an ENUM or SET are the users' text, and stay whole. */
 #define TYPE_TEXT                                                                                                     \
-    "CONCAT_WS(' ', REGEXP_REPLACE(REGEXP_REPLACE(COLUMN_TYPE, 'int[(][0-9]+[)]', 'int'), ' ?/[*].*[*]/', ''),"        \
-    " REPLACE(COLLATION_NAME, 'utf8_', 'utf8mb3_'), IF(IS_NULLABLE = 'NO', 'NOT NULL', NULL))"
+    "CONCAT_WS(' ', IF(DATA_TYPE IN ('enum', 'set'), COLUMN_TYPE, REGEXP_REPLACE(REGEXP_REPLACE(COLUMN_TYPE,"         \
+    " 'int[(][0-9]+[)]', 'int'), ' ?/[*].*[*]/', '')), REPLACE(COLLATION_NAME, 'utf8_', 'utf8mb3_'),"                  \
+    " IF(IS_NULLABLE = 'NO', 'NOT NULL', NULL))"
+/* The times of a system-versioned row may be ids of transactions, which each server counts for itself. */
+#define IS_COMPUTED "(EXTRA LIKE '%VIRTUAL GENERATED%' OR GENERATION_EXPRESSION IN ('ROW START', 'ROW END'))"
+
+enum { SET_MEMBERS_MAX = 64 };
 
 static const char *keep(struct table *t, const char *text)
 {
@@ -59,7 +65,9 @@ static unsigned count_choices(const char *type_text)
 static bool read_columns(struct session *s, struct table *t)
 {
     if (!ask_about(s, t, "SELECT COLUMN_NAME, DATA_TYPE, CHARACTER_SET_NAME, IFNULL(GENERATION_EXPRESSION, '') <> '', "
-                   TYPE_TEXT " FROM information_schema.COLUMNS", " ORDER BY ORDINAL_POSITION")) return false;
+                   TYPE_TEXT ", " IS_COMPUTED " FROM information_schema.COLUMNS", " ORDER BY ORDINAL_POSITION")) {
+        return false;
+    }
     t->columns = arena_alloc(&t->arena, (s->rows_n + 1) * sizeof *t->columns);
     for (; t->columns_n < s->rows_n; t->columns_n++) {
         uint32_t row = t->columns_n;
@@ -72,7 +80,9 @@ static bool read_columns(struct session *s, struct table *t)
         c->is_long = text_equal(type, "json") || ((c->kind == COLUMN_TEXT || c->kind == COLUMN_BYTES) &&
                                                   !is_among(type, " char varchar binary varbinary "));
         c->choices_n = text_equal(type, "enum") ? count_choices(session_cell(s, row, 4)) : 0;
+        c->is_full_set = text_equal(type, "set") && count_choices(session_cell(s, row, 4)) >= SET_MEMBERS_MAX;
         c->is_generated = text_equal(session_cell(s, row, 3), "1");
+        c->is_compared = !text_equal(session_cell(s, row, 5), "1");
         struct text line = session_sql();
         text_addf(&line, "column %s %s%s", c->name, session_cell(s, row, 4), c->is_generated ? " generated" : "");
         add_line(t, &line);
@@ -117,20 +127,29 @@ static bool read_key(struct session *s, struct table *t)
     return true;
 }
 
+bool table_is_stored(const struct table *t)
+{
+    return is_among(t->engine, " InnoDB MyISAM Aria ROCKSDB ARCHIVE CSV ");
+}
+
 static bool read_all(struct session *s, struct table *t)
 {
     if (!ask_about(s, t, "SELECT ENGINE, TABLE_TYPE, TABLE_COMMENT FROM information_schema.TABLES",
-                   " AND TABLE_TYPE IN ('BASE TABLE', 'SYSTEM VERSIONED')")) return false;
+                   " AND TABLE_TYPE IN " TABLE_TYPES)) return false;
     if (s->rows_n == 0) return true;
     /* The comment then has the server's error. */
     if (session_cell(s, 0, 0)[0] == '\0') return session_fail(s, session_cell(s, 0, 2));
     t->engine = keep(t, session_cell(s, 0, 0));
     t->is_versioned = text_equal(session_cell(s, 0, 1), "SYSTEM VERSIONED");
+    t->is_sequence = text_equal(session_cell(s, 0, 1), "SEQUENCE");
     struct text line = session_sql();
-    text_addf(&line, "engine %s%s", t->engine, t->is_versioned ? " with system versioning" : "");
+    text_addf(&line, "%sengine %s%s", t->is_sequence ? "a sequence of " : "", t->engine,
+              t->is_versioned ? " with system versioning" : "");
     add_line(t, &line);
     if (!read_columns(s, t)) return false;
-    return t->columns_n > 0 ? read_key(s, t) : session_fail(s, "its columns cannot be read");
+    if (t->columns_n == 0) return session_fail(s, "its columns cannot be read");
+    /* Reading the keys opens the table. The first opening of a MEMORY table after a start is a logged write. */
+    return !table_is_stored(t) || read_key(s, t);
 }
 
 struct table *table_read(struct session *s, const char *schema, const char *name)

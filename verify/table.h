@@ -12,6 +12,8 @@
 
 enum { TABLE_KEY_PARTS_MAX = 32, TABLE_NAME_SIZE = 2 * 64 * 4 + 2 };
 
+#define TABLE_TYPES "('BASE TABLE', 'SYSTEM VERSIONED', 'SEQUENCE')"
+
 enum column_kind { COLUMN_NUMBER, COLUMN_FLOAT, COLUMN_BITS, COLUMN_TEXT, COLUMN_BYTES, COLUMN_PRINTED };
 
 struct column {
@@ -20,7 +22,9 @@ struct column {
     enum column_kind kind;
     unsigned choices_n; /* Of an ENUM, or some more; else 0. */
     bool is_long;      /* Its hex might exceed max_allowed_packet. */
-    bool is_generated; /* Neither compared nor written. */
+    bool is_full_set;  /* A SET whose last member has the bit that the server takes for a sign. */
+    bool is_generated; /* It is not written, */
+    bool is_compared;  /* and compared only if its value is stored, and the same on all servers. */
 };
 
 struct table {
@@ -28,7 +32,7 @@ struct table {
     char label[TABLE_NAME_SIZE];     /* SCHEMA.NAME */
     json_t *definition;              /* Lines that must be equal on all servers; none: the table does not exist. */
     const char *engine;
-    bool is_versioned;
+    bool is_versioned, is_sequence;
     unsigned columns_n;
     struct column *columns;
     const char *index; /* A unique one without NULL; NULL: it has none. */
@@ -49,6 +53,9 @@ static inline bool table_exists(const struct table *t)
 {
     return t->columns_n > 0;
 }
+
+/* The rows of the others are not on that server, or do not outlast its restart. */
+bool table_is_stored(const struct table *t);
 
 static inline bool table_has_row_locks(const struct table *t)
 {

@@ -43,16 +43,17 @@ static void add_token(const struct column *c, bool may_hash, struct text *sql)
     text_addf(sql, "%s%s", around[c->kind][1], hashes ? ", 256)" : ")");
 }
 
-/* The inner CONCAT keeps a number from taking on the type of the 'N'. */
-static void add_row(const struct table *t, bool may_hash, struct text *sql)
+/* The columns for a checksum, or else those that are written. The inner CONCAT keeps a number from taking on the type
+ * of the 'N'. */
+static void add_row(const struct table *t, bool is_for_checksum, struct text *sql)
 {
     text_add(sql, "CONCAT_WS(','");
     for (const struct column *c = t->columns; c < t->columns + t->columns_n; c++) {
-        if (c->is_generated) continue;
+        if (is_for_checksum ? !c->is_compared : c->is_generated) continue;
         text_add(sql, ", IF(ISNULL(");
         add_quoted(sql, c->name);
         text_add(sql, "), 'N', CONCAT(");
-        add_token(c, may_hash, sql);
+        add_token(c, is_for_checksum, sql);
         text_add(sql, "))");
     }
     text_add(sql, ")");
@@ -95,12 +96,18 @@ static void add_choices(const struct column *c, const char *token, const char *s
     text_add(sql, listed_n > 0 ? ")" : " = 0 AND FALSE");
 }
 
+static void add_operand(const struct column *c, struct text *sql)
+{
+    if (c->is_full_set) add_token(c, false, sql);
+    else add_quoted(sql, c->name);
+}
+
 /* The parts before 'last' are equal to those of the key, and that one compares by 'sign'. */
 static void add_prefix(const struct table *t, const char *key, unsigned last, const char *sign, struct text *sql)
 {
     text_add(sql, "(");
     for (unsigned i = 0; i <= last; i++) {
-        add_quoted(sql, t->key[i].column->name);
+        add_operand(t->key[i].column, sql);
         if (i == last && sign[0] != '=' && t->key[i].column->choices_n > 0) {
             add_choices(t->key[i].column, key, sign, sql);
         } else {

@@ -63,6 +63,17 @@ static void render_list(const struct style *s, json_t *list, json_t *all_n, void
     if (more_n > 0) fprintf(s->out, "  and %lld more; --table narrows the run\n", (long long)more_n);
 }
 
+static void render_never_compared(const struct style *s, json_t *kinds)
+{
+    char buffer[LINE_SIZE];
+    struct text line = TEXT_ON(buffer);
+    for (size_t i = 0; i < json_array_size(kinds); i++) {
+        const char *kind = json_string_value(json_array_get(kinds, i));
+        text_addf(&line, "%s%s", i == 0 ? "  never compared: " : ", ", kind != NULL ? kind : "");
+    }
+    if (line.len > 0) put_line(s, &line);
+}
+
 /* The advice must not repair more than the operator has seen. A name that a shell would change is left to them. */
 static const char *table_in_advice(const char *table)
 {
@@ -102,5 +113,6 @@ void render_verification(const struct style *s, json_t *answer)
     render_list(s, field_array(v, "differences"), json_object_get(v, "differences_n"), add_difference);
     render_list(s, field_array(v, "left_out"), json_object_get(v, "left_out_n"), add_left_out);
     render_list(s, field_array(v, "notes"), NULL, add_note);
+    render_never_compared(s, field_array(v, "never_compared"));
     render_advice_on_servers(s, cluster, v);
 }

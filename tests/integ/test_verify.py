@@ -12,6 +12,7 @@ import pymysql
 import pytest
 
 from jepsen.nemesis.faults import Stage
+from jepsen.stage import mysql
 from jepsen.stage.outside import Api
 from jepsen.stage.ring import TABLE as RING_TABLE, Ring
 from jepsen.stage.scene import ROOT, Scene, wait_for
@@ -19,7 +20,7 @@ from jepsen.stage.scene import ROOT, Scene, wait_for
 pytestmark = [pytest.mark.only_in_full, pytest.mark.xdist_group("verify")]  # One worker runs them, on the same servers.
 
 with open(os.path.join(ROOT, "docs", "verify.md")) as manual:
-    TO_READ, TO_REPAIR = re.findall(r"^    (GRANT .*);$", manual.read(), re.M)
+    TO_READ, TO_REPAIR, TO_LOCK = re.findall(r"^    (GRANT .*);$", manual.read(), re.M)
 
 
 class Lab:
@@ -32,6 +33,8 @@ class Lab:
         self.stage.set_up(**file)
         self.master, self.db2, self.db3 = self.cluster.servers
         self.is_mariadb = scene.flavour == "mariadb"
+        if grants and not self.is_mariadb and mysql.release() < (8, 0, 22):
+            grants += (TO_LOCK,)
         self.master.type(*grants, "CREATE DATABASE lab")
 
     def run(self, *statements):
@@ -341,6 +344,66 @@ def test_tables_of_special_kinds(lab):
     result = lab.verify("--repair", code=int(lab.is_mariadb))
     assert {d["table"]: (d["from"], d["repaired"]) for d in result["differences"]} == {
         f"lab.{name}": (key, is_repaired) for name, (_, key, is_repaired) in kinds.items()}
+
+
+@pytest.mark.both_in_full
+def test_keys_whose_values_the_server_treats_in_its_own_way(lab):
+    """Names in an ENUM that look like a comment; the last member of a full SET, whose bit is that of a sign."""
+    members = ", ".join(f"'s{i}'" for i in range(64))
+    lab.run("CREATE TABLE e (k ENUM('image/*', 'text/html', 'text/plain', '*/*'), id INT, PRIMARY KEY (k, id))",
+            "INSERT INTO e VALUES " + ",".join(f"({i % 4 + 1}, {i})" for i in range(2000)),
+            f"CREATE TABLE s (k SET({members}) PRIMARY KEY, v INT)",
+            "INSERT INTO s VALUES " + ",".join(f"({i + i % 2 * 2 ** 63}, 0)" for i in range(600)))
+    result = lab.verify()
+    assert result["rows"] == 2600 and "views" in result["never_compared"]
+    lab.damage(lab.db3, "DELETE FROM e WHERE id = 1002", "UPDATE s SET v = 1 WHERE k = 's0,s63'")
+    assert found(lab.verify("--repair")) == [("db3", "lab.e", "missing", "3, 1002", "3, 1002"),
+                                             ("db3", "lab.s", "changed", str(2 ** 63 + 1), str(2 ** 63 + 1))]
+    assert all(rows_of(lab.db3, table) == rows_of(lab.master, table) for table in "es")
+
+
+@pytest.mark.mariadb
+def test_a_sequence_differs_when_it_is_behind(lab):
+    lab.run("CREATE SEQUENCE up NOCACHE", "CREATE SEQUENCE down INCREMENT -1 NOCACHE", "CREATE SEQUENCE other",
+            "DO SETVAL(up, 50), SETVAL(down, -50)")
+    lab.damage(lab.db3, "DO NEXTVAL(up), NEXTVAL(down)")
+    assert lab.verify("--table", "up")["tables"] == 1 and lab.verify()["state"] == "same"
+    lab.damage(lab.db3, "ALTER SEQUENCE up RESTART 7", "ALTER SEQUENCE down RESTART -7",
+               "ALTER SEQUENCE other INCREMENT 2")
+    result = lab.verify("--repair", code=1)
+    texts = {d["table"]: d["text"] for d in result["differences"]}
+    assert texts.pop("lab.other").count("INCREMENT") == 2
+    assert texts == {"lab.up": "its next value is 7, the master's is 51",
+                     "lab.down": "its next value is -7, the master's is -51"}
+    assert "SETVAL" in result["notes"][0]
+    lab.run("DO SETVAL(up, 51), SETVAL(down, -51)", "DROP SEQUENCE other")
+    assert lab.verify()["state"] == "same"
+
+
+@pytest.mark.mysql_in_full
+def test_a_stored_column_is_compared_and_not_computed_in_another_zone(lab):
+    lab.run("CREATE TABLE t (id INT PRIMARY KEY, at TIMESTAMP NULL, day DATE AS (DATE(at)) STORED)",
+            "CREATE TABLE u (id INT PRIMARY KEY, at TIMESTAMP NULL, KEY ((DATE(at))))",
+            "SET time_zone = '+09:00'", "INSERT INTO t (id, at) VALUES (1, '2026-01-01 03:00:00')",
+            "INSERT INTO u VALUES (1, '2026-01-01 03:00:00')")
+    assert lab.verify()["state"] == "same"
+    lab.damage(lab.db3, "REPLACE INTO t (id, at) VALUES (1, '2025-12-31 18:00:00')", "INSERT INTO u VALUES (2, NULL)")
+    result = lab.verify("--repair", code=1)
+    assert [(d["table"], d["repaired"]) for d in result["differences"]] == [("lab.t", False), ("lab.u", False)]
+    assert ["depends on the time zone" in note for note in result["notes"]] == [True, True]
+
+
+def test_a_memory_table_is_not_opened(scene):
+    """After a start its first opening is logged, which on a replica is an errant transaction."""
+    lab = Lab(scene)
+    lab.run("CREATE TABLE t (id INT PRIMARY KEY) ENGINE=MEMORY")
+    lab.db3.stop()
+    lab.db3.start()
+    lab.db3.wait_ready()
+    lab.cluster.wait_followers(lab.master, [lab.db3])
+    lab.group.wait_ok("db1")
+    assert "MEMORY" in lab.verify(code=4)["left_out"][0]["reason"]
+    assert lab.db3.position() == lab.master.position()
 
 
 def test_more_tables_than_one_answer_lists(lab):
