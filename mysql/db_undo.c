@@ -2,8 +2,8 @@
  *
  * Happy path: the request's SQL, its guard, passes; the tail is fetched; one transaction replays the reversed events,
  * keeps the tail in regent.undone, passes the guard again, and commits. Failure modes:
- * - The tail holds something else than whole rows, or a change that InnoDB passed on to other tables (a cascading
- *   foreign key), which the binary log leaves out: nothing is changed, error UNDO_IMPOSSIBLE.
+ * - The tail holds something else than whole rows of InnoDB, or a change that InnoDB may have passed on to other tables
+ *   (a cascading foreign key), which the binary log leaves out: nothing is changed, error UNDO_IMPOSSIBLE.
  * - Any statement fails, or the session is lost: the transaction is rolled back.
  * - The tail was undone before, and the manager or the server was lost then: the row in regent.undone shows it.
  * - MySQL: the session is lost while super_read_only is lifted. read_only stays on; the next attempt sets both. */
@@ -13,28 +13,28 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "mysql/db_catalogue.h"
 #include "mysql/db_tail.h"
-#include "mysql/row_image.h"
+#include "mysql/tail_event.h"
 
-enum { STATEMENT_SIZE = 2 * FSM_GTID_SIZE + 256, CHANGES_MAX = TAIL_BYTES_MAX / TAIL_EVENT_HEAD };
+enum { STATEMENT_SIZE = 2 * FSM_GTID_SIZE + 256, CHANGES_MAX = TAIL_BYTES_MAX / TAIL_EVENT_HEAD, TABLES_KEPT = 128 };
 
-struct dialect {
-    const char *position;     /* The end of the binary log. */
-    const char *foreign_keys; /* InnoDB's catalogue of them. */
-};
-
-static const struct dialect of_mariadb = {"@@GLOBAL.gtid_binlog_pos", "INNODB_SYS_FOREIGN"};
-static const struct dialect of_mysql = {"@@GLOBAL.gtid_executed", "INNODB_FOREIGN"};
+static const char ask_runs_triggers[] = "SELECT 1 FROM DUAL WHERE @@GLOBAL.slave_run_triggers_for_rbr = 'ENFORCE'";
 
 struct job {
-    const struct dialect *dialect;
+    const char *position; /* The variable with the end of the binary log. */
     struct db_session *session;
     const struct undo *request;
     struct db_reply *reply;
     char obstacle[DB_ERROR_SIZE]; /* Why the tail cannot be undone; empty: it can. */
     struct tail_copy tail;
+    size_t asked_n;
+    struct catalogue_table tables[TABLES_KEPT]; /* The last ones that were asked for. */
+    size_t changes_n;
     struct change {
         struct tail_event map, rows;
+        const uint8_t *zone; /* As in struct tail_query. */
+        size_t zone_n;
     } changes[CHANGES_MAX];
 };
 
@@ -88,46 +88,60 @@ static bool pass_guard(struct job *j)
 
 /* --- judging --- */
 
-/* InnoDB's catalogue has names in an encoding of its own, so unusual ones count as affected by any cascading key. */
-static bool is_plain(const char *name)
+/* NULL: the question has failed. */
+static const struct catalogue_table *find_table(struct job *j, const struct tail_event *map)
 {
-    return strspn(name, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_") == strlen(name);
-}
-
-/* 'table' NULL: of any table. The four bits are CASCADE and SET NULL, on DELETE and on UPDATE. */
-static bool find_cascade(struct job *j, const struct row_table *table, bool *is_there)
-{
-    char sql[STATEMENT_SIZE];
-    struct text text = TEXT_ON(sql);
-    text_addf(&text, "SELECT 1 FROM information_schema.%s WHERE TYPE & 15", j->dialect->foreign_keys);
-    if (table != NULL && is_plain(table->schema) && is_plain(table->name)) {
-        text_addf(&text, " AND LOWER(REF_NAME) = LOWER('%s/%s')", table->schema, table->name);
+    struct row_table name;
+    row_image_table(map, &name);
+    for (size_t i = 0; i < j->asked_n && i < TABLES_KEPT; i++) {
+        if (memcmp(&j->tables[i].name, &name, sizeof(name)) == 0) return &j->tables[i];
     }
-    text_add(&text, " LIMIT 1");
-    return find(j, sql, is_there);
+    struct catalogue_table *table = &j->tables[j->asked_n++ % TABLES_KEPT];
+    table->name = name;
+    return db_catalogue_read(j->session, undo_is_mysql(j->request), table) || fail(j) ? table : NULL;
 }
 
-/* Fills j->obstacle. An insert cascades nowhere. */
+static bool may_have_cascaded(const struct catalogue_table *table, const struct tail_reader *r)
+{
+    if (r->type == TAIL_UPDATE) return row_image_changes(&r->map, &r->event, &table->cascades_update);
+    return r->type == TAIL_DELETE && table->cascades_delete;
+}
+
+/* Says in 'why' what keeps the rows that 'r' has read from being undone. */
+static void judge_change(const struct catalogue_table *table, const struct tail_reader *r, bool runs_triggers,
+                         struct text *why)
+{
+    const char *schema = table->name.schema, *name = table->name.name;
+    if (!table->is_innodb) {
+        text_addf(why, "they change a table that is not transactional, or not of InnoDB: %s.%s", schema, name);
+    } else if (may_have_cascaded(table, r)) {
+        text_addf(why, "the binary log may leave out what a cascading foreign key on %s.%s changed", schema, name);
+    } else if (runs_triggers && row_image_has_triggers(&r->map)) {
+        text_addf(why, "slave_run_triggers_for_rbr is ENFORCE, so the triggers of %s.%s would run", schema, name);
+    }
+}
+
+/* Fills j->obstacle, or else j->changes. */
 static bool judge(struct job *j)
 {
     struct text why = TEXT_ON(j->obstacle);
     const char *obstacle = j->tail.is_cut ? "they are longer than 1 MiB, and so they are not saved either"
                                           : tail_obstacle(j->tail.file, j->tail.size);
-    struct row_table table, asked = {0};
+    struct tail_query begin = {0};
     struct tail_reader r;
-    bool has_any = false, is_there = false;
+    bool runs_triggers = false;
     if (obstacle == NULL) obstacle = tail_copy_obstacle(&j->tail, j->request->is_mixed);
     if (obstacle != NULL) text_add(&why, obstacle);
-    else if (!find_cascade(j, NULL, &has_any)) return false;
-    for (tail_begin(&r, j->tail.file, j->tail.size); has_any && !is_there && tail_next(&r);) {
-        if (r.type != TAIL_UPDATE && r.type != TAIL_DELETE) continue;
-        row_image_table(&r.map, &table);
-        if (memcmp(&table, &asked, sizeof(table)) != 0 && !find_cascade(j, &table, &is_there)) return false;
-        asked = table;
-    }
-    if (is_there) {
-        text_addf(&why, "the binary log may leave out what a cascading foreign key on %s.%s changed", asked.schema,
-                  asked.name);
+    if (!undo_is_mysql(j->request) && !find(j, ask_runs_triggers, &runs_triggers)) return false;
+    for (tail_begin(&r, j->tail.file, j->tail.size); why.len == 0 && tail_next(&r);) {
+        if (r.type == TAIL_QUERY && r.is_mysql) MUST(tail_read_query(&r.event, &begin)); /* tail_obstacle() */
+        if (r.map.bytes == NULL) continue;
+        const struct catalogue_table *table = find_table(j, &r.map);
+        if (table == NULL) return false;
+        /* A sequence stays where it is, as after a rollback. The master's next value of it replaces this one. */
+        if (table->is_sequence) continue;
+        judge_change(table, &r, runs_triggers, &why);
+        j->changes[j->changes_n++] = (struct change){r.map, r.event, begin.zone, begin.zone_n};
     }
     return true;
 }
@@ -194,19 +208,32 @@ static bool replay_format(struct job *j, const struct tail_event *format)
     return false;
 }
 
+/* Generated columns are computed again, so the session needs the zone that a replica would use for these rows. */
+static bool take_zone(struct job *j, const struct change *c)
+{
+    char sql[STATEMENT_SIZE], zone[UINT8_MAX + 1] = "";
+    struct text text = TEXT_ON(sql);
+    if (c->zone == NULL) return run(j, "SET time_zone = @@GLOBAL.time_zone");
+    memcpy(zone, c->zone, c->zone_n);
+    text_add(&text, "SET time_zone = ");
+    text_add_sql(&text, zone);
+    return run(j, sql);
+}
+
 /* Leaves its transaction open. */
 static bool undo_changes(struct job *j)
 {
     struct tail_reader r;
-    size_t n = 0;
     tail_begin(&r, j->tail.file, j->tail.size);
     MUST(tail_next(&r));
     bool is_good = replay_format(j, &r.event) && run(j, "BEGIN");
-    while (tail_next(&r)) {
-        if (r.map.bytes != NULL) j->changes[n++] = (struct change){r.map, r.event};
+    for (size_t n = j->changes_n; is_good && n > 0; n--) {
+        const struct change *c = &j->changes[n - 1];
+        if (n == j->changes_n || c->zone != c[1].zone) is_good = take_zone(j, c);
+        is_good = is_good && undo_change(j, c);
     }
-    while (is_good && n > 0) is_good = undo_change(j, &j->changes[--n]);
-    return is_good && run(j, "SET timestamp = DEFAULT, foreign_key_checks = 1"); /* The events have set them. */
+    /* The events have set the first two. */
+    return is_good && run(j, "SET timestamp = DEFAULT, foreign_key_checks = 1, time_zone = '+00:00'");
 }
 
 static bool keep_tail(struct job *j)
@@ -215,7 +242,7 @@ static bool keep_tail(struct job *j)
     struct text text = TEXT_ON(head);
     text_add(&text, "INSERT INTO regent.undone (at, after_position, until_position, events) VALUES (SYSDATE(6), ");
     undo_add_after(j->request, &text);
-    text_addf(&text, ", %s, FROM_BASE64(", j->dialect->position);
+    text_addf(&text, ", %s, FROM_BASE64(", j->position);
     return run_with(j, head, j->tail.file, j->tail.size, "))");
 }
 
@@ -224,7 +251,7 @@ static bool find_undone(struct job *j, bool is_whole, bool *is_there)
     char sql[STATEMENT_SIZE];
     struct text text = TEXT_ON(sql);
     text_add(&text, "SELECT 1 FROM regent.undone WHERE ");
-    if (is_whole) text_addf(&text, "until_position = %s AND ", j->dialect->position);
+    if (is_whole) text_addf(&text, "until_position = %s AND ", j->position);
     text_add(&text, "after_position = ");
     undo_add_after(j->request, &text);
     text_add(&text, " LIMIT 1 FOR UPDATE"); /* Waits for the commit of a session that was just ended. */
@@ -263,7 +290,7 @@ void db_session_undo(struct db_session *session, const struct undo *u, struct db
 {
     struct job *j = calloc(1, sizeof(*j));
     MUST(j != NULL);
-    j->dialect = undo_is_mysql(u) ? &of_mysql : &of_mariadb;
+    j->position = undo_is_mysql(u) ? "@@GLOBAL.gtid_executed" : "@@GLOBAL.gtid_binlog_pos";
     j->session = session;
     j->request = u;
     j->reply = reply;

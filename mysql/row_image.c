@@ -9,13 +9,13 @@
 
 #include "mysql/cursor.h"
 
-enum { COLUMNS_MAX = 4096, ID_AND_FLAGS = 8 };
+enum { ID_AND_FLAGS = 8, MAP_HAS_TRIGGERS = 1 << 14 };
 enum { FLAG_ENDS_STATEMENT = 1, FLAG_NO_FOREIGN_KEYS = 2, FLAG_NO_UNIQUE_CHECKS = 4 };
 
 struct layout {
     size_t columns_n;
     const uint8_t *types;
-    uint16_t meta[COLUMNS_MAX]; /* First byte low, second one high. */
+    uint16_t meta[ROW_COLUMNS_MAX]; /* First byte low, second one high. */
 };
 
 const char row_image_damaged[] = "they have an event that Regent cannot read";
@@ -33,6 +33,12 @@ void row_image_table(const struct tail_event *map, struct row_table *table)
     memset(table, 0, sizeof(*table));
     take_name(&c, table->schema);
     take_name(&c, table->name);
+}
+
+bool row_image_has_triggers(const struct tail_event *map)
+{
+    struct cursor c = cursor_on(map, TAIL_TABLE_ID_SIZE);
+    return (cursor_take(&c, 2) & MAP_HAS_TRIGGERS) != 0;
 }
 
 static unsigned meta_size(uint8_t type)
@@ -54,7 +60,7 @@ static bool read_layout(const struct tail_event *map, struct layout *layout)
     (void)cursor_skip(&c, cursor_take(&c, 1) + 1);
     (void)cursor_skip(&c, cursor_take(&c, 1) + 1);
     layout->columns_n = cursor_packed(&c);
-    if (c.is_short || layout->columns_n == 0 || layout->columns_n > COLUMNS_MAX) return false;
+    if (c.is_short || layout->columns_n == 0 || layout->columns_n > ROW_COLUMNS_MAX) return false;
     layout->types = cursor_skip(&c, layout->columns_n);
     (void)cursor_packed(&c); /* Size of the metadata. */
     for (size_t i = 0; i < layout->columns_n && !c.is_short; i++) {
@@ -195,4 +201,36 @@ const char *row_image_each(const struct tail_event *map, const struct tail_event
         if (!read_image(&c, &layout, each, arg)) problem = why_unread(&c);
     }
     return problem;
+}
+
+/* The two images of each row of an update, value by value. */
+struct pair {
+    const struct row_columns *columns;
+    size_t place;
+    bool is_new, has_changed;
+    struct {
+        const uint8_t *bytes;
+        size_t size;
+    } old[ROW_COLUMNS_MAX];
+};
+
+static void compare_value(void *arg, const struct row_value *v)
+{
+    struct pair *p = arg;
+    const uint8_t *old = p->old[p->place].bytes;
+    if (!p->is_new) {
+        p->old[p->place].bytes = v->bytes;
+        p->old[p->place].size = v->size;
+    } else if (row_columns_has(p->columns, p->place) && old != v->bytes) { /* Equal only when both are NULL. */
+        bool is_alike = old != NULL && v->bytes != NULL && p->old[p->place].size == v->size;
+        p->has_changed |= !is_alike || memcmp(old, v->bytes, v->size) != 0;
+    }
+    p->place = v->is_last ? 0 : p->place + 1;
+    p->is_new ^= v->is_last;
+}
+
+bool row_image_changes(const struct tail_event *map, const struct tail_event *rows, const struct row_columns *columns)
+{
+    struct pair pair = {.columns = columns};
+    return row_image_each(map, rows, compare_value, &pair) != NULL || pair.has_changed;
 }

@@ -26,6 +26,23 @@ struct row_table {
     char schema[256], name[256];
 };
 
+enum { ROW_COLUMNS_MAX = 4096 };
+
+/* A set of columns, by their places in an image. */
+struct row_columns {
+    uint8_t bits[ROW_COLUMNS_MAX / 8];
+};
+
+static inline bool row_columns_has(const struct row_columns *set, size_t place)
+{
+    return place < ROW_COLUMNS_MAX && (set->bits[place / 8] >> (place % 8) & 1) != 0;
+}
+
+static inline void row_columns_add(struct row_columns *set, size_t place)
+{
+    if (place < ROW_COLUMNS_MAX) set->bits[place / 8] |= (uint8_t)(1u << (place % 8));
+}
+
 extern const char row_image_damaged[];
 
 /* Writes into 'to', as large as 'rows', the event that undoes it, without a valid checksum: an insert becomes a delete,
@@ -34,6 +51,10 @@ extern const char row_image_damaged[];
 const char *row_image_reverse(const struct tail_event *map, const struct tail_event *rows, uint8_t *to);
 /* Calls 'each' for each value of each image. Returns NULL, or why the rest cannot be read. */
 const char *row_image_each(const struct tail_event *map, const struct tail_event *rows, row_value_fn *each, void *arg);
+/* True when an update changes one of 'columns' in any of its rows, or cannot be read. */
+bool row_image_changes(const struct tail_event *map, const struct tail_event *rows, const struct row_columns *columns);
+/* MariaDB: true when the table had triggers. */
+bool row_image_has_triggers(const struct tail_event *map);
 /* The names are empty when the map is damaged. */
 void row_image_table(const struct tail_event *map, struct row_table *table);
 

@@ -7,7 +7,7 @@
 #include "mysql/row_image.h"
 #include "mysql/tail_event.h"
 
-enum { GTID_TRANSACTIONAL = 0x04, GTID_DDL = 0x20, GTID_XA = 0x40 | 0x80 };
+enum { GTID_DDL = 0x20, GTID_XA = 0x40 | 0x80 };
 
 void tail_begin(struct tail_reader *r, const uint8_t *file, size_t size)
 {
@@ -68,11 +68,11 @@ static const char with_ddl[] = "they change the definition of a table or of anot
 static const char with_xa[] = "they include an XA transaction";
 static const char without_rollback[] = "they change a table that is not transactional";
 
+/* MariaDB's flag for a transactional one does not hold for each of its tables: the caller asks the server. */
 static const char *judge_transaction(uint8_t flags)
 {
     if ((flags & GTID_DDL) != 0) return with_ddl;
-    if ((flags & GTID_XA) != 0) return with_xa;
-    return (flags & GTID_TRANSACTIONAL) != 0 ? NULL : without_rollback;
+    return (flags & GTID_XA) != 0 ? with_xa : NULL;
 }
 
 static const char *judge_other(const struct tail_reader *r)
@@ -98,11 +98,20 @@ static const char *judge_query(const struct tail_reader *r)
     return begins_with(&query, "CREATE ") ? with_ddl : judge_other(r);
 }
 
+/* The rows of a sequence, or of a table that is not transactional, end with COMMIT in place of an XID event. */
+static const char *judge_mariadb_query(const struct tail_reader *r)
+{
+    struct tail_query query;
+    bool is_commit = tail_read_query(&r->event, &query) && query.sql_n == strlen("COMMIT") &&
+                     begins_with(&query, "COMMIT");
+    return is_commit ? NULL : judge_other(r);
+}
+
 static const char *judge_event(const struct tail_reader *r)
 {
     switch (r->type) {
     case TAIL_GTID: return judge_transaction(r->event.bytes[TAIL_GTID_FLAGS]);
-    case TAIL_QUERY: return r->is_mysql ? judge_query(r) : judge_other(r);
+    case TAIL_QUERY: return r->is_mysql ? judge_query(r) : judge_mariadb_query(r);
     case TAIL_UUID_GTID: case TAIL_XID: case TAIL_MAP: case TAIL_ANNOTATE: case TAIL_ROWS_QUERY: return NULL;
     case TAIL_INSERT: case TAIL_UPDATE: case TAIL_DELETE: return row_image_reverse(&r->map, &r->event, NULL);
     case TAIL_PARTIAL_UPDATE: return "their rows have only parts of JSON values (binlog_row_value_options)";

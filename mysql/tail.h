@@ -65,7 +65,7 @@ void tail_begin(struct tail_reader *r, const uint8_t *file, size_t size);
 /* Reads the next event. False at the end, and at a damaged event. */
 bool tail_next(struct tail_reader *r);
 
-/* The reason why the events of 'file' cannot be undone: a static text, or NULL. */
+/* The reason why the events of 'file' cannot be undone, whatever their tables are: a static text, or NULL. */
 const char *tail_obstacle(const uint8_t *file, size_t size);
 /* The program of the server's flavour that prints 'file'. */
 const char *tail_tool(const uint8_t *file, size_t size);

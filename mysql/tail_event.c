@@ -6,14 +6,37 @@
 /* The first fields of a GTID event with a tag, by their ids. */
 enum { FIELD_FLAGS, FIELD_UUID, FIELD_NUMBER, FIELD_TAG, FIELD_LAST_COMMITTED, FIELD_SEQUENCE };
 
+/* The settings of a query, by their codes. The server writes the zone behind these, and before all others. */
+enum { SET_FLAGS = 0, SET_SQL_MODE = 1, SET_INCREMENT = 3, SET_CHARSETS = 4, SET_ZONE = 5, SET_CATALOGUE = 6 };
+
+static void find_zone(struct cursor c, struct tail_query *query)
+{
+    while (!c.is_short && c.at < c.end) {
+        switch (cursor_take(&c, 1)) {
+        case SET_FLAGS: case SET_INCREMENT: (void)cursor_skip(&c, 4); break;
+        case SET_SQL_MODE: (void)cursor_skip(&c, 8); break;
+        case SET_CHARSETS: (void)cursor_skip(&c, 6); break;
+        case SET_CATALOGUE: (void)cursor_skip(&c, cursor_take(&c, 1)); break;
+        case SET_ZONE:
+            query->zone_n = cursor_take(&c, 1);
+            query->zone = cursor_skip(&c, query->zone_n);
+            return;
+        default: return;
+        }
+    }
+}
+
 bool tail_read_query(const struct tail_event *event, struct tail_query *query)
 {
     struct cursor c = cursor_on(event, 0);
     query->session = (uint32_t)cursor_take(&c, 4);
     (void)cursor_skip(&c, 4); /* Duration. */
     query->schema_n = cursor_take(&c, 1);
-    (void)cursor_skip(&c, 2);                  /* Error number. */
-    (void)cursor_skip(&c, cursor_take(&c, 2)); /* Settings. */
+    (void)cursor_skip(&c, 2); /* Error number. */
+    const uint8_t *settings = cursor_skip(&c, cursor_take(&c, 2));
+    query->zone = NULL;
+    query->zone_n = 0;
+    if (settings != NULL) find_zone((struct cursor){.at = settings, .end = c.at}, query);
     query->schema = cursor_skip(&c, query->schema_n + 1);
     query->sql = c.at;
     query->sql_n = (size_t)(c.end - c.at);

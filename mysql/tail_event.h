@@ -9,6 +9,8 @@ struct tail_query {
     uint32_t session;
     const uint8_t *schema, *sql;
     size_t schema_n, sql_n;
+    const uint8_t *zone; /* The session's time zone, if the statement has used it. */
+    size_t zone_n;
 };
 
 /* The beginning of a transaction of MySQL. */

@@ -67,7 +67,6 @@ static void only_whole_rows_of_transactions_are_undone(void **state)
 {
     (void)state;
     make();
-    assert_obstacle(gtid + TAIL_GTID_FLAGS, 0, "not transactional");
     assert_obstacle(gtid + TAIL_GTID_FLAGS, 0x24, "definition");
     assert_obstacle(gtid + TAIL_GTID_FLAGS, 0x44, "XA");
     assert_obstacle(rows + TAIL_EVENT_TYPE, TAIL_QUERY, "binlog_format");
