@@ -13,6 +13,7 @@
 #include "plan/choose.h"
 #include "plan/errant.h"
 #include "plan/evidence.h"
+#include "plan/position.h"
 
 static void add(struct text *t, const char *filters)
 {
@@ -76,6 +77,23 @@ bool filter_lacks_reign(const struct work *w, const struct view_facts *f, uint64
     return m != NULL && has_epoch(m->facts.reigns, epoch) && !has_epoch(f->reigns, epoch);
 }
 
+/* MySQL's probe reads no reign rows of a server without a fence row, such as a new copy. But what a MySQL replica
+ * skips is missing in its GTID set, so it has skipped nothing if it has all with which the later masters began. */
+static bool has_all_until_successors(const struct work *w, const struct fsm_plan *own, const struct view_facts *f)
+{
+    const struct view_observation *m = evidence_best(w->cluster, w->in->view, w->cluster->master);
+    bool has_any = false;
+    if (w->cluster->flavour != FLAVOUR_MYSQL || f->identity[0] != '\0' || m == NULL) return false;
+    for (unsigned i = 0; i < FSM_PLANS_MAX; i++) {
+        const struct fsm_plan *p = &work_plans(w)[i];
+        if (p->token <= own->token || p->cluster != w->in->cluster || !fsm_plan_moves_master(p)) continue;
+        if (p->target[0] == '\0' || !position_contains(FLAVOUR_MYSQL, m->facts.binlog, p->target)) continue;
+        if (!position_contains(FLAVOUR_MYSQL, f->executed, p->target)) return false;
+        has_any = true;
+    }
+    return has_any;
+}
+
 /* True when the server was restored from a copy that is older than a reign in which it was master. It never gets its
  * writes of that reign back, because a replica skips events with its own server_id. The sign: the master has the row of
  * that reign, this server lacks it. */
@@ -84,7 +102,7 @@ static bool lacks_own_reign(const struct work *w, uint8_t server, const struct v
     for (unsigned i = 0; i < FSM_PLANS_MAX; i++) {
         const struct fsm_plan *p = &work_plans(w)[i];
         bool is_own = p->token != 0 && p->cluster == w->in->cluster && fsm_plan_moves_master(p) && p->to == server;
-        if (is_own && filter_lacks_reign(w, f, p->epoch)) return true;
+        if (is_own && filter_lacks_reign(w, f, p->epoch) && !has_all_until_successors(w, p, f)) return true;
     }
     return false;
 }

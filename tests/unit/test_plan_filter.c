@@ -142,6 +142,33 @@ static void test_a_server_without_its_own_reign_is_not_trusted(void **state)
     if (!is_trusted(DB3, why)) fail_msg("%s", why);
 }
 
+/* A new copy of MySQL shows no reign rows. db3 was master of epoch 12, and db1 began where its transaction 5 ends. */
+static void test_a_new_copy_of_mysql_is_judged_by_its_gtids(void **state)
+{
+#define OF_DB3 "3e11fa47-71ca-11e1-9e33-c80aa9429562"
+    char why[FSM_TEXT_SIZE];
+    (void)state;
+    world_cluster(w)->flavour = FLAVOUR_MYSQL;
+    world_cluster(w)->servers[DB3].state = SERVER_QUARANTINED;
+    w->state->plans[9] = (struct fsm_plan){.token = 900, .kind = PLAN_FAILOVER, .to = DB3, .epoch = 12};
+    w->state->plans[10] = (struct fsm_plan){.token = 910, .kind = PLAN_SWITCHOVER, .target = OF_DB3 ":1-5"};
+    for (unsigned is_whole = 0; is_whole <= 1; is_whole++) {
+        for (unsigned m = 0; m < w->view->managers_n; m++) {
+            struct view_facts *master = &w->view->managers[m].servers[DB1].facts;
+            struct view_facts *copy = &w->view->managers[m].servers[DB3].facts;
+            (void)TEXT_COPY(master->reigns, "13,12,2");
+            (void)TEXT_COPY(master->binlog, OF_DB3 ":1-5");
+            (void)TEXT_COPY(master->executed, master->binlog);
+            (void)TEXT_COPY(copy->executed, is_whole ? OF_DB3 ":1-5" : OF_DB3 ":1-4");
+            (void)TEXT_COPY(copy->binlog, copy->executed);
+            (void)TEXT_COPY(copy->channels[0].received, copy->executed);
+            copy->reigns[0] = copy->identity[0] = '\0';
+        }
+        if (is_trusted(DB3, why) != is_whole) fail_msg("%u: %s", is_whole, why);
+        assert_true(is_whole || strstr(why, "lacks transactions that it wrote as master") != NULL);
+    }
+}
+
 int main(void)
 {
 #define T(setup, name) cmocka_unit_test_setup_teardown(name, setup, teardown)
@@ -150,6 +177,7 @@ int main(void)
         T(enrolled, test_a_member_is_quarantined),
         T(enrolled, test_other_data_does_not_count),
         T(enrolled, test_a_server_without_its_own_reign_is_not_trusted),
+        T(enrolled, test_a_new_copy_of_mysql_is_judged_by_its_gtids),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
