@@ -121,6 +121,7 @@ static void report_rebuild(const struct work *w, uint8_t server, struct text *t)
         return;
     }
     (void)TEXT_COPY(job.backup, jobs_retries(s) ? s->job.backup : "");
+    if (jobs_retries(s)) job.flags = s->job.flags;
     hindrance = w->cluster->paused ? "its cluster is paused" : rebuild_prepare(w, server, &job);
     if (hindrance != NULL) text_addf(t, "%s; its rebuild waits: %s\n", cause, hindrance);
 }

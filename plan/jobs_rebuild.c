@@ -143,6 +143,15 @@ const char *rebuild_source_problem(const struct work *w, uint8_t server)
     return filter_problem(w, server);
 }
 
+/* Whatever has led to that rebuild may be in its data. */
+static bool needs_new_data(const struct work *w, uint8_t server)
+{
+    const struct fsm_job *job = &w->cluster->servers[server].job;
+    uint32_t flags = 0;
+    if (job->kind == JOB_REBUILD && (fsm_job_runs(job) || job->state == PLAN_STATE_FAILED)) return true;
+    return rebuild_find_cause(w, server, &flags) != NULL;
+}
+
 /* The lower the better; 0: it is no donor. */
 static unsigned rank_donor(const struct work *w, uint8_t server)
 {
@@ -150,6 +159,7 @@ static unsigned rank_donor(const struct work *w, uint8_t server)
     if (fsm_job_problem(w->cluster, server, JOB_DONATE) != NULL || rebuild_source_problem(w, server) != NULL) return 0;
     if (fsm_server_steps_down(&w->cluster->servers[server])) return 0;
     if (server == w->cluster->master) return 9;
+    if (needs_new_data(w, server)) return 0;
     unsigned rank = fsm_job_runs(&w->cluster->servers[server].job) ? 5 : 1;
     if (!fsm_set_has(fsm_reign_awaited(w->cluster, reign), server)) return rank + (server == w->cluster->backup);
     /* A listed acker may be dead. */
@@ -160,13 +170,20 @@ static unsigned rank_donor(const struct work *w, uint8_t server)
     return attached_n >= reign->k ? rank + 2 : 0;
 }
 
-static uint8_t choose_donor(const struct work *w, uint8_t server)
+static bool needs_dump(const struct work *w, uint8_t donor, uint8_t server)
+{
+    return !host_files_fit(w->cluster->flavour == FLAVOUR_MARIADB, host_release(jobs_agent(w, donor)->version),
+                           host_release(jobs_agent(w, server)->version));
+}
+
+static uint8_t choose_donor(const struct work *w, uint8_t server, bool may_dump)
 {
     uint8_t best = FSM_SERVER_NONE;
     unsigned best_rank = 0;
     for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
         unsigned rank = i != server ? rank_donor(w, i) : 0;
         if (rank == 0 || (best_rank != 0 && rank >= best_rank)) continue;
+        if (!may_dump && needs_dump(w, i, server)) continue;
         best = i;
         best_rank = rank;
     }
@@ -219,9 +236,14 @@ const char *rebuild_prepare(const struct work *w, uint8_t server, struct fsm_cmd
     job->server_id = choose_server_id(w, server);
     job->delay_s = f->channels_n > 0 ? f->channels[0].delay_s : 0;
     if (job->backup[0] != '\0') return NULL;
-    uint8_t donor = job->peer[0] != '\0' ? fsm_server_find(w->cluster, job->peer) : choose_donor(w, server);
+    bool may_dump = (job->flags & JOB_BY_OPERATOR) != 0;
+    uint8_t donor = job->peer[0] != '\0' ? fsm_server_find(w->cluster, job->peer) : choose_donor(w, server, may_dump);
     if (job->peer[0] != '\0' && (donor == FSM_SERVER_NONE || donor == server || rank_donor(w, donor) == 0)) {
-        return "that donor must be another member with an agent, which follows the master and is not its last acker";
+        return "that donor must be another member with an agent, which follows the master, is not its last acker, and "
+               "neither needs a rebuild nor has failed one";
+    }
+    if (donor == FSM_SERVER_NONE && choose_donor(w, server, true) != FSM_SERVER_NONE) {
+        return "no donor has its version, and Regent makes a dump only on command: regent server rebuild";
     }
     if (donor == FSM_SERVER_NONE) return "there is no donor: the master, or a replica beside the acker, needs an agent";
     if (fsm_job_runs(&w->cluster->servers[donor].job)) return "its donor has another job: see regent agent list";

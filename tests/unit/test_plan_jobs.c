@@ -162,6 +162,29 @@ static void the_donor_is_a_replica_then_the_master_and_never_the_last_acker(void
                      FSM_UNSAFE);
 }
 
+static void an_automatic_rebuild_takes_no_donor_that_needs_a_dump(void **state)
+{
+    (void)state;
+    (void)TEXT_COPY(hosts[DB4].report.version, "11.8.2-MariaDB");
+    diverge(DB4);
+    run(20000);
+    assert_int_equal(job_of(DB4)->id, 0);
+    (void)TEXT_COPY(hosts[DB1].report.version, "11.8.1-MariaDB");
+    (void)await_job(DB4, JOB_REBUILD);
+    assert_string_equal(job_of(DB4)->peer, "db1");
+}
+
+static void a_server_whose_rebuild_has_failed_is_no_donor(void **state)
+{
+    (void)state;
+    assert_int_equal(ask(DB3, (struct fsm_cmd_job){.act = JOB_ACT_BEGIN, .kind = JOB_REBUILD, .peer = "db1"}), FSM_OK);
+    hosts[DB3].report.is_final = true;
+    report(DB3, PLAN_STATE_FAILED);
+    diverge(DB4);
+    (void)await_job(DB4, JOB_REBUILD);
+    assert_string_equal(job_of(DB4)->peer, "db1");
+}
+
 static void a_new_acker_is_not_the_donor(void **state)
 {
     (void)state;
@@ -272,6 +295,8 @@ int main(void)
         TEST(the_donor_is_a_replica_then_the_master_and_never_the_last_acker),
         TEST(a_rebuild_is_tried_three_times),
         TEST(a_new_acker_is_not_the_donor),
+        TEST(an_automatic_rebuild_takes_no_donor_that_needs_a_dump),
+        TEST(a_server_whose_rebuild_has_failed_is_no_donor),
         TEST(a_donor_that_dies_is_started_and_replaced),
         TEST(some_servers_are_rebuilt_only_on_command),
         TEST(a_copy_replaces_catching_up_when_it_is_faster),
