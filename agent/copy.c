@@ -56,7 +56,8 @@ int copy_receive(struct task *task, struct line *line, enum copy_frame ask, int 
 void copy_add_backup_tool(const struct site *site, struct tool *t)
 {
     site_add_program(site, t, "mariadb-backup");
-    site_add_defaults(site, t);
+    /* An option file may tell it to leave tables out. It asks the server where the files are. */
+    tool_add(t, "--no-defaults");
     tool_add(t, "--backup");
     tool_add(t, "--datadir=%s", site->datadir);
     site_add_login(site, &site->login, t);

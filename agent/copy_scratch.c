@@ -27,7 +27,6 @@ struct scratch {
 static void add_options(const struct scratch *s, struct tool *t)
 {
     static const char *const mysql[] = {"--skip-log-bin",
-                                        "--loose-mysqlx=OFF",
                                         "--secure-file-priv=NULL",
                                         "--loose-auto-generate-certs=OFF",
                                         "--loose-caching-sha2-password-auto-generate-rsa-keys=OFF",
@@ -82,6 +81,8 @@ static int start(struct scratch *s, const char *data, struct err *e)
     tool_add(&s->mysqld, "--character-set-server=%s", s->m->charset);
     tool_add(&s->mysqld, "--collation-server=%s", s->m->collation);
     if (data == NULL) tool_add(&s->mysqld, "--plugin-load=%s", s->m->plugins);
+    /* Early versions of CLONE want each plugin of the donor here, also the built-in X plugin. It has no port. */
+    if (!site->is_mariadb) tool_add(&s->mysqld, "--loose-mysqlx-socket=%s/x", s->dir.text);
     int rv = initialise(s, e);
     if (rv == 0) rv = tool_start(&s->mysqld, e);
     while (rv == 0 && local_run(&s->login, &(struct local_request){.sql = "DO 0"}, NULL, e) != 0) {
@@ -187,6 +188,7 @@ static int take_position(int output, struct manifest *m, struct err *e)
     if (position != NULL) position += strlen("position\t");
     size_t len = position != NULL ? strspn(position, "0123456789-,") : 0;
     if (len == 0 || position[len] != '\n') return err_set(e, -EINVAL, "the dump has no GTID position");
+    if (len >= LOSSES_DUMP_POSITION_MAX) return err_set(e, -EINVAL, "mariadb-dump has cut the GTID position");
     snprintf(m->position, sizeof(m->position), "%.*s", (int)len, position);
     return 0;
 }

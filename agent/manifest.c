@@ -26,9 +26,19 @@ static const struct field {
     TEXT(collation),   TEXT(plugins),  TEXT(option_plugins), TEXT(position),
 };
 
-char *manifest_print(const struct manifest *m)
+/* A refusal that was cut may end inside a character. */
+static void add_refusal(json_t *json, const char *key, const char *refusal)
+{
+    json_t *text = NULL;
+    for (size_t len = strlen(refusal); len > 0 && text == NULL; len--) text = json_stringn(refusal, len);
+    if (text != NULL) (void)json_object_set_new(json, key, text);
+}
+
+char *manifest_print_offer(const struct manifest *m, const struct losses *losses)
 {
     json_t *json = json_object();
+    add_refusal(json, "files_lose", losses->of_files);
+    add_refusal(json, "dump_loses", losses->of_dump);
     for (unsigned i = 0; i < ARRAY_LEN(fields); i++) {
         const char *at = (const char *)m + fields[i].offset;
         json_int_t number = 0;
@@ -50,10 +60,14 @@ static bool take_field(struct manifest *m, const struct field *f, json_t *value)
     return text != NULL && text[strspn(text, PLAIN)] == '\0' && text_copy((char *)m + f->offset, f->text_size, text);
 }
 
-int manifest_parse(struct manifest *m, const char *text, size_t size, struct err *e)
+int manifest_parse_offer(struct manifest *m, struct losses *losses, const char *text, size_t size, struct err *e)
 {
     json_t *json = json_loadb(text, size, 0, NULL);
+    const char *of_files = json_string_value(json_object_get(json, "files_lose"));
+    const char *of_dump = json_string_value(json_object_get(json, "dump_loses"));
     int rv = 0;
+    (void)TEXT_COPY(losses->of_files, of_files != NULL ? of_files : "");
+    (void)TEXT_COPY(losses->of_dump, of_dump != NULL ? of_dump : "");
     memset(m, 0, sizeof(*m));
     for (unsigned i = 0; rv == 0 && i < ARRAY_LEN(fields); i++) {
         if (take_field(m, &fields[i], json_object_get(json, fields[i].name))) continue;
@@ -65,7 +79,7 @@ int manifest_parse(struct manifest *m, const char *text, size_t size, struct err
 
 int manifest_write(const struct manifest *m, const char *path, struct err *e)
 {
-    char *text = manifest_print(m);
+    char *text = manifest_print_offer(m, &(struct losses){0});
     int rv = file_write_atomic(path, text, strlen(text), 0644, e);
     free(text);
     return rv;
@@ -77,7 +91,7 @@ int manifest_read(struct manifest *m, const char *path, struct err *e)
     size_t size;
     int rv = file_read(path, MANIFEST_SIZE, &text, &size, e);
     if (rv != 0) return rv;
-    rv = manifest_parse(m, text, size, e);
+    rv = manifest_parse_offer(m, &(struct losses){0}, text, size, e);
     free(text);
     return rv == 0 ? 0 : err_wrap(e, rv, "%s", path);
 }
@@ -133,6 +147,8 @@ int manifest_read_position(struct manifest *m, const char *dir, struct err *e)
     if (position != NULL) position[1 + strspn(position + 1, "0123456789-,")] = '\0';
     if (position == NULL || strchr(position, '-') == NULL || !TEXT_COPY(m->position, position + 1)) {
         rv = err_set(e, -EINVAL, "the copy has no GTID position");
+    } else if (strlen(m->position) >= LOSSES_BACKUP_POSITION_MAX) {
+        rv = err_set(e, -EINVAL, "mariadb-backup has cut the GTID position of the copy: delete unused domains");
     }
     free(text);
     return rv;

@@ -2,7 +2,7 @@
 #ifndef REGENT_AGENT_MANIFEST_H
 #define REGENT_AGENT_MANIFEST_H
 
-#include "agent/site.h"
+#include "agent/losses.h"
 
 enum { MANIFEST_SIZE = 64 << 10, MANIFEST_POSITION_SIZE = 32 << 10 };
 
@@ -22,6 +22,12 @@ struct manifest {
     char position[MANIFEST_POSITION_SIZE]; /* MariaDB: its GTID position. MySQL has it in the data. */
 };
 
+/* A donor's offer is a manifest, and what each way of copying would lose; an older agent leaves that out. The text
+ * is malloc'd. */
+char *manifest_print_offer(const struct manifest *m, const struct losses *losses);
+int manifest_parse_offer(struct manifest *m, struct losses *losses, const char *text, size_t size,
+                         struct err *e) MUST_CHECK;
+
 /* Describes the data of the running server. Fails when a copy of it would not work. */
 int manifest_of_server(struct manifest *m, const struct site *site, struct err *e) MUST_CHECK;
 /* Takes the position from a directory that mariadb-backup has filled. */
@@ -29,9 +35,6 @@ int manifest_read_position(struct manifest *m, const char *dir, struct err *e) M
 /* True when files of that version fit the installed server; else it takes a dump. */
 bool manifest_fits(const struct manifest *m, const struct site *site);
 
-/* The text is malloc'd. */
-char *manifest_print(const struct manifest *m);
-int manifest_parse(struct manifest *m, const char *text, size_t size, struct err *e) MUST_CHECK;
 int manifest_write(const struct manifest *m, const char *path, struct err *e) MUST_CHECK;
 int manifest_read(struct manifest *m, const char *path, struct err *e) MUST_CHECK;
 

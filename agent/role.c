@@ -14,6 +14,8 @@
 
 enum { TEMPLATE_MAX = 32 << 10, FILE_SIZE = 96 << 10 };
 
+#define HOST_LINES(site) PATH("%s/host.cnf", (site)->config->state_dir)
+
 enum { MARIADB = 1, MYSQL_OLD = 2, MYSQL_NEW = 4, MYSQL = 6, ALL = 7 }; /* OLD and NEW: its words. */
 
 /* docs/servers.md has the reasons. "loose": a plugin's option, and a MySQL has the old plugins or the new ones. */
@@ -87,7 +89,7 @@ static int compose(const struct site *site, bool is_master, const char *once, st
 {
     const char *template = PATH("%s/my.cnf.%s", site->config->templates, is_master ? "master" : "slave");
     text_addf(t, "# Written by regent-agent, again at each change of the role. Put your settings into %s.\n", template);
-    int rv = add_file(t, PATH("%s/host.cnf", site->config->state_dir), e);
+    int rv = add_file(t, HOST_LINES(site), e);
     if (rv == 0) rv = add_file(t, template, e);
     text_add(t, "\n# Every start is closed, silent and durable: only Regent opens a server.\n[mysqld]\n");
     for (unsigned i = 0; i < ARRAY_LEN(settings); i++) {
@@ -152,16 +154,30 @@ int role_unblock(struct site *site, struct err *e)
     return rv != 0 ? rv : role_place(site, false, NULL, e);
 }
 
-int role_add_lines(const struct site *site, const char *lines, struct err *e)
+/* Writes the file 'to': the file 'from', which may be missing, and then 'more'. */
+static int copy_lines(const char *from, const char *more, const char *to, struct err *e)
 {
     static char content[TEMPLATE_MAX];
-    const char *path = PATH("%s/host.cnf", site->config->state_dir);
     struct text t = TEXT_ON(content);
     char *old = NULL;
     size_t size;
-    if (lines[0] == '\0') return 0;
-    int rv = tree_exists(path) ? file_read(path, TEMPLATE_MAX, &old, &size, e) : 0;
-    text_addf(&t, "%s%s", old != NULL ? old : "", lines);
+    int rv = tree_exists(from) ? file_read(from, TEMPLATE_MAX, &old, &size, e) : 0;
+    text_addf(&t, "%s%s", old != NULL ? old : "", more);
     free(old);
-    return rv != 0 ? rv : file_write_atomic(path, t.base, t.len, 0644, e);
+    return rv != 0 ? rv : file_write_atomic(to, t.base, t.len, 0644, e);
+}
+
+int role_add_lines(const struct site *site, const char *lines, struct err *e)
+{
+    return lines[0] == '\0' ? 0 : copy_lines(HOST_LINES(site), lines, HOST_LINES(site), e);
+}
+
+int role_save_lines(const struct site *site, const char *path, struct err *e)
+{
+    return tree_exists(path) ? 0 : copy_lines(HOST_LINES(site), "", path, e);
+}
+
+int role_restore_lines(const struct site *site, const char *path, struct err *e)
+{
+    return tree_exists(HOST_LINES(site)) ? copy_lines(path, "", HOST_LINES(site), e) : 0;
 }

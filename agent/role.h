@@ -20,5 +20,8 @@ bool role_is_blocked(const struct site *site);
 
 /* Adds lines that this host's own files lack, for all later starts. */
 int role_add_lines(const struct site *site, const char *lines, struct err *e) MUST_CHECK;
+/* Saves those lines in the file 'path', and brings them back from it. */
+int role_save_lines(const struct site *site, const char *path, struct err *e) MUST_CHECK;
+int role_restore_lines(const struct site *site, const char *path, struct err *e) MUST_CHECK;
 
 #endif

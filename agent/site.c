@@ -110,7 +110,8 @@ bool site_log_base(const struct site *site, const char *key, struct path *base)
     if (value == NULL || value[0] == '\0' || strlen(value) >= FSM_PATH_SIZE) return false;
     if (value[0] == '/') (void)path_fill(base, "%s", value);
     else (void)path_fill(base, "%s/%s", site->datadir, value);
-    char *dot = strchr(strrchr(base->text, '/'), '.'); /* mysqld drops an extension. */
+    /* mysqld drops an extension: MariaDB from the first dot on, MySQL from the last. */
+    char *name = strrchr(base->text, '/'), *dot = site->is_mariadb ? strchr(name, '.') : strrchr(name, '.');
     if (dot != NULL) *dot = '\0';
     return true;
 }

@@ -51,6 +51,13 @@ static int check_name(const struct task *task, struct err *e)
     return task_refuse(task, e, "no such name of a backup");
 }
 
+static int check_losses(const struct task *task, struct err *e)
+{
+    struct losses losses;
+    int rv = losses_find(task->site, false, &losses, e);
+    return rv != 0 || losses.of_files[0] == '\0' ? rv : task_refuse(task, e, "%s", losses.of_files);
+}
+
 int task_backup(struct task *task, struct err *e)
 {
     static struct manifest m;
@@ -65,6 +72,7 @@ int task_backup(struct task *task, struct err *e)
     int rv = tree_make(all, &site->owner, e);
     if (rv == 0) rv = tree_remove(partial, e);
     if (rv == 0) rv = manifest_of_server(&m, site, e);
+    if (rv == 0) rv = check_losses(task, e);
     if (rv == 0) rv = task_check_space(task, all, m.bytes, 0, e);
     if (rv == 0) rv = tree_make(partial, &site->owner, e);
     m.job = task->order->id;

@@ -5,6 +5,7 @@
 #include <unistd.h>
 
 #include "agent/copy.h"
+#include "agent/layout.h"
 #include "agent/role.h"
 #include "lib/address.h"
 #include "lib/base/text.h"
@@ -33,7 +34,8 @@ static int dial(const struct task *task, struct line *line, struct err *e)
     return err_set(e, -EACCES, "%s is the agent %s, not that of %s", address, line->peer.name, task->order->peer);
 }
 
-static int ask_donor(const struct task *task, struct line *line, struct manifest *m, struct err *e)
+static int ask_donor(const struct task *task, struct line *line, struct manifest *m, struct losses *losses,
+                     struct err *e)
 {
     static char body[MANIFEST_SIZE];
     struct frame_header h = {.body_size = sizeof body};
@@ -43,7 +45,7 @@ static int ask_donor(const struct task *task, struct line *line, struct manifest
     if (rv == 0) rv = line_receive(line, COPY_SILENT_MS, &h, body, e);
     if (rv != 0) return err_wrap(e, rv, "the donor %s was lost", task->order->peer);
     if (h.type == COPY_ERROR) return err_set(e, -EIO, "on %s: %.*s", task->order->peer, (int)h.body_size, body);
-    return manifest_parse(m, body, h.body_size, e);
+    return manifest_parse_offer(m, losses, body, h.body_size, e);
 }
 
 static int check_tool(const struct task *task, const char *name, struct err *e)
@@ -55,20 +57,14 @@ static int check_tool(const struct task *task, const char *name, struct err *e)
     return task_refuse(task, e, "%s is not installed on its host: install it, also on the donor", name);
 }
 
-/* A copy has these files in its own directory, and mysqld would take the old ones. */
-static int check_layout(const struct task *task, struct err *e)
+static int check_method(const struct task *task, const struct manifest *m, const struct losses *losses, struct err *e)
 {
-    static const char *const keys[] = {"innodb_data_home_dir", "innodb_log_group_home_dir", "innodb_undo_directory",
-                                       "aria_log_dir_path", "innodb_doublewrite_dir", "innodb_directories"};
-    size_t len = strlen(task->site->datadir);
-    for (unsigned i = 0; i < ARRAY_LEN(keys); i++) {
-        const char *dir = site_option(task->site, keys[i]);
-        if (dir == NULL || dir[strspn(dir, "./")] == '\0') continue;
-        if (strncmp(dir, task->site->datadir, len) == 0 && dir[len + strspn(dir + len, "/")] == '\0') continue;
-        return task_refuse(task, e, "its option %s names another directory than datadir: remove it, or rebuild the "
-                                    "server by hand", keys[i]);
+    const char *lost = m->is_dump ? losses->of_dump : losses->of_files;
+    if (m->is_dump && (task->order->flags & JOB_BY_OPERATOR) == 0) {
+        return task_refuse(task, e, "the data is of version %s, and Regent makes a dump only on command: regent server "
+                                    "rebuild", m->version);
     }
-    return 0;
+    return lost[0] != '\0' ? task_refuse(task, e, "%s", lost) : 0;
 }
 
 /* Gets the manifest, and checks all that can be checked before the first byte. */
@@ -76,13 +72,14 @@ static int begin(struct task *task, struct line *line, struct manifest *m, uint6
 {
     struct site *site = task->site;
     bool is_restore = task->order->backup[0] != '\0';
-    int rv = check_layout(task, e);
-    if (rv == 0) rv = tree_make(site->datadir, &site->owner, e);
+    struct losses losses = {0};
+    if (layout_has_problem(site, e)) return task_refuse(task, e, "%s", PATH("%s", e->text));
+    int rv = tree_make(site->datadir, &site->owner, e);
     if (rv == 0) rv = tree_make(site->work, &site->owner, e);
     if (rv == 0) rv = tree_remove(PATH("%s/manifest", site->work), e);
     if (rv == 0) rv = tree_remove(PATH("%s/new", site->work), e);
     if (rv == 0 && role_has_problem(site, false, e)) rv = task_refuse(task, e, "%s", PATH("%s", e->text));
-    if (rv == 0) rv = is_restore ? copy_find_backup(task, m, e) : ask_donor(task, line, m, e);
+    if (rv == 0) rv = is_restore ? copy_find_backup(task, m, e) : ask_donor(task, line, m, &losses, e);
     if (rv != 0) return rv;
     if (host_release(m->version) / 100 > site->release / 100 || (is_restore && !manifest_fits(m, site))) {
         return task_refuse(task, e, "the data is of version %s, and this host has %s: install that version", m->version,
@@ -90,6 +87,7 @@ static int begin(struct task *task, struct line *line, struct manifest *m, uint6
     }
     m->job = task->order->id;
     m->is_dump = !is_restore && ((task->order->flags & JOB_BY_DUMP) != 0 || !manifest_fits(m, site));
+    if (check_method(task, m, &losses, e) != 0) return e->code;
     if (site->is_mariadb && !is_restore) rv = check_tool(task, m->is_dump ? "mariadb-install-db" : "mariadb-backup", e);
     return rv != 0 ? rv : task_check_space(task, site->work, m->bytes, freed_bytes, e);
 }

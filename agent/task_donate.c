@@ -12,18 +12,26 @@
 
 enum { HANDSHAKE_MS = 3000, QUIET_MS = 1000, STALLED_MS = 600000 };
 
-static void add_dump_tool(const struct site *site, struct tool *t)
+static int add_dump_tool(const struct site *site, struct tool *t, struct err *e)
 {
-    static const char *const both[] = {"--all-databases", "--single-transaction", "--routines", "--events",
-                                       "--hex-blob", "--max-allowed-packet=1G"};
-    static const char *const mariadb[] = {"--master-data=1", "--gtid", "--ignore-database=sys",
+    static const char *const both[] = {"--all-databases", "--routines", "--events", "--hex-blob",
+                                       "--max-allowed-packet=1G"};
+    static const char *const mariadb[] = {"--master-data=1", "--gtid", "--dump-history", "--ignore-database=sys",
                                           "--ignore-database=#mysql50#lost+found"};
+    bool needs_lock = false;
+    int rv = losses_dump_needs_lock(site, &needs_lock, e);
     site_add_program(site, t, site->is_mariadb ? "mariadb-dump" : "mysqldump");
     tool_add(t, "--no-defaults");
     site_add_login(site, &site->login, t);
+    tool_add(t, needs_lock ? "--lock-all-tables" : "--single-transaction");
     for (unsigned i = 0; i < ARRAY_LEN(both); i++) tool_add(t, "%s", both[i]);
     for (unsigned i = 0; site->is_mariadb && i < ARRAY_LEN(mariadb); i++) tool_add(t, "%s", mariadb[i]);
-    if (!site->is_mariadb) tool_add(t, "--set-gtid-purged=ON");
+    if (site->is_mariadb) return rv;
+    tool_add(t, "--set-gtid-purged=ON");
+    /* Only with this does mysqldump before 8.0.32 read the GTIDs of its snapshot, and a later one keep its FLUSH TABLES
+     * out of the donor's binary log. */
+    tool_add(t, site_has_new_words(site) ? "--source-data=2" : "--master-data=2");
+    return rv;
 }
 
 static int pass_on(struct task *task, struct line *line, int fd, uint64_t *bytes, struct err *e)
@@ -49,7 +57,7 @@ static int send_data(struct task *task, struct line *line, bool is_dump, struct 
     struct tool t = {0};
     uint64_t bytes = 0;
     if (is_dump) {
-        add_dump_tool(task->site, &t);
+        if (add_dump_tool(task->site, &t, e) != 0) return e->code;
     } else {
         copy_add_backup_tool(task->site, &t);
         tool_add(&t, "--stream=xbstream");
@@ -68,14 +76,16 @@ static int send_data(struct task *task, struct line *line, bool is_dump, struct 
 static int serve(struct task *task, struct line *line, struct err *e)
 {
     static struct manifest offer;
+    struct losses losses;
     struct frame_header h = {0};
     if (!copy_is_peer(task, line)) return err_set(e, -EACCES, "%s is not the receiver of this copy", line->peer.name);
     int rv = line_receive(line, HANDSHAKE_MS, &h, NULL, e);
     if (rv == 0 && (h.type != COPY_ASK || h.request != task->order->id)) rv = err_set(e, -EPROTO, "another job");
     if (rv == 0 && !task->site->is_mariadb) rv = copy_install_clone(task->site, e);
     if (rv == 0) rv = manifest_of_server(&offer, task->site, e);
+    if (rv == 0) rv = losses_find(task->site, true, &losses, e);
     if (rv != 0) return rv;
-    char *text = manifest_print(&offer);
+    char *text = manifest_print_offer(&offer, &losses);
     task->result->progress.total_bytes = offer.bytes;
     rv = line_send(line, &(struct frame_header){.type = COPY_OFFER, .body_size = (uint32_t)strlen(text)}, text, e);
     free(text);

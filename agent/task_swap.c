@@ -2,13 +2,14 @@
  *
  * A data directory is often a mount point, so its entries are moved one by one. All that time its start is blocked
  * (agent/role.h). The first start on the copy has no network: the copy still has the identity and the scheduled events
- * of its donor. */
+ * of its donor. When that start fails, the old data comes back. */
 #include <errno.h>
-#include <glob.h>
+#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
 #include "agent/gauges.h"
+#include "agent/layout.h"
 #include "agent/manifest.h"
 #include "agent/mysqld.h"
 #include "agent/role.h"
@@ -19,74 +20,34 @@
 
 enum { EVENTS_MAX = 100000 };
 
-static const char *const log_options[] = {"log_bin", "log_bin_index", "relay_log", "relay_log_index"};
-
-#define OLD(task) PATH("%s/old-%llu", (task)->site->work, (unsigned long long)(task)->order->id)
-
-/* The directory and the name of logs outside of the data directory. False: they are inside. */
-static bool find_outside(const struct site *site, const char *option, struct path *dir, const char **name)
-{
-    size_t len = strlen(site->datadir);
-    if (!site_log_base(site, option, dir)) return false;
-    char *slash = strrchr(dir->text, '/');
-    bool is_inside = strncmp(dir->text, site->datadir, len) == 0 && dir->text[len] == '/';
-    *slash = '\0';
-    *name = slash + 1;
-    return !is_inside;
-}
-
-#define OLD_LOGS(task, dir) PATH("%s/regent-old-%llu", (dir).text, (unsigned long long)(task)->order->id)
-
-/* Files of this host that no copy has: MySQL's keys and its SET PERSIST, the marks of Debian's package. */
-static int carry_over(const struct task *task, struct err *e)
-{
-    static const char *const patterns[] = {"*.pem", "mysqld-auto.cnf", "debian-*.flag", "*_upgrade_info"};
-    const char *kept = PATH("%s/kept", task->site->work);
-    glob_t files = {0};
-    int rv = tree_make(kept, &task->site->owner, e);
-    for (unsigned i = 0; i < ARRAY_LEN(patterns); i++) {
-        (void)glob(PATH("%s/%s", task->site->datadir, patterns[i]), i > 0 ? GLOB_APPEND : 0, NULL, &files);
-    }
-    for (size_t i = 0; rv == 0 && i < files.gl_pathc; i++) {
-        rv = tree_copy(files.gl_pathv[i], PATH("%s%s", kept, strrchr(files.gl_pathv[i], '/')), &task->site->owner, e);
-    }
-    globfree(&files);
-    return rv != 0 ? rv : tree_sync(kept, e);
-}
+#define OF_JOB(task, name) PATH("%s/" name "-%llu", (task)->site->work, (unsigned long long)(task)->order->id)
+#define OLD(task) OF_JOB(task, "old")
+#define OLD_LOGS(task) PATH("regent-old-%llu", (unsigned long long)(task)->order->id)
+/* Files that tell a repeated step how far it has come. */
+#define WHOLE(task) OF_JOB(task, "whole")   /* The old data was complete. It has the options that the host had then. */
+#define MOVED(task) OF_JOB(task, "moved")   /* The data directory has none of the old data. */
+#define FAILED(task) OF_JOB(task, "failed") /* The old data is to come back. It has the reason. */
 
 static int move_aside(const struct task *task, struct err *e)
 {
     struct site *site = task->site;
-    const char *mark = PATH("%s/moved-%llu", site->work, (unsigned long long)task->order->id);
-    int rv = role_block(site, e);
+    int rv = role_is_blocked(site) ? 0 : role_save_lines(site, WHOLE(task), e);
+    if (rv == 0) rv = role_block(site, e);
     if (rv == 0) rv = mysqld_kill(site, e);
-    if (rv != 0 || tree_exists(mark)) return rv;
-    rv = carry_over(task, e);
+    if (rv != 0 || tree_exists(MOVED(task))) return rv;
+    rv = layout_keep_own(site, PATH("%s/kept", site->work), e);
     if (rv == 0) rv = tree_make(OLD(task), &site->owner, e);
     if (rv == 0) rv = tree_move(site->datadir, "*", OLD(task), e);
-    for (unsigned i = 0; rv == 0 && i < ARRAY_LEN(log_options); i++) {
-        struct path dir;
-        const char *name;
-        if (!find_outside(site, log_options[i], &dir, &name) || !tree_exists(dir.text)) continue;
-        rv = tree_make(OLD_LOGS(task, dir), &site->owner, e);
-        if (rv == 0) rv = tree_move(dir.text, PATH("%s.[0-9]*", name), OLD_LOGS(task, dir), e);
-        if (rv == 0) rv = tree_move(dir.text, PATH("%s.index", name), OLD_LOGS(task, dir), e);
-        if (rv == 0) rv = tree_move(dir.text, PATH("%s.state", name), OLD_LOGS(task, dir), e);
-        if (rv == 0) rv = tree_sync(dir.text, e);
-    }
+    if (rv == 0) rv = layout_move_logs(site, OLD_LOGS(task), e);
     if (rv == 0) rv = tree_sync(site->work, e);
-    return rv != 0 ? rv : file_write_atomic(mark, "", 0, 0600, e);
+    return rv != 0 ? rv : file_write_atomic(MOVED(task), "", 0, 0600, e);
 }
 
 static int remove_old(const struct task *task, struct err *e)
 {
-    int rv = tree_remove(OLD(task), e);
-    for (unsigned i = 0; rv == 0 && i < ARRAY_LEN(log_options); i++) {
-        struct path dir;
-        const char *name;
-        if (find_outside(task->site, log_options[i], &dir, &name)) rv = tree_remove(OLD_LOGS(task, dir), e);
-    }
-    return rv;
+    int rv = tree_remove(WHOLE(task), e);
+    if (rv == 0) rv = tree_remove(OLD(task), e);
+    return rv != 0 ? rv : layout_remove_logs(task->site, OLD_LOGS(task), e);
 }
 
 int task_discard(struct task *task, struct err *e)
@@ -105,12 +66,7 @@ static int move_in(const struct site *site, struct err *e)
         if (tree_exists(dirs[i])) rv = tree_move(dirs[i], "*", site->datadir, e);
         if (rv == 0) rv = tree_remove(dirs[i], e);
     }
-    for (unsigned i = 0; rv == 0 && i < ARRAY_LEN(log_options); i++) {
-        struct path base;
-        if (!site_log_base(site, log_options[i], &base)) continue;
-        *strrchr(base.text, '/') = '\0';
-        if (base.text[0] != '\0') rv = tree_make(base.text, &site->owner, e);
-    }
+    if (rv == 0) rv = layout_make_directories(site, e);
     return rv != 0 ? rv : tree_sync(site->datadir, e);
 }
 
@@ -219,10 +175,69 @@ static int start_hidden(const struct task *task, const struct manifest *m, struc
     return rv;
 }
 
+/* --- the old data comes back --- */
+
+static int remove_copy(const struct task *task, struct err *e)
+{
+    static const char logs[] = "regent-failed";
+    const struct site *site = task->site;
+    const char *copy = PATH("%s/new", site->work);
+    int rv = tree_remove(copy, e);
+    if (rv == 0) rv = tree_remove(PATH("%s/kept", site->work), e);
+    if (rv != 0 || !tree_exists(MOVED(task))) return rv;
+    rv = tree_make(copy, &site->owner, e);
+    if (rv == 0) rv = tree_move(site->datadir, "*", copy, e);
+    if (rv == 0) rv = layout_move_logs(site, logs, e);
+    if (rv == 0) rv = layout_remove_logs(site, logs, e);
+    if (rv == 0) rv = tree_remove(copy, e);
+    if (rv == 0) rv = tree_sync(site->work, e);
+    if (rv == 0) rv = tree_remove(MOVED(task), e);
+    return rv != 0 ? rv : tree_sync(site->work, e);
+}
+
+static int put_back(const struct task *task, struct err *e)
+{
+    struct site *site = task->site;
+    int rv = role_block(site, e);
+    if (rv == 0) rv = mysqld_kill(site, e);
+    if (rv == 0) rv = remove_copy(task, e);
+    if (rv == 0 && tree_exists(OLD(task))) rv = tree_move(OLD(task), "*", site->datadir, e);
+    if (rv == 0) rv = layout_return_logs(site, OLD_LOGS(task), e);
+    if (rv == 0) rv = tree_sync(site->datadir, e);
+    if (rv == 0) rv = role_restore_lines(site, WHOLE(task), e);
+    if (rv == 0) rv = role_unblock(site, e);
+    if (rv == 0) rv = tree_remove(PATH("%s/manifest", site->work), e);
+    if (rv == 0) rv = tree_remove(FAILED(task), e);
+    if (rv == 0) rv = tree_remove(WHOLE(task), e);
+    (void)rmdir(OLD(task));
+    (void)rmdir(site->work); /* Unless it has older data. */
+    return rv;
+}
+
+/* The server starts closed and silent, and stays quarantined. */
+static int give_up(const struct task *task, struct err *e)
+{
+    const struct site *site = task->site;
+    struct err then = {0};
+    char *why;
+    size_t size;
+    if (file_read(FAILED(task), ERR_TEXT_SIZE, &why, &size, e) != 0) return e->code;
+    if (put_back(task, &then) != 0) {
+        (void)task_refuse(task, e, "the old data is still in %.100s: %s", OLD(task), then.text);
+    } else {
+        bool runs = gauges_has_data(site->datadir) && mysqld_start(site, NULL) == 0;
+        (void)task_refuse(task, e, "the old data is back%s, because the copy did not work: %s",
+                          runs ? " and runs" : "", why);
+    }
+    free(why);
+    return e->code;
+}
+
 int task_swap(struct task *task, struct err *e)
 {
     static struct manifest m;
     const struct site *site = task->site;
+    if (tree_exists(FAILED(task))) return give_up(task, e);
     if (manifest_read(&m, PATH("%s/manifest", site->work), e) != 0 || m.job != task->order->id) {
         return err_set(e, -ENOENT, "the copy in %s is gone", site->work);
     }
@@ -230,6 +245,9 @@ int task_swap(struct task *task, struct err *e)
     if (rv == 0) rv = move_in(site, e);
     if (rv == 0) rv = start_hidden(task, &m, e);
     if (rv == 0 || !tree_exists(OLD(task))) return rv;
+    bool comes_back = tree_exists(WHOLE(task)) &&
+                      file_write_atomic(FAILED(task), e->text, strlen(e->text), 0600, NULL) == 0;
+    if (comes_back) return give_up(task, e);
     return task_refuse(task, e, "%s; the old data is in %s", PATH("%.160s", e->text), OLD(task));
 }
 
@@ -239,7 +257,8 @@ int task_clean(struct task *task, struct err *e)
     bool keeps = (task->order->flags & JOB_KEEPS_OLD) != 0 && gauges_has_data(OLD(task));
     int rv = keeps ? 0 : remove_old(task, e);
     if (rv == 0) rv = tree_remove(PATH("%s/manifest", site->work), e);
-    if (rv == 0) rv = tree_remove(PATH("%s/moved-%llu", site->work, (unsigned long long)task->order->id), e);
+    if (rv == 0) rv = tree_remove(MOVED(task), e);
+    if (rv == 0) rv = tree_remove(WHOLE(task), e);
     (void)rmdir(site->work); /* Unless it has old data. */
     if (keeps)
         task_say(task, "its old data may have transactions of its own: it stays in %s until you delete it", OLD(task));

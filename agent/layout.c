@@ -1,0 +1,194 @@
+/* The places of the server's files: layout.h. */
+#include "agent/layout.h"
+
+#include <errno.h>
+#include <glob.h>
+#include <mntent.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "lib/base/text.h"
+
+static const char *const log_options[] = {"log_bin", "relay_log", "log_bin_index", "relay_log_index"};
+
+/* What follows the data directory and a slash in 'path'; NULL: it is outside. */
+static const char *below_datadir(const struct site *site, const char *path)
+{
+    size_t len = strlen(site->datadir);
+    return strncmp(path, site->datadir, len) == 0 && path[len] == '/' ? path + len + strspn(path + len, "/") : NULL;
+}
+
+/* The path that an option names; mysqld runs in the data directory. False: it names none. */
+static bool find_path(const struct site *site, const char *key, struct path *path)
+{
+    const char *value = site_option(site, key);
+    if (value == NULL || value[0] == '\0' || strlen(value) >= FSM_PATH_SIZE) return false;
+    while (strncmp(value, "./", 2) == 0) value += 2;
+    if (value[0] == '/') (void)path_fill(path, "%s", value);
+    else (void)path_fill(path, "%s/%s", site->datadir, value);
+    return true;
+}
+
+/* --- what is refused --- */
+
+/* A copy has these files in its own directory, and mysqld would take the old ones. */
+static bool has_data_outside(const struct site *site, struct err *e)
+{
+    static const char *const keys[] = {"innodb_data_home_dir", "innodb_log_group_home_dir", "innodb_undo_directory",
+                                       "aria_log_dir_path", "innodb_doublewrite_dir", "innodb_directories"};
+    const char *files = site_option(site, "innodb_data_file_path"), *found = NULL;
+    size_t len = strlen(site->datadir);
+    if (files != NULL && strchr(files, '/') != NULL) found = "innodb_data_file_path";
+    for (unsigned i = 0; i < ARRAY_LEN(keys); i++) {
+        const char *dir = site_option(site, keys[i]);
+        if (dir == NULL || dir[strspn(dir, "./")] == '\0') continue;
+        if (strncmp(dir, site->datadir, len) != 0 || dir[len + strspn(dir + len, "/")] != '\0') found = keys[i];
+    }
+    if (found == NULL) return false;
+    (void)err_set(e, -ENOTSUP, "its option %s names another directory than datadir: remove it, or rebuild the server "
+                               "by hand", found);
+    return true;
+}
+
+/* A mount point cannot be moved aside. */
+static bool has_mount_inside(const struct site *site, struct err *e)
+{
+    FILE *mounts = setmntent("/proc/self/mounts", "re");
+    bool is_found = false;
+    if (mounts == NULL) return false; /* Then the swap finds it, and puts the old data back. */
+    for (const struct mntent *mount; !is_found && (mount = getmntent(mounts)) != NULL;) {
+        is_found = below_datadir(site, mount->mnt_dir) != NULL;
+        if (is_found) {
+            (void)err_set(e, -ENOTSUP, "%.120s is a mount point inside its data directory: mount it elsewhere, or "
+                                       "rebuild the server by hand", mount->mnt_dir);
+        }
+    }
+    (void)endmntent(mounts);
+    return is_found;
+}
+
+bool layout_has_problem(const struct site *site, struct err *e)
+{
+    return has_data_outside(site, e) || has_mount_inside(site, e);
+}
+
+/* --- what stays --- */
+
+static int keep_entry(const struct site *site, const char *below, const char *to, struct err *e)
+{
+    int len = (int)strcspn(below, "/"); /* With the whole directory that it is in. */
+    const char *from = PATH("%s/%.*s", site->datadir, len, below);
+    if (len == 0 || below[0] == '.' || !tree_exists(from)) return 0; /* What is hidden is not moved. */
+    return tree_copy(from, PATH("%s/%.*s", to, len, below), &site->owner, e);
+}
+
+int layout_keep_own(const struct site *site, const char *to, struct err *e)
+{
+    /* MySQL's keys and its SET PERSIST, the marks of Debian's package. */
+    static const char *const patterns[] = {"*.pem", "mysqld-auto.cnf", "debian-*.flag", "*_upgrade_info"};
+    static const char *const keys[] = {
+        "ssl_ca", "ssl_capath", "ssl_cert", "ssl_key", "ssl_crl", "ssl_crlpath", "admin_ssl_ca", "admin_ssl_cert",
+        "admin_ssl_key", "mysqlx_ssl_ca", "mysqlx_ssl_cert", "mysqlx_ssl_key", "init_file",
+        "caching_sha2_password_private_key_path", "caching_sha2_password_public_key_path",
+        "file_key_management_filename"};
+    glob_t files = {0};
+    int rv = tree_make(to, &site->owner, e);
+    for (unsigned i = 0; i < ARRAY_LEN(patterns); i++) {
+        (void)glob(PATH("%s/%s", site->datadir, patterns[i]), i > 0 ? GLOB_APPEND : 0, NULL, &files);
+    }
+    for (size_t i = 0; rv == 0 && i < files.gl_pathc; i++) {
+        rv = keep_entry(site, strrchr(files.gl_pathv[i], '/') + 1, to, e);
+    }
+    globfree(&files);
+    for (unsigned i = 0; rv == 0 && i < ARRAY_LEN(keys); i++) {
+        struct path path;
+        const char *below = find_path(site, keys[i], &path) ? below_datadir(site, path.text) : NULL;
+        if (below != NULL) rv = keep_entry(site, below, to, e);
+    }
+    return rv != 0 ? rv : tree_sync(to, e);
+}
+
+static int make_parent(const struct site *site, struct path *path, struct err *e)
+{
+    *strrchr(path->text, '/') = '\0';
+    return path->text[0] != '\0' ? tree_make(path->text, &site->owner, e) : 0;
+}
+
+int layout_make_directories(const struct site *site, struct err *e)
+{
+    static const char *const files[] = {"log_error", "slow_query_log_file", "general_log_file", "pid_file", "socket"};
+    static const char *const dirs[] = {"tmpdir", "innodb_tmpdir", "slave_load_tmpdir", "replica_load_tmpdir"};
+    struct path path;
+    int rv = 0;
+    for (unsigned i = 0; rv == 0 && i < ARRAY_LEN(log_options); i++) {
+        if (find_path(site, log_options[i], &path)) rv = make_parent(site, &path, e);
+    }
+    for (unsigned i = 0; rv == 0 && i < ARRAY_LEN(files); i++) {
+        if (find_path(site, files[i], &path) && below_datadir(site, path.text) != NULL) rv = make_parent(site, &path, e);
+    }
+    for (unsigned i = 0; rv == 0 && i < ARRAY_LEN(dirs); i++) {
+        if (!find_path(site, dirs[i], &path) || below_datadir(site, path.text) == NULL) continue;
+        rv = tree_make(path.text, &site->owner, e);
+    }
+    return rv;
+}
+
+/* --- logs outside of the data directory --- */
+
+/* The directory of an option's logs, and the last part of the option. False: they are inside, or there are none. */
+static bool find_outside(const struct site *site, const char *key, struct path *dir, const char **file)
+{
+    if (!find_path(site, key, dir) || below_datadir(site, dir->text) != NULL) return false;
+    char *slash = strrchr(dir->text, '/');
+    *slash = '\0';
+    *file = slash + 1;
+    return tree_exists(dir->text);
+}
+
+/* mysqld drops the extension of a log's name, and takes that of an index as it is, but for MySQL's relay index. */
+static int move_logs_of(const struct site *site, const char *key, const char *name, struct err *e)
+{
+    static const char *const endings[] = {".[0-9]*", ".index", ".state"};
+    struct path dir, base;
+    const char *file;
+    if (!find_outside(site, key, &dir, &file) || !site_log_base(site, key, &base)) return 0;
+    const char *to = PATH("%s/%s", dir.text, name), *stem = strrchr(base.text, '/') + 1;
+    int rv = tree_make(to, &site->owner, e);
+    for (unsigned i = 0; rv == 0 && i < ARRAY_LEN(endings); i++) {
+        rv = tree_move(dir.text, PATH("%s%s", stem, endings[i]), to, e);
+    }
+    if (rv == 0 && strstr(key, "_index") != NULL) rv = tree_move(dir.text, file, to, e);
+    if (rv == 0 && !site->is_mariadb && text_equal(key, "relay_log_index")) rv = tree_move(dir.text, stem, to, e);
+    return rv != 0 ? rv : tree_sync(dir.text, e);
+}
+
+int layout_move_logs(const struct site *site, const char *name, struct err *e)
+{
+    int rv = 0;
+    for (unsigned i = 0; rv == 0 && i < ARRAY_LEN(log_options); i++) rv = move_logs_of(site, log_options[i], name, e);
+    return rv;
+}
+
+int layout_return_logs(const struct site *site, const char *name, struct err *e)
+{
+    int rv = 0;
+    for (unsigned i = 0; rv == 0 && i < ARRAY_LEN(log_options); i++) {
+        struct path dir;
+        const char *file;
+        if (!find_outside(site, log_options[i], &dir, &file) || !tree_exists(PATH("%s/%s", dir.text, name))) continue;
+        rv = tree_move(PATH("%s/%s", dir.text, name), "*", dir.text, e);
+        if (rv == 0) rv = tree_sync(dir.text, e);
+    }
+    return rv != 0 ? rv : layout_remove_logs(site, name, e);
+}
+
+int layout_remove_logs(const struct site *site, const char *name, struct err *e)
+{
+    int rv = 0;
+    for (unsigned i = 0; rv == 0 && i < ARRAY_LEN(log_options); i++) {
+        struct path dir;
+        const char *file;
+        if (find_outside(site, log_options[i], &dir, &file)) rv = tree_remove(PATH("%s/%s", dir.text, name), e);
+    }
+    return rv;
+}
