@@ -107,13 +107,17 @@ static bool may_have_cascaded(const struct catalogue_table *table, const struct 
     return r->type == TAIL_DELETE && table->cascades_delete;
 }
 
-/* Says in 'why' what keeps the rows that 'r' has read from being undone. */
+/* Says in 'why' what keeps the rows that 'r' has read from being undone. An engine is the most certain reason, and
+ * replaces an earlier one. */
 static void judge_change(const struct catalogue_table *table, const struct tail_reader *r, bool runs_triggers,
                          struct text *why)
 {
     const char *schema = table->name.schema, *name = table->name.name;
     if (!table->is_innodb) {
+        *why = text_on(why->base, why->size);
         text_addf(why, "they change a table that is not transactional, or not of InnoDB: %s.%s", schema, name);
+    } else if (why->len > 0) {
+        return;
     } else if (may_have_cascaded(table, r)) {
         text_addf(why, "the binary log may leave out what a cascading foreign key on %s.%s changed", schema, name);
     } else if (runs_triggers && row_image_has_triggers(&r->map)) {
@@ -121,7 +125,7 @@ static void judge_change(const struct catalogue_table *table, const struct tail_
     }
 }
 
-/* Fills j->obstacle, or else j->changes. */
+/* Fills j->obstacle and j->changes. */
 static bool judge(struct job *j)
 {
     struct text why = TEXT_ON(j->obstacle);
@@ -133,7 +137,7 @@ static bool judge(struct job *j)
     if (obstacle == NULL) obstacle = tail_copy_obstacle(&j->tail, j->request->is_mixed);
     if (obstacle != NULL) text_add(&why, obstacle);
     if (!undo_is_mysql(j->request) && !find(j, ask_runs_triggers, &runs_triggers)) return false;
-    for (tail_begin(&r, j->tail.file, j->tail.size); why.len == 0 && tail_next(&r);) {
+    for (tail_begin(&r, j->tail.file, j->tail.size); obstacle == NULL && tail_next(&r);) {
         if (r.type == TAIL_QUERY && r.is_mysql) MUST(tail_read_query(&r.event, &begin)); /* tail_obstacle() */
         if (r.map.bytes == NULL) continue;
         const struct catalogue_table *table = find_table(j, &r.map);
