@@ -88,9 +88,16 @@ def commit_unanswered(stage, statements, before_kill=lambda: None):
     replicas = [server for server in stage.cluster.servers if server != master]
     stage.write(10)
     stage.group.regent("cluster", "pause", name)
+    # MariaDB logs two groups of waiting commits at most, and the writer would begin a second one after its time-out.
+    stage.writer.process.send_signal(signal.SIGSTOP)
+    wait_for("the writer's last commit ends", 10, lambda: not master.value(
+        "COUNT(*) FROM information_schema.PROCESSLIST WHERE INFO LIKE 'INSERT%'"))
     for replica in replicas:
         replica.sql("STOP SLAVE IO_THREAD")
-    wait_for("the writer waits", 10, lambda: int(master.status("Rpl_semi_sync_master_wait_sessions")) > 0)
+    first = threading.Thread(target=commit_in_vain, args=(
+        master.connect(timeout=60), ["INSERT INTO shop.writes VALUES (88888888, 1, 'first')"]))
+    first.start()
+    wait_for("a first commit waits", 10, lambda: int(master.status("Rpl_semi_sync_master_wait_sessions")) > 0)
     session = master.connect(timeout=60)
     is_logged = watch_log(master, session, statements[-1])
     thread = threading.Thread(target=commit_in_vain, args=(session, statements))
@@ -98,8 +105,10 @@ def commit_unanswered(stage, statements, before_kill=lambda: None):
     wait_for("the transaction is in the binary log", 10, is_logged)
     before_kill()
     stage.fault("kill")
+    stage.writer.process.send_signal(signal.SIGCONT)
     for replica in replicas:
         replica.sql("START SLAVE IO_THREAD")
+    first.join()
     thread.join()
     stage.group.regent("cluster", "resume", name)
     stage.wait_replaced()
