@@ -124,7 +124,8 @@ int layout_make_directories(const struct site *site, struct err *e)
         if (find_path(site, log_options[i], &path)) rv = make_parent(site, &path, e);
     }
     for (unsigned i = 0; rv == 0 && i < ARRAY_LEN(files); i++) {
-        if (find_path(site, files[i], &path) && below_datadir(site, path.text) != NULL) rv = make_parent(site, &path, e);
+        if (!find_path(site, files[i], &path) || below_datadir(site, path.text) == NULL) continue;
+        rv = make_parent(site, &path, e);
     }
     for (unsigned i = 0; rv == 0 && i < ARRAY_LEN(dirs); i++) {
         if (!find_path(site, dirs[i], &path) || below_datadir(site, path.text) == NULL) continue;

@@ -35,6 +35,7 @@ int manifest_read_position(struct manifest *m, const char *dir, struct err *e) M
 /* True when files of that version fit the installed server; else it takes a dump. */
 bool manifest_fits(const struct manifest *m, const struct site *site);
 
+/* The file beside a copy or a backup. */
 int manifest_write(const struct manifest *m, const char *path, struct err *e) MUST_CHECK;
 int manifest_read(struct manifest *m, const char *path, struct err *e) MUST_CHECK;
 

@@ -144,7 +144,7 @@ static bool check_table(struct repair *x)
     return x->control.rows_n == 0 || refuse(x, "its triggers would run, and change other rows: rebuild the server");
 }
 
-/* Nobody knows the time zone in which the master's row was written. */
+/* The time zone in which the master's row was written is not known. */
 static bool check_zone(struct repair *x)
 {
     char condition[2 * TABLE_NAME_SIZE + 64];
