@@ -121,6 +121,10 @@ def test_files_of_the_host_and_logs_elsewhere_are_handled(scene):
                              f"relay_log={logs}/relay\nrelay_log_index={logs}/list.of.relay\n"
                              f"ssl_cert=tls/server.crt\nssl_key={server.data}/tls/server.key"
                              + ("\nssl=1" if scene.flavour == "mariadb" else ""))
+        if scene.flavour == "mariadb":  # MySQL has made its own.
+            for other in stage.cluster.servers[:2]:
+                other.append_option(f"ssl=1\nssl_cert={stage.group.pki.dir}/m1.crt\n"
+                                    f"ssl_key={stage.group.pki.dir}/m1.key")
         stage.cluster.master.append_option("[mariabackup]\ndatabases_exclude=shop\n[mysqld]")
 
     stage = set_up_with(scene, lay_out)
