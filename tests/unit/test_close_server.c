@@ -81,8 +81,8 @@ static void thaw_and_reopen(void)
     kill(DB2->pid, SIGCONT);
     rig_await(DB1, "SELECT VARIABLE_VALUE FROM information_schema.GLOBAL_STATUS WHERE VARIABLE_NAME ="
                    " 'RPL_SEMI_SYNC_MASTER_CLIENTS'", "1");
-    rig_sql(DB1, "SET GLOBAL read_only=0; SET GLOBAL rpl_semi_sync_master_enabled=0;"
-                 " SET GLOBAL rpl_semi_sync_master_enabled=1");
+    /* Semi-sync stays on. MariaDB 10.11 sometimes hangs when it is switched off here, stopping its ack receiver. */
+    rig_sql(DB1, "SET GLOBAL read_only=0");
     insert_rows(DB1, 1);
 }
 
