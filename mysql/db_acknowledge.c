@@ -10,38 +10,16 @@
 
 #include "lib/base/text.h"
 #include "mysql/acknowledge.h"
+#include "mysql/db_dump.h"
 #include "mysql/db_impl.h"
 
-enum {
-    ANSWER_MS = 1000,      /* For the first event. */
-    HEAD_SIZE = 10,        /* Position, flags, server id. */
-    DUMP_NON_BLOCK = 1,    /* The master stops sending at the end of the binary log. */
-};
+enum { ANSWER_MS = 1000 }; /* For the first event. */
 
 /* Heartbeats (period in nanoseconds) let the master notice soon that the session is gone. Until then it counts the
  * session as an acker. */
 static const char settings[] = "SET @master_binlog_checksum = 'NONE', @mariadb_slave_capability = 4,"
                                " @master_heartbeat_period = 20000000, @rpl_semi_sync_slave = 1,"
                                " @source_binlog_checksum = 'NONE', @rpl_semi_sync_replica = 1";
-
-enum { DUMP_STATEMENTS = 2 }; /* Row events come with the statement that caused them. */
-
-static bool ask_as(MYSQL *mysql, const char *log, uint32_t pos, uint32_t server_id)
-{
-    char packet[HEAD_SIZE + FSM_NAME_SIZE] = {0};
-    size_t length = strnlen(log, FSM_NAME_SIZE);
-    for (unsigned i = 0; i < 4; i++) packet[i] = (char)(uint8_t)(pos >> (8 * i));
-    packet[4] = DUMP_NON_BLOCK | DUMP_STATEMENTS;
-    for (unsigned i = 0; i < 4; i++) packet[6 + i] = (char)(uint8_t)(server_id >> (8 * i));
-    memcpy(packet + HEAD_SIZE, log, length);
-    return mysql->methods->db_command(mysql, COM_BINLOG_DUMP, packet, HEAD_SIZE + length, 1, NULL) == 0;
-}
-
-/* Uses server id 0, for which the master ends no other replica's session. */
-bool db_ask_for_log(MYSQL *mysql, const char *log, uint32_t pos)
-{
-    return ask_as(mysql, log, pos, 0);
-}
 
 /* MySQL counts one ack for each server id. It knows real replicas by their UUIDs, so none is ended for an equal id. */
 static void acknowledge_as_several(const struct db_session *session, const struct acknowledge *a,
@@ -50,7 +28,8 @@ static void acknowledge_as_several(const struct db_session *session, const struc
     for (uint32_t i = 0; i < a->replicas_n && result->status == DB_OK; i++) {
         MYSQL *mysql = db_session_second(session, a->user, a->password, ANSWER_MS / 1000);
         bool is_taken = mysql_errno(mysql) == 0 && mysql_query(mysql, settings) == 0 &&
-                        ask_as(mysql, a->log, a->pos, UINT32_MAX - i) && mysql_net_read_packet(mysql) != packet_error;
+                        db_ask_for_log(mysql, a->log, a->pos, UINT32_MAX - i) &&
+                        mysql_net_read_packet(mysql) != packet_error;
         if (!is_taken) {
             result->status = DB_ERROR;
             result->code = mysql_errno(mysql);
@@ -69,7 +48,7 @@ void db_session_acknowledge(struct db_session *session, const struct acknowledge
     MYSQL *mysql = session->mysql;
     struct pollfd answer = {.fd = db_session_fd(session), .events = POLLIN};
     bool is_sent = mysql_change_user(mysql, a->user, a->password, NULL) == 0 && mysql_query(mysql, settings) == 0 &&
-                   db_ask_for_log(mysql, a->log, a->pos);
+                   db_ask_for_log(mysql, a->log, a->pos, 0);
     reply->result.session_lost = true; /* The session has changed its account: it is useless for other requests. */
     if (is_sent && poll(&answer, 1, ANSWER_MS) == 1) return;
     reply->result.code = mysql_errno(mysql);

@@ -44,8 +44,6 @@ void db_session_run(struct db_session *session, const char *sql, struct db_reply
 /* The same for an acknowledgement, which is not SQL (mysql/acknowledge.h). The session is lost afterwards. */
 struct acknowledge;
 void db_session_acknowledge(struct db_session *session, const struct acknowledge *a, struct db_reply *reply);
-/* Requests the binary log from file 'log' and position 'pos' on, up to its end. */
-bool db_ask_for_log(struct st_mysql *mysql, const char *log, uint32_t pos);
 /* Undoes the tail of the server's binary log (mysql/undo.h). */
 struct undo;
 void db_session_undo(struct db_session *session, const struct undo *u, struct db_reply *reply);

@@ -6,23 +6,13 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "gtid/gtid.h"
-#include "lib/base/bytes.h"
 #include "lib/longtext.h"
+#include "mysql/db_dump.h"
 
 enum {
     READ_TIMEOUT_S = 20, /* The server is silent while it searches a file of 1 GiB for the position. */
     PACKET_END = 0xfe,   /* First byte of the packet that ends the log. */
     STATEMENT_SIZE = 2 * FSM_GTID_SIZE + 256,
-    DUMP_BY_SET = 30,    /* COM_BINLOG_DUMP_GTID. Its flags, server id and file name are followed by: */
-    DUMP_POSITION = 10, DUMP_SET_SIZE = 18, DUMP_SET = 22,
-    DUMP_NON_BLOCK = 1,
-};
-
-/* Too large for the stack of a connection's thread. */
-struct dump {
-    struct gtid_set kept;
-    uint8_t packet[DUMP_SET + sizeof(struct gtid_set) + (GTID_SIDS_MAX + 1) * sizeof(uint64_t)];
 };
 
 /* Not with the library's own reader of events: it stops at the end of a file that has checksums (3.3). */
@@ -48,30 +38,7 @@ static bool ask_mariadb(MYSQL *mysql, const struct undo *u)
     text_add(&text, "SET @master_binlog_checksum = @@GLOBAL.binlog_checksum, @mariadb_slave_capability = 4,"
                     " @slave_gtid_strict_mode = 1, @slave_connect_state = ");
     undo_add_after(u, &text);
-    return mysql_query(mysql, sql) == 0 && db_ask_for_log(mysql, "", TAIL_MAGIC_SIZE);
-}
-
-static uint8_t *put_number(uint8_t *to, uint64_t n)
-{
-    bytes_put_u64(to, n);
-    return to + sizeof(n);
-}
-
-/* Returns the end. Servers before 8.3 know only the form without tags; the other has a 1 at both ends of its count. */
-static uint8_t *put_set(uint8_t *to, const struct gtid_set *set)
-{
-    bool has_tags = gtid_set_has_tags(set);
-    to = put_number(to, has_tags ? 1ull << 56 | (uint64_t)set->sids_n << 8 | 1 : set->sids_n);
-    for (const struct gtid_sid *sid = set->sids; sid < set->sids + set->sids_n; sid++) {
-        size_t tag_n = strlen(sid->tag);
-        to = mempcpy(to, sid->uuid, sizeof(sid->uuid));
-        if (has_tags) *to++ = (uint8_t)(tag_n << 1);
-        to = put_number(mempcpy(to, sid->tag, tag_n), sid->n);
-        for (const struct gtid_interval *iv = set->iv + sid->start; iv < set->iv + sid->start + sid->n; iv++) {
-            to = put_number(put_number(to, iv->first), iv->last + 1);
-        }
-    }
-    return to;
+    return mysql_query(mysql, sql) == 0 && db_ask_for_log(mysql, "", TAIL_MAGIC_SIZE, 0);
 }
 
 static bool read_kept(MYSQL *mysql, const struct undo *u, struct gtid_set *kept)
@@ -89,22 +56,12 @@ static bool read_kept(MYSQL *mysql, const struct undo *u, struct gtid_set *kept)
     return is_read;
 }
 
-/* Without a period the server sends a heartbeat for each event that it leaves out. */
 static bool ask_mysql(MYSQL *mysql, const struct undo *u)
 {
-    static const char settings[] = "SET @master_binlog_checksum = @@GLOBAL.binlog_checksum,"
-                                   " @source_binlog_checksum = @@GLOBAL.binlog_checksum,"
-                                   " @master_heartbeat_period = 1000000000, @source_heartbeat_period = 1000000000";
-    struct dump *d = calloc(1, sizeof(*d));
-    MUST(d != NULL);
-    bool is_good = mysql_query(mysql, settings) == 0 && read_kept(mysql, u, &d->kept);
-    size_t size = (size_t)(put_set(d->packet + DUMP_SET, &d->kept) - d->packet);
-    bytes_put_u16(d->packet, DUMP_NON_BLOCK);
-    bytes_put_u64(d->packet + DUMP_POSITION, TAIL_MAGIC_SIZE);
-    bytes_put_u32(d->packet + DUMP_SET_SIZE, (uint32_t)(size - DUMP_SET));
-    enum enum_server_command command = (enum enum_server_command)DUMP_BY_SET;
-    is_good = is_good && mysql->methods->db_command(mysql, command, (const char *)d->packet, size, 1, NULL) == 0;
-    free(d);
+    struct gtid_set *kept = calloc(1, sizeof(*kept)); /* Too large for the stack of a connection's thread. */
+    MUST(kept != NULL);
+    bool is_good = read_kept(mysql, u, kept) && db_ask_for_rest(mysql, kept);
+    free(kept);
     return is_good;
 }
 
