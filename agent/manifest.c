@@ -45,6 +45,7 @@ char *manifest_print_offer(const struct manifest *m, const struct losses *losses
         if (fields[i].text_size == 0) memcpy(&number, at, sizeof number);
         (void)json_object_set_new(json, fields[i].name, fields[i].text_size ? json_string(at) : json_integer(number));
     }
+    if (m->gtid_executed[0] != '\0') (void)json_object_set_new(json, "gtid_executed", json_string(m->gtid_executed));
     char *text = json_dumps(json, JSON_INDENT(2));
     json_decref(json);
     MUST(text != NULL);
@@ -60,6 +61,13 @@ static bool take_field(struct manifest *m, const struct field *f, json_t *value)
     return text != NULL && text[strspn(text, PLAIN)] == '\0' && text_copy((char *)m + f->offset, f->text_size, text);
 }
 
+static bool take_executed(struct manifest *m, const char *text)
+{
+    if (text != NULL && text[strspn(text, PLAIN ":")] == '\0' && TEXT_COPY(m->gtid_executed, text)) return true;
+    m->gtid_executed[0] = '\0';
+    return false;
+}
+
 int manifest_parse_offer(struct manifest *m, struct losses *losses, const char *text, size_t size, struct err *e)
 {
     json_t *json = json_loadb(text, size, 0, NULL);
@@ -72,6 +80,10 @@ int manifest_parse_offer(struct manifest *m, struct losses *losses, const char *
     for (unsigned i = 0; rv == 0 && i < ARRAY_LEN(fields); i++) {
         if (take_field(m, &fields[i], json_object_get(json, fields[i].name))) continue;
         rv = err_set(e, -EINVAL, "the manifest has no valid \"%s\"", fields[i].name);
+    }
+    json_t *executed = json_object_get(json, "gtid_executed");
+    if (rv == 0 && executed != NULL && !take_executed(m, json_string_value(executed))) {
+        rv = err_set(e, -EINVAL, "the manifest has no valid \"gtid_executed\"");
     }
     json_decref(json);
     return rv;
@@ -151,6 +163,15 @@ int manifest_read_position(struct manifest *m, const char *dir, struct err *e)
         rv = err_set(e, -EINVAL, "mariadb-backup has cut the GTID position of the copy: delete unused domains");
     }
     free(text);
+    return rv;
+}
+
+int manifest_read_executed(struct manifest *m, const struct site *site, struct err *e)
+{
+    struct local_row row;
+    int rv = site_sql(site, "SELECT REPLACE(@@global.gtid_executed, '\\n', '') AS executed LIMIT 1", &row, e);
+    (void)take_executed(m, local_cell(&row, "executed")); /* A set that is too long is no reason to have no backup. */
+    local_row_fini(&row);
     return rv;
 }
 

@@ -4,7 +4,7 @@
 
 #include "agent/losses.h"
 
-enum { MANIFEST_SIZE = 64 << 10, MANIFEST_POSITION_SIZE = 32 << 10 };
+enum { MANIFEST_SIZE = 64 << 10, MANIFEST_POSITION_SIZE = 32 << 10, MANIFEST_SET_SIZE = 52 << 10 };
 
 struct manifest {
     uint64_t job; /* Its id. */
@@ -20,6 +20,9 @@ struct manifest {
     char plugins[512];        /* MySQL: all libraries that are loaded, with ';' between them, */
     char option_plugins[512]; /* and those of semi-sync that its options load. */
     char position[MANIFEST_POSITION_SIZE]; /* MariaDB: its GTID position. MySQL has it in the data. */
+    /* MySQL: its set right after a backup, so some transactions more than the data may have. Empty: not known, as in
+     * the backups of older agents. */
+    char gtid_executed[MANIFEST_SET_SIZE];
 };
 
 /* A donor's offer is a manifest, and what each way of copying would lose; an older agent leaves that out. The text
@@ -32,6 +35,8 @@ int manifest_parse_offer(struct manifest *m, struct losses *losses, const char *
 int manifest_of_server(struct manifest *m, const struct site *site, struct err *e) MUST_CHECK;
 /* Takes the position from a directory that mariadb-backup has filled. */
 int manifest_read_position(struct manifest *m, const char *dir, struct err *e) MUST_CHECK;
+/* Takes gtid_executed from the running MySQL. */
+int manifest_read_executed(struct manifest *m, const struct site *site, struct err *e) MUST_CHECK;
 /* True when files of that version fit the installed server; else it takes a dump. */
 bool manifest_fits(const struct manifest *m, const struct site *site);
 

@@ -32,7 +32,7 @@ static int take_mariadb(const struct task *task, struct manifest *m, const char 
     return rv != 0 ? rv : manifest_read_position(m, dir, e);
 }
 
-static int take_mysql(const struct task *task, const char *dir, struct err *e)
+static int take_mysql(const struct task *task, struct manifest *m, const char *dir, struct err *e)
 {
     char sql[2 * PATH_SIZE + 64];
     struct text t = TEXT_ON(sql);
@@ -40,7 +40,9 @@ static int take_mysql(const struct task *task, const char *dir, struct err *e)
     text_add(&t, "CLONE LOCAL DATA DIRECTORY = ");
     text_add_sql(&t, dir);
     int rv = copy_install_clone(task->site, e);
-    return rv != 0 ? rv : local_run(&task->site->login, &(struct local_request){sql, 0, note_size, &watch}, NULL, e);
+    if (rv == 0) rv = local_run(&task->site->login, &(struct local_request){sql, 0, note_size, &watch}, NULL, e);
+    /* A clone has the state of its end, and tells its GTIDs only to a server that starts on it. */
+    return rv != 0 ? rv : manifest_read_executed(m, task->site, e);
 }
 
 /* The name goes into a path. */
@@ -77,7 +79,7 @@ int task_backup(struct task *task, struct err *e)
     if (rv == 0) rv = tree_make(partial, &site->owner, e);
     m.job = task->order->id;
     task->result->progress.total_bytes = m.bytes;
-    if (rv == 0) rv = site->is_mariadb ? take_mariadb(task, &m, data, e) : take_mysql(task, data, e);
+    if (rv == 0) rv = site->is_mariadb ? take_mariadb(task, &m, data, e) : take_mysql(task, &m, data, e);
     m.bytes = tree_bytes(data, false);
     if (rv == 0) rv = tree_checksum(data, &m.checksum, e);
     if (rv == 0) rv = tree_sync(data, e);

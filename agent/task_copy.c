@@ -6,6 +6,7 @@
 
 #include "agent/copy.h"
 #include "agent/layout.h"
+#include "agent/restore.h"
 #include "agent/role.h"
 #include "lib/address.h"
 #include "lib/base/text.h"
@@ -67,6 +68,15 @@ static int check_method(const struct task *task, const struct manifest *m, const
     return lost[0] != '\0' ? task_refuse(task, e, "%s", lost) : 0;
 }
 
+static int check_version(const struct task *task, const struct manifest *m, struct err *e)
+{
+    const struct site *site = task->site;
+    bool may_dump = task->order->backup[0] == '\0';
+    if (host_release(m->version) / 100 <= site->release / 100 && (may_dump || manifest_fits(m, site))) return 0;
+    return task_refuse(task, e, "the data is of version %s, and this host has %s: install that version", m->version,
+                       site->version);
+}
+
 /* Gets the manifest, and checks all that can be checked before the first byte. */
 static int begin(struct task *task, struct line *line, struct manifest *m, uint64_t freed_bytes, struct err *e)
 {
@@ -80,11 +90,11 @@ static int begin(struct task *task, struct line *line, struct manifest *m, uint6
     if (rv == 0) rv = tree_remove(PATH("%s/new", site->work), e);
     if (rv == 0 && role_has_problem(site, false, e)) rv = task_refuse(task, e, "%s", PATH("%s", e->text));
     if (rv == 0) rv = is_restore ? copy_find_backup(task, m, e) : ask_donor(task, line, m, &losses, e);
+    if (rv == 0) rv = check_version(task, m, e);
+    /* After a discard it is too late: task_foresee() has asked. */
+    bool is_discarded = (task->order->flags & JOB_DISCARDS) != 0 && task->order->step != JOB_STEP_RUN;
+    if (rv == 0 && is_restore && !is_discarded) rv = restore_check(task, m, e);
     if (rv != 0) return rv;
-    if (host_release(m->version) / 100 > site->release / 100 || (is_restore && !manifest_fits(m, site))) {
-        return task_refuse(task, e, "the data is of version %s, and this host has %s: install that version", m->version,
-                           site->version);
-    }
     m->job = task->order->id;
     m->is_dump = !is_restore && ((task->order->flags & JOB_BY_DUMP) != 0 || !manifest_fits(m, site));
     if (check_method(task, m, &losses, e) != 0) return e->code;
@@ -121,7 +131,10 @@ static int receive_files(struct task *task, struct line *line, struct manifest *
 
 static int fill(struct task *task, struct line *line, struct manifest *m, const char *to, struct err *e)
 {
-    if (task->order->backup[0] != '\0') return copy_restore(task, m, to, e);
+    if (task->order->backup[0] != '\0') {
+        int rv = copy_restore(task, m, to, e);
+        return rv != 0 ? rv : restore_check_again(task, m, e);
+    }
     if (m->is_dump) return copy_dump(task, line, m, to, e);
     if (task->site->is_mariadb) return receive_files(task, line, m, to, e);
     line_close(line);

@@ -12,6 +12,7 @@
 #include "agent/layout.h"
 #include "agent/manifest.h"
 #include "agent/mysqld.h"
+#include "agent/restore.h"
 #include "agent/role.h"
 #include "agent/task.h"
 #include "lib/address.h"
@@ -167,6 +168,7 @@ static int start_hidden(const struct task *task, const struct manifest *m, struc
     if (rv == 0) rv = role_place(site, false, once, e);
     if (rv == 0) rv = mysqld_start(site, e);
     if (rv == 0 && is_older && site->is_mariadb) rv = upgrade_mariadb(site, e);
+    if (rv == 0) rv = restore_check_started(task, e);
     if (rv == 0) rv = make_own(site, m, e);
     if (rv == 0) rv = mysqld_stop(site, e);
     if (rv == 0) return role_unblock(site, e);

@@ -24,6 +24,10 @@ static bool add_details(const struct work *w, uint8_t server, struct host_order 
         add_peer(w, w->cluster->master, order);
     } else if (job->kind == JOB_REBUILD && job->step == JOB_STEP_FOLLOW) {
         add_peer(w, peer != FSM_SERVER_NONE ? peer : w->cluster->master, order);
+    } else if (job->kind == JOB_REBUILD && job->backup[0] != '\0' && job->step < JOB_STEP_FOLLOW) {
+        /* The agent asks the master whether the backup can catch up. A swap must continue without one. */
+        if (w->cluster->master >= w->cluster->servers_n) return fsm_job_holds(job);
+        add_peer(w, w->cluster->master, order);
     } else if (fsm_job_has_donor(job) && job->step != JOB_STEP_DISCARD) {
         if (peer == FSM_SERVER_NONE || w->in->hosts[peer] == NULL) return false;
         add_peer(w, peer, order);
