@@ -90,6 +90,7 @@ static int start(struct agent *a, struct err *e)
     (void)TEXT_COPY(a->report.server, c->server);
     (void)TEXT_COPY(a->report.program, REGENT_VERSION);
     a->report.may_rebuild = c->auto_rebuild;
+    a->report.can_answer = true;
     a->report.copy_port = port;
     a->report.has_vip = c->vip_address[0] != '\0';
     if (a->report.has_vip && vip_init(&a->vip, c, e) != 0) return e->code;
@@ -104,6 +105,7 @@ static void reap(struct agent *a)
     int status;
     for (pid_t pid; (pid = waitpid(-1, &status, WNOHANG)) > 0;) {
         if (pid == a->worker) orders_ended(a, status);
+        else if (pid == a->answerer) question_ended(a, status);
         else if (pid == a->keeper) a->keeper = 0;
         else if (pid == a->reject.pid) reject_ended(a, status);
         else if (!lease_ended(a, pid)) watch_ended(a, pid, status);

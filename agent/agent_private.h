@@ -1,4 +1,4 @@
-/* Shared by the parts of the agent's loop: agent.c, leader.c, lease*.c, orders.c, traffic.c and watch.c. */
+/* Shared by the parts of the agent's loop: agent.c, leader.c, lease*.c, orders.c, question.c, traffic.c, watch.c. */
 #ifndef REGENT_AGENT_AGENT_PRIVATE_H
 #define REGENT_AGENT_AGENT_PRIVATE_H
 
@@ -34,7 +34,7 @@ struct lease_processes {
 /* Memory that the agent's processes share. The loop reads a part when the process that fills it has ended; only the
  * progress earlier. */
 struct shared {
-    struct task_result result;
+    struct task_result result, answer;
     struct host_gauges gauges;
     struct host_positions positions;
     struct vip_look vip_look;
@@ -63,6 +63,9 @@ struct agent {
     pid_t worker;
     bool is_placed; /* The option file is that of the order's role. */
     struct err place_error;
+    /* question.c */
+    uint64_t question; /* The last one that was taken. */
+    pid_t answerer;
     /* traffic.c */
     struct vip vip;
     enum traffic_answer writes; /* As last acted on. */
@@ -106,6 +109,10 @@ int orders_load(struct agent *a, struct err *e) MUST_CHECK;
 void orders_take(struct agent *a, const struct host_order *order);
 void orders_ended(struct agent *a, int status); /* The worker has ended. */
 void orders_cancel(struct agent *a);
+
+/* question.c */
+void question_take(struct agent *a, const struct host_order *order);
+void question_ended(struct agent *a, int status);
 
 /* traffic.c: once in a turn. */
 void traffic_run(struct agent *a);

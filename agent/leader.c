@@ -84,6 +84,7 @@ static void take(struct agent *a, const struct frame_header *h, const void *body
         a->is_led = true;
         lease_take(a, &order);
         orders_take(a, &order);
+        question_take(a, &order);
         a->heard_at = clock_mono();
     }
     explicit_bzero(&order, sizeof order);

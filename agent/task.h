@@ -48,6 +48,10 @@ int task_follow(struct task *task, struct err *e) MUST_CHECK;   /* task_follow.c
 int task_pause(struct task *task, struct err *e) MUST_CHECK;    /* task_follow.c */
 int task_backup(struct task *task, struct err *e) MUST_CHECK;   /* task_backup.c */
 
+/* task_copy.c: the checks of a restore, for a dry run; it changes nothing. A failure that is not final says why the
+ * outcome is not known. */
+int task_try_restore(struct task *task, struct err *e) MUST_CHECK;
+
 /* task_follow.c: points the server's channel at the order's peer. */
 int task_change_source(const struct task *task, struct err *e) MUST_CHECK;
 

@@ -112,6 +112,24 @@ int task_foresee(struct task *task, struct err *e)
     return rv;
 }
 
+int task_try_restore(struct task *task, struct err *e)
+{
+    static struct manifest m;
+    struct site *site = task->site;
+    int rv = site_read(site, site->config, e);
+    if (rv != 0) return rv;
+    if (layout_has_problem(site, e) || role_has_problem(site, false, e)) {
+        return task_refuse(task, e, "%s", PATH("%s", e->text));
+    }
+    uint64_t freed_bytes = (task->order->flags & JOB_DISCARDS) != 0 ? 1 + tree_bytes(site->datadir, false) : 0;
+    rv = copy_find_backup(task, &m, e);
+    if (rv == 0) rv = check_version(task, &m, e);
+    if (rv == 0) rv = restore_check(task, &m, e);
+    if (rv == 0 && tree_exists(site->datadir)) rv = task_check_space(task, site->datadir, m.bytes, freed_bytes, e);
+    if (rv != 0 || restore_can_check(task, &m)) return rv;
+    return err_set(e, -ENODATA, "its manifest has no GTIDs, so that shows only when the server starts on it");
+}
+
 static int receive_files(struct task *task, struct line *line, struct manifest *m, const char *to, struct err *e)
 {
     const struct site *site = task->site;

@@ -57,7 +57,7 @@ const struct route routes[] = {
     {"server start", USER_OPERATOR, CLIENT_JOB, BOTH, 0, END_OF_JOB, JOB_START},
     {"server cancel", USER_OPERATOR, CLIENT_JOB, BOTH, 0, END_AT_ONCE, fsm_job_kind_none},
     {"backup take", USER_OPERATOR, CLIENT_JOB, P(CLUSTER) | P(BACKUP), P(SERVER) | P(WAIT), END_OF_JOB, JOB_BACKUP},
-    {"backup restore", USER_OPERATOR, CLIENT_JOB, BOTH | P(BACKUP), COPY, END_OF_JOB, JOB_REBUILD},
+    {"backup restore", USER_OPERATOR, CLIENT_JOB, BOTH | P(BACKUP), COPY | P(DRY_RUN), END_OF_JOB, JOB_REBUILD},
     {"verify", USER_OPERATOR, CLIENT_VERIFY, P(CLUSTER), P(TABLE) | P(REPAIR), END_ACCEPTED, 0},
     {"verification cancel", USER_OPERATOR, CLIENT_VERIFY_CANCEL, P(CLUSTER), 0, END_AT_ONCE, 0},
     {"channel heal", USER_OPERATOR, CLIENT_CHANNEL_HEAL, P(CLUSTER), P(DRY_RUN) | P(ACCEPT_LOSS) | P(ANYWAY),

@@ -616,6 +616,7 @@ paths:
                 server: {type: string, minLength: 1, maxLength: 63, description: "the name of the server"}
                 backup: {type: string, minLength: 1, maxLength: 63, description: "the name of the backup"}
                 wait: {type: boolean, description: "false: answer with 202 once the change has begun"}
+                dry_run: {type: boolean, description: "show what would be done, change nothing"}
                 discard: {type: boolean, description: "rejoin: undo its saved transactions although a client may have received OK for them; for a copy: delete the old data first, where both do not fit"}
                 anyway: {type: boolean, description: "continue although Regent advises against it; its refusal says what that means"}
       responses:

@@ -15,6 +15,7 @@ enum {
     IDLE_MS = 10000,     /* An agent reports every second. */
     REPLACED_MS = 3000,  /* After so long a silence another connection may report for the server. */
     POSITIONS_MS = 3000,
+    QUESTION_MS = 3000,  /* A question is dropped when its client has not come back for so long. */
     SWEEP_MS = 1000,     /* Between two rounds that look at all agents. */
     LISTS_N = 256,
 };
@@ -27,6 +28,8 @@ struct agent {
     enum traffic_answer writes; /* As in its last order. */
     struct mono heard_at, down_at, ended_at, sampled_at, reject_at;
     int64_t sampled_lag_ms;
+    struct host_question question;
+    struct mono asked_at, awaited_at;
     struct host_view view;
     struct list *list; /* NULL: it has not reported yet. */
     struct agent *next;
@@ -128,6 +131,35 @@ void agents_want_positions(struct agents *agents)
     if (!mono_before(now_of(agents), agents->positions_until)) agents->has_news = true;
     agents->positions_until = mono_add_ms(now_of(agents), POSITIONS_MS);
     agents->ports->clock.wake_at(agents->ports->ctx, now_of(agents));
+}
+
+static bool awaits_answer(const struct agent *agent)
+{
+    return agent->question.id != 0 && agent->question.id != agent->view.report.answer.question &&
+           mono_since_ms(now_of(agent->owner), agent->awaited_at) < QUESTION_MS;
+}
+
+const struct host_answer *agents_ask(struct agents *agents, const struct host_view *host,
+                                     const struct host_question *question, int64_t since_ms)
+{
+    struct agent *agent = list_of(agents, host->report.cluster)->first;
+    while (agent != NULL && &agent->view != host) agent = agent->next;
+    if (agent == NULL) return NULL;
+    struct host_question *last = &agent->question;
+    struct mono now = now_of(agents);
+    bool is_same = last->id != 0 && text_equal(last->backup, question->backup) && last->flags == question->flags &&
+                   last->server_id == question->server_id;
+    if (is_same && mono_since_ms(now, agent->asked_at) <= since_ms) {
+        agent->awaited_at = now;
+        return host->report.answer.question == last->id ? &host->report.answer : NULL;
+    }
+    if (awaits_answer(agent)) return NULL; /* Another client's. */
+    *last = *question;
+    last->id = (uint64_t)agents->ports->clock.wall(agents->ports->ctx).us; /* No earlier leader has used it. */
+    agent->asked_at = agent->awaited_at = now;
+    agent->is_due = agent->list->is_due = true;
+    agents->ports->clock.wake_at(agents->ports->ctx, now);
+    return NULL;
 }
 
 /* --- reports ---------------------------------------------------------------------------------------------------- */
@@ -279,6 +311,7 @@ static void make_order(struct agent *agent, struct host_order *order)
     if (server == FSM_SERVER_NONE || !a->hooks.input(a->hooks.arg, fsm_cluster_index(state_of(a), c), &input)) return;
     sample_lag(agent, evidence_self(input.view, server));
     jobs_order(&input, server, order);
+    if (awaits_answer(agent)) jobs_add_question(&input, &agent->question, order);
     if (awaiting_token(agent) != 0) reject_order(&input, server, order);
     if (agent->view.report.has_vip) order->writes = judge_writes(&input, server);
     order->wants_positions = mono_before(now_of(a), a->positions_until);

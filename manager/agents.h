@@ -37,6 +37,10 @@ void agents_hosts(struct agents *agents, uint8_t cluster, const struct host_view
 const struct host_view *agents_at(struct agents *agents, unsigned i);
 /* Lets all agents read their servers' positions for some seconds. */
 void agents_want_positions(struct agents *agents);
+/* The answer of that agent to a question that was put in the last 'since_ms'; borrowed until the next round. NULL: it
+ * is being asked, so call again. The question's id is not read. */
+const struct host_answer *agents_ask(struct agents *agents, const struct host_view *host,
+                                     const struct host_question *question, int64_t since_ms);
 /* Closes all connections. */
 void agents_stop(struct agents *agents);
 /* After the loop has closed them. */

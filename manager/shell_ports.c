@@ -162,6 +162,13 @@ static const struct host_view *agent_at(void *ctx, unsigned i)
     return agents_at(s->agents, i);
 }
 
+static const struct host_answer *ask_agent(void *ctx, const struct host_view *host,
+                                           const struct host_question *question, int64_t since_ms)
+{
+    struct shell *s = ctx;
+    return agents_ask(s->agents, host, question, since_ms);
+}
+
 static void want_positions(void *ctx)
 {
     struct shell *s = ctx;
@@ -323,6 +330,7 @@ void shell_world(void *arg, struct answer_world *world)
     world->reads_account = sessions_reads_account;
     world->store_account = credentials_store;
     world->agent_at = agent_at;
+    world->ask_agent = ask_agent;
     world->want_positions = want_positions;
     world->gate = shell_gate;
     world->alarms = shell_alarms;

@@ -44,6 +44,19 @@ struct host_progress {
     uint64_t left_s; /* 0: not known. */
 };
 
+/* For a dry run: would the agent restore this backup? A question is no job, and is not committed. */
+struct host_question {
+    uint64_t id; /* 0: none. */
+    char backup[FSM_NAME_SIZE];
+    uint32_t flags, server_id; /* As the job would have them. */
+};
+
+struct host_answer {
+    uint64_t question;
+    bool is_refused;
+    char text[FSM_TEXT_SIZE]; /* The refusal, or why it is not known; empty: it would, and the backup can catch up. */
+};
+
 struct host_report {
     char cluster[FSM_NAME_SIZE];
     char server[FSM_NAME_SIZE];
@@ -69,6 +82,8 @@ struct host_report {
     char text[FSM_TEXT_SIZE];  /* Its result, or its error. */
     struct host_progress progress;
     struct host_gauges gauges;
+    bool can_answer; /* Older agents pass over a question. */
+    struct host_answer answer;
 };
 
 /* An agent that has reported to this leader. */
@@ -111,6 +126,7 @@ struct host_order {
     uint32_t peer_port;                  /* Where the donor's agent listens. */
     char backup[FSM_NAME_SIZE];
     char target[FSM_GTID_SIZE]; /* JOB_DROPS_TAIL: where its successor began. */
+    uint64_t question;          /* Only without a job; then backup, flags, server_id and peer belong to it. */
     bool needs_account;         /* The next two are the replication account. Never logged. */
     char user[VIEW_USER_SIZE];
     char password[HOST_PASSWORD_SIZE];

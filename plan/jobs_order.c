@@ -62,3 +62,15 @@ void jobs_order(const struct plan_input *input, uint8_t server, struct host_orde
     (void)TEXT_COPY(order->backup, s->job.backup);
     if (!add_details(&w, server, order)) order->token = 0;
 }
+
+void jobs_add_question(const struct plan_input *input, const struct host_question *question, struct host_order *order)
+{
+    const struct work w = {.in = input, .cluster = &input->state->clusters[input->cluster]};
+    bool is_free = order->flavour != fsm_flavour_none && order->kind == fsm_job_kind_none;
+    if (!is_free || w.cluster->master >= w.cluster->servers_n) return;
+    order->question = question->id;
+    order->flags = question->flags;
+    order->server_id = question->server_id;
+    (void)TEXT_COPY(order->backup, question->backup);
+    add_peer(&w, w.cluster->master, order);
+}

@@ -77,6 +77,10 @@ int agent_report_encode(const struct host_report *r, void **data, size_t *size)
     m.done_bytes = r->progress.done_bytes;
     m.total_bytes = r->progress.total_bytes;
     m.left_s = r->progress.left_s;
+    m.can_answer = r->can_answer;
+    m.answer_question = r->answer.question;
+    m.answer_is_refused = r->answer.is_refused;
+    m.answer_text = fields_bytes(r->answer.text);
     return fields_pack(&m.base, data, size);
 }
 
@@ -130,6 +134,10 @@ static void read_report(struct fields *f, const Regent__Agent__Report *m, struct
     r->progress.done_bytes = read_size(f, m->done_bytes);
     r->progress.total_bytes = read_size(f, m->total_bytes);
     r->progress.left_s = read_size(f, m->left_s);
+    r->can_answer = m->can_answer != 0;
+    r->answer.question = m->answer_question;
+    r->answer.is_refused = m->answer_is_refused != 0;
+    FIELDS_TEXT(f, m->answer_text, r->answer.text);
     if (m->gauges != NULL) read_gauges(f, m->gauges, &r->gauges);
 }
 
@@ -175,6 +183,7 @@ int agent_order_encode(const struct host_order *o, void **data, size_t *size)
     m.peer_port = o->peer_port;
     m.backup = fields_bytes(o->backup);
     m.target = fields_bytes(o->target);
+    m.question = o->question;
     m.user = fields_bytes(o->user);
     m.password = fields_bytes(o->password);
     return fields_pack(&m.base, data, size);
@@ -207,6 +216,7 @@ static void read_order(struct fields *f, const Regent__Agent__Order *m, struct h
     o->peer_port = fields_below(f, "port", m->peer_port, UINT16_MAX + 1);
     FIELDS_TEXT(f, m->backup, o->backup);
     FIELDS_TEXT(f, m->target, o->target);
+    o->question = m->question;
     FIELDS_TEXT(f, m->user, o->user);
     FIELDS_TEXT(f, m->password, o->password);
 }

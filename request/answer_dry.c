@@ -1,4 +1,4 @@
-/* The dry runs of maintenance, rejoin, rebuild and add; and the first half of a real add. No sockets. */
+/* The dry runs of maintenance, rejoin, rebuild, restore and add; and the first half of a real add. No sockets. */
 #include <stdlib.h>
 
 #include "plan/preview.h"
@@ -6,7 +6,43 @@
 #include "request/maintenance.h"
 #include "request/trial.h"
 
-enum { STEPS_SIZE = 4096 };
+enum {
+    STEPS_SIZE = 4096,
+    AGENT_MS = 20000, /* From the beginning of a command, for an agent's answer. Clients give up after 30 s. */
+};
+
+/* Only the agent can read a backup. False: '*a' has its refusal, or lets the client ask again. */
+static bool try_restore(const struct trial *t, const struct client_request *r, struct text *steps,
+                        struct client_answer *a)
+{
+    const struct fsm_cmd_job *job = &t->command.u.job;
+    if (!client_request_rebuilds(r) || job->backup[0] == '\0') return true;
+    const struct host_view *host = t->input.hosts[fsm_server_find(t->cluster, job->server)];
+    struct host_question question = {.flags = job->flags, .server_id = job->server_id};
+    const struct host_answer *answer = NULL;
+    const char *doubt = "its agent has not answered in time";
+    (void)TEXT_COPY(question.backup, job->backup);
+    if (!host->report.can_answer) {
+        doubt = "its agent is too old to check that, also in the restore: upgrade it first";
+    } else if (r->number != 0 && r->number < AGENT_MS) {
+        answer = t->real->ask_agent(t->real->ctx, host, &question, (int64_t)r->number);
+        if (answer == NULL) {
+            attach(a, json_pack("{s:s}", "result", fsm_code_name(FSM_BUSY)));
+            say(a, CLIENT_REFUSED, "nothing was changed: the agent of %s checks the backup; try again", job->server);
+            return false;
+        }
+        doubt = answer->text;
+    }
+    if (answer != NULL && answer->is_refused) {
+        char why[2 * FSM_TEXT_SIZE];
+        snprintf(why, sizeof why, "%s: %s", job->server, answer->text);
+        answer_refuse(a, FSM_UNSAFE, why);
+        return false;
+    }
+    if (doubt[0] == '\0') text_addf(steps, "the backup %s can catch up with the master\n", job->backup);
+    else text_addf(steps, "WARNING: it is not known whether the backup %s can catch up: %s\n", job->backup, doubt);
+    return true;
+}
 
 static void describe(struct trial *t, const struct client_request *r, struct text *steps)
 {
@@ -63,7 +99,7 @@ enum answer_kind answer_dry_run(const struct answer_world *w, const struct clien
         client_op_is_maintenance(r->op) ? answer_resolve(w->state, &named, a) : answer_find_cluster(w, r, a);
     if (cluster == NULL || add_awaits_reading(w, r, cluster, a)) return give_steps(a, "");
     struct trial *t = trial_new(w, cluster);
-    if (trial_run(t, r, a)) describe(t, r, &steps);
+    if (trial_run(t, r, a) && try_restore(t, r, &steps, a)) describe(t, r, &steps);
     trial_free(t);
     return give_steps(a, buffer);
 }

@@ -106,6 +106,7 @@ enum option {
 #define OPTS_INDEX (OPTION_BIT(CREATE_INDEX) | OPTION_BIT(CREDENTIALS))
 #define OPTS_SEED (OPTION_BIT(FROM) | OPTION_BIT(DIR) | OPTION_BIT(CREDENTIALS) | OPTION_BIT(BACKUP))
 #define OPTS_HEAL (OPTION_BIT(DRY_RUN) | OPTION_BIT(ACCEPT_LOSS) | OPTION_BIT(ANYWAY))
+#define OPTS_RESTORE (OPTION_BIT(DISCARD) | OPTION_BIT(ANYWAY) | OPTION_BIT(DRY_RUN))
 #define OPTS_RETURN (OPTION_BIT(DRY_RUN) | OPTION_BIT(POLICY))
 #define OPTS_REJOIN (OPTION_BIT(DISCARD) | OPTION_BIT(REBUILD) | OPTION_BIT(DRY_RUN))
 #define OPTS_COPY (OPTION_BIT(FROM) | OPTION_BIT(DUMP) | OPTION_BIT(DISCARD) | OPTION_BIT(ANYWAY))
@@ -292,9 +293,9 @@ enum option {
       "The backup stays on that host, in its agent's backup_dir.")                                                    \
     X(run_backup_list, "backup list", "[CLUSTER]", 0, 1, 0, "list the backups that the agents have",                  \
       "The newest 32 of each. With --json as agent list.")                                                            \
-    X(run_backup_restore, "backup restore", "CLUSTER SERVER NAME", 3, 3, OPTION_BIT(DISCARD) | OPTION_BIT(ANYWAY),    \
+    X(run_backup_restore, "backup restore", "CLUSTER SERVER NAME", 3, 3, OPTS_RESTORE,                                \
       "rebuild a replica from a backup on its host",                                                                  \
-      "As server rebuild. The replica then catches up, so the master must still have its binary logs since then.")    \
+      "As server rebuild. A backup from which the replica could not catch up with the master is refused.")            \
     X(run_repl_status, "repl-status", "", 0, 0, OPTS_ALL, "old script: each replica with files, offsets and lag",     \
       "This and the next commands also run under their names with .sh. See docs/scripts.md.")                         \
     X(run_start_repl, "start-repl", "", 0, 0, OPTS_PAIR, "old script: let -s HOST replicate from -m HOST again", "")  \
