@@ -105,3 +105,14 @@ def test_copies_between_old_and_new_agents(stage):
         stage.wait_ok("db1")
         stage.replace_agent(new, stage.release.program("regent-agent"))
     stage.end("db1")
+
+
+@each_release(in_full=(SECOND,))
+@pytest.mark.mariadb_in_full
+def test_old_agent_restores_for_a_new_leader(stage):
+    restore = ("backup", "restore", "shop", "db3", "monday")
+    stage.upgrade_managers()
+    stage.job("backup", "take", "shop", "db3", "--name", "monday")
+    assert "its agent is too old to check that" in stage.group.regent(*restore, "--dry-run")[1]
+    stage.job(*restore)
+    stage.end("db1")

@@ -1,5 +1,6 @@
 """A rebuild gives a server the master's rows and leaves it working, or is refused before the server is touched."""
 import glob
+import json
 import os
 import shutil
 import subprocess
@@ -7,7 +8,7 @@ import subprocess
 import pytest
 from jepsen.nemesis.faults import Stage
 from jepsen.stage.scene import wait_for
-from test_agent import finish, regent, set_up
+from test_agent import events, finish, regent, set_up
 
 pytestmark = pytest.mark.only_in_full
 
@@ -25,6 +26,14 @@ def assert_refused(stage, words, *command):
     assert words in regent(stage, *command, code=1)
     stage.wait_whole(stage.cluster.master, stage.cluster.backup)
     assert replica.pid == pid
+
+
+def let_db3_write(stage):
+    for master in ("db3", "db1"):
+        stage.group.switch_over("shop", "--to", master)
+        stage.group.wait_ok(master, 30)
+        stage.write(10)
+    stage.wait_whole(stage.cluster.master, stage.cluster.backup, 60)
 
 
 def set_up_with(scene, lay_out):
@@ -97,12 +106,105 @@ def test_dump_of_a_replica_under_load_has_all_rows_and_leaves_it_as_it_is(scene)
 @pytest.mark.also_on_8_0
 def test_server_that_was_promoted_once_is_rebuilt(scene):
     stage = set_up(scene)
-    for master in ("db3", "db1"):
-        stage.group.switch_over("shop", "--to", master)
-        stage.group.wait_ok(master, 30)
-        stage.write(10)
-    stage.wait_whole(stage.cluster.master, stage.cluster.backup, 60)
+    let_db3_write(stage)
     assert "rebuild done" in regent(stage, *REBUILD)
+    finish(stage)
+
+
+# --- the history of a backup
+
+RESTORE = ("backup", "restore", "shop", "db3")
+
+
+def take_backup(stage, name):
+    regent(stage, "backup", "take", "shop", "db3", "--name", name)
+
+
+def alter_backup(stage, name, new_name, change):
+    directory = stage.agents["db3"].backup_dir
+    shutil.copytree(f"{directory}/{name}", f"{directory}/{new_name}", copy_function=os.link)
+    with open(f"{directory}/{name}/manifest") as f:
+        manifest = json.load(f)
+    change(manifest)
+    os.remove(f"{directory}/{new_name}/manifest")
+    with open(f"{directory}/{new_name}/manifest", "w") as f:
+        json.dump(manifest, f)
+
+
+def assert_restore_refused(stage, words, *arguments):
+    words += "; the server was left as it is. For a fresh copy: regent server rebuild shop db3"
+    begun_n = len(events(stage, "job.begin"))
+    assert words in regent(stage, *RESTORE, *arguments, "--dry-run", code=5)
+    assert len(events(stage, "job.begin")) == begun_n
+    assert_refused(stage, words, *RESTORE, *arguments)
+    assert len(events(stage, "job.begin")) == begun_n + 1
+    assert not os.path.exists(stage.cluster.servers[2].data + ".regent/new")
+
+
+@pytest.mark.both_in_full
+@pytest.mark.also_on_8_0
+def test_restore_onto_a_server_that_was_master_since_is_refused(scene):
+    stage = set_up(scene)
+    take_backup(stage, "monday")
+    stage.write(10)
+    assert "monday can catch up with the master" in regent(stage, *RESTORE, "monday", "--dry-run")
+    assert "has no backup" in regent(stage, *RESTORE, "friday", "--dry-run", code=5)
+    let_db3_write(stage)
+    assert_refused(stage, "it has written as master since the backup", *RESTORE, "monday")
+    take_backup(stage, "tuesday")
+    stage.write(10)
+    regent(stage, *RESTORE, "tuesday")
+    stage.wait_whole(stage.cluster.master, stage.cluster.backup, 60)
+    # Its own data no longer shows that: it has a new binary log, and on MySQL a new UUID.
+    assert_restore_refused(stage, "as a replica would skip those writes", "monday", "--discard")
+    finish(stage)
+
+
+@pytest.mark.both_in_full
+def test_restore_is_refused_where_the_master_cannot_continue_the_backup(scene):
+    stage = set_up(scene)
+    master = stage.cluster.master
+    take_backup(stage, "monday")
+    stage.write(10)
+
+    def add_stranger(manifest):
+        if scene.flavour == "mariadb":
+            manifest["position"] += ",7-99-1"
+        else:
+            manifest["gtid_executed"] += ",aaaaaaaa-aaaa-aaaa-aaaa-aaaaaaaaaaaa:1"
+
+    def change_author(manifest):  # As after a failover that lost it: the master has given its number to another one.
+        domain, _, number = manifest["position"].split("-")
+        manifest["position"] = f"{domain}-99-{number}"
+
+    for change in (add_stranger, change_author) if scene.flavour == "mariadb" else (add_stranger,):
+        alter_backup(stage, "monday", change.__name__, change)
+        assert_restore_refused(stage, "the backup has transactions that the master lacks", change.__name__)
+
+    def purge():
+        master.sql("FLUSH LOCAL BINARY LOGS", "PURGE BINARY LOGS BEFORE NOW() + INTERVAL 1 DAY")
+        return master.sql("SHOW BINARY LOGS")[0]["Log_name"] != "binlog.000001"
+
+    wait_for("the master purges its first log", 20, purge, 0.2)
+    assert_restore_refused(stage, "the master has purged binary logs that the backup needs", "monday")
+    finish(stage)
+
+
+@pytest.mark.mysql_in_full
+def test_backup_without_gtids_is_checked_when_the_server_starts_on_it(scene):
+    stage = set_up(scene)
+    replica = stage.cluster.servers[2]
+    take_backup(stage, "monday")
+    alter_backup(stage, "monday", "old", lambda manifest: manifest.pop("gtid_executed"))
+    assert "it is not known whether the backup old can catch up" in regent(stage, *RESTORE, "old", "--dry-run")
+    regent(stage, *RESTORE, "old")
+    stage.wait_whole(stage.cluster.master, stage.cluster.backup, 60)
+    let_db3_write(stage)
+    rows_n = replica.value("COUNT(*) FROM shop.writes")
+    said = regent(stage, *RESTORE, "old", code=1)
+    assert "the old data is back and runs" in said and "it has written as master since the backup" in said
+    assert replica.value("COUNT(*) FROM shop.writes") >= rows_n
+    regent(stage, *REBUILD)
     finish(stage)
 
 
