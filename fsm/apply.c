@@ -44,33 +44,40 @@ static bool plan_uses(const struct fsm_plan *plan, uint8_t server)
     return plan->to == server || fsm_set_has(fsm_plan_ackers(plan), server) || plan->holder == server;
 }
 
-static enum fsm_code server_state_check(struct fsm_apply *a, const struct fsm_cluster *cluster, uint8_t server)
+static enum fsm_code check_unused(struct fsm_apply *a, const struct fsm_cluster *cluster, uint8_t server)
 {
-    const struct fsm_cmd_server_state *c = &a->command->u.server_state;
+    const char *name = cluster->servers[server].name;
 
-    if (c->state <= fsm_server_state_none || c->state >= fsm_server_state_count) {
-        return FSM_REFUSE(a, FSM_INVALID, "unknown server state");
-    }
     if (server == cluster->master) {
-        return FSM_REFUSE(a, FSM_UNSAFE, "%s is the master of %s: fail over first", c->server, cluster->name);
+        return FSM_REFUSE(a, FSM_UNSAFE, "%s is the master of %s: fail over first", name, cluster->name);
     }
-    if (plan_uses(fsm_apply_running(a->state, cluster), server)) {
-        return FSM_REFUSE(a, FSM_BUSY, "plan %llu uses %s: wait until it ends", (unsigned long long)cluster->plan,
-                          c->server);
-    }
-    if (c->state == SERVER_QUARANTINED && c->reason[0] == '\0') {
-        return FSM_REFUSE(a, FSM_INVALID, "a quarantine needs a reason");
-    }
-    return c->state == SERVER_QUARANTINED ? FSM_OK : fsm_job_check_release(a, &cluster->servers[server]);
+    if (!plan_uses(fsm_apply_running(a->state, cluster), server)) return FSM_OK;
+    return FSM_REFUSE(a, FSM_BUSY, "plan %llu uses %s: wait until it ends", (unsigned long long)cluster->plan, name);
+}
+
+/* The next state is not the operator's choice: only an enrolled server can become a member. */
+enum fsm_code fsm_server_release(struct fsm_apply *a, struct fsm_cluster *cluster, uint8_t server, const char *reason)
+{
+    struct fsm_server *s = &cluster->servers[server];
+    char buffer[FSM_TEXT_SIZE];
+    struct text text = TEXT_ON(buffer);
+    enum fsm_code code = check_unused(a, cluster, server);
+
+    if (code == FSM_OK) code = fsm_job_check_release(a, s);
+    if (code != FSM_OK) return code;
+    s->state = s->identity[0] != '\0' ? SERVER_MEMBER : SERVER_NEW;
+    FSM_TEXT_SET(s->reason, "");
+    if (a->state->version >= 2) fsm_reigns_clear(cluster, server);
+    text_addf(&text, "%s is %s again", s->name, s->state == SERVER_MEMBER ? "a member" : "new");
+    if (reason[0] != '\0') text_addf(&text, ": %s", reason);
+    fsm_event_add(a, &(struct fsm_note){cluster, "server.cleared", buffer, ""});
+    return FSM_OK;
 }
 
 enum fsm_code fsm_apply_server_state(struct fsm_apply *a)
 {
     const struct fsm_cmd_server_state *c = &a->command->u.server_state;
     struct fsm_cluster *cluster = fsm_apply_cluster(a, c->cluster);
-    char buffer[FSM_TEXT_SIZE];
-    struct text text = TEXT_ON(buffer);
-    struct fsm_server *s;
     enum fsm_code code;
     uint8_t server;
 
@@ -79,21 +86,14 @@ enum fsm_code fsm_apply_server_state(struct fsm_apply *a)
     if (server == FSM_SERVER_NONE) {
         return FSM_REFUSE(a, FSM_NOT_FOUND, "cluster %s has no server \"%s\"", cluster->name, c->server);
     }
-    code = server_state_check(a, cluster, server);
-    if (code != FSM_OK) return code;
-    if (c->state == SERVER_QUARANTINED) {
-        fsm_quarantine(a, cluster, server, c->reason);
-        return FSM_OK;
+    if (c->state <= fsm_server_state_none || c->state >= fsm_server_state_count) {
+        return FSM_REFUSE(a, FSM_INVALID, "unknown server state");
     }
-    /* The quarantine is lifted. The next state is not the operator's choice: only an enrolled server can become a
-     * member. */
-    s = &cluster->servers[server];
-    s->state = s->identity[0] != '\0' ? SERVER_MEMBER : SERVER_NEW;
-    FSM_TEXT_SET(s->reason, "");
-    if (a->state->version >= 2) fsm_reigns_clear(cluster, server);
-    text_addf(&text, "%s is %s again", s->name, s->state == SERVER_MEMBER ? "a member" : "new");
-    if (c->reason[0] != '\0') text_addf(&text, ": %s", c->reason);
-    fsm_event_add(a, &(struct fsm_note){cluster, "server.cleared", buffer, ""});
+    if (c->state != SERVER_QUARANTINED) return fsm_server_release(a, cluster, server, c->reason);
+    code = check_unused(a, cluster, server);
+    if (code != FSM_OK) return code;
+    if (c->reason[0] == '\0') return FSM_REFUSE(a, FSM_INVALID, "a quarantine needs a reason");
+    fsm_quarantine(a, cluster, server, c->reason);
     return FSM_OK;
 }
 
@@ -157,6 +157,7 @@ static enum fsm_code dispatch(struct fsm_apply *a)
     case CMD_JOB: return fsm_apply_job(a);
     case CMD_LEASE: return fsm_apply_lease(a);
     case CMD_VERIFY: return fsm_apply_verify(a);
+    case CMD_DOUBT: return fsm_apply_doubt(a);
     case CMD_CHANNELS: return fsm_apply_channels(a);
     case CMD_RING: return fsm_apply_ring(a);
     case CMD_PLAN_BEGIN: return fsm_apply_plan_begin(a);

@@ -87,6 +87,7 @@ static enum fsm_code take_rebuilt(const struct change *x)
     x->s->state = SERVER_MEMBER;
     FSM_TEXT_SET(x->s->reason, "");
     fsm_reigns_clear(x->cluster, x->server);
+    fsm_doubt_replace(x->a, x->cluster, x->server, DOUBT_BY_HAND);
     return RECORD(x, "server.cleared", "%s is a member again: an operator has rebuilt it", x->s->name);
 }
 

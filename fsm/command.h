@@ -67,6 +67,7 @@ enum fsm_command_kind {
     CMD_LEASE = 27,          /* Changes the lease of a master. Since version 2. */
     CMD_LIMITS = 28,         /* Changes limits of the group: fsm/limits.h. Since version 2. */
     CMD_VERIFY = 35,         /* Begins or ends a comparison of the servers' data. Since version 2. */
+    CMD_DOUBT = 36,          /* Changes what is known about the data of one server. Since version 3. */
 };
 
 struct fsm_cluster_spec { /* The content of a cluster file. */
@@ -185,6 +186,38 @@ struct fsm_cmd_verify {
         char name[FSM_NAME_SIZE];
         struct fsm_difference difference;
     } servers[FSM_SERVERS_MAX];
+};
+
+/* RELAX: an incarnation was read with settings that are not durable. RESULT: of a check. TRUST: an operator vouches for
+ * the data. REBUILT: a server that was being rebuilt replicates again. The last two also end its quarantine. */
+#define FSM_DOUBT_ACTS(X) X(RELAX, relax) X(RESULT, result) X(TRUST, trust) X(REBUILT, rebuilt)
+#define FSM_ENUM_ITEM_fsm_doubt_act(id, text) DOUBT_ACT_##id,
+FSM_ENUM(fsm_doubt_act, FSM_DOUBT_ACTS);
+
+#define FSM_CHECKS(X)                                                                                                 \
+    X(FLUSH, flush)       /* its settings are durable again: its logs are flushed */                                 \
+    X(SHUTDOWN, shutdown) /* its run that was not durable has ended with a shutdown */                               \
+    X(ACCESS, access)     /* its tables and the master's can be read */                                              \
+    X(PART, part)         /* what its causes may have changed is the same as on the master */                        \
+    X(ALL, all)           /* all tables are */
+#define FSM_ENUM_ITEM_fsm_check(id, text) CHECK_##id,
+FSM_ENUM(fsm_check, FSM_CHECKS);
+
+/* IMPOSSIBLE: it cannot be shown, and another try would not help. */
+#define FSM_OUTCOMES(X) X(PASSED, passed) X(DIFFERS, differs) X(IMPOSSIBLE, impossible) X(RETRY, retry)
+#define FSM_ENUM_ITEM_fsm_outcome(id, text) OUTCOME_##id,
+FSM_ENUM(fsm_outcome, FSM_OUTCOMES);
+
+struct fsm_cmd_doubt {
+    char cluster[FSM_NAME_SIZE];
+    char server[FSM_NAME_SIZE];
+    enum fsm_doubt_act act;
+    uint64_t id;    /* RELAX, FLUSH and SHUTDOWN: the incarnation. Other checks: that of the doubt, else STALE. */
+    uint64_t epoch; /* RESULT, as the rest. */
+    enum fsm_check check;
+    enum fsm_outcome outcome;
+    char table[FSM_TEXT_SIZE]; /* As in struct fsm_difference. */
+    char text[FSM_TEXT_SIZE];  /* Also of TRUST and REBUILT. */
 };
 
 /* Result value: 1 when the brake was set. */
@@ -406,6 +439,7 @@ struct fsm_command {
         struct fsm_cmd_job job;
         struct fsm_cmd_lease lease;
         struct fsm_cmd_verify verify;
+        struct fsm_cmd_doubt doubt;
         struct fsm_cmd_channels channels;
         struct fsm_cmd_ring ring;
         struct fsm_cmd_plan_begin plan_begin;

@@ -86,7 +86,7 @@ void fsm_reign_absorb_past(struct fsm_reign *reign, const struct fsm_plan *plan)
 /* Takes 'servers' out of its ackers: they acknowledge for it no more (A2). */
 void fsm_reign_release(struct fsm_reign *reign, fsm_set servers);
 /* The same for a reign that continues: its proof ends when it knows the incarnations of fewer than k others. */
-void fsm_reign_shrink(struct fsm_reign *reign, fsm_set servers);
+void fsm_reign_shrink(const struct fsm_state *state, struct fsm_reign *reign, fsm_set servers);
 /* The same without a confirmation: the reign is no longer proven (A7). */
 void fsm_reign_lose_acker(struct fsm_reign *reign, uint8_t server);
 /* Moves the whole list into 'plan'. */
@@ -197,5 +197,20 @@ enum fsm_code fsm_apply_member(struct fsm_apply *a);
 enum fsm_code fsm_apply_token(struct fsm_apply *a);
 enum fsm_code fsm_apply_salvage(struct fsm_apply *a);
 enum fsm_code fsm_apply_recovered(struct fsm_apply *a);
+
+/* The place of 'name' in 'names'; 0 when it is not there. */
+unsigned fsm_find_name(const char *const *names, unsigned names_n, const char *name);
+/* Ends a quarantine, or refuses. 'reason' may be "". */
+enum fsm_code fsm_server_release(struct fsm_apply *a, struct fsm_cluster *cluster, uint8_t server, const char *reason);
+
+/* --- doubt.c. Before version 3 no doubt begins. --- */
+
+enum fsm_code fsm_apply_doubt(struct fsm_apply *a);
+/* The data of the server is about to be changed by 'cause', one of DOUBT_BY_*. */
+void fsm_doubt_add(struct fsm_apply *a, struct fsm_cluster *cluster, uint8_t server, uint32_t cause);
+/* It has other data now, of which only 'cause' is known. */
+void fsm_doubt_replace(struct fsm_apply *a, struct fsm_cluster *cluster, uint8_t server, uint32_t cause);
+/* The cluster's verification has found all tables the same on all servers. */
+void fsm_doubt_note_verified(struct fsm_cluster *cluster);
 
 #endif

@@ -149,6 +149,7 @@ static enum fsm_code begin(const struct change *x)
     FSM_TEXT_SET(job->backup, c->backup);
     FSM_TEXT_SET(job->text, c->text);
     (void)record(x, "job.begin", "begins");
+    if ((c->flags & JOB_DROPS_TAIL) != 0) fsm_doubt_add(x->a, x->cluster, x->server, DOUBT_BY_CUT);
     if (c->kind != JOB_REBUILD || c->backup[0] != '\0') return FSM_OK;
 
     struct fsm_job *given = &x->cluster->servers[donor].job;
@@ -173,12 +174,22 @@ static bool is_next(const struct fsm_job *job, enum fsm_job_step next)
     return next == job->step + 1;
 }
 
+/* The server was set aside before the swap, and only this step or an operator brings it back. So no doubt is needed
+ * earlier, and a swap that fails leaves what was known about the old data. */
+static void take_new_data(const struct change *x)
+{
+    struct fsm_difference *difference = &x->cluster->servers[x->server].difference;
+
+    memset(difference, 0, sizeof(*difference));
+    fsm_doubt_replace(x->a, x->cluster, x->server, (x->job->flags & JOB_BY_DUMP) != 0 ? DOUBT_BY_DUMP : DOUBT_BY_COPY);
+}
+
 static enum fsm_code advance(const struct change *x)
 {
     char what[FSM_NAME_SIZE];
     struct text text = TEXT_ON(what);
     enum fsm_job_step next = x->c->step;
-    struct fsm_difference *difference = &x->cluster->servers[x->server].difference;
+    const struct fsm_server *s = &x->cluster->servers[x->server];
 
     if (!is_next(x->job, next)) return FSM_REFUSE(x->a, FSM_INVALID, "the job has no such next step");
     enum fsm_code code = next == JOB_STEP_DISCARD || next == JOB_STEP_SWAP ? check_aside(x) : FSM_OK;
@@ -190,7 +201,9 @@ static enum fsm_code advance(const struct change *x)
         return FSM_REFUSE(x->a, FSM_UNSAFE, "%s is no member yet, so its old data stays", x->c->server);
     }
     if (next == JOB_STEP_SWAP) x->job->rebuilt = x->a->command->time;
-    if (x->job->step == JOB_STEP_SWAP) memset(difference, 0, sizeof(*difference)); /* It has other data now. */
+    if (x->job->step == JOB_STEP_SWAP) take_new_data(x);
+    /* S9: the old data is the way back from a copy that was not found equal. */
+    if (next == JOB_STEP_CLEAN && s->doubt.state != fsm_doubt_state_none) x->job->flags |= JOB_KEEPS_OLD;
     if (next == JOB_STEP_FOLLOW) FSM_TEXT_SET(x->job->peer, fsm_server_name(x->cluster, x->cluster->master));
     x->job->step = next;
     text_addf(&text, "is at step %s", fsm_job_step_name(next));

@@ -45,7 +45,7 @@ static void enact_catch_up(const struct fsm_step_context *s)
     struct fsm_reign *reign = fsm_reign_find(s->cluster, s->plan->epoch);
 
     MUST(reign != NULL);
-    fsm_reign_shrink(reign, s->plan->revoked);
+    fsm_reign_shrink(s->a->state, reign, s->plan->revoked);
 }
 
 static const struct fsm_kind_step steps[] = {

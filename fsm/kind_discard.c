@@ -61,6 +61,11 @@ static void enact_catch_up(const struct fsm_step_context *s)
     s->cluster->ring.is_undoing = true;
     s->cluster->reigns[0].lossless = false;
     FSM_TEXT_SET(s->cluster->reigns[0].since, "");
+    for (uint8_t i = 0; i < s->cluster->servers_n; i++) {
+        bool is_replica = i != s->cluster->master && s->cluster->servers[i].state == SERVER_MEMBER;
+
+        if (is_replica) fsm_doubt_add(s->a, s->cluster, i, DOUBT_BY_UNDO);
+    }
 }
 
 static void enact_apply(const struct fsm_step_context *s)

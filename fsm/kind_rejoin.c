@@ -80,7 +80,9 @@ static enum fsm_code check_prepare(const struct fsm_step_context *s)
 
 static void enact_prepare(const struct fsm_step_context *s)
 {
-    if (s->c->next == STEP_APPLY) FSM_TEXT_SET(s->plan->target, s->c->target);
+    if (s->c->next != STEP_APPLY) return;
+    FSM_TEXT_SET(s->plan->target, s->c->target);
+    fsm_doubt_add(s->a, s->cluster, s->plan->from, DOUBT_BY_UNDO);
 }
 
 static void enact_apply(const struct fsm_step_context *s)

@@ -310,6 +310,36 @@ struct fsm_difference {
     char table[FSM_TEXT_SIZE]; /* Empty: several. */
 };
 
+/* Why the data of a server is in doubt. HAND: an operator has rebuilt it, in a way that is not known. */
+enum {
+    DOUBT_BY_UNDO = 1,
+    DOUBT_BY_CUT = 2,
+    DOUBT_BY_COPY = 4,
+    DOUBT_BY_DUMP = 8,
+    DOUBT_BY_HAND = 16,
+    DOUBT_BY_CRASH = 32,
+    DOUBT_BY_ANY = 63,
+};
+
+#define FSM_DOUBT_STATES(X)                                                                                           \
+    X(CRASHED, crashed)           /* it does not replicate until it is known that it can be compared */              \
+    X(OPEN, open)                 /* it replicates, and is neither candidate nor donor */                            \
+    X(COUNTS, counts)             /* it is used as any other; the rest of its copy is still compared */              \
+    X(NOT_COMPARED, not_compared) /* it is used as any other; something could not be compared */                     \
+    X(DIFFERS, differs)           /* it is quarantined */                                                            \
+    X(IMPOSSIBLE, impossible)     /* likewise: it has crashed, and something could not be compared */
+#define FSM_ENUM_ITEM_fsm_doubt_state(id, text) DOUBT_##id,
+FSM_ENUM(fsm_doubt_state, FSM_DOUBT_STATES);
+
+/* fsm/doubt.h; all zero: there is none. Since version 3. */
+struct fsm_doubt {
+    uint64_t id; /* fsm_token_at() of its newest cause. */
+    enum fsm_doubt_state state;
+    uint32_t causes;          /* DOUBT_BY_* */
+    uint64_t cut_job;         /* The start that may have cut its binary log. */
+    char text[FSM_TEXT_SIZE]; /* What differs, or why the last check did not finish. */
+};
+
 struct fsm_server {
     char name[FSM_NAME_SIZE];
     char address[FSM_ADDRESS_SIZE]; /* host:port, as declared. */
@@ -329,6 +359,8 @@ struct fsm_server {
     char device[FSM_NAME_SIZE];     /* It powers off the host (F4); empty: there is none. Since version 2. */
     struct fsm_job job;
     struct fsm_difference difference;
+    struct fsm_doubt doubt;
+    uint64_t relaxed_s; /* An incarnation that was not durable, until its commits are on disk. Since version 3. */
 };
 
 /* True when it is to give up its duties, and gets no new ones. */

@@ -27,6 +27,7 @@ static const char *check_server(const struct fsm_cluster *cluster, const struct 
     HOLDS(s->leaving <= FSM_LEAVE_ALL, "the kind of a removal is known");
     HOLDS((s->stray_ackers & ~fsm_set_all(cluster)) == 0, "stray ackers are servers");
     HOLDS(IS_TEXT(s->job.peer) && IS_TEXT(s->job.backup) && IS_TEXT(s->job.text), "a job's texts end");
+    HOLDS(IS_TEXT(s->doubt.text) && s->doubt.causes <= DOUBT_BY_ANY, "the causes of a doubt are known");
     return NULL;
 }
 
@@ -73,7 +74,11 @@ static const char *check_cluster(const struct fsm_state *state, const struct fsm
                                  plan->state == PLAN_STATE_RUNNING),
           "a cluster's plan runs");
     for (uint8_t i = 0; i < cluster->servers_n && problem == NULL; i++) {
-        problem = check_server(cluster, &cluster->servers[i]);
+        const struct fsm_server *s = &cluster->servers[i];
+
+        HOLDS(state->version >= FSM_VERSION_DOUBTS || (s->doubt.state == fsm_doubt_state_none && s->relaxed_s == 0),
+              "versions 1 and 2 have no doubts");
+        problem = check_server(cluster, s);
     }
     if (problem == NULL) problem = check_reigns(cluster, cluster->reigns, cluster->reigns_n);
     return problem != NULL ? problem : check_channels(state, cluster);

@@ -21,7 +21,7 @@ const char *fsm_remedy_name(enum fsm_remedy v)
     return (size_t)v < ARRAY_LEN(remedies) ? remedies[v] : "?";
 }
 
-static unsigned find_name(const char *const *names, unsigned names_n, const char *name)
+unsigned fsm_find_name(const char *const *names, unsigned names_n, const char *name)
 {
     for (unsigned i = 0; i < names_n; i++) {
         if (text_equal(names[i], name)) return i;
@@ -31,12 +31,12 @@ static unsigned find_name(const char *const *names, unsigned names_n, const char
 
 enum fsm_verify_state fsm_verify_state_parse(const char *name)
 {
-    return (enum fsm_verify_state)find_name(states, ARRAY_LEN(states), name);
+    return (enum fsm_verify_state)fsm_find_name(states, ARRAY_LEN(states), name);
 }
 
 enum fsm_remedy fsm_remedy_parse(const char *name)
 {
-    return (enum fsm_remedy)find_name(remedies, ARRAY_LEN(remedies), name);
+    return (enum fsm_remedy)fsm_find_name(remedies, ARRAY_LEN(remedies), name);
 }
 
 static enum fsm_code begin(struct fsm_apply *a, struct fsm_cluster *cluster)
@@ -104,6 +104,7 @@ static enum fsm_code take_result(struct fsm_apply *a, struct fsm_cluster *cluste
     }
     for (uint8_t i = 0; i < c->servers_n; i++) mark(cluster, c->servers[i].name, &c->servers[i].difference);
     FSM_TEXT_SET(cluster->verify.report, c->report);
+    if (is_end && c->state == VERIFY_SAME && cluster->verify.table[0] == '\0') fsm_doubt_note_verified(cluster);
     if (is_end) end(a, cluster, c->state, c->text);
     else fsm_event_add(a, &(struct fsm_note){cluster, "verify.found", c->text, ""});
     return FSM_OK;

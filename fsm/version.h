@@ -22,8 +22,9 @@
 enum {
     FSM_VERSION_FIRST = 1,      /* Of a new group, and of commands that state none. */
     FSM_VERSION_MIN = 1,        /* This program speaks versions from */
-    FSM_VERSION_MAX = 2,        /* to. */
+    FSM_VERSION_MAX = 3,        /* to. */
     FSM_VERSION_LONG_TEXTS = 2, /* Positions that are too long for their field (fsm/positions.h). */
+    FSM_VERSION_DOUBTS = 3,     /* fsm/doubt.h */
 };
 
 #endif

@@ -7,6 +7,7 @@
 #include "proto/channel.h"
 #include "proto/command.pb-c.h"
 #include "proto/convert.h"
+#include "proto/doubt.h"
 #include "proto/fencing.h"
 #include "proto/fields.h"
 #include "proto/job.h"
@@ -342,6 +343,7 @@ int proto_command_encode(const struct fsm_command *command, void **data, size_t 
     case CMD_MAINTENANCE: return maintenance_encode(&m, &command->u.maintenance, data, size);
     case CMD_JOB: return job_encode(&m, &command->u.job, data, size);
     case CMD_LEASE: return lease_encode(&m, &command->u.lease, data, size);
+    case CMD_DOUBT: return doubt_encode(&m, &command->u.doubt, data, size);
     case CMD_VERIFY: return verify_encode(&m, &command->u.verify, data, size);
     case CMD_LIMITS: return limits_encode(&m, &command->u.limits, data, size);
     case CMD_ACK: return ack_encode(&m, &command->u.ack, data, size);
@@ -566,6 +568,7 @@ static const ProtobufCMessage *find_body(struct fields *f, const command_message
         [CMD_JOB] = (const ProtobufCMessage *)m->job,
         [CMD_LEASE] = (const ProtobufCMessage *)m->lease,
         [CMD_VERIFY] = (const ProtobufCMessage *)m->verify,
+        [CMD_DOUBT] = (const ProtobufCMessage *)m->doubt,
         [CMD_LIMITS] = (const ProtobufCMessage *)m->limits,
         [CMD_ACK] = (const ProtobufCMessage *)m->ack,
         [CMD_CHANNELS] = (const ProtobufCMessage *)m->channels,
@@ -609,6 +612,7 @@ static void decode_body(struct fields *f, const command_message *m, struct fsm_c
     case CMD_MAINTENANCE: maintenance_decode(f, m->maintenance, &command->u.maintenance); return;
     case CMD_JOB: job_decode(f, m->job, &command->u.job); return;
     case CMD_LEASE: lease_decode(f, m->lease, &command->u.lease); return;
+    case CMD_DOUBT: doubt_decode(f, m->doubt, &command->u.doubt); return;
     case CMD_VERIFY: verify_decode(f, m->verify, &command->u.verify); return;
     case CMD_LIMITS: limits_read(f, m->limits, command->u.limits.values); return;
     case CMD_ACK: FIELDS_TEXT(f, m->ack->cluster, command->u.ack.cluster); return;

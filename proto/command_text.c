@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "fsm/job.h"
+#include "fsm/doubt.h"
 #include "fsm/verify.h"
 #include "lib/base/text.h"
 #include "proto/command.pb-c.h"
@@ -30,6 +31,8 @@ NAME_OF(fsm_job_kind)
 NAME_OF(fsm_job_step)
 NAME_OF(fsm_lease_act)
 NAME_OF(fsm_verify_state)
+NAME_OF(fsm_check)
+NAME_OF(fsm_outcome)
 
 #define ITEM(id, text) #text,
 #define ACT_OF(name, LIST)                                                                                            \
@@ -44,6 +47,7 @@ ACT_OF(maintenance, FSM_MAINTENANCE_ACTS)
 ACT_OF(ring, FSM_RING_ACTS)
 ACT_OF(job, FSM_JOB_ACTS)
 ACT_OF(verify, FSM_VERIFY_ACTS)
+ACT_OF(doubt, FSM_DOUBT_ACTS)
 
 /* Numbers that mean something else than their value. */
 static const struct meaning {
@@ -65,6 +69,9 @@ static const struct meaning {
     {"Job", "state", 0, fsm_plan_state_of},
     {"Verify", "act", 0, verify_act_of},
     {"Verify", "state", 0, fsm_verify_state_of},
+    {"Doubt", "act", 0, doubt_act_of},
+    {"Doubt", "check", 0, fsm_check_of},
+    {"Doubt", "outcome", 0, fsm_outcome_of},
     {"ChannelSpec", "position", 0, fsm_positioning_of},
     {"Ring", "act", 0, ring_act_of},
     {"Ring", "was", 0, fsm_absence_of},

@@ -4,6 +4,7 @@
 #include "fsm/command.h"
 #include "fsm/version.h"
 #include "proto/channel.h"
+#include "proto/doubt.h"
 #include "proto/fencing.h"
 #include "proto/job.h"
 #include "proto/limits.h"
@@ -72,6 +73,8 @@ static void read_server(struct fields *f, const Regent__Snapshot__Server *m, str
     window_read(f, m->window, &s->window);
     job_read(f, m->job, &s->job);
     difference_read(f, m->difference, &s->difference);
+    doubt_read(f, m->doubt, &s->doubt);
+    s->relaxed_s = m->relaxed_s;
     s->has_moved = m->has_moved;
     s->ends_by_kill = m->ends_by_kill;
     s->leaving = m->leaving;

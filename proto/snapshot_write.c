@@ -5,6 +5,7 @@
 #include "fsm/positions.h"
 #include "lib/base/mutant.h"
 #include "proto/channel.h"
+#include "proto/doubt.h"
 #include "proto/fencing.h"
 #include "proto/job.h"
 #include "proto/limits.h"
@@ -139,6 +140,7 @@ static int write_cluster(const struct writer *w, uint32_t slot)
     Regent__Snapshot__Window windows[FSM_SERVERS_MAX], window;
     Regent__Snapshot__Job jobs[FSM_SERVERS_MAX];
     Regent__Command__Difference differences[FSM_SERVERS_MAX];
+    Regent__Snapshot__Doubt doubts[FSM_SERVERS_MAX];
     Regent__Snapshot__Verify verify;
     Regent__Snapshot__Reign reigns[FSM_REIGNS_MAX], *reign_pointers[FSM_REIGNS_MAX];
     struct channel_records channels;
@@ -159,6 +161,8 @@ static int write_cluster(const struct writer *w, uint32_t slot)
         servers[i].window = window_write(&windows[i], &c->servers[i].window);
         servers[i].job = job_write(&jobs[i], &c->servers[i].job);
         servers[i].difference = difference_write(&differences[i], &c->servers[i].difference);
+        servers[i].doubt = doubt_write(&doubts[i], &c->servers[i].doubt);
+        servers[i].relaxed_s = c->servers[i].relaxed_s;
         server_pointers[i] = &servers[i];
     }
     m.n_servers = c->servers_n;

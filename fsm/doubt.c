@@ -1,0 +1,281 @@
+/* DOUBT: records runs that are not durable, and begins and ends doubts: doubt.h. PURE. S9. */
+#include "fsm/doubt.h"
+
+#include <string.h>
+
+#include "fsm/internal.h"
+#include "fsm/version.h"
+
+#define ITEM(id, text) #text,
+static const char *const states[] = {"none", FSM_DOUBT_STATES(ITEM)};
+static const char *const checks[] = {"none", FSM_CHECKS(ITEM)};
+static const char *const outcomes[] = {"none", FSM_OUTCOMES(ITEM)};
+
+/* The gravest first. */
+static const struct cause {
+    uint32_t bit;
+    const char *name, *text;
+} causes[] = {
+    {DOUBT_BY_CRASH, "crash", "a crash while it was not durable"},
+    {DOUBT_BY_DUMP, "dump", "a rebuild from a dump"},
+    {DOUBT_BY_HAND, "manual_rebuild", "a rebuild by hand"},
+    {DOUBT_BY_COPY, "copy", "a rebuild from a copy of files"},
+    {DOUBT_BY_UNDO, "undo", "an undo of its last transactions"},
+    {DOUBT_BY_CUT, "cut", "a start that may have cut its binary log"},
+};
+
+const char *fsm_doubt_state_name(enum fsm_doubt_state v)
+{
+    return (size_t)v < ARRAY_LEN(states) ? states[v] : "?";
+}
+
+const char *fsm_check_name(enum fsm_check v)
+{
+    return (size_t)v < ARRAY_LEN(checks) ? checks[v] : "?";
+}
+
+const char *fsm_outcome_name(enum fsm_outcome v)
+{
+    return (size_t)v < ARRAY_LEN(outcomes) ? outcomes[v] : "?";
+}
+
+enum fsm_check fsm_check_parse(const char *name)
+{
+    return (enum fsm_check)fsm_find_name(checks, ARRAY_LEN(checks), name);
+}
+
+enum fsm_outcome fsm_outcome_parse(const char *name)
+{
+    return (enum fsm_outcome)fsm_find_name(outcomes, ARRAY_LEN(outcomes), name);
+}
+
+static const struct cause *find_cause(const struct fsm_doubt *doubt)
+{
+    const struct cause *cause = causes;
+
+    while (cause + 1 < causes + ARRAY_LEN(causes) && (doubt->causes & cause->bit) == 0) cause++;
+    return cause;
+}
+
+const char *fsm_doubt_cause_name(const struct fsm_doubt *doubt)
+{
+    return find_cause(doubt)->name;
+}
+
+const char *fsm_doubt_cause_text(const struct fsm_doubt *doubt)
+{
+    return find_cause(doubt)->text;
+}
+
+enum fsm_check fsm_doubt_next_check(const struct fsm_doubt *doubt)
+{
+    bool is_about_all = (doubt->causes & (DOUBT_BY_CRASH | DOUBT_BY_DUMP | DOUBT_BY_HAND)) != 0;
+
+    if (doubt->state == DOUBT_CRASHED) return CHECK_ACCESS;
+    if (doubt->state == DOUBT_OPEN) return is_about_all ? CHECK_ALL : CHECK_PART;
+    return doubt->state == DOUBT_COUNTS ? CHECK_ALL : fsm_check_none;
+}
+
+/* --- beginning --- */
+
+static void record(struct fsm_apply *a, const struct fsm_cluster *cluster, const char *kind, const struct text *text)
+{
+    fsm_event_add(a, &(struct fsm_note){cluster, kind, text->base, ""});
+}
+
+void fsm_doubt_add(struct fsm_apply *a, struct fsm_cluster *cluster, uint8_t server, uint32_t cause)
+{
+    struct fsm_server *s = &cluster->servers[server];
+    struct fsm_doubt *doubt = &s->doubt;
+    char buffer[FSM_TEXT_SIZE];
+    struct text text = TEXT_ON(buffer);
+
+    if (a->state->version < FSM_VERSION_DOUBTS) return;
+    if (fsm_doubt_is_final(doubt)) return; /* No check would end it. */
+    if (doubt->state == DOUBT_NOT_COMPARED) doubt->causes = 0; /* That doubt has ended. */
+    doubt->id = fsm_token_at(a->state, a->index);
+    doubt->causes |= cause;
+    if (cause == DOUBT_BY_CUT) doubt->cut_job = s->job.id;
+    if (doubt->state != DOUBT_CRASHED) doubt->state = cause == DOUBT_BY_CRASH ? DOUBT_CRASHED : DOUBT_OPEN;
+    FSM_TEXT_SET(doubt->text, "");
+    text_addf(&text, "%s is in doubt until it is compared with the master, because of %s", s->name,
+              fsm_doubt_cause_text(&(struct fsm_doubt){.causes = cause}));
+    record(a, cluster, "doubt.begin", &text);
+}
+
+static void forget(struct fsm_server *s)
+{
+    memset(&s->doubt, 0, sizeof(s->doubt));
+}
+
+void fsm_doubt_replace(struct fsm_apply *a, struct fsm_cluster *cluster, uint8_t server, uint32_t cause)
+{
+    forget(&cluster->servers[server]);
+    cluster->servers[server].relaxed_s = 0;
+    fsm_doubt_add(a, cluster, server, cause);
+}
+
+void fsm_doubt_note_verified(struct fsm_cluster *cluster)
+{
+    for (uint8_t i = 0; i < cluster->servers_n; i++) {
+        struct fsm_server *s = &cluster->servers[i];
+        bool has_no_check = s->doubt.state == DOUBT_NOT_COMPARED || i == cluster->master;
+
+        if (has_no_check && s->doubt.id < cluster->verify.id) forget(s);
+    }
+}
+
+/* --- results --- */
+
+struct change {
+    struct fsm_apply *a;
+    const struct fsm_cmd_doubt *c;
+    struct fsm_cluster *cluster;
+    uint8_t server;
+    struct fsm_server *s;
+    struct text text; /* Of its event. */
+};
+
+static enum fsm_code relax(struct change *x)
+{
+    if (x->s->relaxed_s != 0) return FSM_OK; /* An earlier run keeps its place until its end is known. */
+    x->s->relaxed_s = x->c->id;
+    text_addf(&x->text, "%s runs without sync_binlog=1 or innodb_flush_log_at_trx_commit=1: after a crash it is not "
+                        "trusted", x->s->name);
+    record(x->a, x->cluster, "server.not_durable", &x->text);
+    return FSM_OK;
+}
+
+static enum fsm_code end_run(struct change *x)
+{
+    bool is_whole = x->c->outcome == OUTCOME_PASSED;
+
+    if (x->s->relaxed_s == 0 || x->c->id != x->s->relaxed_s) {
+        return FSM_REFUSE(x->a, FSM_STALE, "the end of that run of %s is known already", x->s->name);
+    }
+    if (x->c->outcome == OUTCOME_RETRY || (x->c->check == CHECK_FLUSH && !is_whole)) {
+        return FSM_REFUSE(x->a, FSM_INVALID, "that is no result");
+    }
+    x->s->relaxed_s = 0;
+    if (!is_whole) {
+        fsm_doubt_add(x->a, x->cluster, x->server, DOUBT_BY_CRASH);
+        return FSM_OK;
+    }
+    text_addf(&x->text, "%s has all its commits on its disk: %s", x->s->name,
+              x->c->check == CHECK_FLUSH ? "its settings are durable again" : "it has shut down cleanly");
+    record(x->a, x->cluster, "server.durable", &x->text);
+    return FSM_OK;
+}
+
+static void pass(struct change *x)
+{
+    struct fsm_doubt *doubt = &x->s->doubt;
+
+    FSM_TEXT_SET(doubt->text, "");
+    if (x->c->check == CHECK_ACCESS) {
+        doubt->state = DOUBT_OPEN;
+    } else if (x->c->check == CHECK_PART && (doubt->causes & DOUBT_BY_COPY) != 0) {
+        doubt->state = DOUBT_COUNTS;
+    } else {
+        forget(x->s);
+        text_addf(&x->text, "%s was compared with the master: %s", x->s->name, x->c->text);
+        record(x->a, x->cluster, "doubt.cleared", &x->text);
+    }
+}
+
+static void find_difference(struct change *x)
+{
+    x->s->doubt.state = DOUBT_DIFFERS;
+    x->s->difference.is_found = true;
+    FSM_TEXT_SET(x->s->difference.table, x->c->table);
+    text_addf(&x->text, "%s differs from the master: %s", x->s->name, x->c->text);
+    record(x->a, x->cluster, "doubt.differs", &x->text);
+}
+
+static void give_up(struct change *x)
+{
+    struct fsm_doubt *doubt = &x->s->doubt;
+
+    /* The rest of a copy may still show a difference, and what is left out now is left out again then. */
+    if (x->c->check == CHECK_PART && (doubt->causes & DOUBT_BY_COPY) != 0) {
+        pass(x);
+        return;
+    }
+    doubt->state = (doubt->causes & DOUBT_BY_CRASH) != 0 ? DOUBT_IMPOSSIBLE : DOUBT_NOT_COMPARED;
+    text_addf(&x->text, "%s was not compared with the master: %s", x->s->name, x->c->text);
+    record(x->a, x->cluster, "doubt.not_compared", &x->text);
+}
+
+static enum fsm_code take_result(struct change *x)
+{
+    const struct fsm_cmd_doubt *c = x->c;
+
+    if (c->check == fsm_check_none || c->outcome == fsm_outcome_none) {
+        return FSM_REFUSE(x->a, FSM_INVALID, "a result needs a check and its outcome");
+    }
+    if (c->check == CHECK_FLUSH || c->check == CHECK_SHUTDOWN) return end_run(x);
+    if (c->id != x->s->doubt.id || c->check != fsm_doubt_next_check(&x->s->doubt)) {
+        return FSM_REFUSE(x->a, FSM_STALE, "%s has another doubt, or none", x->s->name);
+    }
+    if (c->epoch != x->cluster->epoch) { /* What was compared with a replaced master proves nothing. */
+        return FSM_REFUSE(x->a, FSM_STALE, "%s has another master", x->cluster->name);
+    }
+    FSM_TEXT_SET(x->s->doubt.text, c->text);
+    if (c->outcome == OUTCOME_PASSED) pass(x);
+    if (c->outcome == OUTCOME_DIFFERS) find_difference(x);
+    if (c->outcome == OUTCOME_IMPOSSIBLE) give_up(x);
+    return FSM_OK;
+}
+
+/* --- an operator's word, and data that an operator has replaced --- */
+
+static enum fsm_code release(struct change *x)
+{
+    return x->s->state == SERVER_QUARANTINED ? fsm_server_release(x->a, x->cluster, x->server, x->c->text) : FSM_OK;
+}
+
+static enum fsm_code trust(struct change *x)
+{
+    enum fsm_code code = release(x);
+
+    if (code != FSM_OK || (x->s->doubt.state == fsm_doubt_state_none && x->s->relaxed_s == 0)) return code;
+    forget(x->s);
+    x->s->relaxed_s = 0; /* It is recorded again if the present run is not durable. */
+    text_addf(&x->text, "%s is in no doubt any more: %s", x->s->name, x->c->text);
+    record(x->a, x->cluster, "doubt.cleared", &x->text);
+    return FSM_OK;
+}
+
+static enum fsm_code admit_rebuilt(struct change *x)
+{
+    /* The doubt of an agent's rebuild is the newest, and stands. */
+    bool is_by_agent = x->s->job.step == JOB_STEP_FOLLOW && x->s->job.state == PLAN_STATE_RUNNING;
+
+    if (x->s->state != SERVER_QUARANTINED) return FSM_REFUSE(x->a, FSM_STALE, "%s is not quarantined", x->s->name);
+    enum fsm_code code = release(x);
+    if (code == FSM_OK && !is_by_agent) fsm_doubt_replace(x->a, x->cluster, x->server, DOUBT_BY_HAND);
+    return code;
+}
+
+enum fsm_code fsm_apply_doubt(struct fsm_apply *a)
+{
+    const struct fsm_cmd_doubt *c = &a->command->u.doubt;
+    char buffer[FSM_TEXT_SIZE];
+    struct change x = {.a = a, .c = c, .cluster = fsm_apply_cluster(a, c->cluster), .text = TEXT_ON(buffer)};
+
+    if (x.cluster == NULL) return FSM_NOT_FOUND;
+    x.server = fsm_server_find(x.cluster, c->server);
+    if (x.server == FSM_SERVER_NONE) {
+        return FSM_REFUSE(a, FSM_NOT_FOUND, "cluster %s has no server \"%s\"", c->cluster, c->server);
+    }
+    x.s = &x.cluster->servers[x.server];
+    switch (c->act) {
+    case DOUBT_ACT_RELAX: return relax(&x);
+    case DOUBT_ACT_RESULT: return take_result(&x);
+    case DOUBT_ACT_TRUST: return trust(&x);
+    case DOUBT_ACT_REBUILT: return admit_rebuilt(&x);
+    case fsm_doubt_act_none:
+    case fsm_doubt_act_count: break;
+    }
+    return FSM_REFUSE(a, FSM_INVALID, "no such change");
+}

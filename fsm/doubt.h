@@ -1,0 +1,38 @@
+/* Doubts about the data of a server (S9). PURE. Since version 3.
+ *
+ * A position says what a server was given. It says what the server has only while its rows were changed by replication
+ * alone, in durable runs. Whatever breaks that link is committed as a doubt before it happens; the leader's workers
+ * (manager/verifier.h) then do the checks below, and each result is committed. */
+#ifndef REGENT_FSM_DOUBT_H
+#define REGENT_FSM_DOUBT_H
+
+#include "fsm/command.h"
+
+/* Static texts. */
+const char *fsm_doubt_state_name(enum fsm_doubt_state v);
+const char *fsm_check_name(enum fsm_check v);
+const char *fsm_outcome_name(enum fsm_outcome v);
+/* 0 for another name. */
+enum fsm_check fsm_check_parse(const char *name);
+enum fsm_outcome fsm_outcome_parse(const char *name);
+
+/* The gravest cause, as a word ("crash") and for a sentence ("a crash while it was not durable"). */
+const char *fsm_doubt_cause_name(const struct fsm_doubt *doubt);
+const char *fsm_doubt_cause_text(const struct fsm_doubt *doubt);
+
+/* The check that the state of a doubt waits for; none: there is no doubt, or no check can end it. */
+enum fsm_check fsm_doubt_next_check(const struct fsm_doubt *doubt);
+
+/* True while the server is neither candidate nor donor, and gets no readers. */
+static inline bool fsm_doubt_keeps_out(const struct fsm_doubt *doubt)
+{
+    return doubt->state != fsm_doubt_state_none && doubt->state != DOUBT_COUNTS && doubt->state != DOUBT_NOT_COMPARED;
+}
+
+/* True when only new data, or an operator's word, ends it. */
+static inline bool fsm_doubt_is_final(const struct fsm_doubt *doubt)
+{
+    return doubt->state == DOUBT_DIFFERS || doubt->state == DOUBT_IMPOSSIBLE;
+}
+
+#endif
