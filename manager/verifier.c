@@ -6,24 +6,32 @@
 
 #include "fsm/invariant.h"
 #include "fsm/verify.h"
+#include "lib/log.h"
 #include "manager/verifier_child.h"
+#include "manager/verifier_order.h"
+#include "plan/doubt.h"
 #include "plan/verify.h"
 
 enum {
     POLL_MS = 20,
-    WORKERS_MAX = 4,     /* Further runs wait. */
+    WORKERS_MAX = 4,     /* Of those that read all tables, and of the others. Further ones wait. */
     SETTLE_MS = 1500,    /* After a change of the master or the leader, until each replica was read again. */
     UNCALM_MS = 60000,   /* So long a run waits for its master. */
     DOUBT_MS = 2000,     /* And so long before it leaves a replica out. */
     PROPOSE_AGAIN_MS = 1000,
+    SEARCH_MS = 100,
+    RETRY_MS = 1000,     /* After a check that did not finish; then it doubles, */
+    DOUBLINGS_MAX = 6,   /* up to a minute. */
+    WHOLE = FSM_SERVERS_MAX, /* The place of a cluster's verification, behind the checks of its servers. */
 };
 
-/* Of one cluster; made at its first verification. */
-enum { SEARCH_MS = 100 };
-
+/* The verification of one cluster, or the check of one server; made when it is first needed. */
 struct task {
     struct verifier *owner;
-    uint8_t cluster;
+    uint8_t cluster, server;
+    enum fsm_check check;     /* None: it is the verification. */
+    uint64_t removals;        /* Of the cluster: after another one 'server' is another server. */
+    unsigned tries_n;         /* Of this check, without a result. */
     uint64_t id, epoch, term; /* For which the worker runs, or is to. */
     struct wall began;        /* Of the worker. */
     struct mono start_at, calm_at, doubt_at, propose_at;
@@ -38,7 +46,8 @@ struct verifier {
     const struct ports *ports;
     verifier_input_fn *input;
     void *arg;
-    struct task *tasks[FSM_CLUSTERS_MAX];
+    struct task *tasks[FSM_CLUSTERS_MAX][WHOLE + 1];
+    bool is_busy[FSM_CLUSTERS_MAX]; /* One of its tasks has something to do. */
     uint64_t index;        /* Of the state at the last search for a verification that is due, */
     struct mono search_at; /* and the time of the next one. */
     struct fsm_command command;
@@ -85,14 +94,20 @@ static void proposed(void *arg, int status, const struct fsm_result *result)
     t->propose_at = status == 0 && result->code == FSM_OK ? MONO_NEVER : mono_add_ms(now_of(t), PROPOSE_AGAIN_MS);
 }
 
-static struct fsm_cmd_verify *begin_command(const struct task *t, enum fsm_verify_act act)
+static struct fsm_command *new_command(const struct task *t, enum fsm_command_kind kind)
 {
     const struct ports *p = t->owner->ports;
     struct fsm_command *command = &t->owner->command;
     memset(command, 0, sizeof *command);
-    command->kind = CMD_VERIFY;
+    command->kind = kind;
     command->id = (struct fsm_request_id){p->clock.random(p->ctx), 1, state_of(t->owner)->index};
     command->time = p->clock.wall(p->ctx);
+    return command;
+}
+
+static struct fsm_cmd_verify *begin_command(const struct task *t, enum fsm_verify_act act)
+{
+    struct fsm_command *command = new_command(t, CMD_VERIFY);
     (void)TEXT_COPY(command->u.verify.cluster, cluster_of(t)->name);
     command->u.verify.act = act;
     command->u.verify.id = t->id;
@@ -105,6 +120,33 @@ static void propose(struct task *t)
     const struct ports *p = t->owner->ports;
     t->propose_at = mono_add_ms(now_of(t), PROPOSE_AGAIN_MS);
     t->is_proposing = p->consensus.propose(p->ctx, &t->owner->command, proposed, t) == 0;
+}
+
+static void propose_outcome(struct task *t, enum fsm_outcome outcome, const char *text, const char *table)
+{
+    struct fsm_cmd_doubt *c = &new_command(t, CMD_DOUBT)->u.doubt;
+    *c = (struct fsm_cmd_doubt){.act = DOUBT_ACT_RESULT, .id = t->id, .epoch = t->epoch, .check = t->check,
+                                .outcome = outcome};
+    (void)TEXT_COPY(c->cluster, cluster_of(t)->name);
+    (void)TEXT_COPY(c->server, cluster_of(t)->servers[t->server].name);
+    (void)TEXT_COPY(c->text, text);
+    (void)TEXT_COPY(c->table, table);
+    propose(t);
+}
+
+/* A check is never given up. The reason is committed when it is news, so that the status has it. */
+static void retry(struct task *t, const char *why)
+{
+    const struct fsm_server *s = &cluster_of(t)->servers[t->server];
+    bool has_doubt = t->check != CHECK_FLUSH && t->check != CHECK_SHUTDOWN;
+    log_warn("check.failed", "cluster=%s server=%s check=%s text=\"%s\"", cluster_of(t)->name, s->name,
+             fsm_check_name(t->check), why);
+    if (has_doubt && !text_equal(s->doubt.text, why)) propose_outcome(t, OUTCOME_RETRY, why, "");
+    t->start_at = mono_add_ms(now_of(t), (int64_t)RETRY_MS << t->tries_n);
+    t->tries_n += t->tries_n < DOUBLINGS_MAX;
+    json_decref(t->asked);
+    t->asked = NULL;
+    (void)child_end(&t->child, false);
 }
 
 static void give_up(struct task *t, const char *why)
@@ -170,7 +212,7 @@ static void permit(struct task *t, const struct plan_input *input)
     const char *problem = NULL;
     if (server == FSM_SERVER_NONE) problem = "it was renamed or removed";
     else if (json_is_true(json_object_get(t->asked, "repairs"))) problem = verify_repair_problem(input, server);
-    else if (server != cluster->master) problem = verify_problem(input, server);
+    else if (server != cluster->master && t->check != CHECK_ACCESS) problem = verify_problem(input, server);
     if (waits_out(t, problem != NULL)) return;
     answer(t, json_pack("{s:s, s:I, s:I}", "problem", problem != NULL ? problem : "", "token",
                         (json_int_t)fsm_token_at(input->state, input->state->index), "term", (json_int_t)t->term));
@@ -189,11 +231,22 @@ static void listen_to_worker(struct task *t)
     }
 }
 
-static unsigned count_workers(const struct verifier *v)
+static bool reads_all(const struct task *t)
+{
+    return t->check == fsm_check_none || t->check == CHECK_ALL;
+}
+
+/* A run of hours must not hold up a check that takes a moment. */
+static bool has_room_for(const struct task *t)
 {
     unsigned n = 0;
-    for (unsigned i = 0; i < FSM_CLUSTERS_MAX; i++) n += v->tasks[i] != NULL && v->tasks[i]->child.pid != 0;
-    return n;
+    for (unsigned i = 0; i < FSM_CLUSTERS_MAX; i++) {
+        for (unsigned place = 0; place <= WHOLE; place++) {
+            const struct task *other = t->owner->tasks[i][place];
+            n += other != NULL && other->child.pid != 0 && reads_all(other) == reads_all(t);
+        }
+    }
+    return n < WORKERS_MAX;
 }
 
 static void start_worker(struct task *t, const struct plan_input *input)
@@ -201,14 +254,15 @@ static void start_worker(struct task *t, const struct plan_input *input)
     struct err e = {0};
     bool has_problem = false;
     if (mono_before(now_of(t), t->start_at)) return;
-    bool has_room = count_workers(t->owner) < WORKERS_MAX;
+    bool has_room = has_room_for(t);
     (void)TEXT_COPY(t->progress, has_room ? "begins" : "waits for the verifications of other clusters");
     if (!has_room) return;
     for (uint8_t i = 0; i < cluster_of(t)->servers_n; i++)
         has_problem |= i != cluster_of(t)->master && verify_problem(input, i) != NULL;
     if (waits_out(t, has_problem)) return;
     t->began = input->wall;
-    if (child_start(&t->child, input, &e) != 0) give_up(t, e.text);
+    json_t *order = order_for_verification(input, &e);
+    if (order == NULL || child_start(&t->child, order, &e) != 0) give_up(t, e.text);
 }
 
 /* Also a result waits for calm: the master that it rests on may just have been lost. */
@@ -247,7 +301,7 @@ static bool stop(struct task *t)
     return child_end(&t->child, false) && !t->is_proposing;
 }
 
-/* --- clusters --- */
+/* --- verifications --- */
 
 static void begin_scheduled(struct task *t)
 {
@@ -283,11 +337,99 @@ static bool run_task(struct task *t, uint64_t term, bool is_due)
     return true;
 }
 
+/* --- servers in doubt --- */
+
+static void start_check(struct task *t, const struct plan_input *input)
+{
+    struct err e = {0};
+    bool is_lasting;
+    const char *problem = doubt_check_problem(input, t->server, t->check, &is_lasting);
+    if (waits_out(t, is_lasting)) return;
+    if (is_lasting) propose_outcome(t, OUTCOME_IMPOSSIBLE, problem, "");
+    if (problem != NULL || mono_before(now_of(t), t->start_at) || !has_room_for(t)) return;
+    json_t *order = order_for_check(input, t->server, t->check, &e);
+    if (order == NULL || child_start(&t->child, order, &e) != 0) retry(t, e.text);
+}
+
+static void carry_on_check(struct task *t, const struct plan_input *input)
+{
+    if (t->child.pid != 0) listen_to_worker(t);
+    if (t->is_proposing || mono_before(now_of(t), t->propose_at)) return;
+    enum fsm_outcome outcome = fsm_outcome_parse(text_at(t->asked, "outcome"));
+    /* How a run has ended does not depend on the master, and may decide whether there is one. */
+    bool is_calm = t->check == CHECK_SHUTDOWN ? input->may_act : verify_is_calm(input);
+    if (t->child.is_lost) retry(t, "its process on the leader has ended: see the leader's log");
+    else if (!is_calm) return;
+    else if (t->child.pid == 0) start_check(t, input);
+    else if (json_object_get(t->asked, "ask") != NULL) permit(t, input);
+    else if (outcome == OUTCOME_RETRY) retry(t, text_at(t->asked, "text"));
+    else if (t->asked != NULL) propose_outcome(t, outcome, text_at(t->asked, "text"), text_at(t->asked, "table"));
+}
+
+/* As run_task(). 'input' is needed unless 'check' is none. */
+static bool run_check(struct task *t, uint64_t term, enum fsm_check check, const struct plan_input *input)
+{
+    const struct fsm_cluster *c = cluster_of(t);
+    const struct fsm_server *s = &c->servers[t->server];
+    uint64_t id = check == CHECK_FLUSH || check == CHECK_SHUTDOWN ? s->relaxed_s : s->doubt.id;
+    bool is_same = t->check == check && t->id == id && t->epoch == c->epoch && t->term == term &&
+                   t->removals == c->removals;
+    bool is_in_the_way = check != fsm_check_none && verify_is_in_the_way(state_of(t->owner), c);
+    if (check != fsm_check_none && is_same && !is_in_the_way && !t->child.is_killed) {
+        carry_on_check(t, input);
+        return true;
+    }
+    if (!stop(t)) return true;
+    if (!is_same) *t = (struct task){.owner = t->owner, .cluster = t->cluster, .server = t->server, .check = check,
+                                     .removals = c->removals, .id = id, .epoch = c->epoch, .term = term};
+    return check != fsm_check_none;
+}
+
+/* --- all clusters --- */
+
+/* NULL: it is not needed and never was, or memory is out. */
+static struct task *find_task(struct verifier *v, uint8_t cluster, uint8_t place, bool is_needed)
+{
+    struct task **t = &v->tasks[cluster][place];
+    if (*t != NULL || !is_needed) return *t;
+    *t = calloc(1, sizeof **t);
+    if (*t == NULL) return NULL;
+    (*t)->owner = v;
+    (*t)->cluster = cluster;
+    (*t)->server = place;
+    return *t;
+}
+
+static bool run_checks(struct verifier *v, uint8_t cluster, uint64_t term)
+{
+    const struct fsm_cluster *c = &state_of(v)->clusters[cluster];
+    struct plan_input input;
+    bool has_work = false, is_busy = false;
+    for (uint8_t i = 0; term != 0 && c->used && i < c->servers_n; i++)
+        has_work |= c->servers[i].relaxed_s != 0 || fsm_doubt_next_check(&c->servers[i].doubt) != fsm_check_none;
+    has_work = has_work && fsm_cluster_invariant(state_of(v), c) == NULL && v->input(v->arg, cluster, &input);
+    for (uint8_t i = 0; i < FSM_SERVERS_MAX; i++) {
+        enum fsm_check check = has_work && i < c->servers_n ? doubt_find_check(&input, i) : fsm_check_none;
+        struct task *t = find_task(v, cluster, i, check != fsm_check_none);
+        is_busy |= t != NULL && run_check(t, term, check, &input);
+    }
+    return is_busy;
+}
+
+static bool run_verification(struct verifier *v, uint8_t cluster, uint64_t term)
+{
+    const struct fsm_cluster *c = &state_of(v)->clusters[cluster];
+    bool leads = term != 0 && c->used;
+    bool is_due = leads && verify_is_due(c, v->ports->clock.wall(v->ports->ctx)) &&
+                  fsm_cluster_invariant(state_of(v), c) == NULL;
+    struct task *t = find_task(v, cluster, WHOLE, is_due || (leads && c->verify.state == VERIFY_RUNNING));
+    return t != NULL && run_task(t, term, is_due);
+}
+
 void verifier_run(struct verifier *v)
 {
     const struct ports *p = v->ports;
     const struct fsm_state *state = state_of(v);
-    struct wall wall = p->clock.wall(p->ctx);
     uint64_t term = 0;
     if (!p->consensus.is_established(p->ctx, &term)) term = 0;
     struct mono now = p->clock.now(p->ctx);
@@ -295,33 +437,28 @@ void verifier_run(struct verifier *v)
     if (searches) v->search_at = mono_add_ms(now, SEARCH_MS);
     v->index = state->index;
     for (uint8_t i = 0; i < FSM_CLUSTERS_MAX; i++) {
-        if (!searches && v->tasks[i] == NULL) continue;
-        const struct fsm_cluster *c = &state->clusters[i];
-        bool leads = term != 0 && c->used;
-        bool is_due = leads && verify_is_due(c, wall) && fsm_cluster_invariant(state, c) == NULL;
-        if (v->tasks[i] == NULL && (is_due || (leads && c->verify.state == VERIFY_RUNNING))) {
-            v->tasks[i] = calloc(1, sizeof(struct task));
-            if (v->tasks[i] == NULL) continue;
-            v->tasks[i]->owner = v;
-            v->tasks[i]->cluster = i;
-        }
-        if (v->tasks[i] == NULL || !run_task(v->tasks[i], term, is_due)) continue;
-        p->clock.wake_at(p->ctx, mono_add_ms(p->clock.now(p->ctx), POLL_MS));
+        if (!v->is_busy[i] && (!searches || !state->clusters[i].used)) continue;
+        v->is_busy[i] = run_verification(v, i, term);
+        v->is_busy[i] |= run_checks(v, i, term);
+        if (v->is_busy[i]) p->clock.wake_at(p->ctx, mono_add_ms(p->clock.now(p->ctx), POLL_MS));
     }
 }
 
 const char *verifier_progress(const struct verifier *v, uint8_t cluster)
 {
-    return v->tasks[cluster] != NULL ? v->tasks[cluster]->progress : "";
+    return v->tasks[cluster][WHOLE] != NULL ? v->tasks[cluster][WHOLE]->progress : "";
 }
 
 void verifier_free(struct verifier *v)
 {
     for (unsigned i = 0; v != NULL && i < FSM_CLUSTERS_MAX; i++) {
-        if (v->tasks[i] == NULL) continue;
-        (void)child_end(&v->tasks[i]->child, true);
-        json_decref(v->tasks[i]->asked);
-        free(v->tasks[i]);
+        for (unsigned place = 0; place <= WHOLE; place++) {
+            struct task *t = v->tasks[i][place];
+            if (t == NULL) continue;
+            (void)child_end(&t->child, true);
+            json_decref(t->asked);
+            free(t);
+        }
     }
     free(v);
 }

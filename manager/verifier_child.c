@@ -10,58 +10,6 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "fsm/verify.h"
-#include "manager/credentials.h"
-#include "plan/verify.h"
-#include "request/report.h"
-
-/* Without a group of its own, the probe account is the control account too. NULL: 'e' says why. */
-static json_t *read_account(const struct fsm_cluster *cluster, const char *suffix, struct err *e)
-{
-    char group[2 * FSM_NAME_SIZE];
-    struct text text = TEXT_ON(group);
-    struct db_endpoint a = {0};
-    text_addf(&text, "%s%s", cluster->group, suffix);
-    int rv = credentials_read(&a, cluster->defaults_file, group, e);
-    if (rv == -ENOENT && suffix[0] != '\0') rv = credentials_read(&a, cluster->defaults_file, cluster->group, e);
-    if (rv != 0) return NULL;
-    json_t *password = json_array(); /* It need not be UTF-8. */
-    for (const char *p = a.password; *p != '\0'; p++) MUST(json_array_append_new(password, json_integer(*p)) == 0);
-    json_t *out = json_pack("{s:o, s:o, s:o, s:o, s:o, s:b}", "user", report_string(a.user), "password", password,
-                            "tls_ca", report_string(a.tls_ca), "tls_cert", report_string(a.tls_cert), "tls_key",
-                            report_string(a.tls_key), "tls_verify_host", a.tls_verify_host);
-    explicit_bzero(&a, sizeof a);
-    return out;
-}
-
-static void add_server(json_t *list, const struct fsm_server *s, const char *problem)
-{
-    json_t *one = json_pack("{s:s, s:s, s:o, s:s?, s:b, s:o}", "name", s->name, "address", s->address, "identity",
-                            report_string(s->identity), "problem", problem, "differs", s->difference.is_found,
-                            "differs_in", report_string(s->difference.table));
-    MUST(json_array_append_new(list, one) == 0);
-}
-
-static json_t *make_order(const struct plan_input *input, struct err *e)
-{
-    const struct fsm_cluster *c = &input->state->clusters[input->cluster];
-    json_t *probe = read_account(c, "", e), *control = probe != NULL ? read_account(c, "-control", e) : NULL;
-    if (control == NULL) {
-        json_decref(probe);
-        return NULL;
-    }
-    json_t *servers = json_array();
-    add_server(servers, &c->servers[c->master], NULL);
-    for (uint8_t i = 0; i < c->servers_n; i++)
-        if (i != c->master) add_server(servers, &c->servers[i], verify_problem(input, i));
-    bool has_policy = !c->verify.repairs && c->verify_spec.policy != REMEDY_REPORT;
-    return json_pack("{s:I, s:s, s:o, s:s, s:b, s:s?, s:o, s:o, s:o}", "id", (json_int_t)c->verify.id, "flavour",
-                     fsm_flavour_name(c->flavour), "table", report_string(c->verify.table), "remedy",
-                     fsm_remedy_name(verify_remedy(c)), "by_operator", c->verify.repairs, "hindrance",
-                     has_policy ? verify_policy_hindrance(c) : NULL, "probe", probe, "control", control, "servers",
-                     servers);
-}
-
 /* Returns 0 or errno. The program is this one, also after an upgrade has replaced its file. The worker gets no other
  * descriptor: a session with a server would live on in it, with its lock. */
 static int spawn(pid_t *pid, int fd)
@@ -76,12 +24,10 @@ static int spawn(pid_t *pid, int fd)
     return rv;
 }
 
-int child_start(struct child *c, const struct plan_input *input, struct err *e)
+int child_start(struct child *c, json_t *order, struct err *e)
 {
     int pair[2];
     pid_t pid;
-    json_t *order = make_order(input, e);
-    if (order == NULL) return e->code;
     int rv = socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, pair) == 0 ? 0 : errno;
     if (rv == 0) {
         rv = spawn(&pid, pair[1]);

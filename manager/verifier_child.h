@@ -21,8 +21,8 @@ struct child {
     char line[WORKER_LINE_SIZE];
 };
 
-/* Starts it with the order for the running verification of that cluster. */
-int child_start(struct child *c, const struct plan_input *input, struct err *e) MUST_CHECK;
+/* Releases 'order'. */
+int child_start(struct child *c, json_t *order, struct err *e) MUST_CHECK;
 /* Its next line, to be released; NULL: there is none yet. */
 json_t *child_read(struct child *c);
 /* Releases 'line'. */

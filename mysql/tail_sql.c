@@ -10,6 +10,9 @@
 enum {
     GTID_STANDALONE = 1,
     DECIMAL_GROUP = 9, /* Digits in four bytes. */
+    UUID_BYTES = 16,
+    INET6_BYTES = 16,
+    INET4_BYTES = 4,
 };
 
 static void add_bytes(struct text *to, const void *data, size_t size, bool is_value)
@@ -100,7 +103,36 @@ static void add_time(struct text *to, const struct row_value *v)
     text_add(to, v->type == TYPE_TIMESTAMP2 ? ")" : "'");
 }
 
-static void add_value(struct text *to, const struct row_value *v)
+/* The length of a CHAR or BINARY, in bytes; 0 for more than 255. */
+static size_t fixed_size(const struct row_value *v)
+{
+    return v->type == TYPE_STRING && (v->meta & 0xff) == TYPE_STRING ? v->meta >> 8 : 0;
+}
+
+/* The log leaves out the zeros at the end of a BINARY. */
+static unsigned byte_at(const struct row_value *v, size_t at)
+{
+    return at < v->size ? v->bytes[at] : 0;
+}
+
+void tail_sql_uuid(struct text *to, const struct row_value *v)
+{
+    for (size_t i = 0; fixed_size(v) == UUID_BYTES && i < UUID_BYTES; i++) {
+        text_addf(to, "%s%02x", i >= 4 && i <= 10 && i % 2 == 0 ? "-" : "", byte_at(v, i));
+    }
+}
+
+void tail_sql_address(struct text *to, const struct row_value *v)
+{
+    for (size_t i = 0; fixed_size(v) == INET4_BYTES && i < INET4_BYTES; i++) {
+        text_addf(to, "%s%u", i > 0 ? "." : "", byte_at(v, i));
+    }
+    for (size_t i = 0; fixed_size(v) == INET6_BYTES && i < INET6_BYTES; i += 2) {
+        text_addf(to, "%s%x", i > 0 ? ":" : "", byte_at(v, i) << 8 | byte_at(v, i + 1));
+    }
+}
+
+void tail_sql_value(struct text *to, const struct row_value *v)
 {
     unsigned long long n = v->size <= sizeof(n) ? number_of(v->bytes, v->size, v->type == TYPE_BIT) : 0;
     switch (v->type) {
@@ -131,8 +163,9 @@ static void add_column(void *arg, const struct row_value *v)
     bool is_old = r->type == TAIL_DELETE || (r->type == TAIL_UPDATE && r->images_n % 2 == 0);
     text_add(r->to, !v->is_first ? ", " : is_old ? "--   old (" : "--   new (");
     if (v->bytes == NULL) text_add(r->to, "NULL");
-    else if (v->type != TYPE_JSON) add_value(r->to, v);
-    else if (!row_json_write(r->to, v, add_value)) text_add(r->to, " /* Regent cannot read the rest of this JSON */");
+    else if (v->type != TYPE_JSON) tail_sql_value(r->to, v);
+    else if (!row_json_write(r->to, v, tail_sql_value))
+        text_add(r->to, " /* Regent cannot read the rest of this JSON */");
     if (!v->is_last) return;
     text_add(r->to, ")\n");
     r->images_n++;

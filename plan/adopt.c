@@ -9,6 +9,7 @@
 
 #include "plan/advice.h"
 #include "plan/choose.h"
+#include "plan/doubt.h"
 #include "plan/errant.h"
 #include "plan/evidence.h"
 #include "plan/filter.h"
@@ -69,6 +70,7 @@ static bool is_proven_by_master(const struct work *w, const struct adoption *a, 
 {
     const struct view_facts *f = facts_of(w, reign->master);
     if (!a->is_closed || (!f->durable && f->started_s != reign->started_s[reign->master])) return false;
+    if (!doubt_has_all_commits(w, reign->master)) return false;
     return adopt_is_demoted(w, a->to) || position_contains(w->cluster->flavour, a->target, f->binlog);
 }
 

@@ -6,6 +6,7 @@
 #include "lib/base/mutant.h"
 #include "plan/advice.h"
 #include "plan/async.h"
+#include "plan/doubt.h"
 #include "plan/errant.h"
 #include "plan/evidence.h"
 #include "plan/filter.h"
@@ -105,14 +106,28 @@ static const char *find_problem(const struct work *w, uint8_t server, bool is_na
     return problem != NULL ? problem : settings_problem(w, f);
 }
 
-const char *choose_problem(const struct work *w, uint8_t server)
+/* S9. A server that an earlier failover has promoted was accepted then. */
+static const char *find_problem_or_doubt(const struct work *w, uint8_t server, bool is_named, bool accepts_loss)
 {
-    return find_problem(w, server, w->plan != NULL && w->plan->by_operator && w->plan->to == server);
+    const char *problem = find_problem(w, server, is_named);
+    if (problem != NULL || (is_named && accepts_loss)) return problem;
+    return choose_was_promoted(w, server) && doubt_has_all_commits(w, server) ? NULL : doubt_problem(w, server);
 }
 
-const char *choose_problem_of_named(const struct work *w, uint8_t server)
+const char *choose_problem(const struct work *w, uint8_t server)
 {
-    return find_problem(w, server, true);
+    bool is_named = w->plan != NULL && w->plan->by_operator && w->plan->to == server;
+    return find_problem_or_doubt(w, server, is_named, is_named && w->plan->accept_loss);
+}
+
+const char *choose_problem_of_named(const struct work *w, uint8_t server, bool accepts_loss)
+{
+    return find_problem_or_doubt(w, server, true, accepts_loss);
+}
+
+const char *choose_problem_of_holder(const struct work *w, uint8_t server)
+{
+    return find_problem(w, server, false);
 }
 
 void choose_add_problems(const struct work *w, uint8_t except, struct text *t)
@@ -280,6 +295,8 @@ static bool has_backlog(const struct work *w, uint8_t server)
 
 static bool is_better_acker(const struct work *w, uint8_t to, uint8_t server, uint8_t than)
 {
+    bool is_sound = doubt_problem(w, server) == NULL;
+    if (is_sound != (doubt_problem(w, than) == NULL)) return is_sound; /* S9: it could not be promoted. */
     bool is_healthy = is_healthy_acker(w, server), is_late = has_backlog(w, server);
     if (is_healthy != is_healthy_acker(w, than)) {
         MARK(choose_healthy_acker);
@@ -317,7 +334,7 @@ bool choose_master_proves(const struct work *w, const struct fsm_reign *reign)
     if (reign->master != w->cluster->master || !evidence_reached(w->cluster, w->in->view, reign->master)) return false;
     if (sick_cannot_close(w->cluster, w->in->view, reign->master)) return false;
     MARK(choose_master_proves);
-    return !reign->lossless || facts_of(w, reign->master)->durable;
+    return !reign->lossless || (facts_of(w, reign->master)->durable && doubt_has_all_commits(w, reign->master));
 }
 
 static void add_unproven(const struct work *w, const struct fsm_reign *r, fsm_set reached, struct text *t)

@@ -9,7 +9,9 @@
 const char *choose_problem(const struct work *w, uint8_t server);
 /* The same for a server that an operator chose. Otherwise a delayed replica (MASTER_DELAY) is neither candidate nor
  * acker; an operator can have it promoted once its source is gone and it has executed all that it received. */
-const char *choose_problem_of_named(const struct work *w, uint8_t server);
+const char *choose_problem_of_named(const struct work *w, uint8_t server, bool accepts_loss);
+/* The same for a server that only supplies transactions, which are right whatever its tables hold. */
+const char *choose_problem_of_holder(const struct work *w, uint8_t server);
 
 /* Appends why each server but the master and 'except' cannot be promoted: " db2: it is writable;". */
 void choose_add_problems(const struct work *w, uint8_t except, struct text *t);

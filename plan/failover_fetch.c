@@ -15,7 +15,7 @@ enum { IDLE_MS = 15000 }; /* Of a candidate that applies nothing, before another
 
 static bool can_replace_candidate(const struct work *w, uint8_t server)
 {
-    if (server == w->plan->to || server == w->plan->from || choose_problem(w, server) != NULL) return false;
+    if (server == w->plan->to || server == w->plan->from || choose_problem_of_holder(w, server) != NULL) return false;
     const struct fsm_finding *found = w->plan->found;
     return position_contains(w->cluster->flavour, found[server].received, found[w->plan->to].received);
 }

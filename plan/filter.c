@@ -11,6 +11,7 @@
 #include "plan/advice.h"
 #include "plan/ahead.h"
 #include "plan/choose.h"
+#include "plan/doubt.h"
 #include "plan/errant.h"
 #include "plan/evidence.h"
 #include "plan/position.h"
@@ -149,8 +150,10 @@ const char *filter_distrust(const struct work *w, uint8_t server)
 bool plan_operator_trust(const struct plan_input *input, uint8_t server, struct text *t)
 {
     const struct work w = {.in = input, .cluster = &input->state->clusters[input->cluster]};
-    bool is_quarantined = w.cluster->servers[server].state == SERVER_QUARANTINED;
-    const char *problem = is_quarantined ? filter_distrust(&w, server) : "it is not quarantined";
+    const struct fsm_server *s = &w.cluster->servers[server];
+    bool is_in_doubt = s->doubt.state != fsm_doubt_state_none || doubt_problem(&w, server) != NULL;
+    const char *problem = is_in_doubt ? NULL : "it is not quarantined";
+    if (s->state == SERVER_QUARANTINED) problem = filter_distrust(&w, server);
     if (problem != NULL) text_addf(t, "%s: %s", work_name(&w, server), problem);
     return problem == NULL;
 }

@@ -13,6 +13,7 @@
 #include "lib/base/mark.h"
 #include "lib/base/mutant.h"
 #include "plan/choose.h"
+#include "plan/doubt.h"
 #include "plan/errant.h"
 #include "plan/evidence.h"
 #include "plan/filter.h"
@@ -87,6 +88,11 @@ static const char *find_cause_of_quarantined(const struct work *w, uint8_t serve
 {
     struct returning r;
     if (errant_is_quarantined(&w->cluster->servers[server])) return "it has transactions that its master never had";
+    const struct fsm_server *s = &w->cluster->servers[server];
+    if (fsm_doubt_is_final(&s->doubt) && !fsm_server_is_replaced(s)) {
+        /* The master may be the server that is wrong. */
+        return verify_policy_hindrance(w->cluster) == NULL ? "its data cannot be trusted" : NULL;
+    }
     if (!returning_is_back(w, server)) return NULL;
     returning_judge(w, server, &r);
     return r.needs == RETURNING_REBUILD && !r.is_to_save ? "it cannot become a replica with its data" : NULL;
@@ -135,6 +141,7 @@ const char *rebuild_source_problem(const struct work *w, uint8_t server)
     const struct host_report *r = jobs_agent(w, server);
     if (r == NULL) return "it has no agent: see regent agent list";
     if (!r->is_running || !fsm_set_has(choose_reached(w), server)) return "it does not answer";
+    if (doubt_problem(w, server) != NULL) return "its data is in doubt";
     if (server == w->cluster->master) return NULL;
     if (ch == NULL || ch->io != VIEW_IO_YES || !ch->applier) return "it does not follow the master";
     if (w->cluster->servers[server].difference.is_found) return "its data differs from the master's";
@@ -248,6 +255,7 @@ const char *rebuild_prepare(const struct work *w, uint8_t server, struct fsm_cmd
     if (donor == FSM_SERVER_NONE) return "there is no donor: the master, or a replica beside the acker, needs an agent";
     if (fsm_job_runs(&w->cluster->servers[donor].job)) return "its donor has another job: see regent agent list";
     (void)TEXT_COPY(job->peer, work_name(w, donor));
+    if (needs_dump(w, donor, server)) job->flags |= JOB_BY_DUMP; /* Its doubt depends on the method. */
     return NULL;
 }
 
@@ -332,6 +340,26 @@ static void set_aside(struct work *w, uint8_t server, enum fsm_job_step next)
     }
 }
 
+/* S9. A server has one job at a time, so this one makes room when the server must be started, or is an operator's. The
+ * state then keeps the old data. */
+static bool awaits_comparison(const struct work *w, uint8_t server)
+{
+    const struct fsm_server *s = &w->cluster->servers[server];
+    if (fsm_doubt_next_check(&s->doubt) == fsm_check_none || server == w->cluster->master) return false;
+    return jobs_agent(w, server)->is_running && !fsm_window_runs(&s->window) && s->leaving == 0;
+}
+
+/* The same method would make the same copy again. */
+static void fail_comparison(struct work *w, uint8_t server)
+{
+    char why[FSM_TEXT_SIZE];
+    struct text text = TEXT_ON(why);
+    text_addf(&text, "the copy is not the master's data, and the old data stays: %s",
+              w->cluster->servers[server].doubt.text);
+    give_up(w, server, PLAN_STATE_FAILED, why);
+    w->update->command.u.job.flags = JOB_IS_FINAL;
+}
+
 static void await_member(struct work *w, uint8_t server)
 {
     const struct fsm_server *s = &w->cluster->servers[server];
@@ -339,8 +367,12 @@ static void await_member(struct work *w, uint8_t server)
     const struct view_channel *ch = o->facts.channels_n > 0 ? &o->facts.channels[0] : NULL;
     int64_t since_ms = jobs_since_ms(w, s->job.changed);
     bool is_read = evidence_reached(w->cluster, w->in->view, server);
-    if (s->state == SERVER_MEMBER || MUTANT(cleans_early)) {
+    if (MUTANT(cleans_early)) {
         advance(w, server, JOB_STEP_CLEAN);
+    } else if (fsm_doubt_is_final(&s->doubt)) {
+        fail_comparison(w, server);
+    } else if (s->state == SERVER_MEMBER) {
+        if (!awaits_comparison(w, server)) advance(w, server, JOB_STEP_CLEAN);
     } else if (w->plan != NULL || !follow_has_master(w) || server == w->cluster->master) {
         return;
     } else if (!text_equal(s->job.peer, work_name(w, w->cluster->master))) {

@@ -15,6 +15,7 @@
 #include "plan/ackers.h"
 #include "plan/ahead.h"
 #include "plan/choose.h"
+#include "plan/doubt.h"
 #include "plan/evidence.h"
 #include "plan/kind.h"
 #include "plan/protect.h"
@@ -238,13 +239,14 @@ bool attach_begin_declared(struct work *w)
     uint8_t backup = w->cluster->backup, best = backup;
     if (!may_change(w) || backup == FSM_SERVER_NONE || w->update->diagnosis.row != DIAGNOSIS_OK) return false;
     for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
-        if (i == w->cluster->master || !attach_has_claim(w, i, best)) continue;
+        bool is_sounder = doubt_problem(w, best) != NULL; /* S9: may_return() takes no server in doubt. */
+        if (i == w->cluster->master || i == best || (!is_sounder && !attach_has_claim(w, i, best))) continue;
         if (repair_receiver(w, i) != NULL) work_look_again(w); /* No event reports that it has caught up. */
         if (may_return(w, i)) best = i;
     }
     if (best == backup) return false;
     MARK(attach_returns);
-    propose(w, best, "backup-returns");
+    propose(w, best, attach_has_claim(w, best, backup) ? "backup-returns" : "backup-in-doubt");
     return true;
 }
 

@@ -35,6 +35,7 @@
 #include "plan/ackers.h"
 #include "plan/advice.h"
 #include "plan/choose.h"
+#include "plan/doubt.h"
 #include "plan/errant.h"
 #include "plan/evidence.h"
 #include "plan/fence.h"
@@ -87,7 +88,7 @@ static bool is_master_open(const struct work *w)
     int64_t young_ms = (int64_t)w->cluster->probe_ms + YOUNG_MS;
     /* Another incarnation was opened by hand, or the clock was set: a durable master still has everything that it
      * had. */
-    bool has_all = f->started_s == reign->started_s[master] || f->durable;
+    bool has_all = f->started_s == reign->started_s[master] || (f->durable && doubt_has_all_commits(w, master));
     return !f->read_only && evidence_self(w->in->view, master)->age_ms <= young_ms && has_all;
 }
 
@@ -267,6 +268,7 @@ static const char *refusal(const struct work *w, uint8_t server)
     const struct view_facts *f = facts_of(w, server);
     const struct view_channel *ch = only_channel(f);
     const char *advice = passing_applier_advice(f, ch);
+    if (advice == NULL) advice = doubt_follow_problem(w, server);
     if (advice != NULL) return advice;
     if (overrun_find(w, server) != NULL) {
         return "it has transactions of the old master that the new one lacks: it follows once they are undone on that "

@@ -23,6 +23,7 @@ enum {
 
 static bool is_due(const struct work *w, const struct returning *r)
 {
+    if (r->awaits_check) return false;
     if (r->failed_n >= RETURNING_ATTEMPTS_MAX || (r->needs != RETURNING_NOTHING && !r->is_to_save)) return false;
     return r->failed_n == 0 || work_since_ms(w, r->failed) >= (int64_t)PAUSE_MS << (r->failed_n - 1);
 }

@@ -61,7 +61,7 @@ static enum fsm_code check_master(const struct work *w, struct text *dry)
 static enum fsm_code check_candidate(const struct work *w, struct failover_request *request, struct text *dry)
 {
     if (request->to != FSM_SERVER_NONE) {
-        const char *problem = choose_problem_of_named(w, request->to);
+        const char *problem = choose_problem_of_named(w, request->to, request->accept_loss);
         if (problem == NULL) return FSM_OK;
         MARK(operator_candidate_unfit);
         text_addf(dry, "%s cannot be promoted: %s", work_name(w, request->to), problem);

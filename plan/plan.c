@@ -12,6 +12,7 @@
 #include "plan/brake.h"
 #include "plan/broken.h"
 #include "plan/choose.h"
+#include "plan/doubt.h"
 #include "plan/errant.h"
 #include "plan/evidence.h"
 #include "plan/filter.h"
@@ -109,7 +110,7 @@ static void begin(struct work *w)
     const struct diagnosis *d = &w->update->diagnosis;
     if (!w->cluster->paused && (ring_lose(w) || ring_return(w))) return;
     if (w->cluster->epoch != 0 && filter_set_aside(w)) return;
-    if (is_master_open(d->row) && overrun_keep_out(w)) return;
+    if (is_master_open(d->row) && (doubt_set_aside(w) || overrun_keep_out(w))) return;
     if (is_master_open(d->row) && (ahead_set_aside(w) || errant_set_aside(w) || errant_release(w))) return;
     if (is_master_read(d->row) && proof_withdraw(w)) return;
     if (switchover_begin_back(w) || restarted_begin(w)) return;
@@ -171,7 +172,7 @@ void plan_step(const struct plan_input *input, struct plan_update *update)
         carry_on(&w);
     } else if (cluster->flavour == FLAVOUR_NDB) {
         begin_ndb(&w);
-    } else {
+    } else if (!doubt_note_relaxed(&w)) {
         if (!promoted_holds(&w)) begin(&w);
         restarted_begin_anyway(&w);
         if (!update->propose && !brake_report(&w)) maintenance_step(&w);

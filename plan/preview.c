@@ -10,7 +10,7 @@
 static const char *find_problem(const struct work *w, enum fsm_plan_kind kind, uint8_t server, uint8_t named)
 {
     if (kind == PLAN_SWITCHOVER) return switchover_problem(w, server);
-    return server == named ? choose_problem_of_named(w, server) : choose_problem(w, server);
+    return server == named ? choose_problem_of_named(w, server, false) : choose_problem(w, server);
 }
 
 static uint8_t find_best(const struct work *w, enum fsm_plan_kind kind, fsm_set among, uint8_t named)

@@ -13,6 +13,7 @@
 #include "lib/base/mark.h"
 #include "plan/ackers.h"
 #include "plan/choose.h"
+#include "plan/doubt.h"
 #include "plan/evidence.h"
 #include "plan/position.h"
 #include "plan/work.h"
@@ -72,6 +73,7 @@ static bool is_fit(const struct work *w, uint8_t master)
     const struct fsm_reign *own = fsm_reign_current(w->cluster);
     if (!evidence_reached(w->cluster, w->in->view, master) || !text_equal(f->identity, s->identity)) return false;
     if (s->maintenance || own == NULL || !choose_master_proves(w, own)) return false;
+    if (!doubt_has_all_commits(w, master)) return false;
     return f->read_only && f->supported && f->binlog_on && f->log_replica_updates && !replicates(f);
 }
 

@@ -10,6 +10,7 @@
 #include "lib/base/mutant.h"
 #include "plan/ackers.h"
 #include "plan/choose.h"
+#include "plan/doubt.h"
 #include "plan/evidence.h"
 #include "plan/position.h"
 #include "plan/repair.h"
@@ -114,6 +115,7 @@ static const char *find_obstacle(const struct work *w)
     if (!f->durable && (c->reigns[0].lossless || !is_planned(w))) {
         return "its settings let it lose transactions in a crash (sync_binlog, innodb_flush_log_at_trx_commit)";
     }
+    if (!doubt_has_all_commits(w, c->master)) return "it was not durable before its restart, and may have lost rows";
     if (restarted_ahead(w) != 0 && !MUTANT(reopen_behind)) {
         MARK(restarted_behind);
         return "a replica has transactions that it lacks, so do not open it by hand";

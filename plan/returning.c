@@ -13,6 +13,7 @@
 #include "lib/base/mutant.h"
 #include "plan/advice.h"
 #include "plan/choose.h"
+#include "plan/doubt.h"
 #include "plan/errant.h"
 #include "plan/evidence.h"
 #include "plan/filter.h"
@@ -235,6 +236,14 @@ static bool has_old_channel(const struct work *w, const struct returning *r)
     return false;
 }
 
+static void judge_doubt(const struct work *w, struct returning *r)
+{
+    const char *problem = doubt_follow_problem(w, r->server);
+    if (problem == NULL) return;
+    r->awaits_check = !fsm_doubt_is_final(&w->cluster->servers[r->server].doubt);
+    hinder(r, r->awaits_check ? RETURNING_SETTING : RETURNING_REBUILD, problem, "");
+}
+
 void returning_judge(const struct work *w, uint8_t server, struct returning *r)
 {
     const struct fsm_salvage *saved = fsm_salvage_newest(w->in->state, w->cluster, server);
@@ -252,6 +261,7 @@ void returning_judge(const struct work *w, uint8_t server, struct returning *r)
     r->has_old_channel = has_old_channel(w, r);
     if (r->facts->channels_n + r->facts->outside_n > 0 && !r->has_old_channel) judge_channel(w, r);
     else judge_data(w, r);
+    judge_doubt(w, r);
     if (filter != NULL) hinder(r, RETURNING_REBUILD, filter, "");
     if (fsm_rejoin_is_listed(w->cluster, server, true)) {
         hinder(r, RETURNING_COMMAND, "it belongs to a reign that was not fenced", "");
@@ -415,7 +425,7 @@ bool returning_admit_rebuilt(struct work *w)
 {
     for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
         if (!is_rebuilt(w, i)) continue;
-        fill_state(w, i, SERVER_MEMBER, "it was rebuilt", &work_propose(w, CMD_SERVER_STATE)->u.server_state);
+        doubt_fill_release(w->in, i, DOUBT_ACT_REBUILT, work_propose(w, CMD_DOUBT));
         WORK_WHY(w, "%s was rebuilt and replicates from the master: it is a member again", work_name(w, i));
         return true;
     }

@@ -18,6 +18,7 @@ struct returning {
     bool has_tail;                   /* It has all that its successor began with, and more. */
     bool has_old_channel;            /* It still has the channel from before its reign, which is dropped first. */
     bool is_to_save;                 /* That tail is not saved yet. */
+    bool awaits_check;               /* It may have crashed while it was not durable (plan/doubt.h). */
     enum returning_needs needs;
     const char *obstacle, *detail;   /* Why it needs that; the detail may be empty. */
     const struct fsm_plan *failed;   /* The newest attempt of this reign that failed; NULL: none. */

@@ -2,6 +2,7 @@
 #include "plan/traffic.h"
 
 #include "fsm/kind.h"
+#include "plan/doubt.h"
 #include "plan/evidence.h"
 #include "plan/position.h"
 
@@ -127,7 +128,11 @@ static struct traffic_verdict judge_replica(const struct traffic_question *q)
     if (s->state != SERVER_MEMBER) return verdict(TRAFFIC_NO, fsm_server_state_name(s->state));
     if (s->leaving != 0) return verdict(TRAFFIC_NO, "it is being removed");
     if (fsm_window_runs(&s->window)) return verdict(TRAFFIC_NO, "in maintenance");
-    if (s->job.kind == JOB_REBUILD && s->job.state == PLAN_STATE_RUNNING) return verdict(TRAFFIC_NO, "it is rebuilt");
+    bool is_rebuilt = s->job.kind == JOB_REBUILD && s->job.state == PLAN_STATE_RUNNING;
+    if (is_rebuilt && s->job.step < JOB_STEP_FOLLOW) return verdict(TRAFFIC_NO, "it is rebuilt");
+    if (fsm_doubt_keeps_out(&s->doubt) || (f != NULL && doubt_awaits_shutdown(s, f))) {
+        return verdict(TRAFFIC_NO, "its data is in doubt");
+    }
     if (f == NULL) return judge_health(q);
     if (evidence_is_foreign(q->cluster, q->server, f)) {
         return verdict(TRAFFIC_NO, "another server answers at its address");

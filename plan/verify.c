@@ -37,12 +37,21 @@ const char *verify_problem(const struct plan_input *input, uint8_t server)
     const struct view_facts *f = &evidence_self(input->view, server)->facts;
     if (s->identity[0] == '\0') return "it is not enrolled";
     if (s->maintenance) return "it is in maintenance";
-    if (fsm_job_runs(&s->job) && s->job.kind == JOB_REBUILD) return "it is being rebuilt";
+    bool has_new_data = s->state == SERVER_MEMBER && s->job.step == JOB_STEP_FOLLOW;
+    if (fsm_job_runs(&s->job) && s->job.kind == JOB_REBUILD && !has_new_data) return "it is being rebuilt";
     if (!evidence_reached(w.cluster, input->view, server)) return "the leader cannot reach it";
     if (!text_equal(f->identity, s->identity)) return "it is not the server that was enrolled";
     const struct view_channel *feed = evidence_feed(w.cluster, f);
     if (feed == NULL || feed->io != VIEW_IO_YES || !feed->applier) return "it does not follow the master";
-    if (feed->delay_s > 0) return "it is a delayed replica";
+    return verify_lasting_problem(input, server);
+}
+
+const char *verify_lasting_problem(const struct plan_input *input, uint8_t server)
+{
+    const struct work w = {.in = input, .cluster = &input->state->clusters[input->cluster]};
+    const struct view_facts *f = &evidence_self(input->view, server)->facts;
+    const struct view_channel *feed = evidence_feed(w.cluster, f);
+    if (feed != NULL && feed->delay_s > 0) return "it is a delayed replica";
     if (f->outside_n > 0) return "it has a channel from outside of the cluster, whose rows the master lacks";
     return filter_problem(&w, server);
 }

@@ -15,6 +15,8 @@ bool verify_is_calm(const struct plan_input *input);
 /* Why a replica cannot be compared now; why its rows must not be repaired now. Static texts, or NULL. */
 const char *verify_problem(const struct plan_input *input, uint8_t server);
 const char *verify_repair_problem(const struct plan_input *input, uint8_t server);
+/* Those of the reasons against a comparison that lie in how the replica is set up. */
+const char *verify_lasting_problem(const struct plan_input *input, uint8_t server);
 
 /* Why the policy is not followed, so that differences are only reported: a static text, or NULL. */
 const char *verify_policy_hindrance(const struct fsm_cluster *cluster);

@@ -13,6 +13,7 @@
 #include "lib/frame.h"
 #include "plan/adopt.h"
 #include "plan/broken.h"
+#include "plan/doubt.h"
 #include "plan/unit.h"
 #include "request/answer_member.h"
 #include "request/answer_private.h"
@@ -363,11 +364,7 @@ static enum answer_kind answer_trust(const struct answer_world *w, const struct 
         answer_refuse(a, FSM_UNSAFE, why);
         return ANSWER_NOW;
     }
-    command->kind = CMD_SERVER_STATE;
-    TEXT_COPY(command->u.server_state.cluster, r->cluster);
-    TEXT_COPY(command->u.server_state.server, r->server);
-    command->u.server_state.state = SERVER_MEMBER;
-    TEXT_COPY(command->u.server_state.reason, "an operator vouches for its data");
+    doubt_fill_release(&input, server, DOUBT_ACT_TRUST, command);
     return ANSWER_PROPOSE;
 }
 

@@ -288,6 +288,8 @@ static json_t *status_server(const struct report_cluster *c, uint8_t i)
     put_string(out, "reason", buffer);
     put(out, "maintenance", maintenance(c, i, &s->window));
     put(out, "differs", json_boolean(s->difference.is_found));
+    put(out, "doubt", report_doubt(s));
+    put(out, "durable", facts != NULL ? json_boolean(facts->durable && s->relaxed_s == 0) : json_null());
     put_facts(out, c->cluster, i, facts);
     put(out, "other_channels", other_channels(c, facts));
     put(out, "acker", json_boolean(fsm_set_has(fsm_reign_awaited(c->cluster, reign), i)));

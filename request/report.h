@@ -146,6 +146,11 @@ json_t *report_stray_agent(const struct host_view *host);
 json_t *report_verification(const struct fsm_cluster *cluster, bool whole);
 /* Appends what is known against the data of a server, and what to do. False: nothing. */
 bool report_difference(const struct report_cluster *c, uint8_t server, struct text *text);
+/* The doubt about a server's data, or null. */
+json_t *report_doubt(const struct fsm_server *server);
+/* Each appends what there is to say about that, or about its durability. True: it needs attention. */
+bool report_add_doubt(const struct report_cluster *c, uint8_t server, struct text *text);
+bool report_add_durability(const struct report_cluster *c, uint8_t server, struct text *text);
 
 /* report_ndb.c. As report_server_health(): for an SQL node that answers, and for a data or management node. */
 const char *report_sql_node_health(const struct report_cluster *c, uint8_t server, const struct view_facts *facts,

@@ -248,7 +248,10 @@ static const char *health_with_window(const struct report_cluster *c, uint8_t se
 {
     size_t before = text->len;
     const char *health = health_of_staying(c, server, text);
-    if (report_difference(c, server, text) && strcmp(health, "ok") == 0) health = "attention";
+    bool needs_attention = report_add_doubt(c, server, text);
+    needs_attention |= report_difference(c, server, text);
+    needs_attention |= report_add_durability(c, server, text);
+    if (needs_attention && strcmp(health, "ok") == 0) health = "attention";
     if (c->cluster->servers[server].window.phase == fsm_window_phase_none) return health;
     if (text->len > before) text_add(text, "; ");
     (void)report_window(c, server, text);

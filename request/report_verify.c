@@ -32,7 +32,7 @@ bool report_difference(const struct report_cluster *c, uint8_t server, struct te
 {
     const struct fsm_cluster *cluster = c->cluster;
     const struct fsm_difference *d = &cluster->servers[server].difference;
-    if (!d->is_found) return false;
+    if (!d->is_found || cluster->servers[server].doubt.state == DOUBT_DIFFERS) return false; /* That says more. */
     if (text->len > 0) text_add(text, "; ");
     if (server == cluster->master) {
         text_addf(text, "it was promoted although its data differed, in %s, so the replicas may have the right rows: "

@@ -17,6 +17,13 @@ static bool is_asked_for(const struct run *run, const char *schema, const char *
     return strncmp(run->only, schema, len) == 0 && run->only[len] == '.' && text_equal(run->only + len + 1, name);
 }
 
+/* Other engines cannot take a change back, and a trigger may have reached any of their tables. */
+static bool is_in_scope(const struct run *run, const char *schema, const char *name, const char *engine)
+{
+    if (!run->is_partial || run->has_catalogue) return is_asked_for(run, schema, name);
+    return !text_equal(engine, "InnoDB") || touched_has_table(run, schema, name);
+}
+
 /* Regent's own schema and the server's have rows that are meant to differ. MariaDB opens each table for this list, so
  * it may take longer than other statements; it holds no lock meanwhile. */
 static bool ask_page(const struct run *run, struct session *s, const char *after)
@@ -25,8 +32,8 @@ static bool ask_page(const struct run *run, struct session *s, const char *after
     bool is_mariadb = run->flavour == FLAVOUR_MARIADB;
     if (is_mariadb) text_addf(&sql, "SET STATEMENT max_statement_time = %d FOR SELECT", LIST_MS / 1000);
     else text_addf(&sql, "SELECT /*+ MAX_EXECUTION_TIME(%d) */", LIST_MS);
-    text_add(&sql, " TABLE_SCHEMA, TABLE_NAME, CONCAT(HEX(TABLE_SCHEMA), '00', HEX(TABLE_NAME)) AS id FROM"
-                   " information_schema.TABLES WHERE TABLE_TYPE IN " TABLE_TYPES " AND"
+    text_add(&sql, " TABLE_SCHEMA, TABLE_NAME, CONCAT(HEX(TABLE_SCHEMA), '00', HEX(TABLE_NAME)) AS id,"
+                   " ENGINE FROM information_schema.TABLES WHERE TABLE_TYPE IN " TABLE_TYPES " AND"
                    " CAST(TABLE_SCHEMA AS BINARY) NOT IN ('mysql', 'sys', 'performance_schema', 'information_schema',"
                    " 'regent') HAVING id > ");
     text_add_sql(&sql, after);
@@ -35,7 +42,7 @@ static bool ask_page(const struct run *run, struct session *s, const char *after
     return session_await(s);
 }
 
-static bool list_tables(const struct run *run, struct session *s, json_t *tables)
+static bool list_tables(struct run *run, struct session *s, json_t *tables)
 {
     char after[2 * TABLE_NAME_SIZE] = "";
     do {
@@ -43,8 +50,10 @@ static bool list_tables(const struct run *run, struct session *s, json_t *tables
         for (uint32_t i = 0; i < s->rows_n; i++) {
             const char *schema = session_cell(s, i, 0), *name = session_cell(s, i, 1);
             (void)TEXT_COPY(after, session_cell(s, i, 2));
-            if (!is_asked_for(run, schema, name) || json_object_get(tables, after) != NULL) continue;
-            if (json_object_size(tables) == TABLES_MAX) return session_fail(s, "it has over 200,000 tables");
+            if (json_object_get(tables, after) != NULL) continue;
+            if (!is_in_scope(run, schema, name, session_cell(s, i, 3))) continue;
+            run->is_hopeless = json_object_size(tables) == TABLES_MAX;
+            if (run->is_hopeless) return session_fail(s, "it has over 200,000 tables");
             json_t *names = json_pack("[o, o]", json_string_nocheck(schema), json_string_nocheck(name));
             MUST(json_object_set_new_nocheck(tables, after, names) == 0);
         }
@@ -121,7 +130,9 @@ static bool compare_once(struct run *run, const struct table *t)
     FOR_REPLICAS(r, run) if (r->is_in_table && !compare_definition(run, r, t)) return false;
     if (!table_exists(t)) return true;
     if (t->is_sequence) return sequence_compare(run, t);
+    if (run->is_partial && table_has_row_locks(t)) return touched_compare(run, t);
     if (table_is_stored(t)) return chunks_compare(run, t);
+    if (run->check != fsm_check_none) return true; /* Its rows are no part of what was copied, undone or lost. */
     text_addf(&text, "the rows of the engine %s are not compared", t->engine);
     result_leave_table(run, run->servers, t->label, why, true);
     return true;

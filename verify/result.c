@@ -34,6 +34,7 @@ void result_leave_table(struct run *run, struct server *server, const char *labe
 void result_leave_server(struct run *run, struct server *replica, const char *why)
 {
     leave_out(run, replica, NULL, why);
+    (void)TEXT_COPY(replica->why_out, why);
     replica->is_out = replica->has_gap = true;
     replica->is_in_table = replica->has_table = false;
     session_drop(&replica->session);

@@ -4,7 +4,7 @@
 
 #include <unistd.h>
 
-#include "fsm/state.h"
+#include "fsm/doubt.h"
 #include "verify/table.h"
 
 enum {
@@ -43,6 +43,7 @@ struct server {
     struct db_endpoint endpoint;
     struct session session;
     bool is_out; /* It takes no further part in the run. */
+    char why_out[FSM_TEXT_SIZE];
     /* In the table that is being compared. */
     bool has_table;    /* It was not left out of it, */
     bool is_in_table;  /* and its rows are compared. */
@@ -56,6 +57,12 @@ struct server {
     struct difference *differences; /* [RUN_DIFFERENCES_MAX] */
 };
 
+/* Row events, as a binary log file. */
+struct touched_file {
+    uint8_t *bytes;
+    size_t size;
+};
+
 struct run {
     enum fsm_flavour flavour;
     uint64_t id;
@@ -64,7 +71,13 @@ struct run {
     bool is_by_operator;   /* The remedy is not the policy's. */
     const char *hindrance; /* Why the policy is not followed; NULL: it is. */
     const char *doubt;     /* Why the master's data may be the wrong one; NULL: no reason is known. */
-    struct db_endpoint control;
+    enum fsm_check check;  /* Of one server in doubt, the last of 'servers'; none: a verification. */
+    bool is_partial;       /* Of InnoDB's tables only the touched rows are compared, */
+    bool has_catalogue;    /* but the definitions of all. */
+    bool is_hopeless;      /* Another run would fail, too. */
+    unsigned touched_n;
+    struct touched_file touched[2];
+    struct db_endpoint control, replication;
     unsigned servers_n;
     struct server servers[FSM_SERVERS_MAX]; /* The master first. */
     char *position;                         /* Of the master, as last read. */
@@ -142,6 +155,23 @@ json_t *rows_take(const struct session *s);
 /* Compares a sequence on the replicas that are in the table. */
 bool sequence_compare(struct run *run, const struct table *t);
 void repair_all(struct run *run);
+
+/* --- touched.c --- */
+
+/* Reads the events of the last undo, and of that job unless it is 0. Ends 'is_partial' if they do not name the rows.
+ * False: the replica's session has failed. */
+bool touched_read(struct run *run, bool has_undo, uint64_t cut_job);
+bool touched_has_table(const struct run *run, const char *schema, const char *name);
+/* As chunks_compare(). */
+bool touched_compare(struct run *run, const struct table *t);
+
+/* --- check.c --- */
+
+/* A failure is in run->failure. */
+void check_flush(struct run *run);
+void check_shutdown(struct run *run);
+/* The worker's line with the result of a check. */
+json_t *check_line(const struct run *run);
 
 /* --- result.c --- */
 

@@ -39,6 +39,14 @@ bool session_askf(struct session *s, const char *format, ...) REGENT_PRINTF(2, 3
 /* Lets the last request count as failed. Returns false. */
 bool session_fail(struct session *s, const char *why);
 
+/* True when the server has answered the last request with an error of that statement. */
+static inline bool session_was_refused(const struct session *s)
+{
+    enum { SERVER_FIRST = 1000, CLIENT_FIRST = 2000, TOO_MANY = 1040, SHUTS_DOWN = 1053, INTERRUPTED = 1317 };
+    return s->code >= SERVER_FIRST && s->code < CLIENT_FIRST && s->code != TOO_MANY && s->code != SHUTS_DOWN &&
+           s->code != INTERRUPTED;
+}
+
 /* "" for NULL, and beyond the result. Valid until the next request of that session. */
 const char *session_cell(const struct session *s, uint32_t row, uint16_t column);
 

@@ -79,6 +79,8 @@ static bool read_columns(struct session *s, struct table *t)
         c->charset = c->kind == COLUMN_PRINTED ? "utf8mb4" : keep(t, charset);
         c->is_long = text_equal(type, "json") || ((c->kind == COLUMN_TEXT || c->kind == COLUMN_BYTES) &&
                                                   !is_among(type, " char varchar binary varbinary "));
+        c->is_unsigned = c->kind == COLUMN_NUMBER && strstr(session_cell(s, row, 4), " unsigned") != NULL;
+        c->is_uuid = text_equal(type, "uuid");
         c->choices_n = text_equal(type, "enum") ? count_choices(session_cell(s, row, 4)) : 0;
         c->is_full_set = text_equal(type, "set") && count_choices(session_cell(s, row, 4)) >= SET_MEMBERS_MAX;
         c->is_generated = text_equal(session_cell(s, row, 3), "1");

@@ -21,6 +21,7 @@ struct column {
     const char *charset; /* COLUMN_TEXT and COLUMN_PRINTED. */
     enum column_kind kind;
     unsigned choices_n; /* Of an ENUM, or some more; else 0. */
+    bool is_unsigned, is_uuid;
     bool is_long;      /* Its hex might exceed max_allowed_packet. */
     bool is_full_set;  /* A SET whose last member has the bit that the server takes for a sign. */
     bool is_generated; /* It is not written, */

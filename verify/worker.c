@@ -73,6 +73,10 @@ static void read_order(struct run *run, json_t *order)
     run->left_out = json_array();
     run->notes = json_array();
     read_account(json_object_get(order, "control"), &run->control);
+    read_account(json_object_get(order, "replication"), &run->replication);
+    run->check = fsm_check_parse(text_at(order, "check"));
+    run->is_partial = run->check == CHECK_PART;
+    run->has_catalogue = json_is_true(json_object_get(order, "copy"));
     MUST(json_array_size(servers) >= 1 && json_array_size(servers) <= FSM_SERVERS_MAX);
     for (size_t i = 0; i < json_array_size(servers); i++) read_server(run, order, json_array_get(servers, i));
     if (run->servers[0].differed && !run->is_by_operator)
@@ -80,7 +84,7 @@ static void read_order(struct run *run, json_t *order)
 }
 
 /* An account that may not read a table does not see it, and all would seem to be the same. */
-static bool examine(struct server *server)
+static bool examine(struct run *run, struct server *server)
 {
     struct session *s = &server->session;
     struct permit permit;
@@ -95,27 +99,40 @@ static bool examine(struct server *server)
     if (!text_equal(session_cell(s, 0, 0), server->identity)) return session_fail(s, "another server answers there");
     text_addf(&text, "the probe account may not read the data; run on the master: GRANT SELECT ON *.* TO %s",
               session_cell(s, 0, 2));
-    return text_equal(session_cell(s, 0, 1), "1") || session_fail(s, why);
+    run->is_hopeless = !text_equal(session_cell(s, 0, 1), "1");
+    return !run->is_hopeless || session_fail(s, why);
 }
 
 static bool examine_all(struct run *run)
 {
     struct text failure = TEXT_ON(run->failure);
-    if (!examine(run->servers) || !point_read(run)) {
+    if (!examine(run, run->servers) || !point_read(run)) {
         text_addf(&failure, "%s: %s", run->servers[0].name, run->servers[0].session.error);
         return false;
     }
     FOR_REPLICAS(r, run) {
-        if (!point_await(run, r)) continue;
+        if (run->check != CHECK_ACCESS && !point_await(run, r)) continue; /* It does not replicate yet. */
         session_drop(&r->session); /* A grant that has just arrived counts from the next login. */
-        if (!examine(r)) result_leave_server(run, r, r->session.error);
+        if (!examine(run, r)) result_leave_server(run, r, r->session.error);
     }
     return true;
 }
 
+static void compare(struct run *run, json_t *order)
+{
+    uint64_t cut_job = (uint64_t)json_integer_value(json_object_get(order, "cut_job"));
+    if (!examine_all(run) || run->check == CHECK_ACCESS) return;
+    if (run->check != fsm_check_none && run->servers[1].is_out) return;
+    if (!run->is_partial || touched_read(run, json_is_true(json_object_get(order, "undo")), cut_job)) {
+        catalog_compare(run);
+    } else {
+        result_leave_server(run, &run->servers[1], run->servers[1].session.error);
+    }
+}
+
 static void commit(const struct run *run, bool is_final)
 {
-    leader_write(summary_line(run, is_final));
+    leader_write(run->check != fsm_check_none ? check_line(run) : summary_line(run, is_final));
     json_decref(leader_read());
 }
 
@@ -127,8 +144,11 @@ _Noreturn void worker_main(void)
     (void)prctl(PR_SET_NAME, "regent-verify");
     (void)signal(SIGPIPE, SIG_IGN);
     db_library_init();
-    read_order(&run, leader_read());
-    if (examine_all(&run)) catalog_compare(&run);
+    json_t *order = leader_read();
+    read_order(&run, order);
+    if (run.check == CHECK_FLUSH) check_flush(&run);
+    else if (run.check == CHECK_SHUTDOWN) check_shutdown(&run);
+    else compare(&run, order);
     FOR_REPLICAS(r, &run) differs |= r->differences_n > 0;
     if (differs && run.remedy == REMEDY_REPAIR) {
         commit(&run, false);

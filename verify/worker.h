@@ -11,7 +11,10 @@
  *   leader  {problem, token, term}    once no plan runs
  *   worker  {state, text, report, marks: [{server, differs, table, needs_rebuild}]}
  *                                     with the state "running" before a repair; else its last line
- *   leader  {}                        when that is committed */
+ *   leader  {}                        when that is committed
+ *
+ * The order for a check of one server in doubt (fsm/doubt.h) has {check, copy, undo, cut_job, replication} in place of
+ * the first five keys but the flavour, and that server comes last. Its result is {outcome, text, table}. */
 #ifndef REGENT_VERIFY_WORKER_H
 #define REGENT_VERIFY_WORKER_H
 

@@ -1,0 +1,32 @@
+/* The leader's decisions about servers whose data is in doubt (S9, fsm/doubt.h). PURE. */
+#ifndef REGENT_PLAN_DOUBT_H
+#define REGENT_PLAN_DOUBT_H
+
+#include "fsm/doubt.h"
+#include "plan/work.h"
+
+/* True when the server was restarted from a run that was not durable, and it is not known yet how that run ended. */
+bool doubt_awaits_shutdown(const struct fsm_server *server, const struct view_facts *facts);
+/* True unless a crash may have taken commits from it. Whoever trusts a server across a restart asks this. */
+bool doubt_has_all_commits(const struct work *w, uint8_t server);
+/* Why the server is neither candidate nor donor: a static text, or NULL. */
+const char *doubt_problem(const struct work *w, uint8_t server);
+/* Why Regent does not let it replicate: a static text, or NULL. */
+const char *doubt_follow_problem(const struct work *w, uint8_t server);
+
+/* The check that a worker is to do for that server; none: there is nothing to do. */
+enum fsm_check doubt_find_check(const struct plan_input *input, uint8_t server);
+/* Why that check cannot begin now: a static text, or NULL. '*is_lasting': waiting does not help. */
+const char *doubt_check_problem(const struct plan_input *input, uint8_t server, enum fsm_check check,
+                                bool *is_lasting);
+
+/* Makes the empty 'command' end a quarantine, by DOUBT_ACT_TRUST or DOUBT_ACT_REBUILT, in the group's version. */
+void doubt_fill_release(const struct plan_input *input, uint8_t server, enum fsm_doubt_act act,
+                        struct fsm_command *command);
+
+/* Each proposes at most one command, and says whether it did. The first records a run that is not durable, the second
+ * quarantines a member whose doubt no check can end. */
+bool doubt_note_relaxed(struct work *w);
+bool doubt_set_aside(struct work *w);
+
+#endif
