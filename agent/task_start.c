@@ -9,8 +9,8 @@
 #include <glob.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/stat.h>
 
+#include "agent/cut.h"
 #include "agent/mysqld.h"
 #include "agent/role.h"
 #include "agent/task.h"
@@ -54,23 +54,6 @@ static int save_logs(const struct site *site, const char *dir, struct err *e)
     return rv != 0 ? rv : tree_sync(dir, e);
 }
 
-static bool was_cut(const struct site *site, const char *dir)
-{
-    struct path base;
-    glob_t saved = {0};
-    bool is_cut = glob(PATH("%s/*", dir), 0, NULL, &saved) != 0;
-    if (!site_log_base(site, "log_bin", &base)) (void)path_fill(&base, "%s/x", site->datadir);
-    *strrchr(base.text, '/') = '\0';
-    for (size_t i = 0; i < saved.gl_pathc; i++) {
-        struct stat before, now;
-        is_cut |= stat(saved.gl_pathv[i], &before) != 0 ||
-                  stat(PATH("%s%s", base.text, strrchr(saved.gl_pathv[i], '/')), &now) != 0 ||
-                  now.st_size < before.st_size;
-    }
-    globfree(&saved);
-    return is_cut;
-}
-
 static int fetch_own(const struct task *task, struct err *e)
 {
     char sql[SQL_SIZE], target[2 * FSM_GTID_SIZE + 3];
@@ -105,7 +88,12 @@ static int drop_tail(const struct task *task, struct err *e)
     if (rv == 0) rv = start_with(task, "init_rpl_role = SLAVE\n", &problem);
     if (rv != 0 && start_with(task, NULL, e) != 0) return e->code;
     if (rv != 0) log_warn("agent.tail_kept", "text=\"%s\"", problem.text);
-    if (!tree_exists(dir) || !was_cut(site, dir)) return tree_remove(dir, e);
+    bool was_cut = tree_exists(dir) && cut_is_found(site, dir);
+    /* Without that record the leader compares all tables. */
+    if (cut_record(task, was_cut ? dir : NULL, &problem) != 0) {
+        log_warn("agent.cut_not_recorded", "text=\"%s\"", problem.text);
+    }
+    if (!was_cut) return tree_remove(dir, e);
     if (fetch_own(task, &problem) != 0) log_warn("agent.fetch_failed", "text=\"%s\"", problem.text);
     task_say(task, "it has dropped the commits that no acker has; its binary log as it was is in %s", dir);
     return site_sql(site, restore, NULL, e);

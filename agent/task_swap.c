@@ -263,7 +263,8 @@ int task_clean(struct task *task, struct err *e)
     if (rv == 0) rv = tree_remove(WHOLE(task), e);
     (void)rmdir(site->work); /* Unless it has old data. */
     if (keeps)
-        task_say(task, "its old data may have transactions of its own: it stays in %s until you delete it", OLD(task));
+        task_say(task, "its old data may have transactions of its own, or the copy was not compared in full: it stays "
+                       "in %s until you delete it", OLD(task));
     else task_say(task, "it replicates, and its old data is deleted");
     return rv;
 }

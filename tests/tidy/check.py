@@ -56,7 +56,7 @@ MAY_INCLUDE = {
     "cmd/regent-host-add": ["lib/", "proto/client.h", "api/host_request.h"],
     "cmd/regent-notify": ["lib/", "cmd/regent-notify/"],
     "agent": ["lib/", "fsm/", "plan/host.h", "proto/agent.h", "mysql/local.h", "mysql/zoned.h", "config/",
-              "mysql/history.h", "client/wire.h", "agent/"],
+              "mysql/history.h", "mysql/tail.h", "client/wire.h", "agent/"],
     "cmd/regent-agent": ["lib/", "config/", "agent/"],
     "cmd/regent-sim": ["lib/", "sim/"],
     "sim": ["lib/", "gtid/", "fsm/", "plan/", "proto/", "mysql/", "raft/", "config/", "group/", "request/", "manager/",
