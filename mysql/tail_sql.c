@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "lib/base/bytes.h"
+#include "mysql/row_compressed.h"
 #include "mysql/row_json.h"
 #include "mysql/tail_event.h"
 
@@ -132,6 +133,41 @@ void tail_sql_address(struct text *to, const struct row_value *v)
     }
 }
 
+static bool is_printable(const struct row_value *v)
+{
+    for (size_t i = 0; i < v->size; i++) {
+        if (v->bytes[i] < ' ' || v->bytes[i] > '~') return false;
+    }
+    return true;
+}
+
+/* The log has one type for CHAR, BINARY, UUID and addresses. */
+static void add_fixed_readings(struct text *to, const struct row_value *v)
+{
+    size_t size = fixed_size(v);
+    bool has_other_type = size == UUID_BYTES || size == INET4_BYTES;
+    if (size == 0 || (is_printable(v) && !has_other_type)) return;
+    text_add(to, " /* or BINARY X'");
+    for (size_t i = 0; i < size; i++) text_addf(to, "%02X", byte_at(v, i));
+    if (size == UUID_BYTES) text_add(to, "', UUID '");
+    tail_sql_uuid(to, v);
+    if (has_other_type) text_addf(to, "', INET%d '", size == INET4_BYTES ? 4 : 6);
+    tail_sql_address(to, v);
+    text_add(to, "' */");
+}
+
+static void add_unpacked(void *to, const uint8_t *bytes, size_t size)
+{
+    add_bytes(to, bytes, size, true);
+}
+
+static void add_compressed(struct text *to, const struct row_value *v)
+{
+    text_add(to, "'");
+    bool is_whole = row_compressed_read(v, add_unpacked, to);
+    text_add(to, is_whole ? "'" : "' /* Regent shows no more of this COMPRESSED value */");
+}
+
 void tail_sql_value(struct text *to, const struct row_value *v)
 {
     unsigned long long n = v->size <= sizeof(n) ? number_of(v->bytes, v->size, v->type == TYPE_BIT) : 0;
@@ -144,6 +180,7 @@ void tail_sql_value(struct text *to, const struct row_value *v)
     case TYPE_DATE: case TYPE_NEWDATE: text_addf(to, "'%04llu-%02llu-%02llu'", n >> 9, n >> 5 & 15, n & 31); return;
     case TYPE_YEAR: text_addf(to, "%llu", n == 0 ? 0 : 1900 + n); return;
     case TYPE_BIT: case TYPE_ENUM: case TYPE_SET: text_addf(to, "%llu", n); return;
+    case TYPE_BLOB_COMPRESSED: case TYPE_VARCHAR_COMPRESSED: add_compressed(to, v); return;
     default: break;
     }
     text_add(to, "'");
@@ -166,6 +203,7 @@ static void add_column(void *arg, const struct row_value *v)
     else if (v->type != TYPE_JSON) tail_sql_value(r->to, v);
     else if (!row_json_write(r->to, v, tail_sql_value))
         text_add(r->to, " /* Regent cannot read the rest of this JSON */");
+    if (v->bytes != NULL) add_fixed_readings(r->to, v);
     if (!v->is_last) return;
     text_add(r->to, ")\n");
     r->images_n++;

@@ -112,9 +112,11 @@ static void print_head(json_t *json)
 
 static void show(const struct cli *cli, const struct salvage *s)
 {
-    char *sql = malloc(s->size * TAIL_SQL_GROWTH);
+    enum { UNPACKED_BYTES = 16 << 20 }; /* For COMPRESSED values. */
+    size_t size = (size_t)s->size * TAIL_SQL_GROWTH + UNPACKED_BYTES;
+    char *sql = malloc(size);
     MUST(sql != NULL);
-    struct text text = text_on(sql, s->size * TAIL_SQL_GROWTH);
+    struct text text = text_on(sql, size);
     tail_sql(s->file, s->size, &text);
     if (cli->json) {
         MUST(json_object_set_new(s->json, "sql", json_string(sql)) == 0);

@@ -2,8 +2,9 @@
 import pytest
 from fixtures import variant
 from jepsen.nemesis.faults import Stage
+from jepsen.stage.scene import wait_for
 from test_old_master_returns import commit_unanswered, server_of
-from test_salvage import wait_reason
+from test_salvage import ask, wait_reason
 
 pytestmark = pytest.mark.only_in_full
 
@@ -109,3 +110,16 @@ def test_what_may_have_changed_more_is_left_alone(scene, tables, option, tail, r
     assert "rejoin shop db1 --rebuild" in wait_reason(stage, old, reason)
     assert not old.value("COUNT(*) FROM information_schema.TABLES WHERE TABLE_NAME = 'undone'")
     assert not old.slave()
+
+
+@pytest.mark.mariadb_in_full
+def test_salvage_shows_the_values_of_mariadbs_own_types(scene):
+    stage = set_up(scene, ["CREATE TABLE shop.t (id UUID PRIMARY KEY, a INET6, b INET4, c BINARY(5), d TEXT COMPRESSED,"
+                           " e VARCHAR(500) COMPRESSED, f CHAR(9))"])
+    return_with_tail(stage, ["INSERT INTO shop.t VALUES ('123e4567-e89b-12d3-a456-426614174000', '2001:db8::100',"
+                             " '10.1.0.0', X'ff01', REPEAT('it''s', 200), 'short', 'text')"])
+    salvage, = wait_for("the tail is saved", 30, lambda: ask(stage, "salvage", "list", "shop")["salvages"])
+    sql = ask(stage, "salvage", "show", str(salvage["id"]))["sql"]
+    for value in ("UUID '123e4567-e89b-12d3-a456-426614174000'", "INET6 '2001:db8:0:0:0:0:0:100'", "INET4 '10.1.0.0'",
+                  "BINARY X'FF01000000'", ", '" + "it\\'s" * 200 + "', 'short', 'text')"):
+        assert value in sql
