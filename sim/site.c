@@ -7,6 +7,7 @@
 #include "fsm/version.h"
 #include "lib/base/text.h"
 #include "sim/client.h"
+#include "sim/doubts.h"
 
 enum { DECLARE_RETRY_US = 100 * SIM_MS };
 
@@ -142,6 +143,7 @@ void site_start(struct site *site)
 {
     declare(site);
     confirm_units(site);
+    doubts_start(site);
     for (unsigned i = 0; i < site->clients_n; i++) client_start(site->clients[i]);
 }
 

@@ -63,6 +63,7 @@ struct site {
     struct mysqld *servers[CLUSTER_SERVERS_MAX];
     struct client *clients[CLUSTER_CLIENTS_MAX];
     bool is_declared, is_confirmed;
+    int64_t calm_us; /* When it last had no server in doubt, or an open master to compare one with. */
 };
 
 struct world {
