@@ -772,7 +772,7 @@ paths:
     post:
       operationId: server_trust
       x-role: admin
-      summary: "lift the quarantine of a server"
+      summary: "end the quarantine of a server, or a doubt"
       parameters: [{$ref: "#/components/parameters/key"}]
       requestBody:
         required: true

@@ -155,7 +155,9 @@ static bool needs_new_data(const struct work *w, uint8_t server)
 {
     const struct fsm_job *job = &w->cluster->servers[server].job;
     uint32_t flags = 0;
-    if (job->kind == JOB_REBUILD && (fsm_job_runs(job) || job->state == PLAN_STATE_FAILED)) return true;
+    bool was_refused = job->backup[0] != '\0' && job->step < JOB_STEP_SWAP; /* It is the backup that is unfit. */
+    if (job->kind == JOB_REBUILD && fsm_job_runs(job)) return true;
+    if (job->kind == JOB_REBUILD && job->state == PLAN_STATE_FAILED && !was_refused) return true;
     return rebuild_find_cause(w, server, &flags) != NULL;
 }
 

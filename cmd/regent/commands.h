@@ -267,7 +267,7 @@ enum option {
       "Rename the group of its own replication account in the credentials file too, and the checks of proxies.")      \
     X(run_server_move, "server move", "CLUSTER SERVER ADDR", 3, 3, 0, "give a server another address",                \
       "It keeps its identity, and its replicas are repointed. For the master, pause the cluster first.")              \
-    X(run_server_trust, "server trust", "CLUSTER SERVER", 2, 2, 0, "lift the quarantine of a server",                 \
+    X(run_server_trust, "server trust", "CLUSTER SERVER", 2, 2, 0, "end the quarantine of a server, or a doubt",      \
       "You vouch that it has every row of its master and keeps all that comes: it may acknowledge again, and be "     \
       "promoted. Rebuild it first. Refused (exit code 5) while a problem is visible.")                                \
     X(run_server_rejoin, "server rejoin", "CLUSTER SERVER", 2, 2, OPTS_REJOIN, "make a former master a replica",      \

@@ -218,12 +218,12 @@ static void a_delayed_replica_is_left_out(void **state)
     assert_int_equal(choose_candidate(&w, DB3, FSM_BIT(DB3)), FSM_SERVER_NONE);
     assert_int_equal(choose_acker(&w, DB2, 0), DB4);
     assert_int_equal(choose_acker(&w, DB2, FSM_BIT(DB4)), FSM_SERVER_NONE);
-    assert_non_null(strstr(choose_problem_of_named(&w, DB3), "MASTER_DELAY=0"));
+    assert_non_null(strstr(choose_problem_of_named(&w, DB3, false), "MASTER_DELAY=0"));
     f->channels[0].io = VIEW_IO_CONNECTING; /* Its master is gone. */
-    assert_null(choose_problem_of_named(&w, DB3));
+    assert_null(choose_problem_of_named(&w, DB3, false));
     assert_non_null(strstr(choose_problem(&w, DB3), "--to"));
     has_received(DB3, "0-11-1240");
-    assert_non_null(strstr(choose_problem_of_named(&w, DB3), "not executed all"));
+    assert_non_null(strstr(choose_problem_of_named(&w, DB3, false), "not executed all"));
 }
 
 static void an_acker_with_a_backlog_comes_last(void **state)

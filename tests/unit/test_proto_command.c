@@ -155,6 +155,18 @@ static void fill_token(struct fsm_cmd_token *c)
 }
 
 /* The fullest command of a kind. */
+static void fill_doubt(struct fsm_cmd_doubt *c)
+{
+    FILL(c->cluster);
+    FILL(c->server);
+    FILL(c->table);
+    FILL(c->text);
+    c->act = DOUBT_ACT_REBUILT;
+    c->check = CHECK_ALL;
+    c->outcome = OUTCOME_RETRY;
+    c->id = c->epoch = UINT64_MAX;
+}
+
 static void fill_verify(struct fsm_cmd_verify *c)
 {
     FILL(c->cluster);
@@ -234,6 +246,7 @@ static void fill_command(struct fsm_command *c, enum fsm_command_kind kind)
     case CMD_RING: fill_ring(&c->u.ring); return;
     case CMD_JOB: fill_job(&c->u.job); return;
     case CMD_LEASE: fill_lease(&c->u.lease); return;
+    case CMD_DOUBT: fill_doubt(&c->u.doubt); return;
     case CMD_VERIFY: fill_verify(&c->u.verify); return;
     case CMD_LIMITS: c->u.limits = (struct fsm_cmd_limits){{200, 8, FSM_LIMIT_DEFAULT, 100}}; return;
     case CMD_ACK: FILL(c->u.ack.cluster); return;

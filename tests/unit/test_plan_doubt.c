@@ -1,0 +1,250 @@
+/* Servers in doubt: what the state records and refuses (fsm/doubt.c), and what the plans do with them (plan/doubt.c).
+ * The checks themselves need servers: tests/integ/test_doubt.py. */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include <cmocka.h>
+
+#include "plan/choose.h"
+#include "plan/doubt.h"
+#include "plan/traffic.h"
+#include "plan_world.h"
+#include "proto/convert.h"
+
+enum { DB1, DB2, DB3, DB4, SERVERS_N };
+
+static struct world *w;
+static struct fsm_cluster *shop;
+static struct plan_input in;
+static struct verb_outcome outcomes[FSM_SERVERS_MAX];
+
+static int setup(void **state)
+{
+    (void)state;
+    w = world_begin(SERVERS_N, DURABILITY_LOSSLESS);
+    w->state->version = 3;
+    w->state->version_since = w->state->index;
+    shop = world_cluster(w);
+    return 0;
+}
+
+/* Whatever a test leaves is in a snapshot. */
+static int teardown(void **state)
+{
+    struct fsm_state *back = malloc(sizeof(*back));
+    void *data;
+    size_t size;
+    (void)state;
+    assert_int_equal(proto_snapshot_encode(w->state, &data, &size), 0);
+    assert_int_equal(proto_snapshot_decode(back, data, size, NULL), 0);
+    assert_memory_equal(&back->clusters[0], shop, sizeof(*shop));
+    free(data);
+    free(back);
+    return world_end_clean(w);
+}
+
+static struct work look(void)
+{
+    world_tick(w);
+    world_input(w, &in, outcomes);
+    return (struct work){.in = &in, .cluster = shop};
+}
+
+static enum fsm_code ask(uint8_t server, const struct fsm_cmd_doubt *doubt)
+{
+    static struct fsm_command c;
+    c = (struct fsm_command){.kind = CMD_DOUBT, .u.doubt = *doubt};
+    (void)TEXT_COPY(c.u.doubt.cluster, "shop");
+    (void)TEXT_COPY(c.u.doubt.server, world_name(w, server));
+    enum fsm_code code = world_propose(w, &c);
+    w->refused_n -= code != FSM_OK;
+    return code;
+}
+
+#define ASK(server, ...) ask(server, &(struct fsm_cmd_doubt){__VA_ARGS__})
+
+/* As the leader's worker does. */
+static void end_check(uint8_t server, enum fsm_check check, enum fsm_outcome outcome)
+{
+    const struct fsm_server *s = &shop->servers[server];
+    uint64_t id = check == CHECK_FLUSH || check == CHECK_SHUTDOWN ? s->relaxed_s : s->doubt.id;
+    (void)look();
+    assert_int_equal(doubt_find_check(&in, server), check);
+    assert_int_equal(ASK(server, .act = DOUBT_ACT_RESULT, .id = id, .epoch = shop->epoch, .check = check,
+                         .outcome = outcome, .text = "why"), FSM_OK);
+}
+
+static void put_in_doubt(uint8_t server, uint32_t causes)
+{
+    shop->servers[server].doubt = (struct fsm_doubt){.id = 7, .state = DOUBT_OPEN, .causes = causes};
+}
+
+static bool gets_readers(uint8_t server)
+{
+    struct traffic_question q = {w->state, shop, w->view, true, server, TRAFFIC_REPLICA, -1};
+    return traffic_judge(&q).answer == TRAFFIC_YES;
+}
+
+/* Its option file is durable. */
+static void crash_relaxed(uint8_t server)
+{
+    w->servers[server].not_durable = true;
+    world_run(w, 1500);
+    assert_int_equal(shop->servers[server].relaxed_s, w->servers[server].started);
+    world_restart_and_forget(&w->servers[server]);
+    w->servers[server].not_durable = false;
+}
+
+static void kill_master(void)
+{
+    w->servers[DB1].alive = false;
+    w->servers[DB1].down_at = w->now;
+    world_run(w, 8000);
+}
+
+static void a_result_counts_for_its_doubt_its_check_and_its_master_only(void **state)
+{
+    (void)state;
+    put_in_doubt(DB3, DOUBT_BY_UNDO);
+#define PASSED .act = DOUBT_ACT_RESULT, .outcome = OUTCOME_PASSED
+    assert_int_equal(ASK(DB3, PASSED, .check = CHECK_PART, .id = 6, .epoch = shop->epoch), FSM_STALE);
+    assert_int_equal(ASK(DB3, PASSED, .check = CHECK_ACCESS, .id = 7, .epoch = shop->epoch), FSM_STALE);
+    assert_int_equal(ASK(DB3, PASSED, .check = CHECK_PART, .id = 7, .epoch = shop->epoch + 1), FSM_STALE);
+    assert_int_equal(ASK(DB3, PASSED, .check = CHECK_SHUTDOWN), FSM_STALE);
+    assert_int_equal(ASK(DB3, PASSED, .id = 7), FSM_INVALID);
+    assert_int_equal(ASK(DB3, .act = fsm_doubt_act_none), FSM_INVALID);
+    assert_int_equal(ASK(DB3, .act = DOUBT_ACT_REBUILT), FSM_STALE);
+    end_check(DB3, CHECK_PART, OUTCOME_RETRY);
+    assert_false(gets_readers(DB3));
+    end_check(DB3, CHECK_PART, OUTCOME_PASSED);
+    assert_true(gets_readers(DB3));
+    assert_int_equal(shop->servers[DB3].doubt.state, fsm_doubt_state_none);
+}
+
+static void a_copy_counts_after_its_first_part_and_a_dump_after_all(void **state)
+{
+    (void)state;
+    put_in_doubt(DB3, DOUBT_BY_COPY);
+    put_in_doubt(DB4, DOUBT_BY_DUMP);
+    end_check(DB3, CHECK_PART, OUTCOME_PASSED);
+    assert_true(gets_readers(DB3));
+    assert_false(gets_readers(DB4));
+    end_check(DB3, CHECK_ALL, OUTCOME_DIFFERS);
+    end_check(DB4, CHECK_ALL, OUTCOME_IMPOSSIBLE);
+    world_run(w, 1500);
+    assert_int_equal(shop->servers[DB3].state, SERVER_QUARANTINED);
+    assert_true(shop->servers[DB3].difference.is_found);
+    assert_int_equal(shop->servers[DB4].doubt.state, DOUBT_NOT_COMPARED);
+    assert_true(gets_readers(DB4));
+}
+
+static void a_backup_in_doubt_gives_way_and_returns(void **state)
+{
+    (void)state;
+    put_in_doubt(DB2, DOUBT_BY_UNDO);
+    world_run(w, 5000);
+    assert_int_not_equal(shop->backup, DB2);
+    assert_false(fsm_set_has(fsm_reign_current(shop)->ackers, DB2));
+    end_check(DB2, CHECK_PART, OUTCOME_PASSED);
+    world_run(w, 8000);
+    assert_int_equal(shop->backup, DB2);
+}
+
+static void only_an_operator_promotes_a_server_in_doubt(void **state)
+{
+    (void)state;
+    for (uint8_t i = DB2; i < SERVERS_N; i++) put_in_doubt(i, DOUBT_BY_UNDO);
+    kill_master();
+    assert_int_equal(shop->master, DB1);
+    struct work work = look();
+    assert_non_null(choose_problem_of_named(&work, DB3, false));
+    assert_null(choose_problem_of_named(&work, DB3, true));
+    assert_int_equal(ASK(DB3, .act = DOUBT_ACT_TRUST), FSM_OK);
+    world_run(w, 8000);
+    assert_int_equal(shop->master, DB3);
+    assert_false(w->servers[DB3].read_only); /* One in doubt acknowledges for it. */
+}
+
+static void a_master_that_was_not_durable_is_replaced_and_not_taken_back(void **state)
+{
+    (void)state;
+    crash_relaxed(DB1);
+    world_run(w, 10000);
+    assert_int_equal(shop->master, DB2);
+    end_check(DB1, CHECK_SHUTDOWN, OUTCOME_IMPOSSIBLE);
+    world_run(w, 3000);
+    end_check(DB1, CHECK_ACCESS, OUTCOME_IMPOSSIBLE);
+    world_run(w, 3000);
+    assert_int_equal(shop->servers[DB1].state, SERVER_QUARANTINED);
+    assert_int_equal(w->servers[DB1].source, -1);
+}
+
+static void such_a_master_proves_nothing(void **state)
+{
+    (void)state;
+    crash_relaxed(DB1);
+    world_restart_and_forget(&w->servers[DB2]);
+    world_run(w, 10000);
+    for (uint8_t i = DB1; i < SERVERS_N; i++) assert_true(w->servers[i].read_only);
+    end_check(DB1, CHECK_SHUTDOWN, OUTCOME_PASSED);
+    world_run(w, 10000);
+    assert_false(w->servers[shop->master].read_only);
+}
+
+static void a_replica_that_has_crashed_so_follows_once_it_can_be_compared(void **state)
+{
+    (void)state;
+    crash_relaxed(DB3);
+    world_run(w, 3000);
+    end_check(DB3, CHECK_SHUTDOWN, OUTCOME_IMPOSSIBLE);
+    world_run(w, 3000);
+    assert_false(w->servers[DB3].receiving);
+    end_check(DB3, CHECK_ACCESS, OUTCOME_PASSED);
+    world_run(w, 3000);
+    assert_true(w->servers[DB3].receiving);
+    assert_false(gets_readers(DB3));
+    end_check(DB3, CHECK_ALL, OUTCOME_IMPOSSIBLE);
+    world_run(w, 1500);
+    assert_int_equal(shop->servers[DB3].state, SERVER_QUARANTINED);
+}
+
+static void a_run_is_durable_again_only_after_a_flush(void **state)
+{
+    (void)state;
+    w->servers[DB1].not_durable = true;
+    world_run(w, 1500);
+    w->servers[DB1].not_durable = false;
+    world_run(w, 1500);
+    assert_int_not_equal(shop->servers[DB1].relaxed_s, 0);
+    end_check(DB1, CHECK_FLUSH, OUTCOME_PASSED);
+    assert_int_equal(shop->servers[DB1].relaxed_s, 0);
+}
+
+static void version_two_has_no_doubts(void **state)
+{
+    (void)state;
+    w->state->version = 2;
+    w->servers[DB3].not_durable = true;
+    world_run(w, 1500);
+    assert_int_equal(shop->servers[DB3].relaxed_s, 0);
+    assert_int_equal(ASK(DB3, .act = DOUBT_ACT_RELAX, .id = 1), FSM_UNKNOWN);
+}
+
+int main(void)
+{
+#define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
+    const struct CMUnitTest tests[] = {
+        TEST(a_result_counts_for_its_doubt_its_check_and_its_master_only),
+        TEST(a_copy_counts_after_its_first_part_and_a_dump_after_all),
+        TEST(a_backup_in_doubt_gives_way_and_returns),
+        TEST(only_an_operator_promotes_a_server_in_doubt),
+        TEST(a_master_that_was_not_durable_is_replaced_and_not_taken_back),
+        TEST(such_a_master_proves_nothing),
+        TEST(a_replica_that_has_crashed_so_follows_once_it_can_be_compared),
+        TEST(a_run_is_durable_again_only_after_a_flush),
+        TEST(version_two_has_no_doubts),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
