@@ -1,9 +1,12 @@
 """The applications of a run: one client that sets the pace and so measures outages, and three that contend."""
+import contextlib
 import random
 import threading
 import time
+from collections.abc import Iterator
 
 from jepsen.clients.append import Append
+from jepsen.clients.awkward import Awkward
 from jepsen.clients.bank import Bank
 from jepsen.clients.client import TIMEOUT_MAX_S, Client
 from jepsen.clients.route import Route
@@ -11,7 +14,7 @@ from jepsen.clients.session import Account
 from jepsen.clients.workload import Request, Workload
 from jepsen.history import History
 
-WORKLOADS: dict[str, type] = {"append": Append, "bank": Bank}
+WORKLOADS: dict[str, type] = {"append": Append, "bank": Bank, "awkward": Awkward}
 
 # One for each client; the first sets the pace. The patient ones are still there when a fenced master answers.
 TIMEOUTS_S = (1.0, 3.0, TIMEOUT_MAX_S, TIMEOUT_MAX_S)
@@ -34,6 +37,8 @@ class Clients:
         self._clients: list[Client] = []
         self._threads: list[threading.Thread] = []
         self._stopped = False
+        self._is_held = False
+        self._at_work = [threading.Lock() for _ in TIMEOUTS_S]
         self._error: Exception | None = None
 
     @property
@@ -63,6 +68,18 @@ class Clients:
         if error:
             raise error
 
+    @contextlib.contextmanager
+    def held(self) -> Iterator[None]:
+        """Meanwhile no client has a request under way. They keep their sessions."""
+        self._is_held = True
+        try:
+            for lock in self._at_work:
+                with lock:
+                    pass
+            yield
+        finally:
+            self._is_held = False
+
     def read_all(self) -> None:
         """After stop(). Ends at the first read that cannot be had: the checkers then miss it, and say so."""
         route = Route(self._servers, self._account)
@@ -88,10 +105,10 @@ class Clients:
     def _turn(self, client: Client, dice: random.Random) -> None:
         workload, number = self._workload, client.number
         next_s = time.monotonic() + (PACE_PERIOD_S if client.is_eager else dice.uniform(0, 2 * CONTEND_PERIOD_S))
-        if client.connect():
-            request = workload.pace(number) if client.is_eager else workload.contend(number, dice)
-            if client.perform(request) == "info":
-                workload.own.retire(number)  # That transaction may still hold the lock of the row.
+        with self._at_work[number]:
+            if not self._is_held and client.connect():
+                request = workload.pace(number) if client.is_eager else workload.contend(number, dice)
+                workload.note(number, client.perform(request))
         time.sleep(max(0, next_s - time.monotonic()))
 
 

@@ -33,16 +33,20 @@ def mark_sql(client: int) -> str:
     return f"INSERT INTO marks VALUES({client},1) ON DUPLICATE KEY UPDATE n=n+1"
 
 
+def grant_sql(privileges: str, account: Account) -> str:
+    pattern = account.database.replace("_", r"\_")  # In a grant, _ stands for any character.
+    return f"GRANT {privileges} ON `{pattern}`.* TO {account.user}@'%'"
+
+
 def numbers(text: str | None) -> list[int] | None:
     return None if text is None else [int(word) for word in text.split()]
 
 
-def final_read(client: int, keys: range) -> Request:
+def final_read(client: int, keys: range, select: str) -> Request:
     def result(answers: list[Rows]) -> Any:
         found = {key: text for key, text in answers[0]}
         return [["r", key, numbers(found.get(key))] for key in keys]
 
-    select = f"SELECT k, v FROM {TABLES[keys[0] % 2]} WHERE k BETWEEN {keys[0]} AND {keys[-1]}"
     return Request("txn", [["r", key, None] for key in keys], [select, mark_sql(client)], result, final=True)
 
 
@@ -70,18 +74,18 @@ class Keys:
 
 
 class Workload(abc.ABC):
-    def __init__(self, seed: int) -> None:
+    def __init__(self, seed: int, flavour: str = "mariadb") -> None:
         self.seed = seed
+        self.flavour = flavour
         self.own = Keys(OWN)
         self.shared = Keys(SHARED)
 
     def schema(self, account: Account) -> list[str]:
-        pattern = account.database.replace("_", r"\_")  # In a grant, _ stands for any character.
         return [f"USE {account.database}",
                 *(f"CREATE TABLE {table} (k BIGINT PRIMARY KEY, v VARCHAR(255) NOT NULL) ENGINE=InnoDB"
                   for table in TABLES),
                 "CREATE TABLE marks (client INT PRIMARY KEY, n BIGINT NOT NULL) ENGINE=InnoDB",
-                f"GRANT SELECT, INSERT, UPDATE ON `{pattern}`.* TO {account.user}@'%'",
+                grant_sql("SELECT, INSERT, UPDATE", account),
                 f"GRANT SELECT ON regent.* TO {account.user}@'%'"]  # The table may come later, with the enrolment.
 
     def pace(self, client: int) -> Request:
@@ -93,7 +97,17 @@ class Workload(abc.ABC):
     def contend(self, client: int, dice: random.Random) -> Request:
         """A transaction on rows that other clients use too."""
 
+    def note(self, client: int, outcome: str) -> None:
+        """Of the client's last request."""
+        if outcome == "info":
+            self.own.retire(client)  # That transaction may still hold the lock of the row.
+
+    def lists_sql(self, keys: range) -> str:
+        """Reads each key with its list."""
+        return f"SELECT k, v FROM {TABLES[keys[0] % 2]} WHERE k BETWEEN {keys[0]} AND {keys[-1]}"
+
     def final_reads(self, client: int) -> Iterator[Request]:
         for keys in (self.own.used, self.shared.used):
             for first in range(0, len(keys), FINAL_KEYS_MAX):
-                yield final_read(client, keys[first:first + FINAL_KEYS_MAX])
+                some = keys[first:first + FINAL_KEYS_MAX]
+                yield final_read(client, some, self.lists_sql(some))

@@ -13,6 +13,7 @@ STATES = {"ok": "✓ kept", "failed": "✗ broken", "unknown": "? undecided", "s
 WORKLOADS = {
     "append": "Clients appended unique numbers to lists in a table and read the lists back",
     "bank": "Clients moved money between accounts, noted each transfer in a list, and read the balances",
+    "awkward": "Clients changed rows of many types, engines and keys, and noted each transaction in a list",
 }
 MARGIN_MIN_NS = 50_000_000
 FAULTS_OPEN_MAX = 30

@@ -21,7 +21,7 @@ class Shop:
         self.cluster.start()
         self.db1, self.db2 = self.cluster.servers
         account = Account("shop_writer", self.cluster.secrets["writer_password"], "shop")
-        work = WORKLOADS[workload](1)
+        work = WORKLOADS[workload](1, scene.flavour)
         self.db1.sql(*work.schema(account), "CREATE DATABASE regent",
                      "CREATE TABLE regent.reign (id SERIAL PRIMARY KEY, epoch BIGINT UNSIGNED NOT NULL)")
         self.cluster.wait_caught_up(self.db1, [self.db2])
