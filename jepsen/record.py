@@ -44,6 +44,33 @@ class Event(TypedDict):
     text: str
 
 
+class Difference(TypedDict):
+    """Of one server against the master."""
+    server: str
+    table: str
+    kind: str  # Of rows: "missing", "extra", "changed". Of the table: "definition".
+    rows_n: int
+    first: list[str]  # Rows, by their keys.
+
+
+class Comparison(TypedDict):
+    """Of all servers, while Regent called the cluster whole."""
+    began_ns: int  # No client wrote from here to its end.
+    ended_ns: int
+    is_final: bool
+    master: str
+    tables_n: int
+    rows_n: int
+    differences: list[Difference]
+
+
+class Rebuild(TypedDict):
+    """One that the harness ordered because Regent kept the server out."""
+    time_ns: int
+    server: str
+    text: str  # Regent's reason.
+
+
 class Run(TypedDict):
     """run.json"""
     command: str  # Repeats the schedule.
@@ -61,6 +88,8 @@ class Run(TypedDict):
     faults: list[Fault]
     events: list[Event]
     shape_trouble: list[str]  # How the cluster differed from its declaration at the end.
+    comparisons: NotRequired[list[Comparison]]  # Older records lack this and the next.
+    rebuilds: NotRequired[list[Rebuild]]
     crashes: list[str]  # Managers that ended although no fault hit them.
     aborted: str  # Why the harness could not finish; empty: it did.
 

@@ -3,12 +3,12 @@ import bisect
 import itertools
 from types import ModuleType
 
-from jepsen.check import bank, cause, healing, lost, masters, order, plans, reads, speed
+from jepsen.check import bank, cause, healing, lost, masters, order, plans, reads, rows, speed
 from jepsen.check.facts import Facts
 from jepsen.check.finding import Finding, Outcome, anomalies, count
 from jepsen.record import Check, Op, Results, Run
 
-OF_DATA = (lost, reads, bank, order, masters)
+OF_DATA = (lost, reads, bank, order, masters, rows)
 SHOWN_MAX = 12
 SHOWN_OF_FAULT_MAX = 3  # One bad failover loses hundreds of writes, which must not hide the next one.
 

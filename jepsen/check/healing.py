@@ -47,6 +47,8 @@ def check(run: Run, facts: Facts) -> Outcome:
     summary = f"{len(run['faults']) - len(unrepaired):,} of {count(len(run['faults']), 'fault')} repaired"
     findings += (Finding(f"The shape at the end: {text}", run["ended_ns"]) for text in run["shape_trouble"])
     findings += (Finding(f"A manager crashed: {text}", run["ended_ns"]) for text in run["crashes"])
+    if rebuilds := run.get("rebuilds"):
+        summary += f"; the harness ordered {count(len(rebuilds), 'rebuild')} of a server that Regent kept out"
     if run["shape_trouble"]:
         summary += "; the cluster did not end in its declared shape"
     if run["crashes"]:

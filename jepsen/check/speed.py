@@ -62,7 +62,8 @@ class Outages:
         return _longest_gap_ms([fault["began_ns"], *self._acks_ns[first:last], next_ns])
 
     def _calm_gaps_ms(self) -> Iterator[float]:
-        busy = sorted((fault["began_ns"], over_ns(self._run, fault)) for fault in self._run["faults"])
+        busy = sorted([*((fault["began_ns"], over_ns(self._run, fault)) for fault in self._run["faults"]),
+                       *((held["began_ns"], held["ended_ns"]) for held in self._run.get("comparisons", []))])
         calm_ns = 0
         for began_ns, ended_ns in [*busy, (self._run["ended_ns"], self._run["ended_ns"])]:
             acks_ns = self._acks_ns[bisect.bisect(self._acks_ns, calm_ns):bisect.bisect(self._acks_ns, began_ns)]

@@ -222,10 +222,11 @@ def test_healing(run):
     assert ("failover 50 (failed), failover 52" in anomaly["cause"]) == ("faults" in run)
 
 
-def paced(effect, outages_ms, overlaps=False, **run):
+def paced(effect, outages_ms, overlaps=False, pauses_ms=(), **run):
     """An acknowledgement every 20 ms, which is the allowance then."""
     faults = [fault(i + 1, 1000 + 5000 * i, effect, overlaps=overlaps) for i in range(len(outages_ms))]
     gaps = [range(1000 + 5000 * i, 1000 + 5000 * i + outage_ms) for i, outage_ms in enumerate(outages_ms)]
+    gaps += itertools.starmap(range, pauses_ms)
     times = sorted({at for at in range(20, 16_000, 20) if not any(at in gap for gap in gaps)} | {g.stop for g in gaps})
     return judged(*(txn(at - 1, add(1, at)) for at in times), final(see(1, *times)), faults=faults, **run)
 
