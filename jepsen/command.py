@@ -57,16 +57,17 @@ def _save_state(lab: base.Lab, path: Path) -> None:
 
 
 def _play(o: argparse.Namespace, lab: base.Lab, out: Path) -> None:
-    workload = WORKLOADS[o.workload](o.seed)
+    workload = WORKLOADS[o.workload](o.seed, lab.scene.flavour)
     lab.prepare_master(*workload.schema(lab.account))
     run = Run(command=options.repeat(o), started=datetime.datetime.now().astimezone().isoformat(timespec="seconds"),
               flavour=lab.scene.flavour, versions=lab.versions, workload=o.workload, durability=lab.durability,
               seed=o.seed, timeout_ms=lab.timeout_ms, write_timeout_ms=lab.write_timeout_ms,
               judges_speed=not o.cycles, ended_ns=0, servers=list(lab.servers), faults=[], events=[],
-              shape_trouble=[], crashes=[], aborted="")
+              shape_trouble=[], comparisons=[], rebuilds=[], crashes=[], aborted="")
     log = history.History(str(out / "history.edn"))
     clients = Clients(workload, log, {name: (s.address, s.port) for name, s in lab.servers.items()}, lab.account)
-    runner = Runner(lab, run, log, clients)
+    runner = Runner(lab, run, log, clients, answers_quarantine=options.may_damage(o),
+                    compares_rounds=options.may_damage(o) or "rebuild" in o.nemesis)
     try:
         runner.play(_rounds(o, runner))
     except ENDINGS as e:
@@ -85,7 +86,7 @@ def _play(o: argparse.Namespace, lab: base.Lab, out: Path) -> None:
 
 def _own_lab(o: argparse.Namespace, scene: Scene) -> base.Lab:
     say(f"seed {o.seed}: {len(base.SERVERS)} servers and {len(base.MANAGERS)} managers start in {scene.dir}")
-    settings = scene, o.durability, o.mutant, "clock" in o.nemesis, bool(set(o.nemesis) & set(schedule.OF_AGENTS))
+    settings = scene, o.durability, o.mutant, "clock" in o.nemesis, options.has_agents(o)
     return HostsLab(*settings) if o.hosts else LocalLab(*settings)
 
 

@@ -55,9 +55,10 @@ def _parser() -> argparse.ArgumentParser:
     place.add_argument("--cluster", metavar="FILE", help="run over SSH on a cluster of yours whose hosts all have a "
                        "marker; FILE has the keys cluster, hosts and ssh")
     place.add_argument("--check", metavar="DIR", help="judge an earlier run again")
-    p.add_argument("--workload", choices=list(WORKLOADS), default="append", help="default: append")
+    p.add_argument("--workload", choices=list(WORKLOADS), default="append",
+                   help="default: append; awkward gives each server an agent")
     p.add_argument("--nemesis", type=_nemeses, metavar="FAULT,...", help=f"of {', '.join(NEMESES)}; the last needs "
-                   f"--hosts. Default: all but {' and '.join(OF_AGENTS)}, which give each server an agent; "
+                   f"--hosts. Default: all but {', '.join(OF_AGENTS)}, which give each server an agent; "
                    f"with --cluster all but {', '.join(NOT_OVER_SSH)}")
     length = p.add_mutually_exclusive_group()
     length.add_argument("--time", type=_seconds, default="10m", help="how long faults begin; default: 10m")
@@ -74,6 +75,8 @@ def _fit_cluster(parser: argparse.ArgumentParser, o: argparse.Namespace) -> None
     if o.durability is not None or o.mutant is not None:
         parser.error(f"--{'durability' if o.durability else 'mutant'} is not for --cluster, which takes the cluster "
                      "as it is")
+    if o.workload == "awkward":
+        parser.error("the workload awkward is not for --cluster: its servers need rebuilds; use --hosts for it")
     for name in o.nemesis or ():
         if name in NOT_OVER_SSH:
             parser.error(f"the fault {name} is not for --cluster: {NOT_OVER_SSH[name]}; use --hosts for it")
@@ -95,6 +98,15 @@ def parse(arguments: list[str]) -> argparse.Namespace:
     return o
 
 
+def may_damage(o: argparse.Namespace) -> bool:
+    """Whether a crash can leave a server that only a rebuild brings back."""
+    return o.workload == "awkward" or "relax" in o.nemesis
+
+
+def has_agents(o: argparse.Namespace) -> bool:
+    return may_damage(o) or bool(set(o.nemesis) & set(OF_AGENTS))
+
+
 def repeat(o: argparse.Namespace) -> str:
     """The command with the same schedule."""
     place = "--hosts" if o.hosts else f"--local {o.local}" if o.local else f"--cluster {shlex.quote(o.cluster)}"
@@ -111,7 +123,8 @@ def check_machine(o: argparse.Namespace) -> None:
     missing = {package for program, package in programs.items() if not shutil.which(program)}
     if o.local and "clock" in o.nemesis and not find_faketime():
         missing.add("libfaketime")
-    if o.local == "mariadb" and "agent" in o.nemesis and not shutil.which("mariadb-backup"):
+    may_copy = may_damage(o) or "agent" in o.nemesis or "rebuild" in o.nemesis
+    if o.local == "mariadb" and may_copy and not shutil.which("mariadb-backup"):
         missing.add("mariadb-backup")
     if o.local == "mysql" and importlib.util.find_spec("cryptography") is None:
         missing.add("python3-cryptography")

@@ -1,7 +1,7 @@
 """Runs the rounds of a schedule against a lab while the clients work, and fills in the record of the run.
 
 A round: one or two faults, their end, and the wait for the declared shape. The first round that is not repaired ends
-the run, because later faults would only hide its cause.
+the run, because later faults would only hide its cause. So does the first after which the servers differ.
 """
 import contextlib
 import datetime
@@ -10,21 +10,26 @@ import random
 import time
 from typing import Callable, Iterable
 
-from jepsen import output, shape
+from jepsen import compare, output, shape
 from jepsen.clients import Clients
 from jepsen.history import History
 from jepsen.lab.base import Host, Lab
 from jepsen.nemesis.process import CLOCK_JUMPS_S
 from jepsen.nemesis.schedule import Draw
 from jepsen.nemesis.target import SERVER_ROLES, Act, Target
-from jepsen.record import Event, Fault, Run
+from jepsen.rebuilds import Caretaker
+from jepsen.record import Comparison, Event, Fault, Rebuild, Run
 
 REPAIR_S = 120  # MariaDB looks for free space once a minute.
 
 
 class Runner:
-    def __init__(self, lab: Lab, run: Run, history: History, clients: Clients) -> None:
+    def __init__(self, lab: Lab, run: Run, history: History, clients: Clients, answers_quarantine: bool = False,
+                 compares_rounds: bool = False) -> None:
+        """'compares_rounds': for a run with rebuilds, each of which would wipe out a difference before the end."""
         self.lab, self.run, self.history, self.clients = lab, run, history, clients
+        self._answers_quarantine, self._compares_rounds = answers_quarantine, compares_rounds
+        self._caretaker = Caretaker(lab)
         self.roles: dict[str, list[str]] = {}
         self._wall_s = time.time() + lab.clock_ahead_s - self.now_s()  # When the history began.
         self._event_index = lab.old_index
@@ -42,23 +47,35 @@ class Runner:
             time.sleep(min(left_s, 0.05))
 
     def wait(self, check: Callable[[], None], seconds: float = REPAIR_S) -> str:
-        """Returns the last trouble; empty when there is none."""
-        began_s = self.now_s()
+        """Returns the last trouble; empty when there is none. A rebuild that the harness orders stops the clock."""
+        began_s = self.now_s() - self._caretaker.spent_s
         while True:
             try:
                 check()
                 return ""
             except shape.Trouble as trouble:
-                waited_s = self.now_s() - began_s
+                waited_s = self.now_s() - self._caretaker.spent_s - began_s
                 if waited_s > seconds:
                     return str(trouble)
             self.sleep_until(self.now_s() + min(1, 0.1 + waited_s / 20))
+
+    def _find_roles(self) -> None:
+        try:
+            self.roles = shape.find_roles(self.lab)
+        except shape.Trouble:
+            began_ns = self.history.now_ns()
+            if not self._answers_quarantine or not (ordered := self._caretaker.tend()):
+                raise
+            server, text = ordered
+            self.run.setdefault("rebuilds", []).append(Rebuild(time_ns=began_ns, server=server, text=text))
+            self.say(f"    the harness ordered a rebuild of {server}: {text}")
+            self.roles = shape.find_roles(self.lab)
 
     def wait_whole(self) -> str:
         since_ns = self.history.now_ns()
 
         def check() -> None:
-            self.roles = shape.find_roles(self.lab)
+            self._find_roles()
             if self.clients.last_ok_ns < since_ns:
                 raise shape.Trouble("no write is acknowledged")
 
@@ -97,6 +114,7 @@ class Runner:
 
     def play_round(self, draws: list[Draw]) -> bool:
         """True when it was repaired."""
+        self._caretaker = Caretaker(self.lab)
         dice = random.Random(draws[0].seed + 1)
         cast = {role: (self.lab.servers if role in SERVER_ROLES else self.lab.managers)[dice.choice(names)]
                 for role, names in self.roles.items()}
@@ -119,6 +137,42 @@ class Runner:
             self.lab.note_repair()
         return not trouble
 
+    def _compare(self, began_ns: int, is_final: bool) -> None:
+        self._find_roles()
+        master = self.roles["master"][0]
+        others = [name for name in self.lab.servers if name != master]
+        reading = compare.read(self.lab.sql, self.lab.account.database, master, others)
+        found = reading.found
+        if found:  # A transaction whose client has given up may have committed between the reads of two servers.
+            shape.check_servers(self.lab, master)
+            found = compare.read(self.lab.sql, self.lab.account.database, master, others).found
+        self.run.setdefault("comparisons", []).append(Comparison(
+            began_ns=began_ns, ended_ns=self.history.now_ns(), is_final=is_final, master=master,
+            tables_n=reading.tables_n, rows_n=reading.rows_n, differences=compare.differences(found)))
+
+    def _are_equal(self, is_final: bool) -> bool:
+        began_ns = self.history.now_ns()
+        with self.clients.held():
+            trouble = self.wait(lambda: self._compare(began_ns, is_final))
+        if trouble:
+            self.run["shape_trouble"].append(trouble)
+            return False
+        differing = sorted({d["server"] for d in self.run["comparisons"][-1]["differences"]})
+        if differing:
+            self.say(f"    NOT the rows of the master: {', '.join(differing)}")
+        return not differing
+
+    def _ends_well(self, draws: list[Draw]) -> bool:
+        if not self.play_round(draws):
+            return False
+        if not self._compares_rounds:
+            return True
+        # An outage lasts until the first write after the repair, and the pause of the clients is none.
+        repaired_ns, until_s = self.history.now_ns(), self.now_s() + REPAIR_S
+        while self.clients.last_ok_ns < repaired_ns and self.now_s() < until_s:
+            self.sleep_until(self.now_s() + 0.02)
+        return self._are_equal(is_final=False)
+
     def _switch_back(self) -> None:
         declared = next(iter(self.lab.servers))
         if shape.find_roles(self.lab)["master"] != [declared]:
@@ -127,10 +181,13 @@ class Runner:
     def play(self, rounds: Iterable[list[Draw]]) -> None:
         self.clients.start()
         trouble = self.wait_whole()
-        is_whole = not trouble and all(self.play_round(draws) for draws in rounds)
+        is_whole = not trouble and all(map(self._ends_well, rounds))
         self.clients.stop()
         if is_whole:
             trouble = self.wait(self._switch_back, 30) or self.wait(lambda: shape.check_declared(self.lab), 30)
         self.run["shape_trouble"] += [trouble] if trouble else []
+        if is_whole and not trouble:
+            self.say("the servers are compared")
+            self._are_equal(is_final=True)
         self.say("the clients read all data")
         self.clients.read_all()

@@ -44,7 +44,8 @@ def _check_replica(lab: Lab, name: str, master: str, position: str) -> None:
         raise Trouble(f"{name} lags behind {master}" if row["closed"] else f"{name} is writable beside {master}")
 
 
-def _check_servers(lab: Lab, master: str) -> None:
+def check_servers(lab: Lab, master: str) -> None:
+    """All others follow it, and have what it had when it was asked."""
     row = _query(lab, master, f"SELECT @@read_only AS closed, {DIALECTS[lab.scene.flavour].POSITION} AS position")[0]
     if row["closed"]:
         raise Trouble(f"the master {master} is read-only")
@@ -59,6 +60,15 @@ def _check_managers(lab: Lab, index: int) -> None:
               and m["contact_ms"] is not None and m["contact_ms"] < CONTACT_MS and (m["match_index"] or 0) >= index]
     if sorted(voters) != sorted(lab.managers):
         raise Trouble(f"only these managers vote and keep up: {', '.join(voters)}")
+
+
+def _check_members(cluster: dict[str, Any]) -> None:
+    for server in cluster["servers"]:
+        doubt = server.get("doubt") or {}
+        if doubt.get("state") == "open":
+            raise Trouble(f"{server['name']} is in doubt: {doubt['text']}")
+        if server["state"] != "member":
+            raise Trouble(f"{server['name']} is {server['state']}: {server['reason']}")
 
 
 def _check_agents(cluster: dict[str, Any]) -> None:
@@ -84,21 +94,17 @@ def find_roles(lab: Lab) -> dict[str, list[str]]:
     first, second, *_ = lab.servers
     if backup != (first if master == second else second):
         raise Trouble(f"{backup} still stands in as the backup of {master}")
+    _check_members(cluster)
     if lab.has_agents:
         _check_agents(cluster)
-    _check_servers(lab, master)
+    check_servers(lab, master)
     _check_managers(lab, status["index"])
     return {"master": [master], "backup": [backup], "replica": [s for s in lab.servers if s not in (master, backup)],
             "leader": [status["leader"]], "manager": [m for m in lab.managers if m != status["leader"]]}
 
 
 def check_declared(lab: Lab) -> None:
-    """After the clients have stopped: the first master and backup, and the same rows on every server."""
+    """After the clients have stopped: the first master and backup."""
     master, declared = find_roles(lab)["master"][0], next(iter(lab.servers))
     if master != declared:
         raise Trouble(f"the master is {master}, and not {declared} as declared")
-    for row in _query(lab, declared, f"SHOW TABLES FROM {lab.account.database}"):
-        table = f"{lab.account.database}.{row.popitem()[1]}"
-        sums = {name: _query(lab, name, f"CHECKSUM TABLE {table}")[0]["Checksum"] for name in lab.servers}
-        if len(set(sums.values())) > 1:
-            raise Trouble(f"the servers have different rows in {table}; its checksums: {sums}")

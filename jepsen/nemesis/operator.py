@@ -1,4 +1,5 @@
 """What an operator does to a cluster at work."""
+from jepsen import rebuilds
 from jepsen.nemesis.target import Act, Hit, Target
 from jepsen.stage.scene import Failure
 
@@ -14,6 +15,12 @@ def _order(t: Target, *arguments: str) -> None:
 def switch_over(t: Target) -> Act:
     _order(t, "switchover", t.lab.cluster_name, "--to", t.host.name, "--yes")
     yield Hit(f"switchover to {t}", "switchover", 0)
+
+
+def rebuild(t: Target) -> Act:
+    if failure := rebuilds.rebuild(t.lab, t.host.name, t.cast["master"].name):
+        raise Failure(f"the rebuild of {t} failed, although no fault was active: {failure}")
+    yield Hit(f"{t} is rebuilt", t.effect("other", "other"), 0)
 
 
 def transfer(t: Target) -> Act:

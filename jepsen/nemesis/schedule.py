@@ -2,7 +2,7 @@
 import random
 from typing import Callable, Iterator, NamedTuple, Sequence, TypeVar
 
-from jepsen.nemesis import agent, disk, network, operator, process
+from jepsen.nemesis import agent, disk, durability, network, operator, process
 from jepsen.nemesis.target import ROLES, SERVER_ROLES, Act, Target
 
 T = TypeVar("T")
@@ -33,15 +33,21 @@ NEMESES = {
     "member": Nemesis(["leader", "manager"], [operator.transfer, operator.demote, operator.replace], may_overlap=False),
     "agent": Nemesis(("replica", *SERVER_ROLES), [agent.kill, agent.pause, agent.kill_in_rebuild], may_overlap=False),
     "host": Nemesis(MOSTLY_MASTER, [agent.kill_with_server]),
+    "rebuild": Nemesis(["backup", "replica", "replica"], [operator.rebuild], may_overlap=False),
+    # Alone: a second fault could take the only server that still has the rows.
+    "relax": Nemesis(("master", "master", *MOSTLY_MASTER),
+                     [durability.relax_and_kill] * 3 + [durability.relax_for_a_while], may_overlap=False),
     "power": Nemesis(ANY, [process.cut_power]),
 }
 SOAK = ("kill", "pause", "partition", "one-way", "slow-net")  # They suit every role.
-OF_AGENTS = ("agent", "host")  # With one of these, each server has an agent.
+OF_AGENTS = ("agent", "host", "rebuild", "relax")  # With one of these, each server has an agent.
 NOT_OVER_SSH = {  # And why.
     "clock": "it would move the clock of every program on the host",
     "disk-full": "it would fill a disk that other programs use",
     "slow-disk": "it needs a library inside the server",
     "member": "a manager that was removed cannot return by itself",
+    "rebuild": "it would replace all data of a server",
+    "relax": "it loses rows of every database on the server",
     "power": "a host cannot switch itself on again",
 }
 

@@ -42,9 +42,9 @@ def test_bad_file(tmp_path, old, new, words):
 @pytest.mark.parametrize("arguments, words", [
     ("--hosts", "not allowed with"), ("--local mariadb", "not allowed with"), ("--cluster none", "cannot be read"),
     ("--durability lossless", "--durability is not for --cluster"), ("--mutant x", "--mutant is not for --cluster"),
-    ("--cycles 1 --nemesis leader", "not for --cycles"),
+    ("--cycles 1 --nemesis leader", "not for --cycles"), ("--workload awkward", "awkward is not for --cluster"),
     *((f"--nemesis kill,{name}", f"{name} is not for --cluster: ")
-      for name in ("power", "clock", "disk-full", "slow-disk", "member"))])
+      for name in ("power", "clock", "disk-full", "slow-disk", "member", "rebuild", "relax"))])
 def test_bad_options(tmp_path, arguments, words):
     assert words in refusal(tmp_path, GOOD, *arguments.split())
     assert not (tmp_path / "called").exists()

@@ -68,6 +68,13 @@ def test_soak(world, own_mounts, scene):
     assert sorted(os.listdir(scene.dir)) == ["log", "out"]
 
 
+@pytest.mark.only_in_full
+def test_rebuild_of_an_awkward_schema(world, own_mounts, scene):
+    code = start(scene, "--workload", "awkward", "--nemesis", "rebuild", "--time", "1s", "--seed", "1").wait(600)
+    assert code == 0, said(scene) + tail(scene.path("out/log/regent.txt"), 60)
+    assert "is rebuilt" in said(scene) and "2 comparisons of all servers" in said(scene)
+
+
 @pytest.mark.both_in_full
 def test_interrupted_run_has_a_verdict(world, own_mounts, scene):
     run = start(scene, "--workload", "bank", "--nemesis", "member", "--seed", "1", stdout=subprocess.PIPE)
