@@ -188,9 +188,10 @@ struct fsm_cmd_verify {
     } servers[FSM_SERVERS_MAX];
 };
 
-/* RELAX: an incarnation was read with settings that are not durable. RESULT: of a check. TRUST: an operator vouches for
- * the data. REBUILT: a server that was being rebuilt replicates again. The last two also end its quarantine. */
-#define FSM_DOUBT_ACTS(X) X(RELAX, relax) X(RESULT, result) X(TRUST, trust) X(REBUILT, rebuilt)
+/* START: a new incarnation was read. RELAX: one was read with settings that are not durable. RESULT: of a check. TRUST:
+ * an operator vouches for the data. REBUILT: a server that was being rebuilt replicates again. The last two also end
+ * its quarantine. */
+#define FSM_DOUBT_ACTS(X) X(START, start) X(RELAX, relax) X(RESULT, result) X(TRUST, trust) X(REBUILT, rebuilt)
 #define FSM_ENUM_ITEM_fsm_doubt_act(id, text) DOUBT_ACT_##id,
 FSM_ENUM(fsm_doubt_act, FSM_DOUBT_ACTS);
 
@@ -203,8 +204,9 @@ FSM_ENUM(fsm_doubt_act, FSM_DOUBT_ACTS);
 #define FSM_ENUM_ITEM_fsm_check(id, text) CHECK_##id,
 FSM_ENUM(fsm_check, FSM_CHECKS);
 
-/* IMPOSSIBLE: it cannot be shown, and another try would not help. */
-#define FSM_OUTCOMES(X) X(PASSED, passed) X(DIFFERS, differs) X(IMPOSSIBLE, impossible) X(RETRY, retry)
+/* IMPOSSIBLE: it cannot be shown, and another try would not help. NOT_BEGUN: likewise, and no table was even read. */
+#define FSM_OUTCOMES(X)                                                                                               \
+    X(PASSED, passed) X(DIFFERS, differs) X(IMPOSSIBLE, impossible) X(NOT_BEGUN, not_begun) X(RETRY, retry)
 #define FSM_ENUM_ITEM_fsm_outcome(id, text) OUTCOME_##id,
 FSM_ENUM(fsm_outcome, FSM_OUTCOMES);
 
@@ -212,7 +214,7 @@ struct fsm_cmd_doubt {
     char cluster[FSM_NAME_SIZE];
     char server[FSM_NAME_SIZE];
     enum fsm_doubt_act act;
-    uint64_t id;    /* RELAX, FLUSH and SHUTDOWN: the incarnation. Other checks: that of the doubt, else STALE. */
+    uint64_t id;    /* START, RELAX, FLUSH, SHUTDOWN: the incarnation. Other checks: the doubt's, else STALE. */
     uint64_t epoch; /* RESULT, as the rest. */
     enum fsm_check check;
     enum fsm_outcome outcome;

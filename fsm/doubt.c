@@ -22,6 +22,7 @@ static const struct cause {
     {DOUBT_BY_COPY, "copy", "a rebuild from a copy of files"},
     {DOUBT_BY_UNDO, "undo", "an undo of its last transactions"},
     {DOUBT_BY_CUT, "cut", "a start that may have cut its binary log"},
+    {DOUBT_BY_RESTART, "restart", "a restart"},
 };
 
 const char *fsm_doubt_state_name(enum fsm_doubt_state v)
@@ -73,7 +74,8 @@ enum fsm_check fsm_doubt_next_check(const struct fsm_doubt *doubt)
 
     if (doubt->state == DOUBT_CRASHED) return CHECK_ACCESS;
     if (doubt->state == DOUBT_OPEN) return is_about_all ? CHECK_ALL : CHECK_PART;
-    return doubt->state == DOUBT_COUNTS ? CHECK_ALL : fsm_check_none;
+    if (doubt->state != DOUBT_COUNTS) return fsm_check_none;
+    return is_about_all || (doubt->causes & DOUBT_BY_COPY) != 0 ? CHECK_ALL : CHECK_PART;
 }
 
 /* --- beginning --- */
@@ -111,7 +113,7 @@ static void forget(struct fsm_server *s)
 void fsm_doubt_replace(struct fsm_apply *a, struct fsm_cluster *cluster, uint8_t server, uint32_t cause)
 {
     forget(&cluster->servers[server]);
-    cluster->servers[server].relaxed_s = 0;
+    cluster->servers[server].started_s = cluster->servers[server].relaxed_s = 0;
     fsm_doubt_add(a, cluster, server, cause);
 }
 
@@ -136,6 +138,21 @@ struct change {
     struct text text; /* Of its event. */
 };
 
+/* Most restarts are clean, and most servers have only InnoDB. So the server goes on meanwhile, without an event. */
+static enum fsm_code start(struct change *x)
+{
+    struct fsm_doubt *doubt = &x->s->doubt;
+    bool is_restart = x->s->started_s != 0 && x->s->started_s != x->c->id;
+
+    x->s->started_s = x->c->id;
+    if (!is_restart || fsm_doubt_is_final(doubt)) return FSM_OK;
+    if (!fsm_doubt_keeps_out(doubt)) doubt->state = DOUBT_COUNTS;
+    doubt->id = fsm_token_at(x->a->state, x->a->index);
+    doubt->causes |= DOUBT_BY_RESTART;
+    FSM_TEXT_SET(doubt->text, "");
+    return FSM_OK;
+}
+
 static enum fsm_code relax(struct change *x)
 {
     if (x->s->relaxed_s != 0) return FSM_OK; /* An earlier run keeps its place until its end is known. */
@@ -158,6 +175,8 @@ static enum fsm_code end_run(struct change *x)
     }
     x->s->relaxed_s = 0;
     if (!is_whole) {
+        text_addf(&x->text, "%s counts as crashed: %s", x->s->name, x->c->text);
+        record(x->a, x->cluster, "server.crashed", &x->text);
         fsm_doubt_add(x->a, x->cluster, x->server, DOUBT_BY_CRASH);
         return FSM_OK;
     }
@@ -176,6 +195,8 @@ static void pass(struct change *x)
         doubt->state = DOUBT_OPEN;
     } else if (x->c->check == CHECK_PART && (doubt->causes & DOUBT_BY_COPY) != 0) {
         doubt->state = DOUBT_COUNTS;
+    } else if (doubt->causes == DOUBT_BY_RESTART) {
+        forget(x->s);
     } else {
         forget(x->s);
         text_addf(&x->text, "%s was compared with the master: %s", x->s->name, x->c->text);
@@ -185,10 +206,16 @@ static void pass(struct change *x)
 
 static void find_difference(struct change *x)
 {
+    struct fsm_difference *known = &x->s->difference;
+    bool has_other_table = known->is_found && !text_equal(known->table, x->c->table);
+
     x->s->doubt.state = DOUBT_DIFFERS;
-    x->s->difference.is_found = true;
-    FSM_TEXT_SET(x->s->difference.table, x->c->table);
-    text_addf(&x->text, "%s differs from the master: %s", x->s->name, x->c->text);
+    /* Such tables often differ long before a restart. That counts as if a verification had found it. */
+    if (x->s->doubt.causes == DOUBT_BY_RESTART || x->server == x->cluster->master) forget(x->s);
+    known->is_found = true;
+    FSM_TEXT_SET(known->table, has_other_table ? "" : x->c->table);
+    text_addf(&x->text, "%s differs from %s: %s", x->s->name,
+              x->server == x->cluster->master ? "a replica, which has" : "the master", x->c->text);
     record(x->a, x->cluster, "doubt.differs", &x->text);
 }
 
@@ -196,6 +223,11 @@ static void give_up(struct change *x)
 {
     struct fsm_doubt *doubt = &x->s->doubt;
 
+    /* Nothing says that it has any table that a restart could harm. */
+    if (doubt->causes == DOUBT_BY_RESTART && x->c->outcome == OUTCOME_NOT_BEGUN) {
+        forget(x->s);
+        return;
+    }
     /* The rest of a copy may still show a difference, and what is left out now is left out again then. */
     if (x->c->check == CHECK_PART && (doubt->causes & DOUBT_BY_COPY) != 0) {
         pass(x);
@@ -223,7 +255,7 @@ static enum fsm_code take_result(struct change *x)
     FSM_TEXT_SET(x->s->doubt.text, c->text);
     if (c->outcome == OUTCOME_PASSED) pass(x);
     if (c->outcome == OUTCOME_DIFFERS) find_difference(x);
-    if (c->outcome == OUTCOME_IMPOSSIBLE) give_up(x);
+    if (c->outcome == OUTCOME_IMPOSSIBLE || c->outcome == OUTCOME_NOT_BEGUN) give_up(x);
     return FSM_OK;
 }
 
@@ -270,6 +302,7 @@ enum fsm_code fsm_apply_doubt(struct fsm_apply *a)
     }
     x.s = &x.cluster->servers[x.server];
     switch (c->act) {
+    case DOUBT_ACT_START: return start(&x);
     case DOUBT_ACT_RELAX: return relax(&x);
     case DOUBT_ACT_RESULT: return take_result(&x);
     case DOUBT_ACT_TRUST: return trust(&x);

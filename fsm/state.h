@@ -310,7 +310,8 @@ struct fsm_difference {
     char table[FSM_TEXT_SIZE]; /* Empty: several. */
 };
 
-/* Why the data of a server is in doubt. HAND: an operator has rebuilt it, in a way that is not known. */
+/* Why the data of a server is in doubt. HAND: an operator has rebuilt it, in a way that is not known. RESTART:
+ * even a durable server loses rows in a crash if their engine has no transactions. */
 enum {
     DOUBT_BY_UNDO = 1,
     DOUBT_BY_CUT = 2,
@@ -318,13 +319,14 @@ enum {
     DOUBT_BY_DUMP = 8,
     DOUBT_BY_HAND = 16,
     DOUBT_BY_CRASH = 32,
-    DOUBT_BY_ANY = 63,
+    DOUBT_BY_RESTART = 64,
+    DOUBT_BY_ANY = 127,
 };
 
 #define FSM_DOUBT_STATES(X)                                                                                           \
     X(CRASHED, crashed)           /* it does not replicate until it is known that it can be compared */              \
     X(OPEN, open)                 /* it replicates, and is neither candidate nor donor */                            \
-    X(COUNTS, counts)             /* it is used as any other; the rest of its copy is still compared */              \
+    X(COUNTS, counts)             /* it is used as any other, and still compared */                                  \
     X(NOT_COMPARED, not_compared) /* it is used as any other; something could not be compared */                     \
     X(DIFFERS, differs)           /* it is quarantined */                                                            \
     X(IMPOSSIBLE, impossible)     /* likewise: it has crashed, and something could not be compared */
@@ -360,6 +362,7 @@ struct fsm_server {
     struct fsm_job job;
     struct fsm_difference difference;
     struct fsm_doubt doubt;
+    uint64_t started_s; /* Its newest incarnation that the leader has recorded; 0: none. Since version 3. */
     uint64_t relaxed_s; /* An incarnation that was not durable, until its commits are on disk. Since version 3. */
 };
 

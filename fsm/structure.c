@@ -75,9 +75,9 @@ static const char *check_cluster(const struct fsm_state *state, const struct fsm
           "a cluster's plan runs");
     for (uint8_t i = 0; i < cluster->servers_n && problem == NULL; i++) {
         const struct fsm_server *s = &cluster->servers[i];
+        bool is_plain = s->doubt.state == fsm_doubt_state_none && s->started_s == 0 && s->relaxed_s == 0;
 
-        HOLDS(state->version >= FSM_VERSION_DOUBTS || (s->doubt.state == fsm_doubt_state_none && s->relaxed_s == 0),
-              "versions 1 and 2 have no doubts");
+        HOLDS(state->version >= FSM_VERSION_DOUBTS || is_plain, "versions 1 and 2 have no doubts");
         problem = check_server(cluster, s);
     }
     if (problem == NULL) problem = check_reigns(cluster, cluster->reigns, cluster->reigns_n);

@@ -61,7 +61,7 @@ def _is_busy(server: dict[str, Any]) -> bool:
 
 
 def _needs_rebuild(server: dict[str, Any]) -> bool:
-    return server["state"] == "quarantined" or "regent server rebuild" in (server["reason"] or "")
+    return server["state"] == "quarantined" or server["differs"] or "regent server rebuild" in (server["reason"] or "")
 
 
 class Caretaker:
@@ -73,9 +73,20 @@ class Caretaker:
         self._since_s: dict[str, float] = {}
         self._rebuilt: set[str] = set()  # One that is kept out again is a fault of Regent, and stays so.
 
+    def _replace_master(self, cluster: dict[str, Any]) -> tuple[str, str] | None:
+        """A master cannot be rebuilt, and its crash may have taken rows of MyISAM that the replicas have."""
+        sound = [s["name"] for s in cluster["servers"] if s["health"] == "ok" and not s["doubt"]]
+        if cluster["plan"] or not sound:
+            return None
+        words = ("switchover", self._lab.cluster_name, "--to", sound[0], "--yes")
+        code = self._lab.regent(*words, seconds=COMMAND_S)[0]
+        return None if code else (cluster["master"], f"its data differs, so {sound[0]} has become the master first")
+
     def tend(self) -> tuple[str, str] | None:
         """If it has ordered a rebuild: the server, and why, with what came of it. Raises shape.Trouble."""
         cluster, now_s = _cluster(self._lab), time.monotonic()
+        if any(s["differs"] for s in cluster["servers"] if s["name"] == cluster["master"]):
+            return self._replace_master(cluster)
         waiting = {s["name"]: s for s in cluster["servers"] if _needs_rebuild(s) and not _is_busy(s)
                    and s["name"] != cluster["master"] and s["name"] not in self._rebuilt}
         self._since_s = {name: self._since_s.get(name, now_s) for name in waiting}

@@ -65,7 +65,7 @@ def _check_managers(lab: Lab, index: int) -> None:
 def _check_members(cluster: dict[str, Any]) -> None:
     for server in cluster["servers"]:
         doubt = server.get("doubt") or {}
-        if doubt.get("state") == "open":
+        if doubt.get("state") in ("crashed", "open", "counts"):
             raise Trouble(f"{server['name']} is in doubt: {doubt['text']}")
         if server["state"] != "member":
             raise Trouble(f"{server['name']} is {server['state']}: {server['reason']}")

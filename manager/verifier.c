@@ -345,7 +345,7 @@ static void start_check(struct task *t, const struct plan_input *input)
     bool is_lasting;
     const char *problem = doubt_check_problem(input, t->server, t->check, &is_lasting);
     if (waits_out(t, is_lasting)) return;
-    if (is_lasting) propose_outcome(t, OUTCOME_IMPOSSIBLE, problem, "");
+    if (is_lasting) propose_outcome(t, OUTCOME_NOT_BEGUN, problem, "");
     if (problem != NULL || mono_before(now_of(t), t->start_at) || !has_room_for(t)) return;
     json_t *order = order_for_check(input, t->server, t->check, &e);
     if (order == NULL || child_start(&t->child, order, &e) != 0) retry(t, e.text);

@@ -7,6 +7,7 @@
 #include "fsm/doubt.h"
 #include "fsm/verify.h"
 #include "manager/credentials.h"
+#include "plan/doubt.h"
 #include "plan/verify.h"
 #include "request/report.h"
 
@@ -74,12 +75,16 @@ json_t *order_for_check(const struct plan_input *input, uint8_t server, enum fsm
     json_t *replication = check == CHECK_SHUTDOWN ? read_account(c, "-replication", e) : json_null();
     if (replication == NULL) return NULL;
     json_t *servers = json_array();
-    if (check != CHECK_FLUSH && check != CHECK_SHUTDOWN) add_server(servers, &c->servers[c->master], NULL);
-    add_server(servers, &c->servers[server], NULL);
+    bool compares = check != CHECK_FLUSH && check != CHECK_SHUTDOWN;
+    uint8_t last = compares && server == c->master ? doubt_find_witness(input) : server;
+    MUST(last != FSM_SERVER_NONE); /* doubt_check_problem() */
+    if (compares) add_server(servers, &c->servers[c->master], NULL);
+    add_server(servers, &c->servers[last], NULL);
+    uint32_t causes = doubt->causes;
     json_t *order = begin_order(c, servers, e);
     json_t *more = json_pack("{s:s, s:b, s:b, s:I, s:o}", "check", fsm_check_name(check), "copy",
-                             (doubt->causes & DOUBT_BY_COPY) != 0, "undo", (doubt->causes & DOUBT_BY_UNDO) != 0,
-                             "cut_job", (json_int_t)((doubt->causes & DOUBT_BY_CUT) != 0 ? doubt->cut_job : 0),
+                             (causes & DOUBT_BY_COPY) != 0, "undo", (causes & DOUBT_BY_UNDO) != 0,
+                             "cut_job", (json_int_t)((causes & DOUBT_BY_CUT) != 0 ? doubt->cut_job : 0),
                              "replication", replication);
     if (order != NULL) MUST(json_object_update(order, more) == 0);
     json_decref(more);

@@ -62,7 +62,7 @@ enum fsm_check doubt_find_check(const struct plan_input *input, uint8_t server)
     const struct view_facts *f = facts_of(&w, server);
     if (gets_new_data(s)) return fsm_check_none;
     if (awaits_shutdown(&w, server)) return CHECK_SHUTDOWN;
-    /* A master has no server to be compared with. It may be replaced yet, and is compared then. */
+    /* It may be replaced yet, and is compared then. */
     bool is_kept = server == w.cluster->master && fsm_doubt_keeps_out(&s->doubt);
     enum fsm_check next = is_kept ? fsm_check_none : fsm_doubt_next_check(&s->doubt);
     if (next != fsm_check_none) return next;
@@ -79,11 +79,34 @@ static bool awaits_agent(const struct work *w, uint8_t server)
     return had_agent && w->in->led_ms < AGENT_AWAY_MS;
 }
 
+uint8_t doubt_find_witness(const struct plan_input *input)
+{
+    const struct fsm_cluster *cluster = &input->state->clusters[input->cluster];
+    uint8_t best = FSM_SERVER_NONE;
+    for (uint8_t i = 0; i < cluster->servers_n; i++) {
+        const struct fsm_server *s = &cluster->servers[i];
+        if (i == cluster->master || s->state != SERVER_MEMBER || s->difference.is_found) continue;
+        if (fsm_doubt_keeps_out(&s->doubt) || verify_problem(input, i) != NULL) continue;
+        if (best == FSM_SERVER_NONE || cluster->servers[best].doubt.state != fsm_doubt_state_none) best = i;
+    }
+    return best;
+}
+
+static const char *find_master_problem(const struct work *w, bool *is_lasting)
+{
+    uint8_t witness = doubt_find_witness(w->in);
+    *is_lasting = w->cluster->servers[w->cluster->master].doubt.causes != DOUBT_BY_RESTART;
+    if (*is_lasting) return "it has become the master";
+    if (witness == FSM_SERVER_NONE) return "no replica can be compared with it";
+    return awaits_agent(w, witness) || awaits_agent(w, w->cluster->master) ? "an agent is away" : NULL;
+}
+
 static const char *find_comparison_problem(const struct work *w, uint8_t server, enum fsm_check check,
                                            bool *is_lasting)
 {
     uint8_t master = w->cluster->master;
-    const char *lasting = server == master ? "it has become the master" : verify_lasting_problem(w->in, server);
+    if (server == master) return find_master_problem(w, is_lasting);
+    const char *lasting = verify_lasting_problem(w->in, server);
     *is_lasting = lasting != NULL;
     if (lasting != NULL) return lasting;
     if (doubt_problem(w, master) != NULL) return "the master's own data is in doubt";
@@ -131,21 +154,42 @@ void doubt_fill_release(const struct plan_input *input, uint8_t server, enum fsm
     command->u.doubt.act = act;
 }
 
+static bool is_read_lately(const struct work *w, uint8_t server)
+{
+    const struct fsm_server *s = &w->cluster->servers[server];
+    const struct view_observation *o = evidence_self(w->in->view, server);
+    if (w->in->state->version < FSM_VERSION_DOUBTS || !o->facts.set || o->ok_age_ms > READ_LATELY_MS) return false;
+    if (s->identity[0] == '\0' || !text_equal(o->facts.identity, s->identity)) return false;
+    return o->facts.started_s != 0 && !gets_new_data(s);
+}
+
+static bool propose_incarnation(struct work *w, uint8_t server, enum fsm_doubt_act act)
+{
+    struct fsm_cmd_doubt *c = &work_propose(w, CMD_DOUBT)->u.doubt;
+    (void)TEXT_COPY(c->cluster, w->cluster->name);
+    (void)TEXT_COPY(c->server, work_name(w, server));
+    c->act = act;
+    c->id = facts_of(w, server)->started_s;
+    return true;
+}
+
 bool doubt_note_relaxed(struct work *w)
 {
-    for (uint8_t i = 0; w->in->state->version >= FSM_VERSION_DOUBTS && i < w->cluster->servers_n; i++) {
-        const struct fsm_server *s = &w->cluster->servers[i];
-        const struct view_observation *o = evidence_self(w->in->view, i);
-        if (!o->facts.set || o->facts.durable || s->relaxed_s != 0 || o->ok_age_ms > READ_LATELY_MS) continue;
-        if (s->identity[0] == '\0' || !text_equal(o->facts.identity, s->identity)) continue;
-        if (o->facts.started_s == 0 || gets_new_data(s)) continue;
-        struct fsm_cmd_doubt *c = &work_propose(w, CMD_DOUBT)->u.doubt;
-        (void)TEXT_COPY(c->cluster, w->cluster->name);
-        (void)TEXT_COPY(c->server, s->name);
-        c->act = DOUBT_ACT_RELAX;
-        c->id = o->facts.started_s;
-        WORK_WHY(w, "%s is not durable", s->name);
-        return true;
+    for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
+        if (facts_of(w, i)->durable || w->cluster->servers[i].relaxed_s != 0 || !is_read_lately(w, i)) continue;
+        WORK_WHY(w, "%s is not durable", work_name(w, i));
+        return propose_incarnation(w, i, DOUBT_ACT_RELAX);
+    }
+    return false;
+}
+
+bool doubt_note_start(struct work *w)
+{
+    for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
+        bool is_new = facts_of(w, i)->started_s != w->cluster->servers[i].started_s;
+        if (is_new && is_read_lately(w, i) && evidence_reached(w->cluster, w->in->view, i)) {
+            return propose_incarnation(w, i, DOUBT_ACT_START);
+        }
     }
     return false;
 }

@@ -19,14 +19,17 @@ enum fsm_check doubt_find_check(const struct plan_input *input, uint8_t server);
 /* Why that check cannot begin now: a static text, or NULL. '*is_lasting': waiting does not help. */
 const char *doubt_check_problem(const struct plan_input *input, uint8_t server, enum fsm_check check,
                                 bool *is_lasting);
+/* The replica with which a restarted master is compared; FSM_SERVER_NONE: there is none now. */
+uint8_t doubt_find_witness(const struct plan_input *input);
 
 /* Makes the empty 'command' end a quarantine, by DOUBT_ACT_TRUST or DOUBT_ACT_REBUILT, in the group's version. */
 void doubt_fill_release(const struct plan_input *input, uint8_t server, enum fsm_doubt_act act,
                         struct fsm_command *command);
 
-/* Each proposes at most one command, and says whether it did. The first records a run that is not durable, the second
- * quarantines a member whose doubt no check can end. */
+/* Each proposes at most one command, and says whether it did. They record a run that is not durable, record a
+ * new run, and quarantine a member whose doubt no check can end. */
 bool doubt_note_relaxed(struct work *w);
+bool doubt_note_start(struct work *w);
 bool doubt_set_aside(struct work *w);
 
 #endif

@@ -151,7 +151,8 @@ bool plan_operator_trust(const struct plan_input *input, uint8_t server, struct 
 {
     const struct work w = {.in = input, .cluster = &input->state->clusters[input->cluster]};
     const struct fsm_server *s = &w.cluster->servers[server];
-    bool is_in_doubt = s->doubt.state != fsm_doubt_state_none || doubt_problem(&w, server) != NULL;
+    bool is_in_doubt = (s->doubt.causes & ~(uint32_t)DOUBT_BY_RESTART) != 0 || s->doubt.state == DOUBT_NOT_COMPARED ||
+                       doubt_problem(&w, server) != NULL;
     const char *problem = is_in_doubt ? NULL : "it is not quarantined";
     if (s->state == SERVER_QUARANTINED) problem = filter_distrust(&w, server);
     if (problem != NULL) text_addf(t, "%s: %s", work_name(&w, server), problem);

@@ -176,6 +176,8 @@ void plan_step(const struct plan_input *input, struct plan_update *update)
         if (!promoted_holds(&w)) begin(&w);
         restarted_begin_anyway(&w);
         if (!update->propose && !brake_report(&w)) maintenance_step(&w);
+        /* Last, and not while the master may fail: no decision waits for it. */
+        if (!update->propose && !update->diagnosis.suspicious) (void)doubt_note_start(&w);
     }
     if (update->command.kind == CMD_PLAN_BEGIN) update->command.u.plan_begin.removals = cluster->removals;
 }

@@ -74,6 +74,7 @@ static void read_server(struct fields *f, const Regent__Snapshot__Server *m, str
     job_read(f, m->job, &s->job);
     difference_read(f, m->difference, &s->difference);
     doubt_read(f, m->doubt, &s->doubt);
+    s->started_s = m->started_s;
     s->relaxed_s = m->relaxed_s;
     s->has_moved = m->has_moved;
     s->ends_by_kill = m->ends_by_kill;

@@ -162,6 +162,7 @@ static int write_cluster(const struct writer *w, uint32_t slot)
         servers[i].job = job_write(&jobs[i], &c->servers[i].job);
         servers[i].difference = difference_write(&differences[i], &c->servers[i].difference);
         servers[i].doubt = doubt_write(&doubts[i], &c->servers[i].doubt);
+        servers[i].started_s = c->servers[i].started_s;
         servers[i].relaxed_s = c->servers[i].relaxed_s;
         server_pointers[i] = &servers[i];
     }

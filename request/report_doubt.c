@@ -31,7 +31,7 @@ static bool add_pending(const struct report_cluster *c, uint8_t server, struct t
 {
     const struct fsm_doubt *d = &c->cluster->servers[server].doubt;
     const char *delay = find_delay(c, server);
-    if (d->state == DOUBT_COUNTS) text_add(text, "Regent compares the rest of its copy with the master");
+    if (d->state == DOUBT_COUNTS) text_addf(text, "Regent still compares it after %s", fsm_doubt_cause_text(d));
     else text_addf(text, "in doubt after %s: Regent compares it with the master before it promotes it or sends it "
                          "readers", fsm_doubt_cause_text(d));
     if (delay != NULL) text_addf(text, " (that waits: %s)", delay);
@@ -42,7 +42,8 @@ bool report_add_doubt(const struct report_cluster *c, uint8_t server, struct tex
 {
     const struct fsm_server *s = &c->cluster->servers[server];
     const char *cluster = c->cluster->name, *cause = fsm_doubt_cause_text(&s->doubt);
-    if (s->doubt.state == fsm_doubt_state_none) return false;
+    bool is_routine = s->doubt.causes == DOUBT_BY_RESTART && s->doubt.text[0] == '\0';
+    if (s->doubt.state == fsm_doubt_state_none || is_routine) return false;
     begin_part(text);
     if (s->doubt.state == DOUBT_NOT_COMPARED) {
         text_addf(text, "not compared after %s (%s): regent verify %s does that", cause, s->doubt.text, cluster);

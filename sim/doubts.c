@@ -28,14 +28,14 @@ static bool fill(const struct site *site, const struct plan_input *input, uint8_
     memset(command, 0, sizeof *command);
     if (sim_now_us(site->world->sim) - site->calm_us > OPERATOR_US) {
         doubt_fill_release(input, server, DOUBT_ACT_TRUST, command);
-        return s->state == SERVER_MEMBER;
+        return s->state == SERVER_MEMBER && fsm_doubt_keeps_out(&s->doubt);
     }
     if (!verify_is_calm(input)) return false;
     if (doubt_check_problem(input, server, check, &is_lasting) != NULL && !is_lasting) return false;
     command->kind = CMD_DOUBT;
     command->u.doubt = (struct fsm_cmd_doubt){.act = DOUBT_ACT_RESULT, .id = s->doubt.id, .epoch = cluster->epoch,
                                               .check = check, .outcome = OUTCOME_PASSED};
-    if (is_lasting) command->u.doubt.outcome = OUTCOME_IMPOSSIBLE;
+    if (is_lasting) command->u.doubt.outcome = OUTCOME_NOT_BEGUN;
     (void)TEXT_COPY(command->u.doubt.cluster, cluster->name);
     (void)TEXT_COPY(command->u.doubt.server, s->name);
     return true;

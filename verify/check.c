@@ -155,7 +155,7 @@ static enum fsm_outcome judge(const struct run *run, struct text *text)
     }
     if (run->failure[0] != '\0' || s->is_out) {
         text_add(text, s->is_out ? s->why_out : run->failure);
-        return run->is_hopeless ? OUTCOME_IMPOSSIBLE : OUTCOME_RETRY;
+        return run->is_hopeless ? OUTCOME_NOT_BEGUN : OUTCOME_RETRY;
     }
     if (run->left_out_n > 0) {
         add_left_out(json_array_get(run->left_out, 0), text);

@@ -12,7 +12,7 @@ from test_old_master_returns import commit_unanswered, server_of
 pytestmark = pytest.mark.both_in_full
 
 GRANT = "GRANT SELECT, LOCK TABLES ON *.* TO regent"
-RELAX = "SET GLOBAL innodb_flush_log_at_trx_commit = 0, GLOBAL innodb_flush_log_at_timeout = 600"
+RELAX = "SET GLOBAL innodb_flush_log_at_trx_commit = 0"
 
 # The type of a key, and a value of it.
 KEYS = [("TINYINT", "-7"), ("BIGINT UNSIGNED", "18446744073709551615"), ("DECIMAL(12,3)", "-0.25"), ("YEAR", "2026"),
@@ -221,6 +221,22 @@ def test_the_only_acker_serves_while_it_is_in_doubt(scene):
     wait_for("it is compared", 30, lambda: events(stage, "doubt.cleared"))
     stage.wait_whole(master, backup)
     assert stage.finish_under(master) == []
+
+
+@pytest.mark.only_in_full
+@pytest.mark.parametrize("name", ["db1", "db3"])
+def test_tables_without_transactions_are_compared_after_any_restart(scene, name):
+    """They are written to all the time, and have no key."""
+    stage = set_up(scene, GRANT, "CREATE TABLE shop.hits (n INT) ENGINE=MyISAM", "INSERT INTO shop.hits VALUES (1)",
+                   "CREATE EVENT shop.hit ON SCHEDULE EVERY 1 SECOND DO INSERT INTO shop.hits VALUES (2)")
+    server = stage.cluster.server(name)
+    server.force("DELETE FROM shop.hits WHERE n = 1", "FLUSH LOCAL TABLES", logged=False)
+    with stage.group.paused():
+        restart(server, server.kill)
+    stage.group.wait_cluster(lambda c: stage.cluster.master.is_writable(), "db1 is open", 60)
+    stage.cluster.master.sql("SET GLOBAL event_scheduler = ON")
+    assert wait_server(stage, server, "differs", lambda s: s["differs"])["health"] == "attention"
+    assert "shop.hits" in events(stage, "doubt.differs")[0]
 
 
 # --- a copy

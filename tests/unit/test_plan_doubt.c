@@ -222,6 +222,21 @@ static void a_run_is_durable_again_only_after_a_flush(void **state)
     assert_int_equal(shop->servers[DB1].relaxed_s, 0);
 }
 
+static void a_restart_keeps_no_server_out(void **state)
+{
+    (void)state;
+    world_run(w, 1500);
+    for (uint8_t i = DB3; i <= DB4; i++) world_restart_and_forget(&w->servers[i]);
+    world_run(w, 5000);
+    assert_true(gets_readers(DB3));
+    end_check(DB3, CHECK_PART, OUTCOME_DIFFERS);
+    end_check(DB4, CHECK_PART, OUTCOME_NOT_BEGUN);
+    world_run(w, 1500);
+    assert_true(shop->servers[DB3].difference.is_found);
+    assert_int_equal(shop->servers[DB3].state, SERVER_MEMBER);
+    assert_int_equal(shop->servers[DB4].doubt.state, fsm_doubt_state_none);
+}
+
 static void version_two_has_no_doubts(void **state)
 {
     (void)state;
@@ -244,6 +259,7 @@ int main(void)
         TEST(such_a_master_proves_nothing),
         TEST(a_replica_that_has_crashed_so_follows_once_it_can_be_compared),
         TEST(a_run_is_durable_again_only_after_a_flush),
+        TEST(a_restart_keeps_no_server_out),
         TEST(version_two_has_no_doubts),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
