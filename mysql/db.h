@@ -33,7 +33,7 @@ struct db_conn;
 
 struct db_endpoint {
     char host[256];
-    uint16_t port;
+    uint16_t port;           /* 0: 'host' is the path of a Unix socket. */
     char user[128];
     char password[256];      /* From a file or a my.cnf group; wiped by db_close(). */
     char tls_ca[256];        /* Non-empty: TLS with verification of the server against this CA. */

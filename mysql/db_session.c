@@ -78,7 +78,8 @@ static void set_tls(MYSQL *mysql, const struct db_endpoint *endpoint, bool is_st
  * connect timeout limits only the lookup of the host's address: db_greeting.c does the other waits. */
 static void set_options(MYSQL *mysql, const struct db_endpoint *endpoint, bool is_stranger)
 {
-    unsigned protocol = MYSQL_PROTOCOL_TCP; /* "localhost" is a host, not a unix socket. */
+    /* With a port, "localhost" is a host, not a unix socket. */
+    unsigned protocol = endpoint->port != 0 ? MYSQL_PROTOCOL_TCP : MYSQL_PROTOCOL_SOCKET;
     unsigned timeout_s = (endpoint->connect_timeout_ms + 999) / 1000;
     if (timeout_s == 0) timeout_s = 1;
     unsigned off = 0;
@@ -116,7 +117,8 @@ static void say_why(struct db_result *result, const struct db_greeting *greeting
     const struct db_endpoint *endpoint = &greeting->conn->endpoint;
     char reason[128];
     struct text t = TEXT_ON(result->error);
-    text_addf(&t, "connect to %s:%u: ", endpoint->host, endpoint->port);
+    if (endpoint->port == 0) text_addf(&t, "connect to %s: ", endpoint->host);
+    else text_addf(&t, "connect to %s:%u: ", endpoint->host, endpoint->port);
     if (greeting->code != 0) {
         text_add(&t, greeting->code == ER_HOST_IS_BLOCKED ? blocked : greeting->text);
     } else if (greeting->is_accepted && !greeting->is_heard) {
@@ -171,7 +173,8 @@ static MYSQL *log_in(struct db_conn *conn, bool is_stranger, struct db_greeting 
     MUST(mysql != NULL);
     set_options(mysql, endpoint, is_stranger);
     db_greeting_begin(greeting, conn, mysql);
-    MYSQL *is_up = mysql_real_connect(mysql, endpoint->host, user, password, NULL, endpoint->port, NULL, flags);
+    const char *path = endpoint->port == 0 ? endpoint->host : NULL, *host = path != NULL ? "localhost" : endpoint->host;
+    MYSQL *is_up = mysql_real_connect(mysql, host, user, password, NULL, endpoint->port, path, flags);
     db_greeting_end();
     if (is_up != NULL) return mysql;
     why_failed(result, greeting, mysql);
