@@ -69,12 +69,22 @@ static void add_key(const struct table *t, struct text *sql)
     text_add(sql, ")");
 }
 
+/* Of a number's characters alone a name or a comment could be made. */
+static bool is_token(const struct column *c, const char *token, int len)
+{
+    char *end;
+    if (strspn(token, is_number(c) ? "0123456789.e+-" : "0123456789ABCDEF") != (size_t)len) return false;
+    if (!is_number(c)) return true;
+    (void)strtod(token, &end);
+    return len > 0 && end == token + len;
+}
+
 /* Appends the first token as a literal, and returns the next one. Bytes that are no token spoil the statement. */
 static const char *add_literal(const struct column *c, const char *token, struct text *sql)
 {
     int len = (int)strcspn(token, ",");
     if (len == 1 && token[0] == 'N') text_add(sql, "NULL");
-    else if (strspn(token, is_number(c) ? "0123456789.e+-" : "0123456789ABCDEF") != (size_t)len) sql->cut = true;
+    else if (!is_token(c, token, len)) sql->cut = true;
     else if (is_number(c)) text_addf(sql, "%.*s%s", len, token, c->kind == COLUMN_FLOAT &&
                                      memchr(token, 'e', (size_t)len) == NULL ? "e0" : "");
     else if (c->kind == COLUMN_BYTES) text_addf(sql, "_binary X'%.*s'", len, token);
