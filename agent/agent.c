@@ -108,7 +108,7 @@ static void reap(struct agent *a)
         else if (pid == a->answerer) question_ended(a, status);
         else if (pid == a->keeper) a->keeper = 0;
         else if (pid == a->reject.pid) reject_ended(a, status);
-        else if (!lease_ended(a, pid)) watch_ended(a, pid, status);
+        else if (!lease_ended(a, pid) && !readers_ended(a, pid)) watch_ended(a, pid, status);
     }
 }
 

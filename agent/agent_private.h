@@ -1,4 +1,4 @@
-/* Shared by the parts of the agent's loop: agent.c, leader.c, lease*.c, orders.c, question.c, traffic.c, watch.c. */
+/* Shared by the parts of the agent's loop: agent.c, and the files that are named below. */
 #ifndef REGENT_AGENT_AGENT_PRIVATE_H
 #define REGENT_AGENT_AGENT_PRIVATE_H
 
@@ -8,7 +8,7 @@
 #include "agent/task.h"
 #include "agent/vip.h"
 
-enum { AGENT_TICK_MS = 20, AGENT_REPORTS_KEPT = 64 };
+enum { AGENT_TICK_MS = 20, AGENT_REPORTS_KEPT = 64, AGENT_READERS_MAX = 16 };
 
 /* The commits of a master, at the last look without a leader. */
 struct vip_look {
@@ -52,6 +52,7 @@ struct agent {
     struct line line;
     unsigned next_manager;
     char leader[FSM_ADDRESS_SIZE]; /* To try next; empty: the next manager. */
+    char dialled[FSM_ADDRESS_SIZE];
     bool is_led;                   /* The manager on the line has sent an order. */
     struct mono dial_at, heard_at, complained_at;
     uint64_t number; /* Of the last report. */
@@ -66,6 +67,8 @@ struct agent {
     /* question.c */
     uint64_t question; /* The last one that was taken. */
     pid_t answerer;
+    /* readers.c */
+    pid_t readers[AGENT_READERS_MAX];
     /* traffic.c */
     struct vip vip;
     enum traffic_answer writes; /* As last acted on. */
@@ -113,6 +116,10 @@ void orders_cancel(struct agent *a);
 /* question.c */
 void question_take(struct agent *a, const struct host_order *order);
 void question_ended(struct agent *a, int status);
+
+/* readers.c */
+void readers_start(struct agent *a, uint64_t ticket);
+bool readers_ended(struct agent *a, pid_t pid); /* True when that process was one of its own. */
 
 /* traffic.c: once in a turn. */
 void traffic_run(struct agent *a);

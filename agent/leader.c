@@ -34,12 +34,11 @@ static void hang_up(struct agent *a, const char *why)
 static void dial(struct agent *a)
 {
     struct err e = {0};
-    char address[FSM_ADDRESS_SIZE];
     if (tls_files_changed(a->tls) && tls_reload(a->tls, &e) != 0) log_err("tls.reload", "text=\"%s\"", e.text);
-    if (a->leader[0] != '\0') (void)TEXT_COPY(address, a->leader);
-    else (void)TEXT_COPY(address, a->config->group[a->next_manager++ % a->config->group_n].address);
+    if (a->leader[0] != '\0') (void)TEXT_COPY(a->dialled, a->leader);
+    else (void)TEXT_COPY(a->dialled, a->config->group[a->next_manager++ % a->config->group_n].address);
     a->leader[0] = '\0';
-    if (line_dial(&a->line, a->tls, address, FRAME_AGENT, &e) != 0) hang_up(a, e.text);
+    if (line_dial(&a->line, a->tls, a->dialled, FRAME_AGENT, &e) != 0) hang_up(a, e.text);
     a->heard_at = clock_mono();
     a->has_news = true;
 }
@@ -57,7 +56,7 @@ static void report(struct agent *a)
     if (a->vip_error.code != 0) (void)TEXT_COPY(sent.gauges.problem, a->vip_error.text);
     int rv = agent_report_encode(&sent, &data, &size);
     if (rv == 0) {
-        const struct frame_header h = {.type = AGENT_FRAME_REPORT, .body_size = (uint32_t)size, .request = a->number};
+        const struct frame_header h = {(uint32_t)size, AGENT_FRAME_REPORT, AGENT_FLAG_READS, a->number};
         rv = line_send(&a->line, &h, data, &e);
         free(data);
     }
@@ -74,7 +73,9 @@ static void take(struct agent *a, const struct frame_header *h, const void *body
 {
     struct host_order order;
     struct err e = {.text = "the manager sends no order"};
-    if (h->type != AGENT_FRAME_ORDER || agent_order_decode(&order, body, h->body_size, &e) != 0) {
+    if (h->type == AGENT_FRAME_READER) {
+        readers_start(a, h->request);
+    } else if (h->type != AGENT_FRAME_ORDER || agent_order_decode(&order, body, h->body_size, &e) != 0) {
         hang_up(a, e.text);
     } else if (order.is_redirect) {
         (void)TEXT_COPY(a->leader, order.leader);

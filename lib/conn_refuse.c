@@ -10,7 +10,7 @@
 
 static const char *const protocol_names[] = {
     [FRAME_RAFT] = "raft", [FRAME_PEER] = "peer", [FRAME_CLIENT] = "client", [FRAME_AGENT] = "agent",
-    [FRAME_LEASE] = "lease", [FRAME_COPY] = "copy", [FRAME_CONFIRM] = "confirm"};
+    [FRAME_LEASE] = "lease", [FRAME_READER] = "reader", [FRAME_COPY] = "copy", [FRAME_CONFIRM] = "confirm"};
 
 const char *conn_name(const struct conn *conn)
 {

@@ -17,7 +17,9 @@
 enum { FRAME_HEADER_SIZE = 16, FRAME_PREAMBLE_SIZE = 8, FRAME_BODY_MAX = 4 << 20 };
 
 /* Those from FRAME_AGENT on exist over TLS only: no preamble names them. The last two are between agents. */
-enum frame_protocol { FRAME_RAFT = 1, FRAME_PEER, FRAME_CLIENT, FRAME_AGENT, FRAME_LEASE, FRAME_COPY, FRAME_CONFIRM };
+enum frame_protocol {
+    FRAME_RAFT = 1, FRAME_PEER, FRAME_CLIENT, FRAME_AGENT, FRAME_LEASE, FRAME_READER, FRAME_COPY, FRAME_CONFIRM
+};
 
 struct frame_header {
     uint32_t body_size;

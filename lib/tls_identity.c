@@ -29,6 +29,7 @@ static const struct alpn {
     {FRAME_CLIENT, "regent-client/1", 1u << TLS_OPERATOR | 1u << TLS_MANAGER, "operators and managers only"},
     {FRAME_AGENT, "regent-agent/1", 1u << TLS_AGENT, "agents only"},
     {FRAME_LEASE, "regent-lease/1", 1u << TLS_AGENT, "agents only"},
+    {FRAME_READER, "regent-reader/1", 1u << TLS_AGENT, "agents only"},
     {FRAME_COPY, "regent-copy/1", 1u << TLS_AGENT, "agents only"},
     {FRAME_CONFIRM, "regent-confirm/1", 1u << TLS_AGENT, "agents only"},
 };

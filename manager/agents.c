@@ -25,6 +25,7 @@ struct agent {
     struct stream *stream; /* NULL: closed. Its last report stays while its server is declared. */
     uint64_t number;       /* Of the last report; 0: there was none. */
     bool is_due;           /* That report is not answered yet. */
+    bool has_readers;
     enum traffic_answer writes; /* As in its last order. */
     struct mono heard_at, down_at, ended_at, sampled_at, reject_at;
     int64_t sampled_lag_ms;
@@ -162,6 +163,17 @@ const struct host_answer *agents_ask(struct agents *agents, const struct host_vi
     return NULL;
 }
 
+bool agents_call_reader(struct agents *agents, const char *cluster, const char *server, uint64_t ticket)
+{
+    const struct frame_header header = {.type = AGENT_FRAME_READER, .request = ticket};
+    for (struct agent *agent = list_of(agents, cluster)->first; agent != NULL; agent = agent->next) {
+        const struct host_report *r = &agent->view.report;
+        if (agent->number == 0 || !text_equal(r->cluster, cluster) || !text_equal(r->server, server)) continue;
+        return agent->stream != NULL && agent->has_readers && stream_send(agent->stream, &header, NULL) == 0;
+    }
+    return false;
+}
+
 /* --- reports ---------------------------------------------------------------------------------------------------- */
 
 /* Takes the place of an earlier connection for the same server. False: that one still reports. */
@@ -216,6 +228,7 @@ static void on_frame(void *arg, struct stream *stream, const struct frame_header
     } else if (agent->number == 0 && !take_place(agent, &r)) {
         conn_refuse(conn, CONN_REFUSED_ID, "another agent reports for that server");
     } else {
+        agent->has_readers = (header->flags & AGENT_FLAG_READS) != 0;
         take_report(agent, header->request, &r);
     }
 }

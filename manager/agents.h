@@ -41,6 +41,8 @@ void agents_want_positions(struct agents *agents);
  * is being asked, so call again. The question's id is not read. */
 const struct host_answer *agents_ask(struct agents *agents, const struct host_view *host,
                                      const struct host_question *question, int64_t since_ms);
+/* Asks the agent of that server for a reader (manager/relays.h). False: none is connected that has readers. */
+bool agents_call_reader(struct agents *agents, const char *cluster, const char *server, uint64_t ticket);
 /* Closes all connections. */
 void agents_stop(struct agents *agents);
 /* After the loop has closed them. */

@@ -161,6 +161,7 @@ void shell_stop(struct shell *s)
     if (s->api) api_stop(s->api);
     if (s->agents) agents_stop(s->agents);
     if (s->leases) leases_stop(s->leases);
+    if (s->relays) relays_stop(s->relays);
     if (s->peers) peers_stop(s->peers);
     if (s->execute) execute_cancel_all(s->execute);
     if (s->accounts) accounts_stop(s->accounts);
@@ -273,7 +274,8 @@ static int start_modules(struct shell *s, struct err *e)
     s->hand_over = hand_over_new(s->consensus, s->observe, s->driver);
     s->members = members_new(s->consensus);
     s->upgrade = upgrade_new(&s->ports);
-    s->verifier = verifier_new(&s->ports, shell_input, s);
+    s->relays = relays_new(&s->net, s->agents);
+    if (s->relays) s->verifier = verifier_new(&s->ports, s->relays, shell_input, s);
     bool has_servers = s->sessions && s->accounts && s->driver, has_group = s->peers && s->members && s->upgrade;
     if (has_servers && has_group && s->clients && s->agents && s->leases && s->hand_over && s->verifier) return 0;
     return err_set(e, -ENOMEM, "out of memory");
@@ -311,6 +313,7 @@ static void free_all(struct shell *s)
     agents_free(s->agents);
     leases_free(s->leases);
     verifier_free(s->verifier);
+    relays_free(s->relays);
     members_free(s->members);
     hand_over_free(s->hand_over);
     upgrade_free(s->upgrade);

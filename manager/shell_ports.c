@@ -368,6 +368,7 @@ void shell_accept(void *arg, enum frame_protocol protocol, struct conn *conn)
     case FRAME_CLIENT: clients_accept(s->clients, conn); return;
     case FRAME_AGENT: agents_accept(s->agents, conn); return;
     case FRAME_LEASE: leases_accept(s->leases, conn); return;
+    case FRAME_READER: relays_accept(s->relays, conn); return;
     case FRAME_COPY:
     case FRAME_CONFIRM: conn_refuse(conn, CONN_REFUSED_BYTES, "it asks for an agent, and this is a manager"); return;
     }

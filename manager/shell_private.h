@@ -22,6 +22,7 @@
 #include "manager/driver.h"
 #include "manager/hand_over.h"
 #include "manager/leases.h"
+#include "manager/relays.h"
 #include "manager/service.h"
 #include "manager/sessions.h"
 #include "manager/shell.h"
@@ -57,6 +58,7 @@ struct shell {
     struct clients *clients;
     struct agents *agents;
     struct leases *leases;
+    struct relays *relays;
     struct verifier *verifier;
     struct api *api;
     struct alarms *alarms;

@@ -44,6 +44,7 @@ struct task {
 
 struct verifier {
     const struct ports *ports;
+    struct relays *relays;
     verifier_input_fn *input;
     void *arg;
     struct task *tasks[FSM_CLUSTERS_MAX][WHOLE + 1];
@@ -53,11 +54,12 @@ struct verifier {
     struct fsm_command command;
 };
 
-struct verifier *verifier_new(const struct ports *ports, verifier_input_fn *input, void *arg)
+struct verifier *verifier_new(const struct ports *ports, struct relays *relays, verifier_input_fn *input, void *arg)
 {
     struct verifier *v = calloc(1, sizeof *v);
     if (v == NULL) return NULL;
     v->ports = ports;
+    v->relays = relays;
     v->input = input;
     v->arg = arg;
     return v;
@@ -262,7 +264,8 @@ static void start_worker(struct task *t, const struct plan_input *input)
     if (waits_out(t, has_problem)) return;
     t->began = input->wall;
     json_t *order = order_for_verification(input, &e);
-    if (order == NULL || child_start(&t->child, order, &e) != 0) give_up(t, e.text);
+    if (order == NULL || child_start(&t->child, order, t->owner->relays, cluster_of(t)->name, &e) != 0)
+        give_up(t, e.text);
 }
 
 /* Also a result waits for calm: the master that it rests on may just have been lost. */
@@ -348,7 +351,8 @@ static void start_check(struct task *t, const struct plan_input *input)
     if (is_lasting) propose_outcome(t, OUTCOME_NOT_BEGUN, problem, "");
     if (problem != NULL || mono_before(now_of(t), t->start_at) || !has_room_for(t)) return;
     json_t *order = order_for_check(input, t->server, t->check, &e);
-    if (order == NULL || child_start(&t->child, order, &e) != 0) retry(t, e.text);
+    if (order == NULL || child_start(&t->child, order, t->owner->relays, cluster_of(t)->name, &e) != 0)
+        retry(t, e.text);
 }
 
 static void carry_on_check(struct task *t, const struct plan_input *input)

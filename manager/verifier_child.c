@@ -10,30 +10,34 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "verify/frames.h"
+
 /* Returns 0 or errno. The program is this one, also after an upgrade has replaced its file. The worker gets no other
  * descriptor: a session with a server would live on in it, with its lock. */
-static int spawn(pid_t *pid, int fd)
+static int spawn(pid_t *pid, int fd, int relay_fd)
 {
     static char name[] = "regentd", argument[] = WORKER_ARGUMENT;
     posix_spawn_file_actions_t files;
     MUST(posix_spawn_file_actions_init(&files) == 0);
     int rv = posix_spawn_file_actions_adddup2(&files, fd, STDIN_FILENO);
-    if (rv == 0) rv = posix_spawn_file_actions_addclosefrom_np(&files, STDERR_FILENO + 1);
+    if (rv == 0) rv = posix_spawn_file_actions_adddup2(&files, relay_fd, WORKER_RELAY_FD);
+    if (rv == 0) rv = posix_spawn_file_actions_addclosefrom_np(&files, WORKER_RELAY_FD + 1);
     if (rv == 0) rv = posix_spawn(pid, "/proc/self/exe", &files, NULL, (char *[]){name, argument, NULL}, environ);
     (void)posix_spawn_file_actions_destroy(&files);
     return rv;
 }
 
-int child_start(struct child *c, json_t *order, struct err *e)
+int child_start(struct child *c, json_t *order, struct relays *relays, const char *cluster, struct err *e)
 {
-    int pair[2];
+    int pair[2], relay_fd = relays_open(relays, cluster);
     pid_t pid;
-    int rv = socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, pair) == 0 ? 0 : errno;
+    int rv = relay_fd < 0 ? -relay_fd : socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, pair) == 0 ? 0 : errno;
     if (rv == 0) {
-        rv = spawn(&pid, pair[1]);
+        rv = spawn(&pid, pair[1], relay_fd);
         close(pair[1]);
         if (rv != 0) close(pair[0]);
     }
+    if (relay_fd >= 0) close(relay_fd);
     if (rv != 0) {
         json_decref(order);
         return err_errno(e, -rv, "the leader cannot start a process");

@@ -39,16 +39,17 @@ static void add_server(json_t *list, const struct fsm_server *s, const char *pro
 }
 
 /* What all orders have. Takes 'servers'. */
-static json_t *begin_order(const struct fsm_cluster *c, json_t *servers, struct err *e)
+static json_t *begin_order(const struct plan_input *input, json_t *servers, struct err *e)
 {
+    const struct fsm_cluster *c = &input->state->clusters[input->cluster];
     json_t *probe = read_account(c, "", e), *control = probe != NULL ? read_account(c, "-control", e) : NULL;
     if (control == NULL) {
         json_decref(probe);
         json_decref(servers);
         return NULL;
     }
-    return json_pack("{s:s, s:o, s:o, s:o}", "flavour", fsm_flavour_name(c->flavour), "probe", probe, "control",
-                     control, "servers", servers);
+    return json_pack("{s:s, s:o, s:o, s:o, s:I}", "flavour", fsm_flavour_name(c->flavour), "probe", probe, "control",
+                     control, "servers", servers, "led_ms", (json_int_t)input->led_ms);
 }
 
 json_t *order_for_verification(const struct plan_input *input, struct err *e)
@@ -58,7 +59,7 @@ json_t *order_for_verification(const struct plan_input *input, struct err *e)
     add_server(servers, &c->servers[c->master], NULL);
     for (uint8_t i = 0; i < c->servers_n; i++)
         if (i != c->master) add_server(servers, &c->servers[i], verify_problem(input, i));
-    json_t *order = begin_order(c, servers, e);
+    json_t *order = begin_order(input, servers, e);
     if (order == NULL) return NULL;
     bool has_policy = !c->verify.repairs && c->verify_spec.policy != REMEDY_REPORT;
     json_t *more = json_pack("{s:I, s:o, s:s, s:b, s:s?}", "id", (json_int_t)c->verify.id, "table",
@@ -81,7 +82,7 @@ json_t *order_for_check(const struct plan_input *input, uint8_t server, enum fsm
     if (compares) add_server(servers, &c->servers[c->master], NULL);
     add_server(servers, &c->servers[last], NULL);
     uint32_t causes = doubt->causes;
-    json_t *order = begin_order(c, servers, e);
+    json_t *order = begin_order(input, servers, e);
     json_t *more = json_pack("{s:s, s:b, s:b, s:I, s:o}", "check", fsm_check_name(check), "copy",
                              (causes & DOUBT_BY_COPY) != 0, "undo", (causes & DOUBT_BY_UNDO) != 0,
                              "cut_job", (json_int_t)((causes & DOUBT_BY_CUT) != 0 ? doubt->cut_job : 0),

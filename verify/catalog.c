@@ -8,7 +8,7 @@
 #include "lib/clock.h"
 #include "verify/run.h"
 
-enum { PAGE_ROWS = 1000, TABLES_MAX = 200000, LIST_MS = 60000, LOOKS_N = 5, PAUSE_MS = 60, TRIES_MAX = 3 };
+enum { TABLES_MAX = 200000, LOOKS_N = 5, PAUSE_MS = 60, TRIES_MAX = 3 };
 
 static bool is_asked_for(const struct run *run, const char *schema, const char *name)
 {
@@ -24,21 +24,9 @@ static bool is_in_scope(const struct run *run, const char *schema, const char *n
     return !text_equal(engine, "InnoDB") || touched_has_table(run, schema, name);
 }
 
-/* Regent's own schema and the server's have rows that are meant to differ. MariaDB opens each table for this list, so
- * it may take longer than other statements; it holds no lock meanwhile. */
-static bool ask_page(const struct run *run, struct session *s, const char *after)
+static bool ask_page(struct session *s, const char *after)
 {
-    struct text sql = session_sql();
-    bool is_mariadb = run->flavour == FLAVOUR_MARIADB;
-    if (is_mariadb) text_addf(&sql, "SET STATEMENT max_statement_time = %d FOR SELECT", LIST_MS / 1000);
-    else text_addf(&sql, "SELECT /*+ MAX_EXECUTION_TIME(%d) */", LIST_MS);
-    text_add(&sql, " TABLE_SCHEMA, TABLE_NAME, CONCAT(HEX(TABLE_SCHEMA), '00', HEX(TABLE_NAME)) AS id,"
-                   " ENGINE FROM information_schema.TABLES WHERE TABLE_TYPE IN " TABLE_TYPES " AND"
-                   " CAST(TABLE_SCHEMA AS BINARY) NOT IN ('mysql', 'sys', 'performance_schema', 'information_schema',"
-                   " 'regent') HAVING id > ");
-    text_add_sql(&sql, after);
-    text_addf(&sql, " ORDER BY id LIMIT %d", PAGE_ROWS);
-    session_send(s, &sql, LIST_MS + SESSION_DEADLINE_MS);
+    query_send(s, &(struct query){.kind = QUERY_TABLES, .scope.after = after}, QUERY_LIST_MS + SESSION_DEADLINE_MS);
     return session_await(s);
 }
 
@@ -46,7 +34,7 @@ static bool list_tables(struct run *run, struct session *s, json_t *tables)
 {
     char after[2 * TABLE_NAME_SIZE] = "";
     do {
-        if (!ask_page(run, s, after)) return false;
+        if (!ask_page(s, after)) return false;
         for (uint32_t i = 0; i < s->rows_n; i++) {
             const char *schema = session_cell(s, i, 0), *name = session_cell(s, i, 1);
             (void)TEXT_COPY(after, session_cell(s, i, 2));
@@ -57,7 +45,7 @@ static bool list_tables(struct run *run, struct session *s, json_t *tables)
             json_t *names = json_pack("[o, o]", json_string_nocheck(schema), json_string_nocheck(name));
             MUST(json_object_set_new_nocheck(tables, after, names) == 0);
         }
-    } while (s->rows_n == PAGE_ROWS);
+    } while (s->rows_n == QUERY_PAGE_ROWS);
     return true;
 }
 

@@ -21,7 +21,7 @@ static void open_as(struct session *s, const struct db_endpoint *account, const 
     struct db_endpoint endpoint = *account;
     (void)TEXT_COPY(endpoint.host, server->endpoint.host);
     endpoint.port = server->endpoint.port;
-    session_open(s, &endpoint);
+    session_open(s, &endpoint, server->session.flavour);
 }
 
 void check_flush(struct run *run)

@@ -37,12 +37,11 @@ struct walk {
 static bool find_end(struct walk *w)
 {
     struct session *s = &w->guide->session;
-    struct text sql = session_sql();
+    const struct query end = {.kind = QUERY_BOUNDARY, .t = w->t, .scope.after = w->after, .rows_n = w->size_rows};
     free(w->until);
     w->until = NULL;
     if (w->t->index == NULL) return true;
-    table_add_boundary(w->t, w->after, w->size_rows, &sql);
-    if (!session_ask(s, &sql)) return run_blame(w->run, w->guide);
+    if (!query_ask(s, &end)) return run_blame(w->run, w->guide);
     if (s->rows_n == 0) return true;
     w->until = strdup(session_cell(s, 0, 0));
     MUST(w->until != NULL);
@@ -52,9 +51,8 @@ static bool find_end(struct walk *w)
 
 static void send_checksum(const struct walk *w, struct server *server)
 {
-    struct text sql = session_sql();
-    table_add_checksum(w->t, &(struct scope){.after = w->after, .until = w->until}, &sql);
-    session_send(&server->session, &sql, SESSION_DEADLINE_MS);
+    const struct query sum = {.kind = QUERY_CHECKSUM, .t = w->t, .scope = {.after = w->after, .until = w->until}};
+    query_send(&server->session, &sum, SESSION_DEADLINE_MS);
 }
 
 static bool take_checksum(struct walk *w, struct server *server)

@@ -4,8 +4,8 @@
  * position that is read under the lock. So a replica that has reached that position must have the same row, however far
  * it is ahead. Nothing is written for that, and no applier is stopped.
  *
- * Failure modes: the replica takes too long: the locks are given up. The worker is frozen or cut off: the master ends
- * the idle session after a second. */
+ * Failure modes: the replica takes too long: the locks are given up. The worker, the leader or the
+ * master's agent is frozen or cut off: the master ends the idle session after a second. */
 #include <stdlib.h>
 #include <string.h>
 
@@ -77,17 +77,11 @@ bool point_await(struct run *run, struct server *replica)
     return run_blame(run, replica);
 }
 
-/* It waits for a lock only while it holds no other, so it is no cause of a client's deadlock. */
-bool point_lock(struct run *run, const struct table *t, const struct scope *scope, select_fn *select)
+bool point_lock(struct run *run, const struct table *t, const struct scope *scope, enum query_kind kind)
 {
     struct session *s = &run->servers[0].session;
-    struct text sql = session_sql();
-    text_add(&sql, "SET SESSION wait_timeout = 1; BEGIN; ");
-    select(t, scope, &sql);
-    text_add(&sql, run->flavour == FLAVOUR_MARIADB ? " LOCK IN SHARE MODE" : " FOR SHARE");
-    if (t->index == NULL || scope->keys_n > 1) text_add(&sql, " NOWAIT");
-    if (session_ask(s, &sql)) return true;
-    if (s->code == TABLE_DENIED) {
+    if (query_ask(s, &(struct query){.kind = kind, .t = t, .scope = *scope})) return true;
+    if (s->code == TABLE_DENIED && s->relay == NULL) {
         (void)session_fail(s, "before MySQL 8.0.22 the probe account needs a further privilege to confirm a "
                               "difference: on the master, GRANT LOCK TABLES ON *.* to it");
     }
@@ -113,8 +107,7 @@ bool point_join(struct run *run, struct server *replica)
 bool point_unlock(struct run *run)
 {
     struct session *s = &run->servers[0].session, before = *s;
-    (void)session_askf(s, "ROLLBACK; SET SESSION wait_timeout = 600");
-    if (!s->is_ok) session_drop(s);
+    if (!query_ask(s, &(struct query){.kind = QUERY_UNLOCK})) session_drop(s);
     if (before.is_ok) return has_locks(run);
     (void)session_fail(s, before.error); /* The first failure explains more. */
     s->code = before.code;

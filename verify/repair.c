@@ -87,7 +87,7 @@ static bool read_master(struct repair *x)
 {
     struct session *s = &x->run->servers[0].session;
     struct text insert = TEXT_ON(x->insert);
-    if (!point_lock(x->run, x->t, &x->scope, table_add_values)) return fail(x, s);
+    if (!point_lock(x->run, x->t, &x->scope, QUERY_LOCK_VALUES)) return fail(x, s);
     if (!table_add_insert(x->t, s, &insert)) return refuse(x, "a row of the master is too large to be fetched");
     struct text sql = session_sql();
     table_add_listing(x->t, &x->scope, &sql);
@@ -255,10 +255,22 @@ static bool is_permitted(struct repair *x)
     return text_equal(session_cell(&x->control, 0, 1), "1") || refuse(x, why);
 }
 
+/* An agent gives out no rows. */
+static bool may_read_master(struct repair *x)
+{
+    struct session *s = &x->run->servers[0].session;
+    char why[FSM_TEXT_SIZE];
+    struct text text = TEXT_ON(why);
+    if (s->relay == NULL) return true;
+    if (!session_askf(s, "SELECT " SURVEY_ACCOUNT)) return fail(x, s);
+    text_addf(&text, "run on the master: GRANT SELECT ON *.* TO %s", session_cell(s, 0, 0));
+    return refuse(x, why);
+}
+
 static void repair_server(struct repair *x)
 {
     struct server *r = x->replica;
-    if (!is_permitted(x)) {
+    if (!is_permitted(x) || !may_read_master(x)) {
         result_note(x->run, "%s was not repaired: %s", r->name, x->why);
         return;
     }
@@ -290,7 +302,7 @@ void repair_all(struct run *run)
         endpoint.port = r->endpoint.port;
         endpoint.init_sql = settings;
         x.replica = r;
-        session_open(&x.control, &endpoint);
+        session_open(&x.control, &endpoint, run->flavour);
         repair_server(&x);
         session_drop(&x.control);
     }

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "verify/relay.h"
 #include "verify/run.h"
 
 enum { LISTED_MAX = 100, RETRY_MS = 700 };
@@ -40,6 +41,15 @@ void result_leave_server(struct run *run, struct server *replica, const char *wh
     session_drop(&replica->session);
 }
 
+/* Each further table would fail in the same way. */
+static void leave_without_agent(struct run *run, struct server *server)
+{
+    char why[FSM_TEXT_SIZE];
+    struct text text = TEXT_ON(why);
+    text_addf(&text, "%s: %s", server->name, server->session.error);
+    FOR_REPLICAS(r, run) if (!r->is_out && (r == server || server == run->servers)) result_leave_server(run, r, why);
+}
+
 bool result_may_retry(struct run *run, const char *label, bool has_tries_left)
 {
     struct server *failed = run->failed;
@@ -47,6 +57,7 @@ bool result_may_retry(struct run *run, const char *label, bool has_tries_left)
     if (failed->is_out) return false;
     run_pause_ms(RETRY_MS);
     if (!leader_ask(failed, false, &permit) && failed != run->servers) result_leave_server(run, failed, permit.problem);
+    else if (!has_tries_left && relay_is_unreached(&failed->session)) leave_without_agent(run, failed);
     else if (!has_tries_left) result_leave_table(run, failed, label, failed->session.error, false);
     else return true;
     return false;

@@ -43,20 +43,20 @@ static void replace(json_t **rows, const struct session *s)
     *rows = rows_take(s);
 }
 
-static bool list(struct search *x, struct server *server, const struct scope *scope, uint32_t deadline_ms)
+static bool list(struct search *x, struct server *server, enum query_kind kind, const struct scope *scope,
+                 uint32_t deadline_ms)
 {
-    struct text sql = session_sql();
-    table_add_listing(x->t, scope, &sql);
-    session_send(&server->session, &sql, deadline_ms);
+    query_send(&server->session, &(struct query){.kind = kind, .t = x->t, .scope = *scope}, deadline_ms);
     if (!session_await(&server->session)) return run_blame(x->run, server);
     replace(server == x->master ? &x->ours : &x->theirs, &server->session);
     return true;
 }
 
-static bool look(struct search *x, const struct scope *scope)
+/* 'kind': how the master is read. */
+static bool look(struct search *x, enum query_kind kind, const struct scope *scope)
 {
-    return list(x, x->master, scope, SESSION_DEADLINE_MS) && point_read(x->run) && point_await(x->run, x->replica) &&
-           list(x, x->replica, scope, SESSION_DEADLINE_MS);
+    return list(x, x->master, kind, scope, SESSION_DEADLINE_MS) && point_read(x->run) &&
+           point_await(x->run, x->replica) && list(x, x->replica, QUERY_LISTING, scope, SESSION_DEADLINE_MS);
 }
 
 static bool is_alike(json_t *a, json_t *b, const char *key)
@@ -107,9 +107,10 @@ static void record(struct search *x, const char *key)
 static bool look_locked(struct search *x, const struct scope *scope)
 {
     if (!point_read(x->run) || !point_await(x->run, x->replica)) return false;
-    bool is_read = point_lock(x->run, x->t, scope, table_add_listing);
+    bool is_read = point_lock(x->run, x->t, scope, QUERY_LOCK);
     if (is_read) replace(&x->ours, &x->master->session);
-    is_read = is_read && point_join(x->run, x->replica) && list(x, x->replica, scope, LOCKED_DEADLINE_MS);
+    is_read = is_read && point_join(x->run, x->replica) &&
+              list(x, x->replica, QUERY_LISTING, scope, LOCKED_DEADLINE_MS);
     return point_unlock(x->run) && is_read;
 }
 
@@ -135,14 +136,6 @@ static bool settle_by_locks(struct search *x, const struct scope *scope)
 
 /* --- without locks --- */
 
-/* A replica may execute a commit that still waits on the master. A dirty read shows it there. */
-static bool look_dirty(struct search *x, const struct scope *scope)
-{
-    struct session *s = &x->master->session;
-    if (!session_askf(s, "SET TRANSACTION ISOLATION LEVEL READ UNCOMMITTED")) return run_blame(x->run, x->master);
-    return look(x, scope);
-}
-
 static bool is_steady(const struct search *x, const struct search *first, const char *key)
 {
     return is_alike(x->ours, first->ours, key) && is_alike(x->theirs, first->theirs, key);
@@ -155,8 +148,8 @@ static bool settle_by_time(struct search *x, const char **keys, unsigned keys_n)
     for (unsigned i = 0; i < STEADY_LOOKS_N && is_read && keys_n > 0; i++) {
         const struct scope scope = {.keys = keys, .keys_n = keys_n};
         run_pause_ms(STEADY_PAUSE_MS + (unsigned)(clock_random() % STEADY_PAUSE_MS)); /* Out of step with any job. */
-        bool is_dirty = i % 2 == 1;
-        is_read = is_dirty ? look_dirty(x, &scope) : look(x, &scope);
+        /* A replica may execute a commit that still waits on the master. A dirty read shows it there. */
+        is_read = look(x, i % 2 == 1 ? QUERY_DIRTY_LISTING : QUERY_LISTING, &scope);
         if (is_read) keys_n = sift(x, keys, keys_n);
         for (unsigned k = 0; is_read && k < keys_n; k++) has_moved |= !is_steady(x, &first, keys[k]);
     }
@@ -181,7 +174,7 @@ static bool can_lock(const struct search *x)
 static bool settle(struct search *x, const char **keys, unsigned keys_n)
 {
     for (unsigned i = 0; i < LOOKS_N && keys_n > 0; i++) {
-        if (!look(x, &(struct scope){.keys = keys, .keys_n = keys_n})) return false;
+        if (!look(x, QUERY_LISTING, &(struct scope){.keys = keys, .keys_n = keys_n})) return false;
         keys_n = sift(x, keys, keys_n);
     }
     if (keys_n == 0) return true;
@@ -205,7 +198,7 @@ static bool settle_all(struct search *x)
 bool rows_compare(struct run *run, const struct table *t, const struct scope *chunk, struct server *replica)
 {
     struct search x = {.run = run, .t = t, .master = &run->servers[0], .replica = replica, .places = json_object()};
-    bool is_done = look(&x, chunk);
+    bool is_done = look(&x, QUERY_LISTING, chunk);
     if (is_done) {
         suspect(&x, x.ours, x.master->passed_n);
         suspect(&x, x.theirs, replica->passed_n);

@@ -5,12 +5,12 @@
 #include <unistd.h>
 
 #include "fsm/doubt.h"
-#include "verify/table.h"
+#include "verify/query.h"
 
 enum {
     RUN_TABLE_ROWS_MAX = 1000,   /* After so many differences a table is compared no further on that replica, */
     RUN_DIFFERENCES_MAX = 10000, /* and after so many, no other table. */
-    RUN_BATCH_ROWS = 32,         /* Locked at once. */
+    RUN_BATCH_ROWS = QUERY_KEYS_MAX, /* Locked at once. */
 };
 
 /* Seen from the replica. CONTENT: rows of a table without a key, or the value of a sequence. */
@@ -75,6 +75,7 @@ struct run {
     bool is_partial;       /* Of InnoDB's tables only the touched rows are compared, */
     bool has_catalogue;    /* but the definitions of all. */
     bool is_hopeless;      /* Another run would fail, too. */
+    struct mono agents_at; /* Until then an agent may still be looking for this leader. */
     unsigned touched_n;
     struct touched_file touched[2];
     struct db_endpoint control, replication;
@@ -133,10 +134,9 @@ json_t *leader_string(const char *text);
 bool point_read(struct run *run);
 /* Waits until the replica has executed that. One that will not is taken out of the run. */
 bool point_await(struct run *run, struct server *replica);
-/* Runs 'select' on the master with shared locks; its session has the rows. point_unlock() follows, also after a
+/* Asks the master one of the queries that lock; its session has the rows. point_unlock() follows, also after a
  * failure. */
-typedef void select_fn(const struct table *t, const struct scope *scope, struct text *sql);
-bool point_lock(struct run *run, const struct table *t, const struct scope *scope, select_fn *select);
+bool point_lock(struct run *run, const struct table *t, const struct scope *scope, enum query_kind kind);
 /* While rows are locked: reads the position, and gives the replica a moment to reach it. */
 bool point_join(struct run *run, struct server *replica);
 /* True when the locks were held until now. */

@@ -15,21 +15,12 @@ struct reading {
     bool is_behind; /* The other reading. */
 };
 
-/* The server compares the numbers, which may have a sign or all 64 bits. An increment of 0 counts upwards. */
 static bool read_sequence(struct run *run, struct server *server, const struct table *t, const struct reading *other,
                           struct reading *to)
 {
     struct session *s = &server->session;
-    struct text sql = session_sql();
-    text_add(&sql, "SELECT CONCAT('MINVALUE ', minimum_value, ' MAXVALUE ', maximum_value, ' INCREMENT ', increment,"
-                   " IF(cycle_option, ' CYCLE', '')), next_not_cached_value, cycle_count, (cycle_count, IF(increment <"
-                   " 0, -1, 1) * (CAST(next_not_cached_value AS DECIMAL(30)) - CAST(");
-    text_add_sql(&sql, other->next);
-    text_add(&sql, " AS DECIMAL(30)))) < (CAST(");
-    text_add_sql(&sql, other->cycles);
-    text_add(&sql, " AS UNSIGNED), 0) FROM ");
-    table_add_name(t, &sql);
-    if (!session_ask(s, &sql)) return run_blame(run, server);
+    const struct query q = {.kind = QUERY_SEQUENCE, .t = t, .next = other->next, .cycles = other->cycles};
+    if (!query_ask(s, &q)) return run_blame(run, server);
     (void)TEXT_COPY(to->settings, session_cell(s, 0, 0));
     (void)TEXT_COPY(to->next, session_cell(s, 0, 1));
     (void)TEXT_COPY(to->cycles, session_cell(s, 0, 2));

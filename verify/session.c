@@ -6,19 +6,36 @@
 #include <string.h>
 #include <uv.h>
 
+#include "mysql/flavour.h"
+#include "verify/relay.h"
+
 enum { SQL_SIZE = 4 << 20 }; /* Below the smallest default of max_allowed_packet. */
 enum { SORT_ABORTED = 1028, MARIADB_TOOK_TOO_LONG = 1969, MYSQL_TOOK_TOO_LONG = 3024 };
 
-void session_open(struct session *s, const struct db_endpoint *endpoint)
+/* A statement holds a metadata lock, behind which a client's DDL would queue all others: so none runs for long. */
+const char *session_settings(enum fsm_flavour flavour)
+{
+    static char settings[1536];
+    struct text text = TEXT_ON(settings);
+    text_addf(&text, "%s;\nSET SESSION sql_mode = 'NO_AUTO_VALUE_ON_ZERO,ALLOW_INVALID_DATES', sql_auto_is_null = 0,"
+                     " lock_wait_timeout = 1, innodb_lock_wait_timeout = 1, %s",
+              flavour_find(flavour)->session_settings,
+              flavour == FLAVOUR_MARIADB ? "max_statement_time = 2" : "max_execution_time = 2000");
+    MUST(!text.cut);
+    return settings;
+}
+
+void session_open(struct session *s, const struct db_endpoint *endpoint, enum fsm_flavour flavour)
 {
     struct err e = {0};
-    *s = (struct session){.conn = db_open(uv_default_loop(), endpoint, NULL, NULL, &e)};
+    *s = (struct session){.conn = db_open(uv_default_loop(), endpoint, NULL, NULL, &e), .flavour = flavour};
     MUST(s->conn != NULL); /* The leader reports a worker that has ended. */
 }
 
 void session_drop(struct session *s)
 {
     db_drop(s->conn);
+    if (s->relay != NULL) relay_close(s->relay);
 }
 
 struct text session_sql(void)
@@ -63,16 +80,22 @@ static void answered(void *arg, const struct db_result *result)
     if (s->is_ok && last > 0) keep_rows(s, &result->sets[last - 1]);
 }
 
-void session_send(struct session *s, const struct text *sql, uint32_t deadline_ms)
+bool session_begin(struct session *s, const struct text *request)
 {
     arena_free(&s->arena);
     s->rows_n = 0;
-    if (sql->cut) {
+    if (request->cut) {
         (void)session_fail(s, "the rows are too large for a statement");
         s->is_too_much = true;
-        return;
+        return false;
     }
     (void)uv_run(uv_default_loop(), UV_RUN_NOWAIT); /* Notices a session that its server has closed meanwhile. */
+    return true;
+}
+
+void session_send(struct session *s, const struct text *sql, uint32_t deadline_ms)
+{
+    if (!session_begin(s, sql)) return;
     s->is_busy = true;
     MUST(db_query(s->conn, sql->base, deadline_ms, answered, s) == 0);
 }

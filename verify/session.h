@@ -1,7 +1,8 @@
-/* A session of the worker with one server. Its requests block, each up to its deadline. */
+/* A session of a worker or a reader with one server. Its requests block, each up to its deadline. */
 #ifndef REGENT_VERIFY_SESSION_H
 #define REGENT_VERIFY_SESSION_H
 
+#include "fsm/state.h"
 #include "lib/arena.h"
 #include "lib/base/text.h"
 #include "mysql/db.h"
@@ -10,6 +11,8 @@ enum { SESSION_DEADLINE_MS = 5000 }; /* More than the limit of a statement on th
 
 struct session {
     struct db_conn *conn;
+    struct relay *relay; /* Not NULL: its queries (query.h) go to the server's agent, and only other SQL to 'conn'. */
+    enum fsm_flavour flavour;
     bool is_busy;
     /* Of the last request. */
     bool is_ok;
@@ -23,13 +26,17 @@ struct session {
     struct arena arena;
 };
 
+/* For endpoint->init_sql. Static. */
+const char *session_settings(enum fsm_flavour flavour);
 /* Connects at the first request. Keeps endpoint->init_sql. */
-void session_open(struct session *s, const struct db_endpoint *endpoint);
+void session_open(struct session *s, const struct db_endpoint *endpoint, enum fsm_flavour flavour);
 /* The next request connects again. The server rolls back what was open. */
 void session_drop(struct session *s);
 
 /* An empty text for a request. There is one buffer, which the next call takes back. */
 struct text session_sql(void);
+/* Forgets the last answer. False: the request is cut, and has failed. */
+bool session_begin(struct session *s, const struct text *request);
 /* Several sessions may have a request under way. */
 void session_send(struct session *s, const struct text *sql, uint32_t deadline_ms);
 /* Each returns s->is_ok. */

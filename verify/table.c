@@ -4,14 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* Without what differs between the versions of a flavour: display widths, comments, the old name of utf8mb3. The names
- * in an ENUM or SET are the users' text, and stay whole. */
-#define TYPE_TEXT                                                                                                     \
-    "CONCAT_WS(' ', IF(DATA_TYPE IN ('enum', 'set'), COLUMN_TYPE, REGEXP_REPLACE(REGEXP_REPLACE(COLUMN_TYPE,"         \
-    " 'int[(][0-9]+[)]', 'int'), ' ?/[*].*[*]/', '')), REPLACE(COLLATION_NAME, 'utf8_', 'utf8mb3_'),"                  \
-    " IF(IS_NULLABLE = 'NO', 'NOT NULL', NULL))"
-/* The times of a system-versioned row may be ids of transactions, which each server counts for itself. */
-#define IS_COMPUTED "(EXTRA LIKE '%VIRTUAL GENERATED%' OR GENERATION_EXPRESSION IN ('ROW START', 'ROW END'))"
+#include "verify/query.h"
 
 enum { SET_MEMBERS_MAX = 64 };
 
@@ -21,15 +14,9 @@ static const char *keep(struct table *t, const char *text)
     return memcpy(arena_alloc(&t->arena, size), text, size);
 }
 
-static bool ask_about(struct session *s, const struct table *t, const char *select, const char *rest)
+static bool ask_about(struct session *s, const struct table *t, enum query_kind kind)
 {
-    struct text sql = session_sql();
-    text_addf(&sql, "%s WHERE TABLE_SCHEMA = ", select);
-    text_add_sql(&sql, t->schema);
-    text_add(&sql, " AND TABLE_NAME = ");
-    text_add_sql(&sql, t->name);
-    text_add(&sql, rest);
-    return session_ask(s, &sql);
+    return query_ask(s, &(struct query){.kind = kind, .t = t});
 }
 
 static void add_line(struct table *t, const struct text *line)
@@ -64,10 +51,7 @@ static unsigned count_choices(const char *type_text)
 
 static bool read_columns(struct session *s, struct table *t)
 {
-    if (!ask_about(s, t, "SELECT COLUMN_NAME, DATA_TYPE, CHARACTER_SET_NAME, IFNULL(GENERATION_EXPRESSION, '') <> '', "
-                   TYPE_TEXT ", " IS_COMPUTED " FROM information_schema.COLUMNS", " ORDER BY ORDINAL_POSITION")) {
-        return false;
-    }
+    if (!ask_about(s, t, QUERY_COLUMNS)) return false;
     t->columns = arena_alloc(&t->arena, (s->rows_n + 1) * sizeof *t->columns);
     for (; t->columns_n < s->rows_n; t->columns_n++) {
         uint32_t row = t->columns_n;
@@ -116,10 +100,7 @@ static void try_index(const struct session *s, struct table *t, uint32_t *row)
 
 static bool read_key(struct session *s, struct table *t)
 {
-    if (!ask_about(s, t, "SELECT INDEX_NAME, COLUMN_NAME, COLLATION, SUB_PART IS NULL AND NULLABLE <> 'YES' AND"
-                   " INDEX_TYPE = 'BTREE' FROM information_schema.STATISTICS",
-                   " AND NON_UNIQUE = 0 /*!80000 AND IS_VISIBLE = 'YES' */ /*M! AND IGNORED = 'NO' */"
-                   " ORDER BY INDEX_NAME <> 'PRIMARY', INDEX_NAME, SEQ_IN_INDEX")) return false;
+    if (!ask_about(s, t, QUERY_KEYS)) return false;
     for (uint32_t row = 0; row < s->rows_n && t->index == NULL;) try_index(s, t, &row);
     struct text line = session_sql();
     if (t->index == NULL) text_add(&line, "no key");
@@ -136,8 +117,7 @@ bool table_is_stored(const struct table *t)
 
 static bool read_all(struct session *s, struct table *t)
 {
-    if (!ask_about(s, t, "SELECT ENGINE, TABLE_TYPE, TABLE_COMMENT FROM information_schema.TABLES",
-                   " AND TABLE_TYPE IN " TABLE_TYPES)) return false;
+    if (!ask_about(s, t, QUERY_ENGINE)) return false;
     if (s->rows_n == 0) return true;
     /* The comment then has the server's error. */
     if (session_cell(s, 0, 0)[0] == '\0') return session_fail(s, session_cell(s, 0, 2));
@@ -154,6 +134,19 @@ static bool read_all(struct session *s, struct table *t)
     return !table_is_stored(t) || read_key(s, t);
 }
 
+/* FNV-1a. */
+static uint64_t take_fingerprint(const struct table *t)
+{
+    struct text all = session_sql();
+    uint64_t hash = UINT64_C(0xcbf29ce484222325);
+    table_add_listing(t, &(struct scope){0}, &all);
+    table_add_checksum(t, &(struct scope){0}, &all);
+    for (size_t i = 0; i < json_array_size(t->definition); i++)
+        text_addf(&all, "\n%s", json_string_value(json_array_get(t->definition, i)));
+    for (size_t i = 0; i < all.len; i++) hash = (hash ^ (unsigned char)all.base[i]) * UINT64_C(0x100000001b3);
+    return hash;
+}
+
 struct table *table_read(struct session *s, const char *schema, const char *name)
 {
     struct table *t = calloc(1, sizeof *t);
@@ -164,9 +157,12 @@ struct table *table_read(struct session *s, const char *schema, const char *name
     t->name = name;
     t->engine = "";
     t->definition = json_array();
-    if (read_all(s, t)) return t;
-    table_free(t);
-    return NULL;
+    if (!read_all(s, t)) {
+        table_free(t);
+        return NULL;
+    }
+    t->fingerprint = take_fingerprint(t);
+    return t;
 }
 
 void table_free(struct table *t)

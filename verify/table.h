@@ -12,8 +12,6 @@
 
 enum { TABLE_KEY_PARTS_MAX = 32, TABLE_NAME_SIZE = 2 * 64 * 4 + 2 };
 
-#define TABLE_TYPES "('BASE TABLE', 'SYSTEM VERSIONED', 'SEQUENCE')"
-
 enum column_kind { COLUMN_NUMBER, COLUMN_FLOAT, COLUMN_BITS, COLUMN_TEXT, COLUMN_BYTES, COLUMN_PRINTED };
 
 struct column {
@@ -42,6 +40,7 @@ struct table {
         const struct column *column;
         bool is_descending;
     } key[TABLE_KEY_PARTS_MAX];
+    uint64_t fingerprint; /* Of the definition and the SQL that reads it: where it is equal, checksums compare. */
     struct arena arena;
 };
 

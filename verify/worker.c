@@ -8,11 +8,11 @@
 
 #include "fsm/verify.h"
 #include "lib/address.h"
-#include "mysql/flavour.h"
-#include "mysql/survey_sql.h"
+#include "lib/clock.h"
+#include "verify/relay.h"
 #include "verify/run.h"
 
-enum { CONNECT_MS = 3000, TRIES_MAX = 3 };
+enum { CONNECT_MS = 3000, TRIES_MAX = 3, AGENTS_MS = 4000 };
 
 static const char *text_at(json_t *object, const char *key)
 {
@@ -33,19 +33,6 @@ static void read_account(json_t *account, struct db_endpoint *to)
         to->password[i] = (char)json_integer_value(json_array_get(bytes, i));
 }
 
-/* A statement holds a metadata lock, behind which a client's DDL would queue all others: so none runs for long. */
-static const char *session_settings(enum fsm_flavour flavour)
-{
-    static char settings[1536];
-    struct text text = TEXT_ON(settings);
-    text_addf(&text, "%s;\nSET SESSION sql_mode = 'NO_AUTO_VALUE_ON_ZERO,ALLOW_INVALID_DATES', sql_auto_is_null = 0,"
-                     " lock_wait_timeout = 1, innodb_lock_wait_timeout = 1, %s",
-              flavour_find(flavour)->session_settings,
-              flavour == FLAVOUR_MARIADB ? "max_statement_time = 2" : "max_execution_time = 2000");
-    MUST(!text.cut);
-    return settings;
-}
-
 static void read_server(struct run *run, json_t *order, json_t *given)
 {
     struct server *s = &run->servers[run->servers_n++];
@@ -56,7 +43,7 @@ static void read_server(struct run *run, json_t *order, json_t *given)
     read_account(json_object_get(order, "probe"), &s->endpoint);
     MUST(address_split(text_at(given, "address"), s->endpoint.host, sizeof s->endpoint.host, &s->endpoint.port) == 0);
     s->endpoint.init_sql = session_settings(run->flavour);
-    session_open(&s->session, &s->endpoint);
+    session_open(&s->session, &s->endpoint, run->flavour);
     if (text_at(given, "problem")[0] != '\0') result_leave_server(run, s, text_at(given, "problem"));
 }
 
@@ -77,30 +64,54 @@ static void read_order(struct run *run, json_t *order)
     run->check = fsm_check_parse(text_at(order, "check"));
     run->is_partial = run->check == CHECK_PART;
     run->has_catalogue = json_is_true(json_object_get(order, "copy"));
+    run->agents_at = mono_add_ms(clock_mono(), AGENTS_MS - json_integer_value(json_object_get(order, "led_ms")));
     MUST(json_array_size(servers) >= 1 && json_array_size(servers) <= FSM_SERVERS_MAX);
     for (size_t i = 0; i < json_array_size(servers); i++) read_server(run, order, json_array_get(servers, i));
     if (run->servers[0].differed && !run->is_by_operator)
         run->doubt = "the master's own data differed when it was a replica";
 }
 
+static bool is_that_server(struct server *server)
+{
+    struct session *s = &server->session;
+    return text_equal(session_cell(s, 0, 0), server->identity) || session_fail(s, "another server answers there");
+}
+
 /* An account that may not read a table does not see it, and all would seem to be the same. */
+static bool may_read(const struct session *s)
+{
+    return text_equal(session_cell(s, 0, 1), "1");
+}
+
+/* The session has the probe account's answer. */
+static bool turn_to_agent(struct run *run, struct server *server)
+{
+    struct session *s = &server->session;
+    char account[FSM_TEXT_SIZE], why[FSM_TEXT_SIZE];
+    struct text text = TEXT_ON(why);
+    (void)TEXT_COPY(account, session_cell(s, 0, 2));
+    relay_attach(s, server->name);
+    while (!query_ask(s, &(struct query){.kind = QUERY_ACCESS}) && relay_lacks_agent(s) &&
+           mono_before(clock_mono(), run->agents_at)) run_pause_ms(100);
+    if (s->is_ok && is_that_server(server) && may_read(s)) return true;
+    run->is_hopeless = s->is_ok || relay_lacks_agent(s) || session_was_refused(s);
+    text_add(&text, "the probe account may not read the data, ");
+    if (relay_lacks_agent(s)) text_add(&text, "and no agent can");
+    else text_addf(&text, "nor can the agent (%.80s)", s->is_ok ? "its login lacks SELECT" : s->error);
+    text_addf(&text, "; run on the master: GRANT SELECT ON *.* TO %s", account);
+    return session_fail(s, why);
+}
+
 static bool examine(struct run *run, struct server *server)
 {
     struct session *s = &server->session;
     struct permit permit;
-    char why[FSM_TEXT_SIZE];
-    struct text text = TEXT_ON(why);
-    for (unsigned tries_n = 1; !session_askf(s, "SELECT identity, " SURVEY_HAS("SELECT") ", " SURVEY_ACCOUNT
-                                                " FROM regent.fence"); tries_n++) {
+    for (unsigned tries_n = 1; !query_ask(s, &(struct query){.kind = QUERY_ACCESS}); tries_n++) {
         if (tries_n == TRIES_MAX) return false;
         run_pause_ms(500);
         if (!leader_ask(server, false, &permit)) return session_fail(s, permit.problem);
     }
-    if (!text_equal(session_cell(s, 0, 0), server->identity)) return session_fail(s, "another server answers there");
-    text_addf(&text, "the probe account may not read the data; run on the master: GRANT SELECT ON *.* TO %s",
-              session_cell(s, 0, 2));
-    run->is_hopeless = !text_equal(session_cell(s, 0, 1), "1");
-    return !run->is_hopeless || session_fail(s, why);
+    return is_that_server(server) && (may_read(s) || turn_to_agent(run, server));
 }
 
 static bool examine_all(struct run *run)

@@ -3,7 +3,7 @@
  * It is regentd itself, started with WORKER_ARGUMENT. It may block and take memory, and the leader ends all its
  * sessions at once by killing it. Both write one JSON object a line, over the worker's standard input:
  *
- *   leader  {id, flavour, table, remedy, by_operator, hindrance, probe, control,
+ *   leader  {id, flavour, table, remedy, by_operator, hindrance, probe, control, led_ms,
  *            servers: [{name, address, identity, problem, differs, differs_in}]}
  *                                     the order; the master comes first, a password is a list of bytes
  *   worker  {progress}
@@ -14,7 +14,9 @@
  *   leader  {}                        when that is committed
  *
  * The order for a check of one server in doubt (fsm/doubt.h) has {check, copy, undo, cut_job, replication} in place of
- * the first five keys but the flavour, and that server comes last. Its result is {outcome, text, table}. */
+ * the first five keys but the flavour, and that server comes last. Its result is {outcome, text, table}.
+ *
+ * A second socket leads to the agents: frames.h. */
 #ifndef REGENT_VERIFY_WORKER_H
 #define REGENT_VERIFY_WORKER_H
 
