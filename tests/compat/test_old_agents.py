@@ -52,6 +52,9 @@ class WithAgents(Mixed):
         done = json.loads(self.group.regent("--json", *words, seconds=120)[1])
         assert done["state"] == "finished", done
 
+    def verify(self):
+        return json.loads(self.group.regent("--json", "verify", "shop", check=False, seconds=90)[1])["verification"]
+
     def wait_ok(self, master):
         self.group.wait_cluster(lambda c: c["state"] == "ok" and c["master"] == master and not c["plan"]
                                 and {master, *c["ackers"]} == {"db1", "db2"}, f"all is in place under {master}", 60)
@@ -87,6 +90,7 @@ def test_upgrade_of_managers_and_agents(stage):
     db1.kill()  # A new leader among old managers replaces it, and an old agent starts it again.
     stage.wait_ok("db2")
     stage.upgrade_managers()
+    assert "no agent can" in stage.verify()["text"]
     stage.job("server", "restart", "shop", db3.name)
     for name in stage.agents:
         stage.replace_agent(name, "regent-agent")
