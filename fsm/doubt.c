@@ -138,7 +138,7 @@ struct change {
     struct text text; /* Of its event. */
 };
 
-/* Most restarts are clean, and most servers have only InnoDB. So the server goes on meanwhile, without an event. */
+/* Most restarts are clean, and most servers have only InnoDB. So the server stays in use, without an event. */
 static enum fsm_code start(struct change *x)
 {
     struct fsm_doubt *doubt = &x->s->doubt;

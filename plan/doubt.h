@@ -7,7 +7,7 @@
 
 /* True when the server was restarted from a run that was not durable, and it is not known yet how that run ended. */
 bool doubt_awaits_shutdown(const struct fsm_server *server, const struct view_facts *facts);
-/* True unless a crash may have taken commits from it. Whoever trusts a server across a restart asks this. */
+/* True unless a crash may have taken commits from it. No server is trusted across a restart without this. */
 bool doubt_has_all_commits(const struct work *w, uint8_t server);
 /* Why the server is neither candidate nor donor: a static text, or NULL. */
 const char *doubt_problem(const struct work *w, uint8_t server);

@@ -5,7 +5,8 @@
  * under locks on the master (point.c), which is exact.
  *
  * Some rows cannot be locked: those of engines without row locks, and a large table without a key. They differ when
- * they stay as they are on both servers for several looks, with no write to them under way. */
+ * they stay as they are on both servers for several looks, with no write to them under way. Without row locks a write
+ * is logged before a reader sees it, so there a look also counts when no write falls into it. */
 #include <stdlib.h>
 #include <string.h>
 
@@ -17,6 +18,10 @@ enum {
     TRIES_MAX = 6,
     STEADY_LOOKS_N = 6,
     STEADY_PAUSE_MS = 130,
+    QUIET_LOOKS_N = 20, /* So many, because a write that is taken back within one look is not seen. */
+    QUIET_TRIES_MAX = 200,
+    QUIET_PAUSE_MS = 20,
+    QUIET_MS = 20000,
     KEYLESS_LOCKED_MAX = 5000, /* Rows. */
     LOCKED_DEADLINE_MS = 400,
 };
@@ -141,6 +146,30 @@ static bool is_steady(const struct search *x, const struct search *first, const 
     return is_alike(x->ours, first->ours, key) && is_alike(x->theirs, first->theirs, key);
 }
 
+/* '*has_moved': too few looks fell between two writes. */
+static bool look_between_writes(struct search *x, const char **keys, unsigned *keys_n, bool *has_moved)
+{
+    struct mono began = clock_mono();
+    unsigned quiet_n = 0;
+    for (unsigned i = 0; i < QUIET_TRIES_MAX && quiet_n < QUIET_LOOKS_N && *keys_n > 0; i++) {
+        if (mono_since_ms(clock_mono(), began) > QUIET_MS) break;
+        run_pause_ms(1 + (unsigned)(clock_random() % QUIET_PAUSE_MS));
+        if (!look(x, QUERY_LISTING, &(struct scope){.keys = keys, .keys_n = *keys_n})) return false;
+        *keys_n = sift(x, keys, *keys_n);
+        if (*keys_n == 0) break;
+        json_t *before = json_incref(x->ours);
+        bool is_read = list(x, x->master, QUERY_LISTING, &(struct scope){.keys = keys, .keys_n = *keys_n},
+                            SESSION_DEADLINE_MS);
+        bool is_quiet = true;
+        for (unsigned k = 0; k < *keys_n; k++) is_quiet &= is_alike(before, x->ours, keys[k]);
+        quiet_n += is_quiet;
+        json_decref(before);
+        if (!is_read) return false;
+    }
+    *has_moved = quiet_n < QUIET_LOOKS_N;
+    return true;
+}
+
 static bool settle_by_time(struct search *x, const char **keys, unsigned keys_n)
 {
     struct search first = {.ours = json_incref(x->ours), .theirs = json_incref(x->theirs)};
@@ -155,6 +184,7 @@ static bool settle_by_time(struct search *x, const char **keys, unsigned keys_n)
     }
     json_decref(first.ours);
     json_decref(first.theirs);
+    if (is_read && has_moved && !table_has_row_locks(x->t)) is_read = look_between_writes(x, keys, &keys_n, &has_moved);
     if (is_read && keys_n > 0 && has_moved) {
         result_leave_table(x->run, x->replica, x->t->label, "it is written to all the time, and its rows cannot be "
                            "locked: give it a primary key and InnoDB, or verify it in a quiet moment", false);
