@@ -14,7 +14,7 @@ class Lab:
 
     def __init__(self, flavour="mariadb", failures=(), plan=None, **db3):
         self.scene, self.failures, self.done = SimpleNamespace(flavour=flavour), list(failures), []
-        servers = [dict(name=name, state="member", reason=None, job=None) for name in self.servers]
+        servers = [dict(name=name, state="member", reason=None, job=None, differs=False) for name in self.servers]
         servers[2] |= db3
         self.status = json.dumps({"clusters": [dict(master="db1", plan=plan, servers=servers)]})
 
@@ -30,7 +30,8 @@ class Lab:
 
 
 @pytest.mark.parametrize("lab, orders_n", [
-    (Lab(state="quarantined"), 1), (Lab(reason="broken; run regent server rebuild shop db3"), 1),
+    (Lab(state="quarantined"), 1), (Lab(differs=True), 1),
+    (Lab(reason="broken; run regent server rebuild shop db3"), 1),
     (Lab(state="quarantined", failures=["the donor is busy"]), 2), (Lab(reason="it lags"), 0),
     (Lab(state="quarantined", job={"state": "running"}), 0), (Lab(state="quarantined", plan={"kind": "rejoin"}), 0)])
 def test_a_server_that_stays_out_is_rebuilt_once(monkeypatch, lab, orders_n):
