@@ -147,9 +147,9 @@ static void no_field_was_added_without_its_bytes(void **arg)
     assert_int_equal(sizeof(struct view_channel), 1952);
     assert_int_equal(sizeof(struct view_facts), 12368);
     assert_int_equal(sizeof(struct view_observation), 13400);
-    assert_int_equal(sizeof(struct fsm_server), 1520);
+    assert_int_equal(sizeof(struct fsm_server), 1816);
     assert_int_equal(sizeof(struct fsm_reign), 688);
-    assert_int_equal(sizeof(struct fsm_cluster), 54072);
+    assert_int_equal(sizeof(struct fsm_cluster), 58808);
     assert_int_equal(sizeof(struct fsm_plan), 20400);
     assert_int_equal(sizeof(struct fsm_event), 1944);
     assert_int_equal(sizeof(struct fsm_dedup), 40);

@@ -96,8 +96,8 @@ static void the_header_is_checked(void **arg)
     data[0] ^= 1;
     refused_snapshot(x, data, size, -EPROTO, "not one of Regent");
     data[0] ^= 1;
-    data[8] = 3;
-    refused_snapshot(x, data, size, -ENOTSUP, "speaks versions 1 to 2");
+    data[8] = 4;
+    refused_snapshot(x, data, size, -ENOTSUP, "speaks versions 1 to 3");
     data[8] = 0;
     refused_snapshot(x, data, size, -EPROTO, "version 0");
     data[8] = 1;

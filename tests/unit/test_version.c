@@ -136,16 +136,16 @@ static void only_the_next_step_raises(void **arg)
 static void the_switch_to_an_unknown_version_is_beyond(void **arg)
 {
     struct version_log *l = version_log_new();
-    struct fsm_command command = {.id = {8, 1, 0}, .kind = CMD_VERSION, .u.version = {1, 3}};
+    struct fsm_command command = {.id = {8, 1, 0}, .kind = CMD_VERSION, .u.version = {1, 4}};
     (void)arg;
     assert_true(fsm_command_is_beyond(&l->state, &command));
     command.u.version.from = 2; /* Refused by all, so nobody has to stop. */
     assert_false(fsm_command_is_beyond(&l->state, &command));
     command.u.version.from = 1;
-    command.u.version.to = 2;
+    command.u.version.to = 3;
     assert_false(fsm_command_is_beyond(&l->state, &command));
     command.kind = CMD_EVENT;
-    command.u.version.to = 3;
+    command.u.version.to = 4;
     assert_false(fsm_command_is_beyond(&l->state, &command));
     free(l);
 }
