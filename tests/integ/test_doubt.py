@@ -69,7 +69,6 @@ def return_with_tail(stage, statements):
     return stage.cluster.master
 
 
-@pytest.mark.both
 def test_the_rows_of_an_undo_are_compared_whatever_their_keys(scene):
     """Each table has one row that the tail touches, and one that it does not. Both differ."""
     keys = KEYS + (MARIADB_KEYS if scene.flavour == "mariadb" else [])
@@ -177,7 +176,6 @@ def test_a_master_that_was_not_durable_is_not_opened_again(scene):
     assert not master.is_writable()
 
 
-@pytest.mark.both
 def test_only_a_crash_while_it_is_not_durable_puts_a_replica_in_doubt(scene):
     stage = set_up(scene)
     master, backup, replica = stage.cluster.servers
@@ -216,6 +214,7 @@ def test_the_only_acker_serves_while_it_is_in_doubt(scene):
     master, backup = stage.cluster.servers
     stage.write(10)
     relax(stage, backup)
+    backup.sql("STOP SLAVE", "FLUSH LOCAL ENGINE LOGS")  # So that this crash takes nothing.
     restart(backup, backup.kill)
     stage.write(20)
     wait_for("it is compared", 30, lambda: events(stage, "doubt.cleared"))
