@@ -105,7 +105,12 @@ int losses_find(const struct site *site, bool may_dump, struct losses *losses, s
 {
     struct text of_files = TEXT_ON(losses->of_files), of_dump = TEXT_ON(losses->of_dump);
     int rv = find_of_files(site, &of_files, e);
-    return rv != 0 || !may_dump ? rv : find_of_dump(site, &of_dump, e);
+    struct err problem = {0};
+    /* These questions read every column of the catalogue. A copy of files does not depend on them. */
+    if (rv == 0 && may_dump && find_of_dump(site, &of_dump, &problem) != 0 && of_dump.len == 0) {
+        text_addf(&of_dump, "it is not known what a dump would lose: %s", problem.text);
+    }
+    return rv;
 }
 
 int losses_dump_needs_lock(const struct site *site, bool *needs_lock, struct err *e)

@@ -118,7 +118,7 @@ def test_the_rows_that_a_start_has_cut_are_compared(scene):
     master, backup, _ = stage.cluster.servers
     on_all(stage, "CREATE TABLE shop.orders (id INT PRIMARY KEY, n INT)", "INSERT INTO shop.orders VALUES (1,0), (2,0)")
     backup.force("UPDATE shop.orders SET n = 5", logged=False)
-    stage.agents[master.name].write_config(auto_rebuild=False)
+    stage.agents[master.name].write_config(auto_rebuild="false")
     stage.agents[master.name].kill()
     commit_unanswered(stage, ["UPDATE shop.orders SET n = 1 WHERE id = 2"])
     stage.agents[master.name].start()
