@@ -142,6 +142,10 @@ static int receive_files(struct task *task, struct line *line, struct manifest *
     rv = copy_receive(task, line, COPY_SEND_FILES, fd, e);
     close(fd);
     if (rv == 0 || rv == -EPIPE) rv = tool_wait(&t, 0, e) != 0 ? -EIO : rv;
+    if (rv == -EPIPE) { /* Its exit code is 0 then. */
+        rv = err_set(e, -EIO, "mbstream has stopped early, as it does for a hidden directory without files: remove "
+                              "those from the data directory of %s", task->order->peer);
+    }
     tool_kill(&t);
     if (rv == 0) rv = copy_prepare(site, to, &site->owner, e);
     return rv != 0 ? rv : manifest_read_position(m, to, e);

@@ -8,6 +8,7 @@
 
 #include "agent/copy.h"
 #include "lib/clock.h"
+#include "lib/file.h"
 #include "lib/log.h"
 
 enum { HANDSHAKE_MS = 3000, QUIET_MS = 1000, STALLED_MS = 600000 };
@@ -52,6 +53,14 @@ static int pass_on(struct task *task, struct line *line, int fd, uint64_t *bytes
     }
 }
 
+#define NOT_EMPTY(site) PATH("%s/not-empty", (site)->work)
+
+/* For a directory without files mariadb-backup sends a db.opt, and mbstream stops at a name that begins with a dot. */
+static int fill_work_dir(const struct site *site, struct err *e)
+{
+    return tree_exists(site->work) ? file_write_atomic(NOT_EMPTY(site), "", 0, 0600, e) : 0;
+}
+
 static int send_data(struct task *task, struct line *line, bool is_dump, struct err *e)
 {
     struct tool t = {0};
@@ -59,6 +68,7 @@ static int send_data(struct task *task, struct line *line, bool is_dump, struct 
     if (is_dump) {
         if (add_dump_tool(task->site, &t, e) != 0) return e->code;
     } else {
+        if (fill_work_dir(task->site, e) != 0) return e->code;
         copy_add_backup_tool(task->site, &t);
         tool_add(&t, "--stream=xbstream");
         tool_add(&t, "--target-dir=%s", task->site->config->state_dir);
@@ -70,6 +80,7 @@ static int send_data(struct task *task, struct line *line, bool is_dump, struct 
     close(fd);
     if (rv == 0) rv = tool_wait(&t, 0, e);
     tool_kill(&t);
+    (void)unlink(NOT_EMPTY(task->site));
     return rv != 0 ? rv : line_send(line, &(struct frame_header){.type = COPY_END, .request = bytes}, NULL, e);
 }
 

@@ -256,6 +256,22 @@ def test_mount_point_inside_is_refused(scene, own_mounts):
     assert_refused(set_up_with(scene, lay_out), "/binlog is a mount point inside", *REBUILD)
 
 
+@pytest.mark.mariadb_in_full
+def test_donor_may_keep_old_data_inside_its_data_directory(scene, own_mounts):
+    """It does so where that is a mount point. mbstream takes no hidden directory."""
+    def lay_out(stage, _):
+        data = stage.cluster.master.data
+        subprocess.run(["mount", "--bind", data, data], check=True)
+        scene.at_close(lambda: subprocess.run(["umount", "-l", data], check=False))
+        os.makedirs(f"{data}/.regent/old-1")
+
+    stage = set_up_with(scene, lay_out)
+    regent(stage, *REBUILD)
+    os.mkdir(f"{stage.cluster.master.data}/.cache")
+    assert "hidden directory" in regent(stage, *REBUILD, code=1)
+    finish(stage)
+
+
 @pytest.mark.both_in_full
 def test_old_data_comes_back_when_the_copy_does_not_start(scene):
     """The system tablespace of this host has another name than the donor's."""
