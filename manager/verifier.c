@@ -20,6 +20,7 @@ enum {
     DOUBT_MS = 2000,     /* And so long before it leaves a replica out. */
     PROPOSE_AGAIN_MS = 1000,
     SEARCH_MS = 100,
+    LOG_MS = 10000,
     RETRY_MS = 1000,     /* After a check that did not finish; then it doubles, */
     DOUBLINGS_MAX = 6,   /* up to a minute. */
     WHOLE = FSM_SERVERS_MAX, /* The place of a cluster's verification, behind the checks of its servers. */
@@ -34,7 +35,7 @@ struct task {
     unsigned tries_n;         /* Of this check, without a result. */
     uint64_t id, epoch, term; /* For which the worker runs, or is to. */
     struct wall began;        /* Of the worker. */
-    struct mono start_at, calm_at, doubt_at, propose_at;
+    struct mono start_at, calm_at, doubt_at, propose_at, logged_at;
     struct child child;
     json_t *asked;  /* The worker's line that waits for an answer. */
     bool is_proposing;
@@ -220,6 +221,16 @@ static void permit(struct task *t, const struct plan_input *input)
                         (json_int_t)fsm_token_at(input->state, input->state->index), "term", (json_int_t)t->term));
 }
 
+/* No operator watches a check, and the status has only what is committed. */
+static void log_progress(struct task *t)
+{
+    if (!mono_is_set(t->logged_at)) t->logged_at = now_of(t);
+    if (mono_since_ms(now_of(t), t->logged_at) < LOG_MS) return;
+    t->logged_at = now_of(t);
+    log_info("check.progress", "cluster=%s server=%s text=\"%s\"", cluster_of(t)->name,
+             cluster_of(t)->servers[t->server].name, t->progress);
+}
+
 static void listen_to_worker(struct task *t)
 {
     json_t *line;
@@ -229,6 +240,7 @@ static void listen_to_worker(struct task *t)
             return;
         }
         (void)TEXT_COPY(t->progress, text_at(line, "progress"));
+        if (t->check != fsm_check_none) log_progress(t);
         json_decref(line);
     }
 }

@@ -131,6 +131,15 @@ const char *doubt_check_problem(const struct plan_input *input, uint8_t server, 
     return facts_of(&w, server)->stalled_ms > 0 ? "its commits wait" : NULL;
 }
 
+bool doubt_is_compared(const struct plan_input *input, uint8_t server)
+{
+    const struct fsm_doubt *doubt = &input->state->clusters[input->cluster].servers[server].doubt;
+    enum fsm_check check = fsm_doubt_next_check(doubt);
+    bool is_lasting;
+    if (check == fsm_check_none || doubt->text[0] != '\0') return false;
+    return doubt_check_problem(input, server, check, &is_lasting) == NULL;
+}
+
 /* --- commands --- */
 
 void doubt_fill_release(const struct plan_input *input, uint8_t server, enum fsm_doubt_act act,

@@ -19,6 +19,8 @@ enum fsm_check doubt_find_check(const struct plan_input *input, uint8_t server);
 /* Why that check cannot begin now: a static text, or NULL. '*is_lasting': waiting does not help. */
 const char *doubt_check_problem(const struct plan_input *input, uint8_t server, enum fsm_check check,
                                 bool *is_lasting);
+/* True while a check of its doubt can run, and has not failed. */
+bool doubt_is_compared(const struct plan_input *input, uint8_t server);
 /* The replica with which a restarted master is compared; FSM_SERVER_NONE: there is none now. */
 uint8_t doubt_find_witness(const struct plan_input *input);
 

@@ -2,6 +2,7 @@
 #include <stdlib.h>
 
 #include "lib/clock.h"
+#include "plan/doubt.h"
 #include "plan/jobs.h"
 #include "request/report.h"
 
@@ -47,13 +48,15 @@ static json_t *agent_of(const struct host_view *host, const char *problems)
                      r->has_vip ? json_boolean(holds_vip) : json_null());
 }
 
-static json_t *job_of(const struct fsm_server *s, const struct host_view *host)
+static json_t *job_of(const struct fsm_server *s, const struct host_view *host, bool is_compared)
 {
     static const struct host_progress none = {0};
     const struct fsm_job *job = &s->job;
     bool is_reported = fsm_job_runs(job) && host != NULL && host->report.token == job->token;
     const struct host_progress *p = is_reported ? &host->report.progress : &none;
     bool is_working = is_reported && host->is_connected && host->report.state == PLAN_STATE_RUNNING;
+    /* The comparison of a large copy takes hours, and is no reason to stop waiting. */
+    is_working |= fsm_job_runs(job) && job->step == JOB_STEP_FOLLOW && is_compared;
     return json_pack("{s:I, s:b, s:s, s:s, s:s, s:b, s:o, s:o, s:o, s:o, s:I, s:I, s:I}", "id", (json_int_t)job->id,
                      "working", is_working, "kind",
                      fsm_job_kind_name(job->kind), "step", fsm_job_step_name(job->step), "state",
@@ -67,7 +70,8 @@ void report_add_agent(json_t *to, const struct fsm_cluster *cluster, uint8_t ser
 {
     const struct fsm_server *s = &cluster->servers[server];
     const struct host_view *host = input != NULL ? input->hosts[server] : NULL;
-    if (s->job.token != 0) MUST(json_object_set_new(to, "job", job_of(s, host)) == 0);
+    bool is_compared = input != NULL && input->view != NULL && doubt_is_compared(input, server);
+    if (s->job.token != 0) MUST(json_object_set_new(to, "job", job_of(s, host, is_compared)) == 0);
     if (host == NULL) return;
     char problems[4 * FSM_TEXT_SIZE];
     struct text text = TEXT_ON(problems);
