@@ -107,6 +107,8 @@ static const char *find_comparison_problem(const struct work *w, uint8_t server,
     uint8_t master = w->cluster->master;
     if (server == master) return find_master_problem(w, is_lasting);
     const char *lasting = verify_lasting_problem(w->in, server);
+    bool has_crashed = (w->cluster->servers[server].doubt.causes & DOUBT_BY_CRASH) != 0;
+    if (has_crashed && follow_is_hopeless(w, server)) lasting = "it cannot follow the master any more";
     *is_lasting = lasting != NULL;
     if (lasting != NULL) return lasting;
     if (doubt_problem(w, master) != NULL) return "the master's own data is in doubt";

@@ -262,6 +262,13 @@ static bool is_diverged(const struct work *w, uint8_t server)
            choose_is_errant(w, f->executed);
 }
 
+bool follow_is_hopeless(const struct work *w, uint8_t server)
+{
+    const struct view_channel *ch = only_channel(facts_of(w, server));
+    if (ch == NULL || (ch->io != VIEW_IO_NO && ch->applier) || facts_of(w, w->cluster->master)->read_only) return false;
+    return has_error(ch) || (was_restarted(w, ch) && is_diverged(w, server));
+}
+
 /* Why Regent does not start a stopped replica, and what to do; NULL: Regent starts it. */
 static const char *refusal(const struct work *w, uint8_t server)
 {

@@ -110,6 +110,8 @@ bool rejoin_begin(struct work *w); /* Likewise: a former master becomes a replic
 bool tune_begin(struct work *w);   /* Likewise: a setting of a member is corrected. */
 /* True when the master was read, open, a moment ago, and no other server may be open. */
 bool follow_has_master(const struct work *w);
+/* True when a replica has stopped on a lasting error, or cannot continue from where its restart has left it. */
+bool follow_is_hopeless(const struct work *w, uint8_t server);
 /* True when 'server' is an acker of the current reign, and without it too few are attached. */
 bool follow_is_to_acknowledge(const struct work *w, uint8_t server);
 bool stall_begin(struct work *w); /* True when an acker that is there is to be attached again: proposed. */

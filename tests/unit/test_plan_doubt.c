@@ -210,6 +210,21 @@ static void a_replica_that_has_crashed_so_follows_once_it_can_be_compared(void *
     assert_int_equal(shop->servers[DB3].state, SERVER_QUARANTINED);
 }
 
+static void one_that_cannot_follow_after_such_a_crash_is_not_waited_for(void **state)
+{
+    bool is_lasting = false;
+    (void)state;
+    crash_relaxed(DB3);
+    world_run(w, 1500);
+    end_check(DB3, CHECK_SHUTDOWN, OUTCOME_IMPOSSIBLE);
+    assert_null(doubt_check_problem(&in, DB3, CHECK_ACCESS, &is_lasting));
+    w->servers[DB3].received = --w->servers[DB3].applied; /* Its engine has lost what its binary log has. */
+    world_run(w, 1500);
+    (void)look();
+    assert_non_null(doubt_check_problem(&in, DB3, CHECK_ACCESS, &is_lasting));
+    assert_true(is_lasting);
+}
+
 static void a_run_is_durable_again_only_after_a_flush(void **state)
 {
     (void)state;
@@ -258,6 +273,7 @@ int main(void)
         TEST(a_master_that_was_not_durable_is_replaced_and_not_taken_back),
         TEST(such_a_master_proves_nothing),
         TEST(a_replica_that_has_crashed_so_follows_once_it_can_be_compared),
+        TEST(one_that_cannot_follow_after_such_a_crash_is_not_waited_for),
         TEST(a_run_is_durable_again_only_after_a_flush),
         TEST(a_restart_keeps_no_server_out),
         TEST(version_two_has_no_doubts),
