@@ -42,10 +42,11 @@ bool passing_source_refuses(uint32_t error)
     return error == 1236 || error == 13114; /* MariaDB, MySQL. */
 }
 
-/* Lock wait, deadlock, read lock, memory, killed, and statements that took too long. */
+/* Lock wait, deadlock, read lock, memory, killed, and statements that took too long. 3030 is what MySQL's
+ * parallel workers report of a deadlock with their order of commits; mysql/mysql/probe.c prefers any other cause. */
 static bool is_passing_applier_error(uint32_t error)
 {
-    static const uint32_t errors[] = {1037, 1038, 1041, 1205, 1206, 1213, 1223, 1317, 1927, 1964, 1969, 4192};
+    static const uint32_t errors[] = {1037, 1038, 1041, 1205, 1206, 1213, 1223, 1317, 1927, 1964, 1969, 3030, 4192};
     return has(errors, ARRAY_LEN(errors), error);
 }
 

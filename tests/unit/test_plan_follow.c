@@ -140,6 +140,11 @@ static void test_applier_that_a_lock_stopped_is_started(void **state)
     assert_true(follows(DB2) && w->servers[DB2].applier && w->servers[DB2].replica_flag);
 
     w->servers[DB3].applier = false;
+    w->servers[DB3].sql_errno = 3030;
+    world_run(w, 3000);
+    assert_true(w->servers[DB3].applier);
+
+    w->servers[DB3].applier = false;
     w->servers[DB3].sql_errno = 1062;
     uint64_t before = newest()->token;
     world_run(w, 3000);
