@@ -38,6 +38,17 @@ static void add_about(const struct table *t, const char *select, const char *res
     text_add(sql, rest);
 }
 
+/* The first statement after a crash repairs a table of MyISAM or Aria. One that is killed would leave it unusable, and
+ * one of a read-only session, as an agent's is, fails. */
+static void add_open(bool is_mariadb, const struct table *t, struct text *sql)
+{
+    text_add(sql, "SET TRANSACTION READ WRITE; ");
+    text_add(sql, is_mariadb ? "SET STATEMENT max_statement_time = 0 FOR SELECT 1 FROM "
+                             : "SELECT /*+ MAX_EXECUTION_TIME(2000000000) */ 1 FROM ");
+    table_add_name(t, sql);
+    text_add(sql, " LIMIT 0; ROLLBACK");
+}
+
 /* It waits for a lock only while it holds no other, so it is no cause of a client's deadlock. */
 static void add_lock(bool is_mariadb, const struct query *q, struct text *sql)
 {
@@ -82,6 +93,7 @@ static void add_query(bool is_mariadb, const struct query *q, struct text *sql)
                   " AND NON_UNIQUE = 0 /*!80000 AND IS_VISIBLE = 'YES' */ /*M! AND IGNORED = 'NO' */"
                   " ORDER BY INDEX_NAME <> 'PRIMARY', INDEX_NAME, SEQ_IN_INDEX", sql);
         return;
+    case QUERY_OPEN: add_open(is_mariadb, q->t, sql); return;
     case QUERY_BOUNDARY: table_add_boundary(q->t, q->scope.after, q->rows_n, sql); return;
     case QUERY_CHECKSUM: table_add_checksum(q->t, &q->scope, sql); return;
     case QUERY_DIRTY_LISTING:

@@ -15,6 +15,7 @@ enum query_kind {
     QUERY_ENGINE,        /* From here on of one table: the parts of its definition. */
     QUERY_COLUMNS,
     QUERY_KEYS,
+    QUERY_OPEN,          /* No rows. It has no time limit on the server. */
     QUERY_BOUNDARY,      /* From here on of its rows, as in table.h. */
     QUERY_CHECKSUM,
     QUERY_LISTING,

@@ -100,6 +100,10 @@ static void try_index(const struct session *s, struct table *t, uint32_t *row)
 
 static bool read_key(struct session *s, struct table *t)
 {
+    if (!table_has_row_locks(t)) { /* While it is marked as crashed, the catalogue shows no keys. */
+        query_send(s, &(struct query){.kind = QUERY_OPEN, .t = t}, QUERY_LIST_MS);
+        if (!session_await(s)) return false;
+    }
     if (!ask_about(s, t, QUERY_KEYS)) return false;
     for (uint32_t row = 0; row < s->rows_n && t->index == NULL;) try_index(s, t, &row);
     struct text line = session_sql();
