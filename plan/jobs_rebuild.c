@@ -268,12 +268,23 @@ static bool is_calm(const struct work *w, uint8_t server)
            (!evidence_reached(w->cluster, w->in->view, server) || work_is_read_since(w, server));
 }
 
+/* A start that cuts the binary log has a channel for a moment, which would pass for an operator's. */
+static bool is_read_during_start(const struct work *w, uint8_t server)
+{
+    const struct fsm_job *job = &w->cluster->servers[server].job;
+    const struct view_observation *o = evidence_self(w->in->view, server);
+    if (job->kind != JOB_START || (job->flags & JOB_DROPS_TAIL) == 0) return false;
+    return evidence_reached(w->cluster, w->in->view, server) &&
+           jobs_since_ms(w, job->changed) <= o->ok_age_ms + o->took_ms;
+}
+
 bool rebuild_begin(struct work *w, uint8_t server)
 {
     const struct fsm_server *s = &w->cluster->servers[server];
     struct fsm_cmd_job job = {0};
     const char *cause = "the last try has failed";
     if (fsm_job_problem(w->cluster, server, JOB_REBUILD) != NULL || !is_calm(w, server)) return false;
+    if (is_read_during_start(w, server)) return false;
     if (jobs_retries(s)) {
         if (jobs_since_ms(w, s->job.changed) < (int64_t)RETRY_MS << (s->job.failures_n & 7)) return true;
         job.flags = s->job.flags | JOB_IS_RETRY;
