@@ -396,8 +396,11 @@ static bool run_check(struct task *t, uint64_t term, enum fsm_check check, const
         return true;
     }
     if (!stop(t)) return true;
-    if (!is_same) *t = (struct task){.owner = t->owner, .cluster = t->cluster, .server = t->server, .check = check,
-                                     .removals = c->removals, .id = id, .epoch = c->epoch, .term = term};
+    if (!is_same) {
+        *t = (struct task){.owner = t->owner, .cluster = t->cluster, .server = t->server, .check = check,
+                           .removals = c->removals, .id = id, .epoch = c->epoch, .term = term};
+    }
+    if (check != fsm_check_none && !is_in_the_way) carry_on_check(t, input);
     return check != fsm_check_none;
 }
 
@@ -416,7 +419,8 @@ static struct task *find_task(struct verifier *v, uint8_t cluster, uint8_t place
     return *t;
 }
 
-static bool run_checks(struct verifier *v, uint8_t cluster, uint64_t term)
+/* '*polls': one of them has a worker. A check may wait for its server for days, and each probe brings a round. */
+static bool run_checks(struct verifier *v, uint8_t cluster, uint64_t term, bool *polls)
 {
     const struct fsm_cluster *c = &state_of(v)->clusters[cluster];
     struct plan_input input;
@@ -428,6 +432,7 @@ static bool run_checks(struct verifier *v, uint8_t cluster, uint64_t term)
         enum fsm_check check = has_work && i < c->servers_n ? doubt_find_check(&input, i) : fsm_check_none;
         struct task *t = find_task(v, cluster, i, check != fsm_check_none);
         is_busy |= t != NULL && run_check(t, term, check, &input);
+        *polls |= t != NULL && t->child.pid != 0;
     }
     return is_busy;
 }
@@ -454,9 +459,9 @@ void verifier_run(struct verifier *v)
     v->index = state->index;
     for (uint8_t i = 0; i < FSM_CLUSTERS_MAX; i++) {
         if (!v->is_busy[i] && (!searches || !state->clusters[i].used)) continue;
-        v->is_busy[i] = run_verification(v, i, term);
-        v->is_busy[i] |= run_checks(v, i, term);
-        if (v->is_busy[i]) p->clock.wake_at(p->ctx, mono_add_ms(p->clock.now(p->ctx), POLL_MS));
+        bool polls = run_verification(v, i, term);
+        v->is_busy[i] = run_checks(v, i, term, &polls) || polls;
+        if (polls) p->clock.wake_at(p->ctx, mono_add_ms(p->clock.now(p->ctx), POLL_MS));
     }
 }
 
