@@ -95,7 +95,9 @@ uint8_t doubt_find_witness(const struct plan_input *input)
 static const char *find_master_problem(const struct work *w, bool *is_lasting)
 {
     uint8_t witness = doubt_find_witness(w->in);
-    *is_lasting = w->cluster->servers[w->cluster->master].doubt.causes != DOUBT_BY_RESTART;
+    const struct fsm_doubt *doubt = &w->cluster->servers[w->cluster->master].doubt;
+    /* The rows of an undo are named on the server that is compared, and that is the witness here. */
+    *is_lasting = fsm_doubt_next_check(doubt) == CHECK_PART && doubt->causes != DOUBT_BY_RESTART;
     if (*is_lasting) return "it has become the master";
     if (witness == FSM_SERVER_NONE) return "no replica can be compared with it";
     return awaits_agent(w, witness) || awaits_agent(w, w->cluster->master) ? "an agent is away" : NULL;

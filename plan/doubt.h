@@ -21,7 +21,7 @@ const char *doubt_check_problem(const struct plan_input *input, uint8_t server, 
                                 bool *is_lasting);
 /* True while a check of its doubt can run, and has not failed. */
 bool doubt_is_compared(const struct plan_input *input, uint8_t server);
-/* The replica with which a restarted master is compared; FSM_SERVER_NONE: there is none now. */
+/* The replica with which a master is compared after its restart, or its copy; FSM_SERVER_NONE: there is none now. */
 uint8_t doubt_find_witness(const struct plan_input *input);
 
 /* Makes the empty 'command' end a quarantine, by DOUBT_ACT_TRUST or DOUBT_ACT_REBUILT, in the group's version. */

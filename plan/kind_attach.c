@@ -230,7 +230,10 @@ bool attach_has_claim(const struct work *w, uint8_t server, uint8_t other)
 
 static bool may_return(const struct work *w, uint8_t server)
 {
+    const struct fsm_doubt *doubt = &w->cluster->servers[server].doubt;
     if (!repair_is_current(w, server) || choose_problem(w, server) != NULL) return false;
+    /* A copy that is still compared may be promoted, but does not displace a backup that is in no doubt. */
+    if (fsm_doubt_next_check(doubt) == CHECK_ALL && doubt_problem(w, w->cluster->backup) == NULL) return false;
     return !repair_pauses(w, PLAN_ATTACH, server, RETURN_MS, false) && choose_backup(w, FSM_BIT(server)) == server;
 }
 

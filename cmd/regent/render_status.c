@@ -78,7 +78,8 @@ static void render_reasons(const struct style *s, json_t *servers)
     json_array_foreach(servers, i, server)
     {
         const char *word = word_of(server), *reason = field(server, "reason");
-        if (reason[0] == '\0' || strcmp(word, "ok") == 0) continue;
+        bool has_doubt = json_is_object(json_object_get(server, "doubt"));
+        if (reason[0] == '\0' || (strcmp(word, "ok") == 0 && !has_doubt)) continue;
         fprintf(s->out, "  %s%s: %s%s: ", colour_of(s, word), field(server, "name"), word, colour_end(s));
         put_safe(s->out, reason);
         fputc('\n', s->out);

@@ -107,6 +107,7 @@ def test_an_old_master_that_is_the_same_is_the_backup_again(scene, grants):
                                                   "tables"]
         return
     assert found["doubt"]["state"] == "not_compared" and "GRANT SELECT ON *.*" in found["reason"]
+    assert "db1: ok: not compared after an undo" in regent(stage, "status")
     stage.cluster.backup.sql(GRANT)
     regent(stage, "verify", "shop")
     wait_doubt(stage, old, None, "ok")
@@ -236,6 +237,19 @@ def test_tables_without_transactions_are_compared_after_any_restart(scene, name)
     stage.cluster.master.sql("SET GLOBAL event_scheduler = ON")
     assert wait_server(stage, server, "differs", lambda s: s["differs"])["health"] == "attention"
     assert "shop.hits" in events(stage, "doubt.differs")[0]
+
+
+@pytest.mark.only_in_full
+@pytest.mark.parametrize("reader", ["agent", "account"])
+def test_a_table_that_is_only_marked_as_crashed_is_the_same(scene, reader):
+    stage = set_up_with_agents(scene)
+    replica = stage.cluster.servers[2]
+    on_all(stage, GRANT if reader == "account" else "DO 1", "CREATE TABLE shop.m (id INT PRIMARY KEY) ENGINE=MyISAM",
+           "CREATE TABLE shop.z (id INT PRIMARY KEY) ENGINE=MyISAM", "INSERT INTO shop.m VALUES (1)")
+    replica.force("INSERT INTO shop.z VALUES (1)", logged=False)  # So that the comparison leaves an event.
+    stage.agents[replica.name].mysqld.kill()
+    assert wait_for("it is compared", 40, lambda: events(stage, "doubt.differs")) == [
+        "db3 differs from the master: shop.z: an extra row, id = 1"]
 
 
 # --- a copy

@@ -152,6 +152,30 @@ static void a_backup_in_doubt_gives_way_and_returns(void **state)
     assert_int_equal(shop->backup, DB2);
 }
 
+static void a_copy_that_is_promoted_early_is_still_compared(void **state)
+{
+    bool is_lasting;
+    (void)state;
+    put_in_doubt(DB2, DOUBT_BY_COPY);
+    end_check(DB2, CHECK_PART, OUTCOME_PASSED);
+    kill_master();
+    assert_int_equal(shop->master, DB2);
+    (void)look();
+    assert_null(doubt_check_problem(&in, DB2, CHECK_ALL, &is_lasting));
+    end_check(DB2, CHECK_ALL, OUTCOME_DIFFERS);
+    assert_true(shop->servers[DB2].difference.is_found);
+}
+
+static void a_copy_displaces_no_backup_before_all_is_compared(void **state)
+{
+    (void)state;
+    put_in_doubt(DB2, DOUBT_BY_COPY);
+    world_run(w, 5000);
+    end_check(DB2, CHECK_PART, OUTCOME_PASSED);
+    world_run(w, 8000);
+    assert_int_not_equal(shop->backup, DB2);
+}
+
 static void only_an_operator_promotes_a_server_in_doubt(void **state)
 {
     (void)state;
@@ -269,6 +293,8 @@ int main(void)
         TEST(a_result_counts_for_its_doubt_its_check_and_its_master_only),
         TEST(a_copy_counts_after_its_first_part_and_a_dump_after_all),
         TEST(a_backup_in_doubt_gives_way_and_returns),
+        TEST(a_copy_that_is_promoted_early_is_still_compared),
+        TEST(a_copy_displaces_no_backup_before_all_is_compared),
         TEST(only_an_operator_promotes_a_server_in_doubt),
         TEST(a_master_that_was_not_durable_is_replaced_and_not_taken_back),
         TEST(such_a_master_proves_nothing),
