@@ -160,7 +160,6 @@ def test_restore_onto_a_server_that_was_master_since_is_refused(scene):
     finish(stage)
 
 
-@pytest.mark.both_in_full
 def test_restore_is_refused_where_the_master_cannot_continue_the_backup(scene):
     stage = set_up(scene)
     master = stage.cluster.master

@@ -148,7 +148,6 @@ def crash_relaxed_master(stage):
     return old
 
 
-@pytest.mark.both
 def test_a_master_that_was_not_durable_and_cannot_be_compared_stays_out(scene):
     stage = set_up(scene, "CREATE TABLE shop.orders (id INT PRIMARY KEY)")
     old = crash_relaxed_master(stage)
@@ -177,6 +176,7 @@ def test_a_master_that_was_not_durable_is_not_opened_again(scene):
     assert not master.is_writable()
 
 
+@pytest.mark.only_in_full
 def test_only_a_crash_while_it_is_not_durable_puts_a_replica_in_doubt(scene):
     stage = set_up(scene)
     master, backup, replica = stage.cluster.servers
