@@ -1,4 +1,4 @@
-"""The harness as an operator who has servers rebuilt."""
+"""Orders the rebuilds that an operator would order."""
 import contextlib
 import json
 import subprocess

@@ -153,7 +153,7 @@ static void on_worker_frame(void *arg, struct stream *stream, const struct frame
         open_link(link, h, body);
     } else if (h->type != LINK_QUERY) {
         close_link(link);
-    } else if (link->reader != NULL) { /* Else the worker has been told. */
+    } else if (link->reader != NULL) { /* Without one, the worker has had LINK_CLOSE. */
         const struct frame_header query = {.body_size = h->body_size, .type = LINK_QUERY};
         link->is_asked = true;
         if (stream_send(link->reader->stream, &query, body) != 0) stream_close(link->reader->stream);

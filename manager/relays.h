@@ -1,8 +1,8 @@
 /* Passes the queries of verifications' workers to the readers of agents, and the answers back (verify/frames.h).
  *
  * Happy path: a worker asks for a server; its agent gets a ticket, and a reader connects with it. Failure modes: there
- * is no such agent, or the reader's connection ends: the worker is told. The worker ends: its readers are closed. The
- * deadlines are the worker's. Nothing here blocks. Loop thread only. */
+ * is no such agent, or the reader's connection ends: the worker gets LINK_CLOSE. The worker ends: its readers are
+ * closed. The deadlines are the worker's. Nothing here blocks. Loop thread only. */
 #ifndef REGENT_MANAGER_RELAYS_H
 #define REGENT_MANAGER_RELAYS_H
 

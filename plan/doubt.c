@@ -62,7 +62,7 @@ enum fsm_check doubt_find_check(const struct plan_input *input, uint8_t server)
     const struct view_facts *f = facts_of(&w, server);
     if (gets_new_data(s)) return fsm_check_none;
     if (awaits_shutdown(&w, server)) return CHECK_SHUTDOWN;
-    /* It may be replaced yet, and is compared then. */
+    /* Such a master is compared only after it was replaced. */
     bool is_kept = server == w.cluster->master && fsm_doubt_keeps_out(&s->doubt);
     enum fsm_check next = is_kept ? fsm_check_none : fsm_doubt_next_check(&s->doubt);
     if (next != fsm_check_none) return next;
