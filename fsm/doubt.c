@@ -78,6 +78,17 @@ enum fsm_check fsm_doubt_next_check(const struct fsm_doubt *doubt)
     return is_about_all || (doubt->causes & DOUBT_BY_COPY) != 0 ? CHECK_ALL : CHECK_PART;
 }
 
+bool fsm_doubt_halts(const struct fsm_cluster *cluster, uint8_t server)
+{
+    const struct fsm_server *s = &cluster->servers[server];
+
+    if (s->doubt.state != DOUBT_IMPOSSIBLE || s->state != SERVER_QUARANTINED || s->maintenance) return false;
+    for (uint8_t i = 0; i < cluster->reigns_n; i++) { /* Commits may wait for it, or a proof may rest on it. */
+        if (fsm_set_has(cluster->reigns[i].ackers, server)) return false;
+    }
+    return true;
+}
+
 /* --- beginning --- */
 
 static void record(struct fsm_apply *a, const struct fsm_cluster *cluster, const char *kind, const struct text *text)

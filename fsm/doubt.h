@@ -23,6 +23,9 @@ const char *fsm_doubt_cause_text(const struct fsm_doubt *doubt);
 /* The check that the state of a doubt waits for; none: there is no doubt, or no check can end it. */
 enum fsm_check fsm_doubt_next_check(const struct fsm_doubt *doubt);
 
+/* True when the server is not to replicate until it is rebuilt. */
+bool fsm_doubt_halts(const struct fsm_cluster *cluster, uint8_t server);
+
 /* True while the server is neither candidate nor donor, and gets no readers. */
 static inline bool fsm_doubt_keeps_out(const struct fsm_doubt *doubt)
 {

@@ -103,7 +103,7 @@ bool fsm_plan_took_short_cut(const struct fsm_plan *plan);
 const struct fsm_kind_step *fsm_kind_step(const struct fsm_kind *kind, enum fsm_step step);
 
 extern const struct fsm_kind fsm_kind_reopen, fsm_kind_adopt, fsm_kind_count, fsm_kind_link, fsm_kind_discard;
-extern const struct fsm_kind fsm_kind_enlist, fsm_kind_route;
+extern const struct fsm_kind fsm_kind_enlist, fsm_kind_route, fsm_kind_halt;
 extern const struct fsm_kind fsm_kind_enrol, fsm_kind_failover, fsm_kind_close, fsm_kind_follow, fsm_kind_degrade,
     fsm_kind_protect, fsm_kind_admit, fsm_kind_rejoin, fsm_kind_tune;
 extern const struct fsm_kind fsm_kind_attach, fsm_kind_detach, fsm_kind_account, fsm_kind_shape, fsm_kind_switchover;

@@ -90,7 +90,9 @@ static bool has_its_servers(const struct fsm_plan *plan)
     bool has_both = plan->from != FSM_SERVER_NONE && plan->to != FSM_SERVER_NONE;
 
     if (plan->kind == PLAN_SWITCHOVER) return has_both && plan->acker != FSM_SERVER_NONE;
-    if (plan->kind == PLAN_LINK || plan->kind == PLAN_ENLIST) return plan->from != FSM_SERVER_NONE;
+    if (plan->kind == PLAN_LINK || plan->kind == PLAN_ENLIST || plan->kind == PLAN_HALT) {
+        return plan->from != FSM_SERVER_NONE;
+    }
     return plan->kind != PLAN_FAILOVER || has_both;
 }
 

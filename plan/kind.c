@@ -19,7 +19,7 @@ const struct plan_kind *plan_kind_find(enum fsm_plan_kind kind)
         [PLAN_ATTACH] = &plan_kind_attach, [PLAN_DETACH] = &plan_kind_detach,     [PLAN_ACCOUNT] = &plan_kind_account,
         [PLAN_SHAPE] = &plan_kind_shape,   [PLAN_SWITCHOVER] = &plan_kind_switchover,
         [PLAN_LINK] = &plan_kind_link,     [PLAN_DISCARD] = &plan_kind_discard,
-        [PLAN_ENLIST] = &plan_kind_enlist, [PLAN_ROUTE] = &plan_kind_route,
+        [PLAN_ENLIST] = &plan_kind_enlist, [PLAN_ROUTE] = &plan_kind_route,       [PLAN_HALT] = &plan_kind_halt,
     };
     return (int)kind >= 0 && (int)kind < (int)fsm_plan_kind_count ? kinds[kind] : NULL;
 }
@@ -33,7 +33,7 @@ bool plan_kind_begin(struct work *w)
         follow_begin,      switchover_set_aside,  rejoin_begin,         admit_begin,
         protect_begin,     proof_restore,         attach_begin_further, count_begin_raise,
         account_begin,     attach_begin_declared, shape_begin,          tune_begin,
-        servers_drop,      servers_release,       ring_identify,
+        servers_drop,      servers_release,       ring_identify,        halt_begin,
     };
     for (unsigned i = 0; i < ARRAY_LEN(beginnings); i++) {
         if (beginnings[i](w)) return true;

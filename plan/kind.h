@@ -30,6 +30,6 @@ extern const struct plan_kind plan_kind_reopen, plan_kind_adopt, plan_kind_count
 extern const struct plan_kind plan_kind_enrol, plan_kind_failover, plan_kind_close, plan_kind_follow,
     plan_kind_degrade, plan_kind_protect, plan_kind_admit, plan_kind_rejoin, plan_kind_tune;
 extern const struct plan_kind plan_kind_attach, plan_kind_detach, plan_kind_account, plan_kind_shape;
-extern const struct plan_kind plan_kind_switchover, plan_kind_enlist, plan_kind_route;
+extern const struct plan_kind plan_kind_switchover, plan_kind_enlist, plan_kind_route, plan_kind_halt;
 
 #endif

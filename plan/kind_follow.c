@@ -181,12 +181,12 @@ static bool was_restarted(const struct work *w, const struct view_channel *ch)
     return ch->io == VIEW_IO_NO && !ch->applier && has_forgotten;
 }
 
-/* True when a plan of ours changed it last, and ended before it could finish. */
+/* True when a plan of ours changed it last, and ended before it could finish, or was to stop it. */
 static bool was_left(const struct work *w, uint8_t server)
 {
     const struct fsm_plan *p = fsm_plan_find(w->in->state, facts_of(w, server)->token);
     if (p == NULL || p->cluster != w->in->cluster || !plan_kind_find(p->kind)->stops_receivers) return false;
-    return p->state == PLAN_STATE_FAILED || p->state == PLAN_STATE_ABORTED;
+    return p->state == PLAN_STATE_FAILED || p->state == PLAN_STATE_ABORTED || p->kind == PLAN_HALT;
 }
 
 static bool has_error(const struct view_channel *ch)

@@ -39,6 +39,7 @@ bool attach_begin_declared(struct work *w); /* The server that is declared for t
 bool detach_begin(struct work *w);
 bool account_begin(struct work *w);
 bool shape_begin(struct work *w);
+bool halt_begin(struct work *w);
 
 /* True when the backup, or an acker that commits wait for, is lost, and another replica can take its place. */
 bool attach_is_urgent(const struct work *w);

@@ -210,6 +210,22 @@ def test_only_a_crash_while_it_is_not_durable_puts_a_replica_in_doubt(scene):
 
 
 @pytest.mark.only_in_full
+def test_a_crashed_replica_stops_again_when_a_table_cannot_be_compared(scene):
+    stage = set_up(scene, GRANT, "CREATE TABLE shop.locked (id INT PRIMARY KEY)")
+    master, _, replica = stage.cluster.servers
+    relax(stage, replica)
+    with master.connect() as holder:
+        holder.cursor().execute("LOCK TABLES shop.locked WRITE")
+        restart(replica, replica.kill)
+        stage.cluster.wait_followers(master, [replica])
+        master.sql("REVOKE SELECT, LOCK TABLES ON *.* FROM regent")
+        wait_doubt(stage, replica, "impossible", "quarantined")
+    wait_for("its receiver is stopped", 30, lambda: replica.slave()["Slave_IO_Running"] == "No")
+    regent(stage, "server", "trust", "shop", replica.name)
+    stage.cluster.wait_followers(master, [replica])
+
+
+@pytest.mark.only_in_full
 def test_the_only_acker_serves_while_it_is_in_doubt(scene):
     stage = set_up(scene, GRANT, servers_n=2)
     master, backup = stage.cluster.servers

@@ -232,6 +232,24 @@ static void a_replica_that_has_crashed_so_follows_once_it_can_be_compared(void *
     end_check(DB3, CHECK_ALL, OUTCOME_IMPOSSIBLE);
     world_run(w, 1500);
     assert_int_equal(shop->servers[DB3].state, SERVER_QUARANTINED);
+    world_run(w, 20000);
+    assert_false(w->servers[DB3].receiving);
+    assert_true(w->servers[DB2].receiving && w->servers[DB4].receiving);
+    assert_int_equal(ASK(DB3, .act = DOUBT_ACT_TRUST, .text = "it is right"), FSM_OK);
+    world_run(w, 5000);
+    assert_true(w->servers[DB3].receiving);
+}
+
+static void only_such_a_server_is_halted_and_never_an_acker(void **state)
+{
+    (void)state;
+    shop->servers[DB2].state = shop->servers[DB3].state = SERVER_QUARANTINED;
+    assert_false(fsm_doubt_halts(shop, DB3));
+    shop->servers[DB2].doubt.state = shop->servers[DB3].doubt.state = DOUBT_IMPOSSIBLE;
+    assert_true(fsm_doubt_halts(shop, DB3));
+    assert_false(fsm_doubt_halts(shop, DB2));
+    shop->servers[DB2].state = shop->servers[DB3].state = SERVER_MEMBER;
+    shop->servers[DB2].doubt.state = shop->servers[DB3].doubt.state = fsm_doubt_state_none;
 }
 
 static void one_that_cannot_follow_after_such_a_crash_is_not_waited_for(void **state)
@@ -299,6 +317,7 @@ int main(void)
         TEST(a_master_that_was_not_durable_is_replaced_and_not_taken_back),
         TEST(such_a_master_proves_nothing),
         TEST(a_replica_that_has_crashed_so_follows_once_it_can_be_compared),
+        TEST(only_such_a_server_is_halted_and_never_an_acker),
         TEST(one_that_cannot_follow_after_such_a_crash_is_not_waited_for),
         TEST(a_run_is_durable_again_only_after_a_flush),
         TEST(a_restart_keeps_no_server_out),

@@ -80,6 +80,7 @@ export const PLANS = table({
     link: "A channel between clusters is moved",
     route: "A channel between clusters is moved",
     discard: "Writes that were not sent are saved and undone",
+    halt: "A server that may have lost rows stops replicating",
     enlist: "An SQL node becomes a member",
 });
 
