@@ -6,6 +6,7 @@
  * executed. Only then is anything else stopped or started. A stopped applier is started only while the receiver still
  * runs. Failure mode: the applier has stopped with an error before it executed all that was received: the verb fails
  * and reports that, and the relay log stays. */
+#include "lib/base/mark.h"
 #include "lib/base/mutant.h"
 #include "mysql/verbs/verbs.h"
 #include "plan/passing.h"
@@ -123,6 +124,28 @@ enum verb_next script_revoke(struct script *s)
                        s->facts->executed);
 }
 
+/* --- no source any more --- */
+
+/* True for a server that a failed plan promoted and that is still a semi-sync source: its applier would wait for acks
+ * like every commit, and could not even be stopped (SS-15). No client waits there, since the server is closed and has
+ * written nothing itself. */
+static bool is_idle_source(const struct script *s)
+{
+    /* Clients wait for this old master to acknowledge, which needs no applier. The next step repeats the verb. */
+    if (s->dialect->leaves_source_slowly && s->run->verb.step == STEP_OPEN && s->run->verb.until[0] != '\0') {
+        return false;
+    }
+    return s->facts->source_enabled && s->facts->read_only && !s->dialect->has_written(s);
+}
+
+enum verb_next script_stop_being_source(struct script *s)
+{
+    script_block(s);
+    script_signal_unless(s, "@@GLOBAL.read_only", GUARD_OPEN);
+    script_set_semi_sync(s, WORD_SOURCE_ENABLED, "0");
+    return script_send(s);
+}
+
 /* --- APPLY --- */
 
 /* Polls while the applier runs. Every LOOK_POLLS polls it checks whether the lock of a report or a backup job holds the
@@ -151,6 +174,11 @@ enum verb_next script_apply(struct script *s)
                            POSITION_PAIR(target, s->run->reading.received));
     }
     s->run->outcome.busy = script_is_applying(facts);
+    /* The old master of a switchover that did not get to its end. */
+    if (is_idle_source(s) && script_once(s, STAGE_NO_SOURCE)) {
+        MARK(verb_applies_as_source);
+        return script_stop_being_source(s);
+    }
     if (s->run->outcome.busy) return await_applier(s, "the applier to execute the target");
     bool is_alone = facts->channels_n == 1 && facts->outside_n == 0;
     bool may_start = can_continue(s) || (is_alone && facts->channels[0].io != VIEW_IO_NO);
@@ -184,28 +212,6 @@ static const struct view_channel *the_channel(const struct script *s)
 static const char *channel_name(const struct script *s)
 {
     return s->facts->channels_n == 1 ? s->facts->channels[0].name : script_free_name(s->facts);
-}
-
-/* --- no source any more --- */
-
-/* True for a server that a failed plan promoted and that is still a semi-sync source: its applier would wait for acks
- * like every commit, and could not even be stopped (SS-15). No client waits there, since the server is closed and has
- * written nothing itself. */
-static bool is_idle_source(const struct script *s)
-{
-    /* Clients wait for this old master to acknowledge, which needs no applier. The next step repeats the verb. */
-    if (s->dialect->leaves_source_slowly && s->run->verb.step == STEP_OPEN && s->run->verb.until[0] != '\0') {
-        return false;
-    }
-    return s->facts->source_enabled && s->facts->read_only && !s->dialect->has_written(s);
-}
-
-enum verb_next script_stop_being_source(struct script *s)
-{
-    script_block(s);
-    script_signal_unless(s, "@@GLOBAL.read_only", GUARD_OPEN);
-    script_set_semi_sync(s, WORD_SOURCE_ENABLED, "0");
-    return script_send(s);
 }
 
 /* The account of this server alone; NULL: its channel gets the shared one. */
