@@ -1,5 +1,5 @@
 /* HALT: a crashed server stops receiving, when its comparison turns out to be impossible only after it has begun to
- * replicate. Else it would look current to whoever reads from it. PURE. S9.
+ * replicate. Else it would look current to its readers. PURE. S9.
  *
  * Failure modes: the server is lost, or refuses: the plan fails, and the next one begins after a pause that doubles. */
 #include "fsm/doubt.h"
