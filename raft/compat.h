@@ -1,18 +1,16 @@
 /* The one place that includes libraft. Refuses versions that lose data and hides what differs between the others.
  *
  * libraft below 0.17.1 commits entries of old terms by counting replicas (Raft section 5.4.2, figure 8): two managers
- * can apply different commands at the same index (tests/unit/test_raft_safety.c). */
+ * can apply different commands at the same index (tests/unit/test_raft_safety.c). 0.22.0 frees received entries
+ * twice, and its public structures differ. */
 #ifndef REGENT_RAFT_COMPAT_H
 #define REGENT_RAFT_COMPAT_H
 
 #include <raft.h>
 #include <raft/uv.h>
 
-#if !defined(RAFT_VERSION_NUMBER) || RAFT_VERSION_NUMBER < 1701
-#error "libraft is too old and unsafe. Install libraft-dev >= 0.17.1; \
-on Debian 12: apt-get install -t bookworm-backports libraft-dev"
-#elif RAFT_VERSION_NUMBER < 2200
-#error "Regent is written and tested against libraft 0.22 (cowsql). \
+#if !defined(RAFT_VERSION_NUMBER) || RAFT_VERSION_NUMBER < 2201
+#error "libraft is too old and unsafe. Install libraft-dev >= 0.22.1 (cowsql). \
 On Debian 12: apt-get install -t bookworm-backports libraft-dev; Debian 13 has it"
 #endif
 

@@ -355,7 +355,7 @@ def check_symbols(build, found):
 
 
 # RAFT_VERSION_NUMBER of an installed libraft: does raft/compat.h take it? None: no such macro, as before 0.17.
-LIBRAFT = {None: False, 1700: False, 1701: False, 2102: False, 2200: True, 2201: True}
+LIBRAFT = {None: False, 1700: False, 1701: False, 2102: False, 2200: False, 2201: True}
 
 
 def check_libraft(root, found):
