@@ -20,6 +20,9 @@ SET mysql-monitor_password = 'CHANGE-ME';
 SET mysql-monitor_read_only_interval = 100;
 SET mysql-monitor_writer_is_also_reader = 'true';
 
+-- After a lost connection ProxySQL would repeat a statement, also a write that the next master has already.
+SET mysql-query_retries_on_failure = 0;
+
 LOAD MYSQL VARIABLES TO RUNTIME;
 LOAD MYSQL SERVERS TO RUNTIME;
 LOAD MYSQL USERS TO RUNTIME;
