@@ -32,4 +32,8 @@ void preview_rebuild(const struct plan_input *input, const struct fsm_cmd_job *j
 /* For such a rebuild. False when the reports show that its agent would refuse the copy; 'why' says what to do. */
 bool preview_copy_fits(const struct plan_input *input, const struct fsm_cmd_job *job, struct text *why);
 
+/* The steps of a removal that the rules allow. */
+void preview_server_remove(const struct fsm_cluster *cluster, const struct fsm_cmd_server_change *c, struct text *t);
+void preview_cluster_remove(const struct fsm_cluster *cluster, struct text *t);
+
 #endif

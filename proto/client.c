@@ -41,15 +41,15 @@ bool client_request_changes(const struct client_request *r)
 {
     if (r->op == CLIENT_FAILOVER || r->op == CLIENT_SWITCHOVER || r->op == CLIENT_ADOPT) return !r->dry_run;
     if (client_op_changes_ring(r->op)) return !r->dry_run;
-    if (r->op == CLIENT_SERVER_CHANGE || r->op == CLIENT_ACK || r->op == CLIENT_LIMITS_SET) return true;
+    if (r->op == CLIENT_ACK || r->op == CLIENT_LIMITS_SET) return true;
     if (r->op == CLIENT_VERIFY || r->op == CLIENT_VERIFY_CANCEL) return true;
     /* A leader that lacks these dry runs refuses them: it does not know the operation, or misses the request's id. */
     if (client_op_is_maintenance(r->op) || has_job(r->op)) return !r->dry_run;
     if (r->op == CLIENT_SERVER_REJOIN || r->op == CLIENT_SERVER_REBUILD) return !r->dry_run;
+    if (r->op == CLIENT_SERVER_CHANGE || r->op == CLIENT_CLUSTER_REMOVE) return !r->dry_run;
     return r->op == CLIENT_PLAN_ABORT || r->op == CLIENT_CLUSTER_SET || r->op == CLIENT_NOTE ||
            r->op == CLIENT_CLUSTER_PAUSE || r->op == CLIENT_CLUSTER_RESUME || r->op == CLIENT_TOKEN_REVOKE ||
-           r->op == CLIENT_SERVER_TRUST || r->op == CLIENT_CLUSTER_REMOVE || r->op == CLIENT_CLUSTER_CONFIRM ||
-           has_member(r->op);
+           r->op == CLIENT_SERVER_TRUST || r->op == CLIENT_CLUSTER_CONFIRM || has_member(r->op);
 }
 
 static void spec_to_message(const struct fsm_cluster_spec *s, Regent__Client__Spec *m, Regent__Client__Server *servers,

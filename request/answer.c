@@ -793,6 +793,8 @@ static enum answer_kind answer_read(const struct answer_world *w, const struct c
     case CLIENT_SERVER_REJOIN:
     case CLIENT_SERVER_REBUILD:
     case CLIENT_SERVER_ADD:
+    case CLIENT_SERVER_CHANGE:
+    case CLIENT_CLUSTER_REMOVE:
     case CLIENT_JOB: return answer_dry_run(w, r, a);
     case CLIENT_VERSION:
     case CLIENT_PLAN_ABORT:
@@ -800,7 +802,6 @@ static enum answer_kind answer_read(const struct answer_world *w, const struct c
     case CLIENT_NOTE:
     case CLIENT_CLUSTER_PAUSE:
     case CLIENT_CLUSTER_RESUME:
-    case CLIENT_SERVER_CHANGE:
     case CLIENT_ACK:
     case CLIENT_LIMITS_SET:
     case CLIENT_VERIFY:
@@ -810,7 +811,6 @@ static enum answer_kind answer_read(const struct answer_world *w, const struct c
     case CLIENT_MEMBER_SET:
     case CLIENT_MEMBER_JOIN:
     case CLIENT_SERVER_TRUST:
-    case CLIENT_CLUSTER_REMOVE:
     case CLIENT_CLUSTER_CONFIRM:
     case CLIENT_ACCOUNT_STORE:
     case CLIENT_none:

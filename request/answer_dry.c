@@ -1,4 +1,4 @@
-/* The dry runs of maintenance, rejoin, rebuild, restore and add; and the first half of a real add. No sockets. */
+/* The dry runs of maintenance, rejoin, rebuild, restore, add, remove; and the first half of a real add. No sockets. */
 #include <stdlib.h>
 
 #include "plan/preview.h"
@@ -57,6 +57,10 @@ static void describe(struct trial *t, const struct client_request *r, struct tex
     } else if (r->op == CLIENT_SERVER_REBUILD) {
         text_addf(steps, "%s is quarantined until you have done these steps:\n", r->server);
         plan_report_rebuild(t->cluster, t->input.view, r->server, steps);
+    } else if (r->op == CLIENT_SERVER_CHANGE) {
+        preview_server_remove(t->cluster, &c->u.server_change, steps);
+    } else if (r->op == CLIENT_CLUSTER_REMOVE) {
+        preview_cluster_remove(t->cluster, steps);
     } else if (r->op == CLIENT_SERVER_ADD) {
         text_addf(steps, "%s is declared in %s at %s; add it to the cluster file too\n", r->server, r->cluster,
                   r->text);
@@ -95,6 +99,8 @@ enum answer_kind answer_dry_run(const struct answer_world *w, const struct clien
     char buffer[STEPS_SIZE];
     struct text steps = TEXT_ON(buffer);
     if (r->op == CLIENT_JOB && !client_request_rebuilds(r)) return say(a, CLIENT_FAILED, "this job has no dry run");
+    if (r->op == CLIENT_SERVER_CHANGE && r->act != SERVER_ACT_LEAVE)
+        return say(a, CLIENT_FAILED, "this change has no dry run");
     const struct fsm_cluster *cluster =
         client_op_is_maintenance(r->op) ? answer_resolve(w->state, &named, a) : answer_find_cluster(w, r, a);
     if (cluster == NULL || add_awaits_reading(w, r, cluster, a)) return give_steps(a, "");

@@ -92,21 +92,23 @@ enum option {
 
 #define OPTS_EVENTS (OPTION_BIT(FOLLOW) | OPTION_BIT(LAST))
 #define OPTS_ISSUE (OPTION_BIT(DIR) | OPTION_BIT(HOST) | OPTION_BIT(ID) | OPTION_BIT(DAYS))
-#define OPTS_LEAVE (OPTION_BIT(GONE) | OPTION_BIT(ANYWAY))
+#define OPTS_ASK (OPTION_BIT(DRY_RUN) | OPTION_BIT(YES))
+#define OPTS_LEAVE (OPTION_BIT(GONE) | OPTION_BIT(ANYWAY) | OPTS_ASK)
+#define OPTS_STOP (OPTION_BIT(KILL_AFTER) | OPTS_ASK)
 #define OPTS_WINDOW (OPTION_BIT(REASON) | OPTION_BIT(DRY_RUN))
 #define OPTS_MAINTENANCE (OPTS_WINDOW | OPTION_BIT(FOR) | OPTION_BIT(IN_PLACE) | OPTION_BIT(KILL_AFTER))
 #define OPTS_RENEW (OPTION_BIT(DIR) | OPTION_BIT(DAYS))
 #define OPTS_RECOVER (OPTION_BIT(DATA_DIR) | OPTION_BIT(SURVIVOR))
 #define OPTS_CHECK (OPTION_BIT(CREDENTIALS) | OPTION_BIT(WRITE) | OPTION_BIT(UNTESTED))
 #define OPTS_ADD (OPTION_BIT(ANYWAY) | OPTION_BIT(UNTESTED))
-#define OPTS_REMOVE (OPTION_BIT(DROP_SCHEMA) | OPTION_BIT(CREDENTIALS))
+#define OPTS_REMOVE (OPTION_BIT(DROP_SCHEMA) | OPTION_BIT(CREDENTIALS) | OPTS_ASK)
 #define OPTS_ACCOUNTS (OPTION_BIT(SQL) | OPTION_BIT(APPLY) | OPTION_BIT(CREDENTIALS))
 #define OPTS_ADOPT (OPTION_BIT(DRY_RUN) | OPTION_BIT(ACCEPT_LOSS) | OPTION_BIT(YES))
 #define OPTS_CHANNELS (OPTION_BIT(DRY_RUN) | OPTION_BIT(ANYWAY))
 #define OPTS_INDEX (OPTION_BIT(CREATE_INDEX) | OPTION_BIT(CREDENTIALS))
 #define OPTS_SEED (OPTION_BIT(FROM) | OPTION_BIT(DIR) | OPTION_BIT(CREDENTIALS) | OPTION_BIT(BACKUP))
 #define OPTS_HEAL (OPTION_BIT(DRY_RUN) | OPTION_BIT(ACCEPT_LOSS) | OPTION_BIT(ANYWAY))
-#define OPTS_RESTORE (OPTION_BIT(DISCARD) | OPTION_BIT(ANYWAY) | OPTION_BIT(DRY_RUN))
+#define OPTS_RESTORE (OPTION_BIT(DISCARD) | OPTION_BIT(ANYWAY) | OPTS_ASK)
 #define OPTS_RETURN (OPTION_BIT(DRY_RUN) | OPTION_BIT(POLICY))
 #define OPTS_REJOIN (OPTION_BIT(DISCARD) | OPTION_BIT(REBUILD) | OPTION_BIT(DRY_RUN))
 #define OPTS_COPY (OPTION_BIT(FROM) | OPTION_BIT(DUMP) | OPTION_BIT(DISCARD) | OPTION_BIT(ANYWAY))
@@ -276,14 +278,15 @@ enum option {
     X(run_server_add, "server add", "CLUSTER SERVER ADDR", 3, 3, OPTS_FILL, "make a replica of a host with an agent", \
       "The host needs only the agent and the server's package. It gets a copy of a donor, and follows the master. "   \
       "Refused (exit code 5) without --anyway when it has databases. See docs/agent.md.")                             \
-    X(run_server_rebuild, "server rebuild", "CLUSTER SERVER", 2, 2, OPTS_FILL, "give a replica new data, by its agent",\
+    X(run_server_rebuild, "server rebuild", "CLUSTER SERVER", 2, 2, OPTS_COPY | OPTS_ASK,                             \
+      "give a replica new data, by its agent",                                                                        \
       "The old data is moved aside until the copy replicates, and stays if it may have transactions of its own. The " \
       "managers continue when the command is interrupted.")                                                           \
-    X(run_server_stop, "server stop", "CLUSTER SERVER", 2, 2, OPTION_BIT(KILL_AFTER), "stop mysqld, by its agent",    \
+    X(run_server_stop, "server stop", "CLUSTER SERVER", 2, 2, OPTS_STOP, "stop mysqld, by its agent",                 \
       "The server goes into maintenance for 30 days: an acker is replaced first, a master is switched over.")         \
     X(run_server_start, "server start", "CLUSTER SERVER", 2, 2, 0, "start mysqld, by its agent",                      \
       "Ends the maintenance that server stop has begun, and waits until the server follows the master.")              \
-    X(run_server_restart, "server restart", "CLUSTER SERVER", 2, 2, OPTION_BIT(KILL_AFTER),                           \
+    X(run_server_restart, "server restart", "CLUSTER SERVER", 2, 2, OPTS_STOP,                                        \
       "stop mysqld, and start it", "")                                                                                \
     X(run_server_cancel, "server cancel", "CLUSTER SERVER", 2, 2, 0, "end the running job of a server's agent",       \
       "Refused (exit code 5) while the agent replaces the data. After a cancelled rebuild none begins by itself for " \

@@ -4,6 +4,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "cmd/regent/question.h"
 #include "cmd/regent/render.h"
 #include "lib/base/text.h"
 #include "lib/clock.h"
@@ -196,15 +197,40 @@ static enum client_code check_agent(struct target *t)
     return code;
 }
 
+static bool is_in_maintenance(const struct target *t)
+{
+    return text_equal(field(window_of(t), "phase"), "on") || field_is_true(window_of(t), "in_place") ||
+           json_is_object(json_object_get(target_cluster(t), "maintenance"));
+}
+
+enum client_code target_ask_to_stop(struct target *t, bool restarts)
+{
+    struct client_request r = {.op = CLIENT_MAINTENANCE_ON, .for_s = FSM_WINDOW_MAX_S, .anyway = t->cli->anyway,
+                               .kill_after_s = (uint32_t)t->cli->kill_after_s};
+    char steps[2 * FSM_TEXT_SIZE];
+    struct text text = TEXT_ON(steps);
+    enum client_code code = check_agent(t);
+    if (code != CLIENT_OK) return code;
+    bool is_master = text_equal(field(target_cluster(t), "master"), t->server);
+    if (!is_master && !t->cli->dry_run) return CLIENT_MORE;
+    (void)TEXT_COPY(r.cluster, t->cluster);
+    (void)TEXT_COPY(r.server, t->server);
+    snprintf(r.text, FSM_REASON_SIZE, CLIENT_STOPPED_BY "%s", t->cli->command->words);
+    text_addf(&text, "the agent of %s shuts mysqld down%s\n", t->server,
+              restarts ? ", and starts it again" : ", until regent server start");
+    if (is_master && is_in_maintenance(t)) text_add(&text, "WARNING: it stays master, so no server takes writes\n");
+    const struct question q = {.request = is_in_maintenance(t) ? NULL : &r, .more_steps = steps,
+                               .verb = restarts ? "Restart the master" : "Stop the master", .name = t->server};
+    return question_ask(t->cli, &q);
+}
+
 enum client_code target_stop(struct target *t, enum fsm_job_kind kind)
 {
     char reason[FSM_REASON_SIZE];
     enum client_code code = check_agent(t);
     if (code != CLIENT_OK) return code;
     snprintf(reason, sizeof reason, CLIENT_STOPPED_BY "%s", t->cli->command->words);
-    bool is_left = text_equal(field(window_of(t), "phase"), "on") || field_is_true(window_of(t), "in_place") ||
-                   json_is_object(json_object_get(target_cluster(t), "maintenance"));
-    if (!is_left) code = change_maintenance(t, run_maintenance_on, reason);
+    if (!is_in_maintenance(t)) code = change_maintenance(t, run_maintenance_on, reason);
     return code != CLIENT_OK ? code : target_run(t, &(struct fsm_cmd_job){.kind = kind});
 }
 

@@ -28,6 +28,8 @@ json_t *target_server(const struct target *t, const char *name);
 /* Begins the job, and follows it to its end. */
 enum client_code target_run(struct target *t, const struct fsm_cmd_job *job);
 
+/* As question_ask(), before target_stop(). Only about a master there is a question. */
+enum client_code target_ask_to_stop(struct target *t, bool restarts);
 /* The server gives up its duties, as by `maintenance on`, and then gets the job STOP or PAUSE. */
 enum client_code target_stop(struct target *t, enum fsm_job_kind kind);
 /* Starts mysqld; then ends a maintenance that target_stop() began, and waits until the server is back. */

@@ -1,4 +1,4 @@
-/* regent actions, and the option --dry-run of maintenance, rejoin, rebuild and add. */
+/* regent actions: what an operator could do with a cluster now. */
 #include "cmd/regent/render.h"
 #include "cmd/regent/run.h"
 
@@ -33,30 +33,4 @@ enum client_code run_actions(const struct cli *cli)
     else print_actions(field_array(json, "actions"));
     json_decref(json);
     return print_failure(&a);
-}
-
-enum client_code show_dry_run(const struct cli *cli, struct client_request *r)
-{
-    struct asker k;
-    struct client_answer a;
-    json_t *step;
-    size_t i;
-    if (!start_asker(cli, &k)) return CLIENT_USAGE;
-    r->dry_run = true;
-    if (r->op == CLIENT_SERVER_REJOIN || r->op == CLIENT_SERVER_REBUILD) (void)ask_between_plans(&k, r, &a);
-    else (void)ask_after_reading(&k, r, &a);
-    asker_fini(&k);
-    json_t *json = a.json != NULL ? answer_json(&a) : NULL;
-    if (json != NULL && cli->json) print_json(json);
-    json_t *steps = cli->json ? NULL : json_object_get(json, "steps");
-    json_array_foreach(steps, i, step)
-    {
-        fputs("  ", stdout);
-        put_safe(stdout, json_is_string(step) ? json_string_value(step) : "");
-        putchar('\n');
-    }
-    json_decref(json);
-    enum client_code code = print_failure(&a);
-    client_answer_fini(&a);
-    return code;
 }

@@ -3,6 +3,7 @@
 #include <time.h>
 
 #include "cmd/regent/jobs.h"
+#include "cmd/regent/question.h"
 #include "cmd/regent/render.h"
 #include "lib/base/text.h"
 #include "lib/clock.h"
@@ -44,7 +45,9 @@ static enum client_code with_target(const struct cli *cli, enum client_code (*ru
 
 static enum client_code stop(struct target *t)
 {
-    enum client_code code = target_stop(t, JOB_STOP);
+    enum client_code code = target_ask_to_stop(t, false);
+    if (code != CLIENT_MORE) return code;
+    code = target_stop(t, JOB_STOP);
     if (code == CLIENT_OK && !t->cli->json)
         printf("regent server start %s %s brings it back.\n", t->cluster, t->server);
     return code;
@@ -52,11 +55,13 @@ static enum client_code stop(struct target *t)
 
 static enum client_code restart(struct target *t)
 {
+    enum client_code code = target_ask_to_stop(t, true);
+    if (code != CLIENT_MORE) return code;
     const struct cli *given = t->cli;
     struct cli first = *given;
     first.json = false; /* The start prints the one JSON object. */
     t->cli = &first;
-    enum client_code code = target_stop(t, JOB_STOP);
+    code = target_stop(t, JOB_STOP);
     t->cli = given;
     return code != CLIENT_OK ? code : target_start(t);
 }
@@ -106,7 +111,9 @@ static enum client_code rebuild_from(struct target *t, const char *backup)
 {
     struct client_request r;
     if (!take_copy(t, backup, &r)) return CLIENT_USAGE;
-    return t->cli->dry_run ? show_dry_run(t->cli, &r) : target_run(t, &r.job);
+    const struct question q = {.request = &r, .verb = "Replace the data of", .name = t->server};
+    enum client_code code = question_ask(t->cli, &q);
+    return code != CLIENT_MORE ? code : target_run(t, &r.job);
 }
 
 static enum client_code rebuild(struct target *t)
@@ -140,7 +147,7 @@ static enum client_code add(struct target *t)
     if (t->cli->dry_run) return show_dry_run(t->cli, &r);
     enum client_code code = declare(t, &r);
     if (code != CLIENT_OK) return code;
-    code = rebuild(t);
+    code = target_run(t, &r.job);
     if (code == CLIENT_OK || code == CLIENT_UNKNOWN) return code;
     fprintf(stderr, "regent: %s stays declared: repeat this command, or regent server remove %s %s\n", t->server,
             t->cluster, t->server);

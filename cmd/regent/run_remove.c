@@ -8,6 +8,7 @@
 
 #include "cmd/regent/declaration.h"
 #include "cmd/regent/query.h"
+#include "cmd/regent/question.h"
 #include "cmd/regent/render.h"
 #include "cmd/regent/run.h"
 #include "config/config.h"
@@ -208,6 +209,25 @@ static enum client_code remove_cluster(struct job *job, struct asker *k)
     return print_failure(&a);
 }
 
+static enum client_code ask_first(const struct job *job)
+{
+    struct client_request r = {.op = CLIENT_CLUSTER_REMOVE};
+    char steps[1024 + ERR_TEXT_SIZE];
+    struct text t = TEXT_ON(steps);
+    (void)TEXT_COPY(r.cluster, job->spec.name);
+    if (job->obstacle.code != 0) {
+        text_addf(&t, "WARNING: this host cannot restore the settings of the servers, and prints the statements: %s\n",
+                  job->obstacle.text);
+    } else {
+        text_add(&t, "each server gets the semi-sync settings that it had before; replication continues\n");
+        if (job->cli->drop_schema) text_add(&t, "the schema regent is dropped on each server\n");
+    }
+    text_add(&t, "option files stay as they are; the lines that keep a restarted server closed are named\n");
+    const struct question q = {.request = &r, .more_steps = job->spec.flavour != FLAVOUR_NDB ? steps : NULL,
+                               .verb = "Stop managing", .name = job->spec.name};
+    return question_ask(job->cli, &q);
+}
+
 enum client_code run_cluster_remove(const struct cli *cli)
 {
     static struct job job; /* Large; holds a secret. */
@@ -226,7 +246,7 @@ enum client_code run_cluster_remove(const struct cli *cli)
               "SET sql_log_bin = 0; DROP DATABASE regent;\n", stderr);
     } else if (read_account(&job, &job.obstacle) != 0 && cli->credentials != NULL) {
         fprintf(stderr, "regent: nothing is removed: %s\n", job.obstacle.text);
-    } else {
+    } else if ((code = ask_first(&job)) == CLIENT_MORE) {
         code = remove_cluster(&job, &k);
     }
     explicit_bzero(&job.account, sizeof job.account);

@@ -5,6 +5,7 @@
  * too long it ends with exit code 4, and the removal continues. */
 #include <unistd.h>
 
+#include "cmd/regent/question.h"
 #include "cmd/regent/render.h"
 #include "cmd/regent/run.h"
 #include "lib/base/text.h"
@@ -95,8 +96,11 @@ static enum client_code run(const struct cli *cli, struct client_request *r)
         fprintf(stderr, "regent: \"%.40s...\" is too long\n", cli->args[2]);
         return CLIENT_USAGE;
     }
+    const struct question removal = {.request = r, .verb = "Remove", .name = r->server};
+    enum client_code code = r->act == SERVER_ACT_LEAVE ? question_ask(cli, &removal) : CLIENT_MORE;
+    if (code != CLIENT_MORE) return code;
     if (!start_asker(cli, &k)) return CLIENT_USAGE;
-    enum client_code code = ask_patiently(cli, &k, r);
+    code = ask_patiently(cli, &k, r);
     if (code == CLIENT_OK && r->act == SERVER_ACT_LEAVE) code = await_removal(cli, &k, r);
     asker_fini(&k);
     return code;

@@ -392,6 +392,25 @@ static void unseen_cluster_and_lost_leader(void **state)
     assert_null(json);
 }
 
+static void removals_name_their_steps(void **state)
+{
+    (void)state;
+    struct client_request r = {.op = CLIENT_SERVER_CHANGE, .cluster = "shop", .server = "db2",
+                               .act = SERVER_ACT_LEAVE, .leaving = FSM_LEAVE_ASKED};
+    assert_int_equal(dry(r), CLIENT_OK);
+    assert_non_null(strstr(answer.json, "db2 stops being an acker"));
+    assert_null(strstr(answer.json, "WARNING"));
+    (void)TEXT_COPY(r.server, "db1");
+    assert_int_equal(dry(r), CLIENT_REFUSED);
+    (void)TEXT_COPY(r.server, "db9");
+    assert_int_equal(dry(r), CLIENT_FAILED);
+    r = (struct client_request){.op = CLIENT_SERVER_CHANGE, .cluster = "shop", .server = "db3", .text = "reports",
+                                .act = SERVER_ACT_RENAME, .dry_run = true};
+    assert_int_equal(look(r), CLIENT_FAILED);
+    assert_int_equal(dry(request(CLIENT_CLUSTER_REMOVE, "")), CLIENT_OK);
+    assert_non_null(strstr(answer.json, "no failover happens"));
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
 
 int main(void)
@@ -405,6 +424,7 @@ int main(void)
         TEST(agent_between_two_connections_is_waited_for),
         TEST(rebuild_waits_for_the_end_of_a_start),
         TEST(rebuild_waits_for_an_open_master),
+        TEST(removals_name_their_steps),
         TEST(actions_of_a_healthy_cluster),
         TEST(failover_names_its_option),
         TEST(ndb_can_only_pause),
