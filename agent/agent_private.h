@@ -79,7 +79,7 @@ struct agent {
     struct reject reject;
     /* watch.c */
     struct mysqld mysqld;
-    struct mono find_at, site_at, disk_at, files_at, positions_at, gauging_since;
+    struct mono find_at, site_at, package_at, disk_at, files_at, positions_at, gauging_since;
     pid_t gauger, positioner;
     bool is_gauging_files;
 };

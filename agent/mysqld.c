@@ -266,6 +266,13 @@ int mysqld_stop(const struct site *site, struct err *e)
 
 /* --- its unit --- */
 
+bool mysqld_is_masked(const struct site *site)
+{
+    char said[512];
+    if (site->config->runs_mysqld || show_unit(site, said, sizeof said, NULL) != 0) return false;
+    return strstr(said, "LoadState=masked\n") != NULL;
+}
+
 void mysqld_check_unit(const struct site *site, struct host_gauges *g)
 {
     char said[512];

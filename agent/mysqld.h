@@ -22,6 +22,8 @@ int mysqld_stop(const struct site *site, struct err *e) MUST_CHECK;
 /* SIGKILL, and waits for its end. */
 int mysqld_kill(const struct site *site, struct err *e) MUST_CHECK;
 
+/* True when systemd would refuse to start it. */
+bool mysqld_is_masked(const struct site *site);
 /* Reads the kill and restart settings of its unit into '*g'. */
 void mysqld_check_unit(const struct site *site, struct host_gauges *g);
 

@@ -18,13 +18,18 @@ bool site_has_new_words(const struct site *site)
     return !site->is_mariadb && site->release >= 80026;
 }
 
+const char *site_find_program(const struct agent_config *config)
+{
+    if (config->program[0] != '\0') return config->program;
+    return access("/usr/sbin/mariadbd", X_OK) == 0 ? "/usr/sbin/mariadbd" : "/usr/sbin/mysqld";
+}
+
 static int read_version(struct site *s, struct err *e)
 {
     const struct agent_config *c = s->config;
     struct tool t = {0};
     char said[1024];
-    const char *usual = access("/usr/sbin/mariadbd", X_OK) == 0 ? "/usr/sbin/mariadbd" : "/usr/sbin/mysqld";
-    (void)TEXT_COPY(s->program, c->program[0] != '\0' ? c->program : usual);
+    (void)TEXT_COPY(s->program, site_find_program(c));
     tool_add(&t, "%s", s->program);
     tool_add(&t, "--no-defaults");
     tool_add(&t, "--version");
@@ -40,7 +45,8 @@ static int read_version(struct site *s, struct err *e)
     s->release = host_release(version);
     s->is_mariadb = strstr(version, "MariaDB") != NULL;
     (void)TEXT_COPY(s->unit, c->unit[0] != '\0' ? c->unit : s->is_mariadb ? "mariadb.service" : "mysql.service");
-    usual = s->is_mariadb ? "/etc/mysql/mariadb.conf.d/zz-regent.cnf" : "/etc/mysql/mysql.conf.d/zz-regent.cnf";
+    const char *usual =
+        s->is_mariadb ? "/etc/mysql/mariadb.conf.d/zz-regent.cnf" : "/etc/mysql/mysql.conf.d/zz-regent.cnf";
     (void)TEXT_COPY(s->option_file, c->option_file[0] != '\0' ? c->option_file : usual);
     return 0;
 }

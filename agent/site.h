@@ -28,6 +28,8 @@ struct site {
     char options[SITE_OPTIONS_SIZE]; /* "key=value" each, one behind the other with its NUL; then an empty one. */
 };
 
+/* The path of mysqld, which may not exist. */
+const char *site_find_program(const struct agent_config *config);
 /* Finds the server and reads its options. Call it again to see changes. */
 int site_read(struct site *site, const struct agent_config *config, struct err *e) MUST_CHECK;
 

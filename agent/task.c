@@ -6,6 +6,7 @@
 #include <sys/statvfs.h>
 
 #include "agent/mysqld.h"
+#include "agent/package.h"
 #include "lib/clock.h"
 
 enum { ESTIMATE_AFTER_MS = 500 };
@@ -69,10 +70,13 @@ static int rebuild(struct task *task, struct err *e)
 
 int task_run(struct task *task, struct err *e)
 {
+    /* The leader begins no job then, but this one may be older than the change of the package. */
+    enum fsm_job_kind kind = task->order->kind;
+    if (kind == JOB_START || kind == JOB_REBUILD) package_await(task->site, kind == JOB_START);
     int rv = site_read(task->site, task->site->config, e);
     if (rv != 0) return rv;
     task->began = clock_mono();
-    switch (task->order->kind) {
+    switch (kind) {
     case JOB_START: return task_start(task, e);
     case JOB_STOP: return mysqld_stop(task->site, e);
     case JOB_PAUSE: return task_pause(task, e);

@@ -6,6 +6,7 @@
 
 #include "agent/agent_private.h"
 #include "agent/gauges.h"
+#include "agent/package.h"
 #include "agent/role.h"
 #include "lib/base/text.h"
 #include "lib/clock.h"
@@ -30,7 +31,22 @@ static void watch_process(struct agent *a)
     if (a->report.is_running == (a->mysqld.pid != 0)) return;
     a->report.is_running = a->mysqld.pid != 0;
     a->has_news = true;
+    /* A failover may wait for the report that a master has ended, so that one goes first. */
+    a->package_at = a->order.is_master ? mono_add_ms(clock_mono(), AGENT_TICK_MS) : MONO_NEVER;
     log_info("agent.mysqld", "text=\"mysqld %s\"", a->report.is_running ? "runs" : "has ended");
+}
+
+static void watch_package(struct agent *a)
+{
+    char why[FSM_TEXT_SIZE];
+    if (mono_before(clock_mono(), a->package_at)) return;
+    bool has_problem = package_has_problem(&a->site, a->report.is_running, why);
+    a->package_at = mono_add_ms(clock_mono(), has_problem || !a->report.is_running ? FIND_MS : SITE_MS);
+    if (text_equal(why, a->report.package_problem)) return;
+    (void)TEXT_COPY(a->report.package_problem, why);
+    a->has_news = true;
+    if (!has_problem) a->site_at = MONO_NEVER; /* It may be another version now. */
+    log_info("agent.package", "text=\"%s\"", has_problem ? why : "the server is installed again");
 }
 
 static void read_site(struct agent *a)
@@ -100,6 +116,7 @@ void watch_run(struct agent *a)
         read_site(a);
     }
     watch_process(a);
+    watch_package(a);
     watch_disk(a);
     watch_positions(a);
 }

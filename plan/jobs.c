@@ -220,6 +220,7 @@ static void begin(struct work *w, uint8_t server)
         return;
     }
     if (w->cluster->paused || fsm_window_runs(&s->window) || s->leaving != 0) return;
+    if (r->package_problem[0] != '\0') return; /* The package's scripts stop and start it. */
     if (!rebuild_begin(w, server) && is_start_due(w, server)) begin_start(w, server);
 }
 

@@ -56,6 +56,7 @@ static const char *judge_begin(const struct work *w, uint8_t server, bool anyway
     if (host != NULL && jobs_agent_problem(w, server) != NULL) return jobs_agent_problem(w, server);
     if (jobs_agent(w, server) == NULL) return "it has no agent: start regent-agent on its host; see regent agent list";
     if (problem != NULL || fsm_job_runs(&w->cluster->servers[server].job)) return problem;
+    if (job->kind != JOB_PAUSE && host->report.package_problem[0] != '\0') return host->report.package_problem;
     if (job->kind == JOB_REBUILD) return judge_rebuild(w, server, anyway, job);
     if (job->kind != JOB_BACKUP) return NULL;
     return has_backup(&host->report, job->backup) ? "it has a backup of that name" : rebuild_source_problem(w, server);
@@ -136,6 +137,9 @@ void jobs_report_problems(const struct plan_input *input, uint8_t server, struct
     } else if (jobs_agent(&w, server) == NULL) {
         text_addf(t, "its agent has not reported for %lld s, so it is neither restarted nor rebuilt: check "
                      "regent-agent on its host\n", (long long)(host->age_ms / 1000));
+    } else if (host->report.package_problem[0] != '\0') {
+        text_addf(t, "%s\n", host->report.package_problem);
+        report_gauges(host, t);
     } else if (!host->report.is_running && host->down_ms > 2000 && evidence_reached(w.cluster, input->view, server)) {
         text_add(t, "it answers, but its agent finds no mysqld: correct mysqld.unit or mysqld.defaults_file\n");
     } else {

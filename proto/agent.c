@@ -69,6 +69,7 @@ int agent_report_encode(const struct host_report *r, void **data, size_t *size)
     m.lease_port = r->lease_port;
     m.lease_token = r->lease_token;
     m.lease_ended = r->lease_ended;
+    m.package_problem = fields_bytes(r->package_problem);
     m.lease_problem = fields_bytes(r->lease_problem);
     m.token = r->token;
     m.state = (uint32_t)r->state;
@@ -126,6 +127,7 @@ static void read_report(struct fields *f, const Regent__Agent__Report *m, struct
     r->lease_port = fields_below(f, "port", m->lease_port, UINT16_MAX + 1);
     r->lease_token = m->lease_token;
     r->lease_ended = m->lease_ended;
+    FIELDS_TEXT(f, m->package_problem, r->package_problem);
     FIELDS_TEXT(f, m->lease_problem, r->lease_problem);
     r->token = m->token;
     r->state = FIELDS_ENUM(f, m->state, fsm_plan_state);

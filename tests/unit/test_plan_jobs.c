@@ -284,12 +284,28 @@ static void jobs_that_would_hurt_the_master_are_refused(void **state)
                      FSM_UNSAFE);
 }
 
+static void no_job_begins_while_the_package_is_changed(void **state)
+{
+    (void)state;
+    (void)TEXT_COPY(hosts[DB3].report.package_problem, "its package is being changed");
+    (void)TEXT_COPY(hosts[DB4].report.package_problem, "its package is being changed");
+    kill_server(DB3);
+    diverge(DB4);
+    run(60000);
+    assert_int_equal(job_of(DB3)->token, 0);
+    assert_int_equal(job_of(DB4)->token, 0);
+    hosts[DB3].report.package_problem[0] = hosts[DB4].report.package_problem[0] = '\0';
+    (void)await_job(DB3, JOB_START);
+    (void)await_job(DB4, JOB_REBUILD);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         TEST(pauses_between_starts_double_and_a_rebuild_follows),
+        TEST(no_job_begins_while_the_package_is_changed),
         TEST(a_paused_cluster_gets_no_job),
         TEST(a_dead_master_is_started_only_after_its_failover),
         TEST(the_donor_is_a_replica_then_the_master_and_never_the_last_acker),

@@ -1,0 +1,82 @@
+/* The server's package: package.h.
+ *
+ * dpkg records a state before it runs a script. Its lock would not do: that is held for any package, and is free after
+ * an upgrade that was interrupted. Where there is no dpkg, only a missing program or unit is seen. */
+#include "agent/package.h"
+
+#include <string.h>
+#include <unistd.h>
+
+#include "agent/mysqld.h"
+#include "lib/base/text.h"
+#include "lib/log.h"
+
+enum { LISTING_SIZE = 8192, POLL_US = 500000 };
+
+#define LEFT_ALONE "so its agent neither starts nor rebuilds it"
+
+struct packages {
+    char unfinished[64]; /* The name of one that dpkg has begun to change. */
+    bool has_installed, has_removed; /* Of those with the unit: the program is in a "-core", which may stay. */
+};
+
+static void take_line(struct packages *p, const char *line)
+{
+    char state[32], name[sizeof p->unfinished];
+    if (sscanf(line, "%31s %63s", state, name) != 2 || text_equal(state, "not-installed")) return;
+    bool is_removed = text_equal(state, "config-files");
+    if (text_equal(state, "half-installed") || text_equal(state, "unpacked") || text_equal(state, "half-configured")) {
+        (void)TEXT_COPY(p->unfinished, name);
+    } else if (strstr(name, "-core") == NULL) {
+        p->has_removed |= is_removed;
+        p->has_installed |= !is_removed;
+    }
+}
+
+static struct packages read_packages(void)
+{
+    static const char *const words[] = {"dpkg-query", "--show", "--showformat=${db:Status-Status} ${Package}\n",
+                                        "mariadb-server*", "mysql-server*", "mysql-*-server*", "percona-*-server*"};
+    struct packages p = {0};
+    struct tool t = {0};
+    char listing[LISTING_SIZE], *rest = listing;
+    for (unsigned i = 0; i < ARRAY_LEN(words); i++) tool_add(&t, "%s", words[i]);
+    (void)!tool_read(&t, listing, sizeof listing, NULL); /* It fails when any of the patterns matches nothing. */
+    while (rest != NULL) take_line(&p, strsep(&rest, "\n"));
+    return p;
+}
+
+/* Between `apt remove` of one series and `apt install` of the next. The script in /etc/init.d stays, and systemd makes
+ * a unit of it. */
+static bool is_removed(const struct site *site, const struct packages *p)
+{
+    const struct agent_config *c = site->config;
+    bool is_packaged = !c->runs_mysqld && c->unit[0] == '\0' && c->program[0] == '\0';
+    return access(site_find_program(c), X_OK) != 0 || (is_packaged && p->has_removed && !p->has_installed);
+}
+
+bool package_has_problem(const struct site *site, bool runs, char why[FSM_TEXT_SIZE])
+{
+    const struct packages p = read_packages();
+    why[0] = '\0';
+    if (p.unfinished[0] != '\0') {
+        snprintf(why, FSM_TEXT_SIZE, "its package %s is being changed, " LEFT_ALONE ": if apt has ended, run "
+                                     "apt --fix-broken install on its host", p.unfinished);
+    } else if (!runs && is_removed(site, &p)) {
+        snprintf(why, FSM_TEXT_SIZE, "its mysqld is not installed, " LEFT_ALONE ": install the server's package");
+    } else if (!runs && mysqld_is_masked(site)) {
+        snprintf(why, FSM_TEXT_SIZE, "its unit is masked, " LEFT_ALONE ": systemctl unmask %s", site->unit);
+    }
+    return why[0] != '\0';
+}
+
+void package_await(const struct site *site, bool is_start)
+{
+    char why[FSM_TEXT_SIZE];
+    for (bool is_first = true;; is_first = false) {
+        bool runs = mysqld_find(site).pid != 0;
+        if ((is_start && runs) || !package_has_problem(site, runs, why)) return;
+        if (is_first) log_info("agent.package", "text=\"the job waits: %s\"", why);
+        (void)usleep(POLL_US);
+    }
+}
