@@ -74,6 +74,14 @@ int agent_check(const struct agent_config *config, FILE *out, struct err *e)
     return runs ? site_sql(&site, "DO 0", NULL, e) : 0;
 }
 
+int agent_stop_replica(const struct agent_config *config, struct err *e)
+{
+    static struct site site;
+    int rv = site_read(&site, config, e);
+    if (rv == 0) rv = mysqld_stop_if_closed(&site, e);
+    return rv == 0 ? 0 : err_wrap(e, rv, "mysqld gets no clean shutdown");
+}
+
 static int start(struct agent *a, struct err *e)
 {
     const struct agent_config *c = a->config;

@@ -13,4 +13,7 @@ int agent_run(const struct agent_config *config, struct err *e) MUST_CHECK;
 /* Checks certificates and server, and prints what the agent would work with. */
 int agent_check(const struct agent_config *config, FILE *out, struct err *e) MUST_CHECK;
 
+/* Shuts mysqld down if that is safe: mysqld_stop_if_closed(). Needs neither a running agent nor a manager. */
+int agent_stop_replica(const struct agent_config *config, struct err *e) MUST_CHECK;
+
 #endif

@@ -18,7 +18,7 @@
 #include "lib/clock.h"
 #include "lib/file.h"
 
-enum { POLL_US = 20000, KILL_MS = 60000, STAT_THREADS = 20, STAT_STARTED = 22 };
+enum { POLL_US = 20000, KILL_MS = 60000, JOB_ANSWER_S = 120, UNIT_ANSWER_S = 5, STAT_THREADS = 20, STAT_STARTED = 22 };
 
 /* --- finding it --- */
 
@@ -249,19 +249,46 @@ int mysqld_kill(const struct site *site, struct err *e)
     return err_set(e, -EBUSY, "mysqld has not ended after SIGKILL: its storage hangs, or another program restarts it");
 }
 
+static int read_waiters(const struct site *site, unsigned timeout_s, bool *has_waiters, struct err *e)
+{
+    const char *sql = "SHOW GLOBAL STATUS LIKE 'Rpl_semi_sync_%_wait_sessions'";
+    struct local_row row;
+    int rv = local_run(&site->login, &(struct local_request){.sql = sql, .timeout_s = timeout_s}, &row, e);
+    *has_waiters = strtoul(local_cell(&row, "Value"), NULL, 10) > 0;
+    local_row_fini(&row);
+    return rv;
+}
+
 int mysqld_stop(const struct site *site, struct err *e)
 {
     struct mysqld process = mysqld_find(site);
-    struct local_row row;
+    bool has_waiters;
     if (process.pid <= 0) return stop_unit(site, e);
-    int rv = site_sql(site, "SHOW GLOBAL STATUS LIKE 'Rpl_semi_sync_%_wait_sessions'", &row, e);
-    bool has_waiters = strtoul(local_cell(&row, "Value"), NULL, 10) > 0;
-    local_row_fini(&row);
+    int rv = read_waiters(site, JOB_ANSWER_S, &has_waiters, e);
     if (has_waiters) return mysqld_kill(site, e);
     if (rv != 0) return err_wrap(e, rv, "mysqld was not stopped");
     (void)kill(process.pid, SIGTERM); /* Not by its unit, which may send SIGKILL. */
     await_end(process, MONO_NEVER);
     return stop_unit(site, e);
+}
+
+int mysqld_stop_if_closed(const struct site *site, struct err *e)
+{
+    const struct local_request request = {.sql = "SELECT @@GLOBAL.read_only + 0 AS closed", .timeout_s = UNIT_ANSWER_S};
+    struct mysqld process = mysqld_find(site);
+    struct local_row row;
+    bool has_waiters = false;
+    if (process.pid <= 0) return 0;
+    int rv = local_run(&site->login, &request, &row, e);
+    bool is_closed = text_equal(local_cell(&row, "closed"), "1");
+    local_row_fini(&row);
+    if (rv == 0) rv = read_waiters(site, UNIT_ANSWER_S, &has_waiters, e);
+    if (rv != 0) return rv;
+    if (!is_closed) return err_set(e, -EBUSY, "it takes writes"); /* A commit could begin to wait in the shutdown. */
+    if (has_waiters) return err_set(e, -EBUSY, "commits wait for an acker"); /* MySQL would answer them with OK. */
+    (void)kill(process.pid, SIGTERM);
+    await_end(process, MONO_NEVER); /* The unit has the time limit. */
+    return 0;
 }
 
 /* --- its unit --- */
@@ -286,6 +313,10 @@ void mysqld_check_unit(const struct site *site, struct host_gauges *g)
         text_addf(&t, "the unit %s is missing or masked, so mysqld cannot be started: set mysqld.unit", site->unit);
     } else if (strstr(said, "KillSignal=9\n") != NULL && strstr(said, "Restart=no\n") != NULL) {
         g->ends_by_kill = true;
+    } else if (site->is_mariadb) { /* On SIGTERM it answers no waiting commit with OK. */
+        if (strstr(said, "Restart=no\n") != NULL) return;
+        text_addf(&t, "its unit may restart a master in its failover: systemctl edit %s, and add Restart=no under "
+                      "[Service]", site->unit);
     } else {
         text_addf(&t, "its unit may end a master gently while commits wait, or restart it in its failover: systemctl "
                       "edit %s, and add KillSignal=SIGKILL and Restart=no under [Service]", site->unit);

@@ -19,6 +19,9 @@ bool mysqld_runs(struct mysqld process);
 int mysqld_start(const struct site *site, struct err *e) MUST_CHECK;
 /* A clean shutdown; SIGKILL while commits wait for an acker, since MySQL would answer them with OK. */
 int mysqld_stop(const struct site *site, struct err *e) MUST_CHECK;
+/* For the ExecStop of a unit that ends mysqld by SIGKILL: a clean shutdown of a read-only server on which no commit
+ * waits. Any other is left running, and 'e' says why. */
+int mysqld_stop_if_closed(const struct site *site, struct err *e) MUST_CHECK;
 /* SIGKILL, and waits for its end. */
 int mysqld_kill(const struct site *site, struct err *e) MUST_CHECK;
 

@@ -10,10 +10,11 @@
 static void print_help(FILE *out)
 {
     fputs("regent-agent: starts, stops, rebuilds and backs up one mysqld, as the managers of Regent decide\n\n"
-          "usage: regent-agent [--config FILE] [--check | --print-config]\n\n"
+          "usage: regent-agent [--config FILE] [--check | --print-config | --stop-replica]\n\n"
           "  --config FILE   run the agent of this configuration in the foreground; default " CONFIG_DEFAULT "\n"
           "  --check         check configuration, certificates and server, change nothing, and exit\n"
           "  --print-config  print the configuration in normal form, with defaults, and exit\n"
+          "  --stop-replica  shut mysqld down if it is read-only and no commit waits; for the ExecStop of its unit\n"
           "  --version       print the version and exit\n"
           "  --help          print this help and exit\n\n"
           "See `man regent-agent`, and `regent agent list` for what the managers know of it.\n", out);
@@ -29,7 +30,7 @@ int main(int argc, char **argv)
 {
     static struct agent_config config;
     const char *path = CONFIG_DEFAULT;
-    bool checks = false, prints = false;
+    bool checks = false, prints = false, stops = false;
     struct err e = {0};
     for (int i = 1; i < argc; i++) {
         if (strcmp(argv[i], "--config") == 0 && i + 1 < argc) {
@@ -40,6 +41,8 @@ int main(int argc, char **argv)
             checks = true;
         } else if (strcmp(argv[i], "--print-config") == 0) {
             prints = true;
+        } else if (strcmp(argv[i], "--stop-replica") == 0) {
+            stops = true;
         } else if (strcmp(argv[i], "--version") == 0) {
             return puts("regent-agent " REGENT_VERSION) < 0;
         } else if (strcmp(argv[i], "--help") == 0 || strcmp(argv[i], "-h") == 0) {
@@ -56,6 +59,7 @@ int main(int argc, char **argv)
         return 0;
     }
     if (checks) return agent_check(&config, stdout, &e) != 0 ? fail(&e) : printf("%s: ok\n", path) < 0;
+    if (stops) return agent_stop_replica(&config, &e) != 0 ? fail(&e) : 0;
     log_init((enum log_level)log_level_parse(config.log_level), config.log_journal, config.server);
     return agent_run(&config, &e) != 0 ? fail(&e) : 0;
 }

@@ -57,16 +57,32 @@ install_packages() {
         fail "the host must reach a mirror of Debian, and Regent's package must be made for its release"
 }
 
-# docs/servers.md says why. Until the data directory is whole, neither the package nor a boot starts the server.
-prepare_unit() {
-    local dir=/etc/systemd/system/$UNIT.d
-    [ -e "$dir/regent.conf" ] || write_file "$dir/regent.conf" 644 <<END
+# docs/servers.md says why.
+print_unit_lines() {
+    cat <<END
 [Service]
-# On SIGTERM commits that wait for an acker would end without one.
-KillSignal=SIGKILL
 # The agent starts the server, once the managers know which is master.
 Restart=no
 END
+    [ "$FLAVOUR" != mysql ] || cat <<END
+# On SIGTERM commits that wait for an acker would end without one. Only a read-only server is shut down cleanly.
+KillSignal=SIGKILL
+ExecStop=-+/usr/sbin/regent-agent --stop-replica
+TimeoutStopSec=900
+END
+}
+
+# True for the file of an earlier release, which killed replicas too, unless an operator has changed its settings.
+kills_every_server() { # FILE
+    [ "$(grep -v '^#' "$1" | paste -s -d ' ')" = '[Service] KillSignal=SIGKILL Restart=no' ]
+}
+
+# Until the data directory is whole, neither the package nor a boot starts the server.
+prepare_unit() {
+    local dir=/etc/systemd/system/$UNIT.d
+    if [ ! -e "$dir/regent.conf" ] || kills_every_server "$dir/regent.conf"; then
+        print_unit_lines | write_file "$dir/regent.conf" 644
+    fi
     is_marked initialised || write_file "$dir/regent-wait.conf" 644 <<END
 [Unit]
 ConditionPathExists=$STATE/initialised
