@@ -93,6 +93,27 @@ static void note_settings(struct job *job)
     note(job, "statements", json_sprintf("SET GLOBAL %s = 10000;", r->endless));
 }
 
+/* The agent's file has these lines for certain. It reports no other, so the operator gets a search for the rest. */
+static void note_option_files(struct job *job, json_t *agent)
+{
+    bool is_mysql = job->spec.flavour != FLAVOUR_MARIADB, is_master = job->release.is_master;
+    const char *file = field(agent, "option_file"), *unit = field(agent, "unit"), *slash = strrchr(file, '/');
+    const char *closed = is_mysql ? "read_only = 1 and super_read_only = 1" : "read_only = 1";
+    const char *stopped = is_mysql ? "skip_replica_start = 1 (or skip_slave_start)" : "skip_slave_start = 1";
+    char line[4 * FSM_PATH_SIZE];
+    struct text t = TEXT_ON(line);
+    text_addf(&t, "so that it %s after a restart, delete %s from ", is_master ? "is writable" : "replicates",
+              is_master ? closed : stopped);
+    if (slash == NULL) text_add(&t, "its option files");
+    else text_addf(&t, "%s, and after `regent deploy` also from %.*s/90-regent.cnf", file, (int)(slash - file), file);
+    note(job, "files", json_string(line));
+    if (unit[0] == '\0') return;
+    note(job, "files", json_sprintf("so that systemd restarts it after a crash, delete Restart=no%s from the files in "
+                                    "/etc/systemd/system/%s%s.d, and run systemctl daemon-reload",
+                                    is_mysql ? " and KillSignal=SIGKILL" : "", unit,
+                                    strstr(unit, ".service") != NULL ? "" : ".service"));
+}
+
 static int restore(struct job *job, const char *address, struct err *e)
 {
     struct db_endpoint *to = &job->account;
@@ -110,7 +131,10 @@ static json_t *release_server(struct job *job, json_t *server, bool is_master)
     struct err e;
     job->release = (struct release){.token = job->token, .identity = field(server, "identity"), .is_master = is_master,
                                     .master = &job->master};
-    job->report = json_pack("{s:s, s:[], s:[], s:[]}", "name", field(server, "name"), "done", "not_done", "statements");
+    job->report = json_pack("{s:s, s:[], s:[], s:[], s:[]}", "name", field(server, "name"), "done", "not_done",
+                            "statements", "files");
+    /* A replaced master, or a server with other rows, must not begin to replicate by itself. */
+    if (!text_equal(field(server, "state"), "quarantined")) note_option_files(job, json_object_get(server, "agent"));
     if (restore(job, field(server, "address"), &e) != 0) {
         note(job, "not_done", json_sprintf("its settings are not restored: %s", e.text));
         if (!is_master) note(job, "not_done", json_string("make sure that it is read-only first: a replaced master "
@@ -177,15 +201,15 @@ static void print_reports(struct job *job, json_t *reports)
         json_t *statements = json_object_get(report, "statements");
         print_lines(json_object_get(report, "done"), field(report, "name"), ": ");
         print_lines(json_object_get(report, "not_done"), field(report, "name"), ": ");
+        print_lines(json_object_get(report, "files"), field(report, "name"), ": ");
         if (json_array_size(statements) > 0) printf("Run on %s:\n", field(report, "name"));
         print_lines(statements, "", "    ");
     }
     if (json_array_size(reports) == 0) return;
     bool is_mysql = job->spec.flavour != FLAVOUR_MARIADB;
-    printf("Replication continues as it is, with GTID and heartbeats. A master with %s = 1 in its option file\n"
-           "stays read-only after a restart, and %s = 1 keeps a replica stopped: review these lines.\n%s"
+    printf("Replication continues as it is, with GTID and heartbeats. On a host, this finds all such lines:\n"
+           "    grep -RsnE --include='*.cnf' '^ *((super.)?read.only|skip.(slave|replica).start)' /etc/my*\n%s"
            "The accounts of Regent stay, because the replicas log in with them; so does `regent salvage list`.\n",
-           is_mysql ? "super_read_only" : "read_only", is_mysql ? "skip_replica_start" : "skip_slave_start",
            is_mysql ? "Review KillSignal=SIGKILL and Restart=no in the units, too.\n" : "");
     if (job->cli->drop_schema) return;
     printf("The schema regent stays. To drop it, on each server: %s", write_part(job, RELEASE_DROP_BY_HAND));
