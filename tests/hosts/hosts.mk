@@ -1,6 +1,7 @@
 # make test-hosts: the package on three whole hosts with systemd (test_hosts.py), and the failure harness on seven
 # (test_lab.py), also with agents (test_agents.py) and leases (tests/integ/test_lease.py).
 # Over SSH: deployment (test_deploy.py), upgrade (test_upgrade.py), and the harness (test_remote.py).
+# apt and systemctl on a deployed cluster: test_packages.py.
 # Part of `make test-full`.
 #
 #   make test-hosts DEB=FILE [SUITE=trixie]     a package that is built already, perhaps for the other release

@@ -69,7 +69,7 @@ def lab(shared_lab, request):
 
 
 def test_killed_servers_are_started(lab):
-    assert "KillSignal" not in regent(lab, "status")
+    assert "its unit" not in regent(lab, "status")
     for role in "replica", "backup", "master":
         host = wait_whole(lab)[role]
         before = job_of(lab, host.name).get("id")
