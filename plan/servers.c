@@ -17,18 +17,29 @@
 #include "plan/proof.h"
 #include "plan/repair.h"
 
-enum { SEEMS_AHEAD_MS = 5000 }; /* So long a request waits for a reading of the master that follows the replica's. */
+enum {
+    SEEMS_AHEAD_MS = 5000, /* So long a request waits for a reading of the master that follows the replica's. */
+    LATE_MS = 5000,        /* So long after its last answer a server is waited for: a late probe refuses no command. */
+};
 
 static struct work work_of(const struct plan_input *input)
 {
     return (struct work){.in = input, .cluster = &input->state->clusters[input->cluster]};
 }
 
+static bool is_late(const struct fsm_cluster *cluster, const struct view_observation *o)
+{
+    if (o->outcome == VIEW_OK) return !evidence_ok(cluster, o);
+    return o->outcome == VIEW_TIMED_OUT && o->ok_age_ms >= 0 && o->ok_age_ms < LATE_MS;
+}
+
 bool servers_are_read(const struct plan_input *input, uint8_t server, int64_t since_ms)
 {
     const struct work w = work_of(input);
     for (uint8_t i = 0; i < w.cluster->servers_n; i++) {
-        if (!evidence_is_after(evidence_self(input->view, i), since_ms)) return false;
+        const struct view_observation *o = evidence_self(input->view, i);
+        if (!evidence_is_after(o, since_ms)) return false;
+        if (is_late(w.cluster, o)) return false;
     }
     if (w.cluster->flavour == FLAVOUR_NDB) return true;
     const struct view_observation *best = evidence_best(w.cluster, input->view, server);

@@ -81,6 +81,25 @@ static void server_that_answers_is_not_gone(void **state)
     assert_stays(DB3, 0, "cluster resume");
 }
 
+static void request_waits_for_a_late_probe_but_not_for_a_lost_server(void **state)
+{
+    struct plan_input in;
+    struct verb_outcome outcomes[FSM_SERVERS_MAX];
+    (void)state;
+    begin(3, DURABILITY_LOSSLESS);
+    world_input(w, &in, outcomes);
+    struct view_observation *o = &w->view->managers[w->view->self].servers[DB1];
+    assert_true(servers_are_read(&in, DB3, 20000));
+    o->age_ms = 10000;
+    assert_false(servers_are_read(&in, DB3, 20000));
+    o->age_ms = 0;
+    o->outcome = VIEW_TIMED_OUT;
+    o->ok_age_ms = 1000;
+    assert_false(servers_are_read(&in, DB3, 20000));
+    o->ok_age_ms = 6000;
+    assert_true(servers_are_read(&in, DB3, 20000));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -88,6 +107,7 @@ int main(void)
         cmocka_unit_test_teardown(protection_is_given_up_only_on_request, teardown),
         cmocka_unit_test_teardown(async_cluster_needs_no_backup, teardown),
         cmocka_unit_test_teardown(server_that_answers_is_not_gone, teardown),
+        cmocka_unit_test_teardown(request_waits_for_a_late_probe_but_not_for_a_lost_server, teardown),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
