@@ -20,6 +20,7 @@
 #include <string.h>
 #include <sys/socket.h>
 
+#include "lib/base/bytes.h"
 #include "lib/base/text.h"
 #include "lib/round_trip.h"
 #include "mysql/db_impl.h"
@@ -31,11 +32,13 @@ enum {
     HANDSHAKE_MS = 10000,    /* For each answer between greeting and login. */
     HEADER_BYTES = 4,
     ERROR_PACKET = 0xff,
+    CAPABILITIES_AT = 14, /* Behind the version: its NUL, the session's id, 8 bytes of the challenge, a filler. */
     SQLSTATE_BYTES = 6, /* "#HY000"; absent in most errors before the handshake. */
 };
 
 /* Of the connect that runs in this thread: the library passes no argument to wait_io(). */
 static _Thread_local struct db_greeting *greeting;
+static _Thread_local bool awaits_tls_offer; /* db_greeting_demand_tls() */
 
 /* Publishes 'is_mute' (the server has accepted the connection and sends nothing) for the loop. Returns false when the
  * connection is to be closed. */
@@ -66,6 +69,19 @@ static int wait_for(int fd, short events, int timeout_ms, bool is_mute)
     }
     errno = ETIMEDOUT;
     return 0;
+}
+
+/* Unless it checks the host name, the library logs in unencrypted where the greeting offers no TLS, whatever its
+ * options say. On a socket that is shut for writing it cannot. Returns true when that was done. */
+static bool shut_without_tls(int fd)
+{
+    char packet[DB_ERROR_SIZE] = "";
+    ssize_t n = recv(fd, packet, sizeof(packet) - 1, MSG_PEEK | MSG_DONTWAIT);
+    if (n <= 0 || (unsigned char)packet[HEADER_BYTES] == ERROR_PACKET) return false; /* No login follows. */
+    size_t at = HEADER_BYTES + 1 + strlen(packet + HEADER_BYTES + 1) + CAPABILITIES_AT;
+    if (at + 2 <= (size_t)n && (bytes_u16((const uint8_t *)packet + at) & CLIENT_SSL) != 0) return false;
+    (void)shutdown(fd, SHUT_WR);
+    return true;
 }
 
 /* Peeks at the server's first packet, a greeting or an error, and leaves it for the library. */
@@ -115,6 +131,7 @@ static int await_greeting(int fd)
     (void)may_wait(conn, false);
     greeting->is_accepted = n > 0;
     if (n > 0) read_first_packet(fd);
+    if (n > 0 && greeting->needs_tls) greeting->lacks_tls = shut_without_tls(fd);
     if (n == 0) note_errno(ETIMEDOUT);
     conn->mute_n = n == 0 ? conn->mute_n + 1 : 0;
     return n;
@@ -123,7 +140,7 @@ static int await_greeting(int fd)
 /* Waits as the library does itself, except during a connect. */
 static int wait_io(my_socket fd, my_bool is_read, int timeout_ms)
 {
-    struct pollfd p = {.fd = fd, .events = is_read ? POLLIN : POLLOUT};
+    struct pollfd p = {.fd = fd, .events = is_read || awaits_tls_offer ? POLLIN : POLLOUT};
     int n;
     if (greeting != NULL && !greeting->is_accepted) return await_greeting(fd);
     if (greeting != NULL) return wait_for(fd, p.events, HANDSHAKE_MS, false);
@@ -131,6 +148,10 @@ static int wait_io(my_socket fd, my_bool is_read, int timeout_ms)
         n = poll(&p, 1, timeout_ms == 0 ? -1 : timeout_ms);
     } while (n < 0 && errno == EINTR);
     if (n == 0) errno = ETIMEDOUT;
+    if (n > 0 && awaits_tls_offer && (p.revents & POLLERR) == 0) { /* After an error the next address is tried. */
+        awaits_tls_offer = false;
+        (void)shut_without_tls(fd);
+    }
     return n;
 }
 
@@ -141,7 +162,14 @@ void db_greeting_begin(struct db_greeting *g, struct db_conn *conn, MYSQL *mysql
     MUST(mysql_optionsv(mysql, MARIADB_OPT_IO_WAIT, wait_io) == 0);
 }
 
+void db_greeting_demand_tls(MYSQL *mysql)
+{
+    awaits_tls_offer = true;
+    MUST(mysql_optionsv(mysql, MARIADB_OPT_IO_WAIT, wait_io) == 0);
+}
+
 void db_greeting_end(void)
 {
+    awaits_tls_offer = false;
     greeting = NULL;
 }

@@ -65,12 +65,16 @@ struct db_greeting {
     int error;        /* errno of the TCP connect; 0: it was established, or not begun. */
     bool is_accepted; /* It was established, and the server then greeted or closed it. */
     bool is_heard;    /* The server sent something: it is alive. */
+    bool needs_tls;   /* Set by the caller: nothing is sent to a server that offers none. */
+    bool lacks_tls;   /* That has happened. */
     unsigned code;    /* Number of the error that it sent instead of a greeting; 0: none. */
     char text[DB_ERROR_SIZE]; /* Of that error. */
 };
 
 /* Lets this thread's waits for 'mysql' fill '*greeting', until db_greeting_end(). */
 void db_greeting_begin(struct db_greeting *greeting, struct db_conn *conn, struct st_mysql *mysql);
+/* In its place, for a connect that keeps the library's time limits: only sends nothing to a server without TLS. */
+void db_greeting_demand_tls(struct st_mysql *mysql);
 void db_greeting_end(void);
 
 /* The last handshake that failed although the server is alive (db_session.c). */

@@ -59,17 +59,23 @@ static bool library_checks_host_with_ca(void)
     return mysql_get_client_version() >= 30400;
 }
 
+static bool asks_for_tls(const struct db_endpoint *endpoint)
+{
+    return endpoint->tls_ca[0] != '\0' || endpoint->tls_cert[0] != '\0';
+}
+
 /* Sets each option explicitly, since the library's defaults changed between 3.3 and 3.4. A configured CA is always
  * checked: where the library cannot check it alone, the host name is checked as well. */
 static void set_tls(MYSQL *mysql, const struct db_endpoint *endpoint, bool is_stranger)
 {
-    my_bool is_wanted = endpoint->tls_ca[0] != '\0' && !is_stranger;
-    my_bool must_verify_host = is_wanted && (endpoint->tls_verify_host || library_checks_host_with_ca());
+    my_bool is_wanted = asks_for_tls(endpoint) && !is_stranger;
+    bool has_ca = is_wanted && endpoint->tls_ca[0] != '\0';
+    my_bool must_verify_host = has_ca && (endpoint->tls_verify_host || library_checks_host_with_ca());
     my_bool is_enforced = is_wanted || (endpoint->tls_is_demanded && !is_stranger);
     set(mysql, MYSQL_OPT_SSL_ENFORCE, &is_enforced);
     set(mysql, MYSQL_OPT_SSL_VERIFY_SERVER_CERT, &must_verify_host);
     if (!is_wanted) return;
-    set(mysql, MYSQL_OPT_SSL_CA, endpoint->tls_ca);
+    if (has_ca) set(mysql, MYSQL_OPT_SSL_CA, endpoint->tls_ca);
     if (endpoint->tls_cert[0] != '\0') set(mysql, MYSQL_OPT_SSL_CERT, endpoint->tls_cert);
     if (endpoint->tls_key[0] != '\0') set(mysql, MYSQL_OPT_SSL_KEY, endpoint->tls_key);
 }
@@ -121,6 +127,9 @@ static void say_why(struct db_result *result, const struct db_greeting *greeting
     else text_addf(&t, "connect to %s:%u: ", endpoint->host, endpoint->port);
     if (greeting->code != 0) {
         text_add(&t, greeting->code == ER_HOST_IS_BLOCKED ? blocked : greeting->text);
+    } else if (greeting->lacks_tls) {
+        text_add(&t, "the credentials ask for TLS and the server offers none, so Regent does not log in: give the "
+                     "server a certificate");
     } else if (greeting->is_accepted && !greeting->is_heard) {
         text_add(&t, "the connection was accepted, and no server answered");
     } else if (greeting->error != 0 && !greeting->is_accepted) {
@@ -157,6 +166,7 @@ static void why_failed(struct db_result *result, const struct db_greeting *greet
         return;
     }
     result->code = greeting->code != 0 ? greeting->code : mysql_errno(mysql);
+    if (greeting->lacks_tls) result->code = CR_SSL_CONNECTION_ERROR;
     result->status = db_is_client_error(result->code) ? status_of(greeting) : DB_ERROR;
     say_why(result, greeting, mysql_error(mysql));
 }
@@ -173,6 +183,7 @@ static MYSQL *log_in(struct db_conn *conn, bool is_stranger, struct db_greeting 
     MUST(mysql != NULL);
     set_options(mysql, endpoint, is_stranger);
     db_greeting_begin(greeting, conn, mysql);
+    greeting->needs_tls = asks_for_tls(endpoint) && !is_stranger;
     const char *path = endpoint->port == 0 ? endpoint->host : NULL, *host = path != NULL ? "localhost" : endpoint->host;
     MYSQL *is_up = mysql_real_connect(mysql, host, user, password, NULL, endpoint->port, path, flags);
     db_greeting_end();
@@ -271,7 +282,9 @@ MYSQL *db_session_second(const struct db_session *session, const char *user, con
     MUST(mysql != NULL);
     set_options(mysql, endpoint, false);
     set(mysql, MYSQL_OPT_READ_TIMEOUT, &timeout_s);
+    if (asks_for_tls(endpoint)) db_greeting_demand_tls(mysql);
     (void)mysql_real_connect(mysql, endpoint->host, user, password, NULL, endpoint->port, NULL, 0);
+    db_greeting_end();
     return mysql;
 }
 

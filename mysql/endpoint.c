@@ -306,7 +306,7 @@ int db_endpoint_read(struct db_endpoint *to, const char *path, const char *group
     MUST(data != NULL);
     struct db_endpoint whole = *to;
     whole.user[0] = whole.password[0] = whole.tls_ca[0] = whole.tls_cert[0] = whole.tls_key[0] = '\0';
-    whole.tls_verify_host = true; /* Unless the file says off. No effect without ssl-ca, which switches TLS on. */
+    whole.tls_verify_host = true; /* Unless the file says off. No effect without ssl-ca. */
     char others[160];
     struct reader r = {.to = &whole, .path = path, .group = group, .e = e, .others = TEXT_ON(others)};
     rv = read_lines(&r, data);

@@ -6,10 +6,11 @@
 #include <stdint.h>
 
 #include <cmocka.h>
+#include <mysql.h>
 #include <stdlib.h>
 #include <uv.h>
 
-#include "mysql/db.h"
+#include "mysql/db_impl.h"
 #include "tests/unit/db_idle.h"
 #include "tests/unit/mariadb_fixture.h"
 
@@ -160,6 +161,49 @@ static void no_fallback(void **state)
     assert_int_equal(a.code, 2026);
     once(plain, "localhost", NULL, false, &a);
     assert_int_equal(a.status, DB_OK);
+}
+
+/* As for a binary log. Returns the library's error. */
+static unsigned log_in_beside(const struct mariadb_server *s)
+{
+    struct db_endpoint e = {.host = "localhost", .port = s->port, .connect_timeout_ms = 5000};
+    snprintf(e.tls_ca, sizeof(e.tls_ca), "%s/ca.pem", fixture.dir);
+    MYSQL *mysql = db_session_second(&(struct db_session){.endpoint = &e}, FIXTURE_USER, FIXTURE_PASSWORD, 5);
+    unsigned code = mysql_errno(mysql);
+    mysql_close(mysql);
+    return code;
+}
+
+static long count_logins(void)
+{
+    char n[16];
+    assert_int_equal(mariadb_query(plain, "SELECT COUNT(*) FROM mysql.general_log WHERE command_type = 'Connect' AND"
+                                          " argument LIKE '" FIXTURE_USER "@%TCP%'", n, sizeof(n)), 0);
+    return strtol(n, NULL, 10);
+}
+
+static void no_login_reaches_a_server_without_tls(void **state)
+{
+    (void)state;
+    NEEDS_OPENSSL();
+    struct answer a;
+    struct err err = {0};
+    assert_int_equal(mariadb_query(plain, "SET GLOBAL log_output = 'TABLE', general_log = 1", NULL, 0), 0);
+    once(plain, "localhost", "ca.pem", false, &a);
+    assert_int_equal(a.status, DB_ERROR);
+    assert_non_null(strstr(a.error, "offers none"));
+    assert_int_not_equal(log_in_beside(plain), 0);
+    assert_int_equal(log_in_beside(server), 0);
+
+    struct db_endpoint e = {.host = "localhost", .port = plain->port, .user = FIXTURE_USER,
+                            .password = FIXTURE_PASSWORD, .tls_cert = "client.pem", .connect_timeout_ms = 1000};
+    struct db_conn *conn = db_open(&loop, &e, count_hangup, NULL, &err);
+    ask(conn, "SELECT 1", 5000, &a);
+    close_and_wait(conn);
+    assert_non_null(strstr(a.error, "offers none"));
+    assert_int_equal(count_logins(), 1); /* Each count logs in itself. */
+    once(plain, "localhost", NULL, false, &a);
+    assert_int_equal(count_logins(), 3);
 }
 
 static long broken_n(void)
@@ -332,6 +376,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(trust),
         cmocka_unit_test(no_fallback),
+        cmocka_unit_test(no_login_reaches_a_server_without_tls),
         cmocka_unit_test(full_server),
         cmocka_unit_test(few_broken_handshakes),
         cmocka_unit_test(deadlines),
