@@ -52,7 +52,7 @@ static void on_accept(void *arg, enum frame_protocol protocol, struct conn *conn
 {
     struct api_port *port = arg;
     (void)protocol;
-    if (port->clients_n >= API_CLIENTS_MAX)
+    if (port->clients_n >= API_CLIENTS_MAX && !conn_net_make_room(&port->net, CONN_IDLE_READY))
         conn_refuse(conn, CONN_REFUSED_LIMIT, "%d clients are connected to this port", API_CLIENTS_MAX);
     else if (port == &port->api->ports[API_PORT_AGENT_CHECK]) api_take_agent_check(port, conn);
     else take_client(port, conn);

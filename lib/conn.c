@@ -121,6 +121,7 @@ static void on_deadline(uv_timer_t *timer)
 static void start_deadline(struct conn *conn, uint64_t ms)
 {
     uv_update_time(conn->net->loop);
+    conn->idle_since_ms = uv_now(conn->net->loop);
     MUST(uv_timer_start(&conn->deadline, on_deadline, ms + conn->far_ms, 0) == 0);
 }
 
@@ -179,6 +180,24 @@ void conn_net_check(struct conn_net *net)
 void conn_net_close(struct conn_net *net, const char *why)
 {
     for (struct conn *c = net->list; c != NULL; c = c->next) conn_close(c, why);
+}
+
+static bool is_idle(const struct conn *c, enum conn_idle kind)
+{
+    if (!c->accepted || c->closing) return false;
+    /* A handshake that has begun stays: a crowd of good peers would else end each other's. */
+    if (kind == CONN_IDLE_NEW) return c->state == CONN_GREETING && !c->admitted;
+    return c->settled && uv_is_active((const uv_handle_t *)&c->deadline);
+}
+
+bool conn_net_make_room(struct conn_net *net, enum conn_idle kind)
+{
+    struct conn *oldest = NULL;
+    for (struct conn *c = net->list; c != NULL; c = c->next) {
+        if (is_idle(c, kind) && (oldest == NULL || c->idle_since_ms <= oldest->idle_since_ms)) oldest = c;
+    }
+    if (oldest != NULL) conn_refuse(oldest, CONN_REFUSED_LIMIT, "its port is full, and it was idle for longest");
+    return oldest != NULL;
 }
 
 void conn_net_renew(struct conn_net *net)

@@ -107,6 +107,13 @@ void conn_net_close(struct conn_net *net, const char *why);
 /* Our own certificate was replaced: calls 'old' of all connections that we dialled. */
 void conn_net_renew(struct conn_net *net);
 
+enum conn_idle {
+    CONN_IDLE_NEW,   /* Its handshake has not begun. */
+    CONN_IDLE_READY, /* Its owner has set a deadline, and so waits for the other side. */
+};
+/* Closes the accepted connection that was idle in that way for longest. False: there is none. */
+bool conn_net_make_room(struct conn_net *net, enum conn_idle kind);
+
 /* Takes over a just accepted stream whose memory came from malloc (uv_tcp_t or uv_pipe_t). 'local': a Unix socket,
  * plaintext, client protocol only. No hook runs before this returns. Copies 'hooks'. NULL when memory is out; the
  * stream is then closed. */

@@ -41,6 +41,7 @@ struct conn {
     bool paused, full, finishing, closing;
     unsigned handles_n; /* Open: memory is freed with the last one. */
     struct mono begun;
+    uint64_t idle_since_ms; /* uv_now() when its deadline began. */
     uint32_t far_ms;    /* Added to each deadline of a dialled connection. A caller could fake its distance. */
     uint64_t born_ms;   /* uv_now() when ready. */
     uint8_t preamble[FRAME_PREAMBLE_SIZE];

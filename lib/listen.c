@@ -101,7 +101,8 @@ static void stream_freed(uv_handle_t *handle)
 
 static void pending_begin(struct listen *l, uv_stream_t *stream, bool local)
 {
-    struct pending *p = l->pending_n < LISTEN_PENDING_MAX ? calloc(1, sizeof *p) : NULL;
+    bool has_room = l->pending_n < LISTEN_PENDING_MAX || conn_net_make_room(l->net, CONN_IDLE_NEW);
+    struct pending *p = has_room ? calloc(1, sizeof *p) : NULL;
     if (!p) {
         log_limited(LOG_LEVEL_WARN, "listen.full", "text=\"more than %d connections are in their handshake: the newest "
                     "was closed\"", LISTEN_PENDING_MAX);

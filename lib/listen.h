@@ -2,8 +2,8 @@
  *
  * Every accepted connection first does its handshake (lib/conn.h: TLS with ALPN, or the preamble of lib/frame.h), then
  * goes to the owner of its protocol. Failure modes: a handshake fails or takes too long: lib/conn.c closes and logs the
- * connection; more than LISTEN_PENDING_MAX connections are in their handshake: the newest are closed; out of
- * descriptors: accepting pauses until the next connection event. Loop thread only. */
+ * connection; more than LISTEN_PENDING_MAX connections are in their handshake: the oldest silent one is closed, else
+ * the newest; out of descriptors: accepting pauses until the next connection event. Loop thread only. */
 #ifndef REGENT_LISTEN_H
 #define REGENT_LISTEN_H
 

@@ -1,0 +1,41 @@
+"""Who gets into the ports of a manager, and who does not."""
+import contextlib
+import socket
+
+import pytest
+from jepsen.stage.managers import Group
+from jepsen.stage.outside import Api
+
+
+@pytest.fixture
+def api(scene):
+    made = Api(Group(scene, managers_n=1, tls=True))
+    made.group.start()
+    return made
+
+
+@contextlib.contextmanager
+def crowd(port, count, data):
+    with contextlib.ExitStack() as stack:
+        held = []
+        for _ in range(count):
+            held.append(stack.enter_context(socket.create_connection(("127.0.0.1", port), 20)))
+            held[-1].sendall(data)
+            if data.endswith(b"\r\n\r\n"):
+                assert b" 200 " in held[-1].recv(1000)
+        yield held
+
+
+def test_idle_connections_make_room(api):
+    manager = api.group.managers[0]
+    ports = api.ports[manager.name]
+    for data in (b"", b"GET /live", b"GET /liveness HTTP/1.1\r\n\r\n"):
+        with crowd(ports["plain"], 300, data) as held:
+            assert api.plain(manager, "/liveness")[0] == 200
+            with contextlib.suppress(ConnectionResetError):
+                assert held[0].recv(1) == b""
+    for data in (b"", b"shop/"):
+        with crowd(ports["agent_check"], 300, data):
+            assert api.send(manager, "agent_check", b"db1\n").startswith("down")
+    with crowd(ports["listen"], 140, b""):
+        assert api.ask(manager, "/v1/whoami")[0] == 200
