@@ -164,6 +164,11 @@ static void refresh_files(struct api *api)
     }
 }
 
+const char *api_users_error(const struct api *api)
+{
+    return api->users.error.text;
+}
+
 static void end_call(struct api *api, unsigned i)
 {
     struct api_call *c = api->calls[i];

@@ -31,6 +31,8 @@ struct api *api_new(const struct config *config, struct consensus *consensus, st
 int api_open(struct api *api, struct err *e) MUST_CHECK;
 /* Once a round. Returns when it wants the next one, or MONO_NEVER. */
 struct mono api_run(struct api *api);
+/* Why the file of users cannot be read; "": it can. Borrowed. */
+const char *api_users_error(const struct api *api);
 /* Closes all ports and connections. */
 void api_stop(struct api *api);
 /* After the loop has closed them, and the consensus has ended all proposals. */

@@ -10,12 +10,15 @@
 
 int users_refresh(struct users *users, struct err *e)
 {
-    if (!file_has_changed(users->path, &users->look)) return 0;
+    bool has_changed = file_has_changed(users->path, &users->look);
+    if (!has_changed && users->error.code == 0) return 0;
     struct config_users *list = malloc(sizeof *list);
     int rv = list != NULL ? config_read_users(list, users->path, e) : err_errno(e, -ENOMEM, "%s", users->path);
     if (rv == 0) users->list = *list;
     free(list);
-    return rv == 0 ? 1 : rv;
+    users->error = rv == 0 ? (struct err){0} : *e;
+    if (rv == 0) return 1;
+    return has_changed ? rv : 0;
 }
 
 void users_hash(const char *token, char hash[CONFIG_HASH_SIZE])

@@ -9,6 +9,7 @@ struct users {
     const char *path; /* Borrowed. */
     struct file_look look;
     struct config_users list;
+    struct err error; /* Of the last reading. */
 };
 
 /* What a client has shown; an empty text: nothing. The token is kept as its hash. */
@@ -17,7 +18,8 @@ struct login {
     char common_name[TLS_COMMON_NAME_SIZE];
 };
 
-/* Reads the file if it has changed; then returns 1, else 0. After an error the old users stay. */
+/* Reads the file if it has changed, or could not be read; then returns 1, else 0. An error is returned once for each
+ * change, and the old users stay. */
 int users_refresh(struct users *users, struct err *e) MUST_CHECK;
 /* The SHA-256 of a token, as the file has it. */
 void users_hash(const char *token, char hash[CONFIG_HASH_SIZE]);

@@ -148,7 +148,7 @@ int config_read_users(struct config_users *users, const char *path, struct err *
 
     if (rv != 0) return rv;
     memset(users, 0, sizeof *users);
-    rv = schema_read(&users_schema, &file, users, e);
+    if (file.root != NULL) rv = schema_read(&users_schema, &file, users, e); /* An empty file has no users. */
     if (rv == 0) rv = check_users(users, &file, e);
     yaml_file_free(&file);
     return rv;

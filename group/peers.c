@@ -18,6 +18,7 @@ struct peers {
     struct peers_hooks hooks;
     uint64_t id, term;
     char name[FSM_NAME_SIZE];
+    char users_error[HELLO_ERROR_SIZE]; /* For our hello. */
     uint64_t leader_id;  /* The manager to which we connect; 0: none. */
     char leader_address[FSM_ADDRESS_SIZE];
     struct stream *out;  /* NULL: none. */
@@ -112,6 +113,7 @@ static void say_hello(struct peers *p)
 {
     struct hello hello = hello_own(p->id);
     hello.sent = clock_mono();
+    (void)TEXT_COPY(hello.users_error, p->users_error);
     struct frame_header header = {.type = PEERS_FRAME_HELLO};
     void *data = NULL;
     size_t size = 0;
@@ -120,6 +122,15 @@ static void say_hello(struct peers *p)
     if (rc == 0) rc = stream_send(p->out, &header, data);
     if (rc != 0) log_limited(LOG_LEVEL_WARN, "peers.send", "errno=%d text=\"no hello was sent\"", -rc);
     free(data);
+}
+
+void peers_set_users_error(struct peers *peers, const char *error)
+{
+    char cut[HELLO_ERROR_SIZE];
+    (void)TEXT_COPY(cut, error);
+    if (text_equal(peers->users_error, cut)) return;
+    (void)TEXT_COPY(peers->users_error, cut);
+    if (peers->out != NULL) say_hello(peers);
 }
 
 static void dial_ready(void *arg, struct conn *conn)

@@ -49,6 +49,9 @@ void peers_push(struct peers *peers, const struct fsm_cluster *cluster, const st
 bool peers_send_digest(struct peers *peers, const struct agreement_digest *digest);
 /* The body of a PEERS_FRAME_DIGEST of 'size' bytes. False: it is none, and nothing is filled in. */
 bool peers_digest_decode(const uint8_t *body, size_t size, uint64_t *id, struct agreement_digest *out);
+/* Sets that part of this manager's hello; a change is sent at once. */
+void peers_set_users_error(struct peers *peers, const char *error);
+
 /* The hellos of the managers that are connected now; at most 'max'. Returns how many. Only a leader has any. */
 unsigned peers_hellos(const struct peers *peers, struct hello *out, unsigned max);
 /* Takes an accepted connection that speaks FRAME_PEER. */

@@ -95,6 +95,7 @@ void shell_outside_run(struct shell *s, const struct raft_node_status *status)
     tally_plans(&s->tally, state);
     struct mono next = api_run(s->api);
     if (mono_is_set(next)) s->ports.clock.wake_at(s, next);
+    if (!s->stopping) peers_set_users_error(s->peers, api_users_error(s->api));
     bool runs_hook = gates_run(s->gates, status->established);
     runs_hook |= deliveries_run(s->deliveries, status->established, status->leader_id != 0);
     if (runs_hook) s->ports.clock.wake_at(s, mono_add_ms(clock_mono(), PROCESS_POLL_MS));

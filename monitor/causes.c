@@ -217,6 +217,15 @@ static void find_certificate(struct search *s, const struct answer_world *w, con
     }
 }
 
+static void find_unread_users(struct search *s, const struct report_node *node, const struct fsm_member *m)
+{
+    for (const struct hello *h = node->hellos; h < node->hellos + node->hellos_n; h++) {
+        if (h->manager_id != m->id || h->users_error[0] == '\0') continue;
+        found(s, ALARM_MANAGER, m->name, "manager %s cannot read the users of its API, and the previous tokens stay "
+              "valid. Correct the file, or empty it to lock all users out: %s", m->name, h->users_error);
+    }
+}
+
 void causes_of_group(const struct causes *causes, const struct answer_world *w)
 {
     struct search s = {.causes = causes, .cluster = ""};
@@ -228,6 +237,7 @@ void causes_of_group(const struct causes *causes, const struct answer_world *w)
     }
     for (const struct fsm_member *m = w->state->members; m < w->state->members + w->state->members_n; m++) {
         if (m->want == MEMBER_GONE) continue;
+        find_unread_users(&s, w->node, m);
         find_silence(&s, w->node, m);
         find_certificate(&s, w, m);
     }

@@ -27,6 +27,7 @@ int hello_encode(const struct hello *hello, void **data, size_t *size)
     m.program = fields_bytes(hello->program);
     m.version_min = hello->version_min;
     m.version_max = hello->version_max;
+    m.users_error = fields_bytes(hello->users_error);
     m.sent_us = hello->sent.us;
     return fields_pack(&m.base, data, size);
 }
@@ -43,6 +44,7 @@ int hello_decode(struct hello *hello, const void *data, size_t size, struct err 
     FIELDS_TEXT(&f, m->program, hello->program);
     hello->version_min = m->version_min;
     hello->version_max = m->version_max;
+    FIELDS_TEXT(&f, m->users_error, hello->users_error);
     hello->sent = fields_mono(m->sent_us);
     if (m->manager_id == 0) fields_fail(&f, -EPROTO, "manager_id", "is missing");
     if (m->version_min < FSM_VERSION_FIRST || m->version_max < m->version_min) {

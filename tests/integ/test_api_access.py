@@ -1,10 +1,12 @@
 """Who gets into the ports of a manager, and who does not."""
 import contextlib
+import os
 import socket
 
 import pytest
 from jepsen.stage.managers import Group
 from jepsen.stage.outside import Api
+from jepsen.stage.scene import wait_for
 
 
 @pytest.fixture
@@ -39,3 +41,25 @@ def test_idle_connections_make_room(api):
             assert api.send(manager, "agent_check", b"db1\n").startswith("down")
     with crowd(ports["listen"], 140, b""):
         assert api.ask(manager, "/v1/whoami")[0] == 200
+
+
+def test_unreadable_users_raise_an_alarm_and_an_empty_file_has_none(scene):
+    group = Group(scene, tls=True)
+    api = Api(group, alarms={"after": "1s"})
+    group.start()
+
+    def count_alarms():
+        return group.regent("alarm", "list", check=False)[1].count("cannot read the users")
+
+    def answers():
+        return {api.ask(manager, "/v1/whoami")[0] for manager in group.managers}
+
+    os.remove(api.users)
+    wait_for("each manager has an alarm", 30, lambda: count_alarms() == 3)
+    assert answers() == {200}
+    for text in ("", "# No user for now.\n"):
+        scene.write("users.yaml", text)
+        wait_for("no token is valid", 20, lambda: answers() == {401})
+        api.write_users()
+        wait_for("the users are back", 20, lambda: answers() == {200})
+    wait_for("the alarms end", 30, lambda: count_alarms() == 0)
