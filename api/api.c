@@ -205,7 +205,8 @@ static void run_streams(struct api *api)
 struct mono api_run(struct api *api)
 {
     if (api->ports[API_PORT_MAIN].listen == NULL) return MONO_NEVER;
-    struct mono now = clock_mono(), next = mono_earlier(run_calls(api), host_add_run(&api->host_add));
+    struct mono now = clock_mono(), next = api_dispatch_held(api);
+    next = mono_earlier(next, mono_earlier(run_calls(api), host_add_run(&api->host_add)));
     if (!mono_before(now, api->files_at)) {
         api->files_at = mono_add_ms(now, FILES_MS);
         refresh_files(api);

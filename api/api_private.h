@@ -27,6 +27,8 @@ struct api_client {
     struct api_client *next, **link;
     struct http *http;
     struct login login;
+    const struct http_request *held; /* It waits for its turn to log in; NULL: none does. */
+    struct mono held_until;
     bool is_streaming;
     struct events_stream stream;
 };
@@ -43,6 +45,7 @@ struct api {
     struct serve serve;
     struct forward forward;
     struct users users;
+    struct conn_pace logins; /* Wrong tokens, by address. */
     struct pages pages;
     struct host_add host_add;
     struct api_port ports[API_PORTS_N];
@@ -55,6 +58,8 @@ struct api {
 
 /* dispatch.c: answers a request, or begins a call or a stream for it. */
 void api_dispatch(struct api_client *client, const struct http_request *request);
+/* dispatch.c: continues the held requests whose turn has come. Returns the next turn, or MONO_NEVER. */
+struct mono api_dispatch_held(struct api *api);
 /* agent_check.c: takes a connection that is ready. */
 void api_take_agent_check(struct api_port *port, struct conn *conn);
 

@@ -17,19 +17,43 @@ static struct api *api_of(const struct api_client *client)
     return client->port->api;
 }
 
-/* NULL after a refusal. */
-static const struct config_user *log_in(struct api_client *client, const struct http_request *r)
+static struct login read_login(const struct conn *conn, const struct http_request *r)
 {
     static const char bearer[] = "Bearer ";
     const char *given = r->headers[HEADER_AUTHORIZATION];
+    struct login login = {0};
+    bool is_bearer = strncasecmp(given, bearer, strlen(bearer)) == 0;
+    if (is_bearer) users_hash(given + strlen(bearer) + strspn(given + strlen(bearer), " "), login.hash);
+    if (!conn_common_name(conn, login.common_name)) login.common_name[0] = '\0';
+    return login;
+}
+
+static uint64_t now_ms(void)
+{
+    return (uint64_t)clock_mono().us / 1000;
+}
+
+/* As conn_pace_take(). A right token waits too: else a guesser would take each delay for a no, and not wait. */
+static int take_turn(const struct api_client *client, const struct http_request *r)
+{
+    struct api *api = api_of(client);
+    const struct conn *conn = http_conn(client->http);
+    struct login login = read_login(conn, r);
+    if (login.hash[0] == '\0') return 0;
+    if (text_equal(login.hash, client->login.hash) && users_find(&api->users, &login) != NULL) return 0; /* No guess. */
+    return conn_pace_take(&api->logins, conn_address(conn), now_ms());
+}
+
+/* NULL after a refusal. */
+static const struct config_user *log_in(struct api_client *client, const struct http_request *r)
+{
     struct conn *conn = http_conn(client->http);
     struct login *login = &client->login;
-    bool is_bearer = strncasecmp(given, bearer, strlen(bearer)) == 0;
-    *login = (struct login){0};
-    if (is_bearer) users_hash(given + strlen(bearer) + strspn(given + strlen(bearer), " "), login->hash);
-    if (!conn_common_name(conn, login->common_name)) login->common_name[0] = '\0';
+    *login = read_login(conn, r);
     const struct config_user *user = users_find(&api_of(client)->users, login);
     if (user != NULL) return user;
+    bool is_bearer = login->hash[0] != '\0';
+    if (is_bearer) conn_pace_failed(&api_of(client)->logins, conn_address(conn), now_ms());
     const char *why = is_bearer                        ? "no user has this token"
                       : login->common_name[0] != '\0' ? "no user has the common name of this certificate"
                                                       : "log in with the header Authorization: Bearer TOKEN";
@@ -235,23 +259,52 @@ static void dispatch_command(struct api_client *client, const struct config_user
     }
 }
 
+static void dispatch_for_user(struct api_client *client, const struct http_request *r)
+{
+    const struct config_user *user = log_in(client, r);
+    if (user == NULL) return;
+    if (text_equal(r->path, "/metrics")) send_metrics(client, r);
+    else if (text_equal(r->path, "/v1/whoami")) send_user(client, user, r);
+    else dispatch_command(client, user, r);
+}
+
 void api_dispatch(struct api_client *client, const struct http_request *r)
 {
     struct api *api = api_of(client);
     struct checks_world world;
-    bool is_metrics = text_equal(r->path, "/metrics");
     api->hooks.checks_world(api->hooks.serve.arg, &world);
     if (checks_answer(&world, client->http, r)) return;
     if (client->port == &api->ports[API_PORT_PLAIN]) {
-        if (is_metrics) send_metrics(client, r);
+        if (text_equal(r->path, "/metrics")) send_metrics(client, r);
         else http_refuse(client->http, HTTP_STATUS_NOT_FOUND, NULL, "this port has /metrics, and checks such as "
                          "/primary and /replica; the API and the dashboard are at http.listen");
         return;
     }
     if (pages_answer(&api->pages, client->http, r)) return;
-    const struct config_user *user = log_in(client, r);
-    if (user == NULL) return;
-    if (is_metrics) send_metrics(client, r);
-    else if (text_equal(r->path, "/v1/whoami")) send_user(client, user, r);
-    else dispatch_command(client, user, r);
+    int wait_ms = take_turn(client, r);
+    if (wait_ms < 0) {
+        http_refuse(client->http, HTTP_STATUS_TOO_MANY_REQUESTS, "Retry-After: 2", "too many wrong tokens have come "
+                    "from your address, so this one was not checked: try again in some seconds");
+    } else if (wait_ms > 0) {
+        client->held = r;
+        client->held_until = mono_add_ms(clock_mono(), wait_ms);
+    } else {
+        dispatch_for_user(client, r);
+    }
+}
+
+struct mono api_dispatch_held(struct api *api)
+{
+    struct mono next = MONO_NEVER;
+    for (struct api_client *c = api->clients; c != NULL; c = c->next) {
+        const struct http_request *r = c->held;
+        if (r == NULL) continue;
+        if (mono_before(clock_mono(), c->held_until)) {
+            next = mono_earlier(next, c->held_until);
+            continue;
+        }
+        c->held = NULL;
+        dispatch_for_user(c, r);
+    }
+    return next;
 }

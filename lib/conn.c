@@ -521,6 +521,11 @@ enum frame_protocol conn_protocol(const struct conn *conn)
     return conn->protocol;
 }
 
+const struct sockaddr_storage *conn_address(const struct conn *conn)
+{
+    return &conn->from;
+}
+
 bool conn_common_name(const struct conn *conn, char name[TLS_COMMON_NAME_SIZE])
 {
     return conn->ssl != NULL && tls_public_client(conn->ssl, name);

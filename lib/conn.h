@@ -157,6 +157,8 @@ void conn_set_user_timeout(struct conn *conn, int ms);
 /* Once ready. Plaintext: role TLS_NO_ROLE. */
 const struct tls_identity *conn_identity(const struct conn *conn);
 enum frame_protocol conn_protocol(const struct conn *conn);
+/* Of the other side of an accepted connection that is not local. Borrowed. */
+const struct sockaddr_storage *conn_address(const struct conn *conn);
 /* On a public port: the common name of the client's verified certificate. False: it has shown none. */
 bool conn_common_name(const struct conn *conn, char name[TLS_COMMON_NAME_SIZE]);
 /* As round_trip_ms() (lib/round_trip.h); -1 also when it is not connected. */

@@ -1,5 +1,5 @@
 /* Limits how often one address may cause a TLS handshake, which costs the loop thread about a millisecond, in which no
- * command is committed.
+ * command is committed. The API limits the guessing of tokens in the same way.
  *
  * Each failed handshake adds CONN_PACE_SLOT_MS to the debt of its address, and the debt shrinks with time. An address
  * with a small debt (up to CONN_PACE_BURST failures) is never delayed. An address with a greater debt may begin one

@@ -2,10 +2,11 @@
 import contextlib
 import os
 import socket
+import time
 
 import pytest
 from jepsen.stage.managers import Group
-from jepsen.stage.outside import Api
+from jepsen.stage.outside import Api, token_of
 from jepsen.stage.scene import wait_for
 
 
@@ -63,3 +64,28 @@ def test_unreadable_users_raise_an_alarm_and_an_empty_file_has_none(scene):
         api.write_users()
         wait_for("the users are back", 20, lambda: answers() == {200})
     wait_for("the alarms end", 30, lambda: count_alarms() == 0)
+
+
+def test_wrong_tokens_are_slowed_down(api):
+    def send(connection, role):
+        connection.request("GET", "/v1/whoami", headers={"Authorization": f"Bearer {token_of(role)}"})
+        return connection
+
+    def status(connection):
+        response = connection.getresponse()
+        response.read()
+        return response.status
+
+    manager = api.group.managers[0]
+    user, *guessers = connections = [api.connect(manager) for _ in range(61)]
+    for connection in connections:
+        connection.connect()
+    assert status(send(user, "admin")) == 200
+    began = time.monotonic()
+    for number, connection in enumerate(guessers):
+        send(connection, f"guess{number}")
+    assert status(send(user, "admin")) == 200
+    answers = [status(connection) for connection in guessers]
+    assert set(answers) == {401, 429}
+    assert answers.count(401) <= 11 + 10 * (time.monotonic() - began)
+    assert api.ask(manager, "/v1/whoami")[0] == 200
