@@ -168,6 +168,8 @@ int task_copy(struct task *task, struct err *e)
     static struct manifest m;
     const char *to = PATH("%s/new", task->site->work), *manifest = PATH("%s/manifest", task->site->work);
     struct line line;
+    struct text cause = TEXT_ON(task->result->text); /* For the event: the next step takes the relay log away. */
+    local_add_missing_row(&task->site->login, site_has_new_words(task->site), &cause);
     if (manifest_read(&m, manifest, NULL) == 0 && m.job == task->order->id) return 0;
     line_init(&line, DIAL_MS);
     int rv = begin(task, &line, &m, 0, e);

@@ -3,6 +3,7 @@
 #define REGENT_MYSQL_LOCAL_H
 
 #include "lib/base/err.h"
+#include "lib/base/text.h"
 
 enum { LOCAL_COLUMNS_MAX = 96 };
 
@@ -37,5 +38,8 @@ int local_run(const struct local_login *login, const struct local_request *reque
 /* "" for a column that is missing, or NULL. */
 const char *local_cell(const struct local_row *row, const char *name);
 void local_row_fini(struct local_row *row);
+
+/* When the applier has stopped for a missing row, and its relay log can be read: appends table and key. */
+void local_add_missing_row(const struct local_login *login, bool says_replica, struct text *to);
 
 #endif

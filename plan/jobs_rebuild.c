@@ -10,6 +10,7 @@
 #include <string.h>
 
 #include "fsm/salvage.h"
+#include "fsm/verify.h"
 #include "lib/base/mark.h"
 #include "lib/base/mutant.h"
 #include "plan/choose.h"
@@ -133,6 +134,63 @@ const char *rebuild_find_hindrance(const struct work *w, uint8_t server)
     return filter_problem(w, server) != NULL ? "it leaves data out, and would do so again" : NULL;
 }
 
+/* What the server, or the comparison, has said. The rebuild removes that from the status, so its event keeps it. */
+static void add_evidence(const struct work *w, uint8_t server, const char *cause, struct text *t)
+{
+    const struct fsm_server *s = &w->cluster->servers[server];
+    const struct view_channel *ch = feed_of(w, server);
+    bool has_failed = s->job.state == PLAN_STATE_FAILED && (s->job.kind == JOB_START || jobs_retries(s));
+    if (ch != NULL && is_divergence(ch->sql_errno)) { /* Its text needs all the room. */
+        text_addf(t, "error %u: %s", ch->sql_errno, ch->error);
+        return;
+    }
+    text_add(t, cause);
+    if (fsm_doubt_is_final(&s->doubt)) text_addf(t, ": %s", s->doubt.text);
+    else if (verify_wants_rebuild(w->cluster, server)) text_addf(t, ", in %s", fsm_difference_place(&s->difference));
+    else if (ch == NULL && has_failed) text_addf(t, ": %s", s->job.text);
+    else if (errant_is_quarantined(s)) text_addf(t, ": %s", s->reason);
+}
+
+/* --- one at a time --- */
+
+static bool could_take_over(const struct work *w, uint8_t server)
+{
+    const struct view_channel *ch = feed_of(w, server);
+    return ch != NULL && ch->io != VIEW_IO_NO && choose_problem(w, server) == NULL;
+}
+
+static bool is_last_candidate(const struct work *w, uint8_t server)
+{
+    for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
+        if (i != server && could_take_over(w, i)) return false;
+    }
+    return could_take_over(w, server);
+}
+
+/* One cause often hits all replicas, and it may be the master that is wrong. */
+static const char *find_automatic_problem(const struct work *w, uint8_t server)
+{
+    for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
+        const struct fsm_job *job = &w->cluster->servers[i].job;
+        bool is_automatic = job->kind == JOB_REBUILD && (job->flags & JOB_BY_OPERATOR) == 0;
+        if (is_automatic && fsm_job_runs(job)) return "another automatic rebuild runs: see regent agent list";
+    }
+    return is_last_candidate(w, server) ? "no other server could replace the master: add or repair one" : NULL;
+}
+
+static bool has_rebuild_behind(const struct work *w, uint8_t server)
+{
+    for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
+        const struct fsm_server *s = &w->cluster->servers[i];
+        uint32_t flags = 0;
+        if (i == server || jobs_agent(w, i) == NULL) continue;
+        if (fsm_job_problem(w->cluster, i, JOB_REBUILD) != NULL) continue;
+        if (jobs_retries(s)) return true;
+        if (rebuild_find_cause(w, i, &flags) != NULL && rebuild_find_hindrance(w, i) == NULL) return true;
+    }
+    return false;
+}
+
 /* --- the donor --- */
 
 const char *rebuild_source_problem(const struct work *w, uint8_t server)
@@ -206,6 +264,8 @@ const char *rebuild_find_donor_problem(const struct work *w, uint8_t server)
     if (donor == FSM_SERVER_NONE) return "its donor was renamed or removed";
     const struct fsm_job *given = &w->cluster->servers[donor].job;
     if (given->id != job->id) return "its donor has another job";
+    const struct view_channel *ch = feed_of(w, donor); /* It may reach the same transaction a moment later. */
+    if (ch != NULL && is_divergence(ch->sql_errno)) return "the data of its donor differs from the master's too";
     return fsm_job_runs(given) ? NULL : "its donor has given up: see regent agent list";
 }
 
@@ -241,6 +301,8 @@ const char *rebuild_prepare(const struct work *w, uint8_t server, struct fsm_cmd
     if (is_needed && !attach_has_successor(w, server)) {
         return "commits wait for it, and no other replica could acknowledge: add one first";
     }
+    const char *problem = (job->flags & JOB_BY_OPERATOR) == 0 ? find_automatic_problem(w, server) : NULL;
+    if (problem != NULL) return problem;
     job->kind = JOB_REBUILD;
     job->server_id = choose_server_id(w, server);
     job->delay_s = f->channels_n > 0 ? f->channels[0].delay_s : 0;
@@ -303,7 +365,8 @@ bool rebuild_begin(struct work *w, uint8_t server)
     (void)TEXT_COPY(c->peer, job.peer);
     (void)TEXT_COPY(c->backup, job.backup);
     struct text text = TEXT_ON(c->text);
-    text_addf(&text, "%s; the data comes from %s%s", cause, job.peer, job.backup);
+    add_evidence(w, server, cause, &text);
+    text_addf(&text, "; the data comes from %s%s", job.peer, job.backup);
     return true;
 }
 
@@ -341,15 +404,21 @@ static void set_aside(struct work *w, uint8_t server, enum fsm_job_step next)
     char why[FSM_TEXT_SIZE];
     struct text t = TEXT_ON(why);
     if (!is_calm(w, server) || !follow_has_master(w) || w->cluster->paused) return;
+    bool is_automatic = (s->job.flags & JOB_BY_OPERATOR) == 0;
+    bool is_last_acker = acknowledges && fsm_is_last_acker(w->cluster, server) && !attach_has_successor(w, server);
     if (has_recovered(w, server)) {
         give_up(w, server, PLAN_STATE_ABORTED, "it replicates again");
+    } else if (is_automatic && (is_last_acker || is_last_candidate(w, server))) {
+        if (!has_rebuild_behind(w, server)) return; /* Else each of the two would wait for the other. */
+        give_up(w, server, PLAN_STATE_ABORTED, "the cluster needs it until another server is rebuilt");
     } else if (s->identity[0] != '\0' && !returning_is_being_rebuilt(s) && !MUTANT(swaps_member)) {
-        if (acknowledges && fsm_is_last_acker(w->cluster, server) && !attach_has_successor(w, server)) return;
+        if (is_last_acker) return;
         memset(&w->update->command, 0, sizeof(w->update->command));
         w->update->propose = plan_operator_rebuild(w->in, server, &w->update->command, &t);
     } else if (!acknowledges || MUTANT(swaps_member)) {
         MARK(job_swaps);
         advance(w, server, next);
+        (void)TEXT_COPY(w->update->command.u.job.text, jobs_agent(w, server)->text);
     }
 }
 

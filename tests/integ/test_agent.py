@@ -147,13 +147,36 @@ def test_replica_whose_logs_are_gone_is_rebuilt_from_the_master(scene):
 
 
 @pytest.mark.only_in_full
+def test_rebuilds_take_turns_and_name_the_missing_rows(scene):
+    stage = set_up(scene, servers_n=4)
+    master, _, first, second = stage.cluster.servers
+    master.sql("CREATE TABLE shop.parts (note TEXT, site CHAR(4), id INT, PRIMARY KEY (site, id))",
+               "CREATE TABLE shop.loose (a INT, b INT)", "INSERT INTO shop.loose VALUES (1, NULL), (2, 3)",
+               "INSERT INTO shop.parts VALUES ('', 'east', 6), ('', 'east', 7)")
+    stage.cluster.wait_caught_up(master, [first, second])
+    first.force("DELETE FROM shop.parts WHERE id = 7", logged=False)
+    second.force("DELETE FROM shop.loose WHERE a = 2", logged=False)
+    master.sql("BEGIN", "DELETE FROM shop.parts WHERE id = 6", "UPDATE shop.parts SET id = 8",
+               "DELETE FROM shop.loose WHERE a > 0", "COMMIT")
+    wait_for("both are rebuilt", SECONDS, lambda: len(events(stage, "job.finished")) == 2, 0.5)
+    kinds = [e["kind"] for e in stage.group.events() if e["kind"] in ("job.begin", "job.failed", "job.finished")]
+    assert kinds[::2] == ["job.begin"] * (len(kinds) // 2) and "job.begin" not in kinds[1::2]
+    assert all("error 1032" in text for text in events(stage, "job.begin"))
+    steps = "\n".join(events(stage, "job.step"))
+    assert "shop.parts lacks the row with (site, id) = ('east', 7)" in steps
+    assert "shop.loose lacks at least one of the 2 rows with (a, b) = (1, NULL), (2, 3)" in steps
+    finish(stage)
+
+
+@pytest.mark.only_in_full
 def test_diverged_replica_is_rebuilt_from_a_replica_and_its_data_kept(scene):
     stage = set_up(scene, servers_n=4)
     master, _, donor, replica = stage.cluster.servers
     replica.force("INSERT INTO shop.writes VALUES (999999, 0, 'own')", logged=False)
     master.sql("INSERT INTO shop.writes VALUES (999999, 0, 'master')")
     job = wait_rebuilt(stage, replica)
-    assert f"differs from the master's; the data comes from {donor.name}" in events(stage, "job.begin")[-1]
+    for words in ("error 1062", "shop.writes", "entry '999999", f"; the data comes from {donor.name}"):
+        assert words in events(stage, "job.begin")[-1]
     old, = stage.agents[replica.name].old_data()
     assert job["state"] == "finished" and old in job["text"] and os.path.exists(f"{old}/shop/writes.ibd")
     assert replica.value("server FROM shop.writes WHERE seq = 999999") == "master"

@@ -206,6 +206,60 @@ static void a_donor_that_dies_is_started_and_replaced(void **state)
     assert_string_equal(job_of(DB4)->peer, "db1");
 }
 
+static void a_copy_ends_when_its_donor_diverges_too(void **state)
+{
+    (void)state;
+    diverge(DB4);
+    (void)await_job(DB4, JOB_REBUILD);
+    assert_string_equal(job_of(DB4)->peer, "db3");
+    hosts[DB3].report.may_rebuild = false;
+    diverge(DB3);
+    run(5000);
+    assert_string_equal(job_of(DB4)->peer, "db1");
+}
+
+static void automatic_rebuilds_take_turns(void **state)
+{
+    (void)state;
+    diverge(DB4);
+    (void)await_job(DB4, JOB_REBUILD);
+    assert_non_null(strstr(job_of(DB4)->text, "error 1062"));
+    report(DB4, PLAN_STATE_FINISHED);
+    run(3000);
+    assert_int_equal(job_of(DB4)->step, JOB_STEP_SWAP); /* Its donor is free. */
+    diverge(DB3);
+    run(5000);
+    assert_false(fsm_job_runs(job_of(DB3)));
+    hosts[DB4].report.is_final = true;
+    report(DB4, PLAN_STATE_FAILED);
+    (void)await_job(DB3, JOB_REBUILD);
+}
+
+static void the_last_candidate_is_not_rebuilt_by_itself(void **state)
+{
+    (void)state;
+    world_cluster(w)->verify_spec.policy = REMEDY_REBUILD;
+    world_cluster(w)->servers[DB4].difference = (struct fsm_difference){true, true, "shop.t"};
+    w->servers[DB2].delay_s = w->servers[DB3].delay_s = 3600;
+    run(5000);
+    assert_false(fsm_job_runs(job_of(DB4)));
+    w->servers[DB2].delay_s = w->servers[DB3].delay_s = 0;
+    (void)await_job(DB4, JOB_REBUILD);
+    assert_non_null(strstr(job_of(DB4)->text, "in shop.t"));
+
+    /* It becomes the last one during its copy. */
+    w->servers[DB2].delay_s = w->servers[DB3].delay_s = 3600;
+    report(DB4, PLAN_STATE_FINISHED);
+    run(5000);
+    assert_true(fsm_job_runs(job_of(DB4)));
+    assert_int_equal(world_cluster(w)->servers[DB4].state, SERVER_MEMBER);
+    w->servers[DB3].delay_s = 0;
+    diverge(DB3);
+    run(5000);
+    assert_int_equal(job_of(DB4)->state, PLAN_STATE_ABORTED);
+    (void)await_job(DB3, JOB_REBUILD);
+}
+
 static void a_rebuild_is_tried_three_times(void **state)
 {
     (void)state;
@@ -313,6 +367,9 @@ int main(void)
         TEST(a_new_acker_is_not_the_donor),
         TEST(an_automatic_rebuild_takes_no_donor_that_needs_a_dump),
         TEST(a_server_whose_rebuild_has_failed_is_no_donor),
+        TEST(a_copy_ends_when_its_donor_diverges_too),
+        TEST(automatic_rebuilds_take_turns),
+        TEST(the_last_candidate_is_not_rebuilt_by_itself),
         TEST(a_donor_that_dies_is_started_and_replaced),
         TEST(some_servers_are_rebuilt_only_on_command),
         TEST(a_copy_replaces_catching_up_when_it_is_faster),
