@@ -292,13 +292,16 @@ static int64_t period_ms(const struct observe_server *s, struct mono now)
 }
 
 /* A probe costs MySQL some milliseconds, so at the fast rate the managers would slow down the plan that they wait for.
- * Its verbs read what it needs. */
+ * Its verbs read what it needs; but commits that wait for a new acker wait for probes, twice. */
 static int64_t pause_ms(const struct observe_server *s, enum view_outcome outcome)
 {
     const struct observe *o = s->owner;
-    const struct fsm_cluster *declared = &o->ports->consensus.state(o->ports->ctx)->clusters[s->cluster];
+    const struct fsm_state *state = o->ports->consensus.state(o->ports->ctx);
+    const struct fsm_cluster *declared = &state->clusters[s->cluster];
+    const struct fsm_plan *plan = declared->flavour == FLAVOUR_MYSQL ? fsm_plan_find(state, declared->plan) : NULL;
     int64_t ms = period_ms(s, s->ended_at);
-    bool is_costly = declared->flavour == FLAVOUR_NDB || (declared->flavour == FLAVOUR_MYSQL && declared->plan != 0);
+    bool is_awaited = plan != NULL && plan->kind == PLAN_ATTACH && (s->server == plan->to || s->server == plan->acker);
+    bool is_costly = declared->flavour == FLAVOUR_NDB || (plan != NULL && !is_awaited);
     return is_costly && outcome == VIEW_OK && ms < OBSERVE_IN_PLAN_MS ? OBSERVE_IN_PLAN_MS : ms;
 }
 
