@@ -243,12 +243,12 @@ static void the_last_candidate_is_not_rebuilt_by_itself(void **state)
     w->servers[DB2].delay_s = w->servers[DB3].delay_s = 3600;
     run(5000);
     assert_false(fsm_job_runs(job_of(DB4)));
-    w->servers[DB2].delay_s = w->servers[DB3].delay_s = 0;
+    w->servers[DB2].delay_s = 0;
     (void)await_job(DB4, JOB_REBUILD);
     assert_non_null(strstr(job_of(DB4)->text, "in shop.t"));
 
     /* It becomes the last one during its copy. */
-    w->servers[DB2].delay_s = w->servers[DB3].delay_s = 3600;
+    w->servers[DB2].delay_s = 3600;
     report(DB4, PLAN_STATE_FINISHED);
     run(5000);
     assert_true(fsm_job_runs(job_of(DB4)));
