@@ -2,6 +2,7 @@
 #include "mysql/accounts.h"
 
 #include "mysql/flavour.h"
+#include "plan/words.h"
 
 void accounts_replication_group(char to[ACCOUNTS_GROUP_SIZE], const char *group, const char *server)
 {
@@ -23,6 +24,46 @@ void accounts_name_user(enum fsm_flavour flavour, const char *group, char user[A
     else text_addf(&text, "%.*s-%08x", (int)(most - 9), group, (unsigned)hash);
 }
 
+static void add_name(struct text *sql, const char *head, const struct account *account)
+{
+    text_add(sql, head);
+    text_add_sql(sql, account->user);
+    text_add(sql, "@'%'");
+}
+
+/* MariaDB logs CREATE USER as it came, but of SET PASSWORD only the hash. The lock makes the stand-in worthless. */
+static void create_with_stand_in(const struct account *account, struct text *sql)
+{
+    add_name(sql, "CREATE USER ", account);
+    text_add(sql, " IDENTIFIED BY ");
+    text_add_sql(sql, account->stand_in);
+    add_name(sql, " PASSWORD EXPIRE NEVER ACCOUNT LOCK;\nSET PASSWORD FOR ", account);
+    text_add(sql, " = PASSWORD(");
+    text_add_sql(sql, account->password);
+    add_name(sql, ");\nALTER USER ", account);
+    text_add(sql, " PASSWORD EXPIRE NEVER ACCOUNT UNLOCK;\n");
+}
+
+/* The server's defaults may let all accounts expire on one day, or give them a plugin that MySQL 8.4 does not load. */
+static void create(enum fsm_flavour flavour, const struct account *account, struct text *sql)
+{
+    bool is_mariadb = flavour == FLAVOUR_MARIADB;
+
+    MUST(!is_mariadb || account->hash[0] != '\0');
+    add_name(sql, "CREATE USER ", account);
+    text_add(sql, is_mariadb ? " IDENTIFIED BY PASSWORD " : " IDENTIFIED WITH caching_sha2_password BY ");
+    text_add_sql(sql, is_mariadb ? account->hash : account->password);
+    text_add(sql, " PASSWORD EXPIRE NEVER;\n");
+}
+
+/* MySQL 8.2 has replaced SET_USER_ID, and 8.3 has added TRANSACTION_GTID_TAG. */
+bool accounts_have_same_privileges(const char *version, const char *other)
+{
+    unsigned a = words_version(version), b = words_version(other);
+
+    return a != 0 && b != 0 && (a >= 80200) == (b >= 80200) && (a >= 80300) == (b >= 80300);
+}
+
 void accounts_write(enum fsm_flavour flavour, const struct account *accounts, unsigned n, struct text *sql)
 {
     const struct flavour *module = flavour_find(flavour);
@@ -30,11 +71,8 @@ void accounts_write(enum fsm_flavour flavour, const struct account *accounts, un
     MUST(module != NULL);
     for (unsigned i = 0; i < n; i++) {
         if (accounts[i].exists) continue;
-        text_add(sql, "CREATE USER ");
-        text_add_sql(sql, accounts[i].user);
-        text_add(sql, accounts[i].hash[0] != '\0' ? "@'%' IDENTIFIED BY PASSWORD " : "@'%' IDENTIFIED BY ");
-        text_add_sql(sql, accounts[i].hash[0] != '\0' ? accounts[i].hash : accounts[i].password);
-        text_add(sql, ";\n");
+        if (accounts[i].stand_in[0] != '\0') create_with_stand_in(&accounts[i], sql);
+        else create(flavour, &accounts[i], sql);
         module->write_grants(&accounts[i], i < SURVEY_ACCOUNTS_N ? (enum survey_account)i : SURVEY_REPLICATION, sql);
     }
 }

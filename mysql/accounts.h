@@ -13,7 +13,9 @@ enum { ACCOUNTS_HASH_SIZE = 42 };
 struct account {
     char user[ACCOUNTS_USER_SIZE];
     char password[ACCOUNTS_PASSWORD_SIZE];
-    char hash[ACCOUNTS_HASH_SIZE]; /* "", or what MariaDB stores for the password: that is then written instead. */
+    char hash[ACCOUNTS_HASH_SIZE]; /* What MariaDB stores for the password, and gets in its place. */
+    char stand_in[ACCOUNTS_PASSWORD_SIZE]; /* "", or what MariaDB's CREATE USER logs in place of the password. */
+    bool is_for_one_series;        /* All servers know the privileges by the names that the master has for them. */
     bool exists;                   /* Nothing is written for it. */
 };
 
@@ -29,6 +31,9 @@ void accounts_name_user(enum fsm_flavour flavour, const char *group, char user[A
  * master: its replicas get the accounts by replication. 'accounts': by enum survey_account, then the replication
  * accounts of single servers. */
 void accounts_write(enum fsm_flavour flavour, const struct account *accounts, unsigned n, struct text *sql);
+
+/* True when servers of both versions have the same names for the privileges of Regent. */
+bool accounts_have_same_privileges(const char *version, const char *other);
 
 /* Asks which accounts exist, for any host, and reads the answer into their 'exists'. Returns false when the answer does
  * not have the expected shape. */

@@ -49,6 +49,7 @@
     X(REASON, "reason", "TEXT", "why; other operators see it in the status and the events")                            \
     X(IN_PLACE, "in-place", NULL, "a master stays master, and is not replaced while it restarts")                      \
     X(SQL, "sql", NULL, "print the statements, run nothing")                                                          \
+    X(ONE_SERIES, "one-series", NULL, "all MySQL servers are of one series, such as 8.4: grant no SUPER")             \
     X(APPLY, "apply", NULL, "run the statements on the master, as an administrator whose login is asked for")         \
     X(WRITE, "write", "FILE", "write the cluster file there, unless it exists")                                        \
     X(FROM, "from", "NAME", "the donor of the copy, instead of the leader's choice; for seed: the source cluster")    \
@@ -102,7 +103,7 @@ enum option {
 #define OPTS_CHECK (OPTION_BIT(CREDENTIALS) | OPTION_BIT(WRITE) | OPTION_BIT(UNTESTED))
 #define OPTS_ADD (OPTION_BIT(ANYWAY) | OPTION_BIT(UNTESTED))
 #define OPTS_REMOVE (OPTION_BIT(DROP_SCHEMA) | OPTION_BIT(CREDENTIALS) | OPTS_ASK)
-#define OPTS_ACCOUNTS (OPTION_BIT(SQL) | OPTION_BIT(APPLY) | OPTION_BIT(CREDENTIALS))
+#define OPTS_ACCOUNTS (OPTION_BIT(SQL) | OPTION_BIT(APPLY) | OPTION_BIT(ONE_SERIES) | OPTION_BIT(CREDENTIALS))
 #define OPTS_ADOPT (OPTION_BIT(DRY_RUN) | OPTION_BIT(ACCEPT_LOSS) | OPTION_BIT(YES))
 #define OPTS_CHANNELS (OPTION_BIT(DRY_RUN) | OPTION_BIT(ANYWAY))
 #define OPTS_INDEX (OPTION_BIT(CREATE_INDEX) | OPTION_BIT(CREDENTIALS))
@@ -409,7 +410,7 @@ struct cli {
     bool repair;
     const char *mail, *mail_from, *mail_server, *deb, *ssh;
     enum fsm_policy policy;
-    bool json, follow, dry_run, accept_loss, yes, survivor, anyway, sql, apply, untested, drop_schema;
+    bool json, follow, dry_run, accept_loss, yes, survivor, anyway, sql, apply, one_series, untested, drop_schema;
 };
 
 typedef enum client_code command_fn(const struct cli *cli);

@@ -95,6 +95,7 @@ static enum client_code take_option(struct cli *cli, enum option option, const c
     case OPTION_CREDENTIALS: cli->credentials = value; break;
     case OPTION_ANYWAY: cli->anyway = true; break;
     case OPTION_DROP_SCHEMA: cli->drop_schema = true; break;
+    case OPTION_ONE_SERIES: cli->one_series = true; break;
     case OPTION_UNTESTED: cli->untested = true; break;
     case OPTION_GONE: cli->gone = true; break;
     case OPTION_IN_PLACE: cli->in_place = true; break;

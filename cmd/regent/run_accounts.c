@@ -50,6 +50,18 @@ static void draw_password(char password[ACCOUNTS_PASSWORD_SIZE])
     (void)text_copy(password + n, ACCOUNTS_PASSWORD_SIZE - n, "-aA7");
 }
 
+/* MariaDB writes CREATE USER into its binary log as it came, where every account that monitors it can read. */
+static void hash_password(struct account *a)
+{
+    unsigned char once[SHA_DIGEST_LENGTH], twice[SHA_DIGEST_LENGTH];
+    struct text t = TEXT_ON(a->hash);
+    MUST(SHA1((const unsigned char *)a->password, strlen(a->password), once) != NULL);
+    MUST(SHA1(once, sizeof once, twice) != NULL);
+    explicit_bzero(once, sizeof once);
+    text_add(&t, "*");
+    for (size_t i = 0; i < sizeof twice; i++) text_addf(&t, "%02X", twice[i]);
+}
+
 /* Servers get accounts of their own when a replica could replace a lost acker: in a cluster of three or more. */
 static void list_groups(struct job *job)
 {
@@ -84,6 +96,7 @@ static int take_accounts(struct job *job, struct err *e)
         accounts_name_user(job->spec.flavour, job->groups[i], a->user);
         draw_password(a->password);
     }
+    for (unsigned i = 0; i < job->accounts_n; i++) hash_password(&job->accounts[i]);
     return 0;
 }
 
@@ -169,8 +182,25 @@ static int take_administrator(const struct cli *cli, struct db_endpoint *admin, 
 
 /* --- the master --- */
 
+static void set_one_series(struct job *job)
+{
+    for (unsigned i = 0; i < job->accounts_n; i++) job->accounts[i].is_for_one_series = true;
+}
+
+/* A server that was not read, or is not declared, may have any version. */
+static bool has_one_series(const struct looked *looked)
+{
+    const char *first = looked_server(looked, 0)->facts.version;
+    unsigned replicas_n = 0, servers_n = looked_cluster(looked)->servers_n;
+    for (uint8_t i = 0; i < servers_n; i++) {
+        if (!accounts_have_same_privileges(first, looked_server(looked, i)->facts.version)) return false;
+        replicas_n += looked->surveys[i].replicas_n;
+    }
+    return replicas_n < servers_n;
+}
+
 /* What was written on a replica by hand would part it from its master. */
-static int find_master(const struct job *job, const struct db_endpoint *admin, const char **address, struct err *e)
+static int find_master(struct job *job, const struct db_endpoint *admin, const char **address, struct err *e)
 {
     struct looked *looked = look_at_cluster(&job->spec, admin, false);
     int rv = err_set(e, -EINVAL, "no server is declared as master");
@@ -188,6 +218,7 @@ static int find_master(const struct job *job, const struct db_endpoint *admin, c
                          o->facts.read_only ? "read-only" : "a replica");
         }
     }
+    if (has_one_series(looked)) set_one_series(job);
     looked_free(looked);
     return rv;
 }
@@ -196,18 +227,6 @@ static bool read_accounts(void *arg, const struct db_result *result)
 {
     struct job *job = arg;
     return accounts_read(result, job->accounts, job->accounts_n);
-}
-
-/* That of mysql_native_password. */
-static void hash_password(struct account *a)
-{
-    unsigned char once[SHA_DIGEST_LENGTH], twice[SHA_DIGEST_LENGTH];
-    struct text t = TEXT_ON(a->hash);
-    MUST(SHA1((const unsigned char *)a->password, strlen(a->password), once) != NULL);
-    MUST(SHA1(once, sizeof once, twice) != NULL);
-    explicit_bzero(once, sizeof once);
-    text_add(&t, "*");
-    for (size_t i = 0; i < sizeof twice; i++) text_addf(&t, "%02X", twice[i]);
 }
 
 static int run_statements(const struct job *job, struct db_endpoint *admin, struct err *e)
@@ -221,18 +240,12 @@ static int run_statements(const struct job *job, struct db_endpoint *admin, stru
     return rv;
 }
 
-/* MariaDB writes CREATE USER into its binary log as it came, where every account that monitors it can read. With a
- * plugin that validates passwords it refuses a hash. */
+/* With a plugin that validates passwords MariaDB refuses a hash. */
 static int create_accounts(struct job *job, struct db_endpoint *admin, struct err *e)
 {
-    for (unsigned i = 0; job->spec.flavour == FLAVOUR_MARIADB && i < job->accounts_n; i++) {
-        hash_password(&job->accounts[i]);
-    }
     int rv = run_statements(job, admin, e);
     if (rv == 0 || strstr(e->text, "strict-password-validation") == NULL) return rv;
-    fputs("regent: the master takes no hash of a password (strict_password_validation), so its binary log will have "
-          "the passwords, for all accounts with BINLOG MONITOR\n", stderr);
-    for (unsigned i = 0; i < job->accounts_n; i++) job->accounts[i].hash[0] = '\0';
+    for (unsigned i = 0; i < job->accounts_n; i++) draw_password(job->accounts[i].stand_in);
     *e = (struct err){0};
     return run_statements(job, admin, e);
 }
@@ -259,6 +272,14 @@ static int create(struct job *job, struct db_endpoint *admin, struct err *e)
 
 /* --- the command --- */
 
+static void explain_super(const struct job *job, const char *prefix)
+{
+    const struct account *control = &job->accounts[SURVEY_CONTROL];
+    if (job->spec.flavour != FLAVOUR_MYSQL || control->is_for_one_series || control->exists) return;
+    printf("%sThe control account gets SUPER, since the servers may differ in their versions: see --one-series.\n",
+           prefix);
+}
+
 static enum client_code apply(struct job *job, const struct cli *cli, struct err *e)
 {
     static struct db_endpoint admin; /* Holds a secret. */
@@ -269,6 +290,7 @@ static enum client_code apply(struct job *job, const struct cli *cli, struct err
     for (unsigned i = 0; i < job->accounts_n; i++) {
         printf("%s: %s\n", job->accounts[i].user, job->accounts[i].exists ? "exists, and is left as it is" : "created");
     }
+    explain_super(job, "");
     printf("%s %s their passwords\n", job->spec.defaults_file, job->is_new ? "was written with" : "has");
     return CLIENT_OK;
 }
@@ -292,6 +314,11 @@ static void print_sql(const struct job *job)
                "%s",
                job->spec.defaults_file, file);
     }
+    explain_super(job, "-- ");
+    if (job->spec.flavour == FLAVOUR_MARIADB) {
+        if (f.len > 0) puts("-- A comment may be logged with the next statement, and this one is never logged:\nDO 0;");
+        puts("-- The binary log gets only hashes. Where strict_password_validation refuses them, use --apply.");
+    }
     bool is_ndb = job->spec.flavour == FLAVOUR_NDB;
     printf("-- On %s\n%s", is_ndb ? "each SQL node:\nSET sql_log_bin = 0;" : "the master:", sql);
     explicit_bzero(sql, sizeof sql);
@@ -313,6 +340,7 @@ enum client_code run_cluster_accounts(const struct cli *cli)
                                   "--sql on each SQL node");
     }
     if (rv == 0) rv = take_accounts(&job, &e);
+    if (cli->one_series) set_one_series(&job);
     if (rv == 0 && cli->apply) code = apply(&job, cli, &e);
     if (rv == 0 && cli->sql) {
         print_sql(&job);

@@ -160,7 +160,7 @@ draw_passwords() {
 
 create_accounts() {
     on "$1" host_open_master
-    on "$KEEPER" host_print_accounts | send "$1" accounts.sql
+    on "$KEEPER" host_print_accounts --one-series | send "$1" accounts.sql
     on "$1" host_create_accounts
 }
 

@@ -66,8 +66,8 @@ host_draw_passwords() {
     [ -z "$drawn" ] || { cat $ACCOUNTS 2>/dev/null || true; echo "$drawn"; } | write_file $ACCOUNTS 600 regent
 }
 
-host_print_accounts() {
-    regent cluster accounts "$INBOX/cluster.yaml" --sql
+host_print_accounts() { # [OPTION]
+    regent cluster accounts "$INBOX/cluster.yaml" --sql "$@"
 }
 
 # Groups are added, and none is replaced: the manager may be using it.

@@ -107,7 +107,7 @@ host_open_master() {
     sql <<<"SET GLOBAL rpl_semi_sync_$(in_words master source)_enabled = 0; SET GLOBAL read_only = 0"
 }
 
-# MariaDB would write the password into its binary log, where every account that monitors it can read.
+# A manager of an earlier release prints passwords, not hashes, and MariaDB would write them into its binary log.
 hash_passwords() {
     [ "$FLAVOUR" = mariadb ] || { cat && return; }
     sed -E "s/^(CREATE USER .* BY) ('[^']*');/EXECUTE IMMEDIATE CONCAT(\"\1 PASSWORD \", QUOTE(PASSWORD(\2)));/"
@@ -119,7 +119,7 @@ host_create_accounts() {
     statements=$(sed 's/^CREATE USER /&IF NOT EXISTS /' "$INBOX/accounts.sql" | hash_passwords)
     rm "$INBOX/accounts.sql"
     [ "$(value 'SELECT @@read_only + 0')" = 0 ] || fail "it is read-only, so no account was created there"
-    sql --skip-reconnect <<<"$statements" 2>&1 | sed -E "s/(BY |PASSWORD\()'[^']*'/\1.../" >&2
+    sql --skip-reconnect <<<"$statements" 2>&1 | sed -E "s/(BY |PASSWORD[ (])'[^']*'/\1.../" >&2
 }
 
 host_print_position() {

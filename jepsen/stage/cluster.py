@@ -33,7 +33,7 @@ def documented_accounts(secrets_of, manual=ACCOUNTS, flavour="mariadb"):
     sql = " ".join(line.strip() for line in section.splitlines() if line.startswith("    "))
     statements = [s.strip() for s in sql.split(";") if s.strip()]
     for name, password in secrets_of.items():
-        made = [s for s in statements if s.startswith(f"CREATE USER '{name}'@'%' IDENTIFIED BY '...'")]
+        made = [s for s in statements if s.startswith(f"CREATE USER '{name}'@'%' IDENTIFIED ") and " BY '...'" in s]
         if len(made) != 1:
             raise Failure(f"docs/accounts.md does not create '{name}' as the tests expect")
         statements[statements.index(made[0])] = made[0].replace("'...'", f"'{password}'")

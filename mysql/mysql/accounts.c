@@ -21,9 +21,14 @@ static const struct accounts_grant needed[] = {
 
 static const struct accounts_grant further[] = {
     {SURVEY_CONTROL, "DROP", "regent.*"},
-    {SURVEY_CONTROL, "CREATE USER, BINLOG_ADMIN /*!80300 , TRANSACTION_GTID_TAG */", "*.*"},
     {SURVEY_REPLICATION, "BACKUP_ADMIN", "*.*"},
 };
+
+/* The master logs a GRANT in its own words, and a replica stops at a privilege that it does not know. Of those that let
+ * an account keep the definer of an event, only SUPER exists in all versions. */
+static const struct accounts_grant any_series = {SURVEY_CONTROL, "CREATE USER, BINLOG_ADMIN, SUPER", "*.*"};
+static const struct accounts_grant one_series = {
+    SURVEY_CONTROL, "CREATE USER, BINLOG_ADMIN /*!80300 , TRANSACTION_GTID_TAG */", "*.*"};
 
 /* No name of this privilege is valid in all versions, and `--sql` does not know the version. */
 static void grant_definer(const struct account *account, struct text *sql)
@@ -38,7 +43,8 @@ void accounts_mysql_grant(const struct account *account, enum survey_account kin
 {
     accounts_write_grants(account, kind, needed, ARRAY_LEN(needed), sql);
     accounts_write_grants(account, kind, further, ARRAY_LEN(further), sql);
-    if (kind == SURVEY_CONTROL) grant_definer(account, sql);
+    accounts_write_grants(account, kind, account->is_for_one_series ? &one_series : &any_series, 1, sql);
+    if (kind == SURVEY_CONTROL && account->is_for_one_series) grant_definer(account, sql);
 }
 
 /* One row for each privilege p on an object o. */

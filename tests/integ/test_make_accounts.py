@@ -1,4 +1,5 @@
 """`regent cluster accounts`: the accounts of the manual, printed or created on the master."""
+import hashlib
 import os
 import re
 import stat
@@ -53,20 +54,23 @@ def bare(scene):
 def test_the_manual_has_the_same_statements(scene):
     cluster = Cluster(scene)
     os.remove(cluster.defaults_file)
-    done = accounts(cluster.file(), "--sql")
+    done = accounts(cluster.file(), "--sql", "--one-series")
     assert done.returncode == 0, done.stderr
     printed = [line.rstrip(";") for line in done.stdout.splitlines() if not line.startswith("--")]
-    passwords = dict(re.findall(r"CREATE USER '([\w-]+)'@'%' IDENTIFIED BY '([\w-]{28})'", done.stdout))
+    passwords = dict(re.findall(r"--   user = ([\w-]+)\n--   password = ([\w-]{28})\n", done.stdout))
     own = [f"regent-replication-{server.name}" for server in cluster.servers]
     expected = documented_accounts({name: password for name, password in passwords.items() if name not in own},
                                    flavour=scene.flavour)
+    plugin = "WITH caching_sha2_password " if scene.flavour == "mysql" else ""
     for name in own:
-        expected += [f"CREATE USER '{name}'@'%' IDENTIFIED BY '{passwords[name]}'",
+        expected += [f"CREATE USER '{name}'@'%' IDENTIFIED {plugin}BY '{passwords[name]}' PASSWORD EXPIRE NEVER",
                      f"GRANT REPLICATION SLAVE ON *.* TO '{name}'@'%'"]
         expected += [f"GRANT BACKUP_ADMIN ON *.* TO '{name}'@'%'"] if scene.flavour == "mysql" else []
+    for password in passwords.values() if scene.flavour == "mariadb" else ():
+        hashed = hashlib.sha1(hashlib.sha1(password.encode()).digest()).hexdigest().upper()
+        expected = [statement.replace(f"'{password}'", f"PASSWORD '*{hashed}'") for statement in expected]
+    expected = ["DO 0", *expected] if scene.flavour == "mariadb" else expected
     assert printed == expected and len(set(passwords.values())) == 3 + len(own)
-    for name, password in passwords.items():
-        assert f"--   user = {name}\n--   password = {password}\n" in done.stdout
 
 
 @pytest.mark.mysql
