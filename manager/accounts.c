@@ -8,25 +8,28 @@
 #include "config/config.h"
 #include "lib/base/text.h"
 #include "manager/credentials.h"
+#include "mysql/accounts.h"
 #include "mysql/db.h"
 #include "mysql/probe.h"
 
 enum {
     AGAIN_MS = 10000,        /* Between two tries of an account on a server. */
     REFUSED_AGAIN_MS = 5000, /* The same after a refusal: shorter, since an operator may be correcting it. */
+    RARELY_TIMES = 30,       /* So much longer for an account that is only asked about its password. */
     DEADLINE_MS = 5000,
     LOOK_MS = 200,           /* Between two searches for a check that is due. */
 };
 
 static const struct {
     const char *suffix, *name;
-} kinds[] = {{"-control", "control"}, {"-replication", "replication"}};
+} kinds[] = {{"-control", "control"}, {"-replication", "replication"}, {"", "probe"}, {"-replication-", "own"}};
 
-enum { KINDS_N = ARRAY_LEN(kinds) };
+/* From KIND_PROBE on a refusal is not reported here: the probe shows it, or the receiver of the server. */
+enum { KIND_PROBE = 2, KIND_OWN = 3, KINDS_N = ARRAY_LEN(kinds) };
 
 struct check {
     struct mono due_at;
-    char refusal[VIEW_ERROR_SIZE]; /* "": the login succeeded, or gave no result. */
+    struct view_password password;
 };
 
 struct accounts {
@@ -35,6 +38,7 @@ struct accounts {
     struct observe *observe;
     uint64_t versions[FSM_CLUSTERS_MAX]; /* Versions of the declarations that 'checks' belongs to. */
     struct check checks[FSM_CLUSTERS_MAX][FSM_SERVERS_MAX][KINDS_N];
+    char refusals[FSM_CLUSTERS_MAX][FSM_SERVERS_MAX][KIND_PROBE][VIEW_ERROR_SIZE]; /* "": let in, or no result. */
     struct db_conn *conn; /* The running login, or NULL. */
     uint8_t cluster, server, kind; /* Of that login. */
     bool is_over;        /* The login has ended: its connection is closed in the next round. */
@@ -73,19 +77,39 @@ static int64_t again_ms(const struct accounts *a)
     return AGAIN_MS * (a->ports->consensus.state(a->ports->ctx)->last_block + INT64_C(1));
 }
 
-/* Keeps the result of a try, and gives the refusals of both accounts to the observation. */
+static int64_t pause_ms(const struct accounts *a, const struct check *check, uint8_t kind, bool is_refused)
+{
+    if (kind < KIND_PROBE) return is_refused ? REFUSED_AGAIN_MS : again_ms(a);
+    return again_ms(a) * (check->password.expires || check->password.is_native ? 1 : RARELY_TIMES);
+}
+
+/* Keeps the result of a try, and gives what is known of all accounts to the observation. */
 static void note(struct accounts *a, uint8_t c, uint8_t server, uint8_t kind, const char *refusal)
 {
-    char all[VIEW_ACCOUNTS_SIZE] = "";
+    char all[VIEW_ACCOUNTS_SIZE] = "", (*refusals)[VIEW_ERROR_SIZE] = a->refusals[c][server];
     struct text t = TEXT_ON(all);
     struct check *checks = a->checks[c][server];
-    (void)TEXT_COPY(checks[kind].refusal, refusal);
-    checks[kind].due_at = mono_add_ms(now_of(a), refusal[0] != '\0' ? REFUSED_AGAIN_MS : again_ms(a));
+    struct view_password passwords = {0};
+    if (kind < KIND_PROBE) (void)TEXT_COPY(refusals[kind], refusal);
+    checks[kind].due_at = mono_add_ms(now_of(a), pause_ms(a, &checks[kind], kind, refusal[0] != '\0'));
     for (uint8_t k = 0; k < KINDS_N; k++) {
-        if (checks[k].refusal[0] == '\0') continue;
-        text_addf(&t, "%sthe %s account is refused (%s)", t.len > 0 ? "; " : "", kinds[k].name, checks[k].refusal);
+        passwords.expires |= checks[k].password.expires;
+        passwords.is_native |= checks[k].password.is_native;
+        if (k >= KIND_PROBE || refusals[k][0] == '\0') continue;
+        text_addf(&t, "%sthe %s account is refused (%s)", t.len > 0 ? "; " : "", kinds[k].name, refusals[k]);
     }
-    observe_note_accounts(a->observe, c, server, all, checks[0].refusal[0] != '\0');
+    observe_note_accounts(a->observe, c, server, all, refusals[0][0] != '\0');
+    observe_note_passwords(a->observe, c, server, passwords);
+}
+
+/* A new policy, or its repair, is likely to concern all accounts. */
+static void take_password(struct accounts *a, const struct db_result *result)
+{
+    struct check *checks = a->checks[a->cluster][a->server];
+    struct view_password *password = &checks[a->kind].password;
+    bool did_expire = password->expires;
+    if (!accounts_read_password(cluster_of(a, a->cluster)->flavour, result, password)) return;
+    for (uint8_t k = 0; password->expires != did_expire && k < KINDS_N; k++) checks[k].due_at = now_of(a);
 }
 
 static void answered(void *arg, const struct db_result *result)
@@ -95,6 +119,7 @@ static void answered(void *arg, const struct db_result *result)
     struct text t = TEXT_ON(error);
     if (a->stopping) return;
     bool is_refused = result->status != DB_OK && probe_failure(result, &t) == VIEW_LOGIN_REFUSED;
+    take_password(a, result);
     note(a, a->cluster, a->server, a->kind, is_refused ? error : "");
     a->is_over = true;
     a->ports->clock.wake_at(a->ports->ctx, now_of(a));
@@ -104,14 +129,16 @@ static void answered(void *arg, const struct db_result *result)
 static bool try_account(struct accounts *a, uint8_t c, uint8_t server, uint8_t kind)
 {
     const struct fsm_cluster *cluster = cluster_of(a, c);
-    char group[FSM_NAME_SIZE + 32];
+    char group[ACCOUNTS_GROUP_SIZE];
     struct text name = TEXT_ON(group);
     struct db_endpoint endpoint;
     struct err e = {0};
     memset(&endpoint, 0, sizeof endpoint);
     text_addf(&name, "%s%s", cluster->group, kinds[kind].suffix);
+    if (kind == KIND_OWN) text_add(&name, cluster->servers[server].name);
     int rc = credentials_read(&endpoint, cluster->defaults_file, group, &e);
     if (rc != 0) { /* Without a control group the probe account is the control account, and every probe checks it. */
+        a->checks[c][server][kind].password = (struct view_password){0};
         note(a, c, server, kind, kind == 0 || rc == -EMFILE || rc == -ENFILE ? "" : e.text);
         return false;
     }
@@ -124,7 +151,7 @@ static bool try_account(struct accounts *a, uint8_t c, uint8_t server, uint8_t k
     a->cluster = c;
     a->server = server;
     a->kind = kind;
-    if (a->conn && db_query(a->conn, "SELECT 1", DEADLINE_MS, answered, a) == 0) return true;
+    if (a->conn && db_query(a->conn, accounts_password_question, DEADLINE_MS, answered, a) == 0) return true;
     if (a->conn) db_close(a->conn, NULL, NULL);
     a->conn = NULL;
     a->checks[c][server][kind].due_at = mono_add_ms(now_of(a), AGAIN_MS);
@@ -144,6 +171,7 @@ static void run_cluster(struct accounts *a, uint8_t c)
     if (!cluster->used) return;
     if (a->versions[c] != cluster->version) {
         memset(a->checks[c], 0, sizeof a->checks[c]);
+        memset(a->refusals[c], 0, sizeof a->refusals[c]);
         a->versions[c] = cluster->version;
     }
     for (uint8_t i = 0; i < cluster->servers_n; i++) {

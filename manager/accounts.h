@@ -1,4 +1,5 @@
 /* Checks the accounts that only a failover needs: logs in to each server with the control and the replication account.
+ * These, and more rarely the probe account and the server's own, are asked whether their passwords will last.
  *
  * Happy path: one login at a time, each account on each reachable server once in ten seconds, at once after a cluster
  * was declared or changed. A refusal is kept with the server's observation (view_observation.accounts) and shown by

@@ -16,6 +16,7 @@
     X(CHANNEL, "channel", "warning", "channel")                                                                       \
     X(HOOK, "hook", "warning", "cluster")                                                                             \
     X(VERIFY, "verify", "warning", "cluster")                                                                         \
+    X(PASSWORD, "password", "warning", "cluster")                                                                     \
     X(MANAGER, "manager", "warning", "manager")                                                                       \
     X(CERTIFICATE, "certificate", "warning", "manager")                                                               \
     X(NO_LEADER, "no_leader", "critical", "manager")

@@ -136,6 +136,14 @@ static void find_failed_verification(const struct search *of_cluster, const stru
           s.cluster);
 }
 
+static void find_expiring_passwords(const struct search *of_cluster, const struct report_cluster *c)
+{
+    struct search s = *of_cluster; /* It explains no state of the cluster. */
+    char buffer[REPORT_TEXT_SIZE];
+    struct text why = TEXT_ON(buffer);
+    if (report_expiring_passwords(c, &why)) found(&s, ALARM_PASSWORD, "", "%s", buffer);
+}
+
 /* True while a plan moves the master, and clients can write. */
 static bool moves_while_open(const struct report_cluster *c)
 {
@@ -188,6 +196,7 @@ bool causes_of_cluster(const struct causes *causes, const struct report_cluster 
         found(&s, ALARM_DEGRADED, "", "%s", buffer);
         return false;
     }
+    find_expiring_passwords(&s, c);
     find_failed_hook(&s, c);
     find_failed_verification(&s, c->cluster);
     find_channels(&s, c);

@@ -109,3 +109,20 @@ bool accounts_read(const struct db_result *result, struct account *accounts, uns
     }
     return true;
 }
+
+const char accounts_password_question[] =
+    "SELECT @@GLOBAL.default_password_lifetime AS lifetime_days;\nSHOW CREATE USER CURRENT_USER()";
+
+bool accounts_read_password(enum fsm_flavour flavour, const struct db_result *result, struct view_password *password)
+{
+    struct db_reader in = db_reader_of(result, "lifetime_days");
+
+    if (result->status != DB_OK || in.set == NULL) return false;
+    const struct db_set *last = &result->sets[result->sets_n - 1];
+    if (last == in.set || last->rows_n != 1 || last->columns_n != 1 || last->cells[0] == NULL) return false;
+    const char *created = last->cells[0];
+    bool by_default = db_read_u32(&in, 0, "lifetime_days") > 0 && strstr(created, " PASSWORD EXPIRE NEVER") == NULL;
+    password->expires = by_default || strstr(created, " PASSWORD EXPIRE INTERVAL ") != NULL;
+    password->is_native = flavour != FLAVOUR_MARIADB && strstr(created, " WITH 'mysql_native_password'") != NULL;
+    return true;
+}

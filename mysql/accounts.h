@@ -40,6 +40,11 @@ bool accounts_have_same_privileges(const char *version, const char *other);
 void accounts_write_question(const struct account *accounts, unsigned n, struct text *sql);
 bool accounts_read(const struct db_result *result, struct account *accounts, unsigned n);
 
+/* Asks about the password of the session's account, which needs no privilege. The day of its last change would need
+ * one. Reading returns false, and leaves '*password' as it is, when the answer is not complete. */
+extern const char accounts_password_question[];
+bool accounts_read_password(enum fsm_flavour flavour, const struct db_result *result, struct view_password *password);
+
 /* --- for the modules of flavours --- */
 
 struct accounts_grant {

@@ -266,6 +266,7 @@ void check_cluster(const struct plan_input *input, const struct survey surveys[F
         report_regent(&c, i, findings_facts(&c, i));
         recommend_settings(&c, i);
     }
+    recommend_passwords(&c);
     recommend_tables(&c);
     recommend_replicas(&c);
     if (cluster->flavour != FLAVOUR_MARIADB) recommend_unit(&c);

@@ -170,6 +170,45 @@ void recommend_accounts(const struct checked *c, uint8_t server)
     }
 }
 
+static void judge_password(const struct checked *c, const char *account, struct view_password password)
+{
+    const struct view_facts *master = findings_facts(c, c->master);
+    struct check_finding f = {.server = c->master, .level = CHECK_YOU, .point = "password lifetime",
+                              .should = "unlimited",
+                              .why = "by default_password_lifetime, or the account's own, a day comes from which every "
+                                     "failover fails"};
+    struct text is = TEXT_ON(f.is), sql = TEXT_ON(f.sql);
+    text_addf(&is, "the password of %s will expire", account);
+    if (master != NULL && !master->read_only) text_addf(&sql, "ALTER USER %s PASSWORD EXPIRE NEVER;", account);
+    if (password.expires) c->each(c->arg, &f);
+    f = (struct check_finding){.server = c->master, .level = CHECK_YOU, .point = "authentication plugin",
+                               .should = "caching_sha2_password",
+                               .why = "MySQL 8.4 locks it out by default, and 9 always. Change it before an upgrade "
+                                      "(docs/accounts.md, \"Accounts that will not last\")"};
+    is = TEXT_ON(f.is);
+    text_addf(&is, "mysql_native_password for %s", account);
+    if (password.is_native) c->each(c->arg, &f);
+}
+
+/* Each server has a default of its own, and one statement on the master serves all. */
+void recommend_passwords(const struct checked *c)
+{
+    for (unsigned account = 0; account < SURVEY_ACCOUNTS_N; account++) {
+        struct view_password any = {0};
+        const char *name = "";
+        for (uint8_t i = 0; i < c->w->cluster->servers_n; i++) {
+            const struct survey_login *login = &c->surveys[i].logins[account];
+            any.expires |= login->password.expires;
+            any.is_native |= login->password.is_native;
+            if (login->name[0] != '\0') name = login->name;
+        }
+        judge_password(c, name, any);
+    }
+    for (uint8_t i = 0; i < c->w->cluster->servers_n; i++) {
+        judge_password(c, c->surveys[i].own_login.name, c->surveys[i].own_login.password);
+    }
+}
+
 /* --- settings --- */
 
 enum rule { RULE_IS, RULE_AT_MOST, RULE_NOT_ZERO, RULE_GIVEN, RULE_AS_MASTER, RULE_AT_LEAST_MASTER };

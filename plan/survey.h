@@ -76,7 +76,7 @@ struct survey_tables {
     char first[SURVEY_TABLE_SIZE];
 };
 
-/* The accounts of the credentials file. */
+/* The accounts of the credentials file that all servers share. */
 enum survey_account { SURVEY_PROBE, SURVEY_CONTROL, SURVEY_REPLICATION, SURVEY_ACCOUNTS_N };
 
 struct survey_login {
@@ -87,6 +87,7 @@ struct survey_login {
     char missing_on[SURVEY_TABLE_SIZE]; /* Where it lacks them; "": *.*. */
     unsigned password_len_max;     /* Its password is longer than this, so no channel takes it; 0: it fits. */
     bool lacks_replay;             /* It may not replay row events, which only the undoing of a tail needs. */
+    struct view_password password;
 };
 
 struct survey {
@@ -108,6 +109,7 @@ struct survey {
     bool tables_known; /* The account sees all tables, and the answer came in time. */
     struct survey_tables other_engine, keyless; /* Not InnoDB; without a primary key. */
     struct survey_login logins[SURVEY_ACCOUNTS_N];
+    struct survey_login own_login; /* The replication account of this server alone. */
 };
 
 /* "read_only", ..., on the server with these facts (plan/words.h). */

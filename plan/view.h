@@ -320,6 +320,12 @@ struct view_device {
 
 /* One manager's view of one server. Ages are as of the moment of use: the receiver of a pushed observation adds the
  * time since it arrived. */
+/* What will lock an account of Regent out of a server some day. */
+struct view_password {
+    bool expires;
+    bool is_native; /* mysql_native_password on MySQL, which 8.4 no longer loads. */
+};
+
 struct view_observation {
     enum view_outcome outcome;
     int64_t age_ms;        /* Since the last attempt ended; -1: never. */
@@ -336,6 +342,7 @@ struct view_observation {
     char accounts[VIEW_ACCOUNTS_SIZE]; /* Accounts that a failover needs and the server refuses (manager/accounts.h); of
                                        this manager's own observations only. */
     bool refuses_control;           /* The control account is among them. */
+    struct view_password passwords; /* Of any account. In this manager's own view only. */
     struct view_device device;
     struct view_facts facts; /* Of the last OK probe (facts.set false: none yet). */
 };

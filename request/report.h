@@ -100,6 +100,8 @@ const char *report_server_health(const struct report_cluster *c, uint8_t server,
 bool report_refused_manager(const struct report_cluster *c, uint8_t server, struct text *text);
 /* Recommended changes while the cluster works, as an array of sentences. */
 json_t *report_advice(const struct report_cluster *c);
+/* True, with a warning in the empty 'text', when a password of Regent will expire on some server. */
+bool report_expiring_passwords(const struct report_cluster *c, struct text *text);
 
 /* PURE. The facts of a server's last answer, to this manager or else to another one. NULL: no answer now. */
 const struct view_facts *report_facts(const struct view *view, uint8_t server);

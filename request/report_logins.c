@@ -49,6 +49,38 @@ static void advise_heartbeats(const struct report_cluster *c, json_t *lines)
     }
 }
 
+static bool name_by_password(const struct report_cluster *c, struct view_password sought, struct text *text)
+{
+    for (uint8_t i = 0; c->view != NULL && i < c->cluster->servers_n; i++) {
+        const struct view_password *p = &c->view->managers[c->view->self].servers[i].passwords;
+        bool is_found = (sought.expires && p->expires) || (sought.is_native && p->is_native);
+        if (is_found) text_addf(text, "%s%s", text->len > 0 ? ", " : "", c->cluster->servers[i].name);
+    }
+    return text->len > 0;
+}
+
+bool report_expiring_passwords(const struct report_cluster *c, struct text *text)
+{
+    if (!name_by_password(c, (struct view_password){.expires = true}, text)) return false;
+    text_addf(text, ": passwords of Regent will expire (default_password_lifetime, or the account's own), and from "
+                    "that day on every failover fails. On %s: ALTER USER ... PASSWORD EXPIRE NEVER for each account "
+                    "in %s", c->cluster->flavour == FLAVOUR_NDB ? "each SQL node" : "the master",
+              c->cluster->defaults_file);
+    return true;
+}
+
+static void advise_passwords(const struct report_cluster *c, json_t *lines)
+{
+    char buffer[REPORT_TEXT_SIZE];
+    struct text text = TEXT_ON(buffer);
+    if (report_expiring_passwords(c, &text)) MUST(json_array_append_new(lines, report_string(buffer)) == 0);
+    text = TEXT_ON(buffer);
+    if (!name_by_password(c, (struct view_password){.is_native = true}, &text)) return;
+    text_add(&text, ": accounts of Regent use mysql_native_password, which MySQL 8.4 locks out by default, and 9 "
+                    "always. Change them before an upgrade (docs/accounts.md, \"Accounts that will not last\")");
+    MUST(json_array_append_new(lines, report_string(buffer)) == 0);
+}
+
 json_t *report_advice(const struct report_cluster *c)
 {
     char buffer[REPORT_TEXT_SIZE];
@@ -64,9 +96,10 @@ json_t *report_advice(const struct report_cluster *c)
                         "(root@localhost is, for logins by TCP), put skip_name_resolve=1 into the option file; it "
                         "takes effect at the next restart");
     }
-    if (c->cluster->flavour == FLAVOUR_NDB) return report_lines(buffer);
-    advise_own_accounts(c, &text);
+    bool is_ndb = c->cluster->flavour == FLAVOUR_NDB;
+    if (!is_ndb) advise_own_accounts(c, &text);
     json_t *lines = report_lines(buffer);
-    advise_heartbeats(c, lines);
+    advise_passwords(c, lines);
+    if (!is_ndb) advise_heartbeats(c, lines);
     return lines;
 }

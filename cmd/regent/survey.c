@@ -22,7 +22,7 @@
 
 enum { CONNECT_MS = 3000, ANSWER_MS = 8000, PATIENCE_MS = 20000 };
 
-enum question { ASK_PROBE, ASK_SURVEY, ASK_TABLES, ASK_NAME, ASK_LOGIN };
+enum question { ASK_PROBE, ASK_SURVEY, ASK_TABLES, ASK_NAME, ASK_LOGIN, ASK_PASSWORD };
 
 /* One connection. */
 struct task {
@@ -30,6 +30,7 @@ struct task {
     uint8_t server;
     enum question question;
     enum survey_account account; /* Of ASK_LOGIN. */
+    struct survey_login *login;  /* Where its answers go. */
     struct db_conn *conn;
     uv_loop_t *loop;
     unsigned *open_n;   /* Connections whose threads still run; the loop stops with the last one. */
@@ -37,7 +38,7 @@ struct task {
     int64_t asked_wall_ms;
 };
 
-enum { TASKS_MAX = FSM_SERVERS_MAX * (1 + SURVEY_ACCOUNTS_N) };
+enum { TASKS_MAX = FSM_SERVERS_MAX * (2 + SURVEY_ACCOUNTS_N) };
 
 struct tasks {
     struct task list[TASKS_MAX];
@@ -84,6 +85,7 @@ static void ask(struct task *t, enum question question)
     if (question == ASK_TABLES) survey_write_tables(flavour, &sql);
     if (question == ASK_NAME) survey_write_login(flavour, SURVEY_PROBE, &sql);
     if (question == ASK_LOGIN) survey_write_login(flavour, t->account, &sql);
+    if (question == ASK_PASSWORD) text_add(&sql, accounts_password_question);
     MUST(!sql.cut);
     t->asked_ms = uv_now(t->loop);
     t->asked_wall_ms = wall_ms();
@@ -116,7 +118,7 @@ static void take_probe(struct task *t, const struct db_result *result)
 
 static void take_login(struct task *t, const struct db_result *result)
 {
-    struct survey_login *login = &t->l->surveys[t->server].logins[t->account];
+    struct survey_login *login = t->login;
     struct text refusal = TEXT_ON(login->refusal);
     login->asked = result->status == DB_OK || probe_failure(result, &refusal) == VIEW_LOGIN_REFUSED;
     if (result->status == DB_OK) survey_read_login(result, login);
@@ -159,14 +161,19 @@ static void answered(void *arg, const struct db_result *result)
         ask(t, ASK_NAME);
         return;
     case ASK_NAME: take_name(t, result); break;
-    case ASK_LOGIN: take_login(t, result); break;
+    case ASK_LOGIN:
+        take_login(t, result);
+        if (result->status != DB_OK) break;
+        ask(t, ASK_PASSWORD);
+        return;
+    case ASK_PASSWORD: (void)accounts_read_password(looked_cluster(t->l)->flavour, result, &t->login->password); break;
     }
     end(t);
 }
 
-/* 'account': one of the credentials file, or NULL for the reader. */
+/* 'login': for an account of the credentials file; NULL for the reader. */
 static void begin(struct tasks *tasks, struct looked *l, uint8_t server, const struct db_endpoint *account,
-                  const enum survey_account *kind)
+                  struct survey_login *login)
 {
     struct db_endpoint endpoint = *account;
     struct task *t = &tasks->list[tasks->n];
@@ -187,8 +194,12 @@ static void begin(struct tasks *tasks, struct looked *l, uint8_t server, const s
     }
     tasks->n++;
     tasks->open_n++;
-    if (kind != NULL) t->account = *kind;
-    ask(t, kind != NULL ? ASK_LOGIN : ASK_PROBE);
+    t->account = SURVEY_REPLICATION; /* Also the server's own. */
+    for (unsigned i = 0; i < SURVEY_ACCOUNTS_N; i++) {
+        if (login == &l->surveys[server].logins[i]) t->account = (enum survey_account)i;
+    }
+    t->login = login;
+    ask(t, login != NULL ? ASK_LOGIN : ASK_PROBE);
 }
 
 static void begin_logins(struct tasks *tasks, struct looked *l, uint8_t server)
@@ -207,9 +218,21 @@ static void begin_logins(struct tasks *tasks, struct looked *l, uint8_t server)
         unsigned most = flavour_find(c->flavour)->channel_password_len_max;
         bool is_long = kind == SURVEY_REPLICATION && strlen(account.password) > most;
         if (is_long) l->surveys[server].logins[i].password_len_max = most;
-        if (rv == 0) begin(tasks, l, server, &account, &kind);
+        if (rv == 0) begin(tasks, l, server, &account, &l->surveys[server].logins[i]);
         explicit_bzero(&account, sizeof account);
     }
+}
+
+static void begin_own_login(struct tasks *tasks, struct looked *l, uint8_t server)
+{
+    const struct fsm_cluster *c = looked_cluster(l);
+    struct db_endpoint account = {0};
+    char group[ACCOUNTS_GROUP_SIZE];
+    struct err e = {0};
+    accounts_replication_group(group, c->group, c->servers[server].name);
+    int rv = db_endpoint_read(&account, c->defaults_file, group, &e);
+    if (rv == 0) begin(tasks, l, server, &account, &l->surveys[server].own_login);
+    explicit_bzero(&account, sizeof account);
 }
 
 static void on_patience(uv_timer_t *timer)
@@ -227,6 +250,7 @@ void looked_read(struct looked *looked, uint8_t first, const struct db_endpoint 
     for (uint8_t i = first; i < looked_cluster(l)->servers_n; i++) {
         begin(tasks, l, i, reader, NULL);
         if (has_accounts) begin_logins(tasks, l, i);
+        if (has_accounts) begin_own_login(tasks, l, i);
     }
     if (tasks->open_n > 0) (void)uv_run(&tasks->loop, UV_RUN_DEFAULT);
     bool is_over = tasks->open_n == 0;
