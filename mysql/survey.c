@@ -122,6 +122,16 @@ static void read_tables(const struct db_result *result, const char *n, const cha
     if (!TEXT_COPY(tables->first, db_text(&in, 0, first))) tables->first[0] = '\0';
 }
 
+static void read_memory_tables(const struct db_result *result, struct survey_tables *tables)
+{
+    struct db_reader in = db_reader_of(result, "memory_n");
+
+    tables->n = db_read_u32(&in, 0, "memory_n");
+    if (TEXT_COPY(tables->first, db_text(&in, 0, "memory_names"))) return;
+    char *cut = strrchr(tables->first, ',');
+    if (cut != NULL) *cut = '\0';
+}
+
 void survey_read_tables(const struct db_result *result, struct survey *survey)
 {
     struct db_reader known = db_reader_of(result, "tables_known");
@@ -131,6 +141,7 @@ void survey_read_tables(const struct db_result *result, struct survey *survey)
     survey->tables_known = db_read_u64(&known, 0, "tables_known", 0) == 1;
     read_tables(result, "other_n", "other_first", &survey->other_engine);
     read_tables(result, "keyless_n", "keyless_first", &survey->keyless);
+    read_memory_tables(result, &survey->memory);
 }
 
 void survey_write_login(enum fsm_flavour flavour, enum survey_account account, struct text *sql)

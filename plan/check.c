@@ -248,6 +248,7 @@ void check_cluster(const struct plan_input *input, const struct survey surveys[F
     c.master = admit_with_role(cluster, ROLE_MASTER);
     c.backup = admit_with_role(cluster, ROLE_BACKUP);
     MUST(c.master != FSM_SERVER_NONE);
+    if (findings_report_unfit(&c)) return; /* The other lines would close its writers, or could not work. */
     judge_roles(&c);
     bool has_backup = c.backup != FSM_SERVER_NONE;
     judge_backup(&c);

@@ -37,6 +37,9 @@ bool findings_describe(const struct checked *c, uint8_t server, enum admit_point
 /* The same for the rule that no other replica than the backup acknowledges (A6). */
 void findings_describe_stranger(const struct checked *c, uint8_t server, struct check_finding *f);
 
+/* Lists Galera, Group Replication and what rules out semi-sync. True when that hinders a failover. */
+bool findings_report_unfit(const struct checked *c);
+
 /* How much a server looks like the master: it feeds others, receives from none of them, and is open, in this order of
  * weight. */
 unsigned findings_rank_master(const struct fsm_cluster *cluster, const struct view *view, uint8_t server);

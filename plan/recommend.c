@@ -379,13 +379,9 @@ static void judge_tables(const struct checked *c, const struct survey_tables *ta
     f->server = c->master;
     put(f->should, "none");
     if (!s->tables_known) {
-        struct text sql = TEXT_ON(f->sql);
         f->level = CHECK_UNKNOWN;
         f->why = "an account that reads all tables can be named with --credentials";
         text_addf(&is, "not readable for %s", s->reader[0] != '\0' ? s->reader : "this account");
-        if (s->reader[0] != '\0') {
-            text_addf(&sql, "GRANT SELECT ON *.* TO %s;", s->reader);
-        }
     } else if (tables->n == 0) {
         text_add(&is, "none");
     } else {
@@ -403,7 +399,11 @@ void recommend_tables(const struct checked *c)
                                          "statement blocks writes to the table while it runs"};
     struct check_finding keyless = {.point = "tables without a primary key",
                                     .why = "replicas need long to find the rows that changed: add a key"};
+    struct check_finding memory = {.point = "MEMORY tables",
+                                   .why = "a restart empties them on that server alone, which then logs a transaction "
+                                          "of its own, and stops at the next change of a lost row: make them InnoDB"};
     if (s == NULL) return;
+    judge_tables(c, &s->memory, &memory);
     if (s->tables_known && s->other_engine.first[0] != '\0') {
         struct text sql = TEXT_ON(other.sql);
         text_addf(&sql, "ALTER TABLE %s ENGINE = InnoDB;", s->other_engine.first);

@@ -33,9 +33,12 @@ enum {
     X(LOWER_CASE, "lower_case_table_names")                                                                           \
     X(MAX_CONNECTIONS, "max_connections")                                                                             \
     X(BUFFER_POOL, "innodb_buffer_pool_size")                                                                         \
+    X(GALERA, "wsrep_on")                                                                                             \
+    X(BINLOG_ENGINE, "binlog_storage_engine")                                                                         \
     X(SUPER_READ_ONLY, "super_read_only")                                                                             \
     X(SKIP_START, "skip_slave_start")                                                                                 \
     X(RELAY_RECOVERY, "relay_log_recovery")                                                                           \
+    X(GROUP, "group_replication_group_name")                                                                          \
     X(GTID_MODE, "gtid_mode")                                                                                         \
     X(GTID_CONSISTENCY, "enforce_gtid_consistency")
 
@@ -108,6 +111,7 @@ struct survey {
     char hosts[SURVEY_REPLICAS_MAX][FSM_ADDRESS_SIZE];
     bool tables_known; /* The account sees all tables, and the answer came in time. */
     struct survey_tables other_engine, keyless; /* Not InnoDB; without a primary key. */
+    struct survey_tables memory;                /* Its 'first' has as many names as fit, not for SQL. */
     struct survey_login logins[SURVEY_ACCOUNTS_N];
     struct survey_login own_login; /* The replication account of this server alone. */
 };

@@ -26,7 +26,8 @@ static void set_good(struct survey *s)
         [SURVEY_BINLOG_FORMAT] = "ROW",   [SURVEY_BINLOG_EXPIRE] = "3600", [SURVEY_SKIP_NAME_RESOLVE] = "ON",
         [SURVEY_NET_TIMEOUT] = "4",       [SURVEY_KILL_CONN_TIMEOUT] = "1", [SURVEY_REPORT_HOST] = "db1",
         [SURVEY_DOMAIN_ID] = "0",         [SURVEY_LOWER_CASE] = "0",       [SURVEY_MAX_CONNECTIONS] = "100",
-        [SURVEY_BUFFER_POOL] = "16777216", [SURVEY_HOSTNAME] = "db1",
+        [SURVEY_BUFFER_POOL] = "16777216", [SURVEY_HOSTNAME] = "db1",     [SURVEY_GALERA] = "OFF",
+        [SURVEY_BINLOG_ENGINE] = "",
     };
     *s = (struct survey){.set = true, .tables_known = true, .replicas_known = true, .reader = "'a'@'%'"};
     for (unsigned i = 0; i < SURVEY_SUPER_READ_ONLY; i++) {
@@ -252,6 +253,22 @@ static void test_transactions_of_its_own(void **state)
     for (unsigned i = 0; i < found_n; i++) assert_string_equal(found[i].sql, "");
 }
 
+static void test_an_unfit_server_ends_the_list(void **state)
+{
+    (void)state;
+    static const enum survey_setting unfit[] = {SURVEY_GALERA, SURVEY_GROUP, SURVEY_BINLOG_ENGINE};
+    facts(DB2)->read_only = false;
+    for (unsigned i = 0; i < ARRAY_LEN(unfit); i++) {
+        set_good(&surveys[DB3]);
+        set(DB3, unfit[i], "ON");
+        assert_string_equal(only_need()->point, survey_setting_name(NULL, unfit[i]));
+        assert_true(only_need()->hinders);
+    }
+    facts(DB2)->read_only = true;
+    world_cluster(w)->durability = DURABILITY_ASYNC;
+    assert_false(only_need()->hinders);
+}
+
 static void test_roles_are_found(void **state)
 {
     (void)state;
@@ -338,7 +355,7 @@ int main(void)
         T(test_settings), T(test_a_value_of_run_time_tells_nothing_of_a_start), T(test_accounts),
         T(test_no_commit_waits_for_a_missing_acker), T(test_filters), T(test_replicas_that_are_not_declared),
         T(test_servers_without_an_answer), T(test_roles_are_found), T(test_roles_of_an_old_file),
-        T(test_transactions_of_its_own), T(test_no_declared_backup),
+        T(test_transactions_of_its_own), T(test_no_declared_backup), T(test_an_unfit_server_ends_the_list),
         T(test_commits_that_do_not_wait_yet), T(test_no_server_runs_ahead_to_gtid_mode), T(test_points_of_mysql),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
