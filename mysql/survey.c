@@ -144,6 +144,15 @@ void survey_read_tables(const struct db_result *result, struct survey *survey)
     read_memory_tables(result, &survey->memory);
 }
 
+const char survey_managed_question[] = "SELECT COUNT(*) > 0 AND COUNT(was) = 0 AS is_released FROM regent.former";
+
+void survey_read_managed(const struct db_result *result, struct survey *survey)
+{
+    struct db_reader in = db_reader_of(result, "is_released");
+
+    survey->is_managed = db_read_u32(&in, 0, "is_released") == 0;
+}
+
 void survey_write_login(enum fsm_flavour flavour, enum survey_account account, struct text *sql)
 {
     const struct flavour *module = flavour_find(flavour);

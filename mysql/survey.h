@@ -21,6 +21,10 @@ bool survey_read(const struct db_result *result, const struct view_facts *facts,
 void survey_write_tables(enum fsm_flavour flavour, struct text *sql);
 void survey_read_tables(const struct db_result *result, struct survey *survey);
 
+/* For a server that has an identity, which outlasts `cluster remove`. In doubt it is managed. */
+extern const char survey_managed_question[];
+void survey_read_managed(const struct db_result *result, struct survey *survey);
+
 /* Name of the session's account, and the privileges that it lacks for its purpose. To be asked with each account of the
  * credentials file. */
 void survey_write_login(enum fsm_flavour flavour, enum survey_account account, struct text *sql);

@@ -54,6 +54,17 @@ void findings_grant(struct check_finding *f, const char *privileges, const char 
     text_addf(&sql, "GRANT %s ON %s TO %s;", privileges, on[0] != '\0' ? on : "*.*", account);
 }
 
+void findings_withhold(struct check_finding *f, const char *why)
+{
+    f->sql[0] = f->option[0] = '\0';
+    f->why = why;
+}
+
+bool findings_is_managed(const struct checked *c, uint8_t server)
+{
+    return c->is_managed && c->surveys[server].is_managed;
+}
+
 /* --- conditions --- */
 
 /* Acknowledgements matter unless the cluster does without them. */
@@ -62,11 +73,12 @@ static bool has_proof(const struct checked *c)
     return c->w->cluster->durability != DURABILITY_ASYNC;
 }
 
-/* What ENROL (mysql/mariadb/verb_adjust.c) and PROTECT (plan/kind_protect.c) set. */
+/* What ENROL (mysql/mariadb/verb_adjust.c) and PROTECT (plan/kind_protect.c) set, and later plans keep. */
 static bool is_set_by_regent(const struct checked *c, uint8_t server, enum admit_point point)
 {
     const struct view_facts *f = findings_facts(c, server);
     if (admit_parts(point) == ADMIT_OF_CHANNEL) {
+        if (findings_is_managed(c, server)) return f->outside_n == 0;
         return f->identity[0] == '\0' && admit_may_adjust(c->w, server);
     }
     const uint64_t points = UINT64_C(1) << ADMIT_SOURCE_ON | UINT64_C(1) << ADMIT_FALLEN_BACK |
@@ -74,7 +86,14 @@ static bool is_set_by_regent(const struct checked *c, uint8_t server, enum admit
                             UINT64_C(1) << ADMIT_TIMEOUT | UINT64_C(1) << ADMIT_NO_ACKER |
                             UINT64_C(1) << ADMIT_ACKNOWLEDGES;
     _Static_assert(ADMIT_POINTS_N <= 64, "one bit each");
-    return c->is_free && (points >> point & 1) != 0;
+    return (c->is_free || c->is_managed) && (points >> point & 1) != 0;
+}
+
+/* Only the managers know why a member is closed, stopped or pointed elsewhere: that may be a fence. */
+static bool is_for_managers(enum admit_point point)
+{
+    return point == ADMIT_OPEN || point == ADMIT_CLOSED || point == ADMIT_NO_SOURCE || point == ADMIT_SOURCE ||
+           point == ADMIT_RECEIVER || point == ADMIT_APPLIER || point == ADMIT_ACKERS;
 }
 
 static void add(const struct checked *c, struct check_finding *f, bool hinders, bool is_regents)
@@ -91,14 +110,24 @@ static void judge(const struct checked *c, uint8_t server, enum admit_point poin
 {
     struct check_finding f;
     if (point == ADMIT_LOG_UPDATES && admit_problem(c->w, point, server, c->master) == NULL) hinders = false;
-    if (findings_describe(c, server, point, &f)) add(c, &f, hinders, is_set_by_regent(c, server, point));
+    if (!findings_describe(c, server, point, &f)) return;
+    if (f.level == CHECK_YOU && findings_is_managed(c, server) && is_for_managers(point)) {
+        findings_withhold(&f, "Regent manages this server: `regent status` says what it does, or needs from you");
+    }
+    add(c, &f, hinders, is_set_by_regent(c, server, point));
+}
+
+static bool is_acker(const struct checked *c, uint8_t server)
+{
+    return server == c->backup || (c->w->cluster->acks_n > 1 && findings_facts(c, server)->replica_on);
 }
 
 static void judge_stranger(const struct checked *c, uint8_t server)
 {
     struct check_finding f;
+    if (server == c->master || findings_facts(c, server) == NULL || is_acker(c, server)) return;
     findings_describe_stranger(c, server, &f);
-    add(c, &f, true, c->is_free);
+    add(c, &f, true, c->is_free || findings_is_managed(c, server));
 }
 
 static void judge_part(const struct checked *c, uint8_t server, unsigned parts, bool hinders)
@@ -162,6 +191,7 @@ static void judge_own(const struct checked *c, uint8_t server)
     struct text is = TEXT_ON(f.is);
     if (!is_bad) text_add(&is, "none");
     else if (!errant_check(c->w, server, c->master, &is)) text_addf(&is, "up to %s", findings_facts(c, server)->binlog);
+    if (findings_is_managed(c, server)) f.why = "no other server has them: `regent status` shows the way out";
     c->each(c->arg, &f);
 }
 
@@ -171,9 +201,7 @@ static void judge_replica(const struct checked *c, uint8_t server)
     judge_part(c, server, ADMIT_OF_REPLICA | ADMIT_OF_CHANNEL, true);
     judge_own(c, server);
     judge(c, server, ADMIT_FILTER, true);
-    bool is_acker = server == c->backup || (c->w->cluster->acks_n > 1 && findings_facts(c, server)->replica_on);
-    if (!is_acker && has_proof(c)) judge_stranger(c, server);
-    if (!is_acker || !has_proof(c)) return;
+    if (!is_acker(c, server) || !has_proof(c)) return;
     judge(c, server, ADMIT_DELAY, is_strict);
     judge(c, server, ADMIT_RELAY_DURABLE, is_strict);
     judge(c, server, ADMIT_ACKNOWLEDGES, is_strict);
@@ -212,9 +240,37 @@ static void judge_roles(struct checked *c)
                                            "file. The list goes by the roles that the servers have"};
     struct text is = TEXT_ON(finding.is);
     text_addf(&is, "%s in the cluster file", fsm_role_name(cluster->servers[master].declared));
+    if (c->surveys[master].is_managed) {
+        finding.level = CHECK_OK;
+        finding.why = "Regent has moved the master. The list goes by the roles that the servers have";
+        text_add(&is, ", and master now");
+    }
     c->each(c->arg, &finding);
     c->master = master;
     if (c->backup == master) c->backup = backup;
+}
+
+/* A server that was away at `cluster remove` still seems managed, so the master decides where it answers. */
+static bool is_managed(const struct checked *c)
+{
+    bool has_member = false;
+    if (findings_facts(c, c->master) != NULL) return c->surveys[c->master].is_managed;
+    for (uint8_t i = 0; i < c->w->cluster->servers_n; i++) has_member |= c->surveys[i].is_managed;
+    return has_member;
+}
+
+static bool is_managed_acker(const struct checked *c, uint8_t server)
+{
+    const struct view_facts *f = findings_facts(c, server);
+    return f != NULL && server != c->master && findings_is_managed(c, server) && f->replica_on;
+}
+
+/* Regent moves the backup, and the cluster file stays as it was. */
+static void follow_backup(struct checked *c)
+{
+    for (uint8_t i = 0; i < c->w->cluster->servers_n && !is_managed_acker(c, c->backup); i++) {
+        if (is_managed_acker(c, i)) c->backup = i;
+    }
 }
 
 /* Where none is declared, Regent chooses the replica that is most fit, unless the cluster is declared lossless. */
@@ -250,9 +306,12 @@ void check_cluster(const struct plan_input *input, const struct survey surveys[F
     MUST(c.master != FSM_SERVER_NONE);
     if (findings_report_unfit(&c)) return; /* The other lines would close its writers, or could not work. */
     judge_roles(&c);
+    c.is_managed = is_managed(&c);
+    follow_backup(&c);
     bool has_backup = c.backup != FSM_SERVER_NONE;
     judge_backup(&c);
     c.is_free = has_free_choice(&c, has_backup);
+    findings_prepare_waits(&c);
     for (uint8_t i = 0; i < cluster->servers_n; i++) {
         const struct view_facts *f = findings_facts(&c, i);
         if (f == NULL) report_unread(&c, i);
@@ -261,6 +320,7 @@ void check_cluster(const struct plan_input *input, const struct survey surveys[F
         if (f != NULL) recommend_boot(&c, i);
         if (f != NULL) recommend_accounts(&c, i);
     }
+    for (uint8_t i = 0; i < cluster->servers_n && has_proof(&c); i++) judge_stranger(&c, i);
     if (findings_facts(&c, c.master) != NULL && has_proof(&c)) judge_source(&c);
     for (uint8_t i = 0; i < cluster->servers_n; i++) {
         if (findings_facts(&c, i) == NULL) continue;

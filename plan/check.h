@@ -48,7 +48,7 @@ struct check_finding {
 
 typedef void check_fn(void *arg, const struct check_finding *finding);
 
-/* Judges the cluster of 'input', which is not enrolled: its state, and a view with the readings of this manager alone.
+/* Judges the cluster of 'input' as it is declared: its state, and a view with the readings of this manager alone.
  * 'surveys': one for each server; those that are not set are not judged. Gives each finding to 'each', in the order in
  * which they are to be repaired. */
 void check_cluster(const struct plan_input *input, const struct survey surveys[FSM_SERVERS_MAX], check_fn *each,

@@ -82,7 +82,8 @@ void findings_describe_gtid_mode(const struct checked *c, uint8_t server, struct
     if (f->why != NULL) return;
     f->why = steps[step].why;
     findings_set(f, survey_setting_name(NULL, steps[step].setting), steps[step].value);
-    (void)TEXT_COPY(f->option, step == STEPS_N - 1 ? "gtid_mode = ON\nenforce_gtid_consistency = ON" : "");
+    /* Each step goes into the option file: a replica that a restart sets back cannot read its master. */
+    if (steps[step].setting == SURVEY_GTID_MODE) findings_add_option(f, "enforce_gtid_consistency", "ON");
 }
 
 /* --- plugins --- */
@@ -137,6 +138,7 @@ void findings_describe_format(const struct checked *c, uint8_t server, struct ch
     if (facts->channels_n + facts->outside_n == 0) return;
     struct text sql = TEXT_ON(f->sql);
     if (facts->channels_n != 1 || facts->outside_n > 0) return;
+    if (!facts->channels[0].applier && findings_is_managed(c, server)) return; /* It is to stay stopped. */
     text_addf(&sql, "STOP %s SQL_THREAD; SET GLOBAL binlog_format = ROW; START %s SQL_THREAD;", replica, replica);
 }
 
@@ -187,6 +189,7 @@ static void judge_retries(const struct checked *c, uint8_t server)
     struct text is = TEXT_ON(f.is);
     text_add_u64(&is, retries_n, 0);
     bool is_adjusted = admit_first(c->w, ADMIT_OF_CHANNEL, server, c->master) != NULL && admit_may_adjust(c->w, server);
+    is_adjusted |= findings_is_managed(c, server); /* When Regent next points the channel. */
     if (is_adjusted) f.level = CHECK_REGENT;
     /* The change discards the relay log, so the master must be there to send it again. */
     bool is_safe = !is_adjusted && ch->io == VIEW_IO_YES && ch->applier;

@@ -101,6 +101,8 @@ static bool is_mysql(const struct subject *t)
 static void describe_gtid_strict(const struct subject *t, struct check_finding *f)
 {
     if (is_mysql(t)) findings_describe_gtid_mode(t->c, t->server, f);
+    if (is_mysql(t) || t->problem == NULL || t->server == t->c->master || !findings_has_own(t->c, t->server)) return;
+    findings_withhold(f, "its applier would stop at the transactions of its own: see to those first");
 }
 
 static void describe_plugins(const struct subject *t, struct check_finding *f)
@@ -261,6 +263,8 @@ static void describe_thread(const struct subject *t, uint32_t number, bool is_st
     text_add(&is, is_stopped ? "stopped" : "connecting");
     if (number != 0) text_addf(&is, ", error %u: %s", number, t->ch->error);
     if (number != 0 || !is_stopped) return;
+    f->why = "a stopped replica cannot be promoted. Start it, unless it was stopped to keep data that the master has "
+             "lost";
     struct text sql = TEXT_ON(f->sql);
     add_on_channel(&sql, t->f, t->ch, "START", "");
 }
@@ -300,10 +304,11 @@ static void describe_server_id(const struct subject *t, struct check_finding *f)
     findings_add_option(f, "server_id", number);
 }
 
-/* Without an attached acker these would let commits wait at once. */
+/* Without an acker that stays attached these would let commits wait for ever. */
 static void describe_wait(const struct subject *t, struct check_finding *f)
 {
-    if (t->f->source_enabled && t->f->source_clients == 0) f->sql[0] = '\0';
+    if (t->problem == NULL || t->c->is_free || t->c->is_managed || findings_may_wait(t->c)) return;
+    findings_withhold(f, "not yet, for commits could hang. Run the check again when the backup needs nothing more");
 }
 
 static void describe_timeout(const struct subject *t, struct check_finding *f)
@@ -467,6 +472,7 @@ static const struct shown {
                         .describe = describe_problem, .only_problems = true,
                         .why = "the data directory is a copy, and Regent cannot distinguish the two servers"},
     [ADMIT_SOURCE_ON] = {.point = "rpl_semi_sync_master_enabled", .is_met = "ON", .is_not = "OFF", .should = "ON",
+                         .describe = describe_wait,
                          .why = "without acknowledgements nothing proves that a replica has all writes of a dead "
                                 "master. The statement switches it on when a replica is attached for it"},
     [ADMIT_FALLEN_BACK] = {.point = "semi-sync", .should = "in force",
@@ -507,9 +513,22 @@ static const struct shown {
 static void switch_on(const struct subject *t, struct check_finding *f)
 {
     struct text sql = TEXT_ON(f->sql);
-    text_addf(&sql, "SET GLOBAL %s = (SELECT VARIABLE_VALUE > 0 FROM %s WHERE VARIABLE_NAME = '%s');", f->point,
+    text_addf(&sql, "SET GLOBAL %s = (SELECT VARIABLE_VALUE > %u FROM %s WHERE VARIABLE_NAME = '%s');", f->point,
+              findings_acks_n(t->c) - 1,
               is_mysql(t) ? "performance_schema.global_status" : "information_schema.GLOBAL_STATUS",
               words_for(t->f, WORD_SOURCE_CLIENTS));
+}
+
+static bool restarts_channel(enum admit_point point)
+{
+    return admit_parts(point) == ADMIT_OF_CHANNEL || point == ADMIT_SERVER_ID || point == ADMIT_DELAY ||
+           point == ADMIT_FILTER;
+}
+
+static bool is_stopped_by_hand(const struct view_facts *f)
+{
+    const struct view_channel *ch = &f->channels[0];
+    return f->channels_n > 0 && ((!ch->applier && ch->sql_errno == 0) || (ch->io == VIEW_IO_NO && ch->io_errno == 0));
 }
 
 static void fill(const struct subject *t, enum admit_point point, struct check_finding *f)
@@ -526,6 +545,7 @@ static void fill(const struct subject *t, enum admit_point point, struct check_f
     if (t->problem != NULL && point == ADMIT_SOURCE_ON) switch_on(t, f);
     if (point == ADMIT_OPEN) f->option[0] = '\0'; /* A3: it boots closed. */
     if (s->describe != NULL) s->describe(t, f);
+    if (restarts_channel(point) && is_stopped_by_hand(t->f)) f->sql[0] = '\0'; /* Its own line starts it. */
 }
 
 static struct subject subject_of(const struct checked *c, uint8_t server)
@@ -557,5 +577,10 @@ void findings_describe_stranger(const struct checked *c, uint8_t server, struct 
                                 .why = "only the backup may acknowledge: else it is not known which server has a "
                                        "write"};
     put(f->is, is_one ? "ON" : "OFF");
-    if (is_one) set_acks(&t, "0", f);
+    if (!is_one) return;
+    set_acks(&t, "0", f);
+    if (c->is_free || findings_is_managed(c, server)) return;
+    if (c->surveys[server].settings[SURVEY_ACKS].origin == SURVEY_ORIGIN_FILE) findings_add_option(f, f->point, "0");
+    if (findings_may_drop_ackers(c)) return;
+    findings_withhold(f, "not yet, for commits may wait for it. Run the check again when the backup acknowledges");
 }

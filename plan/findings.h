@@ -11,6 +11,7 @@ struct checked {
     const struct survey *surveys; /* [FSM_SERVERS_MAX] */
     uint8_t master, backup;       /* As declared; FSM_SERVER_NONE: none. */
     bool is_free;                 /* Regent lets commits wait for an acker, after the enrolment. */
+    bool is_managed;              /* Regent owns the roles, semi-sync and the channels of its members already. */
     check_fn *each;
     void *arg;
 };
@@ -36,6 +37,20 @@ bool findings_has_own(const struct checked *c, uint8_t server);
 bool findings_describe(const struct checked *c, uint8_t server, enum admit_point point, struct check_finding *f);
 /* The same for the rule that no other replica than the backup acknowledges (A6). */
 void findings_describe_stranger(const struct checked *c, uint8_t server, struct check_finding *f);
+
+/* True for a member of a managed cluster. */
+bool findings_is_managed(const struct checked *c, uint8_t server);
+/* Takes the statements and the lines for the option file out of a finding, and says why. */
+void findings_withhold(struct check_finding *f, const char *why);
+
+/* So that no commit comes to wait for a missing acker (check_waits.c). The lines that precede all others: */
+void findings_prepare_waits(const struct checked *c);
+/* True when the list may let commits wait for the backup without a limit. */
+bool findings_may_wait(const struct checked *c);
+/* True when the list may stop the other replicas from acknowledging. */
+bool findings_may_drop_ackers(const struct checked *c);
+/* The acknowledgements that a commit waits for, after those first lines. */
+uint32_t findings_acks_n(const struct checked *c);
 
 /* Lists Galera, Group Replication and what rules out semi-sync. True when that hinders a failover. */
 bool findings_report_unfit(const struct checked *c);

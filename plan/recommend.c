@@ -57,7 +57,8 @@ static void judge_boot(const struct checked *c, uint8_t server, enum survey_sett
         struct text sql = TEXT_ON(f->sql);
         const char *name = survey_setting_name(findings_facts(c, server), setting);
         findings_add_option(f, name, "0");
-        text_addf(&sql, "SET GLOBAL %s = 1;", name);
+        if (!findings_is_managed(c, server)) text_addf(&sql, "SET GLOBAL %s = 1;", name);
+        else f->why = "Regent sets it by the role that the server has then: correct the option file";
     }
     c->each(c->arg, f);
 }
@@ -105,7 +106,8 @@ void recommend_boot(const struct checked *c, uint8_t server)
     if (findings_survey(c, server) == NULL) return;
     if (c->w->cluster->flavour != FLAVOUR_MARIADB) recommend_for_mysql(c, server);
     judge_boots_open(c, server);
-    if (server == c->backup || server == c->master || !awaits) { /* For the others, see check.c. */
+    bool is_left_on = c->is_free || findings_is_managed(c, server) || c->w->cluster->acks_n > 1 || !awaits;
+    if (server == c->backup || server == c->master || is_left_on) { /* For the others, see check.c. */
         struct check_finding f = {.hinders = true, .point = ADVICE(facts, "", ADVICE_ACKS, "_enabled after a start"),
                                   .why = "a server that comes back must not acknowledge for a replaced master. Correct "
                                          "the option file; then the statement, which changes nothing now, confirms it"};
@@ -127,13 +129,20 @@ static const struct {
     [SURVEY_REPLICATION] = {"replication account", "replicas log in to a new master with it (docs/accounts.md)"},
 };
 
+/* A closed server may have been replaced, and a statement there would be a transaction of its own. */
+static bool takes_writes(const struct checked *c)
+{
+    const struct view_facts *master = findings_facts(c, c->master);
+    return master != NULL && !master->read_only;
+}
+
 static void recommend_replay(const struct checked *c, const struct survey_login *control)
 {
     struct check_finding f = {.server = c->master, .level = CHECK_YOU, .is = "not granted",
                               .point = words_for(findings_facts(c, c->master), WORD_BINLOG_REPLAY),
                               .should = "granted to the control account",
                               .why = "else a master that died under load does not return by itself"};
-    findings_grant(&f, f.point, "", control->name);
+    if (takes_writes(c)) findings_grant(&f, f.point, "", control->name);
     c->each(c->arg, &f);
 }
 
@@ -163,7 +172,7 @@ void recommend_accounts(const struct checked *c, uint8_t server)
         if (is_refused) text_addf(&is, "refused (%s)", login->refusal);
         else if (lacks) text_addf(&is, "lacks %s", login->missing);
         else text_add(&is, "let in");
-        if (lacks && !is_refused) findings_grant(&f, login->missing, login->missing_on, login->name);
+        if (lacks && !is_refused && takes_writes(c)) findings_grant(&f, login->missing, login->missing_on, login->name);
         c->each(c->arg, &f);
         if (i == SURVEY_CONTROL && server == c->master && login->lacks_replay) recommend_replay(c, login);
         if (server == c->master && login->password_len_max > 0) refuse_password(c, login);
@@ -172,14 +181,13 @@ void recommend_accounts(const struct checked *c, uint8_t server)
 
 static void judge_password(const struct checked *c, const char *account, struct view_password password)
 {
-    const struct view_facts *master = findings_facts(c, c->master);
     struct check_finding f = {.server = c->master, .level = CHECK_YOU, .point = "password lifetime",
                               .should = "unlimited",
                               .why = "by default_password_lifetime, or the account's own, a day comes from which every "
                                      "failover fails"};
     struct text is = TEXT_ON(f.is), sql = TEXT_ON(f.sql);
     text_addf(&is, "the password of %s will expire", account);
-    if (master != NULL && !master->read_only) text_addf(&sql, "ALTER USER %s PASSWORD EXPIRE NEVER;", account);
+    if (takes_writes(c)) text_addf(&sql, "ALTER USER %s PASSWORD EXPIRE NEVER;", account);
     if (password.expires) c->each(c->arg, &f);
     f = (struct check_finding){.server = c->master, .level = CHECK_YOU, .point = "authentication plugin",
                                .should = "caching_sha2_password",

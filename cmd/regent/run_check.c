@@ -283,6 +283,8 @@ bool check_before_add(const struct cli *cli, const struct fsm_cluster_spec *spec
     if (spec->flavour == FLAVOUR_NDB) return false; /* It has no failover. */
     if (look_at_file(cli, &r, &looked, &e) != 0) r.why = e.text;
     else if (looked != NULL && looked->read_n == 0) r.why = "none answers this host";
+    /* This list is shown only for a cluster that is not declared, whatever a lost group has left on its servers. */
+    for (uint8_t i = 0; looked != NULL && i < spec->servers_n; i++) looked->surveys[i].is_managed = false;
     if (r.why != NULL) fprintf(stderr, "regent: the managers examine the servers; this host does not: %s\n", r.why);
     else r.findings = findings_json(looked);
     looked_free(looked);

@@ -22,7 +22,7 @@
 
 enum { CONNECT_MS = 3000, ANSWER_MS = 8000, PATIENCE_MS = 20000 };
 
-enum question { ASK_PROBE, ASK_SURVEY, ASK_TABLES, ASK_NAME, ASK_LOGIN, ASK_PASSWORD };
+enum question { ASK_PROBE, ASK_SURVEY, ASK_TABLES, ASK_NAME, ASK_MANAGED, ASK_LOGIN, ASK_PASSWORD };
 
 /* One connection. */
 struct task {
@@ -84,6 +84,7 @@ static void ask(struct task *t, enum question question)
     if (question == ASK_SURVEY) survey_write(flavour, &looked_server(t->l, t->server)->facts, &sql);
     if (question == ASK_TABLES) survey_write_tables(flavour, &sql);
     if (question == ASK_NAME) survey_write_login(flavour, SURVEY_PROBE, &sql);
+    if (question == ASK_MANAGED) text_add(&sql, survey_managed_question);
     if (question == ASK_LOGIN) survey_write_login(flavour, t->account, &sql);
     if (question == ASK_PASSWORD) text_add(&sql, accounts_password_question);
     MUST(!sql.cut);
@@ -114,6 +115,7 @@ static void take_probe(struct task *t, const struct db_result *result)
     struct text error = TEXT_ON(o->error);
     o->outcome = probe_read(looked_cluster(t->l)->flavour, result, &o->facts, &error);
     o->age_ms = o->ok_age_ms = o->alive_age_ms = 0;
+    t->l->surveys[t->server].is_managed = o->facts.identity[0] != '\0';
 }
 
 static void take_login(struct task *t, const struct db_result *result)
@@ -160,7 +162,12 @@ static void answered(void *arg, const struct db_result *result)
         if (result->session_lost) break;
         ask(t, ASK_NAME);
         return;
-    case ASK_NAME: take_name(t, result); break;
+    case ASK_NAME:
+        take_name(t, result);
+        if (result->session_lost || !t->l->surveys[t->server].is_managed) break;
+        ask(t, ASK_MANAGED);
+        return;
+    case ASK_MANAGED: survey_read_managed(result, &t->l->surveys[t->server]); break;
     case ASK_LOGIN:
         take_login(t, result);
         if (result->status != DB_OK) break;

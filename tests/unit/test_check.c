@@ -88,6 +88,16 @@ static const struct check_finding *only_need(void)
     return one;
 }
 
+/* Of the finding with that point, which must need an operator. */
+static const struct check_finding *need(uint8_t server, const char *point)
+{
+    unsigned i = 0;
+    make_list();
+    while (i < found_n && (found[i].server != server || !text_equal(found[i].point, point))) i++;
+    assert_true(i < found_n && found[i].level == CHECK_YOU);
+    return &found[i];
+}
+
 static void set(uint8_t server, enum survey_setting setting, const char *value)
 {
     (void)TEXT_COPY(surveys[server].settings[setting].value, value);
@@ -246,7 +256,11 @@ static void test_transactions_of_its_own(void **state)
 {
     (void)state;
     (void)TEXT_COPY(facts(DB2)->binlog, "0-2-101");
-    assert_string_equal(only_need()->point, "transactions of its own");
+    assert_true(need(DB2, "transactions of its own")->hinders);
+    assert_string_equal(found[0].sql, "SET GLOBAL rpl_semi_sync_master_timeout = 1000;");
+    for (unsigned i = 1; i < found_n; i++) {
+        assert_true(found[i].level != CHECK_YOU || text_equal(found[i].point, "transactions of its own"));
+    }
     facts(DB2)->replica_on = facts(DB2)->replica_enabled = false;
     facts(DB1)->source_clients = 1;
     make_list();
@@ -291,16 +305,6 @@ static void become_mysql(const char *version)
         (void)TEXT_COPY(facts(i)->version, version);
         facts(i)->executed[0] = facts(i)->binlog[0] = '\0';
     }
-}
-
-/* Of the finding with that point, which must need an operator. */
-static const struct check_finding *need(uint8_t server, const char *point)
-{
-    unsigned i = 0;
-    make_list();
-    while (i < found_n && (found[i].server != server || !text_equal(found[i].point, point))) i++;
-    assert_true(i < found_n && found[i].level == CHECK_YOU);
-    return &found[i];
 }
 
 static void test_no_server_runs_ahead_to_gtid_mode(void **state)
@@ -348,6 +352,65 @@ static void test_points_of_mysql(void **state)
     assert_string_equal(need(DB3, "MASTER_RETRY_COUNT")->sql, "");
 }
 
+/* --- no line lets commits hang --- */
+
+static void test_no_endless_wait_for_a_backup_that_is_to_restart(void **state)
+{
+    (void)state;
+    facts(DB2)->log_replica_updates = false;
+    make_list();
+    assert_string_equal(found[0].sql, "SET GLOBAL rpl_semi_sync_master_timeout = 1000;");
+    assert_true(found[0].hinders);
+    facts(DB1)->source_timeout_ms = 1000;
+    assert_string_equal(need(DB1, "rpl_semi_sync_master_timeout")->sql, "");
+    assert_string_equal(need(DB1, "rpl_semi_sync_master_timeout")->option, "");
+    world_cluster(w)->durability = DURABILITY_LOSSLESS;
+    facts(DB1)->source_enabled = facts(DB2)->replica_on = false;
+    assert_string_equal(need(DB1, "rpl_semi_sync_master_enabled")->sql, "");
+}
+
+static void test_the_last_acker_is_not_switched_off(void **state)
+{
+    (void)state;
+    facts(DB3)->replica_on = facts(DB3)->replica_enabled = true;
+    facts(DB1)->mysql.acks_n = 2;
+    become_mysql("8.4.2");
+    assert_non_null(strstr(need(DB3, "rpl_semi_sync_replica_enabled")->sql, "_enabled = 0;"));
+    assert_string_equal(found[0].sql, "SET GLOBAL rpl_semi_sync_source_wait_for_replica_count = 1;");
+    facts(DB2)->replica_on = false;
+    assert_string_equal(need(DB3, "rpl_semi_sync_replica_enabled")->sql, "");
+}
+
+static void test_no_line_stops_or_starts_an_applier_in_passing(void **state)
+{
+    (void)state;
+    (void)TEXT_COPY(facts(DB3)->binlog, "0-3-101");
+    facts(DB3)->gtid_strict = false;
+    assert_string_equal(need(DB3, "gtid_strict_mode")->sql, "");
+    facts(DB2)->channels[0].delay_s = 3600;
+    facts(DB2)->channels[0].applier = false;
+    assert_string_equal(need(DB2, "MASTER_DELAY")->sql, "");
+}
+
+static void test_a_managed_cluster_is_left_to_regent(void **state)
+{
+    (void)state;
+    for (uint8_t i = 0; i < 3; i++) surveys[i].is_managed = true;
+    facts(DB2)->replica_on = facts(DB2)->replica_enabled = false;
+    facts(DB3)->replica_on = facts(DB3)->replica_enabled = true;
+    facts(DB1)->source_enabled = false;
+    facts(DB2)->channels[0].heartbeat_period_ms = 0;
+    assert_null(only_need());
+    facts(DB1)->read_only = true;
+    facts(DB2)->channels[0].applier = false;
+    facts(DB3)->log_replica_updates = false;
+    set(DB2, SURVEY_ACKS, "ON");
+    surveys[DB1].logins[SURVEY_CONTROL] = (struct survey_login){.asked = true, .name = "c", .missing = "RELOAD"};
+    assert_true(need(DB1, "read_only")->hinders && need(DB2, "applier")->hinders);
+    assert_ptr_equal(need(DB3, "maintenance"), &found[0]);
+    for (unsigned i = 0; i < found_n; i++) assert_string_equal(found[i].sql, "");
+}
+
 int main(void)
 {
 #define T(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
@@ -357,6 +420,8 @@ int main(void)
         T(test_servers_without_an_answer), T(test_roles_are_found), T(test_roles_of_an_old_file),
         T(test_transactions_of_its_own), T(test_no_declared_backup), T(test_an_unfit_server_ends_the_list),
         T(test_commits_that_do_not_wait_yet), T(test_no_server_runs_ahead_to_gtid_mode), T(test_points_of_mysql),
+        T(test_no_endless_wait_for_a_backup_that_is_to_restart), T(test_the_last_acker_is_not_switched_off),
+        T(test_no_line_stops_or_starts_an_applier_in_passing), T(test_a_managed_cluster_is_left_to_regent),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
