@@ -499,6 +499,19 @@ def test_failover_asks_on_a_terminal(manager, terminal):
     assert on_a_terminal(terminal, m, b"y\n").returncode == OK
 
 
+def test_older_leader_without_the_dry_run_of_a_removal(manager, terminal):
+    """It would carry out a request that has an id, whatever its dry_run says."""
+    m = manager(lambda r: answer(REFUSED, "it has arrived") if r.get(2) else answer(FAILED, "the request has no id"))
+    words = ["--connect", m.address, "server", "remove", "shop", "db3"]
+    assert regent(*words, "--dry-run").returncode == FAILED
+    ours, theirs = terminal
+    os.write(ours, b"y\n")
+    done = subprocess.run(["setsid", "--ctty", "--wait", REGENT, *words], stdin=theirs, capture_output=True, text=True,
+                          timeout=20)
+    assert "gives no dry run" in done.stderr and "[y/N] regent: it has arrived" in done.stderr
+    assert [bool(r.get(2)) for r in m.requests] == [False, False, True]
+
+
 def test_refused_failover_does_not_ask(manager, terminal):
     m = manager(Failover(dry=REFUSED))
     done = on_a_terminal(terminal, m, b"y\n")

@@ -45,6 +45,8 @@ def test_commands_ask_at_a_prompt_and_not_in_a_script(scene, terminal):
     for line, options in ("server remove shop db3", {"is_script": True}), ("server remove shop db3 --yes", {}):
         assert "db3 is removed" in at_terminal(terminal, group, line, **options).stdout
         group.regent("server", "enrol", "shop", "db3", stage.cluster.servers[2].address)
+        group.wait_cluster(lambda c: c["servers"][2]["state"] == "member" and not c["plan"], "db3 is a member", 60)
+        group.regent("cluster", "confirm", "shop")  # MySQL needs that for each new server.
         stage.wait_whole(stage.cluster.master, stage.cluster.backup)
     said = at_terminal(terminal, group, "cluster remove shop", "y\n").stdout
     assert f"read_only = 1 from {stage.agents['db1'].option_file}" in said
