@@ -6,6 +6,7 @@
 #include "plan/choose.h"
 #include "plan/evidence.h"
 #include "plan/position.h"
+#include "plan/series.h"
 #include "plan/sick.h"
 #include "plan/stop.h"
 
@@ -52,7 +53,9 @@ uint8_t async_best_received(const struct work *w, const struct fsm_finding found
     for (uint8_t i = 0; best != FSM_SERVER_NONE && i < w->cluster->servers_n; i++) {
         if (i == best || !fsm_set_has(among, i) || choose_problem(w, i) != NULL) continue;
         const char *its = found[i].received, *most = found[best].received;
-        if (!position_contains(flavour, its, most) || position_contains(flavour, most, its)) continue;
+        if (!position_contains(flavour, its, most)) continue;
+        bool wins_tie = best != to && series_is_older(w->in->view, i, best);
+        if (position_contains(flavour, most, its) && !wins_tie) continue;
         MARK(async_other_received_more);
         best = i;
     }

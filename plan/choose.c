@@ -13,6 +13,7 @@
 #include "plan/passing.h"
 #include "plan/position.h"
 #include "plan/ring.h"
+#include "plan/series.h"
 #include "plan/sick.h"
 #include "plan/stop.h"
 #include "plan/stop_device.h"
@@ -211,12 +212,13 @@ fsm_set choose_given_up(const struct work *w)
     return fsm_given_up_ackers(w->cluster, w->plan, w->plan != NULL ? w->plan->revoked : 0);
 }
 
-/* True when the last failover failed with this candidate before it was asked to open: it applied nothing, or no acker
- * attached to it. Other candidates are tried first, then this one again. */
+/* True when the last failover failed with this candidate before it was asked to open: it applied nothing, could not
+ * fetch from a newer server, or no acker attached to it. Other candidates are tried first, then this one again. */
 static bool has_failed(const struct work *w, uint8_t server)
 {
     const struct fsm_plan *last = work_newest_ended(w, PLAN_FAILOVER);
     if (last == NULL || last->state != PLAN_STATE_FAILED || last->to != server) return false;
+    if (last->step == STEP_CATCH_UP) return series_is_older(w->in->view, server, last->holder);
     return last->step == STEP_APPLY || last->step == STEP_ESTABLISH;
 }
 
@@ -228,21 +230,37 @@ static bool is_better(const struct work *w, uint8_t server, uint8_t than, fsm_se
     return is_acker != than_is ? is_acker : has_more(w, server, than);
 }
 
-/* A server whose data differs gives way to a sound one, unless that would first have to catch up for long. */
-static uint8_t avoid_difference(const struct work *w, uint8_t chosen, fsm_set among)
+/* Right rows count first, then a version that the other one can follow. */
+static bool is_sounder(const struct work *w, uint8_t server, uint8_t than)
+{
+    bool differs = w->cluster->servers[server].difference.is_found;
+    if (differs != w->cluster->servers[than].difference.is_found) return !differs;
+    return series_is_older(w->in->view, server, than);
+}
+
+/* True when the last candidate to replace this master could not fetch from a newer server. Others of its version
+ * would fail in the same way. */
+static bool has_catch_up_failed(const struct work *w)
+{
+    const struct fsm_plan *last = work_newest_ended(w, PLAN_FAILOVER);
+    if (last == NULL || last->state != PLAN_STATE_FAILED || last->epoch <= w->cluster->epoch) return false;
+    return last->step == STEP_CATCH_UP && series_is_older(w->in->view, last->to, last->holder);
+}
+
+/* 'chosen' gives way to a sounder server, unless that would first have to catch up for long. */
+static uint8_t find_sounder(const struct work *w, uint8_t chosen, fsm_set among)
 {
     enum { BEHIND_MAX = 10000 }; /* Transactions. */
-    if (chosen == FSM_SERVER_NONE || !w->cluster->servers[chosen].difference.is_found) return chosen;
-    uint8_t best = FSM_SERVER_NONE;
-    for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
-        if (!fsm_set_has(among, i) || w->cluster->servers[i].difference.is_found) continue;
-        if (choose_problem(w, i) != NULL || has_failed(w, i)) continue;
+    uint8_t best = chosen;
+    for (uint8_t i = 0; chosen != FSM_SERVER_NONE && i < w->cluster->servers_n; i++) {
+        if (!fsm_set_has(among, i) || !is_sounder(w, i, chosen) || is_sounder(w, best, i)) continue;
+        if (choose_problem(w, i) != NULL || has_failed(w, i) || has_catch_up_failed(w)) continue;
         if (async_is_unprotected(w->cluster) && has_more(w, chosen, i)) continue;
         uint64_t behind_n = position_lacks(w->cluster->flavour, facts_of(w, i)->executed, choose_received(w, chosen));
         if (behind_n > BEHIND_MAX) continue;
-        if (best == FSM_SERVER_NONE || is_better(w, i, best, choose_ackers(w->cluster))) best = i;
+        if (is_sounder(w, i, best) || is_better(w, i, best, choose_ackers(w->cluster))) best = i;
     }
-    return best != FSM_SERVER_NONE ? best : chosen;
+    return best;
 }
 
 uint8_t choose_candidate(const struct work *w, uint8_t prefer, fsm_set among)
@@ -254,14 +272,14 @@ uint8_t choose_candidate(const struct work *w, uint8_t prefer, fsm_set among)
     }
     bool is_preferred = fsm_set_has(among, prefer) && choose_problem(w, prefer) == NULL;
     if (is_preferred && !has_failed(w, prefer) && !async_is_unprotected(w->cluster)) {
-        return avoid_difference(w, prefer, among);
+        return find_sounder(w, prefer, among);
     }
     if (is_preferred) best = prefer;
     for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
         if (!fsm_set_has(among, i) || choose_problem(w, i) != NULL) continue;
         if (best == FSM_SERVER_NONE || is_better(w, i, best, ackers)) best = i;
     }
-    return avoid_difference(w, best, among);
+    return find_sounder(w, best, among);
 }
 
 static bool can_acknowledge(const struct work *w, uint8_t server, uint8_t to)
@@ -302,11 +320,16 @@ static bool is_better_acker(const struct work *w, uint8_t to, uint8_t server, ui
         MARK(choose_healthy_acker);
         return is_healthy;
     }
+    bool can_follow = !series_is_older(w->in->view, server, to);
+    if (can_follow == series_is_older(w->in->view, than, to)) return can_follow;
     if (is_late != has_backlog(w, than)) return !is_late;
     /* Each commit would wait for a round trip to another region. */
     bool is_far = to < w->cluster->servers_n && evidence_are_apart(w->in->view, to, server);
     bool than_is_far = to < w->cluster->servers_n && evidence_are_apart(w->in->view, to, than);
-    return is_far != than_is_far ? !is_far : has_more(w, server, than);
+    if (is_far != than_is_far) return !is_far;
+    /* The acker is the next successor, which the other one has to follow. */
+    if (series_is_older(w->in->view, than, server)) return false;
+    return series_is_older(w->in->view, server, than) || has_more(w, server, than);
 }
 
 uint8_t choose_acker(const struct work *w, uint8_t to, fsm_set except)

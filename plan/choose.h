@@ -17,7 +17,8 @@ const char *choose_problem_of_holder(const struct work *w, uint8_t server);
 void choose_add_problems(const struct work *w, uint8_t except, struct text *t);
 
 /* The best server of 'among' to promote: 'prefer' when possible, else an acker before others, then the server that
- * received most. FSM_SERVER_NONE when none can be promoted. */
+ * received most; but before all one whose data does not differ, then one of the oldest release series.
+ * FSM_SERVER_NONE when none can be promoted. */
 uint8_t choose_candidate(const struct work *w, uint8_t prefer, fsm_set among);
 
 /* The verdict on 'server' as if it were the master already, of the reign of 'epoch'. */

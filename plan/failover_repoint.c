@@ -12,6 +12,7 @@
 #include "plan/outside.h"
 #include "plan/position.h"
 #include "plan/proof.h"
+#include "plan/series.h"
 
 enum {
     REPOINT_MS = 5000,  /* For replicas to follow, */
@@ -163,6 +164,7 @@ void failover_repoint_end(struct work *w)
     struct text reason = TEXT_ON(step->reason), evidence = TEXT_ON(step->evidence);
     add_hopeless(w, hopeless, &reason);
     add_later(w, later, &evidence);
+    series_warn(w->cluster, w->in->view, w->plan->to, &evidence);
     events_add_result(w, &evidence);
     outside_add_result(w->cluster, w->in->view, w->plan->from, w->plan->to, &evidence);
 }

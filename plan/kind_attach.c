@@ -20,6 +20,7 @@
 #include "plan/kind.h"
 #include "plan/protect.h"
 #include "plan/repair.h"
+#include "plan/series.h"
 
 enum {
     PREPARE_MS = 1000,
@@ -223,8 +224,23 @@ static int claim_of(const struct work *w, uint8_t server)
     return declared == ROLE_BACKUP ? 2 : declared == ROLE_MASTER;
 }
 
+/* False when it is older than the master, or when a failover would pass it over for an older replica. One in another
+ * region does not count: each commit would wait for it. */
+static bool has_fitting_series(const struct work *w, uint8_t server)
+{
+    const struct view *view = w->in->view;
+    uint8_t master = w->cluster->master;
+    for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
+        if (!series_is_older(view, i, server) || series_is_older(view, i, master)) continue;
+        if (choose_problem(w, i) == NULL && !evidence_are_apart(view, master, i)) return false;
+    }
+    return !series_is_older(view, server, master);
+}
+
 bool attach_has_claim(const struct work *w, uint8_t server, uint8_t other)
 {
+    bool fits = has_fitting_series(w, server);
+    if (fits != has_fitting_series(w, other)) return fits;
     return claim_of(w, server) > claim_of(w, other);
 }
 
@@ -249,7 +265,8 @@ bool attach_begin_declared(struct work *w)
     }
     if (best == backup) return false;
     MARK(attach_returns);
-    propose(w, best, attach_has_claim(w, best, backup) ? "backup-returns" : "backup-in-doubt");
+    if (!attach_has_claim(w, best, backup)) propose(w, best, "backup-in-doubt");
+    else propose(w, best, claim_of(w, best) > claim_of(w, backup) ? "backup-returns" : "backup-version");
     return true;
 }
 

@@ -7,6 +7,7 @@
 #include "plan/choose.h"
 #include "plan/evidence.h"
 #include "plan/promoted.h"
+#include "plan/series.h"
 #include "plan/stop_device.h"
 #include "plan/verify.h"
 #include "plan/work.h"
@@ -118,6 +119,7 @@ static void describe(const struct work *w, const struct failover_request *reques
     text_addf(dry, "%s: %s replaces %s, epoch %llu becomes %llu\n", w->cluster->name, to, from,
               (unsigned long long)epoch, (unsigned long long)(used > epoch ? used : epoch) + 1);
     verify_warn_of_promotion(w->cluster, request->to, dry);
+    series_warn(w->cluster, w->in->view, request->to, dry);
     if (is_reached)
         text_addf(dry, "close: end all sessions of clients on %s, make it read-only; uncommitted work is "
                        "rolled back, an ALTER TABLE that runs there, too\n", from);

@@ -26,6 +26,7 @@
 #include "plan/outside.h"
 #include "plan/position.h"
 #include "plan/reject.h"
+#include "plan/series.h"
 #include "plan/sick.h"
 #include "plan/stop.h"
 #include "plan/unit.h"
@@ -666,7 +667,9 @@ static uint8_t candidate(const struct work *w, const struct revoke *r)
  * and stop; that is worth it only when it has more than the candidate, and could not follow it otherwise. */
 static int64_t optional_ms(const struct work *w, const struct revoke *r, uint8_t to, fsm_set missing)
 {
-    int64_t longest_ms = 0;
+    enum { OLDER_MS = 2000 }; /* A newer server does not take the candidate's place just by answering first. */
+    bool is_older_missing = fsm_set_has(missing, w->plan->to) && series_is_older(w->in->view, w->plan->to, to);
+    int64_t longest_ms = is_older_missing ? OLDER_MS : 0;
     for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
         if (!fsm_set_has(missing, i)) continue;
         const struct view_observation *own = evidence_self(w->in->view, i);

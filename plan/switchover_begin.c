@@ -11,6 +11,7 @@
 #include "plan/position.h"
 #include "plan/promoted.h"
 #include "plan/repair.h"
+#include "plan/series.h"
 #include "plan/sick.h"
 #include "plan/switchover.h"
 #include "plan/verify.h"
@@ -48,6 +49,7 @@ uint8_t switchover_choose(const struct work *w, fsm_set among)
     for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
         if (switchover_problem(w, i) != NULL) among &= ~FSM_BIT(i);
     }
+    among = series_find_oldest(w->cluster, w->in->view, among);
     uint8_t backup = w->cluster->backup;
     if (!fsm_set_has(among, backup)) return choose_candidate(w, FSM_SERVER_NONE, among);
     return w->cluster->servers[backup].difference.is_found ? choose_candidate(w, backup, among) : backup;
@@ -203,6 +205,7 @@ static void describe(const struct work *w, const struct fsm_cmd_plan_begin *b, s
     text_addf(dry, "%s: %s takes over from %s, epoch %llu becomes %llu\n", b->cluster, to, from,
               (unsigned long long)b->epoch, (unsigned long long)w->cluster->epoch_used + 1);
     verify_warn_of_promotion(w->cluster, b->to, dry);
+    series_warn(w->cluster, w->in->view, b->to, dry);
     text_addf(dry, "verify: %s keeps up; look for long transactions, DDL and locks on %s; ", to, from);
     if (b->kill_after_s > 0) text_addf(dry, "wait %u s for them, then end their sessions\n", b->kill_after_s);
     else text_add(dry, "list them and stop if there are any\n");

@@ -1,6 +1,8 @@
 /* Logins in status and explain: managers that a server refuses, and servers that query a name server at
  * each login; and other advice. PURE but for the JSON. */
 #include "plan/advice.h"
+#include "plan/foresee.h"
+#include "plan/series.h"
 #include "request/report.h"
 
 bool report_refused_manager(const struct report_cluster *c, uint8_t server, struct text *text)
@@ -81,6 +83,23 @@ static void advise_passwords(const struct report_cluster *c, json_t *lines)
     MUST(json_array_append_new(lines, report_string(buffer)) == 0);
 }
 
+static void advise_series(const struct report_cluster *c, json_t *lines)
+{
+    char buffer[REPORT_TEXT_SIZE];
+    struct text text = TEXT_ON(buffer);
+    if (c->view == NULL) return;
+    series_warn(c->cluster, c->view, c->cluster->master, &text);
+    if (c->foresight != NULL && c->foresight->is_possible) {
+        char warning[REPORT_TEXT_SIZE];
+        struct text next = TEXT_ON(warning);
+        series_warn(c->cluster, c->view, c->foresight->to, &next);
+        if (next.len > 0) text_addf(&text, "after a failover, %s", warning);
+    }
+    json_t *more = report_lines(buffer);
+    MUST(json_array_extend(lines, more) == 0);
+    json_decref(more);
+}
+
 json_t *report_advice(const struct report_cluster *c)
 {
     char buffer[REPORT_TEXT_SIZE];
@@ -101,5 +120,6 @@ json_t *report_advice(const struct report_cluster *c)
     json_t *lines = report_lines(buffer);
     advise_passwords(c, lines);
     if (!is_ndb) advise_heartbeats(c, lines);
+    if (!is_ndb) advise_series(c, lines);
     return lines;
 }

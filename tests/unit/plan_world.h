@@ -47,6 +47,7 @@ struct world_server {
     char identity[FSM_NAME_SIZE];
     uint64_t token, epoch;
     bool cut[WORLD_MANAGERS];
+    const char *version; /* NULL: the usual one. */
     bool login_refused;
     int64_t cut_at[WORLD_MANAGERS];
 };
@@ -198,7 +199,7 @@ static inline void world_facts(struct world *w, uint8_t i, struct view_facts *f)
     const struct world_server *s = &w->servers[i];
     memset(f, 0, sizeof(*f));
     f->set = true;
-    (void)TEXT_COPY(f->version, "10.11.19-MariaDB");
+    (void)TEXT_COPY(f->version, s->version != NULL ? s->version : "10.11.19-MariaDB");
     f->supported = s->supported;
     f->server_id = i + 1u;
     (void)TEXT_COPY(f->identity, s->identity);
