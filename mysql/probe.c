@@ -108,6 +108,12 @@ static bool is_expired(const struct db_result *result)
 
 enum view_outcome probe_failure(const struct db_result *result, struct text *error)
 {
+    enum { OFFLINE_MODE = 3032 };
+
+    if (result->status == DB_ERROR && result->code == OFFLINE_MODE) {
+        text_add(error, VIEW_OFFLINE);
+        return VIEW_FAILED;
+    }
     if (is_expired(result)) text_add(error, VIEW_PASSWORD_EXPIRED ": ");
     text_add(error, result->error);
     switch (result->status) {

@@ -33,6 +33,7 @@ static bool is_member(const struct work *w, uint8_t server)
 static const char *settings_problem(const struct work *w, const struct view_facts *f)
 {
     if (!f->supported) return "its version is not supported";
+    if (f->mysql.is_offline) return VIEW_OFFLINE;
     if (!f->binlog_on) return "its binary log is off";
     if (!f->log_replica_updates) return ADVICE(f, "it does not log what it replicates (", ADVICE_LOG_UPDATES, ")");
     if (evidence_lacks_plugin(w->cluster, f)) return "it " EVIDENCE_NO_PLUGIN;

@@ -133,7 +133,9 @@ void diagnosis_change(const struct fsm_cluster *cluster, const struct view *view
                       struct text *t)
 {
     const char *text = change_of_row(row);
-    if (text != NULL) {
+    if (row == DIAGNOSIS_ALARM && view_is_offline(evidence_self(view, cluster->master))) {
+        text_add(t, "an operator switches offline_mode off, or the master stops answering");
+    } else if (text != NULL) {
         text_add(t, text);
     } else if (row == DIAGNOSIS_CLOSED) {
         text_addf(t, "an operator opens it again (SET GLOBAL read_only = 0), or replaces it: regent failover %s",

@@ -518,7 +518,8 @@ static void describe_no_master(const struct work *w, struct text *t)
         return;
     }
     const struct view_observation *own = evidence_self(w->in->view, w->cluster->master);
-    if (own->outcome == VIEW_TOO_MANY || own->outcome == VIEW_LOGIN_REFUSED) { /* A failover would be wrong advice. */
+    bool refuses_login = own->outcome == VIEW_TOO_MANY || own->outcome == VIEW_LOGIN_REFUSED || view_is_offline(own);
+    if (refuses_login) { /* A failover would be wrong advice. */
         text_addf(t, "it is left as it is until Regent can log in to %s again: repair that first", master);
         return;
     }

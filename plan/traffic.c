@@ -23,6 +23,11 @@ static bool is_unreached(const struct traffic_question *q, uint8_t server)
     return q->view != NULL && evidence_fails(q->cluster, evidence_self(q->view, server)) && facts_of(q, server) == NULL;
 }
 
+static bool is_offline(const struct traffic_question *q)
+{
+    return q->view != NULL && view_is_offline(evidence_self(q->view, q->server));
+}
+
 /* The running plan that moves the master, or NULL. */
 static const struct fsm_plan *find_move(const struct traffic_question *q)
 {
@@ -81,6 +86,7 @@ static struct traffic_verdict judge_primary(const struct traffic_question *q)
     if (f != NULL && evidence_is_foreign(q->cluster, q->server, f)) {
         return verdict(TRAFFIC_NO, "another server answers at its address");
     }
+    if (is_offline(q)) return verdict(TRAFFIC_NO, VIEW_OFFLINE);
     if (f != NULL) return f->read_only ? verdict(TRAFFIC_NO, "master, but read-only") : verdict(TRAFFIC_YES, "master");
     if (is_opening(q)) return verdict(TRAFFIC_NO, "not open yet");
     if (is_unreached(q, q->server)) return judge_unreached_master(q);
@@ -133,6 +139,7 @@ static struct traffic_verdict judge_replica(const struct traffic_question *q)
     if (fsm_doubt_keeps_out(&s->doubt) || (f != NULL && doubt_awaits_shutdown(s, f))) {
         return verdict(TRAFFIC_NO, "its data is in doubt");
     }
+    if (is_offline(q)) return verdict(TRAFFIC_NO, VIEW_OFFLINE);
     if (f == NULL) return judge_health(q);
     if (evidence_is_foreign(q->cluster, q->server, f)) {
         return verdict(TRAFFIC_NO, "another server answers at its address");

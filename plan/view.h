@@ -53,6 +53,8 @@ enum view_outcome {
 
 /* Begins the error of a login that is refused because its password has expired. */
 #define VIEW_PASSWORD_EXPIRED "the password has expired"
+/* The error of a login that MySQL refuses for this reason. */
+#define VIEW_OFFLINE "offline_mode is ON"
 
 /* "connection refused", ...; "?" outside the enum. */
 const char *view_outcome_text(enum view_outcome outcome);
@@ -133,6 +135,7 @@ struct view_mysql {
     bool lacks_semi_sync;      /* One of the two plugins is not loaded. */
     bool has_master_plugin, has_slave_plugin; /* The older plugins, whose settings have other names. */
     bool lacks_guards;         /* It is enrolled, and a stored procedure of Regent is missing. */
+    bool is_offline;           /* offline_mode, from which the account of the probe is exempt. */
 };
 
 /* Settings that matter between clusters. In this manager's own view only. */
@@ -346,6 +349,13 @@ struct view_observation {
     struct view_device device;
     struct view_facts facts; /* Of the last OK probe (facts.set false: none yet). */
 };
+
+/* True when the server takes no sessions but those of administrators. */
+static inline bool view_is_offline(const struct view_observation *o)
+{
+    if (o->outcome == VIEW_OK) return o->facts.mysql.is_offline;
+    return o->outcome == VIEW_FAILED && strcmp(o->error, VIEW_OFFLINE) == 0;
+}
 
 struct view_manager {
     bool heard;      /* This manager's observations arrived within their validity. */

@@ -103,6 +103,7 @@ static void fill_mysql(Regent__Observation__Mysql *m, const struct view_mysql *m
     m->has_master_plugin = mysql->has_master_plugin;
     m->has_slave_plugin = mysql->has_slave_plugin;
     m->lacks_guards = mysql->lacks_guards;
+    m->is_offline = mysql->is_offline;
 }
 
 static void fill_facts(struct parts *p, const struct view_facts *f)
@@ -294,6 +295,7 @@ static void read_mysql(struct fields *f, const Regent__Observation__Mysql *m, st
     mysql->has_master_plugin = m->has_master_plugin;
     mysql->has_slave_plugin = m->has_slave_plugin;
     mysql->lacks_guards = m->lacks_guards;
+    mysql->is_offline = m->is_offline;
 }
 
 static void read_facts(struct fields *f, const Regent__Observation__Facts *m, struct view_facts *facts)

@@ -59,6 +59,16 @@ const struct view_facts *report_facts(const struct view *view, uint8_t server)
     return o != NULL && o->outcome == VIEW_OK && o->facts.set ? &o->facts : NULL;
 }
 
+static bool add_offline(const struct report_cluster *c, uint8_t server, struct text *text)
+{
+    const struct view_observation *o = best_observation(c->view, server);
+    if (o == NULL || !view_is_offline(o)) return false;
+    text_addf(text, VIEW_OFFLINE ", so %s refuses applications and replicas. Regent takes that as intended, and %s: "
+                    "SET GLOBAL offline_mode = OFF there", c->cluster->servers[server].name,
+              server == c->cluster->master ? "does not replace it" : "does not promote it");
+    return true;
+}
+
 /* How long an attempt has failed: "for 12.3 s". */
 static void add_failing(const struct view_observation *o, struct text *text)
 {
@@ -203,6 +213,7 @@ static const char *health_of_staying(const struct report_cluster *c, uint8_t ser
         return "quarantined";
     }
     if (s->maintenance || (server == c->cluster->master && fsm_is_in_place(c->cluster))) return "maintenance";
+    if (add_offline(c, server, text)) return "failing";
     const struct view_facts *facts = report_facts(c->view, server);
     if (facts == NULL) return health_without_facts(c, best_observation(c->view, server), text);
     if (c->cluster->flavour == FLAVOUR_NDB) return report_sql_node_health(c, server, facts, text);
@@ -400,6 +411,7 @@ static bool has_no_master(const struct report_cluster *c, struct text *text)
         add_last_failed(c, text);
         return true;
     }
+    if (add_offline(c, cluster->master, text)) return true;
     if (is_given_no_verdict(c)) {
         text_addf(text, "%s answers no manager, and no follower is there to confirm its death, so it is not replaced "
                         "automatically: bring it back, or regent failover %s", name, cluster->name);

@@ -43,7 +43,8 @@ static const char ask_variables[] =
     ", " MY_SINCE(80026, "@@GLOBAL.replica_skip_errors", "@@GLOBAL.slave_skip_errors") " AS skip_errors"
     ", @@GLOBAL.event_scheduler AS scheduler;\n"
     "SELECT VARIABLE_NAME AS semi_sync_name, VARIABLE_VALUE AS semi_sync_value"
-    " FROM performance_schema.global_variables WHERE VARIABLE_NAME LIKE 'rpl_semi_sync%';\n";
+    " FROM performance_schema.global_variables WHERE VARIABLE_NAME LIKE 'rpl_semi_sync%'"
+    " OR VARIABLE_NAME = 'offline_mode';\n";
 
 static const char ask_status[] =
     "SELECT VARIABLE_NAME AS status_name, VARIABLE_VALUE AS status_value, UNIX_TIMESTAMP() AS at_s"
@@ -158,6 +159,7 @@ static bool read_semi_sync(const struct db_result *result, struct view_facts *fa
         const char *rest = facts_of_source(name);
         facts->mysql.has_master_plugin |= begins(name, "rpl_semi_sync_master_");
         facts->mysql.has_slave_plugin |= begins(name, "rpl_semi_sync_slave_");
+        if (db_is_name(name, "offline_mode")) facts->mysql.is_offline = facts_is_on(value);
         if (db_is_name(rest, "enabled")) facts->source_enabled = facts_is_on(value);
         if (db_is_name(rest, "timeout")) (void)text_to_u64(value, &facts->source_timeout_ms);
         if (db_is_name(rest, "wait_point")) facts->after_sync = db_is_name(value, "AFTER_SYNC");
