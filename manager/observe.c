@@ -8,6 +8,7 @@
 #include "fsm/kind.h"
 #include "lib/base/mark.h"
 #include "mysql/probe.h"
+#include "mysql/readers.h"
 #include "plan/diagnose.h"
 #include "plan/position.h"
 
@@ -332,6 +333,7 @@ void observe_probe_answered(void *arg, const struct db_result *result)
     enum view_outcome outcome = read_answer(s, result, facts, &error);
     if (outcome == VIEW_OK) observe_set_outside(o, cl, cl->view.self, s->server, facts);
     if (outcome == VIEW_OK) cl->view.managers[cl->view.self].servers[s->server].far_ms = result->far_ms;
+    if (outcome == VIEW_OK) readers_read(result, s->server, &cl->view.readers);
     note_attempt(o, s, outcome, error_base, outcome == VIEW_OK ? facts : NULL);
     s->due_at = observe_due_at(o, s->ended_at, lost ? 0 : pause_ms(s, outcome));
     o->ports->clock.wake_at(o->ports->ctx, s->due_at);
@@ -347,7 +349,9 @@ static const char *probe_sql(struct observe *o, enum fsm_flavour flavour)
     probe_write_binlog(flavour, &binlog_sql);
     struct text commits_sql = TEXT_ON(o->commits_sql);
     probe_write_commits(flavour, &commits_sql);
-    MUST(!sql.cut && !binlog_sql.cut && !commits_sql.cut);
+    struct text readers_sql = TEXT_ON(o->readers_sql);
+    probe_write_readers(flavour, &readers_sql);
+    MUST(!sql.cut && !binlog_sql.cut && !commits_sql.cut && !readers_sql.cut);
     o->sql_flavour = flavour;
     return o->sql;
 }
@@ -369,7 +373,8 @@ static bool asks_binlog(const struct observe_cluster *cl, const struct observe_s
     const struct view_observation *mine = &cl->view.managers[cl->view.self].servers[s->server];
     bool is_well = mine->outcome == VIEW_NONE || (mine->outcome == VIEW_OK && mine->facts.stalled_ms <= 0);
     if (!is_well || cl->suspicious || cl->suspected_by_leader || mine->facts.unlogged.known) return false;
-    return !mono_is_set(s->binlog_asked_at) || mono_since_ms(now, s->binlog_asked_at) >= OBSERVE_BINLOG_MS;
+    int64_t every_ms = mine->facts.unlogged.denied ? OBSERVE_GRANTS_MS : OBSERVE_BINLOG_MS;
+    return !mono_is_set(s->binlog_asked_at) || mono_since_ms(now, s->binlog_asked_at) >= every_ms;
 }
 
 /* The sessions that run on an idle server: the probe, and one for each of its replicas. */
@@ -397,6 +402,16 @@ static bool asks_commits(const struct observe_cluster *cl, const struct observe_
     return !mono_is_set(s->commits_asked_at) || mono_since_ms(now, s->commits_asked_at) >= cl->timeout_ms;
 }
 
+/* Of a master that answers while no plan runs: now and then, and when a semi-sync client has come or gone. */
+static bool asks_readers(const struct observe_cluster *cl, const struct observe_server *s, struct mono now)
+{
+    const struct ports *ports = s->owner->ports;
+    if (s->server != cl->master || cl->view.managers[cl->view.self].servers[s->server].outcome != VIEW_OK) return false;
+    if (ports->consensus.state(ports->ctx)->clusters[s->cluster].plan != 0) return false;
+    if (!mono_is_set(s->readers_asked_at) || mono_before(s->readers_asked_at, s->clients_at)) return true;
+    return mono_since_ms(now, s->readers_asked_at) >= OBSERVE_GRANTS_MS;
+}
+
 static void probe_start(struct observe *o, struct observe_server *s, struct mono now)
 {
     struct observe_cluster *cl = o->clusters[s->cluster];
@@ -409,6 +424,9 @@ static void probe_start(struct observe *o, struct observe_server *s, struct mono
     } else if (asks_commits(cl, s, now)) {
         sql = o->commits_sql;
         s->commits_asked_at = now;
+    } else if (asks_readers(cl, s, now)) {
+        sql = o->readers_sql;
+        s->readers_asked_at = now;
     }
     s->started_at = now;
     uint32_t deadline_ms = view_deadline_ms(cl->timeout_ms);

@@ -17,6 +17,7 @@ enum {
     OBSERVE_FAST_FOR_MS = 10000, /* How long a suspicious cluster is probed at the fast rate. */
     OBSERVE_NAMES_MS = 30000,    /* A server's wait for its name servers: two tries of 5 s at each of three. */
     OBSERVE_BINLOG_MS = 60000,   /* Between two questions about the binary log, while there is no answer. */
+    OBSERVE_GRANTS_MS = 10000,   /* Between two questions that show whether a grant is missing. */
     OBSERVE_REST_MS = 1000,      /* Longest time for which rounds pass over a cluster. */
     OBSERVE_BEAT_MS = 10,        /* See observe_due_at(). */
     OBSERVE_REPORT_MS = 100,     /* Least time allowed for the way of a report; group/report_delay.h adds delays. */
@@ -40,6 +41,7 @@ struct observe_server {
     struct mono waiting_since; /* Commits have certainly waited since then, and none was acknowledged. */
     struct mono still_since;   /* The binary log has not grown since then, as far as probes show. */
     struct mono commits_asked_at;
+    struct mono readers_asked_at;
     struct mono hung_since;    /* Sessions hang at their commit, and the binary log has not grown, since then. */
     struct mono stuck_since;   /* The same without those that wait for a lock or for space: view_commits.stuck_ms. */
     struct mono acked_at;      /* A commit of this incarnation was acknowledged then, or later. */
@@ -105,6 +107,7 @@ struct observe {
     char sql[PROBE_SQL_SIZE]; /* Empty, or the probe of 'sql_flavour'. */
     char binlog_sql[PROBE_SQL_SIZE]; /* The same with the question of probe_write_binlog(). */
     char commits_sql[PROBE_SQL_SIZE]; /* The same with the question of probe_write_commits(). */
+    char readers_sql[PROBE_SQL_SIZE]; /* The same with the question of probe_write_readers(). */
     char named_sql[PROBE_SQL_SIZE]; /* One of them behind probe_write_name(), until it is sent. */
     enum fsm_flavour sql_flavour;
 };

@@ -37,6 +37,14 @@ void probe_write_commits(enum fsm_flavour flavour, struct text *sql)
     if (module != NULL) text_add(sql, module->commits_question);
 }
 
+void probe_write_readers(enum fsm_flavour flavour, struct text *sql)
+{
+    const struct flavour *module = flavour_find(flavour);
+
+    probe_write(flavour, sql);
+    if (module != NULL && module->readers_question != NULL) text_add(sql, module->readers_question);
+}
+
 static const char *version_of(const struct db_result *result)
 {
     struct db_reader in = db_reader_of(result, "version");

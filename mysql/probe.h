@@ -32,6 +32,9 @@ void probe_write_binlog(enum fsm_flavour flavour, struct text *sql);
  * asked only when sessions run and the binary log does not grow (manager/observe.c). */
 void probe_write_commits(enum fsm_flavour flavour, struct text *sql);
 
+/* Writes the probe and appends the question of mysql/readers.h. */
+void probe_write_readers(enum fsm_flavour flavour, struct text *sql);
+
 /* True when the result has all that probe_read() needs. It may end with an error: MySQL cannot catch the one about a
  * missing table outside of a stored procedure. */
 bool probe_is_answered(enum fsm_flavour flavour, const struct db_result *result);

@@ -378,6 +378,19 @@ struct view_reading {
     uint64_t no_tx;
 };
 
+enum { VIEW_READERS_MAX = FSM_SERVERS_MAX + 8 };
+
+/* The sessions to which a master sends its binary log, the youngest first. */
+struct view_readers {
+    bool denied; /* The account lacks PROCESS: it sees no sessions but its own. */
+    uint8_t server, n;
+    struct view_reader {
+        uint64_t session;
+        char user[VIEW_USER_SIZE];
+        char address[FSM_NAME_SIZE]; /* host:port, as the master sees it. */
+    } list[VIEW_READERS_MAX];
+};
+
 /* One cluster, seen by all managers. The leader's own view is managers[self]. */
 struct view {
     uint8_t managers_n; /* Configured managers (voters), heard or not: majorities count these. */
@@ -386,6 +399,7 @@ struct view {
     struct view_reading readings[FSM_SERVERS_MAX]; /* The newest of each server, by this manager's verbs. */
     /* The replication account that this manager's credentials file has for each server alone; "": none. */
     char own_users[FSM_SERVERS_MAX][VIEW_USER_SIZE];
+    struct view_readers readers; /* As this manager has read them last. */
 };
 
 #endif

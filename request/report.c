@@ -355,6 +355,7 @@ static json_t *status_cluster(const struct report_cluster *c)
     put_string(out, "flavour", fsm_flavour_name(cluster->flavour));
     put_string(out, "durability", fsm_durability_name(cluster->durability));
     put(out, "lossless", json_boolean(reign != NULL && reign->lossless && !is_bypassed && c->broken == NULL));
+    put(out, "caveats", report_caveats(c));
     put(out, "paused", json_boolean(cluster->paused));
     put(out, "maintenance", maintenance(c, FSM_SERVER_NONE, &cluster->window));
     put(out, "brakes", brakes(cluster));

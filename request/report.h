@@ -102,6 +102,10 @@ bool report_refused_manager(const struct report_cluster *c, uint8_t server, stru
 json_t *report_advice(const struct report_cluster *c);
 /* True, with a warning in the empty 'text', when a password of Regent will expire on some server. */
 bool report_expiring_passwords(const struct report_cluster *c, struct text *text);
+/* What "lossless now" does not cover: an array of lines. */
+json_t *report_caveats(const struct report_cluster *c);
+/* True when a replica outside of the cluster acknowledges for the master; 'text' then names it. */
+bool report_stranger(const struct report_cluster *c, struct text *text);
 
 /* PURE. The facts of a server's last answer, to this manager or else to another one. NULL: no answer now. */
 const struct view_facts *report_facts(const struct view *view, uint8_t server);

@@ -240,6 +240,7 @@ static const char *health_of_staying(const struct report_cluster *c, uint8_t ser
     if (is_ok && more != NULL) text_add(text, more);
     if (!is_ok || more != NULL) add_stopped(c, server, text);
     if (!is_ok || more != NULL) return is_ok ? "attention" : health;
+    if (server == c->cluster->master && report_stranger(c, text)) return "attention";
     if (report_refused_manager(c, server, text) || add_refused_accounts(c, server, text)) return "attention";
     if (device_add_trouble(c->cluster, c->view, server, text)) return "attention";
     size_t before = text->len;
@@ -247,12 +248,7 @@ static const char *health_of_staying(const struct report_cluster *c, uint8_t ser
     outside_add_trouble(facts, text);
     outside_add_missing(c->cluster, c->view, server, text);
     plan_report_events(c->cluster, c->view, server, text);
-    if (text->len > before) return "attention";
-    if (facts->unlogged.denied) {
-        text_addf(text, "its binlog filters are not known: GRANT %s ON *.* TO the probe account",
-                  words_for(facts, WORD_BINLOG_MONITOR));
-    }
-    return health;
+    return text->len > before ? "attention" : health;
 }
 
 static const char *health_with_window(const struct report_cluster *c, uint8_t server, struct text *text)

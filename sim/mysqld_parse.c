@@ -539,11 +539,20 @@ static bool parse_open_rows(struct parser *x)
     return parse_accept_all(x, "SELECT SUM ( trx_rows_modified ) AS open_rows FROM information_schema . INNODB_TRX");
 }
 
+/* Without effect: simulated accounts have all their grants, and no decision rests on the list of readers. */
+static bool parse_readers(struct parser *x)
+{
+    if (parse_accept_all(x, "IF CURRENT_ROLE ( ) IS NULL THEN SET ROLE NONE ; END IF")) return true;
+    if (!parse_accept_all(x, "SELECT ID AS reader_id")) return false;
+    while (x->t->kind != TOKEN_END && !parse_is(x, ";")) x->t++;
+    return true;
+}
+
 void parse_statements(struct parser *x, bool is_top)
 {
     while (x->t->kind != TOKEN_END && !parse_is(x, "END") && !parse_is(x, "ELSEIF")) {
         bool needs_ok = is_top && !makes_a_set(x->t);
-        if (!parse_open_rows(x) && !parse_flow(x, is_top)) {
+        if (!parse_open_rows(x) && !parse_readers(x) && !parse_flow(x, is_top)) {
             uint32_t at = emit(x, OP_STATEMENT, 0, 0, 0);
             if (!parse_mysql(x) && !parse_replication(x)) parse_simple(x);
             patch(x, at);

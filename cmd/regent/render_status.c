@@ -105,14 +105,14 @@ static void render_other_channels(const struct style *s, json_t *servers)
     }
 }
 
-static void render_advice(const struct style *s, json_t *cluster)
+static void render_notes(const struct style *s, json_t *lines, const char *label)
 {
     json_t *line;
     size_t i;
-    json_array_foreach(field_array(cluster, "advice"), i, line)
+    json_array_foreach(lines, i, line)
     {
         if (!json_is_string(line)) continue;
-        fputs("  advice: ", s->out);
+        fputs(label, s->out);
         put_safe(s->out, json_string_value(line));
         fputc('\n', s->out);
     }
@@ -214,6 +214,7 @@ static void render_cluster_head(const struct style *s, json_t *cluster)
             colour_end(s));
     if (json_integer_value(json_object_get(cluster, "acks")) > 1) fprintf(s->out, "%s of ", field(cluster, "acks"));
     fprintf(s->out, "%s\n", field_names(cluster, "ackers"));
+    render_notes(s, field_array(cluster, "caveats"), "    ");
     render_failover(s, cluster);
     render_brakes(s, cluster, "  ", field(json_object_get(cluster, "failover"), "reason"));
     render_possible_loss(s, cluster);
@@ -232,7 +233,7 @@ static void render_cluster(const struct style *s, json_t *cluster)
     render_cluster_head(s, cluster);
     if (is_ndb(cluster)) {
         render_nodes(s, cluster);
-        render_advice(s, cluster);
+        render_notes(s, field_array(cluster, "advice"), "  advice: ");
         return;
     }
     struct libscols_table *t = table_new(s, columns);
@@ -249,7 +250,7 @@ static void render_cluster(const struct style *s, json_t *cluster)
     render_reasons(s, servers);
     json_array_foreach(servers, i, server) render_agent_lines(s, server, field(server, "name"));
     render_other_channels(s, servers);
-    render_advice(s, cluster);
+    render_notes(s, field_array(cluster, "advice"), "  advice: ");
 }
 
 void render_status(const struct style *s, json_t *status)

@@ -43,6 +43,7 @@ const struct flavour flavour_mariadb = {
     .write_probe = probe_mariadb_write,
     .write_binlog_probe = probe_mariadb_write_binlog,
     .commits_question = probe_mariadb_commits,
+    .readers_question = probe_mariadb_readers,
     .read_probe = probe_mariadb_read,
     .write_survey = survey_mariadb_write,
     .tables_question = survey_mariadb_tables,

@@ -14,6 +14,7 @@ void probe_mariadb_write(struct text *sql);
 void probe_mariadb_write_for_verb(struct text *sql, enum verb_kind kind);
 void probe_mariadb_write_binlog(struct text *sql);
 extern const char probe_mariadb_commits[];
+extern const char probe_mariadb_readers[];
 enum view_outcome probe_mariadb_read(const struct db_result *result, struct view_facts *facts, struct text *error);
 void verb_mariadb_outline(const struct verb *verb, const struct view_facts *facts, struct text *sql);
 

@@ -17,6 +17,7 @@
 #include "mysql/mariadb/mariadb.h"
 #include "mysql/mariadb/reigns.h"
 #include "mysql/probe.h"
+#include "mysql/readers.h"
 
 /* Global variables, under the names that read_variables() knows. */
 static const char ask_variables[] =
@@ -88,17 +89,23 @@ void probe_mariadb_write_for_verb(struct text *sql, enum verb_kind kind)
     text_add(sql, ask_fence);
 }
 
+/* A session keeps the global privileges of its login until it sets a role, and that of the probe lasts for months. */
+#define TAKE_NEW_GRANTS " IF CURRENT_ROLE() IS NULL THEN SET ROLE NONE; END IF; "
+
 void probe_mariadb_write_binlog(struct text *sql)
 {
     probe_mariadb_write(sql);
-    text_add(sql, ";\nBEGIN NOT ATOMIC DECLARE CONTINUE HANDLER FOR 1227 BEGIN END;"
-                  " SHOW MASTER STATUS; SELECT 1 AS binlog_asked; END");
+    text_add(sql, ";\nBEGIN NOT ATOMIC DECLARE CONTINUE HANDLER FOR 1227 BEGIN END;" TAKE_NEW_GRANTS
+                  "SHOW MASTER STATUS; SELECT 1 AS binlog_asked; END");
 }
 
 /* The list comes last, since it may be cut. Error 1227: the account lacks PROCESS. */
 const char probe_mariadb_commits[] = ";\nBEGIN NOT ATOMIC DECLARE CONTINUE HANDLER FOR 1227 BEGIN END; SELECT"
                                      " SUM(trx_rows_modified) AS open_rows FROM information_schema.INNODB_TRX; END"
                                      ";\nSHOW PROCESSLIST";
+
+const char probe_mariadb_readers[] =
+    ";\nBEGIN NOT ATOMIC DECLARE CONTINUE HANDLER FOR 1227 BEGIN END;" TAKE_NEW_GRANTS READERS_QUESTION "; END";
 
 /* --- reading --- */
 

@@ -1,5 +1,6 @@
 /* MySQL's module: supported versions, and the settings of every session. PURE. */
 #include "mysql/mysql/module.h"
+#include "mysql/readers.h"
 #include "plan/words.h"
 
 enum { OLDEST = 80019, FIRST_UNTESTED = 100000 };
@@ -39,6 +40,7 @@ const struct flavour flavour_mysql = {
     .write_binlog_probe = probe_mysql_write_binlog,
     .commits_question = ";\nSELECT SUM(trx_rows_modified) AS open_rows FROM information_schema.INNODB_TRX"
                         ";\nSHOW PROCESSLIST",
+    .readers_question = ";\n" READERS_QUESTION,
     .is_answered = probe_mysql_is_answered,
     .read_probe = probe_mysql_read,
     .write_survey = survey_mysql_write,

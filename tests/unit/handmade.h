@@ -43,7 +43,7 @@ static void handmade_server(struct handmade *h, uint8_t i, enum fsm_role role)
 static void handmade_facts(struct view_facts *f, const struct fsm_cluster *c, uint8_t i)
 {
     *f = (struct view_facts){.set = true, .supported = true, .server_id = 11u + i, .token = 5, .fence_epoch = 1,
-                             .started_s = HANDMADE_STARTED_S, .read_only = true,
+                             .started_s = HANDMADE_STARTED_S, .read_only = true, .events.known = true,
                              .source_enabled = i == 0, .source_on = i == 0,
                              .source_clients = i == 0 ? 1 : 0, .replica_enabled = i == 1, .replica_on = i == 1,
                              .after_sync = true, .wait_no_replica = true, .source_timeout_ms = 4294967295,

@@ -1,0 +1,16 @@
+/* The readers of a master's binary log, and whether the account may see other sessions at all. PURE. */
+#ifndef REGENT_MYSQL_READERS_H
+#define REGENT_MYSQL_READERS_H
+
+#include "mysql/result.h"
+#include "plan/view.h"
+
+/* Without PROCESS the list is only shorter, but the second statement fails. */
+#define READERS_QUESTION                                                                                              \
+    "SELECT ID AS reader_id, USER, HOST FROM information_schema.PROCESSLIST WHERE COMMAND LIKE 'Binlog Dump%'"        \
+    " ORDER BY ID DESC; SELECT SUM(trx_rows_modified) AS open_rows FROM information_schema.INNODB_TRX"
+
+/* Leaves '*readers' as it is when the result has no answer to the question. */
+void readers_read(const struct db_result *result, uint8_t server, struct view_readers *readers);
+
+#endif
