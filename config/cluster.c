@@ -6,6 +6,7 @@
 #include "config/config.h"
 #include "config/types.h"
 #include "fsm/fencing.h"
+#include "fsm/filters.h"
 #include "fsm/verify.h"
 #include "lib/base/text.h"
 #include "lib/schema.h"
@@ -44,6 +45,19 @@ static const struct schema_type type_layers = {.kind = SCHEMA_OMITTED, .choices 
                                                .choices_n = FSM_LAYERS_N,
                                                .expected = "some of [acks, lease, device] (closed always suffices)"};
 
+/* A probe cuts what is longer. */
+static bool fits_one_line(const char *filters)
+{
+    for (const char *p = filters; *p != '\0'; p++) {
+        if ((unsigned char)*p < ' ') return false;
+    }
+    return strlen(filters) < FSM_FILTERS_SIZE - 1;
+}
+
+static const struct schema_type type_filters = {
+    .kind = SCHEMA_TEXT, .check = fits_one_line,
+    .expected = "one line of at most 158 characters, like \"binlog_ignore_db=cache,scratch\""};
+
 /* section, key, type, destination, default (NULL: required) */
 #define SPEC_KEYS(X)                                                                                                  \
     X("", "cluster", config_type_name, name, NULL)                                                                    \
@@ -52,6 +66,7 @@ static const struct schema_type type_layers = {.kind = SCHEMA_OMITTED, .choices 
     X("", "ackers", type_acks, acks_n, "1")                                                                           \
     X("", "replicas_from", type_source, replicas_from_backup, "master")                                               \
     X("", "allow_unfenced", config_type_bool, allow_unfenced, "false")                                                \
+    X("", "filters", type_filters, filters, "")                                                                       \
     X("credentials", "defaults_file", config_type_path, defaults_file, NULL)                                          \
     X("credentials", "group", config_type_name, group, "regent")                                                      \
     X("detect", "probe", config_type_probe, probe_ms, "500ms")                                                        \
@@ -162,6 +177,14 @@ static int check_fence(const struct fsm_cluster_spec *s, const struct yaml_file 
     return problem == NULL ? 0 : yaml_file_error(e, file->path, config_line_of(file, NULL, "fence"), "%s", problem);
 }
 
+static int check_filters(const struct fsm_cluster_spec *s, const struct yaml_file *file, struct err *e)
+{
+    const char *expected = fsm_filters_problem(s->filters, s->flavour, s->durability);
+
+    if (expected == NULL) return 0;
+    return yaml_file_error(e, file->path, config_line_of(file, NULL, "filters"), "filters: expected %s", expected);
+}
+
 /* Frees the tree of 'file'. */
 static int take_cluster(struct fsm_cluster_spec *to, struct yaml_file *file, struct err *e)
 {
@@ -176,6 +199,7 @@ static int take_cluster(struct fsm_cluster_spec *to, struct yaml_file *file, str
     if (rv == 0) rv = check_unfenced(to, file, e);
     if (rv == 0) rv = check_acks(to, file, e);
     if (rv == 0) rv = check_fence(to, file, e);
+    if (rv == 0) rv = check_filters(to, file, e);
     if (to->acks_n == 1) to->acks_n = 0;
     if (to->verify.policy > 0) to->verify.policy--; /* The schema counts from 1. */
     if (to->write_timeout_ms == FSM_WRITE_TIMEOUT_MS) to->write_timeout_ms = 0;

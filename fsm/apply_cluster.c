@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "fsm/fencing.h"
+#include "fsm/filters.h"
 #include "fsm/internal.h"
 
 enum { PERIOD_MIN_MS = 10, PERIOD_MAX_MS = 600000 };
@@ -134,6 +135,10 @@ static enum fsm_code check_spec(struct fsm_apply *a, const struct fsm_cluster_sp
         return FSM_REFUSE(a, FSM_INVALID, "cluster %s: ackers is %u, expected %s", spec->name, spec->acks_n,
                           fsm_spec_acks_problem(spec));
     }
+    if (fsm_filters_problem(spec->filters, spec->flavour, spec->durability) != NULL) {
+        return FSM_REFUSE(a, FSM_INVALID, "cluster %s: filters: expected %s", spec->name,
+                          fsm_filters_problem(spec->filters, spec->flavour, spec->durability));
+    }
     return check_servers(a, spec);
 }
 
@@ -149,6 +154,7 @@ static void set_settings(struct fsm_apply *a, struct fsm_cluster *cluster, const
     cluster->timeout_ms = spec->timeout_ms;
     cluster->write_timeout_ms = spec->write_timeout_ms;
     cluster->refused_ms = spec->refused_ms;
+    FSM_TEXT_SET(cluster->filters, spec->filters);
     cluster->acks_n = spec->acks_n;
     cluster->fence.ruled_out = spec->fence.ruled_out; /* One by one: equal states have equal padding. */
     cluster->fence.lease_ms = spec->fence.lease_ms;
@@ -242,7 +248,7 @@ static bool is_in_force(const struct fsm_cluster *cluster, const struct fsm_clus
     if (cluster->verify_spec.every_ms != spec->verify.every_ms) return false;
     if (cluster->verify_spec.policy != spec->verify.policy) return false;
     return cluster->durability == spec->durability && cluster->allow_unfenced == spec->allow_unfenced &&
-           cluster->refused_ms == spec->refused_ms &&
+           cluster->refused_ms == spec->refused_ms && text_equal(cluster->filters, spec->filters) &&
            cluster->write_timeout_ms == spec->write_timeout_ms && cluster->acks_n == spec->acks_n &&
            fsm_fence_policy_equal(&cluster->fence, &spec->fence) &&
            (cluster->untested_version || !spec->untested_version) && text_equal(cluster->group, spec->group) &&

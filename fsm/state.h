@@ -33,6 +33,7 @@ enum {
     FSM_GTID_SIZE = 512,
     FSM_EVIDENCE_SIZE = 1536,
     FSM_PATH_SIZE = 256,
+    FSM_FILTERS_SIZE = 160,
     FSM_MEMBERS_MAX = 7,    /* Managers of the group, of every role. */
     FSM_TOKENS_MAX = 16,    /* Unused tokens kept. */
     FSM_HASH_SIZE = 32,     /* SHA-256. */
@@ -555,6 +556,7 @@ struct fsm_cluster {
     uint32_t timeout_ms; /* Silence before the verdict "silent". */
     uint32_t write_timeout_ms; /* For fsm_write_timeout_ms(). Since version 2. */
     uint32_t refused_ms; /* Refusals before the verdict "gone"; 0: as soon as possible. Since version 2. */
+    char filters[FSM_FILTERS_SIZE]; /* fsm/filters.h. Since version 3. */
     bool paused;         /* No plan begins automatically. */
     struct fsm_window window; /* It sets 'paused' while it runs. This and the next four: since version 2. */
     bool stays_paused;        /* The value of 'paused' after that window. */

@@ -70,6 +70,7 @@ static uint32_t content_needs(const struct fsm_command *command)
     const struct fsm_kind *plan = NULL;
     bool is_unfenced = false;
 
+    if (command->kind == CMD_CLUSTER_SET && command->u.cluster_set.spec.filters[0] != '\0') return FSM_VERSION_FILTERS;
     if (command->kind == CMD_CLUSTER_SET && command->u.cluster_set.spec.replicas_from_backup) return 2;
     if (command->kind == CMD_CLUSTER_SET && command->u.cluster_set.spec.write_timeout_ms != 0) return 2;
     if (command->kind == CMD_CLUSTER_SET && command->u.cluster_set.spec.refused_ms != 0) return 2;

@@ -48,8 +48,9 @@ static json_t *begin_order(const struct plan_input *input, json_t *servers, stru
         json_decref(servers);
         return NULL;
     }
-    return json_pack("{s:s, s:o, s:o, s:o, s:I}", "flavour", fsm_flavour_name(c->flavour), "probe", probe, "control",
-                     control, "servers", servers, "led_ms", (json_int_t)input->led_ms);
+    return json_pack("{s:s, s:o, s:o, s:o, s:I, s:o}", "flavour", fsm_flavour_name(c->flavour), "probe", probe,
+                     "control", control, "servers", servers, "led_ms", (json_int_t)input->led_ms, "filters",
+                     report_string(c->filters));
 }
 
 json_t *order_for_verification(const struct plan_input *input, struct err *e)

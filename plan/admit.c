@@ -91,9 +91,9 @@ static const char *judge_owner(const struct judged *j)
 
 static const char *judge_unlogged(const struct judged *j)
 {
-    if (j->f->unlogged.filters[0] == '\0') return NULL;
+    if (!filter_is_unlogged(j->w->cluster, j->f)) return NULL;
     return "binlog_do_db or binlog_ignore_db keeps data out of its binary log, so that no replica has it: remove "
-           "the setting, restart it, and rebuild the replicas";
+           "the setting, restart it, and rebuild the replicas; or declare it under `filters`";
 }
 
 static const char *judge_open(const struct judged *j)

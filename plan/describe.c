@@ -149,7 +149,7 @@ static void describe_log_updates(const struct subject *t, struct check_finding *
 
 static void describe_unlogged(const struct subject *t, struct check_finding *f)
 {
-    if (t->problem != NULL) put(f->is, t->f->unlogged.filters);
+    if (t->f->unlogged.filters[0] != '\0') put(f->is, t->f->unlogged.filters);
     else if (t->f->unlogged.denied && t->f->binlog_on) f->level = CHECK_UNKNOWN;
     if (f->level != CHECK_UNKNOWN) return;
     put(f->is, "not readable for this account");
@@ -389,7 +389,7 @@ static void describe_filter(const struct subject *t, struct check_finding *f)
 {
     struct text is = TEXT_ON(f->is), sql = TEXT_ON(f->sql);
     if (t->problem == NULL) {
-        text_add(&is, "none");
+        text_add(&is, t->c->w->cluster->filters[0] != '\0' ? "none but those declared" : "none");
         return;
     }
     (void)filter_list(t->c->w->cluster, t->server, t->f, &is);
@@ -428,7 +428,8 @@ static const struct shown {
     [ADMIT_UNLOGGED] = {.point = "binlog filter", .is_met = "none", .should = "none", .describe = describe_unlogged,
                         .option = "remove these settings",
                         .why = "data that is left out of the binary log reaches no replica: remove the setting, "
-                               "restart the server, and rebuild the replicas"},
+                               "restart the server, and rebuild the replicas. If it is intended, declare it under "
+                               "`filters` in the cluster file"},
     [ADMIT_OPEN] = {.point = "read_only", .is_met = "OFF", .is_not = "ON", .should = "OFF", .describe = describe_open,
                     .set = {"read_only", "0"},
                     .why = "a master accepts writes. If this server is not the master, correct the roles"},
@@ -506,7 +507,8 @@ static const struct shown {
                              .why = "else a power failure takes what this server acknowledged"},
     [ADMIT_FILTER] = {.point = "replication filter", .should = "none", .describe = describe_filter,
                       .why = "it lacks the rows that were left out so far: rebuild it from a copy of the master, "
-                             "unless there were none"},
+                             "unless there were none. A filter that all servers are meant to have belongs under "
+                             "`filters` in the cluster file"},
 };
 
 /* Semi-sync is switched on only where a replica is attached for it at that moment: else all commits would wait. */

@@ -525,7 +525,7 @@ const char *diagnose_server(const struct fsm_cluster *cluster, const struct view
     if (server >= cluster->servers_n) return NULL;
     const struct view_observation *best = evidence_best(cluster, view, server);
     if (server == cluster->master) {
-        bool leaves_out = best != NULL && best->facts.unlogged.filters[0] != '\0';
+        bool leaves_out = best != NULL && filter_is_unlogged(cluster, &best->facts);
         if (leaves_out) return "does not log all data (binlog_do_db, binlog_ignore_db): no replica has the rest";
         return best != NULL ? diagnose_circle(&best->facts) : NULL;
     }

@@ -6,6 +6,7 @@
 
 #include <string.h>
 
+#include "fsm/filters.h"
 #include "fsm/kind.h"
 #include "lib/base/mark.h"
 #include "plan/advice.h"
@@ -31,14 +32,21 @@ static bool is_of_cluster(const struct fsm_cluster *cluster, const struct view_f
     return false;
 }
 
+bool filter_is_unlogged(const struct fsm_cluster *cluster, const struct view_facts *facts)
+{
+    return !fsm_filters_allow(cluster->filters, facts->unlogged.filters);
+}
+
 bool filter_list(const struct fsm_cluster *cluster, uint8_t server, const struct view_facts *facts, struct text *t)
 {
     char buffer[VIEW_FILTERS_SIZE * 2];
     struct text filters = TEXT_ON(buffer);
     if (!facts->set) return false;
-    add(&filters, facts->unlogged.filters);
+    if (filter_is_unlogged(cluster, facts)) add(&filters, facts->unlogged.filters);
     for (uint8_t c = 0; server != cluster->master && c < facts->channels_n && c < VIEW_CHANNELS_MAX; c++) {
-        if (is_of_cluster(cluster, facts, &facts->channels[c])) add(&filters, facts->channels[c].filters);
+        const struct view_channel *ch = &facts->channels[c];
+        if (fsm_filters_allow(cluster->filters, ch->filters)) continue;
+        if (is_of_cluster(cluster, facts, ch)) add(&filters, ch->filters);
     }
     if (server != cluster->master) add(&filters, facts->filters);
     text_add(t, buffer);

@@ -2,11 +2,14 @@
  *
  * Such a server acknowledges rows that it does not keep, and would lack them as master. So it is neither acker nor
  * candidate; and since it is not known what it has left out so far, it is quarantined by a commit, until an operator
- * releases it, best after rebuilding it. */
+ * releases it, best after rebuilding it. Filters that the cluster file declares do not count (fsm/filters.h). */
 #ifndef REGENT_PLAN_FILTER_H
 #define REGENT_PLAN_FILTER_H
 
 #include "plan/work.h"
+
+/* True when it keeps data out of its binary log. */
+bool filter_is_unlogged(const struct fsm_cluster *cluster, const struct view_facts *facts);
 
 /* Appends the settings by which 'server', with these 'facts', leaves out data of its cluster. False: there is none. */
 bool filter_list(const struct fsm_cluster *cluster, uint8_t server, const struct view_facts *facts, struct text *t);

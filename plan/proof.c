@@ -15,6 +15,7 @@
 #include "plan/ackers.h"
 #include "plan/advice.h"
 #include "plan/evidence.h"
+#include "plan/filter.h"
 #include "plan/passing.h"
 #include "plan/position.h"
 
@@ -162,7 +163,7 @@ static bool read_twice(const struct work *w, uint8_t master, unsigned ackers_n, 
         if (o == NULL) continue;
         if (proof_master_problem(&o->facts, reign_of(w, master)->k) != NULL) return false;
         if (o->facts.source_clients != ackers_n) return false;
-        if (o->facts.unlogged.filters[0] != '\0') return false;
+        if (filter_is_unlogged(w->cluster, &o->facts)) return false;
         if (out[0] == NULL || evidence_asked_ms(o) > evidence_asked_ms(out[0])) out[0] = o;
         if (out[1] == NULL || evidence_asked_ms(o) < evidence_asked_ms(out[1])) out[1] = o;
     }
@@ -259,7 +260,7 @@ static const char *master_trouble(const struct work *w, const struct fsm_reign *
         MARK(proof_source_problem);
         return problem;
     }
-    if (f->unlogged.filters[0] != '\0') {
+    if (filter_is_unlogged(w->cluster, f)) {
         MARK(proof_master_filters);
         return "it does not log all data (binlog_do_db, binlog_ignore_db): the rest reaches no replica";
     }

@@ -7,6 +7,7 @@
 #include "plan/choose.h"
 #include "plan/events.h"
 #include "plan/evidence.h"
+#include "plan/filter.h"
 #include "plan/outside.h"
 #include "plan/position.h"
 #include "plan/promoted.h"
@@ -90,7 +91,7 @@ static const char *master_problem(const struct work *w)
         return "replicates from outside of the cluster, and that channel does not move: remove it, switch over, and "
                "set it up on the new master";
     }
-    if (f->unlogged.filters[0] != '\0') return "does not log all data (binlog_do_db, binlog_ignore_db)";
+    if (filter_is_unlogged(w->cluster, f)) return "does not log all data (binlog_do_db, binlog_ignore_db)";
     if (events_are_parked(w->in->view, w->cluster->master)) {
         return ADVICE(f, "has ", ADVICE_PARKED,
                       " events, which would begin to run: ALTER EVENT ... ENABLE or DISABLE them");

@@ -20,7 +20,7 @@ enum {
     VIEW_HOLDER_SIZE = 160,
     VIEW_REIGNS_SIZE = 128,
     VIEW_EVENTS_SIZE = 1152, /* 127 events that are switched off. */
-    VIEW_FILTERS_SIZE = 160,
+    VIEW_FILTERS_SIZE = FSM_FILTERS_SIZE,
     VIEW_USER_SIZE = 128,
     VIEW_UUID_SIZE = FSM_UUID_SIZE,
 };

@@ -67,6 +67,7 @@ static void spec_to_message(const struct fsm_cluster_spec *s, Regent__Client__Sp
     m->timeout_ms = s->timeout_ms;
     m->write_timeout_ms = s->write_timeout_ms;
     m->refused_ms = s->refused_ms;
+    m->filters = fields_bytes(s->filters);
     m->acks_n = s->acks_n;
     m->verify_every_ms = s->verify.every_ms;
     m->verify_policy = (uint32_t)s->verify.policy;
@@ -165,6 +166,7 @@ static int spec_from_message(struct fsm_cluster_spec *s, const Regent__Client__S
     if (!bytes_to(s->defaults_file, sizeof(s->defaults_file), &m->defaults_file))
         return err_set(e, -EPROTO, "defaults_file: malformed");
     if (!bytes_to(s->group, sizeof(s->group), &m->group)) return err_set(e, -EPROTO, "group: malformed");
+    if (!bytes_to(s->filters, sizeof(s->filters), &m->filters)) return err_set(e, -EPROTO, "filters: malformed");
     if (m->flavour == 0 || m->flavour >= fsm_flavour_count)
         return err_set(e, -EPROTO, "flavour: unknown value %u", m->flavour);
     if (m->durability == 0 || m->durability >= fsm_durability_count)

@@ -1,4 +1,5 @@
-/* What "lossless now" does not cover, because the probe account may not read it. PURE but for the JSON. */
+/* What "lossless now" does not cover: declared filters, and what the probe may not read. PURE but for the JSON. */
+#include "fsm/filters.h"
 #include "request/report.h"
 
 static void add_unknown(const struct report_cluster *c, fsm_set servers, const char *what, const char *grant,
@@ -22,10 +23,23 @@ static bool are_events_denied(const struct view_facts *f)
     return !f->events.known && f->events.off_n == 0 && f->identity[0] != '\0' && !f->mysql.lacks_guards;
 }
 
+static void add_declared(const struct fsm_cluster *cluster, json_t *lines)
+{
+    char buffer[REPORT_TEXT_SIZE];
+    struct text text = TEXT_ON(buffer);
+    if (cluster->filters[0] == '\0') return;
+    text_addf(&text, "not replicated, as declared: what is left out by %s", cluster->filters);
+    if (fsm_filters_leave_gaps(cluster->filters, cluster->flavour)) {
+        text_add(&text, ". A replica that lags at such a transaction cannot follow a new master");
+    }
+    MUST(json_array_append_new(lines, report_string(buffer)) == 0);
+}
+
 json_t *report_caveats(const struct report_cluster *c)
 {
     json_t *lines = json_array();
     fsm_set filters = 0, sessions = 0, events = 0;
+    add_declared(c->cluster, lines);
     if (c->view == NULL || c->cluster->flavour == FLAVOUR_NDB) return lines;
     for (uint8_t i = 0; i < c->cluster->servers_n; i++) {
         const struct view_observation *o = &c->view->managers[c->view->self].servers[i];

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "fsm/filters.h"
 #include "lib/clock.h"
 #include "verify/run.h"
 
@@ -20,6 +21,7 @@ static bool is_asked_for(const struct run *run, const char *schema, const char *
 /* Other engines cannot take a change back, and a trigger may have reached any of their tables. */
 static bool is_in_scope(const struct run *run, const char *schema, const char *name, const char *engine)
 {
+    if (fsm_filters_leave_out(run->filters, schema, name)) return false;
     if (!run->is_partial || run->has_catalogue) return is_asked_for(run, schema, name);
     return !text_equal(engine, "InnoDB") || touched_has_table(run, schema, name);
 }
@@ -187,7 +189,7 @@ void catalog_compare(struct run *run)
     }
     if (run->only[0] != '\0' && json_object_size(run->tables) == 0)
         text_addf(&failure, "no server has a table %s: name it as DATABASE.TABLE, without quotes. Views and the "
-                            "server's own schemas are not compared", run->only);
+                            "server's own schemas are not compared, nor is what `filters` leaves out", run->only);
     json_object_foreach(run->tables, id, names)
     {
         if (!has_replica(run)) return;

@@ -67,6 +67,7 @@ struct run {
     enum fsm_flavour flavour;
     uint64_t id;
     const char *only; /* --table, or "". */
+    const char *filters; /* Of the cluster file: the tables that they leave out are meant to differ. */
     enum fsm_remedy remedy;
     bool is_by_operator;   /* The remedy is not the policy's. */
     const char *hindrance; /* Why the policy is not followed; NULL: it is. */

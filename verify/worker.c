@@ -54,6 +54,7 @@ static void read_order(struct run *run, json_t *order)
     run->id = (uint64_t)json_integer_value(json_object_get(order, "id"));
     run->flavour = fsm_flavour_parse(text_at(order, "flavour"));
     run->only = text_at(order, "table");
+    run->filters = text_at(order, "filters");
     run->remedy = fsm_remedy_parse(text_at(order, "remedy"));
     run->is_by_operator = json_is_true(json_object_get(order, "by_operator"));
     run->hindrance = json_string_value(json_object_get(order, "hindrance"));

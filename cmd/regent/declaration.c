@@ -85,6 +85,7 @@ bool declaration_read(json_t *declaration, struct fsm_cluster_spec *spec)
            TEXT_COPY(spec->defaults_file, field(credentials, "defaults_file")) &&
            TEXT_COPY(spec->group, field(credentials, "group")) && read_ms(detect, "probe_ms", &spec->probe_ms) &&
            read_ms(detect, "timeout_ms", &spec->timeout_ms) &&
+           TEXT_COPY(spec->filters, field(declaration, "filters")) &&
            read_nodes(json_object_get(declaration, "nodes"), &spec->nodes) &&
            read_servers(json_object_get(declaration, "servers"), spec);
 }
@@ -97,6 +98,7 @@ void declaration_apply(const struct fsm_cluster_spec *spec, struct fsm_cluster *
     (void)TEXT_COPY(cluster->name, spec->name);
     (void)TEXT_COPY(cluster->defaults_file, spec->defaults_file);
     (void)TEXT_COPY(cluster->group, spec->group);
+    (void)TEXT_COPY(cluster->filters, spec->filters);
     cluster->flavour = spec->flavour;
     cluster->durability = spec->durability;
     cluster->allow_unfenced = spec->allow_unfenced;

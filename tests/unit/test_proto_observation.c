@@ -150,13 +150,13 @@ static void no_field_was_added_without_its_bytes(void **arg)
     assert_int_equal(sizeof(struct view_observation), 13400);
     assert_int_equal(sizeof(struct fsm_server), 1816);
     assert_int_equal(sizeof(struct fsm_reign), 688);
-    assert_int_equal(sizeof(struct fsm_cluster), 58808);
+    assert_int_equal(sizeof(struct fsm_cluster), 58968);
     assert_int_equal(sizeof(struct fsm_plan), 20400);
     assert_int_equal(sizeof(struct fsm_event), 1944);
     assert_int_equal(sizeof(struct fsm_dedup), 40);
     assert_int_equal(sizeof(struct fsm_cmd_plan_step), 20048);
     assert_int_equal(sizeof(struct fsm_cmd_plan_begin), 1912);
-    assert_int_equal(sizeof(struct fsm_cluster_spec), 17404);
+    assert_int_equal(sizeof(struct fsm_cluster_spec), 17564);
 }
 
 static void damaged_observations_never_pass_unchecked(void **arg)
