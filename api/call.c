@@ -186,12 +186,13 @@ static void take_preparation(struct call *c, json_t *cluster)
     json_t *window = json_object_get(find_subject(cluster, server), "maintenance");
     const char *phase = text_at(window, "phase");
     MUST(json_object_set(c->result, "maintenance", window != NULL ? window : json_null()) == 0);
-    if (text_equal(phase, "on")) {
+    bool is_on = text_equal(phase, "on");
+    if (is_on && (c->order.request.anyway || number_at(window, "temporary_tables") == 0)) {
         if (is_job(c, JOB_STOP)) submit(c);
         else succeed(c, HTTP_STATUS_OK, c->result);
-    } else if (!text_equal(phase, "preparing")) {
+    } else if (!is_on && !text_equal(phase, "preparing")) {
         fail(c, CLIENT_FAILED, "the maintenance has ended already, so stop no server: see the events", c->result);
-    } else if (text_equal(text_at(cluster, "master"), server) && !c->has_switched) {
+    } else if (!is_on && text_equal(text_at(cluster, "master"), server) && !c->has_switched) {
         c->has_switched = true;
         enter(c, STAGE_SWITCHOVER, CLIENT_SWITCHOVER)->kill_after_s = c->order.kill_after_s;
     } else if (stage_ms(c) > READING_MS) {

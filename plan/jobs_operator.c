@@ -4,6 +4,7 @@
 #include "plan/choose.h"
 #include "plan/evidence.h"
 #include "plan/returning.h"
+#include "plan/temporary.h"
 
 enum { FREE_MIN_PERCENT = 5, SYNC_MAX_US = 1000000, CLOCK_MAX_MS = 2000 };
 
@@ -58,6 +59,9 @@ static const char *judge_begin(const struct work *w, uint8_t server, bool anyway
     if (problem != NULL || fsm_job_runs(&w->cluster->servers[server].job)) return problem;
     if (job->kind != JOB_PAUSE && host->report.package_problem[0] != '\0') return host->report.package_problem;
     if (job->kind == JOB_REBUILD) return judge_rebuild(w, server, anyway, job);
+    if (job->kind == JOB_STOP && !anyway && temporary_count(w->cluster, w->in->view, server) > 0) {
+        return "it has open temporary tables, and a restart would break its replication: " TEMPORARY_ADVICE;
+    }
     if (job->kind != JOB_BACKUP) return NULL;
     return has_backup(&host->report, job->backup) ? "it has a backup of that name" : rebuild_source_problem(w, server);
 }

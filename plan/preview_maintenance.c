@@ -5,6 +5,7 @@
 #include "plan/preview.h"
 #include "plan/preview_duties.h"
 #include "plan/repair.h"
+#include "plan/temporary.h"
 
 static void add_time(uint32_t s, struct text *t)
 {
@@ -81,7 +82,13 @@ void preview_maintenance_on(const struct plan_input *input, const struct fsm_cmd
     if (c->may_degrade) text_add(t, "WARNING: too few replicas acknowledge meanwhile, so a failover may lose writes\n");
     text_addf(t, "%s is in maintenance for ", name);
     add_time(c->for_s, t);
-    text_addf(t, ": %s may be stopped\n", server != FSM_SERVER_NONE ? "it" : "its servers");
+    if (temporary_count(w.cluster, input->view, server) > 0) {
+        text_add(t, "\nWARNING: ");
+        temporary_describe(w.cluster, input->view, server, t);
+        text_add(t, "\n");
+    } else {
+        text_addf(t, ": %s may be stopped\n", server != FSM_SERVER_NONE ? "it" : "its servers");
+    }
 }
 
 void preview_maintenance_off(const struct plan_input *input, const struct fsm_cmd_maintenance *c, struct text *t)

@@ -2,6 +2,7 @@
 #include "plan/jobs_private.h"
 #include "plan/preview.h"
 #include "plan/preview_duties.h"
+#include "plan/temporary.h"
 
 struct copy {
     uint8_t server;
@@ -91,6 +92,10 @@ void preview_rebuild(const struct plan_input *input, const struct fsm_cmd_job *j
                      "succeeded\n", job->server, megabytes(c.to->gauges.data_bytes));
     }
     add_copy(&w, &c, job, t);
+    if (temporary_count(w.cluster, input->view, FSM_SERVER_NONE) > 0) {
+        text_add(t, "WARNING: no copy has the temporary tables that are open now, and a statement that uses one stops "
+                    "its replication: wait until their sessions on the master have ended\n");
+    }
     if (!discards) add_leave(&w, c.server, t);
     text_addf(t, "%s starts on the copy, with server_id %u%s\n", job->server, job->server_id,
               has_old ? "; its old data is moved aside" : "");

@@ -231,6 +231,7 @@ struct view_facts {
     bool resolves_names;   /* skip_name_resolve is off: each login waits for the server's name server. */
     uint32_t running_n;    /* Sessions that run a statement, this one and those that send the binary log included. */
     uint32_t sessions_n;   /* All its sessions. In this manager's own view only. */
+    uint32_t temporary_n;  /* Temporary tables that its appliers have open. In this manager's own view only. */
     struct view_mysql mysql;
     struct view_ring ring;
     struct view_ndb ndb;

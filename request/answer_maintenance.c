@@ -30,14 +30,29 @@ const struct fsm_cluster *answer_resolve(const struct fsm_state *state, struct c
     return found;
 }
 
+/* A new reading shows the temporary tables. But with a server in trouble, the pause must come before the repair. */
+static bool whole_awaits_reading(const struct plan_input *input, const struct answer_world *w,
+                                 struct client_request *read, struct client_answer *a)
+{
+    const struct fsm_cluster *cluster = &input->state->clusters[input->cluster];
+    struct plan_input again;
+    for (uint8_t i = 0; i < cluster->servers_n; i++) {
+        if (input->view->managers[input->view->self].servers[i].outcome != VIEW_OK) return false;
+    }
+    TEXT_COPY(read->server, cluster->servers[0].name);
+    return answer_awaits_reading(w, read, &again, a);
+}
+
 static enum answer_kind judge(const struct answer_world *w, const struct fsm_cluster *cluster,
                               struct client_request *r, struct fsm_cmd_maintenance *c, struct client_answer *a)
 {
     struct plan_input input;
+    struct client_request read = *r;
     if (r->in_place && r->server[0] == '\0')
         return say(a, CLIENT_FAILED, "--in-place is for a master, and %s is a cluster", r->cluster);
     if (fsm_server_find(cluster, r->server) == FSM_SERVER_NONE) r->number = 0; /* No reading is judged. */
     if (answer_awaits_reading(w, r, &input, a)) return ANSWER_NOW;
+    if (r->server[0] == '\0' && whole_awaits_reading(&input, w, &read, a)) return ANSWER_NOW;
     if (!maintenance_can_judge(&input)) {
         attach(a, json_pack("{s:s}", "result", fsm_code_name(FSM_BUSY)));
         return say(a, CLIENT_REFUSED, "plans run on %s: see `regent plan list`, and try again", cluster->name);

@@ -11,6 +11,7 @@
 #include "lib/clock.h"
 #include "lib/longtext.h"
 #include "plan/foresee.h"
+#include "plan/temporary.h"
 #include "request/maintenance.h"
 
 static void put(json_t *object, const char *key, json_t *value)
@@ -250,6 +251,7 @@ static json_t *maintenance(const struct report_cluster *c, uint8_t server, const
     json_t *out = json_object();
     put_string(out, "phase", phase);
     put(out, "in_place", json_boolean(window->is_in_place));
+    put(out, "temporary_tables", json_integer((json_int_t)temporary_count(c->cluster, c->view, server)));
     put_time(out, "until", window->until);
     put_name(out, "reason", window->reason);
     put_string(out, "text", buffer);

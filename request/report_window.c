@@ -2,6 +2,7 @@
 #include <time.h>
 
 #include "plan/maintenance.h"
+#include "plan/temporary.h"
 #include "request/maintenance.h"
 
 static void add_end(const struct fsm_window *window, struct text *text)
@@ -42,5 +43,9 @@ const char *report_window(const struct report_cluster *c, uint8_t server, struct
     if (is_whole) text_add(text, ": no failover and no repair begins; commits wait while their acker is stopped");
     else if (is_in_place) text_add(text, ": no server takes writes while it is down; Regent opens it after a restart");
     else text_add(text, ": Regent does not change it and never chooses it");
+    if (temporary_count(c->cluster, c->view, server) > 0) {
+        text_add(text, "; but ");
+        temporary_describe(c->cluster, c->view, server, text);
+    }
     return "on";
 }

@@ -95,9 +95,10 @@ enum option {
 #define OPTS_ISSUE (OPTION_BIT(DIR) | OPTION_BIT(HOST) | OPTION_BIT(ID) | OPTION_BIT(DAYS))
 #define OPTS_ASK (OPTION_BIT(DRY_RUN) | OPTION_BIT(YES))
 #define OPTS_LEAVE (OPTION_BIT(GONE) | OPTION_BIT(ANYWAY) | OPTS_ASK)
-#define OPTS_STOP (OPTION_BIT(KILL_AFTER) | OPTS_ASK)
+#define OPTS_STOP (OPTS_STEP_DOWN | OPTS_ASK)
 #define OPTS_WINDOW (OPTION_BIT(REASON) | OPTION_BIT(DRY_RUN))
-#define OPTS_MAINTENANCE (OPTS_WINDOW | OPTION_BIT(FOR) | OPTION_BIT(IN_PLACE) | OPTION_BIT(KILL_AFTER))
+#define OPTS_STEP_DOWN (OPTION_BIT(KILL_AFTER) | OPTION_BIT(ANYWAY))
+#define OPTS_MAINTENANCE (OPTS_WINDOW | OPTION_BIT(FOR) | OPTION_BIT(IN_PLACE) | OPTS_STEP_DOWN)
 #define OPTS_RENEW (OPTION_BIT(DIR) | OPTION_BIT(DAYS))
 #define OPTS_RECOVER (OPTION_BIT(DATA_DIR) | OPTION_BIT(SURVIVOR))
 #define OPTS_CHECK (OPTION_BIT(CREDENTIALS) | OPTION_BIT(WRITE) | OPTION_BIT(UNTESTED))
@@ -115,6 +116,7 @@ enum option {
 #define OPTS_COPY (OPTION_BIT(FROM) | OPTION_BIT(DUMP) | OPTION_BIT(DISCARD) | OPTION_BIT(ANYWAY))
 #define OPTS_FILL (OPTS_COPY | OPTION_BIT(DRY_RUN))
 #define OPTS_HOST (OPTION_BIT(HOST) | OPTION_BIT(CLUSTER))
+#define OPTS_HALT (OPTS_HOST | OPTION_BIT(ANYWAY))
 #define OPTS_PAIR (OPTION_BIT(MASTER) | OPTION_BIT(SLAVE) | OPTION_BIT(CLUSTER))
 #define OPTS_ALL (OPTION_BIT(ALL) | OPTION_BIT(CLUSTER))
 #define OPTS_FAILOVER (OPTION_BIT(TO) | OPTION_BIT(DRY_RUN) | OPTION_BIT(ACCEPT_LOSS) | OPTION_BIT(YES))
@@ -307,9 +309,9 @@ enum option {
     X(run_failover_repl, "failover-repl", "", 0, 0, OPTS_ALL | OPTION_BIT(MASTER),                                    \
       "old script: make -m HOST the master of all", "")                                                               \
     X(run_start_mysqld, "start-mysqld", "", 0, 0, OPTS_HOST, "old script: as server start, for -h HOST", "")          \
-    X(run_stop_mysqld, "stop-mysqld", "", 0, 0, OPTS_HOST, "old script: as server stop, for -h HOST", "")             \
+    X(run_stop_mysqld, "stop-mysqld", "", 0, 0, OPTS_HALT, "old script: as server stop, for -h HOST", "")             \
     X(run_start_slave, "start-slave", "", 0, 0, OPTS_HOST, "old script: as start-mysqld, but not for the master", "") \
-    X(run_stop_slave, "stop-slave", "", 0, 0, OPTS_HOST, "old script: as stop-mysqld, but not for the master", "")    \
+    X(run_stop_slave, "stop-slave", "", 0, 0, OPTS_HALT, "old script: as stop-mysqld, but not for the master", "")    \
     X(run_ring_status, "ring status", "", 0, 0, 0, "draw the channels between clusters, with the lag of each",        \
       "With --json as channel list. See docs/channels.md.")                                                           \
     X(run_channel_check, "channel check", "[FILE]", 0, 1, OPTS_INDEX,                                                 \

@@ -108,6 +108,11 @@ enum client_code await_lifted_lease(const struct cli *cli, const char *cluster)
     return code;
 }
 
+static bool has_temporary_tables(const struct job *j)
+{
+    return json_integer_value(json_object_get(json_object_get(subject_of(j), "maintenance"), "temporary_tables")) > 0;
+}
+
 static enum client_code judge_granted(const struct job *j, struct text *why)
 {
     json_t *subject = subject_of(j);
@@ -118,7 +123,7 @@ static enum client_code judge_granted(const struct job *j, struct text *why)
     }
     if (is_on && judge_lifted(j, why) != CLIENT_OK) return CLIENT_UNKNOWN;
     text_addf(why, "%s is %s", field(subject, "name"), window_field(subject, "text"));
-    return is_on ? CLIENT_OK : CLIENT_UNKNOWN;
+    return is_on && (j->cli->anyway || !has_temporary_tables(j)) ? CLIENT_OK : CLIENT_UNKNOWN;
 }
 
 static bool is_to_switch_over(const struct job *j)
@@ -167,7 +172,7 @@ static enum client_code enter(struct job *j)
     print_line(stdout, "", j->why);
     if (j->request.server[0] == '\0') return code;
     print_costs(j);
-    printf("%s may be stopped now.\n", j->request.server);
+    if (!has_temporary_tables(j)) printf("%s may be stopped now.\n", j->request.server);
     return code;
 }
 
@@ -198,7 +203,7 @@ static enum client_code leave(struct job *j)
 
 static enum client_code run(const struct cli *cli, enum client_op op, enum client_code (*follow)(struct job *j))
 {
-    struct job j = {.cli = cli, .request = {.op = op, .in_place = cli->in_place}};
+    struct job j = {.cli = cli, .request = {.op = op, .in_place = cli->in_place, .anyway = cli->anyway}};
     struct client_request *r = &j.request;
     if (op == CLIENT_MAINTENANCE_ON) r->for_s = cli->for_s != 0 ? (uint32_t)cli->for_s : DEFAULT_S;
     if (!take_name(r->cluster, cli->args[0]) || !take_name(r->server, cli->args[1])) return CLIENT_USAGE;

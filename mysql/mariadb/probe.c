@@ -52,6 +52,7 @@ static const char ask_ring[] = "SELECT @@GLOBAL.gtid_domain_id AS ring_domain, @
 static const char ask_status[] =
     "SELECT VARIABLE_NAME AS status_name, VARIABLE_VALUE AS status_value, UNIX_TIMESTAMP() AS at_s"
     " FROM information_schema.GLOBAL_STATUS WHERE VARIABLE_NAME IN ('UPTIME', 'THREADS_RUNNING', 'THREADS_CONNECTED',"
+    " 'SLAVE_OPEN_TEMP_TABLES',"
     " 'RPL_SEMI_SYNC_MASTER_STATUS', 'RPL_SEMI_SYNC_SLAVE_STATUS', 'RPL_SEMI_SYNC_MASTER_CLIENTS',"
     " 'RPL_SEMI_SYNC_MASTER_NO_TX', 'RPL_SEMI_SYNC_MASTER_YES_TX', 'RPL_SEMI_SYNC_MASTER_WAIT_SESSIONS');\n";
 

@@ -49,7 +49,8 @@ static const char ask_variables[] =
 static const char ask_status[] =
     "SELECT VARIABLE_NAME AS status_name, VARIABLE_VALUE AS status_value, UNIX_TIMESTAMP() AS at_s"
     " FROM performance_schema.global_status WHERE VARIABLE_NAME LIKE 'rpl_semi_sync%' OR VARIABLE_NAME IN ('Uptime',"
-    " 'Threads_running', 'Threads_connected', 'Ssl_server_not_after', 'Mysqlx_sessions');\n"
+    " 'Threads_running', 'Threads_connected', 'Slave_open_temp_tables', 'Replica_open_temp_tables',"
+    " 'Ssl_server_not_after', 'Mysqlx_sessions');\n"
     "SHOW " MY_SINCE(80022, "REPLICA", "SLAVE") " STATUS;\n";
 
 static const char ask_heartbeats[] =
