@@ -119,6 +119,7 @@ static bool retry(struct call *c, json_t *json)
     bool awaits_reading = needs_reading(r->op) && text_equal(text_at(json, "result"), fsm_code_name(FSM_BUSY));
     bool awaits_repair = number_at(json, "retry_epoch") != 0 || json_is_true(json_object_get(json, "awaits_version"));
     if (json_is_true(json_object_get(json, "awaits_hook"))) c->retrying_since = clock_mono();
+    if (json_is_true(json_object_get(json, "awaits_watch"))) c->retrying_since = clock_mono();
     int64_t waited_ms = mono_since_ms(clock_mono(), c->retrying_since);
     if (awaits_reading ? waited_ms > READING_MS : !awaits_repair || waited_ms > REPAIR_MS) return false;
     if (needs_reading(r->op)) r->number = (uint64_t)stage_ms(c) + RETRY_MS;
@@ -194,7 +195,9 @@ static void take_preparation(struct call *c, json_t *cluster)
         fail(c, CLIENT_FAILED, "the maintenance has ended already, so stop no server: see the events", c->result);
     } else if (!is_on && text_equal(text_at(cluster, "master"), server) && !c->has_switched) {
         c->has_switched = true;
-        enter(c, STAGE_SWITCHOVER, CLIENT_SWITCHOVER)->kill_after_s = c->order.kill_after_s;
+        struct client_request *move = enter(c, STAGE_SWITCHOVER, CLIENT_SWITCHOVER);
+        move->kill_after_s = c->order.kill_after_s;
+        move->anyway = c->order.request.anyway;
     } else if (stage_ms(c) > READING_MS) {
         fail(c, CLIENT_UNKNOWN, text_at(window, "text"), c->result);
     } else {

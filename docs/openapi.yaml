@@ -264,6 +264,7 @@ paths:
                 to: {type: string, minLength: 1, maxLength: 63, description: "promote this server instead of the one that the plan would choose"}
                 kill_after: {type: string, pattern: "^[0-9]+[smhd]$", description: "wait so long for long transactions, DDL and locks, then end their sessions"}
                 dry_run: {type: boolean, description: "show what would be done, change nothing"}
+                anyway: {type: boolean, description: "continue although Regent advises against it; its refusal says what that means"}
       responses:
         "200": {$ref: "#/components/responses/done"}
         "202": {$ref: "#/components/responses/begun"}
@@ -359,6 +360,7 @@ paths:
                 kill_after: {type: string, pattern: "^[0-9]+[smhd]$", description: "wait so long for long transactions, DDL and locks, then end their sessions"}
                 dry_run: {type: boolean, description: "show what would be done, change nothing"}
                 in_place: {type: boolean, description: "a master stays master, and is not replaced while it restarts"}
+                anyway: {type: boolean, description: "continue although Regent advises against it; its refusal says what that means"}
       responses:
         "200": {$ref: "#/components/responses/done"}
         default: {$ref: "#/components/responses/failure"}
@@ -531,6 +533,7 @@ paths:
                 cluster: {type: string, minLength: 1, maxLength: 63, description: "the name of the cluster"}
                 server: {type: string, minLength: 1, maxLength: 63, description: "the name of the server"}
                 kill_after: {type: string, pattern: "^[0-9]+[smhd]$", description: "wait so long for long transactions, DDL and locks, then end their sessions"}
+                anyway: {type: boolean, description: "continue although Regent advises against it; its refusal says what that means"}
       responses:
         "200": {$ref: "#/components/responses/done"}
         default: {$ref: "#/components/responses/failure"}

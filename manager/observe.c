@@ -519,6 +519,11 @@ void observe_note_reading(struct observe *observe, uint8_t cluster, uint8_t serv
     if (!kept->set || !mono_before(reading->asked_at, kept->asked_at)) *kept = *reading;
 }
 
+struct view_writers *observe_writers(struct observe *observe, uint8_t cluster)
+{
+    return observe->clusters[cluster] ? &observe->clusters[cluster]->view.writers : NULL;
+}
+
 void observe_suspect(struct observe *observe, uint8_t cluster, bool suspicious)
 {
     struct observe_cluster *cl = observe->clusters[cluster];

@@ -57,6 +57,9 @@ void observe_note_device(struct observe *observe, uint8_t cluster, uint8_t serve
  * until the next verb has read the server, or the declaration changes, which it cannot while a plan runs. */
 void observe_note_reading(struct observe *observe, uint8_t cluster, uint8_t server, const struct view_reading *reading);
 
+/* That part of a cluster's view, to be filled in; NULL when the cluster is not observed. */
+struct view_writers *observe_writers(struct observe *observe, uint8_t cluster);
+
 /* Probes fast while the leader's diagnosis finds the cluster suspicious. */
 void observe_suspect(struct observe *observe, uint8_t cluster, bool suspicious);
 

@@ -100,6 +100,7 @@ static void shell_round(struct shell *s)
     s->applied = false;
     round_run(&(struct round){s->observe, s->driver, s->execute, s->hand_over}, has_applied);
     accounts_run(s->accounts);
+    writers_run(s->writers);
     device_checks_run(s->device_checks);
     devices_run(s->devices);
     agents_run(s->agents);
@@ -165,6 +166,7 @@ void shell_stop(struct shell *s)
     if (s->peers) peers_stop(s->peers);
     if (s->execute) execute_cancel_all(s->execute);
     if (s->accounts) accounts_stop(s->accounts);
+    if (s->writers) writers_stop(s->writers);
     if (s->sessions) sessions_stop(s->sessions, sessions_closed, s);
     if (s->consensus) consensus_stop(s->consensus, consensus_closed, s);
     uv_close((uv_handle_t *)&s->idle, last_closed);
@@ -264,6 +266,7 @@ static int start_modules(struct shell *s, struct err *e)
     s->observe = observe_new(&s->ports, shell_changed, s);
     s->execute = execute_new(&s->ports, s->observe, shell_changed, s);
     if (s->observe) s->accounts = accounts_new(&s->loop, &s->ports, s->observe);
+    if (s->observe) s->writers = writers_new(&s->loop, &s->ports, s->observe);
     s->device_checks = device_checks_new(s->config, &s->ports, s->observe);
     s->devices = devices_new(s->config, &s->ports, s->device_checks);
     if (s->observe && s->execute) s->driver = driver_new(&s->ports, s->observe, s->execute);
@@ -276,7 +279,8 @@ static int start_modules(struct shell *s, struct err *e)
     s->upgrade = upgrade_new(&s->ports);
     s->relays = relays_new(&s->net, s->agents);
     if (s->relays) s->verifier = verifier_new(&s->ports, s->relays, shell_input, s);
-    bool has_servers = s->sessions && s->accounts && s->driver, has_group = s->peers && s->members && s->upgrade;
+    bool has_servers = s->sessions && s->accounts && s->writers && s->driver;
+    bool has_group = s->peers && s->members && s->upgrade;
     if (has_servers && has_group && s->clients && s->agents && s->leases && s->hand_over && s->verifier) return 0;
     return err_set(e, -ENOMEM, "out of memory");
 }
@@ -306,6 +310,7 @@ static void free_all(struct shell *s)
     if (s->driver) driver_free(s->driver);
     if (s->execute) execute_free(s->execute);
     accounts_free(s->accounts);
+    writers_free(s->writers);
     devices_free(s->devices);
     device_checks_free(s->device_checks);
     if (s->observe) observe_free(s->observe);

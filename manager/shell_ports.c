@@ -175,6 +175,12 @@ static void want_positions(void *ctx)
     agents_want_positions(s->agents);
 }
 
+static bool await_writers(void *ctx, uint8_t cluster, bool may_repeat, struct text *clients)
+{
+    struct shell *s = ctx;
+    return writers_await(s->writers, cluster, may_repeat, clients);
+}
+
 bool shell_input(void *arg, uint8_t cluster, struct plan_input *input)
 {
     struct shell *s = arg;
@@ -333,6 +339,7 @@ void shell_world(void *arg, struct answer_world *world)
     world->agent_at = agent_at;
     world->ask_agent = ask_agent;
     world->want_positions = want_positions;
+    world->await_writers = await_writers;
     world->gate = shell_gate;
     world->alarms = shell_alarms;
     world->history = shell_history;

@@ -28,6 +28,7 @@
 #include "manager/shell.h"
 #include "manager/sweep.h"
 #include "manager/verifier.h"
+#include "manager/writers.h"
 #include "monitor/alarms.h"
 #include "monitor/sampler.h"
 #include "monitor/tally.h"
@@ -51,6 +52,7 @@ struct shell {
     struct peers *peers;
     struct observe *observe;
     struct accounts *accounts;
+    struct writers *writers;
     struct device_checks *device_checks;
     struct devices *devices;
     struct execute *execute;

@@ -7,6 +7,7 @@
 #include "fsm/kind.h"
 #include "plan/channels.h"
 #include "plan/foresee.h"
+#include "plan/privileged.h"
 
 enum { DISK_FREE_PERCENT = 10, CERTIFICATE_DAYS = 30, DAY_S = 86400, HOOK_S = 3600, SILENT_MS = 2000 };
 
@@ -71,6 +72,18 @@ static void find_channels(struct search *s, const struct report_cluster *c)
     }
 }
 
+/* The client comes first, since an event has only the beginning of the text. */
+static bool find_writer(struct search *s, const struct report_cluster *c, uint8_t server)
+{
+    char writer[REPORT_TEXT_SIZE], reason[REPORT_TEXT_SIZE];
+    struct text who = TEXT_ON(writer), why = TEXT_ON(reason);
+    const char *name = c->cluster->servers[server].name;
+    if (!privileged_describe_writer(c->cluster, c->view, server, &who)) return false;
+    const char *health = report_server_health(c, server, &why);
+    found(s, ALARM_SERVER, name, "%s: %s: %s%s%s", name, health, writer, why.len > 0 ? "; " : "", reason);
+    return true;
+}
+
 /* Returns whether an operator has taken a server out. */
 static bool find_servers(struct search *s, const struct report_cluster *c)
 {
@@ -81,6 +94,7 @@ static bool find_servers(struct search *s, const struct report_cluster *c)
         struct text why = TEXT_ON(buffer);
         find_disk(s, c, i);
         has_work |= fsm_window_runs(&server->window) || server->leaving != 0;
+        if (find_writer(s, c, i)) continue; /* Also in maintenance, which is where an old master often is. */
         if (fsm_window_runs(&server->window) || server->leaving != 0) continue;
         const char *health = report_server_health(c, i, &why);
         if (text_equal(health, "ok")) find_lag(s, c, i);

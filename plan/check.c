@@ -330,5 +330,6 @@ void check_cluster(const struct plan_input *input, const struct survey surveys[F
     recommend_passwords(&c);
     recommend_tables(&c);
     recommend_replicas(&c);
+    recommend_privileged(&c);
     if (cluster->flavour != FLAVOUR_MARIADB) recommend_unit(&c);
 }

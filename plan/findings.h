@@ -66,6 +66,7 @@ void recommend_settings(const struct checked *c, uint8_t server);
 void recommend_passwords(const struct checked *c);
 void recommend_tables(const struct checked *c);
 void recommend_replicas(const struct checked *c);
+void recommend_privileged(const struct checked *c);
 
 /* MySQL's own (check_mysql.c): the statements for three points, the points of a surveyed server, the unit. */
 void findings_describe_gtid_mode(const struct checked *c, uint8_t server, struct check_finding *f);

@@ -105,6 +105,7 @@ struct survey {
     char admin_client[VIEW_USER_SIZE]; /* MySQL: a user at work in a schema whom read_only does not stop. */
     uint32_t retries_n;   /* MySQL: attempts of its only receiver to connect; 0: no limit, or not known. */
     bool is_managed;      /* It was enrolled, and no `cluster remove` has released it. */
+    struct view_privileged privileged;
     bool replicas_known; /* The account may list them. */
     uint8_t replicas_n;
     struct survey_replica replicas[SURVEY_REPLICAS_MAX];

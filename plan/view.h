@@ -392,6 +392,32 @@ struct view_readers {
     } list[VIEW_READERS_MAX];
 };
 
+enum { VIEW_CLIENTS_SIZE = 160 };
+
+/* MariaDB's accounts with READ_ONLY ADMIN, without those of Regent and the local administrators. */
+struct view_privileged {
+    bool is_known;
+    bool is_used;                      /* One of them has a session. */
+    char names[2 * VIEW_CLIENTS_SIZE]; /* Those with a session first. */
+    char denied_to[VIEW_USER_SIZE];    /* The account that may not read them; else "". */
+};
+
+/* The clients that wrote on a server that is not the master. */
+struct view_writer {
+    char clients[VIEW_CLIENTS_SIZE]; /* "": not known. */
+    bool is_seen;                    /* They were seen to write. Else they were only at work at that time. */
+    bool is_followed;                /* The server was read shortly before, so a further transaction is a new one. */
+    uint64_t mark;                   /* Hash of its own GTIDs at the last look. */
+    struct mono due_at;              /* Of the next look. */
+};
+
+/* Kept by the leader alone (manager/writers.h). */
+struct view_writers {
+    struct view_privileged privileged;
+    struct mono due_at;
+    struct view_writer on[FSM_SERVERS_MAX];
+};
+
 /* One cluster, seen by all managers. The leader's own view is managers[self]. */
 struct view {
     uint8_t managers_n; /* Configured managers (voters), heard or not: majorities count these. */
@@ -401,6 +427,7 @@ struct view {
     /* The replication account that this manager's credentials file has for each server alone; "": none. */
     char own_users[FSM_SERVERS_MAX][VIEW_USER_SIZE];
     struct view_readers readers; /* As this manager has read them last. */
+    struct view_writers writers;
 };
 
 #endif

@@ -105,7 +105,9 @@ enum answer_kind answer_dry_run(const struct answer_world *w, const struct clien
         client_op_is_maintenance(r->op) ? answer_resolve(w->state, &named, a) : answer_find_cluster(w, r, a);
     if (cluster == NULL || add_awaits_reading(w, r, cluster, a)) return give_steps(a, "");
     struct trial *t = trial_new(w, cluster);
-    if (trial_run(t, r, a) && try_restore(t, r, &steps, a)) describe(t, r, &steps);
+    bool is_possible = trial_run(t, r, a) && try_restore(t, r, &steps, a);
+    if (is_possible && t->move.kind == PLAN_SWITCHOVER) is_possible = !answer_is_held_by_writer(w, &named, cluster, a);
+    if (is_possible) describe(t, r, &steps);
     trial_free(t);
     return give_steps(a, buffer);
 }

@@ -11,6 +11,7 @@
 #include "lib/clock.h"
 #include "lib/longtext.h"
 #include "plan/foresee.h"
+#include "plan/privileged.h"
 #include "plan/temporary.h"
 #include "request/maintenance.h"
 
@@ -258,6 +259,21 @@ static json_t *maintenance(const struct report_cluster *c, uint8_t server, const
     return out;
 }
 
+static json_t *writers(const struct report_cluster *c)
+{
+    char buffer[REPORT_TEXT_SIZE];
+    struct text text = TEXT_ON(buffer);
+    json_t *lines = json_array();
+    if (privileged_describe(c->view, "", &text)) MUST(json_array_append_new(lines, report_string(buffer)) == 0);
+    for (uint8_t i = 0; i < c->cluster->servers_n; i++) {
+        text = TEXT_ON(buffer);
+        text_addf(&text, "%s: ", c->cluster->servers[i].name);
+        if (!privileged_describe_writer(c->cluster, c->view, i, &text)) continue;
+        MUST(json_array_append_new(lines, report_string(buffer)) == 0);
+    }
+    return lines;
+}
+
 static json_t *brakes(const struct fsm_cluster *cluster)
 {
     json_t *all = json_array();
@@ -374,6 +390,7 @@ static json_t *status_cluster(const struct report_cluster *c)
     if (cluster->flavour == FLAVOUR_NDB) put(out, "nodes", report_nodes(cluster, c));
     if (cluster->fence.lease_ms != 0 || fsm_lease_phase(cluster) != fsm_lease_phase_none)
         put(out, "lease", report_lease(cluster));
+    put(out, "writers", writers(c));
     put(out, "advice", report_advice(c));
     return out;
 }

@@ -124,7 +124,7 @@ enum option {
 #define OPTS_REMOTE (OPTION_BIT(SSH) | OPTION_BIT(DRY_RUN))
 #define OPTS_DEPLOY (OPTS_REMOTE | OPTION_BIT(DEB))
 #define OPTS_HOST_ADD (OPTS_DEPLOY | OPTION_BIT(CLUSTER) | OPTION_BIT(DIR))
-#define OPTS_SWITCHOVER (OPTION_BIT(TO) | OPTION_BIT(KILL_AFTER) | OPTION_BIT(DRY_RUN) | OPTION_BIT(YES))
+#define OPTS_SWITCHOVER (OPTION_BIT(TO) | OPTS_STEP_DOWN | OPTION_BIT(DRY_RUN) | OPTION_BIT(YES))
 
 /* X(function, words, arguments, least and most of them, options, summary, more for the man page) */
 #define COMMANDS(X)                                                                                                   \
@@ -306,7 +306,7 @@ enum option {
       "This and the next commands also run under their names with .sh. See docs/scripts.md.")                         \
     X(run_start_repl, "start-repl", "", 0, 0, OPTS_PAIR, "old script: let -s HOST replicate from -m HOST again", "")  \
     X(run_stop_repl, "stop-repl", "", 0, 0, OPTS_PAIR, "old script: stop the replication from -m HOST to -s HOST", "")\
-    X(run_failover_repl, "failover-repl", "", 0, 0, OPTS_ALL | OPTION_BIT(MASTER),                                    \
+    X(run_failover_repl, "failover-repl", "", 0, 0, OPTS_ALL | OPTION_BIT(MASTER) | OPTION_BIT(ANYWAY),               \
       "old script: make -m HOST the master of all", "")                                                               \
     X(run_start_mysqld, "start-mysqld", "", 0, 0, OPTS_HOST, "old script: as server start, for -h HOST", "")          \
     X(run_stop_mysqld, "stop-mysqld", "", 0, 0, OPTS_HALT, "old script: as server stop, for -h HOST", "")             \

@@ -233,6 +233,7 @@ static void render_cluster(const struct style *s, json_t *cluster)
     render_cluster_head(s, cluster);
     if (is_ndb(cluster)) {
         render_nodes(s, cluster);
+        render_notes(s, field_array(cluster, "writers"), "  writers: ");
         render_notes(s, field_array(cluster, "advice"), "  advice: ");
         return;
     }
@@ -250,6 +251,7 @@ static void render_cluster(const struct style *s, json_t *cluster)
     render_reasons(s, servers);
     json_array_foreach(servers, i, server) render_agent_lines(s, server, field(server, "name"));
     render_other_channels(s, servers);
+    render_notes(s, field_array(cluster, "writers"), "  writers: ");
     render_notes(s, field_array(cluster, "advice"), "  advice: ");
 }
 

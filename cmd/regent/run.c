@@ -236,6 +236,7 @@ enum client_code ask_between_plans(struct asker *k, struct client_request *r, st
             has_told = true;
             began = clock_mono();
         }
+        if (json_is_true(json_object_get(json, "awaits_watch"))) began = clock_mono(); /* So has that. */
         json_decref(json);
         if (epoch == 0) break;
         if (r->number == 0) r->number = epoch;

@@ -182,6 +182,7 @@ static enum client_code move_master(const struct cli *cli, enum client_op op)
 {
     struct client_request r = {.op = op, .accept_loss = cli->accept_loss, .kill_after_s = (uint32_t)cli->kill_after_s};
     struct asker k;
+    r.anyway = cli->anyway;
     if (!take_name(r.cluster, cli->args[0]) || !take_name(r.server, cli->to)) return CLIENT_USAGE;
     /* An unset variable of a script must not choose a server. For a failover it has always meant the backup. */
     if (cli->to != NULL && r.server[0] == '\0' && op != CLIENT_FAILOVER) {

@@ -233,7 +233,7 @@ static enum client_code stop_repl(struct target *t)
 static enum client_code promote(struct target *t, const char *backup)
 {
     const struct cli cli = {.connect = t->cli->connect, .tls_dir = t->cli->tls_dir, .args = {t->cluster}, .args_n = 1,
-                            .to = backup, .yes = true};
+                            .to = backup, .yes = true, .anyway = t->cli->anyway};
     json_t *old = target_server(t, field(target_cluster(t), "master"));
     return run_aside(json_is_false(json_object_get(old, "read_only")) ? run_switchover : run_failover, &cli);
 }

@@ -18,11 +18,12 @@
 #include "mysql/flavour.h"
 #include "mysql/probe.h"
 #include "mysql/survey.h"
+#include "mysql/writers.h"
 #include "plan/outside.h"
 
 enum { CONNECT_MS = 3000, ANSWER_MS = 8000, PATIENCE_MS = 20000 };
 
-enum question { ASK_PROBE, ASK_SURVEY, ASK_TABLES, ASK_NAME, ASK_MANAGED, ASK_LOGIN, ASK_PASSWORD };
+enum question { ASK_PROBE, ASK_SURVEY, ASK_TABLES, ASK_NAME, ASK_MANAGED, ASK_LOGIN, ASK_PASSWORD, ASK_PRIVILEGED };
 
 /* One connection. */
 struct task {
@@ -87,6 +88,7 @@ static void ask(struct task *t, enum question question)
     if (question == ASK_MANAGED) text_add(&sql, survey_managed_question);
     if (question == ASK_LOGIN) survey_write_login(flavour, t->account, &sql);
     if (question == ASK_PASSWORD) text_add(&sql, accounts_password_question);
+    if (question == ASK_PRIVILEGED) writers_write_accounts(&sql);
     MUST(!sql.cut);
     t->asked_ms = uv_now(t->loop);
     t->asked_wall_ms = wall_ms();
@@ -136,6 +138,23 @@ static void take_name(struct task *t, const struct db_result *result)
     (void)TEXT_COPY(t->l->surveys[t->server].reader_missing_on, login.missing_on);
 }
 
+/* The reader and the control account both ask, since either may lack the grant. */
+static bool asks_privileged(const struct task *t, const struct db_result *result)
+{
+    if (result->session_lost || looked_cluster(t->l)->flavour != FLAVOUR_MARIADB) return false;
+    return t->question == ASK_NAME || t->question == ASK_MANAGED ||
+           (t->question == ASK_PASSWORD && t->account == SURVEY_CONTROL);
+}
+
+static void take_privileged(struct task *t, const struct db_result *result)
+{
+    struct view_privileged read, *kept = &t->l->surveys[t->server].privileged;
+    bool is_control = t->account == SURVEY_CONTROL;
+    if (!writers_read_accounts(result, is_control, &read)) return;
+    /* The reader's answer is the better one: it does not take the reader's own session for an application's. */
+    if (is_control ? !kept->is_known : read.is_known) *kept = read;
+}
+
 /* The next question, or the end of the connection. */
 static void answered(void *arg, const struct db_result *result)
 {
@@ -174,8 +193,10 @@ static void answered(void *arg, const struct db_result *result)
         ask(t, ASK_PASSWORD);
         return;
     case ASK_PASSWORD: (void)accounts_read_password(looked_cluster(t->l)->flavour, result, &t->login->password); break;
+    case ASK_PRIVILEGED: take_privileged(t, result); break;
     }
-    end(t);
+    if (asks_privileged(t, result)) ask(t, ASK_PRIVILEGED);
+    else end(t);
 }
 
 /* 'login': for an account of the credentials file; NULL for the reader. */

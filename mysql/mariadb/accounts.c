@@ -15,6 +15,8 @@ static const struct accounts_grant grants[] = {
     {SURVEY_CONTROL, "EVENT, SET USER", "*.*"},
     {SURVEY_CONTROL, "BINLOG REPLAY", "*.*"},
     {SURVEY_CONTROL, "SELECT", "mysql.event"},
+    {SURVEY_CONTROL, "SELECT", "mysql.global_priv"},
+    {SURVEY_CONTROL, "SELECT", "mysql.roles_mapping"},
     {SURVEY_REPLICATION, "REPLICATION SLAVE", "*.*"},
 };
 

@@ -159,7 +159,7 @@ def test_privileged_account_cannot_write_in_the_window(scene):
     thread = threading.Thread(target=write, args=(session(old),), daemon=True)
     thread.start()
     wait_for("root writes", 10, lambda: answered)
-    switch(stage)
+    switch(stage, "--anyway")
     thread.join(10)
     assert not thread.is_alive()
     assert set(answered) <= {row["seq"] for row in new.sql(f"SELECT seq FROM {TABLE}")}

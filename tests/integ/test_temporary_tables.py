@@ -26,7 +26,8 @@ def test_restart_waits_for_temporary_tables(scene):
     regent(stage, "stop-repl", "-m", "db1", "-s", "db3")
     regent(stage, "start-repl", "-m", "db1", "-s", "db3")
     with ThreadPoolExecutor() as pool:
-        by_api = pool.submit(api.call, "maintenance/on", cluster="shop", server="db3", reason="update")
+        by_api = pool.submit(api.ask, stage.group.wait_leader(), "/v1/maintenance/on",
+                             {"cluster": "shop", "server": "db3", "reason": "update"})
         said = regent(stage, "maintenance", "on", "db3", "--reason", "update", code=4)
         assert "temporary tables" in said and "may be stopped" not in said
         status, answer = by_api.result()

@@ -1,0 +1,49 @@
+/* Privileged accounts and their writes: privileged.h. PURE. */
+#include "plan/privileged.h"
+
+#include "plan/evidence.h"
+#include "plan/position.h"
+
+void privileged_add_grant(const char *account, struct text *t)
+{
+    text_addf(t, "GRANT SELECT ON mysql.global_priv TO %s; GRANT SELECT ON mysql.roles_mapping TO %s;", account,
+              account);
+}
+
+bool privileged_describe(const struct view *view, const char *head, struct text *t)
+{
+    if (view == NULL) return false;
+    const struct view_privileged *p = &view->writers.privileged;
+    if (p->denied_to[0] != '\0') {
+        text_addf(t, "%sthe accounts that read_only does not stop are not known. On the master: ", head);
+        privileged_add_grant(p->denied_to, t);
+        return true;
+    }
+    if (p->names[0] == '\0') return false;
+    text_addf(t, "%sread_only does not stop %s: what they write on a replica or an old master is lost. Revoke "
+                 "READ_ONLY ADMIN from those of applications", head, p->names);
+    return true;
+}
+
+bool privileged_has_written(const struct fsm_cluster *cluster, const struct view *view, uint8_t server)
+{
+    if (view == NULL || cluster->master >= cluster->servers_n || server == cluster->master) return false;
+    const struct view_facts *f = &evidence_self(view, server)->facts;
+    const struct view_facts *master = &evidence_self(view, cluster->master)->facts;
+    if (!f->set || !master->set) return false;
+    bool receives = f->channels_n > 0 && f->channels[0].io == VIEW_IO_YES;
+    if (!f->read_only && !receives) return false; /* It may be promoted by hand: then its clients are right. */
+    if (position_has_own(cluster->flavour, f->binlog, master->binlog, f)) return true;
+    /* MariaDB's numbers do not show it once the master has passed them. */
+    return cluster->flavour == FLAVOUR_MARIADB && position_has_own(cluster->flavour, f->binlog, f->executed, f);
+}
+
+bool privileged_describe_writer(const struct fsm_cluster *cluster, const struct view *view, uint8_t server,
+                                struct text *t)
+{
+    if (view == NULL || server == cluster->master || view->writers.on[server].clients[0] == '\0') return false;
+    const struct view_writer *w = &view->writers.on[server];
+    if (w->is_seen) text_addf(t, "%s wrote there, not on the master: send that client to the master", w->clients);
+    else text_addf(t, "clients at work when it got a transaction of its own: %s", w->clients);
+    return true;
+}
