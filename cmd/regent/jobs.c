@@ -219,6 +219,8 @@ enum client_code target_ask_to_stop(struct target *t, bool restarts)
     text_addf(&text, "the agent of %s shuts mysqld down%s\n", t->server,
               restarts ? ", and starts it again" : ", until regent server start");
     if (is_master && is_in_maintenance(t)) text_add(&text, "WARNING: it stays master, so no server takes writes\n");
+    if (is_in_maintenance(t) && json_integer_value(json_object_get(window_of(t), "temporary_tables")) > 0)
+        text_add(&text, "WARNING: it has open temporary tables, so this is refused without --anyway\n");
     const struct question q = {.request = is_in_maintenance(t) ? NULL : &r, .more_steps = steps,
                                .verb = restarts ? "Restart the master" : "Stop the master", .name = t->server};
     return question_ask(t->cli, &q);

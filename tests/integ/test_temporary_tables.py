@@ -34,6 +34,7 @@ def test_restart_waits_for_temporary_tables(scene):
         assert status == 504 and answer["maintenance"]["temporary_tables"] == 1
     for words in (("server", "stop", "shop"), ("server", "restart", "shop"), ("stop-slave", "-h")):
         assert "temporary tables" in regent(stage, *words, "db3", code=5)
+    assert "temporary tables" in regent(stage, "server", "stop", "shop", "db3", "--dry-run")
     assert "may be stopped" not in regent(stage, "maintenance", "on", "db3", "--reason", "update", "--anyway")
 
     pooled.execute("INSERT INTO shop.basket VALUES (1)")
