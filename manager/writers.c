@@ -107,6 +107,7 @@ static bool judge_replica(const struct look *l, struct view_writer *result, int6
         (void)TEXT_COPY(result->clients, clients);
         result->is_seen = is_seen;
     }
+    result->is_new |= is_new;
     result->is_followed = true;
     result->due_at = mono_add_ms(now_of(l->owner), REPLICA_MS);
     return is_seen || watched_ms >= REPLICA_MS;

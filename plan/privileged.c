@@ -41,9 +41,17 @@ bool privileged_has_written(const struct fsm_cluster *cluster, const struct view
 bool privileged_describe_writer(const struct fsm_cluster *cluster, const struct view *view, uint8_t server,
                                 struct text *t)
 {
-    if (view == NULL || server == cluster->master || view->writers.on[server].clients[0] == '\0') return false;
+    if (view == NULL || server == cluster->master) return false;
     const struct view_writer *w = &view->writers.on[server];
-    if (w->is_seen) text_addf(t, "%s wrote there, not on the master: send that client to the master", w->clients);
-    else text_addf(t, "clients at work when it got a transaction of its own: %s", w->clients);
+    const char *accounts = view->writers.privileged.names;
+    if (w->is_seen) {
+        text_addf(t, "%s wrote there, not on the master: send that client to the master", w->clients);
+        return true;
+    }
+    if (cluster->servers[server].maintenance) return false; /* Most likely it was the operator. */
+    if (!w->is_new || (w->clients[0] == '\0' && accounts[0] == '\0')) return false;
+    text_add(t, "it got a transaction of its own");
+    if (w->clients[0] != '\0') text_addf(t, "; at work then: %s", w->clients);
+    if (accounts[0] != '\0') text_addf(t, "; read_only does not stop %s", accounts);
     return true;
 }

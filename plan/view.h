@@ -406,6 +406,7 @@ struct view_privileged {
 struct view_writer {
     char clients[VIEW_CLIENTS_SIZE]; /* "": not known. */
     bool is_seen;                    /* They were seen to write. Else they were only at work at that time. */
+    bool is_new;                     /* The transaction came while the server was followed. */
     bool is_followed;                /* The server was read shortly before, so a further transaction is a new one. */
     uint64_t mark;                   /* Hash of its own GTIDs at the last look. */
     struct mono due_at;              /* Of the next look. */

@@ -131,3 +131,13 @@ def test_single_write_on_a_replica(scene):
             session.cursor().execute("SET GLOBAL super_read_only = 0")
         session.cursor().execute(INSERT.format(1))
         wait_alarm(stage, "db3: ", "webshop@127.0.0.1")
+
+
+@pytest.mark.mariadb_in_full
+def test_writer_that_has_left(scene):
+    stage, _ = set_up(scene, "GRANT ALL ON *.* TO webshop", servers_n=3)
+    db1, _, db3 = stage.cluster.servers
+    stage.cluster.wait_caught_up(db1, [db3])
+    with db3.connect("webshop", "x", tcp=True) as session:
+        session.cursor().execute(INSERT.format(1))
+    wait_alarm(stage, "db3: ", "read_only does not stop 'webshop'@'%'")
