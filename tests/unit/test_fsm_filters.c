@@ -10,6 +10,7 @@
 #include "config/config.h"
 #include "fsm/filters.h"
 #include "plan_world.h"
+#include "proto/convert.h"
 
 #define DECLARED "binlog_ignore_db=cache,scratch, replicate_wild_do_table=shop.%,regent.%"
 
@@ -104,6 +105,22 @@ static void filters_need_version_3(void **state)
     assert_int_equal(fsm_command_needs(&command), 3);
 }
 
+static void snapshot_keeps_them(void **state)
+{
+    (void)state;
+    void *data = NULL;
+    size_t size = 0;
+    struct err e = {0};
+    w->state->version = 3;
+    w->state->version_since = w->state->index;
+    (void)TEXT_COPY(world_cluster(w)->filters, "binlog_ignore_db=cache");
+    assert_int_equal(proto_snapshot_encode(w->state, &data, &size), 0);
+    world_cluster(w)->filters[0] = '\0';
+    assert_int_equal(proto_snapshot_decode(w->state, data, size, &e), 0);
+    assert_string_equal(world_cluster(w)->filters, "binlog_ignore_db=cache");
+    free(data);
+}
+
 static void declared_filters_end_neither_proof_nor_membership(void **state)
 {
     (void)state;
@@ -129,6 +146,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(tables_are_left_out_as_the_servers_do_it, setup, teardown),
         cmocka_unit_test_setup_teardown(wrong_filters_are_refused, setup, teardown),
         cmocka_unit_test_setup_teardown(filters_need_version_3, setup, teardown),
+        cmocka_unit_test_setup_teardown(snapshot_keeps_them, setup, teardown),
         cmocka_unit_test_setup_teardown(declared_filters_end_neither_proof_nor_membership, setup, teardown),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
