@@ -12,7 +12,8 @@ def write(server, n):
 @pytest.mark.only_in_full
 @pytest.mark.parametrize("options", [
     "binlog_ignore_db=scratch", "replicate_ignore_db=scratch", "replicate_wild_ignore_table=scratch.%",
-    "replicate_wild_do_table=shop.% replicate_wild_do_table=regent.% replicate_wild_do_table=mysql.%"])
+    "replicate_wild_do_table=shop.% replicate_wild_do_table=regent.% replicate_wild_do_table=mysql.% "
+    "replicate_wild_do_table=performance_schema.%"])
 def test_a_cluster_with_declared_filters_is_managed(scene, options):
     manage(scene, options)
 
