@@ -31,8 +31,8 @@ static void watch_process(struct agent *a)
     if (a->report.is_running == (a->mysqld.pid != 0)) return;
     a->report.is_running = a->mysqld.pid != 0;
     a->has_news = true;
-    /* A failover may wait for the report that a master has ended, so that one goes first. */
-    a->package_at = a->order.is_master ? mono_add_ms(clock_mono(), AGENT_TICK_MS) : MONO_NEVER;
+    /* The failover of a master goes first. A start that is ordered meanwhile asks dpkg itself. */
+    a->package_at = a->order.is_master ? mono_add_ms(clock_mono(), FIND_MS) : MONO_NEVER;
     log_info("agent.mysqld", "text=\"mysqld %s\"", a->report.is_running ? "runs" : "has ended");
 }
 
