@@ -87,6 +87,9 @@ export interface Cluster {
     nodes?: { name: string; role: string; address: string; health: string; reason: string }[];
     lease?: { state: string; length_ms: number };
     advice: string[];
+    /** An older leader sends neither. */
+    caveats?: string[];
+    writers?: string[];
 }
 
 export interface Status {

@@ -25,6 +25,7 @@ export interface Operation {
 }
 
 const TO: Option = { name: "to", label: "New master", type: "server", hint: "the best one" };
+const ANYWAY: Option = { name: "anyway", label: "Continue against Regent's advice", type: "flag", loses: true };
 const COPY: Option[] = [
     { name: "from", label: "Copy from", type: "server", hint: "the best donor" },
     { name: "dump", label: "Copy by a dump, not by files", type: "flag" },
@@ -35,7 +36,7 @@ export const OPERATIONS: Record<string, Operation> = {
     switchover: {
         ...PLAIN,
         label: "Switch over",
-        options: [TO],
+        options: [TO, ANYWAY],
         hasDryRun: true,
         end: "plan",
         target: "to",
@@ -61,6 +62,7 @@ export const OPERATIONS: Record<string, Operation> = {
         options: [
             { name: "reason", label: "Reason", type: "text", hint: "kernel update" },
             { name: "for", label: "For", type: "time" },
+            ANYWAY,
         ],
         purpose: "Regent keeps its hands off, so that you can work there.",
     },

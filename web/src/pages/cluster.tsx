@@ -34,6 +34,11 @@ function Findings({ cluster }: { cluster: Cluster }) {
                     {sentence(brake.text)}
                 </Note>
             ))}
+            {[...(cluster.caveats ?? []), ...(cluster.writers ?? [])].map((text) => (
+                <Note key={text} tone="warn">
+                    {sentence(text)}
+                </Note>
+            ))}
             {cluster.advice.map((text) => (
                 <Note key={text} tone="plain">
                     <strong>Advice:</strong> {sentence(text)}
