@@ -28,6 +28,8 @@ bool failover_is_lost(const struct work *w, uint8_t server, int64_t after_ms);
 const char *failover_error(const struct work *w, uint8_t server, enum verb_kind kind);
 /* True while the candidate executes transactions, however long the last one takes. */
 bool failover_is_moving(const struct work *w);
+/* True while the applier of 'server' runs and has more to execute, and for some seconds after its last transaction. */
+bool failover_is_busy(const struct work *w, uint8_t server);
 /* True when the source of 'server' has purged the transactions that it asks for, or never had them: waiting is
  * useless. */
 bool failover_is_refused(const struct work *w, uint8_t server, enum verb_kind kind);

@@ -292,10 +292,13 @@ bool failover_fail_restarted(struct work *w)
     return true;
 }
 
+/* One that still executes its relay log could not open sooner than it can acknowledge. */
 static bool has_other_candidate(const struct work *w)
 {
     for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
-        if (i != w->plan->to && i != w->plan->from && choose_problem(w, i) == NULL) return true;
+        if (i != w->plan->to && i != w->plan->from && choose_problem(w, i) == NULL && !failover_is_busy(w, i)) {
+            return true;
+        }
     }
     return false;
 }
@@ -333,7 +336,14 @@ static void wait_for_acker(struct work *w, enum verb_kind kind)
     uint8_t to = w->plan->to, acker = awaited_acker(w);
     failover_wait_for(w, to, kind);
     const struct verb_outcome *o = work_outcome(w, acker, VERB_FOLLOW);
-    if (o == NULL || o->error[0] == '\0') return;
+    if (o == NULL) return;
+    if (o->error[0] == '\0') {
+        if (work_step_ms(w) >= ACKER_MS && failover_is_busy(w, acker)) {
+            WORK_WHY(w, "%s: %s acknowledges for %s when it has executed its relay log", fsm_step_name(w->plan->step),
+                     work_name(w, acker), work_name(w, to));
+        }
+        return;
+    }
     WORK_WHY(w, "%s: %s does not acknowledge for %s yet: %s", fsm_step_name(w->plan->step), work_name(w, acker),
              work_name(w, to), o->error);
 }

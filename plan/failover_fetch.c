@@ -1,7 +1,7 @@
 /* FAILOVER, steps APPLY and CATCH_UP: the candidate gets all that was acknowledged. PURE. A4.
  *
  * It executes what it received, then fetches the rest from the server that holds it. Failure modes: it executes nothing
- * (another candidate that received as much is tried, or the old master if it is back); the holder is lost (the plan
+ * (another candidate that has executed it is tried, or the old master if it is back); the holder is lost (the plan
  * continues without it when the candidate proves everything by itself). */
 #include "lib/base/mark.h"
 #include "plan/choose.h"
@@ -13,11 +13,13 @@ enum { IDLE_MS = 15000 }; /* Of a candidate that applies nothing, before another
 
 /* --- APPLY --- */
 
+/* A server that is at the same long statement, or has only just finished it, would be no faster. */
 static bool can_replace_candidate(const struct work *w, uint8_t server)
 {
     if (server == w->plan->to || server == w->plan->from || choose_problem_of_holder(w, server) != NULL) return false;
-    const struct fsm_finding *found = w->plan->found;
-    return position_contains(w->cluster->flavour, found[server].received, found[w->plan->to].received);
+    const struct view_facts *f = &evidence_self(w->in->view, server)->facts;
+    const char *wanted = w->plan->step == STEP_APPLY ? w->plan->found[w->plan->to].received : w->plan->target;
+    return f->unmoved_ms >= IDLE_MS && position_contains(w->cluster->flavour, f->executed, wanted);
 }
 
 /* The old master is back. Only another plan can use it (plan/reopen.c). */
@@ -28,9 +30,9 @@ static bool is_master_back(const struct work *w)
            text_equal(evidence_self(w->in->view, from)->facts.identity, w->cluster->servers[from].identity);
 }
 
-/* The candidate executes nothing: its applier hangs, or runs one long transaction. Another server that received as much
- * may be faster, and the next plan tries that server first (choose_candidate). */
-static bool fail_idle(struct work *w)
+/* The candidate executes nothing: its applier hangs, or runs one long transaction. If another server has executed all
+ * of it, the next plan tries that server first (choose_candidate). */
+static bool fail_idle(struct work *w, enum verb_kind kind)
 {
     const struct view_observation *seen = evidence_self(w->in->view, w->plan->to);
     if (w->plan->by_operator || work_step_ms(w) < IDLE_MS || !evidence_ok(w->cluster, seen)) return false;
@@ -38,16 +40,16 @@ static bool fail_idle(struct work *w)
     for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
         if (!can_replace_candidate(w, i)) continue;
         struct text reason = work_fail(w);
-        text_addf(&reason, "%s has applied nothing for %d s; %s has received as much and is tried next: %s",
+        text_addf(&reason, "%s has applied nothing for %d s; %s has executed all of it and is tried next: %s",
                   work_name(w, w->plan->to), IDLE_MS / 1000, work_name(w, i),
-                  failover_error(w, w->plan->to, VERB_APPLY));
+                  failover_error(w, w->plan->to, kind));
         return true;
     }
     if (!is_master_back(w)) return false;
     MARK(apply_master_is_back);
     struct text reason = work_fail(w);
     text_addf(&reason, "%s has applied nothing for %d s, and %s is back: %s", work_name(w, w->plan->to), IDLE_MS / 1000,
-              work_name(w, w->plan->from), failover_error(w, w->plan->to, VERB_APPLY));
+              work_name(w, w->plan->from), failover_error(w, w->plan->to, kind));
     return true;
 }
 
@@ -71,7 +73,7 @@ void failover_apply(struct work *w)
     work_target(work_ask(w, to, VERB_APPLY), w->plan->found[to].received);
     if (work_is_done(w, to, VERB_APPLY)) {
         (void)work_advance(w, w->plan->holder != FSM_SERVER_NONE ? STEP_CATCH_UP : STEP_PROMOTE);
-    } else if (!failover_fail_if_stuck(w, VERB_APPLY) && !fail_idle(w)) {
+    } else if (!failover_fail_if_stuck(w, VERB_APPLY) && !fail_idle(w, VERB_APPLY)) {
         describe_applying(w);
     }
 }
@@ -130,10 +132,17 @@ static void fail_past(struct work *w)
               work_name(w, w->plan->from), to);
 }
 
+/* The holder can send only what it has executed. Clients wait for that only if it may have been acknowledged. */
+static bool awaits_holder(const struct work *w)
+{
+    return !fsm_holder_is_dispensable(w->cluster, w->plan) && failover_is_busy(w, w->plan->holder);
+}
+
 /* The leader or the candidate could not reach the holder for long, or the holder has sent nothing. */
 static bool is_holder_lost(const struct work *w)
 {
     if (failover_is_lost(w, w->plan->holder, FAILOVER_LOST_MS)) return true;
+    if (failover_is_busy(w, w->plan->to) || awaits_holder(w)) return false;
     return work_step_ms(w) >= WORK_GIVE_UP_MS && !failover_is_moving(w);
 }
 
@@ -155,9 +164,11 @@ void failover_catch_up(struct work *w)
         leave_holder(w);
         return;
     }
+    if (fail_idle(w, VERB_CATCH_UP)) return;
     struct verb *v = work_ask(w, to, VERB_CATCH_UP);
     work_source(w, v, w->plan->holder);
     work_target(v, w->plan->target);
     if (failover_is_lost(w, to, FAILOVER_LOST_MS)) (void)failover_fail_if_stuck(w, VERB_CATCH_UP);
-    else failover_wait_for(w, to, VERB_CATCH_UP);
+    else if (failover_is_moving(w) || !awaits_holder(w)) failover_wait_for(w, to, VERB_CATCH_UP);
+    else WORK_WHY(w, "catch up: %s still executes what %s needs", work_name(w, w->plan->holder), work_name(w, to));
 }

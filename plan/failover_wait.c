@@ -2,6 +2,7 @@
 #include "lib/base/mark.h"
 #include "plan/evidence.h"
 #include "plan/failover.h"
+#include "plan/position.h"
 
 enum {
     MOVING_MS = 5000,  /* A position that changed within this time still moves, and is waited for without limit. */
@@ -27,6 +28,15 @@ bool failover_is_moving(const struct work *w)
     const struct view_observation *seen = evidence_self(w->in->view, w->plan->to);
     int64_t unmoved_ms = seen->facts.unmoved_ms;
     return evidence_ok(w->cluster, seen) && unmoved_ms >= 0 && unmoved_ms < MOVING_MS;
+}
+
+bool failover_is_busy(const struct work *w, uint8_t server)
+{
+    const struct view_observation *seen = evidence_self(w->in->view, server);
+    const struct view_facts *f = &seen->facts;
+    if (!evidence_ok(w->cluster, seen) || f->channels_n != 1) return false;
+    if (f->unmoved_ms >= 0 && f->unmoved_ms < MOVING_MS) return true;
+    return f->channels[0].applier && !position_contains(w->cluster->flavour, f->executed, f->channels[0].received);
 }
 
 /* True when its source has purged the transactions that it asks for, or never had them: waiting is useless. */

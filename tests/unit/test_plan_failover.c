@@ -198,10 +198,13 @@ static void a_candidate_that_progresses_is_waited_for(void **state)
     f->unmoved_ms = 14000;
     assert_stays();
     assert_non_null(strstr(update.why, "executes nothing at the moment: what it said"));
-    f->unmoved_ms = 15000; /* db3 has received as much. */
+    f->unmoved_ms = 15000; /* db3 has executed it, but only just. */
+    h->view.managers[0].servers[DB3].facts.unmoved_ms = 1000;
+    assert_stays();
+    h->view.managers[0].servers[DB3].facts.unmoved_ms = 15000;
     assert_fails();
-    assert_non_null(strstr(update.command.u.plan_end.reason, "db3 has received as much"));
-    TEXT_COPY(plan->found[DB3].received, "0-11-1233");
+    assert_non_null(strstr(update.command.u.plan_end.reason, "db3 has executed all of it"));
+    TEXT_COPY(h->view.managers[0].servers[DB3].facts.executed, "0-11-1233"); /* It is at the same statement. */
     handmade_fails(h, DB1, VIEW_REFUSED);
     assert_stays();
     handmade_fails(h, DB1, VIEW_OK); /* The old master is back, and can go on itself. */
@@ -243,6 +246,27 @@ static void what_the_candidate_lacks_is_fetched_from_the_holder(void **state)
     says(DB2, VERB_CATCH_UP, VERB_STATE_FAILED, 10)->diverged = true;
     assert_fails();
     (void)says(DB2, VERB_CATCH_UP, VERB_STATE_RUNNING, 10);
+    assert_stays();
+}
+
+static void a_long_statement_does_not_end_the_fetch(void **state)
+{
+    struct view_observation *seen = h->view.managers[0].servers;
+    (void)state;
+    at_step(STEP_CATCH_UP);
+    handmade_fails(h, DB1, VIEW_REFUSED);
+    handmade_fails(h, DB3, VIEW_REFUSED);
+    plan->holder = DB4;
+    plan->ended_reigns_n = 1;
+    plan->ended_reigns[0] = cluster->reigns[0];
+    plan->ended_reigns[0].ackers = FSM_BIT(DB4);
+    step_ms = seen[DB2].facts.unmoved_ms = seen[DB4].facts.unmoved_ms = 60000;
+    TEXT_COPY(seen[DB4].facts.executed, "0-11-1233");
+    assert_stays();
+    assert_non_null(strstr(update.why, "db4 still executes"));
+    TEXT_COPY(seen[DB4].facts.executed, "0-11-1234");
+    TEXT_COPY(seen[DB2].facts.executed, "0-11-1233");
+    seen[DB4].facts.unmoved_ms = 10000;
     assert_stays();
 }
 
@@ -697,6 +721,7 @@ int main(void)
         TEST(sessions_ended_for_their_locks_are_events),
         TEST(what_the_candidate_lacks_is_fetched_from_the_holder),
         TEST(a_lost_holder_is_left_only_when_it_may_be),
+        TEST(a_long_statement_does_not_end_the_fetch),
         TEST(a_clock_that_jumps_leaves_no_candidate),
         TEST(a_candidate_is_promoted_with_all_of_the_target),
         TEST(the_listed_acker_is_one_that_can_acknowledge),
