@@ -146,6 +146,8 @@ static const char *judge_gtid(const struct judged *j)
 static const char *judge_heartbeat(const struct judged *j)
 {
     if (j->ch == NULL) return NULL;
+    /* On MariaDB the change would discard hours of relay log, which the master may have purged. */
+    if (j->ch->delay_s > 0) return NULL;
     uint32_t period_ms = j->ch->heartbeat_period_ms;
     if (period_ms > 0 && period_ms <= j->w->cluster->timeout_ms / 4) return NULL;
     return ADVICE(j->f, "its heartbeats are too rare to detect a silent master: set ", ADVICE_SOURCE,

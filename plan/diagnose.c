@@ -197,7 +197,8 @@ static enum witness silence_by(const struct fsm_cluster *cluster, uint8_t server
     const struct view_channel *ch = evidence_channel_from(cluster, &o->facts, cluster->master);
     if (ch == NULL) return apart_witness(cluster, server, &o->facts);
     if (idle_when_probed_ms(o, ch) >= cluster->timeout_ms) {
-        return ch->io != VIEW_IO_YES || reports_silence(cluster, ch) ? WITNESS_LOST : WITNESS_STALE;
+        if (ch->io != VIEW_IO_YES || reports_silence(cluster, ch)) return WITNESS_LOST;
+        return ch->delay_s > 0 ? WITNESS_NONE : WITNESS_STALE; /* A delayed replica is enrolled without heartbeats. */
     }
     if (ch->io == VIEW_IO_YES) return ch->idle_ms >= 0 ? WITNESS_HEARS : WITNESS_STALE;
     return ch->idle_ms < 0 ? WITNESS_LOST : WITNESS_STALE;

@@ -43,7 +43,7 @@ static void advise_heartbeats(const struct report_cluster *c, json_t *lines)
         if (facts == NULL || s->state != SERVER_MEMBER || facts->channels_n != 1) continue;
         uint32_t period_ms = facts->channels[0].heartbeat_period_ms;
         bool is_frequent = period_ms > 0 && period_ms <= c->cluster->timeout_ms / 4;
-        if (is_frequent || facts->channels[0].io != VIEW_IO_YES) continue;
+        if (is_frequent || facts->channels[0].io != VIEW_IO_YES || facts->channels[0].delay_s > 0) continue;
         json_t *line = json_sprintf("%s: its heartbeats are too rare to detect a silent master. While the master works "
                                     "and it has no lag: %s", s->name,
                                     ADVICE(facts, "", ADVICE_CHANGE("HEARTBEAT_PERIOD = 0.25", ", "), " there"));
