@@ -230,6 +230,22 @@ static void note_progress(const struct observe_cluster *cl, struct observe_serve
     if (is->channels_n > 0 && has_more) s->fed_at = now;
 }
 
+/* A plan that failed explains a stop only until the server replicates again (plan/stopped.c). */
+static void note_resumed(const struct observe *o, struct observe_server *s, const struct view_facts *was,
+                         struct view_facts *is)
+{
+    enum { LAST_VERB_MS = 5000 }; /* A verb may still stop it for so long after the end of its plan. */
+    bool is_same = was->token == is->token && is_same_incarnation(was, is);
+    is->has_resumed = is_same && was->has_resumed;
+    if (is->has_resumed) return;
+    const struct fsm_state *state = o->ports->consensus.state(o->ports->ctx);
+    bool runs = is->channels_n == 1 && is->channels[0].io == VIEW_IO_YES && is->channels[0].applier;
+    bool has_ended = state->clusters[s->cluster].plan != is->token && is->token % FSM_TOKEN_STEP <= state->index;
+    if (!is_same || !runs || !has_ended) s->resumed_at = MONO_NEVER;
+    else if (!mono_is_set(s->resumed_at)) s->resumed_at = now_of(o);
+    else is->has_resumed = mono_since_ms(now_of(o), s->resumed_at) - s->took_ms >= LAST_VERB_MS;
+}
+
 /* Takes the result of an attempt. 'facts' is NULL unless the answer was complete. */
 static void note_attempt(struct observe *o, struct observe_server *s, enum view_outcome outcome, const char *error,
                          struct view_facts *facts)
@@ -252,6 +268,7 @@ static void note_attempt(struct observe *o, struct observe_server *s, enum view_
         int64_t stalled_ms = note_flow(s, &mine->facts, facts, now);
         int64_t hung_ms = note_hung(s, &mine->facts, facts, now);
         s->took_ms = mine->took_ms;
+        note_resumed(o, s, &mine->facts, facts);
         keep_unlogged(s, &mine->facts, facts);
         uint32_t clients_ms = note_clients(s, &mine->facts, facts, now);
         const struct view_ndb *ndb = &mine->facts.ndb;

@@ -46,6 +46,7 @@ struct observe_server {
     struct mono stuck_since;   /* The same without those that wait for a lock or for space: view_commits.stuck_ms. */
     struct mono acked_at;      /* A commit of this incarnation was acknowledged then, or later. */
     struct mono clients_at;    /* The number of semi-sync clients was seen to change, or was seen first. */
+    struct mono resumed_at;    /* Since then both threads were seen to run, after the plan of its token had ended. */
     struct mono moved_at;      /* The executed position was seen to change, or was seen first. */
     int64_t took_ms; /* Duration of the last probe with a complete answer. */
     struct mono binlog_asked_at; /* The question of probe_write_binlog() was sent to this incarnation. */

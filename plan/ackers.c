@@ -6,6 +6,7 @@
 #include "plan/position.h"
 #include "plan/protect.h"
 #include "plan/repair.h"
+#include "plan/stopped.h"
 
 /* --- of the current reign --- */
 
@@ -57,7 +58,7 @@ fsm_set ackers_working(const struct work *w)
     fsm_set working = ackers_attached(w);
     if (degrade_is_hopeless(w)) working = find_unstuck(w, working);
     for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
-        if (fsm_server_steps_down(&w->cluster->servers[i])) working &= ~FSM_BIT(i);
+        if (fsm_server_steps_down(&w->cluster->servers[i]) || stopped_applier_by_hand(w, i)) working &= ~FSM_BIT(i);
     }
     return working;
 }

@@ -17,6 +17,7 @@
 #include "plan/sick.h"
 #include "plan/stop.h"
 #include "plan/stop_device.h"
+#include "plan/stopped.h"
 #include "plan/unit.h"
 
 static const struct view_facts *facts_of(const struct work *w, uint8_t server)
@@ -92,6 +93,9 @@ static const char *find_problem(const struct work *w, uint8_t server, bool is_na
         return "it is writable";
     }
     const struct view_channel *ch = first_channel(f);
+    if (!is_named && stopped_is_spared(w, server)) {
+        return ADVICE(f, "it was stopped by hand: ", ADVICE_START, " there when it may resume");
+    }
     /* REVOKE starts an applier that can run again, before it stops the receiver. */
     const char *broken = ch != NULL ? passing_applier_problem(f, ch) : NULL;
     if (broken != NULL && !(is_named && ch->io != VIEW_IO_NO)) {
@@ -287,6 +291,8 @@ static bool can_acknowledge(const struct work *w, uint8_t server, uint8_t to)
 {
     uint8_t from = w->plan != NULL ? w->plan->from : w->cluster->master;
     if (server == to || server == from || !is_member(w, server)) return false;
+    /* A master that stays has all that a stopped acker has, so there is no reason to start that one. */
+    if (to == from ? stopped_by_hand(w, server) : stopped_is_spared(w, server)) return false;
     if (!evidence_reached(w->cluster, w->in->view, server) || filter_problem(w, server) != NULL) return false;
     if (sick_replica_problem(w, server) != NULL || errant_is_in(w, choose_received(w, server))) return false;
     const struct view_facts *f = facts_of(w, server);

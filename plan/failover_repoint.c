@@ -13,6 +13,7 @@
 #include "plan/position.h"
 #include "plan/proof.h"
 #include "plan/series.h"
+#include "plan/stopped.h"
 
 enum {
     REPOINT_MS = 5000,  /* For replicas to follow, */
@@ -73,6 +74,11 @@ static void add_later(const struct work *w, fsm_set later, struct text *t)
 {
     for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
         if (!fsm_set_has(later, i)) continue;
+        if (stopped_is_spared(w, i)) {
+            text_addf(t, "%s was stopped by hand, and follows %s when it is started\n", work_name(w, i),
+                      work_name(w, w->plan->to));
+            continue;
+        }
         text_addf(t, "%s does not follow %s yet, and is repointed as soon as it can: %s\n", work_name(w, i),
                   work_name(w, w->plan->to),
                   failover_is_applying(w, i) ? "it still applies what it received" : failover_error(w, i, VERB_FOLLOW));
@@ -116,12 +122,22 @@ static bool is_shrinking(const struct work *w, fsm_set off)
     return (reign->ackers & ~off) != fsm_plan_ackers(w->plan);
 }
 
+/* By the wall clock, which may have been set back. */
+static int64_t plan_age_ms(const struct work *w)
+{
+    int64_t age_ms = (w->in->wall.us - w->plan->started.us) / 1000;
+    return age_ms > work_step_ms(w) ? age_ms : work_step_ms(w);
+}
+
 /* MySQL takes a replica that has a part of the old master's tail, and so does MariaDB with gtid_ignore_duplicates. So
  * one that REVOKE has missed is read first. */
 static bool may_follow(const struct work *w, uint8_t server)
 {
     bool is_mariadb = w->cluster->flavour == FLAVOUR_MARIADB;
     const struct view_observation *o = evidence_self(w->in->view, server);
+    /* An operator may have stopped it a moment before the switchover. */
+    bool is_unread = w->plan->kind == PLAN_SWITCHOVER && !evidence_is_after(o, plan_age_ms(w));
+    if (is_unread || !o->facts.set) return false;
     if ((is_mariadb && !o->facts.ring.ignores_duplicates) || w->plan->kind != PLAN_FAILOVER) return true;
     if (w->plan->found[server].set || work_outcome(w, server, VERB_FOLLOW) != NULL) return true;
     if (!evidence_ok(w->cluster, o) || !evidence_is_after(o, work_step_ms(w))) return false;
@@ -135,6 +151,7 @@ bool failover_repoint_others(struct work *w)
     fsm_set hopeless = 0, awaited = find_missing(w, &hopeless);
     events_hand_over(w, work_ask(w, w->plan->to, VERB_CLEAR));
     for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
+        if (stopped_is_spared(w, i)) awaited &= ~FSM_BIT(i);
         if (fsm_set_has(awaited, i) && may_follow(w, i)) work_source(w, work_ask(w, i, VERB_FOLLOW), w->plan->to);
     }
     if (work_step_ms(w) >= APPLYING_MS) awaited &= ~find_applying(w, awaited);

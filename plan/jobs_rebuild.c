@@ -22,6 +22,7 @@
 #include "plan/position.h"
 #include "plan/repair.h"
 #include "plan/returning.h"
+#include "plan/stopped.h"
 #include "plan/verify.h"
 
 enum {
@@ -130,6 +131,7 @@ const char *rebuild_find_hindrance(const struct work *w, uint8_t server)
     }
     if (f->channels_n > 0 && f->channels[0].delay_s > 0)
         return "it is a delayed replica, whose old data is its purpose";
+    if (stopped_by_hand(w, server)) return "it was stopped by hand, perhaps to keep its data";
     if (f->outside_n > 0) return "it has a channel from outside of the cluster, which a rebuild drops";
     return filter_problem(w, server) != NULL ? "it leaves data out, and would do so again" : NULL;
 }

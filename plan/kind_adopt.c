@@ -15,6 +15,7 @@
 #include "plan/promoted.h"
 #include "plan/received.h"
 #include "plan/repair.h"
+#include "plan/stopped.h"
 
 enum { CLEAR_MS = 3000 };
 
@@ -127,6 +128,7 @@ static bool repoint_chained(struct work *w)
         const struct fsm_server *s = &w->cluster->servers[i];
         bool is_chained = promoted_is_followed(w->cluster, w->in->view, w->plan->from, i);
         if (i == w->plan->to || s->state != SERVER_MEMBER || s->maintenance) continue;
+        if (stopped_is_spared(w, i)) continue;
         if (!is_chained && work_outcome(w, i, VERB_FOLLOW) == NULL) continue;
         work_source(w, work_ask(w, i, VERB_FOLLOW), w->plan->to);
         is_all = is_all && work_is_done(w, i, VERB_FOLLOW);

@@ -21,6 +21,7 @@
 #include "plan/protect.h"
 #include "plan/repair.h"
 #include "plan/series.h"
+#include "plan/stopped.h"
 
 enum {
     PREPARE_MS = 1000,
@@ -116,6 +117,7 @@ static bool is_backup_lost(const struct work *w)
     if (backup == FSM_SERVER_NONE || w->cluster->servers[backup].state != SERVER_MEMBER) return true;
     if (fsm_server_steps_down(&w->cluster->servers[backup])) return true;
     if (repair_is_lost(w, backup) || is_backup_unlisted(w)) return true;
+    if (stopped_applier_by_hand(w, backup) && work_is_read_since(w, backup)) return true;
     if (ackers_are_several(w) && fsm_set_has(ackers_working(w), backup)) return false;
     return !is_async(w) && degrade_is_hopeless(w) && work_is_read_since(w, w->cluster->master);
 }
@@ -213,7 +215,8 @@ bool attach_begin_urgent(struct work *w)
     MARK(attach_replaces);
     uint8_t backup = w->cluster->backup;
     bool leaves = backup != FSM_SERVER_NONE && fsm_server_steps_down(&w->cluster->servers[backup]);
-    propose(w, server, leaves ? "backup-leaves" : "backup-lost");
+    bool is_stopped = backup != FSM_SERVER_NONE && stopped_applier_by_hand(w, backup);
+    propose(w, server, leaves ? "backup-leaves" : is_stopped ? "backup-stopped" : "backup-lost");
     return true;
 }
 

@@ -18,6 +18,7 @@
 #include "plan/proof.h"
 #include "plan/protect.h"
 #include "plan/repair.h"
+#include "plan/stopped.h"
 
 enum { STEP_MS = 4000, RETRY_MS = 2000 };
 
@@ -55,11 +56,12 @@ bool detach_is_possible(const struct work *w, uint8_t server)
     return fsm_set_has(choose_reached(w), server) || can_be_locked_out(w, server);
 }
 
-/* One of several that is only stopped, or on its way back, stays until enough others work. */
+/* One of several whose receiver is stopped, or that is on its way back, stays until enough others work. */
 static bool is_one_too_many(const struct work *w, const struct fsm_reign *reign, uint8_t server)
 {
     const struct fsm_server *s = &w->cluster->servers[server];
-    bool is_useless = s->state != SERVER_MEMBER || fsm_server_steps_down(s) || repair_is_lost(w, server);
+    bool is_useless = s->state != SERVER_MEMBER || fsm_server_steps_down(s) || repair_is_lost(w, server) ||
+                      stopped_applier_by_hand(w, server);
     return fsm_set_count(ackers_working(w) & ~FSM_BIT(server)) >= (is_useless ? reign->k : ackers_wanted(w));
 }
 
@@ -76,6 +78,13 @@ static bool is_surplus(const struct work *w, const struct fsm_reign *reign, uint
     return server != backup && fsm_set_has(reign->ackers, backup) && repair_is_attached(w, backup);
 }
 
+static const char *find_verdict(const struct work *w, uint8_t server)
+{
+    if (!fsm_set_has(choose_reached(w), server)) return lost;
+    bool is_receiving = evidence_self(w->in->view, server)->facts.channels[0].io != VIEW_IO_NO;
+    return is_receiving && stopped_applier_by_hand(w, server) ? STOPPED_APPLIER_VERDICT : "acker-surplus";
+}
+
 bool detach_begin(struct work *w)
 {
     const struct fsm_reign *reign = fsm_reign_current(w->cluster);
@@ -87,7 +96,7 @@ bool detach_begin(struct work *w)
         struct fsm_cmd_plan_begin *b = work_begin(w, PLAN_DETACH);
         b->from = i;
         b->to = w->cluster->master;
-        (void)TEXT_COPY(b->verdict, fsm_set_has(choose_reached(w), i) ? "acker-surplus" : lost);
+        (void)TEXT_COPY(b->verdict, find_verdict(w, i));
         WORK_WHY(w, "%s is to leave the ackers", work_name(w, i));
         return true;
     }

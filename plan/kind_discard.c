@@ -13,6 +13,7 @@
 #include "plan/repair.h"
 #include "plan/ring.h"
 #include "plan/saving.h"
+#include "plan/stopped.h"
 
 enum { GIVE_UP_MS = 30000, DRAIN_MS = 2000, RETRY_MS = 2000 };
 
@@ -120,7 +121,7 @@ static void walk(struct work *w, enum fsm_step next)
     }
     for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
         if (i == w->plan->from || w->cluster->servers[i].state != SERVER_MEMBER) continue;
-        if (w->cluster->servers[i].maintenance || repair_is_lost(w, i)) lost |= FSM_BIT(i);
+        if (w->cluster->servers[i].maintenance || repair_is_lost(w, i) || stopped_is_spared(w, i)) lost |= FSM_BIT(i);
         else if (!is_through(w, i)) late |= FSM_BIT(i);
     }
     struct text why = TEXT_ON(w->update->why);

@@ -12,6 +12,7 @@
 #include "plan/failover.h"
 #include "plan/gate.h"
 #include "plan/kind.h"
+#include "plan/stopped.h"
 
 /* --- its beginning --- */
 
@@ -31,7 +32,9 @@ void failover_propose(struct work *w, uint8_t to, uint8_t acker)
     b->acker = acker;
     (void)TEXT_COPY(b->verdict, d->acts ? diagnosis_name(d->row) : GATE_OPEN_SUCCESSOR);
     diagnose_describe(w->cluster, w->in->view, d);
-    (void)TEXT_COPY(b->evidence, d->evidence);
+    struct text evidence = TEXT_ON(b->evidence);
+    stopped_add_ackers(w, &evidence);
+    text_add(&evidence, d->evidence);
     if (to == b->from) {
         WORK_WHY(w, "%s: %s continues as master", diagnosis_text(d->row), work_name(w, to));
     } else if (d->acts) {

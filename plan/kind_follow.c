@@ -47,6 +47,7 @@
 #include "plan/proof.h"
 #include "plan/protect.h"
 #include "plan/repair.h"
+#include "plan/stopped.h"
 
 enum {
     REFUSED_MS = 2500,       /* Of attempts that fail, */
@@ -171,22 +172,13 @@ static bool is_returning(const struct work *w, uint8_t server)
 static bool is_amiss(const struct work *w, uint8_t server, const struct view_facts *f)
 {
     const struct view_channel *ch = only_channel(f);
+    if (stopped_by_hand(w, server)) return true;
     return is_stopped(w, f) || is_held_up(w, f) || (is_returning(w, server) && ch != NULL && !ch->applier);
 }
 
-/* A restart takes MariaDB's received position, and MySQL's Source_Server_Id. */
 static bool was_restarted(const struct work *w, const struct view_channel *ch)
 {
-    bool has_forgotten = w->cluster->flavour == FLAVOUR_MARIADB ? ch->received[0] == '\0' : ch->source_server_id == 0;
-    return ch->io == VIEW_IO_NO && !ch->applier && has_forgotten;
-}
-
-/* True when a plan of ours changed it last, and ended before it could finish, or was to stop it. */
-static bool was_left(const struct work *w, uint8_t server)
-{
-    const struct fsm_plan *p = fsm_plan_find(w->in->state, facts_of(w, server)->token);
-    if (p == NULL || p->cluster != w->in->cluster || !plan_kind_find(p->kind)->stops_receivers) return false;
-    return p->state == PLAN_STATE_FAILED || p->state == PLAN_STATE_ABORTED || p->kind == PLAN_HALT;
+    return stopped_by_restart(w->cluster->flavour, ch);
 }
 
 static bool has_error(const struct view_channel *ch)
@@ -269,6 +261,16 @@ bool follow_is_hopeless(const struct work *w, uint8_t server)
     return has_error(ch) || (was_restarted(w, ch) && is_diverged(w, server));
 }
 
+/* A replaced master that runs would send the transactions that its successor lacks. */
+static bool has_quarantined_source(const struct work *w, const struct view_facts *f)
+{
+    for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
+        if (w->cluster->servers[i].state != SERVER_QUARANTINED || !is_ours(w, i)) continue;
+        if (evidence_channel_from(w->cluster, f, i) != NULL) return true;
+    }
+    return false;
+}
+
 /* Why Regent does not start a stopped replica, and what to do; NULL: Regent starts it. */
 static const char *refusal(const struct work *w, uint8_t server)
 {
@@ -281,28 +283,34 @@ static const char *refusal(const struct work *w, uint8_t server)
         return "it has transactions of the old master that the new one lacks: it follows once they are undone on that "
                "server; else save its data directory, then rebuild it";
     }
-    if (has_error(ch)) return ADVICE(f, "it stopped on an error: correct its cause, then ", ADVICE_START, " there");
+    const char *by_hand = ADVICE(f, "it was stopped by hand: ", ADVICE_START, " when it may resume");
+    /* A former master may lack the binary logs that the present one has. */
+    bool has_wrong_source = ch->sql_errno == 0 && follows_returned_master(w, server);
+    if (has_error(ch) && !has_wrong_source) {
+        return ADVICE(f, "it stopped on an error: correct its cause, then ", ADVICE_START, " there");
+    }
     if (!ch->gtid && !was_restarted(w, ch)) {
         return ADVICE(f, "it replicates without GTID: ", ADVICE_CHANGE_TO_GTID, " there");
     }
-    bool is_ours_to_start = was_restarted(w, ch) || was_left(w, server) || has_given_up(ch) || is_held_up(w, f) ||
-                            was_passed_over(w, server) || is_locked_out(w, f) || has_old_address(w, f) ||
-                            is_returning(w, server);
+    if (stopped_by_hand(w, server) && has_quarantined_source(w, f)) {
+        return "it was stopped by hand, and a start there would fetch from a quarantined server: when it may resume, "
+               "run regent maintenance on, then off, for it";
+    }
+    if (stopped_by_hand(w, server)) return by_hand;
+    bool is_ours_to_start = was_restarted(w, ch) || stopped_by_plan(w, server) || has_given_up(ch) ||
+                            is_held_up(w, f) || was_passed_over(w, server) || is_locked_out(w, f) ||
+                            has_old_address(w, f) || is_returning(w, server);
     if (!is_ours_to_start && ch->io != VIEW_IO_NO) {
         return ADVICE(f, "it was made to receive from another replica: ", ADVICE_REPOINT,
                       " if it is to follow the master");
     }
-    if (!is_ours_to_start) return ADVICE(f, "it was stopped by hand: ", ADVICE_START, " when it may resume");
+    if (!is_ours_to_start) return by_hand;
     if (fsm_set_has(fsm_given_up_ackers(w->cluster, NULL, 0), server)) {
         return "it may still acknowledge for a reign that was given up, and may have transactions that no other server "
                "has: save its data directory, then rebuild it";
     }
     if (is_diverged(w, server)) {
         return "it has transactions that the master lacks: save its data directory, then rebuild it";
-    }
-    if (has_backlog(w->cluster, f) && !ch->applier && !is_returning(w, server) && !was_restarted(w, ch)) {
-        return ADVICE(f, "its applier was stopped by hand: ", ADVICE_START,
-                      " when it may resume; the master has all that its relay log holds");
     }
     return NULL;
 }
@@ -376,6 +384,8 @@ static bool awaits_applier(const struct work *w, uint8_t server)
 {
     const struct view_facts *f = facts_of(w, server);
     if (!has_backlog(w->cluster, f) || was_restarted(w, only_channel(f))) return false;
+    /* Nor does that of a delayed replica, until the plan has stopped its receiver. */
+    if (f->channels[0].delay_s > 0 && f->channels[0].io == VIEW_IO_YES) return false;
     return !is_returning(w, server) || (f->channels[0].applier && f->channels[0].io != VIEW_IO_YES);
 }
 
@@ -416,6 +426,11 @@ static const char *find_cause(const struct work *w, uint8_t server, const char *
     if (was_restarted(w, ch)) {
         *text = "restarted since it last received";
         return "replica-restarted";
+    }
+    const struct fsm_plan *last = fsm_plan_find(w->in->state, facts_of(w, server)->token);
+    if (last != NULL && text_equal(last->verdict, STOPPED_APPLIER_VERDICT)) {
+        *text = "it left the ackers while its applier was stopped, and that runs again";
+        return "applier-started";
     }
     if (was_passed_over(w, server)) {
         *text = "set to a master that was replaced while it could not follow";
@@ -542,6 +557,16 @@ static void describe_without_backup(const struct work *w, const struct view_fact
     if (!is_ours(w, w->cluster->master)) text_add(t, ", which this manager cannot read now: check the network");
 }
 
+/* True for a replica that was stopped by hand, and whose start can discard no last copy. A failover may wait for it. */
+static bool is_safe_to_start(const struct work *w, uint8_t server)
+{
+    const struct fsm_reign *reign = fsm_reign_current(w->cluster);
+    if (!stopped_by_hand(w, server)) return false;
+    if (facts_of(w, server)->channels[0].io != VIEW_IO_NO) return true;
+    return stopped_is_spared(w, server) && reign != NULL && reign->lossless &&
+           (reign->ackers & ~(choose_reached(w) & ackers_intact(w))) == 0;
+}
+
 void plan_report_stopped(const struct fsm_state *state, uint8_t cluster, const struct view *view, uint8_t server,
                          struct text *t)
 {
@@ -561,7 +586,7 @@ void plan_report_stopped(const struct fsm_state *state, uint8_t cluster, const s
         describe_without_backup(&w, &o->facts, t);
         return;
     }
-    if (!is_ours(&w, server) || !is_ours(&w, c->master)) {
+    if (!is_ours(&w, server) || (!is_ours(&w, c->master) && !is_safe_to_start(&w, server))) {
         describe_no_master(&w, t);
         return;
     }
@@ -570,6 +595,7 @@ void plan_report_stopped(const struct fsm_state *state, uint8_t cluster, const s
     const char *why = only_channel(facts_of(&w, server)) != NULL ? refusal(&w, server) : NULL;
     if (why != NULL) {
         text_add(t, why);
+        stopped_add_warning(&w, server, t);
     } else if (has_backlog(c, &o->facts)) {
         text_addf(t, "Regent makes it follow %s when it has applied that", work_name(&w, c->master));
     } else {

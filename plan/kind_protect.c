@@ -18,6 +18,7 @@
 #include "plan/protect.h"
 
 #include "lib/base/mark.h"
+#include "plan/stopped.h"
 
 enum {
     PAUSE_MS = 1000,       /* After the first DEGRADE; then it doubles, */
@@ -156,8 +157,10 @@ static fsm_set stop_others(struct work *w, fsm_set *waited)
         if (!fsm_set_has(reign->ackers, i) && !f->replica_enabled) continue;
         if (!evidence_reached(w->cluster, w->in->view, i)) continue;
         if (evidence_channel_from(w->cluster, f, w->plan->to) == NULL) continue;
-        work_source(w, work_ask(w, i, VERB_FOLLOW), w->plan->to);
-        if (work_is_done(w, i, VERB_FOLLOW)) stopped |= FSM_BIT(i);
+        bool stays_stopped = stopped_by_hand(w, i) && work_outcome(w, i, VERB_FOLLOW) == NULL;
+        enum verb_kind kind = stays_stopped ? VERB_DETACH : VERB_FOLLOW;
+        work_source(w, work_ask(w, i, kind), w->plan->to);
+        if (work_is_done(w, i, kind)) stopped |= FSM_BIT(i);
         else if (f->replica_on) *waited |= FSM_BIT(i);
     }
     return stopped & reign->ackers;

@@ -23,6 +23,7 @@
 #include "plan/proof.h"
 #include "plan/repair.h"
 #include "plan/ring_graph.h"
+#include "plan/stopped.h"
 #include "plan/switchover.h"
 
 enum {
@@ -199,6 +200,23 @@ static bool yield_to_repair(struct work *w)
     return true;
 }
 
+/* The servers were chosen by an earlier probe, and an operator may have stopped one since. */
+static void end_verify(struct work *w)
+{
+    uint8_t from = w->plan->from;
+    fsm_set needed = (FSM_BIT(w->plan->to) | fsm_plan_ackers(w->plan) | choose_ackers(w->cluster)) & ~FSM_BIT(from);
+    for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
+        if (!fsm_set_has(needed, i) || (is_read_in_step(w, i) && !stopped_by_hand(w, i))) continue;
+        WORK_WHY(w, "reading %s once more", work_name(w, i));
+        if (!is_read_in_step(w, i) && overdue_ms(w) < READY_MS) return;
+        struct text reason = switchover_give_up(w);
+        text_addf(&reason, "%s %s: try again", work_name(w, i),
+                  is_read_in_step(w, i) ? "was stopped by hand a moment ago, and stays so" : "does not answer");
+        return;
+    }
+    work_advance(w, STEP_PREPARE)->started_s[from] = work_reading(w, from, VERB_INSPECT)->started_s;
+}
+
 static void verify(struct work *w)
 {
     uint8_t from = w->plan->from;
@@ -209,7 +227,7 @@ static void verify(struct work *w)
     } else if (!SWITCHOVER_PERFORM(w, w->plan->to, VERB_DRAIN)) {
         if (overdue_ms(w) >= READY_MS) give_up(w);
     } else if (SWITCHOVER_PERFORM(w, from, VERB_INSPECT)) {
-        work_advance(w, STEP_PREPARE)->started_s[from] = work_reading(w, from, VERB_INSPECT)->started_s;
+        end_verify(w);
     } else if (has_failed(o) && overdue_ms(w) >= (w->plan->kill_after_s > 0 ? ROLLBACK_MS : GRACE_MS)) {
         give_up(w);
     }

@@ -9,6 +9,7 @@
 #include "plan/promoted.h"
 #include "plan/series.h"
 #include "plan/stop_device.h"
+#include "plan/stopped.h"
 #include "plan/verify.h"
 #include "plan/work.h"
 
@@ -118,6 +119,7 @@ static void describe(const struct work *w, const struct failover_request *reques
     uint64_t epoch = w->cluster->epoch, used = w->cluster->epoch_used;
     text_addf(dry, "%s: %s replaces %s, epoch %llu becomes %llu\n", w->cluster->name, to, from,
               (unsigned long long)epoch, (unsigned long long)(used > epoch ? used : epoch) + 1);
+    stopped_add_ackers(w, dry);
     verify_warn_of_promotion(w->cluster, request->to, dry);
     series_warn(w->cluster, w->in->view, request->to, dry);
     if (is_reached)
@@ -173,7 +175,9 @@ static void fill(const struct work *w, const struct failover_request *request, s
     (void)TEXT_COPY(b->verdict, "operator");
     struct diagnosis d;
     diagnose(w->cluster, w->in->view, &d);
-    (void)TEXT_COPY(b->evidence, d.evidence);
+    struct text evidence = TEXT_ON(b->evidence);
+    stopped_add_ackers(w, &evidence);
+    text_add(&evidence, d.evidence);
 }
 
 enum fsm_code plan_operator_failover(const struct plan_input *input, uint8_t to, bool accept_loss,

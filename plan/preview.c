@@ -3,6 +3,7 @@
 
 #include "plan/choose.h"
 #include "plan/evidence.h"
+#include "plan/stopped.h"
 #include "plan/switchover.h"
 
 /* --- candidates --- */
@@ -65,6 +66,7 @@ static const enum verb_kind *find_verbs(const struct work *w, const struct fsm_c
     const struct fsm_server *s = &w->cluster->servers[server];
     if (!fsm_set_has(choose_reached(w), server)) return untouched;
     if (server == b->to) return promoted;
+    if (stopped_is_spared(w, server)) return untouched;
     if (server != b->from) return s->state == SERVER_MEMBER && !s->maintenance ? repointed : untouched;
     if (b->kind == PLAN_FAILOVER) return closed;
     return evidence_self(w->in->view, server)->facts.log_replica_updates ? demoted : frozen;

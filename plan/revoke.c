@@ -29,6 +29,7 @@
 #include "plan/series.h"
 #include "plan/sick.h"
 #include "plan/stop.h"
+#include "plan/stopped.h"
 #include "plan/unit.h"
 
 enum {
@@ -144,7 +145,7 @@ static void ask_followers(struct work *w, struct revoke *r)
     for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
         const struct fsm_server *s = &w->cluster->servers[i];
         bool is_optional = s->state == SERVER_MEMBER && !s->maintenance && evidence_reached(w->cluster, w->in->view, i);
-        if (i == old_master(w) || s->identity[0] == '\0') continue;
+        if (i == old_master(w) || s->identity[0] == '\0' || stopped_is_spared(w, i)) continue;
         if (!fsm_set_has(r->ackers, i) && !is_optional) continue;
         r->asked |= FSM_BIT(i);
         if (!fsm_set_has(r->asked, old_master(w)) && reject_is_awaited(w, i)) continue;

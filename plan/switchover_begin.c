@@ -15,6 +15,7 @@
 #include "plan/repair.h"
 #include "plan/series.h"
 #include "plan/sick.h"
+#include "plan/stopped.h"
 #include "plan/switchover.h"
 #include "plan/verify.h"
 
@@ -32,6 +33,7 @@ static const char *channel_problem(const struct work *w, uint8_t server)
     if (w->cluster->servers[server].window.phase == WINDOW_ASKED) return "it is prepared for maintenance";
     if (ch == NULL || f->channels_n != 1 || ch->io != VIEW_IO_YES) return "it does not receive from the master";
     if (!ch->applier) return "its applier is stopped";
+    if (stopped_has_acker(w)) return "an acker was stopped by hand: start it, or wait until Regent has replaced it";
     if (!ch->gtid) return "it replicates without GTID";
     if (!position_has_own(w->cluster->flavour, f->binlog, f->executed, f)) return NULL;
     return "it has a transaction that was written there, and that the master lacks";

@@ -10,6 +10,7 @@
 #include "plan/evidence.h"
 #include "plan/failover.h"
 #include "plan/outside.h"
+#include "plan/stopped.h"
 
 enum { CLOCKS_MS = 100 }; /* Between the clocks of two managers. */
 
@@ -88,6 +89,8 @@ struct verb *work_ask(struct work *w, uint8_t server, enum verb_kind kind)
     const struct verb_outcome *o = work_outcome(w, server, kind);
     if (o != NULL && (o->state == VERB_STATE_DONE || o->state == VERB_STATE_RUNNING)) return NULL;
     MUST(w->update->verbs_n < FSM_SERVERS_MAX && server < w->cluster->servers_n);
+    bool starts_threads = kind == VERB_FOLLOW || kind == VERB_REVOKE || kind == VERB_SALVAGE;
+    if (starts_threads && stopped_is_spared(w, server)) return NULL;
 
     const struct fsm_server *s = &w->cluster->servers[server];
     struct verb *v = &w->update->verbs[w->update->verbs_n++];

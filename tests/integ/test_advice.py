@@ -128,6 +128,7 @@ def test_last_copy_in_a_relay_log(pair):
     for server in (master, acker):
         server.kill()
         server.process.wait()
+    other.sql("START SLAVE IO_THREAD")
     acker.start()
     acker.wait_ready()
     wait_for(lambda: f"a command is advised; Regent says: {said_of(stage, acker)}", 15,

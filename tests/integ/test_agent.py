@@ -100,6 +100,7 @@ def test_replaced_master_drops_the_tail_that_no_acker_has(scene):
         wait_for("the commit waits", 10, lambda: master.position() != before)
         wait_for("the commit is durable", 10, lambda: master.status("Rpl_semi_sync_master_wait_sessions") == "1")
         stage.agents[master.name].mysqld.kill()
+        replica.sql("START SLAVE IO_THREAD")
     stage.wait_whole(backup, master, 60)
     assert master.value("COUNT(*) FROM shop.writes WHERE seq = 999999") == 0
     assert (master.value("@@server_id"), stage.agents[master.name].old_data()) == (master.server_id, [])

@@ -61,10 +61,10 @@ def test_full_master_is_replaced_but_not_by_a_full_backup(scene, small_disk):
     for server in (old, backup):
         server.append_option(f"log_bin={small_disk}/{server.name}")
     stage.set_up(durability="lossless", write_timeout="2s")
-    backup.sql("STOP SLAVE SQL_THREAD")  # So that it has more to log than its last block holds.
-    stage.write(50)
-    fill(small_disk + "/filler")
-    backup.sql("START SLAVE SQL_THREAD")
+    with backup.connect(timeout=60) as reader:  # So that it has more to log than its last block holds.
+        reader.cursor().execute("LOCK TABLES shop.writes READ")
+        stage.write(50)
+        fill(small_disk + "/filler")
     status = stage.group.wait_cluster(lambda c: c["master"] != "db1", "db1 is replaced", 30)
     assert status["master"] in ("db3", "db4") and status["epoch"] == 2
     stage.write(20)

@@ -182,6 +182,7 @@ def test_change_would_drop_the_relay_log(trio):
         new.sql("STOP SLAVE")
         replica.sql("STOP SLAVE", "CHANGE MASTER TO master_connect_retry=2")
         assert replica.slave()["Retrieved_Gtid_Set"] == ""
+        replica.sql("START SLAVE")
     end_failover(trio)
 
 

@@ -138,6 +138,8 @@ def test_commits_that_were_released_by_hand_are_kept(stage):
             *(f"INSERT INTO shop.writes VALUES ({seq}, 0, 'released')" for seq in range(1, 7)))
     old.kill()
     old.process.wait()
+    for replica in replicas:
+        replica.sql("START SLAVE IO_THREAD")
     for manager in stage.group.managers:
         manager.process.send_signal(signal.SIGCONT)
     stage.group.regent("cluster", "resume", "shop")

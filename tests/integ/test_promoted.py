@@ -68,7 +68,7 @@ def test_promoted_in_a_pause_beside_a_dead_master(scene):
     stage.group.regent("cluster", "pause", "shop")
     old.sql("SET GLOBAL read_only = 1")
     stage.cluster.wait_caught_up(old, [new, replica])
-    replica.sql("STOP SLAVE IO_THREAD")
+    replica.sql("STOP SLAVE", "CHANGE MASTER TO master_password = 'wrong'", "START SLAVE")  # It receives no more.
     new.sql("STOP SLAVE", "RESET SLAVE ALL")
     old.sql("SET GLOBAL rpl_semi_sync_master_enabled = 0", "INSERT INTO shop.writes VALUES (99999999, 1, 'alone')")
     old.kill()
@@ -109,6 +109,9 @@ def test_adopt_and_rejoin_by_the_api(scene):
     assert ask("cluster/resume")[0] == 200 and ask("adopt", server="db2")[0] == 409
     status, plan = ask("adopt", server="db2", accept_loss=True)
     assert (status, plan["kind"], plan["state"]) == (200, "adopt", "finished"), plan
+    stage.group.wait_cluster(lambda c: "regent maintenance on, then off" in c["servers"][2]["reason"], "db3 is named")
+    stage.group.regent("maintenance", "on", "db3", "--reason", "to start it", seconds=60)
+    stage.group.regent("maintenance", "off", "db3", seconds=60)
     stage.group.wait_cluster(lambda c: "regent salvage show" in c["servers"][0]["reason"], "its last write is saved")
     assert ask("server/rejoin", server="db1")[0] == 409
     status, plan = ask("server/rejoin", server="db1", discard=True)

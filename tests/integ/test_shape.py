@@ -31,10 +31,14 @@ def test_replicas_follow_the_backup_of_the_moment(stage):
     stage.write(20)
     assert "replicas_from: backup" in stage.group.regent("cluster", "show", "shop")[1]
 
-    db2.sql("STOP SLAVE SQL_THREAD")  # It still acknowledges, and passes nothing on.
-    cluster.wait_followers(db1, [db3, db4])
+    db2.sql("STOP SLAVE SQL_THREAD")  # It passes nothing on, and is replaced.
+    status = stage.group.wait_cluster(lambda c: c["ackers"] in (["db3"], ["db4"]), "a replica steps in", 30)
+    backup, other = (db3, db4) if status["backup"] == "db3" else (db4, db3)
+    cluster.wait_followers(db1, [backup])
+    cluster.wait_followers(backup, [other], 30)
     db2.sql("START SLAVE SQL_THREAD")
-    cluster.wait_followers(db2, [db3, db4])
+    stage.wait_whole(db1, db2, 60)
+    cluster.wait_followers(db2, [db3, db4], 30)
 
     db2.kill()
     status = stage.group.wait_cluster(lambda c: c["ackers"] in (["db3"], ["db4"]), "a replica steps in", 30)

@@ -226,8 +226,8 @@ def test_row_that_leads_a_commit_group_is_not_killed_first(scene):
     with stage.group.paused(), ThreadPoolExecutor() as pool:
         run = pool.submit(verify, stage)
         wait_for("the row waits for a second commit", 20, lambda: master.value(WRITES + " AND STATE = 'Commit'"))
-        for server in (backup, replica):
-            server.sql("STOP SLAVE IO_THREAD")
+        backup.sql("STOP SLAVE IO_THREAD")
+        replica.sql("STOP SLAVE", "CHANGE MASTER TO master_password = 'wrong'", "START SLAVE")  # It is the next acker.
         client = pool.submit(master.type, "INSERT INTO shop.writes VALUES (1, 0, 'client')")
         wait_for("the group waits", 20, lambda: master.status("Rpl_semi_sync_master_wait_sessions") == "1")
         stage.group.regent("failover", "shop", "--yes", seconds=60)

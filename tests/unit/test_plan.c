@@ -105,12 +105,14 @@ static bool do_server(struct world_server *s, char **word)
     else if (text_equal(verb, "plain")) s->replica_flag = false;
     else if (text_equal(verb, "acks-lost")) s->acks_lost = true;
     else if (text_equal(verb, "detach")) s->receiving = false;
+    else if (text_equal(verb, "gave-up")) s->io_errno = 2003; /* Else a stopped receiver counts as an operator's. */
     else if (text_equal(verb, "attach")) s->receiving = s->applier = true, s->has_forgotten = false;
     else if (text_equal(verb, "forget")) s->has_forgotten = true;
     else if (text_equal(verb, "heartbeat")) s->heartbeat_ms = (uint32_t)n;
     else if (text_equal(verb, "apply")) s->slow_applier = false;
     else if (text_equal(verb, "applier-error")) s->applier = false, s->sql_errno = (uint32_t)n;
     else if (text_equal(verb, "applier-stop")) s->applier = false;
+    else if (text_equal(verb, "applier-start")) s->applier = true;
     else if (text_equal(verb, "never-attaches")) s->never_attaches = true;
     else if (text_equal(verb, "attaches")) s->never_attaches = false;
     else if (text_equal(verb, "writable")) s->read_only = false;

@@ -149,6 +149,7 @@ static void test_own_writes_do_not_hide_missing_ones(void **state)
     promote(DB3);
     world_write(&w->servers[DB3], 3);
     assert_refused(ANY, "it has replicated 0-1-105, of 0-1-106");
+    w->servers[DB4].io_errno = 2003; /* It gave up, so Regent may start it. */
     adopt(ANY, true, FENCE_F2_CLOSED);
     assert_int_equal(c->servers[DB2].state, SERVER_QUARANTINED);
     assert_int_equal(w->state->salvages_n, 1);

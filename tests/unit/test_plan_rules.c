@@ -451,6 +451,7 @@ static void strand_at_db2(void)
     w->servers[DB2].applier = false;
     w->servers[DB2].sql_errno = 1062;
     w->servers[DB3].receiving = w->servers[DB4].receiving = false;
+    w->servers[DB3].io_errno = w->servers[DB4].io_errno = 2003; /* They gave up. */
     down(DB1, false);
 }
 

@@ -1,0 +1,137 @@
+"""An operator stops a replica to keep a table that is dropped on the master. No plan starts that replica."""
+import time
+
+import pytest
+from jepsen.nemesis.faults import Stage
+from jepsen.stage.scene import wait_for
+
+pytestmark = [pytest.mark.also_on_8_0, pytest.mark.on_8_0_in_full]
+
+
+def has_table(server):
+    return bool(server.sql("SHOW TABLES FROM shop LIKE 'precious'"))
+
+
+def stop_and_drop(stage, stops):
+    master, *replicas = stage.cluster.servers
+    master.sql("CREATE TABLE shop.precious (id INT PRIMARY KEY)")
+    stage.cluster.wait_caught_up(master, replicas)
+    for server, threads in stops.items():
+        server.sql(f"STOP SLAVE {threads}")
+    master.sql("DROP TABLE shop.precious")
+
+
+def wait_spared(stage, master, *servers):
+    def is_named(c):
+        named = {s["name"] for s in c["servers"] if "stopped by hand" in (s["reason"] or "")}
+        return c["master"] == master.name and not c["plan"] and named == {s.name for s in servers}
+    stage.group.wait_cluster(is_named, "status names the stopped replicas", 40)
+    assert all(has_table(server) for server in servers)
+
+
+def start(stage, master, *servers):
+    for server in servers:
+        assert has_table(server)
+        server.sql("START SLAVE")
+    stage.cluster.wait_followers(master, servers, 60)
+    wait_for("the table is dropped", 30, lambda: not any(has_table(server) for server in servers))
+
+
+@pytest.mark.both_in_full
+def test_failover_starts_no_stopped_replica(stage):
+    db1, db2, db3, db4 = stage.cluster.servers
+    stop_and_drop(stage, {db3: "", db4: "SQL_THREAD"})
+    wait_spared(stage, db1, db3, db4)
+    assert "only possible acker" in str(stage.group.status_now())
+    db1.kill()
+    wait_spared(stage, db2, db3, db4)
+    start(stage, db2, db3, db4)
+
+
+@pytest.mark.only_in_full
+def test_switchover_starts_no_stopped_replica(stage):
+    db1, db2, db3, db4 = stage.cluster.servers
+    stop_and_drop(stage, {db3: "IO_THREAD", db4: "SQL_THREAD"})
+    code, _, said = stage.group.regent("switchover", "shop", "--yes", seconds=60, check=False)
+    if code != 0:  # No probe had seen the stop, so one of the two was to be the next acker.
+        assert "stopped by hand a moment ago" in said or "too slow" in said
+        wait_spared(stage, db1, db3, db4)
+        stage.group.regent("switchover", "shop", "--yes", seconds=60)
+    stage.group.regent("member", "transfer")
+    wait_spared(stage, db2, db3, db4)
+    start(stage, db2, db3)
+    stage.group.regent("maintenance", "on", "db4", "--reason", "to start it", seconds=60)
+    stage.group.regent("maintenance", "off", "db4", seconds=60)
+    stage.cluster.wait_followers(db2, [db4], 60)
+
+
+@pytest.mark.only_in_full
+def test_stopped_acker_is_replaced(stage):
+    """Regent has stopped its receiver, so it starts that when the operator starts the applier."""
+    db1, db2, *_ = stage.cluster.servers
+    stop_and_drop(stage, {db2: "SQL_THREAD"})
+    stage.group.wait_cluster(lambda c: c["ackers"] in (["db3"], ["db4"]), "another replica acknowledges", 30)
+    wait_spared(stage, db1, db2)
+    db2.sql("START SLAVE SQL_THREAD")
+    stage.wait_whole(db1, db2, 60)
+    assert not has_table(db2)
+
+
+@pytest.mark.only_in_full
+def test_earlier_plan_does_not_explain_a_later_stop(stage):
+    db1, db2, *_ = stage.cluster.servers
+    db2.sql("STOP SLAVE SQL_THREAD")
+    stage.group.wait_cluster(lambda c: "db2" not in c["ackers"] and not c["plan"], "db2 is detached", 30)
+    with stage.group.paused():
+        db2.sql("START SLAVE")
+        time.sleep(12)  # The managers have to see it replicate for 5 s, and nothing shows that they have.
+        stop_and_drop(stage, {db2: "IO_THREAD"})
+    wait_spared(stage, db1, db2)
+
+
+@pytest.mark.only_in_full
+def test_relay_log_of_a_stopped_acker_is_executed(stage):
+    db1, db2, *_ = stage.cluster.servers
+    with stage.group.paused():
+        stop_and_drop(stage, {db2: "SQL_THREAD"})
+        stage.write(20)
+        stage.group.wait_cluster(lambda c: "would execute its relay log" in str(c), "status warns")
+        db1.kill()
+        stage.group.wait_cluster(lambda c: c["servers"][0]["read_only"] is None, "the master is not read any more")
+    stage.wait_replaced()
+    assert "db2: stopped by hand, but an acker" in str(stage.group.events())
+    assert stage.finish_under(db2) == []
+
+
+@pytest.mark.only_in_full
+def test_delayed_replica_is_enrolled_without_heartbeats(scene):
+    stage = Stage(scene)
+    stage.cluster.start()
+    db1, db2, _, db4 = stage.cluster.servers
+    db4.sql("STOP SLAVE", "SET GLOBAL slave_net_timeout=600",
+            "CHANGE MASTER TO master_delay=3600, master_heartbeat_period=30", "START SLAVE")
+    db1.sql("CREATE TABLE shop.precious (id INT PRIMARY KEY)")
+    stage.group.start()
+    stage.group.add_cluster(stage.cluster.file())
+    stage.group.wait_cluster(lambda c: c["lossless"] and not c["plan"] and c["servers"][3]["state"] == "member",
+                             "db4 is a member", 60)
+    db1.freeze()
+    stage.group.wait_cluster(lambda c: c["master"] == db2.name and not c["plan"], "the silent master is replaced", 40)
+    assert db4.slave()["SQL_Delay"] == 3600 and not has_table(db4)
+
+
+@pytest.mark.only_in_full
+@pytest.mark.parametrize("move", ["switchover", "failover"])
+def test_replicas_with_a_backlog_follow_when_started(stage, move):
+    """Under writes, a delayed replica has never executed all that it received from its former master."""
+    db1, db2, db3, db4 = stage.cluster.servers
+    db4.sql("STOP SLAVE", "CHANGE MASTER TO master_delay=2", "START SLAVE")
+    stop_and_drop(stage, {db3: "SQL_THREAD", db4: "SQL_THREAD"})
+    stage.write(20)
+    db3.sql("STOP SLAVE")
+    wait_spared(stage, db1, db3, db4)
+    stage.group.regent(move, "shop", "--yes", seconds=60)
+    stage.group.wait_cluster(lambda c: c["backup"] == "db1", "the old master is a member again", 60)
+    wait_spared(stage, db2, db3, db4)
+    start(stage, db2, db3, db4)
+    assert db4.slave()["SQL_Delay"] == 2
