@@ -12,6 +12,7 @@ const struct fsm_kind *fsm_kind_find(enum fsm_plan_kind kind)
         [PLAN_SHAPE] = &fsm_kind_shape,   [PLAN_SWITCHOVER] = &fsm_kind_switchover,
         [PLAN_LINK] = &fsm_kind_link,     [PLAN_DISCARD] = &fsm_kind_discard,
         [PLAN_ENLIST] = &fsm_kind_enlist, [PLAN_ROUTE] = &fsm_kind_route,       [PLAN_HALT] = &fsm_kind_halt,
+        [PLAN_NEUTRALISE] = &fsm_kind_neutralise,
     };
 
     return (int)kind >= 0 && (int)kind < (int)fsm_plan_kind_count ? kinds[kind] : NULL;

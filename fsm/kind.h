@@ -92,6 +92,9 @@ bool fsm_plan_switches_back(const struct fsm_plan *plan);
 #define FSM_CHANNEL_REMOVED "channel-removed"
 /* The verdict of a plan ROUTE that cuts a channel which has fetched what was due of a lost cluster. */
 #define FSM_CAUGHT_UP "caught-up"
+/* Begins the reason of a quarantine for errant transactions. */
+#define FSM_ERRANT "has errant transactions, which its master never had"
+bool fsm_server_is_errant(const struct fsm_server *server);
 /* A switchover between its freeze and the opening of the new master. */
 bool fsm_plan_holds_writes(const struct fsm_plan *plan);
 /* The short cut of a failover whose candidate has executed all: one command ends REVOKE, and begins PROMOTE and
@@ -103,7 +106,7 @@ bool fsm_plan_took_short_cut(const struct fsm_plan *plan);
 const struct fsm_kind_step *fsm_kind_step(const struct fsm_kind *kind, enum fsm_step step);
 
 extern const struct fsm_kind fsm_kind_reopen, fsm_kind_adopt, fsm_kind_count, fsm_kind_link, fsm_kind_discard;
-extern const struct fsm_kind fsm_kind_enlist, fsm_kind_route, fsm_kind_halt;
+extern const struct fsm_kind fsm_kind_enlist, fsm_kind_route, fsm_kind_halt, fsm_kind_neutralise;
 extern const struct fsm_kind fsm_kind_enrol, fsm_kind_failover, fsm_kind_close, fsm_kind_follow, fsm_kind_degrade,
     fsm_kind_protect, fsm_kind_admit, fsm_kind_rejoin, fsm_kind_tune;
 extern const struct fsm_kind fsm_kind_attach, fsm_kind_detach, fsm_kind_account, fsm_kind_shape, fsm_kind_switchover;

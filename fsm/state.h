@@ -79,12 +79,13 @@ enum {
  * SWITCHOVER: a working master hands over. ADOPT: a server that was promoted by hand becomes master.
  * COUNT: change how many acknowledgements a commit waits for. LINK: give a channel between clusters another source.
  * DISCARD: undo what a lost cluster had not sent. NDB clusters have only the next two kinds. ENLIST: an SQL node
- * becomes a member, or writes a pulse. ROUTE: as LINK. HALT: stop a crashed server that cannot be compared. */
+ * becomes a member, or writes a pulse. ROUTE: as LINK. HALT: stop a crashed server that cannot be compared.
+ * NEUTRALISE: judge the errant transactions of a replica. */
 #define FSM_PLAN_KINDS(X)                                                                                             \
     X(ENROL, enrol) X(FAILOVER, failover) X(CLOSE, close) X(FOLLOW, follow) X(DEGRADE, degrade) X(PROTECT, protect) \
     X(ADMIT, admit) X(REJOIN, rejoin) X(ATTACH, attach) X(DETACH, detach) X(ACCOUNT, account) X(SHAPE, shape)         \
     X(TUNE, tune) X(REOPEN, reopen) X(SWITCHOVER, switchover) X(ADOPT, adopt) X(COUNT, count) X(LINK, link)           \
-    X(DISCARD, discard) X(ENLIST, enlist) X(ROUTE, route) X(HALT, halt)
+    X(DISCARD, discard) X(ENLIST, enlist) X(ROUTE, route) X(HALT, halt) X(NEUTRALISE, neutralise)
 
 /* Steps of all kinds of plan, in the order in which a plan walks through those that it has.
  * ENROL: PREPARE, VERIFY, DONE.  FAILOVER: REVOKE, APPLY, [CATCH_UP], PROMOTE, ESTABLISH, OPEN, REPOINT, DONE.
@@ -93,7 +94,7 @@ enum {
  * ATTACH: PREPARE, ESTABLISH, DONE.  DETACH: REVOKE, CATCH_UP, DONE.  ACCOUNT: PREPARE, REPOINT, DONE.
  * SHAPE: REVOKE, REPOINT, DONE.  TUNE: PREPARE, DONE.  REOPEN: REVOKE, PROMOTE, ESTABLISH, OPEN, DONE.
  * LINK, ROUTE: REVOKE, [REPOINT], DONE.  DISCARD: SHUT, [PREPARE, CATCH_UP], APPLY, REPOINT, DONE.
- * ENLIST: PREPARE, DONE.  HALT: REVOKE, DONE.
+ * ENLIST: PREPARE, DONE.  HALT: REVOKE, DONE.  NEUTRALISE: PREPARE, [APPLY or CATCH_UP], DONE.
  * SWITCHOVER, in an order of its own: VERIFY, PREPARE, FREEZE, PROMOTE, then OPEN, REPOINT, DONE, or UNDO. */
 #define FSM_STEPS(X)                                                                                                   \
     X(PREPARE, prepare)     /* install regent's schema, give each server its identity */                             \
@@ -356,6 +357,7 @@ struct fsm_server {
     struct fsm_window window;
     fsm_set stray_ackers;           /* Of its former reigns, never seen stopped (fsm/strays.c). Since version 2. */
     bool has_moved;                 /* Channels from it may name an earlier address. Since version 2. */
+    bool is_judged;                 /* Its last quarantine came from reading its transactions. Since version 3. */
     bool ends_by_kill;              /* For fsm_fences_by_acks(). Since version 2. */
     uint32_t leaving;               /* FSM_LEAVE_*; 0: it stays. Since version 2. */
     char uuid[FSM_UUID_SIZE];       /* MySQL's server_uuid, once its cluster has a channel. Since version 2. */

@@ -78,6 +78,7 @@ static const char *check_cluster(const struct fsm_state *state, const struct fsm
         bool is_plain = s->doubt.state == fsm_doubt_state_none && s->started_s == 0 && s->relaxed_s == 0;
 
         HOLDS(state->version >= FSM_VERSION_DOUBTS || is_plain, "versions 1 and 2 have no doubts");
+        HOLDS(state->version >= FSM_VERSION_NEUTRALISE || !s->is_judged, "versions 1 and 2 judge no transactions");
         problem = check_server(cluster, s);
     }
     if (problem == NULL) problem = check_reigns(cluster, cluster->reigns, cluster->reigns_n);
@@ -93,7 +94,7 @@ static bool has_its_servers(const struct fsm_plan *plan)
     if (plan->kind == PLAN_LINK || plan->kind == PLAN_ENLIST || plan->kind == PLAN_HALT) {
         return plan->from != FSM_SERVER_NONE;
     }
-    return plan->kind != PLAN_FAILOVER || has_both;
+    return (plan->kind != PLAN_FAILOVER && plan->kind != PLAN_NEUTRALISE) || has_both;
 }
 
 static const char *check_plan(const struct fsm_state *state, const struct fsm_plan *plan)

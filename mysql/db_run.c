@@ -7,7 +7,7 @@
 #include <mysql.h>
 #include <string.h>
 
-#include "mysql/undo.h"
+#include "mysql/db_tail.h"
 
 static void copy_rows(struct db_reply *reply, MYSQL_RES *rows)
 {
@@ -59,7 +59,8 @@ void db_session_run(struct db_session *session, const char *sql, struct db_reply
     }
     struct undo undo;
     if (undo_read(sql, &undo)) {
-        db_session_undo(session, &undo, reply);
+        if (undo.own_n > 0) db_tail_judge(session, &undo, reply);
+        else db_session_undo(session, &undo, reply);
         return;
     }
     bool is_good = mysql_real_query(mysql, sql, strlen(sql)) == 0 && copy_set(reply, mysql);

@@ -3,11 +3,13 @@
 
 #include <errmsg.h>
 #include <mysql.h>
+#include <mysqld_error.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "lib/longtext.h"
 #include "mysql/db_dump.h"
+#include "mysql/own.h"
 
 enum {
     READ_TIMEOUT_S = 20, /* The server is silent while it searches a file of 1 GiB for the position. */
@@ -15,20 +17,19 @@ enum {
     STATEMENT_SIZE = 2 * FSM_GTID_SIZE + 256,
 };
 
+/* Gets each event; NULL for one that is too long. False: no more are wanted. */
+typedef bool take_fn(void *arg, const uint8_t *event, size_t size);
+
 /* Not with the library's own reader of events: it stops at the end of a file that has checksums (3.3). */
-static bool read_events(MYSQL *mysql, struct tail_copy *tail)
+static bool read_events(MYSQL *mysql, take_fn *take, void *arg)
 {
-    while (!tail->is_cut) {
+    for (;;) {
         unsigned long size = mysql_net_read_packet(mysql);
-        if (size == packet_error) {
-            tail->is_cut = mysql_errno(mysql) == CR_NET_PACKET_TOO_LARGE;
-            return tail->is_cut;
-        }
+        if (size == packet_error) return mysql_errno(mysql) == CR_NET_PACKET_TOO_LARGE && !take(arg, NULL, 0);
         const uint8_t *packet = mysql->net.read_pos;
         if (size <= TAIL_EVENT_HEAD) return packet[0] == PACKET_END;
-        tail_copy_add(tail, packet + 1, size - 1);
+        if (!take(arg, packet + 1, size - 1)) return true;
     }
-    return true;
 }
 
 static bool ask_mariadb(MYSQL *mysql, const struct undo *u)
@@ -65,13 +66,12 @@ static bool ask_mysql(MYSQL *mysql, const struct undo *u)
     return is_good;
 }
 
-bool db_tail_fetch(const struct db_session *session, const struct undo *u, struct tail_copy *tail,
-                   struct db_result *result)
+static bool read_log(const struct db_session *session, const struct undo *u, take_fn *take, void *arg,
+                     struct db_result *result)
 {
     MYSQL *mysql = db_session_second(session, u->user, u->password, READ_TIMEOUT_S);
-    tail_copy_begin(tail, undo_is_mysql(u));
     bool is_good = mysql_errno(mysql) == 0 && (undo_is_mysql(u) ? ask_mysql(mysql, u) : ask_mariadb(mysql, u)) &&
-                   read_events(mysql, tail);
+                   read_events(mysql, take, arg);
     if (!is_good) {
         db_reply_error(result, mysql);
         if (mysql_errno(mysql) == 0) (void)TEXT_COPY(result->error, "Regent cannot read what the server has sent");
@@ -80,4 +80,48 @@ bool db_tail_fetch(const struct db_session *session, const struct undo *u, struc
     }
     mysql_close(mysql);
     return is_good;
+}
+
+static bool copy_event(void *arg, const uint8_t *event, size_t size)
+{
+    struct tail_copy *tail = arg;
+    if (event != NULL) tail_copy_add(tail, event, size);
+    else tail->is_cut = true;
+    return !tail->is_cut;
+}
+
+bool db_tail_fetch(const struct db_session *session, const struct undo *u, struct tail_copy *tail,
+                   struct db_result *result)
+{
+    tail_copy_begin(tail, undo_is_mysql(u));
+    return read_log(session, u, copy_event, tail, result);
+}
+
+static bool judge_event(void *arg, const uint8_t *event, size_t size)
+{
+    if (event != NULL) return own_add(arg, event, size);
+    own_refuse(arg, "a statement that is too long to be read");
+    return false;
+}
+
+void db_tail_judge(struct db_session *session, const struct undo *u, struct db_reply *reply)
+{
+    struct db_result *result = &reply->result;
+    struct gtid_set *gtids = calloc(1, sizeof(*gtids));
+    MUST(gtids != NULL && gtid_set_parse(gtids, u->gtids) == 0);
+    struct own own = {.gtids = undo_is_mysql(u) ? gtids : NULL, .domain = (uint32_t)u->own_domain,
+                      .wanted_n = u->own_n};
+    const struct db_result before = *result;
+    bool is_read = read_log(session, u, judge_event, &own, result);
+    free(gtids);
+    if (!is_read && result->code != ER_MASTER_FATAL_ERROR_READING_BINLOG) return;
+    if (!is_read) own_refuse(&own, "its binary log no longer has them");
+    own_end(&own);
+    *result = before;
+    const char **cells = arena_alloc(&reply->arena, sizeof(char *) * UNDO_OWN_COLUMNS_N);
+    char *statement = arena_alloc(&reply->arena, sizeof(own.statement));
+    cells[UNDO_OWN_STATEMENT] = memcpy(statement, own.statement, sizeof(own.statement));
+    cells[UNDO_OWN_IS_HARMLESS] = own.may_change_rows ? "0" : "1";
+    db_result_add(result, &(struct db_set){1, UNDO_OWN_COLUMNS_N, undo_own_columns, cells, 0});
+    db_session_run(session, u->sql, reply);
 }

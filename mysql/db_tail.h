@@ -9,5 +9,7 @@
 /* Fills '*tail', in a session of the replication account. False: 'result' has the error. */
 bool db_tail_fetch(const struct db_session *session, const struct undo *u, struct tail_copy *tail,
                    struct db_result *result);
+/* Answers a request with 'own_n'. */
+void db_tail_judge(struct db_session *session, const struct undo *u, struct db_reply *reply);
 
 #endif

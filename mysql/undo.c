@@ -4,7 +4,9 @@
 
 #include <string.h>
 
-static const char head[] = "UNDO\n", mixed[] = "MIXED\n", by_set[] = "SET\n";
+enum { NUMBER_DIGITS = 20 };
+
+static const char head[] = "UNDO\n", mixed[] = "MIXED\n", by_set[] = "SET\n", own[] = "OWN\n";
 
 const char undo_table[] = "CREATE TABLE IF NOT EXISTS regent.undone (id BIGINT UNSIGNED NOT NULL AUTO_INCREMENT PRIMARY"
                           " KEY, at DATETIME(6) NOT NULL, after_position TEXT NOT NULL, until_position TEXT NOT NULL,"
@@ -12,6 +14,7 @@ const char undo_table[] = "CREATE TABLE IF NOT EXISTS regent.undone (id BIGINT U
 
 const char *const undo_columns[UNDO_COLUMNS_N] = {"tail_piece", "tail_size", "tail_transactions", "tail_obstacle",
                                                   "tail_doubt"};
+const char *const undo_own_columns[UNDO_OWN_COLUMNS_N] = {"own_statement", "own_is_harmless"};
 
 void undo_add_after(const struct undo *u, struct text *sql)
 {
@@ -29,10 +32,21 @@ static void add_field(struct text *to, const char *field)
     text_addf(to, "%zu\n%s", strlen(field), field);
 }
 
+static void add_number(struct text *to, uint64_t number)
+{
+    text_addf(to, "%d\n", NUMBER_DIGITS);
+    text_add_u64(to, number, NUMBER_DIGITS);
+}
+
 void undo_write(const struct undo *u, struct text *to)
 {
     text_add(to, head);
     add_field(to, u->only_fetches ? "fetch" : "");
+    if (u->own_n > 0) {
+        text_add(to, own);
+        add_number(to, u->own_n);
+        add_number(to, u->own_domain);
+    }
     if (u->is_mixed) text_add(to, mixed);
     if (undo_is_mysql(u)) text_add(to, by_set);
     add_field(to, undo_is_mysql(u) ? u->gtids : u->after);
@@ -51,6 +65,12 @@ static bool take_field(const char **at, char *to, size_t size)
     return true;
 }
 
+static bool take_number(const char **at, uint64_t *number)
+{
+    char digits[NUMBER_DIGITS + 1];
+    return take_field(at, digits, sizeof(digits)) && text_to_u64(digits, number);
+}
+
 bool undo_read(const char *text, struct undo *u)
 {
     if (strncmp(text, head, sizeof(head) - 1) != 0) return false;
@@ -58,6 +78,11 @@ bool undo_read(const char *text, struct undo *u)
     char mode[sizeof("fetch")];
     if (!take_field(&u->sql, mode, sizeof(mode))) return false;
     u->only_fetches = mode[0] != '\0';
+    u->own_n = u->own_domain = 0;
+    if (strncmp(u->sql, own, sizeof(own) - 1) == 0) {
+        u->sql += sizeof(own) - 1;
+        if (!take_number(&u->sql, &u->own_n) || !take_number(&u->sql, &u->own_domain)) return false;
+    }
     u->is_mixed = strncmp(u->sql, mixed, sizeof(mixed) - 1) == 0;
     if (u->is_mixed) u->sql += sizeof(mixed) - 1;
     bool is_set = strncmp(u->sql, by_set, sizeof(by_set) - 1) == 0;

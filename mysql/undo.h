@@ -15,6 +15,7 @@ enum { UNDO_DENIED = 30009, UNDO_IMPOSSIBLE = 30014 };
 struct undo {
     bool only_fetches;             /* Nothing is changed; the answer has one more set, of undo_columns. */
     bool is_mixed;                 /* Transactions of other clusters may follow the tail, and stay. */
+    uint64_t own_n, own_domain;    /* Not 0: they are only judged (struct own); the set is of undo_own_columns. */
     char user[128], password[256]; /* The replication account: it may read the binary log. */
     char after[FSM_GTID_SIZE];     /* MariaDB: the last transaction that stays. */
     char gtids[FSM_GTID_SIZE];     /* MySQL: the tail itself, since the set of all others can be very long. */
@@ -24,6 +25,8 @@ struct undo {
 /* One row for each piece of the tail, at least one. The other columns, of struct fsm_tail, count in the first row. */
 enum { UNDO_PIECE, UNDO_SIZE, UNDO_TRANSACTIONS, UNDO_OBSTACLE, UNDO_DOUBT, UNDO_COLUMNS_N };
 extern const char *const undo_columns[UNDO_COLUMNS_N];
+enum { UNDO_OWN_STATEMENT, UNDO_OWN_IS_HARMLESS, UNDO_OWN_COLUMNS_N };
+extern const char *const undo_own_columns[UNDO_OWN_COLUMNS_N];
 
 static inline bool undo_is_mysql(const struct undo *u) { return u->gtids[0] != '\0'; }
 

@@ -6,14 +6,16 @@
  * was master once, and gtid_next lets any server write under any UUID. */
 #include "plan/errant.h"
 
-#include <string.h>
-
 #include "fsm/kind.h"
+#include "fsm/version.h"
 #include "gtid/gtid.h"
 #include "plan/choose.h"
 #include "plan/evidence.h"
 #include "plan/filter.h"
+#include "plan/neutralise.h"
 #include "plan/overrun.h"
+#include "plan/passing.h"
+#include "plan/position.h"
 #include "plan/ring.h"
 
 static const struct view_facts *facts_of(const struct work *w, uint8_t server)
@@ -183,6 +185,36 @@ void errant_add(const struct work *w, const char *position, struct text *t)
     if (find_any(w, position, &errant)) gtid_set_add_brief(&errant, t);
 }
 
+void errant_add_of(const struct work *w, uint8_t server, struct text *t)
+{
+    if (w->cluster->flavour == FLAVOUR_MARIADB) text_addf(t, "up to %.100s", facts_of(w, server)->binlog);
+    else errant_add(w, choose_received(w, server), t);
+}
+
+/* Removes those that it has numbered itself: not a GTID with a tag, or behind a gap, which a client has chosen. */
+static void explain_by_server(struct gtid_set *rest, const struct view_facts *author)
+{
+    explain_by_author(rest, author->executed, author->mysql.uuid);
+}
+
+bool errant_name(const struct work *w, uint8_t server, char gtids[FSM_GTID_SIZE])
+{
+    struct gtid_set own, others;
+    if (!find_any(w, facts_of(w, server)->executed, &own)) return false;
+    others = own;
+    explain_by_server(&others, facts_of(w, server));
+    bool has_own = gtid_set_subtract(&own, &others) == 0 && own.sids_n > 0;
+    return gtid_set_set(has_own ? &own : &others, gtids, FSM_GTID_SIZE);
+}
+
+bool errant_is_of(const char *gtids, const struct view_facts *author)
+{
+    struct gtid_set rest;
+    if (gtid_set_parse(&rest, gtids) != 0) return false;
+    explain_by_server(&rest, author);
+    return rest.sids_n == 0;
+}
+
 bool errant_check(const struct work *w, uint8_t server, uint8_t master, struct text *t)
 {
     const struct view_facts *f = facts_of(w, server);
@@ -282,6 +314,14 @@ static bool is_suspect(const struct work *w, uint8_t server)
     return has_unknown(w, facts_of(w, server)->executed) && overrun_find(w, server) == NULL;
 }
 
+bool errant_is_certain(const struct work *w, uint8_t server)
+{
+    const struct view_observation *master = read_master(w);
+    if (master == NULL || !is_replica(w, server) || !has_unknown(w, facts_of(w, server)->executed)) return false;
+    if (errant_is_quarantined(&w->cluster->servers[server])) return true;
+    return overrun_find(w, server) == NULL && is_certain(w, server, master) && !would_skip(w, server);
+}
+
 static struct text propose(struct work *w, uint8_t server, enum fsm_server_state state)
 {
     struct fsm_cmd_server_state *c = &work_propose(w, CMD_SERVER_STATE)->u.server_state;
@@ -297,7 +337,7 @@ bool errant_set_aside(struct work *w)
     for (uint8_t i = 0; master != NULL && i < w->cluster->servers_n; i++) {
         if (!is_suspect(w, i)) continue;
         work_look_again(w);
-        if (!work_is_read_since(w, i) || !is_certain(w, i, master)) continue;
+        if (!work_is_read_since(w, i) || !is_certain(w, i, master) || neutralise_is_near(w, i)) continue;
         struct text reason = propose(w, i, SERVER_QUARANTINED);
         text_addf(&reason, "%s (", errant_reason(w, FSM_BIT(i)));
         errant_add(w, facts_of(w, i)->executed, &reason);
@@ -310,7 +350,18 @@ bool errant_set_aside(struct work *w)
 
 bool errant_is_quarantined(const struct fsm_server *server)
 {
-    return server->state == SERVER_QUARANTINED && strstr(server->reason, ERRANT_REASON) == server->reason;
+    return fsm_server_is_errant(server);
+}
+
+bool errant_wants_rebuild(const struct work *w, uint8_t server)
+{
+    const struct fsm_server *s = &w->cluster->servers[server];
+    const struct view_facts *f = facts_of(w, server);
+    /* Before that version nothing judges them. */
+    if (!errant_is_quarantined(s) || (!s->is_judged && w->in->state->version >= FSM_VERSION_NEUTRALISE)) return false;
+    /* In a domain of its own a replica of MariaDB may be written to on purpose, and still follows. */
+    return w->cluster->flavour != FLAVOUR_MARIADB || f->channels[0].sql_errno != 0 ||
+           passing_source_refuses(f->channels[0].io_errno);
 }
 
 bool errant_release(struct work *w)
@@ -319,6 +370,7 @@ bool errant_release(struct work *w)
         if (!errant_is_quarantined(&w->cluster->servers[i]) || !is_replica(w, i)) continue;
         work_look_again(w); /* No event reports a cure. */
         if (!follow_has_master(w) || !work_is_read_since(w, i) || fsm_set_has(choose_given_up(w), i)) continue;
+        if (facts_of(w, i)->executed[0] == '\0') continue; /* A reset has not set its position again. */
         if (has_unknown(w, choose_received(w, i)) || filter_problem(w, i) != NULL) continue;
         struct text reason = propose(w, i, SERVER_MEMBER);
         text_add(&reason, "the master has all its transactions now");
@@ -341,9 +393,41 @@ static void add_ways(const struct work *w, uint8_t server, struct text *t)
         text_addf(t, "promote it by hand, then regent adopt %s", cluster);
         return;
     }
+    if (neutralise_is_pending(w, server)) {
+        neutralise_add_outlook(w, server, t);
+        return;
+    }
     text_addf(t, "read them with mysqlbinlog --include-gtids, and take their changes back there with sql_log_bin = 0. "
                  "Then on %s, for each: SET gtid_next = 'GTID'; BEGIN; COMMIT; and it returns by itself. Or rebuild it:"
                  " regent server rejoin %s %s --rebuild", master, cluster, name);
+}
+
+static bool report_mariadb(const struct work *w, uint8_t server, struct text *t)
+{
+    const struct fsm_server *s = &w->cluster->servers[server];
+    if (!errant_is_quarantined(s) && !neutralise_is_pending(w, server)) return false;
+    /* Without a master the relay log must stay, and the advice for that comes first. */
+    if (s->state == SERVER_MEMBER && read_master(w) == NULL) return false;
+    text_addf(t, "%s (", s->state == SERVER_MEMBER ? ERRANT_REASON : s->reason);
+    errant_add_of(w, server, t);
+    text_add(t, "): ");
+    if (s->state == SERVER_MEMBER) {
+        neutralise_add_outlook(w, server, t);
+    } else if (read_master(w) == NULL) {
+        text_addf(t, "leave it as it is, and bring back %s", work_name(w, w->cluster->master));
+    } else {
+        text_addf(t, "rebuild it: regent server rejoin %s %s --rebuild", w->cluster->name, s->name);
+        const struct view_facts *f = facts_of(w, server);
+        if (choose_is_errant(w, f->executed) || position_has_hole(f)) return true; /* A reset cures neither. */
+        if (!position_has_own(FLAVOUR_MARIADB, f->binlog, f->executed, f)) {
+            text_addf(t, ". Or, if its rows are the master's: regent server trust %s %s", w->cluster->name, s->name);
+            return true;
+        }
+        text_addf(t, ". Or read them with mariadb-binlog, and take their changes back with sql_log_bin = 0. Then "
+                     "there: STOP SLAVE SQL_THREAD; " ERRANT_RESET " START SLAVE; and regent server trust %s %s",
+                  w->cluster->name, s->name);
+    }
+    return true;
 }
 
 bool errant_report(const struct fsm_state *state, const struct fsm_cluster *cluster, const struct view *view,
@@ -352,6 +436,7 @@ bool errant_report(const struct fsm_state *state, const struct fsm_cluster *clus
     const struct plan_input in = {.state = state, .cluster = fsm_cluster_index(state, cluster), .view = view};
     const struct work w = {.in = &in, .cluster = cluster};
     if (view == NULL || cluster->epoch == 0) return false;
+    if (cluster->flavour == FLAVOUR_MARIADB) return report_mariadb(&w, server, t);
     if (!errant_is_quarantined(&cluster->servers[server])) {
         if (cluster->plan != 0 || !is_suspect(&w, server)) return false;
         if (!errant_is_in(&w, choose_received(&w, server))) return false;
@@ -363,7 +448,8 @@ bool errant_report(const struct fsm_state *state, const struct fsm_cluster *clus
                   cluster->servers[server].reason);
         return true;
     }
-    text_add(t, ERRANT_REASON " (");
+    const struct fsm_server *s = &cluster->servers[server];
+    text_addf(t, "%s (", errant_is_quarantined(s) && s->is_judged ? s->reason : ERRANT_REASON);
     errant_add(&w, choose_received(&w, server), t);
     text_add(t, "), so it is neither promoted nor made an acker: ");
     add_ways(&w, server, t);

@@ -1,14 +1,18 @@
 /* Errant transactions of MySQL: those that a replica has, and its master never had. PURE. A4, A6.
  *
  * Auto-position does not see them: the replica follows without an error, and hands them to every server that ever
- * receives from it. A position with them is the only sign. No function here finds any on MariaDB. */
+ * receives from it. A position with them is the only sign. Those of MariaDB are only reported here:
+ * plan/kind_neutralise.c finds them. */
 #ifndef REGENT_PLAN_ERRANT_H
 #define REGENT_PLAN_ERRANT_H
 
+#include "fsm/kind.h"
 #include "plan/work.h"
 
 /* Begins the reason of a quarantine that ends by itself once the server is cured. */
-#define ERRANT_REASON "has errant transactions, which its master never had"
+#define ERRANT_REASON FSM_ERRANT
+/* Makes a stopped replica of MariaDB forget its own transactions. Without @p the server would hang. */
+#define ERRANT_RESET "RESET MASTER; SET @p = @@gtid_slave_pos; SET GLOBAL gtid_binlog_state = @p;"
 
 /* True when 'position' has transactions that nothing attributes to the master of a listed reign. For a position that is
  * newer than the probes, that is only a suspicion. */
@@ -17,6 +21,17 @@ bool errant_is_in(const struct work *w, const char *position);
 void errant_leave_out(const struct work *w, char position[FSM_GTID_SIZE]);
 /* Appends them, or the first of many. */
 void errant_add(const struct work *w, const char *position, struct text *t);
+/* Appends those of 'server'; on MariaDB the end of its binary log. */
+void errant_add_of(const struct work *w, uint8_t server, struct text *t);
+
+/* True when this replica has executed some, and GTIDs on the master would cure that. */
+bool errant_is_certain(const struct work *w, uint8_t server);
+/* Those that it has numbered itself; if there are none, the others. False: it has none. */
+bool errant_name(const struct work *w, uint8_t server, char gtids[FSM_GTID_SIZE]);
+/* True when that server has numbered all of 'gtids' itself. */
+bool errant_is_of(const char *gtids, const struct view_facts *author);
+/* True when it is quarantined for them, and an agent may end that by a rebuild. */
+bool errant_wants_rebuild(const struct work *w, uint8_t server);
 
 /* For `cluster check`, which has no state: compares 'server' with a 'master' that was read. Appends them to 't', which
  * may be NULL. False: there are none. */

@@ -18,6 +18,7 @@
 #include "plan/errant.h"
 #include "plan/evidence.h"
 #include "plan/filter.h"
+#include "plan/neutralise.h"
 #include "plan/passing.h"
 #include "plan/position.h"
 #include "plan/repair.h"
@@ -89,7 +90,7 @@ static bool is_copy_faster(const struct work *w, uint8_t server, const struct vi
 static const char *find_cause_of_quarantined(const struct work *w, uint8_t server)
 {
     struct returning r;
-    if (errant_is_quarantined(&w->cluster->servers[server])) return "it has transactions that its master never had";
+    if (errant_wants_rebuild(w, server)) return "it has transactions that its master never had";
     const struct fsm_server *s = &w->cluster->servers[server];
     if (fsm_doubt_is_final(&s->doubt) && !fsm_server_is_replaced(s)) {
         /* The master may be the server that is wrong. */
@@ -105,6 +106,7 @@ const char *rebuild_find_cause(const struct work *w, uint8_t server, uint32_t *f
     const struct fsm_server *s = &w->cluster->servers[server];
     const struct view_channel *ch = feed_of(w, server);
     if (server == w->cluster->master || s->identity[0] == '\0' || !follow_has_master(w)) return NULL;
+    if (neutralise_spares(w, server)) return NULL;
     if (s->state == SERVER_MEMBER && ch != NULL) {
         if (is_purged(w, server, ch)) {
             if (may_have_more(w, server)) MARK(job_keeps_refused_data);

@@ -2,6 +2,7 @@
 #include "plan/kind.h"
 
 #include "plan/fence.h"
+#include "plan/neutralise.h"
 #include "plan/proof.h"
 #include "plan/protect.h"
 #include "plan/repair.h"
@@ -20,6 +21,7 @@ const struct plan_kind *plan_kind_find(enum fsm_plan_kind kind)
         [PLAN_SHAPE] = &plan_kind_shape,   [PLAN_SWITCHOVER] = &plan_kind_switchover,
         [PLAN_LINK] = &plan_kind_link,     [PLAN_DISCARD] = &plan_kind_discard,
         [PLAN_ENLIST] = &plan_kind_enlist, [PLAN_ROUTE] = &plan_kind_route,       [PLAN_HALT] = &plan_kind_halt,
+        [PLAN_NEUTRALISE] = &plan_kind_neutralise,
     };
     return (int)kind >= 0 && (int)kind < (int)fsm_plan_kind_count ? kinds[kind] : NULL;
 }
@@ -30,7 +32,7 @@ bool plan_kind_begin(struct work *w)
     static bool (*const beginnings[])(struct work *w) = {
         count_begin_lower, attach_begin_urgent,   degrade_begin,        detach_begin,
         stall_begin,       close_begin,           fence_begin,          link_begin,
-        follow_begin,      switchover_set_aside,  rejoin_begin,         admit_begin,
+        follow_begin,      switchover_set_aside,  neutralise_begin,     rejoin_begin,        admit_begin,
         protect_begin,     proof_restore,         attach_begin_further, count_begin_raise,
         account_begin,     attach_begin_declared, shape_begin,          tune_begin,
         servers_drop,      servers_release,       ring_identify,        halt_begin,

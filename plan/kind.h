@@ -31,5 +31,6 @@ extern const struct plan_kind plan_kind_enrol, plan_kind_failover, plan_kind_clo
     plan_kind_degrade, plan_kind_protect, plan_kind_admit, plan_kind_rejoin, plan_kind_tune;
 extern const struct plan_kind plan_kind_attach, plan_kind_detach, plan_kind_account, plan_kind_shape;
 extern const struct plan_kind plan_kind_switchover, plan_kind_enlist, plan_kind_route, plan_kind_halt;
+extern const struct plan_kind plan_kind_neutralise;
 
 #endif

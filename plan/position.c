@@ -1,6 +1,8 @@
 /* Positions as text, whatever the flavour. PURE. */
 #include "plan/position.h"
 
+#include <string.h>
+
 #include "lib/base/text.h"
 
 /* MySQL and NDB have sets of intervals; MariaDB has one sequence a domain. */
@@ -95,6 +97,33 @@ bool position_is_ahead_of(enum fsm_flavour flavour, const char *a, const struct 
     if (text_equal(a, author->binlog)) return false;
     if (has_sets(flavour)) return position_has_own(flavour, a, author->binlog, author);
     return position_is_ahead(flavour, a, author->binlog, author->server_id);
+}
+
+/* Finds the next GTID in a text of any language, and returns the rest; NULL: there is none. */
+static const char *find_gtid(const char *text, struct gtid_pos *gtid)
+{
+    for (size_t n; *text != '\0'; text += n > 0 ? n : 1) {
+        char word[FSM_NAME_SIZE];
+        n = strspn(text, "0123456789-");
+        if (n == 0 || n >= sizeof(word)) continue;
+        (void)text_copy(word, n + 1, text);
+        if (gtid_pos_parse(gtid, word) == 0) return text + n;
+    }
+    return NULL;
+}
+
+/* Only the error names the refused GTID, and then the one that was in its way. */
+bool position_has_hole(const struct view_facts *facts)
+{
+    struct gtid_pos pos;
+    if (facts->channels_n == 0 || facts->channels[0].sql_errno != POSITION_OUT_OF_ORDER) return false;
+    const char *rest = find_gtid(facts->channels[0].error, &pos);
+    if (rest == NULL) return false;
+    const struct gtid_domain refused = pos.d[0];
+    if (find_gtid(rest, &pos) == NULL || pos.d[0].server == refused.server) return false;
+    if (gtid_pos_parse(&pos, facts->executed) != 0) return false;
+    const struct gtid_domain *last = gtid_pos_last(&pos, refused.domain);
+    return last != NULL && last->server == refused.server && last->seq > refused.seq;
 }
 
 static bool add_set(char out[FSM_GTID_SIZE], const char *a, const char *b)

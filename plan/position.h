@@ -34,6 +34,11 @@ bool position_is_ahead(enum fsm_flavour flavour, const char *a, const char *b, u
 /* The same for either flavour, with the binary log of a server that was read. */
 bool position_is_ahead_of(enum fsm_flavour flavour, const char *a, const struct view_facts *author);
 
+enum { POSITION_OUT_OF_ORDER = 1950 }; /* MariaDB's error. */
+/* MariaDB: true when the applier has refused a transaction whose number another server had taken, and has executed
+ * later ones. Parallel workers do that within one group of commits; a start would continue behind the missing one. */
+bool position_has_hole(const struct view_facts *facts);
+
 /* How many transactions of 'b' are not in 'a', by their numbers; UINT64_MAX when one of them cannot be read. */
 uint64_t position_lacks(enum fsm_flavour flavour, const char *a, const char *b);
 

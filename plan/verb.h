@@ -39,6 +39,9 @@
     X(FETCH_TAIL, fetch_tail) /* a former master: read and judge what its binary log has after 'target' */            \
     X(UNDO, undo)            /* a former master: take back the rows of that tail, which ends at 'until' */            \
     X(REJOIN, rejoin)        /* a former master: back to 'target'; then a plain replica of 'source', if any */       \
+    X(JUDGE_OWN, judge_own)  /* a replica: read its errant transactions; changes nothing, and stores no token */      \
+    X(FORGET_OWN, forget_own) /* a replica: reset its binary log to a position without them */                        \
+    X(COMMIT_EMPTY, commit_empty) /* on the master: an empty transaction for each GTID of 'target' */                 \
     X(CUT, cut)              /* stop the receiver of 'link', and read how much it has received */                     \
     X(LINK, link)            /* point 'link' at 'source', a server of another cluster; until it is connected */       \
     X(UNLINK, unlink)        /* drop 'link', or all links */                                                          \
@@ -128,6 +131,7 @@ struct verb {
     bool may_refetch; /* FOLLOW: a stopped relay log may be discarded, if 'target', which the source has, covers it.
                          CLEAR: the channel is stopped, and its relay log, which a salvage has too, is discarded.
                          LINK, UNLINK: the relay log may be discarded. */
+    bool resumes;                  /* FORGET_OWN: the applier is to run afterwards. */
     bool has_events;               /* CLEAR: scheduled events that are parked are to run, */
     char events_off[VIEW_EVENTS_SIZE]; /* but for these (view_events.off). */
     bool is_master;                /* ENROL: this server also creates regent.reign, logged. */
@@ -165,6 +169,14 @@ enum verb_state {
 #undef X
 };
 
+/* What JUDGE_OWN has read. */
+struct verb_own {
+    bool is_harmless;              /* All were read, and none changes a row. */
+    char statement[FSM_TEXT_SIZE]; /* The one that decided, or why they cannot be read. Empty: there are none. */
+    char gtids[FSM_GTID_SIZE];     /* MySQL: the transactions. */
+    char after[FSM_NAME_SIZE];     /* MariaDB: the GTID before them; empty: they begin their domain. */
+};
+
 /* The result of the last verb asked of a server under a plan step. FAILED: it had no effect, or a known effect other
  * than the intended one. UNKNOWN: the session was lost; the state must be re-read (docs/design.md). */
 struct verb_outcome {
@@ -185,6 +197,7 @@ struct verb_outcome {
     uint64_t until, incarnation; /* ROUTE, DONE: as in struct fsm_route and struct view_ndb. */
     struct fsm_tail tail; /* FETCH_TAIL, DONE: the tail, and its bytes as in struct fsm_salvage. */
     char pieces[FSM_PIECES_MAX][FSM_PIECE_SIZE];
+    struct verb_own own;
     char error[FSM_TEXT_SIZE];
     char sessions[FSM_EVIDENCE_SIZE]; /* INSPECT, FAILED: those that are in the way, one a line. */
     char ended[FSM_TEXT_SIZE]; /* Sessions that it ended since their locks held up the server; else empty. */

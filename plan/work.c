@@ -37,6 +37,9 @@ static uint32_t deadline_ms(enum fsm_flavour flavour, enum verb_kind kind)
     case VERB_CLEAR: return 2000;
     case VERB_CLOSE: return 5000;
     case VERB_SALVAGE: return 60000; /* It reads and executes all that a relay log holds. */
+    case VERB_COMMIT_EMPTY: return 4000;
+    case VERB_JUDGE_OWN:
+    case VERB_FORGET_OWN:
     case VERB_FETCH_TAIL:
     case VERB_UNDO: return 20000; /* The server searches a whole file of its binary log. */
     case VERB_REJOIN: return 4000;

@@ -60,6 +60,7 @@ static void fill_server(Regent__Snapshot__Server *m, const struct fsm_server *s)
     m->server_id = s->server_id;
     m->maintenance = s->maintenance;
     m->has_moved = s->has_moved;
+    m->is_judged = s->is_judged;
     m->ends_by_kill = s->ends_by_kill;
     m->leaving = s->leaving;
     m->stray_ackers = s->stray_ackers;

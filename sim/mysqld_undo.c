@@ -75,10 +75,21 @@ static void fetch(struct session *s, size_t first, const char *obstacle)
     *reply_set(s) = (struct db_set){FSM_PIECES_MAX, UNDO_COLUMNS_N, undo_columns, a->cells, 0};
 }
 
+/* Each transaction of the model changes a row. */
+static void judge_own(struct session *s)
+{
+    static const char *cells[UNDO_OWN_COLUMNS_N] = {"a change of rows in shop.writes", "0"};
+    *reply_set(s) = (struct db_set){1, UNDO_OWN_COLUMNS_N, undo_own_columns, cells, 0};
+}
+
 void undo_perform(struct session *s, const struct undo *u)
 {
     struct mysqld *m = s->m;
     struct log *log = &m->log;
+    if (u->own_n > 0) {
+        judge_own(s);
+        return;
+    }
     size_t first = undo_is_mysql(u) ? 0 : find_tail(log, u->after);
     const char *obstacle = undo_is_mysql(u) ? find_tail_of_set(log, u->gtids, &first) : NULL;
     if (!undo_is_mysql(u) && is_diverged(log, u->after)) {

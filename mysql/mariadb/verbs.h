@@ -35,4 +35,7 @@ bool maria_has_written(const struct script *s);
 bool maria_has_own_transactions(const struct script *s);
 bool maria_can_resume(const struct script *s);
 
+/* verb_own.c */
+script_fn maria_judge_own, maria_forget_own, maria_commit_empty;
+
 #endif

@@ -52,34 +52,42 @@ enum verb_next my_tail(struct script *s)
     return script_fail(s, "its gtid_executed was reset meanwhile");
 }
 
-static enum verb_next ask_for_file(struct script *s)
+enum verb_next my_ask_for_file(struct script *s)
 {
     text_addf(&s->sql, "%s;\n", words_for(s->facts, WORD_SHOW_BINLOG_STATUS));
     return script_send(s);
 }
 
-static bool has_tags(const char *position)
+void my_need_tags(struct script *s, const char *position)
 {
     struct gtid_set set;
 
-    return gtid_set_parse(&set, position) == 0 && gtid_set_has_tags(&set);
+    if (gtid_set_parse(&set, position) != 0 || !gtid_set_has_tags(&set)) return;
+    s->dialect->need(s, "SELECT 'TRANSACTION_GTID_TAG' AS p");
 }
 
 /* The numbers of the files continue. An acknowledgement names a file and a position, and holds for all before it: a
  * late one from the former reign would answer commits of a later reign that began at file 1. */
-static enum verb_next reset_log(struct script *s)
+bool my_next_file(const struct script *s, uint64_t *number)
 {
     const char *file = script_cell(s->result, 0, "File"), *dot = file != NULL ? strrchr(file, '.') : NULL;
+
+    if (dot == NULL || !text_to_u64(dot + 1, number)) return false;
+    (*number)++;
+    return true;
+}
+
+static enum verb_next reset_log(struct script *s)
+{
     uint64_t number;
 
-    if (dot == NULL || !text_to_u64(dot + 1, &number)) return script_fail(s, "it names no file of its binary log");
-    /* For gtid_purged, where its lack would show too late. */
-    if (has_tags(s->run->verb.target)) s->dialect->need(s, "SELECT 'TRANSACTION_GTID_TAG' AS p");
+    if (!my_next_file(s, &number)) return script_fail(s, "it names no file of its binary log");
+    my_need_tags(s, s->run->verb.target);
     script_signal_unless(s, "@@GLOBAL.read_only", GUARD_OPEN);
     if (s->facts->mysql.admins_write) script_set_global(s, "super_read_only", "1");
     script_signal_unless(s, OF_LAST_UNDO("until_position") " = @@GLOBAL.gtid_executed", GUARD_WRITTEN);
     script_guard(s);
-    text_addf(&s->sql, "%s TO %llu;\n", words_for(s->facts, WORD_RESET_BINLOGS), (unsigned long long)number + 1);
+    text_addf(&s->sql, "%s TO %llu;\n", words_for(s->facts, WORD_RESET_BINLOGS), (unsigned long long)number);
     return script_send(s);
 }
 
@@ -97,7 +105,7 @@ static enum verb_next rewind_log(struct script *s)
     if (script_is_target(s, binlog)) return script_follow_from_target(s);
     if (binlog[0] == '\0') return script_once(s, STAGE_PURGED) ? set_purged(s) : script_fail_off_target(s);
     if (!text_equal(binlog, s->run->verb.until)) return script_fail_off_target(s);
-    if (script_once(s, STAGE_FILE)) return ask_for_file(s);
+    if (script_once(s, STAGE_FILE)) return my_ask_for_file(s);
     return script_once(s, STAGE_RESET) ? reset_log(s) : script_fail_off_target(s);
 }
 

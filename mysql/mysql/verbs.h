@@ -53,4 +53,12 @@ enum script_place my_place(const struct view_facts *facts, const char *target);
 bool my_has_written(const struct script *s);
 bool my_has_own_transactions(const struct script *s);
 
+/* verb_rejoin.c, before a reset of the binary log. The number of its next file is in the answer to that request. */
+script_fn my_ask_for_file;
+bool my_next_file(const struct script *s, uint64_t *number);
+void my_need_tags(struct script *s, const char *position); /* Refuses when gtid_purged could not be set to it. */
+
+/* verb_own.c */
+script_fn my_judge_own, my_forget_own, my_commit_empty;
+
 #endif

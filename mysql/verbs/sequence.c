@@ -242,8 +242,9 @@ static enum verb_next decide(struct script *s)
     if (run->phase == PHASE_LOCKS) return end_holder(s);
     if (taken) run->locked = true;
     bool is_ours = run->locked && script_is_stored(s) && facts->fence_epoch >= run->verb.epoch;
-    /* ENROL takes the lock itself, since there may be no fence row yet. REIGN_ROW has a session of its own (S3). */
-    bool needs_lock = !verb_enrols(kind) && kind != VERB_REIGN_ROW;
+    /* ENROL takes the lock itself, since there may be no fence row yet. REIGN_ROW has a session of its own (S3).
+     * JUDGE_OWN only reads. */
+    bool needs_lock = !verb_enrols(kind) && kind != VERB_REIGN_ROW && kind != VERB_JUDGE_OWN;
     if (needs_lock && !is_ours) return taken ? retake(s) : take_over(s);
     run->phase = PHASE_SCRIPT;
     return scripts[kind] != NULL ? scripts[kind](s) : s->dialect->scripts[kind](s);

@@ -33,6 +33,8 @@ struct world_server {
     uint64_t received, executed; /* Sequence numbers: in the relay log; in the binlog. */
     uint64_t applied;            /* Of those executed, what came by replication: all that a replica says of itself. */
     uint8_t wrote_by, came_from; /* Server id of who wrote the last executed one, the last applied one; 0: a master. */
+    bool has_flushed;            /* What it wrote itself changes no row. */
+    bool hides_log;              /* JUDGE_OWN fails. */
     uint64_t started;            /* Incarnation. */
     uint64_t no_tx, yes_tx;
     bool is_busy;                /* Some commit waits at every moment. */
@@ -393,6 +395,21 @@ static inline const char *world_rejoin(struct world *w, struct world_server *s, 
     return world_follow(w, s, v);
 }
 
+static inline const char *world_own(struct world *w, struct world_server *s, const struct verb *v)
+{
+    struct verb_own *own = &w->verbs[v->server].outcome.own;
+    if (s->hides_log) return "!access denied";
+    own->is_harmless = s->has_flushed;
+    (void)TEXT_COPY(own->statement, s->has_flushed ? "FLUSH PRIVILEGES" : "DROP TABLE t");
+    (void)TEXT_COPY(own->gtids, v->target);
+    if (v->kind != VERB_FORGET_OWN) return NULL;
+    s->executed = s->applied;
+    s->wrote_by = 0;
+    s->applier = v->resumes;
+    if (v->resumes) s->sql_errno = 0;
+    return NULL;
+}
+
 static inline const char *world_catch_up(struct world *w, uint8_t i, const struct verb *v)
 {
     struct world_server *s = &w->servers[i];
@@ -482,14 +499,10 @@ static inline const char *world_act(struct world *w, uint8_t i, const struct ver
     case VERB_FETCH_TAIL: case VERB_UNDO: case VERB_REJOIN: return world_rejoin(w, s, v);
     case VERB_INSPECT: case VERB_DRAIN: case VERB_FREEZE: case VERB_THAW: case VERB_EVICT: case VERB_ROTATE:
     case VERB_RELEASE: return world_switch(s, v);
+    case VERB_JUDGE_OWN: case VERB_FORGET_OWN: case VERB_COMMIT_EMPTY: return world_own(w, s, v);
     case VERB_DETACH: s->replica_flag = false; return NULL;
-    case VERB_LOCK_OUT:
-    case VERB_UNLOCK: return "!the servers of this world share one account";
-    case VERB_CUT:
-    case VERB_LINK:
-    case VERB_ENLIST:
-    case VERB_UNROUTE:
-    case VERB_ROUTE:
+    case VERB_LOCK_OUT: case VERB_UNLOCK: return "!the servers of this world share one account";
+    case VERB_CUT: case VERB_LINK: case VERB_ENLIST: case VERB_UNROUTE: case VERB_ROUTE:
     case VERB_UNLINK: return "!this world has one cluster";
     case VERB_POWER_OFF:
     case VERB_none:

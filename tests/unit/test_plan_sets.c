@@ -488,9 +488,67 @@ static void acker_that_is_counted_twice_ends_the_proof_only_if_that_lasts(void *
     assert_false(c->reigns[0].lossless);
 }
 
+/* --- transactions that change no row --- */
+
+static struct fsm_cluster *begin_with_own(const char *gtids, bool is_harmless)
+{
+    struct fsm_cluster *c = begin(true);
+    static struct fsm_command raise = {.kind = CMD_VERSION, .u.version = {.from = 2, .to = 3}};
+    assert_int_equal(world_propose(w, &raise), FSM_OK);
+    more[2].written = gtids;
+    w->servers[2].has_flushed = is_harmless;
+    return c;
+}
+
+static const struct fsm_plan *run_until_judged(void)
+{
+    for (int i = 0; i < 500; i++) {
+        const struct fsm_plan *p = first_plan(PLAN_NEUTRALISE);
+        if (p != NULL && p->step != STEP_PREPARE) return p;
+        run(WORLD_TICK_MS);
+    }
+    MUST_NOT_REACH();
+}
+
+static void test_master_takes_only_harmless_gtids_of_the_replica(void **arg)
+{
+    (void)arg;
+    struct fsm_cluster *c = begin_with_own(UUID(3) ":10-11," UUID(9) ":1", true);
+    assert_int_equal(run_until_judged()->step, STEP_CATCH_UP);
+    assert_string_equal(first_plan(PLAN_NEUTRALISE)->target, UUID(3) ":10-11");
+    assert_int_equal(c->servers[2].state, SERVER_MEMBER);
+
+    static const char *const chosen[] = {UUID(9) ":1", UUID(3) ":12", UUID(3) ":old:3"};
+    for (size_t i = 0; i < ARRAY_LEN(chosen); i++) {
+        (void)begin_with_own(chosen[i], true);
+        assert_int_equal(run_until_judged()->step, STEP_DONE);
+        assert_has(report(2), "FLUSH PRIVILEGES, under a GTID that it did not give itself");
+    }
+}
+
+static void test_no_rebuild_before_the_judgement(void **arg)
+{
+    struct verb_outcome outcomes[FSM_SERVERS_MAX];
+    struct plan_input in;
+    const struct work work = {.in = &in, .cluster = begin_with_own(UUID(3) ":10", false)};
+    (void)arg;
+    w->servers[2].hides_log = true;
+    run(5800);
+    world_input(w, &in, outcomes);
+    assert_int_equal(work.cluster->servers[2].state, SERVER_QUARANTINED);
+    assert_has(report(2), "access denied");
+    assert_false(errant_wants_rebuild(&work, 2));
+    w->servers[2].hides_log = false;
+    run(6000);
+    assert_has(report(2), "DROP TABLE t");
+    assert_true(errant_wants_rebuild(&work, 2));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_master_takes_only_harmless_gtids_of_the_replica),
+        cmocka_unit_test(test_no_rebuild_before_the_judgement),
         cmocka_unit_test_teardown(errant_backup_is_replaced_until_it_is_cured, end),
         cmocka_unit_test_teardown(number_of_the_master_has_no_cure, end),
         cmocka_unit_test_teardown(older_reading_of_the_master_raises_no_alarm, end),
