@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "lib/base/bytes.h"
+#include "mysql/own.h"
 #include "mysql/row_image.h"
 #include "mysql/tail_event.h"
 
@@ -107,8 +108,15 @@ static const char *judge_mariadb_query(const struct tail_reader *r)
     return is_commit ? NULL : judge_other(r);
 }
 
+static bool precedes_harmless(const struct tail_reader *r)
+{
+    struct tail_reader next = *r;
+    return tail_next(&next) && own_is_harmless(&next.event);
+}
+
 static const char *judge_event(const struct tail_reader *r)
 {
+    if (own_is_harmless(&r->event) || (r->type == TAIL_GTID && precedes_harmless(r))) return NULL;
     switch (r->type) {
     case TAIL_GTID: return judge_transaction(r->event.bytes[TAIL_GTID_FLAGS]);
     case TAIL_QUERY: return r->is_mysql ? judge_query(r) : judge_mariadb_query(r);

@@ -11,6 +11,7 @@
 
 #include "lib/base/bytes.h"
 #include "mysql/cursor.h"
+#include "mysql/own.h"
 #include "mysql/row_image.h"
 #include "mysql/tail_event.h"
 #include "plan/verb.h"
@@ -18,6 +19,7 @@
 enum {
     FORMAT_STARTED = TAIL_EVENT_HEAD + 52, /* In a format event: not 0 in the first file after a start of the server. */
     FLAG_ARTIFICIAL = 0x20,
+    GTID_STANDALONE = 1,
     GTID_HAS_GROUP = 2, /* The id of its commit group follows the flags. */
     /* On MariaDB two groups of commits wait in the binary log at most (SS-5). Those queued behind them follow when the
      * server is closed or stopped. */
@@ -81,6 +83,7 @@ static void take_format(struct tail_copy *t, const uint8_t *event, size_t size)
 static void note_transaction(struct tail_copy *t, bool is_in_a_row)
 {
     t->transactions++;
+    t->doubt_before = t->doubt;
     if (t->is_foreign) {
         if (t->doubt == NULL) t->doubt = from_elsewhere;
         return;
@@ -106,6 +109,7 @@ static void note_mariadb_gtid(struct tail_copy *t, const uint8_t *gtid, size_t s
     t->is_foreign = bytes_u32(gtid + TAIL_EVENT_SERVER) != t->server_id;
     t->groups_n += group == 0 || group != t->group;
     t->group = group;
+    t->is_alone = size > TAIL_GTID_FLAGS && (gtid[TAIL_GTID_FLAGS] & GTID_STANDALONE) != 0;
     note_transaction(t, t->groups_n > WAITING_GROUPS_MAX);
 }
 
@@ -118,7 +122,7 @@ static void note_mysql_gtid(struct tail_copy *t, const struct tail_event *event)
     bool is_read = tail_read_gtid(event, &gtid);
     if (!is_read) t->obstacle = row_image_damaged;
     if (t->transactions == 0) t->first_sequence = gtid.sequence;
-    t->is_of_writer = true;
+    t->is_of_writer = t->is_alone = true;
     t->is_foreign = bytes_u32(event->bytes + TAIL_EVENT_SERVER) != t->server_id;
     note_transaction(t, is_read && gtid.last_committed >= t->first_sequence);
 }
@@ -133,6 +137,14 @@ static void note_session(struct tail_copy *t, const struct tail_event *event)
         if (t->sessions[i] == query.session) doubt(t, in_a_row);
     }
     t->sessions[t->sessions_n++] = query.session;
+}
+
+/* A client that received OK for a statement that changes no row loses nothing. */
+static void note_query(struct tail_copy *t, const struct tail_event *event)
+{
+    note_session(t, event);
+    if (t->is_alone && own_is_harmless(event)) t->doubt = t->doubt_before;
+    t->is_alone = false;
 }
 
 /* A heartbeat stands for the transactions that the server has left out, since its successor has them. */
@@ -201,7 +213,7 @@ void tail_copy_add(struct tail_copy *t, const uint8_t *event, size_t size)
         return;
     case TAIL_GTID: note_mariadb_gtid(t, event, size); break;
     case TAIL_UUID_GTID: case TAIL_TAGGED_GTID: note_mysql_gtid(t, &whole); break;
-    case TAIL_QUERY: note_session(t, &whole); break;
+    case TAIL_QUERY: note_query(t, &whole); break;
     default: break;
     }
     keep(t, event, size);

@@ -23,6 +23,8 @@ struct tail_copy {
     bool has_position;        /* The server has passed the transaction before the tail. */
     bool has_checkpoint;      /* MariaDB has sent one. */
     bool is_restarted;
+    bool is_alone;            /* The last event began a transaction that has one statement, or a BEGIN, next. */
+    const char *doubt_before; /* As it was before that transaction. */
     bool is_foreign;          /* Another server wrote the transaction that is being copied. */
     uint32_t group, groups_n; /* MariaDB, of commits: the id of the last one (0: a single commit), and their number. */
     bool is_of_writer;        /* MySQL: the file is from a process that has written a part of the tail, */

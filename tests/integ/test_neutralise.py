@@ -160,6 +160,22 @@ def test_a_write_is_shown_and_the_way_out_works(scene):
 
 
 @pytest.mark.only_in_full
+def test_a_former_master_returns_with_such_statements(scene):
+    stage = start(scene)
+    db1, db2, _ = stage.cluster.servers
+    stage.fault("kill")
+    stage.wait_replaced(60)
+    with paused(stage):
+        db1.process.wait()
+        db1.start()
+        db1.wait_ready()
+        db1.sql("SELECT * FROM shop.cache", "FLUSH PRIVILEGES")
+    stage.wait_whole(db2, db1, 90)
+    stage.write(20)
+    assert stage.finish_under(db2) == []
+
+
+@pytest.mark.only_in_full
 def test_agents_rebuild_only_for_a_write(scene):
     stage = set_up(scene)
     db1, db2, db3 = stage.cluster.servers
