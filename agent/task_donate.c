@@ -13,6 +13,14 @@
 
 enum { HANDSHAKE_MS = 3000, QUIET_MS = 1000, STALLED_MS = 600000 };
 
+/* A dump opens each table. The first opening of a MEMORY table after a start is logged, which on a replica is an errant
+ * transaction. MariaDB can leave that out; MySQL logs it whatever the session says. */
+static const char open_memory_tables[] =
+    "SET sql_log_bin = 0, sql_mode = ''; BEGIN NOT ATOMIC FOR t IN (SELECT REPLACE(TABLE_SCHEMA, '`', '``') AS db,"
+    " REPLACE(TABLE_NAME, '`', '``') AS name FROM information_schema.TABLES WHERE @@read_only AND ENGINE = 'MEMORY' AND"
+    " TABLE_SCHEMA <> 'information_schema') DO"
+    " EXECUTE IMMEDIATE CONCAT('DO (SELECT 1 FROM `', t.db, '`.`', t.name, '` LIMIT 1)'); END FOR; END";
+
 static int add_dump_tool(const struct site *site, struct tool *t, struct err *e)
 {
     static const char *const both[] = {"--all-databases", "--routines", "--events", "--hex-blob",
@@ -21,6 +29,7 @@ static int add_dump_tool(const struct site *site, struct tool *t, struct err *e)
                                           "--ignore-database=#mysql50#lost+found"};
     bool needs_lock = false;
     int rv = losses_dump_needs_lock(site, &needs_lock, e);
+    if (rv == 0 && site->is_mariadb) rv = site_sql(site, open_memory_tables, NULL, e);
     site_add_program(site, t, site->is_mariadb ? "mariadb-dump" : "mysqldump");
     tool_add(t, "--no-defaults");
     site_add_login(site, &site->login, t);

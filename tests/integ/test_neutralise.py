@@ -188,3 +188,18 @@ def test_agents_rebuild_only_for_a_write(scene):
     db3.force("CREATE TABLE shop.own (n INT)")
     wait_for("a rebuild begins", 60, lambda: any("rebuild of db3" in text for text in events(stage, "job.begin")))
     assert "CREATE TABLE shop.own" in events(stage, "server.quarantined")[0]
+
+
+@pytest.mark.mariadb_in_full
+def test_a_copy_logs_nothing_on_its_donor(scene):
+    stage = set_up(scene, servers_n=4)
+    db1, db2, donor, _ = stage.cluster.servers
+    db1.sql(MEMORY_TABLE, "CREATE TABLE shop.`a``'ü` (n INT) ENGINE=MEMORY")
+    stage.cluster.wait_caught_up(db1, [donor])
+    regent(stage, "server", "stop", "shop", donor.name)
+    regent(stage, "server", "start", "shop", donor.name)
+    for method in ([], ["--dump"]):
+        stage.wait_whole(db1, db2, 90)
+        regent(stage, "server", "rebuild", "shop", "db4", "--from", donor.name, *method)
+    finish(stage)
+    assert not any("neutralise" in text for text in events(stage, "plan.begin"))
