@@ -76,6 +76,9 @@ def test_the_only_acker(scene):
     with paused(stage):  # No commit would be acknowledged.
         restart(db2)
         db2.sql("SELECT * FROM shop.cache")
+        wait_for("the master misses its acker", 30,
+                 lambda: scene.flavour == "mariadb" or db1.status("Rpl_semi_sync_master_clients") == "0")
+        wait_for("the leader has seen it", 30, lambda: "neutralises them" in regent(stage, "status"))
     wait_neutralised(stage, db2, "its binary log was reset: TRUNCATE TABLE `shop`.`cache`")
     finish(stage)
 
