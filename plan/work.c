@@ -37,7 +37,7 @@ static uint32_t deadline_ms(enum fsm_flavour flavour, enum verb_kind kind)
     case VERB_CLEAR: return 2000;
     case VERB_CLOSE: return 5000;
     case VERB_SALVAGE: return 60000; /* It reads and executes all that a relay log holds. */
-    case VERB_COMMIT_EMPTY: return 4000;
+    case VERB_COMMIT_EMPTY: return 20000; /* One for each MEMORY table, after a restart. */
     case VERB_JUDGE_OWN:
     case VERB_FORGET_OWN:
     case VERB_FETCH_TAIL:

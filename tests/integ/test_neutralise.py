@@ -183,7 +183,7 @@ def test_agents_rebuild_only_for_a_write(scene):
     stage = set_up(scene)
     db1, db2, db3 = stage.cluster.servers
     for server in (db2, db3):
-        server.sql("FLUSH PRIVILEGES")
+        server.sql(*["FLUSH PRIVILEGES"] * 100)
     for server in (db2, db3):
         wait_neutralised(stage, server, "FLUSH PRIVILEGES")
     stage.wait_whole(db1, db2, 60)
