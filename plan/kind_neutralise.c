@@ -215,23 +215,30 @@ static void end_prepare(struct work *w, enum fsm_step next, const struct verb_ow
     (void)TEXT_COPY(step->target, is_mariadb(w) ? own->after : own->gtids);
 }
 
-static void decide(struct work *w, const struct verb_own *own)
+static void choose_cure_of_mysql(struct work *w, const struct verb_own *own)
 {
     const struct view_facts *f = facts_of(w, w->plan->from);
-    if (!own->is_harmless) {
-        end_prepare(w, STEP_DONE, own, "");
-    } else if (is_mariadb(w) && f->outside_n > 0) {
-        give_up(w, w->plan->from, "they change no row, but Regent stops no channel from outside. There: STOP ALL "
-                                  "SLAVES; " ERRANT_RESET " START ALL SLAVES;");
-    } else if (is_mariadb(w)) {
-        end_prepare(w, STEP_APPLY, own, "");
-    } else if (!errant_is_of(own->gtids, f)) {
+    if (!errant_is_of(own->gtids, f)) {
         /* The master would skip the real transaction with such a GTID. */
         end_prepare(w, STEP_DONE, own, ", under a GTID that it did not give itself");
     } else if (can_commit(w) && !was_left(w, w->plan->from)) {
         end_prepare(w, STEP_CATCH_UP, own, "");
     } else if (f->outside_n > 0 || have_spread(w, own->gtids)) {
         give_up(w, w->plan->to, "it needs an acker to commit empty transactions: start the replication of its backup");
+    } else {
+        end_prepare(w, STEP_APPLY, own, "");
+    }
+}
+
+static void decide(struct work *w, const struct verb_own *own)
+{
+    if (!own->is_harmless) {
+        end_prepare(w, STEP_DONE, own, "");
+    } else if (!is_mariadb(w)) {
+        choose_cure_of_mysql(w, own);
+    } else if (facts_of(w, w->plan->from)->outside_n > 0) {
+        give_up(w, w->plan->from, "they change no row, but Regent stops no channel from outside. There: STOP ALL "
+                                  "SLAVES; " ERRANT_RESET " START ALL SLAVES;");
     } else {
         end_prepare(w, STEP_APPLY, own, "");
     }
