@@ -68,9 +68,10 @@ static void enact_cure(const struct fsm_step_context *s)
     char buffer[FSM_TEXT_SIZE];
     struct text text = TEXT_ON(buffer);
 
+    if (s->plan->reason[0] == '\0') return; /* It had executed none, and only had to replicate again. */
     text_addf(&text, "the errant transactions of %s change no row, so %s", fsm_server_name(s->cluster, s->plan->from),
               s->plan->step == STEP_APPLY ? "its binary log was reset" : "the master has taken their GTIDs");
-    if (s->plan->reason[0] != '\0') text_addf(&text, ": %s", s->plan->reason);
+    text_addf(&text, ": %s", s->plan->reason);
     FSM_TEXT_SET(s->plan->reason, "");
     fsm_event_add(s->a, &(struct fsm_note){s->cluster, "server.neutralised", buffer, ""});
 }

@@ -82,6 +82,18 @@ static const char *find_inherited(const struct work *w, uint8_t server)
     return NULL;
 }
 
+/* MariaDB: its source is a replica that has reset its binary log, and refuses it since. The master can serve it. */
+static bool has_lost_source(const struct work *w, uint8_t server)
+{
+    const struct view_facts *f = facts_of(w, server);
+    if (!is_mariadb(w) || !passing_source_refuses(f->channels[0].io_errno)) return false;
+    for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
+        const struct fsm_plan *p = evidence_channel_from(w->cluster, f, i) != NULL ? last_plan(w, i) : NULL;
+        if (p != NULL && p->step_at[STEP_APPLY].us != 0) return !fsm_set_has(choose_ackers(w->cluster), server);
+    }
+    return false;
+}
+
 bool neutralise_is_pending(const struct work *w, uint8_t server)
 {
     const struct fsm_server *s = &w->cluster->servers[server];
@@ -95,7 +107,7 @@ bool neutralise_is_pending(const struct work *w, uint8_t server)
     if (!is_mariadb(w)) return errant_is_certain(w, server);
     /* A candidate has written the row of its reign. */
     if (!f->channels[0].gtid || choose_was_promoted(w, server)) return false;
-    if (find_inherited(w, server) != NULL || position_has_hole(f)) return true;
+    if (find_inherited(w, server) != NULL || has_lost_source(w, server) || position_has_hole(f)) return true;
     return !text_equal(f->binlog, f->executed) && position_has_own(FLAVOUR_MARIADB, f->binlog, f->executed, f);
 }
 
@@ -187,6 +199,8 @@ static void perform(struct work *w, uint8_t server, enum verb_kind kind, const c
     } else if (repair_may_act(w)) {
         struct verb *v = work_ask(w, server, kind);
         work_target(v, target);
+        work_source(w, v, w->plan->to);
+        if (v != NULL) v->may_refetch = has_lost_source(w, server);
         if (v != NULL) v->resumes = text_equal(w->plan->verdict, applying);
     }
 }

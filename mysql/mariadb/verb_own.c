@@ -136,6 +136,20 @@ static enum verb_next reset_log(struct script *s)
     return script_send(s);
 }
 
+/* Its source has reset its binary log, so it asks the master. It is no acker, and needs no relay log. */
+static enum verb_next refetch(struct script *s)
+{
+    const char *channel = s->facts->channels[0].name;
+
+    script_block(s);
+    script_on_channel(s, "STOP", channel, "");
+    script_set_semi_sync(s, WORD_REPLICA_ENABLED, "0");
+    maria_change_source(s, channel, s->run->repl_user, s->run->repl_password);
+    script_on_channel(s, "START", channel, s->run->verb.resumes ? "" : "IO_THREAD");
+    s->run->secret = true;
+    return script_send(s);
+}
+
 enum verb_next maria_forget_own(struct script *s)
 {
     if (s->facts->channels_n != 1 || s->facts->outside_n > 0) return script_fail(s, "its channels were changed");
@@ -153,12 +167,8 @@ enum verb_next maria_forget_own(struct script *s)
         text_add(&s->sql, begin_log);
         return script_send(s);
     }
-    if (goes_back(s) && !script_is_receiving(s->facts) && script_once(s, STAGE_RECEIVER)) {
-        script_block(s);
-        script_on_channel(s, "START", s->facts->channels[0].name, s->run->verb.resumes ? "" : "IO_THREAD");
-        return script_send(s);
-    }
-    return script_resume_applier(s);
+    bool has_no_source = (goes_back(s) || s->run->verb.may_refetch) && !script_is_receiving(s->facts);
+    return has_no_source && script_once(s, STAGE_RECEIVER) ? refetch(s) : script_resume_applier(s);
 }
 
 enum verb_next maria_commit_empty(struct script *s)

@@ -116,8 +116,10 @@ def test_flush_that_has_reached_the_replicas_of_the_backup(scene):
     for statement, servers in (("FLUSH PRIVILEGES", [db2]), ("FLUSH STATUS", [db3, db2])):
         stage.cluster.wait_followers(db2, [db3], 90)
         stage.write(20)
-        for server in servers:
-            server.sql(statement)
+        with paused(stage):
+            for server in servers:
+                server.sql(statement)
+                stage.write(5)  # On MariaDB db3 stops before the place at which db2 resets its log.
         wait_neutralised(stage, db2, statement)
         stage.write(20)
         stage.cluster.wait_caught_up(stage.cluster.master, [db2, db3])
