@@ -71,6 +71,7 @@ export const PLANS = table({
     attach: "A replica becomes an acker",
     detach: "A replica stops acknowledging",
     rejoin: "The old master becomes a replica",
+    neutralise: "A replica's own transactions are read, and cured if they change no row",
     admit: "A server becomes a member",
     enrol: "The cluster is taken under management",
     account: "A replica gets its own account",
