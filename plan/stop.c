@@ -73,9 +73,15 @@ bool stop_is_gone(const struct work *w)
     const struct host_view *host = w->in->hosts[w->cluster->master];
     /* A paused cluster counts too: the pause keeps plans from beginning, not from continuing. */
     if (choose_row(w, w->cluster->master, w->cluster->epoch) != DIAGNOSIS_GONE) return false;
+    bool is_reported = host != NULL && host->age_ms < REPORT_MS;
+    /* It shuts down, and by fence.suffice that is not enough. */
+    if (is_reported && host->report.is_running && !fsm_fence_suffices(w->cluster, FENCE_F1_ACKS_REVOKED)) {
+        MARK(stop_awaits_shutdown);
+        return false;
+    }
     if (!stop_may_have_lease(w)) return !may_have_sessions(w);
     /* A host whose lease has run out refuses connections too, and a late renewal may open its ports again. */
-    return host != NULL && host->age_ms < REPORT_MS && !host->report.is_running;
+    return is_reported && !host->report.is_running;
 }
 
 void stop_add_advice(const struct fsm_cluster *cluster, struct text *t)
