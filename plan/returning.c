@@ -12,6 +12,7 @@
 #include "lib/base/mark.h"
 #include "lib/base/mutant.h"
 #include "plan/advice.h"
+#include "plan/ahead.h"
 #include "plan/choose.h"
 #include "plan/doubt.h"
 #include "plan/errant.h"
@@ -421,9 +422,21 @@ static bool is_rebuilt(const struct work *w, uint8_t server)
     return ch->io == VIEW_IO_YES && ch->applier && ch->gtid && plan_operator_trust(w->in, server, &t);
 }
 
+/* A replica that is always read just after its busy master always seems ahead of it. Fast probes end that order. */
+static void read_again_if_ahead(struct work *w, uint8_t server)
+{
+    if (!returning_is_being_rebuilt(&w->cluster->servers[server])) return;
+    if (evidence_self(w->in->view, server)->facts.identity[0] != '\0') return; /* It has its old data. */
+    if (!ahead_seems(w, server) || ahead_of_master(w, server)) return;
+    MARK(rebuilt_seems_ahead);
+    w->update->diagnosis.suspicious = true;
+    w->update->wake_ms = WORK_WAKE_MS;
+}
+
 bool returning_admit_rebuilt(struct work *w)
 {
     for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
+        read_again_if_ahead(w, i);
         if (!is_rebuilt(w, i)) continue;
         doubt_fill_release(w->in, i, DOUBT_ACT_REBUILT, work_propose(w, CMD_DOUBT));
         WORK_WHY(w, "%s was rebuilt and replicates from the master: it is a member again", work_name(w, i));
