@@ -17,6 +17,8 @@ enum { SQL_SIZE = 2048, NAMES_SIZE = 100, GROWTH_CHARS = 64 };
     ", " NOT_STORED ")"
 
 static const char not_innodb[] = TABLES_BUT("'InnoDB'");
+static const char in_memory[] =
+    "SELECT TABLE_SCHEMA, TABLE_NAME FROM information_schema.TABLES WHERE " OF_USERS " AND ENGINE = 'MEMORY'";
 static const char not_backed_up[] =
     TABLES_BUT("'InnoDB', 'MyISAM', 'MRG_MyISAM', 'Aria', 'CSV', 'ARCHIVE', 'ROCKSDB'");
 /* A FLOAT is printed with six digits, unless it has a number of decimals. Views have columns, too. */
@@ -82,7 +84,8 @@ static int find_of_files(const struct site *site, struct text *why, struct err *
 static int find_of_dump(const struct site *site, struct text *why, struct err *e)
 {
     static const char by_files[] = "copy the files of a server of the same series";
-    char floats[NAMES_SIZE] = "", zoned[NAMES_SIZE] = "", unlocked[NAMES_SIZE] = "", select[SQL_SIZE];
+    char floats[NAMES_SIZE] = "", zoned[NAMES_SIZE] = "", unlocked[NAMES_SIZE] = "", logged[NAMES_SIZE] = "";
+    char select[SQL_SIZE];
     struct text t = TEXT_ON(select);
     bool is_open = false;
     zoned_add_select(OF_USERS, !site->is_mariadb, &t);
@@ -90,6 +93,7 @@ static int find_of_dump(const struct site *site, struct text *why, struct err *e
     if (rv == 0) rv = name_tables(site, select, zoned, e);
     if (rv == 0) rv = is_true(site, "NOT @@read_only", &is_open, e);
     if (rv == 0 && is_open) rv = name_tables(site, not_innodb, unlocked, e);
+    if (rv == 0 && !is_open && !site->is_mariadb) rv = name_tables(site, in_memory, logged, e);
     if (floats[0] != '\0') {
         text_addf(why, "a dump would round the FLOAT values of %s: %s", floats, by_files);
     } else if (zoned[0] != '\0') {
@@ -97,6 +101,9 @@ static int find_of_dump(const struct site *site, struct text *why, struct err *e
     } else if (unlocked[0] != '\0') {
         text_addf(why, "a dump of %s needs a lock that would stop the master's writes: choose a replica by --from",
                   unlocked);
+    } else if (logged[0] != '\0') {
+        text_addf(why, "a dump would open the MEMORY tables %s, which a replica may log as an errant transaction: "
+                       "choose the master by --from", logged);
     }
     return rv != 0 ? rv : find_cut(site, "mariadb-dump", LOSSES_DUMP_POSITION_MAX, why, e);
 }

@@ -208,3 +208,15 @@ def test_a_copy_logs_nothing_on_its_donor(scene):
         regent(stage, "server", "rebuild", "shop", "db4", "--from", donor.name, *method)
     finish(stage)
     assert not any("neutralise" in text for text in events(stage, "plan.begin"))
+
+
+@pytest.mark.mysql_in_full
+def test_memory_tables_are_dumped_only_on_the_master(scene):
+    stage = set_up(scene, servers_n=4)
+    db1, _, donor, _ = stage.cluster.servers
+    db1.sql(MEMORY_TABLE)
+    stage.cluster.wait_caught_up(db1, [donor])
+    words = ("server", "rebuild", "shop", "db4", "--dump", "--from")
+    assert "would open the MEMORY tables shop." in regent(stage, *words, donor.name, code=1)
+    regent(stage, *words, db1.name)
+    finish(stage)
