@@ -197,8 +197,10 @@ static bool has_given_up(const struct view_channel *ch)
 static bool follows_returned_master(const struct work *w, uint8_t server)
 {
     const struct view_facts *f = facts_of(w, server);
+    const struct fsm_plan *last = fsm_plan_find(w->in->state, f->token);
+    uint64_t pointed_by = last != NULL && last->kind == PLAN_NEUTRALISE ? 0 : f->token; /* That one keeps any source. */
     for (const struct fsm_plan *p = work_plans(w); p < work_plans(w) + FSM_PLANS_MAX; p++) {
-        if (p->token <= f->token || p->cluster != w->in->cluster || p->state != PLAN_STATE_FINISHED) continue;
+        if (p->token <= pointed_by || p->cluster != w->in->cluster || p->state != PLAN_STATE_FINISHED) continue;
         if (!fsm_plan_moves_master(p) || p->from >= w->cluster->servers_n || p->from == w->cluster->master) continue;
         bool is_member = w->cluster->servers[p->from].state == SERVER_MEMBER;
         if (is_member && evidence_channel_from(w->cluster, f, p->from) == only_channel(f)) return true;

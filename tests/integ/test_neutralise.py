@@ -220,3 +220,19 @@ def test_memory_tables_are_dumped_only_on_the_master(scene):
     assert "would open the MEMORY tables shop." in regent(stage, *words, donor.name, code=1)
     regent(stage, *words, db1.name)
     finish(stage)
+
+
+@pytest.mark.mariadb_in_full
+def test_a_stopped_replica_follows_the_new_master_after_its_cure(scene):
+    stage = start(scene)
+    db1, db2, db3 = stage.cluster.servers
+    db3.sql("STOP SLAVE")
+    wait_for("db3 is named", 30, lambda: "stopped by hand" in stage.group.regent("status", check=False)[1])
+    regent(stage, "switchover", "shop", "--yes")
+    db3.sql("ANALYZE TABLE shop.writes")
+    wait_neutralised(stage, db3, "ANALYZE TABLE")
+    assert (db3.slave()["Slave_IO_Running"], db3.slave()["Slave_SQL_Running"]) == ("No", "No")
+    db3.sql("START SLAVE")
+    stage.cluster.wait_followers(db2, [db1, db3], 40)
+    stage.write(20)
+    assert stage.finish_under(db2) == []
