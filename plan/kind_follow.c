@@ -285,7 +285,8 @@ static const char *refusal(const struct work *w, uint8_t server)
         return "it has transactions of the old master that the new one lacks: it follows once they are undone on that "
                "server; else save its data directory, then rebuild it";
     }
-    const char *by_hand = ADVICE(f, "it was stopped by hand: ", ADVICE_START, " when it may resume");
+    const char *by_hand = ADVICE(f, "it was stopped by hand: ", ADVICE_START,
+                                 " when it may resume (to keep it stopped across a restart: regent maintenance on)");
     /* A former master may lack the binary logs that the present one has. */
     bool has_wrong_source = ch->sql_errno == 0 && follows_returned_master(w, server);
     if (has_error(ch) && !has_wrong_source) {
