@@ -146,8 +146,8 @@ static void no_field_was_added_without_its_bytes(void **arg)
 {
     (void)arg;
     assert_int_equal(sizeof(struct view_channel), 1952);
-    assert_int_equal(sizeof(struct view_facts), 12368);
-    assert_int_equal(sizeof(struct view_observation), 13400);
+    assert_int_equal(sizeof(struct view_facts), 12376);
+    assert_int_equal(sizeof(struct view_observation), 13408);
     assert_int_equal(sizeof(struct fsm_server), 1816);
     assert_int_equal(sizeof(struct fsm_reign), 688);
     assert_int_equal(sizeof(struct fsm_cluster), 58968);
