@@ -18,6 +18,8 @@
 #include <unistd.h>
 
 #include "lib/base/text.h"
+#include "mysql/accounts.h"
+#include "mysql/writers.h"
 #include "sim/wire.h"
 #include "tests/tools/endpoints/fleet.h"
 #include "tests/tools/endpoints/packets.h"
@@ -96,6 +98,17 @@ static void accept_connection(const struct socket *listener)
     watch(fd, s);
 }
 
+/* The model has neither passwords nor privileges. A manager takes any other answer for "not known". */
+static bool is_about_accounts(const char *sql)
+{
+    static char privileged[WRITERS_SQL_SIZE];
+    if (privileged[0] == '\0') {
+        struct text text = TEXT_ON(privileged);
+        writers_write_accounts(&text);
+    }
+    return text_equal(sql, accounts_password_question) || strstr(sql, privileged) != NULL;
+}
+
 /* False for all but a login and a query, such as the client's goodbye. */
 static bool pass_on(struct socket *s, size_t size)
 {
@@ -104,7 +117,9 @@ static bool pass_on(struct socket *s, size_t size)
     s->out.number = (uint8_t)(s->in.data[3] + 1);
     s->in.size = 0;
     if (s->has_logged_in) {
-        return size > 0 && body[0] == PACKET_QUERY && sim_stream_send(s->stream, &wire_query_new(body + 1)->head.blob);
+        if (size == 0 || body[0] != PACKET_QUERY) return false;
+        const char *sql = is_about_accounts(body + 1) ? "SELECT 1" : body + 1;
+        return sim_stream_send(s->stream, &wire_query_new(sql)->head.blob);
     }
     s->has_logged_in = true;
     return size > PACKET_LOGIN_USER_AT &&
