@@ -271,7 +271,7 @@ def test_rotation_behind_waiting_commits_does_not_keep_them_waiting(stage, backg
         db2.freeze()
         wait_for("a commit waits", 5, lambda: count("STATE LIKE 'Waiting for semi-sync%'"))
         background(db1.sql, "INSERT INTO shop.behind VALUES (1)")
-        asked = background(switch, stage, "--to", "db3", check=False)
+        asked = background(switch, stage, "--to", "db3", "--anyway", check=False)  # That insert is root's.
         has_rotated = wait_for("the rotation waits, or the switchover ends", 30,
                                lambda: [True] if count("INFO LIKE 'FLUSH%'") else asked.done() and [False])[0]
         stage.write(10, seconds=30)
