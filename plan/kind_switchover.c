@@ -200,21 +200,20 @@ static bool yield_to_repair(struct work *w)
     return true;
 }
 
-/* The servers were chosen by an earlier probe, and an operator may have stopped one since. */
-static void end_verify(struct work *w)
+/* The servers were chosen by an earlier probe, and an operator may have stopped one since. False: the plan waits for a
+ * reading, or was given up. */
+static bool still_replicate(struct work *w, fsm_set needed)
 {
-    uint8_t from = w->plan->from;
-    fsm_set needed = (FSM_BIT(w->plan->to) | fsm_plan_ackers(w->plan) | choose_ackers(w->cluster)) & ~FSM_BIT(from);
     for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
         if (!fsm_set_has(needed, i) || (is_read_in_step(w, i) && !stopped_by_hand(w, i))) continue;
         WORK_WHY(w, "reading %s once more", work_name(w, i));
-        if (!is_read_in_step(w, i) && overdue_ms(w) < READY_MS) return;
+        if (!is_read_in_step(w, i) && overdue_ms(w) < READY_MS) return false;
         struct text reason = switchover_give_up(w);
         text_addf(&reason, "%s %s: try again", work_name(w, i),
                   is_read_in_step(w, i) ? "was stopped by hand a moment ago, and stays so" : "does not answer");
-        return;
+        return false;
     }
-    work_advance(w, STEP_PREPARE)->started_s[from] = work_reading(w, from, VERB_INSPECT)->started_s;
+    return true;
 }
 
 static void verify(struct work *w)
@@ -227,7 +226,8 @@ static void verify(struct work *w)
     } else if (!SWITCHOVER_PERFORM(w, w->plan->to, VERB_DRAIN)) {
         if (overdue_ms(w) >= READY_MS) give_up(w);
     } else if (SWITCHOVER_PERFORM(w, from, VERB_INSPECT)) {
-        end_verify(w);
+        if (!still_replicate(w, (FSM_BIT(w->plan->to) | fsm_plan_ackers(w->plan)) & ~FSM_BIT(from))) return;
+        work_advance(w, STEP_PREPARE)->started_s[from] = work_reading(w, from, VERB_INSPECT)->started_s;
     } else if (has_failed(o) && overdue_ms(w) >= (w->plan->kill_after_s > 0 ? ROLLBACK_MS : GRACE_MS)) {
         give_up(w);
     }
@@ -261,8 +261,8 @@ static void prepare(struct work *w)
     for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
         if (fsm_set_has(others, i)) is_ready &= SWITCHOVER_PERFORM(w, i, VERB_DRAIN);
     }
-    if (is_ready) (void)work_advance(w, STEP_FREEZE);
-    else if (overdue_ms(w) >= READY_MS) give_up(w);
+    if (!is_ready && overdue_ms(w) >= READY_MS) give_up(w);
+    if (is_ready && still_replicate(w, others & ~fsm_plan_ackers(w->plan))) (void)work_advance(w, STEP_FREEZE);
 }
 
 /* --- while writes wait: nothing is retried --- */
