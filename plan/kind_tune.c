@@ -81,7 +81,7 @@ static const char *find_cause(struct work *w, uint8_t server)
     const struct fsm_server *s = &w->cluster->servers[server];
     if (s->state != SERVER_MEMBER || s->maintenance || !evidence_reached(w->cluster, w->in->view, server)) return NULL;
     if (!text_equal(facts_of(w, server)->identity, s->identity)) return NULL;
-    /* The token on a stopped replica tells who has stopped it, so it must stay. */
+    /* A verb would replace the token, which shows whether a plan stopped this replica. */
     if (stopped_by_hand(w, server) || stopped_awaits_repointing(w, server)) return NULL;
     if (facts_of(w, server)->mysql.lacks_guards) return guards;
     if (server != w->cluster->master && lets_admins_write(w, server)) return admins;
