@@ -21,6 +21,7 @@ from jepsen.rebuilds import Caretaker
 from jepsen.record import Comparison, Event, Fault, Rebuild, Run
 
 REPAIR_S = 120  # MariaDB looks for free space once a minute.
+QUIET_S = 1
 
 
 class Runner:
@@ -71,6 +72,11 @@ class Runner:
             self.say(f"    the harness ordered a rebuild of {server}: {text}")
             self.roles = shape.find_roles(self.lab)
 
+    def _wait_for_write(self, seconds: float) -> None:
+        since_ns, until_s = self.history.now_ns(), self.now_s() + seconds
+        while self.clients.last_ok_ns < since_ns and self.now_s() < until_s:
+            self.sleep_until(self.now_s() + 0.02)
+
     def wait_whole(self) -> str:
         since_ns = self.history.now_ns()
 
@@ -79,6 +85,8 @@ class Runner:
             if self.clients.last_ok_ns < since_ns:
                 raise shape.Trouble("no write is acknowledged")
 
+        # A fault may end with a kill. Each `regent status` would then take a processor from the outage that is timed.
+        self._wait_for_write(QUIET_S)
         return self.wait(check)
 
     def collect(self) -> None:
@@ -168,9 +176,7 @@ class Runner:
         if not self._compares_rounds:
             return True
         # An outage lasts until the first write after the repair, and the pause of the clients is none.
-        repaired_ns, until_s = self.history.now_ns(), self.now_s() + REPAIR_S
-        while self.clients.last_ok_ns < repaired_ns and self.now_s() < until_s:
-            self.sleep_until(self.now_s() + 0.02)
+        self._wait_for_write(REPAIR_S)
         return self._are_equal(is_final=False)
 
     def _switch_back(self) -> None:
