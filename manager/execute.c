@@ -125,7 +125,8 @@ static bool verb_is_same(const struct verb *a, const struct verb *b)
 {
     return a->kind == b->kind && a->token == b->token && a->step == b->step && a->k == b->k &&
            a->is_acker == b->is_acker && a->is_async == b->is_async && a->source_port == b->source_port &&
-           text_equal(a->source_host, b->source_host) && text_equal(a->target, b->target);
+           text_equal(a->source_host, b->source_host) && text_equal(a->target, b->target) &&
+           a->source_log_pos == b->source_log_pos;
 }
 
 static void slot_cancel(struct verb_slot *s)

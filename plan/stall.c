@@ -29,6 +29,7 @@ enum {
     STALLED_MS = 1000,  /* Without an acknowledgement, while some wait: an acker needs a round trip and one fsync. */
     GIVE_UP_MS = 5000,  /* Of the plan. */
     AGAIN_MS = 1000,    /* Between two that succeeded. */
+    UNHEARD_MS = 1000,  /* MySQL's thread that reads acknowledgements looks for new ackers only so often. */
 };
 
 static const struct view_facts *facts_of(const struct work *w, uint8_t server)
@@ -139,7 +140,7 @@ bool stall_begin(struct work *w)
 
 static void ask_acknowledge(struct work *w, uint8_t master, const struct view_channel *ch)
 {
-    struct verb *v = work_ask(w, master, VERB_ACKNOWLEDGE);
+    struct verb *v = work_ask_again(w, master, VERB_ACKNOWLEDGE);
     if (v == NULL) return;
     MARK(stall_acknowledges);
     (void)TEXT_COPY(v->source_log, ch->source_log);
@@ -174,11 +175,31 @@ static void fail_waiting(struct work *w, uint8_t acker)
               work_name(w, acker), work_name(w, w->plan->to), error);
 }
 
+/* MySQL does not hear a new acker for up to a second, so the next commits would wait again. They are acknowledged in
+ * its name too, until some are answered without that. False: that is over. */
+static bool keeps_acknowledging(struct work *w, uint8_t acker, uint8_t master)
+{
+    const struct verb_outcome *last = work_outcome(w, master, VERB_ACKNOWLEDGE);
+    if (w->cluster->flavour != FLAVOUR_MYSQL || !last->was_needed) return false;
+    if (fsm_reign_current(w->cluster)->k > 1) return false; /* One acker's position does not speak for k (A9). */
+    if (work_outcome(w, acker, VERB_FOLLOW)->age_ms >= UNHEARD_MS) return false;
+
+    const struct view_observation *m = evidence_self(w->in->view, master), *a = evidence_self(w->in->view, acker);
+    const struct view_channel *ch = evidence_channel_from(w->cluster, &a->facts, master);
+    WORK_WHY(w, "%s does not read the acknowledgements of %s yet", work_name(w, master), work_name(w, acker));
+    if (!evidence_ok(w->cluster, m) || !evidence_is_after(m, last->age_ms)) return true;
+    if (!evidence_ok(w->cluster, a) || !evidence_is_after(a, last->age_ms)) return true;
+    if (ch == NULL || ch->io != VIEW_IO_YES || ch->source_log[0] == '\0') return true;
+    bool has_uncommitted = !position_contains(w->cluster->flavour, m->facts.executed, ch->received);
+    if (has_uncommitted) ask_acknowledge(w, master, ch);
+    return true;
+}
+
 bool stall_step(struct work *w)
 {
     uint8_t acker = w->plan->acker, master = w->plan->to;
     if (acker == FSM_SERVER_NONE || !work_is_done(w, acker, VERB_FOLLOW) || w->update->diagnosis.acts) return false;
-    if (work_is_done(w, master, VERB_ACKNOWLEDGE)) return false;
+    if (work_is_done(w, master, VERB_ACKNOWLEDGE)) return keeps_acknowledging(w, acker, master);
     int64_t since_ms = work_outcome(w, acker, VERB_FOLLOW)->age_ms;
     const struct view_observation *m = evidence_self(w->in->view, master), *a = evidence_self(w->in->view, acker);
     bool is_master_seen = evidence_ok(w->cluster, m) && evidence_is_after(m, since_ms);

@@ -89,8 +89,13 @@ const struct view_reading *work_reading(const struct work *w, uint8_t server, en
 
 struct verb *work_ask(struct work *w, uint8_t server, enum verb_kind kind)
 {
+    return work_is_done(w, server, kind) ? NULL : work_ask_again(w, server, kind);
+}
+
+struct verb *work_ask_again(struct work *w, uint8_t server, enum verb_kind kind)
+{
     const struct verb_outcome *o = work_outcome(w, server, kind);
-    if (o != NULL && (o->state == VERB_STATE_DONE || o->state == VERB_STATE_RUNNING)) return NULL;
+    if (o != NULL && o->state == VERB_STATE_RUNNING) return NULL;
     MUST(w->update->verbs_n < FSM_SERVERS_MAX && server < w->cluster->servers_n);
     bool starts_threads = kind == VERB_FOLLOW || kind == VERB_REVOKE || kind == VERB_SALVAGE;
     if (starts_threads && stopped_is_spared(w, server)) return NULL;

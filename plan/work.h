@@ -36,6 +36,8 @@ const struct view_reading *work_reading(const struct work *w, uint8_t server, en
 /* Asks for a verb, unless it runs or is done. Returns it for its other fields to be filled, or NULL when it is not
  * asked. Verbs of every kind carry token, step, epoch, identity and names. */
 struct verb *work_ask(struct work *w, uint8_t server, enum verb_kind kind);
+/* The same, also when it is done. It is performed once more only with other arguments. */
+struct verb *work_ask_again(struct work *w, uint8_t server, enum verb_kind kind);
 /* Asks 'server' for these verbs, one after the other; the list ends with VERB_none. 'fill' completes each. True when
  * all are done. */
 bool work_perform(struct work *w, uint8_t server, const enum verb_kind *verbs,

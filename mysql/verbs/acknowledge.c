@@ -11,7 +11,8 @@ enum { STAGE_LOOKED = 1u << 0, STAGE_SENT = 1u << 1 };
 
 enum { MARK_YES_TX = 0 };
 
-enum { LOOKS_N = 12 }; /* Polls, some 30 ms in all: on a busy master some commit waits at nearly every moment. */
+/* Polls, some 30 ms in all: on a busy master some commit waits at nearly every moment. MySQL answers each later. */
+enum { LOOKS_N = 12, MYSQL_LOOKS_N = 4 };
 
 static enum verb_next send_acknowledgement(struct script *s)
 {
@@ -23,6 +24,7 @@ static enum verb_next send_acknowledgement(struct script *s)
     if (!is_whole) return script_fail(s, "the acker's position does not fit into a request to the master");
     acknowledge_write(&a, &s->sql);
     MUST(!s->sql.cut);
+    run->outcome.was_needed = true;
     run->secret = true;
     run->aside_code = 0;
     run->aside_error[0] = '\0';
@@ -40,7 +42,8 @@ enum verb_next script_acknowledge(struct script *s)
         return script_fail(s, "%s: allow the replication account to log in from the managers, too (docs/accounts.md)",
                            run->aside_error);
     }
-    if (run->polls < LOOKS_N) return script_poll(s, "a commit to be acknowledged");
+    uint32_t looks_n = facts->mysql.acks_n > 0 ? MYSQL_LOOKS_N : LOOKS_N;
+    if (run->polls < looks_n) return script_poll(s, "a commit to be acknowledged");
     if (script_once(s, STAGE_SENT)) return send_acknowledgement(s);
     return script_poll(s, "the waiting commits to be answered");
 }

@@ -481,6 +481,7 @@ static inline const char *world_act(struct world *w, uint8_t i, const struct ver
     case VERB_OPEN: return world_open(w, i, v);
     case VERB_ACKNOWLEDGE:
         if (v->source_log_pos < s->executed) return "the waiting commits to be answered";
+        w->verbs[i].outcome.was_needed = s->acks_lost;
         s->acks_lost = false;
         return NULL;
     case VERB_PROTECT: return world_protect(w, s, v);

@@ -69,6 +69,7 @@ static void test_flowing(void **state)
     begin();
     assert_int_equal(ask("3", "5"), VERB_SEND); /* It looks again. */
     assert_int_equal(ask("3", "6"), VERB_END);
+    assert_false(run.outcome.was_needed);
     assert_int_equal(run.outcome.state, VERB_STATE_DONE);
 }
 
@@ -86,6 +87,7 @@ static void test_told_once(void **state)
     assert_int_equal(verb_next(&run, NULL), VERB_SEND);
     assert_false(run.secret);
     assert_int_equal(ask("0", "8"), VERB_END);
+    assert_true(run.outcome.was_needed);
     assert_int_equal(run.outcome.state, VERB_STATE_DONE);
 }
 

@@ -46,6 +46,7 @@ static void translate_facts(struct view_facts *f, uint8_t server)
     struct view_channel *ch = &f->channels[0];
     if (v->verb.kind == VERB_REVOKE && !v->running && v->ended < w->now) more[server].is_unseen = false;
     bool is_seen = !more[server].is_unseen;
+    if (w->servers[server].acks_lost) world_position_of(f->executed, w->servers[server].executed - 1, 0);
     translate(f->executed, server, is_seen);
     translate(f->binlog, server, is_seen);
     translate(ch->received, server, is_seen);
@@ -544,6 +545,36 @@ static void test_no_rebuild_before_the_judgement(void **arg)
     assert_true(errant_wants_rebuild(&work, 2));
 }
 
+/* --- a new acker that the master does not hear yet --- */
+
+/* True when a commit whose acknowledgement the master does not read is answered within 100 ms. */
+static bool is_answered(void)
+{
+    world_write(&w->servers[0], 1);
+    w->servers[0].acks_lost = true;
+    run(100);
+    return !w->servers[0].acks_lost;
+}
+
+static void commits_are_acknowledged_until_the_master_hears_a_new_acker(void **arg)
+{
+    (void)arg;
+    begin(true);
+    w->servers[0].is_busy = w->servers[0].acks_lost = true;
+    w->servers[1].alive = false;
+    w->servers[1].down_at = w->now;
+    for (int i = 0; i < 100 && w->servers[0].acks_lost; i++) run(WORLD_TICK_MS);
+    for (int i = 0; i < 5; i++) assert_true(is_answered());
+
+    w->servers[2].is_starved = true;
+    assert_false(is_answered());
+    w->servers[2].is_starved = false;
+    assert_true(is_answered());
+
+    run(400);
+    assert_int_equal(first_plan(PLAN_ATTACH)->step, STEP_DONE);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -568,6 +599,7 @@ int main(void)
         cmocka_unit_test_teardown(former_master_with_more_than_the_master_stays_out, end),
         cmocka_unit_test_teardown(replica_with_undone_gtids_is_kept_out_when_they_are_used_again, end),
         cmocka_unit_test_teardown(acker_that_is_counted_twice_ends_the_proof_only_if_that_lasts, end),
+        cmocka_unit_test_teardown(commits_are_acknowledged_until_the_master_hears_a_new_acker, end),
         cmocka_unit_test(long_sets_are_shown_by_their_difference),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
