@@ -189,7 +189,7 @@ static bool has_rebuild_behind(const struct work *w, uint8_t server)
         uint32_t flags = 0;
         if (i == server || jobs_agent(w, i) == NULL) continue;
         if (fsm_job_problem(w->cluster, i, JOB_REBUILD) != NULL) continue;
-        if (jobs_retries(s)) return true;
+        if (jobs_retries(s) && !stopped_by_hand(w, i)) return true;
         if (rebuild_find_cause(w, i, &flags) != NULL && rebuild_find_hindrance(w, i) == NULL) return true;
     }
     return false;
@@ -344,6 +344,13 @@ static bool is_read_during_start(const struct work *w, uint8_t server)
            jobs_since_ms(w, job->changed) <= o->ok_age_ms + o->took_ms;
 }
 
+/* The stop may come after an automatic rebuild has begun. It counts until the server is set aside for the swap. */
+static bool is_kept_by_hand(const struct work *w, uint8_t server)
+{
+    const struct fsm_server *s = &w->cluster->servers[server];
+    return (s->job.flags & JOB_BY_OPERATOR) == 0 && !returning_is_being_rebuilt(s) && stopped_by_hand(w, server);
+}
+
 bool rebuild_begin(struct work *w, uint8_t server)
 {
     const struct fsm_server *s = &w->cluster->servers[server];
@@ -351,6 +358,7 @@ bool rebuild_begin(struct work *w, uint8_t server)
     const char *cause = "the last try has failed";
     if (fsm_job_problem(w->cluster, server, JOB_REBUILD) != NULL || !is_calm(w, server)) return false;
     if (is_read_during_start(w, server)) return false;
+    if (jobs_retries(s) && is_kept_by_hand(w, server)) return false;
     if (jobs_retries(s)) {
         if (jobs_since_ms(w, s->job.changed) < (int64_t)RETRY_MS << (s->job.failures_n & 7)) return true;
         job.flags = s->job.flags | JOB_IS_RETRY;
@@ -412,6 +420,8 @@ static void set_aside(struct work *w, uint8_t server, enum fsm_job_step next)
     bool is_last_acker = acknowledges && fsm_is_last_acker(w->cluster, server) && !attach_has_successor(w, server);
     if (has_recovered(w, server)) {
         give_up(w, server, PLAN_STATE_ABORTED, "it replicates again");
+    } else if (is_kept_by_hand(w, server)) {
+        give_up(w, server, PLAN_STATE_ABORTED, "it was stopped by hand, perhaps to keep its data");
     } else if (is_automatic && (is_last_acker || is_last_candidate(w, server))) {
         if (!has_rebuild_behind(w, server)) return; /* Else each of the two would wait for the other. */
         give_up(w, server, PLAN_STATE_ABORTED, "the cluster needs it until another server is rebuilt");

@@ -284,6 +284,30 @@ static void some_servers_are_rebuilt_only_on_command(void **state)
     assert_int_equal(job_of(DB3)->id | job_of(DB4)->id, 0);
 }
 
+static void stop_during_the_copy(enum fsm_plan_state end_of_copy)
+{
+    diverge(DB4);
+    (void)await_job(DB4, JOB_REBUILD);
+    w->servers[DB4].sql_errno = 0;
+    run(2000);
+    report(DB4, end_of_copy);
+    run(20000);
+    assert_false(fsm_job_runs(job_of(DB4)));
+    assert_int_equal(world_cluster(w)->servers[DB4].state, SERVER_MEMBER);
+}
+
+static void a_stop_by_hand_prevents_the_swap(void **state)
+{
+    (void)state;
+    stop_during_the_copy(PLAN_STATE_FINISHED);
+}
+
+static void a_stop_by_hand_prevents_the_next_try(void **state)
+{
+    (void)state;
+    stop_during_the_copy(PLAN_STATE_FAILED);
+}
+
 static void a_copy_replaces_catching_up_when_it_is_faster(void **state)
 {
     (void)state;
@@ -372,6 +396,8 @@ int main(void)
         TEST(the_last_candidate_is_not_rebuilt_by_itself),
         TEST(a_donor_that_dies_is_started_and_replaced),
         TEST(some_servers_are_rebuilt_only_on_command),
+        TEST(a_stop_by_hand_prevents_the_swap),
+        TEST(a_stop_by_hand_prevents_the_next_try),
         TEST(a_copy_replaces_catching_up_when_it_is_faster),
         TEST(data_is_swapped_only_in_quarantine),
         TEST(jobs_that_would_hurt_the_master_are_refused),
