@@ -231,7 +231,9 @@ def test_the_only_acker_serves_while_it_is_in_doubt(scene):
     master, backup = stage.cluster.servers
     stage.write(10)
     relax(stage, backup)
-    backup.sql("STOP SLAVE", "FLUSH LOCAL ENGINE LOGS")  # So that this crash takes nothing.
+    reader = backup.connect()
+    reader.query("LOCK TABLES shop.writes READ")
+    backup.sql("FLUSH LOCAL ENGINE LOGS")  # So that this crash takes nothing.
     restart(backup, backup.kill)
     stage.write(20)
     wait_for("it is compared", 30, lambda: events(stage, "doubt.cleared"))

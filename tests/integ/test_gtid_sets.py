@@ -129,7 +129,8 @@ def test_commits_that_replicas_have_before_their_master_are_not_errant(stage):
 
 def test_restart_limit_and_reset(stage):
     db1, db2, db3, db4 = stage.cluster.servers
-    db3.sql("STOP SLAVE SQL_THREAD")
+    reader = db3.connect()
+    reader.query("LOCK TABLES shop.writes READ")
     stage.write(20)
     stage.writer.stop()
     db3.kill()

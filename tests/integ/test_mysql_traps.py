@@ -151,7 +151,8 @@ def test_rotation_behind_waiters_does_not_hang_the_control_session(pair):
 def lose_both_with_rows_in_the_relay_log(stage, *options):
     old, new = set_up(stage)
     with stage.group.paused():
-        new.sql("STOP SLAVE SQL_THREAD")
+        reader = new.connect()
+        reader.query("LOCK TABLES shop.writes READ")
         stage.write(50)
         stage.fault("kill")
         new.kill()
