@@ -275,7 +275,7 @@ static void take_job(struct call *c, json_t *cluster)
     } else if (is_job(c, JOB_START) && was_stopped(server)) {
         json_decref(c->result);
         c->result = json_incref(job);
-        (void)change_maintenance(c, STAGE_RETURN, CLIENT_MAINTENANCE_OFF, "");
+        change_maintenance(c, STAGE_RETURN, CLIENT_MAINTENANCE_OFF, "")->in_place = true;
     } else {
         succeed(c, HTTP_STATUS_OK, job);
     }

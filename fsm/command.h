@@ -68,6 +68,7 @@ enum fsm_command_kind {
     CMD_LIMITS = 28,         /* Changes limits of the group: fsm/limits.h. Since version 2. */
     CMD_VERIFY = 35,         /* Begins or ends a comparison of the servers' data. Since version 2. */
     CMD_DOUBT = 36,          /* Changes what is known about the data of one server. Since version 3. */
+    CMD_STOPPED = 37,        /* An operator has stopped a replica, or started it again. Since version 3. */
 };
 
 struct fsm_cluster_spec { /* The content of a cluster file. */
@@ -141,10 +142,16 @@ struct fsm_cmd_maintenance {
     char server[FSM_NAME_SIZE]; /* Empty: the whole cluster. */
     enum fsm_maintenance_act act;
     uint32_t for_s;                /* ON */
-    bool is_in_place, may_degrade; /* ON: as in struct fsm_window. */
+    bool is_in_place, may_degrade; /* ON: as in struct fsm_window. OFF in place: a stop by hand stays. */
     char reason[FSM_REASON_SIZE];  /* ON, OFF */
     uint64_t counted;              /* ON, COUNT: cluster->counted, */
     uint64_t passed_ms;            /* and how long the proposer has known it, by its monotonic clock. */
+};
+
+struct fsm_cmd_stopped {
+    char cluster[FSM_NAME_SIZE];
+    char server[FSM_NAME_SIZE];
+    enum fsm_thread thread; /* None: it was started again. */
 };
 
 /* CONFIRM: the agent has read the server's unit, as an operator does for CLUSTER_CONFIRM. */
@@ -443,6 +450,7 @@ struct fsm_command {
         struct fsm_cmd_lease lease;
         struct fsm_cmd_verify verify;
         struct fsm_cmd_doubt doubt;
+        struct fsm_cmd_stopped stopped;
         struct fsm_cmd_channels channels;
         struct fsm_cmd_ring ring;
         struct fsm_cmd_plan_begin plan_begin;

@@ -125,6 +125,7 @@ void fsm_doubt_replace(struct fsm_apply *a, struct fsm_cluster *cluster, uint8_t
 {
     forget(&cluster->servers[server]);
     cluster->servers[server].started_s = cluster->servers[server].relaxed_s = 0;
+    cluster->servers[server].stopped = fsm_thread_none; /* The data that it was to keep is gone. */
     fsm_doubt_add(a, cluster, server, cause);
 }
 

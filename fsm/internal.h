@@ -205,6 +205,9 @@ enum fsm_code fsm_server_release(struct fsm_apply *a, struct fsm_cluster *cluste
 
 /* --- doubt.c. Before version 3 no doubt begins. --- */
 
+/* CMD_STOPPED */
+enum fsm_code fsm_apply_stopped(struct fsm_apply *a);
+
 /* CMD_DOUBT */
 enum fsm_code fsm_apply_doubt(struct fsm_apply *a);
 /* The data of the server is about to be changed by 'cause', one of DOUBT_BY_*. */

@@ -44,16 +44,24 @@ static void set_left(const struct change *x, uint64_t left_ms)
 
 /* --- the end --- */
 
+/* A replica that was stopped by hand before the window stays so. */
+static void hand_back(struct fsm_server *s)
+{
+    if (s->stopped == fsm_thread_none) s->window.phase = WINDOW_RETURNING;
+}
+
 static enum fsm_code end(const struct change *x, const char *reason)
 {
     struct fsm_cluster *cluster = x->cluster;
+    bool is_named = x->c->act == MAINTENANCE_OFF && !x->c->is_in_place;
 
     if (!fsm_window_runs(window_of(x))) return FSM_OK;
     x->a->result->value = 1;
     memset(window_of(x), 0, sizeof(struct fsm_window));
     if (x->server < FSM_SERVERS_MAX) {
         cluster->servers[x->server].maintenance = false;
-        window_of(x)->phase = WINDOW_RETURNING;
+        if (is_named) cluster->servers[x->server].stopped = fsm_thread_none;
+        hand_back(&cluster->servers[x->server]);
         return record(x, "maintenance.off", "is no longer in maintenance", reason);
     }
     cluster->paused = cluster->stays_paused;
@@ -61,7 +69,7 @@ static enum fsm_code end(const struct change *x, const char *reason)
     for (uint8_t i = 0; i < cluster->servers_n; i++) {
         struct fsm_server *s = &cluster->servers[i];
 
-        if (s->state == SERVER_MEMBER && !fsm_window_runs(&s->window)) s->window.phase = WINDOW_RETURNING;
+        if (s->state == SERVER_MEMBER && !fsm_window_runs(&s->window)) hand_back(s);
     }
     return record(x, "maintenance.off", "is no longer in maintenance", reason);
 }

@@ -272,5 +272,6 @@ void fsm_roles_set(struct fsm_cluster *cluster)
         struct fsm_server *s = &cluster->servers[i];
         s->role = i == cluster->master ? ROLE_MASTER : i == cluster->backup ? ROLE_BACKUP : ROLE_REPLICA;
         if (i == cluster->master) s->leaving = 0; /* A failover has needed it before it was removed. */
+        if (i == cluster->master) s->stopped = fsm_thread_none;
     }
 }

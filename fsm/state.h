@@ -344,6 +344,12 @@ struct fsm_doubt {
     char text[FSM_TEXT_SIZE]; /* What differs, or why the last check did not finish. */
 };
 
+/* The threads of a replica. APPLIER also stands for both. */
+#define FSM_THREADS(X) X(RECEIVER, receiver) X(APPLIER, applier)
+#define FSM_ENUM_ITEM_fsm_thread(id, text) THREAD_##id,
+FSM_ENUM(fsm_thread, FSM_THREADS);
+const char *fsm_thread_name(enum fsm_thread v);
+
 struct fsm_server {
     char name[FSM_NAME_SIZE];
     char address[FSM_ADDRESS_SIZE]; /* host:port, as declared. */
@@ -360,6 +366,7 @@ struct fsm_server {
     bool is_judged;                 /* Its last quarantine came from reading its transactions. Since version 3. */
     bool ends_by_kill;              /* For fsm_fences_by_acks(). Since version 2. */
     uint32_t leaving;               /* FSM_LEAVE_*; 0: it stays. Since version 2. */
+    enum fsm_thread stopped;        /* What an operator has stopped (fsm/stopped.c). Since version 3. */
     char uuid[FSM_UUID_SIZE];       /* MySQL's server_uuid, once its cluster has a channel. Since version 2. */
     char device[FSM_NAME_SIZE];     /* It powers off the host (F4); empty: there is none. Since version 2. */
     struct fsm_job job;
@@ -836,6 +843,8 @@ bool fsm_holder_is_dispensable(const struct fsm_cluster *cluster, const struct f
 const char *fsm_removal_problem(const struct fsm_cluster *cluster, uint8_t server, uint32_t leaving);
 /* The same for its maintenance. */
 const char *fsm_maintenance_problem(const struct fsm_cluster *cluster, uint8_t server);
+/* True when a stop of 'server' that is seen now is to be recorded (fsm/stopped.c). */
+bool fsm_stopped_can_begin(const struct fsm_cluster *cluster, uint8_t server);
 /* True when A has the backup and k members without 'server', or commits wait for none. */
 bool fsm_reign_can_spare(const struct fsm_cluster *cluster, const struct fsm_reign *reign, uint8_t server);
 /* The current reign (that of cluster->epoch) in the list of A8, or NULL. */

@@ -78,6 +78,7 @@ static const char *check_cluster(const struct fsm_state *state, const struct fsm
         bool is_plain = s->doubt.state == fsm_doubt_state_none && s->started_s == 0 && s->relaxed_s == 0;
 
         HOLDS(state->version >= FSM_VERSION_DOUBTS || is_plain, "versions 1 and 2 have no doubts");
+        HOLDS(state->version >= FSM_VERSION_STOPPED || s->stopped == fsm_thread_none, "only version 3 has stops");
         HOLDS(state->version >= FSM_VERSION_NEUTRALISE || !s->is_judged, "versions 1 and 2 judge no transactions");
         problem = check_server(cluster, s);
     }

@@ -38,6 +38,7 @@ uint32_t fsm_kind_needs(uint32_t kind)
     case CMD_SALVAGE:
     case CMD_CLUSTER_REMOVE: return 2;
     case CMD_DOUBT: return FSM_VERSION_DOUBTS;
+    case CMD_STOPPED: return FSM_VERSION_STOPPED;
     case CMD_NONE: break;
     }
     return 0;

@@ -25,6 +25,7 @@ enum {
     FSM_VERSION_MAX = 3,        /* to. */
     FSM_VERSION_LONG_TEXTS = 2, /* Positions that are too long for their field (fsm/positions.h). */
     FSM_VERSION_DOUBTS = 3,     /* fsm/doubt.h */
+    FSM_VERSION_STOPPED = 3,    /* fsm/stopped.c */
     FSM_VERSION_FILTERS = 3,    /* fsm/filters.h */
     FSM_VERSION_NEUTRALISE = 3, /* fsm/kind_neutralise.c */
 };

@@ -246,6 +246,15 @@ static void note_resumed(const struct observe *o, struct observe_server *s, cons
     else is->has_resumed = mono_since_ms(now_of(o), s->resumed_at) - s->took_ms >= LAST_VERB_MS;
 }
 
+static void note_stopped(struct observe_server *s, const struct view_facts *was, struct view_facts *is, struct mono now)
+{
+    const struct view_channel *before = &was->channels[0], *ch = &is->channels[0];
+    bool is_same = before->applier == ch->applier && (before->io == VIEW_IO_NO) == (ch->io == VIEW_IO_NO);
+    bool runs = ch->applier && ch->io != VIEW_IO_NO;
+    if (runs || !is_same || !is_same_incarnation(was, is) || !mono_is_set(s->stopped_at)) s->stopped_at = now;
+    is->stopped_ms = mono_since_ms(now, s->stopped_at);
+}
+
 /* Takes the result of an attempt. 'facts' is NULL unless the answer was complete. */
 static void note_attempt(struct observe *o, struct observe_server *s, enum view_outcome outcome, const char *error,
                          struct view_facts *facts)
@@ -269,6 +278,7 @@ static void note_attempt(struct observe *o, struct observe_server *s, enum view_
         int64_t hung_ms = note_hung(s, &mine->facts, facts, now);
         s->took_ms = mine->took_ms;
         note_resumed(o, s, &mine->facts, facts);
+        note_stopped(s, &mine->facts, facts, now);
         keep_unlogged(s, &mine->facts, facts);
         uint32_t clients_ms = note_clients(s, &mine->facts, facts, now);
         const struct view_ndb *ndb = &mine->facts.ndb;

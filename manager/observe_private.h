@@ -47,6 +47,7 @@ struct observe_server {
     struct mono acked_at;      /* A commit of this incarnation was acknowledged then, or later. */
     struct mono clients_at;    /* The number of semi-sync clients was seen to change, or was seen first. */
     struct mono resumed_at;    /* Since then both threads were seen to run, after the plan of its token had ended. */
+    struct mono stopped_at;    /* Since then the same threads were seen stopped. */
     struct mono moved_at;      /* The executed position was seen to change, or was seen first. */
     int64_t took_ms; /* Duration of the last probe with a complete answer. */
     struct mono binlog_asked_at; /* The question of probe_write_binlog() was sent to this incarnation. */

@@ -172,7 +172,7 @@ static bool is_returning(const struct work *w, uint8_t server)
 static bool is_amiss(const struct work *w, uint8_t server, const struct view_facts *f)
 {
     const struct view_channel *ch = only_channel(f);
-    if (stopped_by_hand(w, server)) return true;
+    if (ch != NULL && stopped_by_hand(w, server)) return true;
     return is_stopped(w, f) || is_held_up(w, f) || (is_returning(w, server) && ch != NULL && !ch->applier);
 }
 
@@ -285,8 +285,7 @@ static const char *refusal(const struct work *w, uint8_t server)
         return "it has transactions of the old master that the new one lacks: it follows once they are undone on that "
                "server; else save its data directory, then rebuild it";
     }
-    const char *by_hand = ADVICE(f, "it was stopped by hand: ", ADVICE_START,
-                                 " when it may resume (to keep it stopped across a restart: regent maintenance on)");
+    const char *by_hand = ADVICE(f, "it was stopped by hand: ", ADVICE_START, " when it may resume");
     /* A former master may lack the binary logs that the present one has. */
     bool has_wrong_source = ch->sql_errno == 0 && follows_returned_master(w, server);
     if (has_error(ch) && !has_wrong_source) {

@@ -111,6 +111,11 @@ bool neutralise_is_pending(const struct work *w, uint8_t server)
     return !text_equal(f->binlog, f->executed) && position_has_own(FLAVOUR_MARIADB, f->binlog, f->executed, f);
 }
 
+bool neutralise_has_left(const struct work *w, uint8_t server)
+{
+    return was_left(w, server);
+}
+
 bool neutralise_is_near(const struct work *w, uint8_t server)
 {
     return !w->cluster->paused && last_failure(w, server) == NULL && neutralise_is_pending(w, server);

@@ -1,7 +1,7 @@
 /* Maintenance: maintenance.h. PURE. A2, S7.
  *
  * Happy path: as for a removal (plan/servers.c), plans ATTACH, DETACH and SHAPE move the server's duties; then it is
- * granted. After its window, plans CLOSE and FOLLOW bring it back, also when it was stopped by hand.
+ * granted. After its window, plans CLOSE and FOLLOW bring it back, also when it was stopped meanwhile.
  * Failure modes: its successor is lost on the way: it keeps its duties, and status says why. It comes back with other
  * data than the master's: it is not started, or is quarantined, like any such replica. */
 #include "plan/maintenance.h"
@@ -15,6 +15,7 @@
 #include "plan/filter.h"
 #include "plan/position.h"
 #include "plan/repair.h"
+#include "plan/stopped.h"
 
 /* A manager that starts measures from then on. So a restart prolongs a window by this time at most. */
 enum { COUNT_MS = 60000 };
@@ -104,7 +105,7 @@ bool maintenance_can_judge(const struct plan_input *input)
         const struct view_observation *o = evidence_self(input->view, i);
         if (o->outcome == VIEW_OK && !evidence_is_after(o, ended_ms)) return false;
     }
-    return w.cluster->plan == 0;
+    return w.cluster->plan == 0 && !stopped_is_pending(&w);
 }
 
 const char *maintenance_judge(const struct plan_input *input, struct fsm_cmd_maintenance *command)

@@ -24,6 +24,7 @@
 #include "plan/proof.h"
 #include "plan/restarted.h"
 #include "plan/sick.h"
+#include "plan/stopped.h"
 #include "plan/switchover.h"
 
 /* A server that holds a greater token than the plan's: a newer leader acts. */
@@ -175,6 +176,7 @@ void plan_step(const struct plan_input *input, struct plan_update *update)
     } else if (!doubt_note_relaxed(&w)) {
         if (!promoted_holds(&w)) begin(&w);
         restarted_begin_anyway(&w);
+        if (!update->propose) stopped_step(&w);
         if (!update->propose && !brake_report(&w)) maintenance_step(&w);
         /* Last, and not while the master may fail: no decision waits for it. */
         if (!update->propose && !update->diagnosis.suspicious) (void)doubt_note_start(&w);

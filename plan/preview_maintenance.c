@@ -6,6 +6,7 @@
 #include "plan/preview_duties.h"
 #include "plan/privileged.h"
 #include "plan/repair.h"
+#include "plan/stopped.h"
 #include "plan/temporary.h"
 
 static void add_time(uint32_t s, struct text *t)
@@ -108,6 +109,7 @@ void preview_maintenance_off(const struct plan_input *input, const struct fsm_cm
         text_addf(t, "%s stays paused, until regent cluster resume\n", name);
     } else if (s == NULL) {
         text_addf(t, "plans begin automatically again, and stopped replicas follow %s\n", master);
+        stopped_add_recorded(&w, t);
     } else if (w.cluster->paused) {
         text_addf(t, "%s is paused or in maintenance, so no plan brings %s back until that ends\n", c->cluster, name);
     } else if (server == w.cluster->master) {

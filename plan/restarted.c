@@ -14,6 +14,7 @@
 #include "plan/evidence.h"
 #include "plan/position.h"
 #include "plan/repair.h"
+#include "plan/stopped.h"
 
 enum {
     RESTARTS_N = 3,     /* So many restarts */
@@ -258,4 +259,5 @@ void restarted_report(const struct fsm_state *state, uint8_t cluster, const stru
     const char *obstacle = find_obstacle(&w);
     if (obstacle != NULL) text_addf(t, "; it is not opened again in its epoch: %s", obstacle);
     else text_add(t, "; Regent opens it again, or replaces it if that fails or it keeps restarting");
+    if (obstacle != NULL) stopped_add_needed(&w, t);
 }

@@ -1,16 +1,27 @@
 /* The cause of a replica's stop: plan/stopped.h. PURE.
  *
  * A server does not say who stopped its threads. But each verb first stores the token of its plan there, and a spared
- * replica gets no verb. So every leader reads the same answer from the server and the list of plans. */
+ * replica gets no verb. So a stop that no plan explains is an operator's. It counts from the first probe; when it
+ * lasts, it is committed (fsm/stopped.c), and then the record decides until the replica is started. */
 #include "plan/stopped.h"
 
+#include "fsm/job.h"
 #include "fsm/kind.h"
 #include "fsm/salvage.h"
+#include "fsm/version.h"
 #include "plan/ackers.h"
+#include "plan/advice.h"
 #include "plan/choose.h"
 #include "plan/evidence.h"
 #include "plan/kind.h"
+#include "plan/neutralise.h"
 #include "plan/position.h"
+#include "plan/returning.h"
+
+enum {
+    LASTING_MS = 900,  /* MySQL that shuts down shows stopped threads to one last probe. */
+    PENDING_MS = 3000, /* No command waits longer for the record. */
+};
 
 static const struct view_facts *facts_of(const struct work *w, uint8_t server)
 {
@@ -53,7 +64,7 @@ static bool is_applier_interrupted(const struct work *w, const struct view_facts
     return ch->io != VIEW_IO_NO || !position_contains(w->cluster->flavour, f->executed, ch->received);
 }
 
-bool stopped_by_hand(const struct work *w, uint8_t server)
+static bool is_unexplained(const struct work *w, uint8_t server)
 {
     const struct fsm_server *s = &w->cluster->servers[server];
     const struct view_facts *f = facts_of(w, server);
@@ -64,6 +75,27 @@ bool stopped_by_hand(const struct work *w, uint8_t server)
     if (s->window.phase == WINDOW_RETURNING) return false; /* The operator has handed it back. */
     if (stopped_by_restart(w->cluster->flavour, ch)) return false;
     return is_applier_interrupted(w, f) || (!stopped_by_plan(w, server) && !stopped_awaits_repointing(w, server));
+}
+
+/* True when a recorded stop is over. A thread with an error was started, and has failed. */
+static bool is_started(const struct work *w, uint8_t server)
+{
+    const struct view_facts *f = facts_of(w, server);
+    const struct view_channel *ch = &f->channels[0];
+    if (choose_was_promoted(w, server)) return true;
+    if (!evidence_reached(w->cluster, w->in->view, server) || f->channels_n == 0) return false;
+    if (evidence_is_foreign(w->cluster, server, f) || stopped_by_restart(w->cluster->flavour, ch)) return false;
+    if (!ch->applier && ch->sql_errno == 0) return false;
+    if (ch->io != VIEW_IO_NO || ch->io_errno != 0) return true;
+    /* The operator has stopped the applier, and a plan the receiver. */
+    return w->cluster->servers[server].stopped == THREAD_APPLIER &&
+           (stopped_by_plan(w, server) || stopped_awaits_repointing(w, server));
+}
+
+bool stopped_by_hand(const struct work *w, uint8_t server)
+{
+    bool is_recorded = w->cluster->servers[server].stopped != fsm_thread_none;
+    return (is_recorded && !is_started(w, server)) || is_unexplained(w, server);
 }
 
 bool stopped_applier_by_hand(const struct work *w, uint8_t server)
@@ -87,6 +119,79 @@ bool stopped_has_acker(const struct work *w)
         if (fsm_set_has(choose_ackers(w->cluster), i) && stopped_by_hand(w, i)) return true;
     }
     return false;
+}
+
+/* --- the record --- */
+
+static bool is_to_record(const struct work *w, uint8_t server)
+{
+    const struct fsm_server *s = &w->cluster->servers[server];
+    const struct view_facts *f = facts_of(w, server);
+    if (w->in->state->version < FSM_VERSION_STOPPED || s->stopped != fsm_thread_none) return false;
+    if (!is_unexplained(w, server) || !fsm_stopped_can_begin(w->cluster, server)) return false;
+    if (!evidence_reached(w->cluster, w->in->view, server) || !text_equal(f->identity, s->identity)) return false;
+    if (fsm_job_holds(&s->job) || returning_is_being_rebuilt(s)) return false; /* Its agent stops the threads. */
+    if (s->state != SERVER_MEMBER && f->channels[0].applier) return false; /* Plans leave such a receiver stopped. */
+    return !neutralise_has_left(w, server) && !choose_was_promoted(w, server);
+}
+
+bool stopped_is_pending(const struct work *w)
+{
+    for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
+        if (is_to_record(w, i) && facts_of(w, i)->stopped_ms < PENDING_MS) return true;
+    }
+    return false;
+}
+
+/* A new leader's last reading may be from before the stop. */
+static bool is_to_end(const struct work *w, uint8_t server)
+{
+    if (w->cluster->servers[server].stopped == fsm_thread_none || !is_started(w, server)) return false;
+    return evidence_is_after(evidence_self(w->in->view, server), w->in->led_ms);
+}
+
+static void propose(struct work *w, uint8_t server, enum fsm_thread thread)
+{
+    struct fsm_cmd_stopped *c = &work_propose(w, CMD_STOPPED)->u.stopped;
+    (void)TEXT_COPY(c->cluster, w->cluster->name);
+    (void)TEXT_COPY(c->server, work_name(w, server));
+    c->thread = thread;
+}
+
+void stopped_step(struct work *w)
+{
+    for (uint8_t i = 0; i < w->cluster->servers_n && !w->update->propose; i++) {
+        const struct view_facts *f = facts_of(w, i);
+        if (is_to_end(w, i)) {
+            propose(w, i, fsm_thread_none);
+        } else if (is_to_record(w, i)) {
+            work_look_again(w);
+            if (f->stopped_ms < LASTING_MS || !work_is_read_since(w, i)) continue;
+            propose(w, i, f->channels[0].applier ? THREAD_RECEIVER : THREAD_APPLIER);
+        }
+    }
+}
+
+/* --- texts --- */
+
+void stopped_add_recorded(const struct work *w, struct text *t)
+{
+    for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
+        if (w->cluster->servers[i].stopped == fsm_thread_none) continue;
+        text_addf(t, "%s was stopped by hand before, and stays so\n", work_name(w, i));
+    }
+}
+
+void stopped_add_needed(const struct work *w, struct text *t)
+{
+    if (!ackers_are_too_few(w, w->cluster->master, 0)) return;
+    for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
+        const struct view_facts *f = facts_of(w, i);
+        if (!stopped_by_hand(w, i) || f->channels[0].delay_s > 0) continue;
+        text_addf(t, "; %s %s", work_name(w, i),
+                  ADVICE(f, "was stopped by hand: save what you need from it, then ", ADVICE_START, " there"));
+        return;
+    }
 }
 
 void stopped_add_ackers(const struct work *w, struct text *t)

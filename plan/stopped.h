@@ -14,7 +14,7 @@ bool stopped_by_restart(enum fsm_flavour flavour, const struct view_channel *cha
 bool stopped_by_plan(const struct work *w, uint8_t server);
 /* True when a change of the master has stopped its receiver, and has not repointed it. */
 bool stopped_awaits_repointing(const struct work *w, uint8_t server);
-/* True for a replica with a stopped thread that no error, restart or plan explains. */
+/* True for a replica with a stopped thread that no error, restart or plan explains, or whose stop is recorded. */
 bool stopped_by_hand(const struct work *w, uint8_t server);
 /* The same for its applier alone. */
 bool stopped_applier_by_hand(const struct work *w, uint8_t server);
@@ -24,6 +24,15 @@ bool stopped_is_spared(const struct work *w, uint8_t server);
 /* True when an acker of a listed reign was stopped by hand. */
 bool stopped_has_acker(const struct work *w);
 
+/* Proposes to record a stop, or its end. Call it while no plan runs. */
+void stopped_step(struct work *w);
+/* True when a stop is seen, and will be recorded in a moment if it lasts. */
+bool stopped_is_pending(const struct work *w);
+
+/* Appends a line for each replica whose stop is recorded. */
+void stopped_add_recorded(const struct work *w, struct text *t);
+/* Names a stopped replica, when the master has too few ackers without it. */
+void stopped_add_needed(const struct work *w, struct text *t);
 /* Appends a line for each stopped acker: a failover starts it. */
 void stopped_add_ackers(const struct work *w, struct text *t);
 /* Appends what the stop of 'server' means for a failover, if anything. */

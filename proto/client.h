@@ -59,7 +59,7 @@ struct client_request {
     uint32_t kill_after_s;   /* SWITCHOVER */
     uint32_t for_s;          /* MAINTENANCE_ON, with its reason in 'text' and 'number' as for SERVER_CHANGE. Without
                                 'server', 'cluster' may name a server; also for MAINTENANCE_OFF. */
-    bool in_place;           /* MAINTENANCE_ON */
+    bool in_place;           /* MAINTENANCE_ON. MAINTENANCE_OFF: a replica that was stopped by hand stays so. */
     bool repairs;            /* VERIFY, with the table or nothing in 'text'. */
     bool follow;          /* EVENTS: keep sending. */
     bool dry_run, accept_loss, create, stale_ok;

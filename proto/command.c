@@ -348,6 +348,7 @@ int proto_command_encode(const struct fsm_command *command, void **data, size_t 
     case CMD_VERIFY: return verify_encode(&m, &command->u.verify, data, size);
     case CMD_LIMITS: return limits_encode(&m, &command->u.limits, data, size);
     case CMD_ACK: return ack_encode(&m, &command->u.ack, data, size);
+    case CMD_STOPPED: return stopped_encode(&m, &command->u.stopped, data, size);
     case CMD_CHANNELS: return channels_encode(&m, &command->u.channels, data, size);
     case CMD_RING: return ring_encode(&m, &command->u.ring, data, size);
     case CMD_PLAN_BEGIN: return encode_plan_begin(&m, &command->u.plan_begin, data, size);
@@ -573,6 +574,7 @@ static const ProtobufCMessage *find_body(struct fields *f, const command_message
         [CMD_DOUBT] = (const ProtobufCMessage *)m->doubt,
         [CMD_LIMITS] = (const ProtobufCMessage *)m->limits,
         [CMD_ACK] = (const ProtobufCMessage *)m->ack,
+        [CMD_STOPPED] = (const ProtobufCMessage *)m->stopped,
         [CMD_CHANNELS] = (const ProtobufCMessage *)m->channels,
         [CMD_RING] = (const ProtobufCMessage *)m->ring,
         [CMD_PLAN_BEGIN] = (const ProtobufCMessage *)m->plan_begin,
@@ -618,6 +620,7 @@ static void decode_body(struct fields *f, const command_message *m, struct fsm_c
     case CMD_VERIFY: verify_decode(f, m->verify, &command->u.verify); return;
     case CMD_LIMITS: limits_read(f, m->limits, command->u.limits.values); return;
     case CMD_ACK: FIELDS_TEXT(f, m->ack->cluster, command->u.ack.cluster); return;
+    case CMD_STOPPED: stopped_decode(f, m->stopped, &command->u.stopped); return;
     case CMD_CHANNELS: channels_read(f, m->channels, &command->u.channels); return;
     case CMD_RING: ring_decode(f, m->ring, &command->u.ring); return;
     case CMD_PLAN_BEGIN: decode_plan_begin(f, m->plan_begin, &command->u.plan_begin); return;

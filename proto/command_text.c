@@ -33,6 +33,7 @@ NAME_OF(fsm_lease_act)
 NAME_OF(fsm_verify_state)
 NAME_OF(fsm_check)
 NAME_OF(fsm_outcome)
+NAME_OF(fsm_thread)
 
 #define ITEM(id, text) #text,
 #define ACT_OF(name, LIST)                                                                                            \
@@ -62,6 +63,7 @@ static const struct meaning {
     {"ServerState", "state", 0, fsm_server_state_of},
     {"ServerChange", "act", 0, server_act_of},
     {"Maintenance", "act", 0, maintenance_act_of},
+    {"Stopped", "thread", 0, fsm_thread_of},
     {"Lease", "act", 0, fsm_lease_act_of},
     {"Job", "act", 0, job_act_of},
     {"Job", "kind", 0, fsm_job_kind_of},

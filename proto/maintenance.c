@@ -32,6 +32,25 @@ int ack_encode(const Regent__Command__Command *m, const struct fsm_cmd_ack *c, v
     return fields_pack(&whole.base, data, size);
 }
 
+int stopped_encode(const Regent__Command__Command *m, const struct fsm_cmd_stopped *c, void **data, size_t *size)
+{
+    Regent__Command__Command whole = *m;
+    Regent__Command__Stopped body = REGENT__COMMAND__STOPPED__INIT;
+
+    body.cluster = fields_bytes(c->cluster);
+    body.server = fields_bytes(c->server);
+    body.thread = (uint32_t)c->thread;
+    whole.stopped = &body;
+    return fields_pack(&whole.base, data, size);
+}
+
+void stopped_decode(struct fields *f, const Regent__Command__Stopped *m, struct fsm_cmd_stopped *c)
+{
+    FIELDS_TEXT(f, m->cluster, c->cluster);
+    FIELDS_TEXT(f, m->server, c->server);
+    c->thread = FIELDS_ENUM(f, m->thread, fsm_thread);
+}
+
 void maintenance_decode(struct fields *f, const Regent__Command__Maintenance *m, struct fsm_cmd_maintenance *c)
 {
     FIELDS_TEXT(f, m->cluster, c->cluster);

@@ -1,4 +1,4 @@
-/* Maintenance and the release of a brake, in commands and snapshots. Private to proto/. */
+/* Maintenance, stops by hand and the release of a brake, in commands and snapshots. Private to proto/. */
 #ifndef REGENT_PROTO_MAINTENANCE_H
 #define REGENT_PROTO_MAINTENANCE_H
 
@@ -10,6 +10,8 @@
 int maintenance_encode(const Regent__Command__Command *m, const struct fsm_cmd_maintenance *c, void **data,
                        size_t *size);
 int ack_encode(const Regent__Command__Command *m, const struct fsm_cmd_ack *c, void **data, size_t *size);
+int stopped_encode(const Regent__Command__Command *m, const struct fsm_cmd_stopped *c, void **data, size_t *size);
+void stopped_decode(struct fields *f, const Regent__Command__Stopped *m, struct fsm_cmd_stopped *c);
 void maintenance_decode(struct fields *f, const Regent__Command__Maintenance *m, struct fsm_cmd_maintenance *c);
 
 /* Fills 'm', which borrows from 'window', and returns it. NULL without a window, as in all states of version 1. */

@@ -70,6 +70,7 @@ static void read_server(struct fields *f, const Regent__Snapshot__Server *m, str
     FIELDS_TEXT(f, m->identity, s->identity);
     s->server_id = m->server_id;
     s->maintenance = m->maintenance;
+    s->stopped = FIELDS_ENUM(f, m->stopped, fsm_thread);
     window_read(f, m->window, &s->window);
     job_read(f, m->job, &s->job);
     difference_read(f, m->difference, &s->difference);

@@ -59,6 +59,7 @@ static void fill_server(Regent__Snapshot__Server *m, const struct fsm_server *s)
     m->identity = fields_bytes(s->identity);
     m->server_id = s->server_id;
     m->maintenance = s->maintenance;
+    m->stopped = (uint32_t)s->stopped;
     m->has_moved = s->has_moved;
     m->is_judged = s->is_judged;
     m->ends_by_kill = s->ends_by_kill;

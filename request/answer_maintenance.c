@@ -102,6 +102,8 @@ static void say_ended(const struct fsm_cluster *cluster, const char *name, bool 
     if (fsm_window_runs(&cluster->window)) text_addf(t, "; the cluster %s still is", cluster->name);
     for (uint8_t i = 0; i < cluster->servers_n; i++) {
         if (fsm_window_runs(&cluster->servers[i].window)) text_addf(t, "; %s still is", cluster->servers[i].name);
+        if (cluster->servers[i].stopped == fsm_thread_none) continue;
+        text_addf(t, "; %s was stopped by hand, and stays so", cluster->servers[i].name);
     }
 }
 

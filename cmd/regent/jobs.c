@@ -167,12 +167,19 @@ enum client_code run_aside(command_fn *run, const struct cli *cli)
     return code;
 }
 
-static enum client_code change_maintenance(const struct target *t, command_fn *run, const char *reason, bool anyway)
+static enum client_code begin_maintenance(const struct target *t, const char *reason, bool anyway)
 {
     const struct cli cli = {.connect = t->cli->connect, .tls_dir = t->cli->tls_dir, .args = {t->cluster, t->server},
                             .args_n = 2, .reason = reason, .for_s = FSM_WINDOW_MAX_S,
                             .kill_after_s = t->cli->kill_after_s, .anyway = anyway};
-    return run_aside(run, &cli);
+    return run_aside(run_maintenance_on, &cli);
+}
+
+static enum client_code end_maintenance(const struct target *t, bool keeps_stop)
+{
+    const struct cli cli = {.connect = t->cli->connect, .tls_dir = t->cli->tls_dir, .args = {t->cluster, t->server},
+                            .args_n = 2, .in_place = keeps_stop};
+    return run_aside(run_maintenance_off, &cli);
 }
 
 static json_t *window_of(const struct target *t)
@@ -233,7 +240,7 @@ enum client_code target_stop(struct target *t, enum fsm_job_kind kind)
     if (code != CLIENT_OK) return code;
     snprintf(reason, sizeof reason, CLIENT_STOPPED_BY "%s", t->cli->command->words);
     bool anyway = t->cli->anyway || kind == JOB_PAUSE; /* A server that keeps running keeps its temporary tables. */
-    if (!is_in_maintenance(t)) code = change_maintenance(t, run_maintenance_on, reason, anyway);
+    if (!is_in_maintenance(t)) code = begin_maintenance(t, reason, anyway);
     return code != CLIENT_OK ? code : target_run(t, &(struct fsm_cmd_job){.kind = kind});
 }
 
@@ -259,14 +266,14 @@ enum client_code target_resume(struct target *t, bool is_forced)
     enum client_code code = target_read(t);
     if (code != CLIENT_OK || (window_of(t) == NULL && !is_forced)) return code;
     if (window_of(t) == NULL) {
-        code = change_maintenance(t, run_maintenance_on, CLIENT_STOPPED_BY "for a moment, to start it", true);
+        code = begin_maintenance(t, CLIENT_STOPPED_BY "for a moment, to start it", true);
     } else if (strncmp(field(window_of(t), "reason"), CLIENT_STOPPED_BY, strlen(CLIENT_STOPPED_BY)) != 0) {
         fprintf(stderr, "regent: %s stays in an operator's maintenance: regent maintenance off %s %s\n", t->server,
                 t->cluster, t->server);
         return is_forced ? CLIENT_REFUSED : CLIENT_OK;
     }
     if (code != CLIENT_OK) return code;
-    code = change_maintenance(t, run_maintenance_off, NULL, false);
+    code = end_maintenance(t, !is_forced);
     return code == CLIENT_OK ? code : follow_rebuild(t, code);
 }
 

@@ -37,12 +37,29 @@ def start(stage, master, *servers):
     wait_for("the table is dropped", 30, lambda: not any(has_table(server) for server in servers))
 
 
+def recorded(stage, kind="replica.stopped"):
+    return sorted(event["text"].split()[0] for event in stage.group.events() if event["kind"] == kind)
+
+
+def wait_recorded(stage, *servers):
+    wait_for("the stops are recorded", 30, lambda: recorded(stage) == [s.name for s in servers])
+
+
+def restart(server):
+    server.stop()
+    server.start()
+    server.wait_ready()
+
+
 @pytest.mark.both_in_full
 def test_failover_starts_no_stopped_replica(stage):
     db1, db2, db3, db4 = stage.cluster.servers
     stop_and_drop(stage, {db3: "", db4: "SQL_THREAD"})
     wait_spared(stage, db1, db3, db4)
     assert "only possible acker" in str(stage.group.status_now())
+    wait_recorded(stage, db3, db4)
+    restart(db3)
+    wait_spared(stage, db1, db3, db4)
     db1.kill()
     wait_spared(stage, db2, db3, db4)
     start(stage, db2, db3, db4)
@@ -135,3 +152,73 @@ def test_replicas_with_a_backlog_follow_when_started(stage, move):
     wait_spared(stage, db2, db3, db4)
     start(stage, db2, db3, db4)
     assert db4.slave()["SQL_Delay"] == 2
+
+
+@pytest.mark.only_in_full
+def test_stop_outlives_maintenance_and_restarts(stage):
+    """db2 is the acker. db3 is only shut down, which is no stop by hand."""
+    db1, db2, db3, db4 = stage.cluster.servers
+    stop_and_drop(stage, {db2: "SQL_THREAD", db4: ""})
+    stage.group.regent("maintenance", "on", "shop", "--reason", "kernel", seconds=60)
+    restart(db2)
+    assert "db4 was stopped by hand" in stage.group.regent("maintenance", "off", "shop", "--dry-run")[1]
+    assert "db4 was stopped by hand" in str(stage.group.regent("maintenance", "off", "shop", seconds=60))
+    for manager in stage.group.managers:
+        manager.stop()
+    restart(db4)
+    for manager in stage.group.managers:
+        manager.start()
+    wait_spared(stage, db1, db2, db4)
+    restart(db3)
+    stage.group.wait_cluster(lambda c: c["lossless"] and c["ackers"] == ["db3"] and c["servers"][2]["health"] == "ok",
+                             "db3 is back", 60)
+    wait_spared(stage, db1, db2, db4)
+    stage.group.regent("switchover", "shop", "--yes", seconds=60)
+    wait_spared(stage, db3, db2, db4)
+    start(stage, db3, db2)
+    stage.group.regent("maintenance", "on", "db4", "--reason", "to start it", seconds=60)
+    stage.group.regent("maintenance", "off", "db4", seconds=60)
+    wait_for("the table is dropped", 30, lambda: not has_table(db4))
+    assert (recorded(stage), recorded(stage, "replica.started")) == (["db2", "db4"], ["db2"])
+
+
+@pytest.mark.only_in_full
+def test_agent_restarts_mysqld_and_not_its_replication(scene):
+    stage = Stage(scene, servers_n=3)
+    stage.set_up()
+    stage.add_agents()
+    db1, db2, db3 = stage.cluster.servers
+    stage.wait_whole(db1, db2)
+    stop_and_drop(stage, {db3: ""})
+    wait_recorded(stage, db3)
+    stage.agents["db3"].mysqld.kill()
+    stage.agents.wait_job("db3", "it is started", lambda job: job["state"] == "finished")
+    wait_spared(stage, db1, db3)
+    assert "stays so" in str(stage.group.regent("server", "restart", "shop", "db3", seconds=120))
+    stage.group.regent("verify", "shop", seconds=120, check=False)
+    wait_spared(stage, db1, db3)
+    stage.group.regent("server", "rebuild", "shop", "db3", seconds=240)
+    stage.wait_whole(db1, db2, 90)
+    assert not has_table(db3) and recorded(stage) == ["db3"]
+
+
+@pytest.mark.only_in_full
+def test_commits_that_wait_for_a_stopped_replica_are_explained(scene):
+    stage = Stage(scene, servers_n=2)
+    stage.set_up(durability="lossless")
+    db1, db2 = stage.cluster.servers
+    stop_and_drop(stage, {db2: "SQL_THREAD"})
+    stage.write(5)
+    wait_recorded(stage, db2)
+    restart(db2)
+    stage.group.wait_cluster(lambda c: c["state"] == "stalled" and "stopped by hand: START" in c["text"],
+                             "status names the cause", 30)
+    db1.kill()
+    db1.start()
+    stage.group.wait_cluster(lambda c: c["servers"][0]["read_only"] and "db2 was stopped by hand" in c["text"],
+                             "status says why the master stays closed", 60)
+    print(stage.group.regent("status", check=False)[1])
+    start(stage, db1, db2)
+    stage.wait_whole(db1, db2, 60)
+    stage.write(5)
+    assert stage.finish_under(db1) == []

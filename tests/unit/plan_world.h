@@ -29,6 +29,7 @@ struct world_server {
     bool receiving;  /* The receiver thread runs. */
     uint32_t sql_errno, io_errno; /* io_errno: of a receiver that ended by itself, or could not connect before. */
     int64_t moved_at;             /* Something was executed last. */
+    int64_t ran_at;               /* Both threads were seen to run. */
     uint32_t delay_s;             /* Told only: slow_applier makes it so. */
     uint64_t received, executed; /* Sequence numbers: in the relay log; in the binlog. */
     uint64_t applied;            /* Of those executed, what came by replication: all that a replica says of itself. */
@@ -222,6 +223,8 @@ static inline void world_facts(struct world *w, uint8_t i, struct view_facts *f)
     f->acked_ms = s->acked_at != 0 ? w->now - s->acked_at : -1;
     f->stalled_ms = f->wait_sessions > 0 && s->acked_at != 0 ? f->acked_ms : 0;
     f->unmoved_ms = w->now - s->moved_at;
+    if (s->receiving && s->applier) w->servers[i].ran_at = w->now;
+    f->stopped_ms = w->now - s->ran_at;
     f->replica_enabled = s->replica_flag;
     f->replica_on = s->replica_flag && world_io(w, s) == VIEW_IO_YES;
     f->source_clients = world_clients(w, i);

@@ -6,7 +6,10 @@
 
 #include <cmocka.h>
 
+#include "fsm/version.h"
+#include "plan/maintenance.h"
 #include "plan_world.h"
+#include "proto/convert.h"
 
 enum { DB1, DB2, DB3, DB4 };
 
@@ -129,12 +132,140 @@ static void one_plan_waits_for_a_long_statement(void **state)
     assert_one_failover();
 }
 
+/* --- the record --- */
+
+static struct fsm_command command;
+
+static struct world_server *begin_with_stop(uint8_t server, int64_t for_ms)
+{
+    w = world_begin(4, DURABILITY_LOSSLESS);
+    w->state->version = FSM_VERSION_STOPPED;
+    w->state->version_since = w->state->index;
+    w->servers[server].applier = false;
+    world_run(w, for_ms);
+    return &w->servers[server];
+}
+
+static bool runs_after_restart(struct world_server *s)
+{
+    void *data;
+    size_t size;
+    assert_int_equal(proto_snapshot_encode(w->state, &data, &size), 0);
+    assert_int_equal(proto_snapshot_decode(w->state, data, size, NULL), 0);
+    free(data);
+    world_restart_and_forget(s);
+    world_lead(w, 1);
+    world_run(w, 10000);
+    return s->applier;
+}
+
+static void maintain(enum fsm_maintenance_act act, const char *server, bool is_in_place)
+{
+    command = (struct fsm_command){.kind = CMD_MAINTENANCE, .time.us = w->now * 1000};
+    command.u.maintenance = (struct fsm_cmd_maintenance){"shop", .act = act, .for_s = 10, .reason = "work"};
+    command.u.maintenance.is_in_place = is_in_place;
+    (void)TEXT_COPY(command.u.maintenance.server, server);
+    assert_int_equal(world_propose(w, &command), FSM_OK);
+    world_run(w, 3000);
+}
+
+static void a_stop_outlives_restart_and_failover(void **state)
+{
+    (void)state;
+    struct world_server *s = begin_with_stop(DB3, 2000);
+    assert_false(runs_after_restart(s));
+    write_and_kill_master();
+    world_run(w, 20000);
+    assert_one_failover();
+    assert_false(s->applier);
+    assert_reported(DB3, "stopped by hand");
+    s->receiving = s->applier = true;
+    world_run(w, 6000);
+    assert_int_equal(s->source, DB2);
+    assert_true(runs_after_restart(s));
+}
+
+static void a_stop_just_before_a_shutdown_is_not_recorded(void **state)
+{
+    (void)state;
+    struct world_server *s = begin_with_stop(DB3, 600);
+    s->alive = false;
+    world_run(w, 5000);
+    assert_true(runs_after_restart(s));
+}
+
+static void a_former_acker_needs_only_its_applier_started(void **state)
+{
+    (void)state;
+    struct world_server *s = begin_with_stop(DB2, 4000);
+    assert_int_equal(world_cluster(w)->servers[DB2].stopped, THREAD_APPLIER);
+    s->receiving = false;
+    s->applier = true;
+    world_run(w, 6000);
+    assert_true(s->receiving);
+    assert_int_equal(world_cluster(w)->servers[DB2].stopped, fsm_thread_none);
+}
+
+static void only_its_name_hands_it_back(void **state)
+{
+    (void)state;
+    struct world_server *s = begin_with_stop(DB3, 2000);
+    maintain(MAINTENANCE_ON, "", false);
+    maintain(MAINTENANCE_OFF, "", false);
+    assert_false(s->applier);
+    maintain(MAINTENANCE_ON, "db3", false);
+    world_run(w, 15000);
+    assert_false(s->applier || world_cluster(w)->servers[DB3].maintenance);
+    maintain(MAINTENANCE_ON, "db3", false);
+    maintain(MAINTENANCE_OFF, "db3", true);
+    assert_false(s->applier);
+    maintain(MAINTENANCE_ON, "db3", false);
+    maintain(MAINTENANCE_OFF, "db3", false);
+    assert_true(s->applier);
+}
+
+static void maintenance_waits_for_the_record(void **state)
+{
+    (void)state;
+    struct plan_input in;
+    struct verb_outcome outcomes[FSM_SERVERS_MAX];
+    begin_with_stop(DB3, 600);
+    world_input(w, &in, outcomes);
+    assert_false(maintenance_can_judge(&in));
+    world_run(w, 1000);
+    assert_true(maintenance_can_judge(&in));
+}
+
+static void assert_refused(struct fsm_cmd_stopped stopped, enum fsm_code code)
+{
+    command = (struct fsm_command){.kind = CMD_STOPPED, .u.stopped = stopped};
+    assert_int_equal(world_propose(w, &command), code);
+    w->refused_n--;
+}
+
+static void wrong_records_are_refused(void **state)
+{
+    (void)state;
+    begin_with_stop(DB3, 0);
+    w->state->version = 2;
+    assert_refused((struct fsm_cmd_stopped){"shop", "db3", THREAD_APPLIER}, FSM_UNKNOWN);
+    w->state->version = FSM_VERSION_STOPPED;
+    assert_refused((struct fsm_cmd_stopped){"mall", "db3", THREAD_APPLIER}, FSM_NOT_FOUND);
+    assert_refused((struct fsm_cmd_stopped){"shop", "db9", THREAD_APPLIER}, FSM_NOT_FOUND);
+    assert_refused((struct fsm_cmd_stopped){"shop", "db1", THREAD_APPLIER}, FSM_STALE);
+    maintain(MAINTENANCE_ON, "", false);
+    assert_refused((struct fsm_cmd_stopped){"shop", "db3", THREAD_APPLIER}, FSM_STALE);
+}
+
 int main(void)
 {
 #define T(name) cmocka_unit_test_teardown(name, teardown)
     const struct CMUnitTest tests[] = {
         T(both_threads_stay_stopped), T(an_applier_stays_stopped), T(a_receiver_stays_stopped),
         T(the_only_possible_acker_is_named), T(a_stopped_acker_is_replaced), T(one_plan_waits_for_a_long_statement),
+        T(a_stop_outlives_restart_and_failover), T(a_stop_just_before_a_shutdown_is_not_recorded),
+        T(a_former_acker_needs_only_its_applier_started), T(only_its_name_hands_it_back),
+        T(maintenance_waits_for_the_record), T(wrong_records_are_refused),
     };
     return cmocka_run_group_tests_name("plan_stopped", tests, NULL, NULL);
 }

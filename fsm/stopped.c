@@ -1,0 +1,38 @@
+/* STOPPED: the record that an operator has stopped a replica. PURE. L2.
+ *
+ * A restart takes all traces of the stop from the server, so the leader commits it (plan/stopped.c). The record ends
+ * when the replica runs again, is handed back by its name, gets new data, or becomes the master. */
+#include "fsm/internal.h"
+
+bool fsm_stopped_can_begin(const struct fsm_cluster *cluster, uint8_t server)
+{
+    const struct fsm_server *s = &cluster->servers[server];
+
+    if (server == cluster->master || s->state == SERVER_NEW) return false;
+    /* A stop in a maintenance is a part of that, and ends with it. */
+    return s->window.phase == fsm_window_phase_none && !fsm_window_runs(&cluster->window);
+}
+
+enum fsm_code fsm_apply_stopped(struct fsm_apply *a)
+{
+    const struct fsm_cmd_stopped *c = &a->command->u.stopped;
+    struct fsm_cluster *cluster = fsm_apply_cluster(a, c->cluster);
+    char buffer[FSM_TEXT_SIZE];
+    struct text text = TEXT_ON(buffer);
+
+    if (cluster == NULL) return FSM_NOT_FOUND;
+    uint8_t server = fsm_server_find(cluster, c->server);
+    if (server == FSM_SERVER_NONE) {
+        return FSM_REFUSE(a, FSM_NOT_FOUND, "cluster %s has no server \"%s\"", c->cluster, c->server);
+    }
+    bool begins = c->thread != fsm_thread_none;
+    if (begins && (cluster->plan != 0 || !fsm_stopped_can_begin(cluster, server))) {
+        return FSM_REFUSE(a, FSM_STALE, "%s is no replica, or a plan or a maintenance has begun", c->server);
+    }
+    if (cluster->servers[server].stopped == c->thread) return FSM_OK;
+    cluster->servers[server].stopped = c->thread;
+    text_addf(&text, "%s %s", c->server,
+              begins ? "was stopped by hand, and stays stopped, also after a restart" : "was started again");
+    fsm_event_add(a, &(struct fsm_note){cluster, begins ? "replica.stopped" : "replica.started", buffer, ""});
+    return FSM_OK;
+}
