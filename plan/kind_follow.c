@@ -301,7 +301,7 @@ static const char *refusal(const struct work *w, uint8_t server)
     if (stopped_by_hand(w, server)) return by_hand;
     bool is_ours_to_start = was_restarted(w, ch) || stopped_by_plan(w, server) || has_given_up(ch) ||
                             is_held_up(w, f) || was_passed_over(w, server) || is_locked_out(w, f) ||
-                            has_old_address(w, f) || is_returning(w, server);
+                            has_old_address(w, f) || is_returning(w, server) || stopped_awaits_repointing(w, server);
     if (!is_ours_to_start && ch->io != VIEW_IO_NO) {
         return ADVICE(f, "it was made to receive from another replica: ", ADVICE_REPOINT,
                       " if it is to follow the master");

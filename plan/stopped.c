@@ -53,7 +53,11 @@ bool stopped_awaits_repointing(const struct work *w, uint8_t server)
     const struct fsm_plan *p = fsm_plan_find(w->in->state, f->token);
     if (p == NULL || p->cluster != w->in->cluster) return f->fence_epoch >= c->epoch && evidence_feed(c, f) == NULL;
     if (!fsm_plan_moves_master(p) && p->kind != PLAN_ADOPT) return false;
-    return p->to < c->servers_n && evidence_channel_from(c, f, p->to) == NULL;
+    if (p->to >= c->servers_n) return false;
+    if (evidence_channel_from(c, f, p->to) == NULL) return true;
+    /* It may have followed the candidate before. Once repointed it receives the reign row, which is past the target. */
+    return p->kind == PLAN_FAILOVER && f->channels[0].applier &&
+           position_contains(c->flavour, p->target, f->channels[0].received);
 }
 
 /* Regent stops an applier only after the receiver, and when all is executed. Only SALVAGE differs: GTID is off. */

@@ -206,6 +206,25 @@ static void a_former_acker_needs_only_its_applier_started(void **state)
     assert_int_equal(world_cluster(w)->servers[DB2].stopped, fsm_thread_none);
 }
 
+/* db4 follows the candidate already. The failover stops its receiver, and then loses it. */
+static void a_receiver_that_a_failover_has_left_is_started(void **state)
+{
+    (void)state;
+    struct world_server *s = begin_with_stop(DB4, 0);
+    s->applier = true;
+    s->source = DB2;
+    write_and_kill_master();
+    for (int i = 0; i < 1000 && s->receiving; i++) world_tick(w);
+    assert_false(s->receiving);
+    s->frozen = true;
+    s->down_at = w->now;
+    world_run(w, 20000);
+    assert_one_failover();
+    s->frozen = false;
+    world_run(w, 10000);
+    assert_true(s->receiving);
+}
+
 static void only_its_name_hands_it_back(void **state)
 {
     (void)state;
@@ -266,6 +285,7 @@ int main(void)
         T(a_stop_outlives_restart_and_failover), T(a_stop_just_before_a_shutdown_is_not_recorded),
         T(a_former_acker_needs_only_its_applier_started), T(only_its_name_hands_it_back),
         T(maintenance_waits_for_the_record), T(wrong_records_are_refused),
+        T(a_receiver_that_a_failover_has_left_is_started),
     };
     return cmocka_run_group_tests_name("plan_stopped", tests, NULL, NULL);
 }
