@@ -5,6 +5,7 @@
 
 #include "lib/base/text.h"
 #include "lib/clock.h"
+#include "request/stop_steps.h"
 
 enum {
     POLL_MS = 50,
@@ -212,21 +213,46 @@ static bool is_taken(json_t *window)
     return json_is_object(window) && !text_equal(text_at(window, "phase"), "returning");
 }
 
+static void begin_maintenance(struct call *c)
+{
+    struct client_request *r =
+        change_maintenance(c, STAGE_MAINTENANCE, CLIENT_MAINTENANCE_ON, CLIENT_STOPPED_BY "server stop");
+    r->for_s = FSM_WINDOW_MAX_S;
+    r->kill_after_s = c->order.kill_after_s;
+    r->anyway = c->order.request.anyway;
+    r->dry_run = c->order.request.dry_run;
+}
+
+static void begin_dry_stop(struct call *c, json_t *cluster, json_t *server)
+{
+    char steps[STOP_STEPS_SIZE];
+    struct text t = TEXT_ON(steps);
+    if (server != NULL) stop_add_steps(cluster, server, false, &t);
+    c->result =
+        json_pack("{s:b, s:s, s:o}", "dry_run", 1, "result", fsm_code_name(FSM_OK), "steps", report_lines(steps));
+    if (server == NULL || stop_needs_maintenance(cluster, server)) begin_maintenance(c);
+    else succeed(c, HTTP_STATUS_OK, c->result);
+}
+
+static void end_dry_stop(struct call *c, json_t *of_maintenance)
+{
+    (void)json_array_extend(json_object_get(of_maintenance, "steps"), json_object_get(c->result, "steps"));
+    succeed(c, HTTP_STATUS_OK, of_maintenance);
+}
+
 /* The agent is looked for before the server gives up its duties. */
 static void take_inspection(struct call *c, json_t *cluster)
 {
     char buffer[REPORT_TEXT_SIZE];
     struct text t = TEXT_ON(buffer);
-    json_t *server = find_subject(cluster, c->order.request.server), *window = json_object_get(server, "maintenance");
+    json_t *server = find_subject(cluster, c->order.request.server);
     bool has_agent = json_is_true(json_object_get(json_object_get(server, "agent"), "connected"));
-    bool is_in_place = is_taken(window) && json_is_true(json_object_get(window, "in_place"));
-    bool is_left = text_equal(text_at(window, "phase"), "on") || is_in_place ||
-                   json_is_object(json_object_get(cluster, "maintenance"));
-    if (server == NULL || (has_agent && is_left)) {
+    if (c->order.request.dry_run && (server == NULL || has_agent)) {
+        begin_dry_stop(c, cluster, server);
+    } else if (server == NULL || (has_agent && !stop_needs_maintenance(cluster, server))) {
         submit(c); /* The leader says which servers there are. */
     } else if (has_agent) {
-        change_maintenance(c, STAGE_MAINTENANCE, CLIENT_MAINTENANCE_ON, CLIENT_STOPPED_BY "server stop")->for_s =
-            FSM_WINDOW_MAX_S;
+        begin_maintenance(c);
     } else if (stage_ms(c) < AGENT_MS) {
         ask_begin(&c->ask, RETRY_MS);
     } else {
@@ -334,6 +360,7 @@ static void take_answer(struct call *c, const struct client_answer *a, json_t *j
     if (a->code != CLIENT_OK && retry(c, json)) return;
     if (c->stage == STAGE_WITHDRAWAL) succeed(c, HTTP_STATUS_CONFLICT, c->result);
     else if (a->code != CLIENT_OK) take_failure(c, a, json);
+    else if (c->stage == STAGE_MAINTENANCE && c->order.request.dry_run) end_dry_stop(c, json);
     else if (c->stage == STAGE_REQUEST || c->stage == STAGE_MAINTENANCE) take_result(c, json);
     else if (c->stage == STAGE_DECLARATION) take_declaration(c);
     else if (c->stage == STAGE_SWITCHOVER) follow_plan(c, json);

@@ -8,6 +8,7 @@
 #include "cmd/regent/render.h"
 #include "lib/base/text.h"
 #include "lib/clock.h"
+#include "request/stop_steps.h"
 
 enum { POLL_US = 100000, PROGRESS_MS = 2000, PATIENCE_MS = 60000, AGENT_MS = 3000 };
 
@@ -206,15 +207,14 @@ static enum client_code check_agent(struct target *t)
 
 static bool is_in_maintenance(const struct target *t)
 {
-    return text_equal(field(window_of(t), "phase"), "on") || field_is_true(window_of(t), "in_place") ||
-           json_is_object(json_object_get(target_cluster(t), "maintenance"));
+    return !stop_needs_maintenance(target_cluster(t), target_server(t, t->server));
 }
 
 enum client_code target_ask_to_stop(struct target *t, bool restarts)
 {
     struct client_request r = {.op = CLIENT_MAINTENANCE_ON, .for_s = FSM_WINDOW_MAX_S, .anyway = t->cli->anyway,
                                .kill_after_s = (uint32_t)t->cli->kill_after_s};
-    char steps[2 * FSM_TEXT_SIZE];
+    char steps[STOP_STEPS_SIZE];
     struct text text = TEXT_ON(steps);
     enum client_code code = check_agent(t);
     if (code != CLIENT_OK) return code;
@@ -223,11 +223,7 @@ enum client_code target_ask_to_stop(struct target *t, bool restarts)
     (void)TEXT_COPY(r.cluster, t->cluster);
     (void)TEXT_COPY(r.server, t->server);
     snprintf(r.text, FSM_REASON_SIZE, CLIENT_STOPPED_BY "%s", t->cli->command->words);
-    text_addf(&text, "the agent of %s shuts mysqld down%s\n", t->server,
-              restarts ? ", and starts it again" : ", until regent server start");
-    if (is_master && is_in_maintenance(t)) text_add(&text, "WARNING: it stays master, so no server takes writes\n");
-    if (is_in_maintenance(t) && json_integer_value(json_object_get(window_of(t), "temporary_tables")) > 0)
-        text_add(&text, "WARNING: it has open temporary tables, so this is refused without --anyway\n");
+    stop_add_steps(target_cluster(t), target_server(t, t->server), restarts, &text);
     const struct question q = {.request = is_in_maintenance(t) ? NULL : &r, .more_steps = steps,
                                .verb = restarts ? "Restart the master" : "Stop the master", .name = t->server};
     return question_ask(t->cli, &q);
