@@ -175,10 +175,10 @@ static void want_positions(void *ctx)
     agents_want_positions(s->agents);
 }
 
-static bool await_writers(void *ctx, uint8_t cluster, bool may_repeat, struct text *clients)
+static bool await_writers(void *ctx, uint8_t cluster, bool may_repeat)
 {
     struct shell *s = ctx;
-    return writers_await(s->writers, cluster, may_repeat, clients);
+    return writers_await(s->writers, cluster, may_repeat);
 }
 
 bool shell_input(void *arg, uint8_t cluster, struct plan_input *input)

@@ -17,9 +17,11 @@ enum {
     LOOKS_MAX = 4,     /* The first is for the routine, so that no command waits for that. */
     SEARCH_MS = 250,
     ACCOUNTS_MS = 10000,
-    REPLICA_MS = 2500, /* The longest watch of a replica, and the pause after it. */
+    REPLICA_MS = 9000, /* The longest watch of a replica, */
+    PAUSE_MS = 2500,   /* and the pause after it. */
     DEADLINE_MS = 2000,
     VALID_MS = 1000,   /* For so long the result for a switchover is given out. */
+    KEPT_MS = 60000,   /* And for so long the list of actions shows it. */
     TRIES_MAX = 3,
 };
 
@@ -84,14 +86,23 @@ static struct view_writers *results_of(const struct look *l)
     return observe_writers(l->owner->observe, l->cluster);
 }
 
+static struct view_watch *new_result(const struct look *l, struct view_writers *results)
+{
+    results->watch = (struct view_watch){.epoch = l->epoch, .kept_until = mono_add_ms(now_of(l->owner), KEPT_MS)};
+    return &results->watch;
+}
+
 /* Both return true when the look has seen enough. */
 static bool judge_master(const struct look *l, struct view_writers *results, int64_t watched_ms)
 {
-    char clients[VIEW_CLIENTS_SIZE];
-    struct text t = TEXT_ON(clients);
     results->privileged = l->privileged;
-    if (l->purpose == FOR_ACCOUNTS || writers_name(&l->watch, &t)) return true;
-    return watched_ms >= writers_watch_ms(&l->watch, &l->privileged);
+    writers_note(&l->watch, now_of(l->owner), &results->activity);
+    if (l->purpose == FOR_ACCOUNTS) return true;
+    struct view_watch *result = new_result(l, results);
+    struct text t = TEXT_ON(result->clients);
+    result->is_seen = writers_name(&l->watch, &t);
+    if (!result->is_seen) (void)writers_name_suspects(&l->watch, &t);
+    return result->is_seen || watched_ms >= writers_watch_ms(&l->watch, results, l->began_at);
 }
 
 static bool judge_replica(const struct look *l, struct view_writer *result, int64_t watched_ms)
@@ -109,15 +120,19 @@ static bool judge_replica(const struct look *l, struct view_writer *result, int6
     }
     result->is_new |= is_new;
     result->is_followed = true;
-    result->due_at = mono_add_ms(now_of(l->owner), REPLICA_MS);
+    result->due_at = mono_add_ms(now_of(l->owner), PAUSE_MS);
     return is_seen || watched_ms >= REPLICA_MS;
 }
 
-static void log_failure(const struct look *l, const char *error)
+static void note_failure(const struct look *l, const char *error)
 {
     const struct fsm_cluster *c = &state_of(l->owner)->clusters[l->cluster];
     log_limited(LOG_LEVEL_INFO, "writers.unknown", "cluster=\"%s\" server=\"%s\" text=\"%s\"", c->name,
                 c->servers[l->server].name, error);
+    struct view_writers *results = results_of(l);
+    if (l->purpose != FOR_SWITCHOVER || results == NULL) return;
+    struct view_watch *result = new_result(l, results);
+    (void)TEXT_COPY(result->error, error[0] != '\0' ? error : "its answer is incomplete");
 }
 
 static bool take_answer(struct look *l, const struct db_result *result)
@@ -131,7 +146,7 @@ static bool take_answer(struct look *l, const struct db_result *result)
         return false;
     }
     if (!writers_read_sample(result, &l->watch)) {
-        log_failure(l, result->error);
+        note_failure(l, result->error);
         return true;
     }
     if (l->watch.samples_n == 1) l->began_at = now_of(l->owner);
@@ -166,10 +181,12 @@ static void ask(struct look *l)
         writers_write_accounts(&sql);
         text_add(&sql, ";\n");
     }
-    writers_write_sample(flavour, l->is_any, &sql);
+    writers_write_sample(flavour, l->is_any, &l->watch, &sql);
     MUST(!sql.cut);
     l->is_answered = false;
-    if (db_query(l->conn, buffer, DEADLINE_MS, answered, l) != 0) end(l);
+    if (db_query(l->conn, buffer, DEADLINE_MS, answered, l) == 0) return;
+    note_failure(l, "the request could not be sent");
+    end(l);
 }
 
 static struct db_conn *open_session(const struct look *l, const struct fsm_cluster *c, struct err *e)
@@ -203,13 +220,13 @@ static void begin(struct writers *w, struct look *l)
         ask(l);
         return;
     }
-    log_failure(l, e.text);
+    note_failure(l, e.text);
     end(l);
 }
 
 /* --- before a switchover --- */
 
-bool writers_await(struct writers *w, uint8_t cluster, bool may_repeat, struct text *clients)
+bool writers_await(struct writers *w, uint8_t cluster, bool may_repeat)
 {
     struct look *unused = NULL;
     for (struct look *l = &w->looks[1]; l < w->looks + LOOKS_MAX; l++) {
@@ -217,8 +234,9 @@ bool writers_await(struct writers *w, uint8_t cluster, bool may_repeat, struct t
             unused = l;
         } else if (l->cluster == cluster && results_of(l) != NULL) {
             if (l->conn != NULL) return false;
+            const struct view_watch *result = &results_of(l)->watch;
             /* The operator may stop the client, and ask again at once. */
-            if (writers_name(&l->watch, clients) || !may_repeat) l->valid_until = MONO_NEVER;
+            if (result->is_seen || result->error[0] != '\0' || !may_repeat) l->valid_until = MONO_NEVER;
             return true;
         }
     }
@@ -246,6 +264,8 @@ static void search_cluster(struct writers *w, uint8_t cluster)
     const struct view *view = observe_view(w->observe, cluster);
     if (view == NULL || (plan != NULL && fsm_plan_moves_master(plan))) return;
     struct view_writers *results = observe_writers(w->observe, cluster);
+    bool is_kept = results->watch.epoch == c->epoch && mono_before(now_of(w), results->watch.kept_until);
+    if (!is_kept) results->watch = (struct view_watch){0};
     int64_t accounts_ms = ACCOUNTS_MS * (state_of(w)->last_block + INT64_C(1)); /* A large group asks more rarely. */
     for (uint8_t i = 0; i < c->servers_n; i++) {
         const struct view_observation *o = &view->managers[view->self].servers[i];
@@ -254,7 +274,7 @@ static void search_cluster(struct writers *w, uint8_t cluster)
         if (o->outcome != VIEW_OK || o->refuses_control) continue;
         bool is_any = !o->facts.read_only || results->privileged.denied_to[0] != '\0';
         bool has_accounts = i == c->master && c->flavour == FLAVOUR_MARIADB;
-        if (has_written && is_due(w, &results->on[i].due_at, REPLICA_MS)) {
+        if (has_written && is_due(w, &results->on[i].due_at, PAUSE_MS)) {
             w->looks[0] = (struct look){.purpose = FOR_REPLICA, .is_any = is_any};
         } else if (has_accounts && is_due(w, &results->due_at, accounts_ms)) {
             w->looks[0] = (struct look){.purpose = FOR_ACCOUNTS};
@@ -273,8 +293,14 @@ void writers_run(struct writers *w)
     for (struct look *l = w->looks; l < w->looks + LOOKS_MAX; l++) {
         if (l->conn == NULL || !l->is_answered) continue;
         const struct fsm_plan *plan = fsm_plan_running(state_of(w), l->cluster);
-        if (l->is_over || (plan != NULL && fsm_plan_moves_master(plan))) end(l);
-        else ask(l);
+        if (l->is_over) {
+            end(l);
+        } else if (plan != NULL && fsm_plan_moves_master(plan)) {
+            end(l);
+            l->valid_until = MONO_NEVER; /* It has not seen enough. */
+        } else {
+            ask(l);
+        }
     }
     if (w->stopping || (mono_is_set(w->search_at) && mono_before(now_of(w), w->search_at))) return;
     w->search_at = mono_add_ms(now_of(w), SEARCH_MS);

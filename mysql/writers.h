@@ -2,7 +2,8 @@
  * results.
  *
  * With its default settings MariaDB does not record which session wrote. So a watch samples the process list many times
- * in one session, together with the server's own GTIDs. */
+ * in one session, together with the server's own GTIDs. A client has written when a sample shows it at a write, when no
+ * other client was at work while a transaction came, or when userstat is on and says so. */
 #ifndef REGENT_MYSQL_WRITERS_H
 #define REGENT_MYSQL_WRITERS_H
 
@@ -10,22 +11,33 @@
 #include "mysql/result.h"
 #include "plan/view.h"
 
-enum { WRITERS_SQL_SIZE = 6144, WRITERS_CLIENTS_MAX = 16 };
+enum { WRITERS_SQL_SIZE = 8192, WRITERS_CLIENTS_MAX = 16 };
 
 /* The sessions of one user, either on the server's socket or from the network. */
 struct writers_client {
     char user[VIEW_USER_SIZE], host[FSM_NAME_SIZE];
     bool is_local;
-    bool is_caught;            /* A sample showed it at a write. */
-    uint32_t idle_s;           /* The least of all samples. */
-    uint64_t query;            /* MariaDB: the number of its last statement that has ended. */
-    uint32_t with_n, without_n; /* Its statements that ended together with a transaction, and without one. */
+    bool is_caught;  /* A sample showed it at a write. */
+    bool was_alone;  /* A transaction came while no other client was at work. */
+    uint32_t idle_s; /* The least of all samples. */
+};
+
+/* What one process list shows. The sets have a bit for each client, and a last one for all other sessions. */
+struct writers_list {
+    uint32_t states[WRITERS_CLIENTS_MAX + 1]; /* Hashes that change with each statement; 0: it has no session. */
+    uint32_t running;
+    uint64_t newest;                          /* The greatest id of a session so far. */
+    uint64_t new_n;                           /* Sessions above the 'newest' of the list before. */
+    uint64_t logins_n, ended_n;               /* Sessions since the server's start. */
 };
 
 /* Begins all zero. */
 struct writers_watch {
     uint32_t samples_n;
-    uint64_t first_mark, mark_before, mark; /* Hashes of the own GTIDs: at first, and around the last process list. */
+    uint64_t first_mark, mark; /* Hashes of the own GTIDs: at first, and after the last process list. */
+    struct writers_list list;  /* The last one. */
+    bool is_pending;           /* A transaction came while that was read, so perhaps after it. */
+    uint32_t worked;           /* Those at work between the last two lists. */
     uint8_t clients_n;
     struct writers_client clients[WRITERS_CLIENTS_MAX];
 };
@@ -36,12 +48,14 @@ void writers_write_accounts(struct text *sql);
 bool writers_read_accounts(const struct db_result *result, bool is_control, struct view_privileged *privileged);
 
 /* 'is_any': also the clients without the privilege. On MySQL a sample always has those. */
-void writers_write_sample(enum fsm_flavour flavour, bool is_any, struct text *sql);
+void writers_write_sample(enum fsm_flavour flavour, bool is_any, const struct writers_watch *watch, struct text *sql);
 /* False when the answer has no sample. */
 bool writers_read_sample(const struct db_result *result, struct writers_watch *watch);
 
+/* Notes in 'past' what has happened on the master since the sample before, which may be of an earlier watch. */
+void writers_note(const struct writers_watch *watch, struct mono now, struct view_activity *past);
 /* For how long a master is worth watching, by the samples so far. */
-uint32_t writers_watch_ms(const struct writers_watch *watch, const struct view_privileged *privileged);
+uint32_t writers_watch_ms(const struct writers_watch *watch, const struct view_writers *known, struct mono began_at);
 /* Appends "shop@10.0.0.7" for a client that has written during the watch. False: none is known. */
 bool writers_name(const struct writers_watch *watch, struct text *t);
 /* The same for those that may have written shortly before it. */

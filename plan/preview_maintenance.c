@@ -45,7 +45,7 @@ static void add_move(const struct work *w, const struct fsm_cmd_maintenance *c, 
     if (move->kill_after_s > 0)
         text_addf(t, "long transactions, DDL and locks get %u s, then their sessions are ended\n", move->kill_after_s);
     else text_add(t, "a long transaction, DDL or a lock stops the switchover, and the maintenance is withdrawn\n");
-    if (privileged_describe(w->in->view, "WARNING: ", t)) text_add(t, "\n");
+    privileged_add_warnings(w->in->view, t);
     if (w->cluster->durability == DURABILITY_ASYNC || c->may_degrade) return;
     if (move->acker != move->from) text_addf(t, "%s acknowledges for %s\n", work_name(w, move->acker), to);
     else text_addf(t, "%s acknowledges for %s until another replica has replaced it\n", c->server, to);

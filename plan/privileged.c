@@ -25,6 +25,38 @@ bool privileged_describe(const struct view *view, const char *head, struct text 
     return true;
 }
 
+void privileged_add_warnings(const struct view *view, struct text *t)
+{
+    if (!privileged_describe(view, "WARNING: ", t)) return;
+    const struct view_watch *watch = &view->writers.watch;
+    text_add(t, "\n");
+    if (view->writers.privileged.names[0] == '\0') return;
+    text_add(t, "WARNING: Regent watches them for some seconds only. It misses a rarer write, and can miss a quick one "
+                "unless userstat is on");
+    if (!watch->is_seen && watch->clients[0] != '\0') text_addf(t, ". At work, not seen to write: %s", watch->clients);
+    text_add(t, "\n");
+}
+
+bool privileged_refuses_switchover(const struct fsm_cluster *cluster, const struct view *view, struct text *t)
+{
+    if (view == NULL || view->writers.watch.epoch != cluster->epoch) return false;
+    const struct view_watch *watch = &view->writers.watch;
+    const struct view_privileged *p = &view->writers.privileged;
+    const char *master = cluster->servers[cluster->master].name;
+    if (watch->is_seen) {
+        text_addf(t, "%s seems to write on %s, and read_only does not stop it: it would continue there, and those rows "
+                     "would be lost. Stop it, or revoke its READ_ONLY ADMIN. If it follows the master through a proxy, "
+                     "add --anyway", watch->clients, master);
+        return true;
+    }
+    if (watch->error[0] == '\0') return false;
+    if (p->is_known && p->names[0] == '\0') return false; /* No application could write there. */
+    if (p->denied_to[0] != '\0') return false;            /* An account of an earlier release: that is a warning. */
+    text_addf(t, "the clients of %s could not be watched (%s), and read_only %s%s. Try again; if none of them writes, "
+                 "add --anyway", master, watch->error, p->is_known ? "does not stop " : "may not stop all", p->names);
+    return true;
+}
+
 bool privileged_has_written(const struct fsm_cluster *cluster, const struct view *view, uint8_t server)
 {
     if (view == NULL || cluster->master >= cluster->servers_n || server == cluster->master) return false;

@@ -226,7 +226,7 @@ static void describe(const struct work *w, const struct fsm_cmd_plan_begin *b, s
     const char *log_updates = words_for(facts_of(w, b->from), WORD_LOG_REPLICA_UPDATES);
     if (facts_of(w, b->from)->log_replica_updates) text_addf(dry, ", and so does %s\n", from);
     else text_addf(dry, "; %s does after a restart with %s = 1\n", from, log_updates);
-    if (privileged_describe(w->in->view, "WARNING: ", dry)) text_add(dry, "\n");
+    privileged_add_warnings(w->in->view, dry);
     const struct view_events *events = &facts_of(w, b->from)->events;
     if (events->on_n > 0 && events->scheduler && !facts_of(w, b->to)->events.scheduler) {
         text_addf(dry, "WARNING: the events will not run until you SET GLOBAL event_scheduler = ON on %s\n", to);

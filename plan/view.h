@@ -414,9 +414,26 @@ struct view_writer {
     struct mono due_at;              /* Of the next look. */
 };
 
+/* Whether the master had transactions, and sessions that came and went. */
+struct view_activity {
+    uint64_t mark, ended_n;           /* Of the last sample. */
+    struct mono written_at, ended_at; /* When each was last found changed. */
+};
+
+/* The result of the last watch before a switchover. */
+struct view_watch {
+    uint64_t epoch;                  /* 0: there is none. */
+    char clients[VIEW_CLIENTS_SIZE]; /* Privileged ones. */
+    bool is_seen;                    /* They were seen to write. Else they were only at work. */
+    char error[VIEW_CLIENTS_SIZE];   /* Why the watch has failed; else "". */
+    struct mono kept_until;
+};
+
 /* Kept by the leader alone (manager/writers.h). */
 struct view_writers {
     struct view_privileged privileged;
+    struct view_activity activity;
+    struct view_watch watch;
     struct mono due_at;
     struct view_writer on[FSM_SERVERS_MAX];
 };

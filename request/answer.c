@@ -335,7 +335,8 @@ static enum answer_kind answer_failover(const struct answer_world *w, const stru
     char buffer[DRY_SIZE];
     struct text dry = TEXT_ON(buffer);
     enum fsm_code code = judge_move(&input, r, to, command, &dry);
-    if (code == FSM_OK && r->op == CLIENT_SWITCHOVER && answer_is_held_by_writer(w, r, cluster, a)) return ANSWER_NOW;
+    if (code == FSM_OK && r->op == CLIENT_SWITCHOVER && answer_is_held_by_writer(w, r, cluster, input.view, a))
+        return ANSWER_NOW;
     if (code == FSM_OK && !r->dry_run) return ANSWER_PROPOSE;
     if (r->dry_run) {
         answer_dry(a, code, buffer);

@@ -38,7 +38,7 @@ struct answer_world {
                                            const struct host_question *question, int64_t since_ms);
     void (*want_positions)(void *ctx);
     /* As writers_await() of manager/writers.h. May be NULL. */
-    bool (*await_writers)(void *ctx, uint8_t cluster, bool may_repeat, struct text *clients);
+    bool (*await_writers)(void *ctx, uint8_t cluster, bool may_repeat);
     gate_fn *gate; /* May be NULL. */
     /* The answer of `alarm list`, and the history of a declared server, as new objects. */
     json_t *(*alarms)(void *ctx);

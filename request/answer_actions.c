@@ -1,6 +1,7 @@
 /* What an operator can do with a cluster now, and why not the rest. Each action is tried out: trial.h. No sockets. */
 #include <string.h>
 
+#include "plan/privileged.h"
 #include "request/answer_private.h"
 #include "request/trial.h"
 
@@ -94,8 +95,12 @@ static json_t *judge(struct trial *t, const struct action *action, const char *s
         text_addf(&reason, "%s %s", server != NULL ? server : r.cluster, action->idle);
         is = false;
     }
+    bool switches_over = is && (r.op == CLIENT_SWITCHOVER || t->move.kind == PLAN_SWITCHOVER);
+    bool is_held = switches_over && privileged_refuses_switchover(t->cluster, t->input.view, &reason);
+    if (is_held) is = false;
     json_t *json = json_pack("{s:s, s:s?, s:b, s:o}", "command", action->command, "server", server, "possible", (int)is,
                              "reason", report_string(buffer));
+    if (is_held) MUST(json_object_set_new(json, "needs", json_string("anyway")) == 0);
     if (!is && action->option != NULL && is_possible_with_loss(t, &r))
         MUST(json_object_set_new(json, "needs", json_string(action->option)) == 0);
     return json;

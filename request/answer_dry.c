@@ -106,7 +106,8 @@ enum answer_kind answer_dry_run(const struct answer_world *w, const struct clien
     if (cluster == NULL || add_awaits_reading(w, r, cluster, a)) return give_steps(a, "");
     struct trial *t = trial_new(w, cluster);
     bool is_possible = trial_run(t, r, a) && try_restore(t, r, &steps, a);
-    if (is_possible && t->move.kind == PLAN_SWITCHOVER) is_possible = !answer_is_held_by_writer(w, &named, cluster, a);
+    if (is_possible && t->move.kind == PLAN_SWITCHOVER)
+        is_possible = !answer_is_held_by_writer(w, &named, cluster, t->input.view, a);
     if (is_possible) describe(t, r, &steps);
     trial_free(t);
     return give_steps(a, buffer);

@@ -1,24 +1,22 @@
 /* Holds a switchover back while an account writes that read_only does not stop. No sockets. */
+#include "plan/privileged.h"
 #include "request/answer_private.h"
 
 bool answer_is_held_by_writer(const struct answer_world *w, const struct client_request *r,
-                              const struct fsm_cluster *cluster, struct client_answer *a)
+                              const struct fsm_cluster *cluster, const struct view *view, struct client_answer *a)
 {
-    char clients[VIEW_CLIENTS_SIZE], why[sizeof a->text];
-    struct text found = TEXT_ON(clients), t = TEXT_ON(why);
+    char why[sizeof a->text];
+    struct text t = TEXT_ON(why);
     if (r->anyway || w->await_writers == NULL) return false;
     if (cluster->flavour != FLAVOUR_MARIADB) return false; /* super_read_only stops every account. */
     const char *master = cluster->servers[cluster->master].name;
-    if (!w->await_writers(w->ctx, fsm_cluster_index(w->state, cluster), !r->dry_run, &found)) {
+    if (!w->await_writers(w->ctx, fsm_cluster_index(w->state, cluster), !r->dry_run)) {
         say(a, CLIENT_REFUSED, "nothing was changed: the clients of %s are being watched; try again", master);
         attach(a, json_pack("{s:s, s:b}", "result", fsm_code_name(FSM_BUSY), "awaits_watch", 1));
         answer_offer_retry(w, r, a);
         return true;
     }
-    if (found.len == 0) return false;
-    text_addf(&t, "%s seems to write on %s, and read_only does not stop it: it would continue there, and those rows "
-                  "would be lost. Stop it, or revoke its READ_ONLY ADMIN. If it only reads, or follows the master "
-                  "through a proxy, add --anyway", clients, master);
+    if (!privileged_refuses_switchover(cluster, view, &t)) return false;
     answer_refuse(a, FSM_UNSAFE, why);
     json_t *json = json_pack("{s:s, s:s}", "result", fsm_code_name(FSM_UNSAFE), "needs", "anyway");
     if (r->dry_run) MUST(json_object_update_new(json, json_pack("{s:b, s:[]}", "dry_run", 1, "steps")) == 0);

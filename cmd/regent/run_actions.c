@@ -13,6 +13,7 @@ static void print_actions(json_t *list)
     {
         const char *possible = field_is_true(action, "possible") ? "yes" : "no", *needs = field(action, "needs");
         if (needs[0] != '\0') possible = text_equal(needs, "discard") ? "with --discard" : "with --accept-loss";
+        if (text_equal(needs, "anyway")) possible = "with --anyway";
         const char *cells[] = {field(action, "command"), field(action, "server"), possible, field(action, "reason"),
                                NULL};
         (void)table_line(table, NULL, cells);
