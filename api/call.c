@@ -40,6 +40,7 @@ static void succeed(struct call *c, enum http_status status, json_t *json)
     c->stage = STAGE_DONE;
     c->status = status;
     c->body = json_incref(json);
+    if (c->warning != NULL) MUST(json_object_set(json, "warning", c->warning) == 0);
 }
 
 static enum http_status status_of(enum client_code code, const char *text)
@@ -358,6 +359,7 @@ static void take_answer(struct call *c, const struct client_answer *a, json_t *j
 {
     json_t *cluster = json_array_get(json_object_get(json, "clusters"), 0); /* Of a status. */
     if (a->code != CLIENT_OK && retry(c, json)) return;
+    if (c->warning == NULL) c->warning = json_incref(json_object_get(json, "warning"));
     if (c->stage == STAGE_WITHDRAWAL) succeed(c, HTTP_STATUS_CONFLICT, c->result);
     else if (a->code != CLIENT_OK) take_failure(c, a, json);
     else if (c->stage == STAGE_MAINTENANCE && c->order.request.dry_run) end_dry_stop(c, json);
@@ -394,5 +396,6 @@ void call_fini(struct call *c)
     MUST(!c->ask.is_running);
     client_answer_fini(&c->ask.answer);
     json_decref(c->result);
+    json_decref(c->warning);
     json_decref(c->body);
 }

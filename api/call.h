@@ -32,7 +32,8 @@ struct call {
     struct mono stage_at;
     struct mono retrying_since;
     bool has_switched, has_declared;
-    json_t *result; /* Of the last change. */
+    json_t *result;  /* Of the last change. */
+    json_t *warning; /* Of any of its changes. */
     /* With STAGE_DONE. */
     enum http_status status;
     json_t *body;

@@ -24,6 +24,7 @@
 #include "plan/repair.h"
 #include "plan/returning.h"
 #include "plan/stopped.h"
+#include "plan/temporary.h"
 #include "plan/verify.h"
 
 enum {
@@ -178,6 +179,10 @@ static const char *find_automatic_problem(const struct work *w, uint8_t server)
         const struct fsm_job *job = &w->cluster->servers[i].job;
         bool is_automatic = job->kind == JOB_REBUILD && (job->flags & JOB_BY_OPERATOR) == 0;
         if (is_automatic && fsm_job_runs(job)) return "another automatic rebuild runs: see regent agent list";
+    }
+    if (temporary_is_in_use(w->cluster, w->in->view, server)) {
+        return "a copy would lack the temporary tables that are open: end their sessions on the master. If those are "
+               "gone: regent server rebuild";
     }
     return is_last_candidate(w, server) ? "no other server could replace the master: add or repair one" : NULL;
 }

@@ -93,8 +93,7 @@ void preview_rebuild(const struct plan_input *input, const struct fsm_cmd_job *j
     }
     add_copy(&w, &c, job, t);
     if (temporary_count(w.cluster, input->view, FSM_SERVER_NONE) > 0) {
-        text_add(t, "WARNING: no copy has the temporary tables that are open now, and a statement that uses one stops "
-                    "its replication: wait until their sessions on the master have ended\n");
+        text_add(t, "WARNING: " TEMPORARY_COPY_WARNING "\n");
     }
     if (!discards) add_leave(&w, c.server, t);
     text_addf(t, "%s starts on the copy, with server_id %u%s\n", job->server, job->server_id,

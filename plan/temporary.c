@@ -26,3 +26,14 @@ void temporary_describe(const struct fsm_cluster *cluster, const struct view *vi
     }
     text_add(t, ", and a restart would break the replication there: " TEMPORARY_ADVICE);
 }
+
+bool temporary_is_in_use(const struct fsm_cluster *cluster, const struct view *view, uint8_t server)
+{
+    for (uint8_t i = 0; i < cluster->servers_n; i++) {
+        if (i == server || temporary_count(cluster, view, i) == 0) continue;
+        const struct view_channel *ch = evidence_feed(cluster, &evidence_self(view, i)->facts);
+        /* One that stands keeps them for ever, and a delayed one has those of the past. */
+        if (ch != NULL && ch->io == VIEW_IO_YES && ch->applier && ch->delay_s == 0) return true;
+    }
+    return false;
+}

@@ -101,5 +101,8 @@ json_t *not_done_list(const struct fsm_cluster *cluster, const struct view *view
 /* For a request that would switch 'cluster' over. True: '*a' refuses it, or lets the client ask again. */
 bool answer_is_held_by_writer(const struct answer_world *w, const struct client_request *r,
                               const struct fsm_cluster *cluster, const struct view *view, struct client_answer *a);
+/* Gives the JSON of a change that has begun its "warning", if there is one. 'view' may be NULL. */
+void answer_add_warning(const struct client_request *r, const struct fsm_cluster *cluster, const struct view *view,
+                        json_t *json);
 
 #endif

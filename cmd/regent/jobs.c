@@ -147,6 +147,7 @@ enum client_code target_run(struct target *t, const struct fsm_cmd_job *job)
     json_t *begun = ask_after_reading(&t->asker, &r, &a) == CLIENT_OK ? answer_json(&a) : NULL;
     struct following f = {.t = t, .kind = fsm_job_kind_name(job->kind), .stalled_at = clock_mono()};
     f.id = json_integer_value(json_object_get(begun, "token"));
+    print_warning(begun);
     json_decref(begun);
     enum client_code code = a.code == CLIENT_OK ? CLIENT_MORE : print_failure(&a);
     client_answer_fini(&a);

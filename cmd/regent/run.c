@@ -16,6 +16,14 @@ enum client_code print_failure(const struct client_answer *a)
     return a->code == CLIENT_REDIRECT || a->code == CLIENT_MORE ? CLIENT_FAILED : a->code;
 }
 
+void print_warning(json_t *answer)
+{
+    if (field(answer, "warning")[0] == '\0') return;
+    fputs("regent: WARNING: ", stderr);
+    put_safe(stderr, field(answer, "warning"));
+    fputc('\n', stderr);
+}
+
 json_t *answer_json(const struct client_answer *a)
 {
     json_error_t error;

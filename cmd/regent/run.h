@@ -9,6 +9,8 @@
 
 /* Prints the text of an answer that is not OK to stderr, with the command's name. Returns its code, as an exit code. */
 enum client_code print_failure(const struct client_answer *a);
+/* Prints the "warning" of an answer to stderr, if it has one. */
+void print_warning(json_t *answer);
 
 /* The answer's JSON as an object to be released, or NULL after an error on stderr when it is no JSON object. */
 json_t *answer_json(const struct client_answer *a);

@@ -151,6 +151,7 @@ static enum client_code begin(const struct cli *cli, struct asker *k, struct cli
     enum client_code code = ask_between_plans(k, r, &a);
     json_t *json = code == CLIENT_OK ? answer_json(&a) : NULL;
     *token = (uint64_t)json_integer_value(json_object_get(json, "token"));
+    print_warning(json);
     json_decref(json);
     if (code == CLIENT_OK && !cli->json) printf("%s\n", a.text);
     code = print_failure(&a);

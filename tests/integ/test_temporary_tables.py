@@ -4,6 +4,7 @@ from concurrent.futures import ThreadPoolExecutor
 import pytest
 from jepsen.nemesis.faults import Stage
 from jepsen.stage.outside import Api
+from jepsen.stage.scene import wait_for
 from test_agent import regent
 from test_switchover import session
 
@@ -46,3 +47,27 @@ def test_restart_waits_for_temporary_tables(scene):
     stage.cluster.wait_caught_up(db1, [db2, db3])
     regent(stage, "server", "restart", "shop", "db3", "--anyway")
     stage.wait_whole(db1, db2)
+
+
+def test_copies_wait_or_warn(scene):
+    stage = Stage(scene, servers_n=3)
+    api = Api(stage.group)
+    stage.set_up(durability="lossless", timeout="3s")
+    stage.add_agents()
+    db1, db2, db3 = stage.cluster.servers
+    db1.sql("SET sql_log_bin = 0", "CREATE TABLE shop.unlogged (id INT PRIMARY KEY)")
+    pooled = session(db1, "SET binlog_format = STATEMENT", "CREATE TEMPORARY TABLE shop.basket (id INT)")
+    stage.cluster.wait_caught_up(db1, [db2, db3])
+    _, _, err = stage.group.regent("backup", "take", "shop", "db3", seconds=120)
+    assert "WARNING: no copy has the temporary tables" in err
+    status, answer = api.ask(stage.group.wait_leader(), "/v1/backup/take", {"cluster": "shop", "backup": "second"})
+    assert status == 200 and "temporary tables" in answer["warning"], answer
+
+    lift = ["SET GLOBAL super_read_only = 0"] if scene.flavour == "mysql" else []
+    db2.sql(*lift, "SET sql_log_bin = 0", "CREATE TABLE shop.unlogged (id INT PRIMARY KEY)")
+    db1.sql("INSERT INTO shop.unlogged VALUES (1)")
+    wait_for("a rebuild that waits", 60, lambda: "would lack the temporary tables" in regent(stage, "agent", "list"))
+    pooled.execute("INSERT INTO shop.basket VALUES (1)")
+    pooled.execute("DROP TEMPORARY TABLE shop.basket")
+    wait_for("the rebuild", 180, lambda: "rebuild done" in regent(stage, "agent", "list"), 0.5)
+    assert db3.value("(SELECT COUNT(*) FROM shop.unlogged)") == 1

@@ -15,6 +15,7 @@ enum { DB1, DB2, DB3, DB4, SERVERS_N };
 static struct world *w;
 static struct host_view hosts[SERVERS_N];
 static int64_t lag_ms; /* Of db4. */
+static fsm_set with_temporary_tables;
 
 static struct fsm_job *job_of(uint8_t server)
 {
@@ -28,6 +29,7 @@ static int setup(void **state)
     w->state->version = 2;
     w->state->version_since = w->state->index;
     lag_ms = 0;
+    with_temporary_tables = 0;
     for (uint8_t i = 0; i < SERVERS_N; i++) {
         hosts[i] =
             (struct host_view){.is_connected = true, .report = {.version = "10.11-MariaDB", .may_rebuild = true}};
@@ -63,6 +65,7 @@ static void run(int64_t ms)
             hosts[i].report.is_running = w->servers[i].alive;
             hosts[i].down_ms = w->servers[i].alive ? 0 : w->now - w->servers[i].down_at;
             in.hosts[i] = &hosts[i];
+            w->view->managers[w->view->self].servers[i].facts.temporary_n = fsm_set_has(with_temporary_tables, i);
         }
         w->view->managers[w->view->self].servers[DB4].facts.channels[0].lag_ms = lag_ms;
         jobs_step(&in, w->update);
@@ -326,6 +329,17 @@ static void a_copy_replaces_catching_up_when_it_is_faster(void **state)
     assert_false(job_of(DB4)->flags & JOB_KEEPS_OLD);
 }
 
+static void a_rebuild_waits_for_temporary_tables(void **state)
+{
+    (void)state;
+    with_temporary_tables = FSM_BIT(DB3) | FSM_BIT(DB4);
+    diverge(DB4);
+    run(10000);
+    assert_int_equal(job_of(DB4)->id, 0);
+    with_temporary_tables = FSM_BIT(DB4);
+    (void)await_job(DB4, JOB_REBUILD);
+}
+
 static void data_is_swapped_only_in_quarantine(void **state)
 {
     const struct fsm_cmd_job swap = {.act = JOB_ACT_ADVANCE, .step = JOB_STEP_SWAP};
@@ -399,6 +413,7 @@ int main(void)
         TEST(a_stop_by_hand_prevents_the_swap),
         TEST(a_stop_by_hand_prevents_the_next_try),
         TEST(a_copy_replaces_catching_up_when_it_is_faster),
+        TEST(a_rebuild_waits_for_temporary_tables),
         TEST(data_is_swapped_only_in_quarantine),
         TEST(jobs_that_would_hurt_the_master_are_refused),
     };
