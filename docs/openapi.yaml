@@ -533,6 +533,7 @@ paths:
                 cluster: {type: string, minLength: 1, maxLength: 63, description: "the name of the cluster"}
                 server: {type: string, minLength: 1, maxLength: 63, description: "the name of the server"}
                 kill_after: {type: string, pattern: "^[0-9]+[smhd]$", description: "wait so long for long transactions, DDL and locks, then end their sessions"}
+                dry_run: {type: boolean, description: "show what would be done, change nothing"}
                 anyway: {type: boolean, description: "continue although Regent advises against it; its refusal says what that means"}
       responses:
         "200": {$ref: "#/components/responses/done"}
@@ -856,6 +857,7 @@ paths:
               properties:
                 cluster: {type: string, minLength: 1, maxLength: 63, description: "the name of the cluster"}
                 server: {type: string, minLength: 1, maxLength: 63, description: "the name of the server"}
+                dry_run: {type: boolean, description: "show what would be done, change nothing"}
                 gone: {type: boolean, description: "you state that the server does not run, and will never run again as it is"}
                 anyway: {type: boolean, description: "continue although Regent advises against it; its refusal says what that means"}
       responses:
