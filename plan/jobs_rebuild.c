@@ -21,6 +21,7 @@
 #include "plan/neutralise.h"
 #include "plan/passing.h"
 #include "plan/position.h"
+#include "plan/privileged.h"
 #include "plan/repair.h"
 #include "plan/returning.h"
 #include "plan/stopped.h"
@@ -109,6 +110,8 @@ const char *rebuild_find_cause(const struct work *w, uint8_t server, uint32_t *f
     if (server == w->cluster->master || s->identity[0] == '\0' || !follow_has_master(w)) return NULL;
     if (neutralise_spares(w, server)) return NULL;
     if (s->state == SERVER_MEMBER && ch != NULL) {
+        if (privileged_has_written(w->cluster, w->in->view, server) && !MUTANT(deletes_own_rows))
+            *flags |= JOB_KEEPS_OLD;
         if (is_purged(w, server, ch)) {
             if (may_have_more(w, server)) MARK(job_keeps_refused_data);
             if (may_have_more(w, server)) *flags |= JOB_KEEPS_OLD;
@@ -411,6 +414,13 @@ static bool has_recovered(const struct work *w, uint8_t server)
            feed_of(w, server)->io == VIEW_IO_YES && repair_has_no_lag(facts_of(w, server));
 }
 
+/* S5. Whether the old data stays was decided when the job began. */
+static bool would_delete_writes(const struct work *w, uint8_t server)
+{
+    if ((w->cluster->servers[server].job.flags & JOB_KEEPS_OLD) != 0 || MUTANT(deletes_own_rows)) return false;
+    return privileged_has_written(w->cluster, w->in->view, server);
+}
+
 /* The next step takes the server's data away: first it leaves the candidates, then the ackers. */
 static void set_aside(struct work *w, uint8_t server, enum fsm_job_step next)
 {
@@ -427,6 +437,8 @@ static void set_aside(struct work *w, uint8_t server, enum fsm_job_step next)
         give_up(w, server, PLAN_STATE_ABORTED, "it replicates again");
     } else if (is_kept_by_hand(w, server)) {
         give_up(w, server, PLAN_STATE_ABORTED, "it was stopped by hand, perhaps to keep its data");
+    } else if (is_automatic && would_delete_writes(w, server)) {
+        give_up(w, server, PLAN_STATE_ABORTED, "it was written to during the copy, and those rows would be deleted");
     } else if (is_automatic && (is_last_acker || is_last_candidate(w, server))) {
         if (!has_rebuild_behind(w, server)) return; /* Else each of the two would wait for the other. */
         give_up(w, server, PLAN_STATE_ABORTED, "the cluster needs it until another server is rebuilt");

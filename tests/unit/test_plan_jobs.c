@@ -340,6 +340,18 @@ static void a_rebuild_waits_for_temporary_tables(void **state)
     (void)await_job(DB4, JOB_REBUILD);
 }
 
+static void rows_written_during_a_copy_are_not_deleted(void **state)
+{
+    a_copy_replaces_catching_up_when_it_is_faster(state);
+    w->servers[DB4].executed++;
+    w->servers[DB4].wrote_by = DB4 + 1;
+    run(3000);
+    report(DB4, PLAN_STATE_FINISHED);
+    run(3000);
+    assert_int_equal(job_of(DB4)->step, JOB_STEP_COPY); /* Of a new job. */
+    assert_true(job_of(DB4)->flags & JOB_KEEPS_OLD);
+}
+
 static void data_is_swapped_only_in_quarantine(void **state)
 {
     const struct fsm_cmd_job swap = {.act = JOB_ACT_ADVANCE, .step = JOB_STEP_SWAP};
@@ -414,6 +426,7 @@ int main(void)
         TEST(a_stop_by_hand_prevents_the_next_try),
         TEST(a_copy_replaces_catching_up_when_it_is_faster),
         TEST(a_rebuild_waits_for_temporary_tables),
+        TEST(rows_written_during_a_copy_are_not_deleted),
         TEST(data_is_swapped_only_in_quarantine),
         TEST(jobs_that_would_hurt_the_master_are_refused),
     };
