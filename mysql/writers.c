@@ -7,6 +7,8 @@
 enum {
     NAMED_MAX = 4,
     OTHERS = WRITERS_CLIENTS_MAX, /* Their place in a list. */
+    UNSEEN,                       /* Beside the places: a session that no list has shown. */
+    UNSEEN_LISTS = 8,
     RECENT_S = 10,
     SHORT_MS = 500,
     PASSING_MS = 6000, /* One write of a client that connects every five seconds. */
@@ -79,21 +81,27 @@ bool writers_read_accounts(const struct db_result *result, bool is_control, stru
     " @regent_users) AND HOST RLIKE '^(localhost|127.0.0.1|::1)(:|$)'))"
 #define MAY_WRITE                                                                                                     \
     "(ID <> CONNECTION_ID() AND COMMAND NOT IN ('Daemon', 'Binlog Dump') AND USER NOT IN ('system user',"             \
-    " 'unauthenticated user') AND (NOT @@read_only OR " IS_WATCHED "))"
+    " 'unauthenticated user') AND (USER <> 'regent' OR USER = " SURVEY_USER ") AND (NOT @@read_only OR " IS_WATCHED "))"
+/* A commit that waits for its acker has its GTID already. */
+#define IS_RUNNING "(COMMAND <> 'Sleep' AND IFNULL(STATE, '') NOT LIKE 'Waiting for semi-sync ACK%')"
 #define IS_AT_WRITE                                                                                                   \
     "(STATE LIKE 'Waiting for semi-sync ACK%' OR LEFT(INFO, 300) RLIKE"                                               \
     " '(?is)^([[:space:]]|/[*].*?[*]/)*+(INSERT|UPDATE|DELETE|REPLACE|LOAD)[[:space:]]')"
 
 static const struct {
-    const char *own_gtids, *clients, *counters;
+    const char *pause, *own_gtids, *clients, *counters;
 } samples[] = {
-    /* The row without a user has all sessions that are not watched. A statement that began before the watch is long
+    /* The position moves before a commit waits for the disk and its acker, so a list at that moment shows the writer.
+     * The row without a user has all sessions that are not watched. A statement that began before the watch is long
      * work, which a switchover treats by itself (verbs/inspect.c). */
-    {"REGEXP_REPLACE(CONCAT(@@gtid_binlog_state, ','), CONCAT('[0-9]+-(?!', @@server_id, '-)[0-9]+-[0-9]+,'), '')",
+    {"BEGIN NOT ATOMIC DECLARE until_at DATETIME(6) DEFAULT SYSDATE(6) + INTERVAL 0.02 SECOND; DECLARE n INT DEFAULT 0;"
+     " WHILE @@gtid_binlog_pos = @regent_position AND n < 200 AND SYSDATE(6) < until_at DO SET n = n + 1 +"
+     " SLEEP(0.0001); END WHILE; SET @regent_position = @@gtid_binlog_pos",
+     "REGEXP_REPLACE(CONCAT(@@gtid_binlog_state, ','), CONCAT('[0-9]+-(?!', @@server_id, '-)[0-9]+-[0-9]+,'), '')",
      "SELECT IF(" IS_WATCHED ", USER, '') AS client_user, HOST = 'localhost' AND " IS_WATCHED " AS client_is_local,"
      CLIENT_COLUMNS "MAX(QUERY_ID > @regent_since AND " IS_AT_WRITE ") AS client_writes,"
-     " BIT_XOR(IF(" MAY_WRITE ", CRC32(MD5(CONCAT(ID, COMMAND, QUERY_ID))), 0)) AS client_state,"
-     " MAX(COMMAND <> 'Sleep' AND " MAY_WRITE ") AS client_runs, COUNT(*) AS sessions_n,"
+     " BIT_XOR(IF(" MAY_WRITE ", CRC32(MD5(CONCAT_WS(' ', ID, QUERY_ID, " IS_RUNNING "))), 0)) AS client_state,"
+     " MAX(" IS_RUNNING " AND " MAY_WRITE ") AS client_runs, COUNT(*) AS sessions_n,"
      " SUM(USER = 'unauthenticated user') AS nameless_n, MAX(IF(USER = 'unauthenticated user', 0, ID)) AS newest,"
      " SUM(USER <> 'unauthenticated user' AND ID > @regent_newest) AS new_n FROM information_schema.PROCESSLIST"
      " GROUP BY 1, 2 ORDER BY MAX(ID = CONNECTION_ID()) DESC, client_writes DESC, client_idle_s LIMIT 18",
@@ -102,9 +110,9 @@ static const struct {
      " FROM information_schema.USER_STATISTICS)); SELECT USER AS counted_user FROM information_schema.USER_STATISTICS"
      " WHERE BINLOG_BYTES_WRITTEN > 0 AND NOT FIND_IN_SET(" USER_BYTES ", @regent_bytes) AND (@regent_any OR"
      " FIND_IN_SET(HEX(USER), @regent_users)) AND USER NOT IN ('#mysql_system#', " SURVEY_USER ") AND USER NOT LIKE"
-     " 'regent-%' LIMIT 4; END IF"},
+     " 'regent-%' LIMIT 4; END IF; END"},
     /* MySQL keeps the last statements of each session. */
-    {"REGEXP_SUBSTR(@@GLOBAL.gtid_executed, CONCAT(@@server_uuid, '[^,]*'))",
+    {"DO SLEEP(0.002)", "REGEXP_SUBSTR(@@GLOBAL.gtid_executed, CONCAT(@@server_uuid, '[^,]*'))",
      "SELECT USER AS client_user, HOST = 'localhost' AS client_is_local," CLIENT_COLUMNS "MAX(" IS_AT_WRITE " OR ID IN"
      " (SELECT PROCESSLIST_ID FROM performance_schema.threads JOIN performance_schema.events_statements_history USING"
      " (THREAD_ID) WHERE ROWS_AFFECTED > 0 AND PROCESSLIST_TIME < 10)) AS client_writes FROM"
@@ -118,8 +126,8 @@ void writers_write_sample(enum fsm_flavour flavour, bool is_any, const struct wr
     unsigned i = flavour != FLAVOUR_MARIADB;
 
     text_addf(sql, "SET @regent_any = %d, @regent_newest = %llu;\n", is_any, (unsigned long long)watch->list.newest);
-    text_addf(sql, "SELECT %s AS own_before;\n%s;\nSELECT %s AS own_after%s", samples[i].own_gtids, samples[i].clients,
-              samples[i].own_gtids, samples[i].counters);
+    text_addf(sql, "%s;\nSELECT %s AS own_before;\n%s;\nSELECT %s AS own_after%s", samples[i].pause,
+              samples[i].own_gtids, samples[i].clients, samples[i].own_gtids, samples[i].counters);
 }
 
 /* When there is no room, the last place is for one that writes. */
@@ -150,10 +158,20 @@ static unsigned read_client(struct db_reader *in, uint32_t r, struct writers_wat
     return (unsigned)(c - watch->clients);
 }
 
+/* A connection is counted before it is listed, so one that no list has shown may still be to write. */
+static void count_unseen(const struct writers_list *was, uint64_t new_n, struct writers_list *is)
+{
+    uint64_t due_n = is->logins_n + (was->calm_n < UNSEEN_LISTS ? was->unseen_n : 0), seen_n = was->logins_n + new_n;
+
+    is->unseen_n = due_n > seen_n ? due_n - seen_n : 0;
+    is->calm_n = is->logins_n == was->logins_n ? was->calm_n + 1 : 0;
+}
+
 static struct writers_list read_list(const struct db_result *result, struct writers_watch *watch)
 {
     struct db_reader in = db_reader_of(result, "client_user"), connections = db_reader_of(result, "Value");
     struct writers_list list = {.newest = watch->list.newest};
+    uint64_t new_n = 0;
 
     list.logins_n = list.ended_n = db_read_u64(&connections, 0, "Value", 0);
     for (uint32_t r = 0; r < in.set->rows_n; r++) {
@@ -164,8 +182,9 @@ static struct writers_list read_list(const struct db_result *result, struct writ
         list.logins_n -= db_read_u32(&in, r, "nameless_n");
         uint64_t newest = db_read_u64(&in, r, "newest", 0);
         if (newest > list.newest) list.newest = newest;
-        list.new_n += db_read_u32(&in, r, "new_n");
+        new_n += db_read_u32(&in, r, "new_n");
     }
+    if (watch->samples_n > 0) count_unseen(&watch->list, new_n, &list);
     return list;
 }
 
@@ -189,13 +208,14 @@ static uint32_t find_workers(const struct writers_list *was, const struct writer
     for (unsigned i = 0; i <= OTHERS; i++) {
         if (is->states[i] != was->states[i]) workers |= 1u << i;
     }
-    if (is->logins_n > was->logins_n + is->new_n) workers |= 1u << OTHERS; /* A session that neither list shows. */
+    if (is->unseen_n > 0) workers |= 1u << UNSEEN;
     return workers;
 }
 
 static void note_transaction(struct writers_watch *watch, uint32_t workers)
 {
     for (unsigned i = 0; i < watch->clients_n; i++) watch->clients[i].was_alone |= workers == 1u << i;
+    watch->has_missed |= workers == 1u << UNSEEN;
 }
 
 bool writers_read_sample(const struct db_result *result, struct writers_watch *watch)
@@ -255,6 +275,7 @@ uint32_t writers_watch_ms(const struct writers_watch *watch, const struct view_w
         if (is_written && is_recent(c) && !is_local_root(c)) return LONG_MS;
         is_at_work |= c->idle_s == 0;
     }
+    if (has_accounts && watch->has_missed) return LONG_MS;
     if (has_accounts && is_written && was_lately(known->activity.ended_at, began_at)) return PASSING_MS;
     return has_accounts || is_at_work ? SHORT_MS : 0;
 }

@@ -27,7 +27,8 @@ struct writers_list {
     uint32_t states[WRITERS_CLIENTS_MAX + 1]; /* Hashes that change with each statement; 0: it has no session. */
     uint32_t running;
     uint64_t newest;                          /* The greatest id of a session so far. */
-    uint64_t new_n;                           /* Sessions above the 'newest' of the list before. */
+    uint64_t unseen_n;                        /* Recent sessions that no list has shown. */
+    uint32_t calm_n;                          /* Lists since the last login. */
     uint64_t logins_n, ended_n;               /* Sessions since the server's start. */
 };
 
@@ -37,6 +38,7 @@ struct writers_watch {
     uint64_t first_mark, mark; /* Hashes of the own GTIDs: at first, and after the last process list. */
     struct writers_list list;  /* The last one. */
     bool is_pending;           /* A transaction came while that was read, so perhaps after it. */
+    bool has_missed;           /* A session came, wrote and left between two lists. */
     uint32_t worked;           /* Those at work between the last two lists. */
     uint8_t clients_n;
     struct writers_client clients[WRITERS_CLIENTS_MAX];

@@ -1,6 +1,7 @@
 """A privileged client that writes every few seconds is found; one that only reads is left alone."""
 import contextlib
 import json
+import pathlib
 import threading
 
 import pymysql
@@ -99,3 +100,19 @@ def test_on_a_replica(scene, is_pooled):
     with client(db3, "webshop", 3, is_pooled) as done:
         wait_alarm(stage, "db3: ", "webshop")
     assert db3.value("(SELECT COUNT(*) FROM shop.orders)") >= len(done)
+
+
+@pytest.mark.mariadb_in_full
+def test_rows_outlast_an_automatic_rebuild(scene):
+    stage, _ = set_up(scene, *ACCOUNTS, "CREATE TABLE shop.notes (id INT PRIMARY KEY, note TEXT)", servers_n=3)
+    stage.add_agents()
+    db1 = stage.cluster.master
+    stage.group.switch_over("shop", "--anyway")
+    with db1.connect("webshop", "x", tcp=True) as session:
+        session.cursor().execute("INSERT INTO shop.notes VALUES (1, 'only on the old master')")
+    datadir = pathlib.Path(db1.value("@@datadir"))
+    master = next(server for server in stage.cluster.servers if server.value("@@read_only") == 0)
+    master.sql(INSERT.format(-1))
+    wait_for("the rebuild", 180, lambda: "rebuild done" in regent(stage, "agent", "list"), 0.5)
+    logs = [log for old in datadir.parent.glob("**/old-*") for log in old.glob("**/binlog.0*")]
+    assert any(b"only on the old master" in log.read_bytes() for log in logs)

@@ -67,6 +67,13 @@ static void test_client_that_connects_to_write(void **state)
     assert_string_equal(play("shop", "web1", ".n"), "shop@web1");
 }
 
+static void test_session_that_is_counted_before_it_writes(void **state)
+{
+    (void)state;
+    assert_string_equal(play("report", "web1", ".ub.b"), "");
+    assert_string_equal(play("report", "web1", "......b"), "report@web1");
+}
+
 static void test_commit_during_a_list_waits_for_the_next(void **state)
 {
     (void)state;
@@ -90,6 +97,8 @@ static void test_length_of_a_watch(void **state)
     assert_int_equal(watch_ms_later("root", "localhost", "u"), 500);
     (void)TEXT_COPY(known.privileged.names, "shop");
     assert_int_equal(watch_ms_later("", "", "u"), 6000);
+    watch.has_missed = true;
+    assert_int_equal(writers_watch_ms(&watch, &known, now), 9000);
     assert_int_equal(watch_ms_later("", "", "c"), 500);
     assert_int_equal(watch_ms_later("shop", "localhost", "c"), 9000);
     assert_int_equal(watch_ms_later("shop", "web1", "s"), 500);
@@ -136,6 +145,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup(test_one_quick_write_counts, set_up),
         cmocka_unit_test_setup(test_client_that_connects_to_write, set_up),
+        cmocka_unit_test_setup(test_session_that_is_counted_before_it_writes, set_up),
         cmocka_unit_test_setup(test_commit_during_a_list_waits_for_the_next, set_up),
         cmocka_unit_test_setup(test_length_of_a_watch, set_up),
         cmocka_unit_test_setup(test_reader_beside_a_writer, set_up),
