@@ -7,7 +7,7 @@ import threading
 import pymysql
 import pytest
 from jepsen.stage.scene import wait_for
-from test_agent import regent
+from test_agent import regent, wait_rebuilt
 from test_privileged import INSERT, numbers, set_up, wait_alarm
 
 ACCOUNTS = ("GRANT ALL ON *.* TO webshop", "CREATE USER plain IDENTIFIED BY 'x'", "GRANT ALL ON shop.* TO plain")
@@ -113,6 +113,6 @@ def test_rows_outlast_an_automatic_rebuild(scene):
     datadir = pathlib.Path(db1.value("@@datadir"))
     master = next(server for server in stage.cluster.servers if server.value("@@read_only") == 0)
     master.sql(INSERT.format(-1))
-    wait_for("the rebuild", 180, lambda: "rebuild done" in regent(stage, "agent", "list"), 0.5)
+    assert wait_rebuilt(stage, db1)["state"] == "finished"
     logs = [log for old in datadir.parent.glob("**/old-*") for log in old.glob("**/binlog.0*")]
     assert any(b"only on the old master" in log.read_bytes() for log in logs)

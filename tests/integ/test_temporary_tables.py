@@ -5,7 +5,7 @@ import pytest
 from jepsen.nemesis.faults import Stage
 from jepsen.stage.outside import Api
 from jepsen.stage.scene import wait_for
-from test_agent import regent
+from test_agent import regent, wait_rebuilt
 from test_switchover import session
 
 pytestmark = pytest.mark.only_in_full
@@ -69,5 +69,5 @@ def test_copies_wait_or_warn(scene):
     wait_for("a rebuild that waits", 60, lambda: "would lack the temporary tables" in regent(stage, "agent", "list"))
     pooled.execute("INSERT INTO shop.basket VALUES (1)")
     pooled.execute("DROP TEMPORARY TABLE shop.basket")
-    wait_for("the rebuild", 180, lambda: "rebuild done" in regent(stage, "agent", "list"), 0.5)
+    assert wait_rebuilt(stage, db3)["state"] == "finished"
     assert db3.value("(SELECT COUNT(*) FROM shop.unlogged)") == 1
