@@ -37,7 +37,7 @@ enum {
     OPTIONAL_TRIPS_N = 10, /* And so many round trips more for a far one. */
     DRAIN_MS = 500,    /* For the candidate to receive the end of a closed master. */
     OTHERS_MS = 2000,  /* For servers that may have executed what a stopped applier has only in its relay log. */
-    SALVAGE_MS = 30000, /* For relay logs to be executed, in one plan that no operator asked for. */
+    SALVAGE_MS = 30000, /* For relay logs without which the next plan may succeed. */
     NO_PROOF_MS = 3000 /* Before an operator's --accept-loss is used. */
 };
 
@@ -639,6 +639,11 @@ static void give_up(struct work *w, const struct revoke *r, uint8_t to)
     }
     for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
         if (!fsm_set_has(r->unsaved & r->ackers, i)) continue;
+        if (evidence_self(w->in->view, i)->facts.channels[0].sql_errno == 0) { /* Only the verb knows the cause. */
+            text_addf(&reason, "%s may have the last copy of acknowledged writes, but %s. Or bring back %s",
+                      work_name(w, i), last_outcome(w, i)->error, work_name(w, old_master(w)));
+            return;
+        }
         MARK(revoke_applier_stops);
         text_addf(&reason, "correct the error that stops the applier of %s, and Regent continues: only its relay log "
                            "may have all that was acknowledged, so do not start its replication. Or bring back the old "
@@ -698,11 +703,21 @@ static bool is_ready(const struct work *w, const struct revoke *r, uint8_t to)
     return (r->last_ms == INT64_MAX ? work_step_ms(w) : r->last_ms) >= optional_ms(w, r, to, r->asked & ~answered);
 }
 
-/* Executing a relay log may take long. A plan that no operator asked for ends in between, and the next one continues:
- * so it considers servers that came back meanwhile. */
+/* Executing a relay log may take long. That of an acker is awaited without limit, unless the old master has come back:
+ * the next plan may let it continue. */
 static bool waits_for_salvage(const struct work *w, const struct revoke *r)
 {
+    bool has_other_way = r->is_closed && w->plan->to != old_master(w);
+    if ((salvaging(w, r) & r->ackers) != 0 && !has_other_way) return true;
     return salvaging(w, r) != 0 && (w->plan->by_operator || work_step_ms(w) < SALVAGE_MS);
+}
+
+static void say_salvaging(struct work *w, const struct revoke *r)
+{
+    struct text why = TEXT_ON(w->update->why);
+    text_add(&why, "waiting until the relay log of ");
+    work_names(&why, w->cluster, salvaging(w, r));
+    text_add(&why, " is executed, since it may have the last copy of acknowledged writes: leave its replication alone");
 }
 
 /* Stops the old master from outside, but only when that alone is missing: it is never killed for a failover that could
@@ -749,6 +764,8 @@ void revoke_step(struct work *w)
         end_revoke(w, &r, to);
     } else if (work_step_ms(w) >= WORK_GIVE_UP_MS && !waits_for_salvage(w, &r)) {
         give_up(w, &r, to);
+    } else if ((salvaging(w, &r) & r.ackers) != 0) {
+        say_salvaging(w, &r);
     } else {
         struct text why = TEXT_ON(w->update->why);
         text_add(&why, "ending the reign of ");

@@ -638,6 +638,17 @@ static void a_restarted_one_executes_its_relay_log_and_is_asked_again(void **sta
     assert_int_equal(asked(DB2), VERB_REVOKE);
 }
 
+static void one_plan_waits_for_a_long_relay_log(void **state)
+{
+    (void)state;
+    (void)is_revoked(DB3, LATE_MS, "0-11-1230", "0-11-1230");
+    (void)is_revoked(DB4, LATE_MS, "0-11-1230", "0-11-1230");
+    (void)says(DB2, VERB_SALVAGE, VERB_STATE_RUNNING, LATE_MS);
+    step_ms = 3600000;
+    assert_waits();
+    assert_non_null(strstr(update.why, "until the relay log of db2 is executed"));
+}
+
 /* An operator accepts what cannot be helped; the rows in a relay log can, however long it takes. */
 static void no_loss_is_accepted_while_a_relay_log_is_executed(void **state)
 {
@@ -807,6 +818,7 @@ int main(void)
         TEST(who_has_forgotten_can_give_what_it_executed),
         TEST(a_restarted_one_executes_its_relay_log_and_is_asked_again),
         TEST(no_loss_is_accepted_while_a_relay_log_is_executed),
+        TEST(one_plan_waits_for_a_long_relay_log),
         TEST(the_acker_of_a_silent_master_is_stopped_when_its_agent_rejects),
         TEST(an_agent_is_awaited_for_100_ms),
         TEST(a_far_replica_is_awaited_only_when_it_has_more),
