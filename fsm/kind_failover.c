@@ -262,6 +262,7 @@ static void trust_candidate(const struct fsm_step_context *s)
 {
     if (s->a->state->version < 2 || !fsm_reign_find(s->cluster, s->plan->epoch)->lossless) return;
     if (s->plan->fence != FENCE_F1_ACKS_REVOKED) return;
+    if (s->cluster->servers[s->plan->to].relaxed_s != 0) return; /* PROMOTE may lack a privilege to end that (A10). */
     for (struct fsm_reign *r = s->plan->ended_reigns; r < s->plan->ended_reigns + s->plan->ended_reigns_n; r++) {
         if (fsm_set_has(r->ackers, s->plan->to)) r->started_s[s->plan->to] = FSM_ANY_INCARNATION;
     }

@@ -54,6 +54,9 @@ void verb_outline(enum fsm_flavour flavour, const struct verb *verb, const struc
     else if (verb->kind == VERB_REIGN_ROW) text_add(sql, "INSERT INTO regent.reign ...;\n");
     else if (verb->kind == VERB_OPEN) text_add(sql, "SET GLOBAL read_only = 0;\n");
     else module->outline_of_verb(verb, facts, sql);
+    if (verb->kind != VERB_PROMOTE || verb->is_async || !facts->set || facts->durable) return;
+    text_add(sql, "SET GLOBAL sync_binlog = 1;\nSET GLOBAL innodb_flush_log_at_trx_commit = 1;\n"
+                  "FLUSH NO_WRITE_TO_BINLOG ENGINE LOGS, BINARY LOGS;\n");
 }
 
 void verb_positions(const struct verb_run *run, fsm_position_fn *each, void *arg)

@@ -6,8 +6,8 @@
  * When. By its option file a server boots closed and without replication, and only a verb with a token starts a
  * receiver (A3). A plan FOLLOW, for one server, begins when all of this is true:
  * - The master is read by a majority and by this leader, open, a moment ago, in the incarnation of its reign, or with
- *   durable settings, and no other listed reign was opened. MariaDB discards the relay log when a thread is started
- *   while both are stopped; that is harmless only because the master has all of it. So the verb waits, too, until the
+ *   durable settings, and no other listed reign was opened. The relay log of a restarted replica is discarded, since
+ *   it may be torn (A10); that is harmless only because the master has all of it. So the verb waits, too, until the
  *   master is read in this state: if the master dies now, no evidence about it has been discarded.
  * - It is a member, not in maintenance, the one that was enrolled, closed, with one channel, without an error of its
  *   applier, or of its receiver that says more than that it lost its source, and has no transaction that the master
@@ -46,6 +46,7 @@
 #include "plan/position.h"
 #include "plan/proof.h"
 #include "plan/protect.h"
+#include "plan/received.h"
 #include "plan/repair.h"
 #include "plan/stopped.h"
 
@@ -679,6 +680,7 @@ static void follow(struct work *w)
     struct verb *v = work_ask(w, server, VERB_FOLLOW);
     work_source(w, v, w->plan->to);
     if (v != NULL) v->is_acker = w->plan->acker == server;
+    received_allow_refetch(w, v);
     if (v != NULL && maintenance_refetches(w)) {
         v->may_refetch = true;
         work_target(v, facts_of(w, w->plan->to)->binlog);

@@ -16,6 +16,7 @@
 
 enum {
     STEP_MS = 6000,  /* Of a step, beside the time for its probes. */
+    SALVAGE_MS = 3000, /* For a restarted acker to execute its relay log. */
     AHEAD_MS = 1000, /* A follower may only seem ahead: read_only does not stop every account from writing. */
 };
 
@@ -73,12 +74,23 @@ static void fail_behind(struct work *w, fsm_set ahead)
     work_names(&reason, w->cluster, ahead);
 }
 
+/* A durable master has all that the relay log of a restarted acker holds, so its clients wait neither for a long one
+ * nor for a damaged one (A10). On MariaDB only executing it would show a master whose disk has lost commits. */
+static bool does_without_relay_log(const struct work *w, uint8_t server)
+{
+    const struct view_facts *f = &evidence_self(w->in->view, server)->facts;
+    if (!is_read(w, server) || !evidence_self(w->in->view, w->plan->to)->facts.durable) return false;
+    if (f->channels_n != 1 || f->channels[0].io != VIEW_IO_NO || f->channels[0].sql_errno != 0) return false;
+    if (received_before_restart(w, server)) return true;
+    return work_outcome(w, server, VERB_SALVAGE) != NULL && work_step_ms(w) >= SALVAGE_MS;
+}
+
 /* Stops the receivers of the plan's ackers. False while it waits for one. */
 static bool stop_ackers(struct work *w, const struct view_reading *stopped[FSM_SERVERS_MAX])
 {
     uint8_t late = FSM_SERVER_NONE;
     for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
-        if (!fsm_set_has(fsm_plan_ackers(w->plan), i)) continue;
+        if (!fsm_set_has(fsm_plan_ackers(w->plan), i) || does_without_relay_log(w, i)) continue;
         stopped[i] = received_ask(w, i);
         if (stopped[i] == NULL) late = i;
     }
@@ -103,7 +115,12 @@ static void compare(struct work *w)
     struct text evidence = TEXT_ON(next->evidence);
     text_addf(&evidence, "%s: closed, at %s\n", work_name(w, master), evidence_self(w->in->view, master)->facts.binlog);
     for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
-        if (stopped[i] == NULL) continue;
+        if (!fsm_set_has(fsm_plan_ackers(w->plan), i)) continue;
+        if (stopped[i] == NULL) {
+            next->started_s[i] = evidence_self(w->in->view, i)->facts.started_s;
+            text_addf(&evidence, "%s: restarted; it fetches its relay log again\n", work_name(w, i));
+            continue;
+        }
         next->started_s[i] = stopped[i]->started_s;
         text_addf(&evidence, "%s: received %s\n", work_name(w, i), stopped[i]->received);
     }
@@ -131,6 +148,7 @@ static bool attach_acker(struct work *w)
         struct verb *v = work_ask(w, i, VERB_FOLLOW);
         work_source(w, v, w->plan->to);
         if (v != NULL) v->is_acker = true;
+        received_allow_refetch(w, v);
         late = i;
     }
     return await(w, late, VERB_FOLLOW);

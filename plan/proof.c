@@ -18,6 +18,7 @@
 #include "plan/filter.h"
 #include "plan/passing.h"
 #include "plan/position.h"
+#include "plan/relay_log.h"
 
 enum {
     WITNESSES_N = 2,           /* Managers that must have seen the change. */
@@ -218,6 +219,8 @@ bool proof_find(const struct work *w, uint8_t master, fsm_set ackers, struct pro
         if (last == NULL || o == NULL || last->facts.started_s != o->facts.started_s) return false;
         if (!last->facts.replica_enabled || !last->facts.replica_on || !o->facts.replica_on) return false;
         if (!has_received(w, master, &o->facts, proof->since) || is_ahead(w, master, o, m[1])) return false;
+        /* It was started by hand after a power cut, and cannot execute what it acknowledges (A10). */
+        if (last->facts.channels[0].sql_errno == RELAY_LOG_MYSQL_UNREADABLE) return false;
         proof->started_s[i] = o->facts.started_s;
     }
     return true;

@@ -1,6 +1,8 @@
 /* See received.h. A restarted server has lost its received position, so it first executes its relay log. PURE. */
 #include "plan/received.h"
 
+#include "plan/evidence.h"
+#include "plan/relay_log.h"
 #include "plan/repair.h"
 
 const struct view_reading *received_ask(struct work *w, uint8_t server)
@@ -18,4 +20,21 @@ const struct view_reading *received_ask(struct work *w, uint8_t server)
 const char *received_error(const struct work *w, uint8_t server)
 {
     return repair_error(w, server, work_outcome(w, server, VERB_SALVAGE) != NULL ? VERB_SALVAGE : VERB_REVOKE);
+}
+
+bool received_before_restart(const struct work *w, uint8_t server)
+{
+    const struct view_facts *f = &evidence_self(w->in->view, server)->facts;
+    return w->cluster->flavour == FLAVOUR_MYSQL && f->channels_n == 1 && relay_log_may_be_torn(&f->channels[0]);
+}
+
+void received_allow_refetch(const struct work *w, struct verb *verb)
+{
+    if (verb == NULL || !received_before_restart(w, verb->server)) return;
+    const struct fsm_reign *reign = fsm_reign_current(w->cluster);
+    uint64_t started_s = evidence_self(w->in->view, verb->server)->facts.started_s;
+    /* A CHANGE by hand looks like a restart, and the proof would still count on that relay log. */
+    if (reign->lossless && reign->started_s[verb->server] == started_s) return;
+    verb->may_refetch = true;
+    work_target(verb, evidence_self(w->in->view, w->cluster->master)->facts.binlog);
 }

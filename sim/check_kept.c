@@ -42,6 +42,10 @@ void check_kept(struct check_site *cs, unsigned server)
     uint64_t logged_n = mysqld_trx_n(m);
     struct gtid_pos applied;
     if (!mysqld_is_up(m)) return;
+    if (mysqld_promises_unsynced(m))
+        world_break(w, WORLD_SAFETY, "S2: %s is open with semi-sync, and does not sync commits", name_of(cs, server));
+    if (mysqld_acknowledges_behind_tear(m))
+        world_break(w, WORLD_SAFETY, "S2: %s acknowledges behind a tear in its relay log", name_of(cs, server));
     mysqld_applied_pos(m, &applied);
     bool is_same = cs->lives[server] == life;
     if (is_same && (logged_n < cs->logged_n[server] || is_rewound(&cs->applied[server], &applied)))

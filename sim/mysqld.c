@@ -56,6 +56,12 @@ void current_pos(const struct mysqld *m, struct pos *pos)
     }
 }
 
+/* That excuses no server: Regent has to repair it. */
+static bool is_stopped_by_tear(const struct channel *c)
+{
+    return c->sql_errno == 13121 || c->sql_errno == 1594;
+}
+
 /* --- the end of a process --------------------------------------------------------------------------------------- */
 
 /* innodb_flush_log_at_trx_commit is not 1: commits of the last second may be gone, though the binlog has them. */
@@ -441,7 +447,7 @@ bool mysqld_follows(const struct mysqld *m, sim_node source)
 
 unsigned mysqld_applier_error(const struct mysqld *m)
 {
-    return m->channel.exists ? m->channel.sql_errno : 0;
+    return m->channel.exists && !is_stopped_by_tear(&m->channel) ? m->channel.sql_errno : 0;
 }
 
 bool mysqld_knows_received(const struct mysqld *m)
@@ -466,6 +472,11 @@ bool mysqld_holds(const struct mysqld *m, const struct mysqld_trx *trx)
         if (t->domain == trx->domain && t->server == trx->server && t->seq == trx->seq) return true;
     }
     return false;
+}
+
+bool mysqld_promises_unsynced(const struct mysqld *m)
+{
+    return !m->read_only && m->source_flag && m->now.sync_binlog != 1;
 }
 
 bool mysqld_is_full(const struct mysqld *m)
@@ -507,7 +518,8 @@ bool mysqld_has_all(const struct mysqld *m, const struct mysqld *other)
 bool mysqld_can_follow(const struct mysqld *m, const struct mysqld *source)
 {
     size_t purged_n = source->log.purged_n;
-    if (!executes(m) || m->channel.sql_errno != 0 || !holds_all(source, m)) return false;
+    bool is_broken = m->channel.sql_errno != 0 && !is_stopped_by_tear(&m->channel);
+    if (!executes(m) || is_broken || !holds_all(source, m)) return false;
     if (is_mysql(m)) return set_refusal(source, &m->log.last) == NULL;
     if (purged_n > 0 && !has(m, &source->log.e[purged_n - 1].t)) return false;
     for (unsigned i = 0; i < m->log.last.n; i++) {

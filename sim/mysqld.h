@@ -108,6 +108,10 @@ void mysqld_set_replica_flag(struct mysqld *m, bool on);
 bool mysqld_promote(struct mysqld *m);
 /* The disk of the dead server has lost the last writes of its clients, 'n' at most, although they were fsynced. */
 void mysqld_lose_writes(struct mysqld *m, unsigned n);
+/* True when it acknowledges transactions that its applier can never reach. */
+bool mysqld_acknowledges_behind_tear(const struct mysqld *m);
+/* True when it is an open semi-sync master whose binary log a loss of power would shorten. */
+bool mysqld_promises_unsynced(const struct mysqld *m);
 /* FLUSH BINARY LOGS, and all files but the last 'keep_n' transactions' are purged. */
 void mysqld_purge(struct mysqld *m, uint64_t keep_n);
 /* Reports to 'source', in the name of 'acker', how far the acker has received its binlog (FACTS.md SS-21). */

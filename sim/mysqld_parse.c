@@ -521,6 +521,8 @@ static void parse_simple(struct parser *x)
                                    " DEFAULT")) {
         (void)parse_literal(x, TOKEN_NUMBER);
         emit(x, OP_DDL, DDL_TERM, 0, 0);
+    } else if (parse_accept_all(x, "FLUSH NO_WRITE_TO_BINLOG ENGINE LOGS , BINARY LOGS")) {
+        emit(x, OP_FLUSH, 0, 0, 0);
     } else if (parse_accept_all(x, "FLUSH NO_WRITE_TO_BINLOG BINARY LOGS")) {
         emit(x, OP_FLUSH, 0, 0, 0);
     } else {

@@ -387,6 +387,8 @@ struct relay {
     size_t dropped; /* Entries that were before e[0]. */
     size_t synced;  /* Entries, with the dropped ones, that survive a loss of power. */
     uint64_t space;
+    bool is_torn;   /* Half an event follows the first 'whole_n' entries, with the dropped ones. */
+    size_t whole_n;
 };
 
 struct channel {

@@ -48,6 +48,7 @@ unsigned show_relay_log(struct session *s, const struct relay_page *page)
     while (first < events_n && pos_of(r, first) < page->pos) first++;
     first = page->skip < events_n - first ? first + page->skip : events_n;
     size_t rows_n = events_n - first < page->rows ? events_n - first : page->rows;
+    if (r->is_torn && rows_n < page->rows) return 1220;
     MUST(rows_n <= DB_ROWS_MAX && result->sets_n < DB_SETS_MAX);
     const char **cells = (const char **)reply_text(s, (rows_n * COLUMNS_N + 1) * sizeof(*cells));
     for (size_t i = 0; i < rows_n; i++) add_event(s, &cells[i * COLUMNS_N], first + i);

@@ -9,6 +9,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "lib/base/mark.h"
 #include "sim/mysqld_program.h"
 
 enum { RELAY_FILE_BYTES = 256, RELAY_HEADER_BYTES = 664, RELAY_EVENT_BYTES = 205, RELAY_FIRST = 64,
@@ -36,12 +37,24 @@ static void relay_add(struct relay *r, const struct mysqld_trx *t, int64_t now_u
     r->space += RELAY_EVENT_BYTES;
 }
 
+static bool is_at_tear(const struct relay *r)
+{
+    return r->is_torn && r->dropped + r->head >= r->whole_n;
+}
+
+bool mysqld_acknowledges_behind_tear(const struct mysqld *m)
+{
+    const struct channel *c = &m->channel;
+    return c->is_semi && c->relay.is_torn && c->relay.dropped + c->relay.n > c->relay.whole_n;
+}
+
 /* A statement throws it away, with what was not executed. */
 static void relay_purge(struct mysqld *m)
 {
     struct relay *r = &m->channel.relay;
     for (size_t i = r->head; m->on_drop && i < r->n; i++) m->on_drop(m->on_drop_arg, m, &r->e[i].t);
     r->head = r->n = r->synced = r->dropped = 0;
+    r->is_torn = false;
     r->space = RELAY_FILE_BYTES;
     if (is_mysql(m)) m->channel.received = m->channel.before = (struct pos){0};
 }
@@ -373,7 +386,13 @@ static void on_apply(void *arg)
     struct mysqld *m = arg;
     struct channel *c = &m->channel;
     c->apply = 0;
-    if (!c->sql || c->sql_is_stopping || m->is_held || c->relay.head == c->relay.n) return;
+    if (!c->sql || c->sql_is_stopping || m->is_held) return;
+    if (is_at_tear(&c->relay)) {
+        MARK(sim_applier_at_tear);
+        applier_failed(m, is_mysql(m) ? 13121 : 1594, "Relay log read failure: Could not parse relay log event entry");
+        return;
+    }
+    if (c->relay.head == c->relay.n) return;
     const struct mysqld_trx *t = &c->relay.e[c->relay.head].t;
     const struct gtid_domain *last = pos_find(&m->log.last, t->domain);
     bool is_duplicate = t->kind == MYSQLD_TRX_WRITE && log_find_row(&m->log, t->id) != SIZE_MAX;
@@ -401,7 +420,8 @@ void applier_look(struct mysqld *m)
 {
     struct channel *c = &m->channel;
     if (!c->sql || c->sql_is_stopping || m->is_held || c->is_applying || c->apply != 0) return;
-    if (c->relay.head < c->relay.n) c->apply = sim_after(m->sim, m->node, work_us(m, 50, 400), on_apply, m);
+    if (c->relay.head == c->relay.n && !is_at_tear(&c->relay)) return;
+    c->apply = sim_after(m->sim, m->node, work_us(m, 50, 400), on_apply, m);
 }
 
 /* The schema comes with the transactions that make it. */
@@ -585,6 +605,10 @@ void replica_free(struct mysqld *m, bool power_lost)
         if (unsynced > r->n) unsynced = r->n;
         r->n -= (size_t)rng_below(&m->crash_rng, unsynced + 1);
         if (r->head > r->n) r->head = r->n;
+        if (r->n < written_n && !r->is_torn) {
+            r->is_torn = rng_chance(&m->crash_rng, 750000);
+            r->whole_n = r->dropped + r->n;
+        }
     }
     r->synced = r->dropped + r->n;
     r->space += RELAY_FILE_BYTES; /* A new file is begun at the next boot. */

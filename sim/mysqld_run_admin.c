@@ -84,6 +84,12 @@ enum outcome set_global(struct session *s, enum system name)
     case SYSTEM_WAIT_NO_SLAVE: m->wait_no_slave = value_is_true(&v); break;
     case SYSTEM_KILL_CONN: m->kill_conn_timeout_s = (uint32_t)v.number; break;
     case SYSTEM_NET_TIMEOUT: m->now.slave_net_timeout_s = (uint32_t)v.number; break;
+    case SYSTEM_SYNC_BINLOG: m->now.sync_binlog = (uint32_t)v.number; break;
+    case SYSTEM_FLUSH_LOG:
+        if (!is_mysql(m) && s->account == ACCOUNT_CONTROL) return run_fail(s, 1227, "Access denied");
+        m->now.flush_log = (uint32_t)v.number;
+        break;
+    case SYSTEM_WORKERS: break; /* The model has one applier. */
     case SYSTEM_STRICT: m->gtid_strict = value_is_true(&v); break;
     case SYSTEM_MAX_CONNECTIONS: m->now.max_connections = (unsigned)v.number; break;
     case SYSTEM_WAIT_COUNT: acks_require(m, (uint32_t)v.number); break;
@@ -93,7 +99,7 @@ enum outcome set_global(struct session *s, enum system name)
         break;
     }
     case SYSTEM_SERVER_ID: case SYSTEM_READ_ONLY: case SYSTEM_CURRENT_POS: case SYSTEM_BINLOG_POS: case SYSTEM_LOG_BIN:
-    case SYSTEM_LOG_UPDATES: case SYSTEM_SYNC_BINLOG: case SYSTEM_FLUSH_LOG: case SYSTEM_SYNC_RELAY:
+    case SYSTEM_LOG_UPDATES: case SYSTEM_SYNC_RELAY:
     case SYSTEM_SQL_LOG_BIN: case SYSTEM_LOCK_WAIT: case SYSTEM_WAIT_TIMEOUT: case SYSTEM_SKIP_ERRORS:
     case SYSTEM_SKIP_NAMES: case SYSTEM_SKIP_MARKED: case SYSTEM_HAVE_SSL: case SYSTEM_IGNORED:
     case SYSTEM_SUPER_READ_ONLY: case SYSTEM_UUID: case SYSTEM_EXECUTED: case SYSTEM_OWNED: case SYSTEM_GTID_MODE:

@@ -163,6 +163,7 @@ enum outcome perform_flush(struct session *s)
 {
     if (!run_is_due(s, fsync_us(s->m))) return WAITS;
     if (commit_waiting_n(s->m) > 0 || s->m->commits.logged.first) return run_wait(s, WAIT_TIME, 5 * SIM_MS);
+    s->m->log.synced_n = s->m->log.n;
     s->m->log.file_n++;
     s->m->log.file_pos = 4;
     return next(s);

@@ -19,6 +19,7 @@ static const char *const names[SYSTEM_IGNORED][OF_BOTH] = {
     [SYSTEM_SYNC_BINLOG] = {"sync_binlog", "sync_binlog"},
     [SYSTEM_FLUSH_LOG] = {"innodb_flush_log_at_trx_commit", "innodb_flush_log_at_trx_commit"},
     [SYSTEM_SYNC_RELAY] = {"sync_relay_log", "sync_relay_log"},
+    [SYSTEM_WORKERS] = {"slave_parallel_threads", "replica_parallel_workers"},
     [SYSTEM_SOURCE_ENABLED] = {"rpl_semi_sync_master_enabled", "rpl_semi_sync_source_enabled"},
     [SYSTEM_REPLICA_ENABLED] = {"rpl_semi_sync_slave_enabled", "rpl_semi_sync_replica_enabled"},
     [SYSTEM_SOURCE_TIMEOUT] = {"rpl_semi_sync_master_timeout", "rpl_semi_sync_source_timeout"},
@@ -140,6 +141,7 @@ struct value system_value(struct session *s, enum system name)
     case SYSTEM_LOG_UPDATES: return boolean(m->now.log_replica_updates);
     case SYSTEM_SYNC_BINLOG: return number(m->now.sync_binlog);
     case SYSTEM_FLUSH_LOG: return number(m->now.flush_log);
+    case SYSTEM_WORKERS: return number(0);
     case SYSTEM_SYNC_RELAY: return number(m->now.sync_relay_log);
     case SYSTEM_SOURCE_ENABLED: return boolean(m->source_flag);
     case SYSTEM_REPLICA_ENABLED: return boolean(m->replica_flag);

@@ -14,6 +14,9 @@
     X(target_own, "S2", "the candidate's own position is the target, not the union (A4)")                              \
     X(trust_restarted, "S2", "an acker that restarted proves what it held before, and forgot (A4)")                    \
     X(reopen_behind, "S2", "a restarted master is opened again although an acker is ahead of it (A4)")                \
+    X(behind_tear, "S2", "a restarted acker receives behind the torn end of its relay log (A10)")                      \
+    X(tear_is_error, "L1", "an applier that has reached a torn end counts as broken (A10)")                            \
+    X(promotes_relaxed, "S2", "a candidate that does not sync its commits is promoted as it is (A10)")                 \
     X(ignore_promoted, "S1 L1", "a server that was promoted by hand is not recognised")                               \
     X(any_revoked, "S1 S2", "any revoked follower ends a reign, a member of A or not (A3)")                            \
     X(f1_unproven, "S1", "to stop the ackers of a reign ends it, also one that is not lossless (A7)")                  \

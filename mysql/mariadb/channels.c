@@ -48,6 +48,33 @@ static void add_tls(struct script *s, const char *name)
     text_add(&s->sql, "END IF;\n");
 }
 
+static const char *status_of(const struct script *s, const char *channel, const char *column)
+{
+    struct db_reader in = db_reader_of(s->result, "Relay_Log_Space");
+
+    for (uint32_t r = 0; in.set != NULL && r < in.set->rows_n; r++) {
+        if (text_equal(db_text(&in, r, "Connection_name"), channel)) return db_text(&in, r, column);
+    }
+    return "";
+}
+
+/* After a power cut relay-log.info may be empty, or name a file that is deleted. An open relay log has a header. */
+bool maria_cannot_open_relay_log(const struct script *s, const struct view_channel *channel)
+{
+    if (channel->io != VIEW_IO_NO || channel->applier || channel->received[0] != '\0') return false;
+    return text_equal(status_of(s, channel->name, "Relay_Log_Space"), "0");
+}
+
+/* Such a channel refuses each CHANGE and START until it is reset. One guard: no deadline loses what a reset clears. */
+static void reset_if_unopened(struct script *s, const struct view_channel *channel)
+{
+    if (!maria_cannot_open_relay_log(s, channel)) return;
+    bool verifies = text_equal(status_of(s, channel->name, "Master_SSL_Verify_Server_Cert"), "Yes");
+    maria_on_channel(s, "RESET", channel->name, "");
+    maria_add_statement(&s->sql, "CHANGE MASTER", channel->name, "TO");
+    text_addf(&s->sql, " MASTER_DELAY=%u, MASTER_SSL_VERIFY_SERVER_CERT=%d;\n", channel->delay_s, (int)verifies);
+}
+
 /* 'position': slave_pos or current_pos. */
 static void change_source(struct script *s, const char *name, const char *user, const char *password,
                           const char *position)
@@ -66,6 +93,7 @@ static void change_source(struct script *s, const char *name, const char *user, 
 
 void maria_change_source(struct script *s, const char *name, const char *user, const char *password)
 {
+    if (s->facts->channels_n == 1) reset_if_unopened(s, &s->facts->channels[0]);
     change_source(s, name, user, password, "slave_pos");
     if (s->facts->channels_n == 0) add_tls(s, name);
 }
@@ -83,6 +111,7 @@ void maria_point_link(struct script *s, const struct view_channel *link)
     const char *until = longtext_get(verb->until);
 
     if (link != NULL) maria_stop_link(s, link);
+    if (link != NULL) reset_if_unopened(s, link);
     change_source(s, verb->link, s->run->repl_user, s->run->repl_password, "current_pos");
     if (link == NULL) add_tls(s, verb->link);
     script_guard(s);

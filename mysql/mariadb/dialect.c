@@ -94,6 +94,9 @@ const struct dialect dialect_mariadb = {
     .before_write = "",
     .after_write = "",
     .status_table = "information_schema.GLOBAL_STATUS",
+    /* It needs SUPER. Without that the failover continues, and the server still counts as not durable (S9). */
+    .sync_engine = "BEGIN DECLARE CONTINUE HANDLER FOR 1227 BEGIN END;"
+                   " SET GLOBAL innodb_flush_log_at_trx_commit = 1; END;\n",
     .reign_format = "binlog_format = 'ROW', ",
     .reign_time = "SYSDATE(6)",
     .sessions = {

@@ -18,6 +18,7 @@
 #include "lib/base/mutant.h"
 #include "mysql/mariadb/mariadb.h"
 #include "mysql/mariadb/verbs.h"
+#include "plan/relay_log.h"
 
 enum {
     STAGE_NO_SOURCE = 1u << 0,
@@ -57,6 +58,7 @@ bool maria_has_forgotten(const struct script *s, unsigned c)
     const struct view_channel *channel = &s->facts->channels[c];
 
     if (MUTANT(trust_restarted)) return false;
+    if (maria_cannot_open_relay_log(s, channel)) return true;
     return channel->io == VIEW_IO_NO && channel->received[0] == '\0' && s->facts->executed[0] != '\0' &&
            !has_empty_relay_log(s, c);
 }
@@ -299,10 +301,15 @@ static enum verb_next decide(struct script *s)
     if (!facts->read_only) {
         return script_fail(s, "it is writable: make it read-only, then Regent executes its relay log");
     }
+    if (maria_cannot_open_relay_log(s, channel)) {
+        return script_fail(s, "it cannot open its relay log: delete relay-log.info there, and restart it");
+    }
     if (facts->source_enabled && script_once(s, STAGE_NO_SOURCE)) return script_stop_being_source(s);
     (void)TEXT_COPY(log->channel, channel->name);
     if (channel->applier) {
-        bool is_over = !log->is_read || script_contains(s, facts->executed, log->whole);
+        /* An earlier attempt has started it. A stop would roll back a transaction that outlasts each attempt. */
+        bool is_at_work = !channel->gtid && !relay_log_is_read(channel);
+        bool is_over = log->is_read ? script_contains(s, facts->executed, log->whole) : !is_at_work;
         if (is_over && script_once(s, STAGE_STOPPED)) return stop_applier(s);
         return script_poll(s, "the applier to execute what the relay log holds");
     }

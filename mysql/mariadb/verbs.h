@@ -27,6 +27,7 @@ void maria_change_source(struct script *s, const char *name, const char *user, c
 void maria_point_link(struct script *s, const struct view_channel *link);
 void maria_stop_link(struct script *s, const struct view_channel *link);
 void maria_rotate_long_log(struct script *s);
+bool maria_cannot_open_relay_log(const struct script *s, const struct view_channel *channel);
 
 /* Questions about positions. */
 enum script_place maria_place(const struct view_facts *facts, const char *target);

@@ -3,6 +3,7 @@
  * Any CHANGE discards the relay log when both threads are stopped. With the applier running it keeps it, and takes all
  * options of the receiver but auto-position. */
 #include "mysql/mysql/verbs.h"
+#include "plan/relay_log.h"
 
 enum { STAGE_CHANGED = 1u << 4, STAGE_STOPPED = 1u << 5, STAGE_GIVEN_UP = 1u << 6 }; /* Above those of ENROL. */
 
@@ -89,13 +90,23 @@ void my_begin_change(struct script *s, const char *user, const char *password, b
     if (is_new) text_addf(&s->sql, " %s_SSL=%d,", source, (int)offers_tls);
 }
 
+/* After a crash, older versions refuse a CHANGE until they have found their workers' places in the relay log. */
+static bool needs_reset(const struct view_facts *facts)
+{
+    return facts->channels_n == 1 && relay_log_may_be_torn(&facts->channels[0]) &&
+           words_version(facts->version) < 80028;
+}
+
 void my_change_source(struct script *s, const char *channel, const char *user, const char *password)
 {
     if (s->facts->mysql.admins_write) { /* The applier is idle now, so it takes no time. */
         script_guard(s);
         text_add(&s->sql, "SET @regent_lifted = 1;\n" MY_RESTORE);
     }
+    bool resets = needs_reset(s->facts);
+    if (resets) add_guarded(s, "RESET", channel, "");
     my_begin_change(s, user, password, s->facts->channels_n == 0);
+    if (resets) text_addf(&s->sql, " %s=%u,", words_for(s->facts, WORD_DELAY), s->facts->channels[0].delay_s);
     my_end_change(s, channel, s->facts->channels_n > 0 && s->facts->channels[0].gtid);
 }
 
@@ -110,7 +121,7 @@ void my_point_link(struct script *s, const struct view_channel *link)
 {
     const char *name = s->run->verb.link;
 
-    if (link != NULL && !link->gtid) my_stop_link(s, link);
+    if (link != NULL && (!link->gtid || (link->applier && relay_log_may_be_torn(link)))) my_stop_link(s, link);
     my_begin_change(s, s->run->repl_user, s->run->repl_password, link == NULL);
     my_end_change(s, name, link != NULL && link->gtid);
     my_on_channel(s, "START", name, "");

@@ -92,6 +92,7 @@ const struct dialect dialect_mysql = {
     .before_write = MY_LIFT,
     .after_write = MY_RESTORE,
     .status_table = "performance_schema.global_status",
+    .sync_engine = "SET GLOBAL innodb_flush_log_at_trx_commit = 1;\n",
     .reign_format = "", /* A replica that logs statements stops at a row event. */
     .reign_time = "NOW(6)",
     .sessions = {
@@ -123,6 +124,7 @@ const struct dialect dialect_mysql = {
     .keeps_relay_log = true,
     .leaves_source_slowly = true,
     .place = my_place,
+    .has_forgotten = my_has_forgotten,
     .has_written = my_has_written,
     .has_own_transactions = my_has_own_transactions,
     .scripts = {
@@ -137,6 +139,7 @@ const struct dialect dialect_mysql = {
         [VERB_COMMIT_EMPTY] = my_commit_empty,
     },
     .adjust = my_adjust,
+    .execute_relay_log = my_execute_relay_log,
     .send_freeze = my_send_freeze,
     .events_on = my_events_on,
     .events_park = my_events_park,

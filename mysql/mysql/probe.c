@@ -2,6 +2,7 @@
  *
  * One text serves all versions, also without the semi-sync plugins and with performance_schema off. The first error
  * ends a request, so the parts that a server may lack come last: the fence row, then the stored procedure. */
+#include "lib/base/mutant.h"
 #include "mysql/probe.h"
 
 #include <string.h>
@@ -12,6 +13,7 @@
 #include "mysql/facts.h"
 #include "mysql/mysql/module.h"
 #include "plan/position.h"
+#include "plan/relay_log.h"
 
 enum {
     NO_SUCH_SCHEMA = 1049,
@@ -263,6 +265,15 @@ static void forget_kill(const struct view_facts *facts, struct view_channel *cha
     if (channel->io_errno == 0) channel->error[0] = '\0';
 }
 
+/* Nor is one broken that has reached the torn end of a relay log: Regent discards that before the receiver starts. */
+static void forget_tear(struct view_channel *channel)
+{
+    if (channel->sql_errno != RELAY_LOG_MYSQL_UNREADABLE || MUTANT(tear_is_error)) return;
+    if (!relay_log_may_be_torn(channel) || !channel->gtid) return;
+    channel->sql_errno = 0;
+    if (channel->io_errno == 0) channel->error[0] = '\0';
+}
+
 /* Retrieved_Gtid_Set has whole transactions only, but only those since the relay log was last emptied. */
 static bool read_channels(const struct db_result *result, struct view_facts *facts)
 {
@@ -283,6 +294,7 @@ static bool read_channels(const struct db_result *result, struct view_facts *fac
         read_heartbeats(result, channel);
         read_worker_error(result, channel);
         forget_kill(facts, channel);
+        forget_tear(channel);
     }
     return true;
 }

@@ -11,6 +11,7 @@ struct mysql_run {
     enum my_request awaited;
     const char *parking;   /* The words that park an event; NULL: parked events are enabled. Static. */
     uint32_t unchanged_n;  /* Events that could not be altered. */
+    uint32_t idle_n;       /* Polls in a row at which the applier had nothing to do. */
 };
 
 #endif

@@ -1,10 +1,81 @@
-/* SALVAGE: executes the rest of the relay log on a replica whose two threads are stopped. PURE.
+/* SALVAGE: executes the rest of the relay log on a replica whose receiver is stopped. PURE. A10.
  *
- * MySQL keeps the relay log, so the applier is started alone. Failure mode: it stops on an error: the verb reports
- * that, and the relay log stays. */
+ * MySQL keeps the relay log, so the applier is started alone. Failure modes:
+ * - It stops on an error: the verb reports that, and the relay log stays.
+ * - A power cut has torn the last event. Parallel workers may then abandon whole transactions before it, so the applier
+ *   is started once more without them.
+ * - The server reports transactions that are no longer in its files. When the applier has nothing left to do, the relay
+ *   log is discarded, and that position with it. */
+#include "mysql/mysql/module.h"
 #include "mysql/mysql/verbs.h"
+#include "plan/relay_log.h"
 
-enum { STAGE_NO_SOURCE = 1u << 0, STAGE_STARTED = 1u << 1 };
+enum { STAGE_NO_SOURCE = 1u << 0 };
+/* Above those of FOLLOW and APPLY. */
+enum { STAGE_STARTED = 1u << 16, STAGE_SERIAL = 1u << 17, STAGE_REREAD = 1u << 18, STAGE_DISCARDED = 1u << 19 };
+
+enum { IDLE_POLLS = 90 }; /* More than a second. */
+
+#define WORKERS MY_SINCE(80026, "replica_parallel_workers", "slave_parallel_workers")
+#define WORKERS_NOW MY_SINCE(80026, "@@GLOBAL.replica_parallel_workers", "@@GLOBAL.slave_parallel_workers")
+
+bool my_has_forgotten(const struct script *s, unsigned c)
+{
+    const struct view_channel *channel = &s->facts->channels[c];
+
+    return relay_log_may_be_torn(channel) && !script_contains(s, s->facts->executed, channel->received);
+}
+
+/* An applier reads the setting as it starts. One guard, so that no deadline leaves the server without workers. */
+static enum verb_next start_without_workers(struct script *s, const char *channel)
+{
+    script_guard(s);
+    text_add(&s->sql, "SET @parallel = " WORKERS_NOW ";\nSET GLOBAL " WORKERS " = 0;\n");
+    my_add_on_channel(&s->sql, s->facts, "START", channel, "SQL_THREAD");
+    text_add(&s->sql, "SET GLOBAL " WORKERS " = @parallel;\n");
+    return script_send(s);
+}
+
+static enum verb_next discard(struct script *s, const char *channel)
+{
+    my_on_channel(s, "STOP", channel, "");
+    script_guard(s);
+    text_addf(&s->sql, "%s TO", words_for(s->facts, WORD_CHANGE_SOURCE));
+    my_end_change(s, channel, true);
+    return script_send(s);
+}
+
+/* A worker owns the GTID of its transaction, also while it waits for a lock. */
+static bool stays_idle(struct script *s, const struct view_channel *channel)
+{
+    const char *owned = script_cell(s->result, 0, "gtid_owned");
+    bool is_idle = relay_log_is_read(channel) && owned != NULL && owned[0] == '\0';
+
+    s->run->mysql.idle_n = is_idle ? s->run->mysql.idle_n + 1 : 0;
+    return s->run->mysql.idle_n >= IDLE_POLLS;
+}
+
+enum verb_next my_execute_relay_log(struct script *s)
+{
+    const struct view_channel *channel = &s->facts->channels[0];
+    bool may_be_torn = relay_log_may_be_torn(channel);
+
+    if (may_be_torn && stays_idle(s, channel) && script_once(s, STAGE_DISCARDED)) return discard(s, channel->name);
+    if (channel->applier) return script_poll_applier(s, "the applier to execute what the relay log holds");
+    if (script_once(s, STAGE_STARTED)) {
+        my_start_applier(s, channel->name);
+        return script_send(s);
+    }
+    if (!may_be_torn || channel->sql_errno != 0) {
+        return script_fail(s, "its applier has stopped; the relay log is kept, do not change its source (error %u: %s)",
+                           channel->sql_errno, channel->error);
+    }
+    if (script_once(s, STAGE_SERIAL)) return start_without_workers(s, channel->name);
+    /* A reading has the position from before the state of the applier. */
+    if (script_once(s, STAGE_REREAD)) return script_poll_applier(s, "its last position");
+    return script_fail(s, "its relay log is damaged: to do without the rest, save its files, then RESET %s there",
+                       words_for(s->facts, WORD_REPLICA));
+}
 
 static enum verb_next decide(struct script *s)
 {
@@ -20,13 +91,7 @@ static enum verb_next decide(struct script *s)
         return script_fail(s, "it is writable: make it read-only, then Regent executes its relay log");
     }
     if (facts->source_enabled && script_once(s, STAGE_NO_SOURCE)) return script_stop_being_source(s);
-    if (channel->applier) return script_poll_applier(s, "the applier to execute what the relay log holds");
-    if (!script_once(s, STAGE_STARTED)) {
-        return script_fail(s, "its applier has stopped; the relay log is kept, do not change its source (error %u: %s)",
-                           channel->sql_errno, channel->error);
-    }
-    my_start_applier(s, channel->name);
-    return script_send(s);
+    return my_execute_relay_log(s);
 }
 
 enum verb_next my_salvage(struct script *s)

@@ -58,6 +58,10 @@ script_fn my_ask_for_file;
 bool my_next_file(const struct script *s, uint64_t *number);
 void my_need_tags(struct script *s, const char *position); /* Refuses when gtid_purged could not be set to it. */
 
+/* verb_salvage.c */
+bool my_has_forgotten(const struct script *s, unsigned c);
+script_fn my_execute_relay_log;
+
 /* verb_own.c */
 script_fn my_judge_own, my_forget_own, my_commit_empty;
 

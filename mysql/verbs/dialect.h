@@ -27,6 +27,7 @@ struct dialect {
     const char *allows_gone;                /* After 'begin': a session may end before it is killed. */
     const char *before_write, *after_write; /* Around a write on a server that may be closed. */
     const char *status_table;
+    const char *sync_engine;               /* Lets InnoDB sync each commit. */
     const char *reign_format, *reign_time; /* Of the reign row: a session setting with its comma, and an expression. */
     struct dialect_sessions sessions;
     /* The part of the probe that a verb of this kind needs. A failover waits for each of its requests. */
@@ -65,8 +66,8 @@ struct dialect {
     bool keeps_relay_log;
     bool leaves_source_slowly; /* Switching semi-sync off on a master takes up to a second. */
     enum script_place (*place)(const struct view_facts *facts, const char *target);
-    /* True when channel 'c' has lost its received position, and its relay log may hold more than is executed.
-     * NULL: a server always shows what its relay log holds. */
+    /* True when channel 'c' has no received position that can be believed, and its relay log may hold more than is
+     * executed. NULL: a server always shows what its relay log holds. */
     bool (*has_forgotten)(const struct script *s, unsigned c);
     /* True when the binary log has a transaction of this server for whose ack a client may wait. */
     bool (*has_written)(const struct script *s);
@@ -79,6 +80,7 @@ struct dialect {
     /* --- scripts --- */
     script_fn *scripts[VERB_KINDS_N]; /* Those that mysql/verbs/ does not have. */
     script_fn *adjust;                /* ENROL, TUNE: gives the channel GTID and heartbeats; called until it is done. */
+    script_fn *execute_relay_log;     /* Where it outlasts a restart: called until all is executed. May be NULL. */
     script_fn *send_freeze;           /* In the second session, which takes regent.frozen when no account can write. */
     script_fn *resume_at_freeze;      /* Sets the position at which a frozen master starts as a replica. May be NULL. */
     /* Enables the parked events, except the verb's events_off; parks the enabled ones. Events that cannot be altered

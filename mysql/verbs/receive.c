@@ -11,6 +11,7 @@
 #include "mysql/verbs/verbs.h"
 #include "plan/passing.h"
 #include "plan/position.h"
+#include "plan/relay_log.h"
 
 enum {
     STAGE_STOPPED = 1u << 0,
@@ -27,6 +28,14 @@ enum {
 static bool can_continue(const struct script *s)
 {
     return s->dialect->keeps_relay_log && s->facts->channels_n == 1;
+}
+
+/* A10: what a receiver wrote behind a torn event would be acknowledged, and could never be executed. MariaDB discards
+ * such a relay log by itself. */
+static bool may_be_torn(const struct script *s)
+{
+    if (s->dialect->execute_relay_log == NULL || MUTANT(behind_tear)) return false;
+    return s->facts->channels_n == 1 && relay_log_may_be_torn(&s->facts->channels[0]);
 }
 
 static enum verb_next send_start_applier(struct script *s)
@@ -114,10 +123,14 @@ enum verb_next script_revoke(struct script *s)
         s->run->outcome.forgotten |= is_to_revoke(s, &s->facts->channels[c]) && s->dialect->has_forgotten(s, c);
     }
     s->run->outcome.stuck = !script_has_all_received(s) && !script_is_applying(s->facts);
-    /* After a restart: such a server could be neither promoted nor fetched from. */
+    /* Such a server could be neither promoted nor fetched from. */
     bool may_apply = s->run->outcome.stuck && can_continue(s) && s->facts->channels[0].sql_errno == 0;
-    if (may_apply && script_once(s, STAGE_APPLIER)) return send_start_applier(s);
+    if (may_apply && !s->run->outcome.forgotten && script_once(s, STAGE_APPLIER)) return send_start_applier(s);
     if (!s->run->outcome.forgotten) return script_done(s);
+    if (s->dialect->keeps_relay_log) {
+        s->run->outcome.stuck = false; /* Only SALVAGE can tell. */
+        return script_fail(s, "it was restarted, and has not executed its relay log yet: do not change its source");
+    }
     return script_fail(s,
                        "it was restarted and proves nothing until its relay log, which may go beyond %s, is executed:"
                        " do not start its replication, that would discard the relay log",
@@ -180,6 +193,7 @@ enum verb_next script_apply(struct script *s)
         return script_stop_being_source(s);
     }
     if (s->run->outcome.busy) return await_applier(s, "the applier to execute the target");
+    if (may_be_torn(s)) return s->dialect->execute_relay_log(s);
     bool is_alone = facts->channels_n == 1 && facts->outside_n == 0;
     bool may_start = can_continue(s) || (is_alone && facts->channels[0].io != VIEW_IO_NO);
     if (may_start && script_once(s, STAGE_APPLIER)) return send_start_applier(s);
@@ -231,7 +245,7 @@ static enum verb_next point_at_source(struct script *s, const char *flag)
 
     script_block(s);
     script_stop_outside(s);
-    if (must_stop) script_on_channel(s, "STOP", name, "");
+    if (must_stop || may_be_torn(s)) script_on_channel(s, "STOP", name, ""); /* CHANGE then discards the relay log. */
     script_set_semi_sync(s, WORD_REPLICA_ENABLED, flag);
     s->dialect->make_reign(s); /* Not logged. Without the table the applier would stop at the next reign row. */
     script_start_outside(s);
@@ -277,13 +291,16 @@ static enum verb_next point(struct script *s, bool is_acker)
         return script_send(s);
     }
     if (channel != NULL && channel->io != VIEW_IO_NO) return script_poll(s, "the receiver to stop");
-    if (!script_has_all_received(s)) {
+    bool is_at_source = s->run->verb.may_refetch && script_contains(s, s->run->verb.target, s->run->reading.received);
+    /* Another source may never have had the binary logs of a long backlog. */
+    bool refetches = may_be_torn(s) && is_at_source && is_from_source(channel, &s->run->verb);
+    if (refetches) MARK(verb_refetches_relay_log);
+    if (!script_has_all_received(s) && !refetches) {
         const char *awaited = "the applier to execute what was received";
         if (script_is_applying(facts) && is_acker && s->run->verb.ends_locks) return await_applier(s, awaited);
+        if (may_be_torn(s)) return s->dialect->execute_relay_log(s);
         if (script_is_applying(facts)) return script_poll(s, awaited);
         if (can_continue(s) && script_once(s, STAGE_APPLIER)) return send_start_applier(s);
-        bool is_at_source =
-            s->run->verb.may_refetch && script_contains(s, s->run->verb.target, s->run->reading.received);
         if (!is_at_source) return fail_not_applied(s);
     }
     /* Not checked before: a working applier writes the binlog before its position. */
@@ -407,7 +424,7 @@ enum verb_next script_follow(struct script *s)
     bool is_to_detach = s->facts->replica_on && !is_acker && (s->run->stage & STAGE_APPLIER) != 0;
     if (is_halted(s) && !is_to_detach) return start_applier(s);
     /* The receiver gave up, or was stopped: restart it. If that fails, point() sets source, account and password. */
-    bool has_ended = is_set_up(s) && !is_following(s) && !s->dialect->has_own_transactions(s);
+    bool has_ended = is_set_up(s) && !is_following(s) && !may_be_torn(s) && !s->dialect->has_own_transactions(s);
     if (has_ended && script_once(s, STAGE_RESTARTED)) return restart_receiver(s, is_acker ? "1" : "0");
     if (!is_following(s)) return point(s, is_acker);
     if (needs_other_account(s)) return point_again(s, is_acker);

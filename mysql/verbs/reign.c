@@ -93,6 +93,16 @@ static bool is_source_set(const struct script *s)
     return s->run->verb.is_async ? !s->facts->source_enabled : script_waits_for_ackers(s->facts);
 }
 
+/* A10: its acker does not sync, so the master's disk must have what it has executed, and what it will commit. */
+static void make_durable(struct script *s)
+{
+    script_set_global(s, "sync_binlog", "1");
+    script_guard(s);
+    text_add(&s->sql, s->dialect->sync_engine);
+    script_guard(s);
+    text_add(&s->sql, "FLUSH NO_WRITE_TO_BINLOG ENGINE LOGS, BINARY LOGS;\n");
+}
+
 static enum verb_next make_source(struct script *s)
 {
     if (s->run->verb.ends_dumps) block_ending_dumps(s);
@@ -100,6 +110,7 @@ static enum verb_next make_source(struct script *s)
     for (unsigned c = 0; c < script_channels(s->facts); c++) {
         script_on_channel(s, "STOP", s->facts->channels[c].name, "");
     }
+    if (!s->run->verb.is_async && !s->facts->durable && !MUTANT(promotes_relaxed)) make_durable(s);
     if (s->dialect->prepare_source != NULL) s->dialect->prepare_source(s);
     script_set_semi_sync(s, WORD_REPLICA_ENABLED, "0");
     if (s->run->verb.is_async) {

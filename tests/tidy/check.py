@@ -37,7 +37,7 @@ MAY_INCLUDE = {
     "client": ["lib/", "fsm/", "proto/", "client/"],
     "mysql": ["lib/", "gtid/", "fsm/", "plan/view.h", "plan/verb.h", "plan/survey.h",
               "plan/position.h",
-              "plan/passing.h", "plan/words.h", "mysql/"],
+              "plan/passing.h", "plan/relay_log.h", "plan/words.h", "mysql/"],
     "raft": ["lib/", "raft/"],
     "config": ["lib/", "fsm/", "config/"],
     "group": ["lib/", "fsm/", "proto/", "raft/", "manager/ports.h", "group/"],

@@ -153,6 +153,19 @@ static void verify_and_establish_keep_the_incarnations(void **arg)
     assert_int_equal(fixture_shop(x)->reigns[0].no_tx, 9);
 }
 
+/* A10 */
+static void a_candidate_that_is_not_durable_is_not_trusted_after_a_restart(void **arg)
+{
+    struct fixture *x = *arg;
+
+    fixture_enrolled(x);
+    x->state->version = 3;
+    x->state->version_since = 1;
+    x->state->clusters[0].servers[DB2].relaxed_s = 1001;
+    fixture_failover_until(x, STEP_OPEN);
+    assert_int_equal(fixture_plan(x)->ended_reigns[0].started_s[DB2], 1001);
+}
+
 static void unknown_incarnations_prove_nothing(void **arg)
 {
     struct fixture *x = *arg;
@@ -676,6 +689,7 @@ int main(void)
         FSM_TEST(plans_that_decide_about_the_reign_come_first),
         FSM_TEST(some_reigns_are_never_lossless),
         FSM_TEST(verify_and_establish_keep_the_incarnations),
+        FSM_TEST(a_candidate_that_is_not_durable_is_not_trusted_after_a_restart),
         FSM_TEST(unknown_incarnations_prove_nothing),
         FSM_TEST(a_restarted_acker_does_not_count),
         FSM_TEST(unknown_on_both_sides_is_not_equal),

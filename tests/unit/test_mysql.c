@@ -22,6 +22,7 @@ static struct server {
     const char *owned, *retrieved, *receiver, *applier;
     bool has_old_columns, is_master, is_open, is_new;
     int waiting, x_sessions, applier_errno;
+    bool is_restarted;
 } server;
 
 static struct db_result result;
@@ -69,10 +70,10 @@ static struct db_result *answer(void)
     add_set(9, "server_now|server_uuid|is_read_only|is_super_read_only|gtid_executed|gtid_mode|binlog_on|"
                "log_replica_updates|net_timeout|1100.5|" B "|%d|1|" A ":1-9,\n" B ":1-2|ON|1|1|60", !server.is_open);
     add_semi_sync();
-    add_set(7, "%s|Retrieved_Gtid_Set|Auto_Position|Channel_Name|Last_SQL_Errno|db1|%s|%s|%s|1|it's|%d",
-            server.has_old_columns ? "Master_Host|Slave_IO_Running|Slave_SQL_Running"
-                                   : "Source_Host|Replica_IO_Running|Replica_SQL_Running",
-            server.receiver, server.applier, server.retrieved, server.applier_errno);
+    add_set(8, "%s|Retrieved_Gtid_Set|Auto_Position|Channel_Name|Last_SQL_Errno|db1|%d|%s|%s|%s|1|it's|%d",
+            server.has_old_columns ? "Master_Host|Master_Server_Id|Slave_IO_Running|Slave_SQL_Running"
+                                   : "Source_Host|Source_Server_Id|Replica_IO_Running|Replica_SQL_Running",
+            !server.is_restarted, server.receiver, server.applier, server.retrieved, server.applier_errno);
     if (server.is_master) result.sets[result.sets_n - 1].rows_n = 0;
     add_set(1, "fence_asked|1");
     if (!server.is_new) add_set(4, "fence_identity|fence_token|fence_epoch|fence_term|id-db2|10|2|1");
@@ -270,6 +271,28 @@ static void test_relay_log_is_never_dropped(void **state)
     assert_true(run.outcome.stuck && run.outcome.state == VERB_STATE_FAILED);
 }
 
+/* A10. Workers may have left whole transactions before the tear. */
+static void test_torn_relay_log_is_kept_until_it_is_executed(void **state)
+{
+    (void)state;
+    server.is_restarted = true;
+    server.retrieved = A ":5-12";
+    server.applier = "No";
+    server.applier_errno = 13121;
+    perform(VERB_FOLLOW);
+    assert_int_equal(step(answer()), VERB_SEND);
+    assert_non_null(strstr(run.sql, "replica_parallel_workers"));
+    assert_int_equal(step(answer()), VERB_WAIT);
+    assert_int_equal(step(answer()), VERB_END);
+    assert_non_null(strstr(run.outcome.error, "damaged"));
+    assert_null(strstr(transcript_room, "CHANGE"));
+    server.retrieved = A ":5-9";
+    server.applier = "Yes";
+    perform(VERB_FOLLOW);
+    const char *rest = strstr(run.sql, "STOP REPLICA FOR CHANNEL");
+    assert_true(rest != NULL && strstr(rest, "CHANGE") != NULL);
+}
+
 /* Its source is gone, so the rest of a transaction would never come. */
 static void test_dropped_channel_does_not_wait_for_half_a_transaction(void **state)
 {
@@ -400,6 +423,7 @@ int main(void)
         cmocka_unit_test_setup(test_close_acknowledges_only_without_clients, reset),
         cmocka_unit_test_setup(test_procedures_are_installed_once, reset),
         cmocka_unit_test_setup(test_relay_log_is_never_dropped, reset),
+        cmocka_unit_test_setup(test_torn_relay_log_is_kept_until_it_is_executed, reset),
         cmocka_unit_test_setup(test_dropped_channel_does_not_wait_for_half_a_transaction, reset),
         cmocka_unit_test_setup(test_count_must_show, reset),
         cmocka_unit_test_setup(test_enrolment_refuses_before_it_writes, reset),

@@ -1,0 +1,21 @@
+/* Relay logs that a power cut may have shortened or torn (A10). PURE. */
+#ifndef REGENT_PLAN_RELAY_LOG_H
+#define REGENT_PLAN_RELAY_LOG_H
+
+#include "plan/view.h"
+
+enum { RELAY_LOG_MYSQL_UNREADABLE = 13121 }; /* Error of an applier at a torn event. */
+
+/* MySQL: true when the receiver has not connected since the server's start, which clears Source_Server_Id. */
+static inline bool relay_log_may_be_torn(const struct view_channel *channel)
+{
+    return channel->io == VIEW_IO_NO && channel->source_server_id == 0;
+}
+
+/* Parallel workers may still execute what it has read. */
+static inline bool relay_log_is_read(const struct view_channel *channel)
+{
+    return strstr(channel->doing, "has read all relay log") != NULL;
+}
+
+#endif
