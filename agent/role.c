@@ -39,7 +39,6 @@ static const struct setting {
     {"rpl_semi_sync_slave_kill_conn_timeout", "1", MARIADB, false},
     {"sync_binlog", "1", ALL, false},
     {"innodb_flush_log_at_trx_commit", "1", ALL, false},
-    {"sync_relay_log", "1", ALL, false},
     {"relay_log_recovery", "0", MYSQL, false},
     {"log_slave_updates", "1", MARIADB, false},
     {"gtid_strict_mode", "1", MARIADB, false},

@@ -20,7 +20,6 @@ static const struct setting starts[] = {
 static const struct setting durables[] = {
     {BOTH("sync_binlog = 1"), "a commit is in the binary log on disk before its client gets OK"},
     {BOTH("innodb_flush_log_at_trx_commit = 1"), "and in InnoDB's log"},
-    {BOTH("sync_relay_log = 1"), "an acker has on disk what it acknowledges"},
     {NULL, "relay_log_recovery = 0", "else a restart discards what it has acknowledged"},
     {NULL, "plugin_load_add = semisync_source.so", "any server may become master"},
     {NULL, "plugin_load_add = semisync_replica.so", "or acker"},

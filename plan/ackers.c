@@ -80,6 +80,13 @@ bool ackers_restart_ends_proof(const struct work *w, uint8_t server, const struc
     return fsm_set_count(ackers_intact(w) & ~FSM_BIT(server)) + reign->k <= fsm_set_count(reign->ackers);
 }
 
+/* A manager of an older release may lead next, and would let a MySQL acker receive behind a torn event (A10). */
+bool ackers_keeps_relay_log(const struct work *w, const struct view_facts *facts)
+{
+    bool must_sync = w->cluster->flavour == FLAVOUR_MYSQL && w->in->state->version < 3;
+    return must_sync ? facts->relay_durable : !facts->mysql.drops_relay_log;
+}
+
 /* --- of the reign to come --- */
 
 fsm_set ackers_choose_partners(const struct work *w, uint8_t to, uint8_t acker, fsm_set except)

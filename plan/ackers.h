@@ -11,6 +11,9 @@
     "fewer replicas could acknowledge without it than commits wait for: enrol or repair one, or lower `ackers` in "   \
     "the cluster file"
 
+/* True when the settings of its relay log let a server with these facts become an acker. */
+bool ackers_keeps_relay_log(const struct work *w, const struct view_facts *facts);
+
 /* --- of the current reign --- */
 
 /* True when the declared k, or that of the reign, is above 1. Otherwise A is to be the backup alone. */

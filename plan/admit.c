@@ -1,6 +1,7 @@
 /* The conditions of an enrolment, one function each. See admit.h. PURE. */
 #include "plan/admit.h"
 
+#include "plan/ackers.h"
 #include "plan/advice.h"
 #include "plan/evidence.h"
 #include "plan/filter.h"
@@ -282,7 +283,8 @@ static const char *judge_delay(const struct judged *j)
 static const char *judge_relay_durable(const struct judged *j)
 {
     if (j->f->mysql.drops_relay_log) return "a restart would discard the backup's relay log: " ADVICE_KEEP_RELAY_LOG;
-    return j->f->relay_durable ? NULL : "the backup's relay log is not durable: sync_relay_log=1";
+    if (ackers_keeps_relay_log(j->w, j->f)) return NULL;
+    return "the backup needs sync_relay_log=1 until all managers are upgraded";
 }
 
 static const char *judge_filter(const struct judged *j)

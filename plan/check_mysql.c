@@ -152,7 +152,7 @@ static const struct at_start {
     {SURVEY_READ_ONLY, "ON", true},        {SURVEY_SUPER_READ_ONLY, "ON", true}, {SURVEY_SKIP_START, "ON", true},
     {SURVEY_ACKS, "OFF", true},            {SURVEY_AWAITS_ACKS, "OFF", false},   {SURVEY_RELAY_RECOVERY, "OFF", true},
     {SURVEY_GTID_CONSISTENCY, "ON", true}, {SURVEY_GTID_MODE, "ON", true},       {SURVEY_SYNC_BINLOG, "1", false},
-    {SURVEY_FLUSH_LOG, "1", false},        {SURVEY_SYNC_RELAY_LOG, "1", false},  {SURVEY_BINLOG_FORMAT, "ROW", false},
+    {SURVEY_FLUSH_LOG, "1", false},        {SURVEY_BINLOG_FORMAT, "ROW", false},
 };
 
 static void judge_persisted(const struct checked *c, uint8_t server, const struct at_start *s)

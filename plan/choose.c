@@ -4,6 +4,7 @@
 #include "fsm/fencing.h"
 #include "lib/base/mark.h"
 #include "lib/base/mutant.h"
+#include "plan/ackers.h"
 #include "plan/advice.h"
 #include "plan/async.h"
 #include "plan/doubt.h"
@@ -307,7 +308,7 @@ static bool is_healthy_acker(const struct work *w, uint8_t server)
 {
     const struct view_facts *f = facts_of(w, server);
     const struct view_channel *ch = first_channel(f);
-    return f->relay_durable && (ch == NULL || ch->sql_errno == 0) && !choose_is_errant(w, f->executed);
+    return ackers_keeps_relay_log(w, f) && (ch == NULL || ch->sql_errno == 0) && !choose_is_errant(w, f->executed);
 }
 
 /* An acker attaches only after it has executed all that it received. */

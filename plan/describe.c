@@ -502,9 +502,9 @@ static const struct shown {
                             .why = "the backup acknowledges what the master commits"},
     [ADMIT_DELAY] = {.point = "MASTER_DELAY", .should = "0 s", .describe = describe_delay, .only_problems = true,
                      .why = "a delayed backup would be promoted only after its delay"},
-    [ADMIT_RELAY_DURABLE] = {.point = "sync_relay_log", .is_met = "1", .is_not = "not 1", .should = "1",
+    [ADMIT_RELAY_DURABLE] = {.point = "sync_relay_log", .is_not = "not 1", .should = "1", .only_problems = true,
                              .set = {"sync_relay_log", "1"}, .describe = describe_relay_log,
-                             .why = "else a power failure takes what this server acknowledged"},
+                             .why = "an acker needs it until all managers are upgraded"},
     [ADMIT_FILTER] = {.point = "replication filter", .should = "none", .describe = describe_filter,
                       .why = "it lacks the rows that were left out so far: rebuild it from a copy of the master, "
                              "unless there were none. A filter that all servers are meant to have belongs under "

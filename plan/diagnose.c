@@ -551,9 +551,6 @@ const char *diagnose_server(const struct fsm_cluster *cluster, const struct view
                              "runs, ", ADVICE_CHANGE("DELAY = 0", ", "), " there");
     }
     if (is_acker && facts->mysql.drops_relay_log) return "an acker with relay_log_recovery: " ADVICE_KEEP_RELAY_LOG;
-    if (is_acker && !facts->relay_durable) {
-        return "an acker without sync_relay_log=1: SET GLOBAL sync_relay_log = 1 there";
-    }
     char filters[VIEW_FILTERS_SIZE];
     struct text t = TEXT_ON(filters);
     if (filter_list(cluster, server, facts, &t)) return "leaves data out by a replication filter or a skip setting";

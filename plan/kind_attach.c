@@ -66,7 +66,7 @@ static bool is_fit(const struct work *w, uint8_t server)
     if (ch == NULL) ch = channel_from_backup(w, server);
     if (fsm_server_steps_down(&w->cluster->servers[server])) return false;
     if (evidence_lacks_plugin(w->cluster, f)) return false;
-    if (ch == NULL || !ch->applier || (!f->relay_durable && !is_async(w))) return false;
+    if (ch == NULL || !ch->applier || (!ackers_keeps_relay_log(w, f) && !is_async(w))) return false;
     if (choose_is_errant(w, f->executed) || choose_is_errant(w, f->binlog)) return false;
     return !ahead_of_master(w, server) && !fsm_set_has(choose_given_up(w), server);
 }

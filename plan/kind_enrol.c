@@ -10,6 +10,7 @@
 #include <string.h>
 
 #include "lib/base/mark.h"
+#include "plan/ackers.h"
 #include "plan/admit.h"
 #include "plan/enrolled.h"
 #include "plan/evidence.h"
@@ -74,7 +75,7 @@ static uint8_t choose_first_acker(const struct work *w, uint8_t backup, uint8_t 
     if (backup == FSM_SERVER_NONE || filter_problem(w, backup) == NULL) return backup;
     for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
         if (i == master || enrolled_problem(w, i, master) != NULL || filter_problem(w, i) != NULL) continue;
-        if (!evidence_self(w->in->view, i)->facts.relay_durable) continue;
+        if (!ackers_keeps_relay_log(w, &evidence_self(w->in->view, i)->facts)) continue;
         MARK(enrol_other_acker);
         return i;
     }

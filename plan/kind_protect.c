@@ -9,6 +9,7 @@
  * Failure modes: the master must be replaced; the acker does not attach, or is lost: the plan fails, and DEGRADE
  * switches semi-sync off where it is on. An acker that comes and goes costs its clients a stall each time: the pause
  * before the next PROTECT doubles with every DEGRADE of the last ten minutes. */
+#include "plan/ackers.h"
 #include "plan/admit.h"
 #include "plan/ahead.h"
 #include "plan/choose.h"
@@ -47,7 +48,7 @@ static bool is_ready(const struct work *w, uint8_t server)
     const struct view_channel *ch = evidence_channel_from(w->cluster, &o->facts, w->cluster->master);
     if (!evidence_reached(w->cluster, w->in->view, server) || ch == NULL || o->facts.channels_n != 1) return false;
     if (evidence_lacks_plugin(w->cluster, &o->facts)) return false;
-    if (ch->io != VIEW_IO_YES || !ch->applier || !ch->gtid || !o->facts.relay_durable) return false;
+    if (ch->io != VIEW_IO_YES || !ch->applier || !ch->gtid || !ackers_keeps_relay_log(w, &o->facts)) return false;
     return ch->lag_ms >= 0 && ch->lag_ms <= BEHIND_MS;
 }
 

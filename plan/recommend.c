@@ -231,7 +231,6 @@ static const struct setting {
      "statements may give other rows on another server, and cannot be undone on a replaced master", false},
     {SURVEY_SYNC_BINLOG, RULE_IS, "1", "1", "as master it would lose commits in a power failure", false},
     {SURVEY_FLUSH_LOG, RULE_IS, "1", "1", "as master it would lose commits in a power failure", false},
-    {SURVEY_SYNC_RELAY_LOG, RULE_IS, "1", "1", "as backup it would lose what it acknowledged", false},
     {SURVEY_RELAY_RECOVERY, RULE_IS, "OFF", "OFF",
      "a restart would discard what it acknowledged, so it cannot become the backup", true},
     {SURVEY_SKIP_START, RULE_IS, "ON", "ON",
@@ -278,7 +277,7 @@ static bool is_met(const struct setting *s, const char *value, const char *wante
 static bool is_condition(const struct checked *c, uint8_t server, enum survey_setting setting)
 {
     if (c->w->cluster->durability == DURABILITY_ASYNC) return false;
-    if (setting == SURVEY_SYNC_RELAY_LOG || setting == SURVEY_RELAY_RECOVERY) return server == c->backup;
+    if (setting == SURVEY_RELAY_RECOVERY) return server == c->backup;
     return server == c->master && (setting == SURVEY_SYNC_BINLOG || setting == SURVEY_FLUSH_LOG);
 }
 

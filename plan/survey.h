@@ -21,7 +21,6 @@ enum {
     X(AWAITS_ACKS, "rpl_semi_sync_master_enabled")                                                                    \
     X(SYNC_BINLOG, "sync_binlog")                                                                                     \
     X(FLUSH_LOG, "innodb_flush_log_at_trx_commit")                                                                    \
-    X(SYNC_RELAY_LOG, "sync_relay_log")                                                                               \
     X(BINLOG_FORMAT, "binlog_format")                                                                                 \
     X(BINLOG_EXPIRE, "binlog_expire_logs_seconds")                                                                    \
     X(SKIP_NAME_RESOLVE, "skip_name_resolve")                                                                         \

@@ -65,7 +65,8 @@ static fsm_set find_unready(const struct work *w)
     fsm_set except = 0;
     for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
         const struct view_facts *f = facts_of(w, i);
-        if (channel_problem(w, i) != NULL || !repair_has_no_lag(f) || !f->relay_durable) except |= FSM_BIT(i);
+        if (channel_problem(w, i) != NULL || !repair_has_no_lag(f)) except |= FSM_BIT(i);
+        if (!ackers_keeps_relay_log(w, f)) except |= FSM_BIT(i);
     }
     return except;
 }
@@ -102,14 +103,14 @@ static const char *master_problem(const struct work *w)
     return diagnose_circle(f);
 }
 
-static const char *acker_problem(const struct view_facts *master)
+static const char *acker_problem(const struct work *w, const struct view_facts *master)
 {
     if (!master->log_replica_updates) {
         return ADVICE(master, "it lacks ", ADVICE_LOG_UPDATES, ": add a replica, or use regent failover");
     }
     if (master->mysql.drops_relay_log) return "a restart would discard its relay log: " ADVICE_KEEP_RELAY_LOG;
     if (master->filters[0] != '\0') return "it would leave data out by a skip setting";
-    return master->relay_durable ? NULL : "a power failure would take its relay log: SET GLOBAL sync_relay_log = 1";
+    return ackers_keeps_relay_log(w, master) ? NULL : "it needs sync_relay_log = 1 until all managers are upgraded";
 }
 
 /* False when the cluster cannot switch over to any server; 't' then says why. */
@@ -142,9 +143,9 @@ static bool choose_next_ackers(const struct work *w, struct fsm_cmd_plan_begin *
         return false;
     }
     bool needs_old = b->acker == b->from && w->cluster->durability != DURABILITY_ASYNC;
-    if (!needs_old || acker_problem(facts_of(w, b->from)) == NULL) return true;
+    if (!needs_old || acker_problem(w, facts_of(w, b->from)) == NULL) return true;
     text_addf(t, "only %s could acknowledge for %s, and %s", work_name(w, b->from), work_name(w, b->to),
-              acker_problem(facts_of(w, b->from)));
+              acker_problem(w, facts_of(w, b->from)));
     return false;
 }
 

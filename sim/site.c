@@ -165,6 +165,8 @@ static void make_server(struct site *site, unsigned i)
     options.fsync_us = (uint32_t)draw_log_number(line, "fsync_us", 100, 3000);
     options.fsync_jitter_us = options.fsync_us / 2;
     options.boot_ms = (uint32_t)draw_log_number(line, "boot_ms", 200, 4000);
+    options.sync_relay_log = draw_flag(line, "syncs_relay_log", 200000) ? 1 : 10000;
+    if (line_has(line, "durable") && !line_flag(line, "durable", true)) options.sync_binlog = 0;
     site->servers[i] = mysqld_new(site->world->sim, name, &options);
 }
 

@@ -21,9 +21,6 @@ CLOSED = "read_only"  # The variable by which Regent closes a server.
 SETTINGS = """\
 sync_binlog=1
 innodb_flush_log_at_trx_commit=1
-sync_relay_log=1
-sync_master_info=1
-sync_relay_log_info=1
 
 read_only=1
 skip_slave_start=1

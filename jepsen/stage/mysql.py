@@ -35,7 +35,6 @@ CLOSED = "super_read_only"
 SETTINGS = """\
 sync_binlog=1
 innodb_flush_log_at_trx_commit=1
-sync_relay_log=1
 relay_log_recovery=0
 
 super_read_only=1

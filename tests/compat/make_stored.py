@@ -146,6 +146,8 @@ def main():
         host = f"127.77.0.{released.RELEASES.index(release) + 1}"
         stage = Stage(scene, host=host, tls=False) if release is released.FIRST else Tour(scene, None, host)
         stage.cluster.accounts = release.file("docs", "accounts.md")
+        for server in stage.cluster.servers:
+            server.append_option("sync_relay_log=1")  # The releases require it.
         try:
             if isinstance(stage, Tour):
                 stage.take()

@@ -25,6 +25,8 @@ class Mixed(Stage):
         self.release = release
         self.old = release.program("regentd")
         self.cluster.accounts = release.file("docs", "accounts.md")
+        for server in self.cluster.servers:
+            server.append_option("sync_relay_log=1")  # The releases require it.
         self.group.client = release.program("regent")
         for m in self.group.managers:
             m.program = self.old

@@ -106,6 +106,7 @@ class Fleet:
         for host in self.hosts.values():
             os.unlink(host.path("/etc/systemd/system/ssh.service"))
             host.write("/etc/systemd/system/mariadb.service.d/agent.conf", LEFT_TO_AGENT)
+            host.write("/etc/mysql/mariadb.conf.d/80-released.cnf", "[mariadbd]\nsync_relay_log=1\n")
         self.cluster.servers = [PackagedServer(host, n) for n, host in enumerate(self.hosts.values(), 1)]
         self.cluster.start()
 

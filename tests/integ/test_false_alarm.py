@@ -38,9 +38,7 @@ def test_all_managers_cut_off_from_the_master(scene, world):
 def test_acker_lost(scene):
     """Commits of a lossless cluster wait for the acker that died. The master is healthy: it is not replaced, and stays
     the only one open."""
-    stage = Stage(scene)
-    for replica in stage.replicas():
-        replica.append_option("sync_relay_log=0")  # Unfit to step in.
+    stage = Stage(scene, servers_n=2)  # No replica can step in.
     stage.set_up(durability="lossless")
     epoch = stage.group.status_now()["epoch"]
     stage.write(50)

@@ -11,10 +11,8 @@ BOUND_S = 15
 
 @pytest.fixture
 def lossless(scene):
-    """As 'stage', of a cluster that stalls rather than lose, and in which no replica is fit to replace the acker."""
+    """As 'stage', of a cluster that stalls rather than lose."""
     stage = Stage(scene)
-    for replica in stage.replicas():
-        replica.append_option("sync_relay_log=0")
     try:
         stage.set_up(durability="lossless")
         yield stage
@@ -28,6 +26,19 @@ def restart(server):
     server.process.wait()
     server.start()
     server.wait_ready()
+
+
+def restart_acker(stage):
+    """The replicas are stopped meanwhile, so that none replaces it."""
+    for replica in stage.replicas():
+        replica.sql("STOP SLAVE IO_THREAD")
+    stage.group.wait_cluster(lambda c: all(server_of(c, r)["health"] == "stopped" for r in stage.replicas()),
+                             "the replicas are shown as stopped")
+    restart(stage.cluster.backup)
+    wait_following(stage, stage.cluster.backup)
+    stage.write(1, seconds=BOUND_S)
+    for replica in stage.replicas():
+        replica.sql("START SLAVE IO_THREAD")
 
 
 def wait_following(stage, server):
@@ -55,7 +66,7 @@ def test_acker_restarted_under_load(lossless):
     stage, acker = lossless, lossless.cluster.backup
     epoch = stage.group.status_now()["epoch"]
     stage.write(100)
-    restart(acker)
+    restart_acker(stage)
     stage.write(100, seconds=BOUND_S)
     wait_following(stage, acker)
     assert acker.status("Rpl_semi_sync_slave_status") == "ON"
@@ -69,9 +80,9 @@ def test_acker_restarted_under_load(lossless):
 
 def test_acker_restarted_then_the_master_lost(lossless):
     """The new proof is as good as the first one: the acker that was restarted is promoted, and nothing is lost."""
-    stage, acker = lossless, lossless.cluster.backup
+    stage = lossless
     stage.write(100)
-    restart(acker)
+    restart_acker(stage)
     stage.write(100, seconds=BOUND_S)
     stage.group.wait_cluster(lambda c: c["lossless"] and c["state"] == "ok", "the reign is proven again", BOUND_S)
     stage.fault("kill")

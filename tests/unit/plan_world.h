@@ -46,7 +46,7 @@ struct world_server {
     bool never_closes;           /* CLOSE does not end. */
     struct view_commits commits; /* Told only. */
     bool has_purged;             /* Its binary logs: it can send nothing that is missing to others. */
-    bool source_off, after_commit, no_wait, not_durable, relay_not_durable;
+    bool source_off, after_commit, no_wait, not_durable, drops_relay_log;
     char identity[FSM_NAME_SIZE];
     uint64_t token, epoch;
     bool cut[WORLD_MANAGERS];
@@ -232,7 +232,8 @@ static inline void world_facts(struct world *w, uint8_t i, struct view_facts *f)
     f->after_sync = !s->after_commit;
     f->wait_no_replica = !s->no_wait;
     f->durable = !s->not_durable;
-    f->relay_durable = !s->relay_not_durable;
+    f->mysql.drops_relay_log = s->drops_relay_log;
+    f->relay_durable = !s->drops_relay_log;
     f->log_replica_updates = f->binlog_on = true;
     f->gtid_strict = s->gtid_strict;
     if (s->source < 0) return;

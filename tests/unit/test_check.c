@@ -22,7 +22,7 @@ static void set_good(struct survey *s)
 {
     static const char *const values[SURVEY_SETTINGS_N] = {
         [SURVEY_READ_ONLY] = "ON",        [SURVEY_ACKS] = "OFF",           [SURVEY_AWAITS_ACKS] = "OFF",
-        [SURVEY_SYNC_BINLOG] = "1",       [SURVEY_FLUSH_LOG] = "1",        [SURVEY_SYNC_RELAY_LOG] = "1",
+        [SURVEY_SYNC_BINLOG] = "1",       [SURVEY_FLUSH_LOG] = "1",
         [SURVEY_BINLOG_FORMAT] = "ROW",   [SURVEY_BINLOG_EXPIRE] = "3600", [SURVEY_SKIP_NAME_RESOLVE] = "ON",
         [SURVEY_NET_TIMEOUT] = "4",       [SURVEY_KILL_CONN_TIMEOUT] = "1", [SURVEY_REPORT_HOST] = "db1",
         [SURVEY_DOMAIN_ID] = "0",         [SURVEY_LOWER_CASE] = "0",       [SURVEY_MAX_CONNECTIONS] = "100",
@@ -238,7 +238,7 @@ static void test_no_declared_backup(void **state)
     assert_int_equal(found[0].level, CHECK_YOU);
 }
 
-/* The same when a backup is declared and no commit waits yet. Its relay log must be durable for that. */
+/* The same when a backup is declared and no commit waits yet. Its relay log need not be synced. */
 static void test_commits_that_do_not_wait_yet(void **state)
 {
     (void)state;
@@ -247,7 +247,9 @@ static void test_commits_that_do_not_wait_yet(void **state)
     facts(DB2)->replica_on = facts(DB2)->replica_enabled = false;
     assert_null(only_need());
     facts(DB2)->relay_durable = false;
-    assert_string_equal(only_need()->point, "sync_relay_log");
+    assert_null(only_need());
+    facts(DB2)->mysql.drops_relay_log = true;
+    assert_string_equal(only_need()->point, "relay_log_recovery");
     assert_true(only_need()->hinders);
 }
 

@@ -295,18 +295,19 @@ static void test_lossless_since(void **state)
     look_in_order();
     seen(0, 2)->facts.replica_enabled = true; /* Somebody else may acknowledge (A6). */
     assert_false(is_proven());
-    for (unsigned i = 0; i < 10; i++) {
+    for (unsigned i = 0; i < 11; i++) {
         look_in_order();
         if (i == 0) seen(0, 0)->facts.source_timeout_ms = 10000;
         if (i == 1) seen(0, 0)->facts.after_sync = false;
         if (i == 2) seen(0, 0)->facts.wait_no_replica = false;
         if (i == 3) seen(0, 0)->facts.durable = false;
-        if (i == 4) seen(0, 1)->facts.relay_durable = false;
+        if (i == 4) seen(0, 1)->facts.mysql.drops_relay_log = true;
         if (i == 5) seen(2, 0)->facts.source_on = false; /* Only the older reading. */
         if (i == 6) seen(0, 0)->facts.source_on = false;
         if (i == 7) seen(0, 0)->facts.source_clients = 2; /* A stranger (A6). */
         if (i == 8) seen(2, 0)->facts.source_clients = 2;
         if (i == 9) seen(0, 1)->facts.replica_on = false;
+        for (uint8_t m = 0; i == 10 && m < 3; m++) seen(m, 1)->facts.channels[0].sql_errno = 13121; /* A10 */
         if (is_proven()) fail_msg("proven in spite of %u", i);
     }
     world_free(w);

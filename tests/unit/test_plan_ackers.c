@@ -63,7 +63,7 @@ static void unfit_replicas_do_not_step_in(void **state)
 {
     (void)state;
     begin(DURABILITY_LOSSLESS);
-    w->servers[DB3].relay_not_durable = true;
+    w->servers[DB3].drops_relay_log = true;
     w->servers[DB4].delay_s = 60;
     lose(DB2);
     world_run(w, 5000);

@@ -7,6 +7,7 @@
 
 #include <cmocka.h>
 
+#include "plan/ackers.h"
 #include "plan/choose.h"
 #include "plan/evidence.h"
 #include "plan/proof.h"
@@ -189,6 +190,19 @@ static void who_failed_last_comes_last(void **state)
     assert_int_equal(choose_candidate(&w, DB2, ALL), DB4);
 }
 
+static void mysql_ackers_sync_until_all_managers_are_upgraded(void **state)
+{
+    struct view_facts *f = &h->view.managers[0].servers[DB3].facts;
+    (void)state;
+    h->state.clusters[0].flavour = FLAVOUR_MYSQL;
+    h->state.version = 2;
+    assert_true(ackers_keeps_relay_log(&w, f));
+    f->relay_durable = false;
+    assert_false(ackers_keeps_relay_log(&w, f));
+    h->state.version = 3;
+    assert_true(ackers_keeps_relay_log(&w, f));
+}
+
 static void a_healthy_acker_comes_before_who_has_more(void **state)
 {
     struct view_facts *f = &h->view.managers[0].servers[DB3].facts;
@@ -196,9 +210,11 @@ static void a_healthy_acker_comes_before_who_has_more(void **state)
     has_received(DB3, "0-11-1240");
     assert_int_equal(choose_acker(&w, DB2, 0), DB3);
     f->relay_durable = false;
+    assert_int_equal(choose_acker(&w, DB2, 0), DB3);
+    f->mysql.drops_relay_log = true;
     assert_int_equal(choose_acker(&w, DB2, 0), DB4);
     assert_int_equal(choose_acker(&w, DB2, FSM_BIT(DB4)), DB3);
-    f->relay_durable = true;
+    f->mysql.drops_relay_log = false;
     f->channels[0].sql_errno = 1062;
     assert_int_equal(choose_acker(&w, DB2, 0), DB4);
     f->channels[0].sql_errno = 0;
@@ -549,6 +565,7 @@ int main(void)
         TEST(an_acker_comes_before_who_has_more),
         TEST(who_failed_last_comes_last),
         TEST(a_healthy_acker_comes_before_who_has_more),
+        TEST(mysql_ackers_sync_until_all_managers_are_upgraded),
         TEST(a_delayed_replica_is_left_out),
         TEST(an_acker_with_a_backlog_comes_last),
         TEST(an_acker_beside_the_master_comes_first),

@@ -259,7 +259,8 @@ static void refusals_name_their_cause(void **state)
     assert_refused(NEW, "db2 cannot take over: it does not receive");
     for (uint8_t i = NEW; i <= OTHER; i++) seen[i].facts.channels[0].gtid = false;
     assert_refused(FSM_SERVER_NONE, "no server can take over: db2: it replicates without GTID");
-    seen[OLD].facts.log_replica_updates = seen[ACKER].facts.relay_durable = seen[OTHER].facts.relay_durable = false;
+    seen[OLD].facts.log_replica_updates = false;
+    seen[ACKER].facts.mysql.drops_relay_log = seen[OTHER].facts.mysql.drops_relay_log = true;
     assert_refused(NEW, "lacks log_slave_updates");
     w->state->version = 1;
     assert_refused(NEW, "upgraded");

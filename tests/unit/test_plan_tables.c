@@ -104,7 +104,7 @@ static void break_backup(unsigned i, struct view_facts *f)
     if (i == 11) set_identities(f, facts(DB1));
     if (i == 12) f->replica_enabled = false;
     if (i == 13) f->replica_on = false;
-    if (i == 14) f->relay_durable = false;
+    if (i == 14) f->mysql.drops_relay_log = true;
     if (i == 15) f->channels_n = 0;
 }
 
@@ -116,7 +116,7 @@ static void test_what_keeps_a_backup_from_being_enrolled(void **state)
         "its version is not supported", "its binary log is off", "gtid_strict_mode is off", "log_slave_updates",
         "more than one channel", "without GTID", "heartbeats are too rare", "receiver is not connected",
         "applier is stopped", "it is writable", "the server_id of another", "carries the identity of another",
-        "does not acknowledge", "does not acknowledge", "relay log is not durable", "not a replica of the declared"};
+        "does not acknowledge", "does not acknowledge", "a restart would discard", "not a replica of the declared"};
 
     assert_true(step_once()->propose);
     assert_int_equal(hindrances(), 0);

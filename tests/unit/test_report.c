@@ -367,8 +367,8 @@ static void health_of_facts(void **unused)
     HANDMADE_FACTS(h, 2, f->read_only = false);
     expect_health(h, 2, "writable", "not the master");
     h = handmade_new();
-    HANDMADE_FACTS(h, 1, f->relay_durable = false); /* Known to diagnose_server() only. */
-    expect_health(h, 1, "attention", "sync_relay_log");
+    HANDMADE_FACTS(h, 1, f->mysql.drops_relay_log = true); /* Known to diagnose_server() only. */
+    expect_health(h, 1, "attention", "relay_log_recovery");
     h = handmade_new();
     shop(h)->servers[2].maintenance = true;
     shop(h)->servers[2].window.phase = WINDOW_ON;
