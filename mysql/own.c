@@ -60,7 +60,8 @@ static bool empties_memory_table(struct statement s)
 static bool skip_word(struct statement *s, const char *word)
 {
     size_t n = strlen(word);
-    if (!begins_with(*s, word) || s->at + n == s->end || s->at[n] > ' ') return false;
+    if (!begins_with(*s, word) || s->at + n == s->end) return false;
+    if (s->at[n] > ' ' && s->at[n] != '`' && s->at[n] != '"' && s->at[n] != '/') return false;
     *s = skip_comments((struct statement){s->at + n, s->end});
     return true;
 }
@@ -68,7 +69,7 @@ static bool skip_word(struct statement *s, const char *word)
 static bool changes_no_row(struct statement s)
 {
     /* That changes only statistics. MariaDB's ANALYZE UPDATE and ANALYZE DELETE are executed. */
-    if (skip_word(&s, "ANALYZE")) return skip_word(&s, "TABLE");
+    if (skip_word(&s, "ANALYZE")) return skip_word(&s, "TABLE") || skip_word(&s, "TABLES");
     return skip_word(&s, "FLUSH") || empties_memory_table(s);
 }
 
