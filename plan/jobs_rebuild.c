@@ -132,8 +132,10 @@ const char *rebuild_find_hindrance(const struct work *w, uint8_t server)
 {
     const struct view_facts *f = facts_of(w, server);
     if (!w->in->hosts[server]->report.may_rebuild) return "its agent has auto_rebuild: false";
-    if (jobs_since_ms(w, w->cluster->servers[server].job.rebuilt) < REST_MS) {
-        return "it had a rebuild in the last 24 hours";
+    const struct fsm_job *job = &w->cluster->servers[server].job;
+    if (jobs_since_ms(w, job->rebuilt) < REST_MS) {
+        bool has_failed = job->kind == JOB_REBUILD && job->state == PLAN_STATE_FAILED;
+        return has_failed ? "its last rebuild has failed" : "it had a rebuild in the last 24 hours";
     }
     if (f->channels_n > 0 && f->channels[0].delay_s > 0)
         return "it is a delayed replica, whose old data is its purpose";
