@@ -18,6 +18,8 @@
 #include "plan/doubt.h"
 #include "plan/evidence.h"
 #include "plan/kind.h"
+#include "plan/neutralise.h"
+#include "plan/passing.h"
 #include "plan/protect.h"
 #include "plan/repair.h"
 #include "plan/series.h"
@@ -256,20 +258,33 @@ static bool may_return(const struct work *w, uint8_t server)
     return !repair_pauses(w, PLAN_ATTACH, server, RETURN_MS, false) && choose_backup(w, FSM_BIT(server)) == server;
 }
 
+/* What it acknowledges stays in its relay log, from which a failover cannot fetch it. */
+static bool is_broken(const struct work *w, uint8_t server)
+{
+    const struct view_channel *ch = repair_receiver(w, server);
+    if (ch == NULL || passing_applier_problem(facts_of(w, server), ch) == NULL) return false;
+    return !neutralise_spares(w, server); /* That cures it in its place. */
+}
+
+static const char *find_verdict(const struct work *w, uint8_t next, uint8_t backup)
+{
+    if (!attach_has_claim(w, next, backup)) return is_broken(w, backup) ? "backup-broken" : "backup-in-doubt";
+    return claim_of(w, next) > claim_of(w, backup) ? "backup-returns" : "backup-version";
+}
+
 bool attach_begin_declared(struct work *w)
 {
     uint8_t backup = w->cluster->backup, best = backup;
     if (!may_change(w) || backup == FSM_SERVER_NONE || w->update->diagnosis.row != DIAGNOSIS_OK) return false;
     for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
-        bool is_sounder = doubt_problem(w, best) != NULL; /* S9: may_return() takes no server in doubt. */
+        bool is_sounder = doubt_problem(w, best) != NULL || is_broken(w, best); /* may_return() takes neither. */
         if (i == w->cluster->master || i == best || (!is_sounder && !attach_has_claim(w, i, best))) continue;
         if (repair_receiver(w, i) != NULL) work_look_again(w); /* No event reports that it has caught up. */
         if (may_return(w, i)) best = i;
     }
     if (best == backup) return false;
     MARK(attach_returns);
-    if (!attach_has_claim(w, best, backup)) propose(w, best, "backup-in-doubt");
-    else propose(w, best, claim_of(w, best) > claim_of(w, backup) ? "backup-returns" : "backup-version");
+    propose(w, best, find_verdict(w, best, backup));
     return true;
 }
 

@@ -81,8 +81,8 @@ static bool is_surplus(const struct work *w, const struct fsm_reign *reign, uint
 static const char *find_verdict(const struct work *w, uint8_t server)
 {
     if (!fsm_set_has(choose_reached(w), server)) return lost;
-    bool is_receiving = evidence_self(w->in->view, server)->facts.channels[0].io != VIEW_IO_NO;
-    return is_receiving && stopped_applier_by_hand(w, server) ? STOPPED_APPLIER_VERDICT : "acker-surplus";
+    const struct view_channel *ch = &evidence_self(w->in->view, server)->facts.channels[0];
+    return ch->io != VIEW_IO_NO && !ch->applier ? STOPPED_APPLIER_VERDICT : "acker-surplus";
 }
 
 bool detach_begin(struct work *w)

@@ -5,7 +5,7 @@
 
 #include "plan/work.h"
 
-/* The verdict of a plan DETACH that has to stop a receiver, because the operator has stopped the applier. */
+/* The verdict of a plan DETACH that has to stop a receiver, because the applier is stopped. */
 #define STOPPED_APPLIER_VERDICT "applier-stopped"
 
 /* True when no thread of the channel was started since its server was. */

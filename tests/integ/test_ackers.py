@@ -82,6 +82,28 @@ def test_new_acker_has_every_answered_commit(stage):
 
 
 @pytest.mark.only_in_full
+def test_broken_acker_is_replaced_until_it_is_repaired(stage):
+    set_up_with_own_accounts(stage)
+    master, backup, replica = stage.cluster.servers
+    stage.write(20)
+    is_mysql = stage.scene.flavour == "mysql"
+
+    def on_backup(statement):
+        backup.sql(*["SET GLOBAL super_read_only=0"] * is_mysql, "SET sql_log_bin=0", statement,
+                   *["SET GLOBAL super_read_only=1"] * is_mysql)
+
+    on_backup(f"INSERT INTO {TABLE} VALUES (1000000, 0, 'stray')")
+    master.sql(f"INSERT INTO {TABLE} VALUES (1000000, 0, 'right')")
+    wait_only_acker(stage, replica)
+    stage.write(20)
+    on_backup(f"DELETE FROM {TABLE} WHERE seq = 1000000")
+    backup.sql("START REPLICA SQL_THREAD")
+    stage.wait_whole(master, backup)
+    assert_never_unprotected(stage)
+    assert stage.finish_under(master) == []
+
+
+@pytest.mark.only_in_full
 def test_frozen_acker_is_locked_out(stage):
     """It wakes up with its flag on, and cannot acknowledge before Regent has taken it back."""
     set_up_with_own_accounts(stage, durability="lossless")

@@ -113,6 +113,26 @@ static void a_stopped_acker_is_replaced(void **state)
     assert_false(w->servers[DB2].applier);
 }
 
+static void a_broken_acker_is_replaced_until_it_is_repaired(void **state)
+{
+    (void)state;
+    w = world_begin(3, DURABILITY_LOSSLESS);
+    w->state->version = 3;
+    w->state->version_since = w->state->index;
+    w->servers[DB2].applier = false;
+    w->servers[DB2].sql_errno = 1032;
+    world_write(&w->servers[DB1], 3);
+    world_run(w, 3000);
+    assert_int_equal(fsm_reign_current(world_cluster(w))->ackers, FSM_BIT(DB3));
+
+    w->servers[DB2].receiving = false; /* As verb DETACH leaves it. */
+    world_run(w, 10000);
+    w->servers[DB2].applier = true;
+    w->servers[DB2].sql_errno = 0;
+    world_run(w, 10000);
+    assert_int_equal(fsm_reign_current(world_cluster(w))->ackers, FSM_BIT(DB2));
+}
+
 /* db2 finishes the statement after a minute, its acker a minute later. */
 static void one_plan_waits_for_a_long_statement(void **state)
 {
@@ -285,7 +305,7 @@ int main(void)
         T(a_stop_outlives_restart_and_failover), T(a_stop_just_before_a_shutdown_is_not_recorded),
         T(a_former_acker_needs_only_its_applier_started), T(only_its_name_hands_it_back),
         T(maintenance_waits_for_the_record), T(wrong_records_are_refused),
-        T(a_receiver_that_a_failover_has_left_is_started),
+        T(a_receiver_that_a_failover_has_left_is_started), T(a_broken_acker_is_replaced_until_it_is_repaired),
     };
     return cmocka_run_group_tests_name("plan_stopped", tests, NULL, NULL);
 }
