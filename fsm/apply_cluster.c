@@ -6,6 +6,7 @@
 #include "fsm/fencing.h"
 #include "fsm/filters.h"
 #include "fsm/internal.h"
+#include "fsm/version.h"
 
 enum { PERIOD_MIN_MS = 10, PERIOD_MAX_MS = 600000 };
 
@@ -256,6 +257,20 @@ static bool is_in_force(const struct fsm_cluster *cluster, const struct fsm_clus
            cluster->timeout_ms == spec->timeout_ms && cluster->replicas_from_backup == spec->replicas_from_backup;
 }
 
+static bool is_declared(const struct fsm_cluster *cluster, const struct fsm_cluster_spec *spec)
+{
+    struct fsm_nodes nodes = cluster->nodes;
+
+    if (spec->flavour != cluster->flavour || spec->servers_n != cluster->servers_n) return false;
+    if (!is_in_force(cluster, spec) || fsm_nodes_set(&nodes, &spec->nodes)) return false;
+    for (uint8_t i = 0; i < spec->servers_n; i++) {
+        uint8_t at = fsm_server_find(cluster, spec->servers[i].name);
+
+        if (cluster->servers[at].declared != spec->servers[i].role) return false;
+    }
+    return true;
+}
+
 static enum fsm_code change(struct fsm_apply *a, const struct fsm_cluster_spec *spec)
 {
     struct fsm_cluster *cluster = fsm_apply_cluster(a, spec->name);
@@ -264,6 +279,11 @@ static enum fsm_code change(struct fsm_apply *a, const struct fsm_cluster_spec *
     enum fsm_code code;
 
     if (cluster == NULL) return FSM_NOT_FOUND;
+    /* A new version would end all sessions and readings of the cluster. */
+    if (a->state->version >= FSM_VERSION_SAME_FILE && is_declared(cluster, spec)) {
+        FSM_TEXT_SET(a->result->text, "nothing is new");
+        return FSM_OK;
+    }
     if (cluster->plan != 0) {
         return FSM_REFUSE(a, FSM_BUSY, "plan %llu runs on %s: wait until it ends", (unsigned long long)cluster->plan,
                           cluster->name);
