@@ -310,6 +310,7 @@ struct fsm_difference {
     bool is_found;
     bool needs_rebuild;        /* By the policy. */
     char table[FSM_TEXT_SIZE]; /* Empty: several. */
+    char first[FSM_TEXT_SIZE]; /* With needs_rebuild: table and key of the first difference. Since version 3. */
 };
 
 /* Why the data of a server is in doubt. HAND: an operator has rebuilt it, in a way that is not known. RESTART:

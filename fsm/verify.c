@@ -89,6 +89,7 @@ static void mark(struct fsm_cluster *cluster, const char *name, const struct fsm
     known->is_found = news->is_found;
     known->needs_rebuild = news->is_found && news->needs_rebuild;
     FSM_TEXT_SET(known->table, news->is_found ? news->table : "");
+    FSM_TEXT_SET(known->first, known->needs_rebuild ? news->first : "");
 }
 
 static enum fsm_code take_result(struct fsm_apply *a, struct fsm_cluster *cluster)

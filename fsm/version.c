@@ -97,10 +97,19 @@ static uint32_t content_needs(const struct fsm_command *command)
     return plan != NULL ? plan->version : is_unfenced ? 2 : FSM_VERSION_FIRST;
 }
 
+static bool names_row(const struct fsm_cmd_verify *verify)
+{
+    for (uint8_t i = 0; i < verify->servers_n && i < FSM_SERVERS_MAX; i++) {
+        if (verify->servers[i].difference.first[0] != '\0') return true;
+    }
+    return false;
+}
+
 uint32_t fsm_command_needs(const struct fsm_command *command)
 {
     uint32_t needed = fsm_kind_needs((uint32_t)command->kind);
 
+    if (command->kind == CMD_VERIFY && names_row(&command->u.verify)) return FSM_VERSION_FIRST_ROW;
     if (needed == FSM_VERSION_FIRST) needed = content_needs(command);
     if (needed == FSM_VERSION_FIRST) fsm_command_positions(command, note_name, &needed);
     return needed;

@@ -6,6 +6,7 @@
 
 #include "fsm/invariant.h"
 #include "fsm/verify.h"
+#include "fsm/version.h"
 #include "lib/log.h"
 #include "manager/verifier_child.h"
 #include "manager/verifier_order.h"
@@ -173,6 +174,7 @@ static void add_mark(const struct task *t, json_t *mark, struct fsm_cmd_verify *
     d->is_found = json_is_true(json_object_get(mark, "differs"));
     d->needs_rebuild = json_is_true(json_object_get(mark, "needs_rebuild"));
     (void)TEXT_COPY(d->table, text_at(mark, "table"));
+    if (state_of(t->owner)->version >= FSM_VERSION_FIRST_ROW) (void)TEXT_COPY(d->first, text_at(mark, "first"));
 }
 
 static void propose_result(struct task *t)

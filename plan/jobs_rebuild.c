@@ -149,6 +149,7 @@ static void add_evidence(const struct work *w, uint8_t server, const char *cause
 {
     const struct fsm_server *s = &w->cluster->servers[server];
     const struct view_channel *ch = feed_of(w, server);
+    const char *place = s->difference.first[0] != '\0' ? s->difference.first : fsm_difference_place(&s->difference);
     bool has_failed = s->job.state == PLAN_STATE_FAILED && (s->job.kind == JOB_START || jobs_retries(s));
     if (ch != NULL && is_divergence(ch->sql_errno)) { /* Its text needs all the room. */
         text_addf(t, "error %u: %s", ch->sql_errno, ch->error);
@@ -156,7 +157,7 @@ static void add_evidence(const struct work *w, uint8_t server, const char *cause
     }
     text_add(t, cause);
     if (fsm_doubt_is_final(&s->doubt)) text_addf(t, ": %s", s->doubt.text);
-    else if (verify_wants_rebuild(w->cluster, server)) text_addf(t, ", in %s", fsm_difference_place(&s->difference));
+    else if (verify_wants_rebuild(w->cluster, server)) text_addf(t, ", in %s", place);
     else if (ch == NULL && has_failed) text_addf(t, ": %s", s->job.text);
     else if (errant_is_quarantined(s)) text_addf(t, ": %s", s->reason);
 }

@@ -11,6 +11,7 @@ static Regent__Command__Difference difference_message(const char *server, const 
     m.is_found = d->is_found;
     m.needs_rebuild = d->needs_rebuild;
     m.table = fields_bytes(d->table);
+    m.first = fields_bytes(d->first);
     return m;
 }
 
@@ -20,6 +21,7 @@ static void difference_decode(struct fields *f, const Regent__Command__Differenc
     d->is_found = m->is_found;
     d->needs_rebuild = m->needs_rebuild;
     FIELDS_TEXT(f, m->table, d->table);
+    FIELDS_TEXT(f, m->first, d->first);
 }
 
 int verify_encode(const Regent__Command__Command *m, const struct fsm_cmd_verify *c, void **data, size_t *size)

@@ -119,26 +119,6 @@ void check_shutdown(struct run *run)
 
 /* --- the result --- */
 
-static void add_difference(const struct server *s, struct text *text)
-{
-    const struct difference *d = s->differences;
-    static const char *const whats[] = {
-        [DIFFERENCE_EXTRA] = "an extra row",      [DIFFERENCE_CHANGED] = "a changed row",
-        [DIFFERENCE_MISSING] = "a missing row",   [DIFFERENCE_CONTENT] = "other content",
-        [DIFFERENCE_NO_TABLE] = "a missing table", [DIFFERENCE_EXTRA_TABLE] = "an extra table",
-        [DIFFERENCE_DEFINITION] = "another definition"};
-    text_addf(text, "%s: %s", d->table->label, whats[d->kind]);
-    if (difference_has_key(d)) {
-        text_add(text, ", ");
-        table_show_key_names(d->table, text);
-        text_add(text, " = ");
-        table_show_key(d->table, d->text, text);
-    } else if (d->text[0] != '\0') {
-        text_addf(text, ", %s", d->text);
-    }
-    if (s->differences_n > 1) text_addf(text, ", and %u more", s->differences_n - 1);
-}
-
 static void add_left_out(json_t *one, struct text *text)
 {
     const char *table = json_string_value(json_object_get(one, "table"));
@@ -150,7 +130,7 @@ static enum fsm_outcome judge(const struct run *run, struct text *text)
 {
     const struct server *s = &run->servers[run->servers_n - 1];
     if (s->differences_n > 0) {
-        add_difference(s, text);
+        result_describe(s, text);
         return OUTCOME_DIFFERS;
     }
     if (run->failure[0] != '\0' || s->is_out) {

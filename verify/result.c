@@ -106,6 +106,26 @@ void result_add(struct run *run, struct server *replica, struct difference diffe
                            false);
 }
 
+void result_describe(const struct server *s, struct text *text)
+{
+    const struct difference *d = s->differences;
+    static const char *const whats[] = {
+        [DIFFERENCE_EXTRA] = "an extra row",      [DIFFERENCE_CHANGED] = "a changed row",
+        [DIFFERENCE_MISSING] = "a missing row",   [DIFFERENCE_CONTENT] = "other content",
+        [DIFFERENCE_NO_TABLE] = "a missing table", [DIFFERENCE_EXTRA_TABLE] = "an extra table",
+        [DIFFERENCE_DEFINITION] = "another definition"};
+    text_addf(text, "%s: %s", d->table->label, whats[d->kind]);
+    if (difference_has_key(d)) {
+        text_add(text, ", ");
+        table_show_key_names(d->table, text);
+        text_add(text, " = ");
+        table_show_key(d->table, d->text, text);
+    } else if (d->text[0] != '\0') {
+        text_addf(text, ", %s", d->text);
+    }
+    if (s->differences_n > 1) text_addf(text, ", and %u more", s->differences_n - 1);
+}
+
 void result_note(struct run *run, const char *format, ...)
 {
     char text[2 * FSM_TEXT_SIZE];

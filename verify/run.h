@@ -178,6 +178,8 @@ json_t *check_line(const struct run *run);
 
 /* Puts all servers that are in the run into that table. */
 void result_begin_table(struct run *run, const char *label);
+/* Appends table, kind and key of the first difference of a server that has one. */
+void result_describe(const struct server *s, struct text *text);
 /* Copies 'text' into the difference. */
 void result_add(struct run *run, struct server *replica, struct difference difference, const char *text);
 /* Forgets the differences in the table that is being compared. */

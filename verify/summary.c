@@ -127,8 +127,11 @@ static bool has_covered_old(const struct run *run, const struct server *s)
 
 static json_t *mark(const struct server *s, bool differs, const char *table, bool needs_rebuild)
 {
-    return json_pack("{s:s, s:b, s:o, s:b}", "server", s->name, "differs", differs, "table", leader_string(table),
-                     "needs_rebuild", needs_rebuild);
+    char first[FSM_TEXT_SIZE];
+    struct text text = TEXT_ON(first);
+    if (needs_rebuild) result_describe(s, &text);
+    return json_pack("{s:s, s:b, s:o, s:b, s:o}", "server", s->name, "differs", differs, "table", leader_string(table),
+                     "needs_rebuild", needs_rebuild, "first", leader_string(first));
 }
 
 static json_t *mark_of_replica(const struct run *run, const struct server *s)

@@ -758,6 +758,7 @@ def test_policy_rebuild(scene):
     job = agents.wait_job("db3", "the rebuild ends", seconds=240,
                           condition=lambda job: job["kind"] == "rebuild" and job["state"] != "running")
     assert job["state"] == "finished" and len(agents["db3"].old_data()) == 1
+    assert "lab.t: a changed row, id = 10, and 2 more" in " ".join(lab.events("job.begin"))
     lab.group.wait_ok("db1")
     assert lab.verify()["state"] == "same"
     for agent in agents.values():

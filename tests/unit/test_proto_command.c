@@ -181,6 +181,7 @@ static void fill_verify(struct fsm_cmd_verify *c)
     for (unsigned i = 0; i < FSM_SERVERS_MAX; i++) {
         FILL(c->servers[i].name);
         FILL(c->servers[i].difference.table);
+        FILL(c->servers[i].difference.first);
         c->servers[i].difference.is_found = i % 2 == 0;
         c->servers[i].difference.needs_rebuild = i % 4 == 0;
     }
