@@ -44,6 +44,23 @@ static const char *without_premise(const char *why)
     return at != NULL ? at + sizeof premise - 1 : why;
 }
 
+static void say_no_witness(const struct fsm_cluster *cluster, const struct view *view, struct text *t)
+{
+    bool has_answer = false;
+    for (uint8_t i = 0; i < cluster->servers_n; i++) {
+        if (i == cluster->master || !view_outcome_is_alive(evidence_self(view, i)->outcome)) continue;
+        const struct view_observation *o = evidence_best(cluster, view, i);
+        has_answer = true;
+        if (o != NULL && evidence_channel_from(cluster, &o->facts, cluster->master) != NULL) continue;
+        text_addf(t, "no replica could confirm the master's death and take over: %s answers, but %s; see its line in "
+                     "regent status", cluster->servers[i].name,
+                  o != NULL ? "does not replicate from the master" : "cannot be read");
+        return;
+    }
+    if (has_answer) text_add(t, "the last answer of a replica is too old to confirm the master's death: look again");
+    else text_add(t, "no replica answers that could confirm the master's death and take over: bring one back");
+}
+
 static void say_why(const struct plan_input *input, const struct plan_update *update, bool is_alive,
                     struct foresight *f)
 {
@@ -55,8 +72,7 @@ static void say_why(const struct plan_input *input, const struct plan_update *up
         text_addf(&t, "the master's unit is not confirmed: set KillSignal=SIGKILL and Restart=no on every server, then "
                       "regent cluster confirm %s", cluster->name);
     else if (d->acts) text_add(&t, is_alive ? without_premise(update->why) : update->why);
-    else if (d->row == DIAGNOSIS_WAITING) text_add(&t, "no replica answers that could confirm the master's death and "
-                                                       "take over: bring one back");
+    else if (d->row == DIAGNOSIS_WAITING) say_no_witness(cluster, input->view, &t);
     else text_add(&t, diagnosis_text(d->row));
 }
 

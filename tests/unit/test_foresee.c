@@ -57,6 +57,12 @@ static void the_missing_acker_is_named(void **arg)
     assert_true(f.is_known);
     assert_false(f.is_possible);
     assert_non_null(strstr(f.why, "bring back db2"));
+    w->servers[DB3].source = -1;
+    world_run(w, 3000);
+    assert_non_null(strstr(foresee().why, "db3 answers, but does not replicate from the master"));
+    w->servers[DB3].login_refused = true;
+    world_run(w, 3000);
+    assert_non_null(strstr(foresee().why, "db3 answers, but cannot be read"));
     w->servers[DB3].alive = false;
     world_run(w, 3000);
     assert_non_null(strstr(foresee().why, "no replica answers"));
