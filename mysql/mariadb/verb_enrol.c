@@ -25,6 +25,10 @@ static const char ask_boots_open[] =
     "IF EXISTS (SELECT 1 FROM information_schema.SYSTEM_VARIABLES WHERE VARIABLE_NAME = 'read_only' AND GLOBAL_VALUE ="
     " 'OFF' AND GLOBAL_VALUE_ORIGIN <> 'SQL') THEN SELECT 1 AS boots_open; END IF;\n";
 
+/* A server that was built without Galera has no such variable. */
+static const char is_no_galera[] = "(SELECT COUNT(*) FROM information_schema.SYSTEM_VARIABLES WHERE VARIABLE_NAME ="
+                                   " 'wsrep_on' AND GLOBAL_VALUE = 'ON') = 0";
+
 /* The requirement that this server does not meet; NULL: it meets all. */
 static const char *refusal(const struct verb *verb, const struct view_facts *facts)
 {
@@ -89,6 +93,7 @@ static enum verb_next make_fence(struct script *s)
     text_add(&s->sql, "DECLARE t, m BIGINT UNSIGNED DEFAULT 0;\nDECLARE missing TEXT;\n"
                       "DECLARE CONTINUE HANDLER FOR 1094 BEGIN END;\n");
     add_first_guard(s);
+    script_signal_unless(s, is_no_galera, GUARD_GALERA);
     maria_need(&s->sql, ENROL_MARIADB_PRIVILEGES);
     add_boot_check(s, "rpl_semi_sync_slave_enabled", "ON", GUARD_BOOTS_ACKER);
     if (verb->takes_as_it_runs) text_add(&s->sql, ask_boots_open);

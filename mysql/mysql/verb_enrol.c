@@ -49,7 +49,9 @@ static enum verb_next ask(struct script *s)
     text_add(&s->sql, ") AS enrol_missing");
     add_boots_with(&s->sql, words_for(s->facts, WORD_REPLICA_ENABLED), "ON", "boots_acker");
     add_boots_with(&s->sql, "read_only", "OFF", "boots_open");
-    text_add(&s->sql, ";\n");
+    text_add(&s->sql, ", (SELECT COUNT(*) FROM performance_schema.global_variables WHERE VARIABLE_NAME IN"
+                      " ('group_replication_group_name', 'wsrep_provider') AND VARIABLE_VALUE <> '' AND"
+                      " VARIABLE_VALUE <> 'none') AS enrol_groups;\n");
     return script_send(s);
 }
 
@@ -58,6 +60,10 @@ static enum verb_next judge_and_install(struct script *s)
     struct db_reader in = db_reader_of(s->result, "enrol_account");
 
     if (in.set == NULL) return script_fail(s, "its privileges and settings cannot be read");
+    if (db_read_u32(&in, 0, "enrol_groups") > 0) {
+        return script_fail(s, "not enrolled: it is set up for Group Replication (group_replication_group_name) or "
+                              "Galera, which decide by themselves who may write: declare only servers without them");
+    }
     if (db_read(&in, 0, "enrol_missing") != NULL) {
         return script_fail(s, "%s lacks %s: grant it directly, not by a role (docs/accounts.md)",
                            db_text(&in, 0, "enrol_account"), db_text(&in, 0, "enrol_missing"));

@@ -170,6 +170,9 @@ enum verb_next script_refused(struct script *s, unsigned code)
     case GUARD_BOOTS_OPEN:
         return script_fail(s, "not enrolled: it boots open: put read_only=1 and skip-slave-start into its option file, "
                               "restart it, then SET GLOBAL read_only=0 on the master only (docs/servers.md)");
+    case GUARD_GALERA:
+        return script_fail(s, "not enrolled: it is a node of Galera (wsrep_on), which decides by itself who may write: "
+                              "declare only servers without it");
     case GUARD_APPLIES:
         return script_fail(s, "its applier takes long, so its channel was not changed to GTID");
     case GUARD_WRITTEN:

@@ -30,3 +30,15 @@ def test_applying_what_is_shown_changes_nothing(scene):
     group.regent("cluster", "pause", "shop")
     assert "regent switchover shop --to db1" in group.regent("cluster", "apply", path, "--untested-version")[1]
     assert_shown_is_no_news(stage)
+
+
+@pytest.mark.mysql_in_full
+def test_group_replication_is_not_enrolled(scene):
+    stage = Stage(scene, servers_n=2)
+    stage.cluster.start()
+    stage.cluster.master.sql("INSTALL PLUGIN group_replication SONAME 'group_replication.so'",
+                             "SET GLOBAL group_replication_group_name = 'aaaaaaaa-aaaa-aaaa-aaaa-aaaaaaaaaaaa'")
+    stage.group.start()
+    stage.group.add_cluster(stage.cluster.file())
+    assert stage.group.wait_cluster(lambda c: "Group Replication" in str(c), "status says why", 60)["epoch"] == 0
+    assert not any(server.has_schema("regent") for server in stage.cluster.servers)

@@ -647,6 +647,7 @@ static void test_enrol_asks_what_the_server_does_after_a_restart(void **state)
     (void)state;
     static const struct { unsigned code; const char *says, *condition; } rules[] = {
         {30010, "would acknowledge by itself after a restart", "'rpl_semi_sync_slave_enabled' AND GLOBAL_VALUE = 'ON'"},
+        {30020, "a node of Galera", "'wsrep_on' AND GLOBAL_VALUE = 'ON'"},
         {30011, "boots open: put read_only=1", "'read_only' AND GLOBAL_VALUE = 'OFF' AND GLOBAL_VALUE_ORIGIN <> 'SQL'"},
     };
     struct verb v = a_verb(VERB_ENROL);
