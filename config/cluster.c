@@ -179,7 +179,7 @@ static int check_fence(const struct fsm_cluster_spec *s, const struct yaml_file 
 
 static int check_filters(const struct fsm_cluster_spec *s, const struct yaml_file *file, struct err *e)
 {
-    const char *expected = fsm_filters_problem(s->filters, s->flavour, s->durability);
+    const char *expected = fsm_filters_problem(s->filters, s->flavour, s->replicas_from_backup);
 
     if (expected == NULL) return 0;
     return yaml_file_error(e, file->path, config_line_of(file, NULL, "filters"), "filters: expected %s", expected);

@@ -136,9 +136,9 @@ static enum fsm_code check_spec(struct fsm_apply *a, const struct fsm_cluster_sp
         return FSM_REFUSE(a, FSM_INVALID, "cluster %s: ackers is %u, expected %s", spec->name, spec->acks_n,
                           fsm_spec_acks_problem(spec));
     }
-    if (fsm_filters_problem(spec->filters, spec->flavour, spec->durability) != NULL) {
+    if (fsm_filters_problem(spec->filters, spec->flavour, spec->replicas_from_backup) != NULL) {
         return FSM_REFUSE(a, FSM_INVALID, "cluster %s: filters: expected %s", spec->name,
-                          fsm_filters_problem(spec->filters, spec->flavour, spec->durability));
+                          fsm_filters_problem(spec->filters, spec->flavour, spec->replicas_from_backup));
     }
     return check_servers(a, spec);
 }

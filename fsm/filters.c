@@ -117,7 +117,9 @@ bool fsm_filters_leave_out(const char *declared, const char *schema, const char 
     text_addf(&text, "%s.%s", schema, table);
     bool is_logged = has_rule(declared, LOG_DO, NULL) ? has_rule(declared, LOG_DO, schema)
                                                       : !has_rule(declared, LOG_IGNORE, schema);
-    if (!is_logged || has_rule(declared, IGNORE_DB, schema)) return true;
+    bool is_applied = has_rule(declared, DO_DB, NULL) ? has_rule(declared, DO_DB, schema)
+                                                      : !has_rule(declared, IGNORE_DB, schema);
+    if (!is_logged || !is_applied) return true;
     if (has_rule(declared, DO_TABLE, name)) return false;
     if (has_rule(declared, IGNORE_TABLE, name)) return true;
     if (has_pattern(declared, WILD_DO, name)) return false;
@@ -125,7 +127,7 @@ bool fsm_filters_leave_out(const char *declared, const char *schema, const char 
     return has_rule(declared, DO_TABLE, NULL) || has_rule(declared, WILD_DO, NULL);
 }
 
-const char *fsm_filters_problem(const char *declared, enum fsm_flavour flavour, enum fsm_durability durability)
+const char *fsm_filters_problem(const char *declared, enum fsm_flavour flavour, bool is_chained)
 {
     FOR_RULES(r, declared) {
         if (flavour == FLAVOUR_NDB) return "none for NDB";
@@ -134,15 +136,12 @@ const char *fsm_filters_problem(const char *declared, enum fsm_flavour flavour, 
                    "that do or ignore a db or table";
         }
         if (r.setting >= DO_TABLE && strchr(r.value, '.') == NULL) return "tables as DATABASE.TABLE";
-        if (r.setting == DO_DB || (r.setting == LOG_DO && flavour == FLAVOUR_MARIADB)) {
-            return "binlog_ignore_db or replicate_wild_do_table: this do_db setting also drops statements without a "
-                   "default database, such as Regent's own";
-        }
     }
-    if (durability == DURABILITY_LOSSLESS && fsm_filters_leave_gaps(declared, flavour)) {
-        return "binlog_ignore_db, or durability prefer-lossless: with MariaDB's replicate_ filters a failover may wait "
-               "for ever for an acker";
+    if (is_chained && fsm_filters_leave_gaps(declared, flavour)) {
+        return "binlog_ settings, or replicas_from: master: with MariaDB's replicate_ filters the replicas of a backup "
+               "do not reach the master's position";
     }
     if (!fsm_filters_leave_out(declared, "regent", "reign")) return NULL;
-    return "filters that let the schema regent through, here and on the servers: each failover writes a row there";
+    return "filters that let the schema regent through, where each failover writes a row: add it to a do list, or take "
+           "it off an ignore list, here and on the servers";
 }

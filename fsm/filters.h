@@ -6,15 +6,16 @@
 
 #include "fsm/state.h"
 
-/* What is expected in place of 'declared': a static text; NULL: it is valid, or empty. */
-const char *fsm_filters_problem(const char *declared, enum fsm_flavour flavour, enum fsm_durability durability);
+/* What is expected in place of 'declared': a static text; NULL: it is valid, or empty. 'is_chained': the replicas
+ * follow the backup. */
+const char *fsm_filters_problem(const char *declared, enum fsm_flavour flavour, bool is_chained);
 
 /* True when 'found', the filters of one binary log or one channel, are none, or exactly the declared ones of that
  * kind, in any order. Fewer would not do: a shorter list of what to keep leaves out more. */
 bool fsm_filters_allow(const char *declared, const char *found);
 
-/* True when a replica's binary log lacks the GTIDs of what it leaves out. After its promotion, a replica that stands in
- * such a gap cannot follow it (measured). MySQL logs empty transactions instead. */
+/* True when a replica's binary log lacks the GTIDs of what it leaves out (mysql/mariadb/gaps.c). MySQL logs empty
+ * transactions instead. */
 bool fsm_filters_leave_gaps(const char *declared, enum fsm_flavour flavour);
 
 /* True when the rows of that table do not reach the replicas. */

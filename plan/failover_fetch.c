@@ -3,6 +3,7 @@
  * It executes what it received, then fetches the rest from the server that holds it. Failure modes: it executes nothing
  * (another candidate that has executed it is tried, or the old master if it is back); the holder is lost (the plan
  * continues without it when the candidate proves everything by itself). */
+#include "fsm/filters.h"
 #include "lib/base/mark.h"
 #include "plan/choose.h"
 #include "plan/evidence.h"
@@ -146,6 +147,18 @@ static bool is_holder_lost(const struct work *w)
     return work_step_ms(w) >= WORK_GIVE_UP_MS && !failover_is_moving(w);
 }
 
+/* Where filters leave gaps, the holder's binary log reaches the target only by the verb APPLY. */
+static bool has_logged_target(struct work *w)
+{
+    uint8_t holder = w->plan->holder;
+    if (!fsm_filters_leave_gaps(w->cluster->filters, w->cluster->flavour)) return true;
+    if (position_contains(w->cluster->flavour, evidence_self(w->in->view, holder)->facts.binlog, w->plan->target)) {
+        return true;
+    }
+    work_target(work_ask(w, holder, VERB_APPLY), w->plan->target);
+    return work_is_done(w, holder, VERB_APPLY);
+}
+
 void failover_catch_up(struct work *w)
 {
     uint8_t to = w->plan->to;
@@ -165,7 +178,7 @@ void failover_catch_up(struct work *w)
         return;
     }
     if (fail_idle(w, VERB_CATCH_UP)) return;
-    struct verb *v = work_ask(w, to, VERB_CATCH_UP);
+    struct verb *v = has_logged_target(w) ? work_ask(w, to, VERB_CATCH_UP) : NULL;
     work_source(w, v, w->plan->holder);
     work_target(v, w->plan->target);
     if (failover_is_lost(w, to, FAILOVER_LOST_MS)) (void)failover_fail_if_stuck(w, VERB_CATCH_UP);

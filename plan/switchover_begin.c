@@ -1,6 +1,7 @@
 /* Whether a switchover can begin, with which candidate and which acker; and its description for operators. PURE. */
 #include <string.h>
 
+#include "fsm/filters.h"
 #include "fsm/kind.h"
 #include "plan/ackers.h"
 #include "plan/advice.h"
@@ -76,6 +77,8 @@ static fsm_set find_unready(const struct work *w)
 static uint8_t choose_next_acker(const struct work *w, uint8_t to)
 {
     if (w->cluster->acks_n > 1) return w->cluster->master;
+    /* Below the candidate a replica would not get the positions of what that leaves out. */
+    if (fsm_filters_leave_gaps(w->cluster->filters, w->cluster->flavour)) return w->cluster->master;
     fsm_set except = choose_ackers(w->cluster) | find_unready(w);
     uint8_t acker = w->cluster->durability == DURABILITY_ASYNC ? FSM_SERVER_NONE : choose_acker(w, to, except);
     return acker != FSM_SERVER_NONE ? acker : w->cluster->master;

@@ -125,6 +125,8 @@ struct verb {
     char link[FSM_NAME_SIZE];      /* CUT, LINK, UNLINK: the whole name of a link. */
     uint8_t source_cluster;        /* LINK, ROUTE: its replication account logs in. */
     struct verb_route route;
+    bool has_filters;              /* The cluster declares filters, */
+    bool has_gaps;                 /* which leave gaps in the binary logs of its replicas (fsm/filters.h). */
     bool is_mixed;                 /* FETCH_TAIL, UNDO: transactions of other clusters may lie among the tail. */
     bool is_async;                 /* PROMOTE: no semi-sync, no acker. LINK, UNLINK: the closed server has none. */
     bool is_acker;                 /* FOLLOW: replica flag on. FREEZE: it will follow while it is locked. */

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "fsm/brake.h"
+#include "fsm/filters.h"
 #include "fsm/kind.h"
 #include "lib/base/mark.h"
 #include "lib/base/mutant.h"
@@ -111,6 +112,8 @@ struct verb *work_ask_again(struct work *w, uint8_t server, enum verb_kind kind)
         .epoch = w->plan->epoch,
         /* On the server that becomes master, and on one that stops being master. */
         .ends_locks = kind == VERB_CLOSE || (fsm_plan_moves_master(w->plan) && server == w->plan->to),
+        .has_filters = w->cluster->filters[0] != '\0',
+        .has_gaps = fsm_filters_leave_gaps(w->cluster->filters, w->cluster->flavour),
         .deadline_ms = deadline_ms(w->cluster->flavour, kind),
     };
     (void)TEXT_COPY(v->identity, s->identity);

@@ -1,5 +1,4 @@
 /* What "lossless now" does not cover: declared filters, and what the probe may not read. PURE but for the JSON. */
-#include "fsm/filters.h"
 #include "request/report.h"
 
 static void add_unknown(const struct report_cluster *c, fsm_set servers, const char *what, const char *grant,
@@ -29,9 +28,6 @@ static void add_declared(const struct fsm_cluster *cluster, json_t *lines)
     struct text text = TEXT_ON(buffer);
     if (cluster->filters[0] == '\0') return;
     text_addf(&text, "not replicated, as declared: what is left out by %s", cluster->filters);
-    if (fsm_filters_leave_gaps(cluster->filters, cluster->flavour)) {
-        text_add(&text, ". A replica that lags at such a transaction cannot follow a new master");
-    }
     MUST(json_array_append_new(lines, report_string(buffer)) == 0);
 }
 

@@ -125,6 +125,7 @@ static void write_row(void *arg, unsigned step, const struct db_result *answer, 
     struct writing *w = arg;
     struct checkup *c = w->c;
     uint32_t valid_ms = c->spec.timeout_ms > VALID_MIN_MS ? c->spec.timeout_ms : VALID_MIN_MS;
+    if (step == BEGIN && c->spec.filters[0] != '\0') text_add(sql, "USE regent;\n"); /* For the do_db filters. */
     if (step == BEGIN) checkup_write_begin(c->spec.flavour, valid_ms, sql);
     else if (step == END) take_write(c, answer);
     else if (answer->status == DB_OK && is_still_master(c)) checkup_write_row(&w->write, sql);

@@ -95,6 +95,7 @@ static enum verb_next make_fence(struct script *s)
     add_first_guard(s);
     script_signal_unless(s, is_no_galera, GUARD_GALERA);
     maria_need(&s->sql, ENROL_MARIADB_PRIVILEGES);
+    if (verb->has_gaps) maria_need(&s->sql, "SELECT 'BINLOG REPLAY' AS p");
     add_boot_check(s, "rpl_semi_sync_slave_enabled", "ON", GUARD_BOOTS_ACKER);
     if (verb->takes_as_it_runs) text_add(&s->sql, ask_boots_open);
     else add_boot_check(s, "read_only", "OFF", GUARD_BOOTS_OPEN);
@@ -117,6 +118,7 @@ static enum verb_next make_fence(struct script *s)
 
 static enum verb_next make_reign(struct script *s)
 {
+    script_use_schema(s);
     script_block(s);
     text_add(&s->sql, "DECLARE EXIT HANDLER FOR SQLEXCEPTION BEGIN SET SESSION sql_log_bin = 0; RESIGNAL; END;\n");
     script_guard(s);

@@ -36,6 +36,10 @@ bool maria_has_written(const struct script *s);
 bool maria_has_own_transactions(const struct script *s);
 bool maria_can_resume(const struct script *s);
 
+/* gaps.c */
+bool maria_log_position(struct script *s);
+void maria_start_in_gap(struct script *s, const char *channel);
+
 /* verb_own.c */
 script_fn maria_judge_own, maria_forget_own, maria_commit_empty;
 

@@ -56,6 +56,10 @@ struct dialect {
      * May be NULL. */
     void (*end_half)(struct script *s, const char *channel);
     void (*prepare_source)(struct script *s); /* PROMOTE, once replication is stopped. May be NULL. */
+    /* Only for a verb with has_gaps. The first begins a request that logs the executed position; false: there is no
+     * need, and nothing was written. The second starts both threads, from a position that the source has not logged. */
+    bool (*log_position)(struct script *s);
+    void (*start_in_gap)(struct script *s, const char *channel);
     void (*make_reign)(struct script *s);     /* Creates regent.reign if it is missing; logged if the session is. */
     /* Saves the settings 'names' ("'a', 'b'") in regent.former, with 'guard' before each statement. */
     void (*keep_former)(struct script *s, void (*guard)(struct script *s), const char *names);

@@ -22,6 +22,8 @@ enum {
     STAGE_NO_SOURCE = 1u << 5,
     STAGE_SHARED = 1u << 6, /* The source has refused the server's own account. */
     STAGE_RESUMED = 1u << 7,
+    STAGE_LOGGED = 1u << 20, /* REJOIN uses the bits between. */
+    STAGE_STRICT = 1u << 21,
 };
 
 /* True when the applier of the only channel can be started without its receiver. */
@@ -180,6 +182,7 @@ enum verb_next script_apply(struct script *s)
     const struct view_facts *facts = s->facts;
     const char *target = s->run->verb.target;
 
+    if (script_has_executed(s) && script_logs_position(s, STAGE_LOGGED)) return script_send(s);
     if (MUTANT(open_unapplied) || script_has_executed(s)) return script_done(s);
     if (script_is_past(s)) return script_fail_past(s, "not to be promoted");
     if (!script_contains(s, s->run->reading.received, target)) {
@@ -251,7 +254,8 @@ static enum verb_next point_at_source(struct script *s, const char *flag)
     script_start_outside(s);
     if (own != NULL) s->dialect->change_source(s, name, own->user, own->password);
     else s->dialect->change_source(s, name, run->repl_user, run->repl_password);
-    script_on_channel(s, "START", name, "");
+    if (run->verb.has_gaps) s->dialect->start_in_gap(s, name);
+    else script_on_channel(s, "START", name, "");
     s->run->secret = true;
     return script_send(s);
 }
@@ -308,6 +312,7 @@ static enum verb_next point(struct script *s, bool is_acker)
         return script_fail(s, "the server has transactions of its own (%s): it must be rewound or rebuilt first",
                            facts->binlog);
     }
+    if (script_logs_position(s, STAGE_LOGGED)) return script_send(s);
     s->run->stage |= STAGE_POINTED;
     return point_at_source(s, flag);
 }
@@ -362,8 +367,18 @@ static enum verb_next point_again(struct script *s, bool is_acker)
 
 /* --- CATCH_UP, FOLLOW --- */
 
+/* A session that is ended within start_in_gap() leaves the mode off. True: a request is begun. */
+static bool restores_strict_mode(struct script *s)
+{
+    if (!s->run->verb.has_gaps || s->facts->gtid_strict || !script_once(s, STAGE_STRICT)) return false;
+    script_block(s);
+    script_set_global(s, words_for(s->facts, WORD_GTID_MODE), "1");
+    return true;
+}
+
 enum verb_next script_catch_up(struct script *s)
 {
+    if (restores_strict_mode(s)) return script_send(s);
     if (is_idle_source(s) && script_once(s, STAGE_NO_SOURCE)) return script_stop_being_source(s);
     if (script_has_executed(s)) {
         if (!script_is_receiving(s->facts)) return script_done(s);
@@ -414,8 +429,10 @@ static bool is_at_freeze(const struct script *s)
 enum verb_next script_follow(struct script *s)
 {
     bool is_acker = s->run->verb.is_acker;
+    const char *flag = is_acker ? "1" : "0";
     bool was_touched = (s->run->stage & (STAGE_POINTED | STAGE_RESTARTED)) != 0;
 
+    if (restores_strict_mode(s)) return script_send(s);
     if (is_at_freeze(s) && script_once(s, STAGE_RESUMED)) return s->dialect->resume_at_freeze(s);
     if (is_idle_source(s) && script_once(s, STAGE_NO_SOURCE)) return script_stop_being_source(s);
     if (has_own_account_failed(s)) return point_again(s, is_acker);
@@ -425,14 +442,15 @@ enum verb_next script_follow(struct script *s)
     if (is_halted(s) && !is_to_detach) return start_applier(s);
     /* The receiver gave up, or was stopped: restart it. If that fails, point() sets source, account and password. */
     bool has_ended = is_set_up(s) && !is_following(s) && !may_be_torn(s) && !s->dialect->has_own_transactions(s);
-    if (has_ended && script_once(s, STAGE_RESTARTED)) return restart_receiver(s, is_acker ? "1" : "0");
+    bool may_be_in_gap = s->run->verb.has_gaps && script_has_all_received(s); /* Only point() gets it out. */
+    if (has_ended && !may_be_in_gap && script_once(s, STAGE_RESTARTED)) return restart_receiver(s, flag);
     if (!is_following(s)) return point(s, is_acker);
     if (needs_other_account(s)) return point_again(s, is_acker);
     if (s->facts->channels[0].io != VIEW_IO_YES) return script_poll(s, "the receiver to connect");
     if (s->facts->replica_enabled == is_acker && s->facts->replica_on == is_acker) return script_done(s);
     if (was_touched) return script_poll(s, "the semi-sync replica status to follow its flag");
     s->run->stage |= STAGE_RESTARTED;
-    return restart_receiver(s, is_acker ? "1" : "0");
+    return restart_receiver(s, flag);
 }
 
 /* --- DETACH --- */

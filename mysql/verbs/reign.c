@@ -8,7 +8,8 @@
 #include "mysql/verbs/verbs.h"
 #include "plan/position.h"
 
-enum { STAGE_DID = 1u << 0, STAGE_EVENTS = 1u << 1, STAGE_OUTSIDE = 1u << 2, STAGE_CUT_OFF = 1u << 3 };
+enum { STAGE_DID = 1u << 0, STAGE_EVENTS = 1u << 1, STAGE_OUTSIDE = 1u << 2, STAGE_CUT_OFF = 1u << 3,
+       STAGE_LOGGED = 1u << 4 };
 
 enum { MARK_NO_TX = 0, MARK_STARTED = 1 };
 
@@ -142,6 +143,7 @@ enum verb_next script_promote(struct script *s)
     if (script_is_receiving(facts)) {
         return script_fail(s, "not promoted: its receiver runs, so it was started again after it was revoked");
     }
+    if (script_logs_position(s, STAGE_LOGGED)) return script_send(s);
     if (is_source_set(s) && !script_is_applying(facts)) return script_done(s);
     if (!script_once(s, STAGE_DID)) return script_fail(s, "the settings of a master do not show after they were set");
     return make_source(s);
@@ -212,6 +214,7 @@ static enum verb_next insert_reign(struct script *s)
 
     s->run->mark[MARK_NO_TX] = s->facts->no_tx;
     s->run->mark[MARK_STARTED] = s->facts->started_s;
+    script_use_schema(s);
     /* Clusters that get a channel, now or later, share the table, so each takes keys of its own. */
     text_addf(&s->sql,
               "SET SESSION sql_log_bin = 1, %swait_timeout = 30, auto_increment_increment = %d,"

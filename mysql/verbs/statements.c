@@ -97,6 +97,16 @@ void script_on_channel(struct script *s, const char *action, const char *channel
     s->dialect->on_channel(s, action, channel, part);
 }
 
+void script_use_schema(struct script *s)
+{
+    if (s->run->verb.has_filters) text_add(&s->sql, "USE regent;\n");
+}
+
+bool script_logs_position(struct script *s, unsigned stage)
+{
+    return s->run->verb.has_gaps && script_once(s, stage) && s->dialect->log_position(s);
+}
+
 void script_signal_unless(struct script *s, const char *condition, enum script_guard code)
 {
     s->dialect->signal_unless(s, condition, (int)code);

@@ -34,6 +34,11 @@ enum verb_next script_next(const struct dialect *dialect, struct verb_run *run, 
 /* Ends the verb, or begins it again, for the error 'code' of a guard or of the server. */
 enum verb_next script_refused(struct script *s, unsigned code);
 
+/* Before a block that logs: the do_db filters judge a statement by its default database. */
+void script_use_schema(struct script *s);
+/* Once for 'stage', where filters leave gaps: true when it has begun a request that logs the executed position. */
+bool script_logs_position(struct script *s, unsigned stage);
+
 script_fn script_revoke, script_apply, script_catch_up, script_promote, script_follow, script_attached,
     script_reign_row, script_open, script_protect, script_count, script_clear, script_tune, script_stop_being_source;
 script_fn script_fail_replay; /* UNDO: ends the verb, since the account may not replay events. */

@@ -78,7 +78,7 @@ static void wrong_filters_are_refused(void **state)
         {"binlog_ignore_db=", "SETTING=NAME"},
         {"binlog_ignore_db=a binlog_ignore_db=b", "SETTING=NAME"},
         {"replicate_ignore_table=t", "DATABASE.TABLE"},
-        {"replicate_do_db=shop,regent", "default database"},
+        {"replicate_do_db=shop", "schema regent"},
         {"binlog_do_db=shop", "schema regent"},
         {"replicate_wild_ignore_table=re%.%", "schema regent"},
         {DECLARED DECLARED DECLARED, "158 characters"},
@@ -89,11 +89,11 @@ static void wrong_filters_are_refused(void **state)
         assert_int_not_equal(parse(wrong[i][0], &spec, &e), 0);
         assert_non_null(strstr(e.text, wrong[i][1]));
     }
-    assert_null(fsm_filters_problem("binlog_do_db=shop,regent", FLAVOUR_MYSQL, DURABILITY_ASYNC));
-    assert_non_null(fsm_filters_problem("binlog_do_db=shop,regent", FLAVOUR_MARIADB, DURABILITY_ASYNC));
-    assert_non_null(fsm_filters_problem("binlog_ignore_db=cache", FLAVOUR_NDB, DURABILITY_ASYNC));
-    assert_null(fsm_filters_problem(DECLARED, FLAVOUR_MYSQL, DURABILITY_LOSSLESS));
-    assert_non_null(fsm_filters_problem(DECLARED, FLAVOUR_MARIADB, DURABILITY_LOSSLESS));
+    assert_null(fsm_filters_problem("replicate_do_db=shop,regent", FLAVOUR_MYSQL, true));
+    assert_null(fsm_filters_problem("binlog_do_db=shop,regent", FLAVOUR_MARIADB, true));
+    assert_non_null(fsm_filters_problem("binlog_ignore_db=cache", FLAVOUR_NDB, false));
+    assert_null(fsm_filters_problem(DECLARED, FLAVOUR_MARIADB, false));
+    assert_non_null(strstr(fsm_filters_problem(DECLARED, FLAVOUR_MARIADB, true), "replicas_from: master"));
 }
 
 static void filters_need_version_3(void **state)
