@@ -12,6 +12,9 @@ from test_privileged import INSERT, numbers, set_up, wait_alarm
 
 ACCOUNTS = ("GRANT ALL ON *.* TO webshop", "CREATE USER plain IDENTIFIED BY 'x'", "GRANT ALL ON shop.* TO plain")
 DRY_RUN = ("switchover", "shop", "--dry-run")
+# As on a disk. Else the whole session may fall between two samples of a loaded machine.
+SLOW_COMMITS = {"mariadb": "SET GLOBAL binlog_commit_wait_usec = 30000, GLOBAL binlog_commit_wait_count = 2",
+                "mysql": "SET GLOBAL binlog_group_commit_sync_delay = 30000"}
 STYLES = pytest.mark.parametrize("is_pooled", (True, False), ids=("pooled", "connecting"))
 
 
@@ -50,8 +53,8 @@ def needs(stage):
 def test_on_the_master(scene, is_pooled):
     stage, _ = set_up(scene, *ACCOUNTS, servers_n=3)
     db1 = stage.cluster.master
-    if not is_pooled:  # A commit as slow as on a disk, or it may fall between the samples of a loaded machine.
-        db1.sql("SET GLOBAL binlog_commit_wait_usec = 30000, GLOBAL binlog_commit_wait_count = 2")
+    if not is_pooled:
+        db1.sql(SLOW_COMMITS["mariadb"])
     with client(db1, "webshop", 3, is_pooled):
         assert "webshop@127.0.0.1 seems to write" in regent(stage, "switchover", "shop", "--yes", code=5)
     assert needs(stage) == {("switchover", None), ("switchover", "db2"), ("switchover", "db3"),
@@ -97,8 +100,10 @@ def test_on_a_replica(scene, is_pooled):
     stage.cluster.wait_caught_up(db1, [db3])
     if scene.flavour == "mysql":
         db3.sql("SET GLOBAL super_read_only = 0")
+    if not is_pooled:
+        db3.sql(SLOW_COMMITS[scene.flavour])
     with client(db3, "webshop", 3, is_pooled) as done:
-        wait_alarm(stage, "db3: ", "webshop")
+        wait_alarm(stage, "db3: ", "webshop@127.0.0.1 wrote there")
     assert db3.value("(SELECT COUNT(*) FROM shop.orders)") >= len(done)
 
 
