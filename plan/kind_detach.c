@@ -22,7 +22,7 @@
 
 enum { STEP_MS = 4000, RETRY_MS = 2000 };
 
-static const char lost[] = "acker-lost";
+static const char lost[] = STOPPED_LOST_VERDICT;
 
 /* The newest plan that may have made 'server' an acker, and so may have changed its account; NULL: none is kept. */
 static const struct fsm_plan *find_attachment(const struct work *w, uint8_t server)
@@ -82,6 +82,7 @@ static const char *find_verdict(const struct work *w, uint8_t server)
 {
     if (!fsm_set_has(choose_reached(w), server)) return lost;
     const struct view_channel *ch = &evidence_self(w->in->view, server)->facts.channels[0];
+    if (ch->io == VIEW_IO_NO && stopped_by_plan(w, server) && !stopped_by_hand(w, server)) return STOPPED_LEFT_VERDICT;
     return ch->io != VIEW_IO_NO && !ch->applier ? STOPPED_APPLIER_VERDICT : "acker-surplus";
 }
 

@@ -21,6 +21,7 @@
 enum {
     LASTING_MS = 900,  /* MySQL that shuts down shows stopped threads to one last probe. */
     PENDING_MS = 3000, /* No command waits longer for the record. */
+    LOST_MS = 30000,   /* From a plan that has lost an acker to the DETACH of that one, at most. */
 };
 
 static const struct view_facts *facts_of(const struct work *w, uint8_t server)
@@ -35,12 +36,26 @@ bool stopped_by_restart(enum fsm_flavour flavour, const struct view_channel *cha
     return channel->io == VIEW_IO_NO && !channel->applier && has_forgotten;
 }
 
+/* DETACH starts nothing, and its token replaces that of the plan which has stopped the server. */
+static bool hides_failed_plan(const struct work *w, const struct fsm_plan *detach)
+{
+    if (!text_equal(detach->verdict, STOPPED_LOST_VERDICT)) return text_equal(detach->verdict, STOPPED_LEFT_VERDICT);
+    for (const struct fsm_plan *p = work_plans(w); p < work_plans(w) + FSM_PLANS_MAX; p++) {
+        if (p->token == 0 || p->token >= detach->token || p->cluster != detach->cluster) continue;
+        if (p->state == PLAN_STATE_FINISHED || !plan_kind_find(p->kind)->stops_receivers) continue;
+        if (detach->started.us / 1000 - p->ended.us / 1000 > LOST_MS) continue;
+        if (fsm_plan_moves_master(p) || p->from == detach->from || p->acker == detach->from) return true;
+    }
+    return false;
+}
+
 bool stopped_by_plan(const struct work *w, uint8_t server)
 {
     const struct view_facts *f = facts_of(w, server);
     const struct fsm_plan *p = fsm_plan_find(w->in->state, f->token);
     if (p == NULL || p->cluster != w->in->cluster || f->has_resumed) return false;
     if (text_equal(p->verdict, STOPPED_APPLIER_VERDICT)) return f->channels[0].applier;
+    if (p->kind == PLAN_DETACH) return hides_failed_plan(w, p);
     return plan_kind_find(p->kind)->stops_receivers && (p->state != PLAN_STATE_FINISHED || p->kind == PLAN_HALT);
 }
 

@@ -7,6 +7,9 @@
 
 /* The verdict of a plan DETACH that has to stop a receiver, because the applier is stopped. */
 #define STOPPED_APPLIER_VERDICT "applier-stopped"
+/* Of one whose server an earlier plan has left stopped; and of one whose server cannot be read. */
+#define STOPPED_LEFT_VERDICT "replica-left"
+#define STOPPED_LOST_VERDICT "acker-lost"
 
 /* True when no thread of the channel was started since its server was. */
 bool stopped_by_restart(enum fsm_flavour flavour, const struct view_channel *channel);

@@ -245,6 +245,26 @@ static void a_receiver_that_a_failover_has_left_is_started(void **state)
     assert_true(s->receiving);
 }
 
+static void a_detach_does_not_hide_a_failed_plan(void **state)
+{
+    (void)state;
+    struct world_server *s = begin_with_stop(DB2, 0);
+    s->applier = s->never_attaches = true;
+    s->replica_flag = false;
+    for (int i = 0; i < 1000 && w->verbs[DB2].verb.kind != VERB_FOLLOW; i++) world_tick(w);
+    world_run(w, 100);
+    s->receiving = false;
+    s->frozen = true;
+    s->down_at = w->now;
+    world_run(w, 6000);
+    s->frozen = false;
+    world_run(w, 3000);
+    assert_int_equal(fsm_plan_find(w->state, s->token)->kind, PLAN_DETACH);
+    s->never_attaches = false;
+    world_run(w, 70000);
+    assert_true(s->receiving);
+}
+
 static void only_its_name_hands_it_back(void **state)
 {
     (void)state;
@@ -306,6 +326,7 @@ int main(void)
         T(a_former_acker_needs_only_its_applier_started), T(only_its_name_hands_it_back),
         T(maintenance_waits_for_the_record), T(wrong_records_are_refused),
         T(a_receiver_that_a_failover_has_left_is_started), T(a_broken_acker_is_replaced_until_it_is_repaired),
+        T(a_detach_does_not_hide_a_failed_plan),
     };
     return cmocka_run_group_tests_name("plan_stopped", tests, NULL, NULL);
 }
