@@ -94,6 +94,7 @@ enum fsm_code fsm_apply_server_state(struct fsm_apply *a)
     if (code != FSM_OK) return code;
     if (c->reason[0] == '\0') return FSM_REFUSE(a, FSM_INVALID, "a quarantine needs a reason");
     fsm_quarantine(a, cluster, server, c->reason);
+    cluster->servers[server].is_errant = c->is_errant;
     return FSM_OK;
 }
 

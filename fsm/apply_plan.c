@@ -189,6 +189,9 @@ static void enact_set_aside(const struct fsm_step_context *s)
                   (unsigned long long)s->plan->token, fsm_step_name(s->plan->step));
     }
     fsm_quarantine_set(s->a, s->cluster, s->c->set_aside, buffer);
+    for (uint8_t i = 0; i < s->cluster->servers_n; i++) {
+        if (fsm_set_has(s->c->set_aside, i)) s->cluster->servers[i].is_errant = s->c->is_errant;
+    }
 }
 
 static void note_step(struct fsm_apply *a, const struct fsm_step_context *s, const struct fsm_kind_step *row)

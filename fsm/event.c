@@ -95,7 +95,7 @@ void fsm_quarantine(struct fsm_apply *a, struct fsm_cluster *cluster, uint8_t se
     struct text text = TEXT_ON(buffer);
 
     s->state = SERVER_QUARANTINED;
-    s->is_judged = false;
+    s->is_errant = s->is_judged = false;
     FSM_TEXT_SET(s->reason, reason);
     text_addf(&text, "%s is quarantined: %s", s->name, reason);
     fsm_event_add(a, &(struct fsm_note){cluster, "server.quarantined", buffer, ""});

@@ -7,9 +7,17 @@
 #include "fsm/kind_parts.h"
 #include "fsm/version.h"
 
+/* The commands of version 2 have no field for it. Their mark is these bytes, which are frozen with that format. */
+static bool has_mark_of_version_2(const struct fsm_server *server)
+{
+    static const char mark[] = "has errant transactions, which its master never had";
+
+    return strncmp(server->reason, mark, strlen(mark)) == 0;
+}
+
 bool fsm_server_is_errant(const struct fsm_server *server)
 {
-    return server->state == SERVER_QUARANTINED && strstr(server->reason, FSM_ERRANT) == server->reason;
+    return server->state == SERVER_QUARANTINED && (server->is_errant || has_mark_of_version_2(server));
 }
 
 /* This quarantine may end by itself, so it must not replace another one. */
@@ -49,6 +57,7 @@ static void quarantine(const struct fsm_step_context *s)
     if (!may_judge(&s->cluster->servers[s->plan->from])) return;
     text_addf(&reason, FSM_ERRANT ": %s", s->c->reason);
     fsm_quarantine(s->a, s->cluster, s->plan->from, buffer);
+    s->cluster->servers[s->plan->from].is_errant = true;
     s->cluster->servers[s->plan->from].is_judged = s->c->next == STEP_DONE;
 }
 

@@ -364,6 +364,7 @@ struct fsm_server {
     struct fsm_window window;
     fsm_set stray_ackers;           /* Of its former reigns, never seen stopped (fsm/strays.c). Since version 2. */
     bool has_moved;                 /* Channels from it may name an earlier address. Since version 2. */
+    bool is_errant;                 /* For fsm_server_is_errant(). Since version 3. */
     bool is_judged;                 /* Its last quarantine came from reading its transactions. Since version 3. */
     bool ends_by_kill;              /* For fsm_fences_by_acks(). Since version 2. */
     uint32_t leaving;               /* FSM_LEAVE_*; 0: it stays. Since version 2. */

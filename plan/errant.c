@@ -254,13 +254,15 @@ static bool would_skip(const struct work *w, uint8_t server)
     return false;
 }
 
-const char *errant_reason(const struct work *w, fsm_set servers)
+bool errant_add_reason(const struct work *w, fsm_set servers, struct text *t)
 {
     for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
         if (!fsm_set_has(servers, i) || !would_skip(w, i)) continue;
-        return "has GTIDs that another server is still to use, and would skip those transactions: rebuild it";
+        text_add(t, "has GTIDs that another server is still to use, and would skip those transactions: rebuild it");
+        return false;
     }
-    return ERRANT_REASON;
+    text_add(t, ERRANT_REASON);
+    return w->in->state->version >= FSM_VERSION_NEUTRALISE;
 }
 
 static const struct view_observation *read_master(const struct work *w)
@@ -339,7 +341,8 @@ bool errant_set_aside(struct work *w)
         work_look_again(w);
         if (!work_is_read_since(w, i) || !is_certain(w, i, master) || neutralise_is_near(w, i)) continue;
         struct text reason = propose(w, i, SERVER_QUARANTINED);
-        text_addf(&reason, "%s (", errant_reason(w, FSM_BIT(i)));
+        w->update->command.u.server_state.is_errant = errant_add_reason(w, FSM_BIT(i), &reason);
+        text_add(&reason, " (");
         errant_add(w, facts_of(w, i)->executed, &reason);
         text_add(&reason, ")");
         WORK_WHY(w, "%s has errant transactions: no longer an acker or a candidate", work_name(w, i));

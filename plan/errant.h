@@ -41,8 +41,9 @@ bool errant_check(const struct work *w, uint8_t server, uint8_t master, struct t
 bool errant_set_aside(struct work *w);
 bool errant_release(struct work *w);
 
-/* The reason for a quarantine of 'servers': ERRANT_REASON, or a text that asks for a rebuild. */
-const char *errant_reason(const struct work *w, fsm_set servers);
+/* Appends the reason for a quarantine of 'servers': ERRANT_REASON, or a text that asks for a rebuild. Returns the
+ * field is_errant of its command. */
+bool errant_add_reason(const struct work *w, fsm_set servers, struct text *t);
 /* True when it was quarantined for ERRANT_REASON. */
 bool errant_is_quarantined(const struct fsm_server *server);
 

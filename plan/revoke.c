@@ -517,7 +517,7 @@ static void add_evidence(const struct work *w, const struct revoke *r, struct fs
         for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
             if (w->cluster->servers[i].state != SERVER_MEMBER) step->set_aside &= ~FSM_BIT(i);
         }
-        text_add(&reason, errant_reason(w, step->set_aside));
+        step->is_errant = errant_add_reason(w, step->set_aside, &reason);
         return;
     }
     if (r->unsaved != 0) {

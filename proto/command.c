@@ -73,6 +73,7 @@ static int encode_server_state(command_message *m, const struct fsm_cmd_server_s
     body.server = fields_bytes(c->server);
     body.state = (uint32_t)c->state;
     body.reason = fields_bytes(c->reason);
+    body.is_errant = c->is_errant;
     m->server_state = &body;
     return fields_pack(&m->base, data, size);
 }
@@ -166,6 +167,7 @@ static int encode_plan_step(command_message *m, const struct fsm_cmd_plan_step *
     body.acker = c->acker;
     body.partners = c->partners;
     body.target = fields_bytes(c->target);
+    body.is_errant = c->is_errant;
     body.n_found = parts.found_n;
     body.found = parts.found_pointers;
     body.n_identities = parts.identities_n;
@@ -409,6 +411,7 @@ static void decode_server_state(struct fields *f, const Regent__Command__ServerS
     FIELDS_TEXT(f, m->cluster, c->cluster);
     FIELDS_TEXT(f, m->server, c->server);
     c->state = FIELDS_ENUM(f, m->state, fsm_server_state);
+    c->is_errant = m->is_errant;
     FIELDS_TEXT(f, m->reason, c->reason);
 }
 
@@ -491,6 +494,7 @@ static void decode_plan_step(struct fields *f, const Regent__Command__PlanStep *
     c->acker = fields_server(f, "acker", m->acker);
     c->partners = fields_set(f, "partners", m->partners);
     FIELDS_POSITION(f, m->target, c->target);
+    c->is_errant = m->is_errant;
     decode_found(f, m, c);
     decode_identities(f, m, c);
     c->set_aside = fields_set(f, "set_aside", m->set_aside);

@@ -78,6 +78,7 @@ static void read_server(struct fields *f, const Regent__Snapshot__Server *m, str
     s->started_s = m->started_s;
     s->relaxed_s = m->relaxed_s;
     s->has_moved = m->has_moved;
+    s->is_errant = m->is_errant;
     s->is_judged = m->is_judged;
     s->ends_by_kill = m->ends_by_kill;
     s->leaving = m->leaving;

@@ -61,6 +61,7 @@ static void fill_server(Regent__Snapshot__Server *m, const struct fsm_server *s)
     m->maintenance = s->maintenance;
     m->stopped = (uint32_t)s->stopped;
     m->has_moved = s->has_moved;
+    m->is_errant = s->is_errant;
     m->is_judged = s->is_judged;
     m->ends_by_kill = s->ends_by_kill;
     m->leaving = s->leaving;

@@ -537,6 +537,8 @@ static void test_no_rebuild_before_the_judgement(void **arg)
     run(5800);
     world_input(w, &in, outcomes);
     assert_int_equal(work.cluster->servers[2].state, SERVER_QUARANTINED);
+    assert_true(work.cluster->servers[2].is_errant);
+    world_cluster(w)->servers[2].reason[0] = 'H'; /* The wording decides nothing. */
     assert_has(report(2), "access denied");
     assert_false(errant_wants_rebuild(&work, 2));
     w->servers[2].hides_log = false;
