@@ -59,13 +59,23 @@ static bool ask(const struct local_login *login, const char *sql, struct local_r
     return local_run(login, &(struct local_request){.sql = sql, .timeout_s = TIMEOUT_S}, row, &e) == 0;
 }
 
+/* No column has that position. It is the last number of the error in any wording; the relay log has to confirm it. */
+static uint32_t find_end(const char *error)
+{
+    static const char digits[] = "0123456789";
+    uint32_t end = 0;
+    for (const char *at = error; (at = strpbrk(at, digits)) != NULL; at += strspn(at, digits)) {
+        end = (uint32_t)strtoull(at, NULL, 10);
+    }
+    return end;
+}
+
 static bool read_failed_event(const struct local_login *login, const struct local_row *status, struct search *s)
 {
-    static const char mark[] = "end_log_pos "; /* No column has that position. */
-    const char *end = strstr(local_cell(status, "Last_SQL_Error"), mark);
+    uint32_t end = find_end(local_cell(status, "Last_SQL_Error"));
     struct local_row row = {0};
     char path[PATH_MAX];
-    if (end == NULL || !text_equal(local_cell(status, "Last_SQL_Errno"), "1032")) return false;
+    if (end == 0 || !text_equal(local_cell(status, "Last_SQL_Errno"), "1032")) return false;
     bool has_base = ask(login, "SELECT IFNULL(@@relay_log_basename, @@datadir) AS base", &row);
     const char *base = local_cell(&row, "base"), *slash = strrchr(base, '/');
     (void)snprintf(path, sizeof path, "%.*s/%s", slash != NULL ? (int)(slash - base) : 0, base,
@@ -73,8 +83,7 @@ static bool read_failed_event(const struct local_login *login, const struct loca
     local_row_fini(&row);
     FILE *log = has_base ? fopen(path, "re") : NULL;
     if (log == NULL) return false;
-    bool is_found = find_event(log, strtoll(local_cell(status, "Relay_Log_Pos"), NULL, 10),
-                               (uint32_t)strtoull(end + strlen(mark), NULL, 10), s);
+    bool is_found = find_event(log, strtoll(local_cell(status, "Relay_Log_Pos"), NULL, 10), end, s);
     (void)fclose(log);
     return is_found;
 }
