@@ -22,6 +22,7 @@ static const struct cause {
     {DOUBT_BY_COPY, "copy", "a rebuild from a copy of files"},
     {DOUBT_BY_UNDO, "undo", "an undo of its last transactions"},
     {DOUBT_BY_CUT, "cut", "a start that may have cut its binary log"},
+    {DOUBT_BY_REPEAT, "repeat", "an errant statement that may have made it execute a transaction twice"},
     {DOUBT_BY_RESTART, "restart", "a restart"},
 };
 
@@ -96,6 +97,15 @@ static void record(struct fsm_apply *a, const struct fsm_cluster *cluster, const
     fsm_event_add(a, &(struct fsm_note){cluster, kind, text->base, ""});
 }
 
+/* Mostly nothing has happened, and most servers have only InnoDB. So the server stays in use, without an event. */
+static void add_routine(const struct fsm_apply *a, struct fsm_doubt *doubt, uint32_t cause)
+{
+    if (!fsm_doubt_keeps_out(doubt)) doubt->state = DOUBT_COUNTS;
+    doubt->id = fsm_token_at(a->state, a->index);
+    doubt->causes |= cause;
+    FSM_TEXT_SET(doubt->text, "");
+}
+
 void fsm_doubt_add(struct fsm_apply *a, struct fsm_cluster *cluster, uint8_t server, uint32_t cause)
 {
     struct fsm_server *s = &cluster->servers[server];
@@ -105,6 +115,10 @@ void fsm_doubt_add(struct fsm_apply *a, struct fsm_cluster *cluster, uint8_t ser
 
     if (a->state->version < FSM_VERSION_DOUBTS) return;
     if (fsm_doubt_is_final(doubt)) return; /* No check would end it. */
+    if ((cause & DOUBT_BY_ROUTINE) != 0) {
+        add_routine(a, doubt, cause);
+        return;
+    }
     if (doubt->state == DOUBT_NOT_COMPARED) doubt->causes = 0; /* That doubt has ended. */
     doubt->id = fsm_token_at(a->state, a->index);
     doubt->causes |= cause;
@@ -150,18 +164,12 @@ struct change {
     struct text text; /* Of its event. */
 };
 
-/* Most restarts are clean, and most servers have only InnoDB. So the server stays in use, without an event. */
 static enum fsm_code start(struct change *x)
 {
-    struct fsm_doubt *doubt = &x->s->doubt;
     bool is_restart = x->s->started_s != 0 && x->s->started_s != x->c->id;
 
     x->s->started_s = x->c->id;
-    if (!is_restart || fsm_doubt_is_final(doubt)) return FSM_OK;
-    if (!fsm_doubt_keeps_out(doubt)) doubt->state = DOUBT_COUNTS;
-    doubt->id = fsm_token_at(x->a->state, x->a->index);
-    doubt->causes |= DOUBT_BY_RESTART;
-    FSM_TEXT_SET(doubt->text, "");
+    if (is_restart) fsm_doubt_add(x->a, x->cluster, x->server, DOUBT_BY_RESTART);
     return FSM_OK;
 }
 
@@ -222,8 +230,8 @@ static void find_difference(struct change *x)
     bool has_other_table = known->is_found && !text_equal(known->table, x->c->table);
 
     x->s->doubt.state = DOUBT_DIFFERS;
-    /* Such tables often differ long before a restart. That counts as if a verification had found it. */
-    if (x->s->doubt.causes == DOUBT_BY_RESTART || x->server == x->cluster->master) forget(x->s);
+    /* Such tables often differ long before, on all replicas. That counts as if a verification had found it. */
+    if (fsm_doubt_is_routine(&x->s->doubt) || x->server == x->cluster->master) forget(x->s);
     known->is_found = true;
     FSM_TEXT_SET(known->table, has_other_table ? "" : x->c->table);
     text_addf(&x->text, "%s differs from %s: %s", x->s->name,

@@ -32,6 +32,11 @@ static inline bool fsm_doubt_keeps_out(const struct fsm_doubt *doubt)
     return doubt->state != fsm_doubt_state_none && doubt->state != DOUBT_COUNTS && doubt->state != DOUBT_NOT_COMPARED;
 }
 
+static inline bool fsm_doubt_is_routine(const struct fsm_doubt *doubt)
+{
+    return (doubt->causes & ~(uint32_t)DOUBT_BY_ROUTINE) == 0;
+}
+
 /* True when only new data, or an operator's word, ends it. */
 static inline bool fsm_doubt_is_final(const struct fsm_doubt *doubt)
 {

@@ -70,6 +70,11 @@ static void enact_prepare(const struct fsm_step_context *s)
     if (s->c->next == STEP_DONE) return;
     FSM_TEXT_SET(s->plan->target, s->c->target);
     FSM_TEXT_SET(s->plan->reason, s->c->reason);
+    /* S9: MariaDB refuses a transaction that was under way only when it logs it. DDL and changes of tables without
+     * transactions are done by then, and are done again after the reset. */
+    if (s->cluster->flavour == FLAVOUR_MARIADB && s->c->reason[0] != '\0') {
+        fsm_doubt_add(s->a, s->cluster, s->plan->from, DOUBT_BY_REPEAT);
+    }
 }
 
 static void enact_cure(const struct fsm_step_context *s)

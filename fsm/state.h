@@ -323,7 +323,9 @@ enum {
     DOUBT_BY_HAND = 16,
     DOUBT_BY_CRASH = 32,
     DOUBT_BY_RESTART = 64,
-    DOUBT_BY_ANY = 127,
+    DOUBT_BY_REPEAT = 128,
+    DOUBT_BY_ANY = 255,
+    DOUBT_BY_ROUTINE = DOUBT_BY_RESTART | DOUBT_BY_REPEAT, /* These may hit all servers at once, which stay in use. */
 };
 
 #define FSM_DOUBT_STATES(X)                                                                                           \

@@ -85,7 +85,7 @@ json_t *order_for_check(const struct plan_input *input, uint8_t server, enum fsm
     uint32_t causes = doubt->causes;
     json_t *order = begin_order(input, servers, e);
     json_t *more = json_pack("{s:s, s:b, s:b, s:I, s:o}", "check", fsm_check_name(check), "copy",
-                             (causes & DOUBT_BY_COPY) != 0, "undo", (causes & DOUBT_BY_UNDO) != 0,
+                             (causes & (DOUBT_BY_COPY | DOUBT_BY_REPEAT)) != 0, "undo", (causes & DOUBT_BY_UNDO) != 0,
                              "cut_job", (json_int_t)((causes & DOUBT_BY_CUT) != 0 ? doubt->cut_job : 0),
                              "replication", replication);
     if (order != NULL) MUST(json_object_update(order, more) == 0);

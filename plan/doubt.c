@@ -97,7 +97,7 @@ static const char *find_master_problem(const struct work *w, bool *is_lasting)
     uint8_t witness = doubt_find_witness(w->in);
     const struct fsm_doubt *doubt = &w->cluster->servers[w->cluster->master].doubt;
     /* The rows of an undo are named on the server that is compared, and that is the witness here. */
-    *is_lasting = fsm_doubt_next_check(doubt) == CHECK_PART && doubt->causes != DOUBT_BY_RESTART;
+    *is_lasting = fsm_doubt_next_check(doubt) == CHECK_PART && !fsm_doubt_is_routine(doubt);
     if (*is_lasting) return "it has become the master";
     if (witness == FSM_SERVER_NONE) return "no replica can be compared with it";
     return awaits_agent(w, witness) || awaits_agent(w, w->cluster->master) ? "an agent is away" : NULL;

@@ -126,6 +126,18 @@ static void test_stopped_applier_stays_stopped(void **arg)
     }
 }
 
+static void test_doubt_precedes_the_reset_and_keeps_the_candidate(void **arg)
+{
+    struct world *w = begin(1, true);
+    const struct fsm_doubt *doubt = &world_cluster(w)->servers[1].doubt;
+    (void)arg;
+    for (int i = 0; i < 500 && doubt->causes == 0; i++) world_tick(w);
+    assert_int_equal(doubt->causes, DOUBT_BY_REPEAT);
+    assert_int_not_equal(w->servers[1].wrote_by, 0);
+    assert_int_equal(doubt->state, DOUBT_COUNTS);
+    assert_int_equal(world_end_clean(w), 0);
+}
+
 static void test_rebuild_waits_for_the_judgement_and_an_error(void **arg)
 {
     struct world *w = begin(2, false);
@@ -154,6 +166,7 @@ int main(void)
         cmocka_unit_test(test_each_one_must_be_read),
         cmocka_unit_test(test_a_hole_is_found),
         cmocka_unit_test(test_stopped_applier_stays_stopped),
+        cmocka_unit_test(test_doubt_precedes_the_reset_and_keeps_the_candidate),
         cmocka_unit_test(test_rebuild_waits_for_the_judgement_and_an_error),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
