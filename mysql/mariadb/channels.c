@@ -32,7 +32,8 @@ void maria_start_applier(struct script *s, const char *channel)
 {
     if (s->facts->outside_n > 0) return;
     script_guard(s);
-    text_add(&s->sql, "IF EXISTS (SELECT 1 FROM information_schema.PROCESSLIST WHERE COMMAND = 'Slave_IO') THEN\n");
+    text_add(&s->sql, "IF EXISTS (SELECT 1 FROM information_schema.PROCESSLIST WHERE STATE = 'Connecting to master'"
+                      " OR COMMAND = 'Slave_IO') THEN\n"); /* It has that name only after its first connection. */
     maria_add_statement(&s->sql, "START SLAVE", channel, "SQL_THREAD");
     text_add(&s->sql, ";\nEND IF;\n");
 }

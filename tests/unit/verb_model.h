@@ -243,7 +243,8 @@ static void check_guards(bool is_aside)
                                 : "IS_USED_LOCK('regent.control') <=> CONNECTION_ID()";
     static const char *const changes[] = {"STOP ",  "START ",     "CHANGE ",
                                           "RESET ", "SET GLOBAL", "INSERT INTO regent.reign"};
-    static const char asks[] = "IF EXISTS (SELECT 1 FROM information_schema.PROCESSLIST WHERE COMMAND = 'Slave_IO')";
+    static const char asks[] = "IF EXISTS (SELECT 1 FROM information_schema.PROCESSLIST"
+                               " WHERE STATE = 'Connecting to master' OR COMMAND = 'Slave_IO')";
     static char copy[VERB_SQL_SIZE];
     const char *before = "";
     char newer[80], older[80];
