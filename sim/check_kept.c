@@ -122,6 +122,7 @@ static void on_undo(void *arg, struct mysqld *m, const struct mysqld_trx *trx)
     unsigned server = 0;
     while (cs->site->servers[server] != m) server++;
     cs->lives[server] = 0; /* It has less than before, as it should. */
+    if (trx->kind == MYSQLD_TRX_NO_ROWS) return;
     if (!mysqld_is_within(m, cs->saved[server], trx))
         world_break(cs->site->world, WORLD_SAFETY, "S5: %u-%u-%llu was undone on %s before it was saved", trx->domain,
                     trx->server, (unsigned long long)trx->seq, name_of(cs, server));

@@ -313,6 +313,7 @@ static bool is_errant(const struct check_site *cs, const struct fsm_cluster *c, 
     mysqld_binlog_pos(cs->site->servers[server], &logged);
     for (unsigned i = 0; i < logged.n; i++) {
         if (is_of_listed_master(cs, c, &logged.d[i])) continue;
+        if (mysqld_changes_no_row(cs->site->servers[server], &logged.d[i])) continue;
         MARK(sim_replica_is_errant);
         return true;
     }

@@ -339,6 +339,19 @@ void mysqld_write_errant(struct mysqld *m, uint64_t write_id)
     if (sim_process(m->sim, m->node) == SIM_RUNNING && m->is_ready && !m->read_locker) commit_begin(m, NULL, &t);
 }
 
+static void on_flush(void *arg)
+{
+    mysqld_flush(arg);
+}
+
+void mysqld_flush(struct mysqld *m)
+{
+    struct mysqld_trx t = {.domain = m->now.domain_id, .server = m->now.server_id, .kind = MYSQLD_TRX_NO_ROWS};
+    if (sim_process(m->sim, m->node) != SIM_RUNNING || !m->is_ready || m->read_locker) return;
+    if (m->commits.active_n > 0) (void)sim_after(m->sim, m->node, SIM_MS, on_flush, m);
+    else commit_begin(m, NULL, &t);
+}
+
 void mysqld_set_source_flag(struct mysqld *m, bool on)
 {
     if (sim_process(m->sim, m->node) == SIM_RUNNING && m->is_ready) commit_enable(m, on);
@@ -445,9 +458,21 @@ bool mysqld_follows(const struct mysqld *m, sim_node source)
     return mysqld_is_up(m) && c->exists && c->source == source && c->io == IO_YES && !c->is_stopping && c->sql;
 }
 
+bool mysqld_changes_no_row(const struct mysqld *m, const struct gtid_domain *gtid)
+{
+    size_t at = log_find(&m->log, gtid);
+    return at != SIZE_MAX && m->log.e[at].t.kind == MYSQLD_TRX_NO_ROWS;
+}
+
+/* That is no excuse for a cluster without a master: Regent has to cure it. */
+static bool is_stopped_by_flush(const struct mysqld *m)
+{
+    return m->channel.sql_errno == 1950 && m->log.n > 0 && m->log.e[m->log.n - 1].t.kind == MYSQLD_TRX_NO_ROWS;
+}
+
 unsigned mysqld_applier_error(const struct mysqld *m)
 {
-    return m->channel.exists && !is_stopped_by_tear(&m->channel) ? m->channel.sql_errno : 0;
+    return m->channel.exists && !is_stopped_by_tear(&m->channel) && !is_stopped_by_flush(m) ? m->channel.sql_errno : 0;
 }
 
 bool mysqld_knows_received(const struct mysqld *m)
@@ -493,7 +518,7 @@ unsigned mysqld_waiting_n(const struct mysqld *m)
 static bool executes(const struct mysqld *m)
 {
     const struct channel *c = &m->channel;
-    return c->relay.head == c->relay.n || (c->sql && c->sql_errno == 0);
+    return c->relay.head == c->relay.n || (c->sql && c->sql_errno == 0) || is_stopped_by_flush(m);
 }
 
 /* The last one tells of all before it: who has it has come the same way. */
@@ -504,10 +529,13 @@ static bool holds_all(const struct mysqld *m, const struct mysqld *other)
         if (!mysqld_holds(m, &r->e[i].t)) return false;
     for (unsigned i = 0; is_mysql(m) && i < other->log.last.n; i++) { /* There, the last one of each UUID. */
         const struct gtid_domain *d = &other->log.last.d[i];
+        if (mysqld_changes_no_row(other, d)) continue;
         if (!mysqld_holds(m, &(struct mysqld_trx){.domain = d->domain, .server = d->server, .seq = d->seq}))
             return false;
     }
-    return m == other || other->log.n == 0 || mysqld_holds(m, &other->log.e[other->log.n - 1].t);
+    size_t n = other->log.n;
+    while (n > 0 && other->log.e[n - 1].t.kind == MYSQLD_TRX_NO_ROWS) n--;
+    return m == other || n == 0 || mysqld_holds(m, &other->log.e[n - 1].t);
 }
 
 bool mysqld_has_all(const struct mysqld *m, const struct mysqld *other)
@@ -518,13 +546,12 @@ bool mysqld_has_all(const struct mysqld *m, const struct mysqld *other)
 bool mysqld_can_follow(const struct mysqld *m, const struct mysqld *source)
 {
     size_t purged_n = source->log.purged_n;
-    bool is_broken = m->channel.sql_errno != 0 && !is_stopped_by_tear(&m->channel);
-    if (!executes(m) || is_broken || !holds_all(source, m)) return false;
+    if (!executes(m) || mysqld_applier_error(m) != 0 || !holds_all(source, m)) return false;
     if (is_mysql(m)) return set_refusal(source, &m->log.last) == NULL;
     if (purged_n > 0 && !has(m, &source->log.e[purged_n - 1].t)) return false;
     for (unsigned i = 0; i < m->log.last.n; i++) {
         const struct gtid_domain *own = &m->log.last.d[i], *applied = pos_find(&m->log.applied, own->domain);
-        if (!applied || applied->seq < own->seq) return false;
+        if ((!applied || applied->seq < own->seq) && !mysqld_changes_no_row(m, own)) return false;
     }
     return true;
 }

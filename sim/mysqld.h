@@ -98,6 +98,8 @@ int64_t mysqld_hung_us(const struct mysqld *m);
 /* A person writes here as root, read-only or not: an errant transaction when it is a replica. 'write_id' as in a
  * client's INSERT. Nothing when it does not run. */
 void mysqld_write_errant(struct mysqld *m, uint64_t write_id);
+/* A person types FLUSH PRIVILEGES. It is logged between two transactions, and interrupts none. */
+void mysqld_flush(struct mysqld *m);
 /* A person drops stored procedures of Regent; 'which' has a bit for each. */
 void mysqld_drop_procedures(struct mysqld *m, uint32_t which);
 /* A person switches semi-sync off on a master, or on again: SET GLOBAL rpl_semi_sync_master_enabled. */
@@ -133,7 +135,7 @@ void mysqld_drop_tail(struct mysqld *m, const char *target);
 
 /* --- for the checkers (true at this instant, at no cost to the server) ------------------------------------- */
 
-enum mysqld_trx_kind { MYSQLD_TRX_WRITE = 1, MYSQLD_TRX_REIGN, MYSQLD_TRX_SCHEMA };
+enum mysqld_trx_kind { MYSQLD_TRX_WRITE = 1, MYSQLD_TRX_REIGN, MYSQLD_TRX_SCHEMA, MYSQLD_TRX_NO_ROWS };
 
 struct mysqld_trx {
     uint32_t domain, server;
@@ -181,7 +183,8 @@ int64_t mysqld_heard_us(const struct mysqld *m);
 /* It lives, its receiver is connected to 'source', and its applier runs. */
 bool mysqld_follows(const struct mysqld *m, sim_node source);
 /* Errno with which the applier stopped; 0: none. */
-unsigned mysqld_applier_error(const struct mysqld *m);
+unsigned mysqld_applier_error(const struct mysqld *m); /* But for one that a FLUSH has caused. */
+bool mysqld_changes_no_row(const struct mysqld *m, const struct gtid_domain *gtid);
 /* It can say how far it has received: it has forgotten after a restart, and its relay log is not empty. */
 bool mysqld_knows_received(const struct mysqld *m);
 /* It has written nothing of its own since it follows, what it received is executed or will be, 'source' has all that it

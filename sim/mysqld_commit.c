@@ -105,7 +105,7 @@ static void write_group(struct mysqld *m)
     m->flushed_n = m->log.n;
     while (m->flushed_n > 0 && !(m->log.e[m->flushed_n - 1].t.flags & F_ENGINE)) m->flushed_n--;
     for (struct committer *c = cs->logged.first; c; c = c->next) {
-        if (!c->is_applier) c->t.seq = gtid_next_seq(m);
+        if (c->t.seq == 0) c->t.seq = gtid_next_seq(m);
         c->asks_for_ack = cs->is_on;
         c->index = log_append(&m->log, &c->t, sim_now_us(m->sim));
     }

@@ -22,6 +22,9 @@ static void parse_threads(struct parser *x, enum op op)
     if (op == OP_RESET_ALL) parse_expect(x, "ALL");
     unsigned threads = parse_accept(x, "IO_THREAD") ? THREAD_IO : parse_accept(x, "SQL_THREAD") ? THREAD_SQL : 3;
     emit(x, op, threads, 0, 0);
+    if (parse_accept_of(x, OF_MARIADB, "UNTIL master_gtid_pos =")) {
+        emit(x, OP_UNTIL, 0, 0, parse_literal(x, TOKEN_TEXT));
+    }
     parse_for_channel(x, name);
 }
 
@@ -96,6 +99,7 @@ bool parse_replication(struct parser *x)
     else if (parse_accept_either(x, "START SLAVE", "START REPLICA")) parse_threads(x, OP_START);
     else if (parse_accept_either(x, "RESET SLAVE", "RESET REPLICA")) parse_threads(x, OP_RESET_ALL);
     else if (parse_accept_either(x, "RESET MASTER", "RESET BINARY LOGS AND GTIDS")) parse_reset_binlog(x);
+    else if (parse_accept_of(x, OF_MARIADB, "SET GLOBAL gtid_binlog_state =")) parse_skip(x); /* undo_reset_log() */
     else if (parse_accept_either(x, "CHANGE MASTER", "CHANGE REPLICATION SOURCE")) parse_change(x);
     else if (parse_accept_of(x, OF_MARIADB, "SHOW RELAYLOG")) parse_relay_log(x);
     else if (parse_accept_either(x, "SHOW MASTER STATUS", "SHOW BINARY LOG STATUS")) emit(x, OP_SHOW_BINLOG, 0, 0, 0);

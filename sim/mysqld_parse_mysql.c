@@ -77,12 +77,20 @@ static void parse_missing(struct parser *x)
     emit_one_cell(x, "procedures_missing");
 }
 
+static void parse_empty(struct parser *x)
+{
+    emit(x, OP_EMPTY, 1, 0, parse_literal(x, TOKEN_TEXT));
+    parse_expect_all(x, "; BEGIN ; COMMIT ; SET gtid_next = AUTOMATIC");
+}
+
 bool parse_mysql(struct parser *x)
 {
     if (parse_accept_of(x, OF_MYSQL, "CREATE PROCEDURE")) parse_procedure(x);
     else if (parse_accept_of(x, OF_MYSQL, "DROP PROCEDURE IF EXISTS"))
         emit(x, OP_PROCEDURE, ROUTINE_DROP, parse_procedure_name(x), 0);
     else if (parse_accept_of(x, OF_MYSQL, "CALL")) parse_call(x);
+    else if (parse_accept_of(x, OF_MYSQL, "SET gtid_next =")) parse_empty(x);
+    else if (parse_accept_of(x, OF_MYSQL, "FLUSH ENGINE LOGS")) emit(x, OP_EMPTY, 0, 0, 0);
     else if (parse_accept_of(x, OF_MYSQL, "SELECT epochs AS reign_epochs ,")) parse_missing(x);
     else return parse_accept_all(x, "SET NAMES utf8mb4 COLLATE utf8mb4_general_ci") || skip_unread(x);
     return true;

@@ -396,6 +396,7 @@ struct channel {
     char host[HOST_SIZE], user[64], password[64];
     uint16_t port;
     bool gtid;
+    struct pos until; /* START SLAVE UNTIL; empty: no end. */
     uint32_t heartbeat_us, retry_s;
     uint64_t tries_max;    /* SOURCE_RETRY_COUNT; 0: for ever. */
     uint32_t uuid_id;      /* The server of Source_UUID; 0: not known. */

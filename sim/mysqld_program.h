@@ -28,6 +28,8 @@ enum op {
     OP_ACCOUNT, /* a: 1 to lock it, c: the user's literal */
     OP_STOP, OP_START, OP_RESET_ALL, OP_RESET_MASTER, OP_CHANGE,
     OP_FENCE_UPDATE, OP_FENCE_INSERT, OP_REIGN_INSERT, OP_WRITE, OP_DDL,
+    OP_UNTIL, /* c: the literal of the position */
+    OP_EMPTY, /* a: 1 with gtid_next, c: its literal */
     OP_FLUSH, /* a: 0 BINARY LOGS, 1 TABLES WITH READ LOCK */
     OP_PROCEDURE, /* a: enum routine, b: name, c: its end (CREATE), the number of arguments (CALL) */
     OP_END

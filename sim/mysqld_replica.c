@@ -210,6 +210,7 @@ static void take_events(struct mysqld *m, const struct peer_message *message)
     for (unsigned i = 0; i < message->n; i++) {
         const struct mysqld_trx *t = &message->t[i];
         if (is_mysql(m) && t->server == m->now.server_id) continue;
+        if (c->until.n > 0 && !pos_has(&c->until, t)) continue;
         if (!pos_find(&c->before, t->domain)) pos_set(&c->before, t->domain, t->server, t->seq - 1);
         relay_add(&c->relay, t, sim_now_us(m->sim));
         pos_set(&c->received, t->domain, t->server, t->seq);
@@ -438,7 +439,9 @@ void applier_committed(struct mysqld *m)
     c->is_applying = false;
     apply_schema(m, &c->relay.e[c->relay.head].t);
     c->relay.head++;
-    if (c->sql_is_stopping) applier_stopped(m);
+    bool is_at_end = c->until.n > 0 && pos_contains(&m->log.applied, &c->until);
+    if (is_at_end && c->io != IO_NO) receiver_ended(m);
+    if (c->sql_is_stopping || is_at_end) applier_stopped(m);
     else applier_look(m);
 }
 
@@ -454,6 +457,7 @@ unsigned replica_start_threads(struct mysqld *m, bool io, bool sql)
     }
     if (io && c->io == IO_NO) {
         c->io = IO_CONNECTING;
+        c->until.n = 0;
         c->io_errno = 0;
         c->io_error[0] = '\0';
         c->tries_n = 0;

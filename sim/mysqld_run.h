@@ -68,6 +68,7 @@ enum outcome perform_reign(struct session *s);
 enum outcome perform_fence_update(struct session *s);
 enum outcome perform_fence_insert(struct session *s);
 enum outcome perform_ddl(struct session *s, enum ddl ddl);
+enum outcome perform_empty(struct session *s, const char *gtid); /* NULL: the next one. */
 enum outcome perform_flush(struct session *s);
 enum outcome perform_read_lock(struct session *s);
 enum outcome perform_account(struct session *s, const char *user, bool is_lock);

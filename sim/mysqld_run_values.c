@@ -363,6 +363,7 @@ bool perform_value(struct session *s, const struct code *c)
     case OP_LOOP_ADD: case OP_LOOP_NEXT: case OP_KILL: case OP_SET_BEGIN: case OP_ROW: case OP_SET_OK:
     case OP_SHOW_CHANNELS: case OP_SHOW_RELAY: case OP_SHOW_BINLOG: case OP_SHOW_SESSIONS:
     case OP_STOP: case OP_START: case OP_RESET_ALL: case OP_RESET_MASTER: case OP_CHANGE:
+    case OP_UNTIL: case OP_EMPTY:
     case OP_FENCE_UPDATE: case OP_FENCE_INSERT: case OP_REIGN_INSERT: case OP_WRITE: case OP_DDL: case OP_FLUSH:
     case OP_END: break;
     }

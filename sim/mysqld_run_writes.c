@@ -158,6 +158,18 @@ enum outcome perform_ddl(struct session *s, enum ddl ddl)
     return perform_commit(s, &t);
 }
 
+enum outcome perform_empty(struct session *s, const char *gtid)
+{
+    struct mysqld_trx t = new_trx(s, MYSQLD_TRX_NO_ROWS, 0, 0);
+    struct pos before, pos;
+    if (gtid == NULL) return perform_commit(s, &t);
+    MUST(set_parse(&before, &pos, gtid) && pos.n == 1);
+    t.domain = pos.d[0].domain;
+    t.server = pos.d[0].server;
+    t.seq = pos.d[0].seq;
+    return s->frame.stage < 2 && pos_has(&s->m->log.last, &t) ? next(s) : perform_commit(s, &t);
+}
+
 /* FLUSH BINARY LOGS needs the lock of the group that is being written, and that one may wait behind an ack. */
 enum outcome perform_flush(struct session *s)
 {

@@ -75,11 +75,24 @@ static void fetch(struct session *s, size_t first, const char *obstacle)
     *reply_set(s) = (struct db_set){FSM_PIECES_MAX, UNDO_COLUMNS_N, undo_columns, a->cells, 0};
 }
 
-/* Each transaction of the model changes a row. */
-static void judge_own(struct session *s)
+static bool is_harmless(const struct log *log, const struct undo *u)
 {
-    static const char *cells[UNDO_OWN_COLUMNS_N] = {"a change of rows in shop.writes", "0"};
-    *reply_set(s) = (struct db_set){1, UNDO_OWN_COLUMNS_N, undo_own_columns, cells, 0};
+    struct pos after, until;
+    uint64_t n = 0;
+    MUST(undo_is_mysql(u) ? set_parse(&after, &until, u->gtids) : pos_parse(&after, u->after));
+    for (size_t i = 0; i < log->n; i++) {
+        const struct mysqld_trx *t = &log->e[i].t;
+        if (pos_has(&after, t) || (undo_is_mysql(u) && !pos_has(&until, t))) continue;
+        if (t->kind != MYSQLD_TRX_NO_ROWS || i < log->purged_n) return false;
+        n++;
+    }
+    return n > 0;
+}
+
+static void judge_own(struct session *s, const struct undo *u)
+{
+    static const char *cells[][UNDO_OWN_COLUMNS_N] = {{"a change of rows in shop.writes", "0"}, {"FLUSH", "1"}};
+    *reply_set(s) = (struct db_set){1, UNDO_OWN_COLUMNS_N, undo_own_columns, cells[is_harmless(&s->m->log, u)], 0};
 }
 
 void undo_perform(struct session *s, const struct undo *u)
@@ -87,7 +100,7 @@ void undo_perform(struct session *s, const struct undo *u)
     struct mysqld *m = s->m;
     struct log *log = &m->log;
     if (u->own_n > 0) {
-        judge_own(s);
+        judge_own(s, u);
         return;
     }
     size_t first = undo_is_mysql(u) ? 0 : find_tail(log, u->after);
@@ -117,11 +130,16 @@ void undo_perform(struct session *s, const struct undo *u)
     log_rebuild(log);
 }
 
+static bool leaves_nothing(const struct mysqld *m, const struct mysqld_trx *t)
+{
+    return (t->flags & F_UNDONE) || (!is_mysql(m) && t->kind == MYSQLD_TRX_NO_ROWS);
+}
+
 void undo_reset_log(struct mysqld *m)
 {
     struct log *log = &m->log;
     size_t n = log->n;
-    for (; n > 0 && (log->e[n - 1].t.flags & F_UNDONE); n--) {
+    for (; n > 0 && leaves_nothing(m, &log->e[n - 1].t); n--) {
         if (m->on_undo) m->on_undo(m->on_undo_arg, m, &log->e[n - 1].t);
     }
     log->purged_n = log->published_n = log->synced_n = m->flushed_n = n;

@@ -96,6 +96,7 @@ static const struct {
     {"fault server-clock", nemesis_server_clock},
     {"fault purge", nemesis_purge},
     {"fault errant", nemesis_errant},
+    {"fault flush", nemesis_flush},
     {"fault operator-failover", nemesis_operator_failover},
     {"fault blow", nemesis_blow},
     {"fault meddle", nemesis_meddle},

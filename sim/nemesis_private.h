@@ -122,7 +122,7 @@ void nemesis_ask_failover(const struct victim *v, uint8_t to);
 
 fault_fn nemesis_transfer, nemesis_kill_server, nemesis_power_server, nemesis_pause_server, nemesis_stop_server,
     nemesis_server_disk, nemesis_server_applier, nemesis_server_logins, nemesis_server_clock, nemesis_purge,
-    nemesis_errant, nemesis_meddle, nemesis_operator_failover;
+    nemesis_errant, nemesis_flush, nemesis_meddle, nemesis_operator_failover;
 /* Starts the dead process, on a host that is switched on; nothing when it lives. */
 void nemesis_start_server(struct sim *sim, struct mysqld *m);
 /* In a world that has healed a person changes what commits wait for, for good. */

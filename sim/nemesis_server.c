@@ -243,6 +243,13 @@ void nemesis_errant(struct nemesis *n)
     mysqld_write_errant(v.m, id);
 }
 
+void nemesis_flush(struct nemesis *n)
+{
+    struct victim v = some_server(n);
+    SIM_TRACE(n->sim, v.node, "FLUSH PRIVILEGES");
+    mysqld_flush(v.m);
+}
+
 /* --- operators ---------------------------------------------------------------------------------------------------- */
 
 static void ignore_index(void *arg, int status, uint64_t index)
