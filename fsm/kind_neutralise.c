@@ -1,7 +1,8 @@
 /* NEUTRALISE: judges the transactions that a replica has and its master lacks. PURE.
  *
  * PREPARE reads them; its reason is their statement. If the plan ends there, the replica is quarantined. Else they
- * change no row: at CATCH_UP the master takes their GTIDs, or at APPLY the replica forgets them. */
+ * change no row: at CATCH_UP the master takes their GTIDs, or at APPLY the replica forgets them. An end without a
+ * reason changes no server; its target has the GTIDs that a failover may pass over. */
 #include <string.h>
 
 #include "fsm/kind_parts.h"
@@ -67,7 +68,7 @@ static void enact_prepare(const struct fsm_step_context *s)
     bool loses_position = s->c->next == STEP_APPLY && s->cluster->flavour != FLAVOUR_MARIADB;
 
     if (s->c->reason[0] != '\0' && (s->c->next == STEP_DONE || loses_position)) quarantine(s);
-    if (s->c->next == STEP_DONE) return;
+    if (s->c->next == STEP_DONE && s->c->reason[0] != '\0') return;
     FSM_TEXT_SET(s->plan->target, s->c->target);
     FSM_TEXT_SET(s->plan->reason, s->c->reason);
     /* S9: MariaDB refuses a transaction that was under way only when it logs it. DDL and changes of tables without

@@ -48,7 +48,7 @@ bool choose_is_errant(const struct work *w, const char *position)
     const struct fsm_cluster *c = w->cluster;
     const struct fsm_reign *reign = fsm_reign_current(c);
     struct position_authors authors = {0};
-    if (c->flavour != FLAVOUR_MARIADB) return errant_is_in(w, position);
+    if (c->flavour != FLAVOUR_MARIADB) return errant_hinders(w, position);
     if (reign == NULL || !reign->lossless) return false;
     for (const struct fsm_reign *r = c->reigns; r < c->reigns + c->reigns_n; r++) {
         /* The candidate of a switchover writes nothing before it is opened. */
@@ -103,7 +103,7 @@ static const char *find_problem(const struct work *w, uint8_t server, bool is_na
         MARK(choose_applier_stopped);
         return broken;
     }
-    if (errant_is_in(w, choose_received(w, server))) return "it has errant transactions: see regent status";
+    if (errant_hinders(w, choose_received(w, server))) return "it has errant transactions: see regent status";
     if (choose_is_errant(w, f->executed)) {
         return "it has a transaction that is not its master's: save its data directory, then rebuild it";
     }
@@ -295,7 +295,7 @@ static bool can_acknowledge(const struct work *w, uint8_t server, uint8_t to)
     /* A master that stays has all that a stopped acker has, so there is no reason to start that one. */
     if (to == from ? stopped_by_hand(w, server) : stopped_is_spared(w, server)) return false;
     if (!evidence_reached(w->cluster, w->in->view, server) || filter_problem(w, server) != NULL) return false;
-    if (sick_replica_problem(w, server) != NULL || errant_is_in(w, choose_received(w, server))) return false;
+    if (sick_replica_problem(w, server) != NULL || errant_hinders(w, choose_received(w, server))) return false;
     const struct view_facts *f = facts_of(w, server);
     const struct view_channel *ch = first_channel(f);
     /* An acker attaches only after it has executed all that it received. */

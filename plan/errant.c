@@ -6,6 +6,7 @@
  * was master once, and gtid_next lets any server write under any UUID. */
 #include "plan/errant.h"
 
+#include "fsm/job.h"
 #include "fsm/kind.h"
 #include "fsm/version.h"
 #include "gtid/gtid.h"
@@ -168,6 +169,26 @@ bool errant_is_in(const struct work *w, const char *position)
 {
     struct gtid_set errant;
     return find(w, position, &errant);
+}
+
+static bool find_hindering(const struct work *w, const char *position, struct gtid_set *rest)
+{
+    if (!find(w, position, rest)) return false;
+    for (uint8_t i = 0; i < w->cluster->servers_n; i++) explain(rest, neutralise_harmless(w, i));
+    return rest->sids_n > 0;
+}
+
+bool errant_hinders(const struct work *w, const char *position)
+{
+    struct gtid_set errant;
+    return find_hindering(w, position, &errant);
+}
+
+bool errant_has_unread(const struct work *w, uint8_t server)
+{
+    const struct view_facts *f = facts_of(w, server);
+    struct gtid_set errant;
+    return find_hindering(w, f->executed, &errant) && gtid_set_has_uuid(&errant, f->mysql.uuid);
 }
 
 void errant_leave_out(const struct work *w, char position[FSM_GTID_SIZE])
@@ -383,12 +404,31 @@ bool errant_release(struct work *w)
     return false;
 }
 
+bool errant_release_harmless(struct work *w)
+{
+    for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
+        const struct fsm_server *s = &w->cluster->servers[i];
+        if (!errant_is_quarantined(s) || s->is_judged || fsm_job_runs(&s->job) || !is_replica(w, i)) continue;
+        if (fsm_set_has(choose_given_up(w), i) || filter_problem(w, i) != NULL) continue;
+        if (!errant_is_in(w, choose_received(w, i)) || errant_hinders(w, choose_received(w, i))) continue;
+        struct text reason = propose(w, i, SERVER_MEMBER);
+        text_add(&reason, "its errant transactions change no row");
+        WORK_WHY(w, "the errant transactions of %s change no row: it is a member again", s->name);
+        return true;
+    }
+    return false;
+}
+
 /* --- telling --- */
 
 static void add_ways(const struct work *w, uint8_t server, struct text *t)
 {
     const char *cluster = w->cluster->name, *name = work_name(w, server), *master = work_name(w, w->cluster->master);
     if (read_master(w) == NULL) {
+        if (neutralise_helps_failover(w, server)) {
+            neutralise_add_outlook(w, server, t);
+            text_add(t, ". Else ");
+        }
         text_addf(t, "bring back %s; or, to keep them: ", master);
         if (w->cluster->servers[server].state != SERVER_MEMBER) {
             text_addf(t, "regent server trust %s %s, ", cluster, name);
@@ -410,7 +450,7 @@ static bool report_mariadb(const struct work *w, uint8_t server, struct text *t)
     const struct fsm_server *s = &w->cluster->servers[server];
     if (!errant_is_quarantined(s) && !neutralise_is_pending(w, server)) return false;
     /* Without a master the relay log must stay, and the advice for that comes first. */
-    if (s->state == SERVER_MEMBER && read_master(w) == NULL) return false;
+    if (s->state == SERVER_MEMBER && read_master(w) == NULL && !neutralise_helps_failover(w, server)) return false;
     text_addf(t, "%s (", s->state == SERVER_MEMBER ? ERRANT_REASON : s->reason);
     errant_add_of(w, server, t);
     text_add(t, "): ");
@@ -442,7 +482,7 @@ bool errant_report(const struct fsm_state *state, const struct fsm_cluster *clus
     if (cluster->flavour == FLAVOUR_MARIADB) return report_mariadb(&w, server, t);
     if (!errant_is_quarantined(&cluster->servers[server])) {
         if (cluster->plan != 0 || !is_suspect(&w, server)) return false;
-        if (!errant_is_in(&w, choose_received(&w, server))) return false;
+        if (!errant_hinders(&w, choose_received(&w, server))) return false;
         if (read_master(&w) != NULL && !is_certain(&w, server, read_master(&w))) return false;
     }
     if (!has_unknown(&w, choose_received(&w, server))) {

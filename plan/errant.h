@@ -17,7 +17,12 @@
 /* True when 'position' has transactions that nothing attributes to the master of a listed reign. For a position that is
  * newer than the probes, that is only a suspicion. */
 bool errant_is_in(const struct work *w, const char *position);
-/* Removes them from 'position'. */
+/* The same, but for those that were read after the loss of the master, and change no row. A failover passes over them:
+ * they stay out of its target, and the new master has them, or takes their GTIDs. */
+bool errant_hinders(const struct work *w, const char *position);
+/* True when 'server' has written some that hinder. */
+bool errant_has_unread(const struct work *w, uint8_t server);
+/* Removes all errant ones from 'position'. */
 void errant_leave_out(const struct work *w, char position[FSM_GTID_SIZE]);
 /* Appends them, or the first of many. */
 void errant_add(const struct work *w, const char *position, struct text *t);
@@ -40,6 +45,8 @@ bool errant_check(const struct work *w, uint8_t server, uint8_t master, struct t
 /* Beside an open master: quarantines a replica that has some, or releases one that is cured. True when it proposed. */
 bool errant_set_aside(struct work *w);
 bool errant_release(struct work *w);
+/* Before a failover: releases one that was quarantined unread, and has none that hinder. */
+bool errant_release_harmless(struct work *w);
 
 /* Appends the reason for a quarantine of 'servers': ERRANT_REASON, or a text that asks for a rebuild. Returns the
  * field is_errant of its command. */

@@ -17,4 +17,25 @@ bool neutralise_spares(const struct work *w, uint8_t server);
 /* For status, while it is pending: appends what happens next. */
 void neutralise_add_outlook(const struct work *w, uint8_t server, struct text *t);
 
+/* For a replica that holds the token of plan 'p': true when a stop of its receiver is not an operator's. */
+bool neutralise_leaves_stopped(const struct fsm_plan *p, uint8_t server);
+
+/* --- when the master must be replaced --- */
+/* True when 'server' is to be judged or cured without a master. */
+bool neutralise_helps_failover(const struct work *w, uint8_t server);
+/* True when it proposed, or the failover has to wait for the next probes. */
+bool neutralise_precedes_failover(struct work *w);
+/* While no failover can begin: may propose another attempt. */
+void neutralise_retry(struct work *w);
+/* MySQL: the GTIDs of 'server' that such a plan has found to change no row; may be empty. */
+const char *neutralise_harmless(const struct work *w, uint8_t server);
+
+/* --- MariaDB: replicas that are behind (neutralise_others.c) --- */
+/* True while they still receive from the master. */
+bool neutralise_awaits_others(const struct work *w);
+/* Without a master: true while they fetch from the plan's replica, or when it proposed to end the plan. */
+bool neutralise_serves_others(struct work *w);
+/* True when enough members are reached for a failover with 'server'. */
+bool neutralise_has_others(const struct work *w, uint8_t server);
+
 #endif

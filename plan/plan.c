@@ -19,6 +19,7 @@
 #include "plan/kind.h"
 #include "plan/maintenance.h"
 #include "plan/ndb/ndb.h"
+#include "plan/neutralise.h"
 #include "plan/overrun.h"
 #include "plan/promoted.h"
 #include "plan/proof.h"
@@ -115,6 +116,7 @@ static void begin(struct work *w)
     if (is_master_open(d->row) && (ahead_set_aside(w) || errant_set_aside(w) || errant_release(w))) return;
     if (is_master_read(d->row) && proof_withdraw(w)) return;
     if (switchover_begin_back(w) || restarted_begin(w)) return;
+    if (d->acts && !w->cluster->paused && neutralise_precedes_failover(w)) return;
     if (w->cluster->paused) {
         brake_name(w, fsm_brake_find(w->cluster));
     } else if (w->cluster->epoch == 0) {
@@ -123,6 +125,7 @@ static void begin(struct work *w)
         brake_name(w, BRAKE_UNCONFIRMED);
     } else if (d->acts || choose_unfinished_successor(w) != FSM_SERVER_NONE) {
         if (!work_backs_off(w, PLAN_FAILOVER)) failover_begin(w);
+        if (d->acts && !w->update->propose) neutralise_retry(w);
     } else if (!plan_kind_begin(w)) {
         WORK_WHY(w, "%s: %s", diagnosis_name(d->row), diagnosis_text(d->row));
         sick_say_next(w);

@@ -264,6 +264,10 @@ static void find_errant(const struct work *w, struct revoke *r, uint8_t server, 
         r->suspect |= FSM_BIT(server);
         return;
     }
+    if (!errant_hinders(w, r->found[server].received)) {
+        MARK(revoke_passes_over_errant);
+        r->errant &= ~FSM_BIT(server);
+    }
     errant_leave_out(w, r->found[server].received);
     errant_leave_out(w, r->found[server].executed);
 }

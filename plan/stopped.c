@@ -54,6 +54,7 @@ bool stopped_by_plan(const struct work *w, uint8_t server)
     const struct view_facts *f = facts_of(w, server);
     const struct fsm_plan *p = fsm_plan_find(w->in->state, f->token);
     if (p == NULL || p->cluster != w->in->cluster || f->has_resumed) return false;
+    if (p->kind == PLAN_NEUTRALISE) return neutralise_leaves_stopped(p, server);
     if (text_equal(p->verdict, STOPPED_APPLIER_VERDICT)) return f->channels[0].applier;
     if (p->kind == PLAN_DETACH) return hides_failed_plan(w, p);
     return plan_kind_find(p->kind)->stops_receivers && (p->state != PLAN_STATE_FINISHED || p->kind == PLAN_HALT);

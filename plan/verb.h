@@ -142,8 +142,8 @@ struct verb {
     bool keeps_former;             /* ENROL: the settings that Regent may change are saved on the server first. */
     bool is_to_adjust;             /* ENROL, TUNE: its channel gets GTID and heartbeats, once 'target' is executed. */
     char until[FSM_GTID_SIZE];     /* UNDO: the end of the saved tail. REJOIN: of the undone one. FOLLOW: where a
-                                      switchover has frozen this server. LINK: all that is wanted; MariaDB fetches
-                                      nothing else. Empty: none. */
+                                      switchover has frozen this server. LINK, CATCH_UP: all that is wanted; MariaDB
+                                      fetches nothing else. Empty: none. */
     char source_log[FSM_NAME_SIZE]; /* ACKNOWLEDGE: an acker has received the master's binary log up to here. */
     uint64_t source_log_pos;
     uint8_t k;                     /* ATTACHED, OPEN, PROTECT; 0: degraded, semi-sync off. */

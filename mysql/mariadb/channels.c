@@ -38,6 +38,17 @@ void maria_start_applier(struct script *s, const char *channel)
     text_add(&s->sql, ";\nEND IF;\n");
 }
 
+void maria_start_until(struct script *s, const char *channel)
+{
+    const struct verb *verb = &s->run->verb;
+    const char *until = longtext_get(verb->until);
+
+    script_guard(s);
+    maria_add_statement(&s->sql, "START SLAVE", channel, verb->until[0] != '\0' ? "UNTIL master_gtid_pos = " : "");
+    if (verb->until[0] != '\0') text_add_sql(&s->sql, until != NULL ? until : verb->until);
+    text_add(&s->sql, ";\n");
+}
+
 /* A former master has no channel whose settings could stay, and the default differs between versions. It uses TLS if it
  * offers TLS itself: the servers of a cluster are set up alike. Each CHANGE MASTER resets the heartbeat period. */
 static void add_tls(struct script *s, const char *name)
@@ -109,16 +120,12 @@ void maria_stop_link(struct script *s, const struct view_channel *link)
 void maria_point_link(struct script *s, const struct view_channel *link)
 {
     const struct verb *verb = &s->run->verb;
-    const char *until = longtext_get(verb->until);
 
     if (link != NULL) maria_stop_link(s, link);
     if (link != NULL) reset_if_unopened(s, link);
     change_source(s, verb->link, s->run->repl_user, s->run->repl_password, "current_pos");
     if (link == NULL) add_tls(s, verb->link);
-    script_guard(s);
-    maria_add_statement(&s->sql, "START SLAVE", verb->link, verb->until[0] != '\0' ? "UNTIL master_gtid_pos = " : "");
-    if (verb->until[0] != '\0') text_add_sql(&s->sql, until != NULL ? until : verb->until);
-    text_add(&s->sql, ";\n");
+    maria_start_until(s, verb->link);
 }
 
 /* MariaDB 10 searches the current file of its binary log for the position of the acker, some 3 s for 1 GB, while the

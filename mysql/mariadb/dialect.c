@@ -119,6 +119,7 @@ const struct dialect dialect_mariadb = {
     .store = store,
     .on_channel = maria_on_channel,
     .start_applier = maria_start_applier,
+    .start_until = maria_start_until,
     .change_source = maria_change_source,
     .point_link = maria_point_link,
     .stop_link = maria_stop_link,

@@ -23,6 +23,7 @@ void maria_add_statement(struct text *sql, const char *head, const char *channel
 void maria_on_channel(struct script *s, const char *action, const char *channel, const char *part);
 void maria_change_channel(struct script *s, const char *channel, const char *options);
 void maria_start_applier(struct script *s, const char *channel);
+void maria_start_until(struct script *s, const char *channel);
 void maria_change_source(struct script *s, const char *name, const char *user, const char *password);
 void maria_point_link(struct script *s, const struct view_channel *link);
 void maria_stop_link(struct script *s, const struct view_channel *link);

@@ -48,6 +48,7 @@ struct dialect {
     /* 'action': "START", "STOP" or "RESET"; 'part': "IO_THREAD", "SQL_THREAD", "ALL" or "". Guarded, as the rest. */
     void (*on_channel)(struct script *s, const char *action, const char *channel, const char *part);
     void (*start_applier)(struct script *s, const char *channel); /* Unless that would discard the relay log. */
+    void (*start_until)(struct script *s, const char *channel); /* MariaDB: both threads, up to verb.until. */
     void (*change_source)(struct script *s, const char *channel, const char *user, const char *password);
     /* Points the verb's link at its source, and starts it. 'link': NULL, or as it is, with its receiver stopped. */
     void (*point_link)(struct script *s, const struct view_channel *link);

@@ -255,6 +255,7 @@ static enum verb_next point_at_source(struct script *s, const char *flag)
     if (own != NULL) s->dialect->change_source(s, name, own->user, own->password);
     else s->dialect->change_source(s, name, run->repl_user, run->repl_password);
     if (run->verb.has_gaps) s->dialect->start_in_gap(s, name);
+    else if (run->verb.kind == VERB_CATCH_UP && run->verb.until[0] != '\0') s->dialect->start_until(s, name);
     else script_on_channel(s, "START", name, "");
     s->run->secret = true;
     return script_send(s);

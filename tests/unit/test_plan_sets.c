@@ -577,9 +577,56 @@ static void commits_are_acknowledged_until_the_master_hears_a_new_acker(void **a
     assert_int_equal(first_plan(PLAN_ATTACH)->step, STEP_DONE);
 }
 
+/* --- errant transactions, and no master --- */
+
+static void test_failover_passes_over_harmless_gtids_only(void **arg)
+{
+    (void)arg;
+    for (int is_harmless = 0; is_harmless < 2; is_harmless++) {
+        const struct fsm_cluster *c = begin_with_own(UUID(3) ":10", is_harmless);
+        more[1].written = UUID(2) ":8";
+        w->servers[1].has_flushed = is_harmless;
+        kill_master(false);
+        for (int i = 0; i < 300 && c->master == 0; i++) run(WORLD_TICK_MS);
+        assert_int_equal(c->master, is_harmless ? 1 : 0);
+        assert_int_equal(c->servers[2].state, SERVER_MEMBER);
+        assert_false(is_harmless && position_contains(FLAVOUR_MYSQL, first_plan(PLAN_FAILOVER)->target, UUID(2) ":8"));
+    }
+}
+
+static void test_unread_replica_is_released_for_a_failover(void **arg)
+{
+    (void)arg;
+    const struct fsm_cluster *c = begin_with_own(UUID(3) ":10", true);
+    w->servers[2].hides_log = true;
+    w->servers[3].alive = false;
+    run(5800);
+    assert_int_equal(c->servers[2].state, SERVER_QUARANTINED);
+    kill_master(false);
+    run(6000);
+    assert_int_equal(c->master, 0);
+    w->servers[2].hides_log = false;
+    run(6000);
+    assert_int_equal(c->master, 1);
+}
+
+static void test_unread_replica_holds_up_no_failover(void **arg)
+{
+    (void)arg;
+    const struct fsm_cluster *c = begin_with_own(UUID(3) ":10", true);
+    w->servers[2].hides_log = true;
+    kill_master(false);
+    run(6000);
+    assert_int_equal(c->master, 1);
+    assert_true(c->servers[2].is_errant);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_failover_passes_over_harmless_gtids_only),
+        cmocka_unit_test(test_unread_replica_is_released_for_a_failover),
+        cmocka_unit_test(test_unread_replica_holds_up_no_failover),
         cmocka_unit_test(test_master_takes_only_harmless_gtids_of_the_replica),
         cmocka_unit_test(test_no_rebuild_before_the_judgement),
         cmocka_unit_test_teardown(errant_backup_is_replaced_until_it_is_cured, end),
