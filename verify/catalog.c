@@ -122,6 +122,7 @@ static bool compare_once(struct run *run, const struct table *t)
     if (t->is_sequence) return sequence_compare(run, t);
     if (run->is_partial && table_has_row_locks(t)) return touched_compare(run, t);
     if (table_is_stored(t)) return chunks_compare(run, t);
+    if (text_equal(t->engine, "MEMORY") && run->memory_n++ == 0) (void)TEXT_COPY(run->memory_first, t->label);
     if (run->check != fsm_check_none) return true; /* Its rows are no part of what was copied, undone or lost. */
     text_addf(&text, "the rows of the engine %s are not compared", t->engine);
     result_leave_table(run, run->servers, t->label, why, true);

@@ -143,6 +143,8 @@ static enum fsm_outcome judge(const struct run *run, struct text *text)
     }
     text_addf(text, "no difference in %llu row%s of %llu table%s", (unsigned long long)run->rows_n,
               run->rows_n == 1 ? "" : "s", (unsigned long long)run->tables_n, run->tables_n == 1 ? "" : "s");
+    if (run->memory_n > 0) text_addf(text, "; left out: the rows of the MEMORY table %s", run->memory_first);
+    if (run->memory_n > 1) text_addf(text, " and of %llu more", (unsigned long long)run->memory_n - 1);
     return OUTCOME_PASSED;
 }
 

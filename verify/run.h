@@ -89,6 +89,8 @@ struct run {
     json_t *tables;                         /* Their names, which each struct table borrows. */
     json_t *left_out, *notes;
     uint64_t left_out_n;
+    uint64_t memory_n;                      /* MEMORY tables, whose rows are never compared. */
+    char memory_first[FSM_TEXT_SIZE];
 };
 
 #define FOR_REPLICAS(r, run) for (struct server *r = (run)->servers + 1; r < (run)->servers + (run)->servers_n; r++)

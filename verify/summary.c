@@ -198,6 +198,7 @@ static enum fsm_verify_state describe(const struct run *run, struct text *text)
     if (run->left_out_n == 0) return state;
     text_addf(text, "; %llu %s left out", (unsigned long long)run->left_out_n,
               run->left_out_n == 1 ? "table or replica was" : "tables or replicas were");
+    if (run->memory_n > 0) text_addf(text, ", such as the MEMORY table %s", run->memory_first);
     return state == VERIFY_DIFFERS ? state : VERIFY_INCOMPLETE;
 }
 
