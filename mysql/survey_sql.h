@@ -29,7 +29,7 @@
     "SELECT COUNT(*) > 0 AS tables_known FROM information_schema.USER_PRIVILEGES WHERE PRIVILEGE_TYPE = 'SELECT' AND" \
     " GRANTEE = " SURVEY_GRANTEE ";\n"                                                                                \
     select " COUNT(*) AS other_n, " SURVEY_FIRST_NAME " AS other_first" SURVEY_OF_USERS                               \
-    "ENGINE IN ('MyISAM', 'Aria', 'MEMORY', 'CSV', 'ARCHIVE', 'MRG_MyISAM');\n"                                       \
+    "ENGINE IN ('MyISAM', 'Aria', 'CSV', 'ARCHIVE', 'MRG_MyISAM');\n"                                                 \
     select " COUNT(*) AS memory_n, GROUP_CONCAT(TABLE_SCHEMA, '.', TABLE_NAME ORDER BY TABLE_SCHEMA, TABLE_NAME"      \
     " SEPARATOR ', ') AS memory_names" SURVEY_OF_USERS "ENGINE = 'MEMORY';\n"                                         \
     select " COUNT(*) AS keyless_n, " SURVEY_FIRST_NAME " AS keyless_first" SURVEY_OF_USERS                           \

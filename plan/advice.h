@@ -62,4 +62,9 @@
 /* For a server with facts.mysql.drops_relay_log. */
 #define ADVICE_KEEP_RELAY_LOG "put relay_log_recovery = 0 into its option file, and restart it"
 
+/* ALTER TABLE converts the rows that each server has, and a restarted replica has lost some. */
+#define ADVICE_CONVERT_MEMORY                                                                                         \
+    "stop the writes to the table, dump it on the master, and load it there with ENGINE=InnoDB (ALTER TABLE would "   \
+    "not bring its rows to the replicas)"
+
 #endif

@@ -408,14 +408,16 @@ void recommend_tables(const struct checked *c)
                                     .why = "replicas need long to find the rows that changed: add a key"};
     struct check_finding memory = {.point = "MEMORY tables",
                                    .why = "a restart empties them on that server alone, which then logs a transaction "
-                                          "of its own, and stops at the next change of a lost row: make them InnoDB"};
+                                          "of its own, and stops at the next change of a lost row. For each: "
+                                          ADVICE_CONVERT_MEMORY};
     if (s == NULL) return;
     judge_tables(c, &s->memory, &memory);
     if (s->tables_known && s->other_engine.first[0] != '\0') {
         struct text sql = TEXT_ON(other.sql);
         text_addf(&sql, "ALTER TABLE %s ENGINE = InnoDB;", s->other_engine.first);
     }
-    judge_tables(c, &s->other_engine, &other);
+    /* MEMORY tables are not counted there, and "none" would be wrong. */
+    if (s->other_engine.n > 0 || s->memory.n == 0) judge_tables(c, &s->other_engine, &other);
     judge_tables(c, &s->keyless, &keyless);
 }
 

@@ -139,3 +139,4 @@ def test_memory_tables_are_named(scene):
                        *(f"CREATE TABLE shop.{c * 60} (id INT PRIMARY KEY) ENGINE=MEMORY" for c in "abc"))
     found = needs(cluster.file(), "--credentials", scene.write("dba.cnf", "[client]\nuser=dba\npassword=x\n", 0o600))
     assert [f["is"] for f in found if f["point"] == "MEMORY tables"] == [f"3, such as shop.{'a' * 60}, shop.{'b' * 60}"]
+    assert not any("ALTER TABLE" in f["sql"] for f in found)
