@@ -146,7 +146,7 @@ static bool is_stopped(const struct work *w, const struct view_facts *f)
 static bool is_halted(const struct work *w, const struct view_facts *f)
 {
     const struct view_channel *ch = only_channel(f);
-    return ch != NULL && passing_is_halted(ch) && evidence_feed(w->cluster, f) == ch;
+    return ch != NULL && passing_is_halted(f, ch) && evidence_feed(w->cluster, f) == ch;
 }
 
 /* True when a former master is still a semi-sync source: its applier waits for acknowledgements that no replica
@@ -182,10 +182,10 @@ static bool was_restarted(const struct work *w, const struct view_channel *ch)
     return stopped_by_restart(w->cluster->flavour, ch);
 }
 
-static bool has_error(const struct view_channel *ch)
+static bool has_error(const struct view_facts *f, const struct view_channel *ch)
 {
     bool is_refused = ch->io == VIEW_IO_NO && ch->io_errno != 0 && !passing_receiver_error(ch->io_errno);
-    return (ch->sql_errno != 0 && !passing_is_halted(ch)) || is_refused;
+    return (ch->sql_errno != 0 && !passing_is_halted(f, ch)) || is_refused;
 }
 
 /* True when its receiver gave up with an error. A receiver that is stopped by hand after it had connected has none. */
@@ -261,7 +261,7 @@ bool follow_is_hopeless(const struct work *w, uint8_t server)
 {
     const struct view_channel *ch = only_channel(facts_of(w, server));
     if (ch == NULL || (ch->io != VIEW_IO_NO && ch->applier) || facts_of(w, w->cluster->master)->read_only) return false;
-    return has_error(ch) || (was_restarted(w, ch) && is_diverged(w, server));
+    return has_error(facts_of(w, server), ch) || (was_restarted(w, ch) && is_diverged(w, server));
 }
 
 /* A replaced master that runs would send the transactions that its successor lacks. */
@@ -289,7 +289,7 @@ static const char *refusal(const struct work *w, uint8_t server)
     const char *by_hand = ADVICE(f, "it was stopped by hand: ", ADVICE_START, " when it may resume");
     /* A former master may lack the binary logs that the present one has. */
     bool has_wrong_source = ch->sql_errno == 0 && follows_returned_master(w, server);
-    if (has_error(ch) && !has_wrong_source) {
+    if (has_error(f, ch) && !has_wrong_source) {
         return ADVICE(f, "it stopped on an error: correct its cause, then ", ADVICE_START, " there");
     }
     if (!ch->gtid && !was_restarted(w, ch)) {

@@ -153,6 +153,13 @@ static bool needs_other_source(const struct work *w, uint8_t server)
     return has_lost_source(w, server) && !has_backlog(facts_of(w, server));
 }
 
+/* MariaDB: it is cured, but its applier had failed meanwhile, and a plan DETACH has stopped its receiver for that. */
+static bool was_detached_after_cure(const struct work *w, const struct view_facts *f)
+{
+    const struct fsm_plan *p = f->has_resumed ? NULL : fsm_plan_find(w->in->state, f->token);
+    return p != NULL && p->kind == PLAN_DETACH && f->channels[0].io == VIEW_IO_NO && position_is_in_order_again(f);
+}
+
 static bool may_judge(const struct work *w, uint8_t server)
 {
     const struct fsm_server *s = &w->cluster->servers[server];
@@ -173,6 +180,7 @@ bool neutralise_is_pending(const struct work *w, uint8_t server)
     /* A candidate has written the row of its reign. */
     if (!f->channels[0].gtid || choose_was_promoted(w, server)) return false;
     if (find_inherited(w, server) != NULL || needs_other_source(w, server) || position_has_hole(f)) return true;
+    if (was_detached_after_cure(w, f)) return true;
     return !text_equal(f->binlog, f->executed) && position_has_own(FLAVOUR_MARIADB, f->binlog, f->executed, f);
 }
 
@@ -210,6 +218,7 @@ bool neutralise_spares(const struct work *w, uint8_t server)
         return false;
     }
     if (neutralise_is_pending(w, server) || awaits_source(w, server) || has_lost_source(w, server)) return true;
+    if (position_is_logged_twice(&f->channels[0])) return false; /* No reset cures that. */
     /* The error stays until an operator starts a replica that was stopped as a whole. */
     const struct fsm_plan *last = f->channels[0].sql_errno == POSITION_OUT_OF_ORDER ? last_plan(w, server) : NULL;
     return s->state == SERVER_MEMBER && last != NULL && last->token == f->token;

@@ -7,6 +7,7 @@
 
 #include "lib/base/must.h"
 #include "plan/advice.h"
+#include "plan/position.h"
 
 /* A login by caching_sha2_password needs TLS or the source's public key, once the source has emptied its cache. */
 enum { MYSQL_NEEDS_KEY = 2061, MYSQL_ACCOUNT_LOCKED = 3118 };
@@ -50,14 +51,16 @@ static bool is_passing_applier_error(uint32_t error)
     return has(errors, ARRAY_LEN(errors), error);
 }
 
-bool passing_is_halted(const struct view_channel *channel)
+bool passing_is_halted(const struct view_facts *facts, const struct view_channel *channel)
 {
-    return !channel->applier && channel->io != VIEW_IO_NO && is_passing_applier_error(channel->sql_errno);
+    if (channel->applier || channel->io == VIEW_IO_NO) return false;
+    if (is_passing_applier_error(channel->sql_errno)) return true;
+    return facts->channels_n == 1 && position_is_in_order_again(facts);
 }
 
-static bool is_broken(const struct view_channel *channel)
+static bool is_broken(const struct view_facts *facts, const struct view_channel *channel)
 {
-    return channel->sql_errno != 0 && !channel->applier && !passing_is_halted(channel);
+    return channel->sql_errno != 0 && !channel->applier && !passing_is_halted(facts, channel);
 }
 
 #define CORRECT "correct the cause, then "
@@ -65,12 +68,16 @@ static bool is_broken(const struct view_channel *channel)
 
 const char *passing_applier_advice(const struct view_facts *facts, const struct view_channel *channel)
 {
-    return is_broken(channel) && channel->io != VIEW_IO_NO ? ADVICE(facts, CORRECT, ADVICE_START, THERE) : NULL;
+    if (channel->gtid && position_is_logged_twice(channel)) {
+        return "it has logged that GTID already, as happens when a statement opens a MEMORY table that a restart has "
+               "emptied. It may lack rows, and a start fails again: rebuild it";
+    }
+    return is_broken(facts, channel) && channel->io != VIEW_IO_NO ? ADVICE(facts, CORRECT, ADVICE_START, THERE) : NULL;
 }
 
 const char *passing_applier_problem(const struct view_facts *facts, const struct view_channel *channel)
 {
-    if (!is_broken(channel)) return NULL;
+    if (!is_broken(facts, channel)) return NULL;
     bool keeps_relay_log = channel->io != VIEW_IO_NO || words_is_mysql(facts->version);
     if (keeps_relay_log) return ADVICE(facts, "its applier stopped on an error: " CORRECT, ADVICE_START, THERE);
     return "its applier stopped on an error: correct the cause, and START SLAVE there only when the master is back: it "

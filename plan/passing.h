@@ -14,12 +14,12 @@ bool passing_is_account_locked(uint32_t error);
 /* True when the source has purged the binary log that the replica asks for, or never had it. */
 bool passing_source_refuses(uint32_t error);
 
-/* True when the applier was stopped by a lock, a time limit, or a killed session, not by the data; and its receiver
- * runs, so the relay log stays when the applier is started again. */
-bool passing_is_halted(const struct view_channel *channel);
+/* True when the applier was stopped by a lock, a time limit, a killed session, or an errant transaction that is gone,
+ * not by the data; and its receiver runs, so the relay log stays when the applier is started again. */
+bool passing_is_halted(const struct view_facts *facts, const struct view_channel *channel);
 
-/* Advice when the applier was stopped by an error of any other kind, while its receiver runs: a static text; else
- * NULL. */
+/* Advice when the applier was stopped by an error of any other kind, while its receiver runs or when no start can
+ * help: a static text; else NULL. */
 const char *passing_applier_advice(const struct view_facts *facts, const struct view_channel *channel);
 /* The problem and what to do before the master is back, when the applier was stopped by an error of any other kind: a
  * static text; else NULL. */

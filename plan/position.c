@@ -113,17 +113,43 @@ static const char *find_gtid(const char *text, struct gtid_pos *gtid)
 }
 
 /* Only the error names the refused GTID, and then the one that was in its way. */
+static bool read_refusal(const struct view_channel *channel, struct gtid_domain *refused, struct gtid_domain *obstacle)
+{
+    struct gtid_pos pos;
+    const char *rest = channel->sql_errno == POSITION_OUT_OF_ORDER ? find_gtid(channel->error, &pos) : NULL;
+    if (rest == NULL) return false;
+    *refused = pos.d[0];
+    if (find_gtid(rest, &pos) == NULL) return false;
+    *obstacle = pos.d[0];
+    return true;
+}
+
 bool position_has_hole(const struct view_facts *facts)
 {
     struct gtid_pos pos;
-    if (facts->channels_n == 0 || facts->channels[0].sql_errno != POSITION_OUT_OF_ORDER) return false;
-    const char *rest = find_gtid(facts->channels[0].error, &pos);
-    if (rest == NULL) return false;
-    const struct gtid_domain refused = pos.d[0];
-    if (find_gtid(rest, &pos) == NULL || pos.d[0].server == refused.server) return false;
-    if (gtid_pos_parse(&pos, facts->executed) != 0) return false;
+    struct gtid_domain refused, obstacle;
+    if (facts->channels_n == 0 || !read_refusal(&facts->channels[0], &refused, &obstacle)) return false;
+    if (obstacle.server == refused.server || gtid_pos_parse(&pos, facts->executed) != 0) return false;
     const struct gtid_domain *last = gtid_pos_last(&pos, refused.domain);
     return last != NULL && last->server == refused.server && last->seq > refused.seq;
+}
+
+bool position_is_in_order_again(const struct view_facts *facts)
+{
+    struct gtid_pos pos;
+    struct gtid_domain refused, obstacle;
+    if (facts->channels_n == 0 || !read_refusal(&facts->channels[0], &refused, &obstacle)) return false;
+    if (obstacle.server == refused.server || position_has_hole(facts)) return false;
+    if (gtid_pos_parse(&pos, facts->binlog) != 0) return false;
+    const struct gtid_domain *last = gtid_pos_last(&pos, refused.domain);
+    return last == NULL || last->seq < refused.seq;
+}
+
+bool position_is_logged_twice(const struct view_channel *channel)
+{
+    struct gtid_domain refused, obstacle;
+    if (!read_refusal(channel, &refused, &obstacle)) return false;
+    return refused.server == obstacle.server && refused.seq == obstacle.seq;
 }
 
 static bool add_set(char out[FSM_GTID_SIZE], const char *a, const char *b)

@@ -38,6 +38,11 @@ enum { POSITION_OUT_OF_ORDER = 1950 }; /* MariaDB's error. */
 /* MariaDB: true when the applier has refused a transaction whose number another server had taken, and has executed
  * later ones. Parallel workers do that within one group of commits; a start would continue behind the missing one. */
 bool position_has_hole(const struct view_facts *facts);
+/* MariaDB: true when the applier still shows that error, but the binary log no longer has what was in its way. */
+bool position_is_in_order_again(const struct view_facts *facts);
+/* MariaDB: true when the refused GTID itself is in the way. A replicated ALTER TABLE that is the first to open a MEMORY
+ * table logs its emptying under that GTID. */
+bool position_is_logged_twice(const struct view_channel *channel);
 
 /* How many transactions of 'b' are not in 'a', by their numbers; UINT64_MAX when one of them cannot be read. */
 uint64_t position_lacks(enum fsm_flavour flavour, const char *a, const char *b);

@@ -94,6 +94,25 @@ static void test_a_hole_is_found(void **arg)
     }
 }
 
+static void test_what_is_in_the_way(void **arg)
+{
+    static struct view_facts f = {.channels_n = 1, .channels[0].sql_errno = POSITION_OUT_OF_ORDER};
+    static const struct {
+        const char *in_the_way, *binlog;
+        bool is_gone, is_twice;
+    } rows[] = {{"0-3-22", "0-1-21", true, false}, {"0-3-22", "0-3-22", false, false},
+                {"0-1-22", "0-1-22", false, true}, {"0-1-22", "0-1-21", false, true},
+                {"0-1-24", "0-1-24", false, false}};
+    (void)arg;
+    (void)TEXT_COPY(f.executed, "0-1-21");
+    for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
+        snprintf(f.channels[0].error, VIEW_ERROR_SIZE, "GTID 0-1-22 is out-of-order with %s, and", rows[i].in_the_way);
+        (void)TEXT_COPY(f.binlog, rows[i].binlog);
+        assert_int_equal(position_is_in_order_again(&f), rows[i].is_gone);
+        assert_int_equal(position_is_logged_twice(&f.channels[0]), rows[i].is_twice);
+    }
+}
+
 /* --- the plan --- */
 
 static struct world *begin(uint8_t server, bool has_flushed)
@@ -165,6 +184,7 @@ int main(void)
         cmocka_unit_test(test_only_the_list_is_harmless),
         cmocka_unit_test(test_each_one_must_be_read),
         cmocka_unit_test(test_a_hole_is_found),
+        cmocka_unit_test(test_what_is_in_the_way),
         cmocka_unit_test(test_stopped_applier_stays_stopped),
         cmocka_unit_test(test_doubt_precedes_the_reset_and_keeps_the_candidate),
         cmocka_unit_test(test_rebuild_waits_for_the_judgement_and_an_error),
