@@ -99,6 +99,7 @@ static int start(struct agent *a, struct err *e)
     (void)TEXT_COPY(a->report.program, REGENT_VERSION);
     a->report.may_rebuild = c->auto_rebuild;
     a->report.can_answer = true;
+    a->report.can_read_error = true;
     a->report.copy_port = port;
     a->report.has_vip = c->vip_address[0] != '\0';
     if (a->report.has_vip && vip_init(&a->vip, c, e) != 0) return e->code;

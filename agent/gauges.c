@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "agent/manifest.h"
+#include "agent/memory_table.h"
 #include "lib/base/text.h"
 #include "lib/clock.h"
 
@@ -95,6 +96,7 @@ void gauges_read_positions(const struct site *site, struct host_positions *p)
         (void)TEXT_COPY(p->source_log, local_cell(&row, is_new ? "Source_Log_File" : "Master_Log_File"));
         (void)text_to_u64(local_cell(&row, is_new ? "Read_Source_Log_Pos" : "Read_Master_Log_Pos"), &p->received_pos);
         (void)text_to_u64(local_cell(&row, is_new ? "Exec_Source_Log_Pos" : "Exec_Master_Log_Pos"), &p->executed_pos);
+        if (!text_equal(local_cell(&row, "Last_SQL_Errno"), "0")) memory_table_find(site, &row, p);
     }
     local_row_fini(&row);
 }

@@ -327,7 +327,9 @@ static void make_order(struct agent *agent, struct host_order *order)
     if (awaits_answer(agent)) jobs_add_question(&input, &agent->question, order);
     if (awaiting_token(agent) != 0) reject_order(&input, server, order);
     if (agent->view.report.has_vip) order->writes = judge_writes(&input, server);
-    order->wants_positions = mono_before(now_of(a), a->positions_until);
+    const struct view_facts *facts = &evidence_self(input.view, server)->facts;
+    bool has_failed = facts->channels_n > 0 && facts->channels[0].sql_errno != 0;
+    order->wants_positions = has_failed || mono_before(now_of(a), a->positions_until);
     if (!order->needs_account) return;
     /* Without it the job fails, and says why. */
     if (!a->ports->servers.replication_account(a->ports->ctx, input.cluster, &user, &password)) return;

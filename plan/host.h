@@ -17,12 +17,15 @@ struct host_backup {
     uint64_t bytes;
 };
 
-/* Files and offsets, for `regent repl-status`. Read only while an order asks for them. */
+/* Files and offsets, for `regent repl-status`, and where the applier has failed. Read only while an order asks
+ * for them. */
 struct host_positions {
     char log[FSM_NAME_SIZE]; /* Its own binary log; empty: not read. */
     uint64_t log_pos;
     char source_log[FSM_NAME_SIZE];
     uint64_t received_pos, executed_pos;
+    bool is_error_read;               /* The applier has an error, and 'memory_table' is known. */
+    char memory_table[FSM_TEXT_SIZE]; /* Empty: the error is not about the rows of such a table. */
 };
 
 /* Measured apart from the agent's loop, because a disk may hang. */
@@ -83,6 +86,7 @@ struct host_report {
     char text[FSM_TEXT_SIZE];  /* Its result, or its error. */
     struct host_progress progress;
     struct host_gauges gauges;
+    bool can_read_error; /* Older agents never set is_error_read. */
     bool can_answer; /* Older agents pass over a question. */
     struct host_answer answer;
 };

@@ -1,6 +1,7 @@
 /* Jobs and operators: judges their requests, and says what is wrong with a host. jobs.h. PURE. */
 #include "plan/jobs_private.h"
 
+#include "plan/advice.h"
 #include "plan/choose.h"
 #include "plan/evidence.h"
 #include "plan/returning.h"
@@ -119,6 +120,12 @@ static void report_rebuild(const struct work *w, uint8_t server, struct text *t)
                   w->cluster->name, s->name);
     }
     if (cause == NULL || fsm_job_runs(&s->job) || s->maintenance) return;
+    if (rebuild_find_memory_table(w, server) != NULL) {
+        text_addf(t, "its applier stopped at the MEMORY table %s, which each restart and rebuild empties, so it is not "
+                     "rebuilt by itself: " ADVICE_CONVERT_MEMORY "; then regent server rebuild %s %s\n",
+                  rebuild_find_memory_table(w, server), w->cluster->name, s->name);
+        return;
+    }
     const char *hindrance = jobs_retries(s) ? NULL : rebuild_find_hindrance(w, server);
     if (hindrance != NULL) {
         text_addf(t, "%s; it is not rebuilt by itself, because %s: regent server rebuild %s %s\n", cause, hindrance,

@@ -28,6 +28,8 @@ const struct fsm_plan *jobs_find_lossless_end(const struct work *w, uint8_t serv
 const char *rebuild_find_cause(const struct work *w, uint8_t server, uint32_t *flags);
 /* Why the leader does not begin that rebuild by itself: a static text, or NULL. */
 const char *rebuild_find_hindrance(const struct work *w, uint8_t server);
+/* The MEMORY table at whose rows its applier has stopped, or NULL. */
+const char *rebuild_find_memory_table(const struct work *w, uint8_t server);
 /* Fills in donor, server_id and delay. Returns why it cannot begin now: a static text, or NULL. */
 const char *rebuild_prepare(const struct work *w, uint8_t server, struct fsm_cmd_job *job);
 /* True when it proposed a rebuild, or the retry of one. */

@@ -61,6 +61,24 @@ static bool is_divergence(uint32_t error)
     return false;
 }
 
+static bool has_row_error(const struct work *w, uint8_t server)
+{
+    const struct view_channel *ch = feed_of(w, server);
+    return ch != NULL && (ch->sql_errno == 1032 || ch->sql_errno == 1062); /* It is missing, or is there already. */
+}
+
+const char *rebuild_find_memory_table(const struct work *w, uint8_t server)
+{
+    const char *table = w->in->hosts[server]->report.gauges.positions.memory_table;
+    return has_row_error(w, server) && table[0] != '\0' ? table : NULL;
+}
+
+static bool awaits_engine(const struct work *w, uint8_t server)
+{
+    const struct host_report *r = &w->in->hosts[server]->report;
+    return has_row_error(w, server) && r->can_read_error && !r->gauges.positions.is_error_read;
+}
+
 /* The master refuses a replica that is ahead of it with the same error; that one may have the last copy of a write. */
 static bool is_purged(const struct work *w, uint8_t server, const struct view_channel *ch)
 {
@@ -125,6 +143,7 @@ const char *rebuild_find_cause(const struct work *w, uint8_t server, uint32_t *f
     }
     if (verify_wants_rebuild(w->cluster, server)) return "a verification has found that its data differs";
     if (s->state == SERVER_QUARANTINED) return find_cause_of_quarantined(w, server);
+    if (position_is_in_order_again(facts_of(w, server))) return NULL; /* The applier only has to be started. */
     return ch != NULL && !ch->applier && is_divergence(ch->sql_errno) ? "its data differs from the master's" : NULL;
 }
 
@@ -141,6 +160,8 @@ const char *rebuild_find_hindrance(const struct work *w, uint8_t server)
         return "it is a delayed replica, whose old data is its purpose";
     if (stopped_by_hand(w, server)) return "it was stopped by hand, perhaps to keep its data";
     if (f->outside_n > 0) return "it has a channel from outside of the cluster, which a rebuild drops";
+    if (awaits_engine(w, server)) return "its agent has not read yet whether the table is a MEMORY table";
+    if (rebuild_find_memory_table(w, server) != NULL) return "no copy has the rows of a MEMORY table";
     return filter_problem(w, server) != NULL ? "it leaves data out, and would do so again" : NULL;
 }
 

@@ -32,6 +32,8 @@ static Regent__Agent__Gauges gauges_message(const struct host_gauges *g)
     m.source_log = fields_bytes(g->positions.source_log);
     m.received_pos = g->positions.received_pos;
     m.executed_pos = g->positions.executed_pos;
+    m.is_error_read = g->positions.is_error_read;
+    m.memory_table = fields_bytes(g->positions.memory_table);
     return m;
 }
 
@@ -78,6 +80,7 @@ int agent_report_encode(const struct host_report *r, void **data, size_t *size)
     m.done_bytes = r->progress.done_bytes;
     m.total_bytes = r->progress.total_bytes;
     m.left_s = r->progress.left_s;
+    m.can_read_error = r->can_read_error;
     m.can_answer = r->can_answer;
     m.answer_question = r->answer.question;
     m.answer_is_refused = r->answer.is_refused;
@@ -100,6 +103,8 @@ static void read_gauges(struct fields *f, const Regent__Agent__Gauges *m, struct
     FIELDS_TEXT(f, m->source_log, g->positions.source_log);
     g->positions.received_pos = read_size(f, m->received_pos);
     g->positions.executed_pos = read_size(f, m->executed_pos);
+    g->positions.is_error_read = m->is_error_read != 0;
+    FIELDS_TEXT(f, m->memory_table, g->positions.memory_table);
     g->backups_n = (uint32_t)fields_count(f, "backups", m->n_backups, HOST_BACKUPS_MAX);
     for (uint32_t i = 0; i < g->backups_n; i++) {
         FIELDS_TEXT(f, m->backups[i]->name, g->backups[i].name);
@@ -136,6 +141,7 @@ static void read_report(struct fields *f, const Regent__Agent__Report *m, struct
     r->progress.done_bytes = read_size(f, m->done_bytes);
     r->progress.total_bytes = read_size(f, m->total_bytes);
     r->progress.left_s = read_size(f, m->left_s);
+    r->can_read_error = m->can_read_error != 0;
     r->can_answer = m->can_answer != 0;
     r->answer.question = m->answer_question;
     r->answer.is_refused = m->answer_is_refused != 0;

@@ -221,6 +221,20 @@ static void a_copy_ends_when_its_donor_diverges_too(void **state)
     assert_string_equal(job_of(DB4)->peer, "db1");
 }
 
+static void a_memory_table_prevents_the_rebuild(void **state)
+{
+    (void)state;
+    hosts[DB4].report.can_read_error = true;
+    diverge(DB4);
+    run(10000);
+    assert_false(fsm_job_runs(job_of(DB4)));
+    hosts[DB4].report.gauges.positions = (struct host_positions){.is_error_read = true, .memory_table = "shop.cache"};
+    run(10000);
+    assert_false(fsm_job_runs(job_of(DB4)));
+    hosts[DB4].report.gauges.positions.memory_table[0] = '\0';
+    (void)await_job(DB4, JOB_REBUILD);
+}
+
 static void automatic_rebuilds_take_turns(void **state)
 {
     (void)state;
@@ -242,7 +256,7 @@ static void the_last_candidate_is_not_rebuilt_by_itself(void **state)
 {
     (void)state;
     world_cluster(w)->verify_spec.policy = REMEDY_REBUILD;
-    world_cluster(w)->servers[DB4].difference = (struct fsm_difference){true, true, "shop.t"};
+    world_cluster(w)->servers[DB4].difference = (struct fsm_difference){true, true, "shop.t", ""};
     w->servers[DB2].delay_s = w->servers[DB3].delay_s = 3600;
     run(5000);
     assert_false(fsm_job_runs(job_of(DB4)));
@@ -418,6 +432,7 @@ int main(void)
         TEST(an_automatic_rebuild_takes_no_donor_that_needs_a_dump),
         TEST(a_server_whose_rebuild_has_failed_is_no_donor),
         TEST(a_copy_ends_when_its_donor_diverges_too),
+        TEST(a_memory_table_prevents_the_rebuild),
         TEST(automatic_rebuilds_take_turns),
         TEST(the_last_candidate_is_not_rebuilt_by_itself),
         TEST(a_donor_that_dies_is_started_and_replaced),
