@@ -125,12 +125,22 @@ void site_apply(struct site *site)
     send_command(site, &command);
 }
 
+/* A leader that was paused still believes that it leads. */
+static bool is_behind(const struct world *world, const struct manager *leader)
+{
+    for (unsigned i = 0; i < world->managers_n; i++) {
+        const struct fsm_state *state = manager_state(&world->managers[i]);
+        if (state && state->index > manager_state(leader)->index) return true;
+    }
+    return false;
+}
+
 bool site_pause(struct site *site, bool is_paused)
 {
     static struct fsm_command command;
     const struct manager *leader = world_leader(site->world);
     const struct fsm_cluster *c = leader ? fsm_cluster_find(manager_state(leader), site->name) : NULL;
-    if (c && c->paused == is_paused) return true;
+    if (c && c->paused == is_paused) return !is_behind(site->world, leader);
     memset(&command, 0, sizeof command);
     command.kind = CMD_CLUSTER_PAUSE;
     (void)TEXT_COPY(command.u.cluster_pause.cluster, site->name);
