@@ -22,6 +22,7 @@
 
 enum { STEP_MS = 4000, RETRY_MS = 2000 };
 
+static const char surplus[] = "acker-surplus";
 static const char lost[] = STOPPED_LOST_VERDICT;
 
 /* The newest plan that may have made 'server' an acker, and so may have changed its account; NULL: none is kept. */
@@ -82,8 +83,10 @@ static const char *find_verdict(const struct work *w, uint8_t server)
 {
     if (!fsm_set_has(choose_reached(w), server)) return lost;
     const struct view_channel *ch = &evidence_self(w->in->view, server)->facts.channels[0];
-    if (ch->io == VIEW_IO_NO && stopped_by_plan(w, server) && !stopped_by_hand(w, server)) return STOPPED_LEFT_VERDICT;
-    return ch->io != VIEW_IO_NO && !ch->applier ? STOPPED_APPLIER_VERDICT : "acker-surplus";
+    if (ch->io != VIEW_IO_NO) return ch->applier ? surplus : STOPPED_APPLIER_VERDICT;
+    if (stopped_by_hand(w, server)) return "acker-stopped";
+    if (stopped_awaits_repointing(w, server)) MARK(detach_of_unpointed);
+    return stopped_by_plan(w, server) || stopped_awaits_repointing(w, server) ? STOPPED_LEFT_VERDICT : surplus;
 }
 
 bool detach_begin(struct work *w)
@@ -148,7 +151,9 @@ static void ask_to_stop(struct work *w)
     if (is_still_needed(w)) return;
     WORK_WHY(w, "making %s unable to acknowledge", work_name(w, server));
     if (fsm_set_has(choose_reached(w), server)) {
-        (void)work_ask(w, server, VERB_DETACH);
+        struct verb *detach = work_ask(w, server, VERB_DETACH);
+        /* An attempt may end between the stop and the start of the receiver, which would look like an operator's. */
+        if (detach != NULL) detach->resumes = text_equal(w->plan->verdict, surplus);
         return;
     }
     struct verb *v = may_lock_out(w, server) ? work_ask(w, w->plan->to, VERB_LOCK_OUT) : NULL;

@@ -475,5 +475,10 @@ enum verb_next script_detach(struct script *s)
     if (facts->channels_n > 1) return script_fail(s, "the server has %u channels, expected one", facts->channels_n);
     if (may_acknowledge && script_once(s, STAGE_RESTARTED)) return end_receiver(s);
     if (may_acknowledge) return script_poll(s, "the semi-sync replica status to follow its flag");
+    bool is_left = s->run->verb.resumes && script_is_applying(facts) && !script_is_receiving(facts);
+    if (is_left && !may_be_torn(s) && script_once(s, STAGE_RESUMED)) {
+        MARK(detach_resumes);
+        return restart_receiver(s, "0");
+    }
     return facts->replica_enabled ? switch_flag_off(s) : script_done(s);
 }
