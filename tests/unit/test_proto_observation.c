@@ -146,11 +146,11 @@ static void no_field_was_added_without_its_bytes(void **arg)
 {
     (void)arg;
     assert_int_equal(sizeof(struct view_channel), 1952);
-    assert_int_equal(sizeof(struct view_facts), 12376);
-    assert_int_equal(sizeof(struct view_observation), 13408);
-    assert_int_equal(sizeof(struct fsm_server), 1816);
+    assert_int_equal(sizeof(struct view_facts), 12384);
+    assert_int_equal(sizeof(struct view_observation), 13416);
+    assert_int_equal(sizeof(struct fsm_server), 2072);
     assert_int_equal(sizeof(struct fsm_reign), 688);
-    assert_int_equal(sizeof(struct fsm_cluster), 58968);
+    assert_int_equal(sizeof(struct fsm_cluster), 63064);
     assert_int_equal(sizeof(struct fsm_plan), 20400);
     assert_int_equal(sizeof(struct fsm_event), 1944);
     assert_int_equal(sizeof(struct fsm_dedup), 40);
