@@ -71,9 +71,9 @@ bool stopped_awaits_repointing(const struct work *w, uint8_t server)
     if (!fsm_plan_moves_master(p) && p->kind != PLAN_ADOPT) return false;
     if (p->to >= c->servers_n) return false;
     if (evidence_channel_from(c, f, p->to) == NULL) return true;
-    /* It may have followed the candidate before. Once repointed it receives the reign row, which is past the target. */
-    return p->kind == PLAN_FAILOVER && f->channels[0].applier &&
-           position_contains(c->flavour, p->target, f->channels[0].received);
+    /* It may have followed the candidate before, or the verb has ended between CHANGE and START. Once repointed it
+     * receives the reign row, which is past the target. */
+    return p->kind == PLAN_FAILOVER && position_contains(c->flavour, p->target, f->channels[0].received);
 }
 
 /* Regent stops an applier only after the receiver, and when all is executed. Only SALVAGE differs: GTID is off. */

@@ -227,9 +227,8 @@ static void a_former_acker_needs_only_its_applier_started(void **state)
 }
 
 /* db4 follows the candidate already. The failover stops its receiver, and then loses it. */
-static void a_receiver_that_a_failover_has_left_is_started(void **state)
+static void assert_started_after_failover(bool has_applier)
 {
-    (void)state;
     struct world_server *s = begin_with_stop(DB4, 0);
     s->applier = true;
     s->source = DB2;
@@ -241,8 +240,21 @@ static void a_receiver_that_a_failover_has_left_is_started(void **state)
     world_run(w, 20000);
     assert_one_failover();
     s->frozen = false;
+    s->applier = has_applier;
     world_run(w, 10000);
-    assert_true(s->receiving);
+    assert_true(s->receiving && s->applier);
+}
+
+static void a_receiver_that_a_failover_has_left_is_started(void **state)
+{
+    (void)state;
+    assert_started_after_failover(true);
+}
+
+static void a_replica_that_was_repointed_but_not_started_is_started(void **state)
+{
+    (void)state;
+    assert_started_after_failover(false);
 }
 
 static void a_detach_does_not_hide_a_failed_plan(void **state)
@@ -327,6 +339,7 @@ int main(void)
         T(maintenance_waits_for_the_record), T(wrong_records_are_refused),
         T(a_receiver_that_a_failover_has_left_is_started), T(a_broken_acker_is_replaced_until_it_is_repaired),
         T(a_detach_does_not_hide_a_failed_plan),
+        T(a_replica_that_was_repointed_but_not_started_is_started),
     };
     return cmocka_run_group_tests_name("plan_stopped", tests, NULL, NULL);
 }
