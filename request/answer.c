@@ -751,7 +751,7 @@ void answer_result(const struct answer_world *w, const struct client_request *r,
                              (int)result->repeated);
     const struct fsm_cluster *cluster = fsm_cluster_find(w->state, r->spec.name);
     if (r->op == CLIENT_CLUSTER_SET && !r->create && cluster != NULL)
-        MUST(json_object_set_new(json, "not_done", not_done_list(cluster, view_of(w, cluster), &r->spec, result)) == 0);
+        MUST(json_object_set_new(json, "not_done", not_done_list(cluster, view_of(w, cluster), &r->spec)) == 0);
     cluster = r->op == CLIENT_SWITCHOVER || r->op == CLIENT_JOB ? fsm_cluster_find(w->state, r->cluster) : NULL;
     if (result->code == FSM_OK && cluster != NULL) answer_add_warning(r, cluster, view_of(w, cluster), json);
     attach(a, json);

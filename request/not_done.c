@@ -58,14 +58,11 @@ static void compare_server(const struct fsm_cluster *c, uint8_t server, const st
         command_for_missing(c, s, spec));
 }
 
-json_t *not_done_list(const struct fsm_cluster *cluster, const struct view *view, const struct fsm_cluster_spec *spec,
-                      const struct fsm_result *result)
+json_t *not_done_list(const struct fsm_cluster *cluster, const struct view *view, const struct fsm_cluster_spec *spec)
 {
     const struct fsm_reign *reign = fsm_reign_current(cluster);
     json_t *list = json_array();
-    /* A file that repeats the declaration asks for no other roles than a failover has left. */
-    bool has_news = result->code != FSM_OK || cluster->version >= result->index;
-    for (uint8_t i = 0; has_news && i < cluster->servers_n; i++) compare_server(cluster, i, spec, list);
+    for (uint8_t i = 0; i < cluster->servers_n; i++) compare_server(cluster, i, spec, list);
     if (cluster->durability == DURABILITY_ASYNC && reign != NULL && reign->lossless) {
         add(list, json_string("the cluster is async, but commits still wait for an acker"),
             json_sprintf("%s> SET GLOBAL %s = 0;", cluster->servers[reign->master].name,

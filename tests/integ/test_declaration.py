@@ -9,7 +9,8 @@ def assert_shown_is_no_news(stage):
     regent = stage.group.regent
     before = json.loads(regent("--json", "cluster", "show", "shop")[1])
     path = stage.scene.write("shown.yaml", regent("cluster", "show", "shop")[1])
-    assert regent("cluster", "apply", path)[1] == "cluster shop stays as it is: nothing is new\n"
+    out = regent("cluster", "apply", path)[1]
+    assert out.startswith("cluster shop stays as it is: nothing is new\n") and "regent switchover shop --to db1" in out
     assert json.loads(regent("--json", "cluster", "show", "shop")[1]) == before
 
 
