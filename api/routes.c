@@ -171,8 +171,8 @@ static int refuse_value(enum param p, struct err *e)
                                            [TYPE_TIME] =
                                                "a time like \"90s\", \"30m\", \"1h\" or \"7d\", from 1s to 30d",
                                            [TYPE_FLAG] = "true or false",
-                                           [TYPE_LIMIT] = "a whole number within the bounds of /v1/limits/show, or "
-                                                          "\"default\""};
+                                           [TYPE_LIMIT] = ("a whole number within the bounds of /v1/limits/show, or "
+                                                           "\"default\"")};
     return err_set(e, -EINVAL, "\"%s\" wants %s", params[p].name, expected[params[p].type]);
 }
 

@@ -19,7 +19,7 @@ struct change {
         struct text text_ = TEXT_ON(buffer_);                                                                         \
         text_addf(&text_, __VA_ARGS__);                                                                               \
         fsm_event_add((x)->a, &(struct fsm_note){(x)->cluster, (kind), buffer_, ""});                                 \
-        FSM_OK;                                                                                                       \
+        (enum fsm_code)FSM_OK;                                                                                        \
     })
 
 /* Every manager then forgets its readings and sessions of this cluster, and reads the credentials file again. */

@@ -11,8 +11,8 @@ static const char *const current[PHRASES_N] = {
     [PHRASE_CONTINUES] = "continues",
     [PHRASE_NOT_TRACKED] = "no longer tracked: the reign list is full;",
     [PHRASE_RECOVERED] = "recovered",
-    [PHRASE_PLAN_INTERRUPTED] = "the group of managers was recovered from one survivor: the progress of this plan is "
-                                "not known",
+    [PHRASE_PLAN_INTERRUPTED] = ("the group of managers was recovered from one survivor: the progress of this plan is "
+                                 "not known"),
 };
 
 /* As the first release writes them. */
@@ -24,8 +24,8 @@ static const char *const version_1[PHRASES_N] = {
     [PHRASE_CONTINUES] = "goes on",
     [PHRASE_NOT_TRACKED] = "watched no longer, a newer reign needs its place:",
     [PHRASE_RECOVERED] = "made anew",
-    [PHRASE_PLAN_INTERRUPTED] = "the group of managers was made anew from one survivor: what this plan had done by "
-                                "then is not known",
+    [PHRASE_PLAN_INTERRUPTED] = ("the group of managers was made anew from one survivor: what this plan had done by "
+                                 "then is not known"),
 };
 
 const char *fsm_phrase(const struct fsm_state *state, enum fsm_phrase phrase)

@@ -228,7 +228,7 @@ static bool read_some(struct child *child, int wait_ms)
 /* Waits for the process, not for the end of its pipes: a ControlMaster of ssh, or a daemon, keeps those open. */
 static void await_end(struct child *child, uint32_t limit_s)
 {
-    struct mono end = mono_add_ms(clock_mono(), (uint64_t)limit_s * 1000);
+    struct mono end = mono_add_ms(clock_mono(), (int64_t)limit_s * 1000);
     pid_t ended;
     while ((ended = waitpid(child->pid, &child->status, WNOHANG)) == 0) {
         if (!mono_before(clock_mono(), end)) {
