@@ -232,8 +232,9 @@ def test_the_only_acker_serves_while_it_is_in_doubt(scene):
     stage.write(10)
     relax(stage, backup)
     reader = backup.connect()
-    reader.query("LOCK TABLES shop.writes READ")
-    backup.sql("FLUSH LOCAL ENGINE LOGS")  # So that this crash takes nothing.
+    # So that this crash takes nothing. MariaDB ignores the second flush while it is not durable.
+    reader.query("FLUSH LOCAL TABLES shop.writes FOR EXPORT")
+    backup.sql("FLUSH LOCAL ENGINE LOGS")
     restart(backup, backup.kill)
     stage.write(20)
     wait_for("it is compared", 30, lambda: events(stage, "doubt.cleared"))
@@ -251,6 +252,7 @@ def test_tables_without_transactions_are_compared_after_any_restart(scene, name)
     server.force("DELETE FROM shop.hits WHERE n = 1", "FLUSH LOCAL TABLES", logged=False)
     with stage.group.paused():
         restart(server, server.kill)
+        wait_server(stage, server, "is read again", lambda s: s["health"] not in ("down", "unreachable"))
     stage.group.wait_cluster(lambda c: stage.cluster.master.is_writable(), "db1 is open", 60)
     stage.cluster.master.sql("SET GLOBAL event_scheduler = ON")
     assert wait_server(stage, server, "differs", lambda s: s["differs"])["health"] == "attention"
