@@ -81,7 +81,10 @@ def test_fault_evidence_is_in_the_events(stage, steps):
     stage.write(50)
     if "apply" in steps:
         with stage.hold_applier():
+            os.kill(stage.writer.process.pid, signal.SIGSTOP)  # Else a replica may get a row before the backup.
+            stage.cluster.master.sql("CREATE DATABASE acknowledged")
             stage.fault("kill")
+            os.kill(stage.writer.process.pid, signal.SIGCONT)
             wait_for("step apply", 20, lambda: any("apply begins" in e["text"] for e in stage.group.events()))
     else:
         os.kill(stage.writer.process.pid, signal.SIGSTOP)
