@@ -104,8 +104,12 @@ static void note_option_files(struct job *job, json_t *agent)
     struct text t = TEXT_ON(line);
     text_addf(&t, "so that it %s after a restart, delete %s from ", is_master ? "is writable" : "replicates",
               is_master ? closed : stopped);
-    if (slash == NULL) text_add(&t, "its option files");
-    else text_addf(&t, "%s, and after `regent deploy` also from %.*s/90-regent.cnf", file, (int)(slash - file), file);
+    if (slash == NULL) { /* It has no agent, or that was removed before this leader was elected. */
+        const char *usual = is_mysql ? "/etc/mysql/mysql.conf.d" : "/etc/mysql/mariadb.conf.d";
+        text_addf(&t, "its option files: after `regent deploy` %s/zz-regent.cnf and %s/90-regent.cnf", usual, usual);
+    } else {
+        text_addf(&t, "%s, and after `regent deploy` also from %.*s/90-regent.cnf", file, (int)(slash - file), file);
+    }
     note(job, "files", json_string(line));
     if (unit[0] == '\0') return;
     note(job, "files", json_sprintf("so that systemd restarts it after a crash, delete Restart=no%s from the files in "

@@ -140,6 +140,7 @@ def leave(reader, before):
     old.start("--slave-net-timeout=9")
     old.wait_ready()
     assert f"{reader.name(old)}: its settings are not restored" in out and not old.is_writable()
+    assert "conf.d/zz-regent.cnf" in out
     old.type(*re.findall(r"^    (.*;)$", out, re.M))
     assert old.sql(CHANGED) == before[0] and not any(s.has_schema("regent") for s in (old, *others))
     assert others[1].value(f"@@{old.dialect.CLOSED}") == 1
