@@ -90,7 +90,7 @@ static const struct fsm_plan *last_failure(const struct work *w, uint8_t server)
 }
 
 /* True when such a plan has stopped its applier, and did not get to start it again. */
-static bool was_left(const struct work *w, uint8_t server)
+bool neutralise_has_left(const struct work *w, uint8_t server)
 {
     const struct view_facts *f = facts_of(w, server);
     if ((f->channels[0].applier && f->channels[0].gtid) || f->has_resumed) return false;
@@ -175,18 +175,13 @@ bool neutralise_is_pending(const struct work *w, uint8_t server)
 {
     const struct view_facts *f = facts_of(w, server);
     if (!may_judge(w, server)) return false;
-    if (was_left(w, server)) return true;
+    if (neutralise_has_left(w, server)) return true;
     if (!is_mariadb(w)) return errant_is_certain(w, server);
     /* A candidate has written the row of its reign. */
     if (!f->channels[0].gtid || choose_was_promoted(w, server)) return false;
     if (find_inherited(w, server) != NULL || needs_other_source(w, server) || position_has_hole(f)) return true;
     if (was_detached_after_cure(w, f)) return true;
     return !text_equal(f->binlog, f->executed) && position_has_own(FLAVOUR_MARIADB, f->binlog, f->executed, f);
-}
-
-bool neutralise_has_left(const struct work *w, uint8_t server)
-{
-    return was_left(w, server);
 }
 
 bool neutralise_is_near(const struct work *w, uint8_t server)
@@ -259,7 +254,7 @@ static enum resume find_resume(const struct work *w, uint8_t server, bool is_los
     /* A4: a failover executes the relay log of an acker, also one that was stopped by hand. */
     bool is_needed = is_lost && ch->sql_errno != 0 && fsm_set_has(choose_ackers(w->cluster), server);
     if (ch->io == VIEW_IO_NO && (is_needed || is_to_receive(w, server))) return RESUME_BOTH;
-    return ch->applier || ch->sql_errno != 0 || was_left(w, server) ? RESUME_APPLIER : RESUME_NOTHING;
+    return ch->applier || ch->sql_errno != 0 || neutralise_has_left(w, server) ? RESUME_APPLIER : RESUME_NOTHING;
 }
 
 static void propose(struct work *w, uint8_t server, bool is_lost)
@@ -292,7 +287,7 @@ bool neutralise_helps_failover(const struct work *w, uint8_t server)
 {
     if (!may_judge(w, server)) return false;
     if (is_mariadb(w) ? !neutralise_is_pending(w, server) : !errant_has_unread(w, server)) return false;
-    if (stopped_is_spared(w, server) && !was_left(w, server)) return false;
+    if (stopped_is_spared(w, server) && !neutralise_has_left(w, server)) return false;
     if (is_mariadb(w) && !neutralise_has_others(w, server)) return false;
     const struct fsm_plan *p = last_plan(w, server);
     bool was_read = lacks_master(p) && p->state == PLAN_STATE_FINISHED;
@@ -436,7 +431,7 @@ static void choose_cure_of_mysql(struct work *w, const struct verb_own *own)
     if (!errant_is_of(own->gtids, f)) {
         /* The master would skip the real transaction with such a GTID. */
         end_prepare(w, STEP_DONE, own, ", under a GTID that it did not give itself");
-    } else if (can_commit(w) && !was_left(w, w->plan->from)) {
+    } else if (can_commit(w) && !neutralise_has_left(w, w->plan->from)) {
         end_prepare(w, STEP_CATCH_UP, own, "");
     } else if (f->outside_n > 0 || have_spread(w, own->gtids)) {
         give_up(w, w->plan->to, "it needs an acker to commit empty transactions: start the replication of its backup");
@@ -483,7 +478,7 @@ static void prepare(struct work *w)
     } else if (is_mariadb(w) || errant_name(w, server, gtids)) {
         perform(w, server, VERB_JUDGE_OWN, inherited != NULL ? inherited : gtids);
     } else {
-        (void)work_advance(w, was_left(w, server) && !lacks_master(w->plan) ? STEP_APPLY : STEP_DONE);
+        (void)work_advance(w, neutralise_has_left(w, server) && !lacks_master(w->plan) ? STEP_APPLY : STEP_DONE);
     }
 }
 
