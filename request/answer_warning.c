@@ -1,4 +1,4 @@
-/* What an operator who has skipped the dry run still has to be told. No sockets. */
+/* Repeats the warnings of a dry run in the answer to the command itself. No sockets. */
 #include "plan/privileged.h"
 #include "plan/temporary.h"
 #include "request/answer_private.h"
