@@ -20,16 +20,11 @@
 #include "plan/kind.h"
 #include "plan/outside.h"
 #include "plan/position.h"
-#include "plan/proof.h"
 #include "plan/repair.h"
 #include "plan/ring_graph.h"
-#include "plan/stopped.h"
 #include "plan/switchover.h"
 
 enum {
-    GRACE_MS = 1000,     /* For long statements to end by themselves, without --kill-after. */
-    ROLLBACK_MS = 30000, /* For the transactions of ended sessions to be rolled back. */
-    READY_MS = 5000,     /* For servers to answer, attach and catch up. */
     ACKER_MS = 3000,     /* For the acker of the new master. */
     OPEN_MS = 30000,     /* For a new master that may be open already. */
     LOCKED_MS = 1000,    /* For the replicas to leave the old master, before its lock ends. */
@@ -48,7 +43,7 @@ static bool is_chained(const struct work *w)
     return w->plan->acker != w->plan->from;
 }
 
-static bool is_read_in_step(const struct work *w, uint8_t server)
+bool switchover_has_read(const struct work *w, uint8_t server)
 {
     return fsm_set_has(choose_reached(w), server) &&
            evidence_is_after(evidence_self(w->in->view, server), work_step_ms(w));
@@ -80,8 +75,7 @@ bool switchover_is_seen_closed(const struct work *w)
 
 /* --- verbs --- */
 
-/* How long ago the wait of --kill-after has ended in this step; negative: it has not. */
-static int64_t overdue_ms(const struct work *w)
+int64_t switchover_overdue_ms(const struct work *w)
 {
     return work_step_ms(w) - (int64_t)w->plan->kill_after_s * 1000;
 }
@@ -90,7 +84,7 @@ static bool may_end_sessions(const struct work *w, uint8_t server)
 {
     if (w->plan->step == STEP_OPEN) return server == w->plan->to;
     if (w->plan->step == STEP_FREEZE) return server == w->plan->from && switchover_is_second_try(w);
-    return w->plan->kill_after_s > 0 && overdue_ms(w) >= 0 && w->plan->step != STEP_UNDO;
+    return w->plan->kill_after_s > 0 && switchover_overdue_ms(w) >= 0 && w->plan->step != STEP_UNDO;
 }
 
 static bool is_rehearsal(const struct work *w)
@@ -162,107 +156,12 @@ static void add_culprit(const struct work *w, struct text *t)
                   fsm_step_name(w->plan->step));
 }
 
-static void give_up(struct work *w)
+void switchover_blame(struct work *w)
 {
     const struct verb_outcome *inspected = work_outcome(w, w->plan->from, VERB_INSPECT);
     struct text reason = switchover_give_up(w);
     add_culprit(w, &reason);
     if (inspected != NULL) (void)TEXT_COPY(w->update->command.u.plan_step.evidence, inspected->sessions);
-}
-
-/* --- while the master takes writes --- */
-
-/* These steps may wait for long, and no repair runs beside them. True when it proposed to end for one. */
-static bool yield_to_repair(struct work *w)
-{
-    fsm_set needed = FSM_BIT(w->plan->to) | FSM_BIT(w->plan->acker) | fsm_reign_current(w->cluster)->ackers;
-    enum diagnosis_row row = switchover_verdict(w);
-    /* A new leader may have only old reports of the others, from when this master was a replica. */
-    bool is_read_open = evidence_reached(w->cluster, w->in->view, w->plan->from) &&
-                        !facts_of(w, w->plan->from)->read_only;
-    bool is_closed = switchover_is_seen_closed(w) && !is_read_open && !fsm_plan_switches_back(w->plan);
-    if (switchover_has_lost_master(w) || is_closed || row == DIAGNOSIS_BLOCKED) {
-        struct text reason = switchover_give_up(w);
-        text_addf(&reason, "%s: %s", work_name(w, w->plan->from), diagnosis_text(row));
-        return true;
-    }
-    for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
-        if (!fsm_set_has(needed, i) || !repair_is_lost(w, i)) continue;
-        struct text reason = switchover_give_up(w);
-        text_addf(&reason, "%s does not answer any more", work_name(w, i));
-        return true;
-    }
-    /* Older readings still show the flag that the first try gave to the next acker. */
-    bool has_just_undone = w->plan->step == STEP_VERIFY && switchover_is_second_try(w);
-    if ((has_just_undone && !is_read_in_step(w, w->plan->acker)) || !proof_withdraw(w)) return false;
-    struct text reason = switchover_give_up(w); /* In place of the withdrawal, which follows this plan. */
-    text_add(&reason, "semi-sync has changed meanwhile: see regent status");
-    return true;
-}
-
-/* The servers were chosen by an earlier probe, and an operator may have stopped one since. False: the plan waits for a
- * reading, or was given up. */
-static bool still_replicate(struct work *w, fsm_set needed)
-{
-    for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
-        if (!fsm_set_has(needed, i) || (is_read_in_step(w, i) && !stopped_by_hand(w, i))) continue;
-        WORK_WHY(w, "reading %s once more", work_name(w, i));
-        if (!is_read_in_step(w, i) && overdue_ms(w) < READY_MS) return false;
-        struct text reason = switchover_give_up(w);
-        text_addf(&reason, "%s %s: try again", work_name(w, i),
-                  is_read_in_step(w, i) ? "was stopped by hand a moment ago, and stays so" : "does not answer");
-        return false;
-    }
-    return true;
-}
-
-static void verify(struct work *w)
-{
-    uint8_t from = w->plan->from;
-    const struct verb_outcome *o = work_outcome(w, from, VERB_INSPECT);
-    if (yield_to_repair(w)) return;
-    if (switchover_is_second_try(w) && overdue_ms(w) < 0) {
-        WORK_WHY(w, "a lock on %s is ended after %u s", work_name(w, from), w->plan->kill_after_s);
-    } else if (!SWITCHOVER_PERFORM(w, w->plan->to, VERB_DRAIN)) {
-        if (overdue_ms(w) >= READY_MS) give_up(w);
-    } else if (SWITCHOVER_PERFORM(w, from, VERB_INSPECT)) {
-        if (!still_replicate(w, (FSM_BIT(w->plan->to) | fsm_plan_ackers(w->plan)) & ~FSM_BIT(from))) return;
-        work_advance(w, STEP_PREPARE)->started_s[from] = work_reading(w, from, VERB_INSPECT)->started_s;
-    } else if (has_failed(o) && overdue_ms(w) >= (w->plan->kill_after_s > 0 ? ROLLBACK_MS : GRACE_MS)) {
-        give_up(w);
-    }
-}
-
-/* A source refuses a replica that is ahead of it, so the next acker waits for the candidate. */
-static bool attach_next_acker(struct work *w)
-{
-    uint8_t acker = w->plan->acker;
-    const char *received = work_reading(w, acker, VERB_REVOKE)->received;
-    if (work_is_done(w, acker, VERB_REVOKE) && !repair_can_serve(w, w->plan->to, received)) return false;
-    return SWITCHOVER_PERFORM(w, acker, VERB_REVOKE, VERB_FOLLOW, VERB_DRAIN);
-}
-
-/* No freeze stops the applier of a link. A plan LINK sets it up again afterwards, on whichever server is master. */
-static bool prepare_master(struct work *w)
-{
-    if (w->cluster->channels_n == 0) return SWITCHOVER_PERFORM(w, w->plan->from, VERB_ROTATE, VERB_INSPECT);
-    return SWITCHOVER_PERFORM(w, w->plan->from, VERB_UNLINK, VERB_ROTATE, VERB_INSPECT);
-}
-
-/* The DRAIN here is a rehearsal. It also takes the control sessions, which would cost time during the freeze. */
-static void prepare(struct work *w)
-{
-    uint8_t to = w->plan->to;
-    fsm_set others = fsm_reign_current(w->cluster)->ackers & ~FSM_BIT(to);
-    if (yield_to_repair(w)) return;
-    bool is_ready = work_outcome(w, to, VERB_DRAIN) != NULL || SWITCHOVER_PERFORM(w, to, VERB_ROTATE);
-    is_ready = is_ready && (!is_chained(w) || attach_next_acker(w)) && prepare_master(w) &&
-               SWITCHOVER_PERFORM(w, to, VERB_DRAIN);
-    for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
-        if (fsm_set_has(others, i)) is_ready &= SWITCHOVER_PERFORM(w, i, VERB_DRAIN);
-    }
-    if (!is_ready && overdue_ms(w) >= READY_MS) give_up(w);
-    if (is_ready && still_replicate(w, others & ~fsm_plan_ackers(w->plan))) (void)work_advance(w, STEP_FREEZE);
 }
 
 /* --- while writes wait: nothing is retried --- */
@@ -276,7 +175,7 @@ static void freeze(struct work *w)
         (void)TEXT_COPY(step->target, find_target(w));
     } else if (find_culprit(w, true) != FSM_SERVER_NONE ||
                (is_frozen && work_outcome(w, from, VERB_FREEZE)->age_ms >= switchover_patience_ms(w))) {
-        give_up(w);
+        switchover_blame(w);
     }
 }
 
@@ -343,7 +242,8 @@ static void promote(struct work *w)
         else if (i != to && fsm_set_has(stopped, i)) is_ready &= SWITCHOVER_PERFORM(w, i, VERB_REVOKE);
     }
     if (is_ready) pass_point_of_no_return(w, stopped);
-    else if (find_culprit(w, true) != FSM_SERVER_NONE || work_step_ms(w) >= switchover_patience_ms(w)) give_up(w);
+    else if (find_culprit(w, true) != FSM_SERVER_NONE || work_step_ms(w) >= switchover_patience_ms(w))
+        switchover_blame(w);
 }
 
 /* --- after the point of no return --- */
@@ -353,7 +253,7 @@ static bool cannot_open(const struct work *w)
     uint8_t to = w->plan->to;
     const struct verb_outcome *o = work_outcome(w, to, VERB_OPEN);
     if (switchover_has_lost_master(w) || work_step_ms(w) >= OPEN_MS) return true;
-    if (!is_read_in_step(w, to) || (o != NULL && o->state != VERB_STATE_FAILED)) return false;
+    if (!switchover_has_read(w, to) || (o != NULL && o->state != VERB_STATE_FAILED)) return false;
     return work_step_ms(w) >= ACKER_MS || (failover_acks(w) > 0 && repair_is_lost(w, w->plan->acker)) ||
            facts_of(w, to)->started_s != fsm_reign_current(w->cluster)->started_s[to];
 }
@@ -361,7 +261,7 @@ static bool cannot_open(const struct work *w)
 static void open_candidate(struct work *w)
 {
     uint8_t to = w->plan->to;
-    if (MUTANT(undo_after_open) && work_step_ms(w) >= WORK_WAKE_MS && !is_read_in_step(w, to)) {
+    if (MUTANT(undo_after_open) && work_step_ms(w) >= WORK_WAKE_MS && !switchover_has_read(w, to)) {
         (void)SWITCHOVER_PERFORM(w, w->plan->from, VERB_THAW);
         return;
     }
@@ -374,7 +274,7 @@ static void open_candidate(struct work *w)
                        work_outcome(w, to, VERB_ATTACHED) == NULL;
     bool is_open = is_attached ? SWITCHOVER_PERFORM(w, to, VERB_REIGN_ROW, VERB_OPEN)
                                : SWITCHOVER_PERFORM(w, to, VERB_ATTACHED, VERB_REIGN_ROW, VERB_OPEN);
-    if (is_open || (is_read_in_step(w, to) && !facts_of(w, to)->read_only)) {
+    if (is_open || (switchover_has_read(w, to) && !facts_of(w, to)->read_only)) {
         (void)work_advance(w, STEP_REPOINT);
     } else if (cannot_open(w)) {
         MARK(switchover_cannot_open);
@@ -431,8 +331,8 @@ static void repoint(struct work *w)
 static void step(struct work *w)
 {
     switch ((int)w->plan->step) {
-    case STEP_VERIFY: verify(w); return;
-    case STEP_PREPARE: prepare(w); return;
+    case STEP_VERIFY: switchover_verify(w); return;
+    case STEP_PREPARE: switchover_prepare(w); return;
     case STEP_FREEZE: freeze(w); return;
     case STEP_PROMOTE: promote(w); return;
     case STEP_OPEN: open_candidate(w); return;

@@ -24,6 +24,16 @@ bool switchover_is_seen_closed(const struct work *w);
 bool switchover_perform(struct work *w, uint8_t server, const enum verb_kind *verbs);
 #define SWITCHOVER_PERFORM(w, server, ...)                                                                            \
     switchover_perform((w), (server), (const enum verb_kind[]){__VA_ARGS__, VERB_none})
+/* True when 'server' has answered a probe since the step began. */
+bool switchover_has_read(const struct work *w, uint8_t server);
+/* How long ago the wait of --kill-after has ended in this step; negative: it has not. */
+int64_t switchover_overdue_ms(const struct work *w);
+/* Proposes step UNDO, and names the server that holds the step up. */
+void switchover_blame(struct work *w);
+
+/* --- switchover_prepare.c --- */
+void switchover_verify(struct work *w);
+void switchover_prepare(struct work *w);
 
 /* --- switchover_undo.c --- */
 /* Proposes step UNDO. The caller writes the reason. */

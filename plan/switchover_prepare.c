@@ -1,0 +1,107 @@
+/* SWITCHOVER, steps VERIFY and PREPARE: all that can be done while the master takes writes. PURE. */
+#include "fsm/kind.h"
+#include "plan/evidence.h"
+#include "plan/proof.h"
+#include "plan/repair.h"
+#include "plan/stopped.h"
+#include "plan/switchover.h"
+
+enum {
+    GRACE_MS = 1000,     /* For long statements to end by themselves, without --kill-after. */
+    ROLLBACK_MS = 30000, /* For the transactions of ended sessions to be rolled back. */
+    READY_MS = 5000,     /* For servers to answer, attach and catch up. */
+};
+
+/* These steps may wait for long, and no repair runs beside them. True when it proposed to end for one. */
+static bool yield_to_repair(struct work *w)
+{
+    fsm_set needed = FSM_BIT(w->plan->to) | FSM_BIT(w->plan->acker) | fsm_reign_current(w->cluster)->ackers;
+    enum diagnosis_row row = switchover_verdict(w);
+    /* A new leader may have only old reports of the others, from when this master was a replica. */
+    bool is_read_open = evidence_reached(w->cluster, w->in->view, w->plan->from) &&
+                        !evidence_self(w->in->view, w->plan->from)->facts.read_only;
+    bool is_closed = switchover_is_seen_closed(w) && !is_read_open && !fsm_plan_switches_back(w->plan);
+    if (switchover_has_lost_master(w) || is_closed || row == DIAGNOSIS_BLOCKED) {
+        struct text reason = switchover_give_up(w);
+        text_addf(&reason, "%s: %s", work_name(w, w->plan->from), diagnosis_text(row));
+        return true;
+    }
+    for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
+        if (!fsm_set_has(needed, i) || !repair_is_lost(w, i)) continue;
+        struct text reason = switchover_give_up(w);
+        text_addf(&reason, "%s does not answer any more", work_name(w, i));
+        return true;
+    }
+    /* Older readings still show the flag that the first try gave to the next acker. */
+    bool has_just_undone = w->plan->step == STEP_VERIFY && switchover_is_second_try(w);
+    if ((has_just_undone && !switchover_has_read(w, w->plan->acker)) || !proof_withdraw(w)) return false;
+    struct text reason = switchover_give_up(w); /* In place of the withdrawal, which follows this plan. */
+    text_add(&reason, "semi-sync has changed meanwhile: see regent status");
+    return true;
+}
+
+/* The servers were chosen by an earlier probe, and an operator may have stopped one since. False: the plan waits for a
+ * reading, or was given up. */
+static bool still_replicate(struct work *w, fsm_set needed)
+{
+    for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
+        if (!fsm_set_has(needed, i) || (switchover_has_read(w, i) && !stopped_by_hand(w, i))) continue;
+        WORK_WHY(w, "reading %s once more", work_name(w, i));
+        if (!switchover_has_read(w, i) && switchover_overdue_ms(w) < READY_MS) return false;
+        struct text reason = switchover_give_up(w);
+        text_addf(&reason, "%s %s: try again", work_name(w, i),
+                  switchover_has_read(w, i) ? "was stopped by hand a moment ago, and stays so" : "does not answer");
+        return false;
+    }
+    return true;
+}
+
+void switchover_verify(struct work *w)
+{
+    uint8_t from = w->plan->from;
+    const struct verb_outcome *o = work_outcome(w, from, VERB_INSPECT);
+    if (yield_to_repair(w)) return;
+    if (switchover_is_second_try(w) && switchover_overdue_ms(w) < 0) {
+        WORK_WHY(w, "a lock on %s is ended after %u s", work_name(w, from), w->plan->kill_after_s);
+    } else if (!SWITCHOVER_PERFORM(w, w->plan->to, VERB_DRAIN)) {
+        if (switchover_overdue_ms(w) >= READY_MS) switchover_blame(w);
+    } else if (SWITCHOVER_PERFORM(w, from, VERB_INSPECT)) {
+        if (!still_replicate(w, (FSM_BIT(w->plan->to) | fsm_plan_ackers(w->plan)) & ~FSM_BIT(from))) return;
+        work_advance(w, STEP_PREPARE)->started_s[from] = work_reading(w, from, VERB_INSPECT)->started_s;
+    } else if (o != NULL && o->state != VERB_STATE_RUNNING &&
+               switchover_overdue_ms(w) >= (w->plan->kill_after_s > 0 ? ROLLBACK_MS : GRACE_MS)) {
+        switchover_blame(w);
+    }
+}
+
+/* A source refuses a replica that is ahead of it, so the next acker waits for the candidate. */
+static bool attach_next_acker(struct work *w)
+{
+    uint8_t acker = w->plan->acker;
+    const char *received = work_reading(w, acker, VERB_REVOKE)->received;
+    if (work_is_done(w, acker, VERB_REVOKE) && !repair_can_serve(w, w->plan->to, received)) return false;
+    return SWITCHOVER_PERFORM(w, acker, VERB_REVOKE, VERB_FOLLOW, VERB_DRAIN);
+}
+
+/* No freeze stops the applier of a link. A plan LINK sets it up again afterwards, on whichever server is master. */
+static bool prepare_master(struct work *w)
+{
+    if (w->cluster->channels_n == 0) return SWITCHOVER_PERFORM(w, w->plan->from, VERB_ROTATE, VERB_INSPECT);
+    return SWITCHOVER_PERFORM(w, w->plan->from, VERB_UNLINK, VERB_ROTATE, VERB_INSPECT);
+}
+
+/* The DRAIN here is a rehearsal. It also takes the control sessions, which would cost time during the freeze. */
+void switchover_prepare(struct work *w)
+{
+    uint8_t to = w->plan->to;
+    fsm_set others = fsm_reign_current(w->cluster)->ackers & ~FSM_BIT(to);
+    if (yield_to_repair(w)) return;
+    bool is_ready = work_outcome(w, to, VERB_DRAIN) != NULL || SWITCHOVER_PERFORM(w, to, VERB_ROTATE);
+    is_ready = is_ready && (w->plan->acker == w->plan->from || attach_next_acker(w)) && prepare_master(w) &&
+               SWITCHOVER_PERFORM(w, to, VERB_DRAIN);
+    for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
+        if (fsm_set_has(others, i)) is_ready &= SWITCHOVER_PERFORM(w, i, VERB_DRAIN);
+    }
+    if (!is_ready && switchover_overdue_ms(w) >= READY_MS) switchover_blame(w);
+    if (is_ready && still_replicate(w, others & ~fsm_plan_ackers(w->plan))) (void)work_advance(w, STEP_FREEZE);
+}
