@@ -34,6 +34,8 @@ static const struct schema_type type_remedy = {
     .kind = SCHEMA_ENUM, .choices = remedies, .choices_n = ARRAY_LEN(remedies)};
 static const struct schema_type type_write_timeout = {
     .kind = SCHEMA_DURATION, .min_ms = FSM_WRITE_TIMEOUT_MIN_MS, .max_ms = FSM_WRITE_TIMEOUT_MAX_MS};
+static const struct schema_type type_budget = {
+    .kind = SCHEMA_DURATION, .min_ms = FSM_BUDGET_MIN_MS, .max_ms = FSM_BUDGET_MAX_MS};
 static const struct schema_type type_refused = {
     .kind = SCHEMA_DURATION, .min_ms = FSM_REFUSED_MIN_MS, .max_ms = 600000};
 
@@ -67,6 +69,7 @@ static const struct schema_type type_filters = {
     X("", "replicas_from", type_source, replicas_from_backup, "master")                                               \
     X("", "allow_unfenced", config_type_bool, allow_unfenced, "false")                                                \
     X("", "filters", type_filters, filters, "")                                                                       \
+    X("", "failover_budget", type_budget, failover_budget_ms, "")                                                     \
     X("credentials", "defaults_file", config_type_path, defaults_file, NULL)                                          \
     X("credentials", "group", config_type_name, group, "regent")                                                      \
     X("detect", "probe", config_type_probe, probe_ms, "500ms")                                                        \

@@ -129,6 +129,11 @@ static enum fsm_code check_spec(struct fsm_apply *a, const struct fsm_cluster_sp
     if (spec->refused_ms != 0 && (spec->refused_ms < FSM_REFUSED_MIN_MS || spec->refused_ms > spec->timeout_ms)) {
         return FSM_REFUSE(a, FSM_INVALID, "cluster %s: refused is %d ms to timeout", spec->name, FSM_REFUSED_MIN_MS);
     }
+    uint32_t budget_ms = fsm_failover_budget_ms(spec->failover_budget_ms);
+    if (budget_ms < FSM_BUDGET_MIN_MS || budget_ms > FSM_BUDGET_MAX_MS) {
+        return FSM_REFUSE(a, FSM_INVALID, "cluster %s: failover_budget is %d ms to %d ms", spec->name,
+                          FSM_BUDGET_MIN_MS, FSM_BUDGET_MAX_MS);
+    }
     if (fsm_fence_policy_problem(&spec->fence) != NULL) {
         return FSM_REFUSE(a, FSM_INVALID, "cluster %s: %s", spec->name, fsm_fence_policy_problem(&spec->fence));
     }
@@ -155,6 +160,7 @@ static void set_settings(struct fsm_apply *a, struct fsm_cluster *cluster, const
     cluster->timeout_ms = spec->timeout_ms;
     cluster->write_timeout_ms = spec->write_timeout_ms;
     cluster->refused_ms = spec->refused_ms;
+    cluster->failover_budget_ms = spec->failover_budget_ms;
     FSM_TEXT_SET(cluster->filters, spec->filters);
     cluster->acks_n = spec->acks_n;
     cluster->fence.ruled_out = spec->fence.ruled_out; /* One by one: equal states have equal padding. */
@@ -248,6 +254,7 @@ static bool is_in_force(const struct fsm_cluster *cluster, const struct fsm_clus
     }
     if (cluster->verify_spec.every_ms != spec->verify.every_ms) return false;
     if (cluster->verify_spec.policy != spec->verify.policy) return false;
+    if (cluster->failover_budget_ms != spec->failover_budget_ms) return false;
     return cluster->durability == spec->durability && cluster->allow_unfenced == spec->allow_unfenced &&
            cluster->refused_ms == spec->refused_ms && text_equal(cluster->filters, spec->filters) &&
            cluster->write_timeout_ms == spec->write_timeout_ms && cluster->acks_n == spec->acks_n &&

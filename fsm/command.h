@@ -85,6 +85,7 @@ struct fsm_cluster_spec { /* The content of a cluster file. */
     uint32_t timeout_ms;
     uint32_t write_timeout_ms; /* 0: the default. Since version 2. */
     uint32_t refused_ms;       /* Likewise. */
+    uint32_t failover_budget_ms; /* 0: the default. Since version 3. */
     char filters[FSM_FILTERS_SIZE]; /* fsm/filters.h. Since version 3. */
     struct fsm_fence_policy fence;
     struct fsm_verify_spec verify;

@@ -569,6 +569,7 @@ struct fsm_cluster {
     uint32_t timeout_ms; /* Silence before the verdict "silent". */
     uint32_t write_timeout_ms; /* For fsm_write_timeout_ms(). Since version 2. */
     uint32_t refused_ms; /* Refusals before the verdict "gone"; 0: as soon as possible. Since version 2. */
+    uint32_t failover_budget_ms; /* For fsm_failover_budget_ms(). Since version 3. */
     char filters[FSM_FILTERS_SIZE]; /* fsm/filters.h. Since version 3. */
     bool paused;         /* No plan begins automatically. */
     struct fsm_window window; /* It sets 'paused' while it runs. This and the next four: since version 2. */
@@ -626,6 +627,14 @@ enum { FSM_REFUSED_MIN_MS = 20 };
 static inline uint32_t fsm_write_timeout_ms(uint32_t stored_ms)
 {
     return stored_ms != 0 ? stored_ms : FSM_WRITE_TIMEOUT_MS;
+}
+
+enum { FSM_BUDGET_MS = 10000, FSM_BUDGET_MIN_MS = 1000, FSM_BUDGET_MAX_MS = 86400000 };
+
+/* The longest forecast of a failover that raises no alarm. The default is stored as 0. */
+static inline uint32_t fsm_failover_budget_ms(uint32_t stored_ms)
+{
+    return stored_ms != 0 ? stored_ms : FSM_BUDGET_MS;
 }
 
 /* True while only an operator begins a failover: the old master could come back open beside its successor (S1). */

@@ -72,6 +72,8 @@ static uint32_t content_needs(const struct fsm_command *command)
     bool is_unfenced = false;
 
     if (command->kind == CMD_CLUSTER_SET && command->u.cluster_set.spec.filters[0] != '\0') return FSM_VERSION_FILTERS;
+    if (command->kind == CMD_CLUSTER_SET && command->u.cluster_set.spec.failover_budget_ms != 0)
+        return FSM_VERSION_BUDGET;
     if (command->kind == CMD_SERVER_STATE && command->u.server_state.is_errant) return FSM_VERSION_NEUTRALISE;
     if (command->kind == CMD_PLAN_STEP && command->u.plan_step.is_errant) return FSM_VERSION_NEUTRALISE;
     if (command->kind == CMD_CLUSTER_SET && command->u.cluster_set.spec.replicas_from_backup) return 2;

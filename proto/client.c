@@ -67,6 +67,7 @@ static void spec_to_message(const struct fsm_cluster_spec *s, Regent__Client__Sp
     m->timeout_ms = s->timeout_ms;
     m->write_timeout_ms = s->write_timeout_ms;
     m->refused_ms = s->refused_ms;
+    m->failover_budget_ms = s->failover_budget_ms;
     m->filters = fields_bytes(s->filters);
     m->acks_n = s->acks_n;
     m->verify_every_ms = s->verify.every_ms;
@@ -182,6 +183,7 @@ static int spec_from_message(struct fsm_cluster_spec *s, const Regent__Client__S
     s->timeout_ms = m->timeout_ms;
     s->write_timeout_ms = m->write_timeout_ms;
     s->refused_ms = m->refused_ms;
+    s->failover_budget_ms = m->failover_budget_ms;
     s->acks_n = m->acks_n;
     s->servers_n = (uint8_t)m->n_servers;
     for (uint8_t i = 0; i < s->servers_n; i++) {

@@ -49,6 +49,7 @@ static int encode_cluster_set(command_message *m, const struct fsm_cmd_cluster_s
     body.timeout_ms = spec->timeout_ms;
     body.write_timeout_ms = spec->write_timeout_ms;
     body.refused_ms = spec->refused_ms;
+    body.failover_budget_ms = spec->failover_budget_ms;
     body.filters = fields_bytes(spec->filters);
     body.acks_n = spec->acks_n;
     body.verify_every_ms = spec->verify.every_ms;
@@ -387,6 +388,7 @@ static void decode_cluster_set(struct fields *f, const Regent__Command__ClusterS
     spec->timeout_ms = m->timeout_ms;
     spec->write_timeout_ms = m->write_timeout_ms;
     spec->refused_ms = m->refused_ms;
+    spec->failover_budget_ms = m->failover_budget_ms;
     FIELDS_TEXT(f, m->filters, spec->filters);
     spec->acks_n = m->acks_n;
     spec->verify = (struct fsm_verify_spec){m->verify_every_ms, FIELDS_ENUM(f, m->verify_policy, fsm_remedy)};

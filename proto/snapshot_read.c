@@ -99,6 +99,7 @@ static void fill_cluster(struct fields *f, const Regent__Snapshot__Cluster *m, s
     c->timeout_ms = m->timeout_ms;
     c->write_timeout_ms = m->write_timeout_ms;
     c->refused_ms = m->refused_ms;
+    c->failover_budget_ms = m->failover_budget_ms;
     FIELDS_TEXT(f, m->filters, c->filters);
     c->acks_n = m->acks_n;
     c->verify_spec = (struct fsm_verify_spec){m->verify_every_ms, FIELDS_ENUM(f, m->verify_policy, fsm_remedy)};

@@ -100,6 +100,7 @@ static void fill_cluster(Regent__Snapshot__Cluster *m, const struct fsm_cluster 
     m->timeout_ms = c->timeout_ms;
     m->write_timeout_ms = c->write_timeout_ms;
     m->refused_ms = c->refused_ms;
+    m->failover_budget_ms = c->failover_budget_ms;
     m->filters = fields_bytes(c->filters);
     m->acks_n = c->acks_n;
     m->verify_every_ms = c->verify_spec.every_ms;

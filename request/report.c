@@ -619,6 +619,7 @@ json_t *report_declaration(const struct fsm_cluster *c)
     put_string(out, "replicas_from", c->replicas_from_backup ? "backup" : "master");
     put(out, "allow_unfenced", json_boolean(c->allow_unfenced));
     if (c->filters[0] != '\0') put_string(out, "filters", c->filters);
+    if (c->failover_budget_ms != 0) put_number(out, "failover_budget_ms", c->failover_budget_ms);
     if (c->untested_version) put(out, "untested_version", json_true());
     json_t *credentials = json_object();
     put_string(credentials, "defaults_file", c->defaults_file);

@@ -76,6 +76,7 @@ bool declaration_read(json_t *declaration, struct fsm_cluster_spec *spec)
     (void)read_ms(detect, "write_timeout_ms", &spec->write_timeout_ms);
     if (spec->write_timeout_ms == FSM_WRITE_TIMEOUT_MS) spec->write_timeout_ms = 0;
     (void)read_ms(detect, "refused_ms", &spec->refused_ms);
+    (void)read_ms(declaration, "failover_budget_ms", &spec->failover_budget_ms);
     (void)read_ms(json_object_get(declaration, "verify"), "every_ms", &spec->verify.every_ms);
     spec->verify.policy = fsm_remedy_parse(field(json_object_get(declaration, "verify"), "policy"));
     json_int_t acks_n = json_integer_value(json_object_get(declaration, "ackers"));
@@ -108,6 +109,7 @@ void declaration_apply(const struct fsm_cluster_spec *spec, struct fsm_cluster *
     cluster->timeout_ms = spec->timeout_ms;
     cluster->write_timeout_ms = spec->write_timeout_ms;
     cluster->refused_ms = spec->refused_ms;
+    cluster->failover_budget_ms = spec->failover_budget_ms;
     cluster->acks_n = spec->acks_n;
     cluster->fence = spec->fence;
     cluster->verify_spec = spec->verify;

@@ -27,6 +27,7 @@ def test_applying_what_is_shown_changes_nothing(scene):
                         ackers=2 if scene.flavour == "mysql" else 1)
     with open(path, "a") as f:
         f.write("allow_unfenced: true\nfilters: binlog_ignore_db=a\\_b,c\nverify: {every: 30d, policy: rebuild}\n"
+                "failover_budget: 45s\n"
                 "fence: {suffice: [acks, lease], lease: 9s, lease_mode: strict, assume_no_pause: true}\n")
     group.regent("cluster", "pause", "shop")
     assert "regent switchover shop --to db1" in group.regent("cluster", "apply", path, "--untested-version")[1]
