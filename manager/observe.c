@@ -274,6 +274,7 @@ static void note_attempt(struct observe *o, struct observe_server *s, enum view_
         changed = changed || facts_differ(&mine->facts, facts);
         note_receive_marks(s, facts, now);
         note_progress(cl, s, &mine->facts, facts, now);
+        backlog_note(&s->backlog, cl->flavour, &mine->facts, facts, now);
         int64_t stalled_ms = note_flow(s, &mine->facts, facts, now);
         int64_t hung_ms = note_hung(s, &mine->facts, facts, now);
         s->took_ms = mine->took_ms;

@@ -7,6 +7,7 @@
 #include "lib/base/text.h"
 #include "manager/observe.h"
 #include "mysql/probe.h"
+#include "plan/backlog.h"
 
 enum {
     OBSERVE_FAST_MS = 20,        /* Probe period of a suspicious cluster. */
@@ -53,6 +54,7 @@ struct observe_server {
     struct mono binlog_asked_at; /* The question of probe_write_binlog() was sent to this incarnation. */
     struct mono pinged_at;       /* The last ping was answered, or else sent. */
     int64_t ping_took_ms;
+    struct backlog_meter backlog;
 };
 
 /* Ages of a pushed observation as of its arrival. */

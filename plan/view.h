@@ -182,6 +182,18 @@ static inline uint64_t view_ndb_applied(const struct view_ndb *ndb, const uint32
     return last;
 }
 
+#define VIEW_UNBOUNDED_MS INT64_C(1000000000000)
+
+enum view_basis { BASIS_MEASURED = 0, BASIS_UNMEASURED, BASIS_STALLED };
+
+/* What a replica has received and not executed (plan/backlog.h). In this manager's own view only. */
+struct view_backlog {
+    uint64_t transactions_n;
+    int64_t least_ms, most_ms; /* Bounds of the time that it needs; most_ms may be VIEW_UNBOUNDED_MS. */
+    int64_t age_ms;            /* Its oldest transaction has waited at least so long. */
+    enum view_basis basis;     /* What is known of the applier's speed. */
+};
+
 /* A server's report of itself: the result of one probe. */
 struct view_facts {
     bool set;
@@ -238,6 +250,7 @@ struct view_facts {
     struct view_ring ring;
     struct view_ndb ndb;
     struct view_commits commits;
+    struct view_backlog backlog;
     struct view_events events;
     char reigns[VIEW_REIGNS_SIZE]; /* Newest epochs of which it has the reign row: "12,9,3". */
     char filters[VIEW_FILTERS_SIZE]; /* Settings of the server that let any channel leave data out; empty: none. */
