@@ -7,6 +7,7 @@
 
 #include "api/api_private.h"
 #include "api/configure.h"
+#include "api/throttle.h"
 #include "lib/clock.h"
 #include "lib/log.h"
 
@@ -274,6 +275,7 @@ void api_dispatch(struct api_client *client, const struct http_request *r)
     struct checks_world world;
     api->hooks.checks_world(api->hooks.serve.arg, &world);
     if (checks_answer(&world, client->http, r)) return;
+    if (throttle_answer(&world, client->http, r)) return;
     if (client->port == &api->ports[API_PORT_PLAIN]) {
         if (text_equal(r->path, "/metrics")) send_metrics(client, r);
         else http_refuse(client->http, HTTP_STATUS_NOT_FOUND, NULL, "this port has /metrics, and checks such as "

@@ -1118,3 +1118,28 @@ paths:
       responses:
         "200": {$ref: "#/components/responses/host"}
         default: {$ref: "#/components/responses/failure"}
+  /throttle:
+    get:
+      operationId: throttle_get
+      x-role: none
+      summary: "tell a batch job whether to pause; also on the plain port"
+      security: []
+      parameters:
+        - {name: cluster, in: query, required: true, schema: {type: string}}
+        - {name: lag, in: query, example: 2s, schema: {type: string}}
+      responses:
+        "200": {description: The job may continue.}
+        "429": {description: The job should pause.}
+        default: {$ref: "#/components/responses/failure"}
+    head:
+      operationId: throttle_head
+      x-role: none
+      summary: "tell a batch job whether to pause; also on the plain port"
+      security: []
+      parameters:
+        - {name: cluster, in: query, required: true, schema: {type: string}}
+        - {name: lag, in: query, example: 2s, schema: {type: string}}
+      responses:
+        "200": {description: The job may continue.}
+        "429": {description: The job should pause.}
+        default: {$ref: "#/components/responses/failure"}

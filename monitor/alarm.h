@@ -12,6 +12,7 @@
     X(DEGRADED, "degraded", "warning", "cluster")                                                                     \
     X(SERVER, "server", "warning", "server")                                                                          \
     X(LAG, "lag", "warning", "server")                                                                                \
+    X(FAILOVER_BUDGET, "failover_budget", "warning", "cluster")                                                       \
     X(DISK, "disk", "warning", "server")                                                                              \
     X(CHANNEL, "channel", "warning", "channel")                                                                       \
     X(HOOK, "hook", "warning", "cluster")                                                                             \

@@ -153,6 +153,14 @@ static uint64_t count_quiet_events(struct alarms *a, const struct fsm_state *sta
     return a->quiet_from < state->events_n ? state->events_n - a->quiet_from : 0;
 }
 
+static bool has_budget_alarm(const struct alarms *a, const struct fsm_cluster *cluster)
+{
+    struct alarm alarm = {.cause = ALARM_FAILOVER_BUDGET};
+    (void)TEXT_COPY(alarm.cluster, cluster->name);
+    unsigned i = find(a, &alarm);
+    return i < a->all_n && a->all[i]->is_open;
+}
+
 /* The search of the group also ends the alarms of clusters that were removed. */
 static void search(struct alarms *a, unsigned slot)
 {
@@ -160,8 +168,9 @@ static void search(struct alarms *a, unsigned slot)
     struct seen seen;
     bool is_complete = true;
     a->hooks.world(a->hooks.arg, &w);
-    const struct causes causes = {a->config->alarm_lag_ms, on_found, a, count_quiet_events(a, w.state)};
     const struct fsm_cluster *cluster = slot != GROUP ? &w.state->clusters[slot] : NULL;
+    const struct causes causes = {a->config->alarm_lag_ms, on_found, a, count_quiet_events(a, w.state),
+                                  cluster != NULL && has_budget_alarm(a, cluster)};
     a->refused_n = 0;
     if (cluster != NULL) {
         seen_fill(&w, cluster, &seen);

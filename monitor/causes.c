@@ -125,6 +125,22 @@ static void find_risk(struct search *s, const struct report_cluster *c)
     }
 }
 
+/* An open alarm stays until the forecast is known to be well within the budget, so that it does not flap. */
+static void find_slow_failover(const struct search *of_cluster, const struct report_cluster *c)
+{
+    struct search s = *of_cluster; /* It explains no state of the cluster. */
+    const struct forecast *f = &c->foresight->forecast;
+    uint32_t budget_ms = fsm_failover_budget_ms(c->cluster->failover_budget_ms);
+    bool is_near = (f->outage_ms >= 0 ? f->outage_ms : f->most_ms) > budget_ms / 4 * 3;
+    if (!c->foresight->is_possible || !(f->is_over_budget || (s.causes->has_budget_alarm && is_near))) return;
+    char buffer[REPORT_TEXT_SIZE];
+    struct text outage = TEXT_ON(buffer);
+    forecast_describe(c->cluster, f, &outage);
+    found(&s, ALARM_FAILOVER_BUDGET, "", "failover_budget is %g s, and the expected outage is %s. A failover would "
+          "wait for that. Pause batch jobs; SHOW PROCESSLIST on %s shows what its applier does", budget_ms / 1000.0,
+          buffer, c->cluster->servers[f->server].name);
+}
+
 /* A name that was not moved to the new master is an outage that no probe shows. */
 static void find_failed_hook(const struct search *of_cluster, const struct report_cluster *c)
 {
@@ -212,6 +228,7 @@ bool causes_of_cluster(const struct causes *causes, const struct report_cluster 
     }
     find_expiring_passwords(&s, c);
     find_failed_hook(&s, c);
+    find_slow_failover(&s, c);
     find_failed_verification(&s, c->cluster);
     find_channels(&s, c);
     find_nodes(&s, c);

@@ -10,6 +10,7 @@ struct causes {
     void (*found)(void *arg, const struct alarm *alarm);
     void *arg;
     uint64_t quiet_events_n; /* So many of the youngest events are known to tell of no failed hook. */
+    bool has_budget_alarm;   /* The alarm failover_budget of this cluster is open. */
 };
 
 /* False while the state of a cluster tells of no fault: an operator works on it, or moves its master. */

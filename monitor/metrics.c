@@ -288,6 +288,22 @@ static void put_clusters(FILE *out, const struct seen *all, unsigned n)
     }
 }
 
+static void put_forecasts(FILE *out, const struct seen *all, unsigned n)
+{
+    put_family(out, "cluster_failover_forecast_seconds", "gauge", "How long writes would stop if the master died now.");
+    for (const struct seen *s = all; s < all + n; s++) {
+        if (!s->foresight.is_possible || s->foresight.forecast.outage_ms < 0) continue;
+        put(out, "cluster_failover_forecast_seconds", LABELS("cluster", s->report.cluster->name),
+            (double)s->foresight.forecast.outage_ms / 1000);
+    }
+    put_family(out, "cluster_failover_budget_seconds", "gauge", "The longest forecast that raises no alarm.");
+    for (const struct seen *s = all; s < all + n; s++) {
+        if (s->report.cluster->flavour == FLAVOUR_NDB) continue;
+        put(out, "cluster_failover_budget_seconds", LABELS("cluster", s->report.cluster->name),
+            fsm_failover_budget_ms(s->report.cluster->failover_budget_ms) / 1000.0);
+    }
+}
+
 static double is_well(const struct channel_report *r)
 {
     return r->is_well;
@@ -339,6 +355,7 @@ void metrics_write(const struct answer_world *w, const struct tally *tally, cons
     put_servers(out, all, n, w->node->established);
     if (w->node->established) {
         put_clusters(out, all, n);
+        put_forecasts(out, all, n);
         put_rings(out, all, n);
         put_alarms(out, alarms);
     }

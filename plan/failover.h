@@ -4,6 +4,7 @@
 
 #include "plan/work.h"
 
+enum { FAILOVER_ACKER_MS = 3000 }; /* For an acker to attach, before the next one is tried. */
 enum { FAILOVER_LOST_MS = 3000 }; /* Without an answer, or a usable one, from the candidate or the holder. */
 
 /* --- one a step --- */

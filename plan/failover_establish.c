@@ -16,9 +16,8 @@
 #include "plan/ring.h"
 
 enum {
-    ACKER_MS = 3000,       /* For an acker to attach, before the next one is tried. */
-    ACKER_TRIPS_N = 10,    /* And so many round trips more, when it is far from the leader. */
-    ACKER_LOST_MS = 200,   /* The same when its process is known to be gone. */
+    ACKER_TRIPS_N = 10,    /* Round trips on top of FAILOVER_ACKER_MS, for an acker that is far from the leader. */
+    ACKER_LOST_MS = 200,   /* Instead of both, when its process is known to be gone. */
     NO_ACKER_MS = 8000,    /* Before a reign begins without one, where that is allowed. */
     UNFOLLOWED_MS = 20000, /* Of ackers that fail to attach one after the other, until another candidate is tried. */
     OWN_MS = 1000,         /* A leader elected this long before the step drove all of it. */
@@ -190,7 +189,7 @@ bool failover_replace_acker(struct work *w)
     if (failover_acks(w) == 0) return false;
     bool is_hopeless = failover_is_refused(w, acker, VERB_FOLLOW);
     int64_t far_ms = acker < w->cluster->servers_n ? evidence_self(w->in->view, acker)->far_ms : 0;
-    int64_t limit_ms = ACKER_MS + ACKER_TRIPS_N * far_ms;
+    int64_t limit_ms = FAILOVER_ACKER_MS + ACKER_TRIPS_N * far_ms;
     bool is_late = work_step_ms(w) >= limit_ms || failover_is_lost(w, acker, ACKER_LOST_MS) || is_hopeless;
     if (!is_late || !evidence_reached(w->cluster, w->in->view, w->plan->to)) return false;
 
@@ -321,7 +320,8 @@ static bool fail_unfollowed(struct work *w)
     int64_t since_ms = unfollowed_ms(w);
     if (!needs_acker(w) || w->plan->by_operator || since_ms < UNFOLLOWED_MS || !has_other_candidate(w)) return false;
     if (w->plan->from == w->plan->to || w->plan->step_at[STEP_PROMOTE].us == 0) return false;
-    if (w->in->led_ms < 2 * ACKER_MS) return false; /* This leader may reach ackers that the last one did not (L3). */
+    /* This leader may reach ackers that the last one did not (L3). */
+    if (w->in->led_ms < 2 * FAILOVER_ACKER_MS) return false;
     MARK(candidate_unfollowed);
     uint8_t acker = awaited_acker(w);
     struct text reason = work_fail(w);
@@ -338,7 +338,7 @@ static void wait_for_acker(struct work *w, enum verb_kind kind)
     const struct verb_outcome *o = work_outcome(w, acker, VERB_FOLLOW);
     if (o == NULL) return;
     if (o->error[0] == '\0') {
-        if (work_step_ms(w) >= ACKER_MS && failover_is_busy(w, acker)) {
+        if (work_step_ms(w) >= FAILOVER_ACKER_MS && failover_is_busy(w, acker)) {
             WORK_WHY(w, "%s: %s acknowledges for %s when it has executed its relay log", fsm_step_name(w->plan->step),
                      work_name(w, acker), work_name(w, to));
         }

@@ -120,4 +120,5 @@ void plan_foresee(const struct plan_input *input, struct view *view, struct plan
     foresight->to = o->refuses_control ? FSM_SERVER_NONE : to;
     struct text t = TEXT_ON(foresight->why);
     if (o->refuses_control) text_addf(&t, "the candidate %s: %s", cluster->servers[to].name, o->accounts);
+    else foresight->forecast = forecast_failover(input, to);
 }

@@ -4,13 +4,14 @@
 #ifndef REGENT_PLAN_FORESEE_H
 #define REGENT_PLAN_FORESEE_H
 
-#include "plan/plan.h"
+#include "plan/forecast.h"
 
 struct foresight {
     bool is_known;    /* False: a plan runs, the cluster has no master, or its master is lost without a verdict. */
     bool is_possible; /* A server would be promoted without an operator: */
     uint8_t to;       /* this server; else FSM_SERVER_NONE. */
     char why[FSM_TEXT_SIZE]; /* Why not, when it is not possible. */
+    struct forecast forecast; /* When it is possible. */
 };
 
 /* 'view': a copy of input->view that may be changed; 'update': room for a decision that is not carried out. */

@@ -351,6 +351,7 @@ static json_t *failover_now(const struct report_cluster *c)
     put(out, "possible", json_boolean(c->foresight->is_possible));
     put_name(out, "to", server_name(c->cluster, c->foresight->to));
     put_string(out, "reason", c->foresight->why);
+    put(out, "forecast", report_forecast(c));
     return out;
 }
 

@@ -167,6 +167,12 @@ json_t *report_nodes(const struct fsm_cluster *cluster, const struct report_clus
 /* True when no SQL node works; 'text' says so. */
 bool report_ndb_is_down(const struct report_cluster *c, struct text *text);
 
+/* report_forecast.c: how long a failover would take, or null when none is possible. c->foresight must be set. */
+json_t *report_forecast(const struct report_cluster *c);
+/* {cluster, throttle, reason}: whether batch jobs should pause. 'view' may be NULL. */
+json_t *report_throttle(const struct fsm_state *state, uint8_t cluster, const struct view *view, int64_t lag_max_ms,
+                        bool *is_needed);
+
 /* report_fencing.c: the key `fence` of a declaration; and the lease of the master. */
 json_t *report_fence_policy(const struct fsm_fence_policy *policy);
 json_t *report_lease(const struct fsm_cluster *cluster);

@@ -187,9 +187,30 @@ static void print_route(FILE *out, const struct route *route)
     print_response(out, "default", "failure");
 }
 
+static void print_throttle(FILE *out, const char *method)
+{
+    fprintf(out,
+            "    %s:\n"
+            "      operationId: throttle_%s\n"
+            "      x-role: none\n"
+            "      summary: \"tell a batch job whether to pause; also on the plain port\"\n"
+            "      security: []\n"
+            "      parameters:\n"
+            "        - {name: cluster, in: query, required: true, schema: {type: string}}\n"
+            "        - {name: lag, in: query, example: 2s, schema: {type: string}}\n"
+            "      responses:\n"
+            "        \"200\": {description: The job may continue.}\n"
+            "        \"429\": {description: The job should pause.}\n",
+            method, method);
+    print_response(out, "default", "failure");
+}
+
 void print_openapi(FILE *out)
 {
     fputs(HEAD, out);
     for (unsigned i = 0; i < routes_n; i++) print_route(out, &routes[i]);
     for (enum route_own own = 0; own < OWN_ROUTES_N; own++) print_own_route(out, own);
+    fputs("  /throttle:\n", out);
+    print_throttle(out, "get");
+    print_throttle(out, "head");
 }

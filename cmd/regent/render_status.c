@@ -118,6 +118,18 @@ static void render_notes(const struct style *s, json_t *lines, const char *label
     }
 }
 
+static void render_forecast(const struct style *s, json_t *forecast)
+{
+    if (!json_is_object(forecast)) return; /* Older managers send none. */
+    fputs("    expected outage: ", s->out);
+    put_safe(s->out, field(forecast, "text"));
+    if (field_is_true(forecast, "over_budget")) {
+        fprintf(s->out, "; %sover the failover_budget of %g s%s", colour_of(s, "degraded"),
+                json_number_value(json_object_get(forecast, "budget_ms")) / 1000, colour_end(s));
+    }
+    fputc('\n', s->out);
+}
+
 /* Whether a failover is possible now, and if not, why. */
 static void render_failover(const struct style *s, json_t *cluster)
 {
@@ -125,6 +137,7 @@ static void render_failover(const struct style *s, json_t *cluster)
     if (!json_is_object(now)) return;
     if (field_is_true(now, "possible")) {
         fprintf(s->out, "  failover: possible now, %s would take over\n", field(now, "to"));
+        render_forecast(s, json_object_get(now, "forecast"));
         return;
     }
     fprintf(s->out, "  failover: %snot possible now%s: ", colour_of(s, "no_master"), colour_end(s));

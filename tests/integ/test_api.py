@@ -77,14 +77,18 @@ def test_openapi_is_valid_and_has_each_command():
         jsonschema.validate(yaml.safe_load(text), yaml.safe_load(schema))
     with open(os.path.join(ROOT, "cmd", "regent", "commands.h")) as f:
         commands = re.findall(r'X\(run_\w+, "([^"]+)"', f.read())
-    offered = {path.removeprefix("/v1/").replace("/", " ") for path in yaml.safe_load(text)["paths"]}
-    assert offered == {words for words in commands if not re.match(NOT_IN_API, words)} | {"whoami", "host progress"}
+    offered = {path.removeprefix("/v1/").replace("/", " ").strip() for path in yaml.safe_load(text)["paths"]}
+    others = {"whoami", "host progress", "throttle"}
+    assert offered == {words for words in commands if not re.match(NOT_IN_API, words)} | others
 
 
 def test_each_path_has_its_role_method_and_parameters(api):
     follower = sides(api.group)[1]
     below = {"viewer": None, "operator": "viewer", "admin": "operator"}
-    for path, methods in yaml.safe_load(regent("--openapi"))["paths"].items():
+    paths = yaml.safe_load(regent("--openapi"))["paths"]
+    assert [operation["security"] for operation in paths.pop("/throttle").values()] == [[], []]
+    assert api.ask(follower, "/throttle?cluster=none", None, None)[0] == 404  # It alone needs no login.
+    for path, methods in paths.items():
         (method, operation), = methods.items()
         role, body = operation["x-role"], {} if method == "post" else None
         assert api.ask(follower, path, body, below[role])[0] == (403 if below[role] else 401), path

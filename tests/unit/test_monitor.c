@@ -104,7 +104,7 @@ static const char *find_causes(struct handmade *h, const struct host_view *host)
 {
     static char found[256];
     struct text t = TEXT_ON(found);
-    const struct causes causes = {60000, note, &t, 0};
+    const struct causes causes = {60000, note, &t, 0, false};
     struct seen seen;
     seen_fill(&h->world, &h->state.clusters[0], &seen);
     seen.input.hosts[2] = host;
