@@ -54,6 +54,14 @@ groups:
         annotations:
           summary: "The master of {{ $labels.cluster }} would not be replaced if it failed now"
           action: "See regent status {{ $labels.cluster }}."
+      - alert: RegentSlowFailover
+        # The alarm also covers a stalled applier, for which there is no forecast.
+        expr: max by (job, cluster) (regent_alarm{cause="failover_budget"}) == 1
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: "A failover of {{ $labels.cluster }} would take longer than its failover_budget"
+          action: "Pause batch jobs; regent status {{ $labels.cluster }} names the replica with the backlog."
       - alert: RegentNotLossless
         expr: max by (job, cluster) (regent_cluster_lossless) == 0
         for: 2m

@@ -39,6 +39,7 @@ tests:
       - {series: 'regent_cluster_writable{job="regent", instance="m1", cluster="shop"}', values: 0x8 stale}
       - {series: 'regent_cluster_writable{job="regent", instance="m2", cluster="shop"}', values: _x9 0x10}
       - {series: 'regent_cluster_failover_possible{job="regent", cluster="shop"}', values: 0x20}
+      - {series: 'regent_alarm{job="regent", cluster="shop", cause="failover_budget"}', values: 1x20}
       - {series: 'regent_cluster_lossless{job="regent", cluster="shop"}', values: 0x20}
       - {series: 'regent_channel_healthy{job="regent", cluster="shop", channel="east-shop"}', values: 0x20}
       - {series: 'regent_failover_total{job="regent", instance="m1", cluster="shop", kind="failover", result="finished"}',
@@ -60,6 +61,7 @@ tests:
           - {labels: '{alertname="RegentNoWrites"}', value: 1}
           - {labels: '{alertname="RegentMasterReplaced"}', value: 1}
           - {labels: '{alertname="RegentNoFailover"}', value: 1}
+          - {labels: '{alertname="RegentSlowFailover"}', value: 1}
           - {labels: '{alertname="RegentNotLossless"}', value: 1}
           - {labels: '{alertname="RegentChannelUnhealthy"}', value: 1}
           - {labels: '{alertname="RegentServerUnhealthy"}', value: 1}

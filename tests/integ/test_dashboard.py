@@ -115,6 +115,7 @@ def test_switchover_by_a_click(scene):
     page.log_in(page.url(), "viewer")
     page.getByRole("link", name="shop").click()
     page.see("Failover is possible now. db2 would take over. No acknowledged write would be lost")
+    page.see("The expected outage is under 1 s.")
     page.see("acknowledges commits", "[aria-label='Replicas of db1'] .node:has-text('db2')")
     why_not(page, "Switch over", "This needs the role operator")
     page.button("Switch over").click(force=True)

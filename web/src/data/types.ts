@@ -67,6 +67,12 @@ export interface Server {
     agent?: Agent;
 }
 
+export interface Forecast {
+    budget_ms: number;
+    over_budget: boolean;
+    text: string;
+}
+
 export interface Cluster {
     name: string;
     state: string;
@@ -81,7 +87,7 @@ export interface Cluster {
     ackers: string[];
     acks: number;
     possible_loss: { server: string | null; transactions: number | null } | null;
-    failover: { possible: boolean; to: string | null; reason: string } | null;
+    failover: { possible: boolean; to: string | null; reason: string; forecast?: Forecast | null } | null;
     plan: { token: number; kind: string; step: string } | null;
     servers: Server[];
     nodes?: { name: string; role: string; address: string; health: string; reason: string }[];

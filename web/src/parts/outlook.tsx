@@ -1,8 +1,8 @@
 // What would happen if the master failed now, and why.
 import { urlOf } from "../data/api";
 import { useQuery } from "../data/query";
-import type { Cluster, Explanation } from "../data/types";
-import { count, sentence } from "../logic/format";
+import type { Cluster, Explanation, Forecast } from "../data/types";
+import { count, duration, sentence } from "../logic/format";
 import { type Tone, toneOf } from "../logic/words";
 import { Facts, Pending } from "./basics";
 
@@ -27,6 +27,11 @@ function protection(cluster: Cluster): string {
         : `${why}: ${loss.server} lacks ${count(loss.transactions, "transaction")}, and may lack later ones.`;
 }
 
+function expectedOutage(forecast: Forecast): string {
+    const over = forecast.over_budget ? ` That is over the budget of ${duration(forecast.budget_ms)}.` : "";
+    return ` The expected outage is ${forecast.text}.${over}`;
+}
+
 export function outlookOf(cluster: Cluster, outage: string): Outlook {
     const { failover, plan } = cluster;
     if (outage !== "") return { tone: "plain", headline: "Not known whether a failover is possible", text: outage };
@@ -43,12 +48,11 @@ export function outlookOf(cluster: Cluster, outage: string): Outlook {
     if (failover === null) return { tone: "plain", headline: "Not known whether a failover is possible", text: "" };
     if (!failover.possible)
         return { tone: "bad", headline: "No failover is possible now", text: sentence(failover.reason) };
-    const headline = cluster.possible_loss === null ? "Failover is possible now" : "A failover now may lose writes";
-    return {
-        tone: cluster.possible_loss === null ? "good" : "warn",
-        headline,
-        text: `${failover.to} would take over. ${protection(cluster)}`,
-    };
+    const { forecast } = failover;
+    const text = `${failover.to} would take over. ${protection(cluster)}${forecast ? expectedOutage(forecast) : ""}`;
+    if (cluster.possible_loss !== null) return { tone: "warn", headline: "A failover now may lose writes", text };
+    if (forecast?.over_budget) return { tone: "warn", headline: "A failover now would be slow", text };
+    return { tone: "good", headline: "Failover is possible now", text };
 }
 
 /** What the managers see of the master now. */
