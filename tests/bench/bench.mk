@@ -35,6 +35,12 @@ bench-switchover: deps
 	@$(MAKE) --no-print-directory -j2 build tools
 	@$(TEST_ENV) FLAVOUR='$(FLAVOUR)' RUNS='$(RUNS)' SERVERS='$(SERVERS)' $(PYTHON) tests/bench/switchover.py
 
+.PHONY: bench-forecast
+bench-forecast: deps
+	@deploy/deps --also sysbench
+	@$(MAKE) --no-print-directory -j2 build tools
+	@$(TEST_ENV) FLAVOUR='$(FLAVOUR)' SCENARIO='$(SCENARIO)' BACKLOGS='$(BACKLOGS)' $(PYTHON) tests/bench/forecast.py
+
 .PHONY: bench-ring
 bench-ring: deps
 	@$(MAKE) --no-print-directory -j2 build tools
