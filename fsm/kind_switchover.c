@@ -7,6 +7,7 @@
  * plan->acker is a replica that follows the candidate from PREPARE on, or the old master itself. Partners are ackers
  * of the old reign, which needs them to its end: they attach at OPEN, with the old master. */
 #include "fsm/kind_parts.h"
+#include "fsm/version.h"
 
 static enum fsm_code check(struct fsm_apply *a, const struct fsm_cluster *cluster)
 {
@@ -71,6 +72,8 @@ static enum fsm_code check_forward(const struct fsm_step_context *s)
 static void begin_prepare(const struct fsm_step_context *s)
 {
     s->plan->from_started_s = s->c->started_s[s->plan->from];
+    /* A replica that is slow is left out. It has not been pointed at the candidate, and no reign lists it yet. */
+    if (s->a->state->version >= FSM_VERSION_SPARE_ACKER && s->c->acker == s->plan->from) s->plan->acker = s->plan->from;
     if (s->plan->acker == s->plan->from) return;
     fsm_reign_begin(s, s->plan->acker);
     fsm_reign_find(s->cluster, s->plan->epoch)->is_prepared = true;

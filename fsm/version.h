@@ -26,6 +26,7 @@ enum {
     FSM_VERSION_LONG_TEXTS = 2, /* Positions that are too long for their field (fsm/positions.h). */
     FSM_VERSION_DOUBTS = 3,     /* fsm/doubt.h */
     FSM_VERSION_STOPPED = 3,    /* fsm/stopped.c */
+    FSM_VERSION_SPARE_ACKER = 3, /* The old master replaces the next acker (fsm/kind_switchover.c). */
     FSM_VERSION_FILTERS = 3,    /* fsm/filters.h */
     FSM_VERSION_BUDGET = 3,     /* fsm_cluster.failover_budget_ms */
     FSM_VERSION_FIRST_ROW = 3,  /* fsm_difference.first */

@@ -103,13 +103,12 @@ static void fill(const struct work *w, struct verb *v)
     const struct fsm_plan *plan = w->plan;
     v->ends_locks = may_end_sessions(w, v->server);
     v->started_s = plan->from_started_s;
-    /* The rehearsal is stricter than the freeze, which should not fail. */
-    v->patience_ms = switchover_patience_ms(w) / (is_rehearsal(w) ? 7 : 1);
+    v->patience_ms = switchover_patience_ms(w);
     v->is_async = w->cluster->durability == DURABILITY_ASYNC && v->kind != VERB_UNLINK;
     v->may_refetch = v->kind == VERB_UNLINK && ring_is_whole(w->in->state, w->in->cluster);
     v->k = failover_acks(w);
-    bool is_awaited = fsm_set_has(fsm_plan_ackers(plan), v->server) && v->k > 0;
-    v->is_acker = v->kind == VERB_DRAIN ? v->server != plan->to : is_awaited;
+    v->is_acker = fsm_set_has(fsm_plan_ackers(plan), v->server) && v->k > 0;
+    if (v->kind == VERB_DRAIN) switchover_fill_drain(w, v);
     (void)TEXT_COPY(v->master_name, work_name(w, plan->to));
     if (v->kind == VERB_DRAIN || v->kind == VERB_PROMOTE) work_target(v, find_target(w));
     if (v->kind == VERB_FOLLOW) work_source(w, v, plan->to);
@@ -166,6 +165,14 @@ void switchover_blame(struct work *w)
 
 /* --- while writes wait: nothing is retried --- */
 
+/* A candidate that does not answer cannot end its DRAIN. */
+static bool is_drain_late(const struct work *w)
+{
+    int64_t frozen_ms = work_outcome(w, w->plan->from, VERB_FREEZE)->age_ms, patience_ms = switchover_patience_ms(w);
+    if (frozen_ms >= SWITCHOVER_DRAIN_MAX_MS) return true;
+    return frozen_ms >= patience_ms && facts_of(w, w->plan->to)->unmoved_ms >= patience_ms;
+}
+
 static void freeze(struct work *w)
 {
     uint8_t from = w->plan->from;
@@ -173,8 +180,7 @@ static void freeze(struct work *w)
     if (is_frozen && SWITCHOVER_PERFORM(w, w->plan->to, VERB_DRAIN)) {
         struct fsm_cmd_plan_step *step = work_advance(w, STEP_PROMOTE);
         (void)TEXT_COPY(step->target, find_target(w));
-    } else if (find_culprit(w, true) != FSM_SERVER_NONE ||
-               (is_frozen && work_outcome(w, from, VERB_FREEZE)->age_ms >= switchover_patience_ms(w))) {
+    } else if (find_culprit(w, true) != FSM_SERVER_NONE || (is_frozen && is_drain_late(w))) {
         switchover_blame(w);
     }
 }
@@ -228,6 +234,17 @@ static void pass_point_of_no_return(struct work *w, fsm_set stopped)
     step->no_tx = candidate->no_tx;
 }
 
+/* Each verb that ends is progress. */
+static bool is_promotion_late(const struct work *w)
+{
+    int64_t still_ms = work_step_ms(w);
+    for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
+        const struct verb_outcome *o = last_outcome(w, i);
+        if (o != NULL && o->age_ms < still_ms) still_ms = o->age_ms;
+    }
+    return still_ms >= switchover_patience_ms(w) || work_step_ms(w) >= PATIENCE_MAX_MS;
+}
+
 static void promote(struct work *w)
 {
     uint8_t to = w->plan->to;
@@ -242,8 +259,7 @@ static void promote(struct work *w)
         else if (i != to && fsm_set_has(stopped, i)) is_ready &= SWITCHOVER_PERFORM(w, i, VERB_REVOKE);
     }
     if (is_ready) pass_point_of_no_return(w, stopped);
-    else if (find_culprit(w, true) != FSM_SERVER_NONE || work_step_ms(w) >= switchover_patience_ms(w))
-        switchover_blame(w);
+    else if (find_culprit(w, true) != FSM_SERVER_NONE || is_promotion_late(w)) switchover_blame(w);
 }
 
 /* --- after the point of no return --- */

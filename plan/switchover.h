@@ -4,6 +4,8 @@
 
 #include "plan/work.h"
 
+enum { SWITCHOVER_DRAIN_MAX_MS = 3000 }; /* Writes wait for so long at most for a candidate that makes progress. */
+
 /* --- switchover_begin.c --- */
 /* When the old master could not attach to its successor, which is still closed: proposes a switchover back. */
 bool switchover_begin_back(struct work *w);
@@ -11,9 +13,11 @@ bool switchover_begin_back(struct work *w);
 uint8_t switchover_choose(const struct work *w, fsm_set among);
 /* Why the master cannot hand over to 'server': a static text, or NULL. */
 const char *switchover_problem(const struct work *w, uint8_t server);
+/* True when the master could acknowledge for its successor. */
+bool switchover_can_old_master_ack(const struct work *w);
 
 /* --- kind_switchover.c --- */
-/* How long one step may keep writes waiting. */
+/* How long one step may keep writes waiting without progress. */
 uint32_t switchover_patience_ms(const struct work *w);
 /* The verdict on the master, also in a paused cluster. */
 enum diagnosis_row switchover_verdict(const struct work *w);
@@ -34,6 +38,8 @@ void switchover_blame(struct work *w);
 /* --- switchover_prepare.c --- */
 void switchover_verify(struct work *w);
 void switchover_prepare(struct work *w);
+/* Says what a DRAIN of the current step waits for, and for how long. */
+void switchover_fill_drain(const struct work *w, struct verb *v);
 
 /* --- switchover_undo.c --- */
 /* Proposes step UNDO. The caller writes the reason. */

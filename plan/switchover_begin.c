@@ -116,6 +116,11 @@ static const char *acker_problem(const struct work *w, const struct view_facts *
     return ackers_keeps_relay_log(w, master) ? NULL : "it needs sync_relay_log = 1 until all managers are upgraded";
 }
 
+bool switchover_can_old_master_ack(const struct work *w)
+{
+    return acker_problem(w, facts_of(w, w->cluster->master)) == NULL;
+}
+
 /* False when the cluster cannot switch over to any server; 't' then says why. */
 static bool is_ready(const struct work *w, struct text *t)
 {

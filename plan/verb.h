@@ -153,6 +153,7 @@ struct verb {
     uint8_t outside_n;             /* Channels of the server from outside of the cluster: */
     char outside[VIEW_CHANNELS_MAX][FSM_NAME_SIZE]; /* their names. */
     bool ends_locks;               /* It ends sessions whose locks hold up the server for some seconds. */
+    uint32_t limit_ms;             /* DRAIN: each progress renews its patience, but it waits no longer than this. */
     uint64_t started_s;            /* FREEZE, THAW: the expected incarnation. */
     uint32_t patience_ms;          /* FREEZE, DRAIN: it fails when it has waited for so long. CUT: it ends. */
     uint32_t deadline_ms;          /* From its start; then it is cancelled and its outcome is unknown. */

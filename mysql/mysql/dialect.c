@@ -43,12 +43,19 @@ void my_kill(struct script *s, const char *where)
                        " ID <> CONNECTION_ID() AND %s));\n", where);
 }
 
+/* Setting super_read_only again halts busy workers for a second, and clients would wait for that backlog. It is set
+ * when the server gets its next source, or by a plan TUNE. */
+static bool is_urgent(const struct verb *verb)
+{
+    return verb->kind == VERB_REVOKE || verb->kind == VERB_DRAIN || verb->kind == VERB_ROTATE;
+}
+
 void my_store(struct script *s)
 {
     const struct verb *verb = &s->run->verb;
 
     text_addf(&s->sql, "CALL regent.store_1(%llu, %llu, %llu, %d);\n", (unsigned long long)verb->token,
-              (unsigned long long)verb->term, (unsigned long long)verb->epoch, verb->kind == VERB_REVOKE);
+              (unsigned long long)verb->term, (unsigned long long)verb->epoch, is_urgent(verb));
 }
 
 static void make_reign(struct script *s)

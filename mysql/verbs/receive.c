@@ -203,6 +203,19 @@ enum verb_next script_apply(struct script *s)
     return fail_not_applied(s);
 }
 
+static bool has_patience(struct script *s, const char *position)
+{
+    enum { MARK_LACKS = 1, MARK_MOVED_MS };
+    const struct verb *verb = &s->run->verb;
+    uint64_t *mark = s->run->mark, waited_ms = script_waited_ms(s);
+    uint64_t lacks_n = position_lacks(s->run->flavour, position, verb->target);
+
+    if (lacks_n < mark[MARK_LACKS]) mark[MARK_MOVED_MS] = waited_ms;
+    mark[MARK_LACKS] = lacks_n;
+    if (waited_ms < verb->patience_ms) return true;
+    return waited_ms < verb->limit_ms && waited_ms - mark[MARK_MOVED_MS] < verb->patience_ms;
+}
+
 /* Unlike APPLY it waits beside a running receiver, and not for long. */
 enum verb_next script_drain(struct script *s)
 {
@@ -214,7 +227,7 @@ enum verb_next script_drain(struct script *s)
         script_name_holder(s, "its applier");
         return script_failed(s);
     }
-    if (script_waited_ms(s) < verb->patience_ms || script_has_holder(s)) return await_applier(s, "the master's writes");
+    if (has_patience(s, position) || script_has_holder(s)) return await_applier(s, "the master's writes");
     return script_fail(s, "it lags behind the master: try again when it has caught up (%s of %s)",
                        POSITION_PAIR(position, verb->target));
 }

@@ -6,6 +6,7 @@
 
 #include <cmocka.h>
 
+#include "fsm/version.h"
 #include "plan_world.h"
 
 enum { OLD = 0, NEW = 1, ACKER = 2, OTHER = 3 };
@@ -228,6 +229,56 @@ static void an_acker_that_slept_through_a_failover_is_listed_when_its_master_ret
     assert_true(fsm_set_has(world_cluster(w)->reigns[0].ackers, NEW));
 }
 
+/* The candidate stays behind for 'ms', and executes meanwhile or not. */
+static const struct fsm_plan *lag_for(int64_t ms, bool moves)
+{
+    set_up();
+    w->servers[NEW].slow_applier = true;
+    world_write(&w->servers[OLD], 1000);
+    world_run(w, 100);
+    const struct fsm_plan *plan = run_until(STEP_VERIFY);
+    for (int64_t end = w->now + ms; w->now < end; world_run(w, 500)) {
+        assert_false(w->servers[OLD].read_only);
+        if (!moves) continue;
+        w->servers[NEW].applied = ++w->servers[NEW].executed;
+        w->servers[NEW].moved_at = w->now;
+    }
+    w->servers[NEW].slow_applier = false;
+    world_run(w, 3000);
+    assert_works();
+    return plan;
+}
+
+static void patience_with_a_backlog_goes_by_progress(void **state)
+{
+    (void)state;
+    assert_string_equal(lag_for(20000, true)->reason, "");
+    assert_int_equal(world_cluster(w)->master, NEW);
+    assert_non_null(strstr(lag_for(6000, false)->reason, "db1 stays master"));
+    assert_non_null(strstr(lag_for(47000, true)->reason, "db1 stays master"));
+}
+
+static void the_old_master_replaces_a_next_acker_that_is_slow_or_lost(void **state)
+{
+    (void)state;
+    for (int is_lost = 0; is_lost <= 1; is_lost++) {
+        set_up();
+        w->state->version = FSM_VERSION_SPARE_ACKER;
+        const struct fsm_plan *plan = run_until(STEP_VERIFY);
+        assert_int_equal(plan->acker, ACKER);
+        w->servers[ACKER].slow_applier = true;
+        w->servers[ACKER].alive = !is_lost;
+        w->servers[ACKER].down_at = w->now;
+        world_write(&w->servers[OLD], 10);
+        world_run(w, 1500);
+        assert_int_equal(plan->acker, OLD);
+        assert_false(w->servers[NEW].read_only);
+        w->servers[ACKER].slow_applier = false;
+        world_run(w, 8000);
+        assert_works();
+    }
+}
+
 static void assert_refused(uint8_t to, const char *why)
 {
     assert_int_equal(ask(to), FSM_UNSAFE);
@@ -279,6 +330,8 @@ int main(void)
         TEST(an_abort_brings_the_next_acker_back),
         TEST(the_state_refuses_an_unproven_opening_and_a_late_undo),
         TEST(an_acker_that_slept_through_a_failover_is_listed_when_its_master_returns),
+        TEST(patience_with_a_backlog_goes_by_progress),
+        TEST(the_old_master_replaces_a_next_acker_that_is_slow_or_lost),
         TEST(refusals_name_their_cause),
         TEST(old_reports_of_a_closed_master_undo_nothing),
     };

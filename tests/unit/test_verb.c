@@ -266,10 +266,35 @@ static void test_hostile_values(void **state)
     assert_int_equal(run.outcome.state, VERB_STATE_FAILED);
 }
 
+/* How long a DRAIN waits for a target that it never reaches, when the applier gets to 'then' after some 100 ms. */
+static uint32_t drain_ms(const char *then, uint32_t limit_ms)
+{
+    struct verb v = a_verb(VERB_DRAIN);
+
+    v.patience_ms = 200;
+    v.limit_ms = limit_ms;
+    transcript = TEXT_ON(transcript_room);
+    as_revoked();
+    model.s.executed_replica = "0-1-90";
+    model.then_executed = then;
+    model.apply_after = 25;
+    expect("DRAIN", &v, VERB_STATE_FAILED);
+    return v.deadline_ms - run.left_ms;
+}
+
+static void test_progress_renews_the_patience_of_a_drain(void **state)
+{
+    (void)state;
+    assert_in_range(drain_ms("0-1-90", 1000), 200, 229);
+    assert_in_range(drain_ms("0-1-95", 1000), 260, 360);
+    assert_in_range(drain_ms("0-1-95", 230), 230, 259);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_golden),
+        cmocka_unit_test(test_progress_renews_the_patience_of_a_drain),
         cmocka_unit_test(test_hostile_values),
     };
 
