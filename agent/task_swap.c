@@ -77,6 +77,25 @@ static bool is_loopback(const char *host)
            (strncmp(host, "127.", 4) == 0 || text_equal(host, "localhost") || text_equal(host, "::1"));
 }
 
+/* A failover waits for the backlog of its candidate. The settings depend on each other, so one of the operator's keeps
+ * all as they are. "loose": the lines outlast an upgrade to a version without that name. */
+static void add_appliers(const struct site *site, struct text *t)
+{
+    const char *replica = site_has_new_words(site) ? "replica" : "slave";
+    if (site_mentions(site, "slave_parallel_") || site_mentions(site, "replica_parallel_")) return;
+    if (site_mentions(site, "_preserve_commit_order") || site_option(site, "ndbcluster") != NULL) return;
+    if (site->is_mariadb) {
+        text_add(t, "slave_parallel_threads = 8\n");
+        return;
+    }
+    if (site->release < 80027) {
+        text_addf(t, "loose_%s_parallel_type = LOGICAL_CLOCK\nloose_%s_preserve_commit_order = ON\n", replica, replica);
+    }
+    text_addf(t, "loose_%s_parallel_workers = 8\n", replica);
+    if (site_mentions(site, "_dependency_tracking") || site_mentions(site, "_write_set_extraction")) return;
+    if (site->release < 80400) text_add(t, "loose_binlog_transaction_dependency_tracking = WRITESET\n");
+}
+
 /* A host with nothing but the server's package lacks these. */
 static int complete_options(const struct task *task, const struct manifest *m, struct err *e)
 {
@@ -105,6 +124,7 @@ static int complete_options(const struct task *task, const struct manifest *m, s
     if (m->page_size != 16384 && site_option(site, "innodb_page_size") == NULL) {
         text_addf(&t, "innodb_page_size = %llu\n", (unsigned long long)m->page_size);
     }
+    add_appliers(site, &t);
     return role_add_lines(site, lines, e);
 }
 

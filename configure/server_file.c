@@ -41,6 +41,11 @@ static const struct setting replication[] = {
     {"rpl_semi_sync_slave_kill_conn_timeout = 1", NULL, "leaving a frozen master takes this long"},
 };
 
+static const struct setting appliers[] = {
+    {"slave_parallel_threads = 8", "replica_parallel_workers = 8", "one applier falls behind a busy master"},
+    {"slave_parallel_mode = optimistic", "replica_preserve_commit_order = ON", "they commit in the master's order"},
+};
+
 static const struct setting access_to[] = {
     {BOTH("bind_address = *"), "managers, replicas and clients reach it; firewall.txt has the ports"},
     {BOTH("skip_name_resolve = 1"), "no login waits for a name server; accounts name addresses"},
@@ -111,4 +116,10 @@ void files_print_server(const struct answers *a, const struct answers_host *host
     print_settings(a, durables, ARRAY_LEN(durables), out);
     fputs("\n# Any server can become master.\n", out);
     print_settings(a, replication, ARRAY_LEN(replication), out);
+    fputs("\n# The backup keeps up: a failover waits for its backlog.\n", out);
+    print_settings(a, appliers, ARRAY_LEN(appliers), out);
+    if (a->is_mysql && text_equal(a->version, "8.0")) {
+        files_print_line(out, "changes of different rows are applied in parallel, as always from 8.4 on",
+                         "loose_binlog_transaction_dependency_tracking = WRITESET");
+    }
 }

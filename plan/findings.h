@@ -63,6 +63,7 @@ unsigned findings_rank_master(const struct fsm_cluster *cluster, const struct vi
 void recommend_boot(const struct checked *c, uint8_t server);
 void recommend_accounts(const struct checked *c, uint8_t server);
 void recommend_settings(const struct checked *c, uint8_t server);
+void recommend_appliers(const struct checked *c, uint8_t server);
 void recommend_passwords(const struct checked *c);
 void recommend_tables(const struct checked *c);
 void recommend_replicas(const struct checked *c);

@@ -375,6 +375,7 @@ void recommend_settings(const struct checked *c, uint8_t server)
     judge_events(c, server);
     if (findings_survey(c, server) == NULL) return;
     for (unsigned i = 0; i < ARRAY_LEN(settings); i++) judge_setting(c, server, &settings[i]);
+    recommend_appliers(c, server);
 }
 
 /* --- the cluster as a whole --- */

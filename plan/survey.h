@@ -34,10 +34,15 @@ enum {
     X(BUFFER_POOL, "innodb_buffer_pool_size")                                                                         \
     X(GALERA, "wsrep_on")                                                                                             \
     X(BINLOG_ENGINE, "binlog_storage_engine")                                                                         \
+    X(WORKERS, "slave_parallel_threads")                                                                              \
     X(SUPER_READ_ONLY, "super_read_only")                                                                             \
     X(SKIP_START, "skip_slave_start")                                                                                 \
     X(RELAY_RECOVERY, "relay_log_recovery")                                                                           \
     X(GROUP, "group_replication_group_name")                                                                          \
+    X(PARALLEL_TYPE, "slave_parallel_type")                                                                           \
+    X(COMMIT_ORDER, "slave_preserve_commit_order")                                                                    \
+    X(TRACKING, "binlog_transaction_dependency_tracking")                                                             \
+    X(EXTRACTION, "transaction_write_set_extraction")                                                                 \
     X(GTID_MODE, "gtid_mode")                                                                                         \
     X(GTID_CONSISTENCY, "enforce_gtid_consistency")
 

@@ -42,6 +42,10 @@
     X(NET_TIMEOUT, "slave_net_timeout", "slave_net_timeout", "replica_net_timeout", 80026, NONE)                      \
     X(LOG_REPLICA_UPDATES, "log_slave_updates", "log_slave_updates", "log_replica_updates", 80026, NONE)              \
     X(SKIP_REPLICA_START, "skip_slave_start", "skip_slave_start", "skip_replica_start", 80026, NONE)                  \
+    X(WORKERS, "slave_parallel_threads", "slave_parallel_workers", "replica_parallel_workers", 80026, NONE)           \
+    X(PARALLEL_TYPE, "slave_parallel_type", "slave_parallel_type", "replica_parallel_type", 80026, NONE)              \
+    X(COMMIT_ORDER, "slave_preserve_commit_order", "slave_preserve_commit_order", "replica_preserve_commit_order",    \
+      80026, NONE)                                                                                                    \
     X(SHOW_BINLOG_STATUS, "SHOW MASTER STATUS", "SHOW MASTER STATUS", "SHOW BINARY LOG STATUS", 80200, NONE)          \
     X(RESET_BINLOGS, "RESET MASTER", "RESET MASTER", "RESET BINARY LOGS AND GTIDS", 80200, NONE)                      \
     X(DISABLE_ON_REPLICA, "DISABLE ON SLAVE", "DISABLE ON SLAVE", "DISABLE ON REPLICA", 80200, NONE)                  \

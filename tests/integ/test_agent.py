@@ -239,6 +239,7 @@ def test_bare_host_is_added(scene, way):
     assert "not declared" in regent(stage, "agent", "list")
     assert "rebuild done" in regent(stage, *words)
     assert new.value("@@server_id") == 1001
+    assert new.value("@@slave_parallel_workers") == 8
     assert not way or not os.path.exists(f"{new.data}/lost+found")
     assert "is a server of shop already" in regent(stage, *words, code=5)
     stage.group.confirm_units()

@@ -27,7 +27,7 @@ static void set_good(struct survey *s)
         [SURVEY_NET_TIMEOUT] = "4",       [SURVEY_KILL_CONN_TIMEOUT] = "1", [SURVEY_REPORT_HOST] = "db1",
         [SURVEY_DOMAIN_ID] = "0",         [SURVEY_LOWER_CASE] = "0",       [SURVEY_MAX_CONNECTIONS] = "100",
         [SURVEY_BUFFER_POOL] = "16777216", [SURVEY_HOSTNAME] = "db1",     [SURVEY_GALERA] = "OFF",
-        [SURVEY_BINLOG_ENGINE] = "",
+        [SURVEY_BINLOG_ENGINE] = "",      [SURVEY_WORKERS] = "8",
     };
     *s = (struct survey){.set = true, .tables_known = true, .replicas_known = true, .reader = "'a'@'%'"};
     for (unsigned i = 0; i < SURVEY_SUPER_READ_ONLY; i++) {
@@ -136,6 +136,46 @@ static void test_settings(void **state)
         assert_non_null(strstr(f->option, survey_setting_name(NULL, bad[i].setting)));
         set_good(&surveys[bad[i].server]);
     }
+}
+
+static void set_default(uint8_t server, enum survey_setting setting, const char *value)
+{
+    surveys[server].settings[setting] = (struct survey_value){.known = true, .origin = SURVEY_ORIGIN_DEFAULT};
+    set(server, setting, value);
+}
+
+static void test_parallel_appliers(void **state)
+{
+    (void)state;
+    set(DB2, SURVEY_WORKERS, "0");
+    assert_null(only_need()); /* The operator's choice. */
+    set_default(DB2, SURVEY_WORKERS, "0");
+    assert_false(only_need()->hinders);
+    assert_string_equal(only_need()->sql,
+                        "STOP SLAVE SQL_THREAD; SET GLOBAL slave_parallel_threads = 8; START SLAVE SQL_THREAD;");
+    facts(DB2)->channels[0].io = VIEW_IO_NO; /* The START would discard the relay log. */
+    assert_string_equal(need(DB2, "slave_parallel_threads")->sql, "");
+    set_default(DB1, SURVEY_WORKERS, "0");
+    assert_string_equal(need(DB1, "slave_parallel_threads")->sql, "SET GLOBAL slave_parallel_threads = 8;");
+}
+
+static void test_parallel_appliers_of_older_mysql(void **state)
+{
+    (void)state;
+    for (uint8_t i = DB1; i <= DB3; i++) (void)TEXT_COPY(facts(i)->version, "8.0.26");
+    set_default(DB3, SURVEY_WORKERS, "0");
+    set_default(DB3, SURVEY_PARALLEL_TYPE, "DATABASE");
+    set_default(DB3, SURVEY_COMMIT_ORDER, "OFF");
+    assert_string_equal(only_need()->option, "replica_parallel_type = LOGICAL_CLOCK\n"
+                                             "replica_preserve_commit_order = ON\nreplica_parallel_workers = 8");
+    set(DB3, SURVEY_WORKERS, "2");
+    assert_null(strstr(only_need()->sql, "workers"));
+    surveys[DB3].settings[SURVEY_PARALLEL_TYPE].origin = SURVEY_ORIGIN_FILE; /* It rules out the commit order. */
+    assert_null(only_need());
+    set_default(DB1, SURVEY_TRACKING, "COMMIT_ORDER");
+    assert_string_equal(only_need()->option, "loose_binlog_transaction_dependency_tracking = WRITESET");
+    set(DB1, SURVEY_EXTRACTION, "OFF");
+    assert_null(only_need());
 }
 
 /* What is set at run time hides what the files say. */
@@ -418,6 +458,7 @@ int main(void)
 #define T(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
     const struct CMUnitTest tests[] = {
         T(test_settings), T(test_a_value_of_run_time_tells_nothing_of_a_start), T(test_accounts),
+        T(test_parallel_appliers), T(test_parallel_appliers_of_older_mysql),
         T(test_no_commit_waits_for_a_missing_acker), T(test_filters), T(test_replicas_that_are_not_declared),
         T(test_servers_without_an_answer), T(test_roles_are_found), T(test_roles_of_an_old_file),
         T(test_transactions_of_its_own), T(test_no_declared_backup), T(test_an_unfit_server_ends_the_list),
