@@ -23,6 +23,12 @@ def needs(path):
     return [f for f in json.loads(done.stdout)["findings"] if f["level"] == "needs_you" and f["server"]]
 
 
+def use_documented_appliers(server):
+    """The defaults of 8.0 get advice."""
+    for line in re.findall(r"(?m)^    (\w*(?:replica_parallel|commit_order|tracking)\w* = \w+)", PAGE):
+        server.append_option(line.replace("replica", "slave") if mysql.release() < (8, 0, 26) else line)
+
+
 def assert_list_repairs(cluster, server, point, *damage):
     server.sql(*damage)
     cluster.wait_followers(cluster.master, [cluster.backup])
@@ -38,6 +44,8 @@ def assert_list_repairs(cluster, server, point, *damage):
 def test_the_list_repairs_each_trap(scene):
     cluster = Cluster(scene, servers_n=2)
     master, backup = cluster.servers
+    for server in cluster.servers:
+        use_documented_appliers(server)
     cluster.start({s.name: ["--performance-schema=0"] for s in cluster.servers})
     assert not needs(cluster.file())
     assert_list_repairs(cluster, master, "SET PERSIST", "SET PERSIST read_only = 0")
