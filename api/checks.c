@@ -22,6 +22,7 @@ static const struct {
 /* An empty text: not given. */
 struct subject {
     char cluster[HTTP_VALUE_SIZE], server[HTTP_VALUE_SIZE], address[HTTP_VALUE_SIZE];
+    bool can_hold; /* The proxy lets new connections wait while the master drains. */
 };
 
 static bool find_kind(const char *name, enum traffic_kind *kind)
@@ -72,6 +73,12 @@ static int read_lag(const char *text, struct traffic_question *q, struct err *e)
     return 0;
 }
 
+static int read_hold(const char *text, struct subject *s, const struct traffic_question *q, struct err *e)
+{
+    s->can_hold = q->kind == TRAFFIC_PRIMARY && text_equal(text, "on");
+    return s->can_hold ? 0 : err_set(e, -EINVAL, "hold has one form: primary?hold=on");
+}
+
 static int read_query(const char *query, struct subject *s, struct traffic_question *q, struct err *e)
 {
     json_t *given = http_read_query(query, e), *value;
@@ -84,8 +91,10 @@ static int read_query(const char *query, struct subject *s, struct traffic_quest
         else if (text_equal(key, "server")) (void)TEXT_COPY(s->server, text);
         else if (text_equal(key, "address")) (void)TEXT_COPY(s->address, text);
         else if (text_equal(key, "lag")) rv = read_lag(text, q, e);
+        else if (text_equal(key, "hold")) rv = read_hold(text, s, q, e);
         else
-            rv = err_set(e, -EINVAL, "a check has no parameter \"%.60s\"; it takes cluster, server, address, lag", key);
+            rv = err_set(e, -EINVAL, "a check has no parameter \"%.60s\"; it takes cluster, server, address, lag, hold",
+                         key);
         if (rv != 0) break;
     }
     json_decref(given);
@@ -100,7 +109,9 @@ static int judge(const struct checks_world *w, const struct subject *s, struct t
     int rv = find_server(s, q, e);
     if (rv != 0) return rv;
     q->view = w->view(w->ctx, fsm_cluster_index(w->state, q->cluster));
-    *verdict = traffic_judge(q);
+    *verdict = s->can_hold ? traffic_judge_holding(q) : traffic_judge(q);
+    if (s->can_hold && verdict->answer == TRAFFIC_YES)
+        w->note_proxy(w->ctx, fsm_cluster_index(w->state, q->cluster), q->server, verdict->drains);
     return 0;
 }
 
@@ -139,7 +150,8 @@ static void send_verdict(struct http *http, const struct traffic_question *q, st
     json_t *json = json_pack("{s:s, s:s, s:s, s:s, s:I, s:b}", "cluster", q->cluster->name, "server", s->name, "role",
                              fsm_role_name(s->role), "reason", v.why, "epoch", (json_int_t)q->cluster->epoch, "stale",
                              !q->has_leader);
-    http_send_json(http, v.answer == TRAFFIC_YES ? HTTP_STATUS_OK : HTTP_STATUS_SERVICE_UNAVAILABLE, NULL, json);
+    enum http_status passed = v.drains ? HTTP_STATUS_NOT_FOUND : HTTP_STATUS_OK; /* HAProxy's disable-on-404. */
+    http_send_json(http, v.answer == TRAFFIC_YES ? passed : HTTP_STATUS_SERVICE_UNAVAILABLE, NULL, json);
 }
 
 static void answer_server(const struct checks_world *w, struct http *http, const struct http_request *r,
@@ -206,10 +218,10 @@ void checks_reply(const struct checks_world *w, const char *line, char reply[CHE
     if (rv == 0) rv = judge(w, &s, &q, &verdict, &e);
     /* A manager that has just started knows no server. */
     bool is_wrong = rv == -EINVAL || (rv != 0 && w->has_leader && w->state->members_n > 0);
-    if (rv != 0) verdict = (struct traffic_verdict){is_wrong ? TRAFFIC_NO : TRAFFIC_UNSURE, e.text};
+    if (rv != 0) verdict = (struct traffic_verdict){is_wrong ? TRAFFIC_NO : TRAFFIC_UNSURE, e.text, false};
     if (is_wrong) checks_log_wrong(e.text);
     struct text t = text_on(reply, CHECKS_LINE_SIZE - 1);
-    text_addf(&t, "%s#%s", words[verdict.answer], verdict.why);
+    text_addf(&t, "%s#%s", verdict.drains ? "drain up " : words[verdict.answer], verdict.why);
     for (size_t i = 0; i < t.len; i++)
         if ((unsigned char)reply[i] < ' ') reply[i] = '?';
     memcpy(reply + t.len, "\n", 2);

@@ -14,6 +14,7 @@ struct checks_world {
     bool has_leader;
     void *ctx;
     const struct view *(*view)(void *ctx, uint8_t cluster); /* As observe_view(). */
+    void (*note_proxy)(void *ctx, uint8_t cluster, uint8_t server, bool holds); /* As observe_note_proxy(). */
 };
 
 /* Answers the request if its path is that of a check. */

@@ -40,7 +40,8 @@ static bool may_follow(const struct fsm_plan *plan, const struct fsm_cmd_plan_st
 {
     switch ((int)plan->step) {
     case STEP_VERIFY: return c->next == STEP_PREPARE || c->next == STEP_UNDO;
-    case STEP_PREPARE: return c->next == STEP_FREEZE || c->next == STEP_UNDO;
+    case STEP_PREPARE: return c->next == STEP_HOLD || c->next == STEP_FREEZE || c->next == STEP_UNDO;
+    case STEP_HOLD: return c->next == STEP_FREEZE || c->next == STEP_UNDO;
     case STEP_FREEZE: return c->next == STEP_PROMOTE || c->next == STEP_UNDO;
     case STEP_PROMOTE: return c->next == STEP_OPEN || c->next == STEP_UNDO;
     case STEP_OPEN: return c->next == STEP_REPOINT;
@@ -136,6 +137,7 @@ static void enact_repoint(const struct fsm_step_context *s)
 static const struct fsm_kind_step steps[] = {
     {STEP_VERIFY, NULL, check_forward, enact_forward, describe_forward},
     {STEP_PREPARE, NULL, check_forward, enact_forward, describe_forward},
+    {STEP_HOLD, NULL, check_forward, enact_forward, describe_forward},
     {STEP_FREEZE, NULL, check_forward, enact_forward, describe_forward},
     {STEP_PROMOTE, NULL, check_forward, enact_forward, describe_forward},
     {STEP_OPEN, NULL, NULL, NULL, NULL},
@@ -147,7 +149,7 @@ static const struct fsm_kind_step steps[] = {
 
 static bool must_go_on(const struct fsm_plan *plan)
 {
-    return plan->step != STEP_VERIFY && plan->step != STEP_PREPARE;
+    return plan->step != STEP_VERIFY && plan->step != STEP_PREPARE && plan->step != STEP_HOLD;
 }
 
 bool fsm_plan_holds_writes(const struct fsm_plan *plan)

@@ -95,7 +95,7 @@ enum {
  * SHAPE: REVOKE, REPOINT, DONE.  TUNE: PREPARE, DONE.  REOPEN: REVOKE, PROMOTE, ESTABLISH, OPEN, DONE.
  * LINK, ROUTE: REVOKE, [REPOINT], DONE.  DISCARD: SHUT, [PREPARE, CATCH_UP], APPLY, REPOINT, DONE.
  * ENLIST: PREPARE, DONE.  HALT: REVOKE, DONE.  NEUTRALISE: PREPARE, [APPLY or CATCH_UP], DONE.
- * SWITCHOVER, in an order of its own: VERIFY, PREPARE, FREEZE, PROMOTE, then OPEN, REPOINT, DONE, or UNDO. */
+ * SWITCHOVER, in an order of its own: VERIFY, PREPARE, [HOLD], FREEZE, PROMOTE, then OPEN, REPOINT, DONE, or UNDO. */
 #define FSM_STEPS(X)                                                                                                   \
     X(PREPARE, prepare)     /* install regent's schema, give each server its identity */                             \
     X(VERIFY, verify)       /* the acker set acknowledges for the master: lossless since g (A7) */                    \
@@ -109,7 +109,8 @@ enum {
     X(SHUT, shut)           /* clients of a replaced master ended, read_only on (F2) */                              \
     X(DONE, done)                                                                                                     \
     X(FREEZE, freeze)       /* no account writes on the master; the candidate executes the rest. Since version 2 */   \
-    X(UNDO, undo)           /* the master of a switchover that failed takes writes again. Since version 2 */
+    X(UNDO, undo)           /* the master of a switchover that failed takes writes again. Since version 2 */       \
+    X(HOLD, hold)           /* proxies let new connections wait; running requests end. Since version 3 */
 
 #define FSM_PLAN_STATES(X) X(RUNNING, running) X(FINISHED, finished) X(FAILED, failed) X(ABORTED, aborted)
 

@@ -76,6 +76,8 @@ static uint32_t content_needs(const struct fsm_command *command)
         return FSM_VERSION_BUDGET;
     if (command->kind == CMD_SERVER_STATE && command->u.server_state.is_errant) return FSM_VERSION_NEUTRALISE;
     if (command->kind == CMD_PLAN_STEP && command->u.plan_step.is_errant) return FSM_VERSION_NEUTRALISE;
+    if (command->kind == CMD_PLAN_STEP && command->u.plan_step.next == STEP_HOLD) return FSM_VERSION_HOLD;
+    if (command->kind == CMD_PLAN_STEP && command->u.plan_step.done == STEP_HOLD) return FSM_VERSION_HOLD;
     if (command->kind == CMD_CLUSTER_SET && command->u.cluster_set.spec.replicas_from_backup) return 2;
     if (command->kind == CMD_CLUSTER_SET && command->u.cluster_set.spec.write_timeout_ms != 0) return 2;
     if (command->kind == CMD_CLUSTER_SET && command->u.cluster_set.spec.refused_ms != 0) return 2;

@@ -32,6 +32,7 @@ enum {
     FSM_VERSION_FIRST_ROW = 3,  /* fsm_difference.first */
     FSM_VERSION_SAME_FILE = 3,  /* A declaration without news keeps its version (fsm/apply_cluster.c). */
     FSM_VERSION_NEUTRALISE = 3, /* fsm/kind_neutralise.c */
+    FSM_VERSION_HOLD = 3,       /* The step HOLD of a switchover. */
 };
 
 #endif

@@ -406,6 +406,7 @@ static void mark_resumed(enum fsm_step step)
     case STEP_SHUT: MARK(resume_shut); return;
     case STEP_FREEZE: MARK(resume_freeze); return;
     case STEP_UNDO: MARK(resume_undo); return;
+    case STEP_HOLD: /* The simulator has no proxy. */
     case STEP_DONE:
     case fsm_step_none:
     case fsm_step_count: return;

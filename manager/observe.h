@@ -53,6 +53,9 @@ void observe_note_passwords(struct observe *observe, uint8_t cluster, uint8_t se
 /* Keeps what this manager knows of a server's device, and tells the leader. */
 void observe_note_device(struct observe *observe, uint8_t cluster, uint8_t server, const struct view_device *device);
 
+/* Notes that a proxy was told to send new connections to a master, or to hold them; and tells the leader. */
+void observe_note_proxy(struct observe *observe, uint8_t cluster, uint8_t server, bool holds);
+
 /* Takes the facts that a verb read at its end, unless it read none or newer ones are known. They stay in the view
  * until the next verb has read the server, or the declaration changes, which it cannot while a plan runs. */
 void observe_note_reading(struct observe *observe, uint8_t cluster, uint8_t server, const struct view_reading *reading);

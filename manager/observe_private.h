@@ -46,6 +46,8 @@ struct observe_server {
     struct mono hung_since;    /* Sessions hang at their commit, and the binary log has not grown, since then. */
     struct mono stuck_since;   /* The same without those that wait for a lock or for space: view_commits.stuck_ms. */
     struct mono acked_at;      /* A commit of this incarnation was acknowledged then, or later. */
+    struct mono proxy_told_at; /* A proxy that can hold connections was last answered, */
+    struct mono proxy_held_at; /* and since then every answer was to hold them. */
     struct mono clients_at;    /* The number of semi-sync clients was seen to change, or was seen first. */
     struct mono resumed_at;    /* Since then both threads were seen to run, after the plan of its token had ended. */
     struct mono stopped_at;    /* Since then the same threads were seen stopped. */
@@ -144,5 +146,8 @@ void observe_set_outside(const struct observe *o, const struct observe_cluster *
                          struct view_facts *facts);
 /* Pushes this manager's observations when they changed, or once per probe period. */
 void observe_push(struct observe *o, struct observe_cluster *cl, struct mono now);
+
+/* observe_proxies.c */
+enum view_proxies observe_proxies(const struct observe_server *s, struct mono now);
 
 #endif

@@ -110,6 +110,7 @@ static void fill_own_ages(struct observe_cluster *cl, struct mono now)
         v->age_ms = age_of(now, s->ended_at);
         v->ok_age_ms = age_of(now, s->ok_at);
         v->alive_age_ms = age_of(now, s->alive_at);
+        v->proxies = observe_proxies(s, now);
         v->failing_ms = mono_is_set(s->failing_since) ? mono_since_ms(now, s->failing_since) : 0;
         v->facts.acked_ms = age_of(now, s->acked_at);
         v->facts.unmoved_ms = age_of(now, s->moved_at);

@@ -13,6 +13,12 @@ static const struct view *view_of(void *arg, uint8_t cluster)
     return observe_view(s->observe, cluster);
 }
 
+static void note_proxy(void *arg, uint8_t cluster, uint8_t server, bool holds)
+{
+    struct shell *s = arg;
+    observe_note_proxy(s->observe, cluster, server, holds);
+}
+
 /* A manager that has just started has a leader before it has a state. */
 static bool is_up_to_date(const struct raft_node_status *status)
 {
@@ -24,7 +30,7 @@ static void fill_checks_world(void *arg, struct checks_world *world)
     struct shell *s = arg;
     struct raft_node_status status;
     shell_status(s, &status);
-    *world = (struct checks_world){consensus_state(s->consensus), is_up_to_date(&status), s, view_of};
+    *world = (struct checks_world){consensus_state(s->consensus), is_up_to_date(&status), s, view_of, note_proxy};
 }
 
 static void write_metrics(void *arg, FILE *out)

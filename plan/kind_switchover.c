@@ -3,6 +3,7 @@
  * Happy path. All that takes time comes before the freeze or after the opening:
  * VERIFY   the candidate keeps up; the master has no long transaction, DDL or lock.
  * PREPARE  new binary log files begin; the next acker attaches below the candidate; both are close behind the master.
+ * HOLD     only behind a proxy that can: new connections wait there, and running requests end (switchover_hold.c).
  * FREEZE   no account can write on the master; the candidate executes the rest.
  * PROMOTE  the master is still at that position; its ackers and the candidate stop receiving, and have nothing else.
  * OPEN     the point of no return: the reign row is acknowledged, and the candidate opens.
@@ -25,6 +26,7 @@
 #include "plan/switchover.h"
 
 enum {
+    ANSWERS_MS = 400,    /* For transactions that the freeze has caught to get their errors. */
     ACKER_MS = 3000,     /* For the acker of the new master. */
     OPEN_MS = 30000,     /* For a new master that may be open already. */
     LOCKED_MS = 1000,    /* For the replicas to leave the old master, before its lock ends. */
@@ -104,6 +106,10 @@ static void fill(const struct work *w, struct verb *v)
     v->ends_locks = may_end_sessions(w, v->server);
     v->started_s = plan->from_started_s;
     v->patience_ms = switchover_patience_ms(w);
+    if (v->kind == VERB_GRACE || v->kind == VERB_SETTLE) v->patience_ms = SWITCHOVER_CLIENTS_MS;
+    if (v->kind == VERB_EVICT) v->patience_ms = ANSWERS_MS;
+    v->has_proxy = v->kind == VERB_GRACE && switchover_has_proxy(w);
+    v->leaves_busy = plan->step == STEP_OPEN; /* Writes wait. */
     v->is_async = w->cluster->durability == DURABILITY_ASYNC && v->kind != VERB_UNLINK;
     v->may_refetch = v->kind == VERB_UNLINK && ring_is_whole(w->in->state, w->in->cluster);
     v->k = failover_acks(w);
@@ -349,6 +355,7 @@ static void step(struct work *w)
     switch ((int)w->plan->step) {
     case STEP_VERIFY: switchover_verify(w); return;
     case STEP_PREPARE: switchover_prepare(w); return;
+    case STEP_HOLD: switchover_hold(w); return;
     case STEP_FREEZE: freeze(w); return;
     case STEP_PROMOTE: promote(w); return;
     case STEP_OPEN: open_candidate(w); return;

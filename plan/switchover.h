@@ -40,6 +40,14 @@ void switchover_verify(struct work *w);
 void switchover_prepare(struct work *w);
 /* Says what a DRAIN of the current step waits for, and for how long. */
 void switchover_fill_drain(const struct work *w, struct verb *v);
+/* True when it proposed to give up, because the cluster needs a repair. */
+bool switchover_yield_to_repair(struct work *w);
+
+/* --- switchover_hold.c --- */
+enum { SWITCHOVER_CLIENTS_MS = 500 }; /* For running transactions and requests to end, before the freeze. */
+/* True when step HOLD is to come before the freeze. */
+bool switchover_has_proxy(const struct work *w);
+void switchover_hold(struct work *w);
 
 /* --- switchover_undo.c --- */
 /* Proposes step UNDO. The caller writes the reason. */

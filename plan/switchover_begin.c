@@ -224,6 +224,8 @@ static void describe(const struct work *w, const struct fsm_cmd_plan_begin *b, s
     else text_add(dry, "list them and stop if there are any\n");
     text_addf(dry, "prepare: %s and %s begin new binary log files", from, to);
     if (b->acker != b->from) text_addf(dry, "; %s follows %s, ready to acknowledge", acker, to);
+    text_addf(dry, "; running transactions get %d ms to end", SWITCHOVER_CLIENTS_MS);
+    if (switchover_has_proxy(w)) text_add(dry, "\nhold: new connections wait at the proxy; running requests end");
     text_addf(dry, "\nfreeze: %s takes no write of any account; %s executes the rest\n", from, to);
     text_addf(dry, "promote: the positions are equal; %s stops replicating. A failure up to here is undone\n", to);
     text_addf(dry, "open: %s accepts writes", to);

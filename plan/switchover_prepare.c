@@ -23,7 +23,8 @@ enum {
  * looked: a candidate that stays behind, or falls behind, gains nothing by waiting. */
 static uint32_t rehearsal_ms(const struct work *w)
 {
-    int64_t ms = switchover_patience_ms(w) / 7 + work_step_ms(w) / 2;
+    const struct verb_outcome *grace = work_outcome(w, w->plan->from, VERB_GRACE); /* It begins to look after that. */
+    int64_t ms = switchover_patience_ms(w) / 7 + (grace != NULL ? grace->age_ms : work_step_ms(w)) / 2;
     return w->plan->step == STEP_PREPARE && ms < REHEARSAL_MAX_MS ? (uint32_t)ms : REHEARSAL_MAX_MS;
 }
 
@@ -72,7 +73,7 @@ static bool can_spare_acker(const struct work *w)
 }
 
 /* These steps may wait for long, and no repair runs beside them. True when it proposed to end for one. */
-static bool yield_to_repair(struct work *w)
+bool switchover_yield_to_repair(struct work *w)
 {
     fsm_set needed = FSM_BIT(w->plan->to) | FSM_BIT(w->plan->acker) | fsm_reign_current(w->cluster)->ackers;
     if (can_spare_acker(w)) needed &= ~FSM_BIT(w->plan->acker);
@@ -139,7 +140,7 @@ void switchover_verify(struct work *w)
 {
     uint8_t from = w->plan->from;
     const struct verb_outcome *o = work_outcome(w, from, VERB_INSPECT);
-    if (yield_to_repair(w)) return;
+    if (switchover_yield_to_repair(w)) return;
     if (switchover_is_second_try(w) && switchover_overdue_ms(w) < 0) {
         WORK_WHY(w, "a lock on %s is ended after %u s", work_name(w, from), w->plan->kill_after_s);
     } else if (!SWITCHOVER_PERFORM(w, w->plan->to, VERB_DRAIN)) {
@@ -164,8 +165,8 @@ static bool attach_next_acker(struct work *w)
 /* No freeze stops the applier of a link. A plan LINK sets it up again afterwards, on whichever server is master. */
 static bool prepare_master(struct work *w)
 {
-    if (w->cluster->channels_n == 0) return SWITCHOVER_PERFORM(w, w->plan->from, VERB_ROTATE, VERB_INSPECT);
-    return SWITCHOVER_PERFORM(w, w->plan->from, VERB_UNLINK, VERB_ROTATE, VERB_INSPECT);
+    if (w->cluster->channels_n == 0) return SWITCHOVER_PERFORM(w, w->plan->from, VERB_ROTATE, VERB_INSPECT, VERB_GRACE);
+    return SWITCHOVER_PERFORM(w, w->plan->from, VERB_UNLINK, VERB_ROTATE, VERB_INSPECT, VERB_GRACE);
 }
 
 /* The rehearsal also takes the control sessions, which would cost time during the freeze. */
@@ -173,7 +174,7 @@ void switchover_prepare(struct work *w)
 {
     uint8_t to = w->plan->to;
     fsm_set others = fsm_reign_current(w->cluster)->ackers & ~FSM_BIT(to);
-    if (yield_to_repair(w)) return;
+    if (switchover_yield_to_repair(w)) return;
     bool is_ready = work_outcome(w, to, VERB_DRAIN) != NULL || SWITCHOVER_PERFORM(w, to, VERB_ROTATE);
     is_ready = is_ready && (w->plan->acker == w->plan->from || attach_next_acker(w)) && prepare_master(w) &&
                SWITCHOVER_PERFORM(w, to, VERB_DRAIN);
@@ -181,5 +182,6 @@ void switchover_prepare(struct work *w)
         if (fsm_set_has(others, i)) is_ready &= SWITCHOVER_PERFORM(w, i, VERB_DRAIN);
     }
     if (!is_ready && is_out_of_patience(w)) switchover_blame(w);
-    if (is_ready && still_replicate(w, others & ~fsm_plan_ackers(w->plan))) (void)work_advance(w, STEP_FREEZE);
+    if (is_ready && still_replicate(w, others & ~fsm_plan_ackers(w->plan)))
+        (void)work_advance(w, switchover_has_proxy(w) ? STEP_HOLD : STEP_FREEZE);
 }

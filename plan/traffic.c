@@ -8,7 +8,7 @@
 
 static struct traffic_verdict verdict(enum traffic_answer answer, const char *why)
 {
-    return (struct traffic_verdict){answer, why};
+    return (struct traffic_verdict){answer, why, false};
 }
 
 /* The newest facts; NULL: no manager that this one hears has read the server lately. */
@@ -57,6 +57,14 @@ static bool has_newer_reign(const struct traffic_question *q, uint8_t server)
     return epoch > q->cluster->epoch;
 }
 
+static bool is_replaced_unheard(const struct traffic_question *q)
+{
+    for (uint8_t i = 0; !q->has_leader && i < q->cluster->servers_n; i++) {
+        if (i != q->server && has_newer_reign(q, i)) return true;
+    }
+    return false;
+}
+
 /* The way from this manager may be all that is broken, so the replicas are its witnesses. */
 static struct traffic_verdict judge_unreached_master(const struct traffic_question *q)
 {
@@ -80,9 +88,7 @@ static struct traffic_verdict judge_primary(const struct traffic_question *q)
                                                                        "heard of")
                                              : verdict(TRAFFIC_NO, "not the master");
     }
-    for (uint8_t i = 0; !q->has_leader && i < q->cluster->servers_n; i++) {
-        if (i != q->server && has_newer_reign(q, i)) return verdict(TRAFFIC_NO, "other managers have replaced it");
-    }
+    if (is_replaced_unheard(q)) return verdict(TRAFFIC_NO, "other managers have replaced it");
     if (f != NULL && evidence_is_foreign(q->cluster, q->server, f)) {
         return verdict(TRAFFIC_NO, "another server answers at its address");
     }
@@ -166,4 +172,20 @@ struct traffic_verdict traffic_judge(const struct traffic_question *q)
     case TRAFFIC_HEALTH: return judge_health(q);
     }
     MUST_NOT_REACH();
+}
+
+/* It lasts to the end of the plan: a proxy cuts the sessions of a server that is down, also at their COMMIT. */
+static bool is_handing_over(const struct traffic_question *q)
+{
+    const struct fsm_plan *plan = q->cluster->plan != 0 ? fsm_plan_find(q->state, q->cluster->plan) : NULL;
+    if (plan == NULL || plan->kind != PLAN_SWITCHOVER || plan->from != q->server) return false;
+    if (plan->step == STEP_UNDO) return plan->step_at[STEP_FREEZE].us != 0;
+    return plan->step != STEP_VERIFY && plan->step != STEP_PREPARE;
+}
+
+struct traffic_verdict traffic_judge_holding(const struct traffic_question *q)
+{
+    struct traffic_verdict plain = traffic_judge(q);
+    if (!is_handing_over(q) || is_replaced_unheard(q)) return plain;
+    return (struct traffic_verdict){TRAFFIC_YES, "it hands over in a switchover", true};
 }

@@ -36,9 +36,12 @@ struct traffic_question {
 struct traffic_verdict {
     enum traffic_answer answer;
     const char *why; /* Static. */
+    bool drains;     /* With TRAFFIC_YES: its sessions stay, and new connections are to wait. */
 };
 
 /* The verdict on one server. */
 struct traffic_verdict traffic_judge(const struct traffic_question *q);
+/* The same for TRAFFIC_PRIMARY and a proxy that can hold new connections. */
+struct traffic_verdict traffic_judge_holding(const struct traffic_question *q);
 
 #endif

@@ -32,6 +32,8 @@
     X(INSPECT, inspect)      /* on the master: no long transaction, statement or DDL runs */                          \
     X(ROTATE, rotate)        /* begin a new file of the binary log */                                                 \
     X(DRAIN, drain)          /* a replica has executed 'target'; with 'is_acker': has received it */                  \
+    X(GRACE, grace)          /* on the master: running transactions get time to end */                                \
+    X(SETTLE, settle)        /* on the master: so do the sessions that have begun since GRACE */                      \
     X(FREEZE, freeze)        /* on the master: park its events; read_only, and a lock that stops all accounts */      \
     X(THAW, thaw)            /* takes FREEZE back */                                                                  \
     X(EVICT, evict)          /* on a frozen master: end all client sessions */                                        \
@@ -152,10 +154,13 @@ struct verb {
     bool has_lost;                 /* ATTACHED, PROTECT: servers attached beyond 'k' are lost. */
     uint8_t outside_n;             /* Channels of the server from outside of the cluster: */
     char outside[VIEW_CHANNELS_MAX][FSM_NAME_SIZE]; /* their names. */
+    bool has_proxy;                /* GRACE: SETTLE will follow. */
+    bool leaves_busy;              /* EVICT: sessions that are owed an answer are left to a later one. */
     bool ends_locks;               /* It ends sessions whose locks hold up the server for some seconds. */
     uint32_t limit_ms;             /* DRAIN: each progress renews its patience, but it waits no longer than this. */
     uint64_t started_s;            /* FREEZE, THAW: the expected incarnation. */
     uint32_t patience_ms;          /* FREEZE, DRAIN: it fails when it has waited for so long. CUT: it ends. */
+                                   /* GRACE, SETTLE, EVICT: the time that clients get. */
     uint32_t deadline_ms;          /* From its start; then it is cancelled and its outcome is unknown. */
 };
 

@@ -337,6 +337,9 @@ struct view_device {
     bool shares_host;          /* The device would power off this manager too. */
 };
 
+/* What a manager has lately told the proxies that can hold new connections to a master. */
+enum view_proxies { VIEW_PROXIES_NONE = 0, VIEW_PROXIES_SEND, VIEW_PROXIES_HOLD, VIEW_PROXIES_N };
+
 /* One manager's view of one server. Ages are as of the moment of use: the receiver of a pushed observation adds the
  * time since it arrived. */
 /* What will lock an account of Regent out of a server some day. */
@@ -363,6 +366,7 @@ struct view_observation {
     bool refuses_control;           /* The control account is among them. */
     struct view_password passwords; /* Of any account. In this manager's own view only. */
     struct view_device device;
+    enum view_proxies proxies;
     struct view_facts facts; /* Of the last OK probe (facts.set false: none yet). */
 };
 

@@ -47,6 +47,8 @@ static uint32_t deadline_ms(enum fsm_flavour flavour, enum verb_kind kind)
     case VERB_INSPECT:
     case VERB_ROTATE:
     case VERB_DRAIN:
+    case VERB_GRACE:
+    case VERB_SETTLE:
     case VERB_THAW:
     case VERB_EVICT:
     case VERB_RELEASE: return 3000;

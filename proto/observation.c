@@ -176,6 +176,7 @@ static void fill_server(struct parts *p, const char *name, const struct view_obs
     m->error = fields_bytes(o->error);
     m->device_error = fields_bytes(o->device.error);
     m->shares_host = o->device.shares_host;
+    m->proxies = o->proxies;
     if (!o->facts.set) return;
     fill_facts(p, &o->facts);
     m->facts = &p->facts;
@@ -360,6 +361,7 @@ static void read_server(struct fields *f, const Regent__Observation__Server *m, 
     FIELDS_TEXT(f, m->error, o->error);
     FIELDS_TEXT(f, m->device_error, o->device.error);
     o->device.shares_host = m->shares_host;
+    o->proxies = (enum view_proxies)fields_below(f, "proxies", m->proxies, VIEW_PROXIES_N);
     if (m->facts != NULL) read_facts(f, m->facts, &o->facts);
 }
 

@@ -488,6 +488,8 @@ static void parse_simple(struct parser *x)
         parse_holder(x, "holder_id");
     } else if (parse_accept_all(x, "SELECT ID AS blocker_id")) {
         parse_holder(x, "blocker_id");
+    } else if (parse_accept_all(x, "SELECT ID AS client_id")) { /* A simulated transaction is one statement. */
+        parse_holder(x, "client_id");
     } else if (parse_accept_all(x, "FLUSH TABLES WITH READ LOCK")) {
         emit(x, OP_FLUSH, 1, 0, 0);
     } else if (parse_accept(x, "SELECT")) {

@@ -103,7 +103,7 @@ class Haproxy:
         self.address = f"127.0.0.1:{self.port}"
         self._socket = self.scene.path(f"{example}.sock")
         ours = {"bind :3306": f"bind {self.address}", "bind :3307": f"bind 127.0.0.1:{self.read_port}",
-                "17404": str(checks_port), "17405": str(checks_port),
+                "17404": str(checks_port), "17405": str(checks_port), "/etc/haproxy": EXAMPLES,
                 "maxconn 4000": f"maxconn 200\n    stats socket {self._socket}",
                 **{f"{server.name}.example:3306": server.address for server in cluster.servers}}
         for name, ports in api.ports.items():

@@ -67,6 +67,15 @@ static void kill_sessions(struct script *s, const char *where)
               where, MUTANT(kill_query) ? "QUERY" : "CONNECTION");
 }
 
+/* A COMMIT waits for that lock before it looks at read_only, and before it logs anything. */
+static void refuse_frozen(struct script *s)
+{
+    script_guard(s);
+    text_addf(&s->sql, "FOR r IN (SELECT ID FROM information_schema.PROCESSLIST WHERE %s AND %s)"
+                       " DO KILL QUERY r.ID; END FOR;\n",
+              s->dialect->sessions.is_client, s->dialect->sessions.is_frozen);
+}
+
 static void store(struct script *s)
 {
     const struct verb *verb = &s->run->verb;
@@ -116,6 +125,7 @@ const struct dialect dialect_mariadb = {
     .signal_unless = signal_unless,
     .need = need,
     .kill = kill_sessions,
+    .refuse_frozen = refuse_frozen,
     .store = store,
     .on_channel = maria_on_channel,
     .start_applier = maria_start_applier,

@@ -12,6 +12,7 @@
 #include "mysql/commits.h"
 #include "mysql/facts.h"
 #include "mysql/mysql/module.h"
+#include "mysql/verbs/clients.h"
 #include "plan/position.h"
 #include "plan/relay_log.h"
 
@@ -93,6 +94,7 @@ void probe_mysql_write_for_verb(struct text *sql, enum verb_kind kind)
     text_add(sql, PROBE_VERSION);
     /* Before the positions, which are final only then. */
     if (kind == VERB_FREEZE) text_add(sql, "SELECT IS_USED_LOCK('regent.frozen') AS frozen_by;\n");
+    text_add(sql, clients_question(kind));
     if (kind == VERB_CLOSE) text_add(sql, "SELECT IS_USED_LOCK('regent.close') AS barred_by;\n");
     text_add(sql, ask_variables);
     text_add(sql, ask_status);

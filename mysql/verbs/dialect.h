@@ -44,6 +44,8 @@ struct dialect {
      * privileges whose lack shows too late, or not at all: without PROCESS the process list looks empty. */
     void (*need)(struct script *s, const char *privileges);
     void (*kill)(struct script *s, const char *where);
+    /* Lets the statements that wait for the lock of a freeze fail; their sessions stay. NULL: none ever waits. */
+    void (*refuse_frozen)(struct script *s);
     void (*store)(struct script *s); /* Token, term and epoch of the verb. */
     /* 'action': "START", "STOP" or "RESET"; 'part': "IO_THREAD", "SQL_THREAD", "ALL" or "". Guarded, as the rest. */
     void (*on_channel)(struct script *s, const char *action, const char *channel, const char *part);

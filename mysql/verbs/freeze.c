@@ -1,4 +1,4 @@
-/* The old master of a switchover: ROTATE, FREEZE, then THAW, or EVICT and RELEASE. PURE.
+/* The old master of a switchover: ROTATE, FREEZE, then THAW, or EVICT (clients.c) and RELEASE. PURE.
  *
  * A second session stops all writers, and stays when the verb has ended. It holds the user lock regent.close, so that
  * every takeover ends it (S3), and regent.frozen as the sign that it is done.
@@ -12,16 +12,15 @@ enum { STAGE_EVENTS = 1u << 0, STAGE_SENT = 1u << 1, STAGE_ENDED = 1u << 2, STAG
 enum { MARK_TRIES = 1 }; /* The first mark is that of script_waited_ms(). */
 enum { TRIES_MAX = 8, HELD_UP_MS = 100 };
 
-/* Begins a block that ends the clients for which both conditions hold; with NULL for both: all clients. */
+/* Begins a block that ends the clients for which both conditions hold; 'second' may be NULL. */
 static void kill_clients(struct script *s, const char *first, const char *second)
 {
     char where[FSM_TEXT_SIZE * 2];
     struct text text = TEXT_ON(where);
 
     text_addf(&text, "ID <> IFNULL(IS_USED_LOCK('regent.close'), 0) AND %s", s->dialect->sessions.is_client);
-    if (first != NULL) text_addf(&text, " AND %s", first);
+    text_addf(&text, " AND %s", first);
     if (second != NULL) text_addf(&text, " AND %s", second);
-    if (first == NULL) text_add(&text, s->dialect->sessions.order);
     MUST(!text.cut);
     script_block_killing(s);
     script_guard(s);
@@ -121,14 +120,6 @@ enum verb_next script_thaw(struct script *s)
     }
     if (s->facts->read_only) return script_fail(s, "read_only stays on after it was switched off");
     return s->facts->events.parked_n > 0 && script_once(s, STAGE_EVENTS) ? s->dialect->events_on(s) : script_done(s);
-}
-
-/* Connection pools would keep their sessions, and send writes to a replica. */
-enum verb_next script_evict(struct script *s)
-{
-    if (!script_once(s, STAGE_SENT)) return script_done(s);
-    kill_clients(s, NULL, NULL);
-    return script_send(s);
 }
 
 enum verb_next script_release(struct script *s)

@@ -42,6 +42,7 @@ bool script_logs_position(struct script *s, unsigned stage);
 script_fn script_revoke, script_apply, script_catch_up, script_promote, script_follow, script_attached,
     script_reign_row, script_open, script_protect, script_count, script_clear, script_tune, script_stop_being_source;
 script_fn script_fail_replay; /* UNDO: ends the verb, since the account may not replay events. */
+script_fn script_grace, script_settle;
 script_fn script_acknowledge;
 script_fn script_cut, script_link, script_unlink; /* R1 */
 script_fn script_detach, script_lock_out, script_unlock; /* A2 */

@@ -74,6 +74,8 @@ struct world {
     struct world_verb verbs[FSM_SERVERS_MAX];
     uint64_t seq; /* Of proposals. */
     int64_t step_at, try_at, committed_us, led_at;
+    enum view_proxies proxies; /* As the last manager reports them for the first server. */
+    bool fails_to_settle;
     uint64_t counted;
     int64_t counted_at, wall_jump_ms;
     uint64_t token;
@@ -505,6 +507,8 @@ static inline const char *world_act(struct world *w, uint8_t i, const struct ver
     case VERB_INSPECT: case VERB_DRAIN: case VERB_FREEZE: case VERB_THAW: case VERB_EVICT: case VERB_ROTATE:
     case VERB_RELEASE: return world_switch(s, v);
     case VERB_JUDGE_OWN: case VERB_FORGET_OWN: case VERB_COMMIT_EMPTY: return world_own(w, s, v);
+    case VERB_GRACE: return NULL;
+    case VERB_SETTLE: return w->fails_to_settle ? "!out of memory" : NULL;
     case VERB_DETACH: s->replica_flag = false; return NULL;
     case VERB_LOCK_OUT: case VERB_UNLOCK: return "!the servers of this world share one account";
     case VERB_CUT: case VERB_LINK: case VERB_ENLIST: case VERB_UNROUTE: case VERB_ROUTE:
@@ -694,6 +698,7 @@ static inline void world_input(struct world *w, struct plan_input *in, struct ve
     in->state = w->state;
     in->view = w->view;
     in->outcomes = outcomes;
+    w->view->managers[WORLD_MANAGERS - 1].servers[0].proxies = w->proxies;
     in->step_ms = p != NULL ? w->now - w->step_at : 0;
     in->try_ms = p != NULL ? w->now - w->try_at : 0;
     in->led_ms = w->now - w->led_at;

@@ -268,7 +268,8 @@ static void only(struct fixture *x, unsigned legal)
     for (int next = 0; next <= (int)fsm_step_count; next++) {
         if (legal & (1u << next)) continue;
         fixture_step(x, (enum fsm_step)next);
-        fixture_refused(x, FSM_INVALID, "cannot follow");
+        if (next == STEP_HOLD) fixture_refused(x, FSM_UNKNOWN, "needs version 3");
+        else fixture_refused(x, FSM_INVALID, "cannot follow");
     }
 }
 

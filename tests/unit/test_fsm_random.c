@@ -145,6 +145,7 @@ static enum fsm_step plausible(struct run *r, const struct fsm_plan *p)
     case STEP_DONE:
     case fsm_step_none:
     case STEP_FREEZE:
+    case STEP_HOLD:
     case STEP_UNDO:
     case fsm_step_count: break;
     }

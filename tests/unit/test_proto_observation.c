@@ -90,6 +90,7 @@ static void fill_observation(struct proto_observation *o)
         FILL(v->error);
         FILL(v->device.error);
         v->device.shares_host = true;
+        v->proxies = VIEW_PROXIES_HOLD;
         if (i != 5) fill_facts(&v->facts);
     }
 }
@@ -151,7 +152,7 @@ static void no_field_was_added_without_its_bytes(void **arg)
     assert_int_equal(sizeof(struct fsm_server), 2072);
     assert_int_equal(sizeof(struct fsm_reign), 688);
     assert_int_equal(sizeof(struct fsm_cluster), 63064);
-    assert_int_equal(sizeof(struct fsm_plan), 20400);
+    assert_int_equal(sizeof(struct fsm_plan), 20408);
     assert_int_equal(sizeof(struct fsm_event), 1944);
     assert_int_equal(sizeof(struct fsm_dedup), 40);
     assert_int_equal(sizeof(struct fsm_cmd_plan_step), 20048);
