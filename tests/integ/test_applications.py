@@ -213,3 +213,25 @@ def test_recipe_for_a_commit_without_an_answer(scene):
     db2.kill()
     assert result.result() == "committed now"
     site.assert_no_doubt(db1 if db1.is_writable() else db3)
+
+
+@pytest.mark.only_in_full
+def test_released_files_hold_nothing_and_a_running_transaction_ends(scene, monkeypatch):
+    monkeypatch.setattr("jepsen.stage.outside.EXAMPLES", str(PAGE.parents[1] / "tests/compat/haproxy"))
+    site = Site(scene)
+    by_http = Haproxy(site.api, site.stage.cluster, "http-check")
+    db1, db2, _ = site.servers
+    with site.connect() as connection, db1.connect() as watcher:
+        logs_n = watcher.query("SHOW BINARY LOGS")
+        connection.query("INSERT INTO items VALUES (-1, 0), (-1, 1)")
+        result = site.background(site.switch)
+        wait_for("the step prepare is nearly done", 30, lambda: watcher.query("SHOW BINARY LOGS") > logs_n, 0.01)
+        time.sleep(0.2)
+        connection.commit()
+        site.committed.append(-1)
+    result.result()
+    for proxy in site.proxy, by_http:
+        proxy.wait_up("writes", "db2")
+    site.request("single")
+    site.assert_no_doubt(db2)
+    assert not any("hold begins" in event["text"] for event in site.group.events())
