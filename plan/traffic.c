@@ -183,9 +183,17 @@ static bool is_handing_over(const struct traffic_question *q)
     return plan->step != STEP_VERIFY && plan->step != STEP_PREPARE;
 }
 
+/* Probes overtake each other: one from before the opening may come when the first clients are there. */
+static bool is_taking_over(const struct traffic_question *q)
+{
+    const struct fsm_plan *plan = q->cluster->plan != 0 ? fsm_plan_find(q->state, q->cluster->plan) : NULL;
+    if (plan == NULL || plan->kind != PLAN_SWITCHOVER || plan->to != q->server) return false;
+    return q->server == q->cluster->master && facts_of(q, q->server) != NULL && facts_of(q, q->server)->read_only;
+}
+
 struct traffic_verdict traffic_judge_holding(const struct traffic_question *q)
 {
     struct traffic_verdict plain = traffic_judge(q);
-    if (!is_handing_over(q) || is_replaced_unheard(q)) return plain;
-    return (struct traffic_verdict){TRAFFIC_YES, "it hands over in a switchover", true};
+    if (is_replaced_unheard(q) || !(is_handing_over(q) || is_taking_over(q))) return plain;
+    return (struct traffic_verdict){TRAFFIC_YES, "a switchover runs", true};
 }

@@ -54,7 +54,7 @@ static int64_t run_until(enum fsm_step step, bool drains)
         assert_true(w->now - began < 10000);
         assert_int_equal(judge(OLD).answer, TRAFFIC_YES);
         assert_int_equal(judge(OLD).drains, drains);
-        assert_false(judge(NEW).drains);
+        assert_false(w->servers[NEW].read_only && judge(NEW).answer == TRAFFIC_YES && !judge(NEW).drains);
         world_tick(w);
     }
     return w->now - began;
@@ -71,6 +71,16 @@ static void the_freeze_waits_for_the_proxies(void **state)
     assert_in_range(run_until(STEP_FREEZE, true), 1, 200);
     (void)run_until(STEP_DONE, true);
     assert_int_equal(judge(OLD).answer, TRAFFIC_NO);
+    assert_int_equal(judge(NEW).answer, TRAFFIC_YES);
+}
+
+static void an_outdated_reading_cuts_no_session_of_the_new_master(void **state)
+{
+    (void)state;
+    begin(FSM_VERSION_HOLD, VIEW_PROXIES_HOLD);
+    (void)run_until(STEP_HOLD, false);
+    (void)run_until(STEP_REPOINT, true);
+    for (uint8_t m = 0; m < WORLD_MANAGERS; m++) w->view->managers[m].servers[NEW].facts.read_only = true;
     assert_int_equal(judge(NEW).answer, TRAFFIC_YES);
 }
 
@@ -117,6 +127,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_teardown(the_freeze_waits_for_the_proxies, teardown),
+        cmocka_unit_test_teardown(an_outdated_reading_cuts_no_session_of_the_new_master, teardown),
         cmocka_unit_test_teardown(a_lost_proxy_costs_two_seconds, teardown),
         cmocka_unit_test_teardown(nothing_is_held_without_a_proxy_or_in_a_released_format, teardown),
         cmocka_unit_test_teardown(a_lost_candidate_ends_the_hold, teardown),
