@@ -7,10 +7,22 @@
  * patience; a privileged account writes between position and lock: its session is ended, and the freeze is repeated;
  * the manager is lost: the lock ends with its session, and read_only stays. */
 #include "mysql/verbs/verbs.h"
+#include "plan/position.h"
 
-enum { STAGE_EVENTS = 1u << 0, STAGE_SENT = 1u << 1, STAGE_ENDED = 1u << 2, STAGE_HOLDER = 1u << 3 };
-enum { MARK_TRIES = 1 }; /* The first mark is that of script_waited_ms(). */
+enum {
+    STAGE_EVENTS = 1u << 0,
+    STAGE_SENT = 1u << 1,
+    STAGE_ENDED = 1u << 2,
+    STAGE_HOLDER = 1u << 3,
+    STAGE_WITHDRAWN = 1u << 4,
+};
+enum { MARK_TRIES = 1, MARK_LOGGED, MARK_MOVED_MS }; /* The first mark is that of script_waited_ms(). */
 enum { TRIES_MAX = 8, HELD_UP_MS = 100 };
+enum {
+    STILL_MS = 40,      /* A freeze that has waited for so long without a commit is withdrawn, */
+    PASS_MS = 20,       /* for at least so long, */
+    WITHDRAW_MS = 1000, /* until the verb has this age. The last one gets the whole patience, for slow statements. */
+};
 
 /* Begins a block that ends the clients for which both conditions hold; 'second' may be NULL. */
 static void kill_clients(struct script *s, const char *first, const char *second)
@@ -91,18 +103,56 @@ static enum verb_next fail_held_up(struct script *s)
     return script_failed(s);
 }
 
+/* read_only waits for a statement, that for a row, and the transaction that has the row waits behind read_only. No
+ * server detects this deadlock, and a busy master often has it. */
+static bool may_be_deadlocked(struct script *s, uint64_t waited_ms)
+{
+    uint64_t *mark = s->run->mark, logged_n = position_lacks(s->run->flavour, "", s->facts->binlog);
+
+    if (waited_ms >= WITHDRAW_MS || s->facts->read_only || s->run->verb.ends_locks) return false;
+    if (logged_n != mark[MARK_LOGGED]) mark[MARK_MOVED_MS] = waited_ms;
+    mark[MARK_LOGGED] = logged_n;
+    return s->facts->wait_sessions == 0 && waited_ms - mark[MARK_MOVED_MS] >= STILL_MS;
+}
+
+/* Ends the second session, and no client's. No position has been read yet, so writes may pass. */
+static enum verb_next withdraw(struct script *s)
+{
+    s->run->stage = (s->run->stage | STAGE_WITHDRAWN) & ~(unsigned)STAGE_SENT;
+    script_block_killing(s);
+    script_guard(s);
+    script_take_lock(s);
+    return script_send(s);
+}
+
+static enum verb_next let_writes_pass(struct script *s)
+{
+    uint32_t ms = PASS_MS + (uint32_t)script_waited_ms(s) / 10;
+
+    s->run->stage &= ~(unsigned)STAGE_WITHDRAWN;
+    s->run->wait_ms = ms < s->run->left_ms ? ms : s->run->left_ms;
+    return VERB_WAIT;
+}
+
 enum verb_next script_freeze(struct script *s)
 {
     const struct verb_run *run = s->run;
 
     if (s->facts->started_s != run->verb.started_s) return fail_restarted(s);
+    if ((run->stage & STAGE_WITHDRAWN) != 0) return let_writes_pass(s);
     if (script_cell(s->result, 0, "frozen_by") != NULL && s->facts->read_only) return judge_frozen(s);
     if (script_once(s, STAGE_EVENTS) && s->facts->events.on_n > 0) return s->dialect->events_park(s);
     uint64_t waited_ms = script_waited_ms(s);
-    if (script_once(s, STAGE_SENT)) return s->dialect->send_freeze(s);
+    if (script_once(s, STAGE_SENT)) {
+        s->run->mark[MARK_MOVED_MS] = waited_ms;
+        return s->dialect->send_freeze(s);
+    }
     if (run->aside_error[0] != '\0') return script_fail(s, "it could not be frozen: %s", run->aside_error);
     if (run->verb.ends_locks && waited_ms >= HELD_UP_MS && script_once(s, STAGE_ENDED)) return end_holders(s);
-    return waited_ms < run->verb.patience_ms ? script_poll(s, "the running writes to end") : fail_held_up(s);
+    if ((run->stage & STAGE_HOLDER) != 0) return fail_held_up(s);
+    if (may_be_deadlocked(s, waited_ms)) return withdraw(s);
+    if (waited_ms - run->mark[MARK_MOVED_MS] >= run->verb.patience_ms) return fail_held_up(s);
+    return script_poll(s, "the running writes to end");
 }
 
 /* --- its ends --- */

@@ -1,9 +1,11 @@
 """Servers with the parallel appliers that `cluster check` advises, under writers whose transactions conflict."""
+import concurrent.futures
 import contextlib
 import itertools
 import pathlib
 import random
 import threading
+import time
 
 import pymysql
 import pytest
@@ -11,6 +13,7 @@ from jepsen.nemesis.faults import Stage
 from jepsen.stage import mysql
 from jepsen.stage.scene import wait_for
 from test_check_advice import needs
+from test_switchover import FREEZE_WAITS, set_up, switch
 from test_verify import TO_LOCK, TO_READ
 
 pytestmark = [pytest.mark.only_in_full, pytest.mark.also_on_8_0]
@@ -143,3 +146,29 @@ def test_failover_with_a_backlog_and_half_a_transaction(shop):
     assert "undone" in shop.stage.group.regent("events")[1]
     shop.assert_rows(master)
     assert min(rows(db1)[0]) >= 0
+
+
+def test_freeze_steps_back_from_a_deadlock(scene):
+    """The freeze waits for a statement, that for a row, and the owner of the row for the freeze."""
+    stage = Stage(scene, servers_n=2)
+    old, new = set_up(stage)
+    old.sql("CREATE TABLE shop.t (id INT PRIMARY KEY, n INT)", "INSERT INTO shop.t VALUES (1, 0)",
+            "CREATE USER clerk@localhost", "GRANT SELECT, UPDATE ON shop.t TO clerk@localhost")
+    add = "UPDATE shop.t SET n = n + 1"
+    waits = f"SELECT 1 FROM information_schema.PROCESSLIST WHERE {FREEZE_WAITS[scene.flavour]}"
+    owner, waiter = old.connect("clerk", timeout=30), old.connect("clerk", timeout=30)
+    added_n, is_freezing = 0, False
+    with concurrent.futures.ThreadPoolExecutor() as pool, contextlib.suppress(pymysql.MySQLError), owner:
+        result = pool.submit(switch, stage)
+        while not is_freezing and not result.done():  # In rounds, for a transaction of 2 s would be refused.
+            owner.begin()
+            owner.query(add)
+            waiting, end = pool.submit(waiter.query, add), time.monotonic() + 0.5
+            wait_for("the round ends", 20, lambda at=end: time.monotonic() > at or old.sql(waits), 0.005)
+            is_freezing = time.monotonic() < end
+            owner.query(add)
+            owner.commit()
+            waiting.result()
+            added_n += 3
+    result.result()
+    assert added_n <= new.value("n FROM shop.t") <= added_n + 3
