@@ -96,6 +96,7 @@ export const STEPS = table({
     "failover repoint": "The replicas follow the new master",
     "switchover verify": "No long transaction or lock is in the way",
     "switchover prepare": "The replicas are ready for the change",
+    "switchover hold": "New connections wait at the proxy",
     "switchover freeze": "Writes are held, and the successor has them all",
     "switchover promote": "The successor has stopped replicating",
     "switchover open": "The new master takes writes",
