@@ -3,6 +3,7 @@ import concurrent.futures
 import contextlib
 import functools
 import itertools
+import os
 import pathlib
 import re
 import threading
@@ -85,7 +86,7 @@ class Site:
 
     @contextlib.contextmanager
     def holding(self):
-        """Enters in the step hold of a switchover, which sessions that do not leave keep up for its whole time."""
+        """Enters in the step hold of a switchover, prolonged by idle sessions and a second proxy that goes away."""
         result = self.background(self.switch, check=False)
         with contextlib.ExitStack() as sessions:
             for turn in itertools.count():
@@ -94,6 +95,7 @@ class Site:
                 assert not result.done(), result.result()
                 if turn % 10 == 0:
                     sessions.enter_context(self.connect(self.servers[0].port))
+                    self.api.plain(self.group.managers[-1], "/primary?hold=on&server=db1")
                 time.sleep(0.01)
             yield result
 
@@ -189,6 +191,7 @@ def test_recipe_for_a_commit_without_an_answer(scene):
         cursor.execute(f"INSERT INTO items VALUES ({number}, 0), ({number}, 1)")
         if to_freeze:
             to_freeze[0].freeze()
+            os.waitid(os.P_PID, to_freeze[0].process.pid, os.WSTOPPED)  # Its threads stop one by one.
             to_freeze.clear()
 
     def begin(number, *to_freeze):
