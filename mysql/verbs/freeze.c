@@ -21,7 +21,7 @@ enum { TRIES_MAX = 8, HELD_UP_MS = 100 };
 enum {
     STILL_MS = 40,      /* A freeze that has waited for so long without a commit is withdrawn, */
     PASS_MS = 20,       /* for at least so long, */
-    WITHDRAW_MS = 1000, /* until the verb has this age. The last one gets the whole patience, for slow statements. */
+    WITHDRAW_MS = 2000, /* until the verb has this age. The last one gets the whole patience, for slow statements. */
 };
 
 /* Begins a block that ends the clients for which both conditions hold; 'second' may be NULL. */
