@@ -320,6 +320,16 @@ static int64_t period_ms(const struct observe_server *s, struct mono now)
     return own > shared ? own : shared;
 }
 
+/* When a master's process ends, the leader asks the replicas for the verdict (hurry_verdict()). MySQL would answer the
+ * probes of the other managers just when the failover needs it. */
+static bool is_left_to_leader(const struct observe_cluster *cl, uint8_t server)
+{
+    if (cl->flavour != FLAVOUR_MYSQL || cl->suspected_by_leader) return false;
+    if (cl->master >= cl->servers_n || server == cl->master) return false;
+    enum view_outcome at_master = cl->view.managers[cl->view.self].servers[cl->master].outcome;
+    return at_master == VIEW_LOST || at_master == VIEW_REFUSED;
+}
+
 /* A probe costs MySQL some milliseconds, so at the fast rate the managers would slow down the plan that they wait for.
  * Its verbs read what it needs; but commits that wait for a new acker wait for probes, twice. */
 static int64_t pause_ms(const struct observe_server *s, enum view_outcome outcome)
@@ -330,7 +340,8 @@ static int64_t pause_ms(const struct observe_server *s, enum view_outcome outcom
     const struct fsm_plan *plan = declared->flavour == FLAVOUR_MYSQL ? fsm_plan_find(state, declared->plan) : NULL;
     int64_t ms = period_ms(s, s->ended_at);
     bool is_awaited = plan != NULL && plan->kind == PLAN_ATTACH && (s->server == plan->to || s->server == plan->acker);
-    bool is_costly = declared->flavour == FLAVOUR_NDB || (plan != NULL && !is_awaited);
+    bool is_costly = declared->flavour == FLAVOUR_NDB || (plan != NULL && !is_awaited) ||
+                     is_left_to_leader(o->clusters[s->cluster], s->server);
     return is_costly && outcome == VIEW_OK && ms < OBSERVE_IN_PLAN_MS ? OBSERVE_IN_PLAN_MS : ms;
 }
 
@@ -509,8 +520,10 @@ static void update_suspicion(struct observe_cluster *cl, struct mono now)
     cl->suspicious = looks_suspicious(cl);
     if (was || !(cl->suspicious || cl->suspected_by_leader)) return;
     cl->fast_until = mono_add_ms(now, OBSERVE_FAST_FOR_MS);
-    struct mono soon = mono_add_ms(now, OBSERVE_FAST_MS);
-    for (uint8_t i = 0; i < cl->servers_n; i++) cl->servers[i].due_at = mono_earlier(cl->servers[i].due_at, soon);
+    for (uint8_t i = 0; i < cl->servers_n; i++) {
+        struct mono soon = mono_add_ms(now, is_left_to_leader(cl, i) ? OBSERVE_IN_PLAN_MS : OBSERVE_FAST_MS);
+        cl->servers[i].due_at = mono_earlier(cl->servers[i].due_at, soon);
+    }
 }
 
 void observe_note_accounts(struct observe *observe, uint8_t cluster, uint8_t server, const char *refused,
@@ -602,7 +615,8 @@ static fsm_set hold_probes(struct observe_cluster *cl, const struct fsm_plan *pl
     bool is_replacing = plan->kind == PLAN_FAILOVER && plan->step != STEP_REPOINT &&
                         cl->view.managers[cl->view.self].servers[plan->from].outcome == VIEW_REFUSED;
     if (!is_replacing && !fsm_plan_holds_writes(plan)) return 0;
-    if (cl->held_for != plan->token) cl->held_until = mono_add_ms(now, OBSERVE_HOLD_MS);
+    int64_t hold_ms = cl->flavour == FLAVOUR_MYSQL ? OBSERVE_HOLD_MYSQL_MS : OBSERVE_HOLD_MS;
+    if (cl->held_for != plan->token) cl->held_until = mono_add_ms(now, hold_ms);
     cl->held_for = plan->token;
     if (!mono_before(now, cl->held_until)) return 0;
     return is_replacing ? ~fsm_set_one(plan->from) : ~(fsm_set)0;

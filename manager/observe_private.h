@@ -15,6 +15,7 @@ enum {
     OBSERVE_IN_PLAN_MS = 100,    /* Of its MySQL servers while a plan runs. */
     OBSERVE_SLOW_MS = 200,       /* The same when it stays suspicious for long. */
     OBSERVE_HOLD_MS = 100,       /* How long probes wait for a plan that clients wait for. */
+    OBSERVE_HOLD_MYSQL_MS = 300, /* The same on MySQL, whose verbs take three times as long. */
     OBSERVE_FAST_FOR_MS = 10000, /* How long a suspicious cluster is probed at the fast rate. */
     OBSERVE_NAMES_MS = 30000,    /* A server's wait for its name servers: two tries of 5 s at each of three. */
     OBSERVE_BINLOG_MS = 60000,   /* Between two questions about the binary log, while there is no answer. */

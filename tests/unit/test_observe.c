@@ -114,9 +114,8 @@ static void a_dying_master_that_still_accepts_is_probed_again_soon(void **state)
     assert_master_is_probed_in(1);
 }
 
-static void replicas_are_not_probed_while_a_dead_master_is_replaced(void **state)
+static void assert_failover_holds_probes(int64_t ms)
 {
-    (void)state;
     observe_run(o);
     fake_fail(f, 0, PORT_PROBE, FAKE_REFUSED);
     fake_fail(f, 1, PORT_PROBE, FAKE_FULL);
@@ -124,12 +123,41 @@ static void replicas_are_not_probed_while_a_dead_master_is_replaced(void **state
         .token = 11, .kind = PLAN_FAILOVER, .state = PLAN_STATE_RUNNING, .step = STEP_REVOKE, .from = 0, .to = 1};
     f->state->clusters[0].plan = f->state->index = 11;
     assert_master_is_probed_in(20);
-    fake_pass(f, 79);
+    fake_pass(f, ms - 21);
     observe_run(o);
     assert_int_equal(fake_open(f, 1, PORT_PROBE), 0);
     fake_pass(f, 1);
     observe_run(o);
     assert_int_equal(fake_open(f, 1, PORT_PROBE), 1); /* The plan is slow, so it may need them. */
+}
+
+static void replicas_are_not_probed_while_a_dead_master_is_replaced(void **state)
+{
+    (void)state;
+    assert_failover_holds_probes(100);
+}
+
+static void a_failover_of_mysql_holds_the_probes_longer(void **state)
+{
+    (void)state;
+    f->state->clusters[0].flavour = FLAVOUR_MYSQL;
+    assert_failover_holds_probes(300);
+}
+
+static void the_leader_probes_mysql_replicas_first(void **state)
+{
+    (void)state;
+    f->state->clusters[0].flavour = FLAVOUR_MYSQL;
+    observe_run(o);
+    fake_fail(f, 1, PORT_PROBE, FAKE_FULL);
+    fake_fail(f, 0, PORT_PROBE, FAKE_REFUSED);
+    assert_master_is_probed_in(3);
+    fake_pass(f, 96);
+    observe_run(o);
+    assert_int_equal(fake_open(f, 1, PORT_PROBE), 0);
+    fake_pass(f, 1);
+    observe_run(o);
+    assert_int_equal(fake_open(f, 1, PORT_PROBE), 1); /* The leader may not reach it. */
 }
 
 static void an_answer_between_refusals_begins_the_count_anew(void **state)
@@ -669,6 +697,8 @@ int main(void)
         T(a_second_connection_alone_is_no_evidence),
         T(a_dying_master_that_still_accepts_is_probed_again_soon),
         T(replicas_are_not_probed_while_a_dead_master_is_replaced),
+        T(a_failover_of_mysql_holds_the_probes_longer),
+        T(the_leader_probes_mysql_replicas_first),
         T(a_large_group_probes_on_a_beat_and_never_late),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
