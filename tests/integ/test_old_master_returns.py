@@ -1,5 +1,6 @@
 """A master that was replaced comes back: it must not accept writes, and nobody's session may stay on it."""
 import contextlib
+import os
 import signal
 import threading
 
@@ -82,6 +83,17 @@ def watch_log(master, session, statement):
     return lambda: any(statement in event["Info"] for event in master.sql(events))
 
 
+def silence_writer(stage):
+    """Until SIGCONT. Its session is ended: a statement may still be in the socket, where no process list shows it."""
+    master = stage.cluster.master
+    sessions = f"SELECT ID FROM information_schema.PROCESSLIST WHERE USER = '{stage.cluster.secrets['writer']}'"
+    stage.writer.process.send_signal(signal.SIGSTOP)
+    os.waitid(os.P_PID, stage.writer.process.pid, os.WSTOPPED)
+    for session in master.sql(sessions):
+        master.sql(f"KILL CONNECTION {session['ID']}")
+    wait_for("the writer's last commit ends", 10, lambda: not master.sql(sessions))
+
+
 def commit_unanswered(stage, statements, before_kill=lambda: None):
     """Kills the master while a transaction waits for an acknowledgement, which no replica can give."""
     master, name = stage.cluster.master, stage.cluster.name
@@ -89,9 +101,7 @@ def commit_unanswered(stage, statements, before_kill=lambda: None):
     stage.write(10)
     stage.group.regent("cluster", "pause", name)
     # MariaDB logs two groups of waiting commits at most, and the writer would begin a second one after its time-out.
-    stage.writer.process.send_signal(signal.SIGSTOP)
-    wait_for("the writer's last commit ends", 10, lambda: not master.value(
-        "COUNT(*) FROM information_schema.PROCESSLIST WHERE INFO LIKE 'INSERT%'"))
+    silence_writer(stage)
     for replica in replicas:
         replica.sql("STOP SLAVE IO_THREAD")
     first = threading.Thread(target=commit_in_vain, args=(
