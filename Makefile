@@ -13,7 +13,7 @@
 #   make test-hosts the package on three hosts with systemd (tests/hosts)
 #   make fuzz T=60, fuzz-selftest, fuzz-corpus     libFuzzer on every decoder (tests/fuzz)
 #   make lint, tsan                                 static analysis; data races of mysql/ (tests/lint)
-#   make bench, bench-repair, bench-switchover, bench-scale and others: figures (tests/bench/bench.mk)
+#   make bench, bench-load, bench-repair, bench-switchover, bench-scale and others: figures (tests/bench/bench.mk)
 #   make soak, jepsen-mutant                        faults on real servers (jepsen/jepsen.mk)
 #   make model      the protocol, searched exhaustively within bounds (tests/model/README.md)
 #   make demo       the main job, live (README.md); make bench-failover [SCENARIO=...] [RUNS=n]
@@ -22,7 +22,7 @@
 #   make demo-haproxy, bench-api                    a writer behind HAProxy; the cost of streams and checks
 #   make demo-deploy                                five bare hosts become a verified cluster (deploy/demo.mk)
 #   make web, bench-web                             the dashboard (web/web.mk)
-#   FLAVOUR=mysql   for the demos, bench-failover, bench-switchover, bench-ring and soak
+#   FLAVOUR=mysql   for the demos, bench-load, bench-failover, bench-switchover, bench-ring and soak
 
 FLAVOUR ?= mariadb
 SAN ?=

@@ -41,6 +41,13 @@ bench-forecast: deps
 	@$(MAKE) --no-print-directory -j2 build tools
 	@$(TEST_ENV) FLAVOUR='$(FLAVOUR)' SCENARIO='$(SCENARIO)' BACKLOGS='$(BACKLOGS)' $(PYTHON) tests/bench/forecast.py
 
+.PHONY: bench-load
+bench-load:
+	@deploy/deps --also sysbench
+	@$(MAKE) --no-print-directory -j2 build tools
+	@$(TEST_ENV) FLAVOUR='$(FLAVOUR)' RUNS='$(RUNS)' LOAD_SECONDS='$(LOAD_SECONDS)' WHAT='$(WHAT)' \
+	    $(PYTHON) tests/bench/load.py
+
 .PHONY: bench-ring
 bench-ring: deps
 	@$(MAKE) --no-print-directory -j2 build tools
