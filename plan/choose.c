@@ -311,26 +311,28 @@ static bool is_healthy_acker(const struct work *w, uint8_t server)
     return ackers_keeps_relay_log(w, f) && (ch == NULL || ch->sql_errno == 0) && !choose_is_errant(w, f->executed);
 }
 
-/* An acker attaches only after it has executed all that it received. */
-static bool has_backlog(const struct work *w, uint8_t server)
+/* An acker attaches only after it has executed all that it received. 0: that is too short to choose by. */
+static int64_t backlog_ms(const struct work *w, uint8_t server)
 {
-    enum { IDLE_MS = 1000 }; /* A busy replica always has a rest to execute, but its position moves. */
+    enum { SHORT_MS = 1000 }; /* A busy replica always has a rest to execute, but its position moves. */
     const struct view_facts *f = facts_of(w, server);
-    return f->unmoved_ms >= IDLE_MS && !position_contains(w->cluster->flavour, f->executed, choose_received(w, server));
+    if (f->unmoved_ms < SHORT_MS) return f->backlog.least_ms >= SHORT_MS ? f->backlog.least_ms : 0;
+    return position_contains(w->cluster->flavour, f->executed, choose_received(w, server)) ? 0 : VIEW_UNBOUNDED_MS;
 }
 
 static bool is_better_acker(const struct work *w, uint8_t to, uint8_t server, uint8_t than)
 {
     bool is_sound = doubt_problem(w, server) == NULL;
     if (is_sound != (doubt_problem(w, than) == NULL)) return is_sound; /* S9: it could not be promoted. */
-    bool is_healthy = is_healthy_acker(w, server), is_late = has_backlog(w, server);
+    bool is_healthy = is_healthy_acker(w, server);
     if (is_healthy != is_healthy_acker(w, than)) {
         MARK(choose_healthy_acker);
         return is_healthy;
     }
     bool can_follow = !series_is_older(w->in->view, server, to);
     if (can_follow == series_is_older(w->in->view, than, to)) return can_follow;
-    if (is_late != has_backlog(w, than)) return !is_late;
+    int64_t later_ms = backlog_ms(w, server) - backlog_ms(w, than);
+    if (later_ms != 0) return later_ms < 0;
     /* Each commit would wait for a round trip to another region. */
     bool is_far = to < w->cluster->servers_n && evidence_are_apart(w->in->view, to, server);
     bool than_is_far = to < w->cluster->servers_n && evidence_are_apart(w->in->view, to, than);

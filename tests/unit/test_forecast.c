@@ -83,10 +83,12 @@ static void failover_waits_for_candidate_and_next_acker(void **state)
     assert_string_equal(describe(), "under 1 s");
     set_backlog(DB2, 12000);
     assert_string_equal(describe(), "about 12 s: db2 has 7 transactions to execute");
-    set_backlog(DB3, 14000);
+    set_backlog(DB3, 14000); /* db4 is chosen in its place. */
+    assert_string_equal(describe(), "about 12 s: db2 has 7 transactions to execute");
+    set_backlog(DB4, 14500);
     assert_string_equal(describe(), "about 14 s: db3 has 7 transactions to execute");
-    set_backlog(DB3, 90000); /* It gives way to db4. */
-    assert_string_equal(describe(), "about 15 s: db2 has 7 transactions to execute");
+    set_backlog(DB3, 90000);
+    assert_string_equal(describe(), "about 15 s: db4 has 7 transactions to execute");
     set_backlog(DB4, 60000); /* db2 opens without an acker. */
     assert_string_equal(describe(), "about 18 s: db2 has 7 transactions to execute");
     shop->durability = DURABILITY_LOSSLESS;
