@@ -181,6 +181,7 @@ static void state_refuses_a_budget_out_of_range(void **state)
     static struct fsm_command command = {.kind = CMD_CLUSTER_SET, .id = {7, 1, 120}, .u.cluster_set.create = true};
     static struct fsm_result result;
     h->state.version = 3;
+    h->state.version_since = h->state.index;
     assert_int_equal(parse("failover_budget: 1s", &command), 0);
     command.u.cluster_set.spec.failover_budget_ms--;
     fsm_apply(&h->state, h->state.index + 1, &command, &result);
