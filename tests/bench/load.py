@@ -17,6 +17,7 @@ the same for the seconds of load before. 'lost' counts that client's rows; sysbe
 servers. Exit codes: verdict.py.
 """
 import os
+import re
 import shutil
 import sys
 import time
@@ -113,8 +114,18 @@ def written_to(stage):
     return next(server for server in stage.cluster.servers if server.address == address)
 
 
+def phases_ms(stage):
+    """Where the time since the fault went: until the plan began, and each of its steps up to `open`."""
+    ends = {}
+    for event in stage.group.events():
+        found = re.match(r"(?:failover|switchover) \d+(?: begins|: (\w+) is done)", event["text"])
+        if found and "open" not in ends and stage.since_fault_ms(event["time"]) >= 0:
+            ends[found[1] or "begin"] = stage.since_fault_ms(event["time"])
+    return {name: end - begin for (name, end), begin in zip(ends.items(), [0, *ends.values()])}
+
+
 def disturb_once(stage, disturb, per_s):
-    """Returns outage_ms, usual_ms, and whether it succeeded. The load moves to the new master."""
+    """Returns outage_ms, usual_ms, its phases, and whether it succeeded. The load moves to the new master."""
     old = settle(stage)
     with sysbench_load.running(stage.cluster, old, per_s) as load, ThreadPoolExecutor() as pool:
         loaded_us = time.monotonic_ns() // 1000
@@ -134,7 +145,7 @@ def disturb_once(stage, disturb, per_s):
         old.wait_ready()
         if stage.group.status_now()["brakes"]:  # Three failovers set one.
             stage.group.regent("ack", "shop")
-    return outage_ms, usual_ms, has_succeeded
+    return outage_ms, usual_ms, phases_ms(stage), has_succeeded
 
 
 def count_lost_rows(stage):
@@ -156,10 +167,12 @@ def measure_outages(stage, name, disturb, per_s, runs):
         lost += count_lost_rows(stage)
         note(f"  {name} {run + 1}/{runs}: {figures[-1][0]:.0f} ms")
     expect(len({sysbench_load.checksums(server) for server in stage.cluster.servers}) == 1, "the servers' rows differ")
-    outage_ms, usual_ms, successes = zip(*figures)
+    outage_ms, usual_ms, phases, successes = zip(*figures)
     print(f"{name} {FLAVOUR} per_s={per_s or 'peak'} succeeded={sum(successes)}/{runs} outage_ms "
           f"min={min(outage_ms):.0f} p50={median(outage_ms):.0f} max={max(outage_ms):.0f} usual_ms "
-          f"p50={median(usual_ms):.0f} ratio={ratio(median(outage_ms), median(usual_ms))} lost={lost}", flush=True)
+          f"p50={median(usual_ms):.0f} ratio={ratio(median(outage_ms), median(usual_ms))} lost={lost}")
+    print("    phases_ms p50", *(f"{step}={median(run.get(step, 0) for run in phases):.0f}"
+                                 for step in max(phases, key=len)), flush=True)
 
 
 def measure(stage, what, runs, seconds):
