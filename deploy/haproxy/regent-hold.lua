@@ -14,15 +14,20 @@ local function now_ms()
     return now.sec * 1000 + now.usec // 1000
 end
 
+-- HAProxy calls it again after each YIELD. A loop with core.msleep() would lose its timer when the proxy is short of
+-- processor time, and then wait for the whole inspect-delay.
 core.register_action("regent-hold", {"tcp-req"}, function(txn, section, limit_ms)
-    local deadline_ms = now_ms() + tonumber(limit_ms)
-    while not given_up[section] and txn.c:nbsrv(section) == 0 do
-        if now_ms() >= deadline_ms then
-            given_up[section] = true
-        else
-            core.msleep(POLL_MS)
-        end
+    if given_up[section] or txn.c:nbsrv(section) > 0 then
+        return act.CONTINUE
     end
+    local deadline_ms = txn:get_var("txn.regent_deadline_ms") or now_ms() + tonumber(limit_ms)
+    if now_ms() >= deadline_ms then
+        given_up[section] = true
+        return act.CONTINUE
+    end
+    txn:set_var("txn.regent_deadline_ms", deadline_ms)
+    act.wake_time(POLL_MS)
+    return act.YIELD
 end, 2)
 
 core.register_task(function()
