@@ -178,6 +178,23 @@ static int upgrade_mariadb(const struct site *site, struct err *e)
     return tool_run(&t, 0, e);
 }
 
+/* mariadb-backup also copies the prepared transactions of parallel appliers that wait for an earlier commit, and mysqld
+ * does not start with them. They come after the position of the copy, so replication brings them again. */
+static int start_after_rollback(struct site *site, const char *once, struct err *e)
+{
+    int rv = role_place(site, false, PATH("%stc_heuristic_recover = ROLLBACK\n", once), e);
+    if (rv != 0) return rv;
+    (void)!mysqld_start(site, NULL); /* With that option it always ends with an error. */
+    rv = role_place(site, false, once, e);
+    return rv != 0 ? rv : mysqld_start(site, e);
+}
+
+static int start_copy(struct site *site, const struct manifest *m, const char *once, struct err *e)
+{
+    if (!site->is_mariadb || m->is_dump) return mysqld_start(site, e);
+    return mysqld_start(site, NULL) == 0 ? 0 : start_after_rollback(site, once, e);
+}
+
 static int start_hidden(const struct task *task, const struct manifest *m, struct err *e)
 {
     struct site *site = task->site;
@@ -186,7 +203,7 @@ static int start_hidden(const struct task *task, const struct manifest *m, struc
                             is_older && !site->is_mariadb ? "upgrade = FORCE\n" : "");
     int rv = complete_options(task, m, e);
     if (rv == 0) rv = role_place(site, false, once, e);
-    if (rv == 0) rv = mysqld_start(site, e);
+    if (rv == 0) rv = start_copy(site, m, once, e);
     if (rv == 0 && is_older && site->is_mariadb) rv = upgrade_mariadb(site, e);
     if (rv == 0) rv = restore_check_started(task, e);
     if (rv == 0) rv = make_own(site, m, e);
