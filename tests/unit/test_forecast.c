@@ -89,6 +89,9 @@ static void failover_waits_for_candidate_and_next_acker(void **state)
     assert_string_equal(describe(), "about 14 s: db3 has 7 transactions to execute");
     set_backlog(DB3, 90000);
     assert_string_equal(describe(), "about 15 s: db4 has 7 transactions to execute");
+    facts(DB4)->mysql.drops_relay_log = true; /* So db3 is tried first, and gives way to db4. */
+    assert_string_equal(describe(), "about 15 s: db2 has 7 transactions to execute");
+    facts(DB4)->mysql.drops_relay_log = false;
     set_backlog(DB4, 60000); /* db2 opens without an acker. */
     assert_string_equal(describe(), "about 18 s: db2 has 7 transactions to execute");
     shop->durability = DURABILITY_LOSSLESS;
