@@ -77,8 +77,8 @@ static bool is_loopback(const char *host)
            (strncmp(host, "127.", 4) == 0 || text_equal(host, "localhost") || text_equal(host, "::1"));
 }
 
-/* A failover waits for the backlog of its candidate. The settings depend on each other, so one of the operator's keeps
- * all as they are. "loose": the lines outlast an upgrade to a version without that name. */
+/* A failover waits for the backlog of its candidate. The settings depend on each other, so none is added if the
+ * operator has set one. "loose": the lines outlast an upgrade to a version without that name. */
 static void add_appliers(const struct site *site, struct text *t)
 {
     const char *replica = site_has_new_words(site) ? "replica" : "slave";

@@ -53,7 +53,7 @@ void observe_note_passwords(struct observe *observe, uint8_t cluster, uint8_t se
 /* Keeps what this manager knows of a server's device, and tells the leader. */
 void observe_note_device(struct observe *observe, uint8_t cluster, uint8_t server, const struct view_device *device);
 
-/* Notes that a proxy was told to send new connections to a master, or to hold them; and tells the leader. */
+/* Records the answer to a proxy's check of a master: send new connections, or hold them. Changes go to the leader. */
 void observe_note_proxy(struct observe *observe, uint8_t cluster, uint8_t server, bool holds);
 
 /* Takes the facts that a verb read at its end, unless it read none or newer ones are known. They stay in the view

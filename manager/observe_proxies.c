@@ -1,4 +1,4 @@
-/* Observation: what this manager has told the proxies that can hold connections. */
+/* Observation: this manager's answers to proxies that check with hold=on. */
 #include "manager/observe_private.h"
 
 enum {

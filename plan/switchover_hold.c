@@ -1,7 +1,7 @@
 /* SWITCHOVER, step HOLD: proxies let new connections wait, and the requests that run come to their end. PURE.
  *
- * The master takes writes throughout, and no rule of safety rests on this step: plan/traffic.c tells the proxies, and
- * each manager reports what it has told them.
+ * The master takes writes throughout, and no rule of safety rests on this step. Each manager answers the proxies'
+ * checks (plan/traffic.c), and reports its answers to the leader.
  * Failure modes: a proxy stops asking, or a request takes long: the freeze begins all the same. */
 #include "fsm/kind.h"
 #include "fsm/version.h"

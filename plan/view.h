@@ -337,7 +337,7 @@ struct view_device {
     bool shares_host;          /* The device would power off this manager too. */
 };
 
-/* What a manager has lately told the proxies that can hold new connections to a master. */
+/* A manager's recent answers to proxies that check a master with hold=on. */
 enum view_proxies { VIEW_PROXIES_NONE = 0, VIEW_PROXIES_SEND, VIEW_PROXIES_HOLD, VIEW_PROXIES_N };
 
 /* One manager's view of one server. Ages are as of the moment of use: the receiver of a pushed observation adds the
