@@ -63,6 +63,7 @@ struct agent {
     struct host_order order; /* The last one, without its password. */
     pid_t worker;
     bool is_placed; /* The option file is that of the order's role. */
+    struct mono place_at; /* It is not written before. */
     struct err place_error;
     /* question.c */
     uint64_t question; /* The last one that was taken. */
@@ -80,6 +81,7 @@ struct agent {
     /* watch.c */
     struct mysqld mysqld;
     struct mono find_at, site_at, package_at, disk_at, files_at, positions_at, gauging_since;
+    int64_t package_changed_at_ns; /* Its value when dpkg was last asked. */
     pid_t gauger, positioner;
     bool is_gauging_files;
 };

@@ -12,6 +12,7 @@
 #include "agent/agent_private.h"
 #include "agent/role.h"
 #include "lib/base/text.h"
+#include "lib/clock.h"
 #include "lib/file.h"
 #include "lib/log.h"
 
@@ -141,6 +142,15 @@ static void place_role(struct agent *a)
     watch_refresh(a);
 }
 
+/* Checking the file runs mysqld's program several times, which would slow the first writes on a new master. The file
+ * of either role starts a server read-only, so it can wait. */
+static void note_new_role(struct agent *a)
+{
+    enum { FIRST_WRITES_MS = 500 };
+    if (a->is_placed) a->place_at = mono_add_ms(clock_mono(), FIRST_WRITES_MS);
+    a->is_placed = false;
+}
+
 void orders_take(struct agent *a, const struct host_order *order)
 {
     if (order->token != 0 && order->token < a->report.token) {
@@ -148,13 +158,14 @@ void orders_take(struct agent *a, const struct host_order *order)
                     (unsigned long long)order->token, (unsigned long long)a->report.token);
         return;
     }
-    if (order->is_master != a->order.is_master) a->is_placed = false;
+    if (order->is_master != a->order.is_master) note_new_role(a);
     a->order = *order;
     explicit_bzero(a->order.password, sizeof(a->order.password));
     if (order->token > a->report.token) take_token(a, order);
     bool is_due = order->token != 0 && order->kind != fsm_job_kind_none && a->report.state == PLAN_STATE_RUNNING;
     bool owns_file = order->kind == JOB_START || (order->kind == JOB_REBUILD && order->step != JOB_STEP_COPY &&
                                                   order->step != JOB_STEP_RUN);
-    if (!a->is_placed && !owns_file && order->flavour != fsm_flavour_none) place_role(a);
+    bool may_place = !owns_file && order->flavour != fsm_flavour_none && !mono_before(clock_mono(), a->place_at);
+    if (!a->is_placed && may_place) place_role(a);
     if (is_due && a->worker == 0) begin(a, order);
 }
