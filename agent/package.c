@@ -5,6 +5,7 @@
 #include "agent/package.h"
 
 #include <string.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "agent/mysqld.h"
@@ -68,6 +69,14 @@ bool package_has_problem(const struct site *site, bool runs, char why[FSM_TEXT_S
         snprintf(why, FSM_TEXT_SIZE, "its unit is masked, " LEFT_ALONE ": systemctl unmask %s", site->unit);
     }
     return why[0] != '\0';
+}
+
+/* dpkg writes each state as a new file into its journal. */
+int64_t package_changed_at_ns(void)
+{
+    struct stat journal;
+    if (stat("/var/lib/dpkg/updates", &journal) != 0) return 0;
+    return (int64_t)journal.st_mtim.tv_sec * 1000000000 + journal.st_mtim.tv_nsec;
 }
 
 void package_await(const struct site *site, bool is_start)

@@ -8,6 +8,9 @@
 /* True when the agent must leave the server alone; 'why' gets the reason and what to do, or "". 'runs': mysqld does. */
 bool package_has_problem(const struct site *site, bool runs, char why[FSM_TEXT_SIZE]);
 
+/* A value that changes whenever dpkg records a state of any package. Cheap: it starts no process. */
+int64_t package_changed_at_ns(void);
+
 /* Waits until there is no such problem; with 'is_start' also until something else has started mysqld. */
 void package_await(const struct site *site, bool is_start);
 

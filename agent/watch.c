@@ -31,8 +31,9 @@ static void watch_process(struct agent *a)
     if (a->report.is_running == (a->mysqld.pid != 0)) return;
     a->report.is_running = a->mysqld.pid != 0;
     a->has_news = true;
-    /* The failover of a master goes first. A start that is ordered meanwhile asks dpkg itself. */
-    a->package_at = a->order.is_master ? mono_add_ms(clock_mono(), FIND_MS) : MONO_NEVER;
+    /* The failover of a master goes first, unless dpkg may have stopped it: the leader would order a start. */
+    bool can_wait = a->order.is_master && package_changed_at_ns() == a->package_changed_at_ns;
+    a->package_at = can_wait ? mono_add_ms(clock_mono(), FIND_MS) : MONO_NEVER;
     log_info("agent.mysqld", "text=\"mysqld %s\"", a->report.is_running ? "runs" : "has ended");
 }
 
@@ -40,6 +41,7 @@ static void watch_package(struct agent *a)
 {
     char why[FSM_TEXT_SIZE];
     if (mono_before(clock_mono(), a->package_at)) return;
+    a->package_changed_at_ns = package_changed_at_ns();
     bool has_problem = package_has_problem(&a->site, a->report.is_running, why);
     a->package_at = mono_add_ms(clock_mono(), has_problem || !a->report.is_running ? FIND_MS : SITE_MS);
     if (text_equal(why, a->report.package_problem)) return;
