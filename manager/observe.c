@@ -320,11 +320,11 @@ static int64_t period_ms(const struct observe_server *s, struct mono now)
     return own > shared ? own : shared;
 }
 
-/* When a master's process ends, the leader asks the replicas for the verdict (hurry_verdict()). MySQL would answer the
- * probes of the other managers just when the failover needs it. */
+/* When a master's process ends, the leader asks the replicas for the verdict (hurry_verdict()). They would answer the
+ * probes of the other managers just when the failover needs them. */
 static bool is_left_to_leader(const struct observe_cluster *cl, uint8_t server)
 {
-    if (cl->flavour != FLAVOUR_MYSQL || cl->suspected_by_leader) return false;
+    if (cl->flavour == FLAVOUR_NDB || cl->suspected_by_leader) return false;
     if (cl->master >= cl->servers_n || server == cl->master) return false;
     enum view_outcome at_master = cl->view.managers[cl->view.self].servers[cl->master].outcome;
     return at_master == VIEW_LOST || at_master == VIEW_REFUSED;

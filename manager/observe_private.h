@@ -12,7 +12,7 @@
 enum {
     OBSERVE_FAST_MS = 20,        /* Probe period of a suspicious cluster. */
     OBSERVE_SHARE_MS = 4,        /* That period is at least this for each cluster that is suspicious. */
-    OBSERVE_IN_PLAN_MS = 100,    /* Of its MySQL servers while a plan runs. */
+    OBSERVE_IN_PLAN_MS = 100,    /* Of its servers where a probe would slow a plan down. */
     OBSERVE_SLOW_MS = 200,       /* The same when it stays suspicious for long. */
     OBSERVE_HOLD_MS = 100,       /* How long probes wait for a plan that clients wait for. */
     OBSERVE_HOLD_MYSQL_MS = 300, /* The same on MySQL, whose verbs take three times as long. */

@@ -144,10 +144,8 @@ static void a_failover_of_mysql_holds_the_probes_longer(void **state)
     assert_failover_holds_probes(300);
 }
 
-static void the_leader_probes_mysql_replicas_first(void **state)
+static void assert_leader_probes_replicas_first(void)
 {
-    (void)state;
-    f->state->clusters[0].flavour = FLAVOUR_MYSQL;
     observe_run(o);
     fake_fail(f, 1, PORT_PROBE, FAKE_FULL);
     fake_fail(f, 0, PORT_PROBE, FAKE_REFUSED);
@@ -158,6 +156,19 @@ static void the_leader_probes_mysql_replicas_first(void **state)
     fake_pass(f, 1);
     observe_run(o);
     assert_int_equal(fake_open(f, 1, PORT_PROBE), 1); /* The leader may not reach it. */
+}
+
+static void the_leader_probes_mariadb_replicas_first(void **state)
+{
+    (void)state;
+    assert_leader_probes_replicas_first();
+}
+
+static void the_leader_probes_mysql_replicas_first(void **state)
+{
+    (void)state;
+    f->state->clusters[0].flavour = FLAVOUR_MYSQL;
+    assert_leader_probes_replicas_first();
 }
 
 static void an_answer_between_refusals_begins_the_count_anew(void **state)
@@ -182,6 +193,7 @@ static void suspicion_probes_all_fast_and_not_for_ever(void **state)
 {
     (void)state;
     observe_run(o);
+    observe_suspect(o, 0, true);
     for (uint8_t i = 0; i < 3; i++) fake_fail(f, i, PORT_PROBE, i == 0 ? FAKE_REFUSED : FAKE_FULL);
     unsigned before = f->requests_n;
     for (int ms = 0; ms < 200; ms += 20) {
@@ -698,6 +710,7 @@ int main(void)
         T(a_dying_master_that_still_accepts_is_probed_again_soon),
         T(replicas_are_not_probed_while_a_dead_master_is_replaced),
         T(a_failover_of_mysql_holds_the_probes_longer),
+        T(the_leader_probes_mariadb_replicas_first),
         T(the_leader_probes_mysql_replicas_first),
         T(a_large_group_probes_on_a_beat_and_never_late),
     };
