@@ -1,6 +1,6 @@
 /* ACKNOWLEDGE: on the master, releases commits that wait although their acker has received them. PURE.
  *
- * Happy path: commits wait, and none is acknowledged for LOOKS_N polls; the request (mysql/acknowledge.h) is sent in
+ * Happy path: commits wait, and none is acknowledged for LOOK_MS; the request (mysql/acknowledge.h) is sent in
  * the second session, and the commits are answered. Failure modes: the commits are acknowledged without help: nothing
  * is left to do; the replication account may not log in from this manager: the verb fails; the acker has not received
  * all of the waiting commits: the deadline passes, and the next attempt uses the acker's newer position. */
@@ -9,10 +9,9 @@
 
 enum { STAGE_LOOKED = 1u << 0, STAGE_SENT = 1u << 1 };
 
-enum { MARK_YES_TX = 0 };
+enum { MARK_YES_TX = 1 }; /* The first mark is that of script_waited_ms(). */
 
-/* Polls, some 30 ms in all: on a busy master some commit waits at nearly every moment. MySQL answers each later. */
-enum { LOOKS_N = 12, MYSQL_LOOKS_N = 4 };
+enum { LOOK_MS = 20 }; /* On a busy master some commit waits at nearly every moment. */
 
 static enum verb_next send_acknowledgement(struct script *s)
 {
@@ -42,8 +41,7 @@ enum verb_next script_acknowledge(struct script *s)
         return script_fail(s, "%s: allow the replication account to log in from the managers, too (docs/accounts.md)",
                            run->aside_error);
     }
-    uint32_t looks_n = facts->mysql.acks_n > 0 ? MYSQL_LOOKS_N : LOOKS_N;
-    if (run->polls < looks_n) return script_poll(s, "a commit to be acknowledged");
+    if (script_waited_ms(s) < LOOK_MS) return script_poll(s, "a commit to be acknowledged");
     if (script_once(s, STAGE_SENT)) return send_acknowledgement(s);
     return script_poll(s, "the waiting commits to be answered");
 }

@@ -47,7 +47,9 @@ static enum verb_next ask(const char *waiting, const char *acked)
     s.yes_tx = acked;
     answer_make(&s, &answer);
     enum verb_next next = verb_next(&run, &answer);
-    return next == VERB_WAIT ? verb_next(&run, NULL) : next;
+    if (next != VERB_WAIT) return next;
+    run.left_ms -= run.wait_ms;
+    return verb_next(&run, NULL);
 }
 
 static void begin(void)
@@ -91,11 +93,20 @@ static void test_told_once(void **state)
     assert_int_equal(run.outcome.state, VERB_STATE_DONE);
 }
 
+static void test_slow_answers_do_not_prolong_the_look(void **state)
+{
+    (void)state;
+    begin();
+    assert_int_equal(ask("3", "5"), VERB_SEND);
+    run.left_ms -= 30;
+    assert_int_equal(ask("3", "5"), VERB_SEND_SECOND_SESSION);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_text), cmocka_unit_test(test_other_texts), cmocka_unit_test(test_flowing),
-        cmocka_unit_test(test_told_once),
+        cmocka_unit_test(test_told_once), cmocka_unit_test(test_slow_answers_do_not_prolong_the_look),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
