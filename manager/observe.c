@@ -330,6 +330,15 @@ static bool is_left_to_leader(const struct observe_cluster *cl, uint8_t server)
     return at_master == VIEW_LOST || at_master == VIEW_REFUSED;
 }
 
+/* What probes take from a busy server before a switchover is backlog at the freeze. Its slow answers show the load. */
+static int64_t spare_busy_ms(const struct observe_server *s, const struct fsm_plan *plan)
+{
+    if (plan == NULL || plan->kind != PLAN_SWITCHOVER) return 0;
+    if (plan->step != STEP_VERIFY && plan->step != STEP_PREPARE) return 0;
+    int64_t most_ms = s->owner->clusters[s->cluster]->probe_ms / 2;
+    return 10 * s->took_ms < most_ms ? 10 * s->took_ms : most_ms;
+}
+
 /* A probe costs MySQL some milliseconds, so at the fast rate the managers would slow down the plan that they wait for.
  * Its verbs read what it needs; but commits that wait for a new acker wait for probes, twice. */
 static int64_t pause_ms(const struct observe_server *s, enum view_outcome outcome)
@@ -337,12 +346,15 @@ static int64_t pause_ms(const struct observe_server *s, enum view_outcome outcom
     const struct observe *o = s->owner;
     const struct fsm_state *state = o->ports->consensus.state(o->ports->ctx);
     const struct fsm_cluster *declared = &state->clusters[s->cluster];
-    const struct fsm_plan *plan = declared->flavour == FLAVOUR_MYSQL ? fsm_plan_find(state, declared->plan) : NULL;
+    const struct fsm_plan *plan = declared->plan != 0 ? fsm_plan_find(state, declared->plan) : NULL;
     int64_t ms = period_ms(s, s->ended_at);
+    if (outcome != VIEW_OK) return ms;
+    if (ms < spare_busy_ms(s, plan)) ms = spare_busy_ms(s, plan);
     bool is_awaited = plan != NULL && plan->kind == PLAN_ATTACH && (s->server == plan->to || s->server == plan->acker);
-    bool is_costly = declared->flavour == FLAVOUR_NDB || (plan != NULL && !is_awaited) ||
+    bool slows_plan = declared->flavour == FLAVOUR_MYSQL && plan != NULL && !is_awaited;
+    bool is_costly = declared->flavour == FLAVOUR_NDB || slows_plan ||
                      is_left_to_leader(o->clusters[s->cluster], s->server);
-    return is_costly && outcome == VIEW_OK && ms < OBSERVE_IN_PLAN_MS ? OBSERVE_IN_PLAN_MS : ms;
+    return is_costly && ms < OBSERVE_IN_PLAN_MS ? OBSERVE_IN_PLAN_MS : ms;
 }
 
 void observe_probe_answered(void *arg, const struct db_result *result)
@@ -438,6 +450,7 @@ static bool asks_commits(const struct observe_cluster *cl, const struct observe_
     bool is_busy = !f->read_only && f->running_n > usual_sessions(cl, f);
     if (!f->set || (!is_busy && !has_hanging(&f->commits))) return false;
     if (!mono_is_set(s->still_since) || mono_since_ms(now, s->still_since) < cl->timeout_ms / 2) return false;
+    if (!mono_before(s->still_since, s->ok_at)) return false; /* The last probe saw it grow. */
     return !mono_is_set(s->commits_asked_at) || mono_since_ms(now, s->commits_asked_at) >= cl->timeout_ms;
 }
 

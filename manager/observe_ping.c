@@ -8,12 +8,22 @@
 
 enum {
     PINGS_N = 10, /* In one time-out. */
-    LATE_MS = 15, /* Beyond twice the time of the last answer. */
+    LATE_MS = 15, /* Beyond twice the time of the last answer, and beyond the slowest of the recent ones. */
 };
 
 static int64_t period_ms(const struct observe_cluster *cl)
 {
     return cl->timeout_ms / PINGS_N;
+}
+
+/* A busy server answers unevenly, and probes at each slow answer would add to the load. Each ping forgets 1 ms. */
+static void note_slowest(struct observe_server *s)
+{
+    int64_t most_ms = period_ms(s->owner->clusters[s->cluster]);
+    if (s->slowest_ms > 0) s->slowest_ms--;
+    if (s->slowest_ms < s->took_ms) s->slowest_ms = s->took_ms;
+    if (s->slowest_ms < s->ping_took_ms) s->slowest_ms = s->ping_took_ms;
+    if (s->slowest_ms > most_ms) s->slowest_ms = most_ms;
 }
 
 static void answered(void *arg, const struct db_result *result)
@@ -29,6 +39,7 @@ static void answered(void *arg, const struct db_result *result)
     observe_end_rest(s->owner, s->cluster);
     s->pinged_at = ports->clock.now(ports->ctx);
     s->ping_took_ms = mono_since_ms(s->pinged_at, s->started_at);
+    note_slowest(s);
     if (result->connected) s->due_at = s->pinged_at; /* It may have been restarted. */
     struct mono next = observe_due_at(s->owner, s->pinged_at, period_ms(s->owner->clusters[s->cluster]));
     ports->clock.wake_at(ports->ctx, mono_earlier(s->due_at, next));
@@ -54,7 +65,8 @@ static struct mono ping(struct observe_cluster *cl, struct observe_server *s, st
 /* Once for each request to the master. Returns when its answer will be late. */
 static struct mono await_answer(struct observe_cluster *cl, const struct observe_server *s, struct mono now)
 {
-    struct mono late_at = mono_add_ms(s->started_at, 2 * (s->is_pinged ? s->ping_took_ms : s->took_ms) + LATE_MS);
+    int64_t twice_ms = 2 * (s->is_pinged ? s->ping_took_ms : s->took_ms);
+    struct mono late_at = mono_add_ms(s->started_at, (twice_ms > s->slowest_ms ? twice_ms : s->slowest_ms) + LATE_MS);
     if (mono_before(s->started_at, cl->late_at)) return MONO_NEVER;
     if (mono_before(now, late_at)) return late_at;
     cl->late_at = now;

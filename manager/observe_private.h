@@ -57,6 +57,7 @@ struct observe_server {
     struct mono binlog_asked_at; /* The question of probe_write_binlog() was sent to this incarnation. */
     struct mono pinged_at;       /* The last ping was answered, or else sent. */
     int64_t ping_took_ms;
+    int64_t slowest_ms; /* Of its recent answers. */
     struct backlog_meter backlog;
 };
 

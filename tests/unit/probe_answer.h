@@ -9,7 +9,7 @@
 #include "lib/base/text.h"
 #include "mysql/result.h"
 
-enum { ANSWER_STATUS_N = 7, ANSWER_COLUMNS_N = 21, ANSWER_CHANNELS_MAX = 6 };
+enum { ANSWER_STATUS_N = 8, ANSWER_COLUMNS_N = 21, ANSWER_CHANNELS_MAX = 6 };
 
 /* Cells as the server writes them. */
 struct answer_channel {
@@ -25,6 +25,7 @@ struct answer_server {
     const char *source_enabled, *replica_enabled, *timeout, *wait_point, *wait_no_replica, *kill_conn, *skip_names;
     const char *skip_errors, *skip_marked;
     const char *source_on, *replica_on, *clients, *no_tx, *yes_tx, *waiting;
+    const char *running; /* NULL: no such row. */
     const char *identity, *token, *epoch, *term;
     unsigned channels_n;
     struct answer_channel channels[ANSWER_CHANNELS_MAX];
@@ -89,7 +90,8 @@ static void answer_make(struct answer_server *s, struct db_result *result)
                             "RPL_SEMI_SYNC_MASTER_CLIENTS", s->clients, s->at_s,
                             "RPL_SEMI_SYNC_MASTER_NO_TX", s->no_tx, s->at_s,
                             "RPL_SEMI_SYNC_MASTER_YES_TX", s->yes_tx, s->at_s,
-                            "RPL_SEMI_SYNC_MASTER_WAIT_SESSIONS", s->waiting, s->at_s};
+                            "RPL_SEMI_SYNC_MASTER_WAIT_SESSIONS", s->waiting, s->at_s,
+                            "THREADS_RUNNING", s->running, s->at_s};
     _Static_assert(sizeof(variables) <= sizeof(s->variables), "room");
     _Static_assert(sizeof(status) == sizeof(s->status), "room");
     memcpy(s->variables, variables, sizeof(variables));
@@ -113,7 +115,7 @@ static void answer_make(struct answer_server *s, struct db_result *result)
     result->sets_n++; /* SET SESSION: no columns. */
     answer_add(result, answer_names_version, 1, &s->version, 1);
     answer_add(result, answer_names_variables, ARRAY_LEN(answer_names_variables), s->variables, 1);
-    answer_add(result, answer_names_status, 3, s->status, ANSWER_STATUS_N);
+    answer_add(result, answer_names_status, 3, s->status, ANSWER_STATUS_N - (s->running == NULL));
     answer_add(result, answer_names_channels, ANSWER_COLUMNS_N, s->cells, s->channels_n);
     answer_add(result, answer_names_fence, 4, s->fence, 1);
 }

@@ -611,6 +611,66 @@ static void a_distant_master_is_not_always_late(void **state)
     assert_int_equal(fake_sent(f, 1, PORT_PROBE), 1);
 }
 
+static void a_busy_master_is_not_late_at_each_slow_answer(void **state)
+{
+    (void)state;
+    probe_healthy_cluster();
+    run_after(100);
+    fake_pass(f, 40);
+    assert_true(fake_fail(f, 0, PORT_PROBE, PONG));
+    run_after(100);
+    assert_true(fake_fail(f, 0, PORT_PROBE, PONG));
+    run_after(100);
+    run_after(40);
+    run_after(0);
+    assert_int_equal(fake_sent(f, 1, PORT_PROBE), 1);
+    run_after(15);
+    run_after(0);
+    assert_int_equal(fake_sent(f, 1, PORT_PROBE), 2);
+}
+
+/* Answers the next probe of a master on which sessions run. True when it has asked for their list. */
+static bool lists_sessions(const char *binlog)
+{
+    struct answer_server a = answer_replica();
+    struct db_result result;
+    a.channels_n = 0;
+    a.read_only = "0";
+    a.running = "16";
+    a.binlog = binlog;
+    answer_make(&a, &result);
+    unsigned request = f->requests_n;
+    run_after(500);
+    assert_true(fake_fail(f, 0, PORT_PROBE, result));
+    return strstr(f->requests[request].sql, "SHOW PROCESSLIST") != NULL;
+}
+
+static void sessions_are_listed_only_when_commits_stand_still(void **state)
+{
+    (void)state;
+    assert_false(lists_sessions("0-1-5"));
+    assert_false(lists_sessions("0-1-6"));
+    assert_false(lists_sessions("0-1-7"));
+    assert_false(lists_sessions("0-1-7"));
+    assert_true(lists_sessions("0-1-7"));
+}
+
+static void a_switchover_does_not_add_to_the_backlog_of_a_busy_server(void **state)
+{
+    (void)state;
+    f->state->plans[0] = (struct fsm_plan){
+        .token = 11, .kind = PLAN_SWITCHOVER, .state = PLAN_STATE_RUNNING, .step = STEP_PREPARE, .from = 0, .to = 1};
+    f->state->clusters[0].plan = f->state->index = 11;
+    observe_run(o);
+    observe_suspect(o, 0, true);
+    fake_pass(f, 10);
+    answer_replica_probe(1);
+    run_after(99);
+    assert_int_equal(fake_open(f, 1, PORT_PROBE), 0);
+    run_after(1);
+    assert_int_equal(fake_open(f, 1, PORT_PROBE), 1);
+}
+
 static void a_large_group_probes_on_a_beat_and_never_late(void **state)
 {
     (void)state;
@@ -702,6 +762,9 @@ int main(void)
         T(pushed_ages_count_from_the_time_of_their_round),
         T(a_changed_declaration_is_observed_anew),
         T(only_the_master_is_pinged_and_an_answer_is_no_evidence),
+        T(a_busy_master_is_not_late_at_each_slow_answer),
+        T(sessions_are_listed_only_when_commits_stand_still),
+        T(a_switchover_does_not_add_to_the_backlog_of_a_busy_server),
         T(silence_counts_from_the_ping_without_an_answer),
         T(a_distant_master_is_not_always_late),
         T(a_far_master_refuses_twice_in_little_more_than_a_round_trip),
