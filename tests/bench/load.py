@@ -8,6 +8,8 @@ load is that of sysbench_load.py.
 
     throughput       RUNS runs on each cluster, in turns. No manager runs during those of the plain one.
                      spread: (max - min) / p50. behind_ms: how long the backup needs for the rest when the load ends.
+                     cpu_percent: the shares of the managers, and of their sessions on the servers, in the processor
+                     time that the machine has used. They spread far less than the throughput.
     kill             RUNS kills of the master at 70 % of the peak, which is the median under Regent
     switchover-full  2 * RUNS switchovers at full load; none is repeated
     switchover       2 * RUNS at 70 %
@@ -21,6 +23,7 @@ import re
 import shutil
 import sys
 import time
+from collections import Counter
 from concurrent.futures import ThreadPoolExecutor
 from statistics import median
 
@@ -30,13 +33,17 @@ import sysbench_load  # noqa: E402
 from jepsen.nemesis.faults import Stage  # noqa: E402
 from jepsen.stage import outage  # noqa: E402
 from jepsen.stage.cluster import TABLE, WRITER, Cluster, Writer  # noqa: E402
-from jepsen.stage.scene import Failure, Scene, wait_for  # noqa: E402
-from measure import FLAVOUR, number, ratio, words  # noqa: E402
+from jepsen.stage.scene import Failure, Scene, tail, wait_for  # noqa: E402
+from measure import FLAVOUR, cpu_seconds, number, ratio, words  # noqa: E402
 from verdict import count_lost, expect, judge, note, part, preparing, require  # noqa: E402
 
 SHARE_OF_PEAK = 0.7
 LOAD_BEFORE_S = 3
 PATIENCE_S = 120
+PROBE_THREADS = {
+    "mariadb": "SELECT TID AS id FROM information_schema.PROCESSLIST WHERE USER = 'regent'",
+    "mysql": "SELECT THREAD_OS_ID AS id FROM performance_schema.threads WHERE PROCESSLIST_USER = 'regent'",
+}
 
 
 def run_to_the_end(cluster, seconds):
@@ -61,9 +68,31 @@ def run_plain(stage, plain, seconds):
     return figures
 
 
+def read_cpu_s(stage):
+    """Of the machine, the managers, and each thread of a server that answers their probes."""
+    with open("/proc/stat") as f:
+        user, nice, system, _idle, _waiting, hard, soft = map(int, f.readline().split()[1:8])
+    used_s = {"all": (user + nice + system + hard + soft) / os.sysconf("SC_CLK_TCK"),
+              "managers": sum(map(cpu_seconds, stage.group.managers))}
+    for server in stage.cluster.servers:
+        for row in server.sql(PROBE_THREADS[FLAVOUR]):
+            if fields := tail(f"/proc/{server.process.pid}/task/{row['id']}/schedstat").split():  # It may have ended.
+                used_s[row["id"]] = int(fields[0]) / 1e9
+    return used_s
+
+
+def run_managed(stage, seconds, cpu_s):
+    """Adds to the counter 'cpu_s'."""
+    before_s = read_cpu_s(stage)
+    figures = run_to_the_end(stage.cluster, seconds)
+    for key, used_s in read_cpu_s(stage).items():
+        cpu_s[key if key in ("all", "managers") else "probes"] += used_s - before_s.get(key, used_s)
+    return figures
+
+
 def compare_throughput(stage, runs, seconds):
     """Returns the peak under Regent."""
-    figures = {"plain": [], "regent": []}
+    figures, cpu_s = {"plain": [], "regent": []}, Counter()
     with Scene("plain", flavour=FLAVOUR) as scene:
         with preparing():
             plain = Cluster(scene, servers_n=3)
@@ -73,7 +102,7 @@ def compare_throughput(stage, runs, seconds):
         for run in range(runs):
             for kind in sorted(figures, reverse=run % 2 == 1):  # Neither is always the first.
                 figures[kind].append(run_plain(stage, plain, seconds) if kind == "plain"
-                                     else run_to_the_end(stage.cluster, seconds))
+                                     else run_managed(stage, seconds, cpu_s))
                 note(f"  {kind} {run + 1}/{runs}: {figures[kind][-1][0]:.0f} a second")
     p50 = {}
     for kind, pairs in figures.items():
@@ -82,7 +111,8 @@ def compare_throughput(stage, runs, seconds):
         print(f"throughput {FLAVOUR} {kind} runs={runs} per_s min={min(per_s):.0f} p50={p50[kind]:.0f} "
               f"max={max(per_s):.0f} spread={ratio(max(per_s) - min(per_s), p50[kind])} "
               f"behind_ms p50={median(behind_ms):.0f}")
-    print(f"throughput {FLAVOUR} regent/plain ratio={ratio(p50['regent'], p50['plain'])}", flush=True)
+    print(f"throughput {FLAVOUR} regent/plain ratio={ratio(p50['regent'], p50['plain'])} cpu_percent",
+          *(f"{key}={100 * cpu_s[key] / cpu_s['all']:.1f}" for key in ("managers", "probes")), flush=True)
     return p50["regent"]
 
 
