@@ -11,19 +11,19 @@ Prints one line for each scenario and backlog (in seconds). The goal is a ratio 
     blocked     the backlog has built up behind a lock, which was released some seconds before
     acker       the candidate keeps up, and the next acker of a lossless cluster does not
     leader      the forecast is that of a manager that has just become leader
-    sysbench    as blocked, with oltp_write_only and four parallel appliers
+    sysbench    as blocked, with the load and the parallel appliers of sysbench_load.py
 
 Except with sysbench, transactions are slow because they wait (slow_load.py). Exit codes: verdict.py.
 """
 import contextlib
 import os
 import shutil
-import subprocess
 import sys
 import time
 
 sys.path[:0] = [os.path.abspath(os.path.join(__file__, "../../..", folder)) for folder in ("", "tests/lib")]
 
+import sysbench_load  # noqa: E402
 from floor import EagerClient  # noqa: E402
 from jepsen.nemesis.faults import Stage  # noqa: E402
 from jepsen.stage.cluster import WRITER  # noqa: E402
@@ -74,24 +74,17 @@ def fill_slowly(stage, scenario, backlog_s):
 
 def fill_by_sysbench(stage, backlog_s):
     """The backlog is what the master commits in that time; the replicas may need more or less."""
-    master, *replicas = stage.cluster.servers
-    command = ["sysbench", "oltp_write_only", f"--mysql-socket={master.socket}", "--mysql-user=root", "--tables=4",
-               "--table-size=5000"]
-    workers = "slave_parallel_threads" if FLAVOUR == "mariadb" else "slave_parallel_workers"
-    for replica in replicas:
-        replica.sql("STOP SLAVE", f"SET GLOBAL {workers} = 4", "START SLAVE")
-    master.sql("CREATE DATABASE sbtest")
-    subprocess.run([*command, "prepare"], check=True, stdout=subprocess.DEVNULL, timeout=120)
-    stage.cluster.wait_caught_up(master, replicas)
-    with locked(replicas, "sbtest.sbtest1"):
-        subprocess.run([*command, "--threads=16", f"--time={backlog_s + SETTLE_S}", "run"], check=True,
-                       stdout=subprocess.DEVNULL, timeout=backlog_s + 120)
+    sysbench_load.fill(stage.cluster)
+    with locked(stage.cluster.servers[1:], "sbtest.sbtest1"):
+        sysbench_load.run(stage.cluster, backlog_s + SETTLE_S)
     time.sleep(SETTLE_S)
 
 
 def run(scenario, backlog_s):
     with Scene("bench", flavour=FLAVOUR) as scene:
         stage = Stage(scene, servers_n=3)
+        if scenario == "sysbench":
+            sysbench_load.set_options(stage.cluster)
         stage.set_up(durability="lossless", timeout="3s")
         client, backup = EagerClient(stage.cluster), stage.cluster.backup
         if scenario == "sysbench":
