@@ -90,7 +90,8 @@ bool switchover_yield_to_repair(struct work *w)
     for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
         if (!fsm_set_has(needed, i) || !repair_is_lost(w, i)) continue;
         struct text reason = switchover_give_up(w);
-        text_addf(&reason, "%s does not answer any more", work_name(w, i));
+        text_addf(&reason, "%s does not answer any more: try again when regent status shows it as ok",
+                  work_name(w, i));
         return true;
     }
     /* Older readings still show the flag that the first try gave to the next acker. */
