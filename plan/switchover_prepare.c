@@ -77,6 +77,7 @@ bool switchover_yield_to_repair(struct work *w)
 {
     fsm_set needed = FSM_BIT(w->plan->to) | FSM_BIT(w->plan->acker) | fsm_reign_current(w->cluster)->ackers;
     if (can_spare_acker(w)) needed &= ~FSM_BIT(w->plan->acker);
+    needed &= ~FSM_BIT(w->plan->from); /* The verdict judges it: the probes of a busy master can time out. */
     enum diagnosis_row row = switchover_verdict(w);
     /* A new leader may have only old reports of the others, from when this master was a replica. */
     bool is_read_open = evidence_reached(w->cluster, w->in->view, w->plan->from) &&

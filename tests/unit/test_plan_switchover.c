@@ -113,6 +113,21 @@ static void old_reports_of_a_closed_master_undo_nothing(void **state)
     assert_true(gives_up());
 }
 
+static void late_probes_of_a_master_that_feeds_its_replica_undo_nothing(void **state)
+{
+    (void)state;
+    w = world_begin(2, DURABILITY_LOSSLESS);
+    w->state->version = 2;
+    w->state->version_since = w->state->index;
+    assert_int_equal(run_until(STEP_PREPARE)->acker, OLD);
+    for (uint8_t m = 0; m < WORLD_MANAGERS; m++) {
+        struct view_observation *o = &w->view->managers[m].servers[OLD];
+        o->outcome = VIEW_TIMED_OUT;
+        o->failing_ms = o->ok_age_ms = o->alive_age_ms = world_cluster(w)->timeout_ms;
+    }
+    assert_false(gives_up());
+}
+
 static void a_lost_old_master_is_replaced(void **state)
 {
     (void)state;
@@ -322,6 +337,7 @@ int main(void)
 #define TEST(name) cmocka_unit_test_teardown(name, teardown)
     const struct CMUnitTest tests[] = {
         TEST(a_lost_replica_leaves_the_old_master_working_within_a_second),
+        TEST(late_probes_of_a_master_that_feeds_its_replica_undo_nothing),
         TEST(a_lost_old_master_is_replaced),
         TEST(after_the_point_of_no_return_the_old_reign_stays_ended),
         TEST(a_server_that_was_cut_off_follows_later),
