@@ -146,6 +146,14 @@ bool plan_hand_over_hurts(const struct fsm_state *state, uint8_t cluster, const 
 
 /* --- in the middle of a plan --- */
 
+/* On an overloaded master the probes of each manager time out now and then, while verbs still get their answers. A new
+ * leader would do no better, and would begin the freeze again. */
+static bool is_master_only_slow(const struct fsm_cluster *cluster, const struct view *view, uint8_t manager)
+{
+    if (evidence_self(view, cluster->master)->outcome != VIEW_TIMED_OUT) return false;
+    return view->managers[manager].servers[cluster->master].took_ms >= view_deadline_ms(cluster->timeout_ms) / 5;
+}
+
 uint8_t plan_hand_over(const struct fsm_state *state, uint8_t cluster, const struct view *view, bool *is_urgent)
 {
     const struct fsm_cluster *c = &state->clusters[cluster];
@@ -160,7 +168,9 @@ uint8_t plan_hand_over(const struct fsm_state *state, uint8_t cluster, const str
         *is_urgent = is_stuck && reaches_all(c, &view->managers[m], servers);
         bool is_better = is_short && reaches_more(c, view, m, ackers);
         if (is_better && !*is_urgent) MARK(hand_over_for_acker);
-        if (*is_urgent || is_better) return m;
+        if (!*is_urgent && !is_better) continue;
+        if (plan->kind == PLAN_SWITCHOVER && is_master_only_slow(c, view, m)) *is_urgent = false;
+        return m;
     }
     return HAND_OVER_NONE;
 }

@@ -18,11 +18,12 @@ bool plan_hand_over_hurts(const struct fsm_state *state, uint8_t cluster, const 
 /* The place in view->managers of a voter that would serve the running plan of 'cluster' better, else HAND_OVER_NONE.
  * '*is_urgent' is set when that voter reaches all servers that the plan needs, and this manager has not reached one of
  * them for the cluster's timeout. These cases are not urgent, and should last a while before the leader acts:
+ * - the master of a switchover is slow to answer that voter too;
  * - a plan of a lossless cluster needs an acker, and a voter reaches more of the possible ackers;
  * - no plan runs, but one is due (a verdict that acts, an unfinished failover, a server that is open beside the master)
- *   and may be about to be committed: a voter reaches more of the servers with which it would begin. In both cases the
- *   voter also reaches every such server that this manager reaches, so that no two managers hand over to each other for
- *   ever. */
+ *   and may be about to be committed: a voter reaches more of the servers with which it would begin. In the last two
+ *   cases the voter also reaches every such server that this manager reaches, so that no two managers hand over to each
+ *   other for ever. */
 uint8_t plan_hand_over(const struct fsm_state *state, uint8_t cluster, const struct view *view, bool *is_urgent);
 
 /* The place of a voter whose view of the servers allows a failover of the cluster, when this manager's view does not:

@@ -67,6 +67,21 @@ static void only_a_lost_server_of_the_plan_counts(void **state)
     free(h);
 }
 
+static void a_master_that_is_slow_for_all_does_not_hurry_a_switchover_away(void **state)
+{
+    struct handmade *h = failover();
+    (void)state;
+    h->state.plans[0].kind = PLAN_SWITCHOVER;
+    h->state.plans[0].step = STEP_FREEZE;
+    lose(h, h->view.self, 0, 5000);
+    assert_true(is_urgent(h));
+    for (uint8_t m = 0; m < h->view.managers_n; m++) h->view.managers[m].servers[0].took_ms = 400;
+    assert_false(is_urgent(h));
+    h->view.managers[h->view.self].servers[0].outcome = VIEW_UNREACHABLE;
+    assert_true(is_urgent(h));
+    free(h);
+}
+
 static void the_other_must_reach_all_of_them(void **state)
 {
     struct handmade *h = failover();
@@ -348,6 +363,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(only_a_lost_server_of_the_plan_counts),
         cmocka_unit_test(the_other_must_reach_all_of_them),
+        cmocka_unit_test(a_master_that_is_slow_for_all_does_not_hurry_a_switchover_away),
         cmocka_unit_test(ackers_to_be_revoked_are_needed),
         cmocka_unit_test(a_plan_that_can_go_on_keeps_its_leader),
         cmocka_unit_test(who_reaches_more_ackers_carries_on),
