@@ -97,6 +97,15 @@ bool script_is_stored(const struct script *s)
     return s->facts->token == s->run->verb.token && s->run->stored_term == s->run->verb.term;
 }
 
+bool script_needs_events(const struct verb_run *run)
+{
+    enum verb_kind kind = run->verb.kind;
+
+    if (kind == VERB_FREEZE) return !run->has_parked_events;
+    return kind == VERB_CLOSE || kind == VERB_FETCH_TAIL || kind == VERB_REJOIN || kind == VERB_CLEAR ||
+           kind == VERB_THAW;
+}
+
 const char *script_cell(const struct db_result *result, unsigned row, const char *column)
 {
     for (unsigned set = 0; set < result->sets_n; set++) {

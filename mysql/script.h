@@ -44,6 +44,8 @@ uint64_t script_waited_ms(struct script *s);
 
 /* True when token and term on the server are those of this verb. */
 bool script_is_stored(const struct script *s);
+/* True when the next reading must have the scheduled events, which are a third of its cost. */
+bool script_needs_events(const struct verb_run *run);
 /* The cell in row 'row' of the first set that has the column and a value there; NULL when there is none. */
 const char *script_cell(const struct db_result *result, unsigned row, const char *column);
 unsigned script_channels(const struct view_facts *facts); /* Number of channels that 'facts' describes. */

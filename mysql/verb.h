@@ -51,6 +51,7 @@ struct verb_run {
     uint32_t clock_left_ms;
     uint64_t stored_term;  /* Stored with the token at the last read. */
     uint64_t mark[4];      /* Numbers that a script keeps between its steps. */
+    bool has_parked_events; /* FREEZE: so it needs no more list of them. */
     bool held_up;   /* The takeover timed out waiting for a lock. */
     bool has_ended; /* The session that most likely held the lock was ended just now. */
     char tail_end[FSM_GTID_SIZE]; /* FETCH_TAIL: the end of the binary log when the tail was requested. */

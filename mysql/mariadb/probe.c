@@ -78,7 +78,7 @@ void probe_mariadb_write(struct text *sql)
     text_add(sql, ask_fence);
 }
 
-void probe_mariadb_write_for_verb(struct text *sql, enum verb_kind kind)
+void probe_mariadb_write_for_verb(struct text *sql, enum verb_kind kind, bool with_events)
 {
     text_add(sql, PROBE_VERSION);
     /* Before the positions, which are final only under that lock (verb_freeze.c). */
@@ -87,8 +87,7 @@ void probe_mariadb_write_for_verb(struct text *sql, enum verb_kind kind)
     text_add(sql, ask_variables);
     text_add(sql, ask_status);
     text_add(sql, "SHOW ALL SLAVES STATUS;\n");
-    bool may_park = kind == VERB_CLOSE || kind == VERB_FETCH_TAIL || kind == VERB_REJOIN || kind == VERB_FREEZE;
-    if (may_park || kind == VERB_CLEAR || kind == VERB_THAW) text_add(sql, events_probe);
+    if (with_events) text_add(sql, events_probe);
     text_add(sql, ask_fence);
 }
 

@@ -87,10 +87,8 @@ void probe_mysql_write_binlog(struct text *sql)
     write_with(sql, "SHOW " MY_SINCE(80200, "BINARY LOG", "MASTER") " STATUS;\n");
 }
 
-void probe_mysql_write_for_verb(struct text *sql, enum verb_kind kind)
+void probe_mysql_write_for_verb(struct text *sql, enum verb_kind kind, bool with_events)
 {
-    bool may_park = kind == VERB_CLOSE || kind == VERB_FETCH_TAIL || kind == VERB_REJOIN || kind == VERB_FREEZE;
-
     text_add(sql, PROBE_VERSION);
     /* Before the positions, which are final only then. */
     if (kind == VERB_FREEZE) text_add(sql, "SELECT IS_USED_LOCK('regent.frozen') AS frozen_by;\n");
@@ -100,7 +98,7 @@ void probe_mysql_write_for_verb(struct text *sql, enum verb_kind kind)
     text_add(sql, ask_status);
     if (kind == VERB_TUNE) text_add(sql, ask_heartbeats);
     text_add(sql, ask_fence);
-    if (may_park || kind == VERB_CLEAR || kind == VERB_THAW || kind == VERB_TUNE) text_add(sql, ask_procedure);
+    if (with_events || kind == VERB_TUNE) text_add(sql, ask_procedure);
 }
 
 /* --- reading --- */

@@ -142,6 +142,7 @@ enum verb_next script_freeze(struct script *s)
     if ((run->stage & STAGE_WITHDRAWN) != 0) return let_writes_pass(s);
     if (script_cell(s->result, 0, "frozen_by") != NULL && s->facts->read_only) return judge_frozen(s);
     if (script_once(s, STAGE_EVENTS) && s->facts->events.on_n > 0) return s->dialect->events_park(s);
+    s->run->has_parked_events = true;
     uint64_t waited_ms = script_waited_ms(s);
     if (script_once(s, STAGE_SENT)) {
         s->run->mark[MARK_MOVED_MS] = waited_ms;

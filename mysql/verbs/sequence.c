@@ -68,7 +68,7 @@ static enum verb_next send_probe(const struct script *s, unsigned phase)
 
     run->secret = false;
     run->phase = phase;
-    s->dialect->write_probe(&sql, run->verb.kind);
+    s->dialect->write_probe(&sql, run->verb.kind, script_needs_events(run));
     MUST(!sql.cut);
     return VERB_SEND;
 }
