@@ -114,6 +114,7 @@ def test_stalled_acker_is_replaced_and_its_master_is_not(three):
         for _ in range(10):
             time.sleep(0.2)
             assert "query failed" not in str(three.verdict())
+    backup.sql("SET GLOBAL sync_relay_log = 1")  # Without it, an acker whose syncs hang still acknowledges.
     with stalled(backup):
         three.write(50)
         assert other.status("Rpl_semi_sync_slave_status") == "ON"
