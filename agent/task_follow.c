@@ -10,6 +10,7 @@
 #include "lib/address.h"
 #include "lib/base/text.h"
 #include "lib/clock.h"
+#include "mysql/cascades.h"
 
 enum { CONNECT_MS = 20000, POLL_US = 20000, SQL_SIZE = 2048 };
 
@@ -95,6 +96,7 @@ int task_follow(struct task *task, struct err *e)
     if (rv != 0 || enrolled) return rv;
     snprintf(sql, sizeof sql, "START %s", replica_word(task->site));
     rv = task_change_source(task, e);
+    if (rv == 0 && !task->site->is_mariadb) rv = site_sql(task->site, CASCADES_LOAD_SQL, NULL, e);
     if (rv == 0) rv = site_sql(task->site, sql, NULL, e);
     /* MariaDB does not sync a new channel, and Regent leaves a member without one to its operator. */
     if (rv == 0) rv = tree_sync(task->site->datadir, e);

@@ -30,6 +30,7 @@ struct sql_party {
     unsigned sent_n;   /* Number of statements that this run has sent. */
     struct mono wake_at;
     uint64_t lock_token; /* The control session holds regent.control under this token; 0: it does not. */
+    uint64_t cascades_started_s; /* Of struct verb_run, from one verb to the next. */
 };
 
 static void *sql_make(const struct party_task *task)
@@ -145,6 +146,7 @@ static void advance(struct sql_party *s, const struct db_result *result)
     s->run->left_ms = left > 0 ? (uint32_t)left : 0;
     enum verb_next next = verb_next(s->run, result);
     if (s->session == PORT_CONTROL) s->lock_token = s->run->locked ? s->task->verb.token : 0;
+    s->cascades_started_s = s->run->cascades_started_s;
     s->send = next == VERB_SEND || next == VERB_SEND_TO_SOURCE;
     s->send_aside = next == VERB_SEND_SECOND_SESSION;
     if (next == VERB_END) {
@@ -191,6 +193,7 @@ static void sql_begin(void *self)
     verb_begin(s->run, verb, p->consensus.state(p->ctx)->clusters[s->task->cluster].flavour, user, password);
     s->run->own = p->servers.own_accounts(p->ctx, s->task->cluster);
     s->run->locked = s->session == PORT_CONTROL && s->lock_token == verb->token && verb->token != 0;
+    s->run->cascades_started_s = s->cascades_started_s;
     warm_reign_session(s);
     advance(s, NULL);
 }

@@ -134,6 +134,7 @@ const struct dialect dialect_mysql = {
     .has_forgotten = my_has_forgotten,
     .has_written = my_has_written,
     .has_own_transactions = my_has_own_transactions,
+    .loads_cascades = my_loads_cascades,
     .scripts = {
         [VERB_ENROL] = my_enrol,
         [VERB_CLOSE] = my_close,

@@ -32,6 +32,9 @@ void my_signal_unless(struct script *s, const char *condition, int code);
 void my_kill(struct script *s, const char *where);
 void my_store(struct script *s);
 
+/* cascades.c */
+bool my_loads_cascades(struct script *s);
+
 /* holder.c */
 void my_search_holder(struct text *sql, bool is_own);
 

@@ -85,6 +85,7 @@ struct dialect {
     bool (*can_resume)(const struct script *s);
 
     /* --- scripts --- */
+    bool (*loads_cascades)(struct script *s); /* Before a script: true when it has written a request. May be NULL. */
     script_fn *scripts[VERB_KINDS_N]; /* Those that mysql/verbs/ does not have. */
     script_fn *adjust;                /* ENROL, TUNE: gives the channel GTID and heartbeats; called until it is done. */
     script_fn *execute_relay_log;     /* Where it outlasts a restart: called until all is executed. May be NULL. */

@@ -251,7 +251,9 @@ static enum verb_next decide(struct script *s)
      * JUDGE_OWN only reads. */
     bool needs_lock = !verb_enrols(kind) && kind != VERB_REIGN_ROW && kind != VERB_JUDGE_OWN;
     if (needs_lock && !is_ours) return taken ? retake(s) : take_over(s);
+    bool begins = run->phase != PHASE_SCRIPT;
     run->phase = PHASE_SCRIPT;
+    if (begins && s->dialect->loads_cascades != NULL && s->dialect->loads_cascades(s)) return script_send(s);
     return scripts[kind] != NULL ? scripts[kind](s) : s->dialect->scripts[kind](s);
 }
 

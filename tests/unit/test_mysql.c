@@ -11,6 +11,7 @@
 #include <cmocka.h>
 
 #include "lib/file.h"
+#include "mysql/cascades.h"
 #include "mysql/flavour.h"
 #include "mysql/probe.h"
 
@@ -280,6 +281,9 @@ static void test_torn_relay_log_is_kept_until_it_is_executed(void **state)
     server.applier = "No";
     server.applier_errno = 13121;
     perform(VERB_FOLLOW);
+    assert_non_null(strstr(run.sql, CASCADES_LOAD_SQL));
+    assert_null(strstr(transcript_room, "START"));
+    assert_int_equal(step(answer()), VERB_SEND);
     assert_int_equal(step(answer()), VERB_SEND);
     assert_non_null(strstr(run.sql, "replica_parallel_workers"));
     assert_int_equal(step(answer()), VERB_WAIT);
