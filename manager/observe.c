@@ -265,6 +265,7 @@ static void note_attempt(struct observe *o, struct observe_server *s, enum view_
     bool changed = mine->outcome != outcome || outcome == VIEW_REFUSED;
 
     mine->outcome = outcome;
+    s->knows_plugins = facts != NULL;
     TEXT_COPY(mine->error, error);
     s->ended_at = now;
     s->hung_up_at = outcome == VIEW_LOST ? now : MONO_NEVER;
@@ -366,6 +367,11 @@ void observe_probe_answered(void *arg, const struct db_result *result)
     struct observe_cluster *cl = o->clusters[s->cluster];
     if (result->status == DB_CANCELED) {
         MARK(probe_dropped);
+        return;
+    }
+    if (s->knows_plugins && probe_is_outdated(result)) { /* It is still due, so it is repeated at once. */
+        s->knows_plugins = false;
+        o->ports->clock.wake_at(o->ports->ctx, now_of(o));
         return;
     }
     if (waits_for_names(o, s, result)) {
@@ -479,6 +485,10 @@ static void probe_start(struct observe *o, struct observe_server *s, struct mono
     } else if (asks_readers(cl, s, now)) {
         sql = o->readers_sql;
         s->readers_asked_at = now;
+    } else if (s->knows_plugins) {
+        const struct view_facts *last = &cl->view.managers[cl->view.self].servers[s->server].facts;
+        struct text again = TEXT_ON(o->again_sql);
+        if (probe_write_again(cl->flavour, last, &again)) sql = o->again_sql;
     }
     s->started_at = now;
     uint32_t deadline_ms = view_deadline_ms(cl->timeout_ms);

@@ -54,6 +54,7 @@ struct observe_server {
     struct mono stopped_at;    /* Since then the same threads were seen stopped. */
     struct mono moved_at;      /* The executed position was seen to change, or was seen first. */
     int64_t took_ms; /* Duration of the last probe with a complete answer. */
+    bool knows_plugins;          /* From the last answer: for probe_write_again(). */
     struct mono binlog_asked_at; /* The question of probe_write_binlog() was sent to this incarnation. */
     struct mono pinged_at;       /* The last ping was answered, or else sent. */
     int64_t ping_took_ms;
@@ -116,6 +117,7 @@ struct observe {
     char binlog_sql[PROBE_SQL_SIZE]; /* The same with the question of probe_write_binlog(). */
     char commits_sql[PROBE_SQL_SIZE]; /* The same with the question of probe_write_commits(). */
     char readers_sql[PROBE_SQL_SIZE]; /* The same with the question of probe_write_readers(). */
+    char again_sql[PROBE_SQL_SIZE]; /* That of probe_write_again(), until it is sent. */
     char named_sql[PROBE_SQL_SIZE]; /* One of them behind probe_write_name(), until it is sent. */
     enum fsm_flavour sql_flavour;
 };

@@ -24,6 +24,7 @@ struct flavour {
     /* True for a version that is supported only where an operator asks for it. */
     bool (*is_untested)(const char *version);
 
+    void (*write_probe_again)(const struct view_facts *last, struct text *sql); /* May be NULL. */
     /* As probe_write() and probe_write_binlog(); the question that probe_write_commits() appends. */
     void (*write_probe)(struct text *sql), (*write_binlog_probe)(struct text *sql);
     const char *commits_question;

@@ -4,7 +4,7 @@
 
 #include "mysql/flavour.h"
 
-enum { UNKNOWN_VARIABLE = 1193 }; /* How MySQL answers the session settings of MariaDB. */
+enum { UNKNOWN_VARIABLE = 1193 }; /* Also how MySQL answers the session settings of MariaDB. */
 
 void probe_write(enum fsm_flavour flavour, struct text *sql)
 {
@@ -12,6 +12,21 @@ void probe_write(enum fsm_flavour flavour, struct text *sql)
 
     if (module != NULL) module->write_probe(sql);
     else text_add(sql, PROBE_VERSION); /* The refusal names the version. */
+}
+
+bool probe_write_again(enum fsm_flavour flavour, const struct view_facts *last, struct text *sql)
+{
+    const struct flavour *module = flavour_find(flavour);
+
+    if (module == NULL || module->write_probe_again == NULL) return false;
+    module->write_probe_again(last, sql);
+    MUST(!sql->cut);
+    return true;
+}
+
+bool probe_is_outdated(const struct db_result *result)
+{
+    return result->status == DB_ERROR && result->code == UNKNOWN_VARIABLE;
 }
 
 void probe_write_name(const char *cluster, struct text *sql)

@@ -23,6 +23,12 @@ void probe_write_name(const char *cluster, struct text *sql);
  * REPLICA MONITOR and SELECT on regent.*, and writes nothing. Works on a server on which regent's schema is absent. */
 void probe_write(enum fsm_flavour flavour, struct text *sql);
 
+/* Writes a cheaper probe with the same answers, which relies on the plugins that the server had at the 'last' one.
+ * False: the flavour has none. */
+bool probe_write_again(enum fsm_flavour flavour, const struct view_facts *last, struct text *sql);
+/* True when that probe has failed because the plugins have changed. */
+bool probe_is_outdated(const struct db_result *result);
+
 /* Writes the probe and appends a question: what does the server leave out of its binary log? The answer cannot change
  * while the server runs, so it is asked once, and not while commits are stalled: the answer waits while a commit group
  * waits behind another one (measured). Needs BINLOG MONITOR; without it the server still answers the rest. */

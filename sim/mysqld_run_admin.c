@@ -103,7 +103,7 @@ enum outcome set_global(struct session *s, enum system name)
     case SYSTEM_SQL_LOG_BIN: case SYSTEM_LOCK_WAIT: case SYSTEM_WAIT_TIMEOUT: case SYSTEM_SKIP_ERRORS:
     case SYSTEM_SKIP_NAMES: case SYSTEM_SKIP_MARKED: case SYSTEM_HAVE_SSL: case SYSTEM_IGNORED:
     case SYSTEM_SUPER_READ_ONLY: case SYSTEM_UUID: case SYSTEM_EXECUTED: case SYSTEM_OWNED: case SYSTEM_GTID_MODE:
-    case SYSTEM_RELAY_RECOVERY: case SYSTEM_SCHEDULER:
+    case SYSTEM_RELAY_RECOVERY: case SYSTEM_SCHEDULER: case SYSTEM_OFFLINE:
         not_understood("a global variable that is not set in the model", "", "");
     }
     commit_look(m);

@@ -42,6 +42,7 @@ static const char *const names[SYSTEM_IGNORED][OF_BOTH] = {
     [SYSTEM_PURGED] = {"", "gtid_purged"},
     [SYSTEM_GTID_MODE] = {"", "gtid_mode"},
     [SYSTEM_RELAY_RECOVERY] = {"", "relay_log_recovery"},
+    [SYSTEM_OFFLINE] = {"", "offline_mode"},
     [SYSTEM_WAIT_COUNT] = {"", "rpl_semi_sync_source_wait_for_replica_count"},
     [SYSTEM_SCHEDULER] = {"", "event_scheduler"},
 };
@@ -165,6 +166,7 @@ struct value system_value(struct session *s, enum system name)
     case SYSTEM_GTID_MODE: return text_value("ON");
     case SYSTEM_RELAY_RECOVERY: return boolean(m->now.relay_log_recovery);
     case SYSTEM_WAIT_COUNT: return number(m->acks_n);
+    case SYSTEM_OFFLINE: return boolean(false);
     case SYSTEM_SCHEDULER: return text_value("OFF");
     case SYSTEM_PURGED: case SYSTEM_IGNORED: break;
     }

@@ -37,6 +37,7 @@ const struct flavour flavour_mysql = {
     .supports = supports,
     .is_untested = is_untested,
     .write_probe = probe_mysql_write,
+    .write_probe_again = probe_mysql_write_again,
     .write_binlog_probe = probe_mysql_write_binlog,
     .commits_question = ";\nSELECT SUM(trx_rows_modified) AS open_rows FROM information_schema.INNODB_TRX"
                         ";\nSHOW PROCESSLIST",

@@ -26,6 +26,7 @@ enum { MY_PROCEDURES_VERSION = 2 };
 
 /* Members of flavour_mysql and dialect_mysql (probe.c, outline.c). */
 void probe_mysql_write(struct text *sql);
+void probe_mysql_write_again(const struct view_facts *last, struct text *sql);
 void probe_mysql_write_binlog(struct text *sql);
 void probe_mysql_write_for_verb(struct text *sql, enum verb_kind kind, bool with_events);
 bool probe_mysql_is_answered(const struct db_result *result);

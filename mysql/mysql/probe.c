@@ -15,6 +15,7 @@
 #include "mysql/verbs/clients.h"
 #include "plan/position.h"
 #include "plan/relay_log.h"
+#include "plan/words.h"
 
 enum {
     NO_SUCH_SCHEMA = 1049,
@@ -44,7 +45,9 @@ static const char ask_variables[] =
     ", " MY_SINCE(80026, "@@GLOBAL.replica_net_timeout", "@@GLOBAL.slave_net_timeout") " AS net_timeout"
     ", @@GLOBAL.skip_name_resolve AS skip_name_resolve"
     ", " MY_SINCE(80026, "@@GLOBAL.replica_skip_errors", "@@GLOBAL.slave_skip_errors") " AS skip_errors"
-    ", @@GLOBAL.event_scheduler AS scheduler;\n"
+    ", @@GLOBAL.event_scheduler AS scheduler;\n";
+
+static const char search_semi_sync[] =
     "SELECT VARIABLE_NAME AS semi_sync_name, VARIABLE_VALUE AS semi_sync_value"
     " FROM performance_schema.global_variables WHERE VARIABLE_NAME LIKE 'rpl_semi_sync%'"
     " OR VARIABLE_NAME = 'offline_mode';\n";
@@ -71,20 +74,43 @@ static const char ask_procedure[] = ";\nCALL regent.probe_1()";
 static const char mark_session[] = "SET @regent = IFNULL(IS_USED_LOCK(" MY_PROBE_LOCK("CONNECTION_ID()") "),"
                                    " GET_LOCK(" MY_PROBE_LOCK("CONNECTION_ID()") ", 0));\n";
 
-static void write_with(struct text *sql, const char *question)
+/* A search copies all variables of the server, which takes a third of the time of a probe. */
+static void name_semi_sync(const struct view_facts *last, struct text *sql)
 {
-    text_addf(sql, PROBE_VERSION "%s%s%s%sSELECT " PROBE_AUTO_INCREMENT "%s%s%s", mark_session, ask_variables,
-              ask_status, ask_heartbeats, question, ask_fence, ask_procedure);
+    static const enum word words[] = {WORD_SOURCE_ENABLED,  WORD_SOURCE_TIMEOUT, WORD_WAIT_POINT,
+                                      WORD_WAIT_NO_REPLICA, WORD_WAIT_COUNT,     WORD_REPLICA_ENABLED};
+
+    text_add(sql, "SELECT @@GLOBAL.offline_mode AS offline_mode");
+    for (size_t i = 0; i < ARRAY_LEN(words); i++) {
+        const char *name = words_for(last, words[i]);
+        text_addf(sql, ", @@GLOBAL.%s AS %s", name, name);
+    }
+    text_add(sql, ";\n");
+}
+
+/* 'last' may be NULL. */
+static void write_with(struct text *sql, const struct view_facts *last, const char *question)
+{
+    text_addf(sql, PROBE_VERSION "%s%s", mark_session, ask_variables);
+    if (last != NULL && !last->mysql.lacks_semi_sync) name_semi_sync(last, sql);
+    else text_add(sql, search_semi_sync);
+    text_addf(sql, "%s%sSELECT " PROBE_AUTO_INCREMENT "%s%s%s", ask_status, ask_heartbeats, question, ask_fence,
+              ask_procedure);
 }
 
 void probe_mysql_write(struct text *sql)
 {
-    write_with(sql, "");
+    write_with(sql, NULL, "");
+}
+
+void probe_mysql_write_again(const struct view_facts *last, struct text *sql)
+{
+    write_with(sql, last, "");
 }
 
 void probe_mysql_write_binlog(struct text *sql)
 {
-    write_with(sql, "SHOW " MY_SINCE(80200, "BINARY LOG", "MASTER") " STATUS;\n");
+    write_with(sql, NULL, "SHOW " MY_SINCE(80200, "BINARY LOG", "MASTER") " STATUS;\n");
 }
 
 void probe_mysql_write_for_verb(struct text *sql, enum verb_kind kind, bool with_events)
@@ -95,6 +121,7 @@ void probe_mysql_write_for_verb(struct text *sql, enum verb_kind kind, bool with
     text_add(sql, clients_question(kind));
     if (kind == VERB_CLOSE) text_add(sql, "SELECT IS_USED_LOCK('regent.close') AS barred_by;\n");
     text_add(sql, ask_variables);
+    text_add(sql, search_semi_sync);
     text_add(sql, ask_status);
     if (kind == VERB_TUNE) text_add(sql, ask_heartbeats);
     text_add(sql, ask_fence);
@@ -154,11 +181,15 @@ static bool begins(const char *text, const char *with)
 
 static bool read_semi_sync(const struct db_result *result, struct view_facts *facts)
 {
-    struct db_reader in = db_reader_of(result, "semi_sync_name");
+    bool is_named = has_set(result, "offline_mode"); /* Then each variable is a column, else a row. */
+    struct db_reader in = db_reader_of(result, is_named ? "offline_mode" : "semi_sync_name");
     bool has_replica_plugin = false;
 
-    for (uint32_t r = 0; in.set != NULL && r < in.set->rows_n; r++) {
-        const char *name = db_text(&in, r, "semi_sync_name"), *value = db_text(&in, r, "semi_sync_value");
+    if (in.set == NULL) return false;
+    for (uint32_t i = 0; i < (is_named ? in.set->columns_n : in.set->rows_n); i++) {
+        uint32_t r = is_named ? 0 : i;
+        const char *name = is_named ? in.set->names[i] : db_text(&in, r, "semi_sync_name");
+        const char *column = is_named ? name : "semi_sync_value", *value = db_text(&in, r, column);
         const char *rest = facts_of_source(name);
         facts->mysql.has_master_plugin |= begins(name, "rpl_semi_sync_master_");
         facts->mysql.has_slave_plugin |= begins(name, "rpl_semi_sync_slave_");
@@ -167,14 +198,14 @@ static bool read_semi_sync(const struct db_result *result, struct view_facts *fa
         if (db_is_name(rest, "timeout")) (void)text_to_u64(value, &facts->source_timeout_ms);
         if (db_is_name(rest, "wait_point")) facts->after_sync = db_is_name(value, "AFTER_SYNC");
         if (begins(rest, "wait_no_")) facts->wait_no_replica = facts_is_on(value);
-        if (begins(rest, "wait_for_")) facts->mysql.acks_n = db_read_u32(&in, r, "semi_sync_value");
+        if (begins(rest, "wait_for_")) facts->mysql.acks_n = db_read_u32(&in, r, column);
         if (db_is_name(name, "rpl_semi_sync_slave_enabled") || db_is_name(name, "rpl_semi_sync_replica_enabled")) {
             has_replica_plugin = true;
             facts->replica_enabled = facts_is_on(value);
         }
     }
     facts->mysql.lacks_semi_sync = facts->mysql.acks_n == 0 || !has_replica_plugin;
-    return in.set != NULL;
+    return true;
 }
 
 /* Adds one item of gtid_owned, "uuid:6#12:5#11" or "uuid:tag:6#12": numbers, each with its session. A server takes the

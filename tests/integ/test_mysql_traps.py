@@ -456,3 +456,25 @@ def test_half_a_transaction_of_a_cut_channel_does_not_hold_up_the_whole(scene):
     ring.restart("east")
     ring.take_back("east")
     ring.wait_states({f"{source}-{sink}": "ok" for source, sink in MESH})
+
+
+@pytest.mark.mysql_in_full
+@pytest.mark.also_on_8_0
+def test_probes_name_the_semi_sync_variables_while_their_plugin_is_loaded(trio):
+    replica = set_up(trio, probe="100ms")[2]
+
+    def count(words):
+        return replica.value("IFNULL(SUM(COUNT_STAR), 0) FROM performance_schema.events_statements_summary_by_digest"
+                             f" WHERE DIGEST_TEXT LIKE '%{words}%'")
+
+    named, searched = "AS `offline_mode`", "AS `semi_sync_name`"
+    wait_for("most probes name them", 30, lambda: count(named) > 2 * count(searched))
+    plugin = replica.value("PLUGIN_NAME FROM information_schema.PLUGINS WHERE PLUGIN_NAME REGEXP '_(source|master)$'")
+    searched_n = count(searched)
+    replica.force(f"UNINSTALL PLUGIN {plugin}", logged=False)
+
+    def is_read_again():
+        assert "Unknown system variable" not in trio.group.regent("explain", "shop", check=False)[1]
+        return count(searched) > searched_n + 30
+
+    wait_for("the probes search again", 30, is_read_again)
