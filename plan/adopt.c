@@ -17,11 +17,6 @@
 #include "plan/position.h"
 #include "plan/promoted.h"
 
-static const struct view_facts *facts_of(const struct work *w, uint8_t server)
-{
-    return &evidence_self(w->in->view, server)->facts;
-}
-
 /* MySQL has one set for what a server has replicated and what it wrote, whose numbers never meet. */
 static const char *applied_by(const struct work *w, uint8_t server)
 {

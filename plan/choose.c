@@ -21,11 +21,6 @@
 #include "plan/stopped.h"
 #include "plan/unit.h"
 
-static const struct view_facts *facts_of(const struct work *w, uint8_t server)
-{
-    return &evidence_self(w->in->view, server)->facts;
-}
-
 static bool is_member(const struct work *w, uint8_t server)
 {
     const struct fsm_server *s = &w->cluster->servers[server];

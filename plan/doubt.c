@@ -13,11 +13,6 @@ enum {
     AGENT_AWAY_MS = 15000,  /* Longer than the restart of an agent, or its search for a new leader. */
 };
 
-static const struct view_facts *facts_of(const struct work *w, uint8_t server)
-{
-    return &evidence_self(w->in->view, server)->facts;
-}
-
 bool doubt_awaits_shutdown(const struct fsm_server *server, const struct view_facts *facts)
 {
     return server->relaxed_s != 0 && facts->set && facts->started_s != server->relaxed_s;

@@ -19,11 +19,6 @@
 #include "plan/position.h"
 #include "plan/ring.h"
 
-static const struct view_facts *facts_of(const struct work *w, uint8_t server)
-{
-    return &evidence_self(w->in->view, server)->facts;
-}
-
 /* --- finding --- */
 
 /* A text that cannot be read explains nothing, and neither does one that would split the set beyond its bounds. */

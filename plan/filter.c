@@ -54,7 +54,7 @@ bool filter_list(const struct fsm_cluster *cluster, uint8_t server, const struct
 }
 
 /* Recent facts of the server, if it is the one that was enrolled or is to be; NULL: there are none. */
-static const struct view_facts *facts_of(const struct work *w, uint8_t server)
+static const struct view_facts *best_facts(const struct work *w, uint8_t server)
 {
     const struct view_observation *o = evidence_best(w->cluster, w->in->view, server);
     return o == NULL || evidence_is_foreign(w->cluster, server, &o->facts) ? NULL : &o->facts;
@@ -64,7 +64,7 @@ const char *filter_problem(const struct work *w, uint8_t server)
 {
     char filters[VIEW_FILTERS_SIZE];
     struct text t = TEXT_ON(filters);
-    const struct view_facts *f = facts_of(w, server);
+    const struct view_facts *f = best_facts(w, server);
     if (f == NULL || !filter_list(w->cluster, server, f, &t)) return NULL;
     return "it leaves data out by a replication filter or a skip setting";
 }
@@ -171,7 +171,7 @@ bool filter_set_aside(struct work *w)
 {
     for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
         const struct fsm_server *s = &w->cluster->servers[i];
-        const struct view_facts *f = facts_of(w, i);
+        const struct view_facts *f = best_facts(w, i);
         char filters[VIEW_FILTERS_SIZE];
         struct text t = TEXT_ON(filters);
         if (s->state != SERVER_MEMBER || i == w->cluster->master || f == NULL) continue;

@@ -38,11 +38,6 @@ enum {
     RESTART_MS = 60000,
 };
 
-static const struct view_facts *facts_of(const struct work *w, uint8_t server)
-{
-    return &evidence_self(w->in->view, server)->facts;
-}
-
 static const struct view_channel *feed_of(const struct work *w, uint8_t server)
 {
     if (!fsm_set_has(choose_reached(w), server)) return NULL;

@@ -32,11 +32,6 @@ enum {
     RETURN_MS = 5000, /* First pause between two returns of a declared backup. */
 };
 
-static const struct view_facts *facts_of(const struct work *w, uint8_t server)
-{
-    return &evidence_self(w->in->view, server)->facts;
-}
-
 static bool is_async(const struct work *w)
 {
     return w->cluster->durability == DURABILITY_ASYNC;

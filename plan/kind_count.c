@@ -15,11 +15,6 @@
 
 enum { GIVE_UP_MS = 5000, AGAIN_MS = 1000 };
 
-static const struct view_facts *facts_of(const struct work *w, uint8_t server)
-{
-    return &evidence_self(w->in->view, server)->facts;
-}
-
 /* --- when --- */
 
 static bool may_begin(const struct work *w)

@@ -22,11 +22,6 @@ enum {
     GIVE_UP_MS = 5000, /* Of the plan. */
 };
 
-static const struct view_facts *facts_of(const struct work *w, uint8_t server)
-{
-    return &evidence_self(w->in->view, server)->facts;
-}
-
 bool degrade_awaits_parts(const struct work *w, uint8_t acker)
 {
     const struct view_facts *f = facts_of(w, acker);

@@ -61,11 +61,6 @@ enum {
     SOURCE_AGAIN_MS = 30000, /* where an operator or a tool keeps switching the semi-sync source on. */
 };
 
-static const struct view_facts *facts_of(const struct work *w, uint8_t server)
-{
-    return &evidence_self(w->in->view, server)->facts;
-}
-
 static bool is_ours(const struct work *w, uint8_t server)
 {
     return evidence_reached(w->cluster, w->in->view, server) &&

@@ -59,11 +59,6 @@ bool neutralise_leaves_stopped(const struct fsm_plan *p, uint8_t server)
     return server != p->from ? lacks_master(p) : resumes(p, RESUME_BOTH);
 }
 
-static const struct view_facts *facts_of(const struct work *w, uint8_t server)
-{
-    return &evidence_self(w->in->view, server)->facts;
-}
-
 static bool is_mariadb(const struct work *w)
 {
     return w->cluster->flavour == FLAVOUR_MARIADB;

@@ -32,11 +32,6 @@ enum {
     BACKUP_FIRST_MS = 2000, /* After the enrolment, which may just have restarted the backup's receiver. */
 };
 
-static const struct view_facts *facts_of(const struct work *w, uint8_t server)
-{
-    return &evidence_self(w->in->view, server)->facts;
-}
-
 /* --- when --------------------------------------------------------------------------------------------------------- */
 
 /* True when it receives from the master, applies, and is not far behind: commits may wait once for that lag when

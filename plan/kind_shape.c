@@ -16,11 +16,6 @@
 
 enum { STEP_MS = 4000, RETRY_MS = 10000 };
 
-static const struct view_facts *facts_of(const struct work *w, uint8_t server)
-{
-    return &evidence_self(w->in->view, server)->facts;
-}
-
 /* The source of a replica whose two threads run, and that has no backlog; else FSM_SERVER_NONE. */
 static uint8_t find_source(const struct work *w, uint8_t server)
 {

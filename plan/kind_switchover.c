@@ -35,11 +35,6 @@ enum {
     PATIENCE_MAX_MS = 2500, /* Within the deadlines of the verbs. */
 };
 
-static const struct view_facts *facts_of(const struct work *w, uint8_t server)
-{
-    return &evidence_self(w->in->view, server)->facts;
-}
-
 static bool is_chained(const struct work *w)
 {
     return w->plan->acker != w->plan->from;

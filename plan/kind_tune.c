@@ -20,11 +20,6 @@ enum {
 static const char net_timeout[] = "long-net-timeout", semi_sync[] = "semi-sync-changed", channel[] = "channel-changed";
 static const char guards[] = "procedures-missing", admins[] = "super-read-only-off";
 
-static const struct view_facts *facts_of(const struct work *w, uint8_t server)
-{
-    return &evidence_self(w->in->view, server)->facts;
-}
-
 static const char *find_source_problem(const struct work *w)
 {
     return proof_master_problem(facts_of(w, w->cluster->master), fsm_reign_current(w->cluster)->k);

@@ -20,11 +20,6 @@
 /* A manager that starts measures from then on. So a restart prolongs a window by this time at most. */
 enum { COUNT_MS = 60000 };
 
-static const struct view_facts *facts_of(const struct work *w, uint8_t server)
-{
-    return &evidence_self(w->in->view, server)->facts;
-}
-
 /* --- before the window --- */
 
 /* A6: in maintenance a stray acker is not listed when its former master is promoted again (fsm/strays.c). So it must

@@ -16,11 +16,6 @@ enum {
     FETCH_MAX_MS = 15000, /* For one that is needed as acker. The next plan continues. */
 };
 
-static const struct view_facts *facts_of(const struct work *w, uint8_t server)
-{
-    return &evidence_self(w->in->view, server)->facts;
-}
-
 bool neutralise_awaits_others(const struct work *w)
 {
     for (uint8_t i = 0; work_step_ms(w) < RECEIVE_MS && i < w->cluster->servers_n; i++) {

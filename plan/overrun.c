@@ -12,11 +12,6 @@
 
 enum { EPOCHS_SEEN = 8 }; /* A server reports only its newest reign rows: certainly so many. */
 
-static const struct view_facts *facts_of(const struct work *w, uint8_t server)
-{
-    return &evidence_self(w->in->view, server)->facts;
-}
-
 static bool has_replaced(const struct work *w, const struct fsm_plan *p)
 {
     if (p->token == 0 || p->cluster != w->in->cluster || p->kind != PLAN_FAILOVER) return false;

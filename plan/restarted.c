@@ -24,11 +24,6 @@ enum {
 
 static const char planned[] = "restarted-in-maintenance", returned[] = "back-in-ring";
 
-static const struct view_facts *facts_of(const struct work *w, uint8_t server)
-{
-    return &evidence_self(w->in->view, server)->facts;
-}
-
 static bool is_planned(const struct work *w)
 {
     return fsm_is_in_place(w->cluster) || w->cluster->servers[w->cluster->master].window.phase == WINDOW_RETURNING;

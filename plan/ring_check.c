@@ -43,7 +43,7 @@ static const struct fsm_cluster *cluster_at(const struct checking *c, uint8_t pl
 }
 
 /* NULL: it is not read. */
-static const struct view_facts *facts_of(const struct checking *c, uint8_t cluster, uint8_t server)
+static const struct view_facts *facts_in(const struct checking *c, uint8_t cluster, uint8_t server)
 {
     struct ring_other room;
     const struct work *other = ring_other(c->w, cluster, &room);
@@ -89,7 +89,7 @@ static void check_identity(struct checking *c, uint8_t place)
                other->servers[twin].name, other->name, c->facts->server_id, c->w->cluster->name);
     }
     for (uint8_t s = 0; other->flavour != FLAVOUR_MARIADB && s < other->servers_n; s++) {
-        const struct view_facts *its = facts_of(c, place, s);
+        const struct view_facts *its = facts_in(c, place, s);
         if (its == NULL || !text_equal(its->mysql.uuid, c->facts->mysql.uuid)) continue;
         REPORT(c, RING_REFUSAL, "server_uuid", "%s of %s has the same server_uuid, so their transactions get the same "
                "GTIDs: rebuild it without auto.cnf in its data directory", other->servers[s].name, other->name);
@@ -285,7 +285,7 @@ void ring_check(const struct plan_input *in, void (*each)(void *arg, const struc
     }
     for (c.server = 0; c.server < w.cluster->servers_n; c.server++) {
         if (w.cluster->servers[c.server].state != SERVER_MEMBER) continue;
-        c.facts = facts_of(&c, in->cluster, c.server);
+        c.facts = facts_in(&c, in->cluster, c.server);
         check_server(&c);
     }
 }

@@ -32,11 +32,6 @@ enum {
     UNHEARD_MS = 1000,  /* MySQL's thread that reads acknowledgements looks for new ackers only so often. */
 };
 
-static const struct view_facts *facts_of(const struct work *w, uint8_t server)
-{
-    return &evidence_self(w->in->view, server)->facts;
-}
-
 /* True when it receives from the master and applies: its receiver can be restarted, and the relay log stays. */
 static bool is_receiving(const struct work *w, uint8_t server)
 {

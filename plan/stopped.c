@@ -24,11 +24,6 @@ enum {
     LOST_MS = 30000,   /* From a plan that has lost an acker to the DETACH of that one, at most. */
 };
 
-static const struct view_facts *facts_of(const struct work *w, uint8_t server)
-{
-    return &evidence_self(w->in->view, server)->facts;
-}
-
 /* A restart takes MariaDB's received position, and MySQL's Source_Server_Id. */
 bool stopped_by_restart(enum fsm_flavour flavour, const struct view_channel *channel)
 {

@@ -20,11 +20,6 @@
 #include "plan/switchover.h"
 #include "plan/verify.h"
 
-static const struct view_facts *facts_of(const struct work *w, uint8_t server)
-{
-    return &evidence_self(w->in->view, server)->facts;
-}
-
 /* Why 'server' would not get the master's last writes. */
 static const char *channel_problem(const struct work *w, uint8_t server)
 {

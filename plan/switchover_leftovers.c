@@ -5,11 +5,6 @@
 #include "plan/position.h"
 #include "plan/switchover.h"
 
-static const struct view_facts *facts_of(const struct work *w, uint8_t server)
-{
-    return &evidence_self(w->in->view, server)->facts;
-}
-
 /* work_demotion(), for a server that is read, and has no channel. */
 static const struct fsm_plan *find_unfinished_demotion(const struct work *w, uint8_t server)
 {

@@ -12,7 +12,7 @@ static struct traffic_verdict verdict(enum traffic_answer answer, const char *wh
 }
 
 /* The newest facts; NULL: no manager that this one hears has read the server lately. */
-static const struct view_facts *facts_of(const struct traffic_question *q, uint8_t server)
+static const struct view_facts *facts_in(const struct traffic_question *q, uint8_t server)
 {
     const struct view_observation *o = q->view != NULL ? evidence_asked_last(q->cluster, q->view, server) : NULL;
     return o != NULL ? &o->facts : NULL;
@@ -20,7 +20,7 @@ static const struct view_facts *facts_of(const struct traffic_question *q, uint8
 
 static bool is_unreached(const struct traffic_question *q, uint8_t server)
 {
-    return q->view != NULL && evidence_fails(q->cluster, evidence_self(q->view, server)) && facts_of(q, server) == NULL;
+    return q->view != NULL && evidence_fails(q->cluster, evidence_self(q->view, server)) && facts_in(q, server) == NULL;
 }
 
 static bool is_offline(const struct traffic_question *q)
@@ -50,7 +50,7 @@ static uint8_t find_master(const struct traffic_question *q)
 /* True when the server is open in a reign that this manager has not heard of. */
 static bool has_newer_reign(const struct traffic_question *q, uint8_t server)
 {
-    const struct view_facts *f = facts_of(q, server);
+    const struct view_facts *f = facts_in(q, server);
     uint64_t epoch = 0;
     if (f == NULL || f->read_only) return false;
     for (const char *p = f->reigns; *p >= '0' && *p <= '9'; p++) epoch = epoch * 10 + (uint64_t)(*p - '0');
@@ -70,7 +70,7 @@ static struct traffic_verdict judge_unreached_master(const struct traffic_questi
 {
     bool has_witness = false;
     for (uint8_t i = 0; i < q->cluster->servers_n; i++) {
-        const struct view_facts *f = facts_of(q, i);
+        const struct view_facts *f = facts_in(q, i);
         const struct view_channel *channel = f != NULL ? evidence_channel_from(q->cluster, f, q->server) : NULL;
         if (channel != NULL && channel->io == VIEW_IO_YES) return verdict(TRAFFIC_YES, "master");
         has_witness |= channel != NULL;
@@ -82,7 +82,7 @@ static struct traffic_verdict judge_unreached_master(const struct traffic_questi
 
 static struct traffic_verdict judge_primary(const struct traffic_question *q)
 {
-    const struct view_facts *f = facts_of(q, q->server);
+    const struct view_facts *f = facts_in(q, q->server);
     if (q->server != find_master(q)) {
         return has_newer_reign(q, q->server) ? verdict(TRAFFIC_UNSURE, "it may be a master that this manager has not "
                                                                        "heard of")
@@ -127,7 +127,7 @@ static struct traffic_verdict judge_replication(const struct traffic_question *q
 
 static struct traffic_verdict judge_health(const struct traffic_question *q)
 {
-    if (facts_of(q, q->server) != NULL) return verdict(TRAFFIC_YES, "it answers");
+    if (facts_in(q, q->server) != NULL) return verdict(TRAFFIC_YES, "it answers");
     if (is_unreached(q, q->server)) return verdict(TRAFFIC_NO, "it does not answer this manager");
     return verdict(TRAFFIC_UNSURE, "this manager cannot read it");
 }
@@ -135,7 +135,7 @@ static struct traffic_verdict judge_health(const struct traffic_question *q)
 static struct traffic_verdict judge_replica(const struct traffic_question *q)
 {
     const struct fsm_server *s = &q->cluster->servers[q->server];
-    const struct view_facts *f = facts_of(q, q->server);
+    const struct view_facts *f = facts_in(q, q->server);
     if (q->server == find_master(q)) return verdict(TRAFFIC_NO, "master");
     if (s->state != SERVER_MEMBER) return verdict(TRAFFIC_NO, fsm_server_state_name(s->state));
     if (s->leaving != 0) return verdict(TRAFFIC_NO, "it is being removed");
@@ -188,7 +188,7 @@ static bool is_taking_over(const struct traffic_question *q)
 {
     const struct fsm_plan *plan = q->cluster->plan != 0 ? fsm_plan_find(q->state, q->cluster->plan) : NULL;
     if (plan == NULL || plan->kind != PLAN_SWITCHOVER || plan->to != q->server) return false;
-    return q->server == q->cluster->master && facts_of(q, q->server) != NULL && facts_of(q, q->server)->read_only;
+    return q->server == q->cluster->master && facts_in(q, q->server) != NULL && facts_in(q, q->server)->read_only;
 }
 
 struct traffic_verdict traffic_judge_holding(const struct traffic_question *q)

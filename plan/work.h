@@ -2,6 +2,7 @@
 #ifndef REGENT_PLAN_WORK_H
 #define REGENT_PLAN_WORK_H
 
+#include "plan/evidence.h"
 #include "plan/plan.h"
 
 struct work {
@@ -26,6 +27,12 @@ enum {
         struct text why_ = TEXT_ON((w)->update->why);                                                                 \
         text_addf(&why_, __VA_ARGS__);                                                                                \
     } while (0)
+
+/* From this manager's last complete probe of 'server', however old. */
+static inline const struct view_facts *facts_of(const struct work *w, uint8_t server)
+{
+    return &evidence_self(w->in->view, server)->facts;
+}
 
 /* The outcome of 'kind' on 'server' under the running plan's current step, or NULL: nothing is known of it. */
 const struct verb_outcome *work_outcome(const struct work *w, uint8_t server, enum verb_kind kind);

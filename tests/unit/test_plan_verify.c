@@ -60,7 +60,7 @@ static enum fsm_code ask(const struct fsm_cmd_verify *verify)
 #define ASK(...) ask(&(struct fsm_cmd_verify){__VA_ARGS__})
 #define CURRENT .id = shop->verify.id, .epoch = shop->epoch
 
-static struct view_facts *facts_of(uint8_t server)
+static struct view_facts *facts_at(uint8_t server)
 {
     return &w->view->managers[w->view->self].servers[server].facts;
 }
@@ -124,7 +124,7 @@ static void servers_that_are_left_out_or_not_repaired(void **state)
     (void)state;
     shop->verify_spec.policy = REMEDY_REPAIR;
     assert_null(verify_repair_problem(&in, DB3));
-    facts_of(DB1)->read_only = true;
+    facts_at(DB1)->read_only = true;
     assert_string_equal(verify_repair_problem(&in, DB3), "its master is not open");
     shop->servers[DB3].state = SERVER_QUARANTINED;
     assert_non_null(strstr(verify_repair_problem(&in, DB3), "quarantined"));
@@ -132,11 +132,11 @@ static void servers_that_are_left_out_or_not_repaired(void **state)
     shop->servers[DB3].state = SERVER_MEMBER;
     shop->paused = true;
     assert_non_null(strstr(verify_repair_problem(&in, DB3), "paused"));
-    (void)TEXT_COPY(facts_of(DB3)->filters, "replicate_do_db=x");
+    (void)TEXT_COPY(facts_at(DB3)->filters, "replicate_do_db=x");
     assert_non_null(strstr(verify_problem(&in, DB3), "filter"));
-    facts_of(DB3)->outside_n = 1;
+    facts_at(DB3)->outside_n = 1;
     assert_non_null(strstr(verify_problem(&in, DB3), "outside"));
-    (void)TEXT_COPY(facts_of(DB3)->identity, "another");
+    (void)TEXT_COPY(facts_at(DB3)->identity, "another");
     assert_non_null(strstr(verify_problem(&in, DB3), "not the server"));
 }
 
@@ -163,7 +163,7 @@ static void a_backup_that_differs_gives_way_to_a_replica_that_is_near(void **sta
     shop->servers[DB2].difference.is_found = shop->servers[DB3].difference.is_found = true;
     assert_int_equal(choose_candidate(&work, DB2, all), DB4);
     assert_int_equal(choose_candidate(&work, DB2, FSM_BIT(DB2) | FSM_BIT(DB3)), DB2);
-    (void)TEXT_COPY(facts_of(DB2)->channels[0].received, "0-1-99999");
+    (void)TEXT_COPY(facts_at(DB2)->channels[0].received, "0-1-99999");
     assert_int_equal(choose_candidate(&work, DB2, all), DB2);
 }
 
