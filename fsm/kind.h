@@ -48,6 +48,8 @@ struct fsm_kind {
     uint8_t servers;  /* enum fsm_plan_server: those that it has, out of the command that begins it. */
     bool has_epoch;   /* It begins a reign, and so takes an epoch of its own. */
     bool moves_mode;  /* It opens a server for writes, or closes it. */
+    /* It may leave a receiver stopped when it fails: a plan FOLLOW starts that one again. */
+    bool stops_receivers;
     const struct fsm_kind_step *steps; /* In the order in which the plan walks through them. */
     uint8_t steps_n;
 

@@ -100,6 +100,7 @@ static const struct fsm_kind_step steps[] = {
 const struct fsm_kind fsm_kind_adopt = {
     .version = 2,
     .locks = FSM_LOCK_REIGN,
+    .stops_receivers = true,
     .servers = FSM_PLAN_FROM | FSM_PLAN_TO,
     .has_epoch = true,
     .moves_mode = true,

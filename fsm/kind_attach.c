@@ -85,6 +85,7 @@ static const struct fsm_kind_step steps[] = {
 const struct fsm_kind fsm_kind_attach = {
     .version = 2,
     .locks = FSM_LOCK_CHANNEL,
+    .stops_receivers = true,
     .servers = FSM_PLAN_TO | FSM_PLAN_ACKER,
     .steps = steps,
     .steps_n = ARRAY_LEN(steps),

@@ -443,6 +443,7 @@ static const char *invariant(const struct fsm_cluster *cluster, const struct fsm
 const struct fsm_kind fsm_kind_failover = {
     .version = 1,
     .locks = FSM_LOCK_REIGN,
+    .stops_receivers = true,
     .servers = FSM_PLAN_FROM | FSM_PLAN_TO | FSM_PLAN_ACKER,
     .has_epoch = true,
     .moves_mode = true,

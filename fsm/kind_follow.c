@@ -86,6 +86,7 @@ static const struct fsm_kind_step steps[] = {{STEP_REPOINT, NULL, check_repoint,
 const struct fsm_kind fsm_kind_follow = {
     .version = 1,
     .locks = FSM_LOCK_CHANNEL,
+    .stops_receivers = true,
     .servers = FSM_PLAN_FROM | FSM_PLAN_TO | FSM_PLAN_ACKER,
     .steps = steps,
     .steps_n = ARRAY_LEN(steps),

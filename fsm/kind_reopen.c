@@ -121,6 +121,7 @@ static const struct fsm_kind_step steps[] = {
 const struct fsm_kind fsm_kind_reopen = {
     .version = 2,
     .locks = FSM_LOCK_REIGN,
+    .stops_receivers = true,
     .servers = FSM_PLAN_FROM | FSM_PLAN_TO | FSM_PLAN_ACKER | FSM_PLAN_PARTNERS,
     .moves_mode = true,
     .steps = steps,

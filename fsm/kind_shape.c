@@ -37,6 +37,7 @@ static const struct fsm_kind_step steps[] = {{.step = STEP_REVOKE}, {.step = STE
 const struct fsm_kind fsm_kind_shape = {
     .version = 2,
     .locks = FSM_LOCK_CHANNEL,
+    .stops_receivers = true,
     .servers = FSM_PLAN_FROM | FSM_PLAN_TO,
     .steps = steps,
     .steps_n = ARRAY_LEN(steps),

@@ -182,6 +182,7 @@ static const char *invariant(const struct fsm_cluster *cluster, const struct fsm
 const struct fsm_kind fsm_kind_switchover = {
     .version = 2,
     .locks = FSM_LOCK_REIGN | FSM_LOCK_CHANNEL,
+    .stops_receivers = true,
     .servers = FSM_PLAN_FROM | FSM_PLAN_TO | FSM_PLAN_ACKER | FSM_PLAN_PARTNERS,
     .has_epoch = true,
     .moves_mode = true,

@@ -151,3 +151,23 @@ void diagnosis_change(const struct fsm_cluster *cluster, const struct view *view
                      "still hears the master", evidence_majority(view), view->managers_n, cluster->timeout_ms);
     }
 }
+
+const char *diagnosis_name(enum diagnosis_row row)
+{
+    static const char *const names[] = {
+#define X(id, name, acts, text) #name,
+        DIAGNOSIS_ROWS(X)
+#undef X
+    };
+    return (size_t)row < ARRAY_LEN(names) ? names[row] : "?";
+}
+
+const char *diagnosis_text(enum diagnosis_row row)
+{
+    static const char *const texts[] = {
+#define X(id, name, acts, text) text,
+        DIAGNOSIS_ROWS(X)
+#undef X
+    };
+    return (size_t)row < ARRAY_LEN(texts) ? texts[row] : "?";
+}

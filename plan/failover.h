@@ -25,8 +25,6 @@ void failover_repoint_end(struct work *w);
 /* --- waiting (failover_wait.c) --- */
 /* True when the leader has had no answer from 'server' for a while. */
 bool failover_is_lost(const struct work *w, uint8_t server, int64_t after_ms);
-/* The last error of 'kind' on 'server', or "no answer yet". */
-const char *failover_error(const struct work *w, uint8_t server, enum verb_kind kind);
 /* True while the candidate executes transactions, however long the last one takes. */
 bool failover_is_moving(const struct work *w);
 /* True while the applier of 'server' runs and has more to execute, and for some seconds after its last transaction. */
@@ -36,8 +34,6 @@ bool failover_is_busy(const struct work *w, uint8_t server);
 bool failover_is_refused(const struct work *w, uint8_t server, enum verb_kind kind);
 /* When the candidate is lost, or keeps refusing the verb: proposes to end the plan, and returns true. */
 bool failover_fail_if_stuck(struct work *w, enum verb_kind kind);
-/* Says what the step waits for. */
-void failover_wait_for(struct work *w, uint8_t server, enum verb_kind kind);
 
 /* --- the acker (failover_establish.c) --- */
 /* Makes 'step', which ends REVOKE, a short cut (fsm/kind.h) if that is possible. */

@@ -26,25 +26,6 @@ bool collect_awaits(const struct fsm_state *state, const struct fsm_cluster *fro
     return source == plan->from || !position_contains(from->flavour, plan->target, plan->found[source].received);
 }
 
-bool collect_is_possible(const struct work *w, struct text *t)
-{
-    const struct fsm_state *state = w->in->state;
-    uint32_t master_id = w->cluster->servers[w->cluster->master].server_id;
-    for (uint8_t c = 0; c < FSM_RING_PLACES; c++) {
-        const struct fsm_cluster *to = &state->clusters[c];
-        for (const struct fsm_channel *ch = to->channels; ch < to->channels + to->channels_n; ch++) {
-            if (ch->source.server_id != master_id || !text_equal(ch->source.cluster, w->cluster->name)) continue;
-            if (ring_master(w, c) != NULL && !to->paused) continue;
-            text_addf(
-                t, "%s may have transactions that only %s had (channel %s): %s it, or regent failover %s --accept-loss",
-                to->name, work_name(w, w->cluster->master), ch->spec.name, to->paused ? "resume" : "bring back",
-                w->cluster->name);
-            return false;
-        }
-    }
-    return true;
-}
-
 /* The first reader that the failover waits for, or that has more of this cluster than the target. */
 struct reader {
     uint8_t cluster;
@@ -99,7 +80,7 @@ static const char *fetch(struct work *w, const struct reader *r)
     }
     if (work_is_done(w, to, VERB_DRAIN) || work_outcome(w, to, VERB_UNLINK) != NULL) {
         (void)ask(w, VERB_UNLINK);
-        return failover_error(w, to, VERB_UNLINK);
+        return work_error(w, to, VERB_UNLINK);
     }
     if (work_is_done(w, to, VERB_LINK) || work_outcome(w, to, VERB_DRAIN) != NULL) {
         const struct view_channel *link = view_find_link(&evidence_self(w->in->view, to)->facts, VIEW_TAIL_LINK);
@@ -109,7 +90,7 @@ static const char *fetch(struct work *w, const struct reader *r)
     struct verb *v = ask(w, VERB_LINK);
     ring_source(w, v, r->cluster, gateway->master);
     if (v != NULL) (void)TEXT_COPY(v->until, wanted);
-    return failover_error(w, to, VERB_LINK);
+    return work_error(w, to, VERB_LINK);
 }
 
 static bool is_accepted(const struct work *w)
@@ -133,7 +114,7 @@ static bool finish(struct work *w)
     bool has_link = view_find_link(&seen->facts, VIEW_TAIL_LINK) != NULL && work_outcome(w, to, VERB_PROMOTE) == NULL;
     if (!is_begun && !has_link) return false;
     (void)ask(w, VERB_UNLINK);
-    if (!failover_fail_if_stuck(w, VERB_UNLINK)) failover_wait_for(w, to, VERB_UNLINK);
+    if (!failover_fail_if_stuck(w, VERB_UNLINK)) work_wait_for(w, to, VERB_UNLINK);
     return true;
 }
 

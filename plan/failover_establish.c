@@ -69,7 +69,7 @@ static bool is_promoted(struct work *w)
         v->ends_dumps = has_stopped_followers(w);
     }
     if (work_is_done(w, to, VERB_PROMOTE)) return true;
-    if (!failover_fail_if_stuck(w, VERB_PROMOTE)) failover_wait_for(w, to, VERB_PROMOTE);
+    if (!failover_fail_if_stuck(w, VERB_PROMOTE)) work_wait_for(w, to, VERB_PROMOTE);
     return false;
 }
 
@@ -204,7 +204,7 @@ bool failover_replace_acker(struct work *w)
     else MARK(acker_replaced);
     if (next != FSM_SERVER_NONE) step->started_s[next] = evidence_self(w->in->view, next)->facts.started_s;
     struct text t = TEXT_ON(step->evidence);
-    text_addf(&t, "%s did not attach: %s\n", work_name(w, acker), failover_error(w, acker, VERB_FOLLOW));
+    text_addf(&t, "%s did not attach: %s\n", work_name(w, acker), work_error(w, acker, VERB_FOLLOW));
     WORK_WHY(w, "%s does not attach to %s; %s is tried", work_name(w, acker), work_name(w, w->plan->to),
              work_name(w, next));
     return true;
@@ -326,7 +326,7 @@ static bool fail_unfollowed(struct work *w)
     uint8_t acker = awaited_acker(w);
     struct text reason = work_fail(w);
     text_addf(&reason, "no acker attaches to %s, so another candidate is tried: check the network to it (%s: %s)",
-              work_name(w, w->plan->to), work_name(w, acker), failover_error(w, acker, VERB_FOLLOW));
+              work_name(w, w->plan->to), work_name(w, acker), work_error(w, acker, VERB_FOLLOW));
     return true;
 }
 
@@ -334,7 +334,7 @@ static bool fail_unfollowed(struct work *w)
 static void wait_for_acker(struct work *w, enum verb_kind kind)
 {
     uint8_t to = w->plan->to, acker = awaited_acker(w);
-    failover_wait_for(w, to, kind);
+    work_wait_for(w, to, kind);
     const struct verb_outcome *o = work_outcome(w, acker, VERB_FOLLOW);
     if (o == NULL) return;
     if (o->error[0] == '\0') {

@@ -43,14 +43,14 @@ static bool fail_idle(struct work *w, enum verb_kind kind)
         struct text reason = work_fail(w);
         text_addf(&reason, "%s has applied nothing for %d s; %s has executed all of it and is tried next: %s",
                   work_name(w, w->plan->to), IDLE_MS / 1000, work_name(w, i),
-                  failover_error(w, w->plan->to, kind));
+                  work_error(w, w->plan->to, kind));
         return true;
     }
     if (!is_master_back(w)) return false;
     MARK(apply_master_is_back);
     struct text reason = work_fail(w);
     text_addf(&reason, "%s has applied nothing for %d s, and %s is back: %s", work_name(w, w->plan->to), IDLE_MS / 1000,
-              work_name(w, w->plan->from), failover_error(w, w->plan->to, kind));
+              work_name(w, w->plan->from), work_error(w, w->plan->to, kind));
     return true;
 }
 
@@ -65,7 +65,7 @@ static void describe_applying(struct work *w)
         return;
     }
     WORK_WHY(w, "apply: %s executes nothing at the moment: %s; executed %s of %s", work_name(w, to),
-             failover_error(w, to, VERB_APPLY), POSITION_PAIR(f->executed, w->plan->found[to].received));
+             work_error(w, to, VERB_APPLY), POSITION_PAIR(f->executed, w->plan->found[to].received));
 }
 
 void failover_apply(struct work *w)
@@ -89,7 +89,7 @@ static bool has_hung_up(struct work *w)
     const struct verb_outcome *o = work_outcome(w, to, VERB_REVOKE);
     /* It never connected, so its received position is gone; what it had received is executed (APPLY). */
     if (o != NULL && (o->state == VERB_STATE_DONE || o->forgotten)) return true;
-    failover_wait_for(w, to, VERB_REVOKE);
+    work_wait_for(w, to, VERB_REVOKE);
     return false;
 }
 
@@ -102,7 +102,7 @@ static void leave_holder(struct work *w)
         bool is_purged = failover_is_refused(w, w->plan->to, VERB_CATCH_UP);
         text_addf(&reason, "%s cannot fetch what only %s has: %s (%s)", work_name(w, w->plan->to),
                   work_name(w, holder), is_purged ? "its binary logs are purged" : "bring it back",
-                  failover_error(w, w->plan->to, VERB_CATCH_UP));
+                  work_error(w, w->plan->to, VERB_CATCH_UP));
         return;
     }
     if (!has_hung_up(w)) return;
@@ -182,6 +182,6 @@ void failover_catch_up(struct work *w)
     work_source(w, v, w->plan->holder);
     work_target(v, w->plan->target);
     if (failover_is_lost(w, to, FAILOVER_LOST_MS)) (void)failover_fail_if_stuck(w, VERB_CATCH_UP);
-    else if (failover_is_moving(w) || !awaits_holder(w)) failover_wait_for(w, to, VERB_CATCH_UP);
+    else if (failover_is_moving(w) || !awaits_holder(w)) work_wait_for(w, to, VERB_CATCH_UP);
     else WORK_WHY(w, "catch up: %s still executes what %s needs", work_name(w, w->plan->holder), work_name(w, to));
 }

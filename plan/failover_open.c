@@ -29,7 +29,7 @@ static bool fail_opening(struct work *w)
         text_addf(&reason, "the candidate %s is gone at step open: bring it back", work_name(w, to));
     } else {
         MARK(opening_given_up);
-        text_addf(&reason, "%s does not open: %s", work_name(w, to), failover_error(w, to, VERB_OPEN));
+        text_addf(&reason, "%s does not open: %s", work_name(w, to), work_error(w, to, VERB_OPEN));
     }
     return true;
 }
@@ -61,7 +61,7 @@ static bool is_closing_again(struct work *w)
     MARK(open_closes_again);
     (void)work_ask(w, from, VERB_CLOSE);
     WORK_WHY(w, "open: %s must be closed before %s opens (%s)", work_name(w, from), work_name(w, w->plan->to),
-             failover_error(w, from, VERB_CLOSE));
+             work_error(w, from, VERB_CLOSE));
     return true;
 }
 
@@ -86,5 +86,5 @@ void failover_open(struct work *w)
     }
     if (failover_fail_restarted(w) || replace_before_opening(w) || fail_opening(w) || is_closing_again(w)) return;
     failover_ask_open(w);
-    failover_wait_for(w, to, VERB_OPEN);
+    work_wait_for(w, to, VERB_OPEN);
 }

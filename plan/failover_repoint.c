@@ -81,7 +81,7 @@ static void add_later(const struct work *w, fsm_set later, struct text *t)
         }
         text_addf(t, "%s does not follow %s yet, and is repointed as soon as it can: %s\n", work_name(w, i),
                   work_name(w, w->plan->to),
-                  failover_is_applying(w, i) ? "it still applies what it received" : failover_error(w, i, VERB_FOLLOW));
+                  failover_is_applying(w, i) ? "it still applies what it received" : work_error(w, i, VERB_FOLLOW));
     }
 }
 

@@ -16,12 +16,6 @@ bool failover_is_lost(const struct work *w, uint8_t server, int64_t after_ms)
     return evidence_fails(w->cluster, o) && o->failing_ms >= after_ms && work_step_ms(w) >= after_ms;
 }
 
-const char *failover_error(const struct work *w, uint8_t server, enum verb_kind kind)
-{
-    const struct verb_outcome *o = work_outcome(w, server, kind);
-    return o != NULL && o->error[0] != '\0' ? o->error : "no answer yet";
-}
-
 /* True while the candidate executes transactions, however long the last one takes. */
 bool failover_is_moving(const struct work *w)
 {
@@ -64,10 +58,4 @@ bool failover_fail_if_stuck(struct work *w, enum verb_kind kind)
     text_addf(&reason, "the candidate %s is lost at step %s: bring it back", work_name(w, to),
               fsm_step_name(w->plan->step));
     return true;
-}
-
-void failover_wait_for(struct work *w, uint8_t server, enum verb_kind kind)
-{
-    WORK_WHY(w, "%s: %s on %s (%s)", fsm_step_name(w->plan->step), verb_name(kind), work_name(w, server),
-             failover_error(w, server, kind));
 }

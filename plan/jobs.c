@@ -77,14 +77,6 @@ struct fsm_cmd_job *jobs_propose(struct work *w, uint8_t server, enum fsm_job_ac
     return c;
 }
 
-bool jobs_hold(const struct plan_input *input, uint8_t server)
-{
-    const struct fsm_job *job = &input->state->clusters[input->cluster].servers[server].job;
-    const struct host_view *host = input->hosts[server];
-    if (!fsm_job_runs(job) || job->step != JOB_STEP_FOLLOW) return fsm_job_holds(job);
-    return host == NULL || host->report.token != job->token || host->report.state != PLAN_STATE_FINISHED;
-}
-
 bool jobs_retries(const struct fsm_server *server)
 {
     const struct fsm_job *job = &server->job;

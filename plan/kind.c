@@ -42,15 +42,3 @@ bool plan_kind_begin(struct work *w)
     }
     return false;
 }
-
-fsm_set plan_kind_servers(const struct fsm_cluster *cluster, const struct fsm_plan *plan)
-{
-    (void)cluster;
-    return fsm_set_one(plan->to) | fsm_plan_ackers(plan) | fsm_set_one(plan->holder);
-}
-
-fsm_set plan_kind_from(const struct fsm_cluster *cluster, const struct fsm_plan *plan)
-{
-    (void)cluster;
-    return fsm_set_one(plan->from);
-}

@@ -13,18 +13,12 @@ struct plan_kind {
     fsm_set (*servers)(const struct fsm_cluster *cluster, const struct fsm_plan *plan);
     /* Servers of which one must acknowledge before the plan continues. NULL: none. */
     fsm_set (*ackers)(const struct fsm_cluster *cluster, const struct fsm_plan *plan);
-    /* It may leave a receiver stopped when it fails: a plan FOLLOW starts that one again. */
-    bool stops_receivers;
 };
 
 /* NULL: this version does not know the kind. */
 const struct plan_kind *plan_kind_find(enum fsm_plan_kind kind);
 /* Begins the most urgent plan that an enrolled cluster needs while its master works. True when it proposed. */
 bool plan_kind_begin(struct work *w);
-
-/* For plan_kind.servers: the plan's master, acker and holder; or the one server that it works on. */
-fsm_set plan_kind_servers(const struct fsm_cluster *cluster, const struct fsm_plan *plan);
-fsm_set plan_kind_from(const struct fsm_cluster *cluster, const struct fsm_plan *plan);
 
 extern const struct plan_kind plan_kind_reopen, plan_kind_adopt, plan_kind_count, plan_kind_link, plan_kind_discard;
 extern const struct plan_kind plan_kind_enrol, plan_kind_failover, plan_kind_close, plan_kind_follow,

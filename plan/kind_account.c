@@ -94,4 +94,4 @@ static void step(struct work *w)
     else repoint(w);
 }
 
-const struct plan_kind plan_kind_account = {.step = step, .servers = plan_kind_from, .stops_receivers = true};
+const struct plan_kind plan_kind_account = {.step = step, .servers = plan_kind_from};

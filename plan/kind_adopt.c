@@ -158,4 +158,4 @@ static void step(struct work *w)
     else clear(w);
 }
 
-const struct plan_kind plan_kind_adopt = {.step = step, .servers = plan_kind_servers, .stops_receivers = true};
+const struct plan_kind plan_kind_adopt = {.step = step, .servers = plan_kind_servers};

@@ -338,4 +338,4 @@ static void step(struct work *w)
     else establish(w);
 }
 
-const struct plan_kind plan_kind_attach = {.step = step, .servers = plan_kind_servers, .stops_receivers = true};
+const struct plan_kind plan_kind_attach = {.step = step, .servers = plan_kind_servers};

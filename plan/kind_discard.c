@@ -145,4 +145,4 @@ static void step(struct work *w)
     }
 }
 
-const struct plan_kind plan_kind_discard = {.step = step, .servers = plan_kind_from, .stops_receivers = true};
+const struct plan_kind plan_kind_discard = {.step = step, .servers = plan_kind_from};

@@ -167,5 +167,5 @@ static fsm_set ackers(const struct fsm_cluster *cluster, const struct fsm_plan *
 }
 
 const struct plan_kind plan_kind_failover = {
-    .step = step, .servers = servers, .ackers = ackers, .stops_receivers = true,
+    .step = step, .servers = servers, .ackers = ackers,
 };

@@ -698,4 +698,4 @@ static void step(struct work *w)
     if (!yield_to_degrade(w) && !stall_step(w)) follow(w);
 }
 
-const struct plan_kind plan_kind_follow = {.step = step, .servers = plan_kind_from, .stops_receivers = true};
+const struct plan_kind plan_kind_follow = {.step = step, .servers = plan_kind_from};

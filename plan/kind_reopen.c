@@ -35,7 +35,7 @@ static void wait_for(struct work *w, uint8_t server, const char *what)
 static bool await(struct work *w, uint8_t server, enum verb_kind kind)
 {
     if (work_is_done(w, server, kind)) return true;
-    wait_for(w, server, failover_error(w, server, kind));
+    wait_for(w, server, work_error(w, server, kind));
     return false;
 }
 
@@ -195,4 +195,4 @@ static void step(struct work *w)
     else open_master(w);
 }
 
-const struct plan_kind plan_kind_reopen = {.step = step, .servers = plan_kind_servers, .stops_receivers = true};
+const struct plan_kind plan_kind_reopen = {.step = step, .servers = plan_kind_servers};

@@ -366,4 +366,4 @@ static fsm_set servers(const struct fsm_cluster *cluster, const struct fsm_plan 
     return fsm_set_one(cluster->master);
 }
 
-const struct plan_kind plan_kind_switchover = {.step = step, .servers = servers, .stops_receivers = true};
+const struct plan_kind plan_kind_switchover = {.step = step, .servers = servers};

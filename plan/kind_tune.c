@@ -148,4 +148,4 @@ static void step(struct work *w)
     if (is_channel) work_target(v, facts_of(w, w->cluster->master)->binlog);
 }
 
-const struct plan_kind plan_kind_tune = {.step = step, .servers = plan_kind_from, .stops_receivers = true};
+const struct plan_kind plan_kind_tune = {.step = step, .servers = plan_kind_from};

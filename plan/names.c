@@ -1,5 +1,4 @@
-/* Names and texts of the enums of plan/, each from its one list. PURE. */
-#include "plan/diagnose.h"
+/* Names and texts of the enums of views and verbs, each from its one list. PURE. */
 #include "plan/verb.h"
 
 const char *view_outcome_text(enum view_outcome outcome)
@@ -10,26 +9,6 @@ const char *view_outcome_text(enum view_outcome outcome)
 #undef X
     };
     return (size_t)outcome < ARRAY_LEN(texts) ? texts[outcome] : "?";
-}
-
-const char *diagnosis_name(enum diagnosis_row row)
-{
-    static const char *const names[] = {
-#define X(id, name, acts, text) #name,
-        DIAGNOSIS_ROWS(X)
-#undef X
-    };
-    return (size_t)row < ARRAY_LEN(names) ? names[row] : "?";
-}
-
-const char *diagnosis_text(enum diagnosis_row row)
-{
-    static const char *const texts[] = {
-#define X(id, name, acts, text) text,
-        DIAGNOSIS_ROWS(X)
-#undef X
-    };
-    return (size_t)row < ARRAY_LEN(texts) ? texts[row] : "?";
 }
 
 const char *verb_name(enum verb_kind kind)

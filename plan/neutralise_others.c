@@ -8,6 +8,7 @@
 #include "plan/neutralise.h"
 #include "plan/position.h"
 #include "plan/repair.h"
+#include "plan/restarted.h"
 #include "plan/stopped.h"
 
 enum {
@@ -60,7 +61,7 @@ static bool may_fetch(const struct work *w, uint8_t server)
     if (server == w->cluster->master || choose_was_promoted(w, server) || !f->read_only) return false;
     if (f->channels_n != 1 || f->channels[0].delay_s > 0 || f->channels[0].sql_errno != 0) return false;
     if (stopped_by_hand(w, server)) return false;
-    if (reopen_has_forgotten(w, server)) return false; /* S5: its relay log may go further than it says. */
+    if (restarted_has_forgotten(w, server)) return false; /* S5: its relay log may go further than it says. */
     return position_contains(FLAVOUR_MARIADB, facts_of(w, w->plan->from)->executed, choose_received(w, server));
 }
 

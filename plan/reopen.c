@@ -16,19 +16,13 @@
 #include "plan/doubt.h"
 #include "plan/evidence.h"
 #include "plan/position.h"
+#include "plan/restarted.h"
 #include "plan/work.h"
-
-bool reopen_has_forgotten(const struct work *w, uint8_t server)
-{
-    const struct view_facts *f = &evidence_self(w->in->view, server)->facts;
-    const struct view_channel *ch = f->channels_n > 0 ? &f->channels[0] : NULL;
-    return ch != NULL && ch->io == VIEW_IO_NO && ch->received[0] == '\0' && f->executed[0] != '\0';
-}
 
 static bool can_anybody(const struct work *w)
 {
     for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
-        if (choose_problem(w, i) == NULL && !reopen_has_forgotten(w, i)) return true;
+        if (choose_problem(w, i) == NULL && !restarted_has_forgotten(w, i)) return true;
     }
     return false;
 }

@@ -256,3 +256,10 @@ void restarted_report(const struct fsm_state *state, uint8_t cluster, const stru
     else text_add(t, "; Regent opens it again, or replaces it if that fails or it keeps restarting");
     if (obstacle != NULL) stopped_add_needed(&w, t);
 }
+
+bool restarted_has_forgotten(const struct work *w, uint8_t server)
+{
+    const struct view_facts *f = &evidence_self(w->in->view, server)->facts;
+    const struct view_channel *ch = f->channels_n > 0 ? &f->channels[0] : NULL;
+    return ch != NULL && ch->io == VIEW_IO_NO && ch->received[0] == '\0' && f->executed[0] != '\0';
+}

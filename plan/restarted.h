@@ -27,4 +27,8 @@ fsm_set restarted_ahead(const struct work *w);
 /* Appends whether a restarted master is opened again, or why not. */
 void restarted_report(const struct fsm_state *state, uint8_t cluster, const struct view *view, struct text *t);
 
+/* True when 'server' was restarted and no receiver started since: REVOKE on it would prove nothing
+ * (mysql/verbs/receive.c). */
+bool restarted_has_forgotten(const struct work *w, uint8_t server);
+
 #endif

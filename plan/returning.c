@@ -444,3 +444,11 @@ bool returning_admit_rebuilt(struct work *w)
     }
     return false;
 }
+
+bool jobs_hold(const struct plan_input *input, uint8_t server)
+{
+    const struct fsm_job *job = &input->state->clusters[input->cluster].servers[server].job;
+    const struct host_view *host = input->hosts[server];
+    if (!fsm_job_runs(job) || job->step != JOB_STEP_FOLLOW) return fsm_job_holds(job);
+    return host == NULL || host->report.token != job->token || host->report.state != PLAN_STATE_FINISHED;
+}

@@ -41,6 +41,8 @@ const struct view_channel *ring_link(const struct view_facts *facts, const struc
 void ring_source(const struct work *w, struct verb *verb, uint8_t cluster, uint8_t server);
 /* Records the UUID of a MySQL server of a cluster with channels. True when it proposed. */
 bool ring_identify(struct work *w);
+/* False when a failover of w's cluster would wait for a reader that cannot be read; 't' gets what to do. */
+bool collect_is_possible(const struct work *w, struct text *t);
 
 /* --- link_choice.c, kind_link.c --- */
 
@@ -59,8 +61,6 @@ bool link_begin(struct work *w); /* True when it proposed. */
 
 /* --- failover_collect.c --- */
 
-/* False when a failover of w's cluster would wait for a reader that cannot be read; 't' gets what to do. */
-bool collect_is_possible(const struct work *w, struct text *t);
 /* True when the running failover of 'from' waits until 'channel' is cut. */
 bool collect_awaits(const struct fsm_state *state, const struct fsm_cluster *from, const struct fsm_channel *channel);
 /* First in step PROMOTE. True while the candidate is not ready for it. */

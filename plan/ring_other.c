@@ -66,3 +66,22 @@ bool ring_identify(struct work *w)
     }
     return false;
 }
+
+bool collect_is_possible(const struct work *w, struct text *t)
+{
+    const struct fsm_state *state = w->in->state;
+    uint32_t master_id = w->cluster->servers[w->cluster->master].server_id;
+    for (uint8_t c = 0; c < FSM_RING_PLACES; c++) {
+        const struct fsm_cluster *to = &state->clusters[c];
+        for (const struct fsm_channel *ch = to->channels; ch < to->channels + to->channels_n; ch++) {
+            if (ch->source.server_id != master_id || !text_equal(ch->source.cluster, w->cluster->name)) continue;
+            if (ring_master(w, c) != NULL && !to->paused) continue;
+            text_addf(
+                t, "%s may have transactions that only %s had (channel %s): %s it, or regent failover %s --accept-loss",
+                to->name, work_name(w, w->cluster->master), ch->spec.name, to->paused ? "resume" : "bring back",
+                w->cluster->name);
+            return false;
+        }
+    }
+    return true;
+}

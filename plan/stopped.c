@@ -13,7 +13,6 @@
 #include "plan/advice.h"
 #include "plan/choose.h"
 #include "plan/evidence.h"
-#include "plan/kind.h"
 #include "plan/neutralise.h"
 #include "plan/position.h"
 #include "plan/returning.h"
@@ -37,7 +36,7 @@ static bool hides_failed_plan(const struct work *w, const struct fsm_plan *detac
     if (!text_equal(detach->verdict, STOPPED_LOST_VERDICT)) return text_equal(detach->verdict, STOPPED_LEFT_VERDICT);
     for (const struct fsm_plan *p = work_plans(w); p < work_plans(w) + FSM_PLANS_MAX; p++) {
         if (p->token == 0 || p->token >= detach->token || p->cluster != detach->cluster) continue;
-        if (p->state == PLAN_STATE_FINISHED || !plan_kind_find(p->kind)->stops_receivers) continue;
+        if (p->state == PLAN_STATE_FINISHED || !fsm_kind_of(p)->stops_receivers) continue;
         if (detach->started.us / 1000 - p->ended.us / 1000 > LOST_MS) continue;
         if (fsm_plan_moves_master(p) || p->from == detach->from || p->acker == detach->from) return true;
     }
@@ -52,7 +51,7 @@ bool stopped_by_plan(const struct work *w, uint8_t server)
     if (p->kind == PLAN_NEUTRALISE) return neutralise_leaves_stopped(p, server);
     if (text_equal(p->verdict, STOPPED_APPLIER_VERDICT)) return f->channels[0].applier;
     if (p->kind == PLAN_DETACH) return hides_failed_plan(w, p);
-    return plan_kind_find(p->kind)->stops_receivers && (p->state != PLAN_STATE_FINISHED || p->kind == PLAN_HALT);
+    return fsm_kind_of(p)->stops_receivers && (p->state != PLAN_STATE_FINISHED || p->kind == PLAN_HALT);
 }
 
 /* A backlog may outlast the record of that plan; the epoch on the server stays. */

@@ -12,6 +12,7 @@
 #include "plan/choose.h"
 #include "plan/evidence.h"
 #include "plan/repair.h"
+#include "plan/restarted.h"
 #include "plan/stopped.h"
 #include "plan/switchover.h"
 
@@ -47,7 +48,7 @@ static bool return_replicas(struct work *w)
     bool is_all = true;
     for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
         if (!fsm_set_has(find_changed(w), i) || work_is_done(w, i, VERB_FOLLOW)) continue;
-        if (repair_is_lost(w, i) || reopen_has_forgotten(w, i) || stopped_is_spared(w, i)) continue;
+        if (repair_is_lost(w, i) || restarted_has_forgotten(w, i) || stopped_is_spared(w, i)) continue;
         is_all = false;
         struct verb *v = work_ask(w, i, VERB_FOLLOW);
         if (v == NULL) continue;

@@ -9,7 +9,6 @@
 #include "lib/base/mark.h"
 #include "lib/base/mutant.h"
 #include "plan/evidence.h"
-#include "plan/failover.h"
 #include "plan/outside.h"
 #include "plan/stopped.h"
 
@@ -136,7 +135,7 @@ bool work_perform(struct work *w, uint8_t server, const enum verb_kind *verbs,
     if (*next == VERB_none) return true;
     struct verb *v = work_ask(w, server, *next);
     if (v != NULL) fill(w, v);
-    failover_wait_for(w, server, *next);
+    work_wait_for(w, server, *next);
     return false;
 }
 
@@ -299,4 +298,28 @@ void work_names(struct text *t, const struct fsm_cluster *cluster, fsm_set serve
 const char *work_name(const struct work *w, uint8_t server)
 {
     return server < w->cluster->servers_n ? w->cluster->servers[server].name : "none";
+}
+
+fsm_set plan_kind_servers(const struct fsm_cluster *cluster, const struct fsm_plan *plan)
+{
+    (void)cluster;
+    return fsm_set_one(plan->to) | fsm_plan_ackers(plan) | fsm_set_one(plan->holder);
+}
+
+fsm_set plan_kind_from(const struct fsm_cluster *cluster, const struct fsm_plan *plan)
+{
+    (void)cluster;
+    return fsm_set_one(plan->from);
+}
+
+const char *work_error(const struct work *w, uint8_t server, enum verb_kind kind)
+{
+    const struct verb_outcome *o = work_outcome(w, server, kind);
+    return o != NULL && o->error[0] != '\0' ? o->error : "no answer yet";
+}
+
+void work_wait_for(struct work *w, uint8_t server, enum verb_kind kind)
+{
+    WORK_WHY(w, "%s: %s on %s (%s)", fsm_step_name(w->plan->step), verb_name(kind), work_name(w, server),
+             work_error(w, server, kind));
 }

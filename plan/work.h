@@ -98,6 +98,14 @@ static inline const struct fsm_plan *work_plans(const struct work *w)
     return fsm_plans_of(w->in->state, w->in->cluster);
 }
 
+/* For plan_kind.servers: the plan's master, acker and holder; or the one server that it works on. */
+fsm_set plan_kind_servers(const struct fsm_cluster *cluster, const struct fsm_plan *plan);
+fsm_set plan_kind_from(const struct fsm_cluster *cluster, const struct fsm_plan *plan);
+
+/* The last error of 'kind' on 'server', or "no answer yet". */
+const char *work_error(const struct work *w, uint8_t server, enum verb_kind kind);
+/* Says what the step waits for. */
+void work_wait_for(struct work *w, uint8_t server, enum verb_kind kind);
 
 /* FSM_OK, or why an operator can begin no plan at all; 'dry' gets the text. */
 enum fsm_code operator_check_cluster(const struct work *w, struct text *dry);
@@ -109,9 +117,6 @@ void failover_begin(struct work *w);
 void failover_propose(struct work *w, uint8_t to, uint8_t acker);
 bool reopen_is_due(const struct work *w); /* A restarted master is to continue itself; other servers come later. */
 bool reopen_begin(struct work *w); /* True when it can: proposed. */
-/* True when 'server' was restarted and no receiver started since: REVOKE on it would prove nothing
- * (mysql/verbs/receive.c). */
-bool reopen_has_forgotten(const struct work *w, uint8_t server);
 bool close_begin(struct work *w); /* True when there is something to close. */
 bool follow_begin(struct work *w); /* True when it proposed. */
 bool admit_begin(struct work *w);  /* Likewise: a new server becomes a member. */
