@@ -60,8 +60,8 @@ ALL_CFLAGS += $(HARDEN)
 endif
 LDLIBS = $(PKG_LIBS) -lhttp_parser -lz -lm
 
-PARTS := lib/base lib gtid fsm plan plan/ndb proto client mysql mysql/verbs mysql/mariadb mysql/mysql mysql/ndb raft \
-    config group manager request monitor hook api verify configure
+PARTS := lib/base lib gtid fsm plan plan/due plan/ndb proto client mysql mysql/verbs mysql/mariadb mysql/mysql \
+    mysql/ndb raft config group manager request monitor hook api verify configure
 SRCS := $(foreach p,$(PARTS),$(wildcard $(p)/*.c))
 PROTOS := $(wildcard proto/*.proto)
 GEN_C := $(PROTOS:%.proto=$(B)/gen/%.pb-c.c)

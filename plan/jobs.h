@@ -22,8 +22,6 @@ void jobs_add_question(const struct plan_input *input, const struct host_questio
 enum fsm_code jobs_judge(const struct plan_input *input, bool anyway, struct fsm_cmd_job *job,
                          struct plan_update *update);
 
-/* True while the agent of 'server' may change its data or its channel: it must not become a member yet (S8). */
-bool jobs_hold(const struct plan_input *input, uint8_t server);
 /* True when the failed job of 'server' is tried again. */
 bool jobs_retries(const struct fsm_server *server);
 /* Appends what an operator should know about the agent of 'server' and its host, one line each. */

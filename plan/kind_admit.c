@@ -14,6 +14,7 @@
 #include "plan/jobs.h"
 #include "plan/kind.h"
 #include "plan/proof.h"
+#include "plan/returning.h"
 
 /* Between two plans for a server that ENROL refused. What was missing may stay so for days, and the group remembers a
  * limited number of plans, failovers among them. */
@@ -89,7 +90,8 @@ bool admit_begin(struct work *w)
     /* Also while commits wait: the new server may be the only one that can acknowledge them. */
     if (w->in->state->version < 2 || (row != DIAGNOSIS_OK && row != DIAGNOSIS_BLOCKED)) return false;
     for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
-        if (!is_waiting(w, i) || jobs_hold(w->in, i) || find_problem(w, i) != NULL || is_pausing(w, i)) continue;
+        if (!is_waiting(w, i) || returning_is_held(w->in, i)) continue;
+        if (find_problem(w, i) != NULL || is_pausing(w, i)) continue;
         MARK(admit_begins);
         struct fsm_cmd_plan_begin *b = work_begin(w, PLAN_ADMIT);
         b->from = i;

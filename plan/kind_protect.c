@@ -9,119 +9,20 @@
  * Failure modes: the master must be replaced; the acker does not attach, or is lost: the plan fails, and DEGRADE
  * switches semi-sync off where it is on. An acker that comes and goes costs its clients a stall each time: the pause
  * before the next PROTECT doubles with every DEGRADE of the last ten minutes. */
-#include "plan/ackers.h"
-#include "plan/admit.h"
-#include "plan/ahead.h"
-#include "plan/choose.h"
 #include "plan/evidence.h"
 #include "plan/kind.h"
 #include "plan/proof.h"
 #include "plan/protect.h"
 
 #include "lib/base/mark.h"
+#include "plan/repair.h"
 #include "plan/stopped.h"
 
 enum {
-    PAUSE_MS = 1000,       /* After the first DEGRADE; then it doubles, */
-    PAUSE_DOUBLINGS = 6,   /* up to this often: 1 min. */
-    LATELY_MS = 600000,    /* A DEGRADE counts for this long. */
     GIVE_UP_MS = 8000,     /* Of the plan. */
-    BEHIND_MS = 2000,      /* Of an acker to be: MariaDB counts whole seconds. */
     LOST_MS = 300,         /* Of no answer from the acker. */
     STALLED_MS = 1000,     /* Of commits that wait although it is attached. */
-    BACKUP_FIRST_MS = 2000, /* After the enrolment, which may just have restarted the backup's receiver. */
 };
-
-/* --- when --------------------------------------------------------------------------------------------------------- */
-
-/* True when it receives from the master, applies, and is not far behind: commits may wait once for that lag when
- * semi-sync is switched on. Two probes cannot show whether it has everything of a busy master; plan/proof.c proves that
- * later. */
-static bool is_ready(const struct work *w, uint8_t server)
-{
-    const struct view_observation *o = evidence_self(w->in->view, server);
-    const struct view_channel *ch = evidence_channel_from(w->cluster, &o->facts, w->cluster->master);
-    if (!evidence_reached(w->cluster, w->in->view, server) || ch == NULL || o->facts.channels_n != 1) return false;
-    if (evidence_lacks_plugin(w->cluster, &o->facts)) return false;
-    if (ch->io != VIEW_IO_YES || !ch->applier || !ch->gtid || !ackers_keeps_relay_log(w, &o->facts)) return false;
-    return ch->lag_ms >= 0 && ch->lag_ms <= BEHIND_MS;
-}
-
-static uint8_t choose_ready(const struct work *w, fsm_set among)
-{
-    fsm_set except = choose_given_up(w) | ~among;
-    for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
-        bool is_fit = is_ready(w, i) && !choose_is_errant(w, facts_of(w, i)->executed) && !ahead_of_master(w, i);
-        if (!is_fit || fsm_server_steps_down(&w->cluster->servers[i])) except |= FSM_BIT(i);
-    }
-    return choose_acker(w, w->cluster->master, except);
-}
-
-bool protect_is_pausing(const struct work *w)
-{
-    const struct fsm_plan *last = NULL;
-    int64_t pause_ms = PAUSE_MS;
-    unsigned n = 0;
-    for (unsigned i = 0; i < FSM_PLANS_MAX; i++) {
-        const struct fsm_plan *p = &work_plans(w)[i];
-        if (p->token == 0 || p->cluster != w->in->cluster || p->state == PLAN_STATE_RUNNING) continue;
-        if (p->kind != PLAN_DEGRADE && !text_equal(p->verdict, COUNT_ACKERS_LOST)) continue;
-        if (last == NULL || p->token > last->token) last = p;
-        n += work_since_ms(w, p) < LATELY_MS;
-    }
-    for (unsigned i = 1; i < n && i <= PAUSE_DOUBLINGS; i++) pause_ms *= 2;
-    return last != NULL && work_since_ms(w, last) < pause_ms;
-}
-
-/* The declared backup acknowledges before any other replica, unless it is not ready soon after the enrolment. */
-static uint8_t choose_new(const struct work *w)
-{
-    const struct fsm_plan *enrolment = work_newest_ended(w, PLAN_ENROL);
-    uint8_t backup = admit_with_role(w->cluster, ROLE_BACKUP), ready = choose_ready(w, fsm_set_one(backup));
-    bool is_early = enrolment != NULL && work_since_ms(w, enrolment) < BACKUP_FIRST_MS;
-    if (ready != FSM_SERVER_NONE || (backup != FSM_SERVER_NONE && is_early)) return ready;
-    return choose_ready(w, ~(fsm_set)0);
-}
-
-bool protect_begin(struct work *w)
-{
-    const struct fsm_reign *reign = fsm_reign_current(w->cluster);
-    if (w->in->state->version < 2 || w->cluster->durability == DURABILITY_ASYNC || reign == NULL) return false;
-    if (reign->k != 0) return false;
-    work_look_again(w); /* No event wakes us when a replica has caught up. */
-    if (!follow_has_master(w) || protect_is_pausing(w) || work_backs_off(w, PLAN_PROTECT)) return false;
-    uint8_t acker = choose_ready(w, reign->ackers);
-    if (acker == FSM_SERVER_NONE) acker = choose_new(w);
-    if (acker == FSM_SERVER_NONE) return false;
-    MARK(protect_begins);
-    if (!fsm_set_has(reign->ackers, acker)) MARK(protect_by_another);
-    struct fsm_cmd_plan_begin *b = work_begin(w, PLAN_PROTECT);
-    b->to = w->cluster->master;
-    b->acker = acker;
-    (void)TEXT_COPY(b->verdict, "acker-ready");
-    struct text evidence = TEXT_ON(b->evidence);
-    text_addf(&evidence, "%s: follows, and has received %s\n%s: open, at %s\n", work_name(w, acker),
-              facts_of(w, acker)->channels[0].received, work_name(w, b->to), facts_of(w, b->to)->binlog);
-    WORK_WHY(w, "%s has caught up with %s: it is to acknowledge again", work_name(w, acker), work_name(w, b->to));
-    return true;
-}
-
-/* --- the step ----------------------------------------------------------------------------------------------------- */
-
-bool protect_ends_for_failover(struct work *w)
-{
-    if (!w->update->diagnosis.acts) return false;
-    MARK(protect_master_first);
-    struct text reason = work_fail(w);
-    text_addf(&reason, "the master %s must be replaced first", work_name(w, w->cluster->master));
-    return true;
-}
-
-static const char *error_of(const struct work *w, uint8_t server, enum verb_kind kind)
-{
-    const struct verb_outcome *o = work_outcome(w, server, kind);
-    return o != NULL && o->error[0] != '\0' ? o->error : "no answer";
-}
 
 /* The acker is lost, or takes too long; commits may wait for it already. True when it proposed to end the plan. */
 static bool give_up(struct work *w)
@@ -135,8 +36,8 @@ static bool give_up(struct work *w)
     MARK(protect_given_up);
     struct text reason = work_fail(w);
     text_addf(&reason, "%s does not acknowledge for %s, which continues without it; Regent retries later (%s; %s)",
-              work_name(w, acker), work_name(w, master), error_of(w, acker, VERB_FOLLOW),
-              error_of(w, master, VERB_PROTECT));
+              work_name(w, acker), work_name(w, master), repair_error(w, acker, VERB_FOLLOW),
+              repair_error(w, master, VERB_PROTECT));
     return true;
 }
 
@@ -197,7 +98,7 @@ static void step(struct work *w)
     WORK_WHY(w, "%s is to acknowledge for %s", work_name(w, acker), work_name(w, master));
     if (!is_attached || waited != 0) return;
     int64_t since_ms = work_outcome(w, acker, VERB_FOLLOW)->age_ms;
-    if (!evidence_is_after(evidence_self(w->in->view, acker), since_ms) || !is_ready(w, acker)) return;
+    if (!evidence_is_after(evidence_self(w->in->view, acker), since_ms) || !protect_is_ready(w, acker)) return;
     struct verb *v = work_ask(w, master, VERB_PROTECT);
     if (v == NULL) return;
     v->k = 1;

@@ -38,4 +38,19 @@ bool neutralise_serves_others(struct work *w);
 /* True when enough members are reached for a failover with 'server'. */
 bool neutralise_has_others(const struct work *w, uint8_t server);
 
+/* --- between the beginning of the plan and its steps --- */
+/* What is to run afterwards. */
+enum resume { RESUME_NOTHING, RESUME_APPLIER, RESUME_BOTH, RESUME_N };
+
+/* MariaDB: true when its source refuses it after a reset, and its relay log is executed. */
+bool neutralise_needs_other_source(const struct work *w, uint8_t server);
+/* True while a failover waits for a plan on 'server'. */
+bool neutralise_may_precede(const struct work *w, uint8_t server);
+/* True when plan 'p' (may be NULL) has begun without a master. */
+bool neutralise_lacks_master(const struct fsm_plan *p);
+/* True when plan 'p' is to leave 'what' running. */
+bool neutralise_resumes(const struct fsm_plan *p, enum resume what);
+/* MariaDB: the last GTID before those that its source has forgotten since; NULL: it has none of them. */
+const char *neutralise_find_inherited(const struct work *w, uint8_t server);
+
 #endif

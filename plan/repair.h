@@ -52,4 +52,17 @@ bool attach_has_claim(const struct work *w, uint8_t server, uint8_t other);
 /* True when the leader can make 'server' unable to acknowledge. */
 bool detach_is_possible(const struct work *w, uint8_t server);
 
+/* True when 'server' could acknowledge now. */
+bool attach_is_fit(const struct work *w, uint8_t server);
+
+#define DETACH_SURPLUS_VERDICT "acker-surplus"
+
+/* True when the master can do that alone, by locking the account of 'server'. */
+bool detach_can_be_locked_out(const struct work *w, uint8_t server);
+
+/* The current reign if commits wait for 'server' in it, else NULL. */
+const struct fsm_reign *follow_reign_of_acker(const struct work *w, uint8_t server);
+/* As follow_has_master(), whatever the other servers are. */
+bool follow_is_master_open(const struct work *w);
+
 #endif

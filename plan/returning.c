@@ -18,7 +18,6 @@
 #include "plan/errant.h"
 #include "plan/evidence.h"
 #include "plan/filter.h"
-#include "plan/jobs.h"
 #include "plan/overrun.h"
 #include "plan/passing.h"
 #include "plan/position.h"
@@ -412,7 +411,7 @@ bool plan_operator_rebuild(const struct plan_input *input, uint8_t server, struc
 static bool is_rebuilt(const struct work *w, uint8_t server)
 {
     const struct fsm_server *s = &w->cluster->servers[server];
-    if (!returning_is_being_rebuilt(s) || s->maintenance || jobs_hold(w->in, server)) return false;
+    if (!returning_is_being_rebuilt(s) || s->maintenance || returning_is_held(w->in, server)) return false;
     const struct view_facts *f = &evidence_self(w->in->view, server)->facts;
     const struct view_channel *ch = evidence_channel_from(w->cluster, f, w->cluster->master);
     char why[FSM_TEXT_SIZE];
@@ -445,7 +444,7 @@ bool returning_admit_rebuilt(struct work *w)
     return false;
 }
 
-bool jobs_hold(const struct plan_input *input, uint8_t server)
+bool returning_is_held(const struct plan_input *input, uint8_t server)
 {
     const struct fsm_job *job = &input->state->clusters[input->cluster].servers[server].job;
     const struct host_view *host = input->hosts[server];

@@ -45,4 +45,7 @@ void returning_fill(const struct work *w, const struct returning *r, struct fsm_
 /* Ends the quarantine of a server that was rebuilt after regent server rejoin --rebuild. True when it proposed. */
 bool returning_admit_rebuilt(struct work *w);
 
+/* True while the agent of 'server' may change its data or its channel: it must not become a member yet (S8). */
+bool returning_is_held(const struct plan_input *input, uint8_t server);
+
 #endif

@@ -1,0 +1,270 @@
+/* When a plan ATTACH is due, and for which servers. Its steps are in plan/kind_attach.c. PURE. */
+#include "fsm/job.h"
+#include "fsm/kind.h"
+#include "lib/base/mark.h"
+#include "lib/base/mutant.h"
+#include "plan/ackers.h"
+#include "plan/ahead.h"
+#include "plan/choose.h"
+#include "plan/doubt.h"
+#include "plan/evidence.h"
+#include "plan/neutralise.h"
+#include "plan/passing.h"
+#include "plan/protect.h"
+#include "plan/repair.h"
+#include "plan/series.h"
+#include "plan/stopped.h"
+
+enum {
+    RETRY_MS = 1000,  /* First pause for a replica that did not attach. */
+    RETURN_MS = 5000, /* First pause between two returns of a declared backup. */
+};
+
+static bool is_async(const struct work *w)
+{
+    return w->cluster->durability == DURABILITY_ASYNC;
+}
+
+/* A reign without an acker gets one by PROTECT. */
+static bool may_change(const struct work *w)
+{
+    return w->in->state->version >= 2 && follow_has_master(w) && (is_async(w) || fsm_reign_current(w->cluster)->k > 0);
+}
+
+/* The channel of a replica that follows the backup, as declared; it may have lost that source just now. */
+static const struct view_channel *channel_from_backup(const struct work *w, uint8_t server)
+{
+    const struct view_facts *f = facts_of(w, server);
+    const struct view_channel *ch = evidence_feed(w->cluster, f);
+    if (ch == NULL || ch == evidence_channel_from(w->cluster, f, w->cluster->master)) return NULL;
+    bool is_running = evidence_reached(w->cluster, w->in->view, server) && ch->io != VIEW_IO_NO;
+    return is_running && f->channels_n == 1 && ch->gtid ? ch : NULL;
+}
+
+/* The applier may lag: a commit waits for the receiver only. */
+bool attach_is_fit(const struct work *w, uint8_t server)
+{
+    const struct view_facts *f = facts_of(w, server);
+    const struct view_channel *ch = repair_receiver(w, server);
+    if (ch == NULL) ch = channel_from_backup(w, server);
+    if (fsm_server_steps_down(&w->cluster->servers[server])) return false;
+    if (evidence_lacks_plugin(w->cluster, f)) return false;
+    if (ch == NULL || !ch->applier || (!ackers_keeps_relay_log(w, f) && !is_async(w))) return false;
+    if (choose_is_errant(w, f->executed) || choose_is_errant(w, f->binlog)) return false;
+    return !ahead_of_master(w, server) && !fsm_set_has(choose_given_up(w), server);
+}
+
+/* After an attach that failed late, the backup may have left A again as one acker too many. */
+static bool is_backup_unlisted(const struct work *w)
+{
+    return !is_async(w) && !fsm_set_has(fsm_reign_current(w->cluster)->ackers, w->cluster->backup);
+}
+
+/* The best replica of 'among' to become the backup; FSM_SERVER_NONE: none can. */
+static uint8_t choose_backup(const struct work *w, fsm_set among)
+{
+    fsm_set except = ~among | (is_backup_unlisted(w) ? 0 : fsm_set_one(w->cluster->backup)), copying = 0;
+    for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
+        if (fsm_set_has(except, i)) continue;
+        if (!attach_is_fit(w, i) || repair_pauses(w, PLAN_ATTACH, i, RETRY_MS, true)) except |= FSM_BIT(i);
+        const struct fsm_job *job = &w->cluster->servers[i].job;
+        if (fsm_job_runs(job) && (job->kind == JOB_DONATE || job->kind == JOB_BACKUP)) copying |= FSM_BIT(i);
+    }
+    uint8_t idle = choose_acker(w, w->cluster->master, except | copying); /* An acker has to give its copy up. */
+    return idle != FSM_SERVER_NONE ? idle : choose_acker(w, w->cluster->master, except);
+}
+
+bool attach_has_successor(const struct work *w, uint8_t server)
+{
+    fsm_set except = FSM_BIT(server);
+    for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
+        if (!attach_is_fit(w, i)) except |= FSM_BIT(i);
+    }
+    const struct fsm_reign *reign = fsm_reign_current(w->cluster);
+    for (unsigned n = 1; reign != NULL && n < reign->k; n++) {
+        except |= fsm_set_one(choose_acker(w, w->cluster->master, except));
+    }
+    return choose_acker(w, w->cluster->master, except) != FSM_SERVER_NONE;
+}
+
+uint8_t attach_find_successor(const struct work *w, uint8_t server)
+{
+    fsm_set listed = fsm_reign_current(w->cluster)->ackers, others = ~FSM_BIT(server);
+    uint8_t next = ackers_are_several(w) ? FSM_SERVER_NONE : choose_backup(w, listed & others);
+    return next != FSM_SERVER_NONE ? next : choose_backup(w, ~listed & others);
+}
+
+static bool is_backup_lost(const struct work *w)
+{
+    uint8_t backup = w->cluster->backup;
+    if (backup == FSM_SERVER_NONE || w->cluster->servers[backup].state != SERVER_MEMBER) return true;
+    if (fsm_server_steps_down(&w->cluster->servers[backup])) return true;
+    if (repair_is_lost(w, backup) || is_backup_unlisted(w)) return true;
+    if (stopped_applier_by_hand(w, backup) && work_is_read_since(w, backup)) return true;
+    if (ackers_are_several(w) && fsm_set_has(ackers_working(w), backup)) return false;
+    return !is_async(w) && degrade_is_hopeless(w) && work_is_read_since(w, w->cluster->master);
+}
+
+/* A prefer-lossless cluster lets its clients wait for one attempt, not for one with each replica. */
+static bool has_had_its_attempt(const struct work *w)
+{
+    const struct fsm_plan *last = work_newest_ended(w, PLAN_ATTACH);
+    if (w->cluster->durability != DURABILITY_PREFER_LOSSLESS || last == NULL) return false;
+    int64_t stalled_ms = facts_of(w, w->cluster->master)->stalled_ms;
+    return degrade_is_due(w) && work_since_ms(w, last) < stalled_ms;
+}
+
+/* With allow_unfenced the operator prefers a failover to a proof. A proof that rests on a lost acker would prevent one,
+ * so such a cluster degrades instead, and PROTECT attaches the replica. */
+static bool would_block_failover(const struct work *w)
+{
+    if (!w->cluster->allow_unfenced || is_async(w) || is_backup_unlisted(w)) return false;
+    if (fsm_reign_current(w->cluster)->k > 1) return false; /* The others prove it. */
+    return !detach_is_possible(w, w->cluster->backup);
+}
+
+static uint8_t choose_replacement(const struct work *w)
+{
+    if (MUTANT(never_replaces) || !may_change(w) || !is_backup_lost(w) || has_had_its_attempt(w)) {
+        return FSM_SERVER_NONE;
+    }
+    if (would_block_failover(w)) return FSM_SERVER_NONE;
+    if (ackers_are_several(w)) {
+        uint8_t working = choose_backup(w, ackers_working(w));
+        return working != FSM_SERVER_NONE ? working : choose_backup(w, ~fsm_reign_current(w->cluster)->ackers);
+    }
+    /* A failover needs every member of A, so A grows only when it must. */
+    uint8_t listed = choose_backup(w, fsm_reign_current(w->cluster)->ackers);
+    return listed != FSM_SERVER_NONE ? listed : choose_backup(w, ~(fsm_set)0);
+}
+
+/* A replica to join A while fewer than 'wanted' ackers work. Members of A are brought back by plans FOLLOW. */
+static uint8_t choose_further(const struct work *w, unsigned wanted)
+{
+    if (fsm_set_count(ackers_working(w)) >= wanted) return FSM_SERVER_NONE;
+    if (evidence_has_older(w->cluster, w->in->view, work_ended_ms(w))) return FSM_SERVER_NONE;
+    return choose_backup(w, ~fsm_reign_current(w->cluster)->ackers);
+}
+
+static uint8_t choose_awaited(const struct work *w)
+{
+    if (w->cluster->acks_n < 2 || w->update->diagnosis.row != DIAGNOSIS_BLOCKED || !may_change(w)) {
+        return FSM_SERVER_NONE;
+    }
+    return has_had_its_attempt(w) ? FSM_SERVER_NONE : choose_further(w, fsm_reign_current(w->cluster)->k);
+}
+
+bool attach_is_urgent(const struct work *w)
+{
+    return !w->cluster->paused && (choose_replacement(w) != FSM_SERVER_NONE || choose_awaited(w) != FSM_SERVER_NONE);
+}
+
+static void propose(struct work *w, uint8_t server, const char *verdict)
+{
+    uint8_t backup = w->cluster->backup;
+    struct fsm_cmd_plan_begin *b = work_begin(w, PLAN_ATTACH);
+    b->to = w->cluster->master;
+    b->acker = server;
+    (void)TEXT_COPY(b->verdict, verdict);
+    struct text evidence = TEXT_ON(b->evidence);
+    if (backup != FSM_SERVER_NONE) {
+        text_addf(&evidence, "%s: the backup, %s\n", work_name(w, backup),
+                  view_outcome_text(evidence_self(w->in->view, backup)->outcome));
+    }
+    text_addf(&evidence, "%s: has received %s\n%s: open, at %s, %u commits wait\n", work_name(w, server),
+              choose_received(w, server), work_name(w, b->to), facts_of(w, b->to)->binlog,
+              facts_of(w, b->to)->wait_sessions);
+    WORK_WHY(w, "%s is to be the backup (%s)", work_name(w, server), verdict);
+}
+
+static bool propose_further(struct work *w, uint8_t server)
+{
+    if (server == FSM_SERVER_NONE) return false;
+    propose(w, server, FSM_ACKER_JOINS);
+    WORK_WHY(w, "%s is to be a further acker", work_name(w, server));
+    return true;
+}
+
+bool attach_begin_further(struct work *w)
+{
+    return w->cluster->acks_n > 1 && may_change(w) && propose_further(w, choose_further(w, ackers_wanted(w)));
+}
+
+bool attach_begin_urgent(struct work *w)
+{
+    if (propose_further(w, choose_awaited(w))) return true;
+    uint8_t server = choose_replacement(w);
+    if (server == FSM_SERVER_NONE) return false;
+    MARK(attach_replaces);
+    uint8_t backup = w->cluster->backup;
+    bool leaves = backup != FSM_SERVER_NONE && fsm_server_steps_down(&w->cluster->servers[backup]);
+    bool is_stopped = backup != FSM_SERVER_NONE && stopped_applier_by_hand(w, backup);
+    propose(w, server, leaves ? "backup-leaves" : is_stopped ? "backup-stopped" : "backup-lost");
+    return true;
+}
+
+/* After a failover the declared master stands in for the declared backup; it becomes master by a command only. */
+static int claim_of(const struct work *w, uint8_t server)
+{
+    enum fsm_role declared = w->cluster->servers[server].declared;
+    return declared == ROLE_BACKUP ? 2 : declared == ROLE_MASTER;
+}
+
+/* False when it is older than the master, or when a failover would pass it over for an older replica. One in another
+ * region does not count: each commit would wait for it. */
+static bool has_fitting_series(const struct work *w, uint8_t server)
+{
+    const struct view *view = w->in->view;
+    uint8_t master = w->cluster->master;
+    for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
+        if (!series_is_older(view, i, server) || series_is_older(view, i, master)) continue;
+        if (choose_problem(w, i) == NULL && !evidence_are_apart(view, master, i)) return false;
+    }
+    return !series_is_older(view, server, master);
+}
+
+bool attach_has_claim(const struct work *w, uint8_t server, uint8_t other)
+{
+    bool fits = has_fitting_series(w, server);
+    if (fits != has_fitting_series(w, other)) return fits;
+    return claim_of(w, server) > claim_of(w, other);
+}
+
+static bool may_return(const struct work *w, uint8_t server)
+{
+    const struct fsm_doubt *doubt = &w->cluster->servers[server].doubt;
+    if (!repair_is_current(w, server) || choose_problem(w, server) != NULL) return false;
+    /* A copy that is still compared may be promoted, but does not displace a backup that is in no doubt. */
+    if (fsm_doubt_next_check(doubt) == CHECK_ALL && doubt_problem(w, w->cluster->backup) == NULL) return false;
+    return !repair_pauses(w, PLAN_ATTACH, server, RETURN_MS, false) && choose_backup(w, FSM_BIT(server)) == server;
+}
+
+/* What it acknowledges stays in its relay log, from which a failover cannot fetch it. */
+static bool is_broken(const struct work *w, uint8_t server)
+{
+    const struct view_channel *ch = repair_receiver(w, server);
+    if (ch == NULL || passing_applier_problem(facts_of(w, server), ch) == NULL) return false;
+    return !neutralise_spares(w, server); /* That cures it in its place. */
+}
+
+static const char *find_verdict(const struct work *w, uint8_t next, uint8_t backup)
+{
+    if (!attach_has_claim(w, next, backup)) return is_broken(w, backup) ? "backup-broken" : "backup-in-doubt";
+    return claim_of(w, next) > claim_of(w, backup) ? "backup-returns" : "backup-version";
+}
+
+bool attach_begin_declared(struct work *w)
+{
+    uint8_t backup = w->cluster->backup, best = backup;
+    if (!may_change(w) || backup == FSM_SERVER_NONE || w->update->diagnosis.row != DIAGNOSIS_OK) return false;
+    for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
+        bool is_sounder = doubt_problem(w, best) != NULL || is_broken(w, best); /* may_return() takes neither. */
+        if (i == w->cluster->master || i == best || (!is_sounder && !attach_has_claim(w, i, best))) continue;
+        if (repair_receiver(w, i) != NULL) work_look_again(w); /* No event reports that it has caught up. */
+        if (may_return(w, i)) best = i;
+    }
+    if (best == backup) return false;
+    MARK(attach_returns);
+    propose(w, best, find_verdict(w, best, backup));
+    return true;
+}

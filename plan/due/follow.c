@@ -1,0 +1,584 @@
+/* When a plan FOLLOW is due, and for which servers. Its steps are in plan/kind_follow.c. PURE.
+ *
+ * By its option file a server boots closed and without replication, and only a verb with a token starts a
+ * receiver (A3). A plan FOLLOW, for one server, begins when all of this is true:
+ * - The master is read by a majority and by this leader, open, a moment ago, in the incarnation of its reign, or with
+ *   durable settings, and no other listed reign was opened. The relay log of a restarted replica is discarded, since
+ *   it may be torn (A10); that is harmless only because the master has all of it. So the verb waits, too, until the
+ *   master is read in this state: if the master dies now, no evidence about it has been discarded.
+ * - It is a member, not in maintenance, the one that was enrolled, closed, with one channel, without an error of its
+ *   applier, or of its receiver that says more than that it lost its source, and has no transaction that the master
+ *   lacks.
+ * - Regent may start it: it was restarted and no receiver started since (after a stop by hand the position would still
+ *   be known); it holds the token of a failover or FOLLOW that failed or was aborted; its receiver gave
+ *   up, since the source was away for longer than master_retry_count allows; or its source is a master that was
+ *   replaced while it could not follow; or a lock or a time limit stopped its applier, which is then started while its
+ *   receiver runs, and nothing else is done. Any other stopped replica was stopped by an operator, and is reported.
+ *   But a replica that returns from maintenance is started, however it was stopped.
+ * - It has executed all that it received from an earlier master, because CHANGE MASTER discards the rest. That may take
+ *   hours (a backlog, a report that holds a lock, MASTER_DELAY), and no plan waits for it.
+ * - An acker that was restarted: the proof of the reign has been withdrawn. What it acknowledged before may be gone
+ *   with its relay log, and from here on only the master proves it (A4), until the reign is proven again.
+ * The server follows as acker, with the flag on, exactly when it is in A and too few others of A are attached
+ * (A6); else as a plain replica. A plain replica that was in A then leaves it, once the others have received what the
+ * master had after that (A2): a proof needs all of A to be attached. */
+#include "fsm/kind.h"
+#include "lib/base/mark.h"
+#include "lib/base/mutant.h"
+#include "plan/ackers.h"
+#include "plan/advice.h"
+#include "plan/choose.h"
+#include "plan/doubt.h"
+#include "plan/errant.h"
+#include "plan/evidence.h"
+#include "plan/overrun.h"
+#include "plan/passing.h"
+#include "plan/position.h"
+#include "plan/repair.h"
+#include "plan/stopped.h"
+
+enum {
+    YOUNG_MS = 100,          /* A reading of the master may be this much older than a probe period. */
+    BACKOFF_MS = 15000,      /* After the first failure; then it doubles, */
+    BACKOFF_DOUBLINGS = 2,   /* up to this often: 1 min. */
+    AGAIN_MS = 5000,         /* Between two that succeeded; */
+    SOURCE_AGAIN_MS = 30000, /* where an operator or a tool keeps switching the semi-sync source on. */
+};
+
+static bool is_ours(const struct work *w, uint8_t server)
+{
+    return evidence_reached(w->cluster, w->in->view, server) &&
+           text_equal(facts_of(w, server)->identity, w->cluster->servers[server].identity);
+}
+
+static const struct view_channel *only_channel(const struct view_facts *f)
+{
+    return f->channels_n == 1 ? &f->channels[0] : NULL;
+}
+
+/* --- the master --- */
+
+bool follow_is_master_open(const struct work *w)
+{
+    const struct fsm_reign *reign = fsm_reign_current(w->cluster);
+    uint8_t master = w->cluster->master;
+    enum diagnosis_row row = w->update->diagnosis.row;
+    if (row != DIAGNOSIS_OK && row != DIAGNOSIS_BLOCKED && row != DIAGNOSIS_PAUSED) return false;
+    if (reign == NULL || !is_ours(w, master)) return false;
+    const struct view_facts *f = facts_of(w, master);
+    int64_t young_ms = (int64_t)w->cluster->probe_ms + YOUNG_MS;
+    /* Another incarnation was opened by hand, or the clock was set: a durable master still has everything that it
+     * had. */
+    bool has_all = f->started_s == reign->started_s[master] || (f->durable && doubt_has_all_commits(w, master));
+    return !f->read_only && evidence_self(w->in->view, master)->age_ms <= young_ms && has_all;
+}
+
+/* No other server may be open, or be opened: what it acknowledged would be missing in the master (A8). */
+static bool is_sole_reign(const struct work *w)
+{
+    for (uint8_t i = 0; i < w->cluster->reigns_n; i++) {
+        const struct fsm_reign *r = &w->cluster->reigns[i];
+        if (r->epoch != w->cluster->epoch && r->opened && !r->loss_accepted) return false;
+    }
+    return true;
+}
+
+/* --- the server --- */
+
+/* The master refuses the account that the channel was set up with, and takes the one in the credentials file: the
+ * password was changed, or Regent has locked the replica out (A2). */
+static bool is_locked_out(const struct work *w, const struct view_facts *f)
+{
+    const struct view_channel *ch = only_channel(f);
+    const struct view_observation *master = evidence_self(w->in->view, w->cluster->master);
+    bool is_refused = ch != NULL && ch->io == VIEW_IO_CONNECTING && passing_is_login_refused(ch->io_errno);
+    return is_refused && ch->applier && master->accounts[0] == '\0';
+}
+
+/* True when its channel names an address from which the source has moved away. A receiver that still works there is
+ * left alone while the replica lags: it would stay stopped until the backlog is applied. */
+static bool has_old_address(const struct work *w, const struct view_facts *f)
+{
+    const struct view_channel *ch = only_channel(f);
+    if (ch == NULL || ch->io == VIEW_IO_NO || !ch->applier || evidence_feed(w->cluster, f) != ch) return false;
+    if (ch->io == VIEW_IO_YES && !repair_has_no_lag(f)) return false;
+    for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
+        const struct fsm_server *s = &w->cluster->servers[i];
+        if (!s->has_moved || evidence_channel_from(w->cluster, f, i) != ch) continue;
+        return evidence_channel(f, s->address, 0) == NULL;
+    }
+    return false;
+}
+
+/* True when the channel does not receive from the master. A receiver that keeps connecting does not count: mostly the
+ * network is the cause. */
+static bool is_stopped(const struct work *w, const struct view_facts *f)
+{
+    const struct view_channel *ch = only_channel(f);
+    if (ch == NULL) return false;
+    return ch->io == VIEW_IO_NO || evidence_feed(w->cluster, f) != ch ||
+           is_locked_out(w, f) || has_old_address(w, f);
+}
+
+/* True when it receives from the master, and its applier was stopped by an error that has passed: the applier only has
+ * to be started. */
+static bool is_halted(const struct work *w, const struct view_facts *f)
+{
+    const struct view_channel *ch = only_channel(f);
+    return ch != NULL && passing_is_halted(f, ch) && evidence_feed(w->cluster, f) == ch;
+}
+
+/* True when a former master is still a semi-sync source: its applier waits for acknowledgements that no replica
+ * sends. */
+static bool is_still_source(const struct work *w, const struct view_facts *f)
+{
+    const struct view_channel *ch = only_channel(f);
+    bool is_receiving = ch != NULL && ch->io != VIEW_IO_NO && ch->applier;
+    return is_receiving && f->source_enabled && evidence_feed(w->cluster, f) == ch;
+}
+
+/* True when it receives, and can be repaired without restarting its receiver. */
+static bool is_held_up(const struct work *w, const struct view_facts *f)
+{
+    return is_halted(w, f) || is_still_source(w, f);
+}
+
+static bool is_returning(const struct work *w, uint8_t server)
+{
+    return w->cluster->servers[server].window.phase == WINDOW_RETURNING;
+}
+
+/* True when it needs a plan FOLLOW, or an operator. */
+static bool is_amiss(const struct work *w, uint8_t server, const struct view_facts *f)
+{
+    const struct view_channel *ch = only_channel(f);
+    if (ch != NULL && stopped_by_hand(w, server)) return true;
+    return is_stopped(w, f) || is_held_up(w, f) || (is_returning(w, server) && ch != NULL && !ch->applier);
+}
+
+static bool was_restarted(const struct work *w, const struct view_channel *ch)
+{
+    return stopped_by_restart(w->cluster->flavour, ch);
+}
+
+static bool has_error(const struct view_facts *f, const struct view_channel *ch)
+{
+    bool is_refused = ch->io == VIEW_IO_NO && ch->io_errno != 0 && !passing_receiver_error(ch->io_errno);
+    return (ch->sql_errno != 0 && !passing_is_halted(f, ch)) || is_refused;
+}
+
+/* True when its receiver gave up with an error. A receiver that is stopped by hand after it had connected has none. */
+static bool has_given_up(const struct view_channel *ch)
+{
+    return ch->io == VIEW_IO_NO && ch->applier && passing_receiver_error(ch->io_errno);
+}
+
+/* True when its source was replaced as master by a plan that did not reach it, and is a member again. */
+static bool follows_returned_master(const struct work *w, uint8_t server)
+{
+    const struct view_facts *f = facts_of(w, server);
+    const struct fsm_plan *last = fsm_plan_find(w->in->state, f->token);
+    uint64_t pointed_by = last != NULL && last->kind == PLAN_NEUTRALISE ? 0 : f->token; /* That one keeps any source. */
+    for (const struct fsm_plan *p = work_plans(w); p < work_plans(w) + FSM_PLANS_MAX; p++) {
+        if (p->token <= pointed_by || p->cluster != w->in->cluster || p->state != PLAN_STATE_FINISHED) continue;
+        if (!fsm_plan_moves_master(p) || p->from >= w->cluster->servers_n || p->from == w->cluster->master) continue;
+        bool is_member = w->cluster->servers[p->from].state == SERVER_MEMBER;
+        if (is_member && evidence_channel_from(w->cluster, f, p->from) == only_channel(f)) return true;
+    }
+    return false;
+}
+
+/* True when its source is a replaced master: a failover ended while the replica still applied, or could not be reached.
+ * Not true for a replica that an operator made receive from another replica. */
+static bool was_passed_over(const struct work *w, uint8_t server)
+{
+    const struct view_facts *f = facts_of(w, server);
+    const struct view_channel *ch = only_channel(f);
+    if (evidence_feed(w->cluster, f) == ch) {
+        /* The old master of a switchover may be the backup now, from which replicas are to receive. */
+        const struct fsm_plan *p = fsm_plan_find(w->in->state, f->token);
+        return p != NULL && p->cluster == w->in->cluster && fsm_plan_moves_master(p) && ch->io == VIEW_IO_NO &&
+               p->from == w->cluster->backup && evidence_channel_from(w->cluster, f, p->from) == ch;
+    }
+    for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
+        bool is_source = i != server && evidence_channel_from(w->cluster, f, i) == ch;
+        if (is_source && (ch->io == VIEW_IO_NO || w->cluster->servers[i].state != SERVER_MEMBER)) return true;
+    }
+    return follows_returned_master(w, server);
+}
+
+/* True when it has not executed all that it received from an earlier master. */
+static bool has_backlog(const struct fsm_cluster *cluster, const struct view_facts *f)
+{
+    const struct view_channel *ch = only_channel(f);
+    if (ch == NULL || evidence_channel_from(cluster, f, cluster->master) == ch) return false;
+    if (evidence_feed(cluster, f) == ch && (ch->io != VIEW_IO_NO || !ch->applier)) return false;
+    return !position_contains(cluster->flavour, f->executed, ch->received);
+}
+
+/* True when it has transactions that the master lacks, or has at another place: it would not attach, or would diverge
+ * (A6). */
+static bool is_diverged(const struct work *w, uint8_t server)
+{
+    const struct view_facts *f = facts_of(w, server), *m = facts_of(w, w->cluster->master);
+    enum fsm_flavour flavour = w->cluster->flavour;
+    /* A transaction that waits for an acknowledgement is in its binary log, and not executed yet; the verb checks its
+     * origin. */
+    if (is_still_source(w, f)) return choose_is_errant(w, f->executed);
+    /* A replica that still receives may be ahead of an older reading of the master. */
+    bool may_receive = has_old_address(w, f) || is_returning(w, server);
+    if (may_receive && only_channel(f)->io == VIEW_IO_YES) return choose_is_errant(w, f->binlog);
+    if (only_channel(f)->io == VIEW_IO_YES && follows_returned_master(w, server)) {
+        return choose_is_errant(w, f->binlog) || errant_is_in(w, f->executed);
+    }
+    if (!is_halted(w, f) && !position_contains(flavour, m->binlog, only_channel(f)->received)) return true;
+    return !position_contains(flavour, m->binlog, f->executed) || !position_contains(flavour, f->executed, f->binlog) ||
+           choose_is_errant(w, f->executed);
+}
+
+bool follow_is_hopeless(const struct work *w, uint8_t server)
+{
+    const struct view_channel *ch = only_channel(facts_of(w, server));
+    if (ch == NULL || (ch->io != VIEW_IO_NO && ch->applier) || facts_of(w, w->cluster->master)->read_only) return false;
+    return has_error(facts_of(w, server), ch) || (was_restarted(w, ch) && is_diverged(w, server));
+}
+
+/* A replaced master that runs would send the transactions that its successor lacks. */
+static bool has_quarantined_source(const struct work *w, const struct view_facts *f)
+{
+    for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
+        if (w->cluster->servers[i].state != SERVER_QUARANTINED || !is_ours(w, i)) continue;
+        if (evidence_channel_from(w->cluster, f, i) != NULL) return true;
+    }
+    return false;
+}
+
+/* Why Regent does not start a stopped replica, and what to do; NULL: Regent starts it. */
+static const char *refusal(const struct work *w, uint8_t server)
+{
+    const struct view_facts *f = facts_of(w, server);
+    const struct view_channel *ch = only_channel(f);
+    const char *advice = passing_applier_advice(f, ch);
+    if (advice == NULL) advice = doubt_follow_problem(w, server);
+    if (advice != NULL) return advice;
+    if (overrun_find(w, server) != NULL) {
+        return "it has transactions of the old master that the new one lacks: it follows once they are undone on that "
+               "server; else save its data directory, then rebuild it";
+    }
+    const char *by_hand = ADVICE(f, "it was stopped by hand: ", ADVICE_START, " when it may resume");
+    /* A former master may lack the binary logs that the present one has. */
+    bool has_wrong_source = ch->sql_errno == 0 && follows_returned_master(w, server);
+    if (has_error(f, ch) && !has_wrong_source) {
+        return ADVICE(f, "it stopped on an error: correct its cause, then ", ADVICE_START, " there");
+    }
+    if (!ch->gtid && !was_restarted(w, ch)) {
+        return ADVICE(f, "it replicates without GTID: ", ADVICE_CHANGE_TO_GTID, " there");
+    }
+    if (stopped_by_hand(w, server) && has_quarantined_source(w, f)) {
+        return "it was stopped by hand, and a start there would fetch from a quarantined server: when it may resume, "
+               "run regent maintenance on, then off, for it";
+    }
+    if (stopped_by_hand(w, server)) return by_hand;
+    bool is_ours_to_start = was_restarted(w, ch) || stopped_by_plan(w, server) || has_given_up(ch) ||
+                            is_held_up(w, f) || was_passed_over(w, server) || is_locked_out(w, f) ||
+                            has_old_address(w, f) || is_returning(w, server) || stopped_awaits_repointing(w, server);
+    if (!is_ours_to_start && ch->io != VIEW_IO_NO) {
+        return ADVICE(f, "it was made to receive from another replica: ", ADVICE_REPOINT,
+                      " if it is to follow the master");
+    }
+    if (!is_ours_to_start) return by_hand;
+    if (fsm_set_has(fsm_given_up_ackers(w->cluster, NULL, 0), server)) {
+        return "it may still acknowledge for a reign that was given up, and may have transactions that no other server "
+               "has: save its data directory, then rebuild it";
+    }
+    if (is_diverged(w, server)) {
+        return "it has transactions that the master lacks: save its data directory, then rebuild it";
+    }
+    return NULL;
+}
+
+/* --- the flag --- */
+
+const struct fsm_reign *follow_reign_of_acker(const struct work *w, uint8_t server)
+{
+    const struct fsm_reign *reign = fsm_reign_current(w->cluster);
+    return fsm_set_has(fsm_reign_awaited(w->cluster, reign), server) ? reign : NULL;
+}
+
+static bool is_attached(const struct work *w, uint8_t server)
+{
+    const struct view_facts *f = facts_of(w, server);
+    const struct view_channel *ch = evidence_channel_from(w->cluster, f, w->cluster->master);
+    return is_ours(w, server) && ch != NULL && ch->io == VIEW_IO_YES && f->replica_enabled && f->replica_on;
+}
+
+/* True when it is in A, and too few others of A are attached. */
+static bool is_to_acknowledge(const struct work *w, uint8_t server)
+{
+    const struct fsm_reign *reign = follow_reign_of_acker(w, server);
+    unsigned others = 0;
+    if (reign == NULL) return false;
+    for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
+        others += i != server && fsm_set_has(reign->ackers, i) && is_attached(w, i);
+    }
+    return others < ackers_wanted(w);
+}
+
+/* True when the proof still rests on an earlier incarnation of this acker, whose received position is lost. */
+static bool is_still_proven(const struct work *w, uint8_t server)
+{
+    return follow_reign_of_acker(w, server) != NULL && ackers_restart_ends_proof(w, server, facts_of(w, server));
+}
+
+/* The newest ended FOLLOW of 'server' that is older than 'before'; NULL: none. */
+static const struct fsm_plan *ended_before(const struct work *w, uint8_t server, uint64_t before)
+{
+    const struct fsm_plan *newest = NULL;
+    for (unsigned i = 0; i < FSM_PLANS_MAX; i++) {
+        const struct fsm_plan *p = &work_plans(w)[i];
+        if (p->token == 0 || p->token >= before || p->cluster != w->in->cluster || p->kind != PLAN_FOLLOW) continue;
+        if (p->from != server || p->state == PLAN_STATE_RUNNING) continue;
+        if (newest == NULL || p->token > newest->token) newest = p;
+    }
+    return newest;
+}
+
+static bool backs_off(const struct work *w, uint8_t server)
+{
+    const struct fsm_plan *last = ended_before(w, server, UINT64_MAX), *p = last;
+    int64_t pause_ms = BACKOFF_MS;
+    if (last == NULL) return false;
+    if (last->state == PLAN_STATE_FINISHED) {
+        return work_since_ms(w, last) < (is_still_source(w, facts_of(w, server)) ? SOURCE_AGAIN_MS : AGAIN_MS);
+    }
+    for (unsigned n = 0; n < BACKOFF_DOUBLINGS; n++) {
+        p = ended_before(w, server, p->token);
+        if (p == NULL || p->state == PLAN_STATE_FINISHED) break;
+        pause_ms *= 2;
+    }
+    return work_since_ms(w, last) < pause_ms;
+}
+
+/* After maintenance the backlog may never end: its applier is stopped, or a former master still feeds it. */
+static bool awaits_applier(const struct work *w, uint8_t server)
+{
+    const struct view_facts *f = facts_of(w, server);
+    if (!has_backlog(w->cluster, f) || was_restarted(w, only_channel(f))) return false;
+    /* Nor does that of a delayed replica, until the plan has stopped its receiver. */
+    if (f->channels[0].delay_s > 0 && f->channels[0].io == VIEW_IO_YES) return false;
+    return !is_returning(w, server) || (f->channels[0].applier && f->channels[0].io != VIEW_IO_YES);
+}
+
+static bool is_due(const struct work *w, uint8_t server)
+{
+    const struct fsm_server *s = &w->cluster->servers[server];
+    if (server == w->cluster->master || s->state != SERVER_MEMBER || s->maintenance) return false;
+    if (!is_ours(w, server) || !facts_of(w, server)->supported || !facts_of(w, server)->read_only) return false;
+    const struct view_facts *f = facts_of(w, server);
+    return is_amiss(w, server, f) && refusal(w, server) == NULL && work_is_read_since(w, server) &&
+           !awaits_applier(w, server) && !is_still_proven(w, server) && !backs_off(w, server);
+}
+
+/* Why the replica stopped: the plan's verdict, and its text. */
+static const char *find_cause(const struct work *w, uint8_t server, const char **text)
+{
+    const struct view_channel *ch = only_channel(facts_of(w, server));
+    if (is_returning(w, server)) {
+        *text = "its maintenance is over";
+        return "maintenance-over";
+    }
+    if (is_halted(w, facts_of(w, server))) {
+        *text = "its applier was stopped by a temporary error";
+        return "applier-halted";
+    }
+    if (is_still_source(w, facts_of(w, server))) {
+        *text = "it is still a semi-sync source, as when it was master, so its applier waits for acknowledgements";
+        return "replica-is-source";
+    }
+    if (is_locked_out(w, facts_of(w, server))) {
+        *text = "its master refuses the account of its channel, and accepts the one in the credentials file";
+        return "replica-locked-out";
+    }
+    if (has_old_address(w, facts_of(w, server))) {
+        *text = "its source has another address now";
+        return "source-moved";
+    }
+    if (was_restarted(w, ch)) {
+        *text = "restarted since it last received";
+        return "replica-restarted";
+    }
+    const struct fsm_plan *last = fsm_plan_find(w->in->state, facts_of(w, server)->token);
+    if (last != NULL && text_equal(last->verdict, STOPPED_APPLIER_VERDICT)) {
+        *text = "it left the ackers while its applier was stopped, and that runs again";
+        return "applier-started";
+    }
+    if (was_passed_over(w, server)) {
+        *text = "set to a master that was replaced while it could not follow";
+        return "replica-passed-over";
+    }
+    *text = has_given_up(ch) ? "it gave up, because its source was away for too long"
+                             : "last touched by a plan that did not succeed";
+    return has_given_up(ch) ? "receiver-gave-up" : "replica-left";
+}
+
+static void propose(struct work *w, uint8_t server)
+{
+    uint8_t master = w->cluster->master;
+    bool is_acker = is_to_acknowledge(w, server);
+    const char *cause = NULL;
+    struct fsm_cmd_plan_begin *b = work_begin(w, PLAN_FOLLOW);
+    b->from = server;
+    b->to = master;
+    b->acker = is_acker ? server : FSM_SERVER_NONE;
+    (void)TEXT_COPY(b->verdict, find_cause(w, server, &cause));
+    struct text evidence = TEXT_ON(b->evidence);
+    bool is_receiving = is_held_up(w, facts_of(w, server)) || has_old_address(w, facts_of(w, server));
+    text_addf(&evidence, "%s: closed, %s%s; executed %s\n%s: open, %s\n", work_name(w, server),
+              is_receiving ? "" : "its receiver is stopped, ", cause, facts_of(w, server)->executed,
+              work_name(w, master), facts_of(w, master)->binlog);
+    if (is_receiving) {
+        MARK(follow_starts_applier);
+        WORK_WHY(w, "%s: %s; it is repaired", work_name(w, server), cause);
+        return;
+    }
+    WORK_WHY(w, "%s does not receive: it is to follow %s again%s", work_name(w, server), work_name(w, master),
+             is_acker ? ", as its acker" : "");
+}
+
+bool follow_has_master(const struct work *w)
+{
+    return follow_is_master_open(w) && is_sole_reign(w);
+}
+
+bool follow_is_to_acknowledge(const struct work *w, uint8_t server)
+{
+    return is_to_acknowledge(w, server);
+}
+
+bool follow_begin(struct work *w)
+{
+    uint8_t best = FSM_SERVER_NONE;
+    if (!follow_has_master(w)) return false;
+    for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
+        if (!is_due(w, i)) continue;
+        if (is_to_acknowledge(w, i)) MARK(follow_acker);
+        if (best == FSM_SERVER_NONE || (is_to_acknowledge(w, i) && !is_to_acknowledge(w, best))) best = i;
+    }
+    if (best == FSM_SERVER_NONE || MUTANT(never_follows)) return false;
+    MARK(follow_begins);
+    propose(w, best);
+    return true;
+}
+
+/* --- what status says --- */
+
+bool plan_report_backlog(const struct fsm_cluster *c, const struct view *view, uint8_t server, struct text *t)
+{
+    const struct view_observation *o = c->epoch != 0 && server != c->master ? evidence_best(c, view, server) : NULL;
+    if (o == NULL || c->servers[server].state != SERVER_MEMBER || !has_backlog(c, &o->facts)) return false;
+    const struct view_channel *ch = only_channel(&o->facts);
+    if (!ch->applier || ch->io == VIEW_IO_YES || ch->sql_errno != 0) return false;
+    text_add(t, "still applies what it received from the old master");
+    if (ch->delay_s > 0) text_addf(t, ", delayed by %u s (%s_DELAY)", ch->delay_s, words_for(&o->facts, WORD_SOURCE));
+    text_addf(t, ", executed %s of %s", POSITION_PAIR(o->facts.executed, ch->received));
+    if (ch->doing[0] != '\0') text_addf(t, "; its applier: %s", ch->doing);
+    return true;
+}
+
+static void describe_last(const struct work *w, uint8_t server, struct text *t)
+{
+    const struct fsm_plan *last = ended_before(w, server, UINT64_MAX);
+    if (w->cluster->paused) {
+        text_add(t, "Regent makes it follow again when the cluster is resumed");
+    } else if (last != NULL && last->state != PLAN_STATE_FINISHED && last->epoch == w->cluster->epoch) {
+        text_addf(t, "Regent tries again; plan %llu did not succeed: %s", (unsigned long long)last->token,
+                  last->reason);
+    } else if (is_sole_reign(w)) {
+        text_addf(t, "Regent makes it follow again while it reads %s open", work_name(w, w->cluster->master));
+    } else {
+        text_addf(t, "an earlier failover did not finish, so Regent does not start it: regent failover %s",
+                  w->cluster->name);
+    }
+}
+
+/* When both threads are stopped, START SLAVE discards the relay log (MariaDB, GTID mode). That is harmless only while
+ * the master can send all of it again. */
+static void describe_no_master(const struct work *w, struct text *t)
+{
+    const char *master = work_name(w, w->cluster->master);
+    const struct view_observation *o = evidence_best(w->cluster, w->in->view, w->cluster->master);
+    if (o != NULL && o->outcome == VIEW_OK) {
+        text_addf(t, "this manager cannot read both it and %s, so it does not start it: check the network between them",
+                  master);
+        return;
+    }
+    const struct view_observation *own = evidence_self(w->in->view, w->cluster->master);
+    bool refuses_login = own->outcome == VIEW_TOO_MANY || own->outcome == VIEW_LOGIN_REFUSED || view_is_offline(own);
+    if (refuses_login) { /* A failover would be wrong advice. */
+        text_addf(t, "it is left as it is until Regent can log in to %s again: repair that first", master);
+        return;
+    }
+    bool is_mariadb = w->cluster->flavour == FLAVOUR_MARIADB;
+    text_addf(t, "do not %s its replication while %s is away: %s would discard its relay log, which may be the last "
+                 "copy of acknowledged transactions. Bring %s back, or regent failover %s --accept-loss, which "
+                 "executes it first", is_mariadb ? "start" : "change or reset", master,
+              is_mariadb ? "MariaDB" : "MySQL", master, w->cluster->name);
+}
+
+/* A plan SHAPE moves it, but only while the master can be read. */
+static void describe_without_backup(const struct work *w, const struct view_facts *f, struct text *t)
+{
+    const struct view_channel *ch = only_channel(f);
+    const char *master = work_name(w, w->cluster->master);
+    if (ch == NULL || ch->io != VIEW_IO_CONNECTING) return;
+    if (evidence_channel_from(w->cluster, f, w->cluster->master) == ch) return;
+    text_addf(t, "it follows the backup; when that one is lost, it is moved to %s", master);
+    if (!is_ours(w, w->cluster->master)) MARK(report_backup_lost_master_unread);
+    if (!is_ours(w, w->cluster->master)) text_add(t, ", which this manager cannot read now: check the network");
+}
+
+/* True for a replica that was stopped by hand, and whose start can discard no last copy. A failover may wait for it. */
+static bool is_safe_to_start(const struct work *w, uint8_t server)
+{
+    const struct fsm_reign *reign = fsm_reign_current(w->cluster);
+    if (!stopped_by_hand(w, server)) return false;
+    if (facts_of(w, server)->channels[0].io != VIEW_IO_NO) return true;
+    return stopped_is_spared(w, server) && reign != NULL && reign->lossless &&
+           (reign->ackers & ~(choose_reached(w) & ackers_intact(w))) == 0;
+}
+
+void plan_report_stopped(const struct fsm_state *state, uint8_t cluster, const struct view *view, uint8_t server,
+                         struct text *t)
+{
+    const struct fsm_cluster *c = &state->clusters[cluster];
+    struct plan_input in = {.state = state, .cluster = cluster, .view = view};
+    struct work w = {.in = &in, .cluster = c};
+    if (c->epoch == 0 || c->plan != 0 || server >= c->servers_n || server == c->master) return;
+    const struct view_observation *o = evidence_best(c, view, server);
+    if (o == NULL || c->servers[server].state != SERVER_MEMBER) return;
+    const struct view_channel *ch = only_channel(&o->facts);
+    const char *advice = ch != NULL ? passing_applier_advice(&o->facts, ch) : NULL;
+    if (advice != NULL) {
+        text_add(t, advice);
+        return;
+    }
+    if (!is_amiss(&w, server, &o->facts)) {
+        describe_without_backup(&w, &o->facts, t);
+        return;
+    }
+    if (!is_ours(&w, server) || (!is_ours(&w, c->master) && !is_safe_to_start(&w, server))) {
+        describe_no_master(&w, t);
+        return;
+    }
+    /* The leader's own reading may be from before the server was stopped, or got its channel. */
+    if (only_channel(facts_of(&w, server)) != NULL && !is_amiss(&w, server, facts_of(&w, server))) return;
+    const char *why = only_channel(facts_of(&w, server)) != NULL ? refusal(&w, server) : NULL;
+    if (why != NULL) {
+        text_add(t, why);
+        stopped_add_warning(&w, server, t);
+    } else if (has_backlog(c, &o->facts)) {
+        text_addf(t, "Regent makes it follow %s when it has applied that", work_name(&w, c->master));
+    } else {
+        describe_last(&w, server, t);
+    }
+}
