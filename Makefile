@@ -60,16 +60,16 @@ ALL_CFLAGS += $(HARDEN)
 endif
 LDLIBS = $(PKG_LIBS) -lhttp_parser -lz -lm
 
-PARTS := lib/base lib gtid fsm plan plan/due plan/ndb proto client mysql mysql/verbs mysql/mariadb mysql/mysql \
-    mysql/ndb raft config group manager request monitor hook api verify configure
-SRCS := $(foreach p,$(PARTS),$(wildcard $(p)/*.c))
+sources = $(sort $(shell find $(1) -name "*.c"))
+PARTS := lib gtid fsm plan proto client mysql raft config manager configure
+SRCS := $(call sources,$(PARTS))
 PROTOS := $(wildcard proto/*.proto)
 GEN_C := $(PROTOS:%.proto=$(B)/gen/%.pb-c.c)
 GEN_H := $(PROTOS:%.proto=$(B)/gen/%.pb-c.h)
 OBJS := $(SRCS:%.c=$(B)/obj/%.o) $(GEN_C:$(B)/gen/%.c=$(B)/obj/gen/%.o)
 LIB := $(B)/libregent.a
 
-CLI_OBJS := $(patsubst %.c,$(B)/obj/%.o,$(wildcard cmd/regent/*.c))
+CLI_OBJS := $(patsubst %.c,$(B)/obj/%.o,$(call sources,cmd/regent))
 DAEMON_OBJS := $(patsubst %.c,$(B)/obj/%.o,$(wildcard cmd/regentd/*.c))
 AGENT_OBJS := $(patsubst %.c,$(B)/obj/%.o,$(wildcard agent/*.c cmd/regent-agent/*.c))
 NOTIFY_OBJS := $(patsubst %.c,$(B)/obj/%.o,$(wildcard cmd/regent-notify/*.c))
@@ -108,9 +108,9 @@ $(B)/obj/%.o: %.c | $(GEN_H)
 .PHONY: new_version
 $(B)/gen/version: $(if $(filter $(VERSION),$(file <$(B)/gen/version)),,new_version)
 	@mkdir -p $(@D) && echo $(VERSION) >$@
-$(patsubst %.c,$(B)/obj/%.o,$(shell grep -l REGENT_VERSION $(SRCS) agent/*.c cmd/*/*.c)): $(B)/gen/version
+$(patsubst %.c,$(B)/obj/%.o,$(shell grep -l REGENT_VERSION $(SRCS) $(call sources,agent cmd))): $(B)/gen/version
 
-$(B)/obj/api/pages.o: $(wildcard web/dist/*)
+$(B)/obj/manager/http/pages.o: $(wildcard web/dist/*)
 $(B)/obj/configure/script.o: $(wildcard deploy/script/*)
 
 $(LIB): $(OBJS)

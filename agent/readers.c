@@ -1,5 +1,6 @@
 /* Readers: processes that answer the queries of a verification where the leader's account may not read the data
- * (verify/frames.h). Each has a connection of its own with the leader, so that no report waits behind an answer.
+ * (manager/verify/frames.h). Each has a connection of its own with the leader, so that no report waits behind an
+ * answer.
  *
  * A reader ends with that connection, and with the agent. The server then releases its locks. */
 #include <errno.h>
@@ -7,8 +8,8 @@
 
 #include "agent/agent_private.h"
 #include "lib/log.h"
-#include "verify/frames.h"
-#include "verify/reader.h"
+#include "manager/verify/frames.h"
+#include "manager/verify/reader.h"
 
 enum { PATIENCE_MS = 5000 };
 

@@ -53,7 +53,7 @@ enum fsm_command_kind {
     CMD_MEMBER = 9,      /* Changes the table of members. */
     CMD_TOKEN = 10,      /* Reserves an id for a new member. */
     CMD_VERSION = 11,    /* Raises the active version: fsm/version.h. */
-    CMD_DIGEST = 12,     /* The digest of a majority's states at an index: group/agreement.h. */
+    CMD_DIGEST = 12,     /* The digest of a majority's states at an index: manager/group/agreement.h. */
     CMD_RECOVERED = 13,  /* The group was recovered from one survivor: fsm/recover.c. */
     CMD_CLUSTER_REMOVE = 14, /* The group stops managing a cluster. Since version 2. */
     CMD_SALVAGE = 15,        /* A piece of the transactions that only a former master has. Since version 2. */
@@ -399,7 +399,7 @@ struct fsm_cmd_version {
     uint32_t to;   /* Greater. */
 };
 
-/* Changes nothing here: each manager compares it with its own (group/agreement.h). */
+/* Changes nothing here: each manager compares it with its own (manager/group/agreement.h). */
 struct fsm_cmd_digest {
     uint64_t index; /* Before this command. */
     uint8_t digest[FSM_HASH_SIZE];

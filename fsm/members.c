@@ -1,8 +1,8 @@
 /* MEMBER and TOKEN: the table of managers, and which managers may join. PURE.
  *
  * Raft's own configuration decides which members vote; it has no names, no intended roles and only one change at a
- * time. This table holds the intended roles; the leader (group/members.c) compares the two, makes one change of Raft's
- * configuration at a time and records what it found (IS). So the next leader sees everything that a leader left
+ * time. This table holds the intended roles; the leader (manager/group/members.c) compares the two, makes one change of
+ * Raft's configuration at a time and records what it found (IS). So the next leader sees everything that a leader left
  * unfinished. An id is used once: members_next only grows, also over snapshots, and an id below it without a row or
  * token is that of a removed member for ever. */
 #include <string.h>

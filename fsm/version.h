@@ -7,8 +7,8 @@
  *   that speaks the active version never has to guess.
  * - A snapshot is written in the active version.
  * - CMD_VERSION raises the active version, when all managers have announced that they speak the new one
- *   (group/upgrade.h). A program that does not speak it stops there, and does not start on a directory that is past
- *   it (fsm_command_is_beyond(), raft_node_hooks.stored, proto_snapshot_decode()). The version can not be lowered.
+ *   (manager/group/upgrade.h). A program that does not speak it stops there, and does not start on a directory that is
+ *   past it (fsm_command_is_beyond(), raft_node_hooks.stored, proto_snapshot_decode()). The version can not be lowered.
  * - A field that is added to a known command must be a sub-message or 'optional', so that its presence can be seen, and
  *   fsm_command_needs() must return its version. New state is at its initial value until a command of the new version
  *   changes it.

@@ -5,9 +5,9 @@
 #include <string.h>
 
 #include "config/types.h"
-#include "hook/device.h"
 #include "lib/clock.h"
 #include "lib/log.h"
+#include "manager/hooks/device.h"
 
 enum {
     AGAIN_MS = 60000,

@@ -3,9 +3,9 @@
 
 #include <stdlib.h>
 
-#include "hook/device.h"
 #include "lib/clock.h"
 #include "lib/log.h"
+#include "manager/hooks/device.h"
 
 _Static_assert((int)CONFIG_DEVICE_MAX_MS == (int)VERB_DEVICE_MAX_MS, "the verb outlasts its device");
 

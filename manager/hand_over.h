@@ -14,8 +14,8 @@
 #ifndef REGENT_MANAGER_HAND_OVER_H
 #define REGENT_MANAGER_HAND_OVER_H
 
-#include "group/consensus.h"
 #include "manager/driver.h"
+#include "manager/group/consensus.h"
 #include "manager/observe.h"
 
 enum {

@@ -6,7 +6,7 @@
 #ifndef REGENT_MANAGER_LEASES_H
 #define REGENT_MANAGER_LEASES_H
 
-#include "group/consensus.h"
+#include "manager/group/consensus.h"
 
 struct conn;
 struct leases;

@@ -10,7 +10,7 @@
 
 #include "lib/clock.h"
 #include "lib/stream.h"
-#include "verify/frames.h"
+#include "manager/verify/frames.h"
 
 enum { RELAYS_MAX = 32, READERS_MAX = 8 * FSM_SERVERS_MAX, FIRST_MS = 3000 };
 

@@ -1,4 +1,5 @@
-/* Passes the queries of verifications' workers to the readers of agents, and the answers back (verify/frames.h).
+/* Passes the queries of verifications' workers to the readers of agents, and the answers back
+ * (manager/verify/frames.h).
  *
  * Happy path: a worker asks for a server; its agent gets a ticket, and a reader connects with it. Failure modes: there
  * is no such agent, or the reader's connection ends: the worker gets LINK_CLOSE. The worker ends: its readers are

@@ -2,10 +2,10 @@
  * and hooks. None of it decides: it runs after the modules that do. */
 #include <errno.h>
 
-#include "hook/process.h"
 #include "lib/log.h"
+#include "manager/alarms/metrics.h"
+#include "manager/hooks/process.h"
 #include "manager/shell_private.h"
-#include "monitor/metrics.h"
 
 static const struct view *view_of(void *arg, uint8_t cluster)
 {

@@ -10,7 +10,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "verify/frames.h"
+#include "manager/verify/frames.h"
 
 /* Returns 0 or errno. The program is this one, also after an upgrade has replaced its file. The worker gets no other
  * descriptor: a session with a server would live on in it, with its lock. */

@@ -1,5 +1,5 @@
-/* The process of a verification's worker, and the lines that pass between it and the leader (verify/worker.h). Nothing
- * here blocks. Private to manager/verifier.c. */
+/* The process of a verification's worker, and the lines that pass between it and the leader (manager/verify/worker.h).
+ * Nothing here blocks. Private to manager/verifier.c. */
 #ifndef REGENT_MANAGER_VERIFIER_CHILD_H
 #define REGENT_MANAGER_VERIFIER_CHILD_H
 
@@ -10,7 +10,7 @@
 #include "lib/base/err.h"
 #include "plan/plan.h"
 #include "manager/relays.h"
-#include "verify/worker.h"
+#include "manager/verify/worker.h"
 
 /* All zero: there is none. */
 struct child {

@@ -7,9 +7,9 @@
 #include "fsm/doubt.h"
 #include "fsm/verify.h"
 #include "manager/credentials.h"
+#include "manager/ops/report.h"
 #include "plan/doubt.h"
 #include "plan/verify.h"
-#include "request/report.h"
 
 /* Without a group of its own, the probe account is each other account too. NULL: 'e' says why. */
 static json_t *read_account(const struct fsm_cluster *cluster, const char *suffix, struct err *e)

@@ -1,4 +1,4 @@
-/* The orders for a worker (verify/worker.h). Private to manager/verifier.c. */
+/* The orders for a worker (manager/verify/worker.h). Private to manager/verifier.c. */
 #ifndef REGENT_MANAGER_VERIFIER_ORDER_H
 #define REGENT_MANAGER_VERIFIER_ORDER_H
 

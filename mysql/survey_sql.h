@@ -1,4 +1,4 @@
-/* The parts of the survey's questions that all flavours understand. PURE. For mysql/ and verify/. */
+/* The parts of the survey's questions that all flavours understand. PURE. For mysql/ and manager/verify/. */
 #ifndef REGENT_MYSQL_SURVEY_SQL_H
 #define REGENT_MYSQL_SURVEY_SQL_H
 

@@ -12,7 +12,7 @@ enum {
     RECENT_S = 10,
     SHORT_MS = 500,
     PASSING_MS = 6000, /* One write of a client that connects every five seconds. */
-    LONG_MS = 9000,    /* A hook's consent must outlast it (hook/gates.c). */
+    LONG_MS = 9000,    /* A hook's consent must outlast it (manager/hooks/gates.c). */
 };
 
 /* Bit 33 is READ_ONLY ADMIN. In an account that was last changed before 10.5.2, SUPER (bit 15) includes it. A grant to

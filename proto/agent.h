@@ -7,7 +7,8 @@
 #include "plan/host.h"
 
 enum { AGENT_FRAME_REPORT = 1, AGENT_FRAME_ORDER = 2, AGENT_MESSAGE_MAX = 16 << 10 };
-/* Only to an agent whose reports have that flag: a reader is to come with the ticket in 'request' (verify/frames.h). */
+/* Only to an agent whose reports have that flag: a reader is to come with the ticket in 'request'
+ * (manager/verify/frames.h). */
 enum { AGENT_FRAME_READER = 3, AGENT_FLAG_READS = 1 };
 enum { LEASE_FRAME_REQUEST = 1, LEASE_FRAME_ANSWER = 2 }; /* On a connection of their own, one request at a time. */
 

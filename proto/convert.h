@@ -45,7 +45,7 @@ struct proto_observation {
     char manager[FSM_NAME_SIZE];
     char cluster[FSM_NAME_SIZE];
     uint64_t declaration; /* The sender's version of the declaration: in another one names may differ. */
-    struct mono sent;     /* By the sender's clock (group/report_delay.h). Not set: not stated. */
+    struct mono sent;     /* By the sender's clock (manager/group/report_delay.h). Not set: not stated. */
     int64_t late_ms;      /* Not sent: its delay, as measured by the receiver. */
     int64_t round_trip_ms; /* Not sent: of its connection, which bounds the delay that all reports have. */
     uint8_t servers_n;

@@ -9,8 +9,8 @@
 #include "fsm/fencing.h"
 #include "fsm/kind.h"
 #include "lib/base/mark.h"
+#include "manager/ops/report.h"
 #include "plan/errant.h"
-#include "request/report.h"
 #include "sim/check_private.h"
 #include "sim/client.h"
 

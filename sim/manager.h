@@ -7,10 +7,10 @@
 #ifndef REGENT_SIM_MANAGER_H
 #define REGENT_SIM_MANAGER_H
 
-#include "group/consensus.h"
-#include "group/report_delay.h"
 #include "lib/conn.h"
 #include "manager/driver.h"
+#include "manager/group/consensus.h"
+#include "manager/group/report_delay.h"
 #include "manager/hand_over.h"
 #include "manager/sessions.h"
 #include "sim/backend.h"

@@ -1,11 +1,11 @@
-/* Exchange of observations between simulated managers: what group/peers.c does over libuv, with the production
+/* Exchange of observations between simulated managers: what manager/group/peers.c does over libuv, with the production
  * encoding. One stream to the leader; made again PEERS_RETRY_MS after it ended. */
 #include <stdlib.h>
 #include <string.h>
 
-#include "group/peers.h"
 #include "lib/base/text.h"
 #include "lib/clock.h"
+#include "manager/group/peers.h"
 #include "proto/convert.h"
 #include "sim/manager.h"
 #include "sim/world.h"

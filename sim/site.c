@@ -48,7 +48,7 @@ static void ignore_result(void *arg, int status, const struct fsm_result *result
     (void)arg, (void)status, (void)result; /* Its sender looks at the state. */
 }
 
-/* A group of real managers does so by itself (group/upgrade.h); simulated ones all run this program. */
+/* A group of real managers does so by itself (manager/group/upgrade.h); simulated ones all run this program. */
 static void raise_version(struct manager *leader)
 {
     static struct fsm_command command;

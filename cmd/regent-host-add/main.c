@@ -1,9 +1,9 @@
 /* regent-host-add REGENT LOCK SECONDS: the service behind regent-host-add.socket (docs/dashboard.md).
  *
- * It runs as root, with a connection as its stdin, so it trusts nothing in the request (api/host_request.h), and runs
- * only `REGENT host add`. All output goes to the journal, too. Failure modes: the request is wrong or late (exit code 2
- * for the client); another run has the LOCK (5); the command takes more than SECONDS (it is killed; 1); the client
- * leaves or does not read (the command continues). */
+ * It runs as root, with a connection as its stdin, so it trusts nothing in the request (manager/http/host_request.h),
+ * and runs only `REGENT host add`. All output goes to the journal, too. Failure modes: the request is wrong or late
+ * (exit code 2 for the client); another run has the LOCK (5); the command takes more than SECONDS (it is killed; 1);
+ * the client leaves or does not read (the command continues). */
 #include <errno.h>
 #include <fcntl.h>
 #include <poll.h>
@@ -14,10 +14,10 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "api/host_request.h"
 #include "lib/base/text.h"
 #include "lib/clock.h"
 #include "lib/file.h"
+#include "manager/http/host_request.h"
 #include "proto/client.h"
 
 enum { CLIENT_FD = STDIN_FILENO, CLIENT_WAIT_S = 5, POLL_MS = 100, LIMIT_MAX_S = 86400 };

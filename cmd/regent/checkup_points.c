@@ -6,9 +6,9 @@
 #include <string.h>
 
 #include "cmd/regent/checkup.h"
+#include "manager/ops/report.h"
 #include "plan/position.h"
 #include "plan/words.h"
-#include "request/report.h"
 
 enum { CONTACT_MS = 2000 }; /* A leader hears each manager several times a second. */
 

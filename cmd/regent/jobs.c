@@ -8,7 +8,7 @@
 #include "cmd/regent/render.h"
 #include "lib/base/text.h"
 #include "lib/clock.h"
-#include "request/stop_steps.h"
+#include "manager/ops/stop_steps.h"
 
 enum { POLL_US = 100000, PROGRESS_MS = 2000, PATIENCE_MS = 60000, AGENT_MS = 3000 };
 

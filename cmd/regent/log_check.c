@@ -15,7 +15,7 @@
 
 #include "cmd/regent/commands.h"
 #include "cmd/regent/log.h"
-#include "group/replay.h"
+#include "manager/group/replay.h"
 #include "proto/convert.h"
 
 struct check {

@@ -10,8 +10,8 @@
 #include "cmd/regent/commands.h"
 #include "cmd/regent/log.h"
 #include "cmd/regent/render.h"
-#include "group/replay.h"
 #include "lib/base/text.h"
+#include "manager/group/replay.h"
 #include "proto/command_text.h"
 
 struct dump {

@@ -2,9 +2,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "api/routes.h"
 #include "cmd/regent/commands.h"
 #include "lib/base/text.h"
+#include "manager/http/routes.h"
 
 static const char HEAD[] =
     "# Made by `regent --openapi`.\n"

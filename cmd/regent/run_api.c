@@ -1,10 +1,10 @@
 /* regent api token: makes a token here. The managers get only its hash, by their file of users. */
 #include <string.h>
 
-#include "api/users.h"
 #include "cmd/regent/run.h"
 #include "lib/base/text.h"
 #include "lib/token.h"
+#include "manager/http/users.h"
 
 enum client_code run_api_token(const struct cli *cli)
 {

@@ -1,5 +1,5 @@
 /* `regent cluster apply`: shows the managers' answer, with the differences that they did not carry out
- * (request/not_done.c). */
+ * (manager/ops/not_done.c). */
 #include "cmd/regent/render.h"
 #include "cmd/regent/run.h"
 

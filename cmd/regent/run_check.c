@@ -16,8 +16,8 @@
 #include "config/config.h"
 #include "config/types.h"
 #include "lib/base/text.h"
+#include "manager/ops/report.h"
 #include "plan/unit.h"
-#include "request/report.h"
 
 /* The suffix of the group's name, and the purpose of the account (docs/accounts.md). */
 static const struct kind {

@@ -14,7 +14,7 @@
 #include "lib/file.h"
 #include "lib/log.h"
 #include "manager/shell.h"
-#include "verify/worker.h"
+#include "manager/verify/worker.h"
 
 /* As a service: regentd.service knows that a restart would be useless. Others know 1 for every failure. */
 enum { EXIT_REMOVED = 3 };

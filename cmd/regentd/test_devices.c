@@ -8,8 +8,8 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "hook/device.h"
 #include "lib/clock.h"
+#include "manager/hooks/device.h"
 
 /* True when it says on. */
 static bool test_device(const char *dir, const char *name)

@@ -1,7 +1,7 @@
 /* Fuzz: the parameters of the API, as "PATH?QUERY" or "PATH BODY". What is taken must be a request that the leader
  * decodes. */
-#include "api/http.h"
-#include "api/routes.h"
+#include "manager/http/http.h"
+#include "manager/http/routes.h"
 #include "tests/fuzz/fuzz.h"
 
 static void check_request(const struct client_request *request)

@@ -1,12 +1,12 @@
-/* Fuzz: what a manager sends to the leader: a stream of frames, each decoded by its type (group/peers.c). However the
- * stream is cut, the same frames come out of it.
+/* Fuzz: what a manager sends to the leader: a stream of frames, each decoded by its type (manager/group/peers.c).
+ * However the stream is cut, the same frames come out of it.
  *
  * Input: u8 size of the first piece | stream. */
 #include <errno.h>
 
-#include "group/peers.h"
 #include "lib/base/text.h"
 #include "lib/frame.h"
+#include "manager/group/peers.h"
 #include "proto/convert.h"
 #include "proto/hello.h"
 #include "tests/fuzz/fuzz.h"

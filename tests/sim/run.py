@@ -41,7 +41,7 @@ LONG_SECONDS = 2400
 PRODUCTION = ["fsm/*.c", "plan/*.c", "mysql/verb.c", "mysql/script.c", "mysql/probe.c", "mysql/facts*.c", "gtid/*.c",
               "mysql/flavour.c", "mysql/*/*.c", "mysql/result.c", "manager/driver.c", "manager/round.c",
               "manager/execute*.c", "manager/observe*.c", "manager/sessions.c", "manager/hand_over.c",
-              "group/consensus.c", "group/report_delay.c", "request/report_state.c", "raft/node*.c", "raft/guard.c",
+              "manager/group/consensus.c", "manager/group/report_delay.c", "manager/ops/report_state.c", "raft/node*.c", "raft/guard.c",
               "raft/preflight.c", "proto/command.c", "proto/snapshot*.c", "proto/observation.c"]
 QUICK = ("objects", "exits", "regressions")
 SEVERAL_CLUSTERS = (2, 4, 5, 7, 10, 11)

@@ -5,9 +5,9 @@
 #include <string.h>
 
 #include "fsm/apply.h"
-#include "group/replay.h"
 #include "lib/base/text.h"
 #include "lib/file.h"
+#include "manager/group/replay.h"
 #include "proto/convert.h"
 #include "raft/log_internal.h"
 

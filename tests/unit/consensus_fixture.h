@@ -4,8 +4,8 @@
 
 #include "tests/unit/raft_fixture.h"
 
-#include "group/consensus.h"
 #include "lib/base/text.h"
+#include "manager/group/consensus.h"
 #include "proto/convert.h"
 
 static void consensus_applied(void *arg)
@@ -27,7 +27,7 @@ static void consensus_member_free(struct member *m)
     m->owner = NULL;
 }
 
-/* What group/peers.c does: the others tell the leader the digests of their states. */
+/* What manager/group/peers.c does: the others tell the leader the digests of their states. */
 static void relay_digests(struct fixture *f)
 {
     struct agreement_digest digest;

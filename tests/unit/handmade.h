@@ -11,7 +11,7 @@
 #include "fsm/apply.h"
 #include "lib/base/text.h"
 #include "lib/file.h"
-#include "request/answer.h"
+#include "manager/ops/answer.h"
 
 /* 2026-11-21T02:08:03.123456Z */
 #define HANDMADE_TIME 1795226883123456

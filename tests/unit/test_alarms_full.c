@@ -1,4 +1,5 @@
-/* More causes than there is room for alarms. The causes are made up, so monitor/alarms.c is compiled into this test. */
+/* More causes than there is room for alarms. The causes are made up, so manager/alarms/alarms.c is compiled into this
+ * test. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -10,7 +11,7 @@
 #define causes_of_group made_up_causes
 #include "cmd/regent/render_monitor.c"
 #include "cmd/regent/render_text.c"
-#include "monitor/alarms.c"
+#include "manager/alarms/alarms.c"
 
 static struct fsm_state empty;
 static unsigned warnings_n, critical_n;

@@ -9,12 +9,12 @@
 
 #include "fsm/fencing.h"
 #include "fsm/invariant.h"
-#include "monitor/causes.h"
+#include "manager/alarms/causes.h"
+#include "manager/ops/seen.h"
 #include "plan/broken.h"
 #include "plan/jobs.h"
 #include "plan/lease.h"
 #include "proto/convert.h"
-#include "request/seen.h"
 #include "tests/unit/plan_world.h"
 
 enum { DB1, DB2, DB3, DB4 };

@@ -8,10 +8,10 @@
 
 #include "config/config.h"
 #include "handmade.h"
-#include "monitor/causes.h"
+#include "manager/alarms/causes.h"
+#include "manager/ops/seen.h"
 #include "plan/throttle.h"
 #include "proto/convert.h"
-#include "request/seen.h"
 
 enum { DB1, DB2, DB3, DB4 };
 

@@ -10,7 +10,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "group/members.h"
+#include "manager/group/members.h"
 
 enum { LIVE_MS = 1000 };
 

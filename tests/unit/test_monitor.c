@@ -6,9 +6,9 @@
 
 #include <cmocka.h>
 
-#include "monitor/causes.h"
-#include "monitor/history.h"
-#include "request/seen.h"
+#include "manager/alarms/causes.h"
+#include "manager/alarms/history.h"
+#include "manager/ops/seen.h"
 #include "tests/unit/handmade.h"
 
 static struct wall at(int64_t minute, int64_t second)

@@ -6,9 +6,9 @@
 
 #include <cmocka.h>
 
+#include "manager/verify/packed.h"
+#include "manager/verify/reader.h"
 #include "tests/unit/mariadb_fixture.h"
-#include "verify/packed.h"
-#include "verify/reader.h"
 
 static struct mariadb_fixture fixture;
 static struct mariadb_server *server;

@@ -1,5 +1,5 @@
 /* How long reports of another manager were under way. */
-#include "group/report_delay.h"
+#include "manager/group/report_delay.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

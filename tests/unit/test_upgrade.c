@@ -10,7 +10,7 @@
 #include <cmocka.h>
 
 #include "fsm/version.h"
-#include "group/upgrade.h"
+#include "manager/group/upgrade.h"
 
 static void put(struct upgrade_view *v, uint64_t id, uint32_t min, uint32_t max)
 {

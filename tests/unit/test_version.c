@@ -32,7 +32,7 @@ static struct version_log *version_log_new(void)
     return l;
 }
 
-/* Takes one entry as group/consensus.c does. */
+/* Takes one entry as manager/group/consensus.c does. */
 static enum fsm_code version_log_entry(struct version_log *l, const void *data, size_t size)
 {
     static struct fsm_command command;

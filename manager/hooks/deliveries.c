@@ -1,0 +1,261 @@
+/* Hooks after the fact: deliveries.h. */
+#include "manager/hooks/deliveries.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "fsm/kind.h"
+#include "lib/clock.h"
+#include "lib/log.h"
+#include "manager/alarms/record.h"
+#include "manager/hooks/message.h"
+#include "manager/hooks/process.h"
+
+enum {
+    QUEUE_MAX = 1024,
+    RUNNING_MAX = 16,
+    TAKE_OVER_MS = 600000, /* A cause is delivered late by this much, or by the hook's time for retries. */
+    PAUSE_FIRST_MS = 1000,
+    PAUSE_MAX_MS = 60000,
+};
+
+struct delivery {
+    const struct config_hook *hook;
+    char cluster[FSM_NAME_SIZE];
+    uint64_t cause; /* The token of a plan, or the index of an event. 0: this manager's own alarm. */
+    json_t *message;
+    struct mono due_at, last_at; /* Of the next try, and of the last one that may be made. */
+    int64_t pause_ms;
+    bool runs;
+    bool is_void; /* This manager does not lead any more. */
+    struct process process;
+};
+
+struct deliveries {
+    const struct config *config;
+    struct consensus *consensus;
+    bool led;
+    uint64_t term;
+    uint64_t index, events_n;     /* How far the state was searched, */
+    uint64_t plans[FSM_ALL_PLANS_MAX]; /* and the tokens that were found. */
+    struct delivery *all[QUEUE_MAX]; /* In the order of their causes. */
+    unsigned all_n, running_n;
+    bool had_leader, is_alone; /* 'is_alone': the alarm no_leader is open. */
+    struct mono leader_at;     /* When 'had_leader' changed. */
+};
+
+struct deliveries *deliveries_new(const struct config *config, struct consensus *consensus)
+{
+    struct deliveries *d = calloc(1, sizeof *d);
+    if (d == NULL) return NULL;
+    d->config = config;
+    d->consensus = consensus;
+    d->leader_at = clock_mono();
+    return d;
+}
+
+static void drop(struct deliveries *d, unsigned i)
+{
+    process_kill(&d->all[i]->process);
+    json_decref(d->all[i]->message);
+    free(d->all[i]);
+    memmove(&d->all[i], &d->all[i + 1], (--d->all_n - i) * sizeof(struct delivery *));
+}
+
+void deliveries_free(struct deliveries *d)
+{
+    while (d != NULL && d->all_n > 0) drop(d, d->all_n - 1);
+    free(d);
+}
+
+/* --- records --- */
+
+/* The text of a record is this, the number of the cause, and the result. */
+static void add_start(const struct config_hook *hook, const char *cluster, struct text *t)
+{
+    text_addf(t, "%s at %s of %s, for %s ", hook->name, config_point_name(hook->point),
+              cluster[0] != '\0' ? cluster : "the managers", hook->point == POINT_ALARM ? "event" : "plan");
+}
+
+/* A later cause counts too: a hook must never get an older master after a newer one. */
+static bool is_recorded(const struct fsm_state *state, const struct delivery *cause)
+{
+    char start[FSM_TEXT_SIZE];
+    struct text t = TEXT_ON(start);
+    add_start(cause->hook, cause->cluster, &t);
+    for (uint64_t n = fsm_events_from(state, cause->cause % FSM_TOKEN_STEP); n < state->events_n; n++) {
+        const struct fsm_event *e = fsm_event_at(state, n);
+        if (strncmp(e->kind, "hook.", strlen("hook.")) != 0 || strncmp(e->text, start, t.len) != 0) continue;
+        if (strtoull(e->text + t.len, NULL, 10) >= cause->cause) return true;
+    }
+    return false;
+}
+
+static void record(struct deliveries *d, const struct delivery *done)
+{
+    struct fsm_cmd_event event = {0};
+    struct text t = TEXT_ON(event.text);
+    bool is_well = done->process.exit_code == 0;
+    (void)TEXT_COPY(event.cluster, done->cluster);
+    (void)TEXT_COPY(event.kind, is_well ? "hook.done" : "hook.failed");
+    add_start(done->hook, done->cluster, &t);
+    text_addf(&t, "%llu: %s", (unsigned long long)done->cause, done->process.result);
+    if (t.cut) (void)TEXT_COPY(event.evidence, done->process.result);
+    log_write(is_well ? LOG_LEVEL_INFO : LOG_LEVEL_ERR, event.kind, "hook=%s cluster=\"%s\" text=\"%s\"",
+              done->hook->name, done->cluster, done->process.result);
+    if (done->cause != 0) (void)record_event(d->consensus, &event, NULL, NULL);
+}
+
+/* --- finding causes --- */
+
+static bool is_in_line(const struct delivery *a, const struct delivery *b)
+{
+    return a->hook == b->hook && text_equal(a->cluster, b->cluster) && !a->is_void && !b->is_void;
+}
+
+static void enqueue(struct deliveries *d, const struct delivery *made)
+{
+    struct delivery *added = d->all_n < QUEUE_MAX ? malloc(sizeof *added) : NULL;
+    if (added == NULL) {
+        log_limited(LOG_LEVEL_ERR, "hook.full", "hook=%s text=\"%d runs of hooks wait, and this one is left out: see "
+                    "regent events\"", made->hook->name, QUEUE_MAX);
+        return;
+    }
+    *added = *made;
+    added->message = json_deep_copy(made->message);
+    unsigned at = d->all_n++;
+    for (; at > 0 && made->cause != 0 && d->all[at - 1]->cause > made->cause; at--) d->all[at] = d->all[at - 1];
+    d->all[at] = added;
+    for (unsigned i = 0; i < at && made->hook->point != POINT_ALARM; i++) {
+        /* The newest master matters most: an older plan gets one more try, now. */
+        if (is_in_line(d->all[i], added)) d->all[i]->due_at = d->all[i]->last_at = MONO_NEVER;
+    }
+}
+
+/* Offers a cause to all hooks at a point. Releases 'message'. */
+static void offer(struct deliveries *d, enum config_point point, uint64_t cause, struct wall time, json_t *message)
+{
+    const char *cluster = json_string_value(json_object_get(message, "cluster"));
+    int64_t age_ms = (clock_wall().us - time.us) / 1000;
+    for (const struct config_hook *h = d->config->hooks; h < d->config->hooks + d->config->hooks_n; h++) {
+        struct delivery made = {.hook = h, .cause = cause, .message = message, .pause_ms = PAUSE_FIRST_MS};
+        if (h->point != point || (age_ms > TAKE_OVER_MS && age_ms > h->retry_ms)) continue;
+        (void)TEXT_COPY(made.cluster, cluster != NULL ? cluster : "");
+        made.last_at = mono_add_ms(clock_mono(), (int64_t)h->retry_ms - (age_ms > 0 ? age_ms : 0));
+        if (cause == 0 || !is_recorded(consensus_state(d->consensus), &made)) enqueue(d, &made);
+    }
+    json_decref(message);
+}
+
+/* The new master is open when the step REPOINT begins, which may take seconds. */
+static void find_plans(struct deliveries *d, const struct fsm_state *state)
+{
+    for (unsigned i = 0; i < fsm_plans_end(state); i++) {
+        const struct fsm_plan *plan = &state->plans[i];
+        struct wall time = plan->step_at[STEP_REPOINT].us != 0 ? plan->step_at[STEP_REPOINT] : plan->ended;
+        if (plan->token == d->plans[i] || plan->token == 0 || time.us == 0 || !fsm_plan_moves_master(plan)) continue;
+        d->plans[i] = plan->token;
+        offer(d, plan->kind == PLAN_SWITCHOVER ? POINT_POST_SWITCHOVER : POINT_POST_FAILOVER, plan->token, time,
+              message_after(state, plan));
+    }
+}
+
+static void find_alarms(struct deliveries *d, const struct fsm_state *state)
+{
+    if (d->events_n < fsm_events_first(state)) d->events_n = fsm_events_first(state);
+    for (; d->events_n < state->events_n; d->events_n++) {
+        const struct fsm_event *event = fsm_event_at(state, d->events_n);
+        struct alarm alarm;
+        if (text_equal(event->kind, ALARM_OPEN) || !alarm_read(event, &alarm)) continue;
+        offer(d, POINT_ALARM, event->index, event->time, message_alarm(&alarm, text_equal(event->kind, ALARM_RAISED)));
+    }
+}
+
+static void watch_leader(struct deliveries *d, bool has_leader)
+{
+    struct mono now = clock_mono();
+    if (has_leader != d->had_leader) d->leader_at = now;
+    d->had_leader = has_leader;
+    if (d->is_alone != has_leader || mono_since_ms(now, d->leader_at) < d->config->alarm_after_ms) return;
+    d->is_alone = !has_leader;
+    struct alarm alarm = {.cause = ALARM_NO_LEADER, .time = clock_wall()};
+    struct text t = TEXT_ON(alarm.text);
+    (void)TEXT_COPY(alarm.name, d->config->node);
+    text_addf(&t, "manager %s knows no leader. The databases are left as they are; unless the other managers have a "
+                  "leader, no master is replaced. Start a majority of the managers, or repair the network between them",
+              d->config->node);
+    offer(d, POINT_ALARM, 0, alarm.time, message_alarm(&alarm, d->is_alone));
+}
+
+/* --- running --- */
+
+static bool may_start(const struct deliveries *d, unsigned i)
+{
+    if (d->running_n == RUNNING_MAX || mono_before(clock_mono(), d->all[i]->due_at)) return false;
+    for (unsigned k = 0; k < i; k++)
+        if (is_in_line(d->all[k], d->all[i])) return false;
+    return true;
+}
+
+/* False when the delivery is over. */
+static bool take_end(struct deliveries *d, struct delivery *one)
+{
+    one->runs = false;
+    d->running_n--;
+    if (one->is_void) return false;
+    if (one->process.exit_code != PROCESS_EXIT_RETRY || !mono_before(clock_mono(), one->last_at)) {
+        record(d, one);
+        return false;
+    }
+    log_limited(LOG_LEVEL_WARN, "hook.retry", "hook=%s in_ms=%lld text=\"%s\"", one->hook->name,
+                (long long)one->pause_ms, one->process.result);
+    one->due_at = mono_add_ms(clock_mono(), one->pause_ms);
+    one->pause_ms = 2 * one->pause_ms < PAUSE_MAX_MS ? 2 * one->pause_ms : PAUSE_MAX_MS;
+    return true;
+}
+
+static bool run_one(struct deliveries *d, unsigned i)
+{
+    struct delivery *one = d->all[i];
+    if (!one->runs && one->is_void) return false;
+    if (!one->runs && may_start(d, i)) {
+        message_complete(one->message, one->hook, d->config->node, consensus_state(d->consensus));
+        process_start(&one->process, one->hook, one->message);
+        one->runs = true;
+        d->running_n++;
+    }
+    return !one->runs || !process_poll(&one->process) || take_end(d, one);
+}
+
+/* The next leader runs them again. */
+static void resign(struct deliveries *d)
+{
+    for (unsigned i = 0; i < d->all_n; i++) {
+        d->all[i]->is_void = d->all[i]->cause != 0;
+        if (d->all[i]->is_void) process_kill(&d->all[i]->process);
+    }
+    d->index = d->events_n = 0;
+    memset(d->plans, 0, sizeof d->plans);
+}
+
+bool deliveries_run(struct deliveries *d, bool leads, bool has_leader)
+{
+    const struct fsm_state *state = consensus_state(d->consensus);
+    uint64_t term = 0;
+    if (d->config->hooks_n == 0) return false;
+    (void)consensus_is_established(d->consensus, &term);
+    if (d->led && (!leads || term != d->term)) resign(d);
+    d->led = leads;
+    d->term = term;
+    if (leads && d->index != state->index) {
+        d->index = state->index;
+        find_plans(d, state);
+        find_alarms(d, state);
+    }
+    watch_leader(d, has_leader);
+    for (unsigned i = 0; i < d->all_n;) {
+        if (run_one(d, i)) i++;
+        else drop(d, i);
+    }
+    return d->running_n > 0;
+}

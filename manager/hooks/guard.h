@@ -1,0 +1,26 @@
+/* A process that kills a program when the manager dies or is frozen.
+ *
+ * A program outlives its parent, and runs on while that is frozen. One that powers off a host must not: another manager
+ * leads by then, and the host may be in use again (S3). */
+#ifndef REGENT_MANAGER_HOOKS_GUARD_H
+#define REGENT_MANAGER_HOOKS_GUARD_H
+
+#include <stdbool.h>
+#include <sys/types.h>
+
+enum { GUARD_MS = 2000 };
+
+/* All zero: none runs. */
+struct guard {
+    pid_t pid;
+    int socket;
+};
+
+/* Starts it. False, with errno, when it cannot. */
+bool guard_start(struct guard *guard);
+/* From the first call on, the process group 'group' is killed when no call follows within GUARD_MS. */
+void guard_renew(const struct guard *guard, pid_t group);
+/* Ends it, and kills nothing else. */
+void guard_stop(struct guard *guard);
+
+#endif

@@ -1,0 +1,857 @@
+/* Answers to clients: checks each request, answers it or refuses it with a reason. No sockets. */
+#include "manager/ops/answer.h"
+
+#include <errno.h>
+#include <inttypes.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "fsm/apply.h"
+#include "fsm/invariant.h"
+#include "fsm/kind.h"
+#include "fsm/limits.h"
+#include "lib/frame.h"
+#include "manager/ops/answer_member.h"
+#include "manager/ops/answer_private.h"
+#include "manager/ops/maintenance.h"
+#include "manager/ops/seen.h"
+#include "plan/adopt.h"
+#include "plan/broken.h"
+#include "plan/doubt.h"
+#include "plan/unit.h"
+
+/* Events of one answer: few enough that even texts full of control characters (six bytes each in JSON) fit a frame. */
+enum { EVENTS_PAGE = 200, DRY_SIZE = 4096, JSON_MAX = FRAME_BODY_MAX - 8192 };
+
+bool answer_needs_barrier(const struct client_request *request)
+{
+    return request->op != CLIENT_VERSION && request->op != CLIENT_ACCOUNT_STORE && !request->stale_ok;
+}
+
+bool answer_is_plain_change(const struct client_request *request)
+{
+    enum client_op op = request->op;
+    return op == CLIENT_NOTE || op == CLIENT_CLUSTER_PAUSE || op == CLIENT_CLUSTER_RESUME || op == CLIENT_PLAN_ABORT;
+}
+
+/* As attach(). Code OK, or NO_LEADER when the answer is only from this node's memory. */
+static enum answer_kind give(const struct answer_world *w, struct client_answer *a, json_t *json)
+{
+    attach(a, json);
+    if (strlen(a->json) > JSON_MAX) {
+        free(a->json);
+        a->json = NULL;
+        return say(a, CLIENT_FAILED, "the answer is too long; ask for one cluster");
+    }
+    if (w->node->established) return ANSWER_NOW;
+    return say(a, CLIENT_NO_LEADER,
+               "There is no leader: this is the last state that %s knows, and it may be out of date. No failover can "
+               "happen until a majority of the managers reach each other again.", w->node->name);
+}
+
+void answer_not_leader(const struct answer_world *w, struct client_answer *a)
+{
+    memset(a, 0, sizeof(*a));
+    for (unsigned i = 0; i < w->node->members_n; i++) {
+        const struct raft_node_member *m = &w->node->members[i];
+        if (w->node->leader_id == 0 || m->id != w->node->leader_id || m->id == w->node->id) continue;
+        a->code = CLIENT_REDIRECT;
+        TEXT_COPY(a->leader, m->address);
+        return;
+    }
+    say(a, CLIENT_NO_LEADER,
+        w->node->leader_id == w->node->id && w->node->id != 0
+            ? "%s has just become leader and is not ready yet"
+            : "%s knows no leader: fewer than a majority of the managers run or reach each other; start the others",
+        w->node->name);
+}
+
+/* ---- finding what a request names ---- */
+
+const struct fsm_cluster *answer_find_cluster(const struct answer_world *w, const struct client_request *r,
+                                              struct client_answer *a)
+{
+    const struct fsm_cluster *cluster = fsm_cluster_find(w->state, r->cluster);
+    if (cluster != NULL) return cluster;
+    struct text t = TEXT_ON(a->text);
+    a->code = CLIENT_FAILED;
+    text_addf(&t, "no cluster \"%s\"", r->cluster);
+    unsigned n = 0;
+    for (unsigned i = 0; i < FSM_CLUSTERS_MAX; i++) {
+        const struct fsm_cluster *known = &w->state->clusters[i];
+        if (known->used) text_addf(&t, "%s%s", n++ == 0 ? "; there is: " : ", ", known->name);
+    }
+    if (n == 0) text_add(&t, "; none is declared yet: `regent cluster add FILE`");
+    return NULL;
+}
+
+static uint8_t find_server(const struct fsm_cluster *cluster, const struct client_request *r, struct client_answer *a)
+{
+    uint8_t server = fsm_server_find(cluster, r->server);
+    if (server != FSM_SERVER_NONE) return server;
+    struct text t = TEXT_ON(a->text);
+    a->code = CLIENT_FAILED;
+    text_addf(&t, "cluster %s has no server \"%s\"; it has", cluster->name, r->server);
+    for (uint8_t i = 0; i < cluster->servers_n; i++) text_addf(&t, "%s %s", i > 0 ? "," : "", cluster->servers[i].name);
+    return FSM_SERVER_NONE;
+}
+
+static bool input_of(const struct answer_world *w, const struct fsm_cluster *cluster, struct plan_input *input,
+                     const char **next)
+{
+    *next = NULL;
+    memset(input, 0, sizeof(*input));
+    return w->plan_input(w->ctx, fsm_cluster_index(w->state, cluster), input, next) && input->view != NULL;
+}
+
+/* ---- reads ---- */
+
+/* NULL: this manager has none. */
+static const struct view *view_of(const struct answer_world *w, const struct fsm_cluster *cluster)
+{
+    struct plan_input input;
+    const char *next;
+    return input_of(w, cluster, &input, &next) ? input.view : NULL;
+}
+
+static enum answer_kind answer_status(const struct answer_world *w, const struct client_request *r,
+                                      struct client_answer *a)
+{
+    if (r->cluster[0] != '\0' && answer_find_cluster(w, r, a) == NULL) return ANSWER_NOW;
+    struct seen *seen = calloc(FSM_CLUSTERS_MAX, sizeof(*seen));
+    struct report_cluster *reports = calloc(FSM_CLUSTERS_MAX, sizeof(*reports));
+    MUST(seen != NULL && reports != NULL);
+    unsigned n = 0;
+    for (unsigned i = 0; i < FSM_CLUSTERS_MAX; i++) {
+        const struct fsm_cluster *cluster = &w->state->clusters[i];
+        if (!cluster->used || (r->cluster[0] != '\0' && !text_equal(r->cluster, cluster->name))) continue;
+        seen_fill(w, cluster, &seen[n]);
+        reports[n] = seen[n].report;
+        n++;
+    }
+    json_t *json = report_status(w->node, reports, n);
+    free(reports);
+    free(seen);
+    return give(w, a, json);
+}
+
+static enum answer_kind answer_explain(const struct answer_world *w, const struct client_request *r,
+                                       struct client_answer *a)
+{
+    const struct fsm_cluster *cluster = answer_find_cluster(w, r, a);
+    if (cluster == NULL) return ANSWER_NOW;
+    struct plan_input input;
+    struct diagnosis diagnosis;
+    const char *next;
+    if (!input_of(w, cluster, &input, &next))
+        return say(a, CLIENT_FAILED, "%s has seen nothing of cluster %s yet; ask again in a second", w->node->name,
+                   cluster->name);
+    diagnose(cluster, input.view, &diagnosis);
+    struct report_cluster c = {.state = w->state, .cluster = cluster, .view = input.view, .diagnosis = &diagnosis};
+    c.broken = fsm_cluster_invariant(w->state, cluster);
+    if (c.broken != NULL) diagnosis.acts = false;
+    return give(w, a, report_explain(&c, next != NULL ? next : ""));
+}
+
+/* Collects events at '*next_index' and later; never splits those of one index. Returns how many. */
+static unsigned collect_events(const struct answer_world *w, const struct client_request *r, uint64_t *next_index,
+                               json_t *list, bool *more)
+{
+    const struct fsm_state *s = w->state;
+    unsigned n = 0;
+    *more = false;
+    for (uint64_t i = fsm_events_from(s, *next_index); i < s->events_n; i++) {
+        const struct fsm_event *event = fsm_event_at(s, i);
+        if (r->cluster[0] != '\0' && !text_equal(event->cluster, r->cluster)) continue;
+        if (n >= EVENTS_PAGE && event->index >= *next_index) {
+            *more = true;
+            break;
+        }
+        MUST(json_array_append_new(list, report_event(event)) == 0);
+        *next_index = event->index + 1;
+        n++;
+    }
+    return n;
+}
+
+static json_t *events_json(const struct answer_world *w, json_t *list, uint64_t next_index, bool more)
+{
+    json_t *out = json_object();
+    MUST(json_object_set_new(out, "events", list) == 0);
+    MUST(json_object_set_new(out, "next", json_integer((json_int_t)next_index)) == 0);
+    MUST(json_object_set_new(out, "more", json_boolean(more)) == 0);
+    MUST(json_object_set_new(out, "stale", json_boolean(!w->node->established)) == 0);
+    return out;
+}
+
+bool answer_events_since(const struct answer_world *w, const struct client_request *r, uint64_t *next_index,
+                         struct client_answer *a)
+{
+    json_t *list = json_array();
+    bool more;
+    if (collect_events(w, r, next_index, list, &more) == 0) {
+        json_decref(list);
+        return false;
+    }
+    memset(a, 0, sizeof(*a));
+    a->code = CLIENT_MORE;
+    give(w, a, events_json(w, list, *next_index, more));
+    return true;
+}
+
+static enum answer_kind answer_events(const struct answer_world *w, const struct client_request *r,
+                                      struct client_answer *a, uint64_t *next_index)
+{
+    if (r->cluster[0] != '\0' && answer_find_cluster(w, r, a) == NULL) return ANSWER_NOW;
+    json_t *list = json_array();
+    bool more;
+    *next_index = r->number;
+    collect_events(w, r, next_index, list, &more);
+    give(w, a, events_json(w, list, *next_index, more));
+    if (!r->follow || a->code != CLIENT_OK) return ANSWER_NOW;
+    a->code = CLIENT_MORE;
+    return ANSWER_FOLLOW;
+}
+
+static const struct fsm_plan *find_plan(const struct answer_world *w, const struct client_request *r,
+                                        struct client_answer *a)
+{
+    const struct fsm_plan *plan = r->number != 0 ? fsm_plan_find(w->state, r->number) : NULL;
+    if (plan == NULL)
+        say(a, CLIENT_FAILED, "no plan %" PRIu64 "; the last %u plans are kept: `regent plan list`", r->number,
+            fsm_limit(w->state, LIMIT_PLANS));
+    return plan;
+}
+
+static enum answer_kind answer_plans(const struct answer_world *w, const struct client_request *r,
+                                     struct client_answer *a)
+{
+    const struct fsm_cluster *cluster = NULL;
+    if (r->cluster[0] != '\0' && (cluster = answer_find_cluster(w, r, a)) == NULL) return ANSWER_NOW;
+    return give(w, a, report_plans(w->state, cluster));
+}
+
+static enum answer_kind answer_plan(const struct answer_world *w, const struct client_request *r,
+                                    struct client_answer *a)
+{
+    const struct fsm_plan *plan = find_plan(w, r, a);
+    return plan == NULL ? ANSWER_NOW : give(w, a, report_plan(w->state, plan, true));
+}
+
+/* Salvages outlive their cluster, so its name need not be declared when there are some. */
+static enum answer_kind answer_salvages(const struct answer_world *w, const struct client_request *r,
+                                        struct client_answer *a)
+{
+    json_t *list = json_array();
+    for (uint32_t i = w->state->salvages_n; i-- > 0;) {
+        const struct fsm_salvage *s = &w->state->salvages[i];
+        if (r->cluster[0] != '\0' && !text_equal(r->cluster, s->cluster)) continue;
+        MUST(json_array_append_new(list, report_salvage(s, false)) == 0);
+    }
+    if (json_array_size(list) > 0 || r->cluster[0] == '\0' || answer_find_cluster(w, r, a) != NULL)
+        return give(w, a, json_pack("{s:o}", "salvages", list));
+    json_decref(list);
+    return ANSWER_NOW;
+}
+
+static enum answer_kind answer_salvage(const struct answer_world *w, const struct client_request *r,
+                                       struct client_answer *a)
+{
+    const struct fsm_salvage *s = fsm_salvage_find(w->state, r->number);
+    if (s == NULL) return say(a, CLIENT_FAILED, "no salvage %" PRIu64 ": `regent salvage list`", r->number);
+    return give(w, a, report_salvage(s, true));
+}
+
+static enum answer_kind answer_declaration(const struct answer_world *w, const struct client_request *r,
+                                           struct client_answer *a)
+{
+    const struct fsm_cluster *cluster = answer_find_cluster(w, r, a);
+    return cluster == NULL ? ANSWER_NOW : give(w, a, report_declaration(cluster));
+}
+
+/* Only a leader knows them, and an empty list from another manager would mean that all is well. */
+static enum answer_kind answer_alarms(const struct answer_world *w, struct client_answer *a)
+{
+    if (w->node->established) return give(w, a, w->alarms(w->ctx));
+    return say(a, CLIENT_NO_LEADER, "%s knows no leader, so the alarms are not known", w->node->name);
+}
+
+static enum answer_kind answer_history(const struct answer_world *w, const struct client_request *r,
+                                       struct client_answer *a)
+{
+    const struct fsm_cluster *cluster = answer_find_cluster(w, r, a);
+    if (cluster == NULL || find_server(cluster, r, a) == FSM_SERVER_NONE) return ANSWER_NOW;
+    return give(w, a, w->history(w->ctx, r->cluster, r->server));
+}
+
+static enum answer_kind answer_version(const struct answer_world *w, struct client_answer *a)
+{
+    json_t *json = report_versions(w->node);
+    attach(a, json);
+    return ANSWER_NOW;
+}
+
+/* Each manager answers for itself, leader or not: a password must not reach the Raft log. */
+static enum answer_kind answer_account(const struct answer_world *w, const struct client_request *r,
+                                       struct client_answer *a)
+{
+    struct err e = {0};
+    int rv = w->store_account(&r->account, &e);
+    return rv == 0 ? ANSWER_NOW : say(a, rv == -EEXIST ? CLIENT_REFUSED : CLIENT_FAILED, "%s", e.text);
+}
+
+/* ---- changes ---- */
+
+static enum answer_kind answer_dry(struct client_answer *a, enum fsm_code code, const char *dry)
+{
+    json_t *json = json_pack("{s:b, s:s, s:o}", "dry_run", 1, "result", fsm_code_name(code), "steps",
+                             report_lines(dry));
+    attach(a, json);
+    return say(a, answer_code_of(code), "%s", code == FSM_OK ? "" : fsm_code_text(code));
+}
+
+static enum fsm_code judge_move(const struct plan_input *input, const struct client_request *r, uint8_t to,
+                                struct fsm_command *command, struct text *dry)
+{
+    if (r->op == CLIENT_FAILOVER) return plan_operator_failover(input, to, r->accept_loss, command, dry);
+    if (r->op == CLIENT_ADOPT) return plan_operator_adopt(input, to, r->accept_loss, command, dry);
+    return plan_operator_switchover(input, to, r->kill_after_s, command, dry);
+}
+
+static enum answer_kind answer_failover(const struct answer_world *w, const struct client_request *r,
+                                        struct fsm_command *command, struct client_answer *a)
+{
+    const struct fsm_cluster *cluster = answer_find_cluster(w, r, a);
+    if (cluster == NULL) return ANSWER_NOW;
+    if (r->number != 0 && r->number != cluster->epoch)
+        return say(a, CLIENT_REFUSED, "the master of %s has changed meanwhile: see `regent status`", cluster->name);
+    uint8_t to = FSM_SERVER_NONE;
+    if (r->server[0] != '\0' && (to = find_server(cluster, r, a)) == FSM_SERVER_NONE) return ANSWER_NOW;
+    struct plan_input input;
+    const char *next;
+    if (!input_of(w, cluster, &input, &next))
+        return say(a, CLIENT_FAILED, "%s has seen nothing of cluster %s yet; ask again in a second", w->node->name,
+                   cluster->name);
+    char buffer[DRY_SIZE];
+    struct text dry = TEXT_ON(buffer);
+    enum fsm_code code = judge_move(&input, r, to, command, &dry);
+    if (code == FSM_OK && r->op == CLIENT_SWITCHOVER && answer_is_held_by_writer(w, r, cluster, input.view, a))
+        return ANSWER_NOW;
+    if (code == FSM_OK && !r->dry_run) return ANSWER_PROPOSE;
+    if (r->dry_run) {
+        answer_dry(a, code, buffer);
+        if (r->op != CLIENT_ADOPT) answer_add_preview(&input, r, command, a);
+    } else {
+        buffer[strcspn(buffer, "\n")] = '\0';
+        answer_refuse(a, code, buffer);
+    }
+    /* A script adopts before the next probe has shown its promotion. */
+    bool is_early = r->op == CLIENT_ADOPT && code == FSM_UNSAFE && !adopt_is_seen(cluster, input.view);
+    if (code == FSM_BUSY || is_early) answer_offer_retry(w, r, a);
+    return ANSWER_NOW;
+}
+
+static enum answer_kind answer_trust(const struct answer_world *w, const struct client_request *r,
+                                     struct fsm_command *command, struct client_answer *a)
+{
+    const struct fsm_cluster *cluster = answer_find_cluster(w, r, a);
+    if (cluster == NULL) return ANSWER_NOW;
+    uint8_t server = find_server(cluster, r, a);
+    if (server == FSM_SERVER_NONE) return ANSWER_NOW;
+    struct plan_input input;
+    char why[FSM_TEXT_SIZE];
+    struct text t = TEXT_ON(why);
+    if (answer_awaits_reading(w, r, &input, a)) return ANSWER_NOW;
+    if (!plan_operator_trust(&input, server, &t)) {
+        answer_refuse(a, FSM_UNSAFE, why);
+        return ANSWER_NOW;
+    }
+    doubt_fill_release(&input, server, DOUBT_ACT_TRUST, command);
+    return ANSWER_PROPOSE;
+}
+
+static enum answer_kind answer_rejoin(const struct answer_world *w, const struct client_request *r,
+                                      struct fsm_command *command, struct client_answer *a)
+{
+    const struct fsm_cluster *cluster = answer_find_cluster(w, r, a);
+    uint8_t server = cluster != NULL ? find_server(cluster, r, a) : FSM_SERVER_NONE;
+    if (server == FSM_SERVER_NONE) return ANSWER_NOW;
+    struct plan_input input;
+    const char *next;
+    char why[3 * FSM_TEXT_SIZE];
+    struct text t = TEXT_ON(why);
+    if (!input_of(w, cluster, &input, &next))
+        return say(a, CLIENT_FAILED, "%s has seen nothing of cluster %s yet; ask again in a second", w->node->name,
+                   cluster->name);
+    text_addf(&t, "%s: ", r->server);
+    if (r->op == CLIENT_SERVER_REBUILD && input.hosts[server] != NULL && input.hosts[server]->is_connected)
+        return say(a, CLIENT_REFUSED, "%s has an agent, which does all steps: regent server rebuild %s %s", r->server,
+                   cluster->name, r->server);
+    if (r->op == CLIENT_SERVER_REBUILD ? plan_operator_rebuild(&input, server, command, &t)
+                                       : plan_operator_rejoin(&input, server, r->accept_loss, command, &t))
+        return ANSWER_PROPOSE;
+    answer_refuse(a, FSM_UNSAFE, why);
+    return ANSWER_NOW;
+}
+
+static enum answer_kind answer_abort(const struct answer_world *w, const struct client_request *r,
+                                     struct fsm_command *command, struct client_answer *a)
+{
+    const struct fsm_plan *plan = find_plan(w, r, a);
+    if (plan == NULL) return ANSWER_NOW;
+    /* Late steps cannot be aborted, since they must continue; there they never would. Every step can fail. */
+    bool is_stuck = fsm_cluster_invariant(w->state, &w->state->clusters[plan->cluster]) != NULL;
+    command->kind = CMD_PLAN_END;
+    command->u.plan_end.token = r->number;
+    command->u.plan_end.state = is_stuck ? PLAN_STATE_FAILED : PLAN_STATE_ABORTED;
+    command->u.plan_end.by_operator = true;
+    TEXT_COPY(command->u.plan_end.reason, "aborted by an operator");
+    return ANSWER_PROPOSE;
+}
+
+/* Answers a repeated request, whose answer was lost, with its first result, or says that this result is not remembered
+ * any more; else returns false. Called before the request is judged again: its own plan would make it look refused. */
+static bool find_repeated(const struct fsm_state *s, struct fsm_request_id id, struct fsm_result *result)
+{
+    const struct fsm_dedup *d = fsm_dedup_find(s, id);
+    if (d != NULL) {
+        *result = (struct fsm_result){
+            .code = (enum fsm_code)d->code, .index = d->index, .value = d->value, .repeated = true};
+        return true;
+    }
+    *result = (struct fsm_result){.code = FSM_EXPIRED};
+    return fsm_dedup_is_expired(s, id);
+}
+
+static enum answer_kind answer_note(const struct answer_world *w, const struct client_request *r,
+                                    struct fsm_command *command, struct client_answer *a)
+{
+    if (r->text[0] == '\0') return say(a, CLIENT_FAILED, "a note needs a text");
+    if (r->cluster[0] != '\0' && answer_find_cluster(w, r, a) == NULL) return ANSWER_NOW;
+    command->kind = CMD_EVENT;
+    TEXT_COPY(command->u.event.cluster, r->cluster);
+    TEXT_COPY(command->u.event.kind, "note");
+    TEXT_COPY(command->u.event.text, r->text);
+    return ANSWER_PROPOSE;
+}
+
+static enum answer_kind answer_pause(const struct answer_world *w, const struct client_request *r,
+                                     struct fsm_command *command, struct client_answer *a)
+{
+    if (answer_find_cluster(w, r, a) == NULL) return ANSWER_NOW;
+    command->kind = CMD_CLUSTER_PAUSE;
+    TEXT_COPY(command->u.cluster_pause.cluster, r->cluster);
+    command->u.cluster_pause.paused = r->op == CLIENT_CLUSTER_PAUSE;
+    return ANSWER_PROPOSE;
+}
+
+static enum answer_kind answer_remove(const struct answer_world *w, const struct client_request *r,
+                                      struct fsm_command *command, struct client_answer *a)
+{
+    if (answer_find_cluster(w, r, a) == NULL) return ANSWER_NOW;
+    command->kind = CMD_CLUSTER_REMOVE;
+    TEXT_COPY(command->u.cluster_remove.cluster, r->cluster);
+    return ANSWER_PROPOSE;
+}
+
+static enum answer_kind answer_confirm(const struct answer_world *w, const struct client_request *r,
+                                       struct fsm_command *command, struct client_answer *a)
+{
+    const struct fsm_cluster *cluster = answer_find_cluster(w, r, a);
+    char why[FSM_TEXT_SIZE];
+    struct text t = TEXT_ON(why);
+    if (cluster == NULL) return ANSWER_NOW;
+    if (unit_is_too_late(cluster, view_of(w, cluster))) {
+        text_add(&t, "confirm when there is a master again; ");
+        unit_add_unfenced(cluster, cluster->master, &t);
+        answer_refuse(a, FSM_UNSAFE, why);
+        return ANSWER_NOW;
+    }
+    command->kind = CMD_CLUSTER_CONFIRM;
+    TEXT_COPY(command->u.cluster_confirm.cluster, r->cluster);
+    return ANSWER_PROPOSE;
+}
+
+/* For a declared cluster the credentials must work, or it could no longer be observed. A new cluster may be declared
+ * before its file exists: status names what is missing. */
+static bool would_be_blind(const struct answer_world *w, const struct fsm_cluster_spec *spec, struct err *e)
+{
+    const struct fsm_cluster *now = fsm_cluster_find(w->state, spec->name);
+    if (now == NULL || !fsm_cluster_is_managed(now)) return false;
+    if (text_equal(now->defaults_file, spec->defaults_file) && text_equal(now->group, spec->group)) return false;
+    return !w->reads_account(spec->defaults_file, spec->group, e);
+}
+
+static enum answer_kind answer_declare(const struct answer_world *w, const struct client_request *r,
+                                       struct fsm_command *command, struct client_answer *a)
+{
+    struct err e = {0};
+    if (would_be_blind(w, &r->spec, &e))
+        return say(a, CLIENT_FAILED, "cluster %s was not changed: %s could not log in to its servers: %s; each manager "
+                                     "needs the file at this path", r->spec.name, w->node->name, e.text);
+    if (r->spec.flavour == FLAVOUR_NDB && r->spec.servers_n > 0 && r->spec.servers[0].role != ROLE_SQL)
+        return say(a, CLIENT_FAILED, "cluster %s was not declared: the SQL nodes of NDB have no roles; upgrade this "
+                                     "client", r->spec.name);
+    command->kind = CMD_CLUSTER_SET;
+    command->u.cluster_set.spec = r->spec;
+    command->u.cluster_set.create = r->create;
+    return ANSWER_PROPOSE;
+}
+
+static enum answer_kind answer_ring(const struct answer_world *w, const struct client_request *r,
+                                    struct fsm_command *command, struct client_answer *a)
+{
+    bool names_cluster = r->op == CLIENT_CHANNEL_HEAL || r->op == CLIENT_CHANNEL_RETURN;
+    return names_cluster && answer_find_cluster(w, r, a) == NULL ? ANSWER_NOW : answer_channel(w, r, command, a);
+}
+
+static enum answer_kind answer_named_job(const struct answer_world *w, const struct client_request *r,
+                                         struct fsm_command *command, struct client_answer *a)
+{
+    const struct fsm_cluster *cluster = answer_find_cluster(w, r, a);
+    bool may_choose = r->job.act == JOB_ACT_BEGIN && r->job.kind == JOB_BACKUP && r->server[0] == '\0';
+    if (cluster == NULL || (!may_choose && find_server(cluster, r, a) == FSM_SERVER_NONE)) return ANSWER_NOW;
+    return answer_job(w, r, command, a);
+}
+
+/* A new group leaves its first version a moment after its first election; client/ask.c waits for that. */
+static bool awaits_version(const struct answer_world *w, const struct fsm_command *command, struct client_answer *a)
+{
+    uint32_t needed = fsm_command_needs(command);
+    if (needed <= w->state->version) return false;
+    struct text text = TEXT_ON(a->text);
+    if (!report_awaited_version(w->node, w->state, needed, &text)) return false;
+    a->code = answer_code_of(FSM_UNKNOWN);
+    attach(a, json_pack("{s:s, s:b}", "result", fsm_code_name(FSM_UNKNOWN), "awaits_version", 1));
+    return true;
+}
+
+/* A client repeats its request while a hook runs. */
+static bool is_held_by_hook(const struct answer_world *w, const struct client_request *r,
+                            const struct fsm_command *command, struct client_answer *a)
+{
+    char buffer[sizeof a->text];
+    struct text why = TEXT_ON(buffer);
+    enum gate_answer gate = w->gate != NULL ? w->gate(w->ctx, command, &why) : GATE_OPEN;
+    if (gate == GATE_OPEN) return false;
+    say(a, CLIENT_REFUSED, "nothing was changed: %s", buffer);
+    if (gate == GATE_VETOED) {
+        attach(a, json_pack("{s:s}", "result", fsm_code_name(FSM_UNSAFE)));
+        return true;
+    }
+    attach(a, json_pack("{s:s, s:b}", "result", fsm_code_name(FSM_BUSY), "awaits_hook", 1));
+    answer_offer_retry(w, r, a);
+    return true;
+}
+
+/* Those that end something, or lead out. */
+static bool is_allowed_when_broken(const struct client_request *r)
+{
+    return r->op == CLIENT_PLAN_ABORT || r->op == CLIENT_CLUSTER_REMOVE || r->op == CLIENT_CLUSTER_PAUSE ||
+           r->op == CLIENT_CLUSTER_RESUME || r->op == CLIENT_CHANNEL_REMOVE || r->op == CLIENT_CHANNEL_HEAL ||
+           r->op == CLIENT_VERIFY_CANCEL || r->op == CLIENT_NOTE || (r->op == CLIENT_JOB && r->job.act == JOB_ACT_END);
+}
+
+/* The judges, and the rules of the state, rest on the invariants (plan/broken.h). */
+static bool is_refused_as_broken(const struct answer_world *w, const struct client_request *r, struct client_answer *a)
+{
+    const struct fsm_cluster *cluster = fsm_cluster_find(w->state, r->cluster);
+    if (is_allowed_when_broken(r)) return false;
+    if (r->op == CLIENT_CLUSTER_SET) cluster = r->create ? NULL : fsm_cluster_find(w->state, r->spec.name);
+    if (client_op_is_maintenance(r->op)) { /* It may name a server only. */
+        struct client_request named = *r;
+        struct client_answer unwanted = {0};
+        cluster = answer_resolve(w->state, &named, &unwanted);
+    }
+    const char *rule = cluster != NULL ? fsm_cluster_invariant(w->state, cluster) : NULL;
+    if (rule == NULL) return false;
+    char buffer[REPORT_TEXT_SIZE];
+    struct text why = TEXT_ON(buffer);
+    text_addf(&why, "%s: ", cluster->name);
+    broken_report(w->state, cluster, rule, &why);
+    answer_refuse(a, FSM_UNSAFE, buffer);
+    return true;
+}
+
+enum answer_kind answer_judge(const struct answer_world *w, const struct client_request *r,
+                              struct fsm_command *command, struct client_answer *a)
+{
+    memset(command, 0, sizeof(*command));
+    if (is_refused_as_broken(w, r, a)) return ANSWER_NOW;
+    enum answer_kind kind = ANSWER_PROPOSE;
+    if (r->op == CLIENT_FAILOVER || r->op == CLIENT_SWITCHOVER || r->op == CLIENT_ADOPT) {
+        kind = answer_failover(w, r, command, a);
+    } else if (r->op == CLIENT_SERVER_TRUST) {
+        kind = answer_trust(w, r, command, a);
+    } else if (r->op == CLIENT_SERVER_REJOIN || r->op == CLIENT_SERVER_REBUILD) {
+        kind = answer_rejoin(w, r, command, a);
+    } else if (r->op == CLIENT_PLAN_ABORT) {
+        kind = answer_abort(w, r, command, a);
+    } else if (r->op == CLIENT_SERVER_CHANGE) {
+        kind = answer_find_cluster(w, r, a) != NULL ? answer_server(w, r, command, a) : ANSWER_NOW;
+    } else if (r->op == CLIENT_SERVER_ADD) {
+        kind = answer_add(w, r, command, a);
+    } else if (r->op == CLIENT_JOB) {
+        kind = answer_named_job(w, r, command, a);
+    } else if (r->op == CLIENT_VERIFY || r->op == CLIENT_VERIFY_CANCEL) {
+        kind = answer_verify(w, r, command, a);
+    } else if (client_op_is_maintenance(r->op)) {
+        kind = answer_maintenance(w, r, command, a);
+    } else if (client_op_changes_ring(r->op)) {
+        kind = answer_ring(w, r, command, a);
+    } else if (answer_is_member(r->op)) {
+        kind = answer_member(w, r, command, a);
+    } else if (r->op == CLIENT_CLUSTER_PAUSE || r->op == CLIENT_CLUSTER_RESUME) {
+        kind = answer_pause(w, r, command, a);
+    } else if (r->op == CLIENT_CLUSTER_REMOVE) {
+        kind = answer_remove(w, r, command, a);
+    } else if (r->op == CLIENT_CLUSTER_CONFIRM) {
+        kind = answer_confirm(w, r, command, a);
+    } else if (r->op == CLIENT_LIMITS_SET) {
+        kind = answer_limits_set(r, command, a);
+    } else if (r->op == CLIENT_NOTE) {
+        kind = answer_note(w, r, command, a);
+    } else {
+        kind = answer_declare(w, r, command, a);
+    }
+    if (command->kind == CMD_PLAN_BEGIN) command->u.plan_begin.removals = answer_find_cluster(w, r, a)->removals;
+    command->id = r->id;
+    command->time = w->wall;
+    return kind == ANSWER_PROPOSE && awaits_version(w, command, a) ? ANSWER_NOW : kind;
+}
+
+static enum answer_kind answer_change(const struct answer_world *w, const struct client_request *r,
+                                      struct fsm_command *command, struct client_answer *a)
+{
+    struct fsm_result before;
+    if (r->id.client == 0) return say(a, CLIENT_FAILED, "the request has no id: it could not be repeated safely");
+    if (find_repeated(w->state, r->id, &before)) {
+        answer_result(w, r, 0, &before, a);
+        return ANSWER_NOW;
+    }
+    enum answer_kind kind = answer_judge(w, r, command, a);
+    return kind == ANSWER_PROPOSE && is_held_by_hook(w, r, command, a) ? ANSWER_NOW : kind;
+}
+
+static void say_applied(const struct client_request *r, const struct fsm_result *result, struct client_answer *a)
+{
+    uint64_t token = r->op == CLIENT_FAILOVER ? result->value : r->number;
+    if (r->op == CLIENT_FAILOVER)
+        say(a, CLIENT_OK, "failover of %s began: plan %" PRIu64, r->cluster, token);
+    else if (r->op == CLIENT_SWITCHOVER)
+        say(a, CLIENT_OK, "switchover of %s began: plan %" PRIu64, r->cluster, result->value);
+    else if (r->op == CLIENT_ADOPT)
+        say(a, CLIENT_OK, "adoption in %s began: plan %" PRIu64, r->cluster, result->value);
+    else if (r->op == CLIENT_SERVER_REJOIN)
+        say(a, CLIENT_OK, "rejoin of %s began: plan %" PRIu64, r->server, result->value);
+    else if (r->op == CLIENT_JOB)
+        say(a, CLIENT_OK, "job %" PRIu64 " %s", result->value, r->job.act == JOB_ACT_END ? "is cancelled" : "began");
+    else if (r->op == CLIENT_VERIFY || r->op == CLIENT_VERIFY_CANCEL)
+        say(a, CLIENT_OK, "verification %" PRIu64 " %s", result->value,
+            r->op == CLIENT_VERIFY ? "began" : "is cancelled");
+    else if (r->op == CLIENT_PLAN_ABORT)
+        say(a, CLIENT_OK, "plan %" PRIu64 " is aborted", token);
+    else if (r->op == CLIENT_CLUSTER_REMOVE)
+        say(a, CLIENT_OK, "%s is no longer managed: no failover happens", r->cluster);
+    else if (r->op == CLIENT_CLUSTER_PAUSE)
+        say(a, CLIENT_OK, "%s is paused: no plan begins automatically, even if its master dies", r->cluster);
+    else if (r->op == CLIENT_CLUSTER_RESUME)
+        say(a, CLIENT_OK, "%s is resumed: plans begin automatically again", r->cluster);
+    else if (r->op == CLIENT_SERVER_TRUST)
+        say(a, CLIENT_OK, "%s is a member of %s again: it may acknowledge, and be promoted", r->server, r->cluster);
+    else if (r->op == CLIENT_CLUSTER_SET && result->text[0] != '\0')
+        say(a, CLIENT_OK, "cluster %s stays as it is: %s", r->spec.name, result->text);
+    else if (r->op == CLIENT_CLUSTER_SET && !r->create && result->repeated)
+        say(a, CLIENT_OK, "the file of cluster %s is applied", r->spec.name);
+    else if (r->op == CLIENT_NOTE)
+        say(a, CLIENT_OK, "noted at index %" PRIu64 "; see `regent events`", result->index);
+    else
+        say(a, CLIENT_OK, "cluster %s is %s; its servers are examined now: `regent status %s`", r->spec.name,
+            r->create ? "added" : "changed", r->spec.name);
+}
+
+static void say_confirmed(const struct answer_world *w, const struct client_request *r, struct client_answer *a)
+{
+    const struct fsm_cluster *cluster = answer_find_cluster(w, r, a);
+    if (cluster == NULL) return;
+    say(a, CLIENT_OK, "confirmed: every server of %s has %s in its option file%s, so a failover needs no command",
+        r->cluster, unit_boot_lines(cluster->flavour),
+        cluster->flavour == FLAVOUR_MARIADB ? "" : ", and KillSignal=SIGKILL and Restart=no in its unit");
+}
+
+/* The answer to a command that may have brought a new host. */
+static void add_units(const struct answer_world *w, const struct client_request *r, struct client_answer *a)
+{
+    if (r->op != CLIENT_CLUSTER_SET && r->op != CLIENT_SERVER_CHANGE && r->op != CLIENT_SERVER_ADD) return;
+    const struct fsm_cluster *c = fsm_cluster_find(w->state, r->op == CLIENT_CLUSTER_SET ? r->spec.name : r->cluster);
+    if (c == NULL || unit_unconfirmed(c) == 0) return;
+    size_t length = strlen(a->text);
+    struct text t = text_on(a->text + length, sizeof(a->text) - length);
+    text_add(&t, r->op == CLIENT_CLUSTER_SET ? ". " : " ");
+    unit_add_advice(c, &t);
+}
+
+static void say_rebuild(const struct answer_world *w, const struct client_request *r, struct client_answer *a)
+{
+    const struct fsm_cluster *cluster = answer_find_cluster(w, r, a);
+    if (cluster == NULL) return;
+    char steps[2 * sizeof(a->text)]; /* With long host names only the JSON has room for all. */
+    struct text t = TEXT_ON(steps);
+    plan_report_rebuild(cluster, view_of(w, cluster), r->server, &t);
+    (void)TEXT_COPY(a->text, steps);
+    attach(a, json_pack("{s:s, s:o}", "result", fsm_code_name(FSM_OK), "steps", report_lines(steps)));
+}
+
+void answer_result(const struct answer_world *w, const struct client_request *r, int status,
+                   const struct fsm_result *result, struct client_answer *a)
+{
+    memset(a, 0, sizeof(*a));
+    if (status == -ENOTCONN) {
+        answer_not_leader(w, a);
+        return;
+    }
+    if (status == -EAGAIN || status == -ENOSPC) {
+        say(a, CLIENT_FAILED, "nothing was changed: %s", status == -ENOSPC ? "the leader's disk is full" :
+            "the leader is overloaded; try again");
+        return;
+    }
+    if (status != 0) {
+        say(a, CLIENT_UNKNOWN, "the leader was lost before it could say whether this was done; see `regent events`");
+        return;
+    }
+    if (result->code == FSM_OK && r->op == CLIENT_SERVER_REBUILD) {
+        say_rebuild(w, r, a);
+        return;
+    }
+    if (result->code == FSM_OK && client_op_is_maintenance(r->op)) {
+        answer_maintenance_applied(w, r, result, a);
+        return;
+    }
+    if (result->code == FSM_OK && r->op == CLIENT_LIMITS_SET) {
+        answer_limits_applied(w, r, result, a);
+        return;
+    }
+    if (result->code == FSM_OK && answer_is_member(r->op)) {
+        answer_member_applied(w, r, result, a);
+        return;
+    }
+    if (result->code == FSM_OK && (r->op == CLIENT_SERVER_CHANGE || r->op == CLIENT_SERVER_ADD))
+        answer_server_applied(w, r, a);
+    else if (result->code == FSM_OK && client_op_changes_ring(r->op))
+        answer_channel_applied(r, a);
+    else if (result->code == FSM_OK && r->op == CLIENT_CLUSTER_CONFIRM)
+        say_confirmed(w, r, a);
+    else if (result->code == FSM_OK)
+        say_applied(r, result, a);
+    else
+        answer_refuse(a, result->code, result->text);
+    if (result->code == FSM_OK) add_units(w, r, a);
+    json_t *json = json_pack("{s:s, s:I, s:I, s:b}", "result", fsm_code_name(result->code), "index",
+                             (json_int_t)result->index, "token", (json_int_t)result->value, "repeated",
+                             (int)result->repeated);
+    const struct fsm_cluster *cluster = fsm_cluster_find(w->state, r->spec.name);
+    if (r->op == CLIENT_CLUSTER_SET && !r->create && cluster != NULL)
+        MUST(json_object_set_new(json, "not_done", not_done_list(cluster, view_of(w, cluster), &r->spec)) == 0);
+    cluster = r->op == CLIENT_SWITCHOVER || r->op == CLIENT_JOB ? fsm_cluster_find(w->state, r->cluster) : NULL;
+    if (result->code == FSM_OK && cluster != NULL) answer_add_warning(r, cluster, view_of(w, cluster), json);
+    attach(a, json);
+    if (result->code == FSM_BUSY) answer_offer_retry(w, r, a);
+}
+
+/* ---- entry ---- */
+
+static enum answer_kind answer_read(const struct answer_world *w, const struct client_request *r,
+                                    struct client_answer *a, uint64_t *next_index)
+{
+    struct fsm_command unused;
+    switch (r->op) {
+    case CLIENT_STATUS: return answer_status(w, r, a);
+    case CLIENT_EVENTS: return answer_events(w, r, a, next_index);
+    case CLIENT_EXPLAIN: return answer_explain(w, r, a);
+    case CLIENT_PLAN_LIST: return answer_plans(w, r, a);
+    case CLIENT_PLAN_SHOW: return answer_plan(w, r, a);
+    case CLIENT_SALVAGE_LIST: return answer_salvages(w, r, a);
+    case CLIENT_SALVAGE_SHOW: return answer_salvage(w, r, a);
+    case CLIENT_MEMBER_LIST: return give(w, a, report_members(w->node, w->state));
+    case CLIENT_CLUSTER_SHOW: return answer_declaration(w, r, a);
+    case CLIENT_MEMBER_TRANSFER: return answer_member_transfer(w, r, a, next_index);
+    case CLIENT_CHANNEL_LIST: return give(w, a, answer_channel_list(w));
+    case CLIENT_LIMITS: return give(w, a, answer_limits(w->state));
+    case CLIENT_ALARM_LIST: return answer_alarms(w, a);
+    case CLIENT_HISTORY: return answer_history(w, r, a);
+    case CLIENT_VERIFY_SHOW:
+        return answer_find_cluster(w, r, a) != NULL ? give(w, a, answer_verification(w, r)) : ANSWER_NOW;
+    case CLIENT_ACTIONS: return answer_actions(w, r, a);
+    case CLIENT_AGENT_LIST:
+        if (r->cluster[0] != '\0' && answer_find_cluster(w, r, a) == NULL) return ANSWER_NOW;
+        return give(w, a, answer_agent_list(w, r));
+    case CLIENT_ADOPT: /* These and the next are dry runs. */
+    case CLIENT_SWITCHOVER:
+    case CLIENT_FAILOVER: return answer_failover(w, r, &unused, a);
+    case CLIENT_CHANNEL_SET:
+    case CLIENT_CHANNEL_REMOVE:
+    case CLIENT_CHANNEL_HEAL:
+    case CLIENT_CHANNEL_RETURN: return answer_ring(w, r, &unused, a);
+    case CLIENT_MAINTENANCE_ON:
+    case CLIENT_MAINTENANCE_OFF:
+    case CLIENT_SERVER_REJOIN:
+    case CLIENT_SERVER_REBUILD:
+    case CLIENT_SERVER_ADD:
+    case CLIENT_SERVER_CHANGE:
+    case CLIENT_CLUSTER_REMOVE:
+    case CLIENT_JOB: return answer_dry_run(w, r, a);
+    case CLIENT_VERSION:
+    case CLIENT_PLAN_ABORT:
+    case CLIENT_CLUSTER_SET:
+    case CLIENT_NOTE:
+    case CLIENT_CLUSTER_PAUSE:
+    case CLIENT_CLUSTER_RESUME:
+    case CLIENT_ACK:
+    case CLIENT_LIMITS_SET:
+    case CLIENT_VERIFY:
+    case CLIENT_VERIFY_CANCEL:
+    case CLIENT_TOKEN_CREATE:
+    case CLIENT_TOKEN_REVOKE:
+    case CLIENT_MEMBER_SET:
+    case CLIENT_MEMBER_JOIN:
+    case CLIENT_SERVER_TRUST:
+    case CLIENT_CLUSTER_CONFIRM:
+    case CLIENT_ACCOUNT_STORE:
+    case CLIENT_none:
+    case CLIENT_OPS_N: break;
+    }
+    return say(a, CLIENT_FAILED, "this version (%s) does not know the request", REGENT_VERSION);
+}
+
+/* What is about masters and replicas has no meaning there. */
+bool answer_is_not_for_ndb(const struct answer_world *w, const struct client_request *r, struct client_answer *a)
+{
+    static const enum client_op ops[] = {CLIENT_FAILOVER, CLIENT_SWITCHOVER, CLIENT_ADOPT, CLIENT_SERVER_TRUST,
+                                         CLIENT_SERVER_REJOIN, CLIENT_SERVER_REBUILD, CLIENT_JOB, CLIENT_EXPLAIN,
+                                         CLIENT_MAINTENANCE_ON, CLIENT_MAINTENANCE_OFF, CLIENT_CLUSTER_CONFIRM,
+                                         CLIENT_SERVER_ADD, CLIENT_VERIFY};
+    const struct fsm_cluster *cluster = fsm_cluster_find(w->state, r->cluster);
+    bool is_not = r->op == CLIENT_SERVER_CHANGE && r->act != SERVER_ACT_MOVE;
+    for (size_t i = 0; i < ARRAY_LEN(ops); i++) is_not |= r->op == ops[i];
+    if (!is_not || cluster == NULL || cluster->flavour != FLAVOUR_NDB) return false;
+    say(a, CLIENT_FAILED, "%s is an NDB cluster, and this command is for clusters with a master: Regent watches its "
+                          "nodes and moves its channels; see docs/ndb.md and `regent ring status`", cluster->name);
+    return true;
+}
+
+enum answer_kind answer_request(const struct answer_world *w, const struct client_request *r,
+                                struct fsm_command *command, struct client_answer *a, uint64_t *next_index)
+{
+    memset(a, 0, sizeof(*a));
+    *next_index = 0;
+    if (r->op == CLIENT_VERSION) return answer_version(w, a);
+    if (r->op == CLIENT_ACCOUNT_STORE) return answer_account(w, r, a);
+    bool is_change = client_request_changes(r);
+    bool for_leader = is_change || r->dry_run || r->op == CLIENT_MEMBER_TRANSFER;
+    if (!w->node->established && (for_leader || !r->stale_ok)) {
+        answer_not_leader(w, a);
+        return ANSWER_NOW;
+    }
+    if (answer_is_not_for_ndb(w, r, a)) return ANSWER_NOW;
+    return is_change ? answer_change(w, r, command, a) : answer_read(w, r, a, next_index);
+}

@@ -1,0 +1,130 @@
+/* The dry runs of maintenance, rejoin, rebuild, restore, add, remove; and the first half of a real add. No sockets. */
+#include <stdlib.h>
+
+#include "manager/ops/answer_private.h"
+#include "manager/ops/maintenance.h"
+#include "manager/ops/trial.h"
+#include "plan/preview.h"
+
+enum {
+    STEPS_SIZE = 4096,
+    AGENT_MS = 20000, /* From the beginning of a command, for an agent's answer. Clients give up after 30 s. */
+};
+
+/* Only the agent can read a backup. False: '*a' has its refusal, or lets the client ask again. */
+static bool try_restore(const struct trial *t, const struct client_request *r, struct text *steps,
+                        struct client_answer *a)
+{
+    const struct fsm_cmd_job *job = &t->command.u.job;
+    if (!client_request_rebuilds(r) || job->backup[0] == '\0') return true;
+    const struct host_view *host = t->input.hosts[fsm_server_find(t->cluster, job->server)];
+    struct host_question question = {.flags = job->flags, .server_id = job->server_id};
+    const struct host_answer *answer = NULL;
+    const char *doubt = "its agent has not answered in time";
+    (void)TEXT_COPY(question.backup, job->backup);
+    if (!host->report.can_answer) {
+        doubt = "its agent is too old to check that, also in the restore: upgrade it first";
+    } else if (r->number != 0 && r->number < AGENT_MS) {
+        answer = t->real->ask_agent(t->real->ctx, host, &question, (int64_t)r->number);
+        if (answer == NULL) {
+            attach(a, json_pack("{s:s}", "result", fsm_code_name(FSM_BUSY)));
+            say(a, CLIENT_REFUSED, "nothing was changed: the agent of %s checks the backup; try again", job->server);
+            return false;
+        }
+        doubt = answer->text;
+    }
+    if (answer != NULL && answer->is_refused) {
+        char why[2 * FSM_TEXT_SIZE];
+        snprintf(why, sizeof why, "%s: %s", job->server, answer->text);
+        answer_refuse(a, FSM_UNSAFE, why);
+        return false;
+    }
+    if (doubt[0] == '\0') text_addf(steps, "the backup %s can catch up with the master\n", job->backup);
+    else text_addf(steps, "WARNING: it is not known whether the backup %s can catch up: %s\n", job->backup, doubt);
+    return true;
+}
+
+static void describe(struct trial *t, const struct client_request *r, struct text *steps)
+{
+    const struct fsm_command *c = &t->command;
+    const struct plan_input after = trial_input(t);
+    if (r->op == CLIENT_MAINTENANCE_ON) {
+        preview_maintenance_on(&t->input, &c->u.maintenance, &t->move, &t->scratch, steps);
+    } else if (r->op == CLIENT_MAINTENANCE_OFF) {
+        preview_maintenance_off(&t->input, &c->u.maintenance, steps);
+    } else if (r->op == CLIENT_SERVER_REJOIN) {
+        preview_rejoin(&t->input, &c->u.plan_begin, steps);
+    } else if (r->op == CLIENT_SERVER_REBUILD) {
+        text_addf(steps, "%s is quarantined until you have done these steps:\n", r->server);
+        plan_report_rebuild(t->cluster, t->input.view, r->server, steps);
+    } else if (r->op == CLIENT_SERVER_CHANGE) {
+        preview_server_remove(t->cluster, &c->u.server_change, steps);
+    } else if (r->op == CLIENT_CLUSTER_REMOVE) {
+        preview_cluster_remove(t->cluster, steps);
+    } else if (r->op == CLIENT_SERVER_ADD) {
+        text_addf(steps, "%s is declared in %s at %s; add it to the cluster file too\n", r->server, r->cluster,
+                  r->text);
+        preview_rebuild(&after, &c->u.job, &t->scratch, steps);
+    } else {
+        preview_rebuild(&t->input, &c->u.job, &t->scratch, steps);
+    }
+}
+
+/* Keeps the keys of a refusal, by which a client knows that it is to ask again. */
+static enum answer_kind give_steps(struct client_answer *a, const char *steps)
+{
+    enum fsm_code code = a->code == CLIENT_OK ? FSM_OK : a->code == CLIENT_REFUSED ? FSM_UNSAFE : FSM_INVALID;
+    json_t *json = json_pack("{s:b, s:s, s:o}", "dry_run", 1, "result", fsm_code_name(code), "steps",
+                             report_lines(steps));
+    if (a->json != NULL) MUST(json_object_update_new(json, json_loads(a->json, 0, NULL)) == 0);
+    free(a->json);
+    attach(a, json);
+    return ANSWER_NOW;
+}
+
+/* A new server has no reading to wait for, so that of the master stands in. */
+static bool add_awaits_reading(const struct answer_world *w, const struct client_request *r,
+                               const struct fsm_cluster *cluster, struct client_answer *a)
+{
+    struct client_request read = *r;
+    struct plan_input input;
+    if (r->op != CLIENT_SERVER_ADD || cluster->master >= cluster->servers_n) return false;
+    (void)TEXT_COPY(read.server, cluster->servers[cluster->master].name);
+    return answer_awaits_reading(w, &read, &input, a);
+}
+
+enum answer_kind answer_dry_run(const struct answer_world *w, const struct client_request *r, struct client_answer *a)
+{
+    struct client_request named = *r;
+    char buffer[STEPS_SIZE];
+    struct text steps = TEXT_ON(buffer);
+    if (r->op == CLIENT_JOB && !client_request_rebuilds(r)) return say(a, CLIENT_FAILED, "this job has no dry run");
+    if (r->op == CLIENT_SERVER_CHANGE && r->act != SERVER_ACT_LEAVE)
+        return say(a, CLIENT_FAILED, "this change has no dry run");
+    const struct fsm_cluster *cluster =
+        client_op_is_maintenance(r->op) ? answer_resolve(w->state, &named, a) : answer_find_cluster(w, r, a);
+    if (cluster == NULL || add_awaits_reading(w, r, cluster, a)) return give_steps(a, "");
+    struct trial *t = trial_new(w, cluster);
+    bool is_possible = trial_run(t, r, a) && try_restore(t, r, &steps, a);
+    if (is_possible && t->move.kind == PLAN_SWITCHOVER)
+        is_possible = !answer_is_held_by_writer(w, &named, cluster, t->input.view, a);
+    if (is_possible) describe(t, r, &steps);
+    trial_free(t);
+    return give_steps(a, buffer);
+}
+
+/* The rebuild is tried out before the server is declared, so that a refusal leaves nothing behind. */
+enum answer_kind answer_add(const struct answer_world *w, const struct client_request *r, struct fsm_command *command,
+                            struct client_answer *a)
+{
+    const struct fsm_cluster *cluster = answer_find_cluster(w, r, a);
+    if (cluster == NULL || add_awaits_reading(w, r, cluster, a)) return ANSWER_NOW;
+    struct trial *t = trial_new(w, cluster);
+    bool is_possible = trial_run(t, r, a);
+    trial_free(t);
+    if (!is_possible) return ANSWER_NOW;
+    struct client_request enrol = *r;
+    enrol.act = SERVER_ACT_ENROL;
+    enrol.number = 0;
+    return answer_server(w, &enrol, command, a);
+}

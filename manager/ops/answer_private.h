@@ -1,0 +1,108 @@
+/* Shared by answer.c and answer_member.c: put a text or a JSON document into an answer. Private to manager/ops/. */
+#ifndef REGENT_MANAGER_OPS_ANSWER_PRIVATE_H
+#define REGENT_MANAGER_OPS_ANSWER_PRIVATE_H
+
+#include <stdarg.h>
+#include <stdio.h>
+
+#include "manager/ops/answer.h"
+
+enum { ANSWER_GREETED_MS = 1500 }; /* So long the agents may need to find a new leader. */
+
+/* answer.c. NULL: '*a' says that there is none. */
+const struct fsm_cluster *answer_find_cluster(const struct answer_world *w, const struct client_request *r,
+                                              struct client_answer *a);
+/* True when the request has no meaning for its cluster; '*a' says so. */
+bool answer_is_not_for_ndb(const struct answer_world *w, const struct client_request *r, struct client_answer *a);
+/* Makes the command of a change, or refuses it. Neither hooks nor the rules of the state are asked. */
+enum answer_kind answer_judge(const struct answer_world *w, const struct client_request *r,
+                              struct fsm_command *command, struct client_answer *a);
+
+/* answer_dry.c */
+enum answer_kind answer_dry_run(const struct answer_world *w, const struct client_request *r, struct client_answer *a);
+enum answer_kind answer_add(const struct answer_world *w, const struct client_request *r, struct fsm_command *command,
+                            struct client_answer *a);
+
+/* answer_actions.c */
+enum answer_kind answer_actions(const struct answer_world *w, const struct client_request *r, struct client_answer *a);
+
+/* answer_server.c. The cluster of the request exists. */
+enum answer_kind answer_server(const struct answer_world *w, const struct client_request *r,
+                               struct fsm_command *command, struct client_answer *a);
+void answer_server_applied(const struct answer_world *w, const struct client_request *r, struct client_answer *a);
+/* For a request about a declared server. True when its readings are older than the request: '*a' then lets the client
+ * retry. Otherwise '*input' is filled. */
+bool answer_awaits_reading(const struct answer_world *w, const struct client_request *r, struct plan_input *input,
+                           struct client_answer *a);
+
+/* answer_job.c. The cluster and the server that a request names exist. */
+json_t *answer_agent_list(const struct answer_world *w, const struct client_request *r);
+enum answer_kind answer_job(const struct answer_world *w, const struct client_request *r, struct fsm_command *command,
+                            struct client_answer *a);
+/* For a new host whose agent is not connected. True while the command is young: '*a' then lets the client retry. */
+bool answer_awaits_new_agent(const struct client_request *r, struct client_answer *a);
+
+/* answer_verify.c. For the first, the cluster exists. */
+json_t *answer_verification(const struct answer_world *w, const struct client_request *r);
+enum answer_kind answer_verify(const struct answer_world *w, const struct client_request *r,
+                               struct fsm_command *command, struct client_answer *a);
+
+/* answer_channel.c. The cluster that a request names exists. */
+json_t *answer_channel_list(const struct answer_world *w);
+enum answer_kind answer_channel(const struct answer_world *w, const struct client_request *r,
+                                struct fsm_command *command, struct client_answer *a);
+void answer_channel_applied(const struct client_request *r, struct client_answer *a);
+
+/* answer_limits.c */
+json_t *answer_limits(const struct fsm_state *state);
+enum answer_kind answer_limits_set(const struct client_request *r, struct fsm_command *command,
+                                   struct client_answer *a);
+void answer_limits_applied(const struct answer_world *w, const struct client_request *r,
+                           const struct fsm_result *result, struct client_answer *a);
+
+/* answer_refusal.c */
+enum client_code answer_code_of(enum fsm_code code);
+/* The text of the FSM or the plan, or the meaning of the code. A refusal by a safety rule always says so. */
+void answer_refuse(struct client_answer *a, enum fsm_code code, const char *text);
+/* The text of a refusal without the words that only say that it is one. Borrowed from '*a'. */
+const char *answer_reason(const struct client_answer *a);
+/* Lets the client repeat a request that a short plan has held up. */
+void answer_offer_retry(const struct answer_world *w, const struct client_request *r, struct client_answer *a);
+
+static inline enum answer_kind say(struct client_answer *a, enum client_code code, const char *format, ...)
+    REGENT_PRINTF(3, 4);
+
+static inline enum answer_kind say(struct client_answer *a, enum client_code code, const char *format, ...)
+{
+    va_list args;
+    va_start(args, format);
+    vsnprintf(a->text, sizeof(a->text), format, args);
+    va_end(args);
+    a->code = code;
+    return ANSWER_NOW;
+}
+
+/* Puts '*json' into the answer and releases it. */
+static inline void attach(struct client_answer *a, json_t *json)
+{
+    MUST(json != NULL);
+    a->json = json_dumps(json, JSON_COMPACT);
+    json_decref(json);
+    MUST(a->json != NULL);
+}
+
+/* Adds candidates and statements to the JSON of a dry run. 'command' is empty when the request is refused. */
+void answer_add_preview(const struct plan_input *input, const struct client_request *r,
+                        const struct fsm_command *command, struct client_answer *a);
+
+/* The differences between a cluster and its file that `cluster apply` does not carry out, as a new array. */
+json_t *not_done_list(const struct fsm_cluster *cluster, const struct view *view, const struct fsm_cluster_spec *spec);
+
+/* For a request that would switch 'cluster' over. True: '*a' refuses it, or lets the client ask again. */
+bool answer_is_held_by_writer(const struct answer_world *w, const struct client_request *r,
+                              const struct fsm_cluster *cluster, const struct view *view, struct client_answer *a);
+/* Gives the JSON of a change that has begun its "warning", if there is one. 'view' may be NULL. */
+void answer_add_warning(const struct client_request *r, const struct fsm_cluster *cluster, const struct view *view,
+                        json_t *json);
+
+#endif

@@ -1,0 +1,54 @@
+/* The code and the words of a refusal. */
+#include <stdlib.h>
+#include <string.h>
+
+#include "fsm/kind.h"
+#include "manager/ops/answer_private.h"
+
+enum client_code answer_code_of(enum fsm_code code)
+{
+    switch (code) {
+    case FSM_OK: return CLIENT_OK;
+    case FSM_UNSAFE:
+    case FSM_BUSY:
+    case FSM_STALE: return CLIENT_REFUSED;
+    case FSM_EXPIRED: return CLIENT_EXPIRED;
+    case FSM_NOT_FOUND:
+    case FSM_EXISTS:
+    case FSM_INVALID:
+    case FSM_FULL:
+    case FSM_UNKNOWN:
+    case FSM_CODES_N: break;
+    }
+    return CLIENT_FAILED;
+}
+
+void answer_refuse(struct client_answer *a, enum fsm_code code, const char *text)
+{
+    if (text[0] == '\0') say(a, answer_code_of(code), "%s", fsm_code_text(code));
+    else if (code == FSM_UNSAFE) say(a, answer_code_of(code), "%s: %s", fsm_code_text(code), text);
+    else say(a, answer_code_of(code), "%s", text);
+}
+
+/* Regent's own repairs are short, so the client waits for them, but not for a plan that moves the master. It sends the
+ * epoch back: a command that was meant for one master must not hit its successor. */
+void answer_offer_retry(const struct answer_world *w, const struct client_request *r, struct client_answer *a)
+{
+    const struct fsm_cluster *c = fsm_cluster_find(w->state, r->op == CLIENT_CLUSTER_SET ? r->spec.name : r->cluster);
+    const struct fsm_plan *plan = c != NULL ? fsm_plan_find(w->state, c->plan) : NULL;
+    if (c == NULL || (plan != NULL && fsm_plan_moves_master(plan))) return;
+    json_t *json = a->json != NULL ? json_loads(a->json, 0, NULL) : json_object();
+    MUST(json_object_set_new(json, "retry_epoch", json_integer((json_int_t)c->epoch)) == 0);
+    free(a->json);
+    attach(a, json);
+}
+
+const char *answer_reason(const struct client_answer *a)
+{
+    const char *const heads[] = {fsm_code_text(FSM_UNSAFE), "nothing was changed"};
+    for (size_t i = 0; i < ARRAY_LEN(heads); i++) {
+        size_t len = strlen(heads[i]);
+        if (strncmp(a->text, heads[i], len) == 0 && strncmp(a->text + len, ": ", 2) == 0) return a->text + len + 2;
+    }
+    return a->text;
+}

@@ -1,0 +1,72 @@
+/* The differences between a cluster and its file that `cluster apply` does not carry out, each with the command that
+ * does. A file may be older than the last failover, so applying it never moves the master. */
+#include "manager/ops/answer_private.h"
+#include "plan/words.h"
+
+/* Takes both texts. They are made of declared names, which are ASCII. */
+static void add(json_t *list, json_t *difference, json_t *command)
+{
+    MUST(json_array_append_new(list, json_pack("{s:o, s:o}", "difference", difference, "command", command)) == 0);
+}
+
+static json_t *declare_again(const struct fsm_cluster *c)
+{
+    return json_sprintf("regent cluster remove %s && regent cluster add FILE    # no failover in between", c->name);
+}
+
+/* A server of the file that is new, and has the address of a missing one, was probably renamed. */
+static json_t *command_for_missing(const struct fsm_cluster *c, const struct fsm_server *s,
+                                   const struct fsm_cluster_spec *spec)
+{
+    if (c->epoch == 0) return declare_again(c);
+    for (uint8_t i = 0; i < spec->servers_n; i++) {
+        bool is_new = fsm_server_find(c, spec->servers[i].name) == FSM_SERVER_NONE;
+        if (is_new && text_equal(spec->servers[i].address, s->address))
+            return json_sprintf("regent server rename %s %s NAME", c->name, s->name);
+    }
+    return json_sprintf("regent server remove %s %s", c->name, s->name);
+}
+
+static void compare_role(const struct fsm_cluster *c, uint8_t server, enum fsm_role wanted, json_t *list)
+{
+    const char *name = c->servers[server].name;
+    if (c->epoch == 0 || server == c->master) return; /* The line of the wanted master covers the present one. */
+    if (wanted == ROLE_MASTER) {
+        add(list, json_sprintf("%s is master in the file, but %s is the master", name, c->servers[c->master].name),
+            json_sprintf("regent switchover %s --to %s", c->name, name));
+    } else if (wanted == ROLE_BACKUP && server != c->backup && c->backup != FSM_SERVER_NONE) {
+        add(list, json_sprintf("%s is backup in the file, but %s is the backup until it is ready", name,
+                               c->servers[c->backup].name),
+            json_sprintf("regent status %s    # Regent moves the backup by itself", c->name));
+    }
+}
+
+static void compare_server(const struct fsm_cluster *c, uint8_t server, const struct fsm_cluster_spec *spec,
+                           json_t *list)
+{
+    const struct fsm_server *s = &c->servers[server];
+    for (uint8_t i = 0; i < spec->servers_n; i++) {
+        if (!text_equal(spec->servers[i].name, s->name)) continue;
+        if (s->state == SERVER_MEMBER && !text_equal(spec->servers[i].address, s->address)) {
+            add(list, json_sprintf("%s has another address in the file", s->name),
+                c->epoch == 0 ? declare_again(c) : json_sprintf("regent server move %s %s ADDRESS", c->name, s->name));
+        }
+        compare_role(c, server, spec->servers[i].role, list);
+        return;
+    }
+    add(list, json_sprintf("%s is not in the file, but stays in the cluster", s->name),
+        command_for_missing(c, s, spec));
+}
+
+json_t *not_done_list(const struct fsm_cluster *cluster, const struct view *view, const struct fsm_cluster_spec *spec)
+{
+    const struct fsm_reign *reign = fsm_reign_current(cluster);
+    json_t *list = json_array();
+    for (uint8_t i = 0; i < cluster->servers_n; i++) compare_server(cluster, i, spec, list);
+    if (cluster->durability == DURABILITY_ASYNC && reign != NULL && reign->lossless) {
+        add(list, json_string("the cluster is async, but commits still wait for an acker"),
+            json_sprintf("%s> SET GLOBAL %s = 0;", cluster->servers[reign->master].name,
+                         words_for(words_speaker(cluster, view, reign->master), WORD_SOURCE_ENABLED)));
+    }
+    return list;
+}

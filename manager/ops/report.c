@@ -1,0 +1,653 @@
+/* JSON for operators and programs. Shapes: docs/regent.md; keys are added, none is changed. */
+#include "manager/ops/report.h"
+
+#include <inttypes.h>
+#include <string.h>
+
+#include "fsm/brake.h"
+#include "fsm/fencing.h"
+#include "fsm/kind.h"
+#include "fsm/verify.h"
+#include "lib/clock.h"
+#include "lib/longtext.h"
+#include "manager/ops/maintenance.h"
+#include "plan/foresee.h"
+#include "plan/privileged.h"
+#include "plan/temporary.h"
+
+static void put(json_t *object, const char *key, json_t *value)
+{
+    MUST(json_object_set_new(object, key, value) == 0);
+}
+
+static void push(json_t *array, json_t *value)
+{
+    MUST(json_array_append_new(array, value) == 0);
+}
+
+/* Texts of servers, and texts cut to their field's size, may be invalid UTF-8: then all
+ * bytes outside of ASCII are replaced, so that no report fails. */
+json_t *report_string(const char *s)
+{
+    json_t *value = json_string(s);
+    if (value != NULL) return value;
+    char clean[FSM_EVIDENCE_SIZE];
+    struct text t = TEXT_ON(clean);
+    text_add(&t, s);
+    for (char *p = clean; *p != '\0'; p++)
+        if ((*p & 0x80) != 0) *p = '?';
+    value = json_string(clean);
+    MUST(value != NULL);
+    return value;
+}
+
+static void put_string(json_t *object, const char *key, const char *value)
+{
+    put(object, key, report_string(value));
+}
+
+/* null instead of an empty text. */
+static void put_name(json_t *object, const char *key, const char *value)
+{
+    put(object, key, value == NULL || value[0] == '\0' ? json_null() : report_string(value));
+}
+
+/* The whole of a long position (lib/longtext.h); its name when the text is no longer stored. */
+static void put_position(json_t *object, const char *key, const char *field)
+{
+    const char *whole = longtext_get(field);
+    put_string(object, key, whole != NULL ? whole : field);
+}
+
+static void put_number(json_t *object, const char *key, uint64_t value)
+{
+    put(object, key, json_integer((json_int_t)value));
+}
+
+static void put_time(json_t *object, const char *key, struct wall t)
+{
+    char text[32];
+    if (t.us == 0) {
+        put(object, key, json_null());
+        return;
+    }
+    clock_print(t, text);
+    put_string(object, key, text);
+}
+
+/* NULL for FSM_SERVER_NONE. */
+static const char *server_name(const struct fsm_cluster *c, uint8_t server)
+{
+    return server < c->servers_n ? c->servers[server].name : NULL;
+}
+
+static json_t *names_of_set(const struct fsm_cluster *c, fsm_set set)
+{
+    json_t *names = json_array();
+    for (uint8_t i = 0; i < c->servers_n; i++)
+        if (fsm_set_has(set, i)) push(names, report_string(c->servers[i].name));
+    return names;
+}
+
+json_t *report_lines(const char *text)
+{
+    json_t *lines = json_array();
+    while (*text != '\0') {
+        size_t len = strcspn(text, "\n");
+        char line[FSM_EVIDENCE_SIZE];
+        struct text t = TEXT_ON(line);
+        text_addf(&t, "%.*s", (int)len, text);
+        if (len > 0) push(lines, report_string(line));
+        text += len + (text[len] == '\n');
+    }
+    return lines;
+}
+
+/* ---- nodes ---- */
+
+static const char *configured_name(const struct config *config, const struct raft_node_member *member)
+{
+    for (unsigned i = 0; i < config->group_n; i++)
+        if (text_equal(config->group[i].address, member->address)) return config->group[i].name;
+    if (member->id >= 1 && member->id <= config->group_n) return config->group[member->id - 1].name;
+    return member->address;
+}
+
+void report_node_fill(struct report_node *out, const struct raft_node_status *status, const struct config *config)
+{
+    memset(out, 0, sizeof(*out));
+    TEXT_COPY(out->name, config->node);
+    out->id = status->id;
+    out->term = status->term;
+    out->index = status->applied_index;
+    out->leader_id = status->leader_id;
+    out->established = status->established;
+    out->members_n = status->members_n <= RAFT_NODE_MEMBERS_MAX ? status->members_n : RAFT_NODE_MEMBERS_MAX;
+    for (unsigned i = 0; i < out->members_n; i++) {
+        out->members[i] = status->members[i];
+        TEXT_COPY(out->members[i].name, configured_name(config, &status->members[i]));
+    }
+}
+
+const char *report_leader_name(const struct report_node *node)
+{
+    for (unsigned i = 0; node->leader_id != 0 && i < node->members_n; i++)
+        if (node->members[i].id == node->leader_id) return node->members[i].name;
+    return "";
+}
+
+json_t *report_group_head(const struct report_node *node)
+{
+    json_t *head = json_object();
+    put_name(head, "leader", report_leader_name(node));
+    put_number(head, "term", node->term);
+    put_number(head, "index", node->index);
+    put_number(head, "group_version", node->version);
+    put(head, "stale", json_boolean(!node->established));
+    put_string(head, "from", node->name);
+    return head;
+}
+
+static json_t *speaks(const struct hello *hello)
+{
+    json_t *range = json_pack("[i, i]", (int)hello->version_min, (int)hello->version_max);
+    MUST(range != NULL);
+    return range;
+}
+
+json_t *report_versions(const struct report_node *node)
+{
+    json_t *out = json_object(), *managers = json_array(), *addresses = json_array();
+    put_string(out, "version", REGENT_VERSION);
+    put_string(out, "node", node->name);
+    put_number(out, "group_version", node->version);
+    for (unsigned i = 0; i < node->hellos_n; i++) {
+        json_t *manager = json_object();
+        put_number(manager, "id", node->hellos[i].manager_id);
+        put_string(manager, "version", node->hellos[i].program);
+        put(manager, "speaks", speaks(&node->hellos[i]));
+        push(managers, manager);
+        if (node->hellos[i].manager_id == node->id) put(out, "speaks", speaks(&node->hellos[i]));
+    }
+    put(out, "managers", managers);
+    for (unsigned i = 0; i < node->members_n; i++) push(addresses, report_string(node->members[i].address));
+    put(out, "addresses", addresses);
+    return out;
+}
+
+/* ---- status ---- */
+
+/* Which server of the cluster a channel comes from: by server id where enrolled, else by address; else the address. */
+static void put_source(json_t *object, const struct fsm_cluster *c, const struct view_channel *channel)
+{
+    char address[FSM_ADDRESS_SIZE + 8];
+    struct text t = TEXT_ON(address);
+    text_addf(&t, "%s:%u", channel->source_host, channel->source_port);
+    for (uint8_t i = 0; i < c->servers_n; i++) {
+        const struct fsm_server *s = &c->servers[i];
+        bool by_id = s->server_id != 0 && s->server_id == channel->source_server_id;
+        if (!by_id && !text_equal(s->address, address)) continue;
+        put_string(object, "source", s->name);
+        return;
+    }
+    put_string(object, "source", address);
+}
+
+static const char *receiver_name(enum view_io io)
+{
+    switch (io) {
+    case VIEW_IO_NO: return "stopped";
+    case VIEW_IO_CONNECTING: return "connecting";
+    case VIEW_IO_YES: return "running";
+    }
+    return "?";
+}
+
+static void put_facts(json_t *object, const struct fsm_cluster *c, uint8_t server, const struct view_facts *f)
+{
+    const struct view_channel *channel = f != NULL && f->channels_n > 0 ? &f->channels[0] : NULL;
+    bool is_master = server == c->master;
+    if (is_master && f != NULL) put_number(object, "lag_ms", 0);
+    else if (channel != NULL && channel->lag_ms >= 0) put_number(object, "lag_ms", (uint64_t)channel->lag_ms);
+    else put(object, "lag_ms", json_null());
+    put_name(object, "gtid", f != NULL ? longtext_get(f->executed) : NULL);
+    if (f != NULL && f->mysql.uuid[0] != '\0') put_string(object, "uuid", f->mysql.uuid);
+    put(object, "read_only", f != NULL ? json_boolean(f->read_only) : json_null());
+    put_name(object, "version", f != NULL ? f->version : NULL);
+    if (channel == NULL || is_master) {
+        put(object, "source", json_null());
+        put(object, "receiver", json_null());
+        put(object, "applier", json_null());
+        return;
+    }
+    if (channel->delay_s > 0) put_number(object, "delay_s", channel->delay_s);
+    put_source(object, c, channel);
+    put_string(object, "receiver", receiver_name(channel->io));
+    put_string(object, "applier", channel->applier ? "running" : "stopped");
+}
+
+/* Channels from outside of the cluster: they stay when their server becomes master. */
+static json_t *other_channels(const struct report_cluster *c, const struct view_facts *f)
+{
+    json_t *all = json_array();
+    for (uint8_t i = 0; f != NULL && i < f->outside_n; i++) {
+        const struct view_channel *channel = &f->channels[f->channels_n + i];
+        if (view_is_link(channel)) continue;
+        json_t *one = json_object();
+        put_string(one, "name", channel->name);
+        put_source(one, c->cluster, channel);
+        put_string(one, "receiver", receiver_name(channel->io));
+        put_string(one, "applier", channel->applier ? "running" : "stopped");
+        push(all, one);
+    }
+    return all;
+}
+
+static json_t *maintenance(const struct report_cluster *c, uint8_t server, const struct fsm_window *window)
+{
+    char buffer[REPORT_TEXT_SIZE];
+    struct text text = TEXT_ON(buffer);
+    const char *phase = report_window(c, server, &text);
+    if (phase == NULL) return json_null();
+    json_t *out = json_object();
+    put_string(out, "phase", phase);
+    put(out, "in_place", json_boolean(window->is_in_place));
+    put(out, "temporary_tables", json_integer((json_int_t)temporary_count(c->cluster, c->view, server)));
+    put_time(out, "until", window->until);
+    put_name(out, "reason", window->reason);
+    put_string(out, "text", buffer);
+    return out;
+}
+
+static json_t *writers(const struct report_cluster *c)
+{
+    char buffer[REPORT_TEXT_SIZE];
+    struct text text = TEXT_ON(buffer);
+    json_t *lines = json_array();
+    if (privileged_describe(c->view, "", &text)) MUST(json_array_append_new(lines, report_string(buffer)) == 0);
+    for (uint8_t i = 0; i < c->cluster->servers_n; i++) {
+        text = TEXT_ON(buffer);
+        text_addf(&text, "%s: ", c->cluster->servers[i].name);
+        if (!privileged_describe_writer(c->cluster, c->view, i, &text)) continue;
+        MUST(json_array_append_new(lines, report_string(buffer)) == 0);
+    }
+    return lines;
+}
+
+static json_t *brakes(const struct fsm_cluster *cluster)
+{
+    json_t *all = json_array();
+    for (enum fsm_brake brake = BRAKE_MAINTENANCE; brake < BRAKES_N; brake++) {
+        char buffer[REPORT_TEXT_SIZE];
+        struct text text = TEXT_ON(buffer);
+        if (!fsm_brake_is_on(cluster, brake)) continue;
+        fsm_brake_describe(cluster, brake, &text);
+        push(all, json_pack("{s:s, s:o}", "name", fsm_brake_name(brake), "text", report_string(buffer)));
+    }
+    return all;
+}
+
+static json_t *status_server(const struct report_cluster *c, uint8_t i)
+{
+    const struct fsm_server *s = &c->cluster->servers[i];
+    const struct fsm_reign *reign = fsm_reign_current(c->cluster);
+    const struct view_facts *facts = report_facts(c->view, i);
+    char buffer[REPORT_TEXT_SIZE];
+    struct text reason = TEXT_ON(buffer);
+    const char *health = report_server_health(c, i, &reason);
+
+    json_t *out = json_object();
+    put_string(out, "name", s->name);
+    put_string(out, "address", s->address);
+    put_string(out, "role", fsm_role_name(s->role));
+    put_string(out, "state", fsm_server_state_name(s->state));
+    put_string(out, "identity", s->identity);
+    put_string(out, "health", health);
+    put_string(out, "reason", buffer);
+    put(out, "maintenance", maintenance(c, i, &s->window));
+    put(out, "differs", json_boolean(s->difference.is_found));
+    put(out, "doubt", report_doubt(s));
+    put(out, "durable", facts != NULL ? json_boolean(facts->durable && s->relaxed_s == 0) : json_null());
+    put_facts(out, c->cluster, i, facts);
+    put(out, "other_channels", other_channels(c, facts));
+    put(out, "acker", json_boolean(fsm_set_has(fsm_reign_awaited(c->cluster, reign), i)));
+    bool attached = facts != NULL && (i == c->cluster->master ? facts->source_on : facts->replica_on);
+    put(out, "semi_sync", facts != NULL ? json_boolean(attached) : json_null());
+    report_add_agent(out, c->cluster, i, c->input);
+    return out;
+}
+
+static json_t *plan_brief(const struct fsm_plan *plan)
+{
+    if (plan == NULL) return json_null();
+    json_t *out = json_object();
+    put_number(out, "token", plan->token);
+    put_string(out, "kind", fsm_plan_kind_name(plan->kind));
+    put_string(out, "state", fsm_plan_state_name(plan->state));
+    put_string(out, "step", fsm_step_name(plan->step));
+    return out;
+}
+
+/* What a failover now may lose: null when no acknowledged write can be lost. */
+static json_t *possible_loss(const struct report_cluster *c)
+{
+    struct plan_loss loss;
+    if (c->cluster->flavour == FLAVOUR_NDB) return json_null();
+    plan_possible_loss(c->cluster, c->view, &loss);
+    if (!loss.is_possible) return json_null();
+    json_t *out = json_object();
+    bool is_known = loss.server != FSM_SERVER_NONE && loss.transactions != UINT64_MAX;
+    put_name(out, "server", server_name(c->cluster, loss.server));
+    put(out, "transactions", is_known ? json_integer((json_int_t)loss.transactions) : json_null());
+    put(out, "age_ms", is_known ? json_integer((json_int_t)loss.age_ms) : json_null());
+    return out;
+}
+
+/* What would happen if the master failed now: null when not known. */
+static json_t *failover_now(const struct report_cluster *c)
+{
+    if (c->foresight == NULL || !c->foresight->is_known) return json_null();
+    json_t *out = json_object();
+    put(out, "possible", json_boolean(c->foresight->is_possible));
+    put_name(out, "to", server_name(c->cluster, c->foresight->to));
+    put_string(out, "reason", c->foresight->why);
+    put(out, "forecast", report_forecast(c));
+    return out;
+}
+
+static json_t *status_cluster(const struct report_cluster *c)
+{
+    const struct fsm_cluster *cluster = c->cluster;
+    const struct fsm_reign *reign = fsm_reign_current(cluster);
+    char buffer[REPORT_TEXT_SIZE];
+    struct text why = TEXT_ON(buffer);
+    enum report_state state = report_cluster_state(c, &why);
+    bool is_bypassed = c->diagnosis != NULL && c->diagnosis->row == DIAGNOSIS_PROMOTED; /* Writes go elsewhere. */
+
+    json_t *out = json_object();
+    put_string(out, "name", cluster->name);
+    put_string(out, "state", report_state_name(state));
+    put_string(out, "text", buffer);
+    put_number(out, "epoch", cluster->epoch);
+    put_name(out, "master", server_name(cluster, cluster->master));
+    put_name(out, "backup", server_name(cluster, cluster->backup));
+    put_string(out, "flavour", fsm_flavour_name(cluster->flavour));
+    put_string(out, "durability", fsm_durability_name(cluster->durability));
+    put(out, "lossless", json_boolean(reign != NULL && reign->lossless && !is_bypassed && c->broken == NULL));
+    put(out, "caveats", report_caveats(c));
+    put(out, "paused", json_boolean(cluster->paused));
+    put(out, "maintenance", maintenance(c, FSM_SERVER_NONE, &cluster->window));
+    put(out, "brakes", brakes(cluster));
+    put(out, "ackers", names_of_set(cluster, fsm_reign_awaited(cluster, reign)));
+    put_number(out, "acks", fsm_reign_awaited(cluster, reign) != 0 ? reign->k : 0);
+    put(out, "possible_loss", possible_loss(c));
+    put(out, "failover", failover_now(c));
+    put(out, "verification", report_verification(cluster, false));
+    put(out, "plan", plan_brief(cluster->plan != 0 ? fsm_plan_find(c->state, cluster->plan) : NULL));
+    put_name(out, "verdict", c->diagnosis != NULL ? diagnosis_name(c->diagnosis->row) : NULL);
+    json_t *servers = json_array();
+    for (uint8_t i = 0; i < cluster->servers_n; i++) push(servers, status_server(c, i));
+    put(out, "servers", servers);
+    if (cluster->flavour == FLAVOUR_NDB) put(out, "nodes", report_nodes(cluster, c));
+    if (cluster->fence.lease_ms != 0 || fsm_lease_phase(cluster) != fsm_lease_phase_none)
+        put(out, "lease", report_lease(cluster));
+    put(out, "writers", writers(c));
+    put(out, "advice", report_advice(c));
+    return out;
+}
+
+json_t *report_status(const struct report_node *node, const struct report_cluster *clusters, unsigned clusters_n)
+{
+    json_t *out = report_group_head(node);
+    json_t *list = json_array();
+    for (unsigned i = 0; i < clusters_n; i++) push(list, status_cluster(&clusters[i]));
+    put(out, "clusters", list);
+    return out;
+}
+
+/* ---- explain, events ---- */
+
+json_t *report_explain(const struct report_cluster *c, const char *next)
+{
+    char buffer[REPORT_TEXT_SIZE];
+    struct text why = TEXT_ON(buffer);
+    enum report_state state = report_cluster_state(c, &why);
+
+    json_t *out = json_object();
+    put_string(out, "cluster", c->cluster->name);
+    put_string(out, "state", report_state_name(state));
+    put_string(out, "text", buffer);
+    put_name(out, "master", server_name(c->cluster, c->cluster->master));
+    put_string(out, "verdict", diagnosis_name(c->diagnosis->row));
+    put_string(out, "means", diagnosis_text(c->diagnosis->row));
+    put(out, "acts", json_boolean(c->diagnosis->acts));
+    put(out, "evidence", report_lines(c->diagnosis->evidence));
+    put_string(out, "change", c->diagnosis->change);
+    put_string(out, "next", next);
+    put(out, "brakes", brakes(c->cluster));
+    put(out, "plan", plan_brief(c->cluster->plan != 0 ? fsm_plan_find(c->state, c->cluster->plan) : NULL));
+    json_t *servers = json_array();
+    for (uint8_t i = 0; i < c->cluster->servers_n; i++) {
+        char line[REPORT_TEXT_SIZE];
+        struct text reason = TEXT_ON(line);
+        json_t *server = json_object();
+        put_string(server, "name", c->cluster->servers[i].name);
+        put_string(server, "role", fsm_role_name(c->cluster->servers[i].role));
+        put_string(server, "health", report_server_health(c, i, &reason));
+        put_string(server, "reason", line);
+        push(servers, server);
+    }
+    put(out, "servers", servers);
+    put(out, "advice", report_advice(c));
+    return out;
+}
+
+json_t *report_event(const struct fsm_event *event)
+{
+    json_t *out = json_object();
+    put_number(out, "index", event->index);
+    put_time(out, "time", event->time);
+    put_name(out, "cluster", event->cluster);
+    put_number(out, "epoch", event->epoch);
+    put_string(out, "kind", event->kind);
+    put_string(out, "text", event->text);
+    put_string(out, "evidence", event->evidence);
+    return out;
+}
+
+/* ---- salvages ---- */
+
+static const char *salvage_state(const struct fsm_salvage *s)
+{
+    if (s->tail.size == 0) return "too_long";
+    if (!fsm_salvage_is_whole(s)) return "incomplete";
+    return s->is_undone ? "undone" : "saved";
+}
+
+json_t *report_salvage(const struct fsm_salvage *s, bool whole)
+{
+    json_t *out = json_object();
+    put_number(out, "id", s->id);
+    put_string(out, "cluster", s->cluster);
+    put_string(out, "server", s->server);
+    put_time(out, "time", s->time);
+    put_string(out, "state", salvage_state(s));
+    put_number(out, "transactions", s->tail.transactions);
+    put_number(out, "bytes", s->tail.size);
+    put_position(out, "after", s->tail.after);
+    put_position(out, "until", s->tail.until);
+    put_name(out, "obstacle", s->tail.obstacle);
+    put_name(out, "doubt", s->tail.doubt);
+    if (!whole) return out;
+    json_t *pieces = json_array();
+    for (uint32_t i = 0; i < s->pieces_n; i++) {
+        const char *piece = longtext_get(s->pieces[i]);
+        MUST(json_array_append_new(pieces, report_string(piece != NULL ? piece : "")) == 0);
+    }
+    put(out, "pieces", pieces);
+    return out;
+}
+
+/* ---- plans ---- */
+
+/* The steps that the plan went through, in their order, with how long each took (the last of a running plan: null). */
+static json_t *plan_steps(const struct fsm_plan *plan)
+{
+    json_t *steps = json_array();
+    json_t *last = NULL;
+    struct wall last_at = {0};
+    const struct fsm_kind *kind = fsm_kind_of(plan);
+    for (unsigned i = 0; i <= kind->steps_n; i++) {
+        enum fsm_step s = i < kind->steps_n ? kind->steps[i].step : STEP_DONE;
+        struct wall at = plan->step_at[s];
+        if (at.us == 0 || (s == STEP_UNDO && plan->step != STEP_UNDO)) continue; /* A second attempt followed. */
+        if (last != NULL) put(last, "took_ms", json_integer((at.us - last_at.us) / 1000));
+        last = json_object();
+        last_at = at;
+        put_string(last, "step", fsm_step_name(s));
+        put_time(last, "at", at);
+        put(last, "took_ms", json_null());
+        push(steps, last);
+    }
+    if (last != NULL && plan->ended.us != 0)
+        put(last, "took_ms", json_integer((plan->ended.us - last_at.us) / 1000));
+    return steps;
+}
+
+static json_t *plan_found(const struct fsm_cluster *cluster, const struct fsm_plan *plan)
+{
+    json_t *found = json_array();
+    for (uint8_t i = 0; i < cluster->servers_n; i++) {
+        if (!plan->found[i].set) continue;
+        json_t *one = json_object();
+        put_string(one, "server", cluster->servers[i].name);
+        put_position(one, "received", plan->found[i].received);
+        put_position(one, "executed", plan->found[i].executed);
+        push(found, one);
+    }
+    return found;
+}
+
+/* The last known position of the replaced master; "": it was not read, because its ackers proved everything. */
+static const char *last_seen(const struct fsm_plan *plan)
+{
+    bool is_replaced = fsm_plan_moves_master(plan) && plan->from != plan->to && plan->from < FSM_SERVERS_MAX;
+    return is_replaced && plan->found[plan->from].set ? plan->found[plan->from].received : "";
+}
+
+/* At most one step of a switchover has evidence: the sessions that stopped it, or the servers that it left behind. */
+static const char *step_evidence(const struct fsm_state *state, const struct fsm_plan *plan)
+{
+    char start[FSM_NAME_SIZE];
+    struct text t = TEXT_ON(start);
+    text_addf(&t, "%s %llu: ", fsm_plan_kind_name(plan->kind), (unsigned long long)plan->token);
+    for (uint64_t n = fsm_events_from(state, plan->token % FSM_TOKEN_STEP); n < state->events_n; n++) {
+        const struct fsm_event *e = fsm_event_at(state, n);
+        if (strncmp(e->text, start, t.len) == 0 && e->evidence[0] != '\0') return e->evidence;
+    }
+    return "";
+}
+
+json_t *report_plan(const struct fsm_state *state, const struct fsm_plan *plan, bool whole)
+{
+    MUST(plan->cluster < FSM_CLUSTERS_MAX);
+    const struct fsm_cluster *cluster = &state->clusters[plan->cluster];
+    json_t *out = json_object();
+    put_number(out, "token", plan->token);
+    put_string(out, "cluster", cluster->name);
+    put_string(out, "kind", fsm_plan_kind_name(plan->kind));
+    put_string(out, "state", fsm_plan_state_name(plan->state));
+    put_string(out, "step", fsm_step_name(plan->step));
+    put_name(out, "from", server_name(cluster, plan->from));
+    put_name(out, "to", server_name(cluster, plan->to));
+    put_number(out, "epoch", plan->epoch);
+    put_string(out, "verdict", plan->verdict);
+    put_time(out, "started", plan->started);
+    put_time(out, "ended", plan->ended);
+    put(out, "took_ms", plan->ended.us != 0 ? json_integer((plan->ended.us - plan->started.us) / 1000) : json_null());
+    put_string(out, "reason", plan->reason);
+    if (!whole) return out;
+    put_name(out, "acker", server_name(cluster, plan->acker));
+    if (plan->partners != 0) put(out, "ackers", names_of_set(cluster, fsm_plan_ackers(plan)));
+    put_name(out, "holder", server_name(cluster, plan->holder));
+    put_name(out, "fence", plan->fence != fsm_fence_none ? fsm_fence_name(plan->fence) : NULL);
+    put(out, "accept_loss", json_boolean(plan->accept_loss));
+    put(out, "by_operator", json_boolean(plan->by_operator));
+    put(out, "revoked", names_of_set(cluster, plan->revoked));
+    put_position(out, "target", plan->target);
+    put_position(out, "last_seen", last_seen(plan));
+    put(out, "found", plan_found(cluster, plan));
+    put(out, "steps", plan_steps(plan));
+    if (plan->kind != PLAN_SWITCHOVER) return out;
+    put(out, "undone", json_boolean(strstr(plan->reason, PLAN_STAYS_MASTER) != NULL));
+    put(out, "details", report_lines(step_evidence(state, plan)));
+    return out;
+}
+
+/* The plan with the greatest token below 'below' (0: no bound), of one cluster slot or of all (FSM_CLUSTERS_MAX). */
+static const struct fsm_plan *plan_before(const struct fsm_state *state, uint64_t below, unsigned slot)
+{
+    const struct fsm_plan *best = NULL;
+    for (unsigned i = 0; i < fsm_plans_end(state); i++) {
+        const struct fsm_plan *p = &state->plans[i];
+        if (p->token == 0 || (below != 0 && p->token >= below)) continue;
+        if (slot != FSM_CLUSTERS_MAX && p->cluster != slot) continue;
+        if (best == NULL || p->token > best->token) best = p;
+    }
+    return best;
+}
+
+json_t *report_plans(const struct fsm_state *state, const struct fsm_cluster *cluster)
+{
+    unsigned slot = cluster != NULL ? fsm_cluster_index(state, cluster) : FSM_CLUSTERS_MAX;
+    json_t *out = json_object();
+    json_t *plans = json_array();
+    const struct fsm_plan *p = plan_before(state, 0, slot);
+    for (; p != NULL; p = plan_before(state, p->token, slot)) push(plans, report_plan(state, p, false));
+    put(out, "plans", plans);
+    return out;
+}
+
+/* ---- declarations ---- */
+
+json_t *report_declaration(const struct fsm_cluster *c)
+{
+    json_t *out = json_object();
+    put_string(out, "cluster", c->name);
+    put_string(out, "flavour", fsm_flavour_name(c->flavour));
+    put_string(out, "durability", fsm_durability_name(c->durability));
+    put_number(out, "ackers", fsm_acks(c->acks_n));
+    put_string(out, "replicas_from", c->replicas_from_backup ? "backup" : "master");
+    put(out, "allow_unfenced", json_boolean(c->allow_unfenced));
+    if (c->filters[0] != '\0') put_string(out, "filters", c->filters);
+    if (c->failover_budget_ms != 0) put_number(out, "failover_budget_ms", c->failover_budget_ms);
+    if (c->untested_version) put(out, "untested_version", json_true());
+    json_t *credentials = json_object();
+    put_string(credentials, "defaults_file", c->defaults_file);
+    put_string(credentials, "group", c->group);
+    put(out, "credentials", credentials);
+    json_t *detect = json_object();
+    put_number(detect, "probe_ms", c->probe_ms);
+    put_number(detect, "timeout_ms", c->timeout_ms);
+    put_number(detect, "write_timeout_ms", fsm_write_timeout_ms(c->write_timeout_ms));
+    if (c->refused_ms != 0) put_number(detect, "refused_ms", c->refused_ms);
+    put(out, "detect", detect);
+    if (fsm_fence_policy_is_set(&c->fence)) put(out, "fence", report_fence_policy(&c->fence));
+    put(out, "verify", json_pack("{s:I, s:s}", "every_ms", (json_int_t)c->verify_spec.every_ms, "policy",
+                                 fsm_remedy_name(c->verify_spec.policy)));
+    json_t *servers = json_array();
+    for (uint8_t i = 0; i < c->servers_n; i++) {
+        json_t *server = json_object();
+        put_string(server, "name", c->servers[i].name);
+        put_string(server, "address", c->servers[i].address);
+        put_string(server, "role", fsm_role_name(c->servers[i].declared));
+        if (c->servers[i].device[0] != '\0') put_string(server, "device", c->servers[i].device);
+        push(servers, server);
+    }
+    put(out, "servers", servers);
+    if (c->flavour == FLAVOUR_NDB) put(out, "nodes", report_nodes(c, NULL));
+    put_number(out, "epoch", c->epoch);
+    put_name(out, "master", server_name(c, c->master));
+    put_number(out, "version", c->version);
+    return out;
+}

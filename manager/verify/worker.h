@@ -1,0 +1,30 @@
+/* The worker of a verification: a child process of the leader that compares and repairs (docs/verify.md).
+ *
+ * It is regentd itself, started with WORKER_ARGUMENT. It may block and take memory, and the leader ends all its
+ * sessions at once by killing it. Both write one JSON object a line, over the worker's standard input:
+ *
+ *   leader  {id, flavour, table, remedy, by_operator, hindrance, probe, control, led_ms,
+ *            servers: [{name, address, identity, problem, differs, differs_in}]}
+ *                                     the order; the master comes first, a password is a list of bytes
+ *   worker  {progress}
+ *   worker  {ask: SERVER, repairs}    before it waits longer for that server, or changes it
+ *   leader  {problem, token, term}    once no plan runs
+ *   worker  {state, text, report, marks: [{server, differs, table, needs_rebuild}]}
+ *                                     with the state "running" before a repair; else its last line
+ *   leader  {}                        when that is committed
+ *
+ * The order for a check of one server in doubt (fsm/doubt.h) has {check, copy, undo, cut_job, replication} in place of
+ * the first five keys but the flavour, and that server comes last. Its result is {outcome, text, table}.
+ *
+ * A second socket leads to the agents: frames.h. */
+#ifndef REGENT_MANAGER_VERIFY_WORKER_H
+#define REGENT_MANAGER_VERIFY_WORKER_H
+
+#define WORKER_ARGUMENT "--verification-worker"
+
+enum { WORKER_LINE_SIZE = 64 << 10 };
+
+/* The whole life of the process. */
+_Noreturn void worker_main(void);
+
+#endif
