@@ -61,7 +61,7 @@ endif
 LDLIBS = $(PKG_LIBS) -lhttp_parser -lz -lm
 
 sources = $(sort $(shell find $(1) -name "*.c"))
-PARTS := lib gtid fsm plan proto client mysql raft config manager configure
+PARTS := lib fsm model plan proto client mysql raft config manager configure
 SRCS := $(call sources,$(PARTS))
 PROTOS := $(wildcard proto/*.proto)
 GEN_C := $(PROTOS:%.proto=$(B)/gen/%.pb-c.c)

@@ -6,8 +6,8 @@
  * The same text has the same name on every manager and at any time, so names can be copied, compared and replicated
  * instead of texts, and a process that sends a name to another one sends the text with it, once.
  *
- * Code that reads a position calls longtext_get() first (gtid/gtid.h does). longtext_sweep() frees the texts that no
- * field names any more, at a moment when no work is in progress (manager/sweep.h). One thread only: that of the
+ * Code that reads a position calls longtext_get() first (model/gtid/gtid.h does). longtext_sweep() frees the texts that
+ * no field names any more, at a moment when no work is in progress (manager/sweep.h). One thread only: that of the
  * loop. */
 #ifndef REGENT_LONGTEXT_H
 #define REGENT_LONGTEXT_H

@@ -15,7 +15,7 @@
 
 #include "fsm/positions.h"
 #include "manager/ports.h"
-#include "plan/verb.h"
+#include "model/verb.h"
 
 struct execute;
 struct observe;

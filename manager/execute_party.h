@@ -8,7 +8,7 @@
 
 #include "fsm/positions.h"
 #include "manager/ports.h"
-#include "plan/verb.h"
+#include "model/verb.h"
 
 /* The task that a slot gives to its parties. */
 struct party_task {

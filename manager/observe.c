@@ -7,10 +7,10 @@
 #include "fsm/channel.h"
 #include "fsm/kind.h"
 #include "lib/base/mark.h"
+#include "model/position.h"
 #include "mysql/probe.h"
 #include "mysql/readers.h"
 #include "plan/diagnose.h"
-#include "plan/position.h"
 
 struct observe *observe_new(const struct ports *ports, observe_changed_fn *changed, void *arg)
 {

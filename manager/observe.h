@@ -15,7 +15,7 @@
 
 #include "fsm/positions.h"
 #include "manager/ports.h"
-#include "plan/view.h"
+#include "model/view.h"
 #include "proto/convert.h"
 
 struct observe;

@@ -8,12 +8,12 @@
 
 #include "fsm/command.h"
 #include "lib/base/mtime.h"
+#include "model/verb.h"
+#include "model/view.h"
 #include "mysql/accounts.h"
 #include "mysql/result.h"
 #include "plan/gate.h"
 #include "plan/host.h"
-#include "plan/verb.h"
-#include "plan/view.h"
 
 /* Kinds of session with a server; each has its own connection. */
 enum port_session { PORT_PROBE = 0, PORT_CONTROL, PORT_REIGN, PORT_KNOCK, PORT_SESSIONS_N };

@@ -1,8 +1,8 @@
 /* Accounts: finds the module of the flavour, which knows their privileges. See accounts.h. PURE. */
 #include "mysql/accounts.h"
 
+#include "model/words.h"
 #include "mysql/flavour.h"
-#include "plan/words.h"
 
 void accounts_replication_group(char to[ACCOUNTS_GROUP_SIZE], const char *group, const char *server)
 {

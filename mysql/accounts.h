@@ -3,8 +3,8 @@
 #define REGENT_MYSQL_ACCOUNTS_H
 
 #include "lib/base/text.h"
+#include "model/survey.h"
 #include "mysql/result.h"
-#include "plan/survey.h"
 
 enum { ACCOUNTS_SQL_SIZE = 32768, ACCOUNTS_USER_SIZE = 128, ACCOUNTS_PASSWORD_SIZE = 256 };
 

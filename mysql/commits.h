@@ -8,8 +8,8 @@
 #ifndef REGENT_MYSQL_COMMITS_H
 #define REGENT_MYSQL_COMMITS_H
 
+#include "model/view.h"
 #include "mysql/result.h"
-#include "plan/view.h"
 
 #define COMMITS_MYSQL_NO_SPACE "Waiting for disk space" /* VIEW_WAITS_FOR_SPACE in the words of MySQL. */
 

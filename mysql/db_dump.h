@@ -4,7 +4,7 @@
 #ifndef REGENT_MYSQL_DB_DUMP_H
 #define REGENT_MYSQL_DB_DUMP_H
 
-#include "gtid/gtid.h"
+#include "model/gtid/gtid.h"
 
 struct st_mysql;
 

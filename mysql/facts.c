@@ -4,8 +4,8 @@
 #include <string.h>
 #include <strings.h>
 
-#include "gtid/gtid.h"
 #include "lib/longtext.h"
+#include "model/gtid/gtid.h"
 
 bool facts_is_on(const char *value)
 {

@@ -1,11 +1,11 @@
-/* Conversion of the cells of a probe's answer to the facts of plan/view.h, as far as it is the same for all flavours.
+/* Conversion of the cells of a probe's answer to the facts of model/view.h, as far as it is the same for all flavours.
  * PURE. Only for the modules of flavours. */
 #ifndef REGENT_MYSQL_FACTS_H
 #define REGENT_MYSQL_FACTS_H
 
 #include "lib/base/text.h"
+#include "model/view.h"
 #include "mysql/result.h"
-#include "plan/view.h"
 
 /* True for "1", "ON" and "YES": the spelling differs by variable and version. */
 bool facts_is_on(const char *value);

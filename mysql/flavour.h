@@ -8,12 +8,12 @@
 #define REGENT_MYSQL_FLAVOUR_H
 
 #include "lib/base/text.h"
+#include "model/survey.h"
+#include "model/view.h"
 #include "mysql/accounts.h"
 #include "mysql/release.h"
 #include "mysql/result.h"
 #include "mysql/verb.h"
-#include "plan/survey.h"
-#include "plan/view.h"
 
 struct flavour {
     /* Settings that every session relies on, run after each connect: a server may have any defaults, and an

@@ -3,7 +3,7 @@
 #define REGENT_MYSQL_OUTLINE_H
 
 #include "lib/base/text.h"
-#include "plan/verb.h"
+#include "model/verb.h"
 
 /* Appends one a line, for a server with these 'facts'; "..." stands for values that are secret or not known yet. */
 void verb_outline(enum fsm_flavour flavour, const struct verb *verb, const struct view_facts *facts, struct text *sql);

@@ -5,7 +5,7 @@
 #ifndef REGENT_MYSQL_OWN_H
 #define REGENT_MYSQL_OWN_H
 
-#include "gtid/gtid.h"
+#include "model/gtid/gtid.h"
 #include "mysql/tail.h"
 
 enum { OWN_STATEMENT_SIZE = 140 };

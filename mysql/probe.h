@@ -3,8 +3,8 @@
 #define REGENT_MYSQL_PROBE_H
 
 #include "lib/base/text.h"
+#include "model/view.h"
 #include "mysql/result.h"
-#include "plan/view.h"
 
 enum { PROBE_SQL_SIZE = 8192 };
 

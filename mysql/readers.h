@@ -2,8 +2,8 @@
 #ifndef REGENT_MYSQL_READERS_H
 #define REGENT_MYSQL_READERS_H
 
+#include "model/view.h"
 #include "mysql/result.h"
-#include "plan/view.h"
 
 /* Without PROCESS the list is only shorter, but the second statement fails. */
 #define READERS_QUESTION                                                                                              \

@@ -8,8 +8,8 @@
 #define REGENT_MYSQL_RELEASE_H
 
 #include "lib/base/text.h"
+#include "model/words.h"
 #include "mysql/result.h"
-#include "plan/words.h"
 
 enum { RELEASE_SETTINGS_MAX = 8, RELEASE_SQL_SIZE = 64 << 10, RELEASE_POSITION_SIZE = 50 << 10 };
 

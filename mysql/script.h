@@ -6,8 +6,8 @@
 #ifndef REGENT_MYSQL_SCRIPT_H
 #define REGENT_MYSQL_SCRIPT_H
 
+#include "model/view.h"
 #include "mysql/verb.h"
-#include "plan/view.h"
 
 /* One decision. */
 struct script {

@@ -6,8 +6,8 @@
 #define REGENT_MYSQL_SURVEY_H
 
 #include "lib/base/text.h"
+#include "model/survey.h"
 #include "mysql/result.h"
-#include "plan/survey.h"
 
 enum { SURVEY_SQL_SIZE = 8192 };
 

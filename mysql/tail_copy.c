@@ -10,11 +10,11 @@
 #include <zstd.h>
 
 #include "lib/base/bytes.h"
+#include "model/verb.h"
 #include "mysql/cursor.h"
 #include "mysql/own.h"
 #include "mysql/row_image.h"
 #include "mysql/tail_event.h"
-#include "plan/verb.h"
 
 enum {
     FORMAT_STARTED = TAIL_EVENT_HEAD + 52, /* In a format event: not 0 in the first file after a start of the server. */

@@ -14,12 +14,12 @@
 
 #include "fsm/positions.h"
 #include "lib/base/text.h"
+#include "model/verb.h"
 #include "mysql/accounts.h"
 #include "mysql/mariadb/run.h"
 #include "mysql/mysql/run.h"
 #include "mysql/ndb/run.h"
 #include "mysql/result.h"
-#include "plan/verb.h"
 
 enum { VERB_SQL_SIZE = 10240 };
 

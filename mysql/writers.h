@@ -8,8 +8,8 @@
 #define REGENT_MYSQL_WRITERS_H
 
 #include "lib/base/text.h"
+#include "model/view.h"
 #include "mysql/result.h"
-#include "plan/view.h"
 
 enum { WRITERS_SQL_SIZE = 8192, WRITERS_CLIENTS_MAX = 16 };
 

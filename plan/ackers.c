@@ -1,9 +1,9 @@
 /* Several ackers: ackers.h. PURE. */
 #include "plan/ackers.h"
 
+#include "model/position.h"
 #include "plan/choose.h"
 #include "plan/evidence.h"
-#include "plan/position.h"
 #include "plan/protect.h"
 #include "plan/repair.h"
 #include "plan/stopped.h"

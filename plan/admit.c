@@ -1,12 +1,12 @@
 /* The conditions of an enrolment, one function each. See admit.h. PURE. */
 #include "plan/admit.h"
 
+#include "model/advice.h"
+#include "model/position.h"
 #include "plan/ackers.h"
-#include "plan/advice.h"
 #include "plan/evidence.h"
 #include "plan/filter.h"
 #include "plan/outside.h"
-#include "plan/position.h"
 #include "plan/proof.h"
 
 /* One server under judgement. */

@@ -7,14 +7,14 @@
 
 #include <string.h>
 
-#include "plan/advice.h"
+#include "model/advice.h"
+#include "model/position.h"
 #include "plan/choose.h"
 #include "plan/doubt.h"
 #include "plan/errant.h"
 #include "plan/evidence.h"
 #include "plan/filter.h"
 #include "plan/outside.h"
-#include "plan/position.h"
 #include "plan/promoted.h"
 
 /* MySQL has one set for what a server has replicated and what it wrote, whose numbers never meet. */

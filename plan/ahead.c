@@ -6,10 +6,10 @@
 #include "plan/ahead.h"
 
 #include "lib/base/mark.h"
+#include "model/position.h"
+#include "model/words.h"
 #include "plan/errant.h"
 #include "plan/evidence.h"
-#include "plan/position.h"
-#include "plan/words.h"
 
 /* The newest reading of the master; NULL when it cannot be read, is another server, or is closed. */
 static const struct view_observation *open_master(const struct work *w)

@@ -3,9 +3,9 @@
 
 #include "fsm/fencing.h"
 #include "lib/base/mark.h"
+#include "model/position.h"
 #include "plan/choose.h"
 #include "plan/evidence.h"
-#include "plan/position.h"
 #include "plan/series.h"
 #include "plan/sick.h"
 #include "plan/stop.h"

@@ -2,7 +2,7 @@
 #include "plan/backlog.h"
 
 #include "lib/base/text.h"
-#include "plan/position.h"
+#include "model/position.h"
 
 enum {
     FADE_MS = 3000,    /* Samples of this age count about half. */

@@ -4,7 +4,7 @@
 #ifndef REGENT_PLAN_BACKLOG_H
 #define REGENT_PLAN_BACKLOG_H
 
-#include "plan/view.h"
+#include "model/view.h"
 
 enum { BACKLOG_MARKS_MAX = 32 };
 

@@ -8,10 +8,10 @@
 
 #include <string.h>
 
+#include "model/words.h"
 #include "plan/errant.h"
 #include "plan/evidence.h"
 #include "plan/findings.h"
-#include "plan/words.h"
 
 const char *check_level_text(enum check_level level)
 {

@@ -6,8 +6,8 @@
 #ifndef REGENT_PLAN_CHECK_H
 #define REGENT_PLAN_CHECK_H
 
+#include "model/survey.h"
 #include "plan/plan.h"
-#include "plan/survey.h"
 
 enum { CHECK_TEXT_SIZE = 320, CHECK_SQL_SIZE = 512 };
 

@@ -1,8 +1,8 @@
 /* Advice on parallel appliers: a failover takes as long as the backlog of its candidate. See findings.h. PURE.
  *
  * Only built-in defaults are advised against. Every server gets the advice, since each may change its role. */
+#include "model/words.h"
 #include "plan/findings.h"
-#include "plan/words.h"
 
 #define WORKERS "8"
 

@@ -1,5 +1,5 @@
 /* Findings that only MySQL has. See check.h and findings.h. PURE. */
-#include "plan/advice.h"
+#include "model/advice.h"
 #include "plan/evidence.h"
 #include "plan/findings.h"
 

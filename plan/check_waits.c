@@ -1,7 +1,7 @@
 /* Keeps the list from letting commits wait for an acker that is missing, or that the list itself takes away. Before the
  * enrolment no manager would release them. See findings.h. PURE. */
+#include "model/words.h"
 #include "plan/findings.h"
-#include "plan/words.h"
 
 enum {
     SHORT_WAIT_MS = 1000, /* For an acker that the operator works on. */

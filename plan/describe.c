@@ -5,12 +5,12 @@
  * begins at a wrong position, and one with transactions of its own does not acknowledge. */
 #include <string.h>
 
-#include "plan/advice.h"
+#include "model/advice.h"
+#include "model/position.h"
 #include "plan/errant.h"
 #include "plan/evidence.h"
 #include "plan/filter.h"
 #include "plan/findings.h"
-#include "plan/position.h"
 #include "plan/proof.h"
 
 /* What a function that describes a condition may look at. */

@@ -7,7 +7,7 @@
 
 #include "lib/base/mark.h"
 #include "lib/base/mutant.h"
-#include "plan/advice.h"
+#include "model/advice.h"
 #include "plan/diagnose_text.h"
 #include "plan/evidence.h"
 #include "plan/filter.h"

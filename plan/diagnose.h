@@ -3,7 +3,7 @@
 #define REGENT_PLAN_DIAGNOSE_H
 
 #include "lib/base/text.h"
-#include "plan/view.h"
+#include "model/view.h"
 
 /* A master is gone when a majority of the managers was refused twice, so far apart; or all of them. */
 enum { DIAGNOSE_REFUSED_MS = 20, DIAGNOSE_ALL_REFUSED_MS = 3 };

@@ -9,14 +9,14 @@
 #include "fsm/job.h"
 #include "fsm/kind.h"
 #include "fsm/version.h"
-#include "gtid/gtid.h"
+#include "model/gtid/gtid.h"
+#include "model/passing.h"
+#include "model/position.h"
 #include "plan/choose.h"
 #include "plan/evidence.h"
 #include "plan/filter.h"
 #include "plan/neutralise.h"
 #include "plan/overrun.h"
-#include "plan/passing.h"
-#include "plan/position.h"
 #include "plan/ring.h"
 
 /* --- finding --- */

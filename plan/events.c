@@ -4,7 +4,7 @@
  * started only when a manager has read those of the old master; else they stay parked, and status says so. */
 #include "plan/events.h"
 
-#include "plan/advice.h"
+#include "model/advice.h"
 #include "plan/evidence.h"
 
 /* The newest reading of the events of 'server' by any manager; NULL: there is none. */

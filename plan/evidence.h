@@ -2,7 +2,7 @@
 #ifndef REGENT_PLAN_EVIDENCE_H
 #define REGENT_PLAN_EVIDENCE_H
 
-#include "plan/view.h"
+#include "model/view.h"
 
 /* How many of the configured managers are a majority. */
 unsigned evidence_majority(const struct view *view);

@@ -7,9 +7,9 @@
  * Happy path: every channel reads an acker, and there is nothing to do. Failure modes: a reader is not cut, or cannot
  * send: the failover fails, unless an operator accepts the loss. */
 #include "fsm/kind.h"
+#include "model/position.h"
 #include "plan/evidence.h"
 #include "plan/failover.h"
-#include "plan/position.h"
 #include "plan/ring.h"
 
 enum { ACCEPT_MS = 3000 }; /* Before an operator's --accept-loss is used. */

@@ -7,11 +7,11 @@
 #include "fsm/kind.h"
 #include "lib/base/mark.h"
 #include "lib/base/mutant.h"
+#include "model/position.h"
 #include "plan/ackers.h"
 #include "plan/choose.h"
 #include "plan/evidence.h"
 #include "plan/failover.h"
-#include "plan/position.h"
 #include "plan/proof.h"
 #include "plan/ring.h"
 

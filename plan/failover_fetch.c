@@ -5,10 +5,10 @@
  * continues without it when the candidate proves everything by itself). */
 #include "fsm/filters.h"
 #include "lib/base/mark.h"
+#include "model/position.h"
 #include "plan/choose.h"
 #include "plan/evidence.h"
 #include "plan/failover.h"
-#include "plan/position.h"
 
 enum { IDLE_MS = 15000 }; /* Of a candidate that applies nothing, before another one is tried. */
 

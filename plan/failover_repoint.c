@@ -4,13 +4,13 @@
  * member, and plan/kind_follow.c repoints it when possible); a replica has transactions that the new master lacks (it
  * is quarantined). */
 #include "lib/base/mark.h"
+#include "model/position.h"
 #include "plan/choose.h"
 #include "plan/errant.h"
 #include "plan/events.h"
 #include "plan/evidence.h"
 #include "plan/failover.h"
 #include "plan/outside.h"
-#include "plan/position.h"
 #include "plan/proof.h"
 #include "plan/series.h"
 #include "plan/stopped.h"

@@ -1,8 +1,8 @@
 /* Waiting for a server: shared by the steps of a failover. PURE. */
 #include "lib/base/mark.h"
+#include "model/position.h"
 #include "plan/evidence.h"
 #include "plan/failover.h"
-#include "plan/position.h"
 
 enum {
     MOVING_MS = 5000,  /* A position that changed within this time still moves, and is waited for without limit. */

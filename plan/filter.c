@@ -9,13 +9,13 @@
 #include "fsm/filters.h"
 #include "fsm/kind.h"
 #include "lib/base/mark.h"
-#include "plan/advice.h"
+#include "model/advice.h"
+#include "model/position.h"
 #include "plan/ahead.h"
 #include "plan/choose.h"
 #include "plan/doubt.h"
 #include "plan/errant.h"
 #include "plan/evidence.h"
-#include "plan/position.h"
 
 static void add(struct text *t, const char *filters)
 {

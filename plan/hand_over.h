@@ -6,8 +6,8 @@
 #define REGENT_PLAN_HAND_OVER_H
 
 #include "fsm/state.h"
+#include "model/view.h"
 #include "plan/plan.h"
-#include "plan/view.h"
 
 #define HAND_OVER_NONE ((uint8_t)0xff)
 

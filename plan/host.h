@@ -6,8 +6,8 @@
 #define REGENT_PLAN_HOST_H
 
 #include "fsm/job.h"
+#include "model/view.h"
 #include "plan/traffic.h"
-#include "plan/view.h"
 
 enum { HOST_BACKUPS_MAX = 32, HOST_PASSWORD_SIZE = 256 };
 

@@ -1,7 +1,7 @@
 /* Jobs and operators: judges their requests, and says what is wrong with a host. jobs.h. PURE. */
 #include "plan/jobs_private.h"
 
-#include "plan/advice.h"
+#include "model/advice.h"
 #include "plan/choose.h"
 #include "plan/evidence.h"
 #include "plan/returning.h"

@@ -6,8 +6,8 @@
  * missing; ENROL finds more that is missing (a privilege, a line of the option file): the plan fails with that reason
  * and is repeated after five minutes, or when an operator declares the server again. */
 #include "lib/base/mark.h"
+#include "model/advice.h"
 #include "plan/admit.h"
-#include "plan/advice.h"
 #include "plan/enrolled.h"
 #include "plan/evidence.h"
 #include "plan/filter.h"

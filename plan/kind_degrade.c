@@ -7,9 +7,9 @@
  * Failure modes: the master must be replaced (the plan ends at once, and the failover begins); the master is not
  * reached: the next plan begins after a pause. A lossless cluster, and a group of version 1, wait. */
 #include "lib/base/mark.h"
+#include "model/words.h"
 #include "plan/kind.h"
 #include "plan/protect.h"
-#include "plan/words.h"
 
 enum { GIVE_UP_MS = 5000 }; /* Of the plan. */
 

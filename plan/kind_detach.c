@@ -9,7 +9,7 @@
  * replica whose own account is refused gets the shared one, and plan/kind_account.c lifts the lock later. */
 #include "lib/base/mark.h"
 #include "lib/base/mutant.h"
-#include "plan/position.h"
+#include "model/position.h"
 #include "plan/ackers.h"
 #include "plan/choose.h"
 #include "plan/evidence.h"

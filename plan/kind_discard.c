@@ -6,10 +6,10 @@
  * Failure modes: the tail cannot be undone: the plan fails before anything is changed; a replica does not keep up with
  * a step: it is quarantined; the master is lost after APPLY has begun: the next plan continues there. */
 #include "fsm/salvage.h"
+#include "model/position.h"
 #include "plan/choose.h"
 #include "plan/evidence.h"
 #include "plan/kind.h"
-#include "plan/position.h"
 #include "plan/repair.h"
 #include "plan/ring.h"
 #include "plan/saving.h"

@@ -7,11 +7,11 @@
  * plan: this one ends at once. */
 #include "fsm/invariant.h"
 #include "fsm/kind.h"
+#include "model/position.h"
 #include "plan/broken.h"
 #include "plan/choose.h"
 #include "plan/evidence.h"
 #include "plan/kind.h"
-#include "plan/position.h"
 #include "plan/repair.h"
 #include "plan/ring.h"
 

@@ -10,13 +10,13 @@
  * Failure modes: the master is lost, or is back: the plan ends at once; the replica cannot be read or changed: the plan
  * fails, the next one begins after a pause, and no agent rebuilds the replica meanwhile. */
 #include "lib/base/mark.h"
+#include "model/position.h"
 #include "plan/choose.h"
 #include "plan/errant.h"
 #include "plan/evidence.h"
 #include "plan/kind.h"
 #include "plan/neutralise.h"
 #include "plan/overrun.h"
-#include "plan/position.h"
 #include "plan/repair.h"
 
 enum {

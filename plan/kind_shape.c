@@ -7,10 +7,10 @@
  * Failure modes: the plan fails, and a plan FOLLOW starts the receiver again, from the master. A replica with a backlog
  * stays where it is until it has applied that, because CHANGE MASTER discards the relay log. */
 #include "lib/base/mark.h"
+#include "model/position.h"
 #include "plan/choose.h"
 #include "plan/evidence.h"
 #include "plan/kind.h"
-#include "plan/position.h"
 #include "plan/repair.h"
 #include "plan/switchover.h"
 

@@ -2,13 +2,13 @@
  *
  * Happy path: PREPARE corrects one setting; DONE. Failure modes: the server refuses, or the master needs attention: the
  * plan ends at once, because every other plan is more urgent. It is repeated after a pause that doubles. */
+#include "model/words.h"
 #include "plan/ackers.h"
 #include "plan/admit.h"
 #include "plan/evidence.h"
 #include "plan/kind.h"
 #include "plan/repair.h"
 #include "plan/stopped.h"
-#include "plan/words.h"
 
 enum {
     GIVE_UP_MS = 5000,

@@ -3,10 +3,10 @@
  * First the cluster: the declared one; while that is lost, a survivor that has more of its updates and would not send
  * them otherwise; then the detour. Then the server of that cluster. A source that still fits is kept. */
 #include "fsm/kind.h"
-#include "plan/advice.h"
+#include "model/advice.h"
+#include "model/position.h"
 #include "plan/choose.h"
 #include "plan/evidence.h"
-#include "plan/position.h"
 #include "plan/repair.h"
 #include "plan/ring.h"
 

@@ -8,12 +8,12 @@
 
 #include "lib/base/mark.h"
 #include "lib/base/mutant.h"
+#include "model/advice.h"
+#include "model/position.h"
 #include "plan/ackers.h"
-#include "plan/advice.h"
 #include "plan/choose.h"
 #include "plan/evidence.h"
 #include "plan/filter.h"
-#include "plan/position.h"
 #include "plan/repair.h"
 #include "plan/stopped.h"
 

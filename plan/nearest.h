@@ -7,7 +7,7 @@
 #define REGENT_PLAN_NEAREST_H
 
 #include "fsm/state.h"
-#include "plan/view.h"
+#include "model/view.h"
 
 struct nearest_manager {
     uint64_t id;

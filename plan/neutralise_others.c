@@ -3,10 +3,10 @@
  * After the reset it cannot serve them, and it may be promoted. An open master sends them the rest. Without one they
  * fetch it from this replica first, up to its errant transactions. Their relay logs hold nothing that it lacks. */
 #include "lib/base/mark.h"
+#include "model/position.h"
 #include "plan/choose.h"
 #include "plan/evidence.h"
 #include "plan/neutralise.h"
-#include "plan/position.h"
 #include "plan/repair.h"
 #include "plan/restarted.h"
 #include "plan/stopped.h"

@@ -1,10 +1,10 @@
 /* Channels from outside of the cluster. See outside.h. PURE. */
 #include "plan/outside.h"
 
-#include "gtid/gtid.h"
-#include "plan/advice.h"
+#include "model/advice.h"
+#include "model/gtid/gtid.h"
+#include "model/position.h"
 #include "plan/evidence.h"
-#include "plan/position.h"
 
 enum origin { ORIGIN_UNKNOWN, ORIGIN_CLUSTER, ORIGIN_OUTSIDE };
 

@@ -9,8 +9,8 @@
 #define REGENT_PLAN_OUTSIDE_H
 
 #include "lib/base/text.h"
-#include "plan/verb.h"
-#include "plan/view.h"
+#include "model/verb.h"
+#include "model/view.h"
 
 /* Separates, in fresh 'facts' of 'server', the channels that come from outside according to 'seen', a manager's view of
  * 'cluster'. Sources are recognised by server id or, before the first connection, by address. A channel of unknown

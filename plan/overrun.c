@@ -4,11 +4,11 @@
 #include "fsm/kind.h"
 #include "fsm/salvage.h"
 #include "lib/base/mark.h"
+#include "model/position.h"
 #include "plan/choose.h"
 #include "plan/errant.h"
 #include "plan/evidence.h"
 #include "plan/filter.h"
-#include "plan/position.h"
 
 enum { EPOCHS_SEEN = 8 }; /* A server reports only its newest reign rows: certainly so many. */
 

@@ -9,10 +9,10 @@
 
 #include "fsm/command.h"
 #include "lib/base/text.h"
+#include "model/verb.h"
+#include "model/view.h"
 #include "plan/diagnose.h"
 #include "plan/host.h"
-#include "plan/verb.h"
-#include "plan/view.h"
 
 struct plan_input {
     const struct fsm_state *state;

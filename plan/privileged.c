@@ -1,8 +1,8 @@
 /* Privileged accounts and their writes: privileged.h. PURE. */
 #include "plan/privileged.h"
 
+#include "model/position.h"
 #include "plan/evidence.h"
-#include "plan/position.h"
 
 void privileged_add_grant(const char *account, struct text *t)
 {

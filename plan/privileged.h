@@ -3,7 +3,7 @@
 #define REGENT_PLAN_PRIVILEGED_H
 
 #include "lib/base/text.h"
-#include "plan/view.h"
+#include "model/view.h"
 
 /* Appends 'head' and the accounts, or the grant without which they are unknown. False: there is nothing to say. */
 bool privileged_describe(const struct view *view, const char *head, struct text *t);

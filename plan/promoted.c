@@ -9,9 +9,9 @@
 #include "fsm/kind.h"
 #include "lib/base/mark.h"
 #include "lib/base/mutant.h"
+#include "model/position.h"
+#include "model/words.h"
 #include "plan/evidence.h"
-#include "plan/position.h"
-#include "plan/words.h"
 
 static fsm_set find_opened(const struct fsm_reign *reigns, uint8_t n)
 {

@@ -12,13 +12,13 @@
 
 #include "lib/base/mark.h"
 #include "lib/base/mutant.h"
+#include "model/advice.h"
+#include "model/passing.h"
+#include "model/position.h"
+#include "model/relay_log.h"
 #include "plan/ackers.h"
-#include "plan/advice.h"
 #include "plan/evidence.h"
 #include "plan/filter.h"
-#include "plan/passing.h"
-#include "plan/position.h"
-#include "plan/relay_log.h"
 
 enum {
     WITNESSES_N = 2,           /* Managers that must have seen the change. */

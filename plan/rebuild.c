@@ -1,7 +1,7 @@
 /* The steps by which an operator rebuilds a server from a copy of its master. See plan.h. PURE. */
+#include "model/words.h"
 #include "plan/evidence.h"
 #include "plan/plan.h"
-#include "plan/words.h"
 
 struct donor {
     const char *name;

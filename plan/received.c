@@ -1,8 +1,8 @@
 /* See received.h. A restarted server has lost its received position, so it first executes its relay log. PURE. */
 #include "plan/received.h"
 
+#include "model/relay_log.h"
 #include "plan/evidence.h"
-#include "plan/relay_log.h"
 #include "plan/repair.h"
 
 const struct view_reading *received_ask(struct work *w, uint8_t server)

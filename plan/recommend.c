@@ -2,7 +2,7 @@
  * are recommended, though no failover rests on them. See check.h and findings.h. PURE. */
 #include <string.h>
 
-#include "plan/advice.h"
+#include "model/advice.h"
 #include "plan/evidence.h"
 #include "plan/findings.h"
 

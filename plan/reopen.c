@@ -11,11 +11,11 @@
  * has transactions that the master lacks (it lost data: the plan fails at REVOKE, the next one promotes the acker); no
  * acker attaches. */
 #include "lib/base/mark.h"
+#include "model/position.h"
 #include "plan/ackers.h"
 #include "plan/choose.h"
 #include "plan/doubt.h"
 #include "plan/evidence.h"
-#include "plan/position.h"
 #include "plan/restarted.h"
 #include "plan/work.h"
 

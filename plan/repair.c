@@ -1,8 +1,8 @@
 /* Questions and exits that the plans of repair share: repair.h. PURE. */
 #include "plan/repair.h"
 
+#include "model/position.h"
 #include "plan/evidence.h"
-#include "plan/position.h"
 #include "plan/proof.h"
 #include "plan/protect.h"
 

@@ -8,11 +8,11 @@
 #include "fsm/kind.h"
 #include "lib/base/mark.h"
 #include "lib/base/mutant.h"
+#include "model/position.h"
 #include "plan/ackers.h"
 #include "plan/choose.h"
 #include "plan/doubt.h"
 #include "plan/evidence.h"
-#include "plan/position.h"
 #include "plan/repair.h"
 #include "plan/stopped.h"
 

@@ -1,9 +1,9 @@
 /* What is wrong with the servers of a cluster as a part of a ring, and the line that repairs it: channels.h. PURE. */
-#include "plan/advice.h"
+#include "model/advice.h"
+#include "model/position.h"
 #include "plan/choose.h"
 #include "plan/evidence.h"
 #include "plan/ndb/ndb.h"
-#include "plan/position.h"
 
 struct checking {
     const struct work *w;

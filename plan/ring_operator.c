@@ -1,8 +1,8 @@
 /* An operator's regent channel heal and regent channel return: channels.h. PURE. R3, R4. */
 #include <inttypes.h>
 
+#include "model/position.h"
 #include "plan/ndb/ndb.h"
-#include "plan/position.h"
 #include "plan/restarted.h"
 
 #define REFUSE(t, code, ...) (text_addf((t), __VA_ARGS__), (enum fsm_code)(code))

@@ -1,5 +1,5 @@
 /* Positions in a ring, divided by the clusters that wrote them: ring.h. PURE. */
-#include "plan/position.h"
+#include "model/position.h"
 #include "plan/ring.h"
 
 static enum fsm_flavour flavour_of(const struct fsm_state *state, ring_set clusters)

@@ -1,7 +1,7 @@
 /* The state of a channel in one word, with what to do: channels.h. PURE. */
-#include "plan/advice.h"
+#include "model/advice.h"
+#include "model/position.h"
 #include "plan/ndb/ndb.h"
-#include "plan/position.h"
 
 static void measure(const struct work *w, const struct fsm_channel *channel, struct channel_report *report)
 {

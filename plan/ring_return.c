@@ -3,9 +3,9 @@
  * An operator begins it (ring_operator.c). Then: DISCARDING, if so chosen (kind_discard.c). CATCHING_UP: the closed
  * master gets its ackers and its links, and executes what it has missed. OPENING: its readers leave their detours; then
  * it opens. Each stage waits without a limit and says for what: the ring works without this cluster. */
+#include "model/position.h"
 #include "plan/evidence.h"
 #include "plan/kind.h"
-#include "plan/position.h"
 #include "plan/repair.h"
 #include "plan/restarted.h"
 #include "plan/ring.h"

@@ -1,8 +1,8 @@
 /* Release series of servers: series.h. PURE. */
 #include "plan/series.h"
 
+#include "model/words.h"
 #include "plan/evidence.h"
-#include "plan/words.h"
 
 /* 804 for 8.4.2; 0: not known. */
 static unsigned series_of(const struct view *view, uint8_t server)

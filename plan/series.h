@@ -6,7 +6,7 @@
 #define REGENT_PLAN_SERIES_H
 
 #include "lib/base/text.h"
-#include "plan/view.h"
+#include "model/view.h"
 
 /* By their last readings; false when one of them was never read, or is FSM_SERVER_NONE. */
 bool series_is_older(const struct view *view, uint8_t server, uint8_t than);

@@ -7,8 +7,8 @@
 
 #include <string.h>
 
+#include "model/advice.h"
 #include "plan/ackers.h"
-#include "plan/advice.h"
 #include "plan/ahead.h"
 #include "plan/choose.h"
 #include "plan/enrolled.h"

@@ -17,12 +17,12 @@
  * receives nothing more (its disk is full): the plan fails and says so, and the next one begins after a pause. */
 #include "lib/base/mark.h"
 #include "lib/base/mutant.h"
+#include "model/position.h"
+#include "model/words.h"
 #include "plan/ackers.h"
 #include "plan/choose.h"
 #include "plan/errant.h"
 #include "plan/evidence.h"
-#include "plan/position.h"
-#include "plan/words.h"
 #include "plan/work.h"
 
 enum {

@@ -3,7 +3,7 @@
 #define REGENT_PLAN_STOP_DEVICE_H
 
 #include "lib/base/text.h"
-#include "plan/view.h"
+#include "model/view.h"
 
 /* True when the master has a device that suffices, and its ackers alone cannot fence it. */
 bool device_is_needed(const struct fsm_cluster *cluster);

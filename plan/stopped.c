@@ -9,12 +9,12 @@
 #include "fsm/kind.h"
 #include "fsm/salvage.h"
 #include "fsm/version.h"
+#include "model/advice.h"
+#include "model/position.h"
 #include "plan/ackers.h"
-#include "plan/advice.h"
 #include "plan/choose.h"
 #include "plan/evidence.h"
 #include "plan/neutralise.h"
-#include "plan/position.h"
 #include "plan/returning.h"
 
 enum {

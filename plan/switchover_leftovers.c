@@ -1,8 +1,8 @@
 /* Finds the servers that a switchover could not put in their places, because they were away. PURE. */
 #include "fsm/kind.h"
+#include "model/position.h"
 #include "plan/choose.h"
 #include "plan/evidence.h"
-#include "plan/position.h"
 #include "plan/switchover.h"
 
 /* work_demotion(), for a server that is read, and has no channel. */

@@ -4,7 +4,7 @@
 #define REGENT_PLAN_TEMPORARY_H
 
 #include "lib/base/text.h"
-#include "plan/view.h"
+#include "model/view.h"
 
 #define TEMPORARY_ADVICE "wait until their sessions on the master have ended. If those are gone, add --anyway"
 #define TEMPORARY_COPY_WARNING                                                                                        \

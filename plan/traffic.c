@@ -2,9 +2,9 @@
 #include "plan/traffic.h"
 
 #include "fsm/kind.h"
+#include "model/position.h"
 #include "plan/doubt.h"
 #include "plan/evidence.h"
-#include "plan/position.h"
 
 static struct traffic_verdict verdict(enum traffic_answer answer, const char *why)
 {

@@ -5,7 +5,7 @@
 #ifndef REGENT_PLAN_TRAFFIC_H
 #define REGENT_PLAN_TRAFFIC_H
 
-#include "plan/view.h"
+#include "model/view.h"
 
 enum traffic_answer {
     TRAFFIC_UNSURE = 0, /* This manager does not know. */

@@ -3,7 +3,7 @@
 #define REGENT_PLAN_UNIT_H
 
 #include "lib/base/text.h"
-#include "plan/view.h"
+#include "model/view.h"
 
 /* The lines of the option file that `regent cluster confirm` vouches for, on either flavour. */
 const char *unit_boot_lines(enum fsm_flavour flavour);

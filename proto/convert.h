@@ -8,7 +8,7 @@
 
 #include "fsm/command.h"
 #include "lib/base/err.h"
-#include "plan/view.h"
+#include "model/view.h"
 
 /* A command, with all texts that its fields name: at most 33 positions of LONGTEXT_MAX. */
 enum { PROTO_COMMAND_SIZE_MAX = 2 << 20 };

@@ -20,7 +20,7 @@
 #include <stdint.h>
 
 #include "fsm/state.h"
-#include "gtid/gtid.h"
+#include "model/gtid/gtid.h"
 #include "sim/env.h"
 
 struct mysqld;

@@ -7,8 +7,8 @@
 
 #include "cmd/regent/checkup.h"
 #include "manager/ops/report.h"
-#include "plan/position.h"
-#include "plan/words.h"
+#include "model/position.h"
+#include "model/words.h"
 
 enum { CONTACT_MS = 2000 }; /* A leader hears each manager several times a second. */
 

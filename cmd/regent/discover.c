@@ -11,7 +11,7 @@
 #include "cmd/regent/survey.h"
 #include "config/types.h"
 #include "lib/base/text.h"
-#include "plan/words.h"
+#include "model/words.h"
 
 enum { ROUNDS_MAX = 6 };
 

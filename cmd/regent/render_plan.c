@@ -3,7 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "plan/position.h"
+#include "model/position.h"
 
 #include "cmd/regent/declaration.h"
 #include "cmd/regent/render.h"

@@ -6,10 +6,10 @@
 
 #include "manager/alarms/causes.h"
 #include "manager/ops/seen.h"
+#include "model/position.h"
 #include "plan/channels.h"
 #include "plan/errant.h"
 #include "plan/evidence.h"
-#include "plan/position.h"
 
 /* --- the format --- */
 

@@ -8,8 +8,8 @@
 #include "lib/clock.h"
 #include "lib/file.h"
 #include "lib/log.h"
+#include "model/position.h"
 #include "plan/evidence.h"
-#include "plan/position.h"
 
 enum { SAMPLE_MS = 1000, SAVE_MS = 600000 };
 

@@ -5,7 +5,7 @@
 #define REGENT_MANAGER_HTTP_CHECKS_H
 
 #include "manager/http/http.h"
-#include "plan/view.h"
+#include "model/view.h"
 
 enum { CHECKS_LINE_SIZE = 256 };
 

@@ -1,7 +1,7 @@
 /* The differences between a cluster and its file that `cluster apply` does not carry out, each with the command that
  * does. A file may be older than the last failover, so applying it never moves the master. */
 #include "manager/ops/answer_private.h"
-#include "plan/words.h"
+#include "model/words.h"
 
 /* Takes both texts. They are made of declared names, which are ASCII. */
 static void add(json_t *list, json_t *difference, json_t *command)

@@ -10,9 +10,9 @@
 #include "config/config.h"
 #include "fsm/salvage.h"
 #include "fsm/state.h"
+#include "model/view.h"
 #include "plan/diagnose.h"
 #include "plan/host.h"
-#include "plan/view.h"
 #include "proto/hello.h"
 #include "raft/node.h"
 

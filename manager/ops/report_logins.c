@@ -1,7 +1,7 @@
 /* Logins in status and explain: managers that a server refuses, and servers that query a name server at
  * each login; and other advice. PURE but for the JSON. */
 #include "manager/ops/report.h"
-#include "plan/advice.h"
+#include "model/advice.h"
 #include "plan/foresee.h"
 #include "plan/series.h"
 

@@ -10,7 +10,7 @@
 #include "fsm/channel.h"
 #include "fsm/kind.h"
 #include "manager/ops/maintenance.h"
-#include "plan/advice.h"
+#include "model/advice.h"
 #include "plan/broken.h"
 #include "plan/channels.h"
 #include "plan/errant.h"

@@ -5,8 +5,8 @@
 #include <inttypes.h>
 
 #include "manager/ops/report.h"
+#include "model/words.h"
 #include "plan/evidence.h"
-#include "plan/words.h"
 
 enum { NAMED_MAX = 4 };
 

@@ -7,8 +7,8 @@
 #define REGENT_MYSQL_MARIADB_EVENTS_H
 
 #include "lib/base/text.h"
+#include "model/view.h"
 #include "mysql/result.h"
-#include "plan/view.h"
 
 /* One statement, with ';'. It does not fail when the account may not read mysql.event: then events are not known. */
 extern const char events_probe[];

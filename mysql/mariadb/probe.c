@@ -9,7 +9,7 @@
 #include <string.h>
 #include <strings.h>
 
-#include "gtid/gtid.h"
+#include "model/gtid/gtid.h"
 #include "lib/longtext.h"
 #include "mysql/facts.h"
 #include "mysql/commits.h"

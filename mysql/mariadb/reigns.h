@@ -5,8 +5,8 @@
 #ifndef REGENT_MYSQL_REIGNS_H
 #define REGENT_MYSQL_REIGNS_H
 
+#include "model/view.h"
 #include "mysql/result.h"
-#include "plan/view.h"
 
 extern const char reigns_probe[]; /* One statement, with ';'. */
 

@@ -13,9 +13,9 @@
  * Failure modes: the bar is refused, or ends: it is sent again. Its wait may last as long as the verb, so that it does
  * not time out while sessions are killed. Its leader is deposed: the next leader ends the bar's session and takes its
  * user lock before it acts (script_take_lock()), so the bar can do nothing later (S3). */
-#include "gtid/gtid.h"
 #include "lib/base/mark.h"
 #include "lib/base/mutant.h"
+#include "model/gtid/gtid.h"
 #include "mysql/mariadb/verbs.h"
 
 enum { STAGE_BEGUN = 1u << 0, STAGE_SENT = 1u << 1, STAGE_STOOD = 1u << 2, STAGE_EVENTS = 1u << 3,

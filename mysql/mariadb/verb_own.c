@@ -6,9 +6,9 @@
  *
  * Failure modes: the manager is lost in between: each step shows on the server, and the next attempt continues behind
  * it; the server has written since it was judged: the verb fails, and resets nothing. */
+#include "model/position.h"
 #include "mysql/mariadb/verbs.h"
 #include "mysql/verbs/own.h"
-#include "plan/position.h"
 
 enum {
     STAGE_RESET = OWN_STAGE_FREE,

@@ -16,9 +16,9 @@
 #include <string.h>
 
 #include "lib/base/mutant.h"
+#include "model/relay_log.h"
 #include "mysql/mariadb/mariadb.h"
 #include "mysql/mariadb/verbs.h"
-#include "plan/relay_log.h"
 
 enum {
     STAGE_NO_SOURCE = 1u << 0,

@@ -2,7 +2,7 @@
 #ifndef REGENT_MYSQL_MARIADB_VERBS_H
 #define REGENT_MYSQL_MARIADB_VERBS_H
 
-#include "gtid/gtid.h"
+#include "model/gtid/gtid.h"
 #include "mysql/verbs/verbs.h"
 
 #define MARIADB_CLIENTS                                                                                               \

@@ -1,8 +1,8 @@
 /* When a verb has the foreign keys loaded: mysql/cascades.h. PURE. */
 #include "mysql/cascades.h"
 
+#include "model/relay_log.h"
 #include "mysql/mysql/verbs.h"
-#include "plan/relay_log.h"
 
 static bool has_channel_stopped_since_start(const struct view_facts *facts)
 {

@@ -2,8 +2,8 @@
  *
  * Any CHANGE discards the relay log when both threads are stopped. With the applier running it keeps it, and takes all
  * options of the receiver but auto-position. */
+#include "model/relay_log.h"
 #include "mysql/mysql/verbs.h"
-#include "plan/relay_log.h"
 
 enum { STAGE_CHANGED = 1u << 4, STAGE_STOPPED = 1u << 5, STAGE_GIVEN_UP = 1u << 6 }; /* Above those of ENROL. */
 

@@ -1,7 +1,7 @@
 /* MySQL's module: supported versions, and the settings of every session. PURE. */
+#include "model/words.h"
 #include "mysql/mysql/module.h"
 #include "mysql/readers.h"
-#include "plan/words.h"
 
 enum { OLDEST = 80019, FIRST_UNTESTED = 100000 };
 

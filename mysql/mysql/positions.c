@@ -1,6 +1,6 @@
 /* What the GTID sets of a MySQL server show. PURE. */
+#include "model/position.h"
 #include "mysql/mysql/verbs.h"
-#include "plan/position.h"
 
 /* In a set no transaction takes the place of another one. */
 enum script_place my_place(const struct view_facts *facts, const char *target)

@@ -9,13 +9,13 @@
 #include <strings.h>
 
 #include "lib/longtext.h"
+#include "model/position.h"
+#include "model/relay_log.h"
+#include "model/words.h"
 #include "mysql/commits.h"
 #include "mysql/facts.h"
 #include "mysql/mysql/module.h"
 #include "mysql/verbs/clients.h"
-#include "plan/position.h"
-#include "plan/relay_log.h"
-#include "plan/words.h"
 
 enum {
     NO_SUCH_SCHEMA = 1049,

@@ -1,9 +1,9 @@
 /* The questions of MySQL's survey; mysql/survey.c reads the answers. PURE.
  *
  * These tables of performance_schema need no privilege, and are filled also when it is off. */
+#include "model/words.h"
 #include "mysql/mysql/module.h"
 #include "mysql/survey_sql.h"
-#include "plan/words.h"
 
 /* The list of replicas comes last, since it needs REPLICATION SLAVE and an error ends the request. */
 void survey_mysql_write(const struct view_facts *facts, struct text *sql)

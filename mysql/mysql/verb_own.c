@@ -2,7 +2,7 @@
  *
  * Failure modes: the acker is lost under an empty transaction: that waits as a client's does, in a session that holds
  * no lock; the server is lost between the two statements of a reset: it has no position, and stays quarantined. */
-#include "gtid/gtid.h"
+#include "model/gtid/gtid.h"
 #include "mysql/mysql/verbs.h"
 #include "mysql/verbs/own.h"
 

@@ -8,7 +8,7 @@
  * Failure modes: the manager or the server is lost in between: the empty set shows that, super_read_only keeps it
  * empty, and the next attempt continues there; the server has written since the undo: the verb fails, and resets
  * nothing. */
-#include "gtid/gtid.h"
+#include "model/gtid/gtid.h"
 #include "mysql/mysql/verbs.h"
 #include "mysql/verbs/tail.h"
 

@@ -6,9 +6,9 @@
  *   is started once more without them.
  * - The server reports transactions that are no longer in its files. When the applier has nothing left to do, the relay
  *   log is discarded, and that position with it. */
+#include "model/relay_log.h"
 #include "mysql/mysql/module.h"
 #include "mysql/mysql/verbs.h"
-#include "plan/relay_log.h"
 
 enum { STAGE_NO_SOURCE = 1u << 0 };
 /* Above those of FOLLOW and APPLY. */

@@ -2,7 +2,7 @@
 #ifndef REGENT_MYSQL_NDB_RUN_H
 #define REGENT_MYSQL_NDB_RUN_H
 
-#include "plan/verb.h"
+#include "model/verb.h"
 
 /* The two questions to the source. */
 enum ndb_question { NDB_ASKS_NOTHING = 0, NDB_ASKS_EPOCHS, NDB_ASKS_PLACE };

@@ -2,7 +2,7 @@
 #ifndef REGENT_MYSQL_VERBS_CLIENTS_H
 #define REGENT_MYSQL_VERBS_CLIENTS_H
 
-#include "plan/verb.h"
+#include "model/verb.h"
 
 /* One statement with its ';' for both flavours, or "". */
 const char *clients_question(enum verb_kind kind);

@@ -1,5 +1,5 @@
 /* What the scripts of verbs need from a flavour: how a statement is written and guarded, how positions compare, and
- * the scripts that have no steps in common. PURE. Single words are in plan/words.h. */
+ * the scripts that have no steps in common. PURE. Single words are in model/words.h. */
 #ifndef REGENT_MYSQL_VERBS_DIALECT_H
 #define REGENT_MYSQL_VERBS_DIALECT_H
 

@@ -6,8 +6,8 @@
  * Failure modes: a statement or a lock holds up read_only, and all writers wait behind it: the verb fails after its
  * patience; a privileged account writes between position and lock: its session is ended, and the freeze is repeated;
  * the manager is lost: the lock ends with its session, and read_only stays. */
+#include "model/position.h"
 #include "mysql/verbs/verbs.h"
-#include "plan/position.h"
 
 enum {
     STAGE_EVENTS = 1u << 0,

@@ -5,9 +5,9 @@
  * another server has the same transactions (verb.may_refetch).
  * Failure modes: the applier has stopped with a backlog: the verb fails, and the relay log stays; the source refuses
  * the position: the verb fails with its error. */
+#include "model/passing.h"
+#include "model/position.h"
 #include "mysql/verbs/verbs.h"
-#include "plan/passing.h"
-#include "plan/position.h"
 
 enum {
     STAGE_STOPPED = 1u << 0,

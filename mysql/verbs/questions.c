@@ -1,7 +1,7 @@
 /* The scripts' questions about the facts of a server. PURE. */
 #include "lib/base/mark.h"
+#include "model/position.h"
 #include "mysql/verbs/verbs.h"
-#include "plan/position.h"
 
 bool script_contains(const struct script *s, const char *whole, const char *part)
 {

@@ -8,10 +8,10 @@
  * and reports that, and the relay log stays. */
 #include "lib/base/mark.h"
 #include "lib/base/mutant.h"
+#include "model/passing.h"
+#include "model/position.h"
+#include "model/relay_log.h"
 #include "mysql/verbs/verbs.h"
-#include "plan/passing.h"
-#include "plan/position.h"
-#include "plan/relay_log.h"
 
 enum {
     STAGE_STOPPED = 1u << 0,

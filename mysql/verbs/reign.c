@@ -5,8 +5,8 @@
  * the server stays read-only; REIGN_ROW may wait for an ack for ever, so it has a session of its own. */
 #include "lib/base/mark.h"
 #include "lib/base/mutant.h"
+#include "model/position.h"
 #include "mysql/verbs/verbs.h"
-#include "plan/position.h"
 
 enum { STAGE_DID = 1u << 0, STAGE_EVENTS = 1u << 1, STAGE_OUTSIDE = 1u << 2, STAGE_CUT_OFF = 1u << 3,
        STAGE_LOGGED = 1u << 4 };

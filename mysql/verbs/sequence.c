@@ -13,9 +13,9 @@
  * - The session was lost between two requests, and the lock with it: the guard refuses, and the takeover is done again,
  *   once.
  * - A request gets no answer: the outcome is UNKNOWN. */
+#include "model/position.h"
 #include "mysql/probe.h"
 #include "mysql/verbs/verbs.h"
-#include "plan/position.h"
 
 enum { PHASE_START = 0, PHASE_READ, PHASE_TAKEOVER, PHASE_SCRIPT, PHASE_LOCKS, PHASE_GUARDS };
 

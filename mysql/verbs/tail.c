@@ -4,7 +4,7 @@
 #include "fsm/salvage.h"
 #include "lib/base/mutant.h"
 #include "lib/longtext.h"
-#include "plan/position.h"
+#include "model/position.h"
 
 enum {
     STAGE_EVENTS = 1u << 8, /* The lower ones are those of FOLLOW. */

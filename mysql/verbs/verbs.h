@@ -5,9 +5,9 @@
 #ifndef REGENT_MYSQL_VERBS_VERBS_H
 #define REGENT_MYSQL_VERBS_VERBS_H
 
+#include "model/words.h"
 #include "mysql/undo.h"
 #include "mysql/verbs/dialect.h"
-#include "plan/words.h"
 
 /* Error numbers that the guard signals; far above those of the servers, below 2^15. */
 enum script_guard {

@@ -1,12 +1,12 @@
 /* When a plan NEUTRALISE is due, and for which servers. Its steps are in plan/kind_neutralise.c. PURE. */
 #include "fsm/kind.h"
 #include "fsm/version.h"
+#include "model/passing.h"
+#include "model/position.h"
 #include "plan/choose.h"
 #include "plan/errant.h"
 #include "plan/evidence.h"
 #include "plan/neutralise.h"
-#include "plan/passing.h"
-#include "plan/position.h"
 #include "plan/repair.h"
 #include "plan/stopped.h"
 

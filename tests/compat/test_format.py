@@ -13,7 +13,7 @@ from stored import unpack
 
 REPLICATED = ("command.proto", "snapshot.proto")
 # Their enums are stored or sent as numbers.
-HEADERS = ("fsm/state.h", "fsm/command.h", "proto/client.h", "plan/view.h", "plan/host.h")
+HEADERS = ("fsm/state.h", "fsm/command.h", "proto/client.h", "model/view.h", "plan/host.h")
 
 
 def output(*argv, stdin=""):
@@ -72,7 +72,8 @@ def test_fields_stay(release):
 
 def numbers_of(tree, scene):
     """Each constant of a named enum -> its value; not those that count the others."""
-    includes = "".join(f"#include <{header}>\n" for header in HEADERS)  # With quotes gcc would take today's.
+    headers = [header if tree == ROOT else header.replace("model/", "plan/") for header in HEADERS]
+    includes = "".join(f"#include <{header}>\n" for header in headers)  # With quotes gcc would take today's.
     gcc = ("gcc", "-x", "c", "-D_GNU_SOURCE", f"-I{tree}", "-")
     bodies = re.findall(r"\benum \w+ *\{(.*?)\}", output(*gcc, "-E", "-P", stdin=includes), re.S)
     names = [name for body in bodies for name in re.findall(r"(?:^|,)\s*(\w+)", body)

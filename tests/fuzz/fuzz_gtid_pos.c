@@ -1,7 +1,7 @@
 /* Fuzz: MariaDB positions: two texts, split at the first ';', and the laws of their algebra. */
 #include <errno.h>
 
-#include "gtid/gtid.h"
+#include "model/gtid/gtid.h"
 #include "tests/fuzz/fuzz.h"
 #include "tests/unit/gtid_equal.h"
 

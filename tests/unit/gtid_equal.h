@@ -4,7 +4,7 @@
 
 #include <string.h>
 
-#include "gtid/gtid.h"
+#include "model/gtid/gtid.h"
 
 static inline bool gtid_pos_equal(const struct gtid_pos *a, const struct gtid_pos *b)
 {

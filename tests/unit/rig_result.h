@@ -2,7 +2,7 @@
 #ifndef REGENT_TESTS_RIG_RESULT_H
 #define REGENT_TESTS_RIG_RESULT_H
 
-#include "plan/verb.h"
+#include "model/verb.h"
 
 struct rig_result {
     struct verb_outcome outcome;

@@ -1,4 +1,4 @@
-/* gtid/pos.c and gtid_set.c by hand: texts as servers print them, texts that must be refused, and the algebra on
+/* model/gtid/pos.c and gtid_set.c by hand: texts as servers print them, texts that must be refused, and the algebra on
  * cases whose answer can be seen at a glance. test_gtid_prop.c does the rest by chance. */
 #include <setjmp.h>
 #include <stdarg.h>
@@ -11,8 +11,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "gtid/gtid.h"
 #include "lib/longtext.h"
+#include "model/gtid/gtid.h"
 #include "tests/unit/gtid_equal.h"
 
 #define U1 "3e11fa47-71ca-11e1-9e33-c80aa9429562"

@@ -1,4 +1,4 @@
-/* gtid/pos.c and gtid_set.c against a slow, obvious model: which transactions are in it, as an array of booleans
+/* model/gtid/pos.c and gtid_set.c against a slow, obvious model: which transactions are in it, as an array of booleans
  * (sets) or of numbers by domain (positions). Cases are made by chance from a seed that is printed; REGENT_SEED repeats
  * one. */
 #include <setjmp.h>
@@ -13,8 +13,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "gtid/gtid.h"
 #include "lib/clock.h"
+#include "model/gtid/gtid.h"
 #include "tests/unit/gtid_equal.h"
 #include "tests/unit/rounds.h"
 

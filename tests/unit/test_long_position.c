@@ -6,8 +6,8 @@
 #include <stdio.h>
 
 #include "fsm/version.h"
-#include "gtid/gtid.h"
 #include "lib/longtext.h"
+#include "model/gtid/gtid.h"
 #include "proto/convert.h"
 #include "tests/unit/gtid_equal.h"
 

@@ -6,10 +6,10 @@
 
 #include <cmocka.h>
 
+#include "model/position.h"
 #include "mysql/own.h"
 #include "plan/errant.h"
 #include "plan/neutralise.h"
-#include "plan/position.h"
 #include "tests/unit/plan_world.h"
 
 enum { QUERY_HEAD = 14, GTID_BODY = 19 };

@@ -6,9 +6,9 @@
 
 #include <cmocka.h>
 
+#include "model/position.h"
 #include "plan/ahead.h"
 #include "plan/evidence.h"
-#include "plan/position.h"
 #include "plan/proof.h"
 #include "plan_world.h"
 

@@ -7,11 +7,11 @@
 
 #include <cmocka.h>
 
+#include "model/position.h"
 #include "plan/adopt.h"
 #include "plan/errant.h"
 #include "plan/outside.h"
 #include "plan/overrun.h"
-#include "plan/position.h"
 #include "plan/returning.h"
 #include "plan/unit.h"
 #include "tests/unit/plan_world.h"

@@ -6,8 +6,8 @@
 #include <cmocka.h>
 #include <stdio.h>
 
-#include "gtid/gtid.h"
 #include "lib/longtext.h"
+#include "model/gtid/gtid.h"
 #include "mysql/flavour.h"
 #include "mysql/probe.h"
 #include "tests/unit/probe_answer.h"

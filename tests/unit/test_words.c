@@ -1,4 +1,4 @@
-/* The words that differ between flavours and versions (plan/words.c). */
+/* The words that differ between flavours and versions (model/words.c). */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -7,7 +7,7 @@
 #include <cmocka.h>
 
 #include "lib/base/text.h"
-#include "plan/advice.h"
+#include "model/advice.h"
 
 static struct view_facts *server(const char *version)
 {

@@ -1,8 +1,8 @@
 /* Relay logs that a power cut may have shortened or torn (A10). PURE. */
-#ifndef REGENT_PLAN_RELAY_LOG_H
-#define REGENT_PLAN_RELAY_LOG_H
+#ifndef REGENT_MODEL_RELAY_LOG_H
+#define REGENT_MODEL_RELAY_LOG_H
 
-#include "plan/view.h"
+#include "model/view.h"
 
 enum { RELAY_LOG_MYSQL_UNREADABLE = 13121 }; /* Error of an applier at a torn event. */
 

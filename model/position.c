@@ -1,5 +1,5 @@
 /* Positions as text, whatever the flavour. PURE. */
-#include "plan/position.h"
+#include "model/position.h"
 
 #include <string.h>
 

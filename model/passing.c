@@ -3,11 +3,11 @@
  * The numbers are those of MariaDB and MySQL; 1595 and 13122 are what a receiver reports when it could not queue an
  * event, because another channel's receiver was stopped (mysql/verbs/outside.c). MySQL reports 13117 when a receiver
  * connects again after its semi-sync flag was switched off, and 13120 when it loses its source while it registers. */
-#include "plan/passing.h"
+#include "model/passing.h"
 
 #include "lib/base/must.h"
-#include "plan/advice.h"
-#include "plan/position.h"
+#include "model/advice.h"
+#include "model/position.h"
 
 /* A login by caching_sha2_password needs TLS or the source's public key, once the source has emptied its cache. */
 enum { MYSQL_NEEDS_KEY = 2061, MYSQL_ACCOUNT_LOCKED = 3118 };

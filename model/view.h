@@ -3,8 +3,8 @@
  * PURE data. Filled by manager/observe.c from probes, the readings of verbs and the reports of other managers. It is
  * the only source of facts about servers for plan/diagnose.c and the kinds of plans. Observations are never
  * replicated; decisions are (docs/design.md). */
-#ifndef REGENT_PLAN_VIEW_H
-#define REGENT_PLAN_VIEW_H
+#ifndef REGENT_MODEL_VIEW_H
+#define REGENT_MODEL_VIEW_H
 
 #include <string.h>
 
@@ -25,7 +25,7 @@ enum {
     VIEW_UUID_SIZE = FSM_UUID_SIZE,
 };
 
-/* MariaDB's error of a receiver; plan/passing.h knows those of both flavours. */
+/* MariaDB's error of a receiver; model/passing.h knows those of both flavours. */
 enum { VIEW_ACCOUNT_LOCKED = 4151 };
 enum { VIEW_LOST_EVENTS = 13119 }; /* An applier has met a gap in the binary log of an SQL node. */
 #define VIEW_WAITS_FOR_SPACE "Waiting for someone to free space" /* State of a session or an applier. */

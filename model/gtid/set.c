@@ -11,11 +11,11 @@
 #include <inttypes.h>
 #include <string.h>
 
-#include "gtid/gtid.h"
-#include "gtid/scan.h"
 #include "lib/base/bound.h"
 #include "lib/base/text.h"
 #include "lib/longtext.h"
+#include "model/gtid/gtid.h"
+#include "model/gtid/scan.h"
 
 enum { UUID_TEXT_LENGTH = 36, BRIEF_LENGTH = 100 };
 

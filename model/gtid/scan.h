@@ -1,6 +1,6 @@
 /* Inside of the GTID parsers: the two steps that both flavours share. PURE. Included by gtid.c and gtid_set.c only. */
-#ifndef REGENT_GTID_SCAN_H
-#define REGENT_GTID_SCAN_H
+#ifndef REGENT_MODEL_GTID_SCAN_H
+#define REGENT_MODEL_GTID_SCAN_H
 
 #include <stdbool.h>
 #include <stdint.h>

@@ -1,12 +1,12 @@
-/* Static texts that advise a statement, in the words of the server that is to run it (plan/words.h). PURE.
+/* Static texts that advise a statement, in the words of the server that is to run it (model/words.h). PURE.
  *
  *     return ADVICE(facts, "its receiver is stopped: ", ADVICE_START, " there");
  *
  * A text that is written into a buffer takes words_for() instead. */
-#ifndef REGENT_PLAN_ADVICE_H
-#define REGENT_PLAN_ADVICE_H
+#ifndef REGENT_MODEL_ADVICE_H
+#define REGENT_MODEL_ADVICE_H
 
-#include "plan/words.h"
+#include "model/words.h"
 
 #define ADVICE(facts, before, phrase, after) ADVICE_CHOOSE(facts, before, after, phrase)
 #define ADVICE_CHOOSE(facts, before, after, word, mariadb, older, newer)                                              \

@@ -3,11 +3,11 @@
  * plan/ asks for verbs, manager/execute.c performs them statement by statement (mysql/verb.h writes the statements),
  * the result comes back to plan/ in a verb_outcome, and the facts that it read in the view (view_reading). A verb
  * carries its plan's token and acts only under it (S3). */
-#ifndef REGENT_PLAN_VERB_H
-#define REGENT_PLAN_VERB_H
+#ifndef REGENT_MODEL_VERB_H
+#define REGENT_MODEL_VERB_H
 
 #include "fsm/state.h"
-#include "plan/view.h"
+#include "model/view.h"
 
 #define VERB_KINDS(X)                                                                                                 \
     X(ENROL, enrol)          /* create regent.fence (unlogged) and, on the master, regent.reign; store identity */   \

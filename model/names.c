@@ -1,5 +1,5 @@
 /* Names and texts of the enums of views and verbs, each from its one list. PURE. */
-#include "plan/verb.h"
+#include "model/verb.h"
 
 const char *view_outcome_text(enum view_outcome outcome)
 {

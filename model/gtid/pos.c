@@ -2,16 +2,16 @@
  *
  * A domain that is absent counts as seq 0: nothing of it was seen. Old clusters have hundreds of domains, so an entry
  * is searched by halves, and two positions are walked side by side. */
-#include "gtid/gtid.h"
+#include "model/gtid/gtid.h"
 
 #include <errno.h>
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "gtid/scan.h"
 #include "lib/base/text.h"
 #include "lib/longtext.h"
+#include "model/gtid/scan.h"
 
 const struct gtid_domain *gtid_pos_last(const struct gtid_pos *pos, uint32_t domain)
 {

@@ -1,9 +1,9 @@
-/* Positions as text, whatever the flavour: the algebra of gtid/gtid.h behind one door. PURE. */
-#ifndef REGENT_PLAN_POSITION_H
-#define REGENT_PLAN_POSITION_H
+/* Positions as text, whatever the flavour: the algebra of model/gtid/gtid.h behind one door. PURE. */
+#ifndef REGENT_MODEL_POSITION_H
+#define REGENT_MODEL_POSITION_H
 
-#include "gtid/gtid.h"
-#include "plan/view.h"
+#include "model/gtid/gtid.h"
+#include "model/view.h"
 
 /* True when 'a' contains all of 'b'. False when one of them cannot be read. */
 bool position_contains(enum fsm_flavour flavour, const char *a, const char *b);

@@ -1,10 +1,10 @@
 /* The words of SQL and the names of settings that differ between flavours and versions. PURE.
  *
  * Regent's own statements and those that it advises take them from this one table. */
-#ifndef REGENT_PLAN_WORDS_H
-#define REGENT_PLAN_WORDS_H
+#ifndef REGENT_MODEL_WORDS_H
+#define REGENT_MODEL_WORDS_H
 
-#include "plan/view.h"
+#include "model/view.h"
 
 /* X(id, MariaDB, older MySQL, newer MySQL, first version with the newer word, plugin). The names of semi-sync also
  * depend on the plugin that is loaded: 8.0.26 to 8.4 have the older ones too. "": the flavour has no such thing. */

@@ -1,11 +1,11 @@
-/* Facts that `regent cluster check` reads beyond a probe (plan/view.h): settings and where they come from, its
+/* Facts that `regent cluster check` reads beyond a probe (model/view.h): settings and where they come from, its
  * replicas, its tables, what the accounts of Regent may do there. PURE data.
  *
  * Filled by mysql/survey.h, judged by plan/check.h. Nothing of it is replicated or sent to other managers. */
-#ifndef REGENT_PLAN_SURVEY_H
-#define REGENT_PLAN_SURVEY_H
+#ifndef REGENT_MODEL_SURVEY_H
+#define REGENT_MODEL_SURVEY_H
 
-#include "plan/view.h"
+#include "model/view.h"
 
 enum {
     SURVEY_VALUE_SIZE = 64,
@@ -122,7 +122,7 @@ struct survey {
     struct survey_login own_login; /* The replication account of this server alone. */
 };
 
-/* "read_only", ..., on the server with these facts (plan/words.h). */
+/* "read_only", ..., on the server with these facts (model/words.h). */
 const char *survey_setting_name(const struct view_facts *facts, enum survey_setting setting);
 
 #endif

@@ -1,8 +1,8 @@
 /* Temporary errors of replication: a retry helps, and no operator has to correct anything. PURE. Private to plan/. */
-#ifndef REGENT_PLAN_PASSING_H
-#define REGENT_PLAN_PASSING_H
+#ifndef REGENT_MODEL_PASSING_H
+#define REGENT_MODEL_PASSING_H
 
-#include "plan/view.h"
+#include "model/view.h"
 
 /* True when the receiver's 'error' says that its source was away, full, or refused the login. */
 bool passing_receiver_error(uint32_t error);

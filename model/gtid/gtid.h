@@ -6,8 +6,8 @@
  * Empty text is the empty position or set. Parsing is strict and bounded: text comes from servers.
  * Every text argument may also be a field that names a long text (lib/longtext.h). Time grows with the number of
  * domains or intervals (and its logarithm), except for sets that were written out of order. */
-#ifndef REGENT_GTID_GTID_H
-#define REGENT_GTID_GTID_H
+#ifndef REGENT_MODEL_GTID_GTID_H
+#define REGENT_MODEL_GTID_GTID_H
 
 #include <stdbool.h>
 #include <stddef.h>

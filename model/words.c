@@ -1,5 +1,5 @@
 /* Chooses the word of a server. See words.h. PURE. */
-#include "plan/words.h"
+#include "model/words.h"
 
 enum plugin { PLUGIN_NONE, PLUGIN_SOURCE, PLUGIN_REPLICA };
 
