@@ -9,7 +9,7 @@
 #   make check      all tests that need no server, and the linters: for use after each small step
 #   make test       also the tests on real servers; `make test-full` also their variants, other builds, a benchmark
 #   make test-versions [MYSQL_VERSIONS="8.0.33 8.4.2"]   all tests of MySQL on each of these (needs micromamba)
-#   make hunt MINUTES=10                            fresh seeds of the simulator (sim/README.md)
+#   make hunt MINUTES=10                            fresh seeds of the simulator (tests/sim/README.md)
 #   make test-hosts the package on three hosts with systemd (tests/hosts)
 #   make fuzz T=60, fuzz-selftest, fuzz-corpus     libFuzzer on every decoder (tests/fuzz)
 #   make lint, tsan                                 static analysis; data races of mysql/ (tests/lint)
@@ -61,7 +61,7 @@ endif
 LDLIBS = $(PKG_LIBS) -lhttp_parser -lz -lm
 
 sources = $(sort $(shell find $(1) -name "*.c"))
-PARTS := lib fsm model plan proto client mysql raft config manager configure
+PARTS := lib fsm model plan proto mysql raft config manager deploy/configure
 SRCS := $(call sources,$(PARTS))
 PROTOS := $(wildcard proto/*.proto)
 GEN_C := $(PROTOS:%.proto=$(B)/gen/%.pb-c.c)
@@ -111,7 +111,7 @@ $(B)/gen/version: $(if $(filter $(VERSION),$(file <$(B)/gen/version)),,new_versi
 $(patsubst %.c,$(B)/obj/%.o,$(shell grep -l REGENT_VERSION $(SRCS) $(call sources,agent cmd))): $(B)/gen/version
 
 $(B)/obj/manager/http/pages.o: $(wildcard web/dist/*)
-$(B)/obj/configure/script.o: $(wildcard deploy/script/*)
+$(B)/obj/deploy/configure/script.o: $(wildcard deploy/script/*)
 
 $(LIB): $(OBJS)
 	@rm -f $@
@@ -133,7 +133,7 @@ $(B)/regent-notify: $(NOTIFY_OBJS) $(LIB)
 
 # Where `regent demo` of a build looks for its script.
 $(B)/regent-demo.py:
-	@mkdir -p $(@D) && ln -sfr demo/demo.py $@
+	@mkdir -p $(@D) && ln -sfr deploy/demo/demo.py $@
 
 # From the command table, as --help is.
 $(B)/regent.1: $(B)/regent
@@ -238,7 +238,7 @@ bench-failover: deps
 	    $(PYTHON) tests/bench/failover.py
 
 # Targets of the larger parts lie beside them.
-include $(wildcard deploy/*.mk tests/*/*.mk sim/*.mk jepsen/*.mk web/*.mk)
+include $(wildcard deploy/*.mk tests/*/*.mk jepsen/*.mk web/*.mk)
 
 clean:
 	rm -rf build

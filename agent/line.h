@@ -2,8 +2,8 @@
 #ifndef REGENT_AGENT_LINE_H
 #define REGENT_AGENT_LINE_H
 
-#include "client/wire.h"
 #include "lib/frame.h"
+#include "proto/client/wire.h"
 
 struct line {
     struct wire wire;

@@ -13,10 +13,10 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "client/wire.h"
 #include "lib/base/text.h"
 #include "lib/clock.h"
 #include "lib/file.h"
+#include "proto/client/wire.h"
 
 enum { POLL_US = 20000, KILL_MS = 60000, JOB_ANSWER_S = 120, UNIT_ANSWER_S = 5, STAT_THREADS = 20, STAT_STARTED = 22 };
 

@@ -1,4 +1,5 @@
-/* Types of values in our configuration files, and checks for all kinds of file. Private to config/ and configure/. */
+/* Types of values in our configuration files, and checks for all kinds of file. Private to config/ and
+ * deploy/configure/. */
 #ifndef REGENT_CONFIG_TYPES_H
 #define REGENT_CONFIG_TYPES_H
 

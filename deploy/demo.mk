@@ -1,5 +1,5 @@
 # make demo-deploy [SUITE=trixie] [FLAVOUR=mysql [TREE=DIR]] [DEB=FILE]: five bare hosts of this machine become a
-# verified cluster (demo/deploy, docs/deploy.md). It needs root.
+# verified cluster (deploy/demo/deploy, docs/deploy.md). It needs root.
 
 .PHONY: demo-deploy
 
@@ -11,5 +11,5 @@ demo-deploy: deps
 	@jepsen/lab/host check
 	@$(MAKE) --no-print-directory -j2 build
 	@$(if $(DEB),:,$(if $(OTHER_SUITE),deploy/deb-for $(SUITE),$(MAKE) --no-print-directory deb))
-	@$(TEST_ENV) $(PYTHON) demo/deploy/deploy_demo.py --suite '$(SUITE)' --flavour '$(FLAVOUR)' --tree '$(TREE)' \
+	@$(TEST_ENV) $(PYTHON) deploy/demo/deploy/deploy_demo.py --suite '$(SUITE)' --flavour '$(FLAVOUR)' --tree '$(TREE)' \
 	    --deb "$(or $(DEB),$$(ls build/deb$(OTHER_SUITE:%=-%)/regent_*.deb))"

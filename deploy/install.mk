@@ -26,7 +26,7 @@ EXAMPLES := $(wildcard docs/*.example)
 CONNECTIONS := $(filter-out %_test.yml, \
     $(wildcard $(patsubst %,deploy/%/*,haproxy proxysql mysqlrouter prometheus grafana)))
 # The demo makes its accounts by the page. It has a copy, for documentation may be compressed or left out.
-DEMO_FILES := $(wildcard demo/*.py) $(B)/tests/tools/writer docs/accounts.md
+DEMO_FILES := $(wildcard deploy/demo/*.py) $(B)/tests/tools/writer docs/accounts.md
 HARNESS_SCRIPTS := jepsen/run jepsen/lab/host jepsen/stage/fetch-mysql jepsen/stage/build-ndb
 HARNESS_FILES := $(HARNESS_SCRIPTS) deploy/regentd.service.in deploy/regent-agent.service.in \
     $(wildcard deploy/haproxy/*) \

@@ -1,5 +1,5 @@
 /* One round of the modules that watch servers and change them, in the order that the safety rules need. The daemon
- * (manager/shell.c) and the simulator (sim/manager.c) run it after the log was applied.
+ * (manager/shell.c) and the simulator (tests/sim/manager.c) run it after the log was applied.
  *
  * The order: the driver learns that commands were committed; the probes run; the leader decides; its verbs are sent; at
  * last it checks whether another manager would be the better leader. */

@@ -2,7 +2,7 @@
  *
  * No server repeats a lost acknowledgement, and an acker that attaches again acknowledges only what it receives
  * from then on. Commits that the acker received before would then wait until a later commit is acknowledged. When two
- * groups of commits wait, no later commit is possible, and they wait for ever (sim/FACTS.md SS-5, SS-12, RP-18).
+ * groups of commits wait, no later commit is possible, and they wait for ever (tests/sim/FACTS.md SS-5, SS-12, RP-18).
  *
  * But a semi-sync replica that requests the binary log by file and position acknowledges everything before that
  * position (SS-21). So the manager connects as such a replica, requests the position that the acker itself reported,

@@ -1,6 +1,6 @@
 /* How the leader decides. PURE: plan_step() is a function of its arguments only.
  *
- * The shell (manager/driver.c, sim/ later) performs an update in this order: propose the command and wait for its
+ * The shell (manager/driver.c, tests/sim/ later) performs an update in this order: propose the command and wait for its
  * commit; else perform the verbs; wake again at 'wake_ms'. While a proposal is in flight it does not call plan_step()
  * for that cluster. Level-triggered: a verb is asked for again until its outcome is there; the executor ignores a verb
  * that already runs. */

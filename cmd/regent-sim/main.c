@@ -1,4 +1,4 @@
-/* regent-sim: runs the simulator (sim/) over seeds. See sim/README.md.
+/* regent-sim: runs the simulator (tests/sim/) over seeds. See tests/sim/README.md.
  *
  * The first line has seed and build, the last "sim: N seeds, N simulated seconds, N failovers, N faults, N violations".
  * With a scenario that expects something, the last line says whether it came.
@@ -9,10 +9,10 @@
 #include <unistd.h>
 
 #include "lib/base/text.h"
-#include "sim/mutant.h"
-#include "sim/play.h"
-#include "sim/run.h"
 #include "sim_build.h"
+#include "tests/sim/mutant.h"
+#include "tests/sim/play.h"
+#include "tests/sim/run.h"
 
 static const char usage[] =
     "regent-sim [--seed N] [--seeds N] [--from N] [--jobs N] [--trace] [--minimise] [--mutant NAME] [--hours H]\n"

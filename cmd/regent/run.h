@@ -4,8 +4,8 @@
 
 #include <jansson.h>
 
-#include "client/ask.h"
 #include "cmd/regent/commands.h"
+#include "proto/client/ask.h"
 
 /* Prints the text of an answer that is not OK to stderr, with the command's name. Returns its code, as an exit code. */
 enum client_code print_failure(const struct client_answer *a);

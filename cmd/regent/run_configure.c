@@ -13,7 +13,7 @@
 #include "cmd/regent/program.h"
 #include "cmd/regent/run.h"
 #include "cmd/regent/wizard.h"
-#include "configure/package.h"
+#include "deploy/configure/package.h"
 #include "lib/base/text.h"
 #include "lib/file.h"
 

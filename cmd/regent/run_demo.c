@@ -1,4 +1,4 @@
-/* `regent demo`: this process becomes the script demo/demo.py.
+/* `regent demo`: this process becomes the script deploy/demo/demo.py.
  *
  * Happy path: the script is found from the place of this program, so that a build, an installation and one that was
  * moved each run their own. Failure modes: there is no script, or no Python; the script names what else is missing. */

@@ -1,5 +1,5 @@
 /* See share.h. Each manager gets the passwords over a connection of its own: mutual TLS, or plaintext within this
- * machine (client/connect.h). No manager passes them on. */
+ * machine (proto/client/connect.h). No manager passes them on. */
 #include "cmd/regent/share.h"
 
 #include <errno.h>

@@ -3,8 +3,8 @@
 #ifndef REGENT_CMD_UPGRADE_GROUP_H
 #define REGENT_CMD_UPGRADE_GROUP_H
 
-#include "client/ask.h"
 #include "cmd/regent/upgrade.h"
+#include "proto/client/ask.h"
 
 /* The reason of the maintenance that lifts a lease. By it a later run knows its own. */
 #define UPGRADE_REASON "regent upgrade"

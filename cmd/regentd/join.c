@@ -9,10 +9,10 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "client/ask.h"
 #include "lib/base/text.h"
 #include "lib/file.h"
 #include "lib/token.h"
+#include "proto/client/ask.h"
 #include "raft/node.h"
 
 enum { PATIENCE_MS = 15000 };

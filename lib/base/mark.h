@@ -2,8 +2,8 @@
  *
  * MARK(name) stands in the branch, as a statement. It is nothing in every build but the one with MUTANTS=1
  * (lib/base/mutant.h), whose objects are never shipped; there it counts in the section regent_marks, which
- * sim/marks.c reads. So the list of marks is the program itself. A mark that no seed can reach is excused, with the
- * reason, in sim/marks.txt. Names are unique. */
+ * tests/sim/marks.c reads. So the list of marks is the program itself. A mark that no seed can reach is excused, with
+ * the reason, in tests/sim/marks.txt. Names are unique. */
 #ifndef REGENT_MARK_H
 #define REGENT_MARK_H
 

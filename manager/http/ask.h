@@ -1,4 +1,4 @@
-/* Gets the leader's answer to one request, as client/ask.h does for `regent`, but on the loop.
+/* Gets the leader's answer to one request, as proto/client/ask.h does for `regent`, but on the loop.
  *
  * Happy path: this manager answers, or names the leader, to which the request is forwarded. Failure modes: there is no
  * leader, or the answer is lost: repeated under the same id for ASK_MS; then a read is answered from this manager's

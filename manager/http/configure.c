@@ -5,7 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "configure/package.h"
+#include "deploy/configure/package.h"
 #include "manager/ops/report.h"
 
 #define FILE_NAME "answers"

@@ -5,7 +5,7 @@
 #ifndef REGENT_MANAGER_HTTP_HOST_REQUEST_H
 #define REGENT_MANAGER_HTTP_HOST_REQUEST_H
 
-#include "configure/answers.h"
+#include "deploy/configure/answers.h"
 
 enum {
     HOST_WORD_SIZE = ANSWERS_NAME_MAX + 1 + FSM_ADDRESS_SIZE,

@@ -514,7 +514,7 @@ static enum answer_kind answer_named_job(const struct answer_world *w, const str
     return answer_job(w, r, command, a);
 }
 
-/* A new group leaves its first version a moment after its first election; client/ask.c waits for that. */
+/* A new group leaves its first version a moment after its first election; proto/client/ask.c waits for that. */
 static bool awaits_version(const struct answer_world *w, const struct fsm_command *command, struct client_answer *a)
 {
     uint32_t needed = fsm_command_needs(command);

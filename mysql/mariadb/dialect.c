@@ -111,8 +111,8 @@ const struct dialect dialect_mariadb = {
     .sessions = {
         .is_client = MARIADB_CLIENTS,
         .is_dump = "COMMAND = 'Binlog Dump'",
-        /* The end of a committing session would answer OK to its group without an ack (sim/FACTS.md SS-6). That of
-         * `regent verify-deployment` commits among the clients, so CLOSE ends it like theirs. */
+        /* The end of a committing session would answer OK to its group without an ack (tests/sim/FACTS.md SS-6). That
+         * of `regent verify-deployment` commits among the clients, so CLOSE ends it like theirs. */
         .is_control = DIALECT_SAME_USER " AND ID <> IFNULL(IS_USED_LOCK('" CHECKUP_LOCK "'), 0)",
         .is_not_committing = "IFNULL(STATE, '') NOT IN ('Commit', 'Waiting for semi-sync ACK from slave')",
         .is_frozen = "STATE = 'Waiting for backup lock'",

@@ -1,5 +1,5 @@
 /* MariaDB's module: supported versions, and the settings of every session. PURE. Sources: MariaDB 10.11 on loopback
- * (sim/FACTS.md). */
+ * (tests/sim/FACTS.md). */
 #include "mysql/mariadb/mariadb.h"
 
 #include <string.h>

@@ -1,9 +1,9 @@
 /* CLOSE: ends the clients of a replaced master, and makes it read-only (fence F2). PURE.
  *
  * The session that waits for an ack leads a commit group. When that session is killed, MariaDB answers OK to the other
- * sessions of the group, though no acker has their writes (sim/FACTS.md SS-6). So no session may join a group while
- * sessions are killed. `SET GLOBAL read_only` keeps new writers out from the moment at which it begins to wait for the
- * running commits (RO-2), but it hangs behind them. That takes two sessions:
+ * sessions of the group, though no acker has their writes (tests/sim/FACTS.md SS-6). So no session may join a group
+ * while sessions are killed. `SET GLOBAL read_only` keeps new writers out from the moment at which it begins to wait
+ * for the running commits (RO-2), but it hangs behind them. That takes two sessions:
  * 1. A second session, the bar, sends `SET GLOBAL read_only` and hangs behind the commits.
  * 2. The control session checks in the process list that the bar waits there. Only then it ends the clients, those that
  *    wait for an ack last. No session that could have received an OK has a connection then.

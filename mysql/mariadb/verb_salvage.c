@@ -3,7 +3,7 @@
  *
  * The relay log may hold the last copies of acknowledged transactions, when the master is gone. At its end mysqld loses
  * the received position and, in GTID mode, the applier's place in the relay log; and in that mode the start of either
- * thread discards the relay log. The steps follow from that (measured: sim/FACTS.md, RP-19 to RP-22):
+ * thread discards the relay log. The steps follow from that (measured: tests/sim/FACTS.md, RP-19 to RP-22):
  * 1. Read the relay log, page by page (SHOW RELAYLOG EVENTS), to find its last whole transaction, and the start of the
  *    first one that is not executed. A start too early would not execute anything twice: it would stop the applier
  *    (gtid_strict_mode, error 1950).

@@ -8,7 +8,7 @@
  *
  * Failure modes: an ended session takes its time: it is checked again before another one is ended; no session is left:
  * the verb fails and reports it. A session that waits itself is never ended, above all not one that waits for an ack
- * (sim/FACTS.md SS-6). */
+ * (tests/sim/FACTS.md SS-6). */
 #include "mysql/verbs/verbs.h"
 
 enum { LOCK_MS = 2000 }; /* As the lock_wait_timeout of each session (flavour.c). */

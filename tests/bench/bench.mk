@@ -64,7 +64,7 @@ bench-api: deps
 	@$(TEST_ENV) RUNS='$(RUNS)' $(PYTHON) tests/bench/api.py
 
 # Simulated servers behind TCP. Like the simulator, they take the place of parts of the library.
-ENDPOINTS_OBJS := $(patsubst %.c,$(B)/obj/%.o,$(wildcard tests/tools/endpoints/*.c sim/*.c))
+ENDPOINTS_OBJS := $(patsubst %.c,$(B)/obj/%.o,$(wildcard tests/tools/endpoints/*.c tests/sim/*.c))
 $(B)/tests/tools/endpoints: $(ENDPOINTS_OBJS) $(LIB)
 	@mkdir -p $(@D)
 	$(call short,LINK)$(CC) $(ALL_CFLAGS) $(LDFLAGS) -o $@ $^ $(LDLIBS)

@@ -12,9 +12,9 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-#include "client/ask.h"
 #include "lib/base/text.h"
 #include "lib/clock.h"
+#include "proto/client/ask.h"
 
 enum { WARM_UP_N = 20, PATIENCE_MS = 10000 };
 

@@ -1,7 +1,7 @@
-# Conformance of the simulated mysqld with the real one (sim/conform/README.md).
+# Conformance of the simulated mysqld with the real one (tests/sim/conform/README.md).
 
 CONFORM_MODEL := $(B)/tests/conform/model
-CONFORM_OBJS := $(patsubst %.c,$(B)/obj/%.o,$(wildcard sim/*.c))
+CONFORM_OBJS := $(patsubst %.c,$(B)/obj/%.o,$(wildcard tests/sim/*.c))
 
 $(CONFORM_MODEL): tests/conform/model.c $(CONFORM_OBJS) $(LIB) | $(GEN_H)
 	@mkdir -p $(@D)

@@ -1,4 +1,4 @@
-/* Performs conformance scripts (sim/conform/) on the simulated mysqld and prints the transcripts that
+/* Performs conformance scripts (tests/sim/conform/) on the simulated mysqld and prints the transcripts that
  * tests/lib/conform.py makes of the same scripts on real servers.
  *
  *     model FLAVOUR SCRIPT ...   for each: "script SCRIPT", then each line of the script, " -> " and what came of it
@@ -10,9 +10,9 @@
 #include <string.h>
 
 #include "lib/base/text.h"
-#include "sim/mysqld.h"
-#include "sim/net.h"
-#include "sim/wire.h"
+#include "tests/sim/mysqld.h"
+#include "tests/sim/net.h"
+#include "tests/sim/wire.h"
 
 enum { SERVERS_N = 3, SESSIONS_MAX = 32, VALUES_MAX = 32, LINE_SIZE = 8192, SAID_SIZE = 4096, WAIT_US = 20 * SIM_S,
        PENDING_US = 300 * SIM_MS, POLL_US = 20 * SIM_MS };

@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""`make sim-conform`: every script of sim/conform on the model and on real servers, and where they differ.
+"""`make sim-conform`: every script of tests/sim/conform on the model and on real servers, and where they differ.
 
     tests/conform/run.py [SCRIPT ...]       SCRIPT: a flavour, or one script of it, such as mysql/count
 
@@ -35,7 +35,7 @@ def main():
     wanted = set(sys.argv[1:] or DIALECTS)
     unknown = wanted - {*DIALECTS, *(conform.name_of(p) for flavour in DIALECTS for p in conform.scripts(flavour))}
     if unknown:
-        return f"no such script in sim/conform: {', '.join(sorted(unknown))}"
+        return f"no such script in tests/sim/conform: {', '.join(sorted(unknown))}"
     results = []
     for flavour in DIALECTS:
         paths = [p for p in conform.scripts(flavour) if wanted & {flavour, conform.name_of(p)}]

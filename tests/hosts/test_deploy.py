@@ -13,7 +13,7 @@ from pathlib import Path
 
 import pytest
 
-sys.path[:0] = [os.path.abspath(os.path.join(__file__, "../../..", folder)) for folder in ("", "demo/deploy")]
+sys.path[:0] = [os.path.abspath(os.path.join(__file__, "../../..", folder)) for folder in ("", "deploy/demo/deploy")]
 
 from bare_hosts import FIVE_HOSTS, Application, BareHosts  # noqa: E402
 from jepsen.stage.scene import Scene, binary, tail, wait_for  # noqa: E402

@@ -1,6 +1,6 @@
-"""The simulated mysqld against the real one: each script of sim/conform on both, transcript by transcript.
+"""The simulated mysqld against the real one: each script of tests/sim/conform on both, transcript by transcript.
 
-The servers are started once for all scripts, in memory. A difference means that sim/FACTS.md and the model are wrong
+The servers are started once for all scripts, in memory. A difference means that tests/sim/FACTS.md and the model are wrong
 (the real server is right), or that a new version of the server behaves in another way.
 """
 import os
@@ -38,7 +38,7 @@ def test_facts_are_listed():
               for name, text in conform.facts_of(path)}
     listed = {}
     for page in ("FACTS.md", "FACTS-mysql.md"):
-        with open(os.path.join(ROOT, "sim", page), encoding="utf-8") as f:
+        with open(os.path.join(ROOT, "tests", "sim", page), encoding="utf-8") as f:
             listed.update(re.findall(r"^\| ([A-Z]+-\d+) \| (.*?) \|", f.read(), re.M))
     assert listed == pinned
     assert len(pinned) >= 30

@@ -1,7 +1,7 @@
-"""Conformance scripts (sim/conform/) on real servers: what tests/conform/model.c does on the model, done for real.
+"""Conformance scripts (tests/sim/conform/) on real servers: what tests/conform/model.c does on the model, done for real.
 
 A script is a list of lines; each is performed, and printed with what came of it. Both print the same, or the model (or
-sim/FACTS.md) is wrong. sim/conform/README.md describes the language. Three servers are reused by all scripts: m the
+tests/sim/FACTS.md) is wrong. tests/sim/conform/README.md describes the language. Three servers are reused by all scripts: m the
 master, a its acker, r a replica without semi-sync; every script begins with them in that state and empty.
 """
 import difflib
@@ -21,7 +21,7 @@ from jepsen.stage import mysql
 from jepsen.stage.scene import ROOT, Failure, wait_for
 from jepsen.stage.servers import Server
 
-SCRIPTS = os.path.join(ROOT, "sim", "conform")
+SCRIPTS = os.path.join(ROOT, "tests", "sim", "conform")
 NAMES = ("m", "a", "r")
 WAIT_S = 20
 PENDING_S = 0.25

@@ -20,9 +20,9 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "client/ask.h"
 #include "lib/base/text.h"
 #include "lib/clock.h"
+#include "proto/client/ask.h"
 
 enum { CLIENTS_MAX = 64, PATIENCE_MS = 20000 };
 

@@ -4,9 +4,9 @@
     tests/sim/marks.py [--binary FILE] [--seeds N] [--keep]
 
 The seeds are worlds of MariaDB. FILE is a build with MUTANTS=1. --keep gives each rare mark that has no scenario one in
-sim/marks/, from the seed that reaches it soonest.
+tests/sim/marks/, from the seed that reaches it soonest.
 
-sim/marks.txt excuses marks, one a line: "NAME: why no seed reaches it".
+tests/sim/marks.txt excuses marks, one a line: "NAME: why no seed reaches it".
 Wrong: a mark that no seed reaches, without a scenario or an excuse; an excuse without a reason, or of a mark that does
 not exist, has a scenario, or is reached by 1 % of the seeds. Exit 1 when something is wrong or a seed fails.
 """
@@ -17,7 +17,7 @@ import sys
 
 import scenarios
 
-EXCUSES = os.path.join(scenarios.ROOT, "sim", "marks.txt")
+EXCUSES = os.path.join(scenarios.ROOT, "tests", "sim", "marks.txt")
 WORLD = ["--no-live", "--flavour", "mariadb"]
 STALE_SHARE = 0.01
 RARE_SHARE = 0.15  # What fewer seeds reach may be missing in the few of make test.
@@ -41,15 +41,15 @@ def read_excuses(text):
 def judge(reached, excuses, kept):
     """'reached': name to how many runs reached it. 'kept': marks with a scenario. Returns what is wrong."""
     wrong = [f"{name}: excused, and there is no such mark" for name in sorted(set(excuses) - set(reached))]
-    wrong += [f"{name}: excused, and it has a scenario: take it out of sim/marks.txt"
+    wrong += [f"{name}: excused, and it has a scenario: take it out of tests/sim/marks.txt"
               for name in sorted(set(excuses) & kept)]
-    wrong += [f"{name}: not reached: give it a scenario in sim/marks/, or excuse it in sim/marks.txt"
+    wrong += [f"{name}: not reached: give it a scenario in tests/sim/marks/, or excuse it in tests/sim/marks.txt"
               for name, count in sorted(reached.items()) if count == 0 and name not in excuses and name not in kept]
     return wrong
 
 
 def stale(reached, excuses, seeds):
-    return [f"{name}: excused, and reached in {reached[name]} of {seeds} seeds: take it out of sim/marks.txt"
+    return [f"{name}: excused, and reached in {reached[name]} of {seeds} seeds: take it out of tests/sim/marks.txt"
             for name in sorted(set(excuses) & set(reached)) if reached[name] >= STALE_SHARE * seeds]
 
 
@@ -62,7 +62,7 @@ def soonest(output, name):
 
 
 def keep(binary, output, name):
-    path = os.path.join(scenarios.ROOT, "sim", "marks", name)
+    path = os.path.join(scenarios.ROOT, "tests", "sim", "marks", name)
     for seed in soonest(output, name):
         problem = scenarios.keep(binary, path, ["--line", f"expect mark={name}", "--seed", seed, *WORLD])
         print(problem or f"marks: {name} has a scenario now", flush=True)

@@ -4,7 +4,7 @@
     tests/sim/mutants.py [--binary FILE] [--from N] [--seeds N] [--jobs N] [--flavour F] [--keep] [NAME ...]
 
 A mutant counts as found when one of the first N seeds breaks the property that lib/base/mutant.h names for it, and the
-same seed is clean without it. --keep minimises that seed into sim/mutants/NAME, unless the mutant has a scenario; with
+same seed is clean without it. --keep minimises that seed into tests/sim/mutants/NAME, unless the mutant has a scenario; with
 --flavour mysql into NAME.mysql. Without --flavour each cluster draws its own. A mutant that drawn worlds do not find is
 tried with its scenario.
 Exit 1 when a mutant was not found.
@@ -20,7 +20,7 @@ import scenarios
 
 ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 BINARY = os.path.join(ROOT, "build", "mutants", "regent-sim")
-FOLDER = os.path.join(ROOT, "sim", "mutants")
+FOLDER = os.path.join(ROOT, "tests", "sim", "mutants")
 OF_AGENTS = ("swaps_member", "deletes_own_rows", "cleans_early")  # Only worlds with agents have these.
 OF_LEASES = ("failsafe_empty", "lease_unrefused", "lease_from_receipt", "lease_no_barrier")
 TRIES = 5  # Seeds that break a property, before a mutant counts as not found.

@@ -6,17 +6,17 @@
 --quick (make check) runs objects, exits and regressions, and needs only `make sim-builds`. --full (make test-full) runs
 more seeds. The result depends on the sources alone.
 
-objects: regent-sim links the very objects of libregent.a (all that it needs), and no file of sim/ defines a symbol of
+objects: regent-sim links the very objects of libregent.a (all that it needs), and no file of tests/sim/ defines a symbol of
 theirs.
-regressions: each scenario of sim/regressions/ reaches its mark, and breaks no rule.
+regressions: each scenario of tests/sim/regressions/ reaches its mark, and breaks no rule.
 mutants: each has a scenario in which it breaks its property; NAME.mysql is a second one, on MySQL.
 repeat: a seed gives the same bytes twice, and with the other builds. compilers: the whole trace of seeds with several
 clusters is the same, byte for byte, from every build of --others (make sim-compilers).
 seeds: fixed seeds of each kind of world; the shares that the simulator promises.
 minimise: what is left of a failing seed fails alike, and needs each of its faults. exits: each exit code, and refusals.
 foreign: failovers of both flavours leave the channels from outside of a cluster alone.
-marks: the scenarios of sim/marks/ reach theirs; each other one was reached by a test above, or is excused in
-sim/marks.txt (that no excuse is stale, and how often each mark is reached: make sim-marks).
+marks: the scenarios of tests/sim/marks/ reach theirs; each other one was reached by a test above, or is excused in
+tests/sim/marks.txt (that no excuse is stale, and how often each mark is reached: make sim-marks).
 Prints "ok NAME" or "FAILED NAME" and what was said. Exit 0 only when nothing failed.
 """
 import argparse
@@ -93,7 +93,7 @@ def test_objects(o):
         linked = set(re.findall(r"libregent\.a\(([\w.-]+\.o)\)", f.read()))
     program = os.path.join(o.build, "regent-sim")
     binary = defined([program])[program]
-    ours = {symbol: path for path, symbols in defined(glob.glob(os.path.join(o.build, "obj", "sim", "*.o"))).items()
+    ours = {symbol: path for path, symbols in defined(glob.glob(os.path.join(o.build, "obj/tests/sim", "*.o"))).items()
             for symbol in symbols}
     names = sorted(os.path.relpath(s, ROOT)[:-2] + ".o" for p in PRODUCTION for s in glob.glob(os.path.join(ROOT, p)))
     symbols_of = defined([os.path.join(o.build, "obj", name) for name in names])
@@ -134,7 +134,7 @@ def play_folder(o, folder):
 
     others = []  # Of each scenario, the seeds that missed.
     problems = on_all_cores(play, scenarios.files(folder))
-    print(f"sim: {len(others)} scenarios of sim/{folder} as expected, {others.count(0)} with their first seed, "
+    print(f"sim: {len(others)} scenarios of tests/sim/{folder} as expected, {others.count(0)} with their first seed, "
           f"all within {max(others, default=0) + 1}", flush=True)
     return problems
 
@@ -276,8 +276,8 @@ def exit_cases():
         (["--nonsense", "1"], "unknown option --nonsense"), (["--seed"], "its value is missing: --seed"),
         (["--minutes", "1h"], "not a number for --minutes, or none in its range: 1h"),
         (["--seed", "x"], "not a number for --seed"), (["--mutant", "no-such"], "no such mutant here: no-such"),
-        (["--flavour", "x"], "no such flavour: x"), (["--play", "sim/no-such"], "cannot read sim/no-such"),
-        (["--play", "sim/marks.txt"], "not a line of a scenario"), (["--line", "x"], "not a line of a scenario: x"),
+        (["--flavour", "x"], "no such flavour: x"), (["--play", "tests/sim/no-such"], "cannot read tests/sim/no-such"),
+        (["--play", "tests/sim/marks.txt"], "not a line of a scenario"), (["--line", "x"], "not a line of a scenario: x"),
         (["--line", "world seed=x"], "seed needs a number"), (["--line", "world managers=4"], "needs one of 3,5"),
         (["--line", "world clusters=x"], "needs some of a,b,c,d"),
         (["--line", "cluster a servers=9"], "servers needs a number from"),

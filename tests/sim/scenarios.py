@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""The kept scenarios of the simulator (sim/README.md), and a way to make one:
+"""The kept scenarios of the simulator (tests/sim/README.md), and a way to make one:
 
     tests/sim/scenarios.py FILE ARGUMENT ...
 
@@ -19,7 +19,7 @@ FOLDERS = ("regressions", "mutants", "marks")
 
 
 def files(folder: str) -> list[str]:
-    return sorted(glob.glob(os.path.join(ROOT, "sim", folder, "*")))
+    return sorted(glob.glob(os.path.join(ROOT, "tests", "sim", folder, "*")))
 
 
 def read(path: str) -> str:

@@ -16,9 +16,9 @@
 #include "mysql/probe.h"
 #include "mysql/verb.h"
 #include "rig_result.h"
-#include "sim/mysqld.h"
-#include "sim/net.h"
-#include "sim/wire.h"
+#include "tests/sim/mysqld.h"
+#include "tests/sim/net.h"
+#include "tests/sim/wire.h"
 
 enum { RIG_SERVERS = 3, RIG_TOKEN = 100, RIG_TERM = 5, RIG_EPOCH = 2, RIG_AWAIT_US = 20 * SIM_S };
 

@@ -1,4 +1,4 @@
-/* client/: the command line over TLS. What it talks to, what it refuses to talk to, and what it tells when it is
+/* proto/client/: the command line over TLS. What it talks to, what it refuses to talk to, and what it tells when it is
  * refused. The manager is a thread with a socket. */
 #include "tests/unit/tls_fixture.h"
 
@@ -8,8 +8,8 @@
 #include <stdatomic.h>
 #include <sys/socket.h>
 
-#include "client/ask.h"
 #include "lib/clock.h"
+#include "proto/client/ask.h"
 
 enum { PATIENCE_MS = 10000, BIG = 300000 };
 

@@ -8,7 +8,7 @@
 #include <stdlib.h>
 
 #include "lib/base/text.h"
-#include "sim/net.h"
+#include "tests/sim/net.h"
 
 enum { LOG_SIZE = 256 };
 

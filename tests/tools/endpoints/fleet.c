@@ -5,7 +5,7 @@
 #include <stdio.h>
 #include <time.h>
 
-#include "sim/wire.h"
+#include "tests/sim/wire.h"
 
 enum {
     EARLY_US = 1500, /* Events run so much before their time: else each statement would need a wake-up of its own. */

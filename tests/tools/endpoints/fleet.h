@@ -2,8 +2,8 @@
 #ifndef REGENT_ENDPOINTS_FLEET_H
 #define REGENT_ENDPOINTS_FLEET_H
 
-#include "sim/mysqld.h"
-#include "sim/net.h"
+#include "tests/sim/mysqld.h"
+#include "tests/sim/net.h"
 
 enum { FLEET_SERVERS_N = 4 }; /* Master, backup and two replicas. */
 

@@ -1,8 +1,8 @@
 /* endpoints PORT CLUSTERS: simulated MariaDB servers on loopback, for managers that watch many.
  *
- * Cluster N has the servers 127.1.N.1 to 127.1.N.4. They are those of the simulator (sim/mysqld.h), whose answers are
- * compared with a real server's; this program puts them behind TCP. They take the accounts of sim/wire.h with any
- * password, and end the program at a statement that they do not know.
+ * Cluster N has the servers 127.1.N.1 to 127.1.N.4. They are those of the simulator (tests/sim/mysqld.h), whose answers
+ * are compared with a real server's; this program puts them behind TCP. They take the accounts of tests/sim/wire.h with
+ * any password, and end the program at a statement that they do not know.
  *
  * It prints "ready", and takes lines on stdin until that ends:
  *     kill FIRST LAST     kills the masters of these clusters
@@ -20,7 +20,7 @@
 #include "lib/base/text.h"
 #include "mysql/accounts.h"
 #include "mysql/writers.h"
-#include "sim/wire.h"
+#include "tests/sim/wire.h"
 #include "tests/tools/endpoints/fleet.h"
 #include "tests/tools/endpoints/packets.h"
 

@@ -1,0 +1,60 @@
+/* S5 and S8 for agents: they take data only from servers that no plan can choose, and delete no last copy of a write.
+ * See check.h. */
+#include "tests/sim/check_private.h"
+
+static const char *name_of(const struct site *site, uint8_t server)
+{
+    return sim_node_name(site->world->sim, mysqld_node(site->servers[server]));
+}
+
+static bool is_promised(struct check_site *cs, const struct mysqld_trx *trx)
+{
+    return trx->kind == MYSQLD_TRX_WRITE && check_was_answered(cs, trx->id);
+}
+
+void check_agent_cuts(struct check *check, struct site *site, uint8_t server, const char *target)
+{
+    struct check_site *cs = &check->sites[site->index];
+    const struct mysqld *m = site->servers[server];
+    if (!cs->is_out[server]) world_break(site->world, WORLD_SAFETY, "S8: the member %s is cut", name_of(site, server));
+    for (uint64_t i = mysqld_trx_n(m); i-- > 0 && !mysqld_is_within(m, target, mysqld_trx(m, i, NULL));) {
+        bool is_visible;
+        if (!is_promised(cs, mysqld_trx(m, i, &is_visible)) || is_visible) continue;
+        world_break(site->world, WORLD_SAFETY, "S5: %s drops a write that a client received OK for",
+                    name_of(site, server));
+    }
+}
+
+bool check_agent_swaps(struct check *check, struct site *site, uint8_t server)
+{
+    struct check_site *cs = &check->sites[site->index];
+    const struct mysqld *m = site->servers[server];
+    if (!cs->is_out[server]) {
+        world_break(site->world, WORLD_SAFETY, "S8: the data of the member %s is replaced", name_of(site, server));
+    }
+    cs->lives[server] = 0;
+    cs->was_master[server] = cs->has_returned[server] = false;
+    cs->token[server] = cs->term[server] = 0;
+    cs->flagged_by_hand &= ~FSM_BIT(server);
+    for (uint64_t i = mysqld_trx_n(m); i-- > 0;) {
+        const struct mysqld_trx *trx = mysqld_trx(m, i, NULL);
+        bool is_elsewhere = !is_promised(cs, trx);
+        for (uint8_t other = 0; !is_elsewhere && other < site->servers_n; other++) {
+            is_elsewhere = other != server && mysqld_has_write(site->servers[other], trx->id);
+        }
+        if (!is_elsewhere) return true;
+    }
+    return false;
+}
+
+void check_agent_deletes(struct check *check, struct site *site, uint8_t server, bool has_own_rows)
+{
+    if (has_own_rows) {
+        world_break(site->world, WORLD_SAFETY, "S5: the old data of %s is deleted with the last copy of a write",
+                    name_of(site, server));
+    }
+    if (!check->sites[site->index].has_returned[server]) {
+        world_break(site->world, WORLD_SAFETY, "S5: the old data of %s is deleted, and its copy has never replicated",
+                    name_of(site, server));
+    }
+}

@@ -1,0 +1,138 @@
+/* S5: nothing is deleted silently. See check.h.
+ *
+ * A server keeps its binlog and its position while it lives; a relay log that a statement discards holds no transaction
+ * that no other server has; and a replaced master with transactions that the present master lacks is quarantined, so
+ * that an operator is informed. */
+#include "fsm/salvage.h"
+#include "tests/sim/check_private.h"
+
+static const char *name_of(const struct check_site *cs, unsigned server)
+{
+    return sim_node_name(cs->site->world->sim, mysqld_node(cs->site->servers[server]));
+}
+
+static void on_drop(void *arg, struct mysqld *m, const struct mysqld_trx *trx)
+{
+    struct check_site *cs = arg;
+    unsigned server = 0;
+    for (unsigned i = 0; i < cs->site->servers_n; i++) {
+        const struct mysqld *other = cs->site->servers[i];
+        if (other == m) server = i;
+        else if (mysqld_holds(other, trx)) return;
+    }
+    world_break(cs->site->world, WORLD_SAFETY, "S5: %s discarded the only copy of %u-%u-%llu with its relay log",
+                name_of(cs, server), trx->domain, trx->server, (unsigned long long)trx->seq);
+}
+
+static bool is_rewound(const struct gtid_pos *before, const struct gtid_pos *now)
+{
+    for (unsigned i = 0; i < before->n; i++) {
+        unsigned k = 0;
+        while (k < now->n && now->d[k].domain != before->d[i].domain) k++;
+        if (k == now->n || now->d[k].seq < before->d[i].seq) return true;
+    }
+    return false;
+}
+
+void check_kept(struct check_site *cs, unsigned server)
+{
+    const struct mysqld *m = cs->site->servers[server];
+    struct world *w = cs->site->world;
+    uint32_t life = sim_incarnation(w->sim, mysqld_node(m));
+    uint64_t logged_n = mysqld_trx_n(m);
+    struct gtid_pos applied;
+    if (!mysqld_is_up(m)) return;
+    if (mysqld_promises_unsynced(m))
+        world_break(w, WORLD_SAFETY, "S2: %s is open with semi-sync, and does not sync commits", name_of(cs, server));
+    if (mysqld_acknowledges_behind_tear(m))
+        world_break(w, WORLD_SAFETY, "S2: %s acknowledges behind a tear in its relay log", name_of(cs, server));
+    mysqld_applied_pos(m, &applied);
+    bool is_same = cs->lives[server] == life;
+    if (is_same && (logged_n < cs->logged_n[server] || is_rewound(&cs->applied[server], &applied)))
+        world_break(w, WORLD_SAFETY, "S5: %s lost transactions while it ran", name_of(cs, server));
+    cs->lives[server] = life;
+    cs->logged_n[server] = logged_n;
+    cs->applied[server] = applied;
+}
+
+/* A client's write that 'server' shows and 'master' has not, not even waiting for its acknowledgement; NULL: none. */
+static const struct mysqld_trx *errant_of(const struct mysqld *server, const struct mysqld *master)
+{
+    for (uint64_t i = mysqld_trx_n(server); i-- > 0;) {
+        bool is_visible = false;
+        const struct mysqld_trx *trx = mysqld_trx(server, i, &is_visible);
+        if (is_visible && trx->kind == MYSQLD_TRX_WRITE && !mysqld_has_write(master, trx->id) &&
+            !mysqld_holds(master, trx)) return trx;
+    }
+    return NULL;
+}
+
+static void judge_demoted(struct check_site *cs, unsigned server)
+{
+    const struct mysqld_trx *trx = errant_of(cs->site->servers[server], cs->site->servers[cs->master]);
+    if (!trx) return;
+    world_break(cs->site->world, WORLD_SAFETY, "S5: %s was master, has %u-%u-%llu, which %s lacks, and is not "
+                "quarantined", name_of(cs, server), trx->domain, trx->server, (unsigned long long)trx->seq,
+                name_of(cs, cs->master));
+}
+
+/* A former master that follows, and has nothing of its own, is a replica. The commit that says so may come much later,
+ * and no manager can see a write in between. */
+void check_before_errant(struct check *check, const struct site *site, const struct mysqld *m)
+{
+    struct check_site *cs = &check->sites[site->index];
+    if (cs->master >= site->servers_n) return;
+    const struct mysqld *master = site->servers[cs->master];
+    if (!mysqld_follows(m, mysqld_node(master)) || errant_of(m, master)) return;
+    for (unsigned i = 0; i < site->servers_n; i++) cs->was_master[i] &= site->servers[i] != m;
+}
+
+void check_kept_follow(struct check_site *cs, const struct fsm_state *state, const struct fsm_cluster *c)
+{
+    const struct fsm_plan *plan = fsm_plan_find(state, c->plan);
+    if (plan && plan->kind == PLAN_SWITCHOVER && plan->step == STEP_OPEN && cs->was_master[plan->from]) {
+        judge_demoted(cs, plan->from);
+        cs->was_master[plan->from] = false;
+    }
+    for (unsigned i = 0; i < cs->site->servers_n && c->master < cs->site->servers_n; i++) {
+        const struct fsm_salvage *s = fsm_salvage_newest(state, c, (uint8_t)i);
+        if (s && s->tail.size > 0 && fsm_salvage_is_whole(s)) (void)TEXT_COPY(cs->saved[i], s->tail.until);
+        bool was_out = cs->is_out[i];
+        cs->is_out[i] = i != c->master && c->servers[i].state == SERVER_QUARANTINED;
+        cs->has_returned[i] |= !cs->is_out[i];
+        if (!was_out || cs->is_out[i] || i == c->master || !cs->was_master[i]) continue;
+        judge_demoted(cs, i);
+        cs->was_master[i] = false; /* A replica from now on, which an operator may write to by mistake. */
+    }
+}
+
+void check_kept_demoted(struct check_site *cs, const struct fsm_cluster *c)
+{
+    if (cs->master >= cs->site->servers_n || c->master != cs->master) return;
+    if (!mysqld_is_open(cs->site->servers[cs->master])) return;
+    for (unsigned i = 0; i < cs->site->servers_n; i++) {
+        if (cs->was_master[i] && i != cs->master && c->servers[i].state != SERVER_QUARANTINED) judge_demoted(cs, i);
+    }
+}
+
+/* A transaction may be undone when it is saved, and no client received OK for it. */
+static void on_undo(void *arg, struct mysqld *m, const struct mysqld_trx *trx)
+{
+    struct check_site *cs = arg;
+    unsigned server = 0;
+    while (cs->site->servers[server] != m) server++;
+    cs->lives[server] = 0; /* It has less than before, as it should. */
+    if (trx->kind == MYSQLD_TRX_NO_ROWS) return;
+    if (!mysqld_is_within(m, cs->saved[server], trx))
+        world_break(cs->site->world, WORLD_SAFETY, "S5: %u-%u-%llu was undone on %s before it was saved", trx->domain,
+                    trx->server, (unsigned long long)trx->seq, name_of(cs, server));
+    if (trx->kind != MYSQLD_TRX_WRITE || !check_was_answered(cs, trx->id)) return;
+    world_break(cs->site->world, WORLD_SAFETY, "S5: %u-%u-%llu was undone on %s, and a client received OK for it",
+                trx->domain, trx->server, (unsigned long long)trx->seq, name_of(cs, server));
+}
+
+void check_kept_init(struct check_site *cs)
+{
+    for (unsigned i = 0; i < cs->site->servers_n; i++) mysqld_on_undo(cs->site->servers[i], on_undo, cs);
+    for (unsigned i = 0; i < cs->site->servers_n; i++) mysqld_on_drop(cs->site->servers[i], on_drop, cs);
+}

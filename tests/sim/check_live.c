@@ -1,0 +1,653 @@
+/* Liveness: L1, L2 and L3 of one cluster. See check.h.
+ *
+ * The expected result is computed here from the committed state and from the true state of the servers, by the rules of
+ * docs/design.md, not by the code of plan/; Regent's own reports come from the functions that answer `regent status`.
+ * Each expectation must be met when its condition has held for a while in the healed core. Problems that this version
+ * leaves to an operator (docs/limits.md) are no violation as long as they are reported. */
+#include <string.h>
+
+#include "fsm/fencing.h"
+#include "fsm/kind.h"
+#include "lib/base/mark.h"
+#include "manager/ops/report.h"
+#include "plan/errant.h"
+#include "tests/sim/check_private.h"
+#include "tests/sim/client.h"
+
+enum {
+    MASTER_US = 45 * SIM_S, /* L1: one plan that gives up (30 s at OPEN), the back-off (5 s), one that succeeds. */
+    FLOW_US = 12 * SIM_S,   /* L1: commits that could be acknowledged, or need not be, wait no longer. */
+    FLOWS_US = 2 * SIM_S,   /* A commit was answered this recently: they succeed. */
+    PLACE_US = 30 * SIM_S,  /* L2 */
+    STEP_US = 45 * SIM_S,   /* L3: no step takes longer. */
+    TRY_US = 12 * SIM_S,    /* L3: for one leader (10 s before it gives a step up). */
+    LEAD_US = 2900 * SIM_MS, /* L3: no leader gives a candidate up sooner (3 s). */
+};
+
+/* The leader's present report on a cluster. */
+struct word {
+    const struct fsm_cluster *cluster;
+    struct report_cluster report;
+    const char *why;
+    enum report_state state;
+    char text[FSM_TEXT_SIZE * 3];
+};
+
+static struct sim *sim_of(const struct check_site *cs)
+{
+    return cs->site->world->sim;
+}
+
+static const char *name_of(const struct check_site *cs, unsigned server)
+{
+    return sim_node_name(sim_of(cs), mysqld_node(cs->site->servers[server]));
+}
+
+/* It runs, within the core or outside. */
+static bool runs(const struct check_site *cs, uint8_t server)
+{
+    sim_node node = mysqld_node(cs->site->servers[server]);
+    bool is_running = sim_process(sim_of(cs), node) == SIM_RUNNING && sim_host(sim_of(cs), node) == SIM_HOST_UP;
+    return is_running && mysqld_is_up(cs->site->servers[server]) && !check_is_barred(cs, server);
+}
+
+/* It is of the core, and runs: it counts as candidate, acker, proof. Nothing is asked of servers outside. */
+static bool is_up(const struct check_site *cs, uint8_t server)
+{
+    return world_in_core(cs->site->world, mysqld_node(cs->site->servers[server])) && runs(cs, server);
+}
+
+/* Something that it sends reaches a follower, or a manager. */
+static bool is_heard(const struct check_site *cs, uint8_t server)
+{
+    const struct world *w = cs->site->world;
+    sim_node node = mysqld_node(cs->site->servers[server]);
+    for (unsigned i = 0; i < w->managers_n; i++)
+        if (!sim_link(w->sim, node, w->managers[i].node)->cut) return true;
+    for (uint8_t i = 0; i < cs->site->servers_n; i++)
+        if (i != server && runs(cs, i) && !sim_link(w->sim, node, mysqld_node(cs->site->servers[i]))->cut) return true;
+    return false;
+}
+
+static bool is_read(const struct check_site *cs, uint8_t server)
+{
+    const struct world *w = cs->site->world;
+    sim_node node = mysqld_node(cs->site->servers[server]);
+    unsigned n = 0;
+    for (unsigned i = 0; i < w->managers_n; i++) {
+        sim_node m = w->managers[i].node;
+        n += world_in_core(w, m) && !sim_link(w->sim, node, m)->cut && !sim_link(w->sim, m, node)->cut;
+    }
+    return n > w->managers_n / 2;
+}
+
+/* A master outside that a follower hears, and that too few managers can read: for all that anybody knows it commits its
+ * clients' writes, so that it is neither replaced (S6) nor known to be closed. */
+static bool is_veiled(const struct check_site *cs, const struct fsm_cluster *c)
+{
+    if (c->master >= c->servers_n || is_up(cs, c->master) || !runs(cs, c->master)) return false;
+    if (is_read(cs, c->master)) return false;
+    for (uint8_t i = 0; i < c->servers_n; i++)
+        if (runs(cs, i) && mysqld_follows(cs->site->servers[i], mysqld_node(cs->site->servers[c->master]))) return true;
+    return false;
+}
+
+/* A master outside the core is open for the clients, which reach all servers: it is not replaced as long as it is heard
+ * (S6). */
+static bool has_open_master(const struct check_site *cs, const struct fsm_cluster *c)
+{
+    if (c->master >= c->servers_n || !runs(cs, c->master)) return false;
+    return mysqld_is_open(cs->site->servers[c->master]) && (is_up(cs, c->master) || is_heard(cs, c->master));
+}
+
+/* '*since_us' as long as 'is_so'. True when it has been so for 'bound_us'. */
+static bool lasts(const struct check_site *cs, int64_t *since_us, bool is_so, int64_t bound_us)
+{
+    int64_t now_us = sim_now_us(sim_of(cs));
+    if (!is_so) *since_us = 0;
+    else if (*since_us == 0) *since_us = now_us;
+    return is_so && now_us - *since_us >= bound_us;
+}
+
+/* Fills '*word'. False while the leader has not looked at the cluster yet. */
+static bool ask(const struct check_site *cs, struct word *word)
+{
+    const struct manager *leader = world_leader(cs->site->world);
+    const struct fsm_state *state = leader ? manager_state(leader) : NULL;
+    *word = (struct word){.cluster = state ? fsm_cluster_find(state, cs->site->name) : NULL};
+    if (!word->cluster) return false;
+    uint8_t at = fsm_cluster_index(state, word->cluster);
+    const struct driver_decision *update = driver_update(leader->driver, at);
+    const struct view *view = observe_view(leader->observe, at);
+    if (!update || !view) return false;
+    word->why = update->why;
+    word->report = (struct report_cluster){state, word->cluster, view, &update->diagnosis, NULL, NULL, NULL};
+    struct text text = TEXT_ON(word->text);
+    word->state = report_cluster_state(&word->report, &text);
+    return true;
+}
+
+/* --- L3: plans are carried on ------------------------------------------------------------------------------------- */
+
+/* A candidate is given up, at the earliest, when a leader has tried for a while: a new leader that gives up at once has
+ * not continued the plan. (At REVOKE positions may show at once that no server can be promoted.) */
+static void check_failed(struct check_site *cs, const struct fsm_plan *plan)
+{
+    const struct check *check = cs->check;
+    int64_t now_us = sim_now_us(sim_of(cs)), since_us = cs->step_since_us;
+    int64_t lead_us = check->lead_since_us > since_us ? check->lead_since_us : since_us;
+    int64_t before_us = check->lead_before_us > since_us ? check->lead_before_us : since_us;
+    bool has_tried = now_us - lead_us >= LEAD_US || check->lead_since_us - before_us >= LEAD_US;
+    if (plan->reason[0] == '\0')
+        world_break(cs->site->world, WORLD_LIVENESS, "L3: plan %llu %s without a reason",
+                    (unsigned long long)plan->token, fsm_plan_state_name(plan->state));
+    if (plan->kind != PLAN_FAILOVER || plan->state != PLAN_STATE_FAILED || plan->step == STEP_REVOKE) return;
+    if (strstr(plan->reason, " fails: ")) return; /* It was asked, and said that it cannot. */
+    if (strstr(plan->reason, " fetched ")) return; /* It did, and has other transactions: waiting is useless. */
+    if (strstr(plan->reason, "logs are purged")) return; /* The requested transactions will not come. */
+    if (!has_tried && cs->site->world->options.checks_live)
+        world_break(cs->site->world, WORLD_LIVENESS, "L3: plan %llu was given up at step %s by a leader that had just "
+                    "come: %s", (unsigned long long)plan->token, fsm_step_name(plan->step), plan->reason);
+}
+
+void check_live_follow(struct check_site *cs, const struct fsm_state *state, const struct fsm_cluster *c)
+{
+    const struct fsm_plan *plan = fsm_plan_find(state, cs->plan);
+    if (plan && plan->state != PLAN_STATE_RUNNING && plan->state != PLAN_STATE_FINISHED) check_failed(cs, plan);
+    plan = fsm_plan_find(state, c->plan);
+    bool is_new = c->plan != cs->plan;
+    if (!plan || (!is_new && plan->step == cs->step)) return;
+    bool is_again = plan->step == STEP_ESTABLISH && cs->step == STEP_OPEN; /* With another acker. */
+    const struct fsm_kind *kind = fsm_kind_of(plan);
+    if (!is_new && fsm_kind_step(kind, plan->step) < fsm_kind_step(kind, cs->step) && !is_again)
+        world_break(cs->site->world, WORLD_LIVENESS, "L3: plan %llu goes back from step %s to %s",
+                    (unsigned long long)plan->token, fsm_step_name(cs->step), fsm_step_name(plan->step));
+    cs->step_since_us = sim_now_us(sim_of(cs));
+}
+
+/* A member of the core, neither the candidate of the plan nor who is replaced. */
+static bool is_other(const struct check_site *cs, const struct fsm_cluster *c, const struct fsm_plan *plan, uint8_t i)
+{
+    return i != plan->to && i != plan->from && c->servers[i].state == SERVER_MEMBER && is_up(cs, i);
+}
+
+/* True when a server of the core could replace a candidate that is outside. */
+static bool is_spared(const struct check_site *cs, const struct fsm_cluster *c, const struct fsm_plan *plan)
+{
+    for (uint8_t i = 0; i < c->servers_n; i++) {
+        if (is_other(cs, c, plan, i) && mysqld_has_all(cs->site->servers[i], cs->site->servers[plan->to])) return true;
+    }
+    return false;
+}
+
+/* A lossless cluster waits at ESTABLISH until a server can acknowledge. It does not wait for a candidate outside the
+ * core, which its acker may not reach, when two servers of the core could replace it. */
+static bool waits_for_acker(const struct check_site *cs, const struct fsm_cluster *c, const struct fsm_plan *plan)
+{
+    unsigned others_n = 0;
+    if (plan->step != STEP_ESTABLISH || c->durability != DURABILITY_LOSSLESS) return false;
+    for (uint8_t i = 0; i < c->servers_n; i++) {
+        others_n += is_other(cs, c, plan, i) && mysqld_can_follow(cs->site->servers[i], cs->site->servers[plan->to]);
+    }
+    return is_up(cs, plan->to) ? others_n < cs->site->acks_n : others_n <= cs->site->acks_n || !is_spared(cs, c, plan);
+}
+
+/* True for a candidate outside the core whose applier is blocked, when no server of the core has, or will have, what it
+ * received. */
+static bool waits_for_applier(const struct check_site *cs, const struct fsm_cluster *c, const struct fsm_plan *plan)
+{
+    return plan->step == STEP_APPLY && !is_up(cs, plan->to) && !is_spared(cs, c, plan);
+}
+
+/* An operator made another server acknowledge, too: OPEN refuses, and says what to do (A6). */
+static bool waits_for_stranger(const struct check_site *cs, const struct fsm_plan *plan)
+{
+    if (plan->step != STEP_ESTABLISH && plan->step != STEP_OPEN) return false;
+    sim_node to = mysqld_node(cs->site->servers[plan->to]);
+    for (uint8_t i = 0; i < cs->site->servers_n; i++)
+        if (!fsm_set_has(fsm_plan_ackers(plan), i) && mysqld_acknowledges(cs->site->servers[i], to)) return true;
+    return false;
+}
+
+static bool is_excused(const struct check_site *cs, const struct fsm_cluster *c, const struct fsm_plan *plan)
+{
+    return waits_for_acker(cs, c, plan) || waits_for_applier(cs, c, plan) || waits_for_stranger(cs, plan);
+}
+
+/* The time of a step is counted for each leader separately. */
+static bool is_young_leader(const struct check_site *cs)
+{
+    return sim_now_us(sim_of(cs)) - cs->check->lead_since_us < TRY_US;
+}
+
+static void check_plan(struct check_site *cs, const struct fsm_state *state, const struct fsm_cluster *c)
+{
+    const struct fsm_plan *plan = fsm_plan_find(state, c->plan);
+    int64_t healed_us = cs->check->healed_us, since_us = cs->step_since_us;
+    if (since_us < healed_us) since_us = healed_us;
+    if (!plan || sim_now_us(sim_of(cs)) - since_us < STEP_US || is_excused(cs, c, plan)) return;
+    if (is_young_leader(cs)) return;
+    struct word word;
+    (void)ask(cs, &word);
+    world_break(cs->site->world, WORLD_LIVENESS, "L3: plan %llu of %s is stuck at step %s: %s",
+                (unsigned long long)c->plan, cs->site->name, fsm_step_name(plan->step), word.why ? word.why : "");
+}
+
+/* --- L1: an open master ------------------------------------------------------------------------------------------- */
+
+/* Enough ackers of the reign run, in the incarnation in which they acknowledged (A4). */
+static bool is_proven_by_ackers(const struct check_site *cs, const struct fsm_cluster *c, const struct fsm_reign *r)
+{
+    unsigned there = 0, ackers = fsm_set_count(r->ackers);
+    if (r->k == 0 || (!r->lossless && (r->opened || r->epoch <= c->epoch))) return false;
+    if (r->opened && !fsm_fences_by_acks(c, r->master)) return false;
+    for (uint8_t i = 0; i < c->servers_n; i++) {
+        bool is_same = !r->lossless || r->started_s[i] == mysqld_started_s(cs->site->servers[i]);
+        there += fsm_set_has(r->ackers, i) && is_up(cs, i) && is_same;
+    }
+    return there + r->k > ackers;
+}
+
+/* A follower that can be read has lost the master: without one the loss cannot be confirmed. */
+static bool has_witness(const struct check_site *cs, const struct fsm_cluster *c)
+{
+    sim_node master = mysqld_node(cs->site->servers[c->master]);
+    for (uint8_t i = 0; i < c->servers_n; i++) {
+        bool is_receiving = false;
+        if (i == c->master || !is_up(cs, i)) continue;
+        if (mysqld_source(cs->site->servers[i], &is_receiving) == master) return true;
+    }
+    return false;
+}
+
+/* The master's process is gone, which its host says to all who ask; no acker has to prove a reign that was not proven
+ * lossless, where the cluster may lose writes that were acknowledged before. */
+static bool is_gone(const struct check_site *cs, const struct fsm_cluster *c, const struct fsm_reign *r)
+{
+    sim_node node = mysqld_node(cs->site->servers[r->master]);
+    bool may_lose = c->durability == DURABILITY_ASYNC || c->allow_unfenced;
+    if (r->master != c->master || r->lossless || !may_lose) return false;
+    if (sim_process(sim_of(cs), node) != SIM_DEAD || sim_host(sim_of(cs), node) != SIM_HOST_UP) return false;
+    return is_read(cs, r->master) && has_witness(cs, c);
+}
+
+/* The lease of the master counts, and the core can end it (F3). */
+static bool is_stoppable(const struct check_site *cs, const struct fsm_cluster *c)
+{
+    if (fsm_lease_phase(c) != LEASE_HELD && fsm_lease_phase(c) != LEASE_ENDED) return false;
+    for (uint8_t i = 0; i < c->servers_n; i++)
+        if (c->lease.ports[i] != 0 && is_up(cs, i)) return true;
+    return fsm_lease_confirmers(&c->lease) == 0;
+}
+
+/* A master outside the core, whose agent is dead. A host whose lease has run out refuses connections too. */
+static bool is_fenced_by_policy(const struct check_site *cs, const struct fsm_cluster *c, const struct fsm_reign *r)
+{
+    if (!is_stoppable(cs, c)) return fsm_fence_suffices(c, FENCE_F1_ACKS_REVOKED) && is_proven_by_ackers(cs, c, r);
+    return is_proven_by_ackers(cs, c, r) || (c->durability == DURABILITY_ASYNC && has_witness(cs, c));
+}
+
+/* They do, or its own master runs, or is gone. */
+static bool is_accounted_for(const struct check_site *cs, const struct fsm_cluster *c, const struct fsm_reign *r)
+{
+    if (c->fence.lease_ms != 0 && r->master == c->master) return is_up(cs, r->master) || is_fenced_by_policy(cs, c, r);
+    return (r->master == c->master && is_up(cs, r->master)) || is_proven_by_ackers(cs, c, r) || is_gone(cs, c, r);
+}
+
+static bool is_of_listed_master(const struct check_site *cs, const struct fsm_cluster *c, const struct gtid_domain *d)
+{
+    const struct mysqld_trx trx = {.domain = d->domain, .server = d->server, .seq = d->seq};
+    for (uint8_t r = 0; r < c->reigns_n; r++) {
+        struct mysqld *master = cs->site->servers[c->reigns[r].master];
+        if (c->reigns[r].loss_accepted) continue;
+        if (mysqld_file(master)->server_id == d->server || mysqld_holds(master, &trx)) return true;
+    }
+    return false;
+}
+
+/* MySQL's applier does not stop for an errant transaction, and hands it to the replicas below (A6). */
+static bool is_errant(const struct check_site *cs, const struct fsm_cluster *c, uint8_t server)
+{
+    static struct gtid_pos logged;
+    if (c->flavour == FLAVOUR_MARIADB) return false;
+    mysqld_binlog_pos(cs->site->servers[server], &logged);
+    for (unsigned i = 0; i < logged.n; i++) {
+        if (is_of_listed_master(cs, c, &logged.d[i])) continue;
+        if (mysqld_changes_no_row(cs->site->servers[server], &logged.d[i])) continue;
+        MARK(sim_replica_is_errant);
+        return true;
+    }
+    return false;
+}
+
+/* It can be promoted, or acknowledge for who is. */
+static bool is_fit(const struct check_site *cs, const struct fsm_cluster *c, uint8_t server)
+{
+    const struct mysqld *m = cs->site->servers[server];
+    bool is_member = c->servers[server].state == SERVER_MEMBER && server != c->master;
+    return is_member && is_up(cs, server) && !mysqld_is_open(m) && mysqld_applier_error(m) == 0 &&
+           mysqld_knows_received(m) && !is_errant(cs, c, server);
+}
+
+static bool is_acker(const struct fsm_cluster *c, uint8_t server)
+{
+    for (uint8_t r = 0; r < c->reigns_n; r++)
+        if (!c->reigns[r].loss_accepted && fsm_set_has(c->reigns[r].ackers, server)) return true;
+    return false;
+}
+
+/* An acker outside that runs may be read, and counts then with what it holds. */
+static bool may_tell(const struct check_site *cs, const struct fsm_cluster *c, uint8_t server)
+{
+    return is_up(cs, server) || (is_acker(c, server) && runs(cs, server));
+}
+
+/* No server that runs has what the master lacks: it would be the one to be promoted. */
+static bool master_has_all(const struct check_site *cs, const struct fsm_cluster *c)
+{
+    const struct mysqld *master = cs->site->servers[c->master];
+    for (uint8_t i = 0; i < c->servers_n; i++) {
+        bool counts = i != c->master && may_tell(cs, c, i);
+        if (counts && !mysqld_has_all(master, cs->site->servers[i])) return false;
+    }
+    return true;
+}
+
+/* The master runs, and a server can acknowledge for it when it continues. */
+static bool could_go_on(const struct check_site *cs, const struct fsm_cluster *c)
+{
+    if (c->master >= c->servers_n || !is_up(cs, c->master) || !master_has_all(cs, c)) return false;
+    unsigned ackers_n = 0;
+    for (uint8_t i = 0; i < c->servers_n; i++) {
+        const struct mysqld *m = cs->site->servers[i];
+        bool is_replica = i != c->master && c->servers[i].state == SERVER_MEMBER && is_up(cs, i) && !mysqld_is_open(m);
+        bool counts = is_replica && !fsm_set_has(fsm_given_up_ackers(c, NULL, 0), i);
+        if (counts && mysqld_can_follow(m, cs->site->servers[c->master])) ackers_n++;
+    }
+    return c->durability != DURABILITY_LOSSLESS || ackers_n >= cs->site->acks_n;
+}
+
+/* Only the master itself proves what was acknowledged in its reign: then everything that it has counts. */
+static bool is_sole_proof(const struct check_site *cs, const struct fsm_cluster *c, uint8_t server)
+{
+    const struct fsm_reign *r = fsm_reign_current(c);
+    return server == c->master && r && !is_proven_by_ackers(cs, c, r);
+}
+
+/* True when it has, or will have executed, everything that the running ackers hold: it can be promoted, or others can
+ * fetch it there. Transactions in a relay log whose applier has stopped are not available: an operator has to repair it
+ * (docs/limits.md). */
+static bool has_target(const struct check_site *cs, const struct fsm_cluster *c, uint8_t server)
+{
+    if (!is_up(cs, server) || c->servers[server].state != SERVER_MEMBER || is_errant(cs, c, server)) return false;
+    for (uint8_t i = 0; i < c->servers_n; i++) {
+        bool counts = (is_acker(c, i) || is_sole_proof(cs, c, i)) && runs(cs, i);
+        if (counts && !mysqld_has_all(cs->site->servers[server], cs->site->servers[i])) return false;
+    }
+    return true;
+}
+
+/* Enough of them can be promoted, and acknowledge, with what 'holder' has. */
+static bool could_go_on_from(const struct check_site *cs, const struct fsm_cluster *c, uint8_t holder)
+{
+    fsm_set unfenced = fsm_given_up_ackers(c, NULL, 0); /* They acknowledge for no other server. */
+    unsigned fit_n = 0, ackers_n = 0;
+    for (uint8_t i = 0; i < c->servers_n; i++) {
+        if (!is_fit(cs, c, i) || !mysqld_can_follow(cs->site->servers[i], cs->site->servers[holder])) continue;
+        fit_n++;
+        ackers_n += !fsm_set_has(unfenced, i);
+    }
+    unsigned k = cs->site->acks_n;
+    return (fit_n > k && ackers_n >= k) || (fit_n > 0 && c->durability != DURABILITY_LOSSLESS);
+}
+
+/* Read-only in the incarnation in which it was opened: an operator closed it, and will open it again ("closed"). An
+ * incarnation is the second of the start: a server whose clock was set back by as long as it had run, and that was
+ * restarted then, looks the same (docs/limits.md). Not after a plan that failed: that one may have closed it. */
+static bool looks_closed_by_hand(const struct check_site *cs, const struct fsm_cluster *c)
+{
+    const struct fsm_reign *r = fsm_reign_current(c);
+    if (!r || c->epoch_used > c->epoch || !runs(cs, c->master)) return false;
+    return r->started_s[c->master] == mysqld_started_s(cs->site->servers[c->master]);
+}
+
+/* A candidate outside the core was asked to open, and is heard: it may be open, so no other server is promoted (A8). */
+static bool may_be_open_outside(const struct check_site *cs, const struct fsm_cluster *c)
+{
+    for (uint8_t i = 0; i < c->reigns_n; i++) {
+        const struct fsm_reign *r = &c->reigns[i];
+        bool is_asked = r->opened && r->epoch > c->epoch && !r->loss_accepted && !is_up(cs, r->master);
+        if (is_asked && runs(cs, r->master) && is_heard(cs, r->master)) return true;
+    }
+    return false;
+}
+
+/* The leader is outside, and a manager of the core cannot send it its observations, while a majority, others outside
+ * among them, follows it: Raft keeps it, and it may lack the views that a verdict needs (docs/limits.md). */
+static bool is_led_half_deaf(const struct check_site *cs)
+{
+    const struct manager *leader = world_leader(cs->site->world);
+    return leader && check_is_cut_off(cs->site->world, leader->node);
+}
+
+/* The running servers have all acknowledged writes, and one of them can be promoted, or the master can continue. */
+static bool could_have_master(const struct check_site *cs, const struct fsm_cluster *c)
+{
+    if (looks_closed_by_hand(cs, c) || may_be_open_outside(cs, c) || is_veiled(cs, c)) return false;
+    if (is_led_half_deaf(cs)) return false;
+    for (uint8_t i = 0; i < c->reigns_n; i++)
+        if (!c->reigns[i].loss_accepted && !is_accounted_for(cs, c, &c->reigns[i])) return false;
+    for (uint8_t i = 0; i < c->servers_n; i++)
+        if (has_target(cs, c, i) && could_go_on_from(cs, c, i)) return true;
+    return could_go_on(cs, c);
+}
+
+static void check_master_opens(struct check_site *cs, const struct fsm_state *state, const struct fsm_cluster *c)
+{
+    const struct fsm_plan *plan = fsm_plan_find(state, c->plan);
+    bool waits = plan && is_excused(cs, c, plan);
+    bool is_amiss = c->epoch != 0 && !has_open_master(cs, c) && !waits && (plan || could_have_master(cs, c));
+    if (!lasts(cs, &cs->no_master_since_us, is_amiss, MASTER_US) || (plan && is_young_leader(cs))) return;
+    struct word word;
+    if (ask(cs, &word))
+        world_break(cs->site->world, WORLD_LIVENESS, "L1: %s has no open master, and could have one: %s (%s: %s)",
+                    cs->site->name, word.why, report_state_name(word.state), word.text);
+}
+
+/* k ackers of the reign, or replicas that can take their places, run in the core and follow. */
+static bool has_acker(const struct check_site *cs, const struct fsm_cluster *c)
+{
+    const struct fsm_reign *r = fsm_reign_current(c);
+    sim_node master = mysqld_node(cs->site->servers[c->master]);
+    unsigned n = 0;
+    for (uint8_t i = 0; r && i < c->servers_n; i++) {
+        bool can_join = c->reigns_n == 1 && is_fit(cs, c, i) &&
+                        mysqld_can_follow(cs->site->servers[i], cs->site->servers[c->master]);
+        bool is_member = (fsm_set_has(r->ackers, i) || can_join) && c->servers[i].state == SERVER_MEMBER;
+        if (is_member && is_up(cs, i) && mysqld_follows(cs->site->servers[i], master) && ++n >= r->k) return true;
+    }
+    return false;
+}
+
+/* A prefer-lossless master takes writes whatever becomes of its ackers; a lossless one as long as k of them
+ * follow. */
+static void check_flow(struct check_site *cs, const struct fsm_state *state, const struct fsm_cluster *c)
+{
+    const struct fsm_plan *plan = fsm_plan_find(state, c->plan);
+    bool is_led = c->epoch != 0 && has_open_master(cs, c) && is_up(cs, c->master) && !is_led_half_deaf(cs);
+    bool is_stalled = is_led && mysqld_waiting_n(cs->site->servers[c->master]) > 0 &&
+                      sim_now_us(sim_of(cs)) - cs->last_ok_us > FLOWS_US;
+    bool is_replaced = plan && plan->kind == PLAN_FAILOVER;
+    bool can_flow = c->durability != DURABILITY_LOSSLESS || has_acker(cs, c);
+    bool is_amiss = is_stalled && can_flow && !is_replaced && !mysqld_is_full(cs->site->servers[c->master]);
+    if (!lasts(cs, &cs->stalled_since_us, is_amiss, FLOW_US) || is_young_leader(cs)) return;
+    struct word word;
+    if (ask(cs, &word))
+        world_break(cs->site->world, WORLD_LIVENESS, "L1: commits of %s wait, and need not: %s (%s: %s)",
+                    cs->site->name, word.why, report_state_name(word.state), word.text);
+}
+
+/* A master whose storage hangs cannot be closed, so its clients stay until their own timeout, up to 10 s. */
+static bool awaits_clients(const struct check_site *cs)
+{
+    for (unsigned i = 0; i < cs->site->clients_n; i++) {
+        if (!client_waits_elsewhere(cs->site->clients[i], cs->master)) return false;
+    }
+    return cs->master < cs->site->servers_n && mysqld_can_acknowledge(cs->site->servers[cs->master]);
+}
+
+void check_writes_flow(struct check *check, const struct site *site)
+{
+    const struct check_site *cs = &check->sites[site->index];
+    struct word word;
+    if (!check->world->options.checks_live || sim_now_us(sim_of(cs)) - cs->last_ok_us <= FLOWS_US) return;
+    if (awaits_clients(cs)) return;
+    world_break(check->world, WORLD_LIVENESS, "L1: %s takes no writes, and could: %s", site->name,
+                ask(cs, &word) ? word.why : "no manager watches it");
+}
+
+/* --- L2: every server is in its place, or reported
+ * -------------------------------------------------------------------- */
+
+/* The reason of a quarantine says what to do. */
+static bool says_what_to_do(const char *reason)
+{
+    static const char *const words[] = {"rebuild", "rejoin", "bring", "check", "stop", "give", "enrol"};
+    for (size_t i = 0; i < ARRAY_LEN(words); i++)
+        if (strstr(reason, words[i])) return true;
+    return false;
+}
+
+/* A stopped receiver is left alone for a reason that is reported, with what to do; or it is about to be started. NULL:
+ * the first, or the leader cannot read that server, which is reported as well. */
+static const char *find_promise(const struct check_site *cs, uint8_t server)
+{
+    static const char *const reasons[] = {"START SLAVE", "rebuild", "regent failover", "CHANGE MASTER", "Regent tries",
+                                          "check the network", "START REPLICA", "CHANGE REPLICATION SOURCE"};
+    char buffer[FSM_TEXT_SIZE * 4];
+    struct text text = TEXT_ON(buffer);
+    struct word word;
+    if (!ask(cs, &word) || !report_facts(word.report.view, server)) return NULL;
+    (void)report_server_health(&word.report, server, &text);
+    bool is_promised = strstr(buffer, "Regent makes it follow") != NULL;
+    /* A master outside may never be read for long enough. */
+    if (is_promised) return is_up(cs, word.cluster->master) ? "is stopped, though status says that it is made to "
+                                                              "follow" : NULL;
+    for (size_t i = 0; i < ARRAY_LEN(reasons); i++)
+        if (strstr(buffer, reasons[i])) return NULL;
+    return "does not replicate from the master, is not quarantined, and nothing says what to do";
+}
+
+static bool is_below_backup(const struct check_site *cs, const struct fsm_cluster *c, uint8_t server)
+{
+    bool is_receiving = false;
+    if (!c->replicas_from_backup || c->backup >= c->servers_n) return false;
+    return mysqld_source(cs->site->servers[server], &is_receiving) == mysqld_node(cs->site->servers[c->backup]) &&
+           is_receiving;
+}
+
+/* How a server that runs is out of its place; NULL: it is not. A receiver that tries is the network's. */
+static const char *find_astray(const struct check_site *cs, const struct fsm_cluster *c, uint8_t server)
+{
+    const struct mysqld *m = cs->site->servers[server];
+    bool is_receiving = false;
+    if (server == c->master) return NULL; /* L1 */
+    /* A server whose waiting clients have taken all connections cannot be closed (docs/limits.md). */
+    if (mysqld_is_open(m)) return mysqld_is_full(m) ? NULL : "is writable, and not the master";
+    if (c->servers[server].state != SERVER_MEMBER) return NULL;
+    bool is_set = mysqld_source(m, &is_receiving) == mysqld_node(cs->site->servers[c->master]);
+    if (is_below_backup(cs, c, server) && runs(cs, c->backup)) return NULL;
+    return is_set && is_receiving ? NULL : find_promise(cs, server);
+}
+
+static void check_place(struct check_site *cs, const struct fsm_cluster *c, uint8_t server)
+{
+    const struct fsm_server *s = &c->servers[server];
+    const char *how = has_open_master(cs, c) && c->plan == 0 && is_up(cs, server) ? find_astray(cs, c, server) : NULL;
+    bool is_told = errant_is_quarantined(s) || says_what_to_do(s->reason) || s->job.kind == JOB_REBUILD;
+    /* The last acker waits for a successor, and a donor for its receiver. */
+    bool is_due = fsm_job_runs(&s->job) && s->job.kind != JOB_DONATE && !fsm_is_last_acker(c, server) &&
+                  has_open_master(cs, c) && cs->site->world->is_all_healed;
+    if (lasts(cs, &cs->job_since_us[server], is_due && cs->job_token[server] == s->job.token, PLACE_US))
+        world_break(cs->site->world, WORLD_LIVENESS, "L2: the %s of %s stays at step %s",
+                    fsm_job_kind_name(s->job.kind), name_of(cs, server), fsm_job_step_name(s->job.step));
+    cs->job_token[server] = s->job.token;
+    if (s->state == SERVER_QUARANTINED && !is_told)
+        world_break(cs->site->world, WORLD_LIVENESS, "L2: %s is quarantined, and not told what to do: %s",
+                    name_of(cs, server), s->reason);
+    if (lasts(cs, &cs->astray_since_us[server], how != NULL, PLACE_US))
+        world_break(cs->site->world, WORLD_LIVENESS, "L2: %s %s", name_of(cs, server), how);
+}
+
+/* --- L2: problems are reported ------------------------------------------------------------------------------------ */
+
+static void check_server_told(struct check_site *cs, const struct word *word, uint8_t server)
+{
+    const struct fsm_cluster *c = word->cluster;
+    const struct mysqld *m = cs->site->servers[server];
+    char buffer[FSM_TEXT_SIZE * 4];
+    struct text text = TEXT_ON(buffer);
+    bool is_ok = text_equal(report_server_health(&word->report, server, &text), "ok");
+    bool is_led = has_open_master(cs, c);
+    bool follows = is_led && (mysqld_follows(m, mysqld_node(cs->site->servers[c->master])) ||
+                              is_below_backup(cs, c, server));
+    /* A server that is outside, or follows a master outside, may lose it and find it again between two probes. */
+    bool is_fleeting = !is_led || !is_up(cs, c->master) || !is_up(cs, server);
+    bool is_in_place = runs(cs, server) && (server == c->master ? mysqld_is_open(m) : follows || is_fleeting);
+    if (!is_ok && buffer[0] == '\0')
+        world_break(cs->site->world, WORLD_LIVENESS, "L2: nothing says what is wrong with %s", name_of(cs, server));
+    /* That advice depends on the servers' facts, so status has it, and the stored reason has not. */
+    if (errant_is_quarantined(&c->servers[server]) && !is_fleeting && !says_what_to_do(buffer))
+        world_break(cs->site->world, WORLD_LIVENESS, "L2: nothing says what to do with %s: %s", name_of(cs, server),
+                    buffer);
+    if (is_ok && !is_in_place)
+        world_break(cs->site->world, WORLD_LIVENESS, "L2: %s is not in its place, and is shown as ok",
+                    name_of(cs, server));
+}
+
+static void check_cluster_told(struct check_site *cs, const struct word *word)
+{
+    const struct fsm_cluster *c = word->cluster;
+    bool is_open = has_open_master(cs, c);
+    bool takes_writes = is_open && mysqld_can_acknowledge(cs->site->servers[c->master]);
+    /* It answers, and all its connections are taken, or one outside answers too few managers: it is not known whether
+     * it takes writes. And without writes no commit waits, so the loss of an acker does not show. */
+    bool is_idle = is_open && mysqld_waiting_n(cs->site->servers[c->master]) == 0;
+    bool is_unread = c->master < c->servers_n && !is_up(cs, c->master); /* Or now and then, behind links that lose. */
+    bool is_unknown = is_idle || word->report.diagnosis->row == DIAGNOSIS_ALARM || is_unread;
+    bool is_told = word->text[0] != '\0' && word->state != REPORT_OK &&
+                   (word->state != REPORT_DEGRADED || is_unknown);
+    if (!takes_writes && !is_told)
+        world_break(cs->site->world, WORLD_LIVENESS, "L2: %s cannot be written to, and is shown as %s: %s",
+                    cs->site->name, report_state_name(word->state), word->text);
+}
+
+/* --- the whole ---------------------------------------------------------------------------------------------------- */
+
+void check_live_look(struct check_site *cs)
+{
+    const struct fsm_state *state = manager_state(world_leader(cs->site->world));
+    const struct fsm_cluster *c = fsm_cluster_find(state, cs->site->name);
+    if (!c) return;
+    if (c->epoch != cs->live_epoch) memset(cs->astray_since_us, 0, sizeof cs->astray_since_us);
+    cs->live_epoch = c->epoch;
+    check_kept_demoted(cs, c);
+    if (!cs->site->world->options.checks_live) return;
+    check_plan(cs, state, c);
+    check_master_opens(cs, state, c);
+    check_flow(cs, state, c);
+    for (uint8_t i = 0; i < c->servers_n && c->master < c->servers_n; i++) check_place(cs, c, i);
+}
+
+void check_live_end(struct check_site *cs)
+{
+    struct word word;
+    bool is_watched = ask(cs, &word);
+    if (!is_watched && cs->cluster != FSM_CLUSTERS_MAX)
+        world_break(cs->site->world, WORLD_LIVENESS, "L1: no manager watches cluster %s", cs->site->name);
+    if (!is_watched) return;
+    SIM_TRACE(sim_of(cs), SIM_WORLD, "%s is %s: %s (%s)", cs->site->name, report_state_name(word.state), word.text,
+              word.why);
+    check_cluster_told(cs, &word);
+    for (uint8_t i = 0; i < cs->site->servers_n; i++) check_server_told(cs, &word, i);
+}
