@@ -11,10 +11,10 @@
 #include <unistd.h>
 
 #include "agent/agent_private.h"
-#include "lib/address.h"
 #include "lib/base/text.h"
 #include "lib/file.h"
 #include "lib/log.h"
+#include "lib/net/address.h"
 #include "lib/notify.h"
 
 enum { PATIENCE_MS = 1000 };

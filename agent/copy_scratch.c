@@ -10,9 +10,9 @@
 #include <unistd.h>
 
 #include "agent/copy.h"
-#include "lib/address.h"
 #include "lib/base/text.h"
 #include "lib/clock.h"
+#include "lib/net/address.h"
 
 enum { POLL_US = 20000, START_MS = 300000, SQL_SIZE = 2048 };
 

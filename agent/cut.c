@@ -9,7 +9,7 @@
 #include <sys/stat.h>
 
 #include "lib/base/bytes.h"
-#include "mysql/tail.h"
+#include "mysql/binlog/tail.h"
 
 enum { SQL_SIZE = 2 * TAIL_BYTES_MAX + 512 };
 

@@ -10,11 +10,11 @@
 #include <unistd.h>
 
 #include "agent/agent_private.h"
-#include "lib/address.h"
 #include "lib/base/text.h"
 #include "lib/clock.h"
 #include "lib/file.h"
 #include "lib/log.h"
+#include "lib/net/address.h"
 
 enum { RETRY_MS = 1000, LEAVE_MS = 2000, NUMBER_SIZE = 32 };
 

@@ -9,8 +9,8 @@
 
 #include "agent/tree.h"
 #include "fsm/state.h"
-#include "lib/address.h"
 #include "lib/clock.h"
+#include "lib/net/address.h"
 
 static struct mono deadline_of(const struct line *line)
 {

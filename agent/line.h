@@ -2,7 +2,7 @@
 #ifndef REGENT_AGENT_LINE_H
 #define REGENT_AGENT_LINE_H
 
-#include "lib/frame.h"
+#include "lib/net/frame.h"
 #include "proto/client/wire.h"
 
 struct line {

@@ -12,9 +12,9 @@
 #include <unistd.h>
 
 #include "fsm/state.h"
-#include "lib/address.h"
 #include "lib/base/text.h"
 #include "lib/clock.h"
+#include "lib/net/address.h"
 
 enum { NAMES_MAX = 64, NUMBERS_MAX = 4, NUMBER_SIZE = 80, KEPT_MS = 60000, PAUSE_MS = 2000 };
 

@@ -5,7 +5,7 @@
 #include <string.h>
 
 #include "lib/base/text.h"
-#include "mysql/zoned.h"
+#include "mysql/binlog/zoned.h"
 
 enum { SQL_SIZE = 2048, NAMES_SIZE = 100, GROWTH_CHARS = 64 };
 

@@ -10,9 +10,9 @@
 
 #include "agent/agent_private.h"
 #include "agent/nft.h"
-#include "lib/address.h"
 #include "lib/base/text.h"
 #include "lib/log.h"
+#include "lib/net/address.h"
 
 enum {
     LIFETIME_MS = 2000, /* Short: a master that wakes up may be needed as a source. */

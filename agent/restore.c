@@ -3,7 +3,7 @@
 
 #include <errno.h>
 
-#include "mysql/history.h"
+#include "mysql/conn/history.h"
 
 #define LEFT "; the server was left as it is. For a fresh copy: regent server rebuild %s %s"
 

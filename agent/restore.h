@@ -1,4 +1,4 @@
-/* Can the server catch up from the order's backup? The master is asked: mysql/history.h. */
+/* Can the server catch up from the order's backup? The master is asked: mysql/conn/history.h. */
 #ifndef REGENT_AGENT_RESTORE_H
 #define REGENT_AGENT_RESTORE_H
 

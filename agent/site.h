@@ -5,7 +5,7 @@
 
 #include "agent/tree.h"
 #include "config/agent.h"
-#include "mysql/local.h"
+#include "mysql/conn/local.h"
 #include "plan/host.h"
 
 /* In place of the data directory, while that must not be started. */

@@ -6,7 +6,7 @@
 #define REGENT_AGENT_TASK_H
 
 #include "agent/site.h"
-#include "lib/tls.h"
+#include "lib/tls/tls.h"
 
 /* In memory that the agent shares with that process. */
 struct task_result {

@@ -8,9 +8,9 @@
 #include "agent/layout.h"
 #include "agent/restore.h"
 #include "agent/role.h"
-#include "lib/address.h"
 #include "lib/base/text.h"
 #include "lib/clock.h"
+#include "lib/net/address.h"
 
 enum { DIAL_MS = 3000, DIALING_MS = 10000, REDIAL_US = 50000 };
 

@@ -7,9 +7,9 @@
 #include "agent/mysqld.h"
 #include "agent/role.h"
 #include "agent/task.h"
-#include "lib/address.h"
 #include "lib/base/text.h"
 #include "lib/clock.h"
+#include "lib/net/address.h"
 #include "mysql/cascades.h"
 
 enum { CONNECT_MS = 20000, POLL_US = 20000, SQL_SIZE = 2048 };

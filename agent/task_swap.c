@@ -15,9 +15,9 @@
 #include "agent/restore.h"
 #include "agent/role.h"
 #include "agent/task.h"
-#include "lib/address.h"
 #include "lib/base/text.h"
 #include "lib/file.h"
+#include "lib/net/address.h"
 
 enum { EVENTS_MAX = 100000 };
 

@@ -4,8 +4,8 @@
 #include "config/config.h"
 #include "config/types.h"
 #include "fsm/channel.h"
-#include "lib/schema.h"
-#include "lib/yaml.h"
+#include "lib/yaml/schema.h"
+#include "lib/yaml/yaml.h"
 
 struct channel_file {
     uint32_t timeout_ms;

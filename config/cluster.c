@@ -9,8 +9,8 @@
 #include "fsm/filters.h"
 #include "fsm/verify.h"
 #include "lib/base/text.h"
-#include "lib/schema.h"
-#include "lib/yaml.h"
+#include "lib/yaml/schema.h"
+#include "lib/yaml/yaml.h"
 
 #define NAME_OF(id, text) #text,
 static const char *const flavours[] = {FSM_FLAVOURS(NAME_OF)};

@@ -3,7 +3,7 @@
 #define REGENT_CONFIG_CLUSTER_NDB_H
 
 #include "fsm/command.h"
-#include "lib/schema.h"
+#include "lib/yaml/schema.h"
 
 /* True when the file says "flavour: ndb". */
 bool config_is_ndb(const struct yaml_file *file);

@@ -6,9 +6,9 @@
 
 #include "config/types.h"
 #include "lib/base/text.h"
-#include "lib/schema.h"
 #include "lib/suggest.h"
-#include "lib/yaml.h"
+#include "lib/yaml/schema.h"
+#include "lib/yaml/yaml.h"
 
 static const struct schema_type type_heartbeat = {.kind = SCHEMA_DURATION, .min_ms = 10, .max_ms = 10000};
 static const struct schema_type type_election = {.kind = SCHEMA_DURATION, .min_ms = 50, .max_ms = 60000};

@@ -7,8 +7,8 @@
 
 #include "fsm/command.h"
 #include "lib/base/err.h"
-#include "lib/tls.h"
-#include "lib/tls_public.h"
+#include "lib/tls/tls.h"
+#include "lib/tls/tls_public.h"
 
 enum { CONFIG_GROUP_MAX = 7, CONFIG_HOOKS_MAX = 16, CONFIG_RUN_SIZE = 512, CONFIG_RUN_WORDS_MAX = 32 };
 

@@ -7,8 +7,8 @@
 #include <strings.h>
 
 #include "config/config.h"
-#include "lib/address.h"
 #include "lib/base/text.h"
+#include "lib/net/address.h"
 
 #define LETTERS_DIGITS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789"
 

@@ -6,8 +6,8 @@
 #include <stdbool.h>
 
 #include "lib/base/err.h"
-#include "lib/schema.h"
-#include "lib/yaml.h"
+#include "lib/yaml/schema.h"
+#include "lib/yaml/yaml.h"
 
 extern const struct schema_type config_type_name;
 extern const struct schema_type config_type_address;

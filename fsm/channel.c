@@ -3,7 +3,7 @@
 
 #include <string.h>
 
-#include "fsm/kind_parts.h"
+#include "fsm/kinds/kind_parts.h"
 
 bool fsm_channel_name_is_valid(const char *name)
 {

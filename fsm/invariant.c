@@ -3,7 +3,7 @@
 
 #include "fsm/apply.h"
 #include "fsm/job.h"
-#include "fsm/kind_parts.h"
+#include "fsm/kinds/kind_parts.h"
 #include "fsm/salvage.h"
 #include "fsm/version.h"
 #include "lib/base/mark.h"

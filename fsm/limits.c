@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "fsm/internal.h"
-#include "fsm/kind_parts.h"
+#include "fsm/kinds/kind_parts.h"
 
 enum {
     /* A failover writes 8. The rest is for the return of the old master, repairs of replicas, alarms and hooks. */

@@ -3,7 +3,7 @@
  * This check makes a failover safe, or refuses it. A3, A4, A8, F1, F2: docs/design.md. */
 #include "lib/base/mutant.h"
 #include "fsm/fencing.h"
-#include "fsm/kind_parts.h"
+#include "fsm/kinds/kind_parts.h"
 
 static fsm_set found_set(const struct fsm_cmd_plan_step *c)
 {

@@ -2,7 +2,7 @@
 #include <string.h>
 
 #include "fsm/channel.h"
-#include "fsm/kind_parts.h"
+#include "fsm/kinds/kind_parts.h"
 
 void fsm_ring_set(struct fsm_apply *a, struct fsm_cluster *cluster, enum fsm_absence absence, const char *evidence)
 {

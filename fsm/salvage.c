@@ -3,7 +3,7 @@
 
 #include <string.h>
 
-#include "fsm/kind_parts.h"
+#include "fsm/kinds/kind_parts.h"
 
 bool fsm_server_has_overrun(const struct fsm_server *server)
 {

@@ -6,7 +6,7 @@
 
 #include "fsm/channel.h"
 #include "fsm/invariant.h"
-#include "fsm/kind_parts.h"
+#include "fsm/kinds/kind_parts.h"
 #include "fsm/salvage.h"
 #include "fsm/version.h"
 

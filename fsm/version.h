@@ -26,12 +26,12 @@ enum {
     FSM_VERSION_LONG_TEXTS = 2, /* Positions that are too long for their field (fsm/positions.h). */
     FSM_VERSION_DOUBTS = 3,     /* fsm/doubt.h */
     FSM_VERSION_STOPPED = 3,    /* fsm/stopped.c */
-    FSM_VERSION_SPARE_ACKER = 3, /* The old master replaces the next acker (fsm/kind_switchover.c). */
+    FSM_VERSION_SPARE_ACKER = 3, /* The old master replaces the next acker (fsm/kinds/kind_switchover.c). */
     FSM_VERSION_FILTERS = 3,    /* fsm/filters.h */
     FSM_VERSION_BUDGET = 3,     /* fsm_cluster.failover_budget_ms */
     FSM_VERSION_FIRST_ROW = 3,  /* fsm_difference.first */
     FSM_VERSION_SAME_FILE = 3,  /* A declaration without news keeps its version (fsm/apply_cluster.c). */
-    FSM_VERSION_NEUTRALISE = 3, /* fsm/kind_neutralise.c */
+    FSM_VERSION_NEUTRALISE = 3, /* fsm/kinds/kind_neutralise.c */
     FSM_VERSION_HOLD = 3,       /* The step HOLD of a switchover. */
 };
 

@@ -9,7 +9,7 @@
 #include "lib/base/text.h"
 #include "manager/credentials.h"
 #include "mysql/accounts.h"
-#include "mysql/db.h"
+#include "mysql/conn/db.h"
 #include "mysql/probe.h"
 
 enum {

@@ -4,7 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "lib/stream.h"
+#include "lib/net/stream.h"
 #include "plan/evidence.h"
 #include "plan/jobs.h"
 #include "plan/reject.h"

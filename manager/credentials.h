@@ -6,7 +6,7 @@
 #ifndef REGENT_MANAGER_CREDENTIALS_H
 #define REGENT_MANAGER_CREDENTIALS_H
 
-#include "mysql/db.h"
+#include "mysql/conn/db.h"
 #include "proto/client.h"
 
 /* Keeps the pointer. Without this call there are no copies. */

@@ -3,7 +3,7 @@
 
 enum {
     OWN_FILES = 256,   /* For the log, peers, clients, hooks and option files. */
-    SESSION_FILES = 2, /* The socket and its duplicate (mysql/db_impl.h). */
+    SESSION_FILES = 2, /* The socket and its duplicate (mysql/conn/db_impl.h). */
     PROBED_FILES = SESSION_FILES + 1, /* With the connection of the server's agent. */
     SERVER_FILES = PROBED_FILES + 1,  /* With its share of the control sessions. */
     URGENT_SESSIONS = 64,

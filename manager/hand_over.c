@@ -7,7 +7,7 @@
 #include "lib/base/mark.h"
 #include "lib/clock.h"
 #include "lib/log.h"
-#include "lib/round_trip.h"
+#include "lib/net/round_trip.h"
 #include "plan/hand_over.h"
 #include "plan/nearest.h"
 

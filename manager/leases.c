@@ -3,7 +3,7 @@
 
 #include <stdlib.h>
 
-#include "lib/stream.h"
+#include "lib/net/stream.h"
 #include "plan/lease.h"
 #include "proto/agent.h"
 

@@ -9,7 +9,7 @@
 #include <uv.h>
 
 #include "lib/clock.h"
-#include "lib/stream.h"
+#include "lib/net/stream.h"
 #include "manager/verify/frames.h"
 
 enum { RELAYS_MAX = 32, READERS_MAX = 8 * FSM_SERVERS_MAX, FIRST_MS = 3000 };

@@ -7,7 +7,7 @@
 #ifndef REGENT_MANAGER_RELAYS_H
 #define REGENT_MANAGER_RELAYS_H
 
-#include "lib/conn.h"
+#include "lib/net/conn.h"
 #include "manager/agents.h"
 
 struct relays;

@@ -13,7 +13,7 @@
 #include "lib/log.h"
 #include "manager/credentials.h"
 #include "manager/file_budget.h"
-#include "mysql/db.h"
+#include "mysql/conn/db.h"
 #include "mysql/flavour.h"
 
 enum {

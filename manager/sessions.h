@@ -1,6 +1,7 @@
 /* Sessions with database servers: fills ports.servers from the declared addresses and the managers' option files.
  *
- * Happy path: the first request of a kind opens a connection (mysql/db.h) with the account of its kind; it stays open.
+ * Happy path: the first request of a kind opens a connection (mysql/conn/db.h) with the account of its kind; it stays
+ * open.
  * Failure modes:
  * - The option file cannot be read: -ENOENT, logged; retried at the next request.
  * - The server refuses the login: the file is read again, at most every 2 s, since an operator may have changed the

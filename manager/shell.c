@@ -12,7 +12,7 @@
 #include "lib/log.h"
 #include "manager/credentials.h"
 #include "manager/round.h"
-#include "mysql/db.h"
+#include "mysql/conn/db.h"
 
 enum { STOP_MS = 5000 };
 

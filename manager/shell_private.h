@@ -6,7 +6,7 @@
 
 #include "lib/base/text.h"
 #include "lib/clock.h"
-#include "lib/listen.h"
+#include "lib/net/listen.h"
 #include "manager/accounts.h"
 #include "manager/agents.h"
 #include "manager/alarms/alarms.h"

@@ -8,7 +8,7 @@
 #include "fsm/kind.h"
 #include "lib/log.h"
 #include "manager/credentials.h"
-#include "mysql/db.h"
+#include "mysql/conn/db.h"
 #include "mysql/flavour.h"
 #include "mysql/writers.h"
 #include "plan/privileged.h"

@@ -9,8 +9,8 @@
  * and disconnects. The master then answers exactly the commits that the acker has. The request may arrive late: what
  * the acker received stays received.
  *
- * The request is not SQL. It travels like a statement (mysql/verb.h, mysql/db.h), and mysql/db_acknowledge.c performs
- * it; a server would refuse its text. */
+ * The request is not SQL. It travels like a statement (mysql/verb.h, mysql/conn/db.h), and mysql/conn/db_acknowledge.c
+ * performs it; a server would refuse its text. */
 #ifndef REGENT_MYSQL_ACKNOWLEDGE_H
 #define REGENT_MYSQL_ACKNOWLEDGE_H
 

@@ -1,5 +1,5 @@
-/* The agents' protocol, over frames of lib/frame.h. An agent numbers its reports. An order carries the number of the
- * last report that the leader had read, so the agent can tell how old it is. */
+/* The agents' protocol, over frames of lib/net/frame.h. An agent numbers its reports. An order carries the number of
+ * the last report that the leader had read, so the agent can tell how old it is. */
 #ifndef REGENT_PROTO_AGENT_H
 #define REGENT_PROTO_AGENT_H
 

@@ -6,7 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "lib/frame.h"
+#include "lib/net/frame.h"
 #include "proto/channel.h"
 #include "proto/client.pb-c.h"
 #include "proto/fencing.h"

@@ -1,4 +1,4 @@
-/* The client protocol's messages as structs; bytes in proto/client.c, over frames of lib/frame.h. */
+/* The client protocol's messages as structs; bytes in proto/client.c, over frames of lib/net/frame.h. */
 #ifndef REGENT_PROTO_CLIENT_H
 #define REGENT_PROTO_CLIENT_H
 

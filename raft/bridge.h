@@ -13,7 +13,7 @@
 #include <stdint.h>
 #include <uv.h>
 
-#include "lib/conn.h"
+#include "lib/net/conn.h"
 #include "raft/wire.h"
 
 struct bridge;

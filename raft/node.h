@@ -119,7 +119,7 @@ int raft_node_move(const struct raft_node_config *config, struct err *e) MUST_CH
 struct raft_node *raft_node_start(struct uv_loop_s *loop, const struct raft_node_config *config,
                                   const struct raft_node_hooks *hooks, struct err *e);
 
-/* Takes over an accepted connection that is ready and speaks FRAME_RAFT (lib/conn.h). From now on the connection
+/* Takes over an accepted connection that is ready and speaks FRAME_RAFT (lib/net/conn.h). From now on the connection
  * belongs to the node, even after a failure. */
 void raft_node_accept(struct raft_node *node, struct conn *conn);
 
@@ -184,7 +184,7 @@ struct raft_node_peer {
     char address[128];    /* With which it was added. */
     uint64_t match_index; /* Leader: the last entry that it certainly has. Else 0. */
     int64_t contact_ms;   /* Since the last message of it came; 0: this node; -1: none came yet. */
-    int64_t round_trip_ms; /* From this node to it (lib/round_trip.h); -1: not known. */
+    int64_t round_trip_ms; /* From this node to it (lib/net/round_trip.h); -1: not known. */
 };
 
 /* Fills 'out' (RAFT_NODE_MEMBERS_MAX entries) with the whole configuration. Returns how many. '*settled' is true when

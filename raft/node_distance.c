@@ -5,7 +5,7 @@
  * for an election: three round trips in each direction, before the first vote.
  * Failure modes: a member without a connection keeps its last round trip, since an election comes just then. */
 #include "lib/log.h"
-#include "lib/round_trip.h"
+#include "lib/net/round_trip.h"
 #include "raft/internal.h"
 
 enum {

@@ -1,9 +1,9 @@
 /* The accepting side of the stream seam, the handshake's format, and closing.
  *
  * Happy path: transport_accept() collects the handshake, checks it, answers one byte, puts a bridge between connection
- * and libraft, and calls libraft's accept callback. Failure modes: end of stream, deadline (lib/conn.h), oversized or
- * wrong handshake, an id that is not the certificate's, too many at once, transport closing: the connection ends, with
- * one line in the log, rate limited. */
+ * and libraft, and calls libraft's accept callback. Failure modes: end of stream, deadline (lib/net/conn.h), oversized
+ * or wrong handshake, an id that is not the certificate's, too many at once, transport closing: the connection ends,
+ * with one line in the log, rate limited. */
 #include "raft/transport.h"
 
 #include <inttypes.h>

@@ -1,7 +1,7 @@
 /* The stream seam of raft/: libraft gets streams from us, so that one listener serves Raft, managers and clients, and
- * TLS is ours (lib/conn.h, raft/bridge.h).
+ * TLS is ours (lib/net/conn.h, raft/bridge.h).
  *
- * When the connection is ready (lib/conn.h) the connecting side sends, little endian:
+ * When the connection is ready (lib/net/conn.h) the connecting side sends, little endian:
  *   u64 its id | u64 the id it wants to reach | u64 group id | u16 address length (1..127) | its address The accepting
  *   side answers one byte, TRANSPORT_WELCOME or, before it closes, TRANSPORT_REMOVED; or it just closes, when the
  *   wanted id or the group id is not its own, or when the id is not that of the caller's certificate. The connecting
@@ -16,7 +16,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "lib/conn.h"
+#include "lib/net/conn.h"
 #include "raft/bridge.h"
 #include "raft/compat.h"
 

@@ -1,10 +1,10 @@
 /* The connecting side of the stream seam.
  *
- * Happy path: dial (lib/conn.h: look-up, connect, TLS), check the identity of the other side, write the handshake, wait
- * for the welcome, put a bridge between connection and libraft, give libraft its end. Failure modes: each step failing,
- * the deadline over all of them, and the transport closing: libraft's callback runs once with RAFT_NOCONNECTION
- * (RAFT_CANCELED when closing), and it tries again later by itself. libraft is never called back from inside
- * transport_connect().
+ * Happy path: dial (lib/net/conn.h: look-up, connect, TLS), check the identity of the other side, write the handshake,
+ * wait for the welcome, put a bridge between connection and libraft, give libraft its end. Failure modes: each step
+ * failing, the deadline over all of them, and the transport closing: libraft's callback runs once with
+ * RAFT_NOCONNECTION (RAFT_CANCELED when closing), and it tries again later by itself. libraft is never called back from
+ * inside transport_connect().
  *
  * libraft waits the same time after each failure. So that members that lost the same peer do not retry at the same
  * moment, a dial to a peer that failed last time begins after a random wait. */

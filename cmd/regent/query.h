@@ -3,7 +3,7 @@
 #define REGENT_CMD_QUERY_H
 
 #include "fsm/state.h"
-#include "mysql/db.h"
+#include "mysql/conn/db.h"
 
 struct query {
     enum fsm_flavour flavour;

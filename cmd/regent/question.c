@@ -5,7 +5,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "cmd/regent/render.h"
+#include "cmd/regent/render/render.h"
 
 /* A script that is started at a terminal has that terminal too, but there its shell leads the process group. */
 static bool is_typed_at_prompt(void)

@@ -5,7 +5,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "cmd/regent/render.h"
+#include "cmd/regent/render/render.h"
 #include "config/config.h"
 #include "lib/base/text.h"
 #include "lib/clock.h"

@@ -11,7 +11,7 @@
 #include <string.h>
 #include <uv.h>
 
-#include "cmd/regent/declaration.h"
+#include "cmd/regent/cluster/declaration.h"
 #include "config/config.h"
 #include "fsm/version.h"
 #include "lib/base/text.h"

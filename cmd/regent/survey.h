@@ -7,7 +7,7 @@
 
 #include "fsm/command.h"
 #include "lib/base/err.h"
-#include "mysql/db.h"
+#include "mysql/conn/db.h"
 #include "plan/check.h"
 
 struct looked {

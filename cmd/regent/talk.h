@@ -4,7 +4,7 @@
 
 #include "fsm/state.h"
 #include "lib/base/text.h"
-#include "mysql/db.h"
+#include "mysql/conn/db.h"
 
 enum { TALKS_MAX = FSM_SERVERS_MAX };
 

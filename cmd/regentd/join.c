@@ -11,7 +11,7 @@
 
 #include "lib/base/text.h"
 #include "lib/file.h"
-#include "lib/token.h"
+#include "lib/tls/token.h"
 #include "proto/client/ask.h"
 #include "raft/node.h"
 

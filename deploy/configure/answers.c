@@ -10,7 +10,7 @@
 
 #include "config/types.h"
 #include "lib/base/text.h"
-#include "lib/pki.h"
+#include "lib/tls/pki.h"
 
 enum { MEMORY_MIN_MB = 1024, MEMORY_MAX_MB = 64 << 20, SIZE_MAX_MB = 1 << 30 };
 enum { REGENT_PORT_FIRST = 7401, REGENT_PORT_LAST = 7406 };

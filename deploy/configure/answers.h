@@ -3,7 +3,7 @@
 #define REGENT_DEPLOY_CONFIGURE_ANSWERS_H
 
 #include "config/config.h"
-#include "lib/schema.h"
+#include "lib/yaml/schema.h"
 
 enum {
     ANSWERS_NAME_MAX = 31, /* An agent's certificate has the names of cluster and host, in 63 characters. */

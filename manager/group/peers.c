@@ -10,7 +10,7 @@
 #include "lib/base/text.h"
 #include "lib/clock.h"
 #include "lib/log.h"
-#include "lib/stream.h"
+#include "lib/net/stream.h"
 #include "manager/group/report_delay.h"
 
 struct peers {

@@ -9,7 +9,7 @@
 #ifndef REGENT_MANAGER_GROUP_PEERS_H
 #define REGENT_MANAGER_GROUP_PEERS_H
 
-#include "lib/frame.h"
+#include "lib/net/frame.h"
 #include "manager/group/agreement.h"
 #include "manager/ports.h"
 #include "proto/convert.h"

@@ -15,7 +15,7 @@
 
 #include "lib/base/text.h"
 #include "lib/clock.h"
-#include "lib/schema.h"
+#include "lib/yaml/schema.h"
 
 enum { VARIABLES_MAX = 48, VARIABLES_SIZE = 8192, READ_SIZE = 64 << 10 };
 

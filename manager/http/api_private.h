@@ -2,7 +2,7 @@
 #ifndef REGENT_MANAGER_HTTP_API_PRIVATE_H
 #define REGENT_MANAGER_HTTP_API_PRIVATE_H
 
-#include "lib/listen.h"
+#include "lib/net/listen.h"
 #include "manager/http/api.h"
 #include "manager/http/call.h"
 #include "manager/http/events.h"

@@ -6,7 +6,7 @@
 
 #include "lib/base/text.h"
 #include "lib/log.h"
-#include "lib/schema.h"
+#include "lib/yaml/schema.h"
 #include "plan/traffic.h"
 
 static const struct {

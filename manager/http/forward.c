@@ -5,7 +5,7 @@
 #include <stdlib.h>
 
 #include "lib/base/text.h"
-#include "lib/stream.h"
+#include "lib/net/stream.h"
 
 enum {
     CONNECT_MS = 700,

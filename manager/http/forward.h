@@ -4,7 +4,7 @@
 #ifndef REGENT_MANAGER_HTTP_FORWARD_H
 #define REGENT_MANAGER_HTTP_FORWARD_H
 
-#include "lib/conn.h"
+#include "lib/net/conn.h"
 #include "proto/client.h"
 
 enum { FORWARD_LINES_MAX = 16 };

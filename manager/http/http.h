@@ -1,4 +1,4 @@
-/* HTTP/1.1 over a connection (lib/conn.h), for a server. http_parser reads it.
+/* HTTP/1.1 over a connection (lib/net/conn.h), for a server. http_parser reads it.
  *
  * Happy path: a whole request goes to the owner, which answers it now or later; then the next one is read. Failure
  * modes: a request that is malformed or too long is answered with its cause, and ends the connection; so does one that
@@ -9,7 +9,7 @@
 #include <http_parser.h>
 #include <jansson.h>
 
-#include "lib/conn.h"
+#include "lib/net/conn.h"
 
 enum {
     HTTP_TARGET_SIZE = 2048,

@@ -6,7 +6,7 @@
 
 #include "fsm/limits.h"
 #include "lib/base/text.h"
-#include "lib/schema.h"
+#include "lib/yaml/schema.h"
 
 enum { MAINTENANCE_S = 3600, TIME_MAX_S = 30 * 86400 };
 

@@ -3,7 +3,7 @@
 
 #include <errno.h>
 
-#include "lib/schema.h"
+#include "lib/yaml/schema.h"
 #include "manager/ops/report.h"
 
 static int read_parameters(json_t *given, const struct fsm_state *state, uint8_t *place, uint64_t *lag_max_ms,

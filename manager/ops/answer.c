@@ -10,7 +10,7 @@
 #include "fsm/invariant.h"
 #include "fsm/kind.h"
 #include "fsm/limits.h"
-#include "lib/frame.h"
+#include "lib/net/frame.h"
 #include "manager/ops/answer_member.h"
 #include "manager/ops/answer_private.h"
 #include "manager/ops/maintenance.h"

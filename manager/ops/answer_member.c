@@ -6,7 +6,7 @@
 #include <string.h>
 
 #include "lib/clock.h"
-#include "lib/token.h"
+#include "lib/tls/token.h"
 #include "manager/group/members.h"
 #include "manager/ops/answer_private.h"
 

@@ -7,7 +7,7 @@
 #include <uv.h>
 
 #include "lib/log.h"
-#include "lib/stream.h"
+#include "lib/net/stream.h"
 
 struct clients;
 

@@ -1,4 +1,4 @@
-/* The frames (lib/frame.h) by which a worker reads a server through its agent.
+/* The frames (lib/net/frame.h) by which a worker reads a server through its agent.
  *
  *   worker -- socket WORKER_RELAY_FD -- leader -- TLS, FRAME_READER -- reader, a child process of the agent
  *

@@ -4,7 +4,7 @@
 #define REGENT_MANAGER_VERIFY_READER_H
 
 #include "lib/base/text.h"
-#include "mysql/local.h"
+#include "mysql/conn/local.h"
 
 /* Once in a process, which ends its session by ending. */
 void reader_open(const struct local_login *login, bool is_mariadb);

@@ -10,7 +10,7 @@
 #include <unistd.h>
 #include <uv.h>
 
-#include "lib/frame.h"
+#include "lib/net/frame.h"
 #include "manager/verify/frames.h"
 #include "manager/verify/packed.h"
 

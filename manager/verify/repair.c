@@ -11,8 +11,8 @@
 #include <string.h>
 
 #include "manager/verify/run.h"
+#include "mysql/binlog/zoned.h"
 #include "mysql/survey_sql.h"
-#include "mysql/zoned.h"
 
 enum { TRIES_MAX = 5, LOCKED_DEADLINE_MS = 400, SAVED_SIZE = 2 << 20, GUARD_REFUSES = 1242, DUPLICATE = 1062 };
 

@@ -1,4 +1,4 @@
-/* Blocking requests, on the connections of mysql/db.h and a loop of the worker's own: session.h. */
+/* Blocking requests, on the connections of mysql/conn/db.h and a loop of the worker's own: session.h. */
 #include "manager/verify/session.h"
 
 #include <stdarg.h>

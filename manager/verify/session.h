@@ -5,7 +5,7 @@
 #include "fsm/state.h"
 #include "lib/arena.h"
 #include "lib/base/text.h"
-#include "mysql/db.h"
+#include "mysql/conn/db.h"
 
 enum { SESSION_DEADLINE_MS = 5000 }; /* More than the limit of a statement on the server. */
 

@@ -7,7 +7,7 @@
 #include <time.h>
 
 #include "manager/verify/run.h"
-#include "mysql/tail_sql.h"
+#include "mysql/binlog/tail_sql.h"
 
 enum { PIECE_BYTES = 256 << 10, NO_TABLE = 1146, TOKEN_SIZE = 8192 };
 

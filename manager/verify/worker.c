@@ -7,8 +7,8 @@
 #include <unistd.h>
 
 #include "fsm/verify.h"
-#include "lib/address.h"
 #include "lib/clock.h"
+#include "lib/net/address.h"
 #include "manager/verify/relay.h"
 #include "manager/verify/run.h"
 

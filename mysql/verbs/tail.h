@@ -12,7 +12,7 @@ struct tail_dialect {
     void (*add_unchanged)(struct script *s); /* Refuses when the server has written since 'facts' was read. */
 };
 
-/* FETCH_TAIL reads what the binary log has after the target, and UNDO takes those rows back (mysql/undo.h). */
+/* FETCH_TAIL reads what the binary log has after the target, and UNDO takes those rows back (mysql/binlog/undo.h). */
 enum verb_next script_tail(struct script *s, const struct tail_dialect *tail);
 /* REJOIN. 'rewind' decides for a closed server without a channel, and ends with one of the next two. */
 enum verb_next script_rejoin(struct script *s, script_fn *rewind);

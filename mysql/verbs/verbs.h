@@ -6,7 +6,7 @@
 #define REGENT_MYSQL_VERBS_VERBS_H
 
 #include "model/words.h"
-#include "mysql/undo.h"
+#include "mysql/binlog/undo.h"
 #include "mysql/verbs/dialect.h"
 
 /* Error numbers that the guard signals; far above those of the servers, below 2^15. */

@@ -11,7 +11,7 @@
 #include <unistd.h>
 
 #include "lib/base/text.h"
-#include "lib/round_trip.h"
+#include "lib/net/round_trip.h"
 
 enum { ROUND_TRIPS = 4 }; /* A question and its answer, a commit in between, and one loss. */
 

@@ -5,7 +5,7 @@
 #define REGENT_PROTO_CLIENT_CONNECT_H
 
 #include "lib/base/mtime.h"
-#include "lib/frame.h"
+#include "lib/net/frame.h"
 #include "proto/client.h"
 #include "proto/client/wire.h"
 

@@ -22,8 +22,8 @@
 #include <sys/un.h>
 #include <unistd.h>
 
-#include "lib/address.h"
 #include "lib/clock.h"
+#include "lib/net/address.h"
 
 enum { HOST_SIZE = 256, PIECE = 65536 };
 

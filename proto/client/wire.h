@@ -6,7 +6,7 @@
 #include <sys/types.h>
 
 #include "lib/base/mtime.h"
-#include "lib/tls.h"
+#include "lib/tls/tls.h"
 
 struct wire {
     int fd;   /* -1: closed. */

@@ -1,4 +1,4 @@
-/* How long mysql/db.c takes to tell that the server behind an idle session has died:
+/* How long mysql/conn/db.c takes to tell that the server behind an idle session has died:
  *
  *     hangup RUNS
  *
@@ -8,7 +8,7 @@
 #include <stdlib.h>
 #include <uv.h>
 
-#include "mysql/db.h"
+#include "mysql/conn/db.h"
 #include "tests/unit/db_idle.h"
 #include "tests/unit/mariadb_fixture.h"
 

@@ -10,14 +10,14 @@
  *
  * Who reads bytes from outside, and the target that feeds it:
  *
- *     TLS, certificates       lib/tls_identity: certificate (records and ASN.1 themselves are OpenSSL's)
- *     frames, preambles       lib/frame: frame; manager/peers, of a manager: peer_frames, hello, observation
+ *     TLS, certificates       lib/tls/tls_identity: certificate (records and ASN.1 themselves are OpenSSL's)
+ *     frames, preambles       lib/net/frame: frame; manager/peers, of a manager: peer_frames, hello, observation
  *     Raft                    raft/transport: handshake; raft/wire: wire
- *     clients                 proto/client: client_request, client_answer; lib/token: token
+ *     clients                 proto/client: client_request, client_answer; lib/tls/token: token
  *     the log                 proto/command: command, command_text; fsm: apply; proto/snapshot: snapshot
  *     a data directory        raft/log_*: log_files; raft/storage, raft/seal: node_files
  *     files of operators      config/: config, cluster_file; mysql/endpoint: option_file
- *     servers                 model/gtid/: gtid_pos, gtid_set; mysql/probe: probe; mysql/db_packets: packets
+ *     servers                 model/gtid/: gtid_pos, gtid_set; mysql/probe: probe; mysql/conn/db_packets: packets
  *
  * With libFuzzer (REGENT_LIBFUZZER) a target is a program of its own; else all are linked into one and list
  * themselves. */

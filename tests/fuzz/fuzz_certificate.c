@@ -2,7 +2,7 @@
 #include <openssl/err.h>
 #include <openssl/x509.h>
 
-#include "lib/pki_cert.h"
+#include "lib/tls/pki_cert.h"
 #include "tests/fuzz/fuzz.h"
 
 static void check_identity(const struct tls_identity *id)

@@ -3,7 +3,7 @@
  * Input: one byte per piece size in turn (the first byte says how many of these), then the stream. */
 #include <errno.h>
 
-#include "lib/frame.h"
+#include "lib/net/frame.h"
 #include "tests/fuzz/fuzz.h"
 
 enum { STREAM_MAX = 16 << 10, PIECES_MAX = 8 };

@@ -1,7 +1,7 @@
 /* Fuzz: option files with the account of the servers. What is refused leaves the endpoint as it was. */
 #include <errno.h>
 
-#include "mysql/db.h"
+#include "mysql/conn/db.h"
 #include "tests/fuzz/file.h"
 #include "tests/fuzz/fuzz.h"
 

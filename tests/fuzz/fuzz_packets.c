@@ -1,5 +1,5 @@
 /* Fuzz: a server's answer to SQL. It means the same in whatever pieces it arrives. */
-#include "mysql/db_packets.h"
+#include "mysql/conn/db_packets.h"
 #include "tests/fuzz/fuzz.h"
 
 struct reading {

@@ -5,7 +5,7 @@
 #include <errno.h>
 
 #include "lib/base/text.h"
-#include "lib/frame.h"
+#include "lib/net/frame.h"
 #include "manager/group/peers.h"
 #include "proto/convert.h"
 #include "proto/hello.h"

@@ -1,7 +1,7 @@
 /* Fuzz: tokens, as text that somebody pasted. */
 #include <errno.h>
 
-#include "lib/token.h"
+#include "lib/tls/token.h"
 #include "tests/fuzz/fuzz.h"
 
 static bool run(const uint8_t *data, size_t size)

@@ -1,6 +1,6 @@
 """The command line against managers of our own making: exit codes, redirects, lost answers, frozen and lying managers.
 
-A fake manager speaks the frames of lib/frame.h and the few protobuf fields of proto/client.proto that it needs.
+A fake manager speaks the frames of lib/net/frame.h and the few protobuf fields of proto/client.proto that it needs.
 """
 import concurrent.futures
 import json

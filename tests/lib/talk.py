@@ -1,4 +1,4 @@
-"""The client protocol of the managers (lib/frame.h, proto/client.proto) spoken from Python: for many requests on one
+"""The client protocol of the managers (lib/net/frame.h, proto/client.proto) spoken from Python: for many requests on one
 connection, and for frames that no honest client sends.
 
     talk = Talk.unix(manager.socket)

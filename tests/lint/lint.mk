@@ -1,7 +1,7 @@
 # Static analysis, and data races.
 #
 #   make lint     clang-tidy, cppcheck and gcc -fanalyzer: clean, or excused in tests/lint/excuses.txt line by line.
-#                 FILES="lib/frame.c ..." for some. What did not change is not looked at again (build/lint).
+#                 FILES="lib/net/frame.c ..." for some. What did not change is not looked at again (build/lint).
 #   make tsan     the threads of mysql/: their unit tests with -fsanitize=thread
 
 .PHONY: lint tsan deps-page

@@ -11,7 +11,7 @@
 
 #include "lib/base/text.h"
 #include "lib/file.h"
-#include "lib/pki_cert.h"
+#include "lib/tls/pki_cert.h"
 
 enum { PATH_SIZE = 512, ARGUMENTS = 8 };
 

@@ -1,10 +1,10 @@
-/* Sessions with simulated servers: fills mysql/db.h over the session protocol (tests/sim/wire.h), so that the
+/* Sessions with simulated servers: fills mysql/conn/db.h over the session protocol (tests/sim/wire.h), so that the
  * production manager/sessions.c runs unchanged above it.
  *
  * Happy path: the first request connects, logs in, runs the session's settings, then the request. Failure modes as
- * mysql/db.c has them: the deadline passes (told at once, the session is gone); the server closes an idle session
+ * mysql/conn/db.c has them: the deadline passes (told at once, the session is gone); the server closes an idle session
  * (on_hangup); the session ends while a request runs (DB_LOST); db_drop() and db_close() (DB_CANCELED). */
-#include "mysql/db.h"
+#include "mysql/conn/db.h"
 
 #include <errno.h>
 #include <stdlib.h>
@@ -180,7 +180,8 @@ static void connect_now(struct db_conn *conn)
     conn->connect_deadline = sim_after(m->sim, m->node, within_us ? within_us : SIM_S, on_connect_deadline, conn);
 }
 
-/* --- mysql/db.h --------------------------------------------------------------------------------------------------- */
+/* --- mysql/conn/db.h
+ * --------------------------------------------------------------------------------------------------- */
 
 struct db_conn *db_open(struct uv_loop_s *loop, const struct db_endpoint *endpoint, db_hangup_fn *on_hangup, void *arg,
                         struct err *e)

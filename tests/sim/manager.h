@@ -7,7 +7,7 @@
 #ifndef REGENT_TESTS_SIM_MANAGER_H
 #define REGENT_TESTS_SIM_MANAGER_H
 
-#include "lib/conn.h"
+#include "lib/net/conn.h"
 #include "manager/driver.h"
 #include "manager/group/consensus.h"
 #include "manager/group/report_delay.h"

@@ -9,8 +9,8 @@
 #define REGENT_TESTS_SIM_MYSQLD_PRIVATE_H
 
 #include "lib/base/text.h"
+#include "mysql/binlog/undo.h"
 #include "mysql/result.h"
-#include "mysql/undo.h"
 #include "tests/sim/mysqld.h"
 #include "tests/sim/net.h"
 #include "tests/sim/wire.h"

@@ -7,7 +7,7 @@
 #include <string.h>
 
 #include "mysql/acknowledge.h"
-#include "mysql/undo.h"
+#include "mysql/binlog/undo.h"
 #include "tests/sim/mysqld_program.h"
 
 static void session_take(struct session *s, struct sim_blob *blob);

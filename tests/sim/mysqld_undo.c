@@ -1,7 +1,8 @@
-/* The tail of a simulated server's binlog is undone (mysql/undo.h), and the binlog is reset. See mysqld_private.h. */
+/* The tail of a simulated server's binlog is undone (mysql/binlog/undo.h), and the binlog is reset. See
+ * mysqld_private.h. */
 #include <string.h>
 
-#include "mysql/undo.h"
+#include "mysql/binlog/undo.h"
 #include "tests/sim/mysqld_program.h"
 
 /* Index of the first entry after the position. */
@@ -44,7 +45,7 @@ static const char *find_tail_of_set(const struct log *log, const char *gtids, si
     return *first < log->purged_n || *first == log->n ? "its binary log no longer has them" : NULL;
 }
 
-/* As mysql/db_tail.c; here every new file counts as a restart. */
+/* As mysql/conn/db_tail.c; here every new file counts as a restart. */
 static bool is_doubtful(const struct mysqld *m, size_t first)
 {
     const struct log *log = &m->log;

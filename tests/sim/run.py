@@ -38,8 +38,10 @@ ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__)
 SECONDS = 600
 LONG_SECONDS = 2400
 # Objects that must be the production ones, as source files.
-PRODUCTION = ["fsm/*.c", "plan/*.c", "mysql/verb.c", "mysql/script.c", "mysql/probe.c", "mysql/facts*.c", "model/gtid/*.c",
-              "mysql/flavour.c", "mysql/*/*.c", "mysql/result.c", "manager/driver.c", "manager/round.c",
+PRODUCTION = ["fsm/*.c", "fsm/*/*.c", "plan/*.c", "plan/*/*.c",
+              "mysql/verb.c", "mysql/script.c", "mysql/probe.c", "mysql/facts*.c", "model/gtid/*.c",
+              "mysql/flavour.c", "mysql/verbs/*.c", "mysql/mariadb/*.c", "mysql/mysql/*.c", "mysql/ndb/*.c",
+              "mysql/result.c", "manager/driver.c", "manager/round.c",
               "manager/execute*.c", "manager/observe*.c", "manager/sessions.c", "manager/hand_over.c",
               "manager/group/consensus.c", "manager/group/report_delay.c", "manager/ops/report_state.c", "raft/node*.c", "raft/guard.c",
               "raft/preflight.c", "proto/command.c", "proto/snapshot*.c", "proto/observation.c"]

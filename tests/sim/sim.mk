@@ -6,7 +6,8 @@
 #   make sim-compilers      gcc and clang, -O0 and -O2: the same traces
 
 SIM_SRCS := $(wildcard tests/sim/*.c)
-# All of them are linked, before the archive: they take the place of lib/clock, lib/log, mysql/db, raft/storage, ...
+# All of them are linked, before the archive: they take the place of lib/clock, lib/log, mysql/conn/db, raft/storage,
+# ...
 SIM_OBJS := $(SIM_SRCS:%.c=$(B)/obj/%.o)
 SIM_MAIN := $(patsubst %.c,$(B)/obj/%.o,$(wildcard cmd/regent-sim/*.c))
 SIM_BUILD = $(shell git describe --always --dirty --abbrev=12 2>/dev/null || echo unknown)

@@ -1,4 +1,4 @@
-/* Connections of lib/conn.h on one loop, between two nets ("m1" accepts, "m2" dials), in the clear or over TLS. */
+/* Connections of lib/net/conn.h on one loop, between two nets ("m1" accepts, "m2" dials), in the clear or over TLS. */
 #ifndef REGENT_TESTS_CONN_FIXTURE_H
 #define REGENT_TESTS_CONN_FIXTURE_H
 
@@ -13,8 +13,8 @@
 #include <sys/un.h>
 #include <uv.h>
 
-#include "lib/conn.h"
 #include "lib/log.h"
+#include "lib/net/conn.h"
 
 enum { WAIT_MS = 20000 };
 

@@ -1,4 +1,4 @@
-/* For tests of mysql/db.h: a real mariadbd, a loop, and requests that are waited for. */
+/* For tests of mysql/conn/db.h: a real mariadbd, a loop, and requests that are waited for. */
 #ifndef REGENT_TESTS_DB_FIXTURE_H
 #define REGENT_TESTS_DB_FIXTURE_H
 
@@ -13,7 +13,7 @@
 #include <stdlib.h>
 #include <uv.h>
 
-#include "mysql/db.h"
+#include "mysql/conn/db.h"
 #include "tests/unit/db_idle.h"
 #include "tests/unit/mariadb_fixture.h"
 

@@ -2,7 +2,7 @@
 #ifndef REGENT_TESTS_DB_IDLE_H
 #define REGENT_TESTS_DB_IDLE_H
 
-#include "mysql/db_impl.h"
+#include "mysql/conn/db_impl.h"
 
 /* True when a session is established and no request is outstanding. */
 static inline bool db_is_idle(const struct db_conn *conn)

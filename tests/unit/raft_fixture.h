@@ -27,8 +27,8 @@
 #include <unistd.h>
 #include <uv.h>
 
-#include "lib/conn.h"
 #include "lib/log.h"
+#include "lib/net/conn.h"
 #include "raft/node.h"
 #include "tests/unit/free_port.h"
 

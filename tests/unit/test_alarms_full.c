@@ -9,8 +9,8 @@
 #include <cmocka.h>
 
 #define causes_of_group made_up_causes
-#include "cmd/regent/render_monitor.c"
-#include "cmd/regent/render_text.c"
+#include "cmd/regent/render/render_monitor.c"
+#include "cmd/regent/render/render_text.c"
 #include "manager/alarms/alarms.c"
 
 static struct fsm_state empty;

@@ -8,7 +8,7 @@
 
 #include <cmocka.h>
 
-#include "lib/frame.h"
+#include "lib/net/frame.h"
 #include "tests/unit/handmade.h"
 
 struct asked {

@@ -9,11 +9,11 @@
 
 #include <cmocka.h>
 
-#include "cmd/regent/declaration.c"
-#include "cmd/regent/render_agent.c"
-#include "cmd/regent/render_plan.c"
-#include "cmd/regent/render_status.c"
-#include "cmd/regent/render_text.c"
+#include "cmd/regent/cluster/declaration.c"
+#include "cmd/regent/render/render_agent.c"
+#include "cmd/regent/render/render_plan.c"
+#include "cmd/regent/render/render_status.c"
+#include "cmd/regent/render/render_text.c"
 #include "tests/unit/handmade.h"
 
 /* What a renderer writes. */

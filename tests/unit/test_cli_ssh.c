@@ -1,4 +1,4 @@
-/* cmd/regent/ssh.c with mocks of ssh, id and sudo, which run everything here. No packet is sent. */
+/* cmd/regent/deploy/ssh.c with mocks of ssh, id and sudo, which run everything here. No packet is sent. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -7,7 +7,7 @@
 
 #include <cmocka.h>
 
-#include "cmd/regent/ssh.c"
+#include "cmd/regent/deploy/ssh.c"
 #include "lib/file.h"
 
 #define FAR "192.0.2.1" /* Reserved for documentation, so never this machine. */

@@ -7,9 +7,9 @@
 
 #include <cmocka.h>
 
-#include "cmd/regent/render_text.c"
-#include "cmd/regent/upgrade_health.c"
-#include "cmd/regent/upgrade_hosts.c"
+#include "cmd/regent/deploy/upgrade_health.c"
+#include "cmd/regent/deploy/upgrade_hosts.c"
+#include "cmd/regent/render/render_text.c"
 
 #define MEMBER(name, host, more) "{'name':'" name "','address':'" host ":7401','role':'voter','want':'voter'," more "}"
 #define FOLLOWS "'contact_ms':20,'lag':1,'match_index':9"

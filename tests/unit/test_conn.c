@@ -1,11 +1,11 @@
-/* lib/conn.h: each test runs in the clear and over TLS; what can go wrong in each state of a connection. */
+/* lib/net/conn.h: each test runs in the clear and over TLS; what can go wrong in each state of a connection. */
 #include "tests/unit/conn_fixture.h"
 
 #include <signal.h>
 #include <sys/mman.h>
 
-#include "lib/address.h"
-#include "lib/conn_private.h"
+#include "lib/net/address.h"
+#include "lib/net/conn_private.h"
 
 static int setup_plain(void **state)
 {

@@ -1,4 +1,4 @@
-/* lib/conn_pace.h: who is held up, for how long, and who is not. */
+/* lib/net/conn_pace.h: who is held up, for how long, and who is not. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -11,7 +11,7 @@
 #include <netinet/in.h>
 #include <string.h>
 
-#include "lib/conn_pace.h"
+#include "lib/net/conn_pace.h"
 
 enum { SLOT = CONN_PACE_SLOT_MS, BURST = CONN_PACE_BURST, WAIT = CONN_PACE_WAIT_MS };
 

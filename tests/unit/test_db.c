@@ -1,5 +1,5 @@
-/* mysql/db.c on a real mariadbd and on sockets that behave badly: every status, the deadline, the hang-up watch, the
- * way down. Times are asserted with room for a loaded machine; what was measured is printed. */
+/* mysql/conn/db.c on a real mariadbd and on sockets that behave badly: every status, the deadline, the hang-up watch,
+ * the way down. Times are asserted with room for a loaded machine; what was measured is printed. */
 #include "tests/unit/db_fixture.h"
 
 static void query_and_sets(void **state)

@@ -1,4 +1,4 @@
-/* mysql/db.c on a real mariadbd: requests that the loop runs without a thread, and the pool for the others. */
+/* mysql/conn/db.c on a real mariadbd: requests that the loop runs without a thread, and the pool for the others. */
 #include "tests/unit/db_fixture.h"
 
 #include <sys/resource.h>

@@ -1,4 +1,4 @@
-/* A request never gets the answer to one that was dropped before it (mysql/db.c): the connection's thread may be
+/* A request never gets the answer to one that was dropped before it (mysql/conn/db.c): the connection's thread may be
  * preempted between storing a reply and waking the loop. Its work is that of this test, which stops there. */
 #include <semaphore.h>
 #include <setjmp.h>
@@ -9,7 +9,7 @@
 #include <cmocka.h>
 
 #include "lib/base/text.h"
-#include "mysql/db_impl.h"
+#include "mysql/conn/db_impl.h"
 
 static sem_t may_wake, is_stored;
 static struct db_conn *conn;

@@ -1,5 +1,6 @@
-/* mysql/db.c under TLS: who is trusted, that nobody falls back to plain text, and that deadline and hang-up watch work
- * as without it (the library's own TLS waits do not; ecosystem.md §3). Needs the program openssl for certificates. */
+/* mysql/conn/db.c under TLS: who is trusted, that nobody falls back to plain text, and that deadline and hang-up watch
+ * work as without it (the library's own TLS waits do not; ecosystem.md §3). Needs the program openssl for
+ * certificates. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -10,7 +11,7 @@
 #include <stdlib.h>
 #include <uv.h>
 
-#include "mysql/db_impl.h"
+#include "mysql/conn/db_impl.h"
 #include "tests/unit/db_idle.h"
 #include "tests/unit/mariadb_fixture.h"
 

@@ -1,4 +1,5 @@
-/* mysql/endpoint.c: option files as operators write them, and a message with file, line and key for each mistake. */
+/* mysql/conn/endpoint.c: option files as operators write them, and a message with file, line and key for each
+ * mistake. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -13,7 +14,7 @@
 #include <unistd.h>
 
 #include "lib/log.h"
-#include "mysql/db.h"
+#include "mysql/conn/db.h"
 
 static char dir[64], path[96];
 static struct db_endpoint endpoint;

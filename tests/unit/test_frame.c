@@ -9,7 +9,7 @@
 
 #include <cmocka.h>
 
-#include "lib/frame.h"
+#include "lib/net/frame.h"
 
 static void the_preamble_has_fixed_bytes(void **state)
 {

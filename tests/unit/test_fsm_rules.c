@@ -1,6 +1,6 @@
 /* Single rules of the state machine that no walk through a plan decides: each is asked directly, or set up for the one
  * moment at which it matters. */
-#include "fsm/kind_parts.h"
+#include "fsm/kinds/kind_parts.h"
 #include "tests/unit/fsm_fixture.h"
 
 /* --- F1: what proves that a reign acknowledges no more (A3, A4, A7) --- */

@@ -1,5 +1,5 @@
-/* The listener and framed streams: what strangers may do to a manager's sockets (lib/listen.h,
- * lib/stream.h). */
+/* The listener and framed streams: what strangers may do to a manager's sockets (lib/net/listen.h,
+ * lib/net/stream.h). */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -21,8 +21,8 @@
 
 #include "lib/base/text.h"
 #include "lib/clock.h"
-#include "lib/stream.h"
-#include "lib/listen.h"
+#include "lib/net/stream.h"
+#include "lib/net/listen.h"
 #include "tests/unit/free_port.h"
 
 static uv_loop_t loop;

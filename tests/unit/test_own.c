@@ -1,4 +1,4 @@
-/* A replica's own transactions: which change no row (mysql/own.h), and plan NEUTRALISE on MariaDB. */
+/* A replica's own transactions: which change no row (mysql/binlog/own.h), and plan NEUTRALISE on MariaDB. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -7,7 +7,7 @@
 #include <cmocka.h>
 
 #include "model/position.h"
-#include "mysql/own.h"
+#include "mysql/binlog/own.h"
 #include "plan/errant.h"
 #include "plan/neutralise.h"
 #include "tests/unit/plan_world.h"

@@ -1,10 +1,10 @@
-/* lib/pki: a CA in a directory. What is issued must be good for lib/tls; what is refused must say why. */
+/* lib/tls/pki: a CA in a directory. What is issued must be good for lib/tls/tls; what is refused must say why. */
 #include "tests/unit/tls_fixture.h"
 
 #include <errno.h>
 #include <openssl/pem.h>
 
-#include "lib/pki.h"
+#include "lib/tls/pki.h"
 
 static char dir[64];
 

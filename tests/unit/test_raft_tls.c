@@ -5,7 +5,7 @@
 #include <signal.h>
 #include <sys/syscall.h>
 
-#include "lib/conn_private.h"
+#include "lib/net/conn_private.h"
 #include "raft/storage.h"
 #include "raft/transport.h"
 

@@ -1,4 +1,4 @@
-/* lib/refusal_log.h: what is told once, when again, and what stays known. */
+/* lib/net/refusal_log.h: what is told once, when again, and what stays known. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -8,7 +8,7 @@
 
 #include <string.h>
 
-#include "lib/refusal_log.h"
+#include "lib/net/refusal_log.h"
 
 static struct refusal_log told;
 

@@ -1,4 +1,5 @@
-/* Tails of a binary log: which can be undone, and how (mysql/tail.h, mysql/row_image.h, mysql/tail_sql.h). */
+/* Tails of a binary log: which can be undone, and how (mysql/binlog/tail.h, mysql/binlog/row_image.h,
+ * mysql/binlog/tail_sql.h). */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -9,8 +10,8 @@
 #include <string.h>
 
 #include "lib/base/bytes.h"
-#include "mysql/row_image.h"
-#include "mysql/tail_sql.h"
+#include "mysql/binlog/row_image.h"
+#include "mysql/binlog/tail_sql.h"
 
 static uint8_t file[512];
 static size_t size;

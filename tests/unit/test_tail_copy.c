@@ -1,4 +1,5 @@
-/* Whether MariaDB may have been restarted before it wrote a tail, by the events that it sends (mysql/tail_copy.h). */
+/* Whether MariaDB may have been restarted before it wrote a tail, by the events that it sends
+ * (mysql/binlog/tail_copy.h). */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -8,8 +9,8 @@
 #include <string.h>
 
 #include "lib/base/bytes.h"
-#include "mysql/tail_copy.h"
-#include "mysql/tail_event.h"
+#include "mysql/binlog/tail_copy.h"
+#include "mysql/binlog/tail_event.h"
 
 enum { EVENT_SIZE = 100, FORMAT_STARTED = TAIL_EVENT_HEAD + 52, FLAG_ARTIFICIAL = 0x20 };
 

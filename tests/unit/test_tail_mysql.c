@@ -1,4 +1,4 @@
-/* Tails of MySQL: from the events that a server sends (mysql/tail_copy.h) to their judgement and their SQL. */
+/* Tails of MySQL: from the events that a server sends (mysql/binlog/tail_copy.h) to their judgement and their SQL. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -10,10 +10,10 @@
 #include <string.h>
 
 #include "lib/base/bytes.h"
-#include "mysql/row_image.h"
-#include "mysql/tail_copy.h"
-#include "mysql/tail_sql.h"
-#include "mysql/undo.h"
+#include "mysql/binlog/row_image.h"
+#include "mysql/binlog/tail_copy.h"
+#include "mysql/binlog/tail_sql.h"
+#include "mysql/binlog/undo.h"
 
 /* Bodies of events of MySQL 9.7, for s.t (id INT, j JSON). */
 static const char tagged[] = "026e00000002b903983ce103009622c9038902c90304f103000000020404060661626308000a040c7f4b1a33"

@@ -17,8 +17,8 @@
 #include "lib/base/text.h"
 #include "lib/file.h"
 #include "lib/text_file.h"
-#include "lib/token.h"
-#include "mysql/db.h"
+#include "lib/tls/token.h"
+#include "mysql/conn/db.h"
 
 enum { SAVED_SIZE_MAX = 32 << 10 };
 

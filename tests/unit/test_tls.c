@@ -1,5 +1,5 @@
-/* lib/tls: who may talk to whom, and what is told to those who may not; rotation and revocation while running. */
-#include "lib/tls_identity.h"
+/* lib/tls/tls: who may talk to whom, and what is told to those who may not; rotation and revocation while running. */
+#include "lib/tls/tls_identity.h"
 #include "tests/unit/tls_fixture.h"
 
 static struct tls_fixture f;

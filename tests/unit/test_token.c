@@ -9,7 +9,7 @@
 #include <errno.h>
 #include <string.h>
 
-#include "lib/token.h"
+#include "lib/tls/token.h"
 
 static void round_trip(void **state)
 {

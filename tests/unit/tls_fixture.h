@@ -21,8 +21,8 @@
 
 #include "lib/base/text.h"
 #include "lib/file.h"
-#include "lib/pki_cert.h"
-#include "lib/tls.h"
+#include "lib/tls/pki_cert.h"
+#include "lib/tls/tls.h"
 
 enum { FIXTURE_DAY_S = 24 * 3600, FIXTURE_PATH_SIZE = 256 };
 

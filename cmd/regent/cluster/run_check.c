@@ -1,0 +1,307 @@
+/* `regent cluster check`: a cluster file as the managers would understand it, the accounts of its option file, and all
+ * that hinders a failover of the servers. Changes nothing, and needs no manager.
+ *
+ * Happy path: the servers are read from this host (survey.h) and judged (plan/check.h). The output is a
+ * cluster file again: the list stands in comments. Failure modes: the file with the credentials is not on this host, or
+ * no server answers: then the cluster file alone is checked, and a line says so. */
+#include <errno.h>
+#include <fcntl.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "cmd/regent/cluster/declaration.h"
+#include "cmd/regent/cluster/findings.h"
+#include "cmd/regent/run.h"
+#include "config/config.h"
+#include "config/types.h"
+#include "lib/base/text.h"
+#include "manager/ops/report.h"
+#include "plan/unit.h"
+
+/* The suffix of the group's name, and the purpose of the account (docs/accounts.md). */
+static const struct kind {
+    const char *suffix, *use;
+    bool is_required; /* Else the first account replaces it. */
+} kinds[] = {{"", "probe", true}, {"-control", "control", false}, {"-replication", "replication", true}};
+
+struct found {
+    char group[FSM_NAME_SIZE + 32];
+    char user[128];
+    bool has_password, is_there;
+};
+
+/* Returns 0, also when an optional group is missing ('is_there' is false then). */
+static int find_account(const struct fsm_cluster_spec *spec, const struct kind *kind, struct found *found,
+                        struct err *e)
+{
+    static struct db_endpoint account; /* Large; holds a secret, so it is wiped. */
+    struct text group = TEXT_ON(found->group);
+    int rv;
+
+    text_addf(&group, "%s%s", spec->group, kind->suffix);
+    rv = db_endpoint_read(&account, spec->defaults_file, found->group, e);
+    found->is_there = rv == 0;
+    found->has_password = rv == 0 && account.password[0] != '\0';
+    (void)TEXT_COPY(found->user, rv == 0 ? account.user : "");
+    explicit_bzero(&account, sizeof account);
+    return rv == -ENOENT && !kind->is_required ? 0 : rv;
+}
+
+static json_t *account_json(const struct found *found, const struct kind *kind)
+{
+    return json_pack("{s:s, s:s, s:b, s:s, s:b}", "use", kind->use, "group", found->group, "found", found->is_there,
+                     "user", found->user, "has_password", found->has_password);
+}
+
+/* The accounts go to 'list'. A file that is missing on this host may exist on those of the managers. */
+static int check_accounts(const struct fsm_cluster_spec *spec, json_t *list, struct err *e)
+{
+    if (access(spec->defaults_file, F_OK) != 0) return 0;
+    for (size_t i = 0; i < ARRAY_LEN(kinds); i++) {
+        struct found found = {0};
+        int rv = find_account(spec, &kinds[i], &found, e);
+
+        if (rv != 0) return rv;
+        MUST(json_array_append_new(list, account_json(&found, &kinds[i])) == 0);
+    }
+    return 0;
+}
+
+/* The keys of `cluster show --json`, without those that only a group knows. */
+static json_t *spec_json(const struct fsm_cluster_spec *spec)
+{
+    static struct fsm_cluster cluster;
+    json_t *json;
+
+    declaration_apply(spec, &cluster);
+    json = report_declaration(&cluster);
+    (void)json_object_del(json, "epoch");
+    (void)json_object_del(json, "master");
+    (void)json_object_del(json, "version");
+    return json;
+}
+
+/* ---- the servers ---- */
+
+struct report {
+    struct fsm_cluster_spec spec;
+    bool is_found;    /* By looking around from one server: there is no file. */
+    json_t *accounts;
+    const char *why;  /* The servers were not looked at; NULL: they were. */
+    json_t *findings; /* NULL: none. */
+};
+
+/* The account of group 'group', else of [client]. */
+static int read_credentials(struct db_endpoint *reader, const char *path, const char *group, struct err *e)
+{
+    struct err first = {0};
+    int rv = db_endpoint_read(reader, path, group, &first);
+
+    if (rv == -ENOENT) rv = db_endpoint_read(reader, path, "client", e);
+    else if (rv != 0) *e = first;
+    return rv;
+}
+
+/* What a cluster file has when nothing else is given. */
+static void set_defaults(struct fsm_cluster_spec *spec, const char *path)
+{
+    const char *slash = path != NULL ? strrchr(path, '/') : NULL, *name = slash != NULL ? slash + 1 : path;
+    size_t n = name != NULL ? strcspn(name, ".") : 0;
+
+    memset(spec, 0, sizeof *spec);
+    if (n > 0 && n < sizeof spec->name) (void)text_copy(spec->name, n + 1, name);
+    if (!config_type_name.check(spec->name)) (void)TEXT_COPY(spec->name, "cluster1");
+    spec->durability = DURABILITY_PREFER_LOSSLESS;
+    spec->probe_ms = 500;
+    spec->timeout_ms = 1000;
+    (void)TEXT_COPY(spec->defaults_file, "/etc/regent/my.cnf");
+    (void)TEXT_COPY(spec->group, "regent");
+}
+
+/* '*looked' stays NULL, and r->why says so, when this host has no account for the servers. */
+static int look_at_file(const struct cli *cli, struct report *r, struct looked **looked, struct err *e)
+{
+    static struct db_endpoint reader; /* Holds a secret. */
+    const char *own = r->spec.defaults_file, *path = cli->credentials != NULL ? cli->credentials : own;
+
+    if (r->spec.flavour == FLAVOUR_NDB) r->why = "for NDB that is done by regent status and regent channel check";
+    else if (cli->credentials == NULL && access(path, F_OK) != 0) r->why = "their credentials are not on this host";
+    if (r->why != NULL) return 0;
+    int rv = read_credentials(&reader, path, r->spec.group, e);
+    if (rv == 0) *looked = look_at_cluster(&r->spec, &reader, access(own, R_OK) == 0);
+    explicit_bzero(&reader, sizeof reader);
+    return rv;
+}
+
+static int look_from_address(const struct cli *cli, struct fsm_cluster_spec *spec, struct looked **looked,
+                             struct err *e)
+{
+    static struct db_endpoint reader; /* Holds a secret. */
+    int rv = read_credentials(&reader, cli->credentials, "regent", e);
+
+    set_defaults(spec, cli->write);
+    if (rv == 0) *looked = look_around(spec, cli->args[0], &reader, e);
+    explicit_bzero(&reader, sizeof reader);
+    return *looked != NULL ? 0 : e->code;
+}
+
+/* ---- output ---- */
+
+/* Never replaces a file: an operator may have edited it. */
+static int write_file(const struct fsm_cluster_spec *spec, const char *path, struct err *e)
+{
+    int fd = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0644);
+    FILE *out = fd >= 0 ? fdopen(fd, "w") : NULL;
+
+    if (out != NULL) config_print_cluster(spec, out);
+    if (out != NULL && fclose(out) == 0) return 0;
+    if (errno != EEXIST) return err_errno(e, -errno, "--write %s", path);
+    return err_set(e, -EEXIST, "--write %s: it exists, and is not replaced: remove it, or choose another name", path);
+}
+
+static void print_accounts(const struct report *r)
+{
+    json_t *account;
+    size_t i;
+
+    if (json_array_size(r->accounts) == 0) {
+        printf("# %s is not on this host: every manager's host needs it\n", r->spec.defaults_file);
+    }
+    json_array_foreach(r->accounts, i, account)
+    {
+        const char *use = field(account, "use"), *group = field(account, "group");
+
+        if (!field_is_true(account, "found")) {
+            printf("# %s account: that of the probes, there is no group [%s]\n", use, group);
+            continue;
+        }
+        printf("# %s account: group [%s], user %s, %s password\n", use, group, field(account, "user"),
+               field_is_true(account, "has_password") ? "with a" : "without");
+    }
+}
+
+/* The cluster file, unless it was written elsewhere, and the list in comments. */
+static void print_text(const struct cli *cli, const struct report *r)
+{
+    struct style s = style_stdout();
+    const char *prefix = cli->write != NULL ? "" : "# ";
+
+    if (cli->write != NULL) {
+        printf("%s is written\n", cli->write);
+    } else {
+        config_print_cluster(&r->spec, stdout);
+        print_accounts(r);
+    }
+    if (r->why != NULL) printf("%sthe servers were not looked at: %s\n", prefix, r->why);
+    if (r->findings != NULL) render_findings(&s, r->findings, prefix, false);
+}
+
+static void print_as_json(const struct report *r)
+{
+    json_t *json = spec_json(&r->spec);
+
+    MUST(json_object_set(json, "accounts", r->accounts) == 0);
+    MUST(json_object_set_new(json, "not_looked_at", r->why != NULL ? json_string(r->why) : json_null()) == 0);
+    MUST(json_object_set_new(json, "findings", r->findings != NULL ? json_incref(r->findings) : json_array()) == 0);
+    print_json(json);
+    json_decref(json);
+}
+
+/* An address, unless there is a file of that name. */
+static bool is_server(const char *argument)
+{
+    return access(argument, F_OK) != 0 && strchr(argument, '/') == NULL && config_type_address.check(argument);
+}
+
+static int look(const struct cli *cli, struct report *r, struct err *e)
+{
+    struct looked *looked = NULL;
+    int rv = r->is_found ? 0 : config_read_cluster(&r->spec, cli->args[0], e);
+
+    r->accounts = json_array();
+    if (rv == 0 && !r->is_found) rv = check_accounts(&r->spec, r->accounts, e);
+    if (rv == 0) rv = r->is_found ? look_from_address(cli, &r->spec, &looked, e) : look_at_file(cli, r, &looked, e);
+    if (looked != NULL) looked_cluster(looked)->untested_version = cli->untested;
+    if (looked != NULL) r->findings = findings_json(looked);
+    looked_free(looked);
+    return rv;
+}
+
+enum client_code run_cluster_check(const struct cli *cli)
+{
+    static struct report r;
+    struct err e = {0};
+
+    r.is_found = is_server(cli->args[0]);
+    if (r.is_found && cli->credentials == NULL) {
+        fputs("regent: an address wants --credentials FILE, an option file with user and password in [client]\n",
+              stderr);
+        return CLIENT_USAGE;
+    }
+    int rv = look(cli, &r, &e);
+    if (rv == 0 && cli->write != NULL) rv = write_file(&r.spec, cli->write, &e);
+    if (rv == 0 && cli->json) print_as_json(&r);
+    else if (rv == 0) print_text(cli, &r);
+    bool is_hindered = findings_count(r.findings, true) > 0;
+    json_decref(r.findings);
+    json_decref(r.accounts);
+    if (rv != 0) fprintf(stderr, "regent: %s\n", e.text);
+    return rv != 0 ? CLIENT_FAILED : is_hindered ? CLIENT_REFUSED : CLIENT_OK;
+}
+
+/* ---- before `cluster add` ---- */
+
+static bool is_declared(const struct cli *cli, const struct fsm_cluster_spec *spec)
+{
+    struct client_request r = {.op = CLIENT_CLUSTER_SHOW};
+    struct client_answer a;
+    struct asker k;
+
+    (void)TEXT_COPY(r.cluster, spec->name);
+    if (!start_asker(cli, &k)) return true; /* The request itself reports that, too. */
+    enum client_code code = asker_ask(&k, &r, false, &a);
+    asker_fini(&k);
+    client_answer_fini(&a);
+    return code != CLIENT_FAILED;
+}
+
+/* What is true for this host alone is the managers' to judge. */
+static void drop_local(json_t *findings)
+{
+    for (size_t i = json_array_size(findings); i-- > 0;)
+        if (field_is_true(json_array_get(findings, i), "from_here")) MUST(json_array_remove(findings, i) == 0);
+}
+
+bool check_before_add(const struct cli *cli, const struct fsm_cluster_spec *spec)
+{
+    struct report r = {.spec = *spec};
+    struct looked *looked = NULL;
+    struct style s = {.out = stderr};
+    struct err e = {0};
+
+    if (spec->flavour == FLAVOUR_NDB) return false; /* It has no failover. */
+    if (look_at_file(cli, &r, &looked, &e) != 0) r.why = e.text;
+    else if (looked != NULL && looked->read_n == 0) r.why = "none answers this host";
+    /* This list is shown only for a cluster that is not declared, whatever a lost group has left on its servers. */
+    for (uint8_t i = 0; looked != NULL && i < spec->servers_n; i++) looked->surveys[i].is_managed = false;
+    if (r.why != NULL) fprintf(stderr, "regent: the managers examine the servers; this host does not: %s\n", r.why);
+    else r.findings = findings_json(looked);
+    looked_free(looked);
+    drop_local(r.findings);
+    unsigned n = findings_count(r.findings, true);
+    /* Programs that declare clusters were never refused, and continue to work. */
+    bool is_person = isatty(STDIN_FILENO) && isatty(STDOUT_FILENO), is_hindered = n > 0 && !is_declared(cli, spec);
+    if (is_hindered) {
+        render_findings(&s, r.findings, "", true);
+        fprintf(stderr, "regent: %u %s a failover of %s; `regent cluster check %s` lists all. %s, and a server becomes "
+                "a member when it is ready\n", n, n == 1 ? "point hinders" : "points hinder", spec->name, cli->args[0],
+                is_person ? "It is not declared: with --anyway it is" : "It is declared all the same");
+    } else if (findings_boot_open(r.findings)) {
+        fprintf(stderr, "regent: the master would accept writes after a restart, so failovers begin on command only. "
+                "Put %s into the option file of every server (no restart is needed), then: regent cluster confirm "
+                "%s\n", unit_boot_lines(spec->flavour), spec->name);
+    }
+    json_decref(r.findings);
+    return is_hindered && is_person;
+}

@@ -1,0 +1,366 @@
+/* The scripts of older runbooks, under their names and with their lines: repl-status, start-repl, stop-repl,
+ * failover-repl, start-mysqld, stop-mysqld, start-slave, stop-slave, and status -a.
+ *
+ * Each is a request to the leader. Only those lines go to stdout; all that Regent adds goes to stderr. */
+#include <fcntl.h>
+#include <spawn.h>
+#include <stdarg.h>
+#include <string.h>
+#include <strings.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include "cmd/regent/render/render.h"
+#include "cmd/regent/server/jobs.h"
+#include "lib/clock.h"
+#include "lib/net/address.h"
+
+enum { POLL_US = 50000, POSITIONS_MS = 1500, FOLLOW_MS = 30000, STOP_S = 60 };
+
+static enum client_code refuse(enum client_code code, const char *format, ...) REGENT_PRINTF(2, 3);
+
+static enum client_code refuse(enum client_code code, const char *format, ...)
+{
+    va_list args;
+    fputs("regent: ", stderr);
+    va_start(args, format);
+    vfprintf(stderr, format, args);
+    va_end(args);
+    fputc('\n', stderr);
+    return code;
+}
+
+/* --- hosts --- */
+
+static bool is_named(json_t *server, const char *name)
+{
+    char host[FSM_ADDRESS_SIZE];
+    uint16_t port;
+    if (text_equal(field(server, "name"), name) || text_equal(field(server, "address"), name)) return true;
+    return address_split(field(server, "address"), host, sizeof host, &port) == 0 && strcasecmp(host, name) == 0;
+}
+
+/* Finds the one server that has this name, host or address. Sets t->cluster, so a second name is looked up there. */
+static enum client_code resolve(struct target *t, const char *option, const char *name, char found[FSM_NAME_SIZE])
+{
+    json_t *cluster, *server;
+    size_t i, j;
+    unsigned n = 0;
+    if (name == NULL || name[0] == '\0') {
+        return refuse(CLIENT_USAGE, "`%s` wants %s HOST", t->cli->command->words, option);
+    }
+    enum client_code code = target_read(t);
+    json_array_foreach(field_array(t->status, "clusters"), i, cluster)
+    {
+        json_array_foreach(field_array(cluster, "servers"), j, server)
+        {
+            if (!is_named(server, name)) continue;
+            (void)TEXT_COPY(t->cluster, field(cluster, "name"));
+            (void)text_copy(found, FSM_NAME_SIZE, field(server, "name"));
+            n++;
+        }
+    }
+    if (code != CLIENT_OK || n == 1) return code != CLIENT_OK ? code : target_read(t);
+    if (n == 0) return refuse(CLIENT_FAILED, "no server is called %s, or has that host: see `regent status`", name);
+    return refuse(CLIENT_FAILED, "%s means %u servers: give the name of one, and --cluster NAME", name, n);
+}
+
+static enum client_code script(const struct cli *cli, enum client_code (*run)(struct target *t))
+{
+    struct target t;
+    if (cli->json) return refuse(CLIENT_USAGE, "this command has no JSON: `regent status` and `regent server` have");
+    if (!target_open(&t, cli, cli->cluster != NULL ? cli->cluster : cli->args[0], NULL)) return CLIENT_USAGE;
+    t.is_quiet = true;
+    enum client_code code = run(&t);
+    target_close(&t);
+    return code;
+}
+
+static bool has_role(const struct target *t, const char *server, const char *role)
+{
+    return text_equal(field(target_cluster(t), role), server);
+}
+
+/* --- start-mysqld, stop-mysqld, start-slave, stop-slave --- */
+
+static enum client_code resolve_host(struct target *t, bool is_slave)
+{
+    if (t->cli->hosts_n > 1) return refuse(CLIENT_USAGE, "`%s` takes one host", t->cli->command->words);
+    enum client_code code = resolve(t, "-h", t->cli->hosts[0], t->server);
+    if (code != CLIENT_OK || !is_slave || !has_role(t, t->server, "master")) return code;
+    return refuse(CLIENT_REFUSED, "%s is the master: start-mysqld and stop-mysqld take a server of any role",
+                  t->server);
+}
+
+static json_t *agent_of(const struct target *t)
+{
+    return json_object_get(target_server(t, t->server), "agent");
+}
+
+static void print_executed(const struct target *t, const char *verb, const char *by_agent, enum client_code code)
+{
+    const char *unit = field(agent_of(t), "unit");
+    printf("%s: Executing '", t->server);
+    if (unit[0] != '\0') printf("systemctl %s ", verb);
+    put_safe(stdout, unit[0] != '\0' ? unit : by_agent);
+    printf("' [%s]\n", code == CLIENT_OK ? "ok" : "failed");
+}
+
+static enum client_code stop(struct target *t, bool is_slave)
+{
+    enum client_code code = resolve_host(t, is_slave);
+    if (code != CLIENT_OK) return code;
+    code = target_stop(t, JOB_STOP);
+    print_executed(t, "stop", "kill -TERM mysqld", code);
+    if (code != CLIENT_OK || is_slave) return code;
+    printf("%s: Waiting 'mysqld' to stop (timeout=%d): [ok]\n%s: stopped mysql server\n", t->server, STOP_S, t->server);
+    return code;
+}
+
+static enum client_code start(struct target *t, bool is_slave)
+{
+    enum client_code code = resolve_host(t, is_slave);
+    if (code != CLIENT_OK) return code;
+    code = target_run(t, &(struct fsm_cmd_job){.kind = JOB_START});
+    if (code == CLIENT_OK) {
+        printf("%s: Copying 'my.cnf.%s' [ok]\n%s: Executing 'mv ", t->server,
+               has_role(t, t->server, "master") ? "master" : "slave", t->server);
+        put_safe(stdout, field(agent_of(t), "option_file"));
+        fputs(".new ", stdout);
+        put_safe(stdout, field(agent_of(t), "option_file"));
+        puts("' [ok]");
+    }
+    print_executed(t, "start", "mysqld", code);
+    return code != CLIENT_OK ? code : target_resume(t, false);
+}
+
+#define SCRIPT(name, call)                                                                                            \
+    static enum client_code do_##name(struct target *t) { return call; }                                              \
+    enum client_code run_##name(const struct cli *cli) { return script(cli, do_##name); }
+
+SCRIPT(stop_mysqld, stop(t, false))
+SCRIPT(stop_slave, stop(t, true))
+SCRIPT(start_mysqld, start(t, false))
+SCRIPT(start_slave, start(t, true))
+
+/* --- start-repl, stop-repl, failover-repl --- */
+
+static enum client_code resolve_master(struct target *t, char master[FSM_NAME_SIZE])
+{
+    enum client_code code = resolve(t, "-m", t->cli->master, master);
+    if (code != CLIENT_OK || has_role(t, master, "master") || has_role(t, master, "backup")) return code;
+    return refuse(CLIENT_REFUSED,
+                  "%s is neither the master nor the backup of %s: to make it the backup, give it `role: "
+                  "backup` in the cluster file, then regent cluster apply FILE",
+                  master, t->cluster);
+}
+
+/* Fails unless the declaration lets 'slave' (NULL: the replicas) follow 'master'. */
+static enum client_code check_shape(struct target *t, const char *master, const char *slave)
+{
+    struct client_answer a;
+    if (slave != NULL && has_role(t, slave, "master")) {
+        return refuse(CLIENT_REFUSED, "%s is the master, and follows no server: regent switchover %s", slave,
+                      t->cluster);
+    }
+    if (slave != NULL && has_role(t, slave, "backup")) {
+        return has_role(t, master, "master") ? CLIENT_OK : refuse(CLIENT_USAGE, "%s cannot follow itself", slave);
+    }
+    json_t *declared = ask_about(&t->asker, CLIENT_CLUSTER_SHOW, t->cluster, &a);
+    if (declared == NULL) return a.code == CLIENT_OK ? CLIENT_FAILED : print_failure(&a);
+    bool is_chain = text_equal(field(declared, "replicas_from"), "backup") && field(target_cluster(t), "backup")[0];
+    json_decref(declared);
+    if (has_role(t, master, is_chain ? "backup" : "master")) return CLIENT_OK;
+    return refuse(CLIENT_REFUSED,
+                  "the replicas of %s are declared to follow its %s: to change that, set `replicas_from: "
+                  "%s` in the cluster file, then regent cluster apply FILE",
+                  t->cluster, is_chain ? "backup" : "master", is_chain ? "master" : "backup");
+}
+
+static bool follows(json_t *server, const char *source)
+{
+    return text_equal(field(server, "source"), source) && text_equal(field(server, "receiver"), "running") &&
+           text_equal(field(server, "applier"), "running");
+}
+
+static enum client_code await_following(struct target *t, const char *slave, const char *master)
+{
+    struct mono began = clock_mono();
+    enum client_code code;
+    while ((code = target_read(t)) == CLIENT_OK && !follows(target_server(t, slave), master)) {
+        if (mono_since_ms(clock_mono(), began) > FOLLOW_MS) {
+            return refuse(CLIENT_UNKNOWN, "%s does not follow %s yet: see `regent status`", slave, master);
+        }
+        (void)usleep(POLL_US);
+    }
+    return code;
+}
+
+static void print_starting(const char *master, const char *slave, bool changes)
+{
+    printf("starting replication between %s --> %s (change master=%d, reset master=0)\n", master, slave, changes);
+}
+
+static enum client_code start_repl(struct target *t)
+{
+    char master[FSM_NAME_SIZE];
+    enum client_code code = resolve_master(t, master);
+    if (code == CLIENT_OK) code = resolve(t, "-s", t->cli->slave, t->server);
+    if (code == CLIENT_OK) code = check_shape(t, master, t->server);
+    if (code != CLIENT_OK) return code;
+    json_t *slave = target_server(t, t->server);
+    print_starting(master, t->server, !text_equal(field(slave, "source"), master));
+    code = target_resume(t, !follows(slave, master));
+    return code != CLIENT_OK ? code : await_following(t, t->server, master);
+}
+
+static enum client_code stop_repl(struct target *t)
+{
+    char master[FSM_NAME_SIZE];
+    enum client_code code = resolve_master(t, master);
+    if (code == CLIENT_OK) code = resolve(t, "-s", t->cli->slave, t->server);
+    if (code != CLIENT_OK) return code;
+    if (!text_equal(field(target_server(t, t->server), "source"), master)) {
+        return refuse(CLIENT_REFUSED, "%s does not replicate from %s: see `regent repl-status`", t->server, master);
+    }
+    printf("stopping replication between %s --> %s\n", master, t->server);
+    code = target_stop(t, JOB_PAUSE);
+    if (code == CLIENT_OK) printf("replication [stopped] %s --> %s\n", master, t->server);
+    return code;
+}
+
+/* A master that answers hands over; only a lost one is replaced, and never with a loss. */
+static enum client_code promote(struct target *t, const char *backup)
+{
+    const struct cli cli = {.connect = t->cli->connect, .tls_dir = t->cli->tls_dir, .args = {t->cluster}, .args_n = 1,
+                            .to = backup, .yes = true, .anyway = t->cli->anyway};
+    json_t *old = target_server(t, field(target_cluster(t), "master"));
+    return run_aside(json_is_false(json_object_get(old, "read_only")) ? run_switchover : run_failover, &cli);
+}
+
+static enum client_code report_moved(struct target *t, json_t *before, const char *master)
+{
+    enum client_code code = CLIENT_OK;
+    json_t *server;
+    size_t i;
+    json_array_foreach(field_array(before, "servers"), i, server)
+    {
+        char slave[FSM_NAME_SIZE];
+        (void)TEXT_COPY(slave, field(server, "name"));
+        bool is_managed = text_equal(field(server, "state"), "member") && json_is_boolean(json_object_get(server,
+                          "read_only")) && !json_is_object(json_object_get(server, "maintenance"));
+        if (code != CLIENT_OK || !is_managed || !text_equal(field(server, "role"), "replica")) continue;
+        if (follows(server, master)) continue;
+        printf("replication [stopped] --> %s\n", slave);
+        print_starting(master, slave, true);
+        code = await_following(t, slave, master);
+        if (code == CLIENT_OK) printf("replication [started] %s --> %s\n", master, slave);
+    }
+    return code;
+}
+
+static enum client_code failover_repl(struct target *t)
+{
+    char master[FSM_NAME_SIZE];
+    struct client_answer a;
+    enum client_code code = resolve_master(t, master);
+    if (code != CLIENT_OK) return code;
+    json_t *before = json_incref(target_cluster(t));
+    json_t *declared = ask_about(&t->asker, CLIENT_CLUSTER_SHOW, t->cluster, &a);
+    bool is_chain = text_equal(field(declared, "replicas_from"), "backup");
+    bool promotes = has_role(t, master, "backup");
+    code = promotes ? promote(t, master) : check_shape(t, master, NULL);
+    /* In a chain the replicas move on to the new backup. */
+    if (code == CLIENT_OK && !(promotes && is_chain)) code = report_moved(t, before, master);
+    if (code == CLIENT_OK) fprintf(stderr, "%s is the master of %s.\n", master, t->cluster);
+    json_decref(declared);
+    json_decref(before);
+    return code;
+}
+
+SCRIPT(start_repl, start_repl(t))
+SCRIPT(stop_repl, stop_repl(t))
+SCRIPT(failover_repl, failover_repl(t))
+
+/* --- repl-status, status -a --- */
+
+static bool lacks_positions(json_t *status)
+{
+    json_t *cluster, *server;
+    size_t i, j;
+    json_array_foreach(field_array(status, "clusters"), i, cluster)
+    {
+        json_array_foreach(field_array(cluster, "servers"), j, server)
+        {
+            json_t *agent = json_object_get(server, "agent");
+            bool may_have = field_is_true(agent, "connected") && field_is_true(agent, "mysqld_runs");
+            if (may_have && !json_is_object(json_object_get(agent, "positions"))) return true;
+        }
+    }
+    return false;
+}
+
+static enum client_code repl_status(struct target *t)
+{
+    struct client_request r = {.op = CLIENT_AGENT_LIST, .follow = true};
+    struct client_answer a;
+    struct mono began = clock_mono();
+    const struct style s = style_stdout();
+    (void)asker_ask(&t->asker, &r, false, &a);
+    enum client_code code = print_failure(&a);
+    client_answer_fini(&a);
+    while (code == CLIENT_OK && (code = target_read(t)) == CLIENT_OK) {
+        if (!lacks_positions(t->status) || mono_since_ms(clock_mono(), began) > POSITIONS_MS) break;
+        (void)usleep(POLL_US);
+    }
+    if (code == CLIENT_OK) render_repl_status(&s, t->status);
+    return code;
+}
+
+SCRIPT(repl_status, repl_status(t))
+
+/* 0: it cannot be run. */
+static pid_t start_ping(json_t *server)
+{
+    char host[FSM_ADDRESS_SIZE], words[][8] = {"ping", "-qnc1", "-W1", "--"};
+    char *const argv[] = {words[0], words[1], words[2], words[3], host, NULL};
+    posix_spawn_file_actions_t quiet;
+    uint16_t port;
+    pid_t pid = 0;
+    if (address_split(field(server, "address"), host, sizeof host, &port) != 0) return 0;
+    MUST(posix_spawn_file_actions_init(&quiet) == 0);
+    MUST(posix_spawn_file_actions_addopen(&quiet, STDOUT_FILENO, "/dev/null", O_WRONLY, 0) == 0);
+    if (posix_spawnp(&pid, argv[0], &quiet, NULL, argv, environ) != 0) pid = 0;
+    posix_spawn_file_actions_destroy(&quiet);
+    return pid;
+}
+
+/* Adds "ping" to each server whose host was pinged. The login is the leader's probe. */
+static bool ping_hosts(json_t *servers)
+{
+    pid_t pids[FSM_SERVERS_MAX] = {0};
+    size_t n = json_array_size(servers) < FSM_SERVERS_MAX ? json_array_size(servers) : FSM_SERVERS_MAX;
+    for (size_t i = 0; i < n; i++) pids[i] = start_ping(json_array_get(servers, i));
+    for (size_t i = 0; i < n; i++) {
+        int status = 1;
+        if (pids[i] == 0 || waitpid(pids[i], &status, 0) < 0) continue;
+        MUST(json_object_set_new(json_array_get(servers, i), "ping", json_boolean(status == 0)) == 0);
+    }
+    return n == 0 || pids[0] != 0;
+}
+
+static enum client_code host_status(struct target *t)
+{
+    const struct style s = style_stdout();
+    enum client_code code = target_read(t);
+    bool has_pinged = true;
+    json_t *cluster;
+    size_t i;
+    json_array_foreach(field_array(t->status, "clusters"), i, cluster)
+        has_pinged &= ping_hosts(field_array(cluster, "servers"));
+    if (!has_pinged) fputs("regent: ping is not installed, so only the logins count\n", stderr);
+    if (code == CLIENT_OK) render_host_status(&s, t->status);
+    return code;
+}
+
+SCRIPT(host_status, host_status(t))

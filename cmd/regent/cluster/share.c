@@ -1,0 +1,71 @@
+/* See share.h. Each manager gets the passwords over a connection of its own: mutual TLS, or plaintext within this
+ * machine (proto/client/connect.h). No manager passes them on. */
+#include "cmd/regent/cluster/share.h"
+
+#include <errno.h>
+#include <string.h>
+
+#include "cmd/regent/render/render.h"
+#include "cmd/regent/run.h"
+#include "lib/base/text.h"
+#include "lib/clock.h"
+#include "mysql/conn/db.h"
+
+static int read_group(const struct fsm_cluster_spec *spec, const char *suffix, struct client_account *to, struct err *e)
+{
+    struct db_endpoint known = {0};
+    struct text group = TEXT_ON(to->group);
+    text_addf(&group, "%s%s", spec->group, suffix);
+    int rv = db_endpoint_read(&known, spec->defaults_file, to->group, e);
+    if (rv == 0 && (known.tls_ca[0] != '\0' || known.tls_cert[0] != '\0')) { /* A copy would log in without TLS. */
+        rv = err_set(e, -EINVAL, "[%s] names certificates, which are not sent: copy them and the file", to->group);
+    }
+    (void)TEXT_COPY(to->file, spec->defaults_file);
+    (void)TEXT_COPY(to->user, known.user);
+    (void)TEXT_COPY(to->password, known.password);
+    explicit_bzero(&known, sizeof known);
+    return rv;
+}
+
+static int send_group(struct link *link, const struct fsm_cluster_spec *spec, const char *suffix, struct err *e)
+{
+    struct client_request r = {.op = CLIENT_ACCOUNT_STORE};
+    struct client_answer a = {0};
+    struct mono deadline = mono_add_ms(clock_mono(), ASK_PATIENCE_MS);
+    int rv = read_group(spec, suffix, &r.account, e);
+    if (rv == 0) rv = link_send(link, &r, deadline, e);
+    explicit_bzero(&r.account, sizeof r.account);
+    if (rv == 0) rv = link_receive(link, &a, deadline, e);
+    if (rv == 0 && a.code != CLIENT_OK) rv = err_set(e, -EIO, "%s", a.text);
+    client_answer_fini(&a);
+    return rv;
+}
+
+enum client_code share_accounts(const struct cli *cli, const struct fsm_cluster_spec *spec, const char *const *suffixes,
+                                unsigned suffixes_n)
+{
+    struct client_answer a;
+    struct asker k;
+    enum client_code code = CLIENT_OK;
+    size_t i;
+    if (!start_asker(cli, &k)) return CLIENT_USAGE;
+    json_t *list = ask_about(&k, CLIENT_MEMBER_LIST, "", &a), *member;
+    if (list == NULL) printf("No manager got the passwords: %s\n", a.text);
+    json_array_foreach(json_object_get(list, "members"), i, member)
+    {
+        struct err e = {0};
+        link_close(&k.link);
+        int rv = link_open(&k.link, field(member, "address"), mono_add_ms(clock_mono(), ASK_PATIENCE_MS), &e);
+        for (unsigned s = 0; s < suffixes_n && rv == 0; s++) rv = send_group(&k.link, spec, suffixes[s], &e);
+        if (rv == 0) printf("manager %s has the passwords\n", field(member, "name"));
+        else printf("manager %s did not get the passwords: %s\n", field(member, "name"), e.text);
+        if (rv != 0) code = CLIENT_FAILED;
+    }
+    if (list == NULL || code != CLIENT_OK) {
+        printf("A manager cannot watch the servers without them. Run this command again when that is corrected, or\n"
+               "copy %s to its host (mode 0600, owned by the user of regentd).\n", spec->defaults_file);
+    }
+    json_decref(list);
+    asker_fini(&k);
+    return code;
+}

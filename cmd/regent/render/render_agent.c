@@ -1,0 +1,125 @@
+/* Agents, their jobs and their backups, for people: render.h. */
+#include <stdlib.h>
+
+#include "cmd/regent/render/render.h"
+
+static long long number(json_t *object, const char *key)
+{
+    return json_integer_value(json_object_get(object, key));
+}
+
+static void add_size(struct text *t, long long bytes)
+{
+    if (bytes < 10000000000LL) text_addf(t, "%lld MB", (bytes + 500000) / 1000000);
+    else text_addf(t, "%lld GB", bytes / 1000000000);
+}
+
+static void add_progress(json_t *job, struct text *t)
+{
+    long long left_s = number(job, "left_s");
+    if (number(job, "done_bytes") == 0) return;
+    text_add(t, ", ");
+    add_size(t, number(job, "done_bytes"));
+    text_add(t, " of about ");
+    add_size(t, number(job, "total_bytes"));
+    if (left_s > 120) text_addf(t, ", %lld min left", left_s / 60);
+    else if (left_s > 0) text_addf(t, ", %lld s left", left_s);
+}
+
+void describe_job(json_t *job, struct text *t)
+{
+    const char *state = field(job, "state"), *step = field(job, "step"), *kind = field(job, "kind");
+    text_add(t, kind);
+    if (!text_equal(state, "running")) {
+        text_addf(t, " %s", text_equal(state, "finished") ? "done" : text_equal(state, "failed") ? state : "cancelled");
+        if (field_is_true(job, "retries")) text_add(t, " (it is tried again)");
+        if (field(job, "text")[0] != '\0') text_addf(t, ": %s", field(job, "text"));
+        return;
+    }
+    if (text_equal(kind, "donate")) text_addf(t, " to %s", field(job, "peer"));
+    if (!text_equal(step, "run")) text_addf(t, ": %s", step);
+    if (text_equal(step, "copy")) text_addf(t, " from %s%s", field(job, "peer"), field(job, "backup"));
+    add_progress(job, t);
+}
+
+void render_agent_lines(const struct style *s, json_t *server, const char *name)
+{
+    json_t *job = json_object_get(server, "job"), *problem;
+    char line[1024];
+    struct text t = TEXT_ON(line);
+    size_t i;
+    bool is_healthy = text_equal(field(server, "health"), "ok");
+    if (text_equal(field(job, "state"), "running") || (text_equal(field(job, "state"), "failed") && !is_healthy)) {
+        describe_job(job, &t);
+        fprintf(s->out, "  %s: job ", name);
+        put_safe(s->out, line);
+        fputc('\n', s->out);
+    }
+    json_array_foreach(field_array(json_object_get(server, "agent"), "problems"), i, problem)
+    {
+        fputs("  ", s->out);
+        put_safe(s->out, name);
+        fputs(": agent: ", s->out);
+        put_safe(s->out, json_is_string(problem) ? json_string_value(problem) : "");
+        fputc('\n', s->out);
+    }
+}
+
+static void add_agent(struct libscols_table *table, json_t *entry)
+{
+    json_t *agent = json_object_get(entry, "agent"), *job = json_object_get(entry, "job");
+    char data[32], room[32], sync[32], last[64];
+    struct text t = TEXT_ON(last);
+    if (job != NULL) text_addf(&t, "%s %s", field(job, "kind"), field(job, "state"));
+    else text_add(&t, field_is_true(entry, "declared") ? "-" : "not declared");
+    if (!field_is_true(agent, "connected")) {
+        (void)table_line(table, NULL, (const char *const[]){field(entry, "cluster"), field(entry, "server"),
+                                                            agent != NULL ? "away" : "none", "-", "-", "-", "-", "-",
+                                                            "-", last, NULL});
+        return;
+    }
+    t = TEXT_ON(data);
+    add_size(&t, number(agent, "data_bytes"));
+    t = TEXT_ON(room);
+    add_size(&t, number(agent, "free_bytes"));
+    snprintf(sync, sizeof sync, "%.1f", (double)number(agent, "sync_us") / 1000);
+    (void)table_line(table, NULL, (const char *const[]){field(entry, "cluster"), field(entry, "server"),
+                                                        field(agent, "version"), field(agent, "mysqld_version"),
+                                                        field_is_true(agent, "mysqld_runs") ? "yes" : "no", data, room,
+                                                        sync, field(agent, "clock_ms"), last, NULL});
+}
+
+void render_agents(const struct style *s, json_t *agents)
+{
+    static const char *const columns[] = {"CLUSTER", "SERVER",   "AGENT",     "MYSQLD", "RUNS", ">DATA",
+                                          ">FREE",   ">SYNC ms", ">CLOCK ms", "JOB",    NULL};
+    struct libscols_table *table = table_new(s, columns);
+    json_t *entry;
+    size_t i;
+    json_array_foreach(field_array(agents, "servers"), i, entry) add_agent(table, entry);
+    table_print(s, table, 0);
+    json_array_foreach(field_array(agents, "servers"), i, entry) render_agent_lines(s, entry, field(entry, "server"));
+}
+
+void render_backups(const struct style *s, json_t *agents)
+{
+    static const char *const columns[] = {"CLUSTER", "SERVER", "BACKUP", "TAKEN", ">SIZE", NULL};
+    struct libscols_table *table = table_new(s, columns);
+    json_t *entry, *backup;
+    size_t i, j, n = 0;
+    json_array_foreach(field_array(agents, "servers"), i, entry)
+    {
+        json_array_foreach(field_array(json_object_get(entry, "agent"), "backups"), j, backup)
+        {
+            char size[32];
+            struct text t = TEXT_ON(size);
+            add_size(&t, number(backup, "bytes"));
+            (void)table_line(table, NULL, (const char *const[]){field(entry, "cluster"), field(entry, "server"),
+                                                                field(backup, "name"),
+                                                                short_time(field(backup, "time")), size, NULL});
+            n++;
+        }
+    }
+    table_print(s, table, 0);
+    if (n == 0) fputs("No agent reports a backup: `regent backup take CLUSTER`.\n", s->out);
+}

@@ -1,0 +1,377 @@
+/* Status and topology, which an operator reads first. */
+#include <libsmartcols.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "cmd/regent/render/render.h"
+#include "lib/base/must.h"
+
+enum { TREE_MAX = 64 }; /* Servers of one tree; a cluster has at most FSM_SERVERS_MAX. */
+
+static const char *or_none(const char *name)
+{
+    return name[0] != '\0' ? name : "none";
+}
+
+static void render_head(const struct style *s, json_t *status)
+{
+    if (!field_is_true(status, "stale")) {
+        fprintf(s->out, "leader %s, term %s, index %s\n", or_none(field(status, "leader")), field(status, "term"),
+                field(status, "index"));
+        return;
+    }
+    fprintf(s->out, "%sNO LEADER: this is the last state that %s knows (term %s, index %s), and it may be out of "
+                    "date.%s\n", colour_of(s, "failed"), field(status, "from"), field(status, "term"),
+            field(status, "index"), colour_end(s));
+    fputs("No failover can happen until a majority of the managers run and reach each other: `regent member list`.\n",
+          s->out);
+}
+
+/* How far the best replica is behind, when no acker proves what the master committed last. */
+static void render_possible_loss(const struct style *s, json_t *cluster)
+{
+    json_t *loss = json_object_get(cluster, "possible_loss");
+    const char *server = field(loss, "server"), *n = field(loss, "transactions");
+    double age_s = (double)json_integer_value(json_object_get(loss, "age_ms")) / 1000;
+    if (!json_is_object(loss)) return;
+    if (n[0] == '\0') {
+        fputs("  a failover now may lose writes: the positions of the replicas are not known\n", s->out);
+        return;
+    }
+    fprintf(s->out,
+            "  a failover now may lose writes: %s lacks %s of the transactions that %s had committed %.1f s ago, and "
+            "may lack later ones\n",
+            server, strcmp(n, "0") == 0 ? "none" : n, or_none(field(cluster, "master")), age_s);
+}
+
+/* A server in one word: its committed state if that says more than its observed health. */
+static const char *word_of(json_t *server)
+{
+    const char *health = field(server, "health");
+    return health[0] != '\0' ? health : field(server, "state");
+}
+
+static const char *lag_of(json_t *server)
+{
+    const char *lag = field(server, "lag_ms");
+    return lag[0] != '\0' ? lag : "-";
+}
+
+static const char *mode_of(json_t *server)
+{
+    json_t *read_only = json_object_get(server, "read_only");
+    if (!json_is_boolean(read_only)) return "-";
+    return json_is_true(read_only) ? "ro" : "RW";
+}
+
+static void colour_cell(const struct style *s, struct libscols_line *line, size_t column, const char *word)
+{
+    const char *colour = colour_name(s, word);
+    if (colour != NULL) MUST(scols_cell_set_color(scols_line_get_cell(line, column), colour) == 0);
+}
+
+/* One line for each server with a problem: its name and the reason. */
+static void render_reasons(const struct style *s, json_t *servers)
+{
+    json_t *server;
+    size_t i;
+    json_array_foreach(servers, i, server)
+    {
+        const char *word = word_of(server), *reason = field(server, "reason");
+        bool has_doubt = json_is_object(json_object_get(server, "doubt"));
+        if (reason[0] == '\0' || (strcmp(word, "ok") == 0 && !has_doubt)) continue;
+        fprintf(s->out, "  %s%s: %s%s: ", colour_of(s, word), field(server, "name"), word, colour_end(s));
+        put_safe(s->out, reason);
+        fputc('\n', s->out);
+    }
+}
+
+/* One line for each channel from outside of the cluster. */
+static void render_other_channels(const struct style *s, json_t *servers)
+{
+    json_t *server, *channel;
+    size_t i, j;
+    json_array_foreach(servers, i, server)
+    {
+        json_array_foreach(field_array(server, "other_channels"), j, channel)
+        {
+            fprintf(s->out, "  %s also replicates from ", field(server, "name"));
+            put_safe(s->out, field(channel, "source"));
+            fputs(", outside of the cluster, by channel '", s->out);
+            put_safe(s->out, field(channel, "name"));
+            fprintf(s->out, "' (receiver %s, applier %s): Regent does not manage it\n", field(channel, "receiver"),
+                    field(channel, "applier"));
+        }
+    }
+}
+
+static void render_notes(const struct style *s, json_t *lines, const char *label)
+{
+    json_t *line;
+    size_t i;
+    json_array_foreach(lines, i, line)
+    {
+        if (!json_is_string(line)) continue;
+        fputs(label, s->out);
+        put_safe(s->out, json_string_value(line));
+        fputc('\n', s->out);
+    }
+}
+
+static void render_forecast(const struct style *s, json_t *forecast)
+{
+    if (!json_is_object(forecast)) return; /* Older managers send none. */
+    fputs("    expected outage: ", s->out);
+    put_safe(s->out, field(forecast, "text"));
+    if (field_is_true(forecast, "over_budget")) {
+        fprintf(s->out, "; %sover the failover_budget of %g s%s", colour_of(s, "degraded"),
+                json_number_value(json_object_get(forecast, "budget_ms")) / 1000, colour_end(s));
+    }
+    fputc('\n', s->out);
+}
+
+/* Whether a failover is possible now, and if not, why. */
+static void render_failover(const struct style *s, json_t *cluster)
+{
+    json_t *now = json_object_get(cluster, "failover");
+    if (!json_is_object(now)) return;
+    if (field_is_true(now, "possible")) {
+        fprintf(s->out, "  failover: possible now, %s would take over\n", field(now, "to"));
+        render_forecast(s, json_object_get(now, "forecast"));
+        return;
+    }
+    fprintf(s->out, "  failover: %snot possible now%s: ", colour_of(s, "no_master"), colour_end(s));
+    put_safe(s->out, field(now, "reason"));
+    fputc('\n', s->out);
+}
+
+static void render_lease(const struct style *s, json_t *cluster)
+{
+    json_t *lease = json_object_get(cluster, "lease"), *name;
+    size_t i;
+    if (lease == NULL) return;
+    fprintf(s->out, "  lease: %s, %s ms", field(lease, "state"), field(lease, "length_ms"));
+    json_array_foreach(field_array(lease, "confirmers"), i, name)
+    {
+        fputs(i == 0 ? ", without a leader confirmed by " : " and ", s->out);
+        put_safe(s->out, json_is_string(name) ? json_string_value(name) : "?");
+    }
+    fputs(field_is_true(lease, "assume_no_pause") ? "; assumed: its host is never paused\n" : "\n", s->out);
+}
+
+void render_brakes(const struct style *s, json_t *cluster, const char *indent, const char *shown)
+{
+    json_t *brake;
+    size_t i;
+    json_array_foreach(field_array(cluster, "brakes"), i, brake)
+    {
+        if (strcmp(field(brake, "text"), shown) == 0) continue;
+        fputs(indent, s->out);
+        put_safe(s->out, field(brake, "text"));
+        fputc('\n', s->out);
+    }
+}
+
+static bool is_ndb(json_t *cluster)
+{
+    return strcmp(field(cluster, "flavour"), "ndb") == 0;
+}
+
+/* Its SQL nodes, then the other nodes. The channels have their own table. */
+static void render_nodes(const struct style *s, json_t *cluster)
+{
+    static const char *const columns[] = {"NODE", "ADDRESS", "ROLE", "STATE", "READS", ">LAG ms", NULL};
+    json_t *all = json_copy(field_array(cluster, "servers")), *node;
+    struct libscols_table *t = table_new(s, columns);
+    size_t i;
+    (void)json_array_extend(all, field_array(cluster, "nodes"));
+    json_array_foreach(all, i, node)
+    {
+        struct libscols_line *line =
+            table_line(t, NULL, (const char *const[]){field(node, "name"), field(node, "address"), field(node, "role"),
+                                                      word_of(node), field(node, "source"), lag_of(node), NULL});
+        colour_cell(s, line, 3, word_of(node));
+    }
+    table_print(s, t, 2);
+    render_reasons(s, all);
+    json_decref(all);
+}
+
+static void render_verification_line(const struct style *s, json_t *v)
+{
+    if (!json_is_object(v)) return;
+    if (json_is_null(json_object_get(v, "ended"))) {
+        fprintf(s->out, "  a verification runs since %.19s\n", short_time(field(v, "began")));
+        return;
+    }
+    fprintf(s->out, "  verification of %.19s: %s: ", short_time(field(v, "ended")), field(v, "state"));
+    put_safe(s->out, field(v, "text"));
+    fputc('\n', s->out);
+}
+
+static void render_cluster_head(const struct style *s, json_t *cluster)
+{
+    const char *state = field(cluster, "state");
+    fprintf(s->out, "\ncluster %s: %s%s%s", field(cluster, "name"), colour_of(s, state), state, colour_end(s));
+    const char *text = field(cluster, "text");
+    if (text[0] != '\0') {
+        fputs(": ", s->out);
+        put_safe(s->out, text);
+    }
+    fputc('\n', s->out);
+    if (is_ndb(cluster)) return;
+    bool is_lossless = field_is_true(cluster, "lossless");
+    fprintf(s->out, "  epoch %s, master %s, backup %s, %s: %s%s%s, acknowledged by ", field(cluster, "epoch"),
+            or_none(field(cluster, "master")), or_none(field(cluster, "backup")), field(cluster, "durability"),
+            colour_of(s, is_lossless ? "lossless" : "not lossless"), is_lossless ? "lossless now" : "not lossless now",
+            colour_end(s));
+    if (json_integer_value(json_object_get(cluster, "acks")) > 1) fprintf(s->out, "%s of ", field(cluster, "acks"));
+    fprintf(s->out, "%s\n", field_names(cluster, "ackers"));
+    render_notes(s, field_array(cluster, "caveats"), "    ");
+    render_failover(s, cluster);
+    render_brakes(s, cluster, "  ", field(json_object_get(cluster, "failover"), "reason"));
+    render_possible_loss(s, cluster);
+    render_lease(s, cluster);
+    render_verification_line(s, json_object_get(cluster, "verification"));
+    json_t *plan = json_object_get(cluster, "plan");
+    if (json_is_object(plan))
+        fprintf(s->out, "  plan %s: %s, step %s\n", field(plan, "token"), field(plan, "kind"), field(plan, "step"));
+}
+
+static void render_cluster(const struct style *s, json_t *cluster)
+{
+    static const char *const columns[] = {"SERVER", "ADDRESS", "ROLE", "STATE", "MODE", ">LAG ms", "GTID", NULL};
+    json_t *servers = field_array(cluster, "servers"), *server;
+    size_t i;
+    render_cluster_head(s, cluster);
+    if (is_ndb(cluster)) {
+        render_nodes(s, cluster);
+        render_notes(s, field_array(cluster, "writers"), "  writers: ");
+        render_notes(s, field_array(cluster, "advice"), "  advice: ");
+        return;
+    }
+    struct libscols_table *t = table_new(s, columns);
+    json_array_foreach(servers, i, server)
+    {
+        const char *word = word_of(server);
+        struct libscols_line *line =
+            table_line(t, NULL, (const char *const[]){field(server, "name"), field(server, "address"),
+                                                      field(server, "role"), word, mode_of(server), lag_of(server),
+                                                      field_position(server, "gtid", cluster), NULL});
+        colour_cell(s, line, 3, word);
+    }
+    table_print(s, t, 2);
+    render_reasons(s, servers);
+    json_array_foreach(servers, i, server) render_agent_lines(s, server, field(server, "name"));
+    render_other_channels(s, servers);
+    render_notes(s, field_array(cluster, "writers"), "  writers: ");
+    render_notes(s, field_array(cluster, "advice"), "  advice: ");
+}
+
+void render_status(const struct style *s, json_t *status)
+{
+    json_t *clusters = field_array(status, "clusters"), *cluster;
+    size_t i;
+    render_head(s, status);
+    json_array_foreach(clusters, i, cluster) render_cluster(s, cluster);
+    if (json_array_size(clusters) == 0)
+        fputs("No cluster is declared yet: `regent cluster add FILE`.\n", s->out);
+}
+
+/* ---- topology ---- */
+
+struct tree {
+    const struct style *style;
+    struct libscols_table *table;
+    json_t *servers;
+    bool shown[TREE_MAX];
+};
+
+static const char *ack_of(json_t *server, json_t *cluster)
+{
+    bool on = field_is_true(server, "semi_sync");
+    if (strcmp(field(server, "name"), field(cluster, "master")) == 0) return on ? "waits" : "";
+    if (field_is_true(server, "acker")) return on ? "acks" : "acker, detached";
+    return on ? "acks, uninvited" : "";
+}
+
+static struct libscols_line *tree_line(struct tree *t, struct libscols_line *parent, json_t *server, json_t *cluster)
+{
+    const char *word = word_of(server);
+    struct libscols_line *line = table_line(
+        t->table, parent, (const char *const[]){field(server, "name"), field(server, "role"), word, mode_of(server),
+                                                ack_of(server, cluster), lag_of(server),
+                                                field_position(server, "gtid", cluster), NULL});
+    colour_cell(t->style, line, 2, word);
+    return line;
+}
+
+/* Shows 'index' and below it all servers that replicate from it. A server is shown once, so a ring ends. */
+static void tree_add(struct tree *t, struct libscols_line *parent, size_t index, json_t *cluster)
+{
+    json_t *server = json_array_get(t->servers, index), *other;
+    size_t i;
+    t->shown[index] = true;
+    struct libscols_line *line = tree_line(t, parent, server, cluster);
+    json_array_foreach(t->servers, i, other)
+    {
+        if (i >= TREE_MAX || t->shown[i] || strcmp(field(other, "source"), field(server, "name")) != 0) continue;
+        tree_add(t, line, i, cluster);
+    }
+}
+
+/* True when it replicates from a server of this cluster: then it stands below that one. */
+static bool has_parent(const struct tree *t, json_t *server)
+{
+    json_t *other;
+    size_t i;
+    json_array_foreach(t->servers, i, other)
+        if (strcmp(field(server, "source"), field(other, "name")) == 0) return true;
+    return false;
+}
+
+static void tree_build(struct tree *t, json_t *cluster)
+{
+    json_t *server;
+    size_t i;
+    /* First the master, then other heads of trees, then rings, which have no head. */
+    json_array_foreach(t->servers, i, server)
+        if (i < TREE_MAX && strcmp(field(server, "name"), field(cluster, "master")) == 0) tree_add(t, NULL, i, cluster);
+    json_array_foreach(t->servers, i, server)
+        if (i < TREE_MAX && !t->shown[i] && !has_parent(t, server)) tree_add(t, NULL, i, cluster);
+    json_array_foreach(t->servers, i, server)
+        if (i < TREE_MAX && !t->shown[i]) tree_add(t, NULL, i, cluster);
+}
+
+static void render_tree(const struct style *s, json_t *cluster)
+{
+    static const char *const columns[] = {"|SERVER", "ROLE", "STATE", "MODE", "SEMI-SYNC", ">LAG ms", "GTID", NULL};
+    const char *state = field(cluster, "state");
+    struct tree t = {.style = s, .servers = field_array(cluster, "servers")};
+    fprintf(s->out, "cluster %s: %s%s%s, epoch %s\n", field(cluster, "name"), colour_of(s, state), state, colour_end(s),
+            field(cluster, "epoch"));
+    /* The problems of a degraded cluster follow below the tree, with their servers. */
+    const char *text = field(cluster, "text");
+    if (text[0] != '\0' && strcmp(state, "degraded") != 0) {
+        fputs("  ", s->out);
+        put_safe(s->out, text);
+        fputc('\n', s->out);
+    }
+    t.table = table_new(s, columns);
+    tree_build(&t, cluster);
+    table_print(s, t.table, 2);
+    render_reasons(s, t.servers);
+}
+
+void render_topology(const struct style *s, json_t *status, const char *name)
+{
+    json_t *clusters = field_array(status, "clusters"), *cluster;
+    size_t i;
+    if (field_is_true(status, "stale")) render_head(s, status);
+    json_array_foreach(clusters, i, cluster)
+    {
+        if (name != NULL && strcmp(name, field(cluster, "name")) != 0) continue;
+        (is_ndb(cluster) ? render_cluster : render_tree)(s, cluster);
+    }
+    if (json_array_size(clusters) == 0) fputs("No cluster is declared yet: `regent cluster add FILE`.\n", s->out);
+}

@@ -1,0 +1,65 @@
+/* ADMIT: a server that was declared later, or was not ready at the enrolment, becomes a member. PURE. */
+#include "fsm/kinds/kind_parts.h"
+
+static enum fsm_code check(struct fsm_apply *a, const struct fsm_cluster *cluster)
+{
+    const struct fsm_cmd_plan_begin *c = &a->command->u.plan_begin;
+    enum fsm_code code = fsm_check_enrolled(a, cluster);
+
+    if (code != FSM_OK) return code;
+    if (c->to != cluster->master) {
+        return FSM_REFUSE(a, FSM_INVALID, "admit: %s is not the master of %s", fsm_server_name(cluster, c->to),
+                          cluster->name);
+    }
+    if (!fsm_server_is(cluster, c->from, SERVER_NEW) || cluster->servers[c->from].maintenance) {
+        return FSM_REFUSE(a, FSM_INVALID, "admit: %s is not a new server of %s", fsm_server_name(cluster, c->from),
+                          cluster->name);
+    }
+    return fsm_job_check_release(a, &cluster->servers[c->from]);
+}
+
+static void describe(const struct fsm_cluster *cluster, const struct fsm_plan *plan, struct text *text)
+{
+    text_addf(text, ": %s is to become a member", fsm_server_name(cluster, plan->from));
+}
+
+static enum fsm_code check_prepare(const struct fsm_step_context *s)
+{
+    uint8_t from = s->plan->from;
+    const char *identity = s->c->identity[from];
+    uint32_t server_id = s->c->server_id[from];
+
+    if (identity[0] == '\0') {
+        return FSM_REFUSE(s->a, FSM_INVALID, "%s has no identity", fsm_server_name(s->cluster, from));
+    }
+    for (uint8_t i = 0; i < s->cluster->servers_n; i++) {
+        const struct fsm_server *other = &s->cluster->servers[i];
+        bool is_same_id = server_id != 0 && server_id == other->server_id;
+
+        if (i == from || (!is_same_id && !text_equal(identity, other->identity))) continue;
+        return FSM_REFUSE(s->a, FSM_INVALID, "%s and %s have the same %s", fsm_server_name(s->cluster, i),
+                          fsm_server_name(s->cluster, from), is_same_id ? "server_id" : "identity");
+    }
+    return FSM_OK;
+}
+
+static void enact_prepare(const struct fsm_step_context *s)
+{
+    struct fsm_server *server = &s->cluster->servers[s->plan->from];
+
+    FSM_TEXT_SET(server->identity, s->c->identity[s->plan->from]);
+    server->server_id = s->c->server_id[s->plan->from];
+    if (server->state == SERVER_NEW) server->state = SERVER_MEMBER;
+}
+
+static const struct fsm_kind_step steps[] = {{STEP_PREPARE, NULL, check_prepare, enact_prepare, NULL}};
+
+const struct fsm_kind fsm_kind_admit = {
+    .version = 2,
+    .locks = FSM_LOCK_SERVER,
+    .servers = FSM_PLAN_FROM | FSM_PLAN_TO,
+    .steps = steps,
+    .steps_n = ARRAY_LEN(steps),
+    .check = check,
+    .describe = describe,
+};

@@ -1,0 +1,45 @@
+/* CLOSE: makes a replaced master that came back open read-only. PURE. */
+#include "fsm/kinds/kind_parts.h"
+
+static enum fsm_code check(struct fsm_apply *a, const struct fsm_cluster *cluster)
+{
+    const struct fsm_cmd_plan_begin *c = &a->command->u.plan_begin;
+    enum fsm_code code = fsm_check_enrolled(a, cluster);
+
+    if (code != FSM_OK) return code;
+    if (c->from >= cluster->servers_n || c->from == cluster->master) {
+        return FSM_REFUSE(a, FSM_INVALID, "close: %s is not a replaced master of %s",
+                          fsm_server_name(cluster, c->from), cluster->name);
+    }
+    return FSM_OK;
+}
+
+static void describe(const struct fsm_cluster *cluster, const struct fsm_plan *plan, struct text *text)
+{
+    text_addf(text, ": make %s read-only", fsm_server_name(cluster, plan->from));
+}
+
+static fsm_set shut_needs(const struct fsm_step_context *s)
+{
+    (void)s;
+    return 0;
+}
+
+/* Closed, it acknowledges no more (F2). */
+static void enact_shut(const struct fsm_step_context *s)
+{
+    fsm_reigns_drop_given_up(s->cluster, s->plan->from);
+}
+
+static const struct fsm_kind_step steps[] = {{STEP_SHUT, shut_needs, NULL, enact_shut, NULL}};
+
+const struct fsm_kind fsm_kind_close = {
+    .version = 1,
+    .locks = FSM_LOCK_SERVER,
+    .servers = FSM_PLAN_FROM,
+    .moves_mode = true,
+    .steps = steps,
+    .steps_n = ARRAY_LEN(steps),
+    .check = check,
+    .describe = describe,
+};

@@ -1,0 +1,83 @@
+/* DEGRADE: a master continues although no server acknowledges. PURE. A7, A9.
+ *
+ * A change that weakens a reign is committed as the plan begins, before the master is changed; a change that
+ * strengthens it (PROTECT) as the plan ends, when it is in force. So a leader that dies in between leaves a reign that
+ * promises too little, never too much. The proof of the reign is separate (fsm/proof.c). */
+#include "fsm/kinds/kind_parts.h"
+#include "lib/base/mutant.h"
+
+enum fsm_code fsm_check_protection(struct fsm_apply *a, const struct fsm_cluster *cluster)
+{
+    const struct fsm_cmd_plan_begin *c = &a->command->u.plan_begin;
+    enum fsm_code code = fsm_check_enrolled(a, cluster);
+
+    if (code != FSM_OK) return code;
+    if (c->to != cluster->master || fsm_reign_current(cluster) == NULL) {
+        return FSM_REFUSE(a, FSM_INVALID, "%s: %s is not the master of %s", fsm_plan_kind_name(c->kind),
+                          fsm_server_name(cluster, c->to), cluster->name);
+    }
+    return FSM_OK;
+}
+
+const char *fsm_protection_invariant(const struct fsm_cluster *cluster, const struct fsm_plan *plan)
+{
+    const struct fsm_reign *current = fsm_reign_current(cluster);
+
+    HOLDS(plan->to == cluster->master && plan->epoch == cluster->epoch && current != NULL && current->k == 0,
+          "a master whose protection changes has no acker that counts (A7, A9)");
+    return NULL;
+}
+
+static enum fsm_code check(struct fsm_apply *a, const struct fsm_cluster *cluster)
+{
+    enum fsm_code code = fsm_check_protection(a, cluster);
+
+    if (code != FSM_OK) return code;
+    if (cluster->durability == DURABILITY_LOSSLESS) {
+        return FSM_REFUSE(a, FSM_UNSAFE, "%s is lossless: its commits wait for an acker", cluster->name);
+    }
+    return FSM_OK;
+}
+
+static void begin(struct fsm_apply *a, struct fsm_cluster *cluster, const struct fsm_plan *plan)
+{
+    struct fsm_reign *reign = fsm_reign_find(cluster, cluster->epoch);
+    char buffer[FSM_TEXT_SIZE];
+    struct text text = TEXT_ON(buffer);
+    bool was_protected = reign->k > 0;
+
+    (void)plan;
+    reign->k = 0;
+    if (!MUTANT(degrade_unsaid)) {
+        reign->lossless = false;
+        FSM_TEXT_SET(reign->since, "");
+    }
+    if (!was_protected) return;
+    text_addf(&text, "epoch %llu of %s continues without an acker: a write may be lost if %s fails",
+              (unsigned long long)reign->epoch, cluster->name, fsm_server_name(cluster, reign->master));
+    fsm_event_add(a, &(struct fsm_note){cluster, "reign.degraded", buffer, ""});
+}
+
+static void describe(const struct fsm_cluster *cluster, const struct fsm_plan *plan, struct text *text)
+{
+    text_addf(text, ": %s continues without an acker", fsm_server_name(cluster, plan->to));
+}
+
+static void describe_open(const struct fsm_step_context *s, struct text *text)
+{
+    text_addf(text, "; commits on %s no longer wait for an acker", fsm_server_name(s->cluster, s->plan->to));
+}
+
+static const struct fsm_kind_step steps[] = {{STEP_OPEN, NULL, NULL, NULL, describe_open}};
+
+const struct fsm_kind fsm_kind_degrade = {
+    .version = 2,
+    .locks = FSM_LOCK_SERVER,
+    .servers = FSM_PLAN_FROM | FSM_PLAN_TO | FSM_PLAN_ACKER,
+    .steps = steps,
+    .steps_n = ARRAY_LEN(steps),
+    .check = check,
+    .begin = begin,
+    .describe = describe,
+    .invariant = fsm_protection_invariant,
+};

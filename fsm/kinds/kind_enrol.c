@@ -1,0 +1,109 @@
+/* ENROL: a running cluster is adopted as epoch 1. PURE.
+ *
+ * PREPARE gives each server its identity and lists the reign of the running master; VERIFY proves that its acker
+ * acknowledges (A7). */
+#include "fsm/kinds/kind_parts.h"
+
+static enum fsm_code check(struct fsm_apply *a, const struct fsm_cluster *cluster)
+{
+    const struct fsm_cmd_plan_begin *c = &a->command->u.plan_begin;
+
+    if (cluster->epoch != 0) {
+        return FSM_REFUSE(a, FSM_INVALID, "cluster %s is enrolled already", cluster->name);
+    }
+    if (c->to >= cluster->servers_n || cluster->servers[c->to].state == SERVER_QUARANTINED) {
+        return FSM_REFUSE(a, FSM_INVALID, "enrolment of %s: %s cannot be adopted as its master", cluster->name,
+                          fsm_server_name(cluster, c->to));
+    }
+    fsm_set others = cluster->acks_n > 1 ? fsm_set_all(cluster) & ~fsm_set_one(c->to) : 0;
+    if (!fsm_acker_is_possible(cluster, c) || (c->partners & ~others) != 0) {
+        return FSM_REFUSE(a, FSM_INVALID, "enrolment of %s: no such acker", cluster->name);
+    }
+    return FSM_OK;
+}
+
+static void describe(const struct fsm_cluster *cluster, const struct fsm_plan *plan, struct text *text)
+{
+    text_addf(text, ": %s to be master of epoch %llu", fsm_server_name(cluster, plan->to),
+              (unsigned long long)plan->epoch);
+}
+
+static fsm_set prepare_needs(const struct fsm_step_context *s)
+{
+    return fsm_set_one(s->plan->to);
+}
+
+static enum fsm_code check_prepare(const struct fsm_step_context *s)
+{
+    const struct fsm_cmd_plan_step *c = s->c;
+
+    if (c->identity[s->plan->to][0] == '\0') {
+        return FSM_REFUSE(s->a, FSM_INVALID, "the master %s has no identity", fsm_server_name(s->cluster, s->plan->to));
+    }
+    for (uint8_t i = 0; i < s->cluster->servers_n; i++) {
+        for (uint8_t j = 0; j < i && c->identity[i][0] != '\0'; j++) {
+            bool is_same_id = c->server_id[i] != 0 && c->server_id[i] == c->server_id[j];
+
+            if (c->identity[j][0] == '\0') continue;
+            if (!is_same_id && !text_equal(c->identity[i], c->identity[j])) continue;
+            return FSM_REFUSE(s->a, FSM_INVALID, "%s and %s have the same %s", fsm_server_name(s->cluster, j),
+                              fsm_server_name(s->cluster, i), is_same_id ? "server_id" : "identity");
+        }
+    }
+    if (!fsm_reign_fits(s->cluster, s->plan, s->plan->to)) {
+        return FSM_REFUSE(s->a, FSM_FULL, "%d reigns may still acknowledge: that is the limit", FSM_REIGNS_MAX);
+    }
+    return FSM_OK;
+}
+
+static void enact_prepare(const struct fsm_step_context *s)
+{
+    struct fsm_plan *plan = s->plan;
+
+    for (uint8_t i = 0; i < s->cluster->servers_n; i++) {
+        struct fsm_server *server = &s->cluster->servers[i];
+
+        if (s->c->identity[i][0] == '\0') continue;
+        FSM_TEXT_SET(server->identity, s->c->identity[i]);
+        server->server_id = s->c->server_id[i];
+        s->cluster->boots_open |= s->c->boots_open & FSM_BIT(i);
+        if (server->state == SERVER_NEW) server->state = SERVER_MEMBER;
+    }
+    if (!fsm_server_is(s->cluster, plan->acker, SERVER_MEMBER)) plan->acker = FSM_SERVER_NONE;
+    for (uint8_t i = 0; i < s->cluster->servers_n; i++) {
+        bool is_member = fsm_server_is(s->cluster, i, SERVER_MEMBER);
+        if (!is_member || plan->acker == FSM_SERVER_NONE) plan->partners &= ~FSM_BIT(i);
+    }
+    s->cluster->master = plan->to;
+    s->cluster->backup = plan->acker;
+    fsm_reign_begin(s, plan->acker);
+}
+
+static fsm_set verify_needs(const struct fsm_step_context *s)
+{
+    return fsm_set_one(s->plan->to) | fsm_plan_ackers(s->plan);
+}
+
+static void enact_verify(const struct fsm_step_context *s)
+{
+    fsm_reign_prove(s);
+    s->cluster->epoch = s->plan->epoch;
+    fsm_roles_set(s->cluster);
+}
+
+static const struct fsm_kind_step steps[] = {
+    {STEP_PREPARE, prepare_needs, check_prepare, enact_prepare, fsm_describe_choice},
+    {STEP_VERIFY, verify_needs, NULL, enact_verify, fsm_describe_master},
+};
+
+const struct fsm_kind fsm_kind_enrol = {
+    .version = 1,
+    .locks = FSM_LOCK_REIGN,
+    .servers = FSM_PLAN_TO | FSM_PLAN_ACKER | FSM_PLAN_PARTNERS,
+    .has_epoch = true,
+    .moves_mode = true,
+    .steps = steps,
+    .steps_n = ARRAY_LEN(steps),
+    .check = check,
+    .describe = describe,
+};

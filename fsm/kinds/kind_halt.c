@@ -1,0 +1,32 @@
+/* HALT: stops the receiver of a server that may have lost rows, and cannot be compared. PURE. S9. */
+#include "fsm/doubt.h"
+#include "fsm/kinds/kind_parts.h"
+#include "fsm/version.h"
+
+static enum fsm_code check(struct fsm_apply *a, const struct fsm_cluster *cluster)
+{
+    uint8_t from = a->command->u.plan_begin.from;
+
+    if (from >= cluster->servers_n || !fsm_doubt_halts(cluster, from)) {
+        return FSM_REFUSE(a, FSM_INVALID, "halt: %s may replicate", fsm_server_name(cluster, from));
+    }
+    return fsm_check_enrolled(a, cluster);
+}
+
+static void describe(const struct fsm_cluster *cluster, const struct fsm_plan *plan, struct text *text)
+{
+    text_addf(text, ": %s is to stop replicating", fsm_server_name(cluster, plan->from));
+}
+
+static const struct fsm_kind_step steps[] = {{STEP_REVOKE, NULL, NULL, NULL, NULL}};
+
+const struct fsm_kind fsm_kind_halt = {
+    .version = FSM_VERSION_DOUBTS,
+    .locks = FSM_LOCK_SERVER,
+    .stops_receivers = true,
+    .servers = FSM_PLAN_FROM,
+    .steps = steps,
+    .steps_n = ARRAY_LEN(steps),
+    .check = check,
+    .describe = describe,
+};

@@ -1,0 +1,115 @@
+/* LINK: a channel from another cluster gets another source, or none. PURE. R1.
+ *
+ * REVOKE stops its receiver on the master; its end records what was received, and commits the next source. REPOINT sets
+ * the link up there. Without a channel the plan drops the links of a server that is not the master. */
+#include "fsm/channel.h"
+#include "fsm/kinds/kind_parts.h"
+
+static enum fsm_code check(struct fsm_apply *a, const struct fsm_cluster *cluster)
+{
+    const struct fsm_cmd_plan_begin *c = &a->command->u.plan_begin;
+    const struct fsm_cluster *to = NULL;
+    enum fsm_code code = fsm_check_enrolled(a, cluster);
+
+    if (code != FSM_OK) return code;
+    if (c->from >= cluster->servers_n || cluster->servers[c->from].maintenance) {
+        return FSM_REFUSE(a, FSM_INVALID, "link: %s is no server that a plan may change",
+                          fsm_server_name(cluster, c->from));
+    }
+    if (c->link.channel[0] == '\0') return FSM_OK;
+    if (fsm_channel_find(a->state, c->link.channel, &to) != NULL && to == cluster && c->from == cluster->master) {
+        return FSM_OK;
+    }
+    return FSM_REFUSE(a, FSM_INVALID, "link: channel %s does not lead to %s", c->link.channel,
+                      fsm_server_name(cluster, c->from));
+}
+
+static void describe(const struct fsm_cluster *cluster, const struct fsm_plan *plan, struct text *text)
+{
+    const struct fsm_link *link = &plan->link;
+    const char *name = fsm_server_name(cluster, plan->from);
+
+    if (link->channel[0] == '\0') text_addf(text, ": %s is to drop the links that it has no use for", name);
+    else if (link->source.server_id == 0) text_addf(text, ": channel %s is to be cut on %s", link->channel, name);
+    else text_addf(text, ": channel %s is to lead from %s to %s", link->channel, link->source.cluster, name);
+}
+
+static bool may_follow(const struct fsm_plan *plan, const struct fsm_cmd_plan_step *c)
+{
+    return c->next == STEP_DONE || (plan->step == STEP_REVOKE && c->next == STEP_REPOINT);
+}
+
+/* R2: a failover must know every server of its cluster that another cluster may read. So no new one is named while it
+ * runs. */
+static enum fsm_code check_revoke(const struct fsm_step_context *s)
+{
+    const struct fsm_source *source = &s->plan->link.source;
+    const struct fsm_cluster *from = fsm_cluster_find(s->a->state, source->cluster);
+    const struct fsm_channel *channel = fsm_step_channel(s);
+
+    if (s->c->next != STEP_REPOINT) return FSM_OK;
+    if (channel == NULL || channel->is_leaving || from == NULL || from == s->cluster || from->epoch == 0) {
+        return FSM_REFUSE(s->a, FSM_STALE, "link: the channel or its source is gone");
+    }
+    const struct fsm_plan *there = fsm_plan_find(s->a->state, from->plan);
+    bool is_member = fsm_server_is(from, fsm_server_with_id(from, source->server_id), SERVER_MEMBER);
+    if (is_member && fsm_cluster_feeds(from) && fsm_cluster_reads(s->cluster) && !fsm_plan_holds_reigns(there)) {
+        return FSM_OK;
+    }
+    return FSM_REFUSE(s->a, FSM_UNSAFE, "link: that server of %s must not be read now", from->name);
+}
+
+static void enact_revoke(const struct fsm_step_context *s)
+{
+    struct fsm_channel *channel = fsm_step_channel(s);
+
+    if (channel == NULL) return;
+    if (channel->is_leaving && text_equal(s->plan->verdict, FSM_CHANNEL_REMOVED)) {
+        fsm_channel_delete(s->a, s->cluster, channel);
+        return;
+    }
+    FSM_TEXT_SET(channel->received, s->c->target);
+    fsm_channel_cut(channel);
+    if (s->c->next != STEP_REPOINT) return;
+    channel->epoch++;
+    FSM_TEXT_SET(channel->source.cluster, s->plan->link.source.cluster);
+    channel->source.server_id = s->plan->link.source.server_id;
+}
+
+static void enact_repoint(const struct fsm_step_context *s)
+{
+    struct fsm_channel *channel = fsm_step_channel(s);
+
+    if (channel != NULL) channel->linked_s = s->c->started_s[s->plan->from];
+}
+
+static void describe_step(const struct fsm_step_context *s, struct text *text)
+{
+    const struct fsm_channel *channel = fsm_step_channel(s);
+
+    if (channel == NULL) return;
+    const struct fsm_cluster *from = fsm_cluster_find(s->a->state, channel->source.cluster);
+    if (from == NULL) {
+        text_addf(text, "; channel %s is cut", channel->spec.name);
+        return;
+    }
+    text_addf(text, "; channel %s reads %s of %s, in its epoch %llu", channel->spec.name,
+              fsm_server_name(from, fsm_server_with_id(from, channel->source.server_id)), from->name,
+              (unsigned long long)channel->epoch);
+}
+
+static const struct fsm_kind_step steps[] = {
+    {STEP_REVOKE, NULL, check_revoke, enact_revoke, describe_step},
+    {STEP_REPOINT, NULL, NULL, enact_repoint, describe_step},
+};
+
+const struct fsm_kind fsm_kind_link = {
+    .version = 2,
+    .locks = FSM_LOCK_CHANNEL,
+    .servers = FSM_PLAN_FROM,
+    .steps = steps,
+    .steps_n = ARRAY_LEN(steps),
+    .check = check,
+    .describe = describe,
+    .may_follow = may_follow,
+};

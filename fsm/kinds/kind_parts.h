@@ -1,0 +1,64 @@
+/* Shared by several kinds of plans: servers that may acknowledge, and the reign that a plan begins. PURE. Private to
+ * fsm/. */
+#ifndef REGENT_FSM_KINDS_KIND_PARTS_H
+#define REGENT_FSM_KINDS_KIND_PARTS_H
+
+#include "fsm/internal.h"
+#include "fsm/kind.h"
+
+/* Returns from the calling check when 'condition' is broken. */
+#define HOLDS(condition, what)                                                                                        \
+    do {                                                                                                              \
+        if (!(condition)) return (what);                                                                              \
+    } while (0)
+
+/* --- the beginning of a plan --- */
+/* The cluster has a master already, as all kinds but ENROL need it. */
+enum fsm_code fsm_check_enrolled(struct fsm_apply *a, const struct fsm_cluster *cluster);
+/* 'server' is a replica that a plan may change and rely on. */
+enum fsm_code fsm_check_replica(struct fsm_apply *a, const struct fsm_cluster *cluster, uint8_t server);
+/* The acker of the command is none, or a server other than the new master. */
+bool fsm_acker_is_possible(const struct fsm_cluster *cluster, const struct fsm_cmd_plan_begin *c);
+
+/* The ackers with which 'to' is to open: its partners are other members, and a lossless cluster has its k (A5). */
+enum fsm_code fsm_check_partners(struct fsm_apply *a, const struct fsm_cluster *cluster, uint8_t to, uint8_t acker,
+                                 fsm_set partners);
+/* Records that 'reign' has a lower k than its cluster declares, if so. */
+void fsm_note_lowered(struct fsm_apply *a, const struct fsm_cluster *cluster, const struct fsm_reign *reign);
+
+/* --- its steps --- */
+/* The channel that a LINK or ROUTE plan moves; NULL when it has none. */
+struct fsm_channel *fsm_step_channel(const struct fsm_step_context *s);
+/* The acker that the command names may acknowledge for 'to'. */
+enum fsm_code fsm_check_acker(const struct fsm_step_context *s, uint8_t to);
+/* Refuses because the servers in 'taken' may still acknowledge for a given-up reign. */
+enum fsm_code fsm_refuse_taken(const struct fsm_step_context *s, fsm_set taken);
+
+/* Commits of an async cluster wait for no server: its backup is in no A, even with its flag on. */
+bool fsm_has_no_ackers(const struct fsm_step_context *s);
+/* Lists the reign of the plan (A8). 'acker' FSM_SERVER_NONE: no server acknowledges, which is recorded. */
+void fsm_reign_begin(const struct fsm_step_context *s, uint8_t acker);
+/* Records that the reign of the plan has no acker. */
+void fsm_note_degraded(const struct fsm_step_context *s);
+/* Marks the reign of the plan as lossless from the command's position on, or records why it is not (A7). */
+void fsm_reign_prove(const struct fsm_step_context *s);
+
+/* --- texts of steps --- */
+void fsm_describe_choice(const struct fsm_step_context *s, struct text *text); /* Master and acker. */
+void fsm_describe_ackers(const struct fsm_step_context *s, struct text *text);
+void fsm_describe_proof(const struct fsm_step_context *s, struct text *text);
+void fsm_describe_master(const struct fsm_step_context *s, struct text *text); /* Its epoch and proof. */
+
+/* --- FAILOVER: the end of REVOKE (fsm/revoke.c), fences (A3, A8, F1, F2) and the choice (A4) --- */
+enum fsm_code fsm_revoke_check(const struct fsm_step_context *s);
+void fsm_revoke_enact(const struct fsm_step_context *s);
+/* True when 'reign' is fenced by what the ended step found, without accepting loss. */
+bool fsm_revoke_is_proven(const struct fsm_step_context *s, const struct fsm_reign *reign);
+
+/* --- DEGRADE, PROTECT, ATTACH, DETACH --- */
+/* The plan changes the protection of the current master. */
+enum fsm_code fsm_check_protection(struct fsm_apply *a, const struct fsm_cluster *cluster);
+/* While it runs no acker counts. */
+const char *fsm_protection_invariant(const struct fsm_cluster *cluster, const struct fsm_plan *plan);
+
+#endif

@@ -1,0 +1,71 @@
+/* Requests for a binary log: db_dump.h. */
+#include "mysql/conn/db_dump.h"
+
+#include <mysql.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "fsm/state.h"
+#include "lib/base/bytes.h"
+#include "mysql/binlog/tail.h"
+
+enum {
+    HEAD_SIZE = 10,      /* Position, flags, server id. */
+    DUMP_NON_BLOCK = 1,  /* The master stops sending at the end of the binary log. */
+    DUMP_STATEMENTS = 2, /* Row events come with the statement that caused them. */
+    DUMP_BY_SET = 30,    /* COM_BINLOG_DUMP_GTID. Its flags, server id and file name are followed by: */
+    DUMP_POSITION = 10, DUMP_SET_SIZE = 18, DUMP_SET = 22,
+};
+
+bool db_ask_for_log(MYSQL *mysql, const char *log, uint32_t pos, uint32_t server_id)
+{
+    char packet[HEAD_SIZE + FSM_NAME_SIZE] = {0};
+    size_t length = strnlen(log, FSM_NAME_SIZE);
+    for (unsigned i = 0; i < 4; i++) packet[i] = (char)(uint8_t)(pos >> (8 * i));
+    packet[4] = DUMP_NON_BLOCK | DUMP_STATEMENTS;
+    for (unsigned i = 0; i < 4; i++) packet[6 + i] = (char)(uint8_t)(server_id >> (8 * i));
+    memcpy(packet + HEAD_SIZE, log, length);
+    return mysql->methods->db_command(mysql, COM_BINLOG_DUMP, packet, HEAD_SIZE + length, 1, NULL) == 0;
+}
+
+static uint8_t *put_number(uint8_t *to, uint64_t n)
+{
+    bytes_put_u64(to, n);
+    return to + sizeof(n);
+}
+
+/* Returns the end. Servers before 8.3 know only the form without tags; the other has a 1 at both ends of its count. */
+static uint8_t *put_set(uint8_t *to, const struct gtid_set *set)
+{
+    bool has_tags = gtid_set_has_tags(set);
+    to = put_number(to, has_tags ? 1ull << 56 | (uint64_t)set->sids_n << 8 | 1 : set->sids_n);
+    for (const struct gtid_sid *sid = set->sids; sid < set->sids + set->sids_n; sid++) {
+        size_t tag_n = strlen(sid->tag);
+        to = mempcpy(to, sid->uuid, sizeof(sid->uuid));
+        if (has_tags) *to++ = (uint8_t)(tag_n << 1);
+        to = put_number(mempcpy(to, sid->tag, tag_n), sid->n);
+        for (const struct gtid_interval *iv = set->iv + sid->start; iv < set->iv + sid->start + sid->n; iv++) {
+            to = put_number(put_number(to, iv->first), iv->last + 1);
+        }
+    }
+    return to;
+}
+
+/* Without a period the server sends a heartbeat for each event that it leaves out. */
+bool db_ask_for_rest(MYSQL *mysql, const struct gtid_set *kept)
+{
+    static const char settings[] = "SET @master_binlog_checksum = @@GLOBAL.binlog_checksum,"
+                                   " @source_binlog_checksum = @@GLOBAL.binlog_checksum,"
+                                   " @master_heartbeat_period = 1000000000, @source_heartbeat_period = 1000000000";
+    uint8_t *packet = calloc(1, DUMP_SET + sizeof(*kept) + (GTID_SIDS_MAX + 1) * sizeof(uint64_t));
+    MUST(packet != NULL);
+    size_t size = (size_t)(put_set(packet + DUMP_SET, kept) - packet);
+    bytes_put_u16(packet, DUMP_NON_BLOCK);
+    bytes_put_u64(packet + DUMP_POSITION, TAIL_MAGIC_SIZE);
+    bytes_put_u32(packet + DUMP_SET_SIZE, (uint32_t)(size - DUMP_SET));
+    enum enum_server_command command = (enum enum_server_command)DUMP_BY_SET;
+    bool is_good = mysql_query(mysql, settings) == 0 &&
+                   mysql->methods->db_command(mysql, command, (const char *)packet, size, 1, NULL) == 0;
+    free(packet);
+    return is_good;
+}
