@@ -69,8 +69,8 @@ static enum fsm_code add(const struct change *x)
     return RECORD(x, "server.declared", "%s at %s is to become a member", s->name, s->address);
 }
 
-/* It keeps its identity, which plan/fence.c stores on it again. If it is in A, its new incarnation proves nothing
- * (A4). */
+/* It keeps its identity, which plan/members/fence.c stores on it again. If it is in A, its new incarnation proves
+ * nothing (A4). */
 static enum fsm_code take_rebuilt(const struct change *x)
 {
     if (x->server == x->cluster->master) {
@@ -206,7 +206,7 @@ static enum fsm_code check_acker(const struct change *x, const struct fsm_reign 
 }
 
 /* No plan has confirmed that the other ackers have what this one acknowledged. So the proof ends with the same commit
- * (A2, A7), and plan/proof.c makes a new one without it. */
+ * (A2, A7), and plan/rules/proof.c makes a new one without it. */
 static void release(const struct change *x, struct fsm_reign *reign)
 {
     if (!fsm_set_has(reign->ackers, x->server)) return;

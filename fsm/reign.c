@@ -141,7 +141,7 @@ void fsm_reign_release(struct fsm_reign *reign, fsm_set servers)
 void fsm_reign_shrink(const struct fsm_state *state, struct fsm_reign *reign, fsm_set servers)
 {
     fsm_reign_release(reign, servers);
-    /* With k = 1 versions 1 and 2 keep the proof (S4). So the leader withdraws it first (plan/proof.c). */
+    /* With k = 1 versions 1 and 2 keep the proof (S4). So the leader withdraws it first (plan/rules/proof.c). */
     if (reign->k == 0 || (reign->k == 1 && (state->version < 3 || MUTANT(leaves_proven)))) return;
     if (fsm_set_count(reign->ackers & fsm_started_known(reign->started_s)) >= reign->k) return;
     reign->lossless = false;

@@ -1,7 +1,7 @@
 /* STOPPED: the record that an operator has stopped a replica. PURE. L2.
  *
- * A restart takes all traces of the stop from the server, so the leader commits it (plan/stopped.c). The record ends
- * when the replica runs again, is handed back by its name, gets new data, or becomes the master. */
+ * A restart takes all traces of the stop from the server, so the leader commits it (plan/rules/stopped.c). The record
+ * ends when the replica runs again, is handed back by its name, gets new data, or becomes the master. */
 #include "fsm/internal.h"
 
 bool fsm_stopped_can_begin(const struct fsm_cluster *cluster, uint8_t server)

@@ -230,7 +230,7 @@ static void note_progress(const struct observe_cluster *cl, struct observe_serve
     if (is->channels_n > 0 && has_more) s->fed_at = now;
 }
 
-/* A plan that failed explains a stop only until the server replicates again (plan/stopped.c). */
+/* A plan that failed explains a stop only until the server replicates again (plan/rules/stopped.c). */
 static void note_resumed(const struct observe *o, struct observe_server *s, const struct view_facts *was,
                          struct view_facts *is)
 {
@@ -522,7 +522,8 @@ void observe_hangup(struct observe *observe, uint8_t cluster, uint8_t server)
 
 /* --- rounds ---------------------------------------------------------------------------------------------------- */
 
-/* True when this manager's own observations call for faster probes. The verdict is the leader's (plan/diagnose.c). */
+/* True when this manager's own observations call for faster probes. The verdict is the leader's
+ * (plan/rules/diagnose.c). */
 static bool looks_suspicious(const struct observe_cluster *cl)
 {
     if (cl->master == FSM_SERVER_NONE) return false;

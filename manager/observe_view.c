@@ -91,8 +91,8 @@ static int64_t age_of(struct mono now, struct mono at)
 }
 
 /* Time for which a channel had received nothing when the probe was sent, plus the age of the answer, which
- * plan/diagnose.c subtracts. The duration of the probe must not count: a slow answer would make a follower look as if
- * it no longer heard its master. */
+ * plan/rules/diagnose.c subtracts. The duration of the probe must not count: a slow answer would make a follower look
+ * as if it no longer heard its master. */
 static int64_t idle_of(const struct observe_server *s, unsigned channel, struct mono now)
 {
     int64_t idle_ms = age_of(now, s->mark_at[channel]);
@@ -141,7 +141,7 @@ static void fill_reported_ages(struct observe_cluster *cl, uint8_t m, struct mon
         v->alive_age_ms = aged(a->alive_age_ms, by_ms);
         v->failing_ms = a->failing_ms > 0 ? a->failing_ms + by_ms : 0;
         v->facts.acked_ms = aged(a->acked_ms, by_ms);
-        /* Includes the age of the probe, which plan/diagnose.c subtracts: what arrived since then is unknown. */
+        /* Includes the age of the probe, which plan/rules/diagnose.c subtracts: what arrived since then is unknown. */
         for (uint8_t c = 0; c < v->facts.channels_n && c < VIEW_CHANNELS_MAX; c++)
             v->facts.channels[c].idle_ms = aged(a->idle_ms[c], by_ms);
     }

@@ -1,7 +1,7 @@
 /* The leader's view: observations of every manager of every server of one cluster.
  *
  * PURE data. Filled by manager/observe.c from probes, the readings of verbs and the reports of other managers. It is
- * the only source of facts about servers for plan/diagnose.c and the kinds of plans. Observations are never
+ * the only source of facts about servers for plan/rules/diagnose.c and the kinds of plans. Observations are never
  * replicated; decisions are (docs/design.md). */
 #ifndef REGENT_MODEL_VIEW_H
 #define REGENT_MODEL_VIEW_H

@@ -1,8 +1,9 @@
-/* regent adopt: judges a server that was promoted by hand, for the request and again in plan/kind_adopt.c. PURE. */
+/* regent adopt: judges a server that was promoted by hand, for the request and again in plan/failover/kind_adopt.c.
+ * PURE. */
 #ifndef REGENT_PLAN_ADOPT_H
 #define REGENT_PLAN_ADOPT_H
 
-#include "plan/work.h"
+#include "plan/rules/work.h"
 
 struct adoption {
     uint8_t to;

@@ -1,8 +1,8 @@
 /* The list of `regent cluster check`: all that a failover of a cluster rests on, and what else is recommended. PURE.
  *
  * One finding for each server and point: also for what is as it should be. The conditions of an enrolment are those of
- * plan/admit.h; plan/recommend.c adds what only a survey knows. Statements in findings are safe to run at that moment,
- * in the order of the list: a replica is attached before its master waits for it. */
+ * plan/due/admit.h; plan/check/recommend.c adds what only a survey knows. Statements in findings are safe to run at
+ * that moment, in the order of the list: a replica is attached before its master waits for it. */
 #ifndef REGENT_PLAN_CHECK_H
 #define REGENT_PLAN_CHECK_H
 

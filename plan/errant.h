@@ -2,12 +2,12 @@
  *
  * Auto-position does not see them: the replica follows without an error, and hands them to every server that ever
  * receives from it. A position with them is the only sign. Those of MariaDB are only reported here:
- * plan/kind_neutralise.c finds them. */
+ * plan/repair/kind_neutralise.c finds them. */
 #ifndef REGENT_PLAN_ERRANT_H
 #define REGENT_PLAN_ERRANT_H
 
 #include "fsm/kind.h"
-#include "plan/work.h"
+#include "plan/rules/work.h"
 
 /* Begins the reason of a quarantine that ends by itself once the server is cured. */
 #define ERRANT_REASON FSM_ERRANT

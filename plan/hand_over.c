@@ -4,7 +4,7 @@
 #include "lib/base/mark.h"
 #include "plan/diagnose.h"
 #include "plan/evidence.h"
-#include "plan/kind.h"
+#include "plan/rules/kind.h"
 
 /* Servers on which the plan still has something to do. */
 static fsm_set needed(const struct fsm_cluster *cluster, const struct fsm_plan *plan)

@@ -1,14 +1,14 @@
 /* The kinds of plans: by number, and in the order in which they begin. PURE. */
-#include "plan/kind.h"
+#include "plan/rules/kind.h"
 
-#include "plan/fence.h"
-#include "plan/neutralise.h"
-#include "plan/proof.h"
-#include "plan/protect.h"
-#include "plan/repair.h"
-#include "plan/ring.h"
+#include "plan/due/neutralise.h"
+#include "plan/due/protect.h"
+#include "plan/due/repair.h"
+#include "plan/members/fence.h"
+#include "plan/rules/proof.h"
+#include "plan/rules/ring.h"
 #include "plan/servers.h"
-#include "plan/switchover.h"
+#include "plan/switchover/switchover.h"
 
 const struct plan_kind *plan_kind_find(enum fsm_plan_kind kind)
 {

@@ -2,31 +2,31 @@
  *
  * Failure modes: the round's clock is in doubt (diagnose only); a server holds a greater token than ours (we are the
  * deposed leader: nothing more is asked); a plan failed lately (back off). */
-#include "plan/work.h"
+#include "plan/rules/work.h"
 
 #include <string.h>
 
 #include "fsm/kind.h"
 #include "lib/base/mark.h"
-#include "plan/ahead.h"
-#include "plan/brake.h"
 #include "plan/broken.h"
-#include "plan/choose.h"
 #include "plan/doubt.h"
+#include "plan/due/brake.h"
+#include "plan/due/neutralise.h"
 #include "plan/errant.h"
 #include "plan/evidence.h"
-#include "plan/filter.h"
-#include "plan/kind.h"
 #include "plan/maintenance.h"
 #include "plan/ndb/ndb.h"
-#include "plan/neutralise.h"
-#include "plan/overrun.h"
 #include "plan/promoted.h"
-#include "plan/proof.h"
 #include "plan/restarted.h"
+#include "plan/rules/ahead.h"
+#include "plan/rules/choose.h"
+#include "plan/rules/filter.h"
+#include "plan/rules/kind.h"
+#include "plan/rules/overrun.h"
+#include "plan/rules/proof.h"
+#include "plan/rules/stopped.h"
 #include "plan/sick.h"
-#include "plan/stopped.h"
-#include "plan/switchover.h"
+#include "plan/switchover/switchover.h"
 
 /* A server that holds a greater token than the plan's: a newer leader acts. */
 static uint8_t stale_server(const struct work *w)

@@ -67,8 +67,8 @@ enum fsm_code plan_operator_failover(const struct plan_input *input, uint8_t to,
 enum fsm_code plan_operator_switchover(const struct plan_input *input, uint8_t to, uint32_t kill_after_s,
                                        struct fsm_command *command, struct text *dry);
 
-/* Appends what Regent does about commits that wait for an acknowledgement (plan/stall.c), or what an operator has to
- * do. */
+/* Appends what Regent does about commits that wait for an acknowledgement (plan/ackers/stall.c), or what an operator
+ * has to do. */
 void plan_report_stalled(const struct fsm_state *state, uint8_t cluster, const struct view *view, struct text *t);
 
 /* True when an operator may lift the quarantine of 'server'; else 't' gets the reason against it. */
@@ -96,8 +96,8 @@ void plan_report_rebuild(const struct fsm_cluster *cluster, const struct view *v
 void plan_report_returning(const struct fsm_state *state, uint8_t cluster, const struct view *view, uint8_t server,
                            struct text *t);
 
-/* Appends what Regent does about a stopped replica (plan/kind_follow.c), or why it does nothing and what to do; nothing
- * when the replica is not stopped. By this manager's own view. */
+/* Appends what Regent does about a stopped replica (plan/repair/kind_follow.c), or why it does nothing and what to do;
+ * nothing when the replica is not stopped. By this manager's own view. */
 void plan_report_stopped(const struct fsm_state *state, uint8_t cluster, const struct view *view, uint8_t server,
                          struct text *t);
 

@@ -2,7 +2,7 @@
 #ifndef REGENT_PLAN_PROMOTED_H
 #define REGENT_PLAN_PROMOTED_H
 
-#include "plan/work.h"
+#include "plan/rules/work.h"
 
 /* The members that were promoted by hand. */
 fsm_set promoted_find(const struct fsm_cluster *cluster, const struct view *view);

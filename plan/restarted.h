@@ -1,8 +1,8 @@
-/* The verdict "restarted": whether the master is opened again in its epoch, by plan/kind_reopen.c. PURE. */
+/* The verdict "restarted": whether the master is opened again in its epoch, by plan/failover/kind_reopen.c. PURE. */
 #ifndef REGENT_PLAN_RESTARTED_H
 #define REGENT_PLAN_RESTARTED_H
 
-#include "plan/work.h"
+#include "plan/rules/work.h"
 
 /* Before a failover is considered. True when it proposed, or waits for the probes that decide. */
 bool restarted_begin(struct work *w);

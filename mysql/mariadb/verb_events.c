@@ -5,7 +5,7 @@
  * Without DEFINER, ALTER EVENT would make the control account the definer of an event, so each statement names the
  * event's own. An event also takes the character set and the collation of the session, while its body keeps its bytes.
  * Failure modes: the account lacks EVENT or SET USER: the errors are ignored, the events stay as they were, and Regent
- * reports what the next probe shows (plan/events.c). */
+ * reports what the next probe shows (plan/rules/events.c). */
 #include "mysql/mariadb/events.h"
 #include "mysql/mariadb/verbs.h"
 

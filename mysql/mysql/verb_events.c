@@ -3,7 +3,7 @@
  *
  * Before 9.0 no procedure can alter an event by its name. So the server writes the statement for one event, with its
  * names quoted, and the next request sends it. Failure mode: an event cannot be altered (denied, dropped meanwhile): it
- * stays as it was, and Regent reports what the next probe shows (plan/events.c). */
+ * stays as it was, and Regent reports what the next probe shows (plan/rules/events.c). */
 #include "mysql/mysql/module.h"
 #include "mysql/mysql/verbs.h"
 

@@ -97,7 +97,7 @@ enum verb_next script_cut(struct script *s)
 
 /* The applier of a former master waits for an acknowledgement that never comes, and cannot be stopped then. No client
  * waits with it, which the server checks. Semi-sync is switched on again, because it shows that no commit of a client
- * went by without one (plan/returning.c). */
+ * went by without one (plan/due/returning.c). */
 static void release_applier(struct script *s)
 {
     char condition[FSM_TEXT_SIZE * 2];

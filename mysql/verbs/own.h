@@ -1,4 +1,4 @@
-/* What the flavours share in the verbs for a replica's own transactions (plan/kind_neutralise.c). PURE. */
+/* What the flavours share in the verbs for a replica's own transactions (plan/repair/kind_neutralise.c). PURE. */
 #ifndef REGENT_MYSQL_VERBS_OWN_H
 #define REGENT_MYSQL_VERBS_OWN_H
 

@@ -1,19 +1,19 @@
-/* When a plan ATTACH is due, and for which servers. Its steps are in plan/kind_attach.c. PURE. */
+/* When a plan ATTACH is due, and for which servers. Its steps are in plan/ackers/kind_attach.c. PURE. */
 #include "fsm/job.h"
 #include "fsm/kind.h"
 #include "lib/base/mark.h"
 #include "lib/base/mutant.h"
 #include "model/passing.h"
-#include "plan/ackers.h"
-#include "plan/ahead.h"
-#include "plan/choose.h"
 #include "plan/doubt.h"
+#include "plan/due/neutralise.h"
+#include "plan/due/protect.h"
+#include "plan/due/repair.h"
 #include "plan/evidence.h"
-#include "plan/neutralise.h"
-#include "plan/protect.h"
-#include "plan/repair.h"
+#include "plan/rules/ackers.h"
+#include "plan/rules/ahead.h"
+#include "plan/rules/choose.h"
+#include "plan/rules/stopped.h"
 #include "plan/series.h"
-#include "plan/stopped.h"
 
 enum {
     RETRY_MS = 1000,  /* First pause for a replica that did not attach. */

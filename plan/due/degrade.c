@@ -1,10 +1,10 @@
-/* When a plan DEGRADE is due, and for which servers. Its steps are in plan/kind_degrade.c. PURE. */
+/* When a plan DEGRADE is due, and for which servers. Its steps are in plan/ackers/kind_degrade.c. PURE. */
 #include "lib/base/mark.h"
 #include "lib/base/mutant.h"
-#include "plan/ackers.h"
+#include "plan/due/protect.h"
+#include "plan/due/repair.h"
 #include "plan/evidence.h"
-#include "plan/protect.h"
-#include "plan/repair.h"
+#include "plan/rules/ackers.h"
 
 enum {
     HOPE_MS = 2000,    /* For an acker that can be reached to be attached again: one plan FOLLOW; */
@@ -33,8 +33,8 @@ static bool has_hope(const struct work *w, const struct fsm_reign *reign)
     return false;
 }
 
-/* True when every acker was quarantined for leaving data out (plan/filter.h): their acknowledgements prove nothing.
- * PROTECT then chooses another acker. */
+/* True when every acker was quarantined for leaving data out (plan/rules/filter.h): their acknowledgements prove
+ * nothing. PROTECT then chooses another acker. */
 static bool has_quarantined_ackers(const struct work *w, const struct fsm_reign *reign)
 {
     for (uint8_t i = 0; i < w->cluster->servers_n; i++) {

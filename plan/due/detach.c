@@ -1,12 +1,12 @@
-/* When a plan DETACH is due, and for which servers. Its steps are in plan/kind_detach.c. PURE. */
+/* When a plan DETACH is due, and for which servers. Its steps are in plan/ackers/kind_detach.c. PURE. */
 #include "fsm/kind.h"
 #include "lib/base/mark.h"
-#include "plan/ackers.h"
-#include "plan/choose.h"
+#include "plan/due/protect.h"
+#include "plan/due/repair.h"
 #include "plan/evidence.h"
-#include "plan/protect.h"
-#include "plan/repair.h"
-#include "plan/stopped.h"
+#include "plan/rules/ackers.h"
+#include "plan/rules/choose.h"
+#include "plan/rules/stopped.h"
 
 enum { RETRY_MS = 2000 };
 

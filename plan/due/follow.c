@@ -1,4 +1,4 @@
-/* When a plan FOLLOW is due, and for which servers. Its steps are in plan/kind_follow.c. PURE.
+/* When a plan FOLLOW is due, and for which servers. Its steps are in plan/repair/kind_follow.c. PURE.
  *
  * By its option file a server boots closed and without replication, and only a verb with a token starts a
  * receiver (A3). A plan FOLLOW, for one server, begins when all of this is true:
@@ -28,14 +28,14 @@
 #include "model/advice.h"
 #include "model/passing.h"
 #include "model/position.h"
-#include "plan/ackers.h"
-#include "plan/choose.h"
 #include "plan/doubt.h"
+#include "plan/due/repair.h"
 #include "plan/errant.h"
 #include "plan/evidence.h"
-#include "plan/overrun.h"
-#include "plan/repair.h"
-#include "plan/stopped.h"
+#include "plan/rules/ackers.h"
+#include "plan/rules/choose.h"
+#include "plan/rules/overrun.h"
+#include "plan/rules/stopped.h"
 
 enum {
     YOUNG_MS = 100,          /* A reading of the master may be this much older than a probe period. */

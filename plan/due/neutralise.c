@@ -1,14 +1,14 @@
-/* When a plan NEUTRALISE is due, and for which servers. Its steps are in plan/kind_neutralise.c. PURE. */
+/* When a plan NEUTRALISE is due, and for which servers. Its steps are in plan/repair/kind_neutralise.c. PURE. */
 #include "fsm/kind.h"
 #include "fsm/version.h"
 #include "model/passing.h"
 #include "model/position.h"
-#include "plan/choose.h"
+#include "plan/due/neutralise.h"
+#include "plan/due/repair.h"
 #include "plan/errant.h"
 #include "plan/evidence.h"
-#include "plan/neutralise.h"
-#include "plan/repair.h"
-#include "plan/stopped.h"
+#include "plan/rules/choose.h"
+#include "plan/rules/stopped.h"
 
 enum {
     BACKLOG_MS = 20000, /* After a plan, a failover waits this long for relay logs, */

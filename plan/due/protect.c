@@ -1,10 +1,10 @@
-/* When a plan PROTECT is due, and for which servers. Its steps are in plan/kind_protect.c. PURE. */
-#include "plan/ackers.h"
-#include "plan/admit.h"
-#include "plan/ahead.h"
-#include "plan/choose.h"
+/* When a plan PROTECT is due, and for which servers. Its steps are in plan/ackers/kind_protect.c. PURE. */
+#include "plan/due/admit.h"
+#include "plan/due/protect.h"
 #include "plan/evidence.h"
-#include "plan/protect.h"
+#include "plan/rules/ackers.h"
+#include "plan/rules/ahead.h"
+#include "plan/rules/choose.h"
 
 #include "lib/base/mark.h"
 
@@ -17,8 +17,8 @@ enum {
 };
 
 /* True when it receives from the master, applies, and is not far behind: commits may wait once for that lag when
- * semi-sync is switched on. Two probes cannot show whether it has everything of a busy master; plan/proof.c proves that
- * later. */
+ * semi-sync is switched on. Two probes cannot show whether it has everything of a busy master; plan/rules/proof.c
+ * proves that later. */
 bool protect_is_ready(const struct work *w, uint8_t server)
 {
     const struct view_observation *o = evidence_self(w->in->view, server);

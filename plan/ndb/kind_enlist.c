@@ -3,10 +3,10 @@
  * A pulse is one row in an NDB table, and so an epoch in the log of every SQL node. A link can only begin behind an
  * epoch, and an idle cluster logs none: without a pulse no reader would ever get past the restart of an SQL node,
  * and a channel that moves would repeat the statements since the last epoch, however long ago they ran. */
+#include "plan/due/repair.h"
 #include "plan/evidence.h"
-#include "plan/kind.h"
 #include "plan/ndb/ndb.h"
-#include "plan/repair.h"
+#include "plan/rules/kind.h"
 
 enum { AGAIN_MS = 300, FREE_PULSES = 6, DOUBLINGS_MAX = 9, LATELY_MS = 600000 };
 

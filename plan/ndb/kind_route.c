@@ -5,10 +5,10 @@
  * reach back: the plan fails, and the next one takes other ends, after a pause that doubles. */
 #include "fsm/kind.h"
 #include "plan/broken.h"
+#include "plan/due/repair.h"
 #include "plan/evidence.h"
-#include "plan/kind.h"
 #include "plan/ndb/ndb.h"
-#include "plan/repair.h"
+#include "plan/rules/kind.h"
 
 enum {
     GIVE_UP_MS = 6000,

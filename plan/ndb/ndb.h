@@ -6,7 +6,7 @@
 #define REGENT_PLAN_NDB_NDB_H
 
 #include "plan/channels.h"
-#include "plan/ring.h"
+#include "plan/rules/ring.h"
 
 /* --- facts.c --- */
 

@@ -254,15 +254,15 @@ static void follow_begin(struct check_site *cs, const struct fsm_plan *plan)
 }
 
 /* An automatic failover is judged when it changes a server for the first time: that server stores its token, before
- * anything is stopped or closed. Beginning it does no harm; it may still end itself (plan/reconsider.c). */
+ * anything is stopped or closed. Beginning it does no harm; it may still end itself (plan/failover/reconsider.c). */
 static void check_first_change(struct check_site *cs, uint64_t token)
 {
     int64_t now = sim_now_us(sim_of(cs));
     if (cs->is_judged || cs->plan == 0 || token != cs->plan) return;
     cs->is_judged = true;
     follow_health(cs);
-    /* What followers hear is looked at a moment before (plan/diagnose.c): a connection that lost packets for the whole
-     * timeout may carry commits again just as the first server is told. */
+    /* What followers hear is looked at a moment before (plan/rules/diagnose.c): a connection that lost packets for the
+     * whole timeout may carry commits again just as the first server is told. */
     int64_t evidence_us = (int64_t)cs->site->timeout_ms * SIM_MS / 4 + SILENCE_SLACK_US;
     bool was_silent = cs->silent_until_us != 0 && now - cs->silent_until_us < evidence_us;
     bool is_false = now - cs->healthy_since_us > HEALTHY_US && now - cs->last_ok_us < OK_FRESH_US && !was_silent;

@@ -27,7 +27,7 @@ void nemesis_hit_leader(struct nemesis *n)
 
 /* Blows between proposal and commit: the answers to the leader are lost at once, then the managers lose each other.
  * What was proposed is in the logs of most by then, and committed by another leader when they meet again: long after
- * the master that it replaces has come back (S6; plan/reconsider.c). */
+ * the master that it replaces has come back (S6; plan/failover/reconsider.c). */
 enum { HEARD_US = 20 * SIM_MS, APART_MIN_US = 5 * SIM_S, APART_MAX_US = 14 * SIM_S };
 
 struct parting {

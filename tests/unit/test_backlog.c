@@ -1,4 +1,4 @@
-/* The time that a backlog needs (plan/backlog.c), from made-up probes twice a second. */
+/* The time that a backlog needs (plan/evidence/backlog.c), from made-up probes twice a second. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>

@@ -1,4 +1,5 @@
-/* The pure core of the lease (F3): fsm/fencing.c, plan/lease.c, plan/stop_lease.c, and the key `fence` of a cluster. */
+/* The pure core of the lease (F3): fsm/fencing.c, plan/jobs/lease.c, plan/rules/stop_lease.c, and the key `fence` of a
+ * cluster. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>

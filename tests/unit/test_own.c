@@ -8,8 +8,8 @@
 
 #include "model/position.h"
 #include "mysql/binlog/own.h"
+#include "plan/due/neutralise.h"
 #include "plan/errant.h"
-#include "plan/neutralise.h"
 #include "tests/unit/plan_world.h"
 
 enum { QUERY_HEAD = 14, GTID_BODY = 19 };

@@ -1,4 +1,4 @@
-/* Ackers change: plan/kind_attach.c, plan/kind_detach.c, and their rules in fsm/. */
+/* Ackers change: plan/ackers/kind_attach.c, plan/ackers/kind_detach.c, and their rules in fsm/. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>

@@ -1,4 +1,4 @@
-/* A declared server that is no member yet (plan/kind_admit.c, fsm/kinds/kind_admit.c). */
+/* A declared server that is no member yet (plan/members/kind_admit.c, fsm/kinds/kind_admit.c). */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>

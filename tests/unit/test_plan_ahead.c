@@ -1,4 +1,4 @@
-/* Replicas that are ahead of a master whose binary log was reset (plan/ahead.c). */
+/* Replicas that are ahead of a master whose binary log was reset (plan/rules/ahead.c). */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -7,9 +7,9 @@
 #include <cmocka.h>
 
 #include "model/position.h"
-#include "plan/ahead.h"
 #include "plan/evidence.h"
-#include "plan/proof.h"
+#include "plan/rules/ahead.h"
+#include "plan/rules/proof.h"
 #include "plan_world.h"
 
 enum { DB1 = 0, DB2 = 1 };

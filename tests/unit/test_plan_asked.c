@@ -9,7 +9,7 @@
 #include <cmocka.h>
 
 #include "plan/evidence.h"
-#include "plan/proof.h"
+#include "plan/rules/proof.h"
 #include "plan_world.h"
 
 enum { DB1 = 0, DB2 = 1, DB3 = 2, DB4 = 3, QUICK_MS = 2, SLOW_MS = 20000 };

@@ -1,4 +1,4 @@
-/* Masters whose commits no acker proves (plan/async.c): when they are replaced, by whom, and what is reported. */
+/* Masters whose commits no acker proves (plan/rules/async.c): when they are replaced, by whom, and what is reported. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>

@@ -7,8 +7,8 @@
 
 #include <cmocka.h>
 
-#include "plan/fence.h"
-#include "plan/work.h"
+#include "plan/members/fence.h"
+#include "plan/rules/work.h"
 #include "tests/unit/handmade.h"
 
 enum { DB1 = 0, DB2 = 1, DB3 = 2, DB4 = 3 };

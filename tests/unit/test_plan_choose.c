@@ -1,5 +1,5 @@
-/* Whom a failover may choose, and what counts as proof (plan/choose.c, plan/proof.c), condition by condition: a view of
- * handmade.h ("shop": master db1, acker db2, replicas db3 and db4), one thing bent at a time. */
+/* Whom a failover may choose, and what counts as proof (plan/rules/choose.c, plan/rules/proof.c), condition by
+ * condition: a view of handmade.h ("shop": master db1, acker db2, replicas db3 and db4), one thing bent at a time. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -7,10 +7,10 @@
 
 #include <cmocka.h>
 
-#include "plan/ackers.h"
-#include "plan/choose.h"
 #include "plan/evidence.h"
-#include "plan/proof.h"
+#include "plan/rules/ackers.h"
+#include "plan/rules/choose.h"
+#include "plan/rules/proof.h"
 #include "tests/unit/handmade.h"
 
 enum { DB1 = 0, DB2 = 1, DB3 = 2, DB4 = 3, ALL = FSM_BIT(DB1) | FSM_BIT(DB2) | FSM_BIT(DB3) | FSM_BIT(DB4) };

@@ -1,4 +1,4 @@
-/* When a failover powers off the old master, and when it must not: plan/stop_device.c. */
+/* When a failover powers off the old master, and when it must not: plan/rules/stop_device.c. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>

@@ -1,5 +1,5 @@
-/* Servers in doubt: what the state records and refuses (fsm/doubt.c), and what the plans do with them (plan/doubt.c).
- * The checks themselves need servers: tests/integ/test_doubt.py. */
+/* Servers in doubt: what the state records and refuses (fsm/doubt.c), and what the plans do with them
+ * (plan/rules/doubt.c). The checks themselves need servers: tests/integ/test_doubt.py. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -7,8 +7,8 @@
 
 #include <cmocka.h>
 
-#include "plan/choose.h"
 #include "plan/doubt.h"
+#include "plan/rules/choose.h"
 #include "plan/traffic.h"
 #include "plan_world.h"
 #include "proto/convert.h"

@@ -9,7 +9,7 @@
 
 #include <cmocka.h>
 
-#include "plan/kind.h"
+#include "plan/rules/kind.h"
 #include "tests/unit/handmade.h"
 
 enum { DB1 = 0, DB2 = 1, DB3 = 2, DB4 = 3 };

@@ -1,4 +1,4 @@
-/* Servers that leave data out (plan/filter.c): who acknowledges at enrolment, and their quarantine after it. */
+/* Servers that leave data out (plan/rules/filter.c): who acknowledges at enrolment, and their quarantine after it. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -6,8 +6,8 @@
 
 #include <cmocka.h>
 
-#include "plan/filter.h"
-#include "plan/proof.h"
+#include "plan/rules/filter.h"
+#include "plan/rules/proof.h"
 #include "plan_world.h"
 
 enum { DB1 = 0, DB2 = 1, DB3 = 2, DB4 = 3 };

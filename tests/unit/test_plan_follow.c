@@ -1,5 +1,5 @@
-/* A member that stands still is made to follow (plan/kind_follow.c): as acker or not, and when it is not begun at all.
- * What happens in order is in tests/golden/plan_follow*.txt. */
+/* A member that stands still is made to follow (plan/repair/kind_follow.c): as acker or not, and when it is not begun
+ * at all. What happens in order is in tests/golden/plan_follow*.txt. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>

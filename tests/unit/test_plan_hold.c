@@ -1,4 +1,4 @@
-/* A switchover behind a proxy that holds new connections (plan/switchover_hold.c, plan/traffic.c). */
+/* A switchover behind a proxy that holds new connections (plan/switchover/switchover_hold.c, plan/rules/traffic.c). */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>

@@ -1,4 +1,5 @@
-/* A server that was promoted by hand is left alone (plan/promoted.c), and adopted on request (plan/adopt.c). */
+/* A server that was promoted by hand is left alone (plan/rules/promoted.c), and adopted on request
+ * (plan/failover/adopt.c). */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>

@@ -1,4 +1,4 @@
-/* Is a failover that has touched nothing still wanted? (S6, plan/reconsider.c), condition by condition.
+/* Is a failover that has touched nothing still wanted? (S6, plan/failover/reconsider.c), condition by condition.
  *
  * "shop" of handmade.h: plan 117 is to replace db1, and has come to its commit; all is well meanwhile: three managers
  * read db1, open, and its acker db2 receives from it. Each test takes away one thing of that. */
@@ -9,7 +9,7 @@
 
 #include <cmocka.h>
 
-#include "plan/failover.h"
+#include "plan/failover/failover.h"
 #include "tests/unit/handmade.h"
 
 enum { DB1 = 0, DB2 = 1, DB3 = 2, DB4 = 3 };

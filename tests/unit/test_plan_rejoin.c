@@ -1,4 +1,4 @@
-/* A former master that is back (plan/kind_rejoin.c, fsm/kinds/kind_rejoin.c). */
+/* A former master that is back (plan/repair/kind_rejoin.c, fsm/kinds/kind_rejoin.c). */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>

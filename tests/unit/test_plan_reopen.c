@@ -1,4 +1,4 @@
-/* A master that was restarted and goes on itself (plan/reopen.c): when nobody else can, and only then. */
+/* A master that was restarted and goes on itself (plan/failover/reopen.c): when nobody else can, and only then. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>

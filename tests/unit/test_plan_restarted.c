@@ -1,4 +1,4 @@
-/* A restarted master is opened again in its epoch (plan/restarted.c, kind_reopen.c): when, and when not. */
+/* A restarted master is opened again in its epoch (plan/due/restarted.c, kind_reopen.c): when, and when not. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>

@@ -1,5 +1,5 @@
-/* REVOKE, rule by rule (plan/revoke.c): whom it asks what, whose word ends a reign, what counts as received, who may
- * hold it. Each test says what the servers answered, and looks at what follows from that alone.
+/* REVOKE, rule by rule (plan/failover/revoke.c): whom it asks what, whose word ends a reign, what counts as received,
+ * who may hold it. Each test says what the servers answered, and looks at what follows from that alone.
  *
  * "shop" of handmade.h: db1 was its master and is gone, A = {db2}, db3 and db4 follow; plan 117 replaces db1. */
 #include <setjmp.h>
@@ -9,7 +9,7 @@
 
 #include <cmocka.h>
 
-#include "plan/failover.h"
+#include "plan/failover/failover.h"
 #include "plan/reject.h"
 #include "tests/unit/handmade.h"
 

@@ -13,7 +13,7 @@
 #include "lib/file.h"
 #include "mysql/outline.h"
 #include "plan/channels.h"
-#include "plan/ring.h"
+#include "plan/rules/ring.h"
 #include "tests/unit/proto_fixture.h"
 
 enum { CLUSTERS_N = 5, MANAGERS_N = 3, WORDS_N = 6 };

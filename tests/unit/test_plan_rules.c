@@ -6,8 +6,8 @@
 
 #include <cmocka.h>
 
-#include "plan/protect.h"
-#include "plan/work.h"
+#include "plan/due/protect.h"
+#include "plan/rules/work.h"
 #include "plan_world.h"
 
 enum { DB1 = 0, DB2 = 1, DB3 = 2, DB4 = 3 };

@@ -1,4 +1,4 @@
-/* Removals that must wait, or leave no acker: plan/servers.c. */
+/* Removals that must wait, or leave no acker: plan/members/servers.c. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>

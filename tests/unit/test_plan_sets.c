@@ -9,10 +9,10 @@
 
 #include "model/position.h"
 #include "plan/adopt.h"
+#include "plan/due/returning.h"
 #include "plan/errant.h"
 #include "plan/outside.h"
-#include "plan/overrun.h"
-#include "plan/returning.h"
+#include "plan/rules/overrun.h"
 #include "plan/unit.h"
 #include "tests/unit/plan_world.h"
 

@@ -1,4 +1,4 @@
-/* Commits that wait for several ackers: plan/ackers.c, plan COUNT, and their part in the other plans. */
+/* Commits that wait for several ackers: plan/rules/ackers.c, plan COUNT, and their part in the other plans. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>

@@ -1,4 +1,4 @@
-/* Masters that answer and commit nothing: plan/sick.c. */
+/* Masters that answer and commit nothing: plan/rules/sick.c. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>

@@ -1,4 +1,4 @@
-/* A replica that an operator has stopped stays stopped (plan/stopped.c), and a slow one is waited for. */
+/* A replica that an operator has stopped stays stopped (plan/rules/stopped.c), and a slow one is waited for. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>

@@ -1,4 +1,5 @@
-/* A switchover that loses a server at each of its steps, and one that is refused (plan/kind_switchover.c). */
+/* A switchover that loses a server at each of its steps, and one that is refused
+ * (plan/switchover/kind_switchover.c). */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>

@@ -8,9 +8,9 @@
 #include <cmocka.h>
 
 #include "plan/check.h"
-#include "plan/choose.h"
 #include "plan/evidence.h"
-#include "plan/proof.h"
+#include "plan/rules/choose.h"
+#include "plan/rules/proof.h"
 #include "plan_world.h"
 
 enum { DB1 = 0, DB2 = 1, DB3 = 2, DB4 = 3 };

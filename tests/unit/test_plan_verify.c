@@ -1,5 +1,5 @@
-/* Verifications: what the state machine records and refuses (fsm/verify.c), and the leader's decisions (plan/verify.c).
- * The comparison itself needs servers: tests/integ/test_verify.py. */
+/* Verifications: what the state machine records and refuses (fsm/verify.c), and the leader's decisions
+ * (plan/rules/verify.c). The comparison itself needs servers: tests/integ/test_verify.py. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -8,7 +8,7 @@
 #include <cmocka.h>
 
 #include "fsm/verify.h"
-#include "plan/choose.h"
+#include "plan/rules/choose.h"
 #include "plan/verify.h"
 #include "plan_world.h"
 #include "proto/convert.h"

@@ -1,4 +1,5 @@
-/* Where clients may be sent (plan/traffic.c), at every moment of a move, and by a manager that knows too little. */
+/* Where clients may be sent (plan/rules/traffic.c), at every moment of a move, and by a manager that knows too
+ * little. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>

@@ -1,0 +1,108 @@
+/* PROTECT: commits of an unprotected master wait for an acker again. PURE. A1, A7, A9.
+ *
+ * Happy path: a replica follows and has what the master has. It becomes a member of A as the plan begins; then its flag
+ * is set and its receiver is restarted (FOLLOW), and semi-sync is switched on at the master (PROTECT), while exactly
+ * this acker is attached; DONE. No commit waits meanwhile. plan/rules/proof.c then proves the reign lossless. The
+ * former acker is chosen first, then the declared backup, then the replica that received most. Another server that is
+ * still in A leaves it when it is back (plan/repair/kind_follow.c, plan/ackers/stall.c); until then it might
+ * acknowledge too, so the reign is not proven.
+ * Failure modes: the master must be replaced; the acker does not attach, or is lost: the plan fails, and DEGRADE
+ * switches semi-sync off where it is on. An acker that comes and goes costs its clients a stall each time: the pause
+ * before the next PROTECT doubles with every DEGRADE of the last ten minutes. */
+#include "plan/due/protect.h"
+#include "plan/evidence.h"
+#include "plan/rules/kind.h"
+#include "plan/rules/proof.h"
+
+#include "lib/base/mark.h"
+#include "plan/due/repair.h"
+#include "plan/rules/stopped.h"
+
+enum {
+    GIVE_UP_MS = 8000,     /* Of the plan. */
+    LOST_MS = 300,         /* Of no answer from the acker. */
+    STALLED_MS = 1000,     /* Of commits that wait although it is attached. */
+};
+
+/* The acker is lost, or takes too long; commits may wait for it already. True when it proposed to end the plan. */
+static bool give_up(struct work *w)
+{
+    uint8_t acker = w->plan->acker, master = w->plan->to;
+    const struct view_observation *a = evidence_self(w->in->view, acker), *m = evidence_self(w->in->view, master);
+    bool is_lost = evidence_fails(w->cluster, a) && a->failing_ms >= LOST_MS && work_step_ms(w) >= LOST_MS;
+    bool is_stalled = work_step_ms(w) >= STALLED_MS && evidence_ok(w->cluster, m) && m->facts.stalled_ms >= STALLED_MS;
+    if (!is_lost && degrade_awaits_parts(w, acker)) return false;
+    if (!is_lost && !is_stalled && work_step_ms(w) < GIVE_UP_MS) return false;
+    MARK(protect_given_up);
+    struct text reason = work_fail(w);
+    text_addf(&reason, "%s does not acknowledge for %s, which continues without it; Regent retries later (%s; %s)",
+              work_name(w, acker), work_name(w, master), repair_error(w, acker, VERB_FOLLOW),
+              repair_error(w, master, VERB_PROTECT));
+    return true;
+}
+
+/* Makes plain replicas of the others that follow the master and are in A or have the flag on, because exactly one acker
+ * may be attached. Those that would still acknowledge go to '*waited'. */
+static fsm_set stop_others(struct work *w, fsm_set *waited)
+{
+    const struct fsm_reign *reign = fsm_reign_current(w->cluster);
+    fsm_set stopped = 0;
+    for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
+        const struct fsm_server *s = &w->cluster->servers[i];
+        const struct view_facts *f = facts_of(w, i);
+        if (i == w->plan->acker || i == w->plan->to || s->identity[0] == '\0' || s->maintenance) continue;
+        if (!fsm_set_has(reign->ackers, i) && !f->replica_enabled) continue;
+        if (!evidence_reached(w->cluster, w->in->view, i)) continue;
+        if (evidence_channel_from(w->cluster, f, w->plan->to) == NULL) continue;
+        bool stays_stopped = stopped_by_hand(w, i) && work_outcome(w, i, VERB_FOLLOW) == NULL;
+        enum verb_kind kind = stays_stopped ? VERB_DETACH : VERB_FOLLOW;
+        work_source(w, work_ask(w, i, kind), w->plan->to);
+        if (work_is_done(w, i, kind)) stopped |= FSM_BIT(i);
+        else if (f->replica_on) *waited |= FSM_BIT(i);
+    }
+    return stopped & reign->ackers;
+}
+
+/* Ends the plan, with the incarnations on which a proof will rest. */
+static void end_step(struct work *w, fsm_set stopped)
+{
+    uint8_t acker = w->plan->acker, master = w->plan->to;
+    const struct view_reading *m = work_reading(w, master, VERB_PROTECT);
+    struct fsm_cmd_plan_step *step = work_advance(w, STEP_DONE);
+    step->started_s[master] = m->started_s;
+    step->no_tx = m->no_tx;
+    step->started_s[acker] = work_reading(w, acker, VERB_FOLLOW)->started_s;
+    /* These acknowledge no more, and the reign is lossless only when it is proven without them (A2). */
+    step->revoked = stopped;
+}
+
+static void step(struct work *w)
+{
+    uint8_t acker = w->plan->acker, master = w->plan->to;
+    if (protect_ends_for_failover(w)) return;
+    bool is_attached = work_is_done(w, acker, VERB_FOLLOW);
+    fsm_set waited = 0, stopped = stop_others(w, &waited);
+    if (is_attached && work_is_done(w, master, VERB_PROTECT)) {
+        end_step(w, stopped);
+        return;
+    }
+    if (give_up(w)) return;
+    if (!follow_has_master(w)) {
+        WORK_WHY(w, "%s must be readable and open before %s acknowledges for it", work_name(w, master),
+                 work_name(w, acker));
+        return;
+    }
+    struct verb *follow = work_ask(w, acker, VERB_FOLLOW);
+    work_source(w, follow, master);
+    if (follow != NULL) follow->is_acker = true;
+    WORK_WHY(w, "%s is to acknowledge for %s", work_name(w, acker), work_name(w, master));
+    if (!is_attached || waited != 0) return;
+    int64_t since_ms = work_outcome(w, acker, VERB_FOLLOW)->age_ms;
+    if (!evidence_is_after(evidence_self(w->in->view, acker), since_ms) || !protect_is_ready(w, acker)) return;
+    struct verb *v = work_ask(w, master, VERB_PROTECT);
+    if (v == NULL) return;
+    v->k = 1;
+    v->has_lost = !proof_sees_other(w, master, FSM_BIT(acker));
+}
+
+const struct plan_kind plan_kind_protect = {.step = step, .servers = plan_kind_servers};

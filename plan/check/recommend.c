@@ -1,0 +1,453 @@
+/* Findings that only a survey knows: what a server does by itself after a start (A3), the accounts, and settings that
+ * are recommended, though no failover rests on them. See check.h and findings.h. PURE. */
+#include <string.h>
+
+#include "model/advice.h"
+#include "plan/check/findings.h"
+#include "plan/evidence.h"
+
+enum { CLOCK_MS = 1000 }; /* Clocks may differ by this much. */
+
+const char *survey_setting_name(const struct view_facts *facts, enum survey_setting setting)
+{
+    static const char *const names[] = {
+#define X(id, name) name,
+        SURVEY_SETTINGS(X)
+#undef X
+    };
+    return setting < SURVEY_SETTINGS_N ? words_rename(facts, names[setting]) : "?";
+}
+
+static void put(char to[CHECK_TEXT_SIZE], const char *text)
+{
+    (void)text_copy(to, CHECK_TEXT_SIZE, text);
+}
+
+static bool is_on(const struct survey_value *v)
+{
+    return text_equal(v->value, "ON") || text_equal(v->value, "1");
+}
+
+/* --- after a start (A3) --- */
+
+static void describe_origin(const struct survey_value *v, struct check_finding *f)
+{
+    static const char *const origins[] = {
+        [SURVEY_ORIGIN_DEFAULT] = "in no option file",
+        [SURVEY_ORIGIN_FILE] = "in its option file",
+        [SURVEY_ORIGIN_COMMAND_LINE] = "on its command line",
+        [SURVEY_ORIGIN_RUN_TIME] = "set at run time",
+    };
+    struct text is = TEXT_ON(f->is);
+    text_addf(&is, "%s (%s)", v->value, v->file[0] != '\0' ? v->file : origins[v->origin]);
+}
+
+/* Only a value that was not set at run time shows what the files say. The statement sets what is in force already, and
+ * so shows the enrolment that the file was corrected. */
+static void judge_boot(const struct checked *c, uint8_t server, enum survey_setting setting, struct check_finding *f)
+{
+    const struct survey_value *v = &c->surveys[server].settings[setting];
+    bool is_good = !is_on(v);
+    if (!v->known || v->origin == SURVEY_ORIGIN_RUN_TIME) return;
+    f->server = server;
+    f->level = is_good ? CHECK_OK : CHECK_YOU;
+    put(f->should, "OFF");
+    describe_origin(v, f);
+    if (!is_good) {
+        struct text sql = TEXT_ON(f->sql);
+        const char *name = survey_setting_name(findings_facts(c, server), setting);
+        findings_add_option(f, name, "0");
+        if (!findings_is_managed(c, server)) text_addf(&sql, "SET GLOBAL %s = 1;", name);
+        else f->why = "Regent sets it by the role that the server has then: correct the option file";
+    }
+    c->each(c->arg, f);
+}
+
+/* On MySQL super_read_only decides. A change of read_only moves it too, and leaves its origin as it was. */
+static struct survey_value find_closed(const struct survey *s)
+{
+    const struct survey_value *plain = &s->settings[SURVEY_READ_ONLY];
+    struct survey_value v = s->settings[SURVEY_SUPER_READ_ONLY];
+    bool is_hidden = plain->origin == SURVEY_ORIGIN_RUN_TIME && v.origin != SURVEY_ORIGIN_DEFAULT && !is_on(&v);
+    return !v.known || is_hidden ? *plain : v;
+}
+
+static void judge_boots_open(const struct checked *c, uint8_t server)
+{
+    const struct survey_value closed = find_closed(&c->surveys[server]), *v = &closed;
+    struct check_finding f = {.server = server, .level = is_on(v) ? CHECK_OK : CHECK_YOU, .point = CHECK_BOOTS_OPEN,
+                              .should = "ON",
+                              .why = "a master that comes back must not accept writes beside its successor. Put these "
+                                     "lines into the option file of every server; no restart is needed, and this point "
+                                     "stays listed until one. Failovers begin on command only, until you have run "
+                                     "`regent cluster confirm CLUSTER`"};
+    if (!v->known) return;
+    if (v->origin == SURVEY_ORIGIN_RUN_TIME) {
+        f.level = CHECK_UNKNOWN;
+        f.why = "SET GLOBAL hides what the option file says: make sure that it has these lines";
+    } else if (server != c->master && !is_on(&c->surveys[server].settings[SURVEY_READ_ONLY])) {
+        return; /* A writable replica has a finding of its own. */
+    }
+    describe_origin(v, &f);
+    if (f.level == CHECK_YOU && is_on(&c->surveys[server].settings[SURVEY_READ_ONLY])) {
+        put(f.is, "super_read_only is OFF");
+    }
+    if (f.level != CHECK_OK) {
+        findings_add_option(&f, words_for(findings_facts(c, server), WORD_READ_ONLY), "1");
+        findings_add_option(&f, words_for(findings_facts(c, server), WORD_SKIP_REPLICA_START), "1");
+    }
+    c->each(c->arg, &f);
+}
+
+void recommend_boot(const struct checked *c, uint8_t server)
+{
+    bool awaits = c->w->cluster->durability != DURABILITY_ASYNC;
+    const struct view_facts *facts = findings_facts(c, server);
+    if (findings_survey(c, server) == NULL) return;
+    if (c->w->cluster->flavour != FLAVOUR_MARIADB) recommend_for_mysql(c, server);
+    judge_boots_open(c, server);
+    bool is_left_on = c->is_free || findings_is_managed(c, server) || c->w->cluster->acks_n > 1 || !awaits;
+    if (server == c->backup || server == c->master || is_left_on) { /* For the others, see check.c. */
+        struct check_finding f = {.hinders = true, .point = ADVICE(facts, "", ADVICE_ACKS, "_enabled after a start"),
+                                  .why = "a server that comes back must not acknowledge for a replaced master. Correct "
+                                         "the option file; then the statement, which changes nothing now, confirms it"};
+        judge_boot(c, server, SURVEY_ACKS, &f);
+    }
+    struct check_finding f = {.point = ADVICE(facts, "", ADVICE_SEMI_SYNC, "_enabled after a start"),
+                              .why = "else all sessions wait after a start until an acker is attached. Correct the "
+                                     "option file; then the statement, which changes nothing now, confirms it"};
+    if (server == c->master) judge_boot(c, server, SURVEY_AWAITS_ACKS, &f);
+}
+
+/* --- accounts --- */
+
+static const struct {
+    const char *point, *why;
+} accounts[SURVEY_ACCOUNTS_N] = {
+    [SURVEY_PROBE] = {"probe account", "the managers read the servers with it (docs/accounts.md)"},
+    [SURVEY_CONTROL] = {"control account", "the managers change the servers with it (docs/accounts.md)"},
+    [SURVEY_REPLICATION] = {"replication account", "replicas log in to a new master with it (docs/accounts.md)"},
+};
+
+/* A closed server may have been replaced, and a statement there would be a transaction of its own. */
+static bool takes_writes(const struct checked *c)
+{
+    const struct view_facts *master = findings_facts(c, c->master);
+    return master != NULL && !master->read_only;
+}
+
+static void recommend_replay(const struct checked *c, const struct survey_login *control)
+{
+    struct check_finding f = {.server = c->master, .level = CHECK_YOU, .is = "not granted",
+                              .point = words_for(findings_facts(c, c->master), WORD_BINLOG_REPLAY),
+                              .should = "granted to the control account",
+                              .why = "else a master that died under load does not return by itself"};
+    if (takes_writes(c)) findings_grant(&f, f.point, "", control->name);
+    c->each(c->arg, &f);
+}
+
+static void refuse_password(const struct checked *c, const struct survey_login *login)
+{
+    struct check_finding f = {.server = c->master, .level = CHECK_YOU, .hinders = true, .is = "too long",
+                              .point = "password of the replication account",
+                              .why = "no replica could be repointed with it (docs/accounts.md, \"New passwords\")"};
+    struct text should = TEXT_ON(f.should);
+    text_addf(&should, "at most %u bytes", login->password_len_max);
+    c->each(c->arg, &f);
+}
+
+/* Accounts replicate, so privileges are judged, and granted, on the master. */
+void recommend_accounts(const struct checked *c, uint8_t server)
+{
+    const struct survey *survey = findings_survey(c, server);
+    for (unsigned i = 0; survey != NULL && i < SURVEY_ACCOUNTS_N; i++) {
+        const struct survey_login *login = &survey->logins[i];
+        bool lacks = server == c->master && login->missing[0] != '\0', is_refused = login->refusal[0] != '\0';
+        struct check_finding f = {.server = server, .level = lacks || is_refused ? CHECK_YOU : CHECK_OK,
+                                  .hinders = true, .is_from_here = is_refused, .point = accounts[i].point,
+                                  .why = accounts[i].why};
+        struct text is = TEXT_ON(f.is);
+        if (!login->asked) continue;
+        put(f.should, "let in, with all its privileges");
+        if (is_refused) text_addf(&is, "refused (%s)", login->refusal);
+        else if (lacks) text_addf(&is, "lacks %s", login->missing);
+        else text_add(&is, "let in");
+        if (lacks && !is_refused && takes_writes(c)) findings_grant(&f, login->missing, login->missing_on, login->name);
+        c->each(c->arg, &f);
+        if (i == SURVEY_CONTROL && server == c->master && login->lacks_replay) recommend_replay(c, login);
+        if (server == c->master && login->password_len_max > 0) refuse_password(c, login);
+    }
+}
+
+static void judge_password(const struct checked *c, const char *account, struct view_password password)
+{
+    struct check_finding f = {.server = c->master, .level = CHECK_YOU, .point = "password lifetime",
+                              .should = "unlimited",
+                              .why = "by default_password_lifetime, or the account's own, a day comes from which every "
+                                     "failover fails"};
+    struct text is = TEXT_ON(f.is), sql = TEXT_ON(f.sql);
+    text_addf(&is, "the password of %s will expire", account);
+    if (takes_writes(c)) text_addf(&sql, "ALTER USER %s PASSWORD EXPIRE NEVER;", account);
+    if (password.expires) c->each(c->arg, &f);
+    f = (struct check_finding){.server = c->master, .level = CHECK_YOU, .point = "authentication plugin",
+                               .should = "caching_sha2_password",
+                               .why = "MySQL 8.4 locks it out by default, and 9 always. Change it before an upgrade "
+                                      "(docs/accounts.md, \"Accounts that will not last\")"};
+    is = TEXT_ON(f.is);
+    text_addf(&is, "mysql_native_password for %s", account);
+    if (password.is_native) c->each(c->arg, &f);
+}
+
+/* Each server has a default of its own, and one statement on the master serves all. */
+void recommend_passwords(const struct checked *c)
+{
+    for (unsigned account = 0; account < SURVEY_ACCOUNTS_N; account++) {
+        struct view_password any = {0};
+        const char *name = "";
+        for (uint8_t i = 0; i < c->w->cluster->servers_n; i++) {
+            const struct survey_login *login = &c->surveys[i].logins[account];
+            any.expires |= login->password.expires;
+            any.is_native |= login->password.is_native;
+            if (login->name[0] != '\0') name = login->name;
+        }
+        judge_password(c, name, any);
+    }
+    for (uint8_t i = 0; i < c->w->cluster->servers_n; i++) {
+        judge_password(c, c->surveys[i].own_login.name, c->surveys[i].own_login.password);
+    }
+}
+
+/* --- settings --- */
+
+enum rule { RULE_IS, RULE_AT_MOST, RULE_NOT_ZERO, RULE_GIVEN, RULE_AS_MASTER, RULE_AT_LEAST_MASTER };
+
+static const struct setting {
+    enum survey_setting setting;
+    enum rule rule;
+    const char *value, *should, *why;
+    bool is_fixed; /* Until a restart. */
+} settings[] = {
+    {SURVEY_BINLOG_FORMAT, RULE_IS, "ROW", "ROW",
+     "statements may give other rows on another server, and cannot be undone on a replaced master", false},
+    {SURVEY_SYNC_BINLOG, RULE_IS, "1", "1", "as master it would lose commits in a power failure", false},
+    {SURVEY_FLUSH_LOG, RULE_IS, "1", "1", "as master it would lose commits in a power failure", false},
+    {SURVEY_RELAY_RECOVERY, RULE_IS, "OFF", "OFF",
+     "a restart would discard what it acknowledged, so it cannot become the backup", true},
+    {SURVEY_SKIP_START, RULE_IS, "ON", "ON",
+     "a replica that starts by itself may acknowledge writes of a replaced master. No restart is needed, and this "
+     "point stays listed until one", true},
+    {SURVEY_BINLOG_EXPIRE, RULE_NOT_ZERO, "604800", "a limit, such as 604800 (7 days)",
+     "else binary logs fill the disk, and writes stop. A replica that was away for longer has to be rebuilt", false},
+    {SURVEY_SKIP_NAME_RESOLVE, RULE_IS, "ON", "ON",
+     "else each login waits for a name server. Accounts then name addresses, not hosts", true},
+    {SURVEY_NET_TIMEOUT, RULE_AT_MOST, "4", "at most 4", "receivers leave a silent master after this time (s)", false},
+    {SURVEY_KILL_CONN_TIMEOUT, RULE_AT_MOST, "1", "at most 1",
+     "stopping the receiver of a frozen master takes this long (s): it is part of the outage", false},
+    {SURVEY_REPORT_HOST, RULE_GIVEN, "", "its address", "the master can then list its replicas", true},
+    {SURVEY_DOMAIN_ID, RULE_AS_MASTER, "", "", "as master it would write in a GTID domain of its own", false},
+    {SURVEY_LOWER_CASE, RULE_AS_MASTER, "", "",
+     "statements would find other tables on this server: rebuild it with the setting of the master", true},
+    {SURVEY_MAX_CONNECTIONS, RULE_AT_LEAST_MASTER, "", "", "as master it could not serve all clients", false},
+    {SURVEY_BUFFER_POOL, RULE_AT_LEAST_MASTER, "", "",
+     "as master it would read more from its disk. It needs the memory for that", true},
+};
+
+static uint64_t number(const char *text)
+{
+    uint64_t n = 0;
+    (void)text_to_u64(text, &n);
+    return n;
+}
+
+/* 'wanted': the value that the setting should have. */
+static bool is_met(const struct setting *s, const char *value, const char *wanted)
+{
+    switch (s->rule) {
+    case RULE_IS: return text_equal(value, wanted) || (text_equal(wanted, "ON") && text_equal(value, "1"));
+    case RULE_AT_MOST: return number(value) <= number(wanted);
+    case RULE_NOT_ZERO: return number(value) > 0;
+    case RULE_GIVEN: return value[0] != '\0';
+    case RULE_AS_MASTER: return text_equal(value, wanted);
+    case RULE_AT_LEAST_MASTER: return number(value) >= number(wanted);
+    }
+    return true;
+}
+
+/* Those that are conditions for this server, not advice (check.c). */
+static bool is_condition(const struct checked *c, uint8_t server, enum survey_setting setting)
+{
+    if (c->w->cluster->durability == DURABILITY_ASYNC) return false;
+    if (setting == SURVEY_RELAY_RECOVERY) return server == c->backup;
+    return server == c->master && (setting == SURVEY_SYNC_BINLOG || setting == SURVEY_FLUSH_LOG);
+}
+
+/* By plan/repair/kind_tune.c. The heartbeats of a channel from outside are the operator's to set. */
+static bool is_tuned(const struct view_facts *f, enum survey_setting setting)
+{
+    return setting == SURVEY_NET_TIMEOUT && (f->outside_n == 0 || view_is_to_tune(f));
+}
+
+static void judge_setting(const struct checked *c, uint8_t server, const struct setting *s)
+{
+    const struct survey_value *v = &c->surveys[server].settings[s->setting];
+    const struct survey *master = findings_survey(c, c->master);
+    bool is_relative = s->rule == RULE_AS_MASTER || s->rule == RULE_AT_LEAST_MASTER;
+    const char *name = survey_setting_name(findings_facts(c, server), s->setting);
+    char host[FSM_ADDRESS_SIZE];
+    uint16_t port;
+    if (!v->known || is_condition(c, server, s->setting)) return;
+    if (is_relative && (server == c->master || master == NULL || !master->settings[s->setting].known)) return;
+    const char *wanted = is_relative ? master->settings[s->setting].value : s->value;
+    struct check_finding f = {.server = server, .level = is_met(s, v->value, wanted) ? CHECK_OK : CHECK_YOU,
+                              .point = name, .why = s->why};
+    put(f.is, v->value[0] != '\0' ? v->value : "not set");
+    put(f.should, s->should);
+    struct text should = TEXT_ON(f.should);
+    text_addf(&should, "%s%s%s", s->rule == RULE_AT_LEAST_MASTER ? "at least " : "", is_relative ? wanted : s->should,
+              is_relative ? ", as on the master" : "");
+    if (s->rule == RULE_GIVEN && evidence_address(c->w->cluster->servers[server].address, host, &port)) wanted = host;
+    if (f.level == CHECK_YOU && is_tuned(findings_facts(c, server), s->setting)) f.level = CHECK_REGENT;
+    if (f.level == CHECK_YOU && s->setting != SURVEY_LOWER_CASE) {
+        findings_set(&f, name, wanted);
+        bool is_mysql = c->w->cluster->flavour != FLAVOUR_MARIADB;
+        if (is_mysql && s->setting == SURVEY_BINLOG_FORMAT) findings_describe_format(c, server, &f);
+        if (s->is_fixed || s->setting == SURVEY_NET_TIMEOUT) f.sql[0] = '\0';
+    }
+    c->each(c->arg, &f);
+}
+
+/* --- comparisons with the master --- */
+
+static void judge_clock(const struct checked *c, uint8_t server)
+{
+    const struct survey *m = findings_survey(c, c->master), *s = findings_survey(c, server);
+    if (server == c->master || m == NULL || s == NULL) return;
+    int64_t ahead_ms = s->clock_ms - m->clock_ms, apart_ms = ahead_ms < 0 ? -ahead_ms : ahead_ms;
+    struct check_finding f = {.server = server, .level = apart_ms > CLOCK_MS ? CHECK_YOU : CHECK_OK, .point = "clock",
+                              .should = "that of the master, within 1 s",
+                              .why = "times in rows would jump at a failover: run NTP on all hosts"};
+    struct text is = TEXT_ON(f.is);
+    if (apart_ms <= CLOCK_MS) text_add(&is, "that of the master");
+    else text_addf(&is, "%lld s %s", (long long)(apart_ms / 1000), ahead_ms > 0 ? "ahead" : "behind");
+    c->each(c->arg, &f);
+}
+
+/* "10.11" of "10.11.19-MariaDB" as 1011. */
+static uint64_t series(const char *version)
+{
+    uint64_t parts[2] = {0, 0};
+    for (unsigned i = 0; i < 2; i++) {
+        for (; *version >= '0' && *version <= '9'; version++) parts[i] = parts[i] * 10 + (uint64_t)(*version - '0');
+        if (*version == '.') version++;
+    }
+    return parts[0] * 100 + parts[1];
+}
+
+static void judge_series(const struct checked *c, uint8_t server)
+{
+    const struct view_facts *m = findings_facts(c, c->master), *f = findings_facts(c, server);
+    if (server == c->master || m == NULL || series(f->version) >= series(m->version)) return;
+    struct check_finding finding = {.server = server, .level = CHECK_YOU, .point = "version",
+                                    .why = "an older server may not understand what its master sends: upgrade it"};
+    put(finding.is, f->version);
+    struct text should = TEXT_ON(finding.should);
+    text_addf(&should, "at least %s, as on the master", m->version);
+    c->each(c->arg, &finding);
+}
+
+/* Events are kept from running on a replica, whatever its scheduler does. */
+static void judge_events(const struct checked *c, uint8_t server)
+{
+    const struct view_facts *m = findings_facts(c, c->master), *f = findings_facts(c, server);
+    if (server == c->master || m == NULL || !m->events.known || m->events.on_n == 0 || !m->events.scheduler) return;
+    struct check_finding finding = {.server = server, .level = f->events.scheduler ? CHECK_OK : CHECK_YOU,
+                                    .point = "event_scheduler", .should = "ON, as on the master",
+                                    .why = "as master it would run no scheduled event"};
+    put(finding.is, f->events.scheduler ? "ON" : "OFF");
+    if (!f->events.scheduler) findings_set(&finding, "event_scheduler", "1");
+    c->each(c->arg, &finding);
+}
+
+void recommend_settings(const struct checked *c, uint8_t server)
+{
+    judge_series(c, server);
+    judge_clock(c, server);
+    judge_events(c, server);
+    if (findings_survey(c, server) == NULL) return;
+    for (unsigned i = 0; i < ARRAY_LEN(settings); i++) judge_setting(c, server, &settings[i]);
+    recommend_appliers(c, server);
+}
+
+/* --- the cluster as a whole --- */
+
+static void judge_tables(const struct checked *c, const struct survey_tables *tables, struct check_finding *f)
+{
+    const struct survey *s = findings_survey(c, c->master);
+    struct text is = TEXT_ON(f->is);
+    f->server = c->master;
+    put(f->should, "none");
+    if (!s->tables_known) {
+        f->level = CHECK_UNKNOWN;
+        f->why = "an account that reads all tables can be named with --credentials";
+        text_addf(&is, "not readable for %s", s->reader[0] != '\0' ? s->reader : "this account");
+    } else if (tables->n == 0) {
+        text_add(&is, "none");
+    } else {
+        f->level = CHECK_YOU;
+        text_addf(&is, "%u%s%s", tables->n, tables->first[0] != '\0' ? ", such as " : "", tables->first);
+    }
+    c->each(c->arg, f);
+}
+
+void recommend_tables(const struct checked *c)
+{
+    const struct survey *s = findings_survey(c, c->master);
+    struct check_finding other = {.point = "tables that are not InnoDB",
+                                  .why = "their rows may be lost in a crash, also those that were acknowledged. The "
+                                         "statement blocks writes to the table while it runs"};
+    struct check_finding keyless = {.point = "tables without a primary key",
+                                    .why = "replicas need long to find the rows that changed: add a key"};
+    struct check_finding memory = {.point = "MEMORY tables",
+                                   .why = "a restart empties them on that server alone, which then logs a transaction "
+                                          "of its own, and stops at the next change of a lost row. For each: "
+                                          ADVICE_CONVERT_MEMORY};
+    if (s == NULL) return;
+    judge_tables(c, &s->memory, &memory);
+    if (s->tables_known && s->other_engine.first[0] != '\0') {
+        struct text sql = TEXT_ON(other.sql);
+        text_addf(&sql, "ALTER TABLE %s ENGINE = InnoDB;", s->other_engine.first);
+    }
+    /* MEMORY tables are not counted there, and "none" would be wrong. */
+    if (s->other_engine.n > 0 || s->memory.n == 0) judge_tables(c, &s->other_engine, &other);
+    judge_tables(c, &s->keyless, &keyless);
+}
+
+static bool is_declared(const struct checked *c, uint32_t server_id)
+{
+    for (uint8_t i = 0; i < c->w->cluster->servers_n; i++) {
+        const struct view_facts *f = findings_facts(c, i);
+        if (f != NULL && f->server_id == server_id) return true;
+    }
+    return false;
+}
+
+void recommend_replicas(const struct checked *c)
+{
+    const struct survey *s = findings_survey(c, c->master);
+    for (unsigned i = 0; s != NULL && i < s->replicas_n; i++) {
+        const struct survey_replica *r = &s->replicas[i];
+        if (is_declared(c, r->server_id)) continue;
+        struct check_finding f = {.server = FSM_SERVER_NONE, .level = CHECK_YOU, .point = "replica",
+                                  .should = "in the cluster file",
+                                  .why = "a failover leaves out a replica that is not declared, or was not read"};
+        struct text is = TEXT_ON(f.is);
+        text_addf(&is, "%s:%u with server_id %u is not", r->host[0] != '\0' ? r->host : "?", r->port, r->server_id);
+        c->each(c->arg, &f);
+    }
+    struct check_finding skip = {.server = FSM_SERVER_NONE, .level = CHECK_UNKNOWN, .point = "skip_slave_start",
+                                 .is = "MariaDB does not show it", .should = "in the option file of every server",
+                                 .option = "skip_slave_start = 1",
+                                 .why = "a replica that starts by itself may acknowledge writes of a replaced master"};
+    if (c->w->cluster->flavour != FLAVOUR_MARIADB) put(skip.is, "MySQL before 8.0.24 does not show it");
+    if (s != NULL && !s->settings[SURVEY_SKIP_START].known) c->each(c->arg, &skip);
+}

@@ -1,0 +1,114 @@
+/* Questions and exits that the plans of repair share: repair.h. PURE. */
+#include "plan/due/repair.h"
+
+#include "model/position.h"
+#include "plan/due/protect.h"
+#include "plan/evidence.h"
+#include "plan/rules/proof.h"
+
+enum {
+    CURRENT_MS = 1000, /* MariaDB counts the lag in whole seconds. */
+    LATELY_MS = 1800000,
+    DOUBLINGS_MAX = 6,
+};
+
+const struct view_channel *repair_receiver(const struct work *w, uint8_t server)
+{
+    if (!evidence_reached(w->cluster, w->in->view, server)) return NULL;
+    const struct view_facts *f = &evidence_self(w->in->view, server)->facts;
+    const struct view_channel *ch = evidence_channel_from(w->cluster, f, w->cluster->master);
+    if (f->channels_n != 1 || !f->read_only || !text_equal(f->identity, w->cluster->servers[server].identity)) {
+        return NULL;
+    }
+    return ch != NULL && ch->io == VIEW_IO_YES && ch->gtid ? ch : NULL;
+}
+
+bool repair_has_no_lag(const struct view_facts *facts)
+{
+    const struct view_channel *ch = &facts->channels[0];
+    if (!ch->applier || ch->delay_s > 0 || ch->lag_ms < 0 || ch->lag_ms > CURRENT_MS) return false;
+    return facts->held_up_ms < CURRENT_MS;
+}
+
+bool repair_is_current(const struct work *w, uint8_t server)
+{
+    return repair_has_received(w, server, INT64_MAX) && repair_has_no_lag(&evidence_self(w->in->view, server)->facts);
+}
+
+bool repair_has_received(const struct work *w, uint8_t server, int64_t within_ms)
+{
+    if (repair_receiver(w, server) == NULL) return false;
+    const char *received = evidence_asked_last(w->cluster, w->in->view, server)->facts.channels[0].received;
+    for (uint8_t m = 0; m < w->in->view->managers_n; m++) {
+        const struct view_observation *o = &w->in->view->managers[m].servers[w->cluster->master];
+        if (!evidence_heard(w->in->view, m) || !evidence_ok(w->cluster, o)) continue;
+        if (evidence_is_after(o, within_ms) && position_contains(w->cluster->flavour, received, o->facts.binlog)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* The binary log of a restored server lacks the domains that have been idle since. */
+bool repair_can_serve(const struct work *w, uint8_t source, const char *position)
+{
+    const struct view_facts *f = &evidence_self(w->in->view, source)->facts;
+    return position_contains(w->cluster->flavour, f->binlog, position) ||
+           position_contains(w->cluster->flavour, f->executed, position);
+}
+
+bool repair_is_attached(const struct work *w, uint8_t server)
+{
+    return repair_receiver(w, server) != NULL && w->cluster->servers[server].state == SERVER_MEMBER &&
+           evidence_self(w->in->view, server)->facts.replica_on;
+}
+
+bool repair_is_lost(const struct work *w, uint8_t server)
+{
+    unsigned n = 0;
+    for (uint8_t m = 0; m < w->in->view->managers_n; m++) {
+        const struct view_observation *o = &w->in->view->managers[m].servers[server];
+        if (!evidence_heard(w->in->view, m) || !evidence_fails(w->cluster, o)) continue;
+        n += o->outcome == VIEW_REFUSED || o->failing_ms >= w->cluster->timeout_ms;
+    }
+    return n >= evidence_majority(w->in->view);
+}
+
+bool repair_pauses(const struct work *w, enum fsm_plan_kind kind, uint8_t server, int64_t first_ms, bool only_failed)
+{
+    int64_t newest_ms = LATELY_MS;
+    unsigned n = 0;
+    for (unsigned i = 0; i < FSM_PLANS_MAX; i++) {
+        const struct fsm_plan *p = &work_plans(w)[i];
+        if (p->kind != kind || p->cluster != w->in->cluster || p->epoch != w->cluster->epoch) continue;
+        if (p->state == PLAN_STATE_RUNNING || (only_failed && p->state == PLAN_STATE_FINISHED)) continue;
+        int64_t ms = work_since_ms(w, p);
+        if ((p->from != server && p->acker != server) || ms >= LATELY_MS) continue;
+        if (n <= DOUBLINGS_MAX) n++;
+        if (ms < newest_ms) newest_ms = ms;
+    }
+    return n > 0 && newest_ms < first_ms << (n - 1);
+}
+
+bool repair_yields(struct work *w)
+{
+    if (protect_ends_for_failover(w)) return true;
+    /* A plan with an acker is itself the one that commits wait for. */
+    if (w->plan->acker != FSM_SERVER_NONE || (!attach_is_urgent(w) && !degrade_is_due(w))) return false;
+    struct text reason = work_fail(w);
+    text_addf(&reason, "%s has lost its backup: that comes first", work_name(w, w->cluster->master));
+    return true;
+}
+
+bool repair_may_act(struct work *w)
+{
+    if (follow_has_master(w)) return !proof_withdraw(w);
+    WORK_WHY(w, "waiting until the master %s is read, and open", work_name(w, w->cluster->master));
+    return false;
+}
+
+const char *repair_error(const struct work *w, uint8_t server, enum verb_kind kind)
+{
+    const struct verb_outcome *o = work_outcome(w, server, kind);
+    return o != NULL && o->error[0] != '\0' ? o->error : "no answer";
+}

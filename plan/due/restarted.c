@@ -1,0 +1,265 @@
+/* Decides whether a restarted master is opened again in its epoch. See restarted.h. PURE. A4.
+ *
+ * An obstacle makes that unsafe: then only a failover helps, perhaps to the master itself (plan/failover/reopen.c). A
+ * master that keeps restarting, or that could not be opened, is better replaced; but it is better open than closed, so
+ * it is opened when no failover begins. */
+#include "plan/restarted.h"
+
+#include "fsm/kind.h"
+#include "lib/base/mark.h"
+#include "lib/base/mutant.h"
+#include "model/position.h"
+#include "plan/doubt.h"
+#include "plan/due/repair.h"
+#include "plan/evidence.h"
+#include "plan/rules/ackers.h"
+#include "plan/rules/choose.h"
+#include "plan/rules/stopped.h"
+
+enum {
+    RESTARTS_N = 3,     /* So many restarts */
+    LATELY_MS = 600000, /* within this time call for a failover. */
+    RETRY_MS = 2000,    /* After the first plan that failed; then it doubles. */
+};
+
+static const char planned[] = "restarted-in-maintenance", returned[] = "back-in-ring";
+
+static bool is_planned(const struct work *w)
+{
+    return fsm_is_in_place(w->cluster) || w->cluster->servers[w->cluster->master].window.phase == WINDOW_RETURNING;
+}
+
+bool restarted_lacks(const struct work *w, uint8_t server, const char *position)
+{
+    const struct view_facts *m = facts_of(w, w->cluster->master);
+    enum fsm_flavour flavour = w->cluster->flavour;
+    /* A closed master that reads other clusters moves on, and may have been read before the replica. */
+    bool has_others = facts_of(w, server)->outside_n > 0 || (w->cluster->channels_n > 0 && view_first_link(m) != NULL);
+    if (has_others) return position_has_own(flavour, position, m->binlog, m);
+    return !position_contains(flavour, m->binlog, position);
+}
+
+fsm_set restarted_followers(const struct work *w)
+{
+    fsm_set all = choose_ackers(w->cluster);
+    for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
+        const struct fsm_server *s = &w->cluster->servers[i];
+        if (i != w->cluster->master && s->state == SERVER_MEMBER && !s->maintenance) all |= FSM_BIT(i);
+    }
+    return all & choose_reached(w);
+}
+
+fsm_set restarted_ahead(const struct work *w)
+{
+    fsm_set followers = restarted_followers(w), ahead = 0;
+    for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
+        if (fsm_set_has(followers, i) && restarted_lacks(w, i, choose_received(w, i))) ahead |= FSM_BIT(i);
+    }
+    return ahead;
+}
+
+/* The last attempt in this epoch, if it did not succeed; else NULL. */
+static const struct fsm_plan *find_failed(const struct work *w)
+{
+    const struct fsm_plan *p = work_newest_ended(w, PLAN_REOPEN);
+    return p != NULL && p->epoch == w->cluster->epoch && p->state != PLAN_STATE_FINISHED ? p : NULL;
+}
+
+/* The backup, if possible. One that has just failed comes last, and only where the cluster cannot do without. */
+static uint8_t find_acker(const struct work *w)
+{
+    const struct fsm_cluster *c = w->cluster;
+    const struct fsm_plan *failed = find_failed(w);
+    fsm_set except = failed != NULL ? fsm_set_one(failed->acker) : 0;
+    if (c->durability == DURABILITY_ASYNC) return FSM_SERVER_NONE;
+    if (MUTANT(reopen_behind)) except |= restarted_ahead(w);
+    uint8_t acker = choose_acker(w, c->master, except | ~fsm_set_one(c->backup));
+    if (acker == FSM_SERVER_NONE) acker = choose_acker(w, c->master, except);
+    return acker == FSM_SERVER_NONE && c->durability == DURABILITY_LOSSLESS ? choose_acker(w, c->master, 0) : acker;
+}
+
+/* It is not known which acker made the last attempt fail. So where the cluster allows it, one is enough then. */
+static fsm_set find_partners(const struct work *w, uint8_t acker)
+{
+    const struct fsm_plan *failed = find_failed(w);
+    if (failed != NULL && w->cluster->durability != DURABILITY_LOSSLESS) return 0;
+    fsm_set partners = ackers_choose_partners(w, w->cluster->master, acker, failed != NULL ? failed->partners : 0);
+    bool are_enough = fsm_set_count(partners) + 1 >= w->cluster->acks_n;
+    return are_enough ? partners : ackers_choose_partners(w, w->cluster->master, acker, 0);
+}
+
+/* A maintenance begins under a working master, so a failover that failed before it has left nothing to finish. */
+static bool is_taken_over(const struct work *w)
+{
+    const struct fsm_plan *last = work_newest_ended(w, PLAN_FAILOVER);
+    if (w->cluster->reigns_n != 1) return true;
+    return last != NULL && last->epoch > w->cluster->epoch && !fsm_is_in_place(w->cluster);
+}
+
+/* Why the master must not be opened in its epoch: a static text, or NULL. */
+static const char *find_obstacle(const struct work *w)
+{
+    const struct fsm_cluster *c = w->cluster;
+    const struct view_facts *f = facts_of(w, c->master);
+    uint64_t started_s = c->reigns[0].started_s[c->master];
+    if (is_taken_over(w)) return "a failover did not finish, or another reign is listed";
+    if (!fsm_set_has(choose_reached(w), c->master)) return "the leader cannot read it";
+    bool has_run_on = started_s == f->started_s && c->ring.absence == fsm_absence_none;
+    if (!f->read_only || started_s == 0 || has_run_on) return "the leader has seen no restart";
+    if (!f->supported || !f->binlog_on) return "its version is not supported, or its binary log is off";
+    if (diagnose_circle(f) != NULL) return "it replicates from another server of the cluster";
+    if (!f->durable && (c->reigns[0].lossless || !is_planned(w))) {
+        return "its settings let it lose transactions in a crash (sync_binlog, innodb_flush_log_at_trx_commit)";
+    }
+    if (!doubt_has_all_commits(w, c->master)) return "it was not durable before its restart, and may have lost rows";
+    if (restarted_ahead(w) != 0 && !MUTANT(reopen_behind)) {
+        MARK(restarted_behind);
+        return "a replica has transactions that it lacks, so do not open it by hand";
+    }
+    if (c->acks_n > 1 && ackers_are_too_few(w, c->master, 0)) {
+        return "too few replicas can acknowledge, and the cluster is lossless: bring one back, or lower `ackers`";
+    }
+    bool is_alone = c->durability == DURABILITY_LOSSLESS && find_acker(w) == FSM_SERVER_NONE;
+    return is_alone ? "no replica can acknowledge for it, and the cluster is lossless: bring one back" : NULL;
+}
+
+static bool keeps_restarting(const struct work *w)
+{
+    unsigned n = 1;
+    for (unsigned i = 0; i < FSM_PLANS_MAX; i++) {
+        const struct fsm_plan *p = &work_plans(w)[i];
+        if (p->kind != PLAN_REOPEN || p->cluster != w->in->cluster || p->to != w->cluster->master) continue;
+        bool is_restart = text_equal(p->verdict, diagnosis_name(DIAGNOSIS_RESTARTED));
+        n += p->state == PLAN_STATE_FINISHED && is_restart && work_since_ms(w, p) < LATELY_MS;
+    }
+    return n >= RESTARTS_N;
+}
+
+static bool is_restarted(const struct work *w)
+{
+    if (w->cluster->ring.absence != fsm_absence_none) return false; /* restarted_return() opens it. */
+    return w->in->state->version >= 2 && w->update->diagnosis.row == DIAGNOSIS_RESTARTED && !w->cluster->paused;
+}
+
+/* The same wait as that of a failover, so that the order of the two holds. */
+static bool is_early(const struct work *w)
+{
+    int64_t ms = work_decided_ms(w);
+    return ms >= 0 && (ms <= evidence_fresh_ms(w->cluster) || evidence_has_older(w->cluster, w->in->view, ms));
+}
+
+/* A manager that has just started would take a replica that it has not probed for a lost one. */
+static bool has_unprobed(const struct work *w)
+{
+    for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
+        if (evidence_self(w->in->view, i)->outcome == VIEW_NONE) return w->in->led_ms < evidence_fresh_ms(w->cluster);
+    }
+    return false;
+}
+
+/* True when all managers that read the new incarnation did so after the leader's last attempt. */
+static bool is_leader_late(const struct work *w)
+{
+    const struct view_observation *own = evidence_self(w->in->view, w->cluster->master);
+    if (own->age_ms > evidence_fresh_ms(w->cluster)) return false;
+    for (uint8_t m = 0; m < w->in->view->managers_n; m++) {
+        const struct view_observation *o = &w->in->view->managers[m].servers[w->cluster->master];
+        bool is_read = evidence_heard(w->in->view, m) && evidence_ok(w->cluster, o) && o->facts.read_only;
+        if (is_read && o->age_ms >= own->age_ms) return false;
+    }
+    return true;
+}
+
+static void propose(struct work *w)
+{
+    struct diagnosis *d = &w->update->diagnosis;
+    struct fsm_cmd_plan_begin *b = work_begin(w, PLAN_REOPEN);
+    MARK(restarted_reopens);
+    b->from = b->to = w->cluster->master;
+    b->acker = find_acker(w);
+    b->partners = find_partners(w, b->acker);
+    (void)TEXT_COPY(b->verdict, is_planned(w) ? planned : diagnosis_name(d->row));
+    diagnose_describe(w->cluster, w->in->view, d);
+    (void)TEXT_COPY(b->evidence, d->evidence);
+    WORK_WHY(w, "%s was restarted, and no other server took over: it is opened again", work_name(w, b->to));
+}
+
+/* Records an incarnation that is open without a plan: when an operator closes it later, that is no restart. In a proven
+ * reign the withdrawal of the proof does so. True when it proposed. */
+static bool note_open(struct work *w)
+{
+    if (w->in->state->version < 2 || w->update->diagnosis.row != DIAGNOSIS_OK) return false;
+    const struct fsm_reign *reign = fsm_reign_current(w->cluster);
+    const struct view_facts *f = facts_of(w, reign->master);
+    if (reign->lossless || f->read_only || f->started_s == 0) return false;
+    if (f->started_s == reign->started_s[reign->master] || !follow_has_master(w) || is_early(w)) return false;
+    struct fsm_cmd_reign_proof *c = &work_propose(w, CMD_REIGN_PROOF)->u.reign_proof;
+    *c = (struct fsm_cmd_reign_proof){.epoch = reign->epoch, .no_tx = f->no_tx, .reason = "the master was restarted"};
+    (void)TEXT_COPY(c->cluster, w->cluster->name);
+    c->started_s[reign->master] = f->started_s;
+    WORK_WHY(w, "%s was restarted, and is open", work_name(w, reign->master));
+    return true;
+}
+
+bool restarted_begin(struct work *w)
+{
+    if (note_open(w)) return true;
+    if (!is_restarted(w) || is_taken_over(w)) return false;
+    if (is_early(w) || has_unprobed(w) || is_leader_late(w)) {
+        WORK_WHY(w, "%s was restarted: waiting for the next probe", work_name(w, w->cluster->master));
+        work_look_again(w);
+        return true;
+    }
+    const struct fsm_plan *failed = find_failed(w);
+    if (find_obstacle(w) != NULL || (failed != NULL && work_since_ms(w, failed) < LATELY_MS)) return false;
+    if (keeps_restarting(w) && !is_planned(w)) return false;
+    propose(w);
+    return true;
+}
+
+void restarted_begin_anyway(struct work *w)
+{
+    if (w->update->propose || !is_restarted(w) || is_early(w) || has_unprobed(w) || find_obstacle(w) != NULL) return;
+    if (!repair_pauses(w, PLAN_REOPEN, w->cluster->master, RETRY_MS, true)) propose(w);
+}
+
+const char *restarted_obstacle(const struct work *w)
+{
+    return find_obstacle(w);
+}
+
+bool restarted_lacks_acker(const struct work *w)
+{
+    const struct view_facts *f = facts_of(w, w->cluster->master);
+    if (f->source_enabled) return f->source_clients == 0 || f->source_clients < f->mysql.acks_n;
+    return find_acker(w) != FSM_SERVER_NONE;
+}
+
+void restarted_return(struct work *w, bool opens)
+{
+    const char *obstacle = find_obstacle(w);
+    work_look_again(w);
+    if (obstacle != NULL) WORK_WHY(w, "%s cannot return: %s", work_name(w, w->cluster->master), obstacle);
+    if (obstacle != NULL || has_unprobed(w) || !work_is_read_since(w, w->cluster->master)) return;
+    if (repair_pauses(w, PLAN_REOPEN, w->cluster->master, RETRY_MS, true)) return;
+    propose(w);
+    (void)TEXT_COPY(w->update->command.u.plan_begin.verdict, opens ? returned : FSM_STAYS_CLOSED);
+}
+
+void restarted_report(const struct fsm_state *state, uint8_t cluster, const struct view *view, struct text *t)
+{
+    const struct plan_input in = {.state = state, .cluster = cluster, .view = view};
+    const struct work w = {.in = &in, .cluster = &state->clusters[cluster]};
+    if (state->version < 2 || view == NULL) return;
+    const char *obstacle = find_obstacle(&w);
+    if (obstacle != NULL) text_addf(t, "; it is not opened again in its epoch: %s", obstacle);
+    else text_add(t, "; Regent opens it again, or replaces it if that fails or it keeps restarting");
+    if (obstacle != NULL) stopped_add_needed(&w, t);
+}
+
+bool restarted_has_forgotten(const struct work *w, uint8_t server)
+{
+    const struct view_facts *f = &evidence_self(w->in->view, server)->facts;
+    const struct view_channel *ch = f->channels_n > 0 ? &f->channels[0] : NULL;
+    return ch != NULL && ch->io == VIEW_IO_NO && ch->received[0] == '\0' && f->executed[0] != '\0';
+}

@@ -1,0 +1,453 @@
+/* Judges a former master that is back, for the plan, for status and for operators' commands. See returning.h. PURE.
+ *
+ * Its binary log must end exactly where its successor began (the failover's target):
+ * - It has more: that tail is saved. It is undone when that is possible, and no client received OK for it.
+ * - It has less: it lost transactions in a crash, or was restored from a copy. As a replica it skips all transactions
+ *   with its own server_id, so it would never get them back.
+ * MariaDB's numbers alone do not prove that the transactions are the same. The new master does: it refuses a replica
+ * that begins at a GTID which is not in its binary log. */
+#include "plan/due/returning.h"
+
+#include "fsm/positions.h"
+#include "lib/base/mark.h"
+#include "lib/base/mutant.h"
+#include "model/advice.h"
+#include "model/passing.h"
+#include "model/position.h"
+#include "plan/doubt.h"
+#include "plan/errant.h"
+#include "plan/evidence.h"
+#include "plan/rules/ahead.h"
+#include "plan/rules/choose.h"
+#include "plan/rules/filter.h"
+#include "plan/rules/overrun.h"
+#include "plan/rules/proof.h"
+#include "plan/rules/ring.h"
+
+/* The reason of the quarantine, which is all that the state has of that decision. */
+static const char being_rebuilt[] = "it is being rebuilt: it becomes a member when it replicates from the master, has "
+                                    "its former server_id, and no table regent.fence";
+
+bool returning_is_being_rebuilt(const struct fsm_server *server)
+{
+    return server->state == SERVER_QUARANTINED && text_equal(server->reason, being_rebuilt);
+}
+
+bool returning_is_back(const struct work *w, uint8_t server)
+{
+    const struct fsm_server *s = &w->cluster->servers[server];
+    if (server == w->cluster->master || !fsm_server_is_replaced(s) || s->maintenance) return false;
+    if (fsm_job_holds(&s->job)) return false;
+    if (s->identity[0] == '\0' || !evidence_reached(w->cluster, w->in->view, server)) return false;
+    const struct view_facts *f = &evidence_self(w->in->view, server)->facts;
+    return text_equal(f->identity, s->identity) && f->supported && f->read_only && f->wait_sessions == 0 &&
+           view_first_link(f) == NULL;
+}
+
+static void find_plans(const struct work *w, struct returning *r)
+{
+    for (unsigned i = 0; i < FSM_PLANS_MAX; i++) {
+        const struct fsm_plan *p = &work_plans(w)[i];
+        if (p->token == 0 || p->cluster != w->in->cluster || p->from != r->server) continue;
+        bool has_opened = p->kind == PLAN_FAILOVER && (p->step == STEP_REPOINT || p->step == STEP_DONE);
+        if (p->kind == PLAN_SWITCHOVER || p->kind == PLAN_ADOPT) has_opened = p->ended_reigns_n > 0;
+        if (has_opened && p->to != r->server && (r->end == NULL || p->token > r->end->token)) r->end = p;
+        bool has_failed = p->state == PLAN_STATE_FAILED || p->state == PLAN_STATE_ABORTED;
+        if (p->kind != PLAN_REJOIN || !has_failed || p->epoch != w->cluster->epoch) continue;
+        r->failed_n++;
+        if (r->failed == NULL || p->token > r->failed->token) r->failed = p;
+    }
+}
+
+const char *returning_doubt(const struct returning *r)
+{
+    const struct fsm_plan *end = r->end;
+    const struct fsm_reign *reign = NULL;
+    if (MUTANT(undo_acknowledged)) return NULL;
+    if (end->kind == PLAN_SWITCHOVER) return "an account that read_only does not stop wrote them after the switchover";
+    for (uint8_t i = 0; i < end->ended_reigns_n; i++) {
+        if (end->ended_reigns[i].master == r->server) reign = &end->ended_reigns[i];
+    }
+    if (reign == NULL || !reign->lossless) return "its reign was not proven lossless";
+    bool is_fenced = end->fence != fsm_fence_none && end->fence != FENCE_UNFENCED;
+    if (!is_fenced || end->accept_loss || end->unproven != 0) return "its failover accepted a loss";
+    bool has_run_on = r->facts->started_s == reign->started_s[r->server];
+    if (has_run_on && proof_count_problem(r->facts, reign->k) != NULL) {
+        return "its commits have waited for too few ackers";
+    }
+    return has_run_on && !r->facts->source_on ? "its commits have stopped waiting for an acker" : NULL;
+}
+
+const struct fsm_plan *returning_find_lossless_end(const struct work *w, uint8_t server)
+{
+    static const struct view_facts down = {.started_s = UINT64_MAX};
+    struct returning r = {.server = server, .facts = &down};
+    find_plans(w, &r);
+    if (r.end == NULL || r.end->kind != PLAN_FAILOVER || fsm_position_is_name(r.end->target)) return NULL;
+    return returning_doubt(&r) == NULL && r.end->target[0] != '\0' ? r.end : NULL;
+}
+
+/* The gravest obstacle counts; of equal ones the first. */
+static void hinder(struct returning *r, enum returning_needs needs, const char *obstacle, const char *detail)
+{
+    if (needs <= r->needs) return;
+    r->needs = needs;
+    r->obstacle = obstacle;
+    r->detail = detail;
+}
+
+static void judge_tail(const struct work *w, struct returning *r)
+{
+    static const char impossible[] = "it has transactions that no other server has, and they cannot be undone: ";
+    static const char answered[] = "it has transactions that no other server has, and a client may have received OK "
+                                   "for them: ";
+    const struct fsm_salvage *s = r->saved;
+    r->has_tail = true;
+    bool is_long = fsm_position_is_name(r->facts->binlog) || fsm_position_is_name(r->base);
+    if (is_long && w->cluster->flavour == FLAVOUR_MARIADB) {
+        hinder(r, RETURNING_REBUILD, impossible, "its GTID position is too long, also to save them");
+        return;
+    }
+    r->is_to_save = s == NULL || !fsm_salvage_is_whole(s) || !text_equal(s->tail.until, r->facts->binlog);
+    if (r->is_to_save) return;
+    if (s->tail.obstacle[0] != '\0') hinder(r, RETURNING_REBUILD, impossible, s->tail.obstacle);
+    if (s->tail.doubt[0] != '\0' && !s->is_undone) hinder(r, RETURNING_DISCARD, answered, s->tail.doubt);
+}
+
+/* A later failover has accepted a loss. MariaDB refuses such a replica itself. */
+static bool is_target_lost(const struct work *w, const struct returning *r)
+{
+    const struct view_facts *m = &evidence_self(w->in->view, w->cluster->master)->facts;
+    if (w->cluster->flavour == FLAVOUR_MARIADB || !m->set || m->read_only) return false;
+    return !position_contains(w->cluster->flavour, m->binlog, r->end->target);
+}
+
+/* In a ring it has transactions of other clusters beyond the target, or lacks some that its successor fetched there.
+ * Only those of its own cluster have to match. Without a tail of its own it stays where it is. */
+static void find_base(const struct work *w, struct returning *r)
+{
+    const struct fsm_state *state = w->in->state;
+    const char *binlog = r->facts->binlog, *target = r->end->target;
+    enum fsm_flavour flavour = w->cluster->flavour;
+    char own[FSM_GTID_SIZE];
+    (void)TEXT_COPY(r->base, target);
+    if (!fsm_cluster_is_linked(state, w->cluster)) return;
+    if (r->saved != NULL && (r->saved->is_undone || text_equal(r->saved->tail.until, binlog))) {
+        (void)TEXT_COPY(r->base, r->saved->tail.after);
+        return;
+    }
+    ring_set others = ring_around(state, w->in->cluster) & ~RING_BIT(w->in->cluster);
+    if (!ring_rest(state, others, target, own) || !position_contains(flavour, binlog, own)) return;
+    if (!ring_rest(state, others, binlog, own)) return;
+    if (position_contains(flavour, target, own)) (void)TEXT_COPY(r->base, binlog);
+    else (void)position_intersect(flavour, r->base, binlog);
+}
+
+/* It could become the acker, and would acknowledge what it has never received from the master (A6). */
+static bool is_ahead_in_ring(const struct work *w, const struct returning *r)
+{
+    ring_set others = ring_around(w->in->state, w->in->cluster) & ~RING_BIT(w->in->cluster);
+    char theirs[FSM_GTID_SIZE], masters[FSM_GTID_SIZE];
+    if (others == 0 || !ring_part(w->in->state, others, r->facts->binlog, theirs)) return false;
+    ring_executed(w->cluster, &evidence_self(w->in->view, w->cluster->master)->facts, masters);
+    return !position_contains(w->cluster->flavour, masters, theirs);
+}
+
+static void judge_data(const struct work *w, struct returning *r)
+{
+    const struct view_facts *f = r->facts;
+    enum fsm_flavour flavour = w->cluster->flavour;
+    bool is_reset = f->binlog[0] == '\0' && r->saved != NULL && r->saved->is_undone; /* By an earlier attempt. */
+    const char *position = f->binlog;
+    if (is_reset) position = flavour == FLAVOUR_MARIADB ? f->executed : r->saved->tail.after;
+    if (!position_contains(flavour, position, r->base)) {
+        hinder(r, RETURNING_REBUILD, "it lost transactions that it wrote as master, and a replica skips those with its "
+                                     "own server_id", "");
+    } else if (is_target_lost(w, r) && !MUTANT(rejoins_with_lost)) {
+        MARK(rejoin_target_lost);
+        hinder(r, RETURNING_REBUILD, "it has transactions that were lost with its successor", "");
+    } else if (is_ahead_in_ring(w, r)) {
+        hinder(r, RETURNING_SETTING, "it has transactions of other clusters that the master has not received yet; if "
+                                     "they never come, save its data directory and rebuild it", "");
+    } else if (!position_contains(flavour, r->base, position) && !MUTANT(rejoin_ahead)) {
+        judge_tail(w, r);
+    }
+    if (!f->log_replica_updates) { /* A master is adopted without it. */
+        hinder(r, RETURNING_SETTING, ADVICE(f, "its binary log would lack what it replicates: put ", ADVICE_LOG_UPDATES,
+                                            " = 1 into its option file, and restart it"), "");
+    }
+    if (f->durable) return;
+    hinder(r, RETURNING_REBUILD, "its settings let it lose transactions in a crash (sync_binlog, "
+                                 "innodb_flush_log_at_trx_commit), so its data may differ", "");
+}
+
+/* An earlier attempt made it follow a master that was replaced since. MariaDB refuses such a replica itself. */
+static bool has_received_a_tail(const struct work *w, const struct view_facts *f)
+{
+    const struct view_facts *m = &evidence_self(w->in->view, w->cluster->master)->facts;
+    if (w->cluster->flavour == FLAVOUR_MARIADB || !m->set || m->read_only) return false;
+    if (evidence_channel_from(w->cluster, f, w->cluster->master) != NULL) return false;
+    return position_has_others(f->channels[0].received, m->binlog, m);
+}
+
+/* A channel is that of an earlier attempt, or an operator's. */
+static void judge_channel(const struct work *w, struct returning *r)
+{
+    const struct view_facts *f = r->facts;
+    const struct fsm_plan *p = fsm_plan_find(w->in->state, f->token);
+    bool is_tried = p != NULL && p->kind == PLAN_REJOIN && p->cluster == w->in->cluster && p->from == r->server &&
+                    p->step == STEP_REPOINT;
+    /* MySQL's executed set has a server's own transactions, too. */
+    const char *foreign = w->cluster->flavour == FLAVOUR_MARIADB ? f->executed : r->end->target;
+    if (!is_tried || f->outside_n > 0 || f->channels_n > 1) {
+        hinder(r, RETURNING_REBUILD, "an operator has made it a replica already: regent server trust makes it a member",
+               "");
+    } else if (position_has_own(w->cluster->flavour, f->binlog, foreign, f)) {
+        MARK(rejoin_written_to);
+        hinder(r, RETURNING_REBUILD, "it was written to after it became a replica", "");
+    } else if (errant_is_in(w, f->executed) && !MUTANT(rejoins_with_tail)) {
+        MARK(rejoin_replicated_tail);
+        hinder(r, RETURNING_REBUILD, "it has replicated transactions that the present master lacks", "");
+    } else if (has_received_a_tail(w, f) && !MUTANT(rejoins_with_tail)) {
+        MARK(rejoin_received_tail);
+        hinder(r, RETURNING_REBUILD, "it has received transactions that were lost with its successor", "");
+    } else if (passing_source_refuses(f->channels[0].io_errno)) {
+        hinder(r, RETURNING_COMMAND, "the master refuses it as a replica: it lacks the last transaction of this "
+                                     "server, or has purged what came after it", "");
+    }
+}
+
+/* True when it was lost before its promotion had dropped the channel from its predecessor; or it is a replica
+ * that has not been changed yet. */
+static bool has_old_channel(const struct work *w, const struct returning *r)
+{
+    const struct view_facts *f = r->facts;
+    const struct view_channel *ch = &f->channels[0];
+    const struct fsm_plan *last = fsm_plan_find(w->in->state, f->token);
+    if (f->channels_n != 1 || f->outside_n > 0 || ch->io == VIEW_IO_YES) return false;
+    if (r->is_replica) return overrun_is_undone(w, r->server, r->end);
+    if (ch->io != VIEW_IO_NO || ch->applier) return false;
+    if (last != NULL && last->kind == PLAN_REJOIN && last->step == STEP_REPOINT) return false;
+    for (uint8_t i = 0; i < r->end->ended_reigns_n; i++) {
+        const struct fsm_plan *promotion = fsm_plan_find(w->in->state, r->end->ended_reigns[i].token);
+        if (promotion == NULL || promotion->to != r->server || promotion->target[0] == '\0') continue;
+        return position_contains(w->cluster->flavour, promotion->target, f->executed);
+    }
+    return false;
+}
+
+static void judge_doubt(const struct work *w, struct returning *r)
+{
+    const char *problem = doubt_follow_problem(w, r->server);
+    if (problem == NULL) return;
+    r->awaits_check = !fsm_doubt_is_final(&w->cluster->servers[r->server].doubt);
+    hinder(r, r->awaits_check ? RETURNING_SETTING : RETURNING_REBUILD, problem, "");
+}
+
+void returning_judge(const struct work *w, uint8_t server, struct returning *r)
+{
+    const struct fsm_salvage *saved = fsm_salvage_newest(w->in->state, w->cluster, server);
+    const char *filter = filter_problem(w, server);
+    *r = (struct returning){.server = server, .facts = &evidence_self(w->in->view, server)->facts};
+    find_plans(w, r);
+    r->is_replica = fsm_server_has_overrun(&w->cluster->servers[server]);
+    if (r->is_replica) r->end = overrun_recall(w, server);
+    if (r->end == NULL) {
+        hinder(r, RETURNING_REBUILD, "the failover that replaced it is no longer in the list of plans", "");
+        return;
+    }
+    if (saved != NULL && saved->id > r->end->token) r->saved = saved;
+    find_base(w, r);
+    r->has_old_channel = has_old_channel(w, r);
+    if (r->facts->channels_n + r->facts->outside_n > 0 && !r->has_old_channel) judge_channel(w, r);
+    else judge_data(w, r);
+    judge_doubt(w, r);
+    if (filter != NULL) hinder(r, RETURNING_REBUILD, filter, "");
+    if (fsm_rejoin_is_listed(w->cluster, server, true)) {
+        hinder(r, RETURNING_COMMAND, "it belongs to a reign that was not fenced", "");
+    }
+    if (r->failed_n >= RETURNING_ATTEMPTS_MAX) hinder(r, RETURNING_COMMAND, "all attempts failed: ", r->failed->reason);
+}
+
+void returning_explain(const struct work *w, const struct returning *r, struct text *t)
+{
+    static const char *const options[] = {
+        [RETURNING_COMMAND] = ", or with --rebuild", [RETURNING_DISCARD] = " --discard, or --rebuild",
+        [RETURNING_REBUILD] = " --rebuild"};
+    text_addf(t, "%s%s", r->obstacle, r->detail);
+    if (r->needs == RETURNING_SETTING) return;
+    text_addf(t, "; decide with regent server rejoin %s %s%s", w->cluster->name, work_name(w, r->server),
+              options[r->needs]);
+}
+
+void returning_fill(const struct work *w, const struct returning *r, struct fsm_cmd_plan_begin *b)
+{
+    struct text evidence = TEXT_ON(b->evidence);
+    (void)TEXT_COPY(b->cluster, w->cluster->name);
+    b->kind = PLAN_REJOIN;
+    b->epoch = w->cluster->epoch;
+    b->from = r->server;
+    b->to = w->cluster->master;
+    b->acker = FSM_SERVER_NONE;
+    (void)TEXT_COPY(b->verdict, r->is_replica ? "replica-ahead" : "master-returns");
+    text_addf(&evidence, "%s: closed, its binary log ends at %s\n", work_name(w, r->server),
+              gtid_brief(r->facts->binlog, r->end != NULL ? r->end->target : "").text);
+}
+
+void plan_report_returning(const struct fsm_state *state, uint8_t cluster, const struct view *view, uint8_t server,
+                           struct text *t)
+{
+    const struct fsm_cluster *c = &state->clusters[cluster];
+    struct plan_input in = {.state = state, .cluster = cluster, .view = view};
+    struct work w = {.in = &in, .cluster = c};
+    struct returning r;
+    if (view == NULL || c->epoch == 0 || state->version < 2) return;
+    if (fsm_server_is_replaced(&c->servers[server]) && evidence_fails(c, evidence_self(view, server))) {
+        text_addf(t, "start it, with %s = 1 in its option file: Regent then makes it a replica, or says why not",
+                  words_for(words_speaker(c, view, server), WORD_READ_ONLY));
+    }
+    if (!returning_is_back(&w, server)) return;
+    returning_judge(&w, server, &r);
+    text_add(t, "it is back, and ");
+    if (r.needs != RETURNING_NOTHING) {
+        text_add(t, "does not become a replica by itself: ");
+        returning_explain(&w, &r, t);
+    } else if (c->paused) {
+        text_add(t, "becomes a replica when the cluster is resumed");
+    } else if (r.failed != NULL) {
+        text_addf(t, "Regent retries (at once with regent server rejoin %s %s): %s", c->name, work_name(&w, server),
+                  r.failed->reason);
+    } else {
+        text_addf(t, "about to become a replica of %s", work_name(&w, c->master));
+    }
+    if (r.saved != NULL && !r.is_to_save && r.saved->tail.size > 0) {
+        text_addf(t, "; its transactions are saved: regent salvage show %llu", (unsigned long long)r.saved->id);
+    }
+    if (r.end == NULL) return;
+    text_addf(t, " (its binary log ends at %s, %s began at %s)", gtid_brief(r.facts->binlog, r.end->target).text,
+              work_name(&w, r.end->to), gtid_brief(r.end->target, r.facts->binlog).text);
+}
+
+/* --- operators' decisions --- */
+
+/* Without an open master a member may be the next one, or hold the last copy of acknowledged writes (A4). */
+static const char *find_need(const struct work *w, uint8_t server)
+{
+    const struct fsm_cluster *c = w->cluster;
+    if (c->epoch == 0) return "its cluster is not enrolled yet";
+    if (server == c->master) return "it is the master: regent switchover first";
+    if (c->servers[server].maintenance) return "it is in maintenance: end that first";
+    const struct view_facts *f = &evidence_self(w->in->view, c->master)->facts;
+    if (fsm_set_has(choose_reached(w), c->master) && !f->read_only) return NULL;
+    return "the leader reads no open master, so a failover may need its data: bring the master back, or fail over";
+}
+
+static const char *find_refusal(const struct work *w, uint8_t server, bool rebuilds)
+{
+    if (w->in->state->version < 2) return "upgrade all managers first";
+    if (w->cluster->servers[server].state == SERVER_QUARANTINED) return NULL;
+    return rebuilds ? find_need(w, server) : "it is not quarantined";
+}
+
+static const char *find_unready(const struct work *w, uint8_t server)
+{
+    if (!fsm_server_is_replaced(&w->cluster->servers[server])) {
+        return "it is not quarantined as a former master: use --rebuild, or regent server trust";
+    }
+    return returning_is_back(w, server) ? NULL : "it must run, be read-only, and be the server that was enrolled";
+}
+
+bool plan_operator_rejoin(const struct plan_input *input, uint8_t server, bool discards, struct fsm_command *command,
+                          struct text *t)
+{
+    const struct work w = {.in = input, .cluster = &input->state->clusters[input->cluster]};
+    const char *refusal = find_refusal(&w, server, false);
+    struct returning r;
+    if (refusal == NULL) refusal = find_unready(&w, server);
+    if (refusal != NULL) {
+        text_add(t, refusal);
+        return false;
+    }
+    returning_judge(&w, server, &r);
+    if (r.needs > (discards ? RETURNING_DISCARD : RETURNING_COMMAND) && !r.is_to_save) {
+        returning_explain(&w, &r, t);
+        return false;
+    }
+    command->kind = CMD_PLAN_BEGIN;
+    returning_fill(&w, &r, &command->u.plan_begin);
+    command->u.plan_begin.by_operator = true;
+    command->u.plan_begin.accept_loss = discards;
+    return true;
+}
+
+static void fill_state(const struct work *w, uint8_t server, enum fsm_server_state state, const char *reason,
+                       struct fsm_cmd_server_state *c)
+{
+    (void)TEXT_COPY(c->cluster, w->cluster->name);
+    (void)TEXT_COPY(c->server, work_name(w, server));
+    (void)TEXT_COPY(c->reason, reason);
+    c->state = state;
+}
+
+bool plan_operator_rebuild(const struct plan_input *input, uint8_t server, struct fsm_command *command, struct text *t)
+{
+    const struct work w = {.in = input, .cluster = &input->state->clusters[input->cluster]};
+    const char *refusal = find_refusal(&w, server, true);
+    struct returning r = {0};
+    if (refusal == NULL && returning_is_back(&w, server)) returning_judge(&w, server, &r);
+    if (r.is_to_save && r.failed == NULL) {
+        refusal = "the transactions that only it has are not saved yet: run this command without --rebuild first";
+    }
+    if (refusal != NULL) {
+        text_add(t, refusal);
+        return false;
+    }
+    command->kind = CMD_SERVER_STATE;
+    fill_state(&w, server, SERVER_QUARANTINED, being_rebuilt, &command->u.server_state);
+    return true;
+}
+
+/* The missing identity shows that the old data is gone; plan/members/fence.c gives a member its identity back. */
+static bool is_rebuilt(const struct work *w, uint8_t server)
+{
+    const struct fsm_server *s = &w->cluster->servers[server];
+    if (!returning_is_being_rebuilt(s) || s->maintenance || returning_is_held(w->in, server)) return false;
+    const struct view_facts *f = &evidence_self(w->in->view, server)->facts;
+    const struct view_channel *ch = evidence_channel_from(w->cluster, f, w->cluster->master);
+    char why[FSM_TEXT_SIZE];
+    struct text t = TEXT_ON(why);
+    if (!evidence_reached(w->cluster, w->in->view, server) || f->identity[0] != '\0' || ch == NULL) return false;
+    if (s->server_id != 0 && f->server_id != s->server_id) return false;
+    return ch->io == VIEW_IO_YES && ch->applier && ch->gtid && plan_operator_trust(w->in, server, &t);
+}
+
+/* A replica that is always read just after its busy master always seems ahead of it. Fast probes end that order. */
+static void read_again_if_ahead(struct work *w, uint8_t server)
+{
+    if (!returning_is_being_rebuilt(&w->cluster->servers[server])) return;
+    if (evidence_self(w->in->view, server)->facts.identity[0] != '\0') return; /* It has its old data. */
+    if (!ahead_seems(w, server) || ahead_of_master(w, server)) return;
+    MARK(rebuilt_seems_ahead);
+    w->update->diagnosis.suspicious = true;
+    w->update->wake_ms = WORK_WAKE_MS;
+}
+
+bool returning_admit_rebuilt(struct work *w)
+{
+    for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
+        read_again_if_ahead(w, i);
+        if (!is_rebuilt(w, i)) continue;
+        doubt_fill_release(w->in, i, DOUBT_ACT_REBUILT, work_propose(w, CMD_DOUBT));
+        WORK_WHY(w, "%s was rebuilt and replicates from the master: it is a member again", work_name(w, i));
+        return true;
+    }
+    return false;
+}
+
+bool returning_is_held(const struct plan_input *input, uint8_t server)
+{
+    const struct fsm_job *job = &input->state->clusters[input->cluster].servers[server].job;
+    const struct host_view *host = input->hosts[server];
+    if (!fsm_job_runs(job) || job->step != JOB_STEP_FOLLOW) return fsm_job_holds(job);
+    return host == NULL || host->report.token != job->token || host->report.state != PLAN_STATE_FINISHED;
+}

@@ -1,0 +1,51 @@
+/* A former master that is back: what it has, and what keeps it from becoming a replica. PURE. Private to plan/. */
+#ifndef REGENT_PLAN_DUE_RETURNING_H
+#define REGENT_PLAN_DUE_RETURNING_H
+
+#include "fsm/salvage.h"
+#include "plan/rules/work.h"
+
+/* The act of an operator that a server waits for. Each is graver than the one before. */
+enum returning_needs { RETURNING_NOTHING, RETURNING_COMMAND, RETURNING_DISCARD, RETURNING_SETTING, RETURNING_REBUILD };
+
+struct returning {
+    uint8_t server;
+    const struct view_facts *facts;
+    const struct fsm_plan *end;      /* The failover that replaced it; NULL: not known any more. */
+    const struct fsm_salvage *saved; /* Its newest salvage since then; NULL: none. */
+    char base[FSM_GTID_SIZE];        /* Where it is to continue: the target of 'end', but in a ring. */
+    bool is_replica;                 /* It was no master, but has followed one too far (plan/rules/overrun.h). */
+    bool has_tail;                   /* It has all that its successor began with, and more. */
+    bool has_old_channel;            /* It still has the channel from before its reign, which is dropped first. */
+    bool is_to_save;                 /* That tail is not saved yet. */
+    bool awaits_check;               /* It may have crashed while it was not durable (plan/doubt.h). */
+    enum returning_needs needs;
+    const char *obstacle, *detail;   /* Why it needs that; the detail may be empty. */
+    const struct fsm_plan *failed;   /* The newest attempt of this reign that failed; NULL: none. */
+    unsigned failed_n;
+};
+
+/* The group remembers a limited number of plans: attempts without end would displace the failover. */
+enum { RETURNING_ATTEMPTS_MAX = 8 };
+
+/* True when it is a former master that this manager reads, closed. */
+bool returning_is_back(const struct work *w, uint8_t server);
+/* Fills '*r' by the last reading of the server. */
+void returning_judge(const struct work *w, uint8_t server, struct returning *r);
+/* Why the reign does not prove that the tail was never acknowledged; NULL: it does. Needs r->end. */
+const char *returning_doubt(const struct returning *r);
+/* For a server that is down: its failover, if that leaves no such doubt; else NULL. */
+const struct fsm_plan *returning_find_lossless_end(const struct work *w, uint8_t server);
+/* True when it is quarantined for its rebuild, by an operator or by its agent. */
+bool returning_is_being_rebuilt(const struct fsm_server *server);
+/* Appends the obstacle, and the command that decides. */
+void returning_explain(const struct work *w, const struct returning *r, struct text *t);
+/* Fills the beginning of its plan. */
+void returning_fill(const struct work *w, const struct returning *r, struct fsm_cmd_plan_begin *b);
+/* Ends the quarantine of a server that was rebuilt after regent server rejoin --rebuild. True when it proposed. */
+bool returning_admit_rebuilt(struct work *w);
+
+/* True while the agent of 'server' may change its data or its channel: it must not become a member yet (S8). */
+bool returning_is_held(const struct plan_input *input, uint8_t server);
+
+#endif

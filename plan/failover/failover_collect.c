@@ -1,0 +1,147 @@
+/* FAILOVER in a ring: before its promotion the candidate fetches what only other clusters have. PURE. R2.
+ *
+ * A server whose position REVOKE did not read, above all the old master, may have sent another cluster transactions
+ * that no replica has. On MariaDB the new master would reuse their numbers, and that cluster would skip the new ones.
+ * So each such reader is cut first, by a plan of its own cluster, and commits what it has received.
+ *
+ * Happy path: every channel reads an acker, and there is nothing to do. Failure modes: a reader is not cut, or cannot
+ * send: the failover fails, unless an operator accepts the loss. */
+#include "fsm/kind.h"
+#include "model/position.h"
+#include "plan/evidence.h"
+#include "plan/failover/failover.h"
+#include "plan/rules/ring.h"
+
+enum { ACCEPT_MS = 3000 }; /* Before an operator's --accept-loss is used. */
+
+bool collect_awaits(const struct fsm_state *state, const struct fsm_cluster *from, const struct fsm_channel *channel)
+{
+    const struct fsm_plan *plan = fsm_plan_find(state, from->plan);
+    if (plan == NULL || plan->kind != PLAN_FAILOVER || !fsm_plan_holds_reigns(plan) || plan->from == plan->to)
+        return false;
+    if (!text_equal(channel->source.cluster, from->name)) return false;
+    uint8_t source = fsm_server_with_id(from, channel->source.server_id);
+    if (source == FSM_SERVER_NONE || !plan->found[source].set) return true;
+    /* The finding of an old master that was not closed is only its last reading, and its links continue in any case. */
+    return source == plan->from || !position_contains(from->flavour, plan->target, plan->found[source].received);
+}
+
+/* The first reader that the failover waits for, or that has more of this cluster than the target. */
+struct reader {
+    uint8_t cluster;
+    const struct fsm_channel *channel;
+    bool is_cut;
+};
+
+static bool has_more(const struct work *w, const struct fsm_channel *channel)
+{
+    char own[FSM_GTID_SIZE];
+    if (w->plan->from == w->plan->to || !ring_part(w->in->state, RING_BIT(w->in->cluster), channel->received, own))
+        return false;
+    return !position_contains(w->cluster->flavour, w->plan->target, own);
+}
+
+static bool find_reader(const struct work *w, struct reader *r)
+{
+    const struct fsm_state *state = w->in->state;
+    ring_set ring = ring_around(state, w->in->cluster) & ~RING_BIT(w->in->cluster);
+    r->channel = NULL;
+    for (uint8_t c = 0; ring != 0 && c < FSM_RING_PLACES; c++) {
+        const struct fsm_cluster *to = &state->clusters[c];
+        if (!ring_has(ring, c) || !fsm_cluster_reads(to)) continue;
+        for (const struct fsm_channel *ch = to->channels; ch < to->channels + to->channels_n; ch++) {
+            bool is_awaited = collect_awaits(state, w->cluster, ch);
+            if (is_awaited || (r->channel == NULL && has_more(w, ch))) *r = (struct reader){c, ch, !is_awaited};
+            if (is_awaited) return true;
+        }
+    }
+    return r->channel != NULL;
+}
+
+static struct verb *ask(struct work *w, enum verb_kind kind)
+{
+    struct verb *v = work_ask(w, w->plan->to, kind);
+    if (v == NULL) return NULL;
+    (void)TEXT_COPY(v->link, VIEW_TAIL_LINK);
+    v->may_refetch = v->is_async = true;
+    v->patience_ms = WORK_LOOK_MS;
+    return v;
+}
+
+/* LINK, DRAIN and UNLINK on the candidate. Returns why it is not done yet. */
+static const char *fetch(struct work *w, const struct reader *r)
+{
+    const struct fsm_cluster *gateway = &w->in->state->clusters[r->cluster];
+    uint8_t to = w->plan->to;
+    char wanted[FSM_GTID_SIZE];
+    (void)TEXT_COPY(wanted, r->channel->received);
+    if (!ring_want(w->in->state, w->in->cluster, w->plan->target, wanted)) {
+        return "MySQL would send that cluster's own updates with them";
+    }
+    if (work_is_done(w, to, VERB_DRAIN) || work_outcome(w, to, VERB_UNLINK) != NULL) {
+        (void)ask(w, VERB_UNLINK);
+        return work_error(w, to, VERB_UNLINK);
+    }
+    if (work_is_done(w, to, VERB_LINK) || work_outcome(w, to, VERB_DRAIN) != NULL) {
+        const struct view_channel *link = view_find_link(&evidence_self(w->in->view, to)->facts, VIEW_TAIL_LINK);
+        work_target(ask(w, VERB_DRAIN), wanted);
+        return link != NULL && link->error[0] != '\0' ? link->error : "they are on their way";
+    }
+    struct verb *v = ask(w, VERB_LINK);
+    ring_source(w, v, r->cluster, gateway->master);
+    if (v != NULL) (void)TEXT_COPY(v->until, wanted);
+    return work_error(w, to, VERB_LINK);
+}
+
+static bool is_accepted(const struct work *w)
+{
+    return w->plan->accept_loss && work_step_ms(w) >= ACCEPT_MS;
+}
+
+/* A link of this or an earlier attempt is dropped, and what it has brought becomes part of the target. */
+static bool finish(struct work *w)
+{
+    uint8_t to = w->plan->to;
+    const char *executed = work_reading(w, to, VERB_UNLINK)->executed;
+    if (work_is_done(w, to, VERB_UNLINK)) {
+        if (executed[0] == '\0' || position_contains(w->cluster->flavour, w->plan->target, executed)) return false;
+        (void)TEXT_COPY(work_advance(w, STEP_PROMOTE)->target, executed);
+        return true;
+    }
+    bool is_begun = work_outcome(w, to, VERB_LINK) != NULL || work_outcome(w, to, VERB_DRAIN) != NULL ||
+                    work_outcome(w, to, VERB_UNLINK) != NULL;
+    const struct view_observation *seen = evidence_self(w->in->view, to);
+    bool has_link = view_find_link(&seen->facts, VIEW_TAIL_LINK) != NULL && work_outcome(w, to, VERB_PROMOTE) == NULL;
+    if (!is_begun && !has_link) return false;
+    (void)ask(w, VERB_UNLINK);
+    if (!failover_fail_if_stuck(w, VERB_UNLINK)) work_wait_for(w, to, VERB_UNLINK);
+    return true;
+}
+
+bool collect_step(struct work *w)
+{
+    struct reader r;
+    uint8_t to = w->plan->to;
+    if (!find_reader(w, &r) || is_accepted(w)) return finish(w);
+    if (work_is_done(w, to, VERB_UNLINK) && finish(w)) return true;
+    const char *name = w->in->state->clusters[r.cluster].name;
+    const char *why = r.is_cut ? fetch(w, &r) : "it is not cut yet";
+    WORK_WHY(w, "promote: %s needs the transactions that only %s may have (channel %s): %s", work_name(w, to), name,
+             r.channel->spec.name, why);
+    if (work_step_ms(w) < WORK_GIVE_UP_MS || (r.is_cut && failover_is_moving(w))) return true;
+    struct text reason = work_fail(w);
+    text_addf(&reason,
+              "%s stays closed: %s may have transactions of %s that it lacks. Bring back %s, or regent failover "
+              "%s --accept-loss (%s)",
+              work_name(w, to), name, work_name(w, w->plan->from), work_name(w, w->plan->from), w->cluster->name, why);
+    return true;
+}
+
+void collect_add_missed(const struct work *w, char evidence[FSM_EVIDENCE_SIZE])
+{
+    struct reader r;
+    struct text t = text_on(evidence, FSM_EVIDENCE_SIZE);
+    if (!find_reader(w, &r)) return;
+    text_addf(&t, "%s: may have transactions that %s lacks (channel %s); an operator accepted that\n",
+              w->in->state->clusters[r.cluster].name, work_name(w, w->plan->to), r.channel->spec.name);
+}

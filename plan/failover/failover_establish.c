@@ -1,0 +1,383 @@
+/* FAILOVER, steps PROMOTE and ESTABLISH: the candidate gets an acker that acknowledges the row of its reign. PURE. A5.
+ *
+ * Failure modes: the acker does not attach (another acker is listed and tried, then none, unless the cluster is
+ * lossless); the candidate was restarted (it must be promoted again); no acker ever reaches it (another candidate is
+ * tried). */
+#include "fsm/channel.h"
+#include "fsm/kind.h"
+#include "lib/base/mark.h"
+#include "lib/base/mutant.h"
+#include "model/position.h"
+#include "plan/evidence.h"
+#include "plan/failover/failover.h"
+#include "plan/rules/ackers.h"
+#include "plan/rules/choose.h"
+#include "plan/rules/proof.h"
+#include "plan/rules/ring.h"
+
+enum {
+    ACKER_TRIPS_N = 10,    /* Round trips on top of FAILOVER_ACKER_MS, for an acker that is far from the leader. */
+    ACKER_LOST_MS = 200,   /* Instead of both, when its process is known to be gone. */
+    NO_ACKER_MS = 8000,    /* Before a reign begins without one, where that is allowed. */
+    UNFOLLOWED_MS = 20000, /* Of ackers that fail to attach one after the other, until another candidate is tried. */
+    OWN_MS = 1000,         /* A leader elected this long before the step drove all of it. */
+};
+
+/* --- PROMOTE --- */
+
+static bool needs_acker(const struct work *w)
+{
+    return w->cluster->durability == DURABILITY_LOSSLESS;
+}
+
+/* Acknowledgements that commits on the new master wait for. An async cluster has none: the plan's acker is its backup,
+ * which follows after the opening, as the others do. */
+uint8_t failover_acks(const struct work *w)
+{
+    return w->cluster->durability != DURABILITY_ASYNC ? (uint8_t)fsm_set_count(fsm_plan_ackers(w->plan)) : 0;
+}
+
+/* The acker to list with the reign: the plan's choice while it is usable, else the best one now. */
+static uint8_t acker_now(const struct work *w)
+{
+    uint8_t acker = w->plan->acker;
+    bool is_there = acker < w->cluster->servers_n && evidence_reached(w->cluster, w->in->view, acker) &&
+                    w->cluster->servers[acker].state == SERVER_MEMBER && !w->cluster->servers[acker].maintenance &&
+                    !fsm_set_has(choose_given_up(w), acker);
+    if (is_there) return acker;
+    MARK(promote_other_acker);
+    return choose_acker(w, w->plan->to, choose_given_up(w));
+}
+
+/* MariaDB keeps the connection of a stopped receiver until it has something to send, and lets that replica wait 100 ms
+ * when it connects again. Readers in other clusters are not stopped, and keep their connections. */
+static bool has_stopped_followers(const struct work *w)
+{
+    const struct fsm_cluster *c = w->cluster;
+    if (c->flavour != FLAVOUR_MARIADB || !c->replicas_from_backup || w->plan->to != c->backup) return false;
+    return !fsm_cluster_is_linked(w->in->state, c);
+}
+
+/* Asks for the verb PROMOTE. True when it is done. */
+static bool is_promoted(struct work *w)
+{
+    uint8_t to = w->plan->to;
+    struct verb *v = work_ask(w, to, VERB_PROMOTE);
+    work_target(v, w->plan->target);
+    if (v != NULL) {
+        v->is_async = w->cluster->durability == DURABILITY_ASYNC;
+        v->ends_dumps = has_stopped_followers(w);
+    }
+    if (work_is_done(w, to, VERB_PROMOTE)) return true;
+    if (!failover_fail_if_stuck(w, VERB_PROMOTE)) work_wait_for(w, to, VERB_PROMOTE);
+    return false;
+}
+
+void failover_promote(struct work *w)
+{
+    uint8_t to = w->plan->to;
+    if (collect_step(w) || !is_promoted(w)) return;
+    uint8_t acker = acker_now(w);
+    fsm_set partners = ackers_choose_partners(w, to, acker, choose_given_up(w));
+    if (fsm_set_count(fsm_set_one(acker) | partners) == fsm_acks(w->cluster->acks_n) || !needs_acker(w)) {
+        struct fsm_cmd_plan_step *step = work_advance(w, STEP_ESTABLISH);
+        step->acker = acker;
+        step->partners = partners;
+        collect_add_missed(w, step->evidence);
+    } else if (work_step_ms(w) >= WORK_GIVE_UP_MS) {
+        MARK(promote_given_up);
+        struct text reason = work_fail(w);
+        text_addf(&reason, "%s can acknowledge for %s, and the cluster is lossless: bring one back", ackers_lack(w),
+                  work_name(w, to));
+    } else {
+        MARK(promote_waits_for_acker);
+        WORK_WHY(w, "%s is ready, but %s can acknowledge for it: bring one back", work_name(w, to), ackers_lack(w));
+    }
+}
+
+/* --- the short cut --- */
+
+/* True when one proven reign ends, and the cluster has no channels. */
+static bool is_plain(const struct work *w, const struct fsm_cmd_plan_step *step)
+{
+    const struct fsm_cluster *c = w->cluster;
+    if (w->in->state->version < 2 || c->reigns_n != 1 || fsm_cluster_is_linked(w->in->state, c)) return false;
+    if (step->to == w->plan->from || step->set_aside != 0 || w->plan->accept_loss) return false;
+    return step->fence != fsm_fence_none && step->fence != FENCE_UNFENCED && !c->reigns[0].loss_accepted;
+}
+
+void failover_take_short_cut(const struct work *w, struct fsm_cmd_plan_step *step)
+{
+    const struct view_facts *f = &evidence_self(w->in->view, step->to)->facts;
+    char executed[FSM_GTID_SIZE] = ""; /* Written as the target is, not as the server does. */
+    bool is_read = position_add(w->cluster->flavour, executed, step->found[step->to].executed);
+    bool has_all = step->holder == FSM_SERVER_NONE && is_read && text_equal(executed, step->target);
+    bool is_replica = f->read_only && f->channels_n == 1 && f->outside_n == 0 && view_first_link(f) == NULL;
+    if (!is_plain(w, step) || !has_all || !is_replica || step->acker == FSM_SERVER_NONE) return;
+    fsm_set partners = ackers_choose_partners(w, step->to, step->acker, 0);
+    if (fsm_set_count(partners) + 1 != fsm_acks(w->cluster->acks_n)) return;
+    MARK(failover_short_cut);
+    (void)TEXT_COPY(step->found[step->to].executed, executed);
+    step->next = STEP_ESTABLISH;
+    step->partners = partners;
+}
+
+/* After a short cut ESTABLISH begins with the verb PROMOTE, so no acker attaches before it (A5). The later verbs on the
+ * candidate show that it was done. A new leader asks for it again. */
+static bool is_to_promote(const struct work *w)
+{
+    uint8_t to = w->plan->to;
+    if (!fsm_plan_took_short_cut(w->plan) || w->plan->step_at[STEP_OPEN].us != 0) return false;
+    return work_outcome(w, to, VERB_ATTACHED) == NULL && work_outcome(w, to, VERB_REIGN_ROW) == NULL;
+}
+
+/* --- the acker --- */
+
+/* The acker that the step waits for: a partner that is not seen attached, or else the first acker. */
+static uint8_t awaited_acker(const struct work *w)
+{
+    for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
+        if (!fsm_set_has(w->plan->partners, i)) continue;
+        const struct view_observation *o = evidence_self(w->in->view, i);
+        const struct view_channel *ch = evidence_channel_from(w->cluster, &o->facts, w->plan->to);
+        if (!evidence_ok(w->cluster, o) || ch == NULL || ch->io != VIEW_IO_YES || !o->facts.replica_on) return i;
+    }
+    return w->plan->acker;
+}
+
+/* Puts 'next', which may be none, in the place of 'late'. */
+static void exchange(struct fsm_cmd_plan_step *step, uint8_t late, uint8_t next)
+{
+    if (step->acker == late) step->acker = next;
+    else step->partners = (step->partners & ~FSM_BIT(late)) | fsm_set_one(next);
+    for (uint8_t i = 0; i < FSM_SERVERS_MAX && step->acker == FSM_SERVER_NONE; i++) {
+        if (fsm_set_has(step->partners, i)) step->acker = i;
+    }
+    step->partners &= ~fsm_set_one(step->acker);
+}
+
+/* The acker to try after 'late': the best one that was not tried yet. When all were tried, a lossless cluster tries
+ * them again in turn, for one may have recovered; any other cluster has none left. */
+static uint8_t next_acker(const struct work *w, uint8_t late)
+{
+    const struct fsm_reign *reign = &w->cluster->reigns[0];
+    fsm_set tried = reign->epoch == w->plan->epoch ? reign->ackers : 0;
+    fsm_set except = fsm_plan_ackers(w->plan) | choose_given_up(w);
+    uint8_t next = choose_acker(w, w->plan->to, except | tried), n = w->cluster->servers_n;
+    for (uint8_t i = 1; needs_acker(w) && next == FSM_SERVER_NONE && i < n; i++) {
+        uint8_t server = (uint8_t)((late + i) % n);
+        if (!fsm_set_has(except, server)) next = choose_acker(w, w->plan->to, ~FSM_BIT(server));
+    }
+    return next;
+}
+
+/* True when its receiver is stopped and it has not executed all that it received, by a reading made since the step
+ * began. */
+bool failover_is_applying(const struct work *w, uint8_t server)
+{
+    const struct view_observation *o = evidence_self(w->in->view, server);
+    const struct view_channel *ch = &o->facts.channels[0];
+    if (!evidence_ok(w->cluster, o) || !evidence_is_after(o, work_step_ms(w)) || o->facts.channels_n != 1) return false;
+    return ch->io == VIEW_IO_NO && ch->applier &&
+           !position_contains(w->cluster->flavour, o->facts.executed, ch->received);
+}
+
+/* The acker does not attach: list another one, or none where that is allowed. True when it proposed. */
+bool failover_replace_acker(struct work *w)
+{
+    uint8_t acker = awaited_acker(w);
+    if (failover_acks(w) == 0) return false;
+    bool is_hopeless = failover_is_refused(w, acker, VERB_FOLLOW);
+    int64_t far_ms = acker < w->cluster->servers_n ? evidence_self(w->in->view, acker)->far_ms : 0;
+    int64_t limit_ms = FAILOVER_ACKER_MS + ACKER_TRIPS_N * far_ms;
+    bool is_late = work_step_ms(w) >= limit_ms || failover_is_lost(w, acker, ACKER_LOST_MS) || is_hopeless;
+    if (!is_late || !evidence_reached(w->cluster, w->in->view, w->plan->to)) return false;
+
+    uint8_t next = next_acker(w, acker);
+    /* The backlog of an acker may take hours. */
+    bool is_early = w->plan->partners == 0 && work_step_ms(w) < NO_ACKER_MS && !is_hopeless &&
+                    !failover_is_applying(w, acker);
+    if (next == FSM_SERVER_NONE && (needs_acker(w) || is_early)) return false;
+    struct fsm_cmd_plan_step *step = work_advance(w, STEP_ESTABLISH);
+    exchange(step, acker, next);
+    if (next == FSM_SERVER_NONE) MARK(acker_replaced_by_none);
+    else MARK(acker_replaced);
+    if (next != FSM_SERVER_NONE) step->started_s[next] = evidence_self(w->in->view, next)->facts.started_s;
+    struct text t = TEXT_ON(step->evidence);
+    text_addf(&t, "%s did not attach: %s\n", work_name(w, acker), work_error(w, acker, VERB_FOLLOW));
+    WORK_WHY(w, "%s does not attach to %s; %s is tried", work_name(w, acker), work_name(w, w->plan->to),
+             work_name(w, next));
+    return true;
+}
+
+/* Ackers that were replaced are stopped again: only the acker that the reign rests on may be attached (A6). */
+static void revoke_replaced(struct work *w)
+{
+    const struct fsm_reign *reign = &w->cluster->reigns[0];
+    for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
+        if (reign->epoch != w->plan->epoch || !fsm_set_has(reign->ackers & ~fsm_plan_ackers(w->plan), i)) continue;
+        MARK(acker_revoked_again);
+        if (i != w->plan->from && evidence_reached(w->cluster, w->in->view, i)) (void)work_ask(w, i, VERB_REVOKE);
+    }
+}
+
+/* Asks the acker to follow. An acker that followed and was restarted since has stopped receiving: it is asked again
+ * after a REVOKE, because a verb that is done is not repeated. */
+static void ask_acker(struct work *w, uint8_t acker)
+{
+    if (failover_acks(w) == 0) return;
+    const struct verb_outcome *o = work_outcome(w, acker, VERB_FOLLOW), *r = work_outcome(w, acker, VERB_REVOKE);
+    const struct view_observation *seen = evidence_self(w->in->view, acker);
+    bool is_done = o != NULL && o->state == VERB_STATE_DONE;
+    bool is_over = is_done && evidence_ok(w->cluster, seen) && evidence_is_after(seen, o->age_ms) &&
+                   seen->facts.started_s != work_reading(w, acker, VERB_FOLLOW)->started_s;
+    if (is_over) {
+        MARK(acker_follows_anew);
+        (void)work_ask(w, acker, VERB_REVOKE);
+    }
+    if (is_over || (r != NULL && r->state == VERB_STATE_RUNNING)) return;
+    struct verb *follow = work_ask(w, acker, VERB_FOLLOW);
+    work_source(w, follow, w->plan->to);
+    if (follow == NULL) return;
+    follow->is_acker = true;
+    /* Without this acker no client can write, so a report that locks it has to give way. */
+    follow->ends_locks = needs_acker(w) && next_acker(w, acker) == FSM_SERVER_NONE;
+}
+
+/* --- ESTABLISH --- */
+
+/* True when each acker reported its incarnation, or cannot be asked: then the incarnation seen last counts. */
+static bool is_acker_known(const struct work *w)
+{
+    for (uint8_t i = 0; failover_acks(w) > 0 && i < w->cluster->servers_n; i++) {
+        bool is_silent = fsm_set_has(fsm_plan_ackers(w->plan), i) && !work_is_done(w, i, VERB_FOLLOW);
+        if (is_silent && evidence_reached(w->cluster, w->in->view, i)) return false;
+    }
+    return true;
+}
+
+/* Ends the step: the row is acknowledged. The proof rests on the incarnations that wrote and acknowledged it. */
+static void end_establish(struct work *w)
+{
+    uint8_t to = w->plan->to;
+    const struct fsm_reign *reign = &w->cluster->reigns[0];
+    const struct view_reading *row = work_reading(w, to, VERB_REIGN_ROW);
+    struct fsm_cmd_plan_step *step = work_advance(w, STEP_OPEN);
+    (void)TEXT_COPY(step->target, row->executed);
+    step->started_s[to] = row->started_s;
+    step->no_tx = row->no_tx;
+    for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
+        if (reign->epoch != w->plan->epoch || !fsm_set_has(reign->ackers, i)) continue;
+        /* An acker that was replaced may still attach, in the incarnation in which it was asked to. */
+        step->started_s[i] = work_is_done(w, i, VERB_FOLLOW) ? work_reading(w, i, VERB_FOLLOW)->started_s
+                                                             : evidence_self(w->in->view, i)->facts.started_s;
+    }
+}
+
+/* The candidate was restarted after PROMOTE: the settings of PROMOTE are gone, and this plan does not repeat them. The
+ * next plan promotes this candidate again, or another one. */
+bool failover_fail_restarted(struct work *w)
+{
+    uint8_t to = w->plan->to;
+    const struct view_observation *seen = evidence_self(w->in->view, to);
+    bool is_seen = evidence_ok(w->cluster, seen) && evidence_is_after(seen, work_step_ms(w)) &&
+                   text_equal(seen->facts.identity, w->cluster->servers[to].identity);
+    bool is_set = seen->facts.source_enabled || !seen->facts.read_only;
+    if (failover_acks(w) == 0 || !is_seen || is_set || work_step_ms(w) < FAILOVER_LOST_MS) return false;
+    MARK(candidate_restarted);
+    struct text reason = work_fail(w);
+    text_addf(&reason, "the candidate %s was restarted at step %s, so it must be promoted again", work_name(w, to),
+              fsm_step_name(w->plan->step));
+    return true;
+}
+
+/* One that still executes its relay log could not open sooner than it can acknowledge. */
+static bool has_other_candidate(const struct work *w)
+{
+    for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
+        if (i != w->plan->to && i != w->plan->from && choose_problem(w, i) == NULL && !failover_is_busy(w, i)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* For how long ackers have been tried, by all leaders, as measured by wall clocks. A leader elected before the step
+ * began measures it with its own steady clock, which never jumps. */
+static int64_t unfollowed_ms(const struct work *w)
+{
+    int64_t wall_ms = (w->in->wall.us - w->plan->step_at[STEP_PROMOTE].us) / 1000;
+    bool is_own = w->in->led_ms > w->in->step_ms + OWN_MS;
+    if (is_own && w->plan->step_at[STEP_PROMOTE].us != 0 && wall_ms - w->in->step_ms > WORK_GIVE_UP_MS)
+        MARK(candidate_timed_by_own_clock);
+    return is_own && w->in->step_ms < wall_ms ? w->in->step_ms : wall_ms;
+}
+
+/* A lossless cluster waits until an acker acknowledges. But perhaps no acker ever reaches this candidate, though the
+ * leader does: then the next plan tries another candidate (choose_candidate). */
+static bool fail_unfollowed(struct work *w)
+{
+    int64_t since_ms = unfollowed_ms(w);
+    if (!needs_acker(w) || w->plan->by_operator || since_ms < UNFOLLOWED_MS || !has_other_candidate(w)) return false;
+    if (w->plan->from == w->plan->to || w->plan->step_at[STEP_PROMOTE].us == 0) return false;
+    /* This leader may reach ackers that the last one did not (L3). */
+    if (w->in->led_ms < 2 * FAILOVER_ACKER_MS) return false;
+    MARK(candidate_unfollowed);
+    uint8_t acker = awaited_acker(w);
+    struct text reason = work_fail(w);
+    text_addf(&reason, "no acker attaches to %s, so another candidate is tried: check the network to it (%s: %s)",
+              work_name(w, w->plan->to), work_name(w, acker), work_error(w, acker, VERB_FOLLOW));
+    return true;
+}
+
+/* Also says why its acker does not attach: an operator needs the cause to repair it. */
+static void wait_for_acker(struct work *w, enum verb_kind kind)
+{
+    uint8_t to = w->plan->to, acker = awaited_acker(w);
+    work_wait_for(w, to, kind);
+    const struct verb_outcome *o = work_outcome(w, acker, VERB_FOLLOW);
+    if (o == NULL) return;
+    if (o->error[0] == '\0') {
+        if (work_step_ms(w) >= FAILOVER_ACKER_MS && failover_is_busy(w, acker)) {
+            WORK_WHY(w, "%s: %s acknowledges for %s when it has executed its relay log", fsm_step_name(w->plan->step),
+                     work_name(w, acker), work_name(w, to));
+        }
+        return;
+    }
+    WORK_WHY(w, "%s: %s does not acknowledge for %s yet: %s", fsm_step_name(w->plan->step), work_name(w, acker),
+             work_name(w, to), o->error);
+}
+
+void failover_establish(struct work *w)
+{
+    uint8_t to = w->plan->to;
+    if (is_to_promote(w) && !is_promoted(w)) return;
+    /* The reign row is written once the acker was seen attached; the row's own acknowledgement is the proof. After a
+     * refused row, the attached ackers are read again. */
+    const struct verb_outcome *row = work_outcome(w, to, VERB_REIGN_ROW);
+    bool is_attached = work_is_done(w, to, VERB_ATTACHED) || (row != NULL && row->state != VERB_STATE_FAILED);
+    if (row != NULL && row->state == VERB_STATE_FAILED) MARK(reign_row_refused);
+    if (row != NULL && row->state == VERB_STATE_UNKNOWN) MARK(reign_row_unknown);
+    if (work_is_done(w, to, VERB_REIGN_ROW) && is_acker_known(w)) {
+        end_establish(w);
+        if (MUTANT(act_uncommitted)) failover_ask_open(w);
+        return;
+    }
+    if (failover_fail_restarted(w) || fail_unfollowed(w)) return;
+    revoke_replaced(w);
+    for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
+        if (fsm_set_has(fsm_plan_ackers(w->plan), i)) ask_acker(w, i);
+    }
+    enum verb_kind kind = is_attached ? VERB_REIGN_ROW : VERB_ATTACHED;
+    struct verb *v = work_ask(w, to, kind);
+    if (v != NULL) {
+        v->k = failover_acks(w);
+        v->has_lost = kind == VERB_ATTACHED && v->k > 0 && !proof_sees_other(w, to, fsm_plan_ackers(w->plan));
+        (void)TEXT_COPY(v->master_name, work_name(w, to));
+    }
+    if (failover_replace_acker(w) || failover_is_lost(w, to, FAILOVER_LOST_MS)) {
+        if (!w->update->propose) (void)failover_fail_if_stuck(w, kind);
+        return;
+    }
+    wait_for_acker(w, kind);
+}

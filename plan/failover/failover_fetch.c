@@ -1,0 +1,187 @@
+/* FAILOVER, steps APPLY and CATCH_UP: the candidate gets all that was acknowledged. PURE. A4.
+ *
+ * It executes what it received, then fetches the rest from the server that holds it. Failure modes: it executes nothing
+ * (another candidate that has executed it is tried, or the old master if it is back); the holder is lost (the plan
+ * continues without it when the candidate proves everything by itself). */
+#include "fsm/filters.h"
+#include "lib/base/mark.h"
+#include "model/position.h"
+#include "plan/evidence.h"
+#include "plan/failover/failover.h"
+#include "plan/rules/choose.h"
+
+enum { IDLE_MS = 15000 }; /* Of a candidate that applies nothing, before another one is tried. */
+
+/* --- APPLY --- */
+
+/* A server that is at the same long statement, or has only just finished it, would be no faster. */
+static bool can_replace_candidate(const struct work *w, uint8_t server)
+{
+    if (server == w->plan->to || server == w->plan->from || choose_problem_of_holder(w, server) != NULL) return false;
+    const struct view_facts *f = &evidence_self(w->in->view, server)->facts;
+    const char *wanted = w->plan->step == STEP_APPLY ? w->plan->found[w->plan->to].received : w->plan->target;
+    return f->unmoved_ms >= IDLE_MS && position_contains(w->cluster->flavour, f->executed, wanted);
+}
+
+/* The old master is back. Only another plan can use it (plan/failover/reopen.c). */
+static bool is_master_back(const struct work *w)
+{
+    uint8_t from = w->plan->from;
+    return from != w->plan->to && evidence_reached(w->cluster, w->in->view, from) &&
+           text_equal(evidence_self(w->in->view, from)->facts.identity, w->cluster->servers[from].identity);
+}
+
+/* The candidate executes nothing: its applier hangs, or runs one long transaction. If another server has executed all
+ * of it, the next plan tries that server first (choose_candidate). */
+static bool fail_idle(struct work *w, enum verb_kind kind)
+{
+    const struct view_observation *seen = evidence_self(w->in->view, w->plan->to);
+    if (w->plan->by_operator || work_step_ms(w) < IDLE_MS || !evidence_ok(w->cluster, seen)) return false;
+    if (seen->facts.unmoved_ms < IDLE_MS) return false;
+    for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
+        if (!can_replace_candidate(w, i)) continue;
+        struct text reason = work_fail(w);
+        text_addf(&reason, "%s has applied nothing for %d s; %s has executed all of it and is tried next: %s",
+                  work_name(w, w->plan->to), IDLE_MS / 1000, work_name(w, i),
+                  work_error(w, w->plan->to, kind));
+        return true;
+    }
+    if (!is_master_back(w)) return false;
+    MARK(apply_master_is_back);
+    struct text reason = work_fail(w);
+    text_addf(&reason, "%s has applied nothing for %d s, and %s is back: %s", work_name(w, w->plan->to), IDLE_MS / 1000,
+              work_name(w, w->plan->from), work_error(w, w->plan->to, kind));
+    return true;
+}
+
+/* Reports how far the candidate has applied and, when it does not progress, what the verb found out. */
+static void describe_applying(struct work *w)
+{
+    uint8_t to = w->plan->to;
+    const struct view_facts *f = &evidence_self(w->in->view, to)->facts;
+    if (failover_is_moving(w)) {
+        WORK_WHY(w, "apply: %s executes what it received: %s of %s", work_name(w, to),
+                 POSITION_PAIR(f->executed, w->plan->found[to].received));
+        return;
+    }
+    WORK_WHY(w, "apply: %s executes nothing at the moment: %s; executed %s of %s", work_name(w, to),
+             work_error(w, to, VERB_APPLY), POSITION_PAIR(f->executed, w->plan->found[to].received));
+}
+
+void failover_apply(struct work *w)
+{
+    uint8_t to = w->plan->to;
+    work_target(work_ask(w, to, VERB_APPLY), w->plan->found[to].received);
+    if (work_is_done(w, to, VERB_APPLY)) {
+        (void)work_advance(w, w->plan->holder != FSM_SERVER_NONE ? STEP_CATCH_UP : STEP_PROMOTE);
+    } else if (!failover_fail_if_stuck(w, VERB_APPLY) && !fail_idle(w, VERB_APPLY)) {
+        describe_applying(w);
+    }
+}
+
+/* --- CATCH_UP --- */
+
+/* Stops the candidate's receiver, which still tries to reach the holder: PROMOTE refuses a server that receives. */
+static bool has_hung_up(struct work *w)
+{
+    uint8_t to = w->plan->to;
+    (void)work_ask(w, to, VERB_REVOKE);
+    const struct verb_outcome *o = work_outcome(w, to, VERB_REVOKE);
+    /* It never connected, so its received position is gone; what it had received is executed (APPLY). */
+    if (o != NULL && (o->state == VERB_STATE_DONE || o->forgotten)) return true;
+    work_wait_for(w, to, VERB_REVOKE);
+    return false;
+}
+
+static void leave_holder(struct work *w)
+{
+    uint8_t holder = w->plan->holder;
+    if (!fsm_holder_is_dispensable(w->cluster, w->plan) || holder == w->cluster->master) {
+        MARK(holder_needed);
+        struct text reason = work_fail(w);
+        bool is_purged = failover_is_refused(w, w->plan->to, VERB_CATCH_UP);
+        text_addf(&reason, "%s cannot fetch what only %s has: %s (%s)", work_name(w, w->plan->to),
+                  work_name(w, holder), is_purged ? "its binary logs are purged" : "bring it back",
+                  work_error(w, w->plan->to, VERB_CATCH_UP));
+        return;
+    }
+    if (!has_hung_up(w)) return;
+    struct fsm_cmd_plan_step *step = work_advance(w, STEP_PROMOTE);
+    MARK(holder_left_behind);
+    step->set_aside = FSM_BIT(holder);
+    struct text reason = TEXT_ON(step->reason);
+    text_addf(&reason, "has transactions that %s could not fetch from it; none was acknowledged: save its data"
+                       " directory, then rebuild it",
+              work_name(w, w->plan->to));
+}
+
+static bool is_past(const struct work *w, uint8_t server, enum verb_kind kind)
+{
+    const struct verb_outcome *o = work_outcome(w, server, kind);
+    return o != NULL && o->state == VERB_STATE_FAILED && o->diverged;
+}
+
+/* The holder was written to by hand, and the candidate fetched those writes in place of the acknowledged ones. The next
+ * plan uses neither server: their positions show it (choose_is_errant). */
+static void fail_past(struct work *w)
+{
+    const char *fetched = work_reading(w, w->plan->to, VERB_CATCH_UP)->executed;
+    const char *holder = work_name(w, w->plan->holder), *to = work_name(w, w->plan->to);
+    struct text reason = work_fail(w);
+    text_addf(&reason, "%s fetched %s from %s, which was written to by hand, not the acknowledged %s: bring back the "
+                       "old master %s, rebuild %s", to, fetched, holder, w->plan->target,
+              work_name(w, w->plan->from), to);
+}
+
+/* The holder can send only what it has executed. Clients wait for that only if it may have been acknowledged. */
+static bool awaits_holder(const struct work *w)
+{
+    return !fsm_holder_is_dispensable(w->cluster, w->plan) && failover_is_busy(w, w->plan->holder);
+}
+
+/* The leader or the candidate could not reach the holder for long, or the holder has sent nothing. */
+static bool is_holder_lost(const struct work *w)
+{
+    if (failover_is_lost(w, w->plan->holder, FAILOVER_LOST_MS)) return true;
+    if (failover_is_busy(w, w->plan->to) || awaits_holder(w)) return false;
+    return work_step_ms(w) >= WORK_GIVE_UP_MS && !failover_is_moving(w);
+}
+
+/* Where filters leave gaps, the holder's binary log reaches the target only by the verb APPLY. */
+static bool has_logged_target(struct work *w)
+{
+    uint8_t holder = w->plan->holder;
+    if (!fsm_filters_leave_gaps(w->cluster->filters, w->cluster->flavour)) return true;
+    if (position_contains(w->cluster->flavour, evidence_self(w->in->view, holder)->facts.binlog, w->plan->target)) {
+        return true;
+    }
+    work_target(work_ask(w, holder, VERB_APPLY), w->plan->target);
+    return work_is_done(w, holder, VERB_APPLY);
+}
+
+void failover_catch_up(struct work *w)
+{
+    uint8_t to = w->plan->to;
+    if (work_is_done(w, to, VERB_CATCH_UP)) {
+        MARK(caught_up_from_holder);
+        (void)work_advance(w, STEP_PROMOTE);
+        return;
+    }
+    if (is_past(w, to, VERB_CATCH_UP)) {
+        fail_past(w);
+        return;
+    }
+    if (failover_is_refused(w, to, VERB_CATCH_UP)) MARK(holder_has_purged);
+    bool is_useless = is_holder_lost(w) || failover_is_refused(w, to, VERB_CATCH_UP);
+    if (is_useless && !failover_is_lost(w, to, FAILOVER_LOST_MS)) {
+        leave_holder(w);
+        return;
+    }
+    if (fail_idle(w, VERB_CATCH_UP)) return;
+    struct verb *v = has_logged_target(w) ? work_ask(w, to, VERB_CATCH_UP) : NULL;
+    work_source(w, v, w->plan->holder);
+    work_target(v, w->plan->target);
+    if (failover_is_lost(w, to, FAILOVER_LOST_MS)) (void)failover_fail_if_stuck(w, VERB_CATCH_UP);
+    else if (failover_is_moving(w) || !awaits_holder(w)) work_wait_for(w, to, VERB_CATCH_UP);
+    else WORK_WHY(w, "catch up: %s still executes what %s needs", work_name(w, w->plan->holder), work_name(w, to));
+}

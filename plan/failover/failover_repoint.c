@@ -1,0 +1,187 @@
+/* FAILOVER, step REPOINT: the other replicas follow the new master. PURE.
+ *
+ * Failure modes: a replica does not follow in time, because it still applies what it received or is away (it stays a
+ * member, and plan/repair/kind_follow.c repoints it when possible); a replica has transactions that the new master
+ * lacks (it is quarantined). */
+#include "lib/base/mark.h"
+#include "model/position.h"
+#include "plan/errant.h"
+#include "plan/evidence.h"
+#include "plan/failover/failover.h"
+#include "plan/outside.h"
+#include "plan/rules/choose.h"
+#include "plan/rules/events.h"
+#include "plan/rules/proof.h"
+#include "plan/rules/stopped.h"
+#include "plan/series.h"
+
+enum {
+    REPOINT_MS = 5000,  /* For replicas to follow, */
+    APPLYING_MS = 1000, /* and for replicas with a backlog to apply first: a plan FOLLOW repoints them later. */
+};
+
+static bool is_to_follow(const struct work *w, uint8_t server)
+{
+    const struct fsm_server *s = &w->cluster->servers[server];
+    bool is_attached = fsm_set_has(fsm_plan_ackers(w->plan), server) && failover_acks(w) > 0;
+    if (server == w->plan->to || is_attached || server == w->plan->from) return false;
+    return s->state == SERVER_MEMBER && !s->maintenance;
+}
+
+/* True when it has transactions that the new master never had: it would stop, or diverge. */
+static bool is_ahead(const struct work *w, uint8_t server)
+{
+    const struct fsm_finding *f = &w->plan->found[server];
+    return f->set && !position_contains(w->cluster->flavour, w->plan->target, f->received);
+}
+
+/* Returns the replicas that do not follow yet; '*hopeless' gets those that never will instead. */
+static fsm_set find_missing(const struct work *w, fsm_set *hopeless)
+{
+    fsm_set missing = 0;
+    for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
+        if (!is_to_follow(w, i) || work_is_done(w, i, VERB_FOLLOW)) continue;
+        if (is_ahead(w, i)) {
+            MARK(repoint_hopeless);
+            *hopeless |= FSM_BIT(i);
+        } else {
+            missing |= FSM_BIT(i);
+        }
+    }
+    return missing;
+}
+
+static fsm_set find_applying(const struct work *w, fsm_set among)
+{
+    fsm_set applying = 0;
+    for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
+        if (fsm_set_has(among, i) && failover_is_applying(w, i)) applying |= FSM_BIT(i);
+    }
+    return applying;
+}
+
+static void add_hopeless(const struct work *w, fsm_set hopeless, struct text *t)
+{
+    for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
+        if (!fsm_set_has(hopeless, i)) continue;
+        text_addf(t, "%s has transactions that %s lacks: save its data directory, then rebuild it; ",
+                  work_name(w, i), work_name(w, w->plan->to));
+    }
+}
+
+/* Replicas that stay members and follow later (plan/repair/kind_follow.c). */
+static void add_later(const struct work *w, fsm_set later, struct text *t)
+{
+    for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
+        if (!fsm_set_has(later, i)) continue;
+        if (stopped_is_spared(w, i)) {
+            text_addf(t, "%s was stopped by hand, and follows %s when it is started\n", work_name(w, i),
+                      work_name(w, w->plan->to));
+            continue;
+        }
+        text_addf(t, "%s does not follow %s yet, and is repointed as soon as it can: %s\n", work_name(w, i),
+                  work_name(w, w->plan->to),
+                  failover_is_applying(w, i) ? "it still applies what it received" : work_error(w, i, VERB_FOLLOW));
+    }
+}
+
+/* For how long a replaced acker is known to acknowledge no more: it follows as a plain replica; or the attempt to make
+ * it one has ended, and it applies its backlog with its receiver stopped and its flag off. -1: not known. */
+static int64_t off_ms(const struct work *w, uint8_t server)
+{
+    const struct verb_outcome *o = work_outcome(w, server, VERB_FOLLOW);
+    if (o == NULL || (o->state == VERB_STATE_RUNNING && o->attempts < 2)) return -1;
+    bool is_off = failover_is_applying(w, server) && !evidence_self(w->in->view, server)->facts.replica_enabled;
+    return o->state == VERB_STATE_DONE || is_off ? o->age_ms : -1;
+}
+
+/* Ackers that were replaced before they attached, and cannot acknowledge any more. They leave A when the acker has
+ * received all that the master had committed after that (A2). */
+static fsm_set confirmed_off(const struct work *w)
+{
+    const struct fsm_reign *reign = fsm_reign_current(w->cluster);
+    fsm_set off = 0;
+    int64_t youngest_ms = INT64_MAX;
+    if (reign == NULL || w->plan->acker == FSM_SERVER_NONE) return 0;
+    for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
+        if (!fsm_set_has(reign->ackers & ~fsm_plan_ackers(w->plan), i) || off_ms(w, i) < 0) continue;
+        off |= FSM_BIT(i);
+        if (off_ms(w, i) < youngest_ms) youngest_ms = off_ms(w, i);
+    }
+    if (off == 0) return 0;
+    MARK(repoint_shrinks);
+    bool is_caught_up = proof_has_caught_up(w, reign->master, fsm_plan_ackers(w->plan), youngest_ms);
+    return is_caught_up ? off : 0;
+}
+
+/* True while a replaced acker is still to leave A. */
+static bool is_shrinking(const struct work *w, fsm_set off)
+{
+    const struct fsm_reign *reign = fsm_reign_current(w->cluster);
+    if (reign == NULL || reign->k == 0 || w->plan->acker == FSM_SERVER_NONE) return false;
+    return (reign->ackers & ~off) != fsm_plan_ackers(w->plan);
+}
+
+/* By the wall clock, which may have been set back. */
+static int64_t plan_age_ms(const struct work *w)
+{
+    int64_t age_ms = (w->in->wall.us - w->plan->started.us) / 1000;
+    return age_ms > work_step_ms(w) ? age_ms : work_step_ms(w);
+}
+
+/* MySQL takes a replica that has a part of the old master's tail, and so does MariaDB with gtid_ignore_duplicates. So
+ * one that REVOKE has missed is read first. */
+static bool may_follow(const struct work *w, uint8_t server)
+{
+    bool is_mariadb = w->cluster->flavour == FLAVOUR_MARIADB;
+    const struct view_observation *o = evidence_self(w->in->view, server);
+    /* An operator may have stopped it a moment before the switchover. */
+    bool is_unread = w->plan->kind == PLAN_SWITCHOVER && !evidence_is_after(o, plan_age_ms(w));
+    if (is_unread || !o->facts.set) return false;
+    if ((is_mariadb && !o->facts.ring.ignores_duplicates) || w->plan->kind != PLAN_FAILOVER) return true;
+    if (w->plan->found[server].set || work_outcome(w, server, VERB_FOLLOW) != NULL) return true;
+    if (!evidence_ok(w->cluster, o) || !evidence_is_after(o, work_step_ms(w))) return false;
+    if (!is_mariadb) return !errant_is_in(w, choose_received(w, server));
+    return !position_is_own(FLAVOUR_MARIADB, choose_received(w, server), w->plan->target,
+                            w->cluster->servers[w->plan->from].server_id);
+}
+
+bool failover_repoint_others(struct work *w)
+{
+    fsm_set hopeless = 0, awaited = find_missing(w, &hopeless);
+    events_hand_over(w, work_ask(w, w->plan->to, VERB_CLEAR));
+    for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
+        if (stopped_is_spared(w, i)) awaited &= ~FSM_BIT(i);
+        if (fsm_set_has(awaited, i) && may_follow(w, i)) work_source(w, work_ask(w, i, VERB_FOLLOW), w->plan->to);
+    }
+    if (work_step_ms(w) >= APPLYING_MS) awaited &= ~find_applying(w, awaited);
+    WORK_WHY(w, "%s is open; the other replicas are repointed to it", work_name(w, w->plan->to));
+    bool is_clear = work_is_done(w, w->plan->to, VERB_CLEAR) && !events_are_unread(w);
+    return !is_shrinking(w, confirmed_off(w)) && awaited == 0 && is_clear;
+}
+
+void failover_repoint(struct work *w)
+{
+    /* The new master is open; when it must be replaced itself, nothing else is worth waiting for. (The verdict
+     * "restarted" does not count: the last probes may be from before the opening.) */
+    enum diagnosis_row row = w->update->diagnosis.row;
+    bool is_time = work_step_ms(w) >= REPOINT_MS || row == DIAGNOSIS_GONE || row == DIAGNOSIS_SILENT;
+    if (failover_repoint_others(w) || is_time) failover_repoint_end(w);
+}
+
+void failover_repoint_end(struct work *w)
+{
+    fsm_set hopeless = 0, later = find_missing(w, &hopeless), off = confirmed_off(w);
+    if (later != 0) MARK(repoint_leaves_behind);
+    struct fsm_cmd_plan_step *step = work_advance(w, STEP_DONE);
+    /* The plan's acker cannot be quarantined here: in an async cluster it is the backup, and a later plan handles
+     * it. */
+    step->set_aside = hopeless & ~fsm_plan_ackers(w->plan);
+    step->revoked = off;
+    struct text reason = TEXT_ON(step->reason), evidence = TEXT_ON(step->evidence);
+    add_hopeless(w, hopeless, &reason);
+    add_later(w, later, &evidence);
+    series_warn(w->cluster, w->in->view, w->plan->to, &evidence);
+    events_add_result(w, &evidence);
+    outside_add_result(w->cluster, w->in->view, w->plan->from, w->plan->to, &evidence);
+}

@@ -1,0 +1,171 @@
+/* FAILOVER: from an acting verdict to an open new master. PURE.
+ *
+ * Happy path: REVOKE (plan/failover/revoke.c), APPLY and CATCH_UP (failover_fetch.c), PROMOTE and ESTABLISH
+ * (failover_establish.c), OPEN (failover_open.c), REPOINT (failover_repoint.c), DONE. Failure mode of all: the
+ * candidate is lost; the plan fails, and the next plan has to account for this server too. */
+#include "lib/base/mark.h"
+#include "lib/base/mutant.h"
+#include "plan/due/brake.h"
+#include "plan/evidence.h"
+#include "plan/failover/failover.h"
+#include "plan/gate.h"
+#include "plan/rules/ackers.h"
+#include "plan/rules/choose.h"
+#include "plan/rules/kind.h"
+#include "plan/rules/stopped.h"
+
+/* --- its beginning --- */
+
+static void say_no_candidate(struct work *w)
+{
+    struct text t = TEXT_ON(w->update->why);
+    text_addf(&t, "%s must be replaced, but no server can be promoted:", work_name(w, w->cluster->master));
+    choose_add_problems(w, FSM_SERVER_NONE, &t);
+}
+
+void failover_propose(struct work *w, uint8_t to, uint8_t acker)
+{
+    struct diagnosis *d = &w->update->diagnosis;
+    struct fsm_cmd_plan_begin *b = work_begin(w, PLAN_FAILOVER);
+    b->from = w->cluster->master;
+    b->to = to;
+    b->acker = acker;
+    (void)TEXT_COPY(b->verdict, d->acts ? diagnosis_name(d->row) : GATE_OPEN_SUCCESSOR);
+    diagnose_describe(w->cluster, w->in->view, d);
+    struct text evidence = TEXT_ON(b->evidence);
+    stopped_add_ackers(w, &evidence);
+    text_add(&evidence, d->evidence);
+    if (to == b->from) {
+        WORK_WHY(w, "%s: %s continues as master", diagnosis_text(d->row), work_name(w, to));
+    } else if (d->acts) {
+        WORK_WHY(w, "%s: %s replaces %s", diagnosis_text(d->row), work_name(w, to), work_name(w, b->from));
+    } else {
+        WORK_WHY(w, "an earlier failover opened %s and did not finish: it is continued", work_name(w, to));
+    }
+}
+
+/* S6: a master that the verdict calls gone or silent, but that answers the leader by now, may be working, with an acker
+ * that was not asked yet or without any. Then only its ackers (F1) can prove anything: closing this master would end
+ * its work. */
+static bool may_close_master(const struct work *w)
+{
+    enum diagnosis_row row = w->update->diagnosis.row;
+    bool is_cut_off = row == DIAGNOSIS_BLOCKED && w->update->diagnosis.acts; /* REVOKE does not close it. */
+    return row != DIAGNOSIS_GONE && row != DIAGNOSIS_SILENT && !is_cut_off;
+}
+
+/* Begins the replacement of the master by another server, or says why not. True when it proposed a plan. */
+static bool replace_master(struct work *w)
+{
+    if (brake_refuses(w)) return false;
+    uint8_t to = choose_candidate(w, w->cluster->backup, choose_reached(w));
+    uint8_t open = choose_unfinished_successor(w);
+    if (to == FSM_SERVER_NONE && open != FSM_SERVER_NONE) {
+        MARK(failover_open_unreached);
+        const char *problem = choose_problem(w, open);
+        WORK_WHY(w, "%s may have been opened by an earlier failover and is not known to be gone, so no other server is "
+                    "promoted%s%s", work_name(w, open), problem != NULL ? ": " : "", problem != NULL ? problem : "");
+        return false;
+    }
+    if (to == FSM_SERVER_NONE) {
+        MARK(failover_no_candidate);
+        say_no_candidate(w);
+        return false;
+    }
+    char missing[FSM_TEXT_SIZE];
+    struct text t = TEXT_ON(missing);
+    if (!choose_is_provable(w, to, may_close_master(w), &t)) {
+        MARK(failover_no_proof);
+        WORK_WHY(w, "%s must be replaced, but a proof is missing: %s", work_name(w, w->cluster->master), missing);
+        return false;
+    }
+    uint8_t acker = choose_acker(w, to, 0);
+    if (ackers_are_too_few(w, to, 0)) {
+        MARK(failover_no_acker);
+        struct text why = TEXT_ON(w->update->why);
+        text_addf(&why, "%s could be promoted, but %s could acknowledge for it, and the cluster is lossless: "
+                        "bring one back.", work_name(w, to), ackers_lack(w));
+        choose_add_problems(w, to, &why);
+        return false;
+    }
+    failover_propose(w, to, acker);
+    return true;
+}
+
+void failover_begin(struct work *w)
+{
+    int64_t ended_ms = work_decided_ms(w);
+    bool is_by_facts = w->update->diagnosis.row == DIAGNOSIS_RESTARTED || !w->update->diagnosis.acts;
+    bool is_early = ended_ms <= evidence_fresh_ms(w->cluster) || evidence_has_older(w->cluster, w->in->view, ended_ms);
+    if (is_by_facts && ended_ms >= 0 && is_early) {
+        MARK(failover_looks_again);
+        WORK_WHY(w, "the last probe may be older than the last plan's end: waiting for a new one");
+        return;
+    }
+    if (reopen_is_due(w) && reopen_begin(w)) return;
+    if (!replace_master(w)) (void)reopen_begin(w);
+}
+
+/* --- its steps --- */
+
+/* True when another leader began the step. For mutants. */
+static bool is_resumed(const struct work *w)
+{
+    int64_t committed_ms = (w->in->wall.us - w->plan->step_at[w->plan->step].us) / 1000;
+    return committed_ms > w->in->step_ms + 100;
+}
+
+/* The step to continue with: the committed one, whichever leader began it (L3). */
+static enum fsm_step step_to_do(const struct work *w)
+{
+    enum fsm_step step = w->plan->step;
+    return MUTANT(resume_wrong_step) && step == STEP_ESTABLISH && is_resumed(w) ? STEP_OPEN : step;
+}
+
+static void step(struct work *w)
+{
+    if (MUTANT(begin_over) && w->plan->step > STEP_REVOKE && is_resumed(w)) {
+        struct text reason = work_fail(w);
+        text_add(&reason, "another leader began it");
+        return;
+    }
+    switch ((int)step_to_do(w)) {
+    case STEP_REVOKE:
+        if (!failover_reconsider(w)) revoke_step(w);
+        return;
+    case STEP_APPLY: failover_apply(w); return;
+    case STEP_CATCH_UP: failover_catch_up(w); return;
+    case STEP_PROMOTE: failover_promote(w); return;
+    case STEP_ESTABLISH: failover_establish(w); return;
+    case STEP_OPEN: failover_open(w); return;
+    case STEP_REPOINT: failover_repoint(w); return;
+    default: WORK_WHY(w, "a failover has no step %s", fsm_step_name(w->plan->step));
+    }
+}
+
+/* The servers that the leader has to reach, without the replaced master: it is expected to be away, unless it continues
+ * itself. */
+static fsm_set servers(const struct fsm_cluster *cluster, const struct fsm_plan *plan)
+{
+    fsm_set servers = plan_kind_servers(cluster, plan);
+    for (uint8_t i = 0; plan->step == STEP_REVOKE && i < cluster->reigns_n; i++) {
+        servers |= cluster->reigns[i].ackers & ~plan->revoked;
+    }
+    return plan->from == plan->to ? servers : servers & ~fsm_set_one(plan->from);
+}
+
+/* The servers that may become its acker: a leader has to reach them to try them. */
+static fsm_set ackers(const struct fsm_cluster *cluster, const struct fsm_plan *plan)
+{
+    fsm_set servers = fsm_set_one(plan->to);
+    bool waits = plan->step == STEP_PROMOTE || plan->step == STEP_ESTABLISH;
+    if (!waits || cluster->durability != DURABILITY_LOSSLESS) return 0;
+    for (uint8_t i = 0; i < cluster->servers_n; i++) {
+        if (cluster->servers[i].state == SERVER_MEMBER) servers |= FSM_BIT(i);
+    }
+    return plan->from == plan->to ? servers : servers & ~fsm_set_one(plan->from);
+}
+
+const struct plan_kind plan_kind_failover = {
+    .step = step, .servers = servers, .ackers = ackers,
+};

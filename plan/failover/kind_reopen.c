@@ -1,0 +1,198 @@
+/* REOPEN: a restarted master is opened again in its epoch. plan/due/restarted.c decides when. PURE. A4, A5, S1.
+ *
+ * Happy path: REVOKE stops the acker's receiver, and finds no follower ahead of the master; PROMOTE gives the master
+ * its semi-sync settings; ESTABLISH attaches the acker, which acknowledges a reign row; OPEN. The other replicas
+ * connect again by themselves, or by a plan FOLLOW.
+ * Failure modes: a follower is ahead, the master is lost again, the acker does not attach: the plan fails, and a
+ * failover or the next attempt follows. An operator opens the master first: the plan ends. */
+#include "fsm/kind.h"
+#include "lib/base/mutant.h"
+#include "plan/due/received.h"
+#include "plan/evidence.h"
+#include "plan/failover/failover.h"
+#include "plan/restarted.h"
+#include "plan/rules/kind.h"
+#include "plan/rules/proof.h"
+
+enum {
+    STEP_MS = 6000,  /* Of a step, beside the time for its probes. */
+    SALVAGE_MS = 3000, /* For a restarted acker to execute its relay log. */
+    AHEAD_MS = 1000, /* A follower may only seem ahead: read_only does not stop every account from writing. */
+};
+
+static void wait_for(struct work *w, uint8_t server, const char *what)
+{
+    enum diagnosis_row row = w->update->diagnosis.row;
+    bool is_lost = row == DIAGNOSIS_GONE || row == DIAGNOSIS_SILENT;
+    WORK_WHY(w, "%s: waiting for %s (%s)", fsm_step_name(w->plan->step), work_name(w, server), what);
+    if (!is_lost && work_step_ms(w) < STEP_MS + evidence_fresh_ms(w->cluster)) return;
+    struct text reason = work_fail(w);
+    if (is_lost) text_addf(&reason, "the master %s is lost again", work_name(w, w->plan->to));
+    else text_addf(&reason, "%s was not opened; check %s: %s", work_name(w, w->plan->to), work_name(w, server), what);
+}
+
+/* True when the verb is done; else waits for it, or ends the plan. */
+static bool await(struct work *w, uint8_t server, enum verb_kind kind)
+{
+    if (work_is_done(w, server, kind)) return true;
+    wait_for(w, server, work_error(w, server, kind));
+    return false;
+}
+
+static bool is_read(const struct work *w, uint8_t server)
+{
+    const struct view_observation *o = evidence_self(w->in->view, server);
+    return evidence_ok(w->cluster, o) && evidence_is_after(o, work_step_ms(w));
+}
+
+static bool end_if_open(struct work *w)
+{
+    if (!is_read(w, w->plan->to) || evidence_self(w->in->view, w->plan->to)->facts.read_only) return false;
+    struct text reason = work_fail(w);
+    text_addf(&reason, "%s was opened by hand meanwhile", work_name(w, w->plan->to));
+    return true;
+}
+
+/* The evidence of the proposal may be old, so nothing is stopped before all were read again (S6). */
+static bool are_all_read(struct work *w)
+{
+    fsm_set servers = restarted_followers(w) | FSM_BIT(w->plan->to);
+    for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
+        if (!fsm_set_has(servers, i) || is_read(w, i)) continue;
+        wait_for(w, i, "no answer to a probe");
+        return false;
+    }
+    return true;
+}
+
+static void fail_behind(struct work *w, fsm_set ahead)
+{
+    WORK_WHY(w, "a replica seems ahead of %s: reading both again", work_name(w, w->plan->to));
+    if (work_step_ms(w) < AHEAD_MS) return;
+    struct text reason = work_fail(w);
+    text_addf(&reason, "%s lost transactions and must be replaced; they are on ", work_name(w, w->plan->to));
+    work_names(&reason, w->cluster, ahead);
+}
+
+/* A durable master has all that the relay log of a restarted acker holds, so its clients wait neither for a long one
+ * nor for a damaged one (A10). On MariaDB only executing it would show a master whose disk has lost commits. */
+static bool does_without_relay_log(const struct work *w, uint8_t server)
+{
+    const struct view_facts *f = &evidence_self(w->in->view, server)->facts;
+    if (!is_read(w, server) || !evidence_self(w->in->view, w->plan->to)->facts.durable) return false;
+    if (f->channels_n != 1 || f->channels[0].io != VIEW_IO_NO || f->channels[0].sql_errno != 0) return false;
+    if (received_before_restart(w, server)) return true;
+    return work_outcome(w, server, VERB_SALVAGE) != NULL && work_step_ms(w) >= SALVAGE_MS;
+}
+
+/* Stops the receivers of the plan's ackers. False while it waits for one. */
+static bool stop_ackers(struct work *w, const struct view_reading *stopped[FSM_SERVERS_MAX])
+{
+    uint8_t late = FSM_SERVER_NONE;
+    for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
+        if (!fsm_set_has(fsm_plan_ackers(w->plan), i) || does_without_relay_log(w, i)) continue;
+        stopped[i] = received_ask(w, i);
+        if (stopped[i] == NULL) late = i;
+    }
+    if (late != FSM_SERVER_NONE) wait_for(w, late, received_error(w, late));
+    return late == FSM_SERVER_NONE;
+}
+
+static void compare(struct work *w)
+{
+    const struct view_reading *stopped[FSM_SERVERS_MAX] = {0};
+    uint8_t master = w->plan->to;
+    if (end_if_open(w) || !are_all_read(w) || !stop_ackers(w, stopped)) return;
+    fsm_set ahead = restarted_ahead(w);
+    for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
+        if (stopped[i] != NULL && restarted_lacks(w, i, stopped[i]->received)) ahead |= FSM_BIT(i);
+    }
+    if (ahead != 0 && !MUTANT(reopen_behind)) {
+        fail_behind(w, ahead);
+        return;
+    }
+    struct fsm_cmd_plan_step *next = work_advance(w, STEP_PROMOTE);
+    struct text evidence = TEXT_ON(next->evidence);
+    text_addf(&evidence, "%s: closed, at %s\n", work_name(w, master), evidence_self(w->in->view, master)->facts.binlog);
+    for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
+        if (!fsm_set_has(fsm_plan_ackers(w->plan), i)) continue;
+        if (stopped[i] == NULL) {
+            next->started_s[i] = evidence_self(w->in->view, i)->facts.started_s;
+            text_addf(&evidence, "%s: restarted; it fetches its relay log again\n", work_name(w, i));
+            continue;
+        }
+        next->started_s[i] = stopped[i]->started_s;
+        text_addf(&evidence, "%s: received %s\n", work_name(w, i), stopped[i]->received);
+    }
+}
+
+static void promote(struct work *w)
+{
+    if (end_if_open(w)) return;
+    struct verb *v = work_ask(w, w->plan->to, VERB_PROMOTE);
+    if (v != NULL) v->is_async = w->plan->acker == FSM_SERVER_NONE;
+    if (await(w, w->plan->to, VERB_PROMOTE)) (void)work_advance(w, STEP_ESTABLISH);
+}
+
+/* Only the plan's ackers may be attached (A6). Later plans attach the others again, or take them out of A. */
+static bool attach_acker(struct work *w)
+{
+    fsm_set others = restarted_followers(w) & ~fsm_plan_ackers(w->plan);
+    for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
+        bool is_one = proof_may_acknowledge(w, &evidence_self(w->in->view, i)->facts, w->plan->to);
+        if (fsm_set_has(others, i) && is_one) (void)work_ask(w, i, VERB_DETACH);
+    }
+    uint8_t late = w->plan->acker;
+    for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
+        if (!fsm_set_has(fsm_plan_ackers(w->plan), i) || work_is_done(w, i, VERB_FOLLOW)) continue;
+        struct verb *v = work_ask(w, i, VERB_FOLLOW);
+        work_source(w, v, w->plan->to);
+        if (v != NULL) v->is_acker = true;
+        received_allow_refetch(w, v);
+        late = i;
+    }
+    return await(w, late, VERB_FOLLOW);
+}
+
+static void establish(struct work *w)
+{
+    uint8_t acker = w->plan->acker, master = w->plan->to;
+    if (acker != FSM_SERVER_NONE && !attach_acker(w)) return;
+    const struct verb_outcome *o = work_outcome(w, master, VERB_REIGN_ROW);
+    bool is_attached = work_is_done(w, master, VERB_ATTACHED) || (o != NULL && o->state != VERB_STATE_FAILED);
+    enum verb_kind kind = is_attached ? VERB_REIGN_ROW : VERB_ATTACHED;
+    struct verb *v = work_ask(w, master, kind);
+    if (v != NULL) {
+        v->k = failover_acks(w);
+        v->has_lost = !is_attached && v->k > 0 && !proof_sees_other(w, master, fsm_plan_ackers(w->plan));
+        (void)TEXT_COPY(v->master_name, work_name(w, master));
+    }
+    if (!await(w, master, kind)) return;
+    const struct view_reading *row = work_reading(w, master, VERB_REIGN_ROW);
+    bool stays_closed = text_equal(w->plan->verdict, FSM_STAYS_CLOSED);
+    struct fsm_cmd_plan_step *next = work_advance(w, stays_closed ? STEP_DONE : STEP_OPEN);
+    (void)TEXT_COPY(next->target, row->executed);
+    next->no_tx = row->no_tx;
+    for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
+        if (fsm_set_has(fsm_plan_ackers(w->plan), i)) next->started_s[i] = work_reading(w, i, VERB_FOLLOW)->started_s;
+    }
+}
+
+static void open_master(struct work *w)
+{
+    uint8_t master = w->plan->to;
+    struct verb *v = work_ask(w, master, VERB_OPEN);
+    if (v != NULL) v->k = failover_acks(w);
+    if (!await(w, master, VERB_OPEN)) return;
+    work_advance(w, STEP_DONE)->started_s[master] = work_reading(w, master, VERB_OPEN)->started_s;
+}
+
+static void step(struct work *w)
+{
+    if (w->plan->step == STEP_REVOKE) compare(w);
+    else if (w->plan->step == STEP_PROMOTE) promote(w);
+    else if (w->plan->step == STEP_ESTABLISH) establish(w);
+    else open_master(w);
+}
+
+const struct plan_kind plan_kind_reopen = {.step = step, .servers = plan_kind_servers};

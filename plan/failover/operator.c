@@ -1,0 +1,200 @@
+/* An operator's failover: checked like the leader's own, and described before it begins (--dry-run). PURE. */
+#include <string.h>
+
+#include "fsm/fencing.h"
+#include "lib/base/mark.h"
+#include "plan/evidence.h"
+#include "plan/promoted.h"
+#include "plan/restarted.h"
+#include "plan/rules/ackers.h"
+#include "plan/rules/choose.h"
+#include "plan/rules/stopped.h"
+#include "plan/rules/work.h"
+#include "plan/series.h"
+#include "plan/stop_device.h"
+#include "plan/verify.h"
+
+struct failover_request {
+    uint8_t to;
+    uint8_t acker;
+    fsm_set partners;
+    bool accept_loss;
+    bool is_proven;
+    char missing[FSM_TEXT_SIZE]; /* The missing proof. */
+};
+
+static enum fsm_code refuse(struct text *dry, enum fsm_code code)
+{
+    text_addf(dry, "\nrefused: %s\n", fsm_code_text(code));
+    return code;
+}
+
+enum fsm_code operator_check_cluster(const struct work *w, struct text *dry)
+{
+    const struct fsm_cluster *c = w->cluster;
+    if (!c->used) {
+        text_add(dry, "no such cluster");
+        return refuse(dry, FSM_NOT_FOUND);
+    }
+    if (c->epoch == 0 || c->master >= c->servers_n) {
+        text_addf(dry, "%s is not enrolled yet: see regent explain %s", c->name, c->name);
+        return refuse(dry, FSM_INVALID);
+    }
+    if (c->plan != 0) {
+        MARK(operator_busy);
+        text_addf(dry, "plan %llu runs on %s: wait, or regent plan abort %llu", (unsigned long long)c->plan, c->name,
+                  (unsigned long long)c->plan);
+        return refuse(dry, FSM_BUSY);
+    }
+    return FSM_OK;
+}
+
+/* Its applier would wait for an acknowledgement that no acker sends any more, and then it cannot be closed. The newest
+ * reading counts, as in status: the leader's own may be from before the master began to replicate. */
+static enum fsm_code check_master(const struct work *w, struct text *dry)
+{
+    const struct view_observation *o = evidence_best(w->cluster, w->in->view, w->cluster->master);
+    const char *problem = o != NULL ? diagnose_circle(&o->facts) : NULL;
+    if (problem == NULL) return FSM_OK;
+    MARK(operator_circle);
+    text_addf(dry, "%s %s", work_name(w, w->cluster->master), problem);
+    return refuse(dry, FSM_UNSAFE);
+}
+
+static enum fsm_code check_candidate(const struct work *w, struct failover_request *request, struct text *dry)
+{
+    if (request->to != FSM_SERVER_NONE) {
+        const char *problem = choose_problem_of_named(w, request->to, request->accept_loss);
+        if (problem == NULL) return FSM_OK;
+        MARK(operator_candidate_unfit);
+        text_addf(dry, "%s cannot be promoted: %s", work_name(w, request->to), problem);
+        return refuse(dry, FSM_UNSAFE);
+    }
+    request->to = choose_candidate(w, w->cluster->backup, choose_reached(w));
+    if (request->to != FSM_SERVER_NONE) return FSM_OK;
+    MARK(operator_nobody);
+    text_add(dry, "no server can be promoted:");
+    choose_add_problems(w, FSM_SERVER_NONE, dry);
+    return refuse(dry, FSM_UNSAFE);
+}
+
+static enum fsm_code check_safety(const struct work *w, struct failover_request *request, struct text *dry)
+{
+    struct text missing = TEXT_ON(request->missing);
+    request->is_proven = choose_is_provable(w, request->to, true, &missing);
+    if (!request->is_proven && !request->accept_loss) {
+        MARK(operator_unsafe);
+        text_addf(dry, "an acknowledged write could be lost: %s", request->missing);
+        return refuse(dry, FSM_UNSAFE);
+    }
+    request->acker = choose_acker(w, request->to, 0);
+    request->partners = ackers_choose_partners(w, request->to, request->acker, 0);
+    if (ackers_are_too_few(w, request->to, 0)) {
+        MARK(operator_no_acker);
+        text_addf(dry, "%s could acknowledge for %s, and %s is lossless: bring one back.", ackers_lack(w),
+                  work_name(w, request->to), w->cluster->name);
+        choose_add_problems(w, request->to, dry);
+        return refuse(dry, FSM_UNSAFE);
+    }
+    return FSM_OK;
+}
+
+/* The content of a relay log is not lost until the replication of its server is started. */
+static void describe_restarted(const struct work *w, struct text *dry)
+{
+    fsm_set restarted = 0;
+    for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
+        bool is_member = w->cluster->servers[i].state == SERVER_MEMBER && i != w->cluster->master;
+        if (is_member && fsm_set_has(choose_reached(w), i) && restarted_has_forgotten(w, i)) restarted |= FSM_BIT(i);
+    }
+    if (restarted == 0) return;
+    text_add(dry, "salvage: the relay logs of restarted servers are executed first, by ");
+    work_names(dry, w->cluster, restarted);
+    text_add(dry, "\n");
+}
+
+static void describe(const struct work *w, const struct failover_request *request, struct text *dry)
+{
+    const char *from = work_name(w, w->cluster->master), *to = work_name(w, request->to);
+    bool is_reached = evidence_reached(w->cluster, w->in->view, w->cluster->master);
+    uint64_t epoch = w->cluster->epoch, used = w->cluster->epoch_used;
+    text_addf(dry, "%s: %s replaces %s, epoch %llu becomes %llu\n", w->cluster->name, to, from,
+              (unsigned long long)epoch, (unsigned long long)(used > epoch ? used : epoch) + 1);
+    stopped_add_ackers(w, dry);
+    verify_warn_of_promotion(w->cluster, request->to, dry);
+    series_warn(w->cluster, w->in->view, request->to, dry);
+    if (is_reached)
+        text_addf(dry, "close: end all sessions of clients on %s, make it read-only; uncommitted work is "
+                       "rolled back, an ALTER TABLE that runs there, too\n", from);
+    else text_addf(dry, "close: %s cannot be reached, so it is not closed\n", from);
+    text_add(dry, "revoke: stop the receivers of ");
+    work_names(dry, w->cluster, choose_ackers(w->cluster));
+    text_add(dry, " and of all other followers, read what they received\n");
+    describe_restarted(w, dry);
+    if (!is_reached && fsm_lease_phase(w->cluster) == LEASE_HELD) {
+        text_addf(dry, "lease: that of %s is not renewed, so its agent ends mysqld; where stopped ackers are not "
+                       "enough, the failover waits for its %u ms\n", from, w->cluster->lease.length_ms);
+    }
+    if (device_is_needed(w->cluster)) {
+        text_addf(dry, "device: %s POWERS OFF the host of %s, unless that server answers or its process has ended\n",
+                  w->cluster->servers[w->cluster->master].device, from);
+    }
+    if (!request->is_proven) text_addf(dry, "LOSS ACCEPTED: %s\n", request->missing);
+    text_addf(dry, "apply: %s executes all that was received; it fetches the rest from a server that has it\n",
+              to);
+    text_addf(dry, "promote: %s stops replicating, still read-only\n", to);
+    if (request->partners != 0) {
+        text_add(dry, "establish: ");
+        work_names(dry, w->cluster, fsm_set_one(request->acker) | request->partners);
+        text_addf(dry, " follow %s and acknowledge; the reign row is written\n", to);
+    } else if (request->acker != FSM_SERVER_NONE) {
+        text_addf(dry, "establish: %s follows %s and acknowledges; the reign row is written\n",
+                  work_name(w, request->acker), to);
+    } else {
+        text_addf(dry, "establish: no replica can acknowledge for %s: the reign begins degraded\n", to);
+    }
+    text_addf(dry, "open: %s accepts writes\n", to);
+    text_addf(dry, "repoint: the other replicas follow %s, and so does %s if it has nothing that %s lacks\n", to, from,
+              to);
+}
+
+static void fill(const struct work *w, const struct failover_request *request, struct fsm_command *command)
+{
+    memset(command, 0, sizeof(*command));
+    command->kind = CMD_PLAN_BEGIN;
+    command->time = w->in->wall;
+    struct fsm_cmd_plan_begin *b = &command->u.plan_begin;
+    (void)TEXT_COPY(b->cluster, w->cluster->name);
+    b->kind = PLAN_FAILOVER;
+    b->epoch = w->cluster->epoch;
+    b->from = w->cluster->master;
+    b->to = request->to;
+    b->acker = request->acker;
+    b->partners = request->partners;
+    b->accept_loss = request->accept_loss;
+    b->by_operator = true;
+    (void)TEXT_COPY(b->verdict, "operator");
+    struct diagnosis d;
+    diagnose(w->cluster, w->in->view, &d);
+    struct text evidence = TEXT_ON(b->evidence);
+    stopped_add_ackers(w, &evidence);
+    text_add(&evidence, d.evidence);
+}
+
+enum fsm_code plan_operator_failover(const struct plan_input *input, uint8_t to, bool accept_loss,
+                                     struct fsm_command *command, struct text *dry)
+{
+    MUST(input->cluster < FSM_CLUSTERS_MAX);
+    const struct work w = {.in = input, .cluster = &input->state->clusters[input->cluster]};
+    struct failover_request request = {.to = to, .acker = FSM_SERVER_NONE, .accept_loss = accept_loss};
+    memset(command, 0, sizeof(*command));
+    enum fsm_code code = operator_check_cluster(&w, dry);
+    if (code == FSM_OK && promoted_refuses(&w, accept_loss, dry)) code = refuse(dry, FSM_UNSAFE);
+    if (code == FSM_OK) code = check_master(&w, dry);
+    if (code == FSM_OK) code = check_candidate(&w, &request, dry);
+    if (code == FSM_OK) code = check_safety(&w, &request, dry);
+    if (code != FSM_OK) return code;
+    describe(&w, &request, dry);
+    fill(&w, &request, command);
+    return FSM_OK;
+}

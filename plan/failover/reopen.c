@@ -1,0 +1,87 @@
+/* A restarted master continues as master: a failover to itself, where plan/due/restarted.c does not open it. PURE.
+ *
+ * Its own data directory holds all that it acknowledged, so it needs no acker to prove it (A4). Another server is
+ * promoted first if possible: that is faster, and the master's host has just failed. The master continues when no other
+ * server can be promoted (a lossless cluster of two has no replica left to acknowledge for the other server, and a
+ * backup that was restarted with the master has lost its received position), or when it alone has the last writes of a
+ * reign that was not lossless.
+ *
+ * Happy path: that of a failover: REVOKE closes it once more (F2) and stops its ackers, its reign is ended and another
+ * one begins, under the next epoch; an acker attaches, OPEN, REPOINT. No server is quarantined. Failure modes: an acker
+ * has transactions that the master lacks (it lost data: the plan fails at REVOKE, the next one promotes the acker); no
+ * acker attaches. */
+#include "lib/base/mark.h"
+#include "model/position.h"
+#include "plan/doubt.h"
+#include "plan/evidence.h"
+#include "plan/restarted.h"
+#include "plan/rules/ackers.h"
+#include "plan/rules/choose.h"
+#include "plan/rules/work.h"
+
+static bool can_anybody(const struct work *w)
+{
+    for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
+        if (choose_problem(w, i) == NULL && !restarted_has_forgotten(w, i)) return true;
+    }
+    return false;
+}
+
+/* True when acknowledged transactions may be on the restarted master alone, because no acker proved its last reign:
+ * another server would first have to fetch them from it. */
+static bool has_more(const struct work *w)
+{
+    const struct fsm_reign *own = fsm_reign_current(w->cluster);
+    const char *its = evidence_self(w->in->view, w->cluster->master)->facts.binlog;
+    if (own == NULL || own->lossless) return false;
+    for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
+        if (i == w->cluster->master || choose_problem(w, i) != NULL) continue;
+        if (position_contains(w->cluster->flavour, choose_received(w, i), its)) return false;
+    }
+    MARK(reopen_has_more);
+    return true;
+}
+
+bool reopen_is_due(const struct work *w)
+{
+    const struct fsm_plan *last = work_newest_ended(w, PLAN_FAILOVER);
+    bool is_of_now = last != NULL && text_equal(last->verdict, diagnosis_name(DIAGNOSIS_RESTARTED));
+    /* The two ways alternate: after a failed failover to another server the master itself is tried, and the reverse. */
+    if (is_of_now && last->state == PLAN_STATE_FAILED) return last->from != last->to;
+    return !can_anybody(w) || has_more(w);
+}
+
+/* True when it still replicates: the channel from its time as a replica stays when its failover could not clear it. */
+static bool replicates(const struct view_facts *f)
+{
+    for (uint8_t c = 0; c < f->channels_n && c < VIEW_CHANNELS_MAX; c++) {
+        if (f->channels[c].io != VIEW_IO_NO || f->channels[c].applier) return true;
+    }
+    return false;
+}
+
+static bool is_fit(const struct work *w, uint8_t master)
+{
+    const struct view_facts *f = &evidence_self(w->in->view, master)->facts;
+    const struct fsm_server *s = &w->cluster->servers[master];
+    const struct fsm_reign *own = fsm_reign_current(w->cluster);
+    if (!evidence_reached(w->cluster, w->in->view, master) || !text_equal(f->identity, s->identity)) return false;
+    if (s->maintenance || own == NULL || !choose_master_proves(w, own)) return false;
+    if (!doubt_has_all_commits(w, master)) return false;
+    return f->read_only && f->supported && f->binlog_on && f->log_replica_updates && !replicates(f);
+}
+
+bool reopen_begin(struct work *w)
+{
+    uint8_t master = w->cluster->master;
+    char missing[FSM_TEXT_SIZE];
+    struct text t = TEXT_ON(missing);
+    if (w->update->diagnosis.row != DIAGNOSIS_RESTARTED) return false;
+    if (choose_unfinished_successor(w) != FSM_SERVER_NONE) return false;
+    if (!is_fit(w, master) || !choose_is_provable(w, master, true, &t)) return false;
+    uint8_t acker = choose_acker(w, master, choose_given_up(w));
+    if (ackers_are_too_few(w, master, choose_given_up(w))) return false;
+    MARK(reopen_begins);
+    failover_propose(w, master, acker);
+    return true;
+}

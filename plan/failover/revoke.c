@@ -1,0 +1,779 @@
+/* REVOKE, the first step of a failover: end every listed reign, read what was received, choose (A3, A4, A8). PURE.
+ *
+ * Happy path: REVOKE runs on all ackers of all listed reigns (required) and on every other follower (optional), in
+ * parallel. When every reign is fenced, the other followers get a short time to answer; then the union of the received
+ * transactions is the target, the candidate is confirmed, and APPLY begins. A master that still answers is asked to
+ * CLOSE. When an operator replaces a living master, CLOSE comes first, with its ackers attached, so that waiting
+ * commits are acknowledged.
+ * A replica may have been written to by hand, under the number of a transaction that was acknowledged meanwhile:
+ * servers that received such writes are left behind, and nothing is fetched from the one that wrote them.
+ * Failure modes: an acker cannot be reached (the plan fails after a while and names it, unless the master itself was
+ * closed and holds all it acknowledged); the candidate cannot be reached (another one is chosen); received positions
+ * contradict (a server with transactions that no acker has is quarantined). */
+#include <string.h>
+
+#include "fsm/fencing.h"
+#include "fsm/kind.h"
+#include "lib/base/mark.h"
+#include "lib/base/mutant.h"
+#include "model/position.h"
+#include "plan/errant.h"
+#include "plan/evidence.h"
+#include "plan/failover/failover.h"
+#include "plan/outside.h"
+#include "plan/reject.h"
+#include "plan/rules/ackers.h"
+#include "plan/rules/async.h"
+#include "plan/rules/choose.h"
+#include "plan/rules/filter.h"
+#include "plan/rules/stop.h"
+#include "plan/rules/stopped.h"
+#include "plan/series.h"
+#include "plan/sick.h"
+#include "plan/unit.h"
+
+enum {
+    OPTIONAL_MS = 300, /* For optional followers, after the required ones are done. */
+    OPTIONAL_TRIPS_N = 10, /* And so many round trips more for a far one. */
+    DRAIN_MS = 500,    /* For the candidate to receive the end of a closed master. */
+    OTHERS_MS = 2000,  /* For servers that may have executed what a stopped applier has only in its relay log. */
+    SALVAGE_MS = 30000, /* For relay logs without which the next plan may succeed. */
+    NO_PROOF_MS = 3000 /* Before an operator's --accept-loss is used. */
+};
+
+struct revoke {
+    fsm_set ackers;  /* Of all listed reigns. */
+    fsm_set asked;   /* Servers that a verb was asked of. */
+    fsm_set done;    /* Followers that are revoked and reported what they received. */
+    fsm_set errant;  /* Those of them that received foreign transactions; on MariaDB no ackers. */
+    fsm_set suspect; /* Those of them, on MySQL, whose next probe shows whether they did. */
+    fsm_set given_up; /* Those of them that are quarantined, and ackers only of reigns whose loss was accepted. */
+    fsm_set stuck;   /* Those of them whose applier has stopped, so that what they received is executed nowhere. */
+    fsm_set quiet;   /* The old master, when it was seen to receive nothing after it was closed. */
+    fsm_set partial; /* Others, whose received position is lost, and that reported what they executed. */
+    fsm_set stopped; /* Others that are revoked, but lost their received position: that ends a reign never opened. */
+    fsm_set unsaved; /* Those of them whose relay log could not be executed: it may be the last copy. */
+    uint64_t started_s[FSM_SERVERS_MAX]; /* Their incarnations. */
+    bool is_closed;  /* The old master is closed. */
+    struct stop stop; /* Of the old master, from outside. */
+    bool is_spared;   /* It is not stopped, since no server could send the target. */
+    int64_t last_ms; /* Age of the youngest outcome that is needed. */
+    struct fsm_finding found[FSM_SERVERS_MAX];
+    char target[FSM_GTID_SIZE];
+    fsm_set set_aside;
+};
+
+static uint8_t old_master(const struct work *w)
+{
+    return w->plan->from;
+}
+
+/* --- asking --- */
+
+static bool is_ours(const struct work *w, uint8_t server)
+{
+    return text_equal(evidence_self(w->in->view, server)->facts.identity, w->cluster->servers[server].identity);
+}
+
+static bool can_be_closed(const struct work *w)
+{
+    if (sick_cannot_close(w->cluster, w->in->view, old_master(w))) return false;
+    /* No replica reaches it: a proof that rested on its closing would need transactions that none can fetch. */
+    if (!w->plan->by_operator && text_equal(w->plan->verdict, diagnosis_name(DIAGNOSIS_BLOCKED))) return false;
+    return evidence_reached(w->cluster, w->in->view, old_master(w)) && is_ours(w, old_master(w));
+}
+
+/* True for an open candidate of an earlier plan: it is closed before it begins another reign, or is replaced. CLOSE
+ * also ends the sessions of probes, so a server that cannot be read for a moment still has to be closed. A server that
+ * was revoked while it could not be read is closed if it is then seen to be open. */
+static bool is_to_close(const struct work *w, uint8_t server)
+{
+    const struct view_observation *seen = evidence_self(w->in->view, server);
+    const struct verb_outcome *revoked = work_outcome(w, server, VERB_REVOKE);
+    if (!choose_was_promoted(w, server) || work_is_done(w, server, VERB_CLOSE)) return false;
+    if (!evidence_reached(w->cluster, w->in->view, server) || !is_ours(w, server)) {
+        return work_outcome(w, server, VERB_CLOSE) != NULL;
+    }
+    bool is_older = revoked != NULL &&
+                    (revoked->state == VERB_STATE_RUNNING || !evidence_is_after(seen, revoked->age_ms));
+    if (seen->facts.read_only || is_older) return false;
+    MARK(revoke_closes_promoted);
+    return true;
+}
+
+/* False for a delayed replica that is no acker: it keeps its delay. */
+static bool may_execute(const struct work *w, uint8_t server)
+{
+    const struct view_facts *f = &evidence_self(w->in->view, server)->facts;
+    return fsm_set_has(choose_ackers(w->cluster), server) || f->channels_n != 1 || f->channels[0].delay_s == 0;
+}
+
+/* The next verb for a follower. A restarted server first executes what its relay log still holds, because that may be
+ * the last copy of acknowledged transactions. Then REVOKE is repeated. */
+static enum verb_kind next_verb(const struct work *w, uint8_t server)
+{
+    const struct verb_outcome *revoked = work_outcome(w, server, VERB_REVOKE);
+    const struct verb_outcome *salvaged = work_outcome(w, server, VERB_SALVAGE);
+    bool has_forgotten = revoked != NULL && revoked->state == VERB_STATE_FAILED && revoked->forgotten;
+    bool continues = salvaged != NULL && salvaged->state != VERB_STATE_DONE &&
+                   (salvaged->state != VERB_STATE_FAILED || salvaged->forgotten);
+    if (is_to_close(w, server)) return VERB_CLOSE;
+    if ((!has_forgotten && !continues) || !may_execute(w, server)) return VERB_REVOKE;
+    MARK(revoke_salvages);
+    return VERB_SALVAGE;
+}
+
+/* True while it executes what its relay log holds, or is about to: a loss is accepted only after that. */
+static bool is_salvaging(const struct work *w, uint8_t server)
+{
+    const struct verb_outcome *o = work_outcome(w, server, VERB_SALVAGE);
+    bool is_over = o != NULL && o->state == VERB_STATE_FAILED && o->stuck;
+    return next_verb(w, server) == VERB_SALVAGE && !is_over && evidence_reached(w->cluster, w->in->view, server);
+}
+
+static fsm_set salvaging(const struct work *w, const struct revoke *r)
+{
+    fsm_set all = 0;
+    for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
+        if (fsm_set_has(r->asked, i) && is_salvaging(w, i)) all |= FSM_BIT(i);
+    }
+    return all;
+}
+
+static void ask_followers(struct work *w, struct revoke *r)
+{
+    for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
+        const struct fsm_server *s = &w->cluster->servers[i];
+        bool is_optional = s->state == SERVER_MEMBER && !s->maintenance && evidence_reached(w->cluster, w->in->view, i);
+        if (i == old_master(w) || s->identity[0] == '\0' || stopped_is_spared(w, i)) continue;
+        if (!fsm_set_has(r->ackers, i) && !is_optional) continue;
+        r->asked |= FSM_BIT(i);
+        if (!fsm_set_has(r->asked, old_master(w)) && reject_is_awaited(w, i)) continue;
+        (void)work_ask(w, i, next_verb(w, i));
+    }
+}
+
+/* True while a living master that an operator replaces is not closed yet, or the candidate still receives its last
+ * transactions. */
+static bool is_closing_first(struct work *w)
+{
+    uint8_t from = old_master(w);
+    if (!w->plan->by_operator) return false;
+    if (!work_is_done(w, from, VERB_CLOSE)) {
+        WORK_WHY(w, "ending the clients of %s and making it read-only before anything else", work_name(w, from));
+        return can_be_closed(w);
+    }
+    MARK(revoke_drains);
+    const char *last = work_reading(w, from, VERB_CLOSE)->executed;
+    WORK_WHY(w, "%s is closed; %s receives the rest", work_name(w, from), work_name(w, w->plan->to));
+    return work_outcome(w, from, VERB_CLOSE)->age_ms < DRAIN_MS &&
+           !position_contains(w->cluster->flavour, choose_received(w, w->plan->to), last);
+}
+
+/* --- what was found --- */
+
+/* Removes what the server has from outside of the cluster: no other server needs that. */
+static void leave_out(const struct work *w, struct fsm_finding *f, uint8_t server)
+{
+    const struct view_manager *self = &w->in->view->managers[w->in->view->self];
+    if (self->servers[server].facts.outside_n == 0) return;
+    outside_leave_out(w->cluster, self, server, f->received);
+    outside_leave_out(w->cluster, self, server, f->executed);
+}
+
+static void find(const struct work *w, struct revoke *r, uint8_t server, const struct view_reading *reading)
+{
+    struct fsm_finding *f = &r->found[server];
+    (void)TEXT_COPY(f->received, MUTANT(choose_executed) ? reading->executed : reading->received);
+    (void)TEXT_COPY(f->executed, reading->executed);
+    /* What was executed was received, even if the relay log shows less. */
+    f->set = reading->set && position_add(w->cluster->flavour, f->received, reading->executed);
+    leave_out(w, f, server);
+}
+
+/* A server that was promoted before has its own transactions only in its binary log, as long as its old channel exists:
+ * the log must be read after REVOKE. False: it was not read yet. */
+static bool find_own(const struct work *w, struct revoke *r, uint8_t server, const struct verb_outcome *o)
+{
+    const struct view_observation *seen = evidence_self(w->in->view, server);
+    struct fsm_finding *f = &r->found[server];
+    if (!choose_was_promoted(w, server)) return true;
+    if (!evidence_reached(w->cluster, w->in->view, server) || !is_ours(w, server)) return false;
+    MARK(revoke_reads_promoted);
+    if (!evidence_is_after(seen, o->age_ms)) return false;
+    return position_add(w->cluster->flavour, f->received, seen->facts.binlog) &&
+           position_add(w->cluster->flavour, f->executed, seen->facts.binlog);
+}
+
+/* A server that lost its received position proves nothing; what it executed can be fetched from it. */
+static void find_forgotten(const struct work *w, struct revoke *r, uint8_t server, const struct verb_outcome *o)
+{
+    struct fsm_finding *f = &r->found[server];
+    const struct view_reading *reading = work_reading(w, server, o->kind);
+    if (!reading->set) return;
+    r->stopped |= FSM_BIT(server);
+    r->started_s[server] = reading->started_s;
+    if (o->stuck) r->unsaved |= FSM_BIT(server);
+    (void)TEXT_COPY(f->received, reading->executed);
+    (void)TEXT_COPY(f->executed, reading->executed);
+    leave_out(w, f, server);
+    if (find_own(w, r, server, o)) r->partial |= FSM_BIT(server);
+}
+
+/* True when the old master stored the plan's token as it was closed, and was then seen without a receiver and with its
+ * flag off: if it is still an acker of a reign that was given up, it counts as revoked (A3). */
+static bool is_quiet(const struct work *w, uint8_t server, const struct verb_outcome *closed)
+{
+    const struct view_observation *o = evidence_self(w->in->view, server);
+    if (!evidence_reached(w->cluster, w->in->view, server) || !is_ours(w, server)) return false;
+    if (!evidence_is_after(o, closed->age_ms) || o->facts.replica_enabled) return false;
+    if (o->facts.started_s != work_reading(w, server, VERB_CLOSE)->started_s) return false;
+    for (uint8_t c = 0; c < o->facts.channels_n && c < VIEW_CHANNELS_MAX; c++) {
+        if (o->facts.channels[c].io != VIEW_IO_NO) return false;
+    }
+    return o->facts.channels_n <= VIEW_CHANNELS_MAX;
+}
+
+/* True when its own transactions are not needed any more: an operator accepted their loss, and the server waits to be
+ * rebuilt (S5). */
+static bool is_given_up(const struct work *w, uint8_t server)
+{
+    if (w->cluster->servers[server].state == SERVER_MEMBER) return false;
+    for (uint8_t i = 0; i < w->cluster->reigns_n; i++) {
+        const struct fsm_reign *reign = &w->cluster->reigns[i];
+        if (!reign->loss_accepted && fsm_set_has(reign->ackers, server)) return false;
+    }
+    return true;
+}
+
+static const struct verb_outcome *last_outcome(const struct work *w, uint8_t server)
+{
+    const struct verb_outcome *salvaged = work_outcome(w, server, VERB_SALVAGE);
+    return salvaged != NULL ? salvaged : work_outcome(w, server, VERB_REVOKE);
+}
+
+/* MySQL: only a probe after REVOKE shows all that came from the master. Without one nothing is taken out of the
+ * finding, because it may have been acknowledged. */
+static void find_errant(const struct work *w, struct revoke *r, uint8_t server, const struct verb_outcome *o)
+{
+    const struct view_observation *seen = evidence_self(w->in->view, server);
+    if (!errant_is_in(w, r->found[server].received)) return;
+    r->errant |= FSM_BIT(server);
+    if (!evidence_ok(w->cluster, seen) || seen->facts.started_s != r->started_s[server]) return;
+    if (!evidence_is_after(seen, o->age_ms)) {
+        r->suspect |= FSM_BIT(server);
+        return;
+    }
+    if (!errant_hinders(w, r->found[server].received)) {
+        MARK(revoke_passes_over_errant);
+        r->errant &= ~FSM_BIT(server);
+    }
+    errant_leave_out(w, r->found[server].received);
+    errant_leave_out(w, r->found[server].executed);
+}
+
+static void find_all(const struct work *w, struct revoke *r)
+{
+    r->last_ms = INT64_MAX;
+    for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
+        const struct verb_outcome *o = last_outcome(w, i);
+        if (i == old_master(w) || o == NULL) continue;
+        if (o->state == VERB_STATE_FAILED && o->forgotten) find_forgotten(w, r, i, o);
+        if (o->state != VERB_STATE_DONE || o->kind != VERB_REVOKE) continue;
+        const struct view_reading *reading = work_reading(w, i, VERB_REVOKE);
+        find(w, r, i, reading);
+        if (r->found[i].set) r->found[i].set = find_own(w, r, i, o);
+        if (!r->found[i].set) continue;
+        r->done |= FSM_BIT(i);
+        r->started_s[i] = reading->started_s;
+        if (o->stuck) r->stuck |= FSM_BIT(i);
+        if (is_given_up(w, i)) r->given_up |= FSM_BIT(i);
+        bool is_acker = fsm_set_has(r->ackers, i);
+        if (!is_acker && choose_is_errant(w, r->found[i].received)) r->errant |= FSM_BIT(i);
+        find_errant(w, r, i, o);
+        if (is_acker && o->age_ms < r->last_ms) r->last_ms = o->age_ms;
+    }
+    if (!work_is_done(w, old_master(w), VERB_CLOSE)) return;
+    const struct verb_outcome *o = work_outcome(w, old_master(w), VERB_CLOSE);
+    const struct view_reading *reading = work_reading(w, old_master(w), VERB_CLOSE);
+    find(w, r, old_master(w), reading);
+    r->is_closed = r->found[old_master(w)].set;
+    if (is_quiet(w, old_master(w), o)) {
+        r->quiet = FSM_BIT(old_master(w));
+        r->started_s[old_master(w)] = reading->started_s;
+    }
+    if (r->is_closed && o->age_ms < r->last_ms) r->last_ms = o->age_ms;
+}
+
+/* Where the cluster file does not let stopped ackers suffice. */
+static enum fsm_fence fence_besides_acks(const struct work *w, const struct revoke *r)
+{
+    if (r->is_closed || stop_is_gone(w)) return FENCE_F2_CLOSED;
+    return r->stop.fence;
+}
+
+/* The fence on which a promotion of 'to' would rest; none: not proven (yet). */
+static enum fsm_fence fence_of(const struct work *w, const struct revoke *r, uint8_t to)
+{
+    enum fsm_fence fence = FENCE_F1_ACKS_REVOKED;
+    for (uint8_t i = 0; i < w->cluster->reigns_n; i++) {
+        const struct fsm_reign *reign = &w->cluster->reigns[i];
+        if (reign->master == to || reign->loss_accepted) continue;
+        if (MUTANT(open_unfenced)) continue;
+        /* A reign that was never open has acknowledged nothing: it is enough that its ackers are stopped. */
+        fsm_set stopped = reign->opened ? 0 : r->stopped;
+        if (stopped & reign->ackers) MARK(revoke_acker_forgot);
+        if (fsm_reign_is_revoked(w->cluster, reign, r->done | stopped, r->started_s)) continue;
+        if (!r->is_closed && reign->master == old_master(w)) {
+            bool is_stopped = r->stop.fence != fsm_fence_none && async_is_unprotected(w->cluster);
+            fence = is_stopped ? r->stop.fence : async_fence(w);
+            if (fence == fsm_fence_none) return fence;
+            continue;
+        }
+        if (!r->is_closed || !choose_master_proves(w, reign)) return fsm_fence_none;
+        MARK(revoke_fence_closed);
+        fence = FENCE_F2_CLOSED;
+    }
+    if (to != old_master(w)) return fsm_fence_suffices(w->cluster, fence) ? fence : fence_besides_acks(w, r);
+    /* The old master holds all that it acknowledged (A4), and continues once it is known to be closed. */
+    const struct fsm_reign *own = fsm_reign_current(w->cluster);
+    return r->is_closed && own != NULL && choose_master_proves(w, own) ? FENCE_F2_CLOSED : fsm_fence_none;
+}
+
+/* --- the choice (A4) --- */
+
+static bool add_found(const struct work *w, struct revoke *r, fsm_set servers)
+{
+    r->target[0] = '\0';
+    for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
+        if (!fsm_set_has(servers, i)) continue;
+        if (!position_add(w->cluster->flavour, r->target, r->found[i].received)) return false;
+    }
+    return true;
+}
+
+static bool has_target(const struct work *w, const struct revoke *r, uint8_t server)
+{
+    return position_contains(w->cluster->flavour, r->found[server].received, r->target);
+}
+
+/* True when this follower was written to by hand: those writes would be fetched in place of the ones that it received
+ * (A4). In a reign that was not lossless it is not known since when only the master wrote: then the follower's own last
+ * write decides. */
+static bool has_written(const struct work *w, uint8_t server)
+{
+    const struct view_facts *f = &evidence_self(w->in->view, server)->facts;
+    bool is_replica = server != old_master(w) && !choose_was_promoted(w, server);
+    if (choose_is_errant(w, f->binlog)) return true;
+    if (!is_replica || w->cluster->flavour != FLAVOUR_MARIADB) return false;
+    return position_is_own(w->cluster->flavour, f->binlog, f->executed, w->cluster->servers[server].server_id);
+}
+
+static bool has_executed_target(const struct work *w, const struct revoke *r, uint8_t server)
+{
+    return position_contains(w->cluster->flavour, r->found[server].executed, r->target);
+}
+
+/* True when it may still acknowledge for a reign that was given up: nothing is fetched from it, and it is not promoted
+ * (A8). */
+static bool is_taken(const struct work *w, const struct revoke *r, uint8_t server)
+{
+    return fsm_set_has(choose_given_up(w) & ~(r->done | r->stopped | r->quiet), server);
+}
+
+static bool can_hold(const struct work *w, const struct revoke *r, uint8_t server)
+{
+    if (w->cluster->servers[server].state != SERVER_MEMBER || !has_target(w, r, server)) return false;
+    if (is_taken(w, r, server) || fsm_set_has(r->errant, server) || filter_problem(w, server) != NULL) return false;
+    return !has_written(w, server) && (!fsm_set_has(r->stuck, server) || has_executed_target(w, r, server));
+}
+
+/* The followers that prove what was acknowledged cannot send it, because it stays in their relay logs. Other servers
+ * have executed it: the closed master, which wrote it, or a server that lost its received position. */
+static uint8_t find_other_holder(const struct work *w, struct revoke *r, uint8_t to)
+{
+    uint8_t from = old_master(w);
+    if (r->is_closed && can_hold(w, r, from)) {
+        MARK(revoke_holder_closed);
+        return from;
+    }
+    for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
+        if (i == to || !fsm_set_has(r->partial, i) || !can_hold(w, r, i)) continue;
+        r->found[i].set = true;
+        return i;
+    }
+    return FSM_SERVER_NONE;
+}
+
+/* The server from which the candidate can fetch the target: best a server that has already executed all of it. */
+static uint8_t find_holder(const struct work *w, struct revoke *r, uint8_t to, fsm_set among)
+{
+    uint8_t holder = FSM_SERVER_NONE;
+    for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
+        if (i == to || !fsm_set_has(among, i) || !can_hold(w, r, i)) continue;
+        if (has_executed_target(w, r, i)) return i;
+        if (holder == FSM_SERVER_NONE) holder = i;
+    }
+    return holder != FSM_SERVER_NONE ? holder : find_other_holder(w, r, to);
+}
+
+/* Makes what 'sources' received the target. True when the candidate has it, or else '*holder'. */
+static bool choose_among(const struct work *w, struct revoke *r, fsm_set sources, uint8_t to, uint8_t *holder)
+{
+    *holder = FSM_SERVER_NONE;
+    if (!add_found(w, r, sources)) return false;
+    if (has_target(w, r, to)) return true;
+    /* A master that continues fetches nothing: a server that has more of its reigns is promoted instead. */
+    if (to == old_master(w)) return false;
+    *holder = find_holder(w, r, to, sources & ~r->set_aside);
+    if (*holder != FSM_SERVER_NONE) MARK(revoke_holder);
+    return *holder != FSM_SERVER_NONE;
+}
+
+/* True when this follower is ahead of the old master only by writes that were made on it by hand: the old master has
+ * all that it received. Otherwise the old master lost data, and this may be the last copy of acknowledged
+ * transactions. */
+static bool is_ahead_by_hand(const struct work *w, const struct revoke *r, uint8_t server)
+{
+    const struct view_observation *seen = evidence_self(w->in->view, server);
+    const struct view_facts *f = &seen->facts;
+    const struct verb_outcome *o = work_outcome(w, server, VERB_REVOKE);
+    if (o == NULL || !evidence_reached(w->cluster, w->in->view, server) || !is_ours(w, server)) return false;
+    if (!evidence_is_after(seen, o->age_ms) || f->channels_n != 1 || f->channels[0].received[0] == '\0') return false;
+    return has_written(w, server) &&
+           position_contains(w->cluster->flavour, r->found[old_master(w)].received, f->channels[0].received);
+}
+
+static fsm_set find_ahead_by_hand(const struct work *w, const struct revoke *r, fsm_set among)
+{
+    fsm_set all = 0;
+    for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
+        if (i != old_master(w) && fsm_set_has(among, i) && is_ahead_by_hand(w, r, i)) all |= FSM_BIT(i);
+    }
+    return all;
+}
+
+/* True when this follower is ahead of the old master only by writes that were made by hand on the holder from which it
+ * fetched as a candidate. On MariaDB they hide how much it has of the master. But it has followed no master since, so
+ * the target of that plan covers all that it acknowledged (A4). */
+static bool has_fetched_too_much(const struct work *w, const struct revoke *r, uint8_t server)
+{
+    const struct fsm_cluster *c = w->cluster;
+    const struct fsm_plan *fetch = fsm_plan_failed_fetch(w->in->state, w->in->cluster, server);
+    const char *its = r->found[server].received, *masters = r->found[old_master(w)].received;
+    if (c->flavour != FLAVOUR_MARIADB || fetch == NULL || !fsm_set_has(choose_reached(w), server)) return false;
+    if (choose_was_promoted(w, server) || choose_was_promoted(w, fetch->holder)) return false;
+    if (evidence_channel_from(c, &evidence_self(w->in->view, server)->facts, fetch->holder) == NULL) return false;
+    if (position_is_ahead(c->flavour, its, masters, c->servers[old_master(w)].server_id)) return false;
+    return position_contains(c->flavour, masters, fetch->target) && !position_contains(c->flavour, masters, its);
+}
+
+/* Fills r->target and the holder ('*holder' FSM_SERVER_NONE: the candidate has it all). Returns false when the received
+ * positions contradict, so that no server has the union. */
+static bool choose_target(const struct work *w, struct revoke *r, enum fsm_fence fence, uint8_t to, uint8_t *holder)
+{
+    /* A closed master is a source only where no acker proves the end of its reign; else its last transactions were
+     * never acknowledged. */
+    fsm_set followers = r->done & (~r->errant | r->ackers) & ~r->given_up;
+    fsm_set sources = followers | (fence == FENCE_F2_CLOSED && r->is_closed ? FSM_BIT(old_master(w)) : 0);
+    r->set_aside = r->errant;
+    if (to == old_master(w)) sources &= ~find_ahead_by_hand(w, r, sources);
+    for (uint8_t i = 0; to == old_master(w) && i < w->cluster->servers_n; i++) {
+        if (!fsm_set_has(followers, i) || !has_fetched_too_much(w, r, i)) continue;
+        MARK(revoke_fetched_too_much);
+        sources &= ~FSM_BIT(i);
+        r->set_aside |= FSM_BIT(i);
+    }
+    if (MUTANT(target_own)) sources = FSM_BIT(to);
+    if (choose_among(w, r, sources, to, holder)) return true;
+
+    MARK(revoke_contradiction);
+    /* No server has the union: a follower that proves nothing has transactions of its own. It is left behind. */
+    fsm_set kept = sources & (r->ackers | FSM_BIT(to) | FSM_BIT(old_master(w)));
+    if (!add_found(w, r, kept)) return false;
+    for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
+        if (!fsm_set_has(sources & ~kept, i)) continue;
+        if (position_contains(w->cluster->flavour, r->target, r->found[i].received)) continue;
+        MARK(revoke_sets_aside);
+        r->set_aside |= FSM_BIT(i);
+    }
+    if (choose_among(w, r, kept, to, holder)) return true;
+    /* No follower can send it: the closed master has at least what it acknowledged. */
+    return r->is_closed && choose_among(w, r, kept | FSM_BIT(old_master(w)), to, holder);
+}
+
+static void add_evidence(const struct work *w, const struct revoke *r, struct fsm_cmd_plan_step *step)
+{
+    struct text t = TEXT_ON(step->evidence);
+    for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
+        const struct fsm_finding *f = &r->found[i];
+        if (!f->set) continue;
+        text_addf(&t, "%s: received %s, executed %s\n", work_name(w, i), gtid_brief(f->received, r->target).text,
+                  gtid_brief(f->executed, r->target).text);
+    }
+    if (r->stop.said[0] != '\0') text_addf(&t, "%s: %s\n", work_name(w, old_master(w)), r->stop.said);
+    bool is_by_absence = step->fence != FENCE_F1_ACKS_REVOKED && step->fence != fsm_fence_none;
+    if (is_by_absence && !r->is_closed && async_is_unprotected(w->cluster)) async_add_last_seen(w, step, &t);
+    if (step->set_aside == 0) return;
+    struct text reason = TEXT_ON(step->reason);
+    if (w->cluster->flavour != FLAVOUR_MARIADB && (step->set_aside & ~r->errant) == 0) {
+        /* This quarantine may end by itself, so it must not replace another one. */
+        for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
+            if (w->cluster->servers[i].state != SERVER_MEMBER) step->set_aside &= ~FSM_BIT(i);
+        }
+        step->is_errant = errant_add_reason(w, step->set_aside, &reason);
+        return;
+    }
+    if (r->unsaved != 0) {
+        text_add(&reason, "its relay log may hold acknowledged transactions that no other server has, and could not be "
+                          "executed: save its data directory before you rebuild it");
+        return;
+    }
+    text_addf(&reason, "has transactions that %s: save its data directory, then rebuild it",
+              (step->set_aside & r->ackers & ~r->errant) != 0 ? "the master lacks" : "no acker has");
+}
+
+/* Restarts the applier of an acker that alone has all acknowledged transactions, in its relay log: an operator may have
+ * corrected the cause meanwhile. True while that is tried, or other servers have not reported yet. */
+static bool is_restarting_applier(struct work *w, const struct revoke *r)
+{
+    if ((r->asked & ~(r->done | r->quiet)) != 0 && work_step_ms(w) < OTHERS_MS) return true;
+    for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
+        if (!fsm_set_has(r->stuck & r->ackers, i) || !has_target(w, r, i) || has_written(w, i)) continue;
+        MARK(revoke_restarts_applier);
+        (void)work_ask(w, i, VERB_SALVAGE);
+        WORK_WHY(w, "only %s has all that was acknowledged: its stopped applier is restarted",
+                 work_name(w, i));
+        return true;
+    }
+    return false;
+}
+
+static void fail_diverged(struct work *w, const struct revoke *r)
+{
+    MARK(revoke_diverged);
+    struct text reason = work_fail(w);
+    if (w->plan->to == w->plan->from) {
+        text_addf(&reason, "%s cannot resume as master: an acker has transactions that it lacks. Bring back a replica "
+                           "that can acknowledge for that acker, or the server that was master since",
+                  work_name(w, w->plan->from));
+        return;
+    }
+    for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
+        if (!fsm_set_has(r->done & r->ackers, i) || !has_target(w, r, i) || can_hold(w, r, i)) continue;
+        text_addf(&reason, "the acknowledged transactions cannot be fetched from %s: ", work_name(w, i));
+        if (fsm_set_has(r->errant, i)) text_add(&reason, "its errant ones would come too (see regent status)");
+        else if (has_written(w, i))
+            text_addf(&reason, "%s was written there by hand", evidence_self(w->in->view, i)->facts.binlog);
+        else text_add(&reason, "it is quarantined");
+        text_addf(&reason, ". Bring back the old master %s", work_name(w, old_master(w)));
+        return;
+    }
+    text_addf(&reason, "the received positions of the followers contradict, so no server can be promoted without loss: "
+                       "compare the positions, bring back the old master, or regent failover %s --accept-loss",
+              w->cluster->name);
+}
+
+static void wait_for_target(struct work *w, const struct revoke *r)
+{
+    bool may_be_closed = !r->is_closed && can_be_closed(w) && work_step_ms(w) < WORK_GIVE_UP_MS;
+    if (may_be_closed) WORK_WHY(w, "waiting for the position of %s, which is read after it is closed",
+                                work_name(w, old_master(w)));
+    else if (!is_restarting_applier(w, r)) fail_diverged(w, r);
+}
+
+/* Ends the step: all evidence is there. */
+static void end_revoke(struct work *w, struct revoke *r, uint8_t to)
+{
+    enum fsm_fence fence = fence_of(w, r, to);
+    uint8_t holder;
+    if (!choose_target(w, r, fence, to, &holder)) {
+        wait_for_target(w, r);
+        return;
+    }
+    struct fsm_cmd_plan_step *step = work_advance(w, STEP_APPLY);
+    step->to = to;
+    step->holder = holder;
+    step->fence = fence;
+    step->revoked = (r->done | r->stopped | r->quiet) & r->ackers;
+    memcpy(step->started_s, r->started_s, sizeof(step->started_s));
+    step->acker = choose_acker(w, to, r->set_aside | r->unsaved | (choose_given_up(w) & ~r->done));
+    step->set_aside = r->set_aside | (holder == FSM_SERVER_NONE ? r->unsaved : r->unsaved & ~FSM_BIT(holder));
+    memcpy(step->found, r->found, sizeof(step->found));
+    (void)TEXT_COPY(step->target, r->target);
+    add_evidence(w, r, step);
+    if (!has_written(w, to)) failover_take_short_cut(w, step);
+}
+
+/* --- the step --- */
+
+static void add_missing(const struct work *w, const struct revoke *r, struct text *t)
+{
+    for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
+        if (!fsm_set_has(r->ackers & ~r->done, i) || i == old_master(w)) continue;
+        const struct verb_outcome *o = last_outcome(w, i);
+        text_addf(t, "%s (%s); ", work_name(w, i), o != NULL && o->error[0] != '\0' ? o->error : "no answer yet");
+    }
+}
+
+static void give_up(struct work *w, const struct revoke *r, uint8_t to)
+{
+    struct text reason = work_fail(w);
+    if (r->stop.said[0] != '\0') {
+        text_addf(&reason, "%s was not stopped: %s. Or stop its host, then regent failover %s --accept-loss",
+                  work_name(w, old_master(w)), r->stop.said, w->cluster->name);
+        return;
+    }
+    if (!r->is_closed && !w->plan->accept_loss && unit_prevents_fence(w->cluster, fsm_reign_current(w->cluster))) {
+        unit_add_unfenced(w->cluster, old_master(w), &reason);
+        return;
+    }
+    if ((r->ackers & ~r->done) == 0 && to != FSM_SERVER_NONE && fence_of(w, r, to) == fsm_fence_none) {
+        MARK(revoke_unproven);
+        text_addf(&reason, "every acker is revoked, but one was restarted since it acknowledged, or the reign was not "
+                           "lossless: bring back the old master %s", work_name(w, old_master(w)));
+        return;
+    }
+    if ((r->ackers & ~r->done) == 0) {
+        MARK(revoke_no_candidate);
+        text_addf(&reason, "every acker is revoked, but %s cannot be promoted: ", work_name(w, w->plan->to));
+        if (to != FSM_SERVER_NONE) text_addf(&reason, "%s can acknowledge for it: bring one back", ackers_lack(w));
+        else text_add(&reason, "bring it back, or name another one");
+        return;
+    }
+    for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
+        if (!fsm_set_has(r->unsaved & r->ackers, i)) continue;
+        if (evidence_self(w->in->view, i)->facts.channels[0].sql_errno == 0) { /* Only the verb knows the cause. */
+            text_addf(&reason, "%s may have the last copy of acknowledged writes, but %s. Or bring back %s",
+                      work_name(w, i), last_outcome(w, i)->error, work_name(w, old_master(w)));
+            return;
+        }
+        MARK(revoke_applier_stops);
+        text_addf(&reason, "correct the error that stops the applier of %s, and Regent continues: only its relay log "
+                           "may have all that was acknowledged, so do not start its replication. Or bring back the old "
+                           "master %s. (%s)", work_name(w, i), work_name(w, old_master(w)), last_outcome(w, i)->error);
+        return;
+    }
+    MARK(revoke_ackers_away);
+    text_add(&reason, "bring back the ackers that prove what was acknowledged: ");
+    add_missing(w, r, &reason);
+    text_addf(&reason, "or the old master %s", work_name(w, old_master(w)));
+}
+
+static uint8_t candidate(const struct work *w, const struct revoke *r)
+{
+    uint8_t to = w->plan->to;
+    if (to == old_master(w)) return r->is_closed ? to : FSM_SERVER_NONE;
+    if (!w->plan->by_operator) {
+        fsm_set among = r->done & ~r->errant & ~r->stuck;
+        to = choose_candidate(w, to, among);
+        return async_is_unprotected(w->cluster) ? async_best_received(w, r->found, among, to) : to;
+    }
+    /* A candidate that an operator chose is promoted or refused, never replaced. */
+    return fsm_set_has(r->done & ~r->errant, to) && choose_problem(w, to) == NULL ? to : FSM_SERVER_NONE;
+}
+
+/* How long the optional followers in 'missing' are waited for. One in another region needs its round trips to log in
+ * and stop; that is worth it only when it has more than the candidate, and could not follow it otherwise. */
+static int64_t optional_ms(const struct work *w, const struct revoke *r, uint8_t to, fsm_set missing)
+{
+    enum { OLDER_MS = 2000 }; /* A newer server does not take the candidate's place just by answering first. */
+    bool is_older_missing = fsm_set_has(missing, w->plan->to) && series_is_older(w->in->view, w->plan->to, to);
+    int64_t longest_ms = is_older_missing ? OLDER_MS : 0;
+    for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
+        if (!fsm_set_has(missing, i)) continue;
+        const struct view_observation *own = evidence_self(w->in->view, i);
+        bool is_optional = i != old_master(w) && !fsm_set_has(r->ackers, i);
+        bool is_far = is_optional && evidence_are_apart(w->in->view, to, i);
+        if (is_far && position_contains(w->cluster->flavour, r->found[to].received, choose_received(w, i))) continue;
+        int64_t ms = OPTIONAL_MS + (is_far ? OPTIONAL_TRIPS_N * (int64_t)own->far_ms : 0);
+        if (ms > longest_ms) longest_ms = ms;
+    }
+    return longest_ms;
+}
+
+static bool is_ready(const struct work *w, const struct revoke *r, uint8_t to)
+{
+    if (to == FSM_SERVER_NONE || r->suspect != 0 || is_taken(w, r, to)) return false;
+    if (ackers_are_too_few(w, to, choose_given_up(w) & ~r->done)) return false;
+    if (fence_of(w, r, to) == fsm_fence_none) {
+        if (!w->plan->accept_loss || !w->plan->by_operator || work_step_ms(w) < NO_PROOF_MS) return false;
+        if (salvaging(w, r) != 0) return false;
+        MARK(revoke_loss_accepted);
+        return true;
+    }
+    fsm_set answered = r->done | (r->is_closed ? FSM_BIT(old_master(w)) : 0);
+    if ((r->asked & ~answered) == 0) return true;
+    return (r->last_ms == INT64_MAX ? work_step_ms(w) : r->last_ms) >= optional_ms(w, r, to, r->asked & ~answered);
+}
+
+/* Executing a relay log may take long. That of an acker is awaited without limit, unless the old master has come back:
+ * the next plan may let it continue. */
+static bool waits_for_salvage(const struct work *w, const struct revoke *r)
+{
+    bool has_other_way = r->is_closed && w->plan->to != old_master(w);
+    if ((salvaging(w, r) & r->ackers) != 0 && !has_other_way) return true;
+    return salvaging(w, r) != 0 && (w->plan->by_operator || work_step_ms(w) < SALVAGE_MS);
+}
+
+static void say_salvaging(struct work *w, const struct revoke *r)
+{
+    struct text why = TEXT_ON(w->update->why);
+    text_add(&why, "waiting until the relay log of ");
+    work_names(&why, w->cluster, salvaging(w, r));
+    text_add(&why, " is executed, since it may have the last copy of acknowledged writes: leave its replication alone");
+}
+
+/* Stops the old master from outside, but only when that alone is missing: it is never killed for a failover that could
+ * not continue. True while that takes. */
+static bool is_stopping(struct work *w, struct revoke *r, uint8_t to)
+{
+    if (r->is_closed || to == FSM_SERVER_NONE || !stop_is_possible(w)) return false;
+    if (fence_of(w, r, to) != fsm_fence_none && fence_of(w, r, to) != FENCE_UNFENCED) return false;
+    if (can_be_closed(w) && work_step_ms(w) < OTHERS_MS) return true;
+    r->stop.fence = FENCE_F3_LEASE; /* As any other layer. */
+    bool would_continue = fence_of(w, r, to) != fsm_fence_none && is_ready(w, r, to);
+    r->stop.fence = fsm_fence_none;
+    uint8_t holder;
+    r->is_spared = would_continue && !choose_target(w, r, FENCE_F3_LEASE, to, &holder);
+    if (would_continue && !r->is_spared) stop_step(w, &r->stop);
+    return r->stop.state == STOP_PENDING;
+}
+
+void revoke_step(struct work *w)
+{
+    struct revoke r = {.ackers = choose_ackers(w->cluster)};
+    if (can_be_closed(w)) {
+        r.asked |= FSM_BIT(old_master(w));
+        (void)work_ask(w, old_master(w), VERB_CLOSE);
+    }
+    if (is_closing_first(w)) {
+        if (work_step_ms(w) < WORK_GIVE_UP_MS) return;
+        MARK(revoke_cannot_close);
+        const struct verb_outcome *o = work_outcome(w, old_master(w), VERB_CLOSE);
+        struct text reason = work_fail(w);
+        text_addf(&reason, "%s answers, but could not be closed: %s", work_name(w, old_master(w)),
+                  o != NULL ? o->error : "no answer");
+        return;
+    }
+    ask_followers(w, &r);
+    find_all(w, &r);
+    uint8_t to = candidate(w, &r);
+    if (is_stopping(w, &r, to)) {
+        const char *doing = r.stop.said[0] != '\0' ? r.stop.said : "it is being closed";
+        WORK_WHY(w, "stopping %s: %s", work_name(w, old_master(w)), doing);
+    } else if (r.is_spared) {
+        wait_for_target(w, &r);
+    } else if (is_ready(w, &r, to)) {
+        end_revoke(w, &r, to);
+    } else if (work_step_ms(w) >= WORK_GIVE_UP_MS && !waits_for_salvage(w, &r)) {
+        give_up(w, &r, to);
+    } else if ((salvaging(w, &r) & r.ackers) != 0) {
+        say_salvaging(w, &r);
+    } else {
+        struct text why = TEXT_ON(w->update->why);
+        text_add(&why, "ending the reign of ");
+        text_addf(&why, "%s; missing: ", work_name(w, old_master(w)));
+        add_missing(w, &r, &why);
+    }
+}

@@ -1,0 +1,242 @@
+/* The leader's part in the jobs of agents: jobs.h. PURE. L2, S5, S8.
+ *
+ * Happy path: an agent reports that its mysqld is down; a job START is committed; the agent reports it done; a plan
+ * FOLLOW or REJOIN does the rest. Data that cannot catch up is replaced: jobs_rebuild.c.
+ * Failure modes: a start fails, or the server dies again: the next start comes after a pause that doubles. The agent is
+ * away: its job fails, unless it may be replacing the data, which only the agent can finish. */
+#include "plan/jobs/jobs_private.h"
+
+#include <string.h>
+
+#include "fsm/channel.h"
+#include "fsm/kind.h"
+#include "fsm/salvage.h"
+#include "lib/base/mark.h"
+#include "plan/broken.h"
+#include "plan/due/returning.h"
+#include "plan/evidence.h"
+#include "plan/lease.h"
+
+enum {
+    AWAY_MS = 15000,      /* Of an agent, before its job fails: longer than its restart or upgrade. */
+    SILENT_MS = 5000,     /* An agent reports every second. */
+    FAILOVER_MS = 5000,   /* So long a dead master is left to its failover. */
+    PROOF_MS = 2000,      /* And so long to the proof of the new reign, with which it may drop its tail. */
+    FIRST_PAUSE_MS = 500, /* Before the second start; then it doubles, */
+    DOUBLINGS_MAX = 7,    /* up to a minute. */
+};
+
+struct work jobs_work(const struct plan_input *input, struct plan_update *update)
+{
+    struct work w = {.in = input, .cluster = &input->state->clusters[input->cluster], .update = update};
+    update->propose = false;
+    update->verbs_n = 0;
+    update->wake_ms = 0;
+    update->why[0] = '\0';
+    update->diagnosis = (struct diagnosis){.row = DIAGNOSIS_NOT_ENROLLED};
+    w.plan = fsm_plan_find(input->state, w.cluster->plan);
+    diagnose_verdict(w.cluster, input->view, &update->diagnosis);
+    return w;
+}
+
+const char *jobs_agent_problem(const struct work *w, uint8_t server)
+{
+    const struct fsm_server *s = &w->cluster->servers[server];
+    const struct host_report *r = &w->in->hosts[server]->report;
+    uint64_t newest = fsm_token_at(w->in->state, w->in->state->index);
+    if (r->token > newest || r->lease_ended > newest) {
+        return "its agent holds a token of another group of managers: stop that group and the agent, delete the files "
+               "job and lease-ended in the agent's state_dir, and start it again";
+    }
+    if (s->server_id != 0 && r->gauges.server_id != 0 && r->gauges.server_id != s->server_id) {
+        return "the option files that its agent reads have another server_id: correct them, or mysqld.defaults_file";
+    }
+    if ((strstr(r->version, "MariaDB") != NULL) == (w->cluster->flavour == FLAVOUR_MARIADB)) return NULL;
+    return "its agent has found a mysqld of another flavour: install the cluster's, or correct mysqld.program";
+}
+
+const struct host_report *jobs_agent(const struct work *w, uint8_t server)
+{
+    const struct host_view *host = server < w->cluster->servers_n ? w->in->hosts[server] : NULL;
+    if (host == NULL || !host->is_connected || host->age_ms > SILENT_MS) return NULL;
+    return jobs_agent_problem(w, server) == NULL ? &host->report : NULL;
+}
+
+int64_t jobs_since_ms(const struct work *w, struct wall time)
+{
+    return time.us <= 0 || time.us > w->in->wall.us + 1000000 ? INT64_MAX : (w->in->wall.us - time.us) / 1000;
+}
+
+struct fsm_cmd_job *jobs_propose(struct work *w, uint8_t server, enum fsm_job_act act)
+{
+    struct fsm_cmd_job *c = &work_propose(w, CMD_JOB)->u.job;
+    (void)TEXT_COPY(c->cluster, w->cluster->name);
+    (void)TEXT_COPY(c->server, work_name(w, server));
+    c->act = act;
+    c->token = w->cluster->servers[server].job.token;
+    return c;
+}
+
+bool jobs_retries(const struct fsm_server *server)
+{
+    const struct fsm_job *job = &server->job;
+    return job->kind == JOB_REBUILD && job->state == PLAN_STATE_FAILED && (job->flags & JOB_IS_FINAL) == 0;
+}
+
+/* --- running jobs --- */
+
+static void end(struct work *w, uint8_t server, enum fsm_plan_state state, const char *text)
+{
+    const struct fsm_job *job = &w->cluster->servers[server].job;
+    struct fsm_cmd_job *c = jobs_propose(w, server, JOB_ACT_END);
+    c->state = state;
+    if (state == PLAN_STATE_FAILED && job->kind == JOB_REBUILD && job->failures_n >= 2) c->flags = JOB_IS_FINAL;
+    (void)TEXT_COPY(c->text, text);
+}
+
+static bool is_away(const struct work *w, uint8_t server)
+{
+    const struct host_view *host = w->in->hosts[server];
+    int64_t away_ms = host != NULL && host->age_ms < w->in->led_ms ? host->age_ms : w->in->led_ms;
+    return away_ms > AWAY_MS || (host != NULL && jobs_agent_problem(w, server) != NULL);
+}
+
+static bool is_still_donor(const struct work *w, const struct fsm_job *job)
+{
+    uint8_t receiver = fsm_server_find(w->cluster, job->peer);
+    if (receiver == FSM_SERVER_NONE) return false;
+    return w->cluster->servers[receiver].job.id == job->id && fsm_job_has_donor(&w->cluster->servers[receiver].job);
+}
+
+/* Why a job that may be given up has to be: a static text, or NULL. */
+static const char *find_obstacle(const struct work *w, uint8_t server)
+{
+    const struct fsm_job *job = &w->cluster->servers[server].job;
+    bool is_wanted = w->plan != NULL && fsm_plan_moves_master(w->plan) &&
+                     (w->plan->to == server || fsm_set_has(fsm_plan_ackers(w->plan), server));
+    if (is_away(w, server)) return "its agent is away: see regent agent list";
+    if (job->kind == JOB_START || (job->kind == JOB_REBUILD && job->step > JOB_STEP_SWAP)) return NULL;
+    if (is_wanted && job->kind != JOB_REBUILD) return "a new master needs it";
+    /* CLONE would wait five minutes for its donor, which is not started while it has this job. */
+    const struct host_report *r = jobs_agent(w, server);
+    if (job->kind == JOB_DONATE && r != NULL && !r->is_running) return "its mysqld has ended";
+    const char *problem = fsm_job_problem(w->cluster, server, job->kind);
+    return problem == NULL && fsm_job_has_donor(job) ? rebuild_find_donor_problem(w, server) : problem;
+}
+
+static void carry_on(struct work *w, uint8_t server)
+{
+    const struct fsm_job *job = &w->cluster->servers[server].job;
+    const struct host_report *r = jobs_agent(w, server);
+    enum fsm_plan_state state = r != NULL && r->token == job->token ? r->state : PLAN_STATE_RUNNING;
+    bool is_done = state == PLAN_STATE_FINISHED;
+    const char *obstacle = fsm_job_holds(job) ? NULL : find_obstacle(w, server);
+    if (job->kind == JOB_DONATE && !is_still_donor(w, job)) {
+        end(w, server, PLAN_STATE_FINISHED, "");
+    } else if (state == PLAN_STATE_FAILED) {
+        MARK(job_fails);
+        end(w, server, state, r->text);
+        if (r->is_final) w->update->command.u.job.flags = JOB_IS_FINAL;
+    } else if (is_done && (job->kind != JOB_REBUILD || job->step == JOB_STEP_CLEAN)) {
+        end(w, server, state, r->text);
+    } else if (obstacle != NULL) {
+        MARK(job_given_up);
+        end(w, server, PLAN_STATE_FAILED, obstacle);
+        if (job->kind == JOB_REBUILD && fsm_job_problem(w->cluster, server, job->kind) != NULL) {
+            w->update->command.u.job.flags = JOB_IS_FINAL;
+        }
+    } else if (is_done) {
+        rebuild_advance(w, server);
+    }
+}
+
+/* --- starts --- */
+
+const struct fsm_plan *jobs_find_lossless_end(const struct work *w, uint8_t server)
+{
+    const struct fsm_server *s = &w->cluster->servers[server];
+    if (w->cluster->flavour != FLAVOUR_MARIADB || !fsm_server_is_replaced(s) || fsm_server_has_overrun(s)) return NULL;
+    return fsm_cluster_is_linked(w->in->state, w->cluster) ? NULL : returning_find_lossless_end(w, server);
+}
+
+/* The new master has all that was acknowledged, and so has its acker. */
+static bool may_drop_tail(const struct work *w, uint8_t server)
+{
+    const struct fsm_reign *reign = fsm_reign_current(w->cluster);
+    if (w->plan != NULL || !follow_has_master(w) || !reign->lossless) return false;
+    return w->cluster->servers[server].job.failures_n == 0 && !fsm_rejoin_is_listed(w->cluster, server, true);
+}
+
+/* A master that came back in the middle of its failover would only delay that. */
+static bool is_left_to_failover(const struct work *w, uint8_t server)
+{
+    if (w->plan != NULL && fsm_plan_moves_master(w->plan) && w->plan->from == server) {
+        return jobs_since_ms(w, w->plan->started) < WORK_GIVE_UP_MS;
+    }
+    bool is_early = w->in->hosts[server]->down_ms < FAILOVER_MS + w->cluster->timeout_ms;
+    if (server == w->cluster->master) return is_early;
+    if (jobs_find_lossless_end(w, server) == NULL || may_drop_tail(w, server)) return false;
+    bool has_acker = fsm_reign_awaited(w->cluster, fsm_reign_current(w->cluster)) != 0;
+    return is_early && has_acker && (w->plan != NULL || work_ended_ms(w) < PROOF_MS);
+}
+
+static bool is_start_due(const struct work *w, uint8_t server)
+{
+    const struct fsm_server *s = &w->cluster->servers[server];
+    const struct host_report *r = jobs_agent(w, server);
+    if (r->is_running || evidence_reached(w->cluster, w->in->view, server)) return false;
+    if (s->identity[0] == '\0' || returning_is_being_rebuilt(s) || is_left_to_failover(w, server)) return false;
+    if (s->job.kind != JOB_START) return true;
+    uint32_t doublings = s->job.tries_n <= DOUBLINGS_MAX ? s->job.tries_n - 1 : DOUBLINGS_MAX;
+    return r->token == s->job.token && jobs_since_ms(w, s->job.changed) >= (int64_t)FIRST_PAUSE_MS << doublings;
+}
+
+static void begin_start(struct work *w, uint8_t server)
+{
+    struct fsm_cmd_job *c = jobs_propose(w, server, JOB_ACT_BEGIN);
+    MARK(job_starts);
+    c->kind = JOB_START;
+    if (jobs_find_lossless_end(w, server) != NULL && may_drop_tail(w, server)) c->flags = JOB_DROPS_TAIL;
+    (void)TEXT_COPY(c->text, "its mysqld does not run");
+}
+
+static void begin(struct work *w, uint8_t server)
+{
+    const struct fsm_server *s = &w->cluster->servers[server];
+    const struct host_report *r = jobs_agent(w, server);
+    if (r == NULL) return;
+    /* While it answers: a unit that is corrected later says nothing about how a master has ended. */
+    if (!fsm_fences_by_acks(w->cluster, server) && r->gauges.ends_by_kill && r->is_running &&
+        s->state == SERVER_MEMBER && evidence_reached(w->cluster, w->in->view, server)) {
+        (void)jobs_propose(w, server, JOB_ACT_CONFIRM);
+        return;
+    }
+    if (w->cluster->paused || fsm_window_runs(&s->window) || s->leaving != 0) return;
+    if (r->package_problem[0] != '\0') return; /* The package's scripts stop and start it. */
+    if (!rebuild_begin(w, server) && is_start_due(w, server)) begin_start(w, server);
+}
+
+bool jobs_are_used(const struct plan_input *input)
+{
+    const struct fsm_cluster *cluster = &input->state->clusters[input->cluster];
+    for (uint8_t i = 0; cluster->epoch != 0 && input->state->version >= 2 && i < cluster->servers_n; i++) {
+        if (input->hosts[i] != NULL || fsm_job_runs(&cluster->servers[i].job)) return true;
+    }
+    return cluster->lease.phase != fsm_lease_phase_none;
+}
+
+void jobs_step(const struct plan_input *input, struct plan_update *update)
+{
+    struct work w = jobs_work(input, update);
+    if (input->may_act) lease_step(&w);
+    for (uint8_t i = 0; input->may_act && !update->propose && i < w.cluster->servers_n; i++) {
+        if (fsm_job_runs(&w.cluster->servers[i].job)) carry_on(&w, i);
+        else begin(&w, i);
+    }
+}
+
+void jobs_step_broken(const struct plan_input *input, struct plan_update *update)
+{
+    struct work w = jobs_work(input, update);
+    if (input->may_act) lease_step(&w);
+}

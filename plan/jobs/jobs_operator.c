@@ -1,0 +1,160 @@
+/* Jobs and operators: judges their requests, and says what is wrong with a host. jobs.h. PURE. */
+#include "plan/jobs/jobs_private.h"
+
+#include "model/advice.h"
+#include "plan/due/returning.h"
+#include "plan/evidence.h"
+#include "plan/rules/choose.h"
+#include "plan/temporary.h"
+
+enum { FREE_MIN_PERCENT = 5, SYNC_MAX_US = 1000000, CLOCK_MAX_MS = 2000 };
+
+/* A plain replica that is free, else one that is busy: the refusal then names its job. */
+static uint8_t choose_for_backup(const struct work *w)
+{
+    uint8_t best = FSM_SERVER_NONE;
+    for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
+        if (fsm_job_problem(w->cluster, i, JOB_BACKUP) != NULL || rebuild_source_problem(w, i) != NULL) continue;
+        if (best == FSM_SERVER_NONE || fsm_job_runs(&w->cluster->servers[best].job)) best = i;
+    }
+    return best;
+}
+
+static bool has_backup(const struct host_report *r, const char *name)
+{
+    for (uint32_t i = 0; i < r->gauges.backups_n; i++) {
+        if (text_equal(r->gauges.backups[i].name, name)) return true;
+    }
+    return false;
+}
+
+/* Only a member that works is known to have nothing of its own. */
+static bool may_have_own(const struct work *w, uint8_t server)
+{
+    const struct view_facts *f = &evidence_self(w->in->view, server)->facts;
+    return w->cluster->servers[server].state != SERVER_MEMBER || rebuild_source_problem(w, server) != NULL ||
+           f->outside_n > 0;
+}
+
+static const char *judge_rebuild(const struct work *w, uint8_t server, bool anyway, struct fsm_cmd_job *job)
+{
+    const struct fsm_server *s = &w->cluster->servers[server];
+    struct returning r = {0};
+    if (s->identity[0] == '\0' && s->job.token == 0 && jobs_agent(w, server)->gauges.has_data && !anyway) {
+        return "its host has databases, which the copy would replace: with --anyway they are moved aside, and kept";
+    }
+    if (returning_is_back(w, server)) returning_judge(w, server, &r);
+    if (r.is_to_save && r.failed == NULL) return "the transactions that only it has are being saved: try again";
+    if (may_have_own(w, server)) job->flags |= JOB_KEEPS_OLD;
+    if (job->peer[0] != '\0') job->flags |= JOB_IS_FINAL; /* A retry would choose its own donor. */
+    return rebuild_prepare(w, server, job);
+}
+
+static const char *judge_begin(const struct work *w, uint8_t server, bool anyway, struct fsm_cmd_job *job)
+{
+    const struct host_view *host = w->in->hosts[server];
+    const char *problem = fsm_job_problem(w->cluster, server, job->kind);
+    if (job->kind == JOB_REBUILD && server == w->cluster->master) return problem; /* No agent would help. */
+    if (host != NULL && jobs_agent_problem(w, server) != NULL) return jobs_agent_problem(w, server);
+    if (jobs_agent(w, server) == NULL) return "it has no agent: start regent-agent on its host; see regent agent list";
+    if (problem != NULL || fsm_job_runs(&w->cluster->servers[server].job)) return problem;
+    if (job->kind != JOB_PAUSE && host->report.package_problem[0] != '\0') return host->report.package_problem;
+    if (job->kind == JOB_REBUILD) return judge_rebuild(w, server, anyway, job);
+    if (job->kind == JOB_STOP && !anyway && temporary_count(w->cluster, w->in->view, server) > 0) {
+        return "it has open temporary tables, and a restart would break its replication: " TEMPORARY_ADVICE;
+    }
+    if (job->kind != JOB_BACKUP) return NULL;
+    return has_backup(&host->report, job->backup) ? "it has a backup of that name" : rebuild_source_problem(w, server);
+}
+
+enum fsm_code jobs_judge(const struct plan_input *input, bool anyway, struct fsm_cmd_job *job,
+                         struct plan_update *update)
+{
+    struct work w = jobs_work(input, update);
+    uint8_t server = job->server[0] != '\0' ? fsm_server_find(w.cluster, job->server) : choose_for_backup(&w);
+    if (server == FSM_SERVER_NONE) {
+        WORK_WHY(&w, "%s has no replica for a backup: it needs an agent, must follow the master, and be no acker",
+                 w.cluster->name);
+        return FSM_UNSAFE;
+    }
+    (void)TEXT_COPY(job->server, work_name(&w, server));
+    job->token = w.cluster->servers[server].job.token;
+    job->flags = (job->flags & (JOB_DISCARDS | JOB_BY_DUMP)) | JOB_BY_OPERATOR;
+    job->state = job->act == JOB_ACT_END ? PLAN_STATE_ABORTED : fsm_plan_state_none;
+    const char *problem = job->act == JOB_ACT_BEGIN ? judge_begin(&w, server, anyway, job) : NULL;
+    struct text text = TEXT_ON(job->text);
+    text_add(&text, "by an operator");
+    if (job->kind == JOB_REBUILD) text_addf(&text, "; the data comes from %s%s", job->peer, job->backup);
+    if (problem == NULL) return FSM_OK;
+    WORK_WHY(&w, "%s: %s", job->server, problem);
+    return FSM_UNSAFE;
+}
+
+/* --- problems --- */
+
+static void report_gauges(const struct host_view *host, struct text *t)
+{
+    const struct host_gauges *g = &host->report.gauges;
+    if (g->problem[0] != '\0') text_addf(t, "%s\n", g->problem);
+    if (g->disk_bytes > 0 && g->free_bytes < g->disk_bytes / 100 * FREE_MIN_PERCENT) {
+        text_addf(t, "its disk has only %llu MB free, and commits hang when it is full: make room\n",
+                  (unsigned long long)(g->free_bytes / 1000000));
+    }
+    if (g->sync_us > SYNC_MAX_US) {
+        text_addf(t, "a small write to its disk takes %llu ms, and so does each commit: check the storage\n",
+                  (unsigned long long)(g->sync_us / 1000));
+    }
+    if (host->clock_ms > CLOCK_MAX_MS || host->clock_ms < -CLOCK_MAX_MS) {
+        text_addf(t, "its clock differs from the leader's by %lld ms, so its lag is wrong: check NTP on both hosts\n",
+                  (long long)host->clock_ms);
+    }
+}
+
+static void report_rebuild(const struct work *w, uint8_t server, struct text *t)
+{
+    struct fsm_cmd_job job = {0};
+    const struct fsm_server *s = &w->cluster->servers[server];
+    const char *cause = jobs_retries(s) ? "the last try has failed" : rebuild_find_cause(w, server, &job.flags);
+    if (cause == NULL && s->job.kind == JOB_REBUILD && !fsm_job_runs(&s->job) && returning_is_being_rebuilt(s)) {
+        text_addf(t, "its rebuild has not succeeded, and is not tried again: regent server rebuild %s %s\n",
+                  w->cluster->name, s->name);
+    }
+    if (cause == NULL || fsm_job_runs(&s->job) || s->maintenance) return;
+    if (rebuild_find_memory_table(w, server) != NULL) {
+        text_addf(t, "its applier stopped at the MEMORY table %s, which each restart and rebuild empties, so it is not "
+                     "rebuilt by itself: " ADVICE_CONVERT_MEMORY "; then regent server rebuild %s %s\n",
+                  rebuild_find_memory_table(w, server), w->cluster->name, s->name);
+        return;
+    }
+    const char *hindrance = jobs_retries(s) ? NULL : rebuild_find_hindrance(w, server);
+    if (hindrance != NULL) {
+        text_addf(t, "%s; it is not rebuilt by itself, because %s: regent server rebuild %s %s\n", cause, hindrance,
+                  w->cluster->name, s->name);
+        return;
+    }
+    (void)TEXT_COPY(job.backup, jobs_retries(s) ? s->job.backup : "");
+    if (jobs_retries(s)) job.flags = s->job.flags;
+    hindrance = w->cluster->paused ? "its cluster is paused" : rebuild_prepare(w, server, &job);
+    if (hindrance != NULL) text_addf(t, "%s; its rebuild waits: %s\n", cause, hindrance);
+}
+
+void jobs_report_problems(const struct plan_input *input, uint8_t server, struct plan_update *scratch, struct text *t)
+{
+    const struct host_view *host = input->hosts[server];
+    if (host == NULL) return;
+    const struct work w = jobs_work(input, scratch);
+    if (jobs_agent_problem(&w, server) != NULL) {
+        text_addf(t, "%s\n", jobs_agent_problem(&w, server));
+    } else if (jobs_agent(&w, server) == NULL) {
+        text_addf(t, "its agent has not reported for %lld s, so it is neither restarted nor rebuilt: check "
+                     "regent-agent on its host\n", (long long)(host->age_ms / 1000));
+    } else if (host->report.package_problem[0] != '\0') {
+        text_addf(t, "%s\n", host->report.package_problem);
+        report_gauges(host, t);
+    } else if (!host->report.is_running && host->down_ms > 2000 && evidence_reached(w.cluster, input->view, server)) {
+        text_add(t, "it answers, but its agent finds no mysqld: correct mysqld.unit or mysqld.defaults_file\n");
+    } else {
+        report_gauges(host, t);
+        if (w.cluster->epoch != 0) report_rebuild(&w, server, t);
+    }
+}

@@ -1,0 +1,76 @@
+/* The order of an agent, from the committed job of its server: jobs.h. PURE. S3. */
+#include "plan/jobs/jobs_private.h"
+
+#include <string.h>
+
+#include "fsm/fencing.h"
+
+static void add_peer(const struct work *w, uint8_t peer, struct host_order *order)
+{
+    (void)TEXT_COPY(order->peer, work_name(w, peer));
+    (void)TEXT_COPY(order->peer_address, w->cluster->servers[peer].address);
+    order->needs_account = true;
+}
+
+/* False: the leader cannot complete it yet. */
+static bool add_details(const struct work *w, uint8_t server, struct host_order *order)
+{
+    const struct fsm_job *job = &w->cluster->servers[server].job;
+    uint8_t peer = fsm_server_find(w->cluster, job->peer);
+    if (job->kind == JOB_START && (job->flags & JOB_DROPS_TAIL) != 0) {
+        const struct fsm_plan *end = jobs_find_lossless_end(w, server);
+        if (end != NULL) (void)TEXT_COPY(order->target, end->target);
+        else order->flags &= ~(uint32_t)JOB_DROPS_TAIL;
+        add_peer(w, w->cluster->master, order);
+    } else if (job->kind == JOB_REBUILD && job->step == JOB_STEP_FOLLOW) {
+        add_peer(w, peer != FSM_SERVER_NONE ? peer : w->cluster->master, order);
+    } else if (job->kind == JOB_REBUILD && job->backup[0] != '\0' && job->step < JOB_STEP_FOLLOW) {
+        /* The agent asks the master whether the backup can catch up. A swap must continue without one. */
+        if (w->cluster->master >= w->cluster->servers_n) return fsm_job_holds(job);
+        add_peer(w, w->cluster->master, order);
+    } else if (fsm_job_has_donor(job) && job->step != JOB_STEP_DISCARD) {
+        if (peer == FSM_SERVER_NONE || w->in->hosts[peer] == NULL) return false;
+        add_peer(w, peer, order);
+        order->needs_account = w->cluster->flavour != FLAVOUR_MARIADB;
+        order->peer_port = w->in->hosts[peer]->report.copy_port;
+    }
+    return true;
+}
+
+void jobs_order(const struct plan_input *input, uint8_t server, struct host_order *order)
+{
+    const struct work w = {.in = input, .cluster = &input->state->clusters[input->cluster]};
+    const struct fsm_server *s = &w.cluster->servers[server];
+    memset(order, 0, sizeof(*order));
+    if (w.cluster->epoch == 0 || input->hosts[server] == NULL || jobs_agent_problem(&w, server) != NULL) return;
+    order->flavour = w.cluster->flavour;
+    order->is_master = server == w.cluster->master;
+    order->has_leases = w.cluster->fence.lease_ms != 0;
+    order->lease_ended = w.cluster->lease.ended;
+    enum fsm_lease_phase phase = order->is_master ? fsm_lease_phase(w.cluster) : fsm_lease_phase_none;
+    if (phase == LEASE_ASKED || phase == LEASE_HELD) order->lease_token = w.cluster->lease.token;
+    (void)TEXT_COPY(order->address, s->address);
+    order->token = s->job.token;
+    order->id = s->job.id;
+    if (!fsm_job_runs(&s->job)) return;
+    order->kind = s->job.kind;
+    order->step = s->job.step;
+    order->flags = s->job.flags;
+    order->server_id = s->job.server_id;
+    order->delay_s = s->job.delay_s;
+    (void)TEXT_COPY(order->peer, s->job.peer);
+    (void)TEXT_COPY(order->backup, s->job.backup);
+    if (!add_details(&w, server, order)) order->token = 0;
+}
+
+void jobs_add_question(const struct plan_input *input, const struct host_question *question, struct host_order *order)
+{
+    const struct work w = {.in = input, .cluster = &input->state->clusters[input->cluster]};
+    bool is_free = order->flavour != fsm_flavour_none && order->kind == fsm_job_kind_none;
+    if (!is_free || w.cluster->master >= w.cluster->servers_n) return;
+    order->question = question->id;
+    order->flags = question->flags;
+    order->server_id = question->server_id;
+    (void)TEXT_COPY(order->backup, question->backup);
+    add_peer(&w, w.cluster->master, order);
+}

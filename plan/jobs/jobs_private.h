@@ -1,0 +1,45 @@
+/* Shared by the files about jobs. PURE. Private to plan/. */
+#ifndef REGENT_PLAN_JOBS_JOBS_PRIVATE_H
+#define REGENT_PLAN_JOBS_JOBS_PRIVATE_H
+
+#include "plan/jobs.h"
+#include "plan/rules/work.h"
+
+/* Clears 'update', and diagnoses the cluster. */
+struct work jobs_work(const struct plan_input *input, struct plan_update *update);
+
+/* The report of the server's agent while that is connected, and fit for jobs; else NULL. */
+const struct host_report *jobs_agent(const struct work *w, uint8_t server);
+/* Why a connected agent gets no jobs: a static text, or NULL. */
+const char *jobs_agent_problem(const struct work *w, uint8_t server);
+
+/* Milliseconds since 'time', by the leader's wall clock. A time in the future counts as long ago. */
+int64_t jobs_since_ms(const struct work *w, struct wall time);
+
+/* Proposes 'act' on the job of 'server'. */
+struct fsm_cmd_job *jobs_propose(struct work *w, uint8_t server, enum fsm_job_act act);
+
+/* The failover that replaced 'server', when no client can have received OK for what only that server has; else NULL. */
+const struct fsm_plan *jobs_find_lossless_end(const struct work *w, uint8_t server);
+
+/* --- jobs_rebuild.c --- */
+
+/* Why 'server' needs new data: a static text, or NULL. Adds JOB_KEEPS_OLD to '*flags' where that is due. */
+const char *rebuild_find_cause(const struct work *w, uint8_t server, uint32_t *flags);
+/* Why the leader does not begin that rebuild by itself: a static text, or NULL. */
+const char *rebuild_find_hindrance(const struct work *w, uint8_t server);
+/* The MEMORY table at whose rows its applier has stopped, or NULL. */
+const char *rebuild_find_memory_table(const struct work *w, uint8_t server);
+/* Fills in donor, server_id and delay. Returns why it cannot begin now: a static text, or NULL. */
+const char *rebuild_prepare(const struct work *w, uint8_t server, struct fsm_cmd_job *job);
+/* True when it proposed a rebuild, or the retry of one. */
+bool rebuild_begin(struct work *w, uint8_t server);
+/* For a running rebuild: why its donor must be released; NULL: it need not. */
+const char *rebuild_find_donor_problem(const struct work *w, uint8_t server);
+/* Called when the agent has done the step. */
+void rebuild_advance(struct work *w, uint8_t server);
+
+/* Why a copy cannot be taken from 'server': a static text, or NULL. */
+const char *rebuild_source_problem(const struct work *w, uint8_t server);
+
+#endif

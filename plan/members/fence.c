@@ -1,0 +1,73 @@
+/* Restores a missing table regent.fence on a member: the table or its schema was dropped (a DROP on the master reaches
+ * all replicas), or the server was rebuilt. PURE. See fence.h.
+ *
+ * Without its row no verb acts on a server, so no failover would succeed. The server counts as the enrolled member when
+ * it has that server_id and follows the master, or is the master; then ENROL gives it its identity again, unlogged.
+ * Data that a rebuilt server lacks is not checked here: it was quarantined before, and an operator has vouched for
+ * it. */
+#include "plan/members/fence.h"
+
+#include "lib/base/mark.h"
+#include "plan/evidence.h"
+
+static bool is_missing(const struct work *w, uint8_t server)
+{
+    const struct fsm_server *s = &w->cluster->servers[server];
+    const struct view_observation *o = evidence_self(w->in->view, server);
+    if (s->state != SERVER_MEMBER || s->maintenance || s->identity[0] == '\0' || !evidence_ok(w->cluster, o))
+        return false;
+    if (!work_is_read_since(w, server)) return false; /* An enrolment has just created it. */
+    if (o->facts.identity[0] != '\0' || s->server_id == 0 || o->facts.server_id != s->server_id) return false;
+    if (server == w->cluster->master) return !o->facts.read_only;
+    return o->facts.read_only && evidence_feed(w->cluster, &o->facts) != NULL;
+}
+
+/* Finds the replica for the plan FOLLOW: one that lacks its row or, when only the master lacks one, any replica that
+ * the leader reads. */
+static uint8_t find_follower(const struct work *w)
+{
+    uint8_t any = FSM_SERVER_NONE;
+    for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
+        const struct fsm_server *s = &w->cluster->servers[i];
+        bool can_follow = s->state == SERVER_MEMBER && !s->maintenance && evidence_reached(w->cluster, w->in->view, i);
+        if (i == w->cluster->master || !can_follow) continue;
+        if (is_missing(w, i)) return i;
+        any = i;
+    }
+    return w->cluster->master < w->cluster->servers_n && is_missing(w, w->cluster->master) ? any : FSM_SERVER_NONE;
+}
+
+bool fence_begin(struct work *w)
+{
+    const struct fsm_reign *reign = fsm_reign_current(w->cluster);
+    uint8_t server = find_follower(w);
+    if (server == FSM_SERVER_NONE) return false;
+    /* Waiting commits may need this very replica as their acker. */
+    bool is_awaited = w->update->diagnosis.row == DIAGNOSIS_BLOCKED && !is_missing(w, w->cluster->master);
+    if (w->update->diagnosis.row != DIAGNOSIS_OK && !is_awaited) return false;
+    if (work_backs_off(w, PLAN_FOLLOW)) return !is_awaited;
+    MARK(fence_lost);
+    struct fsm_cmd_plan_begin *b = work_begin(w, PLAN_FOLLOW);
+    b->from = server;
+    b->to = w->cluster->master;
+    b->acker = fsm_set_has(fsm_reign_awaited(w->cluster, reign), server) ? server : FSM_SERVER_NONE;
+    (void)TEXT_COPY(b->verdict, "fence-lost");
+    (void)TEXT_COPY(b->evidence, "the table regent.fence is missing: it was dropped, or the server was rebuilt\n");
+    WORK_WHY(w, "%s: the table regent.fence is missing, so it is created again", work_name(w, server));
+    return true;
+}
+
+bool fence_restore(struct work *w)
+{
+    const uint8_t servers[] = {w->plan->to, w->plan->from};
+    for (unsigned i = 0; i < ARRAY_LEN(servers); i++) {
+        if (!is_missing(w, servers[i])) continue;
+        struct verb *v = work_ask(w, servers[i], VERB_ENROL);
+        if (v != NULL) v->is_master = servers[i] == w->plan->to;
+        const struct verb_outcome *o = work_outcome(w, servers[i], VERB_ENROL);
+        WORK_WHY(w, "creating the table regent.fence again on %s (%s)", work_name(w, servers[i]),
+                 o != NULL && o->error[0] != '\0' ? o->error : "no answer yet");
+        return true;
+    }
+    return false;
+}

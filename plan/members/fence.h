@@ -1,0 +1,13 @@
+/* Creates the table regent.fence again on a server of the cluster that has lost it. PURE. Private to plan/. */
+#ifndef REGENT_PLAN_MEMBERS_FENCE_H
+#define REGENT_PLAN_MEMBERS_FENCE_H
+
+#include "plan/rules/work.h"
+
+/* Begins a plan FOLLOW for a server whose fence row is missing: proposes, and returns true. */
+bool fence_begin(struct work *w);
+
+/* In a plan FOLLOW: creates the missing row on the master and on the server that follows. True while it does. */
+bool fence_restore(struct work *w);
+
+#endif

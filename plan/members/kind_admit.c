@@ -1,0 +1,140 @@
+/* ADMIT: a declared server that is no member yet becomes one, as soon as it is a replica of the master and configured
+ * as required. PURE.
+ *
+ * Happy path: PREPARE creates Regent's own table on the server, which gives it an identity; DONE. Failure modes: a
+ * server that is not ready is looked at with each round and is written to by nothing, `regent status` says what is
+ * missing; ENROL finds more that is missing (a privilege, a line of the option file): the plan fails with that reason
+ * and is repeated after five minutes, or when an operator declares the server again. */
+#include "lib/base/mark.h"
+#include "model/advice.h"
+#include "plan/due/admit.h"
+#include "plan/due/returning.h"
+#include "plan/evidence.h"
+#include "plan/jobs.h"
+#include "plan/members/enrolled.h"
+#include "plan/rules/filter.h"
+#include "plan/rules/kind.h"
+#include "plan/rules/proof.h"
+
+/* Between two plans for a server that ENROL refused. What was missing may stay so for days, and the group remembers a
+ * limited number of plans, failovers among them. */
+enum { REFUSED_AGAIN_MS = 300000 };
+enum { ADJUST_LAG_MS = 2000 };
+
+/* By the state, since the other server may be down: a replacement often gets the option file of a dead one. */
+static const char *twin_problem(const struct work *w, uint8_t server, const struct view_facts *f)
+{
+    for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
+        const struct fsm_server *other = &w->cluster->servers[i];
+        if (i == server || other->identity[0] == '\0') continue;
+        if (text_equal(other->identity, f->identity)) {
+            return ADVICE(f, "it carries the identity of another server (a copy?): ", ADVICE_DROP_FENCE, " there");
+        }
+        if (other->server_id == f->server_id) return "it has the server_id of another server: give it one of its own";
+    }
+    return NULL;
+}
+
+/* A plan would only wait for it, fail, and pause for minutes. */
+static bool catches_up(const struct work *w, uint8_t server, const struct view_facts *f)
+{
+    return f->channels_n > 0 && f->channels[0].lag_ms > ADJUST_LAG_MS &&
+           admit_first(w, ADMIT_OF_CHANNEL, server, w->cluster->master) != NULL;
+}
+
+/* Why it is not ready; NULL: it is. */
+static const char *find_problem(const struct work *w, uint8_t server)
+{
+    const struct view_facts *f = &evidence_self(w->in->view, server)->facts;
+    const char *problem = enrolled_problem(w, server, w->cluster->master);
+    if (problem == NULL) problem = twin_problem(w, server, f);
+    if (problem == NULL) problem = filter_problem(w, server);
+    if (problem == NULL && catches_up(w, server, f)) {
+        return "it lags, and Regent gives its channel GTID and heartbeats only when it has caught up (docs/servers.md "
+               "has the statements, for a delayed replica)";
+    }
+    if (problem == NULL && proof_may_acknowledge(w, f, w->cluster->master)) {
+        return ADVICE_END_ACKS(f, "it would acknowledge beside the acker: ", "");
+    }
+    return problem;
+}
+
+static bool is_waiting(const struct work *w, uint8_t server)
+{
+    const struct fsm_server *s = &w->cluster->servers[server];
+    return s->state == SERVER_NEW && !s->maintenance && s->leaving == 0 && w->cluster->epoch != 0;
+}
+
+/* The newest plan for this server, when it failed under the current master and declaration; else NULL. */
+static const struct fsm_plan *find_refusal(const struct work *w, uint8_t server)
+{
+    const struct fsm_plan *newest = NULL;
+    for (unsigned i = 0; i < FSM_PLANS_MAX; i++) {
+        const struct fsm_plan *p = &work_plans(w)[i];
+        bool is_one = p->token != 0 && p->cluster == w->in->cluster && p->kind == PLAN_ADMIT && p->from == server;
+        if (is_one && (newest == NULL || p->token > newest->token)) newest = p;
+    }
+    bool is_refusal = newest != NULL && newest->state == PLAN_STATE_FAILED && newest->epoch == w->cluster->epoch;
+    return is_refusal && newest->token % FSM_TOKEN_STEP > w->cluster->version ? newest : NULL;
+}
+
+static bool is_pausing(const struct work *w, uint8_t server)
+{
+    const struct fsm_plan *refusal = find_refusal(w, server);
+    return refusal != NULL && work_since_ms(w, refusal) < REFUSED_AGAIN_MS;
+}
+
+bool admit_begin(struct work *w)
+{
+    enum diagnosis_row row = w->update->diagnosis.row;
+    /* Also while commits wait: the new server may be the only one that can acknowledge them. */
+    if (w->in->state->version < 2 || (row != DIAGNOSIS_OK && row != DIAGNOSIS_BLOCKED)) return false;
+    for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
+        if (!is_waiting(w, i) || returning_is_held(w->in, i)) continue;
+        if (find_problem(w, i) != NULL || is_pausing(w, i)) continue;
+        MARK(admit_begins);
+        struct fsm_cmd_plan_begin *b = work_begin(w, PLAN_ADMIT);
+        b->from = i;
+        b->to = w->cluster->master;
+        (void)TEXT_COPY(b->verdict, "new-server");
+        WORK_WHY(w, "%s replicates from %s and is configured as required: it becomes a member", work_name(w, i),
+                 work_name(w, w->cluster->master));
+        return true;
+    }
+    return false;
+}
+
+static void step(struct work *w)
+{
+    uint8_t from = w->plan->from;
+    enrolled_ask(w, from, false);
+    if (work_is_done(w, from, VERB_ENROL)) {
+        enrolled_note(w, from, work_advance(w, STEP_DONE));
+        return;
+    }
+    const struct verb_outcome *o = work_outcome(w, from, VERB_ENROL);
+    const char *error = o != NULL && o->error[0] != '\0' ? o->error : "no answer yet";
+    bool is_refused = o != NULL && o->state == VERB_STATE_FAILED;
+    bool is_late = work_step_ms(w) >= WORK_GIVE_UP_MS && !enrolled_is_busy(w, FSM_BIT(from));
+    if (w->update->diagnosis.acts || is_refused || is_late) {
+        struct text reason = work_fail(w);
+        text_addf(&reason, "%s: %s", work_name(w, from),
+                  w->update->diagnosis.acts ? "the master must be replaced first" : error);
+        return;
+    }
+    WORK_WHY(w, "creating Regent's table on %s (%s)", work_name(w, from), error);
+}
+
+const struct plan_kind plan_kind_admit = {.step = step, .servers = plan_kind_from};
+
+void plan_report_waiting(const struct fsm_state *state, uint8_t cluster, const struct view *view, uint8_t server,
+                         struct text *t)
+{
+    struct plan_input in = {.state = state, .cluster = cluster, .view = view};
+    struct work w = {.in = &in, .cluster = &state->clusters[cluster]};
+    if (view == NULL || !is_waiting(&w, server)) return;
+    const char *problem = find_problem(&w, server);
+    const struct fsm_plan *refusal = find_refusal(&w, server);
+    if (problem != NULL) text_add(t, problem);
+    else if (refusal != NULL) text_addf(t, "%s (Regent tries it again every 5 minutes)", refusal->reason);
+}

@@ -1,0 +1,97 @@
+/* ACCOUNT: a replica gets the account that the credentials file has for it alone, so that A2 can lock it out. PURE.
+ *
+ * Happy path: PREPARE unlocks that account on the master, which also proves that it exists and that Regent may lock it.
+ * That is safe: no channel uses the account. REPOINT changes the channel once the replica has executed all that it
+ * received; commits wait that long if it is the acker, so the plan begins only while the replica is up to date.
+ * Failure modes: the account is missing, or a privilege: the replica is not touched. The password is wrong: the
+ * replica continues with the shared account. The next plan begins after a pause that doubles. */
+#include "lib/base/mark.h"
+#include "plan/due/repair.h"
+#include "plan/evidence.h"
+#include "plan/rules/choose.h"
+#include "plan/rules/kind.h"
+
+enum { STEP_MS = 3000, RETRY_MS = 10000 };
+
+static bool is_due(const struct work *w, uint8_t server)
+{
+    const struct fsm_server *s = &w->cluster->servers[server];
+    const struct view_facts *f = &evidence_self(w->in->view, server)->facts;
+    const char *own = w->in->view->own_users[server];
+    if (own[0] == '\0' || text_equal(f->channels[0].user, own) || server == w->cluster->master) return false;
+    if (s->state != SERVER_MEMBER || s->maintenance || fsm_set_has(choose_given_up(w), server)) return false;
+    if (!repair_is_current(w, server) || choose_is_errant(w, f->binlog)) return false;
+    /* The plan leaves the flag as it is. */
+    if (f->replica_on != follow_is_to_acknowledge(w, server)) return false;
+    return !repair_pauses(w, PLAN_ACCOUNT, server, RETRY_MS, true);
+}
+
+bool account_begin(struct work *w)
+{
+    if (w->in->state->version < 2 || w->update->diagnosis.row != DIAGNOSIS_OK || !follow_has_master(w)) return false;
+    for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
+        if (!is_due(w, i)) continue;
+        MARK(account_begins);
+        struct fsm_cmd_plan_begin *b = work_begin(w, PLAN_ACCOUNT);
+        b->from = i;
+        b->to = w->cluster->master;
+        if (follow_is_to_acknowledge(w, i)) b->acker = i;
+        (void)TEXT_COPY(b->verdict, "shared-account");
+        WORK_WHY(w, "%s is to replicate as %s", work_name(w, i), w->in->view->own_users[i]);
+        return true;
+    }
+    return false;
+}
+
+static void give_up(struct work *w, const char *cause)
+{
+    struct text reason = work_fail(w);
+    text_addf(&reason, "%s does not get its own replication account; Regent retries later: %s",
+              work_name(w, w->plan->from), cause);
+}
+
+static void prepare(struct work *w)
+{
+    const struct verb_outcome *o = work_outcome(w, w->plan->to, VERB_UNLOCK);
+    const char *own = w->in->view->own_users[w->plan->from];
+    if (work_is_done(w, w->plan->to, VERB_UNLOCK)) {
+        (void)work_advance(w, STEP_REPOINT);
+    } else if (own[0] == '\0') {
+        give_up(w, "the credentials file of the leading manager has none");
+    } else if ((o != NULL && o->state == VERB_STATE_FAILED) || work_step_ms(w) >= STEP_MS) {
+        give_up(w, repair_error(w, w->plan->to, VERB_UNLOCK));
+    } else if (repair_may_act(w)) {
+        struct verb *v = work_ask(w, w->plan->to, VERB_UNLOCK);
+        if (v != NULL) (void)TEXT_COPY(v->account, own);
+    }
+}
+
+static void repoint(struct work *w)
+{
+    uint8_t server = w->plan->from;
+    const struct view_observation *seen = evidence_self(w->in->view, server);
+    bool is_done = work_is_done(w, server, VERB_FOLLOW);
+    if (stall_step(w)) return;
+    if (is_done && evidence_is_after(seen, work_outcome(w, server, VERB_FOLLOW)->age_ms)) {
+        if (text_equal(seen->facts.channels[0].user, w->in->view->own_users[server])) (void)work_advance(w, STEP_DONE);
+        else give_up(w, "the master refuses it: compare its password with the credentials file, and check its grant");
+    } else if (work_step_ms(w) >= STEP_MS || repair_is_lost(w, server)) {
+        give_up(w, repair_error(w, server, VERB_FOLLOW));
+    } else if (repair_may_act(w)) {
+        struct verb *v = work_ask(w, server, VERB_FOLLOW);
+        work_source(w, v, w->plan->to);
+        if (v == NULL) return;
+        v->is_acker = w->plan->acker == server;
+        (void)TEXT_COPY(v->account, w->in->view->own_users[server]);
+    }
+}
+
+static void step(struct work *w)
+{
+    WORK_WHY(w, "%s is to replicate with its own account", work_name(w, w->plan->from));
+    if (repair_yields(w)) return;
+    if (w->plan->step == STEP_PREPARE) prepare(w);
+    else repoint(w);
+}
+
+const struct plan_kind plan_kind_account = {.step = step, .servers = plan_kind_from};

@@ -1,0 +1,88 @@
+/* CLOSE: a server that another reign has replaced answers and is writable: end its clients, make it read-only (F2).
+ * PURE.
+ *
+ * Happy path: SHUT asks CLOSE of the server, DONE. Failure modes: it vanishes again, or its clients do not end: the
+ * plan fails after a while and is repeated after the back-off, as long as the server is seen open. */
+#include "lib/base/mark.h"
+#include "plan/evidence.h"
+#include "plan/promoted.h"
+#include "plan/rules/choose.h"
+#include "plan/rules/kind.h"
+#include "plan/sick.h"
+
+/* Open, and known to be ours: nothing is written to a server that is not understood. */
+static bool is_open_stranger(const struct work *w, uint8_t server)
+{
+    const struct fsm_server *s = &w->cluster->servers[server];
+    const struct view_observation *o = evidence_self(w->in->view, server);
+    if (server == w->cluster->master || s->maintenance || s->identity[0] == '\0') return false;
+    if (choose_was_promoted(w, server)) return false; /* No stranger: the failover to it continues. */
+    if (!evidence_ok(w->cluster, o) || o->facts.read_only) return false;
+    return text_equal(o->facts.identity, s->identity);
+}
+
+/* It boots closed, and its scheduled events run all the same, under accounts that read_only does not stop. CLOSE parks
+ * them; where it could not (its token is the last one there), asking again would only end sessions. */
+static bool runs_events(const struct work *w, uint8_t server)
+{
+    const struct fsm_server *s = &w->cluster->servers[server];
+    const struct view_observation *o = evidence_self(w->in->view, server);
+    const struct view_events *events = &o->facts.events;
+    if (server == w->cluster->master || s->state != SERVER_QUARANTINED || s->maintenance) return false;
+    if (!evidence_ok(w->cluster, o) || !text_equal(o->facts.identity, s->identity)) return false;
+    const struct fsm_plan *last = fsm_plan_find(w->in->state, o->facts.token);
+    bool is_tried = last != NULL && last->kind == PLAN_CLOSE && last->from == server;
+    return events->known && events->scheduler && events->on_n > 0 && s->identity[0] != '\0' && !is_tried;
+}
+
+bool close_begin(struct work *w)
+{
+    /* A reading from before the last plan ended may show a server as open that this plan has closed. */
+    int64_t ended_ms = work_decided_ms(w);
+    bool is_early = ended_ms <= evidence_fresh_ms(w->cluster) || evidence_has_older(w->cluster, w->in->view, ended_ms);
+    if (ended_ms >= 0 && is_early) return false;
+    for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
+        bool is_open = is_open_stranger(w, i);
+        if (!is_open && !runs_events(w, i)) continue;
+        if (sick_cannot_close(w->cluster, w->in->view, i)) continue;
+        if (work_backs_off(w, PLAN_CLOSE)) return true;
+        MARK(close_begins);
+        struct fsm_cmd_plan_begin *b = work_begin(w, PLAN_CLOSE);
+        b->from = i;
+        (void)TEXT_COPY(b->verdict, is_open ? "open-stranger" : "events-run");
+        struct text evidence = TEXT_ON(b->evidence);
+        text_addf(&evidence, "%s: %s, but %s is the master of epoch %llu\n", work_name(w, i),
+                  is_open ? "answers and is writable" : "runs scheduled events", work_name(w, w->cluster->master),
+                  (unsigned long long)w->cluster->epoch);
+        WORK_WHY(w, "%s %s, but is not the master: closing it", work_name(w, i),
+                 is_open ? "is writable" : "runs scheduled events");
+        return true;
+    }
+    return false;
+}
+
+static void step(struct work *w)
+{
+    uint8_t from = w->plan->from;
+    if (!promoted_is_undecided(w, from)) (void)work_ask(w, from, VERB_CLOSE);
+    if (work_is_done(w, from, VERB_CLOSE)) {
+        (void)work_advance(w, STEP_DONE);
+        return;
+    }
+    if (w->update->diagnosis.acts) {
+        MARK(close_master_first);
+        struct text reason = work_fail(w);
+        text_addf(&reason, "the master %s must be replaced first", work_name(w, w->cluster->master));
+        return;
+    }
+    const struct verb_outcome *o = work_outcome(w, from, VERB_CLOSE);
+    if (work_step_ms(w) >= WORK_GIVE_UP_MS) {
+        MARK(close_given_up);
+        struct text reason = work_fail(w);
+        text_addf(&reason, "%s could not be closed: %s", work_name(w, from), o != NULL ? o->error : "no answer");
+        return;
+    }
+    WORK_WHY(w, "ending the clients of %s and making it read-only", work_name(w, from));
+}
+
+const struct plan_kind plan_kind_close = {.step = step, .servers = plan_kind_from};

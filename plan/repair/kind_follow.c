@@ -1,0 +1,120 @@
+/* FOLLOW: a member whose receiver stopped, by a restart, by a plan of ours or because it gave up, receives from the
+ * master again (L2). PURE. A3, A6.
+ *
+ * Happy path: REPOINT asks FOLLOW of the one server, DONE. An acker's proof is then restored by plan/rules/proof.c.
+ *
+ * Failure modes: the master must be replaced (it ends at once); the server is lost, or does not attach in time: the
+ * plan fails and says why, and the next one for this server begins after a back-off that doubles. Other servers do not
+ * wait for it. */
+#include "lib/base/mark.h"
+#include "plan/due/protect.h"
+#include "plan/due/received.h"
+#include "plan/due/repair.h"
+#include "plan/evidence.h"
+#include "plan/maintenance.h"
+#include "plan/members/fence.h"
+#include "plan/rules/kind.h"
+#include "plan/rules/proof.h"
+
+enum {
+    REFUSED_MS = 2500,       /* Of attempts that fail, */
+    FOLLOW_MS = 6000,        /* or for one slow attempt: then the plan fails. */
+    LOST_MS = 2000,          /* Of no answer from the server. */
+};
+
+static bool is_lost(const struct work *w, uint8_t server)
+{
+    const struct view_observation *o = evidence_self(w->in->view, server);
+    return evidence_fails(w->cluster, o) && o->failing_ms >= LOST_MS && work_step_ms(w) >= LOST_MS;
+}
+
+/* True when it proposed to end the plan. */
+static bool give_up(struct work *w)
+{
+    uint8_t server = w->plan->from;
+    const struct verb_outcome *o = work_outcome(w, server, VERB_FOLLOW);
+    const char *name = work_name(w, server), *master = work_name(w, w->cluster->master);
+    if (w->update->diagnosis.acts) {
+        MARK(follow_master_first);
+        struct text reason = work_fail(w);
+        text_addf(&reason, "the master %s must be replaced first", master);
+        return true;
+    }
+    if (is_lost(w, server)) {
+        MARK(follow_lost);
+        struct text reason = work_fail(w);
+        text_addf(&reason, "%s does not answer any more: bring it back", name);
+        return true;
+    }
+    bool has_failed = o != NULL && o->state != VERB_STATE_RUNNING;
+    if (work_step_ms(w) < (has_failed ? REFUSED_MS : FOLLOW_MS)) return false;
+    MARK(follow_given_up);
+    struct text reason = work_fail(w);
+    text_addf(&reason, "%s does not follow %s; Regent retries later: %s", name,
+              master, o != NULL && o->error[0] != '\0' ? o->error : "no answer");
+    return true;
+}
+
+/* Ends the step when the server follows; when it is to leave A, first waits for the others to catch up. False: it does
+ * not follow yet. */
+static bool end_step(struct work *w)
+{
+    uint8_t server = w->plan->from;
+    const struct fsm_reign *reign = follow_reign_of_acker(w, server);
+    if (!work_is_done(w, server, VERB_FOLLOW)) return false;
+    fsm_set others = reign != NULL && w->plan->acker != server ? reign->ackers & ~FSM_BIT(server) : 0;
+    bool is_to_leave = others != 0 && fsm_set_count(others) >= reign->k;
+    int64_t since_ms = work_outcome(w, server, VERB_FOLLOW)->age_ms;
+    bool has_left = is_to_leave && proof_has_caught_up(w, w->plan->to, others, since_ms);
+    if (is_to_leave && !has_left && !w->update->diagnosis.acts && work_step_ms(w) < FOLLOW_MS) {
+        WORK_WHY(w, "%s follows; it leaves the ackers when the others have caught up", work_name(w, server));
+        return true;
+    }
+    if (has_left && proof_withdraw_before_leaving(w, server)) return true;
+    if (has_left) MARK(follow_leaves_ackers);
+    work_advance(w, STEP_DONE)->revoked = has_left ? FSM_BIT(server) : 0;
+    return true;
+}
+
+static void follow(struct work *w)
+{
+    uint8_t server = w->plan->from;
+    if (end_step(w)) return;
+    if (give_up(w)) return;
+    if (fence_restore(w)) return;
+    /* An attached acker may leave, or semi-sync be switched off, at this time as at any other (A6, A7). */
+    if (follow_is_master_open(w) && proof_withdraw(w)) return;
+    if (!follow_is_master_open(w)) {
+        MARK(follow_waits_for_master);
+        WORK_WHY(w, "%s must be readable and open before %s follows it", work_name(w, w->cluster->master),
+                 work_name(w, server));
+        return;
+    }
+    if (maintenance_withdraws_proof(w)) return;
+    struct verb *v = work_ask(w, server, VERB_FOLLOW);
+    work_source(w, v, w->plan->to);
+    if (v != NULL) v->is_acker = w->plan->acker == server;
+    received_allow_refetch(w, v);
+    if (v != NULL && maintenance_refetches(w)) {
+        v->may_refetch = true;
+        work_target(v, facts_of(w, w->plan->to)->binlog);
+    }
+    WORK_WHY(w, "making %s receive from %s again", work_name(w, server), work_name(w, w->plan->to));
+}
+
+/* Ends this plan when commits wait for ATTACH or DEGRADE: that comes before a replica that is to follow. */
+static bool yield_to_degrade(struct work *w)
+{
+    if (w->plan->acker != FSM_SERVER_NONE || (!degrade_is_due(w) && !attach_is_urgent(w))) return false;
+    MARK(follow_yields);
+    struct text reason = work_fail(w);
+    text_addf(&reason, "commits on %s wait: releasing them comes first", work_name(w, w->cluster->master));
+    return true;
+}
+
+static void step(struct work *w)
+{
+    if (!yield_to_degrade(w) && !stall_step(w)) follow(w);
+}
+
+const struct plan_kind plan_kind_follow = {.step = step, .servers = plan_kind_from};

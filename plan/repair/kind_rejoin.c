@@ -1,0 +1,134 @@
+/* REJOIN: a replaced master comes back, and becomes a replica. plan/due/returning.c judges it. PURE.
+ *
+ * Happy path: PREPARE commits the transactions that only it has, piece by piece; APPLY undoes their rows; REPOINT
+ * removes them from its binary log and makes it a plain replica; DONE makes it a member. Without such a tail there is
+ * no APPLY.
+ *
+ * Failure modes: the tail must stay: the plan ends after it is saved, and `regent status` names the command that
+ * decides; the master must be replaced: the plan ends at once; the server is lost or does not connect: the plan fails,
+ * and the next one begins after a pause that doubles. */
+#include "lib/base/mark.h"
+#include "plan/due/protect.h"
+#include "plan/due/repair.h"
+#include "plan/due/returning.h"
+#include "plan/due/saving.h"
+#include "plan/rules/kind.h"
+#include "plan/rules/overrun.h"
+
+enum {
+    GIVE_UP_MS = 6000,  /* Of a step; */
+    PATIENT_MS = 20000, /* while the cluster needs no other plan, and the server may be searching a long binary log. */
+    PAUSE_MS = 5000,    /* After the first plan that failed; then it doubles. */
+};
+
+static bool is_due(const struct work *w, const struct returning *r)
+{
+    if (r->awaits_check) return false;
+    if (r->failed_n >= RETURNING_ATTEMPTS_MAX || (r->needs != RETURNING_NOTHING && !r->is_to_save)) return false;
+    return r->failed_n == 0 || work_since_ms(w, r->failed) >= (int64_t)PAUSE_MS << (r->failed_n - 1);
+}
+
+bool rejoin_begin(struct work *w)
+{
+    if (w->in->state->version < 2 || !follow_has_master(w) || degrade_is_due(w)) return false;
+    for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
+        struct returning r;
+        if (!returning_is_back(w, i) || fsm_rejoin_is_listed(w->cluster, i, false)) continue;
+        returning_judge(w, i, &r);
+        if (!is_due(w, &r) || !work_is_read_since(w, i)) continue;
+        MARK(rejoin_begins);
+        returning_fill(w, &r, &work_propose(w, CMD_PLAN_BEGIN)->u.plan_begin);
+        WORK_WHY(w, "%s%s is back: it becomes a replica of %s", work_name(w, i),
+                 r.is_replica ? "" : ", a former master,", work_name(w, w->cluster->master));
+        return true;
+    }
+    return overrun_set_aside(w) || returning_admit_rebuilt(w);
+}
+
+/* --- the steps --- */
+
+static void give_up(struct work *w, const char *why)
+{
+    struct text reason = work_fail(w);
+    text_addf(&reason, "%s does not return: %s", work_name(w, w->plan->from), why);
+}
+
+/* Asks for the verb, or ends the plan. True when the verb is done. */
+static bool perform(struct work *w, const struct returning *r, enum verb_kind kind, const char *doing)
+{
+    const struct verb_outcome *o = work_outcome(w, r->server, kind);
+    const char *error = o != NULL && o->error[0] != '\0' ? o->error : "no answer";
+    if (work_is_done(w, r->server, kind)) return true;
+    bool is_refused = o != NULL && o->state == VERB_STATE_FAILED && (o->refused || o->diverged);
+    bool is_searching = kind != VERB_REJOIN && o != NULL && o->state == VERB_STATE_RUNNING &&
+                        w->update->diagnosis.row == DIAGNOSIS_OK && returning_is_back(w, r->server);
+    if (is_refused || work_step_ms(w) >= (is_searching ? PATIENT_MS : GIVE_UP_MS)) {
+        if (is_refused) MARK(rejoin_refused);
+        give_up(w, error);
+        return false;
+    }
+    if (repair_yields(w) || !repair_may_act(w)) return false;
+    struct verb *v = work_ask(w, r->server, kind);
+    work_source(w, v, w->plan->to);
+    work_target(v, r->base);
+    if (v != NULL) v->is_mixed = w->cluster->channels_n > 0;
+    if (v != NULL) (void)TEXT_COPY(v->until, w->plan->target);
+    if (v != NULL) v->may_refetch = kind == VERB_CLEAR && r->is_replica;
+    WORK_WHY(w, "%s: %s (%s)", work_name(w, r->server), doing, error);
+    return false;
+}
+
+static void save_piece(struct work *w, const struct returning *r)
+{
+    const struct verb_outcome *fetched = work_outcome(w, r->server, VERB_FETCH_TAIL);
+    const char *doubt = returning_doubt(r);
+    if (r->is_replica) {
+        bool is_known = text_equal(fetched->tail.until, r->facts->binlog) && overrun_is_undone(w, r->server, r->end);
+        doubt = is_known ? "" : "the former master had not all of them";
+    }
+    /* The master has those of other clusters (plan/due/returning.c), and sends them again. */
+    if (doubt == NULL && w->cluster->channels_n > 0 && text_equal(fetched->tail.doubt, VERB_FROM_ELSEWHERE)) doubt = "";
+    const char *problem = saving_propose(w, r->saved, fetched);
+    if (problem != NULL) give_up(w, problem);
+    else if (doubt != NULL) (void)TEXT_COPY(w->update->command.u.salvage.tail.doubt, doubt);
+}
+
+static void prepare(struct work *w, const struct returning *r)
+{
+    enum returning_needs allowed = RETURNING_NOTHING;
+    if (w->plan->by_operator) allowed = w->plan->accept_loss ? RETURNING_DISCARD : RETURNING_COMMAND;
+    if (!returning_is_back(w, r->server)) {
+        WORK_WHY(w, "%s must be readable and closed", work_name(w, r->server));
+        if (work_step_ms(w) >= GIVE_UP_MS) give_up(w, "it is not readable and closed");
+    } else if (r->has_old_channel) {
+        bool is_dropped = perform(w, r, VERB_CLEAR, "dropping its old channel");
+        if (is_dropped && work_step_ms(w) >= GIVE_UP_MS) give_up(w, "its channel was set up again");
+    } else if (r->is_to_save) {
+        if (perform(w, r, VERB_FETCH_TAIL, "fetching the transactions that only it has")) save_piece(w, r);
+    } else if (r->needs > allowed) {
+        MARK(rejoin_waits);
+        struct text reason = work_fail(w);
+        returning_explain(w, r, &reason);
+    } else if (r->has_tail) {
+        MARK(rejoin_undoes);
+        struct fsm_cmd_plan_step *next = work_advance(w, STEP_APPLY);
+        (void)TEXT_COPY(next->target, r->saved->tail.until);
+    } else {
+        (void)work_advance(w, STEP_REPOINT);
+    }
+}
+
+static void step(struct work *w)
+{
+    struct returning r;
+    returning_judge(w, w->plan->from, &r);
+    if (work_is_done(w, r.server, VERB_REJOIN)) (void)work_advance(w, STEP_DONE);
+    else if (work_is_done(w, r.server, VERB_UNDO)) (void)work_advance(w, STEP_REPOINT);
+    else if (w->update->diagnosis.acts) give_up(w, "the master must be replaced first");
+    else if (r.end == NULL) give_up(w, r.obstacle);
+    else if (w->plan->step == STEP_PREPARE) prepare(w, &r);
+    else if (w->plan->step == STEP_APPLY) (void)perform(w, &r, VERB_UNDO, "undoing the transactions that only it has");
+    else (void)perform(w, &r, VERB_REJOIN, "making it a replica");
+}
+
+const struct plan_kind plan_kind_rejoin = {.step = step, .servers = plan_kind_from};

@@ -1,0 +1,118 @@
+/* SHAPE: with "replicas_from: backup" replicas follow the backup while it works, and the master otherwise. PURE.
+ *
+ * All other plans point a replica at the master; this one moves it from there. It also brings the servers to the
+ * master that a switchover has left elsewhere.
+ * Happy path: REVOKE stops the replica's receiver, and waits until the new source has all that the replica received: a
+ * source refuses a replica that is ahead of it. REPOINT changes the channel.
+ * Failure modes: the plan fails, and a plan FOLLOW starts the receiver again, from the master. A replica with a backlog
+ * stays where it is until it has applied that, because CHANGE MASTER discards the relay log. */
+#include "lib/base/mark.h"
+#include "model/position.h"
+#include "plan/due/repair.h"
+#include "plan/evidence.h"
+#include "plan/rules/choose.h"
+#include "plan/rules/kind.h"
+#include "plan/switchover/switchover.h"
+
+enum { STEP_MS = 4000, RETRY_MS = 10000 };
+
+/* The source of a replica whose two threads run, and that has no backlog; else FSM_SERVER_NONE. */
+static uint8_t find_source(const struct work *w, uint8_t server)
+{
+    const struct view_facts *f = facts_of(w, server);
+    const struct view_channel *ch = &f->channels[0];
+    if (f->channels_n != 1 || !f->read_only || ch->io == VIEW_IO_NO || !ch->applier || !ch->gtid) {
+        return FSM_SERVER_NONE;
+    }
+    if (!repair_has_no_lag(f) && !position_contains(w->cluster->flavour, f->executed, ch->received)) {
+        return FSM_SERVER_NONE;
+    }
+    for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
+        if (evidence_channel_from(w->cluster, f, i) != NULL) return i;
+    }
+    return FSM_SERVER_NONE;
+}
+
+/* True when it passes nothing on. A lag is no failure, nor is a single manager's trouble to reach it. */
+static bool has_backup_failed(const struct work *w)
+{
+    uint8_t backup = w->cluster->backup;
+    if (backup == FSM_SERVER_NONE || w->cluster->servers[backup].state != SERVER_MEMBER) return true;
+    if (fsm_server_steps_down(&w->cluster->servers[backup])) return true;
+    if (!evidence_reached(w->cluster, w->in->view, backup)) return repair_is_lost(w, backup);
+    const struct view_channel *ch = repair_receiver(w, backup);
+    return (ch == NULL || !ch->applier) && work_is_read_since(w, backup);
+}
+
+static uint8_t choose_source(const struct work *w, uint8_t server, uint8_t source)
+{
+    uint8_t master = w->cluster->master, backup = w->cluster->backup;
+    if (!w->cluster->replicas_from_backup || server == backup || has_backup_failed(w)) return master;
+    if (fsm_set_has(choose_ackers(w->cluster), server) || attach_has_claim(w, server, backup)) return master;
+    if (source == backup) return backup;
+    bool is_sound = repair_is_current(w, backup) && !choose_is_errant(w, facts_of(w, backup)->binlog);
+    return is_sound && facts_of(w, backup)->log_replica_updates ? backup : master;
+}
+
+/* Without that declaration only this plan's own work is undone, not a chain that an operator has built. */
+static bool is_managed(const struct work *w, uint8_t server)
+{
+    const struct fsm_server *s = &w->cluster->servers[server];
+    if (server == w->cluster->master || s->state != SERVER_MEMBER || s->maintenance) return false;
+    if (w->cluster->replicas_from_backup || switchover_has_left(w, server)) return true;
+    if (evidence_channel_from(w->cluster, facts_of(w, server), w->cluster->master) != NULL) return false;
+    const struct fsm_plan *last = fsm_plan_find(w->in->state, facts_of(w, server)->token);
+    return last != NULL && last->kind == PLAN_SHAPE && last->to != w->cluster->master;
+}
+
+bool shape_begin(struct work *w)
+{
+    if (w->in->state->version < 2 || !follow_has_master(w)) return false;
+    for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
+        if (!is_managed(w, i) || !fsm_set_has(choose_reached(w) & ~choose_given_up(w), i)) continue;
+        bool is_left = switchover_has_left(w, i);
+        uint8_t source = find_source(w, i), wanted = is_left ? w->cluster->master : choose_source(w, i, source);
+        if (source == FSM_SERVER_NONE && !(is_left && facts_of(w, i)->channels_n == 0)) continue;
+        if ((source == wanted && !is_left) || choose_is_errant(w, facts_of(w, i)->binlog)) continue;
+        work_look_again(w);
+        if (!work_is_read_since(w, i) || repair_pauses(w, PLAN_SHAPE, i, RETRY_MS, true)) continue;
+        if (wanted == w->cluster->master) MARK(shape_to_master);
+        struct fsm_cmd_plan_begin *b = work_begin(w, PLAN_SHAPE);
+        b->from = i;
+        b->to = wanted;
+        (void)TEXT_COPY(b->verdict, "other-source");
+        WORK_WHY(w, "%s is to follow %s instead of %s", work_name(w, i), work_name(w, wanted), work_name(w, source));
+        return true;
+    }
+    return false;
+}
+
+static bool has_source_all(const struct work *w)
+{
+    const char *received = work_reading(w, w->plan->from, VERB_REVOKE)->received;
+    return repair_can_serve(w, w->plan->to, received);
+}
+
+static void step(struct work *w)
+{
+    uint8_t server = w->plan->from, source = w->plan->to;
+    enum verb_kind verb = w->plan->step == STEP_REVOKE ? VERB_REVOKE : VERB_FOLLOW;
+    if (verb == VERB_REVOKE && facts_of(w, server)->channels_n == 0) verb = VERB_EVICT; /* It was the master. */
+    bool is_done = work_is_done(w, server, verb);
+    WORK_WHY(w, "%s is to follow %s", work_name(w, server), work_name(w, source));
+    if (is_done && (verb == VERB_FOLLOW || has_source_all(w))) {
+        (void)work_advance(w, verb == VERB_FOLLOW ? STEP_DONE : STEP_REPOINT);
+        return;
+    }
+    if (repair_yields(w)) return;
+    if (work_step_ms(w) >= STEP_MS) {
+        struct text reason = work_fail(w);
+        text_addf(&reason, "%s does not follow %s; Regent retries later: %s", work_name(w, server),
+                  work_name(w, source), is_done ? "it is ahead of that server" : repair_error(w, server, verb));
+    } else if (repair_may_act(w)) {
+        struct verb *v = work_ask(w, server, verb);
+        if (verb == VERB_FOLLOW) work_source(w, v, source);
+    }
+}
+
+const struct plan_kind plan_kind_shape = {.step = step, .servers = plan_kind_from};

@@ -1,0 +1,232 @@
+/* LINK: a channel from another cluster gets the source that plan/ring/link_choice.c chooses. PURE. R1.
+ *
+ * Happy path: REVOKE stops the receiver on the master, and lets the applier finish; REPOINT points the link at the new
+ * source. A server that is not the master only drops its links.
+ * Failure modes: the backlog takes long, or the choice has changed: the plan ends with the channel cut, and a later one
+ * points it; the source refuses: the plan fails, and is repeated after a pause that doubles; the cluster needs another
+ * plan: this one ends at once. */
+#include "fsm/invariant.h"
+#include "fsm/kind.h"
+#include "model/position.h"
+#include "plan/broken.h"
+#include "plan/due/repair.h"
+#include "plan/evidence.h"
+#include "plan/rules/choose.h"
+#include "plan/rules/kind.h"
+#include "plan/rules/ring.h"
+
+enum {
+    DRAIN_MS = 300,     /* For the applier, within the plan. */
+    GIVE_UP_MS = 6000,  /* Of a step. */
+    AGAIN_MS = 250,     /* After the first plan with the same aim; then it doubles, */
+    DOUBLINGS_MAX = 8,  /* up to a minute. The group remembers a limited number of plans, failovers among them. */
+    LATELY_MS = 600000,
+};
+
+static const char leftover[] = "leftover-links";
+
+/* --- its beginning --- */
+
+/* True while the last plans for this channel, or for this server's leftovers, had the same aim and were recent. */
+static bool pauses(struct work *w, uint8_t server, const struct fsm_link *aim)
+{
+    const struct fsm_plan *plans = w->in->state->plans, *newest = NULL;
+    uint64_t other = 0;
+    unsigned n = 0;
+    for (unsigned pass = 0; pass < 2; pass++) {
+        for (const struct fsm_plan *p = plans; p < plans + FSM_PLANS_MAX; p++) {
+            if (p->token <= other || p->cluster != w->in->cluster) continue;
+            bool is_its = p->kind == PLAN_LINK && text_equal(p->link.channel, aim->channel);
+            bool is_same = is_its && p->from == server && fsm_source_equal(&p->link.source, &aim->source);
+            if (pass == 0 && ((is_its && !is_same) || fsm_kind_of(p)->moves_mode)) other = p->token;
+            if (pass == 0 || !is_same || work_since_ms(w, p) >= LATELY_MS) continue;
+            n += n <= DOUBLINGS_MAX;
+            newest = newest == NULL || p->token > newest->token ? p : newest;
+        }
+    }
+    work_look_again(w);
+    return n > 0 && work_since_ms(w, newest) < (int64_t)AGAIN_MS << (n - 1);
+}
+
+static bool propose(struct work *w, uint8_t server, const struct fsm_link *aim, const char *verdict)
+{
+    if (!work_is_read_since(w, server)) w->update->wake_ms = WORK_WAKE_MS;
+    if (!work_is_read_since(w, server) || pauses(w, server, aim)) return false;
+    struct fsm_cmd_plan_begin *b = work_begin(w, PLAN_LINK);
+    b->from = server;
+    b->link = *aim;
+    (void)TEXT_COPY(b->verdict, verdict);
+    WORK_WHY(w, "a link of %s is changed (%s)", work_name(w, server), verdict);
+    return true;
+}
+
+static void fill_aim(const struct work *w, const struct fsm_channel *channel, const struct link_choice *choice,
+                     struct fsm_link *aim)
+{
+    *aim = (struct fsm_link){0};
+    (void)TEXT_COPY(aim->channel, channel->spec.name);
+    if (choice->cluster == RING_NONE) return;
+    const struct fsm_cluster *from = &w->in->state->clusters[choice->cluster];
+    (void)TEXT_COPY(aim->source.cluster, from->name);
+    aim->source.server_id = from->servers[choice->server].server_id;
+}
+
+/* On the master only that of a failover: another link without a channel was set up by an earlier group of managers, and
+ * still carries data. */
+static bool has_leftovers(const struct work *w, uint8_t server)
+{
+    const struct view_facts *f = &evidence_self(w->in->view, server)->facts;
+    if (!fsm_set_has(choose_reached(w), server) || w->cluster->servers[server].maintenance) return false;
+    if (server == w->cluster->master) return view_find_link(f, VIEW_TAIL_LINK) != NULL;
+    return view_first_link(f) != NULL && f->read_only && w->cluster->servers[server].identity[0] != '\0';
+}
+
+/* Its old channel must be gone: MariaDB's receivers share their semi-sync state (mysql/verbs/outside.c). */
+static bool is_master_ready(const struct work *w)
+{
+    const struct view_facts *f = ring_master(w, w->in->cluster);
+    if (f == NULL || w->cluster->servers[w->cluster->master].maintenance || fsm_is_in_place(w->cluster)) return false;
+    return w->cluster->ring.absence != fsm_absence_none || follow_has_master(w);
+}
+
+bool link_begin(struct work *w)
+{
+    struct fsm_link aim = {0};
+    if (w->in->state->version < 2) return false;
+    for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
+        if (has_leftovers(w, i) && propose(w, i, &aim, leftover)) return true;
+    }
+    if (w->cluster->channels_n == 0 || ring_identify(w)) return w->update->propose;
+    for (uint8_t i = 0; i < w->cluster->channels_n && is_master_ready(w); i++) {
+        struct link_choice choice;
+        link_choose(w, &w->cluster->channels[i], &choice);
+        fill_aim(w, &w->cluster->channels[i], &choice, &aim);
+        if (choice.verdict != NULL && propose(w, w->cluster->master, &aim, choice.verdict)) return true;
+    }
+    return false;
+}
+
+bool link_begin_removal(struct work *w)
+{
+    for (uint8_t i = 0; i < w->cluster->channels_n && ring_master(w, w->in->cluster) != NULL; i++) {
+        struct fsm_link aim = {0};
+        (void)TEXT_COPY(aim.channel, w->cluster->channels[i].spec.name);
+        if (!w->cluster->channels[i].is_leaving) continue;
+        if (propose(w, w->cluster->master, &aim, FSM_CHANNEL_REMOVED)) return true;
+    }
+    return false;
+}
+
+/* --- its steps --- */
+
+static void give_up(struct work *w, const char *why)
+{
+    const char *channel = w->plan->link.channel;
+    struct text reason = work_fail(w);
+    if (channel[0] == '\0')
+        text_addf(&reason, "%s keeps its links; Regent retries: %s", work_name(w, w->plan->from), why);
+    else text_addf(&reason, "channel %s is not changed; Regent retries: %s", channel, why);
+}
+
+/* False where no other plan would begin in its place. */
+static bool may_yield(const struct work *w)
+{
+    return w->cluster->ring.absence == fsm_absence_none && fsm_cluster_invariant(w->in->state, w->cluster) == NULL;
+}
+
+/* Asks for the verb, or ends the plan. Returns the verb to be filled, or NULL. */
+static struct verb *ask(struct work *w, enum verb_kind kind)
+{
+    uint8_t server = w->plan->from;
+    const struct verb_outcome *o = work_outcome(w, server, kind);
+    WORK_WHY(w, "%s on %s (%s)", verb_name(kind), work_name(w, server), repair_error(w, server, kind));
+    if (work_step_ms(w) >= GIVE_UP_MS || (kind == VERB_LINK && o != NULL && o->state == VERB_STATE_FAILED)) {
+        give_up(w, repair_error(w, server, kind));
+        return NULL;
+    }
+    if (may_yield(w) && repair_yields(w)) return NULL;
+    struct verb *v = work_ask(w, server, kind);
+    if (v == NULL) return NULL;
+    if (w->plan->link.channel[0] != '\0') ring_link_name(w->plan->link.channel, v->link);
+    else if (server == w->cluster->master) (void)TEXT_COPY(v->link, VIEW_TAIL_LINK);
+    return v;
+}
+
+static void drop(struct work *w)
+{
+    if (work_is_done(w, w->plan->from, VERB_UNLINK)) {
+        (void)work_advance(w, STEP_DONE);
+        return;
+    }
+    struct verb *v = ask(w, VERB_UNLINK);
+    if (v == NULL) return;
+    v->may_refetch = true;
+    v->is_async = w->plan->from != w->cluster->master;
+}
+
+static bool is_still_chosen(const struct work *w, const struct fsm_channel *channel, const struct link_choice *choice)
+{
+    struct fsm_link aim;
+    fill_aim(w, channel, choice, &aim);
+    return aim.source.server_id != 0 && fsm_source_equal(&aim.source, &w->plan->link.source);
+}
+
+static void cut(struct work *w, const struct fsm_channel *channel, const struct link_choice *choice)
+{
+    const struct view_reading *r = work_reading(w, w->plan->from, VERB_CUT);
+    if (!work_is_done(w, w->plan->from, VERB_CUT)) {
+        struct verb *v = ask(w, VERB_CUT);
+        if (v != NULL) v->patience_ms = DRAIN_MS;
+        return;
+    }
+    const struct view_channel *link = ring_link(ring_master(w, w->in->cluster), channel);
+    bool is_drained = position_contains(w->cluster->flavour, r->executed, r->received);
+    bool may_point = is_drained || (choice->may_refetch && link != NULL && !link->applier);
+    bool is_due = may_point && is_still_chosen(w, channel, choice);
+    struct fsm_cmd_plan_step *step = work_advance(w, is_due ? STEP_REPOINT : STEP_DONE);
+    struct text evidence = TEXT_ON(step->evidence);
+    (void)TEXT_COPY(step->target, r->received);
+    text_addf(&evidence, "%s: received %s, executed %s\n", work_name(w, w->plan->from),
+              POSITION_PAIR(r->received, r->executed));
+}
+
+static void point(struct work *w, const struct fsm_channel *channel, const struct link_choice *choice)
+{
+    uint8_t server = w->plan->from, cluster = ring_place(w->in->state, channel->source.cluster);
+    if (work_is_done(w, server, VERB_LINK)) {
+        work_advance(w, STEP_DONE)->started_s[server] = work_reading(w, server, VERB_LINK)->started_s;
+        return;
+    }
+    const struct fsm_cluster *from = &w->in->state->clusters[cluster];
+    uint8_t source = fsm_server_with_id(from, channel->source.server_id);
+    if (source == FSM_SERVER_NONE || !fsm_cluster_feeds(from) || collect_awaits(w->in->state, from, channel)) {
+        give_up(w, "its source has changed again");
+        return;
+    }
+    /* A new leader first has to read the survivors: a catch-up must not begin without its end. */
+    if (text_equal(w->plan->verdict, "catch-up") && choice->until[0] == '\0' &&
+        work_outcome(w, server, VERB_LINK) == NULL) {
+        if (work_step_ms(w) >= evidence_fresh_ms(w->cluster)) give_up(w, "there is nothing to catch up with any more");
+        return;
+    }
+    struct verb *v = ask(w, VERB_LINK);
+    ring_source(w, v, cluster, source);
+    if (v == NULL) return;
+    v->may_refetch = choice->may_refetch;
+    (void)TEXT_COPY(v->until, choice->until);
+}
+
+static void step(struct work *w)
+{
+    const struct fsm_channel *channel = fsm_channel_find(w->in->state, w->plan->link.channel, NULL);
+    struct link_choice choice;
+    if (channel == NULL || text_equal(w->plan->verdict, FSM_CHANNEL_REMOVED)) {
+        drop(w);
+        return;
+    }
+    link_choose(w, channel, &choice);
+    if (w->plan->step == STEP_REVOKE) cut(w, channel, &choice);
+    else point(w, channel, &choice);
+}
+
+const struct plan_kind plan_kind_link = {.step = step, .servers = plan_kind_from};

@@ -1,0 +1,298 @@
+/* Chooses the source of a channel, and compares it with what is: ring.h. PURE. R1, R3.
+ *
+ * First the cluster: the declared one; while that is lost, a survivor that has more of its updates and would not send
+ * them otherwise; then the detour. Then the server of that cluster. A source that still fits is kept. */
+#include "fsm/kind.h"
+#include "model/advice.h"
+#include "model/position.h"
+#include "plan/due/repair.h"
+#include "plan/evidence.h"
+#include "plan/rules/choose.h"
+#include "plan/rules/ring.h"
+
+struct choosing {
+    const struct work *w;
+    const struct fsm_channel *channel;
+    const struct view_facts *master; /* Of w's cluster. */
+    const struct view_channel *link; /* NULL: it has none. */
+    struct link_choice *choice;
+    struct text problem;
+};
+
+/* --- the cluster --- */
+
+/* The survivor that has most updates of 'lost' which this cluster neither has nor gets; RING_NONE: there is none. */
+static uint8_t find_donor(const struct choosing *c, uint8_t lost, ring_set reaching)
+{
+    const struct fsm_state *state = c->w->in->state;
+    ring_set ring = ring_around(state, lost) & ~RING_BIT(c->w->in->cluster);
+    char has[FSM_GTID_SIZE], its[FSM_GTID_SIZE], part[FSM_GTID_SIZE];
+    uint8_t donor = RING_NONE;
+    uint64_t most = 0;
+    ring_received(c->w->cluster, c->master, has);
+    for (unsigned pass = 0; pass < 2; pass++) {
+        for (uint8_t i = 0; i < FSM_RING_PLACES; i++) {
+            bool is_due =
+                ring_has(ring, i) && fsm_cluster_feeds(&state->clusters[i]) && ring_has(reaching, i) == (pass == 0);
+            const struct view_facts *f = is_due ? ring_master(c->w, i) : NULL;
+            if (f == NULL) continue;
+            ring_executed(&state->clusters[i], f, its);
+            if (!ring_part(state, RING_BIT(lost), its, part)) continue;
+            if (pass == 0) (void)position_add(c->w->cluster->flavour, has, part); /* That comes by itself. */
+            uint64_t n = position_lacks(c->w->cluster->flavour, has, part);
+            donor = n > most ? i : donor;
+            most = n > most ? n : most;
+        }
+    }
+    return donor;
+}
+
+static bool may_catch_up(struct choosing *c, const struct fsm_cluster *lost, uint8_t donor)
+{
+    const struct fsm_cluster *from = &c->w->in->state->clusters[donor];
+    char has[FSM_GTID_SIZE];
+    ring_executed(c->w->cluster, c->master, has);
+    ring_executed(from, ring_master(c->w, donor), c->choice->until);
+    if (ring_want(c->w->in->state, c->w->in->cluster, has, c->choice->until) || lost->ring.may_mix) return true;
+    c->choice->until[0] = '\0';
+    text_addf(&c->problem, "%s has updates of %s that %s lacks, but also others that %s is not declared to get, and "
+                           "MySQL sends all or none: to take all, regent channel heal %s --anyway",
+              from->name, lost->name, c->w->cluster->name, c->w->cluster->name, lost->name);
+    return false;
+}
+
+static uint8_t choose_cluster(struct choosing *c)
+{
+    const struct fsm_state *state = c->w->in->state;
+    uint8_t own = c->w->in->cluster, from = ring_place(state, c->channel->spec.from);
+    struct ring_routes routes;
+    ring_route(state, &routes);
+    uint8_t routed = routes.feeders[own][c->channel - c->w->cluster->channels];
+    if (routed == from || c->channel->is_leaving || !fsm_cluster_reads(c->w->cluster)) return routed;
+    uint8_t donor = find_donor(c, from, ring_reaching(&routes, own));
+    return donor != RING_NONE && may_catch_up(c, &state->clusters[from], donor) ? donor : routed;
+}
+
+/* --- the server --- */
+
+static bool is_in_service(const struct work *f, uint8_t server)
+{
+    if (server >= f->cluster->servers_n) return false;
+    const struct fsm_server *s = &f->cluster->servers[server];
+    return s->state == SERVER_MEMBER && !s->maintenance && (server == f->cluster->master || !fsm_server_steps_down(s));
+}
+
+static bool can_send(const struct work *f, uint8_t server)
+{
+    if (!is_in_service(f, server) || !fsm_set_has(choose_reached(f), server)) return false;
+    const struct view_facts *facts = &evidence_self(f->in->view, server)->facts;
+    const struct view_channel *feed = evidence_feed(f->cluster, facts);
+    if (!facts->log_replica_updates) return false;
+    return server == f->cluster->master || (feed != NULL && feed->io == VIEW_IO_YES && feed->applier);
+}
+
+/* A stopped receiver is left to the repairs of its cluster; but only an operator starts an applier again. */
+static bool keeps_sending(const struct work *f, uint8_t server)
+{
+    if (!is_in_service(f, server)) return false;
+    if (server == f->cluster->master) return true;
+    const struct view_channel *feed = evidence_feed(f->cluster, &evidence_self(f->in->view, server)->facts);
+    bool is_halted = feed != NULL && !feed->applier && (feed->sql_errno != 0 || feed->io == VIEW_IO_YES);
+    return !repair_is_lost(f, server) && !(is_halted && f->cluster->plan == 0);
+}
+
+/* 'now': the present source, if it is of this cluster. FSM_SERVER_NONE: no server can send at the moment. */
+static uint8_t choose_server(const struct work *f, const char *declared, uint8_t now)
+{
+    const struct fsm_cluster *from = f->cluster;
+    uint8_t named = text_equal(declared, FSM_SOURCE_MASTER) ? from->master : fsm_server_find(from, declared);
+    fsm_set ackers = fsm_reign_awaited(from, fsm_reign_current(from));
+    if (ackers == 0 && from->durability != DURABILITY_LOSSLESS && named == FSM_SERVER_NONE) named = from->master;
+    if ((named == now && keeps_sending(f, now)) || can_send(f, named)) return named;
+    if (named == from->master) return FSM_SERVER_NONE;
+    if (fsm_set_has(ackers, now) && keeps_sending(f, now)) return now;
+    if (fsm_set_has(ackers, from->backup) && can_send(f, from->backup)) return from->backup;
+    for (uint8_t i = 0; i < from->servers_n; i++) {
+        if (fsm_set_has(ackers, i) && can_send(f, i)) return i;
+    }
+    return ackers == 0 && from->durability != DURABILITY_LOSSLESS && can_send(f, from->master) ? from->master
+                                                                                               : FSM_SERVER_NONE;
+}
+
+/* With gtid_ignore_duplicates a source takes a reader that is ahead of it, and then silently sends nothing of that
+ * domain. That is right for another cluster's domain, which it gets later, but not for the tail of a former master. */
+static bool has_lost_tail(struct choosing *c, const struct work *f)
+{
+    const struct view_facts *master = ring_master(f, f->in->cluster);
+    char has[FSM_GTID_SIZE];
+    if (f->cluster->flavour != FLAVOUR_MARIADB || master == NULL) return false;
+    ring_received(c->w->cluster, c->master, has);
+    for (uint8_t i = 0; i < f->cluster->servers_n; i++) {
+        const struct fsm_server *s = &f->cluster->servers[i];
+        if (i == f->cluster->master || !position_is_ahead(FLAVOUR_MARIADB, has, master->binlog, s->server_id)) continue;
+        text_addf(&c->problem,
+                  "%s has transactions of %s that the master of %s lacks, and would skip new ones with the "
+                  "same numbers: rebuild one of the two clusters from the other",
+                  c->w->cluster->name, s->name, f->cluster->name);
+        return true;
+    }
+    return false;
+}
+
+static void choose_source(struct choosing *c)
+{
+    const struct fsm_source *now = &c->channel->source;
+    struct ring_other room;
+    uint8_t cluster = choose_cluster(c);
+    const struct work *f = ring_other(c->w, cluster, &room);
+    if (cluster == RING_NONE) return;
+    const struct fsm_cluster *from = &c->w->in->state->clusters[cluster];
+    const struct fsm_plan *plan = fsm_plan_find(c->w->in->state, from->plan);
+    uint8_t server = text_equal(now->cluster, from->name) ? fsm_server_with_id(from, now->server_id) : FSM_SERVER_NONE;
+    if (collect_awaits(c->w->in->state, from, c->channel)) return;
+    bool is_settled = f != NULL && (plan == NULL || !fsm_plan_moves_master(plan) || plan->step == STEP_REPOINT);
+    bool is_declared =
+        text_equal(c->channel->spec.from, from->name) || text_equal(c->channel->spec.source, FSM_SOURCE_MASTER);
+    uint8_t best = is_settled ? choose_server(f, is_declared ? c->channel->spec.source : "", server) : FSM_SERVER_NONE;
+    if (best != FSM_SERVER_NONE && (best == server || !has_lost_tail(c, f))) server = best;
+    else if (server != FSM_SERVER_NONE && from->servers[server].state != SERVER_MEMBER) server = FSM_SERVER_NONE;
+    if (best == FSM_SERVER_NONE && is_settled)
+        text_addf(&c->problem, "no server of %s can send now: see regent status", from->name);
+    if (server == FSM_SERVER_NONE) return;
+    c->choice->cluster = cluster;
+    c->choice->server = server;
+}
+
+/* --- what is to be done --- */
+
+/* True when the relay log has nothing of a lost cluster that no survivor has executed. */
+static bool may_refetch(const struct choosing *c)
+{
+    const struct fsm_state *state = c->w->in->state;
+    ring_set ring = ring_around(state, c->w->in->cluster), lost = 0;
+    char known[FSM_GTID_SIZE] = "", its[FSM_GTID_SIZE];
+    for (uint8_t i = 0; c->link != NULL && i < FSM_RING_PLACES; i++) {
+        const struct fsm_cluster *cluster = &state->clusters[i];
+        if (!ring_has(ring, i)) continue;
+        if (!fsm_cluster_feeds(cluster) && !cluster->ring.may_drop && i != c->w->in->cluster) lost |= RING_BIT(i);
+        const struct view_facts *f = ring_has(lost, i) ? NULL : ring_master(c->w, i);
+        if (f != NULL) ring_executed(cluster, f, its);
+        if (f != NULL) (void)position_add(cluster->flavour, known, its);
+    }
+    return lost == 0 ||
+           (ring_part(state, lost, c->link->received, its) && position_contains(c->w->cluster->flavour, known, its));
+}
+
+static bool is_drained(const struct choosing *c)
+{
+    char executed[FSM_GTID_SIZE];
+    ring_executed(c->w->cluster, c->master, executed);
+    return c->link == NULL || position_contains(c->w->cluster->flavour, executed, c->link->received);
+}
+
+static const char *find_lost(const struct choosing *c)
+{
+    const struct fsm_state *state = c->w->in->state;
+    ring_set upstream = ring_upstream(state, c->w->in->cluster);
+    const struct fsm_cluster *from = fsm_cluster_find(state, c->channel->spec.from);
+    for (uint8_t i = 0; fsm_cluster_feeds(from) && i < FSM_RING_PLACES; i++) {
+        if (ring_has(upstream, i)) from = &state->clusters[i];
+    }
+    return from->name;
+}
+
+/* True while the link must stay as it is, because its relay log has the last copy of a lost cluster's updates. MariaDB
+ * discards that log when a thread starts while both are stopped, and an applier may stop at any transaction. So there
+ * even the receiver runs until all is executed. */
+static bool keeps_last_copy(struct choosing *c)
+{
+    const struct view_channel *link = c->link;
+    bool is_mariadb = c->w->cluster->flavour == FLAVOUR_MARIADB;
+    if (c->choice->may_refetch || is_drained(c)) return false;
+    if (link->applier || (!is_mariadb && link->sql_errno == 0)) return is_mariadb && link->io != VIEW_IO_NO;
+    text_addf(&c->problem, "its relay log on %s has the last copy of updates of %s, and its applier is stopped (error "
+                           "%u): ", work_name(c->w, c->w->cluster->master), find_lost(c), link->sql_errno);
+    if (is_mariadb && link->io == VIEW_IO_NO) {
+        text_add(&c->problem, "do not start it, which would discard that log; save the log with mariadb-binlog, then");
+    } else {
+        text_addf(&c->problem, "remove the cause (docs/channels.md, \"Conflicts\") and start the applier of '%s'; do "
+                               "not stop its receiver. To give those updates up:", link->name);
+    }
+    text_addf(&c->problem, " regent channel heal %s --accept-loss", find_lost(c));
+    return is_mariadb && link->io != VIEW_IO_NO;
+}
+
+/* False while the relay log has to be executed first. */
+static bool can_point(struct choosing *c)
+{
+    const struct view_channel *link = c->link;
+    if (c->w->cluster->flavour == FLAVOUR_MARIADB && !c->master->ring.ignores_duplicates) {
+        text_addf(&c->problem, "gtid_ignore_duplicates is off on %s: see regent channel check",
+                  work_name(c->w, c->w->cluster->master));
+        return false;
+    }
+    if (is_drained(c) || link->io != VIEW_IO_NO) return true;
+    if (link->applier) return false;
+    return c->choice->may_refetch || (c->w->cluster->flavour != FLAVOUR_MARIADB && link->sql_errno == 0);
+}
+
+static bool is_at(const struct choosing *c)
+{
+    char host[FSM_ADDRESS_SIZE];
+    uint16_t port;
+    const struct fsm_server *s = &c->w->in->state->clusters[c->choice->cluster].servers[c->choice->server];
+    return evidence_address(s->address, host, &port) && c->link->source_port == port &&
+           text_equal(c->link->source_host, host);
+}
+
+/* For a link whose source is the committed one. What an operator has stopped stays so, and so does an applier that has
+ * met a conflict. */
+static const char *judge_link(const struct choosing *c)
+{
+    const struct view_channel *link = c->link;
+    if (link == NULL) return "link-missing";
+    if (!is_at(c)) return "source-changed";
+    if (c->channel->linked_s != c->master->started_s && (link->io == VIEW_IO_NO || c->channel->linked_s == 0)) {
+        return link->sql_errno == 0 ? "link-stopped" : NULL;
+    }
+    if (link->sql_errno != 0) return NULL;
+    bool is_refused =
+        link->io != VIEW_IO_YES && link->io_errno != 0 && (link->io == VIEW_IO_NO || link->io_errno / 1000 != 2);
+    if (is_refused) return "receiver-failed";
+    /* MariaDB stops at the end of a catch-up, and the donor may have got more since. */
+    bool has_paused = link->io == VIEW_IO_NO && !text_equal(c->channel->source.cluster, c->channel->spec.from);
+    return has_paused ? "link-stopped" : NULL;
+}
+
+static const char *judge(struct choosing *c)
+{
+    const struct fsm_state *state = c->w->in->state;
+    const struct fsm_source *now = &c->channel->source;
+    bool is_receiving = c->link != NULL && c->link->io != VIEW_IO_NO;
+    if (c->channel->is_leaving) return FSM_CHANNEL_REMOVED;
+    if (keeps_last_copy(c)) {
+        c->choice->cluster = c->choice->server = RING_NONE;
+        return NULL;
+    }
+    if (c->choice->cluster == RING_NONE) return now->server_id != 0 || is_receiving ? "no-source" : NULL;
+    const struct fsm_cluster *from = &state->clusters[c->choice->cluster];
+    bool is_same = text_equal(now->cluster, from->name) && now->server_id == from->servers[c->choice->server].server_id;
+    const char *verdict = is_same ? judge_link(c) : "source-changed";
+    if (!is_same && !text_equal(c->channel->spec.from, from->name))
+        verdict = c->choice->until[0] != '\0' ? "catch-up" : "detour";
+    if (verdict == NULL || can_point(c)) return verdict;
+    c->choice->cluster = c->choice->server = RING_NONE;
+    return !is_same && (now->server_id != 0 || is_receiving) ? "no-source" : NULL;
+}
+
+void link_choose(const struct work *w, const struct fsm_channel *channel, struct link_choice *choice)
+{
+    struct choosing c = {.w = w, .channel = channel, .master = ring_master(w, w->in->cluster), .choice = choice};
+    *choice = (struct link_choice){.cluster = RING_NONE, .server = FSM_SERVER_NONE};
+    c.problem = TEXT_ON(choice->problem);
+    if (c.master == NULL) return;
+    c.link = ring_link(c.master, channel);
+    choice->may_refetch = may_refetch(&c);
+    choose_source(&c);
+    choice->verdict = judge(&c);
+}

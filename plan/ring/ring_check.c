@@ -1,0 +1,291 @@
+/* What is wrong with the servers of a cluster as a part of a ring, and the line that repairs it: channels.h. PURE. */
+#include "model/advice.h"
+#include "model/position.h"
+#include "plan/evidence.h"
+#include "plan/ndb/ndb.h"
+#include "plan/rules/choose.h"
+
+struct checking {
+    const struct work *w;
+    ring_set others; /* The rest of its ring. */
+    uint8_t server;
+    const struct view_facts *facts; /* Of that server. */
+    struct ring_finding finding;    /* The next one: 'sql' and 'option' are filled before it is reported. */
+    void (*each)(void *arg, const struct ring_finding *);
+    void *arg;
+};
+
+#define FIX(c, field, ...)                                                                                            \
+    do {                                                                                                              \
+        struct text t_ = TEXT_ON((c)->finding.field);                                                                 \
+        text_addf(&t_, __VA_ARGS__);                                                                                  \
+    } while (0)
+
+#define REPORT(c, level, point, ...)                                                                                  \
+    do {                                                                                                              \
+        FIX(c, why, __VA_ARGS__);                                                                                     \
+        report(c, level, point);                                                                                      \
+    } while (0)
+
+static void report(struct checking *c, enum ring_level level, const char *point)
+{
+    c->finding.level = level;
+    c->finding.point = point;
+    c->finding.cluster = c->w->cluster->name;
+    c->finding.server = work_name(c->w, c->server);
+    c->each(c->arg, &c->finding);
+    c->finding = (struct ring_finding){0};
+}
+
+static const struct fsm_cluster *cluster_at(const struct checking *c, uint8_t place)
+{
+    return &c->w->in->state->clusters[place];
+}
+
+/* NULL: it is not read. */
+static const struct view_facts *facts_in(const struct checking *c, uint8_t cluster, uint8_t server)
+{
+    struct ring_other room;
+    const struct work *other = ring_other(c->w, cluster, &room);
+    if (other == NULL || !fsm_set_has(choose_reached(other), server)) return NULL;
+    return &evidence_self(other->in->view, server)->facts;
+}
+
+/* The clusters of its ring that were declared earlier: of two that clash, the later one is to change. */
+static bool is_earlier(const struct checking *c, uint8_t place)
+{
+    return place < c->w->in->cluster && ring_has(c->others, place);
+}
+
+/* From 1. */
+static unsigned rank_of(const struct checking *c, uint8_t place)
+{
+    unsigned rank = 1;
+    for (uint8_t i = 0; i < place; i++) rank += ring_has(c->others, i) || i == c->w->in->cluster;
+    return rank;
+}
+
+/* --- identities --- */
+
+static uint32_t free_id(const struct checking *c)
+{
+    uint32_t most = 0;
+    for (uint8_t i = 0; i < FSM_RING_PLACES; i++) {
+        for (uint8_t s = 0; s < cluster_at(c, i)->servers_n; s++) {
+            if (cluster_at(c, i)->servers[s].server_id > most) most = cluster_at(c, i)->servers[s].server_id;
+        }
+    }
+    return most + 100 * rank_of(c, c->w->in->cluster) + c->server;
+}
+
+static void check_identity(struct checking *c, uint8_t place)
+{
+    const struct fsm_cluster *other = cluster_at(c, place);
+    uint8_t twin = fsm_server_with_id(other, c->facts->server_id);
+    if (twin != FSM_SERVER_NONE) {
+        FIX(c, option, "server_id = %u", free_id(c));
+        REPORT(c, RING_REFUSAL, "server_id", "%s of %s has server_id %u too, and a server drops every transaction with "
+               "its own id: regent cluster remove %s, restart the server with a new id, and add the cluster again",
+               other->servers[twin].name, other->name, c->facts->server_id, c->w->cluster->name);
+    }
+    for (uint8_t s = 0; other->flavour != FLAVOUR_MARIADB && s < other->servers_n; s++) {
+        const struct view_facts *its = facts_in(c, place, s);
+        if (its == NULL || !text_equal(its->mysql.uuid, c->facts->mysql.uuid)) continue;
+        REPORT(c, RING_REFUSAL, "server_uuid", "%s of %s has the same server_uuid, so their transactions get the same "
+               "GTIDs: rebuild it without auto.cnf in its data directory", other->servers[s].name, other->name);
+    }
+}
+
+/* The cluster's master keeps its domain, unless an earlier cluster has it. */
+static uint32_t due_domain(const struct checking *c, const struct fsm_cluster **twin)
+{
+    const struct view_facts *master = ring_master(c->w, c->w->in->cluster);
+    uint32_t most = 0, domain = (master != NULL ? master : c->facts)->ring.domain;
+    *twin = NULL;
+    for (uint8_t i = 0; i < FSM_RING_PLACES; i++) {
+        const struct view_facts *its = ring_has(c->others, i) ? ring_master(c->w, i) : NULL;
+        if (its != NULL && its->ring.domain > most) most = its->ring.domain;
+        if (its != NULL && its->ring.domain == domain && is_earlier(c, i)) *twin = cluster_at(c, i);
+    }
+    return *twin != NULL ? most + rank_of(c, c->w->in->cluster) : domain;
+}
+
+static void check_domain(struct checking *c)
+{
+    const struct fsm_cluster *twin;
+    uint32_t due = due_domain(c, &twin);
+    if (due == c->facts->ring.domain) return;
+    FIX(c, sql, "SET GLOBAL gtid_domain_id = %u", due);
+    FIX(c, option, "gtid_domain_id = %u", due);
+    REPORT(c, RING_REFUSAL, "gtid_domain_id", "it has gtid_domain_id %u, %s %s: each cluster needs one domain of its "
+           "own, or transactions are skipped as duplicates; open sessions keep the old value", c->facts->ring.domain,
+           twin != NULL ? "and its cluster shares a domain with" : "unlike the master of",
+           twin != NULL ? twin->name : c->w->cluster->name);
+}
+
+/* --- settings --- */
+
+static void check_duplicates(struct checking *c)
+{
+    if (!c->facts->gtid_strict) {
+        FIX(c, sql, "SET GLOBAL gtid_strict_mode = 1");
+        FIX(c, option, "gtid_strict_mode = 1");
+        REPORT(c, RING_REFUSAL, "gtid_strict_mode", "gtid_strict_mode is off: clusters could diverge without an error");
+    }
+    if (c->facts->ring.ignores_duplicates) return;
+    FIX(c, sql, "STOP ALL SLAVES; SET GLOBAL gtid_ignore_duplicates = 1; START ALL SLAVES");
+    FIX(c, option, "gtid_ignore_duplicates = 1");
+    REPORT(c, RING_REFUSAL, "gtid_ignore_duplicates",
+           "gtid_ignore_duplicates is off: a transaction that arrives twice, "
+           "or whose server is dead, would stop a channel or circulate");
+}
+
+static void check_logging(struct checking *c)
+{
+    const struct view_facts *f = c->facts;
+    bool has_duty = c->server == c->w->cluster->master || c->server == c->w->cluster->backup;
+    if (!f->log_replica_updates) {
+        FIX(c, option, "%s = 1", words_for(f, WORD_LOG_REPLICA_UPDATES));
+        REPORT(c, has_duty ? RING_REFUSAL : RING_ADVICE, "log_replica_updates",
+               "it does not log what it replicates, so it passes nothing on to other clusters; this needs a restart");
+    }
+    const char *filters = f->filters[0] != '\0' ? f->filters : f->unlogged.filters;
+    if (filters[0] == '\0') return;
+    FIX(c, option, "# remove: %s", filters);
+    REPORT(c, has_duty ? RING_REFUSAL : RING_ADVICE, "filters", "it leaves data out (%s): a survivor that catches up "
+           "from it would miss that data without an error", filters);
+}
+
+/* Two sequences meet when their offsets differ by a multiple of the greatest common divisor of their steps. */
+static bool do_keys_meet(const struct view_ring *a, const struct view_ring *b)
+{
+    uint32_t divisor = a->increment;
+    for (uint32_t rest = b->increment; rest != 0;) {
+        uint32_t next = divisor % rest;
+        divisor = rest;
+        rest = next;
+    }
+    return divisor == 0 || a->offset % divisor == b->offset % divisor;
+}
+
+static void check_keys(struct checking *c)
+{
+    unsigned step = rank_of(c, FSM_RING_PLACES) - 1, offset = rank_of(c, c->w->in->cluster);
+    for (uint8_t i = 0; i < FSM_RING_PLACES; i++) {
+        const struct view_facts *its = ring_has(c->others, i) ? ring_master(c->w, i) : NULL;
+        bool is_as_advised = c->facts->ring.increment == step && c->facts->ring.offset == offset;
+        if (its == NULL || is_as_advised || !do_keys_meet(&c->facts->ring, &its->ring)) continue;
+        FIX(c, sql, "SET GLOBAL auto_increment_increment = %u, GLOBAL auto_increment_offset = %u", step, offset);
+        FIX(c, option, "auto_increment_increment = %u\nauto_increment_offset = %u", step, offset);
+        REPORT(c, RING_ADVICE, "auto_increment", "it may generate the same keys as %s; if both insert into one table, "
+               "a duplicate key stops the channel", cluster_at(c, i)->name);
+        return;
+    }
+}
+
+/* --- channels --- */
+
+static void check_by_hand(struct checking *c)
+{
+    const char *word = words_for(c->facts, WORD_REPLICA);
+    const char *on = c->w->cluster->flavour == FLAVOUR_MARIADB ? "" : " FOR CHANNEL";
+    unsigned n = c->w->cluster->channels_n;
+    for (unsigned k = c->facts->channels_n; k < (unsigned)c->facts->channels_n + c->facts->outside_n; k++) {
+        const struct view_channel *channel = &c->facts->channels[k];
+        char name[2 * FSM_NAME_SIZE + 2];
+        struct text quoted = TEXT_ON(name);
+        text_add_sql(&quoted, channel->name);
+        n += !view_is_link(channel);
+        for (uint8_t i = 0; !view_is_link(channel) && i < FSM_RING_PLACES; i++) {
+            if (!ring_has(c->others, i)) continue;
+            if (fsm_server_with_id(cluster_at(c, i), channel->source_server_id) == FSM_SERVER_NONE) continue;
+            struct text sql = TEXT_ON(c->finding.sql);
+            text_addf(&sql, "STOP %s%s %s; RESET %s%s%s %s%s", word, on, name, word, on[0] != '\0' ? " ALL" : "", on,
+                      name, on[0] != '\0' ? "" : " ALL");
+            REPORT(c, RING_REFUSAL, "channel_by_hand", "its channel %s reads %s, and Regent would not move it: drop "
+                   "it, and Regent's channel continues at the same GTID", name, cluster_at(c, i)->name);
+        }
+    }
+    if (n <= VIEW_CHANNELS_MAX || c->server != c->w->cluster->master) return;
+    REPORT(c, RING_REFUSAL, "channels", "it would have %u channels, and Regent reads %d at most", n, VIEW_CHANNELS_MAX);
+}
+
+/* MariaDB: the first domain that each of the two clusters has written last in its own log. */
+static const struct gtid_domain *find_fork(const struct checking *c, const struct fsm_cluster *from,
+                                           const struct gtid_pos *own, const struct gtid_pos *its)
+{
+    for (uint16_t i = 0; i < own->n; i++) {
+        const struct gtid_domain *last = gtid_pos_last(its, own->d[i].domain);
+        if (last == NULL || fsm_server_with_id(from, last->server) == FSM_SERVER_NONE) continue;
+        if (fsm_server_with_id(c->w->cluster, own->d[i].server) != FSM_SERVER_NONE) return last;
+    }
+    return NULL;
+}
+
+static void check_history(struct checking *c, const struct fsm_cluster *from, const struct view_facts *source)
+{
+    char has[FSM_GTID_SIZE];
+    struct gtid_pos own, its;
+    ring_executed(c->w->cluster, c->facts, has);
+    bool is_read = from->flavour == FLAVOUR_MARIADB && gtid_pos_parse(&own, has) == 0 &&
+                   gtid_pos_parse(&its, source->binlog) == 0;
+    const struct gtid_domain *fork = is_read ? find_fork(c, from, &own, &its) : NULL;
+    if (fork != NULL) {
+        REPORT(c, RING_REFUSAL, "history",
+               "%s and %s have both written in GTID domain %u, so their positions cannot be "
+               "compared: make one a copy of the other (docs/channels.md)",
+               c->w->cluster->name, from->name, fork->domain);
+    } else if (position_intersect(from->flavour, has, source->binlog) && has[0] == '\0') {
+        REPORT(c, RING_DOUBT, "history", "%s shares no transaction with %s, and would execute its whole binary log, "
+               "accounts included: make one a copy of the other (docs/channels.md), or add --anyway",
+               c->w->cluster->name, from->name);
+    }
+}
+
+static void check_channel(struct checking *c, const struct fsm_channel *channel)
+{
+    uint8_t place = ring_place(c->w->in->state, channel->spec.from);
+    const struct fsm_cluster *from = cluster_at(c, place);
+    const struct view_facts *source = ring_master(c->w, place);
+    if (source != NULL && channel->epoch == 0) check_history(c, from, source);
+    if (from->durability == DURABILITY_ASYNC || text_equal(channel->spec.source, FSM_SOURCE_ACKER)) return;
+    REPORT(c, RING_ADVICE, "source", "channel %s reads %s of %s, and may get what no acker has: a failover of %s then "
+           "waits for %s. With source: acker it does not", channel->spec.name, channel->spec.source, from->name,
+           from->name, c->w->cluster->name);
+}
+
+static void check_server(struct checking *c)
+{
+    bool is_master = c->server == c->w->cluster->master;
+    if (c->facts == NULL) {
+        REPORT(c, is_master ? RING_REFUSAL : RING_ADVICE, "unread", "it cannot be read, so it is not checked");
+        return;
+    }
+    for (uint8_t i = 0; i < FSM_RING_PLACES; i++) {
+        if (is_earlier(c, i)) check_identity(c, i);
+    }
+    if (c->w->cluster->flavour == FLAVOUR_MARIADB) check_domain(c);
+    if (c->w->cluster->flavour == FLAVOUR_MARIADB) check_duplicates(c);
+    check_logging(c);
+    check_keys(c);
+    check_by_hand(c);
+    for (uint8_t i = 0; is_master && i < c->w->cluster->channels_n; i++) check_channel(c, &c->w->cluster->channels[i]);
+}
+
+void ring_check(const struct plan_input *in, void (*each)(void *arg, const struct ring_finding *), void *arg)
+{
+    const struct work w = {.in = in, .cluster = &in->state->clusters[in->cluster]};
+    struct checking c = {.w = &w, .each = each, .arg = arg};
+    c.others = ring_around(in->state, in->cluster) & ~RING_BIT(in->cluster);
+    /* Channels can be declared around a cluster that is lost. */
+    if (w.cluster->ring.absence == ABSENCE_LOST && ring_master(&w, in->cluster) == NULL) return;
+    if (w.cluster->flavour == FLAVOUR_NDB) {
+        ndb_check(&w, each, arg);
+        return;
+    }
+    for (c.server = 0; c.server < w.cluster->servers_n; c.server++) {
+        if (w.cluster->servers[c.server].state != SERVER_MEMBER) continue;
+        c.facts = facts_in(&c, in->cluster, c.server);
+        check_server(&c);
+    }
+}

@@ -1,0 +1,156 @@
+/* A cluster that is out of its ring, and its way back: ring.h. PURE. R4.
+ *
+ * An operator begins it (ring_operator.c). Then: DISCARDING, if so chosen (kind_discard.c). CATCHING_UP: the closed
+ * master gets its ackers and its links, and executes what it has missed. OPENING: its readers leave their detours; then
+ * it opens. Each stage waits without a limit and says for what: the ring works without this cluster. */
+#include "model/position.h"
+#include "plan/due/repair.h"
+#include "plan/evidence.h"
+#include "plan/restarted.h"
+#include "plan/rules/kind.h"
+#include "plan/rules/ring.h"
+
+enum { LAG_MS = 1000 };
+
+const char *ring_sent(const struct work *w, const char *binlog, char kept[FSM_GTID_SIZE])
+{
+    const struct fsm_state *state = w->in->state;
+    ring_set own = RING_BIT(w->in->cluster), readers = ring_downstream(state, w->in->cluster);
+    char has[FSM_GTID_SIZE], part[FSM_GTID_SIZE];
+    bool is_read = ring_rest(state, own, binlog, kept);
+    for (uint8_t c = 0; c < FSM_RING_PLACES; c++) {
+        const struct fsm_cluster *to = &state->clusters[c];
+        if (!ring_has(readers, c) || !fsm_cluster_reads(to)) continue;
+        const struct view_facts *master = ring_master(w, c);
+        if (master == NULL) return "the master of a cluster that gets its updates cannot be read";
+        for (const struct fsm_channel *ch = to->channels; ch < to->channels + to->channels_n; ch++) {
+            if (text_equal(ch->source.cluster, w->cluster->name)) return "a channel from it is not cut yet";
+        }
+        ring_received(to, master, has);
+        is_read &= ring_part(state, own, has, part) && position_add(w->cluster->flavour, kept, part);
+    }
+    return is_read ? NULL : "the positions cannot be read";
+}
+
+/* --- what it waits for --- */
+
+/* True when the master has executed what its source had at some manager's last reading. A busy source is always ahead
+ * of that; then it must have what the ring had when the return began, and execute without a lag. */
+static bool has_caught_up(const struct work *w, const struct fsm_channel *channel, const struct view_channel *link)
+{
+    const struct fsm_cluster *from = fsm_cluster_find(w->in->state, channel->source.cluster);
+    const struct view *view = from != NULL ? w->in->others[fsm_cluster_index(w->in->state, from)] : NULL;
+    char executed[FSM_GTID_SIZE];
+    if (view == NULL || link == NULL || link->io != VIEW_IO_YES || !link->applier) return false;
+    ring_executed(w->cluster, ring_master(w, w->in->cluster), executed);
+    bool has_due = w->cluster->ring.due[0] != '\0' && position_contains(from->flavour, executed, w->cluster->ring.due);
+    if (has_due && link->lag_ms >= 0 && link->lag_ms <= LAG_MS) return true;
+    for (uint8_t m = 0; m < view->managers_n; m++) {
+        const struct view_observation *o = &view->managers[m].servers[from->master];
+        if (!evidence_heard(view, m) || !evidence_ok(from, o)) continue;
+        if (position_contains(from->flavour, executed, o->facts.binlog)) return true;
+    }
+    return false;
+}
+
+static const struct fsm_channel *find_lagging(const struct work *w)
+{
+    const struct view_facts *master = ring_master(w, w->in->cluster);
+    struct ring_routes routes;
+    ring_route(w->in->state, &routes);
+    for (uint8_t i = 0; i < w->cluster->channels_n; i++) {
+        const struct fsm_channel *channel = &w->cluster->channels[i];
+        if (routes.feeders[w->in->cluster][i] == RING_NONE) continue;
+        if (master == NULL || !has_caught_up(w, channel, ring_link(master, channel))) return channel;
+    }
+    return NULL;
+}
+
+static const struct fsm_channel *find_away(const struct work *w)
+{
+    const struct fsm_state *state = w->in->state;
+    for (const struct fsm_cluster *to = state->clusters; to < state->clusters + FSM_RING_PLACES; to++) {
+        for (const struct fsm_channel *ch = to->channels; fsm_cluster_reads(to) && ch < to->channels + to->channels_n;
+             ch++) {
+            if (ch->is_leaving || !text_equal(ch->spec.from, w->cluster->name)) continue;
+            if (!text_equal(ch->source.cluster, w->cluster->name) || ch->linked_s == 0) return ch;
+        }
+    }
+    return NULL;
+}
+
+static void add_lost(const struct work *w, struct text *t)
+{
+    const struct fsm_plan *discard = work_newest_ended(w, PLAN_DISCARD);
+    const struct view_facts *master = ring_master(w, w->in->cluster);
+    if (master == NULL) text_add(t, "when its servers run again: ");
+    else if (master->read_only) text_add(t, "its master answers again, and stays closed until: ");
+    else text_add(t, "its master answers again and takes writes, which no other cluster gets, until: ");
+    text_addf(t, "regent channel return %s", w->cluster->name);
+    if (discard != NULL && discard->token > w->cluster->ring.since) {
+        text_addf(t, " --policy merge, or rebuild it; %s", discard->reason);
+    }
+}
+
+void ring_add_return(const struct work *w, struct text *t)
+{
+    const struct view_facts *master = ring_master(w, w->in->cluster);
+    enum fsm_absence absence = w->cluster->ring.absence;
+    const struct fsm_channel *awaited = absence == ABSENCE_CATCHING_UP ? find_lagging(w) : find_away(w);
+    const char *obstacle = master != NULL && master->read_only ? restarted_obstacle(w) : NULL;
+    if (absence == ABSENCE_LOST) add_lost(w, t);
+    else if (master == NULL)
+        text_addf(t, "its master %s cannot be read: bring it back", work_name(w, w->cluster->master));
+    else if (absence == ABSENCE_DISCARDING) text_add(t, "the transactions that it had not sent are saved and undone");
+    else if (obstacle != NULL) text_addf(t, "its master cannot be opened: %s", obstacle);
+    else if (awaited == NULL) text_add(t, "it is about to open");
+    else if (absence == ABSENCE_CATCHING_UP) text_addf(t, "channel %s fetches what it has missed", awaited->spec.name);
+    else text_addf(t, "it opens when channel %s reads it again", awaited->spec.name);
+}
+
+/* --- its stages --- */
+
+static bool move(struct work *w, enum fsm_absence to)
+{
+    struct fsm_cmd_ring *c = &work_propose(w, CMD_RING)->u.ring;
+    c->act = RING_ACT_MOVE;
+    c->was = w->cluster->ring.absence;
+    c->absence = to;
+    (void)TEXT_COPY(c->cluster, w->cluster->name);
+    return true;
+}
+
+static bool advance(struct work *w, const struct view_facts *master)
+{
+    enum fsm_absence absence = w->cluster->ring.absence;
+    if (absence == ABSENCE_CATCHING_UP && find_lagging(w) == NULL) return move(w, ABSENCE_OPENING);
+    if (absence != ABSENCE_OPENING || find_away(w) != NULL) return false;
+    if (!master->read_only) return move(w, fsm_absence_none);
+    restarted_return(w, true);
+    return true;
+}
+
+bool ring_return(struct work *w)
+{
+    enum fsm_absence absence = w->cluster->ring.absence;
+    if (absence == fsm_absence_none) return false;
+    const struct view_facts *master = ring_master(w, w->in->cluster);
+    struct text why = TEXT_ON(w->update->why);
+    text_addf(&why, "%s is out of its ring: ", w->cluster->name);
+    ring_add_return(w, &why);
+    if (absence != ABSENCE_LOST) work_look_again(w);
+    if (master == NULL || !work_is_read_since(w, w->cluster->master)) return true;
+    if (absence == ABSENCE_DISCARDING) {
+        discard_begin(w);
+        return true;
+    }
+    /* The applier of a link waits for acknowledgements like a client, so the ackers come first. */
+    if (master->read_only && absence != ABSENCE_LOST && restarted_lacks_acker(w)) {
+        restarted_return(w, false);
+        return true;
+    }
+    if (advance(w, master)) return true;
+    if (!master->read_only) return w->update->diagnosis.acts;
+    if (!close_begin(w)) (void)link_begin(w);
+    return true;
+}

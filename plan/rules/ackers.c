@@ -1,0 +1,112 @@
+/* Several ackers: ackers.h. PURE. */
+#include "plan/rules/ackers.h"
+
+#include "model/position.h"
+#include "plan/due/protect.h"
+#include "plan/due/repair.h"
+#include "plan/evidence.h"
+#include "plan/rules/choose.h"
+#include "plan/rules/stopped.h"
+
+/* --- of the current reign --- */
+
+bool ackers_are_several(const struct work *w)
+{
+    const struct fsm_reign *reign = fsm_reign_current(w->cluster);
+    return w->cluster->acks_n > 1 || (reign != NULL && reign->k > 1);
+}
+
+unsigned ackers_wanted(const struct work *w)
+{
+    unsigned k = fsm_reign_current(w->cluster)->k;
+    if (!ackers_are_several(w)) return k;
+    return (k > w->cluster->acks_n ? k : w->cluster->acks_n) + 1;
+}
+
+fsm_set ackers_attached(const struct work *w)
+{
+    fsm_set listed = fsm_reign_current(w->cluster)->ackers, attached = 0;
+    for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
+        if (fsm_set_has(listed, i) && repair_is_attached(w, i)) attached |= FSM_BIT(i);
+    }
+    return attached;
+}
+
+fsm_set ackers_having(const struct work *w, const char *position)
+{
+    fsm_set having = ackers_attached(w);
+    for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
+        if (!fsm_set_has(having, i)) continue;
+        if (!position_contains(w->cluster->flavour, choose_received(w, i), position)) having &= ~FSM_BIT(i);
+    }
+    return having;
+}
+
+/* The master has sent nothing new for a while, so an acker that has less than another one is stuck. If k have the same
+ * and commits still wait, none is known to work. */
+static fsm_set find_unstuck(const struct work *w, fsm_set attached)
+{
+    fsm_set foremost = attached;
+    for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
+        if (fsm_set_has(attached, i)) foremost &= ackers_having(w, choose_received(w, i));
+    }
+    return fsm_set_count(foremost) < fsm_reign_current(w->cluster)->k ? foremost : 0;
+}
+
+fsm_set ackers_working(const struct work *w)
+{
+    fsm_set working = ackers_attached(w);
+    if (degrade_is_hopeless(w)) working = find_unstuck(w, working);
+    for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
+        if (fsm_server_steps_down(&w->cluster->servers[i]) || stopped_applier_by_hand(w, i)) working &= ~FSM_BIT(i);
+    }
+    return working;
+}
+
+fsm_set ackers_intact(const struct work *w)
+{
+    uint64_t started_s[FSM_SERVERS_MAX] = {0};
+    for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
+        const struct view_observation *o = evidence_asked_last(w->cluster, w->in->view, i);
+        started_s[i] = (o != NULL ? o : evidence_self(w->in->view, i))->facts.started_s;
+    }
+    return fsm_reign_intact(fsm_reign_current(w->cluster), started_s);
+}
+
+bool ackers_restart_ends_proof(const struct work *w, uint8_t server, const struct view_facts *facts)
+{
+    const struct fsm_reign *reign = fsm_reign_current(w->cluster);
+    if (!reign->lossless || reign->started_s[server] == 0 || reign->started_s[server] == facts->started_s) return false;
+    return fsm_set_count(ackers_intact(w) & ~FSM_BIT(server)) + reign->k <= fsm_set_count(reign->ackers);
+}
+
+/* A manager of an older release may lead next, and would let a MySQL acker receive behind a torn event (A10). */
+bool ackers_keeps_relay_log(const struct work *w, const struct view_facts *facts)
+{
+    bool must_sync = w->cluster->flavour == FLAVOUR_MYSQL && w->in->state->version < 3;
+    return must_sync ? facts->relay_durable : !facts->mysql.drops_relay_log;
+}
+
+/* --- of the reign to come --- */
+
+fsm_set ackers_choose_partners(const struct work *w, uint8_t to, uint8_t acker, fsm_set except)
+{
+    fsm_set partners = 0;
+    for (unsigned n = 1; acker != FSM_SERVER_NONE && n < w->cluster->acks_n; n++) {
+        partners |= fsm_set_one(choose_acker(w, to, except | partners | FSM_BIT(acker)));
+    }
+    return partners;
+}
+
+bool ackers_are_too_few(const struct work *w, uint8_t to, fsm_set except)
+{
+    if (w->cluster->durability != DURABILITY_LOSSLESS) return false;
+    uint8_t acker = choose_acker(w, to, except);
+    fsm_set ackers = fsm_set_one(acker) | ackers_choose_partners(w, to, acker, except);
+    return fsm_set_count(ackers) < fsm_acks(w->cluster->acks_n);
+}
+
+const char *ackers_lack(const struct work *w)
+{
+    return w->cluster->acks_n > 1 ? "fewer replicas than `ackers` in the cluster file" : "no replica";
+}

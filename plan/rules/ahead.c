@@ -1,0 +1,63 @@
+/* Replicas that are ahead of their master, and their quarantine. See ahead.h. PURE.
+ *
+ * Happy path: no replica is ahead. Failure mode: a busy replica always seems ahead of a master that was read before it.
+ * So a reading of the master counts only if it was requested after the replica had answered. Another manager's reading
+ * of the replica may be younger than it seems, so only the leader's own reading counts. */
+#include "plan/rules/ahead.h"
+
+#include "lib/base/mark.h"
+#include "model/position.h"
+#include "model/words.h"
+#include "plan/errant.h"
+#include "plan/evidence.h"
+
+/* The newest reading of the master; NULL when it cannot be read, is another server, or is closed. */
+static const struct view_observation *open_master(const struct work *w)
+{
+    uint8_t master = w->cluster->master;
+    const struct view_observation *m = evidence_asked_last(w->cluster, w->in->view, master);
+    bool is_usable = m != NULL && !m->facts.read_only && !evidence_is_foreign(w->cluster, master, &m->facts);
+    return is_usable ? m : NULL;
+}
+
+bool ahead_seems(const struct work *w, uint8_t server)
+{
+    const struct view_observation *master = open_master(w), *o = evidence_self(w->in->view, server);
+    if (master == NULL || server == w->cluster->master || !evidence_reached(w->cluster, w->in->view, server))
+        return false;
+    const struct view_channel *ch = evidence_channel_from(w->cluster, &o->facts, w->cluster->master);
+    if (ch == NULL || evidence_is_foreign(w->cluster, server, &o->facts)) return false;
+    enum fsm_flavour flavour = w->cluster->flavour;
+    if (!position_is_ahead_of(flavour, ch->received, &master->facts)) return false;
+    /* On MySQL the replica itself may have used a number of the master. */
+    return !errant_is_in(w, ch->received) || position_is_ahead_of(flavour, ch->retrieved, &master->facts);
+}
+
+bool ahead_of_master(const struct work *w, uint8_t server)
+{
+    if (!ahead_seems(w, server)) return false;
+    return evidence_is_after(open_master(w), evidence_self(w->in->view, server)->age_ms);
+}
+
+bool ahead_set_aside(struct work *w)
+{
+    for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
+        const struct fsm_server *s = &w->cluster->servers[i];
+        if (s->state != SERVER_MEMBER || !ahead_of_master(w, i)) continue;
+        MARK(ahead_sets_aside);
+        const char *master = work_name(w, w->cluster->master);
+        struct fsm_cmd_server_state *c = &work_propose(w, CMD_SERVER_STATE)->u.server_state;
+        (void)TEXT_COPY(c->cluster, w->cluster->name);
+        (void)TEXT_COPY(c->server, s->name);
+        c->state = SERVER_QUARANTINED;
+        struct text reason = TEXT_ON(c->reason);
+        text_addf(&reason, "has received transactions that the binary log of %s lacks: the log was reset (%s) or "
+                           "restored. It would skip new ones: rebuild it from %s, then regent server trust %s %s",
+                  master, words_for(words_speaker(w->cluster, w->in->view, w->cluster->master), WORD_RESET_BINLOGS),
+                  master, w->cluster->name, s->name);
+        WORK_WHY(w, "%s is ahead of %s, whose binary log was reset: no longer an acker or a candidate", s->name,
+                 master);
+        return true;
+    }
+    return false;
+}

@@ -1,0 +1,452 @@
+/* Choices among the servers of a cluster: candidate, acker, proof. PURE. */
+#include "plan/rules/choose.h"
+
+#include "fsm/fencing.h"
+#include "lib/base/mark.h"
+#include "lib/base/mutant.h"
+#include "model/advice.h"
+#include "model/passing.h"
+#include "model/position.h"
+#include "plan/doubt.h"
+#include "plan/errant.h"
+#include "plan/evidence.h"
+#include "plan/rules/ackers.h"
+#include "plan/rules/async.h"
+#include "plan/rules/filter.h"
+#include "plan/rules/ring.h"
+#include "plan/rules/stop.h"
+#include "plan/rules/stopped.h"
+#include "plan/series.h"
+#include "plan/sick.h"
+#include "plan/stop_device.h"
+#include "plan/unit.h"
+
+static bool is_member(const struct work *w, uint8_t server)
+{
+    const struct fsm_server *s = &w->cluster->servers[server];
+    return s->state == SERVER_MEMBER && !s->maintenance;
+}
+
+static const char *settings_problem(const struct work *w, const struct view_facts *f)
+{
+    if (!f->supported) return "its version is not supported";
+    if (f->mysql.is_offline) return VIEW_OFFLINE;
+    if (!f->binlog_on) return "its binary log is off";
+    if (!f->log_replica_updates) return ADVICE(f, "it does not log what it replicates (", ADVICE_LOG_UPDATES, ")");
+    if (evidence_lacks_plugin(w->cluster, f)) return "it " EVIDENCE_NO_PLUGIN;
+    if (f->gtid_strict) return NULL;
+    return w->cluster->flavour == FLAVOUR_MARIADB ? "gtid_strict_mode is off" : "gtid_mode is not ON";
+}
+
+bool choose_is_errant(const struct work *w, const char *position)
+{
+    const struct fsm_cluster *c = w->cluster;
+    const struct fsm_reign *reign = fsm_reign_current(c);
+    struct position_authors authors = {0};
+    if (c->flavour != FLAVOUR_MARIADB) return errant_hinders(w, position);
+    if (reign == NULL || !reign->lossless) return false;
+    for (const struct fsm_reign *r = c->reigns; r < c->reigns + c->reigns_n; r++) {
+        /* The candidate of a switchover writes nothing before it is opened. */
+        if (r->is_prepared && position_is_own(c->flavour, position, "", c->servers[r->master].server_id))
+            MARK(choose_write_on_candidate);
+        if (!r->is_prepared) authors.id[authors.n++] = c->servers[r->master].server_id;
+    }
+    return position_is_foreign(c->flavour, position, reign->since, &authors);
+}
+
+static const struct view_channel *first_channel(const struct view_facts *f)
+{
+    return f->channels_n > 0 ? &f->channels[0] : NULL;
+}
+
+/* A delay can only be ended by CHANGE MASTER, which discards what the replica received and has not executed yet. */
+static const char *delay_problem(const struct work *w, const struct view_channel *ch, const struct view_facts *f,
+                                 bool is_named)
+{
+    if (ch == NULL || ch->delay_s == 0) return NULL;
+    if (ch->io == VIEW_IO_YES) {
+        return ADVICE(f, "it is a delayed replica: ", ADVICE_CHANGE("DELAY=0", "; "), " there first");
+    }
+    if (!position_contains(w->cluster->flavour, f->executed, ch->received)) {
+        return ADVICE(f, "it is a delayed replica (", ADVICE_SOURCE,
+                      "_DELAY) and has not executed all that it received: when it has, choose it with --to");
+    }
+    return is_named ? NULL : ADVICE(f, "it is a delayed replica (", ADVICE_SOURCE, "_DELAY): choose it with --to");
+}
+
+static const char *find_problem(const struct work *w, uint8_t server, bool is_named)
+{
+    if (server >= w->cluster->servers_n) return "there is no such server";
+    const struct fsm_server *s = &w->cluster->servers[server];
+    if (server == w->cluster->master) return "it is the master";
+    if (s->state != SERVER_MEMBER) return "it is quarantined or not enrolled";
+    if (s->maintenance) return "it is in maintenance";
+    if (!evidence_reached(w->cluster, w->in->view, server)) return "the leader cannot reach it";
+    const struct view_facts *f = facts_of(w, server);
+    if (!text_equal(f->identity, s->identity)) return "it is not the server that was enrolled (identity differs)";
+    if (!f->read_only && !choose_was_promoted(w, server)) {
+        MARK(choose_writable);
+        return "it is writable";
+    }
+    const struct view_channel *ch = first_channel(f);
+    if (!is_named && stopped_is_spared(w, server)) {
+        return ADVICE(f, "it was stopped by hand: ", ADVICE_START, " there when it may resume");
+    }
+    /* REVOKE starts an applier that can run again, before it stops the receiver. */
+    const char *broken = ch != NULL ? passing_applier_problem(f, ch) : NULL;
+    if (broken != NULL && !(is_named && ch->io != VIEW_IO_NO)) {
+        MARK(choose_applier_stopped);
+        return broken;
+    }
+    if (errant_hinders(w, choose_received(w, server))) return "it has errant transactions: see regent status";
+    if (choose_is_errant(w, f->executed)) {
+        return "it has a transaction that is not its master's: save its data directory, then rebuild it";
+    }
+    const char *problem = filter_problem(w, server);
+    if (problem == NULL) problem = sick_replica_problem(w, server);
+    if (problem == NULL) problem = delay_problem(w, ch, f, is_named);
+    return problem != NULL ? problem : settings_problem(w, f);
+}
+
+/* S9. A server that an earlier failover has promoted was accepted then. */
+static const char *find_problem_or_doubt(const struct work *w, uint8_t server, bool is_named, bool accepts_loss)
+{
+    const char *problem = find_problem(w, server, is_named);
+    if (problem != NULL || (is_named && accepts_loss)) return problem;
+    return choose_was_promoted(w, server) && doubt_has_all_commits(w, server) ? NULL : doubt_problem(w, server);
+}
+
+const char *choose_problem(const struct work *w, uint8_t server)
+{
+    bool is_named = w->plan != NULL && w->plan->by_operator && w->plan->to == server;
+    return find_problem_or_doubt(w, server, is_named, is_named && w->plan->accept_loss);
+}
+
+const char *choose_problem_of_named(const struct work *w, uint8_t server, bool accepts_loss)
+{
+    return find_problem_or_doubt(w, server, true, accepts_loss);
+}
+
+const char *choose_problem_of_holder(const struct work *w, uint8_t server)
+{
+    return find_problem(w, server, false);
+}
+
+void choose_add_problems(const struct work *w, uint8_t except, struct text *t)
+{
+    for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
+        const char *problem = i != w->cluster->master && i != except ? choose_problem(w, i) : NULL;
+        if (problem != NULL) text_addf(t, " %s: %s;", work_name(w, i), problem);
+    }
+}
+
+const char *choose_received(const struct work *w, uint8_t server)
+{
+    const struct view_facts *f = facts_of(w, server);
+    const struct view_channel *ch = first_channel(f);
+    bool has_received = ch != NULL && ch->received[0] != '\0' && !MUTANT(choose_executed);
+    return has_received ? ch->received : f->executed;
+}
+
+/* True when 'a' is known to have received more than 'b'. */
+static bool has_more(const struct work *w, uint8_t a, uint8_t b)
+{
+    const char *pa = choose_received(w, a), *pb = choose_received(w, b);
+    return position_contains(w->cluster->flavour, pa, pb) && !position_contains(w->cluster->flavour, pb, pa);
+}
+
+fsm_set choose_ackers(const struct fsm_cluster *cluster)
+{
+    fsm_set all = 0;
+    for (uint8_t i = 0; i < cluster->reigns_n; i++) all |= cluster->reigns[i].ackers;
+    return all;
+}
+
+bool choose_was_promoted(const struct work *w, uint8_t server)
+{
+    const struct fsm_cluster *c = w->cluster;
+    for (uint8_t i = 0; i < c->reigns_n; i++) {
+        const struct fsm_reign *r = &c->reigns[i];
+        bool is_own = w->plan != NULL && r->epoch == w->plan->epoch; /* The reign of the running plan itself. */
+        if (r->master == server && r->epoch > c->epoch && !is_own && !r->is_prepared) return true;
+    }
+    for (uint8_t i = 0; w->plan != NULL && i < w->plan->ended_reigns_n; i++) {
+        const struct fsm_reign *r = &w->plan->ended_reigns[i];
+        if (r->master == server && r->epoch > c->epoch && !r->is_prepared) return true;
+    }
+    return false;
+}
+
+enum diagnosis_row choose_row(const struct work *w, uint8_t server, uint64_t epoch)
+{
+    struct fsm_cluster as_master = *w->cluster;
+    struct diagnosis d;
+    as_master.master = server;
+    as_master.epoch = as_master.epoch_used = epoch;
+    as_master.paused = false;
+    diagnose(&as_master, w->in->view, &d);
+    return d.row;
+}
+
+static bool is_over(enum diagnosis_row row)
+{
+    return row == DIAGNOSIS_GONE || row == DIAGNOSIS_SILENT || row == DIAGNOSIS_RESTARTED || row == DIAGNOSIS_CLOSED;
+}
+
+uint8_t choose_unfinished_successor(const struct work *w)
+{
+    for (uint8_t i = 0; i < w->cluster->reigns_n; i++) {
+        const struct fsm_reign *r = &w->cluster->reigns[i];
+        if (!r->opened || r->loss_accepted || !choose_was_promoted(w, r->master)) continue;
+        if (is_over(choose_row(w, r->master, r->epoch))) {
+            MARK(choose_open_is_over);
+            continue;
+        }
+        MARK(choose_open_successor);
+        return r->master;
+    }
+    return FSM_SERVER_NONE;
+}
+
+fsm_set choose_given_up(const struct work *w)
+{
+    return fsm_given_up_ackers(w->cluster, w->plan, w->plan != NULL ? w->plan->revoked : 0);
+}
+
+/* True when the last failover failed with this candidate before it was asked to open: it applied nothing, could not
+ * fetch from a newer server, or no acker attached to it. Other candidates are tried first, then this one again. */
+static bool has_failed(const struct work *w, uint8_t server)
+{
+    const struct fsm_plan *last = work_newest_ended(w, PLAN_FAILOVER);
+    if (last == NULL || last->state != PLAN_STATE_FAILED || last->to != server) return false;
+    if (last->step == STEP_CATCH_UP) return series_is_older(w->in->view, server, last->holder);
+    return last->step == STEP_APPLY || last->step == STEP_ESTABLISH;
+}
+
+static bool is_better(const struct work *w, uint8_t server, uint8_t than, fsm_set ackers)
+{
+    bool is_acker = fsm_set_has(ackers, server), than_is = fsm_set_has(ackers, than);
+    if (has_failed(w, server) || has_failed(w, than)) return has_failed(w, than);
+    if (async_is_unprotected(w->cluster)) return has_more(w, server, than); /* No acker proves anything. */
+    return is_acker != than_is ? is_acker : has_more(w, server, than);
+}
+
+/* Right rows count first, then a version that the other one can follow. */
+static bool is_sounder(const struct work *w, uint8_t server, uint8_t than)
+{
+    bool differs = w->cluster->servers[server].difference.is_found;
+    if (differs != w->cluster->servers[than].difference.is_found) return !differs;
+    return series_is_older(w->in->view, server, than);
+}
+
+/* True when the last candidate to replace this master could not fetch from a newer server. Others of its version
+ * would fail in the same way. */
+static bool has_catch_up_failed(const struct work *w)
+{
+    const struct fsm_plan *last = work_newest_ended(w, PLAN_FAILOVER);
+    if (last == NULL || last->state != PLAN_STATE_FAILED || last->epoch <= w->cluster->epoch) return false;
+    return last->step == STEP_CATCH_UP && series_is_older(w->in->view, last->to, last->holder);
+}
+
+/* 'chosen' gives way to a sounder server, unless that would first have to catch up for long. */
+static uint8_t find_sounder(const struct work *w, uint8_t chosen, fsm_set among)
+{
+    enum { BEHIND_MAX = 10000 }; /* Transactions. */
+    uint8_t best = chosen;
+    for (uint8_t i = 0; chosen != FSM_SERVER_NONE && i < w->cluster->servers_n; i++) {
+        if (!fsm_set_has(among, i) || !is_sounder(w, i, chosen) || is_sounder(w, best, i)) continue;
+        if (choose_problem(w, i) != NULL || has_failed(w, i) || has_catch_up_failed(w)) continue;
+        if (async_is_unprotected(w->cluster) && has_more(w, chosen, i)) continue;
+        uint64_t behind_n = position_lacks(w->cluster->flavour, facts_of(w, i)->executed, choose_received(w, chosen));
+        if (behind_n > BEHIND_MAX) continue;
+        if (is_sounder(w, i, best) || is_better(w, i, best, choose_ackers(w->cluster))) best = i;
+    }
+    return best;
+}
+
+uint8_t choose_candidate(const struct work *w, uint8_t prefer, fsm_set among)
+{
+    fsm_set ackers = choose_ackers(w->cluster);
+    uint8_t best = FSM_SERVER_NONE, open = choose_unfinished_successor(w);
+    if (open != FSM_SERVER_NONE) {
+        return fsm_set_has(among, open) && choose_problem(w, open) == NULL ? open : FSM_SERVER_NONE;
+    }
+    bool is_preferred = fsm_set_has(among, prefer) && choose_problem(w, prefer) == NULL;
+    if (is_preferred && !has_failed(w, prefer) && !async_is_unprotected(w->cluster)) {
+        return find_sounder(w, prefer, among);
+    }
+    if (is_preferred) best = prefer;
+    for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
+        if (!fsm_set_has(among, i) || choose_problem(w, i) != NULL) continue;
+        if (best == FSM_SERVER_NONE || is_better(w, i, best, ackers)) best = i;
+    }
+    return find_sounder(w, best, among);
+}
+
+static bool can_acknowledge(const struct work *w, uint8_t server, uint8_t to)
+{
+    uint8_t from = w->plan != NULL ? w->plan->from : w->cluster->master;
+    if (server == to || server == from || !is_member(w, server)) return false;
+    /* A master that stays has all that a stopped acker has, so there is no reason to start that one. */
+    if (to == from ? stopped_by_hand(w, server) : stopped_is_spared(w, server)) return false;
+    if (!evidence_reached(w->cluster, w->in->view, server) || filter_problem(w, server) != NULL) return false;
+    if (sick_replica_problem(w, server) != NULL || errant_hinders(w, choose_received(w, server))) return false;
+    const struct view_facts *f = facts_of(w, server);
+    const struct view_channel *ch = first_channel(f);
+    /* An acker attaches only after it has executed all that it received. */
+    if (ch != NULL && (ch->delay_s > 0 || passing_applier_problem(f, ch) != NULL)) return false;
+    if (evidence_lacks_plugin(w->cluster, f) || view_first_link(f) != NULL) return false; /* A6 */
+    return f->supported && f->read_only && text_equal(f->identity, w->cluster->servers[server].identity);
+}
+
+static bool is_healthy_acker(const struct work *w, uint8_t server)
+{
+    const struct view_facts *f = facts_of(w, server);
+    const struct view_channel *ch = first_channel(f);
+    return ackers_keeps_relay_log(w, f) && (ch == NULL || ch->sql_errno == 0) && !choose_is_errant(w, f->executed);
+}
+
+/* An acker attaches only after it has executed all that it received. 0: that is too short to choose by. */
+static int64_t backlog_ms(const struct work *w, uint8_t server)
+{
+    enum { SHORT_MS = 1000 }; /* A busy replica always has a rest to execute, but its position moves. */
+    const struct view_facts *f = facts_of(w, server);
+    if (f->unmoved_ms < SHORT_MS) return f->backlog.least_ms >= SHORT_MS ? f->backlog.least_ms : 0;
+    return position_contains(w->cluster->flavour, f->executed, choose_received(w, server)) ? 0 : VIEW_UNBOUNDED_MS;
+}
+
+static bool is_better_acker(const struct work *w, uint8_t to, uint8_t server, uint8_t than)
+{
+    bool is_sound = doubt_problem(w, server) == NULL;
+    if (is_sound != (doubt_problem(w, than) == NULL)) return is_sound; /* S9: it could not be promoted. */
+    bool is_healthy = is_healthy_acker(w, server);
+    if (is_healthy != is_healthy_acker(w, than)) {
+        MARK(choose_healthy_acker);
+        return is_healthy;
+    }
+    bool can_follow = !series_is_older(w->in->view, server, to);
+    if (can_follow == series_is_older(w->in->view, than, to)) return can_follow;
+    int64_t later_ms = backlog_ms(w, server) - backlog_ms(w, than);
+    if (later_ms != 0) return later_ms < 0;
+    /* Each commit would wait for a round trip to another region. */
+    bool is_far = to < w->cluster->servers_n && evidence_are_apart(w->in->view, to, server);
+    bool than_is_far = to < w->cluster->servers_n && evidence_are_apart(w->in->view, to, than);
+    if (is_far != than_is_far) return !is_far;
+    /* The acker is the next successor, which the other one has to follow. */
+    if (series_is_older(w->in->view, than, server)) return false;
+    return series_is_older(w->in->view, server, than) || has_more(w, server, than);
+}
+
+uint8_t choose_acker(const struct work *w, uint8_t to, fsm_set except)
+{
+    uint8_t best = FSM_SERVER_NONE;
+    for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
+        if (fsm_set_has(except, i) || !can_acknowledge(w, i, to)) continue;
+        if (best == FSM_SERVER_NONE || is_better_acker(w, to, i, best)) best = i;
+    }
+    return best;
+}
+
+fsm_set choose_reached(const struct work *w)
+{
+    fsm_set reached = 0;
+    for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
+        bool is_ours = text_equal(facts_of(w, i)->identity, w->cluster->servers[i].identity);
+        if (is_ours && evidence_reached(w->cluster, w->in->view, i)) reached |= FSM_BIT(i);
+    }
+    return reached;
+}
+
+bool choose_master_proves(const struct work *w, const struct fsm_reign *reign)
+{
+    if (reign->master != w->cluster->master || !evidence_reached(w->cluster, w->in->view, reign->master)) return false;
+    if (sick_cannot_close(w->cluster, w->in->view, reign->master)) return false;
+    MARK(choose_master_proves);
+    return !reign->lossless || (facts_of(w, reign->master)->durable && doubt_has_all_commits(w, reign->master));
+}
+
+static void add_unproven(const struct work *w, const struct fsm_reign *r, fsm_set reached, struct text *t)
+{
+    const char *master = work_name(w, r->master);
+    fsm_set missing = r->ackers & ~reached;
+    bool is_unprotected = r->master == w->cluster->master && async_is_unprotected(w->cluster);
+    if (is_unprotected && device_add_obstacle(w->cluster, w->in->view, t)) return;
+    if (r->master == w->cluster->master && !r->lossless && sick_cannot_close(w->cluster, w->in->view, r->master)) {
+        sick_add_outlook(w->cluster, w->in->view, t);
+    } else if (is_unprotected) {
+        plan_report_silent(w->cluster, t);
+    } else if (unit_prevents_fence(w->cluster, r)) {
+        unit_add_unfenced(w->cluster, r->master, t);
+    } else if (!fsm_reign_is_revoked(w->cluster, r, r->ackers, r->started_s)) {
+        MARK(unprovable_not_lossless);
+        text_addf(t, "epoch %llu of %s was not lossless, so nothing proves that it stopped: bring back %s, or "
+                     "regent failover %s --accept-loss",
+                  (unsigned long long)r->epoch, master, master, w->cluster->name);
+    } else if (missing != 0) {
+        MARK(unprovable_acker_away);
+        text_add(t, "bring back ");
+        work_names(t, w->cluster, missing);
+        text_addf(t, " (acker of epoch %llu: it proves what was acknowledged) or %s", (unsigned long long)r->epoch,
+                  master);
+    } else {
+        MARK(unprovable_acker_restarted);
+        work_names(t, w->cluster, r->ackers);
+        text_addf(t, " was restarted since it acknowledged for epoch %llu, so it proves nothing: bring back %s, or "
+                     "regent failover %s --accept-loss", (unsigned long long)r->epoch, master, w->cluster->name);
+    }
+}
+
+/* Those of 'servers' that a manager read a moment ago. After an older reading the server may still run unseen and
+ * acknowledge: the verdict "silent" asks only followers that can be read (S6). */
+static fsm_set read_lately(const struct work *w, fsm_set servers)
+{
+    fsm_set read = 0;
+    if (MUTANT(one_view) || MUTANT(acker_unread)) return servers;
+    for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
+        const struct view_observation *o = evidence_best(w->cluster, w->in->view, i);
+        bool is_late = o == NULL || o->age_ms > (int64_t)w->cluster->timeout_ms / 4;
+        if (fsm_set_has(servers, i) && !is_late) read |= FSM_BIT(i);
+    }
+    return read;
+}
+
+bool choose_reads_ackers(const struct work *w)
+{
+    fsm_set read = read_lately(w, choose_reached(w));
+    for (uint8_t i = 0; i < w->cluster->reigns_n; i++) {
+        const struct fsm_reign *r = &w->cluster->reigns[i];
+        unsigned ackers = fsm_set_count(r->ackers);
+        if (r->loss_accepted || ackers == 0 || r->k > ackers) continue;
+        if (r->epoch == w->cluster->epoch && async_is_unprotected(w->cluster)) continue; /* They would prove nothing. */
+        if (fsm_set_count(r->ackers & read) < ackers - r->k + 1) return false;
+    }
+    return true;
+}
+
+/* Alone, or with the layer that the cluster file wants besides. */
+static bool may_rest_on_acks(const struct work *w)
+{
+    return fsm_fence_suffices(w->cluster, FENCE_F1_ACKS_REVOKED) || stop_is_gone(w) || stop_is_possible(w);
+}
+
+bool choose_is_provable(const struct work *w, uint8_t to, bool may_close, struct text *t)
+{
+    fsm_set reached = may_close ? choose_reached(w) : read_lately(w, choose_reached(w));
+    uint64_t started_s[FSM_SERVERS_MAX];
+    for (uint8_t i = 0; i < FSM_SERVERS_MAX; i++) started_s[i] = facts_of(w, i)->started_s;
+    for (uint8_t i = 0; i < w->cluster->reigns_n; i++) {
+        const struct fsm_reign *r = &w->cluster->reigns[i];
+        if (r->master == to || r->loss_accepted) continue;
+        if (MUTANT(open_unfenced)) continue;
+        if (may_close && choose_master_proves(w, r)) continue;
+        if (r->master == w->cluster->master && async_fence(w) != fsm_fence_none) continue;
+        if (r->master == w->cluster->master && async_is_unprotected(w->cluster) && stop_is_possible(w)) continue;
+        if (r->ackers & choose_reached(w) & ~reached) MARK(unprovable_acker_read_long_ago);
+        if (!may_close && fsm_set_has(choose_reached(w), r->master)) MARK(choose_spares_answering_master);
+        if (!fsm_reign_is_revoked(w->cluster, r, reached, started_s)) add_unproven(w, r, reached, t);
+        else if (r->master != w->cluster->master || may_rest_on_acks(w)) continue;
+        else if (!device_add_obstacle(w->cluster, w->in->view, t)) stop_add_advice(w->cluster, t);
+        return false;
+    }
+    return to == w->cluster->master || collect_is_possible(w, t);
+}

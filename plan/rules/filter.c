@@ -1,0 +1,192 @@
+/* Which servers leave data out, and their quarantine. See filter.h. PURE.
+ *
+ * Happy path: no server has such a setting. Failure modes: a setting that came and went between two probes is not seen.
+ * For the master only binary log filters count, because it has no source. */
+#include "plan/rules/filter.h"
+
+#include <string.h>
+
+#include "fsm/filters.h"
+#include "fsm/kind.h"
+#include "lib/base/mark.h"
+#include "model/advice.h"
+#include "model/position.h"
+#include "plan/doubt.h"
+#include "plan/errant.h"
+#include "plan/evidence.h"
+#include "plan/rules/ahead.h"
+#include "plan/rules/choose.h"
+
+static void add(struct text *t, const char *filters)
+{
+    if (filters[0] != '\0') text_addf(t, "%s%s", t->len > 0 ? ", " : "", filters);
+}
+
+/* A channel from outside of the cluster brings other data: its filters leave out nothing of this cluster. */
+static bool is_of_cluster(const struct fsm_cluster *cluster, const struct view_facts *f, const struct view_channel *ch)
+{
+    if (f->channels_n == 1) return true;
+    for (uint8_t i = 0; i < cluster->servers_n; i++) {
+        if (evidence_channel_from(cluster, f, i) == ch) return true;
+    }
+    return false;
+}
+
+bool filter_is_unlogged(const struct fsm_cluster *cluster, const struct view_facts *facts)
+{
+    return !fsm_filters_allow(cluster->filters, facts->unlogged.filters);
+}
+
+bool filter_list(const struct fsm_cluster *cluster, uint8_t server, const struct view_facts *facts, struct text *t)
+{
+    char buffer[VIEW_FILTERS_SIZE * 2];
+    struct text filters = TEXT_ON(buffer);
+    if (!facts->set) return false;
+    if (filter_is_unlogged(cluster, facts)) add(&filters, facts->unlogged.filters);
+    for (uint8_t c = 0; server != cluster->master && c < facts->channels_n && c < VIEW_CHANNELS_MAX; c++) {
+        const struct view_channel *ch = &facts->channels[c];
+        if (fsm_filters_allow(cluster->filters, ch->filters)) continue;
+        if (is_of_cluster(cluster, facts, ch)) add(&filters, ch->filters);
+    }
+    if (server != cluster->master) add(&filters, facts->filters);
+    text_add(t, buffer);
+    return filters.len > 0;
+}
+
+/* Recent facts of the server, if it is the one that was enrolled or is to be; NULL: there are none. */
+static const struct view_facts *best_facts(const struct work *w, uint8_t server)
+{
+    const struct view_observation *o = evidence_best(w->cluster, w->in->view, server);
+    return o == NULL || evidence_is_foreign(w->cluster, server, &o->facts) ? NULL : &o->facts;
+}
+
+const char *filter_problem(const struct work *w, uint8_t server)
+{
+    char filters[VIEW_FILTERS_SIZE];
+    struct text t = TEXT_ON(filters);
+    const struct view_facts *f = best_facts(w, server);
+    if (f == NULL || !filter_list(w->cluster, server, f, &t)) return NULL;
+    return "it leaves data out by a replication filter or a skip setting";
+}
+
+static bool has_epoch(const char *epochs, uint64_t epoch)
+{
+    char wanted[24];
+    struct text t = TEXT_ON(wanted);
+    text_addf(&t, "%llu", (unsigned long long)epoch);
+    for (const char *p = epochs; (p = strstr(p, wanted)) != NULL; p += t.len) {
+        if ((p == epochs || p[-1] == ',') && (p[t.len] == ',' || p[t.len] == '\0')) return true;
+    }
+    return false;
+}
+
+bool filter_lacks_reign(const struct work *w, const struct view_facts *f, uint64_t epoch)
+{
+    const struct view_observation *m = evidence_best(w->cluster, w->in->view, w->cluster->master);
+    return m != NULL && has_epoch(m->facts.reigns, epoch) && !has_epoch(f->reigns, epoch);
+}
+
+/* MySQL's probe reads no reign rows of a server without a fence row, such as a new copy. But what a MySQL replica
+ * skips is missing in its GTID set, so it has skipped nothing if it has all with which the later masters began. */
+static bool has_all_until_successors(const struct work *w, const struct fsm_plan *own, const struct view_facts *f)
+{
+    const struct view_observation *m = evidence_best(w->cluster, w->in->view, w->cluster->master);
+    bool has_any = false;
+    if (w->cluster->flavour != FLAVOUR_MYSQL || f->identity[0] != '\0' || m == NULL) return false;
+    for (unsigned i = 0; i < FSM_PLANS_MAX; i++) {
+        const struct fsm_plan *p = &work_plans(w)[i];
+        if (p->token <= own->token || p->cluster != w->in->cluster || !fsm_plan_moves_master(p)) continue;
+        if (p->target[0] == '\0' || !position_contains(FLAVOUR_MYSQL, m->facts.binlog, p->target)) continue;
+        if (!position_contains(FLAVOUR_MYSQL, f->executed, p->target)) return false;
+        has_any = true;
+    }
+    return has_any;
+}
+
+/* True when the server was restored from a copy that is older than a reign in which it was master. It never gets its
+ * writes of that reign back, because a replica skips events with its own server_id. The sign: the master has the row of
+ * that reign, this server lacks it. */
+static bool lacks_own_reign(const struct work *w, uint8_t server, const struct view_facts *f)
+{
+    for (unsigned i = 0; i < FSM_PLANS_MAX; i++) {
+        const struct fsm_plan *p = &work_plans(w)[i];
+        bool is_own = p->token != 0 && p->cluster == w->in->cluster && fsm_plan_moves_master(p) && p->to == server;
+        if (is_own && filter_lacks_reign(w, f, p->epoch) && !has_all_until_successors(w, p, f)) return true;
+    }
+    return false;
+}
+
+const char *filter_distrust(const struct work *w, uint8_t server)
+{
+    const struct view_observation *o = evidence_best(w->cluster, w->in->view, server);
+    if (w->cluster->servers[server].identity[0] == '\0') { /* Then it is new, and plan/members/kind_admit.c judges it. */
+        return w->in->state->version >= 2 ? NULL : "it was never enrolled: upgrade all managers first";
+    }
+    if (o == NULL) return "no manager can read it: bring it back first";
+    if (evidence_is_foreign(w->cluster, server, &o->facts)) {
+        return ADVICE(&o->facts, "it carries the identity of another server (a copy?): ",
+                      ADVICE_WRITE("SET sql_log_bin=0, DROP TABLE regent.fence"), " there");
+    }
+    if (!o->facts.read_only) return ADVICE(&o->facts, "it is writable: SET GLOBAL ", ADVICE_READ_ONLY, "=1 there");
+    if (evidence_feed(w->cluster, &o->facts) == NULL) {
+        return "it does not replicate from the master: make it a replica first";
+    }
+    /* Without a master errant transactions have no cure, and only a member can be adopted with them. */
+    bool is_last_resort = errant_is_quarantined(&w->cluster->servers[server]) &&
+                          evidence_best(w->cluster, w->in->view, w->cluster->master) == NULL;
+    if (!is_last_resort && (choose_is_errant(w, o->facts.executed) || choose_is_errant(w, o->facts.binlog))) {
+        return "it has a transaction that is not its master's: rebuild it";
+    }
+    if (ahead_seems(w, server)) {
+        return "it has received transactions that the master's binary log lacks: try again in some seconds, and if it "
+               "still has them, rebuild it";
+    }
+    if (lacks_own_reign(w, server, &o->facts)) {
+        return "it lacks transactions that it wrote as master, and a replica skips events with its own server_id: "
+               "rebuild it from a copy that was taken after them";
+    }
+    if (o->facts.channels_n > 1) {
+        return "it has a second channel from a server of this cluster, for which it may still acknowledge: remove that";
+    }
+    if (o->facts.channels[0].sql_errno != 0) {
+        return ADVICE(&o->facts, "its applier is stopped by an error: correct the cause, then ", ADVICE_START,
+                      " SQL_THREAD there");
+    }
+    return filter_problem(w, server);
+}
+
+bool plan_operator_trust(const struct plan_input *input, uint8_t server, struct text *t)
+{
+    const struct work w = {.in = input, .cluster = &input->state->clusters[input->cluster]};
+    const struct fsm_server *s = &w.cluster->servers[server];
+    bool is_in_doubt = (s->doubt.causes & ~(uint32_t)DOUBT_BY_RESTART) != 0 || s->doubt.state == DOUBT_NOT_COMPARED ||
+                       doubt_problem(&w, server) != NULL;
+    const char *problem = is_in_doubt ? NULL : "it is not quarantined";
+    if (s->state == SERVER_QUARANTINED) problem = filter_distrust(&w, server);
+    if (problem != NULL) text_addf(t, "%s: %s", work_name(&w, server), problem);
+    return problem == NULL;
+}
+
+bool filter_set_aside(struct work *w)
+{
+    for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
+        const struct fsm_server *s = &w->cluster->servers[i];
+        const struct view_facts *f = best_facts(w, i);
+        char filters[VIEW_FILTERS_SIZE];
+        struct text t = TEXT_ON(filters);
+        if (s->state != SERVER_MEMBER || i == w->cluster->master || f == NULL) continue;
+        if (!filter_list(w->cluster, i, f, &t)) continue;
+        MARK(filter_sets_aside);
+        struct fsm_cmd_server_state *c = &work_propose(w, CMD_SERVER_STATE)->u.server_state;
+        (void)TEXT_COPY(c->cluster, w->cluster->name);
+        (void)TEXT_COPY(c->server, s->name);
+        c->state = SERVER_QUARANTINED;
+        /* The settings come last: they may be cut off. */
+        struct text reason = TEXT_ON(c->reason);
+        text_addf(&reason, "leaves out data that the master has: remove the setting, rebuild it, then regent server "
+                           "trust %s %s (%s)", w->cluster->name, s->name, filters);
+        WORK_WHY(w, "%s leaves data out (%s): no longer an acker or a candidate", s->name, filters);
+        return true;
+    }
+    return false;
+}

@@ -1,0 +1,186 @@
+/* Replicas that have executed a part of the tail of a replaced master: overrun.h. PURE. */
+#include "plan/rules/overrun.h"
+
+#include "fsm/kind.h"
+#include "fsm/salvage.h"
+#include "lib/base/mark.h"
+#include "model/position.h"
+#include "plan/errant.h"
+#include "plan/evidence.h"
+#include "plan/rules/choose.h"
+#include "plan/rules/filter.h"
+
+enum { EPOCHS_SEEN = 8 }; /* A server reports only its newest reign rows: certainly so many. */
+
+static bool has_replaced(const struct work *w, const struct fsm_plan *p)
+{
+    if (p->token == 0 || p->cluster != w->in->cluster || p->kind != PLAN_FAILOVER) return false;
+    return (p->step == STEP_REPOINT || p->step == STEP_DONE) && p->from != FSM_SERVER_NONE && p->from != p->to;
+}
+
+/* The former master may have been promoted again, and write under the same numbers. But then the replica has the row of
+ * the reign in between. */
+static bool is_past(const struct work *w, const struct view_facts *f, const struct fsm_plan *end)
+{
+    enum fsm_flavour flavour = w->cluster->flavour;
+    return filter_lacks_reign(w, f, end->epoch) && position_contains(flavour, f->binlog, end->target) &&
+           position_is_own(flavour, f->binlog, end->target, w->cluster->servers[end->from].server_id) &&
+           !position_has_own(flavour, f->binlog, end->target, f);
+}
+
+/* It reconnects to the former master when that one starts. On MySQL its tail must not count as errant meanwhile. */
+static bool is_fed(const struct work *w, const struct view_facts *f, const struct fsm_plan *end)
+{
+    if (f->channels[0].io != VIEW_IO_YES) return false;
+    return w->cluster->flavour == FLAVOUR_MARIADB || evidence_channel_from(w->cluster, f, end->from) == NULL;
+}
+
+const struct fsm_plan *overrun_find(const struct work *w, uint8_t server)
+{
+    const struct view_facts *f = facts_of(w, server);
+    const struct fsm_plan *first = NULL;
+    if (w->in->state->version < 2 || f->channels_n != 1) return NULL;
+    /* Its channel is set up again, which would end a delay. */
+    if (!f->read_only || f->outside_n > 0 || f->channels[0].delay_s > 0) return NULL;
+    for (const struct fsm_plan *p = work_plans(w); p < work_plans(w) + FSM_PLANS_MAX; p++) {
+        if (!has_replaced(w, p) || is_fed(w, f, p)) continue;
+        if ((first == NULL || p->token < first->token) && is_past(w, f, p)) first = p;
+    }
+    return first;
+}
+
+bool overrun_is_undone(const struct work *w, uint8_t server, const struct fsm_plan *end)
+{
+    const struct fsm_state *state = w->in->state;
+    const struct view_facts *f = facts_of(w, server);
+    enum fsm_flavour flavour = w->cluster->flavour;
+    if (!is_past(w, f, end)) return false;
+    for (const struct fsm_salvage *s = state->salvages; s < state->salvages + state->salvages_n; s++) {
+        if (!s->is_undone || s->id < end->token || !text_equal(s->cluster, w->cluster->name)) continue;
+        if (!text_equal(s->server, work_name(w, end->from)) || !text_equal(s->tail.after, end->target)) continue;
+        if (f->channels_n > 0 && !position_contains(flavour, s->tail.until, f->channels[0].received)) continue;
+        if (position_contains(flavour, s->tail.until, f->binlog)) return true;
+    }
+    return false;
+}
+
+/* The reason is all that the state has of this decision. */
+static void write_reason(const struct fsm_plan *end, char reason[FSM_TEXT_SIZE])
+{
+    struct text t = text_on(reason, FSM_TEXT_SIZE);
+    text_addf(&t, FSM_OVERRUN "%llu, and has transactions of the old master that the new one lacks; it has to rejoin",
+              (unsigned long long)end->token);
+}
+
+/* True when 'position' has any GTID of the tail. It must have all before it. */
+static bool has_gtid_of(const char *position, const struct fsm_salvage *s)
+{
+    return position_lacks(FLAVOUR_MYSQL, position, s->tail.until) <
+           position_lacks(FLAVOUR_MYSQL, s->tail.after, s->tail.until);
+}
+
+/* A MySQL server uses the GTIDs of its undone tail again, in the reign that plan 'p' begins. True when 'position' has
+ * one of them, old or new. */
+static bool has_reused(const struct work *w, const char *position, const struct fsm_plan *p)
+{
+    const struct fsm_state *state = w->in->state;
+    if (p->token == 0 || p->cluster != w->in->cluster || !fsm_plan_moves_master(p)) return false;
+    for (const struct fsm_salvage *s = state->salvages; s < state->salvages + state->salvages_n; s++) {
+        if (!s->is_undone || s->id > p->token || !text_equal(s->cluster, w->cluster->name)) continue;
+        if (p->ended_reigns_n == 0 || !text_equal(s->server, work_name(w, p->to))) continue;
+        if (has_gtid_of(p->target, s) || !position_contains(FLAVOUR_MYSQL, p->target, s->tail.after)) continue;
+        if (has_gtid_of(position, s)) return true;
+    }
+    return false;
+}
+
+/* The first of them is the row of that reign. A replica that has the tail, and reconnects only then, skips those
+ * transactions, and so lacks that row. */
+static bool has_skipped(const struct work *w, const struct view_facts *f, const struct fsm_plan *p)
+{
+    if (p->epoch + EPOCHS_SEEN <= w->cluster->epoch || !filter_lacks_reign(w, f, p->epoch)) return false;
+    return has_reused(w, f->executed, p) && position_contains(FLAVOUR_MYSQL, f->executed, p->target);
+}
+
+static char *quarantine(struct work *w, uint8_t server)
+{
+    struct fsm_cmd_server_state *c = &work_propose(w, CMD_SERVER_STATE)->u.server_state;
+    (void)TEXT_COPY(c->cluster, w->cluster->name);
+    (void)TEXT_COPY(c->server, work_name(w, server));
+    c->state = SERVER_QUARANTINED;
+    return c->reason;
+}
+
+static bool set_aside_for_good(struct work *w, uint8_t server)
+{
+    const struct view_facts *f = facts_of(w, server);
+    if (w->cluster->flavour != FLAVOUR_MYSQL || w->in->state->salvages_n == 0 || f->reigns[0] == '\0') return false;
+    if (server == w->cluster->master || !fsm_set_has(choose_reached(w), server)) return false;
+    for (const struct fsm_plan *p = work_plans(w); p < work_plans(w) + FSM_PLANS_MAX; p++) {
+        if (!has_skipped(w, f, p) || !work_is_read_since(w, server)) continue;
+        struct text reason = text_on(quarantine(w, server), FSM_TEXT_SIZE);
+        text_addf(&reason, "it has transactions that were undone on %s, and has skipped new ones with the same GTIDs: "
+                           "regent server rejoin %s %s --rebuild", work_name(w, p->to), w->cluster->name,
+                  work_name(w, server));
+        WORK_WHY(w, "%s has skipped transactions of %s", work_name(w, server), work_name(w, p->to));
+        return true;
+    }
+    return false;
+}
+
+/* The new transactions come after the target of that promotion, so a server without the target has the old ones. */
+static const struct fsm_plan *find_reuse(const struct work *w, uint8_t server)
+{
+    for (const struct fsm_plan *p = work_plans(w); p < work_plans(w) + FSM_PLANS_MAX; p++) {
+        if (!has_reused(w, facts_of(w, server)->executed, p)) continue;
+        if (!position_contains(FLAVOUR_MYSQL, facts_of(w, w->cluster->master)->binlog, p->target)) continue;
+        if (!position_contains(FLAVOUR_MYSQL, choose_received(w, server), p->target)) return p;
+    }
+    return NULL;
+}
+
+bool overrun_keep_out(struct work *w)
+{
+    if (w->cluster->flavour != FLAVOUR_MYSQL || w->in->state->salvages_n == 0) return false;
+    for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
+        const struct fsm_server *s = &w->cluster->servers[i];
+        if (i == w->cluster->master || s->maintenance || !fsm_set_has(choose_reached(w), i)) continue;
+        const struct fsm_plan *p = s->state == SERVER_MEMBER || errant_is_quarantined(s) ? find_reuse(w, i) : NULL;
+        if (p == NULL || p->to == i || overrun_find(w, i) != NULL || !work_is_read_since(w, i)) continue;
+        struct text reason = text_on(quarantine(w, i), FSM_TEXT_SIZE);
+        text_addf(&reason, "it has transactions that were undone on %s, and would skip new ones with the same GTIDs: "
+                           "regent server rejoin %s %s --rebuild", work_name(w, p->to), w->cluster->name, s->name);
+        MARK(overrun_keeps_out);
+        WORK_WHY(w, "%s would skip transactions of %s", s->name, work_name(w, p->to));
+        return true;
+    }
+    return false;
+}
+
+bool overrun_set_aside(struct work *w)
+{
+    for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
+        const struct fsm_server *s = &w->cluster->servers[i];
+        if (s->state != SERVER_MEMBER || s->maintenance) continue;
+        if (set_aside_for_good(w, i)) return true;
+        const struct fsm_plan *end = fsm_rejoin_is_listed(w->cluster, i, true) ? NULL : overrun_find(w, i);
+        if (end == NULL || !fsm_set_has(choose_reached(w), i) || !work_is_read_since(w, i)) continue;
+        if (facts_of(w, i)->channels[0].io == VIEW_IO_YES || !overrun_is_undone(w, i, end)) continue;
+        write_reason(end, quarantine(w, i));
+        WORK_WHY(w, "%s has transactions that were undone on %s", s->name, work_name(w, end->from));
+        return true;
+    }
+    return false;
+}
+
+const struct fsm_plan *overrun_recall(const struct work *w, uint8_t server)
+{
+    char reason[FSM_TEXT_SIZE];
+    if (!fsm_server_has_overrun(&w->cluster->servers[server])) return NULL;
+    for (const struct fsm_plan *p = work_plans(w); p < work_plans(w) + FSM_PLANS_MAX; p++) {
+        if (!has_replaced(w, p)) continue;
+        write_reason(p, reason);
+        if (text_equal(reason, w->cluster->servers[server].reason)) return p;
+    }
+    return NULL;
+}

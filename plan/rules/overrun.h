@@ -1,0 +1,24 @@
+/* Replicas that have executed a part of the tail of a replaced master. PURE. Private to plan/.
+ *
+ * A replica that is frozen, or cut off with its master, misses the failover, and receives transactions that were never
+ * acknowledged. It cannot follow the new master. Once that tail is undone on the former master, which alone shows
+ * whether a client received OK, the replica takes the same way back: plan/due/returning.h. */
+#ifndef REGENT_PLAN_RULES_OVERRUN_H
+#define REGENT_PLAN_RULES_OVERRUN_H
+
+#include "plan/rules/work.h"
+
+/* The failover past whose target this member has replicated from the old master; NULL: none. */
+const struct fsm_plan *overrun_find(const struct work *w, uint8_t server);
+/* True when all that the server has after the target of 'end' was undone on the former master. */
+bool overrun_is_undone(const struct work *w, uint8_t server, const struct fsm_plan *end);
+/* Quarantines such a replica, so that it rejoins; or for a rebuild, when it is too late. True when it proposed. */
+bool overrun_set_aside(struct work *w);
+/* The failover that its quarantine names; NULL: it has another reason, or that plan is not listed any more. */
+const struct fsm_plan *overrun_recall(const struct work *w, uint8_t server);
+
+/* Quarantines for good a MySQL replica whose part of a tail Regent cannot undo, once the GTIDs are used again: it would
+ * look sound then. True when it proposed. */
+bool overrun_keep_out(struct work *w);
+
+#endif

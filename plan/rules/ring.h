@@ -1,0 +1,90 @@
+/* Channels between clusters: what the files of plan/ share about them. PURE. Private to plan/. R1 to R4.
+ *
+ * Each cluster is planned by itself, and a plan changes only servers of its own cluster. The clusters of a ring work
+ * together through the replicated state: a failover waits until its readers have committed that they are cut. */
+#ifndef REGENT_PLAN_RULES_RING_H
+#define REGENT_PLAN_RULES_RING_H
+
+#include "plan/ring_graph.h"
+#include "plan/rules/work.h"
+
+/* --- ring_position.c --- */
+
+/* These write a part of 'position'; false when it cannot be read. The transactions that servers of 'clusters' wrote
+ * (on MariaDB: the domains in which one of them wrote last); all others. */
+bool ring_part(const struct fsm_state *state, ring_set clusters, const char *position, char part[FSM_GTID_SIZE]);
+bool ring_rest(const struct fsm_state *state, ring_set clusters, const char *position, char rest[FSM_GTID_SIZE]);
+/* All that a server has executed; and that with the relay logs of its links that it can still execute. */
+void ring_executed(const struct fsm_cluster *cluster, const struct view_facts *facts, char all[FSM_GTID_SIZE]);
+void ring_received(const struct fsm_cluster *cluster, const struct view_facts *facts, char all[FSM_GTID_SIZE]);
+/* Reduces 'offered' to what 'sink', which 'has' so much, lacks and is declared to get. False when it would lack more of
+ * 'offered' than that: MySQL cannot fetch one without the other. */
+bool ring_want(const struct fsm_state *state, uint8_t sink, const char *has, char offered[FSM_GTID_SIZE]);
+
+/* --- ring_other.c --- */
+
+/* Another cluster of the ring, for the questions that take a struct work. It proposes and asks nothing. */
+struct ring_other {
+    struct plan_input in;
+    struct work w;
+};
+
+/* Returns o->w; NULL when that cluster is not observed. It may be w's own. */
+const struct work *ring_other(const struct work *w, uint8_t cluster, struct ring_other *o);
+/* The leader's fresh reading of that cluster's master; NULL: there is none. */
+const struct view_facts *ring_master(const struct work *w, uint8_t cluster);
+/* The whole name of a channel's link. */
+void ring_link_name(const char *channel, char name[FSM_NAME_SIZE]);
+/* The link of 'channel' in 'facts' (may be NULL), or NULL. */
+const struct view_channel *ring_link(const struct view_facts *facts, const struct fsm_channel *channel);
+/* Makes 'verb' (may be NULL) read from that server of that cluster. */
+void ring_source(const struct work *w, struct verb *verb, uint8_t cluster, uint8_t server);
+/* Records the UUID of a MySQL server of a cluster with channels. True when it proposed. */
+bool ring_identify(struct work *w);
+/* False when a failover of w's cluster would wait for a reader that cannot be read; 't' gets what to do. */
+bool collect_is_possible(const struct work *w, struct text *t);
+
+/* --- link_choice.c, kind_link.c --- */
+
+/* Where a channel is to read now. */
+struct link_choice {
+    uint8_t cluster, server;    /* RING_NONE: nowhere. */
+    const char *verdict;        /* Why that differs from what is; NULL: it does not, or nothing can be done. */
+    bool may_refetch;           /* Its relay log may be discarded. */
+    char until[FSM_GTID_SIZE];  /* It only catches up, to there; empty: it stays. */
+    char problem[FSM_TEXT_SIZE * 3]; /* What keeps it from its route, and what to do; empty: nothing. */
+};
+
+/* For a channel of w's cluster. */
+void link_choose(const struct work *w, const struct fsm_channel *channel, struct link_choice *choice);
+bool link_begin(struct work *w); /* True when it proposed. */
+
+/* --- failover_collect.c --- */
+
+/* True when the running failover of 'from' waits until 'channel' is cut. */
+bool collect_awaits(const struct fsm_state *state, const struct fsm_cluster *from, const struct fsm_channel *channel);
+/* First in step PROMOTE. True while the candidate is not ready for it. */
+bool collect_step(struct work *w);
+/* Writes into the evidence of that step what an operator has given up. */
+void collect_add_missed(const struct work *w, char evidence[FSM_EVIDENCE_SIZE]);
+
+/* --- ring_lost.c, ring_return.c --- */
+
+/* Fills the zeroed command that moves w's cluster to that stage. */
+struct fsm_cmd_ring *ring_move(const struct work *w, enum fsm_absence to, struct fsm_command *command);
+/* Proposes that w's cluster is lost, when it is, and the file says heal. True when it proposed. */
+bool ring_lose(struct work *w);
+/* True when all evidence for that is there, but for its duration if 'timeout_ms' is 0. 't' gets the evidence, or what
+ * is missing. */
+bool ring_is_lost(const struct work *w, uint32_t timeout_ms, struct text *t);
+/* The same for as long as its channels declare. '*asks': only an operator declares it. */
+bool ring_has_timed_out(const struct work *w, bool *asks, struct text *t);
+/* Plans for a cluster that is out of its ring. False: its master is open, and the usual plans come. */
+bool ring_return(struct work *w);
+/* Appends what a cluster that is out of its ring waits for. */
+void ring_add_return(const struct work *w, struct text *t);
+/* Writes the position to which a discard takes the master back. Returns NULL, or why it cannot be known. */
+const char *ring_sent(const struct work *w, const char *binlog, char kept[FSM_GTID_SIZE]);
+void discard_begin(struct work *w);
+
+#endif

@@ -1,0 +1,87 @@
+/* The other clusters of a ring, as the leader sees them: ring.h. PURE. */
+#include "plan/evidence.h"
+#include "plan/rules/choose.h"
+#include "plan/rules/ring.h"
+
+static const struct view *view_of(const struct work *w, uint8_t cluster)
+{
+    if (cluster >= FSM_CLUSTERS_MAX) return NULL;
+    return cluster == w->in->cluster ? w->in->view : w->in->others[cluster];
+}
+
+const struct work *ring_other(const struct work *w, uint8_t cluster, struct ring_other *o)
+{
+    if (view_of(w, cluster) == NULL) return NULL;
+    o->in = *w->in;
+    o->in.others[w->in->cluster] = w->in->view;
+    o->in.cluster = cluster;
+    o->in.view = view_of(w, cluster);
+    o->in.outcomes = NULL;
+    o->w = (struct work){.in = &o->in, .cluster = &w->in->state->clusters[cluster]};
+    return &o->w;
+}
+
+const struct view_facts *ring_master(const struct work *w, uint8_t cluster)
+{
+    struct ring_other room;
+    const struct work *other = ring_other(w, cluster, &room);
+    if (other == NULL || !fsm_set_has(choose_reached(other), other->cluster->master)) return NULL;
+    return &evidence_self(other->in->view, other->cluster->master)->facts;
+}
+
+void ring_link_name(const char *channel, char name[FSM_NAME_SIZE])
+{
+    struct text t = text_on(name, FSM_NAME_SIZE);
+    text_addf(&t, VIEW_LINK "%s", channel);
+}
+
+const struct view_channel *ring_link(const struct view_facts *facts, const struct fsm_channel *channel)
+{
+    char name[FSM_NAME_SIZE];
+    ring_link_name(channel->spec.name, name);
+    return facts != NULL ? view_find_link(facts, name) : NULL;
+}
+
+void ring_source(const struct work *w, struct verb *verb, uint8_t cluster, uint8_t server)
+{
+    if (verb == NULL) return;
+    verb->source_cluster = cluster;
+    (void)evidence_address(w->in->state->clusters[cluster].servers[server].address, verb->source_host,
+                           &verb->source_port);
+}
+
+bool ring_identify(struct work *w)
+{
+    if (w->cluster->flavour == FLAVOUR_MARIADB || !fsm_cluster_is_linked(w->in->state, w->cluster)) return false;
+    for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
+        const char *uuid = evidence_self(w->in->view, i)->facts.mysql.uuid;
+        if (!fsm_set_has(choose_reached(w), i) || text_equal(uuid, w->cluster->servers[i].uuid)) continue;
+        struct fsm_cmd_ring *c = &work_propose(w, CMD_RING)->u.ring;
+        c->act = RING_ACT_IDENTIFY;
+        (void)TEXT_COPY(c->cluster, w->cluster->name);
+        (void)TEXT_COPY(c->name, work_name(w, i));
+        (void)TEXT_COPY(c->uuid, uuid);
+        WORK_WHY(w, "recording the UUID of %s", work_name(w, i));
+        return true;
+    }
+    return false;
+}
+
+bool collect_is_possible(const struct work *w, struct text *t)
+{
+    const struct fsm_state *state = w->in->state;
+    uint32_t master_id = w->cluster->servers[w->cluster->master].server_id;
+    for (uint8_t c = 0; c < FSM_RING_PLACES; c++) {
+        const struct fsm_cluster *to = &state->clusters[c];
+        for (const struct fsm_channel *ch = to->channels; ch < to->channels + to->channels_n; ch++) {
+            if (ch->source.server_id != master_id || !text_equal(ch->source.cluster, w->cluster->name)) continue;
+            if (ring_master(w, c) != NULL && !to->paused) continue;
+            text_addf(
+                t, "%s may have transactions that only %s had (channel %s): %s it, or regent failover %s --accept-loss",
+                to->name, work_name(w, w->cluster->master), ch->spec.name, to->paused ? "resume" : "bring back",
+                w->cluster->name);
+            return false;
+        }
+    }
+    return true;
+}

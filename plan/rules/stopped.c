@@ -1,0 +1,234 @@
+/* The cause of a replica's stop: plan/rules/stopped.h. PURE.
+ *
+ * A server does not say who stopped its threads. But each verb first stores the token of its plan there, and a spared
+ * replica gets no verb. So a stop that no plan explains is an operator's. It counts from the first probe; when it
+ * lasts, it is committed (fsm/stopped.c), and then the record decides until the replica is started. */
+#include "plan/rules/stopped.h"
+
+#include "fsm/job.h"
+#include "fsm/kind.h"
+#include "fsm/salvage.h"
+#include "fsm/version.h"
+#include "model/advice.h"
+#include "model/position.h"
+#include "plan/due/neutralise.h"
+#include "plan/due/returning.h"
+#include "plan/evidence.h"
+#include "plan/rules/ackers.h"
+#include "plan/rules/choose.h"
+
+enum {
+    LASTING_MS = 900,  /* MySQL that shuts down shows stopped threads to one last probe. */
+    PENDING_MS = 3000, /* No command waits longer for the record. */
+    LOST_MS = 30000,   /* From a plan that has lost an acker to the DETACH of that one, at most. */
+};
+
+/* A restart takes MariaDB's received position, and MySQL's Source_Server_Id. */
+bool stopped_by_restart(enum fsm_flavour flavour, const struct view_channel *channel)
+{
+    bool has_forgotten = flavour == FLAVOUR_MARIADB ? channel->received[0] == '\0' : channel->source_server_id == 0;
+    return channel->io == VIEW_IO_NO && !channel->applier && has_forgotten;
+}
+
+/* DETACH starts nothing, and its token replaces that of the plan which has stopped the server. */
+static bool hides_failed_plan(const struct work *w, const struct fsm_plan *detach)
+{
+    if (!text_equal(detach->verdict, STOPPED_LOST_VERDICT)) return text_equal(detach->verdict, STOPPED_LEFT_VERDICT);
+    for (const struct fsm_plan *p = work_plans(w); p < work_plans(w) + FSM_PLANS_MAX; p++) {
+        if (p->token == 0 || p->token >= detach->token || p->cluster != detach->cluster) continue;
+        if (p->state == PLAN_STATE_FINISHED || !fsm_kind_of(p)->stops_receivers) continue;
+        if (detach->started.us / 1000 - p->ended.us / 1000 > LOST_MS) continue;
+        if (fsm_plan_moves_master(p) || p->from == detach->from || p->acker == detach->from) return true;
+    }
+    return false;
+}
+
+bool stopped_by_plan(const struct work *w, uint8_t server)
+{
+    const struct view_facts *f = facts_of(w, server);
+    const struct fsm_plan *p = fsm_plan_find(w->in->state, f->token);
+    if (p == NULL || p->cluster != w->in->cluster || f->has_resumed) return false;
+    if (p->kind == PLAN_NEUTRALISE) return neutralise_leaves_stopped(p, server);
+    if (text_equal(p->verdict, STOPPED_APPLIER_VERDICT)) return f->channels[0].applier;
+    if (p->kind == PLAN_DETACH) return hides_failed_plan(w, p);
+    return fsm_kind_of(p)->stops_receivers && (p->state != PLAN_STATE_FINISHED || p->kind == PLAN_HALT);
+}
+
+/* A backlog may outlast the record of that plan; the epoch on the server stays. */
+bool stopped_awaits_repointing(const struct work *w, uint8_t server)
+{
+    const struct fsm_cluster *c = w->cluster;
+    const struct view_facts *f = facts_of(w, server);
+    if (server == c->master || f->channels_n != 1 || f->channels[0].io != VIEW_IO_NO || f->has_resumed) return false;
+    const struct fsm_plan *p = fsm_plan_find(w->in->state, f->token);
+    if (p == NULL || p->cluster != w->in->cluster) return f->fence_epoch >= c->epoch && evidence_feed(c, f) == NULL;
+    if (!fsm_plan_moves_master(p) && p->kind != PLAN_ADOPT) return false;
+    if (p->to >= c->servers_n) return false;
+    if (evidence_channel_from(c, f, p->to) == NULL) return true;
+    /* It may have followed the candidate before, or the verb has ended between CHANGE and START. Once repointed it
+     * receives the reign row, which is past the target. */
+    return p->kind == PLAN_FAILOVER && position_contains(c->flavour, p->target, f->channels[0].received);
+}
+
+/* Regent stops an applier only after the receiver, and when all is executed. Only SALVAGE differs: GTID is off. */
+static bool is_applier_interrupted(const struct work *w, const struct view_facts *f)
+{
+    const struct view_channel *ch = &f->channels[0];
+    if (ch->applier || !ch->gtid) return false;
+    return ch->io != VIEW_IO_NO || !position_contains(w->cluster->flavour, f->executed, ch->received);
+}
+
+static bool is_unexplained(const struct work *w, uint8_t server)
+{
+    const struct fsm_server *s = &w->cluster->servers[server];
+    const struct view_facts *f = facts_of(w, server);
+    const struct view_channel *ch = &f->channels[0];
+    if (server == w->cluster->master || s->state == SERVER_NEW || fsm_server_is_replaced(s)) return false;
+    if (f->channels_n != 1 || !f->read_only) return false;
+    if (ch->applier ? ch->io != VIEW_IO_NO || ch->io_errno != 0 : ch->sql_errno != 0) return false;
+    if (s->window.phase == WINDOW_RETURNING) return false; /* The operator has handed it back. */
+    if (stopped_by_restart(w->cluster->flavour, ch)) return false;
+    return is_applier_interrupted(w, f) || (!stopped_by_plan(w, server) && !stopped_awaits_repointing(w, server));
+}
+
+/* True when a recorded stop is over. A thread with an error was started, and has failed. */
+static bool is_started(const struct work *w, uint8_t server)
+{
+    const struct view_facts *f = facts_of(w, server);
+    const struct view_channel *ch = &f->channels[0];
+    if (choose_was_promoted(w, server)) return true;
+    if (!evidence_reached(w->cluster, w->in->view, server) || f->channels_n == 0) return false;
+    if (evidence_is_foreign(w->cluster, server, f) || stopped_by_restart(w->cluster->flavour, ch)) return false;
+    if (!ch->applier && ch->sql_errno == 0) return false;
+    if (ch->io != VIEW_IO_NO || ch->io_errno != 0) return true;
+    /* The operator has stopped the applier, and a plan the receiver. */
+    return w->cluster->servers[server].stopped == THREAD_APPLIER &&
+           (stopped_by_plan(w, server) || stopped_awaits_repointing(w, server));
+}
+
+bool stopped_by_hand(const struct work *w, uint8_t server)
+{
+    bool is_recorded = w->cluster->servers[server].stopped != fsm_thread_none;
+    return (is_recorded && !is_started(w, server)) || is_unexplained(w, server);
+}
+
+bool stopped_applier_by_hand(const struct work *w, uint8_t server)
+{
+    return !facts_of(w, server)->channels[0].applier && stopped_by_hand(w, server);
+}
+
+bool stopped_is_spared(const struct work *w, uint8_t server)
+{
+    const struct fsm_plan *p = w->plan;
+    if (!stopped_by_hand(w, server)) return false;
+    if (p != NULL && fsm_plan_moves_master(p) && (server == p->to || server == p->from)) return false;
+    if (p != NULL && p->kind != PLAN_FAILOVER && p->kind != PLAN_ADOPT) return true;
+    /* A4: the relay log of an acker may have the only copy of acknowledged writes. */
+    return !fsm_set_has(choose_ackers(w->cluster) | (p != NULL ? p->revoked : 0), server);
+}
+
+bool stopped_has_acker(const struct work *w)
+{
+    for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
+        if (fsm_set_has(choose_ackers(w->cluster), i) && stopped_by_hand(w, i)) return true;
+    }
+    return false;
+}
+
+/* --- the record --- */
+
+static bool is_to_record(const struct work *w, uint8_t server)
+{
+    const struct fsm_server *s = &w->cluster->servers[server];
+    const struct view_facts *f = facts_of(w, server);
+    if (w->in->state->version < FSM_VERSION_STOPPED || s->stopped != fsm_thread_none) return false;
+    if (!is_unexplained(w, server) || !fsm_stopped_can_begin(w->cluster, server)) return false;
+    if (!evidence_reached(w->cluster, w->in->view, server) || !text_equal(f->identity, s->identity)) return false;
+    if (fsm_job_holds(&s->job) || returning_is_being_rebuilt(s)) return false; /* Its agent stops the threads. */
+    if (s->state != SERVER_MEMBER && f->channels[0].applier) return false; /* Plans leave such a receiver stopped. */
+    return !neutralise_has_left(w, server) && !choose_was_promoted(w, server);
+}
+
+bool stopped_is_pending(const struct work *w)
+{
+    for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
+        if (is_to_record(w, i) && facts_of(w, i)->stopped_ms < PENDING_MS) return true;
+    }
+    return false;
+}
+
+/* A new leader's last reading may be from before the stop. */
+static bool is_to_end(const struct work *w, uint8_t server)
+{
+    if (w->cluster->servers[server].stopped == fsm_thread_none || !is_started(w, server)) return false;
+    return evidence_is_after(evidence_self(w->in->view, server), w->in->led_ms);
+}
+
+static void propose(struct work *w, uint8_t server, enum fsm_thread thread)
+{
+    struct fsm_cmd_stopped *c = &work_propose(w, CMD_STOPPED)->u.stopped;
+    (void)TEXT_COPY(c->cluster, w->cluster->name);
+    (void)TEXT_COPY(c->server, work_name(w, server));
+    c->thread = thread;
+}
+
+void stopped_step(struct work *w)
+{
+    for (uint8_t i = 0; i < w->cluster->servers_n && !w->update->propose; i++) {
+        const struct view_facts *f = facts_of(w, i);
+        if (is_to_end(w, i)) {
+            propose(w, i, fsm_thread_none);
+        } else if (is_to_record(w, i)) {
+            work_look_again(w);
+            if (f->stopped_ms < LASTING_MS || !work_is_read_since(w, i)) continue;
+            propose(w, i, f->channels[0].applier ? THREAD_RECEIVER : THREAD_APPLIER);
+        }
+    }
+}
+
+/* --- texts --- */
+
+void stopped_add_recorded(const struct work *w, struct text *t)
+{
+    for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
+        if (w->cluster->servers[i].stopped == fsm_thread_none) continue;
+        text_addf(t, "%s was stopped by hand before, and stays so\n", work_name(w, i));
+    }
+}
+
+void stopped_add_needed(const struct work *w, struct text *t)
+{
+    if (!ackers_are_too_few(w, w->cluster->master, 0)) return;
+    for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
+        const struct view_facts *f = facts_of(w, i);
+        if (!stopped_by_hand(w, i) || f->channels[0].delay_s > 0) continue;
+        text_addf(t, "; %s %s", work_name(w, i),
+                  ADVICE(f, "was stopped by hand: save what you need from it, then ", ADVICE_START, " there"));
+        return;
+    }
+}
+
+void stopped_add_ackers(const struct work *w, struct text *t)
+{
+    for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
+        if (!fsm_set_has(choose_ackers(w->cluster), i) || !stopped_by_hand(w, i)) continue;
+        text_addf(t, "%s: stopped by hand, but an acker: its relay log has acknowledged writes, and is executed\n",
+                  work_name(w, i));
+    }
+}
+
+void stopped_add_warning(const struct work *w, uint8_t server, struct text *t)
+{
+    const struct fsm_cluster *c = w->cluster;
+    if (!stopped_by_hand(w, server)) return;
+    if (!stopped_is_spared(w, server)) {
+        text_add(t, "; until another replica replaces it as acker, a failover would execute its relay log");
+        return;
+    }
+    uint8_t to = choose_candidate(w, c->backup, choose_reached(w));
+    if (to == FSM_SERVER_NONE || c->durability == DURABILITY_ASYNC) return;
+    if (facts_of(w, server)->channels[0].delay_s > 0) return; /* It would be no acker if it ran. */
+    if (choose_acker(w, to, 0) != FSM_SERVER_NONE && !ackers_are_too_few(w, to, 0)) return;
+    text_addf(t, "; it is the only possible acker of the successor %s, so until then %s", work_name(w, to),
+              c->durability == DURABILITY_LOSSLESS ? "no failover is possible" : "that one would open unprotected");
+}

@@ -1,0 +1,96 @@
+/* Decisions about verifications: verify.h. PURE. */
+#include "plan/verify.h"
+
+#include "fsm/job.h"
+#include "fsm/kind.h"
+#include "fsm/verify.h"
+#include "plan/evidence.h"
+#include "plan/rules/filter.h"
+
+bool verify_is_due(const struct fsm_cluster *cluster, struct wall now)
+{
+    const struct fsm_verify *v = &cluster->verify;
+    if (cluster->verify_spec.every_ms == 0 || cluster->epoch == 0 || cluster->paused) return false;
+    if (v->state == VERIFY_RUNNING) return false;
+    /* Also backwards: one run under a clock that was far ahead must not end the schedule. */
+    int64_t apart_ms = now.us / 1000 - v->all_ended.us / 1000, every_ms = cluster->verify_spec.every_ms;
+    return apart_ms >= every_ms || -apart_ms >= every_ms;
+}
+
+bool verify_is_in_the_way(const struct fsm_state *state, const struct fsm_cluster *cluster)
+{
+    const struct fsm_plan *plan = fsm_plan_find(state, cluster->plan);
+    return plan != NULL && fsm_plan_moves_master(plan);
+}
+
+bool verify_is_calm(const struct plan_input *input)
+{
+    const struct fsm_cluster *cluster = &input->state->clusters[input->cluster];
+    if (!input->may_act || cluster->plan != 0 || cluster->master >= cluster->servers_n) return false;
+    return evidence_reached(cluster, input->view, cluster->master);
+}
+
+const char *verify_problem(const struct plan_input *input, uint8_t server)
+{
+    const struct work w = {.in = input, .cluster = &input->state->clusters[input->cluster]};
+    const struct fsm_server *s = &w.cluster->servers[server];
+    const struct view_facts *f = &evidence_self(input->view, server)->facts;
+    if (s->identity[0] == '\0') return "it is not enrolled";
+    if (s->maintenance) return "it is in maintenance";
+    bool has_new_data = s->state == SERVER_MEMBER && s->job.step == JOB_STEP_FOLLOW;
+    if (fsm_job_runs(&s->job) && s->job.kind == JOB_REBUILD && !has_new_data) return "it is being rebuilt";
+    if (!evidence_reached(w.cluster, input->view, server)) return "the leader cannot reach it";
+    if (!text_equal(f->identity, s->identity)) return "it is not the server that was enrolled";
+    const struct view_channel *feed = evidence_feed(w.cluster, f);
+    if (feed == NULL || feed->io != VIEW_IO_YES || !feed->applier) return "it does not follow the master";
+    return verify_lasting_problem(input, server);
+}
+
+const char *verify_lasting_problem(const struct plan_input *input, uint8_t server)
+{
+    const struct work w = {.in = input, .cluster = &input->state->clusters[input->cluster]};
+    const struct view_facts *f = &evidence_self(input->view, server)->facts;
+    const struct view_channel *feed = evidence_feed(w.cluster, f);
+    if (feed != NULL && feed->delay_s > 0) return "it is a delayed replica";
+    if (f->outside_n > 0) return "it has a channel from outside of the cluster, whose rows the master lacks";
+    return filter_problem(&w, server);
+}
+
+const char *verify_repair_problem(const struct plan_input *input, uint8_t server)
+{
+    const struct fsm_cluster *cluster = &input->state->clusters[input->cluster];
+    const struct fsm_server *s = &cluster->servers[server];
+    const char *problem = verify_problem(input, server);
+    if (problem != NULL) return problem;
+    if (verify_remedy(cluster) != REMEDY_REPAIR) return "the policy has changed, or the cluster was paused";
+    if (s->state != SERVER_MEMBER) return "it is quarantined, and may have the only copy of a write";
+    if (fsm_job_runs(&s->job)) return "its agent has a job";
+    return evidence_self(input->view, cluster->master)->facts.read_only ? "its master is not open" : NULL;
+}
+
+const char *verify_policy_hindrance(const struct fsm_cluster *cluster)
+{
+    if (cluster->paused) return "the cluster is paused";
+    bool is_doubted = cluster->master < cluster->servers_n && cluster->servers[cluster->master].difference.is_found;
+    return is_doubted ? "the master's own data differed when it was a replica" : NULL;
+}
+
+enum fsm_remedy verify_remedy(const struct fsm_cluster *cluster)
+{
+    if (cluster->verify.repairs) return REMEDY_REPAIR;
+    return verify_policy_hindrance(cluster) == NULL ? cluster->verify_spec.policy : REMEDY_REPORT;
+}
+
+bool verify_wants_rebuild(const struct fsm_cluster *cluster, uint8_t server)
+{
+    return cluster->servers[server].difference.needs_rebuild && cluster->verify_spec.policy == REMEDY_REBUILD &&
+           verify_policy_hindrance(cluster) == NULL;
+}
+
+void verify_warn_of_promotion(const struct fsm_cluster *cluster, uint8_t server, struct text *dry)
+{
+    const struct fsm_server *s = &cluster->servers[server];
+    if (!s->difference.is_found) return;
+    text_addf(dry, "DATA DIFFERS: %s has other rows than its master, in %s; clients will see them. To avoid that: "
+                   "regent verify %s --repair\n", s->name, fsm_difference_place(&s->difference), cluster->name);
+}

@@ -1,0 +1,325 @@
+/* Verbs, outcomes and proposals of one update. PURE. */
+#include "plan/rules/work.h"
+
+#include <string.h>
+
+#include "fsm/brake.h"
+#include "fsm/filters.h"
+#include "fsm/kind.h"
+#include "lib/base/mark.h"
+#include "lib/base/mutant.h"
+#include "plan/evidence.h"
+#include "plan/outside.h"
+#include "plan/rules/stopped.h"
+
+enum { CLOCKS_MS = 100 }; /* Between the clocks of two managers. */
+
+/* Milliseconds from a verb's start to its cancellation. */
+static uint32_t deadline_ms(enum fsm_flavour flavour, enum verb_kind kind)
+{
+    switch (kind) {
+    case VERB_ENROL: return flavour == FLAVOUR_MARIADB ? 5000 : WORK_MYSQL_ENROL_MS;
+    case VERB_REVOKE: return 3000;
+    case VERB_APPLY: return 3000; /* A lock that its takeover waits for is ended after 2 s. */
+    case VERB_CATCH_UP: return 5000;
+    case VERB_PROMOTE: return 3000;
+    case VERB_FOLLOW: return 3000;
+    case VERB_ATTACHED: return 2000;
+    case VERB_REIGN_ROW: return 3000;
+    case VERB_OPEN: return 1000;
+    case VERB_ACKNOWLEDGE: return 2000;
+    case VERB_COUNT:
+    case VERB_PROTECT: return 2000;
+    case VERB_DETACH: return 3000;
+    case VERB_LOCK_OUT: return 3500;
+    case VERB_UNLOCK: return 2500;
+    case VERB_TUNE: return 5000; /* It may wait 2 s for an applier, and must start the receiver after that. */
+    case VERB_CLEAR: return 2000;
+    case VERB_CLOSE: return 5000;
+    case VERB_SALVAGE: return 60000; /* It reads and executes all that a relay log holds. */
+    case VERB_COMMIT_EMPTY: return 20000; /* One for each MEMORY table, after a restart. */
+    case VERB_JUDGE_OWN:
+    case VERB_FORGET_OWN:
+    case VERB_FETCH_TAIL:
+    case VERB_UNDO: return 20000; /* The server searches a whole file of its binary log. */
+    case VERB_REJOIN: return 4000;
+    case VERB_INSPECT:
+    case VERB_ROTATE:
+    case VERB_DRAIN:
+    case VERB_GRACE:
+    case VERB_SETTLE:
+    case VERB_THAW:
+    case VERB_EVICT:
+    case VERB_RELEASE: return 3000;
+    case VERB_FREEZE: return 5000;
+    case VERB_CUT:
+    case VERB_LINK: return 3000;
+    case VERB_UNROUTE:
+    case VERB_UNLINK: return 5000;
+    case VERB_ENLIST:
+    case VERB_ROUTE: return 20000; /* A table is created; a table without an index is searched. */
+    case VERB_POWER_OFF: return 3 * VERB_DEVICE_MAX_MS + WORK_GIVE_UP_MS; /* Its device has a limit of its own. */
+    case VERB_none:
+    case VERB_KINDS_N: break;
+    }
+    MUST_NOT_REACH();
+}
+
+const struct verb_outcome *work_outcome(const struct work *w, uint8_t server, enum verb_kind kind)
+{
+    if (server >= w->cluster->servers_n) return NULL;
+    const struct verb_outcome *o = &w->in->outcomes[server];
+    bool is_ours = o->kind == kind && o->token == w->plan->token && o->step == w->plan->step;
+    return is_ours ? o : NULL;
+}
+
+bool work_is_done(const struct work *w, uint8_t server, enum verb_kind kind)
+{
+    const struct verb_outcome *o = work_outcome(w, server, kind);
+    return o != NULL && o->state == VERB_STATE_DONE;
+}
+
+const struct view_reading *work_reading(const struct work *w, uint8_t server, enum verb_kind kind)
+{
+    static const struct view_reading none;
+    const struct verb_outcome *o = work_outcome(w, server, kind);
+    if (o == NULL || o->state == VERB_STATE_RUNNING) return &none;
+    /* An earlier reading belongs to another verb or attempt: the receiver may have run since then (A4). */
+    const struct view_reading *reading = &w->in->view->readings[server];
+    return mono_before(reading->asked_at, o->began_at) ? &none : reading;
+}
+
+struct verb *work_ask(struct work *w, uint8_t server, enum verb_kind kind)
+{
+    return work_is_done(w, server, kind) ? NULL : work_ask_again(w, server, kind);
+}
+
+struct verb *work_ask_again(struct work *w, uint8_t server, enum verb_kind kind)
+{
+    const struct verb_outcome *o = work_outcome(w, server, kind);
+    if (o != NULL && o->state == VERB_STATE_RUNNING) return NULL;
+    MUST(w->update->verbs_n < FSM_SERVERS_MAX && server < w->cluster->servers_n);
+    bool starts_threads = kind == VERB_FOLLOW || kind == VERB_REVOKE || kind == VERB_SALVAGE;
+    if (starts_threads && stopped_is_spared(w, server)) return NULL;
+
+    const struct fsm_server *s = &w->cluster->servers[server];
+    struct verb *v = &w->update->verbs[w->update->verbs_n++];
+    *v = (struct verb){
+        .kind = kind,
+        .cluster = w->in->cluster,
+        .server = server,
+        .token = w->plan->token,
+        .step = w->plan->step,
+        .epoch = w->plan->epoch,
+        /* On the server that becomes master, and on one that stops being master. */
+        .ends_locks = kind == VERB_CLOSE || (fsm_plan_moves_master(w->plan) && server == w->plan->to),
+        .has_filters = w->cluster->filters[0] != '\0',
+        .has_gaps = fsm_filters_leave_gaps(w->cluster->filters, w->cluster->flavour),
+        .deadline_ms = deadline_ms(w->cluster->flavour, kind),
+    };
+    (void)TEXT_COPY(v->identity, s->identity);
+    (void)TEXT_COPY(v->cluster_name, w->cluster->name);
+    outside_name(&evidence_self(w->in->view, server)->facts, v);
+    v->is_for_ring = evidence_self(w->in->view, server)->facts.ring.ignores_duplicates;
+    return v;
+}
+
+/* A server keeps only the outcome of its last verb: that shows how far it is. */
+bool work_perform(struct work *w, uint8_t server, const enum verb_kind *verbs,
+                  void (*fill)(const struct work *w, struct verb *verb))
+{
+    const enum verb_kind *next = verbs;
+    for (const enum verb_kind *kind = verbs; *kind != VERB_none; kind++) {
+        if (work_outcome(w, server, *kind) != NULL) next = work_is_done(w, server, *kind) ? kind + 1 : kind;
+    }
+    if (*next == VERB_none) return true;
+    struct verb *v = work_ask(w, server, *next);
+    if (v != NULL) fill(w, v);
+    work_wait_for(w, server, *next);
+    return false;
+}
+
+const struct fsm_plan *work_demotion(const struct work *w, uint8_t server)
+{
+    const struct fsm_plan *newest = NULL;
+    for (unsigned i = 0; i < FSM_PLANS_MAX; i++) {
+        const struct fsm_plan *p = &work_plans(w)[i];
+        if (p->token == 0 || p->cluster != w->in->cluster || p->from != server || p->ended_reigns_n == 0) continue;
+        if (newest == NULL || p->token > newest->token) newest = p;
+    }
+    return newest != NULL && newest->kind == PLAN_SWITCHOVER ? newest : NULL;
+}
+
+void work_source(const struct work *w, struct verb *verb, uint8_t source)
+{
+    if (verb == NULL) return;
+    MUST(source < w->cluster->servers_n);
+    (void)evidence_address(w->cluster->servers[source].address, verb->source_host, &verb->source_port);
+    const struct fsm_plan *demotion = verb->kind == VERB_FOLLOW ? work_demotion(w, verb->server) : NULL;
+    if (demotion != NULL) (void)TEXT_COPY(verb->until, demotion->target);
+}
+
+void work_target(struct verb *verb, const char *target)
+{
+    if (verb != NULL) (void)TEXT_COPY(verb->target, target);
+}
+
+int64_t work_step_ms(const struct work *w)
+{
+    return w->in->try_ms;
+}
+
+struct fsm_command *work_propose(struct work *w, enum fsm_command_kind kind)
+{
+    struct fsm_command *c = &w->update->command;
+    w->update->propose = true;
+    w->update->verbs_n = 0;
+    memset(c, 0, sizeof(*c));
+    c->kind = kind;
+    c->time = w->in->wall;
+    return c;
+}
+
+struct fsm_cmd_plan_begin *work_begin(struct work *w, enum fsm_plan_kind kind)
+{
+    struct fsm_cmd_plan_begin *b = &work_propose(w, CMD_PLAN_BEGIN)->u.plan_begin;
+    (void)TEXT_COPY(b->cluster, w->cluster->name);
+    b->kind = kind;
+    b->epoch = w->cluster->epoch;
+    b->from = b->to = b->acker = FSM_SERVER_NONE;
+    return b;
+}
+
+struct fsm_cmd_plan_step *work_advance(struct work *w, enum fsm_step next)
+{
+    struct fsm_cmd_plan_step *step = &work_propose(w, CMD_PLAN_STEP)->u.plan_step;
+    step->token = w->plan->token;
+    step->done = w->plan->step;
+    step->next = next;
+    step->to = w->plan->to;
+    step->acker = w->plan->acker;
+    step->partners = w->plan->partners;
+    step->holder = w->plan->holder;
+    WORK_WHY(w, "%s is done", fsm_step_name(w->plan->step));
+    return step;
+}
+
+struct text work_fail(struct work *w)
+{
+    struct fsm_cmd_plan_end *end = &work_propose(w, CMD_PLAN_END)->u.plan_end;
+    end->token = w->plan->token;
+    end->state = PLAN_STATE_FAILED;
+    WORK_WHY(w, "%s cannot be done", fsm_step_name(w->plan->step));
+    return TEXT_ON(end->reason);
+}
+
+const struct fsm_plan *work_newest_ended(const struct work *w, enum fsm_plan_kind kind)
+{
+    const struct fsm_plan *newest = NULL;
+    for (unsigned i = 0; i < FSM_PLANS_MAX; i++) {
+        const struct fsm_plan *p = &work_plans(w)[i];
+        if (p->token == 0 || p->cluster != w->in->cluster || p->state == PLAN_STATE_RUNNING) continue;
+        if (kind != fsm_plan_kind_none && p->kind != kind) continue;
+        if (newest == NULL || p->token > newest->token) newest = p;
+    }
+    return newest;
+}
+
+/* 'then' was written by the leader of that time. When it lies in the future, that leader's clock is ahead of ours. It
+ * happened before we led, so we do not wait until our clock reaches it. */
+static int64_t since_wall_ms(const struct work *w, struct wall then)
+{
+    int64_t ms = (w->in->wall.us - then.us) / 1000;
+    if (ms >= 0) return ms;
+    MARK(work_clock_behind);
+    return w->in->led_ms;
+}
+
+int64_t work_since_ms(const struct work *w, const struct fsm_plan *ended)
+{
+    return ended != NULL ? since_wall_ms(w, ended->ended) : -1;
+}
+
+int64_t work_event_ms(const struct work *w, const char *kind)
+{
+    const struct fsm_state *state = w->in->state;
+    for (uint64_t n = state->events_n, first = fsm_events_first(state); n > first; n--) {
+        const struct fsm_event *e = fsm_event_at(state, n - 1);
+        if (text_equal(e->kind, kind) && text_equal(e->cluster, w->cluster->name)) return since_wall_ms(w, e->time);
+    }
+    return -1;
+}
+
+int64_t work_ended_ms(const struct work *w)
+{
+    return work_since_ms(w, work_newest_ended(w, fsm_plan_kind_none));
+}
+
+bool work_is_read_since(const struct work *w, uint8_t server)
+{
+    int64_t ended_ms = work_ended_ms(w);
+    return ended_ms < 0 || evidence_is_after(evidence_self(w->in->view, server), ended_ms - CLOCKS_MS);
+}
+
+int64_t work_decided_ms(const struct work *w)
+{
+    const struct fsm_plan *newest = NULL;
+    for (int kind = 1; kind < (int)fsm_plan_kind_count; kind++) {
+        if (!fsm_kind_find((enum fsm_plan_kind)kind)->moves_mode) continue;
+        const struct fsm_plan *p = work_newest_ended(w, (enum fsm_plan_kind)kind);
+        if (p != NULL && (newest == NULL || p->token > newest->token)) newest = p;
+    }
+    return work_since_ms(w, newest);
+}
+
+bool work_backs_off(struct work *w, enum fsm_plan_kind kind)
+{
+    const struct fsm_plan *newest = work_newest_ended(w, kind);
+    int64_t ms = work_since_ms(w, newest);
+    if (ms < 0 || newest->state == PLAN_STATE_FINISHED) return false;
+    if (ms >= WORK_BACKOFF_MS && !(MUTANT(never_again) && kind == PLAN_FAILOVER)) return false;
+    MARK(work_backs_off);
+    const char *brake = fsm_plan_moves_master(newest) ? FSM_BRAKE "back-off: " : "";
+    WORK_WHY(w, "%s%s %llu did not succeed: the next one begins %d s after it", brake, fsm_plan_kind_name(kind),
+             (unsigned long long)newest->token, WORK_BACKOFF_MS / 1000);
+    return true;
+}
+
+void work_names(struct text *t, const struct fsm_cluster *cluster, fsm_set servers)
+{
+    const char *separator = "";
+    for (uint8_t i = 0; i < cluster->servers_n; i++) {
+        if (!fsm_set_has(servers, i)) continue;
+        text_addf(t, "%s%s", separator, cluster->servers[i].name);
+        separator = ", ";
+    }
+}
+
+const char *work_name(const struct work *w, uint8_t server)
+{
+    return server < w->cluster->servers_n ? w->cluster->servers[server].name : "none";
+}
+
+fsm_set plan_kind_servers(const struct fsm_cluster *cluster, const struct fsm_plan *plan)
+{
+    (void)cluster;
+    return fsm_set_one(plan->to) | fsm_plan_ackers(plan) | fsm_set_one(plan->holder);
+}
+
+fsm_set plan_kind_from(const struct fsm_cluster *cluster, const struct fsm_plan *plan)
+{
+    (void)cluster;
+    return fsm_set_one(plan->from);
+}
+
+const char *work_error(const struct work *w, uint8_t server, enum verb_kind kind)
+{
+    const struct verb_outcome *o = work_outcome(w, server, kind);
+    return o != NULL && o->error[0] != '\0' ? o->error : "no answer yet";
+}
+
+void work_wait_for(struct work *w, uint8_t server, enum verb_kind kind)
+{
+    WORK_WHY(w, "%s: %s on %s (%s)", fsm_step_name(w->plan->step), verb_name(kind), work_name(w, server),
+             work_error(w, server, kind));
+}

@@ -1,0 +1,138 @@
+/* Shared by the files of plan/ while one update is made: the input, the update, verbs and findings. PURE. Private. */
+#ifndef REGENT_PLAN_RULES_WORK_H
+#define REGENT_PLAN_RULES_WORK_H
+
+#include "plan/evidence.h"
+#include "plan/plan.h"
+
+struct work {
+    const struct plan_input *in;
+    const struct fsm_cluster *cluster;
+    const struct fsm_plan *plan; /* The running one, or NULL. */
+    struct plan_update *update;
+};
+
+enum {
+    WORK_WAKE_MS = 20,          /* While something is under way. */
+    WORK_LOOK_MS = 250,         /* While only time can bring what is awaited. */
+    WORK_GIVE_UP_MS = 10000,    /* A step that cannot be done ends the plan. */
+    WORK_BACKOFF_MS = 5000,     /* Between a plan that failed and the next one. */
+    /* ENROL on MySQL sets super_read_only four times, and each waits a second when parallel appliers are busy. */
+    WORK_MYSQL_ENROL_MS = 20000,
+};
+
+/* Says, printf-formatted, why this (or nothing) is done. The last call counts. */
+#define WORK_WHY(w, ...)                                                                                              \
+    do {                                                                                                              \
+        struct text why_ = TEXT_ON((w)->update->why);                                                                 \
+        text_addf(&why_, __VA_ARGS__);                                                                                \
+    } while (0)
+
+/* From this manager's last complete probe of 'server', however old. */
+static inline const struct view_facts *facts_of(const struct work *w, uint8_t server)
+{
+    return &evidence_self(w->in->view, server)->facts;
+}
+
+/* The outcome of 'kind' on 'server' under the running plan's current step, or NULL: nothing is known of it. */
+const struct verb_outcome *work_outcome(const struct work *w, uint8_t server, enum verb_kind kind);
+bool work_is_done(const struct work *w, uint8_t server, enum verb_kind kind);
+/* The facts that this verb read at its end. Never NULL: empty and not 'set' while it runs, or if it read nothing. */
+const struct view_reading *work_reading(const struct work *w, uint8_t server, enum verb_kind kind);
+
+/* Asks for a verb, unless it runs or is done. Returns it for its other fields to be filled, or NULL when it is not
+ * asked. Verbs of every kind carry token, step, epoch, identity and names. */
+struct verb *work_ask(struct work *w, uint8_t server, enum verb_kind kind);
+/* The same, also when it is done. It is performed once more only with other arguments. */
+struct verb *work_ask_again(struct work *w, uint8_t server, enum verb_kind kind);
+/* Asks 'server' for these verbs, one after the other; the list ends with VERB_none. 'fill' completes each. True when
+ * all are done. */
+bool work_perform(struct work *w, uint8_t server, const enum verb_kind *verbs,
+                  void (*fill)(const struct work *w, struct verb *verb));
+/* Lets 'verb' (may be NULL) receive from server 'source'. */
+void work_source(const struct work *w, struct verb *verb, uint8_t source);
+void work_target(struct verb *verb, const char *target);
+
+/* How long ago the current step began, also when it was committed again since. Milliseconds. */
+int64_t work_step_ms(const struct work *w);
+
+/* An empty command of 'kind', to be proposed. */
+struct fsm_command *work_propose(struct work *w, enum fsm_command_kind kind);
+/* Proposes to begin a plan under the cluster's epoch. The caller adds its servers, verdict and evidence. */
+struct fsm_cmd_plan_begin *work_begin(struct work *w, enum fsm_plan_kind kind);
+/* Proposes to end the current step and to continue with 'next', with the plan's choices as they are. */
+struct fsm_cmd_plan_step *work_advance(struct work *w, enum fsm_step next);
+/* Proposes to end the running plan as failed. Returns the empty reason, to be filled with what to do. */
+struct text work_fail(struct work *w);
+
+/* The newest ended plan of this cluster, of 'kind' (none: of any); NULL when there is none. */
+const struct fsm_plan *work_newest_ended(const struct work *w, enum fsm_plan_kind kind);
+/* How long ago 'ended' (may be NULL: -1) ended, by the wall clock. Milliseconds. */
+int64_t work_since_ms(const struct work *w, const struct fsm_plan *ended);
+/* How long ago the newest plan of this cluster ended, by the wall clock; -1: there is none. Milliseconds. */
+int64_t work_ended_ms(const struct work *w);
+/* True when 'server' was read after the newest plan ended: the reading does not show a state that this plan has
+ * repaired. */
+bool work_is_read_since(const struct work *w, uint8_t server);
+/* The same as work_ended_ms(), for plans that open or close servers. */
+int64_t work_decided_ms(const struct work *w);
+/* How long ago the newest event of 'kind' of this cluster was recorded, likewise. */
+int64_t work_event_ms(const struct work *w, const char *kind);
+/* True while a plan of 'kind' that failed or was aborted is so young that the next one has to wait; says so. */
+bool work_backs_off(struct work *w, enum fsm_plan_kind kind);
+
+/* Lets the next round come soon, also when no probe brings news. */
+static inline void work_look_again(struct work *w)
+{
+    if (w->update->wake_ms == 0) w->update->wake_ms = WORK_LOOK_MS;
+}
+
+/* Appends names of servers: "db2, db3". */
+void work_names(struct text *t, const struct fsm_cluster *cluster, fsm_set servers);
+/* Name of a server, or "none". */
+const char *work_name(const struct work *w, uint8_t server);
+
+/* FSM_PLANS_MAX slots that have the plans of this cluster, among those of others. */
+static inline const struct fsm_plan *work_plans(const struct work *w)
+{
+    return fsm_plans_of(w->in->state, w->in->cluster);
+}
+
+/* For plan_kind.servers: the plan's master, acker and holder; or the one server that it works on. */
+fsm_set plan_kind_servers(const struct fsm_cluster *cluster, const struct fsm_plan *plan);
+fsm_set plan_kind_from(const struct fsm_cluster *cluster, const struct fsm_plan *plan);
+
+/* The last error of 'kind' on 'server', or "no answer yet". */
+const char *work_error(const struct work *w, uint8_t server, enum verb_kind kind);
+/* Says what the step waits for. */
+void work_wait_for(struct work *w, uint8_t server, enum verb_kind kind);
+
+/* FSM_OK, or why an operator can begin no plan at all; 'dry' gets the text. */
+enum fsm_code operator_check_cluster(const struct work *w, struct text *dry);
+
+/* --- one a kind of plan --- */
+void enrol_begin(struct work *w);
+void failover_begin(struct work *w);
+/* Proposes a failover to 'to', for which 'acker' is to acknowledge (FSM_SERVER_NONE: none). */
+void failover_propose(struct work *w, uint8_t to, uint8_t acker);
+bool reopen_is_due(const struct work *w); /* A restarted master is to continue itself; other servers come later. */
+bool reopen_begin(struct work *w); /* True when it can: proposed. */
+bool close_begin(struct work *w); /* True when there is something to close. */
+bool follow_begin(struct work *w); /* True when it proposed. */
+bool admit_begin(struct work *w);  /* Likewise: a new server becomes a member. */
+bool rejoin_begin(struct work *w); /* Likewise: a former master becomes a replica. */
+bool tune_begin(struct work *w);   /* Likewise: a setting of a member is corrected. */
+/* True when the master was read, open, a moment ago, and no other server may be open. */
+bool follow_has_master(const struct work *w);
+/* True when a replica has stopped on a lasting error, or cannot continue from where its restart has left it. */
+bool follow_is_hopeless(const struct work *w, uint8_t server);
+/* True when 'server' is an acker of the current reign, and without it too few are attached. */
+bool follow_is_to_acknowledge(const struct work *w, uint8_t server);
+bool stall_begin(struct work *w); /* True when an acker that is there is to be attached again: proposed. */
+/* In a plan FOLLOW, once an acker follows: true while waiting commits still have to be released. */
+bool stall_step(struct work *w);
+
+/* The switchover that ended the last reign of 'server'; NULL: another plan did, or none. */
+const struct fsm_plan *work_demotion(const struct work *w, uint8_t server);
+
+#endif

@@ -1,0 +1,369 @@
+/* SWITCHOVER: a working master hands over to a replica, and writes wait for some milliseconds. PURE.
+ *
+ * Happy path. All that takes time comes before the freeze or after the opening:
+ * VERIFY   the candidate keeps up; the master has no long transaction, DDL or lock.
+ * PREPARE  new binary log files begin; the next acker attaches below the candidate; both are close behind the master.
+ * HOLD     only behind a proxy that can: new connections wait there, and running requests end (switchover_hold.c).
+ * FREEZE   no account can write on the master; the candidate executes the rest.
+ * PROMOTE  the master is still at that position; its ackers and the candidate stop receiving, and have nothing else.
+ * OPEN     the point of no return: the reign row is acknowledged, and the candidate opens.
+ * REPOINT  the clients of the old master are ended; it follows, and so do the other replicas.
+ *
+ * Failure modes: any failure before OPEN leads to UNDO (switchover_undo.c); a new master that cannot open is replaced
+ * or opened by a failover; servers that are away are put in their places later (switchover_leftovers.c). */
+#include "fsm/kind.h"
+#include "lib/base/mark.h"
+#include "lib/base/mutant.h"
+#include "model/position.h"
+#include "plan/due/repair.h"
+#include "plan/errant.h"
+#include "plan/evidence.h"
+#include "plan/failover/failover.h"
+#include "plan/outside.h"
+#include "plan/ring_graph.h"
+#include "plan/rules/choose.h"
+#include "plan/rules/kind.h"
+#include "plan/switchover/switchover.h"
+
+enum {
+    ANSWERS_MS = 400,    /* For transactions that the freeze has caught to get their errors. */
+    ACKER_MS = 3000,     /* For the acker of the new master. */
+    OPEN_MS = 30000,     /* For a new master that may be open already. */
+    LOCKED_MS = 1000,    /* For the replicas to leave the old master, before its lock ends. */
+    REPOINT_MS = 5000,
+    HURRIED_MS = 500,    /* For the old master and the events, while commits wait for another acker. */
+    PATIENCE_MAX_MS = 2500, /* Within the deadlines of the verbs. */
+};
+
+static bool is_chained(const struct work *w)
+{
+    return w->plan->acker != w->plan->from;
+}
+
+bool switchover_has_read(const struct work *w, uint8_t server)
+{
+    return fsm_set_has(choose_reached(w), server) &&
+           evidence_is_after(evidence_self(w->in->view, server), work_step_ms(w));
+}
+
+uint32_t switchover_patience_ms(const struct work *w)
+{
+    uint32_t ms = w->cluster->timeout_ms / 10 * 7;
+    return ms < PATIENCE_MAX_MS ? ms : PATIENCE_MAX_MS;
+}
+
+enum diagnosis_row switchover_verdict(const struct work *w)
+{
+    enum diagnosis_row row = w->update->diagnosis.row;
+    return row == DIAGNOSIS_PAUSED ? choose_row(w, w->cluster->master, w->cluster->epoch) : row;
+}
+
+bool switchover_has_lost_master(const struct work *w)
+{
+    enum diagnosis_row row = switchover_verdict(w);
+    return row == DIAGNOSIS_GONE || row == DIAGNOSIS_SILENT;
+}
+
+bool switchover_is_seen_closed(const struct work *w)
+{
+    enum diagnosis_row row = switchover_verdict(w);
+    return row == DIAGNOSIS_CLOSED || row == DIAGNOSIS_RESTARTED;
+}
+
+/* --- verbs --- */
+
+int64_t switchover_overdue_ms(const struct work *w)
+{
+    return work_step_ms(w) - (int64_t)w->plan->kill_after_s * 1000;
+}
+
+static bool may_end_sessions(const struct work *w, uint8_t server)
+{
+    if (w->plan->step == STEP_OPEN) return server == w->plan->to;
+    if (w->plan->step == STEP_FREEZE) return server == w->plan->from && switchover_is_second_try(w);
+    return w->plan->kill_after_s > 0 && switchover_overdue_ms(w) >= 0 && w->plan->step != STEP_UNDO;
+}
+
+static bool is_rehearsal(const struct work *w)
+{
+    return w->plan->step == STEP_VERIFY || w->plan->step == STEP_PREPARE;
+}
+
+static const char *find_target(const struct work *w)
+{
+    if (is_rehearsal(w)) return facts_of(w, w->plan->from)->binlog;
+    return w->plan->step == STEP_FREEZE ? work_reading(w, w->plan->from, VERB_FREEZE)->executed : w->plan->target;
+}
+
+static void fill(const struct work *w, struct verb *v)
+{
+    const struct fsm_plan *plan = w->plan;
+    v->ends_locks = may_end_sessions(w, v->server);
+    v->started_s = plan->from_started_s;
+    v->patience_ms = switchover_patience_ms(w);
+    if (v->kind == VERB_GRACE || v->kind == VERB_SETTLE) v->patience_ms = SWITCHOVER_CLIENTS_MS;
+    if (v->kind == VERB_EVICT) v->patience_ms = ANSWERS_MS;
+    v->has_proxy = v->kind == VERB_GRACE && switchover_has_proxy(w);
+    v->leaves_busy = plan->step == STEP_OPEN; /* Writes wait. */
+    v->is_async = w->cluster->durability == DURABILITY_ASYNC && v->kind != VERB_UNLINK;
+    v->may_refetch = v->kind == VERB_UNLINK && ring_is_whole(w->in->state, w->in->cluster);
+    v->k = failover_acks(w);
+    v->is_acker = fsm_set_has(fsm_plan_ackers(plan), v->server) && v->k > 0;
+    if (v->kind == VERB_DRAIN) switchover_fill_drain(w, v);
+    (void)TEXT_COPY(v->master_name, work_name(w, plan->to));
+    if (v->kind == VERB_DRAIN || v->kind == VERB_PROMOTE) work_target(v, find_target(w));
+    if (v->kind == VERB_FOLLOW) work_source(w, v, plan->to);
+}
+
+bool switchover_perform(struct work *w, uint8_t server, const enum verb_kind *verbs)
+{
+    return work_perform(w, server, verbs, fill);
+}
+
+static const struct verb_outcome *last_outcome(const struct work *w, uint8_t server)
+{
+    return work_outcome(w, server, w->in->outcomes[server].kind);
+}
+
+static bool has_failed(const struct verb_outcome *o)
+{
+    return o != NULL && (o->state == VERB_STATE_FAILED || o->state == VERB_STATE_UNKNOWN);
+}
+
+/* The server that holds the step up, one with a failed verb first; FSM_SERVER_NONE: none. */
+static uint8_t find_culprit(const struct work *w, bool only_failed)
+{
+    uint8_t slow = FSM_SERVER_NONE;
+    for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
+        const struct verb_outcome *o = last_outcome(w, i);
+        if (has_failed(o)) return i;
+        if (o != NULL && o->state == VERB_STATE_RUNNING && slow != w->plan->to && !only_failed) slow = i;
+    }
+    return slow;
+}
+
+static void add_culprit(const struct work *w, struct text *t)
+{
+    uint8_t server = find_culprit(w, false);
+    if (server == FSM_SERVER_NONE) text_addf(t, "%s does not keep up with the master", work_name(w, w->plan->to));
+    else if (has_failed(last_outcome(w, server)))
+        text_addf(t, "%s: %s", work_name(w, server), repair_error(w, server, w->in->outcomes[server].kind));
+    else if (evidence_self(w->in->view, server)->far_ms > 0)
+        text_addf(t, "%s is %u ms from the leader, too far for step %s: `regent member transfer` to a nearer manager",
+                  work_name(w, server), evidence_self(w->in->view, server)->far_ms, fsm_step_name(w->plan->step));
+    else
+        text_addf(t, "%s was too slow at step %s; try again when it has less load", work_name(w, server),
+                  fsm_step_name(w->plan->step));
+}
+
+void switchover_blame(struct work *w)
+{
+    const struct verb_outcome *inspected = work_outcome(w, w->plan->from, VERB_INSPECT);
+    struct text reason = switchover_give_up(w);
+    add_culprit(w, &reason);
+    if (inspected != NULL) (void)TEXT_COPY(w->update->command.u.plan_step.evidence, inspected->sessions);
+}
+
+/* --- while writes wait: nothing is retried --- */
+
+/* A candidate that does not answer cannot end its DRAIN. */
+static bool is_drain_late(const struct work *w)
+{
+    int64_t frozen_ms = work_outcome(w, w->plan->from, VERB_FREEZE)->age_ms, patience_ms = switchover_patience_ms(w);
+    if (frozen_ms >= SWITCHOVER_DRAIN_MAX_MS) return true;
+    return frozen_ms >= patience_ms && facts_of(w, w->plan->to)->unmoved_ms >= patience_ms;
+}
+
+static void freeze(struct work *w)
+{
+    uint8_t from = w->plan->from;
+    bool is_frozen = SWITCHOVER_PERFORM(w, from, VERB_FREEZE);
+    if (is_frozen && SWITCHOVER_PERFORM(w, w->plan->to, VERB_DRAIN)) {
+        struct fsm_cmd_plan_step *step = work_advance(w, STEP_PROMOTE);
+        (void)TEXT_COPY(step->target, find_target(w));
+    } else if (find_culprit(w, true) != FSM_SERVER_NONE || (is_frozen && is_drain_late(w))) {
+        switchover_blame(w);
+    }
+}
+
+/* The lock on the old master ends with its session, and a privileged account may have used that gap. */
+static bool is_at_target(const struct work *w, fsm_set stopped)
+{
+    const struct fsm_plan *plan = w->plan;
+    for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
+        const char *received = work_reading(w, i, VERB_REVOKE)->received;
+        if (!fsm_set_has(stopped, i)) continue;
+        bool is_past = w->cluster->flavour == FLAVOUR_MARIADB
+            ? position_is_own(FLAVOUR_MARIADB, received, plan->target, w->cluster->servers[plan->from].server_id)
+            : position_has_own(w->cluster->flavour, received, plan->target, facts_of(w, plan->from));
+        if (is_past) return false;
+    }
+    return text_equal(work_reading(w, plan->from, VERB_FREEZE)->executed, plan->target);
+}
+
+/* The candidate may have been written to since its last probe. True when it proposed to give up. */
+static bool refuse_errant(struct work *w, const struct view_reading *candidate)
+{
+    char executed[FSM_GTID_SIZE];
+    (void)TEXT_COPY(executed, candidate->executed);
+    outside_leave_out(w->cluster, &w->in->view->managers[w->in->view->self], w->plan->to, executed);
+    if (!errant_is_in(w, executed)) return false;
+    struct text reason = switchover_give_up(w);
+    text_addf(&reason, "%s " ERRANT_REASON ": ", work_name(w, w->plan->to));
+    errant_add(w, executed, &reason);
+    return true;
+}
+
+static void pass_point_of_no_return(struct work *w, fsm_set stopped)
+{
+    uint8_t to = w->plan->to;
+    const struct view_reading *candidate = work_reading(w, to, last_outcome(w, to)->kind);
+    if (!is_at_target(w, stopped)) {
+        struct text reason = switchover_give_up(w);
+        text_addf(&reason, "%s was written to by an account that read_only does not stop", work_name(w, w->plan->from));
+        return;
+    }
+    if (refuse_errant(w, candidate)) return;
+    struct fsm_cmd_plan_step *step = work_advance(w, STEP_OPEN);
+    (void)TEXT_COPY(step->target, w->plan->target);
+    step->revoked = stopped;
+    step->started_s[to] = candidate->started_s;
+    for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
+        if (!fsm_set_has(fsm_plan_ackers(w->plan), i)) continue;
+        step->started_s[i] = work_reading(w, i, last_outcome(w, i)->kind)->started_s;
+    }
+    step->no_tx = candidate->no_tx;
+}
+
+/* Each verb that ends is progress. */
+static bool is_promotion_late(const struct work *w)
+{
+    int64_t still_ms = work_step_ms(w);
+    for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
+        const struct verb_outcome *o = last_outcome(w, i);
+        if (o != NULL && o->age_ms < still_ms) still_ms = o->age_ms;
+    }
+    return still_ms >= switchover_patience_ms(w) || work_step_ms(w) >= PATIENCE_MAX_MS;
+}
+
+static void promote(struct work *w)
+{
+    uint8_t to = w->plan->to;
+    fsm_set stopped = fsm_reign_current(w->cluster)->ackers | FSM_BIT(to);
+    bool is_ready = is_chained(w) ? SWITCHOVER_PERFORM(w, to, VERB_REVOKE, VERB_PROMOTE, VERB_ATTACHED)
+                                  : SWITCHOVER_PERFORM(w, to, VERB_REVOKE, VERB_PROMOTE);
+    if (is_chained(w)) is_ready &= SWITCHOVER_PERFORM(w, w->plan->acker, VERB_DRAIN);
+    is_ready &= SWITCHOVER_PERFORM(w, w->plan->from, VERB_FREEZE);
+    for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
+        /* The next reign counts as proven from its start, so each of its ackers must have the target (A4). */
+        if (fsm_set_has(w->plan->partners, i)) is_ready &= SWITCHOVER_PERFORM(w, i, VERB_DRAIN, VERB_REVOKE);
+        else if (i != to && fsm_set_has(stopped, i)) is_ready &= SWITCHOVER_PERFORM(w, i, VERB_REVOKE);
+    }
+    if (is_ready) pass_point_of_no_return(w, stopped);
+    else if (find_culprit(w, true) != FSM_SERVER_NONE || is_promotion_late(w)) switchover_blame(w);
+}
+
+/* --- after the point of no return --- */
+
+static bool cannot_open(const struct work *w)
+{
+    uint8_t to = w->plan->to;
+    const struct verb_outcome *o = work_outcome(w, to, VERB_OPEN);
+    if (switchover_has_lost_master(w) || work_step_ms(w) >= OPEN_MS) return true;
+    if (!switchover_has_read(w, to) || (o != NULL && o->state != VERB_STATE_FAILED)) return false;
+    return work_step_ms(w) >= ACKER_MS || (failover_acks(w) > 0 && repair_is_lost(w, w->plan->acker)) ||
+           facts_of(w, to)->started_s != fsm_reign_current(w->cluster)->started_s[to];
+}
+
+static void open_candidate(struct work *w)
+{
+    uint8_t to = w->plan->to;
+    if (MUTANT(undo_after_open) && work_step_ms(w) >= WORK_WAKE_MS && !switchover_has_read(w, to)) {
+        (void)SWITCHOVER_PERFORM(w, w->plan->from, VERB_THAW);
+        return;
+    }
+    if (!is_chained(w) && failover_acks(w) > 0) (void)SWITCHOVER_PERFORM(w, w->plan->from, VERB_EVICT, VERB_FOLLOW);
+    for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
+        if (fsm_set_has(w->plan->partners, i)) (void)SWITCHOVER_PERFORM(w, i, VERB_FOLLOW);
+    }
+    /* ATTACHED takes the control session, which the reign row needs; this leader may hold it since PROMOTE. */
+    bool is_attached = is_chained(w) && w->in->outcomes[to].token == w->plan->token &&
+                       work_outcome(w, to, VERB_ATTACHED) == NULL;
+    bool is_open = is_attached ? SWITCHOVER_PERFORM(w, to, VERB_REIGN_ROW, VERB_OPEN)
+                               : SWITCHOVER_PERFORM(w, to, VERB_ATTACHED, VERB_REIGN_ROW, VERB_OPEN);
+    if (is_open || (switchover_has_read(w, to) && !facts_of(w, to)->read_only)) {
+        (void)work_advance(w, STEP_REPOINT);
+    } else if (cannot_open(w)) {
+        MARK(switchover_cannot_open);
+        struct text reason = work_fail(w);
+        text_addf(&reason, "%s is the master now, but has not opened; regent status shows what follows. ",
+                  work_name(w, to));
+        const struct view_facts *acker = facts_of(w, w->plan->acker);
+        if (acker->channels_n == 0 || acker->channels[0].io_errno == 0) add_culprit(w, &reason);
+        else text_addf(&reason, "%s: %s", work_name(w, w->plan->acker), acker->channels[0].error);
+    }
+}
+
+static bool is_releasing(const struct work *w)
+{
+    return work_outcome(w, w->plan->from, VERB_RELEASE) != NULL || work_outcome(w, w->plan->from, VERB_FOLLOW) != NULL;
+}
+
+/* The old master stays locked until its replicas have left: a privileged account could write to all of them. Without
+ * log_slave_updates it does not follow, because its binary log would get a gap. */
+static bool demote(struct work *w, bool have_others_left)
+{
+    uint8_t from = w->plan->from;
+    if (!is_releasing(w)) {
+        if (!SWITCHOVER_PERFORM(w, from, VERB_EVICT)) return false;
+        if (!have_others_left && work_step_ms(w) < LOCKED_MS) return false;
+    }
+    return facts_of(w, from)->log_replica_updates ? SWITCHOVER_PERFORM(w, from, VERB_RELEASE, VERB_FOLLOW)
+                                                  : SWITCHOVER_PERFORM(w, from, VERB_RELEASE);
+}
+
+static void end_repoint(struct work *w, bool is_demoted)
+{
+    char others[FSM_EVIDENCE_SIZE];
+    failover_repoint_end(w);
+    if (is_demoted && facts_of(w, w->plan->from)->log_replica_updates) return;
+    (void)TEXT_COPY(others, w->update->command.u.plan_step.evidence);
+    struct text evidence = TEXT_ON(w->update->command.u.plan_step.evidence);
+    text_addf(&evidence, "%s does not follow %s yet: see regent status\n%s", work_name(w, w->plan->from),
+              work_name(w, w->plan->to), others);
+}
+
+static void repoint(struct work *w)
+{
+    uint8_t from = w->plan->from;
+    bool is_repointed = failover_repoint_others(w), is_blocked = switchover_verdict(w) == DIAGNOSIS_BLOCKED;
+    bool is_late = work_step_ms(w) >= REPOINT_MS - LOCKED_MS;
+    bool is_released = is_late ? SWITCHOVER_PERFORM(w, from, VERB_RELEASE) : demote(w, is_repointed || is_blocked);
+    bool is_over = is_repointed && is_released && !switchover_is_seen_closed(w);
+    if (is_over || switchover_has_lost_master(w) || work_step_ms(w) >= (is_blocked ? HURRIED_MS : REPOINT_MS)) {
+        end_repoint(w, (is_released && !is_late) || repair_receiver(w, from) != NULL);
+    }
+}
+
+static void step(struct work *w)
+{
+    switch ((int)w->plan->step) {
+    case STEP_VERIFY: switchover_verify(w); return;
+    case STEP_PREPARE: switchover_prepare(w); return;
+    case STEP_HOLD: switchover_hold(w); return;
+    case STEP_FREEZE: freeze(w); return;
+    case STEP_PROMOTE: promote(w); return;
+    case STEP_OPEN: open_candidate(w); return;
+    case STEP_REPOINT: repoint(w); return;
+    default: switchover_undo(w);
+    }
+}
+
+/* A leader that cannot reach the others gives up; but the master must not stay closed. */
+static fsm_set servers(const struct fsm_cluster *cluster, const struct fsm_plan *plan)
+{
+    (void)plan;
+    return fsm_set_one(cluster->master);
+}
+
+const struct plan_kind plan_kind_switchover = {.step = step, .servers = servers};

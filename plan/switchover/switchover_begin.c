@@ -1,0 +1,256 @@
+/* Whether a switchover can begin, with which candidate and which acker; and its description for operators. PURE. */
+#include <string.h>
+
+#include "fsm/filters.h"
+#include "fsm/kind.h"
+#include "model/advice.h"
+#include "model/position.h"
+#include "plan/due/repair.h"
+#include "plan/evidence.h"
+#include "plan/outside.h"
+#include "plan/privileged.h"
+#include "plan/promoted.h"
+#include "plan/rules/ackers.h"
+#include "plan/rules/choose.h"
+#include "plan/rules/events.h"
+#include "plan/rules/filter.h"
+#include "plan/rules/stopped.h"
+#include "plan/series.h"
+#include "plan/sick.h"
+#include "plan/switchover/switchover.h"
+#include "plan/verify.h"
+
+/* Why 'server' would not get the master's last writes. */
+static const char *channel_problem(const struct work *w, uint8_t server)
+{
+    const struct view_facts *f = facts_of(w, server);
+    const struct view_channel *ch = evidence_feed(w->cluster, f);
+    if (w->cluster->servers[server].leaving != 0) return "it is being removed";
+    if (w->cluster->servers[server].window.phase == WINDOW_ASKED) return "it is prepared for maintenance";
+    if (ch == NULL || f->channels_n != 1 || ch->io != VIEW_IO_YES) return "it does not receive from the master";
+    if (!ch->applier) return "its applier is stopped";
+    if (stopped_has_acker(w)) return "an acker was stopped by hand: start it, or wait until Regent has replaced it";
+    if (!ch->gtid) return "it replicates without GTID";
+    if (!position_has_own(w->cluster->flavour, f->binlog, f->executed, f)) return NULL;
+    return "it has a transaction that was written there, and that the master lacks";
+}
+
+const char *switchover_problem(const struct work *w, uint8_t server)
+{
+    const char *problem = choose_problem(w, server);
+    if (problem == NULL && evidence_self(w->in->view, server)->accounts[0] != '\0') {
+        problem = "it refuses an account of Regent: see regent status";
+    }
+    return problem != NULL ? problem : channel_problem(w, server);
+}
+
+uint8_t switchover_choose(const struct work *w, fsm_set among)
+{
+    for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
+        if (switchover_problem(w, i) != NULL) among &= ~FSM_BIT(i);
+    }
+    among = series_find_oldest(w->cluster, w->in->view, among);
+    uint8_t backup = w->cluster->backup;
+    if (!fsm_set_has(among, backup)) return choose_candidate(w, FSM_SERVER_NONE, among);
+    return w->cluster->servers[backup].difference.is_found ? choose_candidate(w, backup, among) : backup;
+}
+
+/* Servers that would not acknowledge at once. */
+static fsm_set find_unready(const struct work *w)
+{
+    fsm_set except = 0;
+    for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
+        const struct view_facts *f = facts_of(w, i);
+        if (channel_problem(w, i) != NULL || !repair_has_no_lag(f)) except |= FSM_BIT(i);
+        if (!ackers_keeps_relay_log(w, f)) except |= FSM_BIT(i);
+    }
+    return except;
+}
+
+/* A replica that the old reign can spare attaches in advance. Without one the old master does, while writes wait; so it
+ * does beside partners, for which writes wait anyway. */
+static uint8_t choose_next_acker(const struct work *w, uint8_t to)
+{
+    if (w->cluster->acks_n > 1) return w->cluster->master;
+    /* Below the candidate a replica would not get the positions of what that leaves out. */
+    if (fsm_filters_leave_gaps(w->cluster->filters, w->cluster->flavour)) return w->cluster->master;
+    fsm_set except = choose_ackers(w->cluster) | find_unready(w);
+    uint8_t acker = w->cluster->durability == DURABILITY_ASYNC ? FSM_SERVER_NONE : choose_acker(w, to, except);
+    return acker != FSM_SERVER_NONE ? acker : w->cluster->master;
+}
+
+static const char *master_problem(const struct work *w)
+{
+    const struct view_facts *f = facts_of(w, w->cluster->master);
+    if (!fsm_set_has(choose_reached(w), w->cluster->master)) {
+        return "does not answer the leader; regent failover replaces a master that is lost";
+    }
+    if (f->read_only) return "is read-only; regent failover replaces a master that does not work";
+    if (sick_cannot_close(w->cluster, w->in->view, w->cluster->master)) {
+        return "cannot be closed while commits hang on its disk; regent explain says what replaces it";
+    }
+    if (outside_is_unmanaged(f)) {
+        return "replicates from outside of the cluster, and that channel does not move: remove it, switch over, and "
+               "set it up on the new master";
+    }
+    if (filter_is_unlogged(w->cluster, f)) return "does not log all data (binlog_do_db, binlog_ignore_db)";
+    if (events_are_parked(w->in->view, w->cluster->master)) {
+        return ADVICE(f, "has ", ADVICE_PARKED,
+                      " events, which would begin to run: ALTER EVENT ... ENABLE or DISABLE them");
+    }
+    return diagnose_circle(f);
+}
+
+static const char *acker_problem(const struct work *w, const struct view_facts *master)
+{
+    if (!master->log_replica_updates) {
+        return ADVICE(master, "it lacks ", ADVICE_LOG_UPDATES, ": add a replica, or use regent failover");
+    }
+    if (master->mysql.drops_relay_log) return "a restart would discard its relay log: " ADVICE_KEEP_RELAY_LOG;
+    if (master->filters[0] != '\0') return "it would leave data out by a skip setting";
+    return ackers_keeps_relay_log(w, master) ? NULL : "it needs sync_relay_log = 1 until all managers are upgraded";
+}
+
+bool switchover_can_old_master_ack(const struct work *w)
+{
+    return acker_problem(w, facts_of(w, w->cluster->master)) == NULL;
+}
+
+/* False when the cluster cannot switch over to any server; 't' then says why. */
+static bool is_ready(const struct work *w, struct text *t)
+{
+    const struct fsm_cluster *c = w->cluster;
+    fsm_set away = choose_ackers(c) & ~choose_reached(w);
+    if (w->in->state->version < 2) {
+        text_add(t, "a switchover needs all managers upgraded");
+    } else if (master_problem(w) != NULL) {
+        text_addf(t, "the master %s %s", work_name(w, c->master), master_problem(w));
+    } else if (away != 0) {
+        work_names(t, c, away);
+        text_add(t, " may acknowledge writes, and does not answer: bring it back, or regent server remove it");
+    } else if (c->reigns_n != 1) {
+        text_addf(t, "an earlier change of the master has not ended: see regent status %s", c->name);
+    } else {
+        return true;
+    }
+    return false;
+}
+
+static bool choose_next_ackers(const struct work *w, struct fsm_cmd_plan_begin *b, struct text *t)
+{
+    b->acker = choose_next_acker(w, b->to);
+    b->partners = ackers_choose_partners(w, b->to, b->acker, ~choose_ackers(w->cluster) | find_unready(w));
+    if (w->cluster->durability == DURABILITY_LOSSLESS && fsm_set_count(b->partners) + 1 < w->cluster->acks_n) {
+        text_addf(t, "%s needs %u ackers, and too few are attached and up to date: see regent status",
+                  work_name(w, b->to), w->cluster->acks_n);
+        return false;
+    }
+    bool needs_old = b->acker == b->from && w->cluster->durability != DURABILITY_ASYNC;
+    if (!needs_old || acker_problem(w, facts_of(w, b->from)) == NULL) return true;
+    text_addf(t, "only %s could acknowledge for %s, and %s", work_name(w, b->from), work_name(w, b->to),
+              acker_problem(w, facts_of(w, b->from)));
+    return false;
+}
+
+/* Completes 'b', in which 'to' is named or FSM_SERVER_NONE. False: 't' has the refusal. */
+static bool choose(const struct work *w, struct fsm_cmd_plan_begin *b, struct text *t)
+{
+    if (!is_ready(w, t)) return false;
+    if (b->to != FSM_SERVER_NONE && switchover_problem(w, b->to) != NULL) {
+        text_addf(t, "%s cannot take over: %s", work_name(w, b->to), switchover_problem(w, b->to));
+        return false;
+    }
+    if (b->to == FSM_SERVER_NONE) b->to = switchover_choose(w, ~(fsm_set)0);
+    if (b->to == FSM_SERVER_NONE) {
+        text_add(t, "no server can take over:");
+        for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
+            const char *problem = i != w->cluster->master ? switchover_problem(w, i) : NULL;
+            if (problem != NULL) text_addf(t, " %s: %s;", work_name(w, i), problem);
+        }
+        return false;
+    }
+    (void)TEXT_COPY(b->cluster, w->cluster->name);
+    b->kind = PLAN_SWITCHOVER;
+    b->epoch = w->cluster->epoch;
+    b->from = w->cluster->master;
+    return choose_next_ackers(w, b, t);
+}
+
+static bool is_closed_at(const struct work *w, uint8_t server, const char *target)
+{
+    const struct view_facts *f = facts_of(w, server);
+    return fsm_set_has(choose_reached(w), server) && f->read_only &&
+           position_contains(w->cluster->flavour, f->executed, target) &&
+           !position_is_own(w->cluster->flavour, f->binlog, target, f->server_id);
+}
+
+/* A failover cannot do this: its acker is never the server that it replaces. */
+bool switchover_begin_back(struct work *w)
+{
+    if (!fsm_has_unfinished_move(w->cluster) || w->cluster->reigns_n != 1) return false;
+    const struct fsm_plan *last = work_newest_ended(w, fsm_plan_kind_none);
+    if (last == NULL || last->kind != PLAN_SWITCHOVER || last->step != STEP_OPEN) return false;
+    if (last->acker != last->from || fsm_plan_switches_back(last)) return false;
+    if (choose_problem(w, last->from) != NULL) return false;
+    for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
+        if (fsm_set_has(last->partners, i) && choose_problem(w, i) != NULL) return false;
+    }
+    if (fsm_set_count(last->partners) + 1 != fsm_acks(w->cluster->acks_n)) return false;
+    if (!is_closed_at(w, last->to, last->target) || !is_closed_at(w, last->from, last->target)) return false;
+    struct fsm_cmd_plan_begin *b = work_begin(w, PLAN_SWITCHOVER);
+    b->from = b->acker = last->to;
+    b->to = last->from;
+    b->partners = last->partners;
+    b->by_operator = true; /* It ends what an operator began, so no brake holds it. */
+    (void)TEXT_COPY(b->verdict, FSM_SWITCH_BACK);
+    WORK_WHY(w, "%s could not be opened: %s takes over again", work_name(w, b->from), work_name(w, b->to));
+    return true;
+}
+
+static void describe(const struct work *w, const struct fsm_cmd_plan_begin *b, struct text *dry)
+{
+    const char *from = work_name(w, b->from), *to = work_name(w, b->to), *acker = work_name(w, b->acker);
+    text_addf(dry, "%s: %s takes over from %s, epoch %llu becomes %llu\n", b->cluster, to, from,
+              (unsigned long long)b->epoch, (unsigned long long)w->cluster->epoch_used + 1);
+    verify_warn_of_promotion(w->cluster, b->to, dry);
+    series_warn(w->cluster, w->in->view, b->to, dry);
+    text_addf(dry, "verify: %s keeps up; look for long transactions, DDL and locks on %s; ", to, from);
+    if (b->kill_after_s > 0) text_addf(dry, "wait %u s for them, then end their sessions\n", b->kill_after_s);
+    else text_add(dry, "list them and stop if there are any\n");
+    text_addf(dry, "prepare: %s and %s begin new binary log files", from, to);
+    if (b->acker != b->from) text_addf(dry, "; %s follows %s, ready to acknowledge", acker, to);
+    text_addf(dry, "; running transactions get %d ms to end", SWITCHOVER_CLIENTS_MS);
+    if (switchover_has_proxy(w)) text_add(dry, "\nhold: new connections wait at the proxy; running requests end");
+    text_addf(dry, "\nfreeze: %s takes no write of any account; %s executes the rest\n", from, to);
+    text_addf(dry, "promote: the positions are equal; %s stops replicating. A failure up to here is undone\n", to);
+    text_addf(dry, "open: %s accepts writes", to);
+    if (w->cluster->durability != DURABILITY_ASYNC) text_addf(dry, ", which %s acknowledges", acker);
+    if (b->partners != 0) text_add(dry, " together with ");
+    work_names(dry, w->cluster, b->partners);
+    text_addf(dry, "\nrepoint: all client sessions on %s are ended; scheduled events move; the replicas follow %s",
+              from, to);
+    const char *log_updates = words_for(facts_of(w, b->from), WORD_LOG_REPLICA_UPDATES);
+    if (facts_of(w, b->from)->log_replica_updates) text_addf(dry, ", and so does %s\n", from);
+    else text_addf(dry, "; %s does after a restart with %s = 1\n", from, log_updates);
+    privileged_add_warnings(w->in->view, dry);
+    const struct view_events *events = &facts_of(w, b->from)->events;
+    if (events->on_n > 0 && events->scheduler && !facts_of(w, b->to)->events.scheduler) {
+        text_addf(dry, "WARNING: the events will not run until you SET GLOBAL event_scheduler = ON on %s\n", to);
+    }
+}
+
+enum fsm_code plan_operator_switchover(const struct plan_input *input, uint8_t to, uint32_t kill_after_s,
+                                       struct fsm_command *command, struct text *dry)
+{
+    const struct work w = {.in = input, .cluster = &input->state->clusters[input->cluster]};
+    struct fsm_cmd_plan_begin b = {.to = to, .kill_after_s = kill_after_s, .by_operator = true, .verdict = "operator"};
+    memset(command, 0, sizeof(*command));
+    enum fsm_code code = operator_check_cluster(&w, dry);
+    if (code != FSM_OK) return code;
+    if (promoted_refuses(&w, false, dry) || !choose(&w, &b, dry)) return FSM_UNSAFE;
+    describe(&w, &b, dry);
+    command->kind = CMD_PLAN_BEGIN;
+    command->time = input->wall;
+    command->u.plan_begin = b;
+    return FSM_OK;
+}

@@ -1,0 +1,61 @@
+/* Finds the servers that a switchover could not put in their places, because they were away. PURE. */
+#include "fsm/kind.h"
+#include "model/position.h"
+#include "plan/evidence.h"
+#include "plan/rules/choose.h"
+#include "plan/switchover/switchover.h"
+
+/* work_demotion(), for a server that is read, and has no channel. */
+static const struct fsm_plan *find_unfinished_demotion(const struct work *w, uint8_t server)
+{
+    const struct fsm_server *s = &w->cluster->servers[server];
+    const struct view_facts *f = facts_of(w, server);
+    if (f->channels_n + f->outside_n > 0 || !f->read_only || server == w->cluster->master) return NULL;
+    if (s->state != SERVER_MEMBER || s->maintenance || !fsm_set_has(choose_reached(w), server)) return NULL;
+    return work_is_read_since(w, server) ? work_demotion(w, server) : NULL;
+}
+
+static bool cannot_follow(const struct work *w, const struct view_facts *f, const struct fsm_plan *demotion)
+{
+    return !f->log_replica_updates || !position_contains(w->cluster->flavour, f->binlog, demotion->target) ||
+           position_is_own(w->cluster->flavour, f->binlog, demotion->target, f->server_id);
+}
+
+/* A chain that an operator has built since then has a newer token at its end. */
+static bool follows_old_master(const struct work *w, const struct view_facts *f)
+{
+    for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
+        if (evidence_channel_from(w->cluster, f, i) == NULL || evidence_feed(w->cluster, f) != NULL) continue;
+        const struct fsm_plan *demotion = work_demotion(w, i);
+        return demotion != NULL && f->token < demotion->token;
+    }
+    return false;
+}
+
+bool switchover_has_left(const struct work *w, uint8_t server)
+{
+    const struct view_facts *f = facts_of(w, server);
+    const struct fsm_plan *demotion = find_unfinished_demotion(w, server);
+    if (demotion != NULL) {
+        return !cannot_follow(w, f, demotion) && position_contains(w->cluster->flavour, demotion->target, f->binlog);
+    }
+    return fsm_set_has(fsm_prepared_ackers(w->cluster), server) || follows_old_master(w, f);
+}
+
+bool switchover_set_aside(struct work *w)
+{
+    for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
+        const struct fsm_plan *demotion = find_unfinished_demotion(w, i);
+        if (demotion == NULL || !cannot_follow(w, facts_of(w, i), demotion)) continue;
+        struct fsm_cmd_server_state *c = &work_propose(w, CMD_SERVER_STATE)->u.server_state;
+        (void)TEXT_COPY(c->cluster, w->cluster->name);
+        (void)TEXT_COPY(c->server, work_name(w, i));
+        c->state = SERVER_QUARANTINED;
+        struct text reason = TEXT_ON(c->reason);
+        text_addf(&reason, FSM_REPLACED "%s in epoch %llu, and could not follow it; do not open it; it has to rejoin",
+                  work_name(w, demotion->to), (unsigned long long)demotion->epoch);
+        WORK_WHY(w, "%s, the former master, cannot follow as it is", work_name(w, i));
+        return true;
+    }
+    return false;
+}

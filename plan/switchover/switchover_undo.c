@@ -1,0 +1,99 @@
+/* SWITCHOVER, step UNDO: the old master takes writes again, and the replicas return to it. PURE.
+ *
+ * Its reign has never ended, and the candidate has written nothing. So the master opens at once; its commits wait
+ * until the backup is attached again.
+ * Failure modes: the master is lost or was restarted: the plan ends, and a failover follows; a replica does not return
+ * in time: later plans repoint or replace it. */
+#include <string.h>
+
+#include "fsm/kind.h"
+#include "lib/base/mark.h"
+#include "lib/base/mutant.h"
+#include "plan/due/repair.h"
+#include "plan/evidence.h"
+#include "plan/restarted.h"
+#include "plan/rules/choose.h"
+#include "plan/rules/stopped.h"
+#include "plan/switchover/switchover.h"
+
+struct text switchover_give_up(struct work *w)
+{
+    struct fsm_cmd_plan_step *step = work_advance(w, STEP_UNDO);
+    WORK_WHY(w, "%s cannot be done: the switchover is undone", fsm_step_name(w->plan->step));
+    return TEXT_ON(step->reason);
+}
+
+static bool has_reached(const struct work *w, enum fsm_step step)
+{
+    return w->plan->step_at[step].us != 0;
+}
+
+bool switchover_is_second_try(const struct work *w)
+{
+    return w->plan->step_at[STEP_VERIFY].us != w->plan->started.us;
+}
+
+/* Servers whose receivers the plan may have changed. */
+static fsm_set find_changed(const struct work *w)
+{
+    fsm_set changed = has_reached(w, STEP_PREPARE) ? FSM_BIT(w->plan->acker) : 0;
+    if (has_reached(w, STEP_PROMOTE)) changed |= fsm_reign_current(w->cluster)->ackers | FSM_BIT(w->plan->to);
+    return changed & ~FSM_BIT(w->plan->from);
+}
+
+/* True when none is left to wait for. A restarted server is left to FOLLOW, which first withdraws the proof. */
+static bool return_replicas(struct work *w)
+{
+    fsm_set awaited = fsm_reign_awaited(w->cluster, fsm_reign_current(w->cluster));
+    bool is_all = true;
+    for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
+        if (!fsm_set_has(find_changed(w), i) || work_is_done(w, i, VERB_FOLLOW)) continue;
+        if (repair_is_lost(w, i) || restarted_has_forgotten(w, i) || stopped_is_spared(w, i)) continue;
+        is_all = false;
+        struct verb *v = work_ask(w, i, VERB_FOLLOW);
+        if (v == NULL) continue;
+        work_source(w, v, w->plan->from);
+        v->is_acker = fsm_set_has(awaited, i);
+        v->ends_locks = false;
+    }
+    return is_all;
+}
+
+/* The server does not show LOCK TABLES, so only a freeze finds such a lock. --kill-after then waits, and ends it. */
+static bool is_to_retry(const struct work *w)
+{
+    return w->plan->kill_after_s > 0 && !switchover_is_second_try(w) && strstr(w->plan->reason, VERB_HELD_UP) != NULL;
+}
+
+static void fail(struct work *w, const char *result)
+{
+    struct text reason = work_fail(w);
+    text_addf(&reason, "%s %s. %s", work_name(w, w->plan->from), result, w->plan->reason);
+}
+
+void switchover_undo(struct work *w)
+{
+    uint8_t from = w->plan->from, acker = w->plan->acker;
+    if (w->cluster->epoch_undone == w->plan->epoch) {
+        fail(w, PLAN_STAYS_MASTER);
+        return;
+    }
+    if (fsm_plan_switches_back(w->plan)) {
+        fail(w, "is still closed: see regent status");
+        return;
+    }
+    bool is_open = !has_reached(w, STEP_FREEZE) || MUTANT(undo_leaves_closed) || SWITCHOVER_PERFORM(w, from, VERB_THAW);
+    bool is_lost = switchover_has_lost_master(w);
+    if (!is_open) {
+        const struct verb_outcome *o = work_outcome(w, from, VERB_THAW);
+        bool is_hopeless = is_lost || (o != NULL && o->state == VERB_STATE_FAILED && o->refused);
+        if (is_hopeless || work_step_ms(w) >= WORK_GIVE_UP_MS) fail(w, "could not be opened again: see regent status");
+        return;
+    }
+    bool is_whole = return_replicas(w) && !switchover_is_seen_closed(w);
+    const struct verb_outcome *thawed = work_outcome(w, from, VERB_THAW);
+    if (!is_whole && !is_lost && (thawed != NULL ? thawed->age_ms : work_step_ms(w)) < w->cluster->timeout_ms) return;
+    if (thawed != NULL) MARK(switchover_thaws);
+    work_advance(w, is_to_retry(w) ? STEP_VERIFY : STEP_UNDO)->revoked =
+        work_is_done(w, acker, VERB_FOLLOW) ? FSM_BIT(acker) : 0;
+}
