@@ -1,6 +1,6 @@
 /* The declaration of a kind of plan: its steps, their rules and effects, and its texts. PURE.
  *
- * Each kind is declared once, in fsm/kind_NAME.c; the verbs of its steps are in plan/kind_NAME.c. All code that applies
+ * Each kind is declared once, in fsm/kinds/; the verbs of its steps are below plan/. All code that applies
  * plans uses this declaration, so a new kind changes no other file but the list in fsm/state.h and the table in
  * fsm/kind.c. Numbers of kinds and steps are in the log, so they never change. */
 #ifndef REGENT_FSM_KIND_H

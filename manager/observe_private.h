@@ -22,7 +22,7 @@ enum {
     OBSERVE_GRANTS_MS = 10000,   /* Between two questions that show whether a grant is missing. */
     OBSERVE_REST_MS = 1000,      /* Longest time for which rounds pass over a cluster. */
     OBSERVE_BEAT_MS = 10,        /* See observe_due_at(). */
-    OBSERVE_REPORT_MS = 100,     /* Least time allowed for the way of a report; manager/group/report_delay.h adds delays. */
+    OBSERVE_REPORT_MS = 100,     /* Least time allowed for the way of a report; group/report_delay.h adds delays. */
     VIEW_HEARD_MS = 2000,        /* A manager without a report for this time (and four probe periods) is not heard. */
 };
 

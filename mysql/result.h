@@ -42,7 +42,7 @@ struct db_result {
     bool is_mute;      /* DB_TIMED_OUT: the server has accepted a new connection and not greeted yet. It is frozen, or
                           waits for a name server that does not answer. */
     bool cut;          /* A bound was hit: the result is incomplete and must not be trusted. */
-    uint32_t far_ms;   /* Round trip of the session if the server is in another region (lib/net/round_trip.h), else 0. */
+    uint32_t far_ms;   /* Round trip of the session to a server in another region (lib/net/round_trip.h), else 0. */
     char error[DB_ERROR_SIZE]; /* For people; never to be parsed. */
     uint16_t sets_n; /* Sets of the statements that succeeded; with DB_ERROR: those before the failing one. */
     struct db_set sets[DB_SETS_MAX]; /* The last field: the simulator clears only what is before it. */

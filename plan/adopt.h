@@ -3,7 +3,9 @@
 #ifndef REGENT_PLAN_ADOPT_H
 #define REGENT_PLAN_ADOPT_H
 
-#include "plan/rules/work.h"
+#include "plan/plan.h"
+
+struct work;
 
 struct adoption {
     uint8_t to;

@@ -3,7 +3,9 @@
 #define REGENT_PLAN_DOUBT_H
 
 #include "fsm/doubt.h"
-#include "plan/rules/work.h"
+#include "plan/plan.h"
+
+struct work;
 
 /* True when the server was restarted from a run that was not durable, and it is not known yet how that run ended. */
 bool doubt_awaits_shutdown(const struct fsm_server *server, const struct view_facts *facts);

@@ -7,7 +7,9 @@
 #define REGENT_PLAN_ERRANT_H
 
 #include "fsm/kind.h"
-#include "plan/rules/work.h"
+#include "plan/plan.h"
+
+struct work;
 
 /* Begins the reason of a quarantine that ends by itself once the server is cured. */
 #define ERRANT_REASON FSM_ERRANT

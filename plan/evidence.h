@@ -1,4 +1,4 @@
-/* Reading a view: which observation to believe, and how old it may be. PURE. Private to plan/. */
+/* Reading a view: which observation to believe, and how old it may be. PURE. */
 #ifndef REGENT_PLAN_EVIDENCE_H
 #define REGENT_PLAN_EVIDENCE_H
 

@@ -2,7 +2,9 @@
 #ifndef REGENT_PLAN_PROMOTED_H
 #define REGENT_PLAN_PROMOTED_H
 
-#include "plan/rules/work.h"
+#include "plan/plan.h"
+
+struct work;
 
 /* The members that were promoted by hand. */
 fsm_set promoted_find(const struct fsm_cluster *cluster, const struct view *view);

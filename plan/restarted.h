@@ -2,7 +2,9 @@
 #ifndef REGENT_PLAN_RESTARTED_H
 #define REGENT_PLAN_RESTARTED_H
 
-#include "plan/rules/work.h"
+#include "plan/plan.h"
+
+struct work;
 
 /* Before a failover is considered. True when it proposed, or waits for the probes that decide. */
 bool restarted_begin(struct work *w);

@@ -12,8 +12,8 @@ Then the old master returns and becomes the backup, and a switchover makes it ma
 Exit 0 only if the cluster ends as it was declared, exactly one server is writable (asked by SQL) and no
 acknowledged row is missing. Without --keep, and after Ctrl-C, no process and no file is left.
 
-cmd/regent/deploy/run_demo.c starts this script from a directory that also has regent and regentd: a build, which links to
-it, or the one into which deploy/install.mk puts it with the modules that it shares with the tests.
+cmd/regent/deploy/run_demo.c starts this script from a directory that also has regent and regentd: a build, which links
+to it, or the one into which deploy/install.mk puts it with the modules that it shares with the tests.
 """
 import os
 import signal

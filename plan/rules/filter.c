@@ -119,7 +119,7 @@ static bool lacks_own_reign(const struct work *w, uint8_t server, const struct v
 const char *filter_distrust(const struct work *w, uint8_t server)
 {
     const struct view_observation *o = evidence_best(w->cluster, w->in->view, server);
-    if (w->cluster->servers[server].identity[0] == '\0') { /* Then it is new, and plan/members/kind_admit.c judges it. */
+    if (w->cluster->servers[server].identity[0] == '\0') { /* It is new: plan/members/kind_admit.c judges it. */
         return w->in->state->version >= 2 ? NULL : "it was never enrolled: upgrade all managers first";
     }
     if (o == NULL) return "no manager can read it: bring it back first";

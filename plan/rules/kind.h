@@ -1,6 +1,6 @@
 /* The verbs of a kind of plan, step by step: the other half of fsm/kind.h. PURE. Private to plan/.
  *
- * Each kind is declared in plan/kind_NAME.c; a new one gets its line in the tables of plan/kind.c. */
+ * Each kind is declared in a file kind_NAME.c; a new one gets its line in the tables of plan/kind.c. */
 #ifndef REGENT_PLAN_RULES_KIND_H
 #define REGENT_PLAN_RULES_KIND_H
 

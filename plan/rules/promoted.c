@@ -12,6 +12,7 @@
 #include "model/position.h"
 #include "model/words.h"
 #include "plan/evidence.h"
+#include "plan/rules/work.h"
 
 static fsm_set find_opened(const struct fsm_reign *reigns, uint8_t n)
 {

@@ -1,7 +1,7 @@
 """The simulated mysqld against the real one: each script of tests/sim/conform on both, transcript by transcript.
 
-The servers are started once for all scripts, in memory. A difference means that tests/sim/FACTS.md and the model are wrong
-(the real server is right), or that a new version of the server behaves in another way.
+The servers are started once for all scripts, in memory. A difference means that tests/sim/FACTS.md and the model are
+wrong (the real server is right), or that a new version of the server behaves in another way.
 """
 import os
 import re

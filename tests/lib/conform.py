@@ -1,8 +1,10 @@
-"""Conformance scripts (tests/sim/conform/) on real servers: what tests/conform/model.c does on the model, done for real.
+"""Conformance scripts (tests/sim/conform/) on real servers: what tests/conform/model.c does on the model, done for
+real.
 
 A script is a list of lines; each is performed, and printed with what came of it. Both print the same, or the model (or
-tests/sim/FACTS.md) is wrong. tests/sim/conform/README.md describes the language. Three servers are reused by all scripts: m the
-master, a its acker, r a replica without semi-sync; every script begins with them in that state and empty.
+tests/sim/FACTS.md) is wrong. tests/sim/conform/README.md describes the language. Three servers are reused by all
+scripts: m the master, a its acker, r a replica without semi-sync; every script begins with them in that state and
+empty.
 """
 import difflib
 import os

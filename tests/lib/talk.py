@@ -1,5 +1,5 @@
-"""The client protocol of the managers (lib/net/frame.h, proto/client.proto) spoken from Python: for many requests on one
-connection, and for frames that no honest client sends.
+"""The client protocol of the managers (lib/net/frame.h, proto/client.proto) spoken from Python: for many requests on
+one connection, and for frames that no honest client sends.
 
     talk = Talk.unix(manager.socket)
     talk.note("shop", "text")       # committed when it returns

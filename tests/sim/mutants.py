@@ -4,9 +4,9 @@
     tests/sim/mutants.py [--binary FILE] [--from N] [--seeds N] [--jobs N] [--flavour F] [--keep] [NAME ...]
 
 A mutant counts as found when one of the first N seeds breaks the property that lib/base/mutant.h names for it, and the
-same seed is clean without it. --keep minimises that seed into tests/sim/mutants/NAME, unless the mutant has a scenario; with
---flavour mysql into NAME.mysql. Without --flavour each cluster draws its own. A mutant that drawn worlds do not find is
-tried with its scenario.
+same seed is clean without it. --keep minimises that seed into tests/sim/mutants/NAME, unless the mutant has a scenario;
+with --flavour mysql into NAME.mysql. Without --flavour each cluster draws its own. A mutant that drawn worlds do not
+find is tried with its scenario.
 Exit 1 when a mutant was not found.
 """
 import argparse

@@ -6,8 +6,8 @@
 --quick (make check) runs objects, exits and regressions, and needs only `make sim-builds`. --full (make test-full) runs
 more seeds. The result depends on the sources alone.
 
-objects: regent-sim links the very objects of libregent.a (all that it needs), and no file of tests/sim/ defines a symbol of
-theirs.
+objects: regent-sim links the very objects of libregent.a (all that it needs), and no file of tests/sim/ defines a
+symbol of theirs.
 regressions: each scenario of tests/sim/regressions/ reaches its mark, and breaks no rule.
 mutants: each has a scenario in which it breaks its property; NAME.mysql is a second one, on MySQL.
 repeat: a seed gives the same bytes twice, and with the other builds. compilers: the whole trace of seeds with several
@@ -38,13 +38,14 @@ ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__)
 SECONDS = 600
 LONG_SECONDS = 2400
 # Objects that must be the production ones, as source files.
-PRODUCTION = ["fsm/*.c", "fsm/*/*.c", "plan/*.c", "plan/*/*.c",
+PRODUCTION = ["fsm/*.c", "fsm/*/*.c", "plan/*.c", "plan/*/*.c", "model/*.c",
               "mysql/verb.c", "mysql/script.c", "mysql/probe.c", "mysql/facts*.c", "model/gtid/*.c",
               "mysql/flavour.c", "mysql/verbs/*.c", "mysql/mariadb/*.c", "mysql/mysql/*.c", "mysql/ndb/*.c",
               "mysql/result.c", "manager/driver.c", "manager/round.c",
               "manager/execute*.c", "manager/observe*.c", "manager/sessions.c", "manager/hand_over.c",
-              "manager/group/consensus.c", "manager/group/report_delay.c", "manager/ops/report_state.c", "raft/node*.c", "raft/guard.c",
-              "raft/preflight.c", "proto/command.c", "proto/snapshot*.c", "proto/observation.c"]
+              "manager/group/consensus.c", "manager/group/report_delay.c", "manager/ops/report_state.c",
+              "raft/node*.c", "raft/guard.c", "raft/preflight.c",
+              "proto/command.c", "proto/snapshot*.c", "proto/observation.c"]
 QUICK = ("objects", "exits", "regressions")
 SEVERAL_CLUSTERS = (2, 4, 5, 7, 10, 11)
 # Worlds, the first seed, how many seeds in make test, and how many with --full. Liveness beside what stays broken is
@@ -279,7 +280,8 @@ def exit_cases():
         (["--minutes", "1h"], "not a number for --minutes, or none in its range: 1h"),
         (["--seed", "x"], "not a number for --seed"), (["--mutant", "no-such"], "no such mutant here: no-such"),
         (["--flavour", "x"], "no such flavour: x"), (["--play", "tests/sim/no-such"], "cannot read tests/sim/no-such"),
-        (["--play", "tests/sim/marks.txt"], "not a line of a scenario"), (["--line", "x"], "not a line of a scenario: x"),
+        (["--play", "tests/sim/marks.txt"], "not a line of a scenario"),
+        (["--line", "x"], "not a line of a scenario: x"),
         (["--line", "world seed=x"], "seed needs a number"), (["--line", "world managers=4"], "needs one of 3,5"),
         (["--line", "world clusters=x"], "needs some of a,b,c,d"),
         (["--line", "cluster a servers=9"], "servers needs a number from"),

@@ -14,6 +14,7 @@ import subprocess
 import sys
 import tempfile
 
+import layers
 import words
 
 ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
@@ -25,61 +26,63 @@ NESTING_MAX = 3
 EXCUSE_LONG = "tidy: long-switch"  # On one exhaustive switch: /* tidy: long-switch */ inside the function.
 EXCUSE_PARAMETERS = "tidy: callback"  # A library gives the signature.
 
-# Which of our headers a folder may include: path prefixes. The longest matching folder counts.
-# mysql/ fills plan's view and performs plan's verbs, group/ reaches the world through ports: the exceptions.
+# Which of our headers a folder may include besides its own: single ones, and whole folders. A subfolder with a line of
+# its own is no part of its parent. All may include lib/base/; the order within plan/ is in layers.py.
+DECISIONS = ["lib/", "fsm/", "model/", "plan/"]
+GROUP = [*DECISIONS, "proto/", "raft/", "config/", "manager/group/"]
 MAY_INCLUDE = {
-    "lib/base": ["lib/base/"],
-    "lib": ["lib/"],
-    "fsm": ["lib/base/", "fsm/"],
-    "gtid": ["lib/base/", "lib/longtext.h", "gtid/"],
-    "plan": ["lib/base/", "gtid/", "fsm/", "plan/"],
-    "proto": ["lib/", "fsm/", "plan/", "proto/"],
-    "client": ["lib/", "fsm/", "proto/", "client/"],
-    "mysql": ["lib/", "gtid/", "fsm/", "plan/view.h", "plan/verb.h", "plan/survey.h",
-              "plan/position.h",
-              "plan/passing.h", "plan/relay_log.h", "plan/words.h", "mysql/"],
-    "raft": ["lib/", "raft/"],
-    "config": ["lib/", "fsm/", "config/"],
-    "group": ["lib/", "fsm/", "proto/", "raft/", "manager/ports.h", "group/"],
-    "request": ["lib/", "fsm/", "plan/", "proto/", "mysql/outline.h", "raft/", "config/", "group/", "request/"],
-    "monitor": ["lib/", "fsm/", "plan/", "config/", "group/", "request/", "monitor/"],
-    "hook": ["lib/", "fsm/", "plan/", "config/", "group/", "monitor/", "hook/"],
-    "verify": ["lib/", "fsm/", "mysql/", "verify/"],
-    "configure": ["lib/", "fsm/", "config/", "configure/"],
-    "api": ["lib/", "fsm/", "plan/traffic.h", "plan/view.h", "proto/", "config/", "configure/", "request/", "api/"],
-    "manager": ["lib/", "fsm/", "plan/", "proto/", "mysql/", "raft/", "config/", "group/", "request/", "monitor/",
-                "hook/", "api/", "verify/worker.h", "verify/frames.h", "manager/"],
-    "cmd": ["lib/", "fsm/", "plan/", "proto/", "mysql/", "raft/", "config/", "group/", "request/", "manager/",
-            "client/", "configure/", "api/routes.h", "api/users.h", "cmd/"],
-    "cmd/regentd": ["lib/", "fsm/", "proto/", "raft/", "config/", "manager/", "client/", "hook/device.h",
-                    "verify/worker.h", "cmd/regentd/"],
-    "cmd/regent-host-add": ["lib/", "proto/client.h", "api/host_request.h"],
-    "cmd/regent-notify": ["lib/", "cmd/regent-notify/"],
-    "agent": ["lib/", "fsm/", "plan/host.h", "proto/agent.h", "mysql/local.h", "mysql/zoned.h", "config/",
-              "mysql/cascades.h", "mysql/history.h", "mysql/tail.h", "client/wire.h", "verify/frames.h",
-              "verify/reader.h", "agent/"],
+    "lib/base": [],
+    "lib": [],
+    "fsm": [],
+    "model/gtid": ["lib/longtext.h"],
+    "model": ["model/gtid/", "fsm/"],
+    "plan": ["model/gtid/", "model/", "fsm/"],
+    "proto": DECISIONS,
+    "proto/client": ["lib/", "fsm/", "proto/"],
+    "mysql": ["lib/", "model/gtid/", "model/", "fsm/"],
+    "raft": ["lib/"],
+    "config": ["lib/", "fsm/"],
+    "deploy/configure": ["lib/", "fsm/", "config/"],
+    "manager/group": ["lib/", "fsm/", "proto/", "raft/", "manager/ports.h"],
+    "manager/ops": [*GROUP, "mysql/outline.h"],
+    "manager/alarms": [*DECISIONS, "config/", "manager/group/", "manager/ops/"],
+    "manager/hooks": [*DECISIONS, "config/", "manager/group/", "manager/alarms/"],
+    "manager/verify": ["lib/", "fsm/", "mysql/"],
+    "manager/http": ["lib/", "fsm/", "plan/traffic.h", "model/view.h", "proto/", "config/", "deploy/configure/",
+                     "manager/ops/"],
+    "manager": [*GROUP, "mysql/", "manager/ops/", "manager/alarms/", "manager/hooks/", "manager/http/",
+                "manager/verify/worker.h", "manager/verify/frames.h"],
+    "agent": ["lib/", "fsm/", "config/", "plan/host.h", "proto/agent.h", "proto/client/wire.h", "mysql/cascades.h",
+              "mysql/conn/local.h", "mysql/conn/history.h", "mysql/binlog/tail.h", "mysql/binlog/zoned.h",
+              "manager/verify/frames.h", "manager/verify/reader.h"],
+    "cmd": [*GROUP, "mysql/", "manager/", "manager/ops/", "proto/client/", "deploy/configure/",
+            "manager/http/routes.h", "manager/http/users.h"],
+    "cmd/regentd": ["lib/", "fsm/", "proto/", "proto/client/", "raft/", "config/", "manager/",
+                    "manager/hooks/device.h", "manager/verify/worker.h"],
+    "cmd/regent-host-add": ["lib/", "proto/client.h", "manager/http/host_request.h"],
+    "cmd/regent-notify": ["lib/"],
     "cmd/regent-agent": ["lib/", "config/", "agent/"],
-    "cmd/regent-sim": ["lib/", "sim/"],
-    "sim": ["lib/", "gtid/", "fsm/", "plan/", "proto/", "mysql/", "raft/", "config/", "group/", "request/", "manager/",
-            "sim/"],
+    "cmd/regent-sim": ["lib/", "tests/sim/"],
+    "tests/sim": [*GROUP, "model/gtid/", "mysql/", "manager/", "manager/ops/"],
 }
 # The simulator links these objects of manager/: they reach the world only through manager/ports.h.
 PORTABLE = re.compile(r"manager/(driver|execute|observe)\w*\.[ch]$")
-PORTABLE_MAY_NOT = ["mysql/db", "raft/", "lib/log.h", "lib/clock.h", "lib/file.h"]
+PORTABLE_MAY_NOT = ["mysql/conn/", "raft/", "lib/log.h", "lib/clock.h", "lib/file.h"]
 # The module of a flavour is behind mysql/flavour.h. The simulated server is a MariaDB, and knows its words.
-FLAVOUR_FOLDER = re.compile(r"mysql/(?!verbs/)\w+/")
-SEES_FLAVOURS = re.compile(r"mysql/(flavour\.c|verb\.h)$|sim/mysqld")
+FLAVOUR_FOLDER = re.compile(r"mysql/(?!verbs/|conn/|binlog/)\w+/")
+SEES_FLAVOURS = re.compile(r"mysql/(flavour\.c|verb\.h)$|tests/sim/mysqld")
 BUILDS_ON = {"mysql/mysql/": ("mysql/ndb/",)}  # An SQL node of NDB is a MySQL server.
 # A switch over kinds of plans, or a comparison that relies on the order of steps.
 KNOWS_KINDS = re.compile(r"\bcase PLAN_(?!STATE_)\w+| [<>]=? STEP_\w+|\bSTEP_\w+ [<>]=? ")
-KIND_FILES = re.compile(r"(fsm|plan|plan/ndb)/kind_(?!parts)")
+KIND_FILES = re.compile(r"(fsm|plan)/\w+/kind_(?!parts)")
 # System headers that belong to one place.
 OWNED_HEADERS = [
-    (re.compile(r"^raft(\.h|/)"), ["raft/", "sim/"], "only raft/ (and the simulator) sees libraft"),
+    (re.compile(r"^raft(\.h|/)"), ["raft/", "tests/sim/"], "only raft/ (and the simulator) sees libraft"),
     (re.compile(r"^(mysql|mariadb)(\.h|/)"), ["mysql/"], "only mysql/ sees the client library"),
 ]
-PURE_FOLDERS = ("fsm/", "plan/")
-PURE_PARSERS = re.compile(r"(mysql/(probe|survey|verb|flavour|script|facts\w*|commits|result|\w+/\w+)|gtid/\w+)\.[ch]$")
+PURE = re.compile(r"fsm/|plan/|model/(?!gtid/)")
+PURE_PARSERS = re.compile(r"(mysql/(probe|survey|verb|flavour|script|facts\w*|commits|result|(?!conn/|binlog/)\w+/\w+)"
+                          r"|model/gtid/\w+)\.[ch]$")
 IMPURE_HEADERS = re.compile(r"^(uv|time|mysql|raft|stdio|stdlib|unistd|pthread|jansson|poll|fcntl|signal|yaml)\.h$"
                             r"|^(sys|netinet|arpa|mysql|mariadb|raft|protobuf-c|openssl)/")
 # stdlib.h is allowed where text from a server is parsed (strtoull).
@@ -91,8 +94,8 @@ PURE_LIBC = re.compile(r"^(mem(cpy|move|set|cmp|chr|mem)"
                        r"|__mem\w+_chk|__st[rp]\w+_chk|__stack_chk_fail|_GLOBAL_OFFSET_TABLE_)$")
 SANITIZER = re.compile(r"^(__asan|__ubsan|__sanitizer|__lsan|__tsan|__odr_asan)")
 
-FOLDERS = ("lib", "gtid", "fsm", "plan", "proto", "client", "mysql", "raft", "config", "group", "request", "manager",
-           "monitor", "hook", "api", "verify", "configure", "agent", "cmd", "sim", "tests")
+FOLDERS = ("agent", "cmd", "config", "deploy", "fsm", "lib", "manager", "model", "mysql", "plan", "proto", "raft",
+           "tests")
 
 
 class Findings:
@@ -112,7 +115,7 @@ def c_files(root):
 
 
 def script_files(root):
-    for pattern in ("tests/**/*.py", "tests/run", ".ci/run", "deploy/*", "deploy/script/*", "demo/*.py",
+    for pattern in ("tests/**/*.py", "tests/run", ".ci/run", "deploy/*", "deploy/script/*", "deploy/demo/*.py",
                     "jepsen/**/*.py"):
         for path in glob.glob(os.path.join(root, pattern), recursive=True):
             if os.path.isfile(path):
@@ -278,17 +281,23 @@ def folder_of(path):
     return max((f for f in MAY_INCLUDE if path.startswith(f + "/")), key=len, default=None)
 
 
+def may_include(folder, header):
+    home = folder_of(header)
+    return home in (folder, "lib/base") or header in MAY_INCLUDE[folder] or f"{home}/" in MAY_INCLUDE[folder]
+
+
 def check_includes(path, text, found):
-    if path.startswith("tests/"):
-        return
     folder = folder_of(path)
+    if path.startswith("tests/") and not folder:
+        return
+    layers.check_includes(path, includes(text), found)
     for line, header, ours in includes(text):
         if header.endswith(".pb-c.h"):
             if not path.startswith("proto/"):
                 found.add(path, line, "include", f"{header}: generated types never leave proto/")
         elif ours:
             own_folder = "/" not in header and path.startswith("cmd/")
-            if folder and not own_folder and not header.startswith(tuple(MAY_INCLUDE[folder])):
+            if folder and not own_folder and not may_include(folder, header):
                 found.add(path, line, "include", f"{folder}/ may not include {header}")
             module = FLAVOUR_FOLDER.match(header)
             is_own = module and path.startswith((module.group(), *BUILDS_ON.get(module.group(), ())))
@@ -307,7 +316,7 @@ def check_includes(path, text, found):
 def check_pure_includes(root, path, found):
     """A pure file reaches no clock, I/O, heap or library, also not through a header of ours."""
     is_parser = PURE_PARSERS.search(path) is not None
-    if not path.startswith(PURE_FOLDERS) and not is_parser:
+    if not PURE.match(path) and not is_parser:
         return
     seen, queue = {path}, [path]
     while queue:
@@ -326,7 +335,7 @@ def symbols(objects, defined):
     option = "--defined-only" if defined else "--undefined-only"
     names = {path: set() for path in objects}
     if objects:
-        out = subprocess.run(["nm", "-A", "-P", option, *objects], capture_output=True, text=True, check=True).stdout
+        out = subprocess.run(["nm", "-A", "-Pg", option, *objects], capture_output=True, text=True, check=True).stdout
         for line in out.splitlines():
             path, symbol = line.rsplit(": ", 1)
             names[path].add(symbol.split()[0].split("@")[0])
@@ -336,13 +345,15 @@ def symbols(objects, defined):
 def check_symbols(build, found):
     objects = sorted(glob.glob(os.path.join(build, "obj", "**", "*.o"), recursive=True))
     name_of = {o: os.path.relpath(o, os.path.join(build, "obj"))[:-2] + ".c" for o in objects}
-    pure_objects = [o for o in objects if name_of[o].startswith(("lib/base/", "fsm/", "plan/", "gtid/"))]
-    pure_own = set().union(*symbols(pure_objects, defined=True).values())
+    pure_objects = [o for o in objects if name_of[o].startswith(("lib/base/", "fsm/", "plan/", "model/"))]
+    defined = symbols(pure_objects, defined=True)
+    pure_own = set().union(*defined.values())
     needed = symbols(objects, defined=False)
+    layers.check_symbols(*({name_of[o]: of[o] for o in pure_objects} for of in (defined, needed)), found)
     checked = 0
     for o in objects:
         name = name_of[o]
-        pure = name.startswith(PURE_FOLDERS)
+        pure = PURE.match(name)
         if not pure and not PORTABLE.search(name) and not PURE_PARSERS.search(name):
             continue
         checked += 1
@@ -381,7 +392,7 @@ def check_libraft(root, found):
 
 def check_kinds(path, text, found):
     """A new kind of plan must not need a change in code that serves all kinds."""
-    if path.startswith(("tests/", "sim/")) or KIND_FILES.match(path):
+    if path.startswith("tests/") or KIND_FILES.match(path):
         return
     code = code_of(text)
     for match in KNOWS_KINDS.finditer(code):
@@ -426,7 +437,7 @@ BROKEN = {
     "unfinished": {"lib/a.c": GOOD + "/* TO" + "DO: all of it */\n"},
     "opening-comment": {"lib/a.c": "int a;\n"},
     "header-comment": {"lib/a.h": GOOD + "\nint f(int a);\n"},
-    "include": {"fsm/a.c": GOOD + '#include "mysql/db.h"\n'},
+    "include": {"fsm/a.c": GOOD + '#include "mysql/conn/db.h"\n'},
     "include ": {"manager/a.c": GOOD + "#include <mysql.h>\n"},
     "include  ": {"manager/driver.c": GOOD + "#include <uv.h>\n"},
     "include   ": {"manager/a.c": GOOD + '#include "proto/a.pb-c.h"\n'},
@@ -464,27 +475,28 @@ def run_on(files):
             os.makedirs(os.path.dirname(full), exist_ok=True)
             with open(full, "w") as f:
                 f.write(text)
-            if path in ("fsm/a.c", "manager/driver.c") and "include" not in text:
+            if re.fullmatch(r"(fsm/a|manager/driver|plan/\w+/\w+)\.c", path) and "include" not in text:
                 build = os.path.join(root, "build")
                 out = os.path.join(build, "obj", path[:-2] + ".o")
-                os.makedirs(os.path.dirname(out))
+                os.makedirs(os.path.dirname(out), exist_ok=True)
                 subprocess.run(["cc", "-w", "-fno-builtin", "-c", "-o", out, full], check=True)
         return check_tree(root, build)
 
 
 def selftest():
     bad = 0
-    for rule, files in {**BROKEN, **words.BROKEN}.items():
+    broken = {**BROKEN, **layers.BROKEN, **words.BROKEN}
+    for rule, files in broken.items():
         lines = run_on(files)
         rules = {line.split(": ")[1] for line in lines}
         if rules != {rule.strip()}:
             bad += 1
             print(f"selftest: {rule.strip()}: found {lines or 'nothing'}")
-    lines = run_on({**CLEAN, **words.CLEAN})
+    lines = run_on({**CLEAN, **layers.CLEAN, **words.CLEAN})
     if lines:
         bad += 1
         print(f"selftest: a clean tree: found {lines}")
-    print(f"selftest: {len(BROKEN) + len(words.BROKEN) + 1} cases, {bad} wrong")
+    print(f"selftest: {len(broken) + 1} cases, {bad} wrong")
     return 1 if bad else 0
 
 

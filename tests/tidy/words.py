@@ -7,9 +7,8 @@ import glob
 import os
 import re
 
-FOLDERS = ("fsm", "plan", "group", "request", "config", "gtid", "raft", "lib", "proto", "client", "cmd", "sim",
-           "mysql", "manager", "monitor", "hook", "api", "agent", "verify")
-PAGES = ("README.md", "docs/*.md", "sim/*.md", "raft/*.md")
+FOLDERS = ("agent", "cmd", "config", "fsm", "lib", "manager", "model", "mysql", "plan", "proto", "raft", "tests/sim")
+PAGES = ("README.md", "CONTRIBUTING.md", "docs/*.md", "tests/sim/*.md", "raft/*.md")
 
 # Word: what to write instead.
 WORDS = {
