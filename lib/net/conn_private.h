@@ -1,4 +1,4 @@
-/* Shared by the files lib/conn*.c, and private to them.
+/* Shared by the files lib/net/conn*.c, and private to them.
  *
  * conn.c: life, reading, writing, deadlines. conn_dial.c: look-up and connecting. conn_tls.c: TLS over memory BIOs.
  * conn_refuse.c: names, the log, and the debt of a refused address. */

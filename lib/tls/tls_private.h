@@ -1,4 +1,4 @@
-/* Shared by lib/tls*.c: one set of files, read and checked. */
+/* Shared by lib/tls/tls*.c: one set of files, read and checked. */
 #ifndef REGENT_TLS_PRIVATE_H
 #define REGENT_TLS_PRIVATE_H
 

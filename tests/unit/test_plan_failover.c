@@ -1,4 +1,4 @@
-/* The steps of a failover after REVOKE, rule by rule (plan/failover_*.c): each test says what the servers answered and
+/* The steps of a failover after REVOKE, rule by rule (plan/failover/): each test says what the servers answered and
  * what is seen of them, and looks at what is asked next, or proposed.
  *
  * "shop" of handmade.h: plan 117 replaces db1, which is gone, by db2, with db3 as its acker; db4 follows. */

@@ -1,4 +1,4 @@
-/* The leader's decisions about the jobs of agents (plan/jobs*.c), and what the state machine refuses (fsm/job.c). */
+/* The leader's decisions about the jobs of agents (plan/jobs/), and what the state machine refuses (fsm/job.c). */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
