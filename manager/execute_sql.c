@@ -205,6 +205,8 @@ static void lose(struct sql_party *s, const struct db_result *result)
     if (sent) MARK(verb_unknown);
     else MARK(verb_not_sent);
     if (s->session == PORT_CONTROL) s->lock_token = 0;
+    /* Only after a time-out does the server continue with the load. */
+    if (s->run->is_loading_cascades && result->status != DB_TIMED_OUT) s->cascades_started_s = 0;
     enum verb_state unknown = MUTANT(unknown_is_done) ? VERB_STATE_DONE : VERB_STATE_UNKNOWN;
     fail(s, sent ? unknown : VERB_STATE_FAILED, result->error);
 }

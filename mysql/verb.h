@@ -41,7 +41,8 @@ struct verb_run {
     const char *repl_password; /* Borrowed. */
     const struct account *own; /* Borrowed: [FSM_SERVERS_MAX] accounts of single servers (user "": none), or NULL. */
     bool locked;   /* In and out: this session holds regent.control under verb.token (the takeover was done). */
-    uint64_t cascades_started_s; /* In and out: the incarnation that was told to load its foreign keys. */
+    uint64_t cascades_started_s; /* In and out: the server's started_s at the last load of foreign keys, or 0. */
+    bool is_loading_cascades;    /* Out: the last request is that load. */
     uint32_t left_ms; /* In, before each call: time left until the verb's deadline. */
     struct mono sent_at; /* In, with a result: when its statement was sent. */
     /* From here to 'ndb': only for the scripts. */

@@ -1,4 +1,4 @@
-/* When a verb has the foreign keys loaded: mysql/cascades.h. PURE. */
+/* Decides when a verb loads the foreign keys: mysql/cascades.h. PURE. */
 #include "mysql/cascades.h"
 
 #include "model/relay_log.h"
@@ -32,6 +32,7 @@ bool my_loads_cascades(struct script *s)
     if (s->run->cascades_started_s == s->facts->started_s) return false;
     if (!may_start_first_applier(&s->run->verb, s->facts)) return false;
     s->run->cascades_started_s = s->facts->started_s;
+    s->run->is_loading_cascades = true;
     text_add(&s->sql, CASCADES_LOAD_SQL ";\n");
     return true;
 }

@@ -280,6 +280,8 @@ enum verb_next script_next(const struct dialect *dialect, struct verb_run *run, 
     }
     if (run->phase == PHASE_SCRIPT && dialect->takes_answer(&s, &next)) return next;
     bool has_failed = result->status == DB_ERROR && !probe_is_answered(run->flavour, result);
+    if (has_failed && run->is_loading_cascades) run->cascades_started_s = 0; /* The next verb repeats it. */
+    run->is_loading_cascades = false;
     if (has_failed && run->phase != PHASE_READ) return script_refused(&s, result->code);
     if (probe_read(run->flavour, result, &facts, &error) != VIEW_OK) return script_fail(&s, "%s", why);
     if (facts.channels_n <= VIEW_CHANNELS_MAX) script_set_outside(&run->verb, &facts);

@@ -272,6 +272,21 @@ static void test_relay_log_is_never_dropped(void **state)
     assert_true(run.outcome.stuck && run.outcome.state == VERB_STATE_FAILED);
 }
 
+static void test_failed_load_of_foreign_keys_does_not_count(void **state)
+{
+    (void)state;
+    server.is_restarted = true;
+    server.applier = "No";
+    perform(VERB_FOLLOW);
+    assert_int_equal(step(&(struct db_result){.status = DB_ERROR, .code = 1317}), VERB_END);
+    assert_int_equal(run.cascades_started_s, 0);
+    assert_null(strstr(transcript_room, "START"));
+    perform(VERB_FOLLOW);
+    assert_int_equal(step(answer()), VERB_SEND);
+    assert_int_equal(step(&(struct db_result){.status = DB_ERROR, .code = 1317}), VERB_END); /* A later request. */
+    assert_int_equal(run.cascades_started_s, 1000);
+}
+
 /* A10. Workers may have left whole transactions before the tear. */
 static void test_torn_relay_log_is_kept_until_it_is_executed(void **state)
 {
@@ -428,6 +443,7 @@ int main(void)
         cmocka_unit_test_setup(test_close_acknowledges_only_without_clients, reset),
         cmocka_unit_test_setup(test_procedures_are_installed_once, reset),
         cmocka_unit_test_setup(test_relay_log_is_never_dropped, reset),
+        cmocka_unit_test_setup(test_failed_load_of_foreign_keys_does_not_count, reset),
         cmocka_unit_test_setup(test_torn_relay_log_is_kept_until_it_is_executed, reset),
         cmocka_unit_test_setup(test_dropped_channel_does_not_wait_for_half_a_transaction, reset),
         cmocka_unit_test_setup(test_count_must_show, reset),
