@@ -262,7 +262,7 @@ static void check_first_change(struct check_site *cs, uint64_t token)
     cs->is_judged = true;
     follow_health(cs);
     /* What followers hear is looked at a moment before (plan/rules/diagnose.c): a connection that lost packets for the
-     * whole timeout may carry commits again just as the first server is told. */
+     * whole timeout may carry commits again just as the first verb is sent. */
     int64_t evidence_us = (int64_t)cs->site->timeout_ms * SIM_MS / 4 + SILENCE_SLACK_US;
     bool was_silent = cs->silent_until_us != 0 && now - cs->silent_until_us < evidence_us;
     bool is_false = now - cs->healthy_since_us > HEALTHY_US && now - cs->last_ok_us < OK_FRESH_US && !was_silent;

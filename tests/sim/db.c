@@ -2,7 +2,7 @@
  * production manager/sessions.c runs unchanged above it.
  *
  * Happy path: the first request connects, logs in, runs the session's settings, then the request. Failure modes as
- * mysql/conn/db.c has them: the deadline passes (told at once, the session is gone); the server closes an idle session
+ * mysql/conn/db.c has them: the deadline passes (reported at once; the session ends); the server closes an idle session
  * (on_hangup); the session ends while a request runs (DB_LOST); db_drop() and db_close() (DB_CANCELED). */
 #include "mysql/conn/db.h"
 

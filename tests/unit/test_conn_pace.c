@@ -1,4 +1,4 @@
-/* lib/net/conn_pace.h: who is held up, for how long, and who is not. */
+/* lib/net/conn_pace.h: which clients are delayed, and for how long. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>

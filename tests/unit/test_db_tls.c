@@ -1,4 +1,4 @@
-/* mysql/conn/db.c under TLS: who is trusted, that nobody falls back to plain text, and that deadline and hang-up watch
+/* mysql/conn/db.c under TLS: certificates are checked, plain text is never used, and deadline and hang-up watch
  * work as without it (the library's own TLS waits do not; ecosystem.md §3). Needs the program openssl for
  * certificates. */
 #include <setjmp.h>

@@ -1,4 +1,4 @@
-/* A member that stands still is made to follow (plan/repair/kind_follow.c): as acker or not, and when it is not begun
+/* A stopped replica is made to follow (plan/repair/kind_follow.c): as acker or not, and when it is not begun
  * at all. What happens in order is in tests/golden/plan_follow*.txt. */
 #include <setjmp.h>
 #include <stdarg.h>

@@ -1,4 +1,4 @@
-/* A master that was restarted and goes on itself (plan/failover/reopen.c): when nobody else can, and only then. */
+/* A restarted master stays master only when no other server can be promoted (plan/failover/reopen.c). */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
