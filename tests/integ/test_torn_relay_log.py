@@ -116,13 +116,16 @@ def test_candidate_is_made_durable(scene):
 def test_master_opens_before_a_long_relay_log_is_executed(pair):
     master, acker = set_up(pair, "lossless")
     pair.group.regent("cluster", "pause", "shop")
-    with pair.group.paused():  # A stop by hand that the managers have seen would outlast the restart.
-        acker.sql("STOP SLAVE SQL_THREAD")
-        slow = "INSERT INTO shop.notes VALUES ({}, SLEEP(IF(@@GLOBAL.read_only, 0.3, 0)))"
-        master.sql("SET binlog_format = STATEMENT", *map(slow.format, range(1000)))
-        acker.append_option("binlog_format=MIXED")
-        for server in (master, acker):
-            server.kill()
+    for manager in pair.group.managers:  # A stop by hand that they have seen would outlast the restart.
+        manager.stop()
+    acker.sql("STOP SLAVE SQL_THREAD")
+    slow = "INSERT INTO shop.notes VALUES ({}, SLEEP(IF(@@GLOBAL.read_only, 0.3, 0)))"
+    master.sql("SET binlog_format = STATEMENT", *map(slow.format, range(1000)))
+    acker.append_option("binlog_format=MIXED")
+    for server in (master, acker):
+        server.kill()
+    for manager in pair.group.managers:
+        manager.start()
     start(pair, [master, acker])
     wait_for("the master is open", 40, master.is_writable)
     assert len(ids(acker)) < 1000 and failed_plans(pair) == []
