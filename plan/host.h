@@ -173,7 +173,7 @@ bool host_is_named(const char *name, const char *cluster, const char *server);
 /* The number of a version: 101106 for "10.11.6-MariaDB". */
 unsigned host_release(const char *version);
 /* True when a server can start on the files of another one; else it needs a dump. */
-bool host_files_fit(bool is_mariadb, unsigned from_release, unsigned to_release);
+bool host_files_fit(bool is_by_backup, unsigned from_release, unsigned to_release);
 /* The free space that a copy of so much data needs. */
 uint64_t host_copy_needs(uint64_t data_bytes);
 

@@ -85,7 +85,7 @@ static void carry_on(struct work *w)
                  work_name(w, stale), (unsigned long long)w->plan->token);
         return;
     }
-    if (report_ended(w) || (w->cluster->flavour != FLAVOUR_NDB && promoted_holds(w))) return;
+    if (report_ended(w) || (!traits_of(w->cluster)->has_sql_nodes && promoted_holds(w))) return;
     const struct plan_kind *kind = plan_kind_find(w->plan->kind);
     if (kind != NULL) {
         kind->step(w);
@@ -174,7 +174,7 @@ void plan_step(const struct plan_input *input, struct plan_update *update)
         WORK_WHY(&w, "the clock of this round is in doubt: this manager observes and does not act");
     } else if (w.plan != NULL) {
         carry_on(&w);
-    } else if (cluster->flavour == FLAVOUR_NDB) {
+    } else if (traits_of(cluster)->has_sql_nodes) {
         begin_ndb(&w);
     } else if (!doubt_note_relaxed(&w)) {
         if (!promoted_holds(&w)) begin(&w);
@@ -200,7 +200,7 @@ void plan_step_broken(const struct plan_input *input, const char *rule, struct p
     if (!input->may_act) return;
     if (w.plan != NULL) {
         if (text_equal(w.plan->verdict, FSM_CHANNEL_REMOVED)) carry_on(&w);
-    } else if (cluster->flavour == FLAVOUR_NDB ? route_begin_removal(&w) : link_begin_removal(&w)) {
+    } else if (traits_of(cluster)->has_sql_nodes ? route_begin_removal(&w) : link_begin_removal(&w)) {
         update->command.u.plan_begin.removals = cluster->removals;
     }
 }

@@ -5,9 +5,6 @@
 #include "lib/base/text.h"
 #include "model/view.h"
 
-/* The lines of the option file that `regent cluster confirm` vouches for, on either flavour. */
-const char *unit_boot_lines(enum fsm_flavour flavour);
-
 /* The servers that need the confirmation. None in an async cluster: it never rests on F1. */
 fsm_set unit_unconfirmed(const struct fsm_cluster *cluster);
 

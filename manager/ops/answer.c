@@ -15,6 +15,7 @@
 #include "manager/ops/answer_private.h"
 #include "manager/ops/maintenance.h"
 #include "manager/ops/seen.h"
+#include "model/traits.h"
 #include "plan/adopt.h"
 #include "plan/broken.h"
 #include "plan/doubt.h"
@@ -675,7 +676,7 @@ static void say_confirmed(const struct answer_world *w, const struct client_requ
     const struct fsm_cluster *cluster = answer_find_cluster(w, r, a);
     if (cluster == NULL) return;
     say(a, CLIENT_OK, "confirmed: every server of %s has %s in its option file%s, so a failover needs no command",
-        r->cluster, unit_boot_lines(cluster->flavour),
+        r->cluster, traits_of(cluster)->boot_lines,
         cluster->flavour == FLAVOUR_MARIADB ? "" : ", and KillSignal=SIGKILL and Restart=no in its unit");
 }
 

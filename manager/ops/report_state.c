@@ -11,6 +11,7 @@
 #include "fsm/kind.h"
 #include "manager/ops/maintenance.h"
 #include "model/advice.h"
+#include "model/traits.h"
 #include "plan/broken.h"
 #include "plan/channels.h"
 #include "plan/errant.h"
@@ -506,7 +507,7 @@ static void find_unconfirmed(const struct fsm_cluster *cluster, struct findings 
     if (!fsm_awaits_confirmation(cluster)) return;
     text_addf(&t, "it would accept writes after a restart, so failovers begin on command only: put %s into the option "
                   "file of every server (no restart is needed), then: regent cluster confirm %s",
-              unit_boot_lines(cluster->flavour), cluster->name);
+              traits_of(cluster)->boot_lines, cluster->name);
     for (uint8_t i = 0; i < cluster->servers_n; i++) {
         if (fsm_set_has(cluster->boots_open, i)) found(f, cluster->servers[i].name, line);
     }

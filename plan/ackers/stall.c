@@ -175,7 +175,7 @@ static void fail_waiting(struct work *w, uint8_t acker)
 static bool keeps_acknowledging(struct work *w, uint8_t acker, uint8_t master)
 {
     const struct verb_outcome *last = work_outcome(w, master, VERB_ACKNOWLEDGE);
-    if (w->cluster->flavour != FLAVOUR_MYSQL || !last->was_needed) return false;
+    if (!traits_of(w->cluster)->hears_new_acker_late || !last->was_needed) return false;
     if (fsm_reign_current(w->cluster)->k > 1) return false; /* One acker's position does not speak for k (A9). */
     if (work_outcome(w, acker, VERB_FOLLOW)->age_ms >= UNHEARD_MS) return false;
 

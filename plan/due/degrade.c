@@ -67,7 +67,7 @@ static bool is_needed_acker_removed(const struct work *w, const struct fsm_reign
 static bool is_just_relieved(const struct work *w)
 {
     const struct fsm_plan *last = work_newest_ended(w, fsm_plan_kind_none);
-    if (last == NULL || w->cluster->flavour != FLAVOUR_MYSQL) return false;
+    if (last == NULL || !traits_of(w->cluster)->hears_new_acker_late) return false;
     if (last->kind != PLAN_COUNT && last->kind != PLAN_ATTACH) return false;
     return evidence_has_older(w->cluster, w->in->view, work_since_ms(w, last));
 }

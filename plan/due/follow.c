@@ -518,11 +518,11 @@ static void describe_no_master(const struct work *w, struct text *t)
         text_addf(t, "it is left as it is until Regent can log in to %s again: repair that first", master);
         return;
     }
-    bool is_mariadb = w->cluster->flavour == FLAVOUR_MARIADB;
+    const struct traits *traits = traits_of(w->cluster);
     text_addf(t, "do not %s its replication while %s is away: %s would discard its relay log, which may be the last "
                  "copy of acknowledged transactions. Bring %s back, or regent failover %s --accept-loss, which "
-                 "executes it first", is_mariadb ? "start" : "change or reset", master,
-              is_mariadb ? "MariaDB" : "MySQL", master, w->cluster->name);
+                 "executes it first", traits->start_discards_relay_log ? "start" : "change or reset", master,
+              traits->product, master, w->cluster->name);
 }
 
 /* A plan SHAPE moves it, but only while the master can be read. */

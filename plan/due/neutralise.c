@@ -42,9 +42,9 @@ bool neutralise_leaves_stopped(const struct fsm_plan *p, uint8_t server)
     return server != p->from ? neutralise_lacks_master(p) : neutralise_resumes(p, RESUME_BOTH);
 }
 
-static bool is_mariadb(const struct work *w)
+static bool has_domains(const struct work *w)
 {
-    return w->cluster->flavour == FLAVOUR_MARIADB;
+    return traits_of(w->cluster)->has_gtid_domains;
 }
 
 /* The newest ended one for 'server' in this reign; NULL: none. */
@@ -89,33 +89,33 @@ const char *neutralise_find_inherited(const struct work *w, uint8_t server)
     const struct view_facts *f = facts_of(w, server);
     const struct view_channel *ch = &f->channels[0];
     bool is_broken = passing_source_refuses(ch->io_errno) || ch->sql_errno == POSITION_OUT_OF_ORDER;
-    if (!is_mariadb(w) || (!is_broken && ch->io == VIEW_IO_YES)) return NULL;
+    if (!has_domains(w) || (!is_broken && ch->io == VIEW_IO_YES)) return NULL;
     if (fsm_set_has(choose_ackers(w->cluster), server)) return NULL;
     for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
         const struct fsm_plan *p = i != server ? last_plan(w, i) : NULL;
         uint32_t author = w->cluster->servers[i].server_id;
-        if (p == NULL || !position_is_ahead(FLAVOUR_MARIADB, f->executed, p->target, author)) continue;
+        if (p == NULL || !position_is_ahead(w->cluster->flavour, f->executed, p->target, author)) continue;
         if (is_broken) return p->target;
         /* The error may be still to come, or SALVAGE has cleared it. */
-        bool is_forgotten = !position_is_ahead(FLAVOUR_MARIADB, facts_of(w, i)->binlog, p->target, author);
+        bool is_forgotten = !position_is_ahead(w->cluster->flavour, facts_of(w, i)->binlog, p->target, author);
         if (is_forgotten && !choose_was_promoted(w, i) && !stopped_by_hand(w, server)) return p->target;
     }
     return NULL;
 }
 
 /* MariaDB: its relay log has more, and is executed soon. */
-static bool has_backlog(const struct view_facts *f)
+static bool has_backlog(const struct work *w, const struct view_facts *f)
 {
     const struct view_channel *ch = &f->channels[0];
     if (ch->delay_s > 0 || (!ch->applier && ch->sql_errno != POSITION_OUT_OF_ORDER)) return false;
-    return !position_contains(FLAVOUR_MARIADB, f->executed, ch->received);
+    return !position_contains(w->cluster->flavour, f->executed, ch->received);
 }
 
 /* MariaDB: its source is a replica that has reset its binary log, and refuses it since. The master can serve it. */
 static bool has_lost_source(const struct work *w, uint8_t server)
 {
     const struct view_facts *f = facts_of(w, server);
-    if (!is_mariadb(w) || !passing_source_refuses(f->channels[0].io_errno)) return false;
+    if (!has_domains(w) || !passing_source_refuses(f->channels[0].io_errno)) return false;
     for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
         const struct fsm_plan *p = evidence_channel_from(w->cluster, f, i) != NULL ? last_plan(w, i) : NULL;
         if (p != NULL && p->step_at[STEP_APPLY].us != 0) return !fsm_set_has(choose_ackers(w->cluster), server);
@@ -126,7 +126,7 @@ static bool has_lost_source(const struct work *w, uint8_t server)
 /* Not before it has executed its relay log: only the master could send that again, and it may be lost. */
 bool neutralise_needs_other_source(const struct work *w, uint8_t server)
 {
-    return has_lost_source(w, server) && !has_backlog(facts_of(w, server));
+    return has_lost_source(w, server) && !has_backlog(w, facts_of(w, server));
 }
 
 /* MariaDB: it is cured, but its applier had failed meanwhile, and a plan DETACH has stopped its receiver for that. */
@@ -140,7 +140,7 @@ static bool may_judge(const struct work *w, uint8_t server)
 {
     const struct fsm_server *s = &w->cluster->servers[server];
     const struct view_facts *f = facts_of(w, server);
-    if (w->in->state->version < FSM_VERSION_NEUTRALISE || w->cluster->flavour == FLAVOUR_NDB) return false;
+    if (w->in->state->version < FSM_VERSION_NEUTRALISE || traits_of(w->cluster)->has_sql_nodes) return false;
     if (server == w->cluster->master || s->maintenance || fsm_job_holds(&s->job)) return false;
     if (s->state != SERVER_MEMBER && (!fsm_server_is_errant(s) || s->is_judged)) return false;
     if (!f->supported || !f->read_only || f->channels_n != 1 || !text_equal(f->identity, s->identity)) return false;
@@ -152,13 +152,13 @@ bool neutralise_is_pending(const struct work *w, uint8_t server)
     const struct view_facts *f = facts_of(w, server);
     if (!may_judge(w, server)) return false;
     if (neutralise_has_left(w, server)) return true;
-    if (!is_mariadb(w)) return errant_is_certain(w, server);
+    if (!has_domains(w)) return errant_is_certain(w, server);
     /* A candidate has written the row of its reign. */
     if (!f->channels[0].gtid || choose_was_promoted(w, server)) return false;
     if (neutralise_find_inherited(w, server) != NULL || neutralise_needs_other_source(w, server)) return true;
     if (position_has_hole(f)) return true;
     if (was_detached_after_cure(w, f)) return true;
-    return !text_equal(f->binlog, f->executed) && position_has_own(FLAVOUR_MARIADB, f->binlog, f->executed, f);
+    return !text_equal(f->binlog, f->executed) && position_has_own(w->cluster->flavour, f->binlog, f->executed, f);
 }
 
 bool neutralise_is_near(const struct work *w, uint8_t server)
@@ -172,7 +172,7 @@ static bool awaits_source(const struct work *w, uint8_t server)
     for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
         if (i == server || evidence_channel_from(w->cluster, facts_of(w, server), i) == NULL) continue;
         if (neutralise_is_pending(w, i)) return true;
-        if (!is_mariadb(w) || i == w->cluster->master || !fsm_set_has(choose_reached(w), i)) continue;
+        if (!has_domains(w) || i == w->cluster->master || !fsm_set_has(choose_reached(w), i)) continue;
         /* Only the next probe of the source may show them. A reset before that would make them unreadable. */
         const struct view_observation *o = evidence_self(w->in->view, server);
         int64_t had_ms = o->facts.unmoved_ms > o->age_ms ? o->facts.unmoved_ms : o->age_ms;
@@ -264,9 +264,9 @@ bool neutralise_begin(struct work *w)
 bool neutralise_helps_failover(const struct work *w, uint8_t server)
 {
     if (!may_judge(w, server)) return false;
-    if (is_mariadb(w) ? !neutralise_is_pending(w, server) : !errant_has_unread(w, server)) return false;
+    if (has_domains(w) ? !neutralise_is_pending(w, server) : !errant_has_unread(w, server)) return false;
     if (stopped_is_spared(w, server) && !neutralise_has_left(w, server)) return false;
-    if (is_mariadb(w) && !neutralise_has_others(w, server)) return false;
+    if (has_domains(w) && !neutralise_has_others(w, server)) return false;
     const struct fsm_plan *p = last_plan(w, server);
     bool was_read = neutralise_lacks_master(p) && p->state == PLAN_STATE_FINISHED;
     return !was_read || p->step_at[STEP_APPLY].us != 0 || p->target[0] != '\0'; /* Else they may change rows. */
@@ -301,12 +301,12 @@ static uint8_t find_next(const struct work *w, bool is_retry)
 static bool awaits_readings(const struct work *w)
 {
     const struct fsm_plan *last = work_newest_ended(w, fsm_plan_kind_none);
-    if (!is_mariadb(w) || last == NULL || last->kind != PLAN_NEUTRALISE) return false;
+    if (!has_domains(w) || last == NULL || last->kind != PLAN_NEUTRALISE) return false;
     for (uint8_t i = 0; work_since_ms(w, last) < BACKLOG_MS && i < w->cluster->servers_n; i++) {
         const struct view_facts *f = facts_of(w, i);
         if (i == w->cluster->master || !fsm_set_has(choose_reached(w), i)) continue;
         if (!work_is_read_since(w, i) && work_since_ms(w, last) < READINGS_MS) return true;
-        if (f->channels[0].applier && has_backlog(f) && has_lost_source(w, i)) return true;
+        if (f->channels[0].applier && has_backlog(w, f) && has_lost_source(w, i)) return true;
     }
     return false;
 }

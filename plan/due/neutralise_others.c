@@ -22,7 +22,7 @@ bool neutralise_awaits_others(const struct work *w)
     for (uint8_t i = 0; work_step_ms(w) < RECEIVE_MS && i < w->cluster->servers_n; i++) {
         const struct view_channel *ch = evidence_feed(w->cluster, facts_of(w, i));
         if (ch == NULL || ch->io != VIEW_IO_YES) continue;
-        if (!position_contains(FLAVOUR_MARIADB, ch->received, w->plan->target)) return true;
+        if (!position_contains(w->cluster->flavour, ch->received, w->plan->target)) return true;
     }
     return false;
 }
@@ -50,7 +50,7 @@ static bool is_behind(const struct work *w, uint8_t server)
 {
     /* What it has only received would be lost with the next change of its source. */
     if (work_outcome(w, server, VERB_CATCH_UP) != NULL) return !work_is_done(w, server, VERB_CATCH_UP);
-    return !position_contains(FLAVOUR_MARIADB, choose_received(w, server), w->plan->target);
+    return !position_contains(w->cluster->flavour, choose_received(w, server), w->plan->target);
 }
 
 static bool may_fetch(const struct work *w, uint8_t server)
@@ -62,7 +62,7 @@ static bool may_fetch(const struct work *w, uint8_t server)
     if (f->channels_n != 1 || f->channels[0].delay_s > 0 || f->channels[0].sql_errno != 0) return false;
     if (stopped_by_hand(w, server)) return false;
     if (restarted_has_forgotten(w, server)) return false; /* S5: its relay log may go further than it says. */
-    return position_contains(FLAVOUR_MARIADB, facts_of(w, w->plan->from)->executed, choose_received(w, server));
+    return position_contains(w->cluster->flavour, facts_of(w, w->plan->from)->executed, choose_received(w, server));
 }
 
 static void fetch(struct work *w, uint8_t server)

@@ -25,7 +25,8 @@ const char *received_error(const struct work *w, uint8_t server)
 bool received_before_restart(const struct work *w, uint8_t server)
 {
     const struct view_facts *f = &evidence_self(w->in->view, server)->facts;
-    return w->cluster->flavour == FLAVOUR_MYSQL && f->channels_n == 1 && relay_log_may_be_torn(&f->channels[0]);
+    if (!traits_of(w->cluster)->restart_keeps_relay_log) return false;
+    return f->channels_n == 1 && relay_log_may_be_torn(&f->channels[0]);
 }
 
 void received_allow_refetch(const struct work *w, struct verb *verb)

@@ -104,7 +104,7 @@ static void judge_tail(const struct work *w, struct returning *r)
     const struct fsm_salvage *s = r->saved;
     r->has_tail = true;
     bool is_long = fsm_position_is_name(r->facts->binlog) || fsm_position_is_name(r->base);
-    if (is_long && w->cluster->flavour == FLAVOUR_MARIADB) {
+    if (is_long && traits_of(w->cluster)->has_gtid_domains) {
         hinder(r, RETURNING_REBUILD, impossible, "its GTID position is too long, also to save them");
         return;
     }
@@ -118,7 +118,7 @@ static void judge_tail(const struct work *w, struct returning *r)
 static bool is_target_lost(const struct work *w, const struct returning *r)
 {
     const struct view_facts *m = &evidence_self(w->in->view, w->cluster->master)->facts;
-    if (w->cluster->flavour == FLAVOUR_MARIADB || !m->set || m->read_only) return false;
+    if (traits_of(w->cluster)->refuses_replica_ahead || !m->set || m->read_only) return false;
     return !position_contains(w->cluster->flavour, m->binlog, r->end->target);
 }
 
@@ -159,7 +159,7 @@ static void judge_data(const struct work *w, struct returning *r)
     enum fsm_flavour flavour = w->cluster->flavour;
     bool is_reset = f->binlog[0] == '\0' && r->saved != NULL && r->saved->is_undone; /* By an earlier attempt. */
     const char *position = f->binlog;
-    if (is_reset) position = flavour == FLAVOUR_MARIADB ? f->executed : r->saved->tail.after;
+    if (is_reset) position = traits_of_flavour(flavour)->has_gtid_domains ? f->executed : r->saved->tail.after;
     if (!position_contains(flavour, position, r->base)) {
         hinder(r, RETURNING_REBUILD, "it lost transactions that it wrote as master, and a replica skips those with its "
                                      "own server_id", "");
@@ -185,7 +185,7 @@ static void judge_data(const struct work *w, struct returning *r)
 static bool has_received_a_tail(const struct work *w, const struct view_facts *f)
 {
     const struct view_facts *m = &evidence_self(w->in->view, w->cluster->master)->facts;
-    if (w->cluster->flavour == FLAVOUR_MARIADB || !m->set || m->read_only) return false;
+    if (traits_of(w->cluster)->refuses_replica_ahead || !m->set || m->read_only) return false;
     if (evidence_channel_from(w->cluster, f, w->cluster->master) != NULL) return false;
     return position_has_others(f->channels[0].received, m->binlog, m);
 }
@@ -198,7 +198,7 @@ static void judge_channel(const struct work *w, struct returning *r)
     bool is_tried = p != NULL && p->kind == PLAN_REJOIN && p->cluster == w->in->cluster && p->from == r->server &&
                     p->step == STEP_REPOINT;
     /* MySQL's executed set has a server's own transactions, too. */
-    const char *foreign = w->cluster->flavour == FLAVOUR_MARIADB ? f->executed : r->end->target;
+    const char *foreign = traits_of(w->cluster)->has_gtid_domains ? f->executed : r->end->target;
     if (!is_tried || f->outside_n > 0 || f->channels_n > 1) {
         hinder(r, RETURNING_REBUILD, "an operator has made it a replica already: regent server trust makes it a member",
                "");

@@ -3,6 +3,7 @@
 
 #include "lib/base/text.h"
 #include "model/position.h"
+#include "model/traits.h"
 
 enum {
     FADE_MS = 3000,    /* Samples of this age count about half. */
@@ -150,7 +151,7 @@ void backlog_note(struct backlog_meter *m, enum fsm_flavour flavour, const struc
     const struct view_channel *before = &was->channels[0], *ch = &is->channels[0];
     struct view_backlog *b = &is->backlog;
     *b = (struct view_backlog){0};
-    if (flavour == FLAVOUR_NDB || is->channels_n == 0) {
+    if (traits_of_flavour(flavour)->has_sql_nodes || is->channels_n == 0) {
         m->marks_n = 0;
         return;
     }

@@ -18,10 +18,10 @@ unsigned host_release(const char *version)
     return release;
 }
 
-bool host_files_fit(bool is_mariadb, unsigned from_release, unsigned to_release)
+bool host_files_fit(bool is_by_backup, unsigned from_release, unsigned to_release)
 {
     /* MySQL clones between the patch levels of a series since 8.0.37. */
-    if (!is_mariadb && (from_release < 80037 || to_release < 80037)) return from_release == to_release;
+    if (!is_by_backup && (from_release < 80037 || to_release < 80037)) return from_release == to_release;
     return from_release / 100 == to_release / 100;
 }
 

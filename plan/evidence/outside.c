@@ -4,6 +4,7 @@
 #include "model/advice.h"
 #include "model/gtid/gtid.h"
 #include "model/position.h"
+#include "model/traits.h"
 #include "plan/evidence.h"
 
 enum origin { ORIGIN_UNKNOWN, ORIGIN_CLUSTER, ORIGIN_OUTSIDE };
@@ -88,7 +89,7 @@ static void leave_out(const struct fsm_cluster *cluster, const struct view_manag
 {
     const struct fsm_reign *reign = fsm_reign_current(cluster);
     const char *const shared[] = {seen->servers[cluster->master].facts.binlog, reign != NULL ? reign->since : ""};
-    if (cluster->flavour == FLAVOUR_MARIADB) {
+    if (traits_of(cluster)->has_gtid_domains) {
         leave_domains_out(cluster, seen, position);
         return;
     }

@@ -2,6 +2,7 @@
 #include "plan/privileged.h"
 
 #include "model/position.h"
+#include "model/traits.h"
 #include "plan/evidence.h"
 
 void privileged_add_grant(const char *account, struct text *t)
@@ -67,7 +68,7 @@ bool privileged_has_written(const struct fsm_cluster *cluster, const struct view
     if (!f->read_only && !receives) return false; /* It may be promoted by hand: then its clients are right. */
     if (position_has_own(cluster->flavour, f->binlog, master->binlog, f)) return true;
     /* MariaDB's numbers do not show it once the master has passed them. */
-    return cluster->flavour == FLAVOUR_MARIADB && position_has_own(cluster->flavour, f->binlog, f->executed, f);
+    return traits_of(cluster)->has_gtid_domains && position_has_own(cluster->flavour, f->binlog, f->executed, f);
 }
 
 bool privileged_describe_writer(const struct fsm_cluster *cluster, const struct view *view, uint8_t server,

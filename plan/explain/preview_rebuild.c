@@ -55,9 +55,9 @@ static void add_copy(const struct work *w, const struct copy *c, const struct fs
         text_addf(t, "%s gets the data of its backup %s\n", job->server, job->backup);
         return;
     }
-    bool is_mariadb = w->cluster->flavour == FLAVOUR_MARIADB;
-    bool fits = host_files_fit(is_mariadb, host_release(c->from->version), host_release(c->to->version));
-    const char *method = is_mariadb ? "mariadb-backup" : "CLONE";
+    const struct traits *traits = traits_of(w->cluster);
+    bool fits = host_files_fit(!traits->has_clone, host_release(c->from->version), host_release(c->to->version));
+    const char *method = traits->copy_method;
     if (!fits) method = "a dump, because their versions differ";
     else if ((job->flags & JOB_BY_DUMP) != 0) method = "a dump";
     text_addf(t, "%s gets a copy of %llu MB from %s%s, by %s\n", job->server, megabytes(c->from->gauges.data_bytes),

@@ -1,4 +1,5 @@
 /* The steps by which an operator rebuilds a server from a copy of its master. See plan.h. PURE. */
+#include "model/traits.h"
 #include "model/words.h"
 #include "plan/evidence.h"
 #include "plan/plan.h"
@@ -50,7 +51,7 @@ void plan_report_rebuild(const struct fsm_cluster *cluster, const struct view *v
     struct donor donor = {.name = cluster->servers[cluster->master].name};
     (void)evidence_address(cluster->servers[cluster->master].address, donor.host, &donor.port);
     text_addf(t, "1. Stop %s. Move its data directory and binary logs aside, and keep them.\n", server);
-    if (cluster->flavour == FLAVOUR_MARIADB) add_backup(&donor, t);
+    if (!traits_of(cluster)->has_clone) add_backup(&donor, t);
     else add_clone(&donor, words_speaker(cluster, view, cluster->master), t);
     text_add(t, "Its quarantine then ends by itself.");
 }

@@ -20,7 +20,7 @@
 /* MySQL has one set for what a server has replicated and what it wrote, whose numbers never meet. */
 static const char *applied_by(const struct work *w, uint8_t server)
 {
-    return w->cluster->flavour == FLAVOUR_MARIADB ? facts_of(w, server)->applied : facts_of(w, server)->executed;
+    return traits_of(w->cluster)->has_gtid_domains ? facts_of(w, server)->applied : facts_of(w, server)->executed;
 }
 
 const char *adopt_problem(const struct work *w, uint8_t to)
@@ -49,7 +49,7 @@ static bool is_ahead(const struct work *w, uint8_t to, const char *position)
     uint32_t id = w->cluster->servers[w->cluster->master].server_id;
     enum fsm_flavour flavour = w->cluster->flavour;
     /* A server that follows it may have been read later. */
-    if (flavour != FLAVOUR_MARIADB) return position_has_others(position, applied_by(w, to), facts_of(w, to));
+    if (traits_of(w->cluster)->has_gtid_sets) return position_has_others(position, applied_by(w, to), facts_of(w, to));
     return position_is_own(flavour, position, applied_by(w, to), id);
 }
 
@@ -81,7 +81,7 @@ static bool is_proven_by_ackers(const struct work *w, const struct adoption *a, 
         const struct view_channel *ch = evidence_channel_from(w->cluster, facts_of(w, i), reign->master);
         if (!fsm_set_has(reign->ackers, i)) continue;
         if (ch == NULL) return false;
-        const char *received = w->cluster->flavour == FLAVOUR_MARIADB ? ch->received : ch->retrieved;
+        const char *received = traits_of(w->cluster)->has_gtid_domains ? ch->received : ch->retrieved;
         if (received[0] == '\0' || !position_contains(w->cluster->flavour, a->target, received)) return false;
     }
     return true;

@@ -54,7 +54,7 @@ static uint8_t acker_now(const struct work *w)
 static bool has_stopped_followers(const struct work *w)
 {
     const struct fsm_cluster *c = w->cluster;
-    if (c->flavour != FLAVOUR_MARIADB || !c->replicas_from_backup || w->plan->to != c->backup) return false;
+    if (!traits_of(c)->keeps_stopped_receiver || !c->replicas_from_backup || w->plan->to != c->backup) return false;
     return !fsm_cluster_is_linked(w->in->state, c);
 }
 

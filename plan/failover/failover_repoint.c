@@ -133,16 +133,16 @@ static int64_t plan_age_ms(const struct work *w)
  * one that REVOKE has missed is read first. */
 static bool may_follow(const struct work *w, uint8_t server)
 {
-    bool is_mariadb = w->cluster->flavour == FLAVOUR_MARIADB;
     const struct view_observation *o = evidence_self(w->in->view, server);
     /* An operator may have stopped it a moment before the switchover. */
     bool is_unread = w->plan->kind == PLAN_SWITCHOVER && !evidence_is_after(o, plan_age_ms(w));
     if (is_unread || !o->facts.set) return false;
-    if ((is_mariadb && !o->facts.ring.ignores_duplicates) || w->plan->kind != PLAN_FAILOVER) return true;
+    if (w->plan->kind != PLAN_FAILOVER) return true; /* No other plan leaves a tail. */
+    if (traits_of(w->cluster)->refuses_replica_ahead && !o->facts.ring.ignores_duplicates) return true;
     if (w->plan->found[server].set || work_outcome(w, server, VERB_FOLLOW) != NULL) return true;
     if (!evidence_ok(w->cluster, o) || !evidence_is_after(o, work_step_ms(w))) return false;
-    if (!is_mariadb) return !errant_is_in(w, choose_received(w, server));
-    return !position_is_own(FLAVOUR_MARIADB, choose_received(w, server), w->plan->target,
+    if (traits_of(w->cluster)->has_gtid_sets) return !errant_is_in(w, choose_received(w, server));
+    return !position_is_own(w->cluster->flavour, choose_received(w, server), w->plan->target,
                             w->cluster->servers[w->plan->from].server_id);
 }
 

@@ -365,7 +365,7 @@ static bool has_written(const struct work *w, uint8_t server)
     const struct view_facts *f = &evidence_self(w->in->view, server)->facts;
     bool is_replica = server != old_master(w) && !choose_was_promoted(w, server);
     if (choose_is_errant(w, f->binlog)) return true;
-    if (!is_replica || w->cluster->flavour != FLAVOUR_MARIADB) return false;
+    if (!is_replica || !traits_of(w->cluster)->has_gtid_domains) return false;
     return position_is_own(w->cluster->flavour, f->binlog, f->executed, w->cluster->servers[server].server_id);
 }
 
@@ -461,7 +461,7 @@ static bool has_fetched_too_much(const struct work *w, const struct revoke *r, u
     const struct fsm_cluster *c = w->cluster;
     const struct fsm_plan *fetch = fsm_plan_failed_fetch(w->in->state, w->in->cluster, server);
     const char *its = r->found[server].received, *masters = r->found[old_master(w)].received;
-    if (c->flavour != FLAVOUR_MARIADB || fetch == NULL || !fsm_set_has(choose_reached(w), server)) return false;
+    if (!traits_of(c)->has_gtid_domains || fetch == NULL || !fsm_set_has(choose_reached(w), server)) return false;
     if (choose_was_promoted(w, server) || choose_was_promoted(w, fetch->holder)) return false;
     if (evidence_channel_from(c, &evidence_self(w->in->view, server)->facts, fetch->holder) == NULL) return false;
     if (position_is_ahead(c->flavour, its, masters, c->servers[old_master(w)].server_id)) return false;
@@ -516,7 +516,7 @@ static void add_evidence(const struct work *w, const struct revoke *r, struct fs
     if (is_by_absence && !r->is_closed && async_is_unprotected(w->cluster)) async_add_last_seen(w, step, &t);
     if (step->set_aside == 0) return;
     struct text reason = TEXT_ON(step->reason);
-    if (w->cluster->flavour != FLAVOUR_MARIADB && (step->set_aside & ~r->errant) == 0) {
+    if (!traits_of(w->cluster)->has_gtid_domains && (step->set_aside & ~r->errant) == 0) {
         /* This quarantine may end by itself, so it must not replace another one. */
         for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
             if (w->cluster->servers[i].state != SERVER_MEMBER) step->set_aside &= ~FSM_BIT(i);

@@ -51,7 +51,7 @@ const char *jobs_agent_problem(const struct work *w, uint8_t server)
     if (s->server_id != 0 && r->gauges.server_id != 0 && r->gauges.server_id != s->server_id) {
         return "the option files that its agent reads have another server_id: correct them, or mysqld.defaults_file";
     }
-    if ((strstr(r->version, "MariaDB") != NULL) == (w->cluster->flavour == FLAVOUR_MARIADB)) return NULL;
+    if (text_equal(traits_product(r->version), traits_of(w->cluster)->product)) return NULL;
     return "its agent has found a mysqld of another flavour: install the cluster's, or correct mysqld.program";
 }
 
@@ -155,7 +155,8 @@ static void carry_on(struct work *w, uint8_t server)
 const struct fsm_plan *jobs_find_lossless_end(const struct work *w, uint8_t server)
 {
     const struct fsm_server *s = &w->cluster->servers[server];
-    if (w->cluster->flavour != FLAVOUR_MARIADB || !fsm_server_is_replaced(s) || fsm_server_has_overrun(s)) return NULL;
+    if (!traits_of(w->cluster)->can_cut_binlog_at_start) return NULL;
+    if (!fsm_server_is_replaced(s) || fsm_server_has_overrun(s)) return NULL;
     return fsm_cluster_is_linked(w->in->state, w->cluster) ? NULL : returning_find_lossless_end(w, server);
 }
 

@@ -31,7 +31,7 @@ static bool add_details(const struct work *w, uint8_t server, struct host_order 
     } else if (fsm_job_has_donor(job) && job->step != JOB_STEP_DISCARD) {
         if (peer == FSM_SERVER_NONE || w->in->hosts[peer] == NULL) return false;
         add_peer(w, peer, order);
-        order->needs_account = w->cluster->flavour != FLAVOUR_MARIADB;
+        order->needs_account = traits_of(w->cluster)->has_clone;
         order->peer_port = w->in->hosts[peer]->report.copy_port;
     }
     return true;

@@ -87,8 +87,8 @@ static bool is_purged(const struct work *w, uint8_t server, const struct view_ch
 static bool may_have_more(const struct work *w, uint8_t server)
 {
     uint32_t master_id = w->cluster->servers[w->cluster->master].server_id;
-    return w->cluster->flavour == FLAVOUR_MARIADB &&
-           !position_is_own(FLAVOUR_MARIADB, facts_of(w, server)->executed, "", master_id);
+    return traits_of(w->cluster)->has_gtid_domains &&
+           !position_is_own(w->cluster->flavour, facts_of(w, server)->executed, "", master_id);
 }
 
 /* Only after a restart: a replica that lags by its load would lag again. */
@@ -270,7 +270,7 @@ static unsigned rank_donor(const struct work *w, uint8_t server)
 
 static bool needs_dump(const struct work *w, uint8_t donor, uint8_t server)
 {
-    return !host_files_fit(w->cluster->flavour == FLAVOUR_MARIADB, host_release(jobs_agent(w, donor)->version),
+    return !host_files_fit(!traits_of(w->cluster)->has_clone, host_release(jobs_agent(w, donor)->version),
                            host_release(jobs_agent(w, server)->version));
 }
 

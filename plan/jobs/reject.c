@@ -11,7 +11,7 @@ static const struct view_channel *slow_channel(const struct plan_input *input, u
     const struct fsm_plan *plan = fsm_plan_find(input->state, cluster->plan);
     const struct view_facts *facts = &evidence_self(input->view, server)->facts;
     if (plan == NULL || plan->kind != PLAN_FAILOVER || plan->step != STEP_REVOKE || plan->from == plan->to) return NULL;
-    if (cluster->flavour != FLAVOUR_MARIADB || !facts->replica_enabled) return NULL;
+    if (!traits_of(cluster)->stop_waits_for_master || !facts->replica_enabled) return NULL;
     const struct view_channel *ch = evidence_channel_from(cluster, facts, plan->from);
     return ch != NULL && ch->io != VIEW_IO_NO ? ch : NULL;
 }

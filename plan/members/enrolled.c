@@ -34,7 +34,7 @@ void enrolled_ask(struct work *w, uint8_t server, bool is_master)
 
 bool enrolled_is_busy(const struct work *w, fsm_set servers)
 {
-    if (w->cluster->flavour == FLAVOUR_MARIADB || work_step_ms(w) >= WORK_MYSQL_ENROL_MS) return false;
+    if (!traits_of(w->cluster)->has_super_read_only || work_step_ms(w) >= WORK_MYSQL_ENROL_MS) return false;
     for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
         const struct verb_outcome *o = fsm_set_has(servers, i) ? work_outcome(w, i, VERB_ENROL) : NULL;
         if (o != NULL && o->state == VERB_STATE_RUNNING && evidence_ok(w->cluster, evidence_self(w->in->view, i))) {

@@ -177,7 +177,7 @@ bool maintenance_refetches(const struct work *w)
     const struct view_facts *f = facts_of(w, w->plan->from);
     const struct view_channel *ch = &f->channels[0];
     if (w->cluster->servers[w->plan->from].window.phase != WINDOW_RETURNING || f->channels_n != 1) return false;
-    if (w->cluster->flavour != FLAVOUR_MARIADB) return false;
+    if (!traits_of(w->cluster)->start_discards_relay_log) return false;
     return ch->io == VIEW_IO_NO && !ch->applier && !position_contains(w->cluster->flavour, f->executed, ch->received);
 }
 

@@ -25,9 +25,9 @@ enum {
     STALLED_MS = 1000,
 };
 
-static bool is_mariadb(const struct work *w)
+static bool has_domains(const struct work *w)
 {
-    return w->cluster->flavour == FLAVOUR_MARIADB;
+    return traits_of(w->cluster)->has_gtid_domains;
 }
 
 static void give_up(struct work *w, uint8_t server, const char *why)
@@ -40,7 +40,8 @@ static void give_up(struct work *w, uint8_t server, const char *why)
 static bool has_stopped_relay_log(const struct work *w)
 {
     const struct view_channel *ch = &facts_of(w, w->plan->from)->channels[0];
-    if (!is_mariadb(w) || !neutralise_resumes(w->plan, RESUME_BOTH) || ch->io != VIEW_IO_NO) return false;
+    if (!traits_of(w->cluster)->start_discards_relay_log) return false;
+    if (!neutralise_resumes(w->plan, RESUME_BOTH) || ch->io != VIEW_IO_NO) return false;
     return ch->sql_errno == POSITION_OUT_OF_ORDER || !ch->gtid;
 }
 
@@ -50,7 +51,7 @@ static bool is_to_refetch(const struct work *w)
     const struct view_channel *ch = &facts_of(w, w->plan->from)->channels[0];
     if (!has_stopped_relay_log(w) || ch->delay_s == 0 || neutralise_lacks_master(w->plan)) return false;
     if (fsm_set_has(choose_ackers(w->cluster), w->plan->from) || overrun_find(w, w->plan->from) != NULL) return false;
-    return position_contains(FLAVOUR_MARIADB, facts_of(w, w->plan->to)->binlog, ch->received);
+    return position_contains(w->cluster->flavour, facts_of(w, w->plan->to)->binlog, ch->received);
 }
 
 /* A long search is waited for while nothing else is to do, or when a failover needs what this acker has. */
@@ -87,9 +88,10 @@ static bool can_commit(const struct work *w)
 /* The replica uses forgotten numbers again, and a server that still has them would skip those transactions. */
 static bool have_spread(const struct work *w, const char *gtids)
 {
-    uint64_t all_n = position_lacks(FLAVOUR_MYSQL, "", gtids);
+    uint64_t all_n = position_lacks(w->cluster->flavour, "", gtids);
     for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
-        if (i != w->plan->from && position_lacks(FLAVOUR_MYSQL, choose_received(w, i), gtids) != all_n) return true;
+        if (i == w->plan->from) continue;
+        if (position_lacks(w->cluster->flavour, choose_received(w, i), gtids) != all_n) return true;
     }
     return false;
 }
@@ -99,7 +101,7 @@ static void end_prepare(struct work *w, enum fsm_step next, const struct verb_ow
     struct fsm_cmd_plan_step *step = work_advance(w, next);
     struct text reason = TEXT_ON(step->reason);
     text_addf(&reason, "%s%s", own->statement, obstacle);
-    (void)TEXT_COPY(step->target, is_mariadb(w) ? own->after : own->gtids);
+    (void)TEXT_COPY(step->target, has_domains(w) ? own->after : own->gtids);
 }
 
 static void choose_cure_of_mysql(struct work *w, const struct verb_own *own)
@@ -130,11 +132,11 @@ static void end_with_judgement(struct work *w, const struct verb_own *own)
 
 static void decide(struct work *w, const struct verb_own *own)
 {
-    if (neutralise_lacks_master(w->plan) && (!own->is_harmless || !is_mariadb(w))) {
+    if (neutralise_lacks_master(w->plan) && (!own->is_harmless || !has_domains(w))) {
         end_with_judgement(w, own);
     } else if (!own->is_harmless) {
         end_prepare(w, STEP_DONE, own, "");
-    } else if (!is_mariadb(w)) {
+    } else if (!has_domains(w)) {
         choose_cure_of_mysql(w, own);
     } else if (facts_of(w, w->plan->from)->outside_n > 0) {
         give_up(w, w->plan->from, "they change no row, but Regent stops no channel from outside. There: STOP ALL "
@@ -152,7 +154,7 @@ static void prepare(struct work *w)
     WORK_WHY(w, "reading the errant transactions of %s", work_name(w, server));
     if (work_is_done(w, server, VERB_JUDGE_OWN)) {
         decide(w, &work_outcome(w, server, VERB_JUDGE_OWN)->own);
-    } else if (is_mariadb(w) || errant_name(w, server, gtids)) {
+    } else if (has_domains(w) || errant_name(w, server, gtids)) {
         perform(w, server, VERB_JUDGE_OWN, inherited != NULL ? inherited : gtids);
     } else {
         bool is_to_resume = neutralise_has_left(w, server) && !neutralise_lacks_master(w->plan);
@@ -171,14 +173,14 @@ static bool is_to_salvage(const struct work *w)
 
 static bool awaits_others(struct work *w)
 {
-    if (!is_mariadb(w) || work_outcome(w, w->plan->from, VERB_FORGET_OWN) != NULL) return false;
+    if (!has_domains(w) || work_outcome(w, w->plan->from, VERB_FORGET_OWN) != NULL) return false;
     return neutralise_lacks_master(w->plan) ? neutralise_serves_others(w) : neutralise_awaits_others(w);
 }
 
 static void forget(struct work *w)
 {
     uint8_t server = w->plan->from;
-    bool has_target = !is_mariadb(w) || neutralise_find_inherited(w, server) != NULL;
+    bool has_target = !has_domains(w) || neutralise_find_inherited(w, server) != NULL;
     WORK_WHY(w, "resetting the binary log of %s", work_name(w, server));
     if (is_to_salvage(w)) {
         MARK(neutralise_salvages);

@@ -125,11 +125,12 @@ static bool has_lost_tail(struct choosing *c, const struct work *f)
 {
     const struct view_facts *master = ring_master(f, f->in->cluster);
     char has[FSM_GTID_SIZE];
-    if (f->cluster->flavour != FLAVOUR_MARIADB || master == NULL) return false;
+    if (!traits_of(f->cluster)->has_gtid_domains || master == NULL) return false;
     ring_received(c->w->cluster, c->master, has);
     for (uint8_t i = 0; i < f->cluster->servers_n; i++) {
         const struct fsm_server *s = &f->cluster->servers[i];
-        if (i == f->cluster->master || !position_is_ahead(FLAVOUR_MARIADB, has, master->binlog, s->server_id)) continue;
+        if (i == f->cluster->master) continue;
+        if (!position_is_ahead(f->cluster->flavour, has, master->binlog, s->server_id)) continue;
         text_addf(&c->problem,
                   "%s has transactions of %s that the master of %s lacks, and would skip new ones with the "
                   "same numbers: rebuild one of the two clusters from the other",
@@ -207,33 +208,33 @@ static const char *find_lost(const struct choosing *c)
 static bool keeps_last_copy(struct choosing *c)
 {
     const struct view_channel *link = c->link;
-    bool is_mariadb = c->w->cluster->flavour == FLAVOUR_MARIADB;
+    bool start_discards = traits_of(c->w->cluster)->start_discards_relay_log;
     if (c->choice->may_refetch || is_drained(c)) return false;
-    if (link->applier || (!is_mariadb && link->sql_errno == 0)) return is_mariadb && link->io != VIEW_IO_NO;
+    if (link->applier || (!start_discards && link->sql_errno == 0)) return start_discards && link->io != VIEW_IO_NO;
     text_addf(&c->problem, "its relay log on %s has the last copy of updates of %s, and its applier is stopped (error "
                            "%u): ", work_name(c->w, c->w->cluster->master), find_lost(c), link->sql_errno);
-    if (is_mariadb && link->io == VIEW_IO_NO) {
+    if (start_discards && link->io == VIEW_IO_NO) {
         text_add(&c->problem, "do not start it, which would discard that log; save the log with mariadb-binlog, then");
     } else {
         text_addf(&c->problem, "remove the cause (docs/channels.md, \"Conflicts\") and start the applier of '%s'; do "
                                "not stop its receiver. To give those updates up:", link->name);
     }
     text_addf(&c->problem, " regent channel heal %s --accept-loss", find_lost(c));
-    return is_mariadb && link->io != VIEW_IO_NO;
+    return start_discards && link->io != VIEW_IO_NO;
 }
 
 /* False while the relay log has to be executed first. */
 static bool can_point(struct choosing *c)
 {
     const struct view_channel *link = c->link;
-    if (c->w->cluster->flavour == FLAVOUR_MARIADB && !c->master->ring.ignores_duplicates) {
+    if (traits_of(c->w->cluster)->has_gtid_domains && !c->master->ring.ignores_duplicates) {
         text_addf(&c->problem, "gtid_ignore_duplicates is off on %s: see regent channel check",
                   work_name(c->w, c->w->cluster->master));
         return false;
     }
     if (is_drained(c) || link->io != VIEW_IO_NO) return true;
     if (link->applier) return false;
-    return c->choice->may_refetch || (c->w->cluster->flavour != FLAVOUR_MARIADB && link->sql_errno == 0);
+    return c->choice->may_refetch || (!traits_of(c->w->cluster)->start_discards_relay_log && link->sql_errno == 0);
 }
 
 static bool is_at(const struct choosing *c)

@@ -88,7 +88,7 @@ static void check_identity(struct checking *c, uint8_t place)
                "its own id: regent cluster remove %s, restart the server with a new id, and add the cluster again",
                other->servers[twin].name, other->name, c->facts->server_id, c->w->cluster->name);
     }
-    for (uint8_t s = 0; other->flavour != FLAVOUR_MARIADB && s < other->servers_n; s++) {
+    for (uint8_t s = 0; !traits_of(other)->has_gtid_domains && s < other->servers_n; s++) {
         const struct view_facts *its = facts_in(c, place, s);
         if (its == NULL || !text_equal(its->mysql.uuid, c->facts->mysql.uuid)) continue;
         REPORT(c, RING_REFUSAL, "server_uuid", "%s of %s has the same server_uuid, so their transactions get the same "
@@ -188,7 +188,7 @@ static void check_keys(struct checking *c)
 static void check_by_hand(struct checking *c)
 {
     const char *word = words_for(c->facts, WORD_REPLICA);
-    const char *on = c->w->cluster->flavour == FLAVOUR_MARIADB ? "" : " FOR CHANNEL";
+    const char *on = traits_of(c->w->cluster)->for_channel;
     unsigned n = c->w->cluster->channels_n;
     for (unsigned k = c->facts->channels_n; k < (unsigned)c->facts->channels_n + c->facts->outside_n; k++) {
         const struct view_channel *channel = &c->facts->channels[k];
@@ -227,7 +227,7 @@ static void check_history(struct checking *c, const struct fsm_cluster *from, co
     char has[FSM_GTID_SIZE];
     struct gtid_pos own, its;
     ring_executed(c->w->cluster, c->facts, has);
-    bool is_read = from->flavour == FLAVOUR_MARIADB && gtid_pos_parse(&own, has) == 0 &&
+    bool is_read = traits_of(from)->has_gtid_domains && gtid_pos_parse(&own, has) == 0 &&
                    gtid_pos_parse(&its, source->binlog) == 0;
     const struct gtid_domain *fork = is_read ? find_fork(c, from, &own, &its) : NULL;
     if (fork != NULL) {
@@ -264,8 +264,8 @@ static void check_server(struct checking *c)
     for (uint8_t i = 0; i < FSM_RING_PLACES; i++) {
         if (is_earlier(c, i)) check_identity(c, i);
     }
-    if (c->w->cluster->flavour == FLAVOUR_MARIADB) check_domain(c);
-    if (c->w->cluster->flavour == FLAVOUR_MARIADB) check_duplicates(c);
+    if (traits_of(c->w->cluster)->has_gtid_domains) check_domain(c);
+    if (traits_of(c->w->cluster)->has_gtid_domains) check_duplicates(c);
     check_logging(c);
     check_keys(c);
     check_by_hand(c);
@@ -279,7 +279,7 @@ void ring_check(const struct plan_input *in, void (*each)(void *arg, const struc
     c.others = ring_around(in->state, in->cluster) & ~RING_BIT(in->cluster);
     /* Channels can be declared around a cluster that is lost. */
     if (w.cluster->ring.absence == ABSENCE_LOST && ring_master(&w, in->cluster) == NULL) return;
-    if (w.cluster->flavour == FLAVOUR_NDB) {
+    if (traits_of(w.cluster)->has_sql_nodes) {
         ndb_check(&w, each, arg);
         return;
     }

@@ -24,7 +24,7 @@ static bool is_unreached(const struct work *w, uint32_t for_ms)
 /* The facts of a server of that cluster that the leader reads; NULL: it reads none. */
 static const struct view_facts *read_any(const struct work *w, uint8_t cluster)
 {
-    return w->cluster->flavour == FLAVOUR_NDB ? ndb_newest(w, cluster, 0) : ring_master(w, cluster);
+    return traits_of(w->cluster)->has_sql_nodes ? ndb_newest(w, cluster, 0) : ring_master(w, cluster);
 }
 
 /* An SQL node without data nodes still sends heartbeats. */
@@ -38,7 +38,7 @@ static bool is_detached(const struct work *w, const struct fsm_channel *channel)
 static bool has_lost_source(const struct work *w, uint8_t reader, const struct fsm_channel *channel, struct text *t)
 {
     const struct fsm_cluster *to = &w->in->state->clusters[reader];
-    bool is_ndb = to->flavour == FLAVOUR_NDB;
+    bool is_ndb = traits_of(to)->has_sql_nodes;
     const struct view_facts *sink = is_ndb ? ndb_facts(w, reader, ndb_sink(to, channel)) : ring_master(w, reader);
     const struct view_channel *link = is_ndb ? view_find_default(sink) : ring_link(sink, channel);
     struct ring_other room;

@@ -100,7 +100,7 @@ enum fsm_code ring_operator_return(const struct plan_input *in, enum fsm_policy 
     if (w.cluster->ring.absence != ABSENCE_LOST) {
         return REFUSE(t, FSM_STALE, "%s is returning already: see regent ring status", name);
     }
-    if (w.cluster->flavour == FLAVOUR_NDB) return ndb_operator_return(&w, policy, command, t);
+    if (traits_of(w.cluster)->has_sql_nodes) return ndb_operator_return(&w, policy, command, t);
     if (master == NULL) {
         return REFUSE(t, FSM_UNSAFE, "its master %s cannot be read: start it; if it is gone for good, regent failover "
                                      "%s first, which opens the new master", work_name(&w, w.cluster->master), name);

@@ -23,9 +23,8 @@ static void measure(const struct work *w, const struct fsm_channel *channel, str
 static void add_start(const struct work *w, const struct view_channel *link, struct text *t)
 {
     const struct view_facts *master = ring_master(w, w->in->cluster);
-    bool is_mariadb = w->cluster->flavour == FLAVOUR_MARIADB;
-    text_addf(t, "START %s %s'%s' on %s", words_for(master, WORD_REPLICA), is_mariadb ? "" : "FOR CHANNEL ", link->name,
-              work_name(w, w->cluster->master));
+    text_addf(t, "START %s%s '%s' on %s", words_for(master, WORD_REPLICA), traits_of(w->cluster)->for_channel,
+              link->name, work_name(w, w->cluster->master));
 }
 
 /* NULL: it runs. */
@@ -98,7 +97,7 @@ void channel_report(const struct plan_input *in, const struct fsm_channel *chann
 {
     const struct work w = {.in = in, .cluster = &in->state->clusters[in->cluster]};
     *report = (struct channel_report){.source = "", .lag_ms = -1, .behind = -1};
-    if (w.cluster->flavour == FLAVOUR_NDB) {
+    if (traits_of(w.cluster)->has_sql_nodes) {
         ndb_channel_report(&w, channel, report);
         return;
     }
@@ -118,7 +117,7 @@ bool ring_report(const struct plan_input *in, struct text *t)
     bool asks;
     if (w.cluster->ring.absence != fsm_absence_none) {
         text_add(t, w.cluster->ring.absence == ABSENCE_LOST ? "lost to its ring; " : "returns to its ring; ");
-        (w.cluster->flavour == FLAVOUR_NDB ? ndb_add_return : ring_add_return)(&w, t);
+        (traits_of(w.cluster)->has_sql_nodes ? ndb_add_return : ring_add_return)(&w, t);
         return true;
     }
     if (in->view == NULL || !ring_has_timed_out(&w, &asks, &unused) || !asks) return false;
@@ -143,7 +142,7 @@ void ring_preview(const struct plan_input *in, void (*each)(void *arg, const str
 {
     const struct work w = {.in = in, .cluster = &in->state->clusters[in->cluster]};
     const struct view_facts *master = ring_master(&w, in->cluster);
-    if (w.cluster->flavour == FLAVOUR_NDB && in->view != NULL) ndb_preview(&w, each, arg);
+    if (traits_of(w.cluster)->has_sql_nodes && in->view != NULL) ndb_preview(&w, each, arg);
     for (uint8_t i = 0; master != NULL && i < w.cluster->channels_n; i++) {
         const struct fsm_channel *channel = &w.cluster->channels[i];
         struct verb verb = {.kind = channel->is_leaving ? VERB_UNLINK : VERB_CUT, .server = w.cluster->master};

@@ -83,7 +83,7 @@ bool ackers_restart_ends_proof(const struct work *w, uint8_t server, const struc
 /* A manager of an older release may lead next, and would let a MySQL acker receive behind a torn event (A10). */
 bool ackers_keeps_relay_log(const struct work *w, const struct view_facts *facts)
 {
-    bool must_sync = w->cluster->flavour == FLAVOUR_MYSQL && w->in->state->version < 3;
+    bool must_sync = traits_of(w->cluster)->restart_keeps_relay_log && w->in->state->version < 3;
     return must_sync ? facts->relay_durable : !facts->mysql.drops_relay_log;
 }
 

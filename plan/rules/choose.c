@@ -35,7 +35,7 @@ static const char *settings_problem(const struct work *w, const struct view_fact
     if (!f->log_replica_updates) return ADVICE(f, "it does not log what it replicates (", ADVICE_LOG_UPDATES, ")");
     if (evidence_lacks_plugin(w->cluster, f)) return "it " EVIDENCE_NO_PLUGIN;
     if (f->gtid_strict) return NULL;
-    return w->cluster->flavour == FLAVOUR_MARIADB ? "gtid_strict_mode is off" : "gtid_mode is not ON";
+    return traits_of(w->cluster)->gtid_problem;
 }
 
 bool choose_is_errant(const struct work *w, const char *position)
@@ -43,7 +43,7 @@ bool choose_is_errant(const struct work *w, const char *position)
     const struct fsm_cluster *c = w->cluster;
     const struct fsm_reign *reign = fsm_reign_current(c);
     struct position_authors authors = {0};
-    if (c->flavour != FLAVOUR_MARIADB) return errant_hinders(w, position);
+    if (!traits_of(c)->has_gtid_domains) return errant_hinders(w, position);
     if (reign == NULL || !reign->lossless) return false;
     for (const struct fsm_reign *r = c->reigns; r < c->reigns + c->reigns_n; r++) {
         /* The candidate of a switchover writes nothing before it is opened. */

@@ -8,6 +8,7 @@
 #include "lib/base/mark.h"
 #include "lib/base/mutant.h"
 #include "model/advice.h"
+#include "model/traits.h"
 #include "plan/evidence.h"
 #include "plan/promoted.h"
 #include "plan/rules/diagnose_text.h"
@@ -459,7 +460,7 @@ void diagnose_verdict(const struct fsm_cluster *cluster, const struct view *view
         out->suspicious = t.fails > 0 || has_lost_receiver(cluster, view) || has_lost_acker(cluster, view);
     } else if (cluster->paused) {
         out->row = DIAGNOSIS_PAUSED;
-    } else if (cluster->flavour == FLAVOUR_NDB) { /* It has no master to judge. */
+    } else if (traits_of(cluster)->has_sql_nodes) { /* It has no master to judge. */
         out->row = DIAGNOSIS_OK;
     }
     mark_row(out->row);
@@ -470,7 +471,7 @@ void diagnose_describe(const struct fsm_cluster *cluster, const struct view *vie
 {
     struct text evidence = TEXT_ON(out->evidence);
     struct text change = TEXT_ON(out->change);
-    if (cluster->flavour == FLAVOUR_NDB) return;
+    if (traits_of(cluster)->has_sql_nodes) return;
     diagnosis_evidence(cluster, view, is_enrolled(cluster) ? cluster->master : declared_master(cluster), &evidence);
     diagnosis_change(cluster, view, out->row, &change);
 }

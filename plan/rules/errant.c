@@ -124,7 +124,7 @@ static bool find_unknown(const struct work *w, const char *position, struct gtid
 {
     const struct fsm_cluster *c = w->cluster;
     bool has_position = false;
-    if (c->flavour == FLAVOUR_MARIADB || c->epoch == 0 || gtid_set_parse(rest, position) != 0) return false;
+    if (traits_of(c)->has_gtid_domains || c->epoch == 0 || gtid_set_parse(rest, position) != 0) return false;
     for (const struct fsm_reign *r = c->reigns; r < c->reigns + c->reigns_n; r++) {
         if (!may_write(r)) continue;
         explain_by_master(w, rest, position, r->master);
@@ -203,7 +203,7 @@ void errant_add(const struct work *w, const char *position, struct text *t)
 
 void errant_add_of(const struct work *w, uint8_t server, struct text *t)
 {
-    if (w->cluster->flavour == FLAVOUR_MARIADB) text_addf(t, "up to %.100s", facts_of(w, server)->binlog);
+    if (traits_of(w->cluster)->has_gtid_domains) text_addf(t, "up to %.100s", facts_of(w, server)->binlog);
     else errant_add(w, choose_received(w, server), t);
 }
 
@@ -235,7 +235,7 @@ bool errant_check(const struct work *w, uint8_t server, uint8_t master, struct t
 {
     const struct view_facts *f = facts_of(w, server);
     struct gtid_set rest;
-    if (w->cluster->flavour == FLAVOUR_MARIADB || gtid_set_parse(&rest, f->executed) != 0) return false;
+    if (traits_of(w->cluster)->has_gtid_domains || gtid_set_parse(&rest, f->executed) != 0) return false;
     explain_by_master(w, &rest, f->executed, master);
     explain_by_channels(w, &rest, master);
     for (uint8_t i = f->channels_n; i < f->channels_n + f->outside_n; i++) {
@@ -320,7 +320,7 @@ static bool is_certain(const struct work *w, uint8_t server, const struct view_o
 static bool is_replica(const struct work *w, uint8_t server)
 {
     const struct view_facts *f = facts_of(w, server);
-    if (w->cluster->flavour == FLAVOUR_MARIADB || server == w->cluster->master) return false;
+    if (traits_of(w->cluster)->has_gtid_domains || server == w->cluster->master) return false;
     if (w->cluster->servers[server].maintenance || !fsm_set_has(choose_reached(w), server)) return false;
     return f->read_only && f->channels_n > 0;
 }
@@ -379,7 +379,7 @@ bool errant_wants_rebuild(const struct work *w, uint8_t server)
     /* Before that version nothing judges them. */
     if (!errant_is_quarantined(s) || (!s->is_judged && w->in->state->version >= FSM_VERSION_NEUTRALISE)) return false;
     /* In a domain of its own a replica of MariaDB may be written to on purpose, and still follows. */
-    return w->cluster->flavour != FLAVOUR_MARIADB || f->channels[0].sql_errno != 0 ||
+    return !traits_of(w->cluster)->has_gtid_domains || f->channels[0].sql_errno != 0 ||
            passing_source_refuses(f->channels[0].io_errno);
 }
 
@@ -440,7 +440,7 @@ static void add_ways(const struct work *w, uint8_t server, struct text *t)
                  " regent server rejoin %s %s --rebuild", master, cluster, name);
 }
 
-static bool report_mariadb(const struct work *w, uint8_t server, struct text *t)
+static bool report_by_domains(const struct work *w, uint8_t server, struct text *t)
 {
     const struct fsm_server *s = &w->cluster->servers[server];
     if (!errant_is_quarantined(s) && !neutralise_is_pending(w, server)) return false;
@@ -457,7 +457,7 @@ static bool report_mariadb(const struct work *w, uint8_t server, struct text *t)
         text_addf(t, "rebuild it: regent server rejoin %s %s --rebuild", w->cluster->name, s->name);
         const struct view_facts *f = facts_of(w, server);
         if (choose_is_errant(w, f->executed) || position_has_hole(f)) return true; /* A reset cures neither. */
-        if (!position_has_own(FLAVOUR_MARIADB, f->binlog, f->executed, f)) {
+        if (!position_has_own(w->cluster->flavour, f->binlog, f->executed, f)) {
             text_addf(t, ". Or, if its rows are the master's: regent server trust %s %s", w->cluster->name, s->name);
             return true;
         }
@@ -474,7 +474,7 @@ bool errant_report(const struct fsm_state *state, const struct fsm_cluster *clus
     const struct plan_input in = {.state = state, .cluster = fsm_cluster_index(state, cluster), .view = view};
     const struct work w = {.in = &in, .cluster = cluster};
     if (view == NULL || cluster->epoch == 0) return false;
-    if (cluster->flavour == FLAVOUR_MARIADB) return report_mariadb(&w, server, t);
+    if (traits_of(cluster)->has_gtid_domains) return report_by_domains(&w, server, t);
     if (!errant_is_quarantined(&cluster->servers[server])) {
         if (cluster->plan != 0 || !is_suspect(&w, server)) return false;
         if (!errant_hinders(&w, choose_received(&w, server))) return false;

@@ -92,12 +92,12 @@ static bool has_all_until_successors(const struct work *w, const struct fsm_plan
 {
     const struct view_observation *m = evidence_best(w->cluster, w->in->view, w->cluster->master);
     bool has_any = false;
-    if (w->cluster->flavour != FLAVOUR_MYSQL || f->identity[0] != '\0' || m == NULL) return false;
+    if (!traits_of(w->cluster)->has_gtid_sets || f->identity[0] != '\0' || m == NULL) return false;
     for (unsigned i = 0; i < FSM_PLANS_MAX; i++) {
         const struct fsm_plan *p = &work_plans(w)[i];
         if (p->token <= own->token || p->cluster != w->in->cluster || !fsm_plan_moves_master(p)) continue;
-        if (p->target[0] == '\0' || !position_contains(FLAVOUR_MYSQL, m->facts.binlog, p->target)) continue;
-        if (!position_contains(FLAVOUR_MYSQL, f->executed, p->target)) return false;
+        if (p->target[0] == '\0' || !position_contains(w->cluster->flavour, m->facts.binlog, p->target)) continue;
+        if (!position_contains(w->cluster->flavour, f->executed, p->target)) return false;
         has_any = true;
     }
     return has_any;

@@ -32,7 +32,7 @@ static bool is_past(const struct work *w, const struct view_facts *f, const stru
 static bool is_fed(const struct work *w, const struct view_facts *f, const struct fsm_plan *end)
 {
     if (f->channels[0].io != VIEW_IO_YES) return false;
-    return w->cluster->flavour == FLAVOUR_MARIADB || evidence_channel_from(w->cluster, f, end->from) == NULL;
+    return traits_of(w->cluster)->has_gtid_domains || evidence_channel_from(w->cluster, f, end->from) == NULL;
 }
 
 const struct fsm_plan *overrun_find(const struct work *w, uint8_t server)
@@ -73,10 +73,10 @@ static void write_reason(const struct fsm_plan *end, char reason[FSM_TEXT_SIZE])
 }
 
 /* True when 'position' has any GTID of the tail. It must have all before it. */
-static bool has_gtid_of(const char *position, const struct fsm_salvage *s)
+static bool has_gtid_of(const struct work *w, const char *position, const struct fsm_salvage *s)
 {
-    return position_lacks(FLAVOUR_MYSQL, position, s->tail.until) <
-           position_lacks(FLAVOUR_MYSQL, s->tail.after, s->tail.until);
+    return position_lacks(w->cluster->flavour, position, s->tail.until) <
+           position_lacks(w->cluster->flavour, s->tail.after, s->tail.until);
 }
 
 /* A MySQL server uses the GTIDs of its undone tail again, in the reign that plan 'p' begins. True when 'position' has
@@ -88,8 +88,8 @@ static bool has_reused(const struct work *w, const char *position, const struct 
     for (const struct fsm_salvage *s = state->salvages; s < state->salvages + state->salvages_n; s++) {
         if (!s->is_undone || s->id > p->token || !text_equal(s->cluster, w->cluster->name)) continue;
         if (p->ended_reigns_n == 0 || !text_equal(s->server, work_name(w, p->to))) continue;
-        if (has_gtid_of(p->target, s) || !position_contains(FLAVOUR_MYSQL, p->target, s->tail.after)) continue;
-        if (has_gtid_of(position, s)) return true;
+        if (has_gtid_of(w, p->target, s) || !position_contains(w->cluster->flavour, p->target, s->tail.after)) continue;
+        if (has_gtid_of(w, position, s)) return true;
     }
     return false;
 }
@@ -99,7 +99,7 @@ static bool has_reused(const struct work *w, const char *position, const struct 
 static bool has_skipped(const struct work *w, const struct view_facts *f, const struct fsm_plan *p)
 {
     if (p->epoch + EPOCHS_SEEN <= w->cluster->epoch || !filter_lacks_reign(w, f, p->epoch)) return false;
-    return has_reused(w, f->executed, p) && position_contains(FLAVOUR_MYSQL, f->executed, p->target);
+    return has_reused(w, f->executed, p) && position_contains(w->cluster->flavour, f->executed, p->target);
 }
 
 static char *quarantine(struct work *w, uint8_t server)
@@ -114,7 +114,7 @@ static char *quarantine(struct work *w, uint8_t server)
 static bool set_aside_for_good(struct work *w, uint8_t server)
 {
     const struct view_facts *f = facts_of(w, server);
-    if (w->cluster->flavour != FLAVOUR_MYSQL || w->in->state->salvages_n == 0 || f->reigns[0] == '\0') return false;
+    if (!traits_of(w->cluster)->has_gtid_sets || w->in->state->salvages_n == 0 || f->reigns[0] == '\0') return false;
     if (server == w->cluster->master || !fsm_set_has(choose_reached(w), server)) return false;
     for (const struct fsm_plan *p = work_plans(w); p < work_plans(w) + FSM_PLANS_MAX; p++) {
         if (!has_skipped(w, f, p) || !work_is_read_since(w, server)) continue;
@@ -133,15 +133,15 @@ static const struct fsm_plan *find_reuse(const struct work *w, uint8_t server)
 {
     for (const struct fsm_plan *p = work_plans(w); p < work_plans(w) + FSM_PLANS_MAX; p++) {
         if (!has_reused(w, facts_of(w, server)->executed, p)) continue;
-        if (!position_contains(FLAVOUR_MYSQL, facts_of(w, w->cluster->master)->binlog, p->target)) continue;
-        if (!position_contains(FLAVOUR_MYSQL, choose_received(w, server), p->target)) return p;
+        if (!position_contains(w->cluster->flavour, facts_of(w, w->cluster->master)->binlog, p->target)) continue;
+        if (!position_contains(w->cluster->flavour, choose_received(w, server), p->target)) return p;
     }
     return NULL;
 }
 
 bool overrun_keep_out(struct work *w)
 {
-    if (w->cluster->flavour != FLAVOUR_MYSQL || w->in->state->salvages_n == 0) return false;
+    if (!traits_of(w->cluster)->has_gtid_sets || w->in->state->salvages_n == 0) return false;
     for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
         const struct fsm_server *s = &w->cluster->servers[i];
         if (i == w->cluster->master || s->maintenance || !fsm_set_has(choose_reached(w), i)) continue;

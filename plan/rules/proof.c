@@ -106,7 +106,7 @@ static const struct view_observation *best_reading(const struct work *w, uint8_t
 /* A failover with k above 1 does without an acker that is away. That one still asks for its old master. */
 static bool is_left_behind(const struct work *w, const struct view_facts *f)
 {
-    for (uint8_t i = 0; w->cluster->flavour == FLAVOUR_MYSQL && i < w->cluster->servers_n; i++) {
+    for (uint8_t i = 0; traits_of(w->cluster)->has_ack_count && i < w->cluster->servers_n; i++) {
         bool is_source = f->channels_n == 1 && evidence_channel_from(w->cluster, f, i) != NULL;
         if (is_source) return w->cluster->servers[i].stray_ackers != 0;
     }
@@ -247,7 +247,7 @@ bool proof_has_caught_up(const struct work *w, uint8_t master, fsm_set ackers, i
 static bool may_count_twice(const struct work *w, const struct fsm_reign *reign, const struct view_facts *f)
 {
     const struct view_observation *own = evidence_self(w->in->view, reign->master);
-    if (w->cluster->flavour != FLAVOUR_MYSQL || !own->facts.set || own->ok_age_ms >= LEAVING_MS) return false;
+    if (!traits_of(w->cluster)->counts_acker_twice || !own->facts.set || own->ok_age_ms >= LEAVING_MS) return false;
     return own->facts.source_clients != f->source_clients || own->facts.mysql.clients_ms < LEAVING_MS;
 }
 

@@ -52,7 +52,7 @@ void ring_source(const struct work *w, struct verb *verb, uint8_t cluster, uint8
 
 bool ring_identify(struct work *w)
 {
-    if (w->cluster->flavour == FLAVOUR_MARIADB || !fsm_cluster_is_linked(w->in->state, w->cluster)) return false;
+    if (traits_of(w->cluster)->has_gtid_domains || !fsm_cluster_is_linked(w->in->state, w->cluster)) return false;
     for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
         const char *uuid = evidence_self(w->in->view, i)->facts.mysql.uuid;
         if (!fsm_set_has(choose_reached(w), i) || text_equal(uuid, w->cluster->servers[i].uuid)) continue;

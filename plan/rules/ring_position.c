@@ -52,16 +52,18 @@ bool ring_part(const struct fsm_state *state, ring_set clusters, const char *pos
 {
     part[0] = '\0';
     if (clusters == 0) return true;
-    return flavour_of(state, clusters) == FLAVOUR_MARIADB ? divide_pos(state, clusters, true, position, part)
-                                                          : divide_set(state, clusters, true, position, part);
+    bool has_domains = traits_of_flavour(flavour_of(state, clusters))->has_gtid_domains;
+    return has_domains ? divide_pos(state, clusters, true, position, part)
+                       : divide_set(state, clusters, true, position, part);
 }
 
 bool ring_rest(const struct fsm_state *state, ring_set clusters, const char *position, char rest[FSM_GTID_SIZE])
 {
     rest[0] = '\0';
     if (clusters == 0) return text_copy(rest, FSM_GTID_SIZE, position);
-    return flavour_of(state, clusters) == FLAVOUR_MARIADB ? divide_pos(state, clusters, false, position, rest)
-                                                          : divide_set(state, clusters, false, position, rest);
+    bool has_domains = traits_of_flavour(flavour_of(state, clusters))->has_gtid_domains;
+    return has_domains ? divide_pos(state, clusters, false, position, rest)
+                       : divide_set(state, clusters, false, position, rest);
 }
 
 void ring_executed(const struct fsm_cluster *cluster, const struct view_facts *facts, char all[FSM_GTID_SIZE])
@@ -75,7 +77,7 @@ void ring_received(const struct fsm_cluster *cluster, const struct view_facts *f
     ring_executed(cluster, facts, all);
     for (unsigned i = facts->channels_n; i < (unsigned)facts->channels_n + facts->outside_n; i++) {
         const struct view_channel *link = &facts->channels[i];
-        bool is_kept = cluster->flavour != FLAVOUR_MARIADB || link->applier || link->io != VIEW_IO_NO;
+        bool is_kept = !traits_of(cluster)->start_discards_relay_log || link->applier || link->io != VIEW_IO_NO;
         if (view_is_link(link) && is_kept) (void)position_add(cluster->flavour, all, link->received);
     }
 }
@@ -101,5 +103,6 @@ bool ring_want(const struct fsm_state *state, uint8_t sink, const char *has, cha
     char unwanted[FSM_GTID_SIZE], wanted[FSM_GTID_SIZE];
     if (!ring_part(state, strangers, offered, unwanted) || !ring_rest(state, strangers, offered, wanted)) return false;
     (void)text_copy(offered, FSM_GTID_SIZE, wanted);
-    return flavour == FLAVOUR_MARIADB ? drop_reached(has, offered) : position_contains(flavour, has, unwanted);
+    if (traits_of_flavour(flavour)->has_gtid_domains) return drop_reached(has, offered);
+    return position_contains(flavour, has, unwanted);
 }

@@ -26,8 +26,9 @@ enum {
 /* A restart takes MariaDB's received position, and MySQL's Source_Server_Id. */
 bool stopped_by_restart(enum fsm_flavour flavour, const struct view_channel *channel)
 {
-    bool has_forgotten = flavour == FLAVOUR_MARIADB ? channel->received[0] == '\0' : channel->source_server_id == 0;
-    return channel->io == VIEW_IO_NO && !channel->applier && has_forgotten;
+    if (channel->io != VIEW_IO_NO || channel->applier) return false;
+    if (traits_of_flavour(flavour)->restart_forgets_received) return channel->received[0] == '\0';
+    return channel->source_server_id == 0;
 }
 
 /* DETACH starts nothing, and its token replaces that of the plan which has stopped the server. */

@@ -3,6 +3,7 @@
 
 #include "fsm/kind.h"
 #include "model/position.h"
+#include "model/traits.h"
 #include "plan/doubt.h"
 #include "plan/evidence.h"
 
@@ -156,7 +157,7 @@ static struct traffic_verdict judge_replica(const struct traffic_question *q)
 struct traffic_verdict traffic_judge(const struct traffic_question *q)
 {
     MUST(q->server < q->cluster->servers_n);
-    if (q->cluster->flavour == FLAVOUR_NDB) return judge_health(q); /* Each SQL node takes reads and writes. */
+    if (traits_of(q->cluster)->has_sql_nodes) return judge_health(q); /* Each SQL node takes reads and writes. */
     if (q->cluster->epoch == 0 && q->kind != TRAFFIC_HEALTH) {
         return verdict(TRAFFIC_UNSURE, "its cluster is not enrolled yet");
     }

@@ -4,12 +4,6 @@
 #include "plan/evidence.h"
 #include "plan/rules/work.h"
 
-const char *unit_boot_lines(enum fsm_flavour flavour)
-{
-    if (flavour == FLAVOUR_MARIADB) return "read_only = 1 and skip_slave_start = 1";
-    return "super_read_only = 1 and skip_replica_start = 1 (before 8.0.26: skip_slave_start)";
-}
-
 fsm_set unit_unconfirmed(const struct fsm_cluster *cluster)
 {
     fsm_set servers = 0;

@@ -18,7 +18,7 @@ enum { CLOCKS_MS = 100 }; /* Between the clocks of two managers. */
 static uint32_t deadline_ms(enum fsm_flavour flavour, enum verb_kind kind)
 {
     switch (kind) {
-    case VERB_ENROL: return flavour == FLAVOUR_MARIADB ? 5000 : WORK_MYSQL_ENROL_MS;
+    case VERB_ENROL: return traits_of_flavour(flavour)->has_super_read_only ? WORK_MYSQL_ENROL_MS : 5000;
     case VERB_REVOKE: return 3000;
     case VERB_APPLY: return 3000; /* A lock that its takeover waits for is ended after 2 s. */
     case VERB_CATCH_UP: return 5000;

@@ -2,6 +2,7 @@
 #ifndef REGENT_PLAN_RULES_WORK_H
 #define REGENT_PLAN_RULES_WORK_H
 
+#include "model/traits.h"
 #include "plan/evidence.h"
 #include "plan/plan.h"
 

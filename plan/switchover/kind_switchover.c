@@ -193,8 +193,8 @@ static bool is_at_target(const struct work *w, fsm_set stopped)
     for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
         const char *received = work_reading(w, i, VERB_REVOKE)->received;
         if (!fsm_set_has(stopped, i)) continue;
-        bool is_past = w->cluster->flavour == FLAVOUR_MARIADB
-            ? position_is_own(FLAVOUR_MARIADB, received, plan->target, w->cluster->servers[plan->from].server_id)
+        bool is_past = traits_of(w->cluster)->has_gtid_domains
+            ? position_is_own(w->cluster->flavour, received, plan->target, w->cluster->servers[plan->from].server_id)
             : position_has_own(w->cluster->flavour, received, plan->target, facts_of(w, plan->from));
         if (is_past) return false;
     }

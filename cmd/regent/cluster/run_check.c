@@ -17,6 +17,7 @@
 #include "config/types.h"
 #include "lib/base/text.h"
 #include "manager/ops/report.h"
+#include "model/traits.h"
 #include "plan/unit.h"
 
 /* The suffix of the group's name, and the purpose of the account (docs/accounts.md). */
@@ -300,7 +301,7 @@ bool check_before_add(const struct cli *cli, const struct fsm_cluster_spec *spec
     } else if (findings_boot_open(r.findings)) {
         fprintf(stderr, "regent: the master would accept writes after a restart, so failovers begin on command only. "
                 "Put %s into the option file of every server (no restart is needed), then: regent cluster confirm "
-                "%s\n", unit_boot_lines(spec->flavour), spec->name);
+                "%s\n", traits_of_flavour(spec->flavour)->boot_lines, spec->name);
     }
     json_decref(r.findings);
     return is_hindered && is_person;
