@@ -3,17 +3,9 @@
 
 const struct fsm_kind *fsm_kind_find(enum fsm_plan_kind kind)
 {
-    static const struct fsm_kind *const kinds[fsm_plan_kind_count] = {
-        [PLAN_ENROL] = &fsm_kind_enrol,   [PLAN_FAILOVER] = &fsm_kind_failover, [PLAN_CLOSE] = &fsm_kind_close,
-        [PLAN_FOLLOW] = &fsm_kind_follow, [PLAN_DEGRADE] = &fsm_kind_degrade,   [PLAN_PROTECT] = &fsm_kind_protect,
-        [PLAN_ADMIT] = &fsm_kind_admit,   [PLAN_REJOIN] = &fsm_kind_rejoin,     [PLAN_TUNE] = &fsm_kind_tune,
-        [PLAN_REOPEN] = &fsm_kind_reopen, [PLAN_ADOPT] = &fsm_kind_adopt,       [PLAN_COUNT] = &fsm_kind_count,
-        [PLAN_ATTACH] = &fsm_kind_attach, [PLAN_DETACH] = &fsm_kind_detach,     [PLAN_ACCOUNT] = &fsm_kind_account,
-        [PLAN_SHAPE] = &fsm_kind_shape,   [PLAN_SWITCHOVER] = &fsm_kind_switchover,
-        [PLAN_LINK] = &fsm_kind_link,     [PLAN_DISCARD] = &fsm_kind_discard,
-        [PLAN_ENLIST] = &fsm_kind_enlist, [PLAN_ROUTE] = &fsm_kind_route,       [PLAN_HALT] = &fsm_kind_halt,
-        [PLAN_NEUTRALISE] = &fsm_kind_neutralise,
-    };
+#define X(id, name) [PLAN_##id] = &fsm_kind_##name,
+    static const struct fsm_kind *const kinds[fsm_plan_kind_count] = {FSM_PLAN_KINDS(X)};
+#undef X
 
     return (int)kind >= 0 && (int)kind < (int)fsm_plan_kind_count ? kinds[kind] : NULL;
 }

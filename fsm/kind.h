@@ -1,8 +1,8 @@
 /* The declaration of a kind of plan: its steps, their rules and effects, and its texts. PURE.
  *
  * Each kind is declared once, in fsm/kinds/; the verbs of its steps are below plan/. All code that applies
- * plans uses this declaration, so a new kind changes no other file but the list in fsm/state.h and the table in
- * fsm/kind.c. Numbers of kinds and steps are in the log, so they never change. */
+ * plans uses this declaration, and finds it by the list in fsm/state.h. Numbers of kinds and steps are in the
+ * log, so they never change. */
 #ifndef REGENT_FSM_KIND_H
 #define REGENT_FSM_KIND_H
 
@@ -46,6 +46,7 @@ struct fsm_kind {
     bool is_for_ndb;  /* NDB clusters have these kinds, and no others. */
     uint8_t locks;    /* enum fsm_lock */
     uint8_t servers;  /* enum fsm_plan_server: those that it has, out of the command that begins it. */
+    uint8_t required; /* Those of them without which a stored running plan is refused. */
     bool has_epoch;   /* It begins a reign, and so takes an epoch of its own. */
     bool moves_mode;  /* It opens a server for writes, or closes it. */
     /* It may leave a receiver stopped when it fails: a plan FOLLOW starts that one again. */
@@ -107,10 +108,8 @@ bool fsm_plan_took_short_cut(const struct fsm_plan *plan);
 /* The row of 'step', or NULL: the kind has no such step (DONE has no row). */
 const struct fsm_kind_step *fsm_kind_step(const struct fsm_kind *kind, enum fsm_step step);
 
-extern const struct fsm_kind fsm_kind_reopen, fsm_kind_adopt, fsm_kind_count, fsm_kind_link, fsm_kind_discard;
-extern const struct fsm_kind fsm_kind_enlist, fsm_kind_route, fsm_kind_halt, fsm_kind_neutralise;
-extern const struct fsm_kind fsm_kind_enrol, fsm_kind_failover, fsm_kind_close, fsm_kind_follow, fsm_kind_degrade,
-    fsm_kind_protect, fsm_kind_admit, fsm_kind_rejoin, fsm_kind_tune;
-extern const struct fsm_kind fsm_kind_attach, fsm_kind_detach, fsm_kind_account, fsm_kind_shape, fsm_kind_switchover;
+#define X(id, name) extern const struct fsm_kind fsm_kind_##name;
+FSM_PLAN_KINDS(X)
+#undef X
 
 #endif

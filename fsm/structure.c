@@ -91,13 +91,11 @@ static const char *check_cluster(const struct fsm_state *state, const struct fsm
 /* The servers that readers of a running plan take for granted. */
 static bool has_its_servers(const struct fsm_plan *plan)
 {
-    bool has_both = plan->from != FSM_SERVER_NONE && plan->to != FSM_SERVER_NONE;
+    uint8_t required = fsm_kind_of(plan)->required;
 
-    if (plan->kind == PLAN_SWITCHOVER) return has_both && plan->acker != FSM_SERVER_NONE;
-    if (plan->kind == PLAN_LINK || plan->kind == PLAN_ENLIST || plan->kind == PLAN_HALT) {
-        return plan->from != FSM_SERVER_NONE;
-    }
-    return (plan->kind != PLAN_FAILOVER && plan->kind != PLAN_NEUTRALISE) || has_both;
+    if ((required & FSM_PLAN_FROM) != 0 && plan->from == FSM_SERVER_NONE) return false;
+    if ((required & FSM_PLAN_TO) != 0 && plan->to == FSM_SERVER_NONE) return false;
+    return (required & FSM_PLAN_ACKER) == 0 || plan->acker != FSM_SERVER_NONE;
 }
 
 static const char *check_plan(const struct fsm_state *state, const struct fsm_plan *plan)

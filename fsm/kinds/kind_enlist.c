@@ -44,6 +44,7 @@ const struct fsm_kind fsm_kind_enlist = {
     .is_for_ndb = true,
     .locks = FSM_LOCK_SERVER,
     .servers = FSM_PLAN_FROM,
+    .required = FSM_PLAN_FROM,
     .steps = steps,
     .steps_n = ARRAY_LEN(steps),
     .check = check,

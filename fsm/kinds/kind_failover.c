@@ -445,6 +445,7 @@ const struct fsm_kind fsm_kind_failover = {
     .locks = FSM_LOCK_REIGN,
     .stops_receivers = true,
     .servers = FSM_PLAN_FROM | FSM_PLAN_TO | FSM_PLAN_ACKER,
+    .required = FSM_PLAN_FROM | FSM_PLAN_TO,
     .has_epoch = true,
     .moves_mode = true,
     .steps = steps,

@@ -25,6 +25,7 @@ const struct fsm_kind fsm_kind_halt = {
     .locks = FSM_LOCK_SERVER,
     .stops_receivers = true,
     .servers = FSM_PLAN_FROM,
+    .required = FSM_PLAN_FROM,
     .steps = steps,
     .steps_n = ARRAY_LEN(steps),
     .check = check,

@@ -107,6 +107,7 @@ const struct fsm_kind fsm_kind_link = {
     .version = 2,
     .locks = FSM_LOCK_CHANNEL,
     .servers = FSM_PLAN_FROM,
+    .required = FSM_PLAN_FROM,
     .steps = steps,
     .steps_n = ARRAY_LEN(steps),
     .check = check,

@@ -101,6 +101,7 @@ const struct fsm_kind fsm_kind_neutralise = {
     .version = FSM_VERSION_NEUTRALISE,
     .locks = FSM_LOCK_SERVER | FSM_LOCK_CHANNEL,
     .servers = FSM_PLAN_FROM | FSM_PLAN_TO,
+    .required = FSM_PLAN_FROM | FSM_PLAN_TO,
     .steps = steps,
     .steps_n = ARRAY_LEN(steps),
     .check = check,

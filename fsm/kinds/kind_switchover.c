@@ -184,6 +184,7 @@ const struct fsm_kind fsm_kind_switchover = {
     .locks = FSM_LOCK_REIGN | FSM_LOCK_CHANNEL,
     .stops_receivers = true,
     .servers = FSM_PLAN_FROM | FSM_PLAN_TO | FSM_PLAN_ACKER | FSM_PLAN_PARTNERS,
+    .required = FSM_PLAN_FROM | FSM_PLAN_TO | FSM_PLAN_ACKER,
     .has_epoch = true,
     .moves_mode = true,
     .steps = steps,

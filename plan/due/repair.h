@@ -37,9 +37,6 @@ bool attach_begin_urgent(struct work *w);   /* The backup is lost, or commits wa
 bool attach_begin_further(struct work *w);  /* Fewer than k + 1 work, where k is above 1. */
 bool attach_begin_declared(struct work *w); /* The server that is declared for that role is back. */
 bool detach_begin(struct work *w);
-bool account_begin(struct work *w);
-bool shape_begin(struct work *w);
-bool halt_begin(struct work *w);
 
 /* True when the backup, or an acker that commits wait for, is lost, and another replica can take its place. */
 bool attach_is_urgent(const struct work *w);

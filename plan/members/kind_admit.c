@@ -84,7 +84,7 @@ static bool is_pausing(const struct work *w, uint8_t server)
     return refusal != NULL && work_since_ms(w, refusal) < REFUSED_AGAIN_MS;
 }
 
-bool admit_begin(struct work *w)
+static bool begin(struct work *w)
 {
     enum diagnosis_row row = w->update->diagnosis.row;
     /* Also while commits wait: the new server may be the only one that can acknowledge them. */
@@ -125,7 +125,7 @@ static void step(struct work *w)
     WORK_WHY(w, "creating Regent's table on %s (%s)", work_name(w, from), error);
 }
 
-const struct plan_kind plan_kind_admit = {.step = step, .servers = plan_kind_from};
+const struct plan_kind plan_kind_admit = {.begin = begin, .step = step, .servers = plan_kind_from};
 
 void plan_report_waiting(const struct fsm_state *state, uint8_t cluster, const struct view *view, uint8_t server,
                          struct text *t)

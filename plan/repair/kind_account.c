@@ -26,7 +26,7 @@ static bool is_due(const struct work *w, uint8_t server)
     return !repair_pauses(w, PLAN_ACCOUNT, server, RETRY_MS, true);
 }
 
-bool account_begin(struct work *w)
+static bool begin(struct work *w)
 {
     if (w->in->state->version < 2 || w->update->diagnosis.row != DIAGNOSIS_OK || !follow_has_master(w)) return false;
     for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
@@ -94,4 +94,4 @@ static void step(struct work *w)
     else repoint(w);
 }
 
-const struct plan_kind plan_kind_account = {.step = step, .servers = plan_kind_from};
+const struct plan_kind plan_kind_account = {.begin = begin, .step = step, .servers = plan_kind_from};

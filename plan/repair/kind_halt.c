@@ -19,7 +19,7 @@ static bool is_due(const struct work *w, uint8_t server)
     return work_is_read_since(w, server) && !repair_pauses(w, PLAN_HALT, server, RETRY_MS, false);
 }
 
-bool halt_begin(struct work *w)
+static bool begin(struct work *w)
 {
     if (w->update->diagnosis.row != DIAGNOSIS_OK || !follow_has_master(w)) return false;
     for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
@@ -49,4 +49,4 @@ static void step(struct work *w)
     }
 }
 
-const struct plan_kind plan_kind_halt = {.step = step, .servers = plan_kind_from};
+const struct plan_kind plan_kind_halt = {.begin = begin, .step = step, .servers = plan_kind_from};

@@ -28,7 +28,7 @@ static bool is_due(const struct work *w, const struct returning *r)
     return r->failed_n == 0 || work_since_ms(w, r->failed) >= (int64_t)PAUSE_MS << (r->failed_n - 1);
 }
 
-bool rejoin_begin(struct work *w)
+static bool begin(struct work *w)
 {
     if (w->in->state->version < 2 || !follow_has_master(w) || degrade_is_due(w)) return false;
     for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
@@ -131,4 +131,4 @@ static void step(struct work *w)
     else (void)perform(w, &r, VERB_REJOIN, "making it a replica");
 }
 
-const struct plan_kind plan_kind_rejoin = {.step = step, .servers = plan_kind_from};
+const struct plan_kind plan_kind_rejoin = {.begin = begin, .step = step, .servers = plan_kind_from};

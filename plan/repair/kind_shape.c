@@ -65,7 +65,7 @@ static bool is_managed(const struct work *w, uint8_t server)
     return last != NULL && last->kind == PLAN_SHAPE && last->to != w->cluster->master;
 }
 
-bool shape_begin(struct work *w)
+static bool begin(struct work *w)
 {
     if (w->in->state->version < 2 || !follow_has_master(w)) return false;
     for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
@@ -115,4 +115,4 @@ static void step(struct work *w)
     }
 }
 
-const struct plan_kind plan_kind_shape = {.step = step, .servers = plan_kind_from};
+const struct plan_kind plan_kind_shape = {.begin = begin, .step = step, .servers = plan_kind_from};

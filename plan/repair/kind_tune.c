@@ -103,7 +103,7 @@ static void add_evidence(const struct work *w, uint8_t server, const char *cause
               cause == semi_sync ? find_source_problem(w) : find_channel_problem(w, server));
 }
 
-bool tune_begin(struct work *w)
+static bool begin(struct work *w)
 {
     if (w->in->state->version < 2 || w->update->diagnosis.row != DIAGNOSIS_OK || !follow_has_master(w)) return false;
     for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
@@ -148,4 +148,4 @@ static void step(struct work *w)
     if (is_channel) work_target(v, facts_of(w, w->cluster->master)->binlog);
 }
 
-const struct plan_kind plan_kind_tune = {.step = step, .servers = plan_kind_from};
+const struct plan_kind plan_kind_tune = {.begin = begin, .step = step, .servers = plan_kind_from};

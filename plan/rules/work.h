@@ -120,9 +120,6 @@ bool reopen_is_due(const struct work *w); /* A restarted master is to continue i
 bool reopen_begin(struct work *w); /* True when it can: proposed. */
 bool close_begin(struct work *w); /* True when there is something to close. */
 bool follow_begin(struct work *w); /* True when it proposed. */
-bool admit_begin(struct work *w);  /* Likewise: a new server becomes a member. */
-bool rejoin_begin(struct work *w); /* Likewise: a former master becomes a replica. */
-bool tune_begin(struct work *w);   /* Likewise: a setting of a member is corrected. */
 /* True when the master was read, open, a moment ago, and no other server may be open. */
 bool follow_has_master(const struct work *w);
 /* True when a replica has stopped on a lasting error, or cannot continue from where its restart has left it. */
