@@ -82,6 +82,27 @@ paths:
       responses:
         "200": {$ref: "#/components/responses/done"}
         default: {$ref: "#/components/responses/failure"}
+  /v1/events:
+    get:
+      operationId: events
+      x-role: viewer
+      summary: "show what happened, with the evidence"
+      parameters:
+        - name: cluster
+          in: query
+          required: false
+          schema: {type: string, minLength: 1, maxLength: 63, description: "the name of the cluster"}
+        - name: since
+          in: query
+          required: false
+          schema: {type: integer, format: int64, minimum: 0, description: "begin with the events of this index"}
+        - name: follow
+          in: query
+          required: false
+          schema: {type: boolean, description: "true (the default): a stream of server-sent events; false: one page of events"}
+      responses:
+        "200": {$ref: "#/components/responses/events"}
+        default: {$ref: "#/components/responses/failure"}
   /v1/explain:
     get:
       operationId: explain
@@ -108,27 +129,6 @@ paths:
       responses:
         "200": {$ref: "#/components/responses/done"}
         default: {$ref: "#/components/responses/failure"}
-  /v1/events:
-    get:
-      operationId: events
-      x-role: viewer
-      summary: "show what happened, with the evidence"
-      parameters:
-        - name: cluster
-          in: query
-          required: false
-          schema: {type: string, minLength: 1, maxLength: 63, description: "the name of the cluster"}
-        - name: since
-          in: query
-          required: false
-          schema: {type: integer, format: int64, minimum: 0, description: "begin with the events of this index"}
-        - name: follow
-          in: query
-          required: false
-          schema: {type: boolean, description: "true (the default): a stream of server-sent events; false: one page of events"}
-      responses:
-        "200": {$ref: "#/components/responses/events"}
-        default: {$ref: "#/components/responses/failure"}
   /v1/alarm/list:
     get:
       operationId: alarm_list
@@ -154,95 +154,6 @@ paths:
       responses:
         "200": {$ref: "#/components/responses/done"}
         default: {$ref: "#/components/responses/failure"}
-  /v1/plan/list:
-    get:
-      operationId: plan_list
-      x-role: viewer
-      summary: "list the plans, youngest first"
-      parameters:
-        - name: cluster
-          in: query
-          required: false
-          schema: {type: string, minLength: 1, maxLength: 63, description: "the name of the cluster"}
-      responses:
-        "200": {$ref: "#/components/responses/done"}
-        default: {$ref: "#/components/responses/failure"}
-  /v1/plan/show:
-    get:
-      operationId: plan_show
-      x-role: viewer
-      summary: "show one plan: its steps, times, findings, fence"
-      parameters:
-        - name: token
-          in: query
-          required: true
-          schema: {type: integer, format: int64, minimum: 0, description: "the number of the plan"}
-      responses:
-        "200": {$ref: "#/components/responses/done"}
-        default: {$ref: "#/components/responses/failure"}
-  /v1/member/list:
-    get:
-      operationId: member_list
-      x-role: viewer
-      summary: "list the managers of the group"
-      responses:
-        "200": {$ref: "#/components/responses/done"}
-        default: {$ref: "#/components/responses/failure"}
-  /v1/cluster/show:
-    get:
-      operationId: cluster_show
-      x-role: viewer
-      summary: "print the declaration as a cluster file"
-      parameters:
-        - name: cluster
-          in: query
-          required: true
-          schema: {type: string, minLength: 1, maxLength: 63, description: "the name of the cluster"}
-      responses:
-        "200": {$ref: "#/components/responses/done"}
-        default: {$ref: "#/components/responses/failure"}
-  /v1/agent/list:
-    get:
-      operationId: agent_list
-      x-role: viewer
-      summary: "list the agents: mysqld, disk, clock, job, problems"
-      parameters:
-        - name: cluster
-          in: query
-          required: false
-          schema: {type: string, minLength: 1, maxLength: 63, description: "the name of the cluster"}
-      responses:
-        "200": {$ref: "#/components/responses/done"}
-        default: {$ref: "#/components/responses/failure"}
-  /v1/channel/list:
-    get:
-      operationId: channel_list
-      x-role: viewer
-      summary: "list the channels between clusters: state, servers, lag"
-      responses:
-        "200": {$ref: "#/components/responses/done"}
-        default: {$ref: "#/components/responses/failure"}
-  /v1/salvage/list:
-    get:
-      operationId: salvage_list
-      x-role: viewer
-      summary: "list the saved transactions of former masters"
-      parameters:
-        - name: cluster
-          in: query
-          required: false
-          schema: {type: string, minLength: 1, maxLength: 63, description: "the name of the cluster"}
-      responses:
-        "200": {$ref: "#/components/responses/done"}
-        default: {$ref: "#/components/responses/failure"}
-  /v1/limits/show:
-    get:
-      operationId: limits_show
-      x-role: viewer
-      summary: "show the limits of the group, and how much of each is used"
-      responses:
-        "200": {$ref: "#/components/responses/done"}
-        default: {$ref: "#/components/responses/failure"}
   /v1/switchover:
     post:
       operationId: switchover
@@ -262,8 +173,8 @@ paths:
                 epoch: {type: integer, format: int64, minimum: 0, description: "refuse unless the cluster still has this epoch, which the dry run has named"}
                 wait: {type: boolean, description: "false: answer with 202 once the change has begun"}
                 to: {type: string, minLength: 1, maxLength: 63, description: "promote this server instead of the one that the plan would choose"}
-                kill_after: {type: string, pattern: "^[0-9]+[smhd]$", description: "wait so long for long transactions, DDL and locks, then end their sessions"}
                 dry_run: {type: boolean, description: "show what would be done, change nothing"}
+                kill_after: {type: string, pattern: "^[0-9]+[smhd]$", description: "wait so long for long transactions, DDL and locks, then end their sessions"}
                 anyway: {type: boolean, description: "continue although Regent advises against it; its refusal says what that means"}
       responses:
         "200": {$ref: "#/components/responses/done"}
@@ -319,6 +230,32 @@ paths:
         "200": {$ref: "#/components/responses/done"}
         "202": {$ref: "#/components/responses/begun"}
         default: {$ref: "#/components/responses/failure"}
+  /v1/plan/list:
+    get:
+      operationId: plan_list
+      x-role: viewer
+      summary: "list the plans, youngest first"
+      parameters:
+        - name: cluster
+          in: query
+          required: false
+          schema: {type: string, minLength: 1, maxLength: 63, description: "the name of the cluster"}
+      responses:
+        "200": {$ref: "#/components/responses/done"}
+        default: {$ref: "#/components/responses/failure"}
+  /v1/plan/show:
+    get:
+      operationId: plan_show
+      x-role: viewer
+      summary: "show one plan: its steps, times, findings, fence"
+      parameters:
+        - name: token
+          in: query
+          required: true
+          schema: {type: integer, format: int64, minimum: 0, description: "the number of the plan"}
+      responses:
+        "200": {$ref: "#/components/responses/done"}
+        default: {$ref: "#/components/responses/failure"}
   /v1/plan/abort:
     post:
       operationId: plan_abort
@@ -355,12 +292,12 @@ paths:
               properties:
                 cluster: {type: string, minLength: 1, maxLength: 63, description: "the name of the cluster"}
                 server: {type: string, minLength: 1, maxLength: 63, description: "the name of the server"}
-                reason: {type: string, minLength: 1, description: "why; other operators see it in the status and the events"}
-                for: {type: string, pattern: "^[0-9]+[smhd]$", description: "how long the maintenance lasts: 90s, 30m, 1h (the default) to 30d"}
-                kill_after: {type: string, pattern: "^[0-9]+[smhd]$", description: "wait so long for long transactions, DDL and locks, then end their sessions"}
                 dry_run: {type: boolean, description: "show what would be done, change nothing"}
-                in_place: {type: boolean, description: "a master stays master, and is not replaced while it restarts"}
+                kill_after: {type: string, pattern: "^[0-9]+[smhd]$", description: "wait so long for long transactions, DDL and locks, then end their sessions"}
                 anyway: {type: boolean, description: "continue although Regent advises against it; its refusal says what that means"}
+                for: {type: string, pattern: "^[0-9]+[smhd]$", description: "how long the maintenance lasts: 90s, 30m, 1h (the default) to 30d"}
+                reason: {type: string, minLength: 1, description: "why; other operators see it in the status and the events"}
+                in_place: {type: boolean, description: "a master stays master, and is not replaced while it restarts"}
       responses:
         "200": {$ref: "#/components/responses/done"}
         default: {$ref: "#/components/responses/failure"}
@@ -381,8 +318,8 @@ paths:
               properties:
                 cluster: {type: string, minLength: 1, maxLength: 63, description: "the name of the cluster"}
                 server: {type: string, minLength: 1, maxLength: 63, description: "the name of the server"}
-                reason: {type: string, minLength: 1, description: "why; other operators see it in the status and the events"}
                 dry_run: {type: boolean, description: "show what would be done, change nothing"}
+                reason: {type: string, minLength: 1, description: "why; other operators see it in the status and the events"}
       responses:
         "200": {$ref: "#/components/responses/done"}
         "202": {$ref: "#/components/responses/begun"}
@@ -426,550 +363,13 @@ paths:
       responses:
         "200": {$ref: "#/components/responses/done"}
         default: {$ref: "#/components/responses/failure"}
-  /v1/cluster/pause:
-    post:
-      operationId: cluster_pause
-      x-role: operator
-      summary: "begin no plan automatically until it is resumed"
-      parameters: [{$ref: "#/components/parameters/key"}]
-      requestBody:
-        required: true
-        content:
-          application/json:
-            schema:
-              type: object
-              additionalProperties: false
-              required: [cluster]
-              properties:
-                cluster: {type: string, minLength: 1, maxLength: 63, description: "the name of the cluster"}
+  /v1/limits/show:
+    get:
+      operationId: limits_show
+      x-role: viewer
+      summary: "show the limits of the group, and how much of each is used"
       responses:
         "200": {$ref: "#/components/responses/done"}
-        default: {$ref: "#/components/responses/failure"}
-  /v1/cluster/resume:
-    post:
-      operationId: cluster_resume
-      x-role: operator
-      summary: "begin plans automatically again"
-      parameters: [{$ref: "#/components/parameters/key"}]
-      requestBody:
-        required: true
-        content:
-          application/json:
-            schema:
-              type: object
-              additionalProperties: false
-              required: [cluster]
-              properties:
-                cluster: {type: string, minLength: 1, maxLength: 63, description: "the name of the cluster"}
-      responses:
-        "200": {$ref: "#/components/responses/done"}
-        default: {$ref: "#/components/responses/failure"}
-  /v1/server/rejoin:
-    post:
-      operationId: server_rejoin
-      x-role: operator
-      summary: "make a former master a replica"
-      parameters: [{$ref: "#/components/parameters/key"}]
-      requestBody:
-        required: true
-        content:
-          application/json:
-            schema:
-              type: object
-              additionalProperties: false
-              required: [cluster, server]
-              properties:
-                cluster: {type: string, minLength: 1, maxLength: 63, description: "the name of the cluster"}
-                server: {type: string, minLength: 1, maxLength: 63, description: "the name of the server"}
-                wait: {type: boolean, description: "false: answer with 202 once the change has begun"}
-                dry_run: {type: boolean, description: "show what would be done, change nothing"}
-                discard: {type: boolean, description: "rejoin: undo its saved transactions although a client may have received OK for them; for a copy: delete the old data first, where both do not fit"}
-      responses:
-        "200": {$ref: "#/components/responses/done"}
-        "202": {$ref: "#/components/responses/begun"}
-        default: {$ref: "#/components/responses/failure"}
-  /v1/server/rebuild:
-    post:
-      operationId: server_rebuild
-      x-role: operator
-      summary: "give a replica new data, by its agent"
-      parameters: [{$ref: "#/components/parameters/key"}]
-      requestBody:
-        required: true
-        content:
-          application/json:
-            schema:
-              type: object
-              additionalProperties: false
-              required: [cluster, server]
-              properties:
-                cluster: {type: string, minLength: 1, maxLength: 63, description: "the name of the cluster"}
-                server: {type: string, minLength: 1, maxLength: 63, description: "the name of the server"}
-                wait: {type: boolean, description: "false: answer with 202 once the change has begun"}
-                from: {type: string, minLength: 1, maxLength: 63, description: "the donor of the copy, instead of the leader's choice; for seed: the source cluster"}
-                dry_run: {type: boolean, description: "show what would be done, change nothing"}
-                discard: {type: boolean, description: "rejoin: undo its saved transactions although a client may have received OK for them; for a copy: delete the old data first, where both do not fit"}
-                dump: {type: boolean, description: "copy by a dump, although the files would fit"}
-                anyway: {type: boolean, description: "continue although Regent advises against it; its refusal says what that means"}
-      responses:
-        "200": {$ref: "#/components/responses/done"}
-        "202": {$ref: "#/components/responses/begun"}
-        default: {$ref: "#/components/responses/failure"}
-  /v1/server/stop:
-    post:
-      operationId: server_stop
-      x-role: operator
-      summary: "stop mysqld, by its agent"
-      parameters: [{$ref: "#/components/parameters/key"}]
-      requestBody:
-        required: true
-        content:
-          application/json:
-            schema:
-              type: object
-              additionalProperties: false
-              required: [cluster, server]
-              properties:
-                cluster: {type: string, minLength: 1, maxLength: 63, description: "the name of the cluster"}
-                server: {type: string, minLength: 1, maxLength: 63, description: "the name of the server"}
-                kill_after: {type: string, pattern: "^[0-9]+[smhd]$", description: "wait so long for long transactions, DDL and locks, then end their sessions"}
-                dry_run: {type: boolean, description: "show what would be done, change nothing"}
-                anyway: {type: boolean, description: "continue although Regent advises against it; its refusal says what that means"}
-      responses:
-        "200": {$ref: "#/components/responses/done"}
-        default: {$ref: "#/components/responses/failure"}
-  /v1/server/start:
-    post:
-      operationId: server_start
-      x-role: operator
-      summary: "start mysqld, by its agent"
-      parameters: [{$ref: "#/components/parameters/key"}]
-      requestBody:
-        required: true
-        content:
-          application/json:
-            schema:
-              type: object
-              additionalProperties: false
-              required: [cluster, server]
-              properties:
-                cluster: {type: string, minLength: 1, maxLength: 63, description: "the name of the cluster"}
-                server: {type: string, minLength: 1, maxLength: 63, description: "the name of the server"}
-      responses:
-        "200": {$ref: "#/components/responses/done"}
-        default: {$ref: "#/components/responses/failure"}
-  /v1/server/cancel:
-    post:
-      operationId: server_cancel
-      x-role: operator
-      summary: "end the running job of a server's agent"
-      parameters: [{$ref: "#/components/parameters/key"}]
-      requestBody:
-        required: true
-        content:
-          application/json:
-            schema:
-              type: object
-              additionalProperties: false
-              required: [cluster, server]
-              properties:
-                cluster: {type: string, minLength: 1, maxLength: 63, description: "the name of the cluster"}
-                server: {type: string, minLength: 1, maxLength: 63, description: "the name of the server"}
-      responses:
-        "200": {$ref: "#/components/responses/done"}
-        default: {$ref: "#/components/responses/failure"}
-  /v1/backup/take:
-    post:
-      operationId: backup_take
-      x-role: operator
-      summary: "back up a replica that is no acker"
-      parameters: [{$ref: "#/components/parameters/key"}]
-      requestBody:
-        required: true
-        content:
-          application/json:
-            schema:
-              type: object
-              additionalProperties: false
-              required: [cluster, backup]
-              properties:
-                cluster: {type: string, minLength: 1, maxLength: 63, description: "the name of the cluster"}
-                server: {type: string, minLength: 1, maxLength: 63, description: "the name of the server"}
-                backup: {type: string, minLength: 1, maxLength: 63, description: "the name of the backup"}
-                wait: {type: boolean, description: "false: answer with 202 once the change has begun"}
-      responses:
-        "200": {$ref: "#/components/responses/done"}
-        "202": {$ref: "#/components/responses/begun"}
-        default: {$ref: "#/components/responses/failure"}
-  /v1/backup/restore:
-    post:
-      operationId: backup_restore
-      x-role: operator
-      summary: "rebuild a replica from a backup on its host"
-      parameters: [{$ref: "#/components/parameters/key"}]
-      requestBody:
-        required: true
-        content:
-          application/json:
-            schema:
-              type: object
-              additionalProperties: false
-              required: [cluster, server, backup]
-              properties:
-                cluster: {type: string, minLength: 1, maxLength: 63, description: "the name of the cluster"}
-                server: {type: string, minLength: 1, maxLength: 63, description: "the name of the server"}
-                backup: {type: string, minLength: 1, maxLength: 63, description: "the name of the backup"}
-                wait: {type: boolean, description: "false: answer with 202 once the change has begun"}
-                dry_run: {type: boolean, description: "show what would be done, change nothing"}
-                discard: {type: boolean, description: "rejoin: undo its saved transactions although a client may have received OK for them; for a copy: delete the old data first, where both do not fit"}
-                anyway: {type: boolean, description: "continue although Regent advises against it; its refusal says what that means"}
-      responses:
-        "200": {$ref: "#/components/responses/done"}
-        "202": {$ref: "#/components/responses/begun"}
-        default: {$ref: "#/components/responses/failure"}
-  /v1/verify:
-    post:
-      operationId: verify
-      x-role: operator
-      summary: "compare the data of the replicas with the master's"
-      parameters: [{$ref: "#/components/parameters/key"}]
-      requestBody:
-        required: true
-        content:
-          application/json:
-            schema:
-              type: object
-              additionalProperties: false
-              required: [cluster]
-              properties:
-                cluster: {type: string, minLength: 1, maxLength: 63, description: "the name of the cluster"}
-                table: {type: string, minLength: 1, description: "only this table: DATABASE.TABLE, or TABLE for that of each database"}
-                repair: {type: boolean, description: "give the replicas the master's rows where theirs differ, whatever the policy"}
-      responses:
-        "200": {$ref: "#/components/responses/done"}
-        "202": {$ref: "#/components/responses/begun"}
-        default: {$ref: "#/components/responses/failure"}
-  /v1/verification/cancel:
-    post:
-      operationId: verification_cancel
-      x-role: operator
-      summary: "end the running verification"
-      parameters: [{$ref: "#/components/parameters/key"}]
-      requestBody:
-        required: true
-        content:
-          application/json:
-            schema:
-              type: object
-              additionalProperties: false
-              required: [cluster]
-              properties:
-                cluster: {type: string, minLength: 1, maxLength: 63, description: "the name of the cluster"}
-      responses:
-        "200": {$ref: "#/components/responses/done"}
-        default: {$ref: "#/components/responses/failure"}
-  /v1/channel/heal:
-    post:
-      operationId: channel_heal
-      x-role: operator
-      summary: "declare a cluster lost, and close its ring"
-      parameters: [{$ref: "#/components/parameters/key"}]
-      requestBody:
-        required: true
-        content:
-          application/json:
-            schema:
-              type: object
-              additionalProperties: false
-              required: [cluster]
-              properties:
-                cluster: {type: string, minLength: 1, maxLength: 63, description: "the name of the cluster"}
-                dry_run: {type: boolean, description: "show what would be done, change nothing"}
-                accept_loss: {type: boolean, description: "continue without a proof that no acknowledged write is lost; the possible loss is reported"}
-                anyway: {type: boolean, description: "continue although Regent advises against it; its refusal says what that means"}
-      responses:
-        "200": {$ref: "#/components/responses/done"}
-        "202": {$ref: "#/components/responses/begun"}
-        default: {$ref: "#/components/responses/failure"}
-  /v1/channel/return:
-    post:
-      operationId: channel_return
-      x-role: operator
-      summary: "take a lost cluster back into its ring"
-      parameters: [{$ref: "#/components/parameters/key"}]
-      requestBody:
-        required: true
-        content:
-          application/json:
-            schema:
-              type: object
-              additionalProperties: false
-              required: [cluster]
-              properties:
-                cluster: {type: string, minLength: 1, maxLength: 63, description: "the name of the cluster"}
-                policy: {type: string, minLength: 1, maxLength: 63, description: "for transactions that a cluster had not sent: hold (the default), merge or discard"}
-                dry_run: {type: boolean, description: "show what would be done, change nothing"}
-      responses:
-        "200": {$ref: "#/components/responses/done"}
-        "202": {$ref: "#/components/responses/begun"}
-        default: {$ref: "#/components/responses/failure"}
-  /v1/cluster/add:
-    post:
-      operationId: cluster_add
-      x-role: admin
-      summary: "declare a new cluster by its cluster file"
-      parameters: [{$ref: "#/components/parameters/key"}]
-      requestBody:
-        required: true
-        content:
-          application/json:
-            schema:
-              type: object
-              additionalProperties: false
-              required: [file]
-              properties:
-                file: {type: string, minLength: 1, description: "the content of the file"}
-                untested_version: {type: boolean, description: "take MariaDB 10.6, 11.4 or 12.x, with which Regent was never run"}
-      responses:
-        "200": {$ref: "#/components/responses/done"}
-        default: {$ref: "#/components/responses/failure"}
-  /v1/cluster/apply:
-    post:
-      operationId: cluster_apply
-      x-role: admin
-      summary: "change a declared cluster to what the file says"
-      parameters: [{$ref: "#/components/parameters/key"}]
-      requestBody:
-        required: true
-        content:
-          application/json:
-            schema:
-              type: object
-              additionalProperties: false
-              required: [file]
-              properties:
-                file: {type: string, minLength: 1, description: "the content of the file"}
-                untested_version: {type: boolean, description: "take MariaDB 10.6, 11.4 or 12.x, with which Regent was never run"}
-      responses:
-        "200": {$ref: "#/components/responses/done"}
-        default: {$ref: "#/components/responses/failure"}
-  /v1/cluster/confirm:
-    post:
-      operationId: cluster_confirm
-      x-role: admin
-      summary: "vouch for the option files of its servers"
-      parameters: [{$ref: "#/components/parameters/key"}]
-      requestBody:
-        required: true
-        content:
-          application/json:
-            schema:
-              type: object
-              additionalProperties: false
-              required: [cluster]
-              properties:
-                cluster: {type: string, minLength: 1, maxLength: 63, description: "the name of the cluster"}
-      responses:
-        "200": {$ref: "#/components/responses/done"}
-        default: {$ref: "#/components/responses/failure"}
-  /v1/server/trust:
-    post:
-      operationId: server_trust
-      x-role: admin
-      summary: "end the quarantine of a server, or a doubt"
-      parameters: [{$ref: "#/components/parameters/key"}]
-      requestBody:
-        required: true
-        content:
-          application/json:
-            schema:
-              type: object
-              additionalProperties: false
-              required: [cluster, server]
-              properties:
-                cluster: {type: string, minLength: 1, maxLength: 63, description: "the name of the cluster"}
-                server: {type: string, minLength: 1, maxLength: 63, description: "the name of the server"}
-      responses:
-        "200": {$ref: "#/components/responses/done"}
-        default: {$ref: "#/components/responses/failure"}
-  /v1/server/add:
-    post:
-      operationId: server_add
-      x-role: admin
-      summary: "make a replica of a host with an agent"
-      parameters: [{$ref: "#/components/parameters/key"}]
-      requestBody:
-        required: true
-        content:
-          application/json:
-            schema:
-              type: object
-              additionalProperties: false
-              required: [cluster, server, address]
-              properties:
-                cluster: {type: string, minLength: 1, maxLength: 63, description: "the name of the cluster"}
-                server: {type: string, minLength: 1, maxLength: 63, description: "the name of the server"}
-                address: {type: string, minLength: 1, description: "HOST:PORT"}
-                wait: {type: boolean, description: "false: answer with 202 once the change has begun"}
-                from: {type: string, minLength: 1, maxLength: 63, description: "the donor of the copy, instead of the leader's choice; for seed: the source cluster"}
-                dry_run: {type: boolean, description: "show what would be done, change nothing"}
-                dump: {type: boolean, description: "copy by a dump, although the files would fit"}
-                anyway: {type: boolean, description: "continue although Regent advises against it; its refusal says what that means"}
-      responses:
-        "200": {$ref: "#/components/responses/done"}
-        "202": {$ref: "#/components/responses/begun"}
-        default: {$ref: "#/components/responses/failure"}
-  /v1/server/enrol:
-    post:
-      operationId: server_enrol
-      x-role: admin
-      summary: "take a new or a rebuilt server"
-      parameters: [{$ref: "#/components/parameters/key"}]
-      requestBody:
-        required: true
-        content:
-          application/json:
-            schema:
-              type: object
-              additionalProperties: false
-              required: [cluster, server]
-              properties:
-                cluster: {type: string, minLength: 1, maxLength: 63, description: "the name of the cluster"}
-                server: {type: string, minLength: 1, maxLength: 63, description: "the name of the server"}
-                address: {type: string, minLength: 1, description: "HOST:PORT"}
-      responses:
-        "200": {$ref: "#/components/responses/done"}
-        default: {$ref: "#/components/responses/failure"}
-  /v1/server/remove:
-    post:
-      operationId: server_remove
-      x-role: admin
-      summary: "take a server out of its cluster"
-      parameters: [{$ref: "#/components/parameters/key"}]
-      requestBody:
-        required: true
-        content:
-          application/json:
-            schema:
-              type: object
-              additionalProperties: false
-              required: [cluster, server]
-              properties:
-                cluster: {type: string, minLength: 1, maxLength: 63, description: "the name of the cluster"}
-                server: {type: string, minLength: 1, maxLength: 63, description: "the name of the server"}
-                dry_run: {type: boolean, description: "show what would be done, change nothing"}
-                gone: {type: boolean, description: "you state that the server does not run, and will never run again as it is"}
-                anyway: {type: boolean, description: "continue although Regent advises against it; its refusal says what that means"}
-      responses:
-        "200": {$ref: "#/components/responses/done"}
-        "202": {$ref: "#/components/responses/begun"}
-        default: {$ref: "#/components/responses/failure"}
-  /v1/server/rename:
-    post:
-      operationId: server_rename
-      x-role: admin
-      summary: "give a server another name"
-      parameters: [{$ref: "#/components/parameters/key"}]
-      requestBody:
-        required: true
-        content:
-          application/json:
-            schema:
-              type: object
-              additionalProperties: false
-              required: [cluster, server, name]
-              properties:
-                cluster: {type: string, minLength: 1, maxLength: 63, description: "the name of the cluster"}
-                server: {type: string, minLength: 1, maxLength: 63, description: "the name of the server"}
-                name: {type: string, minLength: 1, maxLength: 63, description: "the new name"}
-      responses:
-        "200": {$ref: "#/components/responses/done"}
-        default: {$ref: "#/components/responses/failure"}
-  /v1/server/move:
-    post:
-      operationId: server_move
-      x-role: admin
-      summary: "give a server another address"
-      parameters: [{$ref: "#/components/parameters/key"}]
-      requestBody:
-        required: true
-        content:
-          application/json:
-            schema:
-              type: object
-              additionalProperties: false
-              required: [cluster, server, address]
-              properties:
-                cluster: {type: string, minLength: 1, maxLength: 63, description: "the name of the cluster"}
-                server: {type: string, minLength: 1, maxLength: 63, description: "the name of the server"}
-                address: {type: string, minLength: 1, description: "HOST:PORT"}
-      responses:
-        "200": {$ref: "#/components/responses/done"}
-        default: {$ref: "#/components/responses/failure"}
-  /v1/channel/add:
-    post:
-      operationId: channel_add
-      x-role: admin
-      summary: "declare channels between clusters by their file"
-      parameters: [{$ref: "#/components/parameters/key"}]
-      requestBody:
-        required: true
-        content:
-          application/json:
-            schema:
-              type: object
-              additionalProperties: false
-              required: [file]
-              properties:
-                file: {type: string, minLength: 1, description: "the content of the file"}
-                dry_run: {type: boolean, description: "show what would be done, change nothing"}
-                anyway: {type: boolean, description: "continue although Regent advises against it; its refusal says what that means"}
-      responses:
-        "200": {$ref: "#/components/responses/done"}
-        "202": {$ref: "#/components/responses/begun"}
-        default: {$ref: "#/components/responses/failure"}
-  /v1/channel/apply:
-    post:
-      operationId: channel_apply
-      x-role: admin
-      summary: "add or change channels as the file says"
-      parameters: [{$ref: "#/components/parameters/key"}]
-      requestBody:
-        required: true
-        content:
-          application/json:
-            schema:
-              type: object
-              additionalProperties: false
-              required: [file]
-              properties:
-                file: {type: string, minLength: 1, description: "the content of the file"}
-                dry_run: {type: boolean, description: "show what would be done, change nothing"}
-                anyway: {type: boolean, description: "continue although Regent advises against it; its refusal says what that means"}
-      responses:
-        "200": {$ref: "#/components/responses/done"}
-        "202": {$ref: "#/components/responses/begun"}
-        default: {$ref: "#/components/responses/failure"}
-  /v1/channel/remove:
-    post:
-      operationId: channel_remove
-      x-role: admin
-      summary: "end a channel, and drop its link"
-      parameters: [{$ref: "#/components/parameters/key"}]
-      requestBody:
-        required: true
-        content:
-          application/json:
-            schema:
-              type: object
-              additionalProperties: false
-              required: [channel]
-              properties:
-                channel: {type: string, minLength: 1, maxLength: 63, description: "the name of the channel"}
-                dry_run: {type: boolean, description: "show what would be done, change nothing"}
-      responses:
-        "200": {$ref: "#/components/responses/done"}
-        "202": {$ref: "#/components/responses/begun"}
         default: {$ref: "#/components/responses/failure"}
   /v1/limits/set:
     post:
@@ -989,6 +389,14 @@ paths:
                 servers: {oneOf: [{type: integer, minimum: 1}, {type: string, enum: [default]}], description: "the most servers of each cluster"}
                 events: {oneOf: [{type: integer, minimum: 1}, {type: string, enum: [default]}], description: "how many events are kept"}
                 plans: {oneOf: [{type: integer, minimum: 1}, {type: string, enum: [default]}], description: "how many plans are kept for each 64 clusters"}
+      responses:
+        "200": {$ref: "#/components/responses/done"}
+        default: {$ref: "#/components/responses/failure"}
+  /v1/member/list:
+    get:
+      operationId: member_list
+      x-role: viewer
+      summary: "list the managers of the group"
       responses:
         "200": {$ref: "#/components/responses/done"}
         default: {$ref: "#/components/responses/failure"}
@@ -1068,6 +476,599 @@ paths:
               required: [member]
               properties:
                 member: {type: string, minLength: 1, maxLength: 63, description: "the name of the manager"}
+      responses:
+        "200": {$ref: "#/components/responses/done"}
+        default: {$ref: "#/components/responses/failure"}
+  /v1/cluster/add:
+    post:
+      operationId: cluster_add
+      x-role: admin
+      summary: "declare a new cluster by its cluster file"
+      parameters: [{$ref: "#/components/parameters/key"}]
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              additionalProperties: false
+              required: [file]
+              properties:
+                file: {type: string, minLength: 1, description: "the content of the file"}
+                untested_version: {type: boolean, description: "take MariaDB 10.6, 11.4 or 12.x, with which Regent was never run"}
+      responses:
+        "200": {$ref: "#/components/responses/done"}
+        default: {$ref: "#/components/responses/failure"}
+  /v1/cluster/apply:
+    post:
+      operationId: cluster_apply
+      x-role: admin
+      summary: "change a declared cluster to what the file says"
+      parameters: [{$ref: "#/components/parameters/key"}]
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              additionalProperties: false
+              required: [file]
+              properties:
+                file: {type: string, minLength: 1, description: "the content of the file"}
+                untested_version: {type: boolean, description: "take MariaDB 10.6, 11.4 or 12.x, with which Regent was never run"}
+      responses:
+        "200": {$ref: "#/components/responses/done"}
+        default: {$ref: "#/components/responses/failure"}
+  /v1/cluster/confirm:
+    post:
+      operationId: cluster_confirm
+      x-role: admin
+      summary: "vouch for the option files of its servers"
+      parameters: [{$ref: "#/components/parameters/key"}]
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              additionalProperties: false
+              required: [cluster]
+              properties:
+                cluster: {type: string, minLength: 1, maxLength: 63, description: "the name of the cluster"}
+      responses:
+        "200": {$ref: "#/components/responses/done"}
+        default: {$ref: "#/components/responses/failure"}
+  /v1/cluster/show:
+    get:
+      operationId: cluster_show
+      x-role: viewer
+      summary: "print the declaration as a cluster file"
+      parameters:
+        - name: cluster
+          in: query
+          required: true
+          schema: {type: string, minLength: 1, maxLength: 63, description: "the name of the cluster"}
+      responses:
+        "200": {$ref: "#/components/responses/done"}
+        default: {$ref: "#/components/responses/failure"}
+  /v1/cluster/pause:
+    post:
+      operationId: cluster_pause
+      x-role: operator
+      summary: "begin no plan automatically until it is resumed"
+      parameters: [{$ref: "#/components/parameters/key"}]
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              additionalProperties: false
+              required: [cluster]
+              properties:
+                cluster: {type: string, minLength: 1, maxLength: 63, description: "the name of the cluster"}
+      responses:
+        "200": {$ref: "#/components/responses/done"}
+        default: {$ref: "#/components/responses/failure"}
+  /v1/cluster/resume:
+    post:
+      operationId: cluster_resume
+      x-role: operator
+      summary: "begin plans automatically again"
+      parameters: [{$ref: "#/components/parameters/key"}]
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              additionalProperties: false
+              required: [cluster]
+              properties:
+                cluster: {type: string, minLength: 1, maxLength: 63, description: "the name of the cluster"}
+      responses:
+        "200": {$ref: "#/components/responses/done"}
+        default: {$ref: "#/components/responses/failure"}
+  /v1/server/enrol:
+    post:
+      operationId: server_enrol
+      x-role: admin
+      summary: "take a new or a rebuilt server"
+      parameters: [{$ref: "#/components/parameters/key"}]
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              additionalProperties: false
+              required: [cluster, server]
+              properties:
+                cluster: {type: string, minLength: 1, maxLength: 63, description: "the name of the cluster"}
+                server: {type: string, minLength: 1, maxLength: 63, description: "the name of the server"}
+                address: {type: string, minLength: 1, description: "HOST:PORT"}
+      responses:
+        "200": {$ref: "#/components/responses/done"}
+        default: {$ref: "#/components/responses/failure"}
+  /v1/server/remove:
+    post:
+      operationId: server_remove
+      x-role: admin
+      summary: "take a server out of its cluster"
+      parameters: [{$ref: "#/components/parameters/key"}]
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              additionalProperties: false
+              required: [cluster, server]
+              properties:
+                cluster: {type: string, minLength: 1, maxLength: 63, description: "the name of the cluster"}
+                server: {type: string, minLength: 1, maxLength: 63, description: "the name of the server"}
+                dry_run: {type: boolean, description: "show what would be done, change nothing"}
+                gone: {type: boolean, description: "you state that the server does not run, and will never run again as it is"}
+                anyway: {type: boolean, description: "remove it although Regent advises against that"}
+      responses:
+        "200": {$ref: "#/components/responses/done"}
+        "202": {$ref: "#/components/responses/begun"}
+        default: {$ref: "#/components/responses/failure"}
+  /v1/server/rename:
+    post:
+      operationId: server_rename
+      x-role: admin
+      summary: "give a server another name"
+      parameters: [{$ref: "#/components/parameters/key"}]
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              additionalProperties: false
+              required: [cluster, server, name]
+              properties:
+                cluster: {type: string, minLength: 1, maxLength: 63, description: "the name of the cluster"}
+                server: {type: string, minLength: 1, maxLength: 63, description: "the name of the server"}
+                name: {type: string, minLength: 1, maxLength: 63, description: "the new name"}
+      responses:
+        "200": {$ref: "#/components/responses/done"}
+        default: {$ref: "#/components/responses/failure"}
+  /v1/server/move:
+    post:
+      operationId: server_move
+      x-role: admin
+      summary: "give a server another address"
+      parameters: [{$ref: "#/components/parameters/key"}]
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              additionalProperties: false
+              required: [cluster, server, address]
+              properties:
+                cluster: {type: string, minLength: 1, maxLength: 63, description: "the name of the cluster"}
+                server: {type: string, minLength: 1, maxLength: 63, description: "the name of the server"}
+                address: {type: string, minLength: 1, description: "HOST:PORT"}
+      responses:
+        "200": {$ref: "#/components/responses/done"}
+        default: {$ref: "#/components/responses/failure"}
+  /v1/server/trust:
+    post:
+      operationId: server_trust
+      x-role: admin
+      summary: "end the quarantine of a server, or a doubt"
+      parameters: [{$ref: "#/components/parameters/key"}]
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              additionalProperties: false
+              required: [cluster, server]
+              properties:
+                cluster: {type: string, minLength: 1, maxLength: 63, description: "the name of the cluster"}
+                server: {type: string, minLength: 1, maxLength: 63, description: "the name of the server"}
+      responses:
+        "200": {$ref: "#/components/responses/done"}
+        default: {$ref: "#/components/responses/failure"}
+  /v1/server/rejoin:
+    post:
+      operationId: server_rejoin
+      x-role: operator
+      summary: "make a former master a replica"
+      parameters: [{$ref: "#/components/parameters/key"}]
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              additionalProperties: false
+              required: [cluster, server]
+              properties:
+                cluster: {type: string, minLength: 1, maxLength: 63, description: "the name of the cluster"}
+                server: {type: string, minLength: 1, maxLength: 63, description: "the name of the server"}
+                wait: {type: boolean, description: "false: answer with 202 once the change has begun"}
+                dry_run: {type: boolean, description: "show what would be done, change nothing"}
+                discard: {type: boolean, description: "rejoin: undo its saved transactions although a client may have received OK for them; for a copy: delete the old data first, where both do not fit"}
+      responses:
+        "200": {$ref: "#/components/responses/done"}
+        "202": {$ref: "#/components/responses/begun"}
+        default: {$ref: "#/components/responses/failure"}
+  /v1/server/add:
+    post:
+      operationId: server_add
+      x-role: admin
+      summary: "make a replica of a host with an agent"
+      parameters: [{$ref: "#/components/parameters/key"}]
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              additionalProperties: false
+              required: [cluster, server, address]
+              properties:
+                cluster: {type: string, minLength: 1, maxLength: 63, description: "the name of the cluster"}
+                server: {type: string, minLength: 1, maxLength: 63, description: "the name of the server"}
+                address: {type: string, minLength: 1, description: "HOST:PORT"}
+                wait: {type: boolean, description: "false: answer with 202 once the change has begun"}
+                dry_run: {type: boolean, description: "show what would be done, change nothing"}
+                anyway: {type: boolean, description: "continue although Regent advises against it; its refusal says what that means"}
+                from: {type: string, minLength: 1, maxLength: 63, description: "the donor of the copy, instead of the leader's choice; for seed: the source cluster"}
+                dump: {type: boolean, description: "copy by a dump, although the files would fit"}
+                discard: {type: boolean, description: "delete the old data first, where both do not fit"}
+      responses:
+        "200": {$ref: "#/components/responses/done"}
+        "202": {$ref: "#/components/responses/begun"}
+        default: {$ref: "#/components/responses/failure"}
+  /v1/server/rebuild:
+    post:
+      operationId: server_rebuild
+      x-role: operator
+      summary: "give a replica new data, by its agent"
+      parameters: [{$ref: "#/components/parameters/key"}]
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              additionalProperties: false
+              required: [cluster, server]
+              properties:
+                cluster: {type: string, minLength: 1, maxLength: 63, description: "the name of the cluster"}
+                server: {type: string, minLength: 1, maxLength: 63, description: "the name of the server"}
+                wait: {type: boolean, description: "false: answer with 202 once the change has begun"}
+                dry_run: {type: boolean, description: "show what would be done, change nothing"}
+                anyway: {type: boolean, description: "continue although Regent advises against it; its refusal says what that means"}
+                from: {type: string, minLength: 1, maxLength: 63, description: "the donor of the copy, instead of the leader's choice; for seed: the source cluster"}
+                dump: {type: boolean, description: "copy by a dump, although the files would fit"}
+                discard: {type: boolean, description: "delete the old data first, where both do not fit"}
+      responses:
+        "200": {$ref: "#/components/responses/done"}
+        "202": {$ref: "#/components/responses/begun"}
+        default: {$ref: "#/components/responses/failure"}
+  /v1/server/stop:
+    post:
+      operationId: server_stop
+      x-role: operator
+      summary: "stop mysqld, by its agent"
+      parameters: [{$ref: "#/components/parameters/key"}]
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              additionalProperties: false
+              required: [cluster, server]
+              properties:
+                cluster: {type: string, minLength: 1, maxLength: 63, description: "the name of the cluster"}
+                server: {type: string, minLength: 1, maxLength: 63, description: "the name of the server"}
+                dry_run: {type: boolean, description: "show what would be done, change nothing"}
+                kill_after: {type: string, pattern: "^[0-9]+[smhd]$", description: "wait so long for long transactions, DDL and locks, then end their sessions"}
+                anyway: {type: boolean, description: "continue although Regent advises against it; its refusal says what that means"}
+      responses:
+        "200": {$ref: "#/components/responses/done"}
+        default: {$ref: "#/components/responses/failure"}
+  /v1/server/start:
+    post:
+      operationId: server_start
+      x-role: operator
+      summary: "start mysqld, by its agent"
+      parameters: [{$ref: "#/components/parameters/key"}]
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              additionalProperties: false
+              required: [cluster, server]
+              properties:
+                cluster: {type: string, minLength: 1, maxLength: 63, description: "the name of the cluster"}
+                server: {type: string, minLength: 1, maxLength: 63, description: "the name of the server"}
+      responses:
+        "200": {$ref: "#/components/responses/done"}
+        default: {$ref: "#/components/responses/failure"}
+  /v1/server/cancel:
+    post:
+      operationId: server_cancel
+      x-role: operator
+      summary: "end the running job of a server's agent"
+      parameters: [{$ref: "#/components/parameters/key"}]
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              additionalProperties: false
+              required: [cluster, server]
+              properties:
+                cluster: {type: string, minLength: 1, maxLength: 63, description: "the name of the cluster"}
+                server: {type: string, minLength: 1, maxLength: 63, description: "the name of the server"}
+      responses:
+        "200": {$ref: "#/components/responses/done"}
+        default: {$ref: "#/components/responses/failure"}
+  /v1/agent/list:
+    get:
+      operationId: agent_list
+      x-role: viewer
+      summary: "list the agents: mysqld, disk, clock, job, problems"
+      parameters:
+        - name: cluster
+          in: query
+          required: false
+          schema: {type: string, minLength: 1, maxLength: 63, description: "the name of the cluster"}
+      responses:
+        "200": {$ref: "#/components/responses/done"}
+        default: {$ref: "#/components/responses/failure"}
+  /v1/backup/take:
+    post:
+      operationId: backup_take
+      x-role: operator
+      summary: "back up a replica that is no acker"
+      parameters: [{$ref: "#/components/parameters/key"}]
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              additionalProperties: false
+              required: [cluster, backup]
+              properties:
+                cluster: {type: string, minLength: 1, maxLength: 63, description: "the name of the cluster"}
+                server: {type: string, minLength: 1, maxLength: 63, description: "the name of the server"}
+                wait: {type: boolean, description: "false: answer with 202 once the change has begun"}
+                backup: {type: string, minLength: 1, maxLength: 63, description: "the name of the backup"}
+      responses:
+        "200": {$ref: "#/components/responses/done"}
+        "202": {$ref: "#/components/responses/begun"}
+        default: {$ref: "#/components/responses/failure"}
+  /v1/backup/restore:
+    post:
+      operationId: backup_restore
+      x-role: operator
+      summary: "rebuild a replica from a backup on its host"
+      parameters: [{$ref: "#/components/parameters/key"}]
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              additionalProperties: false
+              required: [cluster, server, backup]
+              properties:
+                cluster: {type: string, minLength: 1, maxLength: 63, description: "the name of the cluster"}
+                server: {type: string, minLength: 1, maxLength: 63, description: "the name of the server"}
+                backup: {type: string, minLength: 1, maxLength: 63, description: "the name of the backup"}
+                wait: {type: boolean, description: "false: answer with 202 once the change has begun"}
+                dry_run: {type: boolean, description: "show what would be done, change nothing"}
+                anyway: {type: boolean, description: "continue although Regent advises against it; its refusal says what that means"}
+                discard: {type: boolean, description: "delete the old data first, where both do not fit"}
+      responses:
+        "200": {$ref: "#/components/responses/done"}
+        "202": {$ref: "#/components/responses/begun"}
+        default: {$ref: "#/components/responses/failure"}
+  /v1/channel/add:
+    post:
+      operationId: channel_add
+      x-role: admin
+      summary: "declare channels between clusters by their file"
+      parameters: [{$ref: "#/components/parameters/key"}]
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              additionalProperties: false
+              required: [file]
+              properties:
+                file: {type: string, minLength: 1, description: "the content of the file"}
+                dry_run: {type: boolean, description: "show what would be done, change nothing"}
+                anyway: {type: boolean, description: "continue although Regent advises against it; its refusal says what that means"}
+      responses:
+        "200": {$ref: "#/components/responses/done"}
+        "202": {$ref: "#/components/responses/begun"}
+        default: {$ref: "#/components/responses/failure"}
+  /v1/channel/apply:
+    post:
+      operationId: channel_apply
+      x-role: admin
+      summary: "add or change channels as the file says"
+      parameters: [{$ref: "#/components/parameters/key"}]
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              additionalProperties: false
+              required: [file]
+              properties:
+                file: {type: string, minLength: 1, description: "the content of the file"}
+                dry_run: {type: boolean, description: "show what would be done, change nothing"}
+                anyway: {type: boolean, description: "continue although Regent advises against it; its refusal says what that means"}
+      responses:
+        "200": {$ref: "#/components/responses/done"}
+        "202": {$ref: "#/components/responses/begun"}
+        default: {$ref: "#/components/responses/failure"}
+  /v1/channel/list:
+    get:
+      operationId: channel_list
+      x-role: viewer
+      summary: "list the channels between clusters: state, servers, lag"
+      responses:
+        "200": {$ref: "#/components/responses/done"}
+        default: {$ref: "#/components/responses/failure"}
+  /v1/channel/remove:
+    post:
+      operationId: channel_remove
+      x-role: admin
+      summary: "end a channel, and drop its link"
+      parameters: [{$ref: "#/components/parameters/key"}]
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              additionalProperties: false
+              required: [channel]
+              properties:
+                channel: {type: string, minLength: 1, maxLength: 63, description: "the name of the channel"}
+                dry_run: {type: boolean, description: "show what would be done, change nothing"}
+      responses:
+        "200": {$ref: "#/components/responses/done"}
+        "202": {$ref: "#/components/responses/begun"}
+        default: {$ref: "#/components/responses/failure"}
+  /v1/channel/heal:
+    post:
+      operationId: channel_heal
+      x-role: operator
+      summary: "declare a cluster lost, and close its ring"
+      parameters: [{$ref: "#/components/parameters/key"}]
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              additionalProperties: false
+              required: [cluster]
+              properties:
+                cluster: {type: string, minLength: 1, maxLength: 63, description: "the name of the cluster"}
+                dry_run: {type: boolean, description: "show what would be done, change nothing"}
+                accept_loss: {type: boolean, description: "continue without a proof that no acknowledged write is lost; the possible loss is reported"}
+                anyway: {type: boolean, description: "continue although Regent advises against it; its refusal says what that means"}
+      responses:
+        "200": {$ref: "#/components/responses/done"}
+        "202": {$ref: "#/components/responses/begun"}
+        default: {$ref: "#/components/responses/failure"}
+  /v1/channel/return:
+    post:
+      operationId: channel_return
+      x-role: operator
+      summary: "take a lost cluster back into its ring"
+      parameters: [{$ref: "#/components/parameters/key"}]
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              additionalProperties: false
+              required: [cluster]
+              properties:
+                cluster: {type: string, minLength: 1, maxLength: 63, description: "the name of the cluster"}
+                dry_run: {type: boolean, description: "show what would be done, change nothing"}
+                policy: {type: string, enum: [hold, merge, discard], description: "for transactions that a cluster had not sent: hold (the default), merge or discard"}
+      responses:
+        "200": {$ref: "#/components/responses/done"}
+        "202": {$ref: "#/components/responses/begun"}
+        default: {$ref: "#/components/responses/failure"}
+  /v1/verify:
+    post:
+      operationId: verify
+      x-role: operator
+      summary: "compare the data of the replicas with the master's"
+      parameters: [{$ref: "#/components/parameters/key"}]
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              additionalProperties: false
+              required: [cluster]
+              properties:
+                cluster: {type: string, minLength: 1, maxLength: 63, description: "the name of the cluster"}
+                table: {type: string, minLength: 1, description: "only this table: DATABASE.TABLE, or TABLE for that of each database"}
+                repair: {type: boolean, description: "give the replicas the master's rows where theirs differ, whatever the policy"}
+      responses:
+        "200": {$ref: "#/components/responses/done"}
+        "202": {$ref: "#/components/responses/begun"}
+        default: {$ref: "#/components/responses/failure"}
+  /v1/verification/cancel:
+    post:
+      operationId: verification_cancel
+      x-role: operator
+      summary: "end the running verification"
+      parameters: [{$ref: "#/components/parameters/key"}]
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              additionalProperties: false
+              required: [cluster]
+              properties:
+                cluster: {type: string, minLength: 1, maxLength: 63, description: "the name of the cluster"}
+      responses:
+        "200": {$ref: "#/components/responses/done"}
+        default: {$ref: "#/components/responses/failure"}
+  /v1/salvage/list:
+    get:
+      operationId: salvage_list
+      x-role: viewer
+      summary: "list the saved transactions of former masters"
+      parameters:
+        - name: cluster
+          in: query
+          required: false
+          schema: {type: string, minLength: 1, maxLength: 63, description: "the name of the cluster"}
       responses:
         "200": {$ref: "#/components/responses/done"}
         default: {$ref: "#/components/responses/failure"}

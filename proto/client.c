@@ -37,19 +37,20 @@ static bool has_job(enum client_op op)
     return op == CLIENT_JOB || op == CLIENT_SERVER_ADD;
 }
 
+bool client_op_is(enum client_op op, unsigned traits)
+{
+    static const unsigned of_op[CLIENT_OPS_N] = {
+#define OPERATION(id, number, all) [CLIENT_##id] = (all),
+#include "proto/operations.h"
+    };
+    return op < CLIENT_OPS_N && (of_op[op] & traits) != 0;
+}
+
 bool client_request_changes(const struct client_request *r)
 {
-    if (r->op == CLIENT_FAILOVER || r->op == CLIENT_SWITCHOVER || r->op == CLIENT_ADOPT) return !r->dry_run;
-    if (client_op_changes_ring(r->op)) return !r->dry_run;
-    if (r->op == CLIENT_ACK || r->op == CLIENT_LIMITS_SET) return true;
-    if (r->op == CLIENT_VERIFY || r->op == CLIENT_VERIFY_CANCEL) return true;
-    /* A leader that lacks these dry runs refuses them: it does not know the operation, or misses the request's id. */
-    if (client_op_is_maintenance(r->op) || has_job(r->op)) return !r->dry_run;
-    if (r->op == CLIENT_SERVER_REJOIN || r->op == CLIENT_SERVER_REBUILD) return !r->dry_run;
-    if (r->op == CLIENT_SERVER_CHANGE || r->op == CLIENT_CLUSTER_REMOVE) return !r->dry_run;
-    return r->op == CLIENT_PLAN_ABORT || r->op == CLIENT_CLUSTER_SET || r->op == CLIENT_NOTE ||
-           r->op == CLIENT_CLUSTER_PAUSE || r->op == CLIENT_CLUSTER_RESUME || r->op == CLIENT_TOKEN_REVOKE ||
-           r->op == CLIENT_SERVER_TRUST || r->op == CLIENT_CLUSTER_CONFIRM || has_member(r->op);
+    /* A leader that lacks a dry run refuses it: it does not know the operation, or misses the request's id. */
+    if (r->dry_run && client_op_is(r->op, OP_DRY_RUN | OP_TRIAL)) return false;
+    return client_op_is(r->op, OP_CHANGES);
 }
 
 static void spec_to_message(const struct fsm_cluster_spec *s, Regent__Client__Spec *m, Regent__Client__Server *servers,

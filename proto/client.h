@@ -5,24 +5,36 @@
 #include "fsm/command.h"
 #include "lib/base/err.h"
 
-#define CLIENT_OPS(X)                                                                                                 \
-    X(STATUS) X(EVENTS) X(EXPLAIN) X(FAILOVER) X(PLAN_LIST) X(PLAN_SHOW) X(PLAN_ABORT) X(MEMBER_LIST)                 \
-    X(CLUSTER_SET) X(CLUSTER_SHOW) X(VERSION) X(NOTE)                                                                 \
-    X(TOKEN_CREATE) X(MEMBER_SET) X(MEMBER_TRANSFER) X(MEMBER_JOIN) X(CLUSTER_PAUSE) X(CLUSTER_RESUME)            \
-    X(TOKEN_REVOKE) X(SERVER_TRUST) X(CLUSTER_REMOVE) X(CLUSTER_CONFIRM) X(ACCOUNT_STORE) X(SERVER_CHANGE)            \
-    X(SERVER_REJOIN) X(SERVER_REBUILD) X(SALVAGE_LIST) X(SALVAGE_SHOW) X(SWITCHOVER)                                   \
-    X(MAINTENANCE_ON) X(MAINTENANCE_OFF) X(ACK) X(ADOPT)                                                              \
-    X(CHANNEL_LIST) X(CHANNEL_SET) X(CHANNEL_REMOVE) X(CHANNEL_HEAL) X(CHANNEL_RETURN)                                \
-    X(AGENT_LIST) X(JOB) X(ALARM_LIST) X(HISTORY) X(ACTIONS) X(SERVER_ADD)                                             \
-    X(VERIFY) X(VERIFY_SHOW) X(VERIFY_CANCEL) X(LIMITS) X(LIMITS_SET)
-
 enum client_op {
     CLIENT_none = 0,
-#define X(id) CLIENT_##id,
-    CLIENT_OPS(X)
-#undef X
-    CLIENT_OPS_N
+#define OPERATION(id, number, traits) CLIENT_##id = (number),
+#include "proto/operations.h"
+    /* Counted, so that a table by operation does not compile while a number is left out or used twice. */
+    CLIENT_OPS_N = 1
+#define OPERATION(id, number, traits) +1
+#include "proto/operations.h"
 };
+
+enum client_trait {
+    OP_CHANGES = 1 << 0,
+    OP_CLUSTER = 1 << 1,       /* Its functions are called only for a cluster that exists. */
+    OP_ANY_CLUSTER = 1 << 2,   /* The same, if it names one. */
+    OP_SERVER = 1 << 3,        /* The same for the cluster and its server. */
+    OP_ONE_NAME = 1 << 4,      /* Without 'server', 'cluster' may name a server. */
+    OP_NEEDS_MASTER = 1 << 5,  /* It has no meaning for NDB. */
+    OP_NEEDS_READING = 1 << 6, /* It is judged by a probe that is younger than itself. */
+    OP_DRY_RUN = 1 << 7,       /* Its judge also answers a dry run. */
+    OP_TRIAL = 1 << 8,         /* Its dry run is made on a copy of the state. */
+    OP_PLAIN = 1 << 9,         /* The state machine alone judges it. */
+    OP_LEADS_OUT = 1 << 10,    /* It ends something, so it is allowed while its cluster breaks an invariant. */
+    OP_LOCAL = 1 << 11,        /* Each manager answers for itself. */
+    OP_FOR_LEADER = 1 << 12,   /* Only the leader takes it, although it changes no state. */
+    OP_FRESH = 1 << 13,        /* `regent` wants no answer from the memory of one manager. */
+    OP_SECRET = 1 << 14,       /* It carries one, so no manager forwards it. */
+};
+
+/* True when the operation has one of these traits. */
+bool client_op_is(enum client_op op, unsigned traits);
 
 /* Of TOKEN_CREATE (address or "", hash, ttl_s), MEMBER_SET (role that is wanted; none: the address is new) and
  * MEMBER_JOIN (address, role to become, secret, nonce, group). The member's name is request.server; the id of a join is
@@ -81,15 +93,10 @@ struct client_request {
 /* The reason of a maintenance begins so when `server stop` has begun it, and `server start` may end it. */
 #define CLIENT_STOPPED_BY "stopped by regent "
 
-static inline bool client_op_is_maintenance(enum client_op op)
+/* The name of the cluster that it is about, or "". */
+static inline const char *client_request_cluster(const struct client_request *r)
 {
-    return op == CLIENT_MAINTENANCE_ON || op == CLIENT_MAINTENANCE_OFF || op == CLIENT_ACK;
-}
-
-static inline bool client_op_changes_ring(enum client_op op)
-{
-    return op == CLIENT_CHANNEL_SET || op == CLIENT_CHANNEL_REMOVE || op == CLIENT_CHANNEL_HEAL ||
-           op == CLIENT_CHANNEL_RETURN;
+    return r->op == CLIENT_CLUSTER_SET ? r->spec.name : r->cluster;
 }
 
 static inline bool client_request_rebuilds(const struct client_request *r)

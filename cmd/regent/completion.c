@@ -1,4 +1,4 @@
-/* Completion of command lines in bash and zsh, from the tables of commands.h.
+/* Completion of command lines in bash and zsh, from the table of operations.
  *
  * Both scripts are one text between two ends of their own: it gathers the words before the cursor, and says in `list`
  * and `files` what may follow. No manager is asked for names: none may answer. */
@@ -38,10 +38,10 @@ static void put_word(const struct script *s, const char *prefix, const char *nam
     fputc('\'', s->out);
 }
 
-static void put_options(const struct script *s, uint64_t options)
+static void put_options(const struct script *s, const struct command *command)
 {
-    for (unsigned o = 0; o < OPTIONS_N; o++)
-        if ((options & OPTION_SET(o)) != 0) put_word(s, "--", option_texts[o].name, option_texts[o].text);
+    for (enum param o = 0; o < PARAMS_N; o++)
+        if (takes_option(command, o)) put_word(s, "--", params[o].name, params[o].text);
 }
 
 enum valued { VALUE_PATH = 1, VALUE_OTHER = 2 };
@@ -50,12 +50,12 @@ enum valued { VALUE_PATH = 1, VALUE_OTHER = 2 };
 static void put_valued(FILE *out, unsigned which)
 {
     const char *between = "";
-    for (unsigned o = 0; o < OPTIONS_N; o++) {
-        const char *argument = option_texts[o].argument;
+    for (enum param o = 0; o < PARAMS_N; o++) {
+        const char *argument = params[o].value;
         if (argument == NULL) continue;
         bool is_path = strcmp(argument, "DIR") == 0 || strcmp(argument, "FILE") == 0;
         if (((is_path ? VALUE_PATH : VALUE_OTHER) & which) == 0) continue;
-        fprintf(out, "%s--%s", between, option_texts[o].name);
+        fprintf(out, "%s--%s", between, params[o].name);
         between = "|";
     }
 }
@@ -105,7 +105,7 @@ static void put_family(const struct script *s, const struct command *first)
     size_t len = first_word(first);
     fprintf(s->out, "        '%.*s') list=(", (int)len, first->words);
     for (unsigned i = 0; i < commands_n; i++)
-        if (strncmp(commands[i].words, first->words, len + 1) == 0)
+        if (second_word(&commands[i], first->words) != NULL)
             put_word(s, "", commands[i].words + len + 1, commands[i].summary);
     fputs(") ;;\n", s->out);
 }
@@ -116,21 +116,23 @@ static void put_words(const struct script *s)
     put_first_words(s);
     for (unsigned i = 0; i < commands_n; i++)
         if (begins_family(i)) put_family(s, &commands[i]);
-    for (unsigned i = 0; i < commands_n; i++)
+    for (unsigned i = 0; i < commands_n; i++) {
+        if (commands[i].args == NULL) continue;
         if (strstr(commands[i].args, "FILE") != NULL || strstr(commands[i].args, "DIR") != NULL)
             fprintf(s->out, "        '%s'*) files=1 ;;\n", commands[i].words);
+    }
     fputs("        esac\n", s->out);
 }
 
 static void put_all_options(const struct script *s)
 {
     fputs("        list=(", s->out);
-    put_options(s, OPTIONS_GLOBAL);
+    put_options(s, NULL);
     fputs(")\n        case $typed in\n", s->out);
     for (unsigned i = 0; i < commands_n; i++) {
-        if (commands[i].options == 0) continue;
+        if (!takes_options(&commands[i])) continue;
         fprintf(s->out, "        '%s'*) list+=(", commands[i].words);
-        put_options(s, commands[i].options);
+        put_options(s, &commands[i]);
         fputs(") ;;\n", s->out);
     }
     fputs("        esac\n", s->out);

@@ -1,24 +1,10 @@
-/* Help, the man page, and "did you mean": all from the tables of commands.h. */
+/* Help, the man page, and "did you mean": all from the table of operations. */
 #include <string.h>
 
 #include "cmd/regent/commands.h"
 #include "lib/base/must.h"
 #include "lib/roff.h"
 #include "lib/suggest.h"
-
-const struct command commands[] = {
-#define X(function, words, args, min, max, options, summary, detail)                                                  \
-    {function, words, args, min, max, options, summary, detail},
-    COMMANDS(X)
-#undef X
-};
-const unsigned commands_n = ARRAY_LEN(commands);
-
-const struct option_text option_texts[OPTIONS_N] = {
-#define X(id, name, argument, text) {name, argument, text},
-    OPTIONS(X)
-#undef X
-};
 
 static const struct {
     int code;
@@ -32,21 +18,43 @@ static const struct {
     {CLIENT_REFUSED, "refused by a safety rule; nothing was changed"},
 };
 
-static void print_option(FILE *out, const struct option_text *o)
+bool takes_option(const struct command *command, enum param option)
+{
+    if (command == NULL) return params[option].is_global;
+    for (enum param p = 0; option != P_none && p < PARAMS_N; p++)
+        if (params[p].option == option && command_has(command, p)) return true;
+    return false;
+}
+
+bool takes_options(const struct command *command)
+{
+    for (enum param p = 0; p < PARAMS_N; p++)
+        if (params[p].option != P_none && command_has(command, p)) return true;
+    return false;
+}
+
+const char *second_word(const struct command *command, const char *words)
+{
+    size_t len = strcspn(words, " ");
+    if (command->args == NULL || strncmp(command->words, words, len) != 0) return NULL;
+    return command->words[len] == ' ' ? command->words + len + 1 : NULL;
+}
+
+static void print_option(FILE *out, const struct parameter *o)
 {
     char left[64];
-    snprintf(left, sizeof(left), "--%s%s%s", o->name, o->argument != NULL ? " " : "",
-             o->argument != NULL ? o->argument : "");
+    snprintf(left, sizeof(left), "--%s%s%s", o->name, o->value != NULL ? " " : "",
+             o->value != NULL ? o->value : "");
     fprintf(out, "  %-18s %s\n", left, o->text);
 }
 
 static void print_synopsis(FILE *out, const struct command *c)
 {
     fprintf(out, "%s%s%s", c->words, c->args[0] != '\0' ? " " : "", c->args);
-    for (unsigned o = 0; o < OPTIONS_N; o++) {
-        if ((c->options & OPTION_SET(o)) == 0) continue;
-        const struct option_text *t = &option_texts[o];
-        fprintf(out, " [--%s%s%s]", t->name, t->argument != NULL ? " " : "", t->argument != NULL ? t->argument : "");
+    for (enum param o = 0; o < PARAMS_N; o++) {
+        if (!takes_option(c, o)) continue;
+        const struct parameter *t = &params[o];
+        fprintf(out, " [--%s%s%s]", t->name, t->value != NULL ? " " : "", t->value != NULL ? t->value : "");
     }
 }
 
@@ -60,9 +68,8 @@ static void print_summary(FILE *out, const struct command *command)
 bool print_family_help(FILE *out, const char *word)
 {
     unsigned n = 0;
-    size_t len = strlen(word);
     for (unsigned i = 0; i < commands_n; i++) {
-        if (strncmp(commands[i].words, word, len) != 0 || commands[i].words[len] != ' ') continue;
+        if (second_word(&commands[i], word) == NULL) continue;
         if (n++ == 0) fprintf(out, "usage: regent %s COMMAND\n\ncommands:\n", word);
         print_summary(out, &commands[i]);
     }
@@ -74,10 +81,11 @@ void print_help(FILE *out)
 {
     fputs("usage: regent [--connect ADDR] [--json] COMMAND\n\n"
           "Talks to any manager (regentd) and finds the leader.\n\ncommands:\n", out);
-    for (unsigned i = 0; i < commands_n; i++) print_summary(out, &commands[i]);
+    for (unsigned i = 0; i < commands_n; i++)
+        if (commands[i].args != NULL) print_summary(out, &commands[i]);
     fputs("\noptions:\n", out);
-    for (unsigned o = 0; o < OPTIONS_N; o++)
-        if ((OPTIONS_GLOBAL & OPTION_SET(o)) != 0) print_option(out, &option_texts[o]);
+    for (enum param o = 0; o < PARAMS_N; o++)
+        if (params[o].is_global) print_option(out, &params[o]);
     fputs("\nenvironment:\n  REGENT_CONNECT     as --connect; else " CONNECT_DEFAULT "\n"
           "  REGENT_TLS_DIR     as --tls-dir; else " TLS_DIR_DEFAULT " if it is there\n"
           "  NO_COLOR           no colours\n\nexit codes:\n", out);
@@ -92,19 +100,19 @@ void print_command_help(FILE *out, const struct command *command)
     print_synopsis(out, command);
     fprintf(out, "\n\n%c%s.%s%s\n", command->summary[0] - 'a' + 'A', command->summary + 1,
             command->detail[0] != '\0' ? " " : "", command->detail);
-    if (command->options != 0) fputs("\noptions:\n", out);
-    for (unsigned o = 0; o < OPTIONS_N; o++)
-        if ((command->options & OPTION_SET(o)) != 0) print_option(out, &option_texts[o]);
+    if (takes_options(command)) fputs("\noptions:\n", out);
+    for (enum param o = 0; o < PARAMS_N; o++)
+        if (takes_option(command, o)) print_option(out, &params[o]);
 }
 
 /* ---- the man page ---- */
 
-static void roff_option(FILE *out, const struct option_text *o)
+static void roff_option(FILE *out, const struct parameter *o)
 {
     fputs(".TP\n\\fB\\-\\-", out);
     roff_text(out, o->name);
     fputs("\\fR", out);
-    if (o->argument != NULL) fprintf(out, " \\fI%s\\fR", o->argument);
+    if (o->value != NULL) fprintf(out, " \\fI%s\\fR", o->value);
     fputc('\n', out);
     roff_text(out, o->text);
     fputs(".\n", out);
@@ -124,10 +132,10 @@ static void roff_command(FILE *out, const struct command *c)
         roff_text(out, c->detail);
         fputc('\n', out);
     }
-    if (c->options == 0) return;
+    if (!takes_options(c)) return;
     fputs(".RS\n", out);
-    for (unsigned o = 0; o < OPTIONS_N; o++)
-        if ((c->options & OPTION_SET(o)) != 0) roff_option(out, &option_texts[o]);
+    for (enum param o = 0; o < PARAMS_N; o++)
+        if (takes_option(c, o)) roff_option(out, &params[o]);
     fputs(".RE\n", out);
 }
 
@@ -138,10 +146,11 @@ void print_man(FILE *out)
           "\\fBregent\\fR [\\fB\\-\\-connect\\fR \\fIADDR\\fR] [\\fB\\-\\-json\\fR] \\fICOMMAND\\fR\n"
           ".SH DESCRIPTION\nTalks to any manager (regentd) over TCP or a Unix socket and finds the leader. "
           "While there is none it retries for 5 seconds.\n.SH COMMANDS\n", out);
-    for (unsigned i = 0; i < commands_n; i++) roff_command(out, &commands[i]);
+    for (unsigned i = 0; i < commands_n; i++)
+        if (commands[i].args != NULL) roff_command(out, &commands[i]);
     fputs(".SH OPTIONS\n", out);
-    for (unsigned o = 0; o < OPTIONS_N; o++)
-        if ((OPTIONS_GLOBAL & OPTION_SET(o)) != 0) roff_option(out, &option_texts[o]);
+    for (enum param o = 0; o < PARAMS_N; o++)
+        if (params[o].is_global) roff_option(out, &params[o]);
     fputs(".SH ENVIRONMENT\n.TP\n\\fBREGENT_CONNECT\\fR\nAs \\fB\\-\\-connect\\fR; without both: " CONNECT_DEFAULT
           ".\n.TP\n\\fBREGENT_TLS_DIR\\fR\nAs \\fB\\-\\-tls\\-dir\\fR; without both: " TLS_DIR_DEFAULT
           ", if it is there.\n.TP\n\\fBNO_COLOR\\fR\nNo colours, also on a terminal.\n.SH EXIT STATUS\n", out);
@@ -157,14 +166,9 @@ void print_man(FILE *out)
 
 const char *nearest_command(const char *word)
 {
-    const char *names[ARRAY_LEN(commands)];
-    for (unsigned i = 0; i < commands_n; i++) names[i] = commands[i].words;
-    return suggest(word, names, commands_n);
-}
-
-const char *nearest_option(const char *word)
-{
-    const char *names[OPTIONS_N];
-    for (unsigned o = 0; o < OPTIONS_N; o++) names[o] = option_texts[o].name;
-    return suggest(word, names, OPTIONS_N);
+    const char *names[256];
+    unsigned n = 0;
+    for (unsigned i = 0; i < commands_n && n < ARRAY_LEN(names); i++)
+        if (commands[i].args != NULL) names[n++] = commands[i].words;
+    return suggest(word, names, n);
 }

@@ -87,66 +87,47 @@ static void print_quoted(FILE *out, const char *s)
     json_decref(json);
 }
 
-static const char *summary_of(const struct route *route)
-{
-    if (route == &own_routes[OWN_HOST_PROGRESS]) return "show what the last `host add` of this manager has printed";
-    for (unsigned i = 0; i < commands_n; i++)
-        if (text_equal(commands[i].words, route->words)) return commands[i].summary;
-    MUST_NOT_REACH();
-}
-
-static const char *describe(const struct param_text *p)
-{
-    char name[32];
-    if (p->text != NULL) return p->text;
-    (void)TEXT_COPY(name, p->name);
-    for (char *line; (line = strchr(name, '_')) != NULL;) *line = '-';
-    for (unsigned o = 0; o < OPTIONS_N; o++)
-        if (text_equal(option_texts[o].name, name)) return option_texts[o].text;
-    MUST_NOT_REACH();
-}
-
-static void print_schema(FILE *out, const struct param_text *p)
+static void print_schema(FILE *out, const struct parameter *p)
 {
     static const char *const types[] = {
-        [TYPE_NAME] = "string, minLength: 1, maxLength: 63", [TYPE_TEXT] = "string, minLength: 1",
+        [TYPE_NAME] = "string, minLength: 1, maxLength: 63",
         [TYPE_NUMBER] = "integer, format: int64, minimum: 0", [TYPE_TIME] = "string, pattern: \"^[0-9]+[smhd]$\"",
-        [TYPE_FLAG] = "boolean"};
+        [TYPE_FLAG] = "boolean", [TYPE_POLICY] = "string, enum: [hold, merge, discard]"};
     if (p->type == TYPE_LIMIT) fputs("{oneOf: [{type: integer, minimum: 1}, {type: string, enum: [default]}]", out);
-    else fprintf(out, "{type: %s", types[p->type]);
+    else fprintf(out, "{type: %s", types[p->type] != NULL ? types[p->type] : "string, minLength: 1");
     fputs(", description: ", out);
-    print_quoted(out, describe(p));
+    print_quoted(out, p->text);
     fputs("}\n", out);
 }
 
-static void print_query(FILE *out, const struct route *route)
+static void print_query(FILE *out, const struct command *route)
 {
-    if ((route->needs | route->takes) != 0) fputs("      parameters:\n", out);
-    for (unsigned p = 0; p < PARAMS_N; p++) {
-        if (((route->needs | route->takes) >> p & 1) == 0) continue;
+    if (route->needs[0] != P_none || route->takes[0] != P_none) fputs("      parameters:\n", out);
+    for (enum param p = 0; p < PARAMS_N; p++) {
+        if (!route_has(route, p)) continue;
         fprintf(out, "        - name: %s\n          in: query\n          required: %s\n          schema: ",
-                params[p].name, (route->needs >> p & 1) != 0 ? "true" : "false");
+                params[p].key, command_needs(route, p) ? "true" : "false");
         print_schema(out, &params[p]);
     }
 }
 
-static void print_body(FILE *out, const struct route *route)
+static void print_body(FILE *out, const struct command *route)
 {
     const char *before = "              required: [";
-    if (route != &own_routes[OWN_CONFIGURE])
+    if (!command_has(route, P_ANSWERS))
         fputs("      parameters: [{$ref: \"#/components/parameters/key\"}]\n", out);
     fputs("      requestBody:\n        required: true\n"
           "        content:\n          application/json:\n            schema:\n              type: object\n"
           "              additionalProperties: false\n", out);
-    for (unsigned p = 0; p < PARAMS_N; p++) {
-        if ((route->needs >> p & 1) == 0) continue;
-        fprintf(out, "%s%s", before, params[p].name);
+    for (enum param p = 0; p < PARAMS_N; p++) {
+        if (!command_needs(route, p)) continue;
+        fprintf(out, "%s%s", before, params[p].key);
         before = ", ";
     }
-    fprintf(out, "%s              properties:\n", route->needs != 0 ? "]\n" : "");
-    for (unsigned p = 0; p < PARAMS_N; p++) {
-        if (((route->needs | route->takes) >> p & 1) == 0) continue;
-        fprintf(out, "                %s: ", params[p].name);
+    fprintf(out, "%s              properties:\n", route->needs[0] != P_none ? "]\n" : "");
+    for (enum param p = 0; p < PARAMS_N; p++) {
+        if (!route_has(route, p)) continue;
+        fprintf(out, "                %s: ", params[p].key);
         print_schema(out, &params[p]);
     }
 }
@@ -156,7 +137,7 @@ static void print_response(FILE *out, const char *status, const char *name)
     fprintf(out, "        %s: {$ref: \"#/components/responses/%s\"}\n", status, name);
 }
 
-static void print_request(FILE *out, const struct route *route)
+static void print_request(FILE *out, const struct command *route)
 {
     char path[64], id[64];
     struct text t = TEXT_ON(path);
@@ -165,25 +146,20 @@ static void print_request(FILE *out, const struct route *route)
     for (char *blank; (blank = strchr(id, ' ')) != NULL;) *blank = '_';
     fprintf(out, "  %s:\n    %s:\n      operationId: %s\n      x-role: %s\n      summary: ", path,
             route_is_post(route) ? "post" : "get", id, config_role_name(route->role));
-    print_quoted(out, summary_of(route));
+    print_quoted(out, route->summary);
     fputc('\n', out);
     if (route_is_post(route)) print_body(out, route);
     else print_query(out, route);
     fputs("      responses:\n", out);
 }
 
-static void print_own_route(FILE *out, enum route_own own)
-{
-    print_request(out, &own_routes[own]);
-    print_response(out, own == OWN_HOST_ADD ? "\"202\"" : "\"200\"", own == OWN_CONFIGURE ? "package" : "host");
-    print_response(out, "default", "failure");
-}
-
-static void print_route(FILE *out, const struct route *route)
+static void print_route(FILE *out, const struct command *route)
 {
     print_request(out, route);
-    print_response(out, "\"200\"", route->op == CLIENT_EVENTS ? "events" : "done");
-    if (route->end == END_ACCEPTED || (route->takes >> PARAM_WAIT & 1) != 0) print_response(out, "\"202\"", "begun");
+    bool is_own = route->op == CLIENT_none, is_accepted = route->end == END_ACCEPTED;
+    if (is_own) print_response(out, is_accepted ? "\"202\"" : "\"200\"", route->schema);
+    else print_response(out, "\"200\"", route->op == CLIENT_EVENTS ? "events" : "done");
+    if (!is_own && (is_accepted || command_has(route, P_WAIT))) print_response(out, "\"202\"", "begun");
     print_response(out, "default", "failure");
 }
 
@@ -208,8 +184,8 @@ static void print_throttle(FILE *out, const char *method)
 void print_openapi(FILE *out)
 {
     fputs(HEAD, out);
-    for (unsigned i = 0; i < routes_n; i++) print_route(out, &routes[i]);
-    for (enum route_own own = 0; own < OWN_ROUTES_N; own++) print_own_route(out, own);
+    for (unsigned i = 0; i < commands_n; i++)
+        if (commands[i].role != config_role_none) print_route(out, &commands[i]);
     fputs("  /throttle:\n", out);
     print_throttle(out, "get");
     print_throttle(out, "head");

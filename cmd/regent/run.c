@@ -1,6 +1,7 @@
-/* The commands that send one request and show one answer. failover and events have files of their own. */
+/* Runs a command by its row: makes its request, sends it, and shows the answer. */
 #include "cmd/regent/run.h"
 
+#include <errno.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
@@ -61,175 +62,83 @@ bool take_name(char to[FSM_NAME_SIZE], const char *name)
     return false;
 }
 
-typedef void show_fn(const struct style *s, json_t *json, const struct cli *cli);
-
-/* Sends 'r' (with the cluster named first on the command line) and shows the JSON of the answer, also a stale one. */
-static enum client_code ask_and_show(const struct cli *cli, struct client_request *r, show_fn *show)
+static enum client_code take_value(enum param p, const char *text, struct client_request *r)
 {
-    struct asker k;
-    struct client_answer a;
-    if (!start_asker(cli, &k)) return CLIENT_USAGE;
-    enum client_code code = asker_ask(&k, r, true, &a);
-    asker_fini(&k);
-    json_t *json = code == CLIENT_OK || (code == CLIENT_NO_LEADER && a.json != NULL) ? answer_json(&a) : NULL;
-    if (json == NULL) {
-        code = print_failure(&a);
-        if (code == CLIENT_OK) code = CLIENT_FAILED; /* answer_json() reported the error. */
-    } else if (cli->json) {
-        (void)print_failure(&a);
-        print_json(json);
-    } else {
-        struct style s = style_stdout();
-        show(&s, json, cli);
+    struct err e = {0};
+    int rv = param_put(p, text, true, r, &e);
+    if (p == P_TOKEN && (rv != 0 || r->number == 0))
+        rv = err_set(&e, -EINVAL, "a plan is named by its number, not \"%s\": see `regent plan list`", text);
+    if (rv == 0) return CLIENT_OK;
+    fprintf(stderr, "regent: %s\n", e.text);
+    return p == P_CLUSTER_FILE || p == P_CHANNEL_FILE ? CLIENT_FAILED : CLIENT_USAGE;
+}
+
+enum client_code take_request(const struct cli *cli, struct client_request *r)
+{
+    const struct command *c = cli->command;
+    enum client_code code = CLIENT_OK;
+    int spare_n = (int)cli->args_n; /* For optional arguments, which may stand before required ones. */
+    unsigned next = 0;
+    for (size_t i = 0; i < ARRAY_LEN(c->needs); i++) spare_n -= params[c->needs[i]].is_argument;
+    command_begin_request(c, r);
+    for (enum param p = 0; p < PARAMS_N && code == CLIENT_OK; p++) {
+        if (!command_has(c, p)) continue;
+        const char *text = cli->given[params[p].option];
+        if (params[p].is_argument && (command_needs(c, p) || spare_n-- > 0)) text = cli->args[next++];
+        if (text != NULL) code = take_value(p, text, r);
     }
-    json_decref(json);
-    client_answer_fini(&a);
     return code;
 }
 
-static void show_status(const struct style *s, json_t *json, const struct cli *cli)
+/* --- reads --- */
+
+enum client_code ask_read(const struct cli *cli, struct client_request *r, json_t **json)
 {
-    (void)cli;
-    render_status(s, json);
+    struct asker k;
+    struct client_answer a;
+    *json = NULL;
+    if (!start_asker(cli, &k)) return CLIENT_USAGE;
+    enum client_code code = asker_ask(&k, r, !client_op_is(r->op, OP_FRESH), &a);
+    asker_fini(&k);
+    if (code == CLIENT_OK || (code == CLIENT_NO_LEADER && a.json != NULL)) *json = answer_json(&a);
+    /* The text of a status or of the members begins by saying whose memory it is. */
+    bool is_told = !cli->json && field_is_true(*json, "stale") && json_object_get(*json, "from") != NULL;
+    if (!is_told) code = print_failure(&a);
+    client_answer_fini(&a);
+    return code == CLIENT_OK && *json == NULL ? CLIENT_FAILED : code;
 }
 
-static void show_topology(const struct style *s, json_t *json, const struct cli *cli)
+static enum client_code run_read(const struct cli *cli, show_fn *show)
 {
-    render_topology(s, json, cli->args[0]);
-}
-
-static void show_explain(const struct style *s, json_t *json, const struct cli *cli)
-{
-    (void)cli;
-    render_explain(s, json);
-}
-
-static void show_plans(const struct style *s, json_t *json, const struct cli *cli)
-{
-    (void)cli;
-    render_plans(s, json);
-}
-
-static void show_plan(const struct style *s, json_t *json, const struct cli *cli)
-{
-    (void)cli;
-    render_plan(s, json);
-}
-
-static void show_members(const struct style *s, json_t *json, const struct cli *cli)
-{
-    (void)cli;
-    render_members(s, json);
-}
-
-static void show_tokens(const struct style *s, json_t *json, const struct cli *cli)
-{
-    char now[32];
-    (void)cli;
-    clock_print(clock_wall(), now);
-    render_tokens(s, json, now);
-}
-
-static void show_declaration(const struct style *s, json_t *json, const struct cli *cli)
-{
-    (void)cli;
-    if (!render_declaration(s, json)) fputs("regent: the manager's answer is no declaration\n", stderr);
-}
-
-static void show_alarms(const struct style *s, json_t *json, const struct cli *cli)
-{
-    (void)cli;
-    render_alarms(s, json);
-}
-
-static void show_limits(const struct style *s, json_t *json, const struct cli *cli)
-{
-    (void)cli;
-    render_limits(s, json);
-}
-
-static void show_history(const struct style *s, json_t *json, const struct cli *cli)
-{
-    (void)cli;
-    render_history(s, json);
-}
-
-/* A read of a cluster, or of all. */
-static enum client_code read_cluster(const struct cli *cli, enum client_op op, show_fn *show)
-{
-    struct client_request r = {.op = op};
-    if (!take_name(r.cluster, cli->args[0])) return CLIENT_USAGE;
-    return ask_and_show(cli, &r, show);
+    const struct style s = style_stdout();
+    struct client_request r;
+    json_t *json = NULL;
+    enum client_code code = take_request(cli, &r);
+    if (code == CLIENT_OK) code = ask_read(cli, &r, &json);
+    if (json != NULL && cli->json) print_json(json);
+    else if (json != NULL) show(&s, json);
+    json_decref(json);
+    return code;
 }
 
 enum client_code run_status(const struct cli *cli)
 {
-    if (cli->all) return run_host_status(cli);
-    return read_cluster(cli, CLIENT_STATUS, show_status);
+    return cli->all ? run_host_status(cli) : run_read(cli, render_status);
 }
 
-enum client_code run_topology(const struct cli *cli)
+void show_tokens(const struct style *s, json_t *json)
 {
-    return read_cluster(cli, CLIENT_STATUS, show_topology);
+    char now[32];
+    clock_print(clock_wall(), now);
+    render_tokens(s, json, now);
 }
 
-enum client_code run_explain(const struct cli *cli)
+void show_declaration(const struct style *s, json_t *json)
 {
-    return read_cluster(cli, CLIENT_EXPLAIN, show_explain);
+    if (!render_declaration(s, json)) fputs("regent: the manager's answer is no declaration\n", stderr);
 }
 
-enum client_code run_alarm_list(const struct cli *cli)
-{
-    return ask_and_show(cli, &(struct client_request){.op = CLIENT_ALARM_LIST}, show_alarms);
-}
-
-enum client_code run_limits_show(const struct cli *cli)
-{
-    return ask_and_show(cli, &(struct client_request){.op = CLIENT_LIMITS}, show_limits);
-}
-
-enum client_code run_history(const struct cli *cli)
-{
-    struct client_request r = {.op = CLIENT_HISTORY};
-    if (!take_name(r.cluster, cli->args[0]) || !take_name(r.server, cli->args[1])) return CLIENT_USAGE;
-    return ask_and_show(cli, &r, show_history);
-}
-
-enum client_code run_plan_list(const struct cli *cli)
-{
-    return read_cluster(cli, CLIENT_PLAN_LIST, show_plans);
-}
-
-enum client_code run_cluster_show(const struct cli *cli)
-{
-    return read_cluster(cli, CLIENT_CLUSTER_SHOW, show_declaration);
-}
-
-enum client_code run_member_list(const struct cli *cli)
-{
-    struct client_request r = {.op = CLIENT_MEMBER_LIST};
-    return ask_and_show(cli, &r, show_members);
-}
-
-enum client_code run_token_list(const struct cli *cli)
-{
-    struct client_request r = {.op = CLIENT_MEMBER_LIST};
-    return ask_and_show(cli, &r, show_tokens);
-}
-
-static bool take_token(const struct cli *cli, uint64_t *token)
-{
-    if (text_to_u64(cli->args[0], token) && *token != 0) return true;
-    fprintf(stderr, "regent: a plan is named by its number, not \"%s\": see `regent plan list`\n", cli->args[0]);
-    return false;
-}
-
-enum client_code run_plan_show(const struct cli *cli)
-{
-    struct client_request r = {.op = CLIENT_PLAN_SHOW};
-    if (!take_token(cli, &r.number)) return CLIENT_USAGE;
-    return ask_and_show(cli, &r, show_plan);
-}
+/* --- changes --- */
 
 enum client_code ask_between_plans(struct asker *k, struct client_request *r, struct client_answer *a)
 {
@@ -264,16 +173,20 @@ json_t *ask_about(struct asker *k, enum client_op op, const char *cluster, struc
     return json;
 }
 
-/* The text of an answer is too short for the steps of a rebuild. */
-static void print_done(const struct client_request *r, const struct client_answer *a)
+/* The text of an answer is too short for the steps of a rebuild, and for what `cluster apply` leaves out. */
+static void print_result(const struct client_answer *a, json_t *json)
 {
-    json_t *json = r->op == CLIENT_SERVER_REBUILD ? answer_json(a) : NULL, *steps = json_object_get(json, "steps");
-    if (steps == NULL) puts(a->text);
-    for (size_t i = 0; i < json_array_size(steps); i++) {
-        const char *line = json_string_value(json_array_get(steps, i));
-        if (line != NULL) puts(line);
+    json_t *steps = json_object_get(json, "steps"), *item;
+    size_t i;
+    if (a->code == CLIENT_OK && steps == NULL) puts(a->text);
+    json_array_foreach(steps, i, item)
+    {
+        if (json_is_string(item)) puts(json_string_value(item));
     }
-    json_decref(json);
+    json_array_foreach(json_object_get(json, "not_done"), i, item)
+    {
+        printf("not carried out: %s\n    %s\n", field(item, "difference"), field(item, "command"));
+    }
 }
 
 enum client_code ask_change(const struct cli *cli, struct client_request *r)
@@ -281,81 +194,57 @@ enum client_code ask_change(const struct cli *cli, struct client_request *r)
     struct asker k;
     struct client_answer a;
     if (!start_asker(cli, &k)) return CLIENT_USAGE;
-    enum client_code code = ask_between_plans(&k, r, &a);
+    if (client_op_is(r->op, OP_NEEDS_READING)) (void)ask_after_reading(&k, r, &a);
+    else (void)ask_between_plans(&k, r, &a);
     asker_fini(&k);
-    if (cli->json && a.json != NULL) {
-        json_t *json = answer_json(&a);
-        if (json != NULL) print_json(json);
-        json_decref(json);
-    }
-    if (code == CLIENT_OK && !cli->json) print_done(r, &a);
-    code = print_failure(&a);
+    enum client_code code = print_failure(&a);
+    json_t *json = a.json != NULL ? answer_json(&a) : NULL;
+    if (!cli->json) print_result(&a, json);
+    else if (json != NULL) print_json(json);
+    json_decref(json);
     client_answer_fini(&a);
     return code;
 }
 
-enum client_code run_plan_abort(const struct cli *cli)
+static enum client_code run_change(const struct cli *cli)
 {
-    struct client_request r = {.op = CLIENT_PLAN_ABORT};
-    if (!take_token(cli, &r.number)) return CLIENT_USAGE;
-    return ask_change(cli, &r);
+    struct client_request r;
+    enum client_code code = take_request(cli, &r);
+    if (code != CLIENT_OK) return code;
+    return r.dry_run ? show_dry_run(cli, &r) : ask_change(cli, &r);
 }
 
-enum client_code run_note(const struct cli *cli)
+enum client_code run_command(const struct cli *cli)
 {
-    struct client_request r = {.op = CLIENT_NOTE};
-    if (!take_name(r.cluster, cli->args_n > 1 ? cli->args[0] : NULL)) return CLIENT_USAGE;
-    if (!TEXT_COPY(r.text, cli->args[cli->args_n - 1])) {
-        fprintf(stderr, "regent: a note has at most %d bytes\n", FSM_TEXT_SIZE - 1);
-        return CLIENT_USAGE;
-    }
-    return ask_change(cli, &r);
-}
-
-static enum client_code change_cluster(const struct cli *cli, enum client_op op)
-{
-    struct client_request r = {.op = op};
-    return take_name(r.cluster, cli->args[0]) ? ask_change(cli, &r) : CLIENT_USAGE;
+    static const struct {
+        command_fn *run;
+        show_fn *show;
+    } clients[] = {
+#define PLAIN {.run = run_change},
+#define SHOW(function) {.show = (function)},
+#define RUN(function) {.run = (function)},
+#define COMMAND(client, ...) client
+#include "proto/operations.h"
+    };
+    size_t row = (size_t)(cli->command - commands);
+    return clients[row].run != NULL ? clients[row].run(cli) : run_read(cli, clients[row].show);
 }
 
 enum client_code run_cluster_pause(const struct cli *cli)
 {
-    enum client_code code = change_cluster(cli, CLIENT_CLUSTER_PAUSE);
+    enum client_code code = run_change(cli);
     return code == CLIENT_OK ? await_lifted_lease(cli, cli->args[0]) : code;
-}
-
-enum client_code run_cluster_confirm(const struct cli *cli)
-{
-    return change_cluster(cli, CLIENT_CLUSTER_CONFIRM);
-}
-
-enum client_code run_cluster_resume(const struct cli *cli)
-{
-    return change_cluster(cli, CLIENT_CLUSTER_RESUME);
-}
-
-static enum client_code set_cluster(const struct cli *cli, bool create)
-{
-    struct client_request r = {.op = CLIENT_CLUSTER_SET, .create = create};
-    struct err e = {0};
-    if (config_read_cluster(&r.spec, cli->args[0], &e) != 0) {
-        fprintf(stderr, "regent: %s\n", e.text);
-        return CLIENT_FAILED;
-    }
-    r.spec.untested_version = cli->untested;
-    if (create && !cli->anyway && check_before_add(cli, &r.spec)) return CLIENT_REFUSED;
-    return create ? ask_change(cli, &r) : apply_declaration(cli, &r);
 }
 
 enum client_code run_cluster_add(const struct cli *cli)
 {
-    return set_cluster(cli, true);
+    struct client_request r;
+    enum client_code code = take_request(cli, &r);
+    if (code != CLIENT_OK) return code;
+    return !cli->anyway && check_before_add(cli, &r.spec) ? CLIENT_REFUSED : ask_change(cli, &r);
 }
 
-enum client_code run_cluster_apply(const struct cli *cli)
-{
-    return set_cluster(cli, false);
-}
+/* --- version --- */
 
 static void print_versions(json_t *manager)
 {

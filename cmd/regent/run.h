@@ -7,6 +7,17 @@
 #include "cmd/regent/commands.h"
 #include "proto/client/ask.h"
 
+/* Does what the row of the command says. Returns the exit code. */
+enum client_code run_command(const struct cli *cli);
+
+/* Fills the request of the command from its arguments and options. Returns CLIENT_OK, or an exit code after an error on
+ * stderr. */
+enum client_code take_request(const struct cli *cli, struct client_request *r);
+
+/* Sends a read. '*json' gets its answer, also a stale one, to be released; or NULL. Reports a failure, and returns the
+ * exit code. */
+enum client_code ask_read(const struct cli *cli, struct client_request *r, json_t **json);
+
 /* Prints the text of an answer that is not OK to stderr, with the command's name. Returns its code, as an exit code. */
 enum client_code print_failure(const struct client_answer *a);
 /* Prints the "warning" of an answer to stderr, if it has one. */
@@ -50,8 +61,5 @@ enum client_code await_lifted_lease(const struct cli *cli, const char *cluster);
 
 /* Switches 'cluster' over without a question, with the options --to and --kill-after, and follows the plan. */
 enum client_code switch_over(const struct cli *cli, const char *cluster);
-
-/* As ask_change(), for `cluster apply`: also lists the differences that were not carried out. */
-enum client_code apply_declaration(const struct cli *cli, struct client_request *r);
 
 #endif

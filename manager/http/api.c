@@ -175,7 +175,7 @@ static void end_call(struct api *api, unsigned i)
     const struct client_request *r = &c->call.order.request;
     if (route_is_post(c->call.route) && !r->dry_run) {
         log_info("api.change", "user=%s command=\"%s\" cluster=\"%s\" status=%d", c->user, c->call.route->words,
-                 r->op == CLIENT_CLUSTER_SET ? r->spec.name : r->cluster, (int)c->call.status);
+                 client_request_cluster(r), (int)c->call.status);
     }
     if (c->client != NULL) http_send_json(c->client->http, c->call.status, NULL, json_incref(c->call.body));
     free_call(api, i);

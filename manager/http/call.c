@@ -81,8 +81,7 @@ static struct client_request *enter(struct call *c, enum call_stage stage, enum 
 /* True for a request that is judged by a probe younger than itself. */
 static bool needs_reading(enum client_op op)
 {
-    return op == CLIENT_SERVER_CHANGE || op == CLIENT_SERVER_TRUST || op == CLIENT_JOB || op == CLIENT_SERVER_ADD ||
-           client_op_is_maintenance(op) || client_op_changes_ring(op);
+    return client_op_is(op, OP_NEEDS_READING);
 }
 
 static void submit_as(struct call *c, enum call_stage stage, enum client_op op)
@@ -139,7 +138,7 @@ static void follow_plan(struct call *c, json_t *begun)
 
 static void take_result(struct call *c, json_t *json)
 {
-    enum route_end end = c->order.request.dry_run ? END_AT_ONCE : c->route->end;
+    enum command_end end = c->order.request.dry_run ? END_AT_ONCE : c->route->end;
     if (c->stage == STAGE_MAINTENANCE) end = END_OF_PREPARATION;
     json_decref(c->result);
     c->result = json_incref(json);

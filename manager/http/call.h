@@ -25,7 +25,7 @@ enum call_stage {
 };
 
 struct call {
-    const struct route *route;
+    const struct command *route;
     struct route_order order;
     struct ask ask;
     enum call_stage stage;

@@ -117,12 +117,12 @@ static json_t *read_body(const struct http_request *r, struct err *e)
 }
 
 /* The parameters count too: a key that is used again for another change must not get the result of the first. */
-static uint64_t make_id(const struct config_user *user, const struct route *route, const char *key, json_t *given)
+static uint64_t make_id(const struct config_user *user, const struct command *route, const char *key, json_t *given)
 {
     unsigned char digest[SHA256_DIGEST_LENGTH];
     uint64_t id;
     json_t *change = json_copy(given);
-    (void)json_object_del(change, params[PARAM_WAIT].name);
+    (void)json_object_del(change, params[P_WAIT].key);
     json_t *all = json_pack("[s, s, s, o]", user->name, route->words, key, change);
     char *text = json_dumps(all, JSON_SORT_KEYS);
     MUST(text != NULL && SHA256((unsigned char *)text, strlen(text), digest) != NULL);
@@ -179,7 +179,36 @@ static int begin_call(struct api_call *c, const struct config_user *user, const 
     return 0;
 }
 
-static int begin_command(struct api_client *client, const struct config_user *user, const struct route *route,
+static const char *text_of(json_t *given, enum param p)
+{
+    return json_string_value(json_object_get(given, params[p].key));
+}
+
+static int begin_host_add(const struct api_call *c, const struct config_user *user, const struct http_request *r,
+                          json_t *given, struct err *e)
+{
+    struct host_add *host_add = &api_of(c->client)->host_add;
+    struct host_request request = {.is_dry = c->call.order.request.dry_run};
+    const char *key = r->headers[HEADER_IDEMPOTENCY_KEY];
+    if (host_request_take(&request, text_of(given, P_CLUSTER), text_of(given, P_NEW_HOST), e) != 0) return e->code;
+    if (!request.is_dry && check_key(key, e) != 0) return e->code;
+    uint64_t id = request.is_dry ? clock_random() : make_id(user, c->call.route, key, given);
+    if (host_add_begin(host_add, &request, user->name, id, e) != 0) return e->code;
+    http_send_json(c->client->http, HTTP_STATUS_ACCEPTED, NULL, host_add_report(host_add));
+    return 0;
+}
+
+/* The commands that each manager answers by itself. */
+static int answer_own(const struct api_call *c, const struct config_user *user, const struct http_request *r,
+                      json_t *given, struct err *e)
+{
+    if (command_has(c->call.route, P_NEW_HOST)) return begin_host_add(c, user, r, given, e);
+    if (command_has(c->call.route, P_ANSWERS)) configure_answer(c->client->http, text_of(given, P_ANSWERS));
+    else http_send_json(c->client->http, HTTP_STATUS_OK, NULL, host_add_report(&api_of(c->client)->host_add));
+    return 0;
+}
+
+static int begin_command(struct api_client *client, const struct config_user *user, const struct command *route,
                          const struct http_request *r, struct err *e)
 {
     json_t *given = route_is_post(route) ? read_body(r, e) : http_read_query(r->query, e);
@@ -191,41 +220,10 @@ static int begin_command(struct api_client *client, const struct config_user *us
     int rv = route_read(route, given, &c->call.order, e);
     const struct client_request *asked = &c->call.order.request;
     bool is_stream = asked->follow;
-    if (rv == 0 && is_stream) rv = begin_stream(client, r, asked, json_object_get(given, "since") != NULL, e);
+    if (rv == 0 && route->op == CLIENT_none) rv = answer_own(c, user, r, given, e);
+    else if (rv == 0 && is_stream) rv = begin_stream(client, r, asked, json_object_get(given, "since") != NULL, e);
     else if (rv == 0) rv = begin_call(c, user, r, given, e);
-    if (rv != 0 || is_stream) free(c);
-    json_decref(given);
-    return rv;
-}
-
-static const char *text_of(json_t *given, enum param p)
-{
-    return json_string_value(json_object_get(given, params[p].name));
-}
-
-static int begin_host_add(struct api_client *client, const struct config_user *user, const struct http_request *r,
-                          json_t *given, struct err *e)
-{
-    struct host_add *host_add = &api_of(client)->host_add;
-    struct host_request request = {.is_dry = route_flag(given, PARAM_DRY_RUN)};
-    const char *key = r->headers[HEADER_IDEMPOTENCY_KEY];
-    if (host_request_take(&request, text_of(given, PARAM_CLUSTER), text_of(given, PARAM_HOST), e) != 0) return e->code;
-    if (!request.is_dry && check_key(key, e) != 0) return e->code;
-    uint64_t id = request.is_dry ? clock_random() : make_id(user, &own_routes[OWN_HOST_ADD], key, given);
-    if (host_add_begin(host_add, &request, user->name, id, e) != 0) return e->code;
-    http_send_json(client->http, HTTP_STATUS_ACCEPTED, NULL, host_add_report(host_add));
-    return 0;
-}
-
-static int answer_own(struct api_client *client, const struct config_user *user, const struct route *route,
-                      const struct http_request *r, struct err *e)
-{
-    json_t *given = route_is_post(route) ? read_body(r, e) : http_read_query(r->query, e);
-    if (given == NULL) return e->code;
-    int rv = route_check(route, given, e);
-    if (rv == 0 && route == &own_routes[OWN_CONFIGURE]) configure_answer(client->http, text_of(given, PARAM_FILE));
-    else if (rv == 0 && route == &own_routes[OWN_HOST_ADD]) rv = begin_host_add(client, user, r, given, e);
-    else if (rv == 0) http_send_json(client->http, HTTP_STATUS_OK, NULL, host_add_report(&api_of(client)->host_add));
+    if (rv != 0 || is_stream || route->op == CLIENT_none) free(c);
     json_decref(given);
     return rv;
 }
@@ -241,7 +239,7 @@ static void refuse(struct http *http, int rv, const struct err *e)
 
 static void dispatch_command(struct api_client *client, const struct config_user *user, const struct http_request *r)
 {
-    const struct route *own = route_find_own(r->path), *route = own != NULL ? own : route_find(r->path);
+    const struct command *route = route_find(r->path);
     struct http *http = client->http;
     struct err e = {0};
     if (route == NULL) {
@@ -255,7 +253,7 @@ static void dispatch_command(struct api_client *client, const struct config_user
         http_refuse(http, HTTP_STATUS_FORBIDDEN, NULL, "`%s` needs the role %s, and %s has the role %s", route->words,
                     config_role_name(route->role), user->name, config_role_name(user->role));
     } else {
-        int rv = own != NULL ? answer_own(client, user, route, r, &e) : begin_command(client, user, route, r, &e);
+        int rv = begin_command(client, user, route, r, &e);
         if (rv != 0) refuse(http, rv, &e);
     }
 }

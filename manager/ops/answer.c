@@ -11,7 +11,6 @@
 #include "fsm/kind.h"
 #include "fsm/limits.h"
 #include "lib/net/frame.h"
-#include "manager/ops/answer_member.h"
 #include "manager/ops/answer_private.h"
 #include "manager/ops/maintenance.h"
 #include "manager/ops/seen.h"
@@ -24,19 +23,29 @@
 /* Events of one answer: few enough that even texts full of control characters (six bytes each in JSON) fit a frame. */
 enum { EVENTS_PAGE = 200, DRY_SIZE = 4096, JSON_MAX = FRAME_BODY_MAX - 8192 };
 
+static const struct operation {
+    read_fn *read;
+    begin_fn *begin;
+    judge_fn *judge;
+    applied_fn *applied;
+} operations[CLIENT_OPS_N] = {
+#define READ(id, number, traits, answer) [CLIENT_##id] = {.read = (answer)},
+#define BEGIN(id, number, traits, answer) [CLIENT_##id] = {.begin = (answer)},
+#define CHANGE(id, number, traits, judge_, answer) [CLIENT_##id] = {.judge = (judge_), .applied = (answer)},
+#include "proto/operations.h"
+};
+
 bool answer_needs_barrier(const struct client_request *request)
 {
-    return request->op != CLIENT_VERSION && request->op != CLIENT_ACCOUNT_STORE && !request->stale_ok;
+    return !client_op_is(request->op, OP_LOCAL) && !request->stale_ok;
 }
 
 bool answer_is_plain_change(const struct client_request *request)
 {
-    enum client_op op = request->op;
-    return op == CLIENT_NOTE || op == CLIENT_CLUSTER_PAUSE || op == CLIENT_CLUSTER_RESUME || op == CLIENT_PLAN_ABORT;
+    return client_op_is(request->op, OP_PLAIN);
 }
 
-/* As attach(). Code OK, or NO_LEADER when the answer is only from this node's memory. */
-static enum answer_kind give(const struct answer_world *w, struct client_answer *a, json_t *json)
+enum answer_kind answer_give(const struct answer_world *w, struct client_answer *a, json_t *json)
 {
     attach(a, json);
     if (strlen(a->json) > JSON_MAX) {
@@ -97,12 +106,28 @@ static uint8_t find_server(const struct fsm_cluster *cluster, const struct clien
     return FSM_SERVER_NONE;
 }
 
+/* False: '*a' says what is missing. */
+static bool finds_names(const struct answer_world *w, const struct client_request *r, struct client_answer *a)
+{
+    if (!client_op_is(r->op, OP_CLUSTER | OP_ANY_CLUSTER | OP_SERVER)) return true;
+    if (client_op_is(r->op, OP_ANY_CLUSTER) && r->cluster[0] == '\0') return true;
+    const struct fsm_cluster *cluster = answer_find_cluster(w, r, a);
+    if (cluster == NULL) return false;
+    return !client_op_is(r->op, OP_SERVER) || find_server(cluster, r, a) != FSM_SERVER_NONE;
+}
+
 static bool input_of(const struct answer_world *w, const struct fsm_cluster *cluster, struct plan_input *input,
                      const char **next)
 {
     *next = NULL;
     memset(input, 0, sizeof(*input));
     return w->plan_input(w->ctx, fsm_cluster_index(w->state, cluster), input, next) && input->view != NULL;
+}
+
+static enum answer_kind say_unseen(const struct answer_world *w, const struct fsm_cluster *c, struct client_answer *a)
+{
+    return say(a, CLIENT_FAILED, "%s has seen nothing of cluster %s yet; ask again in a second", w->node->name,
+               c->name);
 }
 
 /* ---- reads ---- */
@@ -115,10 +140,8 @@ static const struct view *view_of(const struct answer_world *w, const struct fsm
     return input_of(w, cluster, &input, &next) ? input.view : NULL;
 }
 
-static enum answer_kind answer_status(const struct answer_world *w, const struct client_request *r,
-                                      struct client_answer *a)
+enum answer_kind answer_status(const struct answer_world *w, const struct client_request *r, struct client_answer *a)
 {
-    if (r->cluster[0] != '\0' && answer_find_cluster(w, r, a) == NULL) return ANSWER_NOW;
     struct seen *seen = calloc(FSM_CLUSTERS_MAX, sizeof(*seen));
     struct report_cluster *reports = calloc(FSM_CLUSTERS_MAX, sizeof(*reports));
     MUST(seen != NULL && reports != NULL);
@@ -133,25 +156,21 @@ static enum answer_kind answer_status(const struct answer_world *w, const struct
     json_t *json = report_status(w->node, reports, n);
     free(reports);
     free(seen);
-    return give(w, a, json);
+    return answer_give(w, a, json);
 }
 
-static enum answer_kind answer_explain(const struct answer_world *w, const struct client_request *r,
-                                       struct client_answer *a)
+enum answer_kind answer_explain(const struct answer_world *w, const struct client_request *r, struct client_answer *a)
 {
-    const struct fsm_cluster *cluster = answer_find_cluster(w, r, a);
-    if (cluster == NULL) return ANSWER_NOW;
+    const struct fsm_cluster *cluster = fsm_cluster_find(w->state, r->cluster);
     struct plan_input input;
     struct diagnosis diagnosis;
     const char *next;
-    if (!input_of(w, cluster, &input, &next))
-        return say(a, CLIENT_FAILED, "%s has seen nothing of cluster %s yet; ask again in a second", w->node->name,
-                   cluster->name);
+    if (!input_of(w, cluster, &input, &next)) return say_unseen(w, cluster, a);
     diagnose(cluster, input.view, &diagnosis);
     struct report_cluster c = {.state = w->state, .cluster = cluster, .view = input.view, .diagnosis = &diagnosis};
     c.broken = fsm_cluster_invariant(w->state, cluster);
     if (c.broken != NULL) diagnosis.acts = false;
-    return give(w, a, report_explain(&c, next != NULL ? next : ""));
+    return answer_give(w, a, report_explain(&c, next != NULL ? next : ""));
 }
 
 /* Collects events at '*next_index' and later; never splits those of one index. Returns how many. */
@@ -196,19 +215,18 @@ bool answer_events_since(const struct answer_world *w, const struct client_reque
     }
     memset(a, 0, sizeof(*a));
     a->code = CLIENT_MORE;
-    give(w, a, events_json(w, list, *next_index, more));
+    answer_give(w, a, events_json(w, list, *next_index, more));
     return true;
 }
 
-static enum answer_kind answer_events(const struct answer_world *w, const struct client_request *r,
-                                      struct client_answer *a, uint64_t *next_index)
+enum answer_kind answer_events(const struct answer_world *w, const struct client_request *r, struct client_answer *a,
+                               uint64_t *next_index)
 {
-    if (r->cluster[0] != '\0' && answer_find_cluster(w, r, a) == NULL) return ANSWER_NOW;
     json_t *list = json_array();
     bool more;
     *next_index = r->number;
     collect_events(w, r, next_index, list, &more);
-    give(w, a, events_json(w, list, *next_index, more));
+    answer_give(w, a, events_json(w, list, *next_index, more));
     if (!r->follow || a->code != CLIENT_OK) return ANSWER_NOW;
     a->code = CLIENT_MORE;
     return ANSWER_FOLLOW;
@@ -224,24 +242,19 @@ static const struct fsm_plan *find_plan(const struct answer_world *w, const stru
     return plan;
 }
 
-static enum answer_kind answer_plans(const struct answer_world *w, const struct client_request *r,
-                                     struct client_answer *a)
+enum answer_kind answer_plans(const struct answer_world *w, const struct client_request *r, struct client_answer *a)
 {
-    const struct fsm_cluster *cluster = NULL;
-    if (r->cluster[0] != '\0' && (cluster = answer_find_cluster(w, r, a)) == NULL) return ANSWER_NOW;
-    return give(w, a, report_plans(w->state, cluster));
+    return answer_give(w, a, report_plans(w->state, fsm_cluster_find(w->state, r->cluster)));
 }
 
-static enum answer_kind answer_plan(const struct answer_world *w, const struct client_request *r,
-                                    struct client_answer *a)
+enum answer_kind answer_plan(const struct answer_world *w, const struct client_request *r, struct client_answer *a)
 {
     const struct fsm_plan *plan = find_plan(w, r, a);
-    return plan == NULL ? ANSWER_NOW : give(w, a, report_plan(w->state, plan, true));
+    return plan == NULL ? ANSWER_NOW : answer_give(w, a, report_plan(w->state, plan, true));
 }
 
 /* Salvages outlive their cluster, so its name need not be declared when there are some. */
-static enum answer_kind answer_salvages(const struct answer_world *w, const struct client_request *r,
-                                        struct client_answer *a)
+enum answer_kind answer_salvages(const struct answer_world *w, const struct client_request *r, struct client_answer *a)
 {
     json_t *list = json_array();
     for (uint32_t i = w->state->salvages_n; i-- > 0;) {
@@ -250,51 +263,53 @@ static enum answer_kind answer_salvages(const struct answer_world *w, const stru
         MUST(json_array_append_new(list, report_salvage(s, false)) == 0);
     }
     if (json_array_size(list) > 0 || r->cluster[0] == '\0' || answer_find_cluster(w, r, a) != NULL)
-        return give(w, a, json_pack("{s:o}", "salvages", list));
+        return answer_give(w, a, json_pack("{s:o}", "salvages", list));
     json_decref(list);
     return ANSWER_NOW;
 }
 
-static enum answer_kind answer_salvage(const struct answer_world *w, const struct client_request *r,
-                                       struct client_answer *a)
+enum answer_kind answer_salvage(const struct answer_world *w, const struct client_request *r, struct client_answer *a)
 {
     const struct fsm_salvage *s = fsm_salvage_find(w->state, r->number);
     if (s == NULL) return say(a, CLIENT_FAILED, "no salvage %" PRIu64 ": `regent salvage list`", r->number);
-    return give(w, a, report_salvage(s, true));
+    return answer_give(w, a, report_salvage(s, true));
 }
 
-static enum answer_kind answer_declaration(const struct answer_world *w, const struct client_request *r,
-                                           struct client_answer *a)
+enum answer_kind answer_declaration(const struct answer_world *w, const struct client_request *r,
+                                    struct client_answer *a)
 {
-    const struct fsm_cluster *cluster = answer_find_cluster(w, r, a);
-    return cluster == NULL ? ANSWER_NOW : give(w, a, report_declaration(cluster));
+    return answer_give(w, a, report_declaration(fsm_cluster_find(w->state, r->cluster)));
+}
+
+enum answer_kind answer_members(const struct answer_world *w, const struct client_request *r, struct client_answer *a)
+{
+    (void)r;
+    return answer_give(w, a, report_members(w->node, w->state));
 }
 
 /* Only a leader knows them, and an empty list from another manager would mean that all is well. */
-static enum answer_kind answer_alarms(const struct answer_world *w, struct client_answer *a)
+enum answer_kind answer_alarms(const struct answer_world *w, const struct client_request *r, struct client_answer *a)
 {
-    if (w->node->established) return give(w, a, w->alarms(w->ctx));
+    (void)r;
+    if (w->node->established) return answer_give(w, a, w->alarms(w->ctx));
     return say(a, CLIENT_NO_LEADER, "%s knows no leader, so the alarms are not known", w->node->name);
 }
 
-static enum answer_kind answer_history(const struct answer_world *w, const struct client_request *r,
-                                       struct client_answer *a)
+enum answer_kind answer_history(const struct answer_world *w, const struct client_request *r, struct client_answer *a)
 {
-    const struct fsm_cluster *cluster = answer_find_cluster(w, r, a);
-    if (cluster == NULL || find_server(cluster, r, a) == FSM_SERVER_NONE) return ANSWER_NOW;
-    return give(w, a, w->history(w->ctx, r->cluster, r->server));
+    return answer_give(w, a, w->history(w->ctx, r->cluster, r->server));
 }
 
-static enum answer_kind answer_version(const struct answer_world *w, struct client_answer *a)
+enum answer_kind answer_version(const struct answer_world *w, const struct client_request *r, struct client_answer *a)
 {
+    (void)r;
     json_t *json = report_versions(w->node);
     attach(a, json);
     return ANSWER_NOW;
 }
 
 /* Each manager answers for itself, leader or not: a password must not reach the Raft log. */
-static enum answer_kind answer_account(const struct answer_world *w, const struct client_request *r,
-                                       struct client_answer *a)
+enum answer_kind answer_account(const struct answer_world *w, const struct client_request *r, struct client_answer *a)
 {
     struct err e = {0};
     int rv = w->store_account(&r->account, &e);
@@ -319,20 +334,17 @@ static enum fsm_code judge_move(const struct plan_input *input, const struct cli
     return plan_operator_switchover(input, to, r->kill_after_s, command, dry);
 }
 
-static enum answer_kind answer_failover(const struct answer_world *w, const struct client_request *r,
-                                        struct fsm_command *command, struct client_answer *a)
+enum answer_kind answer_failover(const struct answer_world *w, const struct client_request *r,
+                                 struct fsm_command *command, struct client_answer *a)
 {
-    const struct fsm_cluster *cluster = answer_find_cluster(w, r, a);
-    if (cluster == NULL) return ANSWER_NOW;
+    const struct fsm_cluster *cluster = fsm_cluster_find(w->state, r->cluster);
     if (r->number != 0 && r->number != cluster->epoch)
         return say(a, CLIENT_REFUSED, "the master of %s has changed meanwhile: see `regent status`", cluster->name);
     uint8_t to = FSM_SERVER_NONE;
     if (r->server[0] != '\0' && (to = find_server(cluster, r, a)) == FSM_SERVER_NONE) return ANSWER_NOW;
     struct plan_input input;
     const char *next;
-    if (!input_of(w, cluster, &input, &next))
-        return say(a, CLIENT_FAILED, "%s has seen nothing of cluster %s yet; ask again in a second", w->node->name,
-                   cluster->name);
+    if (!input_of(w, cluster, &input, &next)) return say_unseen(w, cluster, a);
     char buffer[DRY_SIZE];
     struct text dry = TEXT_ON(buffer);
     enum fsm_code code = judge_move(&input, r, to, command, &dry);
@@ -352,13 +364,11 @@ static enum answer_kind answer_failover(const struct answer_world *w, const stru
     return ANSWER_NOW;
 }
 
-static enum answer_kind answer_trust(const struct answer_world *w, const struct client_request *r,
-                                     struct fsm_command *command, struct client_answer *a)
+enum answer_kind answer_trust(const struct answer_world *w, const struct client_request *r, struct fsm_command *command,
+                              struct client_answer *a)
 {
-    const struct fsm_cluster *cluster = answer_find_cluster(w, r, a);
-    if (cluster == NULL) return ANSWER_NOW;
-    uint8_t server = find_server(cluster, r, a);
-    if (server == FSM_SERVER_NONE) return ANSWER_NOW;
+    const struct fsm_cluster *cluster = fsm_cluster_find(w->state, r->cluster);
+    uint8_t server = fsm_server_find(cluster, r->server);
     struct plan_input input;
     char why[FSM_TEXT_SIZE];
     struct text t = TEXT_ON(why);
@@ -371,19 +381,16 @@ static enum answer_kind answer_trust(const struct answer_world *w, const struct 
     return ANSWER_PROPOSE;
 }
 
-static enum answer_kind answer_rejoin(const struct answer_world *w, const struct client_request *r,
-                                      struct fsm_command *command, struct client_answer *a)
+enum answer_kind answer_rejoin(const struct answer_world *w, const struct client_request *r,
+                               struct fsm_command *command, struct client_answer *a)
 {
-    const struct fsm_cluster *cluster = answer_find_cluster(w, r, a);
-    uint8_t server = cluster != NULL ? find_server(cluster, r, a) : FSM_SERVER_NONE;
-    if (server == FSM_SERVER_NONE) return ANSWER_NOW;
+    const struct fsm_cluster *cluster = fsm_cluster_find(w->state, r->cluster);
+    uint8_t server = fsm_server_find(cluster, r->server);
     struct plan_input input;
     const char *next;
     char why[3 * FSM_TEXT_SIZE];
     struct text t = TEXT_ON(why);
-    if (!input_of(w, cluster, &input, &next))
-        return say(a, CLIENT_FAILED, "%s has seen nothing of cluster %s yet; ask again in a second", w->node->name,
-                   cluster->name);
+    if (!input_of(w, cluster, &input, &next)) return say_unseen(w, cluster, a);
     text_addf(&t, "%s: ", r->server);
     if (r->op == CLIENT_SERVER_REBUILD && input.hosts[server] != NULL && input.hosts[server]->is_connected)
         return say(a, CLIENT_REFUSED, "%s has an agent, which does all steps: regent server rebuild %s %s", r->server,
@@ -395,8 +402,8 @@ static enum answer_kind answer_rejoin(const struct answer_world *w, const struct
     return ANSWER_NOW;
 }
 
-static enum answer_kind answer_abort(const struct answer_world *w, const struct client_request *r,
-                                     struct fsm_command *command, struct client_answer *a)
+enum answer_kind answer_abort(const struct answer_world *w, const struct client_request *r, struct fsm_command *command,
+                              struct client_answer *a)
 {
     const struct fsm_plan *plan = find_plan(w, r, a);
     if (plan == NULL) return ANSWER_NOW;
@@ -424,11 +431,11 @@ static bool find_repeated(const struct fsm_state *s, struct fsm_request_id id, s
     return fsm_dedup_is_expired(s, id);
 }
 
-static enum answer_kind answer_note(const struct answer_world *w, const struct client_request *r,
-                                    struct fsm_command *command, struct client_answer *a)
+enum answer_kind answer_note(const struct answer_world *w, const struct client_request *r, struct fsm_command *command,
+                             struct client_answer *a)
 {
+    (void)w;
     if (r->text[0] == '\0') return say(a, CLIENT_FAILED, "a note needs a text");
-    if (r->cluster[0] != '\0' && answer_find_cluster(w, r, a) == NULL) return ANSWER_NOW;
     command->kind = CMD_EVENT;
     TEXT_COPY(command->u.event.cluster, r->cluster);
     TEXT_COPY(command->u.event.kind, "note");
@@ -436,32 +443,33 @@ static enum answer_kind answer_note(const struct answer_world *w, const struct c
     return ANSWER_PROPOSE;
 }
 
-static enum answer_kind answer_pause(const struct answer_world *w, const struct client_request *r,
-                                     struct fsm_command *command, struct client_answer *a)
+enum answer_kind answer_pause(const struct answer_world *w, const struct client_request *r, struct fsm_command *command,
+                              struct client_answer *a)
 {
-    if (answer_find_cluster(w, r, a) == NULL) return ANSWER_NOW;
+    (void)w;
+    (void)a;
     command->kind = CMD_CLUSTER_PAUSE;
     TEXT_COPY(command->u.cluster_pause.cluster, r->cluster);
     command->u.cluster_pause.paused = r->op == CLIENT_CLUSTER_PAUSE;
     return ANSWER_PROPOSE;
 }
 
-static enum answer_kind answer_remove(const struct answer_world *w, const struct client_request *r,
-                                      struct fsm_command *command, struct client_answer *a)
+enum answer_kind answer_remove(const struct answer_world *w, const struct client_request *r,
+                               struct fsm_command *command, struct client_answer *a)
 {
-    if (answer_find_cluster(w, r, a) == NULL) return ANSWER_NOW;
+    (void)w;
+    (void)a;
     command->kind = CMD_CLUSTER_REMOVE;
     TEXT_COPY(command->u.cluster_remove.cluster, r->cluster);
     return ANSWER_PROPOSE;
 }
 
-static enum answer_kind answer_confirm(const struct answer_world *w, const struct client_request *r,
-                                       struct fsm_command *command, struct client_answer *a)
+enum answer_kind answer_confirm(const struct answer_world *w, const struct client_request *r,
+                                struct fsm_command *command, struct client_answer *a)
 {
-    const struct fsm_cluster *cluster = answer_find_cluster(w, r, a);
+    const struct fsm_cluster *cluster = fsm_cluster_find(w->state, r->cluster);
     char why[FSM_TEXT_SIZE];
     struct text t = TEXT_ON(why);
-    if (cluster == NULL) return ANSWER_NOW;
     if (unit_is_too_late(cluster, view_of(w, cluster))) {
         text_add(&t, "confirm when there is a master again; ");
         unit_add_unfenced(cluster, cluster->master, &t);
@@ -483,8 +491,8 @@ static bool would_be_blind(const struct answer_world *w, const struct fsm_cluste
     return !w->reads_account(spec->defaults_file, spec->group, e);
 }
 
-static enum answer_kind answer_declare(const struct answer_world *w, const struct client_request *r,
-                                       struct fsm_command *command, struct client_answer *a)
+enum answer_kind answer_declare(const struct answer_world *w, const struct client_request *r,
+                                struct fsm_command *command, struct client_answer *a)
 {
     struct err e = {0};
     if (would_be_blind(w, &r->spec, &e))
@@ -499,19 +507,12 @@ static enum answer_kind answer_declare(const struct answer_world *w, const struc
     return ANSWER_PROPOSE;
 }
 
-static enum answer_kind answer_ring(const struct answer_world *w, const struct client_request *r,
-                                    struct fsm_command *command, struct client_answer *a)
+enum answer_kind answer_named_job(const struct answer_world *w, const struct client_request *r,
+                                  struct fsm_command *command, struct client_answer *a)
 {
-    bool names_cluster = r->op == CLIENT_CHANNEL_HEAL || r->op == CLIENT_CHANNEL_RETURN;
-    return names_cluster && answer_find_cluster(w, r, a) == NULL ? ANSWER_NOW : answer_channel(w, r, command, a);
-}
-
-static enum answer_kind answer_named_job(const struct answer_world *w, const struct client_request *r,
-                                         struct fsm_command *command, struct client_answer *a)
-{
-    const struct fsm_cluster *cluster = answer_find_cluster(w, r, a);
+    const struct fsm_cluster *cluster = fsm_cluster_find(w->state, r->cluster);
     bool may_choose = r->job.act == JOB_ACT_BEGIN && r->job.kind == JOB_BACKUP && r->server[0] == '\0';
-    if (cluster == NULL || (!may_choose && find_server(cluster, r, a) == FSM_SERVER_NONE)) return ANSWER_NOW;
+    if (!may_choose && find_server(cluster, r, a) == FSM_SERVER_NONE) return ANSWER_NOW;
     return answer_job(w, r, command, a);
 }
 
@@ -545,21 +546,13 @@ static bool is_held_by_hook(const struct answer_world *w, const struct client_re
     return true;
 }
 
-/* Those that end something, or lead out. */
-static bool is_allowed_when_broken(const struct client_request *r)
-{
-    return r->op == CLIENT_PLAN_ABORT || r->op == CLIENT_CLUSTER_REMOVE || r->op == CLIENT_CLUSTER_PAUSE ||
-           r->op == CLIENT_CLUSTER_RESUME || r->op == CLIENT_CHANNEL_REMOVE || r->op == CLIENT_CHANNEL_HEAL ||
-           r->op == CLIENT_VERIFY_CANCEL || r->op == CLIENT_NOTE || (r->op == CLIENT_JOB && r->job.act == JOB_ACT_END);
-}
-
 /* The judges, and the rules of the state, rest on the invariants (plan/broken.h). */
 static bool is_refused_as_broken(const struct answer_world *w, const struct client_request *r, struct client_answer *a)
 {
-    const struct fsm_cluster *cluster = fsm_cluster_find(w->state, r->cluster);
-    if (is_allowed_when_broken(r)) return false;
-    if (r->op == CLIENT_CLUSTER_SET) cluster = r->create ? NULL : fsm_cluster_find(w->state, r->spec.name);
-    if (client_op_is_maintenance(r->op)) { /* It may name a server only. */
+    const struct fsm_cluster *cluster = fsm_cluster_find(w->state, client_request_cluster(r));
+    if (client_op_is(r->op, OP_LEADS_OUT) || (r->op == CLIENT_JOB && r->job.act == JOB_ACT_END)) return false;
+    if (r->op == CLIENT_CLUSTER_SET && r->create) return false;
+    if (client_op_is(r->op, OP_ONE_NAME)) {
         struct client_request named = *r;
         struct client_answer unwanted = {0};
         cluster = answer_resolve(w->state, &named, &unwanted);
@@ -578,43 +571,9 @@ enum answer_kind answer_judge(const struct answer_world *w, const struct client_
                               struct fsm_command *command, struct client_answer *a)
 {
     memset(command, 0, sizeof(*command));
-    if (is_refused_as_broken(w, r, a)) return ANSWER_NOW;
-    enum answer_kind kind = ANSWER_PROPOSE;
-    if (r->op == CLIENT_FAILOVER || r->op == CLIENT_SWITCHOVER || r->op == CLIENT_ADOPT) {
-        kind = answer_failover(w, r, command, a);
-    } else if (r->op == CLIENT_SERVER_TRUST) {
-        kind = answer_trust(w, r, command, a);
-    } else if (r->op == CLIENT_SERVER_REJOIN || r->op == CLIENT_SERVER_REBUILD) {
-        kind = answer_rejoin(w, r, command, a);
-    } else if (r->op == CLIENT_PLAN_ABORT) {
-        kind = answer_abort(w, r, command, a);
-    } else if (r->op == CLIENT_SERVER_CHANGE) {
-        kind = answer_find_cluster(w, r, a) != NULL ? answer_server(w, r, command, a) : ANSWER_NOW;
-    } else if (r->op == CLIENT_SERVER_ADD) {
-        kind = answer_add(w, r, command, a);
-    } else if (r->op == CLIENT_JOB) {
-        kind = answer_named_job(w, r, command, a);
-    } else if (r->op == CLIENT_VERIFY || r->op == CLIENT_VERIFY_CANCEL) {
-        kind = answer_verify(w, r, command, a);
-    } else if (client_op_is_maintenance(r->op)) {
-        kind = answer_maintenance(w, r, command, a);
-    } else if (client_op_changes_ring(r->op)) {
-        kind = answer_ring(w, r, command, a);
-    } else if (answer_is_member(r->op)) {
-        kind = answer_member(w, r, command, a);
-    } else if (r->op == CLIENT_CLUSTER_PAUSE || r->op == CLIENT_CLUSTER_RESUME) {
-        kind = answer_pause(w, r, command, a);
-    } else if (r->op == CLIENT_CLUSTER_REMOVE) {
-        kind = answer_remove(w, r, command, a);
-    } else if (r->op == CLIENT_CLUSTER_CONFIRM) {
-        kind = answer_confirm(w, r, command, a);
-    } else if (r->op == CLIENT_LIMITS_SET) {
-        kind = answer_limits_set(r, command, a);
-    } else if (r->op == CLIENT_NOTE) {
-        kind = answer_note(w, r, command, a);
-    } else {
-        kind = answer_declare(w, r, command, a);
-    }
+    MUST(client_op_is(r->op, OP_CHANGES));
+    if (is_refused_as_broken(w, r, a) || !finds_names(w, r, a)) return ANSWER_NOW;
+    enum answer_kind kind = operations[r->op].judge(w, r, command, a);
     if (command->kind == CMD_PLAN_BEGIN) command->u.plan_begin.removals = answer_find_cluster(w, r, a)->removals;
     command->id = r->id;
     command->time = w->wall;
@@ -634,65 +593,70 @@ static enum answer_kind answer_change(const struct answer_world *w, const struct
     return kind == ANSWER_PROPOSE && is_held_by_hook(w, r, command, a) ? ANSWER_NOW : kind;
 }
 
-static void say_applied(const struct client_request *r, const struct fsm_result *result, struct client_answer *a)
+/* ---- results ---- */
+
+/* Defines the answer of a change that is one sentence. */
+#define SAYS(name, ...)                                                                                               \
+    void name(const struct answer_world *w, const struct client_request *r, const struct fsm_result *result,          \
+              struct client_answer *a)                                                                                \
+    {                                                                                                                 \
+        (void)w, (void)r, (void)result;                                                                               \
+        say(a, CLIENT_OK, __VA_ARGS__);                                                                               \
+    }
+
+SAYS(say_failover, "failover of %s began: plan %" PRIu64, r->cluster, result->value)
+SAYS(say_switchover, "switchover of %s began: plan %" PRIu64, r->cluster, result->value)
+SAYS(say_adoption, "adoption in %s began: plan %" PRIu64, r->cluster, result->value)
+SAYS(say_rejoin, "rejoin of %s began: plan %" PRIu64, r->server, result->value)
+SAYS(say_job, "job %" PRIu64 " %s", result->value, r->job.act == JOB_ACT_END ? "is cancelled" : "began")
+SAYS(say_verifying, "verification %" PRIu64 " began", result->value)
+SAYS(say_verify_cancelled, "verification %" PRIu64 " is cancelled", result->value)
+SAYS(say_aborted, "plan %" PRIu64 " is aborted", r->number)
+SAYS(say_removed, "%s is no longer managed: no failover happens", r->cluster)
+SAYS(say_paused, "%s is paused: no plan begins automatically, even if its master dies", r->cluster)
+SAYS(say_resumed, "%s is resumed: plans begin automatically again", r->cluster)
+SAYS(say_trusted, "%s is a member of %s again: it may acknowledge, and be promoted", r->server, r->cluster)
+SAYS(say_noted, "noted at index %" PRIu64 "; see `regent events`", result->index)
+SAYS(say_channels_set, "the channels are declared")
+SAYS(say_channel_removed, "channel %s is being removed", r->server)
+SAYS(say_healed, "%s is lost to its ring, which closes around it", r->cluster)
+SAYS(say_returning, "%s returns to its ring", r->cluster)
+
+void answer_add_units(const struct fsm_cluster *c, const char *between, struct client_answer *a)
 {
-    uint64_t token = r->op == CLIENT_FAILOVER ? result->value : r->number;
-    if (r->op == CLIENT_FAILOVER)
-        say(a, CLIENT_OK, "failover of %s began: plan %" PRIu64, r->cluster, token);
-    else if (r->op == CLIENT_SWITCHOVER)
-        say(a, CLIENT_OK, "switchover of %s began: plan %" PRIu64, r->cluster, result->value);
-    else if (r->op == CLIENT_ADOPT)
-        say(a, CLIENT_OK, "adoption in %s began: plan %" PRIu64, r->cluster, result->value);
-    else if (r->op == CLIENT_SERVER_REJOIN)
-        say(a, CLIENT_OK, "rejoin of %s began: plan %" PRIu64, r->server, result->value);
-    else if (r->op == CLIENT_JOB)
-        say(a, CLIENT_OK, "job %" PRIu64 " %s", result->value, r->job.act == JOB_ACT_END ? "is cancelled" : "began");
-    else if (r->op == CLIENT_VERIFY || r->op == CLIENT_VERIFY_CANCEL)
-        say(a, CLIENT_OK, "verification %" PRIu64 " %s", result->value,
-            r->op == CLIENT_VERIFY ? "began" : "is cancelled");
-    else if (r->op == CLIENT_PLAN_ABORT)
-        say(a, CLIENT_OK, "plan %" PRIu64 " is aborted", token);
-    else if (r->op == CLIENT_CLUSTER_REMOVE)
-        say(a, CLIENT_OK, "%s is no longer managed: no failover happens", r->cluster);
-    else if (r->op == CLIENT_CLUSTER_PAUSE)
-        say(a, CLIENT_OK, "%s is paused: no plan begins automatically, even if its master dies", r->cluster);
-    else if (r->op == CLIENT_CLUSTER_RESUME)
-        say(a, CLIENT_OK, "%s is resumed: plans begin automatically again", r->cluster);
-    else if (r->op == CLIENT_SERVER_TRUST)
-        say(a, CLIENT_OK, "%s is a member of %s again: it may acknowledge, and be promoted", r->server, r->cluster);
-    else if (r->op == CLIENT_CLUSTER_SET && result->text[0] != '\0')
+    if (c == NULL || unit_unconfirmed(c) == 0) return;
+    size_t length = strlen(a->text);
+    struct text t = text_on(a->text + length, sizeof(a->text) - length);
+    text_add(&t, between);
+    unit_add_advice(c, &t);
+}
+
+void say_declared(const struct answer_world *w, const struct client_request *r, const struct fsm_result *result,
+                  struct client_answer *a)
+{
+    if (result->text[0] != '\0')
         say(a, CLIENT_OK, "cluster %s stays as it is: %s", r->spec.name, result->text);
-    else if (r->op == CLIENT_CLUSTER_SET && !r->create && result->repeated)
+    else if (!r->create && result->repeated)
         say(a, CLIENT_OK, "the file of cluster %s is applied", r->spec.name);
-    else if (r->op == CLIENT_NOTE)
-        say(a, CLIENT_OK, "noted at index %" PRIu64 "; see `regent events`", result->index);
     else
         say(a, CLIENT_OK, "cluster %s is %s; its servers are examined now: `regent status %s`", r->spec.name,
             r->create ? "added" : "changed", r->spec.name);
+    answer_add_units(fsm_cluster_find(w->state, r->spec.name), ". ", a);
 }
 
-static void say_confirmed(const struct answer_world *w, const struct client_request *r, struct client_answer *a)
+void say_confirmed(const struct answer_world *w, const struct client_request *r, const struct fsm_result *result,
+                   struct client_answer *a)
 {
     const struct fsm_cluster *cluster = answer_find_cluster(w, r, a);
+    (void)result;
     if (cluster == NULL) return;
     say(a, CLIENT_OK, "confirmed: every server of %s has %s in its option file%s, so a failover needs no command",
         r->cluster, traits_of(cluster)->boot_lines,
         cluster->flavour == FLAVOUR_MARIADB ? "" : ", and KillSignal=SIGKILL and Restart=no in its unit");
 }
 
-/* The answer to a command that may have brought a new host. */
-static void add_units(const struct answer_world *w, const struct client_request *r, struct client_answer *a)
-{
-    if (r->op != CLIENT_CLUSTER_SET && r->op != CLIENT_SERVER_CHANGE && r->op != CLIENT_SERVER_ADD) return;
-    const struct fsm_cluster *c = fsm_cluster_find(w->state, r->op == CLIENT_CLUSTER_SET ? r->spec.name : r->cluster);
-    if (c == NULL || unit_unconfirmed(c) == 0) return;
-    size_t length = strlen(a->text);
-    struct text t = text_on(a->text + length, sizeof(a->text) - length);
-    text_add(&t, r->op == CLIENT_CLUSTER_SET ? ". " : " ");
-    unit_add_advice(c, &t);
-}
-
-static void say_rebuild(const struct answer_world *w, const struct client_request *r, struct client_answer *a)
+void say_rebuild(const struct answer_world *w, const struct client_request *r, const struct fsm_result *result,
+                 struct client_answer *a)
 {
     const struct fsm_cluster *cluster = answer_find_cluster(w, r, a);
     if (cluster == NULL) return;
@@ -700,7 +664,7 @@ static void say_rebuild(const struct answer_world *w, const struct client_reques
     struct text t = TEXT_ON(steps);
     plan_report_rebuild(cluster, view_of(w, cluster), r->server, &t);
     (void)TEXT_COPY(a->text, steps);
-    attach(a, json_pack("{s:s, s:o}", "result", fsm_code_name(FSM_OK), "steps", report_lines(steps)));
+    attach(a, json_pack("{s:s, s:o}", "result", fsm_code_name(result->code), "steps", report_lines(steps)));
 }
 
 void answer_result(const struct answer_world *w, const struct client_request *r, int status,
@@ -720,120 +684,40 @@ void answer_result(const struct answer_world *w, const struct client_request *r,
         say(a, CLIENT_UNKNOWN, "the leader was lost before it could say whether this was done; see `regent events`");
         return;
     }
-    if (result->code == FSM_OK && r->op == CLIENT_SERVER_REBUILD) {
-        say_rebuild(w, r, a);
-        return;
-    }
-    if (result->code == FSM_OK && client_op_is_maintenance(r->op)) {
-        answer_maintenance_applied(w, r, result, a);
-        return;
-    }
-    if (result->code == FSM_OK && r->op == CLIENT_LIMITS_SET) {
-        answer_limits_applied(w, r, result, a);
-        return;
-    }
-    if (result->code == FSM_OK && answer_is_member(r->op)) {
-        answer_member_applied(w, r, result, a);
-        return;
-    }
-    if (result->code == FSM_OK && (r->op == CLIENT_SERVER_CHANGE || r->op == CLIENT_SERVER_ADD))
-        answer_server_applied(w, r, a);
-    else if (result->code == FSM_OK && client_op_changes_ring(r->op))
-        answer_channel_applied(r, a);
-    else if (result->code == FSM_OK && r->op == CLIENT_CLUSTER_CONFIRM)
-        say_confirmed(w, r, a);
-    else if (result->code == FSM_OK)
-        say_applied(r, result, a);
-    else
-        answer_refuse(a, result->code, result->text);
-    if (result->code == FSM_OK) add_units(w, r, a);
+    if (result->code == FSM_OK) operations[r->op].applied(w, r, result, a);
+    else answer_refuse(a, result->code, result->text);
+    if (a->json != NULL) return;
     json_t *json = json_pack("{s:s, s:I, s:I, s:b}", "result", fsm_code_name(result->code), "index",
                              (json_int_t)result->index, "token", (json_int_t)result->value, "repeated",
                              (int)result->repeated);
-    const struct fsm_cluster *cluster = fsm_cluster_find(w->state, r->spec.name);
+    const struct fsm_cluster *cluster = fsm_cluster_find(w->state, client_request_cluster(r));
     if (r->op == CLIENT_CLUSTER_SET && !r->create && cluster != NULL)
         MUST(json_object_set_new(json, "not_done", not_done_list(cluster, view_of(w, cluster), &r->spec)) == 0);
-    cluster = r->op == CLIENT_SWITCHOVER || r->op == CLIENT_JOB ? fsm_cluster_find(w->state, r->cluster) : NULL;
-    if (result->code == FSM_OK && cluster != NULL) answer_add_warning(r, cluster, view_of(w, cluster), json);
+    if (result->code == FSM_OK && cluster != NULL && client_op_is(r->op, OP_NEEDS_MASTER))
+        answer_add_warning(r, cluster, view_of(w, cluster), json);
     attach(a, json);
     if (result->code == FSM_BUSY) answer_offer_retry(w, r, a);
 }
 
 /* ---- entry ---- */
 
+/* Also a dry run. */
 static enum answer_kind answer_read(const struct answer_world *w, const struct client_request *r,
                                     struct client_answer *a, uint64_t *next_index)
 {
+    const struct operation *op = &operations[r->op];
     struct fsm_command unused;
-    switch (r->op) {
-    case CLIENT_STATUS: return answer_status(w, r, a);
-    case CLIENT_EVENTS: return answer_events(w, r, a, next_index);
-    case CLIENT_EXPLAIN: return answer_explain(w, r, a);
-    case CLIENT_PLAN_LIST: return answer_plans(w, r, a);
-    case CLIENT_PLAN_SHOW: return answer_plan(w, r, a);
-    case CLIENT_SALVAGE_LIST: return answer_salvages(w, r, a);
-    case CLIENT_SALVAGE_SHOW: return answer_salvage(w, r, a);
-    case CLIENT_MEMBER_LIST: return give(w, a, report_members(w->node, w->state));
-    case CLIENT_CLUSTER_SHOW: return answer_declaration(w, r, a);
-    case CLIENT_MEMBER_TRANSFER: return answer_member_transfer(w, r, a, next_index);
-    case CLIENT_CHANNEL_LIST: return give(w, a, answer_channel_list(w));
-    case CLIENT_LIMITS: return give(w, a, answer_limits(w->state));
-    case CLIENT_ALARM_LIST: return answer_alarms(w, a);
-    case CLIENT_HISTORY: return answer_history(w, r, a);
-    case CLIENT_VERIFY_SHOW:
-        return answer_find_cluster(w, r, a) != NULL ? give(w, a, answer_verification(w, r)) : ANSWER_NOW;
-    case CLIENT_ACTIONS: return answer_actions(w, r, a);
-    case CLIENT_AGENT_LIST:
-        if (r->cluster[0] != '\0' && answer_find_cluster(w, r, a) == NULL) return ANSWER_NOW;
-        return give(w, a, answer_agent_list(w, r));
-    case CLIENT_ADOPT: /* These and the next are dry runs. */
-    case CLIENT_SWITCHOVER:
-    case CLIENT_FAILOVER: return answer_failover(w, r, &unused, a);
-    case CLIENT_CHANNEL_SET:
-    case CLIENT_CHANNEL_REMOVE:
-    case CLIENT_CHANNEL_HEAL:
-    case CLIENT_CHANNEL_RETURN: return answer_ring(w, r, &unused, a);
-    case CLIENT_MAINTENANCE_ON:
-    case CLIENT_MAINTENANCE_OFF:
-    case CLIENT_SERVER_REJOIN:
-    case CLIENT_SERVER_REBUILD:
-    case CLIENT_SERVER_ADD:
-    case CLIENT_SERVER_CHANGE:
-    case CLIENT_CLUSTER_REMOVE:
-    case CLIENT_JOB: return answer_dry_run(w, r, a);
-    case CLIENT_VERSION:
-    case CLIENT_PLAN_ABORT:
-    case CLIENT_CLUSTER_SET:
-    case CLIENT_NOTE:
-    case CLIENT_CLUSTER_PAUSE:
-    case CLIENT_CLUSTER_RESUME:
-    case CLIENT_ACK:
-    case CLIENT_LIMITS_SET:
-    case CLIENT_VERIFY:
-    case CLIENT_VERIFY_CANCEL:
-    case CLIENT_TOKEN_CREATE:
-    case CLIENT_TOKEN_REVOKE:
-    case CLIENT_MEMBER_SET:
-    case CLIENT_MEMBER_JOIN:
-    case CLIENT_SERVER_TRUST:
-    case CLIENT_CLUSTER_CONFIRM:
-    case CLIENT_ACCOUNT_STORE:
-    case CLIENT_none:
-    case CLIENT_OPS_N: break;
-    }
-    return say(a, CLIENT_FAILED, "this version (%s) does not know the request", REGENT_VERSION);
+    if (client_op_is(r->op, OP_TRIAL)) return answer_dry_run(w, r, a);
+    if (!finds_names(w, r, a)) return ANSWER_NOW;
+    if (op->judge != NULL) return op->judge(w, r, &unused, a);
+    return op->begin != NULL ? op->begin(w, r, a, next_index) : op->read(w, r, a);
 }
 
 /* What is about masters and replicas has no meaning there. */
 bool answer_is_not_for_ndb(const struct answer_world *w, const struct client_request *r, struct client_answer *a)
 {
-    static const enum client_op ops[] = {CLIENT_FAILOVER, CLIENT_SWITCHOVER, CLIENT_ADOPT, CLIENT_SERVER_TRUST,
-                                         CLIENT_SERVER_REJOIN, CLIENT_SERVER_REBUILD, CLIENT_JOB, CLIENT_EXPLAIN,
-                                         CLIENT_MAINTENANCE_ON, CLIENT_MAINTENANCE_OFF, CLIENT_CLUSTER_CONFIRM,
-                                         CLIENT_SERVER_ADD, CLIENT_VERIFY};
     const struct fsm_cluster *cluster = fsm_cluster_find(w->state, r->cluster);
-    bool is_not = r->op == CLIENT_SERVER_CHANGE && r->act != SERVER_ACT_MOVE;
-    for (size_t i = 0; i < ARRAY_LEN(ops); i++) is_not |= r->op == ops[i];
+    bool is_not = client_op_is(r->op, OP_NEEDS_MASTER) || (r->op == CLIENT_SERVER_CHANGE && r->act != SERVER_ACT_MOVE);
     if (!is_not || cluster == NULL || cluster->flavour != FLAVOUR_NDB) return false;
     say(a, CLIENT_FAILED, "%s is an NDB cluster, and this command is for clusters with a master: Regent watches its "
                           "nodes and moves its channels; see docs/ndb.md and `regent ring status`", cluster->name);
@@ -845,10 +729,11 @@ enum answer_kind answer_request(const struct answer_world *w, const struct clien
 {
     memset(a, 0, sizeof(*a));
     *next_index = 0;
-    if (r->op == CLIENT_VERSION) return answer_version(w, a);
-    if (r->op == CLIENT_ACCOUNT_STORE) return answer_account(w, r, a);
+    if (r->op == CLIENT_none || r->op >= CLIENT_OPS_N)
+        return say(a, CLIENT_FAILED, "this version (%s) does not know the request", REGENT_VERSION);
+    if (client_op_is(r->op, OP_LOCAL)) return answer_read(w, r, a, next_index);
     bool is_change = client_request_changes(r);
-    bool for_leader = is_change || r->dry_run || r->op == CLIENT_MEMBER_TRANSFER;
+    bool for_leader = is_change || r->dry_run || client_op_is(r->op, OP_FOR_LEADER);
     if (!w->node->established && (for_leader || !r->stale_ok)) {
         answer_not_leader(w, a);
         return ANSWER_NOW;

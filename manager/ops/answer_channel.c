@@ -68,10 +68,12 @@ static json_t *describe_cluster(const struct plan_input *in)
                      "problem", report_string(problem));
 }
 
-json_t *answer_channel_list(const struct answer_world *w)
+enum answer_kind answer_channel_list(const struct answer_world *w, const struct client_request *r,
+                                     struct client_answer *a)
 {
     struct plan_input in;
     json_t *clusters = json_array(), *channels = json_array();
+    (void)r;
     take_views(w, &in);
     for (uint8_t c = 0; c < FSM_RING_PLACES; c++) {
         const struct fsm_cluster *cluster = &w->state->clusters[c];
@@ -82,7 +84,8 @@ json_t *answer_channel_list(const struct answer_world *w)
             MUST(json_array_append_new(channels, describe_channel(&in, &cluster->channels[i])) == 0);
         }
     }
-    return json_pack("{s:o, s:o, s:b}", "clusters", clusters, "channels", channels, "stale", !w->node->established);
+    return answer_give(w, a, json_pack("{s:o, s:o, s:b}", "clusters", clusters, "channels", channels, "stale",
+                                       !w->node->established));
 }
 
 /* --- a change, tried on a copy of the state --- */
@@ -243,13 +246,4 @@ enum answer_kind answer_channel(const struct answer_world *w, const struct clien
     json_decref(t.findings);
     free(t.after);
     return kind;
-}
-
-void answer_channel_applied(const struct client_request *r, struct client_answer *a)
-{
-    if (r->op == CLIENT_CHANNEL_SET) say(a, CLIENT_OK, "the channels are declared");
-    else if (r->op == CLIENT_CHANNEL_REMOVE) say(a, CLIENT_OK, "channel %s is being removed", r->server);
-    else if (r->op == CLIENT_CHANNEL_HEAL)
-        say(a, CLIENT_OK, "%s is lost to its ring, which closes around it", r->cluster);
-    else say(a, CLIENT_OK, "%s returns to its ring", r->cluster);
 }

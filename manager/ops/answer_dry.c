@@ -102,7 +102,7 @@ enum answer_kind answer_dry_run(const struct answer_world *w, const struct clien
     if (r->op == CLIENT_SERVER_CHANGE && r->act != SERVER_ACT_LEAVE)
         return say(a, CLIENT_FAILED, "this change has no dry run");
     const struct fsm_cluster *cluster =
-        client_op_is_maintenance(r->op) ? answer_resolve(w->state, &named, a) : answer_find_cluster(w, r, a);
+        client_op_is(r->op, OP_ONE_NAME) ? answer_resolve(w->state, &named, a) : answer_find_cluster(w, r, a);
     if (cluster == NULL || add_awaits_reading(w, r, cluster, a)) return give_steps(a, "");
     struct trial *t = trial_new(w, cluster);
     bool is_possible = trial_run(t, r, a) && try_restore(t, r, &steps, a);

@@ -22,7 +22,8 @@ static json_t *list_entry(const struct answer_world *w, const struct fsm_cluster
     return out;
 }
 
-json_t *answer_agent_list(const struct answer_world *w, const struct client_request *r)
+enum answer_kind answer_agent_list(const struct answer_world *w, const struct client_request *r,
+                                   struct client_answer *a)
 {
     json_t *list = json_array();
     const struct host_view *host;
@@ -39,7 +40,7 @@ json_t *answer_agent_list(const struct answer_world *w, const struct client_requ
         if (cluster != NULL && fsm_server_find(cluster, host->report.server) != FSM_SERVER_NONE) continue;
         MUST(json_array_append_new(list, report_stray_agent(host)) == 0);
     }
-    return json_pack("{s:o}", "servers", list);
+    return answer_give(w, a, json_pack("{s:o}", "servers", list));
 }
 
 static enum answer_kind ask_again(struct client_answer *a, const char *cluster)

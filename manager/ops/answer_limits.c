@@ -2,7 +2,7 @@
 #include "fsm/limits.h"
 #include "manager/ops/answer_private.h"
 
-json_t *answer_limits(const struct fsm_state *state)
+static json_t *list_limits(const struct fsm_state *state)
 {
     json_t *list = json_array();
     for (enum fsm_limit limit = 0; limit < FSM_LIMITS_N; limit++) {
@@ -15,9 +15,16 @@ json_t *answer_limits(const struct fsm_state *state)
     return json_pack("{s:o}", "limits", list);
 }
 
-enum answer_kind answer_limits_set(const struct client_request *r, struct fsm_command *command,
-                                   struct client_answer *a)
+enum answer_kind answer_limits(const struct answer_world *w, const struct client_request *r, struct client_answer *a)
 {
+    (void)r;
+    return answer_give(w, a, list_limits(w->state));
+}
+
+enum answer_kind answer_limits_set(const struct answer_world *w, const struct client_request *r,
+                                   struct fsm_command *command, struct client_answer *a)
+{
+    (void)w;
     command->kind = CMD_LIMITS;
     command->u.limits = r->limits;
     for (enum fsm_limit limit = 0; limit < FSM_LIMITS_N; limit++) {
@@ -42,5 +49,5 @@ void answer_limits_applied(const struct answer_world *w, const struct client_req
     }
     say_dropped(&t, result->dropped_events_n, "event");
     say_dropped(&t, result->dropped_plans_n, "plan");
-    attach(a, answer_limits(w->state));
+    attach(a, list_limits(w->state));
 }

@@ -8,7 +8,7 @@ const struct fsm_cluster *answer_resolve(const struct fsm_state *state, struct c
                                          struct client_answer *a)
 {
     const struct fsm_cluster *found = fsm_cluster_find(state, r->cluster);
-    bool may_be_server = r->server[0] == '\0' && r->op != CLIENT_ACK;
+    bool may_be_server = r->server[0] == '\0' && client_op_is(r->op, OP_ONE_NAME);
     if (found != NULL) return found;
     for (unsigned i = 0; may_be_server && i < FSM_CLUSTERS_MAX; i++) {
         const struct fsm_cluster *c = &state->clusters[i];

@@ -1,6 +1,4 @@
-/* Answers about members and tokens. See answer_member.h. */
-#include "manager/ops/answer_member.h"
-
+/* Answers about members and tokens: which managers may join or leave. No sockets. */
 #include <errno.h>
 #include <inttypes.h>
 #include <string.h>
@@ -11,12 +9,6 @@
 #include "manager/ops/answer_private.h"
 
 enum { TTL_MAX_S = 30 * 24 * 3600 };
-
-bool answer_is_member(enum client_op op)
-{
-    return op == CLIENT_TOKEN_CREATE || op == CLIENT_TOKEN_REVOKE || op == CLIENT_MEMBER_SET ||
-           op == CLIENT_MEMBER_JOIN;
-}
 
 static const struct fsm_member *find_member(const struct answer_world *w, const struct client_request *r,
                                             struct client_answer *a)
@@ -33,7 +25,7 @@ static const struct fsm_member *find_member(const struct answer_world *w, const 
 
 /* ---- tokens ---- */
 
-static enum answer_kind token_create(const struct answer_world *w, const struct client_request *r,
+enum answer_kind answer_token_create(const struct answer_world *w, const struct client_request *r,
                                      struct fsm_command *command, struct client_answer *a)
 {
     struct fsm_cmd_token *c = &command->u.token;
@@ -47,8 +39,11 @@ static enum answer_kind token_create(const struct answer_world *w, const struct 
     return ANSWER_PROPOSE;
 }
 
-static enum answer_kind token_revoke(const struct client_request *r, struct fsm_command *command)
+enum answer_kind answer_token_revoke(const struct answer_world *w, const struct client_request *r,
+                                     struct fsm_command *command, struct client_answer *a)
 {
+    (void)w;
+    (void)a;
     command->kind = CMD_MEMBER;
     command->u.member.act = MEMBER_ACT_REVOKE;
     TEXT_COPY(command->u.member.name, r->server);
@@ -57,7 +52,7 @@ static enum answer_kind token_revoke(const struct client_request *r, struct fsm_
 
 /* ---- changes ---- */
 
-static enum answer_kind member_set(const struct answer_world *w, const struct client_request *r,
+enum answer_kind answer_member_set(const struct answer_world *w, const struct client_request *r,
                                    struct fsm_command *command, struct client_answer *a)
 {
     const struct fsm_member *m = find_member(w, r, a);
@@ -92,7 +87,8 @@ static const uint8_t *stored_hash(const struct fsm_state *s, uint64_t id)
     return token != NULL ? token->hash : m != NULL ? m->hash : NULL;
 }
 
-static enum answer_kind member_join(const struct answer_world *w, const struct client_request *r,
+/* The secret is checked here, in constant time, and goes no further. */
+enum answer_kind answer_member_join(const struct answer_world *w, const struct client_request *r,
                                     struct fsm_command *command, struct client_answer *a)
 {
     static const uint8_t nobodys[FSM_HASH_SIZE];
@@ -119,14 +115,6 @@ static enum answer_kind member_join(const struct answer_world *w, const struct c
     return ANSWER_PROPOSE;
 }
 
-enum answer_kind answer_member(const struct answer_world *w, const struct client_request *r,
-                               struct fsm_command *command, struct client_answer *a)
-{
-    if (r->op == CLIENT_TOKEN_CREATE) return token_create(w, r, command, a);
-    if (r->op == CLIENT_TOKEN_REVOKE) return token_revoke(r, command);
-    return r->op == CLIENT_MEMBER_SET ? member_set(w, r, command, a) : member_join(w, r, command, a);
-}
-
 /* ---- results ---- */
 
 static void print_group(uint64_t group, char text[24])
@@ -134,9 +122,10 @@ static void print_group(uint64_t group, char text[24])
     snprintf(text, 24, "%016" PRIx64, group);
 }
 
-static void token_created(const struct answer_world *w, const struct client_request *r, uint64_t id,
-                          struct client_answer *a)
+void say_token_created(const struct answer_world *w, const struct client_request *r, const struct fsm_result *result,
+                       struct client_answer *a)
 {
+    uint64_t id = result->value;
     const struct fsm_token *token = fsm_token_find(w->state, id);
     char group[24], expires[32] = "";
     print_group(w->node->group, group);
@@ -146,8 +135,10 @@ static void token_created(const struct answer_world *w, const struct client_requ
                         "group_name", w->node->group_name, "expires", expires));
 }
 
-static void joined(const struct answer_world *w, const struct client_request *r, uint64_t id, struct client_answer *a)
+void say_joined(const struct answer_world *w, const struct client_request *r, const struct fsm_result *result,
+                struct client_answer *a)
 {
+    uint64_t id = result->value;
     json_t *members = json_array();
     char group[24];
     print_group(w->node->group, group);
@@ -161,24 +152,20 @@ static void joined(const struct answer_world *w, const struct client_request *r,
                         w->node->group_name, "members", members));
 }
 
-void answer_member_applied(const struct answer_world *w, const struct client_request *r,
-                           const struct fsm_result *result, struct client_answer *a)
+void say_token_revoked(const struct answer_world *w, const struct client_request *r, const struct fsm_result *result,
+                       struct client_answer *a)
+{
+    (void)w;
+    say(a, CLIENT_OK, "the token of %s is revoked", r->server);
+    attach(a, json_pack("{s:s, s:I, s:I}", "name", r->server, "id", (json_int_t)result->value, "index",
+                        (json_int_t)result->index));
+}
+
+void say_member_set(const struct answer_world *w, const struct client_request *r, const struct fsm_result *result,
+                    struct client_answer *a)
 {
     const char *role = fsm_member_role_name(r->member.role);
-    if (r->op == CLIENT_TOKEN_CREATE) {
-        token_created(w, r, result->value, a);
-        return;
-    }
-    if (r->op == CLIENT_TOKEN_REVOKE) {
-        say(a, CLIENT_OK, "the token of %s is revoked", r->server);
-        attach(a, json_pack("{s:s, s:I, s:I}", "name", r->server, "id", (json_int_t)result->value, "index",
-                            (json_int_t)result->index));
-        return;
-    }
-    if (r->op == CLIENT_MEMBER_JOIN) {
-        joined(w, r, result->value, a);
-        return;
-    }
+    (void)w;
     if (r->member.role == fsm_member_role_none) say(a, CLIENT_OK, "%s listens at %s", r->server, r->member.address);
     else if (r->member.role == MEMBER_GONE) say(a, CLIENT_OK, "%s is being removed", r->server);
     else say(a, CLIENT_OK, "%s becomes a %s", r->server, role);

@@ -1,4 +1,4 @@
-/* Shared by answer.c and answer_member.c: put a text or a JSON document into an answer. Private to manager/ops/. */
+/* The functions of proto/operations.h, and what they share. Private to manager/ops/. */
 #ifndef REGENT_MANAGER_OPS_ANSWER_PRIVATE_H
 #define REGENT_MANAGER_OPS_ANSWER_PRIVATE_H
 
@@ -9,7 +9,27 @@
 
 enum { ANSWER_GREETED_MS = 1500 }; /* So long the agents may need to find a new leader. */
 
-/* answer.c. NULL: '*a' says that there is none. */
+typedef enum answer_kind read_fn(const struct answer_world *w, const struct client_request *r, struct client_answer *a);
+/* '*next' as '*next_index' of answer_request(). */
+typedef enum answer_kind begin_fn(const struct answer_world *w, const struct client_request *r, struct client_answer *a,
+                                  uint64_t *next);
+/* Fills '*command' and returns ANSWER_PROPOSE, or refuses. */
+typedef enum answer_kind judge_fn(const struct answer_world *w, const struct client_request *r,
+                                  struct fsm_command *command, struct client_answer *a);
+/* For a command that was applied. Unless it attaches JSON, the answer gets that of the result. */
+typedef void applied_fn(const struct answer_world *w, const struct client_request *r, const struct fsm_result *result,
+                        struct client_answer *a);
+
+#define READ(id, number, traits, answer) read_fn answer;
+#define BEGIN(id, number, traits, answer) begin_fn answer;
+#define CHANGE(id, number, traits, judge, answer) judge_fn judge; applied_fn answer;
+#include "proto/operations.h"
+
+/* answer.c. As attach(). Code OK, or NO_LEADER when the answer is only from this node's memory. */
+enum answer_kind answer_give(const struct answer_world *w, struct client_answer *a, json_t *json);
+/* Appends advice to the answer of a command that may have brought a new host. 'cluster' may be NULL. */
+void answer_add_units(const struct fsm_cluster *cluster, const char *between, struct client_answer *a);
+/* NULL: '*a' says that there is none. */
 const struct fsm_cluster *answer_find_cluster(const struct answer_world *w, const struct client_request *r,
                                               struct client_answer *a);
 /* True when the request has no meaning for its cluster; '*a' says so. */
@@ -20,45 +40,18 @@ enum answer_kind answer_judge(const struct answer_world *w, const struct client_
 
 /* answer_dry.c */
 enum answer_kind answer_dry_run(const struct answer_world *w, const struct client_request *r, struct client_answer *a);
-enum answer_kind answer_add(const struct answer_world *w, const struct client_request *r, struct fsm_command *command,
-                            struct client_answer *a);
 
-/* answer_actions.c */
-enum answer_kind answer_actions(const struct answer_world *w, const struct client_request *r, struct client_answer *a);
-
-/* answer_server.c. The cluster of the request exists. */
-enum answer_kind answer_server(const struct answer_world *w, const struct client_request *r,
-                               struct fsm_command *command, struct client_answer *a);
-void answer_server_applied(const struct answer_world *w, const struct client_request *r, struct client_answer *a);
+/* answer_server.c */
 /* For a request about a declared server. True when its readings are older than the request: '*a' then lets the client
  * retry. Otherwise '*input' is filled. */
 bool answer_awaits_reading(const struct answer_world *w, const struct client_request *r, struct plan_input *input,
                            struct client_answer *a);
 
 /* answer_job.c. The cluster and the server that a request names exist. */
-json_t *answer_agent_list(const struct answer_world *w, const struct client_request *r);
 enum answer_kind answer_job(const struct answer_world *w, const struct client_request *r, struct fsm_command *command,
                             struct client_answer *a);
 /* For a new host whose agent is not connected. True while the command is young: '*a' then lets the client retry. */
 bool answer_awaits_new_agent(const struct client_request *r, struct client_answer *a);
-
-/* answer_verify.c. For the first, the cluster exists. */
-json_t *answer_verification(const struct answer_world *w, const struct client_request *r);
-enum answer_kind answer_verify(const struct answer_world *w, const struct client_request *r,
-                               struct fsm_command *command, struct client_answer *a);
-
-/* answer_channel.c. The cluster that a request names exists. */
-json_t *answer_channel_list(const struct answer_world *w);
-enum answer_kind answer_channel(const struct answer_world *w, const struct client_request *r,
-                                struct fsm_command *command, struct client_answer *a);
-void answer_channel_applied(const struct client_request *r, struct client_answer *a);
-
-/* answer_limits.c */
-json_t *answer_limits(const struct fsm_state *state);
-enum answer_kind answer_limits_set(const struct client_request *r, struct fsm_command *command,
-                                   struct client_answer *a);
-void answer_limits_applied(const struct answer_world *w, const struct client_request *r,
-                           const struct fsm_result *result, struct client_answer *a);
 
 /* answer_refusal.c */
 enum client_code answer_code_of(enum fsm_code code);

@@ -34,7 +34,7 @@ void answer_refuse(struct client_answer *a, enum fsm_code code, const char *text
  * epoch back: a command that was meant for one master must not hit its successor. */
 void answer_offer_retry(const struct answer_world *w, const struct client_request *r, struct client_answer *a)
 {
-    const struct fsm_cluster *c = fsm_cluster_find(w->state, r->op == CLIENT_CLUSTER_SET ? r->spec.name : r->cluster);
+    const struct fsm_cluster *c = fsm_cluster_find(w->state, client_request_cluster(r));
     const struct fsm_plan *plan = c != NULL ? fsm_plan_find(w->state, c->plan) : NULL;
     if (c == NULL || (plan != NULL && fsm_plan_moves_master(plan))) return;
     json_t *json = a->json != NULL ? json_loads(a->json, 0, NULL) : json_object();

@@ -57,10 +57,12 @@ enum answer_kind answer_server(const struct answer_world *w, const struct client
     return say(a, CLIENT_REFUSED, "%s: %s: %s", fsm_code_text(FSM_UNSAFE), r->server, problem);
 }
 
-void answer_server_applied(const struct answer_world *w, const struct client_request *r, struct client_answer *a)
+void say_server_changed(const struct answer_world *w, const struct client_request *r, const struct fsm_result *result,
+                        struct client_answer *a)
 {
     const struct fsm_cluster *cluster = fsm_cluster_find(w->state, r->cluster);
     const char *group = cluster != NULL ? cluster->group : "regent";
+    (void)result;
     if (r->act == SERVER_ACT_ENROL || r->op == CLIENT_SERVER_ADD)
         say(a, CLIENT_OK, "%s is declared in %s; keep it in the cluster file. Its own replication account is read from "
             "[%s-replication-%s] of each manager's credentials file (`regent cluster accounts`); without one it "
@@ -76,4 +78,5 @@ void answer_server_applied(const struct answer_world *w, const struct client_req
     else
         say(a, CLIENT_OK, "%s is being removed from %s; delete it from the cluster file, or `regent cluster apply` "
             "enrols it again.", r->server, r->cluster);
+    answer_add_units(cluster, " ", a);
 }

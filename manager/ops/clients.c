@@ -91,12 +91,6 @@ static void begin(struct client *client)
     serve_begin(&client->call);
 }
 
-/* The API has none of these. */
-static bool has_secret(enum client_op op)
-{
-    return op == CLIENT_ACCOUNT_STORE || op == CLIENT_TOKEN_CREATE || op == CLIENT_MEMBER_JOIN;
-}
-
 /* Operators may request everything, and so may clients on the Unix socket, or on this host without TLS. Another manager
  * may only request what it needs to join; a member, which could write the log anyway, also forwards for its API. */
 static bool may_ask(const struct client *client, const struct client_request *request, bool is_forwarded)
@@ -107,7 +101,7 @@ static bool may_ask(const struct client *client, const struct client_request *re
     case TLS_NO_ROLE:
     case TLS_OPERATOR: return true;
     case TLS_MANAGER:
-        if (is_forwarded) return member != NULL && !has_secret(request->op);
+        if (is_forwarded) return member != NULL && !client_op_is(request->op, OP_SECRET);
         /* The other managers would refuse a certificate without the id of the token. */
         return request->op == CLIENT_VERSION || (request->op == CLIENT_MEMBER_JOIN && request->number == who->id);
     case TLS_AGENT: return false;

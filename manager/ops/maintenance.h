@@ -8,13 +8,6 @@
 const struct fsm_cluster *answer_resolve(const struct fsm_state *state, struct client_request *r,
                                          struct client_answer *a);
 
-/* As answer_request(), for the operations of client_op_is_maintenance(). */
-enum answer_kind answer_maintenance(const struct answer_world *w, const struct client_request *r,
-                                    struct fsm_command *command, struct client_answer *a);
-/* The answer to one of those that was applied. */
-void answer_maintenance_applied(const struct answer_world *w, const struct client_request *r,
-                                const struct fsm_result *result, struct client_answer *a);
-
 /* The phase of a window as shown: "preparing", "on", "returning"; NULL: there is none. 'server' FSM_SERVER_NONE: of the
  * whole cluster. 'text' gets its end and reason, and what it waits for. */
 const char *report_window(const struct report_cluster *c, uint8_t server, struct text *text);

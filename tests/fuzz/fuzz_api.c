@@ -27,7 +27,7 @@ static bool run(const uint8_t *data, size_t size)
     text[size] = '\0';
     char *rest = text + strcspn(text, "? "), mark = *rest;
     if (mark != '\0') *rest++ = '\0';
-    const struct route *route = route_find(text);
+    const struct command *route = route_find(text);
     json_t *given = mark == ' ' ? json_loads(rest, 0, NULL) : http_read_query(rest, &e);
     bool is_read = route != NULL && json_is_object(given);
     bool is_taken = is_read && route_read(route, given, &order, &e) == 0;

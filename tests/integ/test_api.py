@@ -75,10 +75,10 @@ def test_openapi_is_valid_and_has_each_command():
         text = f.read()
         assert text == regent("--openapi"), "regent --openapi > docs/openapi.yaml"
         jsonschema.validate(yaml.safe_load(text), yaml.safe_load(schema))
-    with open(os.path.join(ROOT, "cmd", "regent", "commands.h")) as f:
-        commands = re.findall(r'X\(run_\w+, "([^"]+)"', f.read())
+    with open(os.path.join(ROOT, "proto", "operations.h")) as f:
+        commands = re.findall(r'^COMMAND\(\S+ "([^"]+)"', f.read(), re.M)
     offered = {path.removeprefix("/v1/").replace("/", " ").strip() for path in yaml.safe_load(text)["paths"]}
-    others = {"whoami", "host progress", "throttle"}
+    others = {"whoami", "throttle"}
     assert offered == {words for words in commands if not re.match(NOT_IN_API, words)} | others
 
 

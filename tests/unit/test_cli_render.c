@@ -63,7 +63,7 @@ static void healthy(void **unused)
     page_open(&p);
     render_status(&p.style, status);
     fputs("----\n", p.style.out);
-    render_topology(&p.style, status, NULL);
+    render_topology(&p.style, status);
     json_decref(status);
     free(h);
     expect_page(&p, "tests/golden/cli_healthy.txt");
@@ -100,7 +100,7 @@ static void in_trouble(void **unused)
     page_open(&p);
     render_status(&p.style, status);
     fputs("----\n", p.style.out);
-    render_topology(&p.style, status, "shop");
+    render_topology(&p.style, status);
     json_decref(status);
     free(h);
     expect_page(&p, "tests/golden/cli_trouble.txt");
@@ -205,7 +205,7 @@ static char *render_one_status(json_t *status, bool colour)
     struct page p = page_new(colour);
     page_open(&p);
     render_status(&p.style, status);
-    render_topology(&p.style, status, NULL);
+    render_topology(&p.style, status);
     page_text(&p);
     return p.text;
 }
@@ -239,7 +239,7 @@ static void no_escape_from_a_server(void **unused)
     struct page p = page_new(false);
     page_open(&p);
     render_status(&p.style, status);
-    render_topology(&p.style, status, NULL);
+    render_topology(&p.style, status);
     render_event(&p.style, event);
     render_explain(&p.style, explain);
     assert_null(strchr(page_text(&p), '\033'));
@@ -265,7 +265,7 @@ static void rings_end(void **unused)
     assert_non_null(status);
     struct page p = page_new(false);
     page_open(&p);
-    render_topology(&p.style, status, NULL);
+    render_topology(&p.style, status);
     json_decref(status);
     expect_page(&p, "tests/golden/cli_rings.txt");
 }
@@ -282,7 +282,7 @@ static void any_json_is_survived(void **unused)
         struct page p = page_new(true);
         page_open(&p);
         render_status(&p.style, json);
-        render_topology(&p.style, json, NULL);
+        render_topology(&p.style, json);
         render_event(&p.style, json);
         render_explain(&p.style, json);
         render_plans(&p.style, json);

@@ -19,8 +19,7 @@ struct style style_stdout(void);
 
 /* Every cluster with its servers as tables; the answer of `regent --json status`. */
 void render_status(const struct style *s, json_t *status);
-/* 'name' NULL: all clusters. */
-void render_topology(const struct style *s, json_t *status, const char *name);
+void render_topology(const struct style *s, json_t *status);
 void render_event(const struct style *s, json_t *event);
 void render_explain(const struct style *s, json_t *explain);
 /* One line for each brake that is set, but for the one whose text is 'shown' already. */

@@ -363,14 +363,13 @@ static void render_tree(const struct style *s, json_t *cluster)
     render_reasons(s, t.servers);
 }
 
-void render_topology(const struct style *s, json_t *status, const char *name)
+void render_topology(const struct style *s, json_t *status)
 {
     json_t *clusters = field_array(status, "clusters"), *cluster;
     size_t i;
     if (field_is_true(status, "stale")) render_head(s, status);
     json_array_foreach(clusters, i, cluster)
     {
-        if (name != NULL && strcmp(name, field(cluster, "name")) != 0) continue;
         (is_ndb(cluster) ? render_cluster : render_tree)(s, cluster);
     }
     if (json_array_size(clusters) == 0) fputs("No cluster is declared yet: `regent cluster add FILE`.\n", s->out);

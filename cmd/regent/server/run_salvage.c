@@ -18,50 +18,23 @@ struct salvage {
     size_t size;
 };
 
-static enum client_code ask(const struct cli *cli, struct client_request *r, json_t **json)
-{
-    struct asker k;
-    struct client_answer a;
-    *json = NULL;
-    if (!start_asker(cli, &k)) return CLIENT_USAGE;
-    enum client_code code = asker_ask(&k, r, true, &a);
-    asker_fini(&k);
-    if (code == CLIENT_OK || (code == CLIENT_NO_LEADER && a.json != NULL)) *json = answer_json(&a);
-    code = print_failure(&a);
-    client_answer_fini(&a);
-    return code == CLIENT_OK && *json == NULL ? CLIENT_FAILED : code;
-}
-
-static void print_list(json_t *list)
+void render_salvages(const struct style *style, json_t *answer)
 {
     static const char *const columns[] = {">ID", "CLUSTER", "SERVER", "TIME", "STATE", ">TRANSACTIONS", ">BYTES", NULL};
-    struct style style = style_stdout();
-    json_t *s;
+    json_t *list = field_array(answer, "salvages"), *s;
     size_t i;
     if (json_array_size(list) == 0) {
         puts("no transactions are saved");
         return;
     }
-    struct libscols_table *table = table_new(&style, columns);
+    struct libscols_table *table = table_new(style, columns);
     json_array_foreach(list, i, s)
     {
         const char *cells[] = {field(s, "id"), field(s, "cluster"), field(s, "server"), short_time(field(s, "time")),
                                field(s, "state"), field(s, "transactions"), field(s, "bytes"), NULL};
         (void)table_line(table, NULL, cells);
     }
-    table_print(&style, table, 0);
-}
-
-enum client_code run_salvage_list(const struct cli *cli)
-{
-    struct client_request r = {.op = CLIENT_SALVAGE_LIST};
-    json_t *json;
-    if (!take_name(r.cluster, cli->args[0])) return CLIENT_USAGE;
-    enum client_code code = ask(cli, &r, &json);
-    if (json != NULL && cli->json) print_json(json);
-    else if (json != NULL) print_list(field_array(json, "salvages"));
-    json_decref(json);
-    return code;
+    table_print(style, table, 0);
 }
 
 /* Each piece is base64 of its own; its padding gives up to two bytes, which the next piece overwrites. */
@@ -88,7 +61,7 @@ static enum client_code fetch(const struct cli *cli, struct salvage *s)
         fprintf(stderr, "regent: \"%s\" is not the number of a salvage: `regent salvage list`\n", cli->args[0]);
         return CLIENT_USAGE;
     }
-    enum client_code code = ask(cli, &r, &s->json);
+    enum client_code code = ask_read(cli, &r, &s->json);
     if (s->json == NULL || join_pieces(s)) return code;
     fprintf(stderr, "regent: the managers do not have all of salvage %s (%s): read the binary log of %s after %s with "
                     "mariadb-binlog or mysqlbinlog\n", cli->args[0], field(s->json, "state"),

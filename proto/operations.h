@@ -1,0 +1,513 @@
+/* The table of operations: what the managers can be asked, and the commands that ask for it. The protocol, the leader's
+ * dispatch, the command line with its help and completion, the routes and their OpenAPI are all made from it: a file
+ * defines the kinds of row that it needs, and includes this one.
+ *
+ * READ(id, number, traits, answer)           is answered at once
+ * BEGIN(id, number, traits, answer)          the transport continues it: a stream, or a hand-over
+ * CHANGE(id, number, traits, judge, answer)  'judge' makes its entry for the log, 'answer' reports the applied one
+ *     The number is sent, so it never changes; a new operation takes the next one. proto/client.h has the traits.
+ *
+ * COMMAND(client, words, arguments, summary, detail, more of struct command in manager/ops/commands.h)
+ *     'client' is what `regent` does. PLAIN sends a change and prints the answer, SHOW(f) sends a read and renders the
+ *     answer with f, RUN(f) leaves all to f. The help lists the commands in this order. */
+#ifndef OPERATION /* Stands for all three kinds. */
+#define OPERATION(...)
+#endif
+#ifndef CHANGE
+#define READ(id, number, traits, answer) OPERATION(id, number, traits)
+#define BEGIN(id, number, traits, answer) OPERATION(id, number, traits)
+#define CHANGE(id, number, traits, judge, answer) OPERATION(id, number, (traits) | OP_CHANGES)
+#endif
+#ifndef COMMAND
+#define COMMAND(...)
+#endif
+
+READ(STATUS, 1, OP_ANY_CLUSTER, answer_status)
+COMMAND(RUN(run_status), "status", "[CLUSTER]", "show every cluster: state, master, servers, problems",
+        "The state of a cluster is ok, degraded (it works, something is missing), stalled (commits wait for an "
+        "acker), failing_over, no_master, paused or quarantined (an operator is needed). Without a leader the answer "
+        "is what one manager remembers: it is marked as stale and the exit code is 3.",
+        .op = CLIENT_STATUS, .role = USER_VIEWER, .takes = {P_CLUSTER, P_ALL_HOSTS}, .schema = "status")
+
+COMMAND(SHOW(render_topology), "topology", "[CLUSTER]", "show which server replicates from which, as a tree",
+        "A server marked 'acks' is the one whose acknowledgement a commit waits for.",
+        .op = CLIENT_STATUS, .takes = {P_CLUSTER})
+
+BEGIN(EVENTS, 2, OP_ANY_CLUSTER, answer_events)
+COMMAND(RUN(run_events), "events", "[CLUSTER]", "show what happened, with the evidence",
+        "With --json one object a line.",
+        .op = CLIENT_EVENTS, .role = USER_VIEWER, .takes = {P_CLUSTER, P_SINCE, P_STREAM, P_FOLLOW, P_LAST},
+        .sets = {SET(follow, true)}, .schema = "events")
+
+READ(EXPLAIN, 3, OP_CLUSTER | OP_NEEDS_MASTER, answer_explain)
+COMMAND(SHOW(render_explain), "explain", "CLUSTER", "show the verdict on the master, why, and what would change it", "",
+        .op = CLIENT_EXPLAIN, .role = USER_VIEWER, .needs = {P_CLUSTER}, .schema = "explanation")
+
+READ(ACTIONS, 43, OP_FRESH, answer_actions)
+COMMAND(SHOW(render_actions), "actions", "CLUSTER", "list what can be done now, and why not the rest",
+        "Judged like the commands themselves, by the last readings. Hooks are not asked.",
+        .op = CLIENT_ACTIONS, .role = USER_VIEWER, .needs = {P_CLUSTER}, .schema = "actions")
+
+READ(ALARM_LIST, 41, 0, answer_alarms)
+COMMAND(SHOW(render_alarms), "alarm list", "", "list the open alarms",
+        "An alarm is raised when its cause has lasted for 10 s, and is resolved when that is over. See docs/hooks.md.",
+        .op = CLIENT_ALARM_LIST, .role = USER_VIEWER, .schema = "alarms")
+
+READ(HISTORY, 42, OP_SERVER, answer_history)
+COMMAND(SHOW(render_history), "history", "CLUSTER SERVER", "show 24 hours of lag, commits, connections, free space",
+        "By the hour; with --json by the minute. Free space needs an agent.",
+        .op = CLIENT_HISTORY, .role = USER_VIEWER, .needs = {P_CLUSTER, P_SERVER}, .schema = "history")
+
+CHANGE(SWITCHOVER, 29, OP_CLUSTER | OP_NEEDS_MASTER | OP_DRY_RUN, answer_failover, say_switchover)
+COMMAND(RUN(run_switchover), "switchover", "CLUSTER", "hand over from a working master to a replica",
+        "Writes wait for some milliseconds, and the old master becomes a replica. Long transactions, DDL and locks "
+        "are listed and refused. Exit code 5 when the old master stays, open as before. Without a terminal it needs "
+        "--yes.",
+        .op = CLIENT_SWITCHOVER, .role = USER_OPERATOR, .needs = {P_CLUSTER},
+        .takes = {P_EPOCH, P_WAIT, P_TO, P_DRY_RUN, P_KILL_AFTER, P_YES, P_ANYWAY}, .end = END_OF_PLAN)
+
+CHANGE(FAILOVER, 4, OP_CLUSTER | OP_NEEDS_MASTER | OP_DRY_RUN, answer_failover, say_failover)
+COMMAND(RUN(run_failover), "failover", "CLUSTER", "replace the master now",
+        "Shows the plan, asks for confirmation, begins the plan and follows it to its end. Without a terminal it "
+        "needs --yes. A refusal by a safety rule ends with exit code 5 and changes nothing.",
+        .op = CLIENT_FAILOVER, .role = USER_OPERATOR, .needs = {P_CLUSTER},
+        .takes = {P_EPOCH, P_WAIT, P_TO, P_DRY_RUN, P_ACCEPT_LOSS, P_YES}, .end = END_OF_PLAN)
+
+CHANGE(ADOPT, 33, OP_CLUSTER | OP_NEEDS_MASTER | OP_DRY_RUN, answer_failover, say_adoption)
+COMMAND(RUN(run_adopt), "adopt", "CLUSTER [SERVER]", "take a server that you promoted by hand as master",
+        "For the state promoted_by_hand. Its writes are not interrupted; the other servers follow it afterwards. "
+        "Refused (exit code 5) without --accept-loss when it may lack acknowledged writes, or the old master cannot "
+        "be fenced.",
+        .op = CLIENT_ADOPT, .role = USER_OPERATOR, .needs = {P_CLUSTER},
+        .takes = {P_SERVER, P_EPOCH, P_WAIT, P_DRY_RUN, P_ACCEPT_LOSS, P_YES}, .end = END_OF_PLAN)
+
+READ(PLAN_LIST, 5, OP_ANY_CLUSTER, answer_plans)
+COMMAND(SHOW(render_plans), "plan list", "[CLUSTER]", "list the plans, youngest first", "",
+        .op = CLIENT_PLAN_LIST, .role = USER_VIEWER, .takes = {P_CLUSTER}, .schema = "plans")
+
+READ(PLAN_SHOW, 6, 0, answer_plan)
+COMMAND(SHOW(render_plan), "plan show", "TOKEN", "show one plan: its steps, times, findings, fence", "",
+        .op = CLIENT_PLAN_SHOW, .role = USER_VIEWER, .needs = {P_TOKEN}, .schema = "plan")
+
+CHANGE(PLAN_ABORT, 7, OP_PLAIN | OP_LEADS_OUT, answer_abort, say_aborted)
+COMMAND(PLAIN, "plan abort", "TOKEN", "end a running plan before the new master is established",
+        "Refused (exit code 5) from the step 'establish' on: then the plan continues to its end.",
+        .op = CLIENT_PLAN_ABORT, .role = USER_OPERATOR, .needs = {P_TOKEN})
+
+CHANGE(MAINTENANCE_ON, 30, OP_ONE_NAME | OP_NEEDS_MASTER | OP_NEEDS_READING | OP_TRIAL,
+       answer_maintenance, answer_maintenance_applied)
+COMMAND(RUN(run_maintenance_on), "maintenance on", "[CLUSTER] NAME", "take a server, or a whole cluster, to work on it",
+        "Needs --reason. NAME is a cluster or a server. An acker is replaced first, a master is switched over. With "
+        "exit code 0 the server may be stopped. Repeat the command to prolong the time. See docs/maintenance.md.",
+        .op = CLIENT_MAINTENANCE_ON, .role = USER_OPERATOR, .needs = {P_CLUSTER, P_REASON},
+        .takes = {P_SERVER, P_DRY_RUN, P_KILL_AFTER, P_ANYWAY, P_FOR, P_IN_PLACE}, .sets = {SET(for_s, 3600)},
+        .end = END_OF_PREPARATION)
+
+CHANGE(MAINTENANCE_OFF, 31, OP_ONE_NAME | OP_NEEDS_MASTER | OP_NEEDS_READING | OP_TRIAL,
+       answer_maintenance, answer_maintenance_applied)
+COMMAND(RUN(run_maintenance_off), "maintenance off", "[CLUSTER] NAME",
+        "give a server, or a whole cluster, back to Regent",
+        "Waits until it works again; after 30 s the exit code is 4, and the command can be repeated.",
+        .op = CLIENT_MAINTENANCE_OFF, .role = USER_OPERATOR, .needs = {P_CLUSTER},
+        .takes = {P_SERVER, P_DRY_RUN, P_REASON}, .end = END_ACCEPTED)
+
+CHANGE(ACK, 32, 0, answer_maintenance, answer_maintenance_applied)
+COMMAND(RUN(run_ack), "ack", "CLUSTER", "release the brake after three failovers in 30 minutes",
+        "Until then only an operator replaces the master. If it is lost already, its failover begins at once.",
+        .op = CLIENT_ACK, .role = USER_OPERATOR, .needs = {P_CLUSTER})
+
+CHANGE(NOTE, 12, OP_ANY_CLUSTER | OP_PLAIN | OP_LEADS_OUT, answer_note, say_noted)
+COMMAND(PLAIN, "note", "[CLUSTER] TEXT", "write a note into the events of a cluster or the group",
+        "For readers of the events: what was done, and by which operator.",
+        .op = CLIENT_NOTE, .role = USER_OPERATOR, .needs = {P_TEXT}, .takes = {P_CLUSTER})
+
+READ(LIMITS, 48, 0, answer_limits)
+COMMAND(SHOW(render_limits), "limits show", "", "show the limits of the group, and how much of each is used",
+        "LOWEST and CEILING are the values between which each can be set now. See docs/limits.md.",
+        .op = CLIENT_LIMITS, .role = USER_VIEWER, .schema = "limits")
+
+CHANGE(LIMITS_SET, 49, 0, answer_limits_set, answer_limits_applied)
+COMMAND(RUN(run_limits_set), "limits set", "NAME=VALUE...", "change limits of the group, on all managers at once",
+        "NAME is clusters, servers (of each cluster), events or plans (the youngest that are kept); VALUE is a number "
+        "or default. A lower limit of events or plans drops the oldest at once. If one value is refused, none is set.",
+        .op = CLIENT_LIMITS_SET, .role = USER_ADMIN, .takes = {P_CLUSTERS, P_SERVERS, P_EVENTS, P_PLANS}, .args_max = 4,
+        .schema = "limits")
+
+READ(MEMBER_LIST, 8, 0, answer_members)
+COMMAND(SHOW(render_members), "member list", "", "list the managers of the group",
+        "Which managers vote and which are standbys, how far each is behind the leader and when it was last heard. "
+        "Match index, lag, last contact and round trip are known to the leader alone.",
+        .op = CLIENT_MEMBER_LIST, .role = USER_VIEWER, .schema = "members")
+
+CHANGE(TOKEN_CREATE, 13, OP_SECRET, answer_token_create, say_token_created)
+CHANGE(MEMBER_JOIN, 16, OP_SECRET, answer_member_join, say_joined)
+COMMAND(RUN(run_token_create), "token create", "NAME", "reserve an id for a new manager, and print its token once",
+        "The token goes into a file that only regentd of that host can read: regentd --join ADDR --token-file FILE. "
+        "It works once, for that name, until it expires. With TLS the certificate of the manager must have the "
+        "reserved id: regent pki issue manager NAME --id N.",
+        .op = CLIENT_TOKEN_CREATE, .needs = {P_MEMBER}, .takes = {P_TTL})
+COMMAND(SHOW(show_tokens), "token list", "", "list the tokens that were not used yet",
+        "With --json as member list, which has them as tokens[]. A token's secret is known only to its creator.",
+        .op = CLIENT_MEMBER_LIST)
+
+CHANGE(TOKEN_REVOKE, 19, 0, answer_token_revoke, say_token_revoked)
+COMMAND(RUN(run_token_revoke), "token revoke", "NAME", "void the unused token of NAME",
+        "Its id is not used again. A token that was used is a member: member remove removes it from the group.",
+        .op = CLIENT_TOKEN_REVOKE, .needs = {P_MEMBER})
+
+COMMAND(RUN(run_member_add), "member add", "NAME ADDRESS",
+        "as token create, for a manager that will listen at ADDRESS; also print the steps for its host", "",
+        .takes = {P_TTL})
+
+CHANGE(MEMBER_SET, 14, 0, answer_member_set, say_member_set)
+COMMAND(RUN(run_member_promote), "member promote", "NAME", "make a standby a voter",
+        "It becomes one when it answers and has caught up.",
+        .op = CLIENT_MEMBER_SET, .role = USER_ADMIN, .needs = {P_MEMBER}, .sets = {SET(member.role, MEMBER_VOTER)},
+        .end = END_ACCEPTED)
+COMMAND(RUN(run_member_demote), "member demote", "NAME", "make a voter a standby: it keeps the log, without a vote",
+        "Refused (exit code 5) when the remaining voters that answer would be no majority. A leader hands over first.",
+        .op = CLIENT_MEMBER_SET, .role = USER_ADMIN, .needs = {P_MEMBER}, .sets = {SET(member.role, MEMBER_STANDBY)},
+        .end = END_ACCEPTED)
+COMMAND(RUN(run_member_remove), "member remove", "NAME", "remove a manager from the group for good",
+        "Refused (exit code 5) when the remaining voters that answer would be no majority. A leader hands over first. "
+        "Its id is never used again, and its data directory is useless.",
+        .op = CLIENT_MEMBER_SET, .role = USER_ADMIN, .needs = {P_MEMBER}, .sets = {SET(member.role, MEMBER_GONE)},
+        .end = END_ACCEPTED)
+COMMAND(RUN(run_member_replace), "member replace", "OLD NEW ADDRESS",
+        "remove a manager that is dead, then do as member add for its successor",
+        "Refused (exit code 5) while OLD answers: then add the new one first, and remove the old one after that.",
+        .takes = {P_TTL})
+COMMAND(RUN(run_member_set_address), "member set-address", "NAME ADDRESS", "record the new address of a manager",
+        "Change `listen` in its configuration and restart it, too; the order does not matter.")
+
+BEGIN(MEMBER_TRANSFER, 15, OP_FOR_LEADER, answer_member_transfer)
+/* It has no id in the log, so only a named target makes it safe to repeat through the API. */
+COMMAND(RUN(run_member_transfer), "member transfer", "[NAME]", "hand the leadership over, to NAME or to any voter",
+        "Also during a plan: the next leader continues it.",
+        .op = CLIENT_MEMBER_TRANSFER, .role = USER_ADMIN, .needs = {P_MEMBER}, .schema = "transfer")
+
+COMMAND(RUN(run_cluster_check), "cluster check", "FILE|ADDRESS",
+        "check a cluster file and its servers: list what hinders a failover, and what to do",
+        "Needs no manager and changes nothing. FILE is a cluster file; it is printed with all defaults, and the list "
+        "as comments. ADDRESS (HOST:PORT) is any server of a cluster: the others are found from it. Each point is ok, "
+        "set by Regent, or needs you: then the list has the statement for that server, or the line for its option "
+        "file. Exit code 5 when a point hinders a failover. Where the credentials are not on this host, the file "
+        "alone is checked.",
+        .takes = {P_CREDENTIALS, P_UNTESTED, P_WRITE})
+
+CHANGE(CLUSTER_SET, 9, 0, answer_declare, say_declared)
+COMMAND(RUN(run_cluster_add), "cluster add", "FILE", "declare a new cluster by its cluster file",
+        "Does what `cluster check` does first, if this host can read the servers. While a point hinders a failover, "
+        "nothing is declared (exit code 5). With --anyway, or without a terminal, it is, and a server that is not "
+        "ready becomes a member once it is; nothing is written to it before.",
+        .op = CLIENT_CLUSTER_SET, .role = USER_ADMIN, .needs = {P_CLUSTER_FILE}, .takes = {P_UNTESTED, P_UNCHECKED},
+        .sets = {SET(create, true)})
+
+READ(ACCOUNT_STORE, 23, OP_LOCAL | OP_SECRET, answer_account)
+COMMAND(RUN(run_cluster_accounts), "cluster accounts", "FILE", "create the accounts that Regent needs on the servers",
+        "With new passwords, or those of the credentials file if it is on this host. --sql prints the statements; "
+        "--apply runs them on the master, writes that file, and sends its accounts to each manager. The "
+        "administrator's login is kept nowhere.",
+        .takes = {P_CREDENTIALS, P_SQL, P_ONE_SERIES, P_APPLY})
+COMMAND(PLAIN, "cluster apply", "FILE", "change a declared cluster to what the file says",
+        "It moves no master and removes no server: each such difference is listed, with the command that does it.",
+        .op = CLIENT_CLUSTER_SET, .role = USER_ADMIN, .needs = {P_CLUSTER_FILE}, .takes = {P_UNTESTED})
+
+CHANGE(CLUSTER_CONFIRM, 22, OP_CLUSTER | OP_NEEDS_MASTER, answer_confirm, say_confirmed)
+COMMAND(PLAIN, "cluster confirm", "CLUSTER", "vouch for the option files of its servers",
+        "You vouch that every server has read_only = 1 and skip_slave_start = 1 in its option file. No restart is "
+        "needed. Until then a cluster whose master would start writable fails over on command only. On MySQL you also "
+        "vouch that the unit of each server has KillSignal=SIGKILL and Restart=no; until then a master that is lost "
+        "is not replaced. Repeat it after a server was added or moved.",
+        .op = CLIENT_CLUSTER_CONFIRM, .role = USER_ADMIN, .needs = {P_CLUSTER})
+
+READ(CLUSTER_SHOW, 10, OP_CLUSTER, answer_declaration)
+COMMAND(SHOW(show_declaration), "cluster show", "CLUSTER", "print the declaration as a cluster file", "",
+        .op = CLIENT_CLUSTER_SHOW, .role = USER_VIEWER, .needs = {P_CLUSTER}, .schema = "declaration")
+
+COMMAND(RUN(run_init), "init", "[[NAME=]HOST[:PORT] ...]", "make the files of a new group of managers",
+        "Certificates and a regentd.yaml for each manager, in a new directory, with the commands that bring them to "
+        "the hosts and start the group. Without hosts it asks for them. When all are addresses of this machine "
+        "(127.0.0.1), the managers are set up to run from that directory.",
+        .takes = {P_DIR, P_DAYS}, .args_max = 7)
+
+CHANGE(CLUSTER_REMOVE, 21, OP_CLUSTER | OP_TRIAL | OP_LEADS_OUT, answer_remove, say_removed)
+COMMAND(RUN(run_cluster_remove), "cluster remove", "CLUSTER", "stop managing a cluster",
+        "Then restores semi-sync and slave_net_timeout on its servers, from this host, with the control account or "
+        "that of --credentials. A server on which that fails is named, with the statements to run there.",
+        .op = CLIENT_CLUSTER_REMOVE, .needs = {P_CLUSTER}, .takes = {P_DRY_RUN, P_YES, P_CREDENTIALS, P_DROP_SCHEMA})
+
+COMMAND(RUN(run_pki_init), "pki init", "[NAME]", "make a CA for the certificates of a group",
+        "The pki commands need no manager. The directory gets ca.crt, ca.key, an empty crl.pem and an index; what is "
+        "issued lies beside them as NAME.crt and NAME.key. Moving the CA's key offline, rotation, revocation and the "
+        "use of another CA are described in docs/tls.md.",
+        .takes = {P_DIR, P_DAYS})
+COMMAND(RUN(run_pki_issue), "pki issue", "ROLE NAME", "issue a key and a certificate",
+        "ROLE is manager, agent or operator. Refused (exit code 5) when the name or the id has a current certificate.",
+        .takes = {P_DIR, P_HOST, P_ID, P_DAYS})
+COMMAND(RUN(run_pki_renew), "pki renew", "NAME", "issue a new key and certificate to a known name",
+        "Role, name, id and hosts stay. The old certificate is valid until its end, so nothing is interrupted; revoke "
+        "it by its serial number if its key may be known to others.",
+        .takes = {P_DIR, P_DAYS})
+COMMAND(RUN(run_pki_revoke), "pki revoke", "NAME", "revoke what was issued to a name",
+        "With a serial number instead of a name, only that certificate. Then crl.pem has to reach the managers, which "
+        "close the connections of revoked certificates within seconds, without a restart.",
+        .takes = {P_DIR})
+COMMAND(RUN(run_pki_show), "pki show", "", "list what was issued, with the days left",
+        "Warns of certificates that end within 30 days.",
+        .takes = {P_DIR})
+
+COMMAND(RUN(run_api_token), "api token", "NAME ROLE", "make a token for a user of the HTTP API",
+        "ROLE is viewer, operator or admin. Prints the token, and the line for the file of users. See docs/api.md.")
+
+COMMAND(RUN(run_log_dump), "log dump", "DIR", "print the log of a stopped manager, one line an entry",
+        "DIR is its data_dir; no manager may run on it. The snapshot that its state begins with comes first, the node "
+        "last. With --json one object a line. Damage is reported, with exit code 1, after all that can be read.")
+COMMAND(RUN(run_log_check), "log check", "DIR [DIR ...]", "check that the logs of stopped managers agree",
+        "Compares the entries that the directories share, and the states that follow from them. The last line is "
+        "'logs agree: N entries, digest X' (exit code 0) or 'differ at index N' (exit code 1) after what differs. See "
+        "docs/log.md.",
+        .args_max = 7)
+
+CHANGE(CLUSTER_PAUSE, 17, OP_CLUSTER | OP_PLAIN | OP_LEADS_OUT, answer_pause, say_paused)
+COMMAND(RUN(run_cluster_pause), "cluster pause", "CLUSTER", "begin no plan automatically until it is resumed", "",
+        .op = CLIENT_CLUSTER_PAUSE, .role = USER_OPERATOR, .needs = {P_CLUSTER})
+
+CHANGE(CLUSTER_RESUME, 18, OP_CLUSTER | OP_PLAIN | OP_LEADS_OUT, answer_pause, say_resumed)
+COMMAND(PLAIN, "cluster resume", "CLUSTER", "begin plans automatically again", "",
+        .op = CLIENT_CLUSTER_RESUME, .role = USER_OPERATOR, .needs = {P_CLUSTER})
+
+CHANGE(SERVER_CHANGE, 24, OP_CLUSTER | OP_NEEDS_READING | OP_TRIAL, answer_server, say_server_changed)
+COMMAND(RUN(run_server_enrol), "server enrol", "CLUSTER SERVER [ADDR]", "take a new or a rebuilt server",
+        "A new server needs its address, and becomes a member as soon as it is ready; status says what is missing. "
+        "Without an address: examines a waiting server now, takes a rebuilt one, or cancels a removal.",
+        .op = CLIENT_SERVER_CHANGE, .role = USER_ADMIN, .needs = {P_CLUSTER, P_SERVER}, .takes = {P_ADDRESS},
+        .sets = {SET(act, SERVER_ACT_ENROL)})
+COMMAND(RUN(run_server_remove), "server remove", "CLUSTER SERVER", "take a server out of its cluster",
+        "An acker is replaced and made unable to acknowledge first. Refused (exit code 5) for the master, and when no "
+        "acker would be left. Waits for the end; after 30 s the exit code is 4, and the removal continues.",
+        .op = CLIENT_SERVER_CHANGE, .role = USER_ADMIN, .needs = {P_CLUSTER, P_SERVER},
+        .takes = {P_DRY_RUN, P_YES, P_GONE, P_LEAVE_ANYWAY},
+        .sets = {SET(act, SERVER_ACT_LEAVE), SET(leaving, FSM_LEAVE_ASKED)}, .end = END_ACCEPTED)
+COMMAND(RUN(run_server_rename), "server rename", "CLUSTER SERVER NAME", "give a server another name",
+        "Rename the group of its own replication account in the credentials file too, and the checks of proxies.",
+        .op = CLIENT_SERVER_CHANGE, .role = USER_ADMIN, .needs = {P_CLUSTER, P_SERVER, P_NEW_NAME},
+        .sets = {SET(act, SERVER_ACT_RENAME)})
+COMMAND(RUN(run_server_move), "server move", "CLUSTER SERVER ADDR", "give a server another address",
+        "It keeps its identity, and its replicas are repointed. For the master, pause the cluster first.",
+        .op = CLIENT_SERVER_CHANGE, .role = USER_ADMIN, .needs = {P_CLUSTER, P_SERVER, P_ADDRESS},
+        .sets = {SET(act, SERVER_ACT_MOVE)})
+
+CHANGE(SERVER_TRUST, 20, OP_SERVER | OP_NEEDS_MASTER | OP_NEEDS_READING, answer_trust, say_trusted)
+COMMAND(RUN(run_server_trust), "server trust", "CLUSTER SERVER", "end the quarantine of a server, or a doubt",
+        "You vouch that it has every row of its master and keeps all that comes: it may acknowledge again, and be "
+        "promoted. Rebuild it first. Refused (exit code 5) while a problem is visible.",
+        .op = CLIENT_SERVER_TRUST, .role = USER_ADMIN, .needs = {P_CLUSTER, P_SERVER})
+
+CHANGE(SERVER_REJOIN, 25, OP_SERVER | OP_NEEDS_MASTER | OP_TRIAL, answer_rejoin, say_rejoin)
+CHANGE(SERVER_REBUILD, 26, OP_SERVER | OP_NEEDS_MASTER | OP_TRIAL, answer_rejoin, say_rebuild)
+COMMAND(RUN(run_server_rejoin), "server rejoin", "CLUSTER SERVER", "make a former master a replica",
+        "For one that does not return by itself; status says which option it needs. Transactions that only it has are "
+        "saved before they are undone. Refused (exit code 5) when they must stay.",
+        .op = CLIENT_SERVER_REJOIN, .role = USER_OPERATOR, .needs = {P_CLUSTER, P_SERVER},
+        .takes = {P_WAIT, P_DRY_RUN, P_DISCARD, P_REBUILD}, .end = END_OF_PLAN)
+
+CHANGE(SERVER_ADD, 44, OP_CLUSTER | OP_NEEDS_MASTER | OP_NEEDS_READING | OP_TRIAL, answer_add, say_server_changed)
+COMMAND(RUN(run_server_add), "server add", "CLUSTER SERVER ADDR", "make a replica of a host with an agent",
+        "The host needs only the agent and the server's package. It gets a copy of a donor, and follows the master. "
+        "Refused (exit code 5) without --anyway when it has databases. See docs/agent.md.",
+        .op = CLIENT_SERVER_ADD, .role = USER_ADMIN, .needs = {P_CLUSTER, P_SERVER, P_ADDRESS},
+        .takes = {P_WAIT, P_DRY_RUN, P_ANYWAY, P_FROM, P_DUMP, P_DISCARD_DATA},
+        .sets = {SET(job.act, JOB_ACT_BEGIN), SET(job.kind, JOB_REBUILD)}, .end = END_OF_JOB)
+
+CHANGE(JOB, 40, OP_CLUSTER | OP_NEEDS_MASTER | OP_NEEDS_READING | OP_TRIAL, answer_named_job, say_job)
+COMMAND(RUN(run_server_rebuild), "server rebuild", "CLUSTER SERVER", "give a replica new data, by its agent",
+        "The old data is moved aside until the copy replicates, and stays if it may have transactions of its own. The "
+        "managers continue when the command is interrupted.",
+        .op = CLIENT_JOB, .role = USER_OPERATOR, .needs = {P_CLUSTER, P_SERVER},
+        .takes = {P_WAIT, P_DRY_RUN, P_YES, P_ANYWAY, P_FROM, P_DUMP, P_DISCARD_DATA},
+        .sets = {SET(job.act, JOB_ACT_BEGIN), SET(job.kind, JOB_REBUILD)}, .end = END_OF_JOB)
+COMMAND(RUN(run_server_stop), "server stop", "CLUSTER SERVER", "stop mysqld, by its agent",
+        "The server goes into maintenance for 30 days: an acker is replaced first, a master is switched over.",
+        .op = CLIENT_JOB, .role = USER_OPERATOR, .needs = {P_CLUSTER, P_SERVER},
+        .takes = {P_DRY_RUN, P_KILL_AFTER, P_YES, P_ANYWAY},
+        .sets = {SET(job.act, JOB_ACT_BEGIN), SET(job.kind, JOB_STOP)}, .end = END_OF_JOB)
+COMMAND(RUN(run_server_start), "server start", "CLUSTER SERVER", "start mysqld, by its agent",
+        "Ends the maintenance that server stop has begun, and waits until the server follows the master.",
+        .op = CLIENT_JOB, .role = USER_OPERATOR, .needs = {P_CLUSTER, P_SERVER},
+        .sets = {SET(job.act, JOB_ACT_BEGIN), SET(job.kind, JOB_START)}, .end = END_OF_JOB)
+COMMAND(RUN(run_server_restart), "server restart", "CLUSTER SERVER", "stop mysqld, and start it", "",
+        .takes = {P_DRY_RUN, P_KILL_AFTER, P_YES, P_ANYWAY})
+COMMAND(RUN(run_server_cancel), "server cancel", "CLUSTER SERVER", "end the running job of a server's agent",
+        "Refused (exit code 5) while the agent replaces the data. After a cancelled rebuild none begins by itself for "
+        "24 hours.",
+        .op = CLIENT_JOB, .role = USER_OPERATOR, .needs = {P_CLUSTER, P_SERVER}, .sets = {SET(job.act, JOB_ACT_END)})
+
+READ(AGENT_LIST, 39, OP_ANY_CLUSTER | OP_FRESH, answer_agent_list)
+COMMAND(RUN(run_agent_list), "agent list", "[CLUSTER]", "list the agents: mysqld, disk, clock, job, problems", "",
+        .op = CLIENT_AGENT_LIST, .role = USER_VIEWER, .takes = {P_CLUSTER}, .schema = "agents")
+
+COMMAND(RUN(run_backup_take), "backup take", "CLUSTER [SERVER]", "back up a replica that is no acker",
+        "The backup stays on that host, in its agent's backup_dir.",
+        .op = CLIENT_JOB, .role = USER_OPERATOR, .needs = {P_CLUSTER, P_NEW_BACKUP}, .takes = {P_SERVER, P_WAIT},
+        .sets = {SET(job.act, JOB_ACT_BEGIN), SET(job.kind, JOB_BACKUP)}, .end = END_OF_JOB)
+COMMAND(RUN(run_backup_list), "backup list", "[CLUSTER]", "list the backups that the agents have",
+        "The newest 32 of each. With --json as agent list.",
+        .op = CLIENT_AGENT_LIST, .takes = {P_CLUSTER})
+COMMAND(RUN(run_backup_restore), "backup restore", "CLUSTER SERVER NAME", "rebuild a replica from a backup on its host",
+        "As server rebuild. A backup from which the replica could not catch up with the master is refused.",
+        .op = CLIENT_JOB, .role = USER_OPERATOR, .needs = {P_CLUSTER, P_SERVER, P_BACKUP},
+        .takes = {P_WAIT, P_DRY_RUN, P_YES, P_ANYWAY, P_DISCARD_DATA},
+        .sets = {SET(job.act, JOB_ACT_BEGIN), SET(job.kind, JOB_REBUILD)}, .end = END_OF_JOB)
+
+COMMAND(RUN(run_repl_status), "repl-status", "", "old script: each replica with files, offsets and lag",
+        "This and the next commands also run under their names with .sh. See docs/scripts.md.",
+        .takes = {P_ALL_HOSTS, P_IN_CLUSTER})
+COMMAND(RUN(run_start_repl), "start-repl", "", "old script: let -s HOST replicate from -m HOST again", "",
+        .takes = {P_MASTER, P_SLAVE, P_IN_CLUSTER})
+COMMAND(RUN(run_stop_repl), "stop-repl", "", "old script: stop the replication from -m HOST to -s HOST", "",
+        .takes = {P_MASTER, P_SLAVE, P_IN_CLUSTER})
+COMMAND(RUN(run_failover_repl), "failover-repl", "", "old script: make -m HOST the master of all", "",
+        .takes = {P_ANYWAY, P_ALL_HOSTS, P_MASTER, P_IN_CLUSTER})
+COMMAND(RUN(run_start_mysqld), "start-mysqld", "", "old script: as server start, for -h HOST", "",
+        .takes = {P_HOST, P_IN_CLUSTER})
+COMMAND(RUN(run_stop_mysqld), "stop-mysqld", "", "old script: as server stop, for -h HOST", "",
+        .takes = {P_HOST, P_ANYWAY, P_IN_CLUSTER})
+COMMAND(RUN(run_start_slave), "start-slave", "", "old script: as start-mysqld, but not for the master", "",
+        .takes = {P_HOST, P_IN_CLUSTER})
+COMMAND(RUN(run_stop_slave), "stop-slave", "", "old script: as stop-mysqld, but not for the master", "",
+        .takes = {P_HOST, P_ANYWAY, P_IN_CLUSTER})
+
+READ(CHANNEL_LIST, 34, 0, answer_channel_list)
+COMMAND(RUN(run_ring_status), "ring status", "", "draw the channels between clusters, with the lag of each",
+        "With --json as channel list. See docs/channels.md.",
+        .op = CLIENT_CHANNEL_LIST)
+
+CHANGE(CHANNEL_SET, 35, OP_NEEDS_READING | OP_DRY_RUN, answer_channel, say_channels_set)
+COMMAND(RUN(run_channel_check), "channel check", "[FILE]", "check the servers for a channel file, or all channels",
+        "Changes nothing, unless --create-index is given. Each point comes with the statement or the option that "
+        "repairs it. Exit code 5 when one refuses a new channel.",
+        .op = CLIENT_CHANNEL_SET, .takes = {P_CHANNEL_FILE, P_CREDENTIALS, P_CREATE_INDEX})
+COMMAND(RUN(run_channel_seed), "channel seed", "CLUSTER", "fill an empty NDB cluster from another one",
+        "Takes a backup of the cluster --from, finds its files below --dir, and restores them with ndb_restore; a "
+        "channel then continues there. --credentials names an administrator of both. See docs/ndb.md.",
+        .takes = {P_DIR, P_CREDENTIALS, P_FROM, P_NDB_BACKUP})
+COMMAND(RUN(run_channel_add), "channel add", "FILE", "declare channels between clusters by their file",
+        "Does what `channel check` does first, and waits until the channels run. --anyway links clusters that share "
+        "no transaction: each executes the whole binary log of its source.",
+        .op = CLIENT_CHANNEL_SET, .role = USER_ADMIN, .needs = {P_CHANNEL_FILE}, .takes = {P_DRY_RUN, P_ANYWAY},
+        .sets = {SET(channels.create, true)}, .end = END_ACCEPTED)
+COMMAND(RUN(run_channel_apply), "channel apply", "FILE", "add or change channels as the file says",
+        "It removes no channel, and a channel keeps its two clusters.",
+        .op = CLIENT_CHANNEL_SET, .role = USER_ADMIN, .needs = {P_CHANNEL_FILE}, .takes = {P_DRY_RUN, P_ANYWAY},
+        .end = END_ACCEPTED)
+COMMAND(RUN(run_channel_list), "channel list", "", "list the channels between clusters: state, servers, lag", "",
+        .op = CLIENT_CHANNEL_LIST, .role = USER_VIEWER, .schema = "ring")
+COMMAND(RUN(run_channel_show), "channel show", "NAME", "print a channel as a channel file, with its state", "",
+        .op = CLIENT_CHANNEL_LIST)
+
+CHANGE(CHANNEL_REMOVE, 36, OP_NEEDS_READING | OP_DRY_RUN | OP_LEADS_OUT, answer_channel, say_channel_removed)
+COMMAND(RUN(run_channel_remove), "channel remove", "NAME", "end a channel, and drop its link",
+        "What it has not executed yet is dropped with it.",
+        .op = CLIENT_CHANNEL_REMOVE, .role = USER_ADMIN, .needs = {P_CHANNEL}, .takes = {P_DRY_RUN},
+        .end = END_ACCEPTED)
+
+CHANGE(CHANNEL_HEAL, 37, OP_CLUSTER | OP_NEEDS_READING | OP_DRY_RUN | OP_LEADS_OUT, answer_channel, say_healed)
+COMMAND(RUN(run_channel_heal), "channel heal", "CLUSTER", "declare a cluster lost, and close its ring",
+        "For on_cluster_lost: ask. Refused (exit code 5) while one of its servers answers or sends. --accept-loss and "
+        "--anyway are for a channel that is blocked; `ring status` says which.",
+        .op = CLIENT_CHANNEL_HEAL, .role = USER_OPERATOR, .needs = {P_CLUSTER},
+        .takes = {P_DRY_RUN, P_ACCEPT_LOSS, P_ANYWAY}, .end = END_ACCEPTED)
+
+CHANGE(CHANNEL_RETURN, 38, OP_CLUSTER | OP_NEEDS_READING | OP_DRY_RUN, answer_channel, say_returning)
+COMMAND(RUN(run_channel_return), "channel return", "CLUSTER", "take a lost cluster back into its ring",
+        "It catches up, its readers return to it, and it opens last. Transactions that it had not sent hold it back "
+        "(exit code 5), unless --policy merges or discards them; discarded ones are saved as a salvage.",
+        .op = CLIENT_CHANNEL_RETURN, .role = USER_OPERATOR, .needs = {P_CLUSTER}, .takes = {P_DRY_RUN, P_POLICY},
+        .end = END_ACCEPTED)
+
+CHANGE(VERIFY, 45, OP_CLUSTER | OP_NEEDS_MASTER, answer_verify, say_verifying)
+COMMAND(RUN(run_verify), "verify", "CLUSTER", "compare the data of the replicas with the master's",
+        "Names the rows that differ, while the cluster works. Exit code 1 when differences remain, 4 when none was "
+        "found but something was left out. The leader continues when the command is interrupted. See docs/verify.md.",
+        .op = CLIENT_VERIFY, .role = USER_OPERATOR, .needs = {P_CLUSTER}, .takes = {P_TABLE, P_REPAIR},
+        .end = END_ACCEPTED)
+
+READ(VERIFY_SHOW, 46, OP_CLUSTER | OP_FRESH, answer_verification)
+COMMAND(RUN(run_verification_show), "verification show", "CLUSTER", "show the running or the last verification", "",
+        .op = CLIENT_VERIFY_SHOW, .needs = {P_CLUSTER})
+
+CHANGE(VERIFY_CANCEL, 47, OP_CLUSTER | OP_LEADS_OUT, answer_verify, say_verify_cancelled)
+COMMAND(RUN(run_verification_cancel), "verification cancel", "CLUSTER", "end the running verification", "",
+        .op = CLIENT_VERIFY_CANCEL, .role = USER_OPERATOR, .needs = {P_CLUSTER})
+
+READ(SALVAGE_LIST, 27, 0, answer_salvages)
+COMMAND(SHOW(render_salvages), "salvage list", "[CLUSTER]", "list the saved transactions of former masters",
+        "The managers keep the youngest 32 salvages: 1 MiB each at most, and 4 MiB together.",
+        .op = CLIENT_SALVAGE_LIST, .role = USER_VIEWER, .takes = {P_CLUSTER}, .schema = "salvages")
+
+READ(SALVAGE_SHOW, 28, 0, answer_salvage)
+COMMAND(RUN(run_salvage_show), "salvage show", "ID", "print saved transactions as SQL, with the changed rows", "",
+        .op = CLIENT_SALVAGE_SHOW)
+COMMAND(RUN(run_salvage_export), "salvage export", "ID FILE", "write saved transactions as a binary log file",
+        "FILE must not exist. mariadb-binlog or mysqlbinlog reads it.")
+
+COMMAND(RUN(run_state_export), "state export", "", "print the declarations of all clusters, for a backup",
+        "One JSON object. It holds the declarations and the list of managers, no secrets and no history.")
+COMMAND(RUN(run_state_import), "state import", "FILE", "declare the clusters of an export that are not declared",
+        "Each is examined and enrolled as with cluster add. Existing ones are left alone and reported.")
+
+COMMAND(RUN(run_recover), "recover", "", "make a new group when the majority is lost for ever",
+        "On the host of the one manager that is left, while it does not run: regent recover --data-dir DIR "
+        "--survivor. It asks for the id of the old group, keeps a copy of the directory, and gives the group a new "
+        "id; the old managers and the new group refuse each other. All clusters come up paused. Read docs/recover.md "
+        "first.",
+        .takes = {P_DATA_DIR, P_SURVIVOR})
+
+/* It changes nothing, but is not for viewers: packing takes milliseconds of the manager's loop. */
+COMMAND(RUN(run_configure), "configure", "[ANSWERS]", "write the deployment package of a new cluster",
+        "Asks for the hosts, the size of the database, memory, workload, flavour and version, or reads them from the "
+        "file ANSWERS. The package is a new directory, CLUSTER-deployment, without secrets. See docs/deploy.md.",
+        .role = USER_OPERATOR, .needs = {P_ANSWERS}, .takes = {P_DIR, P_MAIL, P_MAIL_FROM, P_MAIL_SERVER},
+        .schema = "package")
+
+COMMAND(RUN(run_deploy), "deploy", "PACKAGE", "make a verified cluster of bare hosts, over SSH",
+        "PACKAGE is the directory that configure wrote. Repeat the command after any interruption: it continues, and "
+        "never initialises a host that has data (exit code 5). --dry-run only checks the hosts.",
+        .takes = {P_DRY_RUN, P_DEB, P_SSH})
+COMMAND(RUN(run_verify_deployment), "verify-deployment", "CLUSTER", "test that a cluster is set up properly",
+        "Roles, replication, a written row, semi-sync, refused writes on replicas, ids, versions, and the dry run of "
+        "a failover. Run it as root on the host of a manager. Exit code 1 when a test fails.")
+
+COMMAND(RUN(run_host_add), "host add", "[NAME=]HOST", "install the server and the agent on a new host",
+        "Over SSH, like on the hosts that the cluster has. server add then makes a replica of it. See docs/deploy.md.",
+        .role = USER_ADMIN, .needs = {P_CLUSTER, P_NEW_HOST}, .takes = {P_DRY_RUN, P_DIR, P_IN_CLUSTER, P_DEB, P_SSH},
+        .end = END_ACCEPTED, .schema = "host")
+COMMAND(PLAIN, "host progress", NULL, "show what the last `host add` of this manager has printed", "",
+        .role = USER_ADMIN, .is_get = true, .schema = "host")
+
+COMMAND(RUN(run_upgrade), "upgrade", "FILE", "take all managers and agents to a new package, over SSH",
+        "One host after the other, the leader last of the managers. It checks the group and the clusters after each, "
+        "and stops at the first doubt; repeat the command to continue. See docs/upgrade.md.",
+        .takes = {P_DRY_RUN, P_SSH})
+
+COMMAND(RUN(run_demo), "demo", "[FAULT | stop DIR]", "show a failover, live",
+        "Starts three managers, four database servers and a writer in a new directory, lets the master fail and "
+        "return, switches back to it, and counts the lost rows. FAULT is kill (the default), freeze or leader+kill; "
+        "with ring, a ring of three clusters loses one and takes it back; with haproxy, the writer is behind HAProxy. "
+        "It needs no root, touches no other server, and leaves nothing behind; after --keep, demo stop DIR ends it. "
+        "Where --flavour mysql finds no MySQL, it unpacks Debian's into ~/.cache/regent-tests, and that stays.",
+        .takes = {P_DIR, P_KEEP, P_FLAVOUR})
+
+READ(VERSION, 11, OP_LOCAL, answer_version)
+COMMAND(RUN(run_version), "version", "", "show the version of this program and of the manager it reaches", "",
+        .op = CLIENT_VERSION)
+
+#undef OPERATION
+#undef READ
+#undef BEGIN
+#undef CHANGE
+#undef COMMAND
+#undef PLAIN
+#undef SHOW
+#undef RUN
