@@ -14,9 +14,7 @@ enum { RETRY_MS = 2000 };
 static const struct fsm_plan *find_attachment(const struct work *w, uint8_t server)
 {
     const struct fsm_plan *newest = NULL;
-    for (unsigned i = 0; i < FSM_PLANS_MAX; i++) {
-        const struct fsm_plan *p = &work_plans(w)[i];
-        if (p->token == 0 || p->cluster != w->in->cluster) continue;
+    FOR_EACH_PLAN(w, p) {
         bool is_one = fsm_set_has(fsm_plan_ackers(p), server) ||
                       (fsm_plan_moves_master(p) && p->epoch == w->cluster->epoch);
         if (is_one && (newest == NULL || p->token > newest->token)) newest = p;

@@ -179,8 +179,8 @@ static bool follows_returned_master(const struct work *w, uint8_t server)
     const struct view_facts *f = facts_of(w, server);
     const struct fsm_plan *last = fsm_plan_find(w->in->state, f->token);
     uint64_t pointed_by = last != NULL && last->kind == PLAN_NEUTRALISE ? 0 : f->token; /* That one keeps any source. */
-    for (const struct fsm_plan *p = work_plans(w); p < work_plans(w) + FSM_PLANS_MAX; p++) {
-        if (p->token <= pointed_by || p->cluster != w->in->cluster || p->state != PLAN_STATE_FINISHED) continue;
+    FOR_EACH_PLAN(w, p) {
+        if (p->token <= pointed_by || p->state != PLAN_STATE_FINISHED) continue;
         if (!fsm_plan_moves_master(p) || p->from >= w->cluster->servers_n || p->from == w->cluster->master) continue;
         bool is_member = w->cluster->servers[p->from].state == SERVER_MEMBER;
         if (is_member && evidence_channel_from(w->cluster, f, p->from) == only_channel(f)) return true;
@@ -196,8 +196,8 @@ static bool was_passed_over(const struct work *w, uint8_t server)
     const struct view_channel *ch = only_channel(f);
     if (evidence_feed(w->cluster, f) == ch) {
         /* The old master of a switchover may be the backup now, from which replicas are to receive. */
-        const struct fsm_plan *p = fsm_plan_find(w->in->state, f->token);
-        return p != NULL && p->cluster == w->in->cluster && fsm_plan_moves_master(p) && ch->io == VIEW_IO_NO &&
+        const struct fsm_plan *p = work_find_plan(w, f->token);
+        return p != NULL && fsm_plan_moves_master(p) && ch->io == VIEW_IO_NO &&
                p->from == w->cluster->backup && evidence_channel_from(w->cluster, f, p->from) == ch;
     }
     for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
@@ -334,9 +334,8 @@ static bool is_still_proven(const struct work *w, uint8_t server)
 static const struct fsm_plan *ended_before(const struct work *w, uint8_t server, uint64_t before)
 {
     const struct fsm_plan *newest = NULL;
-    for (unsigned i = 0; i < FSM_PLANS_MAX; i++) {
-        const struct fsm_plan *p = &work_plans(w)[i];
-        if (p->token == 0 || p->token >= before || p->cluster != w->in->cluster || p->kind != PLAN_FOLLOW) continue;
+    FOR_EACH_PLAN(w, p) {
+        if (p->token >= before || p->kind != PLAN_FOLLOW) continue;
         if (p->from != server || p->state == PLAN_STATE_RUNNING) continue;
         if (newest == NULL || p->token > newest->token) newest = p;
     }

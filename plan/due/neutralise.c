@@ -51,8 +51,8 @@ static bool has_domains(const struct work *w)
 static const struct fsm_plan *last_plan(const struct work *w, uint8_t server)
 {
     const struct fsm_plan *last = NULL;
-    for (const struct fsm_plan *p = work_plans(w); p < work_plans(w) + FSM_PLANS_MAX; p++) {
-        if (p->kind != PLAN_NEUTRALISE || p->cluster != w->in->cluster || p->from != server) continue;
+    FOR_EACH_PLAN(w, p) {
+        if (p->kind != PLAN_NEUTRALISE || p->from != server) continue;
         if (p->state == PLAN_STATE_RUNNING || p->epoch != w->cluster->epoch) continue;
         if (last == NULL || p->token > last->token) last = p;
     }
@@ -70,8 +70,8 @@ bool neutralise_has_left(const struct work *w, uint8_t server)
 {
     const struct view_facts *f = facts_of(w, server);
     if ((f->channels[0].applier && f->channels[0].gtid) || f->has_resumed) return false;
-    const struct fsm_plan *p = fsm_plan_find(w->in->state, f->token);
-    if (p == NULL || p->kind != PLAN_NEUTRALISE || p->cluster != w->in->cluster || p->from != server) return false;
+    const struct fsm_plan *p = work_find_plan(w, f->token);
+    if (p == NULL || p->kind != PLAN_NEUTRALISE || p->from != server) return false;
     return p->state != PLAN_STATE_FINISHED && !neutralise_resumes(p, RESUME_NOTHING);
 }
 
@@ -276,8 +276,8 @@ bool neutralise_helps_failover(const struct work *w, uint8_t server)
 bool neutralise_may_precede(const struct work *w, uint8_t server)
 {
     unsigned n = 0;
-    for (const struct fsm_plan *p = work_plans(w); p < work_plans(w) + FSM_PLANS_MAX; p++) {
-        if (p->kind != PLAN_NEUTRALISE || p->cluster != w->in->cluster || p->from != server) continue;
+    FOR_EACH_PLAN(w, p) {
+        if (p->kind != PLAN_NEUTRALISE || p->from != server) continue;
         if (p->epoch != w->cluster->epoch || !neutralise_lacks_master(p) || work_since_ms(w, p) >= LATELY_MS) continue;
         n += p->state == PLAN_STATE_FINISHED ? 1 : PRECEDING_MAX;
     }

@@ -45,9 +45,8 @@ bool protect_is_pausing(const struct work *w)
     const struct fsm_plan *last = NULL;
     int64_t pause_ms = PAUSE_MS;
     unsigned n = 0;
-    for (unsigned i = 0; i < FSM_PLANS_MAX; i++) {
-        const struct fsm_plan *p = &work_plans(w)[i];
-        if (p->token == 0 || p->cluster != w->in->cluster || p->state == PLAN_STATE_RUNNING) continue;
+    FOR_EACH_PLAN(w, p) {
+        if (p->state == PLAN_STATE_RUNNING) continue;
         if (p->kind != PLAN_DEGRADE && !text_equal(p->verdict, COUNT_ACKERS_LOST)) continue;
         if (last == NULL || p->token > last->token) last = p;
         n += work_since_ms(w, p) < LATELY_MS;

@@ -78,9 +78,8 @@ bool repair_pauses(const struct work *w, enum fsm_plan_kind kind, uint8_t server
 {
     int64_t newest_ms = LATELY_MS;
     unsigned n = 0;
-    for (unsigned i = 0; i < FSM_PLANS_MAX; i++) {
-        const struct fsm_plan *p = &work_plans(w)[i];
-        if (p->kind != kind || p->cluster != w->in->cluster || p->epoch != w->cluster->epoch) continue;
+    FOR_EACH_PLAN(w, p) {
+        if (p->kind != kind || p->epoch != w->cluster->epoch) continue;
         if (p->state == PLAN_STATE_RUNNING || (only_failed && p->state == PLAN_STATE_FINISHED)) continue;
         int64_t ms = work_since_ms(w, p);
         if ((p->from != server && p->acker != server) || ms >= LATELY_MS) continue;

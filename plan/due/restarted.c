@@ -126,9 +126,8 @@ static const char *find_obstacle(const struct work *w)
 static bool keeps_restarting(const struct work *w)
 {
     unsigned n = 1;
-    for (unsigned i = 0; i < FSM_PLANS_MAX; i++) {
-        const struct fsm_plan *p = &work_plans(w)[i];
-        if (p->kind != PLAN_REOPEN || p->cluster != w->in->cluster || p->to != w->cluster->master) continue;
+    FOR_EACH_PLAN(w, p) {
+        if (p->kind != PLAN_REOPEN || p->to != w->cluster->master) continue;
         bool is_restart = text_equal(p->verdict, diagnosis_name(DIAGNOSIS_RESTARTED));
         n += p->state == PLAN_STATE_FINISHED && is_restart && work_since_ms(w, p) < LATELY_MS;
     }

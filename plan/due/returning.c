@@ -46,9 +46,8 @@ bool returning_is_back(const struct work *w, uint8_t server)
 
 static void find_plans(const struct work *w, struct returning *r)
 {
-    for (unsigned i = 0; i < FSM_PLANS_MAX; i++) {
-        const struct fsm_plan *p = &work_plans(w)[i];
-        if (p->token == 0 || p->cluster != w->in->cluster || p->from != r->server) continue;
+    FOR_EACH_PLAN(w, p) {
+        if (p->from != r->server) continue;
         bool has_opened = p->kind == PLAN_FAILOVER && (p->step == STEP_REPOINT || p->step == STEP_DONE);
         if (p->kind == PLAN_SWITCHOVER || p->kind == PLAN_ADOPT) has_opened = p->ended_reigns_n > 0;
         if (has_opened && p->to != r->server && (r->end == NULL || p->token > r->end->token)) r->end = p;
@@ -194,9 +193,8 @@ static bool has_received_a_tail(const struct work *w, const struct view_facts *f
 static void judge_channel(const struct work *w, struct returning *r)
 {
     const struct view_facts *f = r->facts;
-    const struct fsm_plan *p = fsm_plan_find(w->in->state, f->token);
-    bool is_tried = p != NULL && p->kind == PLAN_REJOIN && p->cluster == w->in->cluster && p->from == r->server &&
-                    p->step == STEP_REPOINT;
+    const struct fsm_plan *p = work_find_plan(w, f->token);
+    bool is_tried = p != NULL && p->kind == PLAN_REJOIN && p->from == r->server && p->step == STEP_REPOINT;
     /* MySQL's executed set has a server's own transactions, too. */
     const char *foreign = traits_of(w->cluster)->has_gtid_domains ? f->executed : r->end->target;
     if (!is_tried || f->outside_n > 0 || f->channels_n > 1) {

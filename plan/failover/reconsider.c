@@ -89,9 +89,8 @@ static fsm_set receiving_ackers(const struct work *w)
 /* True when the plan that changed the server last made it follow the master of this very reign. */
 static bool was_followed(const struct work *w, uint64_t token)
 {
-    const struct fsm_plan *p = fsm_plan_find(w->in->state, token);
-    return p != NULL && p->kind == PLAN_FOLLOW && p->state == PLAN_STATE_FINISHED && p->cluster == w->in->cluster &&
-           p->epoch == w->cluster->epoch;
+    const struct fsm_plan *p = work_find_plan(w, token);
+    return p != NULL && p->kind == PLAN_FOLLOW && p->state == PLAN_STATE_FINISHED && p->epoch == w->cluster->epoch;
 }
 
 /* Ackers that no plan has changed since the reign began: an earlier, failed failover may have revoked the others. */

@@ -69,9 +69,8 @@ static bool is_waiting(const struct work *w, uint8_t server)
 static const struct fsm_plan *find_refusal(const struct work *w, uint8_t server)
 {
     const struct fsm_plan *newest = NULL;
-    for (unsigned i = 0; i < FSM_PLANS_MAX; i++) {
-        const struct fsm_plan *p = &work_plans(w)[i];
-        bool is_one = p->token != 0 && p->cluster == w->in->cluster && p->kind == PLAN_ADMIT && p->from == server;
+    FOR_EACH_PLAN(w, p) {
+        bool is_one = p->kind == PLAN_ADMIT && p->from == server;
         if (is_one && (newest == NULL || p->token > newest->token)) newest = p;
     }
     bool is_refusal = newest != NULL && newest->state == PLAN_STATE_FAILED && newest->epoch == w->cluster->epoch;

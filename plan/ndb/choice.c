@@ -26,8 +26,8 @@ static const struct fsm_cluster *cluster_at(const struct choosing *c, uint8_t pl
 const struct fsm_plan *ndb_plan_before(const struct work *w, const char *channel, uint64_t token)
 {
     const struct fsm_plan *newest = NULL;
-    for (const struct fsm_plan *p = w->in->state->plans; p < w->in->state->plans + FSM_PLANS_MAX; p++) {
-        if (p->token == 0 || p->token >= token || p->cluster != w->in->cluster || p->kind != PLAN_ROUTE) continue;
+    FOR_EACH_PLAN(w, p) {
+        if (p->token >= token || p->kind != PLAN_ROUTE) continue;
         if (text_equal(p->link.channel, channel) && (newest == NULL || p->token > newest->token)) newest = p;
     }
     return newest;

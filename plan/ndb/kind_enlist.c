@@ -69,10 +69,9 @@ static const char *find_need(const struct work *w, const struct view_facts *fact
 
 static bool pauses(const struct work *w)
 {
-    const struct fsm_plan *plans = w->in->state->plans;
     unsigned n = 0;
-    for (const struct fsm_plan *p = plans; p < plans + FSM_PLANS_MAX; p++) {
-        n += p->token != 0 && p->cluster == w->in->cluster && p->kind == PLAN_ENLIST && work_since_ms(w, p) < LATELY_MS;
+    FOR_EACH_PLAN(w, p) {
+        n += p->kind == PLAN_ENLIST && work_since_ms(w, p) < LATELY_MS;
     }
     int64_t since_ms = work_since_ms(w, work_newest_ended(w, PLAN_ENLIST));
     unsigned free_n = FREE_PULSES + w->cluster->servers_n, doublings = n > free_n ? n - free_n : 0;

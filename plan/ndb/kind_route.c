@@ -73,9 +73,9 @@ static const struct view_channel *find_link(const struct work *w, uint8_t server
     if (o->outcome != VIEW_DETACHED && o->outcome != VIEW_FAILED && o->outcome != VIEW_TIMED_OUT) {
         return view_find_default(ndb_facts(w, w->in->cluster, server));
     }
-    for (const struct fsm_plan *p = w->in->state->plans; p < w->in->state->plans + FSM_PLANS_MAX; p++) {
+    FOR_EACH_PLAN(w, p) {
         bool has_dropped = p->kind == PLAN_ROUTE && p->state == PLAN_STATE_FINISHED && p->from == server;
-        if (has_dropped && p->cluster == w->in->cluster && work_since_ms(w, p) <= o->ok_age_ms) return NULL;
+        if (has_dropped && work_since_ms(w, p) <= o->ok_age_ms) return NULL;
     }
     return w->cluster->servers[server].state == SERVER_MEMBER ? view_find_default(&o->facts) : NULL;
 }

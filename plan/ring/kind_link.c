@@ -30,12 +30,12 @@ static const char leftover[] = "leftover-links";
 /* True while the last plans for this channel, or for this server's leftovers, had the same aim and were recent. */
 static bool pauses(struct work *w, uint8_t server, const struct fsm_link *aim)
 {
-    const struct fsm_plan *plans = w->in->state->plans, *newest = NULL;
+    const struct fsm_plan *newest = NULL;
     uint64_t other = 0;
     unsigned n = 0;
     for (unsigned pass = 0; pass < 2; pass++) {
-        for (const struct fsm_plan *p = plans; p < plans + FSM_PLANS_MAX; p++) {
-            if (p->token <= other || p->cluster != w->in->cluster) continue;
+        FOR_EACH_PLAN(w, p) {
+            if (p->token <= other) continue;
             bool is_its = p->kind == PLAN_LINK && text_equal(p->link.channel, aim->channel);
             bool is_same = is_its && p->from == server && fsm_source_equal(&p->link.source, &aim->source);
             if (pass == 0 && ((is_its && !is_same) || fsm_kind_of(p)->moves_mode)) other = p->token;

@@ -84,8 +84,8 @@ static bool may_write(const struct fsm_reign *reign)
 static bool explain_by_targets(const struct work *w, struct gtid_set *rest)
 {
     bool has_position = false;
-    for (const struct fsm_plan *p = work_plans(w); p < work_plans(w) + FSM_PLANS_MAX; p++) {
-        if (p->token == 0 || p->cluster != w->in->cluster || !fsm_plan_moves_master(p)) continue;
+    FOR_EACH_PLAN(w, p) {
+        if (!fsm_plan_moves_master(p)) continue;
         if (p->epoch < w->cluster->epoch) continue;
         explain(rest, p->target);
         has_position |= p->target[0] != '\0';

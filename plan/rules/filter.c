@@ -93,9 +93,8 @@ static bool has_all_until_successors(const struct work *w, const struct fsm_plan
     const struct view_observation *m = evidence_best(w->cluster, w->in->view, w->cluster->master);
     bool has_any = false;
     if (!traits_of(w->cluster)->has_gtid_sets || f->identity[0] != '\0' || m == NULL) return false;
-    for (unsigned i = 0; i < FSM_PLANS_MAX; i++) {
-        const struct fsm_plan *p = &work_plans(w)[i];
-        if (p->token <= own->token || p->cluster != w->in->cluster || !fsm_plan_moves_master(p)) continue;
+    FOR_EACH_PLAN(w, p) {
+        if (p->token <= own->token || !fsm_plan_moves_master(p)) continue;
         if (p->target[0] == '\0' || !position_contains(w->cluster->flavour, m->facts.binlog, p->target)) continue;
         if (!position_contains(w->cluster->flavour, f->executed, p->target)) return false;
         has_any = true;
@@ -108,9 +107,8 @@ static bool has_all_until_successors(const struct work *w, const struct fsm_plan
  * that reign, this server lacks it. */
 static bool lacks_own_reign(const struct work *w, uint8_t server, const struct view_facts *f)
 {
-    for (unsigned i = 0; i < FSM_PLANS_MAX; i++) {
-        const struct fsm_plan *p = &work_plans(w)[i];
-        bool is_own = p->token != 0 && p->cluster == w->in->cluster && fsm_plan_moves_master(p) && p->to == server;
+    FOR_EACH_PLAN(w, p) {
+        bool is_own = fsm_plan_moves_master(p) && p->to == server;
         if (is_own && filter_lacks_reign(w, f, p->epoch) && !has_all_until_successors(w, p, f)) return true;
     }
     return false;

@@ -12,9 +12,9 @@
 
 enum { EPOCHS_SEEN = 8 }; /* A server reports only its newest reign rows: certainly so many. */
 
-static bool has_replaced(const struct work *w, const struct fsm_plan *p)
+static bool has_replaced(const struct fsm_plan *p)
 {
-    if (p->token == 0 || p->cluster != w->in->cluster || p->kind != PLAN_FAILOVER) return false;
+    if (p->kind != PLAN_FAILOVER) return false;
     return (p->step == STEP_REPOINT || p->step == STEP_DONE) && p->from != FSM_SERVER_NONE && p->from != p->to;
 }
 
@@ -42,8 +42,8 @@ const struct fsm_plan *overrun_find(const struct work *w, uint8_t server)
     if (w->in->state->version < 2 || f->channels_n != 1) return NULL;
     /* Its channel is set up again, which would end a delay. */
     if (!f->read_only || f->outside_n > 0 || f->channels[0].delay_s > 0) return NULL;
-    for (const struct fsm_plan *p = work_plans(w); p < work_plans(w) + FSM_PLANS_MAX; p++) {
-        if (!has_replaced(w, p) || is_fed(w, f, p)) continue;
+    FOR_EACH_PLAN(w, p) {
+        if (!has_replaced(p) || is_fed(w, f, p)) continue;
         if ((first == NULL || p->token < first->token) && is_past(w, f, p)) first = p;
     }
     return first;
@@ -84,7 +84,7 @@ static bool has_gtid_of(const struct work *w, const char *position, const struct
 static bool has_reused(const struct work *w, const char *position, const struct fsm_plan *p)
 {
     const struct fsm_state *state = w->in->state;
-    if (p->token == 0 || p->cluster != w->in->cluster || !fsm_plan_moves_master(p)) return false;
+    if (!fsm_plan_moves_master(p)) return false;
     for (const struct fsm_salvage *s = state->salvages; s < state->salvages + state->salvages_n; s++) {
         if (!s->is_undone || s->id > p->token || !text_equal(s->cluster, w->cluster->name)) continue;
         if (p->ended_reigns_n == 0 || !text_equal(s->server, work_name(w, p->to))) continue;
@@ -116,7 +116,7 @@ static bool set_aside_for_good(struct work *w, uint8_t server)
     const struct view_facts *f = facts_of(w, server);
     if (!traits_of(w->cluster)->has_gtid_sets || w->in->state->salvages_n == 0 || f->reigns[0] == '\0') return false;
     if (server == w->cluster->master || !fsm_set_has(choose_reached(w), server)) return false;
-    for (const struct fsm_plan *p = work_plans(w); p < work_plans(w) + FSM_PLANS_MAX; p++) {
+    FOR_EACH_PLAN(w, p) {
         if (!has_skipped(w, f, p) || !work_is_read_since(w, server)) continue;
         struct text reason = text_on(quarantine(w, server), FSM_TEXT_SIZE);
         text_addf(&reason, "it has transactions that were undone on %s, and has skipped new ones with the same GTIDs: "
@@ -131,7 +131,7 @@ static bool set_aside_for_good(struct work *w, uint8_t server)
 /* The new transactions come after the target of that promotion, so a server without the target has the old ones. */
 static const struct fsm_plan *find_reuse(const struct work *w, uint8_t server)
 {
-    for (const struct fsm_plan *p = work_plans(w); p < work_plans(w) + FSM_PLANS_MAX; p++) {
+    FOR_EACH_PLAN(w, p) {
         if (!has_reused(w, facts_of(w, server)->executed, p)) continue;
         if (!position_contains(w->cluster->flavour, facts_of(w, w->cluster->master)->binlog, p->target)) continue;
         if (!position_contains(w->cluster->flavour, choose_received(w, server), p->target)) return p;
@@ -177,8 +177,8 @@ const struct fsm_plan *overrun_recall(const struct work *w, uint8_t server)
 {
     char reason[FSM_TEXT_SIZE];
     if (!fsm_server_has_overrun(&w->cluster->servers[server])) return NULL;
-    for (const struct fsm_plan *p = work_plans(w); p < work_plans(w) + FSM_PLANS_MAX; p++) {
-        if (!has_replaced(w, p)) continue;
+    FOR_EACH_PLAN(w, p) {
+        if (!has_replaced(p)) continue;
         write_reason(p, reason);
         if (text_equal(reason, w->cluster->servers[server].reason)) return p;
     }

@@ -35,8 +35,8 @@ bool stopped_by_restart(enum fsm_flavour flavour, const struct view_channel *cha
 static bool hides_failed_plan(const struct work *w, const struct fsm_plan *detach)
 {
     if (!text_equal(detach->verdict, STOPPED_LOST_VERDICT)) return text_equal(detach->verdict, STOPPED_LEFT_VERDICT);
-    for (const struct fsm_plan *p = work_plans(w); p < work_plans(w) + FSM_PLANS_MAX; p++) {
-        if (p->token == 0 || p->token >= detach->token || p->cluster != detach->cluster) continue;
+    FOR_EACH_PLAN(w, p) {
+        if (p->token >= detach->token) continue;
         if (p->state == PLAN_STATE_FINISHED || !fsm_kind_of(p)->stops_receivers) continue;
         if (detach->started.us / 1000 - p->ended.us / 1000 > LOST_MS) continue;
         if (fsm_plan_moves_master(p) || p->from == detach->from || p->acker == detach->from) return true;
@@ -47,8 +47,8 @@ static bool hides_failed_plan(const struct work *w, const struct fsm_plan *detac
 bool stopped_by_plan(const struct work *w, uint8_t server)
 {
     const struct view_facts *f = facts_of(w, server);
-    const struct fsm_plan *p = fsm_plan_find(w->in->state, f->token);
-    if (p == NULL || p->cluster != w->in->cluster || f->has_resumed) return false;
+    const struct fsm_plan *p = work_find_plan(w, f->token);
+    if (p == NULL || f->has_resumed) return false;
     if (p->kind == PLAN_NEUTRALISE) return neutralise_leaves_stopped(p, server);
     if (text_equal(p->verdict, STOPPED_APPLIER_VERDICT)) return f->channels[0].applier;
     if (p->kind == PLAN_DETACH) return hides_failed_plan(w, p);
@@ -61,8 +61,8 @@ bool stopped_awaits_repointing(const struct work *w, uint8_t server)
     const struct fsm_cluster *c = w->cluster;
     const struct view_facts *f = facts_of(w, server);
     if (server == c->master || f->channels_n != 1 || f->channels[0].io != VIEW_IO_NO || f->has_resumed) return false;
-    const struct fsm_plan *p = fsm_plan_find(w->in->state, f->token);
-    if (p == NULL || p->cluster != w->in->cluster) return f->fence_epoch >= c->epoch && evidence_feed(c, f) == NULL;
+    const struct fsm_plan *p = work_find_plan(w, f->token);
+    if (p == NULL) return f->fence_epoch >= c->epoch && evidence_feed(c, f) == NULL;
     if (!fsm_plan_moves_master(p) && p->kind != PLAN_ADOPT) return false;
     if (p->to >= c->servers_n) return false;
     if (evidence_channel_from(c, f, p->to) == NULL) return true;

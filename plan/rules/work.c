@@ -139,12 +139,26 @@ bool work_perform(struct work *w, uint8_t server, const enum verb_kind *verbs,
     return false;
 }
 
+const struct fsm_plan *work_next_plan(const struct work *w, const struct fsm_plan *after)
+{
+    const struct fsm_plan *slots = fsm_plans_of(w->in->state, w->in->cluster);
+    for (const struct fsm_plan *p = after != NULL ? after + 1 : slots; p < slots + FSM_PLANS_MAX; p++) {
+        if (p->token != 0 && p->cluster == w->in->cluster) return p;
+    }
+    return NULL;
+}
+
+const struct fsm_plan *work_find_plan(const struct work *w, uint64_t token)
+{
+    const struct fsm_plan *p = fsm_plan_find(w->in->state, token);
+    return p != NULL && p->cluster == w->in->cluster ? p : NULL;
+}
+
 const struct fsm_plan *work_demotion(const struct work *w, uint8_t server)
 {
     const struct fsm_plan *newest = NULL;
-    for (unsigned i = 0; i < FSM_PLANS_MAX; i++) {
-        const struct fsm_plan *p = &work_plans(w)[i];
-        if (p->token == 0 || p->cluster != w->in->cluster || p->from != server || p->ended_reigns_n == 0) continue;
+    FOR_EACH_PLAN(w, p) {
+        if (p->from != server || p->ended_reigns_n == 0) continue;
         if (newest == NULL || p->token > newest->token) newest = p;
     }
     return newest != NULL && newest->kind == PLAN_SWITCHOVER ? newest : NULL;
@@ -216,9 +230,8 @@ struct text work_fail(struct work *w)
 const struct fsm_plan *work_newest_ended(const struct work *w, enum fsm_plan_kind kind)
 {
     const struct fsm_plan *newest = NULL;
-    for (unsigned i = 0; i < FSM_PLANS_MAX; i++) {
-        const struct fsm_plan *p = &work_plans(w)[i];
-        if (p->token == 0 || p->cluster != w->in->cluster || p->state == PLAN_STATE_RUNNING) continue;
+    FOR_EACH_PLAN(w, p) {
+        if (p->state == PLAN_STATE_RUNNING) continue;
         if (kind != fsm_plan_kind_none && p->kind != kind) continue;
         if (newest == NULL || p->token > newest->token) newest = p;
     }

@@ -93,11 +93,11 @@ void work_names(struct text *t, const struct fsm_cluster *cluster, fsm_set serve
 /* Name of a server, or "none". */
 const char *work_name(const struct work *w, uint8_t server);
 
-/* FSM_PLANS_MAX slots that have the plans of this cluster, among those of others. */
-static inline const struct fsm_plan *work_plans(const struct work *w)
-{
-    return fsm_plans_of(w->in->state, w->in->cluster);
-}
+/* The kept plan of this cluster that follows 'after' (NULL: the first), in no order; NULL: there is no more. */
+const struct fsm_plan *work_next_plan(const struct work *w, const struct fsm_plan *after);
+#define FOR_EACH_PLAN(w, p) for (const struct fsm_plan *p = NULL; (p = work_next_plan(w, p)) != NULL;)
+/* The plan of this cluster with the token that a server holds; NULL: it is not kept, or is another cluster's. */
+const struct fsm_plan *work_find_plan(const struct work *w, uint64_t token);
 
 /* For plan_kind.servers: the plan's master, acker and holder; or the one server that it works on. */
 fsm_set plan_kind_servers(const struct fsm_cluster *cluster, const struct fsm_plan *plan);
