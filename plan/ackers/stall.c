@@ -35,12 +35,12 @@ enum {
 /* True when it receives from the master and applies: its receiver can be restarted, and the relay log stays. */
 static bool is_receiving(const struct work *w, uint8_t server)
 {
-    const struct fsm_server *s = &w->cluster->servers[server];
     const struct view_facts *f = facts_of(w, server);
-    if (s->state != SERVER_MEMBER || s->maintenance || !evidence_reached(w->cluster, w->in->view, server)) return false;
     const struct view_channel *ch = evidence_channel_from(w->cluster, f, w->cluster->master);
-    bool is_fit = f->supported && f->read_only && f->channels_n == 1 && text_equal(f->identity, s->identity);
-    return is_fit && ch != NULL && ch->io == VIEW_IO_YES && ch->applier && ch->gtid;
+    if (!work_may_touch(w, server) || !work_reads_replica(w, server)) return false;
+    if (ch == NULL || ch->io != VIEW_IO_YES) return false;
+    if (!ch->applier) return false; /* With both threads stopped, the start may discard its relay log. */
+    return ch->gtid;
 }
 
 /* True when commits wait for it though it has all that the master has: their acknowledgement will not come by

@@ -47,11 +47,14 @@ bool attach_is_fit(const struct work *w, uint8_t server)
     const struct view_facts *f = facts_of(w, server);
     const struct view_channel *ch = repair_receiver(w, server);
     if (ch == NULL) ch = channel_from_backup(w, server);
-    if (fsm_server_steps_down(&w->cluster->servers[server])) return false;
+    if (ch == NULL || !ch->applier) return false;
+    if (fsm_server_steps_down(&w->cluster->servers[server])) return false; /* It is about to leave. */
     if (evidence_lacks_plugin(w->cluster, f)) return false;
-    if (ch == NULL || !ch->applier || (!ackers_keeps_relay_log(w, f) && !is_async(w))) return false;
+    /* A10: a restart would lose what it acknowledged. */
+    if (!ackers_keeps_relay_log(w, f) && !is_async(w)) return false;
     if (choose_is_errant(w, f->executed) || choose_is_errant(w, f->binlog)) return false;
-    return !ahead_of_master(w, server) && !fsm_set_has(choose_given_up(w), server);
+    if (ahead_of_master(w, server)) return false; /* It would acknowledge transactions that it skips. */
+    return !fsm_set_has(choose_given_up(w), server); /* It may have the last copy of an earlier reign's writes. */
 }
 
 /* After an attach that failed late, the backup may have left A again as one acker too many. */

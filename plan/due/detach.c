@@ -28,7 +28,8 @@ bool detach_can_be_locked_out(const struct work *w, uint8_t server)
     const struct view_observation *o = evidence_self(w->in->view, server);
     const struct view_channel *ch = evidence_channel_from(w->cluster, &o->facts, w->cluster->master);
     const char *own = w->in->view->own_users[server];
-    if (ch == NULL || o->facts.channels_n != 1 || own[0] == '\0' || !text_equal(ch->user, own)) return false;
+    if (ch == NULL || o->facts.channels_n != 1) return false; /* Another channel may have another account. */
+    if (own[0] == '\0' || !text_equal(ch->user, own)) return false; /* A shared account would lock out the others. */
     const struct fsm_plan *last = find_attachment(w, server);
     if (last == NULL) return true;
     bool was_attached = ch->io == VIEW_IO_YES && o->facts.replica_on;

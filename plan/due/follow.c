@@ -370,12 +370,14 @@ static bool awaits_applier(const struct work *w, uint8_t server)
 
 static bool is_due(const struct work *w, uint8_t server)
 {
-    const struct fsm_server *s = &w->cluster->servers[server];
-    if (server == w->cluster->master || s->state != SERVER_MEMBER || s->maintenance) return false;
-    if (!is_ours(w, server) || !facts_of(w, server)->supported || !facts_of(w, server)->read_only) return false;
     const struct view_facts *f = facts_of(w, server);
-    return is_amiss(w, server, f) && refusal(w, server) == NULL && work_is_read_since(w, server) &&
-           !awaits_applier(w, server) && !is_still_proven(w, server) && !backs_off(w, server);
+    if (server == w->cluster->master || !work_may_touch(w, server)) return false;
+    if (!is_ours(w, server) || !f->supported) return false;
+    if (!f->read_only) return false; /* An operator may have promoted it. */
+    if (!is_amiss(w, server, f) || refusal(w, server) != NULL) return false;
+    if (!work_is_read_since(w, server)) return false; /* The last plan may have repaired it. */
+    if (awaits_applier(w, server)) return false; /* S5: a change of its source would discard its relay log. */
+    return !is_still_proven(w, server) && !backs_off(w, server);
 }
 
 /* Why the replica stopped: the plan's verdict, and its text. */
@@ -541,9 +543,10 @@ static bool is_safe_to_start(const struct work *w, uint8_t server)
 {
     const struct fsm_reign *reign = fsm_reign_current(w->cluster);
     if (!stopped_by_hand(w, server)) return false;
-    if (facts_of(w, server)->channels[0].io != VIEW_IO_NO) return true;
-    return stopped_is_spared(w, server) && reign != NULL && reign->lossless &&
-           (reign->ackers & ~(choose_reached(w) & ackers_intact(w))) == 0;
+    if (facts_of(w, server)->channels[0].io != VIEW_IO_NO) return true; /* Its running receiver keeps the relay log. */
+    if (!stopped_is_spared(w, server)) return false; /* A4: it is an acker. */
+    if (reign == NULL || !reign->lossless) return false; /* Then any replica may have the last copy. */
+    return (reign->ackers & ~(choose_reached(w) & ackers_intact(w))) == 0;
 }
 
 void plan_report_stopped(const struct fsm_state *state, uint8_t cluster, const struct view *view, uint8_t server,

@@ -139,12 +139,12 @@ static bool was_detached_after_cure(const struct work *w, const struct view_fact
 static bool may_judge(const struct work *w, uint8_t server)
 {
     const struct fsm_server *s = &w->cluster->servers[server];
-    const struct view_facts *f = facts_of(w, server);
     if (w->in->state->version < FSM_VERSION_NEUTRALISE || traits_of(w->cluster)->has_sql_nodes) return false;
-    if (server == w->cluster->master || s->maintenance || fsm_job_holds(&s->job)) return false;
-    if (s->state != SERVER_MEMBER && (!fsm_server_is_errant(s) || s->is_judged)) return false;
-    if (!f->supported || !f->read_only || f->channels_n != 1 || !text_equal(f->identity, s->identity)) return false;
-    return evidence_reached(w->cluster, w->in->view, server);
+    if (server == w->cluster->master) return false;
+    if (s->maintenance || fsm_job_holds(&s->job)) return false; /* An operator, or its agent, works on it. */
+    if (s->state != SERVER_MEMBER && !fsm_server_is_errant(s)) return false; /* A verdict would not bring it back. */
+    if (s->state != SERVER_MEMBER && s->is_judged) return false;
+    return work_reads_replica(w, server);
 }
 
 bool neutralise_is_pending(const struct work *w, uint8_t server)

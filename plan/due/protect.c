@@ -25,7 +25,9 @@ bool protect_is_ready(const struct work *w, uint8_t server)
     const struct view_channel *ch = evidence_channel_from(w->cluster, &o->facts, w->cluster->master);
     if (!evidence_reached(w->cluster, w->in->view, server) || ch == NULL || o->facts.channels_n != 1) return false;
     if (evidence_lacks_plugin(w->cluster, &o->facts)) return false;
-    if (ch->io != VIEW_IO_YES || !ch->applier || !ch->gtid || !ackers_keeps_relay_log(w, &o->facts)) return false;
+    if (ch->io != VIEW_IO_YES) return false; /* Commits would hang. */
+    if (!ch->applier || !ch->gtid) return false; /* A failover could not use what it has received. */
+    if (!ackers_keeps_relay_log(w, &o->facts)) return false; /* A10: a restart would lose what it acknowledged. */
     return ch->lag_ms >= 0 && ch->lag_ms <= BEHIND_MS;
 }
 

@@ -36,12 +36,14 @@ bool returning_is_being_rebuilt(const struct fsm_server *server)
 bool returning_is_back(const struct work *w, uint8_t server)
 {
     const struct fsm_server *s = &w->cluster->servers[server];
-    if (server == w->cluster->master || !fsm_server_is_replaced(s) || s->maintenance) return false;
-    if (fsm_job_holds(&s->job)) return false;
-    if (s->identity[0] == '\0' || !evidence_reached(w->cluster, w->in->view, server)) return false;
-    const struct view_facts *f = &evidence_self(w->in->view, server)->facts;
-    return text_equal(f->identity, s->identity) && f->supported && f->read_only && f->wait_sessions == 0 &&
-           view_first_link(f) == NULL;
+    const struct view_facts *f = facts_of(w, server);
+    if (server == w->cluster->master || !fsm_server_is_replaced(s)) return false;
+    if (s->maintenance || fsm_job_holds(&s->job)) return false; /* An operator, or its agent, works on it. */
+    if (!evidence_reached(w->cluster, w->in->view, server) || !f->supported) return false;
+    if (s->identity[0] == '\0' || !text_equal(f->identity, s->identity)) return false; /* It has other data now. */
+    if (!f->read_only) return false; /* Clients may still add to its tail. */
+    if (f->wait_sessions != 0) return false; /* Those commits have not ended. */
+    return view_first_link(f) == NULL; /* Another cluster may still add to its binary log. */
 }
 
 static void find_plans(const struct work *w, struct returning *r)

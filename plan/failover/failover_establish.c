@@ -41,10 +41,8 @@ uint8_t failover_acks(const struct work *w)
 static uint8_t acker_now(const struct work *w)
 {
     uint8_t acker = w->plan->acker;
-    bool is_there = acker < w->cluster->servers_n && evidence_reached(w->cluster, w->in->view, acker) &&
-                    w->cluster->servers[acker].state == SERVER_MEMBER && !w->cluster->servers[acker].maintenance &&
-                    !fsm_set_has(choose_given_up(w), acker);
-    if (is_there) return acker;
+    bool is_there = acker < w->cluster->servers_n && evidence_reached(w->cluster, w->in->view, acker);
+    if (is_there && work_may_touch(w, acker) && !fsm_set_has(choose_given_up(w), acker)) return acker;
     MARK(promote_other_acker);
     return choose_acker(w, w->plan->to, choose_given_up(w));
 }
@@ -111,9 +109,11 @@ void failover_take_short_cut(const struct work *w, struct fsm_cmd_plan_step *ste
     const struct view_facts *f = &evidence_self(w->in->view, step->to)->facts;
     char executed[FSM_GTID_SIZE] = ""; /* Written as the target is, not as the server does. */
     bool is_read = position_add(w->cluster->flavour, executed, step->found[step->to].executed);
-    bool has_all = step->holder == FSM_SERVER_NONE && is_read && text_equal(executed, step->target);
-    bool is_replica = f->read_only && f->channels_n == 1 && f->outside_n == 0 && view_first_link(f) == NULL;
-    if (!is_plain(w, step) || !has_all || !is_replica || step->acker == FSM_SERVER_NONE) return;
+    if (!is_plain(w, step) || step->acker == FSM_SERVER_NONE) return;
+    if (step->holder != FSM_SERVER_NONE) return; /* A4: it has to fetch from another server first. */
+    if (!is_read || !text_equal(executed, step->target)) return; /* A4: it has to execute its relay log first. */
+    if (!f->read_only) return; /* Clients may move its position. */
+    if (f->channels_n != 1 || f->outside_n != 0 || view_first_link(f) != NULL) return; /* So may another channel. */
     fsm_set partners = ackers_choose_partners(w, step->to, step->acker, 0);
     if (fsm_set_count(partners) + 1 != fsm_acks(w->cluster->acks_n)) return;
     MARK(failover_short_cut);

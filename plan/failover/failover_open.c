@@ -41,11 +41,12 @@ static bool is_open(const struct work *w)
 {
     const struct view_observation *o = evidence_self(w->in->view, w->plan->to);
     if (work_is_done(w, w->plan->to, VERB_OPEN)) return true;
-    bool is_ours = text_equal(o->facts.identity, w->cluster->servers[w->plan->to].identity);
-    if (!evidence_is_after(o, work_step_ms(w))) return false;
-    bool is_seen = evidence_ok(w->cluster, o) && is_ours && !o->facts.read_only && o->facts.token == w->plan->token;
-    if (is_seen) MARK(open_by_probe);
-    return is_seen;
+    if (!evidence_ok(w->cluster, o) || !evidence_is_after(o, work_step_ms(w))) return false;
+    if (!text_equal(o->facts.identity, w->cluster->servers[w->plan->to].identity)) return false; /* Another server. */
+    if (o->facts.token != w->plan->token) return false; /* Another plan has worked on it. */
+    if (o->facts.read_only) return false;
+    MARK(open_by_probe);
+    return true;
 }
 
 /* A promotion that rests on the old master being closed needs it closed right now: it may have been restarted meanwhile

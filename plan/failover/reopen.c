@@ -65,10 +65,13 @@ static bool is_fit(const struct work *w, uint8_t master)
     const struct view_facts *f = &evidence_self(w->in->view, master)->facts;
     const struct fsm_server *s = &w->cluster->servers[master];
     const struct fsm_reign *own = fsm_reign_current(w->cluster);
-    if (!evidence_reached(w->cluster, w->in->view, master) || !text_equal(f->identity, s->identity)) return false;
-    if (s->maintenance || own == NULL || !choose_master_proves(w, own)) return false;
-    if (!doubt_has_all_commits(w, master)) return false;
-    return f->read_only && f->supported && f->binlog_on && f->log_replica_updates && !replicates(f);
+    if (!evidence_reached(w->cluster, w->in->view, master)) return false;
+    if (!text_equal(f->identity, s->identity)) return false; /* It has other data now. */
+    if (s->maintenance) return false; /* S7: an operator works on it. */
+    if (own == NULL || !choose_master_proves(w, own)) return false; /* It may lack what it has acknowledged. */
+    if (!doubt_has_all_commits(w, master)) return false; /* S9: its crash may have taken rows. */
+    if (!f->read_only || replicates(f)) return false; /* Its position may still move. */
+    return f->supported && f->binlog_on && f->log_replica_updates;
 }
 
 bool reopen_begin(struct work *w)

@@ -383,9 +383,13 @@ static bool is_taken(const struct work *w, const struct revoke *r, uint8_t serve
 
 static bool can_hold(const struct work *w, const struct revoke *r, uint8_t server)
 {
-    if (w->cluster->servers[server].state != SERVER_MEMBER || !has_target(w, r, server)) return false;
-    if (is_taken(w, r, server) || fsm_set_has(r->errant, server) || filter_problem(w, server) != NULL) return false;
-    return !has_written(w, server) && (!fsm_set_has(r->stuck, server) || has_executed_target(w, r, server));
+    if (w->cluster->servers[server].state != SERVER_MEMBER) return false; /* Its rows are not trusted. */
+    if (!has_target(w, r, server)) return false; /* A4: it may lack acknowledged transactions. */
+    if (is_taken(w, r, server)) return false;
+    if (fsm_set_has(r->errant, server)) return false; /* It would pass its errant transactions on. */
+    if (filter_problem(w, server) != NULL) return false; /* Its position covers transactions that it has left out. */
+    if (has_written(w, server)) return false; /* Its own writes would be fetched in place of the master's. */
+    return !fsm_set_has(r->stuck, server) || has_executed_target(w, r, server); /* It cannot send its relay log. */
 }
 
 /* The followers that prove what was acknowledged cannot send it, because it stays in their relay logs. Other servers

@@ -14,10 +14,10 @@ static bool is_missing(const struct work *w, uint8_t server)
 {
     const struct fsm_server *s = &w->cluster->servers[server];
     const struct view_observation *o = evidence_self(w->in->view, server);
-    if (s->state != SERVER_MEMBER || s->maintenance || s->identity[0] == '\0' || !evidence_ok(w->cluster, o))
-        return false;
+    if (!work_may_touch(w, server) || !evidence_ok(w->cluster, o)) return false;
+    if (s->identity[0] == '\0' || o->facts.identity[0] != '\0') return false;
     if (!work_is_read_since(w, server)) return false; /* An enrolment has just created it. */
-    if (o->facts.identity[0] != '\0' || s->server_id == 0 || o->facts.server_id != s->server_id) return false;
+    if (s->server_id == 0 || o->facts.server_id != s->server_id) return false; /* It may be another server. */
     if (server == w->cluster->master) return !o->facts.read_only;
     return o->facts.read_only && evidence_feed(w->cluster, &o->facts) != NULL;
 }

@@ -49,9 +49,12 @@ static bool can_send(const struct choosing *c, uint8_t server)
 {
     const struct view_facts *f = ndb_facts(c->w, c->aim.cluster, server);
     bool forwards = c->aim.carries != RING_BIT(c->aim.cluster);
-    if (f == NULL || !f->ndb.logs || f->ndb.logged == 0 || f->ndb.has_gtid) return false;
-    if (!f->log_replica_updates) return !forwards && !f->ndb.logs_status;
-    return !forwards || (f->ndb.logs_orig && (f->ndb.logs_status || !c->shape.has_indirect));
+    if (f == NULL || f->ndb.has_gtid) return false;
+    if (!f->ndb.logs || f->ndb.logged == 0) return false; /* Its binary log has no epoch to begin at. */
+    if (!f->log_replica_updates) return !forwards && !f->ndb.logs_status; /* Else it sends epochs without their rows. */
+    if (!forwards) return true;
+    if (!f->ndb.logs_orig) return false; /* The epochs of other clusters could not be found in its log. */
+    return f->ndb.logs_status || !c->shape.has_indirect;
 }
 
 static bool can_receive(const struct choosing *c, uint8_t server)

@@ -21,9 +21,9 @@ static uint8_t find_source(const struct work *w, uint8_t server)
 {
     const struct view_facts *f = facts_of(w, server);
     const struct view_channel *ch = &f->channels[0];
-    if (f->channels_n != 1 || !f->read_only || ch->io == VIEW_IO_NO || !ch->applier || !ch->gtid) {
-        return FSM_SERVER_NONE;
-    }
+    if (!f->read_only) return FSM_SERVER_NONE; /* An operator may have promoted it. */
+    if (f->channels_n != 1 || !ch->gtid) return FSM_SERVER_NONE; /* It would not find its place in another source. */
+    if (ch->io == VIEW_IO_NO || !ch->applier) return FSM_SERVER_NONE; /* The move would start it. */
     if (!repair_has_no_lag(f) && !position_contains(w->cluster->flavour, f->executed, ch->received)) {
         return FSM_SERVER_NONE;
     }

@@ -99,7 +99,10 @@ bool ring_lose(struct work *w)
     char evidence[FSM_EVIDENCE_SIZE];
     struct text t = TEXT_ON(evidence);
     bool asks;
-    if (ring->absence == ABSENCE_LOST || ring->is_undoing || !ring_has_timed_out(w, &asks, &t) || asks) return false;
+    if (ring->absence == ABSENCE_LOST) return false;
+    if (ring->is_undoing) return false; /* Its rows may be half undone. */
+    if (!ring_has_timed_out(w, &asks, &t)) return false;
+    if (asks) return false; /* The declaration leaves this to an operator. */
     (void)TEXT_COPY(ring_move(w, ABSENCE_LOST, work_propose(w, CMD_RING))->evidence, evidence);
     WORK_WHY(w, "%s is lost to its ring", w->cluster->name);
     return true;

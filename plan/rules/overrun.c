@@ -23,9 +23,11 @@ static bool has_replaced(const struct fsm_plan *p)
 static bool is_past(const struct work *w, const struct view_facts *f, const struct fsm_plan *end)
 {
     enum fsm_flavour flavour = w->cluster->flavour;
-    return filter_lacks_reign(w, f, end->epoch) && position_contains(flavour, f->binlog, end->target) &&
-           position_is_own(flavour, f->binlog, end->target, w->cluster->servers[end->from].server_id) &&
-           !position_has_own(flavour, f->binlog, end->target, f);
+    if (!filter_lacks_reign(w, f, end->epoch)) return false;
+    if (!position_contains(flavour, f->binlog, end->target)) return false; /* It is behind. */
+    /* An undo would not cover its own writes. */
+    if (position_has_own(flavour, f->binlog, end->target, f)) return false;
+    return position_is_own(flavour, f->binlog, end->target, w->cluster->servers[end->from].server_id);
 }
 
 /* It reconnects to the former master when that one starts. On MySQL its tail must not count as errant meanwhile. */

@@ -65,6 +65,22 @@ static uint32_t deadline_ms(enum fsm_flavour flavour, enum verb_kind kind)
     MUST_NOT_REACH();
 }
 
+bool work_may_touch(const struct work *w, uint8_t server)
+{
+    MUST(server < w->cluster->servers_n);
+    return w->cluster->servers[server].state == SERVER_MEMBER && !w->cluster->servers[server].maintenance;
+}
+
+bool work_reads_replica(const struct work *w, uint8_t server)
+{
+    const struct view_facts *f = facts_of(w, server);
+    if (!evidence_reached(w->cluster, w->in->view, server)) return false; /* The facts may be old. */
+    if (!text_equal(f->identity, w->cluster->servers[server].identity)) return false; /* It has other data now. */
+    if (!f->supported) return false; /* Our statements may mean something else to it. */
+    if (!f->read_only) return false; /* An operator may have promoted it. */
+    return f->channels_n == 1;
+}
+
 const struct verb_outcome *work_outcome(const struct work *w, uint8_t server, enum verb_kind kind)
 {
     if (server >= w->cluster->servers_n) return NULL;

@@ -35,6 +35,11 @@ static inline const struct view_facts *facts_of(const struct work *w, uint8_t se
     return &evidence_self(w->in->view, server)->facts;
 }
 
+/* True for a member that is not in maintenance (S7). */
+bool work_may_touch(const struct work *w, uint8_t server);
+/* True when the leader's newest probe shows the enrolled server, read-only, with one channel. */
+bool work_reads_replica(const struct work *w, uint8_t server);
+
 /* The outcome of 'kind' on 'server' under the running plan's current step, or NULL: nothing is known of it. */
 const struct verb_outcome *work_outcome(const struct work *w, uint8_t server, enum verb_kind kind);
 bool work_is_done(const struct work *w, uint8_t server, enum verb_kind kind);

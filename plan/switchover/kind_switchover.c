@@ -270,9 +270,11 @@ static bool cannot_open(const struct work *w)
     uint8_t to = w->plan->to;
     const struct verb_outcome *o = work_outcome(w, to, VERB_OPEN);
     if (switchover_has_lost_master(w) || work_step_ms(w) >= OPEN_MS) return true;
-    if (!switchover_has_read(w, to) || (o != NULL && o->state != VERB_STATE_FAILED)) return false;
-    return work_step_ms(w) >= ACKER_MS || (failover_acks(w) > 0 && repair_is_lost(w, w->plan->acker)) ||
-           facts_of(w, to)->started_s != fsm_reign_current(w->cluster)->started_s[to];
+    if (!switchover_has_read(w, to)) return false; /* It may be open already. */
+    if (o != NULL && o->state != VERB_STATE_FAILED) return false; /* It may open at any moment. */
+    if (work_step_ms(w) >= ACKER_MS) return true;
+    if (failover_acks(w) > 0 && repair_is_lost(w, w->plan->acker)) return true; /* Its commits would hang. */
+    return facts_of(w, to)->started_s != fsm_reign_current(w->cluster)->started_s[to]; /* A restart undoes PROMOTE. */
 }
 
 static void open_candidate(struct work *w)

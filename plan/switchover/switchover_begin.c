@@ -179,9 +179,10 @@ static bool choose(const struct work *w, struct fsm_cmd_plan_begin *b, struct te
 static bool is_closed_at(const struct work *w, uint8_t server, const char *target)
 {
     const struct view_facts *f = facts_of(w, server);
-    return fsm_set_has(choose_reached(w), server) && f->read_only &&
-           position_contains(w->cluster->flavour, f->executed, target) &&
-           !position_is_own(w->cluster->flavour, f->binlog, target, f->server_id);
+    if (!fsm_set_has(choose_reached(w), server)) return false; /* The facts may be old. */
+    if (!f->read_only) return false; /* S1: it may take writes. */
+    if (!position_contains(w->cluster->flavour, f->executed, target)) return false; /* It lacks acknowledged writes. */
+    return !position_is_own(w->cluster->flavour, f->binlog, target, f->server_id); /* Only it would have those. */
 }
 
 /* A failover cannot do this: its acker is never the server that it replaces. */
