@@ -70,7 +70,7 @@ bool count_begin_lower(struct work *w)
 /* The ackers on which a higher k may rest. */
 static fsm_set find_trusted(const struct work *w)
 {
-    return ackers_working(w) & (fsm_reign_current(w->cluster)->lossless ? ackers_intact(w) : ~(fsm_set)0);
+    return ackers_working(w) & (work_reign(w)->lossless ? ackers_intact(w) : ~(fsm_set)0);
 }
 
 bool count_begin_raise(struct work *w)
@@ -111,7 +111,7 @@ static bool end_raising(struct work *w)
 static void step(struct work *w)
 {
     uint8_t master = w->plan->to;
-    bool is_set = work_is_done(w, master, VERB_COUNT), raises = w->plan->k > fsm_reign_current(w->cluster)->k;
+    bool is_set = work_is_done(w, master, VERB_COUNT), raises = w->plan->k > work_reign(w)->k;
     if (is_set && !raises) {
         (void)work_advance(w, STEP_DONE);
         return;

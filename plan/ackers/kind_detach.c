@@ -38,13 +38,13 @@ static fsm_set find_successors(const struct work *w)
 /* True while the server acknowledges commits for which its successors would make clients wait. */
 static bool is_still_needed(const struct work *w)
 {
-    if (fsm_reign_current(w->cluster)->k == 0 || !repair_is_attached(w, w->plan->from)) return false;
+    if (work_reign(w)->k == 0 || !repair_is_attached(w, w->plan->from)) return false;
     fsm_set successors = find_successors(w);
     unsigned ready_n = 0;
     for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
         ready_n += fsm_set_has(successors, i) && repair_has_received(w, i, work_step_ms(w));
     }
-    return work_outcome(w, w->plan->from, VERB_DETACH) == NULL && ready_n < fsm_reign_current(w->cluster)->k;
+    return work_outcome(w, w->plan->from, VERB_DETACH) == NULL && ready_n < work_reign(w)->k;
 }
 
 /* A new leader may have last read the server before it got its own account. Its predecessor knew better when it began
@@ -70,7 +70,7 @@ static void ask_to_stop(struct work *w)
     struct verb *v = may_lock_out(w, server) ? work_ask(w, w->plan->to, VERB_LOCK_OUT) : NULL;
     if (v == NULL) return;
     (void)TEXT_COPY(v->account, w->in->view->own_users[server]);
-    v->k = (uint8_t)(fsm_set_count(fsm_reign_current(w->cluster)->ackers) - 1);
+    v->k = (uint8_t)(fsm_set_count(work_reign(w)->ackers) - 1);
 }
 
 static void revoke(struct work *w)
@@ -96,7 +96,7 @@ static void catch_up(struct work *w)
     const char *awaited = ackers_are_several(w) ? "another acker" : work_name(w, w->cluster->backup);
     fsm_set holders = find_successors(w) & ackers_having(w, w->plan->target);
     /* A reign without semi-sync promises nothing that the backup would have to take over (A7). */
-    if (fsm_set_count(holders) < fsm_reign_current(w->cluster)->k) {
+    if (fsm_set_count(holders) < work_reign(w)->k) {
         WORK_WHY(w, "waiting until %s has received %s", awaited,
                  gtid_brief(w->plan->target, choose_received(w, w->cluster->backup)).text);
     } else if (!proof_withdraw_before_leaving(w, w->plan->from)) {

@@ -135,6 +135,8 @@ bool stall_begin(struct work *w)
 
 static void ask_acknowledge(struct work *w, uint8_t master, const struct view_channel *ch)
 {
+    MUST(master == w->plan->to);
+    MUST(ch != NULL); /* Only what an acker has received is acknowledged in its name. */
     struct verb *v = work_ask_again(w, master, VERB_ACKNOWLEDGE);
     if (v == NULL) return;
     MARK(stall_acknowledges);
@@ -155,7 +157,7 @@ static const struct view_channel *find_common_place(const struct work *w)
             n += fsm_set_has(having, j) && text_equal(ch->source_log, place->source_log) &&
                  ch->source_log_pos >= place->source_log_pos;
         }
-        if (n >= fsm_reign_current(w->cluster)->k) return place;
+        if (n >= work_reign(w)->k) return place;
     }
     return NULL;
 }
@@ -176,7 +178,7 @@ static bool keeps_acknowledging(struct work *w, uint8_t acker, uint8_t master)
 {
     const struct verb_outcome *last = work_outcome(w, master, VERB_ACKNOWLEDGE);
     if (!traits_of(w->cluster)->hears_new_acker_late || !last->was_needed) return false;
-    if (fsm_reign_current(w->cluster)->k > 1) return false; /* One acker's position does not speak for k (A9). */
+    if (work_reign(w)->k > 1) return false; /* One acker's position does not speak for k (A9). */
     if (work_outcome(w, acker, VERB_FOLLOW)->age_ms >= UNHEARD_MS) return false;
 
     const struct view_observation *m = evidence_self(w->in->view, master), *a = evidence_self(w->in->view, acker);
@@ -206,7 +208,7 @@ bool stall_step(struct work *w)
     }
     const struct view_channel *ch = evidence_channel_from(w->cluster, &a->facts, master);
     bool is_acker_seen = evidence_ok(w->cluster, a) && evidence_is_after(a, since_ms) && ch != NULL;
-    if (is_master_seen && is_acker_seen && fsm_reign_current(w->cluster)->k > 1) {
+    if (is_master_seen && is_acker_seen && work_reign(w)->k > 1) {
         ch = find_common_place(w);
         if (ch == NULL) return false;
     }

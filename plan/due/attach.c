@@ -28,7 +28,7 @@ static bool is_async(const struct work *w)
 /* A reign without an acker gets one by PROTECT. */
 static bool may_change(const struct work *w)
 {
-    return w->in->state->version >= 2 && follow_has_master(w) && (is_async(w) || fsm_reign_current(w->cluster)->k > 0);
+    return w->in->state->version >= 2 && follow_has_master(w) && (is_async(w) || work_reign(w)->k > 0);
 }
 
 /* The channel of a replica that follows the backup, as declared; it may have lost that source just now. */
@@ -60,7 +60,7 @@ bool attach_is_fit(const struct work *w, uint8_t server)
 /* After an attach that failed late, the backup may have left A again as one acker too many. */
 static bool is_backup_unlisted(const struct work *w)
 {
-    return !is_async(w) && !fsm_set_has(fsm_reign_current(w->cluster)->ackers, w->cluster->backup);
+    return !is_async(w) && !fsm_set_has(work_reign(w)->ackers, w->cluster->backup);
 }
 
 /* The best replica of 'among' to become the backup; FSM_SERVER_NONE: none can. */
@@ -92,7 +92,7 @@ bool attach_has_successor(const struct work *w, uint8_t server)
 
 uint8_t attach_find_successor(const struct work *w, uint8_t server)
 {
-    fsm_set listed = fsm_reign_current(w->cluster)->ackers, others = ~FSM_BIT(server);
+    fsm_set listed = work_reign(w)->ackers, others = ~FSM_BIT(server);
     uint8_t next = ackers_are_several(w) ? FSM_SERVER_NONE : choose_backup(w, listed & others);
     return next != FSM_SERVER_NONE ? next : choose_backup(w, ~listed & others);
 }
@@ -122,7 +122,7 @@ static bool has_had_its_attempt(const struct work *w)
 static bool would_block_failover(const struct work *w)
 {
     if (!w->cluster->allow_unfenced || is_async(w) || is_backup_unlisted(w)) return false;
-    if (fsm_reign_current(w->cluster)->k > 1) return false; /* The others prove it. */
+    if (work_reign(w)->k > 1) return false; /* The others prove it. */
     return !detach_is_possible(w, w->cluster->backup);
 }
 
@@ -134,10 +134,10 @@ static uint8_t choose_replacement(const struct work *w)
     if (would_block_failover(w)) return FSM_SERVER_NONE;
     if (ackers_are_several(w)) {
         uint8_t working = choose_backup(w, ackers_working(w));
-        return working != FSM_SERVER_NONE ? working : choose_backup(w, ~fsm_reign_current(w->cluster)->ackers);
+        return working != FSM_SERVER_NONE ? working : choose_backup(w, ~work_reign(w)->ackers);
     }
     /* A failover needs every member of A, so A grows only when it must. */
-    uint8_t listed = choose_backup(w, fsm_reign_current(w->cluster)->ackers);
+    uint8_t listed = choose_backup(w, work_reign(w)->ackers);
     return listed != FSM_SERVER_NONE ? listed : choose_backup(w, ~(fsm_set)0);
 }
 
@@ -146,7 +146,7 @@ static uint8_t choose_further(const struct work *w, unsigned wanted)
 {
     if (fsm_set_count(ackers_working(w)) >= wanted) return FSM_SERVER_NONE;
     if (evidence_has_older(w->cluster, w->in->view, work_ended_ms(w))) return FSM_SERVER_NONE;
-    return choose_backup(w, ~fsm_reign_current(w->cluster)->ackers);
+    return choose_backup(w, ~work_reign(w)->ackers);
 }
 
 static uint8_t choose_awaited(const struct work *w)
@@ -154,7 +154,7 @@ static uint8_t choose_awaited(const struct work *w)
     if (w->cluster->acks_n < 2 || w->update->diagnosis.row != DIAGNOSIS_BLOCKED || !may_change(w)) {
         return FSM_SERVER_NONE;
     }
-    return has_had_its_attempt(w) ? FSM_SERVER_NONE : choose_further(w, fsm_reign_current(w->cluster)->k);
+    return has_had_its_attempt(w) ? FSM_SERVER_NONE : choose_further(w, work_reign(w)->k);
 }
 
 bool attach_is_urgent(const struct work *w)

@@ -106,6 +106,7 @@ const char *neutralise_find_inherited(const struct work *w, uint8_t server)
 /* MariaDB: its relay log has more, and is executed soon. */
 static bool has_backlog(const struct work *w, const struct view_facts *f)
 {
+    MUST(traits_of(w->cluster)->has_gtid_domains);
     const struct view_channel *ch = &f->channels[0];
     if (ch->delay_s > 0 || (!ch->applier && ch->sql_errno != POSITION_OUT_OF_ORDER)) return false;
     return !position_contains(w->cluster->flavour, f->executed, ch->received);

@@ -19,6 +19,7 @@ enum {
 
 bool neutralise_awaits_others(const struct work *w)
 {
+    MUST(traits_of(w->cluster)->has_gtid_domains);
     for (uint8_t i = 0; work_step_ms(w) < RECEIVE_MS && i < w->cluster->servers_n; i++) {
         const struct view_channel *ch = evidence_feed(w->cluster, facts_of(w, i));
         if (ch == NULL || ch->io != VIEW_IO_YES) continue;
@@ -92,6 +93,7 @@ static void keep_log(struct work *w, fsm_set behind)
 
 bool neutralise_serves_others(struct work *w)
 {
+    MUST(traits_of(w->cluster)->has_gtid_domains);
     fsm_set others = find_others(w, w->plan->from), behind = 0;
     bool is_fetching = false;
     for (uint8_t i = 0; i < w->cluster->servers_n; i++) {

@@ -50,6 +50,7 @@ bool evidence_heard(const struct view *view, uint8_t manager)
 
 const struct view_observation *evidence_self(const struct view *view, uint8_t server)
 {
+    MUST(server < FSM_SERVERS_MAX);
     return &view->managers[view->self].servers[server];
 }
 

@@ -73,6 +73,7 @@ static bool is_promoted(struct work *w)
 
 void failover_promote(struct work *w)
 {
+    MUST(w->plan->step == STEP_PROMOTE);
     uint8_t to = w->plan->to;
     if (collect_step(w) || !is_promoted(w)) return;
     uint8_t acker = acker_now(w);
@@ -350,6 +351,7 @@ static void wait_for_acker(struct work *w, enum verb_kind kind)
 
 void failover_establish(struct work *w)
 {
+    MUST(w->plan->step == STEP_ESTABLISH);
     uint8_t to = w->plan->to;
     if (is_to_promote(w) && !is_promoted(w)) return;
     /* The reign row is written once the acker was seen attached; the row's own acknowledgement is the proof. After a

@@ -70,6 +70,7 @@ static void describe_applying(struct work *w)
 
 void failover_apply(struct work *w)
 {
+    MUST(w->plan->step == STEP_APPLY);
     uint8_t to = w->plan->to;
     work_target(work_ask(w, to, VERB_APPLY), w->plan->found[to].received);
     if (work_is_done(w, to, VERB_APPLY)) {
@@ -161,6 +162,7 @@ static bool has_logged_target(struct work *w)
 
 void failover_catch_up(struct work *w)
 {
+    MUST(w->plan->step == STEP_CATCH_UP);
     uint8_t to = w->plan->to;
     if (work_is_done(w, to, VERB_CATCH_UP)) {
         MARK(caught_up_from_holder);

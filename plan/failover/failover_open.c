@@ -80,6 +80,7 @@ static bool replace_before_opening(struct work *w)
 
 void failover_open(struct work *w)
 {
+    MUST(w->plan->step == STEP_OPEN);
     uint8_t to = w->plan->to;
     if (is_open(w)) {
         (void)work_advance(w, STEP_REPOINT);

@@ -162,6 +162,7 @@ bool failover_repoint_others(struct work *w)
 
 void failover_repoint(struct work *w)
 {
+    MUST(w->plan->step == STEP_REPOINT);
     /* The new master is open; when it must be replaced itself, nothing else is worth waiting for. (The verdict
      * "restarted" does not count: the last probes may be from before the opening.) */
     enum diagnosis_row row = w->update->diagnosis.row;

@@ -25,6 +25,8 @@ static void say_no_candidate(struct work *w)
 
 void failover_propose(struct work *w, uint8_t to, uint8_t acker)
 {
+    MUST(to < w->cluster->servers_n);
+    MUST(acker != to); /* An acknowledgement is a copy on another server. */
     struct diagnosis *d = &w->update->diagnosis;
     struct fsm_cmd_plan_begin *b = work_begin(w, PLAN_FAILOVER);
     b->from = w->cluster->master;

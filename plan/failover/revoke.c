@@ -385,7 +385,7 @@ static bool can_hold(const struct work *w, const struct revoke *r, uint8_t serve
 {
     if (w->cluster->servers[server].state != SERVER_MEMBER) return false; /* Its rows are not trusted. */
     if (!has_target(w, r, server)) return false; /* A4: it may lack acknowledged transactions. */
-    if (is_taken(w, r, server)) return false;
+    if (is_taken(w, r, server)) return false; /* A8: it may still receive from an earlier master. */
     if (fsm_set_has(r->errant, server)) return false; /* It would pass its errant transactions on. */
     if (filter_problem(w, server) != NULL) return false; /* Its position covers transactions that it has left out. */
     if (has_written(w, server)) return false; /* Its own writes would be fetched in place of the master's. */

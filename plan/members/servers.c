@@ -61,7 +61,7 @@ static bool is_needed(const struct work *w, uint8_t server)
     fsm_set awaited = fsm_reign_awaited(w->cluster, fsm_reign_current(w->cluster));
     uint8_t backup = w->cluster->backup;
     if (!fsm_set_has(awaited, server)) return false;
-    if (fsm_set_count(ackers_attached(w) & ~FSM_BIT(server)) < fsm_reign_current(w->cluster)->k) return true;
+    if (fsm_set_count(ackers_attached(w) & ~FSM_BIT(server)) < work_reign(w)->k) return true;
     return backup == server || !fsm_set_has(awaited, backup) || !repair_is_attached(w, backup);
 }
 
@@ -103,7 +103,7 @@ static const char *removal_problem(const struct work *w, uint8_t server, uint32_
     if (w->cluster->paused) return "its cluster is paused, so no plan replaces it: regent cluster resume";
     if (!is_needed(w, server) || attach_has_successor(w, server)) return NULL;
     bool may_lower = w->cluster->durability != DURABILITY_LOSSLESS && (leaving & FSM_LEAVE_ANYWAY) != 0;
-    if (fsm_reign_current(w->cluster)->k > 1 && !may_lower) return ACKERS_TOO_FEW_LEFT;
+    if (work_reign(w)->k > 1 && !may_lower) return ACKERS_TOO_FEW_LEFT;
     if (w->cluster->durability == DURABILITY_LOSSLESS) {
         return "no other replica can acknowledge, so all commits would wait: enrol or repair one, or declare "
                "durability: prefer-lossless";

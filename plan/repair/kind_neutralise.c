@@ -88,6 +88,7 @@ static bool can_commit(const struct work *w)
 /* The replica uses forgotten numbers again, and a server that still has them would skip those transactions. */
 static bool have_spread(const struct work *w, const char *gtids)
 {
+    MUST(!traits_of(w->cluster)->has_gtid_domains);
     uint64_t all_n = position_lacks(w->cluster->flavour, "", gtids);
     for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
         if (i == w->plan->from) continue;

@@ -22,13 +22,13 @@ static const char guards[] = "procedures-missing", admins[] = "super-read-only-o
 
 static const char *find_source_problem(const struct work *w)
 {
-    return proof_master_problem(facts_of(w, w->cluster->master), fsm_reign_current(w->cluster)->k);
+    return proof_master_problem(facts_of(w, w->cluster->master), work_reign(w)->k);
 }
 
 /* Ackers that are attached beyond k, and may be. */
 static uint8_t count_spares(const struct work *w)
 {
-    unsigned k = fsm_reign_current(w->cluster)->k, attached_n = fsm_set_count(ackers_attached(w));
+    unsigned k = work_reign(w)->k, attached_n = fsm_set_count(ackers_attached(w));
     return ackers_are_several(w) && attached_n > k ? (uint8_t)(attached_n - k) : 0;
 }
 
@@ -130,7 +130,7 @@ static void step(struct work *w)
         (void)work_advance(w, STEP_DONE);
         return;
     }
-    bool is_acker = ackers_are_several(w) && fsm_set_has(fsm_reign_current(w->cluster)->ackers, from);
+    bool is_acker = ackers_are_several(w) && fsm_set_has(work_reign(w)->ackers, from);
     bool is_awaited = is_channel && (from == w->cluster->backup || is_acker); /* Commits wait for this very change. */
     bool is_urgent = w->update->diagnosis.acts || (w->update->diagnosis.row == DIAGNOSIS_BLOCKED && !is_awaited);
     if (is_urgent || work_step_ms(w) >= GIVE_UP_MS) {
@@ -142,7 +142,7 @@ static void step(struct work *w)
     WORK_WHY(w, "correcting a setting of %s", work_name(w, from));
     struct verb *v = repair_may_act(w) ? work_ask(w, from, kind) : NULL;
     if (v == NULL) return;
-    v->k = fsm_reign_current(w->cluster)->k;
+    v->k = work_reign(w)->k;
     v->spares_n = count_spares(w);
     v->is_to_adjust = is_channel;
     if (is_channel) work_target(v, facts_of(w, w->cluster->master)->binlog);

@@ -18,14 +18,14 @@ bool ackers_are_several(const struct work *w)
 
 unsigned ackers_wanted(const struct work *w)
 {
-    unsigned k = fsm_reign_current(w->cluster)->k;
+    unsigned k = work_reign(w)->k;
     if (!ackers_are_several(w)) return k;
     return (k > w->cluster->acks_n ? k : w->cluster->acks_n) + 1;
 }
 
 fsm_set ackers_attached(const struct work *w)
 {
-    fsm_set listed = fsm_reign_current(w->cluster)->ackers, attached = 0;
+    fsm_set listed = work_reign(w)->ackers, attached = 0;
     for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
         if (fsm_set_has(listed, i) && repair_is_attached(w, i)) attached |= FSM_BIT(i);
     }
@@ -50,7 +50,7 @@ static fsm_set find_unstuck(const struct work *w, fsm_set attached)
     for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
         if (fsm_set_has(attached, i)) foremost &= ackers_having(w, choose_received(w, i));
     }
-    return fsm_set_count(foremost) < fsm_reign_current(w->cluster)->k ? foremost : 0;
+    return fsm_set_count(foremost) < work_reign(w)->k ? foremost : 0;
 }
 
 fsm_set ackers_working(const struct work *w)

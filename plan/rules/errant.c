@@ -442,6 +442,7 @@ static void add_ways(const struct work *w, uint8_t server, struct text *t)
 
 static bool report_by_domains(const struct work *w, uint8_t server, struct text *t)
 {
+    MUST(traits_of(w->cluster)->has_gtid_domains);
     const struct fsm_server *s = &w->cluster->servers[server];
     if (!errant_is_quarantined(s) && !neutralise_is_pending(w, server)) return false;
     /* Without a master the relay log must stay, and the advice for that comes first. */

@@ -77,6 +77,7 @@ static void write_reason(const struct fsm_plan *end, char reason[FSM_TEXT_SIZE])
 /* True when 'position' has any GTID of the tail. It must have all before it. */
 static bool has_gtid_of(const struct work *w, const char *position, const struct fsm_salvage *s)
 {
+    MUST(!traits_of(w->cluster)->has_gtid_domains);
     return position_lacks(w->cluster->flavour, position, s->tail.until) <
            position_lacks(w->cluster->flavour, s->tail.after, s->tail.until);
 }

@@ -110,11 +110,25 @@ struct verb *work_ask(struct work *w, uint8_t server, enum verb_kind kind)
     return work_is_done(w, server, kind) ? NULL : work_ask_again(w, server, kind);
 }
 
+/* Each change of a server passes here. A leader that ends does less harm than one that breaks these rules. */
+static void assert_allowed(const struct work *w, uint8_t server, enum verb_kind kind)
+{
+    const struct fsm_plan *plan = w->plan;
+    MUST(plan != NULL && plan->cluster == w->in->cluster); /* Its token fences older leaders. */
+    MUST(server < w->cluster->servers_n);
+    MUST(w->update->verbs_n < FSM_SERVERS_MAX);
+    if (kind == VERB_OPEN || kind == VERB_PROMOTE) MUST(server == plan->to); /* S1: only the committed choice. */
+    if (kind == VERB_FREEZE || kind == VERB_THAW) MUST(plan->kind == PLAN_SWITCHOVER && server == plan->from);
+    if (kind == VERB_POWER_OFF) MUST(plan->step == STEP_REVOKE && server == plan->from);
+    if (kind == VERB_UNDO) MUST(plan->kind == PLAN_REJOIN || plan->kind == PLAN_DISCARD); /* These save it first. */
+    if (kind == VERB_FORGET_OWN) MUST(plan->kind == PLAN_NEUTRALISE && server == plan->from);
+}
+
 struct verb *work_ask_again(struct work *w, uint8_t server, enum verb_kind kind)
 {
     const struct verb_outcome *o = work_outcome(w, server, kind);
     if (o != NULL && o->state == VERB_STATE_RUNNING) return NULL;
-    MUST(w->update->verbs_n < FSM_SERVERS_MAX && server < w->cluster->servers_n);
+    assert_allowed(w, server, kind);
     bool starts_threads = kind == VERB_FOLLOW || kind == VERB_REVOKE || kind == VERB_SALVAGE;
     if (starts_threads && stopped_is_spared(w, server)) return NULL;
 
@@ -201,6 +215,7 @@ int64_t work_step_ms(const struct work *w)
 
 struct fsm_command *work_propose(struct work *w, enum fsm_command_kind kind)
 {
+    MUST(w->update != NULL); /* Reports and previews have none. */
     struct fsm_command *c = &w->update->command;
     w->update->propose = true;
     w->update->verbs_n = 0;
@@ -212,6 +227,7 @@ struct fsm_command *work_propose(struct work *w, enum fsm_command_kind kind)
 
 struct fsm_cmd_plan_begin *work_begin(struct work *w, enum fsm_plan_kind kind)
 {
+    MUST(w->plan == NULL); /* A cluster runs one plan at a time. */
     struct fsm_cmd_plan_begin *b = &work_propose(w, CMD_PLAN_BEGIN)->u.plan_begin;
     (void)TEXT_COPY(b->cluster, w->cluster->name);
     b->kind = kind;
@@ -222,6 +238,8 @@ struct fsm_cmd_plan_begin *work_begin(struct work *w, enum fsm_plan_kind kind)
 
 struct fsm_cmd_plan_step *work_advance(struct work *w, enum fsm_step next)
 {
+    MUST(w->plan != NULL);
+    MUST(next == STEP_DONE || fsm_kind_step(fsm_kind_of(w->plan), next) != NULL);
     struct fsm_cmd_plan_step *step = &work_propose(w, CMD_PLAN_STEP)->u.plan_step;
     step->token = w->plan->token;
     step->done = w->plan->step;
@@ -236,6 +254,7 @@ struct fsm_cmd_plan_step *work_advance(struct work *w, enum fsm_step next)
 
 struct text work_fail(struct work *w)
 {
+    MUST(w->plan != NULL);
     struct fsm_cmd_plan_end *end = &work_propose(w, CMD_PLAN_END)->u.plan_end;
     end->token = w->plan->token;
     end->state = PLAN_STATE_FAILED;

@@ -35,6 +35,14 @@ static inline const struct view_facts *facts_of(const struct work *w, uint8_t se
     return &evidence_self(w->in->view, server)->facts;
 }
 
+/* The reign of the master, for rules that apply only while it has one: not before the enrolment, nor in a failover. */
+static inline const struct fsm_reign *work_reign(const struct work *w)
+{
+    const struct fsm_reign *reign = fsm_reign_current(w->cluster);
+    MUST(reign != NULL);
+    return reign;
+}
+
 /* True for a member that is not in maintenance (S7). */
 bool work_may_touch(const struct work *w, uint8_t server);
 /* True when the leader's newest probe shows the enrolled server, read-only, with one channel. */

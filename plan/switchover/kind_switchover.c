@@ -249,7 +249,7 @@ static bool is_promotion_late(const struct work *w)
 static void promote(struct work *w)
 {
     uint8_t to = w->plan->to;
-    fsm_set stopped = fsm_reign_current(w->cluster)->ackers | FSM_BIT(to);
+    fsm_set stopped = work_reign(w)->ackers | FSM_BIT(to);
     bool is_ready = is_chained(w) ? SWITCHOVER_PERFORM(w, to, VERB_REVOKE, VERB_PROMOTE, VERB_ATTACHED)
                                   : SWITCHOVER_PERFORM(w, to, VERB_REVOKE, VERB_PROMOTE);
     if (is_chained(w)) is_ready &= SWITCHOVER_PERFORM(w, w->plan->acker, VERB_DRAIN);
@@ -274,7 +274,7 @@ static bool cannot_open(const struct work *w)
     if (o != NULL && o->state != VERB_STATE_FAILED) return false; /* It may open at any moment. */
     if (work_step_ms(w) >= ACKER_MS) return true;
     if (failover_acks(w) > 0 && repair_is_lost(w, w->plan->acker)) return true; /* Its commits would hang. */
-    return facts_of(w, to)->started_s != fsm_reign_current(w->cluster)->started_s[to]; /* A restart undoes PROMOTE. */
+    return facts_of(w, to)->started_s != work_reign(w)->started_s[to]; /* A restart undoes PROMOTE. */
 }
 
 static void open_candidate(struct work *w)

@@ -31,6 +31,7 @@ bool switchover_has_proxy(const struct work *w)
 
 void switchover_hold(struct work *w)
 {
+    MUST(w->plan->step == STEP_HOLD);
     if (switchover_yield_to_repair(w)) return;
     /* Silence is not enough: after a lost leader a proxy may ask a manager that has not heard of this step. */
     bool do_all_hold = is_reported(w, VIEW_PROXIES_HOLD) && !is_reported(w, VIEW_PROXIES_SEND);

@@ -75,7 +75,7 @@ static bool can_spare_acker(const struct work *w)
 /* These steps may wait for long, and no repair runs beside them. True when it proposed to end for one. */
 bool switchover_yield_to_repair(struct work *w)
 {
-    fsm_set needed = FSM_BIT(w->plan->to) | FSM_BIT(w->plan->acker) | fsm_reign_current(w->cluster)->ackers;
+    fsm_set needed = FSM_BIT(w->plan->to) | FSM_BIT(w->plan->acker) | work_reign(w)->ackers;
     if (can_spare_acker(w)) needed &= ~FSM_BIT(w->plan->acker);
     needed &= ~FSM_BIT(w->plan->from); /* The verdict judges it: the probes of a busy master can time out. */
     enum diagnosis_row row = switchover_verdict(w);
@@ -140,6 +140,7 @@ static bool is_acker_ready(struct work *w)
 
 void switchover_verify(struct work *w)
 {
+    MUST(w->plan->step == STEP_VERIFY);
     uint8_t from = w->plan->from;
     const struct verb_outcome *o = work_outcome(w, from, VERB_INSPECT);
     if (switchover_yield_to_repair(w)) return;
@@ -174,8 +175,9 @@ static bool prepare_master(struct work *w)
 /* The rehearsal also takes the control sessions, which would cost time during the freeze. */
 void switchover_prepare(struct work *w)
 {
+    MUST(w->plan->step == STEP_PREPARE);
     uint8_t to = w->plan->to;
-    fsm_set others = fsm_reign_current(w->cluster)->ackers & ~FSM_BIT(to);
+    fsm_set others = work_reign(w)->ackers & ~FSM_BIT(to);
     if (switchover_yield_to_repair(w)) return;
     bool is_ready = work_outcome(w, to, VERB_DRAIN) != NULL || SWITCHOVER_PERFORM(w, to, VERB_ROTATE);
     is_ready = is_ready && (w->plan->acker == w->plan->from || attach_next_acker(w)) && prepare_master(w) &&

@@ -37,7 +37,7 @@ bool switchover_is_second_try(const struct work *w)
 static fsm_set find_changed(const struct work *w)
 {
     fsm_set changed = has_reached(w, STEP_PREPARE) ? FSM_BIT(w->plan->acker) : 0;
-    if (has_reached(w, STEP_PROMOTE)) changed |= fsm_reign_current(w->cluster)->ackers | FSM_BIT(w->plan->to);
+    if (has_reached(w, STEP_PROMOTE)) changed |= work_reign(w)->ackers | FSM_BIT(w->plan->to);
     return changed & ~FSM_BIT(w->plan->from);
 }
 
@@ -73,6 +73,7 @@ static void fail(struct work *w, const char *result)
 
 void switchover_undo(struct work *w)
 {
+    MUST(w->plan->step == STEP_UNDO);
     uint8_t from = w->plan->from, acker = w->plan->acker;
     if (w->cluster->epoch_undone == w->plan->epoch) {
         fail(w, PLAN_STAYS_MASTER);
