@@ -43,7 +43,7 @@ int options_next(struct options *o, struct err *e)
     }
     if (check_spelling(o, e) != 0) return OPTIONS_UNKNOWN;
     snprintf(letters, sizeof letters, "+:%s", o->letters != NULL ? o->letters : "");
-    int found = getopt_long(o->argc, o->argv, letters, o->known, NULL);
+    int found = getopt_long(o->argc, o->argv, letters, o->known, &o->index);
     o->value = optarg;
     if (found == OPTIONS_NO_VALUE) (void)err_set(e, -EINVAL, "%s wants a value", o->word);
     if (found != OPTIONS_UNKNOWN) return found;

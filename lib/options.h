@@ -24,6 +24,7 @@ struct options {
     const char *letters; /* Of short options, as for getopt(), or NULL. May change between calls. */
     /* Of the last call. */
     const char *word, *value;
+    int index;           /* Of a long option, in 'known'. */
     bool has_only_words; /* After "--". */
 };
 

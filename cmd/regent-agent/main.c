@@ -1,9 +1,9 @@
 /* regent-agent: reads its configuration, then hands over to agent/agent.c. */
 #include <stdio.h>
-#include <string.h>
 
 #include "agent/agent.h"
 #include "lib/log.h"
+#include "lib/options.h"
 
 #define CONFIG_DEFAULT "/etc/regent/agent.yaml"
 
@@ -28,28 +28,26 @@ static int fail(const struct err *e)
 
 int main(int argc, char **argv)
 {
+    enum { CONFIG = OPTIONS_FIRST, CHECK, PRINT, STOP, VERSION };
+    static const struct option known[] = {
+        {"config", required_argument, NULL, CONFIG}, {"check", no_argument, NULL, CHECK},
+        {"print-config", no_argument, NULL, PRINT},  {"stop-replica", no_argument, NULL, STOP},
+        {"version", no_argument, NULL, VERSION},     {"help", no_argument, NULL, 'h'}, {0}};
+    struct options o = {.argc = argc, .argv = argv, .known = known, .letters = "h"};
     static struct agent_config config;
     const char *path = CONFIG_DEFAULT;
     bool checks = false, prints = false, stops = false;
     struct err e = {0};
-    for (int i = 1; i < argc; i++) {
-        if (strcmp(argv[i], "--config") == 0 && i + 1 < argc) {
-            path = argv[++i];
-        } else if (strncmp(argv[i], "--config=", strlen("--config=")) == 0) {
-            path = argv[i] + strlen("--config=");
-        } else if (strcmp(argv[i], "--check") == 0) {
-            checks = true;
-        } else if (strcmp(argv[i], "--print-config") == 0) {
-            prints = true;
-        } else if (strcmp(argv[i], "--stop-replica") == 0) {
-            stops = true;
-        } else if (strcmp(argv[i], "--version") == 0) {
-            return puts("regent-agent " REGENT_VERSION) < 0;
-        } else if (strcmp(argv[i], "--help") == 0 || strcmp(argv[i], "-h") == 0) {
-            print_help(stdout);
-            return 0;
-        } else {
-            fprintf(stderr, "regent-agent: unexpected argument '%s' (see regent-agent --help)\n", argv[i]);
+    for (int found; (found = options_next(&o, &e)) != OPTIONS_END;) {
+        switch (found) {
+        case CONFIG: path = o.value; break;
+        case CHECK: checks = true; break;
+        case PRINT: prints = true; break;
+        case STOP: stops = true; break;
+        case VERSION: return puts("regent-agent " REGENT_VERSION) < 0;
+        case 'h': print_help(stdout); return 0;
+        default:
+            fprintf(stderr, "regent-agent: unexpected argument '%s' (see regent-agent --help)\n", o.word);
             return 2;
         }
     }

@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "lib/base/text.h"
+#include "lib/options.h"
 #include "sim_build.h"
 #include "tests/sim/mutant.h"
 #include "tests/sim/play.h"
@@ -44,6 +45,15 @@ static const char usage[] =
     "\n"
     "exit: 0 ok, 1 safety, 2 usage, 3 liveness, 4 crash, 5 what the scenario expects did not come\n";
 
+#define VALUE(name) {name, required_argument, NULL, OPTIONS_FIRST}
+#define FLAG(name) {name, no_argument, NULL, OPTIONS_FIRST}
+static const struct option known[] = {
+    VALUE("seed"), VALUE("seeds"), VALUE("from"), VALUE("jobs"), VALUE("hours"), VALUE("minutes"), VALUE("clusters"),
+    VALUE("pretend"), VALUE("ackers"), VALUE("until"), VALUE("play"), VALUE("line"), VALUE("mutant"), VALUE("flavour"),
+    FLAG("trace"), FLAG("minimise"), FLAG("quiet"), FLAG("heal-all"), FLAG("live"), FLAG("no-live"), FLAG("marks"),
+    FLAG("first"), FLAG("foreign"), FLAG("agents"), FLAG("leases"), FLAG("mixed"), FLAG("plots"), FLAG("no-plots"),
+    FLAG("mutants"), FLAG("help"), {0}};
+
 static int fail_usage(const char *what, const char *value)
 {
     fprintf(stderr, "regent-sim: %s %s\nSee `regent-sim --help`.\n", what, value);
@@ -53,7 +63,7 @@ static int fail_usage(const char *what, const char *value)
 static int fail_number(const char *name, const char *value)
 {
     char what[80];
-    (void)snprintf(what, sizeof(what), "not a number for %s, or none in its range:", name);
+    (void)snprintf(what, sizeof(what), "not a number for --%s, or none in its range:", name);
     return fail_usage(what, value);
 }
 
@@ -62,43 +72,34 @@ static bool has_from;
 static bool set_number(struct run_options *o, const char *name, const char *value)
 {
     uint64_t n = 0;
-    if (text_equal(name, "--hours") || text_equal(name, "--minutes")) {
+    if (text_equal(name, "hours") || text_equal(name, "minutes")) {
         char *end;
-        o->hours = strtod(value, &end) / (text_equal(name, "--minutes") ? 60 : 1);
+        o->hours = strtod(value, &end) / (text_equal(name, "minutes") ? 60 : 1);
         return *end == '\0' && o->hours > 0;
     }
     if (!text_to_u64(value, &n)) return false;
-    has_from |= text_equal(name, "--seed") || text_equal(name, "--from");
-    if (text_equal(name, "--until")) o->world.until_us = n < INT32_MAX ? (int64_t)n * SIM_S : 0;
-    if (text_equal(name, "--seed")) {
+    has_from |= text_equal(name, "seed") || text_equal(name, "from");
+    if (text_equal(name, "until")) o->world.until_us = n < INT32_MAX ? (int64_t)n * SIM_S : 0;
+    if (text_equal(name, "seed")) {
         o->from = n;
         o->seeds = 1;
     }
-    if (text_equal(name, "--seeds")) {
+    if (text_equal(name, "seeds")) {
         o->seeds = n;
         return n > 0;
     }
-    if (text_equal(name, "--from")) o->from = n;
-    if (text_equal(name, "--jobs")) o->jobs = n > RUN_JOBS_MAX ? RUN_JOBS_MAX : (unsigned)n;
-    if (text_equal(name, "--pretend")) { /* Not for users: tests of the exit codes. */
+    if (text_equal(name, "from")) o->from = n;
+    if (text_equal(name, "jobs")) o->jobs = n > RUN_JOBS_MAX ? RUN_JOBS_MAX : (unsigned)n;
+    if (text_equal(name, "pretend")) { /* Not for users: tests of the exit codes. */
         o->world.pretended = (int)n;
         return n == WORLD_SAFETY || n == WORLD_LIVENESS || n == WORLD_CRASH;
     }
-    if (text_equal(name, "--ackers")) {
+    if (text_equal(name, "ackers")) {
         o->world.acks_n = (unsigned)n;
         return n >= 1 && n <= CLUSTER_SERVERS_MAX - 2;
     }
-    if (text_equal(name, "--clusters")) o->world.sites_max = n > CLUSTERS_MAX ? CLUSTERS_MAX : (unsigned)n;
+    if (text_equal(name, "clusters")) o->world.sites_max = n > CLUSTERS_MAX ? CLUSTERS_MAX : (unsigned)n;
     return o->jobs > 0;
-}
-
-static bool is_number_option(const char *name)
-{
-    static const char *const names[] = {"--seed", "--seeds", "--from", "--jobs", "--hours", "--clusters",
-                                        "--pretend", "--ackers", "--until", "--minutes"};
-    for (size_t i = 0; i < ARRAY_LEN(names); i++)
-        if (text_equal(name, names[i])) return true;
-    return false;
 }
 
 static bool set_flavour(struct run_options *o, const char *name)
@@ -110,38 +111,35 @@ static bool set_flavour(struct run_options *o, const char *name)
 
 static int take_value(struct run_options *o, const char *name, const char *value)
 {
-    if (!value) return fail_usage("unknown option, or its value is missing:", name);
-    if (is_number_option(name)) return set_number(o, name, value) ? 0 : fail_number(name, value);
-    if (text_equal(name, "--play")) return scenario_read(o->scenario, value) ? 0 : RUN_USAGE;
-    if (text_equal(name, "--line"))
+    if (text_equal(name, "play")) return scenario_read(o->scenario, value) ? 0 : RUN_USAGE;
+    if (text_equal(name, "line"))
         return scenario_take(o->scenario, value) ? 0 : fail_usage("not a line of a scenario:", value);
-    if (text_equal(name, "--mutant")) {
+    if (text_equal(name, "mutant")) {
         o->mutant = value;
         return mutant_exists(value) ? 0 : fail_usage("no such mutant here:", value);
     }
-    if (text_equal(name, "--flavour")) return set_flavour(o, value) ? 0 : fail_usage("no such flavour:", value);
-    return fail_usage("unknown option", name);
+    if (text_equal(name, "flavour")) return set_flavour(o, value) ? 0 : fail_usage("no such flavour:", value);
+    return set_number(o, name, value) ? 0 : fail_number(name, value);
 }
 
-/* Returns 0, or RUN_USAGE; '*at' is moved over the option's value. */
-static int take_option(struct run_options *o, char **argv, int *at)
+/* Returns 0, or RUN_USAGE. */
+static int take_option(struct run_options *o, const char *name, const char *value)
 {
-    const char *name = argv[*at];
-    if (text_equal(name, "--trace")) o->is_traced = true;
-    else if (text_equal(name, "--minimise")) o->is_minimised = true;
-    else if (text_equal(name, "--quiet")) o->is_quiet = true;
-    else if (text_equal(name, "--heal-all")) o->world.heals_all = true;
-    else if (text_equal(name, "--live")) o->world.checks_live = true;
-    else if (text_equal(name, "--no-live")) o->world.checks_live = false;
-    else if (text_equal(name, "--marks")) o->lists_marks = true;
-    else if (text_equal(name, "--first")) o->is_first = true;
-    else if (text_equal(name, "--foreign")) o->world.has_foreign = true;
-    else if (text_equal(name, "--agents")) o->world.has_agents = true;
-    else if (text_equal(name, "--leases")) o->world.has_agents = o->world.has_leases = true;
-    else if (text_equal(name, "--mixed")) o->world.is_mixed = true;
-    else if (text_equal(name, "--plots")) o->world.has_plots = true;
-    else if (text_equal(name, "--no-plots")) o->world.has_plots = false;
-    else return take_value(o, name, argv[++*at]);
+    if (text_equal(name, "trace")) o->is_traced = true;
+    else if (text_equal(name, "minimise")) o->is_minimised = true;
+    else if (text_equal(name, "quiet")) o->is_quiet = true;
+    else if (text_equal(name, "heal-all")) o->world.heals_all = true;
+    else if (text_equal(name, "live")) o->world.checks_live = true;
+    else if (text_equal(name, "no-live")) o->world.checks_live = false;
+    else if (text_equal(name, "marks")) o->lists_marks = true;
+    else if (text_equal(name, "first")) o->is_first = true;
+    else if (text_equal(name, "foreign")) o->world.has_foreign = true;
+    else if (text_equal(name, "agents")) o->world.has_agents = true;
+    else if (text_equal(name, "leases")) o->world.has_agents = o->world.has_leases = true;
+    else if (text_equal(name, "mixed")) o->world.is_mixed = true;
+    else if (text_equal(name, "plots")) o->world.has_plots = true;
+    else if (text_equal(name, "no-plots")) o->world.has_plots = false;
+    else return take_value(o, name, value);
     return 0;
 }
 
@@ -152,16 +150,20 @@ int main(int argc, char **argv)
     o.world = (struct world_options){.sites_max = CLUSTERS_MAX, .has_plots = true, .checks_live = true};
     long cores = sysconf(_SC_NPROCESSORS_ONLN);
     o.jobs = cores > 0 && cores <= RUN_JOBS_MAX ? (unsigned)cores : 1;
-    for (int i = 1; i < argc; i++) {
-        if (text_equal(argv[i], "--help")) {
+    struct options line = {.argc = argc, .argv = argv, .known = known};
+    for (int found; (found = options_next(&line, NULL)) != OPTIONS_END;) {
+        if (found == OPTIONS_NO_VALUE) return fail_usage("its value is missing:", line.word);
+        if (found != OPTIONS_FIRST) return fail_usage("unknown option", line.word);
+        const char *name = known[line.index].name;
+        if (text_equal(name, "help")) {
             fputs(usage, stdout);
             return 0;
         }
-        if (text_equal(argv[i], "--mutants")) {
+        if (text_equal(name, "mutants")) {
             mutant_list(stdout);
             return 0;
         }
-        int code = take_option(&o, argv, &i);
+        int code = take_option(&o, name, line.value);
         if (code != 0) return code;
     }
     const struct line *world = scenario_find(&scenario, "world"), *expect = scenario_find(&scenario, "expect");

@@ -167,6 +167,11 @@ STATUS_JSON = {"leader": "m1", "term": 3, "index": 9, "stale": False, "from": "m
     (["note"], "wants [CLUSTER] TEXT"),
     (["note", "x" * 256], "at most 255 bytes"),
     (["-x"], "no option -x"),
+    (["failover", "shop", "--accept"], "no option --accept"),
+    (["status", "-ah"], "no option -ah"),
+    (["start-repl", "-m"], "-m wants a value: HOST"),
+    (["status", "--", "--json", "--"], '"--" is one too many'),
+    (["host", "progress"], "is followed by one of: add\n"),
 ])
 def test_usage_errors(arguments, said):
     done = regent(*arguments)
