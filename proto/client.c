@@ -326,6 +326,7 @@ int client_answer_encode(const struct client_answer *a, void **data, size_t *siz
     m.text = fields_bytes(a->text);
     m.leader = fields_bytes(a->leader);
     m.index = a->index;
+    m.refusal = (uint32_t)client_refusal_of(a);
     if (a->json != NULL) m.json = fields_bytes(a->json);
     int rv = fields_pack(&m.base, data, size);
     if (rv == 0 && *size > FRAME_BODY_MAX) {
@@ -350,6 +351,8 @@ static int answer_from_message(struct client_answer *a, const Regent__Client__An
     a->index = m->index;
     if (!bytes_to(a->text, sizeof(a->text), &m->text)) return err_set(e, -EPROTO, "answer: malformed text");
     if (!bytes_to(a->leader, sizeof(a->leader), &m->leader)) return err_set(e, -EPROTO, "answer: malformed leader");
+    if (m->refusal < REFUSALS_N) a->refusal = (enum client_refusal)m->refusal; /* Else 'code' has to do. */
+    if (m->refusal == 0 && a->code == CLIENT_FAILED) a->refusal = client_refusal_of_old_text(a->text);
     if (m->json.len == 0) return 0;
     a->json = malloc(m->json.len + 1);
     if (a->json == NULL) return err_set(e, -ENOMEM, "answer: out of memory");

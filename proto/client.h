@@ -120,13 +120,38 @@ enum client_code {
     CLIENT_EXPIRED = 66,   /* never an exit code: the request id is older than the remembered ones; see FSM_EXPIRED */
 };
 
+/* Why a request has failed, with its name in JSON; each enum fsm_code has one of its own name. The place in this list
+ * is sent, so new ones go to its end. */
+#define CLIENT_REFUSALS(X)                                                                                            \
+    X(FAILED, "failed") X(NO_LEADER, "no_leader") X(OUTCOME_UNKNOWN, "outcome_unknown")                               \
+    X(NO_CLUSTER, "no_cluster") X(NO_SERVER, "no_server") X(NO_PLAN, "no_plan") X(NO_MEMBER, "no_member")             \
+    X(NOT_FOUND, "not_found") X(EXISTS, "exists") X(INVALID, "invalid") X(BUSY, "busy") X(STALE, "stale")             \
+    X(FULL, "full") X(UNSAFE, "unsafe") X(UNKNOWN, "unknown") X(EXPIRED, "expired")
+
+enum client_refusal {
+    REFUSAL_none = 0,
+#define X(id, name) REFUSAL_##id,
+    CLIENT_REFUSALS(X)
+#undef X
+    REFUSALS_N
+};
+
 struct client_answer {
     enum client_code code;
+    enum client_refusal refusal; /* Where 'code' and the JSON do not tell it; read it by client_refusal_of(). */
     char text[1024];             /* For operators; empty when the JSON is enough. */
     char leader[FSM_ADDRESS_SIZE];
     uint64_t index;              /* Last applied by the manager that answers; 0: not stated. */
     char *json;                  /* malloc'd, NUL-terminated, or NULL; the holder frees it (client_answer_fini). */
 };
+
+/* refusal.c. None for an answer that is no failure. */
+enum client_refusal client_refusal_of(const struct client_answer *a);
+/* Its name; and back, with none for NULL or another text. */
+const char *client_refusal_name(enum client_refusal refusal);
+enum client_refusal client_refusal_named(const char *name);
+/* For the decoder alone: what a manager that sends no code means by its sentence, or none. */
+enum client_refusal client_refusal_of_old_text(const char *text);
 
 /* FORWARDED: a request that a manager makes for a client of its API. */
 enum { CLIENT_FRAME_REQUEST = 1, CLIENT_FRAME_ANSWER = 2, CLIENT_FRAME_FORWARDED = 3 };

@@ -23,7 +23,8 @@ enum client_code print_failure(const struct client_answer *a);
 /* Prints the "warning" of an answer to stderr, if it has one. */
 void print_warning(json_t *answer);
 
-/* The answer's JSON as an object to be released, or NULL after an error on stderr when it is no JSON object. */
+/* The answer's JSON as an object to be released, or NULL after an error on stderr when it is no JSON object. That of
+ * a failure gets "error" and "code". */
 json_t *answer_json(const struct client_answer *a);
 
 /* Prints for --json: one object, indented, with a newline. */

@@ -43,22 +43,28 @@ static void succeed(struct call *c, enum http_status status, json_t *json)
     if (c->warning != NULL) MUST(json_object_set(json, "warning", c->warning) == 0);
 }
 
-static enum http_status status_of(enum client_code code, const char *text)
+static enum http_status status_of(enum client_code code, enum client_refusal refusal)
 {
-    static const char *const missing[] = {"no cluster \"", "no plan ", "has no server \"", "has no member \""};
     if (code == CLIENT_REFUSED) return HTTP_STATUS_CONFLICT;
     if (code == CLIENT_NO_LEADER) return HTTP_STATUS_SERVICE_UNAVAILABLE;
     if (code == CLIENT_UNKNOWN) return HTTP_STATUS_GATEWAY_TIMEOUT;
     if (code == CLIENT_USAGE) return HTTP_STATUS_BAD_GATEWAY; /* The leader is of an older version. */
-    for (unsigned i = 0; i < ARRAY_LEN(missing); i++)
-        if (strstr(text, missing[i]) != NULL) return HTTP_STATUS_NOT_FOUND;
+    if (refusal == REFUSAL_NO_CLUSTER || refusal == REFUSAL_NO_SERVER) return HTTP_STATUS_NOT_FOUND;
+    if (refusal == REFUSAL_NO_PLAN || refusal == REFUSAL_NO_MEMBER) return HTTP_STATUS_NOT_FOUND;
     return HTTP_STATUS_UNPROCESSABLE_ENTITY;
+}
+
+static void fail_as(struct call *c, const struct client_answer *a, const char *text, json_t *json)
+{
+    enum client_refusal refusal = client_refusal_of(a);
+    succeed(c, status_of(a->code, refusal), json);
+    MUST(json_object_set_new(json, "error", report_string(text)) == 0);
+    MUST(json_object_set_new(json, "code", json_string(client_refusal_name(refusal))) == 0);
 }
 
 static void fail(struct call *c, enum client_code code, const char *text, json_t *json)
 {
-    succeed(c, status_of(code, text), json);
-    MUST(json_object_set_new(json, "error", report_string(text)) == 0);
+    fail_as(c, &(struct client_answer){.code = code}, text, json);
 }
 
 /* --- requests --- */
@@ -349,7 +355,7 @@ static void take_failure(struct call *c, const struct client_answer *a, json_t *
     bool has_begun = c->stage != STAGE_REQUEST && c->stage != STAGE_INSPECTION && c->stage != STAGE_MAINTENANCE &&
                      c->stage != STAGE_DECLARATION;
     if (!has_begun && c->has_declared) fail_declared(c, a, json);
-    else if (!has_begun || c->stage == STAGE_RETURN) fail(c, a->code, a->text, json);
+    else if (!has_begun || c->stage == STAGE_RETURN) fail_as(c, a, a->text, json);
     else if (c->stage == STAGE_SWITCHOVER && a->code != CLIENT_UNKNOWN) withdraw(c, a->text);
     else fail(c, CLIENT_UNKNOWN, "the change has begun, but no leader tells how it has ended", c->result);
 }
@@ -359,7 +365,7 @@ static void take_answer(struct call *c, const struct client_answer *a, json_t *j
     json_t *cluster = json_array_get(json_object_get(json, "clusters"), 0); /* Of a status. */
     if (a->code != CLIENT_OK && retry(c, json)) return;
     if (c->warning == NULL) c->warning = json_incref(json_object_get(json, "warning"));
-    if (c->stage == STAGE_WITHDRAWAL) succeed(c, HTTP_STATUS_CONFLICT, c->result);
+    if (c->stage == STAGE_WITHDRAWAL) fail(c, CLIENT_REFUSED, text_at(c->result, "error"), c->result);
     else if (a->code != CLIENT_OK) take_failure(c, a, json);
     else if (c->stage == STAGE_MAINTENANCE && c->order.request.dry_run) end_dry_stop(c, json);
     else if (c->stage == STAGE_REQUEST || c->stage == STAGE_MAINTENANCE) take_result(c, json);

@@ -85,6 +85,7 @@ const struct fsm_cluster *answer_find_cluster(const struct answer_world *w, cons
     if (cluster != NULL) return cluster;
     struct text t = TEXT_ON(a->text);
     a->code = CLIENT_FAILED;
+    a->refusal = REFUSAL_NO_CLUSTER;
     text_addf(&t, "no cluster \"%s\"", r->cluster);
     unsigned n = 0;
     for (unsigned i = 0; i < FSM_CLUSTERS_MAX; i++) {
@@ -101,6 +102,7 @@ static uint8_t find_server(const struct fsm_cluster *cluster, const struct clien
     if (server != FSM_SERVER_NONE) return server;
     struct text t = TEXT_ON(a->text);
     a->code = CLIENT_FAILED;
+    a->refusal = REFUSAL_NO_SERVER;
     text_addf(&t, "cluster %s has no server \"%s\"; it has", cluster->name, r->server);
     for (uint8_t i = 0; i < cluster->servers_n; i++) text_addf(&t, "%s %s", i > 0 ? "," : "", cluster->servers[i].name);
     return FSM_SERVER_NONE;
@@ -236,10 +238,11 @@ static const struct fsm_plan *find_plan(const struct answer_world *w, const stru
                                         struct client_answer *a)
 {
     const struct fsm_plan *plan = r->number != 0 ? fsm_plan_find(w->state, r->number) : NULL;
-    if (plan == NULL)
-        say(a, CLIENT_FAILED, "no plan %" PRIu64 "; the last %u plans are kept: `regent plan list`", r->number,
-            fsm_limit(w->state, LIMIT_PLANS));
-    return plan;
+    if (plan != NULL) return plan;
+    a->refusal = REFUSAL_NO_PLAN;
+    say(a, CLIENT_FAILED, "no plan %" PRIu64 "; the last %u plans are kept: `regent plan list`", r->number,
+        fsm_limit(w->state, LIMIT_PLANS));
+    return NULL;
 }
 
 enum answer_kind answer_plans(const struct answer_world *w, const struct client_request *r, struct client_answer *a)
@@ -271,8 +274,9 @@ enum answer_kind answer_salvages(const struct answer_world *w, const struct clie
 enum answer_kind answer_salvage(const struct answer_world *w, const struct client_request *r, struct client_answer *a)
 {
     const struct fsm_salvage *s = fsm_salvage_find(w->state, r->number);
-    if (s == NULL) return say(a, CLIENT_FAILED, "no salvage %" PRIu64 ": `regent salvage list`", r->number);
-    return answer_give(w, a, report_salvage(s, true));
+    if (s != NULL) return answer_give(w, a, report_salvage(s, true));
+    a->refusal = REFUSAL_NOT_FOUND;
+    return say(a, CLIENT_FAILED, "no salvage %" PRIu64 ": `regent salvage list`", r->number);
 }
 
 enum answer_kind answer_declaration(const struct answer_world *w, const struct client_request *r,
@@ -338,8 +342,10 @@ enum answer_kind answer_failover(const struct answer_world *w, const struct clie
                                  struct fsm_command *command, struct client_answer *a)
 {
     const struct fsm_cluster *cluster = fsm_cluster_find(w->state, r->cluster);
-    if (r->number != 0 && r->number != cluster->epoch)
+    if (r->number != 0 && r->number != cluster->epoch) {
+        a->refusal = REFUSAL_STALE;
         return say(a, CLIENT_REFUSED, "the master of %s has changed meanwhile: see `regent status`", cluster->name);
+    }
     uint8_t to = FSM_SERVER_NONE;
     if (r->server[0] != '\0' && (to = find_server(cluster, r, a)) == FSM_SERVER_NONE) return ANSWER_NOW;
     struct plan_input input;
@@ -686,6 +692,7 @@ void answer_result(const struct answer_world *w, const struct client_request *r,
     }
     if (result->code == FSM_OK) operations[r->op].applied(w, r, result, a);
     else answer_refuse(a, result->code, result->text);
+    answer_name_missing(w, r, a);
     if (a->json != NULL) return;
     json_t *json = json_pack("{s:s, s:I, s:I, s:b}", "result", fsm_code_name(result->code), "index",
                              (json_int_t)result->index, "token", (json_int_t)result->value, "repeated",
@@ -739,5 +746,7 @@ enum answer_kind answer_request(const struct answer_world *w, const struct clien
         return ANSWER_NOW;
     }
     if (answer_is_not_for_ndb(w, r, a)) return ANSWER_NOW;
-    return is_change ? answer_change(w, r, command, a) : answer_read(w, r, a, next_index);
+    enum answer_kind kind = is_change ? answer_change(w, r, command, a) : answer_read(w, r, a, next_index);
+    answer_name_missing(w, r, a);
+    return kind;
 }

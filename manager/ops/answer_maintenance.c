@@ -21,6 +21,7 @@ const struct fsm_cluster *answer_resolve(const struct fsm_state *state, struct c
         found = c;
     }
     if (found == NULL) {
+        a->refusal = REFUSAL_NO_CLUSTER;
         say(a, CLIENT_FAILED, "no cluster%s \"%s\": see `regent status`", may_be_server ? " or server" : "",
             r->cluster);
         return NULL;

@@ -17,6 +17,7 @@ static const struct fsm_member *find_member(const struct answer_world *w, const 
     if (m != NULL) return m;
     struct text t = TEXT_ON(a->text);
     a->code = CLIENT_FAILED;
+    a->refusal = REFUSAL_NO_MEMBER;
     text_addf(&t, "the group has no member \"%s\"; it has", r->server);
     for (uint8_t i = 0; i < w->state->members_n; i++)
         text_addf(&t, "%s %s", i > 0 ? "," : "", w->state->members[i].name);

@@ -57,6 +57,8 @@ bool answer_awaits_new_agent(const struct client_request *r, struct client_answe
 enum client_code answer_code_of(enum fsm_code code);
 /* The text of the FSM or the plan, or the meaning of the code. A refusal by a safety rule always says so. */
 void answer_refuse(struct client_answer *a, enum fsm_code code, const char *text);
+/* The rules of the state only say that something was not found; this finds out whether it is a cluster or a server. */
+void answer_name_missing(const struct answer_world *w, const struct client_request *r, struct client_answer *a);
 /* The text of a refusal without the words that only say that it is one. Borrowed from '*a'. */
 const char *answer_reason(const struct client_answer *a);
 /* Lets the client repeat a request that a short plan has held up. */

@@ -25,9 +25,24 @@ enum client_code answer_code_of(enum fsm_code code)
 
 void answer_refuse(struct client_answer *a, enum fsm_code code, const char *text)
 {
+    a->refusal = client_refusal_named(fsm_code_name(code));
     if (text[0] == '\0') say(a, answer_code_of(code), "%s", fsm_code_text(code));
     else if (code == FSM_UNSAFE) say(a, answer_code_of(code), "%s: %s", fsm_code_text(code), text);
     else say(a, answer_code_of(code), "%s", text);
+}
+
+void answer_name_missing(const struct answer_world *w, const struct client_request *r, struct client_answer *a)
+{
+    if (a->refusal != REFUSAL_NOT_FOUND) return;
+    const char *name = client_request_cluster(r);
+    const struct fsm_cluster *cluster = fsm_cluster_find(w->state, name);
+    if (cluster == NULL && name[0] != '\0') a->refusal = REFUSAL_NO_CLUSTER;
+    if (cluster != NULL && r->server[0] != '\0' && fsm_server_find(cluster, r->server) == FSM_SERVER_NONE)
+        a->refusal = REFUSAL_NO_SERVER;
+    for (uint8_t i = 0; i < r->channels.specs_n; i++) {
+        if (fsm_cluster_find(w->state, r->channels.specs[i].from) == NULL) a->refusal = REFUSAL_NO_CLUSTER;
+        if (fsm_cluster_find(w->state, r->channels.specs[i].to) == NULL) a->refusal = REFUSAL_NO_CLUSTER;
+    }
 }
 
 /* Regent's own repairs are short, so the client waits for them, but not for a plan that moves the master. It sends the

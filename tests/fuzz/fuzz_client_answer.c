@@ -25,6 +25,7 @@ static bool run(const uint8_t *data, size_t size)
     MUST(client_answer_encode(&a, &bytes, &n) == 0);
     MUST(client_answer_decode(&again, bytes, n, NULL) == 0);
     MUST(a.code == again.code && memcmp(a.text, again.text, sizeof(a.text)) == 0);
+    MUST(client_refusal_of(&a) == client_refusal_of(&again));
     MUST(memcmp(a.leader, again.leader, sizeof(a.leader)) == 0);
     MUST((a.json == NULL) == (again.json == NULL) && (a.json == NULL || strcmp(a.json, again.json) == 0));
     client_answer_fini(&a);

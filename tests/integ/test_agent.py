@@ -272,7 +272,8 @@ def test_server_is_added_and_rebuilt_by_the_api_as_its_dry_run_says(scene):
 
     status, dry = ask("add", {**body, "dry_run": True}, Idempotency_Key=None)
     assert status == 409 and "no agent reports for db9" in dry["error"] and not can_add(), dry
-    assert ask("add", body) == (409, {"error": dry["error"]}) and ask("add", body, "operator")[0] == 403
+    assert ask("add", body) == (409, {"error": dry["error"], "code": "unsafe"})
+    assert ask("add", body, "operator")[0] == 403
     stage.agents[new.name].start()
     wait_for("a server can be added", 30, can_add)
     assert ask("add", {**body, "from": "db2"})[0] == 409
@@ -395,7 +396,8 @@ def test_jobs_by_the_api(scene):
         return api.ask(stage.group.managers[0], f"/v1/{path}", body, "operator",
                        **({"Idempotency_Key": key} if key else {}))
 
-    assert ask("server/stop", "db2") == (409, {"error": "db2 has no agent: start regent-agent on its host"})
+    assert ask("server/stop", "db2") == (409, {"error": "db2 has no agent: start regent-agent on its host",
+                                               "code": "unsafe"})
     assert ask("server/stop", "db9")[0] == 404 and not events(stage, "maintenance.asked")
     stage.add_agents()
     stage.write(20)

@@ -276,6 +276,32 @@ def test_wrong_requests_get_their_cause(api):
         s.close()
 
 
+def test_refusals_have_their_codes(api):
+    servers = [{"name": name, "address": f"127.0.0.1:{api.scene.ports.take()}", "role": role}
+               for name, role in (("db1", "master"), ("db2", "backup"))]
+    file = json.dumps({"cluster": "shop", "flavour": "mariadb", "servers": servers,
+                       "credentials": {"defaults_file": str(api.scene.path("none.cnf"))}})
+    status, said = api.ask(sides(api.group)[0], "/v1/cluster/add", {"file": file})
+    assert status == 200, said
+    for manager in sides(api.group):
+        for path, body, expected in [
+                ("explain?cluster=none", None, (404, "no_cluster")),
+                ("ack", {"cluster": "none"}, (404, "no_cluster")),
+                ("channel/add", {"file": "channels: [{name: c, from: none, to: shop}]"}, (404, "no_cluster")),
+                ("history?cluster=shop&server=db9", None, (404, "no_server")),
+                ("maintenance/off", {"cluster": "shop", "server": "db9"}, (404, "no_server")),
+                ("plan/abort", {"token": 9999}, (404, "no_plan")),
+                ("member/promote", {"member": "m9"}, (404, "no_member")),
+                ("channel/remove", {"channel": "none"}, (422, "not_found")),
+                ("cluster/add", {"file": file}, (422, "exists")),
+                ("server/move", {"cluster": "shop", "server": "db2", "address": "no plan 1"}, (422, "failed")),
+                ("switchover", {"cluster": "shop", "epoch": 99}, (409, "stale"))]:
+            status, said = api.ask(manager, f"/v1/{path}", body)
+            assert (status, said["code"]) == expected, (path, said)
+    said = json.loads(api.group.regent("--json", "maintenance", "off", "shop", "db9")[1])
+    assert said["code"] == "no_server" and "db9" in said["error"]
+
+
 def test_wrong_files_end_the_start_with_their_cause(scene):
     group = Group(scene, managers_n=1, tls=True)
     api, manager = Api(group), group.managers[0]
@@ -431,7 +457,7 @@ def test_maintenance_does_what_its_dry_run_says(scene):
     assert ask("on", "db2")[0] == 200 and group.status_now()["ackers"] == ["db3"]
     status, dry = ask("on", "db3", dry_run=True)
     assert status == 409 and "all commits would wait" in dry["error"], dry
-    assert ask("on", "db3") == (409, {"result": "unsafe", "error": dry["error"]})
+    assert ask("on", "db3") == (409, {"result": "unsafe", "error": dry["error"], "code": "unsafe"})
     reason = dry["error"].removeprefix("refused by a safety rule: ")
     wait_for("the list has the same reason", 10, lambda: action("maintenance on", "db3")["reason"] == reason)
     assert action("maintenance off", "db2")["possible"]

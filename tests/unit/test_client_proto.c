@@ -314,9 +314,40 @@ static void requests_of_a_newer_version_are_refused(void **state)
     assert_non_null(strstr(e.text, "newer version"));
 }
 
+static enum client_refusal decoded_refusal(enum client_code code, uint32_t sent, char *text, char *json)
+{
+    Regent__Client__Answer m = REGENT__CLIENT__ANSWER__INIT;
+    struct client_answer a;
+    uint8_t bytes[256];
+    m.code = code;
+    m.refusal = sent;
+    m.text = bytes_of(text, strlen(text));
+    m.json = bytes_of(json, strlen(json));
+    assert_int_equal(client_answer_decode(&a, bytes, regent__client__answer__pack(&m, bytes), NULL), 0);
+    enum client_refusal refusal = client_refusal_of(&a);
+    client_answer_fini(&a);
+    return refusal;
+}
+
+static void sentence_counts_only_from_an_old_manager(void **state)
+{
+    (void)state;
+    assert_int_equal(decoded_refusal(CLIENT_FAILED, 0, "there is no cluster \"a\"", ""), REFUSAL_NO_CLUSTER);
+    assert_int_equal(decoded_refusal(CLIENT_FAILED, 0, "cluster a has no server \"b\"", ""), REFUSAL_NO_SERVER);
+    assert_int_equal(decoded_refusal(CLIENT_FAILED, 0, "the group has no member \"m\"", ""), REFUSAL_NO_MEMBER);
+    assert_int_equal(decoded_refusal(CLIENT_FAILED, 0, "no plan 7", ""), REFUSAL_NO_PLAN);
+    assert_int_equal(decoded_refusal(CLIENT_REFUSED, 0, "no plan 7", "{\"result\": \"busy\"}"), REFUSAL_BUSY);
+    assert_int_equal(decoded_refusal(CLIENT_OK, 0, "no plan begins", ""), REFUSAL_none);
+    assert_int_equal(decoded_refusal(CLIENT_FAILED, REFUSAL_FULL, "no plan 7", ""), REFUSAL_FULL);
+    assert_int_equal(decoded_refusal(CLIENT_FAILED, REFUSALS_N, "no plan 7", ""), REFUSAL_FAILED);
+    for (enum fsm_code code = FSM_OK + 1; code < FSM_CODES_N; code++)
+        assert_int_not_equal(client_refusal_named(fsm_code_name(code)), REFUSAL_none);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(sentence_counts_only_from_an_old_manager),
         cmocka_unit_test(request_round_trip),          cmocka_unit_test(every_operation_round_trips),
         cmocka_unit_test(answer_round_trip),           cmocka_unit_test(empty_answer_has_no_json),
         cmocka_unit_test(too_long_answer_is_not_encoded), cmocka_unit_test(cut_and_flipped_requests),
