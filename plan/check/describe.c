@@ -336,6 +336,11 @@ static void describe_durable(const struct subject *t, struct check_finding *f)
 static void describe_acknowledges(const struct subject *t, struct check_finding *f)
 {
     if (t->problem == NULL) return;
+    /* Its start is enough. A second one right after that can deadlock MariaDB's master (docs/limits.md). */
+    if (t->f->replica_enabled && t->ch != NULL && t->ch->io == VIEW_IO_NO) {
+        put(f->is, "ON, but not in force until its receiver is started");
+        return;
+    }
     put(f->is, t->f->replica_enabled ? "ON, but not in force since its receiver started" : "OFF");
     if (!findings_has_own(t->c, t->server)) set_acks(t, "1", f);
 }

@@ -144,6 +144,16 @@ static void set_default(uint8_t server, enum survey_setting setting, const char 
     set(server, setting, value);
 }
 
+static void test_a_stopped_acker_is_started_once(void **state)
+{
+    (void)state;
+    facts(DB2)->replica_on = false;
+    assert_non_null(strstr(need(DB2, "rpl_semi_sync_slave_enabled")->sql, "STOP SLAVE IO_THREAD"));
+    facts(DB2)->channels[0].io = VIEW_IO_NO;
+    assert_string_equal(need(DB2, "receiver")->sql, "START SLAVE;");
+    assert_string_equal(need(DB2, "rpl_semi_sync_slave_enabled")->sql, "");
+}
+
 static void test_parallel_appliers(void **state)
 {
     (void)state;
@@ -458,6 +468,7 @@ int main(void)
 #define T(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
     const struct CMUnitTest tests[] = {
         T(test_settings), T(test_a_value_of_run_time_tells_nothing_of_a_start), T(test_accounts),
+        T(test_a_stopped_acker_is_started_once),
         T(test_parallel_appliers), T(test_parallel_appliers_of_older_mysql),
         T(test_no_commit_waits_for_a_missing_acker), T(test_filters), T(test_replicas_that_are_not_declared),
         T(test_servers_without_an_answer), T(test_roles_are_found), T(test_roles_of_an_old_file),
