@@ -18,6 +18,7 @@ static const struct traits flavours[fsm_flavour_count] = {
         .can_cut_binlog_at_start = true,
         .refuses_replica_ahead = true,
         .keeps_stopped_receiver = true,
+        .ack_thread_deadlocks = true,
         .stop_waits_for_master = true,
         .product = "MariaDB",
         .copy_method = "mariadb-backup",

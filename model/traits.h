@@ -23,6 +23,7 @@ struct traits {
     bool has_ack_count;         /* A commit can wait for more than one acknowledgement. */
     bool hears_new_acker_late;  /* By up to a second. */
     bool counts_acker_twice;    /* Its old connection beside its new one, for up to two seconds. */
+    bool ack_thread_deadlocks;  /* When the only acker leaves right after it came, until another one connects. */
     bool stop_waits_for_master; /* The receiver of an acker connects to its master once more as it stops. */
 
     bool has_super_read_only;

@@ -1,6 +1,6 @@
 /* Commits wait although their acker is there: releases them, but none that the acker lacks. PURE.
  *
- * Two causes, one plan (kind FOLLOW, of the acker):
+ * Three causes, one plan (kind FOLLOW, of the acker):
  * - The acker follows as a plain replica: it was restarted and began to replicate by itself, or its flag was switched
  *   off. FOLLOW switches the flag on and restarts the receiver while the applier runs, so that the relay log
  *   stays.
@@ -8,6 +8,8 @@
  *   MariaDB does not request it again, and behind two waiting groups of commits nothing new is written that could be
  *   acknowledged. So Regent sends the master the position that the acker has received (verb ACKNOWLEDGE,
  *   mysql/acknowledge.h).
+ * - The acker is connected, but the master counts none and sends nothing. MariaDB deadlocks so when its only acker
+ *   comes and goes before the thread that reads acknowledgements has run. The connection of ACKNOWLEDGE wakes it.
  *
  * Where enough others acknowledge, an acker that is back leaves A by the same kind of plan, as a plain replica (A2). A
  * replica that acknowledges without being in A becomes one, too (A6).
@@ -27,6 +29,7 @@
 
 enum {
     STALLED_MS = 1000,  /* Without an acknowledgement, while some wait: an acker needs a round trip and one fsync. */
+    DEADLOCK_MS = 8000, /* By then another acker, or a plan DEGRADE, would have helped. */
     GIVE_UP_MS = 5000,  /* Of the plan. */
     AGAIN_MS = 1000,    /* Between two that succeeded. */
     UNHEARD_MS = 1000,  /* MySQL's thread that reads acknowledgements looks for new ackers only so often. */
@@ -52,6 +55,16 @@ static bool has_what_waits(const struct work *w, uint8_t server)
     if (m->wait_sessions == 0 || m->stalled_ms < STALLED_MS) return false;
     if (ch == NULL || position_is_ahead_of(w->cluster->flavour, ch->received, m)) return false;
     return position_contains(w->cluster->flavour, ch->received, m->binlog);
+}
+
+/* True when commits wait for it, and the master does not count it though it is connected. */
+static bool is_uncounted(const struct work *w, uint8_t server)
+{
+    const struct view_facts *m = facts_of(w, w->cluster->master);
+    if (!traits_of(w->cluster)->ack_thread_deadlocks || m->source_clients > 0) return false;
+    if (m->wait_sessions == 0 || m->stalled_ms < DEADLOCK_MS) return false;
+    /* A position from before a reset of the binary log would acknowledge commits that it lacks. */
+    return !position_is_ahead_of(w->cluster->flavour, facts_of(w, server)->channels[0].received, m);
 }
 
 /* Enough others acknowledge. To end the reign all of A must be stopped, so no server stays in A without need. */
@@ -83,7 +96,8 @@ static const char *find_cause(const struct work *w, const struct fsm_reign *reig
     if (!is_needed && server != w->cluster->backup && w->in->state->version < 2) return surplus; /* Else: DETACH. */
     if (!facts_of(w, server)->replica_on) return is_needed ? "acker-detached" : NULL;
     if (reign->k > 1 && fsm_set_count(ackers_having(w, facts_of(w, reign->master)->binlog)) < reign->k) return NULL;
-    return has_what_waits(w, server) ? "acknowledgement-lost" : NULL;
+    if (has_what_waits(w, server)) return "acknowledgement-lost";
+    return is_uncounted(w, server) ? "acker-detached" : NULL;
 }
 
 static void propose(struct work *w, uint8_t acker, const char *cause)

@@ -1,0 +1,53 @@
+"""MariaDB's master deadlocks when its only acker comes and goes before the thread that reads acknowledgements has woken
+up. The old dump thread waits for that thread, and each new one of the same replica waits for the old one."""
+import contextlib
+import ctypes
+import os
+
+import pytest
+from jepsen.nemesis.faults import Stage
+from jepsen.stage.cluster import Writer
+from jepsen.stage.scene import wait_for
+
+PTRACE_DETACH, PTRACE_SEIZE, PTRACE_INTERRUPT, WAIT_FOR_THREAD = 17, 0x4206, 0x4207, 0x40000000
+ACK_THREAD = "SELECT thread_os_id, processlist_state FROM performance_schema.threads WHERE name LIKE '%ack_receiver'"
+
+
+@contextlib.contextmanager
+def starved(thread):
+    """As on a host without a free processor."""
+    ptrace = ctypes.CDLL(None).ptrace
+    assert ptrace(PTRACE_SEIZE, thread, 0, 0) == 0 and ptrace(PTRACE_INTERRUPT, thread, 0, 0) == 0
+    os.waitpid(thread, WAIT_FOR_THREAD)
+    try:
+        yield
+    finally:
+        ptrace(PTRACE_DETACH, thread, 0, 0)
+
+
+def wait_ackers(master, n):
+    wait_for(f"{n} ackers", 30, lambda: master.status("Rpl_semi_sync_master_clients") == str(n))
+
+
+@pytest.mark.mariadb_in_full
+def test_a_pair_writes_again(scene):
+    stage = Stage(scene, servers_n=2)
+    master, acker = stage.cluster.servers
+    master.append_option("performance_schema=1")
+    stage.set_up(durability="lossless")
+    with stage.group.paused():
+        acker.sql("STOP SLAVE IO_THREAD")
+        wait_for("the thread sleeps", 30, lambda: "slave connection" in master.sql(ACK_THREAD)[0]["processlist_state"])
+        with starved(master.sql(ACK_THREAD)[0]["thread_os_id"]):
+            acker.sql("START SLAVE IO_THREAD")
+            wait_ackers(master, 1)
+            wait_for("it receives", 30, lambda: acker.slave()["Slave_IO_Running"] == "Yes")
+            acker.sql("STOP SLAVE IO_THREAD", "START SLAVE IO_THREAD")
+            wait_ackers(master, 0)
+        writer = Writer(stage.cluster, name="blocked", only=master)
+        wait_for("a commit waits", 30, lambda: master.status("Rpl_semi_sync_master_wait_sessions") != "0")
+        assert writer.acknowledged_n() == 0
+    wait_for("writes resume", 40, lambda: writer.acknowledged_n() > 10)
+    writer.stop()
+    assert master.status("Rpl_semi_sync_master_no_tx") == "0"
+    stage.cluster.check(master)
