@@ -298,7 +298,7 @@ def test_refusals_have_their_codes(api):
                 ("switchover", {"cluster": "shop", "epoch": 99}, (409, "stale"))]:
             status, said = api.ask(manager, f"/v1/{path}", body)
             assert (status, said["code"]) == expected, (path, said)
-    said = json.loads(api.group.regent("--json", "maintenance", "off", "shop", "db9")[1])
+    said = json.loads(api.group.regent("--json", "maintenance", "off", "shop", "db9", check=False)[1])
     assert said["code"] == "no_server" and "db9" in said["error"]
 
 
