@@ -1,0 +1,159 @@
+/* lib/subprocess.c with real processes. */
+#include <errno.h>
+#include <fcntl.h>
+#include <setjmp.h>
+#include <signal.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <sys/resource.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include <cmocka.h>
+
+#include "lib/base/text.h"
+#include "lib/subprocess.h"
+
+enum { PATIENCE_MS = 30000 };
+
+#define SH(script) .argv = (const char *[]){"sh", "-c", (script), NULL}
+#define RUN(...) run((struct subprocess_options){__VA_ARGS__})
+
+static char output[256], errors[256];
+static size_t output_size;
+static struct err e;
+
+static void on_output(void *arg, const char *bytes, size_t size)
+{
+    text_add(arg, bytes);
+    output_size += size;
+}
+
+static void on_errors(void *arg, const char *bytes, size_t size)
+{
+    (void)arg;
+    (void)text_copy(errors, size + 1, bytes);
+}
+
+static int run(struct subprocess_options options)
+{
+    struct text t = TEXT_ON(output);
+    options.on_output = on_output;
+    options.arg = &t;
+    output_size = 0;
+    return subprocess_run(&options, &e);
+}
+
+/* A pipe ends when the last process that holds it has. */
+static void assert_holders_end(const int ends[2])
+{
+    close(ends[1]);
+    assert_int_equal(poll(&(struct pollfd){.fd = ends[0]}, 1, PATIENCE_MS), 1);
+    close(ends[0]);
+}
+
+static void test_streams(void **state)
+{
+    (void)state;
+    for (int forks = 0; forks < 2; forks++) {
+        assert_int_equal(RUN(SH("cat; echo b >&2; exit 3"), .input = "a", .ends_with_parent = forks), 3);
+        assert_string_equal(output, "ab\n");
+        assert_int_equal(RUN(SH("cat; echo b >&2"), .on_errors = on_errors, .ends_with_parent = forks), 0);
+        assert_string_equal(output, "");
+        assert_string_equal(errors, "b\n");
+    }
+    assert_int_equal(RUN(SH("cat; head -c 1000000 /dev/zero"), .input = "a\0b", .input_size = 3), 0);
+    assert_int_equal(output_size, 1000003);
+}
+
+static void test_environment_and_user(void **state)
+{
+    (void)state;
+    assert_int_equal(RUN(SH("exit $A$HOME"), .environment = (const char *[]){"A=4", NULL}), 4);
+    assert_int_equal(RUN(SH("exit $A"), .variable = (char[]){"A=5"}), 5);
+    (void)RUN(SH("id -u; id -G"), .owner = &(struct owner){65533, 65532});
+    assert_string_equal(output, geteuid() == 0 ? "65533\n65532\n" : "ERROR: Operation not permitted\n");
+}
+
+static void test_failures(void **state)
+{
+    const char *missing[] = {"/nowhere/program", NULL};
+    struct rlimit before;
+    (void)state;
+    assert_int_equal(RUN(.argv = missing), -ENOENT);
+    assert_string_equal(e.text, "cannot run /nowhere/program: No such file or directory");
+    assert_int_equal(RUN(.argv = missing, .ends_with_parent = true), SUBPROCESS_EXIT_NOT_RUN);
+    assert_string_equal(output, "ERROR: it is not installed\n");
+    assert_int_equal(RUN(SH("kill -9 $$")), -EIO);
+    assert_string_equal(e.text, "sh was ended by signal 9");
+    assert_int_equal(RUN(SH("exec yes"), .limit_ms = 50), -ETIMEDOUT);
+    assert_int_equal(getrlimit(RLIMIT_NOFILE, &before), 0);
+    assert_int_equal(setrlimit(RLIMIT_NOFILE, &(struct rlimit){3, before.rlim_max}), 0);
+    int rv = RUN(SH("true"));
+    assert_int_equal(setrlimit(RLIMIT_NOFILE, &before), 0);
+    assert_int_equal(rv, -EMFILE);
+}
+
+static void test_descriptors(void **state)
+{
+    (void)state;
+    assert_int_equal(dup2(STDERR_FILENO, 77), 77);
+    assert_int_equal(RUN(SH("test -e /dev/fd/77")), 0);
+    assert_int_equal(RUN(SH("test -e /dev/fd/77"), .closes_other_fds = true), 1);
+    assert_int_equal(RUN(SH("test -e /dev/fd/3"), .closes_other_fds = true, .extra = 77), 0);
+    close(77);
+}
+
+static void test_group_ends_with_its_program(void **state)
+{
+    int ends[2];
+    (void)state;
+    assert_int_equal(pipe(ends), 0);
+    assert_int_equal(RUN(SH("sleep 100 &"), .has_own_group = true), 0);
+    assert_int_equal(RUN(SH("sleep 100 & wait"), .has_own_group = true, .limit_ms = 50), -ETIMEDOUT);
+    assert_holders_end(ends);
+}
+
+static void test_children_end_with_their_parent(void **state)
+{
+    int ends[2];
+    char byte;
+    (void)state;
+    assert_int_equal(pipe(ends), 0);
+    pid_t pid = subprocess_fork(SUBPROCESS_PLAIN);
+    if (pid == 0) {
+        const struct subprocess_options o = {SH("echo; exec sleep 100"), .out = ends[1], .ends_with_parent = true};
+        _exit(subprocess_fork(SUBPROCESS_WORKER) == 0 ? subprocess_run(&o, NULL) : (int)sleep(100));
+    }
+    assert_int_equal(read(ends[0], &byte, 1), 1);
+    assert_false(subprocess_reap(pid, 5, NULL));
+    subprocess_cancel(pid);
+    assert_holders_end(ends);
+}
+
+static void test_detached_copy_becomes_a_program_that_gets_signals(void **state)
+{
+    int status = 0;
+    (void)state;
+    pid_t pid = subprocess_fork(SUBPROCESS_DETACHED);
+    if (pid == 0 && getsid(0) != getpid()) _exit(1);
+    if (pid == 0) subprocess_exec(&(struct subprocess_options){.argv = (const char *[]){"sleep", "100", NULL}});
+    assert_true(pid > 0 && kill(pid, SIGTERM) == 0);
+    assert_true(subprocess_reap(pid, PATIENCE_MS, &status));
+    assert_int_equal(WTERMSIG(status), SIGTERM);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_streams),
+        cmocka_unit_test(test_environment_and_user),
+        cmocka_unit_test(test_failures),
+        cmocka_unit_test(test_descriptors),
+        cmocka_unit_test(test_group_ends_with_its_program),
+        cmocka_unit_test(test_children_end_with_their_parent),
+        cmocka_unit_test(test_detached_copy_becomes_a_program_that_gets_signals),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
