@@ -4,6 +4,7 @@ info:
   title: Regent
   version: "0.2.0"
   description: The commands of `regent`, on every manager. api.md has the rules, regent.md the JSON.
+    A newer leader may add keys to an answer, and an older one may lack some.
 security:
   - token: []
 components:
@@ -16,59 +17,631 @@ components:
       description: Required for a change, not for a dry run. A request that is repeated with it is done once.
       schema: {type: string, minLength: 1, maxLength: 128}
   responses:
-    done:
-      description: What `regent --json` prints.
-      content: {application/json: {schema: {type: object}}}
-    begun:
-      description: The change is recorded, and the managers carry it out.
-      content: {application/json: {schema: {type: object}}}
-    events:
-      description: One event a message; with follow=false a page of them.
-      content: {text/event-stream: {schema: {type: string}}, application/json: {schema: {type: object}}}
-    package:
-      description: The files of the package, and all of them as NAME.tar.gz.
-      content:
-        application/json:
-          schema:
-            type: object
-            required: [name, files, archive]
-            properties:
-              name: {type: string}
-              files:
-                type: array
-                items: {type: object, properties: {name: {type: string}, text: {type: string}}}
-              archive: {type: string, format: byte}
-    host:
-      description: Whether this manager can add a host, and its last run.
-      content:
-        application/json:
-          schema:
-            type: object
-            required: [possible, reason, run]
-            properties: {possible: {type: boolean}, reason: {type: string}, run: {type: object, nullable: true}}
     failure:
       description: 409 is a refusal by a safety rule, 503 means no leader, 504 an unknown outcome.
-      content:
-        application/json: {schema: {type: object, required: [error], properties: {error: {type: string}}}}
+      content: {application/json: {schema: {$ref: "#/components/schemas/failure"}}}
+  schemas:
+    failure:
+      type: object
+      additionalProperties: true
+      required: [error]
+      properties:
+        error: {type: string}
+        code: {type: string}
+    user:
+      type: object
+      required: [user, role, manager]
+      properties:
+        user: {type: string}
+        role: {type: string}
+        manager: {type: string}
+    receipt:
+      type: object
+      required: [result, index, repeated]
+      properties:
+        result: {type: string}
+        index: {type: integer}
+        repeated: {type: boolean}
+        token: {type: integer}
+        warning: {type: string}
+        cluster: {type: string}
+        server: {type: string, nullable: true}
+        maintenance: {$ref: "#/components/schemas/maintenance"}
+        not_done: {type: array, items: {$ref: "#/components/schemas/difference"}}
+    difference:
+      type: object
+      required: [difference, command]
+      properties:
+        difference: {type: string}
+        command: {type: string}
+    dry_run:
+      type: object
+      required: [dry_run, result, steps]
+      properties:
+        dry_run: {type: boolean}
+        result: {type: string}
+        steps: {type: array, items: {type: string}}
+        epoch: {type: integer}
+        candidates: {type: array, items: {$ref: "#/components/schemas/candidate"}}
+        findings: {type: array, items: {$ref: "#/components/schemas/finding"}}
+        sql: {type: array, items: {$ref: "#/components/schemas/statements"}}
+    candidate:
+      type: object
+      required: [server, rank, reason]
+      properties:
+        server: {type: string}
+        rank: {type: integer, nullable: true}
+        reason: {type: string}
+    finding:
+      type: object
+      required: [level, point, cluster, server, why, sql, option]
+      properties:
+        level: {type: string}
+        point: {type: string}
+        cluster: {type: string}
+        server: {type: string}
+        why: {type: string}
+        sql: {type: string}
+        option: {type: string}
+    statements:
+      type: object
+      required: [server, statements]
+      properties:
+        server: {type: string}
+        statements: {type: array, items: {type: string}}
+        cluster: {type: string}
+    status:
+      type: object
+      required: [leader, term, index, group_version, stale, from, clusters]
+      properties:
+        leader: {type: string, nullable: true}
+        term: {type: integer}
+        index: {type: integer}
+        group_version: {type: integer}
+        stale: {type: boolean}
+        from: {type: string}
+        clusters: {type: array, items: {$ref: "#/components/schemas/cluster"}}
+    cluster:
+      type: object
+      required: [name, state, text, epoch, master, backup, flavour, durability, lossless, caveats, paused, maintenance, brakes, ackers, acks, possible_loss, failover, verification, plan, verdict, servers, writers, advice]
+      properties:
+        name: {type: string}
+        state: {type: string}
+        text: {type: string}
+        epoch: {type: integer}
+        master: {type: string, nullable: true}
+        backup: {type: string, nullable: true}
+        flavour: {type: string}
+        durability: {type: string}
+        lossless: {type: boolean}
+        caveats: {type: array, items: {type: string}}
+        paused: {type: boolean}
+        maintenance: {$ref: "#/components/schemas/maintenance"}
+        brakes: {type: array, items: {$ref: "#/components/schemas/brake"}}
+        ackers: {type: array, items: {type: string}}
+        acks: {type: integer}
+        possible_loss: {$ref: "#/components/schemas/loss"}
+        failover: {$ref: "#/components/schemas/failover"}
+        verification: {$ref: "#/components/schemas/verification"}
+        plan: {$ref: "#/components/schemas/running_plan"}
+        verdict: {type: string, nullable: true}
+        servers: {type: array, items: {$ref: "#/components/schemas/server"}}
+        writers: {type: array, items: {type: string}}
+        advice: {type: array, items: {type: string}}
+        nodes: {type: array, items: {$ref: "#/components/schemas/node"}}
+        lease: {$ref: "#/components/schemas/lease"}
+    server:
+      type: object
+      required: [name, address, role, state, identity, health, reason, maintenance, differs, doubt, durable, lag_ms, gtid, read_only, version, source, receiver, applier, other_channels, acker, semi_sync]
+      properties:
+        name: {type: string}
+        address: {type: string}
+        role: {type: string}
+        state: {type: string}
+        identity: {type: string}
+        health: {type: string}
+        reason: {type: string}
+        maintenance: {$ref: "#/components/schemas/maintenance"}
+        differs: {type: boolean}
+        doubt: {$ref: "#/components/schemas/doubt"}
+        durable: {type: boolean, nullable: true}
+        lag_ms: {type: integer, nullable: true}
+        gtid: {type: string, nullable: true}
+        read_only: {type: boolean, nullable: true}
+        version: {type: string, nullable: true}
+        source: {type: string, nullable: true}
+        receiver: {type: string, nullable: true}
+        applier: {type: string, nullable: true}
+        other_channels: {type: array, items: {$ref: "#/components/schemas/other_channel"}}
+        acker: {type: boolean}
+        semi_sync: {type: boolean, nullable: true}
+        uuid: {type: string}
+        delay_s: {type: integer}
+        job: {$ref: "#/components/schemas/job"}
+        agent: {$ref: "#/components/schemas/agent"}
+    node:
+      type: object
+      required: [name, role, id, address]
+      properties:
+        name: {type: string}
+        role: {type: string}
+        id: {type: integer}
+        address: {type: string}
+        health: {type: string}
+        reason: {type: string}
+    other_channel:
+      type: object
+      required: [name, source, receiver, applier]
+      properties:
+        name: {type: string}
+        source: {type: string}
+        receiver: {type: string}
+        applier: {type: string}
+    brake:
+      type: object
+      required: [name, text]
+      properties:
+        name: {type: string}
+        text: {type: string}
+    lease:
+      type: object
+      required: [state, length_ms, confirmers, assume_no_pause]
+      properties:
+        state: {type: string}
+        length_ms: {type: integer}
+        confirmers: {type: array, items: {type: string}}
+        assume_no_pause: {type: boolean}
+    maintenance:
+      type: object
+      nullable: true
+      required: [phase, in_place, temporary_tables, until, reason, text]
+      properties:
+        phase: {type: string}
+        in_place: {type: boolean}
+        temporary_tables: {type: integer}
+        until: {type: string, nullable: true}
+        reason: {type: string, nullable: true}
+        text: {type: string}
+    doubt:
+      type: object
+      nullable: true
+      required: [cause, state, text]
+      properties:
+        cause: {type: string}
+        state: {type: string}
+        text: {type: string}
+    loss:
+      type: object
+      nullable: true
+      required: [server, transactions, age_ms]
+      properties:
+        server: {type: string, nullable: true}
+        transactions: {type: integer, nullable: true}
+        age_ms: {type: integer, nullable: true}
+    failover:
+      type: object
+      nullable: true
+      required: [possible, to, reason, forecast]
+      properties:
+        possible: {type: boolean}
+        to: {type: string, nullable: true}
+        reason: {type: string}
+        forecast: {$ref: "#/components/schemas/forecast"}
+    forecast:
+      type: object
+      nullable: true
+      required: [outage_ms, least_ms, most_ms, budget_ms, over_budget, server, transactions, text]
+      properties:
+        outage_ms: {type: integer, nullable: true}
+        least_ms: {type: integer, nullable: true}
+        most_ms: {type: integer, nullable: true}
+        budget_ms: {type: integer}
+        over_budget: {type: boolean}
+        server: {type: string}
+        transactions: {type: integer}
+        text: {type: string}
+    verification:
+      type: object
+      nullable: true
+      required: [id, state, text, table, scheduled, began, ended]
+      properties:
+        id: {type: integer}
+        state: {type: string}
+        text: {type: string}
+        table: {type: string, nullable: true}
+        scheduled: {type: boolean}
+        began: {type: string, nullable: true}
+        ended: {type: string, nullable: true}
+    running_plan:
+      type: object
+      nullable: true
+      required: [token, kind, state, step]
+      properties:
+        token: {type: integer}
+        kind: {type: string}
+        state: {type: string}
+        step: {type: string}
+    explanation:
+      type: object
+      required: [cluster, state, text, master, verdict, means, acts, evidence, change, next, brakes, plan, servers, advice]
+      properties:
+        cluster: {type: string}
+        state: {type: string}
+        text: {type: string}
+        master: {type: string, nullable: true}
+        verdict: {type: string}
+        means: {type: string}
+        acts: {type: boolean}
+        evidence: {type: array, items: {type: string}}
+        change: {type: string}
+        next: {type: string}
+        brakes: {type: array, items: {$ref: "#/components/schemas/brake"}}
+        plan: {$ref: "#/components/schemas/running_plan"}
+        servers: {type: array, items: {$ref: "#/components/schemas/health"}}
+        advice: {type: array, items: {type: string}}
+    health:
+      type: object
+      required: [name, role, health, reason]
+      properties:
+        name: {type: string}
+        role: {type: string}
+        health: {type: string}
+        reason: {type: string}
+    actions:
+      type: object
+      required: [cluster, epoch, actions]
+      properties:
+        cluster: {type: string}
+        epoch: {type: integer}
+        actions: {type: array, items: {$ref: "#/components/schemas/action"}}
+    action:
+      type: object
+      required: [command, server, possible, reason]
+      properties:
+        command: {type: string}
+        server: {type: string, nullable: true}
+        possible: {type: boolean}
+        reason: {type: string}
+        needs: {type: string}
+    events:
+      type: object
+      required: [events, next, more, stale]
+      properties:
+        events: {type: array, items: {$ref: "#/components/schemas/event"}}
+        next: {type: integer}
+        more: {type: boolean}
+        stale: {type: boolean}
+    event:
+      type: object
+      required: [index, time, cluster, epoch, kind, text, evidence]
+      properties:
+        index: {type: integer}
+        time: {type: string, nullable: true}
+        cluster: {type: string, nullable: true}
+        epoch: {type: integer}
+        kind: {type: string}
+        text: {type: string}
+        evidence: {type: string}
+    alarms:
+      type: object
+      required: [alarms, waiting]
+      properties:
+        alarms: {type: array, items: {$ref: "#/components/schemas/alarm"}}
+        waiting: {type: integer}
+    alarm:
+      type: object
+      required: [id, severity, cause, cluster, server, channel, manager, time, text]
+      properties:
+        id: {type: string}
+        severity: {type: string}
+        cause: {type: string}
+        cluster: {type: string, nullable: true}
+        server: {type: string, nullable: true}
+        channel: {type: string, nullable: true}
+        manager: {type: string, nullable: true}
+        time: {type: string}
+        text: {type: string}
+    history:
+      type: object
+      required: [cluster, server, start, step_s, lag_ms, commits, connections, free_mb]
+      properties:
+        cluster: {type: string}
+        server: {type: string}
+        start: {type: string}
+        step_s: {type: integer}
+        lag_ms: {type: array, items: {type: integer, nullable: true}}
+        commits: {type: array, items: {type: integer, nullable: true}}
+        connections: {type: array, items: {type: integer, nullable: true}}
+        free_mb: {type: array, items: {type: integer, nullable: true}}
+    plans:
+      type: object
+      required: [plans]
+      properties:
+        plans: {type: array, items: {$ref: "#/components/schemas/plan"}}
+    plan:
+      type: object
+      required: [token, cluster, kind, state, step, from, to, epoch, verdict, started, ended, took_ms, reason]
+      properties:
+        token: {type: integer}
+        cluster: {type: string}
+        kind: {type: string}
+        state: {type: string}
+        step: {type: string}
+        from: {type: string, nullable: true}
+        to: {type: string, nullable: true}
+        epoch: {type: integer}
+        verdict: {type: string}
+        started: {type: string, nullable: true}
+        ended: {type: string, nullable: true}
+        took_ms: {type: integer, nullable: true}
+        reason: {type: string}
+        acker: {type: string, nullable: true}
+        ackers: {type: array, items: {type: string}}
+        holder: {type: string, nullable: true}
+        fence: {type: string, nullable: true}
+        accept_loss: {type: boolean}
+        by_operator: {type: boolean}
+        revoked: {type: array, items: {type: string}}
+        target: {type: string}
+        last_seen: {type: string}
+        found: {type: array, items: {$ref: "#/components/schemas/position"}}
+        steps: {type: array, items: {$ref: "#/components/schemas/step"}}
+        undone: {type: boolean}
+        details: {type: array, items: {type: string}}
+        warning: {type: string}
+    position:
+      type: object
+      required: [server, received, executed]
+      properties:
+        server: {type: string}
+        received: {type: string}
+        executed: {type: string}
+    step:
+      type: object
+      required: [step, at, took_ms]
+      properties:
+        step: {type: string}
+        at: {type: string, nullable: true}
+        took_ms: {type: integer, nullable: true}
+    salvages:
+      type: object
+      required: [salvages]
+      properties:
+        salvages: {type: array, items: {$ref: "#/components/schemas/salvage"}}
+    salvage:
+      type: object
+      required: [id, cluster, server, time, state, transactions, bytes, after, until, obstacle, doubt]
+      properties:
+        id: {type: integer}
+        cluster: {type: string}
+        server: {type: string}
+        time: {type: string, nullable: true}
+        state: {type: string}
+        transactions: {type: integer}
+        bytes: {type: integer}
+        after: {type: string}
+        until: {type: string}
+        obstacle: {type: string, nullable: true}
+        doubt: {type: string, nullable: true}
+    declaration:
+      type: object
+      additionalProperties: true
+      required: [cluster, flavour, epoch, master, version, servers]
+      properties:
+        cluster: {type: string}
+        flavour: {type: string}
+        epoch: {type: integer}
+        master: {type: string, nullable: true}
+        version: {type: integer}
+        servers: {type: array, items: {type: object}}
+    agents:
+      type: object
+      required: [servers]
+      properties:
+        servers: {type: array, items: {$ref: "#/components/schemas/agent_host"}}
+    agent_host:
+      type: object
+      required: [cluster, server, declared, enrolled]
+      properties:
+        cluster: {type: string}
+        server: {type: string}
+        declared: {type: boolean}
+        enrolled: {type: boolean}
+        job: {$ref: "#/components/schemas/job"}
+        agent: {$ref: "#/components/schemas/agent"}
+    agent:
+      type: object
+      required: [unit, option_file, connected, age_ms, version, mysqld_version, mysqld_runs, has_data, free_bytes, disk_bytes, data_bytes, sync_us, clock_ms, problems, backups, positions, holds_vip]
+      properties:
+        unit: {type: string}
+        option_file: {type: string}
+        connected: {type: boolean}
+        age_ms: {type: integer}
+        version: {type: string}
+        mysqld_version: {type: string}
+        mysqld_runs: {type: boolean}
+        has_data: {type: boolean}
+        free_bytes: {type: integer}
+        disk_bytes: {type: integer}
+        data_bytes: {type: integer}
+        sync_us: {type: integer}
+        clock_ms: {type: integer}
+        problems: {type: array, items: {type: string}}
+        backups: {type: array, items: {$ref: "#/components/schemas/backup"}}
+        positions: {$ref: "#/components/schemas/log_positions"}
+        holds_vip: {type: boolean, nullable: true}
+    backup:
+      type: object
+      required: [name, time, bytes]
+      properties:
+        name: {type: string}
+        time: {type: string, nullable: true}
+        bytes: {type: integer}
+    log_positions:
+      type: object
+      nullable: true
+      required: [log, log_pos, source_log, received_pos, executed_pos]
+      properties:
+        log: {type: string}
+        log_pos: {type: integer}
+        source_log: {type: string}
+        received_pos: {type: integer}
+        executed_pos: {type: integer}
+    job:
+      type: object
+      required: [id, working, kind, step, state, retries, peer, backup, text, changed, done_bytes, total_bytes, left_s]
+      properties:
+        id: {type: integer}
+        working: {type: boolean}
+        kind: {type: string}
+        step: {type: string}
+        state: {type: string}
+        retries: {type: boolean}
+        peer: {type: string}
+        backup: {type: string}
+        text: {type: string}
+        changed: {type: string, nullable: true}
+        done_bytes: {type: integer}
+        total_bytes: {type: integer}
+        left_s: {type: integer}
+        server: {type: string}
+        warning: {type: string}
+    ring:
+      type: object
+      required: [clusters, channels, stale]
+      properties:
+        clusters: {type: array, items: {$ref: "#/components/schemas/ring_cluster"}}
+        channels: {type: array, items: {$ref: "#/components/schemas/channel"}}
+        stale: {type: boolean}
+    ring_cluster:
+      type: object
+      required: [name, master, state, problem]
+      properties:
+        name: {type: string}
+        master: {type: string}
+        state: {type: string}
+        problem: {type: string}
+    channel:
+      type: object
+      required: [name, from, to, position, source, sink, cluster_timeout_ms, on_cluster_lost, epoch, state, source_cluster, source_server, sink_server, lag_ms, behind, problem]
+      properties:
+        name: {type: string}
+        from: {type: string}
+        to: {type: string}
+        position: {type: string}
+        source: {type: string}
+        sink: {type: string}
+        cluster_timeout_ms: {type: integer}
+        on_cluster_lost: {type: string}
+        epoch: {type: integer}
+        state: {type: string}
+        source_cluster: {type: string}
+        source_server: {type: string}
+        sink_server: {type: string}
+        lag_ms: {type: integer, nullable: true}
+        behind: {type: integer, nullable: true}
+        problem: {type: string}
+    members:
+      type: object
+      required: [leader, term, index, group_version, stale, from, group, election_ms, members, tokens]
+      properties:
+        leader: {type: string, nullable: true}
+        term: {type: integer}
+        index: {type: integer}
+        group_version: {type: integer}
+        stale: {type: boolean}
+        from: {type: string}
+        group: {type: string}
+        election_ms: {type: integer}
+        members: {type: array, items: {$ref: "#/components/schemas/member"}}
+        tokens: {type: array, items: {$ref: "#/components/schemas/token"}}
+    member:
+      type: object
+      required: [id, name, address, leader, self, role, want, match_index, lag, contact_ms, round_trip_ms, version, certificate_expires]
+      properties:
+        id: {type: integer}
+        name: {type: string}
+        address: {type: string}
+        leader: {type: boolean}
+        self: {type: boolean}
+        role: {type: string}
+        want: {type: string}
+        match_index: {type: integer, nullable: true}
+        lag: {type: integer, nullable: true}
+        contact_ms: {type: integer, nullable: true}
+        round_trip_ms: {type: number, nullable: true}
+        version: {type: string, nullable: true}
+        certificate_expires: {type: string, nullable: true}
+    token:
+      type: object
+      required: [id, name, address, expires]
+      properties:
+        id: {type: integer}
+        name: {type: string}
+        address: {type: string}
+        expires: {type: string}
+    member_change:
+      type: object
+      required: [name, want, index]
+      properties:
+        name: {type: string}
+        want: {type: string}
+        index: {type: integer}
+    transfer:
+      type: object
+      required: [leader]
+      properties:
+        leader: {type: string}
+    limits:
+      type: object
+      required: [limits]
+      properties:
+        limits: {type: array, items: {$ref: "#/components/schemas/limit"}}
+    limit:
+      type: object
+      required: [name, value, default, used, lowest, ceiling]
+      properties:
+        name: {type: string}
+        value: {type: integer}
+        default: {type: boolean}
+        used: {type: integer}
+        lowest: {type: integer}
+        ceiling: {type: integer}
+    package:
+      type: object
+      required: [name, files, archive]
+      properties:
+        name: {type: string}
+        files: {type: array, items: {$ref: "#/components/schemas/file"}}
+        archive: {type: string}
+    file:
+      type: object
+      required: [name, text]
+      properties:
+        name: {type: string}
+        text: {type: string}
+    host:
+      type: object
+      required: [possible, reason, run]
+      properties:
+        possible: {type: boolean}
+        reason: {type: string}
+        run: {$ref: "#/components/schemas/host_run"}
+    host_run:
+      type: object
+      nullable: true
+      required: [id, user, cluster, host, dry_run, state, exit_code, output, cut]
+      properties:
+        id: {type: string}
+        user: {type: string}
+        cluster: {type: string}
+        host: {type: string}
+        dry_run: {type: boolean}
+        state: {type: string}
+        exit_code: {type: integer, nullable: true}
+        output: {type: string}
+        cut: {type: boolean}
 paths:
-  /v1/whoami:
-    get:
-      operationId: whoami
-      x-role: viewer
-      summary: "show the user, its role, and the manager that answers"
-      responses:
-        "200":
-          description: Also without a leader.
-          content:
-            application/json:
-              schema:
-                type: object
-                required: [user, role, manager]
-                properties:
-                  user: {type: string}
-                  role: {type: string, enum: [viewer, operator, admin]}
-                  manager: {type: string}
-        default: {$ref: "#/components/responses/failure"}
   /v1/status:
     get:
       operationId: status
@@ -80,7 +653,10 @@ paths:
           required: false
           schema: {type: string, minLength: 1, maxLength: 63, description: "the name of the cluster"}
       responses:
-        "200": {$ref: "#/components/responses/done"}
+        "200":
+          description: Done.
+          content:
+            application/json: {schema: {$ref: "#/components/schemas/status"}}
         default: {$ref: "#/components/responses/failure"}
   /v1/events:
     get:
@@ -101,7 +677,11 @@ paths:
           required: false
           schema: {type: boolean, description: "true (the default): a stream of server-sent events; false: one page of events"}
       responses:
-        "200": {$ref: "#/components/responses/events"}
+        "200":
+          description: Done.
+          content:
+            application/json: {schema: {$ref: "#/components/schemas/events"}}
+            text/event-stream: {schema: {type: string}}
         default: {$ref: "#/components/responses/failure"}
   /v1/explain:
     get:
@@ -114,7 +694,10 @@ paths:
           required: true
           schema: {type: string, minLength: 1, maxLength: 63, description: "the name of the cluster"}
       responses:
-        "200": {$ref: "#/components/responses/done"}
+        "200":
+          description: Done.
+          content:
+            application/json: {schema: {$ref: "#/components/schemas/explanation"}}
         default: {$ref: "#/components/responses/failure"}
   /v1/actions:
     get:
@@ -127,7 +710,10 @@ paths:
           required: true
           schema: {type: string, minLength: 1, maxLength: 63, description: "the name of the cluster"}
       responses:
-        "200": {$ref: "#/components/responses/done"}
+        "200":
+          description: Done.
+          content:
+            application/json: {schema: {$ref: "#/components/schemas/actions"}}
         default: {$ref: "#/components/responses/failure"}
   /v1/alarm/list:
     get:
@@ -135,7 +721,10 @@ paths:
       x-role: viewer
       summary: "list the open alarms"
       responses:
-        "200": {$ref: "#/components/responses/done"}
+        "200":
+          description: Done.
+          content:
+            application/json: {schema: {$ref: "#/components/schemas/alarms"}}
         default: {$ref: "#/components/responses/failure"}
   /v1/history:
     get:
@@ -152,7 +741,10 @@ paths:
           required: true
           schema: {type: string, minLength: 1, maxLength: 63, description: "the name of the server"}
       responses:
-        "200": {$ref: "#/components/responses/done"}
+        "200":
+          description: Done.
+          content:
+            application/json: {schema: {$ref: "#/components/schemas/history"}}
         default: {$ref: "#/components/responses/failure"}
   /v1/switchover:
     post:
@@ -177,8 +769,14 @@ paths:
                 kill_after: {type: string, pattern: "^[0-9]+[smhd]$", description: "wait so long for long transactions, DDL and locks, then end their sessions"}
                 anyway: {type: boolean, description: "continue although Regent advises against it; its refusal says what that means"}
       responses:
-        "200": {$ref: "#/components/responses/done"}
-        "202": {$ref: "#/components/responses/begun"}
+        "200":
+          description: Done.
+          content:
+            application/json: {schema: {anyOf: [{$ref: "#/components/schemas/plan"}, {$ref: "#/components/schemas/dry_run"}]}}
+        "202":
+          description: The change has begun, and continues.
+          content:
+            application/json: {schema: {$ref: "#/components/schemas/receipt"}}
         default: {$ref: "#/components/responses/failure"}
   /v1/failover:
     post:
@@ -202,8 +800,14 @@ paths:
                 dry_run: {type: boolean, description: "show what would be done, change nothing"}
                 accept_loss: {type: boolean, description: "continue without a proof that no acknowledged write is lost; the possible loss is reported"}
       responses:
-        "200": {$ref: "#/components/responses/done"}
-        "202": {$ref: "#/components/responses/begun"}
+        "200":
+          description: Done.
+          content:
+            application/json: {schema: {anyOf: [{$ref: "#/components/schemas/plan"}, {$ref: "#/components/schemas/dry_run"}]}}
+        "202":
+          description: The change has begun, and continues.
+          content:
+            application/json: {schema: {$ref: "#/components/schemas/receipt"}}
         default: {$ref: "#/components/responses/failure"}
   /v1/adopt:
     post:
@@ -227,8 +831,14 @@ paths:
                 dry_run: {type: boolean, description: "show what would be done, change nothing"}
                 accept_loss: {type: boolean, description: "continue without a proof that no acknowledged write is lost; the possible loss is reported"}
       responses:
-        "200": {$ref: "#/components/responses/done"}
-        "202": {$ref: "#/components/responses/begun"}
+        "200":
+          description: Done.
+          content:
+            application/json: {schema: {anyOf: [{$ref: "#/components/schemas/plan"}, {$ref: "#/components/schemas/dry_run"}]}}
+        "202":
+          description: The change has begun, and continues.
+          content:
+            application/json: {schema: {$ref: "#/components/schemas/receipt"}}
         default: {$ref: "#/components/responses/failure"}
   /v1/plan/list:
     get:
@@ -241,7 +851,10 @@ paths:
           required: false
           schema: {type: string, minLength: 1, maxLength: 63, description: "the name of the cluster"}
       responses:
-        "200": {$ref: "#/components/responses/done"}
+        "200":
+          description: Done.
+          content:
+            application/json: {schema: {$ref: "#/components/schemas/plans"}}
         default: {$ref: "#/components/responses/failure"}
   /v1/plan/show:
     get:
@@ -254,7 +867,10 @@ paths:
           required: true
           schema: {type: integer, format: int64, minimum: 0, description: "the number of the plan"}
       responses:
-        "200": {$ref: "#/components/responses/done"}
+        "200":
+          description: Done.
+          content:
+            application/json: {schema: {$ref: "#/components/schemas/plan"}}
         default: {$ref: "#/components/responses/failure"}
   /v1/plan/abort:
     post:
@@ -273,7 +889,10 @@ paths:
               properties:
                 token: {type: integer, format: int64, minimum: 0, description: "the number of the plan"}
       responses:
-        "200": {$ref: "#/components/responses/done"}
+        "200":
+          description: Done.
+          content:
+            application/json: {schema: {$ref: "#/components/schemas/receipt"}}
         default: {$ref: "#/components/responses/failure"}
   /v1/maintenance/on:
     post:
@@ -299,7 +918,10 @@ paths:
                 reason: {type: string, minLength: 1, description: "why; other operators see it in the status and the events"}
                 in_place: {type: boolean, description: "a master stays master, and is not replaced while it restarts"}
       responses:
-        "200": {$ref: "#/components/responses/done"}
+        "200":
+          description: Done.
+          content:
+            application/json: {schema: {anyOf: [{$ref: "#/components/schemas/receipt"}, {$ref: "#/components/schemas/dry_run"}]}}
         default: {$ref: "#/components/responses/failure"}
   /v1/maintenance/off:
     post:
@@ -321,8 +943,14 @@ paths:
                 dry_run: {type: boolean, description: "show what would be done, change nothing"}
                 reason: {type: string, minLength: 1, description: "why; other operators see it in the status and the events"}
       responses:
-        "200": {$ref: "#/components/responses/done"}
-        "202": {$ref: "#/components/responses/begun"}
+        "200":
+          description: Done.
+          content:
+            application/json: {schema: {anyOf: [{$ref: "#/components/schemas/receipt"}, {$ref: "#/components/schemas/dry_run"}]}}
+        "202":
+          description: The change has begun, and continues.
+          content:
+            application/json: {schema: {$ref: "#/components/schemas/receipt"}}
         default: {$ref: "#/components/responses/failure"}
   /v1/ack:
     post:
@@ -341,7 +969,10 @@ paths:
               properties:
                 cluster: {type: string, minLength: 1, maxLength: 63, description: "the name of the cluster"}
       responses:
-        "200": {$ref: "#/components/responses/done"}
+        "200":
+          description: Done.
+          content:
+            application/json: {schema: {$ref: "#/components/schemas/receipt"}}
         default: {$ref: "#/components/responses/failure"}
   /v1/note:
     post:
@@ -361,7 +992,10 @@ paths:
                 cluster: {type: string, minLength: 1, maxLength: 63, description: "the name of the cluster"}
                 text: {type: string, minLength: 1, description: "the note"}
       responses:
-        "200": {$ref: "#/components/responses/done"}
+        "200":
+          description: Done.
+          content:
+            application/json: {schema: {$ref: "#/components/schemas/receipt"}}
         default: {$ref: "#/components/responses/failure"}
   /v1/limits/show:
     get:
@@ -369,7 +1003,10 @@ paths:
       x-role: viewer
       summary: "show the limits of the group, and how much of each is used"
       responses:
-        "200": {$ref: "#/components/responses/done"}
+        "200":
+          description: Done.
+          content:
+            application/json: {schema: {$ref: "#/components/schemas/limits"}}
         default: {$ref: "#/components/responses/failure"}
   /v1/limits/set:
     post:
@@ -390,7 +1027,10 @@ paths:
                 events: {oneOf: [{type: integer, minimum: 1}, {type: string, enum: [default]}], description: "how many events are kept"}
                 plans: {oneOf: [{type: integer, minimum: 1}, {type: string, enum: [default]}], description: "how many plans are kept for each 64 clusters"}
       responses:
-        "200": {$ref: "#/components/responses/done"}
+        "200":
+          description: Done.
+          content:
+            application/json: {schema: {$ref: "#/components/schemas/limits"}}
         default: {$ref: "#/components/responses/failure"}
   /v1/member/list:
     get:
@@ -398,7 +1038,10 @@ paths:
       x-role: viewer
       summary: "list the managers of the group"
       responses:
-        "200": {$ref: "#/components/responses/done"}
+        "200":
+          description: Done.
+          content:
+            application/json: {schema: {$ref: "#/components/schemas/members"}}
         default: {$ref: "#/components/responses/failure"}
   /v1/member/promote:
     post:
@@ -417,8 +1060,14 @@ paths:
               properties:
                 member: {type: string, minLength: 1, maxLength: 63, description: "the name of the manager"}
       responses:
-        "200": {$ref: "#/components/responses/done"}
-        "202": {$ref: "#/components/responses/begun"}
+        "200":
+          description: Done.
+          content:
+            application/json: {schema: {$ref: "#/components/schemas/member_change"}}
+        "202":
+          description: The change has begun, and continues.
+          content:
+            application/json: {schema: {$ref: "#/components/schemas/member_change"}}
         default: {$ref: "#/components/responses/failure"}
   /v1/member/demote:
     post:
@@ -437,8 +1086,14 @@ paths:
               properties:
                 member: {type: string, minLength: 1, maxLength: 63, description: "the name of the manager"}
       responses:
-        "200": {$ref: "#/components/responses/done"}
-        "202": {$ref: "#/components/responses/begun"}
+        "200":
+          description: Done.
+          content:
+            application/json: {schema: {$ref: "#/components/schemas/member_change"}}
+        "202":
+          description: The change has begun, and continues.
+          content:
+            application/json: {schema: {$ref: "#/components/schemas/member_change"}}
         default: {$ref: "#/components/responses/failure"}
   /v1/member/remove:
     post:
@@ -457,8 +1112,14 @@ paths:
               properties:
                 member: {type: string, minLength: 1, maxLength: 63, description: "the name of the manager"}
       responses:
-        "200": {$ref: "#/components/responses/done"}
-        "202": {$ref: "#/components/responses/begun"}
+        "200":
+          description: Done.
+          content:
+            application/json: {schema: {$ref: "#/components/schemas/member_change"}}
+        "202":
+          description: The change has begun, and continues.
+          content:
+            application/json: {schema: {$ref: "#/components/schemas/member_change"}}
         default: {$ref: "#/components/responses/failure"}
   /v1/member/transfer:
     post:
@@ -477,7 +1138,10 @@ paths:
               properties:
                 member: {type: string, minLength: 1, maxLength: 63, description: "the name of the manager"}
       responses:
-        "200": {$ref: "#/components/responses/done"}
+        "200":
+          description: Done.
+          content:
+            application/json: {schema: {$ref: "#/components/schemas/transfer"}}
         default: {$ref: "#/components/responses/failure"}
   /v1/cluster/add:
     post:
@@ -497,7 +1161,10 @@ paths:
                 file: {type: string, minLength: 1, description: "the content of the file"}
                 untested_version: {type: boolean, description: "take MariaDB 10.6, 11.4 or 12.x, with which Regent was never run"}
       responses:
-        "200": {$ref: "#/components/responses/done"}
+        "200":
+          description: Done.
+          content:
+            application/json: {schema: {$ref: "#/components/schemas/receipt"}}
         default: {$ref: "#/components/responses/failure"}
   /v1/cluster/apply:
     post:
@@ -517,7 +1184,10 @@ paths:
                 file: {type: string, minLength: 1, description: "the content of the file"}
                 untested_version: {type: boolean, description: "take MariaDB 10.6, 11.4 or 12.x, with which Regent was never run"}
       responses:
-        "200": {$ref: "#/components/responses/done"}
+        "200":
+          description: Done.
+          content:
+            application/json: {schema: {$ref: "#/components/schemas/receipt"}}
         default: {$ref: "#/components/responses/failure"}
   /v1/cluster/confirm:
     post:
@@ -536,7 +1206,10 @@ paths:
               properties:
                 cluster: {type: string, minLength: 1, maxLength: 63, description: "the name of the cluster"}
       responses:
-        "200": {$ref: "#/components/responses/done"}
+        "200":
+          description: Done.
+          content:
+            application/json: {schema: {$ref: "#/components/schemas/receipt"}}
         default: {$ref: "#/components/responses/failure"}
   /v1/cluster/show:
     get:
@@ -549,7 +1222,21 @@ paths:
           required: true
           schema: {type: string, minLength: 1, maxLength: 63, description: "the name of the cluster"}
       responses:
-        "200": {$ref: "#/components/responses/done"}
+        "200":
+          description: Done.
+          content:
+            application/json: {schema: {$ref: "#/components/schemas/declaration"}}
+        default: {$ref: "#/components/responses/failure"}
+  /v1/whoami:
+    get:
+      operationId: whoami
+      x-role: viewer
+      summary: "show the user, its role, and the manager that answers"
+      responses:
+        "200":
+          description: Done.
+          content:
+            application/json: {schema: {$ref: "#/components/schemas/user"}}
         default: {$ref: "#/components/responses/failure"}
   /v1/cluster/pause:
     post:
@@ -568,7 +1255,10 @@ paths:
               properties:
                 cluster: {type: string, minLength: 1, maxLength: 63, description: "the name of the cluster"}
       responses:
-        "200": {$ref: "#/components/responses/done"}
+        "200":
+          description: Done.
+          content:
+            application/json: {schema: {$ref: "#/components/schemas/receipt"}}
         default: {$ref: "#/components/responses/failure"}
   /v1/cluster/resume:
     post:
@@ -587,7 +1277,10 @@ paths:
               properties:
                 cluster: {type: string, minLength: 1, maxLength: 63, description: "the name of the cluster"}
       responses:
-        "200": {$ref: "#/components/responses/done"}
+        "200":
+          description: Done.
+          content:
+            application/json: {schema: {$ref: "#/components/schemas/receipt"}}
         default: {$ref: "#/components/responses/failure"}
   /v1/server/enrol:
     post:
@@ -608,7 +1301,10 @@ paths:
                 server: {type: string, minLength: 1, maxLength: 63, description: "the name of the server"}
                 address: {type: string, minLength: 1, description: "HOST:PORT"}
       responses:
-        "200": {$ref: "#/components/responses/done"}
+        "200":
+          description: Done.
+          content:
+            application/json: {schema: {$ref: "#/components/schemas/receipt"}}
         default: {$ref: "#/components/responses/failure"}
   /v1/server/remove:
     post:
@@ -631,8 +1327,14 @@ paths:
                 gone: {type: boolean, description: "you state that the server does not run, and will never run again as it is"}
                 anyway: {type: boolean, description: "remove it although Regent advises against that"}
       responses:
-        "200": {$ref: "#/components/responses/done"}
-        "202": {$ref: "#/components/responses/begun"}
+        "200":
+          description: Done.
+          content:
+            application/json: {schema: {anyOf: [{$ref: "#/components/schemas/receipt"}, {$ref: "#/components/schemas/dry_run"}]}}
+        "202":
+          description: The change has begun, and continues.
+          content:
+            application/json: {schema: {$ref: "#/components/schemas/receipt"}}
         default: {$ref: "#/components/responses/failure"}
   /v1/server/rename:
     post:
@@ -653,7 +1355,10 @@ paths:
                 server: {type: string, minLength: 1, maxLength: 63, description: "the name of the server"}
                 name: {type: string, minLength: 1, maxLength: 63, description: "the new name"}
       responses:
-        "200": {$ref: "#/components/responses/done"}
+        "200":
+          description: Done.
+          content:
+            application/json: {schema: {$ref: "#/components/schemas/receipt"}}
         default: {$ref: "#/components/responses/failure"}
   /v1/server/move:
     post:
@@ -674,7 +1379,10 @@ paths:
                 server: {type: string, minLength: 1, maxLength: 63, description: "the name of the server"}
                 address: {type: string, minLength: 1, description: "HOST:PORT"}
       responses:
-        "200": {$ref: "#/components/responses/done"}
+        "200":
+          description: Done.
+          content:
+            application/json: {schema: {$ref: "#/components/schemas/receipt"}}
         default: {$ref: "#/components/responses/failure"}
   /v1/server/trust:
     post:
@@ -694,7 +1402,10 @@ paths:
                 cluster: {type: string, minLength: 1, maxLength: 63, description: "the name of the cluster"}
                 server: {type: string, minLength: 1, maxLength: 63, description: "the name of the server"}
       responses:
-        "200": {$ref: "#/components/responses/done"}
+        "200":
+          description: Done.
+          content:
+            application/json: {schema: {$ref: "#/components/schemas/receipt"}}
         default: {$ref: "#/components/responses/failure"}
   /v1/server/rejoin:
     post:
@@ -717,8 +1428,14 @@ paths:
                 dry_run: {type: boolean, description: "show what would be done, change nothing"}
                 discard: {type: boolean, description: "rejoin: undo its saved transactions although a client may have received OK for them; for a copy: delete the old data first, where both do not fit"}
       responses:
-        "200": {$ref: "#/components/responses/done"}
-        "202": {$ref: "#/components/responses/begun"}
+        "200":
+          description: Done.
+          content:
+            application/json: {schema: {anyOf: [{$ref: "#/components/schemas/plan"}, {$ref: "#/components/schemas/dry_run"}]}}
+        "202":
+          description: The change has begun, and continues.
+          content:
+            application/json: {schema: {$ref: "#/components/schemas/receipt"}}
         default: {$ref: "#/components/responses/failure"}
   /v1/server/add:
     post:
@@ -745,8 +1462,14 @@ paths:
                 dump: {type: boolean, description: "copy by a dump, although the files would fit"}
                 discard: {type: boolean, description: "delete the old data first, where both do not fit"}
       responses:
-        "200": {$ref: "#/components/responses/done"}
-        "202": {$ref: "#/components/responses/begun"}
+        "200":
+          description: Done.
+          content:
+            application/json: {schema: {anyOf: [{$ref: "#/components/schemas/job"}, {$ref: "#/components/schemas/dry_run"}]}}
+        "202":
+          description: The change has begun, and continues.
+          content:
+            application/json: {schema: {$ref: "#/components/schemas/receipt"}}
         default: {$ref: "#/components/responses/failure"}
   /v1/server/rebuild:
     post:
@@ -772,8 +1495,14 @@ paths:
                 dump: {type: boolean, description: "copy by a dump, although the files would fit"}
                 discard: {type: boolean, description: "delete the old data first, where both do not fit"}
       responses:
-        "200": {$ref: "#/components/responses/done"}
-        "202": {$ref: "#/components/responses/begun"}
+        "200":
+          description: Done.
+          content:
+            application/json: {schema: {anyOf: [{$ref: "#/components/schemas/job"}, {$ref: "#/components/schemas/dry_run"}]}}
+        "202":
+          description: The change has begun, and continues.
+          content:
+            application/json: {schema: {$ref: "#/components/schemas/receipt"}}
         default: {$ref: "#/components/responses/failure"}
   /v1/server/stop:
     post:
@@ -796,7 +1525,10 @@ paths:
                 kill_after: {type: string, pattern: "^[0-9]+[smhd]$", description: "wait so long for long transactions, DDL and locks, then end their sessions"}
                 anyway: {type: boolean, description: "continue although Regent advises against it; its refusal says what that means"}
       responses:
-        "200": {$ref: "#/components/responses/done"}
+        "200":
+          description: Done.
+          content:
+            application/json: {schema: {anyOf: [{$ref: "#/components/schemas/job"}, {$ref: "#/components/schemas/dry_run"}]}}
         default: {$ref: "#/components/responses/failure"}
   /v1/server/start:
     post:
@@ -816,7 +1548,10 @@ paths:
                 cluster: {type: string, minLength: 1, maxLength: 63, description: "the name of the cluster"}
                 server: {type: string, minLength: 1, maxLength: 63, description: "the name of the server"}
       responses:
-        "200": {$ref: "#/components/responses/done"}
+        "200":
+          description: Done.
+          content:
+            application/json: {schema: {$ref: "#/components/schemas/job"}}
         default: {$ref: "#/components/responses/failure"}
   /v1/server/cancel:
     post:
@@ -836,7 +1571,10 @@ paths:
                 cluster: {type: string, minLength: 1, maxLength: 63, description: "the name of the cluster"}
                 server: {type: string, minLength: 1, maxLength: 63, description: "the name of the server"}
       responses:
-        "200": {$ref: "#/components/responses/done"}
+        "200":
+          description: Done.
+          content:
+            application/json: {schema: {$ref: "#/components/schemas/receipt"}}
         default: {$ref: "#/components/responses/failure"}
   /v1/agent/list:
     get:
@@ -849,7 +1587,10 @@ paths:
           required: false
           schema: {type: string, minLength: 1, maxLength: 63, description: "the name of the cluster"}
       responses:
-        "200": {$ref: "#/components/responses/done"}
+        "200":
+          description: Done.
+          content:
+            application/json: {schema: {$ref: "#/components/schemas/agents"}}
         default: {$ref: "#/components/responses/failure"}
   /v1/backup/take:
     post:
@@ -871,8 +1612,14 @@ paths:
                 wait: {type: boolean, description: "false: answer with 202 once the change has begun"}
                 backup: {type: string, minLength: 1, maxLength: 63, description: "the name of the backup"}
       responses:
-        "200": {$ref: "#/components/responses/done"}
-        "202": {$ref: "#/components/responses/begun"}
+        "200":
+          description: Done.
+          content:
+            application/json: {schema: {$ref: "#/components/schemas/job"}}
+        "202":
+          description: The change has begun, and continues.
+          content:
+            application/json: {schema: {$ref: "#/components/schemas/receipt"}}
         default: {$ref: "#/components/responses/failure"}
   /v1/backup/restore:
     post:
@@ -897,8 +1644,14 @@ paths:
                 anyway: {type: boolean, description: "continue although Regent advises against it; its refusal says what that means"}
                 discard: {type: boolean, description: "delete the old data first, where both do not fit"}
       responses:
-        "200": {$ref: "#/components/responses/done"}
-        "202": {$ref: "#/components/responses/begun"}
+        "200":
+          description: Done.
+          content:
+            application/json: {schema: {anyOf: [{$ref: "#/components/schemas/job"}, {$ref: "#/components/schemas/dry_run"}]}}
+        "202":
+          description: The change has begun, and continues.
+          content:
+            application/json: {schema: {$ref: "#/components/schemas/receipt"}}
         default: {$ref: "#/components/responses/failure"}
   /v1/channel/add:
     post:
@@ -919,8 +1672,14 @@ paths:
                 dry_run: {type: boolean, description: "show what would be done, change nothing"}
                 anyway: {type: boolean, description: "continue although Regent advises against it; its refusal says what that means"}
       responses:
-        "200": {$ref: "#/components/responses/done"}
-        "202": {$ref: "#/components/responses/begun"}
+        "200":
+          description: Done.
+          content:
+            application/json: {schema: {anyOf: [{$ref: "#/components/schemas/receipt"}, {$ref: "#/components/schemas/dry_run"}]}}
+        "202":
+          description: The change has begun, and continues.
+          content:
+            application/json: {schema: {$ref: "#/components/schemas/receipt"}}
         default: {$ref: "#/components/responses/failure"}
   /v1/channel/apply:
     post:
@@ -941,8 +1700,14 @@ paths:
                 dry_run: {type: boolean, description: "show what would be done, change nothing"}
                 anyway: {type: boolean, description: "continue although Regent advises against it; its refusal says what that means"}
       responses:
-        "200": {$ref: "#/components/responses/done"}
-        "202": {$ref: "#/components/responses/begun"}
+        "200":
+          description: Done.
+          content:
+            application/json: {schema: {anyOf: [{$ref: "#/components/schemas/receipt"}, {$ref: "#/components/schemas/dry_run"}]}}
+        "202":
+          description: The change has begun, and continues.
+          content:
+            application/json: {schema: {$ref: "#/components/schemas/receipt"}}
         default: {$ref: "#/components/responses/failure"}
   /v1/channel/list:
     get:
@@ -950,7 +1715,10 @@ paths:
       x-role: viewer
       summary: "list the channels between clusters: state, servers, lag"
       responses:
-        "200": {$ref: "#/components/responses/done"}
+        "200":
+          description: Done.
+          content:
+            application/json: {schema: {$ref: "#/components/schemas/ring"}}
         default: {$ref: "#/components/responses/failure"}
   /v1/channel/remove:
     post:
@@ -970,8 +1738,14 @@ paths:
                 channel: {type: string, minLength: 1, maxLength: 63, description: "the name of the channel"}
                 dry_run: {type: boolean, description: "show what would be done, change nothing"}
       responses:
-        "200": {$ref: "#/components/responses/done"}
-        "202": {$ref: "#/components/responses/begun"}
+        "200":
+          description: Done.
+          content:
+            application/json: {schema: {anyOf: [{$ref: "#/components/schemas/receipt"}, {$ref: "#/components/schemas/dry_run"}]}}
+        "202":
+          description: The change has begun, and continues.
+          content:
+            application/json: {schema: {$ref: "#/components/schemas/receipt"}}
         default: {$ref: "#/components/responses/failure"}
   /v1/channel/heal:
     post:
@@ -993,8 +1767,14 @@ paths:
                 accept_loss: {type: boolean, description: "continue without a proof that no acknowledged write is lost; the possible loss is reported"}
                 anyway: {type: boolean, description: "continue although Regent advises against it; its refusal says what that means"}
       responses:
-        "200": {$ref: "#/components/responses/done"}
-        "202": {$ref: "#/components/responses/begun"}
+        "200":
+          description: Done.
+          content:
+            application/json: {schema: {anyOf: [{$ref: "#/components/schemas/receipt"}, {$ref: "#/components/schemas/dry_run"}]}}
+        "202":
+          description: The change has begun, and continues.
+          content:
+            application/json: {schema: {$ref: "#/components/schemas/receipt"}}
         default: {$ref: "#/components/responses/failure"}
   /v1/channel/return:
     post:
@@ -1015,8 +1795,14 @@ paths:
                 dry_run: {type: boolean, description: "show what would be done, change nothing"}
                 policy: {type: string, enum: [hold, merge, discard], description: "for transactions that a cluster had not sent: hold (the default), merge or discard"}
       responses:
-        "200": {$ref: "#/components/responses/done"}
-        "202": {$ref: "#/components/responses/begun"}
+        "200":
+          description: Done.
+          content:
+            application/json: {schema: {anyOf: [{$ref: "#/components/schemas/receipt"}, {$ref: "#/components/schemas/dry_run"}]}}
+        "202":
+          description: The change has begun, and continues.
+          content:
+            application/json: {schema: {$ref: "#/components/schemas/receipt"}}
         default: {$ref: "#/components/responses/failure"}
   /v1/verify:
     post:
@@ -1037,8 +1823,14 @@ paths:
                 table: {type: string, minLength: 1, description: "only this table: DATABASE.TABLE, or TABLE for that of each database"}
                 repair: {type: boolean, description: "give the replicas the master's rows where theirs differ, whatever the policy"}
       responses:
-        "200": {$ref: "#/components/responses/done"}
-        "202": {$ref: "#/components/responses/begun"}
+        "200":
+          description: Done.
+          content:
+            application/json: {schema: {$ref: "#/components/schemas/receipt"}}
+        "202":
+          description: The change has begun, and continues.
+          content:
+            application/json: {schema: {$ref: "#/components/schemas/receipt"}}
         default: {$ref: "#/components/responses/failure"}
   /v1/verification/cancel:
     post:
@@ -1057,7 +1849,10 @@ paths:
               properties:
                 cluster: {type: string, minLength: 1, maxLength: 63, description: "the name of the cluster"}
       responses:
-        "200": {$ref: "#/components/responses/done"}
+        "200":
+          description: Done.
+          content:
+            application/json: {schema: {$ref: "#/components/schemas/receipt"}}
         default: {$ref: "#/components/responses/failure"}
   /v1/salvage/list:
     get:
@@ -1070,7 +1865,10 @@ paths:
           required: false
           schema: {type: string, minLength: 1, maxLength: 63, description: "the name of the cluster"}
       responses:
-        "200": {$ref: "#/components/responses/done"}
+        "200":
+          description: Done.
+          content:
+            application/json: {schema: {$ref: "#/components/schemas/salvages"}}
         default: {$ref: "#/components/responses/failure"}
   /v1/configure:
     post:
@@ -1088,7 +1886,10 @@ paths:
               properties:
                 file: {type: string, minLength: 1, description: "the content of the file"}
       responses:
-        "200": {$ref: "#/components/responses/package"}
+        "200":
+          description: Done.
+          content:
+            application/json: {schema: {$ref: "#/components/schemas/package"}}
         default: {$ref: "#/components/responses/failure"}
   /v1/host/add:
     post:
@@ -1109,7 +1910,10 @@ paths:
                 host: {type: string, minLength: 1, description: "NAME=ADDRESS of the new host, or its name in DNS"}
                 dry_run: {type: boolean, description: "show what would be done, change nothing"}
       responses:
-        "202": {$ref: "#/components/responses/host"}
+        "202":
+          description: The change has begun, and continues.
+          content:
+            application/json: {schema: {$ref: "#/components/schemas/host"}}
         default: {$ref: "#/components/responses/failure"}
   /v1/host/progress:
     get:
@@ -1117,7 +1921,10 @@ paths:
       x-role: admin
       summary: "show what the last `host add` of this manager has printed"
       responses:
-        "200": {$ref: "#/components/responses/host"}
+        "200":
+          description: Done.
+          content:
+            application/json: {schema: {$ref: "#/components/schemas/host"}}
         default: {$ref: "#/components/responses/failure"}
   /throttle:
     get:

@@ -64,14 +64,15 @@ COMMAND(RUN(run_switchover), "switchover", "CLUSTER", "hand over from a working 
         "are listed and refused. Exit code 5 when the old master stays, open as before. Without a terminal it needs "
         "--yes.",
         .op = CLIENT_SWITCHOVER, .role = USER_OPERATOR, .needs = {P_CLUSTER},
-        .takes = {P_EPOCH, P_WAIT, P_TO, P_DRY_RUN, P_KILL_AFTER, P_YES, P_ANYWAY}, .end = END_OF_PLAN)
+        .takes = {P_EPOCH, P_WAIT, P_TO, P_DRY_RUN, P_KILL_AFTER, P_YES, P_ANYWAY}, .end = END_OF_PLAN,
+        .schema = "plan")
 
 CHANGE(FAILOVER, 4, OP_CLUSTER | OP_NEEDS_MASTER | OP_DRY_RUN, answer_failover, say_failover)
 COMMAND(RUN(run_failover), "failover", "CLUSTER", "replace the master now",
         "Shows the plan, asks for confirmation, begins the plan and follows it to its end. Without a terminal it "
         "needs --yes. A refusal by a safety rule ends with exit code 5 and changes nothing.",
         .op = CLIENT_FAILOVER, .role = USER_OPERATOR, .needs = {P_CLUSTER},
-        .takes = {P_EPOCH, P_WAIT, P_TO, P_DRY_RUN, P_ACCEPT_LOSS, P_YES}, .end = END_OF_PLAN)
+        .takes = {P_EPOCH, P_WAIT, P_TO, P_DRY_RUN, P_ACCEPT_LOSS, P_YES}, .end = END_OF_PLAN, .schema = "plan")
 
 CHANGE(ADOPT, 33, OP_CLUSTER | OP_NEEDS_MASTER | OP_DRY_RUN, answer_failover, say_adoption)
 COMMAND(RUN(run_adopt), "adopt", "CLUSTER [SERVER]", "take a server that you promoted by hand as master",
@@ -79,7 +80,7 @@ COMMAND(RUN(run_adopt), "adopt", "CLUSTER [SERVER]", "take a server that you pro
         "Refused (exit code 5) without --accept-loss when it may lack acknowledged writes, or the old master cannot "
         "be fenced.",
         .op = CLIENT_ADOPT, .role = USER_OPERATOR, .needs = {P_CLUSTER},
-        .takes = {P_SERVER, P_EPOCH, P_WAIT, P_DRY_RUN, P_ACCEPT_LOSS, P_YES}, .end = END_OF_PLAN)
+        .takes = {P_SERVER, P_EPOCH, P_WAIT, P_DRY_RUN, P_ACCEPT_LOSS, P_YES}, .end = END_OF_PLAN, .schema = "plan")
 
 READ(PLAN_LIST, 5, OP_ANY_CLUSTER, answer_plans)
 COMMAND(SHOW(render_plans), "plan list", "[CLUSTER]", "list the plans, youngest first", "",
@@ -163,16 +164,16 @@ CHANGE(MEMBER_SET, 14, 0, answer_member_set, say_member_set)
 COMMAND(RUN(run_member_promote), "member promote", "NAME", "make a standby a voter",
         "It becomes one when it answers and has caught up.",
         .op = CLIENT_MEMBER_SET, .role = USER_ADMIN, .needs = {P_MEMBER}, .sets = {SET(member.role, MEMBER_VOTER)},
-        .end = END_ACCEPTED)
+        .end = END_ACCEPTED, .schema = "member_change")
 COMMAND(RUN(run_member_demote), "member demote", "NAME", "make a voter a standby: it keeps the log, without a vote",
         "Refused (exit code 5) when the remaining voters that answer would be no majority. A leader hands over first.",
         .op = CLIENT_MEMBER_SET, .role = USER_ADMIN, .needs = {P_MEMBER}, .sets = {SET(member.role, MEMBER_STANDBY)},
-        .end = END_ACCEPTED)
+        .end = END_ACCEPTED, .schema = "member_change")
 COMMAND(RUN(run_member_remove), "member remove", "NAME", "remove a manager from the group for good",
         "Refused (exit code 5) when the remaining voters that answer would be no majority. A leader hands over first. "
         "Its id is never used again, and its data directory is useless.",
         .op = CLIENT_MEMBER_SET, .role = USER_ADMIN, .needs = {P_MEMBER}, .sets = {SET(member.role, MEMBER_GONE)},
-        .end = END_ACCEPTED)
+        .end = END_ACCEPTED, .schema = "member_change")
 COMMAND(RUN(run_member_replace), "member replace", "OLD NEW ADDRESS",
         "remove a manager that is dead, then do as member add for its successor",
         "Refused (exit code 5) while OLD answers: then add the new one first, and remove the old one after that.",
@@ -257,6 +258,8 @@ COMMAND(RUN(run_pki_show), "pki show", "", "list what was issued, with the days 
         "Warns of certificates that end within 30 days.",
         .takes = {P_DIR})
 
+COMMAND(PLAIN, "whoami", NULL, "show the user, its role, and the manager that answers", "",
+        .role = USER_VIEWER, .schema = "user")
 COMMAND(RUN(run_api_token), "api token", "NAME ROLE", "make a token for a user of the HTTP API",
         "ROLE is viewer, operator or admin. Prints the token, and the line for the file of users. See docs/api.md.")
 
@@ -310,7 +313,7 @@ COMMAND(RUN(run_server_rejoin), "server rejoin", "CLUSTER SERVER", "make a forme
         "For one that does not return by itself; status says which option it needs. Transactions that only it has are "
         "saved before they are undone. Refused (exit code 5) when they must stay.",
         .op = CLIENT_SERVER_REJOIN, .role = USER_OPERATOR, .needs = {P_CLUSTER, P_SERVER},
-        .takes = {P_WAIT, P_DRY_RUN, P_DISCARD, P_REBUILD}, .end = END_OF_PLAN)
+        .takes = {P_WAIT, P_DRY_RUN, P_DISCARD, P_REBUILD}, .end = END_OF_PLAN, .schema = "plan")
 
 CHANGE(SERVER_ADD, 44, OP_CLUSTER | OP_NEEDS_MASTER | OP_NEEDS_READING | OP_TRIAL, answer_add, say_server_changed)
 COMMAND(RUN(run_server_add), "server add", "CLUSTER SERVER ADDR", "make a replica of a host with an agent",
@@ -318,7 +321,7 @@ COMMAND(RUN(run_server_add), "server add", "CLUSTER SERVER ADDR", "make a replic
         "Refused (exit code 5) without --anyway when it has databases. See docs/agent.md.",
         .op = CLIENT_SERVER_ADD, .role = USER_ADMIN, .needs = {P_CLUSTER, P_SERVER, P_ADDRESS},
         .takes = {P_WAIT, P_DRY_RUN, P_ANYWAY, P_FROM, P_DUMP, P_DISCARD_DATA},
-        .sets = {SET(job.act, JOB_ACT_BEGIN), SET(job.kind, JOB_REBUILD)}, .end = END_OF_JOB)
+        .sets = {SET(job.act, JOB_ACT_BEGIN), SET(job.kind, JOB_REBUILD)}, .end = END_OF_JOB, .schema = "job")
 
 CHANGE(JOB, 40, OP_CLUSTER | OP_NEEDS_MASTER | OP_NEEDS_READING | OP_TRIAL, answer_named_job, say_job)
 COMMAND(RUN(run_server_rebuild), "server rebuild", "CLUSTER SERVER", "give a replica new data, by its agent",
@@ -326,16 +329,16 @@ COMMAND(RUN(run_server_rebuild), "server rebuild", "CLUSTER SERVER", "give a rep
         "managers continue when the command is interrupted.",
         .op = CLIENT_JOB, .role = USER_OPERATOR, .needs = {P_CLUSTER, P_SERVER},
         .takes = {P_WAIT, P_DRY_RUN, P_YES, P_ANYWAY, P_FROM, P_DUMP, P_DISCARD_DATA},
-        .sets = {SET(job.act, JOB_ACT_BEGIN), SET(job.kind, JOB_REBUILD)}, .end = END_OF_JOB)
+        .sets = {SET(job.act, JOB_ACT_BEGIN), SET(job.kind, JOB_REBUILD)}, .end = END_OF_JOB, .schema = "job")
 COMMAND(RUN(run_server_stop), "server stop", "CLUSTER SERVER", "stop mysqld, by its agent",
         "The server goes into maintenance for 30 days: an acker is replaced first, a master is switched over.",
         .op = CLIENT_JOB, .role = USER_OPERATOR, .needs = {P_CLUSTER, P_SERVER},
         .takes = {P_DRY_RUN, P_KILL_AFTER, P_YES, P_ANYWAY},
-        .sets = {SET(job.act, JOB_ACT_BEGIN), SET(job.kind, JOB_STOP)}, .end = END_OF_JOB)
+        .sets = {SET(job.act, JOB_ACT_BEGIN), SET(job.kind, JOB_STOP)}, .end = END_OF_JOB, .schema = "job")
 COMMAND(RUN(run_server_start), "server start", "CLUSTER SERVER", "start mysqld, by its agent",
         "Ends the maintenance that server stop has begun, and waits until the server follows the master.",
         .op = CLIENT_JOB, .role = USER_OPERATOR, .needs = {P_CLUSTER, P_SERVER},
-        .sets = {SET(job.act, JOB_ACT_BEGIN), SET(job.kind, JOB_START)}, .end = END_OF_JOB)
+        .sets = {SET(job.act, JOB_ACT_BEGIN), SET(job.kind, JOB_START)}, .end = END_OF_JOB, .schema = "job")
 COMMAND(RUN(run_server_restart), "server restart", "CLUSTER SERVER", "stop mysqld, and start it", "",
         .takes = {P_DRY_RUN, P_KILL_AFTER, P_YES, P_ANYWAY})
 COMMAND(RUN(run_server_cancel), "server cancel", "CLUSTER SERVER", "end the running job of a server's agent",
@@ -350,7 +353,7 @@ COMMAND(RUN(run_agent_list), "agent list", "[CLUSTER]", "list the agents: mysqld
 COMMAND(RUN(run_backup_take), "backup take", "CLUSTER [SERVER]", "back up a replica that is no acker",
         "The backup stays on that host, in its agent's backup_dir.",
         .op = CLIENT_JOB, .role = USER_OPERATOR, .needs = {P_CLUSTER, P_NEW_BACKUP}, .takes = {P_SERVER, P_WAIT},
-        .sets = {SET(job.act, JOB_ACT_BEGIN), SET(job.kind, JOB_BACKUP)}, .end = END_OF_JOB)
+        .sets = {SET(job.act, JOB_ACT_BEGIN), SET(job.kind, JOB_BACKUP)}, .end = END_OF_JOB, .schema = "job")
 COMMAND(RUN(run_backup_list), "backup list", "[CLUSTER]", "list the backups that the agents have",
         "The newest 32 of each. With --json as agent list.",
         .op = CLIENT_AGENT_LIST, .takes = {P_CLUSTER})
@@ -358,7 +361,7 @@ COMMAND(RUN(run_backup_restore), "backup restore", "CLUSTER SERVER NAME", "rebui
         "As server rebuild. A backup from which the replica could not catch up with the master is refused.",
         .op = CLIENT_JOB, .role = USER_OPERATOR, .needs = {P_CLUSTER, P_SERVER, P_BACKUP},
         .takes = {P_WAIT, P_DRY_RUN, P_YES, P_ANYWAY, P_DISCARD_DATA},
-        .sets = {SET(job.act, JOB_ACT_BEGIN), SET(job.kind, JOB_REBUILD)}, .end = END_OF_JOB)
+        .sets = {SET(job.act, JOB_ACT_BEGIN), SET(job.kind, JOB_REBUILD)}, .end = END_OF_JOB, .schema = "job")
 
 COMMAND(RUN(run_repl_status), "repl-status", "", "old script: each replica with files, offsets and lag",
         "This and the next commands also run under their names with .sh. See docs/scripts.md.",

@@ -73,6 +73,8 @@ void print_command_help(FILE *out, const struct command *command);
 void print_man(FILE *out);
 /* openapi.c */
 void print_openapi(FILE *out);
+/* schemas.c */
+void print_schemas(FILE *out);
 /* completion.c: false when 'shell' is not supported. */
 bool print_completion(FILE *out, const char *shell);
 /* The command that is most similar to 'word', if it is similar enough; else NULL. */

@@ -93,6 +93,7 @@ static void put_first_words(const struct script *s)
     fputs("        '') list=(", s->out);
     for (unsigned i = 0; i < commands_n; i++) {
         char family[32];
+        if (commands[i].args == NULL) continue;
         snprintf(family, sizeof(family), "%.*s", (int)first_word(&commands[i]), commands[i].words);
         if (begins_family(i)) put_word(s, "", family, "followed by another word");
         else if (strcmp(family, commands[i].words) == 0) put_word(s, "", family, commands[i].summary);

@@ -120,7 +120,7 @@ static void take_script_name(struct cli *cli, struct words *words, const char *p
 /* How many of the words name 'command': 0 when they do not. */
 static unsigned words_matched(const struct command *command, const struct words *words)
 {
-    if (strchr(words->list[0], ' ') != NULL) return 0;
+    if (command->args == NULL || strchr(words->list[0], ' ') != NULL) return 0;
     if (text_equal(command->words, words->list[0])) return 1;
     const char *second = second_word(command, words->list[0]);
     return second != NULL && words->n > 1 && text_equal(words->list[1], second) ? 2 : 0;

@@ -1,4 +1,4 @@
-/* regent --openapi: the description of the HTTP API, from its routes and the texts of the commands. */
+/* regent --openapi: the description of the HTTP API, from the table of operations. */
 #include <stdlib.h>
 #include <string.h>
 
@@ -13,6 +13,7 @@ static const char HEAD[] =
     "  title: Regent\n"
     "  version: \"" REGENT_VERSION "\"\n"
     "  description: The commands of `regent`, on every manager. api.md has the rules, regent.md the JSON.\n"
+    "    A newer leader may add keys to an answer, and an older one may lack some.\n"
     "security:\n"
     "  - token: []\n"
     "components:\n"
@@ -25,59 +26,13 @@ static const char HEAD[] =
     "      description: Required for a change, not for a dry run. A request that is repeated with it is done once.\n"
     "      schema: {type: string, minLength: 1, maxLength: 128}\n"
     "  responses:\n"
-    "    done:\n"
-    "      description: What `regent --json` prints.\n"
-    "      content: {application/json: {schema: {type: object}}}\n"
-    "    begun:\n"
-    "      description: The change is recorded, and the managers carry it out.\n"
-    "      content: {application/json: {schema: {type: object}}}\n"
-    "    events:\n"
-    "      description: One event a message; with follow=false a page of them.\n"
-    "      content: {text/event-stream: {schema: {type: string}}, application/json: {schema: {type: object}}}\n"
-    "    package:\n"
-    "      description: The files of the package, and all of them as NAME.tar.gz.\n"
-    "      content:\n"
-    "        application/json:\n"
-    "          schema:\n"
-    "            type: object\n"
-    "            required: [name, files, archive]\n"
-    "            properties:\n"
-    "              name: {type: string}\n"
-    "              files:\n"
-    "                type: array\n"
-    "                items: {type: object, properties: {name: {type: string}, text: {type: string}}}\n"
-    "              archive: {type: string, format: byte}\n"
-    "    host:\n"
-    "      description: Whether this manager can add a host, and its last run.\n"
-    "      content:\n"
-    "        application/json:\n"
-    "          schema:\n"
-    "            type: object\n"
-    "            required: [possible, reason, run]\n"
-    "            properties: {possible: {type: boolean}, reason: {type: string}, run: {type: object, nullable: true}}\n"
     "    failure:\n"
     "      description: 409 is a refusal by a safety rule, 503 means no leader, 504 an unknown outcome.\n"
-    "      content:\n"
-    "        application/json: {schema: {type: object, required: [error], properties: {error: {type: string}}}}\n"
-    "paths:\n"
-    "  /v1/whoami:\n"
-    "    get:\n"
-    "      operationId: whoami\n"
-    "      x-role: viewer\n"
-    "      summary: \"show the user, its role, and the manager that answers\"\n"
-    "      responses:\n"
-    "        \"200\":\n"
-    "          description: Also without a leader.\n"
-    "          content:\n"
-    "            application/json:\n"
-    "              schema:\n"
-    "                type: object\n"
-    "                required: [user, role, manager]\n"
-    "                properties:\n"
-    "                  user: {type: string}\n"
-    "                  role: {type: string, enum: [viewer, operator, admin]}\n"
-    "                  manager: {type: string}\n"
-    "        default: {$ref: \"#/components/responses/failure\"}\n";
+    "      content: {application/json: {schema: {$ref: \"#/components/schemas/failure\"}}}\n"
+    "  schemas:\n";
+
+#define SCHEMA "{$ref: \"#/components/schemas/%s\"}"
+#define FAILURE "        default: {$ref: \"#/components/responses/failure\"}\n"
 
 /* A string of JSON is one of YAML too. */
 static void print_quoted(FILE *out, const char *s)
@@ -132,9 +87,13 @@ static void print_body(FILE *out, const struct command *route)
     }
 }
 
-static void print_response(FILE *out, const char *status, const char *name)
+/* 'other' may be NULL. */
+static void print_response(FILE *out, int status, const char *schema, const char *other)
 {
-    fprintf(out, "        %s: {$ref: \"#/components/responses/%s\"}\n", status, name);
+    fprintf(out, "        \"%d\":\n          description: %s\n          content:\n            application/json: ",
+            status, status == 202 ? "The change has begun, and continues." : "Done.");
+    if (other == NULL) fprintf(out, "{schema: " SCHEMA "}\n", schema);
+    else fprintf(out, "{schema: {anyOf: [" SCHEMA ", " SCHEMA "]}}\n", schema, other);
 }
 
 static void print_request(FILE *out, const struct command *route)
@@ -155,12 +114,14 @@ static void print_request(FILE *out, const struct command *route)
 
 static void print_route(FILE *out, const struct command *route)
 {
+    const char *schema = route->schema != NULL ? route->schema : "receipt";
+    bool is_accepted = route->end == END_ACCEPTED;
     print_request(out, route);
-    bool is_own = route->op == CLIENT_none, is_accepted = route->end == END_ACCEPTED;
-    if (is_own) print_response(out, is_accepted ? "\"202\"" : "\"200\"", route->schema);
-    else print_response(out, "\"200\"", route->op == CLIENT_EVENTS ? "events" : "done");
-    if (!is_own && (is_accepted || command_has(route, P_WAIT))) print_response(out, "\"202\"", "begun");
-    print_response(out, "default", "failure");
+    if (route->op != CLIENT_none || !is_accepted)
+        print_response(out, 200, schema, command_has(route, P_DRY_RUN) ? "dry_run" : NULL);
+    if (command_has(route, P_STREAM)) fputs("            text/event-stream: {schema: {type: string}}\n", out);
+    if (is_accepted || command_has(route, P_WAIT)) print_response(out, 202, is_accepted ? schema : "receipt", NULL);
+    fputs(FAILURE, out);
 }
 
 static void print_throttle(FILE *out, const char *method)
@@ -178,12 +139,14 @@ static void print_throttle(FILE *out, const char *method)
             "        \"200\": {description: The job may continue.}\n"
             "        \"429\": {description: The job should pause.}\n",
             method, method);
-    print_response(out, "default", "failure");
+    fputs(FAILURE, out);
 }
 
 void print_openapi(FILE *out)
 {
     fputs(HEAD, out);
+    print_schemas(out);
+    fputs("paths:\n", out);
     for (unsigned i = 0; i < commands_n; i++)
         if (commands[i].role != config_role_none) print_route(out, &commands[i]);
     fputs("  /throttle:\n", out);

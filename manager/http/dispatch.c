@@ -81,17 +81,11 @@ static void send_metrics(struct api_client *client, const struct http_request *r
     free(text);
 }
 
-static void send_user(struct api_client *client, const struct config_user *user, const struct http_request *r)
+static void send_user(struct api_client *client, const struct config_user *user)
 {
-    if (r->method != HTTP_GET) {
-        http_refuse(client->http, HTTP_STATUS_METHOD_NOT_ALLOWED, "Allow: GET", "%s wants GET", r->path);
-    } else if (r->query[0] != '\0') {
-        http_refuse(client->http, HTTP_STATUS_BAD_REQUEST, NULL, "`whoami` has no parameters; it takes none");
-    } else {
-        http_send_json(client->http, HTTP_STATUS_OK, NULL,
-                       json_pack("{s:s, s:s, s:s}", "user", user->name, "role", config_role_name(user->role),
-                                 "manager", api_of(client)->config->node));
-    }
+    http_send_json(client->http, HTTP_STATUS_OK, NULL,
+                   json_pack("{s:s, s:s, s:s}", "user", user->name, "role", config_role_name(user->role), "manager",
+                             api_of(client)->config->node));
 }
 
 /* --- commands --- */
@@ -202,8 +196,10 @@ static int begin_host_add(const struct api_call *c, const struct config_user *us
 static int answer_own(const struct api_call *c, const struct config_user *user, const struct http_request *r,
                       json_t *given, struct err *e)
 {
-    if (command_has(c->call.route, P_NEW_HOST)) return begin_host_add(c, user, r, given, e);
-    if (command_has(c->call.route, P_ANSWERS)) configure_answer(c->client->http, text_of(given, P_ANSWERS));
+    const char *words = c->call.route->words;
+    if (text_equal(words, "host add")) return begin_host_add(c, user, r, given, e);
+    if (text_equal(words, "whoami")) send_user(c->client, user);
+    else if (text_equal(words, "configure")) configure_answer(c->client->http, text_of(given, P_ANSWERS));
     else http_send_json(c->client->http, HTTP_STATUS_OK, NULL, host_add_report(&api_of(c->client)->host_add));
     return 0;
 }
@@ -263,7 +259,6 @@ static void dispatch_for_user(struct api_client *client, const struct http_reque
     const struct config_user *user = log_in(client, r);
     if (user == NULL) return;
     if (text_equal(r->path, "/metrics")) send_metrics(client, r);
-    else if (text_equal(r->path, "/v1/whoami")) send_user(client, user, r);
     else dispatch_command(client, user, r);
 }
 

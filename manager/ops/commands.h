@@ -69,7 +69,7 @@ struct command {
         uint32_t value;
     } sets[2]; /* What its request has without any parameter. */
     enum command_end end;
-    const char *schema; /* Of its answer, in cmd/regent/openapi.yaml. NULL: that of its end. */
+    const char *schema; /* Of its answer, in cmd/regent/schemas.c. NULL: "receipt". */
 };
 
 extern const struct parameter params[PARAMS_N];

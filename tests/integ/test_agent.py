@@ -9,8 +9,8 @@ from concurrent.futures import ThreadPoolExecutor, wait
 import pytest
 
 from fixtures import variant
+from checked_api import Api
 from jepsen.nemesis.faults import Stage
-from jepsen.stage.outside import Api
 from jepsen.stage.scene import binary, tail, wait_for
 
 pytestmark = pytest.mark.both_in_full
@@ -396,6 +396,7 @@ def test_jobs_by_the_api(scene):
         return api.ask(stage.group.managers[0], f"/v1/{path}", body, "operator",
                        **({"Idempotency_Key": key} if key else {}))
 
+    assert api.ask(stage.group.wait_leader(), "/v1/agent/list")[0] == 200
     assert ask("server/stop", "db2") == (409, {"error": "db2 has no agent: start regent-agent on its host",
                                                "code": "unsafe"})
     assert ask("server/stop", "db9")[0] == 404 and not events(stage, "maintenance.asked")

@@ -10,12 +10,12 @@ import subprocess
 import jsonschema
 import pytest
 import yaml
+from checked_api import Api, faults
 from host_add_socket import HostAddSocket
 from jepsen.nemesis.faults import Stage
 from jepsen.stage import packaged, pki
 from jepsen.stage.cluster import ROOT
 from jepsen.stage.managers import Group
-from jepsen.stage.outside import Api
 from jepsen.stage.scene import binary, wait_for
 from talk import FORWARDED, Talk
 
@@ -78,8 +78,15 @@ def test_openapi_is_valid_and_has_each_command():
     with open(os.path.join(ROOT, "proto", "operations.h")) as f:
         commands = re.findall(r'^COMMAND\(\S+ "([^"]+)"', f.read(), re.M)
     offered = {path.removeprefix("/v1/").replace("/", " ").strip() for path in yaml.safe_load(text)["paths"]}
-    others = {"whoami", "throttle"}
+    others = {"throttle"}
     assert offered == {words for words in commands if not re.match(NOT_IN_API, words)} | others
+
+
+def test_answer_that_differs_from_its_schema_is_found():
+    good = {"user": "anna", "role": "admin", "manager": "m1"}
+    assert faults("/v1/whoami", 200, good) == []
+    for wrong in (good | {"user": 7}, good | {"user": None}, good | {"more": ""}, {"user": "anna"}):
+        assert faults("/v1/whoami", 200, wrong), wrong
 
 
 def test_each_path_has_its_role_method_and_parameters(api):
@@ -367,6 +374,10 @@ def test_cluster_is_run_by_the_api(scene):
         command = path.partition("?")[0].split("/")
         wait_for(f"/v1/{path} equals regent --json", 10, lambda: without_ages(api.ask(follower, f"/v1/{path}")[1]) ==
                  without_ages(json.loads(group.regent("--json", *command, *words)[1])))
+    for path in ("actions?cluster=shop", "events?follow=false", "limits/show", "whoami"):
+        assert api.ask(follower, f"/v1/{path}")[0] == 200
+    assert api.ask(follower, "/v1/member/transfer", {"member": leader.name})[0] == 200
+    assert api.ask(follower, "/v1/member/promote", {"member": leader.name})[0] == 202
     wait_checks(api, "/primary?", "db1")
     wait_checks(api, "/replica?lag=10s&", "db2", "db3")
     wait_checks(api, "/sync?", "db2")

@@ -2,8 +2,8 @@
 import json
 
 import pytest
+from checked_api import Api
 from jepsen.nemesis.faults import Stage
-from jepsen.stage.outside import Api
 from test_agent import regent
 
 

@@ -7,8 +7,8 @@ import re
 
 import pytest
 
+from checked_api import Api
 from jepsen.stage.managers import Follow
-from jepsen.stage.outside import Api
 from jepsen.stage.ring import MESH, RING, TABLE, Ring
 from jepsen.stage.scene import binary, wait_for
 

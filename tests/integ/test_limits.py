@@ -8,9 +8,9 @@ import subprocess
 import pytest
 
 from fleet import Fleet
+from checked_api import Api
 from jepsen.nemesis import membership
 from jepsen.stage.managers import Follow, Group
-from jepsen.stage.outside import Api
 from jepsen.stage.scene import binary, wait_for
 
 pytestmark = pytest.mark.mariadb

@@ -1,0 +1,138 @@
+/* The schemas of the answers, for OpenAPI. tests/integ/checked_api.py holds the real answers to them.
+ *
+ * A key is a string, unless a colon and a type of JSON, or another schema, follow it. "?" allows null, and "[]" makes a
+ * list of that. Keys after "|" may be missing, and "..." stands for keys that are not listed. */
+#include <string.h>
+
+#include "cmd/regent/commands.h"
+#include "lib/base/text.h"
+
+static const struct schema {
+    const char *name, *keys;
+} schemas[] = {
+    {"failure", "error | code ..."},
+    {"user", "user role manager"},
+    {"receipt", "result index:integer repeated:boolean | token:integer warning cluster server? "
+                "maintenance:maintenance not_done:difference[]"},
+    {"difference", "difference command"},
+    {"dry_run", "dry_run:boolean result steps[] | epoch:integer candidates:candidate[] findings:finding[] "
+                "sql:statements[]"},
+    {"candidate", "server rank:integer? reason"},
+    {"finding", "level point cluster server why sql option"},
+    {"statements", "server statements[] | cluster"},
+
+    {"status", "leader? term:integer index:integer group_version:integer stale:boolean from clusters:cluster[]"},
+    {"cluster", "name state text epoch:integer master? backup? flavour durability lossless:boolean caveats[] "
+                "paused:boolean maintenance:maintenance brakes:brake[] ackers[] acks:integer possible_loss:loss "
+                "failover:failover verification:verification plan:running_plan verdict? servers:server[] writers[] "
+                "advice[] | nodes:node[] lease:lease"},
+    {"server", "name address role state identity health reason maintenance:maintenance differs:boolean doubt:doubt "
+               "durable:boolean? lag_ms:integer? gtid? read_only:boolean? version? source? receiver? applier? "
+               "other_channels:other_channel[] acker:boolean semi_sync:boolean? | uuid delay_s:integer job:job "
+               "agent:agent"},
+    {"node", "name role id:integer address | health reason"},
+    {"other_channel", "name source receiver applier"},
+    {"brake", "name text"},
+    {"lease", "state length_ms:integer confirmers[] assume_no_pause:boolean"},
+    {"maintenance?", "phase in_place:boolean temporary_tables:integer until? reason? text"},
+    {"doubt?", "cause state text"},
+    {"loss?", "server? transactions:integer? age_ms:integer?"},
+    {"failover?", "possible:boolean to? reason forecast:forecast"},
+    {"forecast?", "outage_ms:integer? least_ms:integer? most_ms:integer? budget_ms:integer over_budget:boolean server "
+                  "transactions:integer text"},
+    {"verification?", "id:integer state text table? scheduled:boolean began? ended?"},
+    {"running_plan?", "token:integer kind state step"},
+
+    {"explanation", "cluster state text master? verdict means acts:boolean evidence[] change next brakes:brake[] "
+                    "plan:running_plan servers:health[] advice[]"},
+    {"health", "name role health reason"},
+    {"actions", "cluster epoch:integer actions:action[]"},
+    {"action", "command server? possible:boolean reason | needs"},
+    {"events", "events:event[] next:integer more:boolean stale:boolean"},
+    {"event", "index:integer time? cluster? epoch:integer kind text evidence"},
+    {"alarms", "alarms:alarm[] waiting:integer"},
+    {"alarm", "id severity cause cluster? server? channel? manager? time text"},
+    {"history", "cluster server start step_s:integer lag_ms:integer?[] commits:integer?[] connections:integer?[] "
+                "free_mb:integer?[]"},
+    {"plans", "plans:plan[]"},
+    {"plan", "token:integer cluster kind state step from? to? epoch:integer verdict started? ended? took_ms:integer? "
+             "reason | acker? ackers[] holder? fence? accept_loss:boolean by_operator:boolean revoked[] target "
+             "last_seen found:position[] steps:step[] undone:boolean details[] warning"},
+    {"position", "server received executed"},
+    {"step", "step at? took_ms:integer?"},
+    {"salvages", "salvages:salvage[]"},
+    {"salvage", "id:integer cluster server time? state transactions:integer bytes:integer after until obstacle? "
+                "doubt?"},
+    /* The others are those of a cluster file. */
+    {"declaration", "cluster flavour epoch:integer master? version:integer servers:object[] ..."},
+
+    {"agents", "servers:agent_host[]"},
+    {"agent_host", "cluster server declared:boolean enrolled:boolean | job:job agent:agent"},
+    {"agent", "unit option_file connected:boolean age_ms:integer version mysqld_version mysqld_runs:boolean "
+              "has_data:boolean free_bytes:integer disk_bytes:integer data_bytes:integer sync_us:integer "
+              "clock_ms:integer problems[] backups:backup[] positions:log_positions holds_vip:boolean?"},
+    {"backup", "name time? bytes:integer"},
+    {"log_positions?", "log log_pos:integer source_log received_pos:integer executed_pos:integer"},
+    {"job", "id:integer working:boolean kind step state retries:boolean peer backup text changed? done_bytes:integer "
+            "total_bytes:integer left_s:integer | server warning"},
+    {"ring", "clusters:ring_cluster[] channels:channel[] stale:boolean"},
+    {"ring_cluster", "name master state problem"},
+    {"channel", "name from to position source sink cluster_timeout_ms:integer on_cluster_lost epoch:integer state "
+                "source_cluster source_server sink_server lag_ms:integer? behind:integer? problem"},
+
+    {"members", "leader? term:integer index:integer group_version:integer stale:boolean from group "
+                "election_ms:integer members:member[] tokens:token[]"},
+    {"member", "id:integer name address leader:boolean self:boolean role want match_index:integer? lag:integer? "
+               "contact_ms:integer? round_trip_ms:number? version? certificate_expires?"},
+    {"token", "id:integer name address expires"},
+    {"member_change", "name want index:integer"},
+    {"transfer", "leader"},
+    {"limits", "limits:limit[]"},
+    {"limit", "name value:integer default:boolean used:integer lowest:integer ceiling:integer"},
+    {"package", "name files:file[] archive"},
+    {"file", "name text"},
+    {"host", "possible:boolean reason run:host_run"},
+    {"host_run?", "id user cluster host dry_run:boolean state exit_code:integer? output cut:boolean"},
+};
+
+static int name_len(const char *word)
+{
+    return (int)strcspn(word, ":?[ ");
+}
+
+static const char *next_word(const char *word)
+{
+    word += strcspn(word, " ");
+    return word + strspn(word, " ");
+}
+
+static bool is_schema(const char *type)
+{
+    for (const struct schema *s = schemas; s < schemas + ARRAY_LEN(schemas); s++)
+        if (name_len(s->name) == name_len(type) && strncmp(s->name, type, (size_t)name_len(type)) == 0) return true;
+    return false;
+}
+
+static void print_key(FILE *out, const char *key)
+{
+    const char *type = key[name_len(key)] == ':' ? key + name_len(key) + 1 : "string";
+    bool may_be_null = key[strcspn(key, "? ")] == '?', is_list = key[strcspn(key, "[ ")] == '[';
+    fprintf(out, "        %.*s: %s", name_len(key), key, is_list ? "{type: array, items: " : "");
+    if (is_schema(type)) fprintf(out, "{$ref: \"#/components/schemas/%.*s\"}", name_len(type), type);
+    else fprintf(out, "{type: %.*s%s}", name_len(type), type, may_be_null ? ", nullable: true" : "");
+    fputs(is_list ? "}\n" : "\n", out);
+}
+
+void print_schemas(FILE *out)
+{
+    for (const struct schema *s = schemas; s < schemas + ARRAY_LEN(schemas); s++) {
+        fprintf(out, "    %.*s:\n      type: object\n", name_len(s->name), s->name);
+        if (strchr(s->name, '?') != NULL) fputs("      nullable: true\n", out);
+        if (strchr(s->keys, '.') != NULL) fputs("      additionalProperties: true\n", out);
+        for (const char *key = s->keys; *key != '\0' && *key != '|' && *key != '.'; key = next_word(key))
+            fprintf(out, "%s%.*s", key == s->keys ? "      required: [" : ", ", name_len(key), key);
+        fputs("]\n      properties:\n", out);
+        for (const char *key = s->keys; *key != '\0'; key = next_word(key))
+            if (*key != '|' && *key != '.') print_key(out, key);
+    }
+}
