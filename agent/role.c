@@ -11,44 +11,21 @@
 #include "lib/file.h"
 #include "lib/log.h"
 #include "lib/text_file.h"
+#include "model/settings.h"
+#include "model/words.h"
 
 enum { TEMPLATE_MAX = 32 << 10, FILE_SIZE = 96 << 10 };
 
 #define HOST_LINES(site) PATH("%s/host.cnf", (site)->config->state_dir)
 
-enum { MARIADB = 1, MYSQL_OLD = 2, MYSQL_NEW = 4, MYSQL = 6, ALL = 7 }; /* OLD and NEW: its words. */
-
-/* docs/servers.md has the reasons. "loose": a plugin's option, and a MySQL has the old plugins or the new ones. */
-static const struct setting {
-    const char *key, *value;
-    unsigned servers;
-    bool is_vital; /* A start without it could give two masters. */
-} settings[] = {
-    {"read_only", "1", ALL, true},
-    {"super_read_only", "1", MYSQL, true},
-    {"skip_slave_start", "1", MARIADB | MYSQL_OLD, true},
-    {"skip_replica_start", "1", MYSQL_NEW, true},
-    {"rpl_semi_sync_slave_enabled", "0", ALL, true},
-    {"rpl_semi_sync_replica_enabled", "0", MYSQL_NEW, true},
-    {"rpl_semi_sync_master_enabled", "0", ALL, false},
-    {"rpl_semi_sync_source_enabled", "0", MYSQL_NEW, false},
-    {"rpl_semi_sync_master_timeout", "4294967295", ALL, false},
-    {"rpl_semi_sync_source_timeout", "4294967295", MYSQL_NEW, false},
-    {"rpl_semi_sync_master_wait_point", "AFTER_SYNC", MARIADB, false},
-    {"rpl_semi_sync_master_wait_no_slave", "1", MARIADB, false},
-    {"rpl_semi_sync_slave_kill_conn_timeout", "1", MARIADB, false},
-    {"sync_binlog", "1", ALL, false},
-    {"innodb_flush_log_at_trx_commit", "1", ALL, false},
-    {"relay_log_recovery", "0", MYSQL, false},
-    {"log_slave_updates", "1", MARIADB, false},
-    {"gtid_strict_mode", "1", MARIADB, false},
-    {"gtid_mode", "ON", MYSQL, false},
-    {"enforce_gtid_consistency", "ON", MYSQL, false},
-};
-
-static bool applies(const struct site *site, const struct setting *s)
+/* The names under which the file has the setting. Returns their number. */
+static unsigned find_names(const struct site *site, const struct server_setting *s, const char *names[2])
 {
-    return (s->servers & (site->is_mariadb ? MARIADB : site_has_new_words(site) ? MYSQL_NEW : MYSQL_OLD)) != 0;
+    unsigned n = 0;
+    if ((s->flags & AGENT_WRITES) == 0 || !setting_is_written(s, !site->is_mariadb)) return 0;
+    if ((s->flags & OF_PLUGIN) != 0 && site_has_new_words(site)) names[n++] = words_rename_for_mysql(s->name, false);
+    names[n++] = site->is_mariadb ? s->name : words_rename_for_mysql(s->name, site_has_new_words(site));
+    return n;
 }
 
 static const char *as_number(const char *value)
@@ -59,14 +36,16 @@ static const char *as_number(const char *value)
 
 bool role_has_problem(const struct site *site, bool all, struct err *e)
 {
-    for (unsigned i = 0; i < ARRAY_LEN(settings); i++) {
-        const struct setting *s = &settings[i];
-        const char *value = site_option(site, s->key);
-        if (!applies(site, s) || (!all && !s->is_vital)) continue;
-        if (value != NULL && strcasecmp(as_number(value), as_number(s->value)) == 0) continue;
-        (void)err_set(e, -EINVAL, "mysqld would not start with %s = %s: it must read %s, and as its last option file",
-                      s->key, s->value, site->option_file);
-        return true;
+    for (const struct server_setting *s = server_settings; s->name != NULL; s++) {
+        const char *names[2];
+        if (!all && (s->flags & AGENT_INSISTS) == 0) continue;
+        for (unsigned i = 0, n = find_names(site, s, names); i < n; i++) {
+            const char *value = site_option(site, names[i]);
+            if (value != NULL && strcasecmp(as_number(value), as_number(s->value)) == 0) continue;
+            (void)err_set(e, -EINVAL, "mysqld would not start with %s = %s: it must read %s, and as its last option "
+                                      "file", names[i], s->value, site->option_file);
+            return true;
+        }
     }
     return false;
 }
@@ -91,10 +70,11 @@ static int compose(const struct site *site, bool is_master, const char *once, st
     int rv = add_file(t, HOST_LINES(site), e);
     if (rv == 0) rv = add_file(t, template, e);
     text_add(t, "\n# Every start is closed, silent and durable: only Regent opens a server.\n[mysqld]\n");
-    for (unsigned i = 0; i < ARRAY_LEN(settings); i++) {
-        const struct setting *s = &settings[i];
-        bool is_loose = !site->is_mariadb && strncmp(s->key, "rpl_", 4) == 0;
-        if (applies(site, s)) text_addf(t, "%s%s = %s\n", is_loose ? "loose_" : "", s->key, s->value);
+    for (const struct server_setting *s = server_settings; s->name != NULL; s++) {
+        const char *names[2];
+        for (unsigned i = 0, n = find_names(site, s, names); i < n; i++) {
+            text_addf(t, "%s%s = %s\n", setting_prefix(s, !site->is_mariadb), names[i], s->value);
+        }
     }
     if (once != NULL) text_addf(t, "\n# For one start.\n%s", once);
     else if (role_is_blocked(site)) text_add(t, "\n# The data is incomplete.\ndatadir = " SITE_NO_DATADIR "\n");

@@ -5,52 +5,13 @@
 #ifndef REGENT_MODEL_SURVEY_H
 #define REGENT_MODEL_SURVEY_H
 
-#include "model/view.h"
+#include "model/settings.h"
 
 enum {
     SURVEY_VALUE_SIZE = 64,
     SURVEY_FILE_SIZE = 160,
     SURVEY_TABLE_SIZE = 160,
     SURVEY_REPLICAS_MAX = 32,
-};
-
-/* Settings, by the names that MariaDB gives them. From SUPER_READ_ONLY on only MySQL is asked. */
-#define SURVEY_SETTINGS(X)                                                                                            \
-    X(READ_ONLY, "read_only")                                                                                         \
-    X(ACKS, "rpl_semi_sync_slave_enabled")                                                                            \
-    X(AWAITS_ACKS, "rpl_semi_sync_master_enabled")                                                                    \
-    X(SYNC_BINLOG, "sync_binlog")                                                                                     \
-    X(FLUSH_LOG, "innodb_flush_log_at_trx_commit")                                                                    \
-    X(BINLOG_FORMAT, "binlog_format")                                                                                 \
-    X(BINLOG_EXPIRE, "binlog_expire_logs_seconds")                                                                    \
-    X(SKIP_NAME_RESOLVE, "skip_name_resolve")                                                                         \
-    X(NET_TIMEOUT, "slave_net_timeout")                                                                               \
-    X(KILL_CONN_TIMEOUT, "rpl_semi_sync_slave_kill_conn_timeout")                                                     \
-    X(REPORT_HOST, "report_host")                                                                                     \
-    X(HOSTNAME, "hostname")                                                                                           \
-    X(DOMAIN_ID, "gtid_domain_id")                                                                                    \
-    X(LOWER_CASE, "lower_case_table_names")                                                                           \
-    X(MAX_CONNECTIONS, "max_connections")                                                                             \
-    X(BUFFER_POOL, "innodb_buffer_pool_size")                                                                         \
-    X(GALERA, "wsrep_on")                                                                                             \
-    X(BINLOG_ENGINE, "binlog_storage_engine")                                                                         \
-    X(WORKERS, "slave_parallel_threads")                                                                              \
-    X(SUPER_READ_ONLY, "super_read_only")                                                                             \
-    X(SKIP_START, "skip_slave_start")                                                                                 \
-    X(RELAY_RECOVERY, "relay_log_recovery")                                                                           \
-    X(GROUP, "group_replication_group_name")                                                                          \
-    X(PARALLEL_TYPE, "slave_parallel_type")                                                                           \
-    X(COMMIT_ORDER, "slave_preserve_commit_order")                                                                    \
-    X(TRACKING, "binlog_transaction_dependency_tracking")                                                             \
-    X(EXTRACTION, "transaction_write_set_extraction")                                                                 \
-    X(GTID_MODE, "gtid_mode")                                                                                         \
-    X(GTID_CONSISTENCY, "enforce_gtid_consistency")
-
-enum survey_setting {
-#define X(id, name) SURVEY_##id,
-    SURVEY_SETTINGS(X)
-#undef X
-    SURVEY_SETTINGS_N
 };
 
 /* Where a value comes from. DEFAULT: built in; RUN_TIME: SET GLOBAL, which hides what the files say. */
@@ -103,7 +64,7 @@ struct survey {
                                        when nothing else could be read. */
     char reader_missing[VIEW_ERROR_SIZE]; /* Privileges that it lacks for a probe. */
     char reader_missing_on[SURVEY_TABLE_SIZE];
-    struct survey_value settings[SURVEY_SETTINGS_N];
+    struct survey_value settings[SETTINGS_SURVEYED_N];
     int64_t clock_ms; /* Its clock minus that of the host that asked. */
     uint32_t anonymous_n; /* MySQL: transactions without a GTID that run now. */
     char admin_client[VIEW_USER_SIZE]; /* MySQL: a user at work in a schema whom read_only does not stop. */
@@ -121,8 +82,5 @@ struct survey {
     struct survey_login logins[SURVEY_ACCOUNTS_N];
     struct survey_login own_login; /* The replication account of this server alone. */
 };
-
-/* "read_only", ..., on the server with these facts (model/words.h). */
-const char *survey_setting_name(const struct view_facts *facts, enum survey_setting setting);
 
 #endif

@@ -7,6 +7,9 @@
 
 #define MYSQL_SERVER                                                                                                  \
     .has_super_read_only = true, .has_clone = true, .product = "MySQL", .copy_method = "CLONE",                       \
+    .has_filter_statement = true, .applier_keeps_format = true, .sigterm_ends_ack_wait = true,                        \
+    .tested_versions = "MySQL 8.0, 8.4 or 9.x", .hides_skip_start = "MySQL before 8.0.24 does not show it",           \
+    .status_table = "performance_schema.global_status",                                                               \
     .for_channel = " FOR CHANNEL", .gtid_problem = "gtid_mode is not ON",                                             \
     .boot_lines = "super_read_only = 1 and skip_replica_start = 1 (before 8.0.26: skip_slave_start)"
 
@@ -20,7 +23,11 @@ static const struct traits flavours[fsm_flavour_count] = {
         .keeps_stopped_receiver = true,
         .ack_thread_deadlocks = true,
         .stop_waits_for_master = true,
+        .has_extra_port = true,
         .product = "MariaDB",
+        .tested_versions = "MariaDB 10.11 or 11.8",
+        .hides_skip_start = "MariaDB does not show it",
+        .status_table = "information_schema.GLOBAL_STATUS",
         .copy_method = "mariadb-backup",
         .for_channel = "",
         .gtid_problem = "gtid_strict_mode is off",

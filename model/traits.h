@@ -27,9 +27,16 @@ struct traits {
     bool stop_waits_for_master; /* The receiver of an acker connects to its master once more as it stops. */
 
     bool has_super_read_only;
+    bool has_extra_port;        /* For logins beyond max_connections. */
+    bool has_filter_statement;  /* CHANGE REPLICATION FILTER. Else filters are variables. */
+    bool applier_keeps_format;  /* It logs in its own binlog_format, which cannot be set while it runs. */
+    bool sigterm_ends_ack_wait; /* Commits that no replica has are answered with OK then. */
     bool has_clone; /* A server fetches a copy over SQL. Else the agents stream a backup. */
 
     const char *product;
+    const char *tested_versions;
+    const char *hides_skip_start; /* Which versions do not show skip_slave_start. */
+    const char *status_table;
     const char *copy_method;
     const char *for_channel;  /* Between a statement and the name of its channel. */
     const char *gtid_problem; /* Of a server that does not enforce GTIDs. */

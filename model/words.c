@@ -53,12 +53,25 @@ const char *words_of_mysql(enum word word, bool is_newer)
     return is_newer ? rows[word].newer : rows[word].older;
 }
 
-const char *words_rename(const struct view_facts *facts, const char *name)
+/* WORDS_N: all servers have this name. */
+static enum word find_word(const char *name)
 {
     for (unsigned i = 0; i < WORDS_N && name[0] != '\0'; i++) {
-        if (i != WORD_READ_ONLY && strcmp(rows[i].mariadb, name) == 0) return words_for(facts, (enum word)i);
+        if (i != WORD_READ_ONLY && strcmp(rows[i].mariadb, name) == 0) return (enum word)i;
     }
-    return name;
+    return WORDS_N;
+}
+
+const char *words_rename(const struct view_facts *facts, const char *name)
+{
+    enum word word = find_word(name);
+    return word < WORDS_N ? words_for(facts, word) : name;
+}
+
+const char *words_rename_for_mysql(const char *name, bool is_newer)
+{
+    enum word word = find_word(name);
+    return word < WORDS_N ? words_of_mysql(word, is_newer) : name;
 }
 
 const struct view_facts *words_speaker(const struct fsm_cluster *cluster, const struct view *view, uint8_t server)

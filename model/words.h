@@ -75,6 +75,7 @@ const char *words_of_mysql(enum word word, bool is_newer);
 
 /* For tables in MariaDB's words: this server's word for 'name', or 'name' itself. "read_only" stays: MySQL has it. */
 const char *words_rename(const struct view_facts *facts, const char *name);
+const char *words_rename_for_mysql(const char *name, bool is_newer);
 
 /* Of three texts, the one for the column from which this server takes 'word'. */
 const char *words_choose(const struct view_facts *facts, enum word word, const char *mariadb, const char *older,

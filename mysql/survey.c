@@ -17,12 +17,13 @@ void survey_write(enum fsm_flavour flavour, const struct view_facts *facts, stru
     module->write_survey(facts, sql);
 }
 
-void survey_end_settings(const struct view_facts *facts, enum survey_setting end, struct text *sql)
+void survey_end_settings(const struct view_facts *facts, unsigned left_out, struct text *sql)
 {
     text_add(sql, " WHERE VARIABLE_NAME IN (");
-    for (unsigned s = 0; s < end; s++) {
+    for (unsigned s = 0; s < SETTINGS_SURVEYED_N; s++) {
+        if ((setting_of((enum setting_id)s)->flags & left_out) != 0) continue;
         text_add(sql, s > 0 ? ", " : "");
-        text_add_sql(sql, survey_setting_name(facts, (enum survey_setting)s));
+        text_add_sql(sql, setting_name(facts, (enum setting_id)s));
     }
     text_add(sql, ");\n");
 }
@@ -38,9 +39,9 @@ static void read_setting(struct db_reader *in, uint32_t r, const struct view_fac
 {
     const char *name = db_text(in, r, "setting_name");
 
-    for (unsigned s = 0; s < SURVEY_SETTINGS_N; s++) {
+    for (unsigned s = 0; s < SETTINGS_SURVEYED_N; s++) {
         struct survey_value *v = &survey->settings[s];
-        if (!db_is_name(name, survey_setting_name(facts, (enum survey_setting)s))) continue;
+        if (!db_is_name(name, setting_name(facts, (enum setting_id)s))) continue;
         v->known = TEXT_COPY(v->value, db_text(in, r, "setting_value"));
         v->origin = read_origin(db_text(in, r, "setting_origin"));
         (void)TEXT_COPY(v->file, db_text(in, r, "setting_path"));

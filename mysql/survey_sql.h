@@ -36,7 +36,7 @@
     "(TABLE_SCHEMA, TABLE_NAME) NOT IN (SELECT TABLE_SCHEMA, TABLE_NAME FROM information_schema.COLUMNS WHERE"        \
     " COLUMN_KEY = 'PRI')"
 
-/* Ends the question for settings with the names of those before 'end'. */
-void survey_end_settings(const struct view_facts *facts, enum survey_setting end, struct text *sql);
+/* Ends the question for settings with the names of those that have none of the flags 'left_out'. */
+void survey_end_settings(const struct view_facts *facts, unsigned left_out, struct text *sql);
 
 #endif

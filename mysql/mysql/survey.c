@@ -14,7 +14,7 @@ void survey_mysql_write(const struct view_facts *facts, struct text *sql)
              " AS setting_origin, VARIABLE_PATH AS setting_path, p.VARIABLE_VALUE AS setting_persisted FROM"
              " performance_schema.global_variables AS g JOIN performance_schema.variables_info USING (VARIABLE_NAME)"
              " LEFT JOIN performance_schema.persisted_variables AS p USING (VARIABLE_NAME)");
-    survey_end_settings(facts, SURVEY_SETTINGS_N, sql);
+    survey_end_settings(facts, ONLY_MARIADB, sql);
     text_add(sql, "SELECT VARIABLE_VALUE AS anonymous_n FROM performance_schema.global_status WHERE VARIABLE_NAME ="
                   " 'Ongoing_anonymous_transaction_count';\n"
                   "SELECT MIN(USER) AS admin_client FROM information_schema.PROCESSLIST WHERE DB NOT IN ('regent',"

@@ -48,6 +48,14 @@ void findings_set(struct check_finding *f, const char *name, const char *value)
     findings_add_option(f, name, value);
 }
 
+void findings_correct(struct check_finding *f, const struct view_facts *facts, enum setting_id id)
+{
+    const struct server_setting *s = setting_of(id);
+    MUST(s->value != NULL);
+    if ((s->flags & NEEDS_RESTART) != 0) findings_add_option(f, setting_name(facts, id), s->value);
+    else findings_set(f, setting_name(facts, id), s->value);
+}
+
 void findings_grant(struct check_finding *f, const char *privileges, const char *on, const char *account)
 {
     struct text sql = TEXT_ON(f->sql);
@@ -331,5 +339,5 @@ void check_cluster(const struct plan_input *input, const struct survey surveys[F
     recommend_tables(&c);
     recommend_replicas(&c);
     recommend_privileged(&c);
-    if (cluster->flavour != FLAVOUR_MARIADB) recommend_unit(&c);
+    if (traits_of(cluster)->sigterm_ends_ack_wait) recommend_unit(&c);
 }

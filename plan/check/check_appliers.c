@@ -4,11 +4,9 @@
 #include "model/words.h"
 #include "plan/check/findings.h"
 
-#define WORKERS "8"
-
-static bool differs(const struct survey_value *v, const char *wanted)
+static bool differs(const struct survey_value *all, enum setting_id id)
 {
-    return v->known && !text_equal(v->value, wanted);
+    return all[id].known && !text_equal(all[id].value, setting_of(id)->value);
 }
 
 static bool is_chosen(const struct survey_value *v)
@@ -38,22 +36,21 @@ static void add_restart(const struct view_facts *facts, struct check_finding *f)
 static void judge_workers(const struct checked *c, uint8_t server)
 {
     const struct view_facts *facts = findings_facts(c, server);
-    const struct survey_value *all = c->surveys[server].settings, *workers = &all[SURVEY_WORKERS];
-    const struct survey_value *type = &all[SURVEY_PARALLEL_TYPE], *order = &all[SURVEY_COMMIT_ORDER];
+    const struct survey_value *all = c->surveys[server].settings, *workers = &all[SETTING_WORKERS];
+    const struct survey_value *type = &all[SETTING_PARALLEL_TYPE], *order = &all[SETTING_COMMIT_ORDER];
     bool is_serial = text_equal(workers->value, "0") || text_equal(workers->value, "1");
-    bool lacks_type = differs(type, "LOGICAL_CLOCK"), lacks_order = differs(order, "ON");
+    bool lacks_type = differs(all, SETTING_PARALLEL_TYPE), lacks_order = differs(all, SETTING_COMMIT_ORDER);
     struct check_finding f = {.server = server, .point = words_for(facts, WORD_WORKERS),
-                              .should = "several, in commit order",
-                              .why = "one applier falls behind a busy master, and a failover waits for its backlog"};
+                              .should = "several, in commit order", .why = setting_of(SETTING_WORKERS)->finding};
     if (!workers->known || (is_serial && is_chosen(workers))) return;
     if ((lacks_type && is_chosen(type)) || (lacks_order && is_chosen(order))) return;
     struct text is = TEXT_ON(f.is);
     text_addf(&is, "%s%s", workers->value, !is_serial && lacks_order ? ", in any order" : "");
-    if (!is_serial && lacks_order) f.why = "readers of a replica may see a state that the master never had";
+    if (!is_serial && lacks_order) f.why = setting_of(SETTING_COMMIT_ORDER)->finding;
     /* In this order an applier can start after each line. */
-    if (lacks_type) findings_set(&f, words_for(facts, WORD_PARALLEL_TYPE), "LOGICAL_CLOCK");
-    if (lacks_order) findings_set(&f, words_for(facts, WORD_COMMIT_ORDER), "ON");
-    if (is_serial) findings_set(&f, f.point, WORKERS);
+    if (lacks_type) findings_correct(&f, facts, SETTING_PARALLEL_TYPE);
+    if (lacks_order) findings_correct(&f, facts, SETTING_COMMIT_ORDER);
+    if (is_serial) findings_correct(&f, facts, SETTING_WORKERS);
     f.level = f.option[0] != '\0' ? CHECK_YOU : CHECK_OK;
     bool is_replica = server != c->master || facts->channels_n + facts->outside_n > 0;
     if (f.level == CHECK_YOU && is_replica) add_restart(facts, &f);
@@ -63,17 +60,16 @@ static void judge_workers(const struct checked *c, uint8_t server)
 /* MySQL before 8.4; later versions always track rows. */
 static void judge_tracking(const struct checked *c, uint8_t server)
 {
-    const struct survey_value *all = c->surveys[server].settings, *tracking = &all[SURVEY_TRACKING];
-    struct check_finding f = {.server = server, .level = CHECK_YOU, .should = "WRITESET",
-                              .point = survey_setting_name(NULL, SURVEY_TRACKING),
-                              .why = "else its replicas apply in parallel only what was committed at the same moment"};
-    if (!differs(tracking, f.should) || is_chosen(tracking)) return;
-    if (text_equal(all[SURVEY_EXTRACTION].value, "OFF")) return; /* The server would not start with both. */
+    const struct survey_value *all = c->surveys[server].settings, *tracking = &all[SETTING_TRACKING];
+    const struct server_setting *s = setting_of(SETTING_TRACKING);
+    struct check_finding f = {.server = server, .level = CHECK_YOU, .point = s->name, .why = s->finding};
+    if (!differs(all, s->id) || is_chosen(tracking)) return;
+    if (text_equal(all[SETTING_EXTRACTION].value, "OFF")) return; /* The server would not start with both. */
     (void)TEXT_COPY(f.is, tracking->value);
-    struct text sql = TEXT_ON(f.sql);
-    text_addf(&sql, "SET GLOBAL %s = WRITESET;", f.point);
-    /* "loose": the server still starts after an upgrade to 8.4. */
-    findings_add_option(&f, "loose_binlog_transaction_dependency_tracking", f.should);
+    (void)TEXT_COPY(f.should, s->value);
+    struct text sql = TEXT_ON(f.sql), option = TEXT_ON(f.option);
+    text_addf(&sql, "SET GLOBAL %s = %s;", s->name, s->value);
+    text_addf(&option, "%s%s = %s", setting_prefix(s, true), s->name, s->value);
     c->each(c->arg, &f);
 }
 

@@ -8,12 +8,12 @@ enum {
     RETRIES_MIN = 3600,
 };
 
-static const struct survey_value *value_of(const struct checked *c, uint8_t server, enum survey_setting setting)
+static const struct survey_value *value_of(const struct checked *c, uint8_t server, enum setting_id setting)
 {
     return &c->surveys[server].settings[setting];
 }
 
-static bool has_value(const struct checked *c, uint8_t server, enum survey_setting setting, const char *value)
+static bool has_value(const struct checked *c, uint8_t server, enum setting_id setting, const char *value)
 {
     return text_equal(value_of(c, server, setting)->value, value);
 }
@@ -24,23 +24,23 @@ static bool has_value(const struct checked *c, uint8_t server, enum survey_setti
 
 /* A server that is two steps ahead of another breaks their replication, so the list offers one step at a time. */
 static const struct {
-    enum survey_setting setting;
+    enum setting_id setting;
     const char *value, *why;
 } steps[] = {
-    {SURVEY_GTID_CONSISTENCY, "WARN", "a failover needs GTIDs. Step 1 of 5, none of which needs a restart" AGAIN},
-    {SURVEY_GTID_CONSISTENCY, "ON",
+    {SETTING_GTID_CONSISTENCY, "WARN", "a failover needs GTIDs. Step 1 of 5, none of which needs a restart" AGAIN},
+    {SETTING_GTID_CONSISTENCY, "ON",
      "step 2 of 5, when a usual load has left no warning on GTID consistency in the master's error log: such "
      "statements will fail" AGAIN},
-    {SURVEY_GTID_MODE, "OFF_PERMISSIVE", "step 3 of 5" AGAIN},
-    {SURVEY_GTID_MODE, "ON_PERMISSIVE", "step 4 of 5" AGAIN},
-    {SURVEY_GTID_MODE, "ON", "step 5 of 5. Older binary logs cannot be replayed afterwards: take a new backup"},
+    {SETTING_GTID_MODE, "OFF_PERMISSIVE", "step 3 of 5" AGAIN},
+    {SETTING_GTID_MODE, "ON_PERMISSIVE", "step 4 of 5" AGAIN},
+    {SETTING_GTID_MODE, "ON", "step 5 of 5. Older binary logs cannot be replayed afterwards: take a new backup"},
 };
 
 enum { STEPS_N = ARRAY_LEN(steps), STEP_OF_MODE = 2 };
 
 static unsigned count_steps(const struct checked *c, uint8_t server)
 {
-    unsigned n = has_value(c, server, SURVEY_GTID_CONSISTENCY, "ON") ? STEPS_N : STEP_OF_MODE;
+    unsigned n = has_value(c, server, SETTING_GTID_CONSISTENCY, "ON") ? STEPS_N : STEP_OF_MODE;
     while (n > 0 && !has_value(c, server, steps[n - 1].setting, steps[n - 1].value)) n--;
     return n;
 }
@@ -74,16 +74,16 @@ void findings_describe_gtid_mode(const struct checked *c, uint8_t server, struct
 {
     unsigned step = count_steps(c, server);
     f->sql[0] = f->option[0] = '\0';
-    f->why = "a failover needs GTIDs";
+    f->why = setting_of(SETTING_GTID_MODE)->finding;
     if (f->level == CHECK_OK || step == STEPS_N) return;
-    const struct survey_value *mode = value_of(c, server, SURVEY_GTID_MODE);
+    const struct survey_value *mode = value_of(c, server, SETTING_GTID_MODE);
     if (mode->known) (void)TEXT_COPY(f->is, mode->value);
     f->why = find_wait(c, step);
     if (f->why != NULL) return;
     f->why = steps[step].why;
-    findings_set(f, survey_setting_name(NULL, steps[step].setting), steps[step].value);
+    findings_set(f, setting_name(NULL, steps[step].setting), steps[step].value);
     /* Each step goes into the option file: a replica that a restart sets back cannot read its master. */
-    if (steps[step].setting == SURVEY_GTID_MODE) findings_add_option(f, "enforce_gtid_consistency", "ON");
+    if (steps[step].setting == SETTING_GTID_MODE) findings_add_option(f, "enforce_gtid_consistency", "ON");
 }
 
 /* --- plugins --- */
@@ -93,12 +93,12 @@ void findings_describe_gtid_mode(const struct checked *c, uint8_t server, struct
 void findings_describe_plugins(const struct checked *c, uint8_t server, struct check_finding *f)
 {
     static const struct {
-        enum survey_setting setting;
+        enum setting_id setting;
         enum word plugin, library;
-    } plugins[] = {{SURVEY_AWAITS_ACKS, WORD_SOURCE_PLUGIN, WORD_SOURCE_LIBRARY},
-                   {SURVEY_ACKS, WORD_REPLICA_PLUGIN, WORD_REPLICA_LIBRARY}};
+    } plugins[] = {{SETTING_AWAITS_ACKS, WORD_SOURCE_PLUGIN, WORD_SOURCE_LIBRARY},
+                   {SETTING_ACKS, WORD_REPLICA_PLUGIN, WORD_REPLICA_LIBRARY}};
     const struct view_facts *facts = findings_facts(c, server);
-    bool is_closed = has_value(c, server, SURVEY_SUPER_READ_ONLY, "ON");
+    bool is_closed = has_value(c, server, SETTING_SUPER_READ_ONLY, "ON");
     struct text sql = TEXT_ON(f->sql);
     if (findings_survey(c, server) == NULL) return;
     if (is_closed) text_add(&sql, "SET GLOBAL super_read_only = 0; ");
@@ -119,7 +119,7 @@ static bool feeds_statement_replica(const struct checked *c, uint8_t server)
 {
     const char *address = c->w->cluster->servers[server].address;
     for (uint8_t i = 0; i < c->w->cluster->servers_n; i++) {
-        if (findings_survey(c, i) == NULL || !has_value(c, i, SURVEY_BINLOG_FORMAT, "STATEMENT")) continue;
+        if (findings_survey(c, i) == NULL || !has_value(c, i, SETTING_BINLOG_FORMAT, "STATEMENT")) continue;
         if (evidence_channel(findings_facts(c, i), address, findings_facts(c, server)->server_id) != NULL) return true;
     }
     return false;
@@ -144,27 +144,18 @@ void findings_describe_format(const struct checked *c, uint8_t server, struct ch
 
 /* --- one server --- */
 
-static const struct at_start {
-    enum survey_setting setting;
-    const char *value;
-    bool hinders;
-} at_start[] = {
-    {SURVEY_READ_ONLY, "ON", true},        {SURVEY_SUPER_READ_ONLY, "ON", true}, {SURVEY_SKIP_START, "ON", true},
-    {SURVEY_ACKS, "OFF", true},            {SURVEY_AWAITS_ACKS, "OFF", false},   {SURVEY_RELAY_RECOVERY, "OFF", true},
-    {SURVEY_GTID_CONSISTENCY, "ON", true}, {SURVEY_GTID_MODE, "ON", true},       {SURVEY_SYNC_BINLOG, "1", false},
-    {SURVEY_FLUSH_LOG, "1", false},        {SURVEY_BINLOG_FORMAT, "ROW", false},
-};
-
-static void judge_persisted(const struct checked *c, uint8_t server, const struct at_start *s)
+static void judge_persisted(const struct checked *c, uint8_t server, const struct server_setting *s)
 {
-    const char *value = value_of(c, server, s->setting)->persisted;
-    const char *name = survey_setting_name(findings_facts(c, server), s->setting);
-    if (value[0] == '\0' || text_equal(value, s->value)) return;
-    struct check_finding f = {.server = server, .level = CHECK_YOU, .hinders = s->hinders, .point = "SET PERSIST",
+    MUST(s->id < SETTINGS_SURVEYED_N);
+    const char *value = value_of(c, server, s->id)->persisted;
+    const char *name = setting_name(findings_facts(c, server), s->id);
+    if (value[0] == '\0' || text_equal(value, setting_shown(s))) return;
+    struct check_finding f = {.server = server, .level = CHECK_YOU, .point = "SET PERSIST",
+                              .hinders = (s->flags & PERSIST_HINDERS) != 0,
                               .why = "at the next start this value overrides the option file"};
     struct text is = TEXT_ON(f.is), should = TEXT_ON(f.should), sql = TEXT_ON(f.sql);
     text_addf(&is, "%s = %s", name, value);
-    text_addf(&should, "%s, or not persisted", s->value);
+    text_addf(&should, "%s, or not persisted", setting_shown(s));
     text_addf(&sql, "RESET PERSIST %s;", name);
     c->each(c->arg, &f);
 }
@@ -172,8 +163,7 @@ static void judge_persisted(const struct checked *c, uint8_t server, const struc
 static void judge_admins(const struct checked *c, uint8_t server)
 {
     struct check_finding f = {.server = server, .level = CHECK_REGENT, .point = "super_read_only", .is = "OFF",
-                              .should = "ON",
-                              .why = "an administrator's write on a replica is missing on all other servers"};
+                              .should = "ON", .why = setting_of(SETTING_SUPER_READ_ONLY)->finding};
     if (server != c->master && findings_facts(c, server)->mysql.admins_write) c->each(c->arg, &f);
 }
 
@@ -209,9 +199,12 @@ static void judge_admin_client(const struct checked *c, uint8_t server)
     c->each(c->arg, &f);
 }
 
+/* Each rests on a fact that MariaDB never reports. */
 void recommend_for_mysql(const struct checked *c, uint8_t server)
 {
-    for (unsigned i = 0; i < ARRAY_LEN(at_start); i++) judge_persisted(c, server, &at_start[i]);
+    for (const struct server_setting *s = server_settings; s->name != NULL; s++) {
+        if ((s->flags & (PERSIST_WARNS | PERSIST_HINDERS)) != 0) judge_persisted(c, server, s);
+    }
     judge_admins(c, server);
     judge_retries(c, server);
     judge_admin_client(c, server);

@@ -62,7 +62,7 @@ bool findings_may_wait(const struct checked *c)
     const struct view_channel *ch = b != NULL ? admit_channel(c->w, c->backup, c->master) : NULL;
     if (ch == NULL || ch->io != VIEW_IO_YES || ch->lag_ms > BEHIND_MS) return false; /* It would not answer. */
     if (is_to_restart(c, c->backup) || interrupts_an_acker(c)) return false;         /* It is about to leave. */
-    if (c->w->cluster->flavour != FLAVOUR_MARIADB && !b->gtid_strict) return false;  /* A later list reconnects it. */
+    if (traits_of(c->w->cluster)->has_gtid_sets && !b->gtid_strict) return false;    /* A later list reconnects it. */
     if (!m->source_enabled) return true; /* The statement that enables it counts the ackers itself. */
     return acknowledges(c, c->backup) && m->source_clients >= findings_acks_n(c);
 }

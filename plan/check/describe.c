@@ -16,6 +16,7 @@
 /* What a function that describes a condition may look at. */
 struct subject {
     const struct checked *c;
+    const struct traits *traits;
     uint8_t server;
     const struct view_facts *f;
     const struct view_channel *ch; /* From the master; NULL: there is none. */
@@ -84,7 +85,7 @@ static void set_acks(const struct subject *t, const char *value, struct check_fi
 bool findings_has_own(const struct checked *c, uint8_t server)
 {
     const struct view_facts *m = findings_facts(c, c->master), *f = findings_facts(c, server);
-    if (m != NULL && c->w->cluster->flavour != FLAVOUR_MARIADB) return errant_check(c->w, server, c->master, NULL);
+    if (m != NULL && !traits_of(c->w->cluster)->has_gtid_domains) return errant_check(c->w, server, c->master, NULL);
     return m != NULL && position_is_own(c->w->cluster->flavour, f->binlog, m->binlog, f->server_id);
 }
 
@@ -93,16 +94,13 @@ static void put(char to[CHECK_TEXT_SIZE], const char *text)
     (void)text_copy(to, CHECK_TEXT_SIZE, text);
 }
 
-static bool is_mysql(const struct subject *t)
-{
-    return t->c->w->cluster->flavour != FLAVOUR_MARIADB;
-}
-
 static void describe_gtid_strict(const struct subject *t, struct check_finding *f)
 {
-    if (is_mysql(t)) findings_describe_gtid_mode(t->c, t->server, f);
-    if (is_mysql(t) || t->problem == NULL || t->server == t->c->master || !findings_has_own(t->c, t->server)) return;
-    findings_withhold(f, "its applier would stop at the transactions of its own: see to those first");
+    if (!t->traits->has_gtid_domains) {
+        findings_describe_gtid_mode(t->c, t->server, f);
+    } else if (t->problem != NULL && t->server != t->c->master && findings_has_own(t->c, t->server)) {
+        findings_withhold(f, "its applier would stop at the transactions of its own: see to those first");
+    }
 }
 
 static void describe_plugins(const struct subject *t, struct check_finding *f)
@@ -119,18 +117,18 @@ static void describe_closed(const struct subject *t, struct check_finding *f)
 static void describe_relay_log(const struct subject *t, struct check_finding *f)
 {
     if (!t->f->mysql.drops_relay_log) return;
-    f->point = "relay_log_recovery";
+    f->point = setting_name(t->f, SETTING_RELAY_RECOVERY);
     f->why = "else a restart discards what this server acknowledged; restart it after the change";
     put(f->is, "ON");
     put(f->should, "OFF");
-    findings_add_option(f, f->point, "0");
+    findings_correct(f, t->f, SETTING_RELAY_RECOVERY);
 }
 
 static void describe_version(const struct subject *t, struct check_finding *f)
 {
     struct text is = TEXT_ON(f->is);
     text_addf(&is, "%s%s", t->f->version, t->f->untested ? " (untested)" : "");
-    if (is_mysql(t)) put(f->should, "MySQL 8.0, 8.4 or 9.x");
+    put(f->should, t->traits->tested_versions);
     if (!t->f->untested) return;
     f->why = "Regent was never run with this version, so a failover may fail or lose writes. `cluster add` takes it "
              "with --untested-version: try a failover on a copy first";
@@ -139,9 +137,8 @@ static void describe_version(const struct subject *t, struct check_finding *f)
 /* For a master it is advice (plan/due/admit.c). */
 static void describe_log_updates(const struct subject *t, struct check_finding *f)
 {
-    if (t->f->log_replica_updates) return;
-    findings_add_option(f, f->point, "1");
-    if (t->problem != NULL) return;
+    if (t->f->log_replica_updates || t->problem != NULL) return;
+    findings_correct(f, t->f, SETTING_LOG_UPDATES);
     f->level = CHECK_YOU;
     f->why = "the master needs it from its next start on, to resume or to become a replica. No restart is needed now";
     put(f->is, "OFF");
@@ -237,7 +234,7 @@ static void describe_gtid(const struct subject *t, struct check_finding *f)
 {
     const struct view_facts *m = findings_facts(t->c, t->c->master);
     bool is_ready = t->f->executed[0] != '\0';
-    if (is_mysql(t)) {
+    if (!t->traits->has_gtid_domains) {
         put(f->is, t->problem != NULL ? "0" : "1");
         put(f->should, "1");
         is_ready = m != NULL && m->gtid_strict && t->f->gtid_strict && (is_ready || m->executed[0] == '\0');
@@ -326,10 +323,13 @@ static void describe_ackers(const struct subject *t, struct check_finding *f)
 
 static void describe_durable(const struct subject *t, struct check_finding *f)
 {
-    if (t->survey == NULL || t->problem == NULL) return;
+    if (t->problem == NULL) return;
+    findings_correct(f, t->f, SETTING_SYNC_BINLOG);
+    findings_correct(f, t->f, SETTING_FLUSH_LOG);
+    if (t->survey == NULL) return;
     struct text is = TEXT_ON(f->is);
-    text_addf(&is, "%s and %s", t->survey->settings[SURVEY_SYNC_BINLOG].value,
-              t->survey->settings[SURVEY_FLUSH_LOG].value);
+    text_addf(&is, "%s and %s", t->survey->settings[SETTING_SYNC_BINLOG].value,
+              t->survey->settings[SETTING_FLUSH_LOG].value);
 }
 
 /* A server with transactions of its own would acknowledge what it never received. */
@@ -382,7 +382,7 @@ static void add_unfilter(struct text *sql, const struct subject *t, const struct
     text_addf(&to, "%s = %s", filter->name, filter->value);
     if (filter->is_of_channel) {
         add_change(sql, t->f, t->ch, setting);
-    } else if (is_mysql(t) && text_equal(filter->value, "''")) {
+    } else if (t->traits->has_filter_statement && text_equal(filter->value, "''")) {
         text_addf(sql, " CHANGE REPLICATION FILTER %s = ()", filter->name);
         end_on_channel(sql, t->f, t->ch, "");
     } else {
@@ -413,18 +413,15 @@ static void describe_filter(const struct subject *t, struct check_finding *f)
 /* How a condition is shown, in MariaDB's words. */
 static const struct shown {
     const char *point, *is_met, *is_not, *should, *why;
+    enum setting_id setting; /* Without a point: the texts and the value are those of this setting. */
     const char *set[2]; /* A setting and its value, which can be set at run time. */
     const char *option; /* A line for the option file, for one that cannot. */
     describe_fn *describe;
     bool only_problems; /* Not worth a line while all is well. */
 } shown[ADMIT_POINTS_N] = {
-    [ADMIT_VERSION] = {.point = "version", .should = "MariaDB 10.11 or 11.8", .describe = describe_version,
-                       .why = "Regent is tested with these"},
-    [ADMIT_BINLOG] = {.point = "log_bin", .is_met = "ON", .is_not = "OFF", .should = "ON", .option = "log_bin = binlog",
-                      .why = "replicas receive from the binary log; restart the server after the change"},
-    [ADMIT_GTID_STRICT] = {.point = "gtid_strict_mode", .is_met = "ON", .is_not = "OFF", .should = "ON",
-                           .set = {"gtid_strict_mode", "1"}, .describe = describe_gtid_strict,
-                           .why = "positions of servers can be compared only when each domain has one history"},
+    [ADMIT_VERSION] = {.point = "version", .describe = describe_version, .why = "Regent is tested with these"},
+    [ADMIT_BINLOG] = {.setting = SETTING_LOG_BIN, .is_not = "OFF"},
+    [ADMIT_GTID_STRICT] = {.setting = SETTING_GTID_STRICT, .is_not = "OFF", .describe = describe_gtid_strict},
     [ADMIT_PLUGINS] = {.point = "semi-sync plugins", .is_not = "not both loaded", .should = "both loaded",
                        .describe = describe_plugins, .only_problems = true,
                        .why = "each server may become master or acker. No restart is needed"},
@@ -443,10 +440,7 @@ static const struct shown {
                                 "the roles"},
     [ADMIT_WRITES] = {.point = "writes", .should = "its own", .describe = describe_problem, .only_problems = true,
                       .why = "a master has written something itself"},
-    [ADMIT_LOG_UPDATES] = {.point = "log_slave_updates", .is_met = "ON", .is_not = "OFF", .should = "ON",
-                           .describe = describe_log_updates,
-                           .why = "the other replicas receive from the binary log of a promoted one; restart the "
-                                  "server after the change"},
+    [ADMIT_LOG_UPDATES] = {.setting = SETTING_LOG_UPDATES, .is_not = "OFF", .describe = describe_log_updates},
     [ADMIT_SOURCE] = {.point = "source", .describe = describe_source,
                       .why = "only a replica of this master has its rows: make it one (docs/servers.md), or remove it "
                              "from the cluster file"},
@@ -484,23 +478,16 @@ static const struct shown {
     [ADMIT_FALLEN_BACK] = {.point = "semi-sync", .should = "in force",
                            .describe = describe_problem, .only_problems = true,
                            .why = "the master answers its clients without an acknowledgement"},
-    [ADMIT_WAIT_POINT] = {.point = "rpl_semi_sync_master_wait_point", .is_met = "AFTER_SYNC", .is_not = "AFTER_COMMIT",
-                          .should = "AFTER_SYNC", .set = {"rpl_semi_sync_master_wait_point", "AFTER_SYNC"},
-                          .why = "else others see rows that a failover removes"},
-    [ADMIT_WAIT_ALONE] = {.point = "rpl_semi_sync_master_wait_no_slave", .is_met = "ON", .is_not = "OFF",
-                          .should = "ON", .set = {"rpl_semi_sync_master_wait_no_slave", "1"}, .describe = describe_wait,
-                          .why = "else the master answers alone as soon as its acker is away"},
-    [ADMIT_TIMEOUT] = {.point = "rpl_semi_sync_master_timeout", .should = "4294967295 (no limit)",
-                       .set = {"rpl_semi_sync_master_timeout", "4294967295"}, .describe = describe_timeout,
-                       .why = "after this time (ms) the master answers without an acknowledgement"},
+    [ADMIT_WAIT_POINT] = {.setting = SETTING_WAIT_POINT, .is_not = "AFTER_COMMIT"},
+    [ADMIT_WAIT_ALONE] = {.setting = SETTING_WAIT_ALONE, .is_not = "OFF", .describe = describe_wait},
+    [ADMIT_TIMEOUT] = {.setting = SETTING_WAIT_TIMEOUT, .describe = describe_timeout},
     [ADMIT_NO_ACKER] = {.point = "attached ackers", .should = "1", .describe = describe_ackers, .only_problems = true,
                         .why = "no replica acknowledges what the master commits"},
     [ADMIT_ACKERS] = {.point = "attached ackers", .should = "1", .describe = describe_ackers, .only_problems = true,
                       .why = "an acknowledgement proves only that one of them has the write: only the backup may be "
                              "attached for semi-sync"},
     [ADMIT_DURABLE] = {.point = "sync_binlog, innodb_flush_log_at_trx_commit", .is_met = "1 and 1",
-                       .is_not = "not 1 and 1", .should = "1 and 1", .set = {"sync_binlog", "1"},
-                       .describe = describe_durable,
+                       .is_not = "not 1 and 1", .should = "1 and 1", .describe = describe_durable,
                        .why = "else a power failure takes commits that were answered with OK"},
     [ADMIT_ACKNOWLEDGES] = {.point = "rpl_semi_sync_slave_enabled", .is_met = "ON", .should = "ON",
                             .describe = describe_acknowledges,
@@ -521,9 +508,7 @@ static void switch_on(const struct subject *t, struct check_finding *f)
 {
     struct text sql = TEXT_ON(f->sql);
     text_addf(&sql, "SET GLOBAL %s = (SELECT VARIABLE_VALUE > %u FROM %s WHERE VARIABLE_NAME = '%s');", f->point,
-              findings_acks_n(t->c) - 1,
-              is_mysql(t) ? "performance_schema.global_status" : "information_schema.GLOBAL_STATUS",
-              words_for(t->f, WORD_SOURCE_CLIENTS));
+              findings_acks_n(t->c) - 1, t->traits->status_table, words_for(t->f, WORD_SOURCE_CLIENTS));
 }
 
 static bool restarts_channel(enum admit_point point)
@@ -538,17 +523,29 @@ static bool is_stopped_by_hand(const struct view_facts *f)
     return f->channels_n > 0 && ((!ch->applier && ch->sql_errno == 0) || (ch->io == VIEW_IO_NO && ch->io_errno == 0));
 }
 
+static struct shown find_shown(enum admit_point point)
+{
+    struct shown s = shown[point];
+    if (s.point != NULL) return s;
+    const struct server_setting *setting = setting_of(s.setting);
+    s.point = setting->name;
+    s.is_met = setting_shown(setting);
+    s.should = setting->should != NULL ? setting->should : s.is_met;
+    s.why = setting->finding;
+    return s;
+}
+
 static void fill(const struct subject *t, enum admit_point point, struct check_finding *f)
 {
-    const struct shown *s = &shown[point];
+    const struct shown row = find_shown(point), *s = &row;
     const char *is = t->problem != NULL ? s->is_not : s->is_met;
     f->point = words_rename(t->f, s->point);
     f->why = s->why;
     put(f->is, is != NULL ? is : "");
     put(f->should, s->should != NULL ? s->should : "");
+    if (t->problem != NULL && shown[point].point == NULL) findings_correct(f, t->f, s->setting);
     if (t->problem != NULL && s->set[0] != NULL) findings_set(f, words_rename(t->f, s->set[0]), s->set[1]);
     if (t->problem != NULL && s->option != NULL) put(f->option, s->option);
-    if (t->problem != NULL && point == ADMIT_DURABLE) findings_set(f, "innodb_flush_log_at_trx_commit", "1");
     if (t->problem != NULL && point == ADMIT_SOURCE_ON) switch_on(t, f);
     if (point == ADMIT_OPEN) f->option[0] = '\0'; /* A3: it boots closed. */
     if (s->describe != NULL) s->describe(t, f);
@@ -558,6 +555,7 @@ static void fill(const struct subject *t, enum admit_point point, struct check_f
 static struct subject subject_of(const struct checked *c, uint8_t server)
 {
     struct subject t = {.c = c, .server = server, .f = findings_facts(c, server), .survey = findings_survey(c, server)};
+    t.traits = traits_of(c->w->cluster);
     t.ch = admit_channel(c->w, server, c->master);
     return t;
 }
@@ -587,7 +585,7 @@ void findings_describe_stranger(const struct checked *c, uint8_t server, struct 
     if (!is_one) return;
     set_acks(&t, "0", f);
     if (c->is_free || findings_is_managed(c, server)) return;
-    if (c->surveys[server].settings[SURVEY_ACKS].origin == SURVEY_ORIGIN_FILE) findings_add_option(f, f->point, "0");
+    if (c->surveys[server].settings[SETTING_ACKS].origin == SURVEY_ORIGIN_FILE) findings_add_option(f, f->point, "0");
     if (findings_may_drop_ackers(c)) return;
     findings_withhold(f, "not yet, for commits may wait for it. Run the check again when the backup acknowledges");
 }

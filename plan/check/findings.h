@@ -2,6 +2,7 @@
 #ifndef REGENT_PLAN_CHECK_FINDINGS_H
 #define REGENT_PLAN_CHECK_FINDINGS_H
 
+#include "model/traits.h"
 #include "plan/check.h"
 #include "plan/due/admit.h"
 #include "plan/rules/work.h"
@@ -23,6 +24,8 @@ const struct survey *findings_survey(const struct checked *c, uint8_t server);
 /* "SET GLOBAL name = value;" into the statements, and "name = value" into the lines for the option file. */
 void findings_set(struct check_finding *f, const char *name, const char *value);
 void findings_add_option(struct check_finding *f, const char *name, const char *value);
+/* The same with the value of model/settings.h. One that needs a restart gets no statement. */
+void findings_correct(struct check_finding *f, const struct view_facts *facts, enum setting_id id);
 
 /* The GRANT of 'privileges' on 'on' ("": all) to 'account' into the statements. */
 void findings_grant(struct check_finding *f, const char *privileges, const char *on, const char *account);

@@ -8,21 +8,6 @@
 
 enum { CLOCK_MS = 1000 }; /* Clocks may differ by this much. */
 
-const char *survey_setting_name(const struct view_facts *facts, enum survey_setting setting)
-{
-    static const char *const names[] = {
-#define X(id, name) name,
-        SURVEY_SETTINGS(X)
-#undef X
-    };
-    return setting < SURVEY_SETTINGS_N ? words_rename(facts, names[setting]) : "?";
-}
-
-static void put(char to[CHECK_TEXT_SIZE], const char *text)
-{
-    (void)text_copy(to, CHECK_TEXT_SIZE, text);
-}
-
 static bool is_on(const struct survey_value *v)
 {
     return text_equal(v->value, "ON") || text_equal(v->value, "1");
@@ -44,19 +29,20 @@ static void describe_origin(const struct survey_value *v, struct check_finding *
 
 /* Only a value that was not set at run time shows what the files say. The statement sets what is in force already, and
  * so shows the enrolment that the file was corrected. */
-static void judge_boot(const struct checked *c, uint8_t server, enum survey_setting setting, struct check_finding *f)
+static void judge_boot(const struct checked *c, uint8_t server, enum setting_id setting, struct check_finding *f)
 {
     const struct survey_value *v = &c->surveys[server].settings[setting];
     bool is_good = !is_on(v);
     if (!v->known || v->origin == SURVEY_ORIGIN_RUN_TIME) return;
     f->server = server;
     f->level = is_good ? CHECK_OK : CHECK_YOU;
-    put(f->should, "OFF");
+    f->why = setting_of(setting)->finding;
+    (void)TEXT_COPY(f->should, setting_shown(setting_of(setting)));
     describe_origin(v, f);
     if (!is_good) {
         struct text sql = TEXT_ON(f->sql);
-        const char *name = survey_setting_name(findings_facts(c, server), setting);
-        findings_add_option(f, name, "0");
+        const char *name = setting_name(findings_facts(c, server), setting);
+        findings_add_option(f, name, setting_of(setting)->value);
         if (!findings_is_managed(c, server)) text_addf(&sql, "SET GLOBAL %s = 1;", name);
         else f->why = "Regent sets it by the role that the server has then: correct the option file";
     }
@@ -66,8 +52,8 @@ static void judge_boot(const struct checked *c, uint8_t server, enum survey_sett
 /* On MySQL super_read_only decides. A change of read_only moves it too, and leaves its origin as it was. */
 static struct survey_value find_closed(const struct survey *s)
 {
-    const struct survey_value *plain = &s->settings[SURVEY_READ_ONLY];
-    struct survey_value v = s->settings[SURVEY_SUPER_READ_ONLY];
+    const struct survey_value *plain = &s->settings[SETTING_READ_ONLY];
+    struct survey_value v = s->settings[SETTING_SUPER_READ_ONLY];
     bool is_hidden = plain->origin == SURVEY_ORIGIN_RUN_TIME && v.origin != SURVEY_ORIGIN_DEFAULT && !is_on(&v);
     return !v.known || is_hidden ? *plain : v;
 }
@@ -85,16 +71,16 @@ static void judge_boots_open(const struct checked *c, uint8_t server)
     if (v->origin == SURVEY_ORIGIN_RUN_TIME) {
         f.level = CHECK_UNKNOWN;
         f.why = "SET GLOBAL hides what the option file says: make sure that it has these lines";
-    } else if (server != c->master && !is_on(&c->surveys[server].settings[SURVEY_READ_ONLY])) {
+    } else if (server != c->master && !is_on(&c->surveys[server].settings[SETTING_READ_ONLY])) {
         return; /* A writable replica has a finding of its own. */
     }
     describe_origin(v, &f);
-    if (f.level == CHECK_YOU && is_on(&c->surveys[server].settings[SURVEY_READ_ONLY])) {
-        put(f.is, "super_read_only is OFF");
+    if (f.level == CHECK_YOU && is_on(&c->surveys[server].settings[SETTING_READ_ONLY])) {
+        (void)TEXT_COPY(f.is, "super_read_only is OFF");
     }
     if (f.level != CHECK_OK) {
         findings_add_option(&f, words_for(findings_facts(c, server), WORD_READ_ONLY), "1");
-        findings_add_option(&f, words_for(findings_facts(c, server), WORD_SKIP_REPLICA_START), "1");
+        findings_correct(&f, findings_facts(c, server), SETTING_SKIP_START);
     }
     c->each(c->arg, &f);
 }
@@ -104,19 +90,15 @@ void recommend_boot(const struct checked *c, uint8_t server)
     bool awaits = c->w->cluster->durability != DURABILITY_ASYNC;
     const struct view_facts *facts = findings_facts(c, server);
     if (findings_survey(c, server) == NULL) return;
-    if (c->w->cluster->flavour != FLAVOUR_MARIADB) recommend_for_mysql(c, server);
+    recommend_for_mysql(c, server);
     judge_boots_open(c, server);
     bool is_left_on = c->is_free || findings_is_managed(c, server) || c->w->cluster->acks_n > 1 || !awaits;
     if (server == c->backup || server == c->master || is_left_on) { /* For the others, see check.c. */
-        struct check_finding f = {.hinders = true, .point = ADVICE(facts, "", ADVICE_ACKS, "_enabled after a start"),
-                                  .why = "a server that comes back must not acknowledge for a replaced master. Correct "
-                                         "the option file; then the statement, which changes nothing now, confirms it"};
-        judge_boot(c, server, SURVEY_ACKS, &f);
+        struct check_finding f = {.hinders = true, .point = ADVICE(facts, "", ADVICE_ACKS, "_enabled after a start")};
+        judge_boot(c, server, SETTING_ACKS, &f);
     }
-    struct check_finding f = {.point = ADVICE(facts, "", ADVICE_SEMI_SYNC, "_enabled after a start"),
-                              .why = "else all sessions wait after a start until an acker is attached. Correct the "
-                                     "option file; then the statement, which changes nothing now, confirms it"};
-    if (server == c->master) judge_boot(c, server, SURVEY_AWAITS_ACKS, &f);
+    struct check_finding f = {.point = ADVICE(facts, "", ADVICE_SEMI_SYNC, "_enabled after a start")};
+    if (server == c->master) judge_boot(c, server, SETTING_AWAITS_ACKS, &f);
 }
 
 /* --- accounts --- */
@@ -168,7 +150,7 @@ void recommend_accounts(const struct checked *c, uint8_t server)
                                   .why = accounts[i].why};
         struct text is = TEXT_ON(f.is);
         if (!login->asked) continue;
-        put(f.should, "let in, with all its privileges");
+        (void)TEXT_COPY(f.should, "let in, with all its privileges");
         if (is_refused) text_addf(&is, "refused (%s)", login->refusal);
         else if (lacks) text_addf(&is, "lacks %s", login->missing);
         else text_add(&is, "let in");
@@ -219,39 +201,6 @@ void recommend_passwords(const struct checked *c)
 
 /* --- settings --- */
 
-enum rule { RULE_IS, RULE_AT_MOST, RULE_NOT_ZERO, RULE_GIVEN, RULE_AS_MASTER, RULE_AT_LEAST_MASTER };
-
-static const struct setting {
-    enum survey_setting setting;
-    enum rule rule;
-    const char *value, *should, *why;
-    bool is_fixed; /* Until a restart. */
-} settings[] = {
-    {SURVEY_BINLOG_FORMAT, RULE_IS, "ROW", "ROW",
-     "statements may give other rows on another server, and cannot be undone on a replaced master", false},
-    {SURVEY_SYNC_BINLOG, RULE_IS, "1", "1", "as master it would lose commits in a power failure", false},
-    {SURVEY_FLUSH_LOG, RULE_IS, "1", "1", "as master it would lose commits in a power failure", false},
-    {SURVEY_RELAY_RECOVERY, RULE_IS, "OFF", "OFF",
-     "a restart would discard what it acknowledged, so it cannot become the backup", true},
-    {SURVEY_SKIP_START, RULE_IS, "ON", "ON",
-     "a replica that starts by itself may acknowledge writes of a replaced master. No restart is needed, and this "
-     "point stays listed until one", true},
-    {SURVEY_BINLOG_EXPIRE, RULE_NOT_ZERO, "604800", "a limit, such as 604800 (7 days)",
-     "else binary logs fill the disk, and writes stop. A replica that was away for longer has to be rebuilt", false},
-    {SURVEY_SKIP_NAME_RESOLVE, RULE_IS, "ON", "ON",
-     "else each login waits for a name server. Accounts then name addresses, not hosts", true},
-    {SURVEY_NET_TIMEOUT, RULE_AT_MOST, "4", "at most 4", "receivers leave a silent master after this time (s)", false},
-    {SURVEY_KILL_CONN_TIMEOUT, RULE_AT_MOST, "1", "at most 1",
-     "stopping the receiver of a frozen master takes this long (s): it is part of the outage", false},
-    {SURVEY_REPORT_HOST, RULE_GIVEN, "", "its address", "the master can then list its replicas", true},
-    {SURVEY_DOMAIN_ID, RULE_AS_MASTER, "", "", "as master it would write in a GTID domain of its own", false},
-    {SURVEY_LOWER_CASE, RULE_AS_MASTER, "", "",
-     "statements would find other tables on this server: rebuild it with the setting of the master", true},
-    {SURVEY_MAX_CONNECTIONS, RULE_AT_LEAST_MASTER, "", "", "as master it could not serve all clients", false},
-    {SURVEY_BUFFER_POOL, RULE_AT_LEAST_MASTER, "", "",
-     "as master it would read more from its disk. It needs the memory for that", true},
-};
-
 static uint64_t number(const char *text)
 {
     uint64_t n = 0;
@@ -260,7 +209,7 @@ static uint64_t number(const char *text)
 }
 
 /* 'wanted': the value that the setting should have. */
-static bool is_met(const struct setting *s, const char *value, const char *wanted)
+static bool is_met(const struct server_setting *s, const char *value, const char *wanted)
 {
     switch (s->rule) {
     case RULE_IS: return text_equal(value, wanted) || (text_equal(wanted, "ON") && text_equal(value, "1"));
@@ -269,49 +218,50 @@ static bool is_met(const struct setting *s, const char *value, const char *wante
     case RULE_GIVEN: return value[0] != '\0';
     case RULE_AS_MASTER: return text_equal(value, wanted);
     case RULE_AT_LEAST_MASTER: return number(value) >= number(wanted);
+    case RULE_NONE: break;
     }
     return true;
 }
 
 /* Those that are conditions for this server, not advice (check.c). */
-static bool is_condition(const struct checked *c, uint8_t server, enum survey_setting setting)
+static bool is_condition(const struct checked *c, uint8_t server, enum setting_id setting)
 {
     if (c->w->cluster->durability == DURABILITY_ASYNC) return false;
-    if (setting == SURVEY_RELAY_RECOVERY) return server == c->backup;
-    return server == c->master && (setting == SURVEY_SYNC_BINLOG || setting == SURVEY_FLUSH_LOG);
+    if (setting == SETTING_RELAY_RECOVERY) return server == c->backup;
+    return server == c->master && (setting == SETTING_SYNC_BINLOG || setting == SETTING_FLUSH_LOG);
 }
 
 /* By plan/repair/kind_tune.c. The heartbeats of a channel from outside are the operator's to set. */
-static bool is_tuned(const struct view_facts *f, enum survey_setting setting)
+static bool is_tuned(const struct view_facts *f, enum setting_id setting)
 {
-    return setting == SURVEY_NET_TIMEOUT && (f->outside_n == 0 || view_is_to_tune(f));
+    return setting == SETTING_NET_TIMEOUT && (f->outside_n == 0 || view_is_to_tune(f));
 }
 
-static void judge_setting(const struct checked *c, uint8_t server, const struct setting *s)
+static void judge_setting(const struct checked *c, uint8_t server, const struct server_setting *s)
 {
-    const struct survey_value *v = &c->surveys[server].settings[s->setting];
+    const struct survey_value *v = &c->surveys[server].settings[s->id];
     const struct survey *master = findings_survey(c, c->master);
     bool is_relative = s->rule == RULE_AS_MASTER || s->rule == RULE_AT_LEAST_MASTER;
-    const char *name = survey_setting_name(findings_facts(c, server), s->setting);
+    const char *name = setting_name(findings_facts(c, server), s->id);
+    const char *address = c->w->cluster->servers[server].address;
     char host[FSM_ADDRESS_SIZE];
     uint16_t port;
-    if (!v->known || is_condition(c, server, s->setting)) return;
-    if (is_relative && (server == c->master || master == NULL || !master->settings[s->setting].known)) return;
-    const char *wanted = is_relative ? master->settings[s->setting].value : s->value;
+    if (s->rule == RULE_NONE || !v->known || is_condition(c, server, s->id)) return;
+    if (is_relative && (server == c->master || master == NULL || !master->settings[s->id].known)) return;
+    const char *wanted = is_relative ? master->settings[s->id].value : setting_shown(s);
+    if (s->rule == RULE_GIVEN) wanted = evidence_address(address, host, &port) ? host : "";
     struct check_finding f = {.server = server, .level = is_met(s, v->value, wanted) ? CHECK_OK : CHECK_YOU,
-                              .point = name, .why = s->why};
-    put(f.is, v->value[0] != '\0' ? v->value : "not set");
-    put(f.should, s->should);
+                              .point = name, .why = s->finding};
+    (void)TEXT_COPY(f.is, v->value[0] != '\0' ? v->value : "not set");
     struct text should = TEXT_ON(f.should);
-    text_addf(&should, "%s%s%s", s->rule == RULE_AT_LEAST_MASTER ? "at least " : "", is_relative ? wanted : s->should,
-              is_relative ? ", as on the master" : "");
-    if (s->rule == RULE_GIVEN && evidence_address(c->w->cluster->servers[server].address, host, &port)) wanted = host;
-    if (f.level == CHECK_YOU && is_tuned(findings_facts(c, server), s->setting)) f.level = CHECK_REGENT;
-    if (f.level == CHECK_YOU && s->setting != SURVEY_LOWER_CASE) {
+    text_add(&should, s->rule == RULE_AT_LEAST_MASTER ? "at least " : s->rule == RULE_AT_MOST ? "at most " : "");
+    text_addf(&should, "%s%s", s->should != NULL ? s->should : wanted, is_relative ? ", as on the master" : "");
+    if (f.level == CHECK_YOU && is_tuned(findings_facts(c, server), s->id)) f.level = CHECK_REGENT;
+    if (f.level == CHECK_YOU && s->id != SETTING_LOWER_CASE) {
         findings_set(&f, name, wanted);
-        bool is_mysql = c->w->cluster->flavour != FLAVOUR_MARIADB;
-        if (is_mysql && s->setting == SURVEY_BINLOG_FORMAT) findings_describe_format(c, server, &f);
-        if (s->is_fixed || s->setting == SURVEY_NET_TIMEOUT) f.sql[0] = '\0';
+        bool is_of_applier = s->id == SETTING_BINLOG_FORMAT && traits_of(c->w->cluster)->applier_keeps_format;
+        if (is_of_applier) findings_describe_format(c, server, &f);
+        if ((s->flags & NEEDS_RESTART) != 0 || s->id == SETTING_NET_TIMEOUT) f.sql[0] = '\0';
     }
     c->each(c->arg, &f);
 }
@@ -332,24 +282,14 @@ static void judge_clock(const struct checked *c, uint8_t server)
     c->each(c->arg, &f);
 }
 
-/* "10.11" of "10.11.19-MariaDB" as 1011. */
-static uint64_t series(const char *version)
-{
-    uint64_t parts[2] = {0, 0};
-    for (unsigned i = 0; i < 2; i++) {
-        for (; *version >= '0' && *version <= '9'; version++) parts[i] = parts[i] * 10 + (uint64_t)(*version - '0');
-        if (*version == '.') version++;
-    }
-    return parts[0] * 100 + parts[1];
-}
-
 static void judge_series(const struct checked *c, uint8_t server)
 {
     const struct view_facts *m = findings_facts(c, c->master), *f = findings_facts(c, server);
-    if (server == c->master || m == NULL || series(f->version) >= series(m->version)) return;
+    if (server == c->master || m == NULL) return;
+    if (words_version(f->version) / 100 >= words_version(m->version) / 100) return; /* Only the series counts. */
     struct check_finding finding = {.server = server, .level = CHECK_YOU, .point = "version",
                                     .why = "an older server may not understand what its master sends: upgrade it"};
-    put(finding.is, f->version);
+    (void)TEXT_COPY(finding.is, f->version);
     struct text should = TEXT_ON(finding.should);
     text_addf(&should, "at least %s, as on the master", m->version);
     c->each(c->arg, &finding);
@@ -363,7 +303,7 @@ static void judge_events(const struct checked *c, uint8_t server)
     struct check_finding finding = {.server = server, .level = f->events.scheduler ? CHECK_OK : CHECK_YOU,
                                     .point = "event_scheduler", .should = "ON, as on the master",
                                     .why = "as master it would run no scheduled event"};
-    put(finding.is, f->events.scheduler ? "ON" : "OFF");
+    (void)TEXT_COPY(finding.is, f->events.scheduler ? "ON" : "OFF");
     if (!f->events.scheduler) findings_set(&finding, "event_scheduler", "1");
     c->each(c->arg, &finding);
 }
@@ -374,7 +314,7 @@ void recommend_settings(const struct checked *c, uint8_t server)
     judge_clock(c, server);
     judge_events(c, server);
     if (findings_survey(c, server) == NULL) return;
-    for (unsigned i = 0; i < ARRAY_LEN(settings); i++) judge_setting(c, server, &settings[i]);
+    for (unsigned i = 0; i < SETTINGS_SURVEYED_N; i++) judge_setting(c, server, setting_of((enum setting_id)i));
     recommend_appliers(c, server);
 }
 
@@ -385,7 +325,7 @@ static void judge_tables(const struct checked *c, const struct survey_tables *ta
     const struct survey *s = findings_survey(c, c->master);
     struct text is = TEXT_ON(f->is);
     f->server = c->master;
-    put(f->should, "none");
+    (void)TEXT_COPY(f->should, "none");
     if (!s->tables_known) {
         f->level = CHECK_UNKNOWN;
         f->why = "an account that reads all tables can be named with --credentials";
@@ -445,9 +385,8 @@ void recommend_replicas(const struct checked *c)
         c->each(c->arg, &f);
     }
     struct check_finding skip = {.server = FSM_SERVER_NONE, .level = CHECK_UNKNOWN, .point = "skip_slave_start",
-                                 .is = "MariaDB does not show it", .should = "in the option file of every server",
-                                 .option = "skip_slave_start = 1",
+                                 .should = "in the option file of every server", .option = "skip_slave_start = 1",
                                  .why = "a replica that starts by itself may acknowledge writes of a replaced master"};
-    if (c->w->cluster->flavour != FLAVOUR_MARIADB) put(skip.is, "MySQL before 8.0.24 does not show it");
-    if (s != NULL && !s->settings[SURVEY_SKIP_START].known) c->each(c->arg, &skip);
+    (void)TEXT_COPY(skip.is, traits_of(c->w->cluster)->hides_skip_start);
+    if (s != NULL && !s->settings[SETTING_SKIP_START].known) c->each(c->arg, &skip);
 }

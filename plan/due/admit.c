@@ -3,6 +3,8 @@
 
 #include "model/advice.h"
 #include "model/position.h"
+#include "model/settings.h"
+#include "model/traits.h"
 #include "plan/evidence.h"
 #include "plan/outside.h"
 #include "plan/rules/ackers.h"
@@ -37,7 +39,8 @@ const char *admit_unread_advice(enum fsm_flavour flavour, enum view_outcome outc
     case VIEW_UNREACHABLE: return "correct its address, or the network";
     case VIEW_LOGIN_REFUSED: return "correct user and password in the credentials file, or the account's grants";
     case VIEW_TOO_MANY:
-        return flavour == FLAVOUR_MARIADB ? "raise max_connections, or set extra_port" : "raise max_connections";
+        if (traits_of_flavour(flavour)->has_extra_port) return "raise max_connections, or set extra_port";
+        return "raise max_connections";
     case VIEW_DETACHED:
     case VIEW_FAILED: return "see the error";
     case VIEW_UNSUPPORTED: return "install a supported version";
@@ -57,14 +60,13 @@ static const char *judge_version(const struct judged *j)
 
 static const char *judge_binlog(const struct judged *j)
 {
-    return j->f->binlog_on ? NULL : "its binary log is off: set log_bin";
+    return j->f->binlog_on ? NULL : setting_of(SETTING_LOG_BIN)->refusal;
 }
 
 static const char *judge_gtid_strict(const struct judged *j)
 {
     if (j->f->gtid_strict) return NULL;
-    if (j->w->cluster->flavour != FLAVOUR_MARIADB) return "gtid_mode is not ON: regent cluster check has the steps";
-    return "gtid_strict_mode is off: SET GLOBAL gtid_strict_mode = 1, and set it in its option file";
+    return setting_of(traits_of(j->w->cluster)->has_gtid_domains ? SETTING_GTID_STRICT : SETTING_GTID_MODE)->refusal;
 }
 
 static const char *judge_plugins(const struct judged *j)
@@ -228,31 +230,6 @@ static const char *judge_identity(const struct judged *j)
 
 /* --- commits wait for the backup, and only for it (A6) --- */
 
-static const char *judge_source_on(const struct judged *j)
-{
-    return proof_setting_problem(j->f, PROOF_ENABLED);
-}
-
-static const char *judge_fallen_back(const struct judged *j)
-{
-    return proof_setting_problem(j->f, PROOF_ON);
-}
-
-static const char *judge_wait_point(const struct judged *j)
-{
-    return proof_setting_problem(j->f, PROOF_WAIT_POINT);
-}
-
-static const char *judge_wait_alone(const struct judged *j)
-{
-    return proof_setting_problem(j->f, PROOF_WAIT_ALONE);
-}
-
-static const char *judge_timeout(const struct judged *j)
-{
-    return proof_setting_problem(j->f, PROOF_TIMEOUT);
-}
-
 static const char *judge_no_acker(const struct judged *j)
 {
     return j->f->source_clients < 1 ? "no replica is attached for semi-sync" : NULL;
@@ -266,7 +243,7 @@ static const char *judge_ackers(const struct judged *j)
 
 static const char *judge_durable(const struct judged *j)
 {
-    return j->f->durable ? NULL : "the master is not durable: sync_binlog=1, innodb_flush_log_at_trx_commit=1";
+    return j->f->durable ? NULL : setting_of(SETTING_SYNC_BINLOG)->refusal;
 }
 
 static const char *judge_acknowledges(const struct judged *j)
@@ -299,40 +276,41 @@ enum { EVERY = ADMIT_OF_MASTER | ADMIT_OF_REPLICA };
 static const struct rule {
     judge_fn *judge;
     unsigned parts;
+    enum proof_setting proof; /* Without a judge: the condition is this one of the proof. */
 } rules[ADMIT_POINTS_N] = {
-    [ADMIT_VERSION] = {judge_version, EVERY},
-    [ADMIT_BINLOG] = {judge_binlog, EVERY},
-    [ADMIT_GTID_STRICT] = {judge_gtid_strict, EVERY},
-    [ADMIT_PLUGINS] = {judge_plugins, EVERY},
-    [ADMIT_OWNER] = {judge_owner, EVERY},
-    [ADMIT_UNLOGGED] = {judge_unlogged, ADMIT_OF_MASTER},
-    [ADMIT_OPEN] = {judge_open, ADMIT_OF_MASTER},
-    [ADMIT_NO_SOURCE] = {judge_no_source, ADMIT_OF_MASTER},
-    [ADMIT_WRITES] = {judge_writes, ADMIT_OF_MASTER},
-    [ADMIT_LOG_UPDATES] = {judge_log_updates, EVERY},
-    [ADMIT_SOURCE] = {judge_source, ADMIT_OF_REPLICA},
-    [ADMIT_CHANNELS] = {judge_channels, ADMIT_OF_REPLICA},
-    [ADMIT_GTID] = {judge_gtid, ADMIT_OF_CHANNEL},
-    [ADMIT_HEARTBEAT] = {judge_heartbeat, ADMIT_OF_CHANNEL},
-    [ADMIT_RECEIVER] = {judge_receiver, ADMIT_OF_REPLICA},
-    [ADMIT_APPLIER] = {judge_applier, ADMIT_OF_REPLICA},
-    [ADMIT_OUTSIDE] = {judge_outside, ADMIT_OF_REPLICA},
-    [ADMIT_CLOSED] = {judge_closed, ADMIT_OF_REPLICA},
-    [ADMIT_SERVER_ID] = {judge_server_id, ADMIT_OF_REPLICA},
-    [ADMIT_UUID] = {judge_uuid, ADMIT_OF_REPLICA},
-    [ADMIT_IDENTITY] = {judge_identity, ADMIT_OF_REPLICA},
-    [ADMIT_SOURCE_ON] = {judge_source_on, ADMIT_OF_SOURCE},
-    [ADMIT_FALLEN_BACK] = {judge_fallen_back, ADMIT_OF_SOURCE},
-    [ADMIT_WAIT_POINT] = {judge_wait_point, ADMIT_OF_SOURCE},
-    [ADMIT_WAIT_ALONE] = {judge_wait_alone, ADMIT_OF_SOURCE},
-    [ADMIT_TIMEOUT] = {judge_timeout, ADMIT_OF_SOURCE},
-    [ADMIT_NO_ACKER] = {judge_no_acker, ADMIT_OF_SOURCE},
-    [ADMIT_ACKERS] = {judge_ackers, ADMIT_OF_SOURCE},
-    [ADMIT_DURABLE] = {judge_durable, ADMIT_OF_SOURCE},
-    [ADMIT_ACKNOWLEDGES] = {judge_acknowledges, ADMIT_OF_ACKER},
-    [ADMIT_DELAY] = {judge_delay, ADMIT_OF_ACKER},
-    [ADMIT_RELAY_DURABLE] = {judge_relay_durable, ADMIT_OF_ACKER},
-    [ADMIT_FILTER] = {judge_filter, ADMIT_OF_ACKER},
+    [ADMIT_VERSION] = {judge_version, .parts = EVERY},
+    [ADMIT_BINLOG] = {judge_binlog, .parts = EVERY},
+    [ADMIT_GTID_STRICT] = {judge_gtid_strict, .parts = EVERY},
+    [ADMIT_PLUGINS] = {judge_plugins, .parts = EVERY},
+    [ADMIT_OWNER] = {judge_owner, .parts = EVERY},
+    [ADMIT_UNLOGGED] = {judge_unlogged, .parts = ADMIT_OF_MASTER},
+    [ADMIT_OPEN] = {judge_open, .parts = ADMIT_OF_MASTER},
+    [ADMIT_NO_SOURCE] = {judge_no_source, .parts = ADMIT_OF_MASTER},
+    [ADMIT_WRITES] = {judge_writes, .parts = ADMIT_OF_MASTER},
+    [ADMIT_LOG_UPDATES] = {judge_log_updates, .parts = EVERY},
+    [ADMIT_SOURCE] = {judge_source, .parts = ADMIT_OF_REPLICA},
+    [ADMIT_CHANNELS] = {judge_channels, .parts = ADMIT_OF_REPLICA},
+    [ADMIT_GTID] = {judge_gtid, .parts = ADMIT_OF_CHANNEL},
+    [ADMIT_HEARTBEAT] = {judge_heartbeat, .parts = ADMIT_OF_CHANNEL},
+    [ADMIT_RECEIVER] = {judge_receiver, .parts = ADMIT_OF_REPLICA},
+    [ADMIT_APPLIER] = {judge_applier, .parts = ADMIT_OF_REPLICA},
+    [ADMIT_OUTSIDE] = {judge_outside, .parts = ADMIT_OF_REPLICA},
+    [ADMIT_CLOSED] = {judge_closed, .parts = ADMIT_OF_REPLICA},
+    [ADMIT_SERVER_ID] = {judge_server_id, .parts = ADMIT_OF_REPLICA},
+    [ADMIT_UUID] = {judge_uuid, .parts = ADMIT_OF_REPLICA},
+    [ADMIT_IDENTITY] = {judge_identity, .parts = ADMIT_OF_REPLICA},
+    [ADMIT_SOURCE_ON] = {.parts = ADMIT_OF_SOURCE, .proof = PROOF_ENABLED},
+    [ADMIT_FALLEN_BACK] = {.parts = ADMIT_OF_SOURCE, .proof = PROOF_ON},
+    [ADMIT_WAIT_POINT] = {.parts = ADMIT_OF_SOURCE, .proof = PROOF_WAIT_POINT},
+    [ADMIT_WAIT_ALONE] = {.parts = ADMIT_OF_SOURCE, .proof = PROOF_WAIT_ALONE},
+    [ADMIT_TIMEOUT] = {.parts = ADMIT_OF_SOURCE, .proof = PROOF_TIMEOUT},
+    [ADMIT_NO_ACKER] = {judge_no_acker, .parts = ADMIT_OF_SOURCE},
+    [ADMIT_ACKERS] = {judge_ackers, .parts = ADMIT_OF_SOURCE},
+    [ADMIT_DURABLE] = {judge_durable, .parts = ADMIT_OF_SOURCE},
+    [ADMIT_ACKNOWLEDGES] = {judge_acknowledges, .parts = ADMIT_OF_ACKER},
+    [ADMIT_DELAY] = {judge_delay, .parts = ADMIT_OF_ACKER},
+    [ADMIT_RELAY_DURABLE] = {judge_relay_durable, .parts = ADMIT_OF_ACKER},
+    [ADMIT_FILTER] = {judge_filter, .parts = ADMIT_OF_ACKER},
 };
 
 unsigned admit_parts(enum admit_point point)
@@ -358,10 +336,12 @@ const struct view_channel *admit_channel(const struct work *w, uint8_t server, u
 
 const char *admit_problem(const struct work *w, enum admit_point point, uint8_t server, uint8_t master)
 {
+    MUST(point < ADMIT_POINTS_N);
     struct judged j = {.w = w, .server = server};
     j.f = &evidence_self(w->in->view, server)->facts;
     j.m = &evidence_self(w->in->view, master)->facts;
     j.ch = admit_channel(w, server, master);
+    if (rules[point].judge == NULL) return proof_setting_problem(j.f, rules[point].proof);
     return rules[point].judge(&j);
 }
 

@@ -86,7 +86,7 @@ static void run_survey(const struct db_result *result)
     memset(&s, 0, sizeof(s));
     bool is_read = survey_read(result, &(struct view_facts){.version = "9.7.4"}, &s, &text);
     MUST(is_read == s.set && s.replicas_n <= SURVEY_REPLICAS_MAX && s.hosts_n <= SURVEY_REPLICAS_MAX);
-    for (unsigned i = 0; i < SURVEY_SETTINGS_N; i++) MUST(FUZZ_IS_TEXT(s.settings[i].value));
+    for (unsigned i = 0; i < SETTINGS_SURVEYED_N; i++) MUST(FUZZ_IS_TEXT(s.settings[i].value));
     survey_read_tables(result, &s);
     survey_read_login(result, &login);
     MUST(FUZZ_IS_TEXT(s.keyless.first) && FUZZ_IS_TEXT(login.name) && FUZZ_IS_TEXT(login.missing));

@@ -20,17 +20,18 @@ static unsigned found_n;
 /* A survey without anything to say. */
 static void set_good(struct survey *s)
 {
-    static const char *const values[SURVEY_SETTINGS_N] = {
-        [SURVEY_READ_ONLY] = "ON",        [SURVEY_ACKS] = "OFF",           [SURVEY_AWAITS_ACKS] = "OFF",
-        [SURVEY_SYNC_BINLOG] = "1",       [SURVEY_FLUSH_LOG] = "1",
-        [SURVEY_BINLOG_FORMAT] = "ROW",   [SURVEY_BINLOG_EXPIRE] = "3600", [SURVEY_SKIP_NAME_RESOLVE] = "ON",
-        [SURVEY_NET_TIMEOUT] = "4",       [SURVEY_KILL_CONN_TIMEOUT] = "1", [SURVEY_REPORT_HOST] = "db1",
-        [SURVEY_DOMAIN_ID] = "0",         [SURVEY_LOWER_CASE] = "0",       [SURVEY_MAX_CONNECTIONS] = "100",
-        [SURVEY_BUFFER_POOL] = "16777216", [SURVEY_HOSTNAME] = "db1",     [SURVEY_GALERA] = "OFF",
-        [SURVEY_BINLOG_ENGINE] = "",      [SURVEY_WORKERS] = "8",
+    static const char *const values[SETTINGS_SURVEYED_N] = {
+        [SETTING_READ_ONLY] = "ON",        [SETTING_ACKS] = "OFF",           [SETTING_AWAITS_ACKS] = "OFF",
+        [SETTING_SYNC_BINLOG] = "1",       [SETTING_FLUSH_LOG] = "1",
+        [SETTING_BINLOG_FORMAT] = "ROW",   [SETTING_BINLOG_EXPIRE] = "3600", [SETTING_SKIP_NAME_RESOLVE] = "ON",
+        [SETTING_NET_TIMEOUT] = "4",       [SETTING_KILL_CONN_TIMEOUT] = "1", [SETTING_REPORT_HOST] = "db1",
+        [SETTING_DOMAIN_ID] = "0",         [SETTING_LOWER_CASE] = "0",       [SETTING_MAX_CONNECTIONS] = "100",
+        [SETTING_BUFFER_POOL] = "16777216", [SETTING_HOSTNAME] = "db1",     [SETTING_GALERA] = "OFF",
+        [SETTING_BINLOG_ENGINE] = "",      [SETTING_WORKERS] = "8",
     };
     *s = (struct survey){.set = true, .tables_known = true, .replicas_known = true, .reader = "'a'@'%'"};
-    for (unsigned i = 0; i < SURVEY_SUPER_READ_ONLY; i++) {
+    for (unsigned i = 0; i < SETTINGS_SURVEYED_N; i++) {
+        if (values[i] == NULL) continue;
         s->settings[i] = (struct survey_value){.known = true, .origin = SURVEY_ORIGIN_FILE};
         (void)TEXT_COPY(s->settings[i].value, values[i]);
     }
@@ -98,7 +99,7 @@ static const struct check_finding *need(uint8_t server, const char *point)
     return &found[i];
 }
 
-static void set(uint8_t server, enum survey_setting setting, const char *value)
+static void set(uint8_t server, enum setting_id setting, const char *value)
 {
     (void)TEXT_COPY(surveys[server].settings[setting].value, value);
 }
@@ -108,37 +109,37 @@ static void test_settings(void **state)
     (void)state;
     static const struct {
         uint8_t server;
-        enum survey_setting setting;
+        enum setting_id setting;
         const char *value, *sql;
         bool hinders;
     } bad[] = {
-        {DB1, SURVEY_READ_ONLY, "OFF", "", false},
-        {DB2, SURVEY_ACKS, "ON", "SET GLOBAL rpl_semi_sync_slave_enabled = 1;", true},
-        {DB1, SURVEY_AWAITS_ACKS, "ON", "SET GLOBAL rpl_semi_sync_master_enabled = 1;", false},
-        {DB3, SURVEY_SYNC_BINLOG, "0", "SET GLOBAL sync_binlog = 1;", false},
-        {DB2, SURVEY_BINLOG_FORMAT, "MIXED", "SET GLOBAL binlog_format = ROW;", false},
-        {DB1, SURVEY_BINLOG_EXPIRE, "0", "SET GLOBAL binlog_expire_logs_seconds = 604800;", false},
-        {DB1, SURVEY_SKIP_NAME_RESOLVE, "OFF", "", false},
-        {DB3, SURVEY_REPORT_HOST, "", "", false},
-        {DB2, SURVEY_DOMAIN_ID, "7", "SET GLOBAL gtid_domain_id = 0;", false},
-        {DB2, SURVEY_MAX_CONNECTIONS, "50", "SET GLOBAL max_connections = 100;", false},
-        {DB2, SURVEY_BUFFER_POOL, "8388608", "", false},
+        {DB1, SETTING_READ_ONLY, "OFF", "", false},
+        {DB2, SETTING_ACKS, "ON", "SET GLOBAL rpl_semi_sync_slave_enabled = 1;", true},
+        {DB1, SETTING_AWAITS_ACKS, "ON", "SET GLOBAL rpl_semi_sync_master_enabled = 1;", false},
+        {DB3, SETTING_SYNC_BINLOG, "0", "SET GLOBAL sync_binlog = 1;", false},
+        {DB2, SETTING_BINLOG_FORMAT, "MIXED", "SET GLOBAL binlog_format = ROW;", false},
+        {DB1, SETTING_BINLOG_EXPIRE, "0", "SET GLOBAL binlog_expire_logs_seconds = 604800;", false},
+        {DB1, SETTING_SKIP_NAME_RESOLVE, "OFF", "", false},
+        {DB3, SETTING_REPORT_HOST, "", "", false},
+        {DB2, SETTING_DOMAIN_ID, "7", "SET GLOBAL gtid_domain_id = 0;", false},
+        {DB2, SETTING_MAX_CONNECTIONS, "50", "SET GLOBAL max_connections = 100;", false},
+        {DB2, SETTING_BUFFER_POOL, "8388608", "", false},
     };
     if (only_need() != NULL) fail_msg("%s: %s", only_need()->point, only_need()->is);
     for (unsigned i = 0; i < ARRAY_LEN(bad); i++) {
         set_good(&surveys[bad[i].server]);
         set(bad[i].server, bad[i].setting, bad[i].value);
         const struct check_finding *f = only_need();
-        if (f == NULL) fail_msg("%s = %s is not found", survey_setting_name(NULL, bad[i].setting), bad[i].value);
+        if (f == NULL) fail_msg("%s = %s is not found", setting_name(NULL, bad[i].setting), bad[i].value);
         assert_int_equal(f->server, bad[i].server);
         assert_int_equal(f->hinders, bad[i].hinders);
         assert_string_equal(f->sql, bad[i].sql);
-        assert_non_null(strstr(f->option, survey_setting_name(NULL, bad[i].setting)));
+        assert_non_null(strstr(f->option, setting_name(NULL, bad[i].setting)));
         set_good(&surveys[bad[i].server]);
     }
 }
 
-static void set_default(uint8_t server, enum survey_setting setting, const char *value)
+static void set_default(uint8_t server, enum setting_id setting, const char *value)
 {
     surveys[server].settings[setting] = (struct survey_value){.known = true, .origin = SURVEY_ORIGIN_DEFAULT};
     set(server, setting, value);
@@ -157,15 +158,15 @@ static void test_a_stopped_acker_is_started_once(void **state)
 static void test_parallel_appliers(void **state)
 {
     (void)state;
-    set(DB2, SURVEY_WORKERS, "0");
+    set(DB2, SETTING_WORKERS, "0");
     assert_null(only_need()); /* The operator's choice. */
-    set_default(DB2, SURVEY_WORKERS, "0");
+    set_default(DB2, SETTING_WORKERS, "0");
     assert_false(only_need()->hinders);
     assert_string_equal(only_need()->sql,
                         "STOP SLAVE SQL_THREAD; SET GLOBAL slave_parallel_threads = 8; START SLAVE SQL_THREAD;");
     facts(DB2)->channels[0].io = VIEW_IO_NO; /* The START would discard the relay log. */
     assert_string_equal(need(DB2, "slave_parallel_threads")->sql, "");
-    set_default(DB1, SURVEY_WORKERS, "0");
+    set_default(DB1, SETTING_WORKERS, "0");
     assert_string_equal(need(DB1, "slave_parallel_threads")->sql, "SET GLOBAL slave_parallel_threads = 8;");
 }
 
@@ -173,18 +174,18 @@ static void test_parallel_appliers_of_older_mysql(void **state)
 {
     (void)state;
     for (uint8_t i = DB1; i <= DB3; i++) (void)TEXT_COPY(facts(i)->version, "8.0.26");
-    set_default(DB3, SURVEY_WORKERS, "0");
-    set_default(DB3, SURVEY_PARALLEL_TYPE, "DATABASE");
-    set_default(DB3, SURVEY_COMMIT_ORDER, "OFF");
+    set_default(DB3, SETTING_WORKERS, "0");
+    set_default(DB3, SETTING_PARALLEL_TYPE, "DATABASE");
+    set_default(DB3, SETTING_COMMIT_ORDER, "OFF");
     assert_string_equal(only_need()->option, "replica_parallel_type = LOGICAL_CLOCK\n"
                                              "replica_preserve_commit_order = ON\nreplica_parallel_workers = 8");
-    set(DB3, SURVEY_WORKERS, "2");
+    set(DB3, SETTING_WORKERS, "2");
     assert_null(strstr(only_need()->sql, "workers"));
-    surveys[DB3].settings[SURVEY_PARALLEL_TYPE].origin = SURVEY_ORIGIN_FILE; /* It rules out the commit order. */
+    surveys[DB3].settings[SETTING_PARALLEL_TYPE].origin = SURVEY_ORIGIN_FILE; /* It rules out the commit order. */
     assert_null(only_need());
-    set_default(DB1, SURVEY_TRACKING, "COMMIT_ORDER");
+    set_default(DB1, SETTING_TRACKING, "COMMIT_ORDER");
     assert_string_equal(only_need()->option, "loose_binlog_transaction_dependency_tracking = WRITESET");
-    set(DB1, SURVEY_EXTRACTION, "OFF");
+    set(DB1, SETTING_EXTRACTION, "OFF");
     assert_null(only_need());
 }
 
@@ -192,8 +193,8 @@ static void test_parallel_appliers_of_older_mysql(void **state)
 static void test_a_value_of_run_time_tells_nothing_of_a_start(void **state)
 {
     (void)state;
-    set(DB1, SURVEY_READ_ONLY, "OFF");
-    surveys[DB1].settings[SURVEY_READ_ONLY].origin = SURVEY_ORIGIN_RUN_TIME;
+    set(DB1, SETTING_READ_ONLY, "OFF");
+    surveys[DB1].settings[SETTING_READ_ONLY].origin = SURVEY_ORIGIN_RUN_TIME;
     assert_null(only_need());
 }
 
@@ -322,12 +323,12 @@ static void test_transactions_of_its_own(void **state)
 static void test_an_unfit_server_ends_the_list(void **state)
 {
     (void)state;
-    static const enum survey_setting unfit[] = {SURVEY_GALERA, SURVEY_GROUP, SURVEY_BINLOG_ENGINE};
+    static const enum setting_id unfit[] = {SETTING_GALERA, SETTING_GROUP, SETTING_BINLOG_ENGINE};
     facts(DB2)->read_only = false;
     for (unsigned i = 0; i < ARRAY_LEN(unfit); i++) {
         set_good(&surveys[DB3]);
         set(DB3, unfit[i], "ON");
-        assert_string_equal(only_need()->point, survey_setting_name(NULL, unfit[i]));
+        assert_string_equal(only_need()->point, setting_name(NULL, unfit[i]));
         assert_true(only_need()->hinders);
     }
     facts(DB2)->read_only = true;
@@ -365,12 +366,12 @@ static void test_no_server_runs_ahead_to_gtid_mode(void **state)
     become_mysql("8.4.2");
     for (uint8_t i = 0; i < 3; i++) {
         facts(i)->gtid_strict = false;
-        set(i, SURVEY_GTID_CONSISTENCY, "ON");
-        set(i, SURVEY_GTID_MODE, i == DB3 ? "OFF" : "OFF_PERMISSIVE");
+        set(i, SETTING_GTID_CONSISTENCY, "ON");
+        set(i, SETTING_GTID_MODE, i == DB3 ? "OFF" : "OFF_PERMISSIVE");
     }
     assert_string_equal(need(DB1, "gtid_mode")->sql, "");
     assert_string_equal(need(DB3, "gtid_mode")->sql, "SET GLOBAL gtid_mode = OFF_PERMISSIVE;");
-    for (uint8_t i = 0; i < 3; i++) set(i, SURVEY_GTID_MODE, "ON_PERMISSIVE");
+    for (uint8_t i = 0; i < 3; i++) set(i, SETTING_GTID_MODE, "ON_PERMISSIVE");
     assert_string_equal(need(DB1, "gtid_mode")->sql, "SET GLOBAL gtid_mode = ON;");
     facts(DB3)->channels[0].lag_ms = 5000;
     assert_string_equal(need(DB1, "gtid_mode")->sql, "");
@@ -389,8 +390,8 @@ static void test_points_of_mysql(void **state)
     (void)TEXT_COPY(facts(DB2)->mysql.uuid, "same");
     (void)TEXT_COPY(facts(DB3)->mysql.uuid, "same");
     assert_true(need(DB3, "server_uuid")->hinders);
-    set(DB2, SURVEY_BINLOG_FORMAT, "STATEMENT");
-    set(DB1, SURVEY_BINLOG_FORMAT, "STATEMENT");
+    set(DB2, SETTING_BINLOG_FORMAT, "STATEMENT");
+    set(DB1, SETTING_BINLOG_FORMAT, "STATEMENT");
     assert_string_equal(need(DB1, "binlog_format")->sql, "");
     assert_non_null(strstr(need(DB2, "binlog_format")->sql, "STOP REPLICA SQL_THREAD;"));
     facts(DB2)->mysql.drops_relay_log = true;
@@ -456,7 +457,7 @@ static void test_a_managed_cluster_is_left_to_regent(void **state)
     facts(DB1)->read_only = true;
     facts(DB2)->channels[0].applier = false;
     facts(DB3)->log_replica_updates = false;
-    set(DB2, SURVEY_ACKS, "ON");
+    set(DB2, SETTING_ACKS, "ON");
     surveys[DB1].logins[SURVEY_CONTROL] = (struct survey_login){.asked = true, .name = "c", .missing = "RELOAD"};
     assert_true(need(DB1, "read_only")->hinders && need(DB2, "applier")->hinders);
     assert_ptr_equal(need(DB3, "maintenance"), &found[0]);

@@ -101,7 +101,7 @@ static void add_neighbours(struct looked *l, uint8_t server, fsm_set *guessed)
     }
 }
 
-static bool is_taken(const struct looked *l, uint8_t server, enum survey_setting setting, const char *name)
+static bool is_taken(const struct looked *l, uint8_t server, enum setting_id setting, const char *name)
 {
     for (uint8_t i = 0; i < looked_cluster(l)->servers_n; i++) {
         if (i < server && text_equal(looked_cluster(l)->servers[i].name, name)) return true;
@@ -114,7 +114,7 @@ static bool is_taken(const struct looked *l, uint8_t server, enum survey_setting
  * another server's host: an operator would work on the wrong machine. */
 static void name_server(struct looked *l, uint8_t server)
 {
-    static const enum survey_setting sources[] = {SURVEY_REPORT_HOST, SURVEY_HOSTNAME};
+    static const enum setting_id sources[] = {SETTING_REPORT_HOST, SETTING_HOSTNAME};
     struct fsm_server *s = &looked_cluster(l)->servers[server];
     for (unsigned i = 0; i < ARRAY_LEN(sources); i++) {
         const char *name = l->surveys[server].settings[sources[i]].value;
@@ -125,7 +125,7 @@ static void name_server(struct looked *l, uint8_t server)
     do {
         struct text name = TEXT_ON(s->name);
         text_addf(&name, "db%u", ++number);
-    } while (is_taken(l, server, SURVEY_REPORT_HOST, s->name) || is_taken(l, server, SURVEY_HOSTNAME, s->name));
+    } while (is_taken(l, server, SETTING_REPORT_HOST, s->name) || is_taken(l, server, SETTING_HOSTNAME, s->name));
 }
 
 /* Master, backup, then the others. */
