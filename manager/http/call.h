@@ -7,7 +7,7 @@
 
 #include <http_parser.h>
 
-#include "manager/http/ask.h"
+#include "manager/ops/ask.h"
 #include "manager/http/routes.h"
 
 enum call_stage {

@@ -1,5 +1,5 @@
 /* Requests to the leader: forward.h. */
-#include "manager/http/forward.h"
+#include "manager/ops/forward.h"
 
 #include <errno.h>
 #include <stdlib.h>

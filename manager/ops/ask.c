@@ -1,5 +1,5 @@
 /* One request to the leader: ask.h. */
-#include "manager/http/ask.h"
+#include "manager/ops/ask.h"
 
 #include "lib/base/text.h"
 #include "lib/clock.h"

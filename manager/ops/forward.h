@@ -1,8 +1,8 @@
 /* Sends requests to the leader, for a manager that does not lead. Connections are kept for the next request.
  *
  * The leader takes them from a member of its group; this manager has checked its own client's role. */
-#ifndef REGENT_MANAGER_HTTP_FORWARD_H
-#define REGENT_MANAGER_HTTP_FORWARD_H
+#ifndef REGENT_MANAGER_OPS_FORWARD_H
+#define REGENT_MANAGER_OPS_FORWARD_H
 
 #include "lib/net/conn.h"
 #include "proto/client.h"

@@ -3,10 +3,10 @@
  * Happy path: this manager answers, or names the leader, to which the request is forwarded. Failure modes: there is no
  * leader, or the answer is lost: repeated under the same id for ASK_MS; then a read is answered from this manager's
  * memory, and a change that may have arrived has an unknown outcome. */
-#ifndef REGENT_MANAGER_HTTP_ASK_H
-#define REGENT_MANAGER_HTTP_ASK_H
+#ifndef REGENT_MANAGER_OPS_ASK_H
+#define REGENT_MANAGER_OPS_ASK_H
 
-#include "manager/http/forward.h"
+#include "manager/ops/forward.h"
 #include "manager/ops/serve.h"
 
 enum { ASK_MS = 5000, ASK_PAUSE_MS = 50 };
