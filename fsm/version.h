@@ -33,6 +33,7 @@ enum {
     FSM_VERSION_SAME_FILE = 3,  /* A declaration without news keeps its version (fsm/apply_cluster.c). */
     FSM_VERSION_NEUTRALISE = 3, /* fsm/kinds/kind_neutralise.c */
     FSM_VERSION_HOLD = 3,       /* The step HOLD of a switchover. */
+    FSM_VERSION_PROCEDURES = 3, /* The leader runs operations of several steps. */
 };
 
 #endif

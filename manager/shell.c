@@ -159,6 +159,7 @@ void shell_stop(struct shell *s)
     uv_unref((uv_handle_t *)&s->last_resort);
     if (s->listen) listen_stop(s->listen);
     if (s->clients) clients_stop(s->clients);
+    procedures_stop(&s->procedures);
     if (s->api) api_stop(s->api);
     if (s->agents) agents_stop(s->agents);
     if (s->leases) leases_stop(s->leases);
@@ -258,7 +259,9 @@ static int start_modules(struct shell *s, struct err *e)
 {
     struct sessions_hooks sessions_hooks = {s, shell_state, shell_hangup};
     struct peers_hooks peers_hooks = {s, shell_observed, shell_digest, shell_leader_connected};
-    struct serve_hooks clients_hooks = {s, shell_world};
+    struct serve_hooks clients_hooks = {s, shell_world, &s->procedures};
+    s->procedures.serve = (struct serve){.consensus = s->consensus, .hooks = clients_hooks};
+    s->procedures.forward.net = &s->net;
     shell_fill_ports(s);
     s->sessions = sessions_new(&s->loop, &sessions_hooks);
     if (s->sessions) sessions_limit_files(s->sessions, files_max());
@@ -315,6 +318,7 @@ static void free_all(struct shell *s)
     device_checks_free(s->device_checks);
     if (s->observe) observe_free(s->observe);
     clients_free(s->clients);
+    procedures_fini(&s->procedures);
     agents_free(s->agents);
     leases_free(s->leases);
     verifier_free(s->verifier);

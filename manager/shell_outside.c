@@ -78,7 +78,7 @@ int shell_check(const struct config *config, struct err *e)
 
 int shell_outside_start(struct shell *s, struct err *e)
 {
-    const struct serve_hooks serve = {s, shell_world};
+    const struct serve_hooks serve = {s, shell_world, &s->procedures};
     s->tally.started = clock_wall();
     s->alarms = alarms_new(s->config, s->consensus, &serve);
     s->gates = gates_new(s->config, s->consensus, shell_changed, s);
@@ -100,6 +100,7 @@ void shell_outside_run(struct shell *s, const struct raft_node_status *status)
     const struct fsm_state *state = consensus_state(s->consensus);
     tally_plans(&s->tally, state);
     struct mono next = api_run(s->api);
+    next = mono_earlier(next, procedures_run(&s->procedures));
     if (mono_is_set(next)) s->ports.clock.wake_at(s, next);
     if (!s->stopping) peers_set_users_error(s->peers, api_users_error(s->api));
     bool runs_hook = gates_run(s->gates, status->established);

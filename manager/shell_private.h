@@ -26,6 +26,7 @@
 #include "manager/http/api.h"
 #include "manager/leases.h"
 #include "manager/ops/clients.h"
+#include "manager/ops/procedure/leader.h"
 #include "manager/relays.h"
 #include "manager/service.h"
 #include "manager/sessions.h"
@@ -58,6 +59,7 @@ struct shell {
     struct execute *execute;
     struct driver *driver;
     struct clients *clients;
+    struct procedures procedures;
     struct agents *agents;
     struct leases *leases;
     struct relays *relays;

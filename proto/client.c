@@ -144,6 +144,7 @@ int client_request_encode(const struct client_request *r, void **data, size_t *s
     m.text = fields_bytes(r->text);
     m.policy = (uint32_t)r->policy;
     m.anyway = r->anyway;
+    m.end = (uint32_t)r->end;
     if (r->op == CLIENT_CHANNEL_SET) m.channels = channels_write(&channels, &r->channels);
     if (has_job(r->op)) m.job = &job;
     if (r->op == CLIENT_LIMITS_SET) m.limits = &limits;
@@ -283,6 +284,8 @@ static int request_from_message(struct client_request *r, const Regent__Client__
     r->number = m->number;
     if (m->act >= fsm_server_act_count) return err_set(e, -EPROTO, "request: unknown change %u of a server", m->act);
     r->act = (enum fsm_server_act)m->act;
+    if (m->end >= ENDS_N) return err_set(e, -EPROTO, "request: unknown end %u", m->end);
+    r->end = (enum command_end)m->end;
     r->leaving = m->leaving;
     r->for_s = m->for_s;
     r->in_place = m->in_place != 0;

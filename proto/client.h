@@ -58,6 +58,26 @@ struct client_account {
     char password[256];
 };
 
+/* When an operation is done; manager/ops/procedure/stages.c has the way there. The numbers are sent. */
+enum command_end {
+    END_AT_ONCE,
+    END_OF_PLAN,
+    END_OF_JOB,
+    END_OF_LEASE,       /* The master has none any more. */
+    END_OF_PREPARATION, /* The server, or the cluster, is in maintenance. */
+    END_OF_RETURN,      /* It is back from there. */
+    END_OF_STOP,
+    END_OF_START,
+    END_OF_RESTART,
+    END_OF_RESUMPTION, /* Of a replication that was stopped. */
+    END_OF_ADDITION,
+    END_OF_REMOVAL,
+    END_OF_VERIFICATION,
+    END_OF_RING, /* The channels are as they were asked for. */
+    END_OF_ROLE, /* Of a manager. */
+    ENDS_N,
+};
+
 struct client_request {
     enum client_op op;
     struct fsm_request_id id; /* For operations that change something. Its 'since': the index of an earlier answer. */
@@ -88,6 +108,9 @@ struct client_request {
      * SERVER_ADD, with the address in 'text', declares a server if that rebuild can follow; the client asks for it. */
     struct fsm_cmd_job job;
     struct fsm_cmd_limits limits; /* LIMITS_SET */
+    /* Any but END_AT_ONCE: the leader is to make all changes on the way there, and answers how far it is. 'follow' then
+     * says that the client knows of one that is made. */
+    enum command_end end;
 };
 
 /* The reason of a maintenance begins so when `server stop` has begun it, and `server start` may end it. */

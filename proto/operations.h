@@ -8,7 +8,7 @@
  *     The number is sent, so it never changes; a new operation takes the next one. proto/client.h has the traits.
  *
  * COMMAND(client, words, arguments, summary, detail, more of struct command in manager/ops/commands.h)
- *     'client' is what `regent` does. PLAIN sends a change and prints the answer, SHOW(f) sends a read and renders the
+ *     'client' is what `regent` does. PLAIN follows a change to its end, SHOW(f) sends a read and renders the
  *     answer with f, RUN(f) leaves all to f. The help lists the commands in this order. */
 #ifndef OPERATION /* Stands for all three kinds. */
 #define OPERATION(...)
@@ -59,7 +59,7 @@ COMMAND(SHOW(render_history), "history", "CLUSTER SERVER", "show 24 hours of lag
         .op = CLIENT_HISTORY, .role = USER_VIEWER, .needs = {P_CLUSTER, P_SERVER}, .schema = "history")
 
 CHANGE(SWITCHOVER, 29, OP_CLUSTER | OP_NEEDS_MASTER | OP_DRY_RUN, answer_failover, say_switchover)
-COMMAND(RUN(run_switchover), "switchover", "CLUSTER", "hand over from a working master to a replica",
+COMMAND(RUN(run_move), "switchover", "CLUSTER", "hand over from a working master to a replica",
         "Writes wait for some milliseconds, and the old master becomes a replica. Long transactions, DDL and locks "
         "are listed and refused. Exit code 5 when the old master stays, open as before. Without a terminal it needs "
         "--yes.",
@@ -68,14 +68,14 @@ COMMAND(RUN(run_switchover), "switchover", "CLUSTER", "hand over from a working 
         .schema = "plan")
 
 CHANGE(FAILOVER, 4, OP_CLUSTER | OP_NEEDS_MASTER | OP_DRY_RUN, answer_failover, say_failover)
-COMMAND(RUN(run_failover), "failover", "CLUSTER", "replace the master now",
+COMMAND(RUN(run_move), "failover", "CLUSTER", "replace the master now",
         "Shows the plan, asks for confirmation, begins the plan and follows it to its end. Without a terminal it "
         "needs --yes. A refusal by a safety rule ends with exit code 5 and changes nothing.",
         .op = CLIENT_FAILOVER, .role = USER_OPERATOR, .needs = {P_CLUSTER},
         .takes = {P_EPOCH, P_WAIT, P_TO, P_DRY_RUN, P_ACCEPT_LOSS, P_YES}, .end = END_OF_PLAN, .schema = "plan")
 
 CHANGE(ADOPT, 33, OP_CLUSTER | OP_NEEDS_MASTER | OP_DRY_RUN, answer_failover, say_adoption)
-COMMAND(RUN(run_adopt), "adopt", "CLUSTER [SERVER]", "take a server that you promoted by hand as master",
+COMMAND(RUN(run_move), "adopt", "CLUSTER [SERVER]", "take a server that you promoted by hand as master",
         "For the state promoted_by_hand. Its writes are not interrupted; the other servers follow it afterwards. "
         "Refused (exit code 5) without --accept-loss when it may lack acknowledged writes, or the old master cannot "
         "be fenced.",
@@ -106,14 +106,14 @@ COMMAND(RUN(run_maintenance_on), "maintenance on", "[CLUSTER] NAME", "take a ser
 
 CHANGE(MAINTENANCE_OFF, 31, OP_ONE_NAME | OP_NEEDS_MASTER | OP_NEEDS_READING | OP_TRIAL,
        answer_maintenance, answer_maintenance_applied)
-COMMAND(RUN(run_maintenance_off), "maintenance off", "[CLUSTER] NAME",
+COMMAND(PLAIN, "maintenance off", "[CLUSTER] NAME",
         "give a server, or a whole cluster, back to Regent",
         "Waits until it works again; after 30 s the exit code is 4, and the command can be repeated.",
         .op = CLIENT_MAINTENANCE_OFF, .role = USER_OPERATOR, .needs = {P_CLUSTER},
-        .takes = {P_SERVER, P_DRY_RUN, P_REASON}, .end = END_ACCEPTED)
+        .takes = {P_SERVER, P_DRY_RUN, P_REASON}, .end = END_OF_RETURN)
 
 CHANGE(ACK, 32, 0, answer_maintenance, answer_maintenance_applied)
-COMMAND(RUN(run_ack), "ack", "CLUSTER", "release the brake after three failovers in 30 minutes",
+COMMAND(PLAIN, "ack", "CLUSTER", "release the brake after three failovers in 30 minutes",
         "Until then only an operator replaces the master. If it is lost already, its failover begins at once.",
         .op = CLIENT_ACK, .role = USER_OPERATOR, .needs = {P_CLUSTER})
 
@@ -152,7 +152,7 @@ COMMAND(SHOW(show_tokens), "token list", "", "list the tokens that were not used
         .op = CLIENT_MEMBER_LIST)
 
 CHANGE(TOKEN_REVOKE, 19, 0, answer_token_revoke, say_token_revoked)
-COMMAND(RUN(run_token_revoke), "token revoke", "NAME", "void the unused token of NAME",
+COMMAND(PLAIN, "token revoke", "NAME", "void the unused token of NAME",
         "Its id is not used again. A token that was used is a member: member remove removes it from the group.",
         .op = CLIENT_TOKEN_REVOKE, .needs = {P_MEMBER})
 
@@ -161,19 +161,19 @@ COMMAND(RUN(run_member_add), "member add", "NAME ADDRESS",
         .takes = {P_TTL})
 
 CHANGE(MEMBER_SET, 14, 0, answer_member_set, say_member_set)
-COMMAND(RUN(run_member_promote), "member promote", "NAME", "make a standby a voter",
+COMMAND(PLAIN, "member promote", "NAME", "make a standby a voter",
         "It becomes one when it answers and has caught up.",
         .op = CLIENT_MEMBER_SET, .role = USER_ADMIN, .needs = {P_MEMBER}, .sets = {SET(member.role, MEMBER_VOTER)},
-        .end = END_ACCEPTED, .schema = "member_change")
-COMMAND(RUN(run_member_demote), "member demote", "NAME", "make a voter a standby: it keeps the log, without a vote",
+        .end = END_OF_ROLE, .schema = "member_change")
+COMMAND(PLAIN, "member demote", "NAME", "make a voter a standby: it keeps the log, without a vote",
         "Refused (exit code 5) when the remaining voters that answer would be no majority. A leader hands over first.",
         .op = CLIENT_MEMBER_SET, .role = USER_ADMIN, .needs = {P_MEMBER}, .sets = {SET(member.role, MEMBER_STANDBY)},
-        .end = END_ACCEPTED, .schema = "member_change")
-COMMAND(RUN(run_member_remove), "member remove", "NAME", "remove a manager from the group for good",
+        .end = END_OF_ROLE, .schema = "member_change")
+COMMAND(PLAIN, "member remove", "NAME", "remove a manager from the group for good",
         "Refused (exit code 5) when the remaining voters that answer would be no majority. A leader hands over first. "
         "Its id is never used again, and its data directory is useless.",
         .op = CLIENT_MEMBER_SET, .role = USER_ADMIN, .needs = {P_MEMBER}, .sets = {SET(member.role, MEMBER_GONE)},
-        .end = END_ACCEPTED, .schema = "member_change")
+        .end = END_OF_ROLE, .schema = "member_change")
 COMMAND(RUN(run_member_replace), "member replace", "OLD NEW ADDRESS",
         "remove a manager that is dead, then do as member add for its successor",
         "Refused (exit code 5) while OLD answers: then add the new one first, and remove the old one after that.",
@@ -183,7 +183,7 @@ COMMAND(RUN(run_member_set_address), "member set-address", "NAME ADDRESS", "reco
 
 BEGIN(MEMBER_TRANSFER, 15, OP_FOR_LEADER, answer_member_transfer)
 /* It has no id in the log, so only a named target makes it safe to repeat through the API. */
-COMMAND(RUN(run_member_transfer), "member transfer", "[NAME]", "hand the leadership over, to NAME or to any voter",
+COMMAND(PLAIN, "member transfer", "[NAME]", "hand the leadership over, to NAME or to any voter",
         "Also during a plan: the next leader continues it.",
         .op = CLIENT_MEMBER_TRANSFER, .role = USER_ADMIN, .needs = {P_MEMBER}, .schema = "transfer")
 
@@ -273,15 +273,15 @@ COMMAND(RUN(run_log_check), "log check", "DIR [DIR ...]", "check that the logs o
         .args_max = 7)
 
 CHANGE(CLUSTER_PAUSE, 17, OP_CLUSTER | OP_PLAIN | OP_LEADS_OUT, answer_pause, say_paused)
-COMMAND(RUN(run_cluster_pause), "cluster pause", "CLUSTER", "begin no plan automatically until it is resumed", "",
-        .op = CLIENT_CLUSTER_PAUSE, .role = USER_OPERATOR, .needs = {P_CLUSTER})
+COMMAND(PLAIN, "cluster pause", "CLUSTER", "begin no plan automatically until it is resumed", "",
+        .op = CLIENT_CLUSTER_PAUSE, .role = USER_OPERATOR, .needs = {P_CLUSTER}, .end = END_OF_LEASE)
 
 CHANGE(CLUSTER_RESUME, 18, OP_CLUSTER | OP_PLAIN | OP_LEADS_OUT, answer_pause, say_resumed)
 COMMAND(PLAIN, "cluster resume", "CLUSTER", "begin plans automatically again", "",
         .op = CLIENT_CLUSTER_RESUME, .role = USER_OPERATOR, .needs = {P_CLUSTER})
 
 CHANGE(SERVER_CHANGE, 24, OP_CLUSTER | OP_NEEDS_READING | OP_TRIAL, answer_server, say_server_changed)
-COMMAND(RUN(run_server_enrol), "server enrol", "CLUSTER SERVER [ADDR]", "take a new or a rebuilt server",
+COMMAND(PLAIN, "server enrol", "CLUSTER SERVER [ADDR]", "take a new or a rebuilt server",
         "A new server needs its address, and becomes a member as soon as it is ready; status says what is missing. "
         "Without an address: examines a waiting server now, takes a rebuilt one, or cancels a removal.",
         .op = CLIENT_SERVER_CHANGE, .role = USER_ADMIN, .needs = {P_CLUSTER, P_SERVER}, .takes = {P_ADDRESS},
@@ -291,18 +291,18 @@ COMMAND(RUN(run_server_remove), "server remove", "CLUSTER SERVER", "take a serve
         "acker would be left. Waits for the end; after 30 s the exit code is 4, and the removal continues.",
         .op = CLIENT_SERVER_CHANGE, .role = USER_ADMIN, .needs = {P_CLUSTER, P_SERVER},
         .takes = {P_DRY_RUN, P_YES, P_GONE, P_LEAVE_ANYWAY},
-        .sets = {SET(act, SERVER_ACT_LEAVE), SET(leaving, FSM_LEAVE_ASKED)}, .end = END_ACCEPTED)
-COMMAND(RUN(run_server_rename), "server rename", "CLUSTER SERVER NAME", "give a server another name",
+        .sets = {SET(act, SERVER_ACT_LEAVE), SET(leaving, FSM_LEAVE_ASKED)}, .end = END_OF_REMOVAL)
+COMMAND(PLAIN, "server rename", "CLUSTER SERVER NAME", "give a server another name",
         "Rename the group of its own replication account in the credentials file too, and the checks of proxies.",
         .op = CLIENT_SERVER_CHANGE, .role = USER_ADMIN, .needs = {P_CLUSTER, P_SERVER, P_NEW_NAME},
         .sets = {SET(act, SERVER_ACT_RENAME)})
-COMMAND(RUN(run_server_move), "server move", "CLUSTER SERVER ADDR", "give a server another address",
+COMMAND(PLAIN, "server move", "CLUSTER SERVER ADDR", "give a server another address",
         "It keeps its identity, and its replicas are repointed. For the master, pause the cluster first.",
         .op = CLIENT_SERVER_CHANGE, .role = USER_ADMIN, .needs = {P_CLUSTER, P_SERVER, P_ADDRESS},
         .sets = {SET(act, SERVER_ACT_MOVE)})
 
 CHANGE(SERVER_TRUST, 20, OP_SERVER | OP_NEEDS_MASTER | OP_NEEDS_READING, answer_trust, say_trusted)
-COMMAND(RUN(run_server_trust), "server trust", "CLUSTER SERVER", "end the quarantine of a server, or a doubt",
+COMMAND(PLAIN, "server trust", "CLUSTER SERVER", "end the quarantine of a server, or a doubt",
         "You vouch that it has every row of its master and keeps all that comes: it may acknowledge again, and be "
         "promoted. Rebuild it first. Refused (exit code 5) while a problem is visible.",
         .op = CLIENT_SERVER_TRUST, .role = USER_ADMIN, .needs = {P_CLUSTER, P_SERVER})
@@ -316,12 +316,12 @@ COMMAND(RUN(run_server_rejoin), "server rejoin", "CLUSTER SERVER", "make a forme
         .takes = {P_WAIT, P_DRY_RUN, P_DISCARD, P_REBUILD}, .end = END_OF_PLAN, .schema = "plan")
 
 CHANGE(SERVER_ADD, 44, OP_CLUSTER | OP_NEEDS_MASTER | OP_NEEDS_READING | OP_TRIAL, answer_add, say_server_changed)
-COMMAND(RUN(run_server_add), "server add", "CLUSTER SERVER ADDR", "make a replica of a host with an agent",
+COMMAND(PLAIN, "server add", "CLUSTER SERVER ADDR", "make a replica of a host with an agent",
         "The host needs only the agent and the server's package. It gets a copy of a donor, and follows the master. "
         "Refused (exit code 5) without --anyway when it has databases. See docs/agent.md.",
         .op = CLIENT_SERVER_ADD, .role = USER_ADMIN, .needs = {P_CLUSTER, P_SERVER, P_ADDRESS},
         .takes = {P_WAIT, P_DRY_RUN, P_ANYWAY, P_FROM, P_DUMP, P_DISCARD_DATA},
-        .sets = {SET(job.act, JOB_ACT_BEGIN), SET(job.kind, JOB_REBUILD)}, .end = END_OF_JOB, .schema = "job")
+        .sets = {SET(job.act, JOB_ACT_BEGIN), SET(job.kind, JOB_REBUILD)}, .end = END_OF_ADDITION, .schema = "job")
 
 CHANGE(JOB, 40, OP_CLUSTER | OP_NEEDS_MASTER | OP_NEEDS_READING | OP_TRIAL, answer_named_job, say_job)
 COMMAND(RUN(run_server_rebuild), "server rebuild", "CLUSTER SERVER", "give a replica new data, by its agent",
@@ -334,30 +334,31 @@ COMMAND(RUN(run_server_stop), "server stop", "CLUSTER SERVER", "stop mysqld, by 
         "The server goes into maintenance for 30 days: an acker is replaced first, a master is switched over.",
         .op = CLIENT_JOB, .role = USER_OPERATOR, .needs = {P_CLUSTER, P_SERVER},
         .takes = {P_DRY_RUN, P_KILL_AFTER, P_YES, P_ANYWAY},
-        .sets = {SET(job.act, JOB_ACT_BEGIN), SET(job.kind, JOB_STOP)}, .end = END_OF_JOB, .schema = "job")
-COMMAND(RUN(run_server_start), "server start", "CLUSTER SERVER", "start mysqld, by its agent",
+        .sets = {SET(job.act, JOB_ACT_BEGIN), SET(job.kind, JOB_STOP)}, .end = END_OF_STOP, .schema = "job")
+COMMAND(PLAIN, "server start", "CLUSTER SERVER", "start mysqld, by its agent",
         "Ends the maintenance that server stop has begun, and waits until the server follows the master.",
         .op = CLIENT_JOB, .role = USER_OPERATOR, .needs = {P_CLUSTER, P_SERVER},
-        .sets = {SET(job.act, JOB_ACT_BEGIN), SET(job.kind, JOB_START)}, .end = END_OF_JOB, .schema = "job")
-COMMAND(RUN(run_server_restart), "server restart", "CLUSTER SERVER", "stop mysqld, and start it", "",
-        .takes = {P_DRY_RUN, P_KILL_AFTER, P_YES, P_ANYWAY})
-COMMAND(RUN(run_server_cancel), "server cancel", "CLUSTER SERVER", "end the running job of a server's agent",
+        .sets = {SET(job.act, JOB_ACT_BEGIN), SET(job.kind, JOB_START)}, .end = END_OF_START, .schema = "job")
+COMMAND(RUN(run_server_stop), "server restart", "CLUSTER SERVER", "stop mysqld, and start it", "",
+        .op = CLIENT_JOB, .needs = {P_CLUSTER, P_SERVER}, .takes = {P_DRY_RUN, P_KILL_AFTER, P_YES, P_ANYWAY},
+        .sets = {SET(job.act, JOB_ACT_BEGIN), SET(job.kind, JOB_STOP)}, .end = END_OF_RESTART)
+COMMAND(PLAIN, "server cancel", "CLUSTER SERVER", "end the running job of a server's agent",
         "Refused (exit code 5) while the agent replaces the data. After a cancelled rebuild none begins by itself for "
         "24 hours.",
         .op = CLIENT_JOB, .role = USER_OPERATOR, .needs = {P_CLUSTER, P_SERVER}, .sets = {SET(job.act, JOB_ACT_END)})
 
 READ(AGENT_LIST, 39, OP_ANY_CLUSTER | OP_FRESH, answer_agent_list)
-COMMAND(RUN(run_agent_list), "agent list", "[CLUSTER]", "list the agents: mysqld, disk, clock, job, problems", "",
+COMMAND(SHOW(render_agents), "agent list", "[CLUSTER]", "list the agents: mysqld, disk, clock, job, problems", "",
         .op = CLIENT_AGENT_LIST, .role = USER_VIEWER, .takes = {P_CLUSTER}, .schema = "agents")
 
 COMMAND(RUN(run_backup_take), "backup take", "CLUSTER [SERVER]", "back up a replica that is no acker",
         "The backup stays on that host, in its agent's backup_dir.",
         .op = CLIENT_JOB, .role = USER_OPERATOR, .needs = {P_CLUSTER, P_NEW_BACKUP}, .takes = {P_SERVER, P_WAIT},
         .sets = {SET(job.act, JOB_ACT_BEGIN), SET(job.kind, JOB_BACKUP)}, .end = END_OF_JOB, .schema = "job")
-COMMAND(RUN(run_backup_list), "backup list", "[CLUSTER]", "list the backups that the agents have",
+COMMAND(SHOW(render_backups), "backup list", "[CLUSTER]", "list the backups that the agents have",
         "The newest 32 of each. With --json as agent list.",
         .op = CLIENT_AGENT_LIST, .takes = {P_CLUSTER})
-COMMAND(RUN(run_backup_restore), "backup restore", "CLUSTER SERVER NAME", "rebuild a replica from a backup on its host",
+COMMAND(RUN(run_server_rebuild), "backup restore", "CLUSTER SERVER NAME", "rebuild a replica from a backup on its host",
         "As server rebuild. A backup from which the replica could not catch up with the master is refused.",
         .op = CLIENT_JOB, .role = USER_OPERATOR, .needs = {P_CLUSTER, P_SERVER, P_BACKUP},
         .takes = {P_WAIT, P_DRY_RUN, P_YES, P_ANYWAY, P_DISCARD_DATA},
@@ -382,7 +383,7 @@ COMMAND(RUN(run_stop_slave), "stop-slave", "", "old script: as stop-mysqld, but 
         .takes = {P_HOST, P_ANYWAY, P_IN_CLUSTER})
 
 READ(CHANNEL_LIST, 34, 0, answer_channel_list)
-COMMAND(RUN(run_ring_status), "ring status", "", "draw the channels between clusters, with the lag of each",
+COMMAND(SHOW(render_ring), "ring status", "", "draw the channels between clusters, with the lag of each",
         "With --json as channel list. See docs/channels.md.",
         .op = CLIENT_CHANNEL_LIST)
 
@@ -395,53 +396,53 @@ COMMAND(RUN(run_channel_seed), "channel seed", "CLUSTER", "fill an empty NDB clu
         "Takes a backup of the cluster --from, finds its files below --dir, and restores them with ndb_restore; a "
         "channel then continues there. --credentials names an administrator of both. See docs/ndb.md.",
         .takes = {P_DIR, P_CREDENTIALS, P_FROM, P_NDB_BACKUP})
-COMMAND(RUN(run_channel_add), "channel add", "FILE", "declare channels between clusters by their file",
+COMMAND(RUN(run_channel_change), "channel add", "FILE", "declare channels between clusters by their file",
         "Does what `channel check` does first, and waits until the channels run. --anyway links clusters that share "
         "no transaction: each executes the whole binary log of its source.",
         .op = CLIENT_CHANNEL_SET, .role = USER_ADMIN, .needs = {P_CHANNEL_FILE}, .takes = {P_DRY_RUN, P_ANYWAY},
-        .sets = {SET(channels.create, true)}, .end = END_ACCEPTED)
-COMMAND(RUN(run_channel_apply), "channel apply", "FILE", "add or change channels as the file says",
+        .sets = {SET(channels.create, true)}, .end = END_OF_RING)
+COMMAND(RUN(run_channel_change), "channel apply", "FILE", "add or change channels as the file says",
         "It removes no channel, and a channel keeps its two clusters.",
         .op = CLIENT_CHANNEL_SET, .role = USER_ADMIN, .needs = {P_CHANNEL_FILE}, .takes = {P_DRY_RUN, P_ANYWAY},
-        .end = END_ACCEPTED)
-COMMAND(RUN(run_channel_list), "channel list", "", "list the channels between clusters: state, servers, lag", "",
+        .end = END_OF_RING)
+COMMAND(SHOW(render_channels), "channel list", "", "list the channels between clusters: state, servers, lag", "",
         .op = CLIENT_CHANNEL_LIST, .role = USER_VIEWER, .schema = "ring")
 COMMAND(RUN(run_channel_show), "channel show", "NAME", "print a channel as a channel file, with its state", "",
         .op = CLIENT_CHANNEL_LIST)
 
 CHANGE(CHANNEL_REMOVE, 36, OP_NEEDS_READING | OP_DRY_RUN | OP_LEADS_OUT, answer_channel, say_channel_removed)
-COMMAND(RUN(run_channel_remove), "channel remove", "NAME", "end a channel, and drop its link",
+COMMAND(RUN(run_channel_change), "channel remove", "NAME", "end a channel, and drop its link",
         "What it has not executed yet is dropped with it.",
         .op = CLIENT_CHANNEL_REMOVE, .role = USER_ADMIN, .needs = {P_CHANNEL}, .takes = {P_DRY_RUN},
-        .end = END_ACCEPTED)
+        .end = END_OF_RING)
 
 CHANGE(CHANNEL_HEAL, 37, OP_CLUSTER | OP_NEEDS_READING | OP_DRY_RUN | OP_LEADS_OUT, answer_channel, say_healed)
-COMMAND(RUN(run_channel_heal), "channel heal", "CLUSTER", "declare a cluster lost, and close its ring",
+COMMAND(RUN(run_channel_change), "channel heal", "CLUSTER", "declare a cluster lost, and close its ring",
         "For on_cluster_lost: ask. Refused (exit code 5) while one of its servers answers or sends. --accept-loss and "
         "--anyway are for a channel that is blocked; `ring status` says which.",
         .op = CLIENT_CHANNEL_HEAL, .role = USER_OPERATOR, .needs = {P_CLUSTER},
-        .takes = {P_DRY_RUN, P_ACCEPT_LOSS, P_ANYWAY}, .end = END_ACCEPTED)
+        .takes = {P_DRY_RUN, P_ACCEPT_LOSS, P_ANYWAY}, .end = END_OF_RING)
 
 CHANGE(CHANNEL_RETURN, 38, OP_CLUSTER | OP_NEEDS_READING | OP_DRY_RUN, answer_channel, say_returning)
-COMMAND(RUN(run_channel_return), "channel return", "CLUSTER", "take a lost cluster back into its ring",
+COMMAND(RUN(run_channel_change), "channel return", "CLUSTER", "take a lost cluster back into its ring",
         "It catches up, its readers return to it, and it opens last. Transactions that it had not sent hold it back "
         "(exit code 5), unless --policy merges or discards them; discarded ones are saved as a salvage.",
         .op = CLIENT_CHANNEL_RETURN, .role = USER_OPERATOR, .needs = {P_CLUSTER}, .takes = {P_DRY_RUN, P_POLICY},
-        .end = END_ACCEPTED)
+        .end = END_OF_RING)
 
 CHANGE(VERIFY, 45, OP_CLUSTER | OP_NEEDS_MASTER, answer_verify, say_verifying)
-COMMAND(RUN(run_verify), "verify", "CLUSTER", "compare the data of the replicas with the master's",
+COMMAND(PLAIN, "verify", "CLUSTER", "compare the data of the replicas with the master's",
         "Names the rows that differ, while the cluster works. Exit code 1 when differences remain, 4 when none was "
         "found but something was left out. The leader continues when the command is interrupted. See docs/verify.md.",
         .op = CLIENT_VERIFY, .role = USER_OPERATOR, .needs = {P_CLUSTER}, .takes = {P_TABLE, P_REPAIR},
-        .end = END_ACCEPTED)
+        .end = END_OF_VERIFICATION)
 
 READ(VERIFY_SHOW, 46, OP_CLUSTER | OP_FRESH, answer_verification)
-COMMAND(RUN(run_verification_show), "verification show", "CLUSTER", "show the running or the last verification", "",
+COMMAND(SHOW(render_verification), "verification show", "CLUSTER", "show the running or the last verification", "",
         .op = CLIENT_VERIFY_SHOW, .needs = {P_CLUSTER})
 
 CHANGE(VERIFY_CANCEL, 47, OP_CLUSTER | OP_LEADS_OUT, answer_verify, say_verify_cancelled)
-COMMAND(RUN(run_verification_cancel), "verification cancel", "CLUSTER", "end the running verification", "",
+COMMAND(PLAIN, "verification cancel", "CLUSTER", "end the running verification", "",
         .op = CLIENT_VERIFY_CANCEL, .role = USER_OPERATOR, .needs = {P_CLUSTER})
 
 READ(SALVAGE_LIST, 27, 0, answer_salvages)
@@ -485,7 +486,7 @@ COMMAND(RUN(run_verify_deployment), "verify-deployment", "CLUSTER", "test that a
 COMMAND(RUN(run_host_add), "host add", "[NAME=]HOST", "install the server and the agent on a new host",
         "Over SSH, like on the hosts that the cluster has. server add then makes a replica of it. See docs/deploy.md.",
         .role = USER_ADMIN, .needs = {P_CLUSTER, P_NEW_HOST}, .takes = {P_DRY_RUN, P_DIR, P_IN_CLUSTER, P_DEB, P_SSH},
-        .end = END_ACCEPTED, .schema = "host")
+        .end = END_OF_ADDITION, .schema = "host")
 COMMAND(PLAIN, "host progress", NULL, "show what the last `host add` of this manager has printed", "",
         .role = USER_ADMIN, .is_get = true, .schema = "host")
 

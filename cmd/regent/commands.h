@@ -28,7 +28,6 @@ struct cli {
     const char *flavour;
     bool gone;
     bool in_place;
-    bool is_nested;     /* Run as a part of another command, which prints the JSON. */
     const char *reason; /* NULL: not given. */
     uint64_t for_s;     /* 0: not given. */
     uint64_t last; /* 0: all */

@@ -5,6 +5,7 @@
 #include "cmd/regent/commands.h"
 #include "lib/base/text.h"
 #include "manager/http/routes.h"
+#include "manager/ops/procedure/procedure.h"
 
 static const char HEAD[] =
     "# Made by `regent --openapi`.\n"
@@ -115,7 +116,7 @@ static void print_request(FILE *out, const struct command *route)
 static void print_route(FILE *out, const struct command *route)
 {
     const char *schema = route->schema != NULL ? route->schema : "receipt";
-    bool is_accepted = route->end == END_ACCEPTED;
+    bool is_accepted = route->op != CLIENT_none ? procedure_is_accepted(route->end) : route->end != END_AT_ONCE;
     print_request(out, route);
     if (route->op != CLIENT_none || !is_accepted)
         print_response(out, 200, schema, command_has(route, P_DRY_RUN) ? "dry_run" : NULL);

@@ -4,8 +4,8 @@
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
 
+#include "cmd/regent/follow.h"
 #include "cmd/regent/render/render.h"
 #include "config/config.h"
 #include "lib/base/text.h"
@@ -18,12 +18,17 @@ enum client_code print_failure(const struct client_answer *a)
     return a->code == CLIENT_REDIRECT || a->code == CLIENT_MORE ? CLIENT_FAILED : a->code;
 }
 
-void print_warning(json_t *answer)
+void print_lines(FILE *out, const char *first, json_t *lines)
 {
-    if (field(answer, "warning")[0] == '\0') return;
-    fputs("regent: WARNING: ", stderr);
-    put_safe(stderr, field(answer, "warning"));
-    fputc('\n', stderr);
+    json_t *line;
+    size_t i;
+    json_array_foreach(lines, i, line)
+    {
+        if (!json_is_string(line)) continue;
+        fputs(first, out);
+        put_safe(out, json_string_value(line));
+        fputc('\n', out);
+    }
 }
 
 json_t *answer_json(const struct client_answer *a)
@@ -68,12 +73,23 @@ bool take_name(char to[FSM_NAME_SIZE], const char *name)
     return false;
 }
 
+/* An unset variable of a script must not mean the whole cluster, or the leader's choice. For a failover it has always
+ * meant the backup. Returns what 'p' names, or NULL when it may be empty. */
+static const char *find_required_name(enum param p, enum client_op op)
+{
+    if (!client_op_is(op, OP_CHANGES) || op == CLIENT_FAILOVER) return NULL;
+    if (p == P_TO) return "server";
+    return p == P_SERVER || p == P_BACKUP || p == P_TABLE ? params[p].key : NULL;
+}
+
 static enum client_code take_value(enum param p, const char *text, struct client_request *r)
 {
     struct err e = {0};
     int rv = param_put(p, text, true, r, &e);
     if (p == P_TOKEN && (rv != 0 || r->number == 0))
         rv = err_set(&e, -EINVAL, "a plan is named by its number, not \"%s\": see `regent plan list`", text);
+    if (text[0] == '\0' && find_required_name(p, r->op) != NULL)
+        rv = err_set(&e, -EINVAL, "the name of the %s is empty", find_required_name(p, r->op));
     if (rv == 0) return CLIENT_OK;
     fprintf(stderr, "regent: %s\n", e.text);
     return p == P_CLUSTER_FILE || p == P_CHANNEL_FILE ? CLIENT_FAILED : CLIENT_USAGE;
@@ -146,73 +162,28 @@ void show_declaration(const struct style *s, json_t *json)
 
 /* --- changes --- */
 
-enum client_code ask_between_plans(struct asker *k, struct client_request *r, struct client_answer *a)
-{
-    enum { PATIENCE_MS = 5000, POLL_US = 100000 };
-    struct mono began = clock_mono();
-    bool has_told = false;
-    while (asker_ask(k, r, false, a) == CLIENT_REFUSED && mono_since_ms(clock_mono(), began) < PATIENCE_MS) {
-        json_t *json = a->json != NULL ? json_loads(a->json, 0, NULL) : NULL;
-        uint64_t epoch = (uint64_t)json_integer_value(json_object_get(json, "retry_epoch"));
-        if (json_is_true(json_object_get(json, "awaits_hook"))) { /* It has a time limit of its own. */
-            if (!has_told) fprintf(stderr, "regent: waiting for the hooks\n");
-            has_told = true;
-            began = clock_mono();
-        }
-        if (json_is_true(json_object_get(json, "awaits_watch"))) began = clock_mono(); /* So has that. */
-        json_decref(json);
-        if (epoch == 0) break;
-        if (r->number == 0) r->number = epoch;
-        client_answer_fini(a);
-        (void)usleep(POLL_US);
-    }
-    return a->code;
-}
-
 json_t *ask_about(struct asker *k, enum client_op op, const char *cluster, struct client_answer *a)
 {
     struct client_request r = {.op = op};
     (void)TEXT_COPY(r.cluster, cluster);
-    json_t *json = ask_between_plans(k, &r, a) == CLIENT_OK ? answer_json(a) : NULL;
-    if (json == NULL && a->code == CLIENT_OK) a->code = CLIENT_FAILED;
-    client_answer_fini(a);
-    return json;
-}
-
-/* The text of an answer is too short for the steps of a rebuild, and for what `cluster apply` leaves out. */
-static void print_result(const struct client_answer *a, json_t *json)
-{
-    json_t *steps = json_object_get(json, "steps"), *item;
-    size_t i;
-    if (a->code == CLIENT_OK && steps == NULL) puts(a->text);
-    json_array_foreach(steps, i, item)
-    {
-        if (json_is_string(item)) puts(json_string_value(item));
-    }
-    json_array_foreach(json_object_get(json, "not_done"), i, item)
-    {
-        printf("not carried out: %s\n    %s\n", field(item, "difference"), field(item, "command"));
-    }
-}
-
-enum client_code ask_change(const struct cli *cli, struct client_request *r)
-{
-    struct asker k;
-    struct client_answer a;
-    if (!start_asker(cli, &k)) return CLIENT_USAGE;
-    if (client_op_is(r->op, OP_NEEDS_READING)) (void)ask_after_reading(&k, r, &a);
-    else (void)ask_between_plans(&k, r, &a);
-    asker_fini(&k);
-    enum client_code code = print_failure(&a);
-    json_t *json = a.json != NULL ? answer_json(&a) : NULL;
-    if (!cli->json) print_result(&a, json);
-    else if (json != NULL) print_json(json);
+    json_t *json = ask_patiently(k, END_AT_ONCE, &r, a);
+    if (a->code == CLIENT_OK && json != NULL) return json;
+    if (a->code == CLIENT_OK)
+        *a = (struct client_answer){.code = CLIENT_FAILED, .text = "the manager's answer cannot be read"};
     json_decref(json);
-    client_answer_fini(&a);
+    return NULL;
+}
+
+enum client_code ask_change(const struct cli *cli, const struct client_request *r)
+{
+    json_t *result = NULL;
+    enum client_code code = follow(cli, cli->command->end, r, cli->json ? NULL : stdout, &result);
+    if (cli->json && result != NULL) print_json(result);
+    json_decref(result);
     return code;
 }
 
-static enum client_code run_change(const struct cli *cli)
+enum client_code run_change(const struct cli *cli)
 {
     struct client_request r;
     enum client_code code = take_request(cli, &r);
@@ -234,12 +205,6 @@ enum client_code run_command(const struct cli *cli)
     };
     size_t row = (size_t)(cli->command - commands);
     return clients[row].run != NULL ? clients[row].run(cli) : run_read(cli, clients[row].show);
-}
-
-enum client_code run_cluster_pause(const struct cli *cli)
-{
-    enum client_code code = run_change(cli);
-    return code == CLIENT_OK ? await_lifted_lease(cli, cli->args[0]) : code;
 }
 
 enum client_code run_cluster_add(const struct cli *cli)

@@ -20,8 +20,8 @@ enum client_code ask_read(const struct cli *cli, struct client_request *r, json_
 
 /* Prints the text of an answer that is not OK to stderr, with the command's name. Returns its code, as an exit code. */
 enum client_code print_failure(const struct client_answer *a);
-/* Prints the "warning" of an answer to stderr, if it has one. */
-void print_warning(json_t *answer);
+/* Prints each string of an array behind 'first'. */
+void print_lines(FILE *out, const char *first, json_t *lines);
 
 /* The answer's JSON as an object to be released, or NULL after an error on stderr when it is no JSON object. That of
  * a failure gets "error" and "code". */
@@ -33,19 +33,15 @@ void print_json(json_t *json);
 /* Starts an asker for cli->connect. False after reporting an error (exit code 2). */
 bool start_asker(const struct cli *cli, struct asker *k);
 
-/* As asker_ask(), and repeats the request for some seconds while a repair by Regent is in its way. */
-enum client_code ask_between_plans(struct asker *k, struct client_request *r, struct client_answer *a);
-
-/* As asker_ask(), and repeats the request until the leader has a younger reading, and no plan is in the way. */
-enum client_code ask_after_reading(struct asker *k, struct client_request *r, struct client_answer *a);
-
 /* Sends a request that needs nothing but a cluster's name (or ""). Returns its JSON, to be released, or NULL. '*a' has
  * code and text, and holds no memory. */
 json_t *ask_about(struct asker *k, enum client_op op, const char *cluster, struct client_answer *a);
 
-/* Requests a change and reports its result: the text (or with --json the JSON) to stdout when it is done, to stderr
- * when not. Returns the exit code. */
-enum client_code ask_change(const struct cli *cli, struct client_request *r);
+/* Requests a change, and follows it to the end that the command's row names. Prints its steps, or with --json its
+ * result. Returns the exit code. */
+enum client_code ask_change(const struct cli *cli, const struct client_request *r);
+/* The same for the request that the command line gives, or its dry run. */
+enum client_code run_change(const struct cli *cli);
 
 /* Sends the request as a dry run, and prints its steps, or with --json its JSON. Returns the exit code. */
 enum client_code show_dry_run(const struct cli *cli, struct client_request *r);
@@ -56,11 +52,5 @@ bool take_name(char to[FSM_NAME_SIZE], const char *name);
 /* Checks the servers of a cluster file before it is declared, when this host can read them. True, with the points on
  * stderr, when one hinders a failover, the cluster is not declared yet, and a person at a terminal declares it. */
 bool check_before_add(const struct cli *cli, const struct fsm_cluster_spec *spec);
-
-/* Waits until the master of a paused cluster has no lease. */
-enum client_code await_lifted_lease(const struct cli *cli, const char *cluster);
-
-/* Switches 'cluster' over without a question, with the options --to and --kill-after, and follows the plan. */
-enum client_code switch_over(const struct cli *cli, const char *cluster);
 
 #endif

@@ -47,6 +47,7 @@ class Manager:
         self.group = group
         self.scene = group.scene
         self.name = name
+        self.host = host
         self.netns = netns
         self.port = self.scene.ports.take()
         self.address = f"{host}:{self.port}"

@@ -36,7 +36,7 @@ class Api:
         self.scheme = "http" if (http or {}).get("insecure_loopback") else "https"
         self.context = ssl.create_default_context(cafile=os.path.join(group.pki.dir, "ca.crt"))
         for m in group.managers:
-            addresses = {key: f"127.0.0.1:{port}" for key, port in self.ports[m.name].items()}
+            addresses = {key: f"{m.host}:{port}" for key, port in self.ports[m.name].items()}
             m.write_config(http=json.dumps({**addresses, "users": self.users, **(http or {})}),
                            **{key: json.dumps(value) for key, value in other.items()})
 
@@ -51,7 +51,7 @@ class Api:
         return f"{self.scheme}://127.0.0.1:{self.ports[manager.name]['listen']}/"
 
     def connect(self, manager: Manager, context: ssl.SSLContext | None = None) -> http.client.HTTPSConnection:
-        return http.client.HTTPSConnection("127.0.0.1", self.ports[manager.name]["listen"], timeout=90,
+        return http.client.HTTPSConnection(manager.host, self.ports[manager.name]["listen"], timeout=90,
                                            context=context or self.context)
 
     def ask(self, manager: Manager, path: str, body: Any = None, role: str | None = "admin",

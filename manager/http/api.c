@@ -186,7 +186,7 @@ static struct mono run_calls(struct api *api)
     struct mono next = MONO_NEVER;
     for (unsigned i = api->calls_n; i-- > 0;) {
         next = mono_earlier(next, call_run(&api->calls[i]->call));
-        if (api->calls[i]->call.stage == STAGE_DONE) end_call(api, i);
+        if (api->calls[i]->call.body != NULL) end_call(api, i);
     }
     return next;
 }

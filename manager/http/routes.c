@@ -70,6 +70,5 @@ int route_read(const struct command *route, json_t *given, struct route_order *o
             return err_set(e, -EINVAL, "`%s` wants the parameter \"%s\"", route->words, params[p].key);
         if (json != NULL && take(order, p, json, e) != 0) return -EINVAL;
     }
-    order->kill_after_s = order->request.kill_after_s;
     return 0;
 }

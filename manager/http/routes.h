@@ -11,7 +11,6 @@
 struct route_order {
     struct client_request request;
     bool waits;
-    uint32_t kill_after_s; /* For the switchover of a master that goes into maintenance. */
 };
 
 /* The command of a path, or NULL. */

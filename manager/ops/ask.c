@@ -61,18 +61,18 @@ static void on_answered(void *arg, struct client_answer *answer, bool follows)
 {
     struct ask *ask = arg;
     (void)follows;
-    ask->is_running = answer->code == CLIENT_REDIRECT && !ask->call.is_abandoned &&
+    ask->is_running = answer->code == CLIENT_REDIRECT && !ask->call.is_abandoned && ask->forward != NULL &&
                       forward_send(ask->forward, answer->leader, &ask->call.request, on_forwarded, ask) == 0;
     if (ask->is_running) client_answer_fini(answer);
     else take(ask, answer);
 }
 
-void ask_begin(struct ask *ask, int64_t delay_ms)
+void ask_begin(struct ask *ask, const struct client_request *request, int64_t delay_ms)
 {
     MUST(!ask->is_running);
     ask->call.answered = on_answered;
     ask->call.arg = ask;
-    ask->call.request.stale_ok = false;
+    ask->call.request = *request;
     ask->is_answered = ask->may_be_applied = false;
     ask->due_at = mono_add_ms(clock_mono(), delay_ms);
     ask->deadline = mono_add_ms(ask->due_at, ASK_MS);

@@ -11,7 +11,7 @@
 
 enum { ASK_MS = 5000, ASK_PAUSE_MS = 50 };
 
-/* The owner fills call.serve, call.request and 'forward'. */
+/* The owner fills call.serve and 'forward'. Without that, only this manager is asked. */
 struct ask {
     struct serve_call call;
     struct forward *forward;
@@ -25,7 +25,7 @@ struct ask {
 };
 
 /* Lets the first try come in 'delay_ms'. */
-void ask_begin(struct ask *ask, int64_t delay_ms);
+void ask_begin(struct ask *ask, const struct client_request *request, int64_t delay_ms);
 /* Once a round: tries when that is due. */
 void ask_run(struct ask *ask);
 

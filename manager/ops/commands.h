@@ -45,15 +45,6 @@ struct parameter {
     uint64_t most; /* Of an option's number; of a text, if it must be shorter than its field. */
 };
 
-/* What happens between the leader's answer and that of the API. */
-enum command_end {
-    END_AT_ONCE,
-    END_ACCEPTED, /* The managers continue, so the status is 202. */
-    END_OF_PLAN,
-    END_OF_JOB,
-    END_OF_PREPARATION, /* Until the server, or the cluster, is in maintenance. */
-};
-
 struct command {
     const char *words; /* One or two. The path in the API is /v1/ and these, with a slash between them. */
     const char *args;  /* As the help shows them, optional ones in brackets. NULL: only the API has the command. */

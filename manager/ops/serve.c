@@ -3,6 +3,8 @@
 
 #include <string.h>
 
+#include "manager/ops/procedure/leader.h"
+
 void serve_world(const struct serve *serve, struct answer_world *world)
 {
     memset(world, 0, sizeof *world);
@@ -42,6 +44,11 @@ static void carry_out(struct serve_call *call)
     struct answer_world world;
     struct client_answer answer;
     serve_world(s, &world);
+    if (call->request.end != END_AT_ONCE) {
+        procedures_answer(s->hooks.procedures, &world, &call->request, &answer);
+        call->answered(call->arg, &answer, false);
+        return;
+    }
     enum answer_kind kind = answer_request(&world, &call->request, &s->command, &answer, &call->next_index);
     if (kind == ANSWER_PROPOSE) {
         client_answer_fini(&answer);
@@ -79,7 +86,7 @@ static bool propose_at_once(struct serve_call *call)
     struct serve *s = call->serve;
     struct answer_world world;
     struct client_answer answer;
-    if (!answer_is_plain_change(&call->request)) return false;
+    if (!answer_is_plain_change(&call->request) || call->request.end != END_AT_ONCE) return false;
     if (!raft_node_hears_majority(consensus_node(s->consensus))) return false;
     serve_world(s, &world);
     enum answer_kind kind = answer_request(&world, &call->request, &s->command, &answer, &call->next_index);

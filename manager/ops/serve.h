@@ -13,6 +13,7 @@ struct serve_hooks {
     void *arg;
     /* Fills what the answers are made from, as of now; borrowed until the next round. */
     void (*world)(void *arg, struct answer_world *world);
+    struct procedures *procedures;
 };
 
 /* Shared by the calls of a transport. */

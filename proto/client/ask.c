@@ -257,16 +257,11 @@ static bool is_over(const struct asker *k, const struct attempt *t)
     return !t->heard && !t->in_flight && mono_since_ms(now, t->started) >= k->dead_ms && t->tried >= addresses_n(k);
 }
 
-static enum client_code ask_leader(struct asker *k, struct client_request *r, bool stale_ok, struct client_answer *a)
+enum client_code asker_ask_with_id(struct asker *k, struct client_request *r, bool stale_ok, struct client_answer *a)
 {
     struct attempt t = {.started = clock_mono(), .is_change = client_request_changes(r), .pause_ms = PAUSE_FIRST_MS};
     memset(a, 0, sizeof(*a));
     t.deadline = mono_add_ms(t.started, k->patience_ms);
-    if (t.is_change) {
-        if (k->id.client == 0) k->id.client = clock_random();
-        k->id.seq++;
-        r->id = k->id;
-    }
     do {
         bool is_answered = try_once(k, r, &t, a);
         if (is_answered && is_final(k, &t, a)) return a->code;
@@ -290,7 +285,13 @@ static bool awaits_version(const struct client_answer *a)
 enum client_code asker_ask(struct asker *k, struct client_request *r, bool stale_ok, struct client_answer *a)
 {
     struct mono deadline = mono_add_ms(clock_mono(), k->patience_ms);
-    while (ask_leader(k, r, stale_ok, a) != CLIENT_OK && awaits_version(a) && mono_before(clock_mono(), deadline)) {
+    if (client_request_changes(r)) {
+        if (k->id.client == 0) k->id.client = clock_random();
+        k->id.seq++;
+        r->id = k->id;
+    }
+    while (asker_ask_with_id(k, r, stale_ok, a) != CLIENT_OK) {
+        if (!awaits_version(a) || !mono_before(clock_mono(), deadline)) break;
         client_answer_fini(a);
         (void)nanosleep(&(struct timespec){.tv_nsec = PAUSE_MAX_MS * 1000000L}, NULL);
     }

@@ -41,6 +41,8 @@ void asker_fini(struct asker *k);
  * 'a' is always initialised and has a text then; client_answer_fini() it.
  * 'stale_ok': without a leader, take the memory of one manager (code CLIENT_NO_LEADER, with JSON). */
 enum client_code asker_ask(struct asker *k, struct client_request *r, bool stale_ok, struct client_answer *a);
+/* The same under the client and seq that r->id has, and without waiting for the group's version. */
+enum client_code asker_ask_with_id(struct asker *k, struct client_request *r, bool stale_ok, struct client_answer *a);
 
 /* After asker_ask() gave CLIENT_MORE: waits up to 'ms' for the next. CLIENT_MORE; or another code when the stream ended
  * (CLIENT_NO_LEADER with an empty text when nothing came: ask again from where you are). */

@@ -23,6 +23,7 @@ from jepsen.lab.local import LocalLab
 from jepsen.nemesis import namespaces
 from jepsen.stage import outage
 from jepsen.stage.cluster import TABLE, Writer
+from jepsen.stage.outside import Api
 from jepsen.stage.scene import tail, wait_for
 
 ON_HOSTS = os.environ.get("REGENT_TEST_LAB") == "hosts"
@@ -373,6 +374,38 @@ def test_agent_may_be_stopped_when_the_command_has_returned(scene, words):
     wait_for("the agent has ended", 30, lambda: not site.pids("db1", "regent-agent"))
     assert "lease" not in site.nft("db1", "list tables")
     site.write()
+
+
+@FULL
+@pytest.mark.skipif(ON_HOSTS, reason="it writes the configuration of the managers")
+def test_api_answers_when_the_lease_is_lifted(scene):
+    site = Site(scene, "async", lease_s=300)
+    group = site.lab._group
+    group.stop()
+    api = Api(group)
+    api.context.check_hostname = False
+    for manager in group.managers:
+        manager.start()
+
+    def lease_after(path, **body):
+        status, said = api.ask(group.managers[0], f"/v1/{path}", {"cluster": "shop", **body})
+        assert status in (200, 202), said
+        return api.ask(group.managers[0], "/v1/status")[1]["clusters"][0]["lease"]["state"]
+
+    site.wait_held()
+    assert lease_after("maintenance/on", reason="work") not in ("asked", "held")
+    site.regent("maintenance", "off", "shop")
+    site.wait_held()
+    # The lease stays while a switchover runs, and this one waits for a lock.
+    lock = site.cluster.master.connect(timeout=60).cursor()
+    lock.execute("LOCK TABLES mysql.help_topic WRITE")
+    assert lease_after("switchover", kill_after="60s", wait=False) in ("asked", "held")
+    with concurrent.futures.ThreadPoolExecutor() as pool:
+        pause = pool.submit(lease_after, "cluster/pause")
+        site.wait("the cluster is paused", lambda c: c["paused"])
+        concurrent.futures.wait([pause], 1)
+        lock.connection.close()
+        assert pause.result() not in ("asked", "held")
 
 
 @FULL

@@ -187,15 +187,6 @@ static json_t *release_all(struct job *job, json_t *cluster)
     return reports;
 }
 
-static void print_lines(json_t *lines, const char *name, const char *separator)
-{
-    for (size_t i = 0; i < json_array_size(lines); i++) {
-        printf("%s%s", name, separator);
-        put_safe(stdout, json_string_value(json_array_get(lines, i)));
-        putchar('\n');
-    }
-}
-
 static void print_reports(struct job *job, json_t *reports)
 {
     size_t i;
@@ -203,11 +194,13 @@ static void print_reports(struct job *job, json_t *reports)
     json_array_foreach(reports, i, report)
     {
         json_t *statements = json_object_get(report, "statements");
-        print_lines(json_object_get(report, "done"), field(report, "name"), ": ");
-        print_lines(json_object_get(report, "not_done"), field(report, "name"), ": ");
-        print_lines(json_object_get(report, "files"), field(report, "name"), ": ");
+        char name[FSM_NAME_SIZE + 2];
+        snprintf(name, sizeof name, "%s: ", field(report, "name"));
+        print_lines(stdout, name, json_object_get(report, "done"));
+        print_lines(stdout, name, json_object_get(report, "not_done"));
+        print_lines(stdout, name, json_object_get(report, "files"));
         if (json_array_size(statements) > 0) printf("Run on %s:\n", field(report, "name"));
-        print_lines(statements, "", "    ");
+        print_lines(stdout, "    ", statements);
     }
     if (json_array_size(reports) == 0) return;
     bool is_mysql = job->spec.flavour != FLAVOUR_MARIADB;

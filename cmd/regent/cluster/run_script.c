@@ -10,9 +10,10 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "cmd/regent/follow.h"
 #include "cmd/regent/render/render.h"
-#include "cmd/regent/server/jobs.h"
 #include "lib/clock.h"
+#include "lib/json.h"
 #include "lib/net/address.h"
 
 enum { POLL_US = 50000, POSITIONS_MS = 1500, FOLLOW_MS = 30000, STOP_S = 60 };
@@ -31,6 +32,50 @@ static enum client_code refuse(enum client_code code, const char *format, ...)
 }
 
 /* --- hosts --- */
+
+/* The server that a script is about. */
+struct target {
+    const struct cli *cli;
+    struct asker asker;
+    char cluster[FSM_NAME_SIZE];
+    char server[FSM_NAME_SIZE];
+    json_t *status; /* Of its cluster, after target_read(). */
+};
+
+static enum client_code target_read(struct target *t)
+{
+    struct client_answer a;
+    json_decref(t->status);
+    t->status = ask_about(&t->asker, CLIENT_STATUS, t->cluster, &a);
+    return print_failure(&a);
+}
+
+static json_t *target_cluster(const struct target *t)
+{
+    return json_array_get(json_object_get(t->status, "clusters"), 0);
+}
+
+static json_t *target_server(const struct target *t, const char *name)
+{
+    return find_named(target_cluster(t), "servers", name);
+}
+
+static struct client_request request_for(const struct target *t, enum client_op op, const char *server)
+{
+    struct client_request r = {.op = op, .anyway = t->cli->anyway};
+    (void)TEXT_COPY(r.cluster, t->cluster);
+    (void)TEXT_COPY(r.server, server);
+    return r;
+}
+
+/* 'result' as for follow(). */
+static enum client_code run_job(const struct target *t, enum fsm_job_kind kind, json_t **result)
+{
+    struct client_request r = request_for(t, CLIENT_JOB, t->server);
+    r.job = (struct fsm_cmd_job){.act = JOB_ACT_BEGIN, .kind = kind};
+    (void)TEXT_COPY(r.text, t->cli->command->words);
+    return follow(t->cli, kind == JOB_START ? END_OF_START : END_OF_STOP, &r, NULL, result);
+}
 
 static bool is_named(json_t *server, const char *name)
 {
@@ -67,12 +112,13 @@ static enum client_code resolve(struct target *t, const char *option, const char
 
 static enum client_code script(const struct cli *cli, enum client_code (*run)(struct target *t))
 {
-    struct target t;
+    struct target t = {.cli = cli};
     if (cli->json) return refuse(CLIENT_USAGE, "this command has no JSON: `regent status` and `regent server` have");
-    if (!target_open(&t, cli, cli->cluster != NULL ? cli->cluster : cli->args[0], NULL)) return CLIENT_USAGE;
-    t.is_quiet = true;
+    if (!take_name(t.cluster, cli->cluster != NULL ? cli->cluster : cli->args[0])) return CLIENT_USAGE;
+    if (!start_asker(cli, &t.asker)) return CLIENT_USAGE;
     enum client_code code = run(&t);
-    target_close(&t);
+    json_decref(t.status);
+    asker_fini(&t.asker);
     return code;
 }
 
@@ -110,7 +156,7 @@ static enum client_code stop(struct target *t, bool is_slave)
 {
     enum client_code code = resolve_host(t, is_slave);
     if (code != CLIENT_OK) return code;
-    code = target_stop(t, JOB_STOP);
+    code = run_job(t, JOB_STOP, NULL);
     print_executed(t, "stop", "kill -TERM mysqld", code);
     if (code != CLIENT_OK || is_slave) return code;
     printf("%s: Waiting 'mysqld' to stop (timeout=%d): [ok]\n%s: stopped mysql server\n", t->server, STOP_S, t->server);
@@ -121,8 +167,12 @@ static enum client_code start(struct target *t, bool is_slave)
 {
     enum client_code code = resolve_host(t, is_slave);
     if (code != CLIENT_OK) return code;
-    code = target_run(t, &(struct fsm_cmd_job){.kind = JOB_START});
-    if (code == CLIENT_OK) {
+    json_t *job = NULL;
+    code = run_job(t, JOB_START, &job);
+    bool has_started = text_equal(field(job, "state"), "finished");
+    json_decref(job);
+    (void)target_read(t); /* Its agent may have connected only meanwhile. */
+    if (has_started) {
         printf("%s: Copying 'my.cnf.%s' [ok]\n%s: Executing 'mv ", t->server,
                has_role(t, t->server, "master") ? "master" : "slave", t->server);
         put_safe(stdout, field(agent_of(t), "option_file"));
@@ -130,8 +180,8 @@ static enum client_code start(struct target *t, bool is_slave)
         put_safe(stdout, field(agent_of(t), "option_file"));
         puts("' [ok]");
     }
-    print_executed(t, "start", "mysqld", code);
-    return code != CLIENT_OK ? code : target_resume(t, false);
+    print_executed(t, "start", "mysqld", has_started ? CLIENT_OK : code);
+    return code;
 }
 
 #define SCRIPT(name, call)                                                                                            \
@@ -210,7 +260,10 @@ static enum client_code start_repl(struct target *t)
     if (code != CLIENT_OK) return code;
     json_t *slave = target_server(t, t->server);
     print_starting(master, t->server, !text_equal(field(slave, "source"), master));
-    code = target_resume(t, !follows(slave, master));
+    struct client_request r = request_for(t, CLIENT_MAINTENANCE_OFF, t->server);
+    r.in_place = follows(slave, master);
+    (void)TEXT_COPY(r.text, "for a moment, to start it");
+    code = follow(t->cli, END_OF_RESUMPTION, &r, NULL, NULL);
     return code != CLIENT_OK ? code : await_following(t, t->server, master);
 }
 
@@ -224,7 +277,7 @@ static enum client_code stop_repl(struct target *t)
         return refuse(CLIENT_REFUSED, "%s does not replicate from %s: see `regent repl-status`", t->server, master);
     }
     printf("stopping replication between %s --> %s\n", master, t->server);
-    code = target_stop(t, JOB_PAUSE);
+    code = run_job(t, JOB_PAUSE, NULL);
     if (code == CLIENT_OK) printf("replication [stopped] %s --> %s\n", master, t->server);
     return code;
 }
@@ -232,10 +285,10 @@ static enum client_code stop_repl(struct target *t)
 /* A master that answers hands over; only a lost one is replaced, and never with a loss. */
 static enum client_code promote(struct target *t, const char *backup)
 {
-    const struct cli cli = {.connect = t->cli->connect, .tls_dir = t->cli->tls_dir, .args = {t->cluster}, .args_n = 1,
-                            .to = backup, .yes = true, .anyway = t->cli->anyway};
     json_t *old = target_server(t, field(target_cluster(t), "master"));
-    return run_aside(json_is_false(json_object_get(old, "read_only")) ? run_switchover : run_failover, &cli);
+    bool is_writable = json_is_false(json_object_get(old, "read_only"));
+    const struct client_request r = request_for(t, is_writable ? CLIENT_SWITCHOVER : CLIENT_FAILOVER, backup);
+    return follow(t->cli, END_OF_PLAN, &r, stderr, NULL);
 }
 
 static enum client_code report_moved(struct target *t, json_t *before, const char *master)

@@ -4,6 +4,7 @@
 #include <limits.h>
 #include <unistd.h>
 
+#include "cmd/regent/follow.h"
 #include "cmd/regent/render/render.h"
 #include "cmd/regent/run.h"
 #include "lib/clock.h"
@@ -90,11 +91,10 @@ bool upgrade_await(struct upgrade_group *g, struct upgrade_wait wait)
 static bool change(struct upgrade_group *g, struct client_request *r, const char *what)
 {
     struct client_answer a;
-    if (r->op == CLIENT_MEMBER_TRANSFER) g->code = asker_ask(&g->asker, r, false, &a);
-    else g->code = ask_after_reading(&g->asker, r, &a);
+    json_decref(ask_patiently(&g->asker, END_AT_ONCE, r, &a));
+    g->code = a.code;
     struct text why = TEXT_ON(g->why);
     text_addf(&why, "%s %s has failed: %s", what, r->server, a.text);
-    client_answer_fini(&a);
     return g->code == CLIENT_OK;
 }
 

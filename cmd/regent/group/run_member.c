@@ -1,23 +1,17 @@
 /* regent member and regent token: the managers of the group, which may join and which leave.
  *
- * A change is first recorded by the group, then carried out by its leader, one at a time; promote, demote and remove
- * wait until that is done. Failure modes: refused (exit code 5, nothing changed); the leader finds that it can not be
- * done after all, and records why; the outcome is unknown (exit code 4).
- *
  * The secret of a token is made here; only its hash leaves this process, and it is printed once. */
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
 
+#include "cmd/regent/follow.h"
 #include "cmd/regent/render/render.h"
-#include "cmd/regent/run.h"
 #include "config/config.h"
-#include "lib/base/text.h"
-#include "lib/clock.h"
+#include "lib/json.h"
 #include "lib/tls/token.h"
 
-enum { TTL_DEFAULT_S = 3600, FOLLOW_MS = 60000, POLL_US = 100000 };
+enum { TTL_DEFAULT_S = 3600 };
 
 static bool take_address(char to[FSM_ADDRESS_SIZE], const char *address)
 {
@@ -104,112 +98,12 @@ enum client_code run_token_create(const struct cli *cli)
     return with_asker(cli, cli->args[0], NULL);
 }
 
-enum client_code run_token_revoke(const struct cli *cli)
-{
-    struct client_request r = {.op = CLIENT_TOKEN_REVOKE};
-    return take_name(r.server, cli->args[0]) ? ask_change(cli, &r) : CLIENT_USAGE;
-}
-
 enum client_code run_member_add(const struct cli *cli)
 {
     return with_asker(cli, cli->args[0], cli->args[1]);
 }
 
 /* ---- changes ---- */
-
-/* The row of 'name' in `member list`. CLIENT_OK with NULL: there is none. */
-static enum client_code look(struct asker *k, const char *name, json_t **row)
-{
-    struct client_request r = {.op = CLIENT_MEMBER_LIST};
-    struct client_answer a;
-    size_t i;
-    json_t *m;
-    *row = NULL;
-    enum client_code code = asker_ask(k, &r, false, &a);
-    json_t *json = code == CLIENT_OK ? answer_json(&a) : NULL;
-    if (code == CLIENT_OK && json == NULL) code = CLIENT_FAILED;
-    json_array_foreach(field_array(json, "members"), i, m)
-    {
-        if (strcmp(field(m, "name"), name) == 0) *row = json_incref(m);
-    }
-    json_decref(json);
-    client_answer_fini(&a);
-    return code;
-}
-
-/* Follows a change until it is done. CLIENT_MORE: not yet. */
-static enum client_code look_done(struct asker *k, const char *name, const char *want)
-{
-    json_t *row;
-    enum client_code code = look(k, name, &row);
-    if (code == CLIENT_OK && row == NULL) code = strcmp(want, "gone") == 0 ? CLIENT_OK : CLIENT_FAILED;
-    else if (code == CLIENT_OK && strcmp(field(row, "want"), want) != 0) code = CLIENT_REFUSED;
-    else if (code == CLIENT_OK) code = strcmp(field(row, "role"), want) == 0 ? CLIENT_OK : CLIENT_MORE;
-    json_decref(row);
-    return code;
-}
-
-static enum client_code follow(const struct cli *cli, struct asker *k, const char *name, enum fsm_member_role role)
-{
-    const char *want = fsm_member_role_name(role);
-    struct mono end = mono_add_ms(clock_mono(), FOLLOW_MS);
-    enum client_code code = CLIENT_MORE;
-    while (mono_before(clock_mono(), end)) {
-        code = look_done(k, name, want);
-        if (code != CLIENT_MORE && code != CLIENT_NO_LEADER) break;
-        (void)usleep(POLL_US);
-    }
-    if (code == CLIENT_OK && cli->command == NULL) {
-        fprintf(stderr, "%s is removed\n", name);
-    } else if (code == CLIENT_OK && cli->json) {
-        printf("{\"name\": \"%s\", \"role\": \"%s\"}\n", name, want);
-    } else if (code == CLIENT_OK) {
-        if (role == MEMBER_GONE) printf("%s is removed; if its regentd still runs, it stops by itself\n", name);
-        else printf("%s is a %s\n", name, want);
-    }
-    if (code == CLIENT_REFUSED) fprintf(stderr, "regent: the leader gave up: see `regent events --last 5`\n");
-    if (code == CLIENT_MORE || code == CLIENT_NO_LEADER) {
-        fprintf(stderr, "regent: this is not done yet, but continues: see `regent member list`\n");
-        code = CLIENT_UNKNOWN;
-    }
-    return code;
-}
-
-/* Requests 'role' and waits until the member has it. */
-static enum client_code set_role(const struct cli *cli, struct asker *k, const char *name, enum fsm_member_role role)
-{
-    struct client_request r = {.op = CLIENT_MEMBER_SET, .member = {.role = role}};
-    struct client_answer a;
-    if (!take_name(r.server, name)) return CLIENT_USAGE;
-    (void)asker_ask(k, &r, false, &a);
-    enum client_code code = print_failure(&a);
-    client_answer_fini(&a);
-    return code == CLIENT_OK ? follow(cli, k, name, role) : code;
-}
-
-static enum client_code run_role(const struct cli *cli, enum fsm_member_role role)
-{
-    struct asker k;
-    if (!start_asker(cli, &k)) return CLIENT_USAGE;
-    enum client_code code = set_role(cli, &k, cli->args[0], role);
-    asker_fini(&k);
-    return code;
-}
-
-enum client_code run_member_promote(const struct cli *cli)
-{
-    return run_role(cli, MEMBER_VOTER);
-}
-
-enum client_code run_member_demote(const struct cli *cli)
-{
-    return run_role(cli, MEMBER_STANDBY);
-}
-
-enum client_code run_member_remove(const struct cli *cli)
-{
-    return run_role(cli, MEMBER_GONE);
-}
 
 /* True when the leader heard of it within a second. */
 static bool is_live(json_t *row)
@@ -222,23 +116,21 @@ static enum client_code replace(const struct cli *cli, struct asker *k)
 {
     const char *old = cli->args[0];
     char address[FSM_ADDRESS_SIZE];
-    json_t *row;
-    if (!take_address(address, cli->args[2])) return CLIENT_USAGE;
-    enum client_code code = look(k, old, &row);
-    bool live = row != NULL && is_live(row), known = row != NULL;
-    json_decref(row);
-    if (code != CLIENT_OK) {
-        fputs("regent: the managers do not answer which members the group has\n", stderr);
-        return code;
-    }
+    struct client_request r = {.op = CLIENT_MEMBER_SET, .member = {.role = MEMBER_GONE}};
+    struct client_answer a;
+    if (!take_name(r.server, old) || !take_address(address, cli->args[2])) return CLIENT_USAGE;
+    json_t *list = ask_about(k, CLIENT_MEMBER_LIST, "", &a), *row = find_named(list, "members", old);
+    bool live = is_live(row), known = row != NULL;
+    enum client_code code = print_failure(&a);
+    json_decref(list);
+    if (code != CLIENT_OK) return code;
     if (live) {
         fprintf(stderr, "regent: %s answers: to exchange a live manager, first `regent member add %s %s`, and when "
                 "that one is a voter `regent member remove %s`\n", old, cli->args[1], address, old);
         return CLIENT_REFUSED;
     }
     /* Unknown member: an earlier attempt has removed it. */
-    const struct cli quiet = {0}; /* The only output of `replace` on stdout is the token. */
-    if (known) code = set_role(&quiet, k, old, MEMBER_GONE);
+    if (known) code = follow(cli, END_OF_ROLE, &r, stderr, NULL); /* Only the token goes to stdout. */
     else fprintf(stderr, "regent: there is no member %s (any more)\n", old);
     return code == CLIENT_OK ? create_token(cli, k, cli->args[1], address) : code;
 }
@@ -256,12 +148,5 @@ enum client_code run_member_set_address(const struct cli *cli)
 {
     struct client_request r = {.op = CLIENT_MEMBER_SET};
     if (!take_name(r.server, cli->args[0]) || !take_address(r.member.address, cli->args[1])) return CLIENT_USAGE;
-    return ask_change(cli, &r);
-}
-
-enum client_code run_member_transfer(const struct cli *cli)
-{
-    struct client_request r = {.op = CLIENT_MEMBER_TRANSFER};
-    if (!take_name(r.server, cli->args[0])) return CLIENT_USAGE;
     return ask_change(cli, &r);
 }

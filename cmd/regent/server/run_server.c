@@ -1,135 +1,79 @@
-/* regent server enrol, remove, rename, move and trust.
- *
- * An operator has often changed the server a moment before. So a request states its age, and is repeated until the
- * leader has a younger reading, and no plan is in the way. remove then waits until the server is deleted; if that takes
- * too long it ends with exit code 4, and the removal continues. */
-#include <unistd.h>
+/* The commands about a server that ask a question first, or complete their request. */
+#include <time.h>
 
 #include "cmd/regent/question.h"
-#include "cmd/regent/render/render.h"
-#include "cmd/regent/run.h"
-#include "lib/base/text.h"
 #include "lib/clock.h"
+#include "lib/json.h"
 
-enum { PATIENCE_MS = 30000, POLL_US = 100000 };
-
-static bool is_busy(const struct client_answer *a)
+static enum client_code ask_and_change(const struct cli *cli, const char *verb)
 {
-    json_t *json = a->json != NULL ? json_loads(a->json, 0, NULL) : NULL;
-    bool busy = json != NULL && text_equal(field(json, "result"), fsm_code_name(FSM_BUSY));
-    json_decref(json);
-    return busy;
-}
-
-enum client_code ask_after_reading(struct asker *k, struct client_request *r, struct client_answer *a)
-{
-    struct mono began = clock_mono();
-    for (;;) {
-        r->number = (uint64_t)mono_since_ms(clock_mono(), began) + 1;
-        (void)asker_ask(k, r, false, a);
-        if (!is_busy(a) || r->number > PATIENCE_MS) return a->code;
-        client_answer_fini(a);
-        (void)usleep(POLL_US);
-    }
-}
-
-static enum client_code ask_patiently(const struct cli *cli, struct asker *k, struct client_request *r)
-{
-    struct client_answer a;
-    (void)ask_after_reading(k, r, &a);
-    json_t *json = cli->json && a.json != NULL ? answer_json(&a) : NULL;
-    if (json != NULL) print_json(json);
-    json_decref(json);
-    if (a.code == CLIENT_OK && !cli->json) printf("%s\n", a.text);
-    (void)fflush(stdout);
-    enum client_code code = print_failure(&a);
-    client_answer_fini(&a);
-    return code;
-}
-
-/* True when the leader's status no longer lists the server. Otherwise 'why' gets the reason. */
-static bool is_removed(struct asker *k, const struct client_request *r, struct text why)
-{
-    struct client_request status = {.op = CLIENT_STATUS};
-    struct client_answer a;
-    size_t i;
-    (void)TEXT_COPY(status.cluster, r->cluster);
-    json_t *server, *json = asker_ask(k, &status, false, &a) == CLIENT_OK ? answer_json(&a) : NULL;
-    json_t *servers = json_object_get(json_array_get(json_object_get(json, "clusters"), 0), "servers");
-    bool is_listed = servers == NULL;
-    text_add(&why, a.text);
-    json_array_foreach(servers, i, server)
-    {
-        if (!text_equal(field(server, "name"), r->server)) continue;
-        is_listed = true;
-        text_add(&why, field(server, "reason"));
-    }
-    json_decref(json);
-    client_answer_fini(&a);
-    return !is_listed;
-}
-
-static enum client_code await_removal(const struct cli *cli, struct asker *k, const struct client_request *r)
-{
-    char why[1024];
-    struct mono began = clock_mono();
-    while (!is_removed(k, r, TEXT_ON(why))) {
-        if (mono_since_ms(clock_mono(), began) > PATIENCE_MS) {
-            fprintf(stderr, "regent: %s is not removed yet, so do not stop it; see `regent status`: %s\n", r->server,
-                    why);
-            return CLIENT_UNKNOWN;
-        }
-        (void)usleep(POLL_US);
-    }
-    if (cli->json) return CLIENT_OK;
-    printf("%s is removed. %s\n", r->server,
-           cli->gone ? "It must never run again as it is: it could acknowledge or accept writes unnoticed."
-                     : "It may be stopped now; Regent does not end its replication.");
-    return CLIENT_OK;
-}
-
-static enum client_code run(const struct cli *cli, struct client_request *r)
-{
-    struct asker k;
-    if (!take_name(r->cluster, cli->args[0]) || !take_name(r->server, cli->args[1])) return CLIENT_USAGE;
-    if (cli->args_n > 2 && !TEXT_COPY(r->text, cli->args[2])) {
-        fprintf(stderr, "regent: \"%.40s...\" is too long\n", cli->args[2]);
-        return CLIENT_USAGE;
-    }
-    const struct question removal = {.request = r, .verb = "Remove", .name = r->server};
-    enum client_code code = r->act == SERVER_ACT_LEAVE ? question_ask(cli, &removal) : CLIENT_MORE;
-    if (code != CLIENT_MORE) return code;
-    if (!start_asker(cli, &k)) return CLIENT_USAGE;
-    code = ask_patiently(cli, &k, r);
-    if (code == CLIENT_OK && r->act == SERVER_ACT_LEAVE) code = await_removal(cli, &k, r);
-    asker_fini(&k);
-    return code;
-}
-
-enum client_code run_server_trust(const struct cli *cli)
-{
-    return run(cli, &(struct client_request){.op = CLIENT_SERVER_TRUST});
-}
-
-enum client_code run_server_enrol(const struct cli *cli)
-{
-    return run(cli, &(struct client_request){.op = CLIENT_SERVER_CHANGE, .act = SERVER_ACT_ENROL});
-}
-
-enum client_code run_server_rename(const struct cli *cli)
-{
-    return run(cli, &(struct client_request){.op = CLIENT_SERVER_CHANGE, .act = SERVER_ACT_RENAME});
-}
-
-enum client_code run_server_move(const struct cli *cli)
-{
-    return run(cli, &(struct client_request){.op = CLIENT_SERVER_CHANGE, .act = SERVER_ACT_MOVE});
+    struct client_request r;
+    enum client_code code = take_request(cli, &r);
+    if (code == CLIENT_OK) code = question_ask(cli, &(struct question){.request = &r, .verb = verb, .name = r.server});
+    return code == CLIENT_MORE ? ask_change(cli, &r) : code;
 }
 
 enum client_code run_server_remove(const struct cli *cli)
 {
-    struct client_request r = {.op = CLIENT_SERVER_CHANGE, .act = SERVER_ACT_LEAVE, .leaving = FSM_LEAVE_ASKED};
-    if (cli->gone) r.leaving |= FSM_LEAVE_GONE;
-    if (cli->anyway) r.leaving |= FSM_LEAVE_ANYWAY;
-    return run(cli, &r);
+    return ask_and_change(cli, "Remove");
+}
+
+enum client_code run_server_rebuild(const struct cli *cli)
+{
+    return ask_and_change(cli, "Replace the data of");
+}
+
+static bool may_be_master(const struct cli *cli)
+{
+    struct client_answer a;
+    struct asker k;
+    if (!start_asker(cli, &k)) return true;
+    json_t *status = ask_about(&k, CLIENT_STATUS, cli->args[0], &a);
+    json_t *cluster = find_named(status, "clusters", cli->args[0]);
+    bool may_be = cluster == NULL || text_equal(text_at(cluster, "master"), cli->args[1]);
+    json_decref(status);
+    asker_fini(&k);
+    return may_be;
+}
+
+enum client_code run_server_stop(const struct cli *cli)
+{
+    bool restarts = cli->command->end == END_OF_RESTART;
+    const char *verb = restarts ? "Restart the master" : "Stop the master";
+    enum client_code code = question_is_due(cli) && may_be_master(cli) ? ask_and_change(cli, verb) : run_change(cli);
+    if (code == CLIENT_OK && !restarts && !cli->dry_run && !cli->json)
+        printf("regent server start %s %s brings it back.\n", cli->args[0], cli->args[1]);
+    return code;
+}
+
+enum client_code run_server_rejoin(const struct cli *cli)
+{
+    struct command rebuild = *cli->command;
+    struct cli by_hand = *cli;
+    if (!cli->rebuild) return run_change(cli);
+    if (cli->discard) {
+        fputs("regent: give either --discard or --rebuild\n", stderr);
+        return CLIENT_USAGE;
+    }
+    rebuild.op = CLIENT_SERVER_REBUILD;
+    rebuild.end = END_AT_ONCE;
+    by_hand.command = &rebuild;
+    return run_change(&by_hand);
+}
+
+enum client_code run_backup_take(const struct cli *cli)
+{
+    struct client_request r;
+    time_t now = (time_t)(clock_wall().us / 1000000);
+    struct tm utc;
+    enum client_code code = take_request(cli, &r);
+    if (cli->name == NULL) MUST(strftime(r.job.backup, sizeof r.job.backup, "%Y%m%d-%H%M%S", gmtime_r(&now, &utc)) > 0);
+    return code == CLIENT_OK ? ask_change(cli, &r) : code;
+}
+
+enum client_code run_maintenance_on(const struct cli *cli)
+{
+    if (cli->reason != NULL && cli->reason[0] != '\0') return run_change(cli);
+    fputs("regent: `maintenance on` wants --reason TEXT, which other operators see in the status\n", stderr);
+    return CLIENT_USAGE;
 }

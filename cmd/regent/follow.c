@@ -1,0 +1,218 @@
+/* See follow.h. All that it prints comes from the notes of the procedure, wherever that runs. */
+#include "cmd/regent/follow.h"
+
+#include <string.h>
+#include <unistd.h>
+
+#include "cmd/regent/render/render.h"
+#include "lib/clock.h"
+#include "lib/json.h"
+#include "manager/ops/procedure/procedure.h"
+
+enum { JOB_PROGRESS_MS = 2000, VERIFICATION_PROGRESS_MS = 5000 };
+
+struct screen {
+    const struct procedure *p;
+    FILE *out, *aside; /* For the command itself, and for its maintenance. NULL: nothing is printed. */
+    size_t notes_n, plan_steps_n; /* That are printed. */
+    bool has_named_hooks;
+    char job[3 * FSM_TEXT_SIZE]; /* Its last line. */
+    struct mono shown_at;
+};
+
+static void print_line(FILE *out, const char *first, const char *text)
+{
+    if (out == NULL || text[0] == '\0') return;
+    fputs(first, out);
+    put_safe(out, text);
+    fputc('\n', out);
+}
+
+/* --- the notes --- */
+
+/* The text of an answer is too short for the steps of a rebuild, and for what `cluster apply` leaves out. */
+static void show_answer(FILE *out, json_t *note)
+{
+    json_t *json = json_object_get(note, "json"), *steps = json_object_get(json, "steps"), *item;
+    size_t i;
+    if (field_is_true(note, "done")) {
+        if (steps != NULL) print_lines(out, "", steps);
+        else print_line(out, "", field(note, "text"));
+    }
+    json_array_foreach(json_object_get(json, "not_done"), i, item)
+    {
+        fprintf(out, "not carried out: %s\n    %s\n", field(item, "difference"), field(item, "command"));
+    }
+}
+
+static void show_plan(struct screen *s, json_t *plan)
+{
+    json_t *steps = field_array(plan, "steps");
+    for (; s->plan_steps_n < json_array_size(steps); s->plan_steps_n++) {
+        json_t *step = json_array_get(steps, s->plan_steps_n);
+        fprintf(s->aside, "%s  %s\n", short_time(field(step, "at")), field(step, "step"));
+    }
+    if (!text_equal(field(plan, "state"), "finished")) return;
+    if (text_equal(field(plan, "kind"), "rejoin")) {
+        fprintf(s->aside, "%s is a member again, and replicates from %s\n", field(plan, "from"), field(plan, "to"));
+    } else {
+        fprintf(s->aside, "%s is master of %s, epoch %s, after %s ms\n", field(plan, "to"), field(plan, "cluster"),
+                field(plan, "epoch"), field(plan, "took_ms"));
+    }
+}
+
+static void show_job(struct screen *s, json_t *job)
+{
+    char line[sizeof s->job];
+    struct text t = TEXT_ON(line);
+    text_addf(&t, "%s: ", field(job, "server"));
+    describe_job(job, &t);
+    size_t same = strcspn(line, ",");
+    bool is_progress = strncmp(line, s->job, same) == 0 && line[same] == ',';
+    if (text_equal(line, s->job)) return;
+    if (is_progress && mono_since_ms(clock_mono(), s->shown_at) < JOB_PROGRESS_MS) return;
+    (void)TEXT_COPY(s->job, line);
+    s->shown_at = clock_mono();
+    print_line(s->out, "", line);
+}
+
+static void show_verification(struct screen *s, json_t *answer)
+{
+    const struct style style = style_stdout();
+    json_t *v = json_object_get(answer, "verification");
+    if (!text_equal(field(v, "state"), "running")) {
+        render_verification(&style, answer);
+    } else if (mono_since_ms(clock_mono(), s->shown_at) >= VERIFICATION_PROGRESS_MS) {
+        s->shown_at = clock_mono();
+        print_line(stderr, "regent: the verification ", field(v, "text"));
+    }
+}
+
+static void show_grant(FILE *out, json_t *cluster, const char *name)
+{
+    json_t *failover = json_object_get(cluster, "failover"), *server = find_named(cluster, "servers", name);
+    bool has_acker = json_array_size(json_object_get(cluster, "ackers")) > 0;
+    if (out == NULL || server == NULL) return;
+    if (!has_acker && !text_equal(field(cluster, "durability"), "async"))
+        fprintf(out, "No replica acknowledges meanwhile: writes may be lost if %s fails.\n", field(cluster, "master"));
+    if (json_is_object(failover) && !field_is_true(failover, "possible"))
+        print_line(out, "No failover is possible meanwhile: ", field(failover, "reason"));
+    if (number_at(json_object_get(server, "maintenance"), "temporary_tables") == 0)
+        fprintf(out, "%s may be stopped now.\n", name);
+}
+
+static void show_progress(struct screen *s, enum procedure_stage stage, json_t *note)
+{
+    json_t *json = json_object_get(note, "json");
+    bool has_failed = s->p->code == CLIENT_FAILED && !field_is_true(note, "done"); /* show_failure() tells that. */
+    if (json == NULL) return;
+    if (field_is_true(json, "awaits_hook") && !s->has_named_hooks) {
+        fputs("regent: waiting for the hooks\n", stderr);
+        s->has_named_hooks = true;
+    }
+    if (stage == STAGE_PLAN && s->aside != NULL) show_plan(s, json);
+    if (stage == STAGE_JOB && !has_failed) show_job(s, json);
+    if (stage == STAGE_VERIFICATION && s->out != NULL) show_verification(s, json);
+}
+
+static void show_done(const struct screen *s, enum procedure_stage stage, json_t *note)
+{
+    const struct style style = style_stdout();
+    const char *text = field(note, "text");
+    json_t *json = json_object_get(note, "json");
+    print_line(stderr, "regent: WARNING: ", field(json, "warning"));
+    if (stage == STAGE_PLAN) {
+        print_lines(stderr, "regent: ", field_array(json, "details"));
+    } else if (stage == STAGE_RING && s->out != NULL) {
+        render_channels(&style, json);
+    } else if (stage == STAGE_WINDOW || stage == STAGE_RECOVERY) {
+        print_line(stderr, "regent: ", text);
+    } else if (stage != STAGE_REQUEST && stage != STAGE_COPY && stage != STAGE_START && stage != STAGE_DUTIES) {
+        print_line(s->aside, "", text);
+    }
+    if (stage == STAGE_GRANT) show_grant(s->aside, json, s->p->order.server);
+}
+
+static void show_notes(struct screen *s)
+{
+    const struct procedure *p = s->p;
+    for (; s->notes_n < json_array_size(p->notes); s->notes_n++) {
+        json_t *note = json_array_get(p->notes, s->notes_n);
+        enum procedure_stage stage = procedure_stage_at(p, s->notes_n), next = procedure_stage_at(p, s->notes_n + 1);
+        bool is_done = field_is_true(note, "done");
+        bool is_told_by_next = next == STAGE_JOB || next == STAGE_VERIFICATION || next == STAGE_ROLE;
+        show_progress(s, stage, note);
+        if (!is_done && p->code == CLIENT_MORE && s->notes_n + 1 == json_array_size(p->notes)) break;
+        if (is_done) show_done(s, stage, note);
+        if (stage == STAGE_REQUEST && !is_told_by_next && s->out != NULL) show_answer(s->out, note);
+    }
+    (void)fflush(stdout);
+}
+
+static void show_failure(const struct procedure *p)
+{
+    json_t *note, *plan = NULL, *job = NULL;
+    size_t i;
+    json_array_foreach(p->notes, i, note)
+    {
+        if (field_is_true(note, "done") || p->code == CLIENT_UNKNOWN) continue;
+        if (procedure_stage_at(p, i) == STAGE_PLAN) plan = json_object_get(note, "json");
+        if (procedure_stage_at(p, i) == STAGE_JOB) job = json_object_get(note, "json");
+    }
+    if (p->text[0] == '\0' && plan == NULL && job == NULL) return;
+    fputs("regent: ", stderr);
+    if (field_is_true(plan, "undone")) {
+        fputs("no switchover: ", stderr);
+    } else if (plan != NULL) {
+        fprintf(stderr, "plan %s %s at step %s: ", field(plan, "token"), field(plan, "state"), field(plan, "step"));
+    } else if (job != NULL) {
+        fprintf(stderr, "the %s of %s %s: ", field(job, "kind"), field(job, "server"),
+                text_equal(field(job, "state"), "failed") ? "has failed" : "was cancelled");
+    }
+    put_safe(stderr, p->text);
+    fputc('\n', stderr);
+    print_lines(stderr, "  ", field_array(plan, "details"));
+}
+
+/* --- running it --- */
+
+/* 's' may be NULL. */
+static void run(struct asker *k, struct procedure *p, struct screen *s)
+{
+    p->order.id = (struct fsm_request_id){.client = clock_random() | 1};
+    procedure_begin(p, clock_mono());
+    while (p->code == CLIENT_MORE) {
+        struct client_answer a;
+        if (p->delay_ms > 0) (void)usleep((useconds_t)p->delay_ms * 1000);
+        (void)asker_ask_with_id(k, &p->next, false, &a);
+        procedure_take(p, &a, clock_mono());
+        if (s != NULL) show_notes(s);
+    }
+}
+
+enum client_code follow(const struct cli *cli, enum command_end end, const struct client_request *r, FILE *out,
+                        json_t **result)
+{
+    struct procedure p = {.end = end, .order = *r};
+    bool is_about_job = r->job.act == JOB_ACT_BEGIN || end == END_OF_RESUMPTION;
+    struct screen s = {.p = &p, .out = out, .aside = is_about_job ? stderr : out, .shown_at = clock_mono()};
+    struct asker k;
+    if (!start_asker(cli, &k)) return CLIENT_USAGE;
+    run(&k, &p, &s);
+    asker_fini(&k);
+    if (p.code != CLIENT_OK) show_failure(&p);
+    if (result != NULL) *result = json_incref(p.result);
+    procedure_fini(&p);
+    return p.code;
+}
+
+json_t *ask_patiently(struct asker *k, enum command_end end, const struct client_request *r, struct client_answer *a)
+{
+    struct procedure p = {.end = end, .order = *r};
+    run(k, &p, NULL);
+    json_t *result = json_incref(p.result);
+    *a = (struct client_answer){.code = p.code, .refusal = p.refusal};
+    (void)TEXT_COPY(a->text, p.code == CLIENT_OK ? field(json_array_get(p.notes, 0), "text") : p.text);
+    procedure_fini(&p);
+    return result;
+}
