@@ -414,7 +414,6 @@ struct fsm_cmd_recovered {
 #define FSM_LEASE_ACTS(X) X(ASK, ask) X(HOLD, hold) X(END, end) X(DROP, drop)
 #define FSM_ENUM_ITEM_fsm_lease_act(id, text) LEASE_ACT_##id,
 FSM_ENUM(fsm_lease_act, FSM_LEASE_ACTS);
-const char *fsm_lease_act_name(enum fsm_lease_act v); /* As fsm_step_name(). */
 
 struct fsm_cmd_lease {
     char cluster[FSM_NAME_SIZE];

@@ -6,11 +6,6 @@
 #include "fsm/internal.h"
 #include "fsm/version.h"
 
-#define ITEM(id, text) #text,
-static const char *const states[] = {"none", FSM_DOUBT_STATES(ITEM)};
-static const char *const checks[] = {"none", FSM_CHECKS(ITEM)};
-static const char *const outcomes[] = {"none", FSM_OUTCOMES(ITEM)};
-
 /* The gravest first. */
 static const struct cause {
     uint32_t bit;
@@ -25,31 +20,6 @@ static const struct cause {
     {DOUBT_BY_REPEAT, "repeat", "an errant statement that may have made it execute a transaction twice"},
     {DOUBT_BY_RESTART, "restart", "a restart"},
 };
-
-const char *fsm_doubt_state_name(enum fsm_doubt_state v)
-{
-    return (size_t)v < ARRAY_LEN(states) ? states[v] : "?";
-}
-
-const char *fsm_check_name(enum fsm_check v)
-{
-    return (size_t)v < ARRAY_LEN(checks) ? checks[v] : "?";
-}
-
-const char *fsm_outcome_name(enum fsm_outcome v)
-{
-    return (size_t)v < ARRAY_LEN(outcomes) ? outcomes[v] : "?";
-}
-
-enum fsm_check fsm_check_parse(const char *name)
-{
-    return (enum fsm_check)fsm_find_name(checks, ARRAY_LEN(checks), name);
-}
-
-enum fsm_outcome fsm_outcome_parse(const char *name)
-{
-    return (enum fsm_outcome)fsm_find_name(outcomes, ARRAY_LEN(outcomes), name);
-}
 
 static const struct cause *find_cause(const struct fsm_doubt *doubt)
 {

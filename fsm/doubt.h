@@ -8,14 +8,6 @@
 
 #include "fsm/command.h"
 
-/* Static texts. */
-const char *fsm_doubt_state_name(enum fsm_doubt_state v);
-const char *fsm_check_name(enum fsm_check v);
-const char *fsm_outcome_name(enum fsm_outcome v);
-/* 0 for another name. */
-enum fsm_check fsm_check_parse(const char *name);
-enum fsm_outcome fsm_outcome_parse(const char *name);
-
 /* The gravest cause, as a word ("crash") and for a sentence ("a crash while it was not durable"). */
 const char *fsm_doubt_cause_name(const struct fsm_doubt *doubt);
 const char *fsm_doubt_cause_text(const struct fsm_doubt *doubt);

@@ -8,20 +8,6 @@
 
 const char *const fsm_fence_layers[FSM_LAYERS_N] = {"acks", "lease", "device"};
 
-#define ITEM(id, text) #text,
-
-const char *fsm_lease_phase_name(enum fsm_lease_phase v)
-{
-    static const char *const names[] = {"none", FSM_LEASE_PHASES(ITEM)};
-    return (size_t)v < ARRAY_LEN(names) ? names[v] : "none";
-}
-
-const char *fsm_lease_act_name(enum fsm_lease_act v)
-{
-    static const char *const names[] = {"none", FSM_LEASE_ACTS(ITEM)};
-    return (size_t)v < ARRAY_LEN(names) ? names[v] : "none";
-}
-
 /* --- the policy --- */
 
 bool fsm_fence_suffices(const struct fsm_cluster *cluster, enum fsm_fence fence)

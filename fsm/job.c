@@ -20,20 +20,6 @@ struct change {
     struct fsm_job *job;
 };
 
-#define ITEM(id, text) #text,
-
-const char *fsm_job_kind_name(enum fsm_job_kind v)
-{
-    static const char *const names[] = {"none", FSM_JOB_KINDS(ITEM)};
-    return (size_t)v < ARRAY_LEN(names) ? names[v] : "?";
-}
-
-const char *fsm_job_step_name(enum fsm_job_step v)
-{
-    static const char *const names[] = {"none", FSM_JOB_STEPS(ITEM)};
-    return (size_t)v < ARRAY_LEN(names) ? names[v] : "?";
-}
-
 bool fsm_is_last_acker(const struct fsm_cluster *cluster, uint8_t server)
 {
     const struct fsm_reign *reign = fsm_reign_current(cluster);

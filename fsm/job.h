@@ -7,10 +7,6 @@
 
 #include "fsm/command.h"
 
-/* Names as operators see them. */
-const char *fsm_job_kind_name(enum fsm_job_kind v);
-const char *fsm_job_step_name(enum fsm_job_step v);
-
 static inline bool fsm_job_runs(const struct fsm_job *job)
 {
     return job->state == PLAN_STATE_RUNNING;

@@ -11,6 +11,7 @@
 
 #include "lib/base/mtime.h"
 #include "lib/base/must.h"
+#include "lib/base/text.h"
 
 enum {
     FSM_CLUSTERS_MAX = 255, /* A cluster's place is a byte, and 255 stands for none. */
@@ -134,8 +135,24 @@ enum {
  * return to it, and then it opens. */
 #define FSM_ABSENCES(X) X(LOST, lost) X(DISCARDING, discarding) X(CATCHING_UP, catching_up) X(OPENING, opening)
 
+/* Defines the enum, and two functions. NAME_name(): as operators see a value ("prefer-lossless"); "none" for 0; "?"
+ * outside the enum. NAME_parse(): the value with that name, or 0. */
+#define FSM_ENUM_TEXT(id, text) #text,
 #define FSM_ENUM(NAME, LIST)                                                                                          \
-    enum NAME { NAME##_none = 0, LIST(FSM_ENUM_ITEM_##NAME) NAME##_count }
+    enum NAME { NAME##_none = 0, LIST(FSM_ENUM_ITEM_##NAME) NAME##_count };                                           \
+    static inline const char *NAME##_name(enum NAME v)                                                                \
+    {                                                                                                                 \
+        static const char *const names[] = {"none", LIST(FSM_ENUM_TEXT)};                                             \
+        return (size_t)v < ARRAY_LEN(names) ? names[v] : "?";                                                         \
+    }                                                                                                                 \
+    static inline enum NAME NAME##_parse(const char *name)                                                            \
+    {                                                                                                                 \
+        for (enum NAME v = NAME##_none; v < NAME##_count; v++) {                                                      \
+            if (text_equal(NAME##_name(v), name)) return v;                                                           \
+        }                                                                                                             \
+        return NAME##_none;                                                                                           \
+    }                                                                                                                 \
+    _Static_assert(NAME##_count > 1, "an empty list")
 
 #define FSM_ENUM_ITEM_fsm_flavour(id, text) FLAVOUR_##id,
 #define FSM_ENUM_ITEM_fsm_durability(id, text) DURABILITY_##id,
@@ -162,25 +179,6 @@ FSM_ENUM(fsm_fence, FSM_FENCES);
 FSM_ENUM(fsm_member_role, FSM_MEMBER_ROLES);
 FSM_ENUM(fsm_positioning, FSM_POSITIONINGS);
 FSM_ENUM(fsm_absence, FSM_ABSENCES);
-
-/* Names as operators see them ("prefer-lossless"); "none" for 0; "?" outside the enum. */
-const char *fsm_flavour_name(enum fsm_flavour v);
-const char *fsm_durability_name(enum fsm_durability v);
-const char *fsm_role_name(enum fsm_role v);
-const char *fsm_node_role_name(enum fsm_node_role v);
-const char *fsm_server_state_name(enum fsm_server_state v);
-const char *fsm_plan_kind_name(enum fsm_plan_kind v);
-const char *fsm_step_name(enum fsm_step v);
-const char *fsm_plan_state_name(enum fsm_plan_state v);
-const char *fsm_fence_name(enum fsm_fence v);
-const char *fsm_member_role_name(enum fsm_member_role v);
-const char *fsm_positioning_name(enum fsm_positioning v);
-const char *fsm_absence_name(enum fsm_absence v);
-/* The value with that name, or 0 (none). */
-enum fsm_flavour fsm_flavour_parse(const char *name);
-enum fsm_durability fsm_durability_parse(const char *name);
-enum fsm_role fsm_role_parse(const char *name);
-enum fsm_node_role fsm_node_role_parse(const char *name);
 
 /* Set of servers of one cluster: bit i is servers[i]. */
 typedef uint32_t fsm_set;
@@ -352,7 +350,6 @@ struct fsm_doubt {
 #define FSM_THREADS(X) X(RECEIVER, receiver) X(APPLIER, applier)
 #define FSM_ENUM_ITEM_fsm_thread(id, text) THREAD_##id,
 FSM_ENUM(fsm_thread, FSM_THREADS);
-const char *fsm_thread_name(enum fsm_thread v);
 
 struct fsm_server {
     char name[FSM_NAME_SIZE];
@@ -543,7 +540,6 @@ struct fsm_fence_policy {
 #define FSM_LEASE_PHASES(X) X(ASKED, asked) X(HELD, held) X(ENDED, ended)
 #define FSM_ENUM_ITEM_fsm_lease_phase(id, text) LEASE_##id,
 FSM_ENUM(fsm_lease_phase, FSM_LEASE_PHASES);
-const char *fsm_lease_phase_name(enum fsm_lease_phase v); /* As fsm_step_name(). */
 
 /* The newest lease (fsm/fencing.h); all zero: there never was one. Since version 2. */
 struct fsm_lease {

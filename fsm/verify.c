@@ -7,14 +7,7 @@
 
 #include "fsm/internal.h"
 
-#define ITEM(id, text) #text,
-static const char *const states[] = {"none", FSM_VERIFY_STATES(ITEM)};
 static const char *const remedies[] = {FSM_REMEDY_NAMES};
-
-const char *fsm_verify_state_name(enum fsm_verify_state v)
-{
-    return (size_t)v < ARRAY_LEN(states) ? states[v] : "?";
-}
 
 const char *fsm_remedy_name(enum fsm_remedy v)
 {
@@ -27,11 +20,6 @@ unsigned fsm_find_name(const char *const *names, unsigned names_n, const char *n
         if (text_equal(names[i], name)) return i;
     }
     return 0;
-}
-
-enum fsm_verify_state fsm_verify_state_parse(const char *name)
-{
-    return (enum fsm_verify_state)fsm_find_name(states, ARRAY_LEN(states), name);
 }
 
 enum fsm_remedy fsm_remedy_parse(const char *name)

@@ -10,11 +10,9 @@
 #define FSM_REMEDY_NAMES "report", "repair", "rebuild"
 #define FSM_VERIFY_EVERY_MAX_MS (30 * UINT32_C(86400000))
 
-/* Static texts. */
-const char *fsm_verify_state_name(enum fsm_verify_state v);
+/* A static text. */
 const char *fsm_remedy_name(enum fsm_remedy v);
 /* 0 for another name. */
-enum fsm_verify_state fsm_verify_state_parse(const char *name);
 enum fsm_remedy fsm_remedy_parse(const char *name);
 
 static inline bool fsm_verify_is_declared(const struct fsm_verify_spec *spec)
