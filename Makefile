@@ -65,8 +65,8 @@ PARTS := lib fsm model plan proto mysql raft config manager deploy/configure
 SRCS := $(call sources,$(PARTS))
 PROTOS := $(wildcard proto/*.proto)
 GEN_C := $(PROTOS:%.proto=$(B)/gen/%.pb-c.c)
-GEN_H := $(PROTOS:%.proto=$(B)/gen/%.pb-c.h)
-OBJS := $(SRCS:%.c=$(B)/obj/%.o) $(GEN_C:$(B)/gen/%.c=$(B)/obj/gen/%.o)
+GEN_H := $(PROTOS:%.proto=$(B)/gen/%.pb-c.h) $(PROTOS:%.proto=$(B)/gen/%.fields.h) $(B)/gen/fsm/command.needs.h
+OBJS := $(SRCS:%.c=$(B)/obj/%.o) $(GEN_C:$(B)/gen/%.c=$(B)/obj/gen/%.o) $(PROTOS:%.proto=$(B)/obj/gen/%.fields.o)
 LIB := $(B)/libregent.a
 
 CLI_OBJS := $(patsubst %.c,$(B)/obj/%.o,$(call sources,cmd/regent))
@@ -95,7 +95,20 @@ $(B)/gen/%.pb-c.c $(B)/gen/%.pb-c.h: %.proto
 	@mkdir -p $(@D)
 	$(call short,PROTO)$(PROTOC_C) --c_out=$(B)/gen $<
 
-# Generated code is not ours to style.
+# From the tags of the fields (proto/README.md).
+$(B)/gen/%.fields.c $(B)/gen/%.fields.h: %.proto proto/fields.awk
+	@mkdir -p $(@D) && awk -v part=header -f proto/fields.awk $< >$(B)/gen/$*.fields.h
+	$(call short,AWK)awk -v part=source -f proto/fields.awk $< >$(B)/gen/$*.fields.c
+
+$(B)/gen/fsm/%.needs.h: proto/%.proto proto/fields.awk
+	@mkdir -p $(@D)
+	$(call short,AWK)awk -v part=needs -f proto/fields.awk $< >$@
+
+$(B)/obj/gen/%.fields.o: $(B)/gen/%.fields.c | $(GEN_H)
+	@mkdir -p $(@D)
+	$(call short,CC)$(CC) $(CPPFLAGS) $(ALL_CFLAGS) $(PKG_CFLAGS) -MMD -MP -c -o $@ $<
+
+# What protoc-c makes is not ours to style.
 $(B)/obj/gen/%.o: $(B)/gen/%.c | $(GEN_H)
 	@mkdir -p $(@D)
 	$(call short,CC)$(CC) $(CPPFLAGS) $(filter-out -W%,$(ALL_CFLAGS)) $(PKG_CFLAGS) -c -o $@ $<

@@ -48,16 +48,4 @@ static inline bool fsm_source_equal(const struct fsm_source *a, const struct fsm
     return a->server_id == b->server_id && text_equal(a->cluster, b->cluster);
 }
 
-static inline bool fsm_route_is_set(const struct fsm_route *r)
-{
-    return (r->sink_id | r->ids_mark | r->carries | r->fetches | r->due | r->until | r->carried | r->carried_from |
-            r->has | r->has_at) != 0;
-}
-
-static inline bool fsm_link_is_set(const struct fsm_link *link)
-{
-    return link->channel[0] != '\0' || link->source.cluster[0] != '\0' || link->source.server_id != 0 ||
-           fsm_route_is_set(&link->route);
-}
-
 #endif

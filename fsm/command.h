@@ -90,7 +90,7 @@ struct fsm_cluster_spec { /* The content of a cluster file. */
     struct fsm_fence_policy fence;
     struct fsm_verify_spec verify;
     uint8_t servers_n;
-    struct {
+    struct fsm_server_spec {
         char name[FSM_NAME_SIZE];
         char address[FSM_ADDRESS_SIZE];
         enum fsm_role role;
@@ -192,7 +192,7 @@ struct fsm_cmd_verify {
     char text[FSM_TEXT_SIZE];
     char report[FSM_REPORT_SIZE];
     uint8_t servers_n; /* Those about which there is news. */
-    struct {
+    struct fsm_server_difference {
         char name[FSM_NAME_SIZE];
         struct fsm_difference difference;
     } servers[FSM_SERVERS_MAX];
@@ -379,7 +379,7 @@ struct fsm_cmd_member {
     uint8_t nonce[FSM_NONCE_SIZE];
     char reason[FSM_TEXT_SIZE];
     uint8_t members_n; /* FIRST. */
-    struct {
+    struct fsm_first_member {
         uint64_t id;
         char name[FSM_NAME_SIZE];
         char address[FSM_ADDRESS_SIZE];

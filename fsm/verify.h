@@ -15,11 +15,6 @@ const char *fsm_remedy_name(enum fsm_remedy v);
 /* 0 for another name. */
 enum fsm_remedy fsm_remedy_parse(const char *name);
 
-static inline bool fsm_verify_is_declared(const struct fsm_verify_spec *spec)
-{
-    return spec->every_ms != 0 || spec->policy != REMEDY_REPORT;
-}
-
 /* For messages. */
 static inline const char *fsm_difference_place(const struct fsm_difference *difference)
 {

@@ -2,43 +2,30 @@
 #include "fsm/version.h"
 
 #include "fsm/apply.h"
-#include "fsm/channel.h"
 #include "fsm/fencing.h"
 #include "fsm/internal.h"
 #include "fsm/kind.h"
 #include "fsm/positions.h"
-#include "fsm/verify.h"
+
+static uint32_t newer(uint32_t a, uint32_t b)
+{
+    return a > b ? a : b;
+}
+
+/* Counts a field that version 'since' has added. 'content': 0 when it is empty, else the version of its own fields. */
+static uint32_t with_field(uint32_t needed, uint32_t content, uint32_t since)
+{
+    return content == 0 ? needed : newer(needed, newer(content, since));
+}
+
+#include "fsm/command.needs.h" /* Made from the tags @since of proto/command.proto. */
 
 uint32_t fsm_kind_needs(uint32_t kind)
 {
     switch ((enum fsm_command_kind)kind) {
-    case CMD_CLUSTER_SET:
-    case CMD_SERVER_STATE:
-    case CMD_PLAN_BEGIN:
-    case CMD_PLAN_STEP:
-    case CMD_PLAN_END:
-    case CMD_CLUSTER_PAUSE:
-    case CMD_EVENT:
-    case CMD_REIGN_PROOF:
-    case CMD_MEMBER:
-    case CMD_TOKEN:
-    case CMD_VERSION:
-    case CMD_DIGEST:
-    case CMD_RECOVERED: return 1;
-    case CMD_CLUSTER_CONFIRM:
-    case CMD_SERVER_CHANGE:
-    case CMD_MAINTENANCE:
-    case CMD_ACK:
-    case CMD_LIMITS:
-    case CMD_JOB:
-    case CMD_LEASE:
-    case CMD_VERIFY:
-    case CMD_CHANNELS:
-    case CMD_RING:
-    case CMD_SALVAGE:
-    case CMD_CLUSTER_REMOVE: return 2;
-    case CMD_DOUBT: return FSM_VERSION_DOUBTS;
-    case CMD_STOPPED: return FSM_VERSION_STOPPED;
+#define X(id, since) case id: return since;
+        COMMAND_KINDS(X)
+#undef X
     case CMD_NONE: break;
     }
     return 0;
@@ -49,74 +36,38 @@ static void note_name(void *needed, const char *field)
     if (fsm_position_is_name(field)) *(uint32_t *)needed = FSM_VERSION_LONG_TEXTS;
 }
 
-static bool has_ndb_parts(const struct fsm_cluster_spec *spec)
+/* These three know the values that are newer than their field. */
+static uint32_t spec_needs(const struct fsm_cluster_spec *spec)
 {
     for (uint8_t i = 0; i < spec->servers_n && i < FSM_SERVERS_MAX; i++) {
-        if (spec->servers[i].role == ROLE_SQL) return true;
+        if (spec->servers[i].role == ROLE_SQL) return 2;
     }
-    return spec->nodes.n != 0;
+    return spec->flavour == FLAVOUR_MYSQL ? 2 : FSM_VERSION_FIRST;
 }
 
-static bool has_devices(const struct fsm_cluster_spec *spec)
+static uint32_t step_needs(const struct fsm_cmd_plan_step *step)
 {
-    for (uint8_t i = 0; i < spec->servers_n && i < FSM_SERVERS_MAX; i++) {
-        if (spec->servers[i].device[0] != '\0') return true;
-    }
-    return false;
+    if (step->done == STEP_HOLD || step->next == STEP_HOLD) return FSM_VERSION_HOLD;
+    if (step->fence == FENCE_UNFENCED || fsm_fence_stops(step->fence)) return 2;
+    return fsm_step_is_short_cut(step) ? 2 : FSM_VERSION_FIRST;
 }
 
-/* The version that has added the plan, or a field, of a command whose kind is older. */
-static uint32_t content_needs(const struct fsm_command *command)
+static uint32_t begin_needs(const struct fsm_cmd_plan_begin *begin)
 {
-    const struct fsm_kind *plan = NULL;
-    bool is_unfenced = false;
+    const struct fsm_kind *kind = fsm_kind_find(begin->kind);
 
-    if (command->kind == CMD_CLUSTER_SET && command->u.cluster_set.spec.filters[0] != '\0') return FSM_VERSION_FILTERS;
-    if (command->kind == CMD_CLUSTER_SET && command->u.cluster_set.spec.failover_budget_ms != 0)
-        return FSM_VERSION_BUDGET;
-    if (command->kind == CMD_SERVER_STATE && command->u.server_state.is_errant) return FSM_VERSION_NEUTRALISE;
-    if (command->kind == CMD_PLAN_STEP && command->u.plan_step.is_errant) return FSM_VERSION_NEUTRALISE;
-    if (command->kind == CMD_PLAN_STEP && command->u.plan_step.next == STEP_HOLD) return FSM_VERSION_HOLD;
-    if (command->kind == CMD_PLAN_STEP && command->u.plan_step.done == STEP_HOLD) return FSM_VERSION_HOLD;
-    if (command->kind == CMD_CLUSTER_SET && command->u.cluster_set.spec.replicas_from_backup) return 2;
-    if (command->kind == CMD_CLUSTER_SET && command->u.cluster_set.spec.write_timeout_ms != 0) return 2;
-    if (command->kind == CMD_CLUSTER_SET && command->u.cluster_set.spec.refused_ms != 0) return 2;
-    if (command->kind == CMD_CLUSTER_SET && command->u.cluster_set.spec.untested_version) return 2;
-    if (command->kind == CMD_CLUSTER_SET && command->u.cluster_set.spec.acks_n != 0) return 2;
-    if (command->kind == CMD_CLUSTER_SET && fsm_verify_is_declared(&command->u.cluster_set.spec.verify)) return 2;
-    if (command->kind == CMD_PLAN_BEGIN && (command->u.plan_begin.partners | command->u.plan_begin.k) != 0) return 2;
-    if (command->kind == CMD_CLUSTER_SET && fsm_fence_policy_is_set(&command->u.cluster_set.spec.fence)) return 2;
-    if (command->kind == CMD_PLAN_STEP && fsm_fence_stops(command->u.plan_step.fence)) return 2;
-    if (command->kind == CMD_PLAN_STEP && command->u.plan_step.partners != 0) return 2;
-    if (command->kind == CMD_PLAN_STEP && fsm_step_is_short_cut(&command->u.plan_step)) return 2;
-    if (command->kind == CMD_CLUSTER_SET && command->u.cluster_set.spec.flavour == FLAVOUR_MYSQL) return 2;
-    if (command->kind == CMD_CLUSTER_SET && has_ndb_parts(&command->u.cluster_set.spec)) return 2;
-    if (command->kind == CMD_CLUSTER_SET && has_devices(&command->u.cluster_set.spec)) return 2;
-    if (command->kind == CMD_PLAN_STEP && fsm_route_is_set(&command->u.plan_step.route)) return 2;
-    if (command->kind == CMD_PLAN_STEP && command->u.plan_step.boots_open != 0) return 2;
-    if (command->kind == CMD_PLAN_BEGIN && command->u.plan_begin.removals != 0) return 2;
-    if (command->kind == CMD_PLAN_BEGIN && command->u.plan_begin.kill_after_s != 0) return 2;
-    if (command->kind == CMD_PLAN_BEGIN && fsm_link_is_set(&command->u.plan_begin.link)) return 2;
-    if (command->kind == CMD_PLAN_BEGIN) plan = fsm_kind_find(command->u.plan_begin.kind);
-    if (command->kind == CMD_CLUSTER_SET) is_unfenced = command->u.cluster_set.spec.allow_unfenced;
-    if (command->kind == CMD_PLAN_STEP) is_unfenced = command->u.plan_step.fence == FENCE_UNFENCED;
-    return plan != NULL ? plan->version : is_unfenced ? 2 : FSM_VERSION_FIRST;
-}
-
-static bool names_row(const struct fsm_cmd_verify *verify)
-{
-    for (uint8_t i = 0; i < verify->servers_n && i < FSM_SERVERS_MAX; i++) {
-        if (verify->servers[i].difference.first[0] != '\0') return true;
-    }
-    return false;
+    return kind != NULL ? kind->version : FSM_VERSION_FIRST;
 }
 
 uint32_t fsm_command_needs(const struct fsm_command *command)
 {
     uint32_t needed = fsm_kind_needs((uint32_t)command->kind);
 
-    if (command->kind == CMD_VERIFY && names_row(&command->u.verify)) return FSM_VERSION_FIRST_ROW;
-    if (needed == FSM_VERSION_FIRST) needed = content_needs(command);
+    if (needed == 0) return 0;
+    needed = newer(needed, needs_command_command(command));
+    if (command->kind == CMD_CLUSTER_SET) needed = newer(needed, spec_needs(&command->u.cluster_set.spec));
+    if (command->kind == CMD_PLAN_STEP) needed = newer(needed, step_needs(&command->u.plan_step));
+    if (command->kind == CMD_PLAN_BEGIN && needed == FSM_VERSION_FIRST) needed = begin_needs(&command->u.plan_begin);
     if (needed == FSM_VERSION_FIRST) fsm_command_positions(command, note_name, &needed);
     return needed;
 }

@@ -9,12 +9,12 @@
  * - CMD_VERSION raises the active version, when all managers have announced that they speak the new one
  *   (manager/group/upgrade.h). A program that does not speak it stops there, and does not start on a directory that is
  *   past it (fsm_command_is_beyond(), raft_node_hooks.stored, proto_snapshot_decode()). The version can not be lowered.
- * - A field that is added to a known command must be a sub-message or 'optional', so that its presence can be seen, and
- *   fsm_command_needs() must return its version. New state is at its initial value until a command of the new version
- *   changes it.
+ * - A field that is added to a known command is absent while it is zero, and has the tag @since (proto/README.md). A
+ *   new value of an old field is listed in fsm/version.c. New state is at its initial value until a command of the new
+ *   version changes it.
  * - Texts of events and reasons are state: a new wording needs a new version (fsm/phrase.h).
  *
- * Versions 1 and 2 are released and never change; fsm_command_needs() lists the additions of each later version.
+ * Versions 1 and 2 are released and never change; fsm_command_needs() knows the additions of each later version.
  * tests/compat replays what both releases have stored, and upgrades their groups. */
 #ifndef REGENT_FSM_VERSION_H
 #define REGENT_FSM_VERSION_H
@@ -27,8 +27,6 @@ enum {
     FSM_VERSION_DOUBTS = 3,     /* fsm/doubt.h */
     FSM_VERSION_STOPPED = 3,    /* fsm/stopped.c */
     FSM_VERSION_SPARE_ACKER = 3, /* The old master replaces the next acker (fsm/kinds/kind_switchover.c). */
-    FSM_VERSION_FILTERS = 3,    /* fsm/filters.h */
-    FSM_VERSION_BUDGET = 3,     /* fsm_cluster.failover_budget_ms */
     FSM_VERSION_FIRST_ROW = 3,  /* fsm_difference.first */
     FSM_VERSION_SAME_FILE = 3,  /* A declaration without news keeps its version (fsm/apply_cluster.c). */
     FSM_VERSION_NEUTRALISE = 3, /* fsm/kinds/kind_neutralise.c */

@@ -127,6 +127,9 @@ static inline bool client_request_rebuilds(const struct client_request *r)
     return r->op == CLIENT_JOB && r->job.act == JOB_ACT_BEGIN && r->job.kind == JOB_REBUILD;
 }
 
+/* True when its requests have a struct client_member. */
+bool client_op_has_member(enum client_op op);
+
 /* True for a request that changes something: it needs an id, and only the leader takes it. */
 bool client_request_changes(const struct client_request *r);
 
@@ -178,6 +181,10 @@ enum client_refusal client_refusal_of_old_text(const char *text);
 
 /* FORWARDED: a request that a manager makes for a client of its API. */
 enum { CLIENT_FRAME_REQUEST = 1, CLIENT_FRAME_ANSWER = 2, CLIENT_FRAME_FORWARDED = 3 };
+
+/* Requests are small: a limit far below that of a frame also limits the memory that an unknown client can make us
+ * allocate. */
+enum { CLIENT_REQUEST_SIZE_MAX = 32 << 10 };
 
 /* Encoders: '*data' is malloc'd, the caller frees it. -ENOMEM; -EMSGSIZE for an answer that no frame could hold. On
  * failure '*data' is NULL. Decoders take hostile bytes: -EPROTO with a text, and the output is all zero. */

@@ -27,15 +27,20 @@ ProtobufCMessage *fields_unpack(struct fields *f, const ProtobufCMessageDescript
     return m;
 }
 
-bool fields_message(struct fields *f, const char *name, const ProtobufCMessage *m)
+int fields_end(const struct fields *f, ProtobufCMessage *m, void *to, size_t size)
 {
-    if (m == NULL) {
-        fields_fail(f, -EPROTO, name, "is missing");
-        return false;
-    }
+    if (m != NULL) protobuf_c_message_free_unpacked(m, NULL);
+    if (f->code == 0) return 0;
+    memset(to, 0, size);
+    if (f->code != -ENOTSUP) return f->code;
+    if (f->e != NULL) f->e->code = -EPROTO;
+    return -EPROTO;
+}
+
+void fields_known(struct fields *f, const char *name, const ProtobufCMessage *m)
+{
     /* Ignoring fields of a newer version would make two managers disagree. */
-    if (m->n_unknown_fields != 0) fields_fail(f, -ENOTSUP, name, "has fields of a newer version");
-    return true;
+    if (m->n_unknown_fields != 0 && !f->is_lenient) fields_fail(f, -ENOTSUP, name, "has fields of a newer version");
 }
 
 void fields_text(struct fields *f, const char *name, const ProtobufCBinaryData *from, char *to, size_t size)
@@ -52,22 +57,44 @@ void fields_text(struct fields *f, const char *name, const ProtobufCBinaryData *
     memcpy(to, from->data, from->len);
 }
 
-uint32_t fields_below(struct fields *f, const char *name, uint32_t value, uint32_t limit)
+uint32_t fields_below(struct fields *f, const char *name, uint64_t value, uint32_t limit)
 {
-    if (value < limit) return value;
+    if (value < limit) return (uint32_t)value;
     fields_fail(f, -EPROTO, name, "is out of range");
     return 0;
 }
 
-uint8_t fields_server(struct fields *f, const char *name, uint32_t value)
+uint8_t fields_server(struct fields *f, const char *name, uint64_t value)
 {
     if (value == FSM_SERVER_NONE) return FSM_SERVER_NONE;
     return (uint8_t)fields_below(f, name, value, FSM_SERVERS_MAX);
 }
 
-fsm_set fields_set(struct fields *f, const char *name, uint32_t value)
+fsm_set fields_set(struct fields *f, const char *name, uint64_t value)
 {
     return fields_below(f, name, value, FSM_BIT(FSM_SERVERS_MAX));
+}
+
+uint16_t fields_port(struct fields *f, const char *name, uint64_t value)
+{
+    return (uint16_t)fields_below(f, name, value, UINT16_MAX + 1u);
+}
+
+uint64_t fields_size(struct fields *f, const char *name, uint64_t value)
+{
+    if (value < UINT64_C(1) << 61) return value;
+    fields_fail(f, -EPROTO, name, "is out of range");
+    return 0;
+}
+
+int64_t fields_age(int64_t ms)
+{
+    return ms < 0 ? -1 : ms < INT32_MAX ? ms : INT32_MAX;
+}
+
+int64_t fields_moment(int64_t us)
+{
+    return us > 0 && us < INT64_MAX / 4 ? us : 0;
 }
 
 size_t fields_count(struct fields *f, const char *name, size_t n, size_t max)
@@ -77,18 +104,18 @@ size_t fields_count(struct fields *f, const char *name, size_t n, size_t max)
     return 0;
 }
 
-void fields_started(struct fields *f, const uint64_t *from, size_t n, uint64_t *to)
+void fields_numbers(struct fields *f, const char *name, const uint64_t *from, size_t n, uint64_t to[FSM_SERVERS_MAX])
 {
-    n = fields_count(f, "started_s", n, FSM_SERVERS_MAX);
-    if (n > 0 && from[n - 1] == 0) fields_fail(f, -EPROTO, "started_s", "ends with 0");
+    n = fields_count(f, name, n, FSM_SERVERS_MAX);
+    if (n > 0 && from[n - 1] == 0) fields_fail(f, -EPROTO, name, "ends with 0");
     for (size_t i = 0; i < n; i++) to[i] = from[i];
 }
 
-size_t fields_started_n(const uint64_t *started_s)
+size_t fields_numbers_n(const uint64_t numbers[FSM_SERVERS_MAX])
 {
     size_t n = FSM_SERVERS_MAX;
 
-    while (n > 0 && started_s[n - 1] == 0) n--;
+    while (n > 0 && numbers[n - 1] == 0) n--;
     return n;
 }
 
@@ -97,9 +124,18 @@ ProtobufCBinaryData fields_bytes(const char *s)
     return (ProtobufCBinaryData){.len = strlen(s), .data = (uint8_t *)(uintptr_t)s};
 }
 
-struct mono fields_mono(int64_t us)
+void *fields_take(struct fields_room *room, size_t size)
 {
-    return (struct mono){us > 0 && us < INT64_MAX / 4 ? us : 0};
+    uint64_t *taken = room->words + room->used_n;
+
+    room->used_n += (size + sizeof(*taken) - 1) / sizeof(*taken);
+    MUST(room->used_n <= ARRAY_LEN(room->words));
+    return taken;
+}
+
+bool fields_is_empty(const ProtobufCMessage *m)
+{
+    return protobuf_c_message_get_packed_size(m) == 0;
 }
 
 int fields_pack(const ProtobufCMessage *m, void **data, size_t *size)
@@ -120,7 +156,7 @@ void fields_raw_to(struct fields *f, const char *name, const ProtobufCBinaryData
         fields_fail(f, -EPROTO, name, "has the wrong length");
         return;
     }
-    memcpy(to, from->data, size);
+    if (size > 0) memcpy(to, from->data, size);
 }
 
 ProtobufCBinaryData fields_raw(const uint8_t *bytes, size_t size)

@@ -9,7 +9,7 @@
 #include "lib/base/err.h"
 #include "lib/base/mtime.h"
 
-enum { HELLO_PROGRAM_SIZE = 32, HELLO_ERROR_SIZE = 256 };
+enum { HELLO_PROGRAM_SIZE = 32, HELLO_ERROR_SIZE = 256, HELLO_SIZE_MAX = 4096 };
 
 struct hello {
     uint64_t manager_id; /* 0: none. */

@@ -45,9 +45,9 @@ void long_texts_read(struct fields *f, struct long_texts *t, const ProtobufCBina
     }
 }
 
-void long_texts_field(struct fields *f, const ProtobufCBinaryData *from, char to[FSM_GTID_SIZE])
+void long_texts_field(struct fields *f, const char *name, const ProtobufCBinaryData *from, char *to, size_t size)
 {
-    fields_text(f, "a position", from, to, FSM_GTID_SIZE);
+    fields_text(f, name, from, to, size);
     bool is_missing = f->texts != NULL && longtext_is_name(to) && !has(f->texts, to);
-    if (is_missing) fields_fail(f, -EPROTO, "a position", "is named, but not there");
+    if (is_missing) fields_fail(f, -EPROTO, name, "is named, but not there");
 }

@@ -26,7 +26,6 @@ void long_texts_each(void *texts, const char *field);
 /* Reading, first of all: keeps the texts of a message in 't' and lets fields name them. */
 void long_texts_read(struct fields *f, struct long_texts *t, const ProtobufCBinaryData *texts, size_t n);
 /* As fields_text(), for a field that may name one of f->texts. */
-void long_texts_field(struct fields *f, const ProtobufCBinaryData *from, char to[FSM_GTID_SIZE]);
-#define FIELDS_POSITION(f, from, array) long_texts_field((f), &(from), (array))
+void long_texts_field(struct fields *f, const char *name, const ProtobufCBinaryData *from, char *to, size_t size);
 
 #endif

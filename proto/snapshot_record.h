@@ -3,8 +3,7 @@
 #define REGENT_PROTO_SNAPSHOT_RECORD_H
 
 #include "fsm/state.h"
-#include "proto/fields.h"
-#include "proto/snapshot.pb-c.h"
+#include "proto/snapshot.fields.h"
 
 /* Gives each record of 'state' to 'add', in order, until one returns a non-zero value. Returns that, or 0. */
 int snapshot_write_records(const struct fsm_state *state, int (*add)(void *arg, const Regent__Snapshot__Record *record),

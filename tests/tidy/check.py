@@ -292,7 +292,7 @@ def check_includes(path, text, found):
         return
     layers.check_includes(path, includes(text), found)
     for line, header, ours in includes(text):
-        if header.endswith(".pb-c.h"):
+        if header.endswith((".pb-c.h", ".fields.h")):
             if not path.startswith("proto/"):
                 found.add(path, line, "include", f"{header}: generated types never leave proto/")
         elif ours:
