@@ -26,7 +26,7 @@ bool client_op_is(enum client_op op, unsigned traits)
 bool client_request_changes(const struct client_request *r)
 {
     /* A leader that lacks a dry run refuses it: it does not know the operation, or misses the request's id. */
-    if (r->dry_run && client_op_is(r->op, OP_DRY_RUN | OP_TRIAL)) return false;
+    if (r->dry_run && client_op_is(r->op, OP_DRY_RUN)) return false;
     return client_op_is(r->op, OP_CHANGES);
 }
 

@@ -23,14 +23,13 @@ enum client_trait {
     OP_ONE_NAME = 1 << 4,      /* Without 'server', 'cluster' may name a server. */
     OP_NEEDS_MASTER = 1 << 5,  /* It has no meaning for NDB. */
     OP_NEEDS_READING = 1 << 6, /* It is judged by a probe that is younger than itself. */
-    OP_DRY_RUN = 1 << 7,       /* Its judge also answers a dry run. */
-    OP_TRIAL = 1 << 8,         /* Its dry run is made on a copy of the state. */
-    OP_PLAIN = 1 << 9,         /* The state machine alone judges it. */
-    OP_LEADS_OUT = 1 << 10,    /* It ends something, so it is allowed while its cluster breaks an invariant. */
-    OP_LOCAL = 1 << 11,        /* Each manager answers for itself. */
-    OP_FOR_LEADER = 1 << 12,   /* Only the leader takes it, although it changes no state. */
-    OP_FRESH = 1 << 13,        /* `regent` wants no answer from the memory of one manager. */
-    OP_SECRET = 1 << 14,       /* It carries one, so no manager forwards it. */
+    OP_DRY_RUN = 1 << 7,       /* It has one. Unless its row is a TRIAL, its judge answers that too. */
+    OP_PLAIN = 1 << 8,         /* The state machine alone judges it. */
+    OP_LEADS_OUT = 1 << 9,     /* It ends something, so it is allowed while its cluster breaks an invariant. */
+    OP_LOCAL = 1 << 10,        /* Each manager answers for itself. */
+    OP_FOR_LEADER = 1 << 11,   /* Only the leader takes it, although it changes no state. */
+    OP_FRESH = 1 << 12,        /* `regent` wants no answer from the memory of one manager. */
+    OP_SECRET = 1 << 13,       /* It carries one, so no manager forwards it. */
 };
 
 /* True when the operation has one of these traits. */

@@ -5,18 +5,20 @@
  * READ(id, number, traits, answer)           is answered at once
  * BEGIN(id, number, traits, answer)          the transport continues it: a stream, or a hand-over
  * CHANGE(id, number, traits, judge, answer)  'judge' makes its entry for the log, 'answer' reports the applied one
+ * TRIAL(id, number, traits, judge, answer, steps)  a change whose dry run is made on a copy of the state
  *     The number is sent, so it never changes; a new operation takes the next one. proto/client.h has the traits.
  *
  * COMMAND(client, words, arguments, summary, detail, more of struct command in manager/ops/commands.h)
  *     'client' is what `regent` does. PLAIN follows a change to its end, SHOW(f) sends a read and renders the
  *     answer with f, RUN(f) leaves all to f. The help lists the commands in this order. */
-#ifndef OPERATION /* Stands for all three kinds. */
+#ifndef OPERATION /* Stands for all four kinds. */
 #define OPERATION(...)
 #endif
 #ifndef CHANGE
 #define READ(id, number, traits, answer) OPERATION(id, number, traits)
 #define BEGIN(id, number, traits, answer) OPERATION(id, number, traits)
 #define CHANGE(id, number, traits, judge, answer) OPERATION(id, number, (traits) | OP_CHANGES)
+#define TRIAL(id, number, traits, judge, answer, steps) OPERATION(id, number, (traits) | OP_CHANGES | OP_DRY_RUN)
 #endif
 #ifndef COMMAND
 #define COMMAND(...)
@@ -95,8 +97,8 @@ COMMAND(PLAIN, "plan abort", "TOKEN", "end a running plan before the new master 
         "Refused (exit code 5) from the step 'establish' on: then the plan continues to its end.",
         .op = CLIENT_PLAN_ABORT, .role = USER_OPERATOR, .needs = {P_TOKEN})
 
-CHANGE(MAINTENANCE_ON, 30, OP_ONE_NAME | OP_NEEDS_MASTER | OP_NEEDS_READING | OP_TRIAL,
-       answer_maintenance, answer_maintenance_applied)
+TRIAL(MAINTENANCE_ON, 30, OP_ONE_NAME | OP_NEEDS_MASTER | OP_NEEDS_READING,
+      answer_maintenance, answer_maintenance_applied, describe_maintenance_on)
 COMMAND(RUN(run_maintenance_on), "maintenance on", "[CLUSTER] NAME", "take a server, or a whole cluster, to work on it",
         "Needs --reason. NAME is a cluster or a server. An acker is replaced first, a master is switched over. With "
         "exit code 0 the server may be stopped. Repeat the command to prolong the time. See docs/maintenance.md.",
@@ -104,8 +106,8 @@ COMMAND(RUN(run_maintenance_on), "maintenance on", "[CLUSTER] NAME", "take a ser
         .takes = {P_SERVER, P_DRY_RUN, P_KILL_AFTER, P_ANYWAY, P_FOR, P_IN_PLACE}, .sets = {SET(for_s, 3600)},
         .end = END_OF_PREPARATION)
 
-CHANGE(MAINTENANCE_OFF, 31, OP_ONE_NAME | OP_NEEDS_MASTER | OP_NEEDS_READING | OP_TRIAL,
-       answer_maintenance, answer_maintenance_applied)
+TRIAL(MAINTENANCE_OFF, 31, OP_ONE_NAME | OP_NEEDS_MASTER | OP_NEEDS_READING,
+      answer_maintenance, answer_maintenance_applied, describe_maintenance_off)
 COMMAND(PLAIN, "maintenance off", "[CLUSTER] NAME",
         "give a server, or a whole cluster, back to Regent",
         "Waits until it works again; after 30 s the exit code is 4, and the command can be repeated.",
@@ -156,7 +158,7 @@ COMMAND(PLAIN, "token revoke", "NAME", "void the unused token of NAME",
         "Its id is not used again. A token that was used is a member: member remove removes it from the group.",
         .op = CLIENT_TOKEN_REVOKE, .needs = {P_MEMBER})
 
-COMMAND(RUN(run_member_add), "member add", "NAME ADDRESS",
+COMMAND(RUN(run_token_create), "member add", "NAME ADDRESS",
         "as token create, for a manager that will listen at ADDRESS; also print the steps for its host", "",
         .takes = {P_TTL})
 
@@ -232,7 +234,7 @@ COMMAND(RUN(run_init), "init", "[[NAME=]HOST[:PORT] ...]", "make the files of a 
         "(127.0.0.1), the managers are set up to run from that directory.",
         .takes = {P_DIR, P_DAYS}, .args_max = 7)
 
-CHANGE(CLUSTER_REMOVE, 21, OP_CLUSTER | OP_TRIAL | OP_LEADS_OUT, answer_remove, say_removed)
+TRIAL(CLUSTER_REMOVE, 21, OP_CLUSTER | OP_LEADS_OUT, answer_remove, say_removed, describe_cluster_remove)
 COMMAND(RUN(run_cluster_remove), "cluster remove", "CLUSTER", "stop managing a cluster",
         "Then restores semi-sync and slave_net_timeout on its servers, from this host, with the control account or "
         "that of --credentials. A server on which that fails is named, with the statements to run there.",
@@ -280,7 +282,7 @@ CHANGE(CLUSTER_RESUME, 18, OP_CLUSTER | OP_PLAIN | OP_LEADS_OUT, answer_pause, s
 COMMAND(PLAIN, "cluster resume", "CLUSTER", "begin plans automatically again", "",
         .op = CLIENT_CLUSTER_RESUME, .role = USER_OPERATOR, .needs = {P_CLUSTER})
 
-CHANGE(SERVER_CHANGE, 24, OP_CLUSTER | OP_NEEDS_READING | OP_TRIAL, answer_server, say_server_changed)
+TRIAL(SERVER_CHANGE, 24, OP_CLUSTER | OP_NEEDS_READING, answer_server, say_server_changed, describe_server_remove)
 COMMAND(PLAIN, "server enrol", "CLUSTER SERVER [ADDR]", "take a new or a rebuilt server",
         "A new server needs its address, and becomes a member as soon as it is ready; status says what is missing. "
         "Without an address: examines a waiting server now, takes a rebuilt one, or cancels a removal.",
@@ -307,15 +309,15 @@ COMMAND(PLAIN, "server trust", "CLUSTER SERVER", "end the quarantine of a server
         "promoted. Rebuild it first. Refused (exit code 5) while a problem is visible.",
         .op = CLIENT_SERVER_TRUST, .role = USER_ADMIN, .needs = {P_CLUSTER, P_SERVER})
 
-CHANGE(SERVER_REJOIN, 25, OP_SERVER | OP_NEEDS_MASTER | OP_TRIAL, answer_rejoin, say_rejoin)
-CHANGE(SERVER_REBUILD, 26, OP_SERVER | OP_NEEDS_MASTER | OP_TRIAL, answer_rejoin, say_rebuild)
+TRIAL(SERVER_REJOIN, 25, OP_SERVER | OP_NEEDS_MASTER, answer_rejoin, say_rejoin, describe_rejoin)
+TRIAL(SERVER_REBUILD, 26, OP_SERVER | OP_NEEDS_MASTER, answer_rejoin, say_rebuild, describe_rebuild_by_hand)
 COMMAND(RUN(run_server_rejoin), "server rejoin", "CLUSTER SERVER", "make a former master a replica",
         "For one that does not return by itself; status says which option it needs. Transactions that only it has are "
         "saved before they are undone. Refused (exit code 5) when they must stay.",
         .op = CLIENT_SERVER_REJOIN, .role = USER_OPERATOR, .needs = {P_CLUSTER, P_SERVER},
         .takes = {P_WAIT, P_DRY_RUN, P_DISCARD, P_REBUILD}, .end = END_OF_PLAN, .schema = "plan")
 
-CHANGE(SERVER_ADD, 44, OP_CLUSTER | OP_NEEDS_MASTER | OP_NEEDS_READING | OP_TRIAL, answer_add, say_server_changed)
+TRIAL(SERVER_ADD, 44, OP_CLUSTER | OP_NEEDS_MASTER | OP_NEEDS_READING, answer_add, say_server_changed, describe_add)
 COMMAND(PLAIN, "server add", "CLUSTER SERVER ADDR", "make a replica of a host with an agent",
         "The host needs only the agent and the server's package. It gets a copy of a donor, and follows the master. "
         "Refused (exit code 5) without --anyway when it has databases. See docs/agent.md.",
@@ -323,7 +325,7 @@ COMMAND(PLAIN, "server add", "CLUSTER SERVER ADDR", "make a replica of a host wi
         .takes = {P_WAIT, P_DRY_RUN, P_ANYWAY, P_FROM, P_DUMP, P_DISCARD_DATA},
         .sets = {SET(job.act, JOB_ACT_BEGIN), SET(job.kind, JOB_REBUILD)}, .end = END_OF_ADDITION, .schema = "job")
 
-CHANGE(JOB, 40, OP_CLUSTER | OP_NEEDS_MASTER | OP_NEEDS_READING | OP_TRIAL, answer_named_job, say_job)
+TRIAL(JOB, 40, OP_CLUSTER | OP_NEEDS_MASTER | OP_NEEDS_READING, answer_named_job, say_job, describe_rebuild)
 COMMAND(RUN(run_server_rebuild), "server rebuild", "CLUSTER SERVER", "give a replica new data, by its agent",
         "The old data is moved aside until the copy replicates, and stays if it may have transactions of its own. The "
         "managers continue when the command is interrupted.",
@@ -511,6 +513,7 @@ COMMAND(RUN(run_version), "version", "", "show the version of this program and o
 #undef READ
 #undef BEGIN
 #undef CHANGE
+#undef TRIAL
 #undef COMMAND
 #undef PLAIN
 #undef SHOW

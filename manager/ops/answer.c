@@ -23,15 +23,12 @@
 /* Events of one answer: few enough that even texts full of control characters (six bytes each in JSON) fit a frame. */
 enum { EVENTS_PAGE = 200, DRY_SIZE = 4096, JSON_MAX = FRAME_BODY_MAX - 8192 };
 
-static const struct operation {
-    read_fn *read;
-    begin_fn *begin;
-    judge_fn *judge;
-    applied_fn *applied;
-} operations[CLIENT_OPS_N] = {
+const struct operation operations[CLIENT_OPS_N] = {
 #define READ(id, number, traits, answer) [CLIENT_##id] = {.read = (answer)},
 #define BEGIN(id, number, traits, answer) [CLIENT_##id] = {.begin = (answer)},
 #define CHANGE(id, number, traits, judge_, answer) [CLIENT_##id] = {.judge = (judge_), .applied = (answer)},
+#define TRIAL(id, number, traits, judge_, answer, steps)                                                              \
+    [CLIENT_##id] = {.judge = (judge_), .applied = (answer), .describe = (steps)},
 #include "proto/operations.h"
 };
 
@@ -714,7 +711,7 @@ static enum answer_kind answer_read(const struct answer_world *w, const struct c
 {
     const struct operation *op = &operations[r->op];
     struct fsm_command unused;
-    if (client_op_is(r->op, OP_TRIAL)) return answer_dry_run(w, r, a);
+    if (op->describe != NULL) return answer_dry_run(w, r, a);
     if (!finds_names(w, r, a)) return ANSWER_NOW;
     if (op->judge != NULL) return op->judge(w, r, &unused, a);
     return op->begin != NULL ? op->begin(w, r, a, next_index) : op->read(w, r, a);

@@ -44,30 +44,54 @@ static bool try_restore(const struct trial *t, const struct client_request *r, s
     return true;
 }
 
-static void describe(struct trial *t, const struct client_request *r, struct text *steps)
+void describe_maintenance_on(struct trial *t, const struct client_request *r, struct text *steps)
 {
-    const struct fsm_command *c = &t->command;
+    (void)r;
+    preview_maintenance_on(&t->input, &t->command.u.maintenance, &t->move, &t->scratch, steps);
+}
+
+void describe_maintenance_off(struct trial *t, const struct client_request *r, struct text *steps)
+{
+    (void)r;
+    preview_maintenance_off(&t->input, &t->command.u.maintenance, steps);
+}
+
+void describe_rejoin(struct trial *t, const struct client_request *r, struct text *steps)
+{
+    (void)r;
+    preview_rejoin(&t->input, &t->command.u.plan_begin, steps);
+}
+
+void describe_rebuild_by_hand(struct trial *t, const struct client_request *r, struct text *steps)
+{
+    text_addf(steps, "%s is quarantined until you have done these steps:\n", r->server);
+    plan_report_rebuild(t->cluster, t->input.view, r->server, steps);
+}
+
+void describe_server_remove(struct trial *t, const struct client_request *r, struct text *steps)
+{
+    (void)r;
+    preview_server_remove(t->cluster, &t->command.u.server_change, steps);
+}
+
+void describe_cluster_remove(struct trial *t, const struct client_request *r, struct text *steps)
+{
+    (void)r;
+    preview_cluster_remove(t->cluster, steps);
+}
+
+void describe_add(struct trial *t, const struct client_request *r, struct text *steps)
+{
     const struct plan_input after = trial_input(t);
-    if (r->op == CLIENT_MAINTENANCE_ON) {
-        preview_maintenance_on(&t->input, &c->u.maintenance, &t->move, &t->scratch, steps);
-    } else if (r->op == CLIENT_MAINTENANCE_OFF) {
-        preview_maintenance_off(&t->input, &c->u.maintenance, steps);
-    } else if (r->op == CLIENT_SERVER_REJOIN) {
-        preview_rejoin(&t->input, &c->u.plan_begin, steps);
-    } else if (r->op == CLIENT_SERVER_REBUILD) {
-        text_addf(steps, "%s is quarantined until you have done these steps:\n", r->server);
-        plan_report_rebuild(t->cluster, t->input.view, r->server, steps);
-    } else if (r->op == CLIENT_SERVER_CHANGE) {
-        preview_server_remove(t->cluster, &c->u.server_change, steps);
-    } else if (r->op == CLIENT_CLUSTER_REMOVE) {
-        preview_cluster_remove(t->cluster, steps);
-    } else if (r->op == CLIENT_SERVER_ADD) {
-        text_addf(steps, "%s is declared in %s at %s; add it to the cluster file too\n", r->server, r->cluster,
-                  r->text);
-        preview_rebuild(&after, &c->u.job, &t->scratch, steps);
-    } else {
-        preview_rebuild(&t->input, &c->u.job, &t->scratch, steps);
-    }
+    text_addf(steps, "%s is declared in %s at %s; add it to the cluster file too\n", r->server, r->cluster,
+              r->text);
+    preview_rebuild(&after, &t->command.u.job, &t->scratch, steps);
+}
+
+void describe_rebuild(struct trial *t, const struct client_request *r, struct text *steps)
+{
+    (void)r;
+    preview_rebuild(&t->input, &t->command.u.job, &t->scratch, steps);
 }
 
 /* Keeps the keys of a refusal, by which a client knows that it is to ask again. */
@@ -108,7 +132,7 @@ enum answer_kind answer_dry_run(const struct answer_world *w, const struct clien
     bool is_possible = trial_run(t, r, a) && try_restore(t, r, &steps, a);
     if (is_possible && t->move.kind == PLAN_SWITCHOVER)
         is_possible = !answer_is_held_by_writer(w, &named, cluster, t->input.view, a);
-    if (is_possible) describe(t, r, &steps);
+    if (is_possible) operations[r->op].describe(t, r, &steps);
     trial_free(t);
     return give_steps(a, buffer);
 }

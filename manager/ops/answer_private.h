@@ -19,10 +19,22 @@ typedef enum answer_kind judge_fn(const struct answer_world *w, const struct cli
 /* For a command that was applied. Unless it attaches JSON, the answer gets that of the result. */
 typedef void applied_fn(const struct answer_world *w, const struct client_request *r, const struct fsm_result *result,
                         struct client_answer *a);
+/* Appends the steps of a change that has succeeded in its trial. */
+struct trial;
+typedef void describe_fn(struct trial *t, const struct client_request *r, struct text *steps);
+
+extern const struct operation {
+    read_fn *read;
+    begin_fn *begin;
+    judge_fn *judge;
+    applied_fn *applied;
+    describe_fn *describe;
+} operations[CLIENT_OPS_N];
 
 #define READ(id, number, traits, answer) read_fn answer;
 #define BEGIN(id, number, traits, answer) begin_fn answer;
 #define CHANGE(id, number, traits, judge, answer) judge_fn judge; applied_fn answer;
+#define TRIAL(id, number, traits, judge, answer, steps) CHANGE(id, number, traits, judge, answer) describe_fn steps;
 #include "proto/operations.h"
 
 /* answer.c. As attach(). Code OK, or NO_LEADER when the answer is only from this node's memory. */

@@ -13,7 +13,7 @@ static void rows_are_safe(void **state)
     (void)state;
     for (const struct command *c = commands; c < commands + commands_n; c++) {
         if (c->op == CLIENT_none) continue;
-        if (command_has(c, P_DRY_RUN) && !client_op_is(c->op, OP_DRY_RUN | OP_TRIAL))
+        if (command_has(c, P_DRY_RUN) && !client_op_is(c->op, OP_DRY_RUN))
             fail_msg("the dry run of `%s` would be carried out", c->words);
         if (c->role == USER_VIEWER && client_op_is(c->op, OP_CHANGES | OP_FOR_LEADER))
             fail_msg("a viewer could change something by `%s`", c->words);

@@ -84,23 +84,13 @@ static enum client_code create_token(const struct cli *cli, struct asker *k, con
     return code;
 }
 
-static enum client_code with_asker(const struct cli *cli, const char *name, const char *address)
+enum client_code run_token_create(const struct cli *cli)
 {
     struct asker k;
     if (!start_asker(cli, &k)) return CLIENT_USAGE;
-    enum client_code code = create_token(cli, &k, name, address);
+    enum client_code code = create_token(cli, &k, cli->args[0], cli->args[1]);
     asker_fini(&k);
     return code;
-}
-
-enum client_code run_token_create(const struct cli *cli)
-{
-    return with_asker(cli, cli->args[0], NULL);
-}
-
-enum client_code run_member_add(const struct cli *cli)
-{
-    return with_asker(cli, cli->args[0], cli->args[1]);
 }
 
 /* ---- changes ---- */
