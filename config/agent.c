@@ -79,24 +79,13 @@ static const struct schema_type type_interface = {
     X("log", "level", config_type_log_level, log_level, "info")                                                       \
     X("log", "journal", config_type_bool, log_journal, "false")
 
-#define ROW(STRUCT, section, key, type, member, fallback)                                                             \
-    {section, key, &type, offsetof(STRUCT, member), sizeof(((STRUCT *)0)->member), fallback},
-#define AGENT_ROW(...) ROW(struct agent_config, __VA_ARGS__)
+#define AGENT_ROW(...) SCHEMA_KEY(agent_config, __VA_ARGS__),
 
 static const struct schema_key agent_keys[] = {AGENT_KEYS(AGENT_ROW)};
-static const struct schema_key member_keys[] = {
-    ROW(struct config_member, "", "name", config_type_name, name, NULL)
-    ROW(struct config_member, "", "address", config_type_address, address, NULL)};
 
 static const struct schema_list group_list = {
     .key = "group",
-    .keys = member_keys,
-    .keys_n = ARRAY_LEN(member_keys),
-    .offset = offsetof(struct agent_config, group),
-    .item_size = sizeof(struct config_member),
-    .count_offset = offsetof(struct agent_config, group_n),
-    .count_size = sizeof(unsigned),
-    .max = CONFIG_GROUP_MAX,
+    SCHEMA_ENTRIES(config_member_keys, agent_config, group, group_n),
 };
 
 static const struct schema agent_schema = {.keys = agent_keys, .keys_n = ARRAY_LEN(agent_keys), .list = &group_list};

@@ -29,8 +29,7 @@ static const struct schema_type type_reaction = {.kind = SCHEMA_EITHER, .choices
 static const struct schema_type type_timeout = {
     .kind = SCHEMA_DURATION, .min_ms = FSM_LOST_MIN_MS, .max_ms = FSM_LOST_MAX_MS};
 
-#define ROW(owner, key, type, member, fallback)                                                                       \
-    {"", key, &type, offsetof(struct owner, member), sizeof(((struct owner *)0)->member), fallback}
+#define ROW(owner, key, type, member, fallback) SCHEMA_KEY(owner, "", key, type, member, fallback)
 
 static const struct schema_key file_keys[] = {
     ROW(channel_file, "cluster_timeout", type_timeout, timeout_ms, "10s"),
@@ -48,13 +47,7 @@ static const struct schema_key entry_keys[] = {
 
 static const struct schema_list entry_list = {
     .key = "channels",
-    .keys = entry_keys,
-    .keys_n = ARRAY_LEN(entry_keys),
-    .offset = offsetof(struct channel_file, entries),
-    .item_size = sizeof(struct fsm_channel_spec),
-    .count_offset = offsetof(struct channel_file, entries_n),
-    .count_size = sizeof(uint8_t),
-    .max = FSM_CHANNEL_SPECS_MAX,
+    SCHEMA_ENTRIES(entry_keys, channel_file, entries, entries_n),
 };
 
 static const struct schema file_schema = {.keys = file_keys, .keys_n = ARRAY_LEN(file_keys), .list = &entry_list};

@@ -45,28 +45,13 @@ static const struct schema_type type_alarm_lag = {.kind = SCHEMA_DURATION, .min_
     X("alarms", "after", type_alarm_after, alarm_after_ms, "10s")                                                     \
     X("alarms", "lag", type_alarm_lag, alarm_lag_ms, "5m")
 
-#define MEMBER_KEYS(X)                                                                                                \
-    X("", "name", config_type_name, name, NULL)                                                                       \
-    X("", "address", config_type_address, address, NULL)
-
-#define CONFIG_ROW(section, key, type, member, fallback)                                                              \
-    {section, key, &type, offsetof(struct config, member), sizeof(((struct config *)0)->member), fallback},
-#define MEMBER_ROW(section, key, type, member, fallback)                                                              \
-    {section, key, &type, offsetof(struct config_member, member), sizeof(((struct config_member *)0)->member),    \
-     fallback},
+#define CONFIG_ROW(...) SCHEMA_KEY(config, __VA_ARGS__),
 
 static const struct schema_key config_keys[] = {CONFIG_KEYS(CONFIG_ROW)};
-static const struct schema_key member_keys[] = {MEMBER_KEYS(MEMBER_ROW)};
 
 static const struct schema_list group_list = {
     .key = "group",
-    .keys = member_keys,
-    .keys_n = ARRAY_LEN(member_keys),
-    .offset = offsetof(struct config, group),
-    .item_size = sizeof(struct config_member),
-    .count_offset = offsetof(struct config, group_n),
-    .count_size = sizeof(unsigned),
-    .max = CONFIG_GROUP_MAX,
+    SCHEMA_ENTRIES(config_member_keys, config, group, group_n),
     .optional = true, /* Only first members need it. */
     .next = &config_hook_list,
 };

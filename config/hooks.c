@@ -30,8 +30,7 @@ static const struct schema_type type_run = {
                 "them: put quotes, variables and pipes into a script",
     .check = run_is_right};
 
-#define ROW(key, type, member, fallback)                                                                              \
-    {"", key, &type, offsetof(struct config_hook, member), sizeof(((struct config_hook *)0)->member), fallback}
+#define ROW(key, type, member, fallback) SCHEMA_KEY(config_hook, "", key, type, member, fallback)
 
 static const struct schema_key hook_keys[] = {
     ROW("name", config_type_name, name, NULL),
@@ -44,13 +43,7 @@ static const struct schema_key hook_keys[] = {
 
 const struct schema_list config_hook_list = {
     .key = "hooks",
-    .keys = hook_keys,
-    .keys_n = ARRAY_LEN(hook_keys),
-    .offset = offsetof(struct config, hooks),
-    .item_size = sizeof(struct config_hook),
-    .count_offset = offsetof(struct config, hooks_n),
-    .count_size = sizeof(unsigned),
-    .max = CONFIG_HOOKS_MAX,
+    SCHEMA_ENTRIES(hook_keys, config, hooks, hooks_n),
     .optional = true,
     .may_be_empty = true,
 };

@@ -74,8 +74,7 @@ static const struct schema_type type_common_name = {
     .expected = "the common name of a certificate, at most 64 bytes, without \"CN=\"",
     .check = common_name_is_right};
 
-#define ROW(key, type, member, fallback)                                                                              \
-    {"", key, &type, offsetof(struct config_user, member), sizeof(((struct config_user *)0)->member), fallback}
+#define ROW(key, type, member, fallback) SCHEMA_KEY(config_user, "", key, type, member, fallback)
 
 static const struct schema_key user_keys[] = {
     ROW("name", config_type_name, name, NULL),
@@ -86,13 +85,7 @@ static const struct schema_key user_keys[] = {
 
 static const struct schema_list user_list = {
     .key = "users",
-    .keys = user_keys,
-    .keys_n = ARRAY_LEN(user_keys),
-    .offset = offsetof(struct config_users, all),
-    .item_size = sizeof(struct config_user),
-    .count_offset = offsetof(struct config_users, n),
-    .count_size = sizeof(unsigned),
-    .max = CONFIG_USERS_MAX,
+    SCHEMA_ENTRIES(user_keys, config_users, all, n),
     .may_be_empty = true, /* Removing the last user must lock that user out, not keep the old file in force. */
 };
 

@@ -74,6 +74,11 @@ static const char *const log_levels[] = {"err", "warn", "info", "debug"};
 const struct schema_type config_type_log_level = {
     .kind = SCHEMA_WORD, .choices = log_levels, .choices_n = ARRAY_LEN(log_levels)};
 
+const struct schema_key config_member_keys[] = {
+    SCHEMA_KEY(config_member, "", "name", config_type_name, name, NULL),
+    SCHEMA_KEY(config_member, "", "address", config_type_address, address, NULL),
+};
+
 int config_split_address(const char *address, char *host, size_t host_size, uint16_t *port)
 {
     return address_split(address, host, host_size, port);

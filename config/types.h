@@ -16,6 +16,7 @@ extern const struct schema_type config_type_socket;
 extern const struct schema_type config_type_bool;
 extern const struct schema_type config_type_log_level;
 extern const struct schema_type config_type_probe, config_type_timeout;
+extern const struct schema_key config_member_keys[2]; /* Of an entry of the list "group". */
 
 /* The parts of regentd.yaml that have files of their own: hooks.c and http.c. */
 struct config;

@@ -58,6 +58,18 @@ struct schema_list {
     const struct schema_list *next;  /* Another list of the same file; may be NULL. */
 };
 
+/* A struct schema_key for 'member' of the struct 'owner'. */
+#define SCHEMA_SIZE(owner, member) sizeof(((struct owner *)0)->member)
+#define SCHEMA_KEY(owner, section, key, type, member, fallback)                                                       \
+    {section, key, &type, offsetof(struct owner, member), SCHEMA_SIZE(owner, member), fallback}
+
+/* The fields of a struct schema_list that follow from the keys of an entry, and from two members of 'owner'. */
+#define SCHEMA_ENTRIES(entry_keys, owner, array, count)                                                               \
+    .keys = (entry_keys), .keys_n = ARRAY_LEN(entry_keys),                                                            \
+    .offset = offsetof(struct owner, array), .item_size = SCHEMA_SIZE(owner, array[0]),                               \
+    .count_offset = offsetof(struct owner, count), .count_size = SCHEMA_SIZE(owner, count),                           \
+    .max = SCHEMA_SIZE(owner, array) / SCHEMA_SIZE(owner, array[0])
+
 struct schema {
     const struct schema_key *keys; /* Those of one section stand together. */
     unsigned keys_n;
