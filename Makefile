@@ -91,16 +91,19 @@ tools: $(TOOLS)
 deps:
 	@deploy/deps
 
-$(B)/gen/%.pb-c.c $(B)/gen/%.pb-c.h: %.proto
+$(PROTOS:%=$(B)/gen/%): $(B)/gen/%: % fsm/settings.h proto/settings.awk
 	@mkdir -p $(@D)
-	$(call short,PROTO)$(PROTOC_C) --c_out=$(B)/gen $<
+	$(call short,AWK)awk -f proto/settings.awk fsm/settings.h $< >$@
+
+$(B)/gen/%.pb-c.c $(B)/gen/%.pb-c.h: $(B)/gen/%.proto | $(PROTOS:%=$(B)/gen/%)
+	$(call short,PROTO)$(PROTOC_C) -I$(B)/gen --c_out=$(B)/gen $<
 
 # From the tags of the fields (proto/README.md).
-$(B)/gen/%.fields.c $(B)/gen/%.fields.h: %.proto proto/fields.awk
-	@mkdir -p $(@D) && awk -v part=header -f proto/fields.awk $< >$(B)/gen/$*.fields.h
+$(B)/gen/%.fields.c $(B)/gen/%.fields.h: $(B)/gen/%.proto proto/fields.awk
+	@awk -v part=header -f proto/fields.awk $< >$(B)/gen/$*.fields.h
 	$(call short,AWK)awk -v part=source -f proto/fields.awk $< >$(B)/gen/$*.fields.c
 
-$(B)/gen/fsm/%.needs.h: proto/%.proto proto/fields.awk
+$(B)/gen/fsm/%.needs.h: $(B)/gen/proto/%.proto proto/fields.awk
 	@mkdir -p $(@D)
 	$(call short,AWK)awk -v part=needs -f proto/fields.awk $< >$@
 

@@ -2,47 +2,34 @@
 #include <errno.h>
 #include <string.h>
 
-#include "config/cluster_ndb.h"
 #include "config/config.h"
 #include "config/types.h"
 #include "fsm/fencing.h"
 #include "fsm/filters.h"
 #include "fsm/verify.h"
 #include "lib/base/text.h"
-#include "lib/yaml/schema.h"
+#include "lib/yaml/schema_json.h"
 #include "lib/yaml/yaml.h"
 
-#define NAME_OF(id, text) #text,
-static const char *const flavours[] = {FSM_FLAVOURS(NAME_OF)};
-static const char *const durabilities[] = {FSM_DURABILITIES(NAME_OF)};
-static const char *const roles[] = {FSM_ROLES(NAME_OF)};
-#undef NAME_OF
-static const char *const sources[] = {"master", "backup"};
-static const char *const remedies[] = {FSM_REMEDY_NAMES};
-static const char *const counts[FSM_ACKS_MAX] = {"1", "2", "3", "4", "5", "6", "7"};
+/* The values that a key may have. */
+#define DURATION(least_ms, most_ms) ((struct schema_type){SCHEMA_DURATION, .min_ms = (least_ms), .max_ms = (most_ms)})
+#define WORDS(of_kind, ...)                                                                                           \
+    ((struct schema_type){of_kind, .choices = (const char *const[]){__VA_ARGS__},                                     \
+                          .choices_n = sizeof((const char *[]){__VA_ARGS__}) / sizeof(const char *)})
+#define EITHER(no, yes) WORDS(SCHEMA_EITHER, no, yes)
+#define ONE_OF(LIST) WORDS(SCHEMA_ENUM, LIST(FSM_ENUM_TEXT))
 
-static const struct schema_type type_flavour = {
-    .kind = SCHEMA_ENUM, .choices = flavours, .choices_n = ARRAY_LEN(flavours)};
-static const struct schema_type type_durability = {
-    .kind = SCHEMA_ENUM, .choices = durabilities, .choices_n = ARRAY_LEN(durabilities)};
+static bool is_one_digit(const char *number)
+{
+    return strlen(number) == 1;
+}
+
+static const char *const roles[] = {FSM_ROLES(FSM_ENUM_TEXT)};
 static const struct schema_type type_role = {.kind = SCHEMA_ENUM, .choices = roles, .choices_n = ROLE_REPLICA};
 static const struct schema_type type_acks = {
-    .kind = SCHEMA_ENUM, .expected = "a number from 1 to 7", .choices = counts, .choices_n = ARRAY_LEN(counts)};
-static const struct schema_type type_source = {.kind = SCHEMA_EITHER, .choices = sources, .choices_n = 2};
-static const struct schema_type type_every = {.kind = SCHEMA_DURATION, .max_ms = FSM_VERIFY_EVERY_MAX_MS};
-static const struct schema_type type_remedy = {
-    .kind = SCHEMA_ENUM, .choices = remedies, .choices_n = ARRAY_LEN(remedies)};
-static const struct schema_type type_write_timeout = {
-    .kind = SCHEMA_DURATION, .min_ms = FSM_WRITE_TIMEOUT_MIN_MS, .max_ms = FSM_WRITE_TIMEOUT_MAX_MS};
-static const struct schema_type type_budget = {
-    .kind = SCHEMA_DURATION, .min_ms = FSM_BUDGET_MIN_MS, .max_ms = FSM_BUDGET_MAX_MS};
-static const struct schema_type type_refused = {
-    .kind = SCHEMA_DURATION, .min_ms = FSM_REFUSED_MIN_MS, .max_ms = 600000};
-
-static const char *const lease_modes[] = {"failsafe", "strict"};
-static const struct schema_type type_lease_mode = {.kind = SCHEMA_EITHER, .choices = lease_modes, .choices_n = 2};
-static const struct schema_type type_lease = {
-    .kind = SCHEMA_DURATION, .min_ms = FSM_LEASE_MIN_MS, .max_ms = FSM_LEASE_MAX_MS};
+    .kind = SCHEMA_NUMBER, .expected = "a number from 1 to 7", .max = FSM_ACKS_MAX, .check = is_one_digit};
+static const struct schema_type type_node_id = {
+    .kind = SCHEMA_NUMBER, .expected = "its NodeId in config.ini, from 1 to 255", .max = FSM_NODE_ID_MAX};
 static const struct schema_type type_layers = {.kind = SCHEMA_OMITTED, .choices = fsm_fence_layers,
                                                .choices_n = FSM_LAYERS_N,
                                                .expected = "some of [acks, lease, device] (closed always suffices)"};
@@ -60,56 +47,96 @@ static const struct schema_type type_filters = {
     .kind = SCHEMA_TEXT, .check = fits_one_line,
     .expected = "one line of at most 158 characters, like \"binlog_ignore_db=cache,scratch\""};
 
-/* section, key, type, destination, default (NULL: required) */
-#define SPEC_KEYS(X)                                                                                                  \
-    X("", "cluster", config_type_name, name, NULL)                                                                    \
-    X("", "flavour", type_flavour, flavour, NULL)                                                                     \
-    X("", "durability", type_durability, durability, "prefer-lossless")                                               \
-    X("", "ackers", type_acks, acks_n, "1")                                                                           \
-    X("", "replicas_from", type_source, replicas_from_backup, "master")                                               \
-    X("", "allow_unfenced", config_type_bool, allow_unfenced, "false")                                                \
-    X("", "filters", type_filters, filters, "")                                                                       \
-    X("", "failover_budget", type_budget, failover_budget_ms, "")                                                     \
-    X("credentials", "defaults_file", config_type_path, defaults_file, NULL)                                          \
-    X("credentials", "group", config_type_name, group, "regent")                                                      \
-    X("detect", "probe", config_type_probe, probe_ms, "500ms")                                                        \
-    X("detect", "timeout", config_type_timeout, timeout_ms, "1s")                                                     \
-    X("detect", "write_timeout", type_write_timeout, write_timeout_ms, "30s")                                         \
-    X("detect", "refused", type_refused, refused_ms, "")                                                              \
-    X("fence", "suffice", type_layers, fence.ruled_out, "")                                                           \
-    X("fence", "lease", type_lease, fence.lease_ms, "")                                                               \
-    X("fence", "lease_mode", type_lease_mode, fence.is_strict, "")                                                    \
-    X("fence", "assume_no_pause", config_type_bool, fence.assumes_no_pause, "")                                       \
-    X("verify", "every", type_every, verify.every_ms, "0s")                                                           \
-    X("verify", "policy", type_remedy, verify.policy, "report")
+static const struct schema_key spec_keys[] = {
+#define SETTING(type, member, field, since, ...) SETTING_PART(member, __VA_ARGS__)
+#define SETTING_PART(member, section, key, values, fallback)                                                          \
+    SCHEMA_KEY(fsm_cluster_spec, section, key, values, member, fallback),
+#include "fsm/settings.h"
+};
 
-#define SERVER_KEYS(X)                                                                                                \
-    X("", "name", config_type_name, name, NULL)                                                                       \
-    X("", "address", config_type_address, address, NULL)                                                              \
-    X("", "role", type_role, role, NULL)                                                                              \
-    X("", "device", config_type_name, device, "")
-
-#define AT(member) offsetof(struct fsm_cluster_spec, member)
-#define SIZE_OF(member) sizeof(((struct fsm_cluster_spec *)0)->member)
-#define SPEC_ROW(section, key, type, member, fallback) {section, key, &type, AT(member), SIZE_OF(member), fallback},
-#define SERVER_ROW(section, key, type, member, fallback)                                                              \
-    {section, key, &type, AT(servers[0].member) - AT(servers[0]), SIZE_OF(servers[0].member), fallback},
-
-static const struct schema_key spec_keys[] = {SPEC_KEYS(SPEC_ROW)};
-static const struct schema_key server_keys[] = {SERVER_KEYS(SERVER_ROW)};
+static const struct schema_key server_keys[] = {
+    SCHEMA_KEY(fsm_server_spec, "", "name", config_type_name, name, NULL),
+    SCHEMA_KEY(fsm_server_spec, "", "address", config_type_address, address, NULL),
+    SCHEMA_KEY(fsm_server_spec, "", "role", type_role, role, NULL),
+    SCHEMA_KEY(fsm_server_spec, "", "device", config_type_name, device, ""),
+};
 
 static const struct schema_list servers_list = {
     .key = "servers",
-    .keys = server_keys,
-    .keys_n = ARRAY_LEN(server_keys),
-    .offset = AT(servers),
-    .item_size = SIZE_OF(servers[0]),
-    .count_offset = AT(servers_n),
-    .count_size = sizeof(uint8_t),
-    .max = FSM_SERVERS_MAX,
+    SCHEMA_ENTRIES(server_keys, fsm_cluster_spec, servers, servers_n),
 };
 
 static const struct schema spec_schema = {.keys = spec_keys, .keys_n = ARRAY_LEN(spec_keys), .list = &servers_list};
+
+/* An NDB cluster has few of those keys, SQL nodes without roles, and its data and management nodes. */
+static const struct schema_key ndb_keys[] = {
+    SCHEMA_KEY(fsm_cluster_spec, "", "cluster", config_type_name, name, NULL),
+    SCHEMA_KEY(fsm_cluster_spec, "", "flavour", ONE_OF(FSM_FLAVOURS), flavour, NULL),
+    SCHEMA_KEY(fsm_cluster_spec, "credentials", "defaults_file", config_type_path, defaults_file, NULL),
+    SCHEMA_KEY(fsm_cluster_spec, "credentials", "group", config_type_name, group, "regent"),
+    SCHEMA_KEY(fsm_cluster_spec, "detect", "probe", config_type_probe, probe_ms, "500ms"),
+    SCHEMA_KEY(fsm_cluster_spec, "detect", "timeout", config_type_timeout, timeout_ms, "1s"),
+};
+
+static const struct schema_key sql_node_keys[] = {
+    SCHEMA_KEY(fsm_server_spec, "", "name", config_type_name, name, NULL),
+    SCHEMA_KEY(fsm_server_spec, "", "address", config_type_address, address, NULL),
+};
+
+static const struct schema_key node_keys[] = {
+    SCHEMA_KEY(fsm_node, "", "name", config_type_name, name, NULL),
+    SCHEMA_KEY(fsm_node, "", "role", ONE_OF(FSM_NODE_ROLES), role, NULL),
+    SCHEMA_KEY(fsm_node, "", "id", type_node_id, id, NULL),
+    SCHEMA_KEY(fsm_node, "", "address", config_type_address, address, ""),
+};
+
+static const struct schema_list nodes_list = {
+    .key = "nodes",
+    SCHEMA_ENTRIES(node_keys, fsm_cluster_spec, nodes.list, nodes.n),
+};
+
+static const struct schema_list sql_nodes_list = {
+    .key = "servers",
+    SCHEMA_ENTRIES(sql_node_keys, fsm_cluster_spec, servers, servers_n),
+    .next = &nodes_list,
+};
+
+static const struct schema ndb_schema = {.keys = ndb_keys, .keys_n = ARRAY_LEN(ndb_keys), .list = &sql_nodes_list};
+
+static bool is_ndb(const struct yaml_file *file)
+{
+    const struct yaml_node *flavour = file->root != NULL ? yaml_node_find(file->root, "flavour") : NULL;
+
+    return flavour != NULL && flavour->text != NULL && text_equal(flavour->text, fsm_flavour_name(FLAVOUR_NDB));
+}
+
+static int take_ndb(struct fsm_cluster_spec *to, const struct yaml_file *file, struct err *e)
+{
+    char buffer[FSM_TEXT_SIZE];
+    struct text why = TEXT_ON(buffer);
+    int rv = schema_read(&ndb_schema, file, to, e);
+
+    if (rv != 0) return rv;
+    to->durability = DURABILITY_ASYNC;
+    for (uint8_t i = 0; i < to->servers_n; i++) to->servers[i].role = ROLE_SQL;
+    if (fsm_nodes_are_valid(&to->nodes, &why)) return 0;
+    return yaml_file_error(e, file->path, config_line_of(file, NULL, "nodes"), "%s", buffer);
+}
+
+/* Three defaults are shown as values, and stored as 0, which version 1 can hold. */
+static void store_defaults(struct fsm_cluster_spec *s)
+{
+    if (s->acks_n == 1) s->acks_n = 0;
+    if (s->verify_spec.policy > 0) s->verify_spec.policy--; /* The schema counts from 1. */
+    if (s->write_timeout_ms == FSM_WRITE_TIMEOUT_MS) s->write_timeout_ms = 0;
+}
+
+static void show_defaults(struct fsm_cluster_spec *s)
+{
+    s->acks_n = fsm_acks(s->acks_n);
+    s->verify_spec.policy++;
+    s->write_timeout_ms = fsm_write_timeout_ms(s->write_timeout_ms);
+}
 
 static unsigned role_line(const struct yaml_node *servers, int i)
 {
@@ -194,7 +221,7 @@ static int take_cluster(struct fsm_cluster_spec *to, struct yaml_file *file, str
     int rv;
 
     memset(to, 0, sizeof *to); /* Padding too: equal files give equal bytes. */
-    rv = config_is_ndb(file) ? config_take_ndb(to, file, e) : schema_read(&spec_schema, file, to, e);
+    rv = is_ndb(file) ? take_ndb(to, file, e) : schema_read(&spec_schema, file, to, e);
     if (rv == 0) rv = config_check_unique(file, "servers", e);
     if (rv == 0 && to->flavour != FLAVOUR_NDB) rv = check_single(to, file, ROLE_MASTER, e);
     if (rv == 0) rv = check_single(to, file, ROLE_BACKUP, e);
@@ -203,9 +230,7 @@ static int take_cluster(struct fsm_cluster_spec *to, struct yaml_file *file, str
     if (rv == 0) rv = check_acks(to, file, e);
     if (rv == 0) rv = check_fence(to, file, e);
     if (rv == 0) rv = check_filters(to, file, e);
-    if (to->acks_n == 1) to->acks_n = 0;
-    if (to->verify.policy > 0) to->verify.policy--; /* The schema counts from 1. */
-    if (to->write_timeout_ms == FSM_WRITE_TIMEOUT_MS) to->write_timeout_ms = 0;
+    store_defaults(to);
     yaml_file_free(file);
     return rv;
 }
@@ -230,9 +255,23 @@ void config_print_cluster(const struct fsm_cluster_spec *from, FILE *out)
 {
     struct fsm_cluster_spec shown = *from;
 
-    shown.acks_n = fsm_acks(from->acks_n);
-    shown.verify.policy++;
-    shown.write_timeout_ms = fsm_write_timeout_ms(from->write_timeout_ms);
-    if (from->flavour == FLAVOUR_NDB) config_print_ndb(from, out);
-    else schema_print(&spec_schema, &shown, out);
+    show_defaults(&shown);
+    schema_print(from->flavour == FLAVOUR_NDB ? &ndb_schema : &spec_schema, &shown, out);
+}
+
+json_t *config_settings_to_json(const struct fsm_cluster *cluster, json_t *(*string)(const char *text))
+{
+    struct fsm_cluster_spec shown = {0};
+
+    fsm_settings_get(cluster, &shown);
+    show_defaults(&shown);
+    return schema_to_json(&spec_schema, &shown, string);
+}
+
+bool config_settings_from_json(struct fsm_cluster_spec *to, const json_t *json)
+{
+    memset(to, 0, sizeof *to);
+    if (!schema_from_json(&spec_schema, json, to)) return false;
+    store_defaults(to);
+    return true;
 }

@@ -80,6 +80,10 @@ void config_print(const struct config *config, FILE *out);
 /* Reads a cluster file. Defaults: durability prefer-lossless, detect {probe: 500ms, timeout: 1s}, group "regent". */
 int config_read_cluster(struct fsm_cluster_spec *spec, const char *path, struct err *e) MUST_CHECK;
 void config_print_cluster(const struct fsm_cluster_spec *spec, FILE *out);
+/* The keys of fsm/settings.h as JSON, by the rules of lib/yaml/schema_json.h. */
+struct json_t;
+struct json_t *config_settings_to_json(const struct fsm_cluster *cluster, struct json_t *(*string)(const char *text));
+bool config_settings_from_json(struct fsm_cluster_spec *spec, const struct json_t *json) MUST_CHECK;
 /* Reads a channel file; its cluster_timeout and on_cluster_lost go into each channel. */
 int config_read_channels(struct fsm_cmd_channels *channels, const char *path, struct err *e) MUST_CHECK;
 /* As these two, for the content of such a file. */

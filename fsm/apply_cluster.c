@@ -150,24 +150,8 @@ static enum fsm_code check_spec(struct fsm_apply *a, const struct fsm_cluster_sp
 
 static void set_settings(struct fsm_apply *a, struct fsm_cluster *cluster, const struct fsm_cluster_spec *spec)
 {
-    cluster->durability = spec->durability;
-    cluster->allow_unfenced = spec->allow_unfenced;
-    cluster->replicas_from_backup = spec->replicas_from_backup;
+    fsm_settings_set(cluster, spec);
     cluster->untested_version |= spec->untested_version;
-    FSM_TEXT_SET(cluster->defaults_file, spec->defaults_file);
-    FSM_TEXT_SET(cluster->group, spec->group);
-    cluster->probe_ms = spec->probe_ms;
-    cluster->timeout_ms = spec->timeout_ms;
-    cluster->write_timeout_ms = spec->write_timeout_ms;
-    cluster->refused_ms = spec->refused_ms;
-    cluster->failover_budget_ms = spec->failover_budget_ms;
-    FSM_TEXT_SET(cluster->filters, spec->filters);
-    cluster->acks_n = spec->acks_n;
-    cluster->fence.ruled_out = spec->fence.ruled_out; /* One by one: equal states have equal padding. */
-    cluster->fence.lease_ms = spec->fence.lease_ms;
-    cluster->fence.is_strict = spec->fence.is_strict;
-    cluster->fence.assumes_no_pause = spec->fence.assumes_no_pause;
-    cluster->verify_spec = spec->verify;
     cluster->version = a->index;
 }
 
@@ -205,8 +189,6 @@ static enum fsm_code create(struct fsm_apply *a, const struct fsm_cluster_spec *
     struct fsm_cluster *cluster = &a->state->clusters[place];
     cluster->used = true;
     a->state->last_block = fsm_find_last_block(a->state);
-    FSM_TEXT_SET(cluster->name, spec->name);
-    cluster->flavour = spec->flavour;
     cluster->master = FSM_SERVER_NONE;
     cluster->backup = FSM_SERVER_NONE;
     set_settings(a, cluster, spec);
@@ -252,23 +234,14 @@ static bool is_in_force(const struct fsm_cluster *cluster, const struct fsm_clus
         if (cluster->epoch == 0 && cluster->servers[at].declared != spec->servers[i].role) return false;
         if ((cluster->servers[at].declared == ROLE_REPLICA) != (spec->servers[i].role == ROLE_REPLICA)) return false;
     }
-    if (cluster->verify_spec.every_ms != spec->verify.every_ms) return false;
-    if (cluster->verify_spec.policy != spec->verify.policy) return false;
-    if (cluster->failover_budget_ms != spec->failover_budget_ms) return false;
-    return cluster->durability == spec->durability && cluster->allow_unfenced == spec->allow_unfenced &&
-           cluster->refused_ms == spec->refused_ms && text_equal(cluster->filters, spec->filters) &&
-           cluster->write_timeout_ms == spec->write_timeout_ms && cluster->acks_n == spec->acks_n &&
-           fsm_fence_policy_equal(&cluster->fence, &spec->fence) &&
-           (cluster->untested_version || !spec->untested_version) && text_equal(cluster->group, spec->group) &&
-           text_equal(cluster->defaults_file, spec->defaults_file) && cluster->probe_ms == spec->probe_ms &&
-           cluster->timeout_ms == spec->timeout_ms && cluster->replicas_from_backup == spec->replicas_from_backup;
+    return fsm_settings_equal(cluster, spec) && (cluster->untested_version || !spec->untested_version);
 }
 
 static bool is_declared(const struct fsm_cluster *cluster, const struct fsm_cluster_spec *spec)
 {
     struct fsm_nodes nodes = cluster->nodes;
 
-    if (spec->flavour != cluster->flavour || spec->servers_n != cluster->servers_n) return false;
+    if (spec->servers_n != cluster->servers_n) return false;
     if (!is_in_force(cluster, spec) || fsm_nodes_set(&nodes, &spec->nodes)) return false;
     for (uint8_t i = 0; i < spec->servers_n; i++) {
         uint8_t at = fsm_server_find(cluster, spec->servers[i].name);

@@ -72,23 +72,12 @@ enum fsm_command_kind {
 };
 
 struct fsm_cluster_spec { /* The content of a cluster file. */
-    char name[FSM_NAME_SIZE];
-    enum fsm_flavour flavour;
-    enum fsm_durability durability;
-    uint32_t acks_n; /* "ackers"; 0: the default. Since version 2. */
-    bool replicas_from_backup; /* Since version 2. */
-    bool allow_unfenced; /* Since version 2. */
+#define SETTING(type, member, ...) __typeof__(type) member;
+#define SETTING_PART(...)
+#include "fsm/settings.h"
     bool untested_version; /* From the command line, so a later declaration does not take it back. Since version 2. */
-    char defaults_file[FSM_PATH_SIZE];
-    char group[FSM_NAME_SIZE];
-    uint32_t probe_ms;
-    uint32_t timeout_ms;
-    uint32_t write_timeout_ms; /* 0: the default. Since version 2. */
-    uint32_t refused_ms;       /* Likewise. */
-    uint32_t failover_budget_ms; /* 0: the default. Since version 3. */
-    char filters[FSM_FILTERS_SIZE]; /* fsm/filters.h. Since version 3. */
     struct fsm_fence_policy fence;
-    struct fsm_verify_spec verify;
+    struct fsm_verify_spec verify_spec;
     uint8_t servers_n;
     struct fsm_server_spec {
         char name[FSM_NAME_SIZE];
@@ -98,6 +87,11 @@ struct fsm_cluster_spec { /* The content of a cluster file. */
     } servers[FSM_SERVERS_MAX];
     struct fsm_nodes nodes;
 };
+
+/* These copy and compare what fsm/settings.h lists. */
+void fsm_settings_set(struct fsm_cluster *cluster, const struct fsm_cluster_spec *spec);
+void fsm_settings_get(const struct fsm_cluster *cluster, struct fsm_cluster_spec *spec);
+bool fsm_settings_equal(const struct fsm_cluster *cluster, const struct fsm_cluster_spec *spec);
 
 /* False: 'why' names the node and its problem. */
 bool fsm_nodes_are_valid(const struct fsm_nodes *nodes, struct text *why);

@@ -24,17 +24,6 @@ bool fsm_fence_stops(enum fsm_fence fence)
     return fence == FENCE_F3_LEASE || fence == FENCE_F4_DEVICE;
 }
 
-bool fsm_fence_policy_equal(const struct fsm_fence_policy *a, const struct fsm_fence_policy *b)
-{
-    return a->ruled_out == b->ruled_out && a->lease_ms == b->lease_ms && a->is_strict == b->is_strict &&
-           a->assumes_no_pause == b->assumes_no_pause;
-}
-
-bool fsm_fence_policy_is_set(const struct fsm_fence_policy *policy)
-{
-    return !fsm_fence_policy_equal(policy, &(struct fsm_fence_policy){0});
-}
-
 static bool is_length(uint32_t ms)
 {
     return ms >= FSM_LEASE_MIN_MS && ms <= FSM_LEASE_MAX_MS;

@@ -15,9 +15,6 @@
 bool fsm_fence_suffices(const struct fsm_cluster *cluster, enum fsm_fence fence);
 /* True for a layer that stops the old master from outside, and says nothing about its data. */
 bool fsm_fence_stops(enum fsm_fence fence);
-/* False for the policy of a file without the key `fence`. */
-bool fsm_fence_policy_is_set(const struct fsm_fence_policy *policy);
-bool fsm_fence_policy_equal(const struct fsm_fence_policy *a, const struct fsm_fence_policy *b);
 /* What is wrong with it: a static text, or NULL. */
 const char *fsm_fence_policy_problem(const struct fsm_fence_policy *policy);
 /* The name of bit 'i' of ruled_out. */

@@ -198,8 +198,6 @@ enum fsm_code fsm_apply_token(struct fsm_apply *a);
 enum fsm_code fsm_apply_salvage(struct fsm_apply *a);
 enum fsm_code fsm_apply_recovered(struct fsm_apply *a);
 
-/* The place of 'name' in 'names'; 0 when it is not there. */
-unsigned fsm_find_name(const char *const *names, unsigned names_n, const char *name);
 /* Ends a quarantine, or refuses. 'reason' may be "". */
 enum fsm_code fsm_server_release(struct fsm_apply *a, struct fsm_cluster *cluster, uint8_t server, const char *reason);
 

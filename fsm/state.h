@@ -553,21 +553,9 @@ struct fsm_lease {
 
 struct fsm_cluster {
     bool used;
-    char name[FSM_NAME_SIZE];
-    enum fsm_flavour flavour;
-    enum fsm_durability durability;
-    uint32_t acks_n; /* For fsm_acks(). Since version 2. */
-    bool replicas_from_backup; /* Replicas follow the backup while it works. Since version 2. */
-    bool allow_unfenced; /* A silent master is replaced although it may still answer its clients; never where the
-                            durability or the proof of its reign promises that nothing is lost. Since version 2. */
-    char defaults_file[FSM_PATH_SIZE]; /* Path on the managers; the secret itself is never replicated. */
-    char group[FSM_NAME_SIZE];
-    uint32_t probe_ms;   /* Probe period. */
-    uint32_t timeout_ms; /* Silence before the verdict "silent". */
-    uint32_t write_timeout_ms; /* For fsm_write_timeout_ms(). Since version 2. */
-    uint32_t refused_ms; /* Refusals before the verdict "gone"; 0: as soon as possible. Since version 2. */
-    uint32_t failover_budget_ms; /* For fsm_failover_budget_ms(). Since version 3. */
-    char filters[FSM_FILTERS_SIZE]; /* fsm/filters.h. Since version 3. */
+#define SETTING(type, member, ...) __typeof__(type) member;
+#define SETTING_PART(...)
+#include "fsm/settings.h"
     bool paused;         /* No plan begins automatically. */
     struct fsm_window window; /* It sets 'paused' while it runs. This and the next four: since version 2. */
     bool stays_paused;        /* The value of 'paused' after that window. */

@@ -14,17 +14,12 @@ const char *fsm_remedy_name(enum fsm_remedy v)
     return (size_t)v < ARRAY_LEN(remedies) ? remedies[v] : "?";
 }
 
-unsigned fsm_find_name(const char *const *names, unsigned names_n, const char *name)
-{
-    for (unsigned i = 0; i < names_n; i++) {
-        if (text_equal(names[i], name)) return i;
-    }
-    return 0;
-}
-
 enum fsm_remedy fsm_remedy_parse(const char *name)
 {
-    return (enum fsm_remedy)fsm_find_name(remedies, ARRAY_LEN(remedies), name);
+    for (enum fsm_remedy v = REMEDY_REPORT; v < fsm_remedy_count; v++) {
+        if (text_equal(remedies[v], name)) return v;
+    }
+    return REMEDY_REPORT;
 }
 
 static enum fsm_code begin(struct fsm_apply *a, struct fsm_cluster *cluster)

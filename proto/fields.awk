@@ -52,7 +52,7 @@ function path_of(type) {
 # --- one field: 'value' is its member in the struct, 'wire' that in the message, 'label' its name in errors ---
 
 function add(list, text) { code[depth, list] = code[depth, list] "    " text "\n" }
-function refuse(list, condition, why) { add(list, "if (" condition ") fields_fail(f, -EPROTO, " label ", \"" why "\");") }
+function refuse(list, wrong, why) { add(list, "if (" wrong ") fields_fail(f, -EPROTO, " label ", \"" why "\");") }
 function needs(content) { return "needed = with_field(needed, " content ", " tag_or("since", 1) ");" }
 
 function meaning(macro, what) {
@@ -191,8 +191,8 @@ function codec(id, path) {
     emit("source", "\nint " tag["codec"] "_encode(const " of[depth] " *s, void **data, size_t *size)\n{\n" \
          "    FIELDS_ROOM(room);\n" \
          "    return fields_pack(&write_" id "(&room, s)->base, data, size);\n}")
-    emit("source", "\nint " tag["codec"] "_decode(" of[depth] " *s, const void *data, size_t size, struct err *e)\n{\n" \
-         "    struct fields f = {.e = e, .what = \"" tolower($2) "\", .is_lenient = " ("lenient" in tag) "};\n" \
+    emit("source", "\nint " tag["codec"] "_decode(" of[depth] " *s, const void *data, size_t size, struct err *e)\n" \
+         "{\n    struct fields f = {.e = e, .what = \"" tolower($2) "\", .is_lenient = " ("lenient" in tag) "};\n" \
          "    ProtobufCMessage *m = fields_unpack(&f, &regent__" snake(path, "__") "__descriptor, data, size, " \
          tag["max"] ");\n" \
          "    memset(s, 0, sizeof(*s));\n" \

@@ -103,8 +103,17 @@ static bool parse_duration(const struct schema_type *type, const char *text, uin
     return true;
 }
 
-/* Number of 'text' among the choices, or choices_n. */
-static unsigned find_choice(const struct schema_type *type, const char *text)
+static bool parse_number(const struct schema_type *type, const char *text, uint32_t *to)
+{
+    uint64_t value;
+
+    if (!text_to_u64(text, &value) || value < 1 || value > type->max) return false;
+    if (type->check != NULL && !type->check(text)) return false;
+    *to = (uint32_t)value;
+    return true;
+}
+
+unsigned schema_find_choice(const struct schema_type *type, const char *text)
 {
     unsigned i = 0;
 
@@ -123,14 +132,14 @@ static bool parse_value(const struct schema_key *key, const char *text, void *to
         if (!type->check(text) || strlen(text) >= key->size) return false;
         return text_copy(to, key->size, text);
     case SCHEMA_WORD:
-        if (find_choice(type, text) == type->choices_n) return false;
+        if (schema_find_choice(type, text) == type->choices_n) return false;
         return text_copy(to, key->size, text);
     case SCHEMA_EITHER:
-        choice = find_choice(type, text);
+        choice = schema_find_choice(type, text);
         *(bool *)to = choice == 1;
         return choice < type->choices_n;
     case SCHEMA_ENUM:
-        choice = find_choice(type, text);
+        choice = schema_find_choice(type, text);
         if (choice == type->choices_n) return false;
         choice++;
         MUST(key->size == sizeof choice);
@@ -141,8 +150,9 @@ static bool parse_value(const struct schema_key *key, const char *text, void *to
         *(bool *)to = text_equal(text, "true");
         return true;
     case SCHEMA_DURATION: return parse_duration(type, text, to);
+    case SCHEMA_NUMBER: return parse_number(type, text, to);
     case SCHEMA_OMITTED:
-        choice = find_choice(type, text);
+        choice = schema_find_choice(type, text);
         *(uint32_t *)to = ((1u << type->choices_n) - 1) & ~(1u << choice);
         return choice < type->choices_n;
     }

@@ -26,6 +26,7 @@ enum schema_kind {
     SCHEMA_EITHER,   /* bool: false for the first of two 'choices', true for the second. */
     SCHEMA_BOOL,     /* bool; "true" or "false". */
     SCHEMA_DURATION, /* uint32_t in ms; "500ms", "1s", "2m", between 'min_ms' and 'max_ms'. */
+    SCHEMA_NUMBER,   /* uint32_t, from 1 to 'max'. */
     SCHEMA_OMITTED,  /* uint32_t; a list of some 'choices'. Bit i is set when number i is not in it. */
 };
 
@@ -36,6 +37,7 @@ struct schema_type {
     const char *const *choices;
     unsigned choices_n;
     uint32_t min_ms, max_ms;
+    uint32_t max;
 };
 
 struct schema_key {
@@ -83,6 +85,12 @@ int schema_read(const struct schema *schema, const struct yaml_file *file, void 
 /* Prints the struct at 'from' as YAML with all defaults. Empty optional text is left out, and so is a section
  * that has nothing else. */
 void schema_print(const struct schema *schema, const void *from, FILE *out);
+
+/* True when 'key' may stay empty or zero, and is so in the struct at 'from'. */
+bool schema_is_unset(const struct schema_key *key, const void *from);
+
+/* Number of 'text' among the choices, or choices_n. */
+unsigned schema_find_choice(const struct schema_type *type, const char *text);
 
 /* Reads "500ms", "1s" or "2m", and also "1h" and "7d". False for any other text. */
 bool schema_parse_duration(const char *text, uint64_t *ms);

@@ -59,6 +59,7 @@ static void print_value(const struct schema_key *key, const char *from, FILE *ou
         return;
     case SCHEMA_EITHER: (void)fputs(type->choices[*(const bool *)from], out); return;
     case SCHEMA_BOOL: (void)fputs(*(const bool *)from ? "true" : "false", out); return;
+    case SCHEMA_NUMBER: (void)fprintf(out, "%u", *(const uint32_t *)from); return;
     case SCHEMA_OMITTED:
         memcpy(&choice, from, sizeof choice);
         print_choices(type, choice, out);
@@ -72,13 +73,17 @@ static void print_value(const struct schema_key *key, const char *from, FILE *ou
     MUST_NOT_REACH();
 }
 
-static bool is_left_out(const struct schema_key *key, const char *from)
+bool schema_is_unset(const struct schema_key *key, const void *from)
 {
-    if (key->type->kind == SCHEMA_TEXT) return from[key->offset] == '\0';
     for (size_t i = 0; i < key->size; i++) {
-        if (from[key->offset + i] != 0) return false;
+        if (((const char *)from)[key->offset + i] != 0) return false;
     }
     return key->fallback != NULL && key->fallback[0] == '\0';
+}
+
+static bool is_left_out(const struct schema_key *key, const char *from)
+{
+    return key->type->kind == SCHEMA_TEXT ? from[key->offset] == '\0' : schema_is_unset(key, from);
 }
 
 /* "{a: 1, b: 2}": the keys of one section or list entry. */

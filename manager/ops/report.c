@@ -4,6 +4,7 @@
 #include <inttypes.h>
 #include <string.h>
 
+#include "config/config.h"
 #include "fsm/brake.h"
 #include "fsm/fencing.h"
 #include "fsm/kind.h"
@@ -612,29 +613,8 @@ json_t *report_plans(const struct fsm_state *state, const struct fsm_cluster *cl
 
 json_t *report_declaration(const struct fsm_cluster *c)
 {
-    json_t *out = json_object();
-    put_string(out, "cluster", c->name);
-    put_string(out, "flavour", fsm_flavour_name(c->flavour));
-    put_string(out, "durability", fsm_durability_name(c->durability));
-    put_number(out, "ackers", fsm_acks(c->acks_n));
-    put_string(out, "replicas_from", c->replicas_from_backup ? "backup" : "master");
-    put(out, "allow_unfenced", json_boolean(c->allow_unfenced));
-    if (c->filters[0] != '\0') put_string(out, "filters", c->filters);
-    if (c->failover_budget_ms != 0) put_number(out, "failover_budget_ms", c->failover_budget_ms);
+    json_t *out = config_settings_to_json(c, report_string);
     if (c->untested_version) put(out, "untested_version", json_true());
-    json_t *credentials = json_object();
-    put_string(credentials, "defaults_file", c->defaults_file);
-    put_string(credentials, "group", c->group);
-    put(out, "credentials", credentials);
-    json_t *detect = json_object();
-    put_number(detect, "probe_ms", c->probe_ms);
-    put_number(detect, "timeout_ms", c->timeout_ms);
-    put_number(detect, "write_timeout_ms", fsm_write_timeout_ms(c->write_timeout_ms));
-    if (c->refused_ms != 0) put_number(detect, "refused_ms", c->refused_ms);
-    put(out, "detect", detect);
-    if (fsm_fence_policy_is_set(&c->fence)) put(out, "fence", report_fence_policy(&c->fence));
-    put(out, "verify", json_pack("{s:I, s:s}", "every_ms", (json_int_t)c->verify_spec.every_ms, "policy",
-                                 fsm_remedy_name(c->verify_spec.policy)));
     json_t *servers = json_array();
     for (uint8_t i = 0; i < c->servers_n; i++) {
         json_t *server = json_object();

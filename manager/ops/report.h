@@ -173,8 +173,7 @@ json_t *report_forecast(const struct report_cluster *c);
 json_t *report_throttle(const struct fsm_state *state, uint8_t cluster, const struct view *view, int64_t lag_max_ms,
                         bool *is_needed);
 
-/* report_fencing.c: the key `fence` of a declaration; and the lease of the master. */
-json_t *report_fence_policy(const struct fsm_fence_policy *policy);
+/* report_fencing.c: the lease of the master. */
 json_t *report_lease(const struct fsm_cluster *cluster);
 
 #endif

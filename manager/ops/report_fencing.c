@@ -1,16 +1,6 @@
-/* The policy for fencing, and the lease, as JSON: report.h. */
+/* The lease as JSON: report.h. */
 #include "fsm/fencing.h"
 #include "manager/ops/report.h"
-
-json_t *report_fence_policy(const struct fsm_fence_policy *p)
-{
-    json_t *layers = json_array();
-    for (unsigned i = 0; i < FSM_LAYERS_N; i++) {
-        if ((p->ruled_out >> i & 1) == 0) MUST(json_array_append_new(layers, json_string(fsm_fence_layers[i])) == 0);
-    }
-    return json_pack("{s:o, s:I, s:s, s:b}", "suffice", layers, "lease_ms", (json_int_t)p->lease_ms, "lease_mode",
-                     p->is_strict ? "strict" : "failsafe", "assume_no_pause", p->assumes_no_pause);
-}
 
 json_t *report_lease(const struct fsm_cluster *c)
 {

@@ -343,7 +343,7 @@ static void clusters_of_every_flavour_are_well_formed(void **state)
         assert_int_equal(s.probe_ms, 500);
         assert_int_equal(s.timeout_ms, 1000);
         assert_int_equal(s.write_timeout_ms, 0);
-        assert_true(s.verify.every_ms == 0 && s.verify.policy == REMEDY_REPORT);
+        assert_true(s.verify_spec.every_ms == 0 && s.verify_spec.policy == REMEDY_REPORT);
         assert_int_equal(s.servers[0].role, ROLE_MASTER);
         reread_cluster(&s);
     }
@@ -370,8 +370,8 @@ static void a_full_cluster_survives_its_normal_form(void **state)
     assert_true(s.allow_unfenced);
     assert_int_equal(s.probe_ms, 45000);
     assert_int_equal(s.write_timeout_ms, 1200000);
-    assert_int_equal(s.verify.every_ms, 2592000000);
-    assert_int_equal(s.verify.policy, REMEDY_REBUILD);
+    assert_int_equal(s.verify_spec.every_ms, 2592000000);
+    assert_int_equal(s.verify_spec.policy, REMEDY_REBUILD);
     assert_int_equal(s.servers_n, FSM_SERVERS_MAX);
     assert_int_equal(s.servers[15].role, ROLE_REPLICA);
     reread_cluster(&s);

@@ -15,6 +15,12 @@
 #include "proto/convert.h"
 #include "tests/unit/plan_world.h"
 
+static bool is_same_policy(const struct fsm_fence_policy *a, const struct fsm_fence_policy *b)
+{
+    return a->ruled_out == b->ruled_out && a->lease_ms == b->lease_ms && a->is_strict == b->is_strict &&
+           a->assumes_no_pause == b->assumes_no_pause;
+}
+
 enum { DB1, DB2, DB3, SERVERS_N };
 enum { LENGTH_MS = 4000, WAIT_MS = LENGTH_MS + LENGTH_MS / 50 + 100, PORT = 7406, LONG_MS = 20000 };
 
@@ -110,7 +116,7 @@ static int end(void **state)
     assert_int_equal(proto_snapshot_encode(w->state, &data, &size), 0);
     assert_int_equal(proto_snapshot_decode_zeroed(back, data, size, NULL), 0);
     assert_memory_equal(&back->clusters[0].lease, &c->lease, sizeof(c->lease));
-    assert_true(fsm_fence_policy_equal(&back->clusters[0].fence, &c->fence));
+    assert_true(is_same_policy(&back->clusters[0].fence, &c->fence));
     free(data);
     free(back);
     return world_end_clean(w);
@@ -573,11 +579,11 @@ static void the_file_gives_the_policy(void **state)
 {
     (void)state;
     assert_string_equal(parse("suffice: [device, lease, acks]"), "");
-    assert_false(fsm_fence_policy_is_set(&spec.fence));
+    assert_true(is_same_policy(&spec.fence, &(struct fsm_fence_policy){0}));
     assert_string_equal(parse("lease: 2s"), "");
-    assert_true(fsm_fence_policy_equal(&spec.fence, &(struct fsm_fence_policy){.lease_ms = 2000}));
+    assert_true(is_same_policy(&spec.fence, &(struct fsm_fence_policy){.lease_ms = 2000}));
     assert_string_equal(parse("suffice: [lease, device], lease: 5m, lease_mode: strict, assume_no_pause: true"), "");
-    assert_true(fsm_fence_policy_equal(&spec.fence, &(struct fsm_fence_policy){FSM_LAYER_ACKS, 300000, true, true}));
+    assert_true(is_same_policy(&spec.fence, &(struct fsm_fence_policy){FSM_LAYER_ACKS, 300000, true, true}));
 }
 
 static void a_wrong_policy_is_explained(void **state)

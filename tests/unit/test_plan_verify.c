@@ -90,9 +90,9 @@ static void version_one_has_no_verifications(void **state)
     (void)state;
     assert_int_equal(fsm_kind_needs(CMD_VERIFY), 2);
     assert_int_equal(fsm_command_needs(&c), 1);
-    c.u.cluster_set.spec.verify = (struct fsm_verify_spec){.every_ms = 1};
+    c.u.cluster_set.spec.verify_spec = (struct fsm_verify_spec){.every_ms = 1};
     assert_int_equal(fsm_command_needs(&c), 2);
-    c.u.cluster_set.spec.verify = (struct fsm_verify_spec){.policy = REMEDY_REPAIR};
+    c.u.cluster_set.spec.verify_spec = (struct fsm_verify_spec){.policy = REMEDY_REPAIR};
     assert_int_equal(fsm_command_needs(&c), 2);
 }
 

@@ -22,7 +22,7 @@ static void fill_cluster_set(struct fsm_cmd_cluster_set *c)
     c->spec.timeout_ms = c->spec.refused_ms = 1;
     c->spec.write_timeout_ms = c->spec.acks_n = c->spec.fence.ruled_out = c->spec.fence.lease_ms = 2;
     c->spec.fence.is_strict = c->spec.fence.assumes_no_pause = true;
-    c->spec.verify = (struct fsm_verify_spec){UINT32_MAX, REMEDY_REBUILD};
+    c->spec.verify_spec = (struct fsm_verify_spec){UINT32_MAX, REMEDY_REBUILD};
     c->spec.untested_version = true;
     c->spec.servers_n = FSM_SERVERS_MAX;
     for (int i = 0; i < FSM_SERVERS_MAX; i++) {

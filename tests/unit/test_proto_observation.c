@@ -157,7 +157,7 @@ static void no_field_was_added_without_its_bytes(void **arg)
     assert_int_equal(sizeof(struct fsm_dedup), 40);
     assert_int_equal(sizeof(struct fsm_cmd_plan_step), 20048);
     assert_int_equal(sizeof(struct fsm_cmd_plan_begin), 1912);
-    assert_int_equal(sizeof(struct fsm_cluster_spec), 17568);
+    assert_int_equal(sizeof(struct fsm_cluster_spec), 17572);
 }
 
 static void damaged_observations_never_pass_unchecked(void **arg)

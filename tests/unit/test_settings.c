@@ -1,0 +1,127 @@
+/* Each row of fsm/settings.h reaches all formats, so a new row is tested as it is added. And the largest messages
+ * fit into their room. */
+#include <jansson.h>
+
+#include "config/config.h"
+#include "proto/client.h"
+#include "proto/observation.fields.h"
+#include "proto/snapshot.fields.h"
+#include "tests/unit/proto_fixture.h"
+
+static const struct fsm_cluster_spec plain = {.flavour = FLAVOUR_NDB, .durability = DURABILITY_ASYNC};
+
+static void expect_in_command(const struct fsm_cluster *cluster, const struct fsm_cluster_spec *spec, uint32_t since)
+{
+    struct fsm_command command = {.kind = CMD_CLUSTER_SET, .u.cluster_set.spec = *spec};
+    void *data;
+    size_t size;
+
+    assert_int_equal(proto_command_encode(&command, &data, &size), 0);
+    assert_int_equal(proto_command_decode_at(&command, data, size, since - 1, NULL), -ENOTSUP);
+    assert_int_equal(proto_command_decode_at(&command, data, size, since, NULL), 0);
+    assert_true(fsm_settings_equal(cluster, &command.u.cluster_set.spec));
+    free(data);
+}
+
+static void expect_in_request(const struct fsm_cluster *cluster, const struct fsm_cluster_spec *spec)
+{
+    struct client_request request = {.op = CLIENT_CLUSTER_SET, .spec = *spec};
+    void *data;
+    size_t size;
+
+    assert_int_equal(client_request_encode(&request, &data, &size), 0);
+    assert_int_equal(client_request_decode(&request, data, size, NULL), 0);
+    assert_true(fsm_settings_equal(cluster, &request.spec));
+    free(data);
+}
+
+static void expect_everywhere(struct fsm_cluster_spec *spec, uint32_t since)
+{
+    struct fsm_cluster cluster = {0}, back = {0};
+    struct fields f = {.what = "snapshot"};
+    FIELDS_ROOM(room);
+
+    if (spec->acks_n == 1) spec->acks_n++; /* 1 is its default. */
+    fsm_settings_set(&cluster, spec);
+    assert_false(fsm_settings_equal(&cluster, &plain));
+    expect_in_command(&cluster, spec, since);
+    expect_in_request(&cluster, spec);
+
+    read_snapshot_cluster(&f, write_snapshot_cluster(&room, &cluster), &back);
+    assert_int_equal(f.code, 0);
+    assert_true(fsm_settings_equal(&back, spec));
+
+    json_t *json = config_settings_to_json(&cluster, json_string);
+    assert_true(config_settings_from_json(spec, json));
+    assert_true(fsm_settings_equal(&cluster, spec));
+    json_decref(json);
+}
+
+static void expect_member(size_t offset, size_t size, uint32_t since)
+{
+    struct fsm_cluster_spec spec = plain;
+
+    if (size == sizeof(uint32_t)) memcpy((char *)&spec + offset, &(uint32_t){1}, size);
+    else ((char *)&spec)[offset] = 1;
+    expect_everywhere(&spec, since);
+}
+
+static void each_setting_reaches_all_formats(void **arg)
+{
+    (void)arg;
+#define SETTING(type, member, field, since, ...)                                                                      \
+    expect_member(offsetof(struct fsm_cluster_spec, member), sizeof(plain.member), since);
+#define SETTING_PART(member, ...) SETTING(, member, 0, 2, __VA_ARGS__)
+#include "fsm/settings.h"
+}
+
+static void a_text_of_json_must_fit(void **arg)
+{
+    struct fsm_cluster_spec spec;
+    json_t *json = json_pack("{s:o}", "cluster", json_sprintf("%0*d", FSM_NAME_SIZE, 0));
+
+    (void)arg;
+    assert_false(config_settings_from_json(&spec, json));
+    json_decref(json);
+}
+
+/* A room that is too small would stop each manager at its next snapshot. */
+static void the_largest_cluster_leaves_room(void **arg)
+{
+    struct fsm_cluster c = {.servers_n = FSM_SERVERS_MAX, .reigns_n = FSM_REIGNS_MAX, .channels_n = FSM_CHANNELS_MAX,
+                            .nodes.n = FSM_NODES_MAX, .window.phase = WINDOW_ON, .verify.id = 1, .lease.token = 1};
+    FIELDS_ROOM(room);
+
+    (void)arg;
+    for (size_t i = 0; i < FSM_SERVERS_MAX; i++) {
+        c.servers[i] = (struct fsm_server){.window.phase = WINDOW_ON, .job.token = 1, .difference.is_found = true,
+                                           .doubt.state = DOUBT_OPEN};
+    }
+    (void)write_snapshot_cluster(&room, &c);
+    assert_in_range(room.used_n, 1, ARRAY_LEN(room.words) * 3 / 4);
+}
+
+static void the_largest_observation_leaves_room(void **arg)
+{
+    static struct proto_observation o = {.servers_n = FSM_SERVERS_MAX};
+    FIELDS_ROOM(room);
+
+    (void)arg;
+    for (size_t i = 0; i < FSM_SERVERS_MAX; i++) {
+        o.servers[i].facts = (struct view_facts){.set = true, .channels_n = VIEW_CHANNELS_MAX, .events.known = true,
+                                                 .mysql.uuid = "u"};
+    }
+    (void)write_observation_observation(&room, &o);
+    assert_in_range(room.used_n, 1, ARRAY_LEN(room.words) * 3 / 4);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(each_setting_reaches_all_formats),
+        cmocka_unit_test(a_text_of_json_must_fit),
+        cmocka_unit_test(the_largest_cluster_leaves_room),
+        cmocka_unit_test(the_largest_observation_leaves_room),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
