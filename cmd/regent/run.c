@@ -36,10 +36,7 @@ json_t *answer_json(const struct client_answer *a)
     json_error_t error;
     json_t *json = a->json != NULL ? json_loads(a->json, 0, &error) : NULL;
     enum client_refusal refusal = client_refusal_of(a);
-    if (json_is_object(json) && refusal != REFUSAL_none) {
-        MUST(json_object_set_new(json, "error", report_string(a->text)) == 0);
-        MUST(json_object_set_new(json, "code", json_string(client_refusal_name(refusal))) == 0);
-    }
+    if (json_is_object(json) && refusal != REFUSAL_none) report_add_failure(json, refusal, a->text);
     if (json_is_object(json)) return json;
     fprintf(stderr, "regent: the manager's answer cannot be read: %s\n",
             a->json == NULL ? "it is empty" : json == NULL ? error.text : "it is no JSON object");

@@ -29,12 +29,10 @@ static void finish(struct call *c)
     }
     if (p->code == CLIENT_OK) {
         c->status = p->skips_wait && !p->order.dry_run ? HTTP_STATUS_ACCEPTED : HTTP_STATUS_OK;
-        return;
+    } else {
+        c->status = status_of(p->code, p->refusal);
+        report_add_failure(c->body, p->refusal, p->text);
     }
-    enum client_refusal refusal = client_refusal_of(&(struct client_answer){.code = p->code, .refusal = p->refusal});
-    c->status = status_of(p->code, refusal);
-    MUST(json_object_set_new(c->body, "error", report_string(p->text)) == 0);
-    MUST(json_object_set_new(c->body, "code", json_string(client_refusal_name(refusal))) == 0);
 }
 
 void call_begin(struct call *c, uint64_t client)

@@ -47,6 +47,12 @@ static void put_string(json_t *object, const char *key, const char *value)
     put(object, key, report_string(value));
 }
 
+void report_add_failure(json_t *object, enum client_refusal refusal, const char *text)
+{
+    put_string(object, "error", text);
+    put_string(object, "code", client_refusal_name(refusal));
+}
+
 /* null instead of an empty text. */
 static void put_name(json_t *object, const char *key, const char *value)
 {

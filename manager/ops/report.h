@@ -13,6 +13,7 @@
 #include "model/view.h"
 #include "plan/diagnose.h"
 #include "plan/host.h"
+#include "proto/client.h"
 #include "proto/hello.h"
 #include "raft/node.h"
 
@@ -121,6 +122,8 @@ json_t *report_group_head(const struct report_node *node);
 json_t *report_lines(const char *text);
 /* A JSON string of any bytes. */
 json_t *report_string(const char *s);
+/* Sets "error" and "code". */
+void report_add_failure(json_t *object, enum client_refusal refusal, const char *text);
 /* One line of `events --json`: {index, time, cluster, epoch, kind, text, evidence}. */
 json_t *report_event(const struct fsm_event *event);
 /* One of `salvage list`; 'whole': with its pieces, as base64. */

@@ -327,6 +327,14 @@ void procedure_begin(struct procedure *p, struct mono now)
     p->next.follow = p->has_changed;
 }
 
+static void add_failure_to_result(struct procedure *p)
+{
+    const struct client_answer end = {.code = p->code, .refusal = p->refusal};
+    p->refusal = client_refusal_of(&end);
+    if (!json_is_object(p->result) || p->text[0] == '\0') return;
+    report_add_failure(p->result, p->refusal, p->text);
+}
+
 void procedure_take(struct procedure *p, struct client_answer *a, struct mono now)
 {
     MUST(p->code == CLIENT_MORE);
@@ -341,6 +349,7 @@ void procedure_take(struct procedure *p, struct client_answer *a, struct mono no
     if (p->is_handed_over) take_from_leader(p, a, json);
     else if (is_change(stage_of(p))) take_change(p, a, json);
     else take_reading(p, a, json);
+    if (p->code != CLIENT_OK && p->code != CLIENT_MORE) add_failure_to_result(p);
     json_decref(loaded);
     client_answer_fini(a);
 }

@@ -61,7 +61,7 @@ struct procedure {
     enum client_refusal refusal;
     char text[PROCEDURE_TEXT_SIZE]; /* Why it has not succeeded. */
     bool has_changed;               /* One of its changes is made. */
-    json_t *result;                 /* May be NULL. */
+    json_t *result;                 /* May be NULL. That of a failure has "error" and "code". */
 
     /* Private. */
     unsigned at; /* The place of the current stage in its list. */
