@@ -29,7 +29,7 @@ CONNECTIONS := $(filter-out %_test.yml, \
 DEMO_FILES := $(wildcard deploy/demo/*.py) $(B)/tests/tools/writer docs/accounts.md
 HARNESS_SCRIPTS := jepsen/run jepsen/lab/host jepsen/stage/fetch-mysql jepsen/stage/build-ndb
 HARNESS_FILES := $(HARNESS_SCRIPTS) deploy/regentd.service.in deploy/regent-agent.service.in \
-    $(wildcard deploy/haproxy/*) \
+    deploy/script/ssh.sh jepsen/lab/remote_look.sh $(wildcard deploy/haproxy/*) \
     $(wildcard jepsen/*.py jepsen/*/*.py $(addprefix jepsen/report/*.,js css html))
 
 .PHONY: install uninstall

@@ -99,9 +99,7 @@ static void print_script(const struct answers *a, FILE *out)
     const struct sizes sizes = sizes_of(a);
     const char *addresses[ANSWERS_HOSTS_MAX];
     for (unsigned i = 0; i < a->hosts_n; i++) addresses[i] = a->hosts[i].address;
-    fputs("#!/usr/bin/env bash\n# Deploys the files beside it: see README.txt. The values follow from answers.yaml.\n"
-          "[[ $(head -n 1 \"${BASH_SOURCE[0]:-/dev/null}\" 2>&-) != *$'\\r' ]] || # This line works with them, too.\n"
-          "    { echo \"regent: $0 has the line ends of Windows: unpack the package again\" >&2; exit 2; } #\n", out);
+    fputs(head_sh, out);
     script_print_variable(out, "CLUSTER", a->cluster);
     script_print_variable(out, "FLAVOUR", a->is_mysql ? "mysql" : "mariadb");
     script_print_variable(out, "SERIES", a->version);
@@ -116,7 +114,7 @@ static void print_script(const struct answers *a, FILE *out)
     print_names(a, "MANAGERS", has_manager, out);
     script_print_variable(out, "MASTER", answers_find(a, HOST_MASTER)->name);
     script_print_variable(out, "BACKUP", answers_find(a, HOST_BACKUP)->name);
-    script_print_code(out, SCRIPT_DEPLOY);
+    script_print_code(out, deploy_sh);
 }
 
 static FILE *begin_file(struct package *p, const char *folder, const char *name)

@@ -1,23 +1,20 @@
 /* The scripts: script.h. */
 #include "deploy/configure/script.h"
 
-/* X(name, file in deploy/script) */
-#define PARTS(X)                                                                                                      \
-    X(script_remote, "remote.sh")                                                                                     \
-    X(script_steps, "steps.sh")                                                                                       \
-    X(script_host, "host.sh")                                                                                         \
-    X(script_host_check, "host_check.sh")                                                                             \
-    X(script_host_install, "host_install.sh")                                                                         \
-    X(script_host_server, "host_server.sh")                                                                           \
-    X(script_host_regent, "host_regent.sh")                                                                           \
-    X(script_deploy, "deploy.sh")                                                                                     \
-    X(script_add_host, "add_host.sh")
+#define TEXT_OF(name) ".incbin \"deploy/script/" #name ".sh\"\n"
+#define PART(name) ".ascii \"\\n\"\n" TEXT_OF(name)
+#define EMBED(name, parts) __asm__(".pushsection .rodata\n.globl " #name "\n" #name ": " parts ".byte 0\n.popsection")
 
-#define X(name, file)                                                                                                 \
-    __asm__(".pushsection .rodata\n" #name ": .incbin \"deploy/script/" file "\"\n.byte 0\n.popsection");             \
-    __attribute__((visibility("hidden"))) extern const char name[];
-PARTS(X)
-#undef X
+extern const char shared_sh[], tail_sh[];
+
+EMBED(head_sh, TEXT_OF(head));
+EMBED(ssh_sh, PART(ssh));
+EMBED(shared_sh,
+      PART(remote) PART(steps) PART(host) PART(host_check) PART(host_install) PART(host_server) PART(host_regent));
+EMBED(deploy_sh, PART(deploy));
+EMBED(add_host_sh, PART(add_host));
+EMBED(tail_sh, PART(tail));
+EMBED(upgrade_sh, PART(upgrade));
 
 static void print_quoted(FILE *out, const char *value)
 {
@@ -46,11 +43,7 @@ void script_print_list(FILE *out, const char *name, const char *const *values, u
     fputs(")\n", out);
 }
 
-void script_print_code(FILE *out, enum script script)
+void script_print_code(FILE *out, const char *steps)
 {
-    fprintf(out, "\n%s\n%s\n%s\n%s\n%s\n%s\n%s\n%s", script_remote, script_steps, script_host, script_host_check,
-            script_host_install, script_host_server, script_host_regent,
-            script == SCRIPT_DEPLOY ? script_deploy : script_add_host);
-    /* On a host the script is the input of bash. One that was cut off on its way does nothing. */
-    fputs("\n{ main \"$@\"; exit; }\n", out);
+    fprintf(out, "%s%s%s%s", ssh_sh, shared_sh, steps, tail_sh);
 }

@@ -71,7 +71,6 @@ check_fit() {
         fail "it needs the Debian package of Regent: name the file with --deb (\`make deb\` builds it)"
 }
 
-begin_port_test() { on "$1" host_begin_port_test; }
 test_ports() { on "$1" host_test_ports 2>"$WORK/$1.closed" || true; }
 end_port_test() {
     on "$1" host_end_port_test
@@ -105,7 +104,7 @@ step_preflight() {
     each check_host "${HOSTS[@]}"
     each check_fit "${HOSTS[@]}"
     ! any_has enrolled || return 0
-    each begin_port_test "${HOSTS[@]}"
+    each host_begin_port_test "${HOSTS[@]}"
     each test_ports "${HOSTS[@]}"
     each end_port_test "${HOSTS[@]}"
 }
@@ -133,8 +132,7 @@ step_render() {
     each render "${SERVERS[@]}"
 }
 
-initialise() { on "$1" host_initialise; }
-step_initialise() { each initialise "${SERVERS[@]}"; }
+step_initialise() { each host_initialise "${SERVERS[@]}"; }
 
 # Once Regent has had the cluster, the master may be another than the package says.
 is_left_to_regent() {
@@ -146,11 +144,9 @@ is_left_to_regent() {
     echo "    left to Regent, which has the cluster"
 }
 
-start() { on "$1" host_start; }
-
 step_start() {
     ! is_left_to_regent || return 0
-    each start "${SERVERS[@]}"
+    each host_start "${SERVERS[@]}"
 }
 
 draw_passwords() {
@@ -184,13 +180,10 @@ step_replication() {
     each follow "${SERVERS[@]}"
 }
 
-acknowledge() { on "$1" host_acknowledge; }
-wait_for_acker() { on "$1" host_wait_for_acker; }
-
 step_semi_sync() {
     [ "$DURABILITY" != async ] && ! is_left_to_regent || return 0
-    each acknowledge "$BACKUP"
-    each wait_for_acker "$MASTER"
+    each host_acknowledge "$BACKUP"
+    each host_wait_for_acker "$MASTER"
 }
 
 # A CA that the user has taken to a safer place is not made again.
@@ -206,12 +199,10 @@ prepare_manager() {
     on "$1" host_prepare_manager
 }
 
-start_manager() { on "$1" host_start_manager; }
-
 step_managers() {
     each make_ca "$KEEPER"
     each prepare_manager "${MANAGERS[@]}"
-    each start_manager "${MANAGERS[@]}"
+    each host_start_manager "${MANAGERS[@]}"
 }
 
 start_agent() {

@@ -125,7 +125,6 @@ host_main() { # HOST FUNCTION WORD...
     unset REGENT_CONNECT REGENT_TLS_DIR
     umask 022
     cd /
-    printf '\n%s\n' "$BEGIN"
     # A function of an interrupted run may still work.
     exec 9>/run/regent-deploy.lock
     flock -w 900 9 || fail "another deployment has worked there for 15 minutes: see fuser /run/regent-deploy.lock"

@@ -3,15 +3,9 @@
 # The script sends itself: `on HOST FUNCTION` runs one of its functions host_* there, as root. Secrets travel in pipes,
 # never on a command line.
 
-REFUSED=5                     # The exit code of a safety rule, as of regent.
-BEGIN='--- regent begins ---' # What a login script prints before this line is dropped.
+REFUSED=5 # The exit code of a safety rule, as of regent.
 SELF=$0
 FOUND=(env) # With the variables that were found on other hosts.
-
-quote() {
-    local word
-    for word in "$@"; do printf "'%s' " "$(printf '%s' "$word" | sed "s/'/'\\\\''/g")"; done
-}
 
 is_among() { # WORD WORD...
     local word
@@ -32,26 +26,13 @@ with_port() { # ADDRESS PORT
     case $1 in *:*) echo "[$1]:$2" ;; *) echo "$1:$2" ;; esac
 }
 
-# Root needs no key for its own host.
-is_here() {
-    local address
-    [ "$(id -u)" = 0 ] && command -v ip >/dev/null || return 1
-    address=$1
-    is_ip "$1" || address=$(getent ahosts "$1" | awk 'NR == 1 { print $1 }')
-    case $address in 127.*) return 0 ;; esac # Debian gives its own name the address 127.0.1.1.
-    ip -o address | awk -v own="$address/" 'index($4, own) == 1 { found = 1 } END { exit !found }'
-}
-
-# ssh takes the first value of an option, so the user's come first.
+# One connection to each host serves all steps.
 prepare_ssh() { # COMMAND
     WORK=$(mktemp -d /tmp/regent.XXXXXX)
     trap close_ssh EXIT
     trap 'exit 1' HUP INT TERM
-    SSH_COMMAND=${1:-${REGENT_SSH:-ssh}}
-    eval "SSH=($SSH_COMMAND)" && command -v "${SSH[0]}" >/dev/null ||
-        stop 2 "there is no program for \"$SSH_COMMAND\": install openssh-client, or correct --ssh"
-    SSH+=(-T -o BatchMode=yes -o ConnectTimeout=15 -o ServerAliveInterval=15 -o ControlMaster=auto
-        -o ControlPersist=120 -o "ControlPath=$WORK/ssh-%C")
+    { choose_ssh ${1:+"$1"} && find_ssh; } 2>"$WORK/why" || stop 2 "$(cat "$WORK/why")"
+    SSH+=(-o ControlMaster=auto -o ControlPersist=120 -o "ControlPath=$WORK/ssh-%C")
 }
 
 close_ssh() {
@@ -64,22 +45,11 @@ close_ssh() {
 }
 
 run() { # HOST WORD...: as root, with our input
-    local address
-    address=$(address_of "$1")
-    if is_here "$address"; then
-        "${@:2}"
-    else
-        # shellcheck disable=SC2016
-        "${SSH[@]}" -- "$address" "$(quote sh -c '[ "$(id -u)" != 0 ] || exec "$@"; exec sudo -n -- "$@"' sh "${@:2}")"
-    fi
+    as_root "$(address_of "$1")" "${@:2}"
 }
 
 on() { # HOST FUNCTION WORD...
-    local line
-    run "$1" "${FOUND[@]}" bash -s -- --on-host "$@" <"$SELF" | {
-        while read -r line && [ "$line" != "$BEGIN" ]; do :; done
-        cat
-    }
+    run "$1" "${FOUND[@]}" bash -s -- --on-host "$@" <"$SELF"
 }
 
 send() { # HOST NAME: our input becomes that file in the inbox of the host
@@ -88,11 +58,13 @@ send() { # HOST NAME: our input becomes that file in the inbox of the host
 }
 
 # Runs FUNCTION HOST for all hosts at once, and waits for all: a host that fails does not interrupt the others.
+# A function host_* runs on the host.
 each() { # FUNCTION HOST...
     local function=$1 host pids=() i=0 code worst=0
     shift
     for host in "$@"; do
-        "$function" "$host" 2>"$WORK/$host.errors" </dev/null &
+        case $function in host_*) on "$host" "$function" ;; *) "$function" "$host" ;; esac \
+            2>"$WORK/$host.errors" </dev/null &
         pids+=($!)
     done
     for host in "$@"; do
@@ -114,9 +86,9 @@ report_host() { # HOST CODE
     tr -d '\r' <"$errors" | sed -e 's/^note: //' -e "s/^/    $1: /" >&2
     if grep -q 'Host key verification failed' "$errors"; then
         echo "    $1: log in once by hand, and compare its key: $SSH_COMMAND $(address_of "$1")"
-    elif grep -q 'sudo: \|exec: sudo' "$errors"; then
+    elif [ "$2" = $NO_ROOT ]; then
         echo "    $1: the user of SSH must be root, or have sudo without a password"
-    elif [ "$2" = 255 ]; then
+    elif [ "$2" = $NO_LOGIN ] || [ "$2" = $BROKEN ]; then
         echo "    $1: no session by SSH with $(address_of "$1"). It needs a key; --ssh names user, port and key"
     fi >&2
 }

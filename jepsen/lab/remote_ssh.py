@@ -7,16 +7,16 @@ import tempfile
 from typing import NamedTuple
 
 from jepsen.lab.remote_file import ClusterFile
-from jepsen.stage.scene import Failure
+from jepsen.stage.scene import ROOT, Failure
 
 MARKER = "/etc/regent-jepsen-may-break-this-host"  # It holds the name of the cluster. Only people write it.
 UNMARKED = 99  # The exit code of a script that found no marker.
-BEGAN = "regent-jepsen: the script began"  # What a login prints before it is not ours.
+SSH_SCRIPT = os.path.join(ROOT, "deploy/script/ssh.sh")
+NO_SHELL = (251, 252, 253, 255)  # Its own exit codes.
 SLACK_S = 15  # For SSH itself, beside the time of a script.
 # A connection serves all scripts, and ends by itself after a harness that was killed.
-OPTIONS = ("BatchMode=yes", "ConnectTimeout=10", "ServerAliveInterval=3", "ServerAliveCountMax=4", "ControlMaster=auto",
-           "ControlPersist=20", "ClearAllForwardings=yes", "ForwardAgent=no", "RequestTTY=no")
-AS_ROOT = '[ "$(id -u)" = 0 ] && exec sh -s "$SSH_CONNECTION"; exec sudo -n sh -s "$SSH_CONNECTION"'
+OPTIONS = ("ConnectTimeout=10", "ServerAliveInterval=3", "ServerAliveCountMax=4", "ControlMaster=auto",
+           "ControlPersist=20", "ClearAllForwardings=yes", "ForwardAgent=no")
 
 
 class Unmarked(Failure):
@@ -41,26 +41,27 @@ class Machine:
 
     def _guarded(self, script: str) -> str:
         """The braces keep a script that arrives in part from running."""
-        return (f"{{ echo {BEGAN}; export LC_ALL=C PATH=$PATH:/usr/local/sbin:/usr/sbin:/sbin\n"
+        return ("{ export LC_ALL=C PATH=$PATH:/usr/local/sbin:/usr/sbin:/sbin\n"
                 f'[ -f {MARKER} ] && [ "$(cat {MARKER})" = {shlex.quote(self._cluster)} ] || exit {UNMARKED}\n'
                 f"set -e\n{script}\n}} </dev/null\n")
 
     def attempt(self, script: str, seconds: float = 15) -> Answer:
-        """The script goes through the standard input, so no command line shows it. Its $1 is SSH_CONNECTION."""
+        """The script goes through the standard input, so no command line shows it."""
+        limit_s = round(seconds + SLACK_S)
+        argv = ["bash", SSH_SCRIPT, "--ssh", shlex.join(self._ssh), str(limit_s), "over_ssh", self.name, "sh", "-s"]
         # Files, because the connection that stays behind may keep a pipe open.
         with tempfile.TemporaryFile() as out, tempfile.TemporaryFile() as err:
             try:
-                code = subprocess.run([*self._ssh, self.name, f"sh -c {shlex.quote(AS_ROOT)}"], stdout=out, stderr=err,
-                                      input=self._guarded(script).encode(), timeout=seconds + SLACK_S,
+                code = subprocess.run(argv, stdout=out, stderr=err, input=self._guarded(script).encode(),
+                                      timeout=limit_s,
                                       start_new_session=True).returncode  # The first Ctrl-C lets a round finish.
             except subprocess.TimeoutExpired:
-                raise Failure(f"{self.name} does not answer over SSH within {seconds + SLACK_S:.0f} s") from None
+                raise Failure(f"{self.name} does not answer over SSH within {limit_s} s") from None
             out.seek(0)
             err.seek(0)
-            _, began, output = out.read().decode(errors="replace").partition(BEGAN + "\n")
-            errors = err.read().decode(errors="replace")
-        if not began or code == 255:
-            raise Failure(f"{self.name} gives no shell of root: {errors.strip() or f'ssh ended with {code}'}\n"
+            output, errors = out.read().decode(errors="replace"), err.read().decode(errors="replace")
+        if code in NO_SHELL:
+            raise Failure(f"{self.name} gives no shell of root: {errors.strip() or 'no reason was given'}\n"
                           "    SSH must work without a question, as root or as a user whose sudo needs no password.")
         if code == UNMARKED:
             raise Unmarked(f"{self.name} has no marker for {self._cluster}, and is left alone. "

@@ -5,6 +5,7 @@ import json
 import shlex
 import time
 from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
 from typing import Any, NamedTuple
 
 from jepsen.lab.remote_faults import Place
@@ -12,15 +13,7 @@ from jepsen.lab.remote_file import ClusterFile
 from jepsen.lab.remote_ssh import Machine, Unmarked, how_to_mark
 from jepsen.stage.scene import FLAVOURS, Failure
 
-LOOK = """\
-for need in systemd-run:systemd nft:nftables ip:iproute2 timeout:coreutils; do
-    command -v "${need%:*}" >/dev/null || { echo "${need%:*} is missing: apt install ${need#*:}" >&2; exit 1; }
-done
-nft list tables >/dev/null
-echo "${1%% *}"
-date +%s
-systemctl -q is-active regentd.service && echo manager || echo none
-ip -json address show scope global"""
+LOOK = Path(__file__).with_name("remote_look.sh").read_text()
 
 
 class Seen(NamedTuple):

@@ -1,9 +1,11 @@
-/* cmd/regent/deploy/ssh.c with mocks of ssh, id and sudo, which run everything here. No packet is sent. */
+/* deploy/script/ssh.sh and its caller in C, with mocks of ssh, id and sudo that run all here. No packet is sent. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <stdio.h>
+#include <stdlib.h>
+#include <unistd.h>
 
 #include <cmocka.h>
 
@@ -11,7 +13,8 @@
 #include "lib/file.h"
 
 #define FAR "192.0.2.1" /* Reserved for documentation, so never this machine. */
-#define LOGIN "for last; do :; done; echo Welcome; exec sh -c \"$last\""
+#define LOGGED_IN "regent: logged in"
+#define LOGIN "for last; do :; done; echo Welcome; printf back; exec sh -c \"$last\""
 
 static char dir[] = "/tmp/regent-test-ssh-XXXXXX";
 static const char *const programs[] = {"ssh", "id", "sudo"};
@@ -37,23 +40,23 @@ static int with_mocks(void **state)
 
 static int run_with(const char *login, struct ssh_command command)
 {
-    struct ssh ssh;
     if (command.host == NULL) command.host = FAR;
-    assert_int_equal(ssh_init(&ssh, login, &error), 0);
-    return ssh_run(&ssh, &command, &result, &error);
+    assert_int_equal(ssh_check(login, &error), 0);
+    command.login = login;
+    return ssh_run(&command, &result, &error);
 }
 
 static int run_script(const char *script)
 {
-    return run_with(NULL, (struct ssh_command){.script = script});
+    return run_with(NULL, (struct ssh_command){.words = {"sh", "-c", script}});
 }
 
 static void text_stays_text(void **state)
 {
     (void)state;
-    const char *const words[] = {"it's", "$(echo no) `echo no` \"a  b\"\\", "", "-n\n*", NULL};
-    struct ssh_command command = {.script = "printf '[%s]' \"$@\"; cat", .arguments = words, .input = "in",
-                                  .input_size = 2};
+    struct ssh_command command = {.words = {"sh", "-c", "printf '[%s]' \"$@\"; cat", "sh", "it's",
+                                            "$(echo no) `echo no` \"a  b\"\\", "", "-n\n*"},
+                                  .input = "in", .input_size = 2};
     assert_int_equal(run_with(NULL, command), 0);
     assert_string_equal(result.out, "[it's][$(echo no) `echo no` \"a  b\"\\][][-n\n*]in");
 }
@@ -63,7 +66,7 @@ static void our_options_follow_the_users(void **state)
     (void)state;
     stand_in("ssh", "printf '[%s]' \"$@\" >&2; " LOGIN);
     assert_int_equal(setenv("REGENT_SSH", "ssh -l other", 1), 0);
-    assert_int_equal(run_with("ssh  -i 'my key' -l \"ad\"min", (struct ssh_command){.script = "true"}), 0);
+    assert_int_equal(run_with("ssh  -i 'my key' -l \"ad\"min", (struct ssh_command){.words = {"true"}}), 0);
     assert_non_null(strstr(result.errors, "[-i][my key][-l][admin][-T][-o][BatchMode=yes]"));
     assert_non_null(strstr(result.errors, "[--][" FAR "]"));
     assert_int_equal(run_script("true"), 0);
@@ -73,14 +76,12 @@ static void our_options_follow_the_users(void **state)
 static void bad_input_runs_nothing(void **state)
 {
     (void)state;
-    struct ssh ssh;
     const char *const logins[] = {"", " ", "-l admin", "ssh 'open"}, *const hosts[] = {"", "-v", "a b", "me@host"};
     for (unsigned i = 0; i < 4; i++) {
-        assert_int_equal(ssh_init(&ssh, logins[i], &error), -EINVAL);
-        assert_int_equal(run_with(NULL, (struct ssh_command){.host = hosts[i], .script = "true"}), -EINVAL);
+        assert_int_equal(ssh_check(logins[i], &error), -EINVAL);
+        assert_int_equal(run_with(NULL, (struct ssh_command){.host = hosts[i], .words = {"true"}}), -EINVAL);
     }
-    assert_int_equal(run_with("/no/such/ssh", (struct ssh_command){.script = "true"}), -EINVAL);
-    assert_int_equal(run_with(NULL, (struct ssh_command){.script = "true", .input_path = "/no/such"}), -EINVAL);
+    assert_int_equal(run_with("/no/such/ssh", (struct ssh_command){.words = {"true"}}), -EINVAL);
 }
 
 static void failures_are_told_apart(void **state)
@@ -105,18 +106,21 @@ static void output_and_time_are_bounded(void **state)
 {
     (void)state;
     assert_int_equal(run_script("seq 100000; seq 100000 >&2"), 0);
-    assert_true(result.is_cut && strncmp(result.out, "1\n2\n", 4) == 0);
+    assert_true(strlen(result.out) == SSH_OUT_SIZE - 1 && strncmp(result.out, "1\n2\n", 4) == 0);
     assert_string_equal(result.errors + strlen(result.errors) - 7, "100000\n");
     stand_in("ssh", "echo '" LOGGED_IN "'; exec sleep 20");
-    assert_int_equal(run_with(NULL, (struct ssh_command){.script = "true", .limit_s = 1}), -ETIMEDOUT);
+    assert_int_equal(run_with(NULL, (struct ssh_command){.words = {"true"}, .limit_s = 1}), -ETIMEDOUT);
 }
 
 static void root_needs_no_ssh_for_this_machine(void **state)
 {
     (void)state;
     stand_in("ssh", "exit 255");
-    assert_int_equal(run_with(NULL, (struct ssh_command){.host = "127.0.0.1", .script = "true"}),
-                     geteuid() == 0 ? 0 : -EHOSTUNREACH);
+    const struct ssh_command here = {.host = "127.0.0.1", .words = {"true"}};
+    assert_int_equal(run_with(NULL, here), 0);
+    stand_in("id", "echo 1000");
+    assert_int_equal(run_with(NULL, here), -EHOSTUNREACH);
+    assert_true(ssh_is_this_machine("localhost") && !ssh_is_this_machine(FAR));
 }
 
 static int make_dir(void **state)

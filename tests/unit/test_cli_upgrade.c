@@ -26,13 +26,6 @@ static struct upgrade_hosts hosts;
 static struct upgrade_look before, now;
 static char reason[512];
 
-/* In place of ssh.c, which would ask the resolver. */
-bool ssh_is_this_machine(const char *host)
-{
-    (void)host;
-    return false;
-}
-
 static json_t *parse(const char *text)
 {
     char quoted[2048];

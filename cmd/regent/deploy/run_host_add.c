@@ -138,7 +138,7 @@ static void print_script(struct addition *a, const struct cli *cli, FILE *out)
     script_print_variable(out, "CA_DIR", cli->dir != NULL ? cli->dir : "");
     script_print_variable(out, "REGENT", regent);
     fprintf(out, "PORT=%u\n", a->port);
-    script_print_code(out, SCRIPT_ADD_HOST);
+    script_print_code(out, add_host_sh);
 }
 
 /* Returns its exit code, or a negative errno. The script reads itself again for each host. */

@@ -236,10 +236,11 @@ enum client_code run_upgrade(const struct cli *cli)
     enum client_code code = CLIENT_USAGE;
     struct err e = {0};
     MUST(u != NULL);
+    u->package.login = cli->ssh;
     (void)setvbuf(stdout, NULL, _IOLBF, 0); /* Progress also into a pipe, and in order with the errors. */
     if (cli->json) {
         fputs("regent: `upgrade` prints no JSON: use its exit code, and `regent --json version` after it\n", stderr);
-    } else if (ssh_init(&u->package.ssh, cli->ssh, &e) != 0) {
+    } else if (ssh_check(cli->ssh, &e) != 0) {
         print_line(stderr, "regent: ", e.text);
     } else if (read_package(&u->package, cli->args[0], &e) != 0) {
         print_line(stderr, "regent: ", e.text);

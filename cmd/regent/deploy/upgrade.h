@@ -11,16 +11,14 @@
 enum { UPGRADE_HOSTS_MAX = FSM_MEMBERS_MAX + FSM_CLUSTERS_MAX * FSM_SERVERS_MAX, UPGRADE_WORD_SIZE = 160 };
 enum { UPGRADE_INSTALL_LIMIT_S = 600 };
 
-#define UPGRADE_CACHE "/var/cache/regent"
-
 /* One machine, with a manager, an agent, or both. */
 struct upgrade_host {
     char address[FSM_ADDRESS_SIZE];                     /* Without a port. */
     char manager[FSM_NAME_SIZE];                        /* Empty: none. */
     char cluster[FSM_NAME_SIZE], server[FSM_NAME_SIZE]; /* Of its agent; empty: none. */
-    bool is_here;                                       /* This command runs on it. */
     bool is_done;
     /* What upgrade_inspect() has found: */
+    bool is_here;                    /* This command runs on it. */
     char machine[UPGRADE_WORD_SIZE]; /* The same for all addresses of a host. */
     char installed[UPGRADE_WORD_SIZE], offered[UPGRADE_WORD_SIZE];
     char manager_unit[UPGRADE_WORD_SIZE], agent_unit[UPGRADE_WORD_SIZE]; /* down, foreign, old or current */
@@ -35,7 +33,7 @@ struct upgrade_hosts {
 
 /* The package is in memory, so that all hosts get the same, whatever happens to its file. */
 struct upgrade_package {
-    struct ssh ssh;
+    const char *login; /* --ssh */
     char *data;
     size_t size;
 };

@@ -40,7 +40,6 @@ static int add(struct upgrade_hosts *hosts, struct upgrade_host *host, const cha
         if (text_equal(hosts->list[i].address, host->address)) return join(&hosts->list[i], host, e);
     }
     if (hosts->n == UPGRADE_HOSTS_MAX) return err_set(e, -EINVAL, "the group has more hosts than this program takes");
-    host->is_here = ssh_is_this_machine(host->address);
     hosts->list[hosts->n++] = *host;
     return 0;
 }

@@ -1,0 +1,9 @@
+# What remote_survey.py reads on a host: our address, its time, whether it has a manager, and its addresses.
+for need in systemd-run:systemd nft:nftables ip:iproute2 timeout:coreutils; do
+    command -v "${need%:*}" >/dev/null || { echo "${need%:*} is missing: apt install ${need#*:}" >&2; exit 1; }
+done
+nft list tables >/dev/null
+echo "${SSH_CONNECTION%% *}"
+date +%s
+systemctl -q is-active regentd.service && echo manager || echo none
+ip -json address show scope global
