@@ -59,8 +59,6 @@ static enum fsm_code check_unused(struct fsm_apply *a, const struct fsm_cluster 
 enum fsm_code fsm_server_release(struct fsm_apply *a, struct fsm_cluster *cluster, uint8_t server, const char *reason)
 {
     struct fsm_server *s = &cluster->servers[server];
-    char buffer[FSM_TEXT_SIZE];
-    struct text text = TEXT_ON(buffer);
     enum fsm_code code = check_unused(a, cluster, server);
 
     if (code == FSM_OK) code = fsm_job_check_release(a, s);
@@ -68,9 +66,9 @@ enum fsm_code fsm_server_release(struct fsm_apply *a, struct fsm_cluster *cluste
     s->state = s->identity[0] != '\0' ? SERVER_MEMBER : SERVER_NEW;
     FSM_TEXT_SET(s->reason, "");
     if (a->state->version >= 2) fsm_reigns_clear(cluster, server);
-    text_addf(&text, "%s is %s again", s->name, s->state == SERVER_MEMBER ? "a member" : "new");
-    if (reason[0] != '\0') text_addf(&text, ": %s", reason);
-    fsm_event_add(a, &(struct fsm_note){cluster, "server.cleared", buffer, ""});
+    if (s->state == SERVER_MEMBER) FSM_RECORD(a, cluster, member_again, s->name);
+    else FSM_RECORD(a, cluster, new_again, s->name);
+    fsm_say_why(a, reason);
     return FSM_OK;
 }
 
@@ -94,7 +92,6 @@ enum fsm_code fsm_apply_server_state(struct fsm_apply *a)
     if (code != FSM_OK) return code;
     if (c->reason[0] == '\0') return FSM_REFUSE(a, FSM_INVALID, "a quarantine needs a reason");
     fsm_quarantine(a, cluster, server, c->reason);
-    cluster->servers[server].is_errant = c->is_errant;
     return FSM_OK;
 }
 
@@ -102,16 +99,12 @@ static enum fsm_code apply_pause(struct fsm_apply *a)
 {
     const struct fsm_cmd_cluster_pause *c = &a->command->u.cluster_pause;
     struct fsm_cluster *cluster = fsm_apply_cluster(a, c->cluster);
-    struct fsm_note note;
 
     if (cluster == NULL) return FSM_NOT_FOUND;
     if (fsm_window_runs(&cluster->window)) return fsm_maintenance_pause(a, cluster);
     if (cluster->paused == c->paused) return FSM_OK;
     cluster->paused = c->paused;
-    note = c->paused
-               ? (struct fsm_note){cluster, "cluster.paused", "paused: only an operator begins plans now", ""}
-               : (struct fsm_note){cluster, "cluster.resumed", "resumed: plans begin by themselves again", ""};
-    fsm_event_add(a, &note);
+    fsm_record(a, cluster, c->paused ? PHRASE_OF(paused) : PHRASE_OF(resumed));
     return FSM_OK;
 }
 
@@ -125,7 +118,9 @@ static enum fsm_code apply_event(struct fsm_apply *a)
         cluster = fsm_apply_cluster(a, c->cluster);
         if (cluster == NULL) return FSM_NOT_FOUND;
     }
-    fsm_event_add(a, &(struct fsm_note){cluster, c->kind, c->text, c->evidence});
+    fsm_event_add(a, cluster, c->kind);
+    text_add(&a->event, c->text);
+    fsm_say_evidence(a, c->evidence);
     return FSM_OK;
 }
 

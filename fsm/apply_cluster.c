@@ -173,8 +173,6 @@ static void add_server(struct fsm_cluster *cluster, const struct fsm_cluster_spe
 static enum fsm_code create(struct fsm_apply *a, const struct fsm_cluster_spec *spec)
 {
     unsigned place = 0;
-    char buffer[FSM_TEXT_SIZE];
-    struct text text = TEXT_ON(buffer);
 
     if (fsm_cluster_find(a->state, spec->name) != NULL) {
         return FSM_REFUSE(a, FSM_EXISTS, "cluster %s exists: use apply to change it", spec->name);
@@ -194,8 +192,7 @@ static enum fsm_code create(struct fsm_apply *a, const struct fsm_cluster_spec *
     set_settings(a, cluster, spec);
     for (uint8_t i = 0; i < spec->servers_n; i++) add_server(cluster, spec, i);
     (void)fsm_nodes_set(&cluster->nodes, &spec->nodes);
-    text_addf(&text, "cluster %s is declared with %d servers", cluster->name, cluster->servers_n);
-    fsm_event_add(a, &(struct fsm_note){cluster, "cluster.add", buffer, ""});
+    FSM_RECORD(a, cluster, cluster_added, cluster->name, PHRASE_NUMBER(cluster->servers_n));
     return FSM_OK;
 }
 
@@ -254,8 +251,6 @@ static bool is_declared(const struct fsm_cluster *cluster, const struct fsm_clus
 static enum fsm_code change(struct fsm_apply *a, const struct fsm_cluster_spec *spec)
 {
     struct fsm_cluster *cluster = fsm_apply_cluster(a, spec->name);
-    char buffer[FSM_TEXT_SIZE];
-    struct text text = TEXT_ON(buffer);
     enum fsm_code code;
 
     if (cluster == NULL) return FSM_NOT_FOUND;
@@ -289,10 +284,9 @@ static enum fsm_code change(struct fsm_apply *a, const struct fsm_cluster_spec *
     }
     if (is_same) FSM_TEXT_SET(a->result->text, has_new_roles ? "the roles of the file are recorded" : "nothing is new");
     if (is_same && !has_new_roles && a->state->version >= 2) return FSM_OK;
-    text_addf(&text, "the declaration of %s has changed: %d servers, durability %s", cluster->name, cluster->servers_n,
-              fsm_durability_name(cluster->durability));
-    if (cluster->acks_n > 1) text_addf(&text, ", ackers %u", cluster->acks_n);
-    fsm_event_add(a, &(struct fsm_note){cluster, "cluster.apply", buffer, ""});
+    FSM_RECORD(a, cluster, cluster_changed, cluster->name, PHRASE_NUMBER(cluster->servers_n),
+               fsm_durability_name(cluster->durability));
+    if (cluster->acks_n > 1) FSM_SAY(a, with_ackers, PHRASE_NUMBER(cluster->acks_n));
     return FSM_OK;
 }
 
@@ -309,8 +303,6 @@ enum fsm_code fsm_apply_cluster_set(struct fsm_apply *a)
 /* The statement is about the hosts of today: a server that is declared, rebuilt or moved later needs another one. */
 static void confirm_units(struct fsm_apply *a, struct fsm_cluster *cluster)
 {
-    char buffer[FSM_TEXT_SIZE];
-    struct text text = TEXT_ON(buffer);
     fsm_set confirmed = 0;
 
     for (uint8_t i = 0; i < cluster->servers_n; i++) {
@@ -318,10 +310,7 @@ static void confirm_units(struct fsm_apply *a, struct fsm_cluster *cluster)
         cluster->servers[i].ends_by_kill = true;
         confirmed |= FSM_BIT(i);
     }
-    if (confirmed == 0) return;
-    text_add(&text, "an operator confirms KillSignal=SIGKILL and Restart=no in the units of ");
-    fsm_text_servers(&text, a->state, cluster, confirmed);
-    fsm_event_add(a, &(struct fsm_note){cluster, "units.confirmed", buffer, ""});
+    if (confirmed != 0) FSM_RECORD(a, cluster, units_confirmed, FSM_NAMES(a, cluster, confirmed));
 }
 
 /* Also before the enrolment has ended: a script confirms right after it has declared the cluster. */
@@ -333,8 +322,7 @@ enum fsm_code fsm_apply_cluster_confirm(struct fsm_apply *a)
     confirm_units(a, cluster);
     if (cluster->is_confirmed) return FSM_OK;
     cluster->is_confirmed = true;
-    fsm_event_add(a, &(struct fsm_note){cluster, "cluster.confirmed",
-                                        "an operator confirms that all servers start read-only, not replicating", ""});
+    FSM_RECORD(a, cluster, cluster_confirmed);
     return FSM_OK;
 }
 
@@ -348,7 +336,7 @@ enum fsm_code fsm_apply_cluster_remove(struct fsm_apply *a)
                           cluster->name);
     }
     if (fsm_channels_check_removal(a, cluster) != FSM_OK) return FSM_UNSAFE;
-    fsm_event_add(a, &(struct fsm_note){cluster, "cluster.remove", "the cluster is no longer managed", ""});
+    FSM_RECORD(a, cluster, cluster_removed);
     a->result->value = fsm_token_at(a->state, a->index); /* The settings of its servers are restored under it (S3). */
     /* Its plans name it by its place, which the next cluster gets. */
     for (size_t i = 0; i < fsm_plans_end(a->state); i++) {

@@ -79,18 +79,14 @@ static void fill_kind(struct fsm_plan *plan, struct fsm_cluster *cluster, const 
     cluster->epoch_used = plan->epoch;
 }
 
-static void note_begin(struct fsm_apply *a, const struct fsm_cluster *cluster, const struct fsm_plan *plan)
+static void note_begin(struct fsm_apply *a, struct fsm_cluster *cluster, struct fsm_plan *plan)
 {
-    const struct fsm_cmd_plan_begin *c = &a->command->u.plan_begin;
-    char buffer[FSM_TEXT_SIZE];
-    struct text text = TEXT_ON(buffer);
-
-    text_addf(&text, "%s %llu begins%s", fsm_plan_kind_name(plan->kind), (unsigned long long)plan->token,
-              plan->by_operator ? ", asked for by an operator" : "");
-    fsm_kind_of(plan)->describe(cluster, plan, &text);
-    if (plan->accept_loss) text_add(&text, ", loss of acknowledged writes accepted");
-    if (plan->verdict[0] != '\0') text_addf(&text, "; verdict %s", plan->verdict);
-    fsm_event_add(a, &(struct fsm_note){cluster, "plan.begin", buffer, c->evidence});
+    FSM_RECORD(a, cluster, plan_begins, fsm_plan_kind_name(plan->kind), PHRASE_NUMBER(plan->token));
+    if (plan->by_operator) FSM_SAY(a, asked_by_operator);
+    fsm_kind_of(plan)->describe(&(struct fsm_step_context){.a = a, .plan = plan, .cluster = cluster});
+    if (plan->accept_loss) FSM_SAY(a, loss_accepted);
+    if (plan->verdict[0] != '\0') FSM_SAY(a, with_verdict, plan->verdict);
+    fsm_say_evidence(a, a->command->u.plan_begin.evidence);
 }
 
 enum fsm_code fsm_apply_plan_begin(struct fsm_apply *a)
@@ -148,8 +144,6 @@ static bool may_follow(const struct fsm_plan *plan, const struct fsm_cmd_plan_st
 static enum fsm_code check_set_aside(const struct fsm_step_context *s, const struct fsm_kind_step *row)
 {
     fsm_set wanted = s->cluster->epoch > 0 ? fsm_set_one(s->cluster->master) : 0;
-    char buffer[FSM_TEXT_SIZE];
-    struct text text = TEXT_ON(buffer);
 
     if (s->c->set_aside == 0) return FSM_OK;
     if ((s->c->set_aside & ~fsm_set_all(s->cluster)) != 0) {
@@ -160,8 +154,8 @@ static enum fsm_code check_set_aside(const struct fsm_step_context *s, const str
     }
     wanted = (wanted | row->needs(s)) & s->c->set_aside;
     if (wanted == 0) return FSM_OK;
-    fsm_text_servers(&text, s->a->state, s->cluster, wanted);
-    return FSM_REFUSE(s->a, FSM_INVALID, "cannot be set aside, the plan needs it: %s", buffer);
+    return FSM_REFUSE(s->a, FSM_INVALID, "cannot be set aside, the plan needs it: %s",
+                      FSM_NAMES(s->a, s->cluster, wanted));
 }
 
 static enum fsm_code check_step(const struct fsm_step_context *s, const struct fsm_kind_step *row)
@@ -185,34 +179,24 @@ static void enact_set_aside(const struct fsm_step_context *s)
     if (s->c->reason[0] != '\0') {
         text_add(&text, s->c->reason);
     } else {
-        text_addf(&text, "set aside by plan %llu at step %s: check it",
-                  (unsigned long long)s->plan->token, fsm_step_name(s->plan->step));
+        PHRASE_ADD(&text, s->a->state->version, set_aside, PHRASE_NUMBER(s->plan->token), fsm_step_name(s->plan->step));
     }
     fsm_quarantine_set(s->a, s->cluster, s->c->set_aside, buffer);
-    for (uint8_t i = 0; i < s->cluster->servers_n; i++) {
-        if (fsm_set_has(s->c->set_aside, i)) s->cluster->servers[i].is_errant = s->c->is_errant;
-    }
 }
 
 static void note_step(struct fsm_apply *a, const struct fsm_step_context *s, const struct fsm_kind_step *row)
 {
     const struct fsm_cmd_plan_step *c = &a->command->u.plan_step;
-    bool is_over = c->next == STEP_DONE;
-    char buffer[FSM_TEXT_SIZE];
-    struct text text = TEXT_ON(buffer);
+    const char *step = fsm_step_name(row->step);
 
-    text_addf(&text, "%s %llu: ", fsm_plan_kind_name(s->plan->kind), (unsigned long long)s->plan->token);
-    if (is_over) {
-        text_add(&text, "done");
-    } else if (row->step == c->next) {
-        text_addf(&text, "%s %s", fsm_step_name(row->step), fsm_phrase(a->state, PHRASE_CONTINUES));
-    } else if (c->next == STEP_UNDO) {
-        text_addf(&text, "%s failed, undo begins", fsm_step_name(row->step));
-    } else {
-        text_addf(&text, "%s is done, %s begins", fsm_step_name(row->step), fsm_step_name(c->next));
-    }
-    if (row->describe != NULL) row->describe(s, &text);
-    fsm_event_add(a, &(struct fsm_note){s->cluster, is_over ? "plan.done" : "plan.step", buffer, c->evidence});
+    fsm_event_add(a, s->cluster, c->next == STEP_DONE ? "plan.done" : "plan.step");
+    FSM_SAY(a, in_plan, fsm_plan_kind_name(s->plan->kind), PHRASE_NUMBER(s->plan->token));
+    if (c->next == STEP_DONE) FSM_SAY(a, plan_done);
+    else if (c->next == row->step) FSM_SAY(a, step_continues, step);
+    else if (c->next == STEP_UNDO) FSM_SAY(a, step_failed, step);
+    else FSM_SAY(a, step_done, step, fsm_step_name(c->next));
+    if (row->describe != NULL) row->describe(s);
+    fsm_say_evidence(a, c->evidence);
 }
 
 static void finish(struct fsm_apply *a, const struct fsm_step_context *s)
@@ -284,8 +268,6 @@ enum fsm_code fsm_apply_plan_end(struct fsm_apply *a)
 {
     const struct fsm_cmd_plan_end *c = &a->command->u.plan_end;
     struct fsm_step_context s = {.a = a};
-    char buffer[FSM_TEXT_SIZE];
-    struct text text = TEXT_ON(buffer);
     enum fsm_code code;
     bool is_failed = c->state == PLAN_STATE_FAILED;
 
@@ -301,9 +283,12 @@ enum fsm_code fsm_apply_plan_end(struct fsm_apply *a)
     s.plan->ended = a->command->time;
     FSM_TEXT_SET(s.plan->reason, c->reason);
     s.cluster->plan = 0;
-    text_addf(&text, "%s %llu %s at step %s%s: %s", fsm_plan_kind_name(s.plan->kind), (unsigned long long)c->token,
-              is_failed ? "failed" : "was aborted", fsm_step_name(s.plan->step),
-              c->by_operator ? " by an operator" : "", c->reason[0] != '\0' ? c->reason : "no reason given");
-    fsm_event_add(a, &(struct fsm_note){s.cluster, is_failed ? "plan.failed" : "plan.aborted", buffer, ""});
+    const char *kind = fsm_plan_kind_name(s.plan->kind), *step = fsm_step_name(s.plan->step);
+    if (is_failed) FSM_RECORD(a, s.cluster, plan_failed, kind, PHRASE_NUMBER(c->token), step);
+    else FSM_RECORD(a, s.cluster, plan_aborted, kind, PHRASE_NUMBER(c->token), step);
+    if (c->by_operator) FSM_SAY(a, by_operator);
+    FSM_SAY(a, why);
+    if (c->reason[0] == '\0') FSM_SAY(a, no_reason);
+    text_add(&a->event, c->reason);
     return FSM_OK;
 }

@@ -12,15 +12,8 @@ struct change {
     struct fsm_server *s; /* NULL: the name is new. */
 };
 
-/* Records an event with a printf-formatted text; its value is FSM_OK. */
-#define RECORD(x, kind, ...)                                                                                          \
-    ({                                                                                                                \
-        char buffer_[FSM_TEXT_SIZE];                                                                                  \
-        struct text text_ = TEXT_ON(buffer_);                                                                         \
-        text_addf(&text_, __VA_ARGS__);                                                                               \
-        fsm_event_add((x)->a, &(struct fsm_note){(x)->cluster, (kind), buffer_, ""});                                 \
-        (enum fsm_code)FSM_OK;                                                                                        \
-    })
+/* Records an event; its value is FSM_OK. */
+#define RECORD(x, ...) (FSM_RECORD((x)->a, (x)->cluster, __VA_ARGS__), FSM_OK)
 
 /* Every manager then forgets its readings and sessions of this cluster, and reads the credentials file again. */
 static void redeclare(const struct change *x)
@@ -66,7 +59,7 @@ static enum fsm_code add(const struct change *x)
     s->role = s->declared = ROLE_REPLICA;
     s->state = SERVER_NEW;
     redeclare(x);
-    return RECORD(x, "server.declared", "%s at %s is to become a member", s->name, s->address);
+    return RECORD(x, server_declared, s->name, s->address);
 }
 
 /* It keeps its identity, which plan/members/fence.c stores on it again. If it is in A, its new incarnation proves
@@ -88,7 +81,7 @@ static enum fsm_code take_rebuilt(const struct change *x)
     FSM_TEXT_SET(x->s->reason, "");
     fsm_reigns_clear(x->cluster, x->server);
     fsm_doubt_replace(x->a, x->cluster, x->server, DOUBT_BY_HAND);
-    return RECORD(x, "server.cleared", "%s is a member again: an operator has rebuilt it", x->s->name);
+    return RECORD(x, rebuilt_by_hand, x->s->name);
 }
 
 static enum fsm_code enrol(const struct change *x)
@@ -99,13 +92,13 @@ static enum fsm_code enrol(const struct change *x)
     }
     if (x->s->leaving != 0) {
         x->s->leaving = 0;
-        return RECORD(x, "server.stays", "the removal of %s is cancelled", x->s->name);
+        return RECORD(x, server_stays, x->s->name);
     }
     if (x->s->identity[0] == '\0') {
         x->s->state = SERVER_NEW;
         FSM_TEXT_SET(x->s->reason, "");
         redeclare(x);
-        return RECORD(x, "server.declared", "%s was never enrolled, and is examined again", x->s->name);
+        return RECORD(x, examined_again, x->s->name);
     }
     if (x->c->server_id != 0) return take_rebuilt(x);
     if (x->s->state == SERVER_MEMBER) return FSM_OK;
@@ -128,7 +121,7 @@ static enum fsm_code give_name(const struct change *x)
     /* Its agent is no longer known as that of the master, so it is told to remove the rules of its lease. */
     if (x->server == x->cluster->master) fsm_lease_ask_again(x->a, x->cluster);
     redeclare(x);
-    return RECORD(x, "server.renamed", "%s is called %s now", x->c->server, x->s->name);
+    return RECORD(x, server_renamed, x->c->server, x->s->name);
 }
 
 static enum fsm_code move(const struct change *x)
@@ -140,13 +133,12 @@ static enum fsm_code move(const struct change *x)
         return FSM_REFUSE(x->a, FSM_UNSAFE, "%s is the master, and a wrong address would look like its death: regent "
                           "cluster pause %s first", x->s->name, x->cluster->name);
     }
-    (void)RECORD(x, "server.moved", "%s has moved from %s to %s", x->s->name, x->s->address, x->c->to);
+    (void)RECORD(x, server_moved, x->s->name, x->s->address, x->c->to);
     FSM_TEXT_SET(x->s->address, x->c->to);
     x->s->has_moved = true;
     x->s->ends_by_kill = false;
     if (x->s->device[0] != '\0') {
-        (void)RECORD(x, "device.dropped", "%s has no device any more, since %s may power off its former host: regent "
-                     "cluster apply gives it one", x->s->name, x->s->device);
+        (void)RECORD(x, device_dropped, x->s->name, x->s->device);
         FSM_TEXT_SET(x->s->device, "");
     }
     redeclare(x);
@@ -190,9 +182,10 @@ static enum fsm_code leave(const struct change *x)
 
     if (code != FSM_OK) return code;
     x->s->leaving = x->c->leaving;
-    return RECORD(x, "server.leaving", "%s is to be removed%s%s", x->s->name,
-                  (x->s->leaving & FSM_LEAVE_GONE) != 0 ? "; an operator states that it is gone for good" : "",
-                  (x->s->leaving & FSM_LEAVE_ANYWAY) != 0 ? "; also if no acker is left" : "");
+    (void)RECORD(x, server_leaves, x->s->name);
+    if ((x->s->leaving & FSM_LEAVE_GONE) != 0) FSM_SAY(x->a, gone_for_good);
+    if ((x->s->leaving & FSM_LEAVE_ANYWAY) != 0) FSM_SAY(x->a, leaves_anyway);
+    return FSM_OK;
 }
 
 static enum fsm_code check_acker(const struct change *x, const struct fsm_reign *reign)
@@ -211,8 +204,8 @@ static void release(const struct change *x, struct fsm_reign *reign)
 {
     if (!fsm_set_has(reign->ackers, x->server)) return;
     if (reign->lossless) {
-        fsm_note_unproven(x->a, x->cluster, reign, "an acker was removed that may have had the only second copy of a "
-                                                   "write");
+        fsm_note_unproven(x->a, x->cluster, reign);
+        FSM_SAY(x->a, acker_removed);
     }
     fsm_reign_lose_acker(reign, x->server);
 }
@@ -230,7 +223,7 @@ static enum fsm_code drop(const struct change *x)
     fsm_reigns_clear(x->cluster, x->server);
     /* The declaration must stay a valid cluster file. */
     if (x->s->declared == ROLE_MASTER) x->cluster->servers[x->cluster->master].declared = ROLE_MASTER;
-    (void)RECORD(x, "server.removed", "%s at %s is no longer managed", x->s->name, x->s->address);
+    (void)RECORD(x, server_removed, x->s->name, x->s->address);
     fsm_server_delete(x->a->state, x->cluster, x->server);
     redeclare(x);
     return FSM_OK;

@@ -59,15 +59,14 @@ void fsm_brake_describe(const struct fsm_cluster *cluster, enum fsm_brake brake,
 {
     const char *name = cluster->name;
 
-    text_addf(t, FSM_BRAKE "%s: ", fsm_brake_name(brake));
+    if (brake != BRAKE_FAILOVERS) text_addf(t, "brake %s: ", fsm_brake_name(brake));
     if (brake == BRAKE_PAUSED) {
         text_addf(t, "paused by an operator, until regent cluster resume %s", name);
     } else if (brake == BRAKE_UNCONFIRMED) {
         text_addf(t, "on command only (regent failover %s), until the option files are confirmed (regent cluster "
                      "confirm %s)", name, name);
     } else if (brake == BRAKE_FAILOVERS) {
-        text_addf(t, "three masters were replaced within 30 minutes, so only an operator replaces the next: find the "
-                     "cause, then regent ack %s", name);
+        PHRASE_ADD(t, PHRASE_AS_SHOWN, brake_set, name);
     } else if (fsm_window_runs(&cluster->window)) {
         text_addf(t, "no plan begins automatically, until its time is over or regent maintenance off %s", name);
     } else {
@@ -98,16 +97,13 @@ static bool is_recent(struct wall then, struct wall now)
 void fsm_brake_count(struct fsm_apply *a, struct fsm_cluster *cluster)
 {
     bool is_third = is_recent(cluster->replaced_at[1], a->command->time);
-    char buffer[FSM_TEXT_SIZE];
-    struct text text = TEXT_ON(buffer);
 
     if (a->state->version < 2 || cluster->is_braked) return;
     cluster->replaced_at[1] = cluster->replaced_at[0];
     cluster->replaced_at[0] = a->command->time;
     if (!is_third) return;
     cluster->is_braked = true;
-    fsm_brake_describe(cluster, BRAKE_FAILOVERS, &text);
-    fsm_event_add(a, &(struct fsm_note){cluster, "brake.set", buffer, ""});
+    FSM_RECORD(a, cluster, brake_set, cluster->name);
 }
 
 enum fsm_code fsm_apply_ack(struct fsm_apply *a)
@@ -119,7 +115,6 @@ enum fsm_code fsm_apply_ack(struct fsm_apply *a)
     if (!cluster->is_braked) return FSM_OK;
     cluster->is_braked = false;
     memset(cluster->replaced_at, 0, sizeof(cluster->replaced_at));
-    fsm_event_add(a, &(struct fsm_note){cluster, "brake.released",
-                                        "an operator has seen the failovers: their count begins again", ""});
+    FSM_RECORD(a, cluster, brake_released);
     return FSM_OK;
 }

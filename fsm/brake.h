@@ -15,9 +15,6 @@ enum fsm_brake {
     BRAKES_N
 };
 
-/* Begins the text of each refusal by a brake; the name follows. */
-#define FSM_BRAKE "brake "
-
 /* As operators see it: "too-many-failovers". */
 const char *fsm_brake_name(enum fsm_brake brake);
 /* True while it is set; several can be. */

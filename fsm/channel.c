@@ -186,11 +186,9 @@ static bool declare(struct fsm_apply *a, const struct fsm_channel_spec *s)
 {
     struct fsm_cluster *to = fsm_apply_cluster(a, s->to);
     struct fsm_channel *channel = find_writable(a->state, s->name, &to);
-    const char *kind = channel == NULL ? "channel.add" : "channel.apply";
-    char buffer[FSM_TEXT_SIZE];
-    struct text text = TEXT_ON(buffer);
+    bool is_new = channel == NULL;
 
-    if (channel == NULL) channel = &to->channels[to->channels_n++];
+    if (is_new) channel = &to->channels[to->channels_n++];
     struct fsm_channel_spec *kept = &channel->spec;
     bool has_same_ends = text_equal(kept->source, s->source) && text_equal(kept->sink, s->sink);
     if (has_same_ends && kept->timeout_ms == s->timeout_ms && kept->asks == s->asks) return false;
@@ -203,8 +201,8 @@ static bool declare(struct fsm_apply *a, const struct fsm_channel_spec *s)
     kept->position = s->position;
     kept->timeout_ms = s->timeout_ms;
     kept->asks = s->asks;
-    text_addf(&text, "channel %s is declared: from %s (%s) to %s", s->name, s->from, s->source, s->to);
-    fsm_event_add(a, &(struct fsm_note){to, kind, buffer, ""});
+    if (is_new) FSM_RECORD(a, to, channel_added, s->name, s->from, s->source, s->to);
+    else FSM_RECORD(a, to, channel_changed, s->name, s->from, s->source, s->to);
     return true;
 }
 
@@ -236,11 +234,8 @@ enum fsm_code fsm_channel_remove(struct fsm_apply *a, const char *name)
 void fsm_channel_delete(struct fsm_apply *a, struct fsm_cluster *to, struct fsm_channel *channel)
 {
     struct fsm_channel *last = &to->channels[--to->channels_n];
-    char buffer[FSM_TEXT_SIZE];
-    struct text text = TEXT_ON(buffer);
 
-    text_addf(&text, "channel %s is removed", channel->spec.name);
-    fsm_event_add(a, &(struct fsm_note){to, "channel.remove", buffer, ""});
+    FSM_RECORD(a, to, channel_removed, channel->spec.name);
     memmove(channel, channel + 1, (size_t)(last - channel) * sizeof(*channel));
     memset(last, 0, sizeof(*last));
 }

@@ -7,6 +7,7 @@
 #ifndef REGENT_FSM_COMMAND_H
 #define REGENT_FSM_COMMAND_H
 
+#include "fsm/phrase.h"
 #include "fsm/state.h"
 #include "lib/base/text.h"
 
@@ -108,7 +109,6 @@ struct fsm_cmd_server_state {
     char cluster[FSM_NAME_SIZE];
     char server[FSM_NAME_SIZE];
     enum fsm_server_state state;
-    bool is_errant; /* The quarantine is for errant transactions. Since version 3. */
     char reason[FSM_TEXT_SIZE];
 };
 
@@ -303,7 +303,6 @@ struct fsm_cmd_plan_step {
     uint64_t no_tx;                      /* End of VERIFY, of ESTABLISH: the master's counter. */
     struct fsm_route route;              /* ROUTE. End of REVOKE: has, has_at. Of REPOINT: until. Since version 2. */
     fsm_set set_aside; /* Servers that the step leaves behind: they become QUARANTINED with 'reason'. */
-    bool is_errant;    /* That is for errant transactions. Since version 3. */
     char reason[FSM_TEXT_SIZE];
     char evidence[FSM_EVIDENCE_SIZE];
 };

@@ -9,16 +9,16 @@
 /* The gravest first. */
 static const struct cause {
     uint32_t bit;
-    const char *name, *text;
+    enum phrase phrase;
 } causes[] = {
-    {DOUBT_BY_CRASH, "crash", "a crash while it was not durable"},
-    {DOUBT_BY_DUMP, "dump", "a rebuild from a dump"},
-    {DOUBT_BY_HAND, "manual_rebuild", "a rebuild by hand"},
-    {DOUBT_BY_COPY, "copy", "a rebuild from a copy of files"},
-    {DOUBT_BY_UNDO, "undo", "an undo of its last transactions"},
-    {DOUBT_BY_CUT, "cut", "a start that may have cut its binary log"},
-    {DOUBT_BY_REPEAT, "repeat", "an errant statement that may have made it execute a transaction twice"},
-    {DOUBT_BY_RESTART, "restart", "a restart"},
+    {DOUBT_BY_CRASH, PHRASE_crash},
+    {DOUBT_BY_DUMP, PHRASE_dump},
+    {DOUBT_BY_HAND, PHRASE_manual_rebuild},
+    {DOUBT_BY_COPY, PHRASE_copy},
+    {DOUBT_BY_UNDO, PHRASE_undo},
+    {DOUBT_BY_CUT, PHRASE_cut},
+    {DOUBT_BY_REPEAT, PHRASE_repeat},
+    {DOUBT_BY_RESTART, PHRASE_restart},
 };
 
 static const struct cause *find_cause(const struct fsm_doubt *doubt)
@@ -31,12 +31,12 @@ static const struct cause *find_cause(const struct fsm_doubt *doubt)
 
 const char *fsm_doubt_cause_name(const struct fsm_doubt *doubt)
 {
-    return find_cause(doubt)->name;
+    return phrase_rows[find_cause(doubt)->phrase].code;
 }
 
 const char *fsm_doubt_cause_text(const struct fsm_doubt *doubt)
 {
-    return find_cause(doubt)->text;
+    return phrase_rows[find_cause(doubt)->phrase].wording;
 }
 
 enum fsm_check fsm_doubt_next_check(const struct fsm_doubt *doubt)
@@ -62,11 +62,6 @@ bool fsm_doubt_halts(const struct fsm_cluster *cluster, uint8_t server)
 
 /* --- beginning --- */
 
-static void record(struct fsm_apply *a, const struct fsm_cluster *cluster, const char *kind, const struct text *text)
-{
-    fsm_event_add(a, &(struct fsm_note){cluster, kind, text->base, ""});
-}
-
 /* Mostly nothing has happened, and most servers have only InnoDB. So the server stays in use, without an event. */
 static void add_routine(const struct fsm_apply *a, struct fsm_doubt *doubt, uint32_t cause)
 {
@@ -80,8 +75,6 @@ void fsm_doubt_add(struct fsm_apply *a, struct fsm_cluster *cluster, uint8_t ser
 {
     struct fsm_server *s = &cluster->servers[server];
     struct fsm_doubt *doubt = &s->doubt;
-    char buffer[FSM_TEXT_SIZE];
-    struct text text = TEXT_ON(buffer);
 
     if (a->state->version < FSM_VERSION_DOUBTS) return;
     if (fsm_doubt_is_final(doubt)) return; /* No check would end it. */
@@ -95,9 +88,8 @@ void fsm_doubt_add(struct fsm_apply *a, struct fsm_cluster *cluster, uint8_t ser
     if (cause == DOUBT_BY_CUT) doubt->cut_job = s->job.id;
     if (doubt->state != DOUBT_CRASHED) doubt->state = cause == DOUBT_BY_CRASH ? DOUBT_CRASHED : DOUBT_OPEN;
     FSM_TEXT_SET(doubt->text, "");
-    text_addf(&text, "%s is in doubt until it is compared with the master, because of %s", s->name,
-              fsm_doubt_cause_text(&(struct fsm_doubt){.causes = cause}));
-    record(a, cluster, "doubt.begin", &text);
+    FSM_RECORD(a, cluster, in_doubt, s->name);
+    fsm_say(a, &(struct phrase_use){.code = find_cause(&(struct fsm_doubt){.causes = cause})->phrase});
 }
 
 static void forget(struct fsm_server *s)
@@ -131,8 +123,13 @@ struct change {
     struct fsm_cluster *cluster;
     uint8_t server;
     struct fsm_server *s;
-    struct text text; /* Of its event. */
 };
+
+static void record_result(const struct change *x, enum phrase result)
+{
+    fsm_record(x->a, x->cluster, &(struct phrase_use){result, {x->s->name}});
+    fsm_say_why(x->a, x->c->text);
+}
 
 static enum fsm_code start(struct change *x)
 {
@@ -147,9 +144,7 @@ static enum fsm_code relax(struct change *x)
 {
     if (x->s->relaxed_s != 0) return FSM_OK; /* An earlier run keeps its place until its end is known. */
     x->s->relaxed_s = x->c->id;
-    text_addf(&x->text, "%s runs without sync_binlog=1 or innodb_flush_log_at_trx_commit=1: after a crash it is not "
-                        "trusted", x->s->name);
-    record(x->a, x->cluster, "server.not_durable", &x->text);
+    FSM_RECORD(x->a, x->cluster, not_durable, x->s->name);
     return FSM_OK;
 }
 
@@ -165,14 +160,12 @@ static enum fsm_code end_run(struct change *x)
     }
     x->s->relaxed_s = 0;
     if (!is_whole) {
-        text_addf(&x->text, "%s counts as crashed: %s", x->s->name, x->c->text);
-        record(x->a, x->cluster, "server.crashed", &x->text);
+        record_result(x, PHRASE_crashed);
         fsm_doubt_add(x->a, x->cluster, x->server, DOUBT_BY_CRASH);
         return FSM_OK;
     }
-    text_addf(&x->text, "%s has all its commits on its disk: %s", x->s->name,
-              x->c->check == CHECK_FLUSH ? "its settings are durable again" : "it has shut down cleanly");
-    record(x->a, x->cluster, "server.durable", &x->text);
+    if (x->c->check == CHECK_FLUSH) FSM_RECORD(x->a, x->cluster, durable_again, x->s->name);
+    else FSM_RECORD(x->a, x->cluster, shut_down, x->s->name);
     return FSM_OK;
 }
 
@@ -189,8 +182,7 @@ static void pass(struct change *x)
         forget(x->s);
     } else {
         forget(x->s);
-        text_addf(&x->text, "%s was compared with the master: %s", x->s->name, x->c->text);
-        record(x->a, x->cluster, "doubt.cleared", &x->text);
+        record_result(x, PHRASE_compared);
     }
 }
 
@@ -204,9 +196,7 @@ static void find_difference(struct change *x)
     if (fsm_doubt_is_routine(&x->s->doubt) || x->server == x->cluster->master) forget(x->s);
     known->is_found = true;
     FSM_TEXT_SET(known->table, has_other_table ? "" : x->c->table);
-    text_addf(&x->text, "%s differs from %s: %s", x->s->name,
-              x->server == x->cluster->master ? "a replica, which has" : "the master", x->c->text);
-    record(x->a, x->cluster, "doubt.differs", &x->text);
+    record_result(x, x->server == x->cluster->master ? PHRASE_master_differs : PHRASE_differs);
 }
 
 static void give_up(struct change *x)
@@ -224,8 +214,7 @@ static void give_up(struct change *x)
         return;
     }
     doubt->state = (doubt->causes & DOUBT_BY_CRASH) != 0 ? DOUBT_IMPOSSIBLE : DOUBT_NOT_COMPARED;
-    text_addf(&x->text, "%s was not compared with the master: %s", x->s->name, x->c->text);
-    record(x->a, x->cluster, "doubt.not_compared", &x->text);
+    record_result(x, PHRASE_not_compared);
 }
 
 static enum fsm_code take_result(struct change *x)
@@ -263,8 +252,7 @@ static enum fsm_code trust(struct change *x)
     if (code != FSM_OK || (x->s->doubt.state == fsm_doubt_state_none && x->s->relaxed_s == 0)) return code;
     forget(x->s);
     x->s->relaxed_s = 0; /* It is recorded again if the present run is not durable. */
-    text_addf(&x->text, "%s is in no doubt any more: %s", x->s->name, x->c->text);
-    record(x->a, x->cluster, "doubt.cleared", &x->text);
+    record_result(x, PHRASE_trusted);
     return FSM_OK;
 }
 
@@ -282,8 +270,7 @@ static enum fsm_code admit_rebuilt(struct change *x)
 enum fsm_code fsm_apply_doubt(struct fsm_apply *a)
 {
     const struct fsm_cmd_doubt *c = &a->command->u.doubt;
-    char buffer[FSM_TEXT_SIZE];
-    struct change x = {.a = a, .c = c, .cluster = fsm_apply_cluster(a, c->cluster), .text = TEXT_ON(buffer)};
+    struct change x = {.a = a, .c = c, .cluster = fsm_apply_cluster(a, c->cluster)};
 
     if (x.cluster == NULL) return FSM_NOT_FOUND;
     x.server = fsm_server_find(x.cluster, c->server);

@@ -2,6 +2,7 @@
 #include <string.h>
 
 #include "fsm/internal.h"
+#include "fsm/version.h"
 
 void fsm_text_set(char *to, size_t size, const char *s)
 {
@@ -12,21 +13,43 @@ void fsm_text_set(char *to, size_t size, const char *s)
     memset(to + used, 0, size - used);
 }
 
-void fsm_event_add(struct fsm_apply *a, const struct fsm_note *note)
+void fsm_event_add(struct fsm_apply *a, const struct fsm_cluster *cluster, const char *kind)
 {
     struct fsm_event *event = &a->state->events[fsm_event_slot(a->state, a->state->events_n)];
 
     memset(event, 0, sizeof(*event));
     event->index = a->index;
     event->time = a->command->time;
-    if (note->cluster != NULL) {
-        FSM_TEXT_SET(event->cluster, note->cluster->name);
-        event->epoch = note->cluster->epoch;
+    if (cluster != NULL) {
+        FSM_TEXT_SET(event->cluster, cluster->name);
+        event->epoch = cluster->epoch;
     }
-    FSM_TEXT_SET(event->kind, note->kind);
-    FSM_TEXT_SET(event->text, note->text);
-    FSM_TEXT_SET(event->evidence, note->evidence);
+    FSM_TEXT_SET(event->kind, kind);
+    a->event = TEXT_ON(event->text);
     a->state->events_n++;
+}
+
+void fsm_record(struct fsm_apply *a, const struct fsm_cluster *cluster, const struct phrase_use *use)
+{
+    fsm_event_add(a, cluster, phrase_rows[use->code].kind);
+    fsm_say(a, use);
+}
+
+void fsm_say(struct fsm_apply *a, const struct phrase_use *use)
+{
+    phrase_add(&a->event, a->state->version, use);
+}
+
+void fsm_say_why(struct fsm_apply *a, const char *reason)
+{
+    if (reason[0] != '\0') FSM_SAY(a, why);
+    if (a->state->version >= FSM_VERSION_CODES && !phrase_is_sentence(reason)) text_add(&a->event, "?");
+    text_add(&a->event, reason);
+}
+
+void fsm_say_evidence(struct fsm_apply *a, const char *evidence)
+{
+    FSM_TEXT_SET(a->state->events[fsm_event_slot(a->state, a->state->events_n - 1)].evidence, evidence);
 }
 
 uint64_t fsm_events_from(const struct fsm_state *state, uint64_t index)
@@ -76,29 +99,27 @@ const char *fsm_server_name(const struct fsm_cluster *cluster, uint8_t server)
     return server < cluster->servers_n ? cluster->servers[server].name : "(none)";
 }
 
-void fsm_text_servers(struct text *t, const struct fsm_state *state, const struct fsm_cluster *cluster, fsm_set servers)
+const char *fsm_names(const struct fsm_apply *a, const struct fsm_cluster *cluster, fsm_set servers,
+                      char buffer[FSM_TEXT_SIZE])
 {
-    const char *separator = "";
+    struct text t = text_on(buffer, FSM_TEXT_SIZE);
 
     for (uint8_t i = 0; i < cluster->servers_n; i++) {
-        if (!fsm_set_has(servers, i)) continue;
-        text_addf(t, "%s%s", separator, cluster->servers[i].name);
-        separator = ", ";
+        if (fsm_set_has(servers, i)) text_addf(&t, "%s%s", t.len > 0 ? ", " : "", cluster->servers[i].name);
     }
-    if (separator[0] == '\0') text_add(t, fsm_phrase(state, PHRASE_NONE));
+    if (t.len == 0) text_add(&t, a->state->version < 2 ? "nobody" : "none");
+    return buffer;
 }
 
 void fsm_quarantine(struct fsm_apply *a, struct fsm_cluster *cluster, uint8_t server, const char *reason)
 {
     struct fsm_server *s = &cluster->servers[server];
-    char buffer[FSM_TEXT_SIZE];
-    struct text text = TEXT_ON(buffer);
 
     s->state = SERVER_QUARANTINED;
-    s->is_errant = s->is_judged = false;
+    s->is_judged = false;
     FSM_TEXT_SET(s->reason, reason);
-    text_addf(&text, "%s is quarantined: %s", s->name, reason);
-    fsm_event_add(a, &(struct fsm_note){cluster, "server.quarantined", buffer, ""});
+    FSM_RECORD(a, cluster, quarantined, s->name);
+    text_add(&a->event, reason);
 }
 
 void fsm_quarantine_set(struct fsm_apply *a, struct fsm_cluster *cluster, fsm_set servers, const char *reason)

@@ -74,20 +74,14 @@ void fsm_lease_replace(struct fsm_cluster *cluster, enum fsm_fence fence)
     }
 }
 
-static void note(struct fsm_apply *a, const struct fsm_cluster *cluster, const char *kind, const char *what)
+static void note_held(struct fsm_apply *a, const struct fsm_cluster *cluster)
 {
-    char buffer[FSM_TEXT_SIZE];
-    struct text text = TEXT_ON(buffer);
+    fsm_set confirmers = fsm_lease_confirmers(&cluster->lease);
 
-    text_addf(&text, "the lease of %s %s", fsm_server_name(cluster, cluster->master), what);
-    if (cluster->lease.phase == LEASE_HELD) {
-        text_addf(&text, ": %u ms; without a leader it is ", cluster->lease.length_ms);
-        text_add(&text, fsm_lease_confirmers(&cluster->lease) != 0 ? "confirmed by " : "not renewed");
-        if (fsm_lease_confirmers(&cluster->lease) != 0) {
-            fsm_text_servers(&text, a->state, cluster, fsm_lease_confirmers(&cluster->lease));
-        }
-    }
-    fsm_event_add(a, &(struct fsm_note){cluster, kind, buffer, ""});
+    FSM_RECORD(a, cluster, lease_held, fsm_server_name(cluster, cluster->master),
+               PHRASE_NUMBER(cluster->lease.length_ms));
+    if (confirmers != 0) FSM_SAY(a, lease_confirmed, FSM_NAMES(a, cluster, confirmers));
+    else FSM_SAY(a, lease_not_renewed);
 }
 
 static enum fsm_code ask(struct fsm_apply *a, struct fsm_cluster *cluster, const struct fsm_cmd_lease *c)
@@ -124,17 +118,17 @@ enum fsm_code fsm_apply_lease(struct fsm_apply *a)
     if (c->act == LEASE_ACT_END && phase == LEASE_HELD && is_replacing) {
         cluster->lease.phase = LEASE_ENDED;
         cluster->lease.ended = cluster->lease.token;
-        note(a, cluster, "lease.ended", "is not renewed any more: its host closes its ports, and ends mysqld");
+        FSM_RECORD(a, cluster, lease_ended, fsm_server_name(cluster, cluster->master));
         return FSM_OK;
     }
     if (plan != NULL && fsm_kind_of(plan)->moves_mode) return FSM_REFUSE(a, FSM_BUSY, "a plan opens or closes servers");
     if (c->act == LEASE_ACT_ASK) return ask(a, cluster, c);
     if (c->act == LEASE_ACT_HOLD && phase == LEASE_ASKED) {
         cluster->lease.phase = LEASE_HELD;
-        note(a, cluster, "lease.held", "is enforced by its host");
+        note_held(a, cluster);
     } else if (c->act == LEASE_ACT_DROP && phase != fsm_lease_phase_none) {
         cluster->lease.phase = fsm_lease_phase_none;
-        note(a, cluster, "lease.dropped", "is lifted");
+        FSM_RECORD(a, cluster, lease_dropped, fsm_server_name(cluster, cluster->master));
     } else {
         return FSM_REFUSE(a, FSM_INVALID, "the lease is %s, so it cannot %s", fsm_lease_phase_name(phase),
                           fsm_lease_act_name(c->act));

@@ -12,6 +12,7 @@ struct fsm_apply {
     uint64_t index;
     const struct fsm_command *command;
     struct fsm_result *result;
+    struct text event; /* The text of its newest event. */
 };
 
 /* Refuses: puts a printf-formatted text for the operator into the result; its value is 'code'. */
@@ -26,14 +27,16 @@ struct fsm_apply {
 void fsm_text_set(char *to, size_t size, const char *s);
 #define FSM_TEXT_SET(array, s) fsm_text_set((array), sizeof(array), (s))
 
-/* Records an event of 'cluster' (NULL: of the group). 'evidence' may be "". */
-struct fsm_note {
-    const struct fsm_cluster *cluster;
-    const char *kind;
-    const char *text;
-    const char *evidence;
-};
-void fsm_event_add(struct fsm_apply *a, const struct fsm_note *note);
+/* Records an event of 'cluster' (NULL: of the group), still without text. */
+void fsm_event_add(struct fsm_apply *a, const struct fsm_cluster *cluster, const char *kind);
+/* Records an event that begins with that phrase, and has its kind. */
+void fsm_record(struct fsm_apply *a, const struct fsm_cluster *cluster, const struct phrase_use *use);
+#define FSM_RECORD(a, cluster, ...) fsm_record((a), (cluster), PHRASE_OF(__VA_ARGS__))
+/* These add to the newest event: a phrase, a detail that may be "", and its evidence. */
+void fsm_say(struct fsm_apply *a, const struct phrase_use *use);
+#define FSM_SAY(a, ...) fsm_say((a), PHRASE_OF(__VA_ARGS__))
+void fsm_say_why(struct fsm_apply *a, const char *reason);
+void fsm_say_evidence(struct fsm_apply *a, const char *evidence);
 
 /* Remembers a result; the oldest one leaves a full window. */
 void fsm_dedup_add(struct fsm_state *state, struct fsm_request_id id, const struct fsm_result *result);
@@ -42,7 +45,7 @@ void fsm_dedup_add(struct fsm_state *state, struct fsm_request_id id, const stru
 struct fsm_cluster *fsm_apply_cluster(struct fsm_apply *a, const char *name);
 /* The plan that runs on 'cluster', or NULL. */
 struct fsm_plan *fsm_apply_running(struct fsm_state *state, const struct fsm_cluster *cluster);
-/* "db1", or "(none)" for FSM_SERVER_NONE. An event that may name no server uses fsm_text_servers(). */
+/* "db1", or "(none)" for FSM_SERVER_NONE. An event that may name no server uses FSM_NAMES(). */
 const char *fsm_server_name(const struct fsm_cluster *cluster, uint8_t server);
 static inline bool fsm_server_is(const struct fsm_cluster *cluster, uint8_t server, enum fsm_server_state state)
 {
@@ -54,9 +57,10 @@ static inline fsm_set fsm_set_all(const struct fsm_cluster *cluster)
 {
     return (fsm_set)((1u << cluster->servers_n) - 1u);
 }
-/* Appends "db1, db2", or PHRASE_NONE. */
-void fsm_text_servers(struct text *t, const struct fsm_state *state, const struct fsm_cluster *cluster,
-                      fsm_set servers);
+/* "db1, db2", or "none". It lives until the end of its block. */
+const char *fsm_names(const struct fsm_apply *a, const struct fsm_cluster *cluster, fsm_set servers,
+                      char buffer[FSM_TEXT_SIZE]);
+#define FSM_NAMES(a, cluster, servers) fsm_names((a), (cluster), (servers), (char[FSM_TEXT_SIZE]){""})
 
 /* Quarantines 'server' and records it. 'reason' says why and what to do. */
 void fsm_quarantine(struct fsm_apply *a, struct fsm_cluster *cluster, uint8_t server, const char *reason);
@@ -73,9 +77,8 @@ void fsm_roles_set(struct fsm_cluster *cluster);
 void fsm_reign_started_set(struct fsm_reign *reign, const uint64_t *started_s, uint64_t no_tx);
 /* The servers that have an incarnation in 'started_s'. */
 fsm_set fsm_started_known(const uint64_t started_s[FSM_SERVERS_MAX]);
-/* Records "reign.unproven" with the reason. */
-void fsm_note_unproven(struct fsm_apply *a, const struct fsm_cluster *cluster, const struct fsm_reign *reign,
-                       const char *reason);
+/* Records "reign.unproven" without its reason, which the caller adds. */
+void fsm_note_unproven(struct fsm_apply *a, const struct fsm_cluster *cluster, const struct fsm_reign *reign);
 /* True when a reign of 'master' fits into the list, also after the ended ones of 'plan' were put back. */
 bool fsm_reign_fits(const struct fsm_cluster *cluster, const struct fsm_plan *plan, uint8_t master);
 /* Lists a reign. An earlier reign of the same server is absorbed: its ackers may still acknowledge for that server. */

@@ -46,18 +46,17 @@ const char *fsm_job_problem(const struct fsm_cluster *cluster, uint8_t server, e
                                                  : NULL;
 }
 
-static enum fsm_code record(const struct change *x, const char *kind, const char *what)
+static enum fsm_code record(const struct change *x, enum phrase what)
 {
-    char buffer[FSM_TEXT_SIZE];
-    struct text text = TEXT_ON(buffer);
-
     x->job->token = fsm_token_at(x->a->state, x->a->index);
     x->job->changed = x->a->command->time;
     x->a->result->value = x->job->id;
     if (x->job->kind == JOB_DONATE) return FSM_OK; /* The events of the rebuild name it. */
-    text_addf(&text, "%s of %s %s%s%s", fsm_job_kind_name(x->job->kind), x->c->server, what,
-              x->c->text[0] != '\0' ? ": " : "", x->c->text);
-    fsm_event_add(x->a, &(struct fsm_note){x->cluster, kind, buffer, ""});
+    const char *step = what == PHRASE_job_step ? fsm_job_step_name(x->job->step) : NULL;
+    fsm_record(x->a, x->cluster, &(struct phrase_use){what, {fsm_job_kind_name(x->job->kind), x->c->server, step}});
+    bool is_order = (x->job->flags & (JOB_BY_OPERATOR | JOB_IS_RETRY)) == JOB_BY_OPERATOR;
+    if (what == PHRASE_job_begins && is_order) FSM_SAY(x->a, job_ordered);
+    fsm_say_why(x->a, x->c->text);
     return FSM_OK;
 }
 
@@ -134,7 +133,7 @@ static enum fsm_code begin(const struct change *x)
     FSM_TEXT_SET(job->peer, c->peer);
     FSM_TEXT_SET(job->backup, c->backup);
     FSM_TEXT_SET(job->text, c->text);
-    (void)record(x, "job.begin", "begins");
+    (void)record(x, PHRASE_job_begins);
     if ((c->flags & JOB_DROPS_TAIL) != 0) fsm_doubt_add(x->a, x->cluster, x->server, DOUBT_BY_CUT);
     if (c->kind != JOB_REBUILD || c->backup[0] != '\0') return FSM_OK;
 
@@ -172,8 +171,6 @@ static void take_new_data(const struct change *x)
 
 static enum fsm_code advance(const struct change *x)
 {
-    char what[FSM_NAME_SIZE];
-    struct text text = TEXT_ON(what);
     enum fsm_job_step next = x->c->step;
     const struct fsm_server *s = &x->cluster->servers[x->server];
 
@@ -193,8 +190,7 @@ static enum fsm_code advance(const struct change *x)
     if (next == JOB_STEP_CLEAN && is_in_doubt && !MUTANT(cleans_early)) x->job->flags |= JOB_KEEPS_OLD;
     if (next == JOB_STEP_FOLLOW) FSM_TEXT_SET(x->job->peer, fsm_server_name(x->cluster, x->cluster->master));
     x->job->step = next;
-    text_addf(&text, "is at step %s", fsm_job_step_name(next));
-    return record(x, "job.step", what);
+    return record(x, PHRASE_job_step);
 }
 
 static enum fsm_code end(const struct change *x)
@@ -214,19 +210,16 @@ static enum fsm_code end(const struct change *x)
     if (x->job->kind == JOB_REBUILD && is_given_up) x->job->rebuilt = x->a->command->time;
     x->job->failures_n = state == PLAN_STATE_FAILED ? x->job->failures_n + 1 : 0;
     FSM_TEXT_SET(x->job->text, x->c->text);
-    if (state == PLAN_STATE_FINISHED) return record(x, "job.finished", "is done");
-    return state == PLAN_STATE_FAILED ? record(x, "job.failed", "failed") : record(x, "job.aborted", "is cancelled");
+    if (state == PLAN_STATE_FINISHED) return record(x, PHRASE_job_done);
+    return record(x, state == PLAN_STATE_FAILED ? PHRASE_job_failed : PHRASE_job_cancelled);
 }
 
 static enum fsm_code confirm(const struct change *x)
 {
     struct fsm_server *s = &x->cluster->servers[x->server];
-    char buffer[FSM_TEXT_SIZE];
-    struct text text = TEXT_ON(buffer);
 
     s->ends_by_kill = true;
-    text_addf(&text, "the agent of %s has found KillSignal=SIGKILL and Restart=no in its unit", s->name);
-    fsm_event_add(x->a, &(struct fsm_note){x->cluster, "unit.confirmed", buffer, ""});
+    FSM_RECORD(x->a, x->cluster, unit_found, s->name);
     return FSM_OK;
 }
 

@@ -38,7 +38,7 @@ struct fsm_kind_step {
     enum fsm_code (*check)(const struct fsm_step_context *s);
     void (*enact)(const struct fsm_step_context *s); /* NULL: it changes nothing but the step. */
     /* Appends what the step found, for the event's text; after enact. NULL: nothing. */
-    void (*describe)(const struct fsm_step_context *s, struct text *text);
+    void (*describe)(const struct fsm_step_context *s);
 };
 
 struct fsm_kind {
@@ -58,8 +58,8 @@ struct fsm_kind {
     enum fsm_code (*check)(struct fsm_apply *a, const struct fsm_cluster *cluster);
     /* Changes the cluster as the plan begins. NULL: nothing. */
     void (*begin)(struct fsm_apply *a, struct fsm_cluster *cluster, const struct fsm_plan *plan);
-    /* Appends what the plan will do, for the event's text. */
-    void (*describe)(const struct fsm_cluster *cluster, const struct fsm_plan *plan, struct text *text);
+    /* Appends what the plan will do, for the event's text. s->c is NULL. */
+    void (*describe)(const struct fsm_step_context *s);
     /* Checks whether the command's next step may follow the current one. NULL: only the next of 'steps', or DONE after
      * the last one. */
     bool (*may_follow)(const struct fsm_plan *plan, const struct fsm_cmd_plan_step *c);
@@ -95,8 +95,7 @@ bool fsm_plan_switches_back(const struct fsm_plan *plan);
 #define FSM_CHANNEL_REMOVED "channel-removed"
 /* The verdict of a plan ROUTE that cuts a channel which has fetched what was due of a lost cluster. */
 #define FSM_CAUGHT_UP "caught-up"
-/* Begins the reason of a quarantine for errant transactions. */
-#define FSM_ERRANT "has errant transactions, which its master never had"
+/* True while it is quarantined for errant transactions. */
 bool fsm_server_is_errant(const struct fsm_server *server);
 /* A switchover between its freeze and the opening of the new master. */
 bool fsm_plan_holds_writes(const struct fsm_plan *plan);

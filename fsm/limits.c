@@ -223,7 +223,7 @@ enum fsm_code fsm_apply_limits(struct fsm_apply *a)
     uint64_t first_event = fsm_events_first(a->state);
     uint32_t room = fsm_events_room(a->state), plans_n = count_plans(a->state);
     char buffer[FSM_TEXT_SIZE];
-    struct text text = TEXT_ON(buffer);
+    struct text text = TEXT_ON(buffer); /* The event comes last: a new limit may move all events. */
 
     for (enum fsm_limit limit = 0; limit < FSM_LIMITS_N; limit++) {
         if (check_value(a, limit, values[limit]) != FSM_OK) return FSM_INVALID;
@@ -233,10 +233,15 @@ enum fsm_code fsm_apply_limits(struct fsm_apply *a)
 
         set_value(a->state, limit, values[limit]);
         if (fsm_limit(a->state, limit) == was && a->state->limits[limit] == was_set) continue;
-        text_addf(&text, "%s%s from %u to %u%s", text.len == 0 ? "limits have changed: " : ", ", rows[limit].name, was,
-                  fsm_limit(a->state, limit), a->state->limits[limit] == 0 ? " (default)" : "");
+        const char *from = PHRASE_NUMBER(was), *to = PHRASE_NUMBER(fsm_limit(a->state, limit));
+        if (text.len == 0) PHRASE_ADD(&text, a->state->version, limit, rows[limit].name, from, to);
+        else PHRASE_ADD(&text, a->state->version, next_limit, rows[limit].name, from, to);
+        if (a->state->limits[limit] == 0) PHRASE_ADD(&text, a->state->version, is_default);
     }
-    if (text.len > 0) fsm_event_add(a, &(struct fsm_note){NULL, "limits.changed", buffer, ""});
+    if (text.len > 0) {
+        fsm_event_add(a, NULL, "limits.changed");
+        text_add(&a->event, buffer);
+    }
     if (fsm_events_room(a->state) < room) {
         a->result->dropped_events_n = (uint32_t)(fsm_events_first(a->state) - first_event);
     }

@@ -26,13 +26,10 @@ static const char *name_of(const struct change *x)
     return x->server < FSM_SERVERS_MAX ? x->cluster->servers[x->server].name : x->cluster->name;
 }
 
-static enum fsm_code record(const struct change *x, const char *kind, const char *what, const char *reason)
+static enum fsm_code record(const struct change *x, enum phrase what, const char *reason)
 {
-    char buffer[FSM_TEXT_SIZE];
-    struct text text = TEXT_ON(buffer);
-
-    text_addf(&text, "%s %s%s%s", name_of(x), what, reason[0] != '\0' ? ": " : "", reason);
-    fsm_event_add(x->a, &(struct fsm_note){x->cluster, kind, buffer, ""});
+    fsm_record(x->a, x->cluster, &(struct phrase_use){what, {name_of(x)}});
+    fsm_say_why(x->a, reason);
     return FSM_OK;
 }
 
@@ -50,7 +47,7 @@ static void hand_back(struct fsm_server *s)
     if (s->stopped == fsm_thread_none) s->window.phase = WINDOW_RETURNING;
 }
 
-static enum fsm_code end(const struct change *x, const char *reason)
+static enum fsm_code end(const struct change *x, enum phrase what, const char *reason)
 {
     struct fsm_cluster *cluster = x->cluster;
     bool is_named = x->c->act == MAINTENANCE_OFF && !x->c->is_in_place;
@@ -62,7 +59,7 @@ static enum fsm_code end(const struct change *x, const char *reason)
         cluster->servers[x->server].maintenance = false;
         if (is_named) cluster->servers[x->server].stopped = fsm_thread_none;
         hand_back(&cluster->servers[x->server]);
-        return record(x, "maintenance.off", "is no longer in maintenance", reason);
+        return record(x, what, reason);
     }
     cluster->paused = cluster->stays_paused;
     cluster->stays_paused = false;
@@ -71,7 +68,7 @@ static enum fsm_code end(const struct change *x, const char *reason)
 
         if (s->state == SERVER_MEMBER && !fsm_window_runs(&s->window)) hand_back(s);
     }
-    return record(x, "maintenance.off", "is no longer in maintenance", reason);
+    return record(x, what, reason);
 }
 
 /* Takes the time that the proposer has measured off all windows of the cluster, unless another command has done so. */
@@ -86,7 +83,7 @@ static enum fsm_code count(const struct change *x)
 
         if (!fsm_window_runs(window)) continue;
         set_left(&each, window->left_ms > passed_ms ? window->left_ms - passed_ms : 0);
-        if (window->left_ms == 0 && x->c->act == MAINTENANCE_COUNT) (void)end(&each, "its time is over");
+        if (window->left_ms == 0 && x->c->act == MAINTENANCE_COUNT) (void)end(&each, PHRASE_maintenance_expired, "");
     }
     return FSM_OK;
 }
@@ -95,7 +92,7 @@ static enum fsm_code take_back(const struct change *x)
 {
     if (window_of(x)->phase != WINDOW_RETURNING) return FSM_REFUSE(x->a, FSM_STALE, "%s does not return", name_of(x));
     window_of(x)->phase = fsm_window_phase_none;
-    return record(x, "maintenance.back", "is back from maintenance", "");
+    return record(x, PHRASE_maintenance_back, "");
 }
 
 /* --- the beginning --- */
@@ -143,16 +140,16 @@ static enum fsm_code begin(const struct change *x)
     window->may_degrade = x->c->may_degrade;
     /* A renewal keeps it: the master may be down at this moment. */
     window->is_in_place = x->server == x->cluster->master && (window->is_in_place || x->c->is_in_place);
-    if (window->phase == WINDOW_ON) return record(x, "maintenance.on", "stays in maintenance", window->reason);
+    if (window->phase == WINDOW_ON) return record(x, PHRASE_maintenance_renewed, window->reason);
     if (x->server == FSM_SERVER_NONE) {
         window->phase = WINDOW_ON;
         x->cluster->stays_paused = x->cluster->paused;
         x->cluster->paused = true;
-        return record(x, "maintenance.on", "is in maintenance with all its servers", window->reason);
+        return record(x, PHRASE_maintenance_of_all, window->reason);
     }
     window->phase = WINDOW_ASKED;
-    if (window->is_in_place) return record(x, "maintenance.on", "is in maintenance, and stays master", window->reason);
-    return record(x, "maintenance.asked", "is prepared for maintenance", window->reason);
+    if (window->is_in_place) return record(x, PHRASE_maintenance_in_place, window->reason);
+    return record(x, PHRASE_maintenance_asked, window->reason);
 }
 
 static enum fsm_code grant(const struct change *x)
@@ -176,7 +173,7 @@ static enum fsm_code grant(const struct change *x)
     cluster->servers[x->server].maintenance = true;
     window_of(x)->phase = WINDOW_ON;
     window_of(x)->is_in_place = false;
-    return record(x, "maintenance.on", "is in maintenance", window_of(x)->reason);
+    return record(x, PHRASE_maintenance_on, window_of(x)->reason);
 }
 
 enum fsm_code fsm_apply_maintenance(struct fsm_apply *a)
@@ -193,7 +190,7 @@ enum fsm_code fsm_apply_maintenance(struct fsm_apply *a)
     case MAINTENANCE_ON: return begin(&x);
     case MAINTENANCE_GRANT: return grant(&x);
     case MAINTENANCE_COUNT: return count(&x);
-    case MAINTENANCE_OFF: return end(&x, c->reason);
+    case MAINTENANCE_OFF: return end(&x, PHRASE_maintenance_off, c->reason);
     case MAINTENANCE_BACK: return take_back(&x);
     case fsm_maintenance_act_none:
     case fsm_maintenance_act_count: break;
@@ -211,6 +208,6 @@ enum fsm_code fsm_maintenance_pause(struct fsm_apply *a, struct fsm_cluster *clu
     }
     if (cluster->stays_paused) return FSM_OK;
     cluster->stays_paused = true;
-    fsm_event_add(a, &(struct fsm_note){cluster, "cluster.paused", "paused, also after its maintenance", ""});
+    FSM_RECORD(a, cluster, stays_paused);
     return FSM_OK;
 }

@@ -14,11 +14,6 @@
         if (!(condition)) return (what);                                                                              \
     } while (0)
 
-static void note(struct fsm_apply *a, const char *kind, const char *text)
-{
-    fsm_event_add(a, &(struct fsm_note){NULL, kind, text, ""});
-}
-
 /* The writable row of 'id', or NULL with a text in the result. */
 static struct fsm_member *find_row(struct fsm_apply *a, uint64_t id)
 {
@@ -115,16 +110,15 @@ static enum fsm_code apply_first(struct fsm_apply *a, const struct fsm_cmd_membe
     enum fsm_code code = check_first(a, c);
 
     if (code != FSM_OK) return code;
-    text_addf(&text, "the group begins with %u managers:", c->members_n);
     for (uint8_t i = 0; i < c->members_n; i++) {
         struct fsm_member *m = add_row(a->state, c->members[i].id, c->members[i].name, c->members[i].address);
 
         m->role = MEMBER_VOTER;
         m->want = MEMBER_VOTER;
         if (m->id >= a->state->members_next) a->state->members_next = m->id + 1;
-        text_addf(&text, " %s", m->name);
+        text_addf(&text, "%s%s", i > 0 ? " " : "", m->name);
     }
-    note(a, "member.first", buffer);
+    FSM_RECORD(a, NULL, group_begins, PHRASE_NUMBER(c->members_n), buffer);
     return FSM_OK;
 }
 
@@ -167,8 +161,6 @@ static enum fsm_code apply_join(struct fsm_apply *a, const struct fsm_cmd_member
 {
     const struct fsm_member *known = fsm_member_find(a->state, c->id);
     const struct fsm_token *token = fsm_token_find(a->state, c->id);
-    char buffer[FSM_TEXT_SIZE];
-    struct text text = TEXT_ON(buffer);
     enum fsm_code code;
     struct fsm_member *m;
 
@@ -191,9 +183,7 @@ static enum fsm_code apply_join(struct fsm_apply *a, const struct fsm_cmd_member
     memcpy(m->nonce, c->nonce, sizeof(m->nonce));
     drop_token(a->state, token);
     a->result->value = m->id;
-    text_addf(&text, "%s at %s joins with the id %llu, to become a %s", m->name, m->address, (unsigned long long)m->id,
-              fsm_member_role_name(m->want));
-    note(a, "member.joined", buffer);
+    FSM_RECORD(a, NULL, member_joins, m->name, m->address, PHRASE_NUMBER(m->id), fsm_member_role_name(m->want));
     return FSM_OK;
 }
 
@@ -218,8 +208,6 @@ static const char *want_kind(enum fsm_member_role role)
 static enum fsm_code apply_want(struct fsm_apply *a, const struct fsm_cmd_member *c)
 {
     struct fsm_member *m = find_row(a, c->id);
-    char buffer[FSM_TEXT_SIZE];
-    struct text text = TEXT_ON(buffer);
 
     if (m == NULL) return FSM_NOT_FOUND;
     if (c->role != MEMBER_STANDBY && c->role != MEMBER_VOTER && c->role != MEMBER_GONE) {
@@ -231,44 +219,36 @@ static enum fsm_code apply_want(struct fsm_apply *a, const struct fsm_cmd_member
         return FSM_REFUSE(a, FSM_UNSAFE, "%s is the last voter: without it the group can decide nothing", m->name);
     }
     m->want = c->role;
-    if (c->role == MEMBER_GONE) text_addf(&text, "%s (id %llu) is to be removed", m->name, (unsigned long long)m->id);
-    else text_addf(&text, "%s is to become a %s", m->name, fsm_member_role_name(c->role));
-    note(a, want_kind(c->role), buffer);
+    fsm_event_add(a, NULL, want_kind(c->role));
+    if (c->role == MEMBER_GONE) FSM_SAY(a, member_leaves, m->name, PHRASE_NUMBER(m->id));
+    else FSM_SAY(a, member_wanted, m->name, fsm_member_role_name(c->role));
     return FSM_OK;
 }
 
 static enum fsm_code apply_keep(struct fsm_apply *a, const struct fsm_cmd_member *c)
 {
     struct fsm_member *m = find_row(a, c->id);
-    char buffer[FSM_TEXT_SIZE];
-    struct text text = TEXT_ON(buffer);
 
     if (m == NULL) return FSM_NOT_FOUND;
     if (m->role == MEMBER_JOINING) return FSM_REFUSE(a, FSM_INVALID, "%s is not in the group yet", m->name);
     if (m->want == m->role) return FSM_OK;
-    text_addf(&text, "%s stays a %s: %s", m->name, fsm_member_role_name(m->role), c->reason);
     m->want = m->role;
-    note(a, "member.kept", buffer);
+    FSM_RECORD(a, NULL, member_kept, m->name, fsm_member_role_name(m->role));
+    text_add(&a->event, c->reason);
     return FSM_OK;
 }
 
 static enum fsm_code found_gone(struct fsm_apply *a, struct fsm_member *m)
 {
-    char buffer[FSM_TEXT_SIZE];
-    struct text text = TEXT_ON(buffer);
-
     if (m->want != MEMBER_GONE) return FSM_REFUSE(a, FSM_STALE, "%s is not to be removed", m->name);
-    text_addf(&text, "%s (id %llu) is removed from the group", m->name, (unsigned long long)m->id);
+    FSM_RECORD(a, NULL, member_removed, m->name, PHRASE_NUMBER(m->id));
     drop_row(a->state, m);
-    note(a, "member.removed", buffer);
     return FSM_OK;
 }
 
 static enum fsm_code apply_is(struct fsm_apply *a, const struct fsm_cmd_member *c)
 {
     struct fsm_member *m = find_row(a, c->id);
-    char buffer[FSM_TEXT_SIZE];
-    struct text text = TEXT_ON(buffer);
     const char *kind = "member.added";
 
     if (m == NULL) return FSM_NOT_FOUND;
@@ -280,16 +260,14 @@ static enum fsm_code apply_is(struct fsm_apply *a, const struct fsm_cmd_member *
     }
     if (m->role != MEMBER_JOINING) kind = c->role == MEMBER_VOTER ? "member.promoted" : "member.demoted";
     m->role = c->role;
-    text_addf(&text, "%s is a %s", m->name, fsm_member_role_name(m->role));
-    note(a, kind, buffer);
+    fsm_event_add(a, NULL, kind);
+    FSM_SAY(a, member_is, m->name, fsm_member_role_name(m->role));
     return FSM_OK;
 }
 
 static enum fsm_code apply_move(struct fsm_apply *a, const struct fsm_cmd_member *c)
 {
     struct fsm_member *m = find_row(a, c->id);
-    char buffer[FSM_TEXT_SIZE];
-    struct text text = TEXT_ON(buffer);
     enum fsm_code code;
 
     if (m == NULL) return FSM_NOT_FOUND;
@@ -297,26 +275,20 @@ static enum fsm_code apply_move(struct fsm_apply *a, const struct fsm_cmd_member
     if (code == FSM_OK) code = check_free(a, m->id, c->address);
     if (code != FSM_OK) return code;
     if (text_equal(m->address, c->address)) return FSM_OK;
-    text_addf(&text, "%s moves from %s to %s", m->name, m->address, c->address);
+    FSM_RECORD(a, NULL, member_moved, m->name, m->address, c->address);
     FSM_TEXT_SET(m->address, c->address);
-    note(a, "member.moved", buffer);
     return FSM_OK;
 }
 
 static enum fsm_code apply_revoke(struct fsm_apply *a, const struct fsm_cmd_member *c)
 {
-    char buffer[FSM_TEXT_SIZE];
-    struct text text = TEXT_ON(buffer);
-
     for (uint8_t i = 0; i < a->state->tokens_n; i++) {
         const struct fsm_token *t = &a->state->tokens[i];
 
         if (!text_equal(t->name, c->name)) continue;
         a->result->value = t->id;
-        text_addf(&text, "the token of %s is revoked, and its id %llu is not given again", t->name,
-                  (unsigned long long)t->id);
+        FSM_RECORD(a, NULL, token_revoked, t->name, PHRASE_NUMBER(t->id));
         drop_token(a->state, t);
-        note(a, "token.revoked", buffer);
         return FSM_OK;
     }
     if (fsm_member_named(a->state, c->name) == NULL)
@@ -359,8 +331,6 @@ enum fsm_code fsm_apply_token(struct fsm_apply *a)
 {
     const struct fsm_cmd_token *c = &a->command->u.token;
     const char *address = c->address[0] != '\0' ? c->address : "any.host:1";
-    char buffer[FSM_TEXT_SIZE];
-    struct text text = TEXT_ON(buffer);
     enum fsm_code code = check_place(a, c->name, address);
     struct fsm_token *t;
 
@@ -386,8 +356,7 @@ enum fsm_code fsm_apply_token(struct fsm_apply *a)
     memcpy(t->hash, c->hash, sizeof(t->hash));
     t->expires = c->expires;
     a->result->value = t->id;
-    text_addf(&text, "a token reserves the id %llu for %s", (unsigned long long)t->id, t->name);
-    note(a, "token.created", buffer);
+    FSM_RECORD(a, NULL, token_created, PHRASE_NUMBER(t->id), t->name);
     return FSM_OK;
 }
 

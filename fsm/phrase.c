@@ -1,34 +1,218 @@
-/* The wordings of each format version: see the header. PURE. */
+/* Writes, reads and shows messages: see the header. PURE. */
 #include "fsm/phrase.h"
 
+#include <string.h>
+
+#include "fsm/phrase_old.h"
 #include "fsm/version.h"
 
-static const char *const current[PHRASES_N] = {
-    [PHRASE_NONE] = "none",
-    [PHRASE_NO_ACKER] = "there is no acker",
-    [PHRASE_WITHOUT_ACKER] = "without an acker",
-    [PHRASE_NOT_ACKNOWLEDGED] = "were not acknowledged",
-    [PHRASE_CONTINUES] = "continues",
-    [PHRASE_NOT_TRACKED] = "no longer tracked: the reign list is full;",
-    [PHRASE_RECOVERED] = "recovered",
-    [PHRASE_PLAN_INTERRUPTED] = ("the group of managers was recovered from one survivor: the progress of this plan is "
-                                 "not known"),
+/* A stored phrase is BEGIN, its code, VALUE before each value, and END. These are the separators of ASCII. */
+#define BEGIN "\x1e"
+#define VALUE "\x1f"
+#define END "\x1d"
+
+const struct phrase_row phrase_rows[PHRASES_N] = {
+    {"unknown", "", "[unknown phrase]", ""}, /* Of a newer manager. */
+#define PHRASE(code, kind, wording, ...) {#code, kind, wording, #__VA_ARGS__},
+#include "fsm/phrases.h"
+#undef PHRASE
 };
 
-/* As the first release writes them. */
-static const char *const version_1[PHRASES_N] = {
-    [PHRASE_NONE] = "nobody",
-    [PHRASE_NO_ACKER] = "nobody acknowledges",
-    [PHRASE_WITHOUT_ACKER] = "with nobody to acknowledge",
-    [PHRASE_NOT_ACKNOWLEDGED] = "nobody acknowledged",
-    [PHRASE_CONTINUES] = "goes on",
-    [PHRASE_NOT_TRACKED] = "watched no longer, a newer reign needs its place:",
-    [PHRASE_RECOVERED] = "made anew",
-    [PHRASE_PLAN_INTERRUPTED] = ("the group of managers was made anew from one survivor: what this plan had done by "
-                                 "then is not known"),
-};
-
-const char *fsm_phrase(const struct fsm_state *state, enum fsm_phrase phrase)
+/* Appends '*from' up to the first of 'stops', and moves it there. */
+static void take_until(struct text *t, const char **from, const char *stops)
 {
-    return state->version == FSM_VERSION_FIRST ? version_1[phrase] : current[phrase];
+    size_t n = strcspn(*from, stops);
+
+    text_add_bytes(t, *from, n);
+    *from += n;
+}
+
+const char *phrase_field_name(enum phrase code, unsigned place, char buffer[FSM_NAME_SIZE])
+{
+    const char *fields = phrase_rows[code].fields;
+
+    for (unsigned i = 0; i <= place; i++) {
+        struct text name = text_on(buffer, FSM_NAME_SIZE);
+
+        fields += strspn(fields, ", ");
+        take_until(&name, &fields, ",");
+    }
+    return buffer;
+}
+
+/* PHRASE_FIELDS_MAX: it has no such field. */
+static unsigned find_field(enum phrase code, const char *name)
+{
+    char buffer[FSM_NAME_SIZE];
+    unsigned place = 0;
+
+    while (place < PHRASE_FIELDS_MAX && !text_equal(phrase_field_name(code, place, buffer), name)) place++;
+    return place;
+}
+
+unsigned phrase_take_field(enum phrase code, const char **wording)
+{
+    char buffer[FSM_NAME_SIZE];
+    struct text name = TEXT_ON(buffer);
+
+    take_until(&name, wording, "}");
+    unsigned place = find_field(code, buffer + 1);
+    MUST(**wording == '}' && place < PHRASE_FIELDS_MAX);
+    (*wording)++;
+    return place;
+}
+
+const char *phrase_number(char buffer[21], uint64_t n)
+{
+    struct text t = text_on(buffer, 21);
+
+    text_add_u64(&t, n, 0);
+    return buffer;
+}
+
+/* The words end where the message was cut: a value that is not whole must not look so. */
+static void add_words(struct text *t, const char *wording, const struct phrase_use *use, const char *cut_value)
+{
+    take_until(t, &wording, "{");
+    while (*wording != '\0') {
+        const char *value = use->values[phrase_take_field(use->code, &wording)];
+
+        if (value == NULL) return;
+        text_add(t, value);
+        if (value == cut_value) return;
+        take_until(t, &wording, "{");
+    }
+}
+
+static void add_code(struct text *t, const struct phrase_use *use)
+{
+    text_add(t, BEGIN);
+    text_add(t, phrase_rows[use->code].code);
+    for (unsigned i = 0; i < PHRASE_FIELDS_MAX && use->values[i] != NULL; i++) {
+        text_add(t, VALUE);
+        for (const char *p = use->values[i]; *p != '\0'; p++) {
+            text_add_bytes(t, *p == VALUE[0] || *p == END[0] ? "?" : p, 1);
+        }
+    }
+    text_add(t, END);
+}
+
+void phrase_add(struct text *t, uint32_t version, const struct phrase_use *use)
+{
+    if (use->code == PHRASE_none) return;
+    if (version == PHRASE_AS_SHOWN) add_words(t, phrase_rows[use->code].wording, use, NULL);
+    else if (version < FSM_VERSION_CODES) add_words(t, phrase_old_wording(use->code, version), use, NULL);
+    else add_code(t, use);
+}
+
+bool phrase_is_sentence(const char *message)
+{
+    return message[0] != BEGIN[0];
+}
+
+static bool begins_with_code(const char *message, enum phrase code)
+{
+    size_t n = strlen(phrase_rows[code].code);
+
+    if (strncmp(message + 1, phrase_rows[code].code, n) != 0) return false;
+    return message[n + 1] == VALUE[0] || message[n + 1] == END[0];
+}
+
+static const char *skip_phrase(const char *message)
+{
+    message += strcspn(message, END);
+    return *message != '\0' ? message + 1 : message;
+}
+
+bool phrase_has(const char *message, enum phrase code)
+{
+    if (phrase_is_sentence(message)) return phrase_old_has(message, code);
+    for (; *message == BEGIN[0]; message = skip_phrase(message)) {
+        if (begins_with_code(message, code)) return true;
+    }
+    return false;
+}
+
+void phrase_read(struct phrase_reader *r, const char *kind, const char *message)
+{
+    r->kind = kind;
+    r->rest = message;
+    r->is_at_start = true;
+    r->is_sentence = phrase_is_sentence(message);
+    r->is_cut = strlen(message) == FSM_TEXT_SIZE - 1;
+    r->cut_value = NULL;
+}
+
+bool phrase_next(struct phrase_reader *r)
+{
+    const char *at = r->rest;
+
+    if (r->is_sentence) return phrase_old_next(r);
+    if (*at != BEGIN[0]) return false;
+    r->rest = skip_phrase(at);
+    r->use = (struct phrase_use){.code = PHRASES_N - 1};
+    while (r->use.code != PHRASE_none && !begins_with_code(at, r->use.code)) r->use.code--;
+    at += strcspn(at, VALUE END);
+    if (*at == '\0') return false; /* It was cut in its code. */
+    for (unsigned i = 0; i < PHRASE_FIELDS_MAX && *at == VALUE[0]; i++) {
+        struct text value = TEXT_ON(r->values[i]);
+
+        at++;
+        take_until(&value, &at, VALUE END);
+        r->use.values[i] = r->values[i];
+        if (*at == '\0') r->cut_value = r->values[i];
+    }
+    return true;
+}
+
+const char *phrase_show(const char *message, char buffer[PHRASE_SHOWN_SIZE])
+{
+    struct text t = text_on(buffer, PHRASE_SHOWN_SIZE);
+    struct phrase_reader r;
+
+    phrase_read(&r, "", message);
+    while (!r.is_sentence && phrase_next(&r)) add_words(&t, phrase_rows[r.use.code].wording, &r.use, r.cut_value);
+    text_add(&t, r.rest);
+    return buffer;
+}
+
+static bool is_in_heading(enum phrase code)
+{
+    return code == PHRASE_plan_begins || code == PHRASE_asked_by_operator || code == PHRASE_with_verdict ||
+           code == PHRASE_in_plan || code == PHRASE_step_done || code == PHRASE_plan_done;
+}
+
+const char *phrase_summary(const char *kind, const char *message, char buffer[PHRASE_SHOWN_SIZE])
+{
+    struct text t = text_on(buffer, PHRASE_SHOWN_SIZE);
+    struct phrase_reader r;
+
+    for (phrase_read(&r, kind, message); phrase_next(&r);) {
+        if (!is_in_heading(r.use.code)) add_words(&t, phrase_rows[r.use.code].wording, &r.use, r.cut_value);
+    }
+    text_add(&t, r.rest);
+    return buffer + strspn(buffer, ":; ");
+}
+
+const char *phrase_field(const char *kind, const char *message, const char *name, char buffer[FSM_TEXT_SIZE])
+{
+    struct phrase_reader r;
+
+    for (phrase_read(&r, kind, message); phrase_next(&r);) {
+        unsigned place = find_field(r.use.code, name);
+
+        if (place == PHRASE_FIELDS_MAX || r.use.values[place] == NULL) continue;
+        (void)text_copy(buffer, FSM_TEXT_SIZE, r.use.values[place]);
+        return buffer;
+    }
+    return "";
+}
+
+const char *phrase_detail(const char *kind, const char *message)
+{
+    struct phrase_reader r;
+
+    phrase_read(&r, kind, message);
+    while (phrase_next(&r)) continue;
+    return r.rest;
 }

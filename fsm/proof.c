@@ -77,26 +77,9 @@ static enum fsm_code check_proof(struct fsm_apply *a, const struct fsm_cluster *
     return FSM_OK;
 }
 
-void fsm_note_unproven(struct fsm_apply *a, const struct fsm_cluster *cluster, const struct fsm_reign *reign,
-                       const char *reason)
+void fsm_note_unproven(struct fsm_apply *a, const struct fsm_cluster *cluster, const struct fsm_reign *reign)
 {
-    char buffer[FSM_TEXT_SIZE];
-    struct text text = TEXT_ON(buffer);
-
-    text_addf(&text, "epoch %llu of %s is not proven lossless: %s", (unsigned long long)reign->epoch,
-              fsm_server_name(cluster, reign->master), reason);
-    fsm_event_add(a, &(struct fsm_note){cluster, "reign.unproven", buffer, ""});
-}
-
-static void note_proven(struct fsm_apply *a, const struct fsm_cluster *cluster, const struct fsm_reign *reign)
-{
-    const struct fsm_cmd_reign_proof *c = &a->command->u.reign_proof;
-    char buffer[FSM_TEXT_SIZE];
-    struct text text = TEXT_ON(buffer);
-
-    text_addf(&text, "epoch %llu of %s is lossless since %s%s%s", (unsigned long long)reign->epoch,
-              fsm_server_name(cluster, reign->master), c->since, c->reason[0] != '\0' ? ": " : "", c->reason);
-    fsm_event_add(a, &(struct fsm_note){cluster, "reign.proven", buffer, ""});
+    FSM_RECORD(a, cluster, unproven, PHRASE_NUMBER(reign->epoch), fsm_server_name(cluster, reign->master));
 }
 
 enum fsm_code fsm_apply_reign_proof(struct fsm_apply *a)
@@ -116,9 +99,11 @@ enum fsm_code fsm_apply_reign_proof(struct fsm_apply *a)
     FSM_TEXT_SET(reign->since, c->lossless ? c->since : "");
     fsm_reign_started_set(reign, c->started_s, c->no_tx);
     if (c->lossless) {
-        note_proven(a, cluster, reign);
+        FSM_RECORD(a, cluster, proven, PHRASE_NUMBER(reign->epoch), fsm_server_name(cluster, reign->master), c->since);
+        fsm_say_why(a, c->reason);
     } else if (was_lossless) {
-        fsm_note_unproven(a, cluster, reign, c->reason);
+        fsm_note_unproven(a, cluster, reign);
+        text_add(&a->event, c->reason);
     }
     return FSM_OK;
 }

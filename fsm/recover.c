@@ -39,19 +39,20 @@ static enum fsm_code check(struct fsm_apply *a)
 static void end_plan(struct fsm_apply *a, struct fsm_cluster *cluster)
 {
     struct fsm_plan *plan = fsm_apply_running(a->state, cluster);
+    char buffer[FSM_TEXT_SIZE];
+    struct text reason = TEXT_ON(buffer);
 
     if (plan == NULL) return;
     if (fsm_kind_of(plan)->undo != NULL) fsm_kind_of(plan)->undo(cluster, plan);
     plan->state = PLAN_STATE_FAILED;
     plan->ended = a->command->time;
-    FSM_TEXT_SET(plan->reason, fsm_phrase(a->state, PHRASE_PLAN_INTERRUPTED));
+    PHRASE_ADD(&reason, a->state->version, interrupted);
+    FSM_TEXT_SET(plan->reason, buffer);
     cluster->plan = 0;
 }
 
 static void doubt_cluster(struct fsm_apply *a, struct fsm_cluster *cluster)
 {
-    char buffer[FSM_TEXT_SIZE];
-    struct text text = TEXT_ON(buffer);
     uint64_t highest = cluster->epoch > cluster->epoch_used ? cluster->epoch : cluster->epoch_used;
 
     end_plan(a, cluster);
@@ -62,10 +63,7 @@ static void doubt_cluster(struct fsm_apply *a, struct fsm_cluster *cluster)
         FSM_TEXT_SET(cluster->reigns[i].since, "");
     }
     if (cluster->epoch != 0) cluster->epoch_used = highest + EPOCHS_LEFT_BEHIND;
-    text_addf(&text, "paused: the group of managers was %s, and may not know the last master; compare `regent "
-                     "status %s` with the servers, then resume it",
-              fsm_phrase(a->state, PHRASE_RECOVERED), cluster->name);
-    fsm_event_add(a, &(struct fsm_note){cluster, "cluster.paused", buffer, ""});
+    FSM_RECORD(a, cluster, paused_by_recovery, cluster->name);
 }
 
 static void keep_survivor(struct fsm_state *state, uint64_t id)
@@ -91,10 +89,8 @@ enum fsm_code fsm_apply_recovered(struct fsm_apply *a)
     if (code != FSM_OK) return code;
     a->state->generation = c->generation;
     keep_survivor(a->state, c->survivor);
-    text_addf(&text, "%s from the log of %s, as generation %llu with the group id %016llx",
-              fsm_phrase(a->state, PHRASE_RECOVERED), a->state->members[0].name, (unsigned long long)c->generation,
-              (unsigned long long)c->group_id);
-    fsm_event_add(a, &(struct fsm_note){NULL, "group.recovered", buffer, ""});
+    text_addf(&text, "%016llx", (unsigned long long)c->group_id);
+    FSM_RECORD(a, NULL, recovered, a->state->members[0].name, PHRASE_NUMBER(c->generation), buffer);
     for (size_t i = 0; i < fsm_places_end(a->state); i++) {
         if (a->state->clusters[i].used) doubt_cluster(a, &a->state->clusters[i]);
     }

@@ -51,8 +51,6 @@ static bool is_given_up(const struct fsm_step_context *s, const struct fsm_reign
 static enum fsm_code check_fences(const struct fsm_step_context *s)
 {
     fsm_set missing;
-    char buffer[FSM_TEXT_SIZE];
-    struct text text = TEXT_ON(buffer);
 
     if (s->plan->accept_loss && s->plan->by_operator) return FSM_OK;
     if (s->c->fence == fsm_fence_none && !MUTANT(open_unfenced)) {
@@ -75,11 +73,10 @@ static enum fsm_code check_fences(const struct fsm_step_context *s)
         if (MUTANT(open_unfenced)) continue;
         missing = reign->ackers & ~(s->c->revoked & found_set(s->c));
         if (missing == 0 && reign->lossless) missing = reign->ackers & ~fsm_reign_intact(reign, s->c->started_s);
-        fsm_text_servers(&text, s->a->state, s->cluster, missing);
         return FSM_REFUSE(s->a, FSM_UNSAFE,
                           "epoch %llu of %s may still acknowledge%s: bring back or revoke %s, or close %s",
                           (unsigned long long)reign->epoch, fsm_server_name(s->cluster, reign->master),
-                          reign->lossless ? "" : " (it was not lossless)", buffer,
+                          reign->lossless ? "" : " (it was not lossless)", FSM_NAMES(s->a, s->cluster, missing),
                           fsm_server_name(s->cluster, reign->master));
     }
     return FSM_OK;
@@ -134,16 +131,10 @@ enum fsm_code fsm_revoke_check(const struct fsm_step_context *s)
 static void make_room(const struct fsm_step_context *s)
 {
     struct fsm_reign forgotten;
-    char buffer[FSM_TEXT_SIZE];
 
     while (!fsm_reign_fits(s->cluster, s->plan, s->c->to) && fsm_reigns_forget(s->cluster, &forgotten)) {
-        struct text text = TEXT_ON(buffer);
-
-        text_addf(&text, "epoch %llu of %s is %s close %s for good; ackers: ", (unsigned long long)forgotten.epoch,
-                  fsm_server_name(s->cluster, forgotten.master), fsm_phrase(s->a->state, PHRASE_NOT_TRACKED),
-                  fsm_server_name(s->cluster, forgotten.master));
-        fsm_text_servers(&text, s->a->state, s->cluster, forgotten.ackers);
-        fsm_event_add(s->a, &(struct fsm_note){s->cluster, "reign.forgotten", buffer, ""});
+        FSM_RECORD(s->a, s->cluster, forgotten, PHRASE_NUMBER(forgotten.epoch),
+                   fsm_server_name(s->cluster, forgotten.master), FSM_NAMES(s->a, s->cluster, forgotten.ackers));
     }
 }
 

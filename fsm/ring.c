@@ -6,16 +6,13 @@
 
 void fsm_ring_set(struct fsm_apply *a, struct fsm_cluster *cluster, enum fsm_absence absence, const char *evidence)
 {
-    static const struct { const char *kind, *text; } notes[fsm_absence_count] = {
-        [fsm_absence_none] = {"ring.returned", "is back in its ring, and open"},
-        [ABSENCE_LOST] = {"ring.lost",
-                          "is lost to its ring: its readers get other sources, until regent channel return"},
-        [ABSENCE_DISCARDING] = {"ring.discarding", "returns to its ring: what it had not sent is saved and undone"},
-        [ABSENCE_CATCHING_UP] = {"ring.catching_up", "returns to its ring: it fetches what it has missed"},
-        [ABSENCE_OPENING] = {"ring.opening", "has caught up with its ring: its readers return to it"},
+    static const enum phrase notes[fsm_absence_count] = {
+        [fsm_absence_none] = PHRASE_ring_returned,
+        [ABSENCE_LOST] = PHRASE_ring_lost,
+        [ABSENCE_DISCARDING] = PHRASE_ring_discarding,
+        [ABSENCE_CATCHING_UP] = PHRASE_ring_catching_up,
+        [ABSENCE_OPENING] = PHRASE_ring_opening,
     };
-    char buffer[FSM_TEXT_SIZE];
-    struct text text = TEXT_ON(buffer);
 
     cluster->ring.absence = absence;
     cluster->ring.since = fsm_token_at(a->state, a->index);
@@ -25,8 +22,8 @@ void fsm_ring_set(struct fsm_apply *a, struct fsm_cluster *cluster, enum fsm_abs
         fsm_channel_cut(&cluster->channels[i]);
         cluster->channels[i].route.has = cluster->channels[i].route.has_at = 0; /* NDB may return without them. */
     }
-    text_addf(&text, "%s %s", cluster->name, notes[absence].text);
-    fsm_event_add(a, &(struct fsm_note){cluster, notes[absence].kind, buffer, evidence});
+    fsm_record(a, cluster, &(struct phrase_use){notes[absence], {cluster->name}});
+    fsm_say_evidence(a, evidence);
 }
 
 /* A cluster may be lost again at every stage. DISCARDING is left by its plan alone. */
@@ -59,8 +56,9 @@ static enum fsm_code move(struct fsm_apply *a, struct fsm_cluster *cluster)
     if (c->absence != ABSENCE_LOST) return FSM_OK;
     cluster->ring.may_drop = c->may_drop;
     cluster->ring.may_mix = c->may_mix;
-    if (stays_lost)
-        fsm_event_add(a, &(struct fsm_note){cluster, "ring.heal", "an operator decides on the heal", c->evidence});
+    if (!stays_lost) return FSM_OK;
+    FSM_RECORD(a, cluster, ring_heal);
+    fsm_say_evidence(a, c->evidence);
     return FSM_OK;
 }
 

@@ -7,13 +7,13 @@
 
 bool fsm_server_has_overrun(const struct fsm_server *server)
 {
-    return server->state == SERVER_QUARANTINED && strncmp(server->reason, FSM_OVERRUN, strlen(FSM_OVERRUN)) == 0;
+    return server->state == SERVER_QUARANTINED && phrase_has(server->reason, PHRASE_overrun);
 }
 
 bool fsm_server_is_replaced(const struct fsm_server *server)
 {
     if (fsm_server_has_overrun(server)) return true;
-    return server->state == SERVER_QUARANTINED && strncmp(server->reason, FSM_REPLACED, strlen(FSM_REPLACED)) == 0;
+    return server->state == SERVER_QUARANTINED && phrase_has(server->reason, PHRASE_replaced);
 }
 
 const struct fsm_salvage *fsm_salvage_find(const struct fsm_state *state, uint64_t id)
@@ -83,16 +83,13 @@ static void make_room(struct fsm_apply *a, uint32_t size)
 {
     for (uint32_t i = 0; i < a->state->salvages_n && !fits_beside(a->state, size, false);) {
         const struct fsm_salvage *s = &a->state->salvages[i];
-        char buffer[FSM_TEXT_SIZE];
-        struct text text = TEXT_ON(buffer);
 
         if (is_needed(a->state, s)) {
             i++;
             continue;
         }
-        text_addf(&text, "salvage %llu of %s is dropped: a newer one needs its room%s", (unsigned long long)s->id,
-                  s->server, s->is_undone ? "; that server has a copy in regent.undone" : "");
-        fsm_event_add(a, &(struct fsm_note){fsm_cluster_find(a->state, s->cluster), "salvage.dropped", buffer, ""});
+        FSM_RECORD(a, fsm_cluster_find(a->state, s->cluster), salvage_dropped, PHRASE_NUMBER(s->id), s->server);
+        if (s->is_undone) FSM_SAY(a, has_copy);
         drop(a->state, i);
     }
 }
@@ -123,16 +120,12 @@ static struct fsm_salvage *add(struct fsm_apply *a, const struct fsm_cluster *cl
 
 static void add_piece(struct fsm_apply *a, const struct fsm_cluster *cluster, struct fsm_salvage *s)
 {
-    char buffer[FSM_TEXT_SIZE];
-    struct text text = TEXT_ON(buffer);
-
     if (s->tail.size == 0) return;
     FSM_TEXT_SET(s->pieces[s->pieces_n], a->command->u.salvage.piece);
     s->pieces_n++;
     if (!fsm_salvage_is_whole(s)) return;
-    text_addf(&text, "the transactions that only %s has are saved (%u, in %u bytes): regent salvage show %llu",
-              s->server, s->tail.transactions, s->tail.size, (unsigned long long)s->id);
-    fsm_event_add(a, &(struct fsm_note){cluster, "salvage.saved", buffer, ""});
+    FSM_RECORD(a, cluster, salvage_saved, s->server, PHRASE_NUMBER(s->tail.transactions), PHRASE_NUMBER(s->tail.size),
+               PHRASE_NUMBER(s->id));
 }
 
 enum fsm_code fsm_apply_salvage(struct fsm_apply *a)

@@ -18,8 +18,7 @@ static inline bool fsm_salvage_is_whole(const struct fsm_salvage *s)
     return s->pieces_n == fsm_tail_pieces(&s->tail);
 }
 
-/* Begins the reason of a replica that has a part of the tail of a replaced master (plan/rules/overrun.h). */
-#define FSM_OVERRUN "it has missed failover "
+/* True for a replica that is quarantined with a part of the tail of a replaced master (plan/rules/overrun.h). */
 bool fsm_server_has_overrun(const struct fsm_server *server);
 /* True while the quarantine lasts that a failover gave to its old master, or that of such a replica. */
 bool fsm_server_is_replaced(const struct fsm_server *server);

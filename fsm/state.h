@@ -56,9 +56,6 @@ enum {
 
 #define FSM_SERVER_NONE ((uint8_t)0xff)
 
-/* Begins the reason of a master that a failover has quarantined. */
-#define FSM_REPLACED "replaced by "
-
 /* Each enum comes from one list, so that name, text and parse agree. NONE is 0 and never valid in state. */
 #define FSM_FLAVOURS(X) X(MARIADB, mariadb) X(MYSQL, mysql) X(NDB, ndb)
 #define FSM_DURABILITIES(X) X(LOSSLESS, lossless) X(PREFER_LOSSLESS, prefer-lossless) X(ASYNC, async)
@@ -300,7 +297,7 @@ struct fsm_verify {
     struct wall began, ended;
     struct wall all_ended;        /* Of the last one that was about all tables: the schedule counts from it. */
     char table[FSM_TEXT_SIZE];    /* Empty: all. */
-    char text[FSM_TEXT_SIZE];     /* Its result in a sentence, */
+    char text[FSM_TEXT_SIZE];     /* Its result as a message (fsm/phrase.h), */
     char report[FSM_REPORT_SIZE]; /* and in full, as JSON. The state only keeps it. */
 };
 
@@ -357,14 +354,13 @@ struct fsm_server {
     enum fsm_role role;             /* Current: follows the committed decisions. */
     enum fsm_role declared;         /* As declared in the cluster file. */
     enum fsm_server_state state;
-    char reason[FSM_TEXT_SIZE];     /* Why quarantined and what to do; else empty. */
+    char reason[FSM_TEXT_SIZE];     /* Why quarantined and what to do, as a message (fsm/phrase.h); else empty. */
     char identity[FSM_NAME_SIZE];   /* Random id in regent.fence of that server; empty until enrolled. */
     uint32_t server_id;             /* @@server_id; 0 until enrolled. */
     bool maintenance;               /* Its window is ON: no plan changes or chooses it. */
     struct fsm_window window;
     fsm_set stray_ackers;           /* Of its former reigns, never seen stopped (fsm/strays.c). Since version 2. */
     bool has_moved;                 /* Channels from it may name an earlier address. Since version 2. */
-    bool is_errant;                 /* For fsm_server_is_errant(). Since version 3. */
     bool is_judged;                 /* Its last quarantine came from reading its transactions. Since version 3. */
     bool ends_by_kill;              /* For fsm_fences_by_acks(). Since version 2. */
     uint32_t leaving;               /* FSM_LEAVE_*; 0: it stays. Since version 2. */
@@ -523,7 +519,7 @@ struct fsm_plan {
     struct wall ended;
     struct wall step_at[fsm_step_count]; /* When each step's intent was committed. */
     char verdict[FSM_NAME_SIZE];        /* Row of the diagnosis that matched. */
-    char reason[FSM_TEXT_SIZE];         /* Why it failed or was aborted; what to do. */
+    char reason[FSM_TEXT_SIZE];         /* Why it failed or was aborted, and what to do: a message. */
 };
 
 enum { FSM_LAYER_ACKS = 1, FSM_LAYER_LEASE = 2, FSM_LAYER_DEVICE = 4, FSM_LAYERS_N = 3 };
@@ -653,7 +649,7 @@ struct fsm_event {
     char cluster[FSM_NAME_SIZE]; /* Empty: the group itself. */
     uint64_t epoch;
     char kind[FSM_NAME_SIZE]; /* Stable: "plan.begin", "plan.step", "server.quarantined", "verdict". */
-    char text[FSM_TEXT_SIZE];
+    char text[FSM_TEXT_SIZE]; /* This and the evidence are messages: fsm/phrase.h. */
     char evidence[FSM_EVIDENCE_SIZE];
 };
 

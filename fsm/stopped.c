@@ -17,8 +17,6 @@ enum fsm_code fsm_apply_stopped(struct fsm_apply *a)
 {
     const struct fsm_cmd_stopped *c = &a->command->u.stopped;
     struct fsm_cluster *cluster = fsm_apply_cluster(a, c->cluster);
-    char buffer[FSM_TEXT_SIZE];
-    struct text text = TEXT_ON(buffer);
 
     if (cluster == NULL) return FSM_NOT_FOUND;
     uint8_t server = fsm_server_find(cluster, c->server);
@@ -31,8 +29,7 @@ enum fsm_code fsm_apply_stopped(struct fsm_apply *a)
     }
     if (cluster->servers[server].stopped == c->thread) return FSM_OK;
     cluster->servers[server].stopped = c->thread;
-    text_addf(&text, "%s %s", c->server,
-              begins ? "was stopped by hand, and stays stopped, also after a restart" : "was started again");
-    fsm_event_add(a, &(struct fsm_note){cluster, begins ? "replica.stopped" : "replica.started", buffer, ""});
+    if (begins) FSM_RECORD(a, cluster, replica_stopped, c->server);
+    else FSM_RECORD(a, cluster, replica_started, c->server);
     return FSM_OK;
 }

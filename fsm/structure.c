@@ -80,7 +80,7 @@ static const char *check_cluster(const struct fsm_state *state, const struct fsm
         HOLDS(state->version >= FSM_VERSION_DOUBTS || is_plain, "versions 1 and 2 have no doubts");
         HOLDS(state->version >= FSM_VERSION_STOPPED || s->stopped == fsm_thread_none, "only version 3 has stops");
         HOLDS(state->version >= FSM_VERSION_FIRST_ROW || s->difference.first[0] == '\0', "version 2 names no row");
-        HOLDS(state->version >= FSM_VERSION_NEUTRALISE || (!s->is_errant && !s->is_judged),
+        HOLDS(state->version >= FSM_VERSION_NEUTRALISE || !s->is_judged,
               "versions 1 and 2 judge no transactions");
         problem = check_server(cluster, s);
     }

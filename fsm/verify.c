@@ -27,8 +27,6 @@ static enum fsm_code begin(struct fsm_apply *a, struct fsm_cluster *cluster)
     const struct fsm_cmd_verify *c = &a->command->u.verify;
     struct fsm_verify *v = &cluster->verify;
     struct wall all_ended = v->all_ended;
-    char buffer[FSM_TEXT_SIZE];
-    struct text text = TEXT_ON(buffer);
 
     if (cluster->epoch == 0) return FSM_REFUSE(a, FSM_INVALID, "%s is not enrolled yet", cluster->name);
     if (v->state == VERIFY_RUNNING) {
@@ -43,9 +41,9 @@ static enum fsm_code begin(struct fsm_apply *a, struct fsm_cluster *cluster)
     v->began = a->command->time;
     v->all_ended = all_ended;
     FSM_TEXT_SET(v->table, c->table);
-    text_addf(&text, "%s verification%s begins: %s", c->is_scheduled ? "the scheduled" : "a",
-              c->repairs ? " with repair" : "", c->table[0] != '\0' ? c->table : "all tables");
-    fsm_event_add(a, &(struct fsm_note){cluster, "verify.begin", buffer, ""});
+    fsm_record(a, cluster, c->is_scheduled ? PHRASE_OF(verify_scheduled) : PHRASE_OF(verify_asked));
+    if (c->repairs) FSM_SAY(a, with_repair);
+    fsm_say(a, c->table[0] != '\0' ? PHRASE_OF(of_table, c->table) : PHRASE_OF(of_all_tables));
     return FSM_OK;
 }
 
@@ -60,7 +58,8 @@ static void end(struct fsm_apply *a, struct fsm_cluster *cluster, enum fsm_verif
     if (v->table[0] == '\0') v->all_ended = v->ended;
     FSM_TEXT_SET(v->text, why);
     text_addf(&text, "verify.%s", fsm_verify_state_name(state));
-    fsm_event_add(a, &(struct fsm_note){cluster, kind, why, ""});
+    fsm_event_add(a, cluster, kind);
+    text_add(&a->event, why);
 }
 
 static void mark(struct fsm_cluster *cluster, const char *name, const struct fsm_difference *news)
@@ -89,8 +88,12 @@ static enum fsm_code take_result(struct fsm_apply *a, struct fsm_cluster *cluste
     for (uint8_t i = 0; i < c->servers_n; i++) mark(cluster, c->servers[i].name, &c->servers[i].difference);
     FSM_TEXT_SET(cluster->verify.report, c->report);
     if (is_end && c->state == VERIFY_SAME && cluster->verify.table[0] == '\0') fsm_doubt_note_verified(cluster);
-    if (is_end) end(a, cluster, c->state, c->text);
-    else fsm_event_add(a, &(struct fsm_note){cluster, "verify.found", c->text, ""});
+    if (is_end) {
+        end(a, cluster, c->state, c->text);
+    } else {
+        fsm_event_add(a, cluster, "verify.found");
+        text_add(&a->event, c->text);
+    }
     return FSM_OK;
 }
 
@@ -107,18 +110,19 @@ enum fsm_code fsm_apply_verify(struct fsm_apply *a)
     }
     if (c->act != VERIFY_ACT_CANCEL) return take_result(a, cluster);
     a->result->value = cluster->verify.id;
-    end(a, cluster, VERIFY_CANCELLED, "an operator has cancelled the verification");
+    char buffer[FSM_TEXT_SIZE];
+    struct text why = TEXT_ON(buffer);
+    PHRASE_ADD(&why, a->state->version, verify_cancelled);
+    end(a, cluster, VERIFY_CANCELLED, buffer);
     return FSM_OK;
 }
 
 void fsm_verify_note_promoted(struct fsm_apply *a, const struct fsm_cluster *cluster)
 {
     const struct fsm_server *master = &cluster->servers[cluster->master];
-    char buffer[FSM_TEXT_SIZE];
-    struct text text = TEXT_ON(buffer);
 
     if (!master->difference.is_found) return;
-    text_addf(&text, "%s is master although its data differed from its predecessor's: see regent status; in %s",
-              master->name, fsm_difference_place(&master->difference));
-    fsm_event_add(a, &(struct fsm_note){cluster, "verify.promoted", buffer, ""});
+    FSM_RECORD(a, cluster, differed, master->name);
+    if (master->difference.table[0] == '\0') FSM_SAY(a, several_tables);
+    else FSM_SAY(a, one_table, master->difference.table);
 }

@@ -102,8 +102,6 @@ bool fsm_command_is_beyond(const struct fsm_state *state, const struct fsm_comma
 enum fsm_code fsm_apply_version(struct fsm_apply *a)
 {
     const struct fsm_cmd_version *c = &a->command->u.version;
-    char buffer[FSM_TEXT_SIZE];
-    struct text text = TEXT_ON(buffer);
 
     if (c->from != a->state->version) {
         return FSM_REFUSE(a, FSM_STALE, "the group runs at version %u already", a->state->version);
@@ -112,7 +110,6 @@ enum fsm_code fsm_apply_version(struct fsm_apply *a)
     MUST(c->to <= FSM_VERSION_MAX); /* fsm_command_is_beyond() */
     a->state->version = c->to;
     a->state->version_since = a->index;
-    text_addf(&text, "the group runs at version %u now: managers that do not speak it cannot come back", c->to);
-    fsm_event_add(a, &(struct fsm_note){NULL, "version.raised", buffer, ""});
+    FSM_RECORD(a, NULL, version_raised, PHRASE_NUMBER(c->to));
     return FSM_OK;
 }

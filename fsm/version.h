@@ -12,7 +12,7 @@
  * - A field that is added to a known command is absent while it is zero, and has the tag @since (proto/README.md). A
  *   new value of an old field is listed in fsm/version.c. New state is at its initial value until a command of the new
  *   version changes it.
- * - Texts of events and reasons are state: a new wording needs a new version (fsm/phrase.h).
+ * - The codes and fields of events and reasons are state; their wording is not (fsm/phrase.h).
  *
  * Versions 1 and 2 are released and never change; fsm_command_needs() knows the additions of each later version.
  * tests/compat replays what both releases have stored, and upgrades their groups. */
@@ -24,6 +24,7 @@ enum {
     FSM_VERSION_MIN = 1,        /* This program speaks versions from */
     FSM_VERSION_MAX = 3,        /* to. */
     FSM_VERSION_LONG_TEXTS = 2, /* Positions that are too long for their field (fsm/positions.h). */
+    FSM_VERSION_CODES = 3,      /* fsm/phrase.h */
     FSM_VERSION_DOUBTS = 3,     /* fsm/doubt.h */
     FSM_VERSION_STOPPED = 3,    /* fsm/stopped.c */
     FSM_VERSION_SPARE_ACKER = 3, /* The old master replaces the next acker (fsm/kinds/kind_switchover.c). */

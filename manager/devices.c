@@ -149,8 +149,7 @@ static void announce(struct job *j)
     (void)TEXT_COPY(event->cluster, state_of(j)->clusters[j->cluster].name);
     (void)TEXT_COPY(event->kind, "device.off");
     struct text text = TEXT_ON(event->text);
-    text_addf(&text, "manager %s powers off %s by its device %s", d->config->node, server_of(j)->name,
-              server_of(j)->device);
+    PHRASE_ADD(&text, state_of(j)->version, device_off, d->config->node, server_of(j)->name, server_of(j)->device);
     j->phase = PHASE_ANNOUNCED;
     j->announced_at = clock_mono();
     j->is_committed = false;

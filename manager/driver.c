@@ -208,7 +208,8 @@ static bool is_out_of_ring(const struct driver *d, const struct driver_cluster *
 
 static void report_verdict(struct driver *d, struct driver_cluster *dc, struct mono now)
 {
-    const struct fsm_cluster *cluster = &d->ports->consensus.state(d->ports->ctx)->clusters[dc->cluster];
+    const struct fsm_state *state = d->ports->consensus.state(d->ports->ctx);
+    const struct fsm_cluster *cluster = &state->clusters[dc->cluster];
     struct fsm_command *command = &d->update.command;
     memset(command, 0, sizeof *command);
     command->kind = CMD_EVENT;
@@ -216,11 +217,13 @@ static void report_verdict(struct driver *d, struct driver_cluster *dc, struct m
     TEXT_COPY(event->cluster, cluster->name);
     TEXT_COPY(event->kind, "verdict");
     struct text text = TEXT_ON(event->text);
-    text_addf(&text, "%s: %s", diagnosis_name(dc->row), diagnosis_text(dc->row));
+    PHRASE_ADD(&text, state->version, verdict, diagnosis_name(dc->row));
+    text_add(&text, diagnosis_text(dc->row));
     const struct view *view = observe_view(d->observe, dc->cluster);
     MUST(view); /* The verdict rests on it. */
     diagnose_describe(cluster, view, &dc->decision.diagnosis);
-    TEXT_COPY(event->evidence, dc->decision.diagnosis.evidence);
+    struct text evidence = diagnose_begin_evidence(state, cluster, view, event->evidence);
+    text_add(&evidence, dc->decision.diagnosis.evidence);
     dc->reported = dc->row;
     dc->reported_at = now;
     propose(d, dc, command);

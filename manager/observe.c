@@ -391,6 +391,7 @@ void observe_probe_answered(void *arg, const struct db_result *result)
     if (outcome == VIEW_OK) observe_set_outside(o, cl, cl->view.self, s->server, facts);
     if (outcome == VIEW_OK) cl->view.managers[cl->view.self].servers[s->server].far_ms = result->far_ms;
     if (outcome == VIEW_OK) readers_read(result, s->server, &cl->view.readers);
+    probe_note_refusal(result, &cl->view.managers[cl->view.self].servers[s->server]);
     note_attempt(o, s, outcome, error_base, outcome == VIEW_OK ? facts : NULL);
     s->due_at = observe_due_at(o, s->ended_at, lost ? 0 : pause_ms(s, outcome));
     o->ports->clock.wake_at(o->ports->ctx, s->due_at);

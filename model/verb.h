@@ -6,6 +6,7 @@
 #ifndef REGENT_MODEL_VERB_H
 #define REGENT_MODEL_VERB_H
 
+#include "fsm/phrase.h"
 #include "fsm/state.h"
 #include "model/view.h"
 
@@ -104,10 +105,6 @@ struct verb_route {
     bool drains;        /* UNROUTE: the relay log is executed first. */
 };
 
-/* These begin the errors of a ROUTE that needs 'may_mix', and of one whose source has purged its position. */
-#define VERB_WOULD_MIX "it would also send"
-#define VERB_LOG_TOO_SHORT "its binary log does not reach back"
-
 struct verb {
     enum verb_kind kind;
     uint8_t cluster;
@@ -167,9 +164,6 @@ struct verb {
 /* The doubt of a tail that shows no other one. */
 #define VERB_FROM_ELSEWHERE "they came from another server"
 
-/* In the error of a FREEZE that a lock has held up. */
-#define VERB_HELD_UP "the freeze"
-
 #define VERB_STATES(X) X(IDLE, idle) X(RUNNING, running) X(DONE, done) X(FAILED, failed) X(UNKNOWN, unknown)
 enum verb_state {
 #define X(id, name) VERB_STATE_##id,
@@ -207,6 +201,7 @@ struct verb_outcome {
     struct fsm_tail tail; /* FETCH_TAIL, DONE: the tail, and its bytes as in struct fsm_salvage. */
     char pieces[FSM_PIECES_MAX][FSM_PIECE_SIZE];
     struct verb_own own;
+    enum phrase cause; /* FAILED: where a plan decides by it. Then 'error' has its mark too (fsm/phrase_old.c). */
     char error[FSM_TEXT_SIZE];
     char sessions[FSM_EVIDENCE_SIZE]; /* INSPECT, FAILED: those that are in the way, one a line. */
     char ended[FSM_TEXT_SIZE]; /* Sessions that it ended since their locks held up the server; else empty. */

@@ -51,8 +51,6 @@ enum view_outcome {
     VIEW_OUTCOMES_N
 };
 
-/* Begins the error of a login that is refused because its password has expired. */
-#define VIEW_PASSWORD_EXPIRED "the password has expired"
 /* The error of a login that MySQL refuses for this reason. */
 #define VIEW_OFFLINE "offline_mode is ON"
 
@@ -364,6 +362,7 @@ struct view_observation {
     char accounts[VIEW_ACCOUNTS_SIZE]; /* Accounts that a failover needs and the server refuses (manager/accounts.h); of
                                        this manager's own observations only. */
     bool refuses_control;           /* The control account is among them. */
+    bool says_offline, says_expired; /* It has refused for offline_mode, or for an expired password. Own view only. */
     struct view_password passwords; /* Of any account. In this manager's own view only. */
     struct view_device device;
     enum view_proxies proxies;
@@ -374,7 +373,7 @@ struct view_observation {
 static inline bool view_is_offline(const struct view_observation *o)
 {
     if (o->outcome == VIEW_OK) return o->facts.mysql.is_offline;
-    return o->outcome == VIEW_FAILED && strcmp(o->error, VIEW_OFFLINE) == 0;
+    return o->outcome == VIEW_FAILED && o->says_offline;
 }
 
 struct view_manager {

@@ -129,15 +129,25 @@ static bool is_expired(const struct db_result *result)
     return result->code == MUST_CHANGE_PASSWORD || result->code == MUST_CHANGE_PASSWORD_LOGIN;
 }
 
-enum view_outcome probe_failure(const struct db_result *result, struct text *error)
+static bool is_offline(const struct db_result *result)
 {
     enum { OFFLINE_MODE = 3032 };
+    return result->status == DB_ERROR && result->code == OFFLINE_MODE;
+}
 
-    if (result->status == DB_ERROR && result->code == OFFLINE_MODE) {
+void probe_note_refusal(const struct db_result *result, struct view_observation *o)
+{
+    o->says_offline = is_offline(result);
+    o->says_expired = is_expired(result);
+}
+
+enum view_outcome probe_failure(const struct db_result *result, struct text *error)
+{
+    if (is_offline(result)) {
         text_add(error, VIEW_OFFLINE);
         return VIEW_FAILED;
     }
-    if (is_expired(result)) text_add(error, VIEW_PASSWORD_EXPIRED ": ");
+    if (is_expired(result)) text_add(error, "the password has expired: ");
     text_add(error, result->error);
     switch (result->status) {
     case DB_REFUSED:

@@ -53,5 +53,7 @@ enum view_outcome probe_read(enum fsm_flavour flavour, const struct db_result *r
 
 /* Maps a failed request to an outcome, and appends the text of its alarm to 'error'. */
 enum view_outcome probe_failure(const struct db_result *result, struct text *error);
+/* Sets 'says_offline' and 'says_expired' by the result of a probe. */
+void probe_note_refusal(const struct db_result *result, struct view_observation *o);
 
 #endif

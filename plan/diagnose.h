@@ -54,6 +54,9 @@ void diagnose(const struct fsm_cluster *cluster, const struct view *view, struct
  * texts. */
 void diagnose_verdict(const struct fsm_cluster *cluster, const struct view *view, struct diagnosis *out);
 void diagnose_describe(const struct fsm_cluster *cluster, const struct view *view, struct diagnosis *out);
+/* Begins the evidence of an event about the master, in 'evidence', with the phrase "probed". */
+struct text diagnose_begin_evidence(const struct fsm_state *state, const struct fsm_cluster *cluster,
+                                    const struct view *view, char evidence[FSM_EVIDENCE_SIZE]);
 
 /* Why the master with these facts replicates from its own cluster, and what to do: a static text; NULL: it does not. */
 const char *diagnose_circle(const struct view_facts *master);

@@ -12,7 +12,7 @@
 struct work;
 
 /* Begins the reason of a quarantine that ends by itself once the server is cured. */
-#define ERRANT_REASON FSM_ERRANT
+#define ERRANT_REASON (phrase_rows[PHRASE_errant].wording)
 /* Makes a stopped replica of MariaDB forget its own transactions. Without @p the server would hang. */
 #define ERRANT_RESET "RESET MASTER; SET @p = @@gtid_slave_pos; SET GLOBAL gtid_binlog_state = @p;"
 
@@ -50,9 +50,8 @@ bool errant_release(struct work *w);
 /* Before a failover: releases one that was quarantined unread, and has none that hinder. */
 bool errant_release_harmless(struct work *w);
 
-/* Appends the reason for a quarantine of 'servers': ERRANT_REASON, or a text that asks for a rebuild. Returns the
- * field is_errant of its command. */
-bool errant_add_reason(const struct work *w, fsm_set servers, struct text *t);
+/* Appends the reason for a quarantine of 'servers': "errant", or one that asks for a rebuild. */
+void errant_add_reason(const struct work *w, fsm_set servers, struct text *t);
 /* True when it was quarantined for ERRANT_REASON. */
 bool errant_is_quarantined(const struct fsm_server *server);
 

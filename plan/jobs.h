@@ -4,9 +4,6 @@
 
 #include "plan/plan.h"
 
-/* A reason for which a rebuild is refused. It also holds for a moment after a declaration has changed. */
-#define JOBS_NO_OPEN_MASTER "the leader reads no open master, so a failover may need its data"
-
 /* False when jobs_step() has nothing to look at: no agent, and no job. */
 bool jobs_are_used(const struct plan_input *input);
 /* As plan_step(), without verbs: begins, advances or ends one job of the cluster. */

@@ -4,8 +4,6 @@
  * deposed leader: nothing more is asked); a plan failed lately (back off). */
 #include "plan/rules/work.h"
 
-#include <string.h>
-
 #include "fsm/kind.h"
 #include "lib/base/mark.h"
 #include "plan/broken.h"
@@ -56,13 +54,14 @@ static bool report_ended(struct work *w)
         char buffer[FSM_TEXT_SIZE];
         struct text text = TEXT_ON(buffer);
         if (o->kind == VERB_none || o->token != w->plan->token || o->ended[0] == '\0') continue;
-        text_addf(&text, "%s: %s", work_name(w, i), o->ended);
+        WORK_SAY(w, &text, ended, work_name(w, i));
+        text_add(&text, o->ended);
         if (is_reported(w, buffer)) continue;
         struct fsm_cmd_event *e = &work_propose(w, CMD_EVENT)->u.event;
         (void)TEXT_COPY(e->cluster, w->cluster->name);
         (void)TEXT_COPY(e->kind, "session.ended");
         (void)TEXT_COPY(e->text, buffer);
-        WORK_WHY(w, "%s", buffer);
+        WORK_WHY(w, "%s", PHRASE_SHOWN(buffer));
         return true;
     }
     return false;
@@ -150,6 +149,7 @@ static void clear(struct plan_update *update)
     update->rejecting = 0;
     update->wake_ms = 0;
     update->why[0] = '\0';
+    update->about_why = (struct plan_why){0};
     update->diagnosis = (struct diagnosis){.row = DIAGNOSIS_NOT_ENROLLED};
 }
 

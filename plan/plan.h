@@ -40,6 +40,11 @@ struct plan_update {
     int64_t wake_ms; /* At the latest; 0: the usual round. */
     struct diagnosis diagnosis;
     char why[FSM_TEXT_SIZE]; /* Why nothing (or this) is done. */
+    struct plan_why {
+        const char *brake;  /* The one that holds back the replacement of the master; or NULL. */
+        bool may_pass;      /* Of jobs_judge(): it also holds for a moment after a declaration has changed. */
+        size_t premise_len; /* So much of 'why' only says that the master must be replaced. */
+    } about_why;
 };
 
 void plan_step(const struct plan_input *input, struct plan_update *update);
@@ -61,8 +66,6 @@ void plan_report_silent(const struct fsm_cluster *cluster, struct text *t);
 enum fsm_code plan_operator_failover(const struct plan_input *input, uint8_t to, bool accept_loss,
                                      struct fsm_command *command, struct text *dry);
 
-/* In the reason of a switchover that has failed, and has left its master as it was. */
-#define PLAN_STAYS_MASTER "stays master"
 /* As plan_operator_failover(), for a switchover. 'kill_after_s': as in struct fsm_plan. */
 enum fsm_code plan_operator_switchover(const struct plan_input *input, uint8_t to, uint32_t kill_after_s,
                                        struct fsm_command *command, struct text *dry);

@@ -112,9 +112,6 @@ struct client_request {
     enum command_end end;
 };
 
-/* The reason of a maintenance begins so when `server stop` has begun it, and `server start` may end it. */
-#define CLIENT_STOPPED_BY "stopped by regent "
-
 /* The name of the cluster that it is about, or "". */
 static inline const char *client_request_cluster(const struct client_request *r)
 {

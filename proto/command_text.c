@@ -64,6 +64,13 @@ static void emit_bytes(struct walk *w, const ProtobufCBinaryData *b)
     if (size == 0) return;
     memcpy(text, b->data, size);
     text[size] = '\0';
+    struct phrase_reader r;
+    phrase_read(&r, "", text);
+    if (!r.is_sentence && phrase_next(&r) && r.use.code != PHRASE_none) { /* A hash may begin like a code. */
+        const char *shown = PHRASE_SHOWN(text);
+        emit_text(w, shown, strlen(shown), PROTO_FIELD_TEXT);
+        return;
+    }
     emit_text(w, text, size, is_printable(b->data, size) ? PROTO_FIELD_TEXT : PROTO_FIELD_BYTES);
 }
 

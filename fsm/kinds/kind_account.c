@@ -7,9 +7,9 @@ static enum fsm_code check(struct fsm_apply *a, const struct fsm_cluster *cluste
     return fsm_kind_follow.check(a, cluster);
 }
 
-static void describe(const struct fsm_cluster *cluster, const struct fsm_plan *plan, struct text *text)
+static void describe(const struct fsm_step_context *s)
 {
-    text_addf(text, ": %s is to replicate with its own account", fsm_server_name(cluster, plan->from));
+    FSM_SAY(s->a, aim_account, FSM_NAME_OF(s, from));
 }
 
 static const struct fsm_kind_step steps[] = {{.step = STEP_PREPARE}, {.step = STEP_REPOINT}};

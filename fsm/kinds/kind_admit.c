@@ -18,9 +18,9 @@ static enum fsm_code check(struct fsm_apply *a, const struct fsm_cluster *cluste
     return fsm_job_check_release(a, &cluster->servers[c->from]);
 }
 
-static void describe(const struct fsm_cluster *cluster, const struct fsm_plan *plan, struct text *text)
+static void describe(const struct fsm_step_context *s)
 {
-    text_addf(text, ": %s is to become a member", fsm_server_name(cluster, plan->from));
+    FSM_SAY(s->a, aim_member, FSM_NAME_OF(s, from));
 }
 
 static enum fsm_code check_prepare(const struct fsm_step_context *s)

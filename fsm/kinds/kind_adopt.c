@@ -17,10 +17,10 @@ static enum fsm_code check(struct fsm_apply *a, const struct fsm_cluster *cluste
     return fsm_check_replica(a, cluster, c->to);
 }
 
-static void describe(const struct fsm_cluster *cluster, const struct fsm_plan *plan, struct text *text)
+static void describe(const struct fsm_step_context *s)
 {
-    text_addf(text, ": %s to be master of epoch %llu in place of %s", fsm_server_name(cluster, plan->to),
-              (unsigned long long)plan->epoch, fsm_server_name(cluster, plan->from));
+    FSM_SAY(s->a, aim_master, FSM_NAME_OF(s, to), PHRASE_NUMBER(s->plan->epoch));
+    FSM_SAY(s->a, aim_in_place_of, FSM_NAME_OF(s, from));
 }
 
 static fsm_set revoke_needs(const struct fsm_step_context *s)
@@ -52,9 +52,9 @@ static void quarantine_replaced(const struct fsm_step_context *s)
     char buffer[FSM_TEXT_SIZE];
     struct text text = TEXT_ON(buffer);
 
-    text_addf(&text, FSM_REPLACED "%s in epoch %llu; do not open it; rebuild or rejoin it; it may hold transactions "
-                     "that no other server has: its successor was promoted by hand at %s",
-              fsm_server_name(s->cluster, s->plan->to), (unsigned long long)s->plan->epoch, s->plan->target);
+    PHRASE_ADD(&text, s->a->state->version, replaced, FSM_NAME_OF(s, to), PHRASE_NUMBER(s->plan->epoch));
+    PHRASE_ADD(&text, s->a->state->version, may_hold_own);
+    PHRASE_ADD(&text, s->a->state->version, promoted_by_hand, s->plan->target);
     fsm_quarantine(s->a, s->cluster, s->plan->from, buffer);
 }
 
@@ -81,10 +81,10 @@ static void enact_revoke(const struct fsm_step_context *s)
     fsm_roles_set(cluster);
 }
 
-static void describe_revoke(const struct fsm_step_context *s, struct text *text)
+static void describe_revoke(const struct fsm_step_context *s)
 {
-    text_addf(text, "; fence %s", fsm_fence_name(s->plan->fence));
-    fsm_describe_master(s, text);
+    FSM_SAY(s->a, fence, fsm_fence_name(s->plan->fence));
+    fsm_describe_master(s);
 }
 
 static bool must_go_on(const struct fsm_plan *plan)

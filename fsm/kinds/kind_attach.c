@@ -20,12 +20,12 @@ static bool keeps_backup(const struct fsm_plan *plan)
     return text_equal(plan->verdict, FSM_ACKER_JOINS);
 }
 
-static void describe(const struct fsm_cluster *cluster, const struct fsm_plan *plan, struct text *text)
+static void describe(const struct fsm_step_context *s)
 {
-    text_addf(text, ": %s is to be %s of %s", fsm_server_name(cluster, plan->acker),
-              keeps_backup(plan) ? "an acker" : "the backup", fsm_server_name(cluster, plan->to));
-    if (cluster->backup != FSM_SERVER_NONE && !keeps_backup(plan)) {
-        text_addf(text, " in place of %s", fsm_server_name(cluster, cluster->backup));
+    if (keeps_backup(s->plan)) FSM_SAY(s->a, aim_acker, FSM_NAME_OF(s, acker), FSM_NAME_OF(s, to));
+    else FSM_SAY(s->a, aim_backup, FSM_NAME_OF(s, acker), FSM_NAME_OF(s, to));
+    if (s->cluster->backup != FSM_SERVER_NONE && !keeps_backup(s->plan)) {
+        FSM_SAY(s->a, aim_in_place_of, fsm_server_name(s->cluster, s->cluster->backup));
     }
 }
 
@@ -60,10 +60,10 @@ static void enact_establish(const struct fsm_step_context *s)
     fsm_roles_set(s->cluster);
 }
 
-static void describe_establish(const struct fsm_step_context *s, struct text *text)
+static void describe_establish(const struct fsm_step_context *s)
 {
-    text_addf(text, "; %s is %s", fsm_server_name(s->cluster, s->plan->acker),
-              keeps_backup(s->plan) ? "an acker" : "the backup");
+    if (keeps_backup(s->plan)) FSM_SAY(s->a, is_acker, FSM_NAME_OF(s, acker));
+    else FSM_SAY(s->a, is_backup, FSM_NAME_OF(s, acker));
 }
 
 static const char *invariant(const struct fsm_cluster *cluster, const struct fsm_plan *plan)

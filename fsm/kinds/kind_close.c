@@ -14,9 +14,9 @@ static enum fsm_code check(struct fsm_apply *a, const struct fsm_cluster *cluste
     return FSM_OK;
 }
 
-static void describe(const struct fsm_cluster *cluster, const struct fsm_plan *plan, struct text *text)
+static void describe(const struct fsm_step_context *s)
 {
-    text_addf(text, ": make %s read-only", fsm_server_name(cluster, plan->from));
+    FSM_SAY(s->a, aim_close, FSM_NAME_OF(s, from));
 }
 
 static fsm_set shut_needs(const struct fsm_step_context *s)

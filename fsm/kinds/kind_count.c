@@ -29,10 +29,9 @@ static void begin(struct fsm_apply *a, struct fsm_cluster *cluster, const struct
     fsm_note_lowered(a, cluster, reign);
 }
 
-static void describe(const struct fsm_cluster *cluster, const struct fsm_plan *plan, struct text *text)
+static void describe(const struct fsm_step_context *s)
 {
-    text_addf(text, ": commits on %s are to wait for %u of its ackers", fsm_server_name(cluster, plan->to),
-              (unsigned)plan->k);
+    FSM_SAY(s->a, aim_count, FSM_NAME_OF(s, to), PHRASE_NUMBER(s->plan->k));
 }
 
 /* The command has the incarnations of the ackers that have received its target. */

@@ -42,8 +42,6 @@ static enum fsm_code check(struct fsm_apply *a, const struct fsm_cluster *cluste
 static void begin(struct fsm_apply *a, struct fsm_cluster *cluster, const struct fsm_plan *plan)
 {
     struct fsm_reign *reign = fsm_reign_find(cluster, cluster->epoch);
-    char buffer[FSM_TEXT_SIZE];
-    struct text text = TEXT_ON(buffer);
     bool was_protected = reign->k > 0;
 
     (void)plan;
@@ -53,19 +51,18 @@ static void begin(struct fsm_apply *a, struct fsm_cluster *cluster, const struct
         FSM_TEXT_SET(reign->since, "");
     }
     if (!was_protected) return;
-    text_addf(&text, "epoch %llu of %s continues without an acker: a write may be lost if %s fails",
-              (unsigned long long)reign->epoch, cluster->name, fsm_server_name(cluster, reign->master));
-    fsm_event_add(a, &(struct fsm_note){cluster, "reign.degraded", buffer, ""});
+    FSM_RECORD(a, cluster, degraded, PHRASE_NUMBER(reign->epoch), cluster->name,
+               fsm_server_name(cluster, reign->master));
 }
 
-static void describe(const struct fsm_cluster *cluster, const struct fsm_plan *plan, struct text *text)
+static void describe(const struct fsm_step_context *s)
 {
-    text_addf(text, ": %s continues without an acker", fsm_server_name(cluster, plan->to));
+    FSM_SAY(s->a, aim_degrade, FSM_NAME_OF(s, to));
 }
 
-static void describe_open(const struct fsm_step_context *s, struct text *text)
+static void describe_open(const struct fsm_step_context *s)
 {
-    text_addf(text, "; commits on %s no longer wait for an acker", fsm_server_name(s->cluster, s->plan->to));
+    FSM_SAY(s->a, commits_do_not_wait, FSM_NAME_OF(s, to));
 }
 
 static const struct fsm_kind_step steps[] = {{STEP_OPEN, NULL, NULL, NULL, describe_open}};

@@ -21,10 +21,9 @@ static enum fsm_code check(struct fsm_apply *a, const struct fsm_cluster *cluste
     return FSM_OK;
 }
 
-static void describe(const struct fsm_cluster *cluster, const struct fsm_plan *plan, struct text *text)
+static void describe(const struct fsm_step_context *s)
 {
-    text_addf(text, ": %s is to leave the ackers of %s", fsm_server_name(cluster, plan->from),
-              fsm_server_name(cluster, plan->to));
+    FSM_SAY(s->a, aim_detach, FSM_NAME_OF(s, from), FSM_NAME_OF(s, to));
 }
 
 static enum fsm_code check_revoke(const struct fsm_step_context *s)

@@ -16,10 +16,9 @@ static enum fsm_code check(struct fsm_apply *a, const struct fsm_cluster *cluste
     return FSM_REFUSE(a, FSM_UNSAFE, "discard: a failover of %s did not finish", cluster->name);
 }
 
-static void describe(const struct fsm_cluster *cluster, const struct fsm_plan *plan, struct text *text)
+static void describe(const struct fsm_step_context *s)
 {
-    (void)plan;
-    text_addf(text, ": the transactions that %s had not sent are to be saved and undone", cluster->name);
+    FSM_SAY(s->a, aim_discard, s->cluster->name);
 }
 
 static bool may_follow(const struct fsm_plan *plan, const struct fsm_cmd_plan_step *c)
@@ -72,14 +71,10 @@ static void enact_apply(const struct fsm_step_context *s)
 {
     struct fsm_state *state = s->a->state;
     const struct fsm_salvage *saved = fsm_salvage_of_discard(state, s->cluster);
-    char buffer[FSM_TEXT_SIZE];
-    struct text text = TEXT_ON(buffer);
 
     if (saved->is_undone) return;
     state->salvages[saved - state->salvages].is_undone = true;
-    text_addf(&text, "the transactions that %s had not sent are undone: regent salvage show %llu", s->cluster->name,
-              (unsigned long long)saved->id);
-    fsm_event_add(s->a, &(struct fsm_note){s->cluster, "salvage.undone", buffer, ""});
+    FSM_RECORD(s->a, s->cluster, unsent_undone, s->cluster->name, PHRASE_NUMBER(saved->id));
 }
 
 static void enact_repoint(const struct fsm_step_context *s)

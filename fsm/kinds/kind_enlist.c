@@ -9,11 +9,10 @@ static enum fsm_code check(struct fsm_apply *a, const struct fsm_cluster *cluste
     return FSM_REFUSE(a, FSM_INVALID, "enlist: %s has no such server", cluster->name);
 }
 
-static void describe(const struct fsm_cluster *cluster, const struct fsm_plan *plan, struct text *text)
+static void describe(const struct fsm_step_context *s)
 {
-    const struct fsm_server *s = &cluster->servers[plan->from];
-
-    text_addf(text, s->state == SERVER_NEW ? ": %s is to become a member" : ": %s writes a pulse", s->name);
+    if (fsm_server_is(s->cluster, s->plan->from, SERVER_NEW)) FSM_SAY(s->a, aim_member, FSM_NAME_OF(s, from));
+    else FSM_SAY(s->a, aim_pulse, FSM_NAME_OF(s, from));
 }
 
 /* Positions are kept by server id, so an SQL node keeps its id for good. */

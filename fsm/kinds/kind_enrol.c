@@ -22,10 +22,9 @@ static enum fsm_code check(struct fsm_apply *a, const struct fsm_cluster *cluste
     return FSM_OK;
 }
 
-static void describe(const struct fsm_cluster *cluster, const struct fsm_plan *plan, struct text *text)
+static void describe(const struct fsm_step_context *s)
 {
-    text_addf(text, ": %s to be master of epoch %llu", fsm_server_name(cluster, plan->to),
-              (unsigned long long)plan->epoch);
+    FSM_SAY(s->a, aim_master, FSM_NAME_OF(s, to), PHRASE_NUMBER(s->plan->epoch));
 }
 
 static fsm_set prepare_needs(const struct fsm_step_context *s)

@@ -34,12 +34,11 @@ static enum fsm_code check(struct fsm_apply *a, const struct fsm_cluster *cluste
     return FSM_OK;
 }
 
-static void describe(const struct fsm_cluster *cluster, const struct fsm_plan *plan, struct text *text)
+static void describe(const struct fsm_step_context *s)
 {
-    text_addf(text, ": %s to be master of epoch %llu", fsm_server_name(cluster, plan->to),
-              (unsigned long long)plan->epoch);
-    if (plan->from == plan->to) text_add(text, " again");
-    else text_addf(text, " in place of %s", fsm_server_name(cluster, plan->from));
+    FSM_SAY(s->a, aim_master, FSM_NAME_OF(s, to), PHRASE_NUMBER(s->plan->epoch));
+    if (s->plan->from == s->plan->to) FSM_SAY(s->a, aim_again);
+    else FSM_SAY(s->a, aim_in_place_of, FSM_NAME_OF(s, from));
 }
 
 static bool may_follow(const struct fsm_plan *plan, const struct fsm_cmd_plan_step *c)
@@ -114,7 +113,7 @@ static void enact_revoke(const struct fsm_step_context *s)
     list_reign(s);
 }
 
-static void describe_revoke(const struct fsm_step_context *s, struct text *text)
+static void describe_revoke(const struct fsm_step_context *s)
 {
     const struct fsm_plan *plan = s->plan;
     bool may_lose = false;
@@ -125,21 +124,16 @@ static void describe_revoke(const struct fsm_step_context *s, struct text *text)
 
         may_lose = may_lose || (had_writes && !ended->lossless && ended->epoch >= s->cluster->epoch);
     }
-    text_addf(text, "; fence %s, revoked ", fsm_fence_name(plan->fence));
-    fsm_text_servers(text, s->a->state, s->cluster, plan->revoked);
-    text_addf(text, "; candidate %s", fsm_server_name(s->cluster, plan->to));
-    if (plan->holder != FSM_SERVER_NONE) {
-        text_addf(text, " fetches the rest from %s", fsm_server_name(s->cluster, plan->holder));
-    }
+    FSM_SAY(s->a, fence, fsm_fence_name(plan->fence));
+    FSM_SAY(s->a, revoked, FSM_NAMES(s->a, s->cluster, plan->revoked));
+    FSM_SAY(s->a, candidate, FSM_NAME_OF(s, to));
+    if (plan->holder != FSM_SERVER_NONE) FSM_SAY(s->a, fetches_rest, FSM_NAME_OF(s, holder));
     if (fsm_step_is_short_cut(s->c)) {
-        text_add(text, " has executed all, and is promoted; acker ");
-        fsm_text_servers(text, s->a->state, s->cluster, fsm_plan_ackers(plan));
+        FSM_SAY(s->a, promoted);
+        FSM_SAY(s->a, acker, FSM_NAMES(s->a, s->cluster, fsm_plan_ackers(plan)));
     }
-    if (plan->fence == fsm_fence_none) {
-        text_add(text, "; NOT PROVEN: acknowledged writes may be lost, an operator accepted that");
-    } else if (may_lose) {
-        text_add(text, "; an ended reign was not lossless: writes may be lost");
-    }
+    if (plan->fence == fsm_fence_none) FSM_SAY(s->a, not_proven);
+    else if (may_lose) FSM_SAY(s->a, may_lose);
 }
 
 static fsm_set apply_needs(const struct fsm_step_context *s)
@@ -202,10 +196,10 @@ static enum fsm_code check_promote(const struct fsm_step_context *s)
     return FSM_REFUSE(s->a, FSM_INVALID, "step promote cannot follow promote");
 }
 
-static void describe_promote(const struct fsm_step_context *s, struct text *text)
+static void describe_promote(const struct fsm_step_context *s)
 {
-    if (s->c->next != STEP_PROMOTE) fsm_describe_choice(s, text);
-    else text_addf(text, "; %s has fetched what only other clusters had", fsm_server_name(s->cluster, s->plan->to));
+    if (s->c->next != STEP_PROMOTE) fsm_describe_choice(s);
+    else FSM_SAY(s->a, fetched_from_ring, FSM_NAME_OF(s, to));
 }
 
 static void enact_promote(const struct fsm_step_context *s)
@@ -279,11 +273,10 @@ static void enact_established(const struct fsm_step_context *s)
     trust_candidate(s);
 }
 
-static void describe_established(const struct fsm_step_context *s, struct text *text)
+static void describe_established(const struct fsm_step_context *s)
 {
-    text_add(text, "; acker ");
-    fsm_text_servers(text, s->a->state, s->cluster, fsm_plan_ackers(s->plan));
-    fsm_describe_proof(s, text);
+    FSM_SAY(s->a, acker, FSM_NAMES(s->a, s->cluster, fsm_plan_ackers(s->plan)));
+    fsm_describe_proof(s);
 }
 
 /* --- OPEN, REPOINT --- */
@@ -306,9 +299,8 @@ static void keep_given_up(const struct fsm_step_context *s, uint64_t epoch_befor
         struct text text = TEXT_ON(buffer);
 
         if (reign->epoch < epoch_before) continue; /* Given up by an earlier plan, which reported it. */
-        text_addf(&text, "may still acknowledge for %s (epoch %llu), which was given up: stop its replication or "
-                         "rebuild it",
-                  fsm_server_name(s->cluster, reign->master), (unsigned long long)reign->epoch);
+        PHRASE_ADD(&text, s->a->state->version, acker_of_given_up, fsm_server_name(s->cluster, reign->master),
+                   PHRASE_NUMBER(reign->epoch));
         fsm_quarantine_set(s->a, s->cluster, reign->ackers & ~kept, buffer);
     }
 }
@@ -318,22 +310,18 @@ static void describe_replaced(const struct fsm_step_context *s, struct text *tex
 {
     const struct fsm_plan *plan = s->plan;
     const char *to = fsm_server_name(s->cluster, plan->to);
-    unsigned long long epoch = (unsigned long long)plan->epoch;
+    uint32_t version = s->a->state->version;
 
-    if (s->a->state->version < 2 || !plan->found[plan->from].set) {
-        text_addf(text, FSM_REPLACED
-                  "%s in epoch %llu; it may hold transactions that %s; do not open it; "
-                  "rebuild or rejoin it", to, epoch, fsm_phrase(s->a->state, PHRASE_NOT_ACKNOWLEDGED));
+    PHRASE_ADD(text, version, replaced, to, PHRASE_NUMBER(plan->epoch));
+    if (version < 2 || !plan->found[plan->from].set) {
+        PHRASE_ADD(text, version, may_hold_unacknowledged);
         return;
     }
-    text_addf(text, FSM_REPLACED
-              "%s in epoch %llu; do not open it; rebuild or rejoin it; it may hold transactions that "
-              "no other server has: ", to, epoch);
+    PHRASE_ADD(text, version, may_hold_own);
     if (s->cluster->flavour == FLAVOUR_MARIADB) {
-        text_addf(text, "it was last seen at %s, and %s opened at %s", plan->found[plan->from].received, to,
-                  plan->target);
+        PHRASE_ADD(text, version, last_seen, plan->found[plan->from].received, to, plan->target);
     } else { /* Two GTID sets would not fit. */
-        text_addf(text, "regent plan show %llu says where it was last seen", (unsigned long long)plan->token);
+        PHRASE_ADD(text, version, last_seen_in_plan, PHRASE_NUMBER(plan->token));
     }
 }
 

@@ -36,10 +36,10 @@ static enum fsm_code check(struct fsm_apply *a, const struct fsm_cluster *cluste
     return check_acker(a, cluster);
 }
 
-static void describe(const struct fsm_cluster *cluster, const struct fsm_plan *plan, struct text *text)
+static void describe(const struct fsm_step_context *s)
 {
-    text_addf(text, ": %s is to receive from %s again%s", fsm_server_name(cluster, plan->from),
-              fsm_server_name(cluster, plan->to), plan->acker != FSM_SERVER_NONE ? ", as its acker" : "");
+    FSM_SAY(s->a, aim_follow, FSM_NAME_OF(s, from), FSM_NAME_OF(s, to));
+    if (s->plan->acker != FSM_SERVER_NONE) FSM_SAY(s->a, aim_as_acker);
 }
 
 /* A plain replica that was a member of A may leave it, as long as k others are there to acknowledge (A2). */

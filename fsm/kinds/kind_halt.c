@@ -13,9 +13,9 @@ static enum fsm_code check(struct fsm_apply *a, const struct fsm_cluster *cluste
     return fsm_check_enrolled(a, cluster);
 }
 
-static void describe(const struct fsm_cluster *cluster, const struct fsm_plan *plan, struct text *text)
+static void describe(const struct fsm_step_context *s)
 {
-    text_addf(text, ": %s is to stop replicating", fsm_server_name(cluster, plan->from));
+    FSM_SAY(s->a, aim_halt, FSM_NAME_OF(s, from));
 }
 
 static const struct fsm_kind_step steps[] = {{STEP_REVOKE, NULL, NULL, NULL, NULL}};

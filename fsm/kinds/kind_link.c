@@ -24,14 +24,14 @@ static enum fsm_code check(struct fsm_apply *a, const struct fsm_cluster *cluste
                       fsm_server_name(cluster, c->from));
 }
 
-static void describe(const struct fsm_cluster *cluster, const struct fsm_plan *plan, struct text *text)
+static void describe(const struct fsm_step_context *s)
 {
-    const struct fsm_link *link = &plan->link;
-    const char *name = fsm_server_name(cluster, plan->from);
+    const struct fsm_link *link = &s->plan->link;
+    const char *name = FSM_NAME_OF(s, from);
 
-    if (link->channel[0] == '\0') text_addf(text, ": %s is to drop the links that it has no use for", name);
-    else if (link->source.server_id == 0) text_addf(text, ": channel %s is to be cut on %s", link->channel, name);
-    else text_addf(text, ": channel %s is to lead from %s to %s", link->channel, link->source.cluster, name);
+    if (link->channel[0] == '\0') FSM_SAY(s->a, aim_drop_links, name);
+    else if (link->source.server_id == 0) FSM_SAY(s->a, aim_cut_on, link->channel, name);
+    else FSM_SAY(s->a, aim_link, link->channel, link->source.cluster, name);
 }
 
 static bool may_follow(const struct fsm_plan *plan, const struct fsm_cmd_plan_step *c)
@@ -83,19 +83,18 @@ static void enact_repoint(const struct fsm_step_context *s)
     if (channel != NULL) channel->linked_s = s->c->started_s[s->plan->from];
 }
 
-static void describe_step(const struct fsm_step_context *s, struct text *text)
+static void describe_step(const struct fsm_step_context *s)
 {
     const struct fsm_channel *channel = fsm_step_channel(s);
 
     if (channel == NULL) return;
     const struct fsm_cluster *from = fsm_cluster_find(s->a->state, channel->source.cluster);
     if (from == NULL) {
-        text_addf(text, "; channel %s is cut", channel->spec.name);
+        FSM_SAY(s->a, channel_cut, channel->spec.name);
         return;
     }
-    text_addf(text, "; channel %s reads %s of %s, in its epoch %llu", channel->spec.name,
-              fsm_server_name(from, fsm_server_with_id(from, channel->source.server_id)), from->name,
-              (unsigned long long)channel->epoch);
+    const char *source = fsm_server_name(from, fsm_server_with_id(from, channel->source.server_id));
+    FSM_SAY(s->a, channel_reads, channel->spec.name, source, from->name, PHRASE_NUMBER(channel->epoch));
 }
 
 static const struct fsm_kind_step steps[] = {

@@ -3,22 +3,12 @@
  * PREPARE reads them; its reason is their statement. If the plan ends there, the replica is quarantined. Else they
  * change no row: at CATCH_UP the master takes their GTIDs, or at APPLY the replica forgets them. An end without a
  * reason changes no server; its target has the GTIDs that a failover may pass over. */
-#include <string.h>
-
 #include "fsm/kinds/kind_parts.h"
 #include "fsm/version.h"
 
-/* The commands of version 2 have no field for it. Their mark is these bytes, which are frozen with that format. */
-static bool has_mark_of_version_2(const struct fsm_server *server)
-{
-    static const char mark[] = "has errant transactions, which its master never had";
-
-    return strncmp(server->reason, mark, strlen(mark)) == 0;
-}
-
 bool fsm_server_is_errant(const struct fsm_server *server)
 {
-    return server->state == SERVER_QUARANTINED && (server->is_errant || has_mark_of_version_2(server));
+    return server->state == SERVER_QUARANTINED && phrase_has(server->reason, PHRASE_errant);
 }
 
 /* This quarantine may end by itself, so it must not replace another one. */
@@ -39,10 +29,9 @@ static enum fsm_code check(struct fsm_apply *a, const struct fsm_cluster *cluste
     return fsm_check_enrolled(a, cluster);
 }
 
-static void describe(const struct fsm_cluster *cluster, const struct fsm_plan *plan, struct text *text)
+static void describe(const struct fsm_step_context *s)
 {
-    text_addf(text, ": %s has transactions that %s never had, and they are read", fsm_server_name(cluster, plan->from),
-              fsm_server_name(cluster, plan->to));
+    FSM_SAY(s->a, aim_neutralise, FSM_NAME_OF(s, from), FSM_NAME_OF(s, to));
 }
 
 static bool may_follow(const struct fsm_plan *plan, const struct fsm_cmd_plan_step *c)
@@ -56,9 +45,10 @@ static void quarantine(const struct fsm_step_context *s)
     struct text reason = TEXT_ON(buffer);
 
     if (!may_judge(&s->cluster->servers[s->plan->from])) return;
-    text_addf(&reason, FSM_ERRANT ": %s", s->c->reason);
+    PHRASE_ADD(&reason, s->a->state->version, errant);
+    PHRASE_ADD(&reason, s->a->state->version, why);
+    text_add(&reason, s->c->reason);
     fsm_quarantine(s->a, s->cluster, s->plan->from, buffer);
-    s->cluster->servers[s->plan->from].is_errant = true;
     s->cluster->servers[s->plan->from].is_judged = s->c->next == STEP_DONE;
 }
 
@@ -80,15 +70,10 @@ static void enact_prepare(const struct fsm_step_context *s)
 
 static void enact_cure(const struct fsm_step_context *s)
 {
-    char buffer[FSM_TEXT_SIZE];
-    struct text text = TEXT_ON(buffer);
-
     if (s->plan->reason[0] == '\0') return; /* It had executed none, and only had to replicate again. */
-    text_addf(&text, "the errant transactions of %s change no row, so %s", fsm_server_name(s->cluster, s->plan->from),
-              s->plan->step == STEP_APPLY ? "its binary log was reset" : "the master has taken their GTIDs");
-    text_addf(&text, ": %s", s->plan->reason);
+    if (s->plan->step == STEP_APPLY) FSM_RECORD(s->a, s->cluster, errant_reset, FSM_NAME_OF(s, from), s->plan->reason);
+    else FSM_RECORD(s->a, s->cluster, errant_taken, FSM_NAME_OF(s, from), s->plan->reason);
     FSM_TEXT_SET(s->plan->reason, "");
-    fsm_event_add(s->a, &(struct fsm_note){s->cluster, "server.neutralised", buffer, ""});
 }
 
 static const struct fsm_kind_step steps[] = {

@@ -47,13 +47,9 @@ enum fsm_code fsm_check_partners(struct fsm_apply *a, const struct fsm_cluster *
 
 void fsm_note_lowered(struct fsm_apply *a, const struct fsm_cluster *cluster, const struct fsm_reign *reign)
 {
-    char buffer[FSM_TEXT_SIZE];
-    struct text text = TEXT_ON(buffer);
-
     if (reign->k == 0 || reign->k >= cluster->acks_n) return;
-    text_addf(&text, "commits on %s wait for %u of the %u declared acknowledgements: a write has fewer copies",
-              fsm_server_name(cluster, reign->master), (unsigned)reign->k, cluster->acks_n);
-    fsm_event_add(a, &(struct fsm_note){cluster, "reign.lowered", buffer, ""});
+    FSM_RECORD(a, cluster, lowered, fsm_server_name(cluster, reign->master), PHRASE_NUMBER(reign->k),
+               PHRASE_NUMBER(cluster->acks_n));
 }
 
 enum fsm_code fsm_check_acker(const struct fsm_step_context *s, uint8_t to)
@@ -73,12 +69,8 @@ enum fsm_code fsm_check_acker(const struct fsm_step_context *s, uint8_t to)
 
 enum fsm_code fsm_refuse_taken(const struct fsm_step_context *s, fsm_set taken)
 {
-    char buffer[FSM_TEXT_SIZE];
-    struct text text = TEXT_ON(buffer);
-
-    fsm_text_servers(&text, s->a->state, s->cluster, taken);
     return FSM_REFUSE(s->a, FSM_UNSAFE, "may still acknowledge for a reign that was given up, revoke it first: %s",
-                      buffer);
+                      FSM_NAMES(s->a, s->cluster, taken));
 }
 
 bool fsm_has_no_ackers(const struct fsm_step_context *s)
@@ -107,13 +99,7 @@ void fsm_reign_begin(const struct fsm_step_context *s, uint8_t acker)
 
 void fsm_note_degraded(const struct fsm_step_context *s)
 {
-    char buffer[FSM_TEXT_SIZE];
-    struct text text = TEXT_ON(buffer);
-
-    text_addf(&text, "epoch %llu of %s begins %s: a write may be lost if %s fails", (unsigned long long)s->plan->epoch,
-              s->cluster->name, fsm_phrase(s->a->state, PHRASE_WITHOUT_ACKER),
-              fsm_server_name(s->cluster, s->plan->to));
-    fsm_event_add(s->a, &(struct fsm_note){s->cluster, "reign.degraded", buffer, ""});
+    FSM_RECORD(s->a, s->cluster, begins_degraded, PHRASE_NUMBER(s->plan->epoch), s->cluster->name, FSM_NAME_OF(s, to));
 }
 
 static bool is_started_known(const struct fsm_step_context *s, uint8_t server)
@@ -121,67 +107,63 @@ static bool is_started_known(const struct fsm_step_context *s, uint8_t server)
     return server < FSM_SERVERS_MAX && s->c->started_s[server] != 0;
 }
 
-/* Why the reign is not lossless from the given position on, or NULL. */
-static const char *find_unproven(const struct fsm_step_context *s, const struct fsm_reign *reign)
+/* Why the reign is not lossless from the given position on, or none. */
+static enum phrase find_unproven(const struct fsm_step_context *s, const struct fsm_reign *reign)
 {
-    if (s->cluster->durability == DURABILITY_ASYNC) return "the cluster is async";
-    if (reign->k == 0) return fsm_phrase(s->a->state, PHRASE_NO_ACKER);
-    if (s->c->target[0] == '\0') return s->c->reason[0] != '\0' ? s->c->reason : "no position was acknowledged";
-    if (!is_started_known(s, reign->master)) return "it is not known when the master was started";
+    if (s->cluster->durability == DURABILITY_ASYNC) return PHRASE_is_async;
+    if (reign->k == 0) return PHRASE_not_lossless;
+    if (s->c->target[0] == '\0') return PHRASE_no_position;
+    if (!is_started_known(s, reign->master)) return PHRASE_master_start_unknown;
     if (!is_started_known(s, s->plan->acker) || (s->plan->partners & ~fsm_started_known(s->c->started_s)) != 0) {
-        return "it is not known when its acker was started";
+        return PHRASE_acker_start_unknown;
     }
-    return NULL;
+    return PHRASE_none;
 }
 
 void fsm_reign_prove(const struct fsm_step_context *s)
 {
     struct fsm_reign *reign = fsm_reign_find(s->cluster, s->plan->epoch);
-    const char *why;
+    enum phrase why;
 
     MUST(reign != NULL);
     why = find_unproven(s, reign);
     fsm_reign_started_set(reign, s->c->started_s, s->c->no_tx);
-    reign->lossless = why == NULL;
-    FSM_TEXT_SET(reign->since, why == NULL ? s->c->target : "");
+    reign->lossless = why == PHRASE_none;
+    FSM_TEXT_SET(reign->since, why == PHRASE_none ? s->c->target : "");
     /* The missing acker was reported when the reign was listed. */
-    if (why != NULL && reign->k > 0) fsm_note_unproven(s->a, s->cluster, reign, why);
+    if (why == PHRASE_none || reign->k == 0) return;
+    fsm_note_unproven(s->a, s->cluster, reign);
+    if (why == PHRASE_no_position && s->c->reason[0] != '\0') text_add(&s->a->event, s->c->reason);
+    else fsm_say(s->a, &(struct phrase_use){.code = why});
 }
 
-void fsm_describe_choice(const struct fsm_step_context *s, struct text *text)
+void fsm_describe_choice(const struct fsm_step_context *s)
 {
-    text_addf(text, "; master %s, acker ", fsm_server_name(s->cluster, s->plan->to));
-    fsm_text_servers(text, s->a->state, s->cluster, fsm_plan_ackers(s->plan));
+    FSM_SAY(s->a, choice, FSM_NAME_OF(s, to), FSM_NAMES(s->a, s->cluster, fsm_plan_ackers(s->plan)));
 }
 
-void fsm_describe_ackers(const struct fsm_step_context *s, struct text *text)
+void fsm_describe_ackers(const struct fsm_step_context *s)
 {
     const struct fsm_reign *reign = fsm_reign_current(s->cluster);
 
     if (reign == NULL || reign->ackers == 0) return;
-    text_add(text, "; ackers: ");
-    fsm_text_servers(text, s->a->state, s->cluster, reign->ackers);
+    FSM_SAY(s->a, ackers, FSM_NAMES(s->a, s->cluster, reign->ackers));
 }
 
-void fsm_describe_proof(const struct fsm_step_context *s, struct text *text)
+void fsm_describe_proof(const struct fsm_step_context *s)
 {
     const struct fsm_reign *reign = fsm_reign_find(s->cluster, s->plan->epoch);
 
     if (reign == NULL) return;
-    if (reign->lossless) {
-        text_addf(text, "; lossless since %s", reign->since);
-    } else if (reign->k == 0) {
-        text_addf(text, "; not lossless: %s", fsm_phrase(s->a->state, PHRASE_NO_ACKER));
-    } else {
-        text_add(text, "; not lossless yet");
-    }
+    if (reign->lossless) FSM_SAY(s->a, lossless, reign->since);
+    else if (reign->k == 0) FSM_SAY(s->a, not_lossless);
+    else FSM_SAY(s->a, not_lossless_yet);
 }
 
-void fsm_describe_master(const struct fsm_step_context *s, struct text *text)
+void fsm_describe_master(const struct fsm_step_context *s)
 {
-    text_addf(text, "; %s is master of epoch %llu", fsm_server_name(s->cluster, s->plan->to),
-              (unsigned long long)s->plan->epoch);
-    fsm_describe_proof(s, text);
+    FSM_SAY(s->a, is_master, FSM_NAME_OF(s, to), PHRASE_NUMBER(s->plan->epoch));
+    fsm_describe_proof(s);
 }
 
 struct fsm_channel *fsm_step_channel(const struct fsm_step_context *s)

@@ -44,10 +44,13 @@ void fsm_note_degraded(const struct fsm_step_context *s);
 void fsm_reign_prove(const struct fsm_step_context *s);
 
 /* --- texts of steps --- */
-void fsm_describe_choice(const struct fsm_step_context *s, struct text *text); /* Master and acker. */
-void fsm_describe_ackers(const struct fsm_step_context *s, struct text *text);
-void fsm_describe_proof(const struct fsm_step_context *s, struct text *text);
-void fsm_describe_master(const struct fsm_step_context *s, struct text *text); /* Its epoch and proof. */
+void fsm_describe_choice(const struct fsm_step_context *s); /* Master and acker. */
+void fsm_describe_ackers(const struct fsm_step_context *s);
+void fsm_describe_proof(const struct fsm_step_context *s);
+void fsm_describe_master(const struct fsm_step_context *s); /* Its epoch and proof. */
+
+/* The name of the plan's 'from', 'to', 'acker' or 'holder'. */
+#define FSM_NAME_OF(s, part) fsm_server_name((s)->cluster, (s)->plan->part)
 
 /* --- FAILOVER: the end of REVOKE (fsm/revoke.c), fences (A3, A8, F1, F2) and the choice (A4) --- */
 enum fsm_code fsm_revoke_check(const struct fsm_step_context *s);

@@ -24,10 +24,9 @@ static void begin(struct fsm_apply *a, struct fsm_cluster *cluster, const struct
     fsm_reign_find(cluster, cluster->epoch)->ackers |= fsm_set_one(plan->acker);
 }
 
-static void describe(const struct fsm_cluster *cluster, const struct fsm_plan *plan, struct text *text)
+static void describe(const struct fsm_step_context *s)
 {
-    text_addf(text, ": %s is to acknowledge for %s", fsm_server_name(cluster, plan->acker),
-              fsm_server_name(cluster, plan->to));
+    FSM_SAY(s->a, aim_protect, FSM_NAME_OF(s, acker), FSM_NAME_OF(s, to));
 }
 
 static enum fsm_code check_establish(const struct fsm_step_context *s)
@@ -58,10 +57,9 @@ static void enact_establish(const struct fsm_step_context *s)
     fsm_roles_set(s->cluster);
 }
 
-static void describe_establish(const struct fsm_step_context *s, struct text *text)
+static void describe_establish(const struct fsm_step_context *s)
 {
-    text_addf(text, "; commits on %s wait for %s", fsm_server_name(s->cluster, s->plan->to),
-              fsm_server_name(s->cluster, s->plan->acker));
+    FSM_SAY(s->a, commits_wait, FSM_NAME_OF(s, to), FSM_NAME_OF(s, acker));
 }
 
 static const char *invariant(const struct fsm_cluster *cluster, const struct fsm_plan *plan)

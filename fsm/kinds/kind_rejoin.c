@@ -39,11 +39,12 @@ static enum fsm_code check(struct fsm_apply *a, const struct fsm_cluster *cluste
     return FSM_OK;
 }
 
-static void describe(const struct fsm_cluster *cluster, const struct fsm_plan *plan, struct text *text)
+static void describe(const struct fsm_step_context *s)
 {
-    text_addf(text, ": %s%s is to become a replica of %s", fsm_server_name(cluster, plan->from),
-              fsm_server_has_overrun(&cluster->servers[plan->from]) ? "" : ", a former master,",
-              fsm_server_name(cluster, plan->to));
+    const struct fsm_server *server = &s->cluster->servers[s->plan->from];
+
+    if (fsm_server_has_overrun(server)) FSM_SAY(s->a, aim_rejoin_replica, server->name, FSM_NAME_OF(s, to));
+    else FSM_SAY(s->a, aim_rejoin, server->name, FSM_NAME_OF(s, to));
 }
 
 static bool may_follow(const struct fsm_plan *plan, const struct fsm_cmd_plan_step *c)
@@ -88,29 +89,21 @@ static void enact_prepare(const struct fsm_step_context *s)
 static void enact_apply(const struct fsm_step_context *s)
 {
     struct fsm_salvage *saved = find_saved(s, s->plan->target);
-    char buffer[FSM_TEXT_SIZE];
-    struct text text = TEXT_ON(buffer);
 
     if (saved == NULL || saved->is_undone) return;
     saved->is_undone = true;
-    text_addf(&text, "the transactions that only %s had are undone: regent salvage show %llu", saved->server,
-              (unsigned long long)saved->id);
-    fsm_event_add(s->a, &(struct fsm_note){s->cluster, "salvage.undone", buffer, ""});
+    FSM_RECORD(s->a, s->cluster, salvage_undone, saved->server, PHRASE_NUMBER(saved->id));
 }
 
 static void enact_repoint(const struct fsm_step_context *s)
 {
     struct fsm_server *server = &s->cluster->servers[s->plan->from];
-    char buffer[FSM_TEXT_SIZE];
-    struct text text = TEXT_ON(buffer);
 
     if (server->state != SERVER_QUARANTINED) return;
     server->state = SERVER_MEMBER;
     FSM_TEXT_SET(server->reason, "");
     fsm_reigns_clear(s->cluster, s->plan->from);
-    text_addf(&text, "%s is a member again: it replicates from %s", server->name,
-              fsm_server_name(s->cluster, s->plan->to));
-    fsm_event_add(s->a, &(struct fsm_note){s->cluster, "server.cleared", buffer, ""});
+    FSM_RECORD(s->a, s->cluster, rejoined, server->name, FSM_NAME_OF(s, to));
 }
 
 static const struct fsm_kind_step steps[] = {

@@ -22,14 +22,10 @@ static enum fsm_code check(struct fsm_apply *a, const struct fsm_cluster *cluste
     return code == FSM_OK ? fsm_check_partners(a, cluster, c->to, c->acker, c->partners) : code;
 }
 
-static void describe(const struct fsm_cluster *cluster, const struct fsm_plan *plan, struct text *text)
+static void describe(const struct fsm_step_context *s)
 {
-    if (text_equal(plan->verdict, FSM_STAYS_CLOSED)) {
-        text_addf(text, ": %s gets its ackers, and stays closed", fsm_server_name(cluster, plan->to));
-        return;
-    }
-    text_addf(text, ": %s is to be opened again in epoch %llu", fsm_server_name(cluster, plan->to),
-              (unsigned long long)plan->epoch);
+    if (text_equal(s->plan->verdict, FSM_STAYS_CLOSED)) FSM_SAY(s->a, aim_stay_closed, FSM_NAME_OF(s, to));
+    else FSM_SAY(s->a, aim_reopen, FSM_NAME_OF(s, to), PHRASE_NUMBER(s->plan->epoch));
 }
 
 static bool may_follow(const struct fsm_plan *plan, const struct fsm_cmd_plan_step *c)

@@ -21,18 +21,13 @@ static enum fsm_code check(struct fsm_apply *a, const struct fsm_cluster *cluste
     return FSM_REFUSE(a, FSM_INVALID, "route: channel %s does not lead to %s", c->link.channel, cluster->name);
 }
 
-static void describe(const struct fsm_cluster *cluster, const struct fsm_plan *plan, struct text *text)
+static void describe(const struct fsm_step_context *s)
 {
-    const struct fsm_link *link = &plan->link;
+    const struct fsm_link *link = &s->plan->link;
 
-    if (link->channel[0] == '\0') {
-        text_addf(text, ": %s is to drop a link that no channel has", fsm_server_name(cluster, plan->from));
-    } else if (plan->to == FSM_SERVER_NONE) {
-        text_addf(text, ": channel %s is to be cut", link->channel);
-    } else {
-        text_addf(text, ": channel %s is to lead from %s to %s", link->channel, link->source.cluster,
-                  fsm_server_name(cluster, plan->to));
-    }
+    if (link->channel[0] == '\0') FSM_SAY(s->a, aim_drop_link, FSM_NAME_OF(s, from));
+    else if (s->plan->to == FSM_SERVER_NONE) FSM_SAY(s->a, aim_cut, link->channel);
+    else FSM_SAY(s->a, aim_link, link->channel, link->source.cluster, FSM_NAME_OF(s, to));
 }
 
 static bool may_follow(const struct fsm_plan *plan, const struct fsm_cmd_plan_step *c)
@@ -117,15 +112,15 @@ static void enact_repoint(const struct fsm_step_context *s)
     if (text_equal(from->name, channel->spec.from)) channel->route.has = channel->route.has_at = 0;
 }
 
-static void describe_step(const struct fsm_step_context *s, struct text *text)
+static void describe_step(const struct fsm_step_context *s)
 {
     const struct fsm_channel *channel = fsm_step_channel(s);
     const struct fsm_cluster *from = channel != NULL ? fsm_cluster_find(s->a->state, channel->source.cluster) : NULL;
 
-    if (channel != NULL && from == NULL) text_addf(text, "; channel %s is cut", channel->spec.name);
+    if (channel != NULL && from == NULL) FSM_SAY(s->a, channel_cut, channel->spec.name);
     if (from == NULL) return;
-    text_addf(text, "; channel %s: %s reads %s of %s", channel->spec.name, fsm_server_name(s->cluster, s->plan->to),
-              fsm_server_name(from, fsm_server_with_id(from, channel->source.server_id)), from->name);
+    FSM_SAY(s->a, sink_reads, channel->spec.name, FSM_NAME_OF(s, to),
+            fsm_server_name(from, fsm_server_with_id(from, channel->source.server_id)), from->name);
 }
 
 static const struct fsm_kind_step steps[] = {

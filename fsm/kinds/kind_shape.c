@@ -20,10 +20,11 @@ static enum fsm_code check(struct fsm_apply *a, const struct fsm_cluster *cluste
     return fsm_check_replica(a, cluster, c->to);
 }
 
-static void describe(const struct fsm_cluster *cluster, const struct fsm_plan *plan, struct text *text)
+static void describe(const struct fsm_step_context *s)
 {
-    text_addf(text, ": %s is to follow the %s %s", fsm_server_name(cluster, plan->from),
-              plan->to == cluster->master ? "master" : "backup", fsm_server_name(cluster, plan->to));
+    enum fsm_role role = s->plan->to == s->cluster->master ? ROLE_MASTER : ROLE_BACKUP;
+
+    FSM_SAY(s->a, aim_shape, FSM_NAME_OF(s, from), fsm_role_name(role), FSM_NAME_OF(s, to));
 }
 
 static void enact_repoint(const struct fsm_step_context *s)

@@ -30,10 +30,10 @@ static enum fsm_code check(struct fsm_apply *a, const struct fsm_cluster *cluste
     return fsm_check_partners(a, cluster, c->to, c->acker, c->partners);
 }
 
-static void describe(const struct fsm_cluster *cluster, const struct fsm_plan *plan, struct text *text)
+static void describe(const struct fsm_step_context *s)
 {
-    text_addf(text, ": %s to be master of epoch %llu in place of %s", fsm_server_name(cluster, plan->to),
-              (unsigned long long)plan->epoch, fsm_server_name(cluster, plan->from));
+    FSM_SAY(s->a, aim_master, FSM_NAME_OF(s, to), PHRASE_NUMBER(s->plan->epoch));
+    FSM_SAY(s->a, aim_in_place_of, FSM_NAME_OF(s, from));
 }
 
 static bool may_follow(const struct fsm_plan *plan, const struct fsm_cmd_plan_step *c)
@@ -109,11 +109,11 @@ static void enact_forward(const struct fsm_step_context *s)
     if (s->c->next == STEP_OPEN) begin_open(s);
 }
 
-static void describe_forward(const struct fsm_step_context *s, struct text *text)
+static void describe_forward(const struct fsm_step_context *s)
 {
-    if (s->c->next == STEP_UNDO) text_addf(text, "; %s", s->plan->reason);
-    if (s->c->next == STEP_PROMOTE) text_addf(text, "; both servers are at %s", s->plan->target);
-    if (s->c->next == STEP_OPEN) fsm_describe_master(s, text);
+    if (s->c->next == STEP_UNDO) text_add(&s->a->event, s->plan->reason);
+    if (s->c->next == STEP_PROMOTE) FSM_SAY(s->a, same_position, s->plan->target);
+    if (s->c->next == STEP_OPEN) fsm_describe_master(s);
 }
 
 /* UNDO is committed a second time when the old master is open again. 'revoked' has the next acker if it is back. */
@@ -123,9 +123,9 @@ static void enact_undo(const struct fsm_step_context *s)
     if (s->c->next == STEP_UNDO) s->cluster->epoch_undone = s->plan->epoch;
 }
 
-static void describe_undo(const struct fsm_step_context *s, struct text *text)
+static void describe_undo(const struct fsm_step_context *s)
 {
-    text_addf(text, "; %s is still the master", fsm_server_name(s->cluster, s->plan->from));
+    FSM_SAY(s->a, still_master, FSM_NAME_OF(s, from));
 }
 
 /* A stray acker of the new master follows as a plain replica now (A2). */

@@ -12,9 +12,9 @@ static enum fsm_code check(struct fsm_apply *a, const struct fsm_cluster *cluste
     return fsm_check_enrolled(a, cluster);
 }
 
-static void describe(const struct fsm_cluster *cluster, const struct fsm_plan *plan, struct text *text)
+static void describe(const struct fsm_step_context *s)
 {
-    text_addf(text, ": a setting of %s is corrected", fsm_server_name(cluster, plan->from));
+    FSM_SAY(s->a, aim_tune, FSM_NAME_OF(s, from));
 }
 
 static const struct fsm_kind_step steps[] = {{STEP_PREPARE, NULL, NULL, NULL, NULL}};

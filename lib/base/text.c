@@ -13,7 +13,7 @@ struct text text_on(char *base, size_t size)
     return (struct text){.base = base, .size = size};
 }
 
-static void add_bytes(struct text *t, const char *from, size_t n)
+void text_add_bytes(struct text *t, const char *from, size_t n)
 {
     size_t room = t->size - 1 - t->len;
 
@@ -48,7 +48,7 @@ void text_addf(struct text *t, const char *format, ...)
 void text_add(struct text *t, const char *s)
 {
     MUST(t->len < t->size);
-    add_bytes(t, s, strlen(s));
+    text_add_bytes(t, s, strlen(s));
 }
 
 void text_add_u64(struct text *t, uint64_t n, unsigned digits)
@@ -61,15 +61,15 @@ void text_add_u64(struct text *t, uint64_t n, unsigned digits)
         base[--at] = (char)('0' + n % 10);
         n /= 10;
     } while (n > 0 || sizeof(base) - at < digits);
-    add_bytes(t, base + at, sizeof(base) - at);
+    text_add_bytes(t, base + at, sizeof(base) - at);
 }
 
 void text_add_sql(struct text *t, const char *s)
 {
     text_add(t, "'");
     for (; *s != '\0'; s++) {
-        if (*s == '\'' || *s == '\\') add_bytes(t, s, 1);
-        add_bytes(t, s, 1);
+        if (*s == '\'' || *s == '\\') text_add_bytes(t, s, 1);
+        text_add_bytes(t, s, 1);
     }
     text_add(t, "'");
 }

@@ -28,6 +28,8 @@ void text_addf(struct text *t, const char *format, ...) REGENT_PRINTF(2, 3);
 
 /* Appends the NUL-terminated 's'. */
 void text_add(struct text *t, const char *s);
+/* Appends 'n' bytes, of which none is NUL. */
+void text_add_bytes(struct text *t, const char *from, size_t n);
 
 /* Appends 'n' in decimal, with zeros before it to 'digits' (0 to 20) digits. Much cheaper than text_addf(). */
 void text_add_u64(struct text *t, uint64_t n, unsigned digits);

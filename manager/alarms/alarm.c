@@ -1,4 +1,4 @@
-/* Alarms as events and as JSON: alarm.h. The text of an event begins with "SEVERITY CAUSE SUBJECT: ". */
+/* Alarms as events and as JSON: alarm.h. */
 #include "manager/alarms/alarm.h"
 
 #include <string.h>
@@ -34,30 +34,28 @@ static void add_id(const struct alarm *a, struct text *t)
               a->name);
 }
 
-void alarm_write(const struct alarm *a, struct fsm_cmd_event *event)
+void alarm_write(const struct alarm *a, uint32_t version, struct fsm_cmd_event *event)
 {
+    const char *severity = causes[a->cause].severity, *cause = causes[a->cause].name;
     struct text t = TEXT_ON(event->text);
-    text_addf(&t, "%s ", causes[a->cause].severity);
-    add_id(a, &t);
-    text_addf(&t, ": %s", a->text);
+    if (a->cluster[0] == '\0') PHRASE_ADD(&t, version, alarm, severity, cause, a->name);
+    else if (a->name[0] == '\0') PHRASE_ADD(&t, version, alarm, severity, cause, a->cluster);
+    else PHRASE_ADD(&t, version, alarm_in, severity, cause, a->cluster, a->name);
+    text_add(&t, a->text);
     (void)TEXT_COPY(event->evidence, t.cut ? a->text : "");
 }
 
 bool alarm_read(const struct fsm_event *event, struct alarm *a)
 {
-    char copy[FSM_TEXT_SIZE], *rest = copy;
     if (strncmp(event->kind, "alarm.", strlen("alarm.")) != 0) return false;
-    (void)TEXT_COPY(copy, event->text);
-    (void)strsep(&rest, " ");
-    const char *cause = strsep(&rest, " ");
-    char *subject = strsep(&rest, ":");
-    if (rest == NULL) return false;
+    const char *cause = EVENT_FIELD(event, "cause");
     *a = (struct alarm){.time = event->time};
     while (a->cause < ALARM_CAUSES_N && !text_equal(causes[a->cause].name, cause)) a->cause++;
     if (a->cause == ALARM_CAUSES_N) return false;
-    if (!text_equal(causes[a->cause].subject, "manager")) (void)TEXT_COPY(a->cluster, strsep(&subject, "/"));
-    if (subject != NULL) (void)TEXT_COPY(a->name, subject);
-    (void)TEXT_COPY(a->text, event->evidence[0] != '\0' ? event->evidence : rest + (rest[0] == ' '));
+    bool is_of_manager = text_equal(causes[a->cause].subject, "manager");
+    if (!is_of_manager) (void)TEXT_COPY(a->cluster, EVENT_FIELD(event, "subject"));
+    (void)TEXT_COPY(a->name, EVENT_FIELD(event, is_of_manager ? "subject" : "name"));
+    (void)TEXT_COPY(a->text, event->evidence[0] != '\0' ? event->evidence : phrase_detail(event->kind, event->text));
     return true;
 }
 

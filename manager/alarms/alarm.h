@@ -49,7 +49,7 @@ const char *alarm_severity(enum alarm_cause cause);
 bool alarm_is_same(const struct alarm *a, const struct alarm *b);
 
 /* Fills text and evidence of its event. */
-void alarm_write(const struct alarm *alarm, struct fsm_cmd_event *event);
+void alarm_write(const struct alarm *alarm, uint32_t version, struct fsm_cmd_event *event);
 /* False when the event is none of an alarm. */
 bool alarm_read(const struct fsm_event *event, struct alarm *alarm);
 /* {id, severity, cause, cluster, server, channel, manager, time, text} */

@@ -228,7 +228,7 @@ static void record_next(struct alarms *a)
         struct fsm_cmd_event event = {0};
         (void)TEXT_COPY(event.kind, !e->is_open ? ALARM_RESOLVED : e->is_recorded ? ALARM_OPEN : ALARM_RAISED);
         (void)TEXT_COPY(event.cluster, e->alarm.cluster);
-        alarm_write(&e->alarm, &event);
+        alarm_write(&e->alarm, state->version, &event);
         a->sent = *e;
         a->sent.events_n = events_n;
         a->is_recording = record_event(a->consensus, &event, on_recorded, a);

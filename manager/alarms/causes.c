@@ -150,8 +150,8 @@ static void find_failed_hook(const struct search *of_cluster, const struct repor
         const struct fsm_event *e = fsm_event_at(state, n - 1);
         if (c->input->wall.us - e->time.us > HOOK_S * INT64_C(1000000)) return;
         if (!text_equal(e->kind, "hook.failed") || !text_equal(e->cluster, s.cluster)) continue;
-        if (strstr(e->text, " at alarm of ") != NULL) continue; /* That alarm would fail too, and be the next. */
-        found(&s, ALARM_HOOK, "", "a hook has failed within the last hour: %s", e->text);
+        if (text_equal(EVENT_FIELD(e, "point"), "alarm")) continue; /* That alarm would fail too, and be the next. */
+        found(&s, ALARM_HOOK, "", "a hook has failed within the last hour: %s", PHRASE_SHOWN(e->text));
         return;
     }
 }
@@ -162,8 +162,8 @@ static void find_failed_verification(const struct search *of_cluster, const stru
     struct search s = *of_cluster; /* It explains no state of the cluster. */
     const struct fsm_verify *v = &cluster->verify;
     if (!v->is_scheduled || v->state != VERIFY_FAILED || cluster->verify_spec.every_ms == 0) return;
-    found(&s, ALARM_VERIFY, "", "the scheduled verification has failed: %s; then: regent verify %s", v->text,
-          s.cluster);
+    found(&s, ALARM_VERIFY, "", "the scheduled verification has failed: %s; then: regent verify %s",
+          PHRASE_SHOWN(v->text), s.cluster);
 }
 
 static void find_expiring_passwords(const struct search *of_cluster, const struct report_cluster *c)

@@ -70,23 +70,16 @@ void deliveries_free(struct deliveries *d)
 
 /* --- records --- */
 
-/* The text of a record is this, the number of the cause, and the result. */
-static void add_start(const struct config_hook *hook, const char *cluster, struct text *t)
-{
-    text_addf(t, "%s at %s of %s, for %s ", hook->name, config_point_name(hook->point),
-              cluster[0] != '\0' ? cluster : "the managers", hook->point == POINT_ALARM ? "event" : "plan");
-}
-
 /* A later cause counts too: a hook must never get an older master after a newer one. */
 static bool is_recorded(const struct fsm_state *state, const struct delivery *cause)
 {
-    char start[FSM_TEXT_SIZE];
-    struct text t = TEXT_ON(start);
-    add_start(cause->hook, cause->cluster, &t);
     for (uint64_t n = fsm_events_from(state, cause->cause % FSM_TOKEN_STEP); n < state->events_n; n++) {
         const struct fsm_event *e = fsm_event_at(state, n);
-        if (strncmp(e->kind, "hook.", strlen("hook.")) != 0 || strncmp(e->text, start, t.len) != 0) continue;
-        if (strtoull(e->text + t.len, NULL, 10) >= cause->cause) return true;
+        if (strncmp(e->kind, "hook.", strlen("hook.")) != 0) continue;
+        if (!text_equal(EVENT_FIELD(e, "hook"), cause->hook->name)) continue;
+        if (!text_equal(EVENT_FIELD(e, "point"), config_point_name(cause->hook->point))) continue;
+        if (!text_equal(EVENT_FIELD(e, "cluster"), cause->cluster)) continue;
+        if (strtoull(EVENT_FIELD(e, "cause"), NULL, 10) >= cause->cause) return true;
     }
     return false;
 }
@@ -98,8 +91,12 @@ static void record(struct deliveries *d, const struct delivery *done)
     bool is_well = done->process.exit_code == 0;
     (void)TEXT_COPY(event.cluster, done->cluster);
     (void)TEXT_COPY(event.kind, is_well ? "hook.done" : "hook.failed");
-    add_start(done->hook, done->cluster, &t);
-    text_addf(&t, "%llu: %s", (unsigned long long)done->cause, done->process.result);
+    uint32_t version = consensus_state(d->consensus)->version;
+    const char *point = config_point_name(done->hook->point), *cause = PHRASE_NUMBER(done->cause);
+    const char *source = done->hook->point == POINT_ALARM ? "event" : "plan";
+    if (done->cluster[0] == '\0') PHRASE_ADD(&t, version, group_hook, done->hook->name, point, source, cause);
+    else PHRASE_ADD(&t, version, hook, done->hook->name, point, done->cluster, source, cause);
+    text_add(&t, done->process.result);
     if (t.cut) (void)TEXT_COPY(event.evidence, done->process.result);
     log_write(is_well ? LOG_LEVEL_INFO : LOG_LEVEL_ERR, event.kind, "hook=%s cluster=\"%s\" text=\"%s\"",
               done->hook->name, done->cluster, done->process.result);

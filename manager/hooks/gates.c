@@ -99,12 +99,18 @@ static void start_hook(struct gates *g, struct gate *gate, unsigned from)
     (void)snprintf(gate->why, sizeof gate->why, "the %s hook %s runs", config_point_name(hook->point), hook->name);
 }
 
-static void record(struct gates *g, const struct gate *gate, const char *kind)
+static void record(struct gates *g, const struct gate *gate, enum phrase what, const char *detail)
 {
+    const struct fsm_state *state = consensus_state(g->consensus);
+    const struct config_hook *hook = &g->config->hooks[gate->hook];
+    const char *kind = phrase_rows[what].kind;
     struct fsm_cmd_event event = {0};
-    (void)TEXT_COPY(event.cluster, consensus_state(g->consensus)->clusters[gate->cluster].name);
+    struct text t = TEXT_ON(event.text);
+    (void)TEXT_COPY(event.cluster, state->clusters[gate->cluster].name);
     (void)TEXT_COPY(event.kind, kind);
-    if (!TEXT_COPY(event.text, gate->why)) (void)TEXT_COPY(event.evidence, gate->why);
+    phrase_add(&t, state->version, &(struct phrase_use){what, {config_point_name(hook->point), hook->name}});
+    text_add(&t, detail);
+    if (t.cut) (void)TEXT_COPY(event.evidence, gate->why);
     log_warn(kind, "cluster=%s text=\"%s\"", event.cluster, gate->why);
     (void)record_event(g->consensus, &event, NULL, NULL);
 }
@@ -113,11 +119,13 @@ static void veto(struct gates *g, struct gate *gate, const struct config_hook *h
 {
     struct mono *recorded_at = &g->vetoed_at[gate->cluster];
     struct text t = TEXT_ON(gate->why);
-    text_addf(&t, "the %s hook %s vetoes (%s)", config_point_name(hook->point), hook->name, gate->process.result);
+    PHRASE_ADD(&t, PHRASE_AS_SHOWN, hook_vetoes, config_point_name(hook->point), hook->name);
+    const char *detail = gate->why + t.len;
+    text_addf(&t, "(%s)", gate->process.result);
     if (!gate->by_operator) text_addf(&t, "; it is asked again every %d s", GATES_VETO_MS / 1000);
     if (hook->veto == VETO_AUTOMATIC) text_add(&t, "; regent failover overrides it");
     if (gate->by_operator || !mono_is_set(*recorded_at) || mono_since_ms(clock_mono(), *recorded_at) > REMIND_MS) {
-        record(g, gate, "hook.veto");
+        record(g, gate, PHRASE_hook_vetoes, detail);
         *recorded_at = clock_mono();
     }
     decide(g, gate, GATE_VETOED);
@@ -132,9 +140,10 @@ static void take_end(struct gates *g, struct gate *gate)
         return;
     }
     if (gate->process.exit_code != 0) {
-        (void)snprintf(gate->why, sizeof gate->why, "the %s hook %s has failed, which is no veto: %s",
-                       config_point_name(hook->point), hook->name, gate->process.result);
-        record(g, gate, "hook.failed");
+        struct text why = TEXT_ON(gate->why);
+        PHRASE_ADD(&why, PHRASE_AS_SHOWN, no_veto, config_point_name(hook->point), hook->name);
+        text_add(&why, gate->process.result);
+        record(g, gate, PHRASE_no_veto, gate->process.result);
     }
     start_hook(g, gate, gate->hook + 1);
 }

@@ -67,7 +67,7 @@ json_t *message_after(const struct fsm_state *state, const struct fsm_plan *plan
     put_server(message, "candidate", c, plan->to);
     if (is_done) text_addf(&t, "%s: %s has replaced %s as master (%s)", kind, name_of(c, plan->to),
                            name_of(c, plan->from), plan->verdict);
-    else text_addf(&t, "%s to %s has failed: %s", kind, name_of(c, plan->to), plan->reason);
+    else text_addf(&t, "%s to %s has failed: %s", kind, name_of(c, plan->to), PHRASE_SHOWN(plan->reason));
     put(message, "text", report_string(buffer));
     return message;
 }

@@ -443,6 +443,7 @@ enum answer_kind answer_note(const struct answer_world *w, const struct client_r
     TEXT_COPY(command->u.event.cluster, r->cluster);
     TEXT_COPY(command->u.event.kind, "note");
     TEXT_COPY(command->u.event.text, r->text);
+    if (!phrase_is_sentence(r->text)) command->u.event.text[0] = '?';
     return ANSWER_PROPOSE;
 }
 

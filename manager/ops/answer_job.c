@@ -116,7 +116,7 @@ enum answer_kind answer_job(const struct answer_world *w, const struct client_re
     struct plan_update *scratch = calloc(1, sizeof(*scratch));
     MUST(scratch != NULL);
     enum fsm_code code = jobs_judge(&input, r->anyway, job, scratch);
-    bool may_pass = code != FSM_OK && is_young(r) && strstr(scratch->why, JOBS_NO_OPEN_MASTER) != NULL;
+    bool may_pass = code != FSM_OK && is_young(r) && scratch->about_why.may_pass;
     if (may_pass) (void)ask_again(a, cluster->name);
     else if (code != FSM_OK) answer_refuse(a, code, scratch->why);
     free(scratch);

@@ -8,6 +8,7 @@
 #include "fsm/brake.h"
 #include "fsm/fencing.h"
 #include "fsm/kind.h"
+#include "fsm/phrase_old.h"
 #include "fsm/verify.h"
 #include "lib/clock.h"
 #include "lib/longtext.h"
@@ -57,6 +58,25 @@ void report_add_failure(json_t *object, enum client_refusal refusal, const char 
 static void put_name(json_t *object, const char *key, const char *value)
 {
     put(object, key, value == NULL || value[0] == '\0' ? json_null() : report_string(value));
+}
+
+/* Adds those of a message to "codes" and "fields". Of two fields with one name the first stays. */
+static void add_codes(json_t *out, const char *kind, const char *message)
+{
+    struct phrase_reader r;
+    char name[FSM_NAME_SIZE];
+    if (json_object_get(out, "codes") == NULL) {
+        put(out, "codes", json_array());
+        put(out, "fields", json_object());
+    }
+    json_t *codes = json_object_get(out, "codes"), *fields = json_object_get(out, "fields");
+    for (phrase_read(&r, kind, message); phrase_next(&r);) {
+        if (r.use.code == PHRASE_why) continue;
+        MUST(json_array_append_new(codes, json_string(phrase_rows[r.use.code].code)) == 0);
+        for (unsigned i = 0; phrase_field_name(r.use.code, i, name)[0] != '\0' && r.use.values[i] != NULL; i++) {
+            if (json_object_get(fields, name) == NULL) put_string(fields, name, r.use.values[i]);
+        }
+    }
 }
 
 /* The whole of a long position (lib/longtext.h); its name when the text is no longer stored. */
@@ -311,6 +331,7 @@ static json_t *status_server(const struct report_cluster *c, uint8_t i)
     put_string(out, "identity", s->identity);
     put_string(out, "health", health);
     put_string(out, "reason", buffer);
+    if (s->state == SERVER_QUARANTINED) add_codes(out, OF_QUARANTINE, s->reason);
     put(out, "maintenance", maintenance(c, i, &s->window));
     put(out, "differs", json_boolean(s->difference.is_found));
     put(out, "doubt", report_doubt(s));
@@ -451,14 +472,22 @@ json_t *report_explain(const struct report_cluster *c, const char *next)
 
 json_t *report_event(const struct fsm_event *event)
 {
+    char buffer[FSM_TEXT_SIZE];
+    struct text rest = TEXT_ON(buffer);
     json_t *out = json_object();
     put_number(out, "index", event->index);
     put_time(out, "time", event->time);
     put_name(out, "cluster", event->cluster);
     put_number(out, "epoch", event->epoch);
     put_string(out, "kind", event->kind);
-    put_string(out, "text", event->text);
-    put_string(out, "evidence", event->evidence);
+    put_string(out, "text", PHRASE_SHOWN(event->text));
+    put_string(out, "evidence", PHRASE_SHOWN(event->evidence));
+    const char *summary = phrase_summary(event->kind, event->text, (char[PHRASE_SHOWN_SIZE]){""});
+    if (strncmp(event->kind, "plan.", strlen("plan.")) == 0) put_string(out, "summary", summary);
+    add_codes(out, event->kind, event->text);
+    add_codes(out, OF_EVIDENCE, event->evidence);
+    phrase_old_complete(event, &rest);
+    add_codes(out, event->kind, buffer);
     return out;
 }
 
@@ -545,12 +574,11 @@ static const char *last_seen(const struct fsm_plan *plan)
 /* At most one step of a switchover has evidence: the sessions that stopped it, or the servers that it left behind. */
 static const char *step_evidence(const struct fsm_state *state, const struct fsm_plan *plan)
 {
-    char start[FSM_NAME_SIZE];
-    struct text t = TEXT_ON(start);
-    text_addf(&t, "%s %llu: ", fsm_plan_kind_name(plan->kind), (unsigned long long)plan->token);
     for (uint64_t n = fsm_events_from(state, plan->token % FSM_TOKEN_STEP); n < state->events_n; n++) {
         const struct fsm_event *e = fsm_event_at(state, n);
-        if (strncmp(e->text, start, t.len) == 0 && e->evidence[0] != '\0') return e->evidence;
+        bool is_step = text_equal(e->kind, "plan.step") || text_equal(e->kind, "plan.done");
+        if (!is_step || e->evidence[0] == '\0') continue;
+        if (text_equal(EVENT_FIELD(e, "token"), PHRASE_NUMBER(plan->token))) return e->evidence;
     }
     return "";
 }
@@ -572,7 +600,8 @@ json_t *report_plan(const struct fsm_state *state, const struct fsm_plan *plan, 
     put_time(out, "started", plan->started);
     put_time(out, "ended", plan->ended);
     put(out, "took_ms", plan->ended.us != 0 ? json_integer((plan->ended.us - plan->started.us) / 1000) : json_null());
-    put_string(out, "reason", plan->reason);
+    put_string(out, "reason", PHRASE_SHOWN(plan->reason));
+    if (plan->reason[0] != '\0') add_codes(out, OF_PLAN, plan->reason);
     if (!whole) return out;
     put_name(out, "acker", server_name(cluster, plan->acker));
     if (plan->partners != 0) put(out, "ackers", names_of_set(cluster, fsm_plan_ackers(plan)));
@@ -586,7 +615,7 @@ json_t *report_plan(const struct fsm_state *state, const struct fsm_plan *plan, 
     put(out, "found", plan_found(cluster, plan));
     put(out, "steps", plan_steps(plan));
     if (plan->kind != PLAN_SWITCHOVER) return out;
-    put(out, "undone", json_boolean(strstr(plan->reason, PLAN_STAYS_MASTER) != NULL));
+    put(out, "undone", json_boolean(phrase_has(plan->reason, PHRASE_stays_master)));
     put(out, "details", report_lines(step_evidence(state, plan)));
     return out;
 }

@@ -17,7 +17,8 @@ const char *report_sql_node_health(const struct report_cluster *c, uint8_t serve
         if (is_its && p->state != PLAN_STATE_RUNNING && (last == NULL || p->token > last->token)) last = p;
     }
     text_add(text, "it is no member yet");
-    if (last != NULL && last->state == PLAN_STATE_FAILED) text_addf(text, "; Regent retries: %s", last->reason);
+    if (last != NULL && last->state == PLAN_STATE_FAILED)
+        text_addf(text, "; Regent retries: %s", PHRASE_SHOWN(last->reason));
     return "new";
 }
 

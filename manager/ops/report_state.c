@@ -9,6 +9,7 @@
 
 #include "fsm/channel.h"
 #include "fsm/kind.h"
+#include "fsm/phrase_old.h"
 #include "manager/ops/maintenance.h"
 #include "model/advice.h"
 #include "model/traits.h"
@@ -95,7 +96,7 @@ static const char *health_without_facts(const struct report_cluster *c, const st
     case VIEW_TIMED_OUT:
     case VIEW_UNREACHABLE: return "unreachable";
     case VIEW_LOGIN_REFUSED:
-        if (strncmp(o->error, VIEW_PASSWORD_EXPIRED, strlen(VIEW_PASSWORD_EXPIRED)) == 0) {
+        if (o->says_expired) {
             /* Unlogged, because nothing is replicated if the replication account has expired, too. */
             text_addf(text, ": on each server SET sql_log_bin = 0, then ALTER USER ... IDENTIFIED BY (its password) "
                             "PASSWORD EXPIRE NEVER for the accounts in %s", c->cluster->defaults_file);
@@ -163,10 +164,16 @@ static void add_returning(const struct report_cluster *c, uint8_t server, struct
     if (t.len > 0) text_addf(text, "; %s", buffer);
 }
 
-/* Committed reasons of older managers only say "rebuild it", but the server may have the last copy of a transaction. */
+/* Some reasons only say "rebuild it", but the server may have the last copy of a transaction. */
 static void add_saving(const struct fsm_server *s, struct text *text)
 {
-    bool is_advised = strstr(s->reason, "rebuild") != NULL && strstr(s->reason, "save its data") == NULL;
+    static const enum phrase terse[] = {PHRASE_may_hold_unacknowledged, PHRASE_may_hold_own, PHRASE_acker_of_given_up,
+                                        PHRASE_has_skipped, PHRASE_has_undone, PHRASE_would_skip, PHRASE_ahead_of_log,
+                                        PHRASE_has_discarded, PHRASE_leaves_data_out};
+    bool is_advised = phrase_old_omits_saving(s->reason);
+    for (size_t i = 0; i < ARRAY_LEN(terse) && !phrase_is_sentence(s->reason); i++) {
+        is_advised |= phrase_has(s->reason, terse[i]);
+    }
     if (is_advised) text_add(text, "; save its data directory first: it may have transactions that no other server "
                                    "has");
 }
@@ -207,7 +214,7 @@ static const char *health_of_staying(const struct report_cluster *c, uint8_t ser
         return s->state == SERVER_QUARANTINED ? "quarantined" : "attention";
     }
     if (s->state == SERVER_QUARANTINED) {
-        text_add(text, s->reason);
+        text_add(text, PHRASE_SHOWN(s->reason));
         add_returning(c, server, text);
         add_saving(s, text);
         text_add(text, " (how it returns: docs/limits.md, \"Return a quarantined server\")");
@@ -272,7 +279,7 @@ static const char *health_in_broken_cluster(const struct report_cluster *c, uint
     const struct fsm_server *s = &c->cluster->servers[server];
     const struct view_facts *facts = report_facts(c->view, server);
     if (s->state == SERVER_QUARANTINED) {
-        text_add(text, s->reason);
+        text_add(text, PHRASE_SHOWN(s->reason));
         return "quarantined";
     }
     if (s->maintenance) return "maintenance";
@@ -323,7 +330,7 @@ static void add_last_failed(const struct report_cluster *c, struct text *text)
     const struct fsm_plan *p = last_failed(c);
     if (p == NULL) return;
     text_addf(text, "; the last plan (%s %" PRIu64 ") failed: %s", fsm_plan_kind_name(p->kind), p->token,
-              p->reason[0] != '\0' ? p->reason : "no reason was recorded");
+              p->reason[0] != '\0' ? PHRASE_SHOWN(p->reason) : "no reason was recorded");
 }
 
 /* True when some manager got an answer from the master; unknown counts as yes. */
@@ -687,7 +694,7 @@ enum report_state report_cluster_state(const struct report_cluster *c, struct te
     uint8_t master = master_or_declared(cluster);
     if (master < cluster->servers_n && cluster->servers[master].state == SERVER_QUARANTINED) {
         text_addf(text, "%s, the %smaster, is quarantined: %s", cluster->servers[master].name,
-                  cluster->epoch == 0 ? "declared " : "", cluster->servers[master].reason);
+                  cluster->epoch == 0 ? "declared " : "", PHRASE_SHOWN(cluster->servers[master].reason));
         return REPORT_QUARANTINED;
     }
     if (has_promoted(c)) {

@@ -17,7 +17,7 @@ json_t *report_verification(const struct fsm_cluster *cluster, bool whole)
     const struct fsm_verify *v = &cluster->verify;
     if (v->id == 0) return json_null();
     json_t *out = json_pack("{s:I, s:s, s:o, s:o, s:b, s:o, s:o}", "id", (json_int_t)v->id, "state",
-                            fsm_verify_state_name(v->state), "text", report_string(v->text), "table",
+                            fsm_verify_state_name(v->state), "text", report_string(PHRASE_SHOWN(v->text)), "table",
                             v->table[0] != '\0' ? report_string(v->table) : json_null(), "scheduled", v->is_scheduled,
                             "began", time_of(v->began), "ended", time_of(v->ended));
     MUST(out != NULL);

@@ -101,7 +101,8 @@ static enum verb_next refuse(struct script *s, unsigned k)
         return script_fail(s, NDB_STATUS " has no epoch of %s, so the place to continue is not known",
                            s->run->verb.route.origins[k].name);
     }
-    return script_fail(s, VERB_LOG_TOO_SHORT " to epoch %llu/%llu of %s", U64(epoch >> 32),
+    s->run->outcome.cause = PHRASE_log_too_short;
+    return script_fail(s, "its binary log does not reach back to epoch %llu/%llu of %s", U64(epoch >> 32),
                        U64(epoch & UINT32_MAX), s->run->verb.route.origins[k].name);
 }
 
@@ -192,7 +193,8 @@ static enum verb_next judge_place(struct script *s)
     if (route->only_fetches && !read_place(s, "end_file", "end_offset", &ndb->end)) return refuse(s, route->source);
     if (number(s, "mixed", 0) > 0 && !route->may_mix) {
         s->run->outcome.refused = true;
-        return script_fail(s, VERB_WOULD_MIX " %llu row changes of its own cluster", U64(number(s, "mixed", 0)));
+        s->run->outcome.cause = PHRASE_would_mix;
+        return script_fail(s, "it would also send %llu row changes of its own cluster", U64(number(s, "mixed", 0)));
     }
     for (unsigned k = 0; k < route->origins_n; k++) ndb->base[k] = number(s, "base", k);
     ndb->is_found = true;

@@ -98,8 +98,9 @@ static enum verb_next end_holders(struct script *s)
 static enum verb_next fail_held_up(struct script *s)
 {
     if (script_once(s, STAGE_HOLDER)) return script_find_holder(s, true);
-    if (script_has_holder(s)) script_name_holder(s, VERB_HELD_UP);
-    else text_add(&s->error, "a lock or a commit holds up " VERB_HELD_UP ": see SHOW PROCESSLIST there");
+    s->run->outcome.cause = PHRASE_held_up;
+    if (script_has_holder(s)) script_name_holder(s, "the freeze");
+    else text_add(&s->error, "a lock or a commit holds up the freeze: see SHOW PROCESSLIST there");
     return script_failed(s);
 }
 

@@ -493,7 +493,7 @@ static void describe_last(const struct work *w, uint8_t server, struct text *t)
         text_add(t, "Regent makes it follow again when the cluster is resumed");
     } else if (last != NULL && last->state != PLAN_STATE_FINISHED && last->epoch == w->cluster->epoch) {
         text_addf(t, "Regent tries again; plan %llu did not succeed: %s", (unsigned long long)last->token,
-                  last->reason);
+                  PHRASE_SHOWN(last->reason));
     } else if (is_sole_reign(w)) {
         text_addf(t, "Regent makes it follow again while it reads %s open", work_name(w, w->cluster->master));
     } else {

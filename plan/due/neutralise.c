@@ -202,7 +202,7 @@ void neutralise_add_outlook(const struct work *w, uint8_t server, struct text *t
     const struct fsm_plan *failed = last_failure(w, server);
     text_add(t, "Regent reads them, and neutralises them if they change no row");
     if (w->cluster->paused) text_addf(t, ", after regent cluster resume %s", w->cluster->name);
-    else if (failed != NULL) text_addf(t, "; it tries again, check why it could not: %s", failed->reason);
+    else if (failed != NULL) text_addf(t, "; it tries again, check why it could not: %s", PHRASE_SHOWN(failed->reason));
     else text_add(t, ": check regent events");
 }
 

@@ -179,7 +179,8 @@ static void propose(struct work *w)
     b->partners = find_partners(w, b->acker);
     (void)TEXT_COPY(b->verdict, is_planned(w) ? planned : diagnosis_name(d->row));
     diagnose_describe(w->cluster, w->in->view, d);
-    (void)TEXT_COPY(b->evidence, d->evidence);
+    struct text evidence = diagnose_begin_evidence(w->in->state, w->cluster, w->in->view, b->evidence);
+    text_add(&evidence, d->evidence);
     WORK_WHY(w, "%s was restarted, and no other server took over: it is opened again", work_name(w, b->to));
 }
 

@@ -24,13 +24,9 @@
 #include "plan/rules/proof.h"
 #include "plan/rules/ring.h"
 
-/* The reason of the quarantine, which is all that the state has of that decision. */
-static const char being_rebuilt[] = "it is being rebuilt: it becomes a member when it replicates from the master, has "
-                                    "its former server_id, and no table regent.fence";
-
 bool returning_is_being_rebuilt(const struct fsm_server *server)
 {
-    return server->state == SERVER_QUARANTINED && text_equal(server->reason, being_rebuilt);
+    return server->state == SERVER_QUARANTINED && phrase_has(server->reason, PHRASE_being_rebuilt);
 }
 
 bool returning_is_back(const struct work *w, uint8_t server)
@@ -274,7 +270,7 @@ void returning_explain(const struct work *w, const struct returning *r, struct t
     static const char *const options[] = {
         [RETURNING_COMMAND] = ", or with --rebuild", [RETURNING_DISCARD] = " --discard, or --rebuild",
         [RETURNING_REBUILD] = " --rebuild"};
-    text_addf(t, "%s%s", r->obstacle, r->detail);
+    text_addf(t, "%s%s", r->obstacle, PHRASE_SHOWN(r->detail));
     if (r->needs == RETURNING_SETTING) return;
     text_addf(t, "; decide with regent server rejoin %s %s%s", w->cluster->name, work_name(w, r->server),
               options[r->needs]);
@@ -316,7 +312,7 @@ void plan_report_returning(const struct fsm_state *state, uint8_t cluster, const
         text_add(t, "becomes a replica when the cluster is resumed");
     } else if (r.failed != NULL) {
         text_addf(t, "Regent retries (at once with regent server rejoin %s %s): %s", c->name, work_name(&w, server),
-                  r.failed->reason);
+                  PHRASE_SHOWN(r.failed->reason));
     } else {
         text_addf(t, "about to become a replica of %s", work_name(&w, c->master));
     }
@@ -380,15 +376,6 @@ bool plan_operator_rejoin(const struct plan_input *input, uint8_t server, bool d
     return true;
 }
 
-static void fill_state(const struct work *w, uint8_t server, enum fsm_server_state state, const char *reason,
-                       struct fsm_cmd_server_state *c)
-{
-    (void)TEXT_COPY(c->cluster, w->cluster->name);
-    (void)TEXT_COPY(c->server, work_name(w, server));
-    (void)TEXT_COPY(c->reason, reason);
-    c->state = state;
-}
-
 bool plan_operator_rebuild(const struct plan_input *input, uint8_t server, struct fsm_command *command, struct text *t)
 {
     const struct work w = {.in = input, .cluster = &input->state->clusters[input->cluster]};
@@ -403,7 +390,12 @@ bool plan_operator_rebuild(const struct plan_input *input, uint8_t server, struc
         return false;
     }
     command->kind = CMD_SERVER_STATE;
-    fill_state(&w, server, SERVER_QUARANTINED, being_rebuilt, &command->u.server_state);
+    struct fsm_cmd_server_state *c = &command->u.server_state;
+    (void)TEXT_COPY(c->cluster, w.cluster->name);
+    (void)TEXT_COPY(c->server, work_name(&w, server));
+    c->state = SERVER_QUARANTINED;
+    struct text reason = TEXT_ON(c->reason);
+    WORK_SAY(&w, &reason, being_rebuilt);
     return true;
 }
 

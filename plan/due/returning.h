@@ -20,7 +20,7 @@ struct returning {
     bool is_to_save;                 /* That tail is not saved yet. */
     bool awaits_check;               /* It may have crashed while it was not durable (plan/doubt.h). */
     enum returning_needs needs;
-    const char *obstacle, *detail;   /* Why it needs that; the detail may be empty. */
+    const char *obstacle, *detail;   /* Why it needs that; the detail is a message, and may be empty. */
     const struct fsm_plan *failed;   /* The newest attempt of this reign that failed; NULL: none. */
     unsigned failed_n;
 };

@@ -1,8 +1,6 @@
 /* Simulates the death of the master, to find out whether a failover is possible now: plan/foresee.h. PURE. */
 #include "plan/foresee.h"
 
-#include <string.h>
-
 #include "fsm/brake.h"
 #include "plan/evidence.h"
 #include "plan/unit.h"
@@ -36,14 +34,6 @@ static void lose_master(const struct fsm_cluster *cluster, struct view_observati
     }
 }
 
-/* Of a master that works: that it must be replaced is imagined. */
-static const char *without_premise(const char *why)
-{
-    static const char premise[] = " must be replaced, but ";
-    const char *at = strstr(why, premise);
-    return at != NULL ? at + sizeof premise - 1 : why;
-}
-
 static void say_no_witness(const struct fsm_cluster *cluster, const struct view *view, struct text *t)
 {
     bool has_answer = false;
@@ -61,6 +51,7 @@ static void say_no_witness(const struct fsm_cluster *cluster, const struct view 
     else text_add(t, "no replica answers that could confirm the master's death and take over: bring one back");
 }
 
+/* Of a master that works, the premise that it must be replaced is imagined, and left out. */
 static void say_why(const struct plan_input *input, const struct plan_update *update, bool is_alive,
                     struct foresight *f)
 {
@@ -71,7 +62,7 @@ static void say_why(const struct plan_input *input, const struct plan_update *up
     else if (is_alive && unit_prevents_fence(cluster, fsm_reign_current(cluster)))
         text_addf(&t, "the master's unit is not confirmed: set KillSignal=SIGKILL and Restart=no on every server, then "
                       "regent cluster confirm %s", cluster->name);
-    else if (d->acts) text_add(&t, is_alive ? without_premise(update->why) : update->why);
+    else if (d->acts) text_add(&t, update->why + (is_alive ? update->about_why.premise_len : 0));
     else if (d->row == DIAGNOSIS_WAITING) say_no_witness(cluster, input->view, &t);
     else text_add(&t, diagnosis_text(d->row));
 }

@@ -29,7 +29,7 @@ void preview_rejoin(const struct plan_input *input, const struct fsm_cmd_plan_be
     if (r.has_tail) add_tail(&r, name, begin->accept_loss, t);
     else text_addf(t, "%s has no transaction of its own, so nothing is undone\n", name);
     if (r.needs > (begin->accept_loss ? RETURNING_DISCARD : RETURNING_COMMAND)) {
-        text_addf(t, "WARNING: the rejoin ends there, because %s%s\n", r.obstacle, r.detail);
+        text_addf(t, "WARNING: the rejoin ends there, because %s%s\n", r.obstacle, PHRASE_SHOWN(r.detail));
         return;
     }
     text_addf(t, "%s replicates from %s, and is a member again\n", name, work_name(&w, begin->to));

@@ -194,7 +194,8 @@ static void fill(const struct work *w, uint8_t to, bool accept_loss, struct fsm_
                                      .by_operator = true};
     (void)TEXT_COPY(b->cluster, w->cluster->name);
     (void)TEXT_COPY(b->verdict, diagnosis_name(DIAGNOSIS_PROMOTED));
-    (void)TEXT_COPY(b->evidence, d.evidence);
+    struct text evidence = diagnose_begin_evidence(w->in->state, w->cluster, w->in->view, b->evidence);
+    text_add(&evidence, d.evidence);
 }
 
 enum fsm_code plan_operator_adopt(const struct plan_input *input, uint8_t to, bool accept_loss,

@@ -111,9 +111,7 @@ static void leave_holder(struct work *w)
     MARK(holder_left_behind);
     step->set_aside = FSM_BIT(holder);
     struct text reason = TEXT_ON(step->reason);
-    text_addf(&reason, "has transactions that %s could not fetch from it; none was acknowledged: save its data"
-                       " directory, then rebuild it",
-              work_name(w, w->plan->to));
+    WORK_SAY(w, &reason, not_fetched, work_name(w, w->plan->to));
 }
 
 static bool is_past(const struct work *w, uint8_t server, enum verb_kind kind)

@@ -64,8 +64,7 @@ static void add_hopeless(const struct work *w, fsm_set hopeless, struct text *t)
 {
     for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
         if (!fsm_set_has(hopeless, i)) continue;
-        text_addf(t, "%s has transactions that %s lacks: save its data directory, then rebuild it; ",
-                  work_name(w, i), work_name(w, w->plan->to));
+        WORK_SAY(w, t, ahead_of_successor, work_name(w, i), work_name(w, w->plan->to));
     }
 }
 

@@ -89,8 +89,7 @@ static void end_revoke(struct work *w, const struct adoption *a)
     if (w->cluster->durability == DURABILITY_ASYNC) step->acker = choose_acker(w, a->to, a->left | choose_given_up(w));
     memcpy(step->started_s, a->started_s, sizeof(step->started_s));
     (void)TEXT_COPY(step->target, a->target);
-    text_addf(&reason, "may have transactions that %s lacks, which was promoted by hand: save its data directory, then "
-                       "rebuild it", work_name(w, a->to));
+    WORK_SAY(w, &reason, ahead_of_adopted, work_name(w, a->to));
     add_findings(w, a, step);
 }
 

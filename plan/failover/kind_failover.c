@@ -16,11 +16,13 @@
 
 /* --- its beginning --- */
 
-static void say_no_candidate(struct work *w)
+/* The caller adds why that cannot be done. */
+static struct text say_premise(struct work *w)
 {
-    struct text t = TEXT_ON(w->update->why);
-    text_addf(&t, "%s must be replaced, but no server can be promoted:", work_name(w, w->cluster->master));
-    choose_add_problems(w, FSM_SERVER_NONE, &t);
+    struct text why = work_why(w);
+    text_addf(&why, "%s must be replaced, but ", work_name(w, w->cluster->master));
+    w->update->about_why.premise_len = why.len;
+    return why;
 }
 
 void failover_propose(struct work *w, uint8_t to, uint8_t acker)
@@ -34,7 +36,7 @@ void failover_propose(struct work *w, uint8_t to, uint8_t acker)
     b->acker = acker;
     (void)TEXT_COPY(b->verdict, d->acts ? diagnosis_name(d->row) : GATE_OPEN_SUCCESSOR);
     diagnose_describe(w->cluster, w->in->view, d);
-    struct text evidence = TEXT_ON(b->evidence);
+    struct text evidence = diagnose_begin_evidence(w->in->state, w->cluster, w->in->view, b->evidence);
     stopped_add_ackers(w, &evidence);
     text_add(&evidence, d->evidence);
     if (to == b->from) {
@@ -71,20 +73,23 @@ static bool replace_master(struct work *w)
     }
     if (to == FSM_SERVER_NONE) {
         MARK(failover_no_candidate);
-        say_no_candidate(w);
+        struct text why = say_premise(w);
+        text_add(&why, "no server can be promoted:");
+        choose_add_problems(w, FSM_SERVER_NONE, &why);
         return false;
     }
     char missing[FSM_TEXT_SIZE];
     struct text t = TEXT_ON(missing);
     if (!choose_is_provable(w, to, may_close_master(w), &t)) {
         MARK(failover_no_proof);
-        WORK_WHY(w, "%s must be replaced, but a proof is missing: %s", work_name(w, w->cluster->master), missing);
+        struct text why = say_premise(w);
+        text_addf(&why, "a proof is missing: %s", missing);
         return false;
     }
     uint8_t acker = choose_acker(w, to, 0);
     if (ackers_are_too_few(w, to, 0)) {
         MARK(failover_no_acker);
-        struct text why = TEXT_ON(w->update->why);
+        struct text why = work_why(w);
         text_addf(&why, "%s could be promoted, but %s could acknowledge for it, and the cluster is lossless: "
                         "bring one back.", work_name(w, to), ackers_lack(w));
         choose_add_problems(w, to, &why);

@@ -176,7 +176,7 @@ static void fill(const struct work *w, const struct failover_request *request, s
     (void)TEXT_COPY(b->verdict, "operator");
     struct diagnosis d;
     diagnose(w->cluster, w->in->view, &d);
-    struct text evidence = TEXT_ON(b->evidence);
+    struct text evidence = diagnose_begin_evidence(w->in->state, w->cluster, w->in->view, b->evidence);
     stopped_add_ackers(w, &evidence);
     text_add(&evidence, d.evidence);
 }

@@ -525,16 +525,12 @@ static void add_evidence(const struct work *w, const struct revoke *r, struct fs
         for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
             if (w->cluster->servers[i].state != SERVER_MEMBER) step->set_aside &= ~FSM_BIT(i);
         }
-        step->is_errant = errant_add_reason(w, step->set_aside, &reason);
+        errant_add_reason(w, step->set_aside, &reason);
         return;
     }
-    if (r->unsaved != 0) {
-        text_add(&reason, "its relay log may hold acknowledged transactions that no other server has, and could not be "
-                          "executed: save its data directory before you rebuild it");
-        return;
-    }
-    text_addf(&reason, "has transactions that %s: save its data directory, then rebuild it",
-              (step->set_aside & r->ackers & ~r->errant) != 0 ? "the master lacks" : "no acker has");
+    if (r->unsaved != 0) WORK_SAY(w, &reason, relay_log_unsaved);
+    else if ((step->set_aside & r->ackers & ~r->errant) != 0) WORK_SAY(w, &reason, ahead_of_master);
+    else WORK_SAY(w, &reason, ahead_of_ackers);
 }
 
 /* Restarts the applier of an acker that alone has all acknowledged transactions, in its relay log: an operator may have
@@ -722,7 +718,7 @@ static bool waits_for_salvage(const struct work *w, const struct revoke *r)
 
 static void say_salvaging(struct work *w, const struct revoke *r)
 {
-    struct text why = TEXT_ON(w->update->why);
+    struct text why = work_why(w);
     text_add(&why, "waiting until the relay log of ");
     work_names(&why, w->cluster, salvaging(w, r));
     text_add(&why, " is executed, since it may have the last copy of acknowledged writes: leave its replication alone");
@@ -775,7 +771,7 @@ void revoke_step(struct work *w)
     } else if ((salvaging(w, &r) & r.ackers) != 0) {
         say_salvaging(w, &r);
     } else {
-        struct text why = TEXT_ON(w->update->why);
+        struct text why = work_why(w);
         text_add(&why, "ending the reign of ");
         text_addf(&why, "%s; missing: ", work_name(w, old_master(w)));
         add_missing(w, &r, &why);

@@ -87,6 +87,7 @@ enum fsm_code jobs_judge(const struct plan_input *input, bool anyway, struct fsm
     if (job->kind == JOB_REBUILD) text_addf(&text, "; the data comes from %s%s", job->peer, job->backup);
     if (problem == NULL) return FSM_OK;
     WORK_WHY(&w, "%s: %s", job->server, problem);
+    update->about_why.may_pass = problem == rebuild_lacks_master;
     return FSM_UNSAFE;
 }
 

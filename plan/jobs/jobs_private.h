@@ -32,6 +32,7 @@ const char *rebuild_find_hindrance(const struct work *w, uint8_t server);
 const char *rebuild_find_memory_table(const struct work *w, uint8_t server);
 /* Fills in donor, server_id and delay. Returns why it cannot begin now: a static text, or NULL. */
 const char *rebuild_prepare(const struct work *w, uint8_t server, struct fsm_cmd_job *job);
+extern const char rebuild_lacks_master[]; /* One of its results. */
 /* True when it proposed a rebuild, or the retry of one. */
 bool rebuild_begin(struct work *w, uint8_t server);
 /* For a running rebuild: why its donor must be released; NULL: it need not. */

@@ -175,7 +175,7 @@ static void add_evidence(const struct work *w, uint8_t server, const char *cause
     if (fsm_doubt_is_final(&s->doubt)) text_addf(t, ": %s", s->doubt.text);
     else if (verify_wants_rebuild(w->cluster, server)) text_addf(t, ", in %s", place);
     else if (ch == NULL && has_failed) text_addf(t, ": %s", s->job.text);
-    else if (errant_is_quarantined(s)) text_addf(t, ": %s", s->reason);
+    else if (errant_is_quarantined(s)) text_addf(t, ": %s", PHRASE_SHOWN(s->reason));
 }
 
 /* --- one at a time --- */
@@ -324,11 +324,13 @@ static uint32_t choose_server_id(const struct work *w, uint8_t server)
     return id;
 }
 
+const char rebuild_lacks_master[] = "the leader reads no open master, so a failover may need its data";
+
 const char *rebuild_prepare(const struct work *w, uint8_t server, struct fsm_cmd_job *job)
 {
     const struct view_facts *f = facts_of(w, server);
     bool is_needed = repair_is_attached(w, server) && fsm_is_last_acker(w->cluster, server);
-    if (!follow_has_master(w)) return JOBS_NO_OPEN_MASTER;
+    if (!follow_has_master(w)) return rebuild_lacks_master;
     if (is_needed && !attach_has_successor(w, server)) {
         return "commits wait for it, and no other replica could acknowledge: add one first";
     }

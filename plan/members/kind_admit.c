@@ -135,5 +135,5 @@ void plan_report_waiting(const struct fsm_state *state, uint8_t cluster, const s
     const char *problem = find_problem(&w, server);
     const struct fsm_plan *refusal = find_refusal(&w, server);
     if (problem != NULL) text_add(t, problem);
-    else if (refusal != NULL) text_addf(t, "%s (Regent tries it again every 5 minutes)", refusal->reason);
+    else if (refusal != NULL) text_addf(t, "%s (Regent tries it again every 5 minutes)", PHRASE_SHOWN(refusal->reason));
 }

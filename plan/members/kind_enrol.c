@@ -196,7 +196,8 @@ static void end_prepare(struct work *w, fsm_set missing, const char *reason)
     }
     step->set_aside = missing;
     struct text t = TEXT_ON(step->reason);
-    text_addf(&t, "not accepted at enrolment; nothing was written to it. %s", reason);
+    WORK_SAY(w, &t, not_accepted);
+    text_add(&t, reason);
 }
 
 static void prepare_step(struct work *w)

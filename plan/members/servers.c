@@ -5,8 +5,6 @@
  * Failure modes: the successor or the server itself is lost on the way: the server stays, and status says why. */
 #include "plan/servers.h"
 
-#include <string.h>
-
 #include "model/advice.h"
 #include "plan/due/repair.h"
 #include "plan/evidence.h"
@@ -181,7 +179,8 @@ bool servers_release(struct work *w)
     for (uint8_t i = 0; w->in->state->version >= 2 && i < w->cluster->servers_n; i++) {
         const struct fsm_server *s = &w->cluster->servers[i];
         if (s->state != SERVER_QUARANTINED || s->identity[0] != '\0' || s->leaving != 0) continue;
-        if (!follow_has_master(w) || strstr(s->reason, "leaves ") != NULL || filter_problem(w, i) != NULL) continue;
+        if (!follow_has_master(w) || filter_problem(w, i) != NULL) continue;
+        if (phrase_has(s->reason, PHRASE_leaves_data_out)) continue;
         propose(w, i, SERVER_ACT_ENROL);
         WORK_WHY(w, "%s was only not ready at the enrolment: its quarantine ends", s->name);
         return true;

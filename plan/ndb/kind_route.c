@@ -30,7 +30,7 @@ static bool is_retry(const struct fsm_plan *p)
 /* An operator's decision counts at once. */
 static bool is_allowed_now(const struct work *w, const struct fsm_plan *failed)
 {
-    for (uint8_t c = 0; c < FSM_RING_PLACES && strstr(failed->reason, VERB_WOULD_MIX) != NULL; c++) {
+    for (uint8_t c = 0; c < FSM_RING_PLACES && phrase_has(failed->reason, PHRASE_would_mix); c++) {
         if (ring_has(failed->link.route.fetches, c) && w->in->state->clusters[c].ring.may_mix) return true;
     }
     return false;
@@ -180,8 +180,11 @@ static void give_up(struct work *w, uint8_t server, const char *why)
     uint8_t source = from != NULL ? fsm_server_with_id(from, plan->link.source.server_id) : FSM_SERVER_NONE;
     struct text reason = work_fail(w);
     if (plan->step == STEP_REPOINT && source != FSM_SERVER_NONE)
-        text_addf(&reason, "%s cannot read %s: %s", work_name(w, server), from->servers[source].name, why);
-    else text_addf(&reason, "the link of %s is not dropped: %s", work_name(w, server), why);
+        WORK_SAY(w, &reason, cannot_read, work_name(w, server), from->servers[source].name);
+    else WORK_SAY(w, &reason, link_not_dropped, work_name(w, server));
+    bool is_of_verb = server < FSM_SERVERS_MAX && why == w->in->outcomes[server].error;
+    if (is_of_verb) work_say_cause(w, server, &reason);
+    text_add(&reason, why);
 }
 
 static bool drains(const struct work *w, const struct fsm_channel *channel)

@@ -36,9 +36,9 @@ static const char *judge_change(const struct work *w, const struct fsm_channel *
                   w->cluster->paused ? " once its cluster is resumed" : "");
         return "waiting";
     }
-    if (strstr(last->reason, VERB_WOULD_MIX) == NULL) {
-        text_addf(t, "%s; Regent retries with each pair of SQL nodes", last->reason);
-        if (strstr(last->reason, VERB_LOG_TOO_SHORT) != NULL) {
+    if (!phrase_has(last->reason, PHRASE_would_mix)) {
+        text_addf(t, "%s; Regent retries with each pair of SQL nodes", PHRASE_SHOWN(last->reason));
+        if (phrase_has(last->reason, PHRASE_log_too_short)) {
             text_addf(t, ". If none has that epoch, %s cannot get what it lacks: replace it (docs/ndb.md)",
                       w->cluster->name);
         }
@@ -46,7 +46,7 @@ static const char *judge_change(const struct work *w, const struct fsm_channel *
     }
     text_addf(t, "%s has updates of %s that %s lacks, and %s. To take them all: regent channel heal %s --anyway",
               last->link.source.cluster, lost_name(w, last->link.route.fetches), w->cluster->name,
-              strstr(last->reason, VERB_WOULD_MIX), lost_name(w, last->link.route.fetches));
+              phrase_detail(OF_PLAN, last->reason), lost_name(w, last->link.route.fetches));
     return "blocked";
 }
 

@@ -124,14 +124,14 @@ static void walk(struct work *w, enum fsm_step next)
         if (w->cluster->servers[i].maintenance || repair_is_lost(w, i) || stopped_is_spared(w, i)) lost |= FSM_BIT(i);
         else if (!is_through(w, i)) late |= FSM_BIT(i);
     }
-    struct text why = TEXT_ON(w->update->why);
+    struct text why = work_why(w);
     text_addf(&why, "%s: waiting for ", fsm_step_name(w->plan->step));
     work_names(&why, w->cluster, late);
     if (late != 0 && work_step_ms(w) < GIVE_UP_MS) return;
     struct fsm_cmd_plan_step *step = work_advance(w, next);
     struct text reason = TEXT_ON(step->reason);
     step->set_aside = late | lost;
-    text_add(&reason, "it may have transactions that were discarded when its cluster returned: rebuild it");
+    WORK_SAY(w, &reason, has_discarded);
 }
 
 static void step(struct work *w)

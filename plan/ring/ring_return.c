@@ -88,7 +88,7 @@ static void add_lost(const struct work *w, struct text *t)
     else text_add(t, "its master answers again and takes writes, which no other cluster gets, until: ");
     text_addf(t, "regent channel return %s", w->cluster->name);
     if (discard != NULL && discard->token > w->cluster->ring.since) {
-        text_addf(t, " --policy merge, or rebuild it; %s", discard->reason);
+        text_addf(t, " --policy merge, or rebuild it; %s", PHRASE_SHOWN(discard->reason));
     }
 }
 
@@ -135,7 +135,7 @@ bool ring_return(struct work *w)
     enum fsm_absence absence = w->cluster->ring.absence;
     if (absence == fsm_absence_none) return false;
     const struct view_facts *master = ring_master(w, w->in->cluster);
-    struct text why = TEXT_ON(w->update->why);
+    struct text why = work_why(w);
     text_addf(&why, "%s is out of its ring: ", w->cluster->name);
     ring_add_return(w, &why);
     if (absence != ABSENCE_LOST) work_look_again(w);

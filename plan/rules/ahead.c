@@ -46,15 +46,9 @@ bool ahead_set_aside(struct work *w)
         if (s->state != SERVER_MEMBER || !ahead_of_master(w, i)) continue;
         MARK(ahead_sets_aside);
         const char *master = work_name(w, w->cluster->master);
-        struct fsm_cmd_server_state *c = &work_propose(w, CMD_SERVER_STATE)->u.server_state;
-        (void)TEXT_COPY(c->cluster, w->cluster->name);
-        (void)TEXT_COPY(c->server, s->name);
-        c->state = SERVER_QUARANTINED;
-        struct text reason = TEXT_ON(c->reason);
-        text_addf(&reason, "has received transactions that the binary log of %s lacks: the log was reset (%s) or "
-                           "restored. It would skip new ones: rebuild it from %s, then regent server trust %s %s",
-                  master, words_for(words_speaker(w->cluster, w->in->view, w->cluster->master), WORD_RESET_BINLOGS),
-                  master, w->cluster->name, s->name);
+        const char *reset = words_for(words_speaker(w->cluster, w->in->view, w->cluster->master), WORD_RESET_BINLOGS);
+        struct text reason = work_set_state(w, i, SERVER_QUARANTINED);
+        WORK_SAY(w, &reason, ahead_of_log, master, reset, w->cluster->name, s->name);
         WORK_WHY(w, "%s is ahead of %s, whose binary log was reset: no longer an acker or a candidate", s->name,
                  master);
         return true;

@@ -1,6 +1,7 @@
 /* The texts of a diagnosis: evidence line by line, and what would change the verdict. PURE. */
 #include "plan/rules/diagnose_text.h"
 
+#include "fsm/phrase.h"
 #include "plan/evidence.h"
 #include "plan/promoted.h"
 
@@ -100,6 +101,24 @@ void diagnosis_evidence(const struct fsm_cluster *cluster, const struct view *vi
     for (uint8_t i = 0; i < cluster->servers_n; i++) {
         if (i != master) add_follower(t, cluster, view, i, master);
     }
+}
+
+struct text diagnose_begin_evidence(const struct fsm_state *state, const struct fsm_cluster *cluster,
+                                    const struct view *view, char evidence[FSM_EVIDENCE_SIZE])
+{
+    struct text t = text_on(evidence, FSM_EVIDENCE_SIZE);
+    int64_t least_ms = INT64_MAX;
+    unsigned silent_n = 0;
+    if (cluster->master >= cluster->servers_n) return t;
+    for (uint8_t m = 0; m < view->managers_n; m++) {
+        const struct view_observation *o = &view->managers[m].servers[cluster->master];
+        if (!evidence_heard(view, m) || view_outcome_is_alive(o->outcome) || o->failing_ms <= 0) continue;
+        if (o->failing_ms < least_ms) least_ms = o->failing_ms;
+        silent_n++;
+    }
+    uint64_t silence_ms = 2 * silent_n > view->managers_n ? (uint64_t)least_ms : 0;
+    PHRASE_ADD(&t, state->version, probed, cluster->servers[cluster->master].name, PHRASE_NUMBER(silence_ms));
+    return t;
 }
 
 static const char *change_of_row(enum diagnosis_row row)

@@ -207,13 +207,10 @@ bool doubt_set_aside(struct work *w)
     for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
         const struct fsm_server *s = &w->cluster->servers[i];
         if (s->state != SERVER_MEMBER || i == w->cluster->master || !fsm_doubt_is_final(&s->doubt)) continue;
-        struct fsm_cmd_server_state *c = &work_propose(w, CMD_SERVER_STATE)->u.server_state;
-        (void)TEXT_COPY(c->cluster, w->cluster->name);
-        (void)TEXT_COPY(c->server, s->name);
-        c->state = SERVER_QUARANTINED;
-        (void)TEXT_COPY(c->reason, s->doubt.state == DOUBT_DIFFERS ? "its data differs from the master's"
-                                                                   : "it may have lost rows");
-        WORK_WHY(w, "%s is quarantined: %s", s->name, c->reason);
+        struct text reason = work_set_state(w, i, SERVER_QUARANTINED);
+        if (s->doubt.state == DOUBT_DIFFERS) WORK_SAY(w, &reason, data_differs);
+        else WORK_SAY(w, &reason, may_lack_rows);
+        WORK_WHY(w, "%s is quarantined: %s", s->name, PHRASE_SHOWN(reason.base));
         return true;
     }
     return false;

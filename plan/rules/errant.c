@@ -270,15 +270,14 @@ static bool would_skip(const struct work *w, uint8_t server)
     return false;
 }
 
-bool errant_add_reason(const struct work *w, fsm_set servers, struct text *t)
+void errant_add_reason(const struct work *w, fsm_set servers, struct text *t)
 {
     for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
         if (!fsm_set_has(servers, i) || !would_skip(w, i)) continue;
-        text_add(t, "has GTIDs that another server is still to use, and would skip those transactions: rebuild it");
-        return false;
+        WORK_SAY(w, t, would_skip);
+        return;
     }
-    text_add(t, ERRANT_REASON);
-    return w->in->state->version >= FSM_VERSION_NEUTRALISE;
+    WORK_SAY(w, t, errant);
 }
 
 static const struct view_observation *read_master(const struct work *w)
@@ -340,15 +339,6 @@ bool errant_is_certain(const struct work *w, uint8_t server)
     return overrun_find(w, server) == NULL && is_certain(w, server, master) && !would_skip(w, server);
 }
 
-static struct text propose(struct work *w, uint8_t server, enum fsm_server_state state)
-{
-    struct fsm_cmd_server_state *c = &work_propose(w, CMD_SERVER_STATE)->u.server_state;
-    (void)TEXT_COPY(c->cluster, w->cluster->name);
-    (void)TEXT_COPY(c->server, work_name(w, server));
-    c->state = state;
-    return TEXT_ON(c->reason);
-}
-
 bool errant_set_aside(struct work *w)
 {
     const struct view_observation *master = read_master(w);
@@ -356,8 +346,8 @@ bool errant_set_aside(struct work *w)
         if (!is_suspect(w, i)) continue;
         work_look_again(w);
         if (!work_is_read_since(w, i) || !is_certain(w, i, master) || neutralise_is_near(w, i)) continue;
-        struct text reason = propose(w, i, SERVER_QUARANTINED);
-        w->update->command.u.server_state.is_errant = errant_add_reason(w, FSM_BIT(i), &reason);
+        struct text reason = work_set_state(w, i, SERVER_QUARANTINED);
+        errant_add_reason(w, FSM_BIT(i), &reason);
         text_add(&reason, " (");
         errant_add(w, facts_of(w, i)->executed, &reason);
         text_add(&reason, ")");
@@ -391,7 +381,7 @@ bool errant_release(struct work *w)
         if (!follow_has_master(w) || !work_is_read_since(w, i) || fsm_set_has(choose_given_up(w), i)) continue;
         if (facts_of(w, i)->executed[0] == '\0') continue; /* A reset has not set its position again. */
         if (has_unknown(w, choose_received(w, i)) || filter_problem(w, i) != NULL) continue;
-        struct text reason = propose(w, i, SERVER_MEMBER);
+        struct text reason = work_set_state(w, i, SERVER_MEMBER);
         text_add(&reason, "the master has all its transactions now");
         WORK_WHY(w, "%s has no errant transaction any more: it is a member again", work_name(w, i));
         return true;
@@ -406,7 +396,7 @@ bool errant_release_harmless(struct work *w)
         if (!errant_is_quarantined(s) || s->is_judged || fsm_job_runs(&s->job) || !is_replica(w, i)) continue;
         if (fsm_set_has(choose_given_up(w), i) || filter_problem(w, i) != NULL) continue;
         if (!errant_is_in(w, choose_received(w, i)) || errant_hinders(w, choose_received(w, i))) continue;
-        struct text reason = propose(w, i, SERVER_MEMBER);
+        struct text reason = work_set_state(w, i, SERVER_MEMBER);
         text_add(&reason, "its errant transactions change no row");
         WORK_WHY(w, "the errant transactions of %s change no row: it is a member again", s->name);
         return true;
@@ -447,7 +437,7 @@ static bool report_by_domains(const struct work *w, uint8_t server, struct text 
     if (!errant_is_quarantined(s) && !neutralise_is_pending(w, server)) return false;
     /* Without a master the relay log must stay, and the advice for that comes first. */
     if (s->state == SERVER_MEMBER && read_master(w) == NULL && !neutralise_helps_failover(w, server)) return false;
-    text_addf(t, "%s (", s->state == SERVER_MEMBER ? ERRANT_REASON : s->reason);
+    text_addf(t, "%s (", s->state == SERVER_MEMBER ? ERRANT_REASON : PHRASE_SHOWN(s->reason));
     errant_add_of(w, server, t);
     text_add(t, "): ");
     if (s->state == SERVER_MEMBER) {
@@ -484,11 +474,11 @@ bool errant_report(const struct fsm_state *state, const struct fsm_cluster *clus
     if (!has_unknown(&w, choose_received(&w, server))) {
         if (!errant_is_quarantined(&cluster->servers[server]) || is_replica(&w, server)) return false;
         text_addf(t, "%s, and the leader does not read it as a replica now: bring it back, or rebuild it",
-                  cluster->servers[server].reason);
+                  PHRASE_SHOWN(cluster->servers[server].reason));
         return true;
     }
     const struct fsm_server *s = &cluster->servers[server];
-    text_addf(t, "%s (", errant_is_quarantined(s) && s->is_judged ? s->reason : ERRANT_REASON);
+    text_addf(t, "%s (", errant_is_quarantined(s) && s->is_judged ? PHRASE_SHOWN(s->reason) : ERRANT_REASON);
     errant_add(&w, choose_received(&w, server), t);
     text_add(t, "), so it is neither promoted nor made an acker: ");
     add_ways(&w, server, t);

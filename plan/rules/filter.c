@@ -175,14 +175,8 @@ bool filter_set_aside(struct work *w)
         if (s->state != SERVER_MEMBER || i == w->cluster->master || f == NULL) continue;
         if (!filter_list(w->cluster, i, f, &t)) continue;
         MARK(filter_sets_aside);
-        struct fsm_cmd_server_state *c = &work_propose(w, CMD_SERVER_STATE)->u.server_state;
-        (void)TEXT_COPY(c->cluster, w->cluster->name);
-        (void)TEXT_COPY(c->server, s->name);
-        c->state = SERVER_QUARANTINED;
-        /* The settings come last: they may be cut off. */
-        struct text reason = TEXT_ON(c->reason);
-        text_addf(&reason, "leaves out data that the master has: remove the setting, rebuild it, then regent server "
-                           "trust %s %s (%s)", w->cluster->name, s->name, filters);
+        struct text reason = work_set_state(w, i, SERVER_QUARANTINED);
+        WORK_SAY(w, &reason, leaves_data_out, w->cluster->name, s->name, filters); /* Those may be cut off. */
         WORK_WHY(w, "%s leaves data out (%s): no longer an acker or a candidate", s->name, filters);
         return true;
     }

@@ -66,14 +66,6 @@ bool overrun_is_undone(const struct work *w, uint8_t server, const struct fsm_pl
     return false;
 }
 
-/* The reason is all that the state has of this decision. */
-static void write_reason(const struct fsm_plan *end, char reason[FSM_TEXT_SIZE])
-{
-    struct text t = text_on(reason, FSM_TEXT_SIZE);
-    text_addf(&t, FSM_OVERRUN "%llu, and has transactions of the old master that the new one lacks; it has to rejoin",
-              (unsigned long long)end->token);
-}
-
 /* True when 'position' has any GTID of the tail. It must have all before it. */
 static bool has_gtid_of(const struct work *w, const char *position, const struct fsm_salvage *s)
 {
@@ -105,15 +97,6 @@ static bool has_skipped(const struct work *w, const struct view_facts *f, const 
     return has_reused(w, f->executed, p) && position_contains(w->cluster->flavour, f->executed, p->target);
 }
 
-static char *quarantine(struct work *w, uint8_t server)
-{
-    struct fsm_cmd_server_state *c = &work_propose(w, CMD_SERVER_STATE)->u.server_state;
-    (void)TEXT_COPY(c->cluster, w->cluster->name);
-    (void)TEXT_COPY(c->server, work_name(w, server));
-    c->state = SERVER_QUARANTINED;
-    return c->reason;
-}
-
 static bool set_aside_for_good(struct work *w, uint8_t server)
 {
     const struct view_facts *f = facts_of(w, server);
@@ -121,10 +104,8 @@ static bool set_aside_for_good(struct work *w, uint8_t server)
     if (server == w->cluster->master || !fsm_set_has(choose_reached(w), server)) return false;
     FOR_EACH_PLAN(w, p) {
         if (!has_skipped(w, f, p) || !work_is_read_since(w, server)) continue;
-        struct text reason = text_on(quarantine(w, server), FSM_TEXT_SIZE);
-        text_addf(&reason, "it has transactions that were undone on %s, and has skipped new ones with the same GTIDs: "
-                           "regent server rejoin %s %s --rebuild", work_name(w, p->to), w->cluster->name,
-                  work_name(w, server));
+        struct text reason = work_set_state(w, server, SERVER_QUARANTINED);
+        WORK_SAY(w, &reason, has_skipped, work_name(w, p->to), w->cluster->name, work_name(w, server));
         WORK_WHY(w, "%s has skipped transactions of %s", work_name(w, server), work_name(w, p->to));
         return true;
     }
@@ -150,9 +131,8 @@ bool overrun_keep_out(struct work *w)
         if (i == w->cluster->master || s->maintenance || !fsm_set_has(choose_reached(w), i)) continue;
         const struct fsm_plan *p = s->state == SERVER_MEMBER || errant_is_quarantined(s) ? find_reuse(w, i) : NULL;
         if (p == NULL || p->to == i || overrun_find(w, i) != NULL || !work_is_read_since(w, i)) continue;
-        struct text reason = text_on(quarantine(w, i), FSM_TEXT_SIZE);
-        text_addf(&reason, "it has transactions that were undone on %s, and would skip new ones with the same GTIDs: "
-                           "regent server rejoin %s %s --rebuild", work_name(w, p->to), w->cluster->name, s->name);
+        struct text reason = work_set_state(w, i, SERVER_QUARANTINED);
+        WORK_SAY(w, &reason, has_undone, work_name(w, p->to), w->cluster->name, s->name);
         MARK(overrun_keeps_out);
         WORK_WHY(w, "%s would skip transactions of %s", s->name, work_name(w, p->to));
         return true;
@@ -169,7 +149,8 @@ bool overrun_set_aside(struct work *w)
         const struct fsm_plan *end = fsm_rejoin_is_listed(w->cluster, i, true) ? NULL : overrun_find(w, i);
         if (end == NULL || !fsm_set_has(choose_reached(w), i) || !work_is_read_since(w, i)) continue;
         if (facts_of(w, i)->channels[0].io == VIEW_IO_YES || !overrun_is_undone(w, i, end)) continue;
-        write_reason(end, quarantine(w, i));
+        struct text reason = work_set_state(w, i, SERVER_QUARANTINED);
+        WORK_SAY(w, &reason, overrun, PHRASE_NUMBER(end->token));
         WORK_WHY(w, "%s has transactions that were undone on %s", s->name, work_name(w, end->from));
         return true;
     }
@@ -178,12 +159,13 @@ bool overrun_set_aside(struct work *w)
 
 const struct fsm_plan *overrun_recall(const struct work *w, uint8_t server)
 {
-    char reason[FSM_TEXT_SIZE];
-    if (!fsm_server_has_overrun(&w->cluster->servers[server])) return NULL;
+    const struct fsm_server *s = &w->cluster->servers[server];
+    uint64_t token = 0;
+    if (!fsm_server_has_overrun(s)) return NULL;
+    (void)text_to_u64(PHRASE_FIELD(OF_QUARANTINE, s->reason, "token"), &token);
     FOR_EACH_PLAN(w, p) {
         if (!has_replaced(p)) continue;
-        write_reason(p, reason);
-        if (text_equal(reason, w->cluster->servers[server].reason)) return p;
+        if (p->token == token) return p;
     }
     return NULL;
 }

@@ -136,7 +136,7 @@ bool promoted_holds(struct work *w)
     if (w->plan != NULL && (promoted & find_outdated(w)) != 0) MARK(promoted_reading_outdated);
     if (w->plan != NULL) promoted &= ~find_opened(w->plan->ended_reigns, w->plan->ended_reigns_n) & ~find_outdated(w);
     if (promoted == 0) return false;
-    struct text t = w->plan != NULL ? work_fail(w) : TEXT_ON(w->update->why);
+    struct text t = w->plan != NULL ? work_fail(w) : work_why(w);
     work_names(&t, w->cluster, promoted);
     text_addf(&t, ": promoted by hand, so Regent changes nothing until regent adopt %s", w->cluster->name);
     return true;

@@ -171,7 +171,7 @@ void sick_say_next(struct work *w)
 {
     enum diagnosis_row row = w->update->diagnosis.row;
     if (w->in->state->version < 2 || (row != DIAGNOSIS_UNUSABLE && row != DIAGNOSIS_BLOCKED)) return;
-    struct text why = TEXT_ON(w->update->why);
+    struct text why = work_why(w);
     text_addf(&why, "%s: %s; ", diagnosis_name(row), diagnosis_text(row));
     if (row == DIAGNOSIS_UNUSABLE) sick_add_outlook(w->cluster, w->in->view, &why);
     else add_blocked_outlook(w, &why);

@@ -262,6 +262,28 @@ struct text work_fail(struct work *w)
     return TEXT_ON(end->reason);
 }
 
+struct text work_set_state(struct work *w, uint8_t server, enum fsm_server_state state)
+{
+    struct fsm_cmd_server_state *c = &work_propose(w, CMD_SERVER_STATE)->u.server_state;
+    (void)TEXT_COPY(c->cluster, w->cluster->name);
+    (void)TEXT_COPY(c->server, work_name(w, server));
+    c->state = state;
+    return TEXT_ON(c->reason);
+}
+
+void work_say_cause(const struct work *w, uint8_t server, struct text *reason)
+{
+    const struct verb_outcome *o = work_outcome(w, server, w->in->outcomes[server].kind);
+    if (o == NULL || o->state != VERB_STATE_FAILED) return;
+    phrase_add(reason, w->in->state->version, &(struct phrase_use){.code = o->cause});
+}
+
+struct text work_why(struct work *w)
+{
+    w->update->about_why = (struct plan_why){0};
+    return TEXT_ON(w->update->why);
+}
+
 const struct fsm_plan *work_newest_ended(const struct work *w, enum fsm_plan_kind kind)
 {
     const struct fsm_plan *newest = NULL;
@@ -327,9 +349,10 @@ bool work_backs_off(struct work *w, enum fsm_plan_kind kind)
     if (ms < 0 || newest->state == PLAN_STATE_FINISHED) return false;
     if (ms >= WORK_BACKOFF_MS && !(MUTANT(never_again) && kind == PLAN_FAILOVER)) return false;
     MARK(work_backs_off);
-    const char *brake = fsm_plan_moves_master(newest) ? FSM_BRAKE "back-off: " : "";
+    const char *brake = fsm_plan_moves_master(newest) ? "brake back-off: " : "";
     WORK_WHY(w, "%s%s %llu did not succeed: the next one begins %d s after it", brake, fsm_plan_kind_name(kind),
              (unsigned long long)newest->token, WORK_BACKOFF_MS / 1000);
+    if (fsm_plan_moves_master(newest)) w->update->about_why.brake = "back-off";
     return true;
 }
 

@@ -22,10 +22,12 @@ enum {
     WORK_MYSQL_ENROL_MS = 20000,
 };
 
+/* Empties update->why, and what is known about it. */
+struct text work_why(struct work *w);
 /* Says, printf-formatted, why this (or nothing) is done. The last call counts. */
 #define WORK_WHY(w, ...)                                                                                              \
     do {                                                                                                              \
-        struct text why_ = TEXT_ON((w)->update->why);                                                                 \
+        struct text why_ = work_why(w);                                                                               \
         text_addf(&why_, __VA_ARGS__);                                                                                \
     } while (0)
 
@@ -78,6 +80,12 @@ struct fsm_cmd_plan_begin *work_begin(struct work *w, enum fsm_plan_kind kind);
 struct fsm_cmd_plan_step *work_advance(struct work *w, enum fsm_step next);
 /* Proposes to end the running plan as failed. Returns the empty reason, to be filled with what to do. */
 struct text work_fail(struct work *w);
+/* Proposes that state for a server. Returns the empty reason. */
+struct text work_set_state(struct work *w, uint8_t server, enum fsm_server_state state);
+/* Appends a phrase to a reason or an event (fsm/phrase.h). */
+#define WORK_SAY(w, t, ...) PHRASE_ADD((t), (w)->in->state->version, __VA_ARGS__)
+/* Begins a reason with the cause of the last verb on 'server', if that has failed with one. */
+void work_say_cause(const struct work *w, uint8_t server, struct text *reason);
 
 /* The newest ended plan of this cluster, of 'kind' (none: of any); NULL when there is none. */
 const struct fsm_plan *work_newest_ended(const struct work *w, enum fsm_plan_kind kind);

@@ -145,6 +145,7 @@ static uint8_t find_culprit(const struct work *w, bool only_failed)
 static void add_culprit(const struct work *w, struct text *t)
 {
     uint8_t server = find_culprit(w, false);
+    if (server != FSM_SERVER_NONE) work_say_cause(w, server, t);
     if (server == FSM_SERVER_NONE) text_addf(t, "%s does not keep up with the master", work_name(w, w->plan->to));
     else if (has_failed(last_outcome(w, server)))
         text_addf(t, "%s: %s", work_name(w, server), repair_error(w, server, w->in->outcomes[server].kind));
@@ -209,7 +210,7 @@ static bool refuse_errant(struct work *w, const struct view_reading *candidate)
     outside_leave_out(w->cluster, &w->in->view->managers[w->in->view->self], w->plan->to, executed);
     if (!errant_is_in(w, executed)) return false;
     struct text reason = switchover_give_up(w);
-    text_addf(&reason, "%s " ERRANT_REASON ": ", work_name(w, w->plan->to));
+    text_addf(&reason, "%s %s: ", work_name(w, w->plan->to), ERRANT_REASON);
     errant_add(w, executed, &reason);
     return true;
 }

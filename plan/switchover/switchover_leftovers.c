@@ -47,13 +47,9 @@ bool switchover_set_aside(struct work *w)
     for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
         const struct fsm_plan *demotion = find_unfinished_demotion(w, i);
         if (demotion == NULL || !cannot_follow(w, facts_of(w, i), demotion)) continue;
-        struct fsm_cmd_server_state *c = &work_propose(w, CMD_SERVER_STATE)->u.server_state;
-        (void)TEXT_COPY(c->cluster, w->cluster->name);
-        (void)TEXT_COPY(c->server, work_name(w, i));
-        c->state = SERVER_QUARANTINED;
-        struct text reason = TEXT_ON(c->reason);
-        text_addf(&reason, FSM_REPLACED "%s in epoch %llu, and could not follow it; do not open it; it has to rejoin",
-                  work_name(w, demotion->to), (unsigned long long)demotion->epoch);
+        struct text reason = work_set_state(w, i, SERVER_QUARANTINED);
+        WORK_SAY(w, &reason, replaced, work_name(w, demotion->to), PHRASE_NUMBER(demotion->epoch));
+        WORK_SAY(w, &reason, could_not_follow);
         WORK_WHY(w, "%s, the former master, cannot follow as it is", work_name(w, i));
         return true;
     }

@@ -4,8 +4,6 @@
  * until the backup is attached again.
  * Failure modes: the master is lost or was restarted: the plan ends, and a failover follows; a replica does not return
  * in time: later plans repoint or replace it. */
-#include <string.h>
-
 #include "fsm/kind.h"
 #include "lib/base/mark.h"
 #include "lib/base/mutant.h"
@@ -62,13 +60,14 @@ static bool return_replicas(struct work *w)
 /* The server does not show LOCK TABLES, so only a freeze finds such a lock. --kill-after then waits, and ends it. */
 static bool is_to_retry(const struct work *w)
 {
-    return w->plan->kill_after_s > 0 && !switchover_is_second_try(w) && strstr(w->plan->reason, VERB_HELD_UP) != NULL;
+    return w->plan->kill_after_s > 0 && !switchover_is_second_try(w) && phrase_has(w->plan->reason, PHRASE_held_up);
 }
 
-static void fail(struct work *w, const char *result)
+static void fail(struct work *w, enum phrase result)
 {
     struct text reason = work_fail(w);
-    text_addf(&reason, "%s %s. %s", work_name(w, w->plan->from), result, w->plan->reason);
+    phrase_add(&reason, w->in->state->version, &(struct phrase_use){result, {work_name(w, w->plan->from)}});
+    text_add(&reason, w->plan->reason);
 }
 
 void switchover_undo(struct work *w)
@@ -76,11 +75,11 @@ void switchover_undo(struct work *w)
     MUST(w->plan->step == STEP_UNDO);
     uint8_t from = w->plan->from, acker = w->plan->acker;
     if (w->cluster->epoch_undone == w->plan->epoch) {
-        fail(w, PLAN_STAYS_MASTER);
+        fail(w, PHRASE_stays_master);
         return;
     }
     if (fsm_plan_switches_back(w->plan)) {
-        fail(w, "is still closed: see regent status");
+        fail(w, PHRASE_still_closed);
         return;
     }
     bool is_open = !has_reached(w, STEP_FREEZE) || MUTANT(undo_leaves_closed) || SWITCHOVER_PERFORM(w, from, VERB_THAW);
@@ -88,7 +87,7 @@ void switchover_undo(struct work *w)
     if (!is_open) {
         const struct verb_outcome *o = work_outcome(w, from, VERB_THAW);
         bool is_hopeless = is_lost || (o != NULL && o->state == VERB_STATE_FAILED && o->refused);
-        if (is_hopeless || work_step_ms(w) >= WORK_GIVE_UP_MS) fail(w, "could not be opened again: see regent status");
+        if (is_hopeless || work_step_ms(w) >= WORK_GIVE_UP_MS) fail(w, PHRASE_not_opened);
         return;
     }
     bool is_whole = return_replicas(w) && !switchover_is_seen_closed(w);

@@ -162,8 +162,10 @@ void check_applied(struct check *check, const struct manager *manager)
         const struct fsm_event *e = fsm_event_at(state, state->events_n - 1);
         bool is_new = e->index == state->index;
         bool has_evidence = is_new && e->evidence[0] != '\0';
-        if (is_new) sim_trace(check->world->sim, manager->node, "%s %s: %s", e->cluster, e->kind, e->text);
-        if (has_evidence) sim_trace(check->world->sim, manager->node, "%s evidence: %s", e->cluster, e->evidence);
+        if (is_new)
+            sim_trace(check->world->sim, manager->node, "%s %s: %s", e->cluster, e->kind, PHRASE_SHOWN(e->text));
+        if (has_evidence)
+            sim_trace(check->world->sim, manager->node, "%s evidence: %s", e->cluster, PHRASE_SHOWN(e->evidence));
     }
     for (unsigned s = 0; s < check->world->sites_n; s++) check_site_follow(&check->sites[s], state);
 }

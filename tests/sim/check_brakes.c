@@ -53,7 +53,7 @@ void check_brakes_follow(struct check_site *cs, const struct fsm_state *state, c
         cs->brakes.is_set = false;
     }
     if (e->index == state->index && text_equal(e->kind, "replica.stopped")) /* No fault does that. */
-        world_break(cs->site->world, WORLD_LIVENESS, "L2: no operator has stopped it, but: %s", e->text);
+        world_break(cs->site->world, WORLD_LIVENESS, "L2: no operator has stopped it, but: %s", PHRASE_SHOWN(e->text));
     if (cs->epoch != 0 && c->master != cs->master && before && !before->by_operator) count(&cs->brakes, e->time.us);
     if (c->is_braked && !cs->brakes.is_set)
         world_break(cs->site->world, WORLD_LIVENESS, "L1: the brake of %s is set too early", c->name);

@@ -142,12 +142,13 @@ static void check_failed(struct check_site *cs, const struct fsm_plan *plan)
         world_break(cs->site->world, WORLD_LIVENESS, "L3: plan %llu %s without a reason",
                     (unsigned long long)plan->token, fsm_plan_state_name(plan->state));
     if (plan->kind != PLAN_FAILOVER || plan->state != PLAN_STATE_FAILED || plan->step == STEP_REVOKE) return;
-    if (strstr(plan->reason, " fails: ")) return; /* It was asked, and said that it cannot. */
-    if (strstr(plan->reason, " fetched ")) return; /* It did, and has other transactions: waiting is useless. */
-    if (strstr(plan->reason, "logs are purged")) return; /* The requested transactions will not come. */
+    const char *reason = PHRASE_SHOWN(plan->reason);
+    if (strstr(reason, " fails: ")) return; /* It was asked, and said that it cannot. */
+    if (strstr(reason, " fetched ")) return; /* It did, and has other transactions: waiting is useless. */
+    if (strstr(reason, "logs are purged")) return; /* The requested transactions will not come. */
     if (!has_tried && cs->site->world->options.checks_live)
         world_break(cs->site->world, WORLD_LIVENESS, "L3: plan %llu was given up at step %s by a leader that had just "
-                    "come: %s", (unsigned long long)plan->token, fsm_step_name(plan->step), plan->reason);
+                    "come: %s", (unsigned long long)plan->token, fsm_step_name(plan->step), PHRASE_SHOWN(plan->reason));
 }
 
 void check_live_follow(struct check_site *cs, const struct fsm_state *state, const struct fsm_cluster *c)
@@ -564,7 +565,7 @@ static void check_place(struct check_site *cs, const struct fsm_cluster *c, uint
 {
     const struct fsm_server *s = &c->servers[server];
     const char *how = has_open_master(cs, c) && c->plan == 0 && is_up(cs, server) ? find_astray(cs, c, server) : NULL;
-    bool is_told = errant_is_quarantined(s) || says_what_to_do(s->reason) || s->job.kind == JOB_REBUILD;
+    bool is_told = errant_is_quarantined(s) || says_what_to_do(PHRASE_SHOWN(s->reason)) || s->job.kind == JOB_REBUILD;
     /* The last acker waits for a successor, and a donor for its receiver. */
     bool is_due = fsm_job_runs(&s->job) && s->job.kind != JOB_DONATE && !fsm_is_last_acker(c, server) &&
                   has_open_master(cs, c) && cs->site->world->is_all_healed;
@@ -574,7 +575,7 @@ static void check_place(struct check_site *cs, const struct fsm_cluster *c, uint
     cs->job_token[server] = s->job.token;
     if (s->state == SERVER_QUARANTINED && !is_told)
         world_break(cs->site->world, WORLD_LIVENESS, "L2: %s is quarantined, and not told what to do: %s",
-                    name_of(cs, server), s->reason);
+                    name_of(cs, server), PHRASE_SHOWN(s->reason));
     if (lasts(cs, &cs->astray_since_us[server], how != NULL, PLACE_US))
         world_break(cs->site->world, WORLD_LIVENESS, "L2: %s %s", name_of(cs, server), how);
 }

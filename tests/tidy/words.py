@@ -28,7 +28,7 @@ OPENINGS = {
 }
 WORD = re.compile(r"\b(" + "|".join(WORDS) + r")\b", re.I)
 OPENING = re.compile(r"(?:^|[.:;] )(" + "|".join(OPENINGS) + r") [a-z][^.?]*(?=\.|$)")
-RELEASED = re.compile(r"version_1\[PHRASES_N\] = \{.*?\};", re.S)  # In fsm/phrase.c.
+RELEASED = re.compile(r"wordings\[PHRASES_N\][^=]*= \{.*?\};", re.S)  # In fsm/phrase_old.c.
 QUOTED = re.compile(r'"[^"]*"|`[^`]*`')
 TOKEN = re.compile(r'/\*.*?\*/|"(?:\\.|[^"\\\n])*"(?:\s*"(?:\\.|[^"\\\n])*")*|\'(?:\\.|[^\'\\\n])\'', re.S)
 
@@ -45,7 +45,7 @@ def sentences(path, text):
             if not match.group(0).startswith("    "):
                 yield match.start(), QUOTED.sub("", match.group(0))
         return
-    if path == "fsm/phrase.c":
+    if path == "fsm/phrase_old.c":
         text = RELEASED.sub(lambda m: " " * len(m.group(0)), text)
     for match in TOKEN.finditer(text):
         token = match.group(0)
@@ -75,7 +75,7 @@ BROKEN = {
     "words ": {"lib/a.c": '/* Role. */\nconst char *a = "the master "\n                "goes on";\n'},
     "words  ": {"lib/a.c": "/* Who has led for long knows it. */\n"},
     "words   ": {"docs/a.md": "# Page\n\nThen nobody leads.\n"},
-    "words    ": {"fsm/phrase.c": '/* Role. */\nconst char *current[PHRASES_N] = {"goes on"};\n'},
+    "words    ": {"fsm/phrase_old.c": '/* Role. */\nconst char *current[PHRASES_N] = {"goes on"};\n'},
 }
 CLEAN = {"lib/w.c": '/* A role "nobody", `go on`. Who leads? */\nconst char *a = "nobody";\n',
-         "fsm/phrase.c": '/* Role. */\nconst char *version_1[PHRASES_N] = {"goes on"};\n'}
+         "fsm/phrase_old.c": '/* Role. */\nconst char *wordings[PHRASES_N] = {"goes on"};\n'}

@@ -436,7 +436,7 @@ static inline const char *world_switch(struct world_server *s, const struct verb
     }
     if (v->kind != VERB_FREEZE && v->kind != VERB_THAW) return NULL;
     if (s->started != v->started_s) return "!it was restarted";
-    if (v->kind == VERB_FREEZE && s->never_closes) return "!a commit holds up " VERB_HELD_UP;
+    if (v->kind == VERB_FREEZE && s->never_closes) return "!a commit holds up the freeze";
     s->read_only = v->kind == VERB_FREEZE;
     if (s->read_only) s->applied = s->executed;
     return NULL;
@@ -535,6 +535,7 @@ static inline void world_end(struct world *w, struct world_verb *wv, enum verb_s
     bool is_salvage = wv->verb.kind == VERB_SALVAGE && state == VERB_STATE_FAILED;
     wv->outcome.forgotten = (wv->verb.kind == VERB_REVOKE && s->has_forgotten) || is_salvage;
     wv->outcome.stuck = (wv->verb.kind == VERB_REVOKE && s->received > executed && !s->applier) || is_salvage;
+    wv->outcome.cause = strstr(error, "holds up the freeze") != NULL ? PHRASE_held_up : PHRASE_none;
     wv->outcome.refused = strstr(error, "1236") != NULL;
     reading->started_s = s->started;
     reading->no_tx = s->no_tx;
@@ -648,7 +649,7 @@ static inline void world_say_step(struct world *w, const struct fsm_cmd_plan_ste
     }
     if (s->done == STEP_REVOKE || s->next == STEP_ESTABLISH) fprintf(w->out, " acker %s", world_name(w, s->acker));
     if (s->target[0]) fprintf(w->out, " target %s", s->target);
-    if (s->set_aside) fprintf(w->out, " set aside%s (%s)", set_aside, s->reason);
+    if (s->set_aside) fprintf(w->out, " set aside%s (%s)", set_aside, PHRASE_SHOWN(s->reason));
     fprintf(w->out, "\n");
 }
 
@@ -658,11 +659,11 @@ static inline enum fsm_code world_propose(struct world *w, struct fsm_command *c
     c->id = (struct fsm_request_id){7, ++w->seq, w->state->index};
     if (c->kind == CMD_PLAN_BEGIN) world_say_begin(w, &c->u.plan_begin);
     if (c->kind == CMD_PLAN_STEP) world_say_step(w, &c->u.plan_step);
-    if (c->kind == CMD_PLAN_END) WORLD_SAY(w, "propose failed: %s\n", c->u.plan_end.reason);
+    if (c->kind == CMD_PLAN_END) WORLD_SAY(w, "propose failed: %s\n", PHRASE_SHOWN(c->u.plan_end.reason));
     if (c->kind == CMD_REIGN_PROOF) {
         const struct fsm_cmd_reign_proof *proof = &c->u.reign_proof;
         WORLD_SAY(w, "propose proof %s%s\n", proof->lossless ? "since " : "withdrawn: ",
-                  proof->lossless ? proof->since : proof->reason);
+                  proof->lossless ? proof->since : PHRASE_SHOWN(proof->reason));
     }
     fsm_apply(w->state, w->state->index + 1, c, &result);
     if (result.code != FSM_OK) {

@@ -328,7 +328,7 @@ static void note_is_proposed_as_an_event(void **state)
     assert_int_equal(a->command.id.since, 9);
     assert_string_equal(a->command.u.event.cluster, "shop");
     assert_string_equal(a->command.u.event.kind, "note");
-    assert_string_equal(a->command.u.event.text, "disk of db2 replaced");
+    assert_string_equal(PHRASE_SHOWN(a->command.u.event.text), "disk of db2 replaced");
 }
 
 static void change_without_id_is_refused(void **state)

@@ -211,13 +211,13 @@ static void quarantine_and_clear(void **arg)
     fixture_server_state(x, "db4", SERVER_QUARANTINED, "disk is full");
     fixture_ok(x);
     assert_int_equal(s->state, SERVER_QUARANTINED);
-    assert_string_equal(s->reason, "disk is full");
+    assert_string_equal(PHRASE_SHOWN(s->reason), "disk is full");
     assert_string_equal(fixture_last_event(x)->kind, "server.quarantined");
-    assert_non_null(strstr(fixture_last_event(x)->text, "db4"));
+    assert_non_null(strstr(PHRASE_SHOWN(fixture_last_event(x)->text), "db4"));
     fixture_server_state(x, "db4", SERVER_MEMBER, "");
     fixture_ok(x);
     assert_int_equal(s->state, SERVER_MEMBER);
-    assert_string_equal(s->reason, "");
+    assert_string_equal(PHRASE_SHOWN(s->reason), "");
     assert_string_equal(fixture_last_event(x)->kind, "server.cleared");
 }
 
@@ -409,8 +409,8 @@ static void events_are_recorded(void **arg)
     event = fixture_last_event(x);
     assert_string_equal(event->cluster, "shop");
     assert_string_equal(event->kind, "verdict");
-    assert_string_equal(event->text, "db1 does not answer");
-    assert_string_equal(event->evidence, "m1: refused");
+    assert_string_equal(PHRASE_SHOWN(event->text), "db1 does not answer");
+    assert_string_equal(PHRASE_SHOWN(event->evidence), "m1: refused");
     assert_int_equal(event->epoch, 1);
     assert_int_equal(event->index, x->index);
     assert_int_equal(event->time.us, (int64_t)x->index * 1000);

@@ -33,10 +33,10 @@ static void revoke_ends_all_reigns(void **arg)
     assert_int_equal(p->ended_reigns_n, 1);
     assert_int_equal(p->ended_reigns[0].epoch, 1);
     assert_int_equal(fixture_shop(x)->servers[DB2].state, SERVER_QUARANTINED);
-    assert_non_null(strstr(fixture_shop(x)->servers[DB2].reason, "set aside by plan"));
+    assert_non_null(strstr(PHRASE_SHOWN(fixture_shop(x)->servers[DB2].reason), "set aside by plan"));
     assert_string_equal(fixture_last_event(x)->kind, "plan.step");
-    assert_string_equal(fixture_last_event(x)->evidence, "db2 0-1-100");
-    assert_non_null(strstr(fixture_last_event(x)->text, "revoked db2; candidate db3"));
+    assert_string_equal(PHRASE_SHOWN(fixture_last_event(x)->evidence), "db2 0-1-100");
+    assert_non_null(strstr(PHRASE_SHOWN(fixture_last_event(x)->text), "revoked db2; candidate db3"));
 }
 
 static void a_reign_that_may_acknowledge_is_not_passed_over(void **arg)
@@ -72,7 +72,7 @@ static void f1_proves_nothing_while_not_lossless(void **arg)
     c->fence = FENCE_F2_CLOSED;
     fixture_ok(x);
     assert_int_equal(fixture_plan(x)->fence, FENCE_F2_CLOSED);
-    assert_non_null(strstr(fixture_last_event(x)->text, "may be lost"));
+    assert_non_null(strstr(PHRASE_SHOWN(fixture_last_event(x)->text), "may be lost"));
 }
 
 static void a_closed_master_needs_no_acks_revoked(void **arg)
@@ -115,7 +115,7 @@ static void only_an_operator_accepts_loss(void **arg)
     }
     fixture_ok(x);
     assert_int_equal(fixture_plan(x)->fence, fsm_fence_none); /* It rests on no layer, whatever was said. */
-    assert_non_null(strstr(fixture_last_event(x)->text, "NOT PROVEN"));
+    assert_non_null(strstr(PHRASE_SHOWN(fixture_last_event(x)->text), "NOT PROVEN"));
 }
 
 static void the_choice_is_checked(void **arg)
@@ -379,8 +379,8 @@ static void open_makes_the_master(void **arg)
     assert_int_equal(c->servers[DB3].role, ROLE_BACKUP);
     assert_int_equal(c->servers[DB1].role, ROLE_REPLICA);
     assert_int_equal(c->servers[DB1].state, SERVER_QUARANTINED);
-    assert_non_null(strstr(c->servers[DB1].reason, "do not open it"));
-    assert_non_null(strstr(c->servers[DB1].reason, "epoch 2"));
+    assert_non_null(strstr(PHRASE_SHOWN(c->servers[DB1].reason), "do not open it"));
+    assert_non_null(strstr(PHRASE_SHOWN(c->servers[DB1].reason), "epoch 2"));
     assert_int_equal(fsm_reign_current(c)->master, DB2);
     token = c->plan;
     fixture_step(x, STEP_DONE);
@@ -409,7 +409,7 @@ static void repoint_repeats_only_with_progress(void **arg)
     c->set_aside = FSM_BIT(DB4);
     (void)TEXT_COPY(c->reason, "1236");
     fixture_ok(x);
-    assert_string_equal(fixture_shop(x)->servers[DB4].reason, "1236");
+    assert_string_equal(PHRASE_SHOWN(fixture_shop(x)->servers[DB4].reason), "1236");
     assert_int_equal(fixture_plan(x)->step, STEP_REPOINT);
 }
 
@@ -430,7 +430,7 @@ static void ends_are_checked(void **arg)
     fixture_end(x, PLAN_STATE_ABORTED);
     fixture_ok(x);
     assert_int_equal(fsm_plan_find(x->state, token)->state, PLAN_STATE_ABORTED);
-    assert_string_equal(fsm_plan_find(x->state, token)->reason, "db3 does not attach");
+    assert_string_equal(PHRASE_SHOWN(fsm_plan_find(x->state, token)->reason), "db3 does not attach");
     assert_int_equal(fsm_plan_find(x->state, token)->ended.us, (int64_t)x->index * 1000);
     assert_string_equal(fixture_last_event(x)->kind, "plan.aborted");
     fixture_end(x, PLAN_STATE_FAILED)->token = token;
@@ -689,7 +689,7 @@ static void a_restarted_master_goes_on(void **arg)
 
     fixture_enrolled_as(x, DURABILITY_LOSSLESS);
     until_reopened(x, STEP_OPEN);
-    assert_non_null(strstr(fixture_event(x, "plan.begin")->text, "db1 to be master of epoch 2 again"));
+    assert_non_null(strstr(PHRASE_SHOWN(fixture_event(x, "plan.begin")->text), "db1 to be master of epoch 2 again"));
     fixture_step(x, STEP_REPOINT);
     fixture_ok(x);
     assert_int_equal(fixture_shop(x)->master, DB1);
@@ -785,7 +785,8 @@ static void the_short_cut_ends_one_reign_and_lists_the_next(void **arg)
     fixture_refused(x, FSM_UNSAFE, "needs the steps apply and promote");
     fixture_revoke(x, DB2, DB3);
     fixture_ok(x);
-    assert_null(strstr(fixture_last_event(x)->text, "may be lost")); /* The second reign was never open. */
+    assert_null(strstr(PHRASE_SHOWN(fixture_last_event(x)->text),
+                       "may be lost")); /* The second reign was never open. */
 }
 
 static void the_short_cut_needs_a_fence_and_a_candidate_that_has_all(void **arg)

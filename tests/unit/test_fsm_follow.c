@@ -22,7 +22,7 @@ static void a_follow_has_one_step(void **arg)
     assert_int_equal(fixture_plan(x)->step, STEP_REPOINT);
     assert_int_equal(fixture_plan(x)->epoch, 1);
     assert_int_equal(fixture_shop(x)->epoch_used, 1);
-    assert_non_null(strstr(fixture_last_event(x)->text, "db3 is to receive from db1 again"));
+    assert_non_null(strstr(PHRASE_SHOWN(fixture_last_event(x)->text), "db3 is to receive from db1 again"));
     fixture_step(x, STEP_REPOINT);
     fixture_refused(x, FSM_INVALID, "cannot follow");
     fixture_step(x, STEP_DONE)->set_aside = FSM_BIT(DB4);

@@ -19,7 +19,7 @@ static void assert_events(struct fixture *x, unsigned kept_n)
     assert_int_equal(s->events_n - fsm_events_first(s), kept_n);
     for (uint64_t n = fsm_events_first(s); n < s->events_n; n++) {
         const struct fsm_event *event = fsm_event_at(s, n);
-        if (text_equal(event->kind, "note")) assert_int_equal(strtoull(event->text, NULL, 10), n);
+        if (text_equal(event->kind, "note")) assert_int_equal(strtoull(PHRASE_SHOWN(event->text), NULL, 10), n);
         assert_int_equal(fsm_events_from(s, event->index), n);
     }
     assert_int_equal(fsm_events_from(s, 0), fsm_events_first(s));
@@ -54,7 +54,7 @@ static void values_lie_between_what_exists_and_the_ceiling(void **arg)
     fixture_refused(limit(limit(x, LIMIT_CLUSTERS, 100), LIMIT_PLANS, 1), FSM_INVALID, "plans"); /* Sets neither. */
     assert_restores(x);
     fixture_ok(limit(limit(x, LIMIT_CLUSTERS, FSM_LIMIT_DEFAULT), LIMIT_SERVERS, 8));
-    assert_string_equal(fixture_last_event(x)->text,
+    assert_string_equal(PHRASE_SHOWN(fixture_last_event(x)->text),
                         "limits have changed: clusters from 40 to 255 (default), servers from 4 to 8");
     uint64_t events_n = x->state->events_n;
     fixture_ok(limit(x, LIMIT_SERVERS, 8));
@@ -126,7 +126,8 @@ static void room_of_events_follows_the_clusters_unless_it_is_set(void **arg)
     assert_int_equal(fsm_events_room(x->state), 1024); /* Logs from before there were limits replay as they did. */
     assert_true(fsm_events_need_room(x->state));
     fixture_ok(limit(x, LIMIT_EVENTS, 0));
-    assert_string_equal(fixture_last_event(x)->text, "limits have changed: events from 1024 to 8192 (default)");
+    assert_string_equal(PHRASE_SHOWN(fixture_last_event(x)->text),
+                        "limits have changed: events from 1024 to 8192 (default)");
     assert_false(fsm_events_need_room(x->state));
     for (unsigned i = 0; i < 40; i++) {
         x->command.kind = CMD_CLUSTER_REMOVE;

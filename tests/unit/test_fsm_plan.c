@@ -26,9 +26,9 @@ static void begin_gives_token_epoch_and_first_step(void **arg)
     assert_int_equal(p->step_at[STEP_REVOKE].us, (int64_t)x->index * 1000);
     assert_string_equal(p->verdict, "gone");
     assert_string_equal(fixture_last_event(x)->kind, "plan.begin");
-    assert_string_equal(fixture_last_event(x)->evidence, "m1: refused twice");
-    assert_non_null(strstr(fixture_last_event(x)->text, "db2"));
-    assert_non_null(strstr(fixture_last_event(x)->text, "gone"));
+    assert_string_equal(PHRASE_SHOWN(fixture_last_event(x)->evidence), "m1: refused twice");
+    assert_non_null(strstr(PHRASE_SHOWN(fixture_last_event(x)->text), "db2"));
+    assert_non_null(strstr(PHRASE_SHOWN(fixture_last_event(x)->text), "gone"));
 }
 
 static void one_plan_a_cluster(void **arg)
@@ -231,7 +231,8 @@ static void running_plans_are_never_overwritten(void **arg)
         x->command.kind = CMD_PLAN_END;
         x->command.u.plan_end.state = PLAN_STATE_FAILED;
         (void)TEXT_COPY(x->command.u.plan_end.reason, "again");
-        assert_string_equal(fsm_plan_find(x->state, x->result.value)->reason, ""); /* Nothing of the old slot. */
+        assert_string_equal(PHRASE_SHOWN(fsm_plan_find(x->state, x->result.value)->reason),
+                            ""); /* Nothing of the old slot. */
         assert_int_equal(fsm_plan_find(x->state, x->result.value)->ended.us, 0);
         assert_int_equal(fsm_plan_find(x->state, x->result.value)->from, FSM_SERVER_NONE);
         fixture_ok(x);
@@ -374,7 +375,7 @@ static void enrolment_makes_epoch_one(void **arg)
     assert_ptr_equal(fsm_reign_current(fixture_shop(x)), r);
     assert_int_equal(fixture_shop(x)->plan, 0);
     assert_string_equal(fixture_last_event(x)->kind, "plan.done");
-    assert_non_null(strstr(fixture_last_event(x)->text, "lossless since 0-1-10"));
+    assert_non_null(strstr(PHRASE_SHOWN(fixture_last_event(x)->text), "lossless since 0-1-10"));
 }
 
 static void enrolment_is_lossless_only_when_proven(void **arg)
@@ -433,7 +434,7 @@ static void enrolment_without_acker_is_told(void **arg)
     (void)TEXT_COPY(c->reason, "no GTID strict mode: set it, then clear");
     fixture_ok(x);
     assert_int_equal(fixture_shop(x)->servers[DB2].state, SERVER_QUARANTINED);
-    assert_string_equal(fixture_shop(x)->servers[DB4].reason, "no GTID strict mode: set it, then clear");
+    assert_string_equal(PHRASE_SHOWN(fixture_shop(x)->servers[DB4].reason), "no GTID strict mode: set it, then clear");
     assert_int_equal(fixture_shop(x)->backup, FSM_SERVER_NONE);
     assert_int_equal(fixture_shop(x)->reigns[0].k, 0);
     assert_int_equal(fixture_shop(x)->reigns[0].ackers, 0);

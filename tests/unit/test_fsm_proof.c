@@ -22,8 +22,8 @@ static void a_withdrawn_proof_counts_no_more(void **arg)
     assert_int_equal(current(x)->started_s[DB1], 1000); /* Of the last proof: nothing newer was given. */
     assert_int_equal(current(x)->no_tx, 3);
     assert_string_equal(fixture_last_event(x)->kind, "reign.unproven");
-    assert_non_null(strstr(fixture_last_event(x)->text, "epoch 1 of db1"));
-    assert_non_null(strstr(fixture_last_event(x)->text, "db4 acknowledges, too"));
+    assert_non_null(strstr(PHRASE_SHOWN(fixture_last_event(x)->text), "epoch 1 of db1"));
+    assert_non_null(strstr(PHRASE_SHOWN(fixture_last_event(x)->text), "db4 acknowledges, too"));
     events = x->state->events_n;
     fixture_proof(x, false);
     fixture_ok(x);
@@ -51,7 +51,7 @@ static void a_proof_is_given_anew(void **arg)
     assert_int_equal(current(x)->started_s[DB3], 0); /* No member of A. */
     assert_int_equal(current(x)->no_tx, 4);
     assert_string_equal(fixture_last_event(x)->kind, "reign.proven");
-    assert_non_null(strstr(fixture_last_event(x)->text, "lossless since 0-1-77"));
+    assert_non_null(strstr(PHRASE_SHOWN(fixture_last_event(x)->text), "lossless since 0-1-77"));
     fixture_failover(x, DB3, DB4);
     fixture_revoke(x, DB3, DB4); /* db2 of before its restart. */
     fixture_refused(x, FSM_UNSAFE, "db2");
@@ -180,7 +180,7 @@ static void unknown_incarnations_prove_nothing(void **arg)
     fixture_ok(x);
     assert_false(current(x)->lossless);
     assert_string_equal(current(x)->since, "");
-    assert_non_null(strstr(fixture_event(x, "reign.unproven")->text, "when its acker was started"));
+    assert_non_null(strstr(PHRASE_SHOWN(fixture_event(x, "reign.unproven")->text), "when its acker was started"));
     fixture_proof(x, true);
     fixture_ok(x);
     fixture_failover_until(x, STEP_ESTABLISH);
@@ -188,7 +188,7 @@ static void unknown_incarnations_prove_nothing(void **arg)
     fixture_ok(x);
     assert_false(fixture_shop(x)->reigns[0].lossless);
     assert_true(fixture_shop(x)->reigns[0].opened);
-    assert_non_null(strstr(fixture_event(x, "reign.unproven")->text, "when the master was started"));
+    assert_non_null(strstr(PHRASE_SHOWN(fixture_event(x, "reign.unproven")->text), "when the master was started"));
 }
 
 static void a_restarted_acker_does_not_count(void **arg)
@@ -462,7 +462,7 @@ static void what_was_given_up_stays_listed(void **arg)
     assert_true(c->reigns[1].loss_accepted);
     assert_int_equal(fsm_given_up_ackers(c, NULL, 0), FSM_BIT(DB2));
     assert_int_equal(c->servers[DB2].state, SERVER_QUARANTINED);
-    assert_non_null(strstr(c->servers[DB2].reason, "may still acknowledge for db1 (epoch 1)"));
+    assert_non_null(strstr(PHRASE_SHOWN(c->servers[DB2].reason), "may still acknowledge for db1 (epoch 1)"));
     assert_int_equal(c->servers[DB1].state, SERVER_QUARANTINED);
     assert_int_equal(c->servers[DB4].state, SERVER_MEMBER);
 }
@@ -656,7 +656,7 @@ static void make_room(struct fixture *x, const char *expected)
     assert_null(fsm_invariant(x->state));
     fail_over_again(x, FSM_BIT(DB4));
     assert_string_equal(fixture_event(x, "reign.forgotten")->kind, "reign.forgotten");
-    assert_string_equal(fixture_event(x, "reign.forgotten")->text, expected);
+    assert_string_equal(PHRASE_SHOWN(fixture_event(x, "reign.forgotten")->text), expected);
     assert_int_equal(c->reigns_n, 3);
     assert_int_equal(c->reigns[0].epoch, 5);
     assert_int_equal(c->reigns[1].epoch, 2);

@@ -44,7 +44,7 @@ static void a_reign_is_not_lossless_before_anything_is_changed(void **arg)
     assert_false(reign_of(x)->lossless);
     assert_int_equal(reign_of(x)->k, 0);
     assert_int_equal(reign_of(x)->ackers, FSM_BIT(DB2)); /* It may still attach. */
-    assert_non_null(strstr(fixture_last_event(x)->text, "a write may be lost if db1 fails"));
+    assert_non_null(strstr(PHRASE_SHOWN(fixture_last_event(x)->text), "a write may be lost if db1 fails"));
     fixture_step(x, STEP_REPOINT);
     fixture_refused(x, FSM_INVALID, "cannot follow");
     fixture_step(x, STEP_DONE);

@@ -469,7 +469,7 @@ static void without_a_refusal_the_failover_fails(void **state)
     AWAIT(plan() != NULL);
     const struct fsm_plan *failover = plan();
     AWAIT(failover->state == PLAN_STATE_FAILED);
-    assert_non_null(strstr(failover->reason, "one of them must reach the leader"));
+    assert_non_null(strstr(PHRASE_SHOWN(failover->reason), "one of them must reach the leader"));
     assert_int_equal(c->master, DB1);
 }
 

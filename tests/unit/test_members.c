@@ -228,7 +228,7 @@ static void a_member_leaves(void **state)
     assert_true(g->todo.waiting);
     g->view.is_new = false;
     expect_record(g, MEMBER_ACT_KEEP, 2, fsm_member_role_none);
-    assert_non_null(strstr(g->todo.command.reason, "bring back m3 first"));
+    assert_non_null(strstr(PHRASE_SHOWN(g->todo.command.reason), "bring back m3 first"));
     /* It is out of the configuration: its row goes. */
     g->peers[2].contact_ms = 10;
     g->peers[1] = g->peers[2];

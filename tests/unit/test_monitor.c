@@ -82,10 +82,11 @@ static void alarm_is_read_back_from_its_event(void **state)
                           {ALARM_MANAGER, "", "m1", "x", {0}}}, back;
     (void)state;
     memset(all[1].text, 'x', sizeof all[1].text - 1);
-    for (unsigned i = 0; i < ARRAY_LEN(all); i++) {
+    for (unsigned n = 0; n < 2 * ARRAY_LEN(all); n++) {
+        unsigned i = n / 2, version = 2 + n % 2;
         struct fsm_cmd_event written = {0};
         struct fsm_event event = {.kind = ALARM_RAISED};
-        alarm_write(&all[i], &written);
+        alarm_write(&all[i], version, &written);
         (void)TEXT_COPY(event.text, written.text);
         (void)TEXT_COPY(event.evidence, written.evidence);
         assert_true(alarm_read(&event, &back) && alarm_is_same(&back, &all[i]));

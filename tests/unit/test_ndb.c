@@ -356,6 +356,8 @@ static void the_link_begins_behind_an_epoch_that_the_sink_has(void **state)
     assert_int_equal(answer(&run, true, rows[3].cells, "latest_handled_binlog_epoch=599"), VERB_WAIT);
     assert_int_equal(answer(&run, true, (const char *[6]){"500", "301", NULL, "550", "100"}, logged), VERB_END);
     assert_string_equal(run.outcome.error, "its binary log does not reach back to epoch 0/60 of a");
+    assert_int_equal(run.outcome.cause, PHRASE_log_too_short);
+    assert_true(phrase_has(run.outcome.error, PHRASE_log_too_short)); /* For groups before version 3. */
     assert_int_equal(answer(&run, false, (const char *[6]){NULL}, logged), VERB_END);
     assert_string_equal(run.outcome.error, "its binary log does not reach back to epoch 0/500 of b");
 }

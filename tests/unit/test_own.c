@@ -170,7 +170,8 @@ static void test_rebuild_waits_for_the_judgement_and_an_error(void **arg)
     assert_true(neutralise_spares(&work, 2));
     w->servers[2].hides_log = false;
     world_run(w, 8000);
-    assert_string_equal(work.cluster->servers[2].reason, ERRANT_REASON ": DROP TABLE t");
+    assert_string_equal(PHRASE_SHOWN(work.cluster->servers[2].reason),
+                        "has errant transactions, which its master never had: DROP TABLE t");
     assert_false(neutralise_spares(&work, 2) || errant_wants_rebuild(&work, 2));
     world_write(&w->servers[0], 3);
     world_run(w, 1000);

@@ -67,7 +67,7 @@ static void show(void)
                 fsm_server_state_name(c->servers[i].state), s->alive ? "" : ", dead",
                 s->read_only ? "" : ", WRITABLE", s->receiving ? world_name(w, (uint8_t)s->source) : "-",
                 s->replica_flag ? " as acker" : "", (unsigned long long)s->executed,
-                c->servers[i].reason[0] ? ": " : "", c->servers[i].reason);
+                c->servers[i].reason[0] ? ": " : "", PHRASE_SHOWN(c->servers[i].reason));
     }
 }
 

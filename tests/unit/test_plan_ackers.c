@@ -131,7 +131,8 @@ static void assert_proven_again(uint8_t acker)
     unsigned withdrawn_n = 0;
     for (uint64_t i = 0; i < w->state->events_n; i++) {
         const struct fsm_event *e = fsm_event_at(w->state, i);
-        withdrawn_n += text_equal(e->kind, "reign.unproven") && strstr(e->text, "leaves the ackers") != NULL;
+        withdrawn_n += text_equal(e->kind, "reign.unproven") && strstr(PHRASE_SHOWN(e->text),
+                                                                       "leaves the ackers") != NULL;
     }
     assert_int_equal(withdrawn_n, 1);
     assert_int_equal(reign()->ackers, FSM_BIT(acker));

@@ -67,7 +67,7 @@ static void test_a_replica_ahead_of_a_reset_log_is_quarantined(void **state)
     assert_int_equal(u->command.kind, CMD_SERVER_STATE);
     assert_string_equal(c->server, world_name(w, DB2));
     assert_int_equal(c->state, SERVER_QUARANTINED);
-    assert_non_null(strstr(c->reason, "RESET MASTER"));
+    assert_non_null(strstr(PHRASE_SHOWN(c->reason), "RESET MASTER"));
 }
 
 /* The replica was read after the master, which has committed meanwhile. */

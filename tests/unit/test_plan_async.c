@@ -167,7 +167,7 @@ static void test_silent_is_replaced_unfenced(void **state)
     assert_true(c->reigns[1].loss_accepted);
     assert_int_equal(c->servers[DB3].state, SERVER_MEMBER);
     assert_int_equal(c->servers[DB4].state, SERVER_MEMBER);
-    assert_non_null(strstr(c->servers[DB1].reason, "last seen at 0-1-105, and db2 opened at 0-1-105"));
+    assert_non_null(strstr(PHRASE_SHOWN(c->servers[DB1].reason), "last seen at 0-1-105, and db2 opened at 0-1-105"));
     w->servers[DB1].frozen = false;
     world_run(w, 2000);
     assert_true(w->servers[DB1].read_only);

@@ -56,7 +56,7 @@ static void assert_failed(const char *words)
 {
     assert_int_equal(world_cluster(w)->master, DB1);
     assert_int_equal(first_failover()->state, PLAN_STATE_FAILED);
-    assert_non_null(strstr(first_failover()->reason, words));
+    assert_non_null(strstr(PHRASE_SHOWN(first_failover()->reason), words));
 }
 
 static void assert_not_begun(const char *words)

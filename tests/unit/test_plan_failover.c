@@ -95,7 +95,8 @@ static enum verb_kind kind_asked(uint8_t server)
 static void assert_stays(void)
 {
     decide();
-    if (update.propose && update.command.kind == CMD_PLAN_END) fail_msg("%s", update.command.u.plan_end.reason);
+    if (update.propose && update.command.kind == CMD_PLAN_END)
+        fail_msg("%s", PHRASE_SHOWN(update.command.u.plan_end.reason));
     assert_false(update.propose);
 }
 
@@ -103,7 +104,7 @@ static const struct fsm_cmd_plan_step *assert_goes_on(enum fsm_step next)
 {
     decide();
     if (!update.propose) fail_msg("waits: %s", update.why);
-    if (update.command.kind != CMD_PLAN_STEP) fail_msg("%s", update.command.u.plan_end.reason);
+    if (update.command.kind != CMD_PLAN_STEP) fail_msg("%s", PHRASE_SHOWN(update.command.u.plan_end.reason));
     assert_int_equal(update.command.u.plan_step.next, next);
     return &update.command.u.plan_step;
 }
@@ -113,7 +114,7 @@ static void assert_fails(void)
     decide();
     assert_true(update.propose);
     assert_int_equal(update.command.kind, CMD_PLAN_END);
-    assert_string_not_equal(update.command.u.plan_end.reason, "");
+    assert_string_not_equal(PHRASE_SHOWN(update.command.u.plan_end.reason), "");
 }
 
 /* --- begin --- */
@@ -203,7 +204,7 @@ static void a_candidate_that_progresses_is_waited_for(void **state)
     assert_stays();
     h->view.managers[0].servers[DB3].facts.unmoved_ms = 15000;
     assert_fails();
-    assert_non_null(strstr(update.command.u.plan_end.reason, "db3 has executed all of it"));
+    assert_non_null(strstr(PHRASE_SHOWN(update.command.u.plan_end.reason), "db3 has executed all of it"));
     TEXT_COPY(h->view.managers[0].servers[DB3].facts.executed, "0-11-1233"); /* It is at the same statement. */
     handmade_fails(h, DB1, VIEW_REFUSED);
     assert_stays();
@@ -224,10 +225,10 @@ static void sessions_ended_for_their_locks_are_events(void **state)
     plan_step(&in, &update);
     assert_true(update.propose);
     assert_int_equal(update.command.kind, CMD_EVENT);
-    assert_string_equal(update.command.u.event.text, "db2: ended session 7");
+    assert_string_equal(PHRASE_SHOWN(update.command.u.event.text), "db2: ended session 7");
     struct fsm_event *e = &h->state.events[h->state.events_n++ % FSM_EVENTS_MIN];
     TEXT_COPY(e->kind, update.command.u.event.kind);
-    TEXT_COPY(e->text, update.command.u.event.text);
+    TEXT_COPY(e->text, PHRASE_SHOWN(update.command.u.event.text));
     plan_step(&in, &update);
     assert_false(update.propose && update.command.kind == CMD_EVENT); /* Once. */
 }
@@ -295,7 +296,7 @@ static void a_lost_holder_is_left_only_when_it_may_be(void **state)
     (void)says(DB2, VERB_REVOKE, VERB_STATE_DONE, 10);
     const struct fsm_cmd_plan_step *s = assert_goes_on(STEP_PROMOTE);
     assert_int_equal(s->set_aside, FSM_BIT(DB4));
-    assert_string_not_equal(s->reason, "");
+    assert_string_not_equal(PHRASE_SHOWN(s->reason), "");
     plan->ended_reigns[0].ackers |= FSM_BIT(DB4);
     assert_fails();
     plan->ended_reigns[0].ackers = FSM_BIT(DB2);

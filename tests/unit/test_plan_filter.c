@@ -82,7 +82,7 @@ static void test_a_member_is_quarantined(void **state)
     assert_int_equal(u->command.kind, CMD_SERVER_STATE);
     assert_string_equal(c->server, world_name(w, DB2));
     assert_int_equal(c->state, SERVER_QUARANTINED);
-    assert_non_null(strstr(c->reason, "replicate_do_db=shop"));
+    assert_non_null(strstr(PHRASE_SHOWN(c->reason), "replicate_do_db=shop"));
 
     /* It is the acker: while it is the only one, the reign is not proven again. */
     world_cluster(w)->servers[DB2].state = SERVER_QUARANTINED;

@@ -119,7 +119,7 @@ static void a_master_that_lists_no_sessions_stays(void **state)
     begin(FSM_VERSION_HOLD, VIEW_PROXIES_HOLD);
     w->fails_to_settle = true;
     world_run(w, 5000);
-    assert_non_null(strstr(plan->reason, "db1 stays master. db1 did not list its sessions"));
+    assert_non_null(strstr(PHRASE_SHOWN(plan->reason), "db1 stays master. db1 did not list its sessions"));
     assert_false(judge(OLD).drains);
 }
 

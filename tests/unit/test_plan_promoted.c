@@ -257,12 +257,12 @@ static void test_judged_again_by_the_plan(void **state)
     assert_refused(ANY, "runs on shop");
     w->servers[DB3].read_only = true;
     world_run(w, 500);
-    assert_non_null(strstr(plan->reason, "it is read-only"));
+    assert_non_null(strstr(PHRASE_SHOWN(plan->reason), "it is read-only"));
     promote(DB3);
     plan = begin_adopt(ANY, false);
     world_write(&w->servers[DB1], 1);
     world_run(w, 500);
-    assert_non_null(strstr(plan->reason, "may lack writes"));
+    assert_non_null(strstr(PHRASE_SHOWN(plan->reason), "may lack writes"));
     assert_left_alone();
 }
 

@@ -53,7 +53,8 @@ static enum what decide(void)
     assert_int_equal(update.verbs_n, 0);
     if (!update.propose) return WAITS;
     assert_int_equal(update.command.kind, CMD_PLAN_END);
-    return strstr(update.command.u.plan_end.reason, "works again") != NULL ? ENDS_UNNEEDED : ENDS_UNDECIDED;
+    return strstr(PHRASE_SHOWN(update.command.u.plan_end.reason),
+                  "works again") != NULL ? ENDS_UNNEEDED : ENDS_UNDECIDED;
 }
 
 static struct view_observation *read_by(uint8_t manager, uint8_t server)

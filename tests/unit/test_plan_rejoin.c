@@ -73,7 +73,7 @@ static void it_becomes_a_replica_and_then_the_acker(void **state)
     world_restart(&w->servers[DB1]);
     world_run(w, 10000);
     assert_int_equal(db1()->state, SERVER_MEMBER);
-    assert_string_equal(db1()->reason, "");
+    assert_string_equal(PHRASE_SHOWN(db1()->reason), "");
     assert_true(follows());
     assert_true(fsm_set_has(world_cluster(w)->reigns[0].ackers, DB1));
 }

@@ -148,7 +148,7 @@ static void test_not_behind_the_relay_log_of_its_acker(void **state)
     w->servers[DB2].received += 2;
     const struct fsm_plan *plan = restart_until(STEP_REVOKE);
     world_run(w, 8000);
-    assert_string_equal(plan->reason, "db1 lost transactions and must be replaced; they are on db2");
+    assert_string_equal(PHRASE_SHOWN(plan->reason), "db1 lost transactions and must be replaced; they are on db2");
     assert_int_equal(c->master, DB2);
 }
 
@@ -171,7 +171,7 @@ static void test_another_acker_after_one_that_failed(void **state)
     w->servers[DB2].never_attaches = true;
     const struct fsm_plan *plan = restart_until(STEP_ESTABLISH);
     world_run(w, 12000);
-    assert_non_null(strstr(plan->reason, "check db2"));
+    assert_non_null(strstr(PHRASE_SHOWN(plan->reason), "check db2"));
     assert_reopened(true);
     assert_int_equal(c->backup, DB3);
 }

@@ -141,7 +141,7 @@ static const struct fsm_cmd_plan_step *assert_goes_on(uint8_t to, const char *ta
     const struct fsm_cmd_plan_step *s = &update.command.u.plan_step;
     decide();
     if (!update.propose) fail_msg("waits: %s", update.why);
-    if (update.command.kind != CMD_PLAN_STEP) fail_msg("%s", update.command.u.plan_end.reason);
+    if (update.command.kind != CMD_PLAN_STEP) fail_msg("%s", PHRASE_SHOWN(update.command.u.plan_end.reason));
     assert_int_equal(update.verbs_n, 0); /* Nothing is done beside what is yet to be committed (S1). */
     assert_int_equal(s->next, STEP_APPLY);
     assert_int_equal(s->to, to);
@@ -374,7 +374,7 @@ static void a_master_goes_on_without_what_its_acker_fetched_too_much(void **stat
     const struct fsm_cmd_plan_step *s = assert_goes_on(DB1, "0-11-1234");
     assert_int_equal(s->set_aside, FSM_BIT(DB2));
     assert_int_not_equal(s->acker, DB2);
-    assert_non_null(strstr(s->reason, "that the master lacks"));
+    assert_non_null(strstr(PHRASE_SHOWN(s->reason), "that the master lacks"));
     db2_has("0-11-1234", "0-11-1234"); /* That plan failed for another reason. */
     assert_int_equal(assert_goes_on(DB1, "0-11-1234")->set_aside, 0);
 }
@@ -512,11 +512,11 @@ static void what_somebody_wrote_on_a_follower_does_not_count(void **state)
     s = assert_goes_on(DB2, "0-11-1234");
     assert_int_equal(s->set_aside, FSM_BIT(DB4));
     assert_int_equal(s->acker, DB3);
-    assert_string_not_equal(s->reason, "");
+    assert_string_not_equal(PHRASE_SHOWN(s->reason), "");
     (void)is_revoked(DB4, LATE_MS, "0-11-1234", "0-11-1234");
     s = assert_goes_on(DB2, "0-11-1234");
     assert_int_equal(s->set_aside, 0);
-    assert_string_equal(s->reason, "");
+    assert_string_equal(PHRASE_SHOWN(s->reason), "");
     (void)is_revoked(DB2, LATE_MS, "0-14-1240", "0-11-1234");
     s = assert_goes_on(DB2, "0-14-1240");
     assert_int_equal(s->set_aside, 0);
@@ -670,7 +670,7 @@ static void no_loss_is_accepted_while_a_relay_log_is_executed(void **state)
     const struct fsm_cmd_plan_step *s = assert_goes_on(DB3, "0-11-1230");
     assert_int_equal(s->set_aside, FSM_BIT(DB2)); /* Nobody starts its replication, which would drop the relay log. */
     assert_int_equal(s->acker, DB4);
-    assert_non_null(strstr(s->reason, "relay log"));
+    assert_non_null(strstr(PHRASE_SHOWN(s->reason), "relay log"));
 }
 
 /* The plan was begun for db3, which has then received what somebody wrote elsewhere: it has not executed it yet, so

@@ -100,7 +100,7 @@ static void test_a_server_has_one_cluster(void **state)
     world_run(w, 20000);
     assert_int_equal(world_cluster(w)->master, DB1);
     assert_int_equal(world_cluster(w)->servers[DB3].state, SERVER_QUARANTINED);
-    assert_non_null(strstr(world_cluster(w)->servers[DB3].reason, "another cluster"));
+    assert_non_null(strstr(PHRASE_SHOWN(world_cluster(w)->servers[DB3].reason), "another cluster"));
     assert_string_equal(world_cluster(w)->servers[DB3].identity, "");
     world_free(w);
     w = enrolled;
@@ -404,7 +404,7 @@ static void fails_for_the_holder(void)
     while (running() != NULL && running()->step == STEP_CATCH_UP) world_tick(w);
     assert_null(running());
     assert_int_equal(newest_plan()->state, PLAN_STATE_FAILED);
-    assert_non_null(strstr(newest_plan()->reason, "bring it back"));
+    assert_non_null(strstr(PHRASE_SHOWN(newest_plan()->reason), "bring it back"));
 }
 
 static void test_holder_is_needed_beside_other_ackers(void **state)
@@ -473,8 +473,8 @@ static void test_stuck_acker_is_no_holder(void **state)
         world_tick(w);
     }
     assert_int_equal(newest_plan()->state, PLAN_STATE_FAILED);
-    assert_non_null(strstr(newest_plan()->reason, "correct the error that stops the applier of db2"));
-    assert_non_null(strstr(newest_plan()->reason, "bring back the old master db1"));
+    assert_non_null(strstr(PHRASE_SHOWN(newest_plan()->reason), "correct the error that stops the applier of db2"));
+    assert_non_null(strstr(PHRASE_SHOWN(newest_plan()->reason), "bring back the old master db1"));
 }
 
 static void test_closed_master_gives_what_is_stuck(void **state)

@@ -328,7 +328,7 @@ static void test_random_walks(void **state)
         if (w->broken[0] != '\0' || w->refused_n != 0) {
             struct fsm_event *e = &w->state->events[(w->state->events_n - 1) % FSM_EVENTS_MIN];
             fail_msg("seed %llu at %lld ms: %s; %u refused; last event: %s", (unsigned long long)seed,
-                     (long long)(w->now - WORLD_START_MS), w->broken, w->refused_n, e->text);
+                     (long long)(w->now - WORLD_START_MS), w->broken, w->refused_n, PHRASE_SHOWN(e->text));
         }
         world_free(w);
     }

@@ -50,7 +50,7 @@ static uint8_t fail_over(void)
 static bool has_evidence(const char *words)
 {
     for (uint64_t n = fsm_events_first(w->state); n < w->state->events_n; n++) {
-        if (strstr(fsm_event_at(w->state, n)->evidence, words) != NULL) return true;
+        if (strstr(PHRASE_SHOWN(fsm_event_at(w->state, n)->evidence), words) != NULL) return true;
     }
     return false;
 }

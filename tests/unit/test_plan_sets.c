@@ -178,7 +178,7 @@ static void number_of_the_master_has_no_cure(void **arg)
     run(100);
     world_write(&w->servers[0], 100);
     run(100);
-    assert_has(c->servers[3].reason, "would skip those transactions: rebuild it (" MASTER ":200)");
+    assert_has(PHRASE_SHOWN(c->servers[3].reason), "would skip those transactions: rebuild it (" MASTER ":200)");
 }
 
 static void older_reading_of_the_master_raises_no_alarm(void **arg)
@@ -235,7 +235,7 @@ static void last_moment_write_stays_out_of_the_target(void **arg)
         assert_int_equal(c->master, 3 - errant);
         assert_int_equal(c->backup, 3);
         bool has_gtid_of_successor = errant == 2 && i / 4 < 2;
-        assert_has(c->servers[errant].reason, has_gtid_of_successor ? "would skip" : ERRANT_REASON);
+        assert_has(PHRASE_SHOWN(c->servers[errant].reason), has_gtid_of_successor ? "would skip" : ERRANT_REASON);
         assert_false(position_contains(FLAVOUR_MYSQL, first_plan(PLAN_FAILOVER)->target, errants[i / 4]));
         assert_true(position_contains(FLAVOUR_MYSQL, first_plan(PLAN_FAILOVER)->target, PAST "," MASTER ":1-105"));
     }
@@ -265,7 +265,8 @@ static void write_that_only_an_errant_acker_has_is_not_given_up(void **arg)
     kill_master(false);
     run(600);
     assert_int_equal(c->master, 0);
-    assert_has(first_plan(PLAN_FAILOVER)->reason, "cannot be fetched from db2: its errant ones would come too");
+    assert_has(PHRASE_SHOWN(first_plan(PLAN_FAILOVER)->reason),
+               "cannot be fetched from db2: its errant ones would come too");
     assert_has(report(1), "promote it by hand, then regent adopt shop");
 
     w->servers[1].read_only = w->servers[1].applier = false;
@@ -300,7 +301,7 @@ static void switchover_to_an_errant_candidate_is_undone(void **arg)
     run(1000);
     assert_int_equal(c->master, 0);
     assert_false(w->servers[0].read_only);
-    assert_has(first_plan(PLAN_SWITCHOVER)->reason, errants[0]);
+    assert_has(PHRASE_SHOWN(first_plan(PLAN_SWITCHOVER)->reason), errants[0]);
 }
 
 static void channel_from_outside_hides_only_its_own(void **arg)
@@ -355,7 +356,7 @@ static void master_that_is_lost_before_it_is_closed_is_not_fenced(void **arg)
     assert_int_equal(command(PLAN_FAILOVER, false), FSM_OK);
     kill_master(false);
     run(WORK_GIVE_UP_MS + 100);
-    assert_has(first_plan(PLAN_FAILOVER)->reason, "the unit of db1 is not confirmed");
+    assert_has(PHRASE_SHOWN(first_plan(PLAN_FAILOVER)->reason), "the unit of db1 is not confirmed");
 }
 
 static void new_host_needs_its_own_confirmation(void **arg)
@@ -537,8 +538,8 @@ static void test_no_rebuild_before_the_judgement(void **arg)
     run(5800);
     world_input(w, &in, outcomes);
     assert_int_equal(work.cluster->servers[2].state, SERVER_QUARANTINED);
-    assert_true(work.cluster->servers[2].is_errant);
-    world_cluster(w)->servers[2].reason[0] = 'H'; /* The wording decides nothing. */
+    assert_true(phrase_has(work.cluster->servers[2].reason, PHRASE_errant));
+    assert_false(phrase_is_sentence(work.cluster->servers[2].reason)); /* The wording decides nothing. */
     assert_has(report(2), "access denied");
     assert_false(errant_wants_rebuild(&work, 2));
     w->servers[2].hides_log = false;
@@ -618,7 +619,7 @@ static void test_unread_replica_holds_up_no_failover(void **arg)
     kill_master(false);
     run(6000);
     assert_int_equal(c->master, 1);
-    assert_true(c->servers[2].is_errant);
+    assert_true(phrase_has(c->servers[2].reason, PHRASE_errant));
 }
 
 int main(void)

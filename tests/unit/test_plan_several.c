@@ -196,7 +196,7 @@ static void higher_k_waits_for_the_ackers(void **state)
     step->started_s[DB3] = 2; /* Not the incarnation of the proof. */
     assert_refused(FSM_UNSAFE);
     run(6000);
-    assert_non_null(strstr(plan->reason, "too few keep up"));
+    assert_non_null(strstr(PHRASE_SHOWN(plan->reason), "too few keep up"));
     assert_reign(DB1, 1, A2 | A3);
 }
 
@@ -414,7 +414,7 @@ static void restarted_candidate_needs_its_holder(void **state)
     const struct fsm_plan *plan = run_until(PLAN_FAILOVER, STEP_CATCH_UP);
     lose(DB3);
     run(15000);
-    assert_non_null(strstr(plan->reason, "db2 cannot fetch what only db3 has"));
+    assert_non_null(strstr(PHRASE_SHOWN(plan->reason), "db2 cannot fetch what only db3 has"));
     assert_true(w->servers[DB2].read_only);
 }
 

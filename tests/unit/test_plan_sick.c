@@ -119,7 +119,7 @@ static void failover_ends_when_the_disk_recovers_first(void **state)
     uint64_t token = world_cluster(w)->plan;
     show((struct view_commits){0});
     world_run(w, 3000);
-    assert_non_null(strstr(fsm_plan_find(w->state, token)->reason, "nothing was changed"));
+    assert_non_null(strstr(PHRASE_SHOWN(fsm_plan_find(w->state, token)->reason), "nothing was changed"));
 }
 
 static void server_with_the_same_trouble_is_passed_over(void **state)

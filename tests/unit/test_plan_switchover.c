@@ -82,7 +82,7 @@ static void a_lost_replica_leaves_the_old_master_working_within_a_second(void **
         uint8_t victim = i % 2 == 0 ? NEW : ACKER;
         const struct fsm_plan *plan = lose_at(victim, undoable[i / 2]);
         world_run(w, 1000);
-        assert_non_null(strstr(plan->reason, "db1 stays master"));
+        assert_non_null(strstr(PHRASE_SHOWN(plan->reason), "db1 stays master"));
         assert_int_equal(world_cluster(w)->epoch, 1);
         assert_works();
         world_restart_and_forget(&w->servers[victim]);
@@ -190,7 +190,7 @@ static void a_write_during_the_freeze_undoes_it(void **state)
     const struct fsm_plan *plan = run_until(STEP_PROMOTE);
     world_write(&w->servers[OLD], 1);
     world_run(w, 1000);
-    assert_non_null(strstr(plan->reason, "read_only does not stop"));
+    assert_non_null(strstr(PHRASE_SHOWN(plan->reason), "read_only does not stop"));
     assert_works();
     w->servers[OLD].read_only = true; /* By hand: that is no unfinished switchover. */
     world_run(w, 3000);
@@ -268,10 +268,10 @@ static const struct fsm_plan *lag_for(int64_t ms, bool moves)
 static void patience_with_a_backlog_goes_by_progress(void **state)
 {
     (void)state;
-    assert_string_equal(lag_for(20000, true)->reason, "");
+    assert_string_equal(PHRASE_SHOWN(lag_for(20000, true)->reason), "");
     assert_int_equal(world_cluster(w)->master, NEW);
-    assert_non_null(strstr(lag_for(6000, false)->reason, "db1 stays master"));
-    assert_non_null(strstr(lag_for(47000, true)->reason, "db1 stays master"));
+    assert_non_null(strstr(PHRASE_SHOWN(lag_for(6000, false)->reason), "db1 stays master"));
+    assert_non_null(strstr(PHRASE_SHOWN(lag_for(47000, true)->reason), "db1 stays master"));
 }
 
 static void the_old_master_replaces_a_next_acker_that_is_slow_or_lost(void **state)

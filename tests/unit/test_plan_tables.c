@@ -384,7 +384,7 @@ static void test_ackers_that_contradict_end_the_plan(void **state)
     assert_true(u->propose);
     assert_int_equal(u->command.kind, CMD_PLAN_END);
     assert_int_equal(u->command.u.plan_end.state, PLAN_STATE_FAILED);
-    assert_non_null(strstr(u->command.u.plan_end.reason, "positions of the followers contradict"));
+    assert_non_null(strstr(PHRASE_SHOWN(u->command.u.plan_end.reason), "positions of the followers contradict"));
 }
 
 /* --- what counts as seen --- */

@@ -119,6 +119,7 @@ static void offline_master_takes_no_writes(void **state)
         struct view_observation *o = &h->view.managers[m].servers[0];
         struct text error = TEXT_ON(o->error);
         o->outcome = probe_failure(&refusal, &error);
+        probe_note_refusal(&refusal, o);
     }
     diagnose(&h->state.clusters[0], &h->view, &h->diagnosis);
     assert_false(h->diagnosis.acts);

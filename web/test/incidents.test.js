@@ -89,6 +89,16 @@ test("no event makes a story say nonsense, whichever are missing before or after
     }
 });
 
+test("the wording of events decides nothing", () => {
+    const shape = (incident) => [
+        incident.events.map((e) => e.index),
+        logic.outcomeOf(incident),
+        logic.startOf(incident),
+    ];
+    const reworded = EVENTS.map((e) => ({ ...e, text: "x", summary: "x", evidence: "x" }));
+    assert.deepEqual(logic.incidentsOf(reworded).map(shape), logic.incidentsOf(EVENTS).map(shape));
+});
+
 test("only a domain that all servers share is left out", () => {
     const short = (...names) =>
         logic.shortName(
@@ -103,5 +113,6 @@ test("only a domain that all servers share is left out", () => {
 test("a server that is added does not prolong an incident that is over", () => {
     const text = "db5 at 127.0.0.1:19514 is to become a member";
     const added = { ...find(363).events.at(-1), time: "2026-12-26T08:25:35Z", kind: "server.declared", text };
+    Object.assign(added, { codes: ["server_declared"], fields: { server: "db5" } });
     assert.equal(told(find(363, [...until(408), added]))["Left to do"], "Nothing. It was over after 6.6 s.");
 });

@@ -69,7 +69,8 @@ static void fill_maintenance(const struct procedure *p, struct client_request *r
 {
     const char *words = p->end == END_OF_RESTART ? "server restart" : "server stop";
     struct text reason = TEXT_ON(r->text);
-    text_addf(&reason, CLIENT_STOPPED_BY "%s", p->order.text[0] != '\0' ? p->order.text : words);
+    PHRASE_ADD(&reason, 2, for_stop);
+    text_add(&reason, p->order.text[0] != '\0' ? p->order.text : words);
     r->op = CLIENT_MAINTENANCE_ON;
     r->for_s = FSM_WINDOW_MAX_S;
     r->kill_after_s = p->order.kill_after_s;

@@ -212,7 +212,7 @@ static enum client_code judge_window(struct look *l)
     bool must_start = l->p->end == END_OF_RESUMPTION && !order->in_place;
     if (!json_is_object(window) || has(window, "phase", "returning"))
         return skip_to(l, must_start ? STAGE_MAINTENANCE : STAGE_END);
-    if (strncmp(text_at(window, "reason"), CLIENT_STOPPED_BY, strlen(CLIENT_STOPPED_BY)) == 0)
+    if (phrase_has(text_at(window, "reason"), PHRASE_for_stop))
         return skip_to(l, STAGE_RETURN);
     text_addf(&l->text, "%s stays in an operator's maintenance: regent maintenance off %s %s", order->server,
               order->cluster, order->server);
@@ -231,7 +231,9 @@ static enum client_code judge_back(struct look *l)
         if (!has(window_of(server), "phase", "returning")) continue;
         text_addf(&l->text, "%s is %s: %s", text_at(server, "name"), text_at(server, "health"), reason);
         /* Only a former master leaves its quarantine by itself. */
-        bool is_replaced = strncmp(reason, FSM_REPLACED, strlen(FSM_REPLACED)) == 0;
+        const char *code = json_string_value(json_array_get(json_object_get(server, "codes"), 0));
+        bool is_replaced = code != NULL ? text_equal(code, phrase_rows[PHRASE_replaced].code)
+                                        : phrase_has(reason, PHRASE_replaced); /* Of an older manager. */
         return has(server, "state", "quarantined") && !is_replaced ? CLIENT_FAILED : CLIENT_MORE;
     }
     return CLIENT_OK;

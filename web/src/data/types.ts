@@ -120,6 +120,11 @@ export interface LogEvent {
     kind: string;
     text: string;
     evidence: string;
+    /** Of an event of a plan: its text without the plan and the step. Older managers lack this, and the next two. */
+    summary?: string;
+    /** As in fsm/phrases.h. */
+    codes?: string[];
+    fields?: Record<string, string>;
 }
 
 export interface Alarm {

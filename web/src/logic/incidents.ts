@@ -1,6 +1,4 @@
 // Sorts the events into incidents: a cause, and all that was done about it, however much later.
-//
-// The texts of events are part of the replicated state, so every manager has the same, and they can be read here.
 import type { Cluster, LogEvent } from "../data/types";
 import { between } from "./format";
 import { FAULTS } from "./words";
@@ -19,54 +17,44 @@ export interface Incident {
     isEndUnknown?: boolean;
 }
 
-export interface PlanText {
-    kind: string;
-    token: number;
-    /** The first server that the beginning names. */
-    server?: string;
-}
+export const says = (event: LogEvent, code: string) => event.codes?.includes(code) ?? false;
+export const field = (event: LogEvent, name: string) => event.fields?.[name];
 
-export function planOf(event: LogEvent): PlanText | undefined {
-    const found =
-        event.kind.startsWith("plan.") && /^(\w+) (\d+)(?: begins[^:]*: (?:make )?([^\s,]+))?/.exec(event.text);
-    return found ? { kind: found[1]!, token: Number(found[2]), server: found[3] } : undefined;
+/** Only the beginning of a plan names its server. */
+export function planOf(event: LogEvent): { kind: string; token: number; server?: string } | undefined {
+    const { plan, token, server } = event.fields ?? {};
+    return plan === undefined ? undefined : { kind: plan, token: Number(token), server };
 }
 
 export function jobOf(event: LogEvent): { kind: string; server: string } | undefined {
-    const found = event.kind.startsWith("job.") && /^(\w+) of (\S+)/.exec(event.text);
-    return found ? { kind: found[1]!, server: found[2]! } : undefined;
+    const { job, server = "" } = event.fields ?? {};
+    return job === undefined ? undefined : { kind: job, server };
 }
 
-export function firstWord(event: LogEvent): string {
-    return event.text.split(" ")[0]!;
+export function alarmOf(event: LogEvent): string {
+    const { cause, subject, name } = event.fields ?? {};
+    return `${cause} ${subject}${name === undefined ? "" : `/${name}`}`;
 }
 
 /** The server that an event is about. */
-export function serverOf(event: LogEvent): string | undefined {
-    if (/^(server|maintenance)\./.test(event.kind)) return firstWord(event);
-    if (event.kind.startsWith("alarm.")) return /^\S+ \w+ [^\s/]+\/([^\s:]+)/.exec(event.text)?.[1];
-    return planOf(event)?.server ?? jobOf(event)?.server;
-}
+export const serverOf = (event: LogEvent) => field(event, "server") ?? field(event, "name");
+
+export const isLoss = (event: LogEvent) => says(event, "not_proven") || says(event, "may_lose");
+export const endsOpen = (event: LogEvent) => says(event, "step_done") && field(event, "step") === "open";
 
 /** How long the probes of the master had failed at this event; 0: those of most managers had not. */
 export function silenceMs(event: LogEvent): number {
-    if (!movesMaster(event) && troubleOf(event) === undefined) return 0;
-    const probes = event.evidence.split("\n").filter((line) => line.includes(" -> "));
-    const spans = probes.flatMap((line) => /no answer for (\d+) ms/.exec(line)?.[1] ?? []).map(Number);
-    return spans.length > probes.length / 2 ? Math.min(...spans) : 0;
+    return movesMaster(event) || troubleOf(event) !== undefined ? Number(field(event, "silence_ms") ?? 0) : 0;
 }
 
 /** The verdict, if the event says that the master does not work and that no plan begins. */
 export function troubleOf(event: LogEvent): string | undefined {
-    const refused = event.kind === "brake.refused" ? /^verdict: (\S+)/.exec(event.evidence)?.[1] : undefined;
-    const verdict = event.kind === "verdict" ? event.text.split(":")[0] : refused;
+    const verdict = ["verdict", "brake.refused"].includes(event.kind) ? field(event, "verdict") : undefined;
     return FAULTS.has(verdict ?? "") ? verdict : undefined;
 }
 
 export function opensMaster(event: LogEvent): boolean {
-    return (
-        MOVES.has(planOf(event)?.kind ?? "") && (event.kind === "plan.done" || event.text.includes(": open is done"))
-    );
+    return MOVES.has(planOf(event)?.kind ?? "") && (event.kind === "plan.done" || endsOpen(event));
 }
 
 const BEGINS = new Set([
@@ -105,8 +93,8 @@ function subjectOf(event: LogEvent): string {
     if (family === "verdict" || troubleOf(event) !== undefined) return "master";
     if (family === "plan") return `plan ${planOf(event)?.token}`;
     if (family === "job") return `job ${jobOf(event)?.server}`;
-    if (family === "alarm") return `alarm ${/^\S+ ([^:]+)/.exec(event.text)?.[1]}`;
-    if (family === "server" || family === "maintenance") return `${family} ${firstWord(event)}`;
+    if (family === "alarm") return `alarm ${alarmOf(event)}`;
+    if (family === "server" || family === "maintenance") return `${family} ${serverOf(event)}`;
     return family;
 }
 
@@ -116,7 +104,7 @@ export function movesMaster(event: LogEvent): boolean {
 
 function isCause(event: LogEvent): boolean {
     if (troubleOf(event) !== undefined) return true;
-    if (/^epoch 1 of \S+ begins without an acker/.test(event.text)) return false; // So begins many an enrolment.
+    if (says(event, "begins_degraded") && field(event, "epoch") === "1") return false; // So begins many an enrolment.
     if (event.kind === "plan.begin") return movesMaster(event) || REPAIRS.has(planOf(event)?.kind ?? "");
     if (event.kind === "job.begin") return !["backup", "donate"].includes(jobOf(event)?.kind ?? "");
     return BEGINS.has(event.kind) || ["plan.failed", "job.failed", "hook.veto", "brake.refused"].includes(event.kind);
@@ -134,7 +122,9 @@ const isMoving = (incident: Incident) => [...incident.open.values()].some(movesM
 /** A cluster that is lost to its ring has no verdicts: its return ends the incident. */
 function endsTrouble(event: LogEvent): boolean {
     return (
-        opensMaster(event) || event.kind === "ring.lost" || (event.kind === "verdict" && event.text.startsWith("ok:"))
+        opensMaster(event) ||
+        event.kind === "ring.lost" ||
+        (event.kind === "verdict" && field(event, "verdict") === "ok")
     );
 }
 
@@ -149,7 +139,7 @@ function isSequel(incident: Incident, event: LogEvent): boolean {
     if (!isCause(event)) return /^(plan|job|maintenance|reign|salvage|hook|ring)\./.test(event.kind);
     const server = serverOf(event);
     if (server === undefined) return false;
-    return incident.events.some((e) => serverOf(e) === server || e.text.includes(`in place of ${server};`));
+    return incident.events.some((e) => serverOf(e) === server || field(e, "replaced") === server);
 }
 
 /** The incidents of one cluster. */
@@ -179,8 +169,7 @@ class Sorter {
         if (planOf(event)?.kind === "protect") return this.owners.get("reign") ?? near;
         if (near === undefined || ["maintenance.asked", "maintenance.on"].includes(event.kind)) return;
         if (near.open.size > 0) return near;
-        const isOrder = event.kind === "job.begin" && event.text.includes("operator");
-        return !isOrder && isSequel(near, event) ? near : undefined;
+        return !says(event, "job_ordered") && isSequel(near, event) ? near : undefined;
     }
 
     private end(subject: string): void {
@@ -203,7 +192,7 @@ class Sorter {
     }
 
     private rename(event: LogEvent): void {
-        const [old, , , name] = event.text.split(" ");
+        const { server: old, name } = event.fields ?? {};
         for (const family of ["server", "maintenance", "job"]) {
             const owner = this.owners.get(`${family} ${old}`);
             if (owner !== undefined) this.begin(`${family} ${name}`, owner, owner.open.get(`${family} ${old}`)!);
@@ -234,10 +223,9 @@ class Sorter {
         const subject = subjectOf(event);
         if (ENDS.has(event.kind)) this.end(subject);
         if (endsTrouble(event)) this.end("master");
-        if (planOf(event) !== undefined && event.text.includes("; lossless since")) this.end("reign");
-        if (event.kind === "maintenance.off" && firstWord(event) === event.cluster) this.end(subject);
-        if (event.kind === "server.removed")
-            ["maintenance", "job"].forEach((f) => this.end(`${f} ${firstWord(event)}`));
+        if (says(event, "lossless")) this.end("reign");
+        if (event.kind === "maintenance.off" && serverOf(event) === event.cluster) this.end(subject);
+        if (event.kind === "server.removed") ["maintenance", "job"].forEach((f) => this.end(`${f} ${serverOf(event)}`));
         if (event.kind === "server.renamed") this.rename(event);
         if (BEGINS.has(event.kind) || troubleOf(event) !== undefined) this.begin(subject, incident, event);
     }
@@ -258,7 +246,7 @@ export function incidentsOf(events: LogEvent[]): Incident[] {
     const all: Incident[] = [];
     const sorters = new Map<string, Sorter>();
     for (const event of events) {
-        if (event.cluster === null) continue;
+        if (event.cluster === null || event.codes === undefined) continue;
         if (!sorters.has(event.cluster) || event.kind === "cluster.add") sorters.set(event.cluster, new Sorter(all));
         sorters.get(event.cluster)!.add(event);
     }

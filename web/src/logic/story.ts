@@ -1,13 +1,16 @@
 // An incident in a few sentences: the fault, the repair, the data, and what is left. Each rests on an event.
 import type { LogEvent } from "../data/types";
-import { between, duration, moment, sentence } from "./format";
+import { between, capitalised, duration, firstClause, moment, sentence } from "./format";
 import {
-    firstWord,
+    alarmOf,
+    field,
     type Incident,
+    isLoss,
     jobOf,
     movesMaster,
     opensMaster,
     planOf,
+    says,
     serverOf,
     silenceMs,
     troubleOf,
@@ -33,16 +36,13 @@ function moveAt(incident: Incident, begin: LogEvent): Move {
     const plan = planOf(begin)!;
     const to = plan.server ?? "";
     const events = incident.events.filter((e) => planOf(e)?.token === plan.token);
-    const chosen = events
-        .map((e) => /; (?:candidate (\S+?)(?: |;|$)|(\S+) is master of)/.exec(e.text))
-        .findLast(Boolean);
     return {
         kind: plan.kind,
         begin,
         events,
-        to: chosen?.[1] ?? chosen?.[2] ?? to,
-        from: /in place of ([^\s,;]+)/.exec(begin.text)?.[1] ?? to,
-        verdict: /verdict (\S+)$/.exec(begin.text)?.[1] ?? "",
+        to: events.map((e) => field(e, "candidate")).findLast(Boolean) ?? to,
+        from: field(begin, "replaced") ?? to,
+        verdict: field(begin, "verdict") ?? "",
     };
 }
 
@@ -52,10 +52,11 @@ function movesOf(incident: Incident): Move[] {
 
 const opening = (move: Move) => move.events.find(opensMaster);
 const failure = (move: Move) => move.events.find((e) => e.kind === "plan.failed" || e.kind === "plan.aborted");
-const byOperator = (event: LogEvent) => event.text.includes("asked for by an operator");
+const byOperator = (event: LogEvent) => says(event, "asked_by_operator");
+const fenceOf = (move: Move) => move.events.map((e) => field(e, "fence")).find(Boolean) ?? "";
 
 /** The master that the managers have probed. */
-const probed = (event: LogEvent) => / -> ([^\s:]+):/.exec(event.evidence)?.[1] ?? "";
+const probed = (event: LogEvent) => field(event, "master") ?? "";
 
 const failedAt = (event: LogEvent) => Date.parse(event.time) - silenceMs(event);
 
@@ -68,17 +69,17 @@ export function titleOf(incident: Incident): string {
     const move = movesOf(incident).at(-1);
     const first = incident.events[0]!;
     const job = jobOf(first);
-    if (first.kind.startsWith("maintenance.")) return `Maintenance of ${firstWord(first)}`;
+    if (first.kind.startsWith("maintenance.")) return `Maintenance of ${serverOf(first)}`;
     if (incident.events.some((e) => e.kind === "ring.lost")) return `${incident.cluster} was lost to its ring`;
     if (move?.kind === "adopt") return `${move.to} was promoted by hand`;
     if (move !== undefined && move.from === move.to) return `The master ${move.to} was opened again`;
     if (move !== undefined) return `${PLANS.get(move.kind)} from ${move.from} to ${move.to}`;
     if (troubleOf(first) !== undefined) return `Trouble with the master ${probed(first)}`;
-    if (job !== undefined) return `${job.kind[0]!.toUpperCase()}${job.kind.slice(1)} of ${job.server}`;
-    if (first.kind === "server.quarantined") return `${firstWord(first)} was quarantined`;
-    if (first.kind === "alarm.raised") return `Alarm: ${/^\S+ ([^:]+)/.exec(first.text)?.[1]}`;
+    if (job !== undefined) return `${capitalised(job.kind)} of ${job.server}`;
+    if (first.kind === "server.quarantined") return `${serverOf(first)} was quarantined`;
+    if (first.kind === "alarm.raised") return `Alarm: ${alarmOf(first)}`;
     if (planOf(first)?.kind === "follow") return `${serverOf(first)} was connected again`;
-    return PLANS.get(planOf(first)?.kind ?? "") ?? first.text.replace(/[:;].*/, "");
+    return PLANS.get(planOf(first)?.kind ?? "") ?? firstClause(first.text);
 }
 
 /** The failure of a plan or job that nothing has made good: a later one of its kind, or the return of its server. */
@@ -94,8 +95,6 @@ function lastFailure({ events }: Incident): LogEvent | undefined {
             /^(plan|job)\.(failed|aborted)$/.test(e.kind) && !events.slice(i).some((later) => makesGood(later, e)),
     );
 }
-
-const isLoss = (event: LogEvent) => planOf(event) !== undefined && event.text.includes("writes may be lost");
 
 export function outcomeOf(incident: Incident): { text: string; tone: Tone } {
     if (incident.events.some(isLoss)) {
@@ -136,7 +135,7 @@ function cause(incident: Incident, move: Move | undefined): string {
     const first = incident.events[0]!;
     const isOfMaster = movesMaster(first) || troubleOf(first) !== undefined;
     const fault = troubles(incident);
-    const why = first.text.endsWith("; verdict replica-restarted") ? `${serverOf(first)} is back from a restart. ` : "";
+    const why = field(first, "verdict") === "replica-restarted" ? `${serverOf(first)} is back from a restart. ` : "";
     const other = isOfMaster ? [] : [`On ${moment(first.time)}: ${why}${sentence(plainText(first))}`];
     const isRoutine = !isOfMaster && move?.kind === "switchover";
     const decided = move === undefined || isRoutine ? [] : [decision(move, fault.length > 0)];
@@ -153,7 +152,7 @@ function repair(first: Move, last: Move): string {
     const opened = opening(last);
     const failed = failure(last);
     if (opened === undefined) return failed !== undefined ? sentence(failed.text) : `The ${last.kind} is under way.`;
-    const fence = FENCES.get(/; fence ([\w-]+)/.exec(last.events.map((e) => e.text).join("\n"))?.[1] ?? "");
+    const fence = FENCES.get(fenceOf(last));
     const silence = silenceMs(first.begin);
     const took = duration(between(first.begin.time, opened.time) + silence);
     const since = silence > 0 ? `after the managers had lost ${first.from}` : "after the decision";
@@ -164,9 +163,9 @@ function repair(first: Move, last: Move): string {
 
 /** Where the writes are that may be lost. */
 function whereabouts({ events }: Incident, move: Move): string {
-    const renamed = events.find((e) => e.kind === "server.renamed" && firstWord(e) === move.from);
-    const name = renamed?.text.split(" ")[3] ?? move.from;
-    const isBack = events.some((e) => e.kind === "server.cleared" && [move.from, name].includes(firstWord(e)));
+    const renamed = events.find((e) => e.kind === "server.renamed" && serverOf(e) === move.from);
+    const name = renamed?.fields?.name ?? move.from;
+    const isBack = events.some((e) => e.kind === "server.cleared" && [move.from, name].includes(serverOf(e) ?? ""));
     if (!isBack) return ` Keep the data directory of ${name}: it may have the only copy.`;
     const rejoins = events.filter((e) => planOf(e)?.kind === "rejoin");
     const isUntouched = !rejoins.some(byOperator) && !events.some((e) => /^(salvage|job)\./.test(e.kind));
@@ -181,9 +180,9 @@ function data(incident: Incident, move: Move): Paragraph[] {
     const loss = incident.events.find(isLoss);
     const saved = incident.events
         .filter((e) => e.kind.startsWith("salvage."))
-        .map((e) => ` ${sentence(e.text.replace(/^the /, "The "))}`);
+        .map((e) => ` ${sentence(capitalised(e.text))}`);
     if (loss !== undefined) {
-        const why = loss.text.includes("NOT PROVEN")
+        const why = says(loss, "not_proven")
             ? "an operator accepted a failover without proof"
             : "commits did not wait for an acker at that time";
         return [
@@ -194,11 +193,10 @@ function data(incident: Incident, move: Move): Paragraph[] {
             },
         ];
     }
-    const has = (words: RegExp) => move.events.some((e) => words.test(e.text));
     const isProven =
         move.kind === "switchover"
-            ? has(/both servers are at/)
-            : move.kind === "failover" && has(/; fence (acks-revoked|closed|lease|device),/);
+            ? move.events.some((e) => says(e, "same_position"))
+            : move.kind === "failover" && ["acks-revoked", "closed", "lease", "device"].includes(fenceOf(move));
     if (!isProven || opening(move) === undefined) return [];
     const text =
         move.kind === "switchover"
@@ -220,9 +218,7 @@ const ENDINGS = new Set([
 ]);
 
 function afterwards(incident: Incident): Paragraph[] {
-    const told = incident.events
-        .slice(1)
-        .filter((e) => ENDINGS.has(e.kind) || (e.kind === "plan.done" && e.text.includes("is the backup")));
+    const told = incident.events.slice(1).filter((e) => ENDINGS.has(e.kind) || says(e, "is_backup"));
     const text = told.map((e) => sentence(e.kind === "job.finished" ? `The ${e.text}` : plainText(e))).join(" ");
     return told.length > 0 ? [{ label: "Afterwards", text }] : [];
 }
@@ -259,10 +255,7 @@ export function storyOf(incident: Incident): Paragraph[] {
 
 /** Without the number of its plan, which a heading shows. */
 export function plainText(event: LogEvent): string {
-    if (planOf(event) === undefined) return event.text;
-    return event.text
-        .replace(/^\w+ \d+(: (done(; |$)|\w+ is done, \w+ begins(; |$))?| begins[^:]*: )/, "")
-        .replace(/; verdict \S+$/, "");
+    return event.summary ?? event.text;
 }
 
 /** What an event means, where its own text does not say that. 'before': the previous event of its plan. */
@@ -272,7 +265,7 @@ export function headlineOf(event: LogEvent, before: LogEvent | undefined): strin
     const name = PLANS.get(plan.kind) ?? plan.kind;
     if (event.kind === "plan.begin") return `${name} (plan ${plan.token})`;
     if (event.kind !== "plan.step" && event.kind !== "plan.done") return `Plan ${plan.token} did not succeed`;
-    const step = /(\w+) is done/.exec(event.text)?.[1] ?? /(\w+) begins/.exec(before?.text ?? "")?.[1];
+    const step = says(event, "step_done") ? field(event, "step") : before?.fields?.next;
     const fallback = event.kind === "plan.done" ? `Plan ${plan.token} is done` : step ? `Step ${step} is done` : "";
     return STEPS.get(`${plan.kind} ${step}`) ?? fallback;
 }

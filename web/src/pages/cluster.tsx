@@ -16,7 +16,7 @@ import { RecentIncidents } from "./incidents";
 function Findings({ cluster }: { cluster: Cluster }) {
     const [isOpen, setOpen] = useState(false);
     const outlook = outlookOf(cluster, useLive().outage);
-    const brakes = cluster.brakes.filter((brake) => !outlook.text.includes(brake.text));
+    const brakes = cluster.brakes.filter((brake) => sentence(brake.text) !== outlook.text);
     return (
         <>
             {cluster.text !== "" && <Note tone={toneOf(cluster.state)}>{sentence(cluster.text)}</Note>}

@@ -1,15 +1,15 @@
 // Events one below the other, each with its meaning and its evidence.
 import type { LogEvent } from "../data/types";
 import { clock, duration } from "../logic/format";
-import { movesMaster, planOf } from "../logic/incidents";
+import { endsOpen, isLoss, movesMaster, planOf } from "../logic/incidents";
 import { headlineOf, plainText } from "../logic/story";
 import type { Tone } from "../logic/words";
 
 function toneOfEvent(event: LogEvent): Tone {
-    if (/\.(failed|lost|veto|refused)$/.test(event.kind) || event.text.includes("writes may be lost")) return "bad";
+    if (/\.(failed|lost|veto|refused)$/.test(event.kind) || isLoss(event)) return "bad";
     if (/\.(quarantined|degraded|unproven|aborted|raised|lowered|set)$/.test(event.kind)) return "warn";
     if (/\.(done|finished|cleared|proven|returned|resolved|back)$/.test(event.kind)) return "good";
-    if (event.text.includes(": open is done")) return "good";
+    if (endsOpen(event)) return "good";
     return event.kind.endsWith(".begin") ? "busy" : "plain";
 }
 

@@ -1,0 +1,325 @@
+/* All phrases of events and reasons: PHRASE(code, kind, wording, fields...). Included several times: fsm/phrase.h.
+ *
+ * 'kind' is that of the events which have the phrase, or how those kinds begin. Codes and the order of fields are
+ * stored, and are in JSON, so they stay. A wording may change: its former one then moves to fsm/phrase_old.c. */
+
+/* Before the detail of any message. */
+PHRASE(why, "", ": ")
+
+/* The beginning of a plan, and its aim. 'server' is the one that it is about. */
+PHRASE(plan_begins, "plan.begin", "{plan} {token} begins", plan, token)
+PHRASE(asked_by_operator, "plan.begin", ", asked for by an operator")
+PHRASE(loss_accepted, "plan.begin", ", loss of acknowledged writes accepted")
+PHRASE(with_verdict, "plan.begin", "; verdict {verdict}", verdict)
+PHRASE(aim_master, "plan.begin", ": {server} to be master of epoch {epoch}", server, epoch)
+PHRASE(aim_again, "plan.begin", " again")
+PHRASE(aim_in_place_of, "plan.begin", " in place of {replaced}", replaced)
+PHRASE(aim_reopen, "plan.begin", ": {server} is to be opened again in epoch {epoch}", server, epoch)
+PHRASE(aim_stay_closed, "plan.begin", ": {server} gets its ackers, and stays closed", server)
+PHRASE(aim_close, "plan.begin", ": make {server} read-only", server)
+PHRASE(aim_acker, "plan.begin", ": {server} is to be an acker of {master}", server, master)
+PHRASE(aim_backup, "plan.begin", ": {server} is to be the backup of {master}", server, master)
+PHRASE(aim_protect, "plan.begin", ": {server} is to acknowledge for {master}", server, master)
+PHRASE(aim_detach, "plan.begin", ": {server} is to leave the ackers of {master}", server, master)
+PHRASE(aim_count, "plan.begin", ": commits on {master} are to wait for {count} of its ackers", master, count)
+PHRASE(aim_degrade, "plan.begin", ": {server} continues without an acker", server)
+PHRASE(aim_member, "plan.begin", ": {server} is to become a member", server)
+PHRASE(aim_pulse, "plan.begin", ": {server} writes a pulse", server)
+PHRASE(aim_account, "plan.begin", ": {server} is to replicate with its own account", server)
+PHRASE(aim_follow, "plan.begin", ": {server} is to receive from {master} again", server, master)
+PHRASE(aim_as_acker, "plan.begin", ", as its acker")
+PHRASE(aim_shape, "plan.begin", ": {server} is to follow the {role} {source}", server, role, source)
+PHRASE(aim_halt, "plan.begin", ": {server} is to stop replicating", server)
+PHRASE(aim_tune, "plan.begin", ": a setting of {server} is corrected", server)
+PHRASE(aim_neutralise, "plan.begin",
+       ": {server} has transactions that {master} never had, and they are read", server, master)
+PHRASE(aim_rejoin, "plan.begin", ": {server}, a former master, is to become a replica of {master}", server, master)
+PHRASE(aim_rejoin_replica, "plan.begin", ": {server} is to become a replica of {master}", server, master)
+PHRASE(aim_discard, "plan.begin", ": the transactions that {cluster} had not sent are to be saved and undone", cluster)
+PHRASE(aim_link, "plan.begin", ": channel {channel} is to lead from {from} to {sink}", channel, from, sink)
+PHRASE(aim_cut, "plan.begin", ": channel {channel} is to be cut", channel)
+PHRASE(aim_cut_on, "plan.begin", ": channel {channel} is to be cut on {sink}", channel, sink)
+PHRASE(aim_drop_links, "plan.begin", ": {server} is to drop the links that it has no use for", server)
+PHRASE(aim_drop_link, "plan.begin", ": {server} is to drop a link that no channel has", server)
+
+/* Its steps, and what they have found. */
+PHRASE(in_plan, "plan.", "{plan} {token}: ", plan, token)
+PHRASE(step_done, "plan.step", "{step} is done, {next} begins", step, next)
+PHRASE(step_continues, "plan.step", "{step} continues", step)
+PHRASE(step_failed, "plan.step", "{step} failed, undo begins; ", step)
+PHRASE(plan_done, "plan.done", "done")
+PHRASE(fence, "plan.", "; fence {fence}", fence)
+PHRASE(revoked, "plan.", ", revoked {revoked}", revoked)
+PHRASE(candidate, "plan.", "; candidate {candidate}", candidate)
+PHRASE(fetches_rest, "plan.", " fetches the rest from {holder}", holder)
+PHRASE(promoted, "plan.", " has executed all, and is promoted")
+PHRASE(not_proven, "plan.", "; NOT PROVEN: acknowledged writes may be lost, an operator accepted that")
+PHRASE(may_lose, "plan.", "; an ended reign was not lossless: writes may be lost")
+PHRASE(fetched_from_ring, "plan.", "; {candidate} has fetched what only other clusters had", candidate)
+PHRASE(choice, "plan.", "; master {master}, acker {ackers}", master, ackers)
+PHRASE(acker, "plan.", "; acker {ackers}", ackers)
+PHRASE(ackers, "plan.", "; ackers: {ackers}", ackers)
+PHRASE(is_master, "plan.", "; {candidate} is master of epoch {epoch}", candidate, epoch)
+PHRASE(still_master, "plan.", "; {master} is still the master", master)
+PHRASE(same_position, "plan.", "; both servers are at {position}", position)
+PHRASE(lossless, "plan.", "; lossless since {position}", position)
+PHRASE(not_lossless, "plan.", "; not lossless: there is no acker")
+PHRASE(not_lossless_yet, "plan.", "; not lossless yet")
+PHRASE(is_acker, "plan.", "; {acker} is an acker", acker)
+PHRASE(is_backup, "plan.", "; {acker} is the backup", acker)
+PHRASE(commits_wait, "plan.", "; commits on {master} wait for {acker}", master, acker)
+PHRASE(commits_do_not_wait, "plan.", "; commits on {master} no longer wait for an acker", master)
+PHRASE(channel_cut, "plan.", "; channel {channel} is cut", channel)
+PHRASE(channel_reads, "plan.",
+       "; channel {channel} reads {source} of {from}, in its epoch {epoch}", channel, source, from, epoch)
+PHRASE(sink_reads, "plan.", "; channel {channel}: {sink} reads {source} of {from}", channel, sink, source, from)
+
+/* Its failure, and reasons for it. */
+PHRASE(plan_failed, "plan.failed", "{plan} {token} failed at step {step}", plan, token, step)
+PHRASE(plan_aborted, "plan.aborted", "{plan} {token} was aborted at step {step}", plan, token, step)
+PHRASE(by_operator, "plan.", " by an operator")
+PHRASE(no_reason, "plan.", "no reason given")
+PHRASE(interrupted, "plan.",
+       "the group of managers was recovered from one survivor: the progress of this plan is not known")
+PHRASE(stays_master, "plan.", "{master} stays master. ", master)
+PHRASE(still_closed, "plan.", "{master} is still closed: see regent status. ", master)
+PHRASE(not_opened, "plan.", "{master} could not be opened again: see regent status. ", master)
+PHRASE(cannot_read, "plan.", "{sink} cannot read {source}: ", sink, source)
+PHRASE(link_not_dropped, "plan.", "the link of {sink} is not dropped: ", sink)
+
+/* Causes of a failed verb. They need no words, since its error follows. */
+PHRASE(held_up, "plan.", "")
+PHRASE(would_mix, "plan.", "")
+PHRASE(log_too_short, "plan.", "")
+
+/* A quarantine, and its reasons. */
+PHRASE(quarantined, OF_QUARANTINE, "{server} is quarantined: ", server)
+PHRASE(replaced, OF_QUARANTINE, "replaced by {successor} in epoch {epoch}", successor, epoch)
+PHRASE(may_hold_unacknowledged, OF_QUARANTINE,
+       "; it may hold transactions that were not acknowledged; do not open it; rebuild or rejoin it")
+PHRASE(may_hold_own, OF_QUARANTINE,
+       "; do not open it; rebuild or rejoin it; it may hold transactions that no other server has: ")
+PHRASE(last_seen, OF_QUARANTINE,
+       "it was last seen at {position}, and {successor} opened at {target}", position, successor, target)
+PHRASE(last_seen_in_plan, OF_QUARANTINE, "regent plan show {token} says where it was last seen", token)
+PHRASE(promoted_by_hand, OF_QUARANTINE, "its successor was promoted by hand at {target}", target)
+PHRASE(could_not_follow, OF_QUARANTINE, ", and could not follow it; do not open it; it has to rejoin")
+PHRASE(overrun, OF_QUARANTINE, "it has missed failover {token}, and has transactions of the old master that the new "
+       "one lacks; it has to rejoin", token)
+PHRASE(has_skipped, OF_QUARANTINE, "it has transactions that were undone on {master}, and has skipped new ones with "
+       "the same GTIDs: regent server rejoin {cluster} {server} --rebuild", master, cluster, server)
+PHRASE(has_undone, OF_QUARANTINE, "it has transactions that were undone on {master}, and would skip new ones with the "
+       "same GTIDs: regent server rejoin {cluster} {server} --rebuild", master, cluster, server)
+PHRASE(acker_of_given_up, OF_QUARANTINE, "may still acknowledge for {master} (epoch {epoch}), which was given up: stop "
+       "its replication or rebuild it", master, epoch)
+PHRASE(set_aside, OF_QUARANTINE, "set aside by plan {token} at step {step}: check it", token, step)
+PHRASE(errant, OF_QUARANTINE, "has errant transactions, which its master never had")
+PHRASE(would_skip, OF_QUARANTINE,
+       "has GTIDs that another server is still to use, and would skip those transactions: rebuild it")
+PHRASE(being_rebuilt, OF_QUARANTINE, "it is being rebuilt: it becomes a member when it replicates from the master, has "
+       "its former server_id, and no table regent.fence")
+PHRASE(not_fetched, OF_QUARANTINE, "has transactions that {master} could not fetch from it; none was acknowledged: "
+       "save its data directory, then rebuild it", master)
+PHRASE(ahead_of_successor, OF_QUARANTINE,
+       "{server} has transactions that {master} lacks: save its data directory, then rebuild it; ", server, master)
+PHRASE(ahead_of_adopted, OF_QUARANTINE, "may have transactions that {master} lacks, which was promoted by hand: save "
+       "its data directory, then rebuild it", master)
+PHRASE(ahead_of_master, OF_QUARANTINE,
+       "has transactions that the master lacks: save its data directory, then rebuild it")
+PHRASE(ahead_of_ackers, OF_QUARANTINE, "has transactions that no acker has: save its data directory, then rebuild it")
+PHRASE(ahead_of_log, OF_QUARANTINE, "has received transactions that the binary log of {master} lacks: the log was "
+       "reset ({statement}) or restored. It would skip new ones: rebuild it from {master}, then regent server trust "
+       "{cluster} {server}", master, statement, cluster, server)
+PHRASE(relay_log_unsaved, OF_QUARANTINE, "its relay log may hold acknowledged transactions that no other server has, "
+       "and could not be executed: save its data directory before you rebuild it")
+PHRASE(not_accepted, OF_QUARANTINE, "not accepted at enrolment; nothing was written to it. ")
+PHRASE(has_discarded, OF_QUARANTINE,
+       "it may have transactions that were discarded when its cluster returned: rebuild it")
+PHRASE(data_differs, OF_QUARANTINE, "its data differs from the master's")
+PHRASE(may_lack_rows, OF_QUARANTINE, "it may have lost rows")
+PHRASE(leaves_data_out, OF_QUARANTINE, "leaves out data that the master has: remove the setting, rebuild it, then "
+       "regent server trust {cluster} {server} ({settings})", cluster, server, settings)
+
+/* Servers. */
+PHRASE(member_again, "server.cleared", "{server} is a member again", server)
+PHRASE(new_again, "server.cleared", "{server} is new again", server)
+PHRASE(rebuilt_by_hand, "server.cleared", "{server} is a member again: an operator has rebuilt it", server)
+PHRASE(rejoined, "server.cleared", "{server} is a member again: it replicates from {master}", server, master)
+PHRASE(server_declared, "server.declared", "{server} at {address} is to become a member", server, address)
+PHRASE(examined_again, "server.declared", "{server} was never enrolled, and is examined again", server)
+PHRASE(server_renamed, "server.renamed", "{server} is called {name} now", server, name)
+PHRASE(server_moved, "server.moved", "{server} has moved from {from} to {address}", server, from, address)
+PHRASE(server_leaves, "server.leaving", "{server} is to be removed", server)
+PHRASE(gone_for_good, "server.leaving", "; an operator states that it is gone for good")
+PHRASE(leaves_anyway, "server.leaving", "; also if no acker is left")
+PHRASE(server_stays, "server.stays", "the removal of {server} is cancelled", server)
+PHRASE(server_removed, "server.removed", "{server} at {address} is no longer managed", server, address)
+PHRASE(errant_reset, "server.neutralised",
+       "the errant transactions of {server} change no row, so its binary log was reset: {statement}", server, statement)
+PHRASE(errant_taken, "server.neutralised", "the errant transactions of {server} change no row, so the master has taken "
+       "their GTIDs: {statement}", server, statement)
+PHRASE(replica_stopped, "replica.stopped",
+       "{server} was stopped by hand, and stays stopped, also after a restart", server)
+PHRASE(replica_started, "replica.started", "{server} was started again", server)
+PHRASE(ended, "session.ended", "{server}: ", server)
+
+/* Doubts and verifications. */
+PHRASE(not_durable, "server.not_durable", "{server} runs without sync_binlog=1 or innodb_flush_log_at_trx_commit=1: "
+       "after a crash it is not trusted", server)
+PHRASE(crashed, "server.crashed", "{server} counts as crashed", server)
+PHRASE(durable_again, "server.durable",
+       "{server} has all its commits on its disk: its settings are durable again", server)
+PHRASE(shut_down, "server.durable", "{server} has all its commits on its disk: it has shut down cleanly", server)
+PHRASE(in_doubt, "doubt.begin", "{server} is in doubt until it is compared with the master, because of ", server)
+PHRASE(crash, "doubt.begin", "a crash while it was not durable")
+PHRASE(dump, "doubt.begin", "a rebuild from a dump")
+PHRASE(manual_rebuild, "doubt.begin", "a rebuild by hand")
+PHRASE(copy, "doubt.begin", "a rebuild from a copy of files")
+PHRASE(undo, "doubt.begin", "an undo of its last transactions")
+PHRASE(cut, "doubt.begin", "a start that may have cut its binary log")
+PHRASE(repeat, "doubt.begin", "an errant statement that may have made it execute a transaction twice")
+PHRASE(restart, "doubt.begin", "a restart")
+PHRASE(compared, "doubt.cleared", "{server} was compared with the master", server)
+PHRASE(trusted, "doubt.cleared", "{server} is in no doubt any more", server)
+PHRASE(differs, "doubt.differs", "{server} differs from the master", server)
+PHRASE(master_differs, "doubt.differs", "{server} differs from a replica, which has", server)
+PHRASE(not_compared, "doubt.not_compared", "{server} was not compared with the master", server)
+PHRASE(verify_asked, "verify.begin", "a verification")
+PHRASE(verify_scheduled, "verify.begin", "the scheduled verification")
+PHRASE(with_repair, "verify.begin", " with repair")
+PHRASE(of_all_tables, "verify.begin", " begins: all tables")
+PHRASE(of_table, "verify.begin", " begins: {table}", table)
+PHRASE(verify_cancelled, "verify.cancelled", "an operator has cancelled the verification")
+PHRASE(differed, "verify.promoted",
+       "{server} is master although its data differed from its predecessor's: see regent status; in ", server)
+PHRASE(several_tables, "verify.promoted", "several tables")
+PHRASE(one_table, "verify.promoted", "{table}", table)
+
+/* Reigns. */
+PHRASE(begins_degraded, "reign.degraded", "epoch {epoch} of {cluster} begins without an acker: a write may be lost if "
+       "{master} fails", epoch, cluster, master)
+PHRASE(degraded, "reign.degraded", "epoch {epoch} of {cluster} continues without an acker: a write may be lost if "
+       "{master} fails", epoch, cluster, master)
+PHRASE(lowered, "reign.lowered", "commits on {master} wait for {count} of the {declared} declared acknowledgements: a "
+       "write has fewer copies", master, count, declared)
+PHRASE(forgotten, "reign.forgotten", "epoch {epoch} of {master} is no longer tracked: the reign list is full; close "
+       "{master} for good; ackers: {ackers}", epoch, master, ackers)
+PHRASE(proven, "reign.proven", "epoch {epoch} of {master} is lossless since {position}", epoch, master, position)
+PHRASE(unproven, "reign.unproven", "epoch {epoch} of {master} is not proven lossless: ", epoch, master)
+PHRASE(is_async, "reign.unproven", "the cluster is async")
+PHRASE(no_position, "reign.unproven", "no position was acknowledged")
+PHRASE(master_start_unknown, "reign.unproven", "it is not known when the master was started")
+PHRASE(acker_start_unknown, "reign.unproven", "it is not known when its acker was started")
+PHRASE(acker_removed, "reign.unproven", "an acker was removed that may have had the only second copy of a write")
+
+/* Salvages. */
+PHRASE(salvage_saved, "salvage.saved", "the transactions that only {server} has are saved ({count}, in {bytes} bytes): "
+       "regent salvage show {salvage}", server, count, bytes, salvage)
+PHRASE(salvage_undone, "salvage.undone",
+       "the transactions that only {server} had are undone: regent salvage show {salvage}", server, salvage)
+PHRASE(unsent_undone, "salvage.undone",
+       "the transactions that {cluster} had not sent are undone: regent salvage show {salvage}", cluster, salvage)
+PHRASE(salvage_dropped, "salvage.dropped",
+       "salvage {salvage} of {server} is dropped: a newer one needs its room", salvage, server)
+PHRASE(has_copy, "salvage.dropped", "; that server has a copy in regent.undone")
+
+/* Maintenance. 'name' is that of a server, or of the cluster. */
+PHRASE(maintenance_asked, "maintenance.asked", "{name} is prepared for maintenance", name)
+PHRASE(maintenance_on, "maintenance.on", "{name} is in maintenance", name)
+PHRASE(maintenance_of_all, "maintenance.on", "{name} is in maintenance with all its servers", name)
+PHRASE(maintenance_in_place, "maintenance.on", "{name} is in maintenance, and stays master", name)
+PHRASE(maintenance_renewed, "maintenance.on", "{name} stays in maintenance", name)
+PHRASE(maintenance_off, "maintenance.off", "{name} is no longer in maintenance", name)
+PHRASE(maintenance_expired, "maintenance.off", "{name} is no longer in maintenance: its time is over", name)
+PHRASE(maintenance_back, "maintenance.back", "{name} is back from maintenance", name)
+
+/* Begins the reason of a window that a stop asks for. Released clients write and read it, so it stays a sentence. */
+PHRASE(for_stop, "maintenance.", "stopped by regent ")
+
+/* Jobs, leases and devices. */
+PHRASE(job_begins, "job.begin", "{job} of {server} begins", job, server)
+PHRASE(job_ordered, "job.begin", "")
+PHRASE(job_step, "job.step", "{job} of {server} is at step {step}", job, server, step)
+PHRASE(job_done, "job.finished", "{job} of {server} is done", job, server)
+PHRASE(job_failed, "job.failed", "{job} of {server} failed", job, server)
+PHRASE(job_cancelled, "job.aborted", "{job} of {server} is cancelled", job, server)
+PHRASE(unit_found, "unit.confirmed",
+       "the agent of {server} has found KillSignal=SIGKILL and Restart=no in its unit", server)
+PHRASE(units_confirmed, "units.confirmed",
+       "an operator confirms KillSignal=SIGKILL and Restart=no in the units of {servers}", servers)
+PHRASE(lease_held, "lease.held", "the lease of {master} is enforced by its host: {length_ms} ms", master, length_ms)
+PHRASE(lease_confirmed, "lease.held", "; without a leader it is confirmed by {servers}", servers)
+PHRASE(lease_not_renewed, "lease.held", "; without a leader it is not renewed")
+PHRASE(lease_ended, "lease.ended",
+       "the lease of {master} is not renewed any more: its host closes its ports, and ends mysqld", master)
+PHRASE(lease_dropped, "lease.dropped", "the lease of {master} is lifted", master)
+PHRASE(device_off, "device.off",
+       "manager {manager} powers off {server} by its device {device}", manager, server, device)
+PHRASE(device_dropped, "device.dropped", "{server} has no device any more, since {device} may power off its former "
+       "host: regent cluster apply gives it one", server, device)
+
+/* Clusters. */
+PHRASE(cluster_added, "cluster.add", "cluster {cluster} is declared with {count} servers", cluster, count)
+PHRASE(cluster_changed, "cluster.apply",
+       "the declaration of {cluster} has changed: {count} servers, durability {durability}", cluster, count, durability)
+PHRASE(with_ackers, "cluster.apply", ", ackers {declared}", declared)
+PHRASE(cluster_confirmed, "cluster.confirmed", "an operator confirms that all servers start read-only, not replicating")
+PHRASE(cluster_removed, "cluster.remove", "the cluster is no longer managed")
+PHRASE(paused, "cluster.paused", "paused: only an operator begins plans now")
+PHRASE(stays_paused, "cluster.paused", "paused, also after its maintenance")
+PHRASE(paused_by_recovery, "cluster.paused", "paused: the group of managers was recovered, and may not know the last "
+       "master; compare `regent status {cluster}` with the servers, then resume it", cluster)
+PHRASE(resumed, "cluster.resumed", "resumed: plans begin by themselves again")
+PHRASE(brake_set, "brake.set", "brake too-many-failovers: three masters were replaced within 30 minutes, so only an "
+       "operator replaces the next: find the cause, then regent ack {cluster}", cluster)
+PHRASE(held_by_brake, "brake.refused", "", brake)
+PHRASE(brake_released, "brake.released", "an operator has seen the failovers: their count begins again")
+
+/* Channels and rings. */
+PHRASE(channel_added, "channel.add",
+       "channel {channel} is declared: from {from} ({source}) to {to}", channel, from, source, to)
+PHRASE(channel_changed, "channel.apply",
+       "channel {channel} is declared: from {from} ({source}) to {to}", channel, from, source, to)
+PHRASE(channel_removed, "channel.remove", "channel {channel} is removed", channel)
+PHRASE(ring_lost, "ring.lost",
+       "{cluster} is lost to its ring: its readers get other sources, until regent channel return", cluster)
+PHRASE(ring_heal, "ring.heal", "an operator decides on the heal")
+PHRASE(ring_discarding, "ring.discarding",
+       "{cluster} returns to its ring: what it had not sent is saved and undone", cluster)
+PHRASE(ring_catching_up, "ring.catching_up", "{cluster} returns to its ring: it fetches what it has missed", cluster)
+PHRASE(ring_opening, "ring.opening", "{cluster} has caught up with its ring: its readers return to it", cluster)
+PHRASE(ring_returned, "ring.returned", "{cluster} is back in its ring, and open", cluster)
+
+/* The group of managers. */
+PHRASE(group_begins, "member.first", "the group begins with {count} managers: {managers}", count, managers)
+PHRASE(member_joins, "member.joined",
+       "{manager} at {address} joins with the id {id}, to become a {role}", manager, address, id, role)
+PHRASE(member_wanted, "member.", "{manager} is to become a {role}", manager, role)
+PHRASE(member_is, "member.", "{manager} is a {role}", manager, role)
+PHRASE(member_kept, "member.kept", "{manager} stays a {role}: ", manager, role)
+PHRASE(member_moved, "member.moved", "{manager} moves from {from} to {address}", manager, from, address)
+PHRASE(member_leaves, "member.remove", "{manager} (id {id}) is to be removed", manager, id)
+PHRASE(member_removed, "member.removed", "{manager} (id {id}) is removed from the group", manager, id)
+PHRASE(token_created, "token.created", "a token reserves the id {id} for {manager}", id, manager)
+PHRASE(token_revoked, "token.revoked",
+       "the token of {manager} is revoked, and its id {id} is not given again", manager, id)
+PHRASE(recovered, "group.recovered", "recovered from the log of {manager}, as generation {generation} with the group "
+       "id {group}", manager, generation, group)
+PHRASE(version_raised, "version.raised",
+       "the group runs at version {version} now: managers that do not speak it cannot come back", version)
+PHRASE(limit, "limits.changed", "limits have changed: {limit} from {from} to {to}", limit, from, to)
+PHRASE(next_limit, "limits.changed", ", {limit} from {from} to {to}", limit, from, to)
+PHRASE(is_default, "limits.changed", " (default)")
+
+/* What the leader records. 'subject' is a cluster or a manager; 'name' a server or a channel. */
+PHRASE(verdict, "verdict", "{verdict}: ", verdict)
+PHRASE(alarm, "alarm.", "{severity} {cause} {subject}: ", severity, cause, subject)
+PHRASE(alarm_in, "alarm.", "{severity} {cause} {subject}/{name}: ", severity, cause, subject, name)
+PHRASE(hook, "hook.", "{hook} at {point} of {cluster}, for {source} {cause}: ", hook, point, cluster, source, cause)
+PHRASE(group_hook, "hook.", "{hook} at {point} of the managers, for {source} {cause}: ", hook, point, source, cause)
+PHRASE(hook_vetoes, "hook.veto", "the {point} hook {hook} vetoes ", point, hook)
+PHRASE(no_veto, "hook.failed", "the {point} hook {hook} has failed, which is no veto: ", point, hook)
+
+/* These begin the evidence about a master. 'silence_ms': how long most managers have had no answer from it. */
+PHRASE(probed, OF_EVIDENCE, "", master, silence_ms)
+PHRASE(braked, OF_EVIDENCE, "verdict: {verdict}\n", verdict)
