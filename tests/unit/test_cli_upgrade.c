@@ -101,8 +101,8 @@ static const char *doubt(const char *name, const char *change, bool is_same_judg
 {
     struct text why = TEXT_ON(reason);
     begin();
-    json_t *cluster = upgrade_named(now.status, "clusters", "shop");
-    json_t *to = name[0] == 'm' ? upgrade_named(now.members, "members", name) : upgrade_named(cluster, "servers", name);
+    json_t *cluster = find_named(now.status, "clusters", "shop");
+    json_t *to = name[0] == 'm' ? find_named(now.members, "members", name) : find_named(cluster, "servers", name);
     assert_int_equal(json_object_update_new(to != NULL ? to : cluster, parse(change)), 0);
     bool is_well = upgrade_has_same_masters(&before, &now, &why) && upgrade_is_calm(&now, &hosts, NULL, &why) &&
                    upgrade_is_no_worse(&before, &now, is_same_judge, &why);

@@ -5,6 +5,7 @@
 #include "cmd/regent/render/render.h"
 #include "cmd/regent/run.h"
 #include "cmd/regent/survey.h"
+#include "lib/json.h"
 #include "mysql/checkup.h"
 
 enum { CHECKUP_ANSWER_MS = 3000, CHECKUP_TEXT_SIZE = 1024 };
@@ -58,8 +59,6 @@ bool checkup_look(struct checkup *c, struct client_answer *a);
 /* Releases what a round holds. */
 void checkup_forget(struct checkup *c);
 
-/* The number at 'key'; 0: there is none. */
-uint64_t checkup_number(json_t *object, const char *key);
 /* True for a replica that was read, and executes late on purpose. */
 bool checkup_is_delayed(const struct checkup_server *s);
 

@@ -9,11 +9,6 @@
 #include "mysql/probe.h"
 #include "plan/outside.h"
 
-uint64_t checkup_number(json_t *object, const char *key)
-{
-    return (uint64_t)json_integer_value(json_object_get(object, key));
-}
-
 bool checkup_is_delayed(const struct checkup_server *s)
 {
     return s->facts != NULL && s->facts->channels_n > 0 && s->facts->channels[0].delay_s > 0;
@@ -31,13 +26,6 @@ static void ask_dry_run(struct checkup *c)
     c->dry_run = a.json != NULL ? json_loads(a.json, 0, NULL) : NULL;
     (void)TEXT_COPY(c->dry_run_error, a.text);
     client_answer_fini(&a);
-}
-
-/* Unlike field(), it stays valid as long as the object. */
-static const char *text_at(json_t *object, const char *key)
-{
-    const char *text = json_string_value(json_object_get(object, key));
-    return text != NULL ? text : "";
 }
 
 /* The servers are those of the status, which may have changed since the declaration was read. */
@@ -136,7 +124,7 @@ static void try_as_replication(struct checkup *c)
 
 bool checkup_look(struct checkup *c, struct client_answer *a)
 {
-    c->index_before = checkup_number(c->members, "index");
+    c->index_before = number_at(c->members, "index");
     checkup_forget(c);
     c->status = ask_about(&c->asker, CLIENT_STATUS, c->spec.name, a);
     c->members = c->status != NULL ? ask_about(&c->asker, CLIENT_MEMBER_LIST, "", a) : NULL;

@@ -72,8 +72,8 @@ static bool is_master_left_out(struct point *p)
 /* The newest entries are always on their way to a distant manager. */
 static bool lags(const struct checkup *c, json_t *manager)
 {
-    bool has_older = c->index_before != 0 && checkup_number(manager, "match_index") >= c->index_before;
-    return checkup_number(manager, "lag") > 0 && !has_older;
+    bool has_older = c->index_before != 0 && number_at(manager, "match_index") >= c->index_before;
+    return number_at(manager, "lag") > 0 && !has_older;
 }
 
 static void judge_managers(struct point *p)
@@ -84,7 +84,7 @@ static void judge_managers(struct point *p)
     {
         const char *name = field(m, "name");
         bool is_heard = json_is_integer(json_object_get(m, "contact_ms")) &&
-                        checkup_number(m, "contact_ms") <= CONTACT_MS;
+                        number_at(m, "contact_ms") <= CONTACT_MS;
         if (field_is_true(m, "leader")) continue;
         if (!is_heard) {
             fail(p, name, "the leader does not hear it, so the group can lose fewer others: check regentd at %s",
@@ -255,7 +255,7 @@ static void judge_semi_sync(struct point *p)
     judge_ackers(p);
     if (!m->source_enabled || !m->source_on) {
         fail(p, name, "its commits wait for no acker, so a failover could lose writes: see regent status");
-    } else if (!checkup_has_ackers(c) || checkup_number(c->cluster, "acks") < fsm_acks(c->spec.acks_n)) {
+    } else if (!checkup_has_ackers(c) || number_at(c->cluster, "acks") < fsm_acks(c->spec.acks_n)) {
         fail(p, name, "too few ackers are attached to it: see regent status");
     } else if (c->written.row.id == 0) {
         fail(p, name, "not tested: see the point row");
@@ -339,7 +339,7 @@ static const char *first_candidate(json_t *dry_run)
     size_t i;
     json_array_foreach(field_array(dry_run, "candidates"), i, candidate)
     {
-        if (checkup_number(candidate, "rank") == 1) return field(candidate, "server");
+        if (number_at(candidate, "rank") == 1) return field(candidate, "server");
     }
     return "no server";
 }

@@ -86,7 +86,7 @@ static bool is_still_master(struct checkup *c)
     json_t *status = ask_about(&c->asker, CLIENT_STATUS, c->spec.name, &a);
     json_t *cluster = json_array_get(field_array(status, "clusters"), 0);
     bool is_same = is_calm(cluster) && text_equal(field(cluster, "master"), c->master->name) &&
-                   checkup_number(cluster, "epoch") == checkup_number(c->cluster, "epoch");
+                   number_at(cluster, "epoch") == number_at(c->cluster, "epoch");
     json_decref(status);
     return is_same;
 }
@@ -114,7 +114,7 @@ static void take_write(struct checkup *c, const struct db_result *answer)
         return;
     }
     *w = (struct checkup_written){.sent_n = w->sent_n, .row = checkup_read_row(answer),
-                                  .epoch = checkup_number(c->cluster, "epoch"), .yes_tx = c->master->facts->yes_tx,
+                                  .epoch = number_at(c->cluster, "epoch"), .yes_tx = c->master->facts->yes_tx,
                                   .no_tx = c->master->facts->no_tx};
 }
 
@@ -136,7 +136,7 @@ static void take_round(struct checkup *c)
 {
     struct checkup_written *w = &c->written;
     const struct view_facts *f = c->master != NULL ? c->master->facts : NULL;
-    if (w->epoch != checkup_number(c->cluster, "epoch")) w->row.id = 0; /* It says nothing about a new master. */
+    if (w->epoch != number_at(c->cluster, "epoch")) w->row.id = 0; /* It says nothing about a new master. */
     if (w->row.id == 0 || w->position[0] != '\0' || f == NULL) return;
     (void)TEXT_COPY(w->position, f->executed);
     w->was_acknowledged = f->source_on && f->yes_tx > w->yes_tx && f->no_tx == w->no_tx;
@@ -151,7 +151,7 @@ bool checkup_write(struct checkup *c)
     struct text why = TEXT_ON(written->why_not);
     if (find_obstacle(c, &why)) return false;
     struct writing w = {c, {.flavour = c->spec.flavour, .cluster = c->spec.name, .label = c->label,
-                            .identity = c->master->facts->identity, .epoch = checkup_number(c->cluster, "epoch"),
+                            .identity = c->master->facts->identity, .epoch = number_at(c->cluster, "epoch"),
                             .is_new = !is_everywhere(c)}};
     /* Linked clusters share the table, so the next number could be that of another cluster's row. */
     w.write.id = w.write.is_new ? (uint64_t)clock_wall().us : c->master->row.id;

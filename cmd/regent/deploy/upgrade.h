@@ -2,11 +2,10 @@
 #ifndef REGENT_CMD_UPGRADE_H
 #define REGENT_CMD_UPGRADE_H
 
-#include <jansson.h>
-
 #include "cmd/regent/deploy/ssh.h"
 #include "fsm/state.h"
 #include "lib/base/text.h"
+#include "lib/json.h"
 
 enum { UPGRADE_HOSTS_MAX = FSM_MEMBERS_MAX + FSM_CLUSTERS_MAX * FSM_SERVERS_MAX, UPGRADE_WORD_SIZE = 160 };
 enum { UPGRADE_INSTALL_LIMIT_S = 600 };
@@ -68,9 +67,7 @@ int upgrade_finish(const struct upgrade_package *package, const struct upgrade_h
 
 /* ---- upgrade_health.c: judges JSON, and appends the first reason for a doubt to 'why' ---- */
 
-/* The element of the array 'key' with that name, or NULL. Borrowed, as are the next two. */
-json_t *upgrade_named(json_t *object, const char *key, const char *name);
-/* The cluster in the status, if the agent of 'host' is its master's; else NULL. */
+/* The cluster in the status, if the agent of 'host' is its master's; else NULL. Borrowed, as is the next. */
 json_t *upgrade_mastered_by(const struct upgrade_look *look, const struct upgrade_host *host);
 /* The master in the status of a cluster, or NULL. */
 json_t *upgrade_master_of(json_t *cluster);

@@ -100,7 +100,7 @@ static bool change(struct upgrade_group *g, struct client_request *r, const char
 
 static bool is_voter(const struct upgrade_group *g, const struct upgrade_host *host)
 {
-    return text_equal(field(upgrade_named(g->now.members, "members", host->manager), "role"), "voter");
+    return text_equal(field(find_named(g->now.members, "members", host->manager), "role"), "voter");
 }
 
 /* The hosts are sorted, so the first other voter is one that is upgraded, if any is. */
@@ -153,7 +153,7 @@ static bool await_lifted(struct upgrade_group *g, const char *name)
 {
     struct mono end = mono_add_ms(clock_mono(), LIFT_LIMIT_MS);
     for (; mono_before(clock_mono(), end); (void)usleep(POLL_US)) {
-        json_t *cluster = upgrade_read(g) ? upgrade_named(g->now.status, "clusters", name) : NULL;
+        json_t *cluster = upgrade_read(g) ? find_named(g->now.status, "clusters", name) : NULL;
         const char *state = field(json_object_get(cluster, "lease"), "state");
         if (upgrade_is_lifted(cluster) && !text_equal(state, "asked") && !text_equal(state, "held")) return true;
     }

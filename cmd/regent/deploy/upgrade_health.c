@@ -4,26 +4,15 @@
 
 enum { CONTACT_MS = 1000, REPORT_MS = 2500 }; /* An agent reports every second. */
 
-json_t *upgrade_named(json_t *object, const char *key, const char *name)
-{
-    json_t *entry;
-    size_t i;
-    json_array_foreach(field_array(object, key), i, entry)
-    {
-        if (text_equal(field(entry, "name"), name)) return entry;
-    }
-    return NULL;
-}
-
 json_t *upgrade_mastered_by(const struct upgrade_look *look, const struct upgrade_host *host)
 {
-    json_t *cluster = upgrade_named(look->status, "clusters", host->cluster);
+    json_t *cluster = find_named(look->status, "clusters", host->cluster);
     return cluster != NULL && text_equal(field(cluster, "master"), host->server) ? cluster : NULL;
 }
 
 json_t *upgrade_master_of(json_t *cluster)
 {
-    return upgrade_named(cluster, "servers", field(cluster, "master"));
+    return find_named(cluster, "servers", field(cluster, "master"));
 }
 
 static bool is_at_most(json_t *object, const char *key, json_int_t most)
@@ -57,7 +46,7 @@ static bool is_member_whole(json_t *member, json_int_t earlier_index, struct tex
 
 static bool does_agent_report(const struct upgrade_look *look, const struct upgrade_host *host, struct text *why)
 {
-    json_t *server = upgrade_named(upgrade_named(look->status, "clusters", host->cluster), "servers", host->server);
+    json_t *server = find_named(find_named(look->status, "clusters", host->cluster), "servers", host->server);
     json_t *agent = json_object_get(server, "agent");
     if (field_is_true(agent, "connected") && is_at_most(agent, "age_ms", REPORT_MS)) return true;
     text_addf(why, "the agent of %s does not report: see `systemctl status regent-agent` on %s", host->server,
@@ -134,7 +123,7 @@ bool upgrade_has_same_masters(const struct upgrade_look *before, const struct up
     size_t i;
     json_array_foreach(field_array(before->status, "clusters"), i, old)
     {
-        json_t *cluster = upgrade_named(now->status, "clusters", field(old, "name"));
+        json_t *cluster = find_named(now->status, "clusters", field(old, "name"));
         if (cluster == NULL || text_equal(field(old, "master"), field(cluster, "master"))) continue;
         text_addf(why, "the master of %s has changed from %s to %s: see `regent events`", field(old, "name"),
                   field(old, "master"), field(cluster, "master"));
@@ -170,7 +159,7 @@ bool upgrade_is_no_worse(const struct upgrade_look *before, const struct upgrade
     size_t i;
     json_array_foreach(field_array(before->status, "clusters"), i, old)
     {
-        json_t *cluster = upgrade_named(now->status, "clusters", field(old, "name"));
+        json_t *cluster = find_named(now->status, "clusters", field(old, "name"));
         const char *loss = cluster != NULL ? find_loss(old, cluster, is_same_judge) : NULL;
         if (loss == NULL) continue;
         text_addf(why, "cluster %s %s", field(old, "name"), loss);
