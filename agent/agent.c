@@ -30,10 +30,8 @@ static void on_signal(int number)
 
 pid_t agent_fork(struct agent *a)
 {
-    pid_t parent = getpid(), pid = fork();
-    if (pid > 0) (void)setpgid(pid, pid);
+    pid_t pid = subprocess_fork(SUBPROCESS_WORKER);
     if (pid != 0) return pid;
-    if (prctl(PR_SET_PDEATHSIG, SIGKILL) != 0 || getppid() != parent || setpgid(0, 0) != 0) _exit(1);
     signal(SIGTERM, SIG_DFL);
     signal(SIGINT, SIG_DFL);
     line_close(&a->line);

@@ -63,7 +63,7 @@ void copy_add_backup_tool(const struct site *site, struct tool *t)
     site_add_login(site, &site->login, t);
 }
 
-int copy_prepare(const struct site *site, const char *dir, const struct tool_owner *owner, struct err *e)
+int copy_prepare(const struct site *site, const char *dir, const struct owner *owner, struct err *e)
 {
     struct tool t = {.owner = owner};
     site_add_program(site, &t, "mariadb-backup");

@@ -36,7 +36,7 @@ int copy_find_backup(const struct task *task, struct manifest *m, struct err *e)
 /* Adds the command that takes a backup of the running MariaDB. */
 void copy_add_backup_tool(const struct site *site, struct tool *t);
 /* Applies the redo log to such a backup. 'owner' as in struct tool. */
-int copy_prepare(const struct site *site, const char *dir, const struct tool_owner *owner, struct err *e) MUST_CHECK;
+int copy_prepare(const struct site *site, const char *dir, const struct owner *owner, struct err *e) MUST_CHECK;
 /* Installs MySQL's clone plugin on the running server, unless it has it. */
 int copy_install_clone(const struct site *site, struct err *e) MUST_CHECK;
 

@@ -86,7 +86,7 @@ static int start(struct scratch *s, const char *data, struct err *e)
     int rv = initialise(s, e);
     if (rv == 0) rv = tool_start(&s->mysqld, e);
     while (rv == 0 && local_run(&s->login, &(struct local_request){.sql = "DO 0"}, NULL, e) != 0) {
-        if (tool_has_ended(&s->mysqld) || !mono_before(clock_mono(), deadline)) {
+        if (subprocess_poll(&s->mysqld.process) || !mono_before(clock_mono(), deadline)) {
             return tool_wait(&s->mysqld, 1, e) != 0 ? e->code : err_set(e, -EIO, "the temporary mysqld has ended");
         }
         (void)usleep(POLL_US);
@@ -203,7 +203,8 @@ int copy_dump(struct task *task, struct line *line, struct manifest *m, const ch
     if (rv == 0) rv = load(task, &s, line, output, e);
     if (rv == 0 && task->site->is_mariadb) rv = take_position(output, m, e);
     close(output);
-    if (rv == 0) rv = kill(s.mysqld.pid, SIGTERM) == 0 ? tool_wait(&s.mysqld, 0, e) : err_errno(e, -errno, "mysqld");
+    if (rv == 0 && kill(s.mysqld.process.pid, SIGTERM) != 0) rv = err_errno(e, -errno, "mysqld");
+    if (rv == 0) rv = tool_wait(&s.mysqld, 0, e);
     end(&s);
     return rv;
 }

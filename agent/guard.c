@@ -107,18 +107,12 @@ int guard_reset_connections(const struct guard *g, struct err *e)
 {
     char filter[8 * GUARD_PORTS_SIZE];
     struct text t = TEXT_ON(filter);
-    struct tool ss = {0};
     for (char *at = (char *)g->ports; *at >= '0' && *at <= '9'; at += strspn(at, ", ")) {
         unsigned long first = strtoul(at, &at, 10), last = *at == '-' ? strtoul(at + 1, &at, 10) : first;
         text_addf(&t, "%s( sport >= :%lu and sport <= :%lu )", t.len > 0 ? " or " : "", first, last);
     }
     if (t.len == 0 || t.cut) return err_set(e, -EINVAL, "its ports are not known");
-    tool_add(&ss, "ss");
-    tool_add(&ss, "--kill");
-    tool_add(&ss, "--tcp");
-    tool_add(&ss, "--numeric");
-    tool_add(&ss, "%s", filter);
-    return tool_run(&ss, RESET_S, e);
+    return tool_run(TOOL("ss", "--kill", "--tcp", "--numeric", filter), RESET_S, e);
 }
 
 int guard_remove(struct guard *g, struct err *e)

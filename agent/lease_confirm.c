@@ -43,7 +43,7 @@ _Noreturn void lease_confirm_serve(struct agent *a, int port)
             continue;
         }
         if (tls_files_changed(a->tls)) (void)!tls_reload(a->tls, NULL); /* The agent's loop reports a failure. */
-        pid_t pid = fork();
+        pid_t pid = subprocess_fork(SUBPROCESS_PLAIN);
         if (pid == 0) {
             close(port);
             (void)alarm(LIFE_S);

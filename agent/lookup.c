@@ -5,16 +5,15 @@
 #include <fcntl.h>
 #include <netdb.h>
 #include <poll.h>
-#include <signal.h>
 #include <stdio.h>
 #include <string.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #include "fsm/state.h"
 #include "lib/base/text.h"
 #include "lib/clock.h"
 #include "lib/net/address.h"
+#include "lib/subprocess.h"
 
 enum { NAMES_MAX = 64, NUMBERS_MAX = 4, NUMBER_SIZE = 80, KEPT_MS = 60000, PAUSE_MS = 2000 };
 
@@ -54,14 +53,13 @@ static void look_up(struct name *name, int64_t patience_ms)
     struct numbers found;
     int ends[2];
     if (pipe2(ends, O_CLOEXEC) != 0) return;
-    pid_t pid = fork();
+    pid_t pid = subprocess_fork(SUBPROCESS_PLAIN);
     if (pid == 0) _exit(!resolve(name->address, 0, &found) || write(ends[1], &found, sizeof found) < 0);
     close(ends[1]);
     bool has_come = pid > 0 && poll(&(struct pollfd){.fd = ends[0], .events = POLLIN}, 1, (int)patience_ms) > 0;
     if (has_come && read(ends[0], &found, sizeof found) == (ssize_t)sizeof found) name->numbers = found;
     close(ends[0]);
-    if (pid > 0) (void)kill(pid, SIGKILL);
-    if (pid > 0) (void)waitpid(pid, NULL, 0);
+    subprocess_cancel(pid);
     name->tried_at = looked_at = clock_mono();
 }
 

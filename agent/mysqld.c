@@ -10,7 +10,6 @@
 #include <sys/mman.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #include "lib/base/text.h"
@@ -71,19 +70,10 @@ static struct mysqld find_own(const struct site *site)
     return text_equal(noted, now) ? process : (struct mysqld){0};
 }
 
-static void add_systemctl(const struct site *site, struct tool *t, const char *verb)
-{
-    tool_add(t, "systemctl");
-    tool_add(t, "%s", verb);
-    tool_add(t, "%s", site->unit);
-}
-
 static int show_unit(const struct site *site, char *to, size_t size, struct err *e)
 {
-    struct tool t = {0};
-    add_systemctl(site, &t, "show");
-    tool_add(&t, "--property=MainPID,ActiveState,SubState,LoadState,KillSignal,Restart");
-    return tool_read(&t, to, size, e);
+    const char *asked = "--property=MainPID,ActiveState,SubState,LoadState,KillSignal,Restart";
+    return tool_read(TOOL("systemctl", "show", site->unit, asked), to, size, e);
 }
 
 static struct mysqld find_in_unit(const struct site *site)
@@ -119,18 +109,16 @@ struct mysqld mysqld_find(const struct site *site)
 
 static _Noreturn void become_mysqld(const struct site *site, int log)
 {
-    struct tool t = {0};
+    struct tool t = {.words = {site->program}};
     char noted[128];
     const struct passwd *user = getpwuid(site->owner.uid);
-    tool_add(&t, "%s", site->program);
     site_add_defaults(site, &t);
     if (geteuid() == 0 && user != NULL) tool_add(&t, "--user=%s", user->pw_name);
     describe(process_of(getpid()), noted);
     /* First, so that an agent that starts now finds it. */
     int rv = file_write_atomic(PATH("%s/mysqld.pid", site->config->state_dir), noted, strlen(noted), 0644, NULL);
-    signal(SIGPIPE, SIG_DFL);
-    if (rv == 0 && setsid() >= 0 && dup2(log, 1) == 1 && dup2(log, 2) == 2) execv(t.words[0], t.words);
-    dprintf(log, "[ERROR] cannot run %s: %s\n", site->program, strerror(rv != 0 ? -rv : errno));
+    if (rv == 0) subprocess_exec(&(struct subprocess_options){.argv = t.words, .out = log, .errors = log});
+    dprintf(log, "[ERROR] cannot run %s: %s\n", site->program, strerror(-rv));
     _exit(1);
 }
 
@@ -162,27 +150,25 @@ static void remove_stale_lock(const struct site *site)
 static bool start_own(const struct site *site, int log)
 {
     remove_stale_lock(site);
-    pid_t pid = fork();
+    pid_t pid = subprocess_fork(SUBPROCESS_DETACHED);
     if (pid == 0) become_mysqld(site, log);
     if (pid < 0) return false;
     bool is_up = await_answer(site, process_of(pid));
-    if (!is_up) (void)waitpid(pid, NULL, 0);
+    if (!is_up) (void)subprocess_reap(pid, SUBPROCESS_FOREVER, NULL);
     return is_up;
 }
 
 static bool start_unit(const struct site *site, int log)
 {
-    struct tool reset = {0}, start = {0}, journal = {.out = log};
+    struct tool journal = {.words = {"journalctl", "--output=cat"}, .out = log};
     struct err e = {0};
     long long began_s = clock_wall().us / 1000000;
-    add_systemctl(site, &reset, "reset-failed"); /* The leader paces the starts, not the unit's limit. */
-    (void)!tool_run(&reset, 10, NULL);
-    add_systemctl(site, &start, "start");
-    if (tool_run(&start, 0, &e) == 0 && await_answer(site, mysqld_find(site))) return true;
-    tool_add(&journal, "journalctl");
+    /* The leader paces the starts, not the unit's limit. */
+    (void)!tool_run(TOOL("systemctl", "reset-failed", site->unit), 10, NULL);
+    int rv = tool_run(TOOL("systemctl", "start", site->unit), 0, &e);
+    if (rv == 0 && await_answer(site, mysqld_find(site))) return true;
     tool_add(&journal, "--unit=%s", site->unit);
     tool_add(&journal, "--since=@%lld", began_s);
-    tool_add(&journal, "--output=cat");
     (void)!tool_run(&journal, 10, NULL);
     dprintf(log, "%s\n", e.text);
     return false;
@@ -227,16 +213,14 @@ static void await_end(struct mysqld process, struct mono deadline)
     while (mysqld_runs(process) && (!mono_is_set(deadline) || mono_before(clock_mono(), deadline))) {
         (void)usleep(POLL_US);
     }
-    if (process.pid > 0) (void)waitpid(process.pid, NULL, WNOHANG);
+    (void)subprocess_reap(process.pid, 0, NULL);
 }
 
 /* Also cancels a restart that the unit has planned. */
 static int stop_unit(const struct site *site, struct err *e)
 {
-    struct tool t = {0};
     if (site->config->runs_mysqld) return 0;
-    add_systemctl(site, &t, "stop");
-    return tool_run(&t, 0, e);
+    return tool_run(TOOL("systemctl", "stop", site->unit), 0, e);
 }
 
 int mysqld_kill(const struct site *site, struct err *e)

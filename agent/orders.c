@@ -53,9 +53,7 @@ static int store(struct agent *a, struct err *e)
 
 void orders_cancel(struct agent *a)
 {
-    if (a->worker == 0) return;
-    (void)kill(-a->worker, SIGKILL);
-    while (waitpid(a->worker, NULL, 0) < 0 && errno == EINTR) continue;
+    subprocess_cancel(a->worker);
     a->worker = 0;
 }
 

@@ -1,7 +1,5 @@
 /* Answers the leader's question for a dry run (plan/host.h), in a process of its own. Nothing is stored. */
-#include <signal.h>
 #include <string.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #include "agent/agent_private.h"
@@ -20,10 +18,7 @@ static _Noreturn void work(struct agent *a, const struct host_order *order)
 void question_take(struct agent *a, const struct host_order *order)
 {
     if (order->question == 0 || order->question == a->question) return;
-    if (a->answerer != 0) {
-        (void)kill(-a->answerer, SIGKILL);
-        (void)waitpid(a->answerer, NULL, 0);
-    }
+    subprocess_cancel(a->answerer);
     memset(&a->shared->answer, 0, sizeof(a->shared->answer));
     pid_t pid = agent_fork(a);
     if (pid == 0) work(a, order);

@@ -181,12 +181,8 @@ void reject_ended(struct agent *a, int status)
 /* The leader waits for it, and the next turn of the loop would come a tick later. */
 static void await_end(struct agent *a)
 {
-    struct mono deadline = mono_add_ms(clock_mono(), HOST_REJECT_WAIT_MS);
-    int status = 0;
-    while (a->reject.pid != 0 && mono_before(clock_mono(), deadline)) {
-        if (waitpid(a->reject.pid, &status, WNOHANG) == a->reject.pid) reject_ended(a, status);
-        else (void)usleep(500);
-    }
+    int status;
+    if (subprocess_reap(a->reject.pid, HOST_REJECT_WAIT_MS, &status)) reject_ended(a, status);
 }
 
 /* The order is kept when the leader is lost, and must not be carried out long after that. */

@@ -27,13 +27,9 @@ const char *site_find_program(const struct agent_config *config)
 static int read_version(struct site *s, struct err *e)
 {
     const struct agent_config *c = s->config;
-    struct tool t = {0};
     char said[1024];
     (void)TEXT_COPY(s->program, site_find_program(c));
-    tool_add(&t, "%s", s->program);
-    tool_add(&t, "--no-defaults");
-    tool_add(&t, "--version");
-    int rv = tool_read(&t, said, sizeof said, e);
+    int rv = tool_read(TOOL(s->program, "--no-defaults", "--version"), said, sizeof said, e);
     char *version = strstr(said, " Ver ");
     if (rv != 0 || version == NULL) {
         return err_set(e, -ENOENT, "%s is no database server: install the server's package, or set mysqld.program",
@@ -74,8 +70,7 @@ static void split_options(char *options)
 
 static int read_options(struct site *s, struct err *e)
 {
-    struct tool t = {0};
-    tool_add(&t, "%s", s->program);
+    struct tool t = {.words = {s->program}};
     site_add_defaults(s, &t);
     tool_add(&t, "--print-defaults");
     int rv = tool_read(&t, s->options, sizeof(s->options) - 1, e);
@@ -145,11 +140,11 @@ static int find_directories(struct site *s, struct err *e)
     }
     snprintf(s->work, sizeof(s->work), "%s%s.regent", s->datadir, is_mount_point(s->datadir) ? "/" : "");
     const struct passwd *account = getpwnam(user != NULL ? user : "mysql");
-    s->owner = (struct tool_owner){geteuid(), getegid()};
+    s->owner = (struct owner){geteuid(), getegid()};
     if (geteuid() != 0) return 0;
-    if (account != NULL) s->owner = (struct tool_owner){account->pw_uid, account->pw_gid};
+    if (account != NULL) s->owner = (struct owner){account->pw_uid, account->pw_gid};
     if (user == NULL && stat(s->datadir, &st) == 0 && st.st_uid != 0) {
-        s->owner = (struct tool_owner){st.st_uid, st.st_gid};
+        s->owner = (struct owner){st.st_uid, st.st_gid};
     }
     return 0;
 }

@@ -23,7 +23,7 @@ struct site {
     bool is_mariadb;
     char datadir[FSM_PATH_SIZE];
     char work[FSM_PATH_SIZE + 16]; /* For copies and old data: beside datadir, or in it when it is a mount point. */
-    struct tool_owner owner;       /* Of datadir. */
+    struct owner owner;            /* Of datadir. */
     struct local_login login;
     char options[SITE_OPTIONS_SIZE]; /* "key=value" each, one behind the other with its NUL; then an empty one. */
 };

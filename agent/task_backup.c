@@ -26,7 +26,7 @@ static int take_mariadb(const struct task *task, struct manifest *m, const char 
     copy_add_backup_tool(task->site, &t);
     tool_add(&t, "--target-dir=%s", dir);
     int rv = tool_start(&t, e);
-    for (; rv == 0 && !tool_has_ended(&t); (void)usleep(POLL_US)) note_size(&(struct watch){task, dir});
+    for (; rv == 0 && !subprocess_poll(&t.process); (void)usleep(POLL_US)) note_size(&(struct watch){task, dir});
     if (rv == 0) rv = tool_wait(&t, 0, e);
     if (rv == 0) rv = copy_prepare(task->site, dir, NULL, e);
     return rv != 0 ? rv : manifest_read_position(m, dir, e);

@@ -3,60 +3,44 @@
 
 #include <errno.h>
 #include <fcntl.h>
-#include <grp.h>
-#include <signal.h>
 #include <stdarg.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
-#include <sys/prctl.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #include "lib/base/text.h"
 #include "lib/clock.h"
 
-enum { POLL_US = 2000, READ_S = 10, PIPE_BYTES = 1 << 20, LOG_TAIL_BYTES = 32 << 10, EXIT_NOT_RUN = 127 };
+enum { READ_S = 10, PIPE_BYTES = 1 << 20, LOG_TAIL_BYTES = 32 << 10, VARIABLE_SIZE = 512 };
 
 void tool_add(struct tool *t, const char *format, ...)
 {
     va_list args;
-    size_t room = sizeof(t->text) - t->text_len;
+    size_t room = sizeof(t->text) - t->text_len, n = 0;
+    while (t->words[n] != NULL) n++;
     va_start(args, format);
     int len = vsnprintf(t->text + t->text_len, room, format, args);
     va_end(args);
-    MUST(len >= 0 && (size_t)len < room && t->words_n < TOOL_WORDS_MAX); /* Paths and settings have limits. */
-    t->words[t->words_n++] = t->text + t->text_len;
+    MUST(len >= 0 && (size_t)len < room && n < TOOL_WORDS_MAX); /* Paths and settings have limits. */
+    t->words[n] = t->text + t->text_len;
     t->text_len += (size_t)len + 1;
-}
-
-static _Noreturn void become(const struct tool *t, pid_t parent)
-{
-    int in = t->in != 0 ? t->in : open("/dev/null", O_RDONLY | O_CLOEXEC);
-    bool is_ready = dup2(in, 0) == 0 && dup2(t->out != 0 ? t->out : t->errors, 1) == 1 && dup2(t->errors, 2) == 2;
-    if (is_ready && t->owner != NULL && t->owner->uid != geteuid()) {
-        is_ready = setgroups(0, NULL) == 0 && setgid(t->owner->gid) == 0 && setuid(t->owner->uid) == 0;
-    }
-    /* After setuid(), which clears it. */
-    if (prctl(PR_SET_PDEATHSIG, SIGKILL) != 0 || getppid() != parent) _exit(EXIT_NOT_RUN);
-    if (t->password != NULL && t->password[0] != '\0') setenv("MYSQL_PWD", t->password, 1);
-    signal(SIGPIPE, SIG_DFL);
-    if (is_ready) execvp(t->words[0], t->words);
-    dprintf(2, "ERROR: %s\n", errno == ENOENT ? "it is not installed" : strerror(errno));
-    _exit(EXIT_NOT_RUN);
 }
 
 int tool_start(struct tool *t, struct err *e)
 {
-    pid_t parent = getpid();
-    t->errors = memfd_create("errors", MFD_CLOEXEC);
-    t->pid = t->errors >= 0 ? fork() : -1;
-    if (t->pid == 0) become(t, parent);
-    if (t->pid > 0) return 0;
-    int rv = err_errno(e, -errno, "cannot run %s", t->words[0]);
-    if (t->errors >= 0) close(t->errors);
-    t->pid = 0;
+    char variable[VARIABLE_SIZE];
+    int errors = memfd_create("errors", MFD_CLOEXEC);
+    if (errors < 0) return err_errno(e, -errno, "cannot run %s", t->words[0]);
+    struct subprocess_options options = {.argv = t->words, .in = t->in, .out = t->out != 0 ? t->out : errors,
+                                         .errors = errors, .ends_with_parent = true, .owner = t->owner};
+    if (t->password != NULL && t->password[0] != '\0') {
+        snprintf(variable, sizeof variable, "MYSQL_PWD=%s", t->password);
+        options.variable = variable;
+    }
+    int rv = subprocess_start(&t->process, &options, e);
+    if (rv == 0) t->errors = errors;
+    else close(errors);
     return rv;
 }
 
@@ -71,12 +55,6 @@ int tool_start_piped(struct tool *t, bool is_input, struct err *e)
     close(ends[!is_input]);
     if (rv != 0) close(ends[is_input]);
     return rv != 0 ? rv : ends[is_input];
-}
-
-bool tool_has_ended(const struct tool *t)
-{
-    siginfo_t info = {0};
-    return waitid(P_PID, (id_t)t->pid, &info, WEXITED | WNOHANG | WNOWAIT) != 0 || info.si_pid != 0;
 }
 
 void tool_find_error(int fd, off_t from, char *to)
@@ -97,27 +75,23 @@ void tool_find_error(int fd, off_t from, char *to)
 
 int tool_wait(struct tool *t, unsigned seconds, struct err *e)
 {
-    struct mono deadline = mono_add_ms(clock_mono(), seconds * 1000LL);
     const char *slash = strrchr(t->words[0], '/'), *name = slash != NULL ? slash + 1 : t->words[0];
     char said[ERR_TEXT_SIZE];
-    int status = 0;
-    while (seconds > 0 && !tool_has_ended(t) && mono_before(clock_mono(), deadline)) (void)usleep(POLL_US);
-    bool is_late = seconds > 0 && !tool_has_ended(t);
-    if (is_late) (void)kill(t->pid, SIGKILL);
-    while (waitpid(t->pid, &status, 0) < 0 && errno == EINTR) continue;
+    if (seconds > 0) t->process.deadline = mono_add_ms(clock_mono(), seconds * 1000LL);
+    int code = subprocess_wait(&t->process);
     tool_find_error(t->errors, 0, said);
     close(t->errors);
-    t->pid = 0;
-    if (is_late) return err_set(e, -ETIMEDOUT, "%s has not ended within %u s", name, seconds);
-    if (WIFSIGNALED(status)) return err_set(e, -EIO, "%s was ended by signal %d", name, WTERMSIG(status));
-    if (WEXITSTATUS(status) == 0) return 0;
-    return err_set(e, WEXITSTATUS(status) == EXIT_NOT_RUN ? -ENOEXEC : -EIO, "%s: %s", name, said);
+    t->errors = 0;
+    if (t->process.is_late) return err_set(e, -ETIMEDOUT, "%s has not ended within %u s", name, seconds);
+    if (code == SUBPROCESS_NO_EXIT) return err_set(e, -EIO, "%s was ended by signal %d", name, t->process.signal);
+    if (code == 0) return 0;
+    return err_set(e, code == SUBPROCESS_EXIT_NOT_RUN ? -ENOEXEC : -EIO, "%s: %s", name, said);
 }
 
 void tool_kill(struct tool *t)
 {
-    if (t->pid == 0) return;
-    (void)kill(t->pid, SIGKILL);
+    if (t->errors == 0) return;
+    subprocess_kill(&t->process);
     (void)!tool_wait(t, 0, NULL);
 }
 

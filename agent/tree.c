@@ -96,7 +96,7 @@ int tree_checksum(const char *path, uint64_t *sum, struct err *e)
     return rv != 0 ? -EIO : 0;
 }
 
-int tree_make(const char *path, const struct tool_owner *owner, struct err *e)
+int tree_make(const char *path, const struct owner *owner, struct err *e)
 {
     if (tree_exists(path)) return 0;
     int rv = file_make_dirs(path, 0700, e);
@@ -107,30 +107,15 @@ int tree_make(const char *path, const struct tool_owner *owner, struct err *e)
 /* rm and cp are safe against links that are swapped in while they work. */
 int tree_remove(const char *path, struct err *e)
 {
-    struct tool rm = {0};
     if (!tree_exists(path)) return 0;
-    tool_add(&rm, "rm");
-    tool_add(&rm, "-rf");
-    tool_add(&rm, "--one-file-system");
-    tool_add(&rm, "%s", path);
-    return tool_run(&rm, 0, e);
+    return tool_run(TOOL("rm", "-rf", "--one-file-system", path), 0, e);
 }
 
-int tree_copy(const char *from, const char *to, const struct tool_owner *owner, struct err *e)
+int tree_copy(const char *from, const char *to, const struct owner *owner, struct err *e)
 {
-    struct tool cp = {0}, own = {0};
-    tool_add(&cp, "cp");
-    tool_add(&cp, "-aT");
-    tool_add(&cp, "--reflink=auto");
-    tool_add(&cp, "--remove-destination");
-    tool_add(&cp, "%s", from);
-    tool_add(&cp, "%s", to);
-    tool_add(&own, "chown");
-    tool_add(&own, "-Rh");
-    tool_add(&own, "%u:%u", (unsigned)owner->uid, (unsigned)owner->gid);
-    tool_add(&own, "%s", to);
-    int rv = tool_run(&cp, 0, e);
-    return rv != 0 || geteuid() != 0 ? rv : tool_run(&own, 0, e);
+    const char *ids = PATH("%u:%u", (unsigned)owner->uid, (unsigned)owner->gid);
+    int rv = tool_run(TOOL("cp", "-aT", "--reflink=auto", "--remove-destination", from, to), 0, e);
+    return rv != 0 || geteuid() != 0 ? rv : tool_run(TOOL("chown", "-Rh", ids, to), 0, e);
 }
 
 int tree_move(const char *from, const char *pattern, const char *to, struct err *e)

@@ -25,11 +25,11 @@ uint64_t tree_bytes(const char *path, bool data_only);
 int tree_checksum(const char *path, uint64_t *sum, struct err *e) MUST_CHECK;
 
 /* Creates a directory that only 'owner' may enter. An existing one stays as it is. */
-int tree_make(const char *path, const struct tool_owner *owner, struct err *e) MUST_CHECK;
+int tree_make(const char *path, const struct owner *owner, struct err *e) MUST_CHECK;
 /* A missing one is fine. */
 int tree_remove(const char *path, struct err *e) MUST_CHECK;
 /* Copies a file or a directory to a new name, and gives it to 'owner'. */
-int tree_copy(const char *from, const char *to, const struct tool_owner *owner, struct err *e) MUST_CHECK;
+int tree_copy(const char *from, const char *to, const struct owner *owner, struct err *e) MUST_CHECK;
 /* Moves the entries that match the glob 'pattern' into 'to'; not hidden ones, nor lost+found. */
 int tree_move(const char *from, const char *pattern, const char *to, struct err *e) MUST_CHECK;
 /* Makes all that was written to its file system durable. */

@@ -10,7 +10,7 @@
 #include <sys/ioctl.h>
 #include <unistd.h>
 
-#include "agent/tool.h"
+#include "agent/tree.h"
 #include "lib/base/text.h"
 
 enum { IP_S = 1 };
@@ -40,21 +40,15 @@ static struct survey survey(const struct vip *vip)
     return s;
 }
 
-static void add_words(struct tool *t, const char *const *words)
-{
-    for (; *words != NULL; words++) tool_add(t, "%s", *words);
-}
-
 int vip_init(struct vip *vip, const struct agent_config *config, struct err *e)
 {
-    struct tool t = {0};
     char permanent[64];
     vip->text = config->vip_address;
     MUST(inet_pton(AF_INET, vip->text, &vip->address) == 1);
     struct survey s = survey(vip);
     (void)TEXT_COPY(vip->interface, config->vip_interface[0] != '\0' ? config->vip_interface : s.near);
-    add_words(&t, (const char *const[]){"ip", "-4", "address", "show", "to", vip->text, "permanent", NULL});
-    if (tool_read(&t, permanent, sizeof permanent, e) != 0) return err_wrap(e, e->code, "vip needs iproute2");
+    struct tool *t = TOOL("ip", "-4", "address", "show", "to", vip->text, "permanent");
+    if (tool_read(t, permanent, sizeof permanent, e) != 0) return err_wrap(e, e->code, "vip needs iproute2");
     if (s.is_own || permanent[0] != '\0')
         return err_set(e, -EEXIST, "vip.address %s is an address of this host already, and would stay when the master "
                        "moves: choose a free one, or end what has set it (keepalived, the network's configuration)",
@@ -71,29 +65,17 @@ bool vip_is_held(const struct vip *vip)
     return survey(vip).is_held;
 }
 
-static void begin_command(const struct vip *vip, const char *verb, struct tool *t)
-{
-    add_words(t, (const char *const[]){"ip", "address", verb, NULL});
-    tool_add(t, "%s/32", vip->text);
-    add_words(t, (const char *const[]){"dev", vip->interface, NULL});
-}
-
 int vip_renew(const struct vip *vip, struct err *e)
 {
-    struct tool t = {0};
-    begin_command(vip, "replace", &t);
-    for (unsigned i = 0; i < 2; i++) {
-        tool_add(&t, "%s", i == 0 ? "valid_lft" : "preferred_lft");
-        tool_add(&t, "%d", VIP_LIFETIME_S);
-    }
-    return tool_run(&t, IP_S, e);
+    const char *lifetime = PATH("%d", VIP_LIFETIME_S);
+    struct tool *t = TOOL("ip", "address", "replace", PATH("%s/32", vip->text), "dev", vip->interface,
+                          "valid_lft", lifetime, "preferred_lft", lifetime);
+    return tool_run(t, IP_S, e);
 }
 
 int vip_drop(const struct vip *vip, struct err *e)
 {
-    struct tool t = {0};
-    begin_command(vip, "delete", &t);
-    return tool_run(&t, IP_S, e);
+    return tool_run(TOOL("ip", "address", "delete", PATH("%s/32", vip->text), "dev", vip->interface), IP_S, e);
 }
 
 static int send_arp(int fd, const struct vip *vip, const struct ifreq *own)

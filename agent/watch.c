@@ -1,7 +1,6 @@
 /* Keeps the report up to date: the process of mysqld in every turn, all else at longer periods. */
 #include <signal.h>
 #include <string.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #include "agent/agent_private.h"
@@ -146,8 +145,7 @@ void watch_refresh(struct agent *a)
     a->find_at = a->files_at = MONO_NEVER;
     watch_process(a);
     begin_gauging(a);
-    while (a->gauger != 0 && mono_before(clock_mono(), deadline)) {
-        if (waitpid(a->gauger, &status, WNOHANG) == a->gauger) watch_ended(a, a->gauger, status);
-        else (void)usleep(1000);
-    }
+    struct mono now = clock_mono();
+    int64_t left_ms = mono_before(now, deadline) ? mono_since_ms(deadline, now) : 0;
+    if (subprocess_reap(a->gauger, left_ms, &status)) watch_ended(a, a->gauger, status);
 }

@@ -126,7 +126,7 @@ int subprocess_start(struct subprocess *p, const struct subprocess_options *opti
     struct subprocess_options o = *options;
     int theirs[3] = {-1, -1, -1};
     *p = (struct subprocess){.has_own_group = o.has_own_group, .pipes = {{.fd = -1}, {.fd = -1}},
-                             .readers = {o.on_output, o.on_errors}, .arg = o.arg, .exit_code = -1};
+                             .readers = {o.on_output, o.on_errors}, .arg = o.arg, .exit_code = SUBPROCESS_NO_EXIT};
     pid_t pid = p->pid = open_streams(p, &o, theirs) ? create(&o) : -errno;
     for (unsigned i = 0; i < 3; i++) close_fd(&theirs[i]);
     if (o.limit_ms > 0) p->deadline = mono_add_ms(clock_mono(), o.limit_ms);

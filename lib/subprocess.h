@@ -11,7 +11,7 @@
 #include "lib/base/mtime.h"
 
 enum { SUBPROCESS_CHUNK_SIZE = 2048, SUBPROCESS_EXTRA_FD = 3, SUBPROCESS_EXIT_NOT_RUN = 127 };
-enum { SUBPROCESS_DISCARD = -1, SUBPROCESS_FOREVER = -1 };
+enum { SUBPROCESS_DISCARD = -1, SUBPROCESS_FOREVER = -1, SUBPROCESS_NO_EXIT = -1 };
 
 struct owner {
     uid_t uid;
@@ -54,7 +54,7 @@ struct subprocess {
     void *arg;
     /* When it has ended. */
     bool is_late;
-    int exit_code; /* -1: it has none. */
+    int exit_code; /* SUBPROCESS_NO_EXIT: it has not started, or was killed. */
     int signal;
 };
 

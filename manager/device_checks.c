@@ -90,7 +90,7 @@ static void take_end(struct check *check, const struct device_run *run)
 {
     char buffer[FSM_TEXT_SIZE];
     struct text error = TEXT_ON(buffer);
-    int code = run->process.exit_code;
+    int code = run->process.child.exit_code;
     bool works = code == DEVICE_EXIT_ON || code == DEVICE_EXIT_OFF;
     if (!works) text_addf(&error, "status: %s", run->result);
     if (code == DEVICE_EXIT_ON) check->is_wrong = false;
@@ -128,7 +128,7 @@ static void begin(struct device_checks *d, struct check *check, const struct vie
 {
     struct slot *slot = d->slots;
     struct err e = {0};
-    while (slot < d->slots + RUNS_N && (slot->check || slot->run.process.pid != 0)) slot++;
+    while (slot < d->slots + RUNS_N && (slot->check || slot->run.process.child.pid != 0)) slot++;
     if (slot == d->slots + RUNS_N) return;
     if (config_read_device(&slot->run.device, d->config->devices_dir, check->device, &e) != 0) {
         set_error(check, e.text, FAILED_AGAIN_MS);

@@ -171,11 +171,11 @@ static void start_off(struct job *j)
 
 static void take_off(struct job *j)
 {
-    if (j->run.process.exit_code == PROCESS_NO_EXIT) {
+    if (j->run.process.child.exit_code == SUBPROCESS_NO_EXIT) {
         fail(j, VERB_STATE_UNKNOWN, "off: ", j->run.result);
         return;
     }
-    (void)TEXT_COPY(j->off_error, j->run.process.exit_code == 0 ? "" : j->run.result);
+    (void)TEXT_COPY(j->off_error, j->run.process.child.exit_code == 0 ? "" : j->run.result);
     j->ask_at = clock_mono();
     j->give_up_at = mono_add_ms(j->ask_at, j->run.device.limit_ms);
     j->phase = PHASE_PAUSE;
@@ -183,7 +183,7 @@ static void take_off(struct job *j)
 
 static void take_status(struct job *j)
 {
-    int code = j->run.process.exit_code;
+    int code = j->run.process.child.exit_code;
     bool has_failed = j->off_error[0] != '\0';
     j->phase = PHASE_PAUSE;
     j->ask_at = mono_add_ms(clock_mono(), STATUS_MS);

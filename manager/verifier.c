@@ -259,7 +259,7 @@ static bool has_room_for(const struct task *t)
     for (unsigned i = 0; i < FSM_CLUSTERS_MAX; i++) {
         for (unsigned place = 0; place <= WHOLE; place++) {
             const struct task *other = t->owner->tasks[i][place];
-            n += other != NULL && other->child.pid != 0 && reads_all(other) == reads_all(t);
+            n += other != NULL && other->child.process.pid != 0 && reads_all(other) == reads_all(t);
         }
     }
     return n < WORKERS_MAX;
@@ -286,9 +286,9 @@ static void start_worker(struct task *t, const struct plan_input *input)
 static void carry_on(struct task *t)
 {
     struct plan_input input;
-    if (t->child.pid != 0) listen_to_worker(t);
+    if (t->child.process.pid != 0) listen_to_worker(t);
     if (t->is_proposing || mono_before(now_of(t), t->propose_at)) return;
-    bool has_work = t->child.pid == 0 || t->asked != NULL;
+    bool has_work = t->child.process.pid == 0 || t->asked != NULL;
     bool is_calm = has_work && t->owner->input(t->owner->arg, t->cluster, &input) && verify_is_calm(&input) &&
                    fsm_cluster_invariant(input.state, cluster_of(t)) == NULL;
     if (is_calm || !has_work) t->calm_at = now_of(t);
@@ -298,7 +298,7 @@ static void carry_on(struct task *t)
         give_up(t, "for a minute the master did not answer, or a plan ran: see regent status, and try again");
     } else if (!is_calm) {
         if (has_work) (void)TEXT_COPY(t->progress, "waits for the master, or for the end of a plan");
-    } else if (t->child.pid == 0) {
+    } else if (t->child.process.pid == 0) {
         start_worker(t, &input);
     } else if (json_object_get(t->asked, "ask") != NULL) {
         permit(t, &input);
@@ -371,14 +371,14 @@ static void start_check(struct task *t, const struct plan_input *input)
 
 static void carry_on_check(struct task *t, const struct plan_input *input)
 {
-    if (t->child.pid != 0) listen_to_worker(t);
+    if (t->child.process.pid != 0) listen_to_worker(t);
     if (t->is_proposing || mono_before(now_of(t), t->propose_at)) return;
     enum fsm_outcome outcome = fsm_outcome_parse(text_at(t->asked, "outcome"));
     /* How a run has ended does not depend on the master, and may decide whether there is one. */
     bool is_calm = t->check == CHECK_SHUTDOWN ? input->may_act : verify_is_calm(input);
     if (t->child.is_lost) retry(t, "its process on the leader has ended: see the leader's log");
     else if (!is_calm) return;
-    else if (t->child.pid == 0) start_check(t, input);
+    else if (t->child.process.pid == 0) start_check(t, input);
     else if (json_object_get(t->asked, "ask") != NULL) permit(t, input);
     else if (outcome == OUTCOME_RETRY) retry(t, text_at(t->asked, "text"));
     else if (t->asked != NULL) propose_outcome(t, outcome, text_at(t->asked, "text"), text_at(t->asked, "table"));
@@ -434,7 +434,7 @@ static bool run_checks(struct verifier *v, uint8_t cluster, uint64_t term, bool 
         enum fsm_check check = has_work && i < c->servers_n ? doubt_find_check(&input, i) : fsm_check_none;
         struct task *t = find_task(v, cluster, i, check != fsm_check_none);
         is_busy |= t != NULL && run_check(t, term, check, &input);
-        *polls |= t != NULL && t->child.pid != 0;
+        *polls |= t != NULL && t->child.process.pid != 0;
     }
     return is_busy;
 }

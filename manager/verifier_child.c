@@ -2,38 +2,25 @@
 #include "manager/verifier_child.h"
 
 #include <errno.h>
-#include <signal.h>
-#include <spawn.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #include "manager/verify/frames.h"
 
-/* Returns 0 or errno. The program is this one, also after an upgrade has replaced its file. The worker gets no other
- * descriptor: a session with a server would live on in it, with its lock. */
-static int spawn(pid_t *pid, int fd, int relay_fd)
-{
-    static char name[] = "regentd", argument[] = WORKER_ARGUMENT;
-    posix_spawn_file_actions_t files;
-    MUST(posix_spawn_file_actions_init(&files) == 0);
-    int rv = posix_spawn_file_actions_adddup2(&files, fd, STDIN_FILENO);
-    if (rv == 0) rv = posix_spawn_file_actions_adddup2(&files, relay_fd, WORKER_RELAY_FD);
-    if (rv == 0) rv = posix_spawn_file_actions_addclosefrom_np(&files, WORKER_RELAY_FD + 1);
-    if (rv == 0) rv = posix_spawn(pid, "/proc/self/exe", &files, NULL, (char *[]){name, argument, NULL}, environ);
-    (void)posix_spawn_file_actions_destroy(&files);
-    return rv;
-}
+_Static_assert((int)WORKER_RELAY_FD == (int)SUBPROCESS_EXTRA_FD, "the worker finds its second socket there");
 
 int child_start(struct child *c, json_t *order, struct relays *relays, const char *cluster, struct err *e)
 {
     int pair[2], relay_fd = relays_open(relays, cluster);
-    pid_t pid;
     int rv = relay_fd < 0 ? -relay_fd : socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, pair) == 0 ? 0 : errno;
     if (rv == 0) {
-        rv = spawn(&pid, pair[1], relay_fd);
+        /* The program is this one, also after an upgrade has replaced its file. */
+        const struct subprocess_options options = {.argv = (const char *[]){"regentd", WORKER_ARGUMENT, NULL},
+                                                   .path = "/proc/self/exe", .in = pair[1], .extra = relay_fd,
+                                                   .closes_other_fds = true};
+        rv = -subprocess_start(&c->process, &options, NULL);
         close(pair[1]);
         if (rv != 0) close(pair[0]);
     }
@@ -42,7 +29,6 @@ int child_start(struct child *c, json_t *order, struct relays *relays, const cha
         json_decref(order);
         return err_errno(e, -rv, "the leader cannot start a process");
     }
-    c->pid = pid;
     c->fd = pair[0];
     child_write(c, order);
     return 0;
@@ -80,13 +66,14 @@ void child_write(struct child *c, json_t *line)
 
 bool child_end(struct child *c, bool may_wait)
 {
-    if (c->pid == 0) return true;
+    if (c->process.pid == 0) return true;
     if (!c->is_killed) {
-        (void)kill(c->pid, SIGKILL);
+        subprocess_kill(&c->process);
         close(c->fd);
         c->is_killed = true;
     }
-    if (waitpid(c->pid, NULL, may_wait ? 0 : WNOHANG) == 0) return false;
+    if (may_wait) (void)subprocess_wait(&c->process);
+    if (!subprocess_poll(&c->process)) return false;
     memset(c, 0, sizeof *c);
     return true;
 }

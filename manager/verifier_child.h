@@ -4,17 +4,16 @@
 #define REGENT_MANAGER_VERIFIER_CHILD_H
 
 #include <jansson.h>
-#include <sys/types.h>
 
 #include "fsm/command.h"
-#include "lib/base/err.h"
+#include "lib/subprocess.h"
 #include "plan/plan.h"
 #include "manager/relays.h"
 #include "manager/verify/worker.h"
 
 /* All zero: there is none. */
 struct child {
-    pid_t pid;
+    struct subprocess process;
     int fd;        /* Closed once it is killed. */
     bool is_killed;
     bool is_lost;  /* It has ended by itself, or does not keep to the protocol. */

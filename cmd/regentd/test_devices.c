@@ -24,7 +24,7 @@ static bool test_device(const char *dir, const char *name)
     device_start(&run, DEVICE_STATUS, run.device.limit_ms);
     while (!device_poll(&run)) usleep(DEVICE_POLL_MS * 1000);
     device_forget(&run);
-    int code = run.process.exit_code;
+    int code = run.process.child.exit_code;
     if (code == DEVICE_EXIT_ON) printf("%s: on (%lld ms)\n", name, (long long)mono_since_ms(clock_mono(), began_at));
     else printf("%s: %s: %s\n", name, code == DEVICE_EXIT_OFF ? "off" : "failed", run.result);
     return code == DEVICE_EXIT_ON;

@@ -56,7 +56,7 @@ struct deliveries *deliveries_new(const struct config *config, struct consensus 
 
 static void drop(struct deliveries *d, unsigned i)
 {
-    process_kill(&d->all[i]->process);
+    subprocess_kill(&d->all[i]->process.child);
     json_decref(d->all[i]->message);
     free(d->all[i]);
     memmove(&d->all[i], &d->all[i + 1], (--d->all_n - i) * sizeof(struct delivery *));
@@ -88,7 +88,7 @@ static void record(struct deliveries *d, const struct delivery *done)
 {
     struct fsm_cmd_event event = {0};
     struct text t = TEXT_ON(event.text);
-    bool is_well = done->process.exit_code == 0;
+    bool is_well = done->process.child.exit_code == 0;
     (void)TEXT_COPY(event.cluster, done->cluster);
     (void)TEXT_COPY(event.kind, is_well ? "hook.done" : "hook.failed");
     uint32_t version = consensus_state(d->consensus)->version;
@@ -200,7 +200,7 @@ static bool take_end(struct deliveries *d, struct delivery *one)
     one->runs = false;
     d->running_n--;
     if (one->is_void) return false;
-    if (one->process.exit_code != PROCESS_EXIT_RETRY || !mono_before(clock_mono(), one->last_at)) {
+    if (one->process.child.exit_code != PROCESS_EXIT_RETRY || !mono_before(clock_mono(), one->last_at)) {
         record(d, one);
         return false;
     }
@@ -229,7 +229,7 @@ static void resign(struct deliveries *d)
 {
     for (unsigned i = 0; i < d->all_n; i++) {
         d->all[i]->is_void = d->all[i]->cause != 0;
-        if (d->all[i]->is_void) process_kill(&d->all[i]->process);
+        if (d->all[i]->is_void) subprocess_kill(&d->all[i]->process.child);
     }
     d->index = d->events_n = 0;
     memset(d->plans, 0, sizeof d->plans);

@@ -64,7 +64,7 @@ static void take_end(struct device_run *run)
     struct process *p = &run->process;
     struct text result = TEXT_ON(run->result);
     guard_stop(&run->guard);
-    run->says_off = p->exit_code == DEVICE_EXIT_OFF && text_equal(p->line, "Status: OFF");
+    run->says_off = p->child.exit_code == DEVICE_EXIT_OFF && text_equal(p->line, "Status: OFF");
     text_addf(&result, "%.*s", (int)strcspn(p->result, ":"), p->result); /* Without its line. */
     bool is_hint = strstr(p->line, "Please use '-h'") != NULL; /* It follows the error. */
     const char *line = is_hint ? p->line_before : p->line;
@@ -81,9 +81,9 @@ void device_start(struct device_run *run, enum device_action action, uint32_t li
 {
     char buffer[sizeof run->device.options + 16];
     struct text input = TEXT_ON(buffer), result = TEXT_ON(run->result);
-    MUST(run->process.pid == 0);
+    MUST(run->process.child.pid == 0);
     run->says_off = false;
-    run->process.exit_code = PROCESS_NO_EXIT;
+    run->process.child.exit_code = SUBPROCESS_NO_EXIT;
     if (action == DEVICE_OFF && !guard_start(&run->guard)) {
         text_addf(&result, "cannot start a process: %s", strerror(errno));
         return;
@@ -92,8 +92,8 @@ void device_start(struct device_run *run, enum device_action action, uint32_t li
     text_addf(&input, "%saction=%s", run->device.options, action == DEVICE_OFF ? "off" : "status");
     process_start_plain(&run->process, run->device.program, buffer, limit_ms);
     explicit_bzero(buffer, sizeof buffer);
-    if (run->process.pid != 0) {
-        guard_renew(&run->guard, run->process.pid);
+    if (run->process.child.pid != 0) {
+        guard_renew(&run->guard, run->process.child.pid);
         return;
     }
     guard_stop(&run->guard);
@@ -102,8 +102,8 @@ void device_start(struct device_run *run, enum device_action action, uint32_t li
 
 bool device_poll(struct device_run *run)
 {
-    if (run->process.pid == 0) return true;
-    guard_renew(&run->guard, run->process.pid);
+    if (run->process.child.pid == 0) return true;
+    guard_renew(&run->guard, run->process.child.pid);
     if (!process_poll(&run->process)) return false;
     take_end(run);
     return true;
@@ -111,7 +111,7 @@ bool device_poll(struct device_run *run)
 
 void device_forget(struct device_run *run)
 {
-    process_kill(&run->process);
+    subprocess_kill(&run->process.child);
     guard_stop(&run->guard);
     explicit_bzero(&run->device, sizeof run->device);
 }

@@ -16,7 +16,7 @@ struct device_run {
     struct config_device device; /* The owner reads it, and wipes it by device_forget(). */
     struct process process;
     struct guard guard;
-    /* When it has ended, with process.exit_code. */
+    /* When it has ended, with process.child.exit_code. */
     bool says_off;              /* In words: programs also end with 2 when they are called wrongly. */
     char result[FSM_TEXT_SIZE]; /* "exit code 1: its last line", without the values of the options. */
 };

@@ -57,7 +57,7 @@ struct gates *gates_new(const struct config *config, struct consensus *consensus
 
 static void drop(struct gates *g, unsigned i)
 {
-    process_kill(&g->all[i]->process);
+    subprocess_kill(&g->all[i]->process.child);
     json_decref(g->all[i]->message);
     free(g->all[i]);
     g->all[i] = NULL;
@@ -135,11 +135,11 @@ static void take_end(struct gates *g, struct gate *gate)
 {
     const struct config_hook *hook = &g->config->hooks[gate->hook];
     bool may_veto = hook->veto == VETO_ALWAYS || (hook->veto == VETO_AUTOMATIC && !gate->by_operator);
-    if (gate->process.exit_code == PROCESS_EXIT_VETO && may_veto) {
+    if (gate->process.child.exit_code == PROCESS_EXIT_VETO && may_veto) {
         veto(g, gate, hook);
         return;
     }
-    if (gate->process.exit_code != 0) {
+    if (gate->process.child.exit_code != 0) {
         struct text why = TEXT_ON(gate->why);
         PHRASE_ADD(&why, PHRASE_AS_SHOWN, no_veto, config_point_name(hook->point), hook->name);
         text_add(&why, gate->process.result);
@@ -191,7 +191,7 @@ enum gate_answer gates_ask(struct gates *g, const struct fsm_command *command, s
 static bool run_gate(struct gates *g, struct gate *gate, bool leads)
 {
     gate->is_void |= !leads;
-    if (gate->is_void) process_kill(&gate->process);
+    if (gate->is_void) subprocess_kill(&gate->process.child);
     while (gate->answer == GATE_WAITING && process_poll(&gate->process)) {
         if (gate->is_void) return false;
         take_end(g, gate);

@@ -1,33 +1,28 @@
-/* The process of a hook or a device: process.h. posix_spawn(), because a fork of the manager would stall its loop. */
+/* The process of a hook or a device: process.h. */
 #include "manager/hooks/process.h"
 
 #include <ctype.h>
 #include <errno.h>
 #include <fcntl.h>
-#include <signal.h>
-#include <spawn.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/mman.h>
 #include <sys/stat.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #include "lib/base/text.h"
-#include "lib/clock.h"
 #include "lib/yaml/schema.h"
 
-enum { VARIABLES_MAX = 48, VARIABLES_SIZE = 8192, READ_SIZE = 64 << 10 };
+enum { VARIABLES_MAX = 48, VARIABLES_SIZE = 8192 };
 
 struct words {
     char text[CONFIG_RUN_SIZE];
-    char *all[CONFIG_RUN_WORDS_MAX + 1];
+    const char *all[CONFIG_RUN_WORDS_MAX + 1];
 };
 
 struct variables {
     char text[VARIABLES_SIZE];
     size_t used;
-    char *all[VARIABLES_MAX + 1];
+    const char *all[VARIABLES_MAX + 1];
     unsigned n;
 };
 
@@ -98,84 +93,11 @@ static void fill_variables(struct variables *v, json_t *message)
     }
 }
 
-/* A file, not a pipe: a program need not read it. Returns a descriptor, or -1. */
-static int make_input(const char *text)
+static void keep_last_lines(void *arg, const char *buffer, size_t n)
 {
-    int fd = memfd_create("message", MFD_CLOEXEC);
-    bool is_written = fd >= 0 && text != NULL && dprintf(fd, "%s\n", text) > 0 && lseek(fd, 0, SEEK_SET) == 0;
-    if (!is_written && fd >= 0) close(fd);
-    return is_written ? fd : -1;
-}
-
-/* Returns 0 or errno. The hook gets no other descriptor: a session with a server would live on in it, with its lock. */
-static int spawn(pid_t *pid, const struct words *w, const struct variables *v, int in, int out)
-{
-    posix_spawn_file_actions_t files;
-    posix_spawnattr_t attributes;
-    sigset_t all, none;
-    (void)sigfillset(&all);
-    (void)sigemptyset(&none);
-    MUST(posix_spawn_file_actions_init(&files) == 0 && posix_spawnattr_init(&attributes) == 0);
-    int rv = posix_spawn_file_actions_adddup2(&files, in, STDIN_FILENO);
-    if (rv == 0) rv = posix_spawn_file_actions_adddup2(&files, out, STDOUT_FILENO);
-    if (rv == 0) rv = posix_spawn_file_actions_adddup2(&files, out, STDERR_FILENO);
-    if (rv == 0) rv = posix_spawn_file_actions_addclosefrom_np(&files, STDERR_FILENO + 1);
-    (void)posix_spawnattr_setsigdefault(&attributes, &all);
-    (void)posix_spawnattr_setsigmask(&attributes, &none);
-    (void)posix_spawnattr_setflags(&attributes, POSIX_SPAWN_SETSID | POSIX_SPAWN_SETSIGDEF | POSIX_SPAWN_SETSIGMASK);
-    if (rv == 0) rv = posix_spawn(pid, w->text, &files, &attributes, w->all, v->all);
-    (void)posix_spawnattr_destroy(&attributes);
-    (void)posix_spawn_file_actions_destroy(&files);
-    return rv;
-}
-
-/* 'message' goes into its environment, and may be NULL. */
-static void start(struct process *p, const struct words *words, const char *input, json_t *message)
-{
-    struct variables variables = {0};
-    int ends[2] = {-1, -1}, in = make_input(input);
-    fill_variables(&variables, message);
-    bool is_ready = in >= 0 && pipe2(ends, O_CLOEXEC) == 0 && fcntl(ends[0], F_SETFL, O_NONBLOCK) == 0;
-    int rv = is_ready ? spawn(&p->pid, words, &variables, in, ends[1]) : errno;
-    if (in >= 0) close(in);
-    if (ends[1] >= 0) close(ends[1]);
-    p->output = ends[0];
-    p->deadline = mono_add_ms(clock_mono(), p->timeout_ms);
-    if (is_ready && rv == 0) return;
-    if (ends[0] >= 0) close(ends[0]);
-    p->pid = 0;
-    bool is_script = rv == ENOEXEC || (rv == ENOENT && access(words->text, F_OK) == 0);
-    struct text result = TEXT_ON(p->result);
-    text_addf(&result, "cannot execute %s: %s", words->text, is_script ? NO_SCRIPT : strerror(rv));
-}
-
-void process_start(struct process *p, const struct config_hook *hook, json_t *message)
-{
-    struct words words;
-    char *input = json_dumps(message, JSON_COMPACT);
-    *p = (struct process){.exit_code = PROCESS_NO_EXIT, .timeout_ms = hook->timeout_ms};
-    split(hook->run, &words);
-    start(p, &words, input, message);
-    free(input);
-}
-
-void process_start_plain(struct process *p, const char *program, const char *input, uint32_t timeout_ms)
-{
-    struct words words = {.all = {words.text}};
-    *p = (struct process){.exit_code = PROCESS_NO_EXIT, .timeout_ms = timeout_ms};
-    (void)TEXT_COPY(words.text, program);
-    start(p, &words, input, NULL);
-}
-
-/* --- ending --- */
-
-/* One pipe's worth at most: a program that writes more has to wait. */
-static void read_output(struct process *p)
-{
-    static char buffer[READ_SIZE];
-    ssize_t n = read(p->output, buffer, sizeof buffer);
+    struct process *p = arg;
     size_t len = strlen(p->line);
-    for (ssize_t i = 0; i < n; i++) {
+    for (size_t i = 0; i < n; i++) {
         bool is_end = buffer[i] == '\n' || buffer[i] == '\r';
         if (p->is_line_over && !is_end) {
             memcpy(p->line_before, p->line, len);
@@ -188,36 +110,57 @@ static void read_output(struct process *p)
     p->line[len] = '\0';
 }
 
-void process_kill(struct process *p)
+/* 'message' goes into its environment, and may be NULL. */
+static void start(struct process *p, const struct words *words, const char *input, json_t *message)
 {
-    if (p->pid != 0) (void)kill(-p->pid, SIGKILL);
+    struct variables variables = {0};
+    char *line = NULL;
+    int rv = ENOMEM;
+    fill_variables(&variables, message);
+    if (input != NULL && asprintf(&line, "%s\n", input) > 0) {
+        const struct subprocess_options options = {
+            .argv = words->all, .environment = variables.all, .input = line, .on_output = keep_last_lines, .arg = p,
+            .limit_ms = p->timeout_ms > 0 ? p->timeout_ms : 1, .closes_other_fds = true, .has_own_group = true};
+        rv = -subprocess_start(&p->child, &options, NULL);
+        explicit_bzero(line, strlen(line));
+        free(line);
+    }
+    if (rv == 0) return;
+    bool is_script = rv == ENOEXEC || (rv == ENOENT && access(words->text, F_OK) == 0);
+    struct text result = TEXT_ON(p->result);
+    text_addf(&result, "cannot execute %s: %s", words->text, is_script ? NO_SCRIPT : strerror(rv));
 }
 
-static void take_end(struct process *p, const siginfo_t *end)
+void process_start(struct process *p, const struct config_hook *hook, json_t *message)
 {
-    char limit[16];
-    struct text result = TEXT_ON(p->result);
-    schema_print_duration(p->timeout_ms, limit);
-    if (end->si_code == CLD_EXITED) p->exit_code = end->si_status;
-    if (end->si_code == CLD_EXITED) text_addf(&result, "exit code %d", end->si_status);
-    else if (p->is_late) text_addf(&result, "killed after its timeout of %s", limit);
-    else text_addf(&result, "ended by signal %d", end->si_status);
-    if (p->line[0] != '\0') text_addf(&result, ": %s", p->line);
+    struct words words;
+    char *input = json_dumps(message, JSON_COMPACT);
+    *p = (struct process){.child.exit_code = SUBPROCESS_NO_EXIT, .timeout_ms = hook->timeout_ms};
+    split(hook->run, &words);
+    start(p, &words, input, message);
+    free(input);
 }
+
+void process_start_plain(struct process *p, const char *program, const char *input, uint32_t timeout_ms)
+{
+    struct words words = {.all = {words.text}};
+    *p = (struct process){.child.exit_code = SUBPROCESS_NO_EXIT, .timeout_ms = timeout_ms};
+    (void)TEXT_COPY(words.text, program);
+    start(p, &words, input, NULL);
+}
+
+/* --- ending --- */
 
 bool process_poll(struct process *p)
 {
-    siginfo_t end = {0};
-    if (p->pid == 0) return true;
-    /* It stays a zombie until its group is killed, so that no other process can get that number. */
-    MUST(waitid(P_PID, (id_t)p->pid, &end, WEXITED | WNOHANG | WNOWAIT) == 0);
-    read_output(p);
-    if (end.si_pid == 0) p->is_late = !mono_before(clock_mono(), p->deadline);
-    if (end.si_pid != 0 || p->is_late) process_kill(p);
-    if (end.si_pid == 0) return false;
-    (void)waitpid(p->pid, NULL, 0);
-    close(p->output);
-    p->pid = 0;
-    take_end(p, &end);
+    char limit[16];
+    if (p->child.pid == 0) return true;
+    if (!subprocess_poll(&p->child)) return false;
+    struct text result = TEXT_ON(p->result);
+    schema_print_duration(p->timeout_ms, limit);
+    if (p->child.exit_code != SUBPROCESS_NO_EXIT) text_addf(&result, "exit code %d", p->child.exit_code);
+    else if (p->child.is_late) text_addf(&result, "killed after its timeout of %s", limit);
+    else text_addf(&result, "ended by signal %d", p->child.signal);
+    if (p->line[0] != '\0') text_addf(&result, ": %s", p->line);
     return true;
 }

@@ -5,28 +5,23 @@
 #define REGENT_MANAGER_HOOKS_PROCESS_H
 
 #include <jansson.h>
-#include <sys/types.h>
 
 #include "config/config.h"
+#include "lib/subprocess.h"
 
 enum {
     PROCESS_POLL_MS = 5,
     PROCESS_EXIT_VETO = 1,
     PROCESS_EXIT_RETRY = 75, /* EX_TEMPFAIL */
-    PROCESS_NO_EXIT = -1,    /* It has not started, or was killed. */
 };
 
-/* All zero: none runs. */
+/* All zero: none runs. It must not move while it does. */
 struct process {
-    pid_t pid;
-    int output; /* A pipe. */
-    struct mono deadline;
+    struct subprocess child;
     uint32_t timeout_ms;
-    bool is_late;
     bool is_line_over;
     char line[200], line_before[200]; /* The last ones of its output. */
     /* When it has ended. */
-    int exit_code;
     char result[FSM_TEXT_SIZE + 128]; /* "exit code 1: its last line" */
 };
 
@@ -36,8 +31,6 @@ void process_start(struct process *process, const struct config_hook *hook, json
 void process_start_plain(struct process *process, const char *program, const char *input, uint32_t timeout_ms);
 /* True when it has ended. */
 bool process_poll(struct process *process);
-/* Kills it; process_poll() then finds its end. */
-void process_kill(struct process *process);
 /* Fails when the program of a hook cannot be executed. */
 int process_check(const struct config_hook *hook, struct err *e) MUST_CHECK;
 

@@ -6,6 +6,7 @@
 
 #include <cmocka.h>
 #include <sched.h>
+#include <stdlib.h>
 
 #include "agent/nft.c"
 #include "agent/reject.c"

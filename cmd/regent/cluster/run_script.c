@@ -2,12 +2,9 @@
  * failover-repl, start-mysqld, stop-mysqld, start-slave, stop-slave, and status -a.
  *
  * Each is a request to the leader. Only those lines go to stdout; all that Regent adds goes to stderr. */
-#include <fcntl.h>
-#include <spawn.h>
 #include <stdarg.h>
 #include <string.h>
 #include <strings.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #include "cmd/regent/follow.h"
@@ -15,6 +12,7 @@
 #include "lib/clock.h"
 #include "lib/json.h"
 #include "lib/net/address.h"
+#include "lib/subprocess.h"
 
 enum { POLL_US = 50000, POSITIONS_MS = 1500, FOLLOW_MS = 30000, STOP_S = 60 };
 
@@ -372,34 +370,28 @@ static enum client_code repl_status(struct target *t)
 
 SCRIPT(repl_status, repl_status(t))
 
-/* 0: it cannot be run. */
-static pid_t start_ping(json_t *server)
+static void start_ping(struct subprocess *ping, json_t *server)
 {
-    char host[FSM_ADDRESS_SIZE], words[][8] = {"ping", "-qnc1", "-W1", "--"};
-    char *const argv[] = {words[0], words[1], words[2], words[3], host, NULL};
-    posix_spawn_file_actions_t quiet;
+    char host[FSM_ADDRESS_SIZE];
+    const char *argv[] = {"ping", "-qnc1", "-W1", "--", host, NULL};
     uint16_t port;
-    pid_t pid = 0;
-    if (address_split(field(server, "address"), host, sizeof host, &port) != 0) return 0;
-    MUST(posix_spawn_file_actions_init(&quiet) == 0);
-    MUST(posix_spawn_file_actions_addopen(&quiet, STDOUT_FILENO, "/dev/null", O_WRONLY, 0) == 0);
-    if (posix_spawnp(&pid, argv[0], &quiet, NULL, argv, environ) != 0) pid = 0;
-    posix_spawn_file_actions_destroy(&quiet);
-    return pid;
+    if (address_split(field(server, "address"), host, sizeof host, &port) != 0) return;
+    (void)!subprocess_start(ping, &(struct subprocess_options){.argv = argv, .out = SUBPROCESS_DISCARD}, NULL);
 }
 
 /* Adds "ping" to each server whose host was pinged. The login is the leader's probe. */
 static bool ping_hosts(json_t *servers)
 {
-    pid_t pids[FSM_SERVERS_MAX] = {0};
+    struct subprocess pings[FSM_SERVERS_MAX] = {0};
     size_t n = json_array_size(servers) < FSM_SERVERS_MAX ? json_array_size(servers) : FSM_SERVERS_MAX;
-    for (size_t i = 0; i < n; i++) pids[i] = start_ping(json_array_get(servers, i));
+    for (size_t i = 0; i < n; i++) start_ping(&pings[i], json_array_get(servers, i));
+    bool has_ping = n == 0 || pings[0].pid != 0;
     for (size_t i = 0; i < n; i++) {
-        int status = 1;
-        if (pids[i] == 0 || waitpid(pids[i], &status, 0) < 0) continue;
-        MUST(json_object_set_new(json_array_get(servers, i), "ping", json_boolean(status == 0)) == 0);
+        if (pings[i].pid == 0) continue;
+        bool answers = subprocess_wait(&pings[i]) == 0;
+        MUST(json_object_set_new(json_array_get(servers, i), "ping", json_boolean(answers)) == 0);
     }
-    return n == 0 || pids[0] != 0;
+    return has_ping;
 }
 
 static enum client_code host_status(struct target *t)

@@ -60,7 +60,7 @@ static int send_archive(const struct cli *cli, const char *path, const char *mes
     const char *argv[] = {notify, "mail", "--attach", path, "--to", cli->mail,
                           "--from", cli->mail_from != NULL ? cli->mail_from : first,
                           "--server", cli->mail_server != NULL ? cli->mail_server : "smtp://localhost", NULL};
-    int code = program_run(argv, message, e);
+    int code = subprocess_run(&(struct subprocess_options){.argv = argv, .input = message}, e);
     return code <= 0 ? code : err_set(e, -EIO, "see --mail, --mail-from and --mail-server");
 }
 

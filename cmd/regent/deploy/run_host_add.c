@@ -153,7 +153,7 @@ static int run_script(struct addition *a, const struct cli *cli, struct err *e)
     (void)snprintf(path, sizeof path, "/proc/self/fd/%d", fd);
     const char *argv[] = {"bash", path, "--deb", cli->deb != NULL ? cli->deb : "", "--ssh",
                           cli->ssh != NULL ? cli->ssh : "", cli->dry_run ? "--dry-run" : NULL, NULL};
-    int code = program_run(argv, "", e);
+    int code = subprocess_run(&(struct subprocess_options){.argv = argv}, e);
     (void)fclose(out);
     return code;
 }

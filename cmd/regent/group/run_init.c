@@ -5,13 +5,10 @@
  * managers run from these folders, and their data directories are initialised, too. Failure modes: the directory
  * exists, and is left alone; what an interrupted command left in DIR.new is named. */
 #include <errno.h>
-#include <fcntl.h>
 #include <limits.h>
-#include <spawn.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #include "cmd/regent/program.h"
@@ -278,18 +275,9 @@ static int take_directory(struct group *g, const struct cli *cli, struct err *e)
 
 static int bootstrap(const char *regentd, const char *config, struct err *e)
 {
-    extern char **environ;
-    char *const argv[] = {(char *)regentd, "--config", (char *)config, "--bootstrap", NULL};
-    posix_spawn_file_actions_t quiet;
-    pid_t pid;
-    int status = 0;
-    MUST(posix_spawn_file_actions_init(&quiet) == 0);
-    MUST(posix_spawn_file_actions_addopen(&quiet, STDOUT_FILENO, "/dev/null", O_WRONLY, 0) == 0);
-    int rv = posix_spawnp(&pid, regentd, &quiet, NULL, argv, environ);
-    MUST(posix_spawn_file_actions_destroy(&quiet) == 0);
-    if (rv != 0) return err_errno(e, -rv, "run %s", regentd);
-    while (waitpid(pid, &status, 0) < 0 && errno == EINTR) continue;
-    if (WIFEXITED(status) && WEXITSTATUS(status) == 0) return 0;
+    const char *argv[] = {regentd, "--config", config, "--bootstrap", NULL};
+    int code = subprocess_run(&(struct subprocess_options){.argv = argv, .out = SUBPROCESS_DISCARD}, e);
+    if (code <= 0) return code;
     return err_set(e, -EIO, "%s --config %s --bootstrap failed", regentd, config);
 }
 

@@ -2,16 +2,14 @@
 #include "cmd/regent/ring/ndb_tools.h"
 
 #include <errno.h>
-#include <fcntl.h>
 #include <fts.h>
-#include <spawn.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #include "lib/base/text.h"
+#include "lib/subprocess.h"
 
 enum { ARGUMENTS_MAX = 16, LINE_SIZE = 512, CONNECT_SIZE = 4 * FSM_ADDRESS_SIZE + 32, DEPTH_MAX = 6 };
 enum { SLOT_TRIES = 40, SLOT_PAUSE_US = 500000 };
@@ -21,6 +19,8 @@ struct said {
     char error[LINE_SIZE]; /* The first line that reads like one, else the last line. */
     bool has_error;
     uint64_t backup;
+    char line[LINE_SIZE]; /* The one that arrives. */
+    size_t len;
 };
 
 static void hear(struct said *said, char *line)
@@ -34,38 +34,29 @@ static void hear(struct said *said, char *line)
                       strcasestr(line, "unable") != NULL;
 }
 
-static int start(const char *const *argv, int out, pid_t *pid)
+static void split_lines(void *arg, const char *bytes, size_t size)
 {
-    const char *home = getenv("NDB_HOME");
-    char path[PATH_MAX];
-    struct text t = TEXT_ON(path);
-    posix_spawn_file_actions_t actions;
-    text_addf(&t, "%s/bin/%s", home != NULL ? home : "", argv[0]);
-    MUST(posix_spawn_file_actions_init(&actions) == 0);
-    MUST(posix_spawn_file_actions_addopen(&actions, STDIN_FILENO, "/dev/null", O_RDONLY, 0) == 0);
-    MUST(posix_spawn_file_actions_adddup2(&actions, out, STDOUT_FILENO) == 0);
-    MUST(posix_spawn_file_actions_adddup2(&actions, out, STDERR_FILENO) == 0);
-    bool is_at_home = home != NULL && access(path, X_OK) == 0;
-    int rv = posix_spawnp(pid, is_at_home ? path : argv[0], &actions, NULL, (char *const *)(uintptr_t)argv, environ);
-    (void)posix_spawn_file_actions_destroy(&actions);
-    return -rv;
+    struct said *said = arg;
+    for (size_t i = 0; i < size; i++) {
+        said->line[said->len++] = bytes[i];
+        if (bytes[i] != '\n' && said->len < LINE_SIZE - 1) continue;
+        said->line[said->len] = '\0';
+        said->len = 0;
+        hear(said, said->line);
+    }
 }
 
 static int run(const char *const *argv, struct said *said, struct err *e)
 {
-    char line[LINE_SIZE];
-    int ends[2], status = 0;
-    pid_t pid;
-    if (pipe2(ends, O_CLOEXEC) != 0) return err_errno(e, -errno, "running %s", argv[0]);
-    int rv = start(argv, ends[1], &pid);
-    FILE *in = fdopen(ends[0], "r");
-    MUST(in != NULL);
-    (void)close(ends[1]);
-    while (fgets(line, sizeof line, in) != NULL) hear(said, line);
-    (void)fclose(in);
+    struct subprocess_options options = {.argv = argv, .on_output = split_lines, .arg = said};
+    const char *home = getenv("NDB_HOME");
+    char path[PATH_MAX];
+    (void)snprintf(path, sizeof path, "%s/bin/%s", home != NULL ? home : "", argv[0]);
+    if (home != NULL && access(path, X_OK) == 0) options.path = path;
+    int rv = subprocess_run(&options, e);
+    split_lines(said, "\n", 1);
     if (rv == -ENOENT) return err_set(e, rv, "%s is not on this host: put it into PATH, or set NDB_HOME", argv[0]);
-    if (rv != 0) return err_errno(e, rv, "running %s", argv[0]);
-    if (waitpid(pid, &status, 0) == pid && WIFEXITED(status) && WEXITSTATUS(status) == 0) return 0;
+    if (rv <= 0 && rv != -EIO) return rv;
     return err_set(e, -EIO, "%s has failed: %s", argv[0], said->error);
 }
 
