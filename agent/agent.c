@@ -69,7 +69,7 @@ int agent_check(const struct agent_config *config, FILE *out, struct err *e)
     if (site.is_mariadb && mysqld > 0) reject_check(config, mysqld, out);
     if (config->vip_address[0] != '\0' && vip_init(&vip, config, e) != 0) return e->code;
     if (config->vip_address[0] != '\0') fprintf(out, "virtual IP: %s on %s\n", vip.text, vip.interface);
-    return runs ? site_sql(&site, "DO 0", NULL, e) : 0;
+    return runs ? site_sql(&site, "DO 0", e) : 0;
 }
 
 int agent_stop_replica(const struct agent_config *config, struct err *e)

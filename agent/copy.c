@@ -75,17 +75,15 @@ int copy_prepare(const struct site *site, const char *dir, const struct owner *o
 
 int copy_install_clone(const struct site *site, struct err *e)
 {
-    struct local_row row;
     int rv = site_sql(site, "SELECT COUNT(*) AS n, @@super_read_only AS closed FROM information_schema.PLUGINS WHERE "
-                            "PLUGIN_NAME = 'clone'", &row, e);
-    bool has = !text_equal(local_cell(&row, "n"), "0"), is_closed = text_equal(local_cell(&row, "closed"), "1");
-    local_row_fini(&row);
+                            "PLUGIN_NAME = 'clone'", e);
+    bool has = !text_equal(local_cell("n"), "0"), is_closed = text_equal(local_cell("closed"), "1");
     if (rv != 0 || has) return rv;
     /* read_only stays on meanwhile. */
     rv = site_sql(site, is_closed ? "SET sql_log_bin = 0; SET GLOBAL super_read_only = 0; INSTALL PLUGIN clone SONAME "
                                     "'mysql_clone.so'"
-                                  : "SET sql_log_bin = 0; INSTALL PLUGIN clone SONAME 'mysql_clone.so'", NULL, e);
+                                  : "SET sql_log_bin = 0; INSTALL PLUGIN clone SONAME 'mysql_clone.so'", e);
     /* Not if the server was promoted in this moment: that would close it. */
-    if (is_closed) (void)!site_sql(site, "SET GLOBAL super_read_only = @@global.read_only", NULL, NULL);
+    if (is_closed) (void)!site_sql(site, "SET GLOBAL super_read_only = @@global.read_only", NULL);
     return rv == 0 ? 0 : err_wrap(e, rv, "the clone plugin was not installed");
 }

@@ -20,7 +20,7 @@ struct scratch {
     const struct task *task;
     const struct manifest *m;
     struct path dir, data;
-    struct local_login login;
+    struct db_endpoint login;
     struct tool mysqld;
 };
 
@@ -70,12 +70,12 @@ static int start(struct scratch *s, const char *data, struct err *e)
     struct mono deadline = mono_add_ms(clock_mono(), START_MS);
     (void)path_fill(&s->dir, "%s/scratch", site->work);
     (void)path_fill(&s->data, "%s", data != NULL ? data : PATH("%s/data", s->dir.text));
-    s->login = (struct local_login){.user = "root"};
-    (void)TEXT_COPY(s->login.socket, PATH("%s/s", s->dir.text));
+    s->login = (struct db_endpoint){.user = "root"};
+    (void)TEXT_COPY(s->login.host, PATH("%s/s", s->dir.text));
     tool_add(&s->mysqld, "%s", site->program);
     add_options(s, &s->mysqld);
     tool_add(&s->mysqld, "--skip-networking");
-    tool_add(&s->mysqld, "--socket=%s", s->login.socket);
+    tool_add(&s->mysqld, "--socket=%s", s->login.host);
     tool_add(&s->mysqld, "--pid-file=%s/pid", s->dir.text);
     tool_add(&s->mysqld, "--max-allowed-packet=1G");
     tool_add(&s->mysqld, "--character-set-server=%s", s->m->charset);
@@ -85,7 +85,7 @@ static int start(struct scratch *s, const char *data, struct err *e)
     if (!site->is_mariadb) tool_add(&s->mysqld, "--loose-mysqlx-socket=%s/x", s->dir.text);
     int rv = initialise(s, e);
     if (rv == 0) rv = tool_start(&s->mysqld, e);
-    while (rv == 0 && local_run(&s->login, &(struct local_request){.sql = "DO 0"}, NULL, e) != 0) {
+    while (rv == 0 && local_run(&s->login, &(struct local_request){.sql = "DO 0"}, e) != 0) {
         if (subprocess_poll(&s->mysqld.process) || !mono_before(clock_mono(), deadline)) {
             return tool_wait(&s->mysqld, 1, e) != 0 ? e->code : err_set(e, -EIO, "the temporary mysqld has ended");
         }
@@ -107,12 +107,10 @@ static void note_progress(void *arg)
     const struct scratch *s = arg;
     const struct local_request ask = {.sql = "SELECT SUM(DATA) AS n FROM performance_schema.clone_progress",
                                       .timeout_s = 5};
-    struct local_row row;
     uint64_t bytes;
-    if (local_run(&s->login, &ask, &row, NULL) == 0 && text_to_u64(local_cell(&row, "n"), &bytes)) {
+    if (local_run(&s->login, &ask, NULL) == 0 && text_to_u64(local_cell("n"), &bytes)) {
         task_progress(s->task, bytes);
     }
-    local_row_fini(&row);
 }
 
 static int run_clone(struct scratch *s, const char *to, struct err *e)
@@ -126,7 +124,7 @@ static int run_clone(struct scratch *s, const char *to, struct err *e)
     text_addf(&t, "SET GLOBAL clone_max_data_bandwidth = %llu, GLOBAL clone_valid_donor_list = ",
               (unsigned long long)(limit > 0 && limit < 1 << 20 ? 1 : limit >> 20));
     text_add_sql(&t, o->peer_address);
-    int rv = local_run(&s->login, &(struct local_request){.sql = sql}, NULL, e);
+    int rv = local_run(&s->login, &(struct local_request){.sql = sql}, e);
     t = TEXT_ON(sql);
     text_add(&t, "CLONE INSTANCE FROM ");
     text_add_sql(&t, o->user);
@@ -138,7 +136,7 @@ static int run_clone(struct scratch *s, const char *to, struct err *e)
     text_add_sql(&t, to);
     text_add(&t, " REQUIRE SSL");
     MUST(!t.cut);
-    if (rv == 0) rv = local_run(&s->login, &(struct local_request){sql, 0, note_progress, s}, NULL, e);
+    if (rv == 0) rv = local_run(&s->login, &(struct local_request){sql, 0, note_progress, s}, e);
     explicit_bzero(sql, sizeof sql);
     if (rv == 0 || strstr(e->text, "BACKUP_ADMIN") == NULL) return rv;
     return task_refuse(s->task, e, "the replication account may not clone: on the master, GRANT BACKUP_ADMIN ON *.* TO "

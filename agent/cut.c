@@ -81,7 +81,7 @@ int cut_record(const struct task *task, const char *dir, struct err *e)
     int rv = dir != NULL ? add_events(task->site, dir, &sql, e) : 0;
     text_add(&sql, "')");
     if (rv == 0 && sql.cut) rv = err_set(e, -E2BIG, "more than 1 MiB was cut");
-    if (rv == 0) rv = site_sql(task->site, buffer, NULL, e);
+    if (rv == 0) rv = site_sql(task->site, buffer, e);
     free(buffer);
     return rv;
 }

@@ -84,19 +84,16 @@ void gauges_read_positions(const struct site *site, struct host_positions *p)
 {
     bool is_new = site_has_new_words(site), has_new_show = !site->is_mariadb && site->release >= 80200;
     struct local_request ask = {.sql = has_new_show ? "SHOW BINARY LOG STATUS" : "SHOW MASTER STATUS", .timeout_s = 2};
-    struct local_row row;
     memset(p, 0, sizeof(*p));
-    if (local_run(&site->login, &ask, &row, NULL) == 0) {
-        (void)TEXT_COPY(p->log, local_cell(&row, "File"));
-        (void)text_to_u64(local_cell(&row, "Position"), &p->log_pos);
+    if (local_run(&site->login, &ask, NULL) == 0) {
+        (void)TEXT_COPY(p->log, local_cell("File"));
+        (void)text_to_u64(local_cell("Position"), &p->log_pos);
     }
-    local_row_fini(&row);
     ask.sql = is_new ? "SHOW REPLICA STATUS" : "SHOW SLAVE STATUS";
-    if (local_run(&site->login, &ask, &row, NULL) == 0) {
-        (void)TEXT_COPY(p->source_log, local_cell(&row, is_new ? "Source_Log_File" : "Master_Log_File"));
-        (void)text_to_u64(local_cell(&row, is_new ? "Read_Source_Log_Pos" : "Read_Master_Log_Pos"), &p->received_pos);
-        (void)text_to_u64(local_cell(&row, is_new ? "Exec_Source_Log_Pos" : "Exec_Master_Log_Pos"), &p->executed_pos);
-        if (!text_equal(local_cell(&row, "Last_SQL_Errno"), "0")) memory_table_find(site, &row, p);
+    if (local_run(&site->login, &ask, NULL) == 0) {
+        (void)TEXT_COPY(p->source_log, local_cell(is_new ? "Source_Log_File" : "Master_Log_File"));
+        (void)text_to_u64(local_cell(is_new ? "Read_Source_Log_Pos" : "Read_Master_Log_Pos"), &p->received_pos);
+        (void)text_to_u64(local_cell(is_new ? "Exec_Source_Log_Pos" : "Exec_Master_Log_Pos"), &p->executed_pos);
+        if (!text_equal(local_cell("Last_SQL_Errno"), "0")) memory_table_find(site, p);
     }
-    local_row_fini(&row);
 }

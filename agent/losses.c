@@ -33,26 +33,22 @@ static int name_tables(const struct site *site, const char *select, char names[N
 {
     char sql[SQL_SIZE];
     struct text t = TEXT_ON(sql), out = text_on(names, NAMES_SIZE);
-    struct local_row row;
     uint64_t tables_n = 0;
     text_addf(&t, "SELECT COUNT(*) AS n, MIN(name) AS first, MAX(name) AS last FROM (SELECT CONCAT(TABLE_SCHEMA, '.',"
                   " TABLE_NAME) AS name FROM (%s) AS found) AS named", select);
     MUST(!t.cut);
-    int rv = site_sql(site, sql, &row, e);
-    (void)text_to_u64(local_cell(&row, "n"), &tables_n);
-    if (tables_n > 0) text_addf(&out, "%.36s", local_cell(&row, "first"));
-    if (tables_n > 1) text_addf(&out, ", %.36s", local_cell(&row, "last"));
+    int rv = site_sql(site, sql, e);
+    (void)text_to_u64(local_cell("n"), &tables_n);
+    if (tables_n > 0) text_addf(&out, "%.36s", local_cell("first"));
+    if (tables_n > 1) text_addf(&out, ", %.36s", local_cell("last"));
     if (tables_n > 2) text_addf(&out, " and %llu more", (unsigned long long)(tables_n - 2));
-    local_row_fini(&row);
     return rv;
 }
 
 static int is_true(const struct site *site, const char *condition, bool *is_so, struct err *e)
 {
-    struct local_row row;
-    int rv = site_sql(site, PATH("SELECT %s AS is_so", condition), &row, e);
-    *is_so = text_equal(local_cell(&row, "is_so"), "1");
-    local_row_fini(&row);
+    int rv = site_sql(site, PATH("SELECT %s AS is_so", condition), e);
+    *is_so = text_equal(local_cell("is_so"), "1");
     return rv;
 }
 

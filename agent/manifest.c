@@ -130,18 +130,16 @@ int manifest_of_server(struct manifest *m, const struct site *site, struct err *
         "@@global.character_set_server AS charset, @@global.collation_server AS collation_name, " LIBRARIES ") AS "
         "plugins, " LIBRARIES " WHERE PLUGIN_LIBRARY LIKE 'semisync%' AND CAST(PLUGIN_NAME AS BINARY) NOT IN (SELECT "
         "CAST(name AS BINARY) FROM mysql.plugin)) AS option_plugins";
-    struct local_row row;
-    int rv = site_sql(site, sql, &row, e);
+    int rv = site_sql(site, sql, e);
     memset(m, 0, sizeof(*m));
     (void)TEXT_COPY(m->cluster, site->config->cluster);
-    (void)TEXT_COPY(m->version, local_cell(&row, "version"));
-    (void)text_to_u64(local_cell(&row, "page_size"), &m->page_size);
-    (void)text_to_u64(local_cell(&row, "lower_case"), &m->lower_case_names);
-    (void)TEXT_COPY(m->charset, local_cell(&row, "charset"));
-    (void)TEXT_COPY(m->collation, local_cell(&row, "collation_name"));
-    (void)TEXT_COPY(m->plugins, local_cell(&row, "plugins"));
-    (void)TEXT_COPY(m->option_plugins, local_cell(&row, "option_plugins"));
-    local_row_fini(&row);
+    (void)TEXT_COPY(m->version, local_cell("version"));
+    (void)text_to_u64(local_cell("page_size"), &m->page_size);
+    (void)text_to_u64(local_cell("lower_case"), &m->lower_case_names);
+    (void)TEXT_COPY(m->charset, local_cell("charset"));
+    (void)TEXT_COPY(m->collation, local_cell("collation_name"));
+    (void)TEXT_COPY(m->plugins, local_cell("plugins"));
+    (void)TEXT_COPY(m->option_plugins, local_cell("option_plugins"));
     m->version[strspn(m->version, PLAIN)] = '\0';
     m->time_us = (uint64_t)clock_wall().us;
     m->bytes = tree_bytes(site->datadir, true);
@@ -168,10 +166,8 @@ int manifest_read_position(struct manifest *m, const char *dir, struct err *e)
 
 int manifest_read_executed(struct manifest *m, const struct site *site, struct err *e)
 {
-    struct local_row row;
-    int rv = site_sql(site, "SELECT REPLACE(@@global.gtid_executed, '\\n', '') AS executed LIMIT 1", &row, e);
-    (void)take_executed(m, local_cell(&row, "executed")); /* A set that is too long is no reason to have no backup. */
-    local_row_fini(&row);
+    int rv = site_sql(site, "SELECT REPLACE(@@global.gtid_executed, '\\n', '') AS executed LIMIT 1", e);
+    (void)take_executed(m, local_cell("executed")); /* A set that is too long is no reason to have no backup. */
     return rv;
 }
 

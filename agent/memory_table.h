@@ -4,8 +4,8 @@
 
 #include "agent/site.h"
 
-/* 'status' is the row of a channel with an error. Sets p->is_error_read, unless a question fails, and
+/* The last answer is the status of a channel with an error. Sets p->is_error_read, unless a question fails, and
  * p->memory_table. Opens no table. */
-void memory_table_find(const struct site *site, const struct local_row *status, struct host_positions *p);
+void memory_table_find(const struct site *site, struct host_positions *p);
 
 #endif

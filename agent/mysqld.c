@@ -92,7 +92,7 @@ static struct mysqld find_at_socket(const struct site *site)
     struct ucred peer = {0};
     socklen_t size = sizeof peer;
     wire_init(&wire);
-    if (wire_open_unix(&wire, site->login.socket, mono_add_ms(clock_mono(), 200), NULL) == 0) {
+    if (wire_open_unix(&wire, site->login.host, mono_add_ms(clock_mono(), 200), NULL) == 0) {
         (void)getsockopt(wire.fd, SOL_SOCKET, SO_PEERCRED, &peer, &size);
     }
     wire_close(&wire);
@@ -125,7 +125,7 @@ static _Noreturn void become_mysqld(const struct site *site, int log)
 /* A refused login is an answer, too. */
 static bool answers(const struct site *site)
 {
-    return local_run(&site->login, &(struct local_request){.sql = "DO 0", .timeout_s = 5}, NULL, NULL) != -ECONNREFUSED;
+    return local_run(&site->login, &(struct local_request){.sql = "DO 0", .timeout_s = 5}, NULL) != -ECONNREFUSED;
 }
 
 static bool await_answer(const struct site *site, struct mysqld process)
@@ -141,7 +141,7 @@ static bool await_answer(const struct site *site, struct mysqld process)
 /* MySQL takes a killed process that its parent has not reaped for one that runs. */
 static void remove_stale_lock(const struct site *site)
 {
-    const char *lock = PATH("%s.lock", site->login.socket);
+    const char *lock = PATH("%s.lock", site->login.host);
     char holder[32];
     if (read_text(lock, holder, sizeof holder) && process_of((pid_t)read_number(holder, 0)).pid == 0)
         (void)unlink(lock);
@@ -236,10 +236,8 @@ int mysqld_kill(const struct site *site, struct err *e)
 static int read_waiters(const struct site *site, unsigned timeout_s, bool *has_waiters, struct err *e)
 {
     const char *sql = "SHOW GLOBAL STATUS LIKE 'Rpl_semi_sync_%_wait_sessions'";
-    struct local_row row;
-    int rv = local_run(&site->login, &(struct local_request){.sql = sql, .timeout_s = timeout_s}, &row, e);
-    *has_waiters = strtoul(local_cell(&row, "Value"), NULL, 10) > 0;
-    local_row_fini(&row);
+    int rv = local_run(&site->login, &(struct local_request){.sql = sql, .timeout_s = timeout_s}, e);
+    *has_waiters = strtoul(local_cell("Value"), NULL, 10) > 0;
     return rv;
 }
 
@@ -260,12 +258,10 @@ int mysqld_stop_if_closed(const struct site *site, struct err *e)
 {
     const struct local_request request = {.sql = "SELECT @@GLOBAL.read_only + 0 AS closed", .timeout_s = UNIT_ANSWER_S};
     struct mysqld process = mysqld_find(site);
-    struct local_row row;
     bool has_waiters = false;
     if (process.pid <= 0) return 0;
-    int rv = local_run(&site->login, &request, &row, e);
-    bool is_closed = text_equal(local_cell(&row, "closed"), "1");
-    local_row_fini(&row);
+    int rv = local_run(&site->login, &request, e);
+    bool is_closed = text_equal(local_cell("closed"), "1");
     if (rv == 0) rv = read_waiters(site, UNIT_ANSWER_S, &has_waiters, e);
     if (rv != 0) return rv;
     if (!is_closed) return err_set(e, -EBUSY, "it takes writes"); /* A commit could begin to wait in the shutdown. */

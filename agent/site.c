@@ -157,9 +157,15 @@ int site_read(struct site *site, const struct agent_config *config, struct err *
     if (rv == 0) rv = find_directories(site, e);
     if (rv != 0) return rv;
     const char *socket = site_option(site, "socket");
-    site->login = (struct local_login){.user = "root"};
-    (void)TEXT_COPY(site->login.socket, socket != NULL ? socket : "/run/mysqld/mysqld.sock");
-    return config->login[0] != '\0' ? local_login_read(&site->login, config->login, e) : 0;
+    site->login = (struct db_endpoint){.user = "root"};
+    (void)TEXT_COPY(site->login.host, socket != NULL ? socket : "/run/mysqld/mysqld.sock");
+    if (config->login[0] == '\0') return 0;
+    struct db_endpoint given = {0}; /* Its keys for TLS are not for a socket. */
+    rv = db_endpoint_read(&given, config->login, "client", e);
+    (void)TEXT_COPY(site->login.user, given.user);
+    (void)TEXT_COPY(site->login.password, given.password);
+    explicit_bzero(&given, sizeof given);
+    return rv;
 }
 
 void site_add_program(const struct site *site, struct tool *t, const char *name)
@@ -175,17 +181,17 @@ void site_add_defaults(const struct site *site, struct tool *t)
     if (site->config->defaults_file[0] != '\0') tool_add(t, "--defaults-file=%s", site->config->defaults_file);
 }
 
-void site_add_login(const struct site *site, const struct local_login *login, struct tool *t)
+void site_add_login(const struct site *site, const struct db_endpoint *login, struct tool *t)
 {
     /* From 11.4 on they would refuse a server without TLS, even at its socket, where no certificate is needed. */
     if (site->is_mariadb) tool_add(t, "--skip-ssl-verify-server-cert");
     tool_add(t, "--host=localhost");
-    tool_add(t, "--socket=%s", login->socket);
+    tool_add(t, "--socket=%s", login->host);
     tool_add(t, "--user=%s", login->user);
     t->password = login->password;
 }
 
-int site_sql(const struct site *site, const char *sql, struct local_row *row, struct err *e)
+int site_sql(const struct site *site, const char *sql, struct err *e)
 {
-    return local_run(&site->login, &(struct local_request){.sql = sql, .timeout_s = SQL_S}, row, e);
+    return local_run(&site->login, &(struct local_request){.sql = sql, .timeout_s = SQL_S}, e);
 }

@@ -24,7 +24,7 @@ struct site {
     char datadir[FSM_PATH_SIZE];
     char work[FSM_PATH_SIZE + 16]; /* For copies and old data: beside datadir, or in it when it is a mount point. */
     struct owner owner;            /* Of datadir. */
-    struct local_login login;
+    struct db_endpoint login;
     char options[SITE_OPTIONS_SIZE]; /* "key=value" each, one behind the other with its NUL; then an empty one. */
 };
 
@@ -48,9 +48,9 @@ void site_add_program(const struct site *site, struct tool *t, const char *name)
 /* Adds --defaults-file, if there is one. It must be the first option. */
 void site_add_defaults(const struct site *site, struct tool *t);
 /* Adds what a client needs to log in. */
-void site_add_login(const struct site *site, const struct local_login *login, struct tool *t);
+void site_add_login(const struct site *site, const struct db_endpoint *login, struct tool *t);
 
 /* Runs statements on the server, as local_run(). */
-int site_sql(const struct site *site, const char *sql, struct local_row *row, struct err *e) MUST_CHECK;
+int site_sql(const struct site *site, const char *sql, struct err *e) MUST_CHECK;
 
 #endif

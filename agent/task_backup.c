@@ -40,7 +40,7 @@ static int take_mysql(const struct task *task, struct manifest *m, const char *d
     text_add(&t, "CLONE LOCAL DATA DIRECTORY = ");
     text_add_sql(&t, dir);
     int rv = copy_install_clone(task->site, e);
-    if (rv == 0) rv = local_run(&task->site->login, &(struct local_request){sql, 0, note_size, &watch}, NULL, e);
+    if (rv == 0) rv = local_run(&task->site->login, &(struct local_request){sql, 0, note_size, &watch}, e);
     /* A clone has the state of its end, and tells its GTIDs only to a server that starts on it. */
     return rv != 0 ? rv : manifest_read_executed(m, task->site, e);
 }

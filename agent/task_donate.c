@@ -29,7 +29,7 @@ static int add_dump_tool(const struct site *site, struct tool *t, struct err *e)
                                           "--ignore-database=#mysql50#lost+found"};
     bool needs_lock = false;
     int rv = losses_dump_needs_lock(site, &needs_lock, e);
-    if (rv == 0 && site->is_mariadb) rv = site_sql(site, open_memory_tables, NULL, e);
+    if (rv == 0 && site->is_mariadb) rv = site_sql(site, open_memory_tables, e);
     site_add_program(site, t, site->is_mariadb ? "mariadb-dump" : "mysqldump");
     tool_add(t, "--no-defaults");
     site_add_login(site, &site->login, t);

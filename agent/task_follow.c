@@ -22,11 +22,9 @@ static const char *replica_word(const struct site *site)
 /* As for a former master: TLS when the server itself offers it. */
 static int add_transport(const struct site *site, const char *source, struct text *t, struct err *e)
 {
-    struct local_row row;
-    int rv = site_sql(site, site->is_mariadb ? "SELECT @@have_ssl = 'YES' AS tls" : "SELECT @@ssl_cert != '' AS tls",
-                      &row, e);
-    text_addf(t, ", %s_SSL = %d", source, text_equal(local_cell(&row, "tls"), "1"));
-    local_row_fini(&row);
+    const char *sql = site->is_mariadb ? "SELECT @@have_ssl = 'YES' AS tls" : "SELECT @@ssl_cert != '' AS tls";
+    int rv = site_sql(site, sql, e);
+    text_addf(t, ", %s_SSL = %d", source, text_equal(local_cell("tls"), "1"));
     if (site->is_mariadb) text_add(t, ", MASTER_USE_GTID = slave_pos");
     else text_addf(t, ", %s_AUTO_POSITION = 1, %s_RETRY_COUNT = 86400, GET_%s_PUBLIC_KEY = 1", source, source, source);
     return rv;
@@ -53,7 +51,7 @@ int task_change_source(const struct task *task, struct err *e)
               o->delay_s);
     int rv = add_transport(task->site, source, &t, e);
     MUST(!t.cut);
-    if (rv == 0) rv = site_sql(task->site, sql, NULL, e);
+    if (rv == 0) rv = site_sql(task->site, sql, e);
     explicit_bzero(sql, sizeof sql);
     return rv;
 }
@@ -63,14 +61,12 @@ static int await_receiver(const struct site *site, struct err *e)
     struct mono deadline = mono_add_ms(clock_mono(), CONNECT_MS);
     const char *column = site_has_new_words(site) ? "Replica_IO_Running" : "Slave_IO_Running";
     for (;;) {
-        struct local_row row;
-        int rv = site_sql(site, site_has_new_words(site) ? "SHOW REPLICA STATUS" : "SHOW SLAVE STATUS", &row, e);
-        bool receives = text_equal(local_cell(&row, column), "Yes");
-        bool has_stopped = text_equal(local_cell(&row, column), "No") && local_cell(&row, "Last_IO_Error")[0] != '\0';
+        int rv = site_sql(site, site_has_new_words(site) ? "SHOW REPLICA STATUS" : "SHOW SLAVE STATUS", e);
+        bool receives = text_equal(local_cell(column), "Yes");
+        bool has_stopped = text_equal(local_cell(column), "No") && local_cell("Last_IO_Error")[0] != '\0';
         if (rv == 0 && !receives && (has_stopped || !mono_before(clock_mono(), deadline))) {
-            rv = err_set(e, -EIO, "it does not receive from the master: %s", local_cell(&row, "Last_IO_Error"));
+            rv = err_set(e, -EIO, "it does not receive from the master: %s", local_cell("Last_IO_Error"));
         }
-        local_row_fini(&row);
         if (rv != 0 || receives) return rv;
         (void)usleep(POLL_US);
     }
@@ -79,11 +75,9 @@ static int await_receiver(const struct site *site, struct err *e)
 /* With its table regent.fence it is a member, and its relay log may hold acknowledged writes. */
 static int is_enrolled(const struct site *site, bool *enrolled, struct err *e)
 {
-    struct local_row row;
     int rv = site_sql(site, "SELECT COUNT(*) AS n FROM information_schema.TABLES WHERE TABLE_SCHEMA = 'regent' AND "
-                            "TABLE_NAME = 'fence'", &row, e);
-    *enrolled = !text_equal(local_cell(&row, "n"), "0");
-    local_row_fini(&row);
+                            "TABLE_NAME = 'fence'", e);
+    *enrolled = !text_equal(local_cell("n"), "0");
     return rv;
 }
 
@@ -96,8 +90,8 @@ int task_follow(struct task *task, struct err *e)
     if (rv != 0 || enrolled) return rv;
     snprintf(sql, sizeof sql, "START %s", replica_word(task->site));
     rv = task_change_source(task, e);
-    if (rv == 0 && !task->site->is_mariadb) rv = site_sql(task->site, CASCADES_LOAD_SQL, NULL, e);
-    if (rv == 0) rv = site_sql(task->site, sql, NULL, e);
+    if (rv == 0 && !task->site->is_mariadb) rv = site_sql(task->site, CASCADES_LOAD_SQL, e);
+    if (rv == 0) rv = site_sql(task->site, sql, e);
     /* MariaDB does not sync a new channel, and Regent leaves a member without one to its operator. */
     if (rv == 0) rv = tree_sync(task->site->datadir, e);
     return rv != 0 ? rv : await_receiver(task->site, e);
@@ -106,5 +100,5 @@ int task_follow(struct task *task, struct err *e)
 int task_pause(struct task *task, struct err *e)
 {
     const char *sql = site_has_new_words(task->site) ? "STOP REPLICA FOR CHANNEL ''" : "STOP SLAVE FOR CHANNEL ''";
-    return site_sql(task->site, task->site->is_mariadb ? "STOP SLAVE" : sql, NULL, e);
+    return site_sql(task->site, task->site->is_mariadb ? "STOP SLAVE" : sql, e);
 }

@@ -58,19 +58,17 @@ static int fetch_own(const struct task *task, struct err *e)
 {
     char sql[SQL_SIZE], target[2 * FSM_GTID_SIZE + 3];
     struct text t = TEXT_ON(target);
-    struct local_row row;
     text_add_sql(&t, task->order->target);
     snprintf(sql, sizeof sql, "STOP SLAVE; SET GLOBAL gtid_slave_pos = @@gtid_binlog_pos; "
                               "SELECT MASTER_GTID_WAIT(%s, 0) AS lacks", target);
-    int rv = site_sql(task->site, sql, &row, e);
-    bool lacks = !text_equal(local_cell(&row, "lacks"), "0");
-    local_row_fini(&row);
+    int rv = site_sql(task->site, sql, e);
+    bool lacks = !text_equal(local_cell("lacks"), "0");
     if (rv != 0 || !lacks) return rv;
     rv = task_change_source(task, e);
     t = TEXT_ON(sql);
     text_addf(&t, "SET GLOBAL server_id = %u; START SLAVE UNTIL master_gtid_pos = %s; DO MASTER_GTID_WAIT(%s, %d)",
               (unsigned)(UINT32_MAX - task->order->id % 65536), target, target, FETCH_S);
-    return rv != 0 ? rv : site_sql(task->site, sql, NULL, e);
+    return rv != 0 ? rv : site_sql(task->site, sql, e);
 }
 
 static int drop_tail(const struct task *task, struct err *e)
@@ -96,7 +94,7 @@ static int drop_tail(const struct task *task, struct err *e)
     if (!was_cut) return tree_remove(dir, e);
     if (fetch_own(task, &problem) != 0) log_warn("agent.fetch_failed", "text=\"%s\"", problem.text);
     task_say(task, "it has dropped the commits that no acker has; its binary log as it was is in %s", dir);
-    return site_sql(site, restore, NULL, e);
+    return site_sql(site, restore, e);
 }
 
 int task_start(struct task *task, struct err *e)

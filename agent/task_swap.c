@@ -139,13 +139,11 @@ static int park_mysql_events(const struct site *site, struct err *e)
     char sql[sizeof format + 16];
     snprintf(sql, sizeof sql, format, site->release >= 80200 ? "REPLICA" : "SLAVE");
     for (unsigned i = 0; i < EVENTS_MAX; i++) {
-        struct local_row row;
-        int rv = site_sql(site, sql, &row, e);
-        bool is_left = local_cell(&row, "next")[0] != '\0';
+        int rv = site_sql(site, sql, e);
+        bool is_left = local_cell("next")[0] != '\0';
         char alter[2048];
-        snprintf(alter, sizeof alter, "SET sql_log_bin = 0; %s", local_cell(&row, "next"));
-        local_row_fini(&row);
-        if (rv == 0 && is_left) rv = site_sql(site, alter, NULL, e);
+        snprintf(alter, sizeof alter, "SET sql_log_bin = 0; %s", local_cell("next"));
+        if (rv == 0 && is_left) rv = site_sql(site, alter, e);
         if (rv != 0 || !is_left) return rv;
     }
     return err_set(e, -E2BIG, "it has over %d scheduled events", EVENTS_MAX);
@@ -163,7 +161,7 @@ static int make_own(const struct site *site, const struct manifest *m, struct er
                       "SET GLOBAL gtid_binlog_state = '%s'; SET GLOBAL gtid_slave_pos = '%s'", m->position,
                   m->position);
     }
-    int rv = site_sql(site, sql, NULL, e);
+    int rv = site_sql(site, sql, e);
     return rv != 0 || site->is_mariadb ? rv : park_mysql_events(site, e);
 }
 

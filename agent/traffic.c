@@ -54,11 +54,9 @@ static void release(struct agent *a, const char *why)
 
 static bool read_number(const struct site *site, const char *sql, const char *column, uint64_t *value)
 {
-    struct local_row row;
-    int rv = local_run(&site->login, &(struct local_request){.sql = sql, .timeout_s = 1}, &row, NULL);
+    int rv = local_run(&site->login, &(struct local_request){.sql = sql, .timeout_s = 1}, NULL);
     *value = 0; /* A server without semi-sync has no such row. */
-    if (rv == 0) (void)text_to_u64(local_cell(&row, column), value);
-    local_row_fini(&row);
+    if (rv == 0) (void)text_to_u64(local_cell(column), value);
     return rv == 0;
 }
 

@@ -9,8 +9,6 @@
 #include "model/survey.h"
 #include "mysql/result.h"
 
-enum { SURVEY_SQL_SIZE = 8192 };
-
 /* Settings, replicas and clock. survey_read() keeps the logins in 'survey', and sets clock_ms to the server's own time.
  * It returns false, with 'error', when the request failed or the answer does not have the expected shape. */
 void survey_write(enum fsm_flavour flavour, const struct view_facts *facts, struct text *sql);

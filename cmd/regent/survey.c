@@ -1,20 +1,19 @@
-/* Connections to all servers at once, on a loop of their own. See survey.h.
+/* Connections to all servers at once. See survey.h.
  *
  * Happy path: one connection a server asks the probe, the survey, the tables of an open server, and the account's own
- * name; one more for each account of the credentials file tries to log in. When all have ended, the loop ends. Failure
- * modes: an answer that does not come ends its connection at its deadline; a thread of the client library that hangs in
- * a connect is waited for PATIENCE_MS, then left behind. */
+ * name; one more for each account of the credentials file tries to log in. An answer that does not come ends its
+ * connection at its deadline, and after PATIENCE_MS nothing more is asked. */
 #include "cmd/regent/survey.h"
 
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
-#include <uv.h>
 
 #include "cmd/regent/cluster/declaration.h"
-#include "config/config.h"
+#include "cmd/regent/query.h"
 #include "fsm/version.h"
 #include "lib/base/text.h"
+#include "lib/clock.h"
 #include "mysql/flavour.h"
 #include "mysql/probe.h"
 #include "mysql/survey.h"
@@ -32,10 +31,8 @@ struct task {
     enum question question;
     enum survey_account account; /* Of ASK_LOGIN. */
     struct survey_login *login;  /* Where its answers go. */
-    struct db_conn *conn;
-    uv_loop_t *loop;
-    unsigned *open_n;   /* Connections whose threads still run; the loop stops with the last one. */
-    uint64_t asked_ms;  /* At the loop's clock. */
+    struct db_endpoint endpoint;
+    struct mono deadline;
     int64_t asked_wall_ms;
 };
 
@@ -43,9 +40,8 @@ enum { TASKS_MAX = FSM_SERVERS_MAX * (2 + SURVEY_ACCOUNTS_N) };
 
 struct tasks {
     struct task list[TASKS_MAX];
-    unsigned n, open_n;
-    uv_loop_t loop;
-    uv_timer_t patience;
+    struct talk talks[TASKS_MAX];
+    unsigned n;
 };
 
 static const char *const suffixes[SURVEY_ACCOUNTS_N] = {"", "-control", "-replication"};
@@ -60,44 +56,20 @@ struct view_observation *looked_server(const struct looked *looked, uint8_t serv
     return &looked->view->managers[0].servers[server];
 }
 
-static int64_t wall_ms(void)
-{
-    uv_timeval64_t now;
-    MUST(uv_gettimeofday(&now) == 0);
-    return now.tv_sec * 1000 + now.tv_usec / 1000;
-}
-
-static void on_closed(void *arg)
-{
-    struct task *t = arg;
-    if (--*t->open_n == 0) uv_stop(t->loop);
-}
-
-static void answered(void *arg, const struct db_result *result);
-
-static void ask(struct task *t, enum question question)
+static void ask(struct task *t, enum question question, struct text *sql)
 {
     enum fsm_flavour flavour = looked_cluster(t->l)->flavour;
-    char buffer[PROBE_SQL_SIZE + SURVEY_SQL_SIZE];
-    struct text sql = TEXT_ON(buffer);
+    if (!mono_before(clock_mono(), t->deadline)) return;
     t->question = question;
-    if (question == ASK_PROBE) probe_write_binlog(flavour, &sql);
-    if (question == ASK_SURVEY) survey_write(flavour, &looked_server(t->l, t->server)->facts, &sql);
-    if (question == ASK_TABLES) survey_write_tables(flavour, &sql);
-    if (question == ASK_NAME) survey_write_login(flavour, SURVEY_PROBE, &sql);
-    if (question == ASK_MANAGED) text_add(&sql, survey_managed_question);
-    if (question == ASK_LOGIN) survey_write_login(flavour, t->account, &sql);
-    if (question == ASK_PASSWORD) text_add(&sql, accounts_password_question);
-    if (question == ASK_PRIVILEGED) writers_write_accounts(&sql);
-    MUST(!sql.cut);
-    t->asked_ms = uv_now(t->loop);
-    t->asked_wall_ms = wall_ms();
-    MUST(db_query(t->conn, buffer, ANSWER_MS, answered, t) == 0);
-}
-
-static void end(struct task *t)
-{
-    db_close(t->conn, on_closed, t);
+    if (question == ASK_PROBE) probe_write_binlog(flavour, sql);
+    if (question == ASK_SURVEY) survey_write(flavour, &looked_server(t->l, t->server)->facts, sql);
+    if (question == ASK_TABLES) survey_write_tables(flavour, sql);
+    if (question == ASK_NAME) survey_write_login(flavour, SURVEY_PROBE, sql);
+    if (question == ASK_MANAGED) text_add(sql, survey_managed_question);
+    if (question == ASK_LOGIN) survey_write_login(flavour, t->account, sql);
+    if (question == ASK_PASSWORD) text_add(sql, accounts_password_question);
+    if (question == ASK_PRIVILEGED) writers_write_accounts(sql);
+    t->asked_wall_ms = clock_wall().us / 1000;
 }
 
 /* Its clock minus ours, when half of the time passed before it answered. */
@@ -107,7 +79,7 @@ static void take_survey(struct task *t, const struct db_result *result)
     struct survey *survey = &t->l->surveys[t->server];
     struct text error = TEXT_ON(o->error);
     if (survey_read(result, &o->facts, survey, &error)) {
-        survey->clock_ms -= (t->asked_wall_ms + wall_ms()) / 2;
+        survey->clock_ms -= (t->asked_wall_ms + clock_wall().us / 1000) / 2;
     }
 }
 
@@ -156,78 +128,66 @@ static void take_privileged(struct task *t, const struct db_result *result)
 }
 
 /* The next question, or the end of the connection. */
-static void answered(void *arg, const struct db_result *result)
+static void answered(void *arg, unsigned step, const struct db_result *result, struct text *sql)
 {
     struct task *t = arg;
     bool is_open = !looked_server(t->l, t->server)->facts.read_only;
+    if (step == 0) {
+        ask(t, t->login != NULL ? ASK_LOGIN : ASK_PROBE, sql);
+        return;
+    }
     switch (t->question) {
     case ASK_PROBE:
         take_probe(t, result);
         if (looked_server(t->l, t->server)->outcome == VIEW_OK) {
-            ask(t, ASK_SURVEY);
+            ask(t, ASK_SURVEY, sql);
             return;
         }
         /* A living session that answers with an error may lack a privilege. */
         if (result->status != DB_ERROR || result->session_lost || result->sets_n == 0) break;
-        ask(t, ASK_NAME);
+        ask(t, ASK_NAME, sql);
         return;
     case ASK_SURVEY:
         take_survey(t, result);
         if (result->session_lost) break;
-        ask(t, is_open ? ASK_TABLES : ASK_NAME);
+        ask(t, is_open ? ASK_TABLES : ASK_NAME, sql);
         return;
     case ASK_TABLES:
         survey_read_tables(result, &t->l->surveys[t->server]);
         if (result->session_lost) break;
-        ask(t, ASK_NAME);
+        ask(t, ASK_NAME, sql);
         return;
     case ASK_NAME:
         take_name(t, result);
         if (result->session_lost || !t->l->surveys[t->server].is_managed) break;
-        ask(t, ASK_MANAGED);
+        ask(t, ASK_MANAGED, sql);
         return;
     case ASK_MANAGED: survey_read_managed(result, &t->l->surveys[t->server]); break;
     case ASK_LOGIN:
         take_login(t, result);
         if (result->status != DB_OK) break;
-        ask(t, ASK_PASSWORD);
+        ask(t, ASK_PASSWORD, sql);
         return;
     case ASK_PASSWORD: (void)accounts_read_password(looked_cluster(t->l)->flavour, result, &t->login->password); break;
     case ASK_PRIVILEGED: take_privileged(t, result); break;
     }
-    if (asks_privileged(t, result)) ask(t, ASK_PRIVILEGED);
-    else end(t);
+    if (asks_privileged(t, result)) ask(t, ASK_PRIVILEGED, sql);
 }
 
 /* 'login': for an account of the credentials file; NULL for the reader. */
 static void begin(struct tasks *tasks, struct looked *l, uint8_t server, const struct db_endpoint *account,
                   struct survey_login *login)
 {
-    struct db_endpoint endpoint = *account;
     struct task *t = &tasks->list[tasks->n];
-    struct err e = {0};
     MUST(tasks->n < TASKS_MAX);
-    *t = (struct task){.l = l, .server = server, .loop = &tasks->loop, .open_n = &tasks->open_n};
-    int rv = config_split_address(looked_cluster(l)->servers[server].address, endpoint.host, sizeof endpoint.host,
-                                  &endpoint.port);
-    MUST(rv == 0); /* Checked when it was declared, or found. */
-    endpoint.connect_timeout_ms = CONNECT_MS;
-    endpoint.init_sql = flavour_find(looked_cluster(l)->flavour)->session_settings;
-    (void)TEXT_COPY(endpoint.program, "regent-check");
-    t->conn = db_open(&tasks->loop, &endpoint, NULL, NULL, &e);
-    explicit_bzero(&endpoint, sizeof endpoint);
-    if (t->conn == NULL) {
-        (void)TEXT_COPY(looked_server(l, server)->error, e.text);
-        return;
-    }
-    tasks->n++;
-    tasks->open_n++;
+    *t = (struct task){.l = l, .server = server, .login = login, .endpoint = *account};
+    t->endpoint.connect_timeout_ms = CONNECT_MS;
+    t->deadline = mono_add_ms(clock_mono(), PATIENCE_MS);
+    tasks->talks[tasks->n++] = (struct talk){&t->endpoint, looked_cluster(l)->servers[server].address, answered, t};
     t->account = SURVEY_REPLICATION; /* Also the server's own. */
     for (unsigned i = 0; i < SURVEY_ACCOUNTS_N; i++) {
         if (login == &l->surveys[server].logins[i]) t->account = (enum survey_account)i;
     }
-    t->login = login;
-    ask(t, login != NULL ? ASK_LOGIN : ASK_PROBE);
 }
 
 static void begin_logins(struct tasks *tasks, struct looked *l, uint8_t server)
@@ -263,31 +223,19 @@ static void begin_own_login(struct tasks *tasks, struct looked *l, uint8_t serve
     explicit_bzero(&account, sizeof account);
 }
 
-static void on_patience(uv_timer_t *timer)
-{
-    uv_stop(timer->loop);
-}
-
 void looked_read(struct looked *looked, uint8_t first, const struct db_endpoint *reader, bool has_accounts)
 {
     struct tasks *tasks = calloc(1, sizeof *tasks);
     struct looked *l = looked;
-    MUST(tasks != NULL && uv_loop_init(&tasks->loop) == 0);
-    MUST(uv_timer_init(&tasks->loop, &tasks->patience) == 0);
-    MUST(uv_timer_start(&tasks->patience, on_patience, PATIENCE_MS, 0) == 0);
+    MUST(tasks != NULL);
     for (uint8_t i = first; i < looked_cluster(l)->servers_n; i++) {
         begin(tasks, l, i, reader, NULL);
         if (has_accounts) begin_logins(tasks, l, i);
         if (has_accounts) begin_own_login(tasks, l, i);
     }
-    if (tasks->open_n > 0) (void)uv_run(&tasks->loop, UV_RUN_DEFAULT);
-    bool is_over = tasks->open_n == 0;
-    uv_close((uv_handle_t *)&tasks->patience, NULL);
-    if (is_over) {
-        (void)uv_run(&tasks->loop, UV_RUN_DEFAULT);
-        MUST(uv_loop_close(&tasks->loop) == 0);
-        free(tasks);
-    } /* Else a thread still uses it, until this program ends. */
+    talks_run(looked_cluster(l)->flavour, tasks->talks, tasks->n, ANSWER_MS);
+    explicit_bzero(tasks, sizeof *tasks);
+    free(tasks);
 }
 
 void looked_finish(struct looked *looked)
@@ -310,7 +258,6 @@ struct looked *looked_new(const struct fsm_cluster_spec *spec)
     l->view->managers_n = 1;
     l->view->managers[0].heard = true;
     declaration_apply(spec, looked_cluster(l));
-    db_library_init();
     return l;
 }
 

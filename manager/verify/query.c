@@ -2,6 +2,7 @@
 #include "manager/verify/query.h"
 
 #include "manager/verify/relay.h"
+#include "mysql/flavour.h"
 #include "mysql/survey_sql.h"
 
 /* Regent's own schema and the server's have rows that are meant to differ, and passwords. */
@@ -106,6 +107,19 @@ static void add_query(bool is_mariadb, const struct query *q, struct text *sql)
     case QUERY_SEQUENCE: add_sequence(q, sql); return;
     }
     MUST_NOT_REACH();
+}
+
+/* A statement holds a metadata lock, behind which a client's DDL would queue all others: so none runs for long. */
+const char *query_settings(enum fsm_flavour flavour)
+{
+    static char settings[1536];
+    struct text text = TEXT_ON(settings);
+    text_addf(&text, "%s;\nSET SESSION sql_mode = 'NO_AUTO_VALUE_ON_ZERO,ALLOW_INVALID_DATES', sql_auto_is_null = 0,"
+                     " lock_wait_timeout = 1, innodb_lock_wait_timeout = 1, %s",
+              flavour_find(flavour)->session_settings,
+              flavour == FLAVOUR_MARIADB ? "max_statement_time = 2" : "max_execution_time = 2000");
+    MUST(!text.cut);
+    return settings;
 }
 
 void query_send(struct session *s, const struct query *q, uint32_t deadline_ms)

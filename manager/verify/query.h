@@ -37,4 +37,7 @@ struct query {
 void query_send(struct session *s, const struct query *q, uint32_t deadline_ms);
 bool query_ask(struct session *s, const struct query *q);
 
+/* For endpoint->init_sql. Static. */
+const char *query_settings(enum fsm_flavour flavour);
+
 #endif

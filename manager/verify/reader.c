@@ -11,17 +11,16 @@ static struct session session;
 static struct table *table; /* As this server has defined it when it was last asked. */
 static bool is_locked;
 
-void reader_open(const struct local_login *login, bool is_mariadb)
+void reader_open(const struct db_endpoint *login, bool is_mariadb)
 {
     static char settings[2048];
     struct text text = TEXT_ON(settings);
     enum fsm_flavour flavour = is_mariadb ? FLAVOUR_MARIADB : FLAVOUR_MYSQL;
-    struct db_endpoint local = {.connect_timeout_ms = CONNECT_MS, .program = "regent-verify", .init_sql = settings};
-    text_addf(&text, "%s;\nSET SESSION TRANSACTION READ ONLY", session_settings(flavour));
-    (void)TEXT_COPY(local.host, login->socket);
-    (void)TEXT_COPY(local.user, login->user);
-    (void)TEXT_COPY(local.password, login->password);
-    db_library_init();
+    struct db_endpoint local = *login;
+    text_addf(&text, "%s;\nSET SESSION TRANSACTION READ ONLY", query_settings(flavour));
+    local.connect_timeout_ms = CONNECT_MS;
+    local.init_sql = settings;
+    (void)TEXT_COPY(local.program, "regent-verify");
     session_open(&session, &local, flavour);
 }
 

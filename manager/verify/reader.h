@@ -7,7 +7,7 @@
 #include "mysql/conn/local.h"
 
 /* Once in a process, which ends its session by ending. */
-void reader_open(const struct local_login *login, bool is_mariadb);
+void reader_open(const struct db_endpoint *login, bool is_mariadb);
 /* Blocks. False: the bytes are no query. */
 bool reader_answer(const char *body, size_t size, struct text *answer);
 

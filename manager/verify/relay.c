@@ -47,7 +47,8 @@ static void write_frame(const struct relay *r, enum link_frame type, const char 
     write_all(body, size);
 }
 
-void relay_close(struct relay *r)
+/* Ends the reader, and its locks with it. */
+static void relay_close(struct relay *r)
 {
     write_frame(r, LINK_CLOSE, NULL, 0);
     r->is_open = false;
@@ -111,6 +112,7 @@ void relay_attach(struct session *s, const char *server)
         MUST(uv_poll_start(&poll, UV_READABLE, on_readable) == 0);
     }
     s->relay = &relays[relays_n++];
+    s->drop_relay = relay_close;
     *s->relay = (struct relay){.session = s, .server = server, .timer.data = s->relay};
     MUST(uv_timer_init(uv_default_loop(), &s->relay->timer) == 0);
 }

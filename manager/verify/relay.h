@@ -8,8 +8,6 @@
 void relay_attach(struct session *s, const char *server);
 /* As query_send(). Opens the link first if need be, and waits for that. */
 void relay_send(struct relay *r, const struct query *q, uint32_t deadline_ms);
-/* Ends the reader, and its locks with it. */
-void relay_close(struct relay *r);
 /* True when the last query has reached no reader, */
 bool relay_is_unreached(const struct session *s);
 /* and when that was because the leader has no agent with readers for that server. */

@@ -8,7 +8,7 @@
 
 #include <jansson.h>
 
-#include "manager/verify/session.h"
+#include "mysql/conn/session.h"
 
 enum { TABLE_KEY_PARTS_MAX = 32, TABLE_NAME_SIZE = 2 * 64 * 4 + 2 };
 

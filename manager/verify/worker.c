@@ -42,7 +42,7 @@ static void read_server(struct run *run, json_t *order, json_t *given)
     s->differed_in = text_at(given, "differs_in");
     read_account(json_object_get(order, "probe"), &s->endpoint);
     MUST(address_split(text_at(given, "address"), s->endpoint.host, sizeof s->endpoint.host, &s->endpoint.port) == 0);
-    s->endpoint.init_sql = session_settings(run->flavour);
+    s->endpoint.init_sql = query_settings(run->flavour);
     session_open(&s->session, &s->endpoint, run->flavour);
     if (text_at(given, "problem")[0] != '\0') result_leave_server(run, s, text_at(given, "problem"));
 }
@@ -155,7 +155,6 @@ _Noreturn void worker_main(void)
     (void)prctl(PR_SET_PDEATHSIG, SIGKILL);
     (void)prctl(PR_SET_NAME, "regent-verify");
     (void)signal(SIGPIPE, SIG_IGN);
-    db_library_init();
     json_t *order = leader_read();
     read_order(&run, order);
     if (run.check == CHECK_FLUSH) check_flush(&run);

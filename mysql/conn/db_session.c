@@ -97,7 +97,7 @@ static void set_options(MYSQL *mysql, const struct db_endpoint *endpoint, bool i
     set(mysql, MYSQL_OPT_RECONNECT, &no);
     set(mysql, MYSQL_OPT_MAX_ALLOWED_PACKET, &packet_bytes);
     set(mysql, MYSQL_SET_CHARSET_NAME, "utf8mb4");
-    set(mysql, MARIADB_OPT_RESTRICTED_AUTH, AUTH_PLUGINS);
+    if (endpoint->port != 0) set(mysql, MARIADB_OPT_RESTRICTED_AUTH, AUTH_PLUGINS); /* A socket has no eavesdropper. */
     if (endpoint->program[0] != '\0') {
         MUST(mysql_optionsv(mysql, MYSQL_OPT_CONNECT_ATTR_ADD, "program_name", endpoint->program) == 0);
     }

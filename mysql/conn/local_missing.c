@@ -53,10 +53,10 @@ static bool find_event(FILE *log, off_t offset, uint32_t end, struct search *s)
     return false;
 }
 
-static bool ask(const struct local_login *login, const char *sql, struct local_row *row)
+static bool ask(const struct db_endpoint *login, const char *sql)
 {
     struct err e = {0};
-    return local_run(login, &(struct local_request){.sql = sql, .timeout_s = TIMEOUT_S}, row, &e) == 0;
+    return local_run(login, &(struct local_request){.sql = sql, .timeout_s = TIMEOUT_S}, &e) == 0;
 }
 
 /* No column has that position. It is the last number of the error in any wording; the relay log has to confirm it. */
@@ -70,20 +70,20 @@ static uint32_t find_end(const char *error)
     return end;
 }
 
-static bool read_failed_event(const struct local_login *login, const struct local_row *status, struct search *s)
+/* The last answer is the status of the replica. */
+static bool read_failed_event(const struct db_endpoint *login, struct search *s)
 {
-    uint32_t end = find_end(local_cell(status, "Last_SQL_Error"));
-    struct local_row row = {0};
-    char path[PATH_MAX];
-    if (end == 0 || !text_equal(local_cell(status, "Last_SQL_Errno"), "1032")) return false;
-    bool has_base = ask(login, "SELECT IFNULL(@@relay_log_basename, @@datadir) AS base", &row);
-    const char *base = local_cell(&row, "base"), *slash = strrchr(base, '/');
-    (void)snprintf(path, sizeof path, "%.*s/%s", slash != NULL ? (int)(slash - base) : 0, base,
-                   local_cell(status, "Relay_Log_File"));
-    local_row_fini(&row);
+    uint32_t end = find_end(local_cell("Last_SQL_Error"));
+    long long at = strtoll(local_cell("Relay_Log_Pos"), NULL, 10);
+    char path[PATH_MAX], file[NAME_MAX + 1];
+    (void)TEXT_COPY(file, local_cell("Relay_Log_File"));
+    if (end == 0 || !text_equal(local_cell("Last_SQL_Errno"), "1032")) return false;
+    bool has_base = ask(login, "SELECT IFNULL(@@relay_log_basename, @@datadir) AS base");
+    const char *base = local_cell("base"), *slash = strrchr(base, '/');
+    (void)snprintf(path, sizeof path, "%.*s/%s", slash != NULL ? (int)(slash - base) : 0, base, file);
     FILE *log = has_base ? fopen(path, "re") : NULL;
     if (log == NULL) return false;
-    bool is_found = find_event(log, strtoll(local_cell(status, "Relay_Log_Pos"), NULL, 10), end, s);
+    bool is_found = find_event(log, at, end, s);
     (void)fclose(log);
     return is_found;
 }
@@ -114,7 +114,7 @@ static void add_part(void *arg, const struct row_value *v)
 }
 
 /* The columns of the primary key; of a table without one, all. */
-static bool ask_key(const struct local_login *login, const struct row_table *table, struct local_row *row)
+static bool ask_key(const struct db_endpoint *login, const struct row_table *table)
 {
     char buffer[SQL_SIZE];
     struct text sql = TEXT_ON(buffer);
@@ -125,18 +125,17 @@ static bool ask_key(const struct local_login *login, const struct row_table *tab
     text_add(&sql, " AND TABLE_NAME = ");
     text_add_sql(&sql, table->name);
     text_add(&sql, " GROUP BY is_key ORDER BY is_key DESC");
-    return !sql.cut && ask(login, buffer, row) && local_cell(row, "places")[0] != '\0';
+    return !sql.cut && ask(login, buffer) && local_cell("places")[0] != '\0';
 }
 
-static void add_keys(const struct local_login *login, const struct search *s, struct text *to)
+static void add_keys(const struct db_endpoint *login, const struct search *s, struct text *to)
 {
     char values[FSM_TEXT_SIZE], *end;
     struct keys k = {.text = TEXT_ON(values), .is_update = tail_kind(s->rows_bytes[TAIL_EVENT_TYPE]) == TAIL_UPDATE};
     struct row_table table;
-    struct local_row key = {0};
     row_image_table(&s->map, &table);
-    bool has_key = ask_key(login, &table, &key);
-    for (const char *at = local_cell(&key, "places");; at = end) {
+    bool has_key = ask_key(login, &table);
+    for (const char *at = local_cell("places");; at = end) {
         size_t place = strtoul(at, &end, 10);
         if (end == at) break;
         row_columns_add(&k.columns, place);
@@ -145,17 +144,14 @@ static void add_keys(const struct local_login *login, const struct search *s, st
         text_addf(to, "error 1032: %s.%s lacks ", table.schema, table.name);
         if (k.rows_n == 1) text_add(to, "the row");
         else text_addf(to, "at least one of the %u rows", k.rows_n);
-        text_addf(to, " with (%s) = %s", local_cell(&key, "names"), values);
+        text_addf(to, " with (%s) = %s", local_cell("names"), values);
     }
-    local_row_fini(&key);
 }
 
-void local_add_missing_row(const struct local_login *login, bool says_replica, struct text *to)
+void local_add_missing_row(const struct db_endpoint *login, bool says_replica, struct text *to)
 {
     struct search *s = malloc(sizeof *s);
-    struct local_row status = {0};
-    bool has_status = s != NULL && ask(login, says_replica ? "SHOW REPLICA STATUS" : "SHOW SLAVE STATUS", &status);
-    if (has_status && read_failed_event(login, &status, s)) add_keys(login, s, to);
-    local_row_fini(&status);
+    bool has_status = s != NULL && ask(login, says_replica ? "SHOW REPLICA STATUS" : "SHOW SLAVE STATUS");
+    if (has_status && read_failed_event(login, s)) add_keys(login, s, to);
     free(s);
 }

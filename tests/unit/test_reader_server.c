@@ -109,14 +109,14 @@ int main(void)
         cmocka_unit_test(a_lock_needs_keys_and_ends_with_any_other_query),
         cmocka_unit_test(another_definition_gives_no_checksum),
     };
-    struct local_login login = {.user = "root"};
+    struct db_endpoint login = {.user = "root"};
     struct db_endpoint endpoint = {.user = "root", .connect_timeout_ms = 3000};
-    struct text path = TEXT_ON(login.socket);
+    struct text path = TEXT_ON(login.host);
     mariadb_fixture_begin(&fixture);
     server = mariadb_start(&fixture, (const char *[]){NULL});
     for (size_t i = 0; i < ARRAY_LEN(set_up); i++) MUST(run(set_up[i]) == 0);
     text_addf(&path, "%s/s.sock", server->dir);
-    (void)TEXT_COPY(endpoint.host, login.socket);
+    (void)TEXT_COPY(endpoint.host, login.host);
     reader_open(&login, true);
     session_open(&direct, &endpoint, FLAVOUR_MARIADB);
     MUST((table = table_read(&direct, "lab", "t")) != NULL);

@@ -180,7 +180,6 @@ static void release_those(struct job *job, json_t *cluster, bool is_master, json
 static json_t *release_all(struct job *job, json_t *cluster)
 {
     json_t *reports = json_array();
-    db_library_init();
     if (job->spec.flavour == FLAVOUR_NDB) return reports; /* Regent has changed no setting there for good. */
     release_those(job, cluster, true, reports);
     release_those(job, cluster, false, reports);

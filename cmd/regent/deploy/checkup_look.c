@@ -5,7 +5,7 @@
 
 #include "cmd/regent/cluster/declaration.h"
 #include "cmd/regent/deploy/checkup.h"
-#include "cmd/regent/talk.h"
+#include "cmd/regent/query.h"
 #include "mysql/probe.h"
 #include "plan/outside.h"
 

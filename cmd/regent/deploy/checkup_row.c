@@ -6,7 +6,7 @@
 #include <string.h>
 
 #include "cmd/regent/deploy/checkup.h"
-#include "cmd/regent/talk.h"
+#include "cmd/regent/query.h"
 #include "lib/clock.h"
 
 enum { WRITES_MAX = 3, VALID_MIN_MS = 1000, COMMIT_MS = 5000 };

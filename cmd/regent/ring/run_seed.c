@@ -216,7 +216,6 @@ enum client_code run_channel_seed(const struct cli *cli)
     struct seeding *s = calloc(1, sizeof *s);
     MUST(s != NULL);
     s->cli = cli;
-    db_library_init();
     int rv = check(s);
     if (rv == 0) rv = back_up(s);
     if (rv == 0) rv = fill(s);

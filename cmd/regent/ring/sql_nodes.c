@@ -73,7 +73,6 @@ enum client_code sql_nodes_create_indexes(const struct cli *cli, json_t *finding
     enum client_code code = CLIENT_OK;
     json_t *finding;
     size_t i;
-    db_library_init();
     json_array_foreach(findings, i, finding)
     {
         struct err e = {0};

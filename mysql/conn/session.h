@@ -1,6 +1,8 @@
-/* A session of a worker or a reader with one server. Its requests block, each up to its deadline. */
-#ifndef REGENT_MANAGER_VERIFY_SESSION_H
-#define REGENT_MANAGER_VERIFY_SESSION_H
+/* The blocking SQL client, for every process but a manager: the command line, the agent, and those of a verification.
+ *
+ * Each request has a deadline. While one session is waited for, the requests of the others continue. */
+#ifndef REGENT_MYSQL_CONN_SESSION_H
+#define REGENT_MYSQL_CONN_SESSION_H
 
 #include "fsm/state.h"
 #include "lib/arena.h"
@@ -11,7 +13,10 @@ enum { SESSION_DEADLINE_MS = 5000 }; /* More than the limit of a statement on th
 
 struct session {
     struct db_conn *conn;
-    struct relay *relay; /* Not NULL: its queries (query.h) go to the server's agent, and only other SQL to 'conn'. */
+    struct relay *relay; /* Not NULL: the owner sends some requests that way, and fills in their answers itself. */
+    void (*drop_relay)(struct relay *relay);
+    db_done_fn *on_answer; /* May be NULL. It gets the whole result, and may send the next request, but not wait. */
+    void *arg;
     enum fsm_flavour flavour;
     bool is_busy;
     /* Of the last request. */
@@ -22,16 +27,17 @@ struct session {
     char error[DB_ERROR_SIZE];
     uint32_t rows_n; /* Of its last statement that has returned rows. */
     uint16_t columns_n;
-    const char **cells;
+    const char **names, **cells;
     struct arena arena;
 };
 
-/* For endpoint->init_sql. Static. */
-const char *session_settings(enum fsm_flavour flavour);
 /* Connects at the first request. Keeps endpoint->init_sql. */
 void session_open(struct session *s, const struct db_endpoint *endpoint, enum fsm_flavour flavour);
 /* The next request connects again. The server rolls back what was open. */
 void session_drop(struct session *s);
+/* Ends it, with no request under way. The last answer stays until session_forget(). */
+void session_close(struct session *s);
+void session_forget(struct session *s);
 
 /* An empty text for a request. There is one buffer, which the next call takes back. */
 struct text session_sql(void);
@@ -39,6 +45,8 @@ struct text session_sql(void);
 bool session_begin(struct session *s, const struct text *request);
 /* Several sessions may have a request under way. */
 void session_send(struct session *s, const struct text *sql, uint32_t deadline_ms);
+/* True when the request has ended within that time. */
+bool session_ends_within(struct session *s, uint32_t wait_ms);
 /* Each returns s->is_ok. */
 bool session_await(struct session *s);
 bool session_ask(struct session *s, const struct text *sql);
