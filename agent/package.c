@@ -4,21 +4,23 @@
  * an upgrade that was interrupted. Where there is no dpkg, only a missing program or unit is seen. */
 #include "agent/package.h"
 
+#include <stdlib.h>
 #include <string.h>
-#include <sys/stat.h>
 #include <unistd.h>
 
 #include "agent/mysqld.h"
 #include "lib/base/text.h"
+#include "lib/file.h"
 #include "lib/log.h"
 
-enum { LISTING_SIZE = 8192, POLL_US = 500000 };
+enum { LISTING_SIZE = 8192, POLL_US = 500000, TRIES_MAX = 3 };
 
 #define LEFT_ALONE "so its agent neither starts nor rebuilds it"
 
 struct packages {
     char unfinished[64]; /* The name of one that dpkg has begun to change. */
     bool has_installed, has_removed; /* Of those with the unit: the program is in a "-core", which may stay. */
+    bool is_unsure;
 };
 
 static void take_line(struct packages *p, const char *line)
@@ -34,15 +36,28 @@ static void take_line(struct packages *p, const char *line)
     }
 }
 
+static struct file_look look_at_dpkg(const char *name)
+{
+    const char *dir = getenv("DPKG_ADMINDIR");
+    return file_look_at(PATH("%s/%s", dir != NULL ? dir : "/var/lib/dpkg", name));
+}
+
+/* dpkg-query takes no lock. It reads the status file and then the journal, and when dpkg merges the two in between, it
+ * reports the states from before that run of dpkg, without an error. */
 static struct packages read_packages(void)
 {
-    static const char *const words[] = {"dpkg-query", "--show", "--showformat=${db:Status-Status} ${Package}\n",
-                                        "mariadb-server*", "mysql-server*", "mysql-*-server*", "percona-*-server*"};
     struct packages p = {0};
-    struct tool t = {0};
     char listing[LISTING_SIZE], *rest = listing;
-    for (unsigned i = 0; i < ARRAY_LEN(words); i++) tool_add(&t, "%s", words[i]);
-    (void)!tool_read(&t, listing, sizeof listing, NULL); /* It fails when any of the patterns matches nothing. */
+    for (unsigned i = 0; i < TRIES_MAX; i++) {
+        struct tool *t = TOOL("dpkg-query", "--show", "--showformat=${db:Status-Status} ${Package}\n",
+                              "mariadb-server*", "mysql-server*", "mysql-*-server*", "percona-*-server*");
+        const struct file_look before = look_at_dpkg("status");
+        int64_t journal_ns = package_changed_at_ns();
+        (void)!tool_read(t, listing, sizeof listing, NULL); /* It fails when any of the patterns matches nothing. */
+        const struct file_look after = look_at_dpkg("status");
+        p.is_unsure = before.inode != after.inode || before.changed_ns != after.changed_ns;
+        if (!p.is_unsure && package_changed_at_ns() == journal_ns) break;
+    }
     while (rest != NULL) take_line(&p, strsep(&rest, "\n"));
     return p;
 }
@@ -63,6 +78,8 @@ bool package_has_problem(const struct site *site, bool runs, char why[FSM_TEXT_S
     if (p.unfinished[0] != '\0') {
         snprintf(why, FSM_TEXT_SIZE, "its package %s is being changed, " LEFT_ALONE ": if apt has ended, run "
                                      "apt --fix-broken install on its host", p.unfinished);
+    } else if (p.is_unsure) {
+        snprintf(why, FSM_TEXT_SIZE, "dpkg is busy on its host, " LEFT_ALONE ": wait until apt has ended");
     } else if (!runs && is_removed(site, &p)) {
         snprintf(why, FSM_TEXT_SIZE, "its mysqld is not installed, " LEFT_ALONE ": install the server's package");
     } else if (!runs && mysqld_is_masked(site)) {
@@ -74,9 +91,7 @@ bool package_has_problem(const struct site *site, bool runs, char why[FSM_TEXT_S
 /* dpkg writes each state as a new file into its journal. */
 int64_t package_changed_at_ns(void)
 {
-    struct stat journal;
-    if (stat("/var/lib/dpkg/updates", &journal) != 0) return 0;
-    return (int64_t)journal.st_mtim.tv_sec * 1000000000 + journal.st_mtim.tv_nsec;
+    return look_at_dpkg("updates").changed_ns;
 }
 
 void package_await(const struct site *site, bool is_start)
