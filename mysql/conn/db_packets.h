@@ -1,8 +1,8 @@
 /* Reads a server's answer to SQL from the bytes of a session, in whatever pieces they arrive.
  *
- * The client library can only wait for them, which needs a thread for each request. This is the small part of the
- * protocol that follows a login of that library: OK, error, and sets of text that end with an EOF packet. Anything else
- * ends the result with DB_LOST. */
+ * The client library needs a thread for each request, or a stack for each session (tests/bench/packets.c). This is the
+ * small part of the protocol that follows a login of that library: OK, error, and sets of text that end with an EOF
+ * packet. Anything else ends the result with DB_LOST. */
 #ifndef REGENT_MYSQL_CONN_DB_PACKETS_H
 #define REGENT_MYSQL_CONN_DB_PACKETS_H
 

@@ -5,7 +5,7 @@
 
 .PHONY: bench bench-group bench-stress
 
-$(B)/tests/bench/commit $(B)/tests/bench/hangup: $(B)/tests/bench/%: tests/bench/%.c $(LIB) | $(GEN_H)
+$(addprefix $(B)/tests/bench/,commit hangup packets): $(B)/tests/bench/%: tests/bench/%.c $(LIB) | $(GEN_H)
 	@mkdir -p $(@D)
 	$(call short,LINK)$(CC) $(CPPFLAGS) $(ALL_CFLAGS) $(PKG_CFLAGS) $(LDFLAGS) -MMD -MP -MF $@.d -o $@ $< $(LIB) $(LDLIBS)
 
@@ -23,7 +23,7 @@ bench-stress:
 	@$(MAKE) --no-print-directory -j2 B=build build tools build/tests/bench/commit
 	@$(TEST_ENV) REGENT_BUILD=$(abspath build) STRESS_SECONDS='$(SECONDS)' CPUS='$(CPUS)' $(PYTHON) tests/bench/stress.py
 
--include $(B)/tests/bench/commit.d $(B)/tests/bench/hangup.d
+-include $(B)/tests/bench/commit.d $(B)/tests/bench/hangup.d $(B)/tests/bench/packets.d
 
 .PHONY: bench-repair
 bench-repair: deps
@@ -75,6 +75,11 @@ unit_bins: $(B)/tests/tools/endpoints
 bench-scale: deps
 	@$(MAKE) --no-print-directory -j2 B=build build build/tests/tools/endpoints build/tests/bench/commit
 	@$(TEST_ENV) REGENT_BUILD=$(abspath build) CLUSTERS='$(CLUSTERS)' $(PYTHON) tests/bench/scale.py
+
+.PHONY: bench-packets
+bench-packets: deps
+	@$(MAKE) --no-print-directory -j2 B=build build/tests/bench/packets
+	@build/tests/bench/packets own && build/tests/bench/packets library
 
 .PHONY: bench-regions
 bench-regions: deps
