@@ -291,6 +291,7 @@ def check_includes(path, text, found):
     if path.startswith("tests/") and not folder:
         return
     layers.check_includes(path, includes(text), found)
+    layers.check_flavours(path, text, found)
     for line, header, ours in includes(text):
         if header.endswith((".pb-c.h", ".fields.h")):
             if not path.startswith("proto/"):

@@ -1,5 +1,6 @@
-"""The order within plan/, by its includes and by the symbols of its objects."""
+"""The order within plan/, by its includes and by the symbols of its objects; and that it names no flavour."""
 import os
+import re
 
 # Lowest first. Folders of one layer may use each other. "" is plan/ itself, which runs the kinds.
 LAYERS = [("evidence",), ("rules", "due"), ("jobs",), ("failover",), ("switchover",), ("members",), ("ackers",),
@@ -30,6 +31,12 @@ def check_includes(path, includes, found):
             found.add(path, line, "layer", f"{header} is of a higher layer")
 
 
+def check_flavours(path, text, found):
+    for line, code in enumerate(text.splitlines(), 1):
+        if path.startswith("plan/") and re.search(r"\bFLAVOUR_[A-Z]", code):
+            found.add(path, line, "flavour", "ask for a property of model/traits.h instead")
+
+
 def check_symbols(defined, needed, found):
     """Both: source file -> symbols."""
     homes = {symbol: path for path, symbols in defined.items() for symbol in symbols}
@@ -43,6 +50,7 @@ def check_symbols(defined, needed, found):
 
 CALLER, CALLED = "/* Role. */\nvoid g(void);\nvoid f(void)\n{\n    g();\n}\n", "/* Role. */\nvoid g(void)\n{\n}\n"
 BROKEN = {
+    "flavour": {"plan/rules/a.c": "/* Role. */\nenum { FLAVOUR_MYSQL };\n"},
     "layer": {"plan/evidence/a.c": CALLER, "plan/explain/a.c": CALLED},
     "layer ": {"plan/repair/kind_a.c": CALLER, "plan/repair/kind_b.c": CALLED},
     "layer  ": {"plan/rules/a.c": '/* Role. */\n#include "plan/failover/a.h"\n'},
