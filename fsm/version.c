@@ -22,13 +22,10 @@ static uint32_t with_field(uint32_t needed, uint32_t content, uint32_t since)
 
 uint32_t fsm_kind_needs(uint32_t kind)
 {
-    switch ((enum fsm_command_kind)kind) {
-#define X(id, since) case id: return since;
-        COMMAND_KINDS(X)
+#define X(id, since) [id] = (since),
+    static const uint32_t versions[] = {COMMAND_KINDS(X)};
 #undef X
-    case CMD_NONE: break;
-    }
-    return 0;
+    return kind < ARRAY_LEN(versions) ? versions[kind] : 0;
 }
 
 static void note_name(void *needed, const char *field)

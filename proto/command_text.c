@@ -37,7 +37,7 @@ static void emit_number(struct walk *w, uint64_t value, enum proto_field_type ty
     /* Numbers that mean something else than their value. */
 #define ENUM(message, name, NAME) if (is_at(w, message, name)) word = NAME##_name((enum NAME)value);
 #define OTHER(message, name, TYPE) if (is_at(w, message, name)) type = PROTO_FIELD_##TYPE;
-    COMMAND_MEANINGS(ENUM, OTHER)
+    COMMAND_MEANINGS(ENUM, OTHER);
     if (word != NULL) {
         if (value != 0) emit_text(w, word, strlen(word), PROTO_FIELD_TEXT);
         return;
