@@ -14,33 +14,23 @@ struct channel_file {
     struct fsm_channel_spec entries[FSM_CHANNEL_SPECS_MAX];
 };
 
-#define NAME_OF(id, text) #text,
-static const char *const positions[] = {FSM_POSITIONINGS(NAME_OF)};
-#undef NAME_OF
-static const char *const reactions[] = {"heal", "ask"};
-
 static const struct schema_type type_name = {
     .kind = SCHEMA_TEXT,
     .expected = "a name in lower case, of at most 48 letters, digits, '.', '_' and '-'",
     .check = fsm_channel_name_is_valid};
-static const struct schema_type type_position = {
-    .kind = SCHEMA_ENUM, .choices = positions, .choices_n = ARRAY_LEN(positions)};
-static const struct schema_type type_reaction = {.kind = SCHEMA_EITHER, .choices = reactions, .choices_n = 2};
-static const struct schema_type type_timeout = {
-    .kind = SCHEMA_DURATION, .min_ms = FSM_LOST_MIN_MS, .max_ms = FSM_LOST_MAX_MS};
 
 #define ROW(owner, key, type, member, fallback) SCHEMA_KEY(owner, "", key, type, member, fallback)
 
 static const struct schema_key file_keys[] = {
-    ROW(channel_file, "cluster_timeout", type_timeout, timeout_ms, "10s"),
-    ROW(channel_file, "on_cluster_lost", type_reaction, asks, "heal"),
+    ROW(channel_file, "cluster_timeout", DURATION(FSM_LOST_MIN_MS, FSM_LOST_MAX_MS), timeout_ms, "10s"),
+    ROW(channel_file, "on_cluster_lost", EITHER("heal", "ask"), asks, "heal"),
 };
 
 static const struct schema_key entry_keys[] = {
     ROW(fsm_channel_spec, "name", type_name, name, NULL),
     ROW(fsm_channel_spec, "from", config_type_name, from, NULL),
     ROW(fsm_channel_spec, "to", config_type_name, to, NULL),
-    ROW(fsm_channel_spec, "position", type_position, position, "gtid"),
+    ROW(fsm_channel_spec, "position", ONE_OF(FSM_POSITIONINGS), position, "gtid"),
     ROW(fsm_channel_spec, "source", config_type_name, source, ""),
     ROW(fsm_channel_spec, "sink", config_type_name, sink, ""),
 };

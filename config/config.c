@@ -10,12 +10,6 @@
 #include "lib/yaml/schema.h"
 #include "lib/yaml/yaml.h"
 
-static const struct schema_type type_heartbeat = {.kind = SCHEMA_DURATION, .min_ms = 10, .max_ms = 10000};
-static const struct schema_type type_election = {.kind = SCHEMA_DURATION, .min_ms = 50, .max_ms = 60000};
-
-static const struct schema_type type_alarm_after = {.kind = SCHEMA_DURATION, .min_ms = 1000, .max_ms = 3600000};
-static const struct schema_type type_alarm_lag = {.kind = SCHEMA_DURATION, .min_ms = 1000, .max_ms = 86400000};
-
 /* section, key, type, destination, default (NULL: required; "": may be left out) */
 #define CONFIG_KEYS(X)                                                                                                \
     X("", "node", config_type_name, node, NULL)                                                                       \
@@ -30,8 +24,8 @@ static const struct schema_type type_alarm_lag = {.kind = SCHEMA_DURATION, .min_
     X("tls", "crl", config_type_path, tls.crl, "")                                                                    \
     X("log", "level", config_type_log_level, log_level, "info")                                                       \
     X("log", "journal", config_type_bool, log_journal, "false")                                                       \
-    X("raft", "heartbeat", type_heartbeat, heartbeat_ms, "100ms")                                                     \
-    X("raft", "election", type_election, election_ms, "500ms")                                                        \
+    X("raft", "heartbeat", DURATION(10, 10000), heartbeat_ms, "100ms")                                                \
+    X("raft", "election", DURATION(50, 60000), election_ms, "500ms")                                                  \
     X("http", "listen", config_type_address, http.listen, "")                                                         \
     X("http", "users", config_type_path, http.users, "")                                                              \
     X("http", "cert", config_type_path, http.tls.cert, "")                                                            \
@@ -42,8 +36,8 @@ static const struct schema_type type_alarm_lag = {.kind = SCHEMA_DURATION, .min_
     X("http", "host_add", config_type_path, http.host_add, "/run/regent-host-add.sock")                               \
     X("http", "plain", config_type_address, http.plain, "")                                                           \
     X("http", "agent_check", config_type_address, http.agent_check, "")                                               \
-    X("alarms", "after", type_alarm_after, alarm_after_ms, "10s")                                                     \
-    X("alarms", "lag", type_alarm_lag, alarm_lag_ms, "5m")
+    X("alarms", "after", DURATION(1000, 3600000), alarm_after_ms, "10s")                                              \
+    X("alarms", "lag", DURATION(1000, 86400000), alarm_lag_ms, "5m")
 
 #define CONFIG_ROW(...) SCHEMA_KEY(config, __VA_ARGS__),
 

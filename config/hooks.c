@@ -22,8 +22,6 @@ static const char *const vetoes[] = {"never", "automatic", "always"};
 
 static const struct schema_type type_point = {.kind = SCHEMA_ENUM, .choices = points, .choices_n = ARRAY_LEN(points)};
 static const struct schema_type type_veto = {.kind = SCHEMA_ENUM, .choices = vetoes, .choices_n = ARRAY_LEN(vetoes)};
-static const struct schema_type type_timeout = {.kind = SCHEMA_DURATION, .min_ms = 100, .max_ms = 600000};
-static const struct schema_type type_retry = {.kind = SCHEMA_DURATION, .min_ms = 0, .max_ms = 86400000};
 static const struct schema_type type_run = {
     .kind = SCHEMA_TEXT,
     .expected = "the absolute path of a program and its arguments, at most 32 words and 511 bytes. No shell reads "
@@ -36,8 +34,8 @@ static const struct schema_key hook_keys[] = {
     ROW("name", config_type_name, name, NULL),
     ROW("at", type_point, point, NULL),
     ROW("run", type_run, run, NULL),
-    ROW("timeout", type_timeout, timeout_ms, "10s"),
-    ROW("retry", type_retry, retry_ms, "60m"),
+    ROW("timeout", DURATION(100, 600000), timeout_ms, "10s"),
+    ROW("retry", DURATION(0, 86400000), retry_ms, "60m"),
     ROW("veto", type_veto, veto, "never"),
 };
 

@@ -5,7 +5,7 @@
  *     field    its number in commands, snapshots and requests (proto/settings.awk); new ones count from 200.
  *              0: each of these has a number of its own for it, and lists it.
  *     since    the format version that a value other than zero needs. So zero must mean what older versions do.
- *     values   DURATION(), EITHER(), ONE_OF(), or another struct schema_type of config/cluster.c.
+ *     values   DURATION(), EITHER(), ONE_OF(), or another struct schema_type of config/.
  *     default  as a file would have it; "": zero; NULL: the key is required.
  *   SETTING_PART(member, section, key, values, default)
  *     The same for a part of a struct, which has its own fields.
