@@ -15,6 +15,7 @@ import sys
 import tempfile
 
 import layers
+import messages
 import words
 
 ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
@@ -409,6 +410,7 @@ def check_tree(root, build=None):
         check_functions(path, text, found)
         check_includes(path, text, found)
         check_kinds(path, text, found)
+        messages.check_c(path, text, found)
         check_pure_includes(root, path, found)
         if path.endswith(".h"):
             check_header_comments(path, text, found)
@@ -418,6 +420,7 @@ def check_tree(root, build=None):
         check_opening(path, text, found)
     check_libraft(root, found)
     words.check(root, found)
+    messages.check_web(root, found)
     if build:
         check_symbols(build, found)
     return found.lines
@@ -486,14 +489,14 @@ def run_on(files):
 
 def selftest():
     bad = 0
-    broken = {**BROKEN, **layers.BROKEN, **words.BROKEN}
+    broken = {**BROKEN, **layers.BROKEN, **messages.BROKEN, **words.BROKEN}
     for rule, files in broken.items():
         lines = run_on(files)
         rules = {line.split(": ")[1] for line in lines}
         if rules != {rule.strip()}:
             bad += 1
             print(f"selftest: {rule.strip()}: found {lines or 'nothing'}")
-    lines = run_on({**CLEAN, **layers.CLEAN, **words.CLEAN})
+    lines = run_on({**CLEAN, **layers.CLEAN, **messages.CLEAN, **words.CLEAN})
     if lines:
         bad += 1
         print(f"selftest: a clean tree: found {lines}")
