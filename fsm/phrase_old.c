@@ -40,7 +40,8 @@ static const struct mark {
 };
 
 /* Fields whose values have blanks. */
-static const char *const lists[] = {"{ackers}", "{revoked}", "{servers}", "{managers}", "{settings}", "{statement}"};
+static const char *const lists[] = {"{ackers}", "{revoked}", "{servers}", "{managers}", "{settings}", "{statement}",
+                                    "{error}", "{acker_error}", "{advice}"};
 
 /* So much of a wording tells it from all others, where the end of a sentence was cut off. */
 enum { CUT_MATCH_MIN_BYTES = 20 };

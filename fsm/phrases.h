@@ -86,6 +86,102 @@ PHRASE(still_closed, "plan.", "{master} is still closed: see regent status. ", m
 PHRASE(not_opened, "plan.", "{master} could not be opened again: see regent status. ", master)
 PHRASE(cannot_read, "plan.", "{sink} cannot read {source}: ", sink, source)
 PHRASE(link_not_dropped, "plan.", "the link of {sink} is not dropped: ", sink)
+PHRASE(not_attached, "plan.",
+       "{replica} does not become {role} of {master}; Regent retries later: {error}", replica, role, master, error)
+PHRASE(not_counted, "plan.", "commits on {master} could not be made to wait for {count} of its ackers; Regent retries "
+       "later: {error}", master, count, error)
+PHRASE(not_degraded, "plan.", "semi-sync could not be switched off on {master}, so its commits still wait: SET GLOBAL "
+       "{variable} = 0 there, or bring the acker back ({error})", master, variable, error)
+PHRASE(not_detached, "plan.",
+       "{acker} stays an acker, so a failover needs it; Regent retries later: {error}", acker, error)
+PHRASE(not_protected, "plan.", "{acker} does not acknowledge for {master}, which continues without it; Regent retries "
+       "later ({acker_error}; {error})", acker, master, acker_error, error)
+PHRASE(still_stalled, "plan.", "{acker} is attached to {master} again, but commits still wait: check its disk, and the "
+       "network to it ({error})", acker, master, error)
+PHRASE(not_reset, "plan.",
+       "{replica} keeps its binary log, or too few servers could follow it: bring back {master}", replica, master)
+PHRASE(failover_first, "plan.", "the master {master} must be replaced first", master)
+PHRASE(backup_first, "plan.", "{master} has lost its backup: that comes first", master)
+PHRASE(not_collected, "plan.", "{master} stays closed: {other} may have transactions of {old} that it lacks. Bring "
+       "back {old}, or regent failover {cluster} --accept-loss ({error})", master, other, old, cluster, error)
+PHRASE(no_acker, "plan.",
+       "{lack} can acknowledge for {master}, and the cluster is lossless: bring one back", lack, master)
+PHRASE(candidate_restarted, "plan.",
+       "the candidate {master} was restarted at step {step}, so it must be promoted again", master, step)
+PHRASE(none_attaches, "plan.", "no acker attaches to {master}, so another candidate is tried: check the network to it "
+       "({acker}: {error})", master, acker, error)
+PHRASE(other_is_ready, "plan.", "{master} has applied nothing for {idle_s} s; {other} has executed all of it and is "
+       "tried next: {error}", master, idle_s, other, error)
+PHRASE(master_is_back, "plan.",
+       "{master} has applied nothing for {idle_s} s, and {old} is back: {error}", master, idle_s, old, error)
+PHRASE(cannot_fetch, "plan.",
+       "{master} cannot fetch what only {holder} has: {advice} ({error})", master, holder, advice, error)
+PHRASE(fetched_other, "plan.", "{master} fetched {position} from {holder}, which was written to by hand, not the "
+       "acknowledged {target}: bring back the old master {old}, rebuild "
+       "{master}", master, position, holder, target, old)
+PHRASE(candidate_gone, "plan.", "the candidate {master} is gone at step open: bring it back", master)
+PHRASE(does_not_open, "plan.", "{master} does not open: {error}", master, error)
+PHRASE(candidate_lost, "plan.", "the candidate {master} is lost at step {step}: bring it back", master, step)
+PHRASE(verb_fails, "plan.", "{verb} on {subject} fails: {error}", verb, subject, error)
+PHRASE(not_adopted, "plan.", "{master} is not adopted: {error}", master, error)
+PHRASE(other_leader, "plan.", "another leader began it")
+PHRASE(lost_again, "plan.", "the master {master} is lost again", master)
+PHRASE(not_reopened, "plan.", "{master} was not opened; check {subject}: {error}", master, subject, error)
+PHRASE(opened_by_hand, "plan.", "{master} was opened by hand meanwhile", master)
+PHRASE(lost_transactions, "plan.", "{master} lost transactions and must be replaced; they are on ", master)
+PHRASE(works_again, "plan.", "the master works again: {count} of {total} managers read {master}", count, total, master)
+PHRASE(evidence_gone, "plan.", "the evidence against {master} from the beginning of the failover is gone "
+       "({diagnosis}), but it is not certain that it works; nothing was changed; another failover begins when it is "
+       "certain", master, diagnosis)
+PHRASE(cannot_resume, "plan.", "{master} cannot resume as master: an acker has transactions that it lacks. Bring back "
+       "a replica that can acknowledge for that acker, or the server that was master since", master)
+PHRASE(not_stopped, "plan.", "{master} was not stopped: {error}. Or stop its host, then regent failover {cluster} "
+       "--accept-loss", master, error, cluster)
+PHRASE(answers_open, "plan.", "{master} answers, but could not be closed: {error}", master, error)
+PHRASE(failed_on, "plan.", "{subject}: {error}", subject, error)
+PHRASE(not_as_declared, "plan.", "the cluster is declared lossless, but {error}", error)
+PHRASE(greater_token, "plan.", "{subject} holds a greater token, and not from this group of managers: stop the other "
+       "group, then drop the table regent.fence there, unlogged", subject)
+PHRASE(no_account, "plan.",
+       "{replica} does not get its own replication account; Regent retries later: {error}", replica, error)
+PHRASE(not_closed, "plan.", "{subject} could not be closed: {error}", subject, error)
+PHRASE(replica_lost, "plan.", "{replica} does not answer any more: bring it back", replica)
+PHRASE(does_not_follow, "plan.",
+       "{replica} does not follow {source}; Regent retries later: {error}", replica, source, error)
+PHRASE(commits_first, "plan.", "commits on {master} wait: releasing them comes first", master)
+PHRASE(not_halted, "plan.", "{replica} still replicates; Regent retries later: {error}", replica, error)
+PHRASE(not_rejoined, "plan.", "{subject} does not return: {error}", subject, error)
+PHRASE(not_tuned, "plan.", "a setting of {subject} is not corrected; Regent retries later: {error}", subject, error)
+PHRASE(keeps_links, "plan.", "{sink} keeps its links; Regent retries: {error}", sink, error)
+PHRASE(not_linked, "plan.", "channel {channel} is not changed; Regent retries: {error}", channel, error)
+PHRASE(lags, "plan.", "{subject} does not keep up with the master", subject)
+PHRASE(too_far, "plan.", "{subject} is {distance_ms} ms from the leader, too far for step {step}: `regent member "
+       "transfer` to a nearer manager", subject, distance_ms, step)
+PHRASE(too_slow, "plan.", "{subject} was too slow at step {step}; try again when it has less load", subject, step)
+PHRASE(written_to, "plan.", "{master} was written to by an account that read_only does not stop", master)
+PHRASE(stays_closed, "plan.",
+       "{master} is the master now, but has not opened; regent status shows what follows. ", master)
+PHRASE(sessions_late, "plan.", "{master} did not list its sessions in time; try again when it has less load", master)
+PHRASE(needed_lost, "plan.", "{subject} does not answer any more: try again when regent status shows it as ok", subject)
+PHRASE(semi_sync_changed, "plan.", "semi-sync has changed meanwhile: see regent status")
+PHRASE(holder_unfit, "plan.", "the acknowledged transactions cannot be fetched from {holder}: ", holder)
+PHRASE(positions_contradict, "plan.", "the received positions of the followers contradict, so no server can be "
+       "promoted without loss: compare the positions, bring back the old master, or regent failover {cluster} "
+       "--accept-loss", cluster)
+PHRASE(no_proof, "plan.", "every acker is revoked, but one was restarted since it acknowledged, or the reign was not "
+       "lossless: bring back the old master {old}", old)
+PHRASE(candidate_unfit, "plan.", "every acker is revoked, but {master} cannot be promoted: ", master)
+PHRASE(last_copy, "plan.",
+       "{acker} may have the last copy of acknowledged writes, but {error}. Or bring back {old}", acker, error, old)
+PHRASE(applier_stopped, "plan.", "correct the error that stops the applier of {acker}, and Regent continues: only its "
+       "relay log may have all that was acknowledged, so do not start its replication. Or bring back the old master "
+       "{old}. ({error})", acker, old, error)
+PHRASE(ackers_missing, "plan.", "bring back the ackers that prove what was acknowledged: ")
+PHRASE(discard_unfinished, "plan.", "the discard is not finished, and Regent retries: {error}", error)
+PHRASE(not_discarded, "plan.", "nothing was discarded: {error}", error)
+PHRASE(candidate_errant, "plan.", "{subject} has errant transactions, which its master never had: ", subject)
+PHRASE(needed_stopped, "plan.", "{subject} was stopped by hand a moment ago, and stays so: try again", subject)
+PHRASE(needed_silent, "plan.", "{subject} does not answer: try again", subject)
 
 /* Causes of a failed verb. They need no words, since its error follows. */
 PHRASE(held_up, "plan.", "")

@@ -73,9 +73,7 @@ static void carry_on(struct work *w)
     if (stale != FSM_SERVER_NONE && work_step_ms(w) >= WORK_GIVE_UP_MS) {
         MARK(stale_given_up);
         /* We still commit, so no newer leader of this group wrote it. */
-        struct text reason = work_fail(w);
-        text_addf(&reason, "%s holds a greater token, and not from this group of managers: stop the other group, then "
-                           "drop the table regent.fence there, unlogged", work_name(w, stale));
+        WORK_FAIL(w, greater_token, work_name(w, stale));
         return;
     }
     if (stale != FSM_SERVER_NONE) {

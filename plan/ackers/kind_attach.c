@@ -34,10 +34,9 @@ static void ask_to_acknowledge(struct work *w)
 
 static void give_up(struct work *w, const char *cause)
 {
-    struct text reason = work_fail(w);
-    text_addf(&reason, "%s does not become %s of %s; Regent retries later: %s", work_name(w, w->plan->acker),
-              text_equal(w->plan->verdict, FSM_ACKER_JOINS) ? "an acker" : "the backup",
-              work_name(w, w->plan->to), cause);
+    WORK_FAIL(w, not_attached, work_name(w, w->plan->acker),
+              text_equal(w->plan->verdict, FSM_ACKER_JOINS) ? "an acker" : "the backup", work_name(w, w->plan->to),
+              cause);
 }
 
 static bool is_read_in_step(const struct work *w, uint8_t server)

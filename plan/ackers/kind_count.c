@@ -119,9 +119,7 @@ static void step(struct work *w)
     if ((is_set && end_raising(w)) || protect_ends_for_failover(w)) return;
     bool is_blocked = raises && w->update->diagnosis.row == DIAGNOSIS_BLOCKED;
     if (is_blocked || work_step_ms(w) >= GIVE_UP_MS) {
-        struct text reason = work_fail(w);
-        text_addf(&reason, "commits on %s could not be made to wait for %u of its ackers; Regent retries later: %s",
-                  work_name(w, master), (unsigned)w->plan->k,
+        WORK_FAIL(w, not_counted, work_name(w, master), PHRASE_NUMBER(w->plan->k),
                   is_set || is_blocked ? "too few keep up" : repair_error(w, master, VERB_COUNT));
     } else if (repair_may_act(w) && !is_set) {
         struct verb *v = work_ask(w, master, VERB_COUNT);

@@ -24,9 +24,7 @@ static void step(struct work *w)
     if (protect_ends_for_failover(w)) return;
     if (work_step_ms(w) >= GIVE_UP_MS) {
         MARK(degrade_given_up);
-        struct text reason = work_fail(w);
-        text_addf(&reason, "semi-sync could not be switched off on %s, so its commits still wait: SET GLOBAL "
-                           "%s = 0 there, or bring the acker back (%s)", work_name(w, master),
+        WORK_FAIL(w, not_degraded, work_name(w, master),
                   words_for(words_speaker(w->cluster, w->in->view, master), WORD_SOURCE_ENABLED),
                   o != NULL && o->error[0] != '\0' ? o->error : "no answer");
         return;

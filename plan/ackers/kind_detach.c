@@ -121,9 +121,7 @@ static void step(struct work *w)
     if (repair_yields(w)) return;
     const char *failure = find_failure(w);
     if (failure != NULL) {
-        struct text reason = work_fail(w);
-        text_addf(&reason, "%s stays an acker, so a failover needs it; Regent retries later: %s",
-                  work_name(w, w->plan->from), failure);
+        WORK_FAIL(w, not_detached, work_name(w, w->plan->from), failure);
         return;
     }
     if (!repair_may_act(w)) return;

@@ -34,9 +34,7 @@ static bool give_up(struct work *w)
     if (!is_lost && degrade_awaits_parts(w, acker)) return false;
     if (!is_lost && !is_stalled && work_step_ms(w) < GIVE_UP_MS) return false;
     MARK(protect_given_up);
-    struct text reason = work_fail(w);
-    text_addf(&reason, "%s does not acknowledge for %s, which continues without it; Regent retries later (%s; %s)",
-              work_name(w, acker), work_name(w, master), repair_error(w, acker, VERB_FOLLOW),
+    WORK_FAIL(w, not_protected, work_name(w, acker), work_name(w, master), repair_error(w, acker, VERB_FOLLOW),
               repair_error(w, master, VERB_PROTECT));
     return true;
 }

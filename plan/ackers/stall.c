@@ -181,9 +181,7 @@ static void fail_waiting(struct work *w, uint8_t acker)
     MARK(stall_given_up);
     const struct verb_outcome *o = work_outcome(w, w->plan->to, VERB_ACKNOWLEDGE);
     const char *error = o != NULL && o->error[0] != '\0' ? o->error : "it receives nothing more";
-    struct text reason = work_fail(w);
-    text_addf(&reason, "%s is attached to %s again, but commits still wait: check its disk, and the network to it (%s)",
-              work_name(w, acker), work_name(w, w->plan->to), error);
+    WORK_FAIL(w, still_stalled, work_name(w, acker), work_name(w, w->plan->to), error);
 }
 
 /* MySQL does not hear a new acker for up to a second, so the next commits would wait again. They are acknowledged in

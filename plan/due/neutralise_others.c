@@ -80,8 +80,7 @@ static void fetch(struct work *w, uint8_t server)
 static void keep_log(struct work *w, fsm_set behind)
 {
     struct text reason = work_fail(w);
-    text_addf(&reason, "%s keeps its binary log, or too few servers could follow it: bring back %s",
-              work_name(w, w->plan->from), work_name(w, w->cluster->master));
+    WORK_SAY(w, &reason, not_reset, work_name(w, w->plan->from), work_name(w, w->cluster->master));
     for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
         if (!fsm_set_has(behind, i)) continue;
         const char *problem = choose_problem_of_holder(w, i);

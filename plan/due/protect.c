@@ -94,7 +94,6 @@ bool protect_ends_for_failover(struct work *w)
 {
     if (!w->update->diagnosis.acts) return false;
     MARK(protect_master_first);
-    struct text reason = work_fail(w);
-    text_addf(&reason, "the master %s must be replaced first", work_name(w, w->cluster->master));
+    WORK_FAIL(w, failover_first, work_name(w, w->cluster->master));
     return true;
 }

@@ -94,8 +94,7 @@ bool repair_yields(struct work *w)
     if (protect_ends_for_failover(w)) return true;
     /* A plan with an acker is itself the one that commits wait for. */
     if (w->plan->acker != FSM_SERVER_NONE || (!attach_is_urgent(w) && !degrade_is_due(w))) return false;
-    struct text reason = work_fail(w);
-    text_addf(&reason, "%s has lost its backup: that comes first", work_name(w, w->cluster->master));
+    WORK_FAIL(w, backup_first, work_name(w, w->cluster->master));
     return true;
 }
 

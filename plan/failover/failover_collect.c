@@ -129,11 +129,7 @@ bool collect_step(struct work *w)
     WORK_WHY(w, "promote: %s needs the transactions that only %s may have (channel %s): %s", work_name(w, to), name,
              r.channel->spec.name, why);
     if (work_step_ms(w) < WORK_GIVE_UP_MS || (r.is_cut && failover_is_moving(w))) return true;
-    struct text reason = work_fail(w);
-    text_addf(&reason,
-              "%s stays closed: %s may have transactions of %s that it lacks. Bring back %s, or regent failover "
-              "%s --accept-loss (%s)",
-              work_name(w, to), name, work_name(w, w->plan->from), work_name(w, w->plan->from), w->cluster->name, why);
+    WORK_FAIL(w, not_collected, work_name(w, to), name, work_name(w, w->plan->from), w->cluster->name, why);
     return true;
 }
 

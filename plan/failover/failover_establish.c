@@ -85,9 +85,7 @@ void failover_promote(struct work *w)
         collect_add_missed(w, step->evidence);
     } else if (work_step_ms(w) >= WORK_GIVE_UP_MS) {
         MARK(promote_given_up);
-        struct text reason = work_fail(w);
-        text_addf(&reason, "%s can acknowledge for %s, and the cluster is lossless: bring one back", ackers_lack(w),
-                  work_name(w, to));
+        WORK_FAIL(w, no_acker, ackers_lack(w), work_name(w, to));
     } else {
         MARK(promote_waits_for_acker);
         WORK_WHY(w, "%s is ready, but %s can acknowledge for it: bring one back", work_name(w, to), ackers_lack(w));
@@ -286,9 +284,7 @@ bool failover_fail_restarted(struct work *w)
     bool is_set = seen->facts.source_enabled || !seen->facts.read_only;
     if (failover_acks(w) == 0 || !is_seen || is_set || work_step_ms(w) < FAILOVER_LOST_MS) return false;
     MARK(candidate_restarted);
-    struct text reason = work_fail(w);
-    text_addf(&reason, "the candidate %s was restarted at step %s, so it must be promoted again", work_name(w, to),
-              fsm_step_name(w->plan->step));
+    WORK_FAIL(w, candidate_restarted, work_name(w, to), fsm_step_name(w->plan->step));
     return true;
 }
 
@@ -325,9 +321,7 @@ static bool fail_unfollowed(struct work *w)
     if (w->in->led_ms < 2 * FAILOVER_ACKER_MS) return false;
     MARK(candidate_unfollowed);
     uint8_t acker = awaited_acker(w);
-    struct text reason = work_fail(w);
-    text_addf(&reason, "no acker attaches to %s, so another candidate is tried: check the network to it (%s: %s)",
-              work_name(w, w->plan->to), work_name(w, acker), work_error(w, acker, VERB_FOLLOW));
+    WORK_FAIL(w, none_attaches, work_name(w, w->plan->to), work_name(w, acker), work_error(w, acker, VERB_FOLLOW));
     return true;
 }
 

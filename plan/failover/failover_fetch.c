@@ -40,17 +40,14 @@ static bool fail_idle(struct work *w, enum verb_kind kind)
     if (seen->facts.unmoved_ms < IDLE_MS) return false;
     for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
         if (!can_replace_candidate(w, i)) continue;
-        struct text reason = work_fail(w);
-        text_addf(&reason, "%s has applied nothing for %d s; %s has executed all of it and is tried next: %s",
-                  work_name(w, w->plan->to), IDLE_MS / 1000, work_name(w, i),
+        WORK_FAIL(w, other_is_ready, work_name(w, w->plan->to), PHRASE_NUMBER(IDLE_MS / 1000), work_name(w, i),
                   work_error(w, w->plan->to, kind));
         return true;
     }
     if (!is_master_back(w)) return false;
     MARK(apply_master_is_back);
-    struct text reason = work_fail(w);
-    text_addf(&reason, "%s has applied nothing for %d s, and %s is back: %s", work_name(w, w->plan->to), IDLE_MS / 1000,
-              work_name(w, w->plan->from), work_error(w, w->plan->to, kind));
+    WORK_FAIL(w, master_is_back, work_name(w, w->plan->to), PHRASE_NUMBER(IDLE_MS / 1000), work_name(w, w->plan->from),
+              work_error(w, w->plan->to, kind));
     return true;
 }
 
@@ -101,9 +98,8 @@ static void leave_holder(struct work *w)
         MARK(holder_needed);
         struct text reason = work_fail(w);
         bool is_purged = failover_is_refused(w, w->plan->to, VERB_CATCH_UP);
-        text_addf(&reason, "%s cannot fetch what only %s has: %s (%s)", work_name(w, w->plan->to),
-                  work_name(w, holder), is_purged ? "its binary logs are purged" : "bring it back",
-                  work_error(w, w->plan->to, VERB_CATCH_UP));
+        WORK_SAY(w, &reason, cannot_fetch, work_name(w, w->plan->to), work_name(w, holder),
+                 is_purged ? "its binary logs are purged" : "bring it back", work_error(w, w->plan->to, VERB_CATCH_UP));
         return;
     }
     if (!has_hung_up(w)) return;
@@ -126,10 +122,7 @@ static void fail_past(struct work *w)
 {
     const char *fetched = work_reading(w, w->plan->to, VERB_CATCH_UP)->executed;
     const char *holder = work_name(w, w->plan->holder), *to = work_name(w, w->plan->to);
-    struct text reason = work_fail(w);
-    text_addf(&reason, "%s fetched %s from %s, which was written to by hand, not the acknowledged %s: bring back the "
-                       "old master %s, rebuild %s", to, fetched, holder, w->plan->target,
-              work_name(w, w->plan->from), to);
+    WORK_FAIL(w, fetched_other, to, fetched, holder, w->plan->target, work_name(w, w->plan->from));
 }
 
 /* The holder can send only what it has executed. Clients wait for that only if it may have been acknowledged. */

@@ -26,10 +26,10 @@ static bool fail_opening(struct work *w)
     struct text reason = work_fail(w);
     if (is_gone) {
         MARK(opening_gone);
-        text_addf(&reason, "the candidate %s is gone at step open: bring it back", work_name(w, to));
+        WORK_SAY(w, &reason, candidate_gone, work_name(w, to));
     } else {
         MARK(opening_given_up);
-        text_addf(&reason, "%s does not open: %s", work_name(w, to), work_error(w, to, VERB_OPEN));
+        WORK_SAY(w, &reason, does_not_open, work_name(w, to), work_error(w, to, VERB_OPEN));
     }
     return true;
 }

@@ -51,11 +51,10 @@ bool failover_fail_if_stuck(struct work *w, enum verb_kind kind)
     struct text reason = work_fail(w);
     if (is_refused) {
         MARK(candidate_refuses);
-        text_addf(&reason, "%s on %s fails: %s", verb_name(kind), work_name(w, to), o->error);
+        WORK_SAY(w, &reason, verb_fails, verb_name(kind), work_name(w, to), o->error);
         return true;
     }
     MARK(candidate_lost);
-    text_addf(&reason, "the candidate %s is lost at step %s: bring it back", work_name(w, to),
-              fsm_step_name(w->plan->step));
+    WORK_SAY(w, &reason, candidate_lost, work_name(w, to), fsm_step_name(w->plan->step));
     return true;
 }

@@ -95,8 +95,7 @@ static void end_revoke(struct work *w, const struct adoption *a)
 
 static void give_up(struct work *w, const char *why)
 {
-    struct text reason = work_fail(w);
-    text_addf(&reason, "%s is not adopted: %s", work_name(w, w->plan->to), why);
+    WORK_FAIL(w, not_adopted, work_name(w, w->plan->to), why);
 }
 
 static void revoke(struct work *w)

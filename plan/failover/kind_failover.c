@@ -132,8 +132,7 @@ static enum fsm_step step_to_do(const struct work *w)
 static void step(struct work *w)
 {
     if (MUTANT(begin_over) && w->plan->step > STEP_REVOKE && is_resumed(w)) {
-        struct text reason = work_fail(w);
-        text_add(&reason, "another leader began it");
+        WORK_FAIL(w, other_leader);
         return;
     }
     switch ((int)step_to_do(w)) {

@@ -27,8 +27,8 @@ static void wait_for(struct work *w, uint8_t server, const char *what)
     WORK_WHY(w, "%s: waiting for %s (%s)", fsm_step_name(w->plan->step), work_name(w, server), what);
     if (!is_lost && work_step_ms(w) < STEP_MS + evidence_fresh_ms(w->cluster)) return;
     struct text reason = work_fail(w);
-    if (is_lost) text_addf(&reason, "the master %s is lost again", work_name(w, w->plan->to));
-    else text_addf(&reason, "%s was not opened; check %s: %s", work_name(w, w->plan->to), work_name(w, server), what);
+    if (is_lost) WORK_SAY(w, &reason, lost_again, work_name(w, w->plan->to));
+    else WORK_SAY(w, &reason, not_reopened, work_name(w, w->plan->to), work_name(w, server), what);
 }
 
 /* True when the verb is done; else waits for it, or ends the plan. */
@@ -48,8 +48,7 @@ static bool is_read(const struct work *w, uint8_t server)
 static bool end_if_open(struct work *w)
 {
     if (!is_read(w, w->plan->to) || evidence_self(w->in->view, w->plan->to)->facts.read_only) return false;
-    struct text reason = work_fail(w);
-    text_addf(&reason, "%s was opened by hand meanwhile", work_name(w, w->plan->to));
+    WORK_FAIL(w, opened_by_hand, work_name(w, w->plan->to));
     return true;
 }
 
@@ -70,7 +69,7 @@ static void fail_behind(struct work *w, fsm_set ahead)
     WORK_WHY(w, "a replica seems ahead of %s: reading both again", work_name(w, w->plan->to));
     if (work_step_ms(w) < AHEAD_MS) return;
     struct text reason = work_fail(w);
-    text_addf(&reason, "%s lost transactions and must be replaced; they are on ", work_name(w, w->plan->to));
+    WORK_SAY(w, &reason, lost_transactions, work_name(w, w->plan->to));
     work_names(&reason, w->cluster, ahead);
 }
 

@@ -181,8 +181,7 @@ static void end_unneeded(struct work *w)
 {
     const char *master = work_name(w, w->cluster->master);
     struct text reason = work_fail(w);
-    text_addf(&reason, "the master works again: %u of %u managers read %s", readers(w), w->in->view->managers_n,
-              master);
+    WORK_SAY(w, &reason, works_again, PHRASE_NUMBER(readers(w)), PHRASE_NUMBER(w->in->view->managers_n), master);
     if (ackers_needed(w) > 0) {
         text_add(&reason, ", and it is followed by its acker ");
         work_names(&reason, w->cluster, receiving_ackers(w));
@@ -193,10 +192,7 @@ static void end_unneeded(struct work *w)
 static void end_undecided(struct work *w)
 {
     enum diagnosis_row row = verdict(w);
-    struct text reason = work_fail(w);
-    text_addf(&reason, "the evidence against %s from the beginning of the failover is gone (%s), but it is not certain "
-                       "that it works; nothing was changed; another failover begins when it is certain",
-              work_name(w, w->cluster->master), diagnosis_name(row));
+    WORK_FAIL(w, evidence_gone, work_name(w, w->cluster->master), diagnosis_name(row));
 }
 
 bool failover_reconsider(struct work *w)

@@ -554,14 +554,12 @@ static void fail_diverged(struct work *w, const struct revoke *r)
     MARK(revoke_diverged);
     struct text reason = work_fail(w);
     if (w->plan->to == w->plan->from) {
-        text_addf(&reason, "%s cannot resume as master: an acker has transactions that it lacks. Bring back a replica "
-                           "that can acknowledge for that acker, or the server that was master since",
-                  work_name(w, w->plan->from));
+        WORK_SAY(w, &reason, cannot_resume, work_name(w, w->plan->from));
         return;
     }
     for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
         if (!fsm_set_has(r->done & r->ackers, i) || !has_target(w, r, i) || can_hold(w, r, i)) continue;
-        text_addf(&reason, "the acknowledged transactions cannot be fetched from %s: ", work_name(w, i));
+        WORK_SAY(w, &reason, holder_unfit, work_name(w, i));
         if (fsm_set_has(r->errant, i)) text_add(&reason, "its errant ones would come too (see regent status)");
         else if (has_written(w, i))
             text_addf(&reason, "%s was written there by hand", evidence_self(w->in->view, i)->facts.binlog);
@@ -569,9 +567,7 @@ static void fail_diverged(struct work *w, const struct revoke *r)
         text_addf(&reason, ". Bring back the old master %s", work_name(w, old_master(w)));
         return;
     }
-    text_addf(&reason, "the received positions of the followers contradict, so no server can be promoted without loss: "
-                       "compare the positions, bring back the old master, or regent failover %s --accept-loss",
-              w->cluster->name);
+    WORK_SAY(w, &reason, positions_contradict, w->cluster->name);
 }
 
 static void wait_for_target(struct work *w, const struct revoke *r)
@@ -620,8 +616,7 @@ static void give_up(struct work *w, const struct revoke *r, uint8_t to)
 {
     struct text reason = work_fail(w);
     if (r->stop.said[0] != '\0') {
-        text_addf(&reason, "%s was not stopped: %s. Or stop its host, then regent failover %s --accept-loss",
-                  work_name(w, old_master(w)), r->stop.said, w->cluster->name);
+        WORK_SAY(w, &reason, not_stopped, work_name(w, old_master(w)), r->stop.said, w->cluster->name);
         return;
     }
     if (!r->is_closed && !w->plan->accept_loss && unit_prevents_fence(w->cluster, fsm_reign_current(w->cluster))) {
@@ -630,13 +625,12 @@ static void give_up(struct work *w, const struct revoke *r, uint8_t to)
     }
     if ((r->ackers & ~r->done) == 0 && to != FSM_SERVER_NONE && fence_of(w, r, to) == fsm_fence_none) {
         MARK(revoke_unproven);
-        text_addf(&reason, "every acker is revoked, but one was restarted since it acknowledged, or the reign was not "
-                           "lossless: bring back the old master %s", work_name(w, old_master(w)));
+        WORK_SAY(w, &reason, no_proof, work_name(w, old_master(w)));
         return;
     }
     if ((r->ackers & ~r->done) == 0) {
         MARK(revoke_no_candidate);
-        text_addf(&reason, "every acker is revoked, but %s cannot be promoted: ", work_name(w, w->plan->to));
+        WORK_SAY(w, &reason, candidate_unfit, work_name(w, w->plan->to));
         if (to != FSM_SERVER_NONE) text_addf(&reason, "%s can acknowledge for it: bring one back", ackers_lack(w));
         else text_add(&reason, "bring it back, or name another one");
         return;
@@ -644,18 +638,15 @@ static void give_up(struct work *w, const struct revoke *r, uint8_t to)
     for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
         if (!fsm_set_has(r->unsaved & r->ackers, i)) continue;
         if (evidence_self(w->in->view, i)->facts.channels[0].sql_errno == 0) { /* Only the verb knows the cause. */
-            text_addf(&reason, "%s may have the last copy of acknowledged writes, but %s. Or bring back %s",
-                      work_name(w, i), last_outcome(w, i)->error, work_name(w, old_master(w)));
+            WORK_SAY(w, &reason, last_copy, work_name(w, i), last_outcome(w, i)->error, work_name(w, old_master(w)));
             return;
         }
         MARK(revoke_applier_stops);
-        text_addf(&reason, "correct the error that stops the applier of %s, and Regent continues: only its relay log "
-                           "may have all that was acknowledged, so do not start its replication. Or bring back the old "
-                           "master %s. (%s)", work_name(w, i), work_name(w, old_master(w)), last_outcome(w, i)->error);
+        WORK_SAY(w, &reason, applier_stopped, work_name(w, i), work_name(w, old_master(w)), last_outcome(w, i)->error);
         return;
     }
     MARK(revoke_ackers_away);
-    text_add(&reason, "bring back the ackers that prove what was acknowledged: ");
+    WORK_SAY(w, &reason, ackers_missing);
     add_missing(w, r, &reason);
     text_addf(&reason, "or the old master %s", work_name(w, old_master(w)));
 }
@@ -751,9 +742,7 @@ void revoke_step(struct work *w)
         if (work_step_ms(w) < WORK_GIVE_UP_MS) return;
         MARK(revoke_cannot_close);
         const struct verb_outcome *o = work_outcome(w, old_master(w), VERB_CLOSE);
-        struct text reason = work_fail(w);
-        text_addf(&reason, "%s answers, but could not be closed: %s", work_name(w, old_master(w)),
-                  o != NULL ? o->error : "no answer");
+        WORK_FAIL(w, answers_open, work_name(w, old_master(w)), o != NULL ? o->error : "no answer");
         return;
     }
     ask_followers(w, &r);

@@ -116,8 +116,7 @@ static void step(struct work *w)
     bool is_refused = o != NULL && o->state == VERB_STATE_FAILED;
     bool is_late = work_step_ms(w) >= WORK_GIVE_UP_MS && !enrolled_is_busy(w, FSM_BIT(from));
     if (w->update->diagnosis.acts || is_refused || is_late) {
-        struct text reason = work_fail(w);
-        text_addf(&reason, "%s: %s", work_name(w, from),
+        WORK_FAIL(w, failed_on, work_name(w, from),
                   w->update->diagnosis.acts ? "the master must be replaced first" : error);
         return;
     }

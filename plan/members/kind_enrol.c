@@ -172,8 +172,7 @@ static fsm_set ask_replicas(struct work *w, struct text *reason)
 
 static void fail_prepare(struct work *w, const char *what, const char *why)
 {
-    struct text reason = work_fail(w);
-    text_addf(&reason, "%s: %s", what, why);
+    WORK_FAIL(w, failed_on, what, why);
 }
 
 static void end_prepare(struct work *w, fsm_set missing, const char *reason)
@@ -268,8 +267,7 @@ static void verify_step(struct work *w)
         end_verify(w, is_proven ? &proof : NULL);
     } else if (is_lossless && work_step_ms(w) >= WORK_GIVE_UP_MS) {
         MARK(enrol_unproven);
-        struct text reason = work_fail(w);
-        text_addf(&reason, "the cluster is declared lossless, but %s", missing);
+        WORK_FAIL(w, not_as_declared, missing);
     } else if (!is_lossless && (work_step_ms(w) >= PROOF_MS || w->plan->acker == FSM_SERVER_NONE)) {
         MARK(enrol_degraded);
         struct fsm_cmd_plan_step *step = end_verify(w, NULL);

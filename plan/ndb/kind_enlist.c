@@ -108,8 +108,7 @@ static void step(struct work *w)
     bool is_down = evidence_fails(w->cluster, ndb_observed(w, w->in->cluster, server)) &&
                    ndb_observed(w, w->in->cluster, server)->failing_ms >= w->cluster->timeout_ms;
     if (is_done || is_down || (o != NULL && o->state == VERB_STATE_FAILED) || work_step_ms(w) >= WORK_MYSQL_ENROL_MS) {
-        struct text reason = work_fail(w);
-        text_addf(&reason, "%s: %s", work_name(w, server),
+        WORK_FAIL(w, failed_on, work_name(w, server),
                   is_done ? "its server_id has changed" : repair_error(w, server, VERB_ENLIST));
         return;
     }

@@ -45,9 +45,7 @@ static bool begin(struct work *w)
 
 static void give_up(struct work *w, const char *cause)
 {
-    struct text reason = work_fail(w);
-    text_addf(&reason, "%s does not get its own replication account; Regent retries later: %s",
-              work_name(w, w->plan->from), cause);
+    WORK_FAIL(w, no_account, work_name(w, w->plan->from), cause);
 }
 
 static void prepare(struct work *w)

@@ -71,15 +71,13 @@ static void step(struct work *w)
     }
     if (w->update->diagnosis.acts) {
         MARK(close_master_first);
-        struct text reason = work_fail(w);
-        text_addf(&reason, "the master %s must be replaced first", work_name(w, w->cluster->master));
+        WORK_FAIL(w, failover_first, work_name(w, w->cluster->master));
         return;
     }
     const struct verb_outcome *o = work_outcome(w, from, VERB_CLOSE);
     if (work_step_ms(w) >= WORK_GIVE_UP_MS) {
         MARK(close_given_up);
-        struct text reason = work_fail(w);
-        text_addf(&reason, "%s could not be closed: %s", work_name(w, from), o != NULL ? o->error : "no answer");
+        WORK_FAIL(w, not_closed, work_name(w, from), o != NULL ? o->error : "no answer");
         return;
     }
     WORK_WHY(w, "ending the clients of %s and making it read-only", work_name(w, from));

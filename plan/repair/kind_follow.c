@@ -36,22 +36,18 @@ static bool give_up(struct work *w)
     const char *name = work_name(w, server), *master = work_name(w, w->cluster->master);
     if (w->update->diagnosis.acts) {
         MARK(follow_master_first);
-        struct text reason = work_fail(w);
-        text_addf(&reason, "the master %s must be replaced first", master);
+        WORK_FAIL(w, failover_first, master);
         return true;
     }
     if (is_lost(w, server)) {
         MARK(follow_lost);
-        struct text reason = work_fail(w);
-        text_addf(&reason, "%s does not answer any more: bring it back", name);
+        WORK_FAIL(w, replica_lost, name);
         return true;
     }
     bool has_failed = o != NULL && o->state != VERB_STATE_RUNNING;
     if (work_step_ms(w) < (has_failed ? REFUSED_MS : FOLLOW_MS)) return false;
     MARK(follow_given_up);
-    struct text reason = work_fail(w);
-    text_addf(&reason, "%s does not follow %s; Regent retries later: %s", name,
-              master, o != NULL && o->error[0] != '\0' ? o->error : "no answer");
+    WORK_FAIL(w, does_not_follow, name, master, o != NULL && o->error[0] != '\0' ? o->error : "no answer");
     return true;
 }
 
@@ -107,8 +103,7 @@ static bool yield_to_degrade(struct work *w)
 {
     if (w->plan->acker != FSM_SERVER_NONE || (!degrade_is_due(w) && !attach_is_urgent(w))) return false;
     MARK(follow_yields);
-    struct text reason = work_fail(w);
-    text_addf(&reason, "commits on %s wait: releasing them comes first", work_name(w, w->cluster->master));
+    WORK_FAIL(w, commits_first, work_name(w, w->cluster->master));
     return true;
 }
 

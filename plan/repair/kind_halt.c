@@ -41,9 +41,7 @@ static void step(struct work *w)
     if (work_is_done(w, server, VERB_REVOKE)) {
         (void)work_advance(w, STEP_DONE);
     } else if (work_step_ms(w) >= STEP_MS) {
-        struct text reason = work_fail(w);
-        text_addf(&reason, "%s still replicates; Regent retries later: %s", work_name(w, server),
-                  repair_error(w, server, VERB_REVOKE));
+        WORK_FAIL(w, not_halted, work_name(w, server), repair_error(w, server, VERB_REVOKE));
     } else if (repair_may_act(w)) {
         (void)work_ask(w, server, VERB_REVOKE);
     }

@@ -32,8 +32,7 @@ static bool has_domains(const struct work *w)
 
 static void give_up(struct work *w, uint8_t server, const char *why)
 {
-    struct text reason = work_fail(w);
-    text_addf(&reason, "%s: %s", work_name(w, server), why);
+    WORK_FAIL(w, failed_on, work_name(w, server), why);
 }
 
 /* MariaDB would discard the relay log at the next start, and keeps the error until then. */

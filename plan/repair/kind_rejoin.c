@@ -49,8 +49,7 @@ static bool begin(struct work *w)
 
 static void give_up(struct work *w, const char *why)
 {
-    struct text reason = work_fail(w);
-    text_addf(&reason, "%s does not return: %s", work_name(w, w->plan->from), why);
+    WORK_FAIL(w, not_rejoined, work_name(w, w->plan->from), why);
 }
 
 /* Asks for the verb, or ends the plan. True when the verb is done. */

@@ -106,9 +106,8 @@ static void step(struct work *w)
     }
     if (repair_yields(w)) return;
     if (work_step_ms(w) >= STEP_MS) {
-        struct text reason = work_fail(w);
-        text_addf(&reason, "%s does not follow %s; Regent retries later: %s", work_name(w, server),
-                  work_name(w, source), is_done ? "it is ahead of that server" : repair_error(w, server, verb));
+        WORK_FAIL(w, does_not_follow, work_name(w, server), work_name(w, source),
+                  is_done ? "it is ahead of that server" : repair_error(w, server, verb));
     } else if (repair_may_act(w)) {
         struct verb *v = work_ask(w, server, verb);
         if (verb == VERB_FOLLOW) work_source(w, v, source);

@@ -134,9 +134,7 @@ static void step(struct work *w)
     bool is_awaited = is_channel && (from == w->cluster->backup || is_acker); /* Commits wait for this very change. */
     bool is_urgent = w->update->diagnosis.acts || (w->update->diagnosis.row == DIAGNOSIS_BLOCKED && !is_awaited);
     if (is_urgent || work_step_ms(w) >= GIVE_UP_MS) {
-        struct text reason = work_fail(w);
-        text_addf(&reason, "a setting of %s is not corrected; Regent retries later: %s", work_name(w, from),
-                  is_urgent ? "the master comes first" : repair_error(w, from, kind));
+        WORK_FAIL(w, not_tuned, work_name(w, from), is_urgent ? "the master comes first" : repair_error(w, from, kind));
         return;
     }
     WORK_WHY(w, "correcting a setting of %s", work_name(w, from));

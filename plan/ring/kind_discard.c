@@ -33,8 +33,8 @@ static const struct fsm_salvage *saved_of(const struct work *w)
 static void give_up(struct work *w, const char *why)
 {
     struct text reason = work_fail(w);
-    text_addf(&reason, "%s: %s", w->cluster->ring.is_undoing ? "the discard is not finished, and Regent retries"
-                                                              : "nothing was discarded", why);
+    if (w->cluster->ring.is_undoing) WORK_SAY(w, &reason, discard_unfinished, why);
+    else WORK_SAY(w, &reason, not_discarded, why);
 }
 
 static void fill(const struct work *w, struct verb *v)

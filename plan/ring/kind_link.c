@@ -124,8 +124,8 @@ static void give_up(struct work *w, const char *why)
     const char *channel = w->plan->link.channel;
     struct text reason = work_fail(w);
     if (channel[0] == '\0')
-        text_addf(&reason, "%s keeps its links; Regent retries: %s", work_name(w, w->plan->from), why);
-    else text_addf(&reason, "channel %s is not changed; Regent retries: %s", channel, why);
+        WORK_SAY(w, &reason, keeps_links, work_name(w, w->plan->from), why);
+    else WORK_SAY(w, &reason, not_linked, channel, why);
 }
 
 /* False where no other plan would begin in its place. */

@@ -262,6 +262,12 @@ struct text work_fail(struct work *w)
     return TEXT_ON(end->reason);
 }
 
+void work_fail_with(struct work *w, const struct phrase_use *use)
+{
+    struct text reason = work_fail(w);
+    phrase_add(&reason, w->in->state->version, use);
+}
+
 struct text work_set_state(struct work *w, uint8_t server, enum fsm_server_state state)
 {
     struct fsm_cmd_server_state *c = &work_propose(w, CMD_SERVER_STATE)->u.server_state;

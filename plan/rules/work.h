@@ -84,6 +84,9 @@ struct text work_fail(struct work *w);
 struct text work_set_state(struct work *w, uint8_t server, enum fsm_server_state state);
 /* Appends a phrase to a reason or an event (fsm/phrase.h). */
 #define WORK_SAY(w, t, ...) PHRASE_ADD((t), (w)->in->state->version, __VA_ARGS__)
+/* work_fail() with one phrase as its reason. */
+void work_fail_with(struct work *w, const struct phrase_use *use);
+#define WORK_FAIL(w, ...) work_fail_with((w), PHRASE_OF(__VA_ARGS__))
 /* Begins a reason with the cause of the last verb on 'server', if that has failed with one. */
 void work_say_cause(const struct work *w, uint8_t server, struct text *reason);
 

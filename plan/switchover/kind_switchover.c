@@ -146,15 +146,14 @@ static void add_culprit(const struct work *w, struct text *t)
 {
     uint8_t server = find_culprit(w, false);
     if (server != FSM_SERVER_NONE) work_say_cause(w, server, t);
-    if (server == FSM_SERVER_NONE) text_addf(t, "%s does not keep up with the master", work_name(w, w->plan->to));
+    if (server == FSM_SERVER_NONE) WORK_SAY(w, t, lags, work_name(w, w->plan->to));
     else if (has_failed(last_outcome(w, server)))
-        text_addf(t, "%s: %s", work_name(w, server), repair_error(w, server, w->in->outcomes[server].kind));
+        WORK_SAY(w, t, failed_on, work_name(w, server), repair_error(w, server, w->in->outcomes[server].kind));
     else if (evidence_self(w->in->view, server)->far_ms > 0)
-        text_addf(t, "%s is %u ms from the leader, too far for step %s: `regent member transfer` to a nearer manager",
-                  work_name(w, server), evidence_self(w->in->view, server)->far_ms, fsm_step_name(w->plan->step));
+        WORK_SAY(w, t, too_far, work_name(w, server), PHRASE_NUMBER(evidence_self(w->in->view, server)->far_ms),
+                 fsm_step_name(w->plan->step));
     else
-        text_addf(t, "%s was too slow at step %s; try again when it has less load", work_name(w, server),
-                  fsm_step_name(w->plan->step));
+        WORK_SAY(w, t, too_slow, work_name(w, server), fsm_step_name(w->plan->step));
 }
 
 void switchover_blame(struct work *w)
@@ -210,7 +209,7 @@ static bool refuse_errant(struct work *w, const struct view_reading *candidate)
     outside_leave_out(w->cluster, &w->in->view->managers[w->in->view->self], w->plan->to, executed);
     if (!errant_is_in(w, executed)) return false;
     struct text reason = switchover_give_up(w);
-    text_addf(&reason, "%s %s: ", work_name(w, w->plan->to), ERRANT_REASON);
+    WORK_SAY(w, &reason, candidate_errant, work_name(w, w->plan->to));
     errant_add(w, executed, &reason);
     return true;
 }
@@ -221,7 +220,7 @@ static void pass_point_of_no_return(struct work *w, fsm_set stopped)
     const struct view_reading *candidate = work_reading(w, to, last_outcome(w, to)->kind);
     if (!is_at_target(w, stopped)) {
         struct text reason = switchover_give_up(w);
-        text_addf(&reason, "%s was written to by an account that read_only does not stop", work_name(w, w->plan->from));
+        WORK_SAY(w, &reason, written_to, work_name(w, w->plan->from));
         return;
     }
     if (refuse_errant(w, candidate)) return;
@@ -299,11 +298,10 @@ static void open_candidate(struct work *w)
     } else if (cannot_open(w)) {
         MARK(switchover_cannot_open);
         struct text reason = work_fail(w);
-        text_addf(&reason, "%s is the master now, but has not opened; regent status shows what follows. ",
-                  work_name(w, to));
+        WORK_SAY(w, &reason, stays_closed, work_name(w, to));
         const struct view_facts *acker = facts_of(w, w->plan->acker);
         if (acker->channels_n == 0 || acker->channels[0].io_errno == 0) add_culprit(w, &reason);
-        else text_addf(&reason, "%s: %s", work_name(w, w->plan->acker), acker->channels[0].error);
+        else WORK_SAY(w, &reason, failed_on, work_name(w, w->plan->acker), acker->channels[0].error);
     }
 }
 

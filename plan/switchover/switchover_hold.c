@@ -41,7 +41,6 @@ void switchover_hold(struct work *w)
         (void)work_advance(w, STEP_FREEZE);
     } else if (work_step_ms(w) >= HOLD_MS) {
         struct text reason = switchover_give_up(w);
-        text_addf(&reason, "%s did not list its sessions in time; try again when it has less load",
-                  work_name(w, w->plan->from));
+        WORK_SAY(w, &reason, sessions_late, work_name(w, w->plan->from));
     }
 }

@@ -85,21 +85,20 @@ bool switchover_yield_to_repair(struct work *w)
     bool is_closed = switchover_is_seen_closed(w) && !is_read_open && !fsm_plan_switches_back(w->plan);
     if (switchover_has_lost_master(w) || is_closed || row == DIAGNOSIS_BLOCKED) {
         struct text reason = switchover_give_up(w);
-        text_addf(&reason, "%s: %s", work_name(w, w->plan->from), diagnosis_text(row));
+        WORK_SAY(w, &reason, failed_on, work_name(w, w->plan->from), diagnosis_text(row));
         return true;
     }
     for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
         if (!fsm_set_has(needed, i) || !repair_is_lost(w, i)) continue;
         struct text reason = switchover_give_up(w);
-        text_addf(&reason, "%s does not answer any more: try again when regent status shows it as ok",
-                  work_name(w, i));
+        WORK_SAY(w, &reason, needed_lost, work_name(w, i));
         return true;
     }
     /* Older readings still show the flag that the first try gave to the next acker. */
     bool has_just_undone = w->plan->step == STEP_VERIFY && switchover_is_second_try(w);
     if ((has_just_undone && !switchover_has_read(w, w->plan->acker)) || !proof_withdraw(w)) return false;
     struct text reason = switchover_give_up(w); /* In place of the withdrawal, which follows this plan. */
-    text_add(&reason, "semi-sync has changed meanwhile: see regent status");
+    WORK_SAY(w, &reason, semi_sync_changed);
     return true;
 }
 
@@ -112,8 +111,8 @@ static bool still_replicate(struct work *w, fsm_set needed)
         WORK_WHY(w, "reading %s once more", work_name(w, i));
         if (!switchover_has_read(w, i) && switchover_overdue_ms(w) < READY_MS) return false;
         struct text reason = switchover_give_up(w);
-        text_addf(&reason, "%s %s: try again", work_name(w, i),
-                  switchover_has_read(w, i) ? "was stopped by hand a moment ago, and stays so" : "does not answer");
+        if (switchover_has_read(w, i)) WORK_SAY(w, &reason, needed_stopped, work_name(w, i));
+        else WORK_SAY(w, &reason, needed_silent, work_name(w, i));
         return false;
     }
     return true;
