@@ -159,6 +159,8 @@ components:
         delay_s: {type: integer}
         job: {$ref: "#/components/schemas/job"}
         agent: {$ref: "#/components/schemas/agent"}
+        codes: {type: array, items: {type: string}}
+        fields: {type: object}
     node:
       type: object
       required: [name, role, id, address]
@@ -322,6 +324,9 @@ components:
         kind: {type: string}
         text: {type: string}
         evidence: {type: string}
+        summary: {type: string}
+        codes: {type: array, items: {type: string}}
+        fields: {type: object}
     alarms:
       type: object
       required: [alarms, waiting]
@@ -389,6 +394,8 @@ components:
         undone: {type: boolean}
         details: {type: array, items: {type: string}}
         warning: {type: string}
+        codes: {type: array, items: {type: string}}
+        fields: {type: object}
     position:
       type: object
       required: [server, received, executed]

@@ -29,7 +29,7 @@ static const struct schema {
     {"server", "name address role state identity health reason maintenance:maintenance differs:boolean doubt:doubt "
                "durable:boolean? lag_ms:integer? gtid? read_only:boolean? version? source? receiver? applier? "
                "other_channels:other_channel[] acker:boolean semi_sync:boolean? | uuid delay_s:integer job:job "
-               "agent:agent"},
+               "agent:agent codes[] fields:object"},
     {"node", "name role id:integer address | health reason"},
     {"other_channel", "name source receiver applier"},
     {"brake", "name text"},
@@ -49,7 +49,7 @@ static const struct schema {
     {"actions", "cluster epoch:integer actions:action[]"},
     {"action", "command server? possible:boolean reason | needs"},
     {"events", "events:event[] next:integer more:boolean stale:boolean"},
-    {"event", "index:integer time? cluster? epoch:integer kind text evidence"},
+    {"event", "index:integer time? cluster? epoch:integer kind text evidence | summary codes[] fields:object"},
     {"alarms", "alarms:alarm[] waiting:integer"},
     {"alarm", "id severity cause cluster? server? channel? manager? time text"},
     {"history", "cluster server start step_s:integer lag_ms:integer?[] commits:integer?[] connections:integer?[] "
@@ -57,7 +57,7 @@ static const struct schema {
     {"plans", "plans:plan[]"},
     {"plan", "token:integer cluster kind state step from? to? epoch:integer verdict started? ended? took_ms:integer? "
              "reason | acker? ackers[] holder? fence? accept_loss:boolean by_operator:boolean revoked[] target "
-             "last_seen found:position[] steps:step[] undone:boolean details[] warning"},
+             "last_seen found:position[] steps:step[] undone:boolean details[] warning codes[] fields:object"},
     {"position", "server received executed"},
     {"step", "step at? took_ms:integer?"},
     {"salvages", "salvages:salvage[]"},
