@@ -11,11 +11,11 @@
 
 /* The values that a key may have. */
 #define DURATION(least_ms, most_ms) ((struct schema_type){SCHEMA_DURATION, .min_ms = (least_ms), .max_ms = (most_ms)})
-#define WORDS(of_kind, ...)                                                                                           \
+#define CHOICES(of_kind, ...)                                                                                         \
     ((struct schema_type){of_kind, .choices = (const char *const[]){__VA_ARGS__},                                     \
                           .choices_n = sizeof((const char *[]){__VA_ARGS__}) / sizeof(const char *)})
-#define EITHER(no, yes) WORDS(SCHEMA_EITHER, no, yes)
-#define ONE_OF(LIST) WORDS(SCHEMA_ENUM, LIST(FSM_ENUM_TEXT))
+#define EITHER(no, yes) CHOICES(SCHEMA_EITHER, no, yes)
+#define ONE_OF(LIST) CHOICES(SCHEMA_ENUM, LIST(FSM_ENUM_TEXT))
 
 extern const struct schema_type config_type_name;
 extern const struct schema_type config_type_address;

@@ -47,7 +47,7 @@ SETTING_PART(fence.is_strict, "fence", "lease_mode", EITHER("failsafe", "strict"
 SETTING_PART(fence.assumes_no_pause, "fence", "assume_no_pause", config_type_bool, "")
 
 SETTING_PART(verify_spec.every_ms, "verify", "every", DURATION(0, FSM_VERIFY_EVERY_MAX_MS), "0s")
-SETTING_PART(verify_spec.policy, "verify", "policy", WORDS(SCHEMA_ENUM, FSM_REMEDY_NAMES), "report")
+SETTING_PART(verify_spec.policy, "verify", "policy", CHOICES(SCHEMA_ENUM, FSM_REMEDY_NAMES), "report")
 
 #undef SETTING
 #undef SETTING_PART
