@@ -578,7 +578,11 @@ enum answer_kind answer_judge(const struct answer_world *w, const struct client_
     MUST(client_op_is(r->op, OP_CHANGES));
     if (is_refused_as_broken(w, r, a) || !finds_names(w, r, a)) return ANSWER_NOW;
     enum answer_kind kind = operations[r->op].judge(w, r, command, a);
-    if (command->kind == CMD_PLAN_BEGIN) command->u.plan_begin.removals = answer_find_cluster(w, r, a)->removals;
+    if (command->kind == CMD_PLAN_BEGIN) {
+        const struct fsm_cluster *cluster = fsm_cluster_find(w->state, r->cluster);
+        MUST(cluster != NULL);
+        command->u.plan_begin.removals = cluster->removals;
+    }
     command->id = r->id;
     command->time = w->wall;
     return kind == ANSWER_PROPOSE && awaits_version(w, command, a) ? ANSWER_NOW : kind;
