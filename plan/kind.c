@@ -31,10 +31,14 @@ bool plan_kind_begin(struct work *w)
         protect_begin, proof_restore, attach_begin_further, count_begin_raise,
         /* These can wait. */
         plan_kind_account.begin, attach_begin_declared, plan_kind_shape.begin, plan_kind_tune.begin,
-        servers_drop, servers_release, ring_identify, plan_kind_halt.begin,
+        servers_drop, servers_release, ring_identify,
     };
     for (unsigned i = 0; i < ARRAY_LEN(beginnings); i++) {
         if (beginnings[i](w)) return true;
+    }
+    for (int i = 1; i < (int)fsm_plan_kind_count; i++) {
+        const struct plan_kind *kind = plan_kind_find((enum fsm_plan_kind)i);
+        if (kind->begins_last && kind->begin(w)) return true;
     }
     return false;
 }

@@ -47,4 +47,4 @@ static void step(struct work *w)
     }
 }
 
-const struct plan_kind plan_kind_halt = {.begin = begin, .step = step, .servers = plan_kind_from};
+const struct plan_kind plan_kind_halt = {.begin = begin, .begins_last = true, .step = step, .servers = plan_kind_from};

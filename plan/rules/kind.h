@@ -9,6 +9,7 @@
 struct plan_kind {
     /* Proposes it if it is due, and then returns true. NULL: it begins in several ways, or others ask about it. */
     bool (*begin)(struct work *w);
+    bool begins_last; /* When no other plan is due. Else plan/kind.c gives it a place. */
     /* Continues the running plan by one update. */
     void (*step)(struct work *w);
     /* Servers on which the plan still has something to do: its leader should reach them. */
