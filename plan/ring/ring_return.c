@@ -112,11 +112,7 @@ void ring_add_return(const struct work *w, struct text *t)
 
 static bool move(struct work *w, enum fsm_absence to)
 {
-    struct fsm_cmd_ring *c = &work_propose(w, CMD_RING)->u.ring;
-    c->act = RING_ACT_MOVE;
-    c->was = w->cluster->ring.absence;
-    c->absence = to;
-    (void)TEXT_COPY(c->cluster, w->cluster->name);
+    (void)ring_move(w, to, work_propose(w, CMD_RING));
     return true;
 }
 

@@ -9,6 +9,7 @@
 #include "lib/base/mutant.h"
 #include "model/advice.h"
 #include "model/traits.h"
+#include "plan/due/admit.h"
 #include "plan/evidence.h"
 #include "plan/promoted.h"
 #include "plan/rules/diagnose_text.h"
@@ -420,14 +421,6 @@ static bool has_lost_acker(const struct fsm_cluster *cluster, const struct view 
     return false;
 }
 
-static uint8_t declared_master(const struct fsm_cluster *cluster)
-{
-    for (uint8_t i = 0; i < cluster->servers_n; i++) {
-        if (cluster->servers[i].declared == ROLE_MASTER) return i;
-    }
-    return FSM_SERVER_NONE;
-}
-
 /* Marks the rows that begin no plan, and that tests could easily miss. */
 static void mark_row(enum diagnosis_row row)
 {
@@ -472,7 +465,8 @@ void diagnose_describe(const struct fsm_cluster *cluster, const struct view *vie
     struct text evidence = TEXT_ON(out->evidence);
     struct text change = TEXT_ON(out->change);
     if (traits_of(cluster)->has_sql_nodes) return;
-    diagnosis_evidence(cluster, view, is_enrolled(cluster) ? cluster->master : declared_master(cluster), &evidence);
+    uint8_t master = is_enrolled(cluster) ? cluster->master : admit_with_role(cluster, ROLE_MASTER);
+    diagnosis_evidence(cluster, view, master, &evidence);
     diagnosis_change(cluster, view, out->row, &change);
 }
 
