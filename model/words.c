@@ -28,6 +28,11 @@ unsigned words_version(const char *version)
     return all;
 }
 
+const char *words_for_channel(const struct view_facts *facts)
+{
+    return words_is_mysql(facts->version) ? " FOR CHANNEL" : "";
+}
+
 bool words_is_mysql(const char *version)
 {
     return words_version(version) != 0 && strstr(version, "MariaDB") == NULL;

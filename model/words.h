@@ -85,4 +85,7 @@ const char *words_choose(const struct view_facts *facts, enum word word, const c
  * of the cluster, else of the flavour's current version. 'view' may be NULL. Only for the functions above. */
 const struct view_facts *words_speaker(const struct fsm_cluster *cluster, const struct view *view, uint8_t server);
 
+/* What this server wants between a statement and the name of its channel; may be empty. */
+const char *words_for_channel(const struct view_facts *facts);
+
 #endif

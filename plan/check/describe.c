@@ -33,7 +33,7 @@ typedef void describe_fn(const struct subject *t, struct check_finding *f);
  * beside others on MySQL, where the statement would act on all. */
 static void end_on_channel(struct text *t, const struct view_facts *f, const struct view_channel *ch, const char *tail)
 {
-    bool is_last = words_is_mysql(f->version);
+    bool is_last = words_for_channel(f)[0] != '\0';
     bool is_named = ch != NULL && (ch->name[0] != '\0' || (is_last && f->channels_n + f->outside_n > 1));
     if (is_last && tail[0] != '\0') text_addf(t, " %s", tail);
     if (is_named) {

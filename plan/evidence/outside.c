@@ -195,7 +195,7 @@ void outside_add_trouble(const struct view_facts *facts, struct text *t)
         text_add(t, ", which is not the cluster's, ");
         if (ch->io == VIEW_IO_CONNECTING && ch->applier) text_add(t, "cannot connect");
         else text_addf(t, "is stopped: START %s%s '%s' there if it is to resume", words_for(facts, WORD_REPLICA),
-                       words_is_mysql(facts->version) ? " FOR CHANNEL" : "", ch->name);
+                       words_for_channel(facts), ch->name);
         if (ch->error[0] != '\0') text_addf(t, " (%s)", ch->error);
     }
 }

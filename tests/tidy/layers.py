@@ -33,7 +33,7 @@ def check_includes(path, includes, found):
 
 def check_flavours(path, text, found):
     for line, code in enumerate(text.splitlines(), 1):
-        if path.startswith("plan/") and re.search(r"\bFLAVOUR_[A-Z]", code):
+        if path.startswith("plan/") and re.search(r"\b(FLAVOUR_[A-Z]|words_is_mysql)", code):
             found.add(path, line, "flavour", "ask for a property of model/traits.h instead")
 
 
