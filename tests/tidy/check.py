@@ -76,6 +76,11 @@ BUILDS_ON = {"mysql/mysql/": ("mysql/ndb/",)}  # An SQL node of NDB is a MySQL s
 # A switch over kinds of plans, or a comparison that relies on the order of steps.
 KNOWS_KINDS = re.compile(r"\bcase PLAN_(?!STATE_)\w+| [<>]=? STEP_\w+|\bSTEP_\w+ [<>]=? ")
 KIND_FILES = re.compile(r"(fsm|plan)/\w+/kind_(?!parts)")
+# Calls that belong to one mechanism: (names, who may call them, what to use instead).
+OWNED_CALLS = [
+    ("v?fork|posix_spawnp?|uv_spawn|popen|system", ("lib/subprocess.c",), "lib/subprocess.h"),
+    ("db_open", ("manager/", "mysql/conn/"), "mysql/conn/session.h"),
+]
 # System headers that belong to one place.
 OWNED_HEADERS = [
     (re.compile(r"^raft(\.h|/)"), ["raft/", "tests/sim/"], "only raft/ (and the simulator) sees libraft"),
@@ -401,6 +406,15 @@ def check_kinds(path, text, found):
         found.add(path, line_of(code, match.start()), "kind", f"'{match.group(0)}' belongs in the files of a kind")
 
 
+def check_calls(path, text, found):
+    code = code_of(text)
+    for names, owners, instead in OWNED_CALLS:
+        if path.startswith(("tests/", *owners)):
+            continue
+        for match in re.finditer(rf"\b({names})\s*\(", code):
+            found.add(path, line_of(code, match.start()), "call", f"{match.group(1)}(): use {instead}")
+
+
 def check_tree(root, build=None):
     found = Findings()
     for path in c_files(root):
@@ -411,6 +425,7 @@ def check_tree(root, build=None):
         check_includes(path, text, found)
         check_kinds(path, text, found)
         messages.check_c(path, text, found)
+        check_calls(path, text, found)
         check_pure_includes(root, path, found)
         if path.endswith(".h"):
             check_header_comments(path, text, found)
@@ -452,6 +467,8 @@ BROKEN = {
     "include        ": {"plan/a.c": GOOD + '#include "mysql/verb.h"\n'},
     "kind": {"plan/a.c": GOOD + "int a = step >= STEP_REPOINT;\n"},
     "kind ": {"manager/a.c": GOOD + "void f(void)\n{\n    switch (k) {\n    case PLAN_CLOSE: break;\n    }\n}\n"},
+    "call": {"agent/a.c": GOOD + "int a = fork();\n"},
+    "call ": {"cmd/a.c": GOOD + "void *a = db_open();\n"},
     "pure": {"plan/a.c": GOOD + '#include "lib/base/a.h"\n', "lib/base/a.h": GOOD + "#include <time.h>\n"},
     "libraft": {"raft/compat.h": GOOD + "#include <raft.h>\n"},
     "symbol": {"fsm/a.c": GOOD + "void *malloc(unsigned long);\nvoid *f(void);\n"
