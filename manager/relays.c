@@ -175,12 +175,6 @@ static void on_ready(void *arg, struct conn *conn)
     relay->stream = stream_take(conn, on_worker_frame, on_worker_closed, relay);
 }
 
-static void on_bytes(void *arg, struct conn *conn, const uint8_t *data, size_t size)
-{
-    (void)arg, (void)conn, (void)data, (void)size;
-    MUST_NOT_REACH(); /* The stream has taken the connection by then. */
-}
-
 static void on_lost(void *arg, struct conn *conn, const char *why)
 {
     (void)conn;
@@ -190,7 +184,7 @@ static void on_lost(void *arg, struct conn *conn, const char *why)
 /* The socket becomes a connection like that of a local client. Takes 'fd' over. */
 static bool take_socket(struct relays *relays, struct relay *relay, int fd)
 {
-    const struct conn_hooks hooks = {.arg = relay, .ready = on_ready, .bytes = on_bytes, .closed = on_lost};
+    const struct conn_hooks hooks = {.arg = relay, .ready = on_ready, .closed = on_lost};
     uv_pipe_t *pipe = malloc(sizeof *pipe);
     if (pipe == NULL) {
         close(fd);

@@ -157,13 +157,6 @@ static void on_bytes(void *arg, struct conn *conn, const uint8_t *data, size_t s
     else if (pipe_queued(b) > BRIDGE_QUEUE_HIGH) conn_pause(conn);
 }
 
-static void on_ready(void *arg, struct conn *conn)
-{
-    (void)arg;
-    (void)conn;
-    MUST_NOT_REACH(); /* It was ready before it came here. */
-}
-
 static void on_closed(void *arg, struct conn *conn, const char *why)
 {
     struct bridge *b = arg;
@@ -234,7 +227,7 @@ struct bridge *bridge_new(struct conn *conn, uint64_t id, bool dialled, const st
     b->hooks = *hooks;
     b->conn = conn;
     b->refs = 2;
-    const struct conn_hooks mine = {b, on_ready, on_bytes, on_drained, on_closed, on_old};
+    const struct conn_hooks mine = {b, NULL, on_bytes, on_drained, on_closed, on_old};
     conn_set_hooks(conn, &mine);
     conn_set_deadline(conn, 0, CONN_NOT_REFUSED, NULL);
     *out = (uv_stream_t *)theirs;

@@ -204,13 +204,6 @@ static void on_greet_bytes(void *arg, struct conn *conn, const uint8_t *data, si
     else if (g->have == whole && whole > HANDSHAKE_FIXED_SIZE) greet_whole(g, whole);
 }
 
-static void on_greet_ready(void *arg, struct conn *conn)
-{
-    (void)arg;
-    (void)conn;
-    MUST_NOT_REACH(); /* It was ready before it came here. */
-}
-
 static void on_greet_closed(void *arg, struct conn *conn, const char *why)
 {
     (void)conn;
@@ -226,7 +219,7 @@ void transport_accept(struct transport *t, struct conn *conn)
         return;
     }
     const struct conn_hooks hooks = {
-        .arg = g, .ready = on_greet_ready, .bytes = on_greet_bytes, .closed = on_greet_closed};
+        .arg = g, .bytes = on_greet_bytes, .closed = on_greet_closed};
     g->t = t;
     g->conn = conn;
     g->next = t->greets;

@@ -156,7 +156,7 @@ struct conn *conn_new(struct conn_net *net, const struct conn_hooks *hooks)
 
 void conn_set_hooks(struct conn *conn, const struct conn_hooks *hooks)
 {
-    MUST(hooks->ready != NULL && hooks->bytes != NULL && hooks->closed != NULL);
+    MUST(hooks->closed != NULL);
     conn->hooks = *hooks;
 }
 
@@ -253,6 +253,7 @@ static void on_read_end(struct conn *conn, ssize_t n)
 static void on_plain(struct conn *conn, size_t n)
 {
     if (conn->state == CONN_GREETING) conn_become_ready(conn);
+    MUST(conn->closing || conn->hooks.bytes != NULL);
     if (!conn->closing) conn->hooks.bytes(conn->hooks.arg, conn, read_buffer, n);
 }
 
@@ -452,6 +453,7 @@ void conn_become_ready(struct conn *conn)
     conn->state = CONN_READY;
     conn->born_ms = uv_now(conn->net->loop);
     if (conn->protocol == FRAME_CLIENT || conn->net->is_public) conn_set_user_timeout(conn, CLIENT_USER_TIMEOUT_MS);
+    MUST(conn->hooks.ready != NULL);
     conn->hooks.ready(conn->hooks.arg, conn);
 }
 

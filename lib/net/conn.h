@@ -64,9 +64,10 @@ struct conn_net {
 struct conn_hooks {
     void *arg;
     /* The peer is known; from here on conn_write() may be called. The deadline of the handshake runs until
-     * conn_set_deadline(). */
+     * conn_set_deadline(). NULL for an owner that takes over a connection that is ready. */
     void (*ready)(void *arg, struct conn *conn);
-    /* 'data' is borrowed until the callee returns. */
+    /* 'data' is borrowed until the callee returns. None come before 'ready': NULL for an owner that hands the
+     * connection on there, or refuses it. */
     void (*bytes)(void *arg, struct conn *conn, const uint8_t *data, size_t size);
     /* After conn_is_full(): there is room again. */
     void (*drained)(void *arg, struct conn *conn);

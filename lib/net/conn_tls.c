@@ -116,6 +116,7 @@ static bool read_some(struct conn *conn)
     ERR_clear_error();
     int n = SSL_read(conn->ssl, plain, CONN_PIECE_SIZE);
     if (n > 0) {
+        MUST(conn->hooks.bytes != NULL);
         conn->hooks.bytes(conn->hooks.arg, conn, plain, (size_t)n);
         return true;
     }

@@ -67,15 +67,6 @@ static void unowned_closed(void *arg, struct conn *conn, const char *why)
     (void)why;
 }
 
-static void on_bytes(void *arg, struct conn *conn, const uint8_t *data, size_t size)
-{
-    (void)arg;
-    (void)conn;
-    (void)data;
-    (void)size;
-    MUST_NOT_REACH(); /* After the handshake bytes go to the next owner; a refused connection gets none. */
-}
-
 static void on_closed(void *arg, struct conn *conn, const char *why)
 {
     (void)conn;
@@ -88,7 +79,7 @@ static void on_ready(void *arg, struct conn *conn)
 {
     struct pending *p = arg;
     struct listen *l = p->listen;
-    const struct conn_hooks unowned = {.ready = on_ready, .bytes = on_bytes, .closed = unowned_closed};
+    const struct conn_hooks unowned = {.ready = on_ready, .closed = unowned_closed};
     conn_set_hooks(conn, &unowned);
     l->accept(l->arg, conn_protocol(conn), conn);
     pending_end(p);
@@ -109,7 +100,7 @@ static void pending_begin(struct listen *l, uv_stream_t *stream, bool local)
         uv_close((uv_handle_t *)stream, stream_freed);
         return;
     }
-    const struct conn_hooks hooks = {.arg = p, .ready = on_ready, .bytes = on_bytes, .closed = on_closed};
+    const struct conn_hooks hooks = {.arg = p, .ready = on_ready, .closed = on_closed};
     p->listen = l;
     p->conn = conn_accept(l->net, stream, local, &hooks);
     if (!p->conn) {

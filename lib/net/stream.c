@@ -53,13 +53,6 @@ static void on_bytes(void *arg, struct conn *conn, const uint8_t *data, size_t s
     else if (!s->closing) set_deadline(s);
 }
 
-static void on_ready(void *arg, struct conn *conn)
-{
-    (void)arg;
-    (void)conn;
-    MUST_NOT_REACH(); /* It was ready before it came here. */
-}
-
 static void on_closed(void *arg, struct conn *conn, const char *why)
 {
     struct stream *s = arg;
@@ -85,7 +78,7 @@ struct stream *stream_take(struct conn *conn, stream_frame_fn *frame_fn, stream_
         return NULL;
     }
     const struct conn_hooks hooks = {
-        .arg = s, .ready = on_ready, .bytes = on_bytes, .closed = on_closed, .old = on_old};
+        .arg = s, .bytes = on_bytes, .closed = on_closed, .old = on_old};
     s->conn = conn;
     s->on_frame = frame_fn;
     s->on_closed = closed_fn;

@@ -153,18 +153,9 @@ static void dial_ready(void *arg, struct conn *conn)
     p->hooks.connected(p->hooks.arg);
 }
 
-static void dial_bytes(void *arg, struct conn *conn, const uint8_t *data, size_t size)
-{
-    (void)arg;
-    (void)conn;
-    (void)data;
-    (void)size;
-    MUST_NOT_REACH(); /* Nothing comes before dial_ready(), and then it is a stream. */
-}
-
 static void dial(struct peers *p)
 {
-    const struct conn_hooks hooks = {.arg = p, .ready = dial_ready, .bytes = dial_bytes, .closed = dial_closed};
+    const struct conn_hooks hooks = {.arg = p, .ready = dial_ready, .closed = dial_closed};
     if (p->stopping || p->leader_id == 0 || p->out || p->dialling) return;
     p->dialling = conn_dial(p->net, p->leader_address, FRAME_PEER, &hooks);
     if (p->dialling) p->refs++;

@@ -31,13 +31,6 @@ static void on_bytes(void *arg, struct conn *conn, const uint8_t *data, size_t s
     }
 }
 
-static void on_ready(void *arg, struct conn *conn)
-{
-    (void)arg;
-    (void)conn;
-    MUST_NOT_REACH(); /* It was ready before it came here. */
-}
-
 static void on_closed(void *arg, struct conn *conn, const char *why)
 {
     struct agent_check *a = arg;
@@ -58,6 +51,6 @@ void api_take_agent_check(struct api_port *port, struct conn *conn)
     }
     a->port = port;
     port->clients_n++;
-    conn_set_hooks(conn, &(struct conn_hooks){.arg = a, .ready = on_ready, .bytes = on_bytes, .closed = on_closed});
+    conn_set_hooks(conn, &(struct conn_hooks){.arg = a, .bytes = on_bytes, .closed = on_closed});
     conn_set_deadline(conn, CONN_HANDSHAKE_MS, CONN_NOT_REFUSED, "no whole line came");
 }

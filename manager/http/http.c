@@ -264,13 +264,6 @@ static void on_bytes(void *arg, struct conn *conn, const uint8_t *data, size_t s
     }
 }
 
-static void on_ready(void *arg, struct conn *conn)
-{
-    (void)arg;
-    (void)conn;
-    MUST_NOT_REACH(); /* It was ready before it came here. */
-}
-
 static void on_closed(void *arg, struct conn *conn, const char *why)
 {
     struct http *h = arg;
@@ -292,7 +285,7 @@ struct http *http_take(struct conn *conn, const struct http_hooks *hooks)
     h->hooks = *hooks;
     http_parser_init(&h->parser, HTTP_REQUEST);
     h->parser.data = h;
-    conn_set_hooks(conn, &(struct conn_hooks){.arg = h, .ready = on_ready, .bytes = on_bytes, .closed = on_closed});
+    conn_set_hooks(conn, &(struct conn_hooks){.arg = h, .bytes = on_bytes, .closed = on_closed});
     conn_set_deadline(conn, HTTP_IDLE_MS, CONN_NOT_REFUSED, "it was idle");
     return h;
 }

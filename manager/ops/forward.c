@@ -67,15 +67,6 @@ static void on_ready(void *arg, struct conn *conn)
     if (line->stream != NULL) send_unsent(line);
 }
 
-static void on_bytes(void *arg, struct conn *conn, const uint8_t *data, size_t size)
-{
-    (void)arg;
-    (void)conn;
-    (void)data;
-    (void)size;
-    MUST_NOT_REACH(); /* The stream has the connection by then. */
-}
-
 static void on_closed(void *arg, struct conn *conn, const char *why)
 {
     (void)conn;
@@ -97,7 +88,7 @@ static struct forward_line *find_line(struct forward *f, const char *address)
 
 static int dial(struct forward *f, struct forward_line *line, const char *address)
 {
-    const struct conn_hooks hooks = {.arg = line, .ready = on_ready, .bytes = on_bytes, .closed = on_closed};
+    const struct conn_hooks hooks = {.arg = line, .ready = on_ready, .closed = on_closed};
     line->conn = conn_dial(f->net, address, FRAME_CLIENT, &hooks);
     if (line->conn == NULL) return -ENOMEM;
     conn_set_deadline(line->conn, CONNECT_MS, CONN_NOT_REFUSED, "the leader does not answer");
