@@ -7,6 +7,7 @@
 
 #include "lib/base/text.h"
 #include "lib/clock.h"
+#include "lib/file.h"
 
 bool copy_is_peer(const struct task *task, const struct line *line)
 {
@@ -18,16 +19,6 @@ void copy_keep_limit(const struct task *task, uint64_t bytes)
     uint64_t limit = config_agent_limit(task->site->config);
     int64_t early_ms = limit >= 1000 ? (int64_t)(bytes / (limit / 1000)) - mono_since_ms(clock_mono(), task->began) : 0;
     if (early_ms > 0) (void)usleep((useconds_t)early_ms * 1000);
-}
-
-static int write_all(int fd, const char *data, size_t size, struct err *e)
-{
-    for (size_t done = 0; done < size;) {
-        ssize_t n = write(fd, data + done, size - done);
-        if (n < 0 && errno != EINTR) return err_errno(e, -errno, "writing the copy");
-        done += n > 0 ? (size_t)n : 0;
-    }
-    return 0;
 }
 
 int copy_receive(struct task *task, struct line *line, enum copy_frame ask, int fd, struct err *e)
@@ -45,7 +36,8 @@ int copy_receive(struct task *task, struct line *line, enum copy_frame ask, int 
             return err_set(e, -EPROTO, "the stream of %s has a gap", task->order->peer);
         }
         if (h.type == COPY_END) return 0;
-        if (write_all(fd, body, h.body_size, e) != 0) return e->code;
+        int cause = file_write_all(fd, body, h.body_size);
+        if (cause != 0) return err_errno(e, cause, "writing the copy");
         bytes += h.body_size;
         task_progress(task, bytes);
         copy_keep_limit(task, bytes);

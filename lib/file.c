@@ -47,7 +47,7 @@ static int sync_parent(const char *path)
     return rv;
 }
 
-static int write_all(int fd, const char *data, size_t size)
+int file_write_all(int fd, const char *data, size_t size)
 {
     while (size > 0) {
         ssize_t n = write(fd, data, size);
@@ -63,7 +63,7 @@ static int write_all(int fd, const char *data, size_t size)
 
 static int fill(int fd, const void *data, size_t size, mode_t mode)
 {
-    int rv = write_all(fd, data, size);
+    int rv = file_write_all(fd, data, size);
 
     if (rv == 0 && fchmod(fd, mode) != 0) rv = -errno; /* The umask is not asked. */
     if (rv == 0 && fsync(fd) != 0) rv = -errno;
@@ -90,13 +90,12 @@ int file_write_atomic(const char *path, const void *data, size_t size, mode_t mo
     return err_errno(e, rv, "save %s", path);
 }
 
-/* Reads to the end of the file, at most 'max' + 1 bytes. Returns the number of bytes or negative errno. */
-static ssize_t read_to_end(int fd, char *to, size_t max)
+ssize_t file_read_all(int fd, void *to, size_t size)
 {
     size_t len = 0;
 
-    while (len <= max) {
-        ssize_t n = read(fd, to + len, max + 1 - len);
+    while (len < size) {
+        ssize_t n = read(fd, (char *)to + len, size - len);
 
         if (n < 0 && errno == EINTR) continue;
         if (n < 0) return -errno;
@@ -121,7 +120,7 @@ int file_read(const char *path, size_t max, char **data, size_t *size, struct er
         (void)close(fd);
         return err_errno(e, -ENOMEM, "read %s", path);
     }
-    n = read_to_end(fd, buffer, max);
+    n = file_read_all(fd, buffer, max + 1);
     (void)close(fd);
     if (n < 0 || (size_t)n > max) {
         free(buffer);

@@ -16,6 +16,10 @@ int file_write_atomic(const char *path, const void *data, size_t size, mode_t mo
 /* Reads a whole file of at most 'max' bytes into malloc'd memory with a NUL behind. The caller frees '*data'. */
 int file_read(const char *path, size_t max, char **data, size_t *size, struct err *e) MUST_CHECK;
 
+/* As write() and read(), but until all is written, and until 'to' is full or the file ends. Errors: negative errno. */
+int file_write_all(int fd, const char *data, size_t size) MUST_CHECK;
+ssize_t file_read_all(int fd, void *to, size_t size) MUST_CHECK;
+
 /* The result of stat(): enough to see that a file was replaced or rewritten. All zero: there is none. */
 struct file_look {
     uint64_t device, inode, size;

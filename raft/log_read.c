@@ -17,6 +17,7 @@
 #include <unistd.h>
 
 #include "lib/base/text.h"
+#include "lib/file.h"
 #include "raft/log_internal.h"
 
 enum { METADATA_SIZE = 32, INDEX_DIGITS = 16 };
@@ -36,21 +37,6 @@ void log_problem(struct log_image *image, const char *format, ...)
     va_end(ap);
 }
 
-/* Reads to the end, at most 'size' bytes. */
-static int read_all(int fd, uint8_t *to, size_t *size)
-{
-    size_t have = 0;
-    while (have < *size) {
-        ssize_t n = read(fd, to + have, *size - have);
-        if (n < 0 && errno == EINTR) continue;
-        if (n < 0) return -errno;
-        if (n == 0) break;
-        have += (size_t)n;
-    }
-    *size = have;
-    return 0;
-}
-
 int log_read_file(const struct log_image *image, const char *name, size_t max, uint8_t **data, size_t *size)
 {
     char path[STORAGE_PATH_MAX + LOG_NAME_SIZE + 16];
@@ -64,7 +50,9 @@ int log_read_file(const struct log_image *image, const char *name, size_t max, u
     if (rc == 0) {
         *size = (size_t)st.st_size;
         *data = malloc(*size + 1);
-        rc = *data == NULL ? -ENOMEM : read_all(fd, *data, size);
+        ssize_t n = *data == NULL ? -ENOMEM : file_read_all(fd, *data, *size);
+        if (n >= 0) *size = (size_t)n;
+        rc = n < 0 ? (int)n : 0;
     }
     (void)close(fd);
     if (rc == 0) return 0;

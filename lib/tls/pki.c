@@ -20,6 +20,7 @@
 #include "lib/file.h"
 #include "lib/text_file.h"
 #include "lib/tls/pki_private.h"
+#include "lib/tls/tls_private.h"
 
 enum { PATH_SIZE = 512, PEM_MAX = 1 << 20, CRL_MAX = 16 << 20, CRL_DAYS = 397, CRL_KEPT_S = 30 * PKI_DAY_S };
 
@@ -79,15 +80,6 @@ static X509 *read_cert(const char *path, struct err *e)
     return cert;
 }
 
-static int ask_nobody(char *to, int size, int is_writing, void *arg)
-{
-    (void)to;
-    (void)size;
-    (void)is_writing;
-    (void)arg;
-    return -1;
-}
-
 static int read_ca_key(struct pki *p, struct err *e)
 {
     char path[PATH_SIZE], *data;
@@ -105,7 +97,7 @@ static int read_ca_key(struct pki *p, struct err *e)
         return err_wrap(e, -ENOENT, "the CA's key is needed for this; it may be a link to a medium that is not "
                                     "mounted");
     bio = BIO_new_mem_buf(data, (int)size);
-    p->ca_key = bio != NULL ? PEM_read_bio_PrivateKey(bio, NULL, ask_nobody, NULL) : NULL;
+    p->ca_key = bio != NULL ? PEM_read_bio_PrivateKey(bio, NULL, tls__no_passphrase, NULL) : NULL;
     BIO_free(bio);
     pki_wipe(data);
     if (p->ca_key == NULL || X509_check_private_key(p->ca, p->ca_key) != 1) {

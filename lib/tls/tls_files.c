@@ -28,8 +28,7 @@ const char *tls__queue_text(void)
     return reason != NULL ? reason : "no reason given";
 }
 
-/* Refuses to ask for a passphrase: a daemon has no terminal. */
-static int no_passphrase(char *to, int size, int is_writing, void *arg)
+int tls__no_passphrase(char *to, int size, int is_writing, void *arg)
 {
     (void)to;
     (void)size;
@@ -173,7 +172,7 @@ static EVP_PKEY *read_key(const char *path, struct err *e)
     if (check_key_mode(path, e) != 0) return NULL;
     bio = open_pem(path, PEM_SIZE_MAX, &data, e);
     if (bio == NULL) return NULL;
-    key = PEM_read_bio_PrivateKey(bio, NULL, no_passphrase, NULL);
+    key = PEM_read_bio_PrivateKey(bio, NULL, tls__no_passphrase, NULL);
     BIO_free(bio);
     OPENSSL_cleanse(data, strlen(data));
     free(data);
@@ -252,7 +251,7 @@ bool tls__is_crl_date(int error)
     return error == X509_V_ERR_CRL_HAS_EXPIRED || error == X509_V_ERR_CRL_NOT_YET_VALID;
 }
 
-static int pass_crl_date(int ok, X509_STORE_CTX *ctx)
+int tls__pass_crl_date(int ok, X509_STORE_CTX *ctx)
 {
     if (ok == 1 || !tls__is_crl_date(X509_STORE_CTX_get_error(ctx))) return ok;
     X509_STORE_CTX_set_error(ctx, X509_V_OK);
@@ -267,7 +266,7 @@ static int verify_self(const struct tls_set *set, int purpose)
 
     if (ctx != NULL && X509_STORE_CTX_init(ctx, set->store, set->cert, set->chain) == 1) {
         (void)X509_STORE_CTX_set_purpose(ctx, purpose);
-        X509_STORE_CTX_set_verify_cb(ctx, pass_crl_date);
+        X509_STORE_CTX_set_verify_cb(ctx, tls__pass_crl_date);
         error = X509_verify_cert(ctx) == 1 ? X509_V_OK : X509_STORE_CTX_get_error(ctx);
     }
     X509_STORE_CTX_free(ctx);

@@ -37,6 +37,10 @@ int tls__verify_text(int error, X509 *cert, struct err *e);
 
 /* An expired or a future CRL is still a list of what was revoked. */
 bool tls__is_crl_date(int error);
+int tls__pass_crl_date(int ok, X509_STORE_CTX *ctx);
+
+/* Refuses to ask for a passphrase: a daemon has no terminal. */
+int tls__no_passphrase(char *to, int size, int is_writing, void *arg);
 
 /* Is 'serial' by 'issuer' on a CRL of the set? */
 bool tls__set_has_revoked(const struct tls_set *set, const struct tls_identity *id);

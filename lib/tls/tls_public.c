@@ -20,14 +20,6 @@ struct tls_public {
     SSL_CTX *context;
 };
 
-/* A list of revocations stays in force beyond its date, as among the managers. */
-static int verify_client(int ok, X509_STORE_CTX *ctx)
-{
-    if (ok == 1 || !tls__is_crl_date(X509_STORE_CTX_get_error(ctx))) return ok;
-    X509_STORE_CTX_set_error(ctx, X509_V_OK);
-    return 1;
-}
-
 static int refuse(const char *path, const char *expected, struct err *e)
 {
     if (access(path, R_OK) != 0) return err_errno(e, -errno, "cannot read %s", path);
@@ -39,7 +31,7 @@ static int trust_clients(SSL_CTX *ctx, const struct tls_public_files *files, str
     X509_STORE *store = SSL_CTX_get_cert_store(ctx);
     if (X509_STORE_load_file(store, files->client_ca) != 1) return refuse(files->client_ca, "a CA in PEM", e);
     SSL_CTX_set_client_CA_list(ctx, SSL_load_client_CA_file(files->client_ca)); /* Browsers offer no others. */
-    SSL_CTX_set_verify(ctx, SSL_VERIFY_PEER, verify_client);
+    SSL_CTX_set_verify(ctx, SSL_VERIFY_PEER, tls__pass_crl_date);
     (void)X509_STORE_set_flags(store, X509_V_FLAG_PARTIAL_CHAIN);
     if (files->client_crl[0] == '\0') return 0;
     X509_LOOKUP *lookup = X509_STORE_add_lookup(store, X509_LOOKUP_file());

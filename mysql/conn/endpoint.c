@@ -16,6 +16,7 @@
 #include <unistd.h>
 
 #include "lib/base/text.h"
+#include "lib/file.h"
 #include "lib/log.h"
 #include "lib/text_file.h"
 #include "mysql/conn/db.h"
@@ -60,13 +61,8 @@ static int read_file(const char *path, char **data, size_t *size, struct err *e)
     }
     *data = malloc(FILE_BYTES_MAX + 1);
     MUST(*data != NULL);
-    *size = 0;
-    for (;;) {
-        ssize_t n = read(fd, *data + *size, FILE_BYTES_MAX - *size);
-        if (n < 0 && errno == EINTR) continue;
-        if (n <= 0) break;
-        *size += (size_t)n;
-    }
+    ssize_t n = file_read_all(fd, *data, FILE_BYTES_MAX);
+    *size = n > 0 ? (size_t)n : 0;
     (void)close(fd);
     (*data)[*size] = '\0';
     return 0;
