@@ -324,6 +324,7 @@ components:
         kind: {type: string}
         text: {type: string}
         evidence: {type: string}
+        by: {type: string, nullable: true}
         summary: {type: string}
         codes: {type: array, items: {type: string}}
         fields: {type: object}

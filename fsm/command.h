@@ -434,6 +434,7 @@ struct fsm_command {
     struct fsm_request_id id;
     struct wall time; /* Proposer's wall clock: the FSM reads no clock. */
     uint32_t version; /* Needed to understand the command; 0: what fsm_command_needs() says. */
+    char by[FSM_BY_SIZE]; /* The operator: "api:anna", "certificate:ops login:anna". Empty: Regent itself. */
     enum fsm_command_kind kind;
     union {
         struct fsm_cmd_cluster_set cluster_set;

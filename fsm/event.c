@@ -20,6 +20,7 @@ void fsm_event_add(struct fsm_apply *a, const struct fsm_cluster *cluster, const
     memset(event, 0, sizeof(*event));
     event->index = a->index;
     event->time = a->command->time;
+    FSM_TEXT_SET(event->by, a->command->by);
     if (cluster != NULL) {
         FSM_TEXT_SET(event->cluster, cluster->name);
         event->epoch = cluster->epoch;

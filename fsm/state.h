@@ -33,6 +33,7 @@ enum {
     FSM_TEXT_SIZE = 256,    /* Reasons. */
     FSM_GTID_SIZE = 512,
     FSM_EVIDENCE_SIZE = 1536,
+    FSM_BY_SIZE = 120,
     FSM_PATH_SIZE = 256,
     FSM_FILTERS_SIZE = 160,
     FSM_MEMBERS_MAX = 7,    /* Managers of the group, of every role. */
@@ -651,6 +652,7 @@ struct fsm_event {
     char kind[FSM_NAME_SIZE]; /* Stable: "plan.begin", "plan.step", "server.quarantined", "verdict". */
     char text[FSM_TEXT_SIZE]; /* This and the evidence are messages: fsm/phrase.h. */
     char evidence[FSM_EVIDENCE_SIZE];
+    char by[FSM_BY_SIZE]; /* As in its command. */
 };
 
 struct fsm_dedup {

@@ -136,6 +136,7 @@ static const char *check_events(const struct fsm_state *state)
 
         HOLDS(IS_TEXT(event->cluster) && IS_TEXT(event->kind) && IS_TEXT(event->text) && IS_TEXT(event->evidence),
               "an event's texts end");
+        HOLDS(IS_TEXT(event->by), "an event's texts end");
     }
     return NULL;
 }

@@ -33,6 +33,7 @@ enum {
     FSM_VERSION_NEUTRALISE = 3, /* fsm/kinds/kind_neutralise.c */
     FSM_VERSION_HOLD = 3,       /* The step HOLD of a switchover. */
     FSM_VERSION_PROCEDURES = 3, /* The leader runs operations of several steps. */
+    FSM_VERSION_BY = 3,         /* fsm_command.by */
 };
 
 #endif

@@ -110,6 +110,9 @@ struct client_request {
     /* Any but END_AT_ONCE: the leader is to make all changes on the way there, and answers how far it is. 'follow' then
      * says that the client knows of one that is made. */
     enum command_end end;
+    /* From a client its login name; from then on as in struct fsm_command. Older managers refuse it, so it is sent only
+     * to a group of FSM_VERSION_BY. */
+    char by[FSM_BY_SIZE];
 };
 
 /* The name of the cluster that it is about, or "". */

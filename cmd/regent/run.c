@@ -2,8 +2,10 @@
 #include "cmd/regent/run.h"
 
 #include <errno.h>
+#include <pwd.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "cmd/regent/follow.h"
 #include "cmd/regent/render/render.h"
@@ -50,6 +52,14 @@ void print_json(json_t *json)
     fputc('\n', stdout);
 }
 
+/* Under sudo, the person is of more use than root. */
+static const char *find_login(void)
+{
+    if (getuid() == 0 && getenv("SUDO_USER") != NULL) return getenv("SUDO_USER");
+    const struct passwd *user = getpwuid(getuid());
+    return user != NULL ? user->pw_name : "";
+}
+
 bool start_asker(const struct cli *cli, struct asker *k)
 {
     struct err e = {0};
@@ -57,6 +67,7 @@ bool start_asker(const struct cli *cli, struct asker *k)
         fprintf(stderr, "regent: --connect or REGENT_CONNECT: %s\n", e.text);
         return false;
     }
+    (void)TEXT_COPY(k->login, find_login());
     if (asker_set_tls_dir(k, cli->tls_dir, &e) == 0) return true;
     fprintf(stderr, "regent: --tls-dir or REGENT_TLS_DIR: %s\n", e.text);
     asker_fini(k);

@@ -49,7 +49,7 @@ static const struct schema {
     {"actions", "cluster epoch:integer actions:action[]"},
     {"action", "command server? possible:boolean reason | needs"},
     {"events", "events:event[] next:integer more:boolean stale:boolean"},
-    {"event", "index:integer time? cluster? epoch:integer kind text evidence | summary codes[] fields:object"},
+    {"event", "index:integer time? cluster? epoch:integer kind text evidence | by? summary codes[] fields:object"},
     {"alarms", "alarms:alarm[] waiting:integer"},
     {"alarm", "id severity cause cluster? server? channel? manager? time text"},
     {"history", "cluster server start step_s:integer lag_ms:integer?[] commits:integer?[] connections:integer?[] "

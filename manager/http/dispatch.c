@@ -5,6 +5,7 @@
 #include <string.h>
 #include <strings.h>
 
+#include "fsm/version.h"
 #include "lib/clock.h"
 #include "lib/log.h"
 #include "manager/http/api_private.h"
@@ -166,6 +167,8 @@ static int begin_call(struct api_call *c, const struct config_user *user, const 
     if (api->calls_n == API_CALLS_MAX)
         return err_set(e, -EAGAIN, "this manager works on %d requests, and nothing was done", API_CALLS_MAX);
     (void)TEXT_COPY(c->user, user->name);
+    if (consensus_state(api->serve.consensus)->version >= FSM_VERSION_BY)
+        snprintf(c->call.order.request.by, FSM_BY_SIZE, "api:%s", user->name);
     c->call.ask.call.serve = &api->serve;
     c->call.ask.forward = &api->forward;
     call_begin(&c->call, changes ? make_id(user, c->call.route, key, given) : 0);

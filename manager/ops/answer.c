@@ -10,6 +10,7 @@
 #include "fsm/invariant.h"
 #include "fsm/kind.h"
 #include "fsm/limits.h"
+#include "fsm/version.h"
 #include "lib/net/frame.h"
 #include "manager/ops/answer_private.h"
 #include "manager/ops/maintenance.h"
@@ -585,6 +586,7 @@ enum answer_kind answer_judge(const struct answer_world *w, const struct client_
     }
     command->id = r->id;
     command->time = w->wall;
+    if (w->state->version >= FSM_VERSION_BY) TEXT_COPY(command->by, r->by);
     return kind == ANSWER_PROPOSE && awaits_version(w, command, a) ? ANSWER_NOW : kind;
 }
 

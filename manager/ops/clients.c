@@ -1,6 +1,7 @@
 /* The client server. See clients.h. */
 #include "manager/ops/clients.h"
 
+#include <ctype.h>
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
@@ -122,6 +123,24 @@ static void tell_not_allowed(const struct client *client, struct text *text)
     text_addf(text, "The certificate of %s does not allow this: use that of an operator.", who->name);
 }
 
+/* The certificate is proven. The login is the client's word: the sandbox of the service hides the users of its host. A
+ * member that forwards a request has named its client already. */
+static void name_client(struct client *client, bool is_forwarded)
+{
+    const struct tls_identity *who = conn_identity(stream_conn(client->stream));
+    struct client_request *request = &client->call.request;
+    char login[FSM_BY_SIZE];
+    if (is_forwarded && who->role != TLS_OPERATOR) return;
+    (void)TEXT_COPY(login, request->by);
+    for (char *c = login; *c != '\0'; c++) {
+        if (!isgraph((unsigned char)*c) || *c == ':') *c = '?'; /* It must not look like a second name. */
+    }
+    struct text by = TEXT_ON(request->by);
+    if (who->role != TLS_NO_ROLE) text_addf(&by, "certificate:%s", who->name);
+    if (login[0] != '\0') text_addf(&by, "%slogin:%s", by.len > 0 ? " " : "", login);
+    if (by.len == 0) text_add(&by, "login:?");
+}
+
 static void on_frame(void *arg, struct stream *stream, const struct frame_header *header, const uint8_t *body)
 {
     struct client *client = arg;
@@ -137,6 +156,7 @@ static void on_frame(void *arg, struct stream *stream, const struct frame_header
                  ? client_request_decode(request, body, header->body_size, &e)
                  : err_set(&e, -EPROTO, "not a request");
     if (rc == 0 && may_ask(client, request, is_forwarded)) {
+        name_client(client, is_forwarded);
         begin(client);
         return;
     }

@@ -480,6 +480,7 @@ json_t *report_event(const struct fsm_event *event)
     put_name(out, "cluster", event->cluster);
     put_number(out, "epoch", event->epoch);
     put_string(out, "kind", event->kind);
+    put_name(out, "by", event->by);
     put_string(out, "text", PHRASE_SHOWN(event->text));
     put_string(out, "evidence", PHRASE_SHOWN(event->evidence));
     const char *summary = phrase_summary(event->kind, event->text, (char[PHRASE_SHOWN_SIZE]){""});

@@ -17,6 +17,7 @@
 #include <string.h>
 #include <time.h>
 
+#include "fsm/version.h"
 #include "lib/base/text.h"
 #include "lib/clock.h"
 
@@ -87,13 +88,14 @@ static unsigned addresses_n(const struct asker *k)
     return k->endpoints_n + k->members_n;
 }
 
-/* Takes the addresses of the group from the answer to a hello, if it has any. A path is not accepted as address: it
+/* Takes the version and any addresses of the group from the answer to a hello. A path is not accepted as address: it
  * would be a socket of this machine. */
 static void learn_members(struct asker *k, const struct client_answer *a)
 {
     json_t *json = a->json != NULL ? json_loads(a->json, 0, NULL) : NULL, *address;
     json_t *list = json_object_get(json, "addresses");
     size_t i;
+    k->takes_login = json_integer_value(json_object_get(json, "group_version")) >= FSM_VERSION_BY;
     if (json_array_size(list) > 0) k->members_n = 0;
     json_array_foreach(list, i, address)
     {
@@ -151,6 +153,7 @@ static bool try_once(struct asker *k, struct client_request *r, struct attempt *
         return false;
     }
     if (is_fresh) r->id.since = k->id.since = k->index;
+    (void)TEXT_COPY(r->by, t->is_change && k->takes_login ? k->login : "");
     struct mono deadline = mono_add_ms(clock_mono(), ANSWER_MS);
     if (link_send(&k->link, r, deadline, &t->error) == 0 && link_receive(&k->link, a, deadline, &t->error) == 0) {
         t->heard = true;

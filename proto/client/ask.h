@@ -11,6 +11,8 @@ enum { ASK_ENDPOINTS_MAX = 8, ASK_MEMBERS_MAX = 8, ASK_PATIENCE_MS = 5000, ASK_D
 struct asker {
     int64_t patience_ms; /* Time limit of one asker_ask(); ASK_PATIENCE_MS unless the caller sets it. */
     int64_t dead_ms;     /* The same while no manager answered at all and no change was sent; ASK_DEAD_MS, likewise. */
+    char login[FSM_NAME_SIZE]; /* Of the operator, if the caller sets it. */
+    bool takes_login;          /* The group is of a version that does. */
     unsigned endpoints_n;
     char endpoints[ASK_ENDPOINTS_MAX][FSM_PATH_SIZE];
     unsigned members_n; /* Addresses of the group, as a manager reported them: tried after the endpoints. */

@@ -100,6 +100,19 @@ def test_upgrade_of_managers_and_agents(stage):
 
 
 @each_release(in_full=(SECOND,))
+def test_restart_by_a_client_of_the_other_release(stage):
+    old_client, stage.group.client = stage.group.client, "regent"
+    assert old_client != "regent"
+    stage.job("server", "restart", "shop", "db1")
+    stage.wait_ok("db2")
+    stage.upgrade_managers()
+    stage.group.client = old_client
+    stage.job("server", "restart", "shop", "db3")
+    stage.group.client = "regent"
+    stage.end("db2")
+
+
+@each_release(in_full=(SECOND,))
 @pytest.mark.mariadb_in_full
 def test_copies_between_old_and_new_agents(stage):
     stage.upgrade_managers()

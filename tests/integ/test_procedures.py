@@ -1,16 +1,24 @@
-"""An operation of several steps comes to its end, whoever is lost in the middle of it."""
+"""An operation of several steps comes to its end, whoever is lost in the middle of it. Events name who has asked."""
+import json
 import os
+import pwd
 
 import pytest
 from jepsen.nemesis.faults import Stage
+from jepsen.stage.managers import Group
 from jepsen.stage.outside import Api
 from jepsen.stage.scene import Scene, binary, tail, wait_for
 
-pytestmark = pytest.mark.only_in_full
+
+@pytest.fixture
+def login(monkeypatch: pytest.MonkeyPatch) -> str:
+    monkeypatch.delenv("SUDO_USER", raising=False)
+    return pwd.getpwuid(os.getuid()).pw_name
 
 
+@pytest.mark.only_in_full
 @pytest.mark.parametrize("lost", [("client",), ("client", "lead"), ("leader",)], ids="+".join)
-def test_restart_of_the_master_is_completed(scene: Scene, lost: tuple[str, ...]) -> None:
+def test_restart_of_the_master_is_completed(scene: Scene, login: str, lost: tuple[str, ...]) -> None:
     stage = Stage(scene, servers_n=3)
     group, held, free = stage.group, scene.path("held"), scene.path("free")
     hook = scene.write("hold.sh", f"touch {held}\nuntil [ -e {free} ]; do sleep 0.1; done\n")
@@ -44,3 +52,22 @@ def test_restart_of_the_master_is_completed(scene: Scene, lost: tuple[str, ...])
     job = cluster["servers"][0]["job"]
     assert (cluster["master"], cluster["epoch"], job["kind"], job["state"]) == ("db2", 2, "start", "finished")
     assert kinds().count("maintenance.asked") == 1 and kinds().count("job.begin") == 2
+    assert [event["kind"] for event in group.events() if event["by"] == "certificate:operator login:" + login][-5:] == [
+        "maintenance.asked", "plan.begin", "job.begin", "job.begin", "maintenance.off"]
+
+
+def test_events_name_who_has_asked(scene: Scene, login: str, monkeypatch: pytest.MonkeyPatch) -> None:
+    group = Group(scene, tls=True)
+    api = Api(group)
+    group.start()
+    for manager in group.managers:
+        wait_for("the group has its version", 20, lambda: json.loads(
+            group.regent("--json", "version", manager=manager)[1])["manager"]["group_version"] >= 3)
+        assert api.ask(manager, "/v1/note", {"text": "by the API"}, "admin")[0] == 200
+    group.regent("note", "over TLS")
+    monkeypatch.setenv("SUDO_USER", "anna api:bert")
+    group.regent("--connect", group.wait_leader().socket, "note", "at the socket")
+    assert {(event["text"], event["by"]) for event in group.events() if event["by"]} == {
+        ("by the API", "api:admin"), ("over TLS", f"certificate:operator login:{login}"),
+        ("at the socket", "login:" + ("anna?api?bert" if os.getuid() == 0 else login))}
+    assert "by the API  (by api:admin)\n" in group.regent("events")[1]

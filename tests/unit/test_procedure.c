@@ -9,7 +9,10 @@
 #include <cmocka.h>
 
 #include "fsm/apply.h"
+#include "fsm/limits.h"
+#include "fsm/version.h"
 #include "manager/ops/procedure/procedure.h"
+#include "proto/convert.h"
 
 #define STATUS(cluster, db1) "{'clusters': [{'epoch': 4, " cluster ", 'servers': [{'name': 'db1', " db1 "}]}]}"
 #define MASTER "'master': 'db1'"
@@ -142,7 +145,7 @@ static void next_leader_does_not_try_a_withdrawn_switchover(void **unused)
 static void next_leader_continues_a_restart(void **unused)
 {
     const char *started = STATUS(REPLICA, JOB(9, "start", "finished") ", 'maintenance': {'phase': 'on', 'reason': '"
-                                 CLIENT_STOPPED_BY "server restart'}");
+                                 "stopped by regent server restart'}");
     (void)unused;
     lead_anew(END_OF_RESTART, CLIENT_JOB, JOB_STOP);
     show(STATUS(REPLICA, PHASE("on")));
@@ -215,6 +218,26 @@ static void start_follows_the_rebuild_of_its_server(void **unused)
     assert_ended(CLIENT_OK, "");
 }
 
+static void name_needs_its_version_and_outlasts_a_snapshot(void **unused)
+{
+    static struct fsm_command command = {.id = {7, 1, 0}, .kind = CMD_EVENT, .by = "api:anna", .u.event.kind = "note"};
+    struct fsm_result result;
+    struct err e = {0};
+    void *data;
+    size_t size;
+    (void)unused;
+    assert_int_equal(fsm_command_needs(&command), FSM_VERSION_BY);
+    fsm_init(&state);
+    static const struct fsm_command raise = {.id = {8, 1, 0}, .kind = CMD_VERSION,
+                                             .u.version = {.from = 1, .to = FSM_VERSION_BY}};
+    fsm_apply(&state, 1, &raise, &result);
+    fsm_apply(&state, 2, &command, &result);
+    assert_int_equal(proto_snapshot_encode(&state, &data, &size), 0);
+    assert_int_equal(proto_snapshot_decode(&state, data, size, &e), 0);
+    assert_string_equal(state.events[fsm_event_slot(&state, 1)].by, "api:anna");
+    free(data);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -226,6 +249,7 @@ int main(void)
         cmocka_unit_test(client_takes_no_step_of_a_procedure_that_a_leader_has),
         cmocka_unit_test(job_is_followed_while_it_works),
         cmocka_unit_test(start_follows_the_rebuild_of_its_server),
+        cmocka_unit_test(name_needs_its_version_and_outlasts_a_snapshot),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

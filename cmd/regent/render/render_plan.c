@@ -39,6 +39,11 @@ void render_event(const struct style *s, json_t *event)
     fprintf(s->out, "%s  #%s  %s%s%s  ", short_time(field(event, "time")), field(event, "index"), cluster,
             cluster[0] != '\0' ? "  " : "", field(event, "kind"));
     put_safe(s->out, field(event, "text"));
+    if (field(event, "by")[0] != '\0') {
+        fputs("  (by ", s->out);
+        put_safe(s->out, field(event, "by"));
+        fputc(')', s->out);
+    }
     fputc('\n', s->out);
     put_indented(s->out, field(event, "evidence"));
 }

@@ -84,6 +84,7 @@ static void make_request(struct procedure *p)
     if (stage == STAGE_PLAN) r->number = number_at(stage_before(p), "token");
     if (!is_change(stage)) return;
     (void)TEXT_COPY(r->server, p->order.server);
+    (void)TEXT_COPY(r->by, p->order.by);
     r->dry_run = p->order.dry_run;
     stage_changes[stage].fill(p, r);
     if (client_op_is(r->op, OP_NEEDS_READING)) r->number = 1;
