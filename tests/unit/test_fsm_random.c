@@ -102,7 +102,7 @@ static void make_server_state(struct run *r, unsigned cluster)
     name_of(cluster, c->cluster, sizeof(c->cluster));
     text_addf(&t, "db%u", 1 + below(r, SERVERS + 1));
     c->state = chance(r, 75) ? SERVER_MEMBER : (enum fsm_server_state)below(r, 5);
-    if (chance(r, 80)) SOME_TEXT(r, PHRASE_SHOWN(c->reason), "reason");
+    if (chance(r, 80)) SOME_TEXT(r, c->reason, "reason");
 }
 
 static void make_begin(struct run *r, const struct fsm_cluster *cluster, unsigned number)
@@ -183,7 +183,7 @@ static void fill_step(struct run *r, struct fsm_cmd_plan_step *c, const struct f
     if (p->kind == PLAN_FOLLOW && chance(r, 70)) c->revoked = 0;
     else if (p->kind == PLAN_FOLLOW && chance(r, 90)) c->revoked &= FSM_BIT(p->from);
     if (chance(r, 90)) SOME_TEXT(r, c->target, "0-1");
-    if (chance(r, 50)) SOME_TEXT(r, PHRASE_SHOWN(c->reason), "reason");
+    if (chance(r, 50)) SOME_TEXT(r, c->reason, "reason");
     SOME_TEXT(r, c->evidence, "evidence");
 }
 
@@ -207,7 +207,7 @@ static void make_end(struct run *r, const struct fsm_cluster *cluster)
     c->token = cluster->plan;
     c->state = chance(r, 95) ? PLAN_STATE_FAILED : (enum fsm_plan_state)below(r, 5);
     c->by_operator = chance(r, 50);
-    SOME_TEXT(r, PHRASE_SHOWN(c->reason), "reason");
+    SOME_TEXT(r, c->reason, "reason");
 }
 
 static void make_proof(struct run *r, const struct fsm_cluster *cluster)
@@ -219,7 +219,7 @@ static void make_proof(struct run *r, const struct fsm_cluster *cluster)
     c->epoch = chance(r, 95) ? cluster->epoch : below(r, 9);
     c->lossless = chance(r, 70);
     if (chance(r, 95)) SOME_TEXT(r, c->since, "0-1");
-    if (chance(r, 95)) SOME_TEXT(r, PHRASE_SHOWN(c->reason), "reason");
+    if (chance(r, 95)) SOME_TEXT(r, c->reason, "reason");
     for (uint8_t i = 0; i < SERVERS; i++) {
         if (chance(r, 99)) c->started_s[i] = 1000u + i;
     }
@@ -238,7 +238,7 @@ static void make_small(struct run *r, unsigned number)
         r->command.kind = CMD_EVENT;
         if (chance(r, 80)) name_of(number, r->command.u.event.cluster, FSM_NAME_SIZE);
         if (chance(r, 95)) SOME_TEXT(r, r->command.u.event.kind, "kind");
-        SOME_TEXT(r, PHRASE_SHOWN(r->command.u.event.text), "text");
+        SOME_TEXT(r, r->command.u.event.text, "text");
         return;
     default:
         r->command.kind = CMD_NONE;
