@@ -163,7 +163,7 @@ static void make_command(struct fsm_command *c)
     struct text t;
 
     world_note(&w, c, "");
-    t = text_on(PHRASE_SHOWN(c->u.event.text), sizeof(c->u.event.text));
+    t = text_on(c->u.event.text, sizeof(c->u.event.text));
     text_addf(&t, "%u", (unsigned)w.seq);
     if (w.seq > 3 && world_random(&w, 8) == 0) c->id.seq -= world_random(&w, 3); /* As after an unknown outcome. */
     if (world_random(&w, 4) != 0) return;
