@@ -16,6 +16,7 @@
     "Package: mariadb-server\nStatus: install ok " state "\nVersion: 1\nArchitecture: all\nMaintainer: m\n" \
     "Description: d\n"
 
+static struct site installed;
 static char why[FSM_TEXT_SIZE];
 
 /* Not needed while mysqld runs. */
@@ -51,7 +52,7 @@ static bool has_problem_during(const char *command, const char *file, const char
     (void)unlink(file);
     assert_int_equal(mkfifo(file, 0644), 0);
     assert_int_equal(subprocess_start(&dpkg, &options, NULL), 0);
-    bool has_problem = package_has_problem(NULL, true, why);
+    bool has_problem = package_has_problem(&installed, true, why);
     subprocess_kill(&dpkg);
     (void)subprocess_wait(&dpkg);
     return has_problem;
@@ -86,9 +87,9 @@ static void test_quiet_or_damaged_database_holds_nothing_up(void **state)
 {
     (void)state;
     put("status", RECORD("installed"));
-    assert_false(package_has_problem(NULL, true, why));
+    assert_false(package_has_problem(&installed, true, why));
     put("status", "damaged");
-    assert_false(package_has_problem(NULL, true, why));
+    assert_false(package_has_problem(&installed, true, why));
 }
 
 int main(void)
