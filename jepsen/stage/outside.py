@@ -28,15 +28,17 @@ def token_of(role: str) -> str:
 class Api:
     """Gives each manager the three ports, and a user for each role. Before the managers start."""
 
-    def __init__(self, group: Group, http: dict[str, Any] | None = None, **other: Any) -> None:
+    def __init__(self, group: Group, http: dict[str, Any] | None = None, on_loopback: bool = True,
+                 **other: Any) -> None:
         self.group, self.scene = group, group.scene
+        self.hosts = {m.name: "127.0.0.1" if on_loopback else m.host for m in group.managers}
         self.ports = {m.name: {key: self.scene.ports.take() for key in ("listen", "plain", "agent_check")}
                       for m in group.managers}
         self.users = self.write_users()
         self.scheme = "http" if (http or {}).get("insecure_loopback") else "https"
         self.context = ssl.create_default_context(cafile=os.path.join(group.pki.dir, "ca.crt"))
         for m in group.managers:
-            addresses = {key: f"{m.host}:{port}" for key, port in self.ports[m.name].items()}
+            addresses = {key: f"{self.hosts[m.name]}:{port}" for key, port in self.ports[m.name].items()}
             m.write_config(http=json.dumps({**addresses, "users": self.users, **(http or {})}),
                            **{key: json.dumps(value) for key, value in other.items()})
 
@@ -51,7 +53,7 @@ class Api:
         return f"{self.scheme}://127.0.0.1:{self.ports[manager.name]['listen']}/"
 
     def connect(self, manager: Manager, context: ssl.SSLContext | None = None) -> http.client.HTTPSConnection:
-        return http.client.HTTPSConnection(manager.host, self.ports[manager.name]["listen"], timeout=90,
+        return http.client.HTTPSConnection(self.hosts[manager.name], self.ports[manager.name]["listen"], timeout=90,
                                            context=context or self.context)
 
     def ask(self, manager: Manager, path: str, body: Any = None, role: str | None = "admin",

@@ -382,7 +382,7 @@ def test_api_answers_when_the_lease_is_lifted(scene):
     site = Site(scene, "async", lease_s=300)
     group = site.lab._group
     group.stop()
-    api = Api(group)
+    api = Api(group, on_loopback=False)
     api.context.check_hostname = False
     for manager in group.managers:
         manager.start()
