@@ -11,7 +11,7 @@ import pytest
 
 sys.path.insert(0, os.path.abspath(os.path.join(__file__, "../../..")))
 
-from demo.deploy.bare_hosts import FIVE_HOSTS, BareHosts  # noqa: E402
+from deploy.demo.deploy.bare_hosts import FIVE_HOSTS, BareHosts  # noqa: E402
 from jepsen import shape  # noqa: E402
 from jepsen.lab import base  # noqa: E402
 from jepsen.lab.hosts import HostsLab, packages_for  # noqa: E402
