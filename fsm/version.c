@@ -64,7 +64,7 @@ uint32_t fsm_command_needs(const struct fsm_command *command)
     needed = newer(needed, needs_command_command(command));
     if (command->kind == CMD_CLUSTER_SET) needed = newer(needed, spec_needs(&command->u.cluster_set.spec));
     if (command->kind == CMD_PLAN_STEP) needed = newer(needed, step_needs(&command->u.plan_step));
-    if (command->kind == CMD_PLAN_BEGIN && needed == FSM_VERSION_FIRST) needed = begin_needs(&command->u.plan_begin);
+    if (command->kind == CMD_PLAN_BEGIN) needed = newer(needed, begin_needs(&command->u.plan_begin));
     if (needed == FSM_VERSION_FIRST) fsm_command_positions(command, note_name, &needed);
     return needed;
 }

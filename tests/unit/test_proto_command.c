@@ -557,6 +557,16 @@ static void huge_commands_are_refused(void **arg)
     free(data);
 }
 
+static void a_plan_needs_the_newer_of_its_kind_and_its_fields(void **arg)
+{
+    struct fsm_command c = {.kind = CMD_PLAN_BEGIN, .u.plan_begin = {.kind = PLAN_FAILOVER, .removals = 1}};
+
+    (void)arg;
+    assert_int_equal(fsm_command_needs(&c), 2);
+    c.u.plan_begin.kind = PLAN_HALT;
+    assert_int_equal(fsm_command_needs(&c), 3);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -568,6 +578,7 @@ int main(void)
         cmocka_unit_test(hostile_steps_are_refused),
         cmocka_unit_test(unknown_fields_are_not_passed_over),
         cmocka_unit_test(huge_commands_are_refused),
+        cmocka_unit_test(a_plan_needs_the_newer_of_its_kind_and_its_fields),
     };
 
     return cmocka_run_group_tests_name("proto_command", tests, NULL, NULL);
