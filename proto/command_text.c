@@ -74,10 +74,15 @@ static void emit_bytes(struct walk *w, const ProtobufCBinaryData *b)
     emit_text(w, text, size, is_printable(b->data, size) ? PROTO_FIELD_TEXT : PROTO_FIELD_BYTES);
 }
 
-/* Value number 'i' of those at 'at', of any type but a message. */
+static void walk_message(struct walk *w, const ProtobufCMessage *m);
+
+/* Value number 'i' of those at 'at'. */
 static void emit_value(struct walk *w, ProtobufCType type, const void *at, size_t i)
 {
-    if (type == PROTOBUF_C_TYPE_BYTES) {
+    if (type == PROTOBUF_C_TYPE_MESSAGE) {
+        const ProtobufCMessage *m = ((ProtobufCMessage *const *)at)[i];
+        if (m != NULL) walk_message(w, m);
+    } else if (type == PROTOBUF_C_TYPE_BYTES) {
         emit_bytes(w, (const ProtobufCBinaryData *)at + i);
     } else if (type == PROTOBUF_C_TYPE_BOOL) {
         emit_number(w, ((const protobuf_c_boolean *)at)[i] != 0, PROTO_FIELD_TRUE);
@@ -100,7 +105,7 @@ static void set_path(struct walk *w, const char *prefix, const char *name, const
     if (i != NULL) text_addf(&t, ".%zu", *i);
 }
 
-/* The values of one field that is no message. */
+/* The values of one field. */
 static void walk_values(struct walk *w, const ProtobufCMessage *m, const ProtobufCFieldDescriptor *f,
                         const char *prefix)
 {
@@ -122,36 +127,18 @@ static void walk_values(struct walk *w, const ProtobufCMessage *m, const Protobu
     }
 }
 
-static void walk_flat(struct walk *w, const ProtobufCMessage *m, const char *prefix)
+/* Its own values come first. No message of command.proto contains itself, so the depth is bounded. */
+static void walk_message(struct walk *w, const ProtobufCMessage *m)
 {
+    const ProtobufCFieldDescriptor *first = m->descriptor->fields, *end = first + m->descriptor->n_fields;
+    char prefix[PROTO_PATH_SIZE];
+    (void)TEXT_COPY(prefix, w->field.path);
     w->newer |= m->n_unknown_fields != 0;
-    for (unsigned i = 0; i < m->descriptor->n_fields; i++) {
-        const ProtobufCFieldDescriptor *f = &m->descriptor->fields[i];
+    for (const ProtobufCFieldDescriptor *f = first; f < end; f++) {
         if (f->type != PROTOBUF_C_TYPE_MESSAGE) walk_values(w, m, f, prefix);
     }
-}
-
-/* A repeated message of the body; those have no messages of their own. */
-static void walk_repeated(struct walk *w, const ProtobufCMessage *m, const ProtobufCFieldDescriptor *f)
-{
-    ProtobufCMessage *const *list;
-    char prefix[PROTO_PATH_SIZE];
-    size_t n;
-    memcpy(&n, (const uint8_t *)m + f->quantifier_offset, sizeof n);
-    memcpy(&list, (const uint8_t *)m + f->offset, sizeof list);
-    for (size_t i = 0; i < n; i++) {
-        struct text t = TEXT_ON(prefix);
-        text_addf(&t, "%s.%zu", f->name, i);
-        walk_flat(w, list[i], prefix);
-    }
-}
-
-static void walk_body(struct walk *w, const ProtobufCMessage *m)
-{
-    walk_flat(w, m, "");
-    for (unsigned i = 0; i < m->descriptor->n_fields; i++) {
-        const ProtobufCFieldDescriptor *f = &m->descriptor->fields[i];
-        if (f->type == PROTOBUF_C_TYPE_MESSAGE && f->label == PROTOBUF_C_LABEL_REPEATED) walk_repeated(w, m, f);
+    for (const ProtobufCFieldDescriptor *f = first; f < end; f++) {
+        if (f->type == PROTOBUF_C_TYPE_MESSAGE) walk_values(w, m, f, prefix);
     }
 }
 
@@ -176,7 +163,8 @@ int proto_command_describe(const void *data, size_t size, struct proto_command_h
         memcpy(&body, (const uint8_t *)m + field->offset, sizeof body);
         if (body == NULL) continue;
         text_addf(&name, "%s%s", name.len > 0 ? "+" : "", field->name);
-        walk_body(&w, body);
+        w.field.path[0] = '\0';
+        walk_message(&w, body);
     }
     if (name.len == 0) text_addf(&name, "unknown-%" PRIu32, head->kind);
     head->newer = w.newer;

@@ -1,6 +1,7 @@
 /* Bytes of commands: round trips, and bytes that are damaged, cut off or hostile. */
 #include "fsm/version.h"
 #include "proto/command.pb-c.h"
+#include "proto/command_text.h"
 #include "tests/unit/proto_fixture.h"
 
 static void fill_server_state(struct fsm_cmd_server_state *c)
@@ -567,6 +568,37 @@ static void a_plan_needs_the_newer_of_its_kind_and_its_fields(void **arg)
     assert_int_equal(fsm_command_needs(&c), 3);
 }
 
+static void list_field(void *text, const struct proto_field *f)
+{
+    if (f->type == PROTO_FIELD_TEXT) text_addf(text, " %s=%s", f->path, f->text);
+    if (f->type == PROTO_FIELD_NUMBER) text_addf(text, " %s=%u", f->path, (unsigned)f->number);
+}
+
+static void expect_described(const struct fsm_command *c, const char *expected)
+{
+    char buffer[FSM_TEXT_SIZE];
+    struct text text = TEXT_ON(buffer);
+    struct proto_command_head head;
+    void *data;
+    size_t size;
+
+    assert_int_equal(proto_command_encode(c, &data, &size), 0);
+    assert_int_equal(proto_command_describe(data, size, &head, &(struct proto_visitor){list_field, &text}, NULL), 0);
+    assert_string_equal(buffer, expected);
+    free(data);
+}
+
+static void nested_messages_are_described(void **arg)
+{
+    const struct fsm_cluster_spec spec = {.name = "a", .servers_n = 1, .servers[0].name = "db1", .fence.lease_ms = 2000,
+                                          .nodes = {2, {{.id = 7}, {.role = NODE_DATA}}}};
+
+    (void)arg;
+    expect_described(&(struct fsm_command){.kind = CMD_CLUSTER_SET, .u.cluster_set.spec = spec},
+                     " name=a servers.0.name=db1 fence.lease_ms=2000 nodes.list.0.id=7 nodes.list.1.role=data");
+    expect_described(&(struct fsm_command){.kind = CMD_PLAN_STEP, .u.plan_step.route.due = 5}, " route.due=5");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -579,6 +611,7 @@ int main(void)
         cmocka_unit_test(unknown_fields_are_not_passed_over),
         cmocka_unit_test(huge_commands_are_refused),
         cmocka_unit_test(a_plan_needs_the_newer_of_its_kind_and_its_fields),
+        cmocka_unit_test(nested_messages_are_described),
     };
 
     return cmocka_run_group_tests_name("proto_command", tests, NULL, NULL);
