@@ -91,9 +91,9 @@ tools: $(TOOLS)
 deps:
 	@deploy/deps
 
-$(PROTOS:%=$(B)/gen/%): $(B)/gen/%: % fsm/settings.h proto/settings.awk
+$(PROTOS:%=$(B)/gen/%): $(B)/gen/%: % fsm/settings.h fsm/server_settings.h proto/settings.awk
 	@mkdir -p $(@D)
-	$(call short,AWK)awk -f proto/settings.awk fsm/settings.h $< >$@
+	$(call short,AWK)awk -f proto/settings.awk fsm/settings.h fsm/server_settings.h $< >$@
 
 $(B)/gen/%.pb-c.c $(B)/gen/%.pb-c.h: $(B)/gen/%.proto | $(PROTOS:%=$(B)/gen/%)
 	$(call short,PROTO)$(PROTOC_C) -I$(B)/gen --c_out=$(B)/gen $<

@@ -46,11 +46,15 @@ static const struct schema_key spec_keys[] = {
 #include "fsm/settings.h"
 };
 
+#define SERVER_KEY(type, member, field, since, section, key, values, fallback)                                        \
+    SCHEMA_KEY(fsm_server_spec, section, key, values, member, fallback),
+
 static const struct schema_key server_keys[] = {
     SCHEMA_KEY(fsm_server_spec, "", "name", config_type_name, name, NULL),
     SCHEMA_KEY(fsm_server_spec, "", "address", config_type_address, address, NULL),
     SCHEMA_KEY(fsm_server_spec, "", "role", type_role, role, NULL),
-    SCHEMA_KEY(fsm_server_spec, "", "device", config_type_name, device, ""),
+#define SETTING SERVER_KEY
+#include "fsm/server_settings.h"
 };
 
 static const struct schema_list servers_list = {
@@ -260,10 +264,42 @@ json_t *config_settings_to_json(const struct fsm_cluster *cluster, json_t *(*str
     return schema_to_json(&spec_schema, &shown, string);
 }
 
+/* JSON has one form for all flavours, so here a role may be "sql". */
+static const struct schema_key json_server_keys[] = {
+    SCHEMA_KEY(fsm_server_spec, "", "name", config_type_name, name, NULL),
+    SCHEMA_KEY(fsm_server_spec, "", "address", config_type_address, address, NULL),
+    SCHEMA_KEY(fsm_server_spec, "", "role", ONE_OF(FSM_ROLES), role, NULL),
+#define SETTING SERVER_KEY
+#include "fsm/server_settings.h"
+};
+
+static const struct schema server_schema = {.keys = json_server_keys, .keys_n = ARRAY_LEN(json_server_keys)};
+static const struct schema node_schema = {.keys = node_keys, .keys_n = ARRAY_LEN(node_keys)};
+
+json_t *config_server_to_json(const struct fsm_server *server, json_t *(*string)(const char *text))
+{
+    struct fsm_server_spec shown = {0};
+
+    fsm_server_settings_get(server, &shown);
+    return schema_to_json(&server_schema, &shown, string);
+}
+
 bool config_settings_from_json(struct fsm_cluster_spec *to, const json_t *json)
 {
+    const json_t *servers = json_object_get(json, "servers"), *nodes = json_object_get(json, "nodes");
+
     memset(to, 0, sizeof *to);
+    if (json_array_size(servers) > FSM_SERVERS_MAX || json_array_size(nodes) > FSM_NODES_MAX) return false;
     if (!schema_from_json(&spec_schema, json, to)) return false;
     store_defaults(to);
+    to->servers_n = (uint8_t)json_array_size(servers);
+    for (uint8_t i = 0; i < to->servers_n; i++) {
+        if (!schema_from_json(&server_schema, json_array_get(servers, i), &to->servers[i])) return false;
+        if (to->servers[i].role == fsm_role_none) return false;
+    }
+    to->nodes.n = (uint8_t)json_array_size(nodes);
+    for (uint8_t i = 0; i < to->nodes.n; i++) {
+        if (!schema_from_json(&node_schema, json_array_get(nodes, i), &to->nodes.list[i])) return false;
+    }
     return true;
 }

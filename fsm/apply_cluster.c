@@ -162,10 +162,7 @@ static void add_server(struct fsm_cluster *cluster, const struct fsm_cluster_spe
     struct fsm_server *s = &cluster->servers[cluster->servers_n++];
 
     memset(s, 0, sizeof(*s));
-    FSM_TEXT_SET(s->name, spec->servers[i].name);
-    FSM_TEXT_SET(s->address, spec->servers[i].address);
-    FSM_TEXT_SET(s->device, spec->servers[i].device);
-    s->declared = spec->servers[i].role;
+    fsm_server_settings_set(s, &spec->servers[i]);
     s->role = cluster->epoch == 0 ? s->declared : ROLE_REPLICA;
     s->state = SERVER_NEW;
 }
@@ -226,8 +223,7 @@ static bool is_in_force(const struct fsm_cluster *cluster, const struct fsm_clus
     for (uint8_t i = 0; i < spec->servers_n; i++) {
         uint8_t at = fsm_server_find(cluster, spec->servers[i].name);
 
-        if (at == FSM_SERVER_NONE || !text_equal(cluster->servers[at].address, spec->servers[i].address)) return false;
-        if (!text_equal(cluster->servers[at].device, spec->servers[i].device)) return false;
+        if (at == FSM_SERVER_NONE || !fsm_server_settings_equal(&cluster->servers[at], &spec->servers[i])) return false;
         if (cluster->epoch == 0 && cluster->servers[at].declared != spec->servers[i].role) return false;
         if ((cluster->servers[at].declared == ROLE_REPLICA) != (spec->servers[i].role == ROLE_REPLICA)) return false;
     }
@@ -276,10 +272,8 @@ static enum fsm_code change(struct fsm_apply *a, const struct fsm_cluster_spec *
             continue;
         }
         cluster->servers[at].ends_by_kill &= text_equal(cluster->servers[at].address, spec->servers[i].address);
-        FSM_TEXT_SET(cluster->servers[at].address, spec->servers[i].address);
-        FSM_TEXT_SET(cluster->servers[at].device, spec->servers[i].device);
         has_new_roles |= cluster->servers[at].declared != spec->servers[i].role;
-        cluster->servers[at].declared = spec->servers[i].role;
+        fsm_server_settings_set(&cluster->servers[at], &spec->servers[i]);
         if (cluster->epoch == 0) cluster->servers[at].role = spec->servers[i].role;
     }
     if (is_same) FSM_TEXT_SET(a->result->text, has_new_roles ? "the roles of the file are recorded" : "nothing is new");

@@ -84,7 +84,8 @@ struct fsm_cluster_spec { /* The content of a cluster file. */
         char name[FSM_NAME_SIZE];
         char address[FSM_ADDRESS_SIZE];
         enum fsm_role role;
-        char device[FSM_NAME_SIZE]; /* May be empty. Since version 2. */
+#define SETTING(type, member, ...) __typeof__(type) member;
+#include "fsm/server_settings.h"
     } servers[FSM_SERVERS_MAX];
     struct fsm_nodes nodes;
 };
@@ -93,6 +94,11 @@ struct fsm_cluster_spec { /* The content of a cluster file. */
 void fsm_settings_set(struct fsm_cluster *cluster, const struct fsm_cluster_spec *spec);
 void fsm_settings_get(const struct fsm_cluster *cluster, struct fsm_cluster_spec *spec);
 bool fsm_settings_equal(const struct fsm_cluster *cluster, const struct fsm_cluster_spec *spec);
+/* These copy name, address and declared role, and what fsm/server_settings.h lists. */
+void fsm_server_settings_set(struct fsm_server *server, const struct fsm_server_spec *spec);
+void fsm_server_settings_get(const struct fsm_server *server, struct fsm_server_spec *spec);
+/* Compares all of that but the role. */
+bool fsm_server_settings_equal(const struct fsm_server *server, const struct fsm_server_spec *spec);
 
 /* False: 'why' names the node and its problem. */
 bool fsm_nodes_are_valid(const struct fsm_nodes *nodes, struct text *why);

@@ -1,4 +1,5 @@
-/* The keys of a cluster file, beside its lists. Included once for each use, with these two macros defined:
+/* The keys of a cluster file, beside its lists; those of a server are in server_settings.h. Included once for each use,
+ * with these two macros defined:
  *
  *   SETTING(C type, member, field, since, section, key, values, default)
  *     A member of struct fsm_cluster and of struct fsm_cluster_spec: a bool, a uint32_t, an FSM_ENUM or a char array.

@@ -367,7 +367,8 @@ struct fsm_server {
     uint32_t leaving;               /* FSM_LEAVE_*; 0: it stays. Since version 2. */
     enum fsm_thread stopped;        /* What an operator has stopped (fsm/stopped.c). Since version 3. */
     char uuid[FSM_UUID_SIZE];       /* MySQL's server_uuid, once its cluster has a channel. Since version 2. */
-    char device[FSM_NAME_SIZE];     /* It powers off the host (F4); empty: there is none. Since version 2. */
+#define SETTING(type, member, ...) __typeof__(type) member;
+#include "fsm/server_settings.h"
     struct fsm_job job;
     struct fsm_difference difference;
     struct fsm_doubt doubt;

@@ -652,14 +652,7 @@ json_t *report_declaration(const struct fsm_cluster *c)
     json_t *out = config_settings_to_json(c, report_string);
     if (c->untested_version) put(out, "untested_version", json_true());
     json_t *servers = json_array();
-    for (uint8_t i = 0; i < c->servers_n; i++) {
-        json_t *server = json_object();
-        put_string(server, "name", c->servers[i].name);
-        put_string(server, "address", c->servers[i].address);
-        put_string(server, "role", fsm_role_name(c->servers[i].declared));
-        if (c->servers[i].device[0] != '\0') put_string(server, "device", c->servers[i].device);
-        push(servers, server);
-    }
+    for (uint8_t i = 0; i < c->servers_n; i++) push(servers, config_server_to_json(&c->servers[i], report_string));
     put(out, "servers", servers);
     if (c->flavour == FLAVOUR_NDB) put(out, "nodes", report_nodes(c, NULL));
     put_number(out, "epoch", c->epoch);

@@ -53,7 +53,8 @@ def fields_of(tree):
     found = {}
     for file in os.listdir(os.path.join(tree, "proto")):
         if file.endswith(".proto"):
-            text = output("awk", "-f", f"{ROOT}/proto/settings.awk", f"{ROOT}/fsm/settings.h", f"{tree}/proto/{file}")
+            text = output("awk", "-f", f"{ROOT}/proto/settings.awk", f"{ROOT}/fsm/settings.h",
+                          f"{ROOT}/fsm/server_settings.h", f"{tree}/proto/{file}")
             text = re.sub(r"//.*", "", text)
             for inner in re.findall(r"^  message .*?\}", text, re.M | re.S):  # It would end the outer one.
                 text = text.replace(inner, "") + inner.lstrip() + "\n"

@@ -1,5 +1,5 @@
-/* Each row of fsm/settings.h reaches all formats, so a new row is tested as it is added. And the largest messages
- * fit into their room. */
+/* Each row of fsm/settings.h and fsm/server_settings.h reaches all formats, so a new row is tested as it is added. And
+ * the largest messages fit into their room. */
 #include <jansson.h>
 
 #include "config/config.h"
@@ -8,7 +8,13 @@
 #include "proto/snapshot.fields.h"
 #include "tests/unit/proto_fixture.h"
 
-static const struct fsm_cluster_spec plain = {.flavour = FLAVOUR_NDB, .durability = DURABILITY_ASYNC};
+static const struct fsm_cluster_spec plain = {.flavour = FLAVOUR_NDB, .durability = DURABILITY_ASYNC, .servers_n = 1,
+                                              .servers[0].role = ROLE_MASTER};
+
+static bool are_equal(const struct fsm_cluster *cluster, const struct fsm_cluster_spec *spec)
+{
+    return fsm_settings_equal(cluster, spec) && fsm_server_settings_equal(&cluster->servers[0], &spec->servers[0]);
+}
 
 static void expect_in_command(const struct fsm_cluster *cluster, const struct fsm_cluster_spec *spec, uint32_t since)
 {
@@ -19,7 +25,7 @@ static void expect_in_command(const struct fsm_cluster *cluster, const struct fs
     assert_int_equal(proto_command_encode(&command, &data, &size), 0);
     assert_int_equal(proto_command_decode_at(&command, data, size, since - 1, NULL), -ENOTSUP);
     assert_int_equal(proto_command_decode_at(&command, data, size, since, NULL), 0);
-    assert_true(fsm_settings_equal(cluster, &command.u.cluster_set.spec));
+    assert_true(are_equal(cluster, &command.u.cluster_set.spec));
     free(data);
 }
 
@@ -31,29 +37,31 @@ static void expect_in_request(const struct fsm_cluster *cluster, const struct fs
 
     assert_int_equal(client_request_encode(&request, &data, &size), 0);
     assert_int_equal(client_request_decode(&request, data, size, NULL), 0);
-    assert_true(fsm_settings_equal(cluster, &request.spec));
+    assert_true(are_equal(cluster, &request.spec));
     free(data);
 }
 
 static void expect_everywhere(struct fsm_cluster_spec *spec, uint32_t since)
 {
-    struct fsm_cluster cluster = {0}, back = {0};
+    struct fsm_cluster cluster = {.servers_n = 1}, back = {0};
     struct fields f = {.what = "snapshot"};
     FIELDS_ROOM(room);
 
     if (spec->acks_n == 1) spec->acks_n++; /* 1 is its default. */
     fsm_settings_set(&cluster, spec);
-    assert_false(fsm_settings_equal(&cluster, &plain));
+    fsm_server_settings_set(&cluster.servers[0], &spec->servers[0]);
+    assert_false(are_equal(&cluster, &plain));
     expect_in_command(&cluster, spec, since);
     expect_in_request(&cluster, spec);
 
     read_snapshot_cluster(&f, write_snapshot_cluster(&room, &cluster), &back);
     assert_int_equal(f.code, 0);
-    assert_true(fsm_settings_equal(&back, spec));
+    assert_true(are_equal(&back, spec));
 
     json_t *json = config_settings_to_json(&cluster, json_string);
+    json_object_set_new(json, "servers", json_pack("[o]", config_server_to_json(&cluster.servers[0], json_string)));
     assert_true(config_settings_from_json(spec, json));
-    assert_true(fsm_settings_equal(&cluster, spec));
+    assert_true(are_equal(&cluster, spec));
     json_decref(json);
 }
 
@@ -73,6 +81,35 @@ static void each_setting_reaches_all_formats(void **arg)
     expect_member(offsetof(struct fsm_cluster_spec, member), sizeof(plain.member), since);
 #define SETTING_PART(member, ...) SETTING(, member, 0, 2, __VA_ARGS__)
 #include "fsm/settings.h"
+#define SETTING(type, member, field, since, ...)                                                                      \
+    expect_member(offsetof(struct fsm_cluster_spec, servers[0].member), sizeof(type), since);
+#include "fsm/server_settings.h"
+}
+
+static bool is_read(const char *list, size_t n, const char *role, int name_length)
+{
+    struct fsm_cluster_spec spec;
+    json_t *entries = json_array(), *json = json_pack("{s:o}", list, entries);
+
+    while (n-- > 0) {
+        json_t *name = json_sprintf("%0*d", name_length, 0);
+        json_array_append_new(entries, json_pack("{s:s, s:o}", "role", role, "name", name));
+    }
+    bool is_good = config_settings_from_json(&spec, json);
+    json_decref(json);
+    return is_good;
+}
+
+static void the_lists_of_json_must_fit(void **arg)
+{
+    (void)arg;
+    assert_true(is_read("servers", FSM_SERVERS_MAX, "sql", 1));
+    assert_false(is_read("servers", FSM_SERVERS_MAX + 1, "sql", 1));
+    assert_false(is_read("servers", 1, "data", 1));
+    assert_false(is_read("servers", 1, "sql", FSM_NAME_SIZE));
+    assert_true(is_read("nodes", FSM_NODES_MAX, "data", 1));
+    assert_false(is_read("nodes", FSM_NODES_MAX + 1, "data", 1));
+    assert_false(is_read("nodes", 1, "data", FSM_NAME_SIZE));
 }
 
 static void a_text_of_json_must_fit(void **arg)
@@ -119,6 +156,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(each_setting_reaches_all_formats),
+        cmocka_unit_test(the_lists_of_json_must_fit),
         cmocka_unit_test(a_text_of_json_must_fit),
         cmocka_unit_test(the_largest_cluster_leaves_room),
         cmocka_unit_test(the_largest_observation_leaves_room),

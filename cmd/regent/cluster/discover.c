@@ -149,11 +149,7 @@ static void declare(const struct looked *l, struct fsm_cluster_spec *spec)
     const struct fsm_cluster *c = looked_cluster(l);
     spec->flavour = c->flavour;
     spec->servers_n = c->servers_n;
-    for (uint8_t i = 0; i < c->servers_n; i++) {
-        (void)TEXT_COPY(spec->servers[i].name, c->servers[i].name);
-        (void)TEXT_COPY(spec->servers[i].address, c->servers[i].address);
-        spec->servers[i].role = c->servers[i].declared;
-    }
+    for (uint8_t i = 0; i < c->servers_n; i++) fsm_server_settings_get(&c->servers[i], &spec->servers[i]);
 }
 
 /* MariaDB answers the probe of MySQL as far as its version; the other way round the session fails before. */

@@ -1,0 +1,9 @@
+/* The keys of a server in a cluster file, beside its name, address and role. The columns are those of settings.h, and
+ * the section is always "". Each row is a member of struct fsm_server and of struct fsm_server_spec.
+ *
+ * All are optional, and their default must be zero: that is what SQL nodes have, and servers that a command adds. */
+
+/* It powers off the host (F4); empty: there is none. */
+SETTING(char[FSM_NAME_SIZE], device, 71, 2, "", "device", config_type_name, "")
+
+#undef SETTING
