@@ -14,8 +14,7 @@ struct fsm_apply;
 /* The part of a cluster that a plan locks while it runs. Today a cluster runs one plan at a time in any case. */
 enum fsm_lock {
     FSM_LOCK_REIGN = 1 << 0,   /* Which server is master, and the proof of its reign. */
-    FSM_LOCK_SERVER = 1 << 1,  /* Settings of the server that it changes. */
-    FSM_LOCK_CHANNEL = 1 << 2, /* The replication channel of 'from'. */
+    FSM_LOCK_CHANNEL = 1 << 1, /* The replication channel of 'from'. */
 };
 
 enum fsm_plan_server { FSM_PLAN_FROM = 1 << 0, FSM_PLAN_TO = 1 << 1, FSM_PLAN_ACKER = 1 << 2,

@@ -16,7 +16,7 @@ static const struct fsm_kind_step steps[] = {{.step = STEP_PREPARE}, {.step = ST
 
 const struct fsm_kind fsm_kind_account = {
     .version = 2,
-    .locks = FSM_LOCK_SERVER | FSM_LOCK_CHANNEL,
+    .locks = FSM_LOCK_CHANNEL,
     .stops_receivers = true,
     .servers = FSM_PLAN_FROM | FSM_PLAN_TO | FSM_PLAN_ACKER,
     .steps = steps,

@@ -56,7 +56,6 @@ static const struct fsm_kind_step steps[] = {{STEP_PREPARE, NULL, check_prepare,
 
 const struct fsm_kind fsm_kind_admit = {
     .version = 2,
-    .locks = FSM_LOCK_SERVER,
     .servers = FSM_PLAN_FROM | FSM_PLAN_TO,
     .steps = steps,
     .steps_n = ARRAY_LEN(steps),

@@ -35,7 +35,6 @@ static const struct fsm_kind_step steps[] = {{STEP_SHUT, shut_needs, NULL, enact
 
 const struct fsm_kind fsm_kind_close = {
     .version = 1,
-    .locks = FSM_LOCK_SERVER,
     .servers = FSM_PLAN_FROM,
     .moves_mode = true,
     .steps = steps,

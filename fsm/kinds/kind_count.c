@@ -66,7 +66,6 @@ static const struct fsm_kind_step steps[] = {
 
 const struct fsm_kind fsm_kind_count = {
     .version = 2,
-    .locks = FSM_LOCK_SERVER,
     .servers = FSM_PLAN_TO,
     .steps = steps,
     .steps_n = ARRAY_LEN(steps),

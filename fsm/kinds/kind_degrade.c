@@ -69,7 +69,6 @@ static const struct fsm_kind_step steps[] = {{STEP_OPEN, NULL, NULL, NULL, descr
 
 const struct fsm_kind fsm_kind_degrade = {
     .version = 2,
-    .locks = FSM_LOCK_SERVER,
     .servers = FSM_PLAN_FROM | FSM_PLAN_TO | FSM_PLAN_ACKER,
     .steps = steps,
     .steps_n = ARRAY_LEN(steps),

@@ -111,7 +111,7 @@ static const struct fsm_kind_step steps[] = {
 
 const struct fsm_kind fsm_kind_discard = {
     .version = 2,
-    .locks = FSM_LOCK_REIGN | FSM_LOCK_SERVER,
+    .locks = FSM_LOCK_REIGN,
     .stops_receivers = true,
     .servers = FSM_PLAN_FROM,
     .moves_mode = true,

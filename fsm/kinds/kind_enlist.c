@@ -41,7 +41,6 @@ static const struct fsm_kind_step steps[] = {{STEP_PREPARE, NULL, check_prepare,
 const struct fsm_kind fsm_kind_enlist = {
     .version = 2,
     .is_for_ndb = true,
-    .locks = FSM_LOCK_SERVER,
     .servers = FSM_PLAN_FROM,
     .required = FSM_PLAN_FROM,
     .steps = steps,

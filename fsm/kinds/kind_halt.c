@@ -22,7 +22,6 @@ static const struct fsm_kind_step steps[] = {{STEP_REVOKE, NULL, NULL, NULL, NUL
 
 const struct fsm_kind fsm_kind_halt = {
     .version = FSM_VERSION_DOUBTS,
-    .locks = FSM_LOCK_SERVER,
     .stops_receivers = true,
     .servers = FSM_PLAN_FROM,
     .required = FSM_PLAN_FROM,

@@ -84,7 +84,7 @@ static const struct fsm_kind_step steps[] = {
 
 const struct fsm_kind fsm_kind_neutralise = {
     .version = FSM_VERSION_NEUTRALISE,
-    .locks = FSM_LOCK_SERVER | FSM_LOCK_CHANNEL,
+    .locks = FSM_LOCK_CHANNEL,
     .servers = FSM_PLAN_FROM | FSM_PLAN_TO,
     .required = FSM_PLAN_FROM | FSM_PLAN_TO,
     .steps = steps,

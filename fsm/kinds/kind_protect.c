@@ -78,7 +78,6 @@ static const struct fsm_kind_step steps[] = {
 
 const struct fsm_kind fsm_kind_protect = {
     .version = 2,
-    .locks = FSM_LOCK_SERVER,
     .servers = FSM_PLAN_FROM | FSM_PLAN_TO | FSM_PLAN_ACKER,
     .steps = steps,
     .steps_n = ARRAY_LEN(steps),

@@ -114,7 +114,7 @@ static const struct fsm_kind_step steps[] = {
 
 const struct fsm_kind fsm_kind_rejoin = {
     .version = 2,
-    .locks = FSM_LOCK_SERVER | FSM_LOCK_CHANNEL,
+    .locks = FSM_LOCK_CHANNEL,
     .servers = FSM_PLAN_FROM | FSM_PLAN_TO,
     .steps = steps,
     .steps_n = ARRAY_LEN(steps),

@@ -21,7 +21,6 @@ static const struct fsm_kind_step steps[] = {{STEP_PREPARE, NULL, NULL, NULL, NU
 
 const struct fsm_kind fsm_kind_tune = {
     .version = 2,
-    .locks = FSM_LOCK_SERVER,
     .stops_receivers = true,
     .servers = FSM_PLAN_FROM,
     .steps = steps,
